@@ -63,7 +63,7 @@ func (d *Decompressor) Decompress(c Codec, payload []byte) ([]byte, error) {
 // at: old clients computed it over the wrong bytes (KAFKA-3160).
 func (d *Decompressor) DecompressLegacy(magic int8, c Codec, payload []byte) ([]byte, error) {
 	if c == Zstd {
-		return nil, &Error{Field: "codec", Want: "one that magic " + itoa(magic) + " allows", Got: c.String(), Err: ErrCodec}
+		return nil, &Error{Field: "codec", Want: "a codec that magic " + itoa(magic) + " allows", Got: c.String(), Err: ErrCodec}
 	}
 	return d.decompress(c, payload, magic == 0)
 }

@@ -20,7 +20,7 @@ var (
 	ErrRecord = errors.New("malformed record")
 	// ErrTorn: the bytes inside a compressed message of magic 0 or 1 end within a message.
 	// Kafka ends there without a word.
-	ErrTorn = errors.New("torn message")
+	ErrTorn = errors.New("incomplete message")
 	// ErrCodec: an invalid codec, or compressed bytes that a broker would not decompress.
 	ErrCodec = errors.New("cannot decompress")
 	// ErrTooLarge: a limit of ours was reached (see Decompressor). It says nothing
@@ -48,7 +48,9 @@ func (e *Error) Error() string {
 		b.WriteString(sep + "want " + e.Want)
 		sep = ", "
 	}
-	if e.Got != "" {
+	if e.Want == "" && e.Got != "" && errors.Is(e.Err, ErrCodec) { // Got is a sentence here
+		b.WriteString(sep + e.Got)
+	} else if e.Got != "" {
 		b.WriteString(sep + "got " + e.Got)
 	}
 	return b.String()

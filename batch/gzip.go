@@ -38,14 +38,14 @@ func (d *Decompressor) gunzip(payload []byte) error {
 			case errors.Is(err, ErrTooLarge):
 				return d.tooLarge(int64(at), Gzip)
 			case errors.Is(err, io.ErrUnexpectedEOF):
-				return codecError(at, Gzip, "bytes end inside the compressed data")
+				return codecError(at, Gzip, "the data ends inside the compressed data")
 			}
 			return codecError(at, Gzip, err.Error())
 		}
 		// The flate reader takes single bytes from a bytes.Reader, never too many.
 		pos = len(payload) - d.src.Len()
 		if len(payload)-pos < 8 {
-			return codecError(pos, Gzip, "bytes end inside the trailer")
+			return codecError(pos, Gzip, "the data ends inside the trailer")
 		}
 		if crc := crc32.ChecksumIEEE(d.buf[start:]); crc != binary.LittleEndian.Uint32(payload[pos:]) {
 			return codecError(pos, Gzip, "checksum of the member does not match")
@@ -105,7 +105,7 @@ const (
 func gzipHeader(b []byte, pos int) (int, error) {
 	start := pos
 	if len(b)-pos < 10 {
-		return pos, codecError(pos, Gzip, "bytes end inside the header")
+		return pos, codecError(pos, Gzip, "the data ends inside the header")
 	}
 	if b[pos] != 0x1f || b[pos+1] != 0x8b {
 		return pos, codecError(pos, Gzip, "not in gzip format")
@@ -117,12 +117,12 @@ func gzipHeader(b []byte, pos int) (int, error) {
 	pos += 10
 	if flags&gzipExtra != 0 {
 		if len(b)-pos < 2 {
-			return pos, codecError(pos, Gzip, "bytes end inside the header")
+			return pos, codecError(pos, Gzip, "the data ends inside the header")
 		}
 		n := int(binary.LittleEndian.Uint16(b[pos:]))
 		pos += 2
 		if len(b)-pos < n {
-			return pos, codecError(pos, Gzip, "bytes end inside the header")
+			return pos, codecError(pos, Gzip, "the data ends inside the header")
 		}
 		pos += n
 	}
@@ -130,14 +130,14 @@ func gzipHeader(b []byte, pos int) (int, error) {
 		if flags&flag != 0 {
 			n := bytes.IndexByte(b[pos:], 0)
 			if n < 0 {
-				return pos, codecError(pos, Gzip, "bytes end inside the header")
+				return pos, codecError(pos, Gzip, "the data ends inside the header")
 			}
 			pos += n + 1
 		}
 	}
 	if flags&gzipHeaderCRC != 0 {
 		if len(b)-pos < 2 {
-			return pos, codecError(pos, Gzip, "bytes end inside the header")
+			return pos, codecError(pos, Gzip, "the data ends inside the header")
 		}
 		if uint16(crc32.ChecksumIEEE(b[start:pos])) != binary.LittleEndian.Uint16(b[pos:]) {
 			return pos, codecError(pos, Gzip, "checksum of the header does not match")

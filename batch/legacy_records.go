@@ -92,7 +92,7 @@ func eachLegacyRecord(raw []byte, d *Decompressor, yield func(LegacyRecord, erro
 		return
 	}
 	if value == nil {
-		fail(&Error{Pos: int64(valuePos) - 4, Field: "valueLength", Want: "a compressed set", Got: "null", Err: ErrRecord})
+		fail(&Error{Pos: int64(valuePos) - 4, Field: "valueLength", Want: "a compressed message set", Got: "null", Err: ErrRecord})
 		return
 	}
 	if d == nil {
@@ -119,12 +119,12 @@ func eachLegacyRecord(raw []byte, d *Decompressor, yield func(LegacyRecord, erro
 		fail(end)
 		return
 	case in.whole == 0 && end == nil || in.whole == 0 && errors.Is(end, ErrTorn):
-		fail(in.fault(0, "wrapper value", "messages", itoa(len(set))+" bytes without one"))
+		fail(in.fault(0, "wrapper value", "messages", itoa(len(set))+" bytes that contain no message"))
 		return
 	}
 	if h.Magic == 1 && h.Offset != 0 {
 		if h.Offset < in.last {
-			fail(&Error{Pos: 0, Field: "offset", Want: "at least that of the last message inside, " + itoa(in.last), Got: itoa(h.Offset), Err: ErrRecord})
+			fail(&Error{Pos: 0, Field: "offset", Want: "at least the offset of the last inner message, " + itoa(in.last), Got: itoa(h.Offset), Err: ErrRecord})
 			return
 		}
 		in.base = h.Offset - in.last

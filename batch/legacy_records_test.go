@@ -146,15 +146,15 @@ func TestLegacyRecordsFaults(t *testing.T) {
 		kind    error
 		text    string
 	}{
-		{"no value", message(1, 5, byte(Gzip), 7, nil, nil), 0, ErrRecord, "valueLength at byte 30: want a compressed set, got null"},
-		{"nothing inside", wrapper(t, 1, 5, 0, 7), 0, ErrRecord, "wrapper value at decompressed byte 0: want messages, got 0 bytes without one"},
-		{"less than a message inside", wrapper(t, 0, 5, 0, 7, m(0, 5)[:20]), 0, ErrRecord, "got 20 bytes without one"},
-		{"zstd", message(1, 5, byte(Zstd), 7, nil, v), 0, ErrCodec, "codec at byte 17: want one that magic 1 allows, got zstd"},
+		{"no value", message(1, 5, byte(Gzip), 7, nil, nil), 0, ErrRecord, "valueLength at byte 30: want a compressed message set, got null"},
+		{"nothing inside", wrapper(t, 1, 5, 0, 7), 0, ErrRecord, "wrapper value at decompressed byte 0: want messages, got 0 bytes that contain no message"},
+		{"less than a message inside", wrapper(t, 0, 5, 0, 7, m(0, 5)[:20]), 0, ErrRecord, "got 20 bytes that contain no message"},
+		{"zstd", message(1, 5, byte(Zstd), 7, nil, v), 0, ErrCodec, "codec at byte 17: want a codec that magic 1 allows, got zstd"},
 		{"unknown codec", message(0, 5, 6, 7, nil, v), 0, ErrCodec, "codec at byte 17: want 0 to 4, got 6"},
 		{"not gzip", message(0, 5, byte(Gzip), 7, nil, v), 0, ErrCodec, "gzip at byte 2"},
 		{"compressed twice", wrapper(t, 1, 21, 0, 7, m(1, 0), nested), 1, ErrRecord, "inner message 1 attributes at decompressed byte 52: want no compression, got gzip"},
 		{"magic 2 inside", wrapper(t, 1, 21, 0, 7, m(1, 0), bad(m(1, 1), 16, 2)), 1, ErrRecord, "inner message 1 magic at decompressed byte 51: want 0 or 1, got 2"},
-		{"offset of the wrapper", wrapper(t, 1, 21, 0, 7, m(1, 21), m(1, 22)), 0, ErrRecord, "offset at byte 0: want at least that of the last message inside, 22, got 21"},
+		{"offset of the wrapper", wrapper(t, 1, 21, 0, 7, m(1, 21), m(1, 22)), 0, ErrRecord, "offset at byte 0: want at least the offset of the last inner message, 22, got 21"},
 		{"torn", wrapper(t, 1, 21, 0, 7, m(1, 0), m(1, 1)[:30]), 1, ErrTorn, "inner message 1 at decompressed byte 35: want 35 bytes, got 30"},
 		{"torn before the size", wrapper(t, 0, 21, 0, 7, m(0, 21), m(0, 1)[:11]), 1, ErrTorn, "want 12 bytes or more, got 11"},
 		{"size, magic 1", wrapper(t, 1, 21, 0, 7, m(1, 0), bad(m(1, 1), 8, 0, 0, 0, 13)), 0, ErrRecord, "inner message 1 messageSize at decompressed byte 43: want at least 14, got 13"},

@@ -135,11 +135,11 @@ func TestDecompressLegacy(t *testing.T) {
 		}
 	}
 	_, err := d.DecompressLegacy(1, Zstd, vector(t, "v2_zstd")[HeaderSize:])
-	wantError(t, err, ErrCodec, "want one that magic 1 allows, got zstd")
+	wantError(t, err, ErrCodec, "want a codec that magic 1 allows, got zstd")
 	// The broken header checksum is forgiven in magic 0 only.
 	value := legacyValue(t, vector(t, "v0_lz4"))
 	_, err = d.DecompressLegacy(1, LZ4, value)
-	wantError(t, err, ErrCodec, "lz4 at byte 6: got checksum of the frame header does not match")
+	wantError(t, err, ErrCodec, "lz4 at byte 6: checksum of the frame header does not match")
 	_, err = d.Decompress(LZ4, value)
 	wantError(t, err, ErrCodec, "lz4 at byte 6")
 }

@@ -42,13 +42,13 @@ func (d *Decompressor) unlz4(p []byte, ignoreHC bool) error {
 	flg, maxBlock := p[4], 1<<(8+2*(p[5]>>4)) // 4 → 64 KiB
 	for {
 		if len(p)-pos < 4 {
-			return codecError(pos, LZ4, "bytes end without an end mark")
+			return codecError(pos, LZ4, "the data ends without an end mark")
 		}
 		word := binary.LittleEndian.Uint32(p[pos:])
 		size := int64(word &^ lz4Stored)
 		if size == 0 {
 			if flg&lz4FlagContentChecksum != 0 && len(p)-pos < 8 {
-				return codecError(pos, LZ4, "bytes end inside the content checksum")
+				return codecError(pos, LZ4, "the data ends inside the content checksum")
 			}
 			return nil
 		}
@@ -57,13 +57,13 @@ func (d *Decompressor) unlz4(p []byte, ignoreHC bool) error {
 		}
 		pos += 4
 		if size > int64(len(p)-pos) {
-			return codecError(pos, LZ4, "bytes end inside a block")
+			return codecError(pos, LZ4, "the data ends inside a block")
 		}
 		block := p[pos : pos+int(size)]
 		if flg&lz4FlagBlockChecksum != 0 {
 			sum := p[pos+int(size):]
 			if len(sum) < 4 {
-				return codecError(pos+int(size), LZ4, "bytes end inside a block checksum")
+				return codecError(pos+int(size), LZ4, "the data ends inside a block checksum")
 			}
 			if xxh32(block) != binary.LittleEndian.Uint32(sum) {
 				return codecError(pos+int(size), LZ4, "checksum of a block does not match")
@@ -81,7 +81,7 @@ func (d *Decompressor) unlz4(p []byte, ignoreHC bool) error {
 
 // lz4Header checks the frame header and returns the position of the first block.
 func lz4Header(p []byte, ignoreHC bool) (int, error) {
-	const short = "bytes end inside the frame header"
+	const short = "the data ends inside the frame header"
 	if len(p) < 7 {
 		return 0, codecError(len(p), LZ4, short)
 	}
@@ -93,7 +93,7 @@ func lz4Header(p []byte, ignoreHC bool) (int, error) {
 	case flg&lz4FlagReserved != 0:
 		return 0, codecError(4, LZ4, "reserved bits of FLG are set")
 	case flg&lz4FlagIndependent == 0:
-		return 0, codecError(4, LZ4, "blocks depend on each other")
+		return 0, codecError(4, LZ4, "dependent blocks are not supported")
 	case flg>>6 != lz4Version:
 		return 0, codecError(4, LZ4, "unknown frame version")
 	case bd&0x8f != 0:
@@ -170,7 +170,7 @@ func measureLZ4(b []byte, maxBlock int) (n, at int, why string) {
 		if literals == 15 {
 			for {
 				if i == len(b) {
-					return 0, start, "bytes end inside a literal length"
+					return 0, start, "the data ends inside a literal length"
 				}
 				c := b[i]
 				i++
@@ -181,12 +181,12 @@ func measureLZ4(b []byte, maxBlock int) (n, at int, why string) {
 			}
 		}
 		if literals > len(b)-i {
-			return 0, start, "bytes end inside literals"
+			return 0, start, "the data ends inside literals"
 		}
 		i += literals
 		n += literals
 		if n > maxBlock {
-			return 0, start, "more output than the frame allows in a block"
+			return 0, start, "a block decompresses to more than the frame allows"
 		}
 		if i == len(b) {
 			return n, 0, ""
@@ -196,14 +196,14 @@ func measureLZ4(b []byte, maxBlock int) (n, at int, why string) {
 		}
 		distance := int(binary.LittleEndian.Uint16(b[i:]))
 		if distance == 0 || distance > n {
-			return 0, i, "match from before the block"
+			return 0, i, "a match refers to data before the block"
 		}
 		i += 2
 		match := int(token&15) + 4
 		if match == 19 {
 			for {
 				if i == len(b) {
-					return 0, start, "bytes end inside a match length"
+					return 0, start, "the data ends inside a match length"
 				}
 				c := b[i]
 				i++
@@ -215,7 +215,7 @@ func measureLZ4(b []byte, maxBlock int) (n, at int, why string) {
 		}
 		n += match
 		if n > maxBlock-lastLiterals {
-			return 0, start, "more output than the frame allows in a block"
+			return 0, start, "a block decompresses to more than the frame allows"
 		}
 	}
 	return 0, i, "block does not end with literals"

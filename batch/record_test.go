@@ -115,12 +115,12 @@ func TestRecordsDamage(t *testing.T) {
 		{"claims records, has no bytes", 1, "", 0, ErrRecord, "recordCount at byte 61: want 1 records, got 0"},
 		{"bytes left over", 1, one + one, 1, ErrRecord, "recordCount at byte 69: want 1 records, got 8 bytes more"},
 		{"bytes though count is 0", 0, one, 0, ErrRecord, "recordCount at byte 61: want 0 records, got 8 bytes more"},
-		{"length cut", 1, "ff", 0, ErrRecord, "record 0 length at byte 61: got varint: bytes end inside"},
+		{"length cut", 1, "ff", 0, ErrRecord, "record 0 length at byte 61: got varint: the data ends inside it"},
 		{"length too long", 2, one + "ffffffffff01", 1, ErrRecord, "record 1 length at byte 69: got varint: longer than 5 bytes"},
 		{"negative length", 1, "01" + one, 0, ErrRecord, "record 0 length at byte 61: want 0 to 8, got -1"},
 		{"length above what is left", 1, "10000000010261 00", 0, ErrRecord, "record 0 length at byte 61: want 0 to 7, got 8"},
 		{"huge length", 1, "feffffff0f 000000010261 00", 0, ErrRecord, "want 0 to 7, got 2147483647"},
-		{"length below the fields", 1, "0c000000010261 00", 0, ErrRecord, "record 0 fields at byte 68: got varint: bytes end inside"},
+		{"length below the fields", 1, "0c000000010261 00", 0, ErrRecord, "record 0 fields at byte 68: got varint: the data ends inside it"},
 		{"length above the fields", 1, "10000000010261 0000", 0, ErrRecord, "record 0 length at byte 69: want 7, got 8"},
 		{"zero length", 1, "00", 0, ErrRecord, "record 0 fields at byte 62: got int8"},
 		{"key beyond the record", 2, "0e000000100261 00" + one, 0, ErrRecord, "record 0 fields at byte 66: got bytes: 8 bytes needed, 3 left"},
@@ -181,7 +181,7 @@ func TestRecordsBeforeCompressedDamage(t *testing.T) {
 	if len(got) != 4 {
 		t.Errorf("%d records, want 4", len(got))
 	}
-	wantError(t, err, ErrCodec, "snappy at byte 115: got chunk of 9 bytes where 1 are left")
+	wantError(t, err, ErrCodec, "snappy at byte 115: chunk of 9 bytes, but only 1 are left")
 	// Without damage the count is what is wrong, in the decompressed bytes.
 	got, err = records(t, mustView(t, wrap(Snappy, 5, stream)), nil)
 	if len(got) != 4 {

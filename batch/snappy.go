@@ -30,20 +30,20 @@ func (d *Decompressor) unsnappy(payload []byte) error {
 	for len(payload)-pos >= 4 {
 		if string(payload[pos:pos+4]) == xerialMagic[:4] {
 			if len(payload)-pos < 16 {
-				return codecError(pos, Snappy, "bytes end inside a second header")
+				return codecError(pos, Snappy, "the data ends inside a second header")
 			}
 			if string(payload[pos:pos+8]) != xerialMagic {
 				return nil // taken for the end
 			}
 			if int32(binary.BigEndian.Uint32(payload[pos+8:])) < 1 {
-				return codecError(pos+8, Snappy, "version of a second header below 1")
+				return codecError(pos+8, Snappy, "the version in a second stream header is below 1")
 			}
 			pos += 16
 			continue
 		}
 		n := int32(binary.BigEndian.Uint32(payload[pos:]))
 		if n < 0 || int64(n) > int64(len(payload)-pos-4) {
-			return codecError(pos, Snappy, "chunk of "+itoa(n)+" bytes where "+itoa(len(payload)-pos-4)+" are left")
+			return codecError(pos, Snappy, "chunk of "+itoa(n)+" bytes, but only "+itoa(len(payload)-pos-4)+" are left")
 		}
 		pos += 4
 		if err := d.snappyBlock(payload[pos:pos+int(n)], pos); err != nil {
@@ -94,11 +94,11 @@ func measureSnappy(b []byte, limit int64) (n int64, at int, why string) {
 	declared, i := uint64(0), 0
 	for {
 		if i == len(b) {
-			return 0, i, "bytes end inside the length of the output"
+			return 0, i, "the data ends inside the decompressed length"
 		}
 		c := b[i]
 		if i == 4 && c > 0x0f {
-			return 0, i, "length of the output above 32 bits"
+			return 0, i, "the decompressed length exceeds 32 bits"
 		}
 		declared |= uint64(c&0x7f) << (7 * i)
 		i++
@@ -120,7 +120,7 @@ func measureSnappy(b []byte, limit int64) (n int64, at int, why string) {
 			if length > 60 {
 				extra := int(length - 60)
 				if len(b)-i < 1+extra {
-					return 0, i, "bytes end inside a literal"
+					return 0, i, "the data ends inside a literal"
 				}
 				length = 1
 				for k := range extra {
@@ -129,31 +129,31 @@ func measureSnappy(b []byte, limit int64) (n int64, at int, why string) {
 				head += extra
 			}
 			if length > uint64(len(b)-i-head) {
-				return 0, i, "bytes end inside a literal"
+				return 0, i, "the data ends inside a literal"
 			}
 			produced += length
 			if produced > declared {
-				return 0, i, "more output than declared"
+				return 0, i, "the data decompresses to more than its declared length"
 			}
 			i += head + int(length)
 			continue
 		case 1:
 			if len(b)-i < 2 {
-				return 0, i, "bytes end inside a copy"
+				return 0, i, "the data ends inside a back-reference"
 			}
 			length = 4 + uint64(tag>>2&7)
 			distance = uint64(tag>>5)<<8 | uint64(b[i+1])
 			i += 2
 		case 2:
 			if len(b)-i < 3 {
-				return 0, i, "bytes end inside a copy"
+				return 0, i, "the data ends inside a back-reference"
 			}
 			length = 1 + uint64(tag>>2)
 			distance = uint64(binary.LittleEndian.Uint16(b[i+1:]))
 			i += 3
 		case 3:
 			if len(b)-i < 5 {
-				return 0, i, "bytes end inside a copy"
+				return 0, i, "the data ends inside a back-reference"
 			}
 			length = 1 + uint64(tag>>2)
 			distance = uint64(binary.LittleEndian.Uint32(b[i+1:]))
@@ -162,17 +162,17 @@ func measureSnappy(b []byte, limit int64) (n int64, at int, why string) {
 		// Distance 0 wraps to the largest number, so one comparison finds both faults.
 		if distance-1 >= produced {
 			if distance == 0 {
-				return 0, start, "copy from distance 0 (S2, not Snappy)"
+				return 0, start, "a back-reference has distance 0 (S2, not Snappy)"
 			}
-			return 0, start, "copy from before the output"
+			return 0, start, "a back-reference points before the start of the output"
 		}
 		produced += length
 		if produced > declared {
-			return 0, start, "more output than declared"
+			return 0, start, "the data decompresses to more than its declared length"
 		}
 	}
 	if produced != declared {
-		return 0, i, "less output than declared"
+		return 0, i, "the data decompresses to less than its declared length"
 	}
 	return int64(produced), 0, ""
 }

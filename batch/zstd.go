@@ -85,7 +85,7 @@ func (d *Decompressor) zstdFrame(frame []byte, pos int, bound int64) error {
 	case err != nil:
 		return codecError(pos, Zstd, err.Error())
 	case n != int64(len(d.buf)-start):
-		return codecError(pos, Zstd, "more output than the blocks can hold")
+		return codecError(pos, Zstd, "the frame decompresses to more than its blocks can hold")
 	}
 	return nil
 }
@@ -103,7 +103,7 @@ type zstdMeasure struct {
 // measureZstd follows the block headers of the frame at the beginning of b.
 func measureZstd(b []byte) zstdMeasure {
 	fault := func(at int, why string) zstdMeasure { return zstdMeasure{at: at, why: why} }
-	const short = "bytes end inside a frame"
+	const short = "the data ends inside a frame"
 	if len(b) < 5 {
 		return fault(len(b), short)
 	}
@@ -186,19 +186,19 @@ func measureZstd(b []byte) zstdMeasure {
 		}
 		pos += 3
 		if here > int64(len(b)-pos) {
-			return fault(pos, "bytes end inside a block")
+			return fault(pos, "the data ends inside a block")
 		}
 		pos += int(here)
 	}
 	if checksum {
 		if len(b)-pos < 4 {
-			return fault(pos, "bytes end inside the checksum")
+			return fault(pos, "the data ends inside the checksum")
 		}
 		pos += 4
 	}
 	bound += least
 	if content != math.MaxUint64 && content > uint64(bound) {
-		return fault(5, "content size above what the blocks can hold")
+		return fault(5, "the declared content size is more than the blocks can hold")
 	}
 	return zstdMeasure{size: pos, least: least, bound: bound}
 }

@@ -158,7 +158,7 @@ func PlanCatchup(leader, follower State, from, own Extents, t Truncation) (Catch
 		c.FirstSegment, c.EmptyDeleted = first.Base, end
 	default:
 		c.Way, c.StuckAt = Stuck, end
-		c.Why = fmt.Sprintf("its log ends at %d, inside the leader's batch %d–%d: it refuses a batch that begins below its log end (UnexpectedAppendOffsetException), and the partition is marked as failed", end, first.Base, first.Last)
+		c.Why = fmt.Sprintf("its log ends at offset %d, inside the leader's batch %d–%d, so it rejects that batch (UnexpectedAppendOffsetException) and marks the partition as failed", end, first.Base, first.Last)
 		return c, nil
 	}
 	c.FetchBytes = max(from.bytes(first.Segment)-first.Position, 0)
@@ -169,7 +169,7 @@ func PlanCatchup(leader, follower State, from, own Extents, t Truncation) (Catch
 	for _, o := range from.Obstacles {
 		if o.Segment > first.Segment || o.Segment == first.Segment && o.Position >= first.Position {
 			c.Way, c.StuckAt = Stuck, max(o.Offset, end)
-			c.Why = fmt.Sprintf("%s in the leader's log: no follower gets past it", o.Why)
+			c.Why = fmt.Sprintf("the leader's log has %s, and no follower can fetch past it", o.Why)
 			c.FetchBytes -= max(from.bytes(o.Segment)-o.Position, 0)
 			break
 		}

@@ -67,7 +67,7 @@ func TestPlanCatchup(t *testing.T) {
 		{"nothing there, and the leader starts higher", state(200, 500), state(0, 0), logOf(500, 200, 400), logOf(0), 0,
 			Catchup{Way: Rebuild, Why: "its log ends at 0, below the leader's log start 200", FetchFrom: 200, FirstBatch: 200, FirstSegment: 200, LogStart: 200, FetchBytes: 3000}},
 		{"it ends inside a batch of the leader", state(0, 500), state(0, 255), leader, logOf(255, 0), 255,
-			Catchup{Way: Stuck, Why: "its log ends at 255, inside the leader's batch 250–259: it refuses a batch that begins below its log end (UnexpectedAppendOffsetException), and the partition is marked as failed", TruncateTo: 255, FetchFrom: 255, FirstBatch: 250, StuckAt: 255, KeptBytes: 2550}},
+			Catchup{Way: Stuck, Why: "its log ends at offset 255, inside the leader's batch 250–259, so it rejects that batch (UnexpectedAppendOffsetException) and marks the partition as failed", TruncateTo: 255, FetchFrom: 255, FirstBatch: 250, StuckAt: 255, KeptBytes: 2550}},
 		{"the first segment lies above the target", state(0, 500), state(300, 420), leader, logOf(420, 300), 100,
 			Catchup{Way: CatchUp, TruncateTo: 100, FetchFrom: 100, FirstBatch: 100, FirstSegment: 100, LogStart: 100, FetchBytes: 4000, DeletedSegments: []int64{300}, DeletedBytes: 1200}},
 	}

@@ -12,7 +12,7 @@ import (
 
 // ErrRoutineStart is the result of LoadReplica for a directory in a bundle in which a start has
 // nothing to mend: the broker holds what the files say.
-var ErrRoutineStart = errors.New("the bundle has no prediction for the start of this sound directory")
+var ErrRoutineStart = errors.New("the bundle has no start prediction for this directory, because it is intact")
 
 // LoadReplica is Load with the directory's lines in the checkpoint files. For a directory in a bundle it
 // returns what was predicted on the broker: outcome, offsets, epochs and actions.

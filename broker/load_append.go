@@ -40,7 +40,7 @@ func (ps *producerState) update(a *appended) error {
 // complete is completeTxn.
 func (ps *producerState) complete(e ended, file string) error {
 	if _, ok := ps.ongoing[e.first]; !ok {
-		return throw(unchecked, "IllegalArgumentException", file, "a marker at offset %d ends a transaction from offset %d, which was not begun", e.last, e.first)
+		return throw(unchecked, "IllegalArgumentException", file, "the marker at offset %d ends a transaction from offset %d, which was never started", e.last, e.first)
 	}
 	delete(ps.ongoing, e.first)
 	ps.completed[e.first] = e.last
@@ -75,7 +75,7 @@ func (l *loader) updateProducer(s *modelSegment, ps *producerState, w *walked, h
 // appendTxn is TransactionIndex.append, which makes the file if there is none.
 func (l *loader) appendTxn(s *modelSegment, last int64) error {
 	if s.hasTx && s.lastTx >= last {
-		return throw(unchecked, "IllegalArgumentException", s.name(".txnindex"), "an aborted transaction that ends at offset %d would follow one at %d", last, s.lastTx)
+		return throw(unchecked, "IllegalArgumentException", s.name(".txnindex"), "an aborted transaction that ends at offset %d would be indexed after one that ends at %d", last, s.lastTx)
 	}
 	s.lastTx, s.hasTx = last, true
 	if s.txns == nil {
@@ -168,7 +168,7 @@ func (l *loader) appendBatch(a *appended, w *walked, h *[batch.HeaderSize]byte) 
 	a.now.timestamp = int64(binary.BigEndian.Uint64(h[maxTsPos:]))
 	switch open := a.now.txnFirst != noTxn; {
 	case open && !attributes.Transactional():
-		return nil, throwAt(unchecked, "InvalidTxnStateException", w.f.name, w.Pos, "producer %d writes outside of its transaction, which is open since offset %d", a.now.id, a.now.txnFirst)
+		return nil, throwAt(unchecked, "InvalidTxnStateException", w.f.name, w.Pos, "producer %d writes a non-transactional batch while its transaction from offset %d is open", a.now.id, a.now.txnFirst)
 	case !open && attributes.Transactional():
 		a.now.txnFirst = w.Offset
 		a.started = append(a.started, w.Offset)
@@ -204,7 +204,7 @@ func (l *loader) marker(w *walked, h *[batch.HeaderSize]byte, attributes batch.A
 		return nil, invalid("a record count of %d", records)
 	}
 	if w.Size < batch.HeaderSize {
-		return nil, fatal("IllegalArgumentException", "a batch of %d bytes, less than its header", w.Size)
+		return nil, fatal("IllegalArgumentException", "a batch of %d bytes, which is smaller than a batch header", w.Size)
 	}
 	raw, err := l.whole(w)
 	if err != nil {
@@ -253,18 +253,18 @@ func (l *loader) marker(w *walked, h *[batch.HeaderSize]byte, attributes batch.A
 	case len(key) < 4:
 		return nil, invalid("a control record with a key of %d bytes", len(key))
 	case int16(binary.BigEndian.Uint16(key)) < 0:
-		return nil, invalid("a control record of a negative version")
+		return nil, invalid("a control record with a negative version")
 	}
 	kind := int16(binary.BigEndian.Uint16(key[2:]))
 	switch {
 	case kind != int16(batch.ControlAbort) && kind != int16(batch.ControlCommit):
-		return nil, fatal("IllegalArgumentException", "a control record of type %d, which ends no transaction", kind)
+		return nil, fatal("IllegalArgumentException", "a control record of type %d, which is neither COMMIT nor ABORT", kind)
 	case value == nil:
 		return nil, fatal("NullPointerException", "a transaction marker without a value")
 	case len(value) < 2:
 		return nil, fatal("BufferUnderflowException", "a transaction marker of %d bytes", len(value))
 	case int16(binary.BigEndian.Uint16(value)) < 0:
-		return nil, invalid("a transaction marker of a negative version")
+		return nil, invalid("a transaction marker with a negative version")
 	case len(value) < 6:
 		return nil, fatal("RuntimeException", "a transaction marker of %d bytes", len(value))
 	}

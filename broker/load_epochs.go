@@ -112,7 +112,7 @@ func (c *epochCache) write() error {
 	}
 	if t := d.files[epochsName+".tmp"]; t != nil {
 		delete(d.files, t.name)
-		c.l.act(Action{Action: ActDelete, File: t.name, Bytes: t.size, Why: "the new " + epochsName + " is written under this name first."})
+		c.l.act(Action{Action: ActDelete, File: t.name, Bytes: t.size, Why: "Kafka writes the new " + epochsName + " under this name first."})
 	}
 	f := d.files[epochsName]
 	if f == nil {
@@ -147,13 +147,13 @@ func (c *epochCache) changes(p *logdir.Partition) string {
 	gone, more := missing(before, c.stored), missing(c.stored, before)
 	switch {
 	case gone != "" && more != "":
-		return "it loses " + gone + " and gets " + more + "."
+		return "it loses " + gone + " and gains " + more + "."
 	case gone != "":
 		return "it loses " + gone + "."
 	case more != "":
-		return "it gets " + more + "."
+		return "it gains " + more + "."
 	}
-	return "with the same entries: Kafka writes it anew whenever its first entry does not start above the log start."
+	return "the entries stay the same; Kafka always rewrites the file if its first entry is at or below the log start."
 }
 
 // missing names up to three entries of a that are not in b.

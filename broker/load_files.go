@@ -94,7 +94,7 @@ func (d *modelDir) open(name string) (f *modelFile, created bool, err error) {
 // rename moves a file over whatever has the new name.
 func (d *modelDir) rename(f *modelFile, to string) error {
 	if d.others[to] {
-		return throw(ioException, "FileSystemException", to, "is in the way of a rename")
+		return throw(ioException, "FileSystemException", to, "already exists, so a rename fails")
 	}
 	if d.files[f.name] == f {
 		delete(d.files, f.name)
@@ -127,7 +127,7 @@ func offsetFromFileName(name string) (int64, error) {
 	}
 	n, err := strconv.ParseInt(asciiDigits(prefix), 10, 64)
 	if err != nil {
-		return 0, throw(unchecked, "NumberFormatException", name, "%q before the first dot is no offset", prefix)
+		return 0, throw(unchecked, "NumberFormatException", name, "%q before the first dot is not an offset", prefix)
 	}
 	return n, nil
 }

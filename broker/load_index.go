@@ -57,7 +57,7 @@ func (l *loader) openIndex(name string, width int64) (*modelFile, int64, error) 
 		return f, 0, nil
 	}
 	if f.size > math.MaxInt32 {
-		return nil, 0, throw(unchecked, "IllegalArgumentException", name, "%d bytes, more than can be mapped", f.size)
+		return nil, 0, throw(unchecked, "IllegalArgumentException", name, "%d bytes, which is too large to map into memory", f.size)
 	}
 	return f, f.size / width, nil
 }
@@ -217,7 +217,7 @@ func (x *offsetIndex) append(offset, position int64) error {
 	case x.entries >= maxIndexBytes/offsetEntrySize:
 		return throw(unchecked, "IllegalArgumentException", x.f.name, "the index is full")
 	case x.entries > 0 && offset <= x.lastOffset:
-		return throw(invalidOffset, "InvalidOffsetException", x.f.name, "offset %d would follow %d", offset, x.lastOffset)
+		return throw(invalidOffset, "InvalidOffsetException", x.f.name, "offset %d is out of order after %d", offset, x.lastOffset)
 	}
 	x.f.offsets.entries = append(x.f.offsets.entries, offsetEntry{int32(offset - x.base), int32(position)})
 	x.entries++
@@ -312,14 +312,14 @@ func (x *timeIndex) maybeAppend(timestamp, offset int64, skipFullCheck bool) err
 	case !skipFullCheck && x.entries >= most-1:
 		return throw(unchecked, "IllegalArgumentException", x.f.name, "the time index is full")
 	case x.entries > 0 && offset < x.lastOffset:
-		return throw(invalidOffset, "InvalidOffsetException", x.f.name, "offset %d would follow %d", offset, x.lastOffset)
+		return throw(invalidOffset, "InvalidOffsetException", x.f.name, "offset %d is out of order after %d", offset, x.lastOffset)
 	case x.entries > 0 && timestamp < x.lastTimestamp:
-		return throw(unchecked, "IllegalStateException", x.f.name, "timestamp %d would follow %d", timestamp, x.lastTimestamp)
+		return throw(unchecked, "IllegalStateException", x.f.name, "timestamp %d is out of order after %d", timestamp, x.lastTimestamp)
 	case timestamp <= x.lastTimestamp:
 		return nil
 	}
 	if rel := offset - x.base; rel < 0 || rel > math.MaxInt32 {
-		return throw(unchecked, "IndexOffsetOverflowException", x.f.name, "offset %d does not fit", offset)
+		return throw(unchecked, "IndexOffsetOverflowException", x.f.name, "offset %d does not fit in the index", offset)
 	}
 	if !x.f.isBuilt { // entries that were there stay, and are not looked at again
 		x.f.isBuilt, x.f.times = true, nil

@@ -175,7 +175,7 @@ func (l *loader) removeTemporary() (swaps []string, err error) {
 	for _, name := range l.dir.list() {
 		switch {
 		case strings.HasSuffix(name, ".deleted") && !strings.HasSuffix(name, ".checkpoint.deleted"):
-			l.remove(name, "it was set aside by an earlier deletion, and a start removes such files at once.")
+			l.remove(name, "it was already marked for deletion, and a start removes such files immediately.")
 		case strings.HasSuffix(name, ".cleaned"):
 			base, err := offsetFromFileName(name)
 			if err != nil {
@@ -199,11 +199,11 @@ func (l *loader) removeTemporary() (swaps []string, err error) {
 	}
 	for _, name := range swaps {
 		if !slices.Contains(valid, name) {
-			l.remove(name, "a .cleaned file at or below its offset shows that the cleaner, or a split, was interrupted before its output was complete.")
+			l.remove(name, "a .cleaned file at or below its offset shows that a compaction or a split did not finish.")
 		}
 	}
 	for _, name := range cleaned {
-		l.remove(name, "it is output of the cleaner, or of a split, that was interrupted.")
+		l.remove(name, "it is left from an interrupted compaction or split.")
 	}
 	return valid, nil
 }
@@ -235,7 +235,7 @@ func (l *loader) swapIn(swaps []string) error {
 			continue
 		}
 		if base, err := offsetFromFileName(name); err == nil && base >= least && base < most {
-			l.remove(name, "a complete swap replaces what begins in offsets "+itoa(least)+"–"+itoa(most-1)+".")
+			l.remove(name, "a complete .swap file replaces the segments that start in offsets "+itoa(least)+"–"+itoa(most-1)+".")
 			if n := len(l.out.Actions); n > 0 {
 				l.out.Actions[n-1].Replaced = true
 			}
@@ -250,10 +250,10 @@ func (l *loader) swapIn(swaps []string) error {
 		if old := l.dir.files[final]; old != nil && strings.HasSuffix(final, ".log") {
 			from, to := l.offsetsBehind(old, 0)
 			l.act(Action{Action: ActDelete, File: final, From: from, ToOffset: to, Bytes: old.size,
-				Why: "the .swap file takes its name, though it ends before the last entry of its index: it was cut short."})
+				Why: "the .swap file replaces it, although the .swap file is truncated (it ends before its last index entry)."})
 		}
 		if l.dir.rename(f, final) == nil { // File.renameTo says nothing when it fails
-			l.act(Action{Action: ActRename, File: name, To: final, Why: "it is complete output of the cleaner, or of a split."})
+			l.act(Action{Action: ActRename, File: name, To: final, Why: "it is the finished output of a compaction or a split."})
 		}
 	}
 	return nil
@@ -270,7 +270,7 @@ func (l *loader) loadSegmentFiles() error {
 				return err
 			}
 			if !l.dir.exists(segmentName(base, ".log")) {
-				l.remove(name, "there is no "+segmentName(base, ".log")+" to it.")
+				l.remove(name, "there is no "+segmentName(base, ".log")+" for it.")
 			}
 		case strings.HasSuffix(name, ".log"):
 			base, err := offsetFromFileName(name)
@@ -297,9 +297,9 @@ func (l *loader) loadSegment(base int64) error {
 			return err
 		}
 		if missing {
-			l.act(Action{Action: ActRebuildIndex, File: s.name(".index"), Why: "it is missing, so that Kafka reads its whole segment, whatever the recovery point."})
+			l.act(Action{Action: ActRebuildIndex, File: s.name(".index"), Why: "it is missing, so Kafka recovers the entire segment, regardless of the recovery point."})
 		} else {
-			l.act(Action{Action: ActRebuildTxnIndex, File: s.name(".txnindex"), Why: "Kafka refuses it, and reads its whole segment: " + err.(*thrown).what + "."})
+			l.act(Action{Action: ActRebuildTxnIndex, File: s.name(".txnindex"), Why: "it is invalid, so Kafka recovers the entire segment: " + err.(*thrown).what + "."})
 		}
 		l.epochsInRecovery = !l.in.Version.Before(3, 0)
 		if _, err := l.recoverSegment(s); err != nil {

@@ -156,9 +156,9 @@ func (ps *producerState) truncateAndReload(logStart, logEnd int64) error {
 	for _, o := range ps.offsets() {
 		switch {
 		case o > logEnd:
-			ps.drop(o, "recovery has got to offset "+itoa(logEnd)+", and snapshots above that are dropped.")
+			ps.drop(o, "recovery has reached offset "+itoa(logEnd)+", and snapshots above that are dropped.")
 		case o <= logStart:
-			ps.drop(o, "it is of offset "+itoa(o)+", not above the log start "+itoa(logStart)+".")
+			ps.drop(o, "it is for offset "+itoa(o)+", which is not above the log start "+itoa(logStart)+".")
 		}
 	}
 	if logEnd == ps.mapEnd {
@@ -202,7 +202,7 @@ func (ps *producerState) read(name string) (refused string, err error) {
 		return "", throw(ioException, "NoSuchFileException", name, "is missing")
 	}
 	if f.broken {
-		return "the rest of a longer file follows it", nil
+		return "it has extra bytes left from a longer file", nil
 	}
 	take := func(p producer) {
 		if p.txnFirst < 0 {
@@ -364,7 +364,7 @@ func (l *loader) replay(ps *producerState, s *modelSegment, start, stop int64) e
 		return err
 	}
 	if stop < at.pos {
-		return throwAt(unchecked, "IllegalArgumentException", s.log.name, at.pos, "offset %d is found behind the end of what is to be read, position %d", start, stop)
+		return throwAt(unchecked, "IllegalArgumentException", s.log.name, at.pos, "offset %d is past the end of the range to read, position %d", start, stop)
 	}
 	return l.loadProducers(ps, s.log, at.pos, min(stop, s.log.size))
 }

@@ -16,7 +16,7 @@ func (l *loader) recoverSegment(s *modelSegment) (cut int64, err error) {
 	if err := l.rebuildProducers(ps, l.in.LogStart, s.base, false); err != nil {
 		return 0, err
 	}
-	l.act(Action{Action: ActRecover, File: s.log.name, Why: "size and CRC of every batch are checked, and the indexes built anew."})
+	l.act(Action{Action: ActRecover, File: s.log.name, Why: "Kafka checks the size and CRC of every batch, and rebuilds the indexes."})
 	if cut, err = l.recoverBatches(s, ps); err != nil {
 		return 0, err
 	}
@@ -36,7 +36,7 @@ func (l *loader) recoverLog() (end, recoveryPoint int64, err error) {
 			return 0, 0, err
 		}
 		if kept = end >= l.in.LogStart; !kept {
-			why := "the log ends at offset " + itoa(end) + ", below the log start " + itoa(l.in.LogStart) + " that log-start-offset-checkpoint says."
+			why := "the log ends at offset " + itoa(end) + ", below the log start offset " + itoa(l.in.LogStart) + " in log-start-offset-checkpoint."
 			all := l.segments
 			l.segments = nil
 			for _, s := range all {
@@ -79,7 +79,7 @@ func (l *loader) recoverUnflushed() error {
 	for i, s := range unflushed {
 		cut, err := l.recoverSegment(s)
 		if throws(err, invalidOffset, ioException) {
-			cut, err = l.truncateTo(s, s.base, &thrown{what: "Kafka gives the segment up (" + err.Error() + ") and empties it"})
+			cut, err = l.truncateTo(s, s.base, &thrown{what: "Kafka cannot recover the segment (" + err.Error() + ") and empties it"})
 		}
 		if err != nil {
 			return err
@@ -91,7 +91,7 @@ func (l *loader) recoverUnflushed() error {
 			return err
 		}
 		rest := unflushed[i+1:]
-		why := s.log.name + " was cut, so that nothing behind it is kept."
+		why := s.log.name + " was truncated, so Kafka deletes all later segments."
 		for _, r := range rest {
 			l.segments = slices.DeleteFunc(l.segments, func(x *modelSegment) bool { return x == r })
 		}

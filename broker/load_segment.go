@@ -39,10 +39,10 @@ func (l *loader) openSegment(base int64, suffix string) (*modelSegment, error) {
 		return nil, err
 	}
 	if created {
-		l.act(Action{Action: ActCreateSegment, File: s.log.name, Why: "there is no " + s.log.name + ": Kafka makes an empty one."})
+		l.act(Action{Action: ActCreateSegment, File: s.log.name, Why: "there is no " + s.log.name + ", so Kafka creates an empty one."})
 	}
 	if s.log.size > math.MaxInt32 {
-		return nil, throw(unchecked, "KafkaException", s.log.name, "%d bytes, more than a segment may have", s.log.size)
+		return nil, throw(unchecked, "KafkaException", s.log.name, "%d bytes, which exceeds the maximum segment size", s.log.size)
 	}
 	if name := s.name(".txnindex"); l.dir.exists(name) {
 		if s.txns, _, err = l.dir.open(name); err != nil {
@@ -64,7 +64,7 @@ func (l *loader) sanityCheck(s *modelSegment, newTimeIndex bool) error {
 			return err
 		}
 		x.f.resize(0)
-		l.act(Action{Action: ActCreateTimeIndex, File: x.f.name, Why: "it is missing: Kafka makes an empty one, and fills it only where it reads the whole segment."})
+		l.act(Action{Action: ActCreateTimeIndex, File: x.f.name, Why: "it is missing, so Kafka creates an empty one, which it fills only if it recovers the segment."})
 	}
 	return l.checkTxnIndex(s)
 }
@@ -79,7 +79,7 @@ func (l *loader) checkTxnIndex(s *modelSegment) error {
 	}
 	return l.eachTxn(s, func(t segment.AbortedTxn) (bool, error) {
 		if t.LastOffset < s.base {
-			return false, throwAt(corruptIndex, "CorruptIndexException", s.txns.name, t.Pos(), "an aborted transaction ends at offset %d, below the segment's %d", t.LastOffset, s.base)
+			return false, throwAt(corruptIndex, "CorruptIndexException", s.txns.name, t.Pos(), "an aborted transaction ends at offset %d, below the segment's base offset %d", t.LastOffset, s.base)
 		}
 		return true, nil
 	})
@@ -97,7 +97,7 @@ func (l *loader) eachTxn(s *modelSegment, visit func(segment.AbortedTxn) (bool, 
 			return err
 		}
 		if l.in.Version.RefusesTxnEntry(&t) {
-			return throwAt(unchecked, "KafkaException", s.txns.name, t.Pos(), "an entry of version %d", t.Version)
+			return throwAt(unchecked, "KafkaException", s.txns.name, t.Pos(), "an entry has the unknown version %d", t.Version)
 		}
 		if more, err := visit(t); err != nil || !more {
 			return err

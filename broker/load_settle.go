@@ -42,10 +42,10 @@ func (l *loader) settle(logStart, end, recoveryPoint int64) error {
 	case l.p.State == logdir.Stray:
 		out.Outcome = BecomesStray
 	case !id && !l.in.KeepStray && l.in.Version.Before(3, 8) && !l.in.Version.Before(3, 7):
-		return throw(unchecked, "RuntimeException", topicName, "is missing: 3.7 does not start without a topic id")
+		return throw(unchecked, "RuntimeException", topicName, "is missing, and Kafka 3.7 does not start without a topic id")
 	case !id && !l.in.KeepStray && !l.in.Version.Before(3, 8):
 		out.Outcome = BecomesStray
-		l.act(Action{Action: ActRenameStray, File: "", Why: topicName + " is missing, so that the broker does not know whose the directory is: it is renamed to -stray and never served."})
+		l.act(Action{Action: ActRenameStray, File: "", Why: topicName + " is missing, so the broker does not know the topic id. It renames the directory to -stray and never serves it."})
 	}
 	return nil
 }

@@ -25,7 +25,7 @@ func (l *loader) splitting(part func() error) error {
 			return err
 		}
 	}
-	return throw(unchecked, "endless loop", "", "segments are split again and again: the start does not end")
+	return throw(unchecked, "endless loop", "", "Kafka splits segments again and again, so the start never finishes")
 }
 
 // split is LocalLog.splitOverflowedSegment: batches are copied into new segments, each as long as
@@ -36,7 +36,7 @@ func (l *loader) split(s *modelSegment) error {
 		return err
 	}
 	if !yes {
-		return throw(unchecked, "IllegalArgumentException", s.log.name, "a batch lies out of the segment's range of offsets, and the last batch does not: Split operation is only permitted for segments with overflow")
+		return throw(unchecked, "IllegalArgumentException", s.log.name, "a batch before the last one is outside the segment's offset range: Split operation is only permitted for segments with overflow")
 	}
 	l.out.ScanBytes += s.log.size
 	var parts []*modelSegment
@@ -175,7 +175,7 @@ func (l *loader) replace(old *modelSegment, parts []*modelSegment) error {
 			if f != old.log {
 				gone.Bytes = f.size
 				gone.From, gone.ToOffset = l.offsetsBehind(f, 0)
-				gone.Why = "a segment that " + name + " was split into takes its name."
+				gone.Why = "it is replaced by one of the segments that " + name + " was split into."
 			}
 			l.act(gone)
 		}
@@ -218,7 +218,7 @@ type tooLarge struct {
 
 func (e *tooLarge) Error() string {
 	if e.what != "" {
-		return fmt.Sprintf("%s: %d %s, more than kafsck keeps: what Kafka does is not known", e.file, e.size, e.what)
+		return fmt.Sprintf("%s has %d %s, which exceeds kafsck's limit, so the start cannot be predicted", e.file, e.size, e.what)
 	}
-	return fmt.Sprintf("%s: %d bytes at position %d, more than the %d that kafsck holds: what Kafka does is not known", e.file, e.size, e.pos, segment.MaxRaw)
+	return fmt.Sprintf("%s: %d bytes at position %d exceed kafsck's limit of %d, so the start cannot be predicted", e.file, e.size, e.pos, segment.MaxRaw)
 }

@@ -16,8 +16,8 @@ func (s *starter) dir(ld *logdir.LogDir) *StartedDir {
 	if s.opt.Clean != nil {
 		d.Clean = *s.opt.Clean
 	}
-	s.checkpoint(d, ld.RecoveryPoints, "every recovery point counts as 0, so that an unclean start recovers every segment")
-	s.checkpoint(d, ld.LogStarts, "every log starts at its first segment, so that records below a log start offset come back")
+	s.checkpoint(d, ld.RecoveryPoints, "every recovery point counts as 0, so an unclean start recovers every segment")
+	s.checkpoint(d, ld.LogStarts, "every log starts at its first segment, so records below a log start offset come back")
 	return d
 }
 
@@ -28,10 +28,10 @@ func (s *starter) checkpoint(d *StartedDir, f *logdir.CheckpointFile, means stri
 	if f == nil || f.Malformed == nil {
 		return
 	}
-	d.Ignored = append(d.Ignored, fmt.Sprintf("%s is refused (%s): %s", f.File.Name, f.Malformed, means))
+	d.Ignored = append(d.Ignored, fmt.Sprintf("%s is malformed (%s): %s", f.File.Name, f.Malformed, means))
 	if s.ioError(f.Malformed) {
 		d.failed = true
-		d.offline(f.File.Path, "%s is refused: %s", f.File.Name, f.Malformed)
+		d.offline(f.File.Path, "%s is malformed: %s", f.File.Name, f.Malformed)
 	}
 }
 
@@ -44,7 +44,7 @@ func (s *starter) highWatermarks(d *StartedDir) {
 	}
 	for _, sp := range d.Partitions {
 		if st := sp.Partition.State; (st == logdir.Live || st == logdir.Future) && sp.Loaded != nil && sp.Loaded.Outcome == OK {
-			d.offline(f.File.Path, "%s is refused, so that no replica here can become leader or follower: %s", f.File.Name, f.Malformed)
+			d.offline(f.File.Path, "%s is malformed, so no replica in this directory can become leader or follower: %s", f.File.Name, f.Malformed)
 			return
 		}
 	}
@@ -54,7 +54,7 @@ func (s *starter) highWatermarks(d *StartedDir) {
 // if no topic is compacted (LogCleanerManager.allCleanerCheckpoints).
 func (s *starter) cleanerOffsets(d *StartedDir) {
 	if f := d.LogDir.CleanerOffsets; f != nil && f.Malformed != nil && s.ioError(f.Malformed) && s.out.Outcome != BrokerAborts {
-		d.offline(f.File.Path, "%s is refused: %s", f.File.Name, f.Malformed)
+		d.offline(f.File.Path, "%s is malformed: %s", f.File.Name, f.Malformed)
 	}
 }
 
@@ -77,7 +77,7 @@ func (s *starter) names() {
 		check := func(shown, name string) {
 			if _, err := logdir.ParseDirName(name); err != nil {
 				d.Reached = false
-				s.abort(shown, "the name of this directory is no partition's (KafkaException: %s)", err)
+				s.abort(shown, "this directory is not named TOPIC-PARTITION (KafkaException: %s)", err)
 			}
 		}
 		for _, f := range d.LogDir.Unknown {
@@ -147,7 +147,7 @@ func (s *starter) member(sp *StartedPartition) string {
 	case TopicGone:
 		return "no topic in the cluster metadata has its topic id"
 	case Unassigned:
-		return "by the cluster metadata this broker has no replica of it"
+		return "the cluster metadata does not assign this partition to this broker"
 	}
 	return ""
 }
@@ -175,7 +175,7 @@ func (s *starter) duplicates() {
 			}
 			k := key{n.Topic, n.Partition, n.State == logdir.Future}
 			if other := seen[k]; other != nil {
-				s.abort(sp.Partition.Dir, "%s is a directory of the same partition, and both are live (IllegalStateException: Duplicate log directories found)", other.Dir)
+				s.abort(sp.Partition.Dir, "%s is a second directory for the same partition (IllegalStateException: Duplicate log directories found)", other.Dir)
 				continue
 			}
 			seen[k] = sp.Partition
@@ -254,15 +254,15 @@ func (s *starter) refusals(d *StartedDir) {
 		case sp.Loaded.Outcome == BecomesStray && sp.Partition.State != logdir.Stray:
 			why = "it would be renamed to -stray"
 		case sp.Loaded.readsUnstable && (sp.Loaded.Outcome == OK || sp.Loaded.Outcome == BecomesStray):
-			why = "a transaction in it is not completed, and its first record is looked up"
+			why = "Kafka has to look up the first record of an unfinished transaction in it"
 		default:
 			continue
 		}
 		switch {
 		case d.failed:
-			s.abort(sp.Partition.Dir, "%s, and its log directory has failed already over a checkpoint file (KafkaStorageException: The log dir is already offline)", why)
+			s.abort(sp.Partition.Dir, "%s, but a bad checkpoint file has already taken its log directory offline (KafkaStorageException: The log dir is already offline)", why)
 		case reported != nil:
-			s.out.Order = fmt.Sprintf("the broker aborts if it loads %s after %s: %s, and the log directory has failed by then (KafkaStorageException: The log dir is already offline)", sp.Partition.Dir, reported.Partition.Dir, why)
+			s.out.Order = fmt.Sprintf("the broker aborts if it loads %s after %s: %s, but the log directory is offline by then (KafkaStorageException: The log dir is already offline)", sp.Partition.Dir, reported.Partition.Dir, why)
 		}
 	}
 }

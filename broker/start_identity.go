@@ -41,7 +41,7 @@ func (s *starter) identity() {
 			continue // a failed read; told by the discovery
 		case refusedMeta(ld):
 			d.Reached, d.Marker = false, false // for LogManager it is offline from the beginning (initialOfflineDirs)
-			d.offline(ld.MetaFile.Path, "meta.properties is refused: %s", ld.Meta.Malformed)
+			d.offline(ld.MetaFile.Path, "meta.properties is malformed: %s", ld.Meta.Malformed)
 			continue
 		}
 		parsed++
@@ -89,12 +89,12 @@ func (s *starter) metadataIdentity() {
 		switch {
 		case !refusedMeta(d.LogDir):
 		case d == home:
-			s.abort(d.LogDir.MetaFile.Path, "it is refused (%s), and lies in the metadata log directory (RuntimeException: Encountered I/O error in metadata log directory)", d.LogDir.Meta.Malformed)
+			s.abort(d.LogDir.MetaFile.Path, "it is malformed (%s) and is in the metadata log directory (RuntimeException: Encountered I/O error in metadata log directory)", d.LogDir.Meta.Malformed)
 			if !sure {
-				s.out.Order = fmt.Sprintf("the broker starts without %s, if its metadata.log.dir is another directory: there is no __cluster_metadata-0 in any", d.LogDir.Path)
+				s.out.Order = fmt.Sprintf("the broker starts without %s if metadata.log.dir is another directory; no directory has a __cluster_metadata-0 to show which one it is", d.LogDir.Path)
 			}
 		case !sure:
-			s.out.Order = fmt.Sprintf("the broker aborts if %s is its metadata log directory (metadata.log.dir, or else the first of log.dirs): there is no __cluster_metadata-0 in any", d.LogDir.Path)
+			s.out.Order = fmt.Sprintf("the broker aborts if %s is its metadata log directory (metadata.log.dir, or else the first of log.dirs); no directory has a __cluster_metadata-0 to show which one it is", d.LogDir.Path)
 		}
 	}
 }
@@ -117,13 +117,13 @@ func (s *starter) compareIDs(ids []metaIn, zk bool) {
 		_, firstNamed := first.Properties["cluster.id"]
 		switch {
 		case !hasNode && !zk:
-			s.abort(at, "it names no node.id (RuntimeException: node ID not found)")
+			s.abort(at, "it has no node.id (RuntimeException: node ID not found)")
 		case !named && !zk:
-			s.abort(at, "it names no cluster.id (RuntimeException: cluster ID not found)")
+			s.abort(at, "it has no cluster.id (RuntimeException: cluster ID not found)")
 		case i > 0 && named && firstNamed && m.ClusterID != first.ClusterID:
-			s.abort(at, "its cluster.id %s is not that of %s, %s (Invalid cluster.id)", m.ClusterID, ids[0].ld.MetaFile.Path, first.ClusterID)
+			s.abort(at, "it has cluster.id %s, but %s has %s (Invalid cluster.id)", m.ClusterID, ids[0].ld.MetaFile.Path, first.ClusterID)
 		case i > 0 && m.HasNodeID && first.HasNodeID && m.NodeID != first.NodeID:
-			s.abort(at, "its node.id %d is not that of %s, %d (Stored node id doesn't match)", m.NodeID, ids[0].ld.MetaFile.Path, first.NodeID)
+			s.abort(at, "it has node.id %d, but %s has %d (Stored node id doesn't match)", m.NodeID, ids[0].ld.MetaFile.Path, first.NodeID)
 		}
 		if x.uuid == "" || s.opt.Version.Before(3, 7) {
 			continue
@@ -133,7 +133,7 @@ func (s *starter) compareIDs(ids []metaIn, zk bool) {
 			s.abort(at, "its directory.id %s is reserved (Invalid reserved directory ID)", x.uuid)
 		}
 		if other := seen[id]; other != nil {
-			s.abort(at, "it has the directory.id of %s, %s (Duplicate directory ID)", other.MetaFile.Path, x.uuid)
+			s.abort(at, "it has the same directory.id as %s, %s (Duplicate directory ID)", other.MetaFile.Path, x.uuid)
 		}
 		seen[id] = cmp.Or(seen[id], x.ld)
 	}

@@ -17,7 +17,7 @@ import (
 
 // errIncomplete is the error of a directory that could not be listed to its end: what is missing may
 // be what matters.
-var errIncomplete = errors.New("not everything in the directory could be listed")
+var errIncomplete = errors.New("the directory could not be listed completely")
 
 // metadata opens __cluster_metadata-0 and reads quorum-state, which a broker does before it looks at
 // any partition. The metadata log is always recovered from its first segment, and any exception ends
@@ -56,15 +56,15 @@ func (s *starter) metadata(ctx context.Context) error {
 			sp.Loaded.Actions = append(sp.Loaded.Actions, write)
 			sp.Loaded.relist([]Action{write})
 		case p.HasTopicID && p.TopicID != metadataTopicID && sp.Loaded.Outcome == OK:
-			s.beforeLogs(p.MetaFile.Path, "it names the topic id %s, and the metadata log has %s (InconsistentTopicIdException)", p.TopicID, metadataTopicID)
+			s.beforeLogs(p.MetaFile.Path, "it has the topic id %s, but the metadata log needs %s (InconsistentTopicIdException)", p.TopicID, metadataTopicID)
 		}
 		if sp.Loaded.Outcome != OK {
-			s.beforeLogs(p.Dir, "the metadata log does not open: %s", sp.Loaded.Why)
+			s.beforeLogs(p.Dir, "the metadata log cannot be opened: %s", sp.Loaded.Why)
 		} else {
 			s.snapshots(p, sp.Loaded)
 		}
 		if q := p.QuorumState; q != nil && q.Malformed != nil {
-			s.beforeLogs(p.QuorumStateFile.Path, "quorum-state is refused: %s", q.Malformed)
+			s.beforeLogs(p.QuorumStateFile.Path, "quorum-state is malformed: %s", q.Malformed)
 		}
 	}
 	return nil
@@ -116,7 +116,7 @@ func (s *starter) snapshots(p *logdir.Partition, l *Loaded) {
 		}
 		x, err := snapshotID(f.Name)
 		if err != nil {
-			s.beforeLogs(f.Path, "the name is no snapshot's: %s", err)
+			s.beforeLogs(f.Path, "not a valid snapshot name: %s", err)
 			return
 		}
 		x.file = f
@@ -128,7 +128,7 @@ func (s *starter) snapshots(p *logdir.Partition, l *Loaded) {
 	}
 	slices.SortFunc(kept, older)
 	if l.LogStartOffset > 0 && (len(kept) == 0 || kept[len(kept)-1].offset < l.LogStartOffset) {
-		s.beforeLogs(p.Dir, "the metadata log begins at offset %d and no snapshot reaches it (IllegalStateException: Inconsistent snapshot state)", l.LogStartOffset)
+		s.beforeLogs(p.Dir, "the metadata log starts at offset %d and no snapshot covers the earlier offsets (IllegalStateException: Inconsistent snapshot state)", l.LogStartOffset)
 		return
 	}
 	for _, x := range removed {
@@ -154,7 +154,7 @@ func (s *starter) snapshots(p *logdir.Partition, l *Loaded) {
 		restart(l, newest)
 		for _, x := range kept {
 			if x.offset < newest.offset {
-				forget := Action{Action: ActMarkDeleted, File: x.file.Name, To: x.file.Name + ".deleted", Bytes: max(x.file.Size, 0), Why: "the log was cut before the newest snapshot"}
+				forget := Action{Action: ActMarkDeleted, File: x.file.Name, To: x.file.Name + ".deleted", Bytes: max(x.file.Size, 0), Why: "the log ends before the newest snapshot"}
 				l.Actions = append(l.Actions, forget)
 				l.relist([]Action{forget})
 			}
@@ -191,8 +191,8 @@ func restart(l *Loaded, x snapshot) {
 	l.Segments = []LoadedSegment{{Base: x.offset}}
 	l.LogStartOffset, l.LogEndOffset, l.RecoveryPoint, l.Epochs = x.offset, x.offset, x.offset, nil
 	l.EpochFileRewritten = true
-	l.Actions = append(l.Actions, Action{Action: ActCreateSegment, File: fmt.Sprintf("%020d.log", x.offset), Why: "the log begins anew at the end of the snapshot"},
-		Action{Action: ActRewriteEpochs, File: "leader-epoch-checkpoint", Why: "no epoch of the log is left"})
+	l.Actions = append(l.Actions, Action{Action: ActCreateSegment, File: fmt.Sprintf("%020d.log", x.offset), Why: "a new log starts at the end of the snapshot"},
+		Action{Action: ActRewriteEpochs, File: "leader-epoch-checkpoint", Why: "the old log is gone, and so are its epochs"})
 	l.relist(l.Actions[loaded:])
 }
 
@@ -238,15 +238,15 @@ const partitionMetadataSize = 43
 // snapshotID reads the end offset and the epoch of D20-D10 (Snapshots.parse).
 func snapshotID(name string) (snapshot, error) {
 	if len(name) < 31 {
-		return snapshot{}, fmt.Errorf("%q is shorter than an offset and an epoch", name)
+		return snapshot{}, fmt.Errorf("%q is too short to contain an offset and an epoch", name)
 	}
 	offset, err := strconv.ParseInt(name[:20], 10, 64)
 	if err != nil {
-		return snapshot{}, fmt.Errorf("%q is no offset", name[:20])
+		return snapshot{}, fmt.Errorf("%q is not an offset", name[:20])
 	}
 	epoch, err := strconv.ParseInt(name[21:31], 10, 32)
 	if err != nil {
-		return snapshot{}, fmt.Errorf("%q is no epoch", name[21:31])
+		return snapshot{}, fmt.Errorf("%q is not an epoch", name[21:31])
 	}
 	return snapshot{offset: offset, epoch: int32(epoch)}, nil
 }

@@ -38,7 +38,7 @@ func ParseVersion(s string) (Version, error) {
 	return v, nil
 }
 
-var errRelease = errors.New("want a release of Kafka from 0.8 on, such as 3.9")
+var errRelease = errors.New("expected a Kafka release of 0.8 or later, such as 3.9")
 
 // lastMinor is the newest minor release of each major one.
 var lastMinor = map[int]int{0: 11, 1: 1, 2: 8, 3: 9, 4: Latest.Minor}

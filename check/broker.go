@@ -56,7 +56,8 @@ func metadataTwice(b *logdir.Broker, s Subject) []finding.Finding {
 		f.Evidence = append(f.Evidence, finding.About(p.Dir, ": %s, %s", words.Count(len(p.Segments), "segment", "segments"), words.Count(len(p.Snapshots), "snapshot", "snapshots")))
 	}
 	f.Kafka = "Refuses to start with a second metadata log (Found unexpected metadata location)."
-	f.Next = "kafsck history shows what each holds. Keep the one in metadata.log.dir (default: the first of log.dirs) if it is newer, and move the other out of the log directory."
+	f.Next = "kafsck history shows what each directory contains. If the one in metadata.log.dir (default: the first of log.dirs) is newer, keep it and " +
+		"move the other out of the log directory."
 	return []finding.Finding{f}
 }
 
@@ -166,7 +167,7 @@ func clusterIDs(c *logdir.Case, match Match) []finding.Finding {
 	// The fewest are the odd ones.
 	slices.SortStableFunc(all, func(a, b holder) int { return cmp.Compare(counts[a.cluster], counts[b.cluster]) })
 	at := Subject{Broker: all[0].broker}.At(all[0].meta.Path)
-	f := raise(finding.ClusterIDMismatch, damage, at, fmt.Sprintf("brokers with replicas of %s name %d different clusters", words.Count(n, "common topic", "common topics"), len(counts)))
+	f := raise(finding.ClusterIDMismatch, damage, at, fmt.Sprintf("brokers that share %s have %d different cluster ids", words.Count(n, "common topic", "common topics"), len(counts)))
 	for _, h := range all[:min(len(all), maxExamples)] {
 		f.Evidence = append(f.Evidence, finding.About(h.meta.Path, ": cluster.id=%s", h.cluster))
 	}
@@ -204,7 +205,7 @@ func topicIDs(c *logdir.Case, match Match, known func(string) bool) []finding.Fi
 		})
 		odd := list[0]
 		at := Subject{Partition: odd.Name(), TopicID: odd.TopicID.String(), Broker: odd.LogDir.Broker.String()}.At(odd.MetaFile.Path)
-		f := raise(finding.TopicIDMismatch, damage, at, fmt.Sprintf("directories of topic %s carry %d different topic ids", k.topic, len(byID)))
+		f := raise(finding.TopicIDMismatch, damage, at, fmt.Sprintf("directories of topic %s have %d different topic ids", k.topic, len(byID)))
 		seen := map[string]bool{}
 		for _, p := range list {
 			if id := p.TopicID.String(); !seen[id] && len(f.Evidence) < maxExamples {

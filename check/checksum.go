@@ -51,7 +51,7 @@ func explainChecksum(l *replica.Log, a *replica.Anomaly, raw []byte) {
 	}
 	switch {
 	case ok:
-		a.Detail = fmt.Sprintf("one flipped bit explains it: position %d, bit %d of %s", a.Position+flip.Position, flip.Bit, describeFlip(raw, flip))
+		a.Detail = fmt.Sprintf("a single flipped bit explains the mismatch: position %d, bit %d of %s", a.Position+flip.Position, flip.Bit, describeFlip(raw, flip))
 		return
 	case len(raw) < batch.HeaderSize:
 		return
@@ -65,7 +65,7 @@ func explainChecksum(l *replica.Log, a *replica.Anomaly, raw []byte) {
 		l.Anomalies.Counts[a.Kind]++
 		a.Want, a.Got = "magic 2", fmt.Sprintf("magic %d at position %d", v.Magic, a.Position+16)
 	case whole && v.Size() != int64(len(raw)):
-		a.Detail = fmt.Sprintf("the length field at position %d is wrong, the rest is intact", a.Position+8)
+		a.Detail = fmt.Sprintf("the length field at position %d is wrong; the rest of the batch is intact", a.Position+8)
 		a.Want, a.Got = fmt.Sprint(len(raw)-batch.LogOverhead), fmt.Sprint(v.Length)
 	}
 }

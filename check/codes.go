@@ -145,12 +145,14 @@ const (
 
 // Texts that several rows share.
 const (
-	metadataFromQuorum = "the cluster metadata come from the quorum, never from an edited file"
-	noDonor            = "no other replica among the inputs has the missing offsets with the same batches on both sides"
-	writtenThisWay     = "the batch passes its CRC, so it was written this way"
-	chooseCopy         = "you must choose which copy to keep: export first"
+	metadataFromQuorum = "the node must fetch the cluster metadata from the quorum; kafsck does not edit it"
+	noDonor            = "no other replica among the inputs has the missing offsets and also matches the batches before and after them"
+	writtenThisWay     = "the batch has a valid CRC, so it was written this way"
+	chooseCopy         = "you must choose which replica to keep; export the records first"
 
-	moreCopies = "kafsck salvage takes any part of them from any copy, including files that were set aside. If you have another copy of the partition, add it to the PATHs and plan again."
-	saveAround = "Save the records around it (kafsck dump --records) before this broker starts after an unclean shutdown. kafsck diff shows what the other replicas have there."
-	idOutside  = "The topic id is the same in all partitions of the topic, on all brokers: give one more of them, or the directory of a controller, and plan again."
+	moreCopies = "kafsck salvage can combine intact records from all copies, including .deleted files and leftover directories. " +
+		"If you have another copy of the partition, add it to the PATHs and plan again."
+	saveAround = "Save the records around the damage (kafsck dump --records) before this broker starts after an unclean shutdown. " +
+		"kafsck diff shows what the other replicas have at these offsets."
+	idOutside = "All partitions of a topic have the same topic id. Add another partition of the topic, or a controller's directory, to the PATHs and plan again."
 )

@@ -5,19 +5,21 @@ import "kafsck/finding"
 // logCodes are about the segments of one log as a whole.
 var logCodes = []Code{
 	{Code: finding.InterruptedSwap, Plan: warning, Normal: true, Scope: ScopeReplica, Severities: severities(note, warning, loss),
-		When:           "loss if the next start deletes originals that extend beyond the swap; a warning if a complete swap remains despite a clean shutdown marker",
-		Meaning:        "The replacement of segments by cleaned or split ones did not finish: .cleaned, .swap or .deleted files remain.",
-		How:            "A kill or a crash while the cleaner, or a start that splits a segment, was renaming files: normal. With a clean shutdown marker, someone else renamed or copied them.",
-		Kafka:          "Any .cleaned file invalidates the swap: that file and the .swap files at or above it are deleted, and the originals stay. Otherwise every other file whose name is in the range of the .swap files is deleted, and the .swap files get their final names. A start takes the end of the range from the last entry of the .swap's index, so a truncated .swap is treated as complete.",
+		When:    "loss if the next start deletes original segments that extend beyond the .swap files; a warning if complete .swap files remain after a clean shutdown",
+		Meaning: "Cleaned or split segments were replacing the originals, and the replacement did not finish. Files ending in .cleaned, .swap or .deleted remain.",
+		How:     "Normal if the broker was killed or crashed while it renamed cleaned or split segments. After a clean shutdown, it means that someone else renamed or copied the files.",
+		Kafka: "If a .cleaned file exists, Kafka deletes it and the .swap files at or above its offset, and keeps the originals. " +
+			"Otherwise it deletes all other files in the offset range of the .swap files, and gives the .swap files their final names. " +
+			"It takes the end of that range from the .swap index, so it does not notice a truncated .swap file.",
 		Do:             "kafsck predict start shows every deletion and rename; kafsck repair plan finishes or undoes the replacement, whichever keeps the records. Copy the originals (.log and .log.deleted) before the broker is started.",
 		WhyNotRepaired: "neither the cleaner's output nor the originals are complete",
 		DoByHand:       "kafsck predict start shows every deletion and rename. Copy the originals (.log and .log.deleted) before the broker is started."},
-	{Code: finding.OldestSegmentRemoved, Scope: ScopeReplica, Severities: severities(note), Meaning: "The first segments are gone, and the broker did not delete them: leader-epoch-checkpoint still begins below the log.",
+	{Code: finding.OldestSegmentRemoved, Scope: ScopeReplica, Severities: severities(note), Meaning: "The oldest segments are missing, and the broker did not finish deleting them itself: leader-epoch-checkpoint still starts at an earlier offset.",
 		How:   "Files deleted by hand to free space, a copy that omitted them, a kill between the deletion and the checkpoint write.",
 		Kafka: "Starts at the first remaining segment, as after retention. Consumers below it are reset by auto.offset.reset.",
-		Do:    "Nothing, if the records had expired. Otherwise copy the segments back from another replica before starting this broker."},
+		Do:    "No action is needed if the records had expired. Otherwise copy the segments back from another replica before starting this broker."},
 	{Code: finding.MessageFormatFallsBack, Scope: ScopeReplica, Severities: severities(note), Meaning: "Messages of format 0 or 1 follow batches or messages of a newer format.",
 		How:   "message.format.version (up to Kafka 3.x) was lowered, or a follower with an older inter.broker.protocol.version was sent down-converted messages. Kafka 4.x writes only format 2, so newer segments in an old format came from elsewhere.",
 		Kafka: "Reads both. Formats 0 and 1 have no leader epoch, so followers fall back to truncating to the high watermark. Format 0 has no timestamp, so lookups by time skip those messages.",
-		Do:    "Nothing for the data. If nobody lowered the format, find out where the file came from (kafsck dump shows the formats; kafsck diff compares the replicas)."},
+		Do:    "The data needs no repair. If nobody lowered the format, find out where the file came from (kafsck dump shows the formats; kafsck diff compares the replicas)."},
 }

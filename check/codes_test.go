@@ -106,11 +106,19 @@ func document() []byte {
 	var b bytes.Buffer
 	fmt.Fprintln(&b, `# Findings
 
-A finding is one judged fact about the inputs. Severities: `+"`note`"+` (explained, harmless) < `+"`warning`"+` (worth a look) < `+"`damage`"+` (bytes or metadata are wrong; clients may get
-wrong answers, or a broker will not start) < `+"`loss`"+` (records are gone, or the next start drops them). `+"`--fail-on`"+` (default `+"`warning`"+`) decides from which severity on a
-finding sets exit bit 1. Files that were set aside (`+"`.deleted`, `-stray`"+`, …) never raise more than a warning for their bytes: no broker reads them again.
+A finding is one problem, or one notable fact, in the inputs. It has one of four severities:
 
-What Kafka does is what version 4.3.1 does, unless another is named. "The copy that will be started": kafsck changes nothing, and neither should you on the only copy.
+| severity | meaning |
+|---|---|
+| note | explained and harmless |
+| warning | worth a look |
+| damage | bytes or metadata are wrong, so clients may get wrong answers or a broker will not start |
+| loss | records are gone, or the next start drops them |
+
+`+"`--fail-on`"+` (default `+"`warning`"+`) sets the lowest severity that gives exit code 1. Damaged bytes in a file that is no longer in use
+(`+"`.deleted`, `-stray`"+`, …) are at most a warning, because no broker reads them again.
+
+"Kafka" describes release 4.3.1, unless another is named. "The copy that you will start" is a working copy: never edit your only one.
 
 This file is made from the table in package check (`+"`make docs`"+`); `+"`kafsck explain CODE`"+` prints one entry.`)
 	scope := check.Scope("")

@@ -129,7 +129,7 @@ func Names(p *logdir.Partition, s Subject, kraft bool) []finding.Finding {
 func partitionMetadata(p *logdir.Partition, s Subject, kraft bool) []finding.Finding {
 	switch {
 	case p.MetaFile == nil && kraft && p.State == logdir.Live && !p.Incomplete:
-		return []finding.Finding{raise(finding.PartitionMetadataMissing, damage, s.At(p.Dir), "partition.metadata is missing; this broker would set the directory aside as -stray")}
+		return []finding.Finding{raise(finding.PartitionMetadataMissing, damage, s.At(p.Dir), "partition.metadata is missing, so the broker would rename the directory to -stray")}
 	case p.Meta != nil && p.Meta.Malformed != nil:
 		f := raise(finding.PartitionMetadataMalformed, damage, s.At(p.MetaFile.Path), fmt.Sprintf("partition.metadata cannot be parsed: %s", p.Meta.Malformed),
 			badLine(p.MetaFile.Path, p.Meta.Malformed))
@@ -143,9 +143,9 @@ func partitionMetadata(p *logdir.Partition, s Subject, kraft bool) []finding.Fin
 // LogManager.loadLogs handles an IOException, and nothing else.
 func startOutcome(unchecked bool) string {
 	if unchecked {
-		return "Aborts the start of the broker: the error is not caught."
+		return "Fails to start, with an uncaught exception."
 	}
-	return "Takes the whole log directory offline; with one log directory the broker stops."
+	return "Takes the entire log directory offline. A broker with only one log directory stops."
 }
 
 func epochFileText(p *logdir.Partition, s Subject) []finding.Finding {
@@ -183,7 +183,7 @@ func oddNames(unknown []*logdir.File, s Subject) []finding.Finding {
 			f.Evidence = append(f.Evidence, finding.About(x.Path, ": %s", x.Why))
 		}
 		if hasNumericStem(bad[0].Name) {
-			f.Kafka = "Opens, and so creates, the file with that number in 20 digits instead: these records are not served."
+			f.Kafka = "Ignores this file and creates one with the 20-digit name, so these records are not served."
 		}
 		out = append(out, f)
 	}
@@ -197,8 +197,8 @@ func renamedSegments(p *logdir.Partition, s Subject) []finding.Finding {
 		if !file.Renamed {
 			continue
 		}
-		f := raise(finding.BadSegmentName, damage, s.At(file.Path), fmt.Sprintf("%s is a renamed or rotated segment: bring it back as %020d.log", file.Name, file.BaseOffset),
-			finding.About(file.Path, " starts with a record batch, and the segment of its offset is missing or empty"))
+		f := raise(finding.BadSegmentName, damage, s.At(file.Path), fmt.Sprintf("%s is a renamed or rotated segment; rename it back to %020d.log", file.Name, file.BaseOffset),
+			finding.About(file.Path, " starts with a record batch, and the segment for that offset is missing or empty"))
 		if !strings.HasSuffix(file.Name, ".log") {
 			f.Kafka = "Ignores the file: its records are not served."
 		}
@@ -251,13 +251,13 @@ func renames(l *replica.Log, s Subject) []finding.Finding {
 		severity, what := warning, "a .log of that base offset exists as well"
 		switch {
 		case h.gone:
-			severity, what = loss, "it is the only copy of its offsets here, and the next start deletes it"
+			severity, what = loss, "no other file of this replica has its offsets, and the next start deletes it"
 		case !h.twin: // renames go log first, and this one was seen in the middle
 			severity, what = note, "other segments hold its offsets"
 		}
 		at := s.At(h.file.Path)
 		at.From = h.base
-		out = append(out, raise(finding.PartialRename, severity, at, fmt.Sprintf("segment %d: the .log was renamed to .log.deleted, its index files were not; %s", h.base, what),
+		out = append(out, raise(finding.PartialRename, severity, at, fmt.Sprintf("segment %d: the .log was renamed to .log.deleted, but its index files were not; %s", h.base, what),
 			finding.About(h.renamed.Path, ", %s", inBytes(h.renamed.Size))))
 	}
 	if len(orphans) > 0 {
@@ -332,7 +332,7 @@ func snapshots(l *replica.Log, s Subject) []finding.Finding {
 		if l.Partition.LogDir.CleanShutdown && !l.HasLegacy {
 			severity = warning
 		}
-		f := raise(finding.ProducerSnapshotBeyondEnd, severity, s.At(beyond[0].Path), fmt.Sprintf("%s above the log end, %d", words.Count(len(beyond), "producer snapshot is", "producer snapshots are"), l.LogEndOffset))
+		f := raise(finding.ProducerSnapshotBeyondEnd, severity, s.At(beyond[0].Path), fmt.Sprintf("%s above the log end offset, %d", words.Count(len(beyond), "producer snapshot is", "producer snapshots are"), l.LogEndOffset))
 		f.Count, f.Evidence, f.Files = len(beyond), fileList(beyond), paths(beyond)
 		out = append(out, f)
 	}

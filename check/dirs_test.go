@@ -41,16 +41,16 @@ func TestRemoteLineage(t *testing.T) {
 		{"an epoch without records is left out", whole, 200, 5, 51, lineage(5, 10, 6, 15, 7, 15), ""},
 		{"so is one of the log", lineage(5, 10, 6, 15, 7, 15, 9, 100), 200, 5, 51, lineage(5, 10, 7, 15), ""},
 		{"below the log: retention's", later, 200, 5, 51, lineage(5, 10), ""},
-		{"older than the log, and in its range", later, 200, 5, 61, lineage(5, 10), "is older than the first one"},
-		{"newer than the log", whole, 200, 100, 151, lineage(9, 100, 11, 140), "is newer than the last one"},
+		{"older than the log, and in its range", later, 200, 5, 61, lineage(5, 10), "is older than the log's first epoch"},
+		{"newer than the log", whole, 200, 100, 151, lineage(9, 100, 11, 140), "is newer than the log's last epoch"},
 		{"an epoch that the log has not", whole, 200, 12, 51, lineage(6, 12), "the log has no epoch 6"},
-		{"an epoch between", whole, 200, 5, 51, lineage(5, 10, 6, 12, 7, 15), "after epoch 5 it continues with epoch 6 from 12"},
-		{"its first epoch begins too early", whole, 200, 12, 51, lineage(7, 12), "in the log that epoch starts at 15"},
-		{"its last epoch reaches too far", whole, 200, 15, 111, lineage(7, 15), "in the log epoch 9 starts at 100"},
-		{"another start in the middle", whole, 200, 5, 111, lineage(5, 10, 7, 20, 9, 100), "after epoch 5 it continues with epoch 7 from 20"},
+		{"an epoch between", whole, 200, 5, 51, lineage(5, 10, 6, 12, 7, 15), "it follows epoch 5 with epoch 6 at offset 12"},
+		{"its first epoch begins too early", whole, 200, 12, 51, lineage(7, 12), "the log starts that epoch at 15"},
+		{"its last epoch reaches too far", whole, 200, 15, 111, lineage(7, 15), "the log starts epoch 9 at 100"},
+		{"another start in the middle", whole, 200, 5, 111, lineage(5, 10, 7, 20, 9, 100), "it follows epoch 5 with epoch 7 at offset 20"},
 		{"beyond the leader's end", whole, 120, 14, 151, lineage(5, 14, 7, 15, 9, 100), "the log ends at 120"},
 		{"beyond the end of a log that may be a follower's", whole, -1, 14, 151, lineage(5, 14, 7, 15, 9, 100), ""},
-		{"no epochs", whole, 200, 14, 151, nil, "names no leader epoch"},
+		{"no epochs", whole, 200, 14, 151, nil, "has no leader epoch"},
 	} {
 		var cache epoch.Cache
 		for _, e := range x.log {

@@ -23,18 +23,18 @@ type difference struct {
 // file that Kafka reads otherwise than it is written makes every other difference
 // its consequence.
 var differences = []difference{
-	{epoch.FileAbsent, finding.EpochFileMissing, "leader-epoch-checkpoint is absent, though batches carry leader epochs"},
-	{epoch.FileEmpty, finding.EpochFileMissing, "leader-epoch-checkpoint has no entries, though batches carry leader epochs"},
+	{epoch.FileAbsent, finding.EpochFileMissing, "leader-epoch-checkpoint is absent, though batches have leader epochs"},
+	{epoch.FileEmpty, finding.EpochFileMissing, "leader-epoch-checkpoint has no entries, though batches have leader epochs"},
 	{epoch.FileOnOldFormat, finding.EpochFileOnLegacyFormat, "leader-epoch-checkpoint has entries, but no batch of this log carries a leader epoch"},
-	{epoch.NotMonotonic, finding.EpochFileNotMonotonic, "leader-epoch-checkpoint is out of order: Kafka loads different entries from it"},
-	{siblingFile, finding.EpochFileOfSibling, "leader-epoch-checkpoint is another replica's, and does not fit the batches of this log"},
-	{epoch.InsideOtherEpoch, finding.EpochStartWrong, "leader-epoch-checkpoint starts an epoch inside the batches of another"},
-	{epoch.WrongStart, finding.EpochStartWrong, "leader-epoch-checkpoint starts an epoch above its first batch"},
-	{epoch.EpochMissing, finding.EpochRangeMissing, "batches carry an epoch that leader-epoch-checkpoint does not list"},
+	{epoch.NotMonotonic, finding.EpochFileNotMonotonic, "leader-epoch-checkpoint is out of order, so Kafka drops some of its entries when it loads the file"},
+	{siblingFile, finding.EpochFileOfSibling, "leader-epoch-checkpoint belongs to another replica and does not match the batches of this log"},
+	{epoch.InsideOtherEpoch, finding.EpochStartWrong, "an epoch in leader-epoch-checkpoint starts inside the batches of another epoch"},
+	{epoch.WrongStart, finding.EpochStartWrong, "an epoch in leader-epoch-checkpoint starts later than its first batch"},
+	{epoch.EpochMissing, finding.EpochRangeMissing, "batches have an epoch that leader-epoch-checkpoint does not list"},
 	{epoch.BatchesMissing, finding.EpochBatchesMissing, "leader-epoch-checkpoint lists an epoch whose batches are not in the log"},
-	{epoch.BeyondEnd, finding.EpochStartsBeyondEnd, "leader-epoch-checkpoint has an entry above the log end: this copy once reached that offset"},
+	{epoch.BeyondEnd, finding.EpochStartsBeyondEnd, "leader-epoch-checkpoint has an entry above the log end, so this replica was once longer"},
 	{epoch.AtEnd, finding.EpochEntryWithoutBatches, "the leader of the newest epoch has written nothing yet"},
-	{epoch.EpochFallsBack, finding.EpochFallsBack, "batches carry an older epoch than batches before them"},
+	{epoch.EpochFallsBack, finding.EpochFallsBack, "batches have an older epoch than batches before them"},
 }
 
 // siblingFile is a kind that needs more than one replica to be seen.
@@ -165,8 +165,8 @@ func rebuilds(l *replica.Log) bool {
 // batches tell it.
 func columns(l *replica.Log) []finding.Evidence {
 	return []finding.Evidence{
-		{Claim: "as written", Got: entries(l.Checkpoint)},
-		{Claim: "as Kafka holds it", Got: entries(l.Loaded)},
+		{Claim: "in the file", Got: entries(l.Checkpoint)},
+		{Claim: "as Kafka loads it", Got: entries(l.Loaded)},
 		{Claim: "from the batches", Got: entries(l.Lineage.Rebuild())},
 	}
 }

@@ -71,7 +71,7 @@ func (v *view) future() []finding.Finding {
 func (v *view) heldSince(segment int, ms int64, f *finding.Finding) string {
 	retention, from := v.s.RetentionMs, "retention.ms of the topic is %s"
 	if retention == 0 {
-		retention, from = defaultRetention.Milliseconds(), "with %s, the default of retention.ms: the topic's is not known"
+		retention, from = defaultRetention.Milliseconds(), "assuming the default retention.ms of %s, since the topic's setting is unknown"
 	}
 	waiting := int64(0)
 	for _, s := range v.log.Segments[segment:] {
@@ -86,8 +86,8 @@ func (v *view) heldSince(segment int, ms int64, f *finding.Finding) string {
 	if behind > 0 {
 		held += fmt.Sprintf(" and %s after it", words.Count(behind, "segment", "segments"))
 	}
-	f.Evidence = append(f.Evidence, says(from+"; held back: %s; with tiered storage the copies in remote storage wait as well", span64(retention), held))
-	return fmt.Sprintf(": deletion by time waits until %s and holds back %s", release, inBytes(waiting))
+	f.Evidence = append(f.Evidence, says(from+"; not deleted until then: %s, and any copies in tiered storage", span64(retention), held))
+	return fmt.Sprintf("; retention waits until %s, which keeps %s on disk", release, inBytes(waiting))
 }
 
 // span64 shows a duration in ms in days where it is whole days.

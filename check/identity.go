@@ -61,7 +61,7 @@ func nodeIDs(c *logdir.Case) []finding.Finding {
 			return cmp.Or(cmp.Compare(of[a.Meta.NodeID], of[b.Meta.NodeID]), compareBool(a.Metadata != nil, b.Metadata != nil))
 		})
 		odd := list[0]
-		f := raise(finding.NodeIDMismatch, damage, Subject{Broker: odd.Broker.String()}.At(odd.MetaFile.Path), fmt.Sprintf("log directories in one broker's folder name %d different nodes", len(of)))
+		f := raise(finding.NodeIDMismatch, damage, Subject{Broker: odd.Broker.String()}.At(odd.MetaFile.Path), fmt.Sprintf("the log directories in one broker's folder have %d different node ids", len(of)))
 		for _, d := range list[:min(len(list), maxExamples)] {
 			f.Evidence = append(f.Evidence, finding.About(d.MetaFile.Path, ": node id %d, cluster.id %s, %s", d.Meta.NodeID, cmp.Or(d.Meta.ClusterID, "(none)"), words.Count(len(d.Partitions), "partition directory", "partition directories")))
 		}
@@ -162,10 +162,10 @@ func missingDirectoryID(b *logdir.Broker) []finding.Finding {
 	if len(with) == 0 || len(without) == 0 {
 		return nil
 	}
-	f := raise(finding.DirectoryID, note, Subject{Broker: b.String()}.At(without[0].MetaFile.Path), words.Count(len(without), "log directory has", "log directories have")+" no directory.id, others of the broker have one",
+	f := raise(finding.DirectoryID, note, Subject{Broker: b.String()}.At(without[0].MetaFile.Path), words.Count(len(without), "log directory has", "log directories have")+" no directory.id, although the broker's other directories have one",
 		finding.About(without[0].MetaFile.Path, ": no directory.id; %s: %s", with[0].MetaFile.Path, with[0].Meta.DirectoryID))
 	f.Count = len(without)
-	f.Kafka = "3.7 and later write a new one at the start."
+	f.Kafka = "Kafka 3.7 and later generate one at startup."
 	f.Next = "Nothing."
 	return []finding.Finding{f}
 }

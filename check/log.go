@@ -176,13 +176,13 @@ func gap(code finding.Code, severity finding.Severity) func(*view, replica.Anoma
 
 var rules = []rule{
 	{replica.BadChecksum, checksum, plural("batch has a CRC that does not match its bytes", "batches have CRCs that do not match their bytes")},
-	{UnknownMagic, is(finding.BatchMagicUnknown, damage), plural("batch has a magic byte that Kafka never wrote", "batches have magic bytes that Kafka never wrote")},
+	{UnknownMagic, is(finding.BatchMagicUnknown, damage), plural("batch has an invalid magic byte", "batches have invalid magic bytes")},
 	{replica.JunkBytes, is(finding.LogBytesUnreadable, damage), plural("byte range is not a batch", "byte ranges are not batches")},
-	{replica.ZeroHole, zeroHole, plural("stretch of zero bytes has batches after it", "stretches of zero bytes have batches after them")},
+	{replica.ZeroHole, zeroHole, plural("range of zero bytes is followed by batches", "ranges of zero bytes are followed by batches")},
 	{replica.ZeroTail, zeroTail, plural("segment ends in zero bytes", "segments end in zero bytes")},
 	{replica.TornTail, tornTail, plural("segment ends in a partly written batch", "segments end in partly written batches")},
-	{replica.BaseOutOfLine, is(finding.BaseOffsetOutOfLine, damage), plural("batch has a base offset that contradicts both neighbours; no CRC covers it", "batches have base offsets that contradict both neighbours; no CRC covers them")},
-	{replica.EpochOutOfLine, is(finding.EpochOutOfLine, damage), plural("batch has a leader epoch that nothing else confirms; no CRC covers it", "batches have leader epochs that nothing else confirms; no CRC covers them")},
+	{replica.BaseOutOfLine, is(finding.BaseOffsetOutOfLine, damage), plural("batch has a base offset that does not fit between the adjacent batches (the CRC does not cover this field)", "batches have base offsets that do not fit between the adjacent batches (the CRC does not cover this field)")},
+	{replica.EpochOutOfLine, is(finding.EpochOutOfLine, damage), plural("batch has a leader epoch that appears nowhere else (the CRC does not cover this field)", "batches have leader epochs that appear nowhere else (the CRC does not cover this field)")},
 	{replica.Backwards, backwards, plural("batch starts below the end of the one before it", "batches start below the end of those before them")},
 	{replica.Gap, insideGap, plural("gap in the offsets of a log that is not compacted", "gaps in the offsets of a log that is not compacted")},
 	{replica.SegmentGap, gap(finding.SegmentGap, loss), plural("gap between the offsets of two segments of a log that is not compacted", "gaps between the offsets of segments of a log that is not compacted")},
@@ -203,7 +203,7 @@ func plural(one, many string) func(int) string {
 // several findings.
 var summaries = map[finding.Code]func(int) string{
 	finding.SegmentOverlap:        plural("batch of a segment is below the end of the segment before it", "batches of a segment are below the end of the segment before it"),
-	finding.SegmentOffsetOverflow: plural("segment holds offsets that do not fit its index, 2³¹ or more above its base", "segments hold offsets that do not fit their indexes, 2³¹ or more above their bases"),
+	finding.SegmentOffsetOverflow: plural("segment has offsets at least 2³¹ above its base offset, which its index cannot store", "segments have offsets at least 2³¹ above their base offsets, which their indexes cannot store"),
 	finding.ZeroTail:              plural("segment ends in zero bytes", "segments end in zero bytes"),
 }
 
@@ -313,9 +313,9 @@ func lacks(l *replica.Log) string {
 	case l.State != replica.Live && l.State != replica.Future:
 		return ""
 	case l.HighWatermark != nil && *l.HighWatermark > end:
-		return fmt.Sprintf("the high watermark stored for this copy is %d, its log ends at %d", *l.HighWatermark, end)
+		return fmt.Sprintf("this replica's high watermark is %d, but its log ends at %d", *l.HighWatermark, end)
 	case l.RecoveryPoint != nil && *l.RecoveryPoint > end:
-		return fmt.Sprintf("everything below %d had been flushed to this disk, the log ends at %d", *l.RecoveryPoint, end)
+		return fmt.Sprintf("this replica had flushed up to offset %d, but its log ends at %d", *l.RecoveryPoint, end)
 	}
 	return ""
 }
@@ -396,7 +396,7 @@ func (v *view) finding(r rule, d verdict, n int, list []replica.Anomaly) finding
 			continue
 		}
 		if isCut(a) {
-			a.Detail += words.If(a.Detail == "", "", "; ") + "the next start reads this segment and cuts the log here"
+			a.Detail += words.If(a.Detail == "", "", "; ") + "the next start recovers this segment and truncates the log here"
 		}
 		if d.code == finding.ZeroTail && a.Kind == replica.BadChecksum {
 			a.Detail, a.Want, a.Got = "the zeros begin inside this batch", "", ""
@@ -404,7 +404,7 @@ func (v *view) finding(r rule, d verdict, n int, list []replica.Anomaly) finding
 		f.Evidence = append(f.Evidence, v.evidence(a))
 	}
 	if Has(d.code, Tail) && v.lacks != "" && v.last(first.Segment) {
-		f.Evidence = append(f.Evidence, says("%s: records of this copy are gone", v.lacks))
+		f.Evidence = append(f.Evidence, says("%s, so it has lost records", v.lacks))
 		f.At.From, f.At.To = v.end, pastEnd(v.log)
 	}
 	v.tailFate(&f, first)

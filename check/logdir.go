@@ -54,7 +54,7 @@ func metaProperties(d *logdir.LogDir, s Subject) []finding.Finding {
 		}
 		severity, kafka := damage, "Refuses to start in KRaft mode; with ZooKeeper it takes a new broker id."
 		if zooKeeper(d) {
-			severity, kafka = warning, "Takes a new broker id, and all partitions of the old one are under-replicated."
+			severity, kafka = warning, "Takes a new broker id, which leaves all partitions of the old id under-replicated."
 		}
 		f := raise(finding.MetaPropertiesMissing, severity, s.At(d.Path), "meta.properties is missing", finding.About(d.Path, " holds checkpoint files and %s, but no meta.properties", words.Count(len(d.Partitions), "partition directory", "partition directories")))
 		f.Kafka = kafka
@@ -76,7 +76,7 @@ func metaProperties(d *logdir.LogDir, s Subject) []finding.Finding {
 	switch {
 	case d.MetaFile.Size == 0 || len(m.Properties) == 0 && m.Malformed == nil:
 		f := raise(finding.MetaPropertiesMissing, damage, s.At(d.MetaFile.Path), "meta.properties is empty", finding.About(d.MetaFile.Path, ", %s", inBytes(d.MetaFile.Size)))
-		f.Kafka = "Parses it, then stops: the node id is not found."
+		f.Kafka = "Fails to start, because the file has no node id."
 		return []finding.Finding{f}
 	case len(lacks) > 0:
 		summary := "meta.properties lacks " + lacks[0]
@@ -89,7 +89,7 @@ func metaProperties(d *logdir.LogDir, s Subject) []finding.Finding {
 			badLine(d.MetaFile.Path, m.Malformed))}
 	case m.Version >= 1 && m.ClusterID == "":
 		f := raise(finding.MetaPropertiesMissing, note, s.At(d.MetaFile.Path), "cluster.id is empty in meta.properties")
-		f.Kafka, f.Next = "Starts: the cluster id is the empty string.", "Nothing, if it is empty on all nodes of the cluster."
+		f.Kafka, f.Next = "Starts with an empty cluster id.", "No action is needed if it is empty on all nodes of the cluster."
 		return []finding.Finding{f}
 	}
 	return nil
@@ -101,7 +101,7 @@ func missingWatermarks(d *logdir.LogDir, s Subject) []finding.Finding {
 	if d.HighWatermarks != nil || d.RecoveryPoints == nil || d.Partial || d.Incomplete || len(d.Partitions) == 0 {
 		return nil
 	}
-	f := raise(finding.WatermarkFileMalformed, note, s.At(d.Path), "replication-offset-checkpoint is missing: records lost from the end of these logs may go unnoticed")
+	f := raise(finding.WatermarkFileMalformed, note, s.At(d.Path), "replication-offset-checkpoint is missing, so kafsck may not notice records lost from the end of these logs")
 	f.Kafka = "Starts with every high watermark at the log start. Consumers see the records again once the in-sync replicas have fetched."
 	f.Next = "Add the file if it was left out of the copy."
 	return []finding.Finding{f}
@@ -123,7 +123,7 @@ type checkpointFile struct {
 	kafka, unchecked string
 }
 
-const queuedAsFailed = " The directory is queued as failed and goes offline once the replica manager starts; with one log directory the broker stops."
+const queuedAsFailed = " The log directory goes offline later in the startup, which stops a broker that has only one."
 
 var checkpointFiles = []checkpointFile{
 	{"replication-offset-checkpoint", finding.WatermarkFileMalformed, damage, func(d *logdir.LogDir) *logdir.CheckpointFile { return d.HighWatermarks },
@@ -150,10 +150,10 @@ func (c *checkpointFile) judge(f *logdir.CheckpointFile, s Subject) []finding.Fi
 		x := raise(c.code, warning, s.At(path), fmt.Sprintf("%s lists %s more than once", c.name, words.Count(len(twice), "partition", "partitions")))
 		x.Count = len(twice)
 		for _, t := range twice[:min(len(twice), maxExamples)] {
-			x.Evidence = append(x.Evidence, says("%s-%d: %d, then %d, which applies", t.topic, t.partition, t.first, t.last))
+			x.Evidence = append(x.Evidence, says("%s-%d: first %d, then %d; the last value applies", t.topic, t.partition, t.first, t.last))
 		}
-		x.Kafka = "Accepts the file; if lines repeat, the last applies."
-		x.ByHand = "Nothing fails."
+		x.Kafka = "Accepts the file, and uses the last of the duplicate lines."
+		x.ByHand = "This is harmless."
 		x.Next = x.ByHand + " kafsck repair plan writes the file with one line per partition."
 		return []finding.Finding{x}
 	}
@@ -262,7 +262,7 @@ func foreign(d *logdir.LogDir, s Subject) []finding.Finding {
 	if len(list) == 0 {
 		return nil
 	}
-	f := raise(finding.ForeignDirectory, damage, s.At(list[0].Path), words.Count(len(list), "directory in the log directory is not named for a partition", "directories in the log directory are not named for a partition"))
+	f := raise(finding.ForeignDirectory, damage, s.At(list[0].Path), words.Count(len(list), "subdirectory of the log directory is not named TOPIC-PARTITION", "subdirectories of the log directory are not named TOPIC-PARTITION"))
 	f.Count, f.Files = len(list), paths(list)
 	for _, x := range list[:min(len(list), maxExamples)] {
 		f.Evidence = append(f.Evidence, finding.About(x.Path, ": %s", x.Why))
@@ -289,7 +289,7 @@ func StaleQuorumState(p *logdir.Partition, name string, raftEpoch int32) []findi
 	if q == nil || q.Malformed != nil || q.LeaderEpoch >= raftEpoch {
 		return nil
 	}
-	f := raise(finding.QuorumState, warning, Subject{Broker: name}.At(p.QuorumStateFile.Path), fmt.Sprintf("quorum-state names epoch %d, the metadata log has epoch %d", q.LeaderEpoch, raftEpoch),
+	f := raise(finding.QuorumState, warning, Subject{Broker: name}.At(p.QuorumStateFile.Path), fmt.Sprintf("quorum-state has epoch %d, but the metadata log has epoch %d", q.LeaderEpoch, raftEpoch),
 		finding.Evidence{Place: finding.InFile(p.QuorumStateFile.Path), Claim: p.QuorumStateFile.Path, Want: fmt.Sprintf("epoch %d or above", raftEpoch), Got: fmt.Sprint(q.LeaderEpoch)})
 	f.Kafka = "Logs a warning and uses the log's epoch; its vote in that epoch is forgotten."
 	return []finding.Finding{f}

@@ -53,7 +53,7 @@ func snapshotMissing(p *logdir.Partition, s Subject, l *kraft.Log) []finding.Fin
 	if newest >= 0 {
 		got = fmt.Sprintf("the newest ends at %d", newest)
 	}
-	f := raise(finding.MetadataSnapshotMissing, damage, at, fmt.Sprintf("the metadata log begins at offset %d and no snapshot reaches it: the changes in %s are missing", start, span(at.From, at.To)),
+	f := raise(finding.MetadataSnapshotMissing, damage, at, fmt.Sprintf("the metadata log starts at offset %d and no snapshot covers the earlier offsets, so the changes in %s are missing", start, span(at.From, at.To)),
 		finding.Evidence{Place: finding.InFile(p.Dir), Claim: p.Dir, Want: fmt.Sprintf("a snapshot with an end offset of at least %d", start), Got: got})
 	return []finding.Finding{f}
 }
@@ -73,7 +73,7 @@ func snapshotUnusable(p *logdir.Partition, s Subject, l *kraft.Log) []finding.Fi
 	}
 	at := s.At(p.Dir + "/" + bad[0].File)
 	at.Position = bad[0].Pos
-	f := raise(finding.MetadataSnapshotUnusable, damage, at, words.Count(len(files), "snapshot of the cluster metadata is", "snapshots of the cluster metadata are")+" not intact")
+	f := raise(finding.MetadataSnapshotUnusable, damage, at, words.Count(len(files), "snapshot of the cluster metadata is", "snapshots of the cluster metadata are")+" damaged")
 	f.Count = len(files)
 	for _, d := range bad {
 		f.AddFile(p.Dir + "/" + d.File)
@@ -84,11 +84,11 @@ func snapshotUnusable(p *logdir.Partition, s Subject, l *kraft.Log) []finding.Fi
 	whole := wholeSnapshot(l)
 	switch {
 	case whole == nil && l.StartOffset > 0:
-		f.Evidence = append(f.Evidence, says("no intact snapshot reaches the log start, %d: the state before it cannot be read from this directory", l.StartOffset))
+		f.Evidence = append(f.Evidence, says("no intact snapshot covers the offsets before the log start, %d, so this directory lacks the earlier state", l.StartOffset))
 	case whole == nil:
-		f.Evidence = append(f.Evidence, says("the log begins at offset 0: a replay of the log alone gives the full state"))
+		f.Evidence = append(f.Evidence, says("the log starts at offset 0, so replaying it gives the full state without a snapshot"))
 	default:
-		f.Evidence = append(f.Evidence, says("%s is intact, and the log continues from there to %d: together they give the full state", whole.Name, l.EndOffset))
+		f.Evidence = append(f.Evidence, says("%s is intact, and the log continues from it to offset %d, so together they give the full state", whole.Name, l.EndOffset))
 	}
 	return []finding.Finding{f}
 }
@@ -116,11 +116,11 @@ func snapshotConflict(p *logdir.Partition, s Subject, l *kraft.Log, differences 
 		}
 		at := s.At(p.Dir + "/" + x.Name)
 		at.Epoch = x.Epoch
-		out = append(out, raise(finding.MetadataSnapshotConflict, damage, at, fmt.Sprintf("snapshot %s is of raft epoch %d, the log has epoch %d before offset %d", x.Name, x.Epoch, epoch, x.EndOffset),
+		out = append(out, raise(finding.MetadataSnapshotConflict, damage, at, fmt.Sprintf("snapshot %s has raft epoch %d, but the log has epoch %d just before offset %d", x.Name, x.Epoch, epoch, x.EndOffset),
 			finding.Evidence{Place: finding.InFile(p.Dir + "/" + x.Name), Claim: p.Dir + "/" + x.Name, Want: fmt.Sprintf("epoch %d", epoch), Got: fmt.Sprintf("epoch %d", x.Epoch)}))
 	}
 	for _, d := range differences {
-		f := raise(finding.MetadataSnapshotConflict, damage, s.At(p.Dir+"/"+d.Name), fmt.Sprintf("snapshot %s differs from the log's state before offset %d in %s", d.Name, d.EndOffset, words.Count(d.Count, "place", "places")))
+		f := raise(finding.MetadataSnapshotConflict, damage, s.At(p.Dir+"/"+d.Name), fmt.Sprintf("snapshot %s differs from a replay of the log up to offset %d in %s", d.Name, d.EndOffset, words.Count(d.Count, "place", "places")))
 		f.Count = d.Count
 		for _, x := range d.Examples {
 			f.Evidence = append(f.Evidence, says("%s", x))
@@ -160,7 +160,7 @@ func BootstrapCheckpoint(d *logdir.LogDir, name string, bad []kraft.Damage) []fi
 	}
 	at := Subject{Broker: name}.At(d.Bootstrap.Path)
 	at.Position = bad[0].Pos
-	f := raise(finding.BootstrapCheckpointDamaged, damage, at, "bootstrap.checkpoint is not intact")
+	f := raise(finding.BootstrapCheckpointDamaged, damage, at, "bootstrap.checkpoint is damaged")
 	f.Count = len(bad)
 	for _, x := range bad[:min(len(bad), maxExamples)] {
 		f.Evidence = append(f.Evidence, finding.About(d.Bootstrap.Path, " position %d: %s", max(x.Pos, 0), x.Why))
@@ -212,7 +212,7 @@ func lostState(nodes []MetadataNode, newest *kraft.Log) []finding.Finding {
 			if newest != nil && !voter && newest.Brokers[n.ID] != nil {
 				continue // an observer, which never votes
 			}
-			f := raise(finding.VoterLostState, warning, Subject{Broker: n.Name}.At(p.Dir), "quorum-state is missing beside a metadata log: this node has forgotten whom it voted for")
+			f := raise(finding.VoterLostState, warning, Subject{Broker: n.Name}.At(p.Dir), "the metadata log has no quorum-state file, so this node has forgotten its vote")
 			f.Evidence = append(f.Evidence, finding.About(p.Dir, " holds a log and no quorum-state"))
 			f.Kafka = "Starts, and uses the epoch of its log; any vote it cast in that epoch is forgotten."
 			out = append(out, f)
@@ -221,9 +221,10 @@ func lostState(nodes []MetadataNode, newest *kraft.Log) []finding.Finding {
 			continue
 		case p == nil:
 			if voter {
-				f := raise(finding.VoterLostState, warning, Subject{Broker: n.Name}.At(d.Path), "node "+n.Name+" is a voter, and its metadata directory is gone, or on a disk that was not given",
+				f := raise(finding.VoterLostState, warning, Subject{Broker: n.Name}.At(d.Path), "node "+n.Name+" is a voter, but its metadata directory is missing or on a disk that is not among the inputs",
 					finding.About(d.Path, " has no __cluster_metadata-0; %s", listVoters(voters)))
-				f.Next = "Add the metadata.log.dir directory (default: the first of log.dirs). If it is empty, keep the node down until the other voters have elected a leader; see kafsck explain voter-lost-state."
+				f.Next = "Add the metadata.log.dir directory to the inputs (default: the first of log.dirs). " +
+					"If it is empty, keep the node stopped until the other voters have elected a leader. See kafsck explain voter-lost-state."
 				out = append(out, f)
 			}
 			continue
@@ -236,17 +237,17 @@ func lostState(nodes []MetadataNode, newest *kraft.Log) []finding.Finding {
 		case voter:
 			severity, why = loss, says("node %s is a voter: %s", n.Name, listVoters(voters))
 		case newest.Brokers[n.ID] != nil:
-			severity, why = note, says("in the newest metadata node %s is a broker, not a voter: it refetches the metadata and never votes", n.Name)
+			severity, why = note, says("in the newest metadata, node %s is a broker and not a voter, so it can simply fetch the metadata again", n.Name)
 		default:
-			severity, why = loss, says("%s, and the metadata lists no broker %s: it does not show what this node was or whether controller.quorum.voters names it", listVoters(voters), n.Name)
+			severity, why = loss, says("%s, and the metadata has no broker %s, so this node's role is unknown; controller.quorum.voters may list it", listVoters(voters), n.Name)
 		}
-		f := raise(finding.VoterLostState, severity, Subject{Broker: n.Name}.At(p.Dir), "the metadata directory is empty, though meta.properties says that this node was set up",
+		f := raise(finding.VoterLostState, severity, Subject{Broker: n.Name}.At(p.Dir), "the metadata directory is empty, although meta.properties shows that this node was formatted",
 			finding.About(p.Dir, " has no log, no snapshot and no quorum-state; %s: node.id %d, cluster.id %s", d.MetaFile.Path, d.Meta.NodeID, d.Meta.ClusterID), why)
 		if whole := withState(nodes); len(whole) > 0 {
 			f.Evidence = append(f.Evidence, says("metadata directories that hold a log: %s", strings.Join(whole, ", ")))
 		}
 		if severity == note {
-			f.Next = "Nothing; let it start and fetch."
+			f.Next = "No action is needed. The node fetches the metadata when it starts."
 		}
 		out = append(out, f)
 	}
@@ -368,7 +369,7 @@ func voterDirectories(nodes []MetadataNode, newest *kraft.Log) []finding.Finding
 			if v.ID != n.ID || v.DirectoryID.IsZero() || v.DirectoryID.String() == n.Directory {
 				continue
 			}
-			f := raise(finding.VoterDirectoryMismatch, warning, Subject{Broker: n.Name}.At(n.Dir.MetaFile.Path), fmt.Sprintf("the quorum lists a different directory for voter %d", n.ID),
+			f := raise(finding.VoterDirectoryMismatch, warning, Subject{Broker: n.Name}.At(n.Dir.MetaFile.Path), fmt.Sprintf("the quorum has a different directory.id for voter %d", n.ID),
 				finding.Evidence{Place: finding.InFile(n.Dir.MetaFile.Path), Claim: n.Dir.MetaFile.Path, Want: "directory.id " + v.DirectoryID.String() + ", as in the newest metadata", Got: "directory.id " + n.Directory})
 			out = append(out, f)
 		}
@@ -420,9 +421,9 @@ func MetadataForks(forks []MetadataFork) []finding.Finding {
 		}
 		f := raise(finding.MetadataLogDiverges, severity, at, fmt.Sprintf("%s of the metadata log differ from %s on", words.Count(len(k.Sides), "copy", "copies"), where))
 		if severity == warning {
-			f.Summary += fmt.Sprintf(": the tail of raft epoch %d on node %s was not committed", odd.Epoch, odd.Broker)
-			f.Kafka = "The node cuts that tail when it fetches from the leader."
-			f.Next = "Nothing, if the quorum is intact; the copy with the newer epoch is correct."
+			f.Summary += fmt.Sprintf(": the last records of raft epoch %d on node %s were not committed", odd.Epoch, odd.Broker)
+			f.Kafka = "The node truncates those records when it fetches from the leader."
+			f.Next = "No action is needed if the quorum is intact. The copy with the newer epoch is correct."
 		}
 		for _, x := range k.Sides[:min(len(k.Sides), maxExamples)] {
 			claim := fmt.Sprintf("node %s, %s position %d, raft epoch %d", x.Broker, x.File, x.Position, x.Epoch)

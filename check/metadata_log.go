@@ -43,17 +43,18 @@ func MetadataLog(p *logdir.Partition, name string, l *kraft.Log) []finding.Findi
 		f.Evidence = append(f.Evidence, finding.About(p.Dir+"/"+d.File, " position %d: %s", d.Pos, d.Why))
 	}
 	for _, g := range gaps[:min(len(gaps), maxExamples)] {
-		f.Evidence = append(f.Evidence, says("no readable batch has %s, and the log continues after them", span(g.From, g.To)))
+		f.Evidence = append(f.Evidence, says("%s cannot be read, but the log has later offsets", span(g.From, g.To)))
 	}
 	switch {
 	case len(gaps) == 0:
 	case newest != nil && newest.EndOffset >= gaps[len(gaps)-1].To:
-		f.Evidence = append(f.Evidence, says("%s is intact and ends at %d: the state after the gap is known", newest.Name, newest.EndOffset))
+		f.Evidence = append(f.Evidence, says("%s is intact and ends at offset %d, so the state after the gap is known", newest.Name, newest.EndOffset))
 	default:
 		f.Evidence = append(f.Evidence, says("no intact snapshot covers %s, so this node lacks the changes in them", span(gaps[len(gaps)-1].From, gaps[len(gaps)-1].To)))
 	}
 	if len(list) == 0 {
-		f.Kafka = "Not checked when the log is opened: the node replays what is there, and gets the changes in the missing records (leaders, ISR, topics, configurations) only from a later snapshot."
+		f.Kafka = "Does not notice the gap. The node replays the remaining records, and misses the changes in the gap (leaders, ISR, topics, configurations) " +
+			"unless a later snapshot has them."
 	}
 	return []finding.Finding{f}
 }
@@ -89,9 +90,9 @@ func MetadataFiles(p *logdir.Partition, name string) []finding.Finding {
 		f := &out[i]
 		switch f.Code {
 		case finding.EpochFileMalformed:
-			f.Next = "Delete the file in the copy that will be started: the start reads the metadata log from its first segment and rewrites the epochs."
+			f.Next = "Delete the file in the copy that you will start. Kafka then rebuilds it from the metadata log."
 		case finding.PartitionMetadataMalformed:
-			f.Next = "Delete the file in the copy that will be started: the start recreates it."
+			f.Next = "Delete the file in the copy that you will start. Kafka recreates it."
 		case finding.BadSegmentName:
 		default:
 			continue
@@ -99,10 +100,10 @@ func MetadataFiles(p *logdir.Partition, name string) []finding.Finding {
 		f.Kafka = "Cannot open the metadata log: the node does not start."
 	}
 	if p.HasTopicID && p.TopicID != metadataTopicID && p.MetaFile != nil {
-		f := raise(finding.TopicIDMismatch, damage, s.At(p.MetaFile.Path), "partition.metadata of the metadata log names another topic's id",
+		f := raise(finding.TopicIDMismatch, damage, s.At(p.MetaFile.Path), "partition.metadata of the metadata log has another topic's id",
 			finding.Evidence{Place: finding.InFile(p.MetaFile.Path), Claim: p.MetaFile.Path, Want: metadataTopicID.String(), Got: p.TopicID.String()})
 		f.Kafka = "Cannot open the metadata log (InconsistentTopicIdException): the node does not start."
-		f.Next = "Delete the file in the copy that will be started: the start recreates it. Look at the rest of the directory: the file was copied or edited."
+		f.Next = "Delete the file in the copy that you will start. Kafka recreates it. Someone copied or edited this file, so check the rest of the directory too."
 		out = append(out, f)
 	}
 	return out

@@ -41,10 +41,10 @@ func logStart(l *replica.Log, s Subject) *finding.Finding {
 	var f finding.Finding
 	switch first := l.Segments[0].BaseOffset; {
 	case v < 0:
-		f = raise(finding.LogStartNegative, warning, at, fmt.Sprintf("log-start-offset-checkpoint says %d", v))
+		f = raise(finding.LogStartNegative, warning, at, fmt.Sprintf("log-start-offset-checkpoint has the negative offset %d", v))
 	case v > l.LogEndOffset && l.LogEndOffset > first:
 		at.From, at.To = first, l.LogEndOffset
-		f = raise(finding.LogStartBeyondEnd, loss, at, fmt.Sprintf("log-start-offset-checkpoint says %d, the log holds %s: the next start deletes them all", v, span(first, l.LogEndOffset)),
+		f = raise(finding.LogStartBeyondEnd, loss, at, fmt.Sprintf("log-start-offset-checkpoint says %d, but the log has only %s, so the next start deletes every record", v, span(first, l.LogEndOffset)),
 			finding.Evidence{Place: finding.InFile(d.LogStarts.File.Path), Claim: d.LogStarts.File.Path, Want: fmt.Sprintf("at most %d", l.LogEndOffset), Got: fmt.Sprint(v)})
 	default:
 		return nil
@@ -64,23 +64,23 @@ func shortOfOwnPast(l *replica.Log, s Subject) *finding.Finding {
 	case hw != nil && *hw > end:
 		at := s.At(l.HighWatermarkFile.Path)
 		at.From, at.To = end, *hw
-		code, summary := finding.ReplicaFarBehindOwnHW, fmt.Sprintf("this copy once held everything below %d (its own high watermark), and ends at %d: %s are gone from it", *hw, end, span(end, *hw))
+		code, summary := finding.ReplicaFarBehindOwnHW, fmt.Sprintf("this replica's high watermark is %d, but its log ends at %d, so it has lost %s", *hw, end, span(end, *hw))
 		var evidence []finding.Evidence
 		if left := leftovers(l); len(left) > 0 {
 			code = finding.ActiveSegmentRemoved
-			summary = fmt.Sprintf("the newest segment is gone: the log ends at %d, its high watermark is %d, and files of later offsets remain", end, *hw)
+			summary = fmt.Sprintf("the newest segment is missing: the log ends at %d, but the high watermark is %d, and index or snapshot files for later offsets remain", end, *hw)
 			evidence = fileList(left)
 		}
 		evidence = append([]finding.Evidence{{Place: finding.InFile(l.HighWatermarkFile.Path), Claim: l.HighWatermarkFile.Path, Want: fmt.Sprintf("at most the log end, %d", end), Got: fmt.Sprint(*hw)}}, evidence...)
 		if l.RecoveryPoint != nil && *l.RecoveryPoint > end {
-			evidence = append(evidence, says("the recovery point, up to which everything had been flushed, is %d", *l.RecoveryPoint))
+			evidence = append(evidence, says("the recovery point shows that the log had been flushed up to offset %d", *l.RecoveryPoint))
 		}
 		f = raise(code, loss, at, summary, evidence...)
 	case l.RecoveryPoint != nil && *l.RecoveryPoint > end && len(l.Segments) > 0:
 		file := l.Partition.LogDir.RecoveryPoints.File.Path
 		at := s.At(file)
 		at.From, at.To = end, *l.RecoveryPoint
-		f = raise(finding.RecoveryPointBeyondEnd, warning, at, fmt.Sprintf("everything below %d had been flushed to this disk, and the log ends at %d", *l.RecoveryPoint, end),
+		f = raise(finding.RecoveryPointBeyondEnd, warning, at, fmt.Sprintf("this replica had flushed up to offset %d, but its log ends at %d", *l.RecoveryPoint, end),
 			finding.Evidence{Place: finding.InFile(file), Claim: file, Want: fmt.Sprintf("at most the log end, %d", end), Got: fmt.Sprint(*l.RecoveryPoint)})
 	default:
 		return nil
@@ -124,7 +124,7 @@ func cleanerPosition(l *replica.Log, s Subject) *finding.Finding {
 	default:
 		return nil
 	}
-	f := raise(finding.CleanerPositionOutOfRange, warning, s.At(d.CleanerOffsets.File.Path), fmt.Sprintf("the cleaner's position is %d, %s", v, where),
+	f := raise(finding.CleanerPositionOutOfRange, warning, s.At(d.CleanerOffsets.File.Path), fmt.Sprintf("the log cleaner's checkpoint is at offset %d, %s", v, where),
 		finding.Evidence{Place: finding.InFile(d.CleanerOffsets.File.Path), Claim: d.CleanerOffsets.File.Path, Want: fmt.Sprintf("%d to %d", first, active), Got: fmt.Sprint(v)})
 	return &f
 }

@@ -20,12 +20,12 @@ func inDenseLog(code finding.Code, severity finding.Severity) func(*view, replic
 
 // producerRules judge what the batches of a producer say about each other.
 var producerRules = []rule{
-	{replica.SequenceGap, inDenseLog(finding.SequenceGap, warning), plural("batch leaves out sequence numbers of its producer", "batches leave out sequence numbers of their producers")},
-	{replica.SequenceRepeat, inDenseLog(finding.SequenceRepeat, warning), plural("batch repeats sequence numbers of its producer", "batches repeat sequence numbers of their producers")},
+	{replica.SequenceGap, inDenseLog(finding.SequenceGap, warning), plural("batch skips producer sequence numbers", "batches skip producer sequence numbers")},
+	{replica.SequenceRepeat, inDenseLog(finding.SequenceRepeat, warning), plural("batch repeats producer sequence numbers", "batches repeat producer sequence numbers")},
 	{replica.ProducerEpochBack, is(finding.ProducerEpochRegression, damage), plural("batch has an older producer epoch than the one before it", "batches have older producer epochs than those before them")},
 	{replica.CoordinatorEpochBack, is(finding.CoordinatorEpochRegression, note), plural("transaction marker has an older coordinator epoch than the one before it", "transaction markers have older coordinator epochs than those before them")},
 	{replica.MarkerInvalid, is(finding.TransactionMarkerInvalid, damage), plural("control batch of a producer holds no transaction marker", "control batches of producers hold no transaction markers")},
-	{replica.ProducersNotCompared, is(finding.ProducersNotCompared, note), func(int) string { return "some producers were not compared" }},
+	{replica.ProducersNotCompared, is(finding.ProducersNotCompared, note), func(int) string { return "some producers were not checked" }},
 }
 
 // cleanerStuck: the cleaner reads from its position on, and at bytes that it cannot read gives the
@@ -37,7 +37,7 @@ func (v *view) cleanerStuck() []finding.Finding {
 	if n == 0 || l.State != replica.Live || !v.s.Compacted {
 		return nil
 	}
-	position, from, known := l.Segments[0].BaseOffset, "the log start: cleaner-offset-checkpoint has no line", false
+	position, from, known := l.Segments[0].BaseOffset, "the log start offset, since cleaner-offset-checkpoint has no entry", false
 	if f := l.Partition.LogDir.CleanerOffsets; f != nil {
 		if p, ok := f.Line(l.Partition); ok {
 			position, from, known = p, f.File.Path, true
@@ -81,11 +81,11 @@ func (v *view) cleanerStuck() []finding.Finding {
 	if a.From >= 0 {
 		what = span(a.From, a.To)
 	}
-	wait := fmt.Sprintf("%s from there on, the active one (from offset %d) included, are not cleaned: %s", words.Count(segments, "segment", "segments"), active, inBytes(dirty))
+	wait := fmt.Sprintf("not compacted: %s, up to and including the active segment at offset %d (%s)", words.Count(segments, "segment", "segments"), active, inBytes(dirty))
 	if a.Segment == n-1 {
 		wait += "; the cleaner reaches the damage when the active segment is rolled"
 	}
-	f := raise(finding.CleanerStuckBefore, damage, at, fmt.Sprintf("the cleaner is at offset %d and cannot pass %s: %s in %s stay uncleaned", position, what, inBytes(dirty), words.Count(segments, "segment", "segments")),
+	f := raise(finding.CleanerStuckBefore, damage, at, fmt.Sprintf("the log cleaner is at offset %d and cannot get past %s, so %s in %s are never compacted", position, what, inBytes(dirty), words.Count(segments, "segment", "segments")),
 		finding.Evidence{Claim: from, Got: fmt.Sprintf("%d, the first offset that is not cleaned", position)},
 		v.evidence(a),
 		says("%s", wait))

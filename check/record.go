@@ -13,6 +13,6 @@ var recordRules = []rule{
 	{replica.CodecUnknown, is(finding.BatchCodecUnknown, damage), plural("batch has a compression id that Kafka does not know", "batches have compression ids that Kafka does not know")},
 	{replica.LZ4HeaderChecksum, is(finding.LZ4HeaderChecksumWrong, damage), plural("batch has an LZ4 frame with a wrong header checksum", "batches have LZ4 frames with a wrong header checksum")},
 	{replica.LZ4LegacyChecksum, is(finding.LZ4LegacyChecksum, note), plural("message has the LZ4 header checksum of old clients", "messages have the LZ4 header checksum of old clients")},
-	{replica.MaxTimestampMismatch, is(finding.MaxTimestampMismatch, warning), plural("batch has a largest timestamp that is not that of its records", "batches have largest timestamps that are not those of their records")},
-	{replica.DecompressionLimit, is(finding.RecordsNotDecoded, note), plural("batch holds more than kafsck decompresses", "batches hold more than kafsck decompresses")},
+	{replica.MaxTimestampMismatch, is(finding.MaxTimestampMismatch, warning), plural("batch has a max timestamp that does not match its records", "batches have max timestamps that do not match their records")},
+	{replica.DecompressionLimit, is(finding.RecordsNotDecoded, note), plural("batch exceeds kafsck's decompression limit", "batches exceed kafsck's decompression limit")},
 }

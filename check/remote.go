@@ -57,7 +57,7 @@ func RemoteLineage(s Subject, where string, epochs epoch.Cache, end int64, list 
 	}
 	at := s.At(where)
 	at.From, at.To = out[0].From, out[0].To
-	f := raise(finding.RemoteSegmentNotInLineage, warning, at, fmt.Sprintf("%s outside the leader epochs of this log", words.Count(len(out), "remote segment is", "remote segments are")))
+	f := raise(finding.RemoteSegmentNotInLineage, warning, at, fmt.Sprintf("%s inconsistent with the leader epochs of this log", words.Count(len(out), "remote segment is", "remote segments are")))
 	f.Count = len(out)
 	for _, x := range out[:min(len(out), maxExamples-1)] {
 		f.Evidence = append(f.Evidence, says("segment %s, %s, epochs %s (%s): %s", x.ID, span(x.From, x.To), starts(x.Epochs), x.Source, x.why))
@@ -101,14 +101,14 @@ func withData(list []internaltopic.EpochStart) []internaltopic.EpochStart {
 func outside(r RemoteSegment, lineage []internaltopic.EpochStart, end int64) string {
 	mine := withData(r.Epochs)
 	if len(mine) == 0 {
-		return "it names no leader epoch"
+		return "it has no leader epoch"
 	}
 	last := mine[len(mine)-1]
 	switch {
 	case last.Epoch < lineage[0].Epoch:
-		return fmt.Sprintf("its last epoch, %d, is older than the first one of the log, %d, and its offsets reach into the log", last.Epoch, lineage[0].Epoch)
+		return fmt.Sprintf("it overlaps the log, but its last epoch, %d, is older than the log's first epoch, %d", last.Epoch, lineage[0].Epoch)
 	case last.Epoch > lineage[len(lineage)-1].Epoch:
-		return fmt.Sprintf("its last epoch, %d, is newer than the last one of the log, %d", last.Epoch, lineage[len(lineage)-1].Epoch)
+		return fmt.Sprintf("its last epoch, %d, is newer than the log's last epoch, %d", last.Epoch, lineage[len(lineage)-1].Epoch)
 	}
 	of := map[int32]int{}
 	for i, e := range lineage {
@@ -124,27 +124,27 @@ func outside(r RemoteSegment, lineage []internaltopic.EpochStart, end int64) str
 			return fmt.Sprintf("the log has no epoch %d", e.Epoch)
 		}
 		if first && k > 0 && e.Start < lineage[k].Start {
-			return fmt.Sprintf("it has epoch %d from %d on, in the log that epoch starts at %d", e.Epoch, e.Start, lineage[k].Start)
+			return fmt.Sprintf("it starts epoch %d at offset %d, but the log starts that epoch at %d", e.Epoch, e.Start, lineage[k].Start)
 		}
 		first = false
 		switch {
 		case i == len(mine)-1:
 			if k+1 < len(lineage) && r.To > lineage[k+1].Start {
-				return fmt.Sprintf("it has epoch %d up to offset %d, in the log epoch %d starts at %d", e.Epoch, r.To-1, lineage[k+1].Epoch, lineage[k+1].Start)
+				return fmt.Sprintf("it has epoch %d up to offset %d, but the log starts epoch %d at %d", e.Epoch, r.To-1, lineage[k+1].Epoch, lineage[k+1].Start)
 			}
 		case k+1 >= len(lineage) || lineage[k+1] != mine[i+1]:
-			return fmt.Sprintf("after epoch %d it continues with epoch %d from %d, the log does not", e.Epoch, mine[i+1].Epoch, mine[i+1].Start)
+			return fmt.Sprintf("it follows epoch %d with epoch %d at offset %d, but the log does not", e.Epoch, mine[i+1].Epoch, mine[i+1].Start)
 		}
 	}
 	if end >= 0 && r.To > end {
-		return fmt.Sprintf("it reaches offset %d, the log ends at %d", r.To-1, end)
+		return fmt.Sprintf("it reaches offset %d, but the log ends at %d", r.To-1, end)
 	}
 	return ""
 }
 
 // RemoteNotChecked tells that the remote segments of a partition were not looked at.
 func RemoteNotChecked(s Subject, where, why string) []finding.Finding {
-	return []finding.Finding{raise(finding.RemoteSegmentsNotChecked, note, s.At(where), "the partition has segments in the remote tier, and nothing among the inputs lists them: they were not checked", says("%s", why))}
+	return []finding.Finding{raise(finding.RemoteSegmentsNotChecked, note, s.At(where), "the partition's segments in the remote tier were not checked, because no input lists them", says("%s", why))}
 }
 
 // CachedIndex is a file in remote-log-index-cache and what reading it found.

@@ -24,7 +24,7 @@ type SpaceSign struct {
 // The kinds of signs. The first two and the third are written by different code at different
 // moments, so that one crash alone rarely leaves several of them in several partitions.
 const (
-	signTorn     = "a torn batch at the log end"
+	signTorn     = "a partly written batch at the log end"
 	signSnapshot = "an empty producer snapshot"
 	signTmp      = "an unfinished write of a checkpoint"
 	signSegment  = "an empty new segment without indexes"
@@ -87,7 +87,7 @@ func OutOfSpace(d *logdir.LogDir, name string, signs []SpaceSign) []finding.Find
 	if !first.IsZero() && last.Sub(first) <= time.Hour {
 		when = " at about " + first.UTC().Format("2006-01-02 15:04") + " UTC"
 	}
-	f := raise(finding.OutOfSpacePattern, warning, Subject{Broker: name}.At(d.Path), fmt.Sprintf("%s of one disk show signs of writes that ran out of space%s", words.Count(len(partitions), "partition", "partitions"), when))
+	f := raise(finding.OutOfSpacePattern, warning, Subject{Broker: name}.At(d.Path), fmt.Sprintf("%s on one disk show signs that the disk was full%s", words.Count(len(partitions), "partition", "partitions"), when))
 	f.Count = len(signs)
 	for _, kind := range []string{signTorn, signSnapshot, signTmp, signSegment} {
 		var files []string

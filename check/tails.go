@@ -55,29 +55,29 @@ func (v *view) zeroTailFate(a replica.Anomaly) (x startAdvice) {
 	if cut, ok := v.startAction(a.Segment, broker.ActTruncate); ok && cut.From < cut.ToOffset {
 		at = min(at, cut.From) // damage before the zeros
 	}
-	drops := fmt.Sprintf("cut the log at offset %d and delete the %s after it, with %s", at, words.Count(n, "segment", "segments"), span(behind, v.log.LogEndOffset))
-	const cuts = "kafsck repair plan cuts the zeros off and keeps what follows"
+	drops := fmt.Sprintf("truncate the log at offset %d and delete the following %s (%s)", at, words.Count(n, "segment", "segments"), span(behind, v.log.LogEndOffset))
+	const cuts = "kafsck repair plan removes the zeros and keeps the later segments"
 	switch v.reading(a.Segment) {
 	case readRecovered, readDropped:
-		x.kafka = fmt.Sprintf("The next start reads this segment (no clean shutdown marker, recovery point below %d). It will %s.", behind, drops)
+		x.kafka = fmt.Sprintf("The next start recovers this segment, because the shutdown was unclean and the recovery point is below %d. It will %s.", behind, drops)
 		if v.reading(a.Segment) == readDropped {
 			x.kafka = "The next start deletes this segment and the later ones, because of an earlier fault in the log."
 		}
-		x.next = "Do not start this broker as it is: " + cuts + "; kafsck predict start shows what a start deletes."
-		x.byHand = "Do not start this broker as it is: kafsck predict start shows what a start deletes."
+		x.next = "Do not start this broker yet. " + cuts + ". kafsck predict start shows what a start would delete."
+		x.byHand = "Do not start this broker yet. kafsck predict start shows what a start would delete."
 	case readNever:
-		x.kafka = fmt.Sprintf("With the clean shutdown marker the start leaves the zeros where they are, and readers skip to the next segment. A start without the marker that reads this segment (recovery point below %d) would %s.", behind, drops)
-		x.next = "Leave .kafka_cleanshutdown where it is until they are gone: " + cuts + "."
-		x.byHand = "Leave .kafka_cleanshutdown where it is until the zeros are gone."
+		x.kafka = fmt.Sprintf("After this clean shutdown, the start leaves the zeros in place, and readers skip to the next segment. An unclean start with a recovery point below %d would %s.", behind, drops)
+		x.next = "Keep .kafka_cleanshutdown until the zeros are removed. " + cuts + "."
+		x.byHand = "Keep .kafka_cleanshutdown until the zeros are removed."
 	case readBelow:
-		x.kafka = fmt.Sprintf("The next start does not read this segment: it is below the recovery point. Readers skip to the next one. A start with a recovery point below %d would %s.", behind, drops)
-		x.next = "Do not lower or delete the recovery point before they are gone: " + cuts + "."
-		x.byHand = "Do not lower or delete the recovery point before the zeros are gone."
+		x.kafka = fmt.Sprintf("The next start does not recover this segment, because it is below the recovery point. Readers skip to the next segment. A start with a recovery point below %d would %s.", behind, drops)
+		x.next = "Do not lower or delete the recovery point until the zeros are removed. " + cuts + "."
+		x.byHand = "Do not lower or delete the recovery point until the zeros are removed."
 	case readAlone:
 		x.kafka = words.If(v.log.Segments[a.Segment].Index == nil, "The .index of this segment is missing", "Kafka refuses the .txnindex of this segment") +
-			", so the next start reads only this one: it cuts the zeros off and keeps what follows."
-		x.next = "Nothing for these zeros: the start cuts them off. kafsck repair plan does it beforehand."
-		x.byHand = "Nothing for these zeros: the start cuts them off."
+			", so the next start recovers only this segment. It removes the zeros and keeps the later segments."
+		x.next = "The zeros need no action, because the start removes them. kafsck repair plan can remove them beforehand."
+		x.byHand = "The zeros need no action, because the start removes them."
 	}
 	return x
 }
@@ -92,13 +92,13 @@ func (v *view) zerosAtEnd(a replica.Anomaly) (x startAdvice) {
 			}
 			return x
 		}
-		x.kafka = "With the clean shutdown marker the start aborts (CorruptRecordException): it looks for the log end in these bytes."
-		x.next = "kafsck repair plan cuts the zeros off; until then the broker cannot start with the marker."
-		x.byHand = "The broker cannot start with the marker until the zeros are gone."
+		x.kafka = "With the clean shutdown marker present, the start aborts (CorruptRecordException), because it looks for the log end in these bytes."
+		x.next = "kafsck repair plan removes the zeros. Until then, the broker cannot start while .kafka_cleanshutdown exists."
+		x.byHand = "The broker cannot start while both the zeros and .kafka_cleanshutdown exist."
 	case readRecovered, readAlone:
-		x.kafka = "The next start cuts the zeros off."
-		x.next = "Nothing for the zeros: the start cuts them off, and so does kafsck repair plan."
-		x.byHand = "Nothing for the zeros: the start cuts them off."
+		x.kafka = "The next start removes the zeros."
+		x.next = "The zeros need no action, because the start removes them. kafsck repair plan can remove them beforehand."
+		x.byHand = "The zeros need no action, because the start removes them."
 	case readDropped:
 		x.kafka = "The next start deletes this segment, because of an earlier fault in the log."
 		x.byHand = "See the other findings of this log before the broker starts; kafsck predict start shows what a start deletes."
@@ -107,7 +107,7 @@ func (v *view) zerosAtEnd(a replica.Anomaly) (x startAdvice) {
 		return x
 	}
 	if v.lacks != "" {
-		x.add("But records of this copy are gone with them: a replica that holds them must lead, not this one (kafsck diff).")
+		x.add("However, this replica has lost records. Elect another replica that has them (see kafsck diff).")
 	}
 	return x
 }
@@ -119,16 +119,18 @@ func (v *view) tornWithMarker() (x startAdvice) {
 	case l == nil || l.Outcome != broker.OK:
 		return x
 	case v.reading(len(v.log.Segments)-1) != readNever:
-		return startAdvice{kafka: "The next start rebuilds an index of this segment, and so cuts these bytes off in spite of the clean shutdown marker."}
+		return startAdvice{kafka: "The next start rebuilds an index of this segment, so it removes these bytes even though the shutdown was clean."}
 	case l.LogEndOffset < v.log.LogEndOffset:
-		x.kafka = fmt.Sprintf("With the clean shutdown marker the bytes stay, and the log end falls to %d, because the last entry of the .index points at the torn batch: newer epochs are cut from leader-epoch-checkpoint, intact records from %[1]d on become invisible, and new ones take their offsets.", l.LogEndOffset)
+		x.kafka = fmt.Sprintf("After this clean shutdown, Kafka keeps the bytes. The last .index entry points at them, so the log end offset drops to %d. "+
+			"Intact records from offset %[1]d on become unreadable, their offsets are reused, and newer epochs are dropped from leader-epoch-checkpoint.", l.LogEndOffset)
 	default:
-		x.kafka = fmt.Sprintf("With the clean shutdown marker the bytes stay. The log end is right (%d) and no intact record is lost, but new batches are written after these bytes, where readers fail.", l.LogEndOffset)
+		x.kafka = fmt.Sprintf("After this clean shutdown, Kafka keeps the bytes. The log end offset (%d) is correct and no intact record is lost. "+
+			"But new batches are appended after these bytes, and readers fail there.", l.LogEndOffset)
 	}
-	x.next = "kafsck repair plan cuts these bytes off; a start with the marker does not."
-	x.byHand = "A start with the marker does not cut these bytes off: see kafsck predict start first."
+	x.next = "kafsck repair plan removes these bytes. A start after a clean shutdown does not."
+	x.byHand = "A start after a clean shutdown does not remove these bytes. Run kafsck predict start first."
 	if v.lacks != "" {
-		x.add("Records below the high watermark are gone from this copy: a replica that holds them must lead, not this one (kafsck diff).")
+		x.add("This replica has lost records below its high watermark. Elect another replica that has them (see kafsck diff).")
 	}
 	return x
 }

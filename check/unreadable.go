@@ -95,7 +95,7 @@ func unreadable(d *logdir.LogDir, s Subject, match Match) []finding.Finding {
 	f := raise(finding.FileUnreadable, damage, s.At(first.Path), words.Count(len(out), "file is", "files are")+" not readable by the user who owns the other files of the log directory")
 	f.Count, f.Files = len(out), paths(out)
 	for _, x := range out[:min(len(out), maxExamples)] {
-		f.Evidence = append(f.Evidence, finding.Evidence{Place: finding.InFile(x.Path), Claim: x.Path, Want: usual.String() + ", like its neighbours", Got: access{x.Owner, x.Mode.Perm()}.String()})
+		f.Evidence = append(f.Evidence, finding.Evidence{Place: finding.InFile(x.Path), Claim: x.Path, Want: usual.String() + ", like the other files", Got: access{x.Owner, x.Mode.Perm()}.String()})
 	}
 	switch first.Kind {
 	case logdir.KindMetadataSnapshot, logdir.KindQuorumState:

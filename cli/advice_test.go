@@ -213,10 +213,10 @@ func TestTransactionLimitIsAssumed(t *testing.T) {
 	for _, verb := range []string{"", "check"} {
 		_, assumed := prose(append(strings.Fields(verb), "--json", dir)...)
 		_, given := prose(append(strings.Fields(verb), "--json", "--server-properties", properties, dir)...)
-		if !strings.Contains(assumed, "may hang") || !strings.Contains(assumed, "find-hanging") || strings.Contains(assumed, "abort --topic") || strings.Contains(given, "hanging-transaction") {
+		if !strings.Contains(assumed, "may be hanging") || !strings.Contains(assumed, "find-hanging") || strings.Contains(assumed, "abort --topic") || strings.Contains(given, "hanging-transaction") {
 			t.Errorf("assumed: %s\ngiven: %s", assumed, given)
 		}
-		expectProse(t, verb+" --max-transaction-timeout 15m", dir, 1, "none will come")
+		expectProse(t, verb+" --max-transaction-timeout 15m", dir, 1, "is hanging")
 	}
 }
 

@@ -31,8 +31,8 @@ func TestVerbsAgreeOnOrdinaryInput(t *testing.T) {
 	runScene(t, "stale metadata", "below-hw-clean/stage-b", func(s scene) {
 		s.remove("broker-9")
 		s.remove("broker-[23]/" + metadataLog)
-		s.expect("", 1, "metadata are older")
-		if code, text := prose("predict", "start", s.dir); code&2 == 0 || !strings.Contains(text, "metadata are older") {
+		s.expect("", 1, "metadata is older")
+		if code, text := prose("predict", "start", s.dir); code&2 == 0 || !strings.Contains(text, "metadata is older") {
 			s.Errorf("exit code %d: %s", code, text)
 		}
 	})

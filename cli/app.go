@@ -60,7 +60,7 @@ func guard(a *console.App, run func() int) (code int) {
 	defer func() {
 		if r := recover(); r != nil {
 			a.Complain("internal error: %v", r)
-			a.Complain("nothing was changed; please report this with the lines below")
+			a.Complain("nothing was changed; please report this bug and include the lines below")
 			fmt.Fprintf(a.Stderr, "%s", debug.Stack())
 			code = exit.Bug
 		}

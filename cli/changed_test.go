@@ -70,7 +70,7 @@ func TestChangedWhileRead(t *testing.T) {
 					t.Errorf("%s, %s: %v, %s", verb, what.says, err, errs.String())
 				}
 				got := strings.Join(strings.Fields(out.String()), " ")
-				want := "00000000000000000000.log " + what.says + " while it was read: a process is writing here"
+				want := "00000000000000000000.log " + what.says + " while it was read. A process is writing here"
 				if what.says == "" {
 					if strings.Contains(got, "while it was read") {
 						t.Errorf("%s: a change where there was none:\n%s", verb, got)

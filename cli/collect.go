@@ -24,21 +24,22 @@ func newCollectCommand(a *console.App) *cobra.Command {
 	var withRecords bool
 	cmd := &cobra.Command{
 		Use:   "collect LOGDIR... --out FILE",
-		Short: "Read a broker's disks where they are, into a small bundle",
-		Long: `Read and verify the log directories of one broker, and write a bundle that
-stands in for them as a PATH: file listings, checkpoints, metadata, findings,
-fingerprints, and detail of each log's end. It holds no keys, values or
-credentials unless you ask for records. The broker may be running.
+		Short: "Verify a broker's disks in place and write a small bundle",
+		Long: `Read and verify the log directories of one broker, and write a small bundle that
+you can give as a PATH instead of the directories. The bundle has file listings,
+checkpoints, metadata, findings, fingerprints, and details of the end of each log.
+It has no keys, values or credentials unless you ask for records. The broker may
+be running.
 
-After an interrupt the same command resumes from FILE.partial.
+After an interrupt, the same command resumes from FILE.partial.
 
-Where a verdict needs more detail it prints a command with --batches, --hashes,
---records or --missing. Put that second bundle beside the first. After a crash of
-all in-sync replicas it prints one with --tails, which saves the records that
-repair plan adds to the shorter replicas.` + exitHelp(
-			"0 the bundle was written; it is not judged here",
-			"2 something could not be read, which the bundle records; or no bundle could be written",
-			"4 FILE exists, or lies in a LOGDIR"),
+If a verdict needs more detail, kafsck prints a collect command with --batches,
+--hashes, --records or --missing. Put that second bundle next to the first. After a
+crash of all in-sync replicas, it prints a command with --tails, which saves the
+records that repair plan needs to extend the shorter replicas.` + exitHelp(
+			"0 the bundle was written; run kafsck on it for a verdict",
+			"2 something could not be read (the bundle lists it), or the bundle could not be written",
+			"4 FILE exists, or is inside a LOGDIR"),
 		Example: `  kafsck collect /var/lib/kafka/data --out broker-1.kafsck
   ssh broker-2 kafsck collect /data1 /data2 --since 2h --out - > broker-2.kafsck
   kafsck broker-*.kafsck`,
@@ -78,10 +79,10 @@ repair plan adds to the shorter replicas.` + exitHelp(
 		o.SinceMs, err = parseSince(s, time.Now())
 		return err
 	})
-	f.Func("rate", "read at most `SIZE` a second, such as 100MiB", func(s string) error { return setBytes(&o.Rate)(strings.TrimSuffix(s, "/s")) })
-	f.BoolVar(&withRecords, "with-records", false, "also save the records of each log's tail and of .deleted files, for export --lost")
-	f.Func("tail", "the `SIZE` of the tail that --with-records saves (default 16MiB)", setBytes(&o.TailBytes))
-	f.Func("detail", "spend about `SIZE` on the detail of each log (default 16KiB to 256KiB, by their number)", setBytes(&o.Detail))
+	f.Func("rate", "read at most `SIZE` per second, such as 100MiB", func(s string) error { return setBytes(&o.Rate)(strings.TrimSuffix(s, "/s")) })
+	f.BoolVar(&withRecords, "with-records", false, "also save the last records of each log and those of .deleted files, for export --lost")
+	f.Func("tail", "how much of the end of each log --with-records saves, a `SIZE` (default 16MiB)", setBytes(&o.TailBytes))
+	f.Func("detail", "use about `SIZE` for the details of each log (default 16KiB to 256KiB, depending on the number of logs)", setBytes(&o.Detail))
 	f.Var(&o.Whole, "whole", "hash every record of these topics or partitions (repeatable)")
 	for detail, what := range map[bundle.Detail]string{bundle.Batches: "batch headers", bundle.Hashes: "record hashes", bundle.Records: "records"} {
 		f.Func(detail.String(), "fetch only the "+what+" of a `RANGE`, such as orders-0:1000-1999 (repeatable)", func(s string) error {
@@ -90,8 +91,8 @@ repair plan adds to the shorter replicas.` + exitHelp(
 			return err
 		})
 	}
-	f.StringVar(&missing, "missing", "", "fetch only what this `FILE`, the output of kafsck --json, lacks from this broker")
-	f.StringVar(&tails, "tails", "", "after a crash, fetch only the records that the other brokers' bundles in `DIR` lack")
+	f.StringVar(&missing, "missing", "", "fetch only the details that this `FILE`, the output of kafsck --json, asks for from this broker")
+	f.StringVar(&tails, "tails", "", "after a crash, fetch only the records that the other brokers lack, according to their bundles in `DIR`")
 	return cmd
 }
 
@@ -110,7 +111,7 @@ func setBytes(to *int64) func(string) error {
 	return func(s string) error {
 		n, err := parse.Size(s)
 		if err == nil && !(1<<10 <= n && n <= 1<<50) {
-			err = errors.New("want from 1KiB to 1PiB, with a unit")
+			err = errors.New("want a size from 1KiB to 1PiB, with a unit")
 		}
 		*to = int64(n)
 		return err

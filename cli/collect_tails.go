@@ -18,7 +18,7 @@ func readTails(ctx context.Context, a *console.App, folder string, o *collect.Op
 	}
 	defer c.Close()
 	if a.ComplainAll(c.Errors); len(c.Brokers) == 0 || len(input.ArchivesOf(c)) == 0 {
-		return exit.Usagef("--tails %s: it holds no bundle", folder).Hint("give the folder with the first bundles of all brokers and a controller")
+		return exit.Usagef("--tails %s: the folder has no bundle", folder).Hint("give the folder with the first bundles of all brokers and a controller")
 	}
 	// Tails are asked for only after a crash, which the verdict may have known only from --stopped.
 	for p := range incident.Open(c, incident.Options{Compare: true, Stopped: true}).Partitions(ctx) {

@@ -77,7 +77,7 @@ Then, with broker 1 still down, the three disks were copied. These are kafsck's 
 const (
 	demoSaysTriage = "The verdict: acknowledged records are missing from the leader's log. Broker 1's disk still holds them."
 	demoSaysDiff   = "Why: from offset 100 on, the two logs were written under different leaders and hold different records."
-	demoSaysLoss   = "The same, checked against what the producers were told: their log of acknowledgements agrees."
+	demoSaysLoss   = "The producers' own log of acknowledgements confirms the loss."
 )
 
 // demoStep is a command of the demo.

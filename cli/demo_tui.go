@@ -12,7 +12,8 @@ import (
 // demoTour is shown over the first screen: the incident and the keys that lead through
 // it, on one small screen.
 var demoTour = []string{
-	"A recorded incident: topic unclean-demo, brokers 1 and 2, acks=all. Broker 1 went on alone and acknowledged offsets 100–199, died, and broker 2, whose log ended at 100, was forced to lead: an unclean election.",
+	"A recorded incident: topic unclean-demo, brokers 1 and 2, acks=all. Broker 1 acknowledged offsets 100–199 on its own and then died. " +
+		"An unclean election made broker 2 the leader, although its log ended at 100.",
 	"",
 	"  F        the findings; enter shows one and the bytes that it is about",
 	"  enter    the partition: both logs by leader epoch, where they diverge",
@@ -24,7 +25,7 @@ var demoTour = []string{
 	"",
 	"Nothing is ever written to the inputs. The commands that x shows work after \"kafsck demo --extract unclean-election\".",
 	"",
-	"enter closes this and begins",
+	"press enter to begin",
 }
 
 // demoBrowse opens the browser on the embedded incident.

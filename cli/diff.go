@@ -27,7 +27,7 @@ func newDiffCommand(a *console.App) *cobra.Command {
 		Long: `Compare the replicas of each partition: what they have in common, every range
 in which they differ, and what kind of difference it is. Each replica is
 compared with the leader's, or with all others if there is no leader.` + pathHelp + exitHelp(
-			"0  the replicas agree, or a follower is merely behind",
+			"0  the replicas agree, or a follower only lags",
 			"1  they differ",
 			"2  something could not be read, or a leader's disk is not among the inputs (3: both)"),
 		Example: `  kafsck diff copies/

@@ -24,17 +24,18 @@ A FILE is shown on its own; - is standard input. A PATH is a partition or log
 directory: its .log files and text files are shown, and with --indexes also its
 index files and producer snapshots.
 
-Bytes outside the batches of a log are labelled: zeros, a torn batch, junk, or an
-intact batch that is not part of the log. The unused part of a preallocated index
+Bytes outside the batches of a log are labelled: zeros, a partly written batch, junk,
+or an intact batch that is not part of the log. The unused part of a preallocated index
 is counted.
 
-A line must match every range given, so it must have that kind of value: a .index
-has no times, and a .timeindex no positions. A batch spans the times from its
-first record to its maximum timestamp; with --records each record is tested.
+A line is shown only if it matches every range that you give. So --times hides all
+.index entries, and --positions hides all .timeindex entries. A batch covers the
+times from its first record to its maximum timestamp. With --records, each record
+is tested separately.
 
 ` + schemaHelp + dump.WhereHelp() + dump.KnownFiles() + exitHelp(
-			"0  done; the zeros or the torn batch that a crash leaves at the end of a log are not findings",
-			"1  a CRC does not verify, bytes or records cannot be decoded, an index file does not end with an entry\n     or has a value below 0, or Kafka would refuse a file",
+			"0  done; zeros or a partly written batch at the end of a log are normal after a crash",
+			"1  a CRC does not match, something cannot be decoded, an index has a partial entry\n     or a negative value, or Kafka would reject a file",
 			"2  something could not be read, is of an unknown kind, or exceeds a limit of kafsck (3: both)"),
 		Example: `  kafsck dump broker-1/orders-0
   kafsck dump --records --offsets 100..199 broker-1/orders-0/00000000000000000000.log
@@ -54,15 +55,15 @@ first record to its maximum timestamp; with --records each record is tested.
 	addInputFlags(&opt.Input, flags)
 	flags.BoolVar(&opt.Records, "records", false, "show the records of each batch")
 	flags.BoolVar(&opt.Indexes, "indexes", false, "for a PATH, also show .index, .timeindex, .txnindex and .snapshot files")
-	flags.Var(&opt.Offsets, "offsets", "only batches, records and entries with offsets `A..B`, both included; A.., ..B or N")
-	flags.Var(&opt.Positions, "positions", "only what touches the bytes `A..B` of the .log: batches, and entries of its .index")
-	flags.Var(&opt.Times, "times", "only batches, records and entries with timestamps `A..B`: dates, times, or a count since 1970")
-	flags.Var(&opt.Epochs, "epochs", "only batches and records of the leader epochs `A..B`, both included; A.., ..B or N")
+	flags.Var(&opt.Offsets, "offsets", "only batches, records and entries with offsets `A..B` (inclusive); also A.., ..B or N")
+	flags.Var(&opt.Positions, "positions", "only batches and .index entries that overlap the byte range `A..B` of the .log")
+	flags.Var(&opt.Times, "times", "only batches, records and entries with timestamps `A..B`: dates, times, or seconds or milliseconds since 1970")
+	flags.Var(&opt.Epochs, "epochs", "only batches and records with leader epochs `A..B` (inclusive); also A.., ..B or N")
 	flags.Var(&opt.Where, "where", "only lines that match `EXPR`: 'codec == \"zstd\" && offset >= 1000'; see above")
-	flags.Var(&opt.Values, "value-format", "how keys and values are shown: "+words.Join(report.ValueFormats, ", ")+"; JSON has base64")
+	flags.Var(&opt.Values, "value-format", "how keys and values are shown: "+words.Join(report.ValueFormats, ", ")+"; JSON output uses base64")
 	addSchemasFlag(flags, &opt.Schemas)
-	flags.BoolVar(&opt.Full, "full", false, "do not cut long keys, values and lists")
-	flags.BoolVar(&opt.Strict, "strict", false, "exit 1 for records of a type or version that kafsck does not know, and name each")
+	flags.BoolVar(&opt.Full, "full", false, "do not shorten long keys, values and lists")
+	flags.BoolVar(&opt.Strict, "strict", false, "list records of an unknown type or version, and exit with 1 if there are any")
 	flags.Var(&opt.As, "as", "decode every FILE as this `KIND`, whatever its name: "+words.Join(dump.Kinds, ", "))
 	addDumpFormat(a, cmd)
 	return cmd

@@ -23,7 +23,7 @@ const kafkaHelp = `
 options (listed below), so a script only has to change the program name. With
 --kafka 4.4 it matches that release, which prints transactionStatus as a name. Where
 kafka-dump-log would stop with an exception, kafsck says so on stderr and continues.
-A mismatch or gap that it reports wrongly is followed by an explanation on stderr.
+Where kafka-dump-log reports a false mismatch or gap, kafsck explains that on stderr.
 Secrets in metadata records are shown, as in kafka-dump-log. The exit code is 2 if
 something could not be read, otherwise 0.
 `
@@ -34,7 +34,7 @@ func addDumpFormat(a *console.App, cmd *cobra.Command) {
 	var k dumpcompat.Options
 	flags := cmd.Flags()
 	own := ownFlags(flags)
-	flags.StringVar(&format, "format", "text", "output as `FORMAT`: "+strings.Join(dumpFormats, ", ")+" (as kafka-dump-log); json is --json")
+	flags.StringVar(&format, "format", "text", "output as `FORMAT`: "+strings.Join(dumpFormats, ", ")+" (like kafka-dump-log); json is the same as --json")
 	addKafkaFlags(&k, flags)
 	cmd.Long = strings.Replace(cmd.Long, "\nExit codes:", kafkaHelp+"\nExit codes:", 1)
 	cmd.Example += "\n  kafsck dump --format kafka --print-data-log --files orders-0/00000000000000000000.log"
@@ -48,11 +48,11 @@ func addDumpFormat(a *console.App, cmd *cobra.Command) {
 				return exit.Usagef("--%s cannot be used with --format kafka, which takes only the options of kafka-dump-log", name)
 			}
 			if a.JSON {
-				return exit.Usagef("--json and --format kafka are two formats: leave one out")
+				return exit.Usagef("--json and --format kafka cannot be combined")
 			}
 			return nil
 		case flags.Changed("format") && format == "text" && a.JSON:
-			return exit.Usagef("--json and --format text are two formats: leave one out")
+			return exit.Usagef("--json and --format text cannot be combined")
 		}
 		if name := firstChanged(flags, kafkaFlagNames); name != "" {
 			return exit.Usagef("--%s is an option of kafka-dump-log: it needs --format kafka", name)
@@ -100,14 +100,14 @@ var kafkaFlagNames = []string{
 func addKafkaFlags(k *dumpcompat.Options, flags *pflag.FlagSet) {
 	const only = "with --format kafka: "
 	k.Release = dumpcompat.DefaultRelease
-	flags.Var((*versionFlag)(&k.Release), "kafka", only+"print as the kafka-dump-log of this `RELEASE`, 4.3 or later")
+	flags.Var((*versionFlag)(&k.Release), "kafka", only+"match the output of kafka-dump-log from this `RELEASE`, 4.3 or later")
 	flags.StringArrayVar(&k.Files, "files", nil, only+"the `FILES` to dump, separated by commas; the same as FILE...")
-	flags.BoolVar(&k.Deep, "deep-iteration", false, only+"a line for each record, too")
-	flags.BoolVar(&k.Print, "print-data-log", false, only+"keys and values of the records, too")
+	flags.BoolVar(&k.Deep, "deep-iteration", false, only+"also print a line for each record")
+	flags.BoolVar(&k.Print, "print-data-log", false, only+"also print the keys and values of the records")
 	flags.BoolVar(&k.SkipMetadata, "skip-record-metadata", false, only+"print only the keys and values of records")
 	flags.BoolVar(&k.VerifyOnly, "verify-index-only", false, only+"check index files against the log without printing their entries")
 	flags.BoolVar(&k.SanityOnly, "index-sanity-check", false, only+"only check index files as a starting broker does")
-	flags.Int32Var(&k.MaxMessageSize, "max-message-size", 5<<20, only+"`BYTES` to look for a batch in at the position of an index entry")
+	flags.Int32Var(&k.MaxMessageSize, "max-message-size", 5<<20, only+"how many `BYTES` to search for a batch at the position of an index entry")
 	flags.Int32Var(&k.MaxBytes, "max-bytes", math.MaxInt32, only+"read the first `BYTES` of a log")
 	flags.BoolVar(&k.Offsets, "offsets-decoder", false, only+"records of __consumer_offsets as JSON")
 	flags.BoolVar(&k.Transactions, "transaction-log-decoder", false, only+"records of __transaction_state as JSON")

@@ -46,7 +46,7 @@ func TestDumpKafkaUsage(t *testing.T) {
 	for _, c := range []struct{ args, says string }{
 		{"dump --print-data-log x.log", "needs --format kafka"},
 		{"dump --format kafka --records x.log", "--records cannot be used with --format kafka"},
-		{"dump --format kafka --json x.log", "two formats"},
+		{"dump --format kafka --json x.log", "cannot be combined"},
 		{"dump --format kafka", "needs a FILE"},
 		{"dump --format avro x.log", "want text, json, kafka"},
 		{"dump --format kafka --key-decoder-class kafka.serializer.StringDecoder x.log", "org.apache.kafka.tools.api.LongDecoder"},

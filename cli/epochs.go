@@ -34,9 +34,9 @@ batch headers, what leader-epoch-checkpoint contains, how Kafka loads that file,
 and the elections in the cluster metadata. Every disagreement is listed with its
 likely cause and whether it is normal for a healthy broker. Partitions that agree
 are summarised; --all shows them too.` + pathHelp + exitHelp(
-			"0  every leader-epoch-checkpoint fits its log, and the replicas agree or are merely behind",
-			"1  a leader-epoch-checkpoint does not fit its log, replicas diverged (from some offset on they carry different",
-			"   epochs), or a batch carries an epoch that nothing confirms",
+			"0  every leader-epoch-checkpoint matches its log, and the replicas agree or only lag",
+			"1  a leader-epoch-checkpoint does not match its log, replicas have different epochs at the same",
+			"   offsets, or a batch has an epoch that nothing confirms",
 			"2  something could not be read (3: both)"),
 		Example: `  kafsck epochs copies/
   kafsck epochs --all --partition orders-3 broker-1/ broker-2/`,
@@ -45,8 +45,8 @@ are summarised; --all shows them too.` + pathHelp + exitHelp(
 	}
 	addInputFlags(&o.input, cmd.Flags())
 	addManifestFlag(&o.input, cmd.Flags())
-	cmd.Flags().BoolVar(&o.all, "all", false, "every partition in full, and every epoch")
-	cmd.Flags().BoolVar(&o.ascii, "ascii", false, "bars of plain ASCII characters (as where the locale is not UTF-8)")
+	cmd.Flags().BoolVar(&o.all, "all", false, "show every partition and every epoch")
+	cmd.Flags().BoolVar(&o.ascii, "ascii", false, "draw bars with ASCII characters (the default if the locale is not UTF-8)")
 	addFullFlag(cmd)
 	return cmd
 }

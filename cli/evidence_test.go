@@ -51,10 +51,10 @@ func TestEvidenceOfCases(t *testing.T) {
 		"BR-26a": {"offsets 10–14: checksum mismatch: inner message 3 crc at decompressed byte 147: expected 0xb5b2feb3, found 0xb5b3feb3"},
 		"BR-26b": {"position 9204, 2,184 bytes, offsets 240–249: malformed record: recordCount at byte 2184: expected 10 records, found 9"},
 		"BR-85c": {"offsets 0–1: cannot decompress: lz4 at byte 67: checksum of the frame header does not match"},
-		"BR-93":  {"deletion by time waits until 2099-01-08 00:00:00Z and holds back 69,175 bytes orders-0/", "the default of retention.ms: the topic's is not known; held back: the segment and 2 segments after it"},
+		"BR-93":  {"retention waits until 2099-01-08 00:00:00Z, which keeps 69,175 bytes on disk orders-0/", "since the topic's setting is unknown; not deleted until then: the segment and 2 segments after it"},
 		// The record of node 2 names another replica, as the recipe of the case says.
 		"BR-77": {
-			"says otherwise: PARTITION_CHANGE_RECORD at 2026-11-30T01:53:29.671Z: eligibleLeaderReplicas [16777217] node 1,",
+			"contradicts it: PARTITION_CHANGE_RECORD at 2026-11-30T01:53:29.671Z: eligibleLeaderReplicas [16777217] node 1,",
 			"raft epoch 2: PARTITION_CHANGE_RECORD at 2026-11-30T01:53:29.671Z: eligibleLeaderReplicas [1] node 3,",
 		},
 	} {
@@ -65,7 +65,7 @@ func TestEvidenceOfCases(t *testing.T) {
 				t.Errorf("%s: no %q\n%s%s", id, s, out, errs)
 			}
 		}
-		if strings.Count(got, "deletion by time waits until") > 1 {
+		if strings.Count(got, "retention waits until") > 1 {
 			t.Errorf("%s: said twice\n%s", id, out)
 		}
 	}

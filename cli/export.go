@@ -32,9 +32,10 @@ another. A damaged batch is reported with its file, position and offsets, and th
 rest is exported. Records below the log start offset count as deleted; use
 --offsets to export those that remain.
 
---lost exports the lost records that "kafsck loss" finds in a copy, each with its
-grade and its state in the new log (the leader's, or the one in --against): absent,
-superseded by a newer record with its key, or already present, with the offset.
+--lost exports the lost records that "kafsck loss" finds in a copy. Each record says
+whether it was committed, and whether it is absent from the new log, superseded there
+by a newer record with its key, or already present. The new log is the leader's, or
+the one in --against.
 kafsck-restore writes them to the running cluster again.
 
 --redact replaces keys, values and header values with their sizes and SHA-256, like
@@ -50,12 +51,12 @@ in /, gets one file for each partition. Output appears only when it is complete:
 an error or an interrupt leaves no file.
 
 ` + schemaHelp + dump.WhereHelp() + strings.TrimPrefix(pathHelp, "\n\n") + exitHelp(
-			"0  exported all that was asked for",
-			"1  something is damaged, missing, or lost without a copy here, or with --committed its",
-			"   transaction's end is not known, and was not exported; all the rest was",
-			"2  something could not be read, or a partition has no known leader: --lost writes the other partitions",
-			"   and names those left out; without --lost nothing is written (3: both)",
-			"4  the output exists, or lies below a PATH"),
+			"0  everything requested was exported",
+			"1  some records were left out because they are damaged, missing or in no copy, or (with --committed)",
+			"   their transaction's outcome is unknown; the rest were exported",
+			"2  something could not be read, or a partition has no known leader; --lost then exports the other",
+			"   partitions, but without --lost nothing is written (3: both)",
+			"4  the output exists, or is inside a PATH"),
 		Example: `  kafsck export copies/broker-2/orders-0 > orders-0.jsonl
   kafsck export --topic orders --committed --out orders/ copies/
   kafsck export --partition orders-3 --from 2 --out orders-3.parquet copies/
@@ -74,19 +75,19 @@ an error or an interrupt leaves no file.
 	f := cmd.Flags()
 	f.StringVar(&o.Out, "out", "", "write to the new `FILE`, or one file for each partition into the new DIR/")
 	f.Var(&o.Format, "format", "jsonl, parquet or csv (default: parquet if FILE ends in .parquet, else jsonl)")
-	f.StringVar(&o.From, "from", "", "export the replica of this `BROKER`, by id or folder, not the leader's")
+	f.StringVar(&o.From, "from", "", "export the replica of this `BROKER` (id or folder) instead of the leader's")
 	addInputFlags(&o.Input, f)
-	f.Var(&o.Offsets, "offsets", "only records with offsets `A..B`, both included; A.., ..B or N")
-	f.Var(&o.Times, "times", "only records with timestamps `A..B`: dates, times, or a count since 1970")
-	f.Var(&o.Epochs, "epochs", "only records of the leader epochs `A..B`, both included; A.., ..B or N")
+	f.Var(&o.Offsets, "offsets", "only records with offsets `A..B` (inclusive); also A.., ..B or N")
+	f.Var(&o.Times, "times", "only records with timestamps `A..B`: dates, times, or seconds or milliseconds since 1970")
+	f.Var(&o.Epochs, "epochs", "only records with leader epochs `A..B` (inclusive); also A.., ..B or N")
 	f.Var(&o.Where, "where", "only records that match `EXPR`")
 	f.BoolVar(&o.Committed, "committed", false, "only what a read_committed consumer gets: no aborted or open transactions, no control records, up to the last stable offset")
-	f.BoolVar(&o.Lost, "lost", false, "only records that the leader's log lacks and a copy has")
+	f.BoolVar(&o.Lost, "lost", false, "only records that are missing from the leader's log but survive in a copy")
 	f.BoolVar(&o.Stray, "stray", false, "export the -stray directories instead of the live replicas")
-	f.StringVar(&o.Against, "against", "", "with --lost: the new log is that in `LEADER_DIR`, and its broker the leader")
-	f.Var(&o.Grades, "grade", "with --lost: only losses with these answers to \"was it committed\": yes,unknown,no")
-	f.Var(&o.MaxBatch, "max-batch-size", "export batches of up to this `SIZE`, decompressed; each is held in memory (default 64MiB)")
-	f.BoolVar(&o.Redact, "redact", false, "leave keys, values and header values out; their sizes and SHA-256 stay")
+	f.StringVar(&o.Against, "against", "", "with --lost: compare with the log in `LEADER_DIR`, and treat its broker as the leader")
+	f.Var(&o.Grades, "grade", "with --lost: only records whose committed state is in this list: yes,unknown,no")
+	f.Var(&o.MaxBatch, "max-batch-size", "export batches of up to this `SIZE` after decompression; each must fit in memory (default 64MiB)")
+	f.BoolVar(&o.Redact, "redact", false, "replace keys, values and header values with their sizes and SHA-256")
 	f.Var(&o.Decode, "value-format", "base64, or schema to add decoded keys and values beside the bytes")
 	addSchemasFlag(f, &o.Schemas)
 	judge.addFlags(f)

@@ -87,7 +87,7 @@ func addInputFlags(o *input.Options, f *pflag.FlagSet) {
 
 // addManifestFlag is for verbs whose answer is kept as evidence.
 func addManifestFlag(o *input.Options, f *pflag.FlagSet) {
-	f.StringVar(&o.Manifest, "manifest", "", "verify the PATHs against this `FILE` from kafsck manifest first, and cite it; exit code 4 if they differ")
+	f.StringVar(&o.Manifest, "manifest", "", "first verify the PATHs against this `FILE` from kafsck manifest, and cite it in the output; exit code 4 if they differ")
 }
 
 // judgeOptions steer the judgement.
@@ -107,7 +107,7 @@ type judgeOptions struct {
 }
 
 func (o *judgeOptions) addFlags(f *pflag.FlagSet) {
-	f.Var(&o.leaders, "leader", "take this broker as the leader, whatever the metadata say, such as orders-0=2 (repeatable)")
+	f.Var(&o.leaders, "leader", "treat this broker as the leader regardless of the metadata, such as orders-0=2 (repeatable)")
 }
 
 const serverPropertiesHelp = "a node's server.properties `FILE`, for its id, directories, roles, voters and topic defaults (repeatable)"
@@ -115,33 +115,33 @@ const serverPropertiesHelp = "a node's server.properties `FILE`, for its id, dir
 func (o *judgeOptions) addGradeFlags(f *pflag.FlagSet) {
 	f.IntVar(&o.minISR, "min-isr", 0, "the brokers' static min.insync.replicas is `N` (it is not in the metadata)")
 	f.Var(&o.serverProperties, "server-properties", serverPropertiesHelp)
-	f.Var(&o.acks, "acks", "acknowledged records are in this `FILE` or folder (JSON Lines, see docs/json.md; repeatable)")
-	f.BoolVar(&o.acksComplete, "acks-complete", false, "nothing is missing from the --acks file: what it does not list was not acknowledged")
+	f.Var(&o.acks, "acks", "`FILE` or folder that lists the acknowledged records (JSON Lines, see docs/json.md; repeatable)")
+	f.BoolVar(&o.acksComplete, "acks-complete", false, "the --acks file is complete, so records that it does not list were not acknowledged")
 	o.addStoppedFlag(f)
 	o.addServerLogFlags(f)
 	o.addKnownFlag(f)
 }
 
 func (o *judgeOptions) addStoppedFlag(f *pflag.FlagSet) {
-	f.BoolVar(&o.stopped, "stopped", false, "all brokers were down when they were copied, so those without a clean shutdown have crashed")
+	f.BoolVar(&o.stopped, "stopped", false, "all brokers were down when they were copied; treat those without a clean shutdown as crashed")
 }
 
 func (o *judgeOptions) addKnownFlag(f *pflag.FlagSet) {
-	f.Var(&o.known, "known", "losses in this `FILE`, a receipt of kafsck-restore or an earlier loss --json, are shown as restored or known and set no exit bit (repeatable)")
+	f.Var(&o.known, "known", "`FILE` of known losses, which then do not affect the exit code: a kafsck-restore receipt or earlier loss --json output (repeatable)")
 }
 
 func (o *judgeOptions) addServerLogFlags(f *pflag.FlagSet) {
-	f.Var(&o.serverLogs, "server-log", "a broker's own text log, or a folder of them; ID=FILE where its lines do not name the broker (repeatable)")
-	f.StringVar(&o.serverLogZone, "server-log-zone", "UTC", "time `ZONE` of --server-log lines that name none, such as +02:00 or Europe/Berlin")
+	f.Var(&o.serverLogs, "server-log", "a broker's server.log, or a folder of such logs; use ID=FILE if the log does not show the broker id (repeatable)")
+	f.StringVar(&o.serverLogZone, "server-log-zone", "UTC", "time `ZONE` for --server-log timestamps that have none, such as +02:00 or Europe/Berlin")
 }
 
 func (o *judgeOptions) addAllFlag(f *pflag.FlagSet) {
-	f.BoolVar(&o.all, "all", false, "also the differences that cleaning at different times explains")
+	f.BoolVar(&o.all, "all", false, "also show differences that are only due to compaction")
 }
 
 func (o *judgeOptions) addFailOnFlag(f *pflag.FlagSet) {
 	o.failOn = severityFlag(finding.Warning)
-	f.Var(&o.failOn, "fail-on", "lowest severity that sets exit bit 1: note, warning, damage or loss")
+	f.Var(&o.failOn, "fail-on", "lowest severity that gives exit code 1: note, warning, damage or loss")
 }
 
 // options reads the files that the flags name. A file that the user named and

@@ -94,13 +94,13 @@ func (h *handover) testSegments(t *testing.T) {
 		put(segment+".1.gz", gzipped(take(segment)))
 		put(segment, "")
 		runForm(t, "copies").loses(100)
-		runForm(t, "check", "copies").exits(exit.Findings).says(".log.1.gz", "bring it back")
+		runForm(t, "check", "copies").exits(exit.Findings).says(".log.1.gz", "rename it back")
 	})
 	for _, suffix := range []string{".1", ".bak"} {
 		form(t, "renamed to "+suffix, func(t *testing.T) {
 			linkTree(h.held, "copies")
 			put(segment+suffix, take(segment))
-			runForm(t, "check", "copies").exits(exit.Findings).says(".log"+suffix, "bring it back")
+			runForm(t, "check", "copies").exits(exit.Findings).says(".log"+suffix, "rename it back")
 			expectProse(t, "repair plan", "copies", exit.Findings|exit.Incomplete, "^NOT READ 1 input, which may change this plan")
 		})
 	}

@@ -52,7 +52,7 @@ func (f *asOfFlag) Set(s string) error {
 	const leastTime = 1e12 // no partition has so many commits: it is milliseconds
 	if n, err := parse.Number(offset); err == nil && (f.partition >= 0 || n < leastTime) {
 		if f.partition < 0 && parse.LooksLikeSeconds(n) {
-			return fmt.Errorf("it may be an offset or a time; write %ds for seconds since 1970, or PARTITION:%d", n, n)
+			return fmt.Errorf("this could be an offset or a time; write %ds for seconds since 1970, or PARTITION:%d for an offset", n, n)
 		}
 		f.moment.Bounded, f.moment.Offset = true, n
 		return nil
@@ -73,22 +73,22 @@ func newGroupsCommand(a *console.App) *cobra.Command {
 		Short: "Show consumer groups and whether their positions still fit the logs",
 		Long: `Show classic, KIP-848, share and streams groups with their positions, members and
 state, from __consumer_offsets and __share_group_state. Each position is compared
-with its log and with the records that the log has lost: what the group will skip
-or read twice, what stops it, and the reset that prevents a skip. If commits may
-themselves be gone, the answer is UNDETERMINED.
+with its log and with any lost records. kafsck shows what the group will skip or
+read twice, what blocks it, and the reset that prevents a skip. If the offset
+commits themselves may be lost, the answer is UNDETERMINED.
 
 --as-of shows the positions at a time, or before an offset in __consumer_offsets.
 The logs are always taken as they are now. --topic and --partition select
 positions, not inputs. A transactional commit counts only after its COMMIT marker.
 
 Only records that survived compaction are visible, and only in the partitions of
-__consumer_offsets among the inputs; the hash of its name assigns a group to one
-of them. Only a running coordinator knows whether a member is still alive.` + pathHelp + exitHelp(
+__consumer_offsets that are among the inputs. Each group is stored in one of those
+partitions. Only a running coordinator knows whether a member is still alive.` + pathHelp + exitHelp(
 			"0  no group is affected",
-			"1  a group skips records, reads some twice, is stopped by the log or had read lost records; or commits were lost",
-			"2  commits may be gone, something could not be read, or the group's partition of __consumer_offsets is not among",
+			"1  a group skips or rereads records, is blocked, or has read lost records; or offset commits were lost",
+			"2  offset commits may be lost, something could not be read, or the group's partition of __consumer_offsets is not among",
 			"   the inputs (3: both)",
-			"4  refused: the --out directory exists or lies below a PATH"),
+			"4  refused: the --out directory exists or is inside a PATH"),
 		Example: `  kafsck groups copies/
   kafsck groups --group billing copies/
   kafsck groups --server-log logs/ --out resets copies/
@@ -101,9 +101,9 @@ of them. Only a running coordinator knows whether a member is still alive.` + pa
 	addInputFlags(&o.input, f)
 	f.Var(&o.groups, "group", "only groups that match, such as 'billing*' (repeatable)")
 	f.Var(&o.asOf, "as-of", "positions as of a time, or as of an offset in __consumer_offsets")
-	f.BoolVar(&o.members, "members", false, "each member with what it is assigned")
-	f.BoolVar(&o.all, "all", false, "every group and position in full, deleted positions too")
-	f.StringVar(&o.out, "out", "", "write a script with all resets, and the files that it reads, to the new `DIR`")
+	f.BoolVar(&o.members, "members", false, "show each member and its assignment")
+	f.BoolVar(&o.all, "all", false, "show every group and position, including deleted positions")
+	f.StringVar(&o.out, "out", "", "write a script with all resets, and its input files, to the new `DIR`")
 	o.judge.addFlags(f)
 	o.judge.addGradeFlags(f)
 	addFullFlag(cmd)
@@ -235,8 +235,8 @@ func (o *groupsOptions) onePartition(views incident.GroupViews) error {
 	}
 	for _, v := range views {
 		if v.Partition != views[0].Partition || v.Cluster != views[0].Cluster {
-			return exit.Usagef("--as-of %s: these groups live in several partitions of __consumer_offsets, and offsets count in one", o.asOf.text).
-				Hint("name one, such as --as-of %d:%s, or one group with --group", views[0].Partition, o.asOf.text)
+			return exit.Usagef("--as-of %s is ambiguous, because these groups are stored in several partitions of __consumer_offsets", o.asOf.text).
+				Hint("name the partition, as in --as-of %d:%s, or select one group with --group", views[0].Partition, o.asOf.text)
 		}
 	}
 	return nil

@@ -44,13 +44,13 @@ With --server-log, the brokers' text logs show how much was lost even if no copy
 holds the records any more.
 
 --all merges everything with a timestamp into one timeline: metadata, the first
-and last batch of each epoch in each replica, files, --server-log lines and traces
+and last batch of each epoch in each replica, files, --server-log lines and evidence
 of lost records. Every row names its clock; --skew corrects a broker's clock.` + pathHelp + exitHelp(
 			"0  no unclean election is known to have lost records",
-			"1  an unclean election lost records, or may have; with --all or --server-log, anything else did; or the metadata",
-			"   are damaged, have a gap, or their copies fork",
-			"2  something could not be read, or what an unclean election lost cannot be determined because the disk of the leader, or",
-			"   of the one before, is not among the inputs (3: both)"),
+			"1  an unclean election lost records or may have (with --all or --server-log, any event); or the metadata",
+			"   is damaged, has a gap, or differs between copies",
+			"2  something could not be read, or the loss from an unclean election is unknown because the new or the",
+			"   previous leader's disk is not among the inputs (3: both)"),
 		Example: `  kafsck history copies/
   kafsck history --partition orders-3 --limit 0 copies/
   kafsck history --from '2026-11-30 03:20' --to '2026-11-30 03:40' controller-1/
@@ -62,13 +62,13 @@ of lost records. Every row names its clock; --skew corrects a broker's clock.` +
 	}
 	f := cmd.Flags()
 	addInputFlags(&o.input, f)
-	f.BoolVar(&o.all, "all", false, "one timeline of everything with a timestamp")
-	f.BoolVar(&o.csv, "csv", false, "the timeline as CSV (as --all does); the column \"to\" is exclusive, as in --json")
-	f.BoolVar(&o.churn, "churn", false, "totals of every partition and broker, not only of the busiest")
-	f.IntVar(&o.limit, "limit", 24, "rows of each table, the oldest and the newest; 0 shows all")
+	f.BoolVar(&o.all, "all", false, "show one timeline of everything that has a timestamp")
+	f.BoolVar(&o.csv, "csv", false, "print the --all timeline as CSV; the column \"to\" is exclusive, as in --json")
+	f.BoolVar(&o.churn, "churn", false, "show change counts for every partition and broker, not only the busiest")
+	f.IntVar(&o.limit, "limit", 24, "maximum rows per table, keeping the oldest and the newest; 0 shows all")
 	f.Var(&o.from, "from", "only what happened at this time or later, such as 2026-11-30T03:20:00Z or '2026-11-30 03:20' (UTC)")
 	f.Var(&o.to, "to", "only what happened before this time")
-	f.Var(&o.skew, "skew", "how far a broker's clock was ahead (negative: behind), such as 2=-1.5s: subtracted from its times in --all (repeatable)")
+	f.Var(&o.skew, "skew", "how far a broker's clock was ahead (negative if it was slow), such as 2=-1.5s; corrects its times in --all (repeatable)")
 	o.judge.addFlags(f)
 	o.judge.addGradeFlags(f)
 	addFullFlag(cmd)
@@ -83,9 +83,9 @@ func runHistory(ctx context.Context, a *console.App, cmd *cobra.Command, args []
 	case o.limit < 0:
 		return exit.Usagef("--limit %d: want a number of rows, 0 for all", o.limit)
 	case len(o.skew) > 0 && !o.all:
-		return exit.Usagef("--skew needs --all: only a timeline joins several clocks")
+		return exit.Usagef("--skew needs --all, because it only corrects the timeline")
 	case o.from.set && o.to.set && o.to.ms <= o.from.ms:
-		return exit.Usagef("--to is not after --from")
+		return exit.Usagef("--to must be later than --from")
 	}
 	c, opt, err := loadInputs(a, cmd, args, &o.input, &o.judge)
 	if err != nil {
@@ -157,7 +157,7 @@ func historyCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *log
 		rows = &report.Timeline{Events: line.Events(), Options: skew, Limit: o.limit}
 		for _, id := range skew.Skewed() {
 			if !slices.ContainsFunc(rows.Events, func(e incident.TimelineEvent) bool { return e.ClockOf == id }) {
-				line.Notes = append(line.Notes, fmt.Sprintf("--skew of %d changes nothing: no time here comes from the clock of broker or controller %d", id, id))
+				line.Notes = append(line.Notes, fmt.Sprintf("--skew for %d has no effect, because no time shown comes from the clock of broker or controller %d", id, id))
 			}
 		}
 		rows.Notes = line.Notes
@@ -251,7 +251,7 @@ func (r *historyRun) checkSelection() error {
 		}
 	}
 	if metadata {
-		return exit.Usagef("neither the metadata nor the directories know a partition that matches --topic and --partition")
+		return exit.Usagef("no partition in the metadata or the directories matches --topic and --partition")
 	}
 	return exit.Usagef("no partition directory matches --topic and --partition")
 }

@@ -46,7 +46,7 @@ func (f *skewFlag) add(s string) error {
 	n, err := strconv.ParseInt(id, 10, 32)
 	d, err2 := parse.Duration(by)
 	if !ok || err != nil || err2 != nil || n < 0 {
-		return fmt.Errorf("want ID=DURATION, such as 2=-1.5s where broker 2's clock was a second and a half behind")
+		return fmt.Errorf("want ID=DURATION, such as 2=-1.5s if broker 2's clock was 1.5 seconds slow")
 	}
 	if *f == nil {
 		*f = skewFlag{}

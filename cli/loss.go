@@ -23,11 +23,11 @@ func newLossCommand(a *console.App) *cobra.Command {
 	o := &lossOptions{}
 	cmd := &cobra.Command{
 		Use:   "loss PATH...",
-		Short: "Show which records are lost, whether they were committed, and who holds them",
-		Long: `Show the records missing from the leader's log: their offsets, the evidence on
-whether they were committed (acknowledged to an acks=all producer), which copies
-still hold them, which consumer groups had read them, and what happens when those
-resume. For a partition without a leader, show what each replica would lose.` + pathHelp + exitHelp(
+		Short: "Show which records are lost, whether they were committed, and who still has them",
+		Long: `Show the records that are missing from the leader's log. For each range, show the
+evidence on whether it was committed (acknowledged to an acks=all producer), which
+copies still have it, and which consumer groups are affected. For a partition
+without a leader, show what electing each replica would lose.` + pathHelp + exitHelp(
 			"0  nothing lost",
 			"1  records are lost, or may be; or there is no leader and every election loses some",
 			"2  something could not be read, or the disk of a leader, or of an eligible replica, is not among the inputs (3: both)"),

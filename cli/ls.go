@@ -22,7 +22,7 @@ func newLsCommand(a *console.App) *cobra.Command {
 		Use:   "ls PATH...",
 		Short: "List brokers, log directories and partitions: offsets, epochs, sizes, state",
 		Long: `List brokers, log directories and partitions: offsets, epochs, sizes, times and
-state, files that were set aside, and files that Kafka does not recognise.
+state, leftover files, and files that Kafka does not recognise.
 The logs are read, because only the last batch shows where a log ends.` + pathHelp + exitHelp(
 			"0  done",
 			"2  something could not be read"),

@@ -27,19 +27,19 @@ broker, or copy it first.` + exitHelp(
 			"0  done; with --verify every file is as listed",
 			"1  with --verify: a file is changed, missing, or not in the list",
 			"2  something could not be read, changed while it was read, or is not a regular file (3: both)",
-			"4  FILE exists, or lies below a PATH"),
+			"4  FILE exists, or is inside a PATH"),
 		Example: `  kafsck manifest copies/ --out evidence.sha256
   kafsck manifest copies/ --verify evidence.sha256`,
 		Args: needPaths,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if cmd.Flags().Changed("verify") && o.Verify == "" {
-				return exit.Usagef("--verify needs the name of a list")
+				return exit.Usagef("--verify needs the name of a checksum file")
 			}
 			if o.Out != "" && o.Verify != "" {
 				return exit.Usagef("--out and --verify cannot be combined")
 			}
 			if o.Out != "" && a.JSON {
-				return exit.Usagef("--out writes a list for sha256sum, --json prints lines; give one of them")
+				return exit.Usagef("--out and --json cannot be combined; --out writes a list for sha256sum")
 			}
 			return manifestrun.Run(cmd.Context(), a, args, o)
 		},

@@ -18,13 +18,13 @@ func newMergeCommand(a *console.App) *cobra.Command {
 	var judge judgeOptions
 	cmd := &cobra.Command{
 		Use:   "merge FILE...",
-		Short: "Join the results of --shard runs into the result of one run",
-		Long: `Reads what the verdict, check, diff or loss wrote with --shard K/N --json, and
-gives the text, JSON and exit code of the same command without --shard. The log
-directories are not needed. A FILE may be compressed, hold several shards, or be
+		Short: "Combine the results of --shard runs",
+		Long: `Read the output of kafsck, check, diff or loss runs with --shard K/N --json, and
+give the text, JSON and exit code of the same command without --shard. The log
+directories are not needed. A FILE may be compressed, contain several shards, or be
 a folder of such files; - is standard input.` + exitHelp(
-			"0, 1  as for the command that the shards ran",
-			"2  that run is incomplete, or a shard is missing, cut short, repeated or foreign (3: both)"),
+			"0, 1  the same as for the command that the shards ran",
+			"2  that run is incomplete, or a shard is missing, truncated, repeated or from another run (3: both)"),
 		Example: `  kafsck --shard 1/2 --json copies/ > 1.jsonl
   kafsck --shard 2/2 --json copies/ > 2.jsonl
   kafsck merge 1.jsonl 2.jsonl`,

@@ -139,8 +139,8 @@ func TestMergeNamesBadShards(t *testing.T) {
 		return strings.Join(slices.DeleteFunc(slices.Collect(strings.Lines(good[1])), func(l string) bool { return strings.HasPrefix(l, `{"type":"`+kind+`"`) }), "")
 	}
 	bad := map[string]string{
-		"shard 2/3 is cut short or damaged":     good[1][:len(good[1])-20],
-		"shard 2/3 is cut short: its last":      without("summary"),
+		"shard 2/3 is truncated or damaged":     good[1][:len(good[1])-20],
+		"shard 2/3 is truncated: its last":      without("summary"),
 		"shard 2/3 does not match its checksum": without("shard-state"),
 		"shard 1/3 is repeated":                 good[0],
 		"one of 2 shards, not of 3":             runShards(2, "check", healthy)[1],
@@ -152,7 +152,7 @@ func TestMergeNamesBadShards(t *testing.T) {
 		"is empty":                              "",
 	}
 	sure(0, os.Chtimes(sure(filepath.Glob(healthy + "/*/*/*.log"))[0], time.Time{}, time.Unix(1, 0)))
-	bad["other file names, sizes or times"] = runShards(3, "check", healthy)[1]
+	bad["different file names, sizes or times"] = runShards(3, "check", healthy)[1]
 	sure(0, os.RemoveAll(healthy)) // a merge does not need the inputs
 
 	for want, output := range bad {
@@ -162,7 +162,7 @@ func TestMergeNamesBadShards(t *testing.T) {
 	runForm(t, "merge", saveShards(t, good...), "nowhere").notRead("nowhere")
 	runForm(t, "merge", saveShards(t, unsplit)).notRead("no usable shard")
 	// The majority decides which shard is foreign, not the first file.
-	runForm(t, "merge", saveShards(t, bad["one of 2 shards, not of 3"], good[0], good[1], good[2])).notRead("shard 2/2 is foreign")
+	runForm(t, "merge", saveShards(t, bad["one of 2 shards, not of 3"], good[0], good[1], good[2])).notRead("shard 2/2 is from a different run")
 
 	all := strings.Join(good, "")
 	for _, form := range []string{all, gzipped(all), strings.ReplaceAll(all, "\n", "\r\n"), inUTF16(all, binary.LittleEndian), strings.TrimSpace(all)} {

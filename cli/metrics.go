@@ -43,7 +43,7 @@ func beginMetrics(a *console.App, root *cobra.Command, args []string) error {
 		return err
 	}
 	if lenient.Changed("shard") {
-		return exit.Usagef("--metrics of one shard would pass for those of all partitions").Hint("give --metrics to kafsck merge")
+		return exit.Usagef("--metrics cannot be used with --shard, because one shard's metrics would look like totals").Hint("give --metrics to kafsck merge")
 	}
 	return nil
 }

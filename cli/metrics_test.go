@@ -105,7 +105,7 @@ func TestMetrics(t *testing.T) {
 	form(t, "bad targets", func(t *testing.T) {
 		runForm(t, "merge", "--metrics", put("1.jsonl", "{}"), "2.jsonl").exits(4).says("not a metrics file")
 		runForm(t, stage, "--metrics", ".").exits(4)
-		runForm(t, stage, "--metrics", filepath.Join(stage, "m.prom")).exits(4).says("below the input")
+		runForm(t, stage, "--metrics", filepath.Join(stage, "m.prom")).exits(4).says("inside the input")
 		runForm(t, stage, "--metrics", "nowhere/m.prom").exits(2).says("cannot be written")
 		runForm(t, stage, "--metrics", "-").exits(64)
 		if contentOf("1.jsonl") != "{}" {

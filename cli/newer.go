@@ -13,7 +13,7 @@ import (
 func newerReleaseNote(cmd *cobra.Command) []logdir.Note {
 	if f := cmd.Flags().Lookup("kafka"); f != nil {
 		if v, ok := f.Value.(*versionFlag); ok && broker.Version(*v).Newer() {
-			return []logdir.Note{{Kind: logdir.NoteNewerKafka, Text: fmt.Sprintf("Kafka %s is newer than this kafsck, which used its model of Kafka %s", v, broker.Latest)}}
+			return []logdir.Note{{Kind: logdir.NoteNewerKafka, Text: fmt.Sprintf("Kafka %s is newer than this kafsck, so kafsck assumed Kafka %s", v, broker.Latest)}}
 		}
 	}
 	return nil

@@ -58,7 +58,7 @@ func TestNewerMetadataAreNamed(t *testing.T) {
 			}
 			for _, verb := range []string{"", "check", "loss", "history", "predict start", "predict leader", "predict catchup", "repair plan"} {
 				_, text := prose(append(strings.Fields(verb), s.dir)...)
-				if strings.Contains(text, "cannot be the release") || strings.Contains(text, "model of Kafka") != (c.named != nil) ||
+				if strings.Contains(text, "cannot be the release") || strings.Contains(text, "kafsck assumed Kafka") != (c.named != nil) ||
 					slices.ContainsFunc(c.named, func(name string) bool { return !strings.Contains(text, name) }) {
 					s.Errorf("kafsck %s should name %q:\n%s", verb, c.named, text)
 				}
@@ -72,7 +72,7 @@ func TestNewerReleaseIsAccepted(t *testing.T) {
 	for _, verb := range []string{"predict start", "predict leader", "predict catchup", "repair plan"} {
 		for release, newer := range map[string]bool{"4": false, "4.4.0": false, "4.5": true, "5": true} {
 			code, text := prose(append(strings.Fields(verb), "--kafka", release, dir)...)
-			if code != 0 || strings.Contains(text, "model of Kafka 4.4") != newer {
+			if code != 0 || strings.Contains(text, "kafsck assumed Kafka 4.4") != newer {
 				t.Errorf("%s --kafka %s: exit code %d\n%s", verb, release, code, text)
 			}
 		}

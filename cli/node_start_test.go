@@ -107,7 +107,7 @@ func TestStartOfAKRaftNode(t *testing.T) {
 		s.remove("broker-9/" + metadataLog)
 		s.replace("broker-9/meta.properties", "cluster.id=.*", "cluster.id="+otherID)
 		s.agree(1, "cluster.id")
-		s.expect("", 1, "node 9 .* is a voter of cluster", "Start no node")
+		s.expect("", 1, "node 9 .* is a voter of cluster", "before you start any node")
 		s.expect("predict start", 1, "FAILS.*INCONSISTENT_CLUSTER_ID")
 		s.expect("repair plan", 1, "NO REPAIR", "cluster-id-mismatch")
 	})
@@ -116,7 +116,7 @@ func TestStartOfAKRaftNode(t *testing.T) {
 		s.must(os.Rename(s.dir+"/stage-a/broker-9/"+metadataLog, s.dir+"/stage-c/broker-9/"+metadataLog))
 		s.dir += "/stage-c"
 		s.agree(1, "node 9 is the only voter")
-		s.expect("", 1, "ends before the brokers' copies", "unless this node was copied before them")
+		s.expect("", 1, "ends earlier than the brokers' copies", "or this node was copied before the brokers")
 		s.expect("repair plan", 1, "restore-metadata")
 	})
 	runScene(t, "only controller left out", threeBrokers, func(s scene) {
@@ -130,12 +130,12 @@ func TestStartOfAKRaftNode(t *testing.T) {
 	runScene(t, "no metadata anywhere", threeBrokers, func(s scene) {
 		s.remove("*/" + metadataLog)
 		for _, verb := range []string{"", "repair plan"} {
-			s.expect(verb, 0, "start none", "kafsck export")
+			s.expect(verb, 0, "do not start any", "kafsck export")
 		}
 	})
 	runScene(t, "one of three voters wiped", "unclean-election/stage-b", func(s scene) {
 		s.remove("broker-3/" + metadataLog)
-		s.expect("check", 1, "WARNING +voter-lost-state", "node 3 is a voter", "keep the node down")
+		s.expect("check", 1, "WARNING +voter-lost-state", "node 3 is a voter", "keep the node stopped")
 	})
 	runScene(t, "newest snapshot cut", withSnapshots, func(s scene) {
 		s.change(metadataLog+"00000000000000000611-0000000002.checkpoint", func(b []byte) []byte { return b[:4096] })
@@ -201,7 +201,7 @@ func TestStartAfterMetadataDamage(t *testing.T) {
 		{"bootstrap without footer", plain, func(s scene) { s.change("bootstrap.checkpoint", func(b []byte) []byte { return b[:len(b)-9] }) }, "^MAY FAIL"},
 		{"directory emptied", plain, func(s scene) { s.remove(metadataLog + "*") }, "^MAY FAIL.*-stray"},
 		{"dynamic voter with snapshots only", dynamic, func(s scene) { s.remove(metadataLog + "*.log") }, "^DO NOT START.*third-0"},
-		{"dynamic voter with another directory", dynamic, func(s scene) { s.replace("meta.properties", "directory.id=.*", "") }, "^FAILS.*elects no leader"},
+		{"dynamic voter with another directory", dynamic, func(s scene) { s.replace("meta.properties", "directory.id=.*", "") }, "^FAILS.*cannot elect a leader"},
 		{"another node id", plain, func(s scene) { s.replace("meta.properties", "node.id=1", "node.id=2") }, "^FAILS.*registered to broker 1"},
 		{"one disk of another cluster", twoDisks, func(s scene) { s.replace("d1/meta.properties", "cluster.id=.*", "cluster.id="+otherID) }, "FAILS.*this disk of broker 1"},
 		{"metadata disk offline", twoDisks, func(s scene) { s.replace("d0/first-0/partition.metadata", "version: ", "") }, "^FAILS broker 1 stops, because"},

@@ -84,7 +84,7 @@ func planFailed(err error) error {
 		return exit.Usagef("%s", x)
 	}
 	if x, ok := errors.AsType[*repair.NeedTails](err); ok {
-		return &exit.Failure{Bits: exit.Refused, Err: fmt.Errorf("%w: run kafsck on the folder of bundles, and it prints the collect commands", x)}
+		return &exit.Failure{Bits: exit.Refused, Err: fmt.Errorf("%w. Run kafsck on the folder of bundles to get the collect commands", x)}
 	}
 	if _, ok := errors.AsType[*repair.Running](err); ok || repair.Changed(err) || errors.Is(err, manifest.ErrChanging) {
 		return &exit.Failure{Bits: exit.Refused, Err: err}

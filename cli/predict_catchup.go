@@ -41,14 +41,15 @@ func newPredictCatchupCommand(a *console.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "catchup PATH...",
 		Short: "Estimate the time and disk space that a returning broker needs",
-		Long: `Predict what returning followers do: which resume at their log end, which are
-rebuilt because that is below the leader's log start, how many bytes each discards
-and fetches, how long this takes under a throttle while new data arrive, and the
-peak disk use (old segments stay until the file delete delay is over). A -future
-directory is a move between a broker's disks, which has its own throttle.
+		Long: `Predict how returning followers catch up. A follower resumes at its log end, unless
+that is below the leader's log start; then it is rebuilt. kafsck shows how many bytes
+each follower discards and fetches, how long this takes under a throttle while new
+data arrives, and the peak disk use (old segments stay until the file delete delay
+is over). A -future directory is a move between a broker's disks, which has its own
+throttle.
 
-The leader comes from the metadata. Failing that it is guessed, and marked so: the
-first eligible replica, or without metadata the one with the newest epoch.
+The leader comes from the metadata. If there is none, kafsck says that it guesses
+the first eligible replica, or without metadata the one with the newest epoch.
 
 A RATE is in bytes per second: 50MiB, 1.5GB/s, 1048576. All partitions of a broker
 share its throttle as a follower (--throttle) and as a leader (--leader-throttle),
@@ -80,11 +81,11 @@ first, with whether they were committed. Nothing is changed.` + pathHelp + exitH
 	f.Var(&o.throttle, "throttle", "follower.replication.throttled.rate of each broker that fetches")
 	f.Var(&o.leaderThrottle, "leader-throttle", "leader.replication.throttled.rate of each leader")
 	f.Var(&o.moveThrottle, "move-throttle", "replica.alter.log.dirs.io.max.bytes.per.second, for -future copies")
-	f.Var(&o.write, "write-rate", "new data meanwhile: RATE for all partitions together that a broker has to catch up, evenly; or PARTITION=RATE for one (repeatable)")
+	f.Var(&o.write, "write-rate", "how fast producers write meanwhile: RATE is spread evenly over a broker's lagging partitions; PARTITION=RATE sets one (repeatable)")
 	o.deleteDelay = time.Minute
 	f.Var((*durationFlag)(&o.deleteDelay), "delete-delay", "file.delete.delay.ms of the topics, a `TIME` such as 60s")
 	f.Var(&o.kafka, "kafka", "the `RELEASE` of the brokers, such as 3.9: it decides how followers truncate, and which commands set a throttle")
-	f.BoolVar(&o.all, "all", false, "every partition and every command")
+	f.BoolVar(&o.all, "all", false, "show every partition and every command")
 	return cmd
 }
 
@@ -212,7 +213,7 @@ func (f *rateFlag) Set(s string) error {
 func parseRate(s string) (float64, error) {
 	v, err := parse.Size(strings.TrimSuffix(strings.TrimSpace(s), "/s"))
 	if err != nil {
-		return 0, fmt.Errorf("want bytes a second such as 50MiB, 1.5GB/s or 1048576 (units: kB MB GB TB KiB MiB GiB TiB)")
+		return 0, fmt.Errorf("want bytes per second, such as 50MiB, 1.5GB/s or 1048576 (units: kB MB GB TB KiB MiB GiB TiB)")
 	}
 	if v < 1 || v >= math.MaxInt64 {
 		return 0, fmt.Errorf("want at least 1 byte a second, and less than 2^63")
@@ -236,7 +237,7 @@ func (f *writeRateFlag) Set(s string) error {
 	case err != nil:
 		return err
 	case at < 0 && f.all > 0:
-		return fmt.Errorf("the rate of all partitions together is given twice")
+		return fmt.Errorf("the total rate is given twice")
 	case at < 0:
 		f.all = v
 	case at == 0:

@@ -49,7 +49,7 @@ func newPredictLeaderCommand(a *console.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "leader PATH...",
 		Short: "Compare what electing each replica would lose",
-		Long: `Try each live replica of a partition as its leader, and show where the others would
+		Long: `Try each replica of a partition as its leader, and show where the others would
 truncate, which records would be lost and whether they were committed, which
 transactions and consumer groups would break, and how much would be fetched again.
 One replica is recommended, with the steps to elect it. Nothing is changed.
@@ -65,7 +65,7 @@ leader can stay and whose followers drop nothing.` + pathHelp + exitHelp(
 			"   decide which records survive",
 			"2  something could not be read, or a replica that leads or may be elected cleanly is not among the inputs",
 			"   (3: both)",
-			"4  refused: the --out directory exists or lies below a PATH"),
+			"4  refused: the --out directory exists or is inside a PATH"),
 		Example: `  kafsck predict leader copies/
   kafsck predict leader --partition orders-3 broker-1/ broker-2/ broker-3/
   kafsck predict leader --with-repair epochs --partition orders-3 copies/
@@ -78,8 +78,8 @@ leader can stay and whose followers drop nothing.` + pathHelp + exitHelp(
 	o.judge.addFlags(cmd.Flags())
 	o.judge.addGradeFlags(cmd.Flags())
 	cmd.Flags().Var(&o.kafka, "kafka", "release of the brokers, such as 3.9: it decides how followers truncate")
-	cmd.Flags().StringVar(&o.withRepair, "with-repair", "", "predict as if this had been repaired first: `epochs`")
-	cmd.Flags().BoolVar(&o.all, "all", false, "every partition, also those where nothing is at stake")
+	cmd.Flags().StringVar(&o.withRepair, "with-repair", "", "predict as if these files had been repaired first: `epochs`")
+	cmd.Flags().BoolVar(&o.all, "all", false, "show every partition, including those where nothing is at stake")
 	cmd.Flags().StringVar(&o.out, "out", "", "write the steps and the election files for all partitions to the new `DIR`")
 	addFullFlag(cmd)
 	return cmd

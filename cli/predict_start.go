@@ -51,9 +51,9 @@ predict leader to choose a leader. Normal retention and cleaning are not reporte
 Not modelled: a -future directory that its broker takes over as the live one
 because the cluster metadata assign the replica to that log directory
 already (KAFKA-16082).` + pathHelp + exitHelp(
-			"0  it starts, and nothing of value changes",
-			"1  something is cut, or records are deleted with a file, or a directory becomes -stray, or the start can fail,",
-			"   or the broker drops lost records as a follower, or the election decides what is lost",
+			"0  the broker starts, and no records are affected",
+			"1  a log is truncated, a file with records is deleted, a directory becomes -stray, the start can fail,",
+			"   the broker drops lost records as a follower, or the election decides what is lost",
 			"2  something could not be read, or the metadata are older than the logs (3: both)"),
 		Example: `  kafsck predict start copies/broker-1
   kafsck predict start --unclean --kafka 3.9 /var/lib/kafka/data
@@ -66,11 +66,11 @@ already (KAFKA-16082).` + pathHelp + exitHelp(
 	addManifestFlag(&o.input, f)
 	o.judge.addFlags(f)
 	o.judge.addGradeFlags(f)
-	f.Var(&o.kafka, "kafka", "the `RELEASE` of Kafka that is started, such as 3.9 or 2.8")
-	f.BoolVar(&o.clean, "clean", false, "as after a clean shutdown, whether or not .kafka_cleanshutdown is there")
-	f.BoolVar(&o.unclean, "unclean", false, "as after a crash, whether or not .kafka_cleanshutdown is there")
-	f.BoolVar(&o.oneBroker, "one-broker", false, "all log directories are disks of one broker, whatever their meta.properties say")
-	f.BoolVar(&o.all, "all", false, "every partition and every action, including harmless ones")
+	f.Var(&o.kafka, "kafka", "the `RELEASE` of Kafka that will start, such as 3.9 or 2.8")
+	f.BoolVar(&o.clean, "clean", false, "assume a clean shutdown, even without .kafka_cleanshutdown")
+	f.BoolVar(&o.unclean, "unclean", false, "assume a crash, even with .kafka_cleanshutdown")
+	f.BoolVar(&o.oneBroker, "one-broker", false, "treat all log directories as disks of one broker, regardless of their meta.properties")
+	f.BoolVar(&o.all, "all", false, "show every partition and every action, including harmless ones")
 	addFullFlag(cmd)
 	return cmd
 }

@@ -223,7 +223,7 @@ func browserGivesTheTerminalBack(t *testing.T, program string) {
 			t.Errorf("%q: the first frame took %v", args, d)
 		}
 		if args[0] == "demo" {
-			r.sees("enter closes this")
+			r.sees("press enter to begin")
 			r.typed("\r")
 		}
 		r.sees("LOST: 100 committed records")

@@ -26,8 +26,8 @@ func newRepairCommand(a *console.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "repair",
 		Short: "Plan, apply or undo a repair of damaged files",
-		Long: `Write correct files for what is damaged, into a new directory. Only apply --in-place
-and undo change the inputs. A repair needs directories: unpack archives first.`,
+		Long: `Write corrected versions of damaged files to a new directory. Only apply --in-place
+and undo change the inputs. A repair needs directories, so unpack archives first.`,
 		Args: noCommand,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return exit.Usagef("repair needs a subcommand").Hint("kafsck repair plan PATH... --out plan.json").Hint("kafsck repair epochs PATH --out DIR")
@@ -60,7 +60,7 @@ offsets whose batches were compacted, expired or moved to remote storage, entrie
 are merged in from the old file and from other replicas. Another replica's entry is
 used only below the last batch that both logs hold, and never where this log's
 batches carry a different epoch. Rejected entries are listed, and no replica's file
-is copied whole.
+is copied as it is.
 
 PATH is a partition directory, a log directory, or a folder of brokers. Replicas
 below PATH are used as evidence for each other; --with adds more.
@@ -72,8 +72,8 @@ those where Kafka would load different epochs from the two files.
 
 Inputs are opened read-only and never changed.` + exitHelp(
 			"0  done: the files were written, or with --changed all are already correct",
-			"2  something could not be read: then nothing is written, unless no checkpoint depends on it; or a name cannot be written",
-			"4  refused: DIR exists or lies inside an input, a broker runs on PATH, an input changed since or while it was read"),
+			"2  something could not be read (nothing is written if a checkpoint depends on it), or a name cannot be written",
+			"4  refused: DIR exists or is inside an input, a broker is running on PATH, an input changed since or while it was read"),
 		Example: `  kafsck repair epochs copies/broker-1/orders-0 --out repaired --with copies/broker-2
   kafsck repair epochs copies/ --out repaired --partition 'orders-*'
   kafsck repair epochs copies/broker-1/orders-0 --out repaired --source headers`,
@@ -83,9 +83,9 @@ Inputs are opened read-only and never changed.` + exitHelp(
 	f := cmd.Flags()
 	f.StringVar(&o.out, "out", "", "the new directory `DIR` to write to; it must not exist")
 	f.StringArrayVar(&o.with, "with", nil, "other replicas to use as evidence: directories as in `PATH` (repeatable)")
-	f.StringVar(&o.source, "source", "merge", "take entries from the `headers` alone, or merge the old file and other replicas")
+	f.StringVar(&o.source, "source", "merge", "`headers` takes entries only from the batches; merge also uses the old file and other replicas")
 	f.BoolVar(&o.keepTail, "keep-empty-tail", false, "keep the entry of a leader that has written nothing (it starts at the log end)")
-	f.BoolVar(&o.changed, "changed", false, "write only the files from which Kafka would load different epochs")
+	f.BoolVar(&o.changed, "changed", false, "write only the files whose epochs differ from those that Kafka loads now")
 	addInputFlags(&o.input, f)
 	return cmd
 }
@@ -97,13 +97,13 @@ func runRepairEpochs(ctx context.Context, a *console.App, cmd *cobra.Command, ar
 	case o.source != "merge" && o.source != "headers":
 		return exit.Usagef("--source %s: want headers or merge", o.source)
 	case o.source == "headers" && len(o.with) > 0:
-		return exit.Usagef("--source headers takes nothing from other replicas: leave --with out")
+		return exit.Usagef("--with cannot be used with --source headers, which ignores other replicas")
 	}
 	if err := input.RefuseArchives(slices.Concat(args, o.with)); err != nil {
 		return err
 	}
 	if info, err := os.Stat(args[0]); err == nil && !info.IsDir() {
-		return exit.Usagef("%s is a file: the checkpoint belongs to a partition directory", args[0])
+		return exit.Usagef("%s is a file; give its partition directory", args[0])
 	}
 	a.Aftermath = console.NothingWritten
 	inputs := slices.Concat(args, o.with)
@@ -195,7 +195,7 @@ func repairEpochsCase(ctx context.Context, a *console.App, cmd *cobra.Command, c
 	case len(unread) > 0:
 		a.Fail(exit.Incomplete)
 		files = nil
-		stop = &exit.Failure{Bits: exit.Incomplete, Err: errors.New("nothing was written: not everything could be read")}
+		stop = &exit.Failure{Bits: exit.Incomplete, Err: errors.New("nothing was written, because some inputs could not be read")}
 	default:
 		var unwritable []logdir.PathError
 		files, unwritable = t.Writable(files)

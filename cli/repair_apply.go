@@ -26,7 +26,7 @@ func newRepairApplyCommand(a *console.App) *cobra.Command {
 	o := &repairApplyOptions{}
 	cmd := &cobra.Command{
 		Use:   "apply PLAN --out DIR",
-		Short: "Carry out a plan into a new directory, and verify the result before it appears",
+		Short: "Apply a plan to a new directory, and verify the result",
 		Long: `Apply a plan made by repair plan. Every input is read once and checked against its
 SHA-256 in the plan. Each log directory with an action is written out completely:
 unchanged files are cloned if the file system can share blocks, otherwise copied.
@@ -40,16 +40,16 @@ result is left in DIR.failed for inspection.
 An action that drops records, or whose correctness cannot be proved, must be
 confirmed: with --only or --confirm, or in the plan.
 
-DIR must not exist or lie inside an input. Inputs are never changed, except with
+DIR must not exist or be inside an input. Inputs are never changed, except with
 --in-place: that moves the originals, with a journal, into a folder beside each log
 directory, which must be on the same file system. repair undo reverts it. If a run
 is killed, repeat the command to finish it or use repair undo; nothing has changed
 until the first file is moved. After SIGINT, SIGTERM or SIGHUP, kafsck says what
 state it left.` + exitHelp(
-			"0  done: the result is as the plan promises",
-			"1  the result is not as the plan promises, or a part of the plan is not done",
+			"0  done: the result matches the plan",
+			"1  the result does not match the plan, or part of the plan was not applied",
 			"2  something could not be read or written: continue with --resume",
-			"4  refused: an input changed, DIR exists or lies in an input, a broker runs, the plan is invalid; nothing was written"),
+			"4  refused: an input changed, DIR exists or is inside an input, a broker is running, the plan is invalid; nothing was written"),
 		Example: `  kafsck repair apply plan.json --out repaired
   kafsck repair apply plan.json --out repaired --confirm a3
   kafsck repair apply plan.json --in-place`,
@@ -60,10 +60,10 @@ state it left.` + exitHelp(
 	}
 	f := cmd.Flags()
 	f.StringVar(&o.out, "out", "", "the new directory `DIR` to write to; it must not exist")
-	f.BoolVar(&o.link, "link", false, "hard-link closed .log files where blocks cannot be shared: changing one then changes both")
-	f.BoolVar(&o.resume, "resume", false, "continue an interrupted run from what it left beside DIR")
-	f.BoolVar(&o.inPlace, "in-place", false, "change the directories themselves, with a backup and a journal beside each")
-	f.StringSliceVar(&o.only, "only", nil, "only these actions, by `ID` or kind; that confirms them")
+	f.BoolVar(&o.link, "link", false, "hard-link closed .log files if they cannot be cloned; a change to the result then also changes the input")
+	f.BoolVar(&o.resume, "resume", false, "continue an interrupted run")
+	f.BoolVar(&o.inPlace, "in-place", false, "change the input directories themselves, keeping a backup and a journal next to each")
+	f.StringSliceVar(&o.only, "only", nil, "apply only these actions, by `ID` or kind; this also confirms them")
 	f.StringSliceVar(&o.skip, "skip", nil, "leave these actions out, by `ID` or kind")
 	f.StringSliceVar(&o.confirm, "confirm", nil, "confirm these actions, by `ID` or kind")
 	return cmd
@@ -72,7 +72,7 @@ state it left.` + exitHelp(
 func runRepairApply(ctx context.Context, a *console.App, cmd *cobra.Command, name string, o *repairApplyOptions) error {
 	switch {
 	case o.inPlace && (o.out != "" || o.link || o.resume):
-		return exit.Usagef("--in-place takes neither --out nor --link nor --resume (an interrupted run resumes automatically)")
+		return exit.Usagef("--in-place cannot be combined with --out, --link or --resume (an interrupted run resumes automatically)")
 	case !o.inPlace && o.out == "":
 		return exit.Usagef("repair apply needs --out DIR, a directory that does not exist").Hint("%s", cmd.UseLine())
 	}
@@ -95,7 +95,7 @@ func runRepairApply(ctx context.Context, a *console.App, cmd *cobra.Command, nam
 	began := time.Now()
 	done, err := applyPlan(ctx, a, plan, apply.Options{Out: o.out, KeepOut: repairrun.ExistingPaths(plan.Paths), Link: o.link, Resume: o.resume, InPlace: o.inPlace})
 	if _, failed := errors.AsType[*apply.Failed](err); failed && plan.Salvaged == nil {
-		err = fmt.Errorf("%w. The inputs are unchanged. If the plan was not edited, --skip its actions on this partition, and give that to kafsck salvage", err)
+		err = fmt.Errorf("%w. The inputs are unchanged. If you did not edit the plan, --skip this partition's actions and use kafsck salvage for it", err)
 	}
 	if err != nil {
 		return err

@@ -46,19 +46,20 @@ func newRepairPlanCommand(a *console.App) *cobra.Command {
 evidence for it, which offsets it drops, which other copy holds them, and how to
 undo it. Only the plan itself is written.
 
-Give all replicas: a damaged batch is replaced from one that has the same batches
-on both sides of it.
+Give all replicas. A damaged batch is replaced from a replica that has the same
+batches before and after it.
 
 An action that drops records, or whose correctness cannot be proved, must be
 confirmed: with --only here, with --confirm at repair apply, or with
 "confirmed": true in the plan. What a broker fixes by itself at its next start is
-planned only with --all, except for torn and zero-filled tails.
+planned only with --all, except for partly written batches and zeros at the end of a log.
 
 --level records also reads every record. A batch with a valid CRC but unreadable
 records is replaced from another replica, or removed if you confirm that.
 
---truncate and --truncate-epoch cut one broker's log between two batches, without a
-finding. They show what is dropped and who else holds it, and must be confirmed too.
+--truncate and --truncate-epoch truncate one broker's log between two batches, even
+without a finding. The plan shows what is dropped and which other replicas have it.
+These actions must be confirmed too.
 --rescan lowers the recovery point and removes the clean shutdown marker.
 
 --out saves the plan for review and editing. It records the SHA-256 of every file in
@@ -67,9 +68,9 @@ the directories to be repaired, and repair apply refuses if one has changed.
 A PATH is a log directory, a partition directory, or a folder of several (one per
 broker). Unpack archives first. Inputs are opened read-only.` + exitHelp(
 			"0  nothing to do, and nothing is wrong",
-			"1  a plan with work in it, or findings that changing files cannot repair",
+			"1  the plan has actions, or there are findings that kafsck cannot repair",
 			"2  something could not be read (3: both)",
-			"4  refused: a broker runs on a directory, a file changed while it was read, PLAN.json exists or lies below a PATH"),
+			"4  refused: a broker is running on a directory, a file changed while it was read, PLAN.json exists or is inside a PATH"),
 		Example: `  kafsck repair plan copies/ --out plan.json
   kafsck repair plan copies/broker-1 copies/broker-2 --only take-from-sibling
   kafsck repair plan copies/ --skip a3 --out plan.json
@@ -82,17 +83,17 @@ broker). Unpack archives first. Inputs are opened read-only.` + exitHelp(
 	addManifestFlag(&o.input, f)
 	o.judge.addFlags(f)
 	o.judge.addStoppedFlag(f)
-	f.Var(&o.kafka, "kafka", fmt.Sprintf("the `RELEASE` of Kafka that is to start on the result, such as 3.9 (default: what the directories and the metadata say, else %s)", broker.Latest))
-	f.StringSliceVar(&o.only, "only", nil, "only these actions, by `KIND` or id; that confirms them")
+	f.Var(&o.kafka, "kafka", fmt.Sprintf("the `RELEASE` of Kafka that will run on the result, such as 3.9 (default: inferred from the inputs, else %s)", broker.Latest))
+	f.StringSliceVar(&o.only, "only", nil, "plan only these actions, by `KIND` or id; this also confirms them")
 	f.StringSliceVar(&o.skip, "skip", nil, "leave these actions out, by `KIND` or id")
-	f.StringArrayVar(&o.truncate, "truncate", nil, "plan to cut a log at an offset: `[BROKER:]TOPIC-PARTITION@OFFSET` (repeatable)")
-	f.StringArrayVar(&o.cutEpoch, "truncate-epoch", nil, "plan to cut a log where a leader epoch ends: `[BROKER:]TOPIC-PARTITION@EPOCH` (repeatable)")
-	f.StringArrayVar(&o.rescan, "rescan", nil, "plan to have a log read whole at the next start: `[BROKER:]TOPIC-PARTITION` (repeatable)")
+	f.StringArrayVar(&o.truncate, "truncate", nil, "truncate a log at an offset: `[BROKER:]TOPIC-PARTITION@OFFSET` (repeatable)")
+	f.StringArrayVar(&o.cutEpoch, "truncate-epoch", nil, "truncate a log where a leader epoch ends: `[BROKER:]TOPIC-PARTITION@EPOCH` (repeatable)")
+	f.StringArrayVar(&o.rescan, "rescan", nil, "make the next start scan an entire log: `[BROKER:]TOPIC-PARTITION` (repeatable)")
 	f.StringSliceVar(&o.confirm, "confirm", nil, "belongs to repair apply")
 	_ = f.MarkHidden("confirm") // only so that whoever types it here is told where it belongs
-	f.Var(&o.level, "level", "how deep: batches or records")
+	f.Var(&o.level, "level", "how deeply to check: batches or records")
 	f.StringVar(&o.out, "out", "", "write the plan to the new `FILE`")
-	f.BoolVar(&o.all, "all", false, "also what a broker fixes at its next start, and leftovers that do no harm")
+	f.BoolVar(&o.all, "all", false, "also plan what a broker would fix at its next start, and remove harmless leftovers")
 	addFullFlag(cmd)
 	addMaxTimeoutFlag(cmd, &o.judge)
 	return cmd
@@ -100,11 +101,11 @@ broker). Unpack archives first. Inputs are opened read-only.` + exitHelp(
 
 func runRepairPlan(ctx context.Context, a *console.App, cmd *cobra.Command, args []string, o *repairPlanOptions) error {
 	if cmd.Flags().Changed("confirm") {
-		return exit.Usagef("--confirm belongs to kafsck repair apply, which does what the plan says: this only plans. An action that drops records is confirmed there with --confirm ID, here with --only ID, or by \"confirmed\": true in the plan").
+		return exit.Usagef("--confirm is an option of kafsck repair apply. To confirm an action that drops records, use --confirm ID there, use --only ID here, or set \"confirmed\": true in the plan").
 			Hint("kafsck repair apply PLAN --out DIR --confirm ID")
 	}
 	if report.Level(o.level) == report.LevelFiles {
-		return exit.Usagef("--level files: a plan needs all batches; want batches or records")
+		return exit.Usagef("--level files is not enough for a plan; use batches or records")
 	}
 	cuts, err := o.truncations()
 	if err != nil {

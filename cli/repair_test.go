@@ -195,7 +195,7 @@ func TestRepairLiveWitness(t *testing.T) {
 	if err := repairEpochsCase(context.Background(), a, newRepairEpochsCommand(a), c, []string{own}, o, []string{root}); err != nil {
 		t.Error(err)
 	}
-	if text := strings.Join(strings.Fields(stdout.String()), " "); !strings.Contains(text, "note a running broker holds the lock on broker-2") {
+	if text := strings.Join(strings.Fields(stdout.String()), " "); !strings.Contains(text, "note a running broker has locked broker-2") {
 		t.Errorf("no note:\n%s%s", stdout.String(), stderr.String())
 	}
 }

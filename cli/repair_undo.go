@@ -27,7 +27,7 @@ broker would lose what it wrote), if an original is missing or has changed, or i
 the directory or its backup was moved.` + exitHelp(
 			"0  done: everything is as it was before the repair",
 			"2  something could not be read or written: repeat the command to continue",
-			"4  refused: a broker runs, or has run, on the directory; another kafsck is using it; an original is missing; there is no journal"),
+			"4  refused: a broker is running, or has run, on the directory; another kafsck is using it; an original is missing; there is no journal"),
 		Example: `  kafsck repair undo /var/lib/kafka/data`,
 		Args:    needArgs(1, "the directory that was repaired in place, or its journal"),
 		RunE:    func(cmd *cobra.Command, args []string) error { return runRepairUndo(cmd.Context(), a, args[0]) },
@@ -60,13 +60,13 @@ func runRepairUndo(ctx context.Context, a *console.App, path string) error {
 	}
 	var did []string
 	if u.Files > 0 {
-		did = append(did, words.Count(u.Files, "file was", "files were")+" put back")
+		did = append(did, words.Count(u.Files, "file was", "files were")+" restored")
 	}
 	if u.Taken > 0 {
-		did = append(did, words.Count(u.Taken, "file was", "files were")+" removed that the repair had added")
+		did = append(did, words.Count(u.Taken, "file was", "files were")+" removed (added by the repair)")
 	}
 	if len(did) == 0 {
-		fmt.Fprintf(a.Stdout, "NOTHING TO UNDO  the repair of plan %s had been stopped before it moved a file; what it had made is removed\n", u.Plan)
+		fmt.Fprintf(a.Stdout, "NOTHING TO UNDO  the repair of plan %s was stopped before it moved any file; its temporary files were removed\n", u.Plan)
 		return nil
 	}
 	fmt.Fprintf(a.Stdout, "UNDONE  the repair of plan %s: %s\n", u.Plan, strings.Join(did, ", "))

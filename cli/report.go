@@ -46,7 +46,7 @@ network, and holds no keys or values unless you add --records.` + pathHelp + exi
 			"0  written; all clear",
 			"1  written; it reports findings, differences or loss",
 			"2  something could not be read, determined or written (3: both)",
-			"4  FILE exists, or lies below a PATH"),
+			"4  FILE exists, or is inside a PATH"),
 		Example: `  kafsck report copies/ --out incident.html
   kafsck report copies/ --out ticket.md
   kafsck report copies/ --topic orders --records 20 --value-format schema --out orders.html`,

@@ -21,8 +21,8 @@ import (
 const pathHelp = `
 
 A PATH is a log directory, a partition directory, a folder of several (one per
-broker), a tar or zip archive of those, or a single .log file. Inputs are opened
-read-only and never changed.`
+broker), a tar or zip archive of those, or a single .log file. This command only
+reads its inputs.`
 
 // exitHelp ends a command's help with its exit codes.
 func exitHelp(lines ...string) string {
@@ -33,17 +33,18 @@ func newRootCommand(a *console.App) *cobra.Command {
 	o := &triageOptions{}
 	cmd := &cobra.Command{
 		Use:   "kafsck PATH...",
-		Short: "Read copied Kafka log directories and tell what happened to the data",
-		Long: `kafsck reads copied Kafka log directories and tells what happened to the data:
-what is damaged, how replicas differ, which records are lost, whether they had
-been committed, and who still has them. No cluster and no JVM are needed.
+		Short: "Read copied Kafka log directories and report what happened to the data",
+		Long: `kafsck reads copied Kafka log directories and reports what happened to the data:
+what is damaged, how replicas differ, which records are lost, whether they were
+committed, and who still has them. No cluster and no JVM are needed. Only
+"repair apply --in-place" and "repair undo" change their inputs.
 
-With PATHs and no command it looks at all of this and gives a verdict that fits
-one screen.` + pathHelp + exitHelp(
-			"0  nothing at or above --fail-on; replicas agree or a follower is merely behind",
+With PATHs and no command, kafsck checks all of this and gives a verdict that fits
+on one screen.` + pathHelp + exitHelp(
+			"0  nothing at or above --fail-on; the replicas agree, or a follower only lags",
 			"1  findings, differences, loss",
 			"2  incomplete: something could not be read or determined (3: both)",
-			"4  repair refused for safety: the output exists, a broker runs, an input changed"),
+			"4  refused for safety: the output exists, a broker is running, or an input changed"),
 		Example: `  kafsck demo                                    try it on a recorded incident
   kafsck copies/                                 the verdict on a folder with a copy of each broker
   kafsck export --lost --out lost.jsonl copies/  save the lost records
@@ -72,7 +73,7 @@ one screen.` + pathHelp + exitHelp(
 	cmd.SuggestionsMinimumDistance = 2
 
 	cmd.PersistentFlags().BoolVar(&a.JSON, "json", false, "JSON Lines instead of text (docs/json.md)")
-	cmd.PersistentFlags().BoolVarP(&a.Quiet, "quiet", "q", false, "the exit code and errors only")
+	cmd.PersistentFlags().BoolVarP(&a.Quiet, "quiet", "q", false, "print only errors; the exit code gives the result")
 	addOpener(a, cmd)
 	addInputFlags(&o.input, cmd.Flags())
 	addManifestFlag(&o.input, cmd.Flags())
@@ -204,7 +205,7 @@ func pathsOrHint(cmd *cobra.Command, args []string) error {
 		e.Hint("did you mean \"kafsck %s\"?", s)
 	}
 	if dir := nearest(first); dir != "" {
-		e.Hint("%s exists, what lies below it does not", dir)
+		e.Hint("the path exists only as far as %s", dir)
 	}
 	return e.Hint("kafsck --help lists the commands")
 }

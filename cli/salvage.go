@@ -33,29 +33,29 @@ func newSalvageCommand(a *console.App) *cobra.Command {
 	o := &salvageOptions{kafka: versionFlag(broker.Latest)}
 	cmd := &cobra.Command{
 		Use:   "salvage PATH... [--out DIR]",
-		Short: "Assemble the longest good log from damaged replicas or a disk image",
-		Long: `Assemble the longest good log of each partition from all copies among the PATHs:
-live replicas first, then what a broker has set aside (-future, -stray, -delete,
-.deleted, .swap). Offsets and batches are unchanged; all other files are rebuilt.
+		Short: "Assemble the longest intact log from damaged replicas or a disk image",
+		Long: `Assemble the longest intact log of each partition from all copies among the PATHs:
+current replicas first, then leftover files (-future, -stray, -delete, .deleted,
+.swap). Offsets and batches are unchanged; all other files are rebuilt.
 
-The result follows one history: that of the leader in the metadata, or else of the
+If replicas diverge, the result follows the leader in the metadata, or else the
 copy with the newest leader epochs. --prefer BROKER chooses another. A damaged or
 missing batch is taken from another copy only if both have the same batches (offset,
-epoch, CRC) around it. Batches of another history are never included.
+epoch, CRC) around it. Batches of a diverged replica are never mixed in.
 
 DIR/salvaged is a log directory that a broker can start on. DIR/gaps.json lists the
 offsets that no copy has. DIR/lost+found keeps everything left out, with a manifest:
-damaged bytes, batches of other histories and duplicates. Before DIR appears, the
+damaged bytes, diverged batches and duplicates. Before DIR appears, the
 result is checked and its start predicted.
 
 Without --out it only reports what it would do; --plan FILE saves that as a plan
 for kafsck repair apply. Cluster metadata are not salvaged.
 
 --scan FILE looks for batches in any file or disk image.` + pathHelp + exitHelp(
-			"0  done: no gap, and every whole batch is in the result",
-			"1  done, and there are gaps, whole batches left out, or keys or transactions whose state changes; or it is not as planned",
+			"0  done: there are no gaps, and every intact batch is in the result",
+			"1  done, but with gaps, intact batches left out, or changes to keys or transactions; or the result does not match the plan",
 			"2  something could not be read (3: both)",
-			"4  refused: DIR exists or lies in an input, a broker runs on a PATH, a file changed; nothing was written"),
+			"4  refused: DIR exists or is inside an input, a broker is running on a PATH, a file changed; nothing was written"),
 		Example: `  kafsck salvage copies/
   kafsck salvage copies/ --out salvaged
   kafsck salvage copies/broker-1 copies/broker-2 --partition orders-0 --prefer 2 --out salvaged
@@ -69,7 +69,7 @@ for kafsck repair apply. Cluster metadata are not salvaged.
 		RunE: func(cmd *cobra.Command, args []string) error {
 			switch {
 			case o.out != "" && o.plan != "":
-				return exit.Usagef("--plan only writes a plan: apply it with kafsck repair apply")
+				return exit.Usagef("--plan and --out cannot be combined; apply the plan with kafsck repair apply")
 			case o.out == "" && (o.link || o.resume):
 				return exit.Usagef("--link and --resume need --out DIR")
 			case o.scan != "":
@@ -81,14 +81,14 @@ for kafsck repair apply. Cluster metadata are not salvaged.
 	f := cmd.Flags()
 	addInputFlags(&o.input, f)
 	addManifestFlag(&o.input, f)
-	f.Var(&o.leaders, "leader", "take this broker as the leader, whatever the metadata say, such as orders-0=2 (repeatable)")
-	f.StringVar(&o.prefer, "prefer", "", "follow the history of this `BROKER`, by id or folder, wherever it has a copy")
-	f.Var(&o.kafka, "kafka", "the `RELEASE` of Kafka that is to start on the result, such as 3.9")
+	f.Var(&o.leaders, "leader", "treat this broker as the leader regardless of the metadata, such as orders-0=2 (repeatable)")
+	f.StringVar(&o.prefer, "prefer", "", "if replicas diverge, follow this `BROKER` (id or folder) in every partition that it has")
+	f.Var(&o.kafka, "kafka", "the `RELEASE` of Kafka that will run on the result, such as 3.9")
 	f.StringVar(&o.out, "out", "", "the new directory `DIR` to write to; it must not exist")
-	f.StringVar(&o.plan, "plan", "", "write the plan to the new `FILE`, and nothing else")
-	f.BoolVar(&o.link, "link", false, "hard-link closed .log files that are taken whole: changing one then changes both")
-	f.BoolVar(&o.resume, "resume", false, "continue an interrupted run from what it left beside DIR")
-	f.StringVar(&o.scan, "scan", "", "look for batches in this `FILE`, of any kind: a disk image, a file that lost its name")
+	f.StringVar(&o.plan, "plan", "", "only write the plan, to the new `FILE`")
+	f.BoolVar(&o.link, "link", false, "hard-link closed .log files that are used unchanged; a change to the result then also changes the input")
+	f.BoolVar(&o.resume, "resume", false, "continue an interrupted run")
+	f.StringVar(&o.scan, "scan", "", "search this `FILE` for batches, such as a disk image or a file that lost its name")
 	return cmd
 }
 

@@ -28,9 +28,9 @@ import (
 func runSalvageScan(ctx context.Context, a *console.App, cmd *cobra.Command, args []string, o *salvageOptions) error {
 	switch {
 	case o.prefer != "" || len(o.leaders) > 0:
-		return exit.Usagef("--prefer and --leader are for salvage of PATHs: with --scan the PATHs only identify the partition of a batch")
+		return exit.Usagef("--prefer and --leader cannot be used with --scan, where the PATHs only identify which partition a batch belongs to")
 	case o.input.Manifest != "":
-		return exit.Usagef("--manifest is for salvage of PATHs: the plan of a scan has the SHA-256 of the file itself")
+		return exit.Usagef("--manifest cannot be used with --scan; the plan of a scan records the file's SHA-256 itself")
 	}
 	file, err := input.OpenImage(o.scan)
 	if err != nil {
@@ -38,7 +38,7 @@ func runSalvageScan(ctx context.Context, a *console.App, cmd *cobra.Command, arg
 	}
 	defer file.Close()
 	if file.Device && o.out+o.plan != "" {
-		return &exit.Failure{Bits: exit.Refused, Err: fmt.Errorf("%s is a device: copy it to a file first (dd, or ddrescue where sectors are bad), and scan that; nothing was written", o.scan)}
+		return &exit.Failure{Bits: exit.Refused, Err: fmt.Errorf("%s is a device. Copy it to a file first (with dd, or ddrescue if it has bad sectors), and scan that file; nothing was written", o.scan)}
 	}
 	var keepOut []string
 	for _, p := range append([]string{file.Dir}, args...) {
@@ -121,7 +121,7 @@ func runSalvageScan(ctx context.Context, a *console.App, cmd *cobra.Command, arg
 // writeCarved plans the logs, and writes the plan or carries it out.
 func writeCarved(ctx context.Context, a *console.App, t *report.Carving, file *repairrun.PlanFile, o *salvageOptions, keepOut []string) error {
 	if t.Stats.Unread > 0 || t.SHA256 == "" {
-		t.NotWritten = fmt.Sprintf("%d bytes of %s could not be read, and a plan needs the SHA-256 of all of them. Copy it with GNU ddrescue, which puts zeros in their place, and scan the copy.", t.Stats.Unread, o.scan)
+		t.NotWritten = fmt.Sprintf("%d bytes of %s could not be read, and a plan needs the SHA-256 of the entire file. Copy it with GNU ddrescue, which fills unreadable bytes with zeros, and scan the copy.", t.Stats.Unread, o.scan)
 		t.PlanFile = ""
 		return nil
 	}

@@ -19,7 +19,7 @@ with the schemas in the _schemas topic among the inputs, or those in --schemas.
 `
 
 func addSchemasFlag(flags *pflag.FlagSet, list *input.FileList) {
-	flags.Var(list, "schemas", "take schemas from `DIR`: a copy of _schemas-0, files named ID.avsc, ID.proto or ID.json, or the registry's answer to GET /schemas; repeatable")
+	flags.Var(list, "schemas", "take schemas from `DIR`: a copy of _schemas-0, files named ID.avsc, ID.proto or ID.json, or the registry's response to GET /schemas (repeatable)")
 }
 
 // browserSchemas are the browser's flags for decoding, and what they load.

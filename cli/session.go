@@ -59,7 +59,7 @@ func openCase(a *console.App, cmd *cobra.Command, c *logdir.Case, args []string,
 	}
 	if in.Manifest == "" && cmd.Flags().Changed("manifest") {
 		c.Close()
-		return nil, exit.Usagef("--manifest needs the name of a list")
+		return nil, exit.Usagef("--manifest needs the name of a checksum file")
 	}
 	var err error
 	if s.scope.Manifest, err = manifestrun.Cite(cmd.Context(), a, in.Manifest, args); err != nil {
@@ -151,7 +151,7 @@ func (s *session) selectPartitions(args []string, in *input.Options, leaders map
 func (s *session) checkLeaders(leaders map[string]int32) error {
 	for _, name := range slices.Sorted(maps.Keys(leaders)) {
 		if id := leaders[name]; !s.hasBroker(id) {
-			return exit.Usagef("--leader %s=%d: no broker %d, neither among the inputs (%s) nor in the metadata", name, id, id, strings.Join(brokerNames(s.c.Brokers), ", ")).Hint("a directory without meta.properties gets its id with --broker ID=PATH")
+			return exit.Usagef("--leader %s=%d: broker %d is not among the inputs (%s) or in the metadata", name, id, id, strings.Join(brokerNames(s.c.Brokers), ", ")).Hint("a directory without meta.properties gets its id with --broker ID=PATH")
 		}
 	}
 	return nil
@@ -202,7 +202,7 @@ func (s *session) brokerOf(flag, name string, in *input.Options) ([]*logdir.Brok
 	case len(named) == 0:
 		return nil, exit.Usagef("%s %s: no broker among the inputs has this id or folder; they are %s", flag, name, strings.Join(brokerNames(s.c.Brokers), ", "))
 	case len(list) > 1:
-		return nil, exit.Usagef("%s %s: that is the folder of brokers %s; give the id", flag, name, strings.Join(list, ", "))
+		return nil, exit.Usagef("%s %s: that folder has brokers %s; give a broker id", flag, name, strings.Join(list, ", "))
 	}
 	for p := range s.c.AllPartitions() {
 		if in.Selects(p.Topic, p.Partition) && slices.Contains(named, p.LogDir.Broker) {
@@ -236,11 +236,11 @@ func (s *session) nothingFound(args []string) error {
 	what := "no partition directory (NAME-NUMBER with .log files or a leader-epoch-checkpoint)"
 	switch {
 	case s.metadataLogs() > 0:
-		return fmt.Errorf("only cluster metadata in %s, %s: nothing to compare; kafsck history and kafsck check read the metadata", strings.Join(args, ", "), what)
+		return fmt.Errorf("%s has only cluster metadata and %s, so there is nothing to compare; kafsck history and kafsck check read the metadata", strings.Join(args, ", "), what)
 	case s.anyLogDir():
-		return fmt.Errorf("no replica in %s: %s; kafsck check judges the log directories themselves", strings.Join(args, ", "), what)
+		return fmt.Errorf("no replica in %s: %s; kafsck check can still check the log directories themselves", strings.Join(args, ", "), what)
 	}
-	return fmt.Errorf("no Kafka data in %s: %s, no log directory (meta.properties, replication-offset-checkpoint), no folder of those", strings.Join(args, ", "), what)
+	return fmt.Errorf("no Kafka data in %s: %s, no log directory (meta.properties, replication-offset-checkpoint), and no folder that contains one", strings.Join(args, ", "), what)
 }
 
 // partitions judges all partitions, counts them, and collects the exit bits that

@@ -15,7 +15,7 @@ import (
 )
 
 func addShardFlag(cmd *cobra.Command) {
-	cmd.Flags().Var(&shard.Spec{}, "shard", "only share K of N of the partitions, K from 1; kafsck merge joins the shards' --json output")
+	cmd.Flags().Var(&shard.Spec{}, "shard", "check only part K of N of the partitions, counting from 1; kafsck merge combines the shards' --json output")
 }
 
 // shardOf returns the value of --shard, or the zero value.

@@ -100,7 +100,7 @@ func stoppedBySignals(t *testing.T, program string) {
 		{syscall.SIGTERM, huge, []string{"repair", "apply", forged, "--in-place"}, 143, `terminated \(SIGTERM\); nothing was changed\n`, false},
 		{syscall.SIGHUP, huge, []string{"repair", "apply", forged, "--in-place"}, 129, `hung up \(SIGHUP\); nothing was changed\n`, false},
 		{syscall.SIGTERM, huge, []string{"repair", "apply", forged, "--out", filepath.Join(dir, "repaired")}, 143,
-			`terminated \(SIGTERM\); what was made lies in \S+/\.repaired\.kafsck-\w+: the same command with --resume goes on with it \(or remove it\)\n`, true},
+			`terminated \(SIGTERM\); the incomplete result is in \S+/\.repaired\.kafsck-\w+\. Run the same command with --resume to continue, or remove it\n`, true},
 		{syscall.SIGTERM, huge, []string{"manifest", copies, "--out", filepath.Join(dir, "sums")}, 143, `terminated \(SIGTERM\); nothing was written\n`, false},
 		{syscall.SIGINT, huge, []string{"manifest", copies}, 130, `interrupted; the result is not complete\n`, false},
 	} {

@@ -38,7 +38,7 @@ func newTUICommand(a *console.App) *cobra.Command {
 		Long: `Browse the inputs on the terminal: the case, its partitions, what differs and what
 is lost, down to the bytes of a batch. It opens at once and reads in the background.
 ? shows all keys, x the command that gives the same as text, q quits.` + pathHelp + exitHelp(
-			"0  it was opened and left",
+			"0  the browser was closed normally",
 			"2  the inputs could not be opened"),
 		Example: `  kafsck tui copies/
   kafsck tui --topic 'orders*' copies/
@@ -49,7 +49,7 @@ is lost, down to the bytes of a batch. It opens at once and reads in the backgro
 	addInputFlags(&o.input, cmd.Flags())
 	o.judge.addFlags(cmd.Flags())
 	o.judge.addGradeFlags(cmd.Flags())
-	cmd.Flags().Var(&o.kafka, "kafka", "the `RELEASE` of Kafka that starts and leaders are predicted for, such as 3.9 or 2.8")
+	cmd.Flags().Var(&o.kafka, "kafka", "the `RELEASE` of Kafka to assume for predictions, such as 3.9 or 2.8")
 	o.schemas.addFlags(cmd.Flags())
 	cmd.Flags().StringVar(&o.theme, "theme", "", "colours for a `BACKGROUND`: dark, light, or plain for none (default: by NO_COLOR and COLORFGBG, else dark)")
 	return cmd
@@ -103,7 +103,7 @@ func runBrowser(ctx context.Context, a *console.App, b browse) error {
 	out, outOK := a.RawOut.(*os.File)
 	switch {
 	case a.JSON || a.Quiet:
-		return exit.Usagef("%s has neither --json nor --quiet: it is for people", name).Hint("%s", textVerbs(b))
+		return exit.Usagef("%s is interactive and does not support --json or --quiet", name).Hint("%s", textVerbs(b))
 	case !inOK || !outOK || !console.IsTerminal(in) || !console.IsTerminal(out):
 		return exit.Usagef("%s needs a terminal", name).Hint("%s", textVerbs(b))
 	}
@@ -130,7 +130,7 @@ func runBrowser(ctx context.Context, a *console.App, b browse) error {
 	switch {
 	case errors.As(err, &crash):
 		a.Complain("internal error: %v", crash.Value)
-		a.Complain("nothing was changed; please report this with the lines below")
+		a.Complain("nothing was changed; please report this bug and include the lines below")
 		fmt.Fprintf(a.Stderr, "%s", crash.Stack)
 		return &exit.Failure{Bits: exit.Bug, Err: errors.New("the browser ended")}
 	case ctx.Err() != nil: // Main reports any signal that it handles itself
@@ -146,7 +146,7 @@ func textVerbs(b browse) string {
 	if b.tour != nil {
 		return "kafsck demo shows the same as text"
 	}
-	return fmt.Sprintf("as text or with --json: %s, and the verbs ls, check, diff, loss, epochs, dump, history (kafsck --help)", followUpCommand(b.cmd, b.args)(""))
+	return fmt.Sprintf("for text or --json output, use %s, or the commands ls, check, diff, loss, epochs, dump and history (see kafsck --help)", followUpCommand(b.cmd, b.args)(""))
 }
 
 // open finds the inputs and reads their metadata; nothing is judged yet.

@@ -66,16 +66,16 @@ func newTxnsCommand(a *console.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "txns PATH...",
 		Short: "Show open and hanging transactions and the last stable offset",
-		Long: `Show the transactions of each partition, replica by replica: which are open and
-since when, which hang (nothing will end them, and read-committed consumers stop at
-their first offset for ever), where the last stable offset is, and markers that one
-replica has and another lacks. Finished transactions are counted; --all lists them.
+		Long: `Show the open and hanging transactions of each replica, its last stable offset, and
+markers that one replica has and another lacks. A transaction hangs if nothing will
+ever end it; read_committed consumers then stop at its first offset.
+Finished transactions are counted; --all lists them.
 
 Include the brokers that hold __transaction_state among the PATHs: the coordinator's
 state distinguishes a hanging transaction from an open one, and gives its
 transactional id. Without it, a transaction counts as hanging only once it has been
 open for longer than transaction.max.timeout.ms.` + pathHelp + exitHelp(
-			"0  no transaction hangs; open ones alone are normal",
+			"0  no transaction hangs; open transactions are normal",
 			"1  a transaction hangs, or a replica lacks a marker that another has",
 			"2  something could not be read (3: both)"),
 		Example: `  kafsck txns copies/
@@ -88,10 +88,10 @@ open for longer than transaction.max.timeout.ms.` + pathHelp + exitHelp(
 	f := cmd.Flags()
 	addInputFlags(&o.input, f)
 	o.judge.addFlags(f)
-	f.BoolVar(&o.all, "all", false, "finished transactions, too, and partitions with nothing else")
+	f.BoolVar(&o.all, "all", false, "also show finished transactions, and partitions that have only finished ones")
 	f.Var(&o.producers, "producer-id", "only transactions of this producer id (repeatable)")
 	f.Var(&o.ids, "transactional-id", "only transactions of transactional ids that match, such as 'billing-*' (repeatable)")
-	f.Var(&o.states, "state", "only open, hanging, committed or aborted ones; the last two are listed as with --all (repeatable)")
+	f.Var(&o.states, "state", "only transactions that are open, hanging, committed or aborted (repeatable)")
 	addMaxTimeoutFlag(cmd, &o.judge)
 	return cmd
 }

@@ -18,7 +18,7 @@ func addMaxTimeoutFlag(cmd *cobra.Command, o *judgeOptions) {
 	if cmd.Flags().Lookup("server-properties") == nil {
 		cmd.Flags().Var(&o.serverProperties, "server-properties", serverPropertiesHelp)
 	}
-	cmd.Flags().Var(new(durationFlag(incident.MaxTransactionTimeout)), maxTimeoutFlag, "transaction.max.timeout.ms of the brokers is `DURATION`")
+	cmd.Flags().Var(new(durationFlag(incident.MaxTransactionTimeout)), maxTimeoutFlag, "the brokers' transaction.max.timeout.ms, as a `DURATION`")
 }
 
 // maxTransactionTimeout is the brokers' limit by the flag, else by their properties; 0 if unknown.

@@ -115,7 +115,7 @@ func (w *Acks) Of(p *Piece) Acked {
 func (w *Acks) Testify(p *Piece) (Evidence, bool) {
 	switch w.Of(p) {
 	case AckedAll:
-		return Evidence{Kind: AcksKind, Says: Yes, Source: w.Source, Claim: "an acks=all producer was told ok for these records"}, true
+		return Evidence{Kind: AcksKind, Says: Yes, Source: w.Source, Claim: "these records were acknowledged to an acks=all producer"}, true
 	case AckedNo:
 		return Evidence{Kind: AcksKind, Says: No, Source: w.Source, Claim: "the complete acknowledgement log does not list these records"}, true
 	}

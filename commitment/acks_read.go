@@ -60,7 +60,7 @@ const maxAckLine = 64 << 20
 func (l *AckLog) addLine(line []byte) error {
 	var x ackLine
 	if line[0] == '[' {
-		return errors.New("want one JSON object a line; jq -c '.[]' converts an array")
+		return errors.New("expected one JSON object per line; jq -c '.[]' converts an array")
 	}
 	if err := json.Unmarshal(line, &x); err != nil {
 		return err
@@ -85,7 +85,7 @@ func (l *AckLog) addLine(line []byte) error {
 	case !ack.All && setting != "1":
 		return fmt.Errorf("acks is %q; want all, -1, 1 or 0", setting)
 	case json.Unmarshal(x.Value, &ack.Value) != nil: // null, of a tombstone, leaves it empty
-		return errors.New("no value as text: an offset alone does not tell which record was acknowledged")
+		return errors.New("the line needs \"value\" as text, because an offset alone does not identify the acknowledged record")
 	}
 	key := fmt.Sprintf("%s-%d", strings.TrimSpace(x.Topic), partition)
 	ack.Order, l.count = l.count, l.count+1

@@ -41,5 +41,5 @@ func (w *CleanElection) Testify(p *Piece) (Evidence, bool) {
 		return Evidence{}, false
 	}
 	return Evidence{Kind: CleanElectionKind, Says: No, Source: w.Source + ", " + w.Numbering.Position(s.MetadataOffset),
-		Claim: fmt.Sprintf("broker %d was elected cleanly for epoch %d, which starts at %d: a leader from the ISR or ELR has every committed record", s.Leader, s.Epoch, s.Start)}, true
+		Claim: fmt.Sprintf("broker %d was elected cleanly for epoch %d at offset %d without these records, and a clean leader has every committed record", s.Leader, s.Epoch, s.Start)}, true
 }

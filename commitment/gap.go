@@ -43,9 +43,9 @@ func (w *GapBelowWatermark) Testify(p *Piece) (Evidence, bool) {
 	if w.before(p.Epoch) {
 		return Evidence{}, false
 	}
-	claim := fmt.Sprintf("broker %d's checkpointed high watermark is %d, above these offsets, and its leader-epoch-checkpoint has the leader epochs of these records there: it had them", w.Broker, w.Value)
+	claim := fmt.Sprintf("broker %d once had these records: its checkpointed high watermark is %d, and its leader-epoch-checkpoint has their epochs at these offsets", w.Broker, w.Value)
 	if !w.Dated {
-		claim += " (nothing dates the high watermark)"
+		claim += " (it is unknown when the high watermark was written)"
 	}
 	return Evidence{Kind: HighWatermarkKind, Says: Yes, Claim: claim, Source: w.Source}, true
 }

@@ -44,7 +44,7 @@ func TestHighWatermark(t *testing.T) {
 	undated := *w
 	undated.Dated = false
 	e, ok := undated.Testify(&Piece{From: 100, To: 150, Epoch: 2, Copies: []int{1}})
-	if !ok || !strings.Contains(e.Claim, "nothing dates the file") {
+	if !ok || !strings.Contains(e.Claim, "unknown when the file was written") {
 		t.Errorf("undated: %v %q", ok, e.Claim)
 	}
 }

@@ -20,22 +20,22 @@ type GroupCommit struct {
 
 // Claim says what the commit proves.
 func (g *GroupCommit) Claim() string {
-	return g.words("had read up to") + ": consumers get committed records only"
+	return g.words("had read up to") + ", and consumers can read only committed records"
 }
 
 // Told says what the commit tells where it is no proof.
-func (g *GroupCommit) Told() string { return g.words("says that it had read up to") }
+func (g *GroupCommit) Told() string { return g.words("claims to have read up to") }
 
 func (g *GroupCommit) words(verb string) string {
 	s := fmt.Sprintf("group %s %s offset %d", g.Group, verb, g.Offset-1)
 	if g.CommitMs >= 0 {
-		s += ", committed at " + utc(g.CommitMs)
+		s += ", and committed that at " + utc(g.CommitMs)
 	}
 	switch {
 	case g.ByTime && g.Epoch < 0:
-		s += " (the commit carries no leader epoch, and nothing here says which epoch was in force then)"
+		s += " (the commit has no leader epoch, and the epoch at that time is unknown)"
 	case g.ByTime:
-		s += fmt.Sprintf(" (the commit carries no leader epoch: by its time it was in epoch %d, and no unclean election is near)", g.Epoch)
+		s += fmt.Sprintf(" (the commit has no leader epoch, but its time falls in epoch %d, well away from any unclean election)", g.Epoch)
 	default:
 		s += fmt.Sprintf(", in leader epoch %d", g.Epoch)
 	}

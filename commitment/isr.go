@@ -58,12 +58,12 @@ func (w *ISRHistory) Testify(p *Piece) (Evidence, bool) {
 		if !x.enough() || i > at && !x.Wrote || !holdAll(p.Brokers, x.ISR) {
 			continue
 		}
-		how := "in force when they were written holds them"
+		how := "had them"
 		if i > at {
-			how = fmt.Sprintf("holds them, and the leader kept writing under that ISR from %s", utc(x.FromMs))
+			how = fmt.Sprintf("had them, and the leader kept writing with that ISR from %s on", utc(x.FromMs))
 		}
 		return Evidence{Kind: ISRHistoryKind, Says: Yes, Source: w.Source + ", " + w.Numbering.Position(x.MetadataOffset),
-			Claim: fmt.Sprintf("every member of the ISR [%s] %s (min.insync.replicas %d, %s)", words.Join(x.ISR, ", "), how, x.MinISR, x.MinISRSource)}, true
+			Claim: fmt.Sprintf("all in-sync replicas [%s] %s (min.insync.replicas %d, %s)", words.Join(x.ISR, ", "), how, x.MinISR, x.MinISRSource)}, true
 	}
 	return Evidence{}, false
 }

@@ -33,7 +33,7 @@ func (w *Tiered) Testify(p *Piece) (Evidence, bool) {
 	for _, s := range w.Segments {
 		if s.Epoch == p.Epoch && s.From <= p.From && p.To <= s.To {
 			return Evidence{Kind: TieredKind, Says: Yes, Source: s.Source,
-				Claim: fmt.Sprintf("remote segment %s holds these offsets of epoch %d: only committed records are copied to the remote tier", s.ID, s.Epoch)}, true
+				Claim: fmt.Sprintf("remote segment %s has these offsets in epoch %d, and only committed records are copied to the remote tier", s.ID, s.Epoch)}, true
 		}
 	}
 	return Evidence{}, false

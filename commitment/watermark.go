@@ -66,9 +66,9 @@ func (w *HighWatermark) Testify(p *Piece) (Evidence, bool) {
 	if w.before(p.Epoch) {
 		return Evidence{}, false
 	}
-	claim := fmt.Sprintf("broker %d's checkpointed high watermark is %d, above these records, which it holds", w.Broker, w.Value)
+	claim := fmt.Sprintf("broker %d has these records, and its checkpointed high watermark, %d, is above them", w.Broker, w.Value)
 	if !w.Dated {
-		claim += " (nothing dates the file)"
+		claim += " (it is unknown when the file was written)"
 	}
 	return Evidence{Kind: HighWatermarkKind, Says: Yes, Claim: claim, Source: w.Source}, true
 }
@@ -94,7 +94,7 @@ func (w *LogStart) Testify(p *Piece) (Evidence, bool) {
 		return Evidence{}, false
 	}
 	return Evidence{Kind: LogStartKind, Says: Yes, Source: w.Source,
-		Claim: fmt.Sprintf("broker %d's log starts at %d on the same line; only committed records are ever removed from the start", w.Broker, w.Value)}, true
+		Claim: fmt.Sprintf("broker %d had already deleted them (its log starts at %d), and Kafka deletes only committed records from the start of a log", w.Broker, w.Value)}, true
 }
 
 // utc prints a millisecond timestamp for claims.

@@ -36,7 +36,7 @@ func TestGroupCommits(t *testing.T) {
 	if got := w.Cuts(100, 300); !slices.Equal(got, []int64{180}) {
 		t.Errorf("cuts %v", got)
 	}
-	if e, _ := w.Testify(&Piece{From: 200, To: 250, Epoch: 5, Copies: []int{1}}); !strings.Contains(e.Claim, "carries no leader epoch") {
+	if e, _ := w.Testify(&Piece{From: 200, To: 250, Epoch: 5, Copies: []int{1}}); !strings.Contains(e.Claim, "has no leader epoch") {
 		t.Errorf("nothing says that the commit was placed by its time: %s", e.Claim)
 	}
 }

@@ -55,7 +55,7 @@ func (lab *browserLab) walkToLostBytes(t *testing.T, x *terminal) {
 
 	from, to := asInt(t, lab.fact(t, expected, append(loss, "from")...)), asInt(t, lab.fact(t, expected, append(loss, "to")...))
 	s = x.press("Enter").sees("C leaders", "log end")
-	x.wants(s, `offsets (\d+)–(\d+); still on broker (\d+)\. Broker (\d+) leads: metadata: leader of epoch (\d+), ISR (\[.*?\])`,
+	x.wants(s, `offsets (\d+)–(\d+); still on broker (\d+)\. Broker (\d+) leads: the cluster metadata names it as leader in epoch (\d+), with ISR (\[.*?\])`,
 		fmt.Sprint(from), fmt.Sprint(to-1), lab.text(t, expected, append(loss, "heldBy", 0)...), lab.text(t, truth, append(client, "leader")...),
 		lab.text(t, expected, append(answer, "divergences", 0, "sides", 0, "epochs", 0)...), lab.text(t, truth, append(client, "isr")...))
 	for _, broker := range []string{"1", "2"} {
@@ -202,7 +202,7 @@ func (lab *browserLab) walkToISRChange(t *testing.T, x *terminal) {
 	client := []any{"stages", "stage-b", "client", part}
 	x.wants(s, `^›L +\d+ \S+ \S+ +(\d+) +(\d+) (\[.*?\]) +broker \d+ elected UNCLEANLY`, "2", lab.text(t, truth, append(client, "leader")...), lab.text(t, truth, append(client, "isr")...))
 	offline := lab.fact(t, truth, "facts", "describeWhileOffline").(map[string]any)
-	x.wants(s, `^ +\d+ \S+ \S+ +1 +none (\[.*?\]) +nobody leads`, asText(offline["isr"]))
+	x.wants(s, `^ +\d+ \S+ \S+ +1 +none (\[.*?\]) +no leader`, asText(offline["isr"]))
 
 	// The ISR as the cluster described it, while the records that were lost were written.
 	var isr string
@@ -393,7 +393,7 @@ func (lab *browserLab) walkToLeaderChange(t *testing.T, x *terminal) {
 	x.wants(s, `At the end nobody leads, epoch (\d+), ISR (\[.*?\])\.`, asText(p["leaderEpoch"]), asText(p["isr"]))
 	x.wants(s, `ISR (\[.*?\]), ELR (\[.*?\]), last known ELR (\[.*?\]), replicas (\[.*?\])`, asText(p["isr"]), asText(p["elr"]), asText(p["lastKnownElr"]), asText(p["replicas"]))
 	// The cursor stands on the newest change: nobody led any more.
-	change := x.finds(s, `^› +(\d+) \S+ \S+ +(\d+) +none (\[.*?\]) +nobody leads`)
+	change := x.finds(s, `^› +(\d+) \S+ \S+ +(\d+) +none (\[.*?\]) +no leader`)
 	if change[1] != asText(p["leaderEpoch"]) || change[2] != asText(p["isr"]) {
 		t.Errorf("the newest change is of epoch %s with ISR %s, the recording says %s and %s", change[1], change[2], asText(p["leaderEpoch"]), asText(p["isr"]))
 	}

@@ -140,7 +140,7 @@ func (c *comparer) say(k DifferenceKind, e int32, start int64, want string, legi
 }
 
 // emptyCache says what an empty cache leads to (LeaderEpochFileCache.endOffsetFor).
-const emptyCache = "Kafka starts with an empty cache: as a follower it cuts its log back to the high watermark, as a leader it cannot tell followers where older epochs end"
+const emptyCache = "As a follower, the replica truncates its log to the high watermark. As a leader, it cannot tell followers where older epochs end"
 
 // wholeFile judges what concerns the file as a whole, and reports whether its
 // entries need no closer look.
@@ -148,20 +148,20 @@ func (c *comparer) wholeFile() bool {
 	in := &c.in
 	switch {
 	case in.FileMalformed:
-		c.bad(FileMalformed, -1, -1, "", "Kafka cannot parse the file: it takes the whole log directory offline, or does not start")
+		c.bad(FileMalformed, -1, -1, "", "Kafka cannot parse the file, so it takes the entire log directory offline or fails to start")
 		return true
 	case in.FileAbsent && len(c.rebuilt) == 0:
 		if in.HasLegacy {
 			c.fine(FileAbsent, -1, -1, "", "messages of format 0 and 1 carry no leader epochs, and Kafka keeps no file for them")
 		} else {
-			c.fine(FileAbsent, -1, -1, "", "there is no file, and no batch that it would speak of")
+			c.fine(FileAbsent, -1, -1, "", "there is no file, and there are no batches that would need one")
 		}
 		return true
 	case in.FileAbsent && !in.Live:
 		c.fine(FileAbsent, -1, -1, "", "there is no file; no broker loads this directory as a replica")
 		return true
 	case in.FileAbsent:
-		c.bad(FileAbsent, -1, -1, pairs(c.rebuilt), "the file is gone, which is legal to Kafka. %s", emptyCache)
+		c.bad(FileAbsent, -1, -1, pairs(c.rebuilt), "the file is missing, which Kafka accepts silently. %s", emptyCache)
 		return true
 	case len(in.File) == 0 && len(c.rebuilt) == 0:
 		return true
@@ -169,7 +169,7 @@ func (c *comparer) wholeFile() bool {
 		c.fine(FileEmpty, -1, -1, "", "Kafka empties the file of a directory that it is about to delete")
 		return true
 	case len(in.File) == 0:
-		c.bad(FileEmpty, -1, -1, pairs(c.rebuilt), "the file has no entries although batches carry epochs, which is legal to Kafka: it was lost and made anew, or emptied by hand. %s", emptyCache)
+		c.bad(FileEmpty, -1, -1, pairs(c.rebuilt), "the file is empty although the batches have epochs, so it was lost or emptied by hand. Kafka accepts this silently. %s", emptyCache)
 		return true
 	}
 	return false
@@ -207,12 +207,12 @@ func (c *comparer) replay() Cache {
 		l, by := &lines[i].entry, lines[i].evicted
 		switch {
 		case lines[i].repeated:
-			c.bad(NotMonotonic, l.Epoch, l.StartOffset, "", "epoch %d stands in the file twice; Kafka ignores this later start; the file was edited or put together by hand, or damaged", l.Epoch)
+			c.bad(NotMonotonic, l.Epoch, l.StartOffset, "", "epoch %d is listed twice, and Kafka ignores this second entry; the file was edited or damaged", l.Epoch)
 		case by == nil:
 		case by.StartOffset == l.StartOffset && by.Epoch > l.Epoch && c.confirmed(*by) && !c.batches.has(l.Epoch):
-			c.fine(EqualStart, l.Epoch, l.StartOffset, "", "the leader of epoch %d wrote nothing; only Kafka up to 2.0.0 keeps such an entry beside its successor, newer ones drop it when they load the file", l.Epoch)
+			c.fine(EqualStart, l.Epoch, l.StartOffset, "", "the leader of epoch %d wrote nothing; Kafka 2.0.0 and earlier keep such an entry, and later releases drop it when they load the file", l.Epoch)
 		default:
-			c.bad(NotMonotonic, l.Epoch, l.StartOffset, "", "Kafka drops this entry when it loads the file, because of the line %q behind it: epochs and starts must grow. The file was edited or put together by hand, or damaged", pair(*by))
+			c.bad(NotMonotonic, l.Epoch, l.StartOffset, "", "Kafka drops this entry because of the later line %q; epochs and start offsets must increase. The file was edited or damaged", pair(*by))
 		}
 	}
 	out := make(Cache, len(kept))
@@ -244,20 +244,20 @@ func (c *comparer) head(kept Cache) {
 	if first.StartOffset < in.LogStart {
 		c.firstWritten = first.StartOffset
 		if below > 0 {
-			c.fine(BelowStart, kept[0].Epoch, kept[0].StartOffset, "", "this entry and %d more start below the log start %d: the log start moved and the file was not written since, or the older offsets lie in tiered storage", below, in.LogStart)
+			c.fine(BelowStart, kept[0].Epoch, kept[0].StartOffset, "", "this entry and %d more start below the log start, %d; either the file has not been rewritten since the log start moved, or the older offsets are in tiered storage", below, in.LogStart)
 			return
 		}
-		c.fine(BelowStart, first.Epoch, first.StartOffset, "", "the log start moved to %d and the file was not written since, or the older offsets lie in tiered storage", in.LogStart)
+		c.fine(BelowStart, first.Epoch, first.StartOffset, "", "the log start is %d; either the file has not been rewritten since it moved, or the older offsets are in tiered storage", in.LogStart)
 		return
 	}
 	if below > 0 { // the last of those below lies exactly at the log start
-		c.fine(BelowStart, kept[0].Epoch, kept[0].StartOffset, "", "this entry and those after it, %d in all, lie below the log start %d: the log start moved and the file was not written since, or the older offsets lie in tiered storage", below, in.LogStart)
+		c.fine(BelowStart, kept[0].Epoch, kept[0].StartOffset, "", "%d entries, from this one on, are below the log start, %d; either the file has not been rewritten since the log start moved, or the older offsets are in tiered storage", below, in.LogStart)
 	}
 	if f, ok := c.batches.first[first.Epoch]; ok && first.StartOffset == in.LogStart && f < in.LogStart {
 		if f == in.FirstBatch && first.StartOffset <= in.FirstBatchLast {
-			c.fine(AtStart, first.Epoch, first.StartOffset, "", "the first batch begins at %d, the log at %d inside it: the replica was rebuilt from the leader's log start, or records were deleted up to there", f, in.LogStart)
+			c.fine(AtStart, first.Epoch, first.StartOffset, "", "the first batch starts at %d, and the log start, %d, is inside it; records were deleted up to there, or the replica was rebuilt from the leader's log start", f, in.LogStart)
 		} else {
-			c.fine(AtStart, first.Epoch, first.StartOffset, "", "the log start moved to %d, inside this epoch, whose batches in the file begin at %d: deleted records, or retention", in.LogStart, f)
+			c.fine(AtStart, first.Epoch, first.StartOffset, "", "retention or DeleteRecords moved the log start to %d, inside this epoch; its batches on disk start at %d", in.LogStart, f)
 		}
 	}
 }
@@ -281,7 +281,7 @@ func (c *comparer) entry(i int) {
 	switch {
 	case has && first == e.StartOffset:
 	case e.StartOffset > in.LogEnd:
-		c.bad(BeyondEnd, e.Epoch, start, want, "this copy once reached offset %d, and its log ends at %d: its tail is gone, cut off by a truncation whose new file was not on disk yet, or lost. Kafka drops the entry when it loads the file", e.StartOffset, in.LogEnd)
+		c.bad(BeyondEnd, e.Epoch, start, want, "this replica once reached offset %d, but its log ends at %d. The end was lost, or truncated just before the broker stopped. Kafka drops the entry when it loads the file", e.StartOffset, in.LogEnd)
 	case has && first < e.StartOffset:
 		c.startsLate(i, start, first, want)
 	case has:
@@ -315,11 +315,11 @@ func (c *comparer) startsLate(i int, start, first int64, want string) {
 	_, atSegment := slices.BinarySearch(in.SegmentStarts, e.StartOffset)
 	switch {
 	case i == 0 && len(c.rebuilt) > 0 && c.rebuilt[0].Epoch == e.Epoch && !atSegment && e.StartOffset < in.LogEnd:
-		c.fine(InsideFirstEpoch, e.Epoch, start, want, "the first epoch begins at %d in the batches: the log start moved to %d, and log-start-offset-checkpoint, written once a minute, does not say so yet", first, e.StartOffset)
+		c.fine(InsideFirstEpoch, e.Epoch, start, want, "the batches of the first epoch start at %d, but the log start has moved to %d; log-start-offset-checkpoint is written once a minute and does not show that yet", first, e.StartOffset)
 	case atSegment:
-		c.bad(WrongStart, e.Epoch, start, want, "batches carry epoch %d from offset %d on; %d is where a segment begins: Kafka rebuilt the file from that segment on and did not look at those before it", e.Epoch, first, e.StartOffset)
+		c.bad(WrongStart, e.Epoch, start, want, "the batches have epoch %d from offset %d on, but the entry starts at a segment boundary, %d; Kafka rebuilt the file from that segment and skipped the earlier ones", e.Epoch, first, e.StartOffset)
 	default:
-		c.bad(WrongStart, e.Epoch, start, want, "batches carry epoch %d from offset %d on: the file was rebuilt from part of the log, or edited", e.Epoch, first)
+		c.bad(WrongStart, e.Epoch, start, want, "the batches have epoch %d from offset %d on, so the file was edited or rebuilt from only part of the log", e.Epoch, first)
 	}
 }
 
@@ -330,14 +330,14 @@ func (c *comparer) startsEarly(e Entry, start, first int64, want string) {
 		return
 	}
 	if c.damaged(e.StartOffset, first) {
-		c.fine(BatchesDamaged, e.Epoch, start, want, "the batches at offsets %s, where this epoch began, are damaged; nothing speaks against the entry", words.Span(e.StartOffset, first))
+		c.fine(BatchesDamaged, e.Epoch, start, want, "the first batches of this epoch, at offsets %s, are damaged; nothing contradicts the entry", words.Span(e.StartOffset, first))
 		return
 	}
 	if c.in.Compacted {
-		c.fine(CompactedAway, e.Epoch, start, want, "compaction removed the first batches of this epoch; the file knows better than the batches")
+		c.fine(CompactedAway, e.Epoch, start, want, "compaction removed the first batches of this epoch, so the entry is still correct")
 		return
 	}
-	c.bad(BatchesMissing, e.Epoch, start, want, "the log has no batch at offsets %s, where this epoch began: they are missing from the log, and the file still knows of them", words.Span(e.StartOffset, first))
+	c.bad(BatchesMissing, e.Epoch, start, want, "the first batches of this epoch, at offsets %s, are missing from the log", words.Span(e.StartOffset, first))
 }
 
 // atEnd judges an entry at the log end that no batch carries.
@@ -345,11 +345,11 @@ func (c *comparer) atEnd(i int, start int64) {
 	e := c.visible[i]
 	switch newest := c.in.Batches.Latest(); {
 	case e.Epoch < newest:
-		c.bad(InsideOtherEpoch, e.Epoch, start, "", "batches before offset %d carry epoch %d already, so that no older epoch can begin there: the file was edited or put together by hand", e.StartOffset, newest)
+		c.bad(InsideOtherEpoch, e.Epoch, start, "", "the batches before offset %d already have epoch %d, so an older epoch cannot start there; the file was edited", e.StartOffset, newest)
 	case i+1 < len(c.visible):
-		c.bad(BeyondEnd, e.Epoch, start, "", "its batches are gone: the log ends where this epoch began, and the next entry starts above. Kafka drops the entry when it loads the file")
+		c.bad(BeyondEnd, e.Epoch, start, "", "the batches of this epoch are missing, and the log ends where the epoch began. Kafka drops the entry when it loads the file")
 	default:
-		c.fine(AtEnd, e.Epoch, start, "", "this broker was elected leader in epoch %d and has written nothing since: a leader records its epoch at once, and no batch tells of it. Kafka drops the entry when it loads the file", e.Epoch)
+		c.fine(AtEnd, e.Epoch, start, "", "this broker was elected leader in epoch %d and has written nothing since. Kafka drops the entry when it loads the file", e.Epoch)
 	}
 }
 
@@ -361,14 +361,14 @@ func (c *comparer) withoutBatches(e Entry, start, next int64) {
 		return
 	}
 	if c.damaged(e.StartOffset, next) {
-		c.fine(BatchesDamaged, e.Epoch, start, "", "the batches at offsets %s, which this epoch wrote, are damaged; nothing speaks against the entry", words.Span(e.StartOffset, next))
+		c.fine(BatchesDamaged, e.Epoch, start, "", "the batches of this epoch, at offsets %s, are damaged; nothing contradicts the entry", words.Span(e.StartOffset, next))
 		return
 	}
 	if c.in.Compacted {
-		c.fine(CompactedAway, e.Epoch, start, "", "compaction removed all batches of this epoch; the file knows better than the batches")
+		c.fine(CompactedAway, e.Epoch, start, "", "compaction removed all batches of this epoch, so the entry is still correct")
 		return
 	}
-	c.bad(BatchesMissing, e.Epoch, start, "", "the log has no batch at offsets %s, which this epoch wrote: they are missing from the log, and the file still knows of them", words.Span(e.StartOffset, next))
+	c.bad(BatchesMissing, e.Epoch, start, "", "the batches of this epoch, at offsets %s, are missing from the log", words.Span(e.StartOffset, next))
 }
 
 // damaged reports whether all offsets [from, to) that have no sound batch are known to
@@ -386,16 +386,17 @@ func (c *comparer) damaged(from, to int64) bool {
 func (c *comparer) insideOther(e Entry, start int64, other int32, at int64, want string) {
 	switch {
 	case other >= 0:
-		c.bad(InsideOtherEpoch, e.Epoch, start, want, "the batches at offset %d carry epoch %d: the file was taken from another replica, or edited. Truncation by this entry cuts in the wrong place", at, other)
+		c.bad(InsideOtherEpoch, e.Epoch, start, want, "the batches at offset %d have epoch %d, so the file was edited or copied from another replica. This entry would make a replica truncate at the wrong offset", at, other)
 	case c.batches.epochs == 0:
 		for _, d := range c.out {
 			if d.Kind == FileOnOldFormat {
 				return
 			}
 		}
-		c.bad(FileOnOldFormat, e.Epoch, start, "", "no batch in this log carries a leader epoch (message format 0 or 1), yet the entries steer truncation: followers may throw away large ranges. Kafka 2.1.1 to 3.x deletes the file while the topic is configured for such a format; 4.x keeps it")
+		c.bad(FileOnOldFormat, e.Epoch, start, "", "no batch in this log has a leader epoch (message format 0 or 1), but Kafka would truncate by these entries, so followers may discard large ranges. "+
+			"Kafka 2.1.1 to 3.x delete the file while the topic uses such a format; 4.x keeps it")
 	default:
-		c.bad(InsideOtherEpoch, e.Epoch, start, want, "the messages at offset %d carry no leader epoch (format 0 or 1), so no epoch can begin there: the file was edited or put together by hand", at)
+		c.bad(InsideOtherEpoch, e.Epoch, start, want, "the messages at offset %d have no leader epoch (format 0 or 1), so no epoch can start there; the file was edited", at)
 	}
 }
 
@@ -414,16 +415,16 @@ func (c *comparer) missing() {
 	cause := "the file was edited, or lost and rebuilt from part of the log"
 	switch {
 	case older:
-		cause = "the file is older than the log: a rewrite failed (disk full), or an old copy was put back"
+		cause = "the file is older than the log, because a write failed (disk full) or an old copy was restored"
 	case Agrees(c.out) && len(list) == 1 && list[0] == 0 && c.rebuilt[0].Epoch == 0:
-		cause = "Kafka 2.1 to 2.6.0 left out epoch 0 when it recovered a log; or the file was edited, or rebuilt from part of the log"
+		cause = "Kafka 2.1 to 2.6.0 omit epoch 0 when they recover a log; otherwise the file was edited, or rebuilt from part of the log"
 	}
 	for _, i := range list {
 		r, end := c.rebuilt[i], in.LogEnd
 		if i+1 < len(c.rebuilt) {
 			end = c.rebuilt[i+1].StartOffset
 		}
-		c.bad(EpochMissing, r.Epoch, r.StartOffset, pair(r), "offsets %s carry epoch %d, and no entry says so: %s", words.Span(r.StartOffset, end), r.Epoch, cause)
+		c.bad(EpochMissing, r.Epoch, r.StartOffset, pair(r), "offsets %s have epoch %d, but the file has no entry for it: %s", words.Span(r.StartOffset, end), r.Epoch, cause)
 	}
 	all, seen := in.Batches.Rebuild(), map[int32]bool{}
 	for _, r := range in.Batches {
@@ -437,6 +438,7 @@ func (c *comparer) missing() {
 		if _, ok := search(c.visible, r.Epoch); ok {
 			continue
 		}
-		c.fine(EpochFallsBack, r.Epoch, r.From, "", "the batches at offset %d carry epoch %d although newer ones stand before them: Kafka before 2.0 lets this happen when leaders change fast (KIP-279), and never records it; the log may hold a fork that no truncation saw", r.From, r.Epoch)
+		c.fine(EpochFallsBack, r.Epoch, r.From, "", "the batches at offset %d have epoch %d, although earlier batches have newer epochs. "+
+			"Fast leader changes cause this before Kafka 2.0 (KIP-279), and the log may have diverged without being truncated", r.From, r.Epoch)
 	}
 }

@@ -15,7 +15,7 @@ import (
 )
 
 // ErrNotWhole says that JSON Lines do not end with a summary: they were cut short.
-var ErrNotWhole = errors.New("no summary at the end: the file was cut short")
+var ErrNotWhole = errors.New("the file is truncated: it has no summary at the end")
 
 // maxLine bounds a line in bytes: a record of Kafka's largest size in base64, with room.
 const maxLine = 3 << 30

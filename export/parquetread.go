@@ -27,7 +27,7 @@ func OpenParquet(in io.ReaderAt, size int64) (p *ParquetFile, err error) {
 	}
 	for _, column := range []string{"partition", "offset", "timestampMs", "key", "value", "transactionState"} {
 		if _, ok := f.Schema().Lookup(column); !ok {
-			return nil, fmt.Errorf("not an export of kafsck: it has no column %q", column)
+			return nil, fmt.Errorf("not a kafsck export: it has no column %q", column)
 		}
 	}
 	return &ParquetFile{f}, nil

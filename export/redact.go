@@ -8,7 +8,7 @@ import (
 
 // ErrRedacted says that a file has sizes and hashes in place of keys and values: the records
 // themselves cannot be had from it.
-var ErrRedacted = errors.New("redacted: keys, values and header values were left out when it was exported, so the records cannot be had from it")
+var ErrRedacted = errors.New("the export is redacted, so it lacks the keys, values and header values of its records")
 
 // hashOf is the SHA-256 of bytes that are left out, in hexadecimal: that of dump's
 // --value-format redacted.

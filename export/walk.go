@@ -85,7 +85,7 @@ func (w *walk) end(next int64) error {
 	for _, t := range tears {
 		if t.Last && t.From < w.To && t.To > w.From {
 			w.missing(next, t.From)
-			w.skipTo(&replica.Block{Segment: t.Segment, Position: t.Position, Length: t.Length}, t.From, t.To, false, "a batch breaks off at the end of a segment that was closed")
+			w.skipTo(&replica.Block{Segment: t.Segment, Position: t.Position, Length: t.Length}, t.From, t.To, false, "a closed segment ends in a partly written batch")
 			next = max(next, t.To)
 		}
 	}
@@ -135,7 +135,7 @@ func (w *walk) stray(seg int, from, to, before int64) {
 		return
 	}
 	x := Skipped{Place: w.At, Length: to - from, From: before, To: before,
-		Reason: "bytes that are no batch, and no offset is missing there: a batch beside them may be the content of a record, not a part of the log"}
+		Reason: "unreadable bytes, although no offset is missing; an adjacent batch may be a record's value rather than part of the log"}
 	x.File, x.Position = w.Log.Segments[seg].Log.Path, from
 	w.Skipped(x)
 }
@@ -165,17 +165,17 @@ func (w *walk) skipTo(b *replica.Block, from, to int64, limit bool, reason strin
 func (w *walk) block(b *replica.Block) error {
 	switch {
 	case b.Astray():
-		w.skip(b, b.Base, false, fmt.Sprintf("its base offset, %d, is wrong, and nothing tells the right one; kafsck dump --records shows what it holds", b.WrittenBase))
+		w.skip(b, b.Base, false, fmt.Sprintf("its base offset, %d, is wrong, and the right one is unknown; kafsck dump --records shows its records", b.WrittenBase))
 	case b.Flaws&replica.Unreadable != 0:
-		w.skip(b, b.Base, false, "bytes that are no batch")
+		w.skip(b, b.Base, false, "bytes that are not a batch")
 	case b.Flaws&replica.BadCRC != 0 && b.Magic > 2:
-		w.skip(b, b.Base, false, fmt.Sprintf("magic byte %d, and Kafka never wrote one above 2", b.Magic))
+		w.skip(b, b.Base, false, fmt.Sprintf("invalid magic byte %d", b.Magic))
 	case b.Flaws&replica.BadCRC != 0:
-		w.skip(b, b.Base, false, "the CRC does not verify")
+		w.skip(b, b.Base, false, "the CRC does not match")
 	case b.Flaws&replica.Misplaced != 0 && !w.Overlaps:
-		w.skip(b, b.Base, false, "its offsets are those of batches before it")
+		w.skip(b, b.Base, false, "it repeats the offsets of earlier batches")
 	case b.Length > w.maxBatchBytes():
-		w.skip(b, b.Base, true, fmt.Sprintf("a batch of %d bytes, at most %d are held in memory", b.Length, w.maxBatchBytes()))
+		w.skip(b, b.Base, true, fmt.Sprintf("the batch has %d bytes, which exceeds the memory limit of %d", b.Length, w.maxBatchBytes()))
 	default:
 		raw, err := w.Log.ReadBlock(b, w.buf)
 		if err != nil {
@@ -278,16 +278,16 @@ func (w *walk) flush(b *replica.Block, o *strays, to int64) {
 	if to = max(to, from+1); from >= w.To || to <= w.From {
 		return
 	}
-	what := fmt.Sprintf("record %d of the batch says offsetDelta %d", x.first, x.delta)
+	what := fmt.Sprintf("record %d of the batch has offsetDelta %d", x.first, x.delta)
 	if x.count > 1 {
 		what = fmt.Sprintf("%d records of the batch from record %d on, the first with offsetDelta %d", x.count, x.first, x.delta)
 	}
 	if x.least > int64(x.last) {
-		what += ", behind the batch's last offset"
+		what += ", past the batch's last offset"
 	} else {
 		what += fmt.Sprintf(", want %d to %d", x.least, x.last)
 	}
-	w.skipTo(b, from, to, false, what+": a consumer passes over it, or over what follows")
+	w.skipTo(b, from, to, false, what+"; a consumer would skip it or the records after it")
 }
 
 // marker decodes a control record.
@@ -325,7 +325,7 @@ func (w *walk) messages(b *replica.Block, raw []byte) error {
 			if err != nil {
 				one := *b
 				one.Base, one.Last = m.Offset, m.Offset
-				w.skip(&one, m.Offset, false, "the CRC of a message inside a compressed one does not verify")
+				w.skip(&one, m.Offset, false, "the CRC of a message inside a compressed one does not match")
 				next = m.Offset + 1
 				continue
 			}
@@ -338,7 +338,7 @@ func (w *walk) messages(b *replica.Block, raw []byte) error {
 			one := *b
 			one.Base, one.Last = next, max(next, b.Last)
 			if one.Base < w.To && one.Last >= w.From {
-				w.skip(&one, next, false, fmt.Sprintf("a message inside a compressed one says offset %d, want %d to %d: a consumer passes over it, or over what follows", m.Offset, next, b.Last))
+				w.skip(&one, next, false, fmt.Sprintf("a message inside a compressed one has offset %d instead of %d to %d; a consumer would skip it or the messages after it", m.Offset, next, b.Last))
 			}
 			continue
 		}

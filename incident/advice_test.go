@@ -44,13 +44,13 @@ func TestAdviceFollowsKafka(t *testing.T) {
 
 	t.Run("torn tail behind a marker", func(t *testing.T) { // the log end falls from 300 to 200
 		f := only(t, checked(t, incident.Options{}, with(below(cases, "BR-33a"), marker, t)), "torn-tail")
-		if f.Severity != finding.Damage || !strings.Contains(f.Kafka, "the log end falls to 200") || !strings.HasPrefix(f.Next, "kafsck repair plan cuts") {
+		if f.Severity != finding.Damage || !strings.Contains(f.Kafka, "the log end offset drops to 200") || !strings.HasPrefix(f.Next, "kafsck repair plan removes") {
 			t.Errorf("%+v", f)
 		}
 	})
 	t.Run("less than a header behind a marker", func(t *testing.T) { // the log end stays 300
 		f := only(t, checked(t, incident.Options{}, with(below(cases, "BR-33b"), marker, t)), "torn-tail")
-		if !strings.Contains(f.Kafka, "The log end is right (300) and no intact record is lost") || !strings.HasPrefix(f.Next, "kafsck repair plan cuts") {
+		if !strings.Contains(f.Kafka, "The log end offset (300) is correct and no intact record is lost") || !strings.HasPrefix(f.Next, "kafsck repair plan removes") {
 			t.Errorf("%+v", f)
 		}
 	})
@@ -68,10 +68,10 @@ func TestAdviceFollowsKafka(t *testing.T) {
 			severity    finding.Severity
 			kafka, next string
 		}{
-			{"marker", func(*testing.T, fstest.MapFS) {}, finding.Warning, "leaves the zeros where they are", "Leave .kafka_cleanshutdown where it is"},                  // the log end stays 300
-			{"below the recovery point", bare, finding.Warning, "does not read this segment", "Do not lower or delete the recovery point"},                               // the same
-			{"scanned", scan, finding.Damage, "cut the log at offset 100 and delete the 2 segments after it, with offsets 115–299", "Do not start this broker as it is"}, // the log end falls to 100
-			{"without its .index", noIndex, finding.Warning, "keeps what follows", "Nothing for these zeros"},                                                            // it is recovered alone
+			{"marker", func(*testing.T, fstest.MapFS) {}, finding.Warning, "leaves the zeros in place", "Keep .kafka_cleanshutdown"},                                  // the log end stays 300
+			{"below the recovery point", bare, finding.Warning, "does not recover this segment", "Do not lower or delete the recovery point"},                         // the same
+			{"scanned", scan, finding.Damage, "truncate the log at offset 100 and delete the following 2 segments (offsets 115–299)", "Do not start this broker yet"}, // the log end falls to 100
+			{"without its .index", noIndex, finding.Warning, "keeps the later segments", "The zeros need no action"},                                                  // it is recovered alone
 		} {
 			f := only(t, checked(t, incident.Options{}, with(sealed, tc.do, t)), "zero-tail")
 			if f.Severity != tc.severity || !strings.Contains(f.Kafka, tc.kafka) || !strings.HasPrefix(f.Next, tc.next) {
@@ -84,11 +84,11 @@ func TestAdviceFollowsKafka(t *testing.T) {
 	})
 	t.Run("zeros at the end of the newest segment", func(t *testing.T) { // the start aborts with the marker, and ends at 300 without
 		f := only(t, checked(t, incident.Options{}, with(below(cases, "BR-23b"), marker, t)), "zero-tail")
-		if !strings.Contains(f.Kafka, "the start aborts") || !strings.HasPrefix(f.Next, "kafsck repair plan cuts the zeros off; until then the broker cannot start with the marker") {
+		if !strings.Contains(f.Kafka, "the start aborts") || !strings.HasPrefix(f.Next, "kafsck repair plan removes the zeros. Until then, the broker cannot start") {
 			t.Errorf("%+v", f)
 		}
 		f = only(t, checked(t, incident.Options{}, with(below(cases, "BR-23b"), func(_ *testing.T, tree fstest.MapFS) { delete(tree, ".kafka_cleanshutdown") }, t)), "zero-tail")
-		if !strings.HasPrefix(f.Kafka, "The next start cuts") || !strings.HasPrefix(f.Next, "Nothing for the zeros") {
+		if !strings.HasPrefix(f.Kafka, "The next start removes") || !strings.HasPrefix(f.Next, "The zeros need no action") {
 			t.Errorf("%+v", f)
 		}
 	})
@@ -106,7 +106,7 @@ func TestAdviceFollowsKafka(t *testing.T) {
 	})
 	t.Run("a partition listed twice", func(t *testing.T) { // nothing fails
 		f := only(t, checked(t, incident.Options{}, below(cases, "BR-41d")), "recovery-point-file-malformed")
-		if !strings.HasPrefix(f.Next, "Nothing fails") || strings.Contains(f.Next, "Empty") {
+		if !strings.HasPrefix(f.Next, "This is harmless") || strings.Contains(f.Next, "Empty") {
 			t.Errorf("%+v", f)
 		}
 	})

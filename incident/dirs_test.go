@@ -126,19 +126,19 @@ func TestDirectoriesAndNodes(t *testing.T) {
 		{"an emptied segment below the newest snapshot", "metadata-log-damaged", finding.Warning, node, write("__cluster_metadata-0/00000000000000000523.log", ""), "offsets 534–567"},
 		{"an emptied segment above the newest snapshot", "metadata-log-damaged", finding.Damage, node, all(gone(newerSnapshot), write("__cluster_metadata-0/00000000000000000523.log", "")), "no intact snapshot covers"},
 
-		{"no snapshot", "metadata-snapshot-missing", finding.Damage, node, gone(olderSnapshot, newerSnapshot), "begins at offset 523"},
+		{"no snapshot", "metadata-snapshot-missing", finding.Damage, node, gone(olderSnapshot, newerSnapshot), "starts at offset 523"},
 		{"snapshots below the log", "metadata-snapshot-missing", finding.Damage, node, all(moved(olderSnapshot, strings.Replace(olderSnapshot, "534", "434", 1)), gone(newerSnapshot)), "ends at 434"},
-		{"half a snapshot", "metadata-snapshot-unusable", finding.Damage, node, patch(newerSnapshot, func(b []byte) []byte { return b[:len(b)/2] }), "534-0000000002.checkpoint is intact, and the log continues from there to 613"},
-		{"an empty snapshot", "metadata-snapshot-unusable", finding.Damage, node, all(write(newerSnapshot, ""), gone(olderSnapshot)), "no intact snapshot reaches the log start"},
+		{"half a snapshot", "metadata-snapshot-unusable", finding.Damage, node, patch(newerSnapshot, func(b []byte) []byte { return b[:len(b)/2] }), "534-0000000002.checkpoint is intact, and the log continues from it to offset 613"},
+		{"an empty snapshot", "metadata-snapshot-unusable", finding.Damage, node, all(write(newerSnapshot, ""), gone(olderSnapshot)), "no intact snapshot covers the offsets before the log start"},
 		{"another history", "metadata-snapshot-conflict", finding.Damage, node, func(t *testing.T, tree fstest.MapFS) {
 			tree["__cluster_metadata-0/00000000000000000568.log"] = cases["BR-77/b2/__cluster_metadata-0/00000000000000000568.log"]
-		}, "topic-m-0: ELR 16777217 by the log, 1 by the snapshot"},
+		}, "topic-m-0: ELR 16777217 in the log, but 1 in the snapshot"},
 		{"one record of three copies", "metadata-log-diverges", finding.Damage, three, func(t *testing.T, tree fstest.MapFS) {
 			for name, f := range under("b2", below(cases, "BR-77/b2")) {
 				tree[name] = f
 			}
 		}, "from offset 610 on"},
-		{"quorum-state is gone", "voter-lost-state", finding.Warning, three, gone("b1/__cluster_metadata-0/quorum-state"), "forgotten whom it voted for"},
+		{"quorum-state is gone", "voter-lost-state", finding.Warning, three, gone("b1/__cluster_metadata-0/quorum-state"), "forgotten its vote"},
 		{"two leaders", "quorum-leader-conflict", finding.Damage, three, replace("b3/__cluster_metadata-0/quorum-state", `"leaderId":1`, `"leaderId":3`), "epoch 2 has 2 different leaders"},
 		{"two metadata logs", "duplicate-partition-dirs", finding.Damage, joined(under("broker-1/d0", node), under("broker-1/d1", second(t, healthy, node))), func(t *testing.T, tree fstest.MapFS) {
 			for name, f := range node {
@@ -148,7 +148,7 @@ func TestDirectoriesAndNodes(t *testing.T) {
 			}
 		}, "2 directories of the metadata log"},
 
-		{"-delete is ahead", "leftover-directory", finding.Loss, joined(healthy, under("orders-0"+removed+"delete", below(healthy, "orders-0"))), gone("orders-0/00000000000000000200.log", "orders-0/00000000000000000200.index", "orders-0/00000000000000000200.timeindex"), "reaches 300"},
+		{"-delete is ahead", "leftover-directory", finding.Loss, joined(healthy, under("orders-0"+removed+"delete", below(healthy, "orders-0"))), gone("orders-0/00000000000000000200.log", "orders-0/00000000000000000200.index", "orders-0/00000000000000000200.timeindex"), "ends at offset 300"},
 		{"-stray of a replica that should be live", "leftover-directory", finding.Warning, elected, func(t *testing.T, tree fstest.MapFS) {
 			for name, f := range tree {
 				if rest, ok := strings.CutPrefix(name, live+"/"); ok {
@@ -156,12 +156,12 @@ func TestDirectoriesAndNodes(t *testing.T) {
 					tree[live+removed+"stray/"+rest] = f
 				}
 			}
-		}, "has a replica of it"},
+		}, "assigns this partition to broker 2"},
 
 		{"a cached index that does not ascend", "remote-index-cache-corrupt", finding.Warning, tiered, patch(cached, func(b []byte) []byte { copy(b[12:24], make([]byte, 12)); b[23] = 1; return b }), otherID},
 		{"a cached index under a bad name", "remote-index-cache-corrupt", finding.Warning, tiered, moved(cached, cached[:strings.LastIndex(cached, "/")]+"/7_x.index"), "not a remote segment id"},
 		{"no list of remote segments", "remote-segments-not-checked", finding.Note, tiered, lacking("broker-3/__remote_log_metadata-1"), "were not checked"},
-		{"full disk", "out-of-space-pattern", finding.Warning, healthyOf(t, cases, "BR-87"), nothingLess(t, cases, "BR-87"), "writes that ran out of space"},
+		{"full disk", "out-of-space-pattern", finding.Warning, healthyOf(t, cases, "BR-87"), nothingLess(t, cases, "BR-87"), "signs that the disk was full"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			if before := checked(t, incident.Options{}, c.tree); has(before, c.code, c.want) {
@@ -294,17 +294,17 @@ func TestSameTopic(t *testing.T) {
 		code finding.Code
 		want string
 	}{
-		{"BR-64a", "topic-id-mismatch", "all 300 records that both hold (offsets 0–299) are the same, epochs included: one and the same topic"},
-		{"BR-64b", "topic-id-mismatch", "differ starting at their first common offset, 0: no common prefix, so the topic was created again"},
-		{"BR-67a", "duplicate-partition-dirs", "Keep disk1/orders-0: its newest epoch is 5, the other one's 3."},
-		{"BR-67c", "duplicate-partition-dirs", "Keep disk2/orders-0: its newest epoch is 8, the other one's 5."},
-		{"BR-67c", "duplicate-partition-dirs", "the first 220 records (offsets 0–219) are the same, epochs included, and they differ from offset 220 on"},
+		{"BR-64a", "topic-id-mismatch", "all 300 records at their common offsets (offsets 0–299) are identical, including leader epochs: the same topic"},
+		{"BR-64b", "topic-id-mismatch", "differ at their first common offset, 0: the topic was deleted and created again"},
+		{"BR-67a", "duplicate-partition-dirs", "Keep disk1/orders-0: its latest epoch is 5, while the other directory's is 3."},
+		{"BR-67c", "duplicate-partition-dirs", "Keep disk2/orders-0: its latest epoch is 8, while the other directory's is 5."},
+		{"BR-67c", "duplicate-partition-dirs", "the first 220 records (offsets 0–219) are identical, including leader epochs, and the logs differ from offset 220 on"},
 	} {
 		got := checked(t, incident.Options{}, below(cases, x.id))
 		if !strings.Contains(fmt.Sprint(got[x.code]), x.want) {
 			t.Errorf("%s: %v", x.id, got[x.code])
 		}
-		if text := fmt.Sprint(checked(t, incident.Options{FilesOnly: true}, below(cases, x.id))[x.code]); !strings.Contains(text, "not compared at --level files") {
+		if text := fmt.Sprint(checked(t, incident.Options{FilesOnly: true}, below(cases, x.id))[x.code]); !strings.Contains(text, "--level files does not check") {
 			t.Errorf("%s at level files: %s", x.id, text)
 		}
 	}

@@ -103,7 +103,7 @@ func TestTransactionsProve(t *testing.T) {
 		t.Errorf("got %s\nwant %s", got, want)
 	}
 	e := p.Losses[0].Evidence[0]
-	for _, s := range []string{"offsets 130–131 behind them", "of tx-app-1 (producer id 0, epoch 11)"} {
+	for _, s := range []string{"the later offsets 130–131", "of tx-app-1 (producer id 0, epoch 11)"} {
 		if !strings.Contains(e.Claim, s) {
 			t.Errorf("the claim lacks %q: %s", s, e.Claim)
 		}
@@ -143,9 +143,9 @@ func TestTransactionsOfOneEpoch(t *testing.T) {
 		end         int64 // of the log that still holds the records
 		claim, want string
 	}{
-		{21, "by the time of their marker, offset 20", "\ncopy [12,20) records 8 epochs [4] committed yes by [transaction] held by [2] leader-behind" +
+		{21, "by the time of the marker at offset 20", "\ncopy [12,20) records 8 epochs [4] committed yes by [transaction] held by [2] leader-behind" +
 			"\ncopy [20,21) records 1 epochs [4] committed unknown by [] held by [2] leader-behind"},
-		{18, "by the time of their marker, offset 14", "\ncopy [12,14) records 2 epochs [4] committed yes by [transaction] held by [2] leader-behind" +
+		{18, "by the time of the marker at offset 14", "\ncopy [12,14) records 2 epochs [4] committed yes by [transaction] held by [2] leader-behind" +
 			"\ncopy [14,18) records 4 epochs [4] committed unknown by [] held by [2] leader-behind"},
 		// Without the marker only the client's clock could tell, and here it is wrong.
 		{14, "", "\ncopy [12,14) records 2 epochs [4] committed unknown by [] held by [2] leader-behind"},

@@ -38,7 +38,7 @@ func TestCopiedTopicID(t *testing.T) {
 		{"of another number", copyDir(alone, "orders-0", "bills-3"), 1, "bills and orders"},
 		{"on another broker", copyDir(brokers, "b1/orders-0", "b2/bills-0"), 1, "bills and orders"},
 		{"under three names", copyDir(copyDir(alone, "orders-0", "bills-0"), "orders-0", "carts-0"), 1, "directories of 3 topics"},
-		{"known to the metadata", copyDir(known, "broker-1/unclean-demo-0", "broker-1/bills-0"), 1, "is the topic id of unclean-demo"},
+		{"known to the metadata", copyDir(known, "broker-1/unclean-demo-0", "broker-1/bills-0"), 1, "to unclean-demo, so partition.metadata was copied"},
 		{"another number of the topic", copyDir(alone, "orders-0", "orders-1"), 0, ""},
 		{"sound", brokers, 0, ""},
 	} {

@@ -317,7 +317,7 @@ func TestHome(t *testing.T) {
 	inc := built(t, logs)
 	g := inc.Groups(context.Background())
 	cl := inc.Clusters[0]
-	if why := g.WhyAbsent(cl, group(7)); !strings.Contains(why, "lives in __consumer_offsets-7 if the topic has the default of 50 partitions") {
+	if why := g.WhyAbsent(cl, group(7)); !strings.Contains(why, "is stored in __consumer_offsets-7 (assuming the default of 50 partitions") {
 		t.Error(why)
 	}
 	if why := g.WhyAbsent(cl, group(9)+"x"); internaltopic.PartitionFor(group(9)+"x", 50) != 9 && why == "" {
@@ -329,7 +329,7 @@ func TestHome(t *testing.T) {
 	// Groups that stand elsewhere than 50 partitions would have them: nothing can be said.
 	logs["1/__consumer_offsets-4"] = new(builtLog).plain(commitOf(group(5), "t", 0, 1, 0, t0)).bytes
 	inc = built(t, logs)
-	if why := inc.Groups(context.Background()).WhyAbsent(inc.Clusters[0], group(7)); !strings.Contains(why, "not known without the cluster metadata") {
+	if why := inc.Groups(context.Background()).WhyAbsent(inc.Clusters[0], group(7)); !strings.Contains(why, "without the cluster metadata, it is unknown") {
 		t.Error(why)
 	}
 }

@@ -278,7 +278,7 @@ func TestReassignmentIsNoUncleanElection(t *testing.T) {
 					t.Errorf("%+v", c)
 				}
 				phrases := incident.Happened(&p.Changes[i-1], c, nil)
-				for _, want := range []string{"broker 1 elected", "reassignment over: replicas [1]"} {
+				for _, want := range []string{"broker 1 elected", "reassignment finished: replicas [1]"} {
 					if !strings.Contains(phrases, want) {
 						t.Errorf("%q does not say %q", phrases, want)
 					}
@@ -336,8 +336,8 @@ func TestChurn(t *testing.T) {
 	want := []string{
 		"created; broker 1 leads",
 		"broker 2 left the ISR",
-		"nobody leads: broker 1 is gone; broker 1 left the ISR",
-		"broker 2 elected UNCLEANLY: not in the ISR, not in the ELR; broker 2 joined the ISR",
+		"no leader: broker 1 is gone; broker 1 left the ISR",
+		"broker 2 elected UNCLEANLY, from outside the ISR and ELR; broker 2 joined the ISR",
 		"broker 1 joined the ISR; the leader has recovered from the unclean election",
 	}
 	if d := cmp.Diff(want, phrases); d != "" {

@@ -13,8 +13,8 @@ func TestLinesLaterThanTheCopies(t *testing.T) {
 	logs := serverLogs(t, "divergence")
 	for stage, want := range map[string][]string{
 		"stage-a": {
-			`server log "logs/broker-1.log" tells of 1 truncation after these directories were copied, from 2026-11-30 01:56:46.566Z on by its own clock: what was cut off then is not counted here`,
-			`server log "logs/broker-2.log" tells of 3 truncations after these directories were copied, from 2026-11-30 01:56:47.081Z on by its own clock: what was cut off then is not counted here`,
+			`server log "logs/broker-1.log" reports 1 truncation after these directories were copied, from 2026-11-30 01:56:46.566Z on, by the broker's clock; records removed then are not counted`,
+			`server log "logs/broker-2.log" reports 3 truncations after these directories were copied, from 2026-11-30 01:56:47.081Z on, by the broker's clock; records removed then are not counted`,
 		},
 		"stage-c": nil,
 	} {

@@ -35,14 +35,14 @@ func TestManyPlaces(t *testing.T) {
 		t.Fatalf("%+v", f)
 	}
 	said := claims(f)
-	if !strings.HasPrefix(said, active) || strings.Count(said, "the next start reads this segment and cuts the log here") != 1 || !strings.Contains(f.Evidence[0].Claim, "cuts the log here") {
+	if !strings.HasPrefix(said, active) || strings.Count(said, "the next start recovers this segment and truncates the log here") != 1 || !strings.Contains(f.Evidence[0].Claim, "truncates the log here") {
 		t.Errorf("%s", said)
 	}
 	if last := f.Evidence[len(f.Evidence)-1].Claim; !strings.HasSuffix(last, ": intact on brokers 2 and 3") || strings.Count(last, "–") != 3 {
 		t.Errorf("who has them: %s", last)
 	}
 	// With a clean shutdown marker no start reads the segments.
-	if f := only(t, checked(t, incident.Options{}, marked), "batch-crc-mismatch"); strings.Contains(claims(f), "cuts the log here") {
+	if f := only(t, checked(t, incident.Options{}, marked), "batch-crc-mismatch"); strings.Contains(claims(f), "truncates the log here") {
 		t.Errorf("behind a marker: %s", claims(f))
 	}
 }
@@ -101,7 +101,7 @@ func TestMetaLines(t *testing.T) {
 			t.Errorf("%q is not told:\n%s", line, said)
 		}
 	}
-	if !strings.HasPrefix(f.Next, "Move what is left of the file aside") {
+	if !strings.HasPrefix(f.Next, "Move the damaged file away") {
 		t.Errorf("%s", f.Next)
 	}
 }

@@ -113,10 +113,10 @@ func TestCommitsOfAnyOffset(t *testing.T) {
 		want   string // a part of the losses
 		note   string
 	}{
-		{"the highest number there is", commitOf("billing", "orders", 0, math.MaxInt64, 0, before), "", "any client may commit any offset"},
-		{"that, without an epoch", commitOf("billing", "orders", 0, math.MaxInt64, -1, before), "", "any client may commit any offset"},
+		{"the highest number there is", commitOf("billing", "orders", 0, math.MaxInt64, 0, before), "", "a client can commit any offset"},
+		{"that, without an epoch", commitOf("billing", "orders", 0, math.MaxInt64, -1, before), "", "a client can commit any offset"},
 		{"an epoch of nothing here", commitOf("billing", "orders", 0, 190, 9, before), "committed unknown by [group-commit] held by [] unknown exact false", ""},
-		{"such an epoch, later than the disks", commitOf("billing", "orders", 0, 190, 9, later), "", "in leader epoch 9, which no log and no metadata here know"},
+		{"such an epoch, later than the disks", commitOf("billing", "orders", 0, 190, 9, later), "", "its leader epoch 9 is newer than all logs and metadata"},
 	} {
 		c, err := logdir.DiscoverFS(rofs.FromFS(withCommits(stage, "1", tc.commit)), "case", logdir.Options{})
 		if err != nil {

@@ -145,11 +145,11 @@ func TestServerLogOfOthers(t *testing.T) {
 	}{
 		{"its own", serverLog(t, "a", truncating, -1), ""},
 		{"its own, and so told", serverLog(t, "a", truncating, 1), ""},
-		{"told to be another broker's", serverLog(t, "a", truncating, 2), "its lines are broker 1's, not broker 2's"},
-		{"a cluster with the same topic names", serverLog(t, "a", strings.NewReplacer("JJkHSCgmQEyFrIK0JLMpTXQ", "AAAAAAAAAAAAAAAAAAAAAQ").Replace(otherTopics(truncating)), -1), "its topics have the names of these, and other ids"},
-		{"another cluster by its id", serverLog(t, "a", "[2026-11-30 03:24:08,941] INFO Cluster ID = AAAAAAAAAAAAAAAAAAAAAA (kafka.server.KafkaServer)\n"+truncating, -1), "it is of cluster"},
-		{"a broker that nobody knows", serverLog(t, "a", "[2026-11-30 03:25:20,719] INFO [Broker id=77] Leader other-0 starts at leader epoch 3 from offset 0 with high watermark 0 ISR [77] addingReplicas [] removingReplicas []. Previous leader epoch was 2. (state.change.logger)\n", -1), "know no such broker"},
-		{"no log at all", serverLog(t, "a", "#!/bin/sh\necho hello\n", -1), "no line of it is one of a Kafka broker"},
+		{"told to be another broker's", serverLog(t, "a", truncating, 2), "it was written by broker 1, not by broker 2"},
+		{"a cluster with the same topic names", serverLog(t, "a", strings.NewReplacer("JJkHSCgmQEyFrIK0JLMpTXQ", "AAAAAAAAAAAAAAAAAAAAAQ").Replace(otherTopics(truncating)), -1), "the same names but different ids"},
+		{"another cluster by its id", serverLog(t, "a", "[2026-11-30 03:24:08,941] INFO Cluster ID = AAAAAAAAAAAAAAAAAAAAAA (kafka.server.KafkaServer)\n"+truncating, -1), "it is from cluster"},
+		{"a broker that nobody knows", serverLog(t, "a", "[2026-11-30 03:25:20,719] INFO [Broker id=77] Leader other-0 starts at leader epoch 3 from offset 0 with high watermark 0 ISR [77] addingReplicas [] removingReplicas []. Previous leader epoch was 2. (state.change.logger)\n", -1), "which is not among the inputs"},
+		{"no log at all", serverLog(t, "a", "#!/bin/sh\necho hello\n", -1), "it has no Kafka broker messages"},
 		{"empty", serverLog(t, "a", "", -1), "it is empty"},
 	} {
 		inc, stories := opened(t, "kraft39-unclean-election", "stage-c", tc.log)

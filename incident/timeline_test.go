@@ -61,7 +61,7 @@ func TestTimeline(t *testing.T) {
 		find(t, rows, incident.TimeFirstWrite, "epoch 0", "offsets 0–99", "brokers 1 and 2"),
 		find(t, rows, incident.TimeLeadership, "broker 2 left the ISR"),
 		find(t, rows, incident.TimeLastWrite, "epoch 0", "offsets 100–199", "on broker 1"),
-		find(t, rows, incident.TimeLeadership, "nobody leads"),
+		find(t, rows, incident.TimeLeadership, "no leader"),
 		find(t, rows, incident.ConfigSet, "unclean.leader.election.enable = true"),
 		find(t, rows, incident.TimeUnclean, "broker 2 elected UNCLEANLY"),
 		find(t, rows, incident.TimeFirstWrite, "epoch 2", "offsets 100–119", "on broker 2"),

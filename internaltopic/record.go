@@ -184,7 +184,7 @@ func (rec *Record) framed(value []byte) {
 func whole(r wire.Reader, m *schema.Message, version int16) (schema.Struct, error) {
 	body, err := schema.Decode(&r, m, version)
 	if err == nil && r.Remaining() != 0 {
-		r.Fail(strconv.FormatInt(r.Remaining(), 10) + " bytes behind the message")
+		r.Fail(strconv.FormatInt(r.Remaining(), 10) + " extra bytes after the message")
 		err = r.Err()
 	}
 	return body, err

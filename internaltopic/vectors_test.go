@@ -81,7 +81,7 @@ func TestUndecoded(t *testing.T) {
 		{"version", unhex(t, commitKeyHex), append([]byte{0, 5}, value[2:]...), ConsumerOffsets, schema.ErrVersion, "version 5"},
 		{"negative version", unhex(t, commitKeyHex), append([]byte{255, 255}, value[2:]...), ConsumerOffsets, schema.ErrVersion, "version -1"},
 		{"short value", unhex(t, commitKeyHex), value[:len(value)-1], ConsumerOffsets, nil, "OffsetCommitValue"},
-		{"long value", unhex(t, commitKeyHex), append(value[:len(value):len(value)], 0), ConsumerOffsets, nil, "1 bytes behind the message"},
+		{"long value", unhex(t, commitKeyHex), append(value[:len(value):len(value)], 0), ConsumerOffsets, nil, "1 extra bytes after the message"},
 		{"frame", nil, []byte{2, 0, 0}, RemoteLogMetadata, ErrFrameVersion, ""},
 		{"api key", nil, []byte{1, 9, 0}, RemoteLogMetadata, ErrUnknownType, "apiKey 9"},
 		{"api version", nil, []byte{1, 0, 1}, RemoteLogMetadata, schema.ErrVersion, "version 1"},

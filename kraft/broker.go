@@ -70,7 +70,7 @@ func (p *replayer) broker(at origin, apiKey uint32, b *schema.Struct) error {
 	}
 	if epoch != before.BrokerEpoch && p.doubt == 0 {
 		// Kafka refuses to load such a log.
-		return fmt.Errorf("record about broker %d of epoch %d, which is registered with epoch %d", id, epoch, before.BrokerEpoch)
+		return fmt.Errorf("record about broker %d has broker epoch %d, but the broker is registered with epoch %d", id, epoch, before.BrokerEpoch)
 	}
 	p.event(at, id, e)
 	return nil

@@ -109,12 +109,12 @@ func (p *replayer) differ(snapshot *replayer, tell func(format string, args ...a
 	}
 	for _, id := range slices.Sorted(maps.Keys(p.log.Brokers)) {
 		if e := p.log.Brokers[id].Events; e[len(e)-1].Kind != Unregistered && s.Brokers[id] == nil {
-			tell("broker %d is registered by the log and not by the snapshot", id)
+			tell("broker %d is registered in the log but not in the snapshot", id)
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(p.log.Features)) {
 		if a, b := level(p.log, name), level(s, name); a != b {
-			tell("feature %s has level %d by the log, %d by the snapshot", name, a, b)
+			tell("feature %s has level %d in the log, but %d in the snapshot", name, a, b)
 		}
 	}
 }
@@ -146,7 +146,7 @@ func (c *Change) unlike(o *Change) string {
 	field := func(name string, a, b any) {
 		if x, y := fmt.Sprint(a), fmt.Sprint(b); x != y {
 			plain := strings.NewReplacer("[", "", "]", "", " ", ",")
-			out = append(out, fmt.Sprintf("%s %s by the log, %s by the snapshot", name, cmp.Or(plain.Replace(x), "none"), cmp.Or(plain.Replace(y), "none")))
+			out = append(out, fmt.Sprintf("%s %s in the log, but %s in the snapshot", name, cmp.Or(plain.Replace(x), "none"), cmp.Or(plain.Replace(y), "none")))
 		}
 	}
 	field("leader", c.Leader, o.Leader)

@@ -47,7 +47,7 @@ func TestCompareSnapshots(t *testing.T) {
 			case err != nil:
 				t.Errorf("%s: %v", dir, err)
 			case dir == "BR-77/b2/__cluster_metadata-0/":
-				if len(got) != 1 || got[0].EndOffset != 611 || got[0].Count != 1 || got[0].Examples[0] != "topic-m-0: ELR 16777217 by the log, 1 by the snapshot" {
+				if len(got) != 1 || got[0].EndOffset != 611 || got[0].Count != 1 || got[0].Examples[0] != "topic-m-0: ELR 16777217 in the log, but 1 in the snapshot" {
 					t.Errorf("%s: %+v", dir, got)
 				}
 			case len(got) > 0:

@@ -30,7 +30,7 @@ func parseDigits(s string, n int) (int64, bool) {
 	return v, err == nil
 }
 
-const misnamed = "not the name of a file of the metadata log"
+const misnamed = "not a valid file name for the metadata log"
 
 // segments orders the segments of the log, with those set aside that lie before it.
 // Names that are no segment's are told as damage.

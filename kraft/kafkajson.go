@@ -17,7 +17,7 @@ func (r *Record) Exact() error {
 		return fmt.Errorf("%s version %d: %w", r.kind.message.Name, r.Version, schema.ErrVersion)
 	}
 	if r.APIKey == keyFeatureLevel && !r.body.Names("featureLevel") {
-		return fmt.Errorf("%s: the layout of 3.0", r.kind.message.Name)
+		return fmt.Errorf("%s: uses the layout of Kafka 3.0", r.kind.message.Name)
 	}
 	return nil
 }

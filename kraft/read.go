@@ -242,7 +242,7 @@ func (rd *reader) raftEpoch(f *segmentFile, pos int64, v *batch.View) int32 {
 	epoch := v.PartitionLeaderEpoch
 	if rd.epoch >= 0 && epoch != rd.epoch && epoch != rd.suspect && !(v.Attributes.Control() && epoch > rd.epoch) {
 		rd.log.damage(Damage{f.Name, pos, v.BaseOffset,
-			fmt.Sprintf("raft epoch is %d, expected %d: no election begins here", epoch, rd.epoch)})
+			fmt.Sprintf("raft epoch is %d, expected %d, since there is no election at this offset", epoch, rd.epoch)})
 		rd.suspect = epoch // twice is no flipped bit
 		return rd.epoch
 	}

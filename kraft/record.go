@@ -78,7 +78,7 @@ func DecodeRecord(value []byte) (Record, error) {
 func decodeWhole(r *wire.Reader, m *schema.Message, version uint32) (schema.Struct, error) {
 	body, err := schema.Decode(r, m, min(int16(version), m.Max))
 	if err == nil && r.Remaining() != 0 {
-		r.Fail(strconv.FormatInt(r.Remaining(), 10) + " bytes behind the message")
+		r.Fail(strconv.FormatInt(r.Remaining(), 10) + " extra bytes after the message")
 		err = r.Err()
 	}
 	return body, err

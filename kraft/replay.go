@@ -107,7 +107,7 @@ func (p *replayer) record(at origin, value []byte) error {
 	switch rec.APIKey {
 	case keyBeginTransaction:
 		if p.tx != nil {
-			err = fmt.Errorf("transaction begins within the one from offset %d", p.tx.began)
+			err = fmt.Errorf("a transaction begins inside the one that began at offset %d", p.tx.began)
 		}
 		p.tx = &transaction{began: at.offset}
 		return err

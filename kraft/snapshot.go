@@ -164,7 +164,7 @@ func frameDamage(file string, frame *segment.Frame) (Damage, bool) {
 		case frame.Damage != nil:
 			d.Why = frame.Damage.Error()
 		case frame.Raw == nil:
-			d.Why = fmt.Sprintf("the batch is larger than any in a metadata log: %d bytes", frame.Len)
+			d.Why = fmt.Sprintf("the batch is too large for a metadata log: %d bytes", frame.Len)
 		case frame.Batch.BaseOffset < 0 || frame.Batch.NextOffset() <= frame.Batch.BaseOffset:
 			d.Why = fmt.Sprintf("impossible offsets: base offset %d, last offset delta %d", frame.Batch.BaseOffset, frame.Batch.LastOffsetDelta)
 		default:

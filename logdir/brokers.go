@@ -62,7 +62,7 @@ func (d *discovery) identify(fd *found) identity {
 		if meta.HasNodeID {
 			is.id, is.known, is.source = meta.NodeID, true, "meta.properties"
 			if asked != nil && asked.ID != meta.NodeID {
-				d.note(NoteBroker, []string{fd.ld.Path}, fmt.Sprintf("%q is broker %d by its meta.properties; --broker %d=%q was not followed", fd.ld.Path, meta.NodeID, asked.ID, asked.Path))
+				d.note(NoteBroker, []string{fd.ld.Path}, fmt.Sprintf("%q is broker %d according to its meta.properties, so --broker %d=%q was ignored", fd.ld.Path, meta.NodeID, asked.ID, asked.Path))
 			}
 			return is
 		}
@@ -173,7 +173,7 @@ func (d *discovery) assignBrokers() {
 			if m.is.known && !noted {
 				noted = true
 				other := members[b][0].fd.ld
-				d.note(NoteDuplicate, []string{other.Path, fd.ld.Path}, fmt.Sprintf("%q and %q both are broker %d and are kept apart: %s", other.Path, fd.ld.Path, m.is.id, why))
+				d.note(NoteDuplicate, []string{other.Path, fd.ld.Path}, fmt.Sprintf("%q and %q both have broker id %d and are treated as separate copies: %s", other.Path, fd.ld.Path, m.is.id, why))
 			}
 		}
 		if home == nil {
@@ -284,10 +284,10 @@ func apart(a, b member) string {
 		return ""
 	}
 	if !a.is.known {
-		return "nothing says that they belong together"
+		return "nothing shows that they belong together"
 	}
 	if !a.fd.whole || !b.fd.whole {
-		return "they lie in different folders"
+		return "they are in different folders"
 	}
 	return shared(a, b)
 }

@@ -76,7 +76,7 @@ func ParseDirName(name string) (DirName, error) {
 		return DirName{}, errors.New("no topic before the last \"-\"")
 	}
 	if number == "" {
-		return DirName{}, errors.New("no partition behind the last \"-\"")
+		return DirName{}, errors.New("no partition number after the last \"-\"")
 	}
 	p, ok := parseJavaInt(number)
 	if !ok {

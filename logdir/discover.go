@@ -165,7 +165,7 @@ func (d *discovery) finish() (*Case, error) {
 	for i, used := range d.used {
 		if !used {
 			b := d.opt.BrokerIDs[i]
-			d.note(NoteBroker, []string{b.Path}, fmt.Sprintf("--broker %d=%q fits no log directory that needs it", b.ID, b.Path))
+			d.note(NoteBroker, []string{b.Path}, fmt.Sprintf("--broker %d=%q was ignored, because it matches no log directory without a broker id", b.ID, b.Path))
 			if d.opt.Opener != nil {
 				d.fail(b.Path, fmt.Errorf("--broker %d names no log directory among the inputs; give it as a PATH too", b.ID))
 			}
@@ -207,7 +207,7 @@ next:
 		}
 		for _, earlier := range inputs {
 			if archive.SameFile(earlier.info, info) {
-				d.note(NoteDuplicate, []string{earlier.given, p}, fmt.Sprintf("%q and %q are the same; looked at once", earlier.given, p))
+				d.note(NoteDuplicate, []string{earlier.given, p}, fmt.Sprintf("%q and %q are the same; it was read once", earlier.given, p))
 				continue next
 			}
 		}
@@ -274,12 +274,12 @@ func plainError(err error) error {
 
 func (d *discovery) noteLimits() {
 	if d.tooMany != "" {
-		d.note(NoteLimit, []string{d.tooMany}, fmt.Sprintf("more than %d folders to search; none from %q on was looked into", d.maxFolders, d.tooMany))
-		d.fail(d.tooMany, errors.New("too many folders to search; give a PATH nearer to the log directories"))
+		d.note(NoteLimit, []string{d.tooMany}, fmt.Sprintf("there are more than %d folders to search; those from %q on were skipped", d.maxFolders, d.tooMany))
+		d.fail(d.tooMany, errors.New("too many folders to search; give a PATH closer to the log directories"))
 	}
 	if n := len(d.tooDeep); n > 0 {
-		d.note(NoteLimit, d.tooDeep, fmt.Sprintf("%d folders are nested too deep and were not looked into, the first is %q; give a PATH nearer to the log directories", n, d.tooDeep[0]))
-		d.fail(d.tooDeep[0], errors.New("nested too deep; give a PATH nearer to the log directories"))
+		d.note(NoteLimit, d.tooDeep, fmt.Sprintf("%d folders are nested too deeply and were skipped, starting with %q; give a PATH closer to the log directories", n, d.tooDeep[0]))
+		d.fail(d.tooDeep[0], errors.New("nested too deeply; give a PATH closer to the log directories"))
 	}
 }
 

@@ -38,7 +38,7 @@ broker 1 (meta.properties) "b1"
   dir b1/d1
     u-3 live b1/d1/u-3 7
     ? "b1/d1/lost+found": not the name of a partition directory: no "-" between topic and partition
-    ? "b1/d1/notes.txt": not a file of a broker; a broker ignores it
+    ? "b1/d1/notes.txt": not a Kafka file; a broker ignores it
     ? "b1/d1/remote-log-index-cache": cached indexes of remote segments; holds no partition
 broker 2 (meta.properties) "b2"
   dir b2
@@ -105,7 +105,7 @@ broker 1 (meta.properties) "b1"
   dir .
     u-3 live u-3 7
     ? "lost+found": not the name of a partition directory: no "-" between topic and partition
-    ? "notes.txt": not a file of a broker; a broker ignores it
+    ? "notes.txt": not a Kafka file; a broker ignores it
     ? "remote-log-index-cache": cached indexes of remote segments; holds no partition
 `},
 		// The log directory around a partition is read, its other partitions are not.
@@ -141,10 +141,10 @@ broker 1 (folder name) "b1"
     t-0 live t-0 0
 `},
 		{[]string{"b1/d0/t-0/00000000000000000000.index"}, `
-? "00000000000000000000.index": a single file that is no .log
+? "00000000000000000000.index": a single file that is not a .log
 `},
 		{[]string{"README.md"}, `
-? "README.md": not a file of a broker; a broker ignores it
+? "README.md": not a Kafka file; a broker ignores it
 `},
 		// The same thing twice.
 		{[]string{"b2", "b2/."}, `
@@ -169,7 +169,7 @@ broker 1 (meta.properties) "b1"
   dir b1/d1
     u-3 live b1/d1/u-3 7
     ? "b1/d1/lost+found": not the name of a partition directory: no "-" between topic and partition
-    ? "b1/d1/notes.txt": not a file of a broker; a broker ignores it
+    ? "b1/d1/notes.txt": not a Kafka file; a broker ignores it
     ? "b1/d1/remote-log-index-cache": cached indexes of remote segments; holds no partition
 note duplicate ["b1/d1" "d1"]
 `},
@@ -354,7 +354,7 @@ broker copies () "copies"
   dir .
     t-0 live t-0
     t-1 live t-1
-      ? "t-1/other.txt": not a file of a broker; a broker ignores it
+      ? "t-1/other.txt": not a Kafka file; a broker ignores it
 `},
 		{"beside other partitions empty ones count too, others do not", "t-0/D0.log t-1/ logs-1/server.log empty/ deep-2/t-0/D0.log", `
 broker 2 (folder name) "deep-2"
@@ -365,7 +365,7 @@ broker copies () "copies"
     t-0 live t-0 0
     t-1 live t-1
     ? "empty": not the name of a partition directory: no "-" between topic and partition
-    ? "logs-1": holds no file of a partition
+    ? "logs-1": contains no partition files
 `},
 		{"nothing of Kafka", "a/b/c.txt t-0/ x.log", `
 ? "a": no log directory in it
@@ -376,8 +376,8 @@ broker copies () "copies"
 broker copies () "copies"
   dir .
     __cluster_metadata-0 live __cluster_metadata-0
-    ? "__cluster_metadata-0.` + uid + `-delete": a broker passes over directories of this topic; its log is __cluster_metadata-0
-    ? "__cluster_metadata-1": a broker passes over directories of this topic; its log is __cluster_metadata-0
+    ? "__cluster_metadata-0.` + uid + `-delete": a broker ignores directories of this topic, except for __cluster_metadata-0
+    ? "__cluster_metadata-1": a broker ignores directories of this topic, except for __cluster_metadata-0
 `},
 		{"directories and foreign files in a partition", "meta.properties t-0/D0.log t-0/D5.log/ t-0/quorum-state t-0/leader-epoch-checkpoint.tmp t-0/foo.log", `
 broker copies () "copies"
@@ -386,7 +386,7 @@ broker copies () "copies"
       ? "t-0/00000000000000000005.log": a directory; a broker ignores it
       ? "t-0/foo.log": "foo" before the first dot is not a number
       ? "t-0/leader-epoch-checkpoint.tmp": unfinished write of a checkpoint; a broker ignores it
-      ? "t-0/quorum-state": has a meaning only in __cluster_metadata-0
+      ? "t-0/quorum-state": a broker uses this file only in __cluster_metadata-0
 error t-0/00000000000000000005.log: not a regular file (directory)
 `},
 		{"nested as deep as allowed", "1/2/3/4/b7/t-0/D0.log", `
@@ -396,7 +396,7 @@ broker 7 (folder name) "b7"
 `},
 		{"nested too deep", strings.Repeat("1/", maxDepth+2) + "b7/t-0/D0.log", strings.ReplaceAll(`
 ? "1": no log directory in it
-error DEEP: nested too deep; give a PATH nearer to the log directories
+error DEEP: nested too deeply; give a PATH closer to the log directories
 note limit ["DEEP"]
 `, "DEEP", strings.Repeat("1/", maxDepth+1)+"1")},
 	} {
@@ -420,8 +420,8 @@ func TestTooManyFolders(t *testing.T) {
 	wantSummary(t, c, `
 ? "0": no log directory in it
 ? "1": no log directory in it
-? "zz": not looked into: more than 22 folders were searched before it
-error zz: too many folders to search; give a PATH nearer to the log directories
+? "zz": skipped: the limit of 22 folders was reached
+error zz: too many folders to search; give a PATH closer to the log directories
 note limit ["zz"]
 `)
 }

@@ -21,7 +21,7 @@ var segmentKinds = map[string]Kind{
 
 const (
 	whyTemporary = "unfinished write of a checkpoint; a broker ignores it"
-	whyUnused    = "not a file of a broker; a broker ignores it"
+	whyUnused    = "not a Kafka file; a broker ignores it"
 )
 
 // SuffixOf returns the suffix that a file name ends in, whatever stands before it.

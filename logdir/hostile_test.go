@@ -42,8 +42,8 @@ func TestLinks(t *testing.T) {
 broker 1 (meta.properties) "b1"
   dir b1 incomplete
     t-0 live b1/t-0 incomplete 0 9
-      ? "b1/t-0/00000000000000000005.log": symbolic link that was not followed: it leads out of the PATH; give what it leads to as a PATH, too
-    ? "b1/v-0": symbolic link that was not followed: it leads out of the PATH; give what it leads to as a PATH, too
+      ? "b1/t-0/00000000000000000005.log": symbolic link not followed, because it points outside the PATH; add its target as another PATH
+    ? "b1/v-0": symbolic link not followed, because it points outside the PATH; add its target as another PATH
 broker cold () "cold"
   dir cold bare
     u-0 live cold/u-0 0
@@ -63,7 +63,7 @@ broker cold () "cold"
 	var failed []string
 	for _, e := range c.Errors {
 		failed = append(failed, e.Path)
-		if !strings.HasPrefix(e.Err.Error(), "symbolic link that was not followed: ") {
+		if !strings.HasPrefix(e.Err.Error(), "symbolic link not followed") {
 			t.Errorf("error %v", e)
 		}
 	}
@@ -108,7 +108,7 @@ broker 5 (meta.properties) "b5"
 broker in () "in"
   dir . bare
     u-1 live u-1 3
-? "lost+found": not looked into: what a repair, or a check of the file system, has set aside
+? "lost+found": skipped: contains files left by a repair or a file system check
 note symlink ["brokers/again"]
 `)
 }

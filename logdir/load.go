@@ -72,7 +72,7 @@ func (e *entry) unusable() string {
 	case e.link && e.err != nil:
 		return notFollowed(e.err).Error()
 	case e.err != nil:
-		return fmt.Sprintf("could not be looked at: %v", plainError(e.err))
+		return fmt.Sprintf("could not be examined: %v", plainError(e.err))
 	case e.info.Mode().IsRegular():
 		return ""
 	}
@@ -157,7 +157,7 @@ func (d *discovery) logDir(f *folder, listed map[string]*folder) *LogDir {
 				d.report(child)
 			} else if child.kind() != partitionFolder && len(child.entries) > 0 {
 				// Nothing says that this is a log directory, so a name like "logs-1" is not enough.
-				d.foreignDir(ld, f, e, "holds no file of a partition")
+				d.foreignDir(ld, f, e, "contains no partition files")
 				continue
 			}
 			d.partitionEntry(ld, child)
@@ -170,7 +170,7 @@ func (d *discovery) logDir(f *folder, listed map[string]*folder) *LogDir {
 func (d *discovery) knownLogDir(fd *found) bool {
 	for _, other := range d.dirs {
 		if !other.alone && archive.SameFile(other.info, fd.info) {
-			d.note(NoteDuplicate, []string{other.ld.Path, fd.ld.Path}, fmt.Sprintf("%q and %q are the same directory; looked at once", other.ld.Path, fd.ld.Path))
+			d.note(NoteDuplicate, []string{other.ld.Path, fd.ld.Path}, fmt.Sprintf("%q and %q are the same directory; it was read once", other.ld.Path, fd.ld.Path))
 			return true
 		}
 	}
@@ -257,7 +257,7 @@ func (d *discovery) probeLock(ld *LogDir, file *File) {
 	defer f.Close()
 	held, pid, err := lockHeld(f)
 	if err != nil {
-		d.fail(file.Path, fmt.Errorf("asking for the lock: %w", err))
+		d.fail(file.Path, fmt.Errorf("checking the lock: %w", err))
 		return
 	}
 	if held {
@@ -289,7 +289,7 @@ func (d *discovery) partitionEntry(ld *LogDir, child *folder) {
 		}
 	case dn.Topic == metadataTopic && base != metadataDir:
 		// LogManager.loadLogs passes over every directory of this topic.
-		why = "a broker passes over directories of this topic; its log is " + metadataDir
+		why = "a broker ignores directories of this topic, except for " + metadataDir
 	}
 	if why != "" {
 		parent := &folder{in: child.in, name: ld.Root, shown: ld.Path}
@@ -336,7 +336,7 @@ func (d *discovery) partitionFile(p *Partition, f *folder, e *entry) *File {
 	case e.isDir():
 		fn.why = "a directory; a broker ignores it"
 	case fn.why == "" && (fn.kind == KindMetadataSnapshot || fn.kind == KindQuorumState) && !p.isMetadata():
-		fn.why = "has a meaning only in " + metadataDir
+		fn.why = "a broker uses this file only in " + metadataDir
 	}
 	if why := e.unusable(); why != "" && !e.isDir() {
 		fn.why = why

@@ -25,7 +25,7 @@ func (d *discovery) partitionInput(in *input) {
 		f.shown = base
 	}
 	if v, ok := d.seen(in.info); ok && v.part != nil {
-		d.note(NoteDuplicate, []string{v.part.Dir, f.shown}, fmt.Sprintf("%q and %q are the same directory; looked at once", v.part.Dir, f.shown))
+		d.note(NoteDuplicate, []string{v.part.Dir, f.shown}, fmt.Sprintf("%q and %q are the same directory; it was read once", v.part.Dir, f.shown))
 		return
 	}
 	d.report(f)
@@ -73,7 +73,7 @@ func (d *discovery) isArchive(in *input) bool {
 }
 
 func (d *discovery) noteName(shown, base string, err error) {
-	d.note(NoteName, []string{shown}, fmt.Sprintf("the name of %q tells no topic and partition (%v); it is called topic %q, partition -1", shown, err, base))
+	d.note(NoteName, []string{shown}, fmt.Sprintf("the name of %q is not TOPIC-PARTITION (%v), so it is treated as topic %q, partition -1", shown, err, base))
 }
 
 // alone makes a log directory for a partition or file that has none around it.
@@ -176,7 +176,7 @@ func (d *discovery) fileInput(in *input) {
 	}
 	isLog := fn.kind == KindLog && fn.suffix == NoSuffix
 	if !isLog && fn.why == "" {
-		fn.why = "a single file that is no .log"
+		fn.why = "a single file that is not a .log"
 	}
 	file := d.newFile(parent, e, fn)
 	file.Path = shown
@@ -219,11 +219,11 @@ func (d *discovery) fileInput(in *input) {
 func (d *discovery) addFile(p *Partition, file *File) {
 	for _, f := range p.files {
 		if f.Kind == KindLog && f.Suffix == NoSuffix && f.BaseOffset == file.BaseOffset && f.Name != file.Name || f.Name == file.Name && f.Why != "" {
-			d.fail(file.Path, fmt.Errorf("cannot be part of the log in %q beside the other files; give it alone, or move it to a folder of its own", p.Dir))
+			d.fail(file.Path, fmt.Errorf("cannot belong to the same log as the other files in %q; give it alone, or move it to a folder of its own", p.Dir))
 			return
 		}
 		if f.Name == file.Name {
-			d.note(NoteDuplicate, []string{f.Path, file.Path}, fmt.Sprintf("%q and %q are the same file; looked at once", f.Path, file.Path))
+			d.note(NoteDuplicate, []string{f.Path, file.Path}, fmt.Sprintf("%q and %q are the same file; it was read once", f.Path, file.Path))
 			return
 		}
 	}

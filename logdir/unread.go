@@ -47,7 +47,7 @@ func (d *discovery) checkUnused(f *folder, e *entry) {
 	} else if holds, err := d.holdsRecords(f, e, 0); err != nil {
 		d.leaveOut(f, e.name, plainError(err))
 	} else if holds {
-		d.leaveOut(f, e.name, errors.New("holds segments, in a place where no broker keeps them; give it as a PATH of its own"))
+		d.leaveOut(f, e.name, errors.New("contains segments, but is not where a broker keeps them; give it as a PATH of its own"))
 	}
 }
 
@@ -56,7 +56,7 @@ func strayRecords(name string, c content) error {
 	if c.compressed {
 		what = "holds compressed records"
 	}
-	return fmt.Errorf("%s under a name that no broker reads; kafsck dump shows them. If the log needs them, bring it back as %020d.log; else move it away", what, baseOf(name, c))
+	return fmt.Errorf("%s, but a broker ignores this file name; kafsck dump shows them. If they belong in the log, restore the file as %020d.log; otherwise move it away", what, baseOf(name, c))
 }
 
 // holdsRecords searches a directory or an archive for a segment that is not empty.
@@ -68,7 +68,7 @@ func (d *discovery) holdsRecords(f *folder, e *entry, depth int) (holds bool, er
 	case !e.isDir() && !c.archive:
 		return c.segment || depth > 0 && e.info.Size() > 0 && parseFileName(e.ownName()).kind == KindLog, nil
 	case depth > maxDepth || d.folders > d.maxFolders:
-		return false, errors.New("nested too deep, or too many folders to search; give it as a PATH of its own")
+		return false, errors.New("nested too deeply, or too many folders to search; give it as a PATH of its own")
 	case c.archive:
 		if below, err = d.enter(f, e); err != nil {
 			return false, err
@@ -128,7 +128,7 @@ func (d *discovery) reportUnused() {
 		d.note(NoteName, d.appleDoubles[:1], fmt.Sprintf("files named ._* were made by macOS and are ignored (%d, such as %q); delete them before a broker starts on this copy", len(d.appleDoubles), d.appleDoubles[0]))
 	}
 	if len(d.compressed) > 0 {
-		d.note(NoteName, d.compressed, fmt.Sprintf("read although compressed: %s; a broker reads such files only after they are decompressed", quoted(d.compressed)))
+		d.note(NoteName, d.compressed, fmt.Sprintf("decompressed for reading: %s; a broker cannot read such files until you decompress them", quoted(d.compressed)))
 	}
 }
 

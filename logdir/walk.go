@@ -141,9 +141,9 @@ func (d *discovery) report(f *folder) {
 // missing from the case.
 func notFollowed(err error) error {
 	if leavesTree(err) {
-		return errors.New("symbolic link that was not followed: it leads out of the PATH; give what it leads to as a PATH, too")
+		return errors.New("symbolic link not followed, because it points outside the PATH; add its target as another PATH")
 	}
-	return fmt.Errorf("symbolic link that was not followed: %w", plainError(err))
+	return fmt.Errorf("symbolic link not followed: %w", plainError(err))
 }
 
 // leavesTree tells the refusal of os.Root to leave the tree: it is no error number of the
@@ -238,11 +238,11 @@ func (d *discovery) container(f *folder, depth int) (found bool, unknown []*File
 			continue
 		}
 		if isSetAside(e.name) { // its files have the names of those that they are pieces of
-			why[e.name] = "not looked into: what a repair, or a check of the file system, has set aside"
+			why[e.name] = "skipped: contains files left by a repair or a file system check"
 			continue
 		}
 		if d.folders++; d.folders > d.maxFolders {
-			why[e.name] = fmt.Sprintf("not looked into: more than %d folders were searched before it", d.maxFolders)
+			why[e.name] = fmt.Sprintf("skipped: the limit of %d folders was reached", d.maxFolders)
 			if d.tooMany == "" {
 				d.tooMany = joinShown(f.shown, e.name)
 			}
@@ -265,7 +265,7 @@ func (d *discovery) container(f *folder, depth int) (found bool, unknown []*File
 				why[e.name] = fmt.Sprintf("could not be listed: %v", plainError(child.err))
 			}
 			if depth > maxDepth && child.hasDir() {
-				why[e.name] = "not looked into: nested too deep"
+				why[e.name] = "skipped: nested too deeply"
 				d.tooDeep = append(d.tooDeep, child.shown)
 			} else if ok, files := d.container(child, depth+1); ok {
 				claimed[e.name], found = true, true
@@ -316,7 +316,7 @@ func (d *discovery) container(f *folder, depth int) (found bool, unknown []*File
 
 // nameless notes a folder with the files of a partition that is left out for its name.
 func (d *discovery) nameless(f *folder, err error) (why string) {
-	d.note(NoteName, []string{f.shown}, fmt.Sprintf("%q holds files of a partition but its name tells no topic and partition (%v), so it was left out; give it as a PATH of its own to look at it", f.shown, err))
+	d.note(NoteName, []string{f.shown}, fmt.Sprintf("%q has partition files, but was skipped because its name is not TOPIC-PARTITION (%v); to read it, give it as a PATH of its own", f.shown, err))
 	return notPartition(err)
 }
 
@@ -352,11 +352,11 @@ func (d *discovery) later(f *folder, e *entry, then func(child *folder)) {
 	d.links = append(d.links, func() {
 		at := joinShown(f.shown, e.name)
 		if _, ok := d.seen(e.info); ok {
-			d.note(NoteSymlink, []string{at}, fmt.Sprintf("symbolic link %q leads to a directory that is listed under its own name", at))
+			d.note(NoteSymlink, []string{at}, fmt.Sprintf("symbolic link %q points to a directory that is already among the inputs", at))
 			return
 		}
 		if f.behindLink {
-			d.fail(at, notFollowed(errors.New("it was itself reached through one")))
+			d.fail(at, notFollowed(errors.New("it was itself reached through a symbolic link")))
 			return
 		}
 		child := d.list(f.in, joinName(f.name, e.name), at, e.info, true)

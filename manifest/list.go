@@ -104,7 +104,7 @@ func parseLine(line string) (e Entry, why string) {
 		rest = m[2] + "  " + m[1]
 	}
 	if len(rest) < 67 || rest[64] != ' ' || rest[65] != ' ' && rest[65] != '*' {
-		return e, "it is not a SHA-256, two spaces and a name"
+		return e, "expected a SHA-256, two spaces and a file name"
 	}
 	e.SHA256 = strings.ToLower(rest[:64])
 	if _, err := hex.DecodeString(e.SHA256); err != nil {

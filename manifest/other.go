@@ -68,13 +68,13 @@ func parseOther(rest string) (e Entry, why string) {
 	}
 	kind, ok := strings.CutPrefix(rest[len(quoted):], " ")
 	if err != nil || !ok || e.Path == "" {
-		return e, fmt.Sprintf("behind %q stands no name in quotes and what it is", otherPrefix)
+		return e, fmt.Sprintf("%q must be followed by a quoted name and a file type", otherPrefix)
 	}
 	e.Other = Other(kind)
 	if to, ok := strings.CutPrefix(kind, symbolicLink+" "); ok {
 		target, err := strconv.Unquote(to)
 		if err != nil {
-			return e, "what the symbolic link says is not in quotes"
+			return e, "the target of the symbolic link is not in quotes"
 		}
 		e.Other = linkTo(target)
 		return e, ""
@@ -87,7 +87,7 @@ func parseOther(rest string) (e Entry, why string) {
 	if e.Other == emptyFolder {
 		return e, ""
 	}
-	return e, fmt.Sprintf("%q is none of the kinds that stand behind %q", kind, otherPrefix)
+	return e, fmt.Sprintf("%q is not a file type that can follow %q", kind, otherPrefix)
 }
 
 // foldersOf are the folders above some names.

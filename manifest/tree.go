@@ -72,7 +72,7 @@ func Tree(fsys rofs.FS, dir string, failed func(name string, err error)) []File 
 				}
 				f.Other = linkTo(to)
 			default:
-				f.Odd, f.Other = "no regular file", special(mode)
+				f.Odd, f.Other = "not a regular file", special(mode)
 			}
 			out = append(out, f)
 		}
@@ -125,7 +125,7 @@ func Sum(ctx context.Context, fsys rofs.FS, f File, read func(bytes int64)) (str
 		return "", err
 	}
 	if at != f.Size || info.Size() != at || !info.ModTime().Equal(f.ModTime) {
-		return "", fmt.Errorf("%w: %d bytes were listed, %d read, and it has %d now", ErrChanging, f.Size, at, info.Size())
+		return "", fmt.Errorf("%w: it had %d bytes when listed, %d were read, and it now has %d", ErrChanging, f.Size, at, info.Size())
 	}
 	return hex.EncodeToString(hash.Sum(nil)), nil
 }

@@ -118,10 +118,10 @@ func (w *rewriter) askedOf(c *Condition) error {
 		if !slices.ContainsFunc(w.kinds, func(k *Kind) bool {
 			return !slices.ContainsFunc(w.used[:n+1], func(u use) bool { return k.field(u.name) == nil })
 		}) {
-			return w.fail(w.used[n].node, "no kind of line has %s together with %s", w.used[n].name, strings.Join(names(w.used[:n]), ", "))
+			return w.fail(w.used[n].node, "no type of line has both %s and %s", w.used[n].name, strings.Join(names(w.used[:n]), ", "))
 		}
 	}
-	return &Error{Text: w.text, To: len(w.text), Message: "there is nothing to ask"}
+	return &Error{Text: w.text, To: len(w.text), Message: "there are no fields to filter on"}
 }
 
 func names(list []use) []string {
@@ -216,7 +216,7 @@ func parseError(text string, err error) *Error {
 	case strings.HasPrefix(at.Message, "invalid ") && strings.Contains(at.Message, " literal: "):
 		e.badNumber()
 	case strings.HasPrefix(at.Message, `unexpected token Operator("=")`):
-		e.Message = "= is not known here; == compares"
+		e.Message = "use == to compare, not ="
 	case strings.HasPrefix(at.Message, "unexpected token "):
 		e.Message = fmt.Sprintf("unexpected %s", strings.TrimPrefix(text[e.From:e.To], " "))
 	}
@@ -229,7 +229,7 @@ func (e *Error) badNumber() {
 	_, rest, _ := strings.Cut(e.Message, `parsing "`)
 	number, why, ok := strings.Cut(rest, `": `)
 	if !ok {
-		e.Message = "this is no number"
+		e.Message = "this is not a number"
 		return
 	}
 	if at := strings.LastIndex(e.Text[:e.To], number); at >= 0 { // not with _ between the digits
@@ -237,10 +237,10 @@ func (e *Error) badNumber() {
 	}
 	switch {
 	case why != "value out of range":
-		e.Message = number + " is no number"
+		e.Message = number + " is not a number"
 	case strings.Contains(e.Message, " float "):
 		e.Message = number + " is too large"
 	default:
-		e.Message = fmt.Sprintf("%s is too large: the largest whole number is %d, that of an offset, too", number, int64(math.MaxInt64))
+		e.Message = fmt.Sprintf("%s is too large; the largest whole number is %d", number, int64(math.MaxInt64))
 	}
 }

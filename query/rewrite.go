@@ -56,7 +56,7 @@ func (w *rewriter) condition(n ast.Node) (ast.Node, error) {
 		t = w.resolve(t, Bool)
 	}
 	if t.typ != Bool {
-		return nil, w.fail(n, "this is %s, not a condition; compare it with something", t.typ)
+		return nil, w.fail(n, "this is %s, not a condition; compare it with a value", t.typ)
 	}
 	return w.present(t.node, t.absent, true), nil
 }
@@ -152,7 +152,7 @@ func (w *rewriter) term(n ast.Node) (term, error) {
 	case *ast.BinaryNode:
 		return w.binary(n)
 	}
-	return term{}, w.fail(n, "this is not part of the language of conditions")
+	return term{}, w.fail(n, "this syntax is not supported in a condition")
 }
 
 // name rewrites a name.
@@ -212,14 +212,14 @@ func (w *rewriter) member(n *ast.MemberNode) (term, error) {
 		case *ast.IntegerNode:
 			path = append(path, p.Value)
 		default:
-			return term{}, w.fail(m.Property, "in brackets stands a text or a number")
+			return term{}, w.fail(m.Property, "the brackets must contain a string or a number")
 		}
 		at = m.Node
 	}
 	slices.Reverse(path)
 	root, ok := at.(*ast.IdentifierNode)
 	if !ok {
-		return term{}, w.fail(at, "this is not part of the language of conditions")
+		return term{}, w.fail(at, "this syntax is not supported in a condition")
 	}
 	s, _, _, err := w.lookup(root, root.Value)
 	if err != nil {
@@ -235,7 +235,7 @@ func (w *rewriter) member(n *ast.MemberNode) (term, error) {
 		inside = inside && f.inside != nil
 	}
 	if !inside {
-		return term{}, w.fail(n, "%s has nothing in it to name", root.Value)
+		return term{}, w.fail(n, "%s has no fields", root.Value)
 	}
 	s.path = path
 	return term{source: n, typ: Open, open: s}, nil
@@ -245,11 +245,11 @@ func (w *rewriter) member(n *ast.MemberNode) (term, error) {
 var functions = map[string]string{
 	"header":   `header("name"): the value of the last header of that name, as text`,
 	"date":     `date("2026-10-29T12:00Z"): a time`,
-	"duration": `duration("90s"): ms; times can be added to and subtracted from`,
-	"len":      `len(value): characters of a text, elements of a list`,
-	"lower":    `lower(key): the text in small letters`,
-	"upper":    `upper(key): the text in capitals`,
-	"trim":     `trim(value): the text without blanks around it`,
+	"duration": `duration("90s"): milliseconds, which can be added to or subtracted from a time`,
+	"len":      `len(value): the number of characters in a string or elements in a list`,
+	"lower":    `lower(key): the string in lower case`,
+	"upper":    `upper(key): the string in upper case`,
+	"trim":     `trim(value): the string without surrounding white space`,
 }
 
 func (w *rewriter) noFunction(n ast.Node, name string) error {
@@ -265,21 +265,21 @@ func (w *rewriter) noFunction(n ast.Node, name string) error {
 func (w *rewriter) call(n *ast.CallNode) (term, error) {
 	callee, ok := n.Callee.(*ast.IdentifierNode)
 	if !ok {
-		return term{}, w.fail(n, "this is not part of the language of conditions")
+		return term{}, w.fail(n, "this syntax is not supported in a condition")
 	}
 	name := callee.Value
 	if functions[name] == "" {
 		return term{}, w.noFunction(n, name)
 	}
 	if len(n.Arguments) != 1 {
-		return term{}, w.fail(n, "%s takes one value: %s", name, functions[name])
+		return term{}, w.fail(n, "%s takes one argument: %s", name, functions[name])
 	}
 	arg := n.Arguments[0]
 	switch name {
 	case "header", "date", "duration":
 		s, ok := arg.(*ast.StringNode)
 		if !ok {
-			return term{}, w.fail(arg, "%s takes a text: %s", name, functions[name])
+			return term{}, w.fail(arg, "%s takes a string: %s", name, functions[name])
 		}
 		return w.written(n, name, s)
 	}
@@ -298,7 +298,7 @@ func (w *rewriter) call(n *ast.CallNode) (term, error) {
 	}
 	t = w.resolve(t, Text)
 	if t.typ != Text {
-		return term{}, w.fail(arg, "%s takes text, this is %s", name, t.typ)
+		return term{}, w.fail(arg, "%s takes text, but this is %s", name, t.typ)
 	}
 	t.node = at2(&ast.BuiltinNode{Name: name, Arguments: []ast.Node{t.node}}, n)
 	t.source, t.literal = n, false
@@ -322,7 +322,7 @@ func (w *rewriter) written(n *ast.CallNode, name string, arg *ast.StringNode) (t
 	}
 	d, err := parse.Duration(arg.Value)
 	if err != nil {
-		return term{}, w.fail(arg, "%q is no duration; want 90s, 15m, 2h30m", arg.Value)
+		return term{}, w.fail(arg, "%q is not a duration; use a form such as 90s, 15m or 2h30m", arg.Value)
 	}
 	return term{node: at2(&ast.IntegerNode{Value: int(d.Milliseconds())}, n), source: n, typ: Number, literal: true}, nil
 }
@@ -332,7 +332,7 @@ func (w *rewriter) time(s *ast.StringNode) (ast.Node, error) {
 	t, ok := parse.Date(s.Value)
 	ms := t.First
 	if !ok {
-		return nil, w.fail(s, "%q is no time; want RFC 3339, such as \"2026-10-29T12:00Z\" or \"2026-10-29\"", s.Value)
+		return nil, w.fail(s, "%q is not a time; use RFC 3339, such as \"2026-10-29T12:00Z\" or \"2026-10-29\"", s.Value)
 	}
 	return at2(&ast.IntegerNode{Value: int(ms)}, s), nil
 }
@@ -346,7 +346,7 @@ func (w *rewriter) unary(n *ast.UnaryNode) (term, error) {
 		}
 		t = w.resolve(t, Bool)
 		if t.typ != Bool {
-			return term{}, w.fail(n.Node, "%s is %s; %s negates a condition: write %s (…)", w.source(n.Node), t.typ, n.Operator, n.Operator)
+			return term{}, w.fail(n.Node, "%s is %s, but %s negates a condition; write %s (…)", w.source(n.Node), t.typ, n.Operator, n.Operator)
 		}
 		t.node, t.source, t.literal = at2(&ast.UnaryNode{Operator: "!", Node: t.node}, n), n, false
 		return t, nil
@@ -361,7 +361,7 @@ func (w *rewriter) unary(n *ast.UnaryNode) (term, error) {
 		t.node, t.source = at2(&ast.UnaryNode{Operator: n.Operator, Node: t.node}, n), n
 		return t, nil
 	}
-	return term{}, w.fail(n, "there is no operator %s here", n.Operator)
+	return term{}, w.fail(n, "the operator %s is not supported", n.Operator)
 }
 
 // source is how a part was typed.
@@ -381,7 +381,7 @@ func describe(w *rewriter, t term) string {
 func (w *rewriter) pattern(n ast.Node) error {
 	s, ok := n.(*ast.StringNode)
 	if !ok {
-		return w.fail(n, "matches takes a pattern that is written out")
+		return w.fail(n, "matches needs a literal pattern in quotes")
 	}
 	if _, err := regexp.Compile(s.Value); err != nil {
 		return w.fail(n, "%s", strings.TrimPrefix(err.Error(), "error parsing regexp: "))

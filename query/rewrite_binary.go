@@ -29,7 +29,7 @@ func (w *rewriter) binary(n *ast.BinaryNode) (term, error) {
 	case "+", "-", "*", "/", "%":
 		return w.arithmetic(n)
 	}
-	return term{}, w.fail(n, "there is no operator %s here", op)
+	return term{}, w.fail(n, "the operator %s is not supported", op)
 }
 
 func (w *rewriter) isTrue(n ast.Node, op string, l, r ast.Node) term {
@@ -53,7 +53,7 @@ func (w *rewriter) comparison(n *ast.BinaryNode) (term, error) {
 	equality := n.Operator == "==" || n.Operator == "!="
 	if l.typ == null || r.typ == null {
 		if !equality {
-			return term{}, w.fail(n, "nil is neither above nor below anything; == and != tell whether there is a value")
+			return term{}, w.fail(n, "nil can only be compared with == or !=")
 		}
 		if l.typ == null {
 			l, r = r, l
@@ -64,7 +64,7 @@ func (w *rewriter) comparison(n *ast.BinaryNode) (term, error) {
 		return term{}, err
 	}
 	if l.typ == Bool && !equality {
-		return term{}, w.fail(n, "true and false are only equal or not")
+		return term{}, w.fail(n, "true and false can only be compared with == or !=")
 	}
 	c := at2(&ast.BinaryNode{Operator: n.Operator, Left: l.node, Right: r.node}, n)
 	c = w.present(c, append(l.absent, r.absent...), n.Operator != "!=")
@@ -100,7 +100,7 @@ func (w *rewriter) unify(n ast.Node, l, r term) (term, term, error) {
 	}
 	for _, pair := range [2][2]*term{{&l, &r}, {&r, &l}} {
 		if number, ok := pair[1].source.(*ast.IntegerNode); ok && pair[0].typ == Time && parse.LooksLikeSeconds(int64(number.Value)) {
-			return l, r, w.fail(n, "%d looks like seconds, and times count milliseconds: write %d000, or a date in quotes", number.Value, number.Value)
+			return l, r, w.fail(n, "%d looks like seconds, but times are in milliseconds; write %d000, or a date in quotes", number.Value, number.Value)
 		}
 		if t, other := pair[0], pair[1]; t.typ == Time && other.typ == Text {
 			s, ok := other.node.(*ast.StringNode)
@@ -120,7 +120,7 @@ func (w *rewriter) unify(n ast.Node, l, r term) (term, term, error) {
 		if l.literal && !r.literal {
 			at = l.source
 		}
-		return l, r, w.fail(at, "%s, %s: they are never equal", describe(w, l), describe(w, r))
+		return l, r, w.fail(at, "%s and %s, so they cannot be compared", describe(w, l), describe(w, r))
 	}
 	return l, r, nil
 }
@@ -139,7 +139,7 @@ func (w *rewriter) texts(n *ast.BinaryNode) (term, error) {
 	l, r = w.resolve(l, Text), w.resolve(r, Text)
 	for _, t := range []term{l, r} {
 		if t.typ != Text {
-			return term{}, w.fail(t.source, "%s; %s is for text", describe(w, t), n.Operator)
+			return term{}, w.fail(t.source, "%s, but %s needs text", describe(w, t), n.Operator)
 		}
 	}
 	c := at2(&ast.BinaryNode{Operator: n.Operator, Left: l.node, Right: r.node}, n)
@@ -156,7 +156,7 @@ func (w *rewriter) arithmetic(n *ast.BinaryNode) (term, error) {
 	l, r = w.resolve(l, Number), w.resolve(r, Number)
 	for _, t := range []term{l, r} {
 		if t.typ != Number && t.typ != Time {
-			return term{}, w.fail(t.source, "%s; %s is for numbers", describe(w, t), n.Operator)
+			return term{}, w.fail(t.source, "%s, but %s needs numbers", describe(w, t), n.Operator)
 		}
 	}
 	out := term{node: at2(&ast.BinaryNode{Operator: n.Operator, Left: l.node, Right: r.node}, n), source: n, typ: Number,
@@ -164,11 +164,11 @@ func (w *rewriter) arithmetic(n *ast.BinaryNode) (term, error) {
 	switch {
 	case n.Operator == "/":
 		if d, ok := written(r.node); ok && d == 0 {
-			return term{}, w.fail(r.source, "nothing can be divided by 0")
+			return term{}, w.fail(r.source, "division by 0")
 		}
 	case n.Operator == "%":
 		if d, ok := r.node.(*ast.IntegerNode); !ok || d.Value <= 0 || l.float {
-			return term{}, w.fail(n, "%% takes whole numbers, at the right one above 0 that is written out")
+			return term{}, w.fail(n, "%% needs whole numbers, and a literal above 0 on its right")
 		}
 	case (n.Operator == "+" || n.Operator == "-") && (l.typ == Time) != (r.typ == Time):
 		out.typ = Time
@@ -236,16 +236,16 @@ func (w *rewriter) in(n *ast.BinaryNode) (term, error) {
 				s.among = number(int64(l.Value))
 			case *ast.StringNode:
 				if s.among = text(l.Value); l.Value == "" {
-					return term{}, w.fail(l, "in looks for a text that is not empty")
+					return term{}, w.fail(l, "the string before \"in\" must not be empty")
 				}
 			default:
-				return term{}, w.fail(l, "what is looked for in %s is written out: a number or a text", w.source(n.Right))
+				return term{}, w.fail(l, "the value to look for in %s must be a literal number or string", w.source(n.Right))
 			}
 			s.in, s.as = true, Bool
 			return w.valueOf(s, true, n), nil
 		}
 	}
-	return term{}, w.fail(n.Right, "in takes a list [1, 2], a range 1..5, or a list in a decoded record")
+	return term{}, w.fail(n.Right, "\"in\" needs a list such as [1, 2], a range such as 1..5, or a list in a decoded record")
 }
 
 func (w *rewriter) inList(n *ast.BinaryNode, list *ast.ArrayNode) (term, error) {
@@ -260,7 +260,7 @@ func (w *rewriter) inList(n *ast.BinaryNode, list *ast.ArrayNode) (term, error) 
 			return term{}, err
 		}
 		if !r.literal || r.typ == null {
-			return term{}, w.fail(e, "in a list stand values that are written out")
+			return term{}, w.fail(e, "a list can contain only literal values")
 		}
 		if l, r, err = w.unify(e, l, r); err != nil {
 			return term{}, err

@@ -81,7 +81,7 @@ var (
 	ErrNoBatch = errors.New("no batch")
 	// ErrBudget: the search for the next batch was given up, because it would have read
 	// the file too often. The frame may hold sound batches.
-	ErrBudget = errors.New("search given up")
+	ErrBudget = errors.New("the search reached its limit")
 )
 
 // ReadError is a failed read: nothing is known about the bytes. It is never damage and

@@ -209,7 +209,7 @@ func WriteIndexes(ctx context.Context, r io.ReaderAt, size, base, interval int64
 	}
 	b.Finish()
 	if b.Refused > 0 {
-		return fmt.Errorf("%d index entries are out of order or out of reach of base offset %d: %w", b.Refused, base, ErrUnindexable)
+		return fmt.Errorf("%d index entries are out of order or too far from base offset %d: %w", b.Refused, base, ErrUnindexable)
 	}
 	if err := b.to.offsets.Flush(); err != nil {
 		return err
@@ -218,4 +218,4 @@ func WriteIndexes(ctx context.Context, r io.ReaderAt, size, base, interval int64
 }
 
 // ErrUnindexable is wrapped by [WriteIndexes] where the offsets of a log fit no index.
-var ErrUnindexable = errors.New("a recovery gives the segment up")
+var ErrUnindexable = errors.New("Kafka cannot recover this segment")

@@ -126,7 +126,7 @@ func TestBudgetGivesUp(t *testing.T) {
 	if last.Kind != segment.Junk || !errors.Is(last.Damage, segment.ErrBudget) {
 		t.Fatalf("last frame %s", describe(last))
 	}
-	if !strings.Contains(last.Damage.Error(), "search given up") {
+	if !strings.Contains(last.Damage.Error(), "the search reached its limit") {
 		t.Error(last.Damage)
 	}
 }

@@ -102,7 +102,7 @@ func (p *SnapshotProblem) Error() string {
 	case "short":
 		return p.Got + ", want " + p.Want
 	case "crc":
-		return fmt.Sprintf("the CRC does not verify: %s is stored, the bytes give %s", p.Got, p.Want)
+		return fmt.Sprintf("the stored CRC is %s, but the computed CRC is %s", p.Got, p.Want)
 	}
 	return fmt.Sprintf("%s at position %d: %s, want %s", p.Kind, p.Position, p.Got, p.Want)
 }

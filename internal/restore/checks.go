@@ -63,7 +63,7 @@ func (r *Restore) checkIdentity(exportedFrom string) {
 	for _, t := range r.Topics {
 		if t.Internal && t.Name == SchemasTopic && slices.ContainsFunc(t.Partitions, func(p *Partition) bool { return p.Lost.Count > 0 }) {
 			r.Warnings = append(r.Warnings, Problem{Check: CheckTopic, Topic: t.Name,
-				Text: "Lost schemas are not sent, because Schema Registry may have given their ids to others since. If it has not, send them with --topic " + t.Name + "."})
+				Text: "Lost schemas are not sent, because Schema Registry may have reused their ids. If it has not, send them with --topic " + t.Name + "."})
 		}
 		if t.Live == nil {
 			continue
@@ -77,7 +77,7 @@ func (r *Restore) checkIdentity(exportedFrom string) {
 }
 
 func (r *Restore) identityProblem(t *Topic) (Check, string) {
-	const needed = "The restore needs Describe, DescribeConfigs, Read and Write on it."
+	const needed = "The restore needs Describe, DescribeConfigs, Read and Write on the topic."
 	switch live := t.Live; {
 	case errors.Is(live.Err, kerr.UnknownTopicOrPartition) && r.ToTopic != "":
 		return CheckTopic, "The cluster has no such topic. Create it first."
@@ -105,7 +105,7 @@ func (r *Restore) identityProblem(t *Topic) (Check, string) {
 			return CheckTopic, fmt.Sprintf("It has %s, but the export has records of partition %d. Records keep their partition, so add partitions first.",
 				words.Count(len(t.Live.Partitions), "partition", "partitions"), p.Lost.Number)
 		case taken[p.Lost.Number]:
-			return CheckTopic, "The export has records of two topics with the name " + t.Name + ". Export each of them on its own."
+			return CheckTopic, "The export has records of two topics with the name " + t.Name + ". Export each topic separately."
 		}
 		taken[p.Lost.Number] = true
 	}
@@ -188,14 +188,14 @@ func (r *Restore) checkLimits(t *Topic) {
 		}
 	}
 	if t.Compacted && all.keyless > 0 {
-		note(&r.Problems, CheckKey, "", 0, "The topic is compacted, and refuses the %s without a key. Send them to another topic with --to-topic.", words.Count(all.keyless, "record", "records"))
+		note(&r.Problems, CheckKey, "", 0, "The topic is compacted, so it rejects the %s without a key. Send them to another topic with --to-topic.", words.Count(all.keyless, "record", "records"))
 	}
 	if shortOfReplicas > 0 {
 		note(&r.Warnings, CheckReplicas, "", 0, "%s fewer in-sync replicas than min.insync.replicas, and cannot be written to until more are back. Start the stopped brokers.",
 			words.Count(shortOfReplicas, "partition has", "partitions have"))
 	}
 	if limit := live.Number("retention.bytes", -1); hasPolicy(live, "delete") && limit >= 0 && mostBytes > limit {
-		note(&r.Warnings, CheckRetention, "", 0, "A partition gets %s, more than retention.bytes. Older records, and the first restored ones, will be deleted.", words.Bytes(mostBytes))
+		note(&r.Warnings, CheckRetention, "", 0, "One partition would receive %s, more than retention.bytes. Retention will delete its older records and the first restored ones.", words.Bytes(mostBytes))
 	}
 	if live.Config("message.timestamp.type") == "LogAppendTime" || all.oldest == 0 {
 		return

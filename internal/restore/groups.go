@@ -109,7 +109,7 @@ func (r *Restore) judge(ctx context.Context, g *Group) error {
 	}
 	live, err := r.client.Positions(ctx, g.Group, places)
 	if err != nil {
-		return fmt.Errorf("reading its positions: %w", err)
+		return fmt.Errorf("reading its committed offsets: %w", err)
 	}
 	for i := range g.readers {
 		x := &g.readers[i]

@@ -120,7 +120,7 @@ func (p *Partition) readToEnd(ctx context.Context) error {
 		return err
 	}
 	if p.Sent > 0 && p.records.Unexpected > unexpected {
-		return fmt.Errorf("%d records were read back with other content than was sent; is a proxy changing them, or is another export being restored?", p.records.Unexpected-unexpected)
+		return fmt.Errorf("%d records were read back with different content; is a proxy changing them, or is another export being restored?", p.records.Unexpected-unexpected)
 	}
 	p.records.ReadBack(max(start, p.reader.deletedBelow))
 	p.InDoubt = 0
@@ -175,7 +175,7 @@ func (p *Partition) restore(ctx context.Context) error {
 			return err
 		}
 	}
-	return errors.New("what is sent does not appear in the log, or other writers keep overtaking it")
+	return errors.New("the sent records do not appear in the log, or other producers keep writing faster")
 }
 
 // settleTime bounds the work on a partition after the restore has been stopped.

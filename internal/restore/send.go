@@ -96,9 +96,9 @@ func (p *Partition) flush(ctx context.Context, q *queue) error {
 	offset, err := p.append(ctx, &q.builder, q.codec, p.records.Writer, len(indexes))
 	if _, uncertain := errors.AsType[*cluster.UncertainError](err); uncertain {
 		p.InDoubt = int64(len(indexes))
-		return fmt.Errorf("the batch with the old %s was not acknowledged: %w", words.Offsets(first, last+1), err)
+		return fmt.Errorf("the batch with the original %s was not acknowledged: %w", words.Offsets(first, last+1), err)
 	} else if err != nil {
-		return fmt.Errorf("the batch with the old %s was refused: %w", words.Offsets(first, last+1), err)
+		return fmt.Errorf("the batch with the original %s was rejected: %w", words.Offsets(first, last+1), err)
 	}
 	for n, i := range indexes {
 		p.records.Acknowledged(i, offset+int64(n))
@@ -177,7 +177,7 @@ func (p *Partition) copyRecord(ctx context.Context, offset int64, to *cluster.Bu
 			}
 		}
 	}
-	return 0, fmt.Errorf("a restored record replaced the newer value at offset %d, which compaction has removed since: its producer has to write it again", offset)
+	return 0, fmt.Errorf("a restored record replaced the newer value at offset %d, and compaction has since removed that value; its producer must write it again", offset)
 }
 
 // limiter spaces out batches so that all partitions together keep to a rate.

@@ -309,7 +309,7 @@ func (x *run) copyOne(ctx context.Context, j *job, buf *buffers) error {
 		return err
 	}
 	if sum != j.in.SHA256 {
-		return changed(j.root, j.file, "its SHA-256 is another")
+		return changed(j.root, j.file, "its SHA-256 differs")
 	}
 	for _, s := range j.spans {
 		if s.out.drop != nil && s.out.drop.whole {

@@ -292,7 +292,7 @@ func TestInPlaceStoppedAfterEveryOperation(t *testing.T) {
 			}
 			if way == "rerun" {
 				_, err := Run(t.Context(), p, Options{InPlace: true, sys: quick{}})
-				if r, ok := errors.AsType[*Refused](err); ok && strings.Contains(r.Reason, "was carried out") {
+				if r, ok := errors.AsType[*Refused](err); ok && strings.Contains(r.Reason, "was already applied") {
 					err = nil // it was only the last flush
 				}
 				if err != nil {
@@ -303,7 +303,7 @@ func TestInPlaceStoppedAfterEveryOperation(t *testing.T) {
 				}
 			}
 			_, err = undo(t.Context(), quick{}, root)
-			if r, ok := errors.AsType[*Refused](err); ok && way == "undo" && strings.Contains(r.Reason, "not repaired in place") {
+			if r, ok := errors.AsType[*Refused](err); ok && way == "undo" && strings.Contains(r.Reason, "was not repaired in place") {
 				err = nil // nothing had been moved
 			}
 			if err != nil {
@@ -353,20 +353,20 @@ func TestInPlaceRefusals(t *testing.T) {
 	_, err := Run(t.Context(), p, Options{InPlace: true, sys: quick{}})
 	must(t, err)
 	sameTree(t, "in place", sumTree(t, root), c.new)
-	if _, err := Run(t.Context(), p, Options{InPlace: true, sys: quick{}}); err == nil || !strings.Contains(err.Error(), "was carried out") {
+	if _, err := Run(t.Context(), p, Options{InPlace: true, sys: quick{}}); err == nil || !strings.Contains(err.Error(), "was already applied") {
 		t.Error(err)
 	}
 	name := filepath.Join(root, "tx-orders-0", "00000000000000000017.log")
 	b, err := os.ReadFile(name)
 	must(t, err)
 	appendTo(t, name, "a broker wrote this")
-	if _, err := undo(t.Context(), quick{}, root); err == nil || !strings.Contains(err.Error(), "has 292 bytes, it had 273") {
+	if _, err := undo(t.Context(), quick{}, root); err == nil || !strings.Contains(err.Error(), "has 292 bytes instead of 273") {
 		t.Error(err)
 	}
 	must(t, os.WriteFile(name, b, 0o644))
 	more := filepath.Join(root, "tx-orders-0", "00000000000000000999.log")
 	must(t, os.WriteFile(more, nil, 0o644))
-	if _, err := undo(t.Context(), quick{}, root); err == nil || !strings.Contains(err.Error(), "00000000000000000999.log came") {
+	if _, err := undo(t.Context(), quick{}, root); err == nil || !strings.Contains(err.Error(), "00000000000000000999.log is new") {
 		t.Error(err)
 	}
 	must(t, os.Remove(more))
@@ -501,7 +501,7 @@ func TestReallyKilled(t *testing.T) {
 			continue
 		}
 		if i%3 == 1 {
-			if _, err := Run(t.Context(), p, Options{InPlace: true, sys: quick{}}); err != nil && !strings.Contains(err.Error(), "was carried out") {
+			if _, err := Run(t.Context(), p, Options{InPlace: true, sys: quick{}}); err != nil && !strings.Contains(err.Error(), "was already applied") {
 				t.Error(err)
 			}
 		}

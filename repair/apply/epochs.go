@@ -61,11 +61,11 @@ func MayCreate(out string, keepOut []string) error {
 		inside, err := outfile.Inside(out, in)
 		switch {
 		case errors.Is(err, fs.ErrNotExist):
-			return fmt.Errorf("%s: the folder it should lie in does not exist: make %s first", out, filepath.Dir(filepath.Clean(out)))
+			return fmt.Errorf("%s: its parent folder does not exist; create %s first", out, filepath.Dir(filepath.Clean(out)))
 		case err != nil:
-			return fmt.Errorf("%s: its folder: %w", out, err)
+			return fmt.Errorf("%s: parent folder: %w", out, err)
 		case inside && in != "":
-			return refused("%s lies inside the input %s, which is never changed; nothing was written", out, in)
+			return refused("%s is inside the input %s; choose a path outside it; nothing was written", out, in)
 		}
 	}
 	return nil
@@ -74,7 +74,7 @@ func MayCreate(out string, keepOut []string) error {
 func write(out string, files []File, open func() (dir, error)) error {
 	for _, f := range files {
 		if f.Plan.Live {
-			return refused("a running broker holds the lock on the log directory of %s: stop it, or work on a copy; nothing was written", f.Plan.Dir)
+			return refused("a running broker has locked the log directory of %s; stop the broker, or work on a copy; nothing was written", f.Plan.Dir)
 		}
 	}
 	d, err := open()
@@ -122,11 +122,11 @@ func verify(path string, p *repair.EpochPlan) error {
 	parsed := checkpoint.ParseEpochs(b)
 	switch {
 	case !bytes.Equal(b, p.Text()):
-		return fmt.Errorf("%s: what was read back is not what was written", path)
+		return fmt.Errorf("%s: the file read back differs from what was written", path)
 	case parsed.Malformed != nil:
 		return fmt.Errorf("%s: %v", path, parsed.Malformed)
 	case !slices.Equal(epoch.Load(parsed.Entries), p.Cache()):
-		return fmt.Errorf("%s: Kafka would not hold these entries as they are written", path)
+		return fmt.Errorf("%s: Kafka would drop some of these entries when it loads the file", path)
 	}
 	return nil
 }

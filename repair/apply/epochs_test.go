@@ -131,7 +131,7 @@ func TestRefused(t *testing.T) {
 				t.Fatal(err)
 			}
 		},
-		"segment came": touch("t-0/00000000000000000015.log", ""),
+		"segment is new": touch("t-0/00000000000000000015.log", ""),
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir, files := input(t)

@@ -43,7 +43,7 @@ func (x *run) quickLook(r *root) error {
 				continue
 			case !folders[name]:
 				if unlisted--; unlisted < 0 {
-					return changed(r, name, "it is new, with more folders than a look is worth")
+					return changed(r, name, "it is new, and has too many subfolders to check")
 				}
 			}
 			if err := walk(at); err != nil {
@@ -94,7 +94,7 @@ func (x *run) sameIdentity(r *root) error {
 			if t != nil && t.action.Confirm && slices.Contains(t.action.Findings, string(finding.TopicIDMismatch)) && t.action.Kind == repair.WritePartitionMeta {
 				continue // asked for, of a directory that its siblings contradict; the check of the result holds it against them
 			}
-			return nonsense("it changes the topic id of %s, %s, by which a cluster keeps the directory or deletes it", path.Join(r.Name, dir), was.TopicID)
+			return nonsense("it changes the topic id of %s (now %s), which could make the cluster delete the directory", path.Join(r.Name, dir), was.TopicID)
 		case dir == "" && file == "meta.properties":
 			old, err := x.small(r, in)
 			if err != nil {
@@ -110,14 +110,14 @@ func (x *run) sameIdentity(r *root) error {
 					continue
 				}
 			}
-			return nonsense("it changes meta.properties of %s, which Kafka can read: node, cluster and directory are for its owner to say", r.Name)
+			return nonsense("it changes the valid meta.properties of %s; node, cluster and directory ids must be changed by hand", r.Name)
 		case dir == "" && slices.Contains(offsetFiles, file):
 			old, err := x.small(r, in)
 			if err != nil {
 				return err
 			}
 			if checkpoint.ParseOffsets(old).Malformed == nil && (t == nil || len(t.lines) == 0 && (t.edit.Op != repair.Write || t.edit.Text == nil)) {
-				return nonsense("it takes %s of %s away as a whole, which Kafka can read: its lines speak of every partition of the directory", file, r.Name)
+				return nonsense("it removes or replaces the valid %s of %s, which has entries for every partition of the directory", file, r.Name)
 			}
 		}
 	}
@@ -163,7 +163,7 @@ func (x *run) verifyWatermarks(r *root) error {
 			least = min(was, x.l.plan.Promises[i].LogEndOffset)
 		}
 		if now < least {
-			return x.fail(path.Join(r.Name, g.dir), "the plan lowers its high watermark from %d to %d, and promises a log up to %d", was, now, least)
+			return x.fail(path.Join(r.Name, g.dir), "the plan lowers its high watermark from %d to %d, although the repaired log should reach offset %d", was, now, least)
 		}
 	}
 	return nil

@@ -17,7 +17,7 @@ import (
 // can go on.
 
 // errNoLocks is what holdFolder says where folders cannot be locked.
-var errNoLocks = errors.New("folders cannot be locked here")
+var errNoLocks = errors.New("this file system cannot lock folders")
 
 // holdDirs keeps other runs out of all of some folders, or of none.
 func holdDirs(dirs []string) (release func(), err error) {
@@ -33,11 +33,11 @@ func holdDirs(dirs []string) (release func(), err error) {
 		one, busy, err := holdFolder(dir)
 		switch {
 		case busy:
-			err = refused("another kafsck is at work in %s: wait for it, or stop it; nothing was changed", dir)
+			err = refused("another kafsck is working in %s; wait for it or stop it; nothing was changed", dir)
 		case errors.Is(err, errNoLocks):
-			err = refused("%v, so that another kafsck could not be kept out of an in-place change: repair into a new directory with --out; nothing was changed", err)
+			err = refused("%v, which a repair in place requires. Repair into a new directory with --out instead; nothing was changed", err)
 		case errors.Is(err, fs.ErrNotExist):
-			err = refused("%s is not there; nothing was changed", dir)
+			err = refused("%s does not exist; nothing was changed", dir)
 		}
 		if err != nil {
 			release()
@@ -85,10 +85,10 @@ func (x *run) holdStage(out string, keepOut []string) (release func(), found boo
 		case errors.Is(err, fs.ErrNotExist):
 			continue
 		case busy:
-			return nil, false, refused("another kafsck is at work in %s: wait for it, or stop it; nothing was written", x.stage)
+			return nil, false, refused("another kafsck is working in %s; wait for it or stop it; nothing was written", x.stage)
 		case errors.Is(err, errNoLocks):
 			if there && x.opt.Resume {
-				x.note("%v: see to it that no other kafsck works on the same --out", err)
+				x.note("%v; make sure that no other kafsck uses the same --out", err)
 			}
 			release = func() {}
 		case err != nil:
@@ -96,7 +96,7 @@ func (x *run) holdStage(out string, keepOut []string) (release func(), found boo
 		}
 		if there && !x.opt.Resume {
 			release()
-			return nil, false, refused("a run that was stopped left %s: --resume goes on with it, or remove it first; nothing was written", x.stage)
+			return nil, false, refused("an interrupted run left %s. Continue it with --resume, or remove it first; nothing was written", x.stage)
 		}
 		// The run that had the stage may have ended with OUT before this one made its own.
 		if ended, err := exists(out); err == nil && ended && !there {
@@ -106,5 +106,5 @@ func (x *run) holdStage(out string, keepOut []string) (release func(), found boo
 		}
 		return release, there, nil
 	}
-	return nil, false, fmt.Errorf("%s comes and goes: other runs work on the same --out", x.stage)
+	return nil, false, fmt.Errorf("%s keeps changing, because another kafsck uses the same --out", x.stage)
 }

@@ -37,7 +37,7 @@ func refusedBy(err error, says ...string) bool {
 	return false
 }
 
-const atWork = "another kafsck is at work in"
+const atWork = "another kafsck is working in"
 
 // everyOriginal fails if one of the files of a root is neither there nor among the originals.
 func everyOriginal(t *testing.T, root string, want map[string]string) {
@@ -174,12 +174,12 @@ func TestTwoRunsAtOnce(t *testing.T) {
 				t.Errorf("round %d, %s: %v", round, what, errs)
 			}
 		}
-		one("out", pair(into(true), into(round%2 == 0)), atWork, "exists", "a run that was stopped left")
+		one("out", pair(into(true), into(round%2 == 0)), atWork, "exists", "an interrupted run left")
 		checkSums(t, out)
-		one("in place", pair(inPlace, inPlace), atWork, "was carried out")
+		one("in place", pair(inPlace, inPlace), atWork, "was already applied")
 		sameTree(t, "in place", sumTree(t, root), c.new)
 		everyOriginal(t, root, c.old)
-		one("undo", pair(back, back), atWork, "has undone", "not repaired in place")
+		one("undo", pair(back, back), atWork, "has already undone", "not repaired in place")
 		sameTree(t, "undone", sumTree(t, root), c.old)
 		must(t, os.RemoveAll(filepath.Dir(root)))
 	}
@@ -199,7 +199,7 @@ func TestBackupIsNotRemoved(t *testing.T) {
 	backup := root + ".kafsck-" + p.ID
 	old := sumTree(t, filepath.Join(backup, oldFolder))
 	must(t, os.Remove(filepath.Join(backup, journalName)))
-	if _, err := Run(t.Context(), p, Options{InPlace: true, sys: quick{}}); !refusedBy(err, "originals lie in") {
+	if _, err := Run(t.Context(), p, Options{InPlace: true, sys: quick{}}); !refusedBy(err, "left originals in") {
 		t.Error(err)
 	}
 	sameTree(t, "originals", sumTree(t, filepath.Join(backup, oldFolder)), old)
@@ -211,7 +211,7 @@ func TestBackupIsNotRemoved(t *testing.T) {
 	must(t, os.Mkdir(backup, 0o755))
 	must(t, os.WriteFile(filepath.Join(backup, "mine"), []byte("mine"), 0o644))
 	appendTo(t, filepath.Join(root, "meta.properties"), "x=1\n")
-	if _, err := Run(t.Context(), p, Options{InPlace: true, sys: quick{}}); !refusedBy(err, "stays in "+backup) {
+	if _, err := Run(t.Context(), p, Options{InPlace: true, sys: quick{}}); !refusedBy(err, "remain in "+backup) {
 		t.Error(err)
 	}
 	if b, err := os.ReadFile(filepath.Join(backup, "mine")); string(b) != "mine" {
@@ -232,7 +232,7 @@ func TestBackupIsNotRemoved(t *testing.T) {
 	must(t, err)
 	b[len(b)-1] ^= 1
 	must(t, os.WriteFile(name, b, 0o644))
-	if _, err := Run(t.Context(), p, Options{Out: out, Resume: true, sys: quick{}}); !refusedBy(err, "stays in "+s.Stage) {
+	if _, err := Run(t.Context(), p, Options{Out: out, Resume: true, sys: quick{}}); !refusedBy(err, "remain in "+s.Stage) {
 		t.Error(err)
 	}
 	if _, err := os.Lstat(s.Stage); err != nil {

@@ -81,7 +81,7 @@ func (x *run) runInPlace(ctx context.Context) (*Done, error) {
 			}
 		}
 		if errors.Is(err, fs.ErrNotExist) {
-			return nil, refused("%s is not there (a plan's roots can be edited where copies were moved); nothing was written", r.Path)
+			return nil, refused("%s does not exist. If you moved it, update its path under \"roots\" in the plan; nothing was written", r.Path)
 		}
 		if err != nil {
 			return nil, err
@@ -110,7 +110,7 @@ func (x *run) runInPlace(ctx context.Context) (*Done, error) {
 		for _, j := range journals {
 			x.done.Backups = append(x.done.Backups, j.dir)
 		}
-		x.note("an earlier run had been stopped half-way: it was finished. Check the result before you start the broker")
+		x.note("an interrupted earlier run has now been completed. Check the result before you start the broker")
 		return &x.done, nil
 	}
 	var made []string
@@ -145,7 +145,7 @@ func (x *run) dropBackups(written []*root, made []string, err error) error {
 		old, lookErr := exists(filepath.Join(dir, oldFolder))
 		switch {
 		case !slices.Contains(made, dir) || old || lookErr != nil:
-			err = &leftover{err, fmt.Sprintf("what an earlier run had made stays in %s", dir)}
+			err = &leftover{err, fmt.Sprintf("the files of an earlier run remain in %s", dir)}
 		default:
 			if removeErr := removeAll(x.sys, dir); removeErr != nil {
 				err = &leftover{err, fmt.Sprintf("and %s could not be removed: %v", dir, removeErr)}
@@ -161,15 +161,17 @@ type halfway struct {
 	backups []string
 }
 
-func (h *halfway) Error() string { return fmt.Sprintf("%v; stopped half-way, %s", h.err, h.ways()) }
+func (h *halfway) Error() string {
+	return fmt.Sprintf("%v; the repair is incomplete, %s", h.err, h.ways())
+}
 
 func (h *halfway) ways() string {
-	return fmt.Sprintf("do not start the broker: the same command goes on, and kafsck repair undo %s goes back", h.backups[0])
+	return fmt.Sprintf("so do not start the broker. Run the same command again to finish it, or kafsck repair undo %s to revert it", h.backups[0])
 }
 
 // Left says what is left where a signal ended the run.
 func (h *halfway) Left() string {
-	return "the repair is half-way, " + h.ways()
+	return "the repair is incomplete, " + h.ways()
 }
 
 func (h *halfway) Unwrap() error { return h.err }
@@ -216,7 +218,7 @@ func (x *run) journals(written []*root) ([]*journal, error) {
 		case err != nil:
 			return nil, err
 		case j.State == stateUndo || j.State == stateGone:
-			return nil, refused("this plan is being undone: finish that with kafsck repair undo %s; nothing was changed", j.dir)
+			return nil, refused("an undo of this plan is incomplete; finish it with kafsck repair undo %s; nothing was changed", j.dir)
 		case j.State == stateDone:
 			over = j
 		default:
@@ -226,7 +228,7 @@ func (x *run) journals(written []*root) ([]*journal, error) {
 	}
 	switch {
 	case over != nil && (!open || gone != ""):
-		return nil, refused("this plan was carried out on %s: the originals are in %s (kafsck repair undo goes back); nothing was changed", over.Root, over.dir)
+		return nil, refused("this plan was already applied to %s. The originals are in %s, and kafsck repair undo restores them; nothing was changed", over.Root, over.dir)
 	case gone == "":
 		return list, nil
 	}
@@ -235,7 +237,7 @@ func (x *run) journals(written []*root) ([]*journal, error) {
 		if there, err := exists(old); err != nil {
 			return nil, err
 		} else if there {
-			return nil, refused("a run of this plan was stopped half-way, originals lie in %s, and the journal of %s is missing: put that folder back where it was; nothing was changed", old, gone)
+			return nil, refused("an interrupted run of this plan left originals in %s, but the journal of %s is missing. Move that folder back to where it was; nothing was changed", old, gone)
 		}
 	}
 	for _, j := range list { // nothing was moved yet
@@ -257,7 +259,7 @@ func (x *run) prepare(ctx context.Context, written []*root, made *[]string) ([]*
 		if same, err := sameDevice(filepath.Dir(dir), r.host); err != nil {
 			return nil, err
 		} else if !same {
-			return nil, refused("%s is the root of a file system, so that no backup can be made beside it: repair into a new directory with --out; nothing was changed", r.Path)
+			return nil, refused("%s is the root of a file system, so the backup cannot go next to it. Repair into a new directory with --out instead; nothing was changed", r.Path)
 		}
 		if there, err := exists(dir); err != nil {
 			return nil, err

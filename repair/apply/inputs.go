@@ -29,7 +29,7 @@ func (x *run) openRoots() error {
 			host, err = filepath.EvalSymlinks(host)
 		}
 		if errors.Is(err, fs.ErrNotExist) {
-			return refused("%s is not there (a plan's roots can be edited where copies were moved); nothing was written", r.Path)
+			return refused("%s does not exist. If you moved it, update its path under \"roots\" in the plan; nothing was written", r.Path)
 		}
 		if err != nil {
 			return err
@@ -84,7 +84,7 @@ func (x *run) refuseLive(r *root) error {
 	for _, b := range c.Brokers {
 		for _, d := range b.Dirs {
 			if d.Live {
-				return refused("a running broker holds the lock on the log directory of %s: stop it, or work on a copy; nothing was written", r.Path)
+				return refused("a running broker has locked the log directory of %s; stop the broker, or work on a copy; nothing was written", r.Path)
 			}
 		}
 	}
@@ -125,7 +125,7 @@ func (x *run) listed(r *root) error {
 	}) {
 		name := path.Join(prefix, f.Path)
 		if f.Odd != "" {
-			return refused("%s is %s, which has no place in a result: copy the directory with what it leads to, and plan again; nothing was written", path.Join(r.Path, f.Path), f.Odd)
+			return refused("%s is %s, which a repair cannot copy. Copy the directory so that it has only regular files (cp -aL follows links), and plan again; nothing was written", path.Join(r.Path, f.Path), f.Odd)
 		}
 		if r.inputs[name] == nil {
 			if name == lockName && ownLock(filepath.Join(r.host, lockName)) {
@@ -200,10 +200,10 @@ func cmpOr(a, b string) string {
 
 func (x *run) sameSize(r *root, name string, info fs.FileInfo) error {
 	if !info.Mode().IsRegular() {
-		return changed(r, name, "it is no regular file")
+		return changed(r, name, "it is not a regular file")
 	}
 	if in := r.inputs[name]; info.Size() != in.Size {
-		return changed(r, name, fmt.Sprintf("%d bytes, it had %d", info.Size(), in.Size))
+		return changed(r, name, fmt.Sprintf("it has %d bytes instead of %d", info.Size(), in.Size))
 	}
 	r.infos[name] = info
 	return nil
@@ -211,7 +211,7 @@ func (x *run) sameSize(r *root, name string, info fs.FileInfo) error {
 
 // changed is the refusal for an input that is not what the plan was made from.
 func changed(r *root, name, how string) error {
-	return refused("%s changed since the plan was made: %s. Make the plan anew; nothing was written", path.Join(filepath.ToSlash(r.Path), r.inside(name)), how)
+	return refused("%s has changed since the plan was made: %s. Make a new plan; nothing was written", path.Join(filepath.ToSlash(r.Path), r.inside(name)), how)
 }
 
 // stillListed holds the names against the plan again, at the end.

@@ -80,7 +80,7 @@ func readJournal(dir string) (*journal, error) {
 		return nil, err
 	}
 	if info.Size() > maxJournal {
-		return nil, refused("%s is no journal of kafsck; nothing was changed", at)
+		return nil, refused("%s is not a kafsck journal; nothing was changed", at)
 	}
 	b, err := os.ReadFile(at)
 	if err != nil {
@@ -93,21 +93,21 @@ func readJournal(dir string) (*journal, error) {
 		return nil, refused("%s cannot be read as a journal: %v; nothing was changed", at, err)
 	}
 	if j.Type != "repair-journal" || j.Version != repair.DoneVersion || !goodID(j.Plan) || !filepath.IsAbs(j.Root) || !strings.HasSuffix(dir, ".kafsck-"+j.Plan) {
-		return nil, refused("%s is no journal of version %d; nothing was changed", at, repair.DoneVersion)
+		return nil, refused("%s is not a journal of version %d; nothing was changed", at, repair.DoneVersion)
 	}
 	for _, list := range [][]string{j.Removed, j.Made, j.Folders} {
 		for _, name := range list {
 			if !fs.ValidPath(name) || name == "." {
-				return nil, refused("%s names the folder %q; nothing was changed", at, name)
+				return nil, refused("%s contains the invalid folder name %q; nothing was changed", at, name)
 			}
 		}
 	}
 	for _, m := range j.Moves {
 		switch {
 		case !fs.ValidPath(m.File) || m.File == ".":
-			return nil, refused("%s names the file %q; nothing was changed", at, m.File)
+			return nil, refused("%s contains the invalid file name %q; nothing was changed", at, m.File)
 		case m.Old && m.OldSHA256 == "" || m.New && m.SHA256 == "":
-			return nil, refused("%s has no SHA-256 of %q; nothing was changed", at, m.File)
+			return nil, refused("%s has no SHA-256 for %q; nothing was changed", at, m.File)
 		}
 	}
 	return j, nil
@@ -196,7 +196,7 @@ func (j *journal) forward(sys system) error {
 		if taken, err := exists(at); err != nil {
 			return err
 		} else if taken {
-			return refused("%s is there, though it was moved aside: something else writes here", at)
+			return refused("%s has reappeared after it was moved away, so another process is writing to this directory", at)
 		}
 		if err := makeParents(sys, at); err != nil {
 			return err

@@ -98,7 +98,7 @@ func choose(p *repair.Plan) (todo []*repair.Action, left []NotDone, cut map[stri
 	for i := range p.Actions {
 		a := &p.Actions[i]
 		if a.ID == "" || done[a.ID] || out[a.ID] != "" {
-			return nil, nil, nil, refused("the plan has two actions %q, or one without an id: nothing was written", a.ID)
+			return nil, nil, nil, refused("the plan has an empty or duplicate action id, %q; nothing was written", a.ID)
 		}
 		if a.Confirm && !a.Confirmed {
 			out[a.ID] = "it must be confirmed"
@@ -112,7 +112,7 @@ func choose(p *repair.Plan) (todo []*repair.Action, left []NotDone, cut map[stri
 			a := &p.Actions[i]
 			for _, id := range a.After {
 				if done[a.ID] && !done[id] {
-					done[a.ID], out[a.ID], again = false, "it needs "+id+", which is not done", true
+					done[a.ID], out[a.ID], again = false, "it needs "+id+", which was not applied", true
 				}
 			}
 		}
@@ -129,7 +129,7 @@ func choose(p *repair.Plan) (todo []*repair.Action, left []NotDone, cut map[stri
 		for _, id := range p.Promises[i].Actions {
 			if _, known := done[id]; !known && out[id] == "" && !cut[id] {
 				cut[id] = true
-				left = append(left, NotDone{ID: id, Why: "it was left out, or taken out of the plan: what it is about in " + p.Promises[i].Dir + " stays as it is"})
+				left = append(left, NotDone{ID: id, Why: "it was skipped or removed from the plan, so its problem in " + p.Promises[i].Dir + " is not repaired"})
 			}
 		}
 	}
@@ -138,13 +138,13 @@ func choose(p *repair.Plan) (todo []*repair.Action, left []NotDone, cut map[stri
 
 // nonsense is a plan that cannot be carried out as it stands.
 func nonsense(format string, args ...any) error {
-	return refused("the plan cannot be carried out: "+format+"; nothing was written", args...)
+	return refused("the plan cannot be applied: "+format+"; nothing was written", args...)
 }
 
 // newLayout makes sense of the plan without looking at any file.
 func newLayout(p *repair.Plan) (*layout, error) {
 	if p.Type != "repair-plan" || p.Version != repair.PlanVersion {
-		return nil, nonsense("it is %q of version %d, and this kafsck carries out repair-plan of version %d", p.Type, p.Version, repair.PlanVersion)
+		return nil, nonsense("it has type %q and version %d, but this kafsck applies only repair-plan version %d", p.Type, p.Version, repair.PlanVersion)
 	}
 	if !goodID(p.ID) {
 		return nil, nonsense("its id %q is not 16 hexadecimal digits", p.ID)
@@ -164,14 +164,14 @@ func newLayout(p *repair.Plan) (*layout, error) {
 		switch {
 		case r.Source:
 		case !fs.ValidPath(r.Name), top == lostFound || top == sumsName || top == reportName || top == gapsName:
-			return nil, nonsense("%q is no name for a root of the result", r.Name)
+			return nil, nonsense("%q is not a valid name for a root of the result", r.Name)
 		case names[r.Name]:
 			return nil, nonsense("two roots are called %q", r.Name)
 		}
 		if !r.Source {
 			for other := range names {
 				if nested(other, r.Name) || nested(r.Name, other) {
-					return nil, nonsense("the root %q would lie in the root %q", r.Name, other)
+					return nil, nonsense("the root %q would be inside the root %q", r.Name, other)
 				}
 			}
 			names[r.Name] = true
@@ -185,10 +185,10 @@ func newLayout(p *repair.Plan) (*layout, error) {
 			return nil, err
 		}
 		if !validFile(r, in.File) || in.Size < 0 || len(in.SHA256) != 64 {
-			return nil, nonsense("the input %q of %s is no file with size and SHA-256", in.File, r.Path)
+			return nil, nonsense("the input %q of %s needs a valid file name, size and SHA-256", in.File, r.Path)
 		}
 		if r.inputs[in.File] != nil {
-			return nil, nonsense("the input %s of %s is there twice", in.File, r.Path)
+			return nil, nonsense("the input %s of %s is listed twice", in.File, r.Path)
 		}
 		r.inputs[in.File] = in
 	}
@@ -212,7 +212,7 @@ func validFile(r *root, name string) bool {
 
 func (l *layout) root(i int) (*root, error) {
 	if i < 0 || i >= len(l.roots) {
-		return nil, nonsense("it speaks of root %d of %d", i, len(l.roots))
+		return nil, nonsense("it refers to root %d, but the number of roots is %d", i, len(l.roots))
 	}
 	return l.roots[i], nil
 }
@@ -225,7 +225,7 @@ func (l *layout) place() error {
 			return err
 		}
 		if r.Source {
-			return nonsense("action %s would change %s, from which bytes are only taken", a.ID, r.Path)
+			return nonsense("action %s would change %s, which is a read-only source", a.ID, r.Path)
 		}
 		for i := range a.Edits {
 			e := &a.Edits[i]
@@ -237,7 +237,7 @@ func (l *layout) place() error {
 			}
 			r.written, r.used = true, true
 			if !validFile(r, e.File) || e.Op == repair.Rename && !validFile(r, e.To) {
-				return nonsense("action %s names the file %q", a.ID, e.File)
+				return nonsense("action %s has the invalid file name %q", a.ID, e.File)
 			}
 		}
 	}
@@ -275,7 +275,7 @@ func (l *layout) place() error {
 				continue // two actions that write the same
 			}
 			if old != nil && old.action != nil && old != t {
-				return nonsense("the actions %s and %s both make %s", old.action.ID, t.action.ID, t.file)
+				return nonsense("actions %s and %s both write %s", old.action.ID, t.action.ID, t.file)
 			}
 			files[t.root.index][t.file] = t
 		}
@@ -284,7 +284,7 @@ func (l *layout) place() error {
 		for name, t := range files[i] {
 			for dir := parent(name); dir != "."; dir = parent(dir) {
 				if files[i][dir] != nil {
-					return nonsense("%s would be a file and a folder", dir)
+					return nonsense("%s would be both a file and a folder", dir)
 				}
 			}
 			l.files = append(l.files, t)
@@ -302,7 +302,7 @@ func parent(name string) string { return path.Dir(name) }
 // keep has the bytes of an input that an edit names go to lost+found.
 func (l *layout) keep(a *repair.Action, e *repair.Edit) error {
 	if len(e.Pieces) != 1 || e.Kept == nil {
-		return nonsense("action %s keeps no bytes as %q", a.ID, e.File)
+		return nonsense("action %s does not say which bytes to keep as %q", a.ID, e.File)
 	}
 	p := e.Pieces[0]
 	from, err := l.root(p.Root)
@@ -311,7 +311,7 @@ func (l *layout) keep(a *repair.Action, e *repair.Edit) error {
 	}
 	in := from.inputs[p.File]
 	if in == nil || !from.Source || p.Position < 0 || p.Length <= 0 || p.Position > in.Size-p.Length {
-		return nonsense("action %s keeps bytes %d to %d of %s, which is no input of a source, or is not as long", a.ID, p.Position, p.Position+p.Length, p.File)
+		return nonsense("action %s keeps bytes %d to %d of %s, but that file is too short or is not a source input", a.ID, p.Position, p.Position+p.Length, p.File)
 	}
 	from.used = true
 	l.drops = append(l.drops, &drop{root: from, file: p.File, from: p.Position, to: p.Position + p.Length, whole: p.Length == in.Size, action: a, said: e.Kept})
@@ -341,23 +341,23 @@ func (l *layout) edit(files map[string]*target, r *root, a *repair.Action, e *re
 			delete(files, name)
 		}
 		if !l.anyAt(r, e.File) {
-			return nil, nonsense("action %s removes %s, which is not there", a.ID, e.File)
+			return nil, nonsense("action %s removes %s, which does not exist", a.ID, e.File)
 		}
 		return nil, nil
 	case repair.Rename:
 		in := r.inputs[e.File]
 		if in == nil || files[e.File] == nil {
-			return nil, nonsense("action %s renames %s, which is not there", a.ID, e.File)
+			return nil, nonsense("action %s renames %s, which does not exist", a.ID, e.File)
 		}
 		delete(files, e.File)
 		made.file, made.from, made.size, made.sum = e.To, e.File, in.Size, in.SHA256
 	case repair.Write:
 		if e.Text == nil {
-			return nil, nonsense("action %s writes %s without a text", a.ID, e.File)
+			return nil, nonsense("action %s writes %s but has no \"text\" field", a.ID, e.File)
 		}
 	case repair.Line:
 		if e.Line == nil {
-			return nil, nonsense("action %s sets no line of %s", a.ID, e.File)
+			return nil, nonsense("action %s edits a line of %s but has no \"line\" field", a.ID, e.File)
 		}
 		// Lines of one file are one file.
 		if t := files[e.File]; t != nil && len(t.lines) > 0 {
@@ -379,7 +379,7 @@ func (l *layout) edit(files map[string]*target, r *root, a *repair.Action, e *re
 			}
 			in := from.inputs[p.File]
 			if in == nil || p.Position < 0 || p.Length <= 0 || p.Position > in.Size-p.Length {
-				return nil, nonsense("action %s takes bytes %d to %d of %s, which is no input or is not as long", a.ID, p.Position, p.Position+p.Length, p.File)
+				return nil, nonsense("action %s takes bytes %d to %d of %s, but that file is too short or is not an input", a.ID, p.Position, p.Position+p.Length, p.File)
 			}
 			from.used = true
 			made.size += p.Length
@@ -387,10 +387,10 @@ func (l *layout) edit(files map[string]*target, r *root, a *repair.Action, e *re
 	case repair.Generate:
 	case repair.Rebuild:
 		if _, ok := rebuilder(e); !ok {
-			return nil, nonsense("action %s rebuilds %s, which is no index and no snapshot with logs to be built from", a.ID, e.File)
+			return nil, nonsense("action %s rebuilds %s, but only an index or a snapshot can be rebuilt, and it needs logs to build from", a.ID, e.File)
 		}
 	default:
-		return nil, nonsense("action %s has an edit %q", a.ID, e.Op)
+		return nil, nonsense("action %s has the unknown edit %q", a.ID, e.Op)
 	}
 	return made, nil
 }

@@ -324,7 +324,7 @@ func (x *run) settle(ctx context.Context, g *logOf, list []*goneBatch, loses []e
 		if t := x.l.editors(g.root)[b.file]; t != nil {
 			by = "action " + t.ID
 		}
-		return x.fail(path.Join(g.root.Name, b.file), "%s takes the batch at offsets %d–%d, position %d, out of the log, and no action says that it loses these", by, b.base, max(b.next-1, b.base), b.pos)
+		return x.fail(path.Join(g.root.Name, b.file), "%s removes the batch at offsets %d–%d (position %d), but no action lists these offsets as lost", by, b.base, max(b.next-1, b.base), b.pos)
 	}
 	return nil
 }

@@ -91,43 +91,43 @@ func TestLossesOfEditedPlans(t *testing.T) {
 		{"an action taken out", "", func(p *repair.Plan) {
 			p.Actions = slices.DeleteFunc(p.Actions, func(a repair.Action) bool { return a.Dir == "t-0" })
 		}},
-		{"a good batch dropped", "at offsets 0–9, position 0, ", func(p *repair.Plan) {
+		{"a good batch dropped", "at offsets 0–9 (position 0)", func(p *repair.Plan) {
 			withoutFirst(t, p, of(p, "t-0"))
 		}},
-		{"another loss than what goes", "at offsets 0–9, position 0, ", func(p *repair.Plan) {
+		{"another loss than what goes", "at offsets 0–9 (position 0)", func(p *repair.Plan) {
 			of(p, "t-0").Loses = []repair.PlanLoss{{From: 1, To: 80, HeldBy: []int32{}}}
 			withoutFirst(t, p, of(p, "t-0"))
 		}},
-		{"a segment removed", "at offsets 60–69, position 0, ", func(p *repair.Plan) {
+		{"a segment removed", "at offsets 60–69 (position 0)", func(p *repair.Plan) {
 			a := alone(p)
 			a.Edits = append(a.Edits, repair.Edit{Op: repair.Remove, File: second})
 			p.Promises[0].LogEndOffset, p.Promises[0].Records = 60, nil
 		}},
-		{"a segment renamed", "at offsets 60–69, position 0, ", func(p *repair.Plan) {
+		{"a segment renamed", "at offsets 60–69 (position 0)", func(p *repair.Plan) {
 			a := alone(p)
 			quiet(a)
 			a.Edits = []repair.Edit{{Op: repair.Rename, File: second, To: second + ".deleted"}}
 		}},
-		{"the directory removed", "at offsets 0–9, position 0, ", func(p *repair.Plan) {
+		{"the directory removed", "at offsets 0–9 (position 0)", func(p *repair.Plan) {
 			a := alone(p)
 			quiet(a)
 			a.Edits = []repair.Edit{{Op: repair.Remove, File: "t-0"}}
 			p.Promises = slices.DeleteFunc(p.Promises, func(x repair.Promise) bool { return x.Dir == "t-0" })
 		}},
-		{"fewer records promised", "the plan promises 60", func(p *repair.Plan) {
+		{"fewer records promised", "the plan expects 60", func(p *repair.Plan) {
 			for i := range p.Promises {
 				if x := &p.Promises[i]; x.Dir == "t-0" {
 					x.Records = &[]int64{60}[0]
 				}
 			}
 		}},
-		{"nothing promised", "promises nothing", func(p *repair.Plan) { p.Promises = []repair.Promise{} }},
-		{"a log start over records", "promises nothing of it", func(p *repair.Plan) {
+		{"nothing promised", "has no entry for it", func(p *repair.Plan) { p.Promises = []repair.Promise{} }},
+		{"a log start over records", "the plan has no entry for it", func(p *repair.Plan) {
 			bare(p)
 			a := of(p, "t-0")
 			a.Edits = append(a.Edits, line(logStartFile, "v", 35))
 		}},
-		{"a log start between two batches", "the records at offsets 0–9 go with it", func(p *repair.Plan) {
+		{"a log start between two batches", "which deletes offsets 0–9", func(p *repair.Plan) {
 			a := of(p, "u-0")
 			a.Edits = append(a.Edits, line(logStartFile, "u", 10))
 			for i := range p.Promises {
@@ -136,24 +136,24 @@ func TestLossesOfEditedPlans(t *testing.T) {
 				}
 			}
 		}},
-		{"the file of log starts written", "the records at offsets 0–9 go with it", func(p *repair.Plan) {
+		{"the file of log starts written", "which deletes offsets 0–9", func(p *repair.Plan) {
 			text := "0\n1\nv 0 80\n"
 			bare(p)
 			a := of(p, "u-0")
 			a.Edits = append(a.Edits, repair.Edit{Op: repair.Write, File: logStartFile, Text: &text})
 		}},
-		{"the epochs of another partition", "promises nothing of it", func(p *repair.Plan) {
+		{"the epochs of another partition", "the plan has no entry for it", func(p *repair.Plan) {
 			text := "0\n0\n"
 			bare(p)
 			a := of(p, "u-0")
 			a.Edits = append(a.Edits, repair.Edit{Op: repair.Write, File: "v-0/leader-epoch-checkpoint", Text: &text})
 		}},
-		{"a line of another partition", "promises nothing of it", func(p *repair.Plan) {
+		{"a line of another partition", "the plan has no entry for it", func(p *repair.Plan) {
 			bare(p)
 			a := of(p, "u-0")
 			a.Edits = append(a.Edits, line(watermarkFile, "v", 0))
 		}},
-		{"another node", "changes meta.properties", func(p *repair.Plan) {
+		{"another node", "changes the valid meta.properties", func(p *repair.Plan) {
 			text := "version=1\nnode.id=7\ncluster.id=x\n"
 			a := of(p, "u-0")
 			a.Edits = append(a.Edits, repair.Edit{Op: repair.Write, File: "meta.properties", Text: &text})
@@ -163,7 +163,7 @@ func TestLossesOfEditedPlans(t *testing.T) {
 			a := of(p, "u-0")
 			a.Edits = append(a.Edits, repair.Edit{Op: repair.Write, File: "u-0/partition.metadata", Text: &text})
 		}},
-		{"a directory set aside", "at offsets 0–9, position 0, ", func(p *repair.Plan) {
+		{"a directory set aside", "at offsets 0–9 (position 0)", func(p *repair.Plan) {
 			a := alone(p)
 			a.Kind, a.Loses, a.Findings = repair.MoveAside, []repair.PlanLoss{}, []string{}
 			a.Edits = []repair.Edit{{Op: repair.Remove, File: "t-0"}}
@@ -174,7 +174,7 @@ func TestLossesOfEditedPlans(t *testing.T) {
 			a.Loses = []repair.PlanLoss{{From: 0, To: 80, HeldBy: []int32{}}}
 			a.Edits[0].Pieces[0].Length -= 5
 		}},
-		{"batches in another order", "in their order", func(p *repair.Plan) { slices.Reverse(of(p, "t-0").Edits[0].Pieces) }},
+		{"batches in another order", "must stay in order", func(p *repair.Plan) { slices.Reverse(of(p, "t-0").Edits[0].Pieces) }},
 		{"a name that is too long", "not a path below", func(p *repair.Plan) {
 			a := of(p, "u-0")
 			a.Edits = append(a.Edits, repair.Edit{Op: repair.Remove, File: "u-0/" + strings.Repeat("a", 300)})

@@ -44,7 +44,7 @@ func rebuilder(e *repair.Edit) (ext string, ok bool) {
 func baseOf(file string) (int64, error) {
 	number, _, _ := strings.Cut(path.Base(file), ".")
 	if len(number) != 20 {
-		return 0, fmt.Errorf("%s: no offset of 20 digits in its name", file)
+		return 0, fmt.Errorf("%s: the file name is not a 20-digit offset", file)
 	}
 	return strconv.ParseInt(number, 10, 64)
 }
@@ -56,7 +56,7 @@ func (x *run) resultFile(r *root, file string) (rofs.File, int64, error) {
 		return cmp.Or(cmp.Compare(t.root.index, r.index), cmp.Compare(t.file, file))
 	})
 	if !ok {
-		return nil, 0, nonsense("%s, from which a file is to be built, is not in the result", file)
+		return nil, 0, nonsense("%s is needed to rebuild another file, but is not in the result", file)
 	}
 	t := x.l.files[i]
 	var f rofs.File
@@ -309,7 +309,7 @@ func (x *run) text(t *target) ([]byte, error) {
 			return nil, err
 		}
 		if sumOfBytes(b) != in.SHA256 {
-			return nil, changed(t.root, t.file, "its SHA-256 is another")
+			return nil, changed(t.root, t.file, "its SHA-256 differs")
 		}
 		old = b
 	}

@@ -99,7 +99,7 @@ func TestKilledSalvageGoesOn(t *testing.T) {
 				}
 				again := salvagePlan(t, scan, elsewhere, image)
 				_, err = Run(t.Context(), again, Options{Out: out, sys: quick{}})
-				if _, ok := errors.AsType[*Refused](err); !ok || !strings.Contains(err.Error(), "--resume goes on with it") {
+				if _, ok := errors.AsType[*Refused](err); !ok || !strings.Contains(err.Error(), "with --resume") {
 					t.Fatalf("killed after %d operations, again: %v", at, err)
 				}
 				release, busy, err := holdFolder(filepath.Join(dir, left[0].Name()))
@@ -107,7 +107,7 @@ func TestKilledSalvageGoesOn(t *testing.T) {
 					t.Fatal("the lock outlived the process")
 				}
 				for _, resume := range []bool{false, true} {
-					if _, err := Run(t.Context(), again, Options{Out: out, sys: quick{}, Resume: resume}); err == nil || !strings.Contains(err.Error(), "another kafsck is at work in") {
+					if _, err := Run(t.Context(), again, Options{Out: out, sys: quick{}, Resume: resume}); err == nil || !strings.Contains(err.Error(), "another kafsck is working in") {
 						t.Errorf("beside a run: %v", err)
 					}
 				}
@@ -128,7 +128,7 @@ func TestKilledSalvageGoesOn(t *testing.T) {
 	stage := filepath.Join(dir, ".OUT.kafsck-0123456789abcdef")
 	must(t, os.Mkdir(stage, 0o755))
 	_, err = Run(t.Context(), salvagePlan(t, true, copies, image), Options{Out: filepath.Join(dir, "OUT"), sys: quick{}, Resume: true})
-	if _, ok := errors.AsType[*Refused](err); !ok || !strings.Contains(err.Error(), stage+" is what a run of another plan left") {
+	if _, ok := errors.AsType[*Refused](err); !ok || !strings.Contains(err.Error(), stage+" is from a run with a different plan") {
 		t.Error(err)
 	}
 	changed := filepath.Join(work, "changed.img")

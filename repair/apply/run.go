@@ -63,9 +63,9 @@ type Failed struct {
 }
 
 func (f *Failed) Error() string {
-	s := fmt.Sprintf("the result is not what the plan promises: %s: %s", f.Where, f.What)
+	s := fmt.Sprintf("the result does not match the plan: %s: %s", f.Where, f.What)
 	if f.Kept != "" {
-		s += "; it lies in " + f.Kept + " for a look, do not start a broker on it"
+		s += "; the result is kept in " + f.Kept + " for inspection. Do not start a broker on it"
 	}
 	return s
 }
@@ -78,12 +78,12 @@ type Stopped struct {
 }
 
 func (s *Stopped) Error() string {
-	return fmt.Sprintf("%v; stopped half-way: what was made lies in %s, and --resume goes on with it (or remove it)", s.Err, s.Stage)
+	return fmt.Sprintf("%v; the incomplete result is in %s. Continue with --resume, or remove it", s.Err, s.Stage)
 }
 
 // Left says what is left where a signal ended the run.
 func (s *Stopped) Left() string {
-	return fmt.Sprintf("what was made lies in %s: the same command with --resume goes on with it (or remove it)", s.Stage)
+	return fmt.Sprintf("the incomplete result is in %s. Run the same command with --resume to continue, or remove it", s.Stage)
 }
 
 func (s *Stopped) Unwrap() error { return s.Err }
@@ -134,14 +134,14 @@ func Run(ctx context.Context, plan *repair.Plan, opt Options) (*Done, error) {
 		x.done.Carried = append(x.done.Carried, a.ID)
 	}
 	for _, o := range x.l.overtaken {
-		x.note("%s is not needed: %s takes %s out of the log directory", o.ID, o.By, o.Dir)
+		x.note("%s is not needed, because %s moves %s out of the log directory", o.ID, o.By, o.Dir)
 	}
 	if len(x.l.todo) == 0 {
 		return &x.done, nothingToDo(x.l)
 	}
 	if opt.InPlace {
 		if slices.ContainsFunc(plan.Roots, func(r repair.Root) bool { return r.New }) {
-			return nil, refused("the plan makes a new directory, so that there is none to change in place: --out; nothing was written")
+			return nil, refused("this plan creates a new directory, so it cannot be applied in place; use --out; nothing was written")
 		}
 		return x.runInPlace(ctx)
 	}
@@ -151,9 +151,9 @@ func Run(ctx context.Context, plan *repair.Plan, opt Options) (*Done, error) {
 // nothingToDo is the refusal of a plan none of whose actions is to be carried out.
 func nothingToDo(l *layout) error {
 	if len(l.left) == 0 {
-		return refused("the plan has no action: nothing was written")
+		return refused("the plan has no actions; nothing was written")
 	}
-	return refused("none of the %d actions is confirmed: name those that you want with --only or --confirm; nothing was written", len(l.left))
+	return refused("none of the %d actions is confirmed; choose actions with --only or --confirm; nothing was written", len(l.left))
 }
 
 func (x *run) closeRoots() {
@@ -205,7 +205,8 @@ func (x *run) nothingElse(out string) error {
 	}
 	for _, e := range list {
 		if id, ok := strings.CutPrefix(e.Name(), "."+filepath.Base(out)+".kafsck-"); ok && e.IsDir() && goodID(id) && id != x.l.plan.ID {
-			return refused("%s is what a run of another plan left, made from other inputs, with other options or by another kafsck: there is nothing to go on with. Give the plan, or the options, of that run; or remove it and leave --resume out; nothing was written", filepath.Join(filepath.Dir(out), e.Name()))
+			return refused("cannot resume: %s is from a run with a different plan, inputs, options or kafsck version. "+
+				"Use the plan or options of that run, or remove that folder and run without --resume; nothing was written", filepath.Join(filepath.Dir(out), e.Name()))
 		}
 	}
 	return nil
@@ -216,7 +217,7 @@ func (x *run) nothingElse(out string) error {
 func (x *run) giveUp(err error, out string, found bool) error {
 	if r, ok := errors.AsType[*Refused](err); ok {
 		if found {
-			return refused("%s; what the stopped run had made stays in %s", r.Reason, x.stage)
+			return refused("%s; the files of the interrupted run remain in %s", r.Reason, x.stage)
 		}
 		if removeErr := removeAll(x.sys, x.stage); removeErr != nil {
 			return fmt.Errorf("%w (but %s could not be removed: %v)", err, x.stage, removeErr)
@@ -402,7 +403,7 @@ func (x *run) writeLists(ctx context.Context) error {
 	entries := []manifest.Entry{}
 	for _, t := range x.l.files {
 		if t.sum == "" {
-			return fmt.Errorf("%s: no SHA-256 was taken", t.name()) // never: verify takes those that are composed
+			return fmt.Errorf("%s: no SHA-256 was computed", t.name()) // never: verify takes those that are composed
 		}
 		entries = append(entries, manifest.Entry{Path: t.name(), SHA256: t.sum})
 	}

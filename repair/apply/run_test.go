@@ -85,17 +85,17 @@ func TestRefusals(t *testing.T) {
 		change     func(t *testing.T, root, out string, p *repair.Plan)
 	}{
 		{"OUT exists", "exists", func(t *testing.T, root, out string, p *repair.Plan) { must(t, os.Mkdir(out, 0o755)) }},
-		{"a file grew", "bytes, it had", func(t *testing.T, root, out string, p *repair.Plan) {
+		{"a file grew", "bytes instead of", func(t *testing.T, root, out string, p *repair.Plan) {
 			appendTo(t, filepath.Join(root, "tx-orders-0/leader-epoch-checkpoint"), "\n")
 		}},
-		{"a byte changed", "SHA-256 is another", func(t *testing.T, root, out string, p *repair.Plan) {
+		{"a byte changed", "SHA-256 differs", func(t *testing.T, root, out string, p *repair.Plan) {
 			name := filepath.Join(root, "tx-orders-0/00000000000000000004.log")
 			b, err := os.ReadFile(name)
 			must(t, err)
 			b[len(b)-1] ^= 1
 			must(t, os.WriteFile(name, b, 0o644))
 		}},
-		{"a file came", "it is new", func(t *testing.T, root, out string, p *repair.Plan) {
+		{"a file is new", "it is new", func(t *testing.T, root, out string, p *repair.Plan) {
 			must(t, os.WriteFile(filepath.Join(root, "tx-orders-0/new"), nil, 0o644))
 		}},
 		{"a file went", "it is gone", func(t *testing.T, root, out string, p *repair.Plan) {
@@ -104,7 +104,7 @@ func TestRefusals(t *testing.T) {
 		{"a link", "symbolic link", func(t *testing.T, root, out string, p *repair.Plan) {
 			must(t, os.Symlink("/etc/passwd", filepath.Join(root, "tx-orders-0/x")))
 		}},
-		{"the root went", "is not there", func(t *testing.T, root, out string, p *repair.Plan) { must(t, os.RemoveAll(root)) }},
+		{"the root went", "does not exist", func(t *testing.T, root, out string, p *repair.Plan) { must(t, os.RemoveAll(root)) }},
 		{"nothing confirmed", "must be confirmed|none of the 1 actions", func(t *testing.T, root, out string, p *repair.Plan) { p.Actions[0].Confirmed = false }},
 		{"a path out", "not a path below", func(t *testing.T, root, out string, p *repair.Plan) { p.Actions[0].Edits[0].File = "../x" }},
 		{"a version", "version", func(t *testing.T, root, out string, p *repair.Plan) { p.Version = 9 }},
@@ -163,9 +163,9 @@ func TestBrokenPromises(t *testing.T) {
 		name, want string
 		change     func(p *repair.Plan)
 	}{
-		{"log end", "plan promises", func(p *repair.Plan) { p.Promises[0].LogEndOffset++ }},
+		{"log end", "should reach offset", func(p *repair.Plan) { p.Promises[0].LogEndOffset++ }},
 		{"epochs", "the epochs", func(p *repair.Plan) { p.Promises[0].Epochs = nil }},
-		{"no such log", "finds none", func(p *repair.Plan) {
+		{"no such log", "would find none", func(p *repair.Plan) {
 			p.Promises = append(p.Promises, repair.Promise{Dir: "tx-orders-7", Partition: "tx-orders-7"})
 		}},
 		{"a batch cut in two", "middle of a batch|cannot be built|not a batch", func(p *repair.Plan) {

@@ -46,7 +46,7 @@ func TestSalvageOfContradictions(t *testing.T) {
 		"another copy has both": {one(1, run("a", 0, 50)+"\nsegment 20\n"+run("b", 20, 80)) + one(2, run("b", 0, 80)),
 			"0–79, 80 records | 3 contradicted, 30 records, 20–49 | 2 of another line"},
 		"cleaned in the next segment": {one(1, "cleaner 20\n"+run("a", 0, 10)+" ; "+cleaned("0,1,2,3,4,5,6,7,8,9")+"\nsegment 10\n"+cleaned("0,9")+" ; "+run("a", 20, 30)),
-			"0–29, 22 records | lost+found: the result has a differently cleaned version of these offsets"},
+			"0–29, 22 records | lost+found: the result has a differently compacted version of these offsets"},
 		"messages of format 0": {one(1, "message magic=0 count=5 ; message magic=0 base=3 count=2 value=other ; message magic=0 base=5 count=2"),
 			"0–6 | 2 contradicted, 0 records, 3–4"},
 		"messages of format 0, the same": {one(1, "message magic=0 count=5 ; message magic=0 base=3 count=2 ; message magic=0 base=5 count=2"),
@@ -130,7 +130,7 @@ func contradictions(p *repair.Plan) string {
 			tell("%d of another line", s.Other.Batches)
 		}
 		for _, n := range s.Notes {
-			if strings.HasPrefix(n, "the last batch claims") {
+			if strings.Contains(n, "the last batch claims") {
 				tell("note: the last batch claims")
 			}
 		}

@@ -157,7 +157,7 @@ func offsetsOf(t *testing.T, p *repair.Plan, out string) string {
 			if e.Kept.From != nil {
 				at = span(*e.Kept.From, *e.Kept.To)
 			}
-			for prefix, short := range map[string]string{"damaged": "damaged", "intact, with": "moved", "intact, between": "alone"} {
+			for prefix, short := range map[string]string{"damaged": "damaged", "intact, but its offset": "moved", "intact, but surrounded": "alone"} {
 				if strings.HasPrefix(e.Kept.Why, prefix) {
 					why = short
 				}
@@ -203,7 +203,7 @@ func TestSalvageOfWrongEpochs(t *testing.T) {
 			if got := fmt.Sprint(offsetsOf(t, p, out), " ", s.Epochs); got != c.want {
 				t.Errorf("\ngot  %s\nwant %s\n%s", got, c.want, tellSalvage(s))
 			}
-			if as := slices.ContainsFunc(s.Notes, func(n string) bool { return strings.Contains(n, "the header is unchanged") }); as != c.as {
+			if as := slices.ContainsFunc(s.Notes, func(n string) bool { return strings.Contains(n, "are kept unchanged") }); as != c.as {
 				t.Errorf("notes: %q", s.Notes)
 			}
 		})

@@ -43,7 +43,7 @@ type writer interface {
 }
 
 // errNoClone: the copy must be made byte by byte.
-var errNoClone = errors.New("no blocks can be shared here")
+var errNoClone = errors.New("this file system cannot clone files")
 
 // disk is the real system.
 type disk struct{}
@@ -115,7 +115,7 @@ func (disk) SyncDir(path string) error {
 		return nil // a directory cannot be flushed there
 	}
 	if err := (disk{}).SyncFile(path); err != nil {
-		return fmt.Errorf("making names durable: %w", err)
+		return fmt.Errorf("flushing the directory to disk: %w", err)
 	}
 	return nil
 }

@@ -31,7 +31,7 @@ func (disk) Lock(path string) (func(), error) {
 	}
 	err = unix.FcntlFlock(f.Fd(), unix.F_SETLK, &unix.Flock_t{Type: unix.F_WRLCK})
 	if errors.Is(err, unix.EACCES) || errors.Is(err, unix.EAGAIN) {
-		err = refused("another process holds the lock on %s: a broker runs here; nothing was changed", path)
+		err = refused("another process, probably a running broker, has locked %s; nothing was changed", path)
 	} else if err != nil {
 		err = fmt.Errorf("taking the lock on %s: %w", path, err)
 	}

@@ -86,7 +86,7 @@ func (l *layout) promised() error {
 			if a != nil {
 				by = "action " + a.ID
 			}
-			return nonsense("%s changes %s, and the plan promises nothing of it", by, path.Join(r.Name, dir))
+			return nonsense("%s changes %s, but the plan has no entry for it under \"promises\"", by, path.Join(r.Name, dir))
 		}
 	}
 	return nil

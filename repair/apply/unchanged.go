@@ -13,8 +13,8 @@ import (
 
 // What unchanged is asked for.
 const (
-	goBack = "an undo would lose what was written, or leave a mixture"
-	goOn   = "going on would leave a mixture"
+	goBack = "an undo would lose newer data, or mix old and new files"
+	goOn   = "continuing would mix old and new files"
 )
 
 // unchanged refuses if an original is not where the journals say, or if something has written to
@@ -36,10 +36,10 @@ func unchanged(ctx context.Context, list []*journal, what string) error {
 			return err
 		}
 		if len(d.lost) > 0 {
-			return refused("%s has not all that the repair moved there: %s. Put that back, from another copy of the directory if you have one; nothing was changed", filepath.Join(j.dir, oldFolder), some(d.lost))
+			return refused("%s lacks some of the original files that the repair moved there: %s. Restore them from another copy of the directory if you have one; nothing was changed", filepath.Join(j.dir, oldFolder), some(d.lost))
 		}
 		if len(d.since) > 0 {
-			return refused("%s is not what the repair left (a broker ran?): %s. So %s. The originals are in %s; nothing was changed", j.Root, some(d.since), what, filepath.Join(j.dir, oldFolder))
+			return refused("%s has changed since the repair, perhaps because a broker ran: %s. So %s. The originals are in %s; nothing was changed", j.Root, some(d.since), what, filepath.Join(j.dir, oldFolder))
 		}
 	}
 	return nil
@@ -86,7 +86,7 @@ func (d *differences) moves(ctx context.Context) error {
 		var err error
 		switch {
 		case m.Old && !aside && (!there || m.New && !waits):
-			d.lost = append(d.lost, m.File+" is not there")
+			d.lost = append(d.lost, m.File+" is missing")
 		case m.Old && !aside && j.State == stateDone:
 			err = d.hold(ctx, &d.lost, m.File, at, m.OldSize, m.OldSHA256)
 		case m.Old && !aside: // it was not moved yet, or is back
@@ -96,7 +96,7 @@ func (d *differences) moves(ctx context.Context) error {
 		case m.New && !waits:
 			err = d.hold(ctx, &d.since, m.File, at, m.Size, m.SHA256)
 		case there:
-			d.since = append(d.since, m.File+" came")
+			d.since = append(d.since, m.File+" is new")
 		}
 		if err == nil && m.New && waits && d.what == goOn {
 			err = d.hold(ctx, &d.since, path.Join(filepath.Base(j.dir), newFolder, m.File), j.aside(newFolder, m.File), m.Size, m.SHA256)
@@ -124,15 +124,15 @@ func differs(ctx context.Context, file string, size int64, sum string) (string, 
 	case err != nil:
 		return "", err
 	case !info.Mode().IsRegular():
-		return "is no file", nil
+		return "is not a regular file", nil
 	case info.Size() != size:
-		return fmt.Sprintf("has %d bytes, it had %d", info.Size(), size), nil
+		return fmt.Sprintf("has %d bytes instead of %d", info.Size(), size), nil
 	}
 	got, err := sumOf(ctx, file)
 	if err != nil || got == sum {
 		return "", err
 	}
-	return "has other bytes", nil
+	return "has different contents", nil
 }
 
 // rest looks at all else that is in the root.
@@ -169,12 +169,12 @@ func (d *differences) rest(ctx context.Context) error {
 		name := path.Join(j.prefix(), filepath.ToSlash(rel))
 		switch {
 		case p == j.Root && !e.IsDir():
-			d.since = append(d.since, "it is no folder any more")
+			d.since = append(d.since, "it is no longer a folder")
 			return nil
 		case e.IsDir():
 			seen[name] = true
 			if _, ok := folders[name]; !ok && p != j.Root {
-				d.since = append(d.since, name+" came")
+				d.since = append(d.since, name+" is new")
 				return fs.SkipDir
 			}
 			return nil
@@ -183,7 +183,7 @@ func (d *differences) rest(ctx context.Context) error {
 		switch {
 		case s == nil && name == lockName && ownLock(p):
 		case s == nil && !moves[name]:
-			d.since = append(d.since, name+" came")
+			d.since = append(d.since, name+" is new")
 		case s != nil:
 			seen[name] = true
 			wrong, err := s.differs(ctx, p)

@@ -53,7 +53,7 @@ func TestUndoMovedDirectory(t *testing.T) {
 	must(t, os.Mkdir(away, 0o755))
 
 	must(t, os.Rename(root, moved))
-	refusedUndo(t, backup, home, root+" is not there")
+	refusedUndo(t, backup, home, root+" does not exist")
 	must(t, os.Rename(backup, filepath.Join(away, filepath.Base(backup))))
 	for _, path := range []string{moved, filepath.Join(away, filepath.Base(backup)), filepath.Join(away, filepath.Base(backup), journalName)} {
 		refusedUndo(t, path, home, "was moved or copied", root, backup)
@@ -80,12 +80,12 @@ func TestUndoMissingOriginal(t *testing.T) {
 		b, err := os.ReadFile(at)
 		must(t, err)
 		must(t, os.Remove(at))
-		refusedUndo(t, root, filepath.Dir(root), old+" has not all", name+" is not there")
+		refusedUndo(t, root, filepath.Dir(root), old+" lacks some", name+" is missing")
 		must(t, os.WriteFile(at, b[:0], 0o644))
-		refusedUndo(t, root, filepath.Dir(root), fmt.Sprintf("%s has 0 bytes, it had %d", name, len(b)))
+		refusedUndo(t, root, filepath.Dir(root), fmt.Sprintf("%s has 0 bytes instead of %d", name, len(b)))
 		b[0] ^= 1
 		must(t, os.WriteFile(at, b, 0o644))
-		refusedUndo(t, root, filepath.Dir(root), name+" has other bytes")
+		refusedUndo(t, root, filepath.Dir(root), name+" has different contents")
 		b[0] ^= 1
 		must(t, os.WriteFile(at, b, 0o644))
 	}
@@ -103,10 +103,10 @@ var afterRepair = []struct {
 	{"an append", "00000000000000000004.log has ", func(t *testing.T, root string) {
 		appendTo(t, filepath.Join(root, "tx-orders-0", "00000000000000000004.log"), "a batch")
 	}},
-	{"a cut", "00000000000000000004.log has 9 bytes, it had", func(t *testing.T, root string) {
+	{"a cut", "00000000000000000004.log has 9 bytes instead of", func(t *testing.T, root string) {
 		must(t, os.Truncate(filepath.Join(root, "tx-orders-0", "00000000000000000004.log"), 9))
 	}},
-	{"a new checkpoint of the same size", "meta.properties has other bytes", func(t *testing.T, root string) {
+	{"a new checkpoint of the same size", "meta.properties has different contents", func(t *testing.T, root string) {
 		name := filepath.Join(root, "meta.properties")
 		b, err := os.ReadFile(name)
 		must(t, err)
@@ -114,11 +114,11 @@ var afterRepair = []struct {
 		must(t, os.WriteFile(name+".tmp", b, 0o644))
 		must(t, os.Rename(name+".tmp", name))
 	}},
-	{"a new partition", "new-0 came", func(t *testing.T, root string) { must(t, os.Mkdir(filepath.Join(root, "new-0"), 0o755)) }},
-	{"a file in a folder that did not change", "kept-0/x came", func(t *testing.T, root string) {
+	{"a new partition", "new-0 is new", func(t *testing.T, root string) { must(t, os.Mkdir(filepath.Join(root, "new-0"), 0o755)) }},
+	{"a file in a folder that did not change", "kept-0/x is new", func(t *testing.T, root string) {
 		must(t, os.WriteFile(filepath.Join(root, "kept-0", "x"), nil, 0o644))
 	}},
-	{"a lock file", ".lock came", func(t *testing.T, root string) { must(t, os.WriteFile(filepath.Join(root, ".lock"), nil, 0o644)) }},
+	{"a lock file", ".lock is new", func(t *testing.T, root string) { must(t, os.WriteFile(filepath.Join(root, ".lock"), nil, 0o644)) }},
 	{"a deleted partition", "kept-0 is gone", func(t *testing.T, root string) {
 		must(t, os.RemoveAll(filepath.Join(root, "kept-0")))
 	}},
@@ -126,7 +126,7 @@ var afterRepair = []struct {
 		appendTo(t, filepath.Join(root, "made-0", "leader-epoch-checkpoint"), "1\n")
 	}},
 	{"a new file that is gone", "new.name is gone", func(t *testing.T, root string) { must(t, os.Remove(filepath.Join(root, "new.name"))) }},
-	{"a file that was taken out is there again", "old.name came", func(t *testing.T, root string) {
+	{"a file that was taken out is there again", "old.name is new", func(t *testing.T, root string) {
 		must(t, os.WriteFile(filepath.Join(root, "old.name"), nil, 0o644))
 	}},
 }
@@ -141,7 +141,7 @@ func TestUndoAfterBroker(t *testing.T) {
 			t.Parallel()
 			root, _ := c.repaired(t)
 			x.change(t, root)
-			refusedUndo(t, root, filepath.Dir(root), "a broker ran?", x.says)
+			refusedUndo(t, root, filepath.Dir(root), "perhaps because a broker ran", x.says)
 		})
 	}
 	t.Run("a partition elsewhere", func(t *testing.T) {
@@ -151,7 +151,7 @@ func TestUndoAfterBroker(t *testing.T) {
 		must(t, os.Rename(filepath.Join(root, "tx-orders-0"), away))
 		must(t, os.Symlink(away, filepath.Join(root, "tx-orders-0")))
 		before := sumTree(t, away)
-		if _, err := undo(t.Context(), quick{}, root); !refusedBy(err, "tx-orders-0 came") {
+		if _, err := undo(t.Context(), quick{}, root); !refusedBy(err, "tx-orders-0 is new") {
 			t.Error(err)
 		}
 		sameTree(t, "elsewhere", sumTree(t, away), before)
@@ -174,7 +174,7 @@ func TestBrokerRanOnHalfARepair(t *testing.T) {
 	for n := c.operations - 8; n < c.operations-2; n += 3 {
 		root, p := c.fresh(t)
 		_, err := Run(t.Context(), p, Options{InPlace: true, sys: &dying{system: quick{}, left: n, fail: errKilled}})
-		if err == nil || !strings.Contains(err.Error(), "half-way") {
+		if err == nil || !strings.Contains(err.Error(), "incomplete") {
 			t.Fatal(err)
 		}
 		log := filepath.Join(root, "kept-0", "leader-epoch-checkpoint")
@@ -182,7 +182,7 @@ func TestBrokerRanOnHalfARepair(t *testing.T) {
 		must(t, err)
 		appendTo(t, log, "a batch")
 		before := sumTree(t, filepath.Dir(root))
-		if _, err := Run(t.Context(), p, Options{InPlace: true, sys: quick{}}); !refusedBy(err, "going on would leave a mixture") {
+		if _, err := Run(t.Context(), p, Options{InPlace: true, sys: quick{}}); !refusedBy(err, "continuing would mix old and new files") {
 			t.Error(err)
 		}
 		sameTree(t, "refused", sumTree(t, filepath.Dir(root)), before)
@@ -227,7 +227,7 @@ func TestOneOfTwoBackupsIsGone(t *testing.T) {
 		must(t, os.Rename(backup, hidden))
 		refusedUndo(t, one, dir, backup)
 		before := sumTree(t, dir)
-		if _, err := Run(t.Context(), p, Options{InPlace: true, sys: quick{}}); !refusedBy(err, "originals lie in", "was carried out") {
+		if _, err := Run(t.Context(), p, Options{InPlace: true, sys: quick{}}); !refusedBy(err, "left originals in", "was already applied") {
 			t.Error(err)
 		}
 		sameTree(t, "refused", sumTree(t, dir), before)

@@ -27,7 +27,7 @@ type Undone struct {
 // would be gone; or if an original is missing or another one. Then nothing is changed.
 func Undo(ctx context.Context, path string) (*Undone, error) { return undo(ctx, disk{}, path) }
 
-const undoneMeanwhile = "another kafsck has undone the repair of %s meanwhile; nothing was changed"
+const undoneMeanwhile = "another kafsck has already undone the repair of %s; nothing was changed"
 
 func undo(ctx context.Context, sys system, path string) (*Undone, error) {
 	if _, err := os.Stat(path); err != nil {
@@ -150,12 +150,12 @@ func readJournals(path string) (first *journal, list []*journal, err error) {
 			return nil, nil, err
 		}
 		if j.Plan != first.Plan {
-			return nil, nil, refused("%s and %s are of different plans; nothing was changed", first.dir, dir)
+			return nil, nil, refused("%s and %s belong to different plans; nothing was changed", first.dir, dir)
 		}
 		list = append(list, j)
 	}
 	if !found {
-		return nil, nil, refused("%s was moved or copied: what its journal says is of %s, with the originals in %s. Put both back there, then undo; nothing was changed", first.dir, first.Root, strings.Join(first.All, ", "))
+		return nil, nil, refused("%s was moved or copied. Its journal is for %s, with the originals in %s. Move both back there, then undo again; nothing was changed", first.dir, first.Root, strings.Join(first.All, ", "))
 	}
 	if gone == "" {
 		return first, list, nil
@@ -166,7 +166,7 @@ func readJournals(path string) (first *journal, list []*journal, err error) {
 			return nil, nil, err
 		}
 		if j.State == stateDone || j.State != stateGone && old {
-			return nil, nil, refused("the repair was of several directories, and the folder with the originals of one of them is missing: %s. Put it back where it was, then undo; nothing was changed", gone)
+			return nil, nil, refused("the repair covered several directories, and one folder of originals is missing: %s. Move it back, then undo again; nothing was changed", gone)
 		}
 	}
 	return first, list, nil
@@ -181,7 +181,7 @@ func (u *undoHalfway) Error() string { return u.err.Error() + "; " + u.Left() }
 
 // Left says what is left where a signal ended the run.
 func (u *undoHalfway) Left() string {
-	return "the undo was stopped half-way, do not start the broker: kafsck repair undo " + u.dir + " goes on"
+	return "the undo is incomplete, so do not start the broker. Run kafsck repair undo " + u.dir + " to finish it"
 }
 
 func (u *undoHalfway) Unwrap() error { return u.err }
@@ -225,13 +225,13 @@ func findJournal(path string) (*journal, error) {
 	switch len(found) {
 	case 0:
 		if stopped != "" {
-			return nil, refused("%s was not repaired in place: %s has no %s, as a run leaves it that was stopped before it moved anything. There is nothing to go back to: the same repair apply begins anew, or remove that folder; nothing was changed", path, stopped, journalName)
+			return nil, refused("%s was not repaired in place: %s has no %s, so that repair stopped before it moved any file. Run the same repair apply again, or remove that folder; nothing was changed", path, stopped, journalName)
 		}
-		return nil, refused("%s was not repaired in place: there is no journal in it and none beside it (DIR.kafsck-ID/%s)", path, journalName)
+		return nil, refused("%s was not repaired in place: there is no journal in it or next to it (DIR.kafsck-ID/%s)", path, journalName)
 	case 1:
 		return readJournal(found[0])
 	}
-	return nil, refused("%s was repaired in place more than once: name the one to undo, the last one first: %s", path, strings.Join(found, ", "))
+	return nil, refused("%s was repaired in place more than once. Name the repair to undo, starting with the latest: %s", path, strings.Join(found, ", "))
 }
 
 // backward puts the originals back.
@@ -290,7 +290,7 @@ func (j *journal) backward(sys system) error {
 		if taken, err := exists(at); err != nil {
 			return err
 		} else if taken {
-			return refused("%s is there: something else writes here", at)
+			return refused("%s already exists, so another process is writing to this directory", at)
 		}
 		if err := sys.Rename(old, at); err != nil {
 			return err
@@ -330,7 +330,7 @@ func removeEmptyTree(sys system, dir string) error {
 	}
 	for _, e := range entries {
 		if !e.IsDir() {
-			return &fs.PathError{Op: "remove", Path: filepath.Join(dir, e.Name()), Err: errors.New("an original was not put back")}
+			return &fs.PathError{Op: "remove", Path: filepath.Join(dir, e.Name()), Err: errors.New("an original file was not restored")}
 		}
 		if err := removeEmptyTree(sys, filepath.Join(dir, e.Name())); err != nil {
 			return err

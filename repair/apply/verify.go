@@ -89,7 +89,7 @@ func (x *run) verifyComposed(ctx context.Context, t *target) error {
 			}
 			if !bytes.Equal(a[:n], b[:n]) {
 				src.Close()
-				return x.fail(t.name(), "bytes %d to %d are not those of %s", at, at+n, p.File)
+				return x.fail(t.name(), "bytes %d to %d differ from the source, %s", at, at+n, p.File)
 			}
 			if !known {
 				hash.Write(a[:n])
@@ -104,7 +104,7 @@ func (x *run) verifyComposed(ctx context.Context, t *target) error {
 		return err
 	}
 	if info.Size() != at {
-		return x.fail(t.name(), "%d bytes, want %d", info.Size(), at)
+		return x.fail(t.name(), "%d bytes instead of %d", info.Size(), at)
 	}
 	if t.size = at; !known {
 		t.sum = hex.EncodeToString(hash.Sum(nil))
@@ -124,7 +124,7 @@ func (x *run) verifyComposed(ctx context.Context, t *target) error {
 		delete(bounds, f.Pos)
 	}
 	for pos := range bounds {
-		return x.fail(t.name(), "a piece begins at position %d, in the middle of a batch", pos)
+		return x.fail(t.name(), "a copied byte range begins at position %d, in the middle of a batch", pos)
 	}
 	return nil
 }
@@ -165,7 +165,7 @@ func (x *run) wholePieces(ctx context.Context, t *target) error {
 			return err
 		}
 		for pos := range open {
-			return x.fail(t.name(), "a piece of %s begins or ends at position %d, in the middle of a batch", in.File, pos)
+			return x.fail(t.name(), "a byte range copied from %s begins or ends at position %d, in the middle of a batch", in.File, pos)
 		}
 	}
 	return nil
@@ -288,7 +288,7 @@ func (x *run) verifyFindings(ctx context.Context, r *root) error {
 	whole, all := x.mended(r, ""), slices.Clone(inc.Findings())
 	for _, f := range all {
 		if id := whole[string(f.Code)]; id != "" && f.At.Partition == "" {
-			return x.fail(cmp.Or(f.At.File, r.Name), "%s is still there after action %s: %s", f.Code, id, f.Summary)
+			return x.fail(cmp.Or(f.At.File, r.Name), "%s remains after action %s: %s", f.Code, id, f.Summary)
 		}
 	}
 	for p := range inc.Partitions(ctx) {
@@ -299,7 +299,7 @@ func (x *run) verifyFindings(ctx context.Context, r *root) error {
 		all = append(all, p.Findings...)
 		for _, f := range p.Findings {
 			if id := codes[string(f.Code)]; id != "" && !x.leftTo(r, p.Name, f.At.File) && !x.ofGap(r, &f) {
-				return x.fail(cmp.Or(f.At.File, p.Name), "%s is still there after action %s: %s", f.Code, id, f.Summary)
+				return x.fail(cmp.Or(f.At.File, p.Name), "%s remains after action %s: %s", f.Code, id, f.Summary)
 			}
 		}
 		for _, c := range p.Copies {
@@ -423,7 +423,7 @@ func (x *run) verifyStart(ctx context.Context, group []*root, version broker.Ver
 			continue
 		}
 		if !slices.ContainsFunc(told.Partitions, func(s repair.DonePartition) bool { return s.Dir == path.Join(r.Name, p.Dir) }) {
-			return x.fail(path.Join(r.Name, p.Dir), "the plan promises a log here, and a start finds none")
+			return x.fail(path.Join(r.Name, p.Dir), "the plan expects a log here, but a broker would find none")
 		}
 	}
 	x.done.Starts = append(x.done.Starts, told)
@@ -511,11 +511,11 @@ func (x *run) verifyPartition(r *root, p *broker.StartedPartition, told *repair.
 		switch {
 		case l.Outcome != broker.OK:
 			if told.OK {
-				x.note("%s was left as it is: a start ends there (%s)", name, l.Why)
+				x.note("%s was not repaired, and a broker would fail to load it (%s)", name, l.Why)
 			}
 			return nil
 		case cut != "":
-			x.note("%s was left as it is: a start changes it (%s)", name, cut)
+			x.note("%s was not repaired, and a broker would change it at startup (%s)", name, cut)
 			return nil
 		case promise == nil:
 			return nil
@@ -527,14 +527,14 @@ func (x *run) verifyPartition(r *root, p *broker.StartedPartition, told *repair.
 	}
 	switch {
 	case l.Outcome != broker.OK:
-		return x.fail(name, "a start ends there: %s", cmp.Or(l.Why, string(l.Outcome)))
+		return x.fail(name, "a broker would fail to load it: %s", cmp.Or(l.Why, string(l.Outcome)))
 	case cut != "":
-		return x.fail(name, "a start changes it: %s", cut)
+		return x.fail(name, "a broker would change it at startup: %s", cut)
 	case x.waits(promise): // what it finds is told, whatever the whole plan promises
 	case l.LogStartOffset != promise.LogStartOffset || l.LogEndOffset != promise.LogEndOffset:
-		return x.fail(name, "a start finds a log of offsets %d to %d (exclusive), the plan promises %d to %d", l.LogStartOffset, l.LogEndOffset, promise.LogStartOffset, promise.LogEndOffset)
+		return x.fail(name, "a broker would load offsets %d to %d (exclusive), but the plan expects %d to %d", l.LogStartOffset, l.LogEndOffset, promise.LogStartOffset, promise.LogEndOffset)
 	case !slices.Equal(got.Epochs, promise.Epochs) && len(got.Epochs)+len(promise.Epochs) > 0:
-		return x.fail(name, "a start finds the epochs %v, the plan promises %v", got.Epochs, promise.Epochs)
+		return x.fail(name, "a broker would load the epochs %v, but the plan expects %v", got.Epochs, promise.Epochs)
 	}
 	told.Partitions = append(told.Partitions, got)
 	return nil

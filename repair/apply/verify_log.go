@@ -52,7 +52,7 @@ func (x *run) verifyLogStarts(ctx context.Context, r *root) error {
 				if base, next = max(base, from), min(next, to); !ok || base >= next || covers(loses, base, next) {
 					return nil
 				}
-				return x.fail(path.Join(r.Name, logStartFile), "the line of %s becomes %d: the records at offsets %d–%d go with it, and no action says that it loses these", g.dir, to, base, next-1)
+				return x.fail(path.Join(r.Name, logStartFile), "the log start offset of %s becomes %d, which deletes offsets %d–%d, but no action lists them as lost", g.dir, to, base, next-1)
 			})
 			if err != nil {
 				return err
@@ -123,7 +123,7 @@ func (x *run) verifyRecords(r *root, log *replica.Log) error {
 		}
 	}
 	if got != *p.Records {
-		return x.fail(path.Join(r.Name, p.Dir), "the records that it has are %d, the plan promises %d", got, *p.Records)
+		return x.fail(path.Join(r.Name, p.Dir), "it has %d records, but the plan expects %d", got, *p.Records)
 	}
 	return nil
 }

@@ -35,7 +35,7 @@ func (x *run) verifyNothingNew(ctx context.Context, r *root, list []finding.Find
 	for _, f := range list {
 		key := newFinding{f.Code, f.At.Partition}
 		if had[key] -= max(f.Count, 1); had[key] < 0 {
-			return x.fail(f.At.File, "%s, which the input did not have: %s", f.Code, f.Summary)
+			return x.fail(f.At.File, "new finding %s, which the input did not have: %s", f.Code, f.Summary)
 		}
 	}
 	return nil

@@ -53,7 +53,7 @@ func (x *run) verifyOthers(ctx context.Context, group []*root, of map[*logdir.Lo
 		if was != nil {
 			cuts = repair.StartCuts(was.Loaded)
 			if was.Loaded.Outcome == broker.OK && p.Loaded.Outcome != broker.OK {
-				return x.fail(name, "a start on the result ends there, and one on the input does not: %s", p.Loaded.Why)
+				return x.fail(name, "a broker would load this log before the repair, but not after it: %s", p.Loaded.Why)
 			}
 		}
 		loses := x.l.loses(where.root, where.dir)
@@ -61,7 +61,7 @@ func (x *run) verifyOthers(ctx context.Context, group []*root, of map[*logdir.Lo
 			if c.From < c.To && covers(loses, c.From, c.To) {
 				continue
 			}
-			return x.fail(name, "a start on the result makes a %s%s, which a start on the input does not, and no action says that it loses that: %s", cutSaid(&c), x.markerSaid(where.root), c.Why)
+			return x.fail(name, "on the result, a starting broker would do this: %s%s. It would not do so without the repair, and no action lists it as a loss: %s", cutSaid(&c), x.markerSaid(where.root), c.Why)
 		}
 	}
 	return nil

@@ -63,7 +63,7 @@ func TestSpoiledBundles(t *testing.T) {
 	must(z.CreateRaw(&zip.FileHeader{Name: "kafsck-bundle.json", Method: zip.Deflate, CRC32: crc32.ChecksumIEEE(header), CompressedSize64: uint64(len(stored))})).Write(stored)
 	z.Close()
 	for message, data := range map[string][]byte{
-		"is empty": nil, "is cut short": good[:len(good)/2], "SHA-256 does not match": flipped(len(good) / 2),
+		"is empty": nil, "is truncated": good[:len(good)/2], "SHA-256 does not match": flipped(len(good) / 2),
 		"its start was altered": append([]byte("Welcome to broker-1\n"), good...), "version 2, and this kafsck reads up to version 1; use kafsck 9.0": newer.Bytes(),
 	} {
 		name := write(t, filepath.Join(t.TempDir(), "broker-1.kafsck"), data)
@@ -113,9 +113,9 @@ func TestResume(t *testing.T) {
 	if got, was := len(unpack(must(os.ReadFile(name)))), len(unpack(whole)); got != was+1 {
 		t.Errorf("%d members after %d were done: more than the index was written again", got, was)
 	}
-	resume(len(whole)/2, "--detail=1MiB").want(t, 0, "starting afresh")
+	resume(len(whole)/2, "--detail=1MiB").want(t, 0, "starting over")
 	write(t, stage+"/broker-1/log-start-offset-checkpoint", []byte("0\n0\n"))
-	resume(len(whole)/2).want(t, 0, "starting afresh")
+	resume(len(whole)/2).want(t, 0, "starting over")
 
 	kafsck(t, "collect", stage+"/broker-1", "--out", name).want(t, 4, "exists")
 	write(t, bundles+"/notes.partial", []byte("somebody else's"))
@@ -131,7 +131,7 @@ func TestVerbs(t *testing.T) {
 	}
 	kafsck(t, "export", version1, "--out", t.TempDir()+"/all.jsonl").want(t, 2, "lacks the records of offsets 0–119", "nothing was written")
 	kafsck(t, "dump", version1).want(t, 2, "needs the real files")
-	kafsck(t, "collect", version1, "--out", "-").want(t, 64, "is a bundle already")
+	kafsck(t, "collect", version1, "--out", "-").want(t, 64, "is already a bundle")
 	stage := filepath.Join(fixture.Unpack(t, "unclean-election"), "stage-b")
 	bundles := collectAll(t, stage)
 	for _, verb := range []string{"ls", "check", "diff", "groups"} {

@@ -42,7 +42,7 @@ func (x *collection) describe(j *job, s snapshot, progress replica.Progress) (l 
 	sources, err := replica.View(s.Partition)
 	switch {
 	case s.Incomplete:
-		err = errors.New("not everything in the directory could be listed")
+		err = errors.New("the directory could not be listed completely")
 	case err != nil:
 	case x.Supplement:
 		clean, err = true, x.saveRanges(facts, sources, progress)

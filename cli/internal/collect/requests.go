@@ -65,7 +65,7 @@ func ReadRequests(r io.Reader) (list []Request, err error) {
 		}
 	}
 	if !complete {
-		return nil, errors.New("it does not end with a summary line; give the whole output of kafsck --json")
+		return nil, errors.New("it does not end with a summary line; give the complete output of kafsck --json")
 	}
 	return list, nil
 }
@@ -94,7 +94,7 @@ func (x *collection) unmatched(c *logdir.Case) []logdir.PathError {
 	errs := x.Whole.Unmatched("--whole", names)
 	for _, r := range x.Ranges {
 		if !here[r.Partition] && slices.ContainsFunc(c.Brokers, r.isFor) {
-			errs = append(errs, logdir.PathError{Path: r.Partition, Err: errors.New("no such partition in these log directories; give all of the broker's")})
+			errs = append(errs, logdir.PathError{Path: r.Partition, Err: errors.New("no such partition in these log directories; give all log directories of the broker")})
 		}
 	}
 	return errs

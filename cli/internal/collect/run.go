@@ -84,9 +84,9 @@ func discover(a *console.App, paths []string) (*logdir.Case, error) {
 	for _, b := range c.Brokers {
 		for _, d := range b.Dirs {
 			if d.Collected != nil {
-				err = exit.Usagef("%s is a bundle already", d.HostPath)
+				err = exit.Usagef("%s is already a bundle", d.HostPath)
 			} else if d.Partial {
-				err = exit.Usagef("collect needs whole log directories, not partitions or files").Hint("give the directories of the broker's log.dirs")
+				err = exit.Usagef("collect needs entire log directories, not partitions or files").Hint("give the directories of the broker's log.dirs")
 			}
 		}
 	}
@@ -127,7 +127,7 @@ func (x *collection) resume(a *console.App, f *outfile.Resumable, h bundle.Heade
 			tell(a, "resuming %s: %s done", f.Name(), words.Count(len(done), "directory is", "directories are"))
 			return f.Keep(size)
 		}
-		tell(a, "starting afresh: %s is too old, was begun with other arguments, or the broker has started or stopped since", f.Name())
+		tell(a, "starting over: %s is too old or was made with other arguments, or the broker has started or stopped since", f.Name())
 	}
 	err := f.Keep(0)
 	x.out = bundle.NewWriter(f, h)

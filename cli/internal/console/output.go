@@ -32,7 +32,7 @@ func create[T any](name string, inputs []string, begin func(string) (*T, error))
 	for _, p := range inputs {
 		// If the parent of name is missing, begin reports that.
 		if inside, _ := outfile.Inside(name, p); inside || Within(name, p) {
-			return nil, &exit.Failure{Bits: exit.Refused, Err: fmt.Errorf("%s lies below the input %s, which is never changed; nothing was written", name, p)}
+			return nil, &exit.Failure{Bits: exit.Refused, Err: fmt.Errorf("%s is inside the input %s; choose a path outside it; nothing was written", name, p)}
 		}
 	}
 	out, err := begin(name)

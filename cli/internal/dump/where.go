@@ -98,10 +98,10 @@ func WhereHelp() string {
   maxTimestamp - baseTimestamp > duration("1h")
   key == "order-17" or value contains "refund"        startsWith, endsWith; lower(key), len(value)
   key matches "^order-[0-9]+$"                        a regular expression
-  header("trace") == "a"   value == nil               the last header of the name; null
+  header("trace") == "a"   value == nil               last header with that name; null
   value.customer.id == 17 && value.total > 9.5        in Avro, Protobuf and JSON records
   decoded.key.group == "billing"                      in records of Kafka's own topics
-  3 in metadata.data.isr                              an element of a list in one
+  3 in metadata.data.isr                              membership in a list
 
 It applies to batches, or with --records to records, and to index entries and files. A line
 does not match if it lacks a field that the condition uses. Fields of a batch:

@@ -8,8 +8,8 @@ import (
 	"kafsck/internal/files/bundle"
 )
 
-const bundleHint = "for many partitions, replace the bundles by ones collected --with-records and a large enough --tail, before the brokers start. " +
-	"If that is too late, --from BROKER without --lost writes the records that a bundle holds"
+const bundleHint = "for many partitions, collect the bundles again with --with-records and a large enough --tail before the brokers start. " +
+	"If it is too late for that, --from BROKER without --lost exports the records that a bundle has"
 
 // collectedPart narrows sources from bundles to the records that were saved, which are the newest.
 // If that leaves any out, it names all that the first such log lacks.

@@ -39,7 +39,7 @@ func (x *Exporter) applyAgainst(c *logdir.Case, opt *incident.Options) error {
 		case !b.IDKnown:
 			return exit.Usagef("--against %s: it has no meta.properties, so its broker is unknown", x.o.Against).Hint("name the broker: --broker ID=%s", x.o.Against)
 		case reporting && id != b.ID:
-			return exit.Usagef("--leader %s=%d, and --against is the directory of broker %d", p.Name(), id, b.ID)
+			return exit.Usagef("--leader %s=%d conflicts with --against, which is the directory of broker %d", p.Name(), id, b.ID)
 		}
 		leaders[p.Name()] = b.ID
 	}
@@ -71,7 +71,7 @@ func (x *Exporter) leaderLog(p *incident.Partition) (c *incident.Copy, why strin
 		if c.Broker == *p.Ruling.Leader {
 			for _, other := range p.Copies {
 				if other.Log != nil && other != c && other.State == replica.Live && x.isAgainst(other.Log.Partition) {
-					return nil, fmt.Sprintf("%s and %s are both broker %s's; leave the older one out", c.Dir, other.Dir, c.Broker.Name)
+					return nil, fmt.Sprintf("%s and %s both belong to broker %s; leave the older one out", c.Dir, other.Dir, c.Broker.Name)
 				}
 			}
 			if x.against != "" && x.isAgainst(c.Log.Partition) {

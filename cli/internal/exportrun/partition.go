@@ -66,9 +66,9 @@ func (x *Exporter) partition(ctx context.Context, p *incident.Partition) error {
 		out.From = max(out.From, c.Log.LogStartOffset)
 		if stable, cut := c.Log.LastStableOffset(); stable < out.To {
 			out.To = stable
-			out.StoppedAt = fmt.Sprintf("at the last stable offset %d: a transaction is open there; the log ends at %d", stable, out.LogEnd)
+			out.StoppedAt = fmt.Sprintf("at the last stable offset, %d, where a transaction is open; the log ends at %d", stable, out.LogEnd)
 			if cut {
-				out.StoppedAt = fmt.Sprintf("at the high watermark %d, which is written every 5 s; the log ends at %d: without --committed the rest is exported, too", stable, out.LogEnd)
+				out.StoppedAt = fmt.Sprintf("at the checkpointed high watermark, %d, which may be 5 s old; the log ends at %d, and without --committed the rest is exported too", stable, out.LogEnd)
 			}
 		}
 	}
@@ -122,10 +122,10 @@ func (x *Exporter) chooseCopy(p *incident.Partition) (c *incident.Copy, why stri
 					return nil, "", fmt.Errorf("%s: %w", c.Dir, c.Err)
 				}
 				if slices.ContainsFunc(p.Copies, func(o *incident.Copy) bool { return o.Extra && o.Broker == c.Broker }) {
-					return c, "of the two directories of broker " + c.Broker.Name + " the newer one, kafsck diff compares them", nil
+					return c, "the newer of the two directories of broker " + c.Broker.Name + " (kafsck diff compares them)", nil
 				}
 				if len(readable) == 1 {
-					return c, "the only replica here", nil
+					return c, "the only replica among the inputs", nil
 				}
 				return c, "the leader's replica (" + p.Ruling.Why + ")", nil
 			}
@@ -135,9 +135,9 @@ func (x *Exporter) chooseCopy(p *incident.Partition) (c *incident.Copy, why stri
 	case 0:
 		return nil, "no replica that could be read", nil
 	case 1:
-		why := "the only replica here"
+		why := "the only replica among the inputs"
 		if s := readable[0].State; s != replica.Live {
-			why = "the only copy here, set aside: " + string(s)
+			why = "the only copy among the inputs, a leftover directory: " + string(s)
 		}
 		return readable[0], why, nil
 	}
@@ -149,9 +149,9 @@ func (x *Exporter) chooseCopy(p *incident.Partition) (c *incident.Copy, why stri
 		return newest, fmt.Sprintf("the longest of %d -stray directories in the newest leader epoch; --from BROKER takes another", len(readable)), nil
 	}
 	if first.State == replica.Live && !slices.ContainsFunc(readable, func(c *incident.Copy) bool { return !c.Log.SameBlocks(first.Log) }) {
-		return first, "no leader is known, and all replicas here hold the same", nil
+		return first, "no leader is known, and all replicas among the inputs are identical", nil
 	}
-	return nil, "no leader is known (" + cmp.Or(p.Ruling.Reason, p.Ruling.Why) + "), and the replicas here differ: name one with --from BROKER", nil
+	return nil, "no leader is known (" + cmp.Or(p.Ruling.Reason, p.Ruling.Why) + "), and the replicas differ; choose one with --from BROKER", nil
 }
 
 // hanging returns, for each copy, a test of whether an open transaction hangs.

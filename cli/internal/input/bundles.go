@@ -36,7 +36,7 @@ func RefuseBundles(c *logdir.Case, what string) error {
 	for _, a := range ArchivesOf(c) {
 		if a.Bundle != nil {
 			return exit.Usagef("%s is a bundle, and %s needs the real files", a.Bundle.Name, what).
-				Hint("run it on the broker, or on copies of the partition directories concerned and the files beside them")
+				Hint("run it on the broker, or on copies of the affected partition directories and the files next to them")
 		}
 	}
 	return nil

@@ -108,6 +108,6 @@ func (x *Changes) Notes() []logdir.Note {
 			text += fmt.Sprintf(" and %s more", words.Comma(more))
 		}
 	}
-	text += ": a process is writing here, and the results for the ends of these logs may be out of date. To be certain, stop the broker, or look at a copy."
+	text += ". A process is writing here, so the results for the ends of these logs may be out of date. To be certain, stop the broker or use a copy."
 	return []logdir.Note{{Kind: logdir.NoteChanged, Paths: x.paths, Text: text}}
 }

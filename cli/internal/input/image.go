@@ -93,7 +93,7 @@ func (s *Image) Changed(name string) string {
 	case err != nil:
 		return err.Error()
 	case now.Size() != s.info.Size() || !now.ModTime().Equal(s.info.ModTime()):
-		return name + " was written to while it was searched: the result may be inconsistent"
+		return name + " changed during the scan, so the result may be inconsistent"
 	}
 	return ""
 }

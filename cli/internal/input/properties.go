@@ -59,7 +59,7 @@ func ReadServerProperties(a *console.App, values []string, opt *incident.Options
 		applying := preferred(opt.PropertyFiles, s.applies)
 		for _, other := range applying[1:] {
 			if x, y := value(applying[0]), value(other); x != y {
-				return exit.Usagef("--server-properties: %s is %s by %s, but %s by %s", s.key, x, applying[0].File, y, other.File).Hint("give only the file that applies")
+				return exit.Usagef("--server-properties: %s is %s in %s, but %s in %s", s.key, x, applying[0].File, y, other.File).Hint("give only the file that applies")
 			}
 		}
 	}

@@ -108,7 +108,7 @@ func RepairNotes(c *logdir.Case, in *Options) (notes []logdir.Note) {
 			}
 			if gone := droppedCommitted(d, out, p); gone != nil {
 				notes = append(notes, logdir.Note{Kind: logdir.NoteRepaired, Paths: []string{p.Dir}, Text: fmt.Sprintf(
-					"%s was repaired, and by repair.json it ends at %d where offsets up to %d were committed. Nothing in it shows that any more: ask kafsck loss about the original copies",
+					"%s was repaired and now ends at offset %d, but repair.json shows that offsets up to %d were committed. To see this loss, run kafsck loss on the original copies",
 					p.Dir, gone.From, gone.To-1)})
 				break
 			}

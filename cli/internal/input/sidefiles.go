@@ -176,7 +176,7 @@ func readText(a *console.App, name string, limit int64) ([]byte, error) {
 		data, err = io.ReadAll(io.LimitReader(text, limit+1))
 	}
 	if int64(len(data)) > limit {
-		err = fmt.Errorf("%w: at most %s are read", rofs.ErrTooLarge, words.Bytes(limit))
+		err = fmt.Errorf("%w: the limit is %s", rofs.ErrTooLarge, words.Bytes(limit))
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", name, segment.PlainCause(err))

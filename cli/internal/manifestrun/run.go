@@ -58,7 +58,7 @@ func Run(ctx context.Context, a *console.App, args []string, o *Options) error {
 		return verifyManifest(ctx, a, files, others, o.Verify, entries)
 	}
 	if len(files)+len(others) == 0 && a.Bits == 0 {
-		a.Complain("no file below the PATHs: the list is empty")
+		a.Complain("the PATHs contain no files, so the list is empty")
 	}
 	if o.Out == "" {
 		return printManifest(ctx, a, files, others)
@@ -132,7 +132,7 @@ func openTrees(a *console.App, args []string, entries []manifest.Entry) (files, 
 		}
 		if name := t.prefix + only; names[name] {
 			return nil, nil, closeAll, exit.Usagef("two of the PATHs are called %s, so the names in the list would be ambiguous", strings.TrimSuffix(name, "/")).
-				Hint("give the folder above them, or one PATH at a time")
+				Hint("give their parent folder, or one PATH at a time")
 		} else {
 			names[name] = true
 		}
@@ -147,7 +147,7 @@ func openTrees(a *console.App, args []string, entries []manifest.Entry) (files, 
 			if f.Other != "" {
 				others = append(others, l)
 				if !f.Other.EmptyFolder() {
-					cannotRead(a, l.name, fmt.Errorf("it is %s, never followed: no checksum", f.Other.Text()))
+					cannotRead(a, l.name, fmt.Errorf("it is %s, so it gets no checksum", f.Other.Text()))
 				}
 				continue
 			}

@@ -35,7 +35,7 @@ func readManifest(a *console.App, flag, name string) (entries []manifest.Entry, 
 	list.Close()
 	if err != nil {
 		if _, bad := errors.AsType[*manifest.Bad](err); bad {
-			return nil, "", exit.Usagef("%s, %v", name, err).Hint("a list is what kafsck manifest and sha256sum print")
+			return nil, "", exit.Usagef("%s, %v", name, err).Hint("give a list written by kafsck manifest or sha256sum")
 		}
 		return nil, "", err
 	}
@@ -73,7 +73,7 @@ func compareWithList(ctx context.Context, a *console.App, files, others []treeFi
 		})
 	}
 	for _, t := range twice {
-		a.Complain("%s appears in %s more than once; its last line counts", visible.Word(t), visible.Word(name))
+		a.Complain("%s appears in %s more than once; the last line is used", visible.Word(t), visible.Word(name))
 	}
 	var read []treeFile
 	for _, p := range pairs {
@@ -147,10 +147,10 @@ func Cite(ctx context.Context, a *console.App, name string, args []string) (*man
 		return nil, err
 	}
 	if len(a.Unread) > unread {
-		return nil, &exit.Failure{Bits: exit.Incomplete, Err: fmt.Errorf("not all inputs could be verified against %s; leave --manifest out to go on with the rest", visible.Word(name))}
+		return nil, &exit.Failure{Bits: exit.Incomplete, Err: fmt.Errorf("not all inputs could be verified against %s; omit --manifest to continue without verification", visible.Word(name))}
 	}
 	if i := slices.IndexFunc(compared, func(f report.InputFile) bool { return f.State != manifest.Same }); i >= 0 {
-		return nil, &exit.Failure{Bits: exit.Refused, Err: fmt.Errorf("the inputs are not those of %s (%s: %s). Give the PATHs that the list was made of; all differences: %s",
+		return nil, &exit.Failure{Bits: exit.Refused, Err: fmt.Errorf("the inputs do not match %s (%s: %s). Give the same PATHs that the list was made from. To see all differences, run: %s",
 			visible.Word(name), visible.Word(compared[i].Path), compared[i].State, visible.Command(append([]string{"kafsck", "manifest", "--verify", name}, args...)...))}
 	}
 	return &manifest.Citation{File: name, SHA256: sum, Files: len(compared)}, nil

@@ -36,7 +36,7 @@ func (t *text) results(r *Results) {
 	if v := &r.verdict; r.Compared {
 		t.gauge("compared_partitions", r.Scope.Compared, "Partitions of which at least two replicas were read.")
 		t.gauge("diverging_partitions", r.diverging, "Partitions whose replicas differ by more than lag or compaction.")
-		t.gauge("undetermined_partitions", r.undetermined, "Partitions of which the inputs do not show whether they lost records.")
+		t.gauge("undetermined_partitions", r.undetermined, "Partitions for which the inputs do not show whether records were lost.")
 		if v.Gone.Partitions > 0 || r.undetermined == 0 {
 			t.gauge("lost_partitions", v.Gone.Partitions, "Partitions that lost records, including losses of unknown size.")
 			lost := t.family("lost_records", "committed", "User records that are gone from the leaders' logs; a lower bound.")
@@ -46,7 +46,7 @@ func (t *text) results(r *Results) {
 		t.gauge("at_risk_records", v.AtRisk.Lost().Records, "User records that a leader's next start deletes.")
 		t.gauge("repairable_records", v.Repairable.Lost().Records, "User records that a repair restores from other replicas.")
 		if k := &v.Known; k.Any() {
-			known := t.family("known_records", "state", "User records whose loss the files of --known list; they are in no other metric.")
+			known := t.family("known_records", "state", "Lost user records that a --known file lists; no other metric counts them.")
 			known("restored", k.Restored)
 			known("lost", k.Lost.Lost().Records)
 		}

@@ -108,7 +108,7 @@ func RunningBrokerNotes(p *repair.EpochPlan) []string {
 	own := p.Inputs[0].Partition.LogDir
 	for _, in := range p.Inputs {
 		if d := in.Partition.LogDir; d != own && d.Live {
-			note := fmt.Sprintf("a running broker holds the lock on %s, from which epochs may be taken: its files may still change", d.Path)
+			note := fmt.Sprintf("a running broker has locked %s, which is used as a source of epochs, so its files may still change", d.Path)
 			if !slices.Contains(out, note) {
 				out = append(out, note)
 			}

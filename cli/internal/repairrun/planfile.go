@@ -65,7 +65,7 @@ func ReadPlan(name string) (*repair.Plan, error) {
 		return nil, err
 	}
 	if len(b) > maxPlan {
-		return nil, exit.Usagef("%s is larger than any plan", name)
+		return nil, exit.Usagef("%s is too large to be a plan", name)
 	}
 	p, err := repair.Decode(b)
 	if err != nil {
@@ -83,12 +83,12 @@ func DropInvalidActions(plan *repair.Plan) error {
 		}
 		i := slices.IndexFunc(plan.Actions, func(a repair.Action) bool { return a.ID == id })
 		if i < 0 {
-			return &exit.Failure{Bits: exit.Bug, Err: fmt.Errorf("the plan that was made cannot be carried out, which is a bug of kafsck: %w", err)}
+			return &exit.Failure{Bits: exit.Bug, Err: fmt.Errorf("kafsck made a plan that it cannot apply, which is a bug: %w", err)}
 		}
 		a := plan.Actions[i]
 		for _, code := range a.Findings {
-			plan.Left = append(plan.Left, repair.Left{Code: code, Partition: a.Partition, Root: &a.Root, Why: fmt.Sprintf("the action that was planned for it cannot be carried out, which is a bug of kafsck (%v)", err),
-				Next: "Report it, with kafsck check --json of this directory."})
+			plan.Left = append(plan.Left, repair.Left{Code: code, Partition: a.Partition, Root: &a.Root, Why: fmt.Sprintf("kafsck planned an action that it cannot apply, which is a bug (%v)", err),
+				Next: "Please report this bug, with the output of kafsck check --json for this directory."})
 		}
 		if err := plan.Select(nil, []string{id}); err != nil {
 			return err

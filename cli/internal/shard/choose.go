@@ -31,7 +31,7 @@ func (id identity) differenceFrom(want identity) string {
 	case id.flags != want.flags:
 		return fmt.Sprintf("it ran with %s, not with %s", cmp.Or(id.flags, "no flags"), cmp.Or(want.flags, "no flags"))
 	}
-	return "its inputs had other file names, sizes or times"
+	return "its inputs had different file names, sizes or times"
 }
 
 // majority returns an output of the run with the most different shards, or nil if none is usable.
@@ -70,7 +70,7 @@ func choose(outputs []*Output) (chosen []*Output, problems []logdir.PathError) {
 		case err != nil:
 			named[k] = named[k] || o.identity() == want
 		case o.identity() != want:
-			err = fmt.Errorf("%s is foreign, from another run than %s: %s", o.name(), reference.file, o.identity().differenceFrom(want))
+			err = fmt.Errorf("%s is from a different run than %s: %s", o.name(), reference.file, o.identity().differenceFrom(want))
 		case chosen[k-1] != nil:
 			err = fmt.Errorf("%s is repeated; only the one in %s was used", o.name(), chosen[k-1].file)
 		default:
@@ -103,7 +103,7 @@ func missing(run identity, absent func(number int) bool) []logdir.PathError {
 	}
 	return []logdir.PathError{{
 		Path: words.Plural(shards, "shard ", "shards ") + strings.Join(names, ", "),
-		Err: fmt.Errorf("missing, with %s of %s; run %s and merge again", words.Comma(partitions),
+		Err: fmt.Errorf("missing, so %s of %s are not covered; run %s and merge again", words.Comma(partitions),
 			words.Count(run.partitions, "partition", "partitions"), words.Plural(shards, "it", "them")),
 	}}
 }

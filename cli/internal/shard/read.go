@@ -93,7 +93,7 @@ func (o *Output) add(line []byte, number int) error {
 		header
 	}
 	if slices.ContainsFunc(usedLines, func(prefix []byte) bool { return bytes.HasPrefix(line, prefix) }) && json.Unmarshal(line, &x) != nil {
-		return fmt.Errorf("%s is cut short or damaged at line %d; run it again", o.name(), number)
+		return fmt.Errorf("%s is truncated or damaged at line %d; run it again", o.name(), number)
 	}
 	switch x.Type {
 	case "kafsck":
@@ -132,7 +132,7 @@ func (o *Output) check(version string) error {
 	case o.ended && !isShard:
 		return errors.New("not a shard: it was written without --shard K/N")
 	case !o.ended || !o.verified:
-		return fmt.Errorf("%s is cut short: its last lines are missing; run it again", o.name())
+		return fmt.Errorf("%s is truncated: its last lines are missing; run it again", o.name())
 	case o.header.Format != stateFormat:
 		return fmt.Errorf("%s was written by kafsck %s (shard format %d), and this is %s (format %d); merge with the version that wrote it",
 			o.name(), o.version, o.header.Format, version, stateFormat)

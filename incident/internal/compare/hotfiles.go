@@ -36,7 +36,7 @@ func CleanedMeanwhile(p *model.Partition, c *model.Copy, from, to int64) bool {
 	if !c.Hot() || !p.Compacted() || model.DamagedAt(c, from, to) {
 		return false
 	}
-	AddUndetermined(p, c, from, to, "the cleaner replaced segments while they were copied, or their files are incomplete")
+	AddUndetermined(p, c, from, to, "the log cleaner replaced segments during the copy, or the copy is incomplete")
 	return true
 }
 
@@ -53,7 +53,7 @@ func DeletedMeanwhile(p *model.Partition, c *model.Copy, from, to int64) bool {
 		start = max(start, other.Log.LogStartOffset)
 	}
 	if start > 0 && start < to {
-		AddUndetermined(p, c, from, to, "retention deleted a segment while the log was copied, or that segment is lost")
+		AddUndetermined(p, c, from, to, "retention deleted a segment during the copy, or that segment is lost")
 	}
 	return start > 0
 }

@@ -55,20 +55,20 @@ func FindLeader(inc *model.Inputs, p *model.Partition) error {
 	r.Judged = true
 	last := p.Metadata.Last()
 	if id, ok := inc.Options.Leaders[p.Name]; ok {
-		r.Basis, r.Why = model.LeaderByFlag, "--leader says so"
+		r.Basis, r.Why = model.LeaderByFlag, "chosen with --leader"
 		setLeader(p, id)
 		return nil
 	}
 	switch {
 	case p.Metadata.Removed:
 		r.Removed = true
-		r.Why = fmt.Sprintf("metadata: topic was deleted (offset %d)", p.Metadata.Topic.RemovedAt)
+		r.Why = fmt.Sprintf("according to the cluster metadata, the topic was deleted (offset %d)", p.Metadata.Topic.RemovedAt)
 		return nil
 	case p.Metadata.Owner != "":
-		r.Why = fmt.Sprintf("metadata: the topic id is that of topic %s", p.Metadata.Owner)
+		r.Why = fmt.Sprintf("according to the cluster metadata, the topic id belongs to topic %s", p.Metadata.Owner)
 		return nil
 	case p.Metadata.Foreign:
-		r.Why = "metadata: no topic with this id; the name belongs to another topic"
+		r.Why = "the cluster metadata has no topic with this id, and the name belongs to another topic"
 		return nil
 	case last == nil && p.Cluster.State != nil && len(p.Live()) > 0:
 		p.Stale = true
@@ -85,10 +85,10 @@ func FindLeader(inc *model.Inputs, p *model.Partition) error {
 	r.Basis = model.LeaderByMetadata
 	if last.Leader < 0 {
 		r.Grounds = fmt.Sprintf("(epoch %d, ISR %s, ELR %s)", last.LeaderEpoch, model.IdList(last.ISR), model.IdList(last.ELR))
-		r.Why = "metadata: no leader " + r.Grounds
+		r.Why = "the cluster metadata has no leader " + r.Grounds
 		return nil
 	}
-	r.Why = fmt.Sprintf("metadata: leader of epoch %d, ISR %s", last.LeaderEpoch, model.IdList(last.ISR))
+	r.Why = fmt.Sprintf("the cluster metadata names it as leader in epoch %d, with ISR %s", last.LeaderEpoch, model.IdList(last.ISR))
 	setLeader(p, last.Leader)
 	if r.LeaderCopy != nil {
 		copiedBeforeElection(p, last)
@@ -112,10 +112,10 @@ func setLeader(p *model.Partition, id int32) {
 	}
 	r.Judged = false
 	if p.Cluster.Broker(id) != nil {
-		r.Reason = fmt.Sprintf("broker %d leads %s, but its directories hold no live replica of it", id, p.Name)
+		r.Reason = fmt.Sprintf("broker %d leads %s, but its directories have no current replica of it", id, p.Name)
 		return
 	}
-	r.Reason = fmt.Sprintf("broker %d leads %s, and its disk is not among the inputs", id, p.Name)
+	r.Reason = fmt.Sprintf("broker %d leads %s, but its disk is not among the inputs", id, p.Name)
 }
 
 // copiedBeforeElection withdraws judgement when the leader's disk was copied
@@ -142,18 +142,18 @@ func copiedBeforeElection(p *model.Partition, last *kraft.Change) {
 		return
 	}
 	r.Judged = false
-	r.Reason = fmt.Sprintf("broker %d's disk was copied before it was elected for epoch %d: cannot determine what its log holds now", r.Leader.ID, last.LeaderEpoch)
+	r.Reason = fmt.Sprintf("broker %d's disk was copied before its election in epoch %d, so its current log is unknown", r.Leader.ID, last.LeaderEpoch)
 }
 
 // WhyStale explains why the metadata cannot be used for this partition.
 func WhyStale(p *model.Partition) string {
 	if last := p.Metadata.Last(); last != nil && last.Uncertain {
-		return "the cluster metadata are damaged or have a gap before their last record about this partition"
+		return "the cluster metadata is damaged or has a gap before the last change to this partition"
 	}
 	if p.Metadata.Last() == nil && p.Metadata.Topic == nil {
-		return "the cluster metadata do not know this topic: they are older than these logs, or another cluster's"
+		return "the cluster metadata does not have this topic, so it is older than these logs or from another cluster"
 	}
-	return "the cluster metadata are older than these logs"
+	return "the cluster metadata is older than these logs"
 }
 
 // guessLeader names the replica with the newest epoch, then the longest log, then the lowest id. Where
@@ -167,10 +167,10 @@ func guessLeader(p *model.Partition) error {
 		because = WhyStale(p)
 	}
 	if len(live) == 0 {
-		r.Why = because + "; no live replica among the inputs"
+		r.Why = because + "; no current replica is among the inputs"
 		r.Judged = len(p.Live()) == 0
 		if !r.Judged {
-			r.Reason = "no live replica could be read"
+			r.Reason = "no current replica could be read"
 		}
 		return nil
 	}
@@ -189,7 +189,7 @@ func guessLeader(p *model.Partition) error {
 			}
 			for _, d := range ds {
 				if d.Kind == diff.EpochFork || d.Kind == diff.ContentFork {
-					r.Why = fmt.Sprintf("%s; brokers %s tie in the newest leader epoch (%d), but their logs differ in offsets %d–%d: a guess by length or id would decide about acknowledged records",
+					r.Why = fmt.Sprintf("%s; brokers %s have the same latest leader epoch (%d) but different records at offsets %d–%d, so guessing a leader could hide a loss",
 						because, nameList(tied), newest, d.From, d.To-1)
 					leaderByLogs(p, because)
 					return nil
@@ -202,13 +202,13 @@ func guessLeader(p *model.Partition) error {
 	})
 	ref := best.Broker
 	r.Leader, r.LeaderCopy, r.Guess = &ref, best, true
-	r.Basis, r.Grounds = model.LeaderByGuess, fmt.Sprintf("(%s): highest leader epoch in its lineage (%d)", because, newest)
+	r.Basis, r.Grounds = model.LeaderByGuess, fmt.Sprintf("(%s): it has the highest leader epoch (%d)", because, newest)
 	if newest < 0 {
 		r.Grounds = fmt.Sprintf("(%s): no leader epochs", because)
 	}
 	if len(tied) > 1 {
 		r.Basis = model.LeaderByTieBreak
-		r.Grounds += fmt.Sprintf(", shared by brokers %s: longest log", nameList(tied))
+		r.Grounds += fmt.Sprintf("; of brokers %s, which share that epoch, it has the longest log", nameList(tied))
 	}
 	r.Why = "guess " + r.GuessGrounds("lowest id")
 	return nil

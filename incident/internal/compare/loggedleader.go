@@ -22,7 +22,7 @@ func leaderByLogs(p *model.Partition, because string) {
 	var says []string
 	for _, l := range reported {
 		if l.Leader < 0 {
-			says = append(says, fmt.Sprintf("nobody in epoch %d (%s)", l.Epoch, l.Source()))
+			says = append(says, fmt.Sprintf("no leader in epoch %d (%s)", l.Epoch, l.Source()))
 			continue
 		}
 		says = append(says, fmt.Sprintf("broker %d in epoch %d (%s)", l.Leader, l.Epoch, l.Source()))
@@ -41,7 +41,7 @@ func leaderByLogs(p *model.Partition, because string) {
 	}
 	r.Why += "; according to the server logs the leader was " + strings.Join(says, ", then ")
 	if len(reported) > 1 {
-		r.Why += ": the file times do not show which of them led when the disks were copied"
+		r.Why += "; the file times do not show which of them was the leader when the disks were copied"
 	}
 }
 

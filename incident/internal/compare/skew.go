@@ -62,7 +62,7 @@ func nextWriteMs(inc *model.Inputs, p *model.Partition, c *model.Copy) int64 {
 // Where that is not certain it records the range as undetermined.
 func BeyondEnd(p *model.Partition, c *model.Copy, to int64) bool {
 	if c.End == model.EndUncertain && to > c.Log.LogEndOffset {
-		AddUndetermined(p, c, c.Log.LogEndOffset, to, "the log was copied before these offsets were written, or it lost its tail")
+		AddUndetermined(p, c, c.Log.LogEndOffset, to, "the log was copied before these offsets were written, or the end of the log was lost")
 	}
 	return c.End != model.EndFinal
 }

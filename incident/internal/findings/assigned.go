@@ -143,15 +143,15 @@ func replicasMissing(broker string, list []absentReplica) finding.Finding {
 		}
 	}
 	f := finding.Finding{Code: finding.ReplicasMissing, Severity: finding.Warning, Count: len(list), At: check.Subject{Broker: broker}.At(""), Next: check.Next(finding.ReplicasMissing),
-		Summary: words.Count(len(list), "replica that the metadata assign to it is", "replicas that the metadata assign to it are") + " not in its log directories; " +
-			words.Plural(len(list), "that partition has", "those partitions have") + " one copy less"}
+		Summary: words.Count(len(list), "replica assigned to this broker is", "replicas assigned to this broker are") + " missing from its log directories, so " +
+			words.Plural(len(list), "that partition has", "those partitions have") + " one replica fewer"}
 	f.Evidence = []finding.Evidence{model.Evidencef("missing: %s", words.Some(names, 4))}
 	for _, id := range slices.Sorted(maps.Keys(disks)) {
-		f.Evidence = append(f.Evidence, model.Evidencef("the disk with directory.id %s is not among the inputs, and had %s of them", id, words.Comma(disks[id])))
+		f.Evidence = append(f.Evidence, model.Evidencef("%[2]s of these replicas were on the disk with directory.id %[1]s, which is not among the inputs", id, words.Comma(disks[id])))
 	}
 	if len(lastEligible) > 0 {
-		f.Next = "If a disk was left out of the copy, add it. Otherwise do not start this broker before the other replicas of " + words.Some(lastEligible, 3) +
-			" are copied and one of them is elected: this broker is their last eligible leader, and as an empty leader it makes the others truncate their logs."
+		f.Next = "If a disk was left out of the copy, add it. Otherwise keep this broker stopped until the other replicas of " + words.Some(lastEligible, 3) +
+			" are copied and one of them is elected. This broker is the last eligible leader. If it leads with an empty log, the other replicas truncate theirs."
 	}
 	return f
 }

@@ -75,13 +75,14 @@ func reportStuckFollowers(p *model.Partition) bool {
 			}
 		}
 		addRangeFinding(p, finding.LeaderBatchBadFollowersStuck, finding.Loss, leader, a.From, leader.Log.LogEndOffset,
-			fmt.Sprintf("all other replicas end at %d, where the log of %s is damaged: as followers they can never pass that, and only it holds %s", a.From, describeLeader(p), words.Offsets(a.To, leader.Log.LogEndOffset)),
+			fmt.Sprintf("the log of %[2]s is damaged at offset %[1]d, and the followers cannot fetch past it; only the leader has %[3]s", a.From, describeLeader(p), words.Offsets(a.To, leader.Log.LogEndOffset)),
 			finding.About(leader.Log.Segments[a.Segment].Log.Path, " position %d, %s bytes, %s: %s", a.Position, words.Comma(a.Length), words.Offsets(a.From, a.To), cmp.Or(a.Detail, "not readable")))
 		f := &p.Findings[len(p.Findings)-1]
 		f.At.File, f.At.Position, f.At.Length = leader.Log.Segments[a.Segment].Log.Path, a.Position, a.Length
 		if d := leader.Log.Partition.LogDir; !d.CleanShutdown && !d.Bare && !d.Partial && !d.Incomplete {
-			const save = "Do not start this broker: there is no clean shutdown marker, and a start may cut the log at the batch (kafsck predict start). The records after it exist nowhere else: save them first (kafsck dump --records --offsets)"
-			f.Next, f.ByHand = save+"; kafsck repair plan then says what can be cut out.", save+"."
+			const save = "Do not start this broker. It has no clean shutdown marker, so a start may truncate the log at this batch (see kafsck predict start). " +
+				"The later records exist nowhere else, so save them first (kafsck dump --records --offsets)"
+			f.Next, f.ByHand = save+". Then kafsck repair plan shows what can be removed.", save+"."
 		}
 		return true
 	}
@@ -118,7 +119,7 @@ func reportForks(p *model.Partition) {
 		}
 		if len(evidence) < 4 {
 			if d.Kind == diff.RecordLoss && d.Bad >= 0 {
-				evidence = append(evidence, model.Evidencef("%s: the latest value of a key is not in the log of broker %s; compared: brokers %s and %s", words.Offsets(d.From, d.To), [2]*model.Copy{d.A, d.B}[d.Bad].Broker.Name, d.A.Broker.Name, d.B.Broker.Name))
+				evidence = append(evidence, model.Evidencef("%s: the log of broker %s lacks the latest value of a key (comparing brokers %s and %s)", words.Offsets(d.From, d.To), [2]*model.Copy{d.A, d.B}[d.Bad].Broker.Name, d.A.Broker.Name, d.B.Broker.Name))
 				continue
 			}
 			evidence = append(evidence, model.Evidencef("brokers %s and %s, %s at %s: %s versus %s", d.A.Broker.Name, d.B.Broker.Name, d.Kind, words.Offsets(d.From, d.To), epochsOf(d.Sides[0].Epochs), epochsOf(d.Sides[1].Epochs)))
@@ -127,12 +128,12 @@ func reportForks(p *model.Partition) {
 	if first == nil {
 		return
 	}
-	summary := fmt.Sprintf("replicas hold different records from offset %d on", first.From)
+	summary := fmt.Sprintf("the replicas have different records from offset %d on", first.From)
 	if n > 1 {
 		summary += fmt.Sprintf(" (%d ranges)", n)
 	}
 	if severity == finding.Warning {
-		summary += "; nothing proves that what the leader lacks was ever committed"
+		summary += "; there is no proof that the records missing from the leader were committed"
 	}
 	if slices.ContainsFunc(p.Losses, func(l model.Loss) bool { return p.Pending(&l) && lossOverlaps(&l, first) }) {
 		summary += fmt.Sprintf("; broker %s still has them, in files that its next start deletes", p.Ruling.LeaderCopy.Broker.Name)
@@ -223,9 +224,9 @@ func reportCommittedLoss(p *model.Partition) {
 	if holder == nil {
 		return
 	}
-	summary := fmt.Sprintf("committed records are gone from the log of %s and survive on other copies only: %s", describeLeader(p), words.Offsets(from, to))
+	summary := fmt.Sprintf("committed records are missing from the log of %s and survive only in other copies: %s", describeLeader(p), words.Offsets(from, to))
 	if code == finding.EpochSkipsCommittedRange {
-		summary = fmt.Sprintf("a newer leader epoch begins at %d, below the high watermark of the one before: it replaced committed records at %s", from, words.Offsets(from, to))
+		summary = fmt.Sprintf("a new leader epoch starts at offset %d, below the previous high watermark, and replaced committed records at %s", from, words.Offsets(from, to))
 	}
 	addRangeFinding(p, code, finding.Loss, holder, from, to, summary, evidence...)
 	p.Findings[len(p.Findings)-1].Count = n
@@ -261,9 +262,9 @@ func notePendingSwap(p *model.Partition) {
 		switch {
 		case f.Code != finding.InterruptedSwap || f.At.Broker != p.Ruling.LeaderCopy.Broker.Name:
 		case len(others) > 0:
-			f.Evidence = append(f.Evidence, model.Evidencef("nothing is gone yet; such records are on %s as well", words.List(others)))
+			f.Evidence = append(f.Evidence, model.Evidencef("nothing is lost yet; the records are also on %s", words.List(others)))
 		default:
-			f.Evidence = append(f.Evidence, model.Evidencef("nothing is gone yet; no other replica among the inputs holds these records"))
+			f.Evidence = append(f.Evidence, model.Evidencef("nothing is lost yet, but no other replica among the inputs has these records"))
 		}
 	}
 }
@@ -319,7 +320,7 @@ func reportLeaderBehind(p *model.Partition) {
 		if hw := d.B.Log.HighWatermark; hw != nil {
 			below = max(min(*hw, d.To)-d.From, 0)
 		}
-		evidence = append(evidence, model.Evidencef("broker %s ends at %d, %s offsets above the leader's end; %s of them are below its stored high watermark", d.B.Broker.Name, d.To, words.Comma(d.To-d.From), words.Comma(below)))
+		evidence = append(evidence, model.Evidencef("broker %s ends at offset %d, which is %s offsets past the leader's log end; %s of these are below its high watermark", d.B.Broker.Name, d.To, words.Comma(d.To-d.From), words.Comma(below)))
 	}
 	counts := slices.ContainsFunc(p.Losses, func(l model.Loss) bool { return l.Counts() && longest != nil && lossOverlaps(&l, longest) })
 	if longest == nil {
@@ -328,13 +329,13 @@ func reportLeaderBehind(p *model.Partition) {
 	if !counts {
 		if !slices.ContainsFunc(p.Findings, func(f finding.Finding) bool { return f.Code == finding.Divergence }) {
 			addRangeFinding(p, finding.Divergence, finding.Warning, longest.B, longest.From, longest.To,
-				fmt.Sprintf("broker %s holds %s, which the leader lacks; nothing proves that they were ever committed", longest.B.Broker.Name, words.Offsets(longest.From, longest.To)), evidence...)
+				fmt.Sprintf("broker %s has %s, which the leader lacks; there is no proof that they were committed", longest.B.Broker.Name, words.Offsets(longest.From, longest.To)), evidence...)
 		}
 		return
 	}
 	if leader.Log.LatestEpoch() <= longest.B.Log.Lineage.Latest() {
 		addRangeFinding(p, finding.ReplicaAheadOfLeader, finding.Loss, longest.B, longest.From, longest.To,
-			fmt.Sprintf("broker %s holds %s offsets more than %s, in the newest epoch of both (%s): that log lost its tail", longest.B.Broker.Name, words.Comma(longest.To-longest.From), describeLeader(p), words.Offsets(longest.From, longest.To)), evidence...)
+			fmt.Sprintf("broker %s has %s more offsets than %s (%s) in the same leader epoch, so the leader lost the end of its log", longest.B.Broker.Name, words.Comma(longest.To-longest.From), describeLeader(p), words.Offsets(longest.From, longest.To)), evidence...)
 		return
 	}
 	// Offsets that two or more replicas held may have been acknowledged to acks=all
@@ -347,12 +348,12 @@ func reportLeaderBehind(p *model.Partition) {
 	}
 	slices.Sort(ends)
 	slices.Reverse(ends)
-	estimate := []finding.Evidence{model.Evidencef("acks=1: counting the longest log, %s records", words.Comma(ends[0]-longest.From))}
+	estimate := []finding.Evidence{model.Evidencef("with acks=1, up to %s records (those in the longest log)", words.Comma(ends[0]-longest.From))}
 	if len(ends) > 1 {
-		estimate = append(estimate, model.Evidencef("acks=all with min.insync.replicas 2: counting what two replicas held, %s records", words.Comma(ends[1]-longest.From)))
+		estimate = append(estimate, model.Evidencef("with acks=all and min.insync.replicas=2, up to %s records (those on at least two replicas)", words.Comma(ends[1]-longest.From)))
 	} else {
-		estimate = append(estimate, model.Evidencef("acks=all with min.insync.replicas 2: 0 records, if these inputs include every replica"))
+		estimate = append(estimate, model.Evidencef("with acks=all and min.insync.replicas=2, no records, provided that every replica is among the inputs"))
 	}
 	addRangeFinding(p, finding.UncleanElectionEstimate, finding.Loss, longest.B, longest.From, longest.To,
-		fmt.Sprintf("broker %s leads in epoch %d and lacks what other replicas wrote before it: up to %s records from offset %d on", leader.Broker.Name, leader.Log.LatestEpoch(), words.Comma(ends[0]-longest.From), longest.From), append(estimate, evidence...)...)
+		fmt.Sprintf("broker %s leads in epoch %d but lacks up to %s records from offset %d on, which other replicas have from earlier epochs", leader.Broker.Name, leader.Log.LatestEpoch(), words.Comma(ends[0]-longest.From), longest.From), append(estimate, evidence...)...)
 }

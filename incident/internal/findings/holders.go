@@ -49,8 +49,9 @@ func addHolders(p *model.Partition, c *model.Copy, f *finding.Finding) {
 		f.Evidence = append(f.Evidence, finding.Evidence{Claim: said})
 	}
 	if damage && heldNowhere && f.At.From >= 0 && f.At.To > f.At.From {
-		f.ByHand = "No replica among the inputs holds this intact, so none can repair it: save the records around it (kafsck dump --records), and look for replicas or backups that are not among the inputs. Do not restart a broker uncleanly before they are saved."
-		f.Next = f.ByHand + " kafsck repair plan says what can be cut out."
+		f.ByHand = "No replica among the inputs has these records intact, so they cannot be restored. " +
+			"Save the records around the damage (kafsck dump --records), and look for other replicas or backups. Do not restart a broker uncleanly before the records are saved."
+		f.Next = f.ByHand + " kafsck repair plan shows what can be removed."
 	}
 }
 
@@ -83,11 +84,11 @@ func (h *rangeHolders) describe(state string) string {
 	case len(h.intact) > 0:
 		return "intact on " + model.BrokerList(h.intact)
 	case len(h.forked) > 0:
-		return "no other replica among the inputs holds them; " + model.BrokerList(h.forked) + words.Plural(len(h.forked), " has", " have") + " other records at these offsets"
+		return "no other replica among the inputs has these records; " + model.BrokerList(h.forked) + words.Plural(len(h.forked), " has", " have") + " different records at these offsets"
 	case h.damaged == h.others && h.others > 0:
 		return fmt.Sprintf("%s on all %d replicas among the inputs, so no replica can repair it", state, h.others+1)
 	}
-	return "no other replica among the inputs holds them"
+	return "no other replica among the inputs has these records"
 }
 
 // describeHolders says who else has each range of a finding. Ranges with the same answer share a line.

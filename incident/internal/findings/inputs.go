@@ -94,7 +94,8 @@ func MissingPartitions(inc *model.Inputs) (out []logdir.PathError) {
 			}
 		}
 		if names := slices.DeleteFunc(uncoveredPartitions(inc, cl), func(name string) bool { return watermarks[name] > 0 }); len(names) > 0 {
-			out = append(out, logdir.PathError{Path: names[0], Err: fmt.Errorf("no replica of it is left among these inputs%s. Add the missing disk; if that is gone, so are the records, and a start creates the partition empty",
+			out = append(out, logdir.PathError{Path: names[0], Err: fmt.Errorf("no replica of this partition is among the inputs%s. Add the missing disk. "+
+				"If the disk is gone, the records are lost, and the broker creates an empty partition when it starts",
 				words.Prefixed("; likewise ", words.Some(names[1:], 3)))})
 		}
 		if len(watermarks) == 0 {
@@ -105,7 +106,8 @@ func MissingPartitions(inc *model.Inputs) (out []logdir.PathError) {
 		if len(names) > 1 {
 			more = "; likewise " + words.Some(names[1:], 3)
 		}
-		out = append(out, logdir.PathError{Path: names[0], Err: fmt.Errorf("no directory on any broker here, although it is still assigned and its high watermark is %d%s. It was removed, and a start creates it empty; or it was left out of the copy: then select what you copied with --topic", watermarks[names[0]], more)})
+		out = append(out, logdir.PathError{Path: names[0], Err: fmt.Errorf("no broker among the inputs has its directory, but it is still assigned and has high watermark %d%s. "+
+			"If the directory was removed, the broker creates an empty one when it starts. If you left it out of the copy, select the copied topics with --topic", watermarks[names[0]], more)})
 	}
 	return out
 }

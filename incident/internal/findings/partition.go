@@ -106,12 +106,12 @@ func checkDirectories(ctx context.Context, inc *model.Inputs, p *model.Partition
 			// Discovery has noted the copy; a renamed directory is a foreign-directory.
 		case c.Extra:
 			addFinding(p, finding.DuplicatePartitionDirs, finding.Damage, c.Broker.Name, c.Dir,
-				fmt.Sprintf("broker %s has a second live directory of %s; a broker does not start with both", c.Broker.Name, p.Name), "")
+				fmt.Sprintf("broker %s has two directories for %s and will not start with both", c.Broker.Name, p.Name), "")
 			addEvidence(p, describeCopy(live[c.Broker]), describeCopy(c))
 			adviseOnDuplicates(p, live[c.Broker], c, inc.Options.FilesOnly)
 		case c.State == replica.Future && live[c.Broker] != nil:
 			addFinding(p, finding.DuplicatePartitionDirs, finding.Note, c.Broker.Name, c.Dir,
-				fmt.Sprintf("broker %s is moving %s to another disk", c.Broker.Name, p.Name), "nothing: the broker keeps copying and swaps the directories when it is done")
+				fmt.Sprintf("broker %s is moving %s to another disk", c.Broker.Name, p.Name), "No action is needed. The broker finishes the move and then swaps the directories.")
 			addEvidence(p, describeCopy(live[c.Broker]), describeCopy(c))
 		case (inc.Options.Files || inc.Options.Compare) && isUnserved(ctx, inc, p, c):
 			p.Unserved = append(p.Unserved, model.UnservedDir{Topic: p.Topic, Partition: p.Number, TopicID: p.TopicID, Broker: c.Broker.Name, Dir: c.Dir, Records: recordsOf(inc, p, c)})
@@ -124,14 +124,14 @@ func checkDirectories(ctx context.Context, inc *model.Inputs, p *model.Partition
 	case deleted:
 	case p.Metadata.Owner != "":
 		addFinding(p, finding.TopicIDMismatch, finding.Damage, "", "",
-			fmt.Sprintf("in the metadata %s is the topic id of %s: partition.metadata was copied or edited", p.TopicID, p.Metadata.Owner), copiedIDNext)
+			fmt.Sprintf("the cluster metadata assigns topic id %s to %s, so partition.metadata was copied or edited", p.TopicID, p.Metadata.Owner), copiedIDNext)
 		p.Findings[len(p.Findings)-1].Kafka = copiedIDKafka
 		for _, c := range p.Copies {
 			addEvidence(p, model.Evidencef("broker %s: %s", c.Broker.Name, c.Dir))
 		}
 	case p.Metadata.Foreign && slices.ContainsFunc(p.Copies, func(c *model.Copy) bool { return c.State == replica.Live || c.State == replica.Future }):
 		addFinding(p, finding.TopicIDMismatch, finding.Warning, "", "",
-			fmt.Sprintf("the metadata lists %s with a topic id other than %s: these directories belong to another topic of the same name, and a broker sets them aside as -stray", p.Topic, p.TopicID), "")
+			fmt.Sprintf("in the cluster metadata, %s does not have topic id %s. These directories belong to another topic of the same name, and the broker will rename them to -stray", p.Topic, p.TopicID), "")
 		for _, c := range p.Copies {
 			addEvidence(p, model.Evidencef("broker %s: %s", c.Broker.Name, c.Dir))
 		}
@@ -144,8 +144,8 @@ func checkDirectories(ctx context.Context, inc *model.Inputs, p *model.Partition
 	switch {
 	case deleted || !p.Stale:
 	case p.Metadata.Topic == nil && p.TopicID != "" && quorum.KnowsAllTopics(inc, p.Cluster):
-		addFinding(p, finding.MetadataStale, finding.Warning, "", "", "no voter knows this topic, so the next start renames its directories to -stray",
-			"If the topic was not deleted, the quorum has lost metadata: copy every node before any start. kafsck export saves the records.")
+		addFinding(p, finding.MetadataStale, finding.Warning, "", "", "no controller in the quorum knows this topic, so the next start renames its directories to -stray",
+			"If the topic was not deleted, the quorum has lost metadata. Copy every node before you start any of them. kafsck export saves the records.")
 	default:
 		addFinding(p, finding.MetadataStale, severity, "", "",
 			fmt.Sprintf("%s (newest epoch in the logs: %d); the leader is a guess", compare.WhyStale(p), p.LatestEpoch()), "")
@@ -167,21 +167,22 @@ func checkLeftover(inc *model.Inputs, p *model.Partition, c, live *model.Copy) {
 	end := c.Log.LogEndOffset
 	if c.State == replica.Stray && live != nil && live.Readable() && end > live.Log.LogEndOffset && p.TopicID != "" && !inc.Options.FilesOnly {
 		addFinding(p, finding.LeftoverDirectory, finding.Loss, c.Broker.Name, c.Dir,
-			fmt.Sprintf("the -stray directory is of the same topic and reaches %d, the live one ends at %d: no broker serves the range between", end, live.Log.LogEndOffset),
-			fmt.Sprintf("Copy this directory, and save %s, which the live one lacks (kafsck dump --records), before anybody deletes it. No plan removes it.", words.Offsets(live.Log.LogEndOffset, end)))
+			fmt.Sprintf("the -stray directory has the same topic id and ends at offset %d, but the current directory ends at %d; no broker serves the offsets in between", end, live.Log.LogEndOffset),
+			fmt.Sprintf("Copy this directory before anyone deletes it, and save %s (kafsck dump --records), which the current directory lacks. kafsck never removes it.", words.Offsets(live.Log.LogEndOffset, end)))
 		addEvidence(p, describeCopy(live), describeCopy(c))
 		return
 	}
 	if c.State == replica.Delete && live != nil && live.Readable() && p.TopicID != "" && !inc.Options.FilesOnly && reachesFurthest(p, end) {
 		addFinding(p, finding.LeftoverDirectory, finding.Loss, c.Broker.Name, c.Dir,
-			fmt.Sprintf("the -delete directory is of the same topic and reaches %d, which no live copy among the inputs does: the next start deletes it", end), "Copy the directory away before the broker starts: kafsck dump --records shows what it holds beyond the live ones.")
+			fmt.Sprintf("the next start deletes this -delete directory, but it has the same topic id and ends at offset %d, beyond every current replica among the inputs", end), "Copy the directory before the broker starts. kafsck dump --records shows its records.")
 		addEvidence(p, describeCopy(live), describeCopy(c))
 		return
 	}
 	if live == nil && isAssigned(p, c) {
 		addFinding(p, finding.LeftoverDirectory, finding.Warning, c.Broker.Name, c.Dir,
-			fmt.Sprintf("in the cluster metadata the topic exists and broker %s has a replica of it, but its only directory there is a %s one", c.Broker.Name, c.State),
-			"It is all that this broker has of the partition: a start makes an empty directory and fetches everything again. If no other replica reaches as far (kafsck ls, kafsck diff), save what it holds first (kafsck dump --records).")
+			fmt.Sprintf("the cluster metadata assigns this partition to broker %s, but the broker has only a %s directory for it", c.Broker.Name, c.State),
+			"On start, the broker creates an empty directory and fetches everything again. "+
+				"If no other replica is as long (see kafsck ls and kafsck diff), save the records in this directory first (kafsck dump --records).")
 		addEvidence(p, describeCopy(c))
 		return
 	}
@@ -192,7 +193,7 @@ func checkLeftover(inc *model.Inputs, p *model.Partition, c, live *model.Copy) {
 	if m := p.Cluster.Metadata; c.State == replica.Stray && m != nil && m.SnapshotEnd > 0 && p.Metadata.Topic == nil && c.Log.Bytes > 0 {
 		what += ". The metadata do not reach back far enough to show whether its topic was deleted; if it was not, see kafsck explain " + string(finding.TopicsSetAside)
 	}
-	addFinding(p, finding.LeftoverDirectory, finding.Note, c.Broker.Name, c.Dir, fmt.Sprintf("a %s directory is left; a broker %s", c.State, what), "")
+	addFinding(p, finding.LeftoverDirectory, finding.Note, c.Broker.Name, c.Dir, fmt.Sprintf("a %s directory is left over; the broker %s", c.State, what), "")
 	addEvidence(p, describeCopy(c))
 }
 
@@ -216,13 +217,13 @@ func isAssigned(p *model.Partition, c *model.Copy) bool {
 // describeCopy says what a directory holds.
 func describeCopy(c *model.Copy) finding.Evidence {
 	if c == nil {
-		return model.Evidencef("no live directory")
+		return model.Evidencef("no current directory")
 	}
 	if !c.Readable() {
 		return finding.About(c.Dir, " could not be read")
 	}
 	l := c.Log
-	return finding.About(c.Dir, ": offsets from %d, log end %d, newest epoch %d, %s bytes", l.LogStartOffset, l.LogEndOffset, l.LatestEpoch(), words.Comma(l.Bytes))
+	return finding.About(c.Dir, ": log start offset %d, log end offset %d, latest epoch %d, %s bytes", l.LogStartOffset, l.LogEndOffset, l.LatestEpoch(), words.Comma(l.Bytes))
 }
 
 // addEvidence adds evidence to the finding that was added last.

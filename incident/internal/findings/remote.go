@@ -74,7 +74,7 @@ func cachedIndexFlaw(r interface {
 }, size, base int64, kind logdir.Kind) (string, error) {
 	entry := map[logdir.Kind]int64{logdir.KindIndex: segment.IndexEntrySize, logdir.KindTimeIndex: segment.TimeEntrySize, logdir.KindTxnIndex: segment.TxnEntrySize}[kind]
 	if size%entry != 0 {
-		return fmt.Sprintf("%s bytes is not a whole number of %d-byte entries", words.Comma(size), entry), nil
+		return fmt.Sprintf("the size, %s bytes, is not a multiple of the entry size, %d bytes", words.Comma(size), entry), nil
 	}
 	switch kind {
 	case logdir.KindIndex:
@@ -86,7 +86,7 @@ func cachedIndexFlaw(r interface {
 			case e.Relative < 0 || e.RawPosition < 0:
 				return fmt.Sprintf("entry %d has a negative offset or position", e.Number), nil
 			case e.Number > 0 && (e.Offset <= last.Offset || e.Position <= last.Position):
-				return fmt.Sprintf("entry %d (offset %d, position %d) does not ascend from the one before (offset %d, position %d)", e.Number, e.Offset, e.Position, last.Offset, last.Position), nil
+				return fmt.Sprintf("entry %d (offset %d, position %d) is not higher than the previous entry (offset %d, position %d)", e.Number, e.Offset, e.Position, last.Offset, last.Position), nil
 			}
 			last = e
 		}
@@ -99,7 +99,7 @@ func cachedIndexFlaw(r interface {
 			case e.Relative < 0:
 				return fmt.Sprintf("entry %d has a negative offset", e.Number), nil
 			case e.Number > 0 && (e.Timestamp < last.Timestamp || e.Offset < last.Offset):
-				return fmt.Sprintf("entry %d (timestamp %d, offset %d) does not ascend from the one before (timestamp %d, offset %d)", e.Number, e.Timestamp, e.Offset, last.Timestamp, last.Offset), nil
+				return fmt.Sprintf("entry %d (timestamp %d, offset %d) is lower than the previous entry (timestamp %d, offset %d)", e.Number, e.Timestamp, e.Offset, last.Timestamp, last.Offset), nil
 			}
 			last = e
 		}
@@ -111,7 +111,7 @@ func cachedIndexFlaw(r interface {
 			case t.Refused():
 				return fmt.Sprintf("entry %d has version %d, which Kafka refuses", t.Number, t.Version), nil
 			case t.LastOffset < base || t.FirstOffset > t.LastOffset:
-				return fmt.Sprintf("entry %d holds offsets %d to %d, the segment begins at %d", t.Number, t.FirstOffset, t.LastOffset, base), nil
+				return fmt.Sprintf("entry %d has offsets %d to %d, which is invalid for a segment that starts at %d", t.Number, t.FirstOffset, t.LastOffset, base), nil
 			}
 		}
 	}

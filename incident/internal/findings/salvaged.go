@@ -40,11 +40,12 @@ func markListedGap(f *finding.Finding, gaps []model.SalvageGap) {
 		}
 		unproven = unproven || gaps[i].Unproven
 	}
-	said := "as gaps.json says: intact in no copy"
+	said := "listed in gaps.json: no copy has these records intact"
 	if unproven {
-		said = "as gaps.json says: in no copy, or nothing proves that what a copy has there belongs here"
+		said = "listed in gaps.json: no copy has records that provably belong at these offsets"
 	}
 	f.Summary += ", " + said
 	f.Listed = true
-	f.Next = "Nothing that kafsck salvage was given has these records: gaps.json beside the directory says what each copy has there. Should another copy turn up, salvage again with it."
+	f.Next = "None of the inputs of kafsck salvage had these records. gaps.json, next to the directory, lists what each copy has at these offsets. " +
+		"If you find another copy, run salvage again with it."
 }

@@ -89,11 +89,11 @@ func firstOffset(p *logdir.Partition) int64 {
 func compareHistories(a, b *logdir.Partition) (fact, means string, err error) {
 	const unknown = "no record shows whether they are the same topic"
 	if a.Collected != nil || b.Collected != nil {
-		return "their batches were not compared", "only the directories, not a bundle, show whether they are the same topic", nil
+		return "their batches were not compared", "to see whether they are the same topic, run kafsck on the directories instead of a bundle", nil
 	}
 	from := max(firstOffset(a), firstOffset(b))
 	if from < 0 || firstOffset(a) < 0 || firstOffset(b) < 0 {
-		return "one of them holds no log", unknown, nil
+		return "one of them has no log", unknown, nil
 	}
 	nextA, stopA := iter.Pull2(soundBatches(a, from))
 	defer stopA()
@@ -111,16 +111,16 @@ func compareHistories(a, b *logdir.Partition) (fact, means string, err error) {
 		}
 		if !okA || !okB {
 			if first < 0 {
-				return "they hold no common offset", unknown, nil
+				return "they have no offsets in common", unknown, nil
 			}
-			return fmt.Sprintf("all %s records that both hold (%s) are the same, epochs included", words.Comma(records), words.Offsets(first, last)), oneTopic, nil
+			return fmt.Sprintf("all %s records at their common offsets (%s) are identical, including leader epochs", words.Comma(records), words.Offsets(first, last)), oneTopic, nil
 		}
 		if x != y {
 			at := min(x.from, y.from)
 			if first < 0 {
-				return fmt.Sprintf("they differ starting at their first common offset, %d", max(at, from)), "no common prefix, so the topic was created again", nil
+				return fmt.Sprintf("they already differ at their first common offset, %d", max(at, from)), "the topic was deleted and created again", nil
 			}
-			return fmt.Sprintf("the first %s records (%s) are the same, epochs included, and they differ from offset %d on", words.Comma(records), words.Offsets(first, last), at), "one topic whose logs diverge there", nil
+			return fmt.Sprintf("the first %s records (%s) are identical, including leader epochs, and the logs differ from offset %d on", words.Comma(records), words.Offsets(first, last), at), "the same topic, with logs that diverge at that offset", nil
 		}
 		if first < 0 {
 			first = x.from
@@ -128,7 +128,7 @@ func compareHistories(a, b *logdir.Partition) (fact, means string, err error) {
 		last = x.next
 		records += x.records
 	}
-	return fmt.Sprintf("the first %s records that both hold (%s) are the same, epochs included; the rest was not compared", words.Comma(records), words.Offsets(first, last)), "most likely one and the same topic", nil
+	return fmt.Sprintf("the first %s common records (%s) are identical, including leader epochs; the rest was not compared", words.Comma(records), words.Offsets(first, last)), "most likely the same topic", nil
 }
 
 // OneTopic reports whether two directories of one partition name, under different topic ids, are one
@@ -139,7 +139,7 @@ func OneTopic(a, b *logdir.Partition) (bool, error) {
 }
 
 // oneTopic is the conclusion for logs that agree wherever they overlap.
-const oneTopic = "one and the same topic"
+const oneTopic = "the same topic"
 
 // sameTopic compares a live directory with one of the same name under another topic id, nil where
 // there is none.
@@ -212,7 +212,7 @@ func adviseOnDuplicates(p *model.Partition, a, b *model.Copy, filesOnly bool) {
 		return
 	}
 	if filesOnly {
-		f.Evidence = append(f.Evidence, model.Evidencef("which one is ahead: not compared at --level files"))
+		f.Evidence = append(f.Evidence, model.Evidencef("--level files does not check which directory is further ahead"))
 		return
 	}
 	text, _, err := compareHistories(a.Log.Partition, b.Log.Partition)
@@ -227,18 +227,18 @@ func adviseOnDuplicates(p *model.Partition, a, b *model.Copy, filesOnly bool) {
 		if eb > ea {
 			keep, other = b, a
 		}
-		why = fmt.Sprintf("its newest epoch is %d, the other one's %d", keep.Log.LatestEpoch(), other.Log.LatestEpoch())
+		why = fmt.Sprintf("its latest epoch is %d, while the other directory's is %d", keep.Log.LatestEpoch(), other.Log.LatestEpoch())
 	case a.Log.LogEndOffset != b.Log.LogEndOffset:
 		if b.Log.LogEndOffset > a.Log.LogEndOffset {
 			keep, other = b, a
 		}
-		why = fmt.Sprintf("both have epoch %d, and it ends at %d, the other one at %d", ea, keep.Log.LogEndOffset, other.Log.LogEndOffset)
+		why = fmt.Sprintf("both have epoch %d, and it ends at offset %d while the other directory ends at %d", ea, keep.Log.LogEndOffset, other.Log.LogEndOffset)
 	default:
 		f.Next = fmt.Sprintf("Both have the same epoch and end offset: keep either %s or %s, and move the other out of the log directory.", a.Dir, b.Dir)
 		return
 	}
 	f.Next = fmt.Sprintf("Keep %s: %s. Move %s out of the log directory, and do not delete it before the broker runs.", keep.Dir, why, other.Dir)
 	if other.Log.LogEndOffset > keep.Log.LogEndOffset {
-		f.Next += fmt.Sprintf(" It is the longer one (%d): kafsck loss shows its extra records.", other.Log.LogEndOffset)
+		f.Next += fmt.Sprintf(" The directory to move has the longer log (it ends at %d). kafsck loss shows its extra records.", other.Log.LogEndOffset)
 	}
 }

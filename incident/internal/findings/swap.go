@@ -90,19 +90,19 @@ func swapIncomplete(c *model.Copy, s check.Subject, left leftBySwap) finding.Fin
 	if len(left.swaps) > 0 {
 		what = "its files were being renamed from .cleaned to .swap"
 	}
-	f := swapFinding(s, finding.Note, left.cleaned[0], fmt.Sprintf("a replacement of segments was interrupted while %s: the next start drops it, and the originals stay", what))
+	f := swapFinding(s, finding.Note, left.cleaned[0], fmt.Sprintf("a segment replacement was interrupted while %s; the next start discards the new files and keeps the originals", what))
 	f.At.From = lowest
 	f.Count = len(gone)
 	f.Evidence = append(f.Evidence, model.Evidencef("the next start deletes %s", fileNames(gone)))
-	f.Next = "Nothing: no record exists only in these files. kafsck predict start shows every deletion."
+	f.Next = "No action is needed, because no record exists only in these files. kafsck predict start lists what the start deletes."
 	return f
 }
 
 // swapComplete follows passes 2 and 3 of LogLoader, and compares the result with the original segments.
 func swapComplete(ctx context.Context, inc *model.Inputs, p *model.Partition, c *model.Copy, s check.Subject, left leftBySwap) []finding.Finding {
-	severity, why := finding.Note, "a kill partway through leaves this"
+	severity, why := finding.Note, "this is normal if the broker was killed during the replacement"
 	if c.Log.Partition.LogDir.CleanShutdown {
-		severity, why = finding.Warning, "a broker that stops cleanly leaves no such files: they were renamed or copied by somebody else"
+		severity, why = finding.Warning, "a clean shutdown leaves no such files, so someone else renamed or copied them"
 	}
 	version, _ := p.Cluster.ReleaseFor(broker.Latest, false)
 	loaded, err := model.LoadCopy(ctx, c.Log.Partition, version)
@@ -136,14 +136,14 @@ func swapComplete(ctx context.Context, inc *model.Inputs, p *model.Partition, c 
 	case len(left.deleted) == 0:
 		state = "no original is left"
 	}
-	f := swapFinding(s, severity, left.swaps[0], fmt.Sprintf("a replacement of segments was interrupted with its .swap files complete by their names; %s, and the next start puts the .swap files in their place", state))
+	f := swapFinding(s, severity, left.swaps[0], fmt.Sprintf("a segment replacement was interrupted after its files were renamed to .swap; %s, and the next start installs the .swap files", state))
 	f.At.From = left.swaps[0].BaseOffset
 	f.Count = len(left.swaps)
 	f.Evidence = append(f.Evidence, model.Evidencef("the next start renames %s to their final names", fileNames(left.swaps)))
 	if len(originals) > 0 {
 		beside := ""
 		if others > 0 {
-			beside = fmt.Sprintf(", and %s beside them", words.Count(others, "file", "files"))
+			beside = fmt.Sprintf(", and %s that belong to them", words.Count(others, "file", "files"))
 		}
 		f.Evidence = append(f.Evidence, model.Evidencef("it deletes %s%s", named(originals), beside))
 	} else if others > 0 {
@@ -179,8 +179,8 @@ func swapCovers(p *model.Partition, c *model.Copy, f *finding.Finding) {
 				where = a.File
 			}
 			f.Severity = finding.Loss
-			f.Summary = "a replacement of segments was interrupted, and its .swap file is cut short or damaged: the next start still replaces the original with it"
-			f.Evidence = append(f.Evidence, finding.About(where.Path, ", position %d: %s; when that segment is recovered, Kafka cuts the log there and drops every later segment", a.Position, strings.ReplaceAll(string(a.Kind), "-", " ")))
+			f.Summary = "a segment replacement was interrupted, and its .swap file is truncated or damaged; the next start replaces the original with it anyway"
+			f.Evidence = append(f.Evidence, finding.About(where.Path, ", position %d: %s; if Kafka recovers this segment, it truncates the log here and deletes all later segments", a.Position, strings.ReplaceAll(string(a.Kind), "-", " ")))
 			break
 		}
 	}
@@ -216,9 +216,9 @@ func swapCovers(p *model.Partition, c *model.Copy, f *finding.Finding) {
 	}
 	if f.Severity != finding.Loss {
 		f.Severity = finding.Loss
-		f.Summary = "a replacement of segments was interrupted, and its .swap files do not hold all that they replace: the next start still deletes the originals"
+		f.Summary = "a segment replacement was interrupted, and its .swap files lack records of the originals; the next start deletes the originals anyway"
 	}
-	f.Evidence = append(f.Evidence, model.Evidencef("only the originals hold %s%s: the newest record of its key, or one that no later record replaces", strings.Join(lost, ", "), more))
+	f.Evidence = append(f.Evidence, model.Evidencef("only the originals have %s%s, and no later record supersedes these records", strings.Join(lost, ", "), more))
 }
 
 // swapReplaces reports whether a .deleted file lies in the place of a swap.
@@ -243,11 +243,11 @@ func swapDone(c *model.Copy, s check.Subject, left leftBySwap) []finding.Finding
 	if len(inside) == 0 {
 		return nil
 	}
-	f := swapFinding(s, finding.Note, inside[0], fmt.Sprintf("a replacement of segments is finished; %s of what it replaced wait to be deleted", words.Count(len(inside), ".log.deleted file", ".log.deleted files")))
+	f := swapFinding(s, finding.Note, inside[0], fmt.Sprintf("a segment replacement has finished; the broker has yet to delete %s", words.Count(len(inside), ".log.deleted file", ".log.deleted files")))
 	f.At.From = inside[0].BaseOffset
 	f.Count = len(inside)
 	f.Evidence = append(f.Evidence, model.Evidencef("the next start deletes %s", fileNames(inside)))
-	f.Next = "Nothing. Copy them before the broker is started if a record that was cleaned is still wanted."
+	f.Next = "No action is needed. If you want a record that compaction removed, copy these files before the broker starts."
 	return []finding.Finding{f}
 }
 

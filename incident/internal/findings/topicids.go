@@ -14,8 +14,9 @@ import (
 
 const (
 	// UnifiedLog.assignTopicId.
-	copiedIDKafka = "Uses the directory name. When the partition is to lead or follow under the topic's own id, the log with a different id refuses (InconsistentTopicIdException)."
-	copiedIDNext  = "Find out which topic the records belong to (kafsck dump --records). In the copy that will be started give the other directory the id of its own topic: a replica of the same name on another broker has it."
+	copiedIDKafka = "Loads the log by its directory name. A log with the wrong topic id then cannot become leader or follower (InconsistentTopicIdException)."
+	copiedIDNext  = "Find out which topic the records belong to (kafsck dump --records). Then correct the wrong topic id in the copy that you will start. " +
+		"Another broker's replica of the same partition has the right id."
 )
 
 // maxNames bounds the directories that one finding names.

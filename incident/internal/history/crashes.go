@@ -53,12 +53,12 @@ func (u *UncleanElection) afterCrash(x *model.Partition, c *model.Crash) {
 	}
 	switch {
 	case graded(commitment.Yes):
-		u.Lost, u.Why = LostYes, fmt.Sprintf("broker %d had crashed, and its log lacks records that had been committed", c.Leader)
+		u.Lost, u.Why = LostYes, fmt.Sprintf("broker %d had crashed, and its log lacks committed records", c.Leader)
 	case graded(commitment.Unknown):
 		u.Lost, u.Why = LostMaybe, fmt.Sprintf("broker %d had crashed, and its log lacks records that may have been committed", c.Leader)
 	case c.Open():
-		u.Lost, u.Why = LostUnknown, "all in-sync replicas had crashed, so records that they had not flushed may be gone without a trace"
+		u.Lost, u.Why = LostUnknown, "all in-sync replicas had crashed, so unflushed records may be lost without leaving any evidence"
 	case u.SameLeader:
-		u.Lost, u.Why = LostNothing, fmt.Sprintf("broker %d had led before, and the evidence shows no loss from its crash", c.Leader)
+		u.Lost, u.Why = LostNothing, fmt.Sprintf("broker %d was also the previous leader, and nothing shows that its crash lost records", c.Leader)
 	}
 }

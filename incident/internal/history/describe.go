@@ -18,14 +18,14 @@ func Happened(prev, c *kraft.Change, u *UncleanElection) string {
 	case c.FromSnapshot && prev == nil:
 		say("the oldest known state, from a snapshot")
 	case c.FromSnapshot:
-		say("what a snapshot has after a gap")
+		say("state from a snapshot, after a gap in the metadata log")
 	case prev == nil && c.Uncertain:
-		say("the first record after a gap")
+		say("the first record after a gap in the metadata log")
 	case prev == nil:
 		say("created")
 	}
 	if c.Uncertain && prev != nil {
-		say("after a gap, so the epoch may be wrong")
+		say("follows a gap in the metadata log, so the epoch may be wrong")
 	}
 	if !c.FromSnapshot {
 		phrases = append(phrases, describeLeadership(prev, c, u)...)
@@ -51,7 +51,7 @@ func Happened(prev, c *kraft.Change, u *UncleanElection) string {
 		case !slices.Equal(prev.Directories, c.Directories):
 			say("log directories assigned")
 		default:
-			say("nothing but the partition epoch")
+			say("only the partition epoch changed")
 		}
 	}
 	return strings.Join(phrases, "; ")
@@ -63,17 +63,17 @@ func describeLeadership(prev, c *kraft.Change, u *UncleanElection) []string {
 	case !c.LeaderWritten && u == nil:
 		return nil
 	case c.Leader < 0 && prev != nil && prev.Leader >= 0:
-		return []string{fmt.Sprintf("nobody leads: broker %d is gone", prev.Leader)}
+		return []string{fmt.Sprintf("no leader: broker %d is gone", prev.Leader)}
 	case c.Leader < 0:
-		return []string{"nobody leads"}
+		return []string{"no leader"}
 	case u != nil && u.Before == nil:
-		return []string{fmt.Sprintf("broker %d elected UNCLEANLY, by its recovery state", c.Leader)}
+		return []string{fmt.Sprintf("broker %d elected UNCLEANLY (its leader recovery state shows this)", c.Leader)}
 	case u != nil:
 		last := ""
 		if u.SameLeader {
-			last = ", the same that led last"
+			last = " (also the previous leader)"
 		}
-		return []string{fmt.Sprintf("broker %d elected UNCLEANLY%s: not in the ISR, not in the ELR", c.Leader, last)}
+		return []string{fmt.Sprintf("broker %d%s elected UNCLEANLY, from outside the ISR and ELR", c.Leader, last)}
 	case prev == nil:
 		return []string{fmt.Sprintf("broker %d leads", c.Leader)}
 	case prev.Leader == c.Leader:
@@ -140,7 +140,7 @@ func describeReassignment(prev, c *kraft.Change) []string {
 	case busy && !was:
 		phrases = append(phrases, fmt.Sprintf("reassignment begins: replicas %v, adding %v, removing %v", c.Replicas, c.Adding, c.Removing))
 	case was && !busy:
-		phrases = append(phrases, fmt.Sprintf("reassignment over: replicas %v", c.Replicas))
+		phrases = append(phrases, fmt.Sprintf("reassignment finished: replicas %v", c.Replicas))
 	case moved:
 		phrases = append(phrases, fmt.Sprintf("replicas are now %v", c.Replicas))
 	}
@@ -176,7 +176,7 @@ func (e *MetadataEvent) Says() string {
 	case FeatureSet:
 		phrases = "feature " + e.Name + " " + value()
 	case ControllerElected:
-		phrases = fmt.Sprintf("controller %d becomes the active one", e.Broker)
+		phrases = fmt.Sprintf("controller %d becomes the active controller", e.Broker)
 	case BrokerRegistered:
 		phrases = fmt.Sprintf("broker %d registered: its process started", e.Broker)
 		if e.FromSnapshot {
@@ -191,12 +191,12 @@ func (e *MetadataEvent) Says() string {
 	case BrokerShutdownBegins:
 		phrases = fmt.Sprintf("broker %d begins a controlled shutdown", e.Broker)
 	case BrokerDirsChanged:
-		phrases = fmt.Sprintf("broker %d reports other log directories", e.Broker)
+		phrases = fmt.Sprintf("broker %d reports a change of log directories", e.Broker)
 	case MetadataGap:
 		phrases = "no copy has " + e.Numbering.Positions(e.Offset, e.To)
 	}
 	if e.FromSnapshot {
-		phrases += " (from a snapshot: so at this time or before)"
+		phrases += " (from a snapshot, so it happened at or before this time)"
 	}
 	return phrases
 }

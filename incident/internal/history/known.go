@@ -25,7 +25,7 @@ func (p *PartitionHistory) joinKnown(x *model.Partition) {
 		case at >= 0:
 			u.Lost, u.Why = LostKnown, x.Known.Losses[at].File+" lists the loss as "+string(x.Known.Losses[at].State)
 		case slices.ContainsFunc(x.Crashes, func(c model.Crash) bool { return c.SettledBy == model.SettledByKnown && c.LeaderEpoch == epoch }):
-			u.Lost, u.Why = LostKnown, "--known lists the crash that left the loss undetermined"
+			u.Lost, u.Why = LostKnown, "this crash is listed in a --known file"
 		case u.Lost == LostUnknown && !x.Ruling.Judged:
 			continue
 		case u.Lost != LostNothing:

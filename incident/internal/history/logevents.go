@@ -77,7 +77,7 @@ type write struct {
 func (t *Timeline) writesOf(p *model.Partition, c *model.Copy) ([]TimelineEvent, error) {
 	ranges := c.Log.Lineage
 	if n := len(ranges); n > maxTimelineEpochs {
-		t.note("%s on broker %s has %d epochs; the newest %d have rows", p.Name, c.Broker.Name, n, maxTimelineEpochs)
+		t.note("%s on broker %s has %d epochs; only the newest %d are shown", p.Name, c.Broker.Name, n, maxTimelineEpochs)
 		ranges = ranges[n-maxTimelineEpochs:]
 	}
 	var out []TimelineEvent
@@ -136,13 +136,13 @@ func (t *Timeline) holes(p *model.Partition, c *model.Copy) error {
 			continue
 		}
 		if n++; n > maxTimelineGaps {
-			t.note("%s on broker %s has more than %d gaps; the first have rows", p.Name, c.Broker.Name, maxTimelineGaps)
+			t.note("%s on broker %s has more than %d gaps; only the first ones are shown", p.Name, c.Broker.Name, maxTimelineGaps)
 			break
 		}
 		e := event(p.Cluster, TimeGap)
 		e.Partition, e.TopicID, e.From, e.To, e.rank = p.Name, p.TopicID, a.From, a.To, rankBatch
 		e.Brokers, e.Source = []model.BrokerRef{c.Broker}, c.Dir
-		e.Says = fmt.Sprintf("offsets %s are missing on broker %s; the time is that of the next batch", words.Span(a.From, a.To), c.Broker.Name)
+		e.Says = fmt.Sprintf("offsets %s are missing on broker %s (shown at the time of the next batch)", words.Span(a.From, a.To), c.Broker.Name)
 		for b, err := range c.Content().Blocks(a.To, a.To+1) {
 			if err != nil {
 				return err
@@ -174,7 +174,7 @@ func (t *Timeline) files(p *model.Partition, c *model.Copy) {
 	on := " on broker " + c.Broker.Name
 	switch c.State {
 	case replica.Deleted, replica.Replaced:
-		row(TimeSetAside, first, fmt.Sprintf("%s%s was set aside by a truncation, by retention or by the cleaner; a renaming leaves this time alone: it is that of the last write", path.Base(first.Path), on))
+		row(TimeSetAside, first, fmt.Sprintf("%s%s was last written at this time; truncation, retention or the log cleaner later marked it for deletion", path.Base(first.Path), on))
 		return
 	case replica.Live:
 	default:
@@ -221,7 +221,7 @@ func (t *Timeline) traces(p *model.Partition) {
 				where = "offsets " + words.Span(*l.From, *l.To)
 			}
 		}
-		e.Says = fmt.Sprintf("records are gone and in no copy: %s (committed: %s)", where, l.Committed)
+		e.Says = fmt.Sprintf("records are lost from every copy: %s (committed: %s)", where, l.Committed)
 		if len(l.Evidence) > 0 {
 			e.Says += ": " + l.Evidence[0].Claim
 			e.Source = l.Evidence[0].Source

@@ -208,7 +208,7 @@ func (p *PartitionHistory) findUnclean(h *History) {
 		}
 		u.Why = "no copy of the partition is among the inputs"
 		if u.SameLeader {
-			u.Lost, u.Why = LostNothing, fmt.Sprintf("broker %d had led before, and its own log continues; if its machine crashed, unflushed records may still be lost without a trace", c.Leader)
+			u.Lost, u.Why = LostNothing, fmt.Sprintf("broker %d was also the previous leader and kept its log; if its machine crashed, unflushed records may be lost without any evidence", c.Leader)
 		} else if p.Topic.RemovedAt >= 0 {
 			u.Why = "the topic was deleted later"
 		}
@@ -240,13 +240,13 @@ func (p *PartitionHistory) joinOne(u *UncleanElection, x *model.Partition) {
 		tell(LostUnknown, "%s", x.Ruling.Reason)
 		return
 	case x.Ruling.Leader == nil:
-		tell(LostUnknown, "nobody leads now: what is lost depends on who is elected")
+		tell(LostUnknown, "the partition has no leader now, so the loss depends on which replica is elected")
 		return
 	case x.Stale:
 		last := p.Last()
 		switch {
 		case last.Uncertain:
-			tell(LostUnknown, "metadata are missing or damaged before their last record about this partition")
+			tell(LostUnknown, "part of the metadata log is missing or damaged before the last change to this partition")
 		default:
 			tell(LostUnknown, "the metadata are older than the logs")
 		}
@@ -263,23 +263,23 @@ func (p *PartitionHistory) joinOne(u *UncleanElection, x *model.Partition) {
 	}
 	switch {
 	case graded(commitment.Yes):
-		tell(LostYes, "records that had been committed are not in the log of the leader")
+		tell(LostYes, "committed records are missing from the leader's log")
 	case graded(commitment.Unknown) && u.onlyTraces() && len(model.AbsentHolders(x, c)) > 0:
-		tell(LostUnknown, "no copy here holds what the election may have thrown away; %s, which led before or was in the ISR, may hold it and is not among the inputs: copy that disk", model.BrokerList(model.AbsentHolders(x, c)))
+		tell(LostUnknown, "no copy among the inputs shows a loss, but %s (a former leader or ISR member) may have records that the election discarded; copy that disk too", model.BrokerList(model.AbsentHolders(x, c)))
 		u.AskFor = model.AbsentHolders(x, c)
 	case graded(commitment.Unknown):
-		tell(LostMaybe, "nothing proves that the lost records had been committed, nor that they had not")
+		tell(LostMaybe, "it is unknown whether the lost records were committed")
 	case graded(commitment.No):
-		tell(LostNothing, "records were thrown away that had never been committed")
+		tell(LostNothing, "the discarded records were never committed")
 	case c.PrevLeader < 0:
-		tell(LostUnknown, "the metadata do not reach back to who had led before")
+		tell(LostUnknown, "the metadata do not go back far enough to show the previous leader")
 	case c.Uncertain:
-		tell(LostUnknown, "metadata are missing or damaged before this record")
+		tell(LostUnknown, "part of the metadata log is missing or damaged before this election")
 	case len(model.AbsentHolders(x, c)) > 0:
-		tell(LostUnknown, "no copy here holds anything that the log of the leader lacks for it, but %s, which led before or was in the ISR, is not among the inputs: copy that disk", model.BrokerList(model.AbsentHolders(x, c)))
+		tell(LostUnknown, "no copy among the inputs has records that this election lost, but %s (a former leader or ISR member) is not among the inputs; copy that disk too", model.BrokerList(model.AbsentHolders(x, c)))
 		u.AskFor = model.AbsentHolders(x, c)
 	default:
-		tell(LostNothing, "no copy and no other evidence shows records that this election lost")
+		tell(LostNothing, "nothing shows that this election lost records")
 	}
 }
 

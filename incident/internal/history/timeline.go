@@ -225,7 +225,7 @@ func (t *Timeline) ServerLogs(ctx context.Context) {
 			}
 			e.Says = string(l.Kind) + ": " + l.Text
 			if at := t.replayed(cl, partition, topicID, l); at >= 0 {
-				e.MetadataOffset, e.Says = at, fmt.Sprintf("no new election: controller %d applies that of %s: %s", l.Broker, cl.Numbering().Position(at), l.Text)
+				e.MetadataOffset, e.Says = at, fmt.Sprintf("controller %d replays the election at %s (not a new election): %s", l.Broker, cl.Numbering().Position(at), l.Text)
 			}
 			t.at(&e, l.TimeMs, BrokerClock, l.Broker)
 			byFile[l.File] = append(byFile[l.File], e)

@@ -21,9 +21,9 @@ func Foreign(list *knownfile.List, clusters []*model.Cluster) (out []logdir.Path
 		if slices.ContainsFunc(clusters, func(cl *model.Cluster) bool { return mayBeOf(&f, cl) }) {
 			continue
 		}
-		err := errors.New("--known: not used, because none of its topic ids belongs to this cluster")
+		err := errors.New("this --known file was ignored, because none of its topic ids belongs to this cluster")
 		if len(f.ClusterIDs) > 0 {
-			err = fmt.Errorf("--known: not used, because it is of cluster %s and these inputs are not", words.List(slices.Sorted(maps.Keys(f.ClusterIDs))))
+			err = fmt.Errorf("this --known file was ignored, because it is for another cluster, %s", words.List(slices.Sorted(maps.Keys(f.ClusterIDs))))
 		}
 		out = append(out, logdir.PathError{Path: f.Name, Err: err})
 	}

@@ -76,7 +76,7 @@ func (j *Finder) ackedWithoutRecord(start int64) ([]model.Loss, error) {
 		var proof []commitment.Evidence
 		if a.All {
 			grade, acked = commitment.Yes, commitment.AckedAll
-			proof = []commitment.Evidence{{Kind: commitment.AcksKind, Says: commitment.Yes, Source: log.Name, Claim: "an acks=all producer was told ok for these records; no copy has them"}}
+			proof = []commitment.Evidence{{Kind: commitment.AcksKind, Says: commitment.Yes, Source: log.Name, Claim: "these records were acknowledged to an acks=all producer, but no copy has them"}}
 		}
 		if n := len(out); n > 0 && *out[n-1].To == a.Offset && out[n-1].Acknowledged == acked {
 			out[n-1].To = new(a.Offset + 1)
@@ -101,7 +101,7 @@ func (j *Finder) beforeRestart(acks []commitment.Ack, lastHeld int) []commitment
 	log := cmp.Or(j.p.Ruling.LeaderCopy, j.p.ReadableLive()[0])
 	return slices.DeleteFunc(slices.Clone(acks), func(a commitment.Ack) bool {
 		if a.Order >= restart {
-			compare.AddUndetermined(j.p, log, a.Offset, a.Offset+1, "they were acknowledged after a restart that is later than these copies")
+			compare.AddUndetermined(j.p, log, a.Offset, a.Offset+1, "they were acknowledged after a restart that happened after these copies were taken")
 		}
 		return a.Order >= restart
 	})

@@ -36,7 +36,7 @@ func (j *Finder) PlacedCommits() []placed {
 	reach := highestOffsetSeen(j.p)
 	groups := j.topics.Groups(j.ctx)
 	if slices.ContainsFunc(j.p.Changes, func(c kraft.Change) bool { return c.Unclean }) && topics.LacksEvidence(groups, j.p) {
-		j.notChecked("__consumer_offsets has too many commits without a leader epoch to keep them all")
+		j.notChecked("__consumer_offsets has too many commits without a leader epoch to keep in memory")
 	}
 	commits := groups.CommitsOf(j.p)
 	j.placed = make([]placed, 0, len(commits))
@@ -45,7 +45,7 @@ func (j *Finder) PlacedCommits() []placed {
 			continue
 		}
 		if c.Offset-reach > max(reach, farBeyond) {
-			j.ignored.addCommit(&c, fmt.Sprintf("nothing else here reaches beyond %d, and any client may commit any offset: it proves nothing", reach))
+			j.ignored.addCommit(&c, fmt.Sprintf("ignored, because nothing else shows that the log went past offset %d, and a client can commit any offset", reach))
 			continue
 		}
 		switch {
@@ -128,7 +128,7 @@ func readTraces(p *model.Partition, c *placed, s replica.Span) []model.Loss {
 	if s.From < reach {
 		out = append(out, trace(new(s.From), new(reach), commitment.Yes, model.CauseUnknown, proof))
 	}
-	proof.Says, proof.Claim = commitment.Unknown, mark.Told()+fmt.Sprintf("; nothing else here reaches beyond %d, and any client may commit any offset: no proof that these were records", reach)
+	proof.Says, proof.Claim = commitment.Unknown, mark.Told()+fmt.Sprintf("; this is no proof, because nothing else shows that the log went past offset %d, and a client can commit any offset", reach)
 	return append(out, trace(new(reach), new(s.To), commitment.Unknown, model.CauseUnknown, proof))
 }
 
@@ -214,7 +214,7 @@ func (j *Finder) readAfterFork(leader *model.Copy, c *placed) []model.Loss {
 // is not. If that log was copied before the commit, it may have the record by now.
 func (j *Finder) readInUnknownEpoch(leader *model.Copy, c *placed) []model.Loss {
 	if copied := copyTime(leader); copied >= 0 && c.CommitMs >= 0 && !copiedAfter(leader, c.CommitMs) {
-		j.ignored.addCommit(&c.Commit, fmt.Sprintf("in leader epoch %d, which no log and no metadata here know: these are older than the commit, and what happened between is not known", c.Epoch))
+		j.ignored.addCommit(&c.Commit, fmt.Sprintf("its leader epoch %d is newer than all logs and metadata among the inputs, so the commit was made after they were copied", c.Epoch))
 		return nil
 	}
 	s := replica.Span{From: max(min(leader.Log.LogEndOffset, c.Offset-1), leader.Log.LogStartOffset), To: c.Offset}
@@ -223,7 +223,7 @@ func (j *Finder) readInUnknownEpoch(leader *model.Copy, c *placed) []model.Loss 
 	}
 	mark := c.mark()
 	proof := commitment.Evidence{Kind: commitment.GroupCommitKind, Says: commitment.Unknown, Source: mark.Source,
-		Claim: mark.Told() + "; no log and no metadata here know that epoch: they are older than the commit, or lost what it led to"}
+		Claim: mark.Told() + "; no log or metadata among the inputs has that epoch, so they are older than the commit or have lost that epoch"}
 	l := trace(new(s.From), new(s.To), commitment.Unknown, model.CauseUnknown, proof)
 	l.Epochs = []int32{c.Epoch}
 	return []model.Loss{l}

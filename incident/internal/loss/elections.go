@@ -99,7 +99,7 @@ func uncleanElectionTrace(p *model.Partition, leader *model.Copy, changes []kraf
 		}
 	}
 	l := trace(from, nil, commitment.Unknown, model.CauseUnclean, commitment.Evidence{Kind: commitment.UncleanElectionKind, Says: commitment.Unknown, Source: metadataSource(p, c.Offset),
-		Claim: fmt.Sprintf("broker %d was elected uncleanly for epoch %d after broker %d had led; records may have existed; how many is not recorded", c.Leader, c.LeaderEpoch, loser)})
+		Claim: fmt.Sprintf("broker %d was elected uncleanly for epoch %d, replacing broker %d; it is unknown whether this lost any records", c.Leader, c.LeaderEpoch, loser)})
 	l.Epochs, l.Election = epochs, electionOf(p, c)
 	return l, true
 }

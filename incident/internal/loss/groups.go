@@ -67,7 +67,7 @@ func (j *Finder) addReaders(losses []model.Loss, leader *model.Copy) {
 			if c, ok := now[group]; ok && c.Rules {
 				m := readers.Meet(&c)
 				if m.Kind == topics.InLog && c.LeaderEpoch > newestKnownEpoch(j.p) {
-					m.Kind, m.Why = topics.MeetingUnknown, fmt.Sprintf("its position carries leader epoch %d, which no log and no metadata here know", c.LeaderEpoch)
+					m.Kind, m.Why = topics.MeetingUnknown, fmt.Sprintf("its committed offset has leader epoch %d, which is not in any log or metadata among the inputs", c.LeaderEpoch)
 				}
 				setOutcome(&g, l, &c, m)
 			}
@@ -92,9 +92,9 @@ func (j *Finder) unplacedIn(l *model.Loss) string {
 	case len(groups) == 0:
 		return ""
 	case len(groups) == 1:
-		return fmt.Sprintf("group %s committed an offset after the first of them without a leader epoch, and by its time it may have read these records or others", strconv.Quote(groups[0]))
+		return fmt.Sprintf("it is unknown whether group %s read the lost records: it committed a later offset, but without a leader epoch", strconv.Quote(groups[0]))
 	}
-	return fmt.Sprintf("%d groups committed offsets after the first of them without a leader epoch, and by the times they may have read these records or others", len(groups))
+	return fmt.Sprintf("it is unknown whether %d groups read the lost records: they committed later offsets, but without a leader epoch", len(groups))
 }
 
 // OnHistoryOf reports whether epoch e belongs to the fork of a loss: it is one of its epochs, or a later
@@ -161,7 +161,7 @@ func (j *Finder) groupsUnknown() string {
 	case len(g.Errors) > 0:
 		return fmt.Sprintf("a copy of __consumer_offsets could not be read: %v", g.Errors[0])
 	case skipped > 0:
-		return fmt.Sprintf("%s batches or stretches of __consumer_offsets are damaged", words.Comma(skipped))
+		return fmt.Sprintf("%s batches or byte ranges of __consumer_offsets are damaged", words.Comma(skipped))
 	case len(g.Undecoded) > 0:
 		return fmt.Sprintf("%s records of __consumer_offsets could not be decoded: %s", words.Comma(g.Undecoded[0].Count), g.Undecoded[0].Reason)
 	}

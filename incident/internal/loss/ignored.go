@@ -107,10 +107,10 @@ func (n *IgnoredEvidence) Notes() []logdir.Note {
 			what = "truncation"
 		}
 		if f.FirstMs >= 0 {
-			when = ", from " + time.UnixMilli(f.FirstMs).UTC().Format("2006-01-02 15:04:05.000Z") + " on by its own clock"
+			when = ", from " + time.UnixMilli(f.FirstMs).UTC().Format("2006-01-02 15:04:05.000Z") + " on, by the broker's clock"
 		}
 		out = append(out, logdir.Note{Kind: logdir.NoteServerLog, Paths: []string{name},
-			Text: fmt.Sprintf("server log %q tells of %d %s after these directories were copied%s: what was cut off then is not counted here", name, f.Count, what, when)})
+			Text: fmt.Sprintf("server log %q reports %d %s after these directories were copied%s; records removed then are not counted", name, f.Count, what, when)})
 	}
 	keys := slices.SortedFunc(maps.Keys(n.commits), func(a, b ignoredCommitKey) int {
 		return cmp.Or(cmp.Compare(a.Partition, b.Partition), cmp.Compare(a.Why, b.Why))

@@ -76,7 +76,7 @@ func commitEarlier(p *model.Partition, list []model.Loss) {
 		for _, e := range epochs {
 			if later := nearest[e]; l.Committed == commitment.Unknown && precedes(p, l, later) {
 				prove(l, commitment.Evidence{Kind: commitment.LaterRecordKind, Says: commitment.Yes, Source: sourceOf(later),
-					Claim: fmt.Sprintf("offset %d of the same history is committed, and so is every record before it", *later.From)})
+					Claim: fmt.Sprintf("offset %d of the same log is committed, so all earlier records are committed too", *later.From)})
 			}
 		}
 		if l.Committed == commitment.Yes {

@@ -189,9 +189,9 @@ func truncationTrace(p *model.Partition, leader *model.Copy, t *truncation, s re
 	last := &t.lines[len(t.lines)-1]
 	who := fmt.Sprintf("broker %d", t.broker)
 	if t.broker < 0 {
-		who = "a broker that its lines do not name"
+		who = "an unidentified broker"
 	}
-	claim := fmt.Sprintf("%s cut its log back to %d%s", who, t.to, clockOf(last))
+	claim := fmt.Sprintf("%s truncated its log to offset %d%s", who, t.to, clockOf(last))
 	if t.epoch >= 0 {
 		claim += fmt.Sprintf(", following the leader of epoch %d", t.epoch)
 	}
@@ -199,13 +199,13 @@ func truncationTrace(p *model.Partition, leader *model.Copy, t *truncation, s re
 	switch {
 	case s.To <= t.watermark:
 		e.Says = commitment.Yes
-		e.Claim = claim + fmt.Sprintf("; its high watermark had been %d: these records had been committed", t.watermark)
+		e.Claim = claim + fmt.Sprintf("; its high watermark was %d, so these records were committed", t.watermark)
 	case t.end < 0:
-		e.Claim = claim + "; no line says where its log had ended: records may have existed"
+		e.Claim = claim + "; the server log does not say where the log ended before, so records may have been removed"
 	case t.watermark >= 0:
-		e.Claim = claim + fmt.Sprintf("; its log had ended at %d and its high watermark had been %d: nothing says that these records were replicated", t.end, t.watermark)
+		e.Claim = claim + fmt.Sprintf("; the log had ended at %d, with high watermark %d, so these records may not have been replicated", t.end, t.watermark)
 	default:
-		e.Claim = claim + fmt.Sprintf("; its log had ended at %d: nothing says that these records were replicated", t.end)
+		e.Claim = claim + fmt.Sprintf("; the log had ended at %d, and it is unknown whether these records were replicated", t.end)
 	}
 	to := new(s.To)
 	if s.To == unknownEnd {
@@ -227,7 +227,7 @@ func clockOf(l *model.LogLine) string {
 	if l.TimeMs < 0 {
 		return ""
 	}
-	return " at " + time.UnixMilli(l.TimeMs).UTC().Format("2006-01-02 15:04:05.000Z") + " by its own clock"
+	return " at " + time.UnixMilli(l.TimeMs).UTC().Format("2006-01-02 15:04:05.000Z") + " by the broker's clock"
 }
 
 // neverCommitted is the proof against records that a follower cut off: the leader
@@ -254,5 +254,5 @@ func neverCommitted(p *model.Partition, t *truncation, epochs []int32) (commitme
 		return commitment.Evidence{}, false
 	}
 	return commitment.Evidence{Kind: commitment.CleanElectionKind, Says: commitment.No, Source: metadataSource(p, last.Offset),
-		Claim: fmt.Sprintf("broker %d was elected cleanly for epoch %d, and its log had diverged from %d on: a leader from the ISR or ELR has every committed record", last.Leader, last.LeaderEpoch, t.to)}, true
+		Claim: fmt.Sprintf("broker %d was elected cleanly for epoch %d without the records from offset %d on, so they were never committed", last.Leader, last.LeaderEpoch, t.to)}, true
 }

@@ -94,10 +94,10 @@ func namedBeyond(copies []*model.Copy, reached int64) []model.Loss {
 	for _, c := range copies {
 		if hw := c.Log.HighWatermark; hw != nil && *hw > reached {
 			top = max(top, *hw)
-			claim := fmt.Sprintf("broker %s's checkpointed high watermark is %d, and no copy reaches beyond %d: these offsets existed and were committed", c.Broker.Name, *hw, reached)
+			claim := fmt.Sprintf("broker %s checkpointed high watermark %d, but no copy goes past offset %d, so these offsets existed and were committed", c.Broker.Name, *hw, reached)
 			if c.Log.HasLegacy {
 				// LogSegment.truncateTo cuts where the message begins that holds the offset.
-				claim += "; a follower that cut its log at an offset inside a compressed message of an old format lost all of that message"
+				claim += "; with old message formats, truncating inside a compressed message removes the entire message"
 			}
 			proofs = append(proofs, commitment.Evidence{Kind: commitment.HighWatermarkKind, Says: commitment.Yes, Source: c.Log.HighWatermarkFile.Path, Claim: claim})
 		}
@@ -111,13 +111,13 @@ func namedBeyond(copies []*model.Copy, reached int64) []model.Loss {
 		if rp := c.Log.RecoveryPoint; rp != nil && *rp > below {
 			weak = max(weak, *rp)
 			proofs = append(proofs, commitment.Evidence{Kind: commitment.RecoveryPointKind, Says: commitment.Unknown, Source: c.Log.Partition.LogDir.RecoveryPoints.File.Path,
-				Claim: fmt.Sprintf("broker %s's recovery point is %d: records up to there were flushed; nothing says that they were replicated", c.Broker.Name, *rp)})
+				Claim: fmt.Sprintf("broker %s has recovery point %d, so records below it were flushed, but they may not have been replicated", c.Broker.Name, *rp)})
 		}
 		for _, e := range c.Log.Checkpoint {
 			if e.StartOffset > below {
 				weak = max(weak, e.StartOffset)
 				proofs = append(proofs, commitment.Evidence{Kind: commitment.EpochStartKind, Says: commitment.Unknown, Source: c.Log.Partition.EpochsFile.Path,
-					Claim: fmt.Sprintf("broker %s's leader-epoch-checkpoint starts epoch %d at %d: its log once reached that far", c.Broker.Name, e.Epoch, e.StartOffset)})
+					Claim: fmt.Sprintf("the leader-epoch-checkpoint of broker %s starts epoch %d at offset %d, so its log once reached that offset", c.Broker.Name, e.Epoch, e.StartOffset)})
 			}
 		}
 	}

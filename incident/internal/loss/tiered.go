@@ -22,7 +22,7 @@ func (j *Finder) remoteRuns() []tieredRun {
 	}
 	j.tieredOnce = true
 	if !slices.Contains(model.InternalTopics, j.p.Topic) && j.topics.RemoteSegments(j.ctx).Dropped > 0 {
-		j.notChecked("__remote_log_metadata has too many segments to keep them all")
+		j.notChecked("__remote_log_metadata has too many segments to keep in memory")
 	}
 	if slices.Contains(model.InternalTopics, j.p.Topic) || j.p.Topic == model.RemoteLogTopic {
 		return nil

@@ -49,7 +49,7 @@ func (j *Finder) transactionWitness(holders []*model.Copy, gone map[int][]diff.G
 				continue
 			}
 			r := commitment.TransactionRun{From: x.span.From, To: x.span.To, Copy: h.Index,
-				Claim:  fmt.Sprintf("they belong to a transaction of %s (producer id %d, epoch %d) that its coordinator completed with a commit (%s): CompleteCommit is written when all in-sync replicas have the markers", t.TransactionalID, t.ProducerID, x.epoch, how),
+				Claim:  fmt.Sprintf("they belong to a committed transaction of %s (producer id %d, epoch %d; matched %s); the coordinator wrote CompleteCommit, so all in-sync replicas had the markers", t.TransactionalID, t.ProducerID, x.epoch, how),
 				Source: fmt.Sprintf("%s, __transaction_state-%d offset %d", t.Last.File, t.Last.Partition, t.Last.Offset)}
 			if n := len(w.Runs); n > 0 && w.Runs[n-1].Copy == r.Copy && w.Runs[n-1].To == r.From && w.Runs[n-1].Claim == r.Claim && w.Runs[n-1].Source == r.Source {
 				w.Runs[n-1].To = r.To
@@ -127,7 +127,7 @@ func (j *Finder) loggedOf(producer int64) []topics.LoggedTransaction {
 	if j.byProducer == nil {
 		j.byProducer = map[int64][]topics.LoggedTransaction{}
 		if j.topics.TransactionLog(j.ctx).Dropped > 0 {
-			j.notChecked("__transaction_state has too many transactions to keep them all")
+			j.notChecked("__transaction_state has too many transactions to keep in memory")
 		}
 	}
 	list, known := j.byProducer[producer]
@@ -158,15 +158,15 @@ func (j *Finder) completeCommit(x *inTransaction) (t topics.LoggedTransaction, h
 		}
 		switch {
 		case t.FirstEpoch == x.epoch && t.ProducerEpoch == x.epoch+1:
-			return t, "by its producer epoch, which no other transaction has", true
+			return t, "by its unique producer epoch", true
 		case x.epoch != t.ProducerEpoch || t.FirstEpoch != x.epoch || t.StartMs < 0:
 			continue
 		case x.marker >= 0:
 			if t.StartMs <= x.markerMs && x.markerMs <= t.Last.TimeMs {
-				return t, fmt.Sprintf("by the time of their marker, offset %d", x.marker), true
+				return t, fmt.Sprintf("by the time of the marker at offset %d", x.marker), true
 			}
 		case t.StartMs <= x.firstMs && x.lastMs <= t.UpdateMs:
-			return t, fmt.Sprintf("by the records' own times, %s, which are the producer's clock", time.UnixMilli(x.firstMs).UTC().Format("2006-01-02 15:04:05.000Z")), true
+			return t, fmt.Sprintf("by the records' timestamps, %s, which come from the producer's clock", time.UnixMilli(x.firstMs).UTC().Format("2006-01-02 15:04:05.000Z")), true
 		}
 	}
 	return t, "", false

@@ -96,7 +96,7 @@ func (p *Partition) Catchups(ctx context.Context, opt CatchupOptions) (list []Fo
 		return list, p.unreadable(leader, err)
 	}
 	if offline != "" {
-		return list, &CatchupUntold{p.Name, p.TopicID, fmt.Sprintf("broker %s would lead and does not start with it: %s", leader.Broker.Name, offline), len(p.Live()) < 2}
+		return list, &CatchupUntold{p.Name, p.TopicID, fmt.Sprintf("broker %s would be the leader, but cannot load this partition: %s", leader.Broker.Name, offline), len(p.Live()) < 2}
 	}
 	from, err := extentsOf(leader.Log, true)
 	for _, c := range p.followers(leader, opt) {
@@ -162,7 +162,7 @@ func (p *Partition) fetchSource() (c *Copy, why string, guess bool) {
 			}
 		}
 	}
-	return nil, cmp.Or(r.Reason, r.Why, "nobody leads"), false
+	return nil, cmp.Or(r.Reason, r.Why, "no leader"), false
 }
 
 func (p *Partition) liveOf(id int32) *Copy {
@@ -300,7 +300,7 @@ func (f *FollowerCatchup) predict(ctx context.Context, v broker.Version, lead br
 		f.Bytes += s.Bytes
 	}
 	if offline != "" {
-		f.Catchup = broker.Catchup{Way: broker.Stuck, Why: "its broker does not start with it: " + offline, TruncateTo: f.LogEnd, FetchFrom: f.LogEnd, FetchTo: lead.LogEnd,
+		f.Catchup = broker.Catchup{Way: broker.Stuck, Why: "its broker cannot load this partition: " + offline, TruncateTo: f.LogEnd, FetchFrom: f.LogEnd, FetchTo: lead.LogEnd,
 			FirstBatch: -1, FirstSegment: f.LogStart, LogStart: f.LogStart, StuckAt: f.LogEnd, EmptyDeleted: -1, KeptBytes: f.Bytes}
 		return nil
 	}

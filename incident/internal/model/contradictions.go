@@ -32,19 +32,19 @@ func (cl *Cluster) Contradicts(v broker.Version) []string {
 		}
 	}
 	if len(old) > 0 && !v.Before(4, 0) {
-		say("a meta.properties of version 0 is that of a broker with ZooKeeper, which Kafka 4 no longer has")
+		say("meta.properties has version 0, which means ZooKeeper mode, and Kafka 4 does not support ZooKeeper")
 	}
 	beforeKRaft := kraft && v.Before(2, 8)
 	if beforeKRaft {
-		say("there is a metadata log, or a meta.properties of version 1: that is KRaft, which no release before 2.8 has")
+		say("the inputs use KRaft (a metadata log, or meta.properties version 1), which needs Kafka 2.8 or later")
 	}
 	// The newest release that we model stands for all later ones, so no metadata.version contradicts it.
 	olderThanLatest := v.Before(broker.Latest.Major, broker.Latest.Minor)
 	if level, first, ok := cl.metadataRelease(); ok && olderThanLatest && !beforeKRaft && v.Before(first.Major, first.Minor) {
-		say("the cluster's metadata.version is %d, which no release before %s knows", level, first)
+		say("the cluster's metadata.version is %d, which needs Kafka %s or later", level, first)
 	}
 	if ids > 0 && v.Before(2, 8) {
-		say("there are topic ids in partition.metadata, which no release before 2.8 writes")
+		say("partition.metadata files have topic ids, which only Kafka 2.8 and later write")
 	}
 	return out
 }

@@ -173,7 +173,7 @@ func (p *Partition) epochsOf(c *Copy, changes []kraft.Change) (CopyEpochs, error
 		out.Differences = []epoch.Difference{{Kind: epoch.FileAbsent, Epoch: -1, StartOffset: -1, Legitimate: true, Reason: "only .log files are among the inputs"}}
 	}
 	if m := out.Malformed; m != nil {
-		does := "Kafka takes the whole log directory offline when it starts (up to 3.2.0 it does not start)"
+		does := "on start, Kafka takes the entire log directory offline (3.2.0 and earlier fail to start)"
 		if m.Unchecked {
 			does = "Kafka does not start"
 		}
@@ -278,7 +278,7 @@ func (e *Epochs) compareCopies(p *Partition) {
 		for _, b := range live {
 			if a != b && a.Malformed == nil && contradicts(a.Differences) && epoch.Agrees(b.Differences) && slices.Equal(a.Written, b.Written) {
 				a.Differences = append(a.Differences, epoch.Difference{Kind: SiblingFile, Epoch: -1, StartOffset: -1,
-					Reason: fmt.Sprintf("the file is the same, line for line, as that of broker %s, whose log it fits: it was copied from there", b.Copy.Broker.Name)})
+					Reason: fmt.Sprintf("the file is identical to that of broker %s and matches that broker's log, so it was copied from there", b.Copy.Broker.Name)})
 				break
 			}
 		}
@@ -316,7 +316,7 @@ func laterStarts(live []*CopyEpochs) {
 				continue
 			}
 			c.Differences = append(c.Differences, epoch.Difference{Kind: LaterStart, Epoch: x.Epoch, StartOffset: x.StartOffset, Legitimate: true,
-				Reason: fmt.Sprintf("epoch %d starts at %d here and at %d on broker %s: this replica fetched it from a leader that compaction had already cleaned", x.Epoch, x.StartOffset, s.offset, s.broker)})
+				Reason: fmt.Sprintf("epoch %d starts at offset %d here but at %d on broker %s, because this replica fetched from a leader that was already compacted", x.Epoch, x.StartOffset, s.offset, s.broker)})
 		}
 	}
 }
@@ -339,8 +339,10 @@ func (e *Epochs) leaderKnows(p *Partition, changes []kraft.Change) {
 			continue
 		}
 		c.Differences = append(c.Differences, epoch.Difference{Kind: LeaderUnknown, Epoch: last.LeaderEpoch, StartOffset: c.Copy.Log.LogEndOffset, Legitimate: true,
-			Want:   fmt.Sprintf("%d %d", last.LeaderEpoch, c.Copy.Log.LogEndOffset),
-			Reason: fmt.Sprintf("by the metadata this broker leads in epoch %d, and its file does not know it: the disk was copied before it took over, it was restarted since, or the log moved to another disk, which loses an epoch without batches (KAFKA-15608: followers that ask for it then get OFFSET_OUT_OF_RANGE)", last.LeaderEpoch)})
+			Want: fmt.Sprintf("%d %d", last.LeaderEpoch, c.Copy.Log.LogEndOffset),
+			Reason: fmt.Sprintf("the metadata make this broker the leader in epoch %d, but the file lacks that epoch. "+
+				"The disk may have been copied before the election, or the broker restarted since. "+
+				"Moving a log to another disk also drops an epoch that has no batches, and followers then get OFFSET_OUT_OF_RANGE (KAFKA-15608)", last.LeaderEpoch)})
 	}
 }
 

@@ -28,7 +28,7 @@ func extentsOf(l *replica.Log, obstacles bool) (broker.Extents, error) {
 		case replica.BadChecksum:
 			what = "a batch with a wrong CRC"
 		case replica.JunkBytes:
-			what = "bytes that are no batch"
+			what = "bytes that are not a batch"
 		case replica.ZeroHole:
 			what = "zeros between batches"
 		}

@@ -118,9 +118,9 @@ func WhyTimesLost(b *logdir.Broker, d *Disk) string {
 	}
 	switch {
 	case n >= 4 && newest.Sub(oldest) < copyTimes:
-		return fmt.Sprintf("all %d lie within %s, so a copy has set them (cp -p, rsync -t and tar keep them)", n, newest.Sub(oldest).Round(time.Millisecond))
+		return fmt.Sprintf("all %d are within %s of each other, so copying reset them (cp -p, rsync -t and tar preserve file times)", n, newest.Sub(oldest).Round(time.Millisecond))
 	case n > 0 && d.Metadata != nil && d.Metadata.EndTimeMs >= 0 && oldest.UnixMilli() > d.Metadata.EndTimeMs+time.Minute.Milliseconds():
-		return "all are later than the last record of its metadata log, so a copy has set them (cp -p, rsync -t and tar keep them)"
+		return "all are later than the last record of its metadata log, so copying reset them (cp -p, rsync -t and tar preserve file times)"
 	}
 	return ""
 }
@@ -134,7 +134,7 @@ func ExcuseEpochSkew(p *Partition, c *Copy, differences []epoch.Difference) {
 		switch {
 		case d.Legitimate || len(l.Checkpoint) == 0:
 		case (d.Kind == epoch.WrongStart || d.Kind == epoch.EpochMissing) && d.Epoch <= l.Checkpoint[0].Epoch && p.logStartMoved(c):
-			d.Legitimate, d.Reason = true, "the log start has moved, and the segments below it were not deleted yet"
+			d.Legitimate, d.Reason = true, "the log start offset has advanced, and the older segments are not deleted yet"
 		case c.Hot() && c.End != EndFinal && (d.Kind == epoch.BeyondEnd ||
 			d.Kind == epoch.EpochMissing && d.Epoch > epoch.Cache(l.Checkpoint).Latest() && l.EpochStarted[d.Epoch] >= c.Disk.Window.SettledBeforeMs()):
 			d.Legitimate, d.Reason = true, "the file and the log were copied at different moments"

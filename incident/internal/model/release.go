@@ -62,14 +62,14 @@ func (cl *Cluster) OtherRelease(assumed broker.Version) *ReleaseHint {
 		}
 		if len(old) > 0 {
 			slices.SortFunc(old, func(a, b BrokerRef) int { return strings.Compare(a.Name, b.Name) })
-			return &ReleaseHint{Brokers: old, Why: "a meta.properties of version 0 is that of a broker with ZooKeeper, which Kafka 4 no longer has", Flag: "--kafka 2.8", Release: broker.Version{Major: 3, Minor: 9}}
+			return &ReleaseHint{Brokers: old, Why: "meta.properties has version 0, which means ZooKeeper mode, and Kafka 4 does not support ZooKeeper", Flag: "--kafka 2.8", Release: broker.Version{Major: 3, Minor: 9}}
 		}
 	}
 	level, release, ok := cl.metadataRelease()
 	if !ok || release.Major >= assumed.Major { // the predictions are the same for all releases of Kafka 4
 		return nil
 	}
-	return &ReleaseHint{Why: fmt.Sprintf("the cluster's metadata.version is %d, that of Kafka %s", level, release), Flag: "--kafka " + release.String(), Release: release}
+	return &ReleaseHint{Why: fmt.Sprintf("the cluster's metadata.version is %d, which corresponds to Kafka %s", level, release), Flag: "--kafka " + release.String(), Release: release}
 }
 
 // metadataRelease returns the cluster's metadata.version and the first release that knows that level.

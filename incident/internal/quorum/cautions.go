@@ -27,9 +27,9 @@ func (st *Starter) addCautions(s *model.BrokerStart) {
 			assigned := slices.IndexFunc(known.Changes, func(c kraft.Change) bool { return slices.Contains(c.Replicas, node.ID) })
 			switch {
 			case fetched > 0 && assigned >= 0 && known.Changes[assigned].Offset >= fetched:
-				sp.Unsure = cmp.Or(sp.Unsure, "a broker without a metadata log of its own starts from the controller's snapshot, and can rename partitions that are newer than it to -stray")
+				sp.Unsure = cmp.Or(sp.Unsure, "a broker without its own metadata log starts from the controller's snapshot, and may rename partitions created after that snapshot to -stray")
 			case hasNewDirectoryID(m, node.ID, d.LogDir):
-				sp.Unsure = cmp.Or(sp.Unsure, "the directory.id is not the registered one, so the controller may not elect this replica when its broker starts")
+				sp.Unsure = cmp.Or(sp.Unsure, "the directory.id differs from the registered one, so the controller may not elect this replica when the broker starts")
 			}
 		}
 	}

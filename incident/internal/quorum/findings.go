@@ -29,9 +29,9 @@ func AddConsequences(inc *model.Inputs, cl *model.Cluster, list []finding.Findin
 		if ok && s.dir != nil && !reported && (s.end < s.reached || fatal && s.lost()) {
 			summary := "the metadata log is empty"
 			if s.fetched {
-				summary = "the metadata log ends before the brokers' copies: it was cut short or restored from a backup, unless this node was copied before them"
+				summary = "this metadata log ends earlier than the brokers' copies of it. It was truncated or restored from a backup, or this node was copied before the brokers"
 			} else if s.end < s.reached {
-				summary = "the metadata log lacks " + words.Offsets(s.end, s.reached) + ", which the files beside it prove it had: segments were removed, cut short or left out of the copy"
+				summary = "the metadata log lacks " + words.Offsets(s.end, s.reached) + ", although other files in its directory show that it had them; segments were removed, truncated or not copied"
 			}
 			list = append(list, finding.Finding{Code: finding.MetadataLogDamaged, Severity: finding.Warning, Count: 1, At: check.Subject{Broker: name}.At(s.dir.Dir), Summary: summary, Next: check.Next(finding.MetadataLogDamaged)})
 		}
@@ -42,12 +42,13 @@ func AddConsequences(inc *model.Inputs, cl *model.Cluster, list []finding.Findin
 				lost.explain(cl, b, f)
 				if slices.ContainsFunc(Restores(inc), func(r MetadataRestore) bool { return r.Target.Broker == b && r.Refusal == "" }) {
 					f.ByHand = f.Next
-					f.Next += " kafsck repair plan restores this node from the newest sound files."
+					f.Next += " kafsck repair plan restores this node from the newest intact files."
 				}
 			case f.Code == finding.VoterDirectoryMismatch && !fatal && unknownVoterDirectory(cl, b).certain:
-				f.Next = fmt.Sprintf("Without a leader no voter can be removed or added. If this is the voter's own metadata directory, set directory.id=%s in its meta.properties.", voterDirectory(cl.Metadata, b.ID))
+				f.Next = fmt.Sprintf("Voters cannot be added or removed while the quorum has no leader. If this is the voter's own metadata directory, set directory.id=%s in its meta.properties.", voterDirectory(cl.Metadata, b.ID))
 			case b.IDKnown && slices.Equal(voters, []int32{b.ID}) && check.Has(f.Code, check.MetadataFile) && f.Severity >= finding.Damage:
-				f.Next = "This is the only voter, so it cannot fetch the metadata again: never remove its __cluster_metadata-0. Save a copy before any start. A damaged snapshot can be moved away if an older one is whole and the log continues from it. " + lastCopies(cl, nil, b)
+				f.Next = "This is the only voter, so it cannot fetch the metadata again. Never remove its __cluster_metadata-0, and save a copy before any start. " +
+					"You can move a damaged snapshot away if an older one is intact and the log continues from there. " + lastCopies(cl, nil, b)
 			}
 		}
 	}
@@ -61,7 +62,7 @@ func reportsMetadataLoss(f *finding.Finding) bool {
 // explain gives a finding about a voter's metadata the consequence for the whole cluster.
 func (q *Loss) explain(cl *model.Cluster, b *logdir.Broker, f *finding.Finding) {
 	f.Severity = max(f.Severity, finding.Warning)
-	f.Next = "Start no node before you have saved every __cluster_metadata-0. " + lastCopies(cl, q, b)
+	f.Next = "Save every __cluster_metadata-0 before you start any node. " + lastCopies(cl, q, b)
 	if q.Nodes[b].dir == nil {
 		f.Summary = q.Describe(b)
 		f.Next = "If metadata.log.dir names another disk, add it to the inputs. " + f.Next
@@ -99,7 +100,8 @@ func lastCopies(cl *model.Cluster, q *Loss, b *logdir.Broker) string {
 		}
 	}
 	if len(dirs) == 0 {
-		return "There is nobody to fetch from, and no other copy among these inputs: look on the brokers and in backups. kafsck export saves the records without any metadata."
+		return "There is no other voter to fetch from and no other copy among the inputs. Look for one on the brokers and in backups. " +
+			"kafsck export can save the records without any metadata."
 	}
 	return "The copies in " + words.Some(dirs, 3) + " may be the last ones."
 }
@@ -110,10 +112,12 @@ func SplitClusterFindings(inc *model.Inputs) (out []finding.Finding) {
 		var fact, next string
 		if twin := twinCluster(inc, cl); twin != nil && cmp.Or(cmp.Compare(len(cl.Brokers), len(twin.Brokers)), cmp.Compare(cl.ID, twin.ID)) <= 0 {
 			fact = "holds the metadata records of cluster " + twin.ID
-			next = "This is one cluster with a wrong meta.properties. Find out which id is the original and correct the other in the file. Do not format the node."
+			next = "These nodes are one cluster, and a meta.properties is wrong. Find out which cluster id is the original, and correct the file that has the other id. " +
+				"Do not format the node."
 		} else if former := formerCluster(inc, cl); twin == nil && former != nil {
 			fact = "is a voter of cluster " + former.ID + " and has none of its metadata"
-			next = "Start no node before you have saved every __cluster_metadata-0. kafsck restores nothing into another cluster: empty this node's directory, format it with cluster id " + former.ID + ", and run kafsck repair plan on all nodes before it starts."
+			next = "Save every __cluster_metadata-0 before you start any node. kafsck does not restore metadata into a different cluster. " +
+				"Empty this node's directory, format it with cluster id " + former.ID + ", and run kafsck repair plan on all nodes before it starts."
 		} else {
 			continue
 		}

@@ -34,7 +34,7 @@ func MetadataFindings(inc *model.Inputs, cl *model.Cluster) []finding.Finding {
 			if differences, err = compareSnapshots(c); err != nil {
 				inc.Errors = append(inc.Errors, model.FailedRead(c.Dir.Dir, err))
 			} else if len(differences) > 0 {
-				doubts[c.Log] = fmt.Sprintf("its own snapshot %s says otherwise", differences[0].Name)
+				doubts[c.Log] = fmt.Sprintf("its own snapshot %s contradicts it", differences[0].Name)
 			}
 		}
 		out = append(out, check.MetadataSnapshots(c.Dir, c.Broker.Name, c.Log, differences)...)
@@ -259,7 +259,7 @@ func sameRecord(a, b *batch.Record) bool {
 // says shows a record: its type and time, and those of its fields that are not the same in all batches.
 func (b *metadataBatch) says(all []*metadataBatch, offset int64) string {
 	if offset < 0 {
-		return fmt.Sprintf("the same records, another header (CRC 0x%08x)", b.view.CRC)
+		return fmt.Sprintf("the same records with a different header (CRC 0x%08x)", b.view.CRC)
 	}
 	mine := b.record(offset)
 	var others []metadataRecord
@@ -282,7 +282,7 @@ type metadataRecord struct {
 func (b *metadataBatch) record(offset int64) metadataRecord {
 	i := slices.IndexFunc(b.records, func(r batch.Record) bool { return r.Offset == offset })
 	if i < 0 {
-		return metadataRecord{words: "no record that can be read"}
+		return metadataRecord{words: "no readable record"}
 	}
 	r := &b.records[i]
 	m := metadataRecord{time: strconv.FormatInt(r.Timestamp, 10) + " ms"}

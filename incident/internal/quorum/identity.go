@@ -33,42 +33,43 @@ func SuggestMetaProperties(inc *model.Inputs, cl *model.Cluster, b *logdir.Broke
 		if b.IDKnown {
 			source := b.IDSource
 			if source == "folder name" {
-				source = "by the folder's name; compare it with server.properties"
+				source = "taken from the folder name; compare it with server.properties"
 			}
 			add(fmt.Sprint("node.id=", b.ID), source)
 		} else {
-			lacks = append(lacks, "node.id, which server.properties has")
+			lacks = append(lacks, "node.id (from server.properties)")
 		}
 		cluster, from := otherCluster(inc, d)
 		if cluster != "" {
 			add("cluster.id="+cluster, from)
 		} else {
-			lacks = append(lacks, "cluster.id, which the other brokers have")
+			lacks = append(lacks, "cluster.id (from the other brokers)")
 		}
 		directory := directoryOf(cl, b, d)
 		if directory != "" {
 			add("directory.id="+directory, "the broker's registration in the cluster metadata")
 		}
 		if len(lines) == 0 {
-			f.ByHand = "No input has its ids. Write a new file, version=1, with node.id from server.properties and cluster.id from meta.properties of any other node of the cluster."
-			f.Next = f.ByHand + " With another disk of this broker among the PATHs kafsck repair plan writes it; that needs --confirm."
+			f.ByHand = "No input has this node's ids. Write a new file with version=1, the node.id from server.properties, and the cluster.id from meta.properties " +
+				"of any other node in the cluster."
+			f.Next = f.ByHand + " Or add another disk of this broker to the PATHs, and kafsck repair plan writes the file (this needs --confirm)."
 			continue
 		}
-		f.Evidence = append(append(f.Evidence, model.Evidencef("its lines, from the other inputs:")), append(lines, model.Evidencef("version=1"))...)
+		f.Evidence = append(append(f.Evidence, model.Evidencef("the file's contents, reconstructed from the other inputs:")), append(lines, model.Evidencef("version=1"))...)
 		f.Next = "Write "
 		if d.MetaFile != nil {
-			f.Next = "Move what is left of the file aside: while it is there kafka-storage.sh format only says that the directory is formatted. Then write "
+			f.Next = "Move the damaged file away, or kafka-storage.sh format will report that the directory is already formatted. Then write "
 		}
-		f.Next += words.List(settings) + " as lines of a new meta.properties that belongs to the broker's user"
+		f.Next += words.List(settings) + " to a new meta.properties, one per line, owned by the broker's user"
 		if len(lacks) > 0 {
 			f.Next += fmt.Sprintf(", with %s", words.List(lacks))
 		}
 		switch {
 		case directory != "":
 		case cluster != "":
-			f.Next += fmt.Sprintf(". The directory.id is not known here: without the line the broker makes one. Or: %s", strings.Join(kafkacmd.Format(cluster, cl.Metadata != nil && cl.Metadata.KRaftVersion >= 1 && slices.Contains(model.VoterIDs(cl), b.ID)), " "))
+			f.Next += fmt.Sprintf(". The directory.id is unknown; leave it out, and the broker generates one. Or run: %s", strings.Join(kafkacmd.Format(cluster, cl.Metadata != nil && cl.Metadata.KRaftVersion >= 1 && slices.Contains(model.VoterIDs(cl), b.ID)), " "))
 		default:
-			f.Next += ". The directory.id is not known here: without the line the broker makes one"
+			f.Next += ". The directory.id is unknown; leave it out, and the broker generates one"
 		}
 		f.Next += "."
 	}

@@ -86,7 +86,7 @@ func JoinMetadata(inc *model.Inputs, cl *model.Cluster) {
 		c := &j.Copies[i]
 		if c.Line.ForkAt >= 0 {
 			inc.Notes = append(inc.Notes, logdir.Note{Kind: logdir.NoteMetadata, Paths: []string{c.Dir.Dir, newest.Dir.Dir}, Text: fmt.Sprintf(
-				"the copies of the metadata log contradict each other: broker %s's (%q) differs from the others from %s; broker %s's (%q), the newest, counts alone; see kafsck history",
+				"the copies of the metadata log disagree: that of broker %s (%q) differs from %s on. Only the newest copy, from broker %s (%q), is used. See kafsck history",
 				c.Broker.Name, c.Dir.Dir, clusterstate.Numbering{}.Position(c.Line.ForkAt), newest.Broker.Name, newest.Dir.Dir)})
 			return
 		}

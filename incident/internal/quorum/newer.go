@@ -22,7 +22,7 @@ func NoteNewer(inc *model.Inputs, cl *model.Cluster) {
 	path := slices.MaxFunc(cl.MetadataCopies, func(a, b model.MetadataDir) int { return cmp.Compare(a.Log.EndOffset, b.Log.EndOffset) }).Dir.Dir
 	var facts []string
 	if level, _ := cl.Metadata.MetadataVersion(); level > kraft.NewestMetadataVersion {
-		facts = append(facts, fmt.Sprintf("metadata.version is %d, and kafsck knows the levels up to %d", level, kraft.NewestMetadataVersion))
+		facts = append(facts, fmt.Sprintf("metadata.version is %d, and kafsck knows only versions up to %d", level, kraft.NewestMetadataVersion))
 	}
 	for _, u := range cl.Metadata.Unknown {
 		name := fmt.Sprintf("%s version %d", kraft.TypeName(u.APIKey), u.Version)
@@ -39,6 +39,6 @@ func NoteNewer(inc *model.Inputs, cl *model.Cluster) {
 	}
 	if len(facts) > 0 {
 		inc.Notes = append(inc.Notes, logdir.Note{Kind: logdir.NoteNewerKafka, Paths: []string{path}, Text: fmt.Sprintf(
-			"the metadata are newer than this kafsck, which used its model of Kafka %s: %s", broker.Latest, strings.Join(words.First(facts, 6), "; "))})
+			"the metadata is newer than this kafsck, so kafsck assumed Kafka %s: %s", broker.Latest, strings.Join(words.First(facts, 6), "; "))})
 	}
 }

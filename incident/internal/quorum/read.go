@@ -145,7 +145,7 @@ func (m *metadataFiles) input(p *logdir.Partition, old bool) (kraft.Input, error
 	var in kraft.Input
 	// A replay with a hole in it would end at some older leader.
 	if odd := p.OddLogs(); len(odd) > 0 {
-		return in, fmt.Errorf("the log is not all there: %s: %w", odd[0].Name, odd[0].Err)
+		return in, fmt.Errorf("part of the log cannot be read: %s: %w", odd[0].Name, odd[0].Err)
 	}
 	add := func(list *[]kraft.File, f *logdir.File) error {
 		r, err := m.open(p, f)

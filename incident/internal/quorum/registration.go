@@ -97,7 +97,7 @@ func relabelledDisk(inc *model.Inputs, cl *model.Cluster, b *logdir.Broker) obst
 				continue
 			}
 			if !slices.ContainsFunc(b.Dirs, func(own *logdir.LogDir) bool { return own.Meta != nil && own.Meta.DirectoryID == d.Meta.DirectoryID }) {
-				return obstacle{file: d.MetaFile.Path, why: fmt.Sprintf("this disk of broker %d names node %d of cluster %s, unlike %s", b.ID, other.ID, other.ClusterID, b.Dirs[0].MetaFile.Path), certain: true}
+				return obstacle{file: d.MetaFile.Path, why: fmt.Sprintf("this disk of broker %d has node id %d and cluster id %s, which differs from %s", b.ID, other.ID, other.ClusterID, b.Dirs[0].MetaFile.Path), certain: true}
 			}
 		}
 	}
@@ -114,7 +114,7 @@ func unknownVoterDirectory(cl *model.Cluster, b *logdir.Broker) (o obstacle) {
 			continue
 		}
 		if observers = append(observers, d.Broker); d.Broker == b {
-			o = obstacle{file: d.MetaFile.Path, why: fmt.Sprintf("the quorum knows this voter by directory.id=%s, and elects no leader without it", id), certain: true}
+			o = obstacle{file: d.MetaFile.Path, why: fmt.Sprintf("the quorum knows this voter by directory.id=%s, and cannot elect a leader without this voter", id), certain: true}
 		}
 	}
 	if keepsMajority(model.VoterIDs(cl), observers) {
@@ -140,7 +140,7 @@ func unknownNode(cl *model.Cluster, b *logdir.Broker) obstacle {
 	if disk := cl.Disks[b]; disk == nil || disk.Metadata == nil || m.KRaftVersion >= 1 || len(m.Damaged) > 0 || m.Brokers[b.ID] != nil || slices.Contains(voters, b.ID) || !voterAbsent(cl, voters) {
 		return obstacle{}
 	}
-	return obstacle{file: b.Dirs[0].MetaFile.Path, why: fmt.Sprintf("it has node.id=%d, but the metadata know no such broker or voter: compare it with server.properties", b.ID)}
+	return obstacle{file: b.Dirs[0].MetaFile.Path, why: fmt.Sprintf("it has node.id=%d, but the metadata have no such broker or voter; compare it with server.properties", b.ID)}
 }
 
 // electionObstacle finds a quorum-state with which a node that is no voter cannot follow the quorum.
@@ -150,7 +150,7 @@ func electionObstacle(inc *model.Inputs, cl *model.Cluster, b *logdir.Broker, di
 		return obstacle{}
 	}
 	if q.VotedID == b.ID && cl.Metadata.KRaftVersion == 0 {
-		return obstacle{file: dir.QuorumStateFile.Path, why: "it says that this node stood for election, but the node is no voter"}
+		return obstacle{file: dir.QuorumStateFile.Path, why: "it says that this node was a candidate in an election, but the node is not a voter"}
 	}
 	newest, seen := int32(0), 0
 	for _, c := range cl.MetadataCopies {
@@ -163,7 +163,7 @@ func electionObstacle(inc *model.Inputs, cl *model.Cluster, b *logdir.Broker, di
 	if seen < len(voters) || q.LeaderEpoch <= newest+1 { // the voters' start begins one more epoch
 		return obstacle{}
 	}
-	return obstacle{file: dir.QuorumStateFile.Path, why: fmt.Sprintf("it names raft epoch %d, so the node ignores its voters, which are at epoch %d", q.LeaderEpoch, newest)}
+	return obstacle{file: dir.QuorumStateFile.Path, why: fmt.Sprintf("it has raft epoch %d, so the node ignores the voters, which are at epoch %d", q.LeaderEpoch, newest)}
 }
 
 // voterAbsent reports whether one of the voters is not among the inputs.

@@ -39,13 +39,13 @@ func replayObstacle(c *model.MetadataDir, loaded *broker.Loaded) obstacle {
 		}
 	}
 	if from < c.Log.StartOffset {
-		return obstacle{file: c.Dir.Dir, why: "no snapshot reaches the start of the metadata log", certain: true}
+		return obstacle{file: c.Dir.Dir, why: "no snapshot covers the offsets before the start of the metadata log", certain: true}
 	}
 	end := c.Log.EndOffset
 	if loaded != nil {
 		end = loaded.LogEndOffset
 		if end >= from && loaded.Epochs.Latest() > c.Log.RaftEpoch {
-			return obstacle{file: c.Dir.Dir, why: "recovery takes a damaged raft epoch for the newest, so this log and those of other nodes seem to diverge"}
+			return obstacle{file: c.Dir.Dir, why: "recovery treats a damaged raft epoch as the latest one, so this log appears to diverge from those of other nodes"}
 		}
 		for _, d := range c.Log.Damaged {
 			if end >= from && isReplayed(c.Dir, d, loaded.Segments, from) {

@@ -48,13 +48,13 @@ func Restores(inc *model.Inputs) (out []MetadataRestore) {
 			}
 			switch {
 			case source == nil || source.Log.EndOffset <= s.end && s.unusable.why == "":
-				r.Refusal = "no sound copy among the inputs has more of the metadata than this node keeps"
+				r.Refusal = "no intact copy among the inputs has more metadata than this node"
 			case voterAbsent(cl, lost.voters):
-				r.Refusal = "a voter is not among the inputs, and restored voters could outvote its newer metadata: add its directory"
+				r.Refusal = "a voter is not among the inputs, and the restored voters could overwrite its newer metadata; add its directory"
 			case s.dir == nil && len(b.Dirs) > 1:
 				r.Refusal = "the node has several disks: create an empty __cluster_metadata-0 in its metadata.log.dir, and plan again"
 			case r.Target.Partial || !wholeMeta(r.Target) || !wholeMeta(source.Dir.LogDir):
-				r.Refusal = "without both meta.properties files nothing proves that the copy is of this cluster"
+				r.Refusal = "both meta.properties files are needed to prove that the copy belongs to this cluster"
 			default:
 				r.Source, r.Log, r.Reached = source.Dir, source.Log, reached
 				r.Voters = lost.voters

@@ -49,9 +49,9 @@ func VerifyAcks(inc *model.Inputs, ctx context.Context) {
 		case len(partitions) == 0:
 			err = errors.New(`no line of this acks file is an acknowledgement with an "offset"; docs/json.md describes the format`)
 		case !slices.ContainsFunc(partitions, func(name string) bool { return known[name] }):
-			err = fmt.Errorf("this acks file is only about partitions that are not among the inputs, such as %s", partitions[0])
+			err = fmt.Errorf("this acks file covers only partitions that are not among the inputs, such as %s", partitions[0])
 		case s.unexplained > s.same || s.different > 0 && !anyMatch:
-			err = fmt.Errorf("the values in this acks file do not match the records at their offsets (first: %s), so it is not used; it needs whole values, as text, from this cluster", s.first)
+			err = fmt.Errorf("this acks file was ignored, because its values do not match the records at their offsets (first: %s); it needs complete values, as text, from this cluster", s.first)
 		default:
 			usable = append(usable, s.file)
 			continue

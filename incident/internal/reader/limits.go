@@ -16,7 +16,7 @@ func limitsReached(l *replica.Log) []logdir.PathError {
 		out = append(out, model.NotChecked(s.Path, s.Why))
 	}
 	if l.Txns != nil && l.Txns.Overflow {
-		out = append(out, model.NotChecked(l.Partition.Dir, "too many transactions are open at once to follow them all"))
+		out = append(out, model.NotChecked(l.Partition.Dir, "too many transactions are open at once to track them all"))
 	}
 	return out
 }

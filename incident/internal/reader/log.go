@@ -65,7 +65,7 @@ func readLog(ctx context.Context, inc *model.Inputs, src replica.Source, opt rep
 			}
 		}
 		if given > 0 {
-			unread = append(unread, logdir.PathError{Path: src.Partition.Dir, Err: fmt.Errorf("%d more files beside the .log files were not read after these failed", given)})
+			unread = append(unread, logdir.PathError{Path: src.Partition.Dir, Err: fmt.Errorf("%d more index or snapshot files were skipped after these errors", given)})
 		}
 		src = withoutFiles(src, left)
 	}

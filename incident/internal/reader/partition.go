@@ -17,7 +17,7 @@ import (
 
 // errIncomplete is the error of a copy whose directory could not be listed to
 // its end: what is missing from it may be what matters.
-var errIncomplete = errors.New("not everything in the directory could be listed")
+var errIncomplete = errors.New("the directory could not be listed completely")
 
 // readCopies reads every copy of a partition.
 func readCopies(inc *model.Inputs, ctx context.Context, g *PartitionDirs, p *model.Partition, tap Tap) {
@@ -25,7 +25,7 @@ func readCopies(inc *model.Inputs, ctx context.Context, g *PartitionDirs, p *mod
 		ref, d := g.Cluster.BrokerRefs[m.Broker], g.Cluster.Disks[m.Broker]
 		sources, err := replica.View(m.Dir)
 		if odd := m.Dir.OddLogs(); err == nil && len(odd) > 0 {
-			err = fmt.Errorf("the log is not all there: %s: %w", odd[0].Name, odd[0].Err)
+			err = fmt.Errorf("part of the log cannot be read: %s: %w", odd[0].Name, odd[0].Err)
 		} else if err == nil && m.Dir.Incomplete {
 			err = errIncomplete
 		}

@@ -19,7 +19,7 @@ func indexServerLogs(inc *model.Inputs) {
 	inc.Lines = model.ServerLines{ByPartition: map[model.ClusterPartition][]model.LogLine{}, Others: map[*model.Cluster][]model.LogLine{}}
 	for _, f := range inc.Options.ServerLogs {
 		if f.Err != nil {
-			inc.Errors = append(inc.Errors, logdir.PathError{Path: f.Name, Err: fmt.Errorf("server log: %w; %d lines before it count", f.Err, f.Lines)})
+			inc.Errors = append(inc.Errors, logdir.PathError{Path: f.Name, Err: fmt.Errorf("server log: %w; the %d lines before the error were used", f.Err, f.Lines)})
 		}
 		if f.Err != nil && f.Lines == 0 {
 			continue
@@ -54,7 +54,7 @@ func indexServerLogs(inc *model.Inputs) {
 		}
 		describeLog(inc, f)
 		if about == 0 {
-			noteLog(inc, f, fmt.Sprintf("adds nothing: none of its %d lines is about a partition looked at here; is it of another cluster, or of another time?", f.Lines))
+			noteLog(inc, f, fmt.Sprintf("was not useful: none of its %d lines is about a selected partition. Is it from another cluster or another time?", f.Lines))
 		}
 	}
 	for _, list := range inc.Lines.ByPartition {
@@ -113,11 +113,11 @@ func clusterOf(inc *model.Inputs, f *serverlog.File) (*model.Cluster, string) {
 		return nil, "it is empty"
 	}
 	if len(f.Events) == 0 && len(f.Brokers) == 0 && f.Understood == 0 {
-		return nil, "no line of it is one of a Kafka broker about a partition"
+		return nil, "it has no Kafka broker messages about partitions"
 	}
 	if f.Told >= 0 {
 		if id, ok := f.Broker(); len(f.Brokers) > 0 && (!ok || id != f.Told) {
-			return nil, fmt.Sprintf("its lines are broker %s's, not broker %d's", strings.Trim(model.IdList(f.Names()), "[]"), f.Told)
+			return nil, fmt.Sprintf("it was written by broker %s, not by broker %d", strings.Trim(model.IdList(f.Names()), "[]"), f.Told)
 		}
 	}
 	var candidates []*model.Cluster
@@ -127,7 +127,7 @@ func clusterOf(inc *model.Inputs, f *serverlog.File) (*model.Cluster, string) {
 		}
 	}
 	if len(candidates) == 0 {
-		return nil, fmt.Sprintf("it is of cluster %q, and none of these directories is", strings.Join(f.Clusters, ", "))
+		return nil, fmt.Sprintf("it is from cluster %q, and none of these directories belongs to that cluster", strings.Join(f.Clusters, ", "))
 	}
 	// Without a cluster id, topic ids identify the cluster.
 	var matching, proved []*model.Cluster
@@ -144,14 +144,14 @@ func clusterOf(inc *model.Inputs, f *serverlog.File) (*model.Cluster, string) {
 	case len(proved) == 1:
 		return proved[0], ""
 	case len(matching) == 0:
-		return nil, "its topics have the names of these, and other ids: it is of another cluster, or of topics that were deleted"
+		return nil, "its topics have the same names but different ids, so it is from another cluster or from topics that were deleted"
 	case len(matching) > 1:
-		return nil, "the inputs are of several clusters, and nothing in it says which one it is of"
+		return nil, "the inputs come from several clusters, and it is unclear which one this log belongs to"
 	}
 	cl := matching[0]
 	known := nodeIDs(inc, cl)
 	if known != nil && len(f.Brokers) > 0 && !slices.ContainsFunc(f.Names(), func(id int32) bool { return slices.Contains(known, id) }) {
-		return nil, fmt.Sprintf("it is broker %s's, and these directories and their cluster metadata know no such broker", strings.Trim(model.IdList(f.Names()), "[]"))
+		return nil, fmt.Sprintf("it is from broker %s, which is not among the inputs or in their cluster metadata", strings.Trim(model.IdList(f.Names()), "[]"))
 	}
 	return cl, ""
 }
@@ -225,22 +225,22 @@ func noteLog(inc *model.Inputs, f *serverlog.File, text string) {
 // describeLog says what a reader should know before believing the lines of a file.
 func describeLog(inc *model.Inputs, f *serverlog.File) {
 	if f.Dropped > 0 {
-		noteLog(inc, f, fmt.Sprintf("is too large to keep: %d of its lines about partitions were left out; --topic and --partition make room", f.Dropped))
+		noteLog(inc, f, fmt.Sprintf("is too large: %d of its lines about partitions were skipped; narrow the run with --topic or --partition", f.Dropped))
 	}
 	if f.Long > 0 {
-		noteLog(inc, f, fmt.Sprintf("has lines that are too long: of %d only the first 16 KiB were looked at", f.Long))
+		noteLog(inc, f, fmt.Sprintf("has %d overlong lines; only the first 16 KiB of each were read", f.Long))
 	}
 	if f.NewestFirst {
-		noteLog(inc, f, "has its newest lines first: its lines are taken from its end to its beginning")
+		noteLog(inc, f, "has its newest lines first, so it was read in reverse order")
 	}
 	if f.BackwardsMs >= time.Second.Milliseconds() {
 		times := "once"
 		if f.Backwards > 1 {
 			times = fmt.Sprintf("%d times", f.Backwards)
 		}
-		noteLog(inc, f, fmt.Sprintf("has a clock that runs backwards: %s, by up to %s; lines are taken in file order", times, time.Duration(f.BackwardsMs)*time.Millisecond))
+		noteLog(inc, f, fmt.Sprintf("has a clock that goes backwards (%s, by up to %s); lines are taken in file order", times, time.Duration(f.BackwardsMs)*time.Millisecond))
 	}
 	if len(f.Brokers) != 1 && slices.ContainsFunc(f.Events, func(e serverlog.Event) bool { return e.Broker < 0 && e.Topic != "" }) {
-		noteLog(inc, f, "has lines that do not say which broker wrote them; --server-log ID=FILE names it, for a file of one broker")
+		noteLog(inc, f, "has lines that do not show which broker wrote them; if they are all from one broker, use --server-log ID=FILE")
 	}
 }

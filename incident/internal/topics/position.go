@@ -166,7 +166,7 @@ func (c *Commit) Meet(p *model.Partition) Meeting {
 		all = append(all, one)
 	}
 	if len(all) == 0 {
-		m.Why = "no live copy of the partition is among the inputs"
+		m.Why = "no current replica of the partition is among the inputs"
 		return m
 	}
 	best := all[0]

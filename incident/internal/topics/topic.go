@@ -263,9 +263,9 @@ func (p *InternalPartition) choose(judged *model.Partition) *model.Copy {
 	case best == nil:
 		p.Why = "no copy could be read"
 	case best.State == replica.Live:
-		p.Why = "the longest live copy, since the leader is unknown: " + why
+		p.Why = "the longest current replica, since the leader is unknown: " + why
 	default:
-		p.Why = "the longest copy that was set aside, since no live one is among the inputs"
+		p.Why = "the longest leftover directory, since no current replica is among the inputs"
 	}
 	return best
 }

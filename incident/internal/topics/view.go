@@ -450,11 +450,11 @@ func (g *Groups) WhyAbsent(cl *model.Cluster, group string) string {
 	case known && slices.Contains(have, home):
 		return ""
 	case known && g.Total(cl) > 0:
-		return fmt.Sprintf("group %s lives in __consumer_offsets-%d (partitions by the metadata: %d), and no copy of that one was read", strconv.Quote(group), home, of)
+		return fmt.Sprintf("group %s is stored in __consumer_offsets-%d (of %d partitions), and no copy of that partition was read", strconv.Quote(group), home, of)
 	case known:
-		return fmt.Sprintf("group %s lives in __consumer_offsets-%d if the topic has the default of %d partitions, which matches the groups found here, and no copy of that one was read", strconv.Quote(group), home, of)
+		return fmt.Sprintf("group %s is stored in __consumer_offsets-%d (assuming the default of %d partitions, which fits the other groups), and no copy of that partition was read", strconv.Quote(group), home, of)
 	case len(have) == 0:
-		return fmt.Sprintf("no partition of __consumer_offsets is among the inputs, so nothing is known of group %s", strconv.Quote(group))
+		return fmt.Sprintf("no partition of __consumer_offsets is among the inputs, so nothing is known about group %s", strconv.Quote(group))
 	}
-	return fmt.Sprintf("group %s is in none of the %d partitions of __consumer_offsets that were read; how many there are, and so whether it should be, is not known without the cluster metadata", strconv.Quote(group), len(have))
+	return fmt.Sprintf("group %s is in none of the %d partitions of __consumer_offsets that were read; without the cluster metadata, it is unknown whether there are more partitions", strconv.Quote(group), len(have))
 }

@@ -59,8 +59,8 @@ func (j *TransactionJudge) finding(p *model.Partition, c *CopyTransactions, x *O
 		at.File = c.Copy.Log.Segments[x.Segment].Log.Path
 	}
 	f := finding.Finding{Code: HangingTransaction, Severity: finding.Damage, Count: 1, At: at,
-		Summary: fmt.Sprintf("the transaction of producer %d (epoch %d) from offset %d has no marker, and none will come: read-committed consumers stop at offset %d", x.ProducerID, x.ProducerEpoch, x.First, c.FirstUnstable),
-		Next:    "On the running cluster: " + strings.Join(AbortCommand(p, x), " ") + " (describe-producers shows it first; kafsck txns has the form for brokers before 3.0)."}
+		Summary: fmt.Sprintf("the transaction of producer %d (epoch %d) that starts at offset %d is hanging, so read_committed consumers stop at offset %d", x.ProducerID, x.ProducerEpoch, x.First, c.FirstUnstable),
+		Next:    "On the running cluster: " + strings.Join(AbortCommand(p, x), " ") + " (check it first with describe-producers; kafsck txns prints the command for brokers before 3.0)."}
 	if x.Basis == ByFileTimes || x.Basis == ByClocks && j.opt.assumed {
 		switch {
 		case x.Basis == ByClocks && x.OpenMs <= fileTimes.Milliseconds():
@@ -69,10 +69,10 @@ func (j *TransactionJudge) finding(p *model.Partition, c *CopyTransactions, x *O
 			f.Severity = finding.Note
 		}
 		f.Next = "Ask the running cluster first: " + strings.Join(kafkacmd.Transactions("find-hanging", p.Topic, p.Number), " ") + ". Abort it only if it is listed there; kafsck txns prints the command."
-		f.Summary = fmt.Sprintf("the transaction of producer %d (epoch %d) from offset %d has no marker and may hang: read-committed consumers stop at offset %d", x.ProducerID, x.ProducerEpoch, x.First, c.FirstUnstable)
+		f.Summary = fmt.Sprintf("the transaction of producer %d (epoch %d) that starts at offset %d has no marker and may be hanging; read_committed consumers stop at offset %d", x.ProducerID, x.ProducerEpoch, x.First, c.FirstUnstable)
 	}
 	if x.Decision == "commit" {
-		f.Next = "Do not abort it: the coordinator committed it. kafsck txns and kafsck diff show whether another replica has the marker; make that one the leader."
+		f.Next = "Do not abort it, because the coordinator committed it. Use kafsck txns and kafsck diff to find a replica that has the marker, and make that replica the leader."
 	}
 	f.Evidence = append(f.Evidence, model.Evidencef("%s", x.Why))
 	if x.TransactionalID != "" {

@@ -54,7 +54,7 @@ func (j *hanging) copy(c, ref *CopyTransactions) {
 			x.Transaction = t
 			x.Uncertain = j.uncertain(c.Copy, &x)
 		case ref != nil && ref.Copy.Log.LogEndOffset >= c.Copy.Log.LogEndOffset && ref.Copy.Log.LogStartOffset <= t.First:
-			x.Why = fmt.Sprintf("it is not open on broker %s, whose log reaches to offset %d: this copy is behind, or lacks the marker", ref.Copy.Broker.Name, ref.Copy.Log.LogEndOffset-1)
+			x.Why = fmt.Sprintf("the transaction is not open on broker %s, whose log reaches offset %d, so this replica lags or lacks the marker", ref.Copy.Broker.Name, ref.Copy.Log.LogEndOffset-1)
 			x.Uncertain = j.uncertain(c.Copy, &x)
 		default:
 			j.judge(c.Copy, &x)
@@ -106,23 +106,24 @@ func (j *hanging) judge(c *model.Copy, x *OpenTransaction) {
 	}
 	if x.SpansEpochs() {
 		x.Hanging, x.Basis = true, ByEpoch
-		x.Why = fmt.Sprintf("no marker ended what the producer began with epoch %d, and it continues with epoch %d: these records commit or abort with its next transaction", x.FirstEpoch, x.ProducerEpoch)
+		x.Why = fmt.Sprintf("the producer began it in epoch %d and continued in epoch %d without a marker, so these records commit or abort with the producer's next transaction", x.FirstEpoch, x.ProducerEpoch)
 		return
 	}
 	// Producers set the timestamps of their batches: only markers, and batches with
 	// LogAppendTime, carry a broker's clock.
 	newest, since := c.Log.Txns.NewestMarkerMs, x.AfterMs
-	how := "its last batch was there when another transaction ended at"
+	how := "it was already open when another transaction ended at"
 	if x.AppendTime {
 		newest, since, how = max(newest, c.Log.Txns.EndMs), x.LastMs, "its last batch was appended at"
 	}
 	if since >= 0 && newest >= since {
 		if x.OpenMs = newest - since; x.OpenMs > limit {
 			x.Hanging, x.Basis = true, ByClocks
-			x.Why = fmt.Sprintf("%s %s, and the last write was at %s: %s without a marker, by the brokers' clocks; the coordinator aborts after %s at the latest (transaction.max.timeout.ms)",
+			x.Why = fmt.Sprintf("%s %s, and the last write was at %s. That is %s without a marker, and the coordinator aborts a transaction after at most %s (transaction.max.timeout.ms)",
 				how, words.Time(since), words.Time(newest), durationText(x.OpenMs), durationText(j.opt.MaxTimeout.Milliseconds()))
 			if j.opt.assumed {
-				x.Why += ". That limit is assumed: with a higher one (--max-transaction-timeout) the transaction may still be alive, so run kafka-transactions.sh find-hanging before any abort"
+				x.Why += ". This limit is an assumption (set it with --max-transaction-timeout). " +
+					"With a higher limit the transaction may still be active, so run kafka-transactions.sh find-hanging before you abort it"
 			}
 			return
 		}
@@ -132,7 +133,8 @@ func (j *hanging) judge(c *model.Copy, x *OpenTransaction) {
 		// as if it had run on: only more than a week is taken for a sign.
 		if ms := c.Disk.Newest.UnixMilli(); x.LastMs >= 0 && ms-x.LastMs > max(fileTimes.Milliseconds(), limit) {
 			x.Hanging, x.Basis, x.OpenMs = true, ByFileTimes, ms-x.LastMs
-			x.Why = fmt.Sprintf("its last batch was written at %s, and the broker's files were written up to %s (a copy that did not keep file times shows when it was made): no marker came for %s; the coordinator aborts after %s at the latest (transaction.max.timeout.ms)",
+			x.Why = fmt.Sprintf("its last batch was written at %s, and the broker's files were written until %s (or copied then, if file times were not preserved). "+
+				"That is %s without a marker, and the coordinator aborts a transaction after at most %s (transaction.max.timeout.ms)",
 				words.Time(x.LastMs), words.Time(ms), durationText(x.OpenMs), durationText(j.opt.MaxTimeout.Milliseconds()))
 			return
 		}
@@ -140,7 +142,7 @@ func (j *hanging) judge(c *model.Copy, x *OpenTransaction) {
 	if x.Why == "" {
 		x.Why = "nothing shows that it hangs"
 		if j.coordinator.Why() != "" {
-			x.Why += ", but whether the coordinator still knows it cannot be determined: " + j.coordinator.Why()
+			x.Why += ", but the coordinator's state is unknown: " + j.coordinator.Why()
 		}
 	}
 }
@@ -149,15 +151,15 @@ func (j *hanging) judge(c *model.Copy, x *OpenTransaction) {
 func (j *hanging) uncertain(c *model.Copy, x *OpenTransaction) string {
 	switch {
 	case x.Damaged:
-		return "bytes after its start cannot be read: its marker may have been among them"
+		return "part of the log after its first offset is damaged, and its marker may have been there"
 	case x.Batches > 0 && x.Records == 0 && x.Emptied >= 0:
-		return fmt.Sprintf("the cleaner has removed all its records and emptied its marker at offset %d, which it does only after the end of a transaction: Kafka takes the empty batch for an open one only if it has to read the log again", x.Emptied)
+		return fmt.Sprintf("the transaction has ended, because the log cleaner removed its records and emptied its marker at offset %d. Kafka treats it as open only if it has to read the log again", x.Emptied)
 	case x.Batches > 0 && x.Records == 0:
-		return "the cleaner has removed all its records, which it does only after the end of a transaction: Kafka takes the empty batch for an open one only if it has to read the log again"
+		return "the transaction has ended, because the log cleaner removed its records. Kafka treats it as open only if it has to read the log again"
 	case x.Mixed:
-		return "its producer also wrote outside of it meanwhile, which a broker refuses (InvalidTxnStateException)"
+		return "its producer wrote non-transactional records while it was open, which a broker rejects (InvalidTxnStateException)"
 	case x.Gap && !j.p.Compacted() && !c.Log.Sparse:
-		return "offsets after its start are missing: its marker may have been among them"
+		return "offsets after its first offset are missing, and its marker may have been among them"
 	}
 	return ""
 }
@@ -169,7 +171,7 @@ func (j *hanging) byCoordinator(c *model.Copy, x *OpenTransaction) bool {
 	if !known {
 		if w.Whole && x.AfterMs >= 0 && w.NewestMs >= x.AfterMs { // it was read later than the transaction was written
 			x.Hanging, x.Basis = true, ByCoordinator
-			x.Why = fmt.Sprintf("no transactional id in __transaction_state has producer id %d: the coordinator has forgotten it and will not end it", x.ProducerID)
+			x.Why = fmt.Sprintf("producer id %d is not in __transaction_state, so the coordinator has forgotten the transaction and will not end it", x.ProducerID)
 			return true
 		}
 		return false
@@ -188,10 +190,10 @@ func (j *hanging) byCoordinator(c *model.Copy, x *OpenTransaction) bool {
 		}
 		if s.UpdateMs > d.UpdateMs || s.Status != d.Status {
 			x.Hanging, x.Basis = true, ByCoordinator
-			x.Why = fmt.Sprintf("__transaction_state: the coordinator decided to %s it at %s and was done with it (%s at %s), but the marker is not here", x.Decision, words.Time(d.UpdateMs), s.Status, words.Time(s.UpdateMs))
+			x.Why = fmt.Sprintf("according to __transaction_state, the coordinator decided to %s it at %s and finished (%s at %s), but this log lacks the marker", x.Decision, words.Time(d.UpdateMs), s.Status, words.Time(s.UpdateMs))
 			return true
 		}
-		x.Why = fmt.Sprintf("__transaction_state: the coordinator decided to %s it at %s and was still writing markers: it will write this one when it runs", x.Decision, words.Time(d.UpdateMs))
+		x.Why = fmt.Sprintf("according to __transaction_state, the coordinator decided to %s it at %s and was still writing markers; it will write this marker when it runs again", x.Decision, words.Time(d.UpdateMs))
 		return true
 	}
 	hangs := func(format string, args ...any) bool {
@@ -201,7 +203,7 @@ func (j *hanging) byCoordinator(c *model.Copy, x *OpenTransaction) bool {
 	state := fmt.Sprintf("%s, epoch %d, at %s", s.Status, s.ProducerEpoch, words.Time(s.UpdateMs))
 	switch {
 	case s.ProducerID != x.ProducerID:
-		return hangs("its transactional id continues as producer %d (%s): nobody will end what producer %d began", s.ProducerID, state, x.ProducerID)
+		return hangs("its transactional id now uses producer id %d (%s), so nothing will end the transaction of producer id %d", s.ProducerID, state, x.ProducerID)
 	case s.ProducerEpoch < x.ProducerEpoch:
 		x.Why = fmt.Sprintf("__transaction_state among the inputs is older than this transaction (%s)", state)
 		return false
@@ -212,14 +214,14 @@ func (j *hanging) byCoordinator(c *model.Copy, x *OpenTransaction) bool {
 		}
 		x.OpenMs = max(newest-s.StartMs, 0)
 		if over := newest - s.StartMs - int64(s.TimeoutMs); s.StartMs >= 0 && over > abortGrace.Milliseconds() {
-			return hangs("ongoing since %s, and its timeout of %s had passed for %s when the newest marker or state was written: the coordinator has not aborted it", words.Time(s.StartMs), durationText(int64(s.TimeoutMs)), durationText(over))
+			return hangs("it has been open since %s, and the coordinator has not aborted it, although its timeout of %s expired %s before the latest transaction activity", words.Time(s.StartMs), durationText(int64(s.TimeoutMs)), durationText(over))
 		}
-		x.Why = fmt.Sprintf("__transaction_state: ongoing since %s; the coordinator aborts it when its timeout of %s has passed, unless its producer ends it", words.Time(s.StartMs), durationText(int64(s.TimeoutMs)))
+		x.Why = fmt.Sprintf("according to __transaction_state, it has been open since %s; unless the producer ends it, the coordinator aborts it after its timeout of %s", words.Time(s.StartMs), durationText(int64(s.TimeoutMs)))
 		return true
 	case s.Status == internaltopic.TransactionOngoing && s.ProducerEpoch == x.ProducerEpoch:
-		return hangs("its producer has a transaction (%s), but %s is not among its partitions: no marker will come here", state, j.p.Name)
+		return hangs("its producer has an open transaction (%s) that does not include %s, so no marker will be written to this partition", state, j.p.Name)
 	case s.ProducerEpoch > x.ProducerEpoch && s.Status != internaltopic.TransactionPrepareAbort && s.Status != internaltopic.TransactionPrepareCommit:
-		return hangs("the producer has moved on (%s): nobody will end what it began with epoch %d", state, x.ProducerEpoch)
+		return hangs("the producer has a newer epoch (%s), so nothing will end its transaction of epoch %d", state, x.ProducerEpoch)
 	}
 	return hangs("the coordinator knows of no ongoing transaction (%s)", state)
 }

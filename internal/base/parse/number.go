@@ -26,7 +26,7 @@ func Number(s string) (int64, error) {
 	s = strings.TrimSpace(s)
 	n, err := strconv.ParseInt(ungroup.Replace(s), 10, 64)
 	if err != nil || !wholeNumber.MatchString(s) {
-		return 0, fmt.Errorf("%q is not a whole number from 0 on", s)
+		return 0, fmt.Errorf("%q is not a whole number of 0 or more", s)
 	}
 	return n, nil
 }

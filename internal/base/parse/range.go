@@ -24,7 +24,7 @@ func Numbers(s, what string, limit int64) (Span, error) {
 	return between(from, to, isRange, func(text string) (Span, error) {
 		n, err := Number(text)
 		if err != nil || n > limit {
-			return Span{}, fmt.Errorf("%q is no %s; want A..B (both included), A.., ..B or N", text, what)
+			return Span{}, fmt.Errorf("%q is not a valid %s; use A..B (inclusive), A.., ..B or N", text, what)
 		}
 		return Span{n, n}, nil
 	})

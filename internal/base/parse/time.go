@@ -27,7 +27,7 @@ func Time(s string) (Span, error) {
 			return sinceEpoch(n, m[2])
 		}
 	}
-	return Span{}, fmt.Errorf("%q is no time; want RFC 3339, such as 2026-11-30T01:52:09Z, '2026-11-30 01:52' (UTC), or seconds or milliseconds since 1970", s)
+	return Span{}, fmt.Errorf("%q is not a time; use RFC 3339 (2026-11-30T01:52:09Z), '2026-11-30 01:52' (UTC), or seconds or milliseconds since 1970", s)
 }
 
 // LooksLikeSeconds reports whether a count since 1970 has ten digits: from 2001 on as seconds,
@@ -88,7 +88,7 @@ func Duration(s string) (time.Duration, error) {
 	})
 	d, err := time.ParseDuration(text)
 	if err != nil {
-		return 0, fmt.Errorf("%q is no duration; want a number with a unit, such as 900000ms, 90s, 15m or 1h", s)
+		return 0, fmt.Errorf("%q is not a duration; use a number with a unit, such as 900000ms, 90s, 15m or 1h", s)
 	}
 	return d, nil
 }

@@ -11,7 +11,7 @@ import (
 const ChunkSize = 256 << 10
 
 // ErrNoContent is the result of opening a file that a bundle only lists.
-var ErrNoContent = errors.New("a bundle does not hold the bytes of this file; run kafsck on the broker, or copy the partition directory")
+var ErrNoContent = errors.New("the bundle does not include the contents of this file; run kafsck on the broker, or copy the partition directory")
 
 // AddChunks stores the first size bytes of r.
 func (w *Writer) AddChunks(r io.ReaderAt, size int64) (chunks []Ref, err error) {

@@ -108,7 +108,7 @@ func (b *Bundle) readHeader(file *io.SectionReader) error {
 
 const copyAgain = "copy or collect it again (through ssh or kubectl exec, without -t)"
 
-var errCut = errors.New("the bundle is cut short or its end was altered, so none of it is used; " + copyAgain)
+var errCut = errors.New("the bundle is truncated or its end was altered, so none of it is used; " + copyAgain)
 
 func verify(file *io.SectionReader) error {
 	const endRecordSize = 22

@@ -12,7 +12,7 @@ import (
 
 // ErrExists says that the target exists (for a directory: and is not empty). Nothing
 // was written.
-var ErrExists = errors.New("exists already")
+var ErrExists = errors.New("already exists")
 
 // bufferSize of a File's writes, in bytes.
 const bufferSize = 256 << 10
@@ -112,7 +112,7 @@ func syncDir(path string) error {
 	}
 	defer d.Close()
 	if err := d.Sync(); err != nil {
-		return fmt.Errorf("making names durable: %w", err)
+		return fmt.Errorf("flushing the directory to disk: %w", err)
 	}
 	return nil
 }

@@ -106,7 +106,7 @@ func ReadFile(fsys FS, name string, limit int64) ([]byte, error) {
 }
 
 func tooLarge(name string, size, limit int64) error {
-	return &fs.PathError{Op: "read", Path: name, Err: fmt.Errorf("%w: %d bytes, at most %d are read", ErrTooLarge, size, limit)}
+	return &fs.PathError{Op: "read", Path: name, Err: fmt.Errorf("%w: %d bytes, and the limit is %d", ErrTooLarge, size, limit)}
 }
 
 // pathError makes sure that an error names its operation and file.

@@ -75,7 +75,7 @@ func (l *List) readOutput(in io.Reader) error {
 		return err
 	}
 	o := output{list: l, partitions: map[[2]string]*Partition{}, latest: &Election{Offset: -1}}
-	errCut := errors.New("cut short: write it again with kafsck loss --json")
+	errCut := errors.New("the file is truncated; write it again with kafsck loss --json")
 	for lines, n := json.NewDecoder(text), 1; ; n++ {
 		var line json.RawMessage
 		switch err := lines.Decode(&line); {
@@ -153,7 +153,7 @@ func (o *output) begin(x *outputLine) error {
 	case x.Command != "loss" && x.Command != "triage":
 		return fmt.Errorf("this is the output of kafsck %q, not of kafsck loss --json", x.Command)
 	case o.running:
-		return errors.New("the output before this line was cut short")
+		return errors.New("the output before this line is truncated")
 	}
 	o.running, o.latest = true, &Election{Offset: -1}
 	return nil

@@ -85,7 +85,7 @@ func Read(in io.Reader) (*Receipt, error) {
 	for n := 2; ; n++ {
 		done, err := r.readLine(lines)
 		if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
-			return nil, errors.New("the receipt was cut short: run kafsck-restore with --execute again to write it anew")
+			return nil, errors.New("the receipt is truncated; run kafsck-restore with --execute again to rewrite it")
 		}
 		if err != nil {
 			return nil, fmt.Errorf("line %d: %w", n, err)

@@ -26,7 +26,7 @@ type entry struct {
 }
 
 // ErrOtherFile says that a file is not the configuration of a Kafka node.
-var ErrOtherFile = errors.New("it has no setting of a Kafka broker; want a server.properties")
+var ErrOtherFile = errors.New("it has no Kafka broker settings; give a server.properties")
 
 var (
 	// brokerKey matches settings by which a broker's configuration differs from any other file.

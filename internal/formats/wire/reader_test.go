@@ -114,9 +114,9 @@ func TestFailures(t *testing.T) {
 		{"negative", "0001", "at byte 0: bytes: negative length -1", func(r *Reader) { r.Bytes(-1) }},
 		{"huge", "0001", "at byte 0: bytes: 9223372036854775807 bytes needed, 2 left", func(r *Reader) { r.Bytes(math.MaxInt64) }},
 		{"skip", "0001", "at byte 0: bytes: 3 bytes needed, 2 left", func(r *Reader) { r.Skip(3) }},
-		{"varint cut", "ffff", "at byte 0: varint: bytes end inside", func(r *Reader) { r.Varint() }},
+		{"varint cut", "ffff", "at byte 0: varint: the data ends inside it", func(r *Reader) { r.Varint() }},
 		{"varint long", "ffffffffff01", "at byte 0: varint: longer than 5 bytes", func(r *Reader) { r.Varint() }},
-		{"varlong cut", "00ff", "at byte 1: varlong: bytes end inside", func(r *Reader) { r.Int8(); r.Varlong() }},
+		{"varlong cut", "00ff", "at byte 1: varlong: the data ends inside it", func(r *Reader) { r.Int8(); r.Varlong() }},
 		{"varlong long", "ffffffffffffffffffff01", "at byte 0: varlong: longer than 10 bytes", func(r *Reader) { r.Varlong() }},
 		{"caller", "00", "at byte 1: out of range", func(r *Reader) { r.Int8(); r.Fail("out of range"); r.Fail("later") }},
 	} {

@@ -15,7 +15,7 @@ func (r *Reader) Uvarint() uint32 {
 	var v uint32
 	for i := range 5 {
 		if r.pos+i >= len(r.b) {
-			r.Fail("varint: bytes end inside")
+			r.Fail("varint: the data ends inside it")
 			return 0
 		}
 		c := r.b[r.pos+i]
@@ -44,7 +44,7 @@ func (r *Reader) Varlong() int64 {
 	var v uint64
 	for i := range 10 {
 		if r.pos+i >= len(r.b) {
-			r.Fail("varlong: bytes end inside")
+			r.Fail("varlong: the data ends inside it")
 			return 0
 		}
 		c := r.b[r.pos+i]

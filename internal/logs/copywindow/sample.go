@@ -187,11 +187,11 @@ func (s sample) window() Window {
 	w.busy = len(written) >= manyLogs && written[len(written)-manyLogs] >= w.ToMs-2*checkpointInterval
 	switch {
 	case metadataMs > 0 && w.ToMs > metadataMs+slack:
-		w.Why = "its files were still written after the end of its own metadata log"
+		w.Why = "its files were still being written after its own metadata log ended"
 	case len(short) > 1:
-		w.Why = "several of its logs end before their own checkpoint or their followers"
+		w.Why = "several of its logs end below their own checkpoint or their followers' logs"
 	case len(short) > 0 && checkpointMs > 0 && w.ToMs > checkpointMs+checkpointInterval+slack:
-		w.Why = "its logs were still written long after its checkpoint"
+		w.Why = "its logs were still being written long after its last checkpoint"
 	default:
 		return w
 	}

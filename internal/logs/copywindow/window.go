@@ -122,7 +122,7 @@ func Find(nodes []Node, history *clusterstate.State) []Window {
 		switch {
 		case !known:
 			if copiedEarlier && !w.Hot() {
-				w.State, w.Why = MaybeRunning, "other replicas go on beyond many of its logs without an election"
+				w.State, w.Why = MaybeRunning, "for many of its partitions, other replicas have later records, although there was no election"
 			}
 		case down != nil && down.TimeMs < w.ToMs+unflushed:
 			w = Window{}
@@ -138,7 +138,7 @@ func Find(nodes []Node, history *clusterstate.State) []Window {
 		for _, other := range own {
 			together := w.FromMs < other.ToMs+sameOperation && other.FromMs < w.ToMs+sameOperation
 			if stayedUp[i] && together && other.State > w.State {
-				w.State, w.Why = other.State, "it was copied together with such a broker, and nothing shows that it went down"
+				w.State, w.Why = other.State, "it was copied together with another broker that appears to have been running, and nothing shows that it went down"
 			}
 		}
 	}

@@ -32,7 +32,7 @@ var (
 	// ErrEnd means that Kafka stops silently: at most HeadSize bytes are left, or the entry runs past the end.
 	ErrEnd = errors.New("end of the log")
 	// ErrLength means that Kafka throws CorruptRecordException. The entry is returned with it.
-	ErrLength = errors.New("length below that of the smallest message")
+	ErrLength = errors.New("the length is smaller than any valid message")
 )
 
 // Next reads the entry at pos of a log that ends at end (FileLogInputStream.nextBatch).

@@ -165,7 +165,7 @@ func (s settings) refuseUnsupported() error {
 		case propertyName.MatchString(name) && (s[name] != "" || strings.HasPrefix(name, "ssl.") || strings.HasPrefix(name, "sasl.")):
 			names = append(names, name)
 		default:
-			return errors.New("a line is not a Kafka property. A value that goes on in the next line needs a backslash at the end of its line")
+			return errors.New("a line is not a Kafka property. To continue a value on the next line, end the line with a backslash")
 		}
 	}
 	if len(names) == 0 {

@@ -85,7 +85,7 @@ func (s settings) versions() (lowest, highest uint16, err error) {
 		}
 	}
 	if len(enabled) == 0 {
-		return 0, 0, errors.New("ssl.enabled.protocols must include TLSv1.2 or TLSv1.3, as far as ssl.protocol allows; older versions are not supported")
+		return 0, 0, errors.New("ssl.enabled.protocols must include TLSv1.2 or TLSv1.3, and no higher than ssl.protocol; older versions are not supported")
 	}
 	return slices.Min(enabled), slices.Max(enabled), nil
 }
@@ -136,7 +136,7 @@ func (s settings) store(location string, inline ...string) (data []byte, source 
 	case path == "":
 		return data, strings.Join(inline, " and "), nil
 	case data != nil:
-		return nil, "", fmt.Errorf("%s and %s exclude each other", location, inline[0])
+		return nil, "", fmt.Errorf("%s and %s cannot both be set", location, inline[0])
 	case strings.Contains(path, "-----"):
 		return nil, "", fmt.Errorf("%s must be the path of a file; PEM text belongs in %s", location, inline[0])
 	default:

@@ -96,7 +96,7 @@ func (t *Topic) Number(name string, otherwise int64) int64 {
 }
 
 // ErrNoConfigs is a Topic's error if its settings may not be read.
-var ErrNoConfigs = errors.New("its settings may not be read")
+var ErrNoConfigs = errors.New("no permission to read its settings")
 
 // Describe returns the cluster's id and the named topics. It creates none.
 func (c *Client) Describe(ctx context.Context, names []string) (clusterID string, topics map[string]*Topic, err error) {

@@ -176,7 +176,7 @@ type Fetched struct {
 }
 
 // ErrTruncated means that the log no longer reaches an offset that it had.
-var ErrTruncated = errors.New("the log was truncated during the restore, as by another unclean election")
+var ErrTruncated = errors.New("the log was truncated during the restore, perhaps by another unclean election")
 
 const fetchBytes = 1 << 20
 

@@ -113,7 +113,7 @@ func (s *session) run(ctx context.Context) (code int, err error) {
 	}
 	defer s.lost.Close()
 	if n := s.lost.Removed(); n > 0 {
-		s.note("%s has %s fewer than its summary counts; only those that it has are restored", s.export, records(n))
+		s.note("%s has %s fewer than its summary says; only the records in the file are restored", s.export, records(n))
 	}
 	selected, err := s.selectPartitions(s.lost)
 	if err != nil {

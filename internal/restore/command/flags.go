@@ -55,15 +55,15 @@ send to each topic, and changes nothing.
 It compares the export with the live log. An ordinary topic gets every missing record,
 in order. A compacted topic gets each key's last lost value, unless someone else has
 written that key since. Records of Kafka's own topics, records of transactions that were
-not committed, and records that are there already are never sent. Keys, values, headers,
+not committed, and records that are already in the log are never sent. Keys, values, headers,
 timestamps and partitions are kept; offsets are new.
 
 Groups that had read lost records would skip the records that took their offsets. They
-are listed with their live positions, and --reset-groups moves them back, each only once.
+are listed with their current offsets, and --reset-groups moves them back, each only once.
 
-It can be stopped or killed at any moment. Run the same command again, and each record
-is there once. It reads back what it sent and writes a receipt, which
-"kafsck --known RECEIPT" takes to close the incident.
+You can stop or kill it at any moment. Run the same command again to continue; no record
+is written twice. It reads back what it sent and writes a receipt. Give the receipt to
+"kafsck --known RECEIPT" to close the incident.
 
 Examples:
   kafsck-restore lost.jsonl --bootstrap-server kafka-1:9092
@@ -88,7 +88,7 @@ func newFlags(o *options) *pflag.FlagSet {
 	f.SortFlags = false
 	f.StringSliceVar(&o.bootstrap, "bootstrap-server", nil, "`HOST:PORT` of one or more brokers, separated by commas; required")
 	f.BoolVar(&o.execute, "execute", false, "send the records")
-	f.BoolVar(&o.resetGroups, "reset-groups", false, "with --execute, also move back the stopped groups that would skip records, or have")
+	f.BoolVar(&o.resetGroups, "reset-groups", false, "with --execute, also rewind the stopped groups that have skipped records or would skip them")
 	f.StringVar(&o.commandConfig, "command-config", "", "`FILE` with Kafka's client properties for TLS, mutual TLS, PLAIN and SCRAM")
 	f.StringSliceVar(&o.topics, "topic", nil, "restore only topics that match `GLOB`; may be repeated")
 	f.StringVar(&o.toTopic, "to-topic", "", "send the records of one topic to the existing `TOPIC` instead")
@@ -101,7 +101,7 @@ func newFlags(o *options) *pflag.FlagSet {
 	})
 	f.StringVar(&o.receipt, "receipt", "", "write the receipt to `FILE` (default EXPORT.receipt)")
 	o.timeout = 90 * time.Second
-	f.Func("timeout", "wait this `TIME` for a leader, for replicas, or for a transaction to end (default 90s)", func(s string) (err error) {
+	f.Func("timeout", "wait up to `TIME` for a leader, for replicas, or for a transaction to end (default 90s)", func(s string) (err error) {
 		if o.timeout, err = parse.Duration(s); err != nil || o.timeout < 100*time.Millisecond {
 			return errors.New("want a time such as 30s or 5m")
 		}
@@ -175,7 +175,7 @@ func (o *options) checkAddresses() error {
 	for i, address := range o.bootstrap {
 		parts := addressPattern.FindStringSubmatch(strings.TrimSpace(address))
 		if parts == nil { // not repeated: a URL may have a password in it
-			return exit.Usagef("--bootstrap-server wants HOST:PORT, such as kafka-1:9092")
+			return exit.Usagef("--bootstrap-server needs HOST:PORT, such as kafka-1:9092")
 		}
 		if port, _ := strconv.Atoi(parts[2]); port < 1 || port > math.MaxUint16 {
 			return exit.Usagef("--bootstrap-server %s: there is no such port", parts[1])

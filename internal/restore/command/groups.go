@@ -82,7 +82,7 @@ func groupState(g *restore.Group) string {
 	case g.Moved:
 		return "moved back in " + words.Some(moves, 3)
 	case len(moves) > 0:
-		return words.If(g.Active, "is running, and ", "") + "has to go back in " + words.Some(moves, 3)
+		return words.If(g.Active, "is running, and ", "") + "needs to be moved back in " + words.Some(moves, 3)
 	case g.Earlier > 0:
 		return "was moved back by an earlier run"
 	}
@@ -95,9 +95,9 @@ func (s *session) groupAdvice() []string {
 	var advice string
 	switch {
 	case len(behind) > 0 && !s.execute:
-		advice = "Without that, a group may miss records that took the offsets of lost ones. After it, the group gets again what it has read since. "
+		advice = "Otherwise a group may miss the records that reused the lost offsets. A group that is moved back reads some records a second time. "
 	case len(behind) > 0 && !s.resetGroups:
-		advice = "Without that, a group may miss records that took the offsets of lost ones. To move them back, run this command again with " + resetFlag + ". "
+		advice = "Otherwise a group may miss the records that reused the lost offsets. To move the groups back, run this command again with " + resetFlag + ". "
 	}
 	if len(active) > 0 {
 		advice += fmt.Sprintf("Stop all consumers of %s first: Kafka does not reset a group that has members. A consumer that was killed remains a member until its session times out.", words.Some(active, maxRows))

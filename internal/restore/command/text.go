@@ -115,13 +115,13 @@ func (s *session) result(written *receipt.Receipt) (out []string, code int) {
 		rewritten += p.Rewritten
 	}
 	if rewritten > 0 {
-		out = append(out, paragraph("", words.Count(rewritten, "key was", "keys were")+" written by another producer just before the lost value arrived. The newer value was written once more, so that it stands.")...)
+		out = append(out, paragraph("", words.Count(rewritten, "key was", "keys were")+" updated by another producer just before the lost value was restored. The newer value was written again, so that it remains the latest.")...)
 	}
 	if n := s.unknown(); n > 0 {
 		out = append(out, paragraph("", "The marker that ended the transaction of "+records(n)+" is damaged, so they may have been aborted. Export again from another copy, if there is one.")...)
 	}
 	if n := partlySaved(written); n > 0 {
-		out = append(out, paragraph("", "The export has only a part of the lost records of "+words.Count(n, "partition", "partitions")+", so kafsck will go on reporting them. Export without filters to restore the rest.")...)
+		out = append(out, paragraph("", "The export has only a part of the lost records of "+words.Count(n, "partition", "partitions")+", so kafsck will keep reporting them. Export without filters to restore the rest.")...)
 	}
 	blocking := s.blocking(open > s.unknown())
 	out = append(append(out, blocking...), "Receipt: "+visible.Escape(s.receipt))
@@ -166,8 +166,8 @@ func (s *session) blocking(holdsRecords bool) (out []string) {
 		return nil
 	}
 	return append(paragraph("", words.Count(len(out), "transaction has", "transactions have")+" been open since before the loss, and no coordinator is ending "+words.Plural(len(out), "it", "them")+
-		". Consumers with read_committed cannot read on until you abort "+words.Plural(len(out), "it", "them")+"."+
-		words.If(holdsRecords, " Committed records that this aborts are sent again by the next run.", "")), out...)
+		". Consumers with read_committed are blocked until you abort "+words.Plural(len(out), "it", "them")+"."+
+		words.If(holdsRecords, " If the abort hides committed records, the next run sends them again.", "")), out...)
 }
 
 // stopped is the text after a failure in the middle of a restore.
@@ -179,7 +179,7 @@ func (s *session) stopped(failure, receiptError error) []string {
 		sent, inDoubt = sent+p.Sent, inDoubt+p.InDoubt
 		row := indent + p.Lost.Name() + ": nothing"
 		if p.Sent > 0 {
-			row = fmt.Sprintf("%s%s: %s, the last from old offset %d at offset %d", indent, p.Lost.Name(), records(p.Sent), p.LastOld, p.LastNew)
+			row = fmt.Sprintf("%s%s: %s; the last one had offset %d and now has offset %d", indent, p.Lost.Name(), records(p.Sent), p.LastOld, p.LastNew)
 		}
 		if p.InDoubt > 0 {
 			row += "; the next " + words.Comma(p.InDoubt) + " may have been written too"
@@ -208,7 +208,7 @@ func (s *session) stopped(failure, receiptError error) []string {
 	if out = append(out, ""); receiptError == nil {
 		out = append(out, "The receipt "+visible.Escape(s.receipt)+" lists every offset.")
 	}
-	return append(out, "The same command goes on where this one stopped, and writes nothing twice.", "Next: "+s.sameCommand())
+	return append(out, "The same command continues where this one stopped, and writes nothing twice.", "Next: "+s.sameCommand())
 }
 
 func (s *session) warnings() (out []string) {
@@ -233,7 +233,7 @@ var notSent = []struct {
 	one, many string
 }{
 	{receipt.Undecided, "undecided", "undecided"},
-	{receipt.Superseded, "key written since", "keys written since"},
+	{receipt.Superseded, "key overwritten since", "keys overwritten since"},
 	{receipt.Replaced, "older value", "older values"},
 	{receipt.Uncommitted, "never committed", "never committed"},
 	{receipt.Aborted, "aborted", "aborted"},

@@ -16,7 +16,7 @@ import (
 // maxLine is the longest line in bytes. It holds a record of several times Kafka's largest request.
 const maxLine = 1 << 30
 
-var errNotExport = errors.New("not an export of kafsck: give the file that kafsck export --lost --out wrote")
+var errNotExport = errors.New("not a kafsck export; give the file that kafsck export --lost --out wrote")
 
 // readLines reads JSON Lines. With needSummary they must end with a summary, which shows that
 // the file was not cut short.
@@ -44,14 +44,14 @@ func (e *Export) readLines(text io.Reader, needSummary bool) error {
 			}
 		case err != nil:
 		case ended || kind == "kafsck":
-			err = errors.New("the export goes on after its end; give one export at a time")
+			err = errors.New("the file has more data after the end of the export; give one export at a time")
 		case kind == "record":
 			err = e.add(&record)
 		default:
 			err = e.note(kind, line)
 		}
 		if _, syntax := errors.AsType[*json.SyntaxError](err); syntax {
-			err = fmt.Errorf("%w; the file is damaged or was cut short: copy it or export it again", err)
+			err = fmt.Errorf("%w; the file is damaged or truncated, so copy it or export it again", err)
 		}
 		if err != nil {
 			return fmt.Errorf("line %d: %w", n, err)
@@ -108,7 +108,7 @@ func (e *Export) note(kind string, line []byte) error {
 			return export.ErrRedacted
 		}
 		if summary.Records > 0 && e.spool.size == 0 {
-			return errors.New("this is the report of an export, without its records: give the file that --out named")
+			return errors.New("this is only the summary of an export; give the file that --out named")
 		}
 		e.summed += summary.Records
 	default:

@@ -28,10 +28,10 @@ func (w *dirPlanner) fixCheckpointLines() {
 		what    string
 		because string
 	}{
-		{finding.LogStartBeyondEnd, plan.LogStarts, first, "the base offset of the first segment", "the records exist, and with this line the next start would delete them all"},
-		{finding.LogStartNegative, plan.LogStarts, first, "the base offset of the first segment", "no log starts below 0"},
-		{finding.RecoveryPointBeyondEnd, plan.RecoveryPoints, w.end, "the log end", "no record was flushed above the log end"},
-		{finding.CleanerPositionOutOfRange, plan.CleanerOffsets, w.log.LogStartOffset, "the log start", "the cleaner restarts there, which only costs time"},
+		{finding.LogStartBeyondEnd, plan.LogStarts, first, "the base offset of the first segment", "with the current value, the next start would delete every record"},
+		{finding.LogStartNegative, plan.LogStarts, first, "the base offset of the first segment", "a log start offset cannot be negative"},
+		{finding.RecoveryPointBeyondEnd, plan.RecoveryPoints, w.end, "the log end", "a recovery point cannot be above the log end"},
+		{finding.CleanerPositionOutOfRange, plan.CleanerOffsets, w.log.LogStartOffset, "the log start", "the log cleaner starts again from there, which only costs time"},
 	} {
 		list := w.findingsIn(w.dir, l.code)
 		if len(list) == 0 || w.lines[lineKey{w.t, l.name, w.dir.Topic, w.dir.Partition}] {
@@ -40,7 +40,7 @@ func (w *dirPlanner) fixCheckpointLines() {
 			}
 			continue
 		}
-		a := plan.Action{Kind: plan.FixLine, Does: fmt.Sprintf("%s: the line of %s becomes %d, %s; all other lines stay", l.name, w.p.Name, l.offset, l.what), Why: worstSummary(list) + "; " + l.because,
+		a := plan.Action{Kind: plan.FixLine, Does: fmt.Sprintf("%s: sets %s to %d, %s; other lines are unchanged", l.name, w.p.Name, l.offset, l.what), Why: worstSummary(list) + "; " + l.because,
 			Undo: "the old file is in lost+found"}
 		w.setLine(&a, l.name, l.offset)
 		if l.name == plan.LogStarts {
@@ -88,7 +88,7 @@ func (b *builder) raiseRecoveryPoints(t *assemble.Target) {
 	if len(a.Edits) == 0 {
 		return
 	}
-	a.Does = fmt.Sprintf("%s: %s to the log end; all others stay", plan.RecoveryPoints, words.Count(len(a.Edits), "line is raised", "lines are raised"))
+	a.Does = fmt.Sprintf("%s: %s to the log end; other lines are unchanged", plan.RecoveryPoints, words.Count(len(a.Edits), "line is raised", "lines are raised"))
 	a.Why = worstSummary(list) + "; every CRC, index and snapshot of these logs was verified, so scanning their last segments is enough"
 	b.addAction(t, nil, a, list)
 }
@@ -101,10 +101,11 @@ func (b *builder) rewriteCheckpoints(t *assemble.Target) {
 		file *logdir.CheckpointFile
 		how  string
 	}{
-		{finding.RecoveryPointFileMalformed, plan.RecoveryPoints, t.Dir.RecoveryPoints, "a partition without a plausible line is recovered from its last segment"},
-		{finding.WatermarkFileMalformed, plan.HighWatermarks, t.Dir.HighWatermarks, "a partition without a plausible line gets none; replication restores its high watermark"},
-		{finding.LogStartFileMalformed, plan.LogStarts, t.Dir.LogStarts, "a partition without a plausible line starts where its epoch file and another replica agree, or else at its first segment, whose deleted records are then served again"},
-		{finding.CleanerFileMalformed, plan.CleanerOffsets, t.Dir.CleanerOffsets, "a partition without a line is cleaned from its start"},
+		{finding.RecoveryPointFileMalformed, plan.RecoveryPoints, t.Dir.RecoveryPoints, "a partition without a usable line is recovered from its last segment"},
+		{finding.WatermarkFileMalformed, plan.HighWatermarks, t.Dir.HighWatermarks, "a partition without a usable line is left out, and replication restores its high watermark"},
+		{finding.LogStartFileMalformed, plan.LogStarts, t.Dir.LogStarts, "a partition without a usable line gets the start offset on which its epoch file and another replica agree. " +
+			"Otherwise it starts at its first segment, and deleted records in that segment reappear"},
+		{finding.CleanerFileMalformed, plan.CleanerOffsets, t.Dir.CleanerOffsets, "a partition without a line is compacted again from its start"},
 	} {
 		list := b.findingsOfRoot(t, c.code)
 		if len(list) == 0 || c.file == nil {
@@ -185,7 +186,7 @@ func (b *builder) removeStaleLines(t *assemble.Target) {
 			continue
 		}
 
-		a.Does = fmt.Sprintf("%s: removes the lines of %s; all others stay", c.name, words.Few(gone, 3))
+		a.Does = fmt.Sprintf("%s: removes the lines of %s; other lines are unchanged", c.name, words.Few(gone, 3))
 		b.addAction(t, nil, a, list)
 	}
 }

@@ -16,7 +16,7 @@ import (
 type NeedTails struct{ Brokers []string }
 
 func (n *NeedTails) Error() string {
-	return "the bundles lack the tails of " + words.Plural(len(n.Brokers), "broker ", "brokers ") + words.List(n.Brokers) + ", so no plan was made"
+	return "the bundles lack the latest records of " + words.Plural(len(n.Brokers), "broker ", "brokers ") + words.List(n.Brokers) + ""
 }
 
 // crashState is what a builder knows of the partitions whose in-sync replicas all crashed.

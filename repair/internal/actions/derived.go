@@ -59,7 +59,7 @@ func (w *dirPlanner) addDerivedEdits(edit *logedit.Result) {
 		w.start = max(w.start, results[i].Base)
 	}
 	if w.t.Partition != nil {
-		a.Why += "; the lines of this partition in its log directory's checkpoints, and the marker .kafka_cleanshutdown, are not in the result: plan on the whole log directory before a broker uses it"
+		a.Why += "; the result lacks this partition's checkpoint entries and .kafka_cleanshutdown, so plan on the entire log directory before a broker uses it"
 		return
 	}
 	// Below its checkpoint the cleaner takes each key to be unique, so an old value from a replica that was

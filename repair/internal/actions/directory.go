@@ -143,7 +143,7 @@ func offsetOf(name string) int64 {
 
 // undoWrite says how to undo writing a file. old is the previous one, or nil.
 func undoWrite(old *logdir.File) string {
-	return words.If(old == nil, "remove the file: there was none", "the old file is in lost+found")
+	return words.If(old == nil, "remove the file, which did not exist before", "the old file is in lost+found")
 }
 
 // worstSummary returns the summary of the most severe finding, without its full stop.

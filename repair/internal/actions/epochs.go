@@ -39,7 +39,7 @@ func (w *dirPlanner) rewriteEpochs() {
 	var from []string
 	for _, s := range []epochfile.Source{epochfile.Headers, epochfile.File, epochfile.Sibling, epochfile.Metadata} {
 		if sources[s] {
-			from = append(from, map[epochfile.Source]string{epochfile.Headers: "the headers of all batches", epochfile.File: "the old file where the batches are gone", epochfile.Sibling: "other replicas below the last common batch", epochfile.Metadata: "the cluster metadata"}[s])
+			from = append(from, map[epochfile.Source]string{epochfile.Headers: "the headers of all batches", epochfile.File: "the old file (for offsets that no longer have batches)", epochfile.Sibling: "other replicas (up to the last batch they have in common)", epochfile.Metadata: "the cluster metadata"}[s])
 		}
 	}
 	a := plan.Action{
@@ -50,7 +50,7 @@ func (w *dirPlanner) rewriteEpochs() {
 		Edits: []plan.Edit{assemble.WriteEpochs(assemble.DirName(w.dir), w.lineage)},
 	}
 	if len(from) == 0 {
-		a.Does, a.Why = "leader-epoch-checkpoint without any entry", worstSummary(list)+"; no batch of this log carries an epoch, so the right file has no entry"
+		a.Does, a.Why = "an empty leader-epoch-checkpoint", worstSummary(list)+"; no batch of this log has a leader epoch, so the file should be empty"
 	}
 
 	w.addAction(w.t, w.dir, a, list)

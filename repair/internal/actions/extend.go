@@ -116,12 +116,12 @@ func (w *dirPlanner) describeExtension(a *plan.Action, added []plan.NewBatch) {
 	}
 	if len(added) > 0 {
 		does = append(does, "adds "+words.If(added[0].Marker != nil, words.Count(len(added), "transaction marker", "transaction markers"),
-			words.Count(len(added), "tombstone of a transactional id", "tombstones of transactional ids")))
+			words.Count(len(added), "tombstone for a transactional id", "tombstones for transactional ids")))
 	}
 	if len(does) == 0 {
-		a.Kind, a.Extended, does = plan.CutTail, nil, []string{"cuts what follows the last intact batch"}
+		a.Kind, a.Extended, does = plan.CutTail, nil, []string{"removes the bytes after the last intact batch"}
 	}
-	does = append(does, fmt.Sprintf("the log ends at offset %d; indexes, epochs, producer state and checkpoints follow", w.end))
+	does = append(does, fmt.Sprintf("the log ends at offset %d; indexes, epochs, producer state and checkpoints are updated to match", w.end))
 	a.Does = strings.Join(does, "; ")
 	a.Why = "all in-sync replicas crashed, and Kafka may elect any of them, so all must have the same records"
 }
@@ -138,7 +138,7 @@ func (w *dirPlanner) repairedByExtension(edit *logedit.Extended, r *tails.Replic
 			x.answered = w.rebuilt[offsetOf(x.At.File)]
 		case !slices.Contains(logCodes, x.Code):
 		case x.At.From >= 0 && x.At.From < edit.RewrittenFrom:
-			x.refusal = "it lies in an older segment than the crash touched: apply this plan, and then plan again"
+			x.refusal = "it is in an older segment, which the crash did not affect; apply this plan, then plan again"
 		case len(r.Gaps) == 0 && x.Count <= 1:
 			list = append(list, x)
 		default:

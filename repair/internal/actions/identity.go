@@ -36,7 +36,7 @@ func (w *dirPlanner) writePartitionMeta() {
 	if from = slices.Compact(from); len(from) == 0 {
 		return
 	}
-	w.addAction(w.t, w.dir, plan.Action{Kind: plan.WritePartitionMeta, Does: "partition.metadata with topic id " + w.p.TopicID, Why: worstSummary(list) + "; " + words.List(from) + " know the topic under this id", Undo: undoWrite(w.dir.MetaFile),
+	w.addAction(w.t, w.dir, plan.Action{Kind: plan.WritePartitionMeta, Does: "partition.metadata with topic id " + w.p.TopicID, Why: worstSummary(list) + "; " + words.List(from) + " have this id for the topic", Undo: undoWrite(w.dir.MetaFile),
 		Edits: []plan.Edit{assemble.WriteTopicID(assemble.DirName(w.dir), w.p.TopicID)}}, list)
 }
 
@@ -73,8 +73,9 @@ func (b *builder) fixTopicIDs(t *assemble.Target) {
 			continue
 		}
 		id := like[0].TopicID.String()
-		b.addAction(t, own, plan.Action{Kind: plan.WritePartitionMeta, Confirm: true, Does: "partition.metadata with topic id " + id + ", in place of " + own.TopicID.String(),
-			Why:  worstSummary([]*locatedFinding{x}) + fmt.Sprintf("; all records that it shares with the %s of the other id are equal, epochs included. Check the id with kafka-topics.sh --describe: with a wrong one the broker renames the directory to -stray", words.Count(len(like), "directory", "directories")),
+		b.addAction(t, own, plan.Action{Kind: plan.WritePartitionMeta, Confirm: true, Does: "partition.metadata with topic id " + id + ", instead of " + own.TopicID.String(),
+			Why: worstSummary([]*locatedFinding{x}) + fmt.Sprintf("; its records and epochs match those in the %s with the new id, wherever they overlap. "+
+				"Check the id with kafka-topics.sh --describe, because a wrong id makes the broker rename the directory to -stray", words.Count(len(like), "directory", "directories")),
 			Undo: "the old file is in lost+found", Edits: []plan.Edit{assemble.WriteTopicID(assemble.DirName(own), id)}}, []*locatedFinding{x})
 	}
 }
@@ -129,14 +130,14 @@ func (b *builder) moveDirsAside(t *assemble.Target) {
 		if len(edits) == 0 {
 			continue
 		}
-		b.addAction(t, nil, plan.Action{Kind: plan.MoveAside, Does: words.List(fileNames(edits)) + " is moved out of the log directory, with its contents", Why: worstSummary([]*locatedFinding{x}) + "; a broker refuses to start with it",
+		b.addAction(t, nil, plan.Action{Kind: plan.MoveAside, Does: words.List(fileNames(edits)) + " is moved out of the log directory, with its contents", Why: worstSummary([]*locatedFinding{x}) + "; a broker refuses to start while it is there",
 			Undo: "its contents are in lost+found", Edits: edits}, []*locatedFinding{x})
 	}
 	for _, x := range b.findingsOfRoot(t, finding.LeftoverDirectory) {
 		if x.Severity >= finding.Loss || x.dir == nil || x.dir.State == logdir.Live {
 			continue
 		}
-		b.addAction(t, x.dir, plan.Action{Kind: plan.MoveAside, Confirm: true, Does: assemble.DirName(x.dir) + " is moved out of the log directory", Why: worstSummary([]*locatedFinding{x}) + "; it may still be wanted, so you must decide",
+		b.addAction(t, x.dir, plan.Action{Kind: plan.MoveAside, Confirm: true, Does: assemble.DirName(x.dir) + " is moved out of the log directory", Why: worstSummary([]*locatedFinding{x}) + "; you must decide whether it is still needed",
 			Undo: "its contents are in lost+found", Edits: []plan.Edit{{Op: plan.Remove, File: assemble.DirName(x.dir)}}}, []*locatedFinding{x})
 	}
 	for _, x := range b.findingsOfRoot(t, finding.DuplicatePartitionDirs) {
@@ -145,7 +146,7 @@ func (b *builder) moveDirsAside(t *assemble.Target) {
 			b.moveDuplicateAside(x)
 		case x.dir != nil && x.dir.State == logdir.Future:
 			b.addAction(t, x.dir, plan.Action{Kind: plan.MoveAside, Confirm: true, Does: assemble.DirName(x.dir) + " is moved out of the log directory, which cancels the move to this disk",
-				Why:  worstSummary([]*locatedFinding{x}) + "; the broker would continue the move, so you must decide; the live directory has the original data",
+				Why:  worstSummary([]*locatedFinding{x}) + "; you must decide, because the broker would otherwise continue the move. The current directory has the original data",
 				Undo: "its contents are in lost+found", Edits: []plan.Edit{{Op: plan.Remove, File: assemble.DirName(x.dir)}}}, []*locatedFinding{x})
 		}
 	}
@@ -184,7 +185,7 @@ func (b *builder) moveDuplicateAside(x *locatedFinding) {
 		}
 	}
 	b.addAction(t, worse.dir, plan.Action{Kind: plan.MoveAside, Confirm: true, Does: fmt.Sprintf("%s is moved out of %s; the other one stays", assemble.DirName(worse.dir), t.Spec.Name),
-		Why:   worstSummary([]*locatedFinding{x}) + fmt.Sprintf("; %s, %s. The newer epoch was written last. First export what only the other directory holds; kafsck diff shows it", describe(better), describe(worse)),
+		Why:   worstSummary([]*locatedFinding{x}) + fmt.Sprintf("; %s, %s. The directory with the newer epoch was written last. First export the records that only the other one has (see kafsck diff)", describe(better), describe(worse)),
 		Loses: worse.lossesIfRemoved(), Undo: "its contents are in lost+found", Edits: []plan.Edit{{Op: plan.Remove, File: assemble.DirName(worse.dir)}}}, []*locatedFinding{x})
 }
 
@@ -243,7 +244,7 @@ func (f *dirFacts) lossesIfRemoved() []plan.PlanLoss {
 	if f.first >= f.end {
 		return nil
 	}
-	return []plan.PlanLoss{{From: f.first, To: f.end, HeldBy: []int32{}, Note: "the whole directory; records that the other one also holds are not lost"}}
+	return []plan.PlanLoss{{From: f.first, To: f.end, HeldBy: []int32{}, Note: "the entire directory; records that the remaining directory also has are not lost"}}
 }
 
 // cleanRemoteCache removes corrupt files from remote-log-index-cache. The broker fetches them again.
@@ -258,7 +259,7 @@ func (b *builder) cleanRemoteCache(t *assemble.Target) {
 		}
 	}
 	if len(edits) > 0 {
-		b.addAction(t, nil, plan.Action{Kind: plan.RemoveFile, Does: words.Count(len(edits), "cached index", "cached indexes") + " of a remote segment: " + listFiles(edits), Why: worstSummary(list) + "; it is a copy, and the broker fetches it again",
+		b.addAction(t, nil, plan.Action{Kind: plan.RemoveFile, Does: words.Count(len(edits), "cached index", "cached indexes") + " of a remote segment: " + listFiles(edits), Why: worstSummary(list) + "; the broker downloads cached indexes again",
 			Undo: "the files are in lost+found", Edits: edits}, list)
 	}
 }
@@ -275,7 +276,7 @@ func (w *dirPlanner) removeTempFiles() {
 		}
 	}
 	if len(edits) > 0 {
-		w.addAction(w.t, w.dir, plan.Action{Kind: plan.RemoveFile, Does: words.Count(len(edits), "unfinished write", "unfinished writes") + ": " + listFiles(edits), Why: worstSummary(list) + "; Kafka never reads it",
+		w.addAction(w.t, w.dir, plan.Action{Kind: plan.RemoveFile, Does: words.Count(len(edits), "leftover .tmp file", "leftover .tmp files") + ": " + listFiles(edits), Why: worstSummary(list) + "; Kafka never reads it",
 			Undo: "the files are in lost+found", Edits: edits}, list)
 	}
 }

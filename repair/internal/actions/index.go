@@ -86,7 +86,7 @@ func (w *dirPlanner) rebuildIndexes() {
 				}
 				return false
 			})
-			why += " (the broker creates those of empty segments)"
+			why += " (the broker creates the indexes of empty segments itself)"
 		}
 		w.addAction(w.t, w.dir, plan.Action{
 			Kind:  indexKinds[ext],
@@ -99,12 +99,12 @@ func (w *dirPlanner) rebuildIndexes() {
 
 	if len(orphans) > 0 {
 		zeroCapacity := slices.DeleteFunc(slices.Clone(list), func(x *locatedFinding) bool { return x.Code != finding.ZeroCapacityIndex })
-		w.addAction(w.t, w.dir, plan.Action{Kind: plan.RemoveFile, Does: "removes the index files of an empty segment: " + listFiles(orphans), Why: cmp.Or(w.indexWhy(zeroCapacity, faults, orphans), "they refer to batches that the .log does not have") + "; the broker recreates them at its next start (after a clean shutdown it logs a harmless ERROR that it could not find them)",
+		w.addAction(w.t, w.dir, plan.Action{Kind: plan.RemoveFile, Does: "removes the index files of an empty segment: " + listFiles(orphans), Why: cmp.Or(w.indexWhy(zeroCapacity, faults, orphans), "they refer to batches that the .log does not have") + "; the broker recreates them at its next start (after a clean shutdown, it logs a harmless ERROR about the missing files)",
 			Undo: "the files are in lost+found", Edits: orphans}, zeroCapacity)
 	}
 	if e := w.removeOrphans(); len(e) > 0 {
 		list := slices.DeleteFunc(w.findingsIn(w.dir, finding.IndexOrphan), func(x *locatedFinding) bool { return x.Severity >= finding.Loss })
-		w.addAction(w.t, w.dir, plan.Action{Kind: plan.RemoveFile, Does: words.Count(len(e), "index file", "index files") + " without a .log: " + listFiles(e), Why: summaryOr(list, "there is no .log beside them") + "; a broker deletes them at its start",
+		w.addAction(w.t, w.dir, plan.Action{Kind: plan.RemoveFile, Does: words.Count(len(e), "index file", "index files") + " without a .log: " + listFiles(e), Why: summaryOr(list, "they have no .log") + "; a broker deletes them at its start",
 			Undo: "the files are in lost+found", Edits: e}, list)
 	}
 }
@@ -112,9 +112,9 @@ func (w *dirPlanner) rebuildIndexes() {
 // crcClause says why an index built from the .log can be trusted.
 func (w *dirPlanner) crcClause(files int) string {
 	if epochfile.IsDamaged(w.log) {
-		return "; every batch of the .log passes its CRC, or is dealt with by another action"
+		return "; every batch of the .log has a valid CRC, or is handled by another action"
 	}
-	return "; every batch of the " + words.Plural(files, ".log", ".log files") + " passes its CRC"
+	return "; every batch of the " + words.Plural(files, ".log", ".log files") + " has a valid CRC"
 }
 
 // undoIndexes says where the old files are, if there were any.
@@ -127,11 +127,11 @@ func (w *dirPlanner) undoIndexes(edits []plan.Edit) string {
 	}
 	switch len(fresh) {
 	case len(edits):
-		return words.Plural(len(edits), "remove the file: there was none", "remove the files: there were none")
+		return words.Plural(len(edits), "remove the file, which did not exist before", "remove the files, which did not exist before")
 	case 0:
 		return words.Plural(len(edits), "the old file is in lost+found", "the old files are in lost+found")
 	}
-	return "the old files are in lost+found; remove those that are new"
+	return "restore the old files from lost+found, and remove the newly created ones"
 }
 
 // concerns reports whether a finding is about a kind of index file.

@@ -39,10 +39,10 @@ func TestIndexes(t *testing.T) {
 		{"preallocated", "BR-34", "orders-0", nil, []string{third + ".index", third + ".timeindex"}, nil, nil, ""},
 		{"full of zeros", "BR-36", "orders-0", nil, []string{third + ".timeindex"}, nil, nil, ""},
 		{"of an empty segment", "BR-37a", "orders-0", nil, nil, nil, []string{fourth + ".index"}, ""},
-		{"of an empty segment and another one", "BR-37a", "orders-0", gone(second + ".index"), []string{second + ".index"}, nil, []string{fourth + ".index"}, "the broker creates those of empty segments"},
+		{"of an empty segment and another one", "BR-37a", "orders-0", gone(second + ".index"), []string{second + ".index"}, nil, []string{fourth + ".index"}, "the broker creates the indexes of empty segments"},
 		{"of an empty segment, and another one that is cut off", "BR-37a", "orders-0", func(t *testing.T, dir string) {
 			change(t, filepath.Join(dir, second+".index"), func(b []byte) []byte { return b[:len(b)-3] })
-		}, []string{second + ".index"}, nil, []string{fourth + ".index"}, "the broker creates those of empty segments"},
+		}, []string{second + ".index"}, nil, []string{fourth + ".index"}, "the broker creates the indexes of empty segments"},
 		// The .log was the only copy: what is left of it tells where to look, until somebody has it.
 		{"of a log that is gone", "BR-88c", "orders-0", nil, nil, nil, nil, ""},
 		{"without a log", "BR-37b", "orders-0", nil, nil, []string{"00000000000000000500.index", "00000000000000000500.timeindex"}, nil, "there is no .log|without a .log"},

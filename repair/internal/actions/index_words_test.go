@@ -29,7 +29,7 @@ func TestIndexWhy(t *testing.T) {
 	p := planOf(t, filepath.Dir(dir))
 	want := map[plan.Kind][]string{
 		plan.RebuildIndex:     {"the sizes of 2 .index files are not multiples of the entry size"},
-		plan.RebuildTimeIndex: {"the size of 1 .timeindex is not a multiple of the entry size", "1 segment has no .timeindex", "entries of 2 .timeindex files contradict the batches", "never fill it"},
+		plan.RebuildTimeIndex: {"the size of 1 .timeindex is not a multiple of the entry size", "1 segment has no .timeindex", "entries of 2 .timeindex files do not match the batches", "never fill it"},
 	}
 	for _, a := range p.Actions {
 		for _, s := range want[a.Kind] {

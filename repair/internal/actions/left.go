@@ -15,7 +15,7 @@ import (
 func whyLeft(x *locatedFinding) (why, next string) {
 	c, _ := check.Lookup(x.Code)
 	if why = cmp.Or(x.refusal, c.WhyNotRepaired); why == "" {
-		why = "these inputs do not support a safe repair"
+		why = "no safe repair is possible with these inputs"
 	}
 	return why, cmp.Or(check.ByHand(&x.Finding), "kafsck explain "+string(x.Code)+" has details; kafsck diff compares the replicas.")
 }

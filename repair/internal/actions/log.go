@@ -65,7 +65,7 @@ func (w *dirPlanner) repairLog() {
 	}
 	r := logedit.Repair(in)
 	if r.TooDamaged && asked != nil {
-		w.Check(&Uncut{askedWhy, fmt.Sprintf("%s has more than %d damaged places: use kafsck salvage", w.copy.Dir, logedit.MaxHoles)})
+		w.Check(&Uncut{askedWhy, fmt.Sprintf("%s is damaged in more than %d places; use kafsck salvage", w.copy.Dir, logedit.MaxHoles)})
 	}
 	if r.Segments == nil {
 		return
@@ -75,7 +75,7 @@ func (w *dirPlanner) repairLog() {
 		r.Unresolved[finding.IndexOrphan] = slices.ContainsFunc(logedit.Orphans(w.dir), func(base int64) bool { return !w.rebuilt[base] })
 		return slices.DeleteFunc(slices.Clone(list), func(x *locatedFinding) bool { return r.Unresolved[x.Code] })
 	}
-	r.Action.Why = cmp.Or(why, summaryOr(resolved(), summaryOr(list, "the latest values of some keys are in another replica and not in this one"))) + r.Action.Why
+	r.Action.Why = cmp.Or(why, summaryOr(resolved(), summaryOr(list, "another replica has the latest values of some keys, and this one lacks them"))) + r.Action.Why
 	w.addDerivedEdits(r)
 	answers := append(resolved(), w.resolvedDivergences(values)...)
 	if cut != nil && r.Truncated {
@@ -101,8 +101,8 @@ func (w *dirPlanner) splitSegments() {
 		return
 	}
 	if r, n := logedit.Split(w.Planner, w.copy); n > 0 {
-		r.Action = plan.Action{Kind: plan.SplitSegment, Does: words.Count(n, "segment is", "segments are") + " split, so that every offset fits its index; indexes and checkpoints follow",
-			Why: worstSummary(list) + "; every batch stays, byte for byte", Undo: "the old files are in lost+found"}
+		r.Action = plan.Action{Kind: plan.SplitSegment, Does: words.Count(n, "segment is", "segments are") + " split so that every offset fits in the index; indexes and checkpoints are updated to match",
+			Why: worstSummary(list) + "; all batches are kept unchanged", Undo: "the old files are in lost+found"}
 		w.addDerivedEdits(&r)
 		w.addAction(w.t, w.dir, r.Action, list)
 	}

@@ -72,7 +72,7 @@ func TestJunkAtTheEnd(t *testing.T) {
 				t.Fatalf("%v", kinds(p))
 			}
 			a := &p.Actions[i]
-			if !a.Confirm || a.Confirmed || !strings.Contains(a.Why, "a crash leaves zeros or a torn batch, not this") {
+			if !a.Confirm || a.Confirmed || !strings.Contains(a.Why, "a crash does not leave such bytes") {
 				t.Errorf("confirm %v: %s", a.Confirm, a.Why)
 			}
 			for k := range a.Loses {

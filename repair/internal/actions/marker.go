@@ -162,16 +162,16 @@ func (b *builder) predictCuts(t *assemble.Target, clean *bool, asked func(*logdi
 // keepMarker changes an action so that the marker stays. others is what removing it would cost.
 func (b *builder) keepMarker(t *assemble.Target, a *plan.Action, others []extraCuts) {
 	a.Edits = slices.DeleteFunc(a.Edits, removes(plan.CleanMarker))
-	told := "; the clean shutdown marker stays"
+	told := "; the clean shutdown marker is kept"
 	if as := t.Dir.CleanShutdownAs; as != nil && as.HasBrokerEpoch {
 		a.Edits = append(a.Edits, assemble.Write(plan.CleanMarker, ""))
-		told += ", without the broker epoch in it"
+		told += ", but its broker epoch is removed"
 	}
 	a.Does += told
 	if len(others) > 0 {
-		a.Why += fmt.Sprintf("; without the marker a start would also cut %s, so it stays, and the plan rebuilds what recovery would", describeCuts(others))
+		a.Why += fmt.Sprintf("; the clean shutdown marker is kept, because without it a start would truncate %s. The plan rebuilds the files that recovery would rebuild", describeCuts(others))
 	} else {
-		a.Why += "; the marker stays for the other logs of the directory: without it a start would cut one of them"
+		a.Why += "; the clean shutdown marker is kept, because without it a start would truncate another log in this directory"
 	}
 	b.ensureSnapshot(t, a)
 }
@@ -199,7 +199,7 @@ func (b *builder) ensureSnapshot(t *assemble.Target, a *plan.Action) {
 
 // refuseRescan returns the error for a rescan that would make the next start truncate other logs.
 func (b *builder) refuseRescan(a *plan.Action, others []extraCuts) error {
-	why := fmt.Sprintf("that requires removing the clean shutdown marker, and a start without the marker cuts %s: repair that or move it aside first", describeCuts(others))
+	why := fmt.Sprintf("this would remove the clean shutdown marker, and the next start would then truncate %s. Repair that log or move it away first", describeCuts(others))
 	for i := range b.opt.Rescan {
 		if t := &b.opt.Rescan[i]; fmt.Sprintf("%s-%d", t.Topic, t.Partition) == a.Partition {
 			return &Uncut{t.Typed, why}

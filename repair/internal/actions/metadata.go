@@ -34,10 +34,11 @@ func (b *builder) restoreMetadata() {
 		}
 		a := plan.Action{Kind: plan.RestoreMetadata, Confirm: true, Edits: b.metadataEdits(&r),
 			Does: fmt.Sprintf("%s is rebuilt from %s, up to metadata offset %d (%s). Stop every node, put all restored directories in place, start the controllers, then the brokers", MetadataDir, r.Source.Dir, r.Log.EndOffset-1, time.UnixMilli(r.Log.EndTimeMs).UTC().Format(time.RFC3339)),
-			Why:  r.Why + ". This is the newest sound copy among the inputs; give the disks of all brokers, copied after they stopped. Topics, configurations and elections after its end are missing"}
+			Why: r.Why + ". This is the newest intact copy among the inputs. Be sure to include the disks of all brokers, copied after they stopped. " +
+				"Later changes to topics, configurations and leaders are missing"}
 		if r.Source == r.Target.Metadata {
-			a.Does = fmt.Sprintf("the damaged snapshots are removed from %s. Its other files hold the whole metadata, up to offset %d", MetadataDir, r.Log.EndOffset-1)
-			a.Why = r.Why + ". No sound copy among the inputs is newer"
+			a.Does = fmt.Sprintf("the damaged snapshots are removed from %s. Its other files have the complete metadata, up to offset %d", MetadataDir, r.Log.EndOffset-1)
+			a.Why = r.Why + ". No intact copy among the inputs is newer"
 		}
 		if r.Reached > r.Log.EndOffset {
 			a.Why += fmt.Sprintf(": at least metadata offsets %d–%d", r.Log.EndOffset, r.Reached-1)
@@ -45,7 +46,7 @@ func (b *builder) restoreMetadata() {
 		if m := r.Target.Meta; !r.DirectoryID.IsZero() && m.DirectoryID != r.DirectoryID.String() {
 			text := fmt.Sprintf("#\nnode.id=%d\nversion=1\ncluster.id=%s\ndirectory.id=%s\n", m.NodeID, m.ClusterID, r.DirectoryID)
 			a.Edits = append(a.Edits, plan.Edit{Op: plan.Write, File: "meta.properties", Text: &text})
-			a.Does += ". meta.properties gets the directory.id by which the quorum knows this voter"
+			a.Does += ". meta.properties gets the directory.id that the quorum has for this voter"
 		}
 		b.addAction(t, nil, a, answers)
 		for _, x := range forgotten { // not claimed as repaired: a lost vote stays lost

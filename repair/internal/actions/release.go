@@ -14,7 +14,7 @@ import (
 type NeedRelease struct{ Why string }
 
 func (n *NeedRelease) Error() string {
-	return n.Why + ": name the release that will start on the result with --kafka"
+	return n.Why + ". Use --kafka to name the release that will run on the result"
 }
 
 // chooseRelease infers the release from the inputs, as predict start does, unless the user named one.
@@ -72,7 +72,7 @@ func (b *builder) checkStrayRisk() error {
 			old = old && d.MetaFile == nil && !b.writes(t, assemble.FilePath(d, "partition.metadata"))
 		}
 		if old {
-			return &NeedRelease{fmt.Sprintf("%s has no partition.metadata, which every release from 2.8 on writes, and a start of %s would rename it to -stray", shown, b.opt.Kafka)}
+			return &NeedRelease{fmt.Sprintf("%s has no partition.metadata, so Kafka %s would rename it to -stray (releases before 2.8 do not write that file)", shown, b.opt.Kafka)}
 		}
 	}
 	return nil

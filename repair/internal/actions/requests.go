@@ -58,10 +58,10 @@ func (w *dirPlanner) requestedCut() (*truncation, string, error) {
 			}
 		}
 		if len(others) > 1 {
-			return nil, "", refuse("brokers %s have %s: name the copy to cut, as in %s:%s", words.List(others), w.p.Name, others[0], w.p.Name)
+			return nil, "", refuse("brokers %s have %s; name the replica to truncate, as in %s:%s", words.List(others), w.p.Name, others[0], w.p.Name)
 		}
 		if w.log.Swapped || w.swapping() {
-			return nil, "", refuse("an interrupted cleaning or rename of %s is pending: plan and apply that first", w.copy.Dir)
+			return nil, "", refuse("%s has an unfinished compaction or rename; plan and apply its repair first", w.copy.Dir)
 		}
 		at, err := w.cutOffset(t, refuse)
 		if err != nil {
@@ -72,9 +72,9 @@ func (w *dirPlanner) requestedCut() (*truncation, string, error) {
 			continue
 		}
 		out = &truncation{Span: replica.Span{From: at, To: w.log.LogEndOffset}}
-		why = "you asked for it with " + t.Typed
+		why = "requested with " + t.Typed
 		if hw, ok := w.t.Dir.HighWatermarks.Line(w.dir); ok && w.t.Partition == nil && hw > at {
-			why += fmt.Sprintf("; this copy's high watermark is %d: %s committed, and may have been read", hw, words.Offsets(at, hw)+words.Plural(hw-at, " was", " were"))
+			why += fmt.Sprintf("; this replica's high watermark is %d, so %s committed and may have been read", hw, words.Offsets(at, hw)+words.Plural(hw-at, " was", " were"))
 		}
 	}
 	return out, why, nil
@@ -87,16 +87,16 @@ func (w *dirPlanner) cutOffset(t *Truncation, refuse func(string, ...any) error)
 	if t.Epoch != nil {
 		i := slices.IndexFunc(w.log.Lineage, func(r epoch.Range) bool { return r.Epoch > *t.Epoch })
 		if i < 0 {
-			return 0, refuse("no batch of %s carries an epoch above %d (the last one: %d)", w.copy.Dir, *t.Epoch, w.log.Lineage.Latest())
+			return 0, refuse("no batch of %s has an epoch above %d (the latest is %d)", w.copy.Dir, *t.Epoch, w.log.Lineage.Latest())
 		}
 		at = w.log.Lineage[i].From
 	}
 	if at < start || at >= end {
-		return 0, refuse("%s begins at offset %d and ends at %d, so it cannot be cut at %d", w.copy.Dir, start, end, at)
+		return 0, refuse("%s starts at offset %d and ends at %d, so it cannot be truncated at %d", w.copy.Dir, start, end, at)
 	}
 	for b := range w.Blocks(w.log, at, at+1) {
 		if b.Whole() && b.Base < at {
-			return 0, refuse("offset %d lies inside the batch of offsets %d–%d, which cannot be split: use %d or %d", at, b.Base, b.Last, b.Base, b.Next())
+			return 0, refuse("offset %d is inside the batch of offsets %d–%d, which cannot be split; use %d or %d", at, b.Base, b.Last, b.Base, b.Next())
 		}
 	}
 	return at, nil
@@ -109,15 +109,15 @@ func (b *builder) checkRequestsPlanned() error {
 		if b.cuts[i] {
 			continue
 		}
-		why := fmt.Sprintf("no live directory of %s-%d is among the inputs", t.Topic, t.Partition)
+		why := fmt.Sprintf("no current directory of %s-%d is among the inputs", t.Topic, t.Partition)
 		if t.Broker != nil {
-			why += fmt.Sprintf(", of broker %d", *t.Broker)
+			why += fmt.Sprintf(" for broker %d", *t.Broker)
 		}
 		return &Uncut{t.Typed, why + ", or it could not be read"}
 	}
 	for i := range b.opt.Rescan {
 		if t := &b.opt.Rescan[i]; !b.scans[i] {
-			return &Uncut{t.Typed, fmt.Sprintf("no live directory of %s-%d with its log directory is among the inputs, or it could not be read", t.Topic, t.Partition)}
+			return &Uncut{t.Typed, fmt.Sprintf("%s-%d must be a readable, current partition directory, given together with its log directory", t.Topic, t.Partition)}
 		}
 	}
 	return nil
@@ -137,8 +137,8 @@ func (w *dirPlanner) rescan() {
 		w.scans[i] = true
 		first := w.log.Segments[0].BaseOffset
 		a := plan.Action{Kind: plan.LowerRecovery, Undo: "the old files are in lost+found",
-			Does: fmt.Sprintf("%s: the line of %s becomes %d, its first segment, and the clean shutdown marker is removed: the next start reads this whole log", plan.RecoveryPoints, w.p.Name, first),
-			Why:  "you asked for it with " + t.Typed + "; without the marker the start also reads the last segment of every other log of the directory"}
+			Does: fmt.Sprintf("%s: sets %s to %d, its first segment. The clean shutdown marker is removed, so the next start scans this entire log", plan.RecoveryPoints, w.p.Name, first),
+			Why:  "requested with " + t.Typed + "; without the marker, the start also scans the last segment of every other log in the directory"}
 		if at, ok := w.t.Dir.RecoveryPoints.Line(w.dir); ok && at > first && !w.lines[lineKey{w.t, plan.RecoveryPoints, w.dir.Topic, w.dir.Partition}] {
 			w.setLine(&a, plan.RecoveryPoints, first)
 		}

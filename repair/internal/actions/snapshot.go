@@ -67,8 +67,8 @@ func (w *dirPlanner) repairSnapshots() {
 		edits = append(edits, w.remove(f)...)
 	}
 	if len(edits) > 0 {
-		w.addAction(w.t, w.dir, plan.Action{Kind: plan.RemoveFile, Does: words.Count(len(edits), "producer snapshot", "producer snapshots") + " that no segment begins at: " + listFiles(edits),
-			Why: worstSummary(list) + "; Kafka only loads those at a segment's base offset or at the log end", Undo: "the files are in lost+found", Edits: edits}, list)
+		w.addAction(w.t, w.dir, plan.Action{Kind: plan.RemoveFile, Does: words.Count(len(edits), "producer snapshot", "producer snapshots") + " not at the base offset of any segment: " + listFiles(edits),
+			Why: worstSummary(list) + "; Kafka loads only snapshots at a segment's base offset or at the log end", Undo: "the files are in lost+found", Edits: edits}, list)
 	}
 }
 

@@ -45,7 +45,7 @@ func (w *dirPlanner) resolveCleaning() {
 		w.finishCleaning(list, swaps, deleted)
 	case len(deleted) > 0:
 		edits := w.remove(deleted...)
-		w.addAction(w.t, w.dir, plan.Action{Kind: plan.FinishCleaning, Does: words.Count(len(edits), "file", "files") + " to remove, which the cleaner replaced: " + listFiles(edits), Why: worstSummary(list) + "; the next start deletes them",
+		w.addAction(w.t, w.dir, plan.Action{Kind: plan.FinishCleaning, Does: words.Count(len(edits), "file", "files") + " to remove, already replaced by the log cleaner: " + listFiles(edits), Why: worstSummary(list) + "; the next start deletes them",
 			Undo: "the files are in lost+found", Edits: edits}, list)
 	}
 }
@@ -72,11 +72,11 @@ func (w *dirPlanner) undoCleaning(list []*locatedFinding, output, deleted []*log
 		Why:  worstSummary(list) + "; the originals hold every record that the output has",
 		Undo: "the files are in lost+found", Edits: edits}
 	if earlier > 0 {
-		a.Does += fmt.Sprintf("; %s left from an earlier cleaning and removed too, as the next start would do", words.Count(earlier, "file is", "files are"))
+		a.Does += fmt.Sprintf("; %s left from an earlier compaction and removed too, as the next start would do", words.Count(earlier, "file is", "files are"))
 	}
 	if w.log.Swapped {
 		w.beforeSwap()
-		a.Why = worstSummary(list) + "; its output is incomplete, and the originals are intact"
+		a.Why = worstSummary(list) + "; the cleaner's output is incomplete, and the originals are intact"
 	}
 	w.addAction(w.t, w.dir, a, list)
 	w.swapPlanned = w.log.Swapped
@@ -181,7 +181,7 @@ func (w *dirPlanner) resolveRenames() {
 		case x.Severity >= finding.Loss:
 			w.swapPlanned = true
 			w.addAction(w.t, w.dir, plan.Action{Kind: plan.FinishRename, Does: fmt.Sprintf("%s is renamed back to %s", seg.Log.Name, name), Why: worstSummary([]*locatedFinding{x}),
-				Undo: "the file keeps its bytes; rename it back", Edits: []plan.Edit{{Op: plan.Rename, File: assemble.FilePath(w.dir, seg.Log.Name), To: assemble.FilePath(w.dir, name)}}}, []*locatedFinding{x})
+				Undo: "rename the file back; its contents are unchanged", Edits: []plan.Edit{{Op: plan.Rename, File: assemble.FilePath(w.dir, seg.Log.Name), To: assemble.FilePath(w.dir, name)}}}, []*locatedFinding{x})
 			w.end = max(w.end, w.asideEnd(seg))
 		default:
 			edits := w.remove(seg.Log)

@@ -169,8 +169,8 @@ func TestSwaps(t *testing.T) {
 		{"all swap files", "BR-56c", nil, []string{"finish-cleaning"}, swapped, "a start would do the same"},
 		{"all swap files, originals deleted", "BR-56d", nil, []string{"finish-cleaning"}, swapped, "a start would do the same"},
 		{"swap done, originals left", "BR-56e", nil, []string{"finish-cleaning"}, swapped, "the next start deletes them"},
-		{"swap log cut", "BR-56f", nil, []string{"undo-cleaning"}, originals, "its output is incomplete, and the originals are intact"},
-		{"swap set of the first half", "BR-56g", nil, []string{"undo-cleaning"}, originals, "its output is incomplete, and the originals are intact"},
+		{"swap log cut", "BR-56f", nil, []string{"undo-cleaning"}, originals, "output is incomplete, and the originals are intact"},
+		{"swap set of the first half", "BR-56g", nil, []string{"undo-cleaning"}, originals, "output is incomplete, and the originals are intact"},
 		{"an earlier cleaning's original beside its successor", "BR-56a", func(t *testing.T, dir string) {
 			b, err := os.ReadFile(filepath.Join(dir, first+".log"))
 			if err == nil {
@@ -179,16 +179,16 @@ func TestSwaps(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-		}, []string{"undo-cleaning"}, originals, "1 file is left from an earlier cleaning"},
+		}, []string{"undo-cleaning"}, originals, "1 file is left from an earlier compaction"},
 		{"a deleted segment below the output", "BR-56a", func(t *testing.T, dir string) {
 			for _, ext := range []string{".log", ".index", ".timeindex"} {
 				rename(t, dir, first+ext+".cleaned", second+ext+".cleaned")
 				rename(t, dir, first+ext, first+ext+".deleted")
 			}
-		}, []string{"undo-cleaning"}, map[int64]int64{115: 3538, 230: 5880}, "3 files are left from an earlier cleaning"},
+		}, []string{"undo-cleaning"}, map[int64]int64{115: 3538, 230: 5880}, "3 files are left from an earlier compaction"},
 		{"swap log cut, originals deleted", "BR-56d", func(t *testing.T, dir string) {
 			change(t, filepath.Join(dir, first+".log.swap"), func(b []byte) []byte { return b[:len(b)/2] })
-		}, []string{"undo-cleaning"}, originals, "its output is incomplete, and the originals are intact"},
+		}, []string{"undo-cleaning"}, originals, "output is incomplete, and the originals are intact"},
 		{"swap files up to the end of the log", "BR-56d", func(t *testing.T, dir string) {
 			for _, ext := range []string{".log", ".index", ".timeindex", ".snapshot"} {
 				if err := os.Remove(filepath.Join(dir, third+ext)); err != nil {

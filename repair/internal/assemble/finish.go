@@ -156,7 +156,7 @@ func (b *Planner) hashInputs(begin, progress func(bytes int64)) error {
 				continue
 			}
 			if f.Odd != "" {
-				b.Plan.Left = append(b.Plan.Left, plan.Left{Code: "not-copied", Root: new(t.Index), File: name, Why: "it is " + f.Odd + ", which is not copied", Next: "look at it by hand"})
+				b.Plan.Left = append(b.Plan.Left, plan.Left{Code: "not-copied", Root: new(t.Index), File: name, Why: "it is " + f.Odd + ", which is not copied", Next: "check it by hand"})
 				continue
 			}
 			todo = append(todo, hashJob{t, f, name})

@@ -33,12 +33,12 @@ func DescribeRevival(r diff.Revival, who string) string {
 		list = append(list, "deleted keys may come back")
 	}
 	if r.Transactions > 0 {
-		list = append(list, "records of "+words.Count(r.Transactions, "transaction", "transactions")+" come back without the marker")
+		list = append(list, "records of "+words.Count(r.Transactions, "transaction", "transactions")+" come back without their markers")
 	}
 	if len(list) == 0 {
 		return ""
 	}
-	return who + " was cleaned less: with its batches " + words.List(list)
+	return who + " is less compacted, so if its batches are used, " + words.List(list)
 }
 
 // ActiveBase returns the base offset of the newest segment, which is never cleaned.

@@ -139,7 +139,7 @@ func NewPlan(kafsck string, kafka broker.Version, now time.Time) *plan.Plan {
 func AddAction(p *plan.Plan, a plan.Action) {
 	a.ID = fmt.Sprintf("a%d", len(p.Actions)+1)
 	a.Findings, a.Loses = append([]string{}, a.Findings...), append([]plan.PlanLoss{}, a.Loses...)
-	a.Undo = cmp.Or(a.Undo, "the input is unchanged; what the result lacks is in lost+found")
+	a.Undo = cmp.Or(a.Undo, "the input is unchanged, and everything left out of the result is in lost+found")
 	p.Actions = append(p.Actions, a)
 }
 
@@ -181,7 +181,7 @@ func (b *Planner) Ranges(pieces []plan.Piece) (out []FileRange) {
 }
 
 func (r *Running) Error() string {
-	return r.Dir + ": a running broker holds the lock: stop it, or plan on a copy"
+	return r.Dir + ": a running broker has locked this directory; stop the broker, or plan on a copy"
 }
 
 // Piece names bytes of a copy's log.

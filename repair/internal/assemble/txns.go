@@ -37,7 +37,7 @@ func ChangedTxn(t *replica.Transaction, after *TxnOutcomes, markers []damagedMar
 	case t.State == replica.TransactionOpen:
 		return nil // and nothing here ends it
 	default:
-		x.Proof, x.Marker = fmt.Sprintf("by its marker at offset %d", t.Marker), &t.Marker
+		x.Proof, x.Marker = fmt.Sprintf("according to its marker at offset %d", t.Marker), &t.Marker
 	}
 	if x.Now = after.Outcome(t.ProducerID, x.From, x.To); x.Now == x.Was || x.From >= x.To {
 		return nil

@@ -198,7 +198,7 @@ func (c *imageScan) joinOverlapping(a, b *run) {
 	b.records -= records
 	a.repeats += dropped
 	b.heads = nil
-	c.link(a, b, fmt.Sprintf("both hold the same %s before offset %d", words.Count(dropped, "batch", "batches"), y.from))
+	c.link(a, b, fmt.Sprintf("both have the same %s before offset %d", words.Count(dropped, "batch", "batches"), y.from))
 }
 
 // link makes b the successor of a.

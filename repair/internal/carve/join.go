@@ -45,7 +45,7 @@ const maxSteps = 32
 func (c *imageScan) joinRuns() {
 	for _, r := range c.runs {
 		if r.before != nil && r.copyOf == nil && r.before.copyOf == nil && r.prev == nil && r.before.next == nil && !c.differ(r.before, r) {
-			why := fmt.Sprintf("offset %d follows at the next byte", r.from)
+			why := fmt.Sprintf("offset %d starts at the very next byte", r.from)
 			if r.over != nil {
 				why = fmt.Sprintf("the header of a damaged batch connects offsets %d and %d", r.before.to-1, r.from)
 			}
@@ -264,20 +264,20 @@ func (a *run) sharedProducer(b *run) (tail, head *sequence) {
 func (c *imageScan) explainStep(s *step) string {
 	a, b := s.a, s.b
 	if s.hole {
-		return fmt.Sprintf("producer %d has the same difference between offset and sequence number on both sides of offsets %d–%d, and nowhere else", b.heads[0].id, a.to, b.from-1)
+		return fmt.Sprintf("the sequence numbers of producer %d continue exactly across the missing offsets %d–%d, and fit no other piece", b.heads[0].id, a.to, b.from-1)
 	}
 	why := fmt.Sprintf("offset %d is directly followed by offset %d", a.to-1, b.from)
 	if b.from == a.to {
 		why = fmt.Sprintf("offset %d follows offset %d", b.from, b.from-1)
 		if b.touches == a {
-			why += ", at the next byte"
+			why += ", with no bytes in between"
 		}
 	}
 	if b.touches == a && a.lastEpoch >= 0 && b.firstEpoch >= 0 && b.firstEpoch < a.lastEpoch {
 		why += fmt.Sprintf(", though the leader epoch goes back from %d to %d", a.lastEpoch, b.firstEpoch)
 	}
 	if t, h := a.sharedProducer(b); h != nil && h.base == t.base {
-		why += fmt.Sprintf(", and so does sequence number %d of producer %d", h.base, h.id)
+		why += fmt.Sprintf(", and sequence number %d of producer %d follows too", h.base, h.id)
 	}
 	return why
 }
@@ -336,6 +336,6 @@ func (c *imageScan) joinIfSingleLog() {
 		if a.to == b.from {
 			why = fmt.Sprintf("offset %d follows offset %d", b.from, a.to-1)
 		}
-		c.link(a, b, why+", and nothing in the file suggests a second log")
+		c.link(a, b, why+", and nothing suggests that the file has a second log")
 	}
 }

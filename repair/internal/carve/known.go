@@ -185,9 +185,9 @@ func (c *imageScan) nameLog(l *CarvedLog, chain []*run, rivals []int) {
 	}
 	if l.Partition != "" {
 		l.TopicID, l.Proved = c.ids[l.Partition], votes
-		l.Named = "all of its batches are in logs of the PATHs, with the same offset, epoch and CRC"
+		l.Named = "all of its batches match logs in the PATHs by offset, epoch and CRC"
 		if votes < l.Batches {
-			l.Named = fmt.Sprintf("%d of its %d batches are in logs of the PATHs, with the same offset, epoch and CRC", votes, l.Batches)
+			l.Named = fmt.Sprintf("%d of its %d batches match logs in the PATHs by offset, epoch and CRC", votes, l.Batches)
 		}
 		if c.mask != 0 {
 			l.Named = "at least " + l.Named
@@ -209,15 +209,15 @@ func (c *imageScan) nameLog(l *CarvedLog, chain []*run, rivals []int) {
 	}
 	e := &c.edges[fits[0]]
 	if more || rivals[fits[0]] > 1 || slices.ContainsFunc(fits, func(i int32) bool { return c.edges[i].name != e.name }) {
-		l.Doubts = append(l.Doubts, fmt.Sprintf("offset %d is where %s ends or has a hole, but other logs or pieces fit there too", chain[0].from, e.name))
+		l.Doubts = append(l.Doubts, fmt.Sprintf("it starts at offset %d, where %s ends or has a gap, but other logs or pieces fit there too", chain[0].from, e.name))
 		return
 	}
 	l.Partition, l.TopicID = e.name, e.id
-	l.Named = fmt.Sprintf("it begins at offset %d, where %s ends, and no other log of the PATHs ends or has a hole there", e.at, e.who)
+	l.Named = fmt.Sprintf("it starts at offset %d, where %s ends, and no other log in the PATHs ends or has a gap there", e.at, e.who)
 	if e.to >= 0 {
-		l.Named = fmt.Sprintf("offsets %d–%d are missing in %s, and in no other log of the PATHs", e.at, e.to-1, e.who)
+		l.Named = fmt.Sprintf("it fits offsets %d–%d, which are missing only from %s", e.at, e.to-1, e.who)
 	}
-	l.Assumed = append(l.Assumed, "the name: "+l.Named)
+	l.Assumed = append(l.Assumed, "the partition name: "+l.Named)
 }
 
 // edgeOrder finds the edges by an offset.

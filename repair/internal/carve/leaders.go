@@ -65,7 +65,7 @@ func (c *imageScan) rankByLeader() {
 		if l.Epochs.Latest() == r.epoch {
 			l.hasLatestEpoch = true
 			if logs[l.Partition] > 1 {
-				l.Named += fmt.Sprintf("; of the logs with this name it is the one with batches of leader epoch %d, the newest by the metadata", r.epoch)
+				l.Named += fmt.Sprintf("; among the logs with this name, it is the one with the latest leader epoch in the metadata, %d", r.epoch)
 			}
 		}
 	}
@@ -81,7 +81,7 @@ func (c *imageScan) rankByLeader() {
 			}
 		}
 		if first {
-			l.Named += fmt.Sprintf("; of the logs with this name it best matches that of broker %d, the leader according to the metadata", rulers[l.Partition].leader)
+			l.Named += fmt.Sprintf("; among the logs with this name, it best matches the log of the leader, broker %d", rulers[l.Partition].leader)
 		}
 	}
 }

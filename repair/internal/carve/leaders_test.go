@@ -30,8 +30,8 @@ func TestCarveRules(t *testing.T) {
 		end   int64
 		named string
 	}{
-		{"with the metadata", []string{"broker-1", "broker-2"}, 120, "batches of leader epoch 2, the newest by the metadata"},
-		{"the old leader's copy alone", []string{"broker-1"}, 200, "all of its batches are in logs of the PATHs"},
+		{"with the metadata", []string{"broker-1", "broker-2"}, 120, "the latest leader epoch in the metadata, 2"},
+		{"the old leader's copy alone", []string{"broker-1"}, 200, "all of its batches match logs in the PATHs"},
 	} {
 		t.Run(x.name, func(t *testing.T) {
 			var paths []string

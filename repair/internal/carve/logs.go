@@ -75,7 +75,7 @@ func (c *imageScan) buildLogs() {
 			used[l.Dir] = true
 			named[l.Dir] = 1
 		} else if l.Partition != "" && !strings.HasPrefix(l.Partition, metadataTopic+"-") {
-			l.Doubts = append(l.Doubts, "another log here has the same name: another history of the partition, or a part that cannot be connected")
+			l.Doubts = append(l.Doubts, "another log in this file has the same name; it is either a diverged replica or a part that cannot be connected")
 			if n := named[l.Partition]; n > 0 && n < maxPlaces {
 				l.Dir, l.Place = l.Partition, n
 				named[l.Partition]++
@@ -175,7 +175,7 @@ func (c *imageScan) summarize(chain []*run) CarvedLog {
 		l.Assumed = append(l.Assumed, fmt.Sprintf("and so on for %s more", words.Count(more, "piece", "pieces")))
 	}
 	if cut > 0 {
-		l.Doubts = append(l.Doubts, fmt.Sprintf("%s within the length that a preceding damaged batch claims; neither its end nor its records confirm that length", words.Count(cut, "batch lies", "batches lie")))
+		l.Doubts = append(l.Doubts, fmt.Sprintf("%s inside the claimed length of a damaged batch, but that length could not be confirmed", words.Count(cut, "batch lies", "batches lie")))
 	}
 	for k := batch.None; k <= batch.Zstd; k++ {
 		if codecs&(1<<k) != 0 {
@@ -196,6 +196,6 @@ func (c *imageScan) noteConflicts(l *CarvedLog, owner []int) {
 		}
 	}
 	if with := slices.Sorted(maps.Keys(seen)); len(with) > 0 {
-		l.Doubts = append(l.Doubts, fmt.Sprintf("it shares some batches with %s and differs at other offsets: another history of the partition, or cleaned at another time", words.Plural(len(with), "log ", "logs ")+words.Some(words.Each(with), 4)))
+		l.Doubts = append(l.Doubts, fmt.Sprintf("it shares some batches with %s but differs elsewhere, so it diverged or was compacted at another time", words.Plural(len(with), "log ", "logs ")+words.Some(words.Each(with), 4)))
 	}
 }

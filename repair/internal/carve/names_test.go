@@ -29,8 +29,8 @@ func TestCarveNames(t *testing.T) {
 	for _, x := range []struct{ name, log, want, why string }{
 		{"a batch of a", "batch base=10 records=10 value=a%d ; batch records=7 value=new", "a-0", "1 of its 2 batches"},
 		{"all of b", "batch base=0 records=10 value=b%d ; batch records=20 value=b%d", "b-0", "all of its batches"},
-		{"the hole of a", "batch base=20 records=30 value=lost%d", "a-0", "offsets 20–49 are missing in"},
-		{"behind b", "batch base=30 records=5 value=new%d", "b-0", "begins at offset 30, where"},
+		{"the hole of a", "batch base=20 records=30 value=lost%d", "a-0", "offsets 20–49, which are missing only from"},
+		{"behind b", "batch base=30 records=5 value=new%d", "b-0", "starts at offset 30, where"},
 		{"behind a and c", "batch base=60 records=5 value=new%d", "", ""},
 		{"nowhere", "batch base=1000 records=5 value=new%d", "", ""},
 	} {
@@ -61,8 +61,8 @@ func TestCarveJoins(t *testing.T) {
 		{"two that would go on", join(log("batch base=0 records=10"), log("batch base=10 records=10 value=x"), log("batch base=10 records=10 value=y")), 3, ""},
 		{"a sequence decides", join(log("batch base=0 records=10 pid=7 pepoch=0 seq=0"), log("batch base=10 records=10 pid=7 pepoch=0 seq=10"), log("batch base=10 records=10 pid=8 pepoch=0 seq=10")), 2, "sequence number 10 of producer 7"},
 		{"a damaged one between", log("batch base=0 records=10 ; batch records=10 ; batch records=10 ; damage batch=1 field=payload flip=80"), 1, "the header of a damaged batch connects"},
-		{"ends that lap over", join(log("batch base=0 records=5 ; batch records=5 ; batch records=5"), log("batch base=5 records=5 ; batch records=5 ; batch records=5")), 1, "both hold the same 2 batches"},
-		{"a fork", join(log("batch base=0 records=5 ; batch records=5 epoch=1"), log("batch base=0 records=5 ; batch records=5 epoch=2")), 2, "another history"},
+		{"ends that lap over", join(log("batch base=0 records=5 ; batch records=5 ; batch records=5"), log("batch base=5 records=5 ; batch records=5 ; batch records=5")), 1, "both have the same 2 batches"},
+		{"a fork", join(log("batch base=0 records=5 ; batch records=5 epoch=1"), log("batch base=0 records=5 ; batch records=5 epoch=2")), 2, "so it diverged"},
 		{"twice the same", join(log("batch base=0 records=5 ; batch records=5"), log("batch base=0 records=5 ; batch records=5")), 1, ""},
 	} {
 		t.Run(x.name, func(t *testing.T) {

@@ -34,7 +34,7 @@ type CarvePlanOptions struct {
 // It needs the file's SHA-256, so the whole file must have been read.
 func (t *Carving) Plan(opt CarvePlanOptions) (*plan.Plan, error) {
 	if t.SHA256 == "" {
-		return nil, fmt.Errorf("%s: a plan needs the file's SHA-256, and not all of it was read", t.File)
+		return nil, fmt.Errorf("%s: a plan needs the file's SHA-256, but the file was not read completely", t.File)
 	}
 	p := assemble.NewPlan(opt.Kafsck, opt.Kafka, opt.Now)
 	name := filepath.Base(t.File)
@@ -54,7 +54,7 @@ func (t *Carving) Plan(opt CarvePlanOptions) (*plan.Plan, error) {
 		}
 		a := plan.Action{Kind: plan.SalvageLog, Root: root, Partition: l.Dir, Dir: l.Dir,
 			Does:  fmt.Sprintf("%s of %s, offsets %d–%d, from %s", words.Count(l.Batches, "batch", "batches"), l.label(), l.From, l.To-1, words.Count(len(l.Pieces), "place", "places")),
-			Why:   "their CRCs verify; " + l.reason(),
+			Why:   "their CRCs are valid; " + l.reason(),
 			Undo:  "the input is unchanged",
 			Edits: n.Edits(true)}
 		assemble.AddAction(p, a)
@@ -63,8 +63,8 @@ func (t *Carving) Plan(opt CarvePlanOptions) (*plan.Plan, error) {
 	}
 	if keep := t.keepExcluded(p, name); len(keep) > 0 {
 		assemble.AddAction(p, plan.Action{Kind: plan.SalvageLog, Edits: keep,
-			Does: words.Count(len(keep), "run", "runs") + " of batches outside any log, saved in lost+found",
-			Why:  "they are metadata snapshots, lie inside damaged batches, have unconfirmed offsets, or have only a CRC over a few bytes as evidence", Undo: "the input is unchanged"})
+			Does: words.Count(len(keep), "run", "runs") + " of batches that belong to no log, saved in lost+found",
+			Why:  "they are metadata snapshots, are inside damaged batches, have unconfirmed offsets, or are too small for their CRC to prove anything", Undo: "the input is unchanged"})
 	}
 	assemble.LinkPromises(p)
 	if err := assemble.SetContentID(p); err != nil {
@@ -95,7 +95,7 @@ func (l *CarvedLog) reason() string {
 	case len(l.Pieces) == 1:
 		return "they are adjacent; their partition is unknown"
 	}
-	return "they continue each other; their partition is unknown"
+	return "their offsets follow each other; their partition is unknown"
 }
 
 // topicIDs returns the known topic ids by topic name.
@@ -139,10 +139,10 @@ func (l *CarvedLog) newLog(file, sum string, ids map[string]string) assemble.New
 
 // salvaged returns the log's entry in the gap list.
 func (l *CarvedLog) salvaged(file string, root int) plan.SalvagedPartition {
-	s := plan.SalvagedPartition{Partition: l.Dir, TopicID: l.TopicID, Root: root, Dir: l.Dir, Line: -1, Why: "carved from " + file + "; " + l.reason(), LogStartOffset: l.From, LogEndOffset: l.To,
+	s := plan.SalvagedPartition{Partition: l.Dir, TopicID: l.TopicID, Root: root, Dir: l.Dir, Line: -1, Why: "recovered from " + file + "; " + l.reason(), LogStartOffset: l.From, LogEndOffset: l.To,
 		Batches: l.Batches, Bytes: l.Bytes, Copies: []plan.SalvagedOf{}, Gaps: []plan.Gap{}, Cleaned: int(l.Cleaned), Open: []plan.OpenTxn{}, Notes: slices.Concat(l.Assumed, l.Doubts)}
 	if l.Partition != l.Dir || l.TopicID == "" {
-		s.Notes = append(s.Notes, "the topic id in partition.metadata is made up: a broker needs one")
+		s.Notes = append(s.Notes, "the topic id in partition.metadata is generated, because a broker needs one")
 	}
 	if l.Magic[0] == 2 {
 		records := l.Records
@@ -165,7 +165,7 @@ func (t *Carving) keepExcluded(p *plan.Plan, name string) []plan.Edit {
 	for i := range t.Apart {
 		a := &t.Apart[i]
 		x := plan.Piece{Root: 1, File: name, Position: a.Pos, Length: a.Len}
-		k := &plan.Kept{From: &a.From, To: &a.To, Why: fmt.Sprintf("embedded: it lies inside a damaged batch at position %d, so it is part of a record's value", a.Outer)}
+		k := &plan.Kept{From: &a.From, To: &a.To, Why: fmt.Sprintf("embedded: it is inside a damaged batch at position %d, so it is part of a record's value", a.Outer)}
 		if a.Snapshot {
 			k.Why = "a snapshot of the cluster metadata, not a log"
 		}
@@ -173,10 +173,10 @@ func (t *Carving) keepExcluded(p *plan.Plan, name string) []plan.Edit {
 			k.Why = "its offset field may belong to another file system block, and no adjacent batch confirms it"
 		}
 		if a.Amid {
-			k.Why = "it may be a record's value: it is surrounded by junk, and no offset is missing there"
+			k.Why = "it may be a record's value, because it is surrounded by unreadable bytes and no offset is missing there"
 		}
 		if a.Lone {
-			k.Why = "an isolated message of format 0 or 1: a CRC over a few bytes proves little"
+			k.Why = "an isolated message of format 0 or 1, too small for its CRC to prove that it is real"
 		}
 		out = append(out, plan.Edit{Op: plan.Keep, File: plan.KeptAs(&p.Roots[1], x, t.Size), Pieces: []plan.Piece{x}, Kept: k})
 	}

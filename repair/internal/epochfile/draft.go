@@ -88,7 +88,7 @@ func (d *draft) addFromHeaders() {
 	for _, e := range rebuilt.TruncateFromEnd(d.end).TruncateFromStart(d.cut) {
 		text := fmt.Sprintf("batches: epoch %d begins at offset %d", e.Epoch, e.StartOffset)
 		if !slices.Contains(rebuilt, e) {
-			text = fmt.Sprintf("batches: the log start, offset %d (%s), lies in epoch %d", e.StartOffset, d.startSource, e.Epoch)
+			text = fmt.Sprintf("batches: the log start, offset %d (%s), is in epoch %d", e.StartOffset, d.startSource, e.Epoch)
 		}
 		d.entries = append(d.entries, EpochEntry{Entry: e, Source: Headers, Said: text})
 	}
@@ -101,14 +101,14 @@ func (d *draft) addFromHeaders() {
 			continue
 		}
 		d.refuse(epoch.Entry{Epoch: written, StartOffset: a.From}, Headers, nil,
-			"suspect: this one batch (%s, position %d of %s) carries epoch %d, its neighbours %s, and nothing confirms it; the CRC does not cover the field",
+			"suspect: a single batch (%s, position %d of %s) has epoch %d, while the adjacent batches have %s; nothing confirms this epoch, and the CRC does not cover it",
 			words.Offsets(a.From, a.To), a.Position, d.log.Segments[a.Segment].Log.Name, written, a.Want)
 	}
 	if n := d.log.Anomalies.Counts[replica.EpochOutOfLine]; n > 0 {
 		d.note("%d suspect epoch(s) in batch headers were ignored; a broker that recovers these segments would use them", n)
 	}
 	if d.log.HasLegacy && d.lineage.Latest() < 0 {
-		d.note("every batch of this log is of format 0 or 1, which has no leader epochs: the right file is an empty one or none")
+		d.note("every batch of this log has format 0 or 1, without leader epochs, so the file should be empty or absent")
 	}
 }
 
@@ -123,7 +123,7 @@ func (d *draft) extendEpochZero() {
 	if e.Epoch != 0 || e.Source != Headers || e.StartOffset <= d.start || d.lineage[0].Epoch != 0 || d.useFile && d.contains(e.Entry) {
 		return
 	}
-	e.Said = fmt.Sprintf("batches: the first remaining one, at offset %d, carries epoch 0, so everything from the log start on did too", e.StartOffset)
+	e.Said = fmt.Sprintf("batches: the first remaining batch, at offset %d, has epoch 0, so all earlier offsets had epoch 0 too", e.StartOffset)
 	e.StartOffset = d.start
 }
 
@@ -135,7 +135,7 @@ func (d *draft) addFromFile(keepTail bool) {
 		}
 		switch {
 		case e.StartOffset > d.end:
-			d.refuse(e, File, nil, "starts beyond the log end, offset %d: this copy once reached further, or the file is another log's; Kafka drops the line at the next load", d.end)
+			d.refuse(e, File, nil, "starts beyond the log end, offset %d, so Kafka drops the line at the next start; this replica was once longer, or the file is from another log", d.end)
 		case e.StartOffset == d.end && e.Epoch > d.latest():
 			d.emptyTail(e, keepTail)
 		default:
@@ -144,7 +144,7 @@ func (d *draft) addFromFile(keepTail bool) {
 	}
 	for _, e := range d.facts.file.Entries {
 		if !d.has(e) && !slices.Contains(d.fromFile, e) && (e.StartOffset > d.line || d.line >= d.end) {
-			d.refuse(e, File, nil, "Kafka drops this line when it loads the file: another line contradicts it")
+			d.refuse(e, File, nil, "Kafka drops this line when it loads the file, because another line contradicts it")
 		}
 	}
 }
@@ -160,7 +160,7 @@ func (d *draft) refuseMalformed() {
 
 func (d *draft) fileEntry(e epoch.Entry) {
 	if d.lineage.Latest() < 0 && d.log.HasLegacy {
-		d.refuse(e, File, nil, "no batch of this log records an epoch, but an entry would still affect truncation")
+		d.refuse(e, File, nil, "no batch of this log has an epoch, and an entry would make followers truncate wrongly")
 		return
 	}
 	if ok, why := d.fits(e); !ok {
@@ -171,12 +171,12 @@ func (d *draft) fileEntry(e epoch.Entry) {
 		return
 	}
 	stretch, _, _ := d.gapAt(e.StartOffset)
-	text := fmt.Sprintf("old file; the batches here are gone (next batch: offset %d), and those around it allow it", stretch.to)
+	text := fmt.Sprintf("old file; these batches no longer exist (the next one is at offset %d), and the entry fits the remaining ones", stretch.to)
 	switch {
 	case len(d.lineage) == 0:
-		text = "old file; this log holds no batch that could contradict it"
+		text = "old file; this log has no batches to check it against"
 	case e.StartOffset < d.firstBatch():
-		text = fmt.Sprintf("old file; it lies before the first batch, offset %d", d.firstBatch())
+		text = fmt.Sprintf("old file; the entry is before the first batch, offset %d", d.firstBatch())
 	}
 	if !d.admit(EpochEntry{Entry: e, Source: File, Said: text}) {
 		d.refuse(e, File, nil, "contradicts the entries around it")
@@ -188,7 +188,7 @@ func (d *draft) emptyTail(e epoch.Entry, keep bool) {
 	if keep && d.admitTail(EpochEntry{Entry: e, Source: File, Said: "old file, kept on request: the leader of this epoch has written nothing"}) {
 		return
 	}
-	d.refuseTail(e, File, nil, "starts at the log end: the leader of epoch %d has written nothing; no batch can prove it, and Kafka drops the line at the next load (--keep-empty-tail keeps it)", e.Epoch)
+	d.refuseTail(e, File, nil, "starts at the log end, because the leader of epoch %d wrote nothing; Kafka drops such a line at the next start (--keep-empty-tail keeps it)", e.Epoch)
 }
 
 // tailFromMetadata is emptyTail for an epoch that only the metadata know.
@@ -198,7 +198,7 @@ func (d *draft) tailFromMetadata(p *incident.Partition) {
 		return
 	}
 	d.admitTail(EpochEntry{Entry: epoch.Entry{Epoch: c.LeaderEpoch, StartOffset: d.end}, Source: Metadata,
-		Said: fmt.Sprintf("%s: this broker leads epoch %d, and no batch carries it; it would begin at the log end", p.Cluster.Numbering().Position(c.Offset), c.LeaderEpoch)})
+		Said: fmt.Sprintf("%s: this broker is the leader in epoch %d and wrote nothing, so the epoch starts at the log end", p.Cluster.Numbering().Position(c.Offset), c.LeaderEpoch)})
 }
 
 // firstBatch returns the base offset of the first batch, or the log end if there is none.

@@ -149,7 +149,7 @@ func (p *EpochPlan) whyRemoved(e epoch.Entry) string {
 			return r.Why
 		}
 	}
-	return "below the log start, where Kafka cuts the file"
+	return "below the log start offset; Kafka removes such entries"
 }
 
 // PlanEpochs regenerates the leader-epoch-checkpoint of one copy of p, which
@@ -200,7 +200,7 @@ func PlanEpochs(ctx context.Context, p *incident.Partition, c *incident.Copy, op
 	out.Entries, out.Refused = d.entries, d.refused
 	out.Changed = out.Old.Malformed != nil || !slices.Equal(own.load(out.Cache()), out.Old.Loaded)
 	if out.Changed && own.start == own.end && own.file != nil && own.file.Malformed == nil && len(own.file.Entries) == 0 {
-		d.note("the log start is the log end, offset %d: a broker that restarts in this state forgets its last epoch, so the empty file need not come from damage", own.end)
+		d.note("the log starts and ends at offset %d. A broker that restarts with an empty log forgets its last epoch, so an empty file may be normal", own.end)
 	}
 	d.listUnknowns(p)
 	out.Notes, out.Unknown = d.notes, d.unknowns

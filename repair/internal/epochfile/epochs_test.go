@@ -121,7 +121,7 @@ func TestPoisonedMerge(t *testing.T) {
 	if !p.Changed || len(p.Notes) != 1 || !strings.Contains(p.Notes[0], "identical to that of broker 2") {
 		t.Errorf("changed %t, notes %q", p.Changed, p.Notes)
 	}
-	if why := p.Refused[1].Why; !strings.Contains(why, "offset 100 carries epoch 0") || !strings.Contains(why, "diverge at offset 100") {
+	if why := p.Refused[1].Why; !strings.Contains(why, "offset 100 has epoch 0") || !strings.Contains(why, "diverge at offset 100") {
 		t.Errorf("why: %s", why)
 	}
 }
@@ -254,7 +254,7 @@ func TestSuspectEpochs(t *testing.T) {
 	const last = "broker 1 clusterid=c\n" + log + "damage batch=2 field=epoch set=65\n"
 	p = made(t, last, "broker-1/t-0", epochfile.EpochOptions{})
 	same(t, "last, nobody knows", "1 0 headers, 65 20 headers", lines(p))
-	if len(p.Unknown) != 1 || !strings.Contains(p.Unknown[0], "one batch only") {
+	if len(p.Unknown) != 1 || !strings.Contains(p.Unknown[0], "only one batch") {
 		t.Errorf("unknown: %q", p.Unknown)
 	}
 	p = made(t, last+"broker 2 clusterid=c\n"+log, "broker-1/t-0", epochfile.EpochOptions{})
@@ -307,7 +307,7 @@ func TestLogStart(t *testing.T) {
 func TestUnreadableStretch(t *testing.T) {
 	p := made(t, p1+"damage batch=1 field=payload flip=3", "broker-1/t-0", epochfile.EpochOptions{})
 	same(t, "new", "0 0 headers, 2 80 headers, 5 240 headers", lines(p))
-	if text := strings.Join(p.Unknown, "\n"); !strings.Contains(text, "offsets 150–239 are damaged: epoch 5 may have begun there, and epochs 3–4 may") || !strings.Contains(text, "1 stretch") {
+	if text := strings.Join(p.Unknown, "\n"); !strings.Contains(text, "offsets 150–239 are damaged, so epoch 5 may have begun there, and epochs 3–4 may") || !strings.Contains(text, "unreadable in 1 place") {
 		t.Errorf("unknown: %s", text)
 	}
 }
@@ -400,12 +400,12 @@ func TestBogusLogStart(t *testing.T) {
 		more, refused, note string
 		changed             bool
 	}{
-		"beyond the end":         {"epochs 0:0 2:80 3:150 5:240 ; logstart 450", "", "Kafka deletes every segment at the next start", false},
-		"one beyond the end":     {"epochs 0:0 2:80 3:150 5:240 ; logstart 301", "", "Kafka deletes every segment at the next start", false},
-		"beyond, file cut there": {"epochs 5:450 ; logstart 450", "5 450 file", "Kafka deletes every segment at the next start", true},
-		"beyond, file lost":      {"logstart 450", "", "log start of 0, the first segment", true},
-		"negative":               {"epochs 0:0 2:80 3:150 5:240 ; logstart -5", "", "which is invalid", false},
-		"negative, file lost":    {"logstart -5", "", "which is invalid", true},
+		"beyond the end":         {"epochs 0:0 2:80 3:150 5:240 ; logstart 450", "", "Kafka deletes every segment", false},
+		"one beyond the end":     {"epochs 0:0 2:80 3:150 5:240 ; logstart 301", "", "Kafka deletes every segment", false},
+		"beyond, file cut there": {"epochs 5:450 ; logstart 450", "5 450 file", "Kafka deletes every segment", true},
+		"beyond, file lost":      {"logstart 450", "", "its first segment, offset 0", true},
+		"negative":               {"epochs 0:0 2:80 3:150 5:240 ; logstart -5", "", "has the invalid offset", false},
+		"negative, file lost":    {"logstart -5", "", "has the invalid offset", true},
 	} {
 		p := made(t, p1+c.more, "broker-1/t-0", epochfile.EpochOptions{})
 		same(t, name+": new", right, lines(p))

@@ -72,11 +72,12 @@ func (f *facts) applyLogStart(v int64) {
 	case len(f.log.Segments) == 0 && v >= 0:
 		f.end = v // LogLoader makes an empty segment there
 	case v < 0:
-		f.invalidStart = fmt.Sprintf("log-start-offset-checkpoint says %d, which is invalid; Kafka uses the first segment, offset %d, and so does this file", v, f.start)
+		f.invalidStart = fmt.Sprintf("log-start-offset-checkpoint has the invalid offset %d; like Kafka, the new file uses the first segment's offset, %d", v, f.start)
 		return
 	case v > f.end:
-		f.invalidStart = fmt.Sprintf("log-start-offset-checkpoint says %d, but the log ends at offset %d: as it stands, Kafka deletes every segment at the next start, empties the epoch file and begins an empty log at %d, "+
-			"whatever the file says; entries and verdict are those for a log start of %d, the first segment. Correct that line before the broker starts", v, f.end, v, f.start)
+		f.invalidStart = fmt.Sprintf("log-start-offset-checkpoint says %d, but the log ends at offset %d. Correct that line before the broker starts. "+
+			"Otherwise Kafka deletes every segment, empties the epoch file and begins an empty log at %d. "+
+			"The entries and the verdict shown here assume that the log starts at its first segment, offset %d", v, f.end, v, f.start)
 		return
 	}
 	f.line, f.start, f.startSource = v, v, "log-start-offset-checkpoint"
@@ -127,7 +128,7 @@ func (f *facts) startInsideBatch() {
 	}
 	for b := range f.Blocks(f.log, first.StartOffset, first.StartOffset+1) {
 		if b.Whole() && b.Base < first.StartOffset && first.StartOffset <= b.Last {
-			f.start, f.startSource = first.StartOffset, "the old file: only a log start lies inside a batch"
+			f.start, f.startSource = first.StartOffset, "the old file, whose first entry is inside a batch and so must be the log start"
 		}
 	}
 }
@@ -179,18 +180,18 @@ func (f *facts) gapAt(s int64) (d batchGap, ok bool, why string) {
 		}
 		if s >= r.From {
 			if r.Epoch < 0 {
-				return d, false, fmt.Sprintf("the batches at offset %d are of a format without epochs", s)
+				return d, false, fmt.Sprintf("the batches at offset %d have an old format without epochs", s)
 			}
-			return d, false, fmt.Sprintf("the batch at offset %d carries epoch %d", s, r.Epoch)
+			return d, false, fmt.Sprintf("the batch at offset %d has epoch %d", s, r.Epoch)
 		}
 		d.to, d.above = r.From, r.Epoch
 		break
 	}
 	switch {
 	case d.above < 0:
-		return d, false, fmt.Sprintf("the batches after it, from offset %d, are of a format without epochs", d.to)
+		return d, false, fmt.Sprintf("the later batches, from offset %d on, have an old format without epochs", d.to)
 	case d.above <= d.below:
-		return d, false, fmt.Sprintf("the batches before and after it carry epochs %d and %d", d.below, d.above)
+		return d, false, fmt.Sprintf("the batches before and after it have epochs %d and %d", d.below, d.above)
 	}
 	return d, true, ""
 }
@@ -202,9 +203,9 @@ func (f *facts) fits(e epoch.Entry) (ok bool, why string) {
 	case !ok:
 		return false, why
 	case e.Epoch <= d.below:
-		return false, fmt.Sprintf("the batches before offset %d carry epoch %d already", e.StartOffset, d.below)
+		return false, fmt.Sprintf("the batches before offset %d already have epoch %d", e.StartOffset, d.below)
 	case e.Epoch > d.above:
-		return false, fmt.Sprintf("the next batch, at offset %d, carries epoch %d", d.to, d.above)
+		return false, fmt.Sprintf("the next batch, at offset %d, has epoch %d", d.to, d.above)
 	}
 	return true, ""
 }
@@ -218,7 +219,7 @@ func findUnconfirmedEpochs(p *incident.Partition, f *facts) {
 		if r.Batches > 1 || f.fromFile.Has(r.Epoch) || confirmed(p, f, r) {
 			continue
 		}
-		f.unconfirmed = append(f.unconfirmed, fmt.Sprintf("epoch %d occurs in one batch only, %s, and nothing confirms it: a flipped bit in its header would look the same",
+		f.unconfirmed = append(f.unconfirmed, fmt.Sprintf("epoch %d occurs in only one batch (%s) and nowhere else, so it could be a flipped bit",
 			r.Epoch, words.Offsets(r.Base, r.Last+1)))
 	}
 }

@@ -161,7 +161,7 @@ func (in *Input) verify() error {
 		return fmt.Errorf("%s: %w", in.Path, err)
 	}
 	if info.Size() != in.Size || !info.ModTime().Equal(in.ModTime) {
-		return fmt.Errorf("%s: %w: %d bytes of %s, was %d of %s", in.Path, ErrChanged, info.Size(), info.ModTime(), in.Size, in.ModTime)
+		return fmt.Errorf("%s: %w: it now has %d bytes, modified %s; before, it had %d bytes, modified %s", in.Path, ErrChanged, info.Size(), info.ModTime(), in.Size, in.ModTime)
 	}
 	return nil
 }

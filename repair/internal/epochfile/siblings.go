@@ -80,7 +80,7 @@ func (d *draft) refuseUnproved(s *sibling) {
 		case s.file.Malformed != nil:
 			d.refuse(e, Sibling, new(s.copy.Broker), "%s's file is malformed, so lines that its batches do not confirm are ignored", s.name())
 		case e.StartOffset == s.end:
-			d.refuseTail(e, Sibling, new(s.copy.Broker), "starts at the end of %s's log: only a leader that has written nothing has such an entry", s.name())
+			d.refuseTail(e, Sibling, new(s.copy.Broker), "starts at the end of %s's log, so that broker was the leader and wrote nothing", s.name())
 		case e.StartOffset > s.end:
 			d.refuse(e, Sibling, new(s.copy.Broker), "starts beyond the end of %s's own log, offset %d", s.name(), s.end)
 		default:
@@ -99,14 +99,14 @@ func (d *draft) considerEntry(e EpochEntry, s *sibling) {
 	case own != nil && own.StartOffset < e.StartOffset:
 		// The earlier start wins. If the logs had forked there, the batches would show it.
 		if own.Source == Sibling {
-			d.refuse(e.Entry, Sibling, broker, "%s knows an earlier start of epoch %d, offset %d", "broker "+own.Broker.Name, e.Epoch, own.StartOffset)
+			d.refuse(e.Entry, Sibling, broker, "%s has an earlier start for epoch %d, offset %d", "broker "+own.Broker.Name, e.Epoch, own.StartOffset)
 		}
 		return
 	case own != nil && own.Source == File:
-		d.refuse(e.Entry, Sibling, broker, "this log's own file says that epoch %d begins at offset %d; both are normal where the first batches of an epoch were cleaned before a replica caught up", e.Epoch, own.StartOffset)
+		d.refuse(e.Entry, Sibling, broker, "this log's own file starts epoch %d at offset %d; the difference is normal if the epoch's first batches were compacted before a replica caught up", e.Epoch, own.StartOffset)
 		return
 	case e.StartOffset >= d.end:
-		d.refuse(e.Entry, Sibling, broker, "this log ends at offset %d: it has not reached epoch %d", d.end, e.Epoch)
+		d.refuse(e.Entry, Sibling, broker, "this log ends at offset %d, before epoch %d starts", d.end, e.Epoch)
 		return
 	}
 	d.compare(s)
@@ -120,7 +120,7 @@ func (d *draft) considerEntry(e EpochEntry, s *sibling) {
 	}
 	if e.StartOffset >= s.common {
 		if s.common == math.MinInt64 {
-			d.refuse(e.Entry, Sibling, broker, "this log shares no batch with %s, so they may have different histories%s", s.name(), divergence)
+			d.refuse(e.Entry, Sibling, broker, "this log has no batch in common with %s, so they may have diverged%s", s.name(), divergence)
 		} else {
 			d.refuse(e.Entry, Sibling, broker, "the last batch that this log shares with %s ends at offset %d%s", s.name(), s.common-1, divergence)
 		}
@@ -130,7 +130,7 @@ func (d *draft) considerEntry(e EpochEntry, s *sibling) {
 	if e.Source == File {
 		how = "file"
 	}
-	e.Said = fmt.Sprintf("%s of %s, with which it shares batches up to offset %d; this log has none here", how, s.name(), s.common-1)
+	e.Said = fmt.Sprintf("%s of %s, which matches this log up to offset %d; this log has no batches at this offset", how, s.name(), s.common-1)
 	e.Source, e.Broker = Sibling, broker
 	if !d.admit(e) {
 		d.refuse(e.Entry, Sibling, broker, "contradicts the entries around it")
@@ -199,7 +199,7 @@ func (d *draft) noteCopiedFile(old *OldFile) {
 	for _, s := range d.siblings {
 		if s.file != nil && s.file.Malformed == nil && slices.Equal(s.file.Entries, old.Written) {
 
-			d.note("the old file is identical to that of broker %s and does not fit this log's batches: it was copied from there", s.copy.Broker.Name)
+			d.note("the old file is identical to that of broker %s and does not match this log's batches, so it was copied from there", s.copy.Broker.Name)
 		}
 	}
 }

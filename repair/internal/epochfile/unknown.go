@@ -20,12 +20,12 @@ func (d *draft) addUnknown(format string, args ...any) {
 func (d *draft) listUnknowns(p *incident.Partition) {
 	switch {
 	case d.log.Batches == 0 && d.end > 0 && len(d.entries) == 0:
-		d.addUnknown("this log holds no batch, so the epochs below its end, offset %d, cannot be determined", d.end)
+		d.addUnknown("this log has no batches, so the epochs before its end, offset %d, cannot be determined", d.end)
 	case d.log.Batches == 0 && (d.end > d.start || len(d.entries) > 0):
-		d.addUnknown("this log holds no batch: nothing here can contradict the entries of other sources")
+		d.addUnknown("this log has no batches, so the entries from other sources cannot be checked against it")
 	}
 	if slices.ContainsFunc(d.entries, func(e EpochEntry) bool { return e.Source == Sibling }) {
-		d.addUnknown("whether this replica's own file had later starts for the entries taken from others, as it would after catching up from a cleaned log; either works")
+		d.addUnknown("the original file may have had later start offsets than those taken from other replicas, if this replica caught up from a compacted log; either version works")
 	}
 	d.unknownStarts()
 	d.unknowns = append(d.unknowns, d.unconfirmed...)
@@ -34,11 +34,12 @@ func (d *draft) listUnknowns(p *incident.Partition) {
 		n += d.log.Anomalies.Counts[k]
 	}
 	if n > 0 {
-		d.addUnknown("%d stretch(es) of this log cannot be read as batches (kafsck check lists them): an epoch that was written only there has no entry", n)
+		d.addUnknown("this log is unreadable in %d place(s) (see kafsck check); an epoch that was written only there has no entry", n)
 	}
 	c := NewestLeadership(p)
 	if c != nil && !p.Stale && d.copy.Broker.Known && c.Leader == d.copy.Broker.ID && c.LeaderEpoch > d.latest() && d.entryOf(c.LeaderEpoch) == nil {
-		d.addUnknown("the metadata (offset %d) name this broker as leader of epoch %d, which no batch here carries; the new file has no entry for it at the log end, and Kafka would drop one at the next load anyway (--keep-empty-tail writes it)", c.Offset, c.LeaderEpoch)
+		d.addUnknown("according to the metadata (offset %d), this broker is the leader in epoch %d, but it wrote no batch in that epoch. "+
+			"The new file omits the epoch, as Kafka would at the next start (--keep-empty-tail includes it)", c.Offset, c.LeaderEpoch)
 	}
 }
 
@@ -65,16 +66,16 @@ func (d *draft) unknownStarts() {
 			below = d.entries[i-1].Epoch
 			from = max(from, d.entries[i-1].StartOffset)
 		}
-		why := "cleaned away, expired or moved to remote storage"
+		why := "compacted, expired or moved to remote storage"
 		if d.damaged(from, e.StartOffset) {
 			why = "damaged"
 		}
-		text := fmt.Sprintf("the batches of offsets %d–%d are %s: epoch %d may have begun there", from, e.StartOffset-1, why, e.Epoch)
+		text := fmt.Sprintf("the batches at offsets %d–%d are %s, so epoch %d may have begun there", from, e.StartOffset-1, why, e.Epoch)
 		switch between := e.Epoch - 1 - below; {
 		case between == 1:
-			text += fmt.Sprintf(", and epoch %d may have written there", e.Epoch-1)
+			text += fmt.Sprintf(", and epoch %d may have had records there", e.Epoch-1)
 		case between > 1:
-			text += fmt.Sprintf(", and epochs %d–%d may have written there", below+1, e.Epoch-1)
+			text += fmt.Sprintf(", and epochs %d–%d may have had records there", below+1, e.Epoch-1)
 		}
 		d.addUnknown("%s", text)
 	}

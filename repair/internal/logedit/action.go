@@ -27,7 +27,7 @@ type logAction struct {
 
 // describe builds the action.
 func (s *editor) describe() plan.Action {
-	a := &logAction{s: s, newEnd: -1, Action: plan.Action{Kind: plan.CutTail, Undo: "the old files are in the input, and the dropped bytes in lost+found"}}
+	a := &logAction{s: s, newEnd: -1, Action: plan.Action{Kind: plan.CutTail, Undo: "the old files remain in the input, and the removed bytes are in lost+found"}}
 	for _, h := range s.holes {
 		a.addHole(h)
 		a.addDuplicates(h)
@@ -78,19 +78,19 @@ func (a *logAction) addHole(h *hole) {
 			a.dropsUndecodable = true
 			l.Note = "the CRC is valid, but not all records can be read"
 			a.Loses = append(a.Loses, l)
-			a.addClause("%s whose records cannot be read, at %s, %s to lost+found (%d bytes); the other batches stay",
+			a.addClause("%s with unreadable records, at %s, %s to lost+found (%d bytes); the other batches are kept",
 				words.Count(h.blocks, "batch", "batches"), words.Offsets(h.From, h.To), words.Plural(h.blocks, "goes", "go"), h.Bytes)
 			return
 		}
 		if h.unproven {
-			l.Note = "these batches lie between damaged bytes with no offset missing, so they may be a value inside a destroyed batch and not part of the log"
+			l.Note = "these batches are surrounded by damaged bytes and no offset is missing, so they may be part of a record's value rather than part of the log"
 		}
 		parts := []plan.PlanLoss{l}
 		if !h.unproven { // otherwise findPatch found that other copies confirm nothing
 			parts = a.s.lostParts(h, l)
 		}
 		a.Loses = append(a.Loses, parts...)
-		a.addClause("moves the damaged data at %s to lost+found (%d bytes); the other batches stay", words.Offsets(h.From, h.To), h.Bytes)
+		a.addClause("moves the damaged data at %s to lost+found (%d bytes); the other batches are kept", words.Offsets(h.From, h.To), h.Bytes)
 	case h.Next != nil && h.Next.Segment == h.Segment:
 		a.Kind = stronger(a.Kind, plan.Quarantine)
 		if h.From < h.To && !a.s.log.Sparse {
@@ -139,14 +139,14 @@ func (a *logAction) addTail() {
 		if a.newEnd >= 0 {
 			end = fmt.Sprintf("; the log ends at offset %d", a.newEnd)
 		}
-		a.addClause("cuts %d bytes after the last intact batch%s", a.tails, end)
+		a.addClause("removes %d bytes after the last intact batch%s", a.tails, end)
 	}
 	if a.s.Truncated {
 		a.Kind, a.Confirm = plan.Truncate, true
 		a.changedAt(a.s.cut.From)
 		held := brokersWith(a.s.Holders(a.s.cut.To), a.s.hasCut)
 		a.Loses = append(a.Loses, plan.PlanLoss{From: a.s.cut.From, To: a.s.cut.To, Records: new(a.s.cutRecords), HeldBy: held})
-		a.addClause("the log is cut at offset %d, which moves %s to lost+found", a.s.cut.From, words.Offsets(a.s.cut.From, a.s.cut.To))
+		a.addClause("truncates the log at offset %d, which moves %s to lost+found", a.s.cut.From, words.Offsets(a.s.cut.From, a.s.cut.To))
 	}
 }
 
@@ -155,31 +155,32 @@ func (a *logAction) explain() {
 	if len(a.does) > 4 {
 		a.does = append(a.does[:3], fmt.Sprintf("%d more places", len(a.does)-3))
 	}
-	a.Does = strings.Join(a.does, "; ") + "; indexes and checkpoints follow"
+	a.Does = strings.Join(a.does, "; ") + "; indexes and checkpoints are updated to match"
 	switch {
 	case a.epochs:
-		a.Why += "; a follower may never get past a batch whose epoch is too high, recovery adopts that epoch, and headers are never patched. Its records can be read: save them first with kafsck export"
+		a.Why += "; a batch whose epoch is too high can block followers, and recovery would adopt that epoch. Its records are readable, so save them first with kafsck export"
 	case a.Kind == plan.TakeRange && a.s.target.Compacted && !a.replacesUndecodable:
-		a.Why += "; the other replica has the same history up to there, and its batches pass their CRC"
+		a.Why += "; the other replica matches this one up to there, and its batches have valid CRCs"
 	case a.Kind == plan.TakeRange:
-		a.Why += "; the other replica has the same batches on both sides, and those between pass their CRC"
+		a.Why += "; the other replica has the same batches before and after the range, and its batches in the range have valid CRCs"
 		if a.replacesUndecodable {
-			a.Why += ", have the same offsets and leader epoch, and can be read"
+			a.Why += ", match in offsets and leader epoch, and are readable"
 		}
 	case a.Kind == plan.Quarantine && a.choice:
-		a.Why += "; no other replica here shows which of the two is right, so you must decide: export both first"
+		a.Why += "; no other replica among the inputs shows which of the two is right, so you must decide. Export both first"
 	case a.Kind == plan.Quarantine && a.Confirm && a.junk:
-		a.Why += "; a crash leaves zeros or a torn batch, not this. If another program overwrote or encrypted the file, look for the log elsewhere first"
+		a.Why += "; a crash does not leave such bytes. If another program overwrote or encrypted the file, look for another copy of the log first"
 	case a.Kind == plan.Quarantine && a.Confirm && a.dropsUndecodable:
-		a.Why += "; no other replica here has them readable with the same batches on both sides. A broker serves such a batch, and consumers fail on it until they skip its offsets. First save its readable records with kafsck export"
+		a.Why += "; no matching replica among the inputs has a readable version. Consumers fail on such a batch until they skip its offsets. " +
+			"First save its readable records with kafsck export"
 	case a.Kind == plan.Quarantine && a.misplaced && len(a.Loses) == 0:
-		a.Why += "; their records pass the CRC but do not belong there"
+		a.Why += "; their CRCs are valid, but they do not belong at these offsets"
 	case a.Kind == plan.Quarantine && a.Confirm:
-		a.Why += "; no other replica here has these offsets intact with the same batches on both sides"
+		a.Why += "; no other replica among the inputs has these offsets intact and also matches the batches before and after them"
 	case a.Kind == plan.Reorder:
-		a.Why += "; every batch stays, byte for byte"
+		a.Why += "; all batches are kept unchanged"
 	case a.Kind == plan.CutTail:
-		a.Why += "; those bytes hold no complete batch, so no readable record is dropped"
+		a.Why += "; those bytes contain no complete batch, so no readable record is lost"
 		if a.s.TornTail != nil {
 			a.Why += a.s.describeTornTail(a.s.TornTail)
 		}

@@ -71,7 +71,7 @@ func (a *logAction) checkCleaning() {
 			other, fewer = other || !h.same && h.kind != missingMarker, fewer || h.fewer
 			donorOnly = donorOnly || h.kind == missingOffsets && !s.filesShowMissing(h.From, h.To)
 			if h.fewer {
-				a.Loses = append(a.Loses, plan.PlanLoss{From: h.From, To: h.To, HeldBy: []int32{}, Note: "only those that the other replica no longer has"})
+				a.Loses = append(a.Loses, plan.PlanLoss{From: h.From, To: h.To, HeldBy: []int32{}, Note: "only the records that the other replica no longer has"})
 			}
 			for _, b := range h.patch.Runs {
 				taken = append(taken, replica.Span{From: b.Base, To: b.Next()})
@@ -87,9 +87,9 @@ func (a *logAction) checkCleaning() {
 		if text := assemble.DescribeRevival(r, "broker "+o.Broker.Name); text != "" {
 			a.Confirm, a.Why = true, a.Why+"; "+text+". It is safer to let the broker fetch this replica again"
 		} else if fewer {
-			a.Confirm, a.Why = true, a.Why+fmt.Sprintf("; broker %s has less data there than this log had, or was cleaned further: records may still be missing, including a tombstone or a marker", o.Broker.Name)
+			a.Confirm, a.Why = true, a.Why+fmt.Sprintf("; broker %s has less data there than this log had, or is more compacted, so records may still be missing, including tombstones and markers", o.Broker.Name)
 		} else if donorOnly {
-			a.Confirm, a.Why = true, a.Why+fmt.Sprintf("; nothing in this replica shows that it lost them: if broker %s lost their tombstones instead, deleted keys come back", o.Broker.Name)
+			a.Confirm, a.Why = true, a.Why+fmt.Sprintf("; this may bring back deleted keys, if it is really broker %s that lost their tombstones", o.Broker.Name)
 		}
 	}
 }

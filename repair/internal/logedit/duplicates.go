@@ -45,9 +45,9 @@ func (s *editor) duplicateLoss(d *replica.Block, from, to int64) []plan.PlanLoss
 	if from < 0 || holds(s.Copy.Log) {
 		return nil
 	}
-	l := plan.PlanLoss{From: from, To: to, HeldBy: brokersWith(s.Others, holds), Note: "another batch at these offsets stays"}
+	l := plan.PlanLoss{From: from, To: to, HeldBy: brokersWith(s.Others, holds), Note: "another batch at these offsets is kept"}
 	if d.Control() {
-		l.Records, l.Note = new(int64), "the marker of a transaction; "+l.Note
+		l.Records, l.Note = new(int64), "a transaction marker; "+l.Note
 	} else if n := int64(d.Records); n >= 0 && n <= to-from {
 		l.Records = &n
 	}
@@ -80,7 +80,7 @@ func (s *editor) remainingDuplicatesLoss(h *hole) *plan.PlanLoss {
 		}
 		if b.Flaws = 0; b.Base >= 0 && !(stays.OK && stays.Block.SameRecords(&b.Block)) {
 			if l == nil {
-				l = &plan.PlanLoss{From: b.Base, HeldBy: []int32{}, Note: "other batches at these offsets stay; too many to look for in other copies"}
+				l = &plan.PlanLoss{From: b.Base, HeldBy: []int32{}, Note: "other batches at these offsets are kept; there are too many to look up in other replicas"}
 			}
 			l.From, l.To = min(l.From, b.Base), max(l.To, b.Next(), b.Base+1)
 		}

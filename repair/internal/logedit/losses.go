@@ -19,19 +19,19 @@ func (s *editor) junkLoss(h *hole) []plan.PlanLoss {
 		return nil
 	}
 	held := brokersWith(s.Others, func(o *replica.Log) bool { return s.holds(o, h.From, hw) })
-	return []plan.PlanLoss{{From: h.From, To: hw, HeldBy: held, Note: "no batch is left there, but the high watermark shows that committed records existed"}}
+	return []plan.PlanLoss{{From: h.From, To: hw, HeldBy: held, Note: "the batches are missing, but the high watermark shows that committed records existed"}}
 }
 
 // describeTornTail says which offsets a torn batch held, whether they were committed, and who has them.
 func (s *editor) describeTornTail(x *finding.Finding) string {
 	text := ""
 	if len(x.Ranges) > 0 { // from the header; At may extend to the high watermark
-		text = "; by its header the torn batch held " + words.Offsets(x.Ranges[0].From, x.Ranges[0].To)
+		text = "; according to its header, the partly written batch had " + words.Offsets(x.Ranges[0].From, x.Ranges[0].To)
 	}
 	if hw, ok := s.log.Partition.LogDir.HighWatermarks.Line(s.log.Partition); ok && hw > x.At.From {
-		text += fmt.Sprintf("; %s not in this copy, and committed by its high watermark, %d", words.Offsets(x.At.From, hw)+words.Plural(hw-x.At.From, " is", " are"), hw)
+		text += fmt.Sprintf("; %s committed (high watermark %d) but missing from this replica", words.Offsets(x.At.From, hw)+words.Plural(hw-x.At.From, " is", " are"), hw)
 	} else {
-		text += fmt.Sprintf("; %s not in this copy", words.Offsets(x.At.From, x.At.To)+words.Plural(x.At.To-x.At.From, " is", " are"))
+		text += fmt.Sprintf("; %s missing from this replica", words.Offsets(x.At.From, x.At.To)+words.Plural(x.At.To-x.At.From, " is", " are"))
 	}
 	var whole []string
 	for _, o := range s.Others {
@@ -40,12 +40,12 @@ func (s *editor) describeTornTail(x *finding.Finding) string {
 		}
 	}
 	if len(whole) == 0 {
-		return text + ": no other copy here has them intact either; if one elsewhere does, it must lead, not this one"
+		return text + ". No other replica among the inputs has them intact. If you find one that does, make it the leader"
 	}
 	if len(whole) > 1 {
-		return text + fmt.Sprintf(": brokers %s have them intact, and one of them must lead, not this one", words.List(whole))
+		return text + fmt.Sprintf(". Brokers %s have them intact, so one of those brokers must be the leader", words.List(whole))
 	}
-	return text + fmt.Sprintf(": broker %s has them intact and must lead, not this one", whole[0])
+	return text + fmt.Sprintf(". Broker %s has them intact, so that broker must be the leader", whole[0])
 }
 
 // brokersWith returns the ids of the brokers whose logs satisfy has.
@@ -88,7 +88,7 @@ func (s *editor) lostParts(h *hole, whole plan.PlanLoss) (out []plan.PlanLoss) {
 			}
 			id := s.copyOf[b.Donor].Broker.ID
 			if l.HeldBy = append(l.HeldBy, id); b.Flaws != 0 {
-				l.Note = fmt.Sprintf("broker %d has the records under a header that its neighbours contradict, and a header is never patched: export them there", id)
+				l.Note = fmt.Sprintf("broker %d has the records, but with a damaged batch header that kafsck does not edit; export them from that broker", id)
 			}
 			if n := int64(b.Records); b.Base == l.From && b.Next() == l.To && n >= 0 && n <= l.To-l.From {
 				l.Records = &n

@@ -47,11 +47,12 @@ func (t *PlanTxn) Said() string {
 	switch {
 	case t.Now == TxnOpen:
 		was := map[string]string{TxnAborted: "was aborted", TxnCommitted: "was committed", TxnOpen: "was open", TxnUnknown: "may have been ended"}[t.Was]
-		return fmt.Sprintf("%s %s (%s) and stays open (hanging): consumers with read_committed stop at offset %d until it gets a marker. A follower fetches that from the leader; on the leader, kafka-transactions.sh abort writes one", at, was, t.Proof, t.From)
+		return fmt.Sprintf("%s %s (%s) and will hang: read_committed consumers stop at offset %d until it gets a marker. A follower fetches the marker from the leader. "+
+			"On the leader, kafka-transactions.sh abort writes one", at, was, t.Proof, t.From)
 	case t.Was == TxnAborted:
-		return fmt.Sprintf("%s was aborted (%s), and its marker is dropped: %s, and consumers with read_committed see %s as committed", at, t.Proof, stay, them)
+		return fmt.Sprintf("%s was aborted (%s), but its marker is removed, so %s, and read_committed consumers see %s as committed", at, t.Proof, stay, them)
 	case t.Was == TxnCommitted:
-		return fmt.Sprintf("%s was committed (%s), and its marker is dropped: %s, and consumers with read_committed skip %s as aborted", at, t.Proof, stay, them)
+		return fmt.Sprintf("%s was committed (%s), but its marker is removed, so %s, and read_committed consumers skip %s as aborted", at, t.Proof, stay, them)
 	}
 	return fmt.Sprintf("%s may have been aborted (%s): %s, and %s as %s in the result", at, t.Proof, stay, count, t.Now)
 }
@@ -86,30 +87,31 @@ func (c *PlanCommitted) Said() string {
 	if c.To == c.From+1 {
 		it, were, are, records = "it", "was", "is", "record"
 	}
-	s := fmt.Sprintf("%s %s committed by this copy's high watermark, %d, and %s not in the result. The high watermark is lowered to %d, so kafsck loss and check find no trace of %s there (run them on the input). ", at, were, c.To, are, c.From, it)
+	s := fmt.Sprintf("%s %s committed (this replica's high watermark is %d) but %s not in the result. "+
+		"The repair lowers the high watermark to %d, so kafsck loss and kafsck check will report %s only on the original input. ", at, were, c.To, are, c.From, it)
 	if n := len(c.HeldBy); n == 1 {
-		s += fmt.Sprintf("Broker %d has the same %s and must lead. ", c.HeldBy[0], records)
+		s += fmt.Sprintf("Broker %d has the same %s and must be the leader. ", c.HeldBy[0], records)
 	} else if n > 1 {
-		s += fmt.Sprintf("Brokers %s have the same %s: one of these must lead. ", words.List(words.Each(c.HeldBy)), records)
+		s += fmt.Sprintf("Brokers %s have the same %s, so one of those brokers must be the leader. ", words.List(words.Each(c.HeldBy)), records)
 	}
 	if n := len(c.Uncompared); n == 1 {
-		s += fmt.Sprintf("Broker %d has intact batches there and should lead; this copy is too damaged to compare them all. ", c.Uncompared[0])
+		s += fmt.Sprintf("Broker %d has intact batches at these offsets and should be the leader, but this replica is too damaged to compare them all. ", c.Uncompared[0])
 	} else if n > 1 {
-		s += fmt.Sprintf("Brokers %s have intact batches there, and one of them should lead; this copy is too damaged to compare them all. ", words.List(words.Each(c.Uncompared)))
+		s += fmt.Sprintf("Brokers %s have intact batches at these offsets, and one of them should be the leader, but this replica is too damaged to compare them all. ", words.List(words.Each(c.Uncompared)))
 	}
 	for _, o := range c.Others {
-		s += fmt.Sprintf("Broker %d has other records at %s. ", o.Broker, words.Offsets(o.From, o.To))
+		s += fmt.Sprintf("Broker %d has different records at %s. ", o.Broker, words.Offsets(o.From, o.To))
 	}
 	switch {
 	case len(c.HeldBy)+len(c.Uncompared) > 0:
 	case c.Part:
-		s += "No other copy here has all of these records. "
+		s += "No other replica among the inputs has all of these records. "
 	default:
-		s += "No other copy here has these records. "
+		s += "No other replica among the inputs has these records. "
 	}
-	s += fmt.Sprintf("If this copy leads, it reuses %s for new records, which consumers that had read further will miss", at)
+	s += fmt.Sprintf("If this replica becomes leader, it reuses %s for new records, and consumers that are already past that point miss them", at)
 	if c.WasEnd != nil {
-		s += fmt.Sprintf(" (a start on the input keeps the log end at %d, without the records; a follower would then never fetch them)", *c.WasEnd)
+		s += fmt.Sprintf(" (without the repair, the log end stays at %d, so as a follower it would never fetch the missing records)", *c.WasEnd)
 	}
 	return s
 }

@@ -60,7 +60,7 @@ func Decode(b []byte) (*Plan, error) {
 	case head.Type != PlanType:
 		return nil, malformed("type", "%q is not %q", abbreviate(head.Type), PlanType)
 	case head.Version != PlanVersion:
-		return nil, malformed("version", "%d, but this kafsck knows version %d: use the kafsck that made it, or make a new plan", head.Version, PlanVersion)
+		return nil, malformed("version", "the plan has version %d, but this kafsck knows version %d; use the kafsck that made it, or make a new plan", head.Version, PlanVersion)
 	}
 	d := json.NewDecoder(bytes.NewReader(b))
 	d.DisallowUnknownFields()
@@ -80,7 +80,7 @@ func jsonError(b []byte, err error, at int64) error {
 		at, why = x.Offset, "invalid JSON: "+x.Error()
 	}
 	if x, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
-		at, why = x.Offset, fmt.Sprintf("%s: want %s, is a %s", x.Field, x.Type, x.Value)
+		at, why = x.Offset, fmt.Sprintf("%s: expected %s, found a %s", x.Field, x.Type, x.Value)
 	}
 	if errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, io.EOF) {
 		at, why = int64(len(b)), "it ends too early; the file may be truncated"
@@ -127,7 +127,7 @@ func checkNames(b []byte) error {
 		if n >= 0 && open[n].object && open[n].name {
 			if name, ok := t.(string); ok {
 				if like := fieldNames()[strings.ToLower(name)]; len(like) > 0 && !slices.Contains(like, name) {
-					return malformed(lineAt(b, d.InputOffset()), "unknown field %q: it is written %q", abbreviate(name), like[0])
+					return malformed(lineAt(b, d.InputOffset()), "unknown field %q; did you mean %q?", abbreviate(name), like[0])
 				}
 				if open[n].names[name] {
 					return malformed(lineAt(b, d.InputOffset()), "%q appears twice in one object", name)

@@ -9,7 +9,7 @@ import (
 // word is told by its beginning.
 func TestNamesOfFields(t *testing.T) {
 	for _, c := range []struct{ text, want string }{
-		{`{"type":"repair-plan","version":1,"actions":[{"LOSES":[]}]}`, `unknown field "LOSES": it is written "loses"`},
+		{`{"type":"repair-plan","version":1,"actions":[{"LOSES":[]}]}`, `unknown field "LOSES"; did you mean "loses"?`},
 		{`{"Type":"repair-plan","version":1}`, `unknown field "Type"`},
 		{`{"type":"` + strings.Repeat("x", 1<<20) + `","version":1}`, `xxx…" is no`},
 		{`{"type":"loses","version":1}`, `"loses" is not "repair-plan"`},

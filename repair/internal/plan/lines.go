@@ -22,13 +22,13 @@ import (
 func EditLines(content []byte, edits []OffsetLine) ([]byte, error) {
 	f := checkpoint.ParseOffsets(content)
 	if f.Malformed != nil {
-		return nil, fmt.Errorf("not edited, Kafka refuses it: %s", f.Malformed)
+		return nil, fmt.Errorf("not edited, because the file is malformed: %s", f.Malformed)
 	}
 	// A valid file has two header lines and then one for each entry.
 	lines := splitLines(content)
 	lines = lines[min(2, len(lines)):]
 	if len(lines) != len(f.Entries) {
-		return nil, fmt.Errorf("not edited: %d lines for %d entries", len(lines), len(f.Entries))
+		return nil, fmt.Errorf("not edited, because it has %d lines for %d entries", len(lines), len(f.Entries))
 	}
 	done := make([]bool, len(edits))
 	var out []string

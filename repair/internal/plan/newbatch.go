@@ -67,7 +67,7 @@ func (n *NewBatch) Append(segment []byte) []byte {
 // checkGenerate returns what is wrong with a Generate edit, or "".
 func checkGenerate(a *Action, e *Edit) string {
 	if a.Kind != Extend || len(e.Batches) == 0 || path.Base(e.File) != fmt.Sprintf("%020d.log", e.Batches[0].Offset) {
-		return "only extend generates a file: a .log that is named after its first batch"
+		return "only an extend action can generate a file, and it must be a .log named after its first batch"
 	}
 	for i, n := range e.Batches {
 		switch m := n.Marker; {

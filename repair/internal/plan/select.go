@@ -51,7 +51,7 @@ func (r *Root) On(file string) string {
 type Unnamed struct{ Name, Has string }
 
 func (u *Unnamed) Error() string {
-	return fmt.Sprintf("%s is neither the id nor the kind of an action of this plan (it has %s)", u.Name, u.Has)
+	return fmt.Sprintf("%s is not the id or the kind of any action in this plan (it has %s)", u.Name, u.Has)
 }
 
 // Select keeps and confirms the actions named in only, by ID or kind, with those that they depend on; an empty

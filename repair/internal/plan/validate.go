@@ -46,9 +46,9 @@ func (v *validator) checkHeader() error {
 	case p.Type != PlanType:
 		return malformed("type", "%q is not %q", abbreviate(p.Type), PlanType)
 	case p.Version != PlanVersion:
-		return malformed("version", "%d, but this kafsck knows version %d", p.Version, PlanVersion)
+		return malformed("version", "the plan has version %d, but this kafsck knows version %d", p.Version, PlanVersion)
 	case len(p.ID) != 16 || !isHex(p.ID):
-		return malformed("id", "%q: want 16 hexadecimal digits", abbreviate(p.ID))
+		return malformed("id", "%q: expected 16 hexadecimal digits", abbreviate(p.ID))
 	}
 	if _, err := broker.ParseVersion(p.Kafka); err != nil {
 		return malformed("kafka", "%q is not a Kafka release", abbreviate(p.Kafka))
@@ -71,9 +71,9 @@ func (v *validator) checkRoots() error {
 		case r.Path == "" && !r.New:
 			return malformed(at, "no path")
 		case r.File && (!r.Source || r.Partition || r.New):
-			return malformed(at, "a file root can only be a source")
+			return malformed(at, "a root that is a file must be a source")
 		case r.Bundle && (!r.Source || r.Partition || r.File):
-			return malformed(at, "a bundle can only be a source")
+			return malformed(at, "a root that is a bundle must be a source")
 		case r.Name == "." && r.Partition:
 		case !IsRelative(r.Name):
 			return malformed(at, "name %q is not a path below the output", r.Name)
@@ -83,7 +83,7 @@ func (v *validator) checkRoots() error {
 		for j := range i {
 			o := &roots[j]
 			if o.Name == r.Name || !o.Source && !r.Source && (IsBelow(o.Name, r.Name) || IsBelow(r.Name, o.Name)) {
-				return malformed(at, "name %q is that of root %d, or one lies inside the other", r.Name, j)
+				return malformed(at, "name %q is the same as that of root %d, or one is inside the other", r.Name, j)
 			}
 		}
 	}
@@ -115,7 +115,7 @@ func (v *validator) checkInputs() error {
 		case in.Size < 0:
 			return malformed(at, "size %d", in.Size)
 		case len(in.SHA256) != 64 || !isHex(in.SHA256):
-			return malformed(at, "sha256 %q: want 64 hexadecimal digits", in.SHA256)
+			return malformed(at, "sha256 %q: expected 64 hexadecimal digits", in.SHA256)
 		case v.files[FileKey{in.Root, in.File}] != nil:
 			return malformed(at, "file %q of root %d appears twice", in.File, in.Root)
 		}
@@ -145,23 +145,23 @@ func (v *validator) checkActions() error {
 		v.actions[a.ID] = a
 		switch {
 		case slices.Contains(kinds, Kind(a.ID)):
-			return malformed(at, "an id cannot be the name of a kind")
+			return malformed(at, "an id cannot be the name of an action kind")
 		case !slices.Contains(kinds, a.Kind):
 			return malformed(at, "unknown kind %q", abbreviate(string(a.Kind)))
 		case a.Root < 0 || a.Root >= len(v.plan.Roots):
 			return malformed(at, "there is no root %d", a.Root)
 		case v.plan.Roots[a.Root].Source:
-			return malformed(at, "root %d is a source of bytes: nothing is written for it", a.Root)
+			return malformed(at, "root %d is a read-only source, so no action can write to it", a.Root)
 		case a.Dir != "" && !IsRelative(a.Dir):
 			return malformed(at, "dir %q is not a path below the root", a.Dir)
 		case a.Does == "" || a.Why == "":
-			return malformed(at, "it must say what it does, and why")
+			return malformed(at, "it needs the fields \"does\" and \"why\"")
 		case len(a.Edits) == 0:
 			return malformed(at, "it has no edits")
 		case a.Confirmed && !a.Confirm:
-			return malformed(at, "confirmed, but there is nothing to confirm")
+			return malformed(at, "it is marked as confirmed, but needs no confirmation")
 		case len(a.Loses) > 0 && !a.Confirm:
-			return malformed(at, "it loses records, so it must be confirmed: confirm cannot be false")
+			return malformed(at, "it loses records, so \"confirm\" must be true")
 		}
 		for j, l := range a.Loses {
 			if l.From < 0 || l.To <= l.From || l.Records != nil && (*l.Records < 0 || *l.Records > l.To-l.From) {
@@ -203,11 +203,11 @@ func (v *validator) checkEdit(a *Action, e *Edit) string {
 	case e.Op == Write && len(*e.Text) > MaxTextFile:
 		return "the text is too long"
 	case !known && (e.Op == Rename || e.Op == Remove && !v.anyBelow(a.Root, e.File)):
-		return "no such input to " + string(e.Op)
+		return "there is no such input file to " + string(e.Op)
 	case e.Op == Rename && !v.inside(a.Root, e.To):
 		return fmt.Sprintf("to %q is not a path below root %d", e.To, a.Root)
 	case e.To == e.File:
-		return "to is the same name"
+		return "\"to\" is the same as the file's name"
 	case e.Op == Compose:
 		return v.checkPieces(a, e)
 	case e.Op == Generate:
@@ -233,12 +233,12 @@ func (v *validator) checkKeep(a *Action, e *Edit) string {
 	}
 	x := e.Pieces[0]
 	if r := &v.plan.Roots[x.Root]; !r.Source {
-		return fmt.Sprintf("root %d is not a source: bytes that edits drop from it are kept automatically", x.Root)
+		return fmt.Sprintf("root %d is not a source; bytes that edits remove from it are kept automatically", x.Root)
 	} else if want := KeptAs(r, x, v.files[FileKey{x.Root, x.File}].Size); e.File != want {
-		return fmt.Sprintf("the bytes are kept as %q", want)
+		return fmt.Sprintf("the file for the kept bytes must be named %q", want)
 	}
 	if v.kept[e.File] {
-		return "these bytes are kept already"
+		return "these bytes are already kept"
 	}
 	v.kept[e.File] = true
 	return ""
@@ -252,7 +252,7 @@ func (l *OffsetLine) problem(file string) string {
 	case !slices.Contains(offsetFiles, file):
 		return "not an offset checkpoint"
 	case l.Topic == "" || strings.ContainsAny(l.Topic, " \t\r\n\v\f"):
-		return fmt.Sprintf("topic %q would make a line that Kafka refuses", l.Topic)
+		return fmt.Sprintf("topic %q would make the checkpoint file invalid", l.Topic)
 	case l.Partition < 0 && l.Offset != nil:
 		return fmt.Sprintf("partition %d", l.Partition)
 	case l.Offset != nil && *l.Offset < 0:
@@ -268,7 +268,7 @@ func (v *validator) checkPieces(a *Action, e *Edit) string {
 	for i, x := range e.Pieces {
 		if i > 0 && e.Op == Compose && !reorders {
 			if before := e.Pieces[i-1]; before.Root == x.Root && before.File == x.File && before.Position > x.Position && !v.plan.Roots[x.Root].Source {
-				return fmt.Sprintf("piece %d: it lies before the last one in %q: batches of a log stay in their order", i, x.File)
+				return fmt.Sprintf("piece %d comes before the previous piece in %q, but batches must stay in order", i, x.File)
 			}
 		}
 		in := v.files[FileKey{x.Root, x.File}]
@@ -276,7 +276,7 @@ func (v *validator) checkPieces(a *Action, e *Edit) string {
 		case in == nil:
 			return fmt.Sprintf("piece %d: root %d has no input %q", i, x.Root, x.File)
 		case x.Position < 0 || x.Length <= 0 || x.Position > in.Size || x.Length > in.Size-x.Position:
-			return fmt.Sprintf("piece %d: %d bytes at position %d of %q, which has %d", i, x.Length, x.Position, x.File, in.Size)
+			return fmt.Sprintf("piece %d: %d bytes at position %d are outside %q, which has %d bytes", i, x.Length, x.Position, x.File, in.Size)
 		}
 		taken[FileKey{x.Root, x.File}] = append(taken[FileKey{x.Root, x.File}], x)
 	}
@@ -284,7 +284,7 @@ func (v *validator) checkPieces(a *Action, e *Edit) string {
 		slices.SortFunc(list, func(a, b Piece) int { return cmp.Compare(a.Position, b.Position) })
 		for i := 1; i < len(list); i++ {
 			if list[i].Position < list[i-1].Position+list[i-1].Length {
-				return fmt.Sprintf("byte %d of %q is taken twice", list[i].Position, at.file)
+				return fmt.Sprintf("byte %d of %q is used twice", list[i].Position, at.file)
 			}
 		}
 	}
@@ -342,7 +342,7 @@ func (v *validator) checkDependencies() error {
 	walk = func(id string) error {
 		switch seen[id] {
 		case 1:
-			return malformed("action "+id, "it needs itself")
+			return malformed("action "+id, "it depends on itself")
 		case 2:
 			return nil
 		}
@@ -376,9 +376,9 @@ func (v *validator) checkPromises() error {
 		at := fmt.Sprintf("promise %d", i)
 		switch {
 		case x.Root < 0 || x.Root >= len(p.Roots) || !IsRelative(x.Dir):
-			return malformed(at, "root %d, dir %q", x.Root, x.Dir)
+			return malformed(at, "invalid root %d or dir %q", x.Root, x.Dir)
 		case promised[FileKey{x.Root, x.Dir}]:
-			return malformed(at, "there is already a promise for %q", x.Dir)
+			return malformed(at, "\"promises\" already has an entry for %q", x.Dir)
 		case x.Records != nil && *x.Records < 0:
 			return malformed(at, "%d records", *x.Records)
 		}
@@ -410,7 +410,7 @@ func (v *validator) checkConflicts() error {
 			names := []string{e.File}
 			if e.Op == Rename {
 				if v.files[FileKey{a.Root, e.To}] != nil && !v.isVacated(a.Root, e.To) {
-					return c.conflict("the input %q is in the way of the new name", e.To)
+					return c.conflict("the new name %q is already used by an input file", e.To)
 				}
 				names = append(names, e.To)
 			}

@@ -39,7 +39,7 @@ func (w *partitionBuilder) chooseReference() {
 			return
 		}
 		defer func() {
-			w.report.Why = fmt.Sprintf("broker %s, which --prefer names, has no intact batch of this partition here; %s", w.opt.Prefer[0], w.report.Why)
+			w.report.Why = fmt.Sprintf("the preferred broker %s has no intact batch of this partition; %s", w.opt.Prefer[0], w.report.Why)
 		}()
 	}
 	implausibleEpoch := slices.ContainsFunc(with, func(x *source) bool { return w.latestCredibleEpoch(x) != x.log.Lineage.Latest() })
@@ -68,7 +68,7 @@ func (w *partitionBuilder) chooseReference() {
 	w.ref = slices.MinFunc(with, better)
 	why := w.p.Ruling.Why
 	if implausibleEpoch {
-		why = "a leader epoch that only one batch has, and its epoch file lacks, is ignored"
+		why = "an unconfirmed leader epoch that occurs in only one batch was ignored"
 	} else if w.p.Ruling.Leader != nil {
 		why = fmt.Sprintf("%s, but no intact batch of broker %s is among the inputs", why, w.p.Ruling.Leader.Name)
 	}
@@ -86,7 +86,7 @@ func (w *partitionBuilder) compareSoundness(a, b *source) (int, string) {
 		return c, "fewest offsets missing"
 	}
 	if c := cmp.Compare(a.log.Usable.Rejected, b.log.Usable.Rejected); c != 0 {
-		return c, "fewest batches that contradict others"
+		return c, "fewest conflicting batches"
 	}
 	if c := cmp.Compare(b.log.Usable.Records, a.log.Usable.Records); c != 0 && !w.compacted {
 		return c, "most records"
@@ -131,7 +131,7 @@ func (w *partitionBuilder) chooseEmpty() {
 	for _, x := range w.sources {
 		if x.rank == 0 && len(x.log.Segments) > 0 && x.log.Bytes == 0 {
 			w.ref = x
-			w.report.Why = fmt.Sprintf("%s has an empty log, and no copy here has a batch", x.name())
+			w.report.Why = fmt.Sprintf("%s has an empty log, and no other copy has a batch either", x.name())
 			return
 		}
 	}

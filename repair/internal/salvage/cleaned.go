@@ -44,10 +44,11 @@ func (w *partitionBuilder) noteRevivedKeys() {
 		r.Transactions = 0 // their markers were taken; see trackTxn
 		if said := assemble.DescribeRevival(r, x.name()); said != "" {
 			w.report.Revives = true
-			w.note("%s; --prefer %s follows that copy, tombstones included", said, x.copy.Broker.Name)
+			w.note("%s; --prefer %s uses that copy, including its tombstones", said, x.copy.Broker.Name)
 		} else if x.cleanedFurther {
 			w.report.Revives = true
-			w.note("%s was cleaned further and lacks values that the result has: their tombstones may have been in the damaged bytes, so deleted keys may come back; --prefer %s follows that copy", x.name(), x.copy.Broker.Name)
+			w.note("%s is more compacted and lacks values that the result has. Their tombstones may have been in the damaged bytes, so deleted keys may come "+
+				"back; --prefer %s uses that copy instead", x.name(), x.copy.Broker.Name)
 		}
 	}
 }

@@ -47,7 +47,7 @@ func (w *partitionBuilder) listGaps() {
 		}
 	}
 	for _, e := range w.target.Later {
-		w.noteFormerEnd(e.StartOffset, fmt.Sprintf("the epoch file of %s, in which epoch %d begins there", w.ref.name(), e.Epoch))
+		w.noteFormerEnd(e.StartOffset, fmt.Sprintf("the epoch file of %s (epoch %d starts there)", w.ref.name(), e.Epoch))
 	}
 	if p := w.ref.log.RecoveryPoint; p != nil {
 		w.noteFormerEnd(*p, "the recovery point of "+w.ref.name())
@@ -62,7 +62,7 @@ func (w *partitionBuilder) listGaps() {
 		list = append(list, g)
 		w.note("the log once reached offset %d, according to %s", w.formerEnd-1, w.formerEndSource)
 	} else if w.torn && len(w.line) > 0 {
-		w.note("unreadable bytes follow the last batch of %s: cannot determine whether they held records", w.ref.name())
+		w.note("unreadable bytes follow the last batch of %s; it is unknown whether they contained records", w.ref.name())
 	}
 	has := make([]func(outHole) plan.GapHas, len(w.report.Copies))
 	for _, x := range w.sources {
@@ -155,18 +155,18 @@ func (x *source) gapContents() func(outHole) plan.GapHas {
 // zoneReasons are the explanations in lost+found.
 var zoneReasons = map[zoneKind]string{
 	zoneDamaged:     "damaged: these bytes cannot be verified",
-	zoneSame:        "a duplicate within the copy: the result has the same batch",
-	zoneDuplicate:   "another batch of the same copy has these offsets, and the result has that one",
-	zoneShadow:      "a later segment of the same copy has these offsets, and a broker reads that one",
-	zoneOther:       "another history: the copy diverges from the result at or before these offsets",
-	zoneUnproven:    "unproven: no shared batch connects them to the history of the result",
-	zoneCleaned:     "the result has a differently cleaned version of these offsets",
+	zoneSame:        "duplicate: the result already has this batch",
+	zoneDuplicate:   "the result uses another batch of the same copy for these offsets",
+	zoneShadow:      "a later segment of the same copy has these offsets, and a broker would read that segment",
+	zoneOther:       "diverged: this copy conflicts with the result at or before these offsets",
+	zoneUnproven:    "unproven: nothing shows that these batches belong to the same log as the result",
+	zoneCleaned:     "the result has a differently compacted version of these offsets",
 	zoneDeleted:     "below the log start: these records were deleted on purpose",
 	zoneImpossible:  "damaged: the checksum is valid, but the offsets in the header are impossible",
-	zoneWide:        "intact, but claims offsets beyond its records that later batches have",
-	zoneOffset:      "intact, with an offset that its neighbours or other copies contradict (no checksum covers it); the result has the same records at another offset",
-	zoneRefuted:     "intact, with an offset that its neighbours or other copies contradict (no checksum covers it)",
-	zoneUnconfirmed: "intact, between damaged bytes: nothing confirms its offset (no checksum covers it), or that it is not a record's value",
+	zoneWide:        "intact, but its header claims offsets that belong to later batches",
+	zoneOffset:      "intact, but its offset conflicts with adjacent batches or other copies; the result has the same records at another offset",
+	zoneRefuted:     "intact, but its offset conflicts with adjacent batches or other copies (the CRC does not cover the offset)",
+	zoneUnconfirmed: "intact, but surrounded by damaged bytes, so its offset may be wrong or it may be part of a record's value",
 	zoneEpoch:       "the result has the same records with another leader epoch in the batch header",
 }
 
@@ -228,7 +228,7 @@ func (w *partitionBuilder) describe() string {
 		return "nothing can be salvaged; its bytes go to lost+found"
 	}
 	if len(w.line) == 0 {
-		return fmt.Sprintf("an empty log, the next offset is %d", o.end)
+		return fmt.Sprintf("an empty log that continues at offset %d", o.end)
 	}
 	var from []string
 	for i := range w.report.Copies {
@@ -301,7 +301,7 @@ func (w *partitionBuilder) keepRemainder(x *source, seg int, entry *plan.Salvage
 		}
 	}
 	if parts = slices.DeleteFunc(parts, func(z zone) bool { return z.Length <= 0 }); len(parts) > maxKept {
-		w.keepBytes(x.t, name, 0, f.Size, f.Size, &plan.Kept{Why: fmt.Sprintf("the result lacks %d parts of it, so the whole file is kept", len(parts))})
+		w.keepBytes(x.t, name, 0, f.Size, f.Size, &plan.Kept{Why: fmt.Sprintf("%d parts of this file are not in the result, so the entire file is kept", len(parts))})
 		entry.KeptBytes += f.Size
 		return
 	}
@@ -356,8 +356,8 @@ func (w *partitionBuilder) keepMisnamed() {
 			if f.Kind != logdir.KindBadSegmentName || !f.Mode.IsRegular() || f.Err != nil || f.Size <= 0 || path.Ext(f.Name) != ".log" {
 				continue
 			}
-			w.keepBytes(x.t, assemble.FilePath(p, f.Name), 0, f.Size, f.Size, &plan.Kept{Why: "its name is not an offset: kafsck salvage --scan looks for batches in it"})
-			w.note("%s is not a segment name: the file is in lost+found, and kafsck salvage --scan looks for batches in it", f.Name)
+			w.keepBytes(x.t, assemble.FilePath(p, f.Name), 0, f.Size, f.Size, &plan.Kept{Why: "its name is not an offset; kafsck salvage --scan can search it for batches"})
+			w.note("%s is not a segment name, so the file is in lost+found; kafsck salvage --scan can search it for batches", f.Name)
 		}
 	}
 }

@@ -170,7 +170,7 @@ func (w *partitionBuilder) run() {
 // keepAllBytes handles a partition without a usable batch: everything goes to lost+found.
 func (w *partitionBuilder) keepAllBytes() {
 	w.report.Why = "no copy has an intact batch"
-	w.note("nothing could be salvaged: there is no directory for it in the result")
+	w.note("nothing could be salvaged, so the result has no directory for this partition")
 	for _, x := range w.sources {
 		w.compare(x)
 	}

@@ -196,17 +196,18 @@ func (w *partitionBuilder) planFiles() {
 	n := assemble.NewLog{Topic: w.p.Topic, Partition: w.p.Number, TopicID: w.p.TopicID, Segments: o.segments, Epochs: cache, Start: o.start, End: o.end, Line: o.startLine, Compacted: w.compacted, Snapshots: o.producers && !o.tooManyProducers}
 	if o.tooManyProducers {
 		r.unclean = true
-		w.note("more than %d producers: no producer snapshot is written, and the broker reads the log once when it starts", maxProducers)
+		w.note("the log has more than %d producers, so no producer snapshot is written; the broker scans the log once when it starts", maxProducers)
 	}
 	if w.p.TopicID == "" {
-		w.note("no copy here knows the topic id, so there is no partition.metadata: brokers from 3.8 on move such a directory aside as -stray")
+		w.note("no copy has the topic id, so the result has no partition.metadata; Kafka 3.8 and later rename such a directory to -stray")
 	}
 	w.chooseHighWatermark()
 	if n.HighWatermark = w.report.HighWatermark; r.Spec.Partition {
-		w.note("no copy here has a meta.properties that names node and cluster, so the result is only the partition directory; a broker reads it once when it starts")
+		w.note("no copy has a meta.properties with node and cluster ids, so the result is only a partition directory; a broker scans it once when it starts")
 	}
 	if o.suspectEpochs > 0 {
-		w.note("%s a leader epoch that its neighbours contradict, and no copy has the right one: the records are intact, and the header is unchanged. If the epoch is too high, no follower gets past it: kafsck repair plan on the result offers to drop it", words.Count(o.suspectEpochs, "batch has", "batches have"))
+		w.note("%s a leader epoch that conflicts with the adjacent batches, and no copy has the right one. The records are intact and are kept unchanged. "+
+			"An epoch that is too high blocks followers; kafsck repair plan on the result then offers to remove the batch", words.Count(o.suspectEpochs, "batch has", "batches have"))
 	}
 	w.noteUncomparedTail()
 	w.noteWideEnd()
@@ -228,7 +229,7 @@ func (w *partitionBuilder) planFiles() {
 func (w *partitionBuilder) noteUncomparedTail() {
 	short := slices.ContainsFunc([]*int64{w.ref.log.HighWatermark, w.ref.log.RecoveryPoint, &w.ref.log.LogEndOffset}, func(at *int64) bool { return at != nil && *at > w.ref.log.Usable.To })
 	if i := slices.IndexFunc(w.line, func(r lineRun) bool { return r.from >= w.ref.log.Usable.To }); i >= 0 && (w.torn || short) && w.ref.rank == 0 {
-		w.note("after offset %d, %s has no intact batch: the result continues with those of %s, which could not be compared with it", w.ref.log.Usable.To-1, w.ref.name(), w.line[i].src.name())
+		w.note("after offset %d, %s has no intact batch, so the result continues with batches of %s, although the two could not be compared", w.ref.log.Usable.To-1, w.ref.name(), w.line[i].src.name())
 	}
 }
 
@@ -236,7 +237,7 @@ func (w *partitionBuilder) noteUncomparedTail() {
 func (w *partitionBuilder) noteWideEnd() {
 	if b := w.result.lastBlock; b != nil && w.lastWide && !w.hasCompactPolicy() {
 		if n := placement.NeededWidth(b); n > 0 {
-			w.note("the last batch claims offsets %d–%d, and has %s: only cleaning leaves such a batch, and nothing else shows that this log was cleaned. The log end may be too high", b.Base, b.Last, words.Count(int(min(n, math.MaxInt32)), "record", "records"))
+			w.note("the log end may be too high: the last batch claims offsets %d–%d but has %s, and nothing else shows that this log was compacted", b.Base, b.Last, words.Count(int(min(n, math.MaxInt32)), "record", "records"))
 		}
 	}
 }
@@ -258,7 +259,7 @@ func (w *partitionBuilder) chooseLogStart() {
 	switch {
 	case !ok || v < 0:
 	case v > o.end:
-		w.note("log-start-offset-checkpoint says %d, above the log end %d: a broker would delete the whole log, so the result omits that line", v, o.end)
+		w.note("log-start-offset-checkpoint says %d, which is above the log end, %d. A broker would delete the entire log, so the result omits that line", v, o.end)
 	default:
 		o.startLine = &v
 		o.start = max(o.start, v)
@@ -283,13 +284,13 @@ func (w *partitionBuilder) chooseHighWatermark() {
 		}
 	}
 	if best < 0 {
-		w.report.HighWatermarkWhy = "no copy of this history has one"
+		w.report.HighWatermarkWhy = "no matching copy has one"
 		return
 	}
 	w.report.HighWatermark = &best
-	w.report.HighWatermarkWhy = fmt.Sprintf("that of %s, which has the same batch below it", by)
+	w.report.HighWatermarkWhy = fmt.Sprintf("from %s", by)
 	if lowered {
-		w.report.HighWatermarkWhy = fmt.Sprintf("the log end, since that of %s is higher", by)
+		w.report.HighWatermarkWhy = fmt.Sprintf("the log end offset; the high watermark of %s is higher", by)
 	}
 }
 
