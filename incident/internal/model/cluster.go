@@ -22,6 +22,9 @@ type Cluster struct {
 	OwnProperties map[*logdir.Broker]clusterstate.Properties
 	// Relabelled maps the id of a broker to the other node.id that its registered disk has now.
 	Relabelled map[int32]int32
+	// Refetching are the nodes whose own metadata are gone, or are contradicted by newer ones. They depend on
+	// what their controllers have.
+	Refetching []BrokerRef
 
 	// Metadata is the KRaft metadata log, joined from all readable copies. If the copies conflict, it is
 	// the newest copy alone. It is nil if no copy holds a record. Use it only for questions about the

@@ -37,6 +37,9 @@ type BrokerStart struct {
 	// MetadataAbsent: no metadata log is among the inputs of this KRaft node's cluster. The prediction
 	// assumes that it was only left out of the copy.
 	MetadataAbsent bool
+	// Refetches is set if the node is among Cluster.Refetching. QuorumUnknown adds that its metadata log is
+	// known to be incomplete, and that the inputs do not show a quorum from which it could fetch.
+	Refetches, QuorumUnknown bool
 	// Doubt says why DoubtFile may make the start fail, where the model cannot decide; "" mostly.
 	Doubt, DoubtFile string
 	// Blocked: too few voters are fit to start, and this node depends on them.

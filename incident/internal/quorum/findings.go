@@ -26,12 +26,14 @@ func AddConsequences(inc *model.Inputs, cl *model.Cluster, list []finding.Findin
 		if lost != nil {
 			_, fatal = lost.Nodes[b]
 		}
-		if ok && s.dir != nil && !reported && (s.end < s.reached || fatal && s.lost()) {
+		if ok && s.dir != nil && !reported && (s.end < s.reached || s.noSegments || s.lost() && (fatal || hasPartitions(b))) {
 			summary := "the metadata log is empty"
 			if s.fetched {
 				summary = "this metadata log ends earlier than the brokers' copies of it. It was truncated or restored from a backup, or this node was copied before the brokers"
 			} else if s.end < s.reached {
 				summary = "the metadata log lacks " + words.Offsets(s.end, s.reached) + ", although other files in its directory show that it had them; segments were removed, truncated or not copied"
+			} else if s.noSegments {
+				summary = "only snapshots of the metadata log are left: its segments were removed or not copied"
 			}
 			list = append(list, finding.Finding{Code: finding.MetadataLogDamaged, Severity: finding.Warning, Count: 1, At: check.Subject{Broker: name}.At(s.dir.Dir), Summary: summary, Next: check.Next(finding.MetadataLogDamaged)})
 		}

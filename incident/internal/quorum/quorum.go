@@ -20,10 +20,15 @@ type metadataState struct {
 	end, reached int64
 	fetched      bool     // only the brokers' copies prove reached, so the node may have been copied earlier
 	unusable     obstacle // why the node cannot load them
+	// noSegments is set if only snapshots are left. Kafka always keeps a segment, so an unknown number of
+	// records after end is gone.
+	noSegments bool
 }
 
 // lost reports whether the node has forgotten metadata that it had.
-func (s metadataState) lost() bool { return s.dir == nil || s.end < s.reached || s.end == 0 }
+func (s metadataState) lost() bool {
+	return s.dir == nil || s.end < s.reached || s.end == 0 || s.noSegments
+}
 
 // metadataAfterStart models the recovery of a node's metadata log. ok is false if the inputs are
 // too incomplete to say.
@@ -34,6 +39,7 @@ func metadataAfterStart(inc *model.Inputs, cl *model.Cluster, b *logdir.Broker) 
 	}
 	dir, log := cl.MetadataCopies[at].Dir, cl.MetadataCopies[at].Log
 	s = metadataState{dir: dir, end: max(log.EndOffset, 0), reached: log.EndOffset}
+	s.noSegments = s.end > 0 && !slices.ContainsFunc(dir.Segments, func(x *logdir.Segment) bool { return x.Log != nil && x.Suffix == logdir.NoSuffix })
 	var loaded *broker.Loaded
 	if len(log.Damaged) > 0 { // recovery cuts the log at the first damaged batch
 		var err error
@@ -56,8 +62,11 @@ func metadataAfterStart(inc *model.Inputs, cl *model.Cluster, b *logdir.Broker) 
 				s.reached = max(s.reached, seg.BaseOffset)
 			}
 		}
+		if e := dir.Epochs; e != nil && e.Malformed == nil && len(e.Entries) > 0 && dir.LogDir.CleanShutdown { // after a crash it may be ahead of the log
+			s.reached = max(s.reached, e.Entries[len(e.Entries)-1].StartOffset)
+		}
 	}
-	if s.end >= s.reached && b.IDKnown && slices.Contains(model.VoterIDs(cl), b.ID) && brokersAreAhead(inc, cl) {
+	if s.end >= s.reached && b.IDKnown && slices.Contains(model.VoterIDs(cl), b.ID) && (brokersAreAhead(inc, cl) || outvotes(inc, cl, s.end)) {
 		s.reached, s.fetched = cl.Metadata.EndOffset, true
 	}
 	return s, !dir.Incomplete
@@ -108,7 +117,7 @@ func Lost(inc *model.Inputs, cl *model.Cluster) *Loss {
 		}
 		if s, ok := metadataAfterStart(inc, cl, b); ok && (s.lost() || s.unusable.why != "") {
 			q.Nodes[b], ids[b.ID] = s, true
-			q.ForgetsFrom, certain = max(q.ForgetsFrom, s.end), certain && s.dir != nil && s.unusable.why == ""
+			q.ForgetsFrom, certain = max(q.ForgetsFrom, s.end), certain && (s.dir != nil || allDirsGiven(cl, b)) && s.unusable.why == ""
 		}
 	}
 	if len(ids) == 0 || len(q.voters)-len(ids) > len(q.voters)/2 || neverStarted(cl) {
@@ -143,6 +152,8 @@ func (q *Loss) Describe(b *logdir.Broker) string {
 		what = "after a start from this copy it lacks metadata " + words.Offsets(s.end, s.reached)
 	case s.end < s.reached:
 		what = "after a start it lacks metadata " + words.Offsets(s.end, s.reached)
+	case s.noSegments:
+		what = fmt.Sprintf("its metadata log has no segments, so it lacks everything from offset %d on", s.end)
 	case s.unusable.why != "":
 		what = "its metadata are not fit to start from"
 	}

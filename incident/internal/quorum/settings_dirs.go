@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"kafsck/incident/internal/model"
 	"kafsck/internal/base/words"
 	"kafsck/internal/formats/serverprops"
 	"kafsck/logdir"
@@ -69,6 +70,12 @@ func onlyBest[T any](items []T, score func(T) int) (best T) {
 // allGiven reports whether the inputs hold as many directories as the node is configured with.
 func (l *locatedDirs) allGiven() bool {
 	return len(l.configured) > 0 && len(l.disks) >= len(l.configured)
+}
+
+// allDirsGiven reports whether a node's server.properties shows that none of its directories is left out.
+func allDirsGiven(cl *model.Cluster, b *logdir.Broker) bool {
+	f, _ := settingsOf(cl, b)
+	return locateDirs(f, b).allGiven()
 }
 
 // unmatched returns the configured paths that no input is known to be.

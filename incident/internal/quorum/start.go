@@ -8,6 +8,7 @@ import (
 	"kafsck/broker"
 	"kafsck/incident/internal/model"
 	"kafsck/internal/base/words"
+	"kafsck/internal/formats/serverprops"
 	"kafsck/kraft"
 	"kafsck/logdir"
 )
@@ -31,6 +32,9 @@ func NewStarter(inc *model.Inputs, cl *model.Cluster) *Starter {
 func (st *Starter) Start(ctx context.Context, ref model.BrokerRef, node *logdir.Broker, opt broker.StartOptions) (*model.BrokerStart, error) {
 	cl, lost := st.cl, st.lost
 	s := &model.BrokerStart{Broker: ref, Cluster: cl, MetadataAbsent: metadataAbsent(cl, node)}
+	if s.Refetches = slices.Contains(cl.Refetching, ref); s.Refetches {
+		s.QuorumUnknown = !hasIntactMajority(cl) && lost == nil && slices.ContainsFunc(node.Dirs, func(d *logdir.LogDir) bool { return d.Metadata != nil })
+	}
 	var unread []logdir.PathError
 	worst := st.worstObstacle(node, opt.Version, &unread)
 	if worst.certain {
@@ -93,6 +97,10 @@ func (st *Starter) worstObstacle(node *logdir.Broker, v broker.Version, unread *
 	all = append(all, state.unusable)
 	if ok && state.dir != nil && state.end == 0 && len(model.VoterIDs(st.cl)) == 0 && !neverStarted(st.cl) {
 		all = append(all, obstacle{file: state.dir.Dir, why: "the metadata log is empty. If this node is the only voter, it never comes up or renames every partition to -stray"})
+	}
+	if f, file := settingsOf(st.cl, node); metadataAbsent(st.cl, node) && f.HasRole(serverprops.Controller) && len(f.Voters()) == 0 && allDirsGiven(st.cl, node) {
+		all = append(all, obstacle{file: file, why: "it makes this node a controller, but none of its directories has a metadata log. If it is the only voter, it never comes up or renames every partition to -stray",
+			advice: "Copy the directories before any start, and look for __cluster_metadata-0 on the other nodes and in backups. kafsck export saves the records."})
 	}
 	if st.lost == nil && state.dir != nil {
 		all = append(all, electionObstacle(st.inc, st.cl, node, state.dir))

@@ -38,6 +38,7 @@ func Open(inc *model.Inputs) {
 		quorum.MatchProperties(inc, cl)
 		quorum.FindRelabelled(cl)
 		findWindows(inc, cl)
+		quorum.FindRefetching(inc, cl)
 		cl.AbsentQuorum = quorum.DescribeAbsence(inc, cl)
 	}
 	inc.Errors = append(inc.Errors, quorum.UnusedDefaults(inc)...)
