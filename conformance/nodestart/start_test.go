@@ -21,8 +21,10 @@ import (
 // line holds the fields of kafsck's JSON lines that are compared.
 type line struct {
 	Type, Partition, Outcome, Why, File, Unsure, Severity string
-	Stops, MetadataAbsent                                 bool
-	LogEndOffset                                          int64
+	LoadOutcome, OldestKafka, Code                        string
+	Verdicts                                              []string
+	Stops, MetadataAbsent, BeforeLogs                     bool
+	LogEndOffset, Records                                 int64
 }
 
 // rig runs kafsck and Kafka on copies of the recording.
