@@ -22,7 +22,16 @@ type BrokerStart struct {
 	AskedStrays    bool           `json:"strayChecked"`
 	MetadataAbsent bool           `json:"metadataAbsent,omitempty"`
 	MetadataLoss   string         `json:"metadataLoss,omitempty"`
+	Advice         string         `json:"advice,omitempty"`
+	OldestKafka    string         `json:"oldestKafka,omitempty"`
+	Settings       *settingsPart  `json:"settings,omitempty"`
 	Dirs           []startDirPart `json:"dirs"`
+}
+
+type settingsPart struct {
+	File        *string  `json:"file"`
+	Compared    []string `json:"compared"`
+	NotCompared []string `json:"notCompared"`
 }
 
 type startDirPart struct {
@@ -49,6 +58,7 @@ type Start struct {
 	Reached            bool         `json:"reached"`
 	LoadOutcome        *string      `json:"loadOutcome"`
 	Stray              *string      `json:"stray"`
+	StrayRecords       int64        `json:"strayRecords,omitempty"`
 	Unsure             *string      `json:"unsure"`
 	LogStartOffset     *int64       `json:"logStartOffset"`
 	LogEndOffset       *int64       `json:"logEndOffset"`
@@ -131,7 +141,13 @@ func FollowerLostOf(list []incident.GoneRecords) []FollowerLost {
 // BrokerStartOf returns the outcome of the next start of a broker.
 func BrokerStartOf(s *incident.BrokerStart) BrokerStart {
 	l := BrokerStart{Type: "predicted-broker-start", Broker: BrokerOf(s.Broker), Kafka: s.Version.String(), KafkaDoubts: append([]string{}, s.Cluster.Contradicts(s.Version)...), Outcome: string(s.Outcome), Why: Text(s.Why), File: Text(s.Where), Order: Text(s.Order),
-		BeforeLogs: s.BeforeLogs, Stops: s.Stops(), MetadataAbsent: s.MetadataAbsent, AskedStrays: s.Asked, MetadataLoss: s.MetadataLoss, Dirs: []startDirPart{}}
+		BeforeLogs: s.BeforeLogs, Stops: s.Stops(), MetadataAbsent: s.MetadataAbsent, AskedStrays: s.Asked, MetadataLoss: s.MetadataLoss, Advice: s.Advice, Dirs: []startDirPart{}}
+	if s.OldestRelease != (broker.Version{}) {
+		l.OldestKafka = s.OldestRelease.String()
+	}
+	if c := s.Settings; c != nil {
+		l.Settings = &settingsPart{Text(c.File), append([]string{}, c.Compared...), append([]string{}, c.NotCompared...)}
+	}
 	switch {
 	case s.Outcome != broker.OK:
 	case s.Doubt != "":
@@ -192,7 +208,7 @@ func (l *Start) after(ps *incident.PartitionStart) {
 	for _, e := range verdict.DirectoryEffects(ps).Each() {
 		l.Verdicts = append(l.Verdicts, e.Word())
 	}
-	l.TopicDeleted, l.Leaderless = ps.RemovedAt >= 0, ps.Unled
+	l.TopicDeleted, l.Leaderless, l.StrayRecords = ps.RemovedAt >= 0, ps.Unled, ps.StrayRecords
 	if f := ps.Follows; f != nil {
 		l.Follows = &followsPart{BrokerOf(f.Leader), f.Guess, f.To, f.Rebuild, FollowerLostOf(f.Lost)}
 	}
