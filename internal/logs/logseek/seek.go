@@ -194,9 +194,7 @@ func (l Log) readAround(f *File, from int64, t Target) (*Window, error) {
 			return out.extend(fr, FramesAfter)
 		}
 		if out.slide(fr, 2*FramesBefore); t.Matches(fr) {
-			first, _ := fr.Offsets()
-			out.Selected = len(out.Frames) - 1
-			overshot = from > 0 && fr.Pos == from && (t.Kind == Time || t.Kind == Offset && first > t.N)
+			out.Selected, overshot = len(out.Frames)-1, overshoots(from, fr, t)
 		}
 		return !overshot
 	})

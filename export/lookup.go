@@ -1,0 +1,36 @@
+package export
+
+import (
+	"context"
+	"math"
+
+	"kafsck/replica"
+)
+
+// Transactions looks up what became of the transactions of a log, for batches in any order. It is
+// for one goroutine at a time.
+type Transactions struct {
+	source *Source
+	states *states // nil until the log has been read
+}
+
+// Transactions returns a lookup that gives the same states as Records.
+func (s *Source) Transactions() *Transactions { return &Transactions{source: s} }
+
+// Of returns the state of a producer's transactional batch. The first call reads the log.
+func (t *Transactions) Of(ctx context.Context, producer, baseOffset int64) (TransactionState, error) {
+	s := t.states
+	t.states = nil // a failed read leaves s incomplete
+	if s == nil {
+		s = newStates(ctx, t.source)
+		if err := s.load(math.MinInt64); err != nil {
+			return "", err
+		}
+	}
+	s.reading = ctx
+	state, err := s.of(&replica.Block{Base: baseOffset, ProducerID: producer})
+	if err == nil {
+		t.states = s
+	}
+	return state, err
+}

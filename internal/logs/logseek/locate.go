@@ -1,0 +1,62 @@
+package logseek
+
+import (
+	"context"
+
+	"kafsck/segment"
+)
+
+// Location is where a target lies in a log.
+type Location struct {
+	Segment int // index into Log.Segments
+	// Position is that of the target's frame, or the size of the .log if the segment ends before it.
+	Position int64
+	// Bounds are ascending frame boundaries that were passed on the way.
+	Bounds []int64
+}
+
+// Locate is Seek for callers that read the batches themselves: it stops at the target. bounds are
+// known frame boundaries of the current segment.
+func (l Log) Locate(ctx context.Context, t Target, bounds []int64) (Location, error) {
+	current := l.At
+	switch t.Kind {
+	case Offset:
+		l.At = l.SegmentOf(t.N)
+	case Time:
+		l.At = l.segmentOfTime(ctx, t.N)
+	}
+	if l.At != current {
+		bounds = nil
+	}
+	f, err := Open(ctx, l.File())
+	if err != nil {
+		return Location{}, err
+	}
+	defer f.Close()
+	return l.locateFrom(f, l.startFor(f, t, bounds), t)
+}
+
+func (l Log) locateFrom(f *File, from int64, t Target) (Location, error) {
+	l.track(f, f.Size-from)
+	w, found, wrongIndex := newWalker(f), Location{Segment: l.At, Position: f.Size}, false
+	skip := func(run []segment.SoundBatch) bool { return !t.matchesAny(run) }
+	err := w.run(l, from, false, skip, func(fr *Frame) bool {
+		if !t.Matches(fr) {
+			return true
+		}
+		found.Position, wrongIndex = fr.Pos, overshoots(from, fr, t)
+		return false
+	})
+	if wrongIndex {
+		return l.locateFrom(f, 0, t)
+	}
+	found.Bounds = w.bounds
+	return found, err
+}
+
+// overshoots reports whether an earlier frame could match t too, because the index led straight
+// to the matching frame fr.
+func overshoots(from int64, fr *Frame, t Target) bool {
+	first, _ := fr.Offsets()
+	return from > 0 && fr.Pos == from && (t.Kind == Time || t.Kind == Offset && first > t.N)
+}
