@@ -11,6 +11,7 @@ import (
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/parse"
 	"kafsck/internal/formats/registry"
+	"kafsck/logdir"
 )
 
 const schemaHelp = `--value-format schema decodes Avro, Protobuf and JSON in Schema Registry framing,
@@ -31,7 +32,7 @@ type browserSchemas struct {
 }
 
 func (s *browserSchemas) addFlags(flags *pflag.FlagSet) {
-	flags.StringVar(&s.format, "value-format", "auto", "`format` of keys and values: auto, or schema to decode Avro, Protobuf and JSON")
+	flags.StringVar(&s.format, "value-format", "auto", "`format` of keys and values: auto decodes Avro, Protobuf and JSON if the _schemas topic is among the inputs; schema insists on it")
 	addSchemasFlag(flags, &s.named)
 }
 
@@ -52,4 +53,24 @@ func (s *browserSchemas) load(ctx context.Context, a *console.App, paths []strin
 		return fmt.Errorf("found no %s topic; add --schemas with a copy of it or a folder of schemas", registry.Topic)
 	}
 	return err
+}
+
+// orFound returns the schemas that the flags loaded or, without any, those in the registry's topic
+// among the inputs. A record whose schema cannot be read says so in the browser.
+func (s browserSchemas) orFound(ctx context.Context, c *logdir.Case) browserSchemas {
+	if s.registry != nil {
+		return s
+	}
+	found := registry.New()
+	for p := range c.AllPartitions() {
+		for _, segment := range p.Segments {
+			if p.Topic == registry.Topic && segment.Log != nil {
+				_ = found.AddSegment(ctx, segment.Log) // the analysis reports what cannot be read
+			}
+		}
+	}
+	if found.Empty() {
+		return s
+	}
+	return browserSchemas{registry: found, dumpFlags: []string{"--value-format", "schema"}}
 }

@@ -35,8 +35,9 @@ func newTUICommand(a *console.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "tui PATH...",
 		Short: "Browse an incident on the terminal",
-		Long: `Browse the inputs on the terminal: the case, its partitions, what differs and what
-is lost, down to the bytes of a batch. It opens at once and reads in the background.
+		Long: `Browse the inputs on the terminal: the verdict by topic, the lost records, what
+differs between replicas, and the bytes of a batch. You can search records and save
+them. It opens on the quick verdict and verifies every CRC in the background.
 ? shows all keys, x the command that gives the same as text, q quits.` + pathHelp + exitHelp(
 			"0  the browser was closed normally",
 			"2  the inputs could not be opened"),
@@ -120,11 +121,14 @@ func runBrowser(ctx context.Context, a *console.App, b browse) error {
 		Open:    func(ctx context.Context) (*tui.Source, error) { return b.open(ctx) },
 		Command: again,
 		Save:    func(name string, write func(io.Writer) error) error { return saveBeside(name, b.args, write) },
-		Theme:   b.theme,
-		Kafka:   b.kafka,
-		Tour:    b.tour,
-		In:      in,
-		Out:     out,
+		Export: func(ctx context.Context, name string, chosen tui.Selection) (string, error) {
+			return b.export(ctx, a, name, chosen)
+		},
+		Theme: b.theme,
+		Kafka: b.kafka,
+		Tour:  b.tour,
+		In:    in,
+		Out:   out,
 	})
 	var crash *tui.Crash
 	switch {
@@ -167,9 +171,11 @@ func (b browse) open(ctx context.Context) (*tui.Source, error) {
 	if err != nil {
 		return nil, err
 	}
+	schemas := b.schemas.orFound(ctx, c)
 	return &tui.Source{
+		Quick: true, Selects: b.input.Selects,
 		Incident: s.inc, Findings: s.findings, Bytes: input.LogBytes(c, b.input.Selects),
-		Typed: s.paths.Typed, Close: s.close, Schemas: b.schemas.registry, SchemaFlags: b.schemas.dumpFlags,
+		Typed: s.paths.Typed, Close: s.close, Schemas: schemas.registry, SchemaFlags: schemas.dumpFlags,
 	}, nil
 }
 

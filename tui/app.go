@@ -61,7 +61,7 @@ func newApp(ctx context.Context, opt *Options, st *ui.Theme) *app {
 // Init opens the first screen. Nothing is read before the first frame: tasks begin
 // with the event loop.
 func (a *app) Init() tea.Cmd {
-	a.Push(overview.NewCase(a.session))
+	a.Push(overview.NewTopics(a.session))
 	if a.opt.Tour != nil {
 		a.overlay = &overlay{title: "Tour", lines: a.opt.Tour}
 	}
@@ -197,6 +197,10 @@ func (a *app) dispatch(b ui.Binding) {
 		a.notify(narrate.LevelOK, "copy: c cell, r row, p path, j JSON")
 	case openSave:
 		a.openSave(e)
+	case ui.FindKey:
+		a.askKey(e)
+	case ui.SaveRecords:
+		a.offerToSave()
 	case reload:
 		e.Restart()
 		a.launch(e, e.screen.Start())

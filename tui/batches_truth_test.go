@@ -197,7 +197,7 @@ func TestJumps(t *testing.T) {
 	s.keys(":").text("goto 999999").keys("enter").sees("is not in this log")
 	s.open(files.OpenOffset(s.app.session, p, c, 200))
 	s.sees("record 200", "offsetDelta", "offset 200")
-	s.keys("r").sees("── record 200")
+	s.keys("r").sees("── offset 200 of epochs-0")
 }
 
 // TestMarkersAreExplained: an aborted transaction's marker says what it means.
@@ -216,7 +216,7 @@ func TestMarkersAreExplained(t *testing.T) {
 				}
 				found++
 				s.open(files.OpenOffset(s.app.session, p, c, x.Marker)).sees("ABORT", "bit 5 control")
-				s.keys("r").sees("control record: ABORT", fmt.Sprintf("ends the transaction of producer %d", x.ProducerID))
+				s.keys("r").sees("control record: ABORT", fmt.Sprintf("aborts the transaction of producer %d", x.ProducerID))
 			}
 		}
 	}

@@ -286,7 +286,7 @@ func TestReadErrorsAreShown(t *testing.T) {
 		return nil
 	}
 	for _, open := range []ui.Screen{
-		batches.NewList(s.app.session, l, logseek.Target{}), batches.NewBatch(s.app.session, l, logseek.Target{}, nil), batches.NewRecords(s.app.session, l, logseek.Target{}),
+		batches.NewList(s.app.session, l, logseek.Target{}), batches.NewBatch(s.app.session, l, logseek.Target{}, nil), recordsOf(s, l),
 		files.NewTextFile(s.app.session, l.File()),
 	} {
 		s.open(open).sees("E ", "permission denied")

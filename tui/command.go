@@ -7,6 +7,7 @@ import (
 
 	"kafsck/broker"
 	"kafsck/internal/answer/narrate"
+	"kafsck/tui/internal/state"
 	"kafsck/tui/internal/ui"
 )
 
@@ -37,10 +38,11 @@ func (a *app) globalCommands() []ui.Command {
 			Complete: func(arg string) []string { return withPrefix(t.ColumnNames(), arg) },
 			Run:      func(arg string, ctl ui.Control) (ui.Task, error) { return t.SortByName(arg, ctl) }})
 	}
-	list = append(list, simple("case", "the case: brokers and partitions", a.toCase))
+	list = append(list, simple("case", "the first screen: verdict and topics", a.toCase), a.topicCommand())
+	list = append(list, a.recordCommands()...)
 	for _, d := range namedScreens {
 		complete := func(arg string) []string { return a.completeArgument(d, arg) }
-		list = append(list, ui.Command{Name: string(d.name), Args: d.args, Help: d.help, Complete: complete, Run: func(arg string, _ ui.Control) (ui.Task, error) {
+		list = append(list, ui.Command{Name: string(d.name), Args: d.args, Help: d.help, Complete: complete, Secondary: d.name == state.ToGroups, Run: func(arg string, _ ui.Control) (ui.Task, error) {
 			s, err := a.openNamed(d, arg)
 			if err == nil {
 				a.Push(s)
@@ -107,16 +109,18 @@ func (a *app) runCommand(text string) error {
 	list := a.commandsOf(e.screen)
 	i := slices.IndexFunc(list, func(c ui.Command) bool { return c.Name == name })
 	if i < 0 {
-		var near []string
-		for k, c := range list {
-			if strings.HasPrefix(c.Name, name) {
-				i = k
-				near = append(near, c.Name)
-			}
+		near := slices.DeleteFunc(slices.Clone(list), func(c ui.Command) bool { return !strings.HasPrefix(c.Name, name) })
+		if primary := slices.DeleteFunc(slices.Clone(near), func(c ui.Command) bool { return c.Secondary }); len(primary) == 1 {
+			near = primary
 		}
-		if len(near) > 1 {
-			return fmt.Errorf("%s is ambiguous: %s", name, strings.Join(near, ", "))
+		var names []string
+		for _, c := range near {
+			names = append(names, c.Name)
 		}
+		if len(names) > 1 {
+			return fmt.Errorf("%s is ambiguous: %s", name, strings.Join(names, ", "))
+		}
+		list, i = near, len(near)-1
 	}
 	if i < 0 {
 		return fmt.Errorf("there is no command %s here; ? lists them", name)

@@ -2,9 +2,10 @@ package tui
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
-	"strings"
+	"path"
 
 	tea "github.com/charmbracelet/bubbletea"
 	"github.com/charmbracelet/x/ansi"
@@ -67,25 +68,20 @@ func (a *app) openSave(e *entry) {
 		a.notify(narrate.LevelOK, "this view has no table to save")
 		return
 	}
-	a.line = newLine(lineAsk, "save as (.csv or .json): ", "")
-	a.line.onEnter = func(name string) {
-		format := ""
+	e.Ask(ui.Question{Prompt: "save the table as (.csv or .json): ", Answer: func(name string) error {
+		format := tableFormat(name)
 		switch {
-		case strings.HasSuffix(name, ".csv"):
-			format = "csv"
-		case strings.HasSuffix(name, ".json"), strings.HasSuffix(name, ".jsonl"):
-			format = "json"
 		case name == "":
 			e.Notify("nothing was saved")
-			return
-		default:
-			e.Warn("nothing was saved: the name must end with .csv or .json")
-			return
+			return nil
+		case format == "":
+			e.Warn("nothing was saved: %v", errTableFormat)
+			return nil
 		}
 		write, err := s.Save(format)
 		if err != nil {
 			e.Warn("nothing was saved: %v", err)
-			return
+			return nil
 		}
 		a.runInBackground(e.ctx, func(context.Context) any {
 			if err := a.opt.Save(name, write); err != nil {
@@ -93,5 +89,19 @@ func (a *app) openSave(e *entry) {
 			}
 			return notice{narrate.LevelOK, "saved " + name}
 		})
+		return nil
+	}})
+}
+
+var errTableFormat = errors.New("the name must end with .csv or .json")
+
+// tableFormat returns the format that a file name asks for, or "".
+func tableFormat(name string) string {
+	switch path.Ext(name) {
+	case ".csv":
+		return "csv"
+	case ".json", ".jsonl":
+		return "json"
 	}
+	return ""
 }

@@ -35,6 +35,11 @@ func (e *entry) Show(title string, lines []string) {
 	e.app.overlay = &overlay{title: title, lines: lines, copyText: visible.Escape(strings.Join(lines, "\n"))}
 }
 
+func (e *entry) Ask(q ui.Question) {
+	e.app.line = newLine(lineAsk, q.Prompt, q.Text)
+	e.app.line.question, e.app.line.suggested = q, q.Text != ""
+}
+
 func (e *entry) Changed() {
 	if top := e.app.top(); top != e {
 		e.app.refresh(top)

@@ -72,19 +72,13 @@ func TestWhereOnBatchesIsTruth(t *testing.T) {
 		}
 		s.keys("esc", "g").settle()
 		s.keys("r").settle() // the records of the first batch
-		records, ok := s.app.top().screen.(interface {
-			ui.Screen
-			Len() int
-		})
-		if !ok || records.Title() != "records" {
-			t.Fatalf("no records\n%s", s.view())
-		}
 		first := want.Segments[0].FirstBatchBase
-		s.text("/=offset == " + ui.Itoa(first) + " && epoch >= 0 && baseOffset == " + ui.Itoa(first) + " && value != nil").keys("enter").settle()
-		if n := records.Len(); n != 1 || !strings.Contains(records.Command(), "--records --full --positions ") || !strings.Contains(records.Command(), "--where 'offset == ") {
-			t.Errorf("%d records; %s\n%s", n, records.Command(), s.view())
+		s.text("/=offset == " + ui.Itoa(first) + " && epoch >= 0 && baseOffset == " + ui.Itoa(first) + " && value != nil").keys("enter")
+		if command := s.app.top().screen.Command(); framesInMemory(s) != 1 || !strings.Contains(command, "--records --full --where 'offset == ") {
+			t.Errorf("%s\n%s", command, s.view())
 		}
-		s.text("/").keys("ctrl+u").text("=decoded.type == \"x\"").sees("none of ").text("/").keys("ctrl+u").text("=decodid.type == \"x\"").sees("there is no name decodid").keys("esc")
+		s.text("/=decoded.type == \"x\"").keys("enter").sees("No records where")
+		s.text("/=decodid.type == \"x\"").keys("enter").sees("there is no name decodid").keys("esc")
 	}
 	if tried < 2 {
 		t.Error("nothing was tried")

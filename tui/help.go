@@ -46,13 +46,14 @@ func (a *app) openHelp() {
 		head("Sorting is unavailable. " + words.Capital(t.Unsortable()))
 	}
 	head("Everywhere")
-	keys(slices.DeleteFunc(slices.Clone(globalKeys), func(b ui.Binding) bool { return whyUnavailable(s, b.Intent) != "" }))
+	global := globalKeysOf(s)
+	keys(global)
 	head("Commands")
 	var commands, filters [][2]string
 	for _, c := range a.commandsOf(s) {
 		commands = append(commands, [2]string{":" + strings.TrimSpace(c.Name+" "+c.Args), c.Help})
 	}
-	if whyUnavailable(s, openFilter) == "" {
+	if slices.ContainsFunc(global, func(b ui.Binding) bool { return b.Intent == openFilter }) {
 		filters = filterHelp
 	}
 	room := 0

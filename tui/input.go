@@ -65,6 +65,10 @@ func (a *app) key(m tea.KeyMsg) {
 	if key == "esc" && a.clearFilter(a.top()) {
 		return
 	}
+	if s, ok := a.top().screen.(ui.Stoppable); ok && key == "esc" && s.Running() {
+		s.Stop(a.top())
+		return
+	}
 	b, ok := findBinding(key, a.top().screen.Bindings())
 	if !ok {
 		if m.Type == tea.KeyRunes {
@@ -153,6 +157,9 @@ func (a *app) enter(l *line) {
 		}
 	case lineAsk:
 		a.line = nil
-		l.onEnter(l.value())
+		if err := l.question.Answer(l.value()); err != nil {
+			l.problem = err.Error()
+			a.line = l // stays open for correction
+		}
 	}
 }

@@ -24,8 +24,7 @@ const (
 	quit         ui.Intent = "quit"
 )
 
-// globalKeys hold on every screen. A screen's own bindings may not take one of them: a
-// test compares.
+// globalKeys hold on every screen. A screen's own bindings may take only / and w.
 var globalKeys = []ui.Binding{
 	{Keys: []string{"up", "k"}, Intent: ui.Up, Help: "up"},
 	{Keys: []string{"down", "j"}, Intent: ui.Down, Help: "down"},
@@ -52,7 +51,7 @@ var globalKeys = []ui.Binding{
 	{Keys: []string{"?"}, Intent: openHelp, Help: "this help"},
 	{Keys: []string{"esc", "[", "alt+left"}, Intent: goBack, Help: "back; esc clears a filter first"},
 	{Keys: []string{"]", "alt+right"}, Intent: goForward, Help: "forward again"},
-	{Keys: []string{"O"}, Intent: openCase, Help: "the case: brokers and partitions"},
+	{Keys: []string{"O"}, Intent: openCase, Help: "the first screen: verdict and topics"},
 	{Keys: []string{"F"}, Intent: openFindings, Help: "all findings"},
 	{Keys: []string{"x"}, Intent: showCommand, Help: "the kafsck command for this view", Hint: "as a command"},
 	{Keys: []string{"y"}, Intent: openCopy, Help: "copy: then c cell, r row, p path, j JSON"},
@@ -85,6 +84,16 @@ func whyUnavailable(s ui.Screen, in ui.Intent) (why string) {
 		return "this view has no table to save"
 	}
 	return ""
+}
+
+// globalKeysOf returns the global keys that work on a screen. A screen with records takes / and w
+// for itself.
+func globalKeysOf(s ui.Screen) []ui.Binding {
+	own := s.Bindings()
+	return slices.DeleteFunc(slices.Clone(globalKeys), func(global ui.Binding) bool {
+		taken := slices.ContainsFunc(own, func(b ui.Binding) bool { return slices.Contains(b.Keys, global.Keys[0]) })
+		return taken || whyUnavailable(s, global.Intent) != ""
+	})
 }
 
 // findBinding finds the binding of a key: the screen's own first.

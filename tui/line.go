@@ -5,6 +5,7 @@ import (
 	"unicode/utf8"
 
 	"kafsck/internal/base/words"
+	"kafsck/tui/internal/ui"
 )
 
 // lineKind is what a line of input is for.
@@ -18,13 +19,15 @@ const (
 
 // line is a line of text being typed in the place of the status line.
 type line struct {
-	kind    lineKind
-	prompt  string
-	text    []rune
-	cursor  int
-	before  string // filter: what it was before
-	at      *entry
-	onEnter func(answer string)
+	kind     lineKind
+	prompt   string
+	text     []rune
+	cursor   int
+	before   string // filter: what it was before
+	at       *entry
+	question ui.Question
+	// suggested means that the text is still the question's, which typing replaces.
+	suggested bool
 
 	completions []string // completions of the word under the cursor
 	choice      int      // index of the current completion, or -1
@@ -54,7 +57,8 @@ func (l *line) edit(key string, runes []rune) bool {
 	if key != "tab" && key != "shift+tab" {
 		l.completions, l.choice = nil, -1
 	}
-	l.problem = ""
+	suggested := l.suggested
+	l.problem, l.suggested = "", false
 	switch key {
 	case "left", "ctrl+b":
 		l.cursor = max(l.cursor-1, 0)
@@ -102,6 +106,9 @@ func (l *line) edit(key string, runes []rune) bool {
 		if len(l.text)+len(runes) > maxLine {
 			l.problem = "longer than " + words.Comma(maxLine) + " characters: ignored"
 			return false
+		}
+		if suggested {
+			l.set("")
 		}
 		var fresh []rune
 		for _, r := range runes {

@@ -40,7 +40,7 @@ func manyPartitions(s *sim, n int) {
 		var chunk state.AnalysedChunk
 		for k := i; k < min(i+1000, n); k++ {
 			chunk = append(chunk, madeUp(refs[k], k))
-			if lost := chunk[len(chunk)-1].Summary.Lost.Records; lost > 0 {
+			if lost := chunk[len(chunk)-1].Summary.Missing().Totals.Committed.Records; lost > 0 {
 				overall.Add(&incident.Partition{Name: refs[k].Name, Topic: refs[k].Topic, Cluster: cl, Ruling: incident.Ruling{Judged: true},
 					Losses: []incident.Loss{{Records: &lost, Committed: commitment.Yes}}})
 			}
@@ -56,10 +56,11 @@ func manyPartitions(s *sim, n int) {
 func madeUp(ref incident.Ref, k int) *state.AnalysedPartition {
 	sum := &state.Summary{Worst: narrate.LevelNote, Judged: true, Leader: ref.Brokers[0].Name, To: int64(k), Bytes: int64(k) << 10, Findings: 5}
 	for _, b := range ref.Brokers {
-		sum.Cells = append(sum.Cells, state.BrokerCell{Broker: b.Name, Level: narrate.LevelNote, State: replica.Live})
+		sum.Cells = append(sum.Cells, state.BrokerCell{Broker: b, Level: narrate.LevelNote, State: replica.Live})
 	}
 	if k%1000 == 17 {
-		sum.Worst, sum.Class, sum.Lost = narrate.LevelLoss, verdict.Lost, verdict.Count{Ranges: 1, Records: 10}
+		sum.Worst, sum.Class = narrate.LevelLoss, verdict.Lost
+		sum.Parts = []state.Part{{Class: verdict.Lost, Totals: verdict.Totals{Committed: verdict.Count{Ranges: 1, Records: 10}, Partitions: 1}}}
 	}
 	j := &state.AnalysedPartition{Index: k, Summary: sum}
 	for n := range 5 {
@@ -80,7 +81,7 @@ func TestHundredThousandPartitions(t *testing.T) {
 	runtime.ReadMemStats(&before)
 	s := newSim(t, 120, 40, nil)
 	manyPartitions(s, n)
-	s.sees("LOST: 1,000 committed records in 100 partitions", "1/100,000")
+	s.sees("LOST: 1,000 committed records in 100 partitions", "1/2,000")
 	runtime.GC()
 	runtime.ReadMemStats(&after)
 	mib := (int64(after.HeapAlloc) - int64(before.HeapAlloc)) >> 20
@@ -88,7 +89,7 @@ func TestHundredThousandPartitions(t *testing.T) {
 	if mib > 150 {
 		t.Errorf("%d MiB are kept", mib)
 	}
-	s.keys("pgdown", "j", "G", "g", "right")
+	s.keys("p").sees("1/100,000").keys("pgdown", "j", "G", "g", "right")
 	s.keys("z").sees("faults only  1/100 of 100,000").keys("z")
 	s.keys("/").text("topic-1999-4").keys("enter").sees("of 100,000", "topic-1999-4")
 	s.keys("/", "ctrl+u", "enter", "F").sees("500,000", "1,000,000", "100,000", "index-not-trimmed")
@@ -109,6 +110,7 @@ func BenchmarkKeyAndFrame(b *testing.B) {
 				s.app.View()
 			}
 		}
+		s.keys("p")
 		b.Run(fmt.Sprint("overview/", n), scroll)
 		s.keys("F", "enter")
 		b.Run(fmt.Sprint("findings/", n), scroll)

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
 	"kafsck/tui/internal/ui"
 )
 
@@ -15,6 +16,8 @@ type overlay struct {
 	copyText string // what y copies
 	// headed: lines that are not indented are heads.
 	headed bool
+	// wrapped: the lines were laid out for the full width of the terminal.
+	wrapped bool
 }
 
 // key scrolls; false: the key means something else.
@@ -50,10 +53,11 @@ func (o *overlay) wrapLine(l string, w int) []string {
 
 func (o *overlay) view(w, h int, st *ui.Theme) []string {
 	var wrapped []string
+	margin := words.If(o.wrapped, "", " ")
 	for _, l := range o.lines {
 		l = visible.Escape(l)
 		head := o.headed && !strings.HasPrefix(l, " ")
-		for _, part := range o.wrapLine(l, w-2) {
+		for _, part := range o.wrapLine(l, w-2*len(margin)) {
 			if head {
 				part = st.Header.Render(part)
 			}
@@ -67,7 +71,7 @@ func (o *overlay) view(w, h int, st *ui.Theme) []string {
 	}
 	out := []string{st.Header.Render(title)}
 	for _, l := range wrapped[from:to] {
-		out = append(out, " "+l)
+		out = append(out, margin+l)
 	}
 	return out
 }

@@ -67,6 +67,7 @@ func expectedOf(t *testing.T, recording, stage, partition string) expectedPartit
 // onPartition moves the cursor of the overview to a partition and opens it.
 func onPartition(t *testing.T, s *sim, name string) {
 	t.Helper()
+	s.keys("p")
 	for range s.app.session.Refs {
 		if s.app.session.NameOf(s.app.top().screen.(ui.Partitioned).Partition()) == name {
 			s.keys("enter")
@@ -88,7 +89,7 @@ func TestEnterWhileReadAgain(t *testing.T) {
 	}
 }
 
-// From the overview to the bytes of the first lost record: two keys.
+// From the overview to the bytes of the first lost record: three keys.
 func TestToTheFirstLostRecord(t *testing.T) {
 	want := expectedOf(t, "unclean-election", "stage-b", "unclean-demo-0")
 	loss := want.Losses[0]
@@ -98,7 +99,8 @@ func TestToTheFirstLostRecord(t *testing.T) {
 	s.sees(fmt.Sprintf("Broker %d leads", *want.Leader))
 	sameReplicas(t, s, want)
 	s.keys("enter") // the cursor stands on the first lost record
-	s.sees(fmt.Sprintf("record %d", *loss.From), "onlyleader-1", "CRC ok")
+	s.sees(fmt.Sprintf("── offset %d of", *loss.From), "value: onlyleader-1")
+	s.keys("b").sees(fmt.Sprintf("record %d", *loss.From), "onlyleader-1", "CRC ok")
 }
 
 // By the loss screen: three keys, and its proofs are on the way.
@@ -109,12 +111,12 @@ func TestLossWithEvidence(t *testing.T) {
 	s.keys("enter", "L")
 	s.sees("100–199", "committed        yes: broker 1's checkpointed high watermark is 200", "metadata offset 61", "still held by    broker 1 (live)")
 	s.keys("enter")
-	s.sees(fmt.Sprintf("record %d", *loss.From))
+	s.sees(fmt.Sprintf("── offset %d of", *loss.From))
 	s.keys("esc").sees("› loss")
 }
 
 // replicaRow is a row of the table of replicas.
-var replicaRow = regexp.MustCompile(`(?m)^[› ][*A-Za-z!· ] (\d+) +(live|deleted|stray|future|delete|swap) +(\d+) +(\d+) +(\d+|none) `)
+var replicaRow = regexp.MustCompile(`(?m)^[› ][*A-Za-z!· ] (\d+) +(leader|follower|replica|\S+ files|\S+ directory) +(\d+) +(\d+) +(\d+|none) `)
 
 // sameReplicas compares the table with the replicas of expected.json.
 func sameReplicas(t *testing.T, s *sim, want expectedPartition) {
@@ -130,7 +132,7 @@ func sameReplicas(t *testing.T, s *sim, want expectedPartition) {
 		}
 		found := false
 		for _, r := range rows {
-			if r[1] == strconv.Itoa(w.Broker) && r[2] == w.State {
+			if r[1] == strconv.Itoa(w.Broker) && (w.State == "live" && !strings.Contains(r[2], " ") || strings.Contains(r[2], w.State+" ")) {
 				found = true
 				if r[3] != strconv.FormatInt(w.LogStartOffset, 10) || r[4] != strconv.FormatInt(w.LogEndOffset, 10) || r[5] != hw {
 					t.Errorf("broker %d: shown %v, want %d %d %s", w.Broker, r[3:], w.LogStartOffset, w.LogEndOffset, hw)
@@ -155,15 +157,14 @@ func TestToAFork(t *testing.T) {
 			s := newSim(t, 140, 40, openFixture(t, "divergence/"+x.stage)).settle()
 			onPartition(t, s, x.partition)
 			sameReplicas(t, s, want)
-			s.sees(fmt.Sprintf("offset %d on broker", fork.From), fork.Kind+" with broker")
+			s.sees(fmt.Sprintf("offset %d on broker", fork.From), "diverges from broker")
 			s.keys("d")
-			s.sees("Difference 1 of 1: "+fork.Kind, fmt.Sprintf("› %d", fork.From))
-			v := s.view()
-			if !strings.Contains(v, fmt.Sprintf("of %d–%d", want.Replicas[0].LogStartOffset, max(want.Replicas[0].LogEndOffset, want.Replicas[1].LogEndOffset)-1)) {
-				t.Errorf("the range of the logs is not shown:\n%s", v)
+			s.sees("("+fork.Kind+")", "difference 1/1", fmt.Sprintf("› %d", fork.From))
+			for _, r := range want.Replicas {
+				s.sees(fmt.Sprintf("offsets %d–%d", r.LogStartOffset, r.LogEndOffset-1))
 			}
-			s.keys("enter")
-			s.sees(fmt.Sprintf("batch %d", fork.From))
+			s.keys("enter").sees(fmt.Sprintf("── offset %d of", fork.From))
+			s.keys("esc", "b").sees(fmt.Sprintf("batch %d", fork.From))
 		})
 	}
 }
@@ -177,12 +178,12 @@ func TestDiffPairs(t *testing.T) {
 		s.sees(fmt.Sprintf("%d–%d", *l.From, *l.To-1))
 	}
 	s.keys(":").text("diff 1 3").keys("enter")
-	s.sees("broker 1, offsets 0–149", "broker 3 (leads), offsets 0–119", "Difference 1 of 1: epoch-fork: broker 1 has offsets 100–149 of epoch 2, broker 3 has offsets 100–119 of epoch 4.")
+	s.sees("broker 1, offsets 0–149", "broker 3 (leader), offsets 0–119", "Broker 1 has offsets 100–149 of epoch 2. Broker 3 has offsets 100–119 of epoch 4 (epoch-fork).")
 	s.keys("p")
 	s.sees("broker 2, offsets 0–129", "broker 3")
 	s.keys("p") // back to the first pair, which nobody judged: compared here
-	s.sees("broker 1, offsets 0–149", "broker 2, offsets 0–129", "Difference 1 of 1: epoch-fork: broker 1 has offsets 100–149 of epoch 2, broker 2 has offsets 100–129 of epoch 3.")
-	s.keys(":").text("diff 1 7").keys("enter").sees("Broker 7 has no copy of it")
+	s.sees("broker 1, offsets 0–149", "broker 2, offsets 0–129", "Broker 1 has offsets 100–149 of epoch 2. Broker 2 has offsets 100–129 of epoch 3 (epoch-fork).")
+	s.keys(":").text("diff 1 7").keys("enter").sees("Broker 7 has no readable copy")
 }
 
 // From the overview to an aborted transaction: its line, enter, T, a, and enter for its
@@ -210,8 +211,8 @@ func TestToAnAbortedTransaction(t *testing.T) {
 	if first, _ := strconv.ParseInt(row[3], 10, 64); !aborted[first] {
 		t.Errorf("a transaction from offset %d is shown as aborted; the producers aborted those from %v", first, aborted)
 	}
-	s.keys("enter").sees("batch "+row[3], "record "+row[3])
-	s.keys("esc", "e").sees("batch "+row[5], "ABORT")
+	s.keys("enter").sees("── offset "+row[3]+" of", "transaction: aborted")
+	s.keys("esc", "e").sees("── offset "+row[5]+" of", "control record: ABORT")
 	// All of them.
 	s.keys("esc", "home")
 	seen := map[int64]bool{}
@@ -291,7 +292,7 @@ func TestToTheISRChange(t *testing.T) {
 	}
 	s.sees("from here on broker 2 was not in the ISR")
 	// expected.json cites the same record: the ISR in force when the lost records were written.
-	s.keys("enter").sees("history › records", "record 61")
+	s.keys("enter").sees("history › records", "── offset 61 of")
 	s.keys("esc").sees("› history")
 }
 
@@ -335,10 +336,10 @@ func TestCompactedReplicas(t *testing.T) {
 			s.sees("OK: nothing is lost; the replicas agree.")
 			sameReplicas(t, s, want)
 			s.keys("d")
-			if v := s.view(); strings.Contains(v, "Difference 1") || !strings.Contains(v, "No difference in content") && !strings.Contains(v, "The two logs are identical") {
+			if v := s.view(); strings.Contains(v, "difference 1/") || !strings.Contains(v, "differ only in how they were compacted") && !strings.Contains(v, "The two logs are identical") {
 				t.Errorf("%s:\n%s", name, v)
 			}
-			s.keys("r", "G").sees(fmt.Sprintf("offset %d", want.Replicas[0].LogEndOffset-1))
+			s.keys("G").sees(fmt.Sprintf("offset %d", want.Replicas[0].LogEndOffset-1))
 			s.keys("g", "n").sees("no further difference")
 		}
 	}
@@ -352,7 +353,7 @@ func TestCandidateLeaders(t *testing.T) {
 	// anew; so under broker 1 these 20 are lost, and both cut to 100.
 	s.sees("NO SAFE LEADER", "Least loss: broker 1", "broker 2         truncates from 120 to 100, below its high watermark 120: 20 records")
 	s.keys("j").sees("100 committed records: offsets 100–199, held by broker 1", "broker 1         truncates from 200 to 100")
-	s.keys("enter").sees("If broker 2 remains leader", "100–199").keys("enter").sees("record 100")
+	s.keys("enter").sees("If broker 2 remains leader", "100–199").keys("enter").sees("── offset 100 of")
 	s.keys("esc", "esc", "k", "enter").sees("If broker 1 leads, in epoch ", ": 20 committed records lost.", "100–119")
 }
 
@@ -392,7 +393,7 @@ func TestZoom(t *testing.T) {
 	s.keys("right").sees("offset 151 on broker 1")
 	s.keys("left", "left").sees("offset 149 on broker 1")
 	s.keys("0", "home").sees("offset 0 on broker 1")
-	s.keys("G").sees("past its log end")
+	s.keys("G").sees("after its last record")
 	s.keys("N").sees("offset 120 on broker 2")
 	s.keys(":").text("epoch 2").keys("enter").sees("offset 100 on broker 2: epoch 2")
 	s.keys(":").text("goto 500").keys("enter").sees("the logs hold offsets 0–199")
@@ -418,7 +419,7 @@ func TestStoryScreensFit(t *testing.T) {
 		check("partition")
 		s.keys("tab")
 		check("table")
-		for _, key := range []string{"d", "L", "C", "S", "H", "T"} {
+		for _, key := range []string{"d", "L", "C", "S", "H", "T", "r"} {
 			s.keys(key)
 			check(key)
 			s.keys("tab", "G", "g")

@@ -70,6 +70,10 @@ func TestHostileBytes(t *testing.T) {
 	}
 }
 
+func recordsOf(s *sim, l *batches.Log) ui.Screen {
+	return resolve(s.app.session, batches.RecordsRoute{Log: l, Offset: -1})
+}
+
 // logInTree is the log of the only partition of a tree in memory.
 func logInTree(t *testing.T, fsys fstest.MapFS) *batches.Log {
 	t.Helper()

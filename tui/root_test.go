@@ -234,6 +234,9 @@ func TestHelpIsComplete(t *testing.T) {
 	checkHelp(t, s, "case")
 	s.keys("enter")
 	checkHelp(t, s, "partition")
+	checkHelp(t, s.keys("enter"), "records")
+	checkHelp(t, s.keys("/").text("only").keys("enter"), "search")
+	checkHelp(t, s.keys("O", "p"), "partitions")
 }
 
 // checkHelp holds the help of the screen on top against its bindings.
@@ -245,6 +248,9 @@ func checkHelp(t *testing.T, s *sim, name string) {
 	s.app.overlay = nil
 	taken := map[string]string{}
 	for _, b := range slices.Concat(globalKeys, sc.Bindings()) {
+		if own, _ := findBinding(b.Keys[0], sc.Bindings()); own.Intent != b.Intent && (b.Intent == openFilter || b.Intent == openSave) {
+			continue // a screen with records takes these two keys for itself
+		}
 		if b.Help == "" || b.Intent == "" || len(b.Keys) == 0 {
 			t.Errorf("%s: binding %+v is incomplete", name, b)
 		}

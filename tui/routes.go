@@ -12,6 +12,7 @@ import (
 	"kafsck/tui/internal/compare"
 	"kafsck/tui/internal/files"
 	"kafsck/tui/internal/overview"
+	"kafsck/tui/internal/recordlist"
 	"kafsck/tui/internal/state"
 	"kafsck/tui/internal/ui"
 )
@@ -29,12 +30,13 @@ var namedScreens = []namedScreen{
 	{state.ToFindings, "[PARTITION]", "all findings, worst first, grouped by code", true, overview.NewFindings},
 	{state.ToSegments, "[PARTITION [BROKER]]", "segments and files of a partition, even before it is analysed", false, nil},
 	{state.ToPartition, "[PARTITION]", "the replicas of a partition side by side", false, overview.NewPartition},
-	{state.ToDiff, "[BROKER BROKER | PARTITION]", "two replicas of a partition, batch by batch", false, compare.NewDiff},
+	{state.ToDiff, "[BROKER BROKER | PARTITION]", "two replicas of a partition, record by record", false, compare.NewDiff},
 	{state.ToLoss, "[PARTITION]", "what is lost, with its evidence", false, analysis.NewLoss},
 	{state.ToLeader, "[PARTITION]", "each replica as leader: what is lost, what followers truncate", false, analysis.NewLeaders},
 	{state.ToStart, "[PARTITION]", "what each broker does to its files at its next start", true, analysis.NewStarts},
 	{state.ToHistory, "[PARTITION]", "who led a partition when, with which ISR", false, analysis.NewHistory},
 	{state.ToMetadata, "", "partitions in the cluster metadata: leaders, ISR, elections", true, analysis.NewMetadata},
+	{state.ToGroups, "[PARTITION]", "consumer groups, and whether their positions still fit the logs", true, analysis.NewGroups},
 	{state.ToTxns, "[PARTITION]", "transactions of a partition: open, hanging, aborted, committed", false, analysis.NewTxns},
 }
 
@@ -47,9 +49,17 @@ func resolve(w *state.Session, r ui.Route) ui.Screen {
 		return files.OpenSegments(w, r.Partition, r.Copy)
 	case state.FindingRoute:
 		return files.OpenFinding(w, r.Partition, r.Finding)
+	case batches.RecordsRoute:
+		return recordlist.NewReplica(w, r)
+	case state.LostRoute:
+		return recordlist.NewLost(w, r)
 	case state.OffsetRoute:
 		if r.Records {
-			return batches.NewRecords(w, batches.LogOf(r.Partition, r.Copy), logseek.Offset.At(r.Offset))
+			list := batches.RecordsRoute{Log: batches.LogOf(r.Partition, r.Copy), Offset: r.Offset}
+			if r.Offset >= 0 {
+				list.Target = logseek.Offset.At(r.Offset)
+			}
+			return recordlist.NewReplica(w, list)
 		}
 		return files.OpenOffset(w, r.Partition, r.Copy, r.Offset)
 	}
@@ -59,7 +69,7 @@ func resolve(w *state.Session, r ui.Route) ui.Screen {
 // openNamed runs the command of a named screen.
 func (a *app) openNamed(s namedScreen, arg string) (ui.Screen, error) {
 	if a.session.Source == nil && s.name != state.ToFindings {
-		return nil, errors.New("the inputs are not open yet")
+		return nil, state.ErrNotOpen
 	}
 	r, broker, err := state.ScreenRoute{Screen: s.name, Partition: -1}, "", error(nil)
 	if s.name == state.ToSegments {
@@ -97,11 +107,13 @@ func (a *app) partitionFor(name string) (int, error) {
 	return -1, errors.New("which partition? give its name")
 }
 
+// maxCompletions bounds the names that tab offers.
+const maxCompletions = 50
+
 // completeArgument completes the partition, or the broker, after the name of a screen.
 func (a *app) completeArgument(s namedScreen, arg string) (out []string) {
-	const most = 50
 	for _, ref := range a.session.Refs {
-		if s.args != "" && len(out) < most && strings.HasPrefix(ref.Name, arg) {
+		if s.args != "" && len(out) < maxCompletions && strings.HasPrefix(ref.Name, arg) {
 			out = append(out, ref.Name)
 		} else if s.name == state.ToSegments && strings.HasPrefix(arg, ref.Name+" ") {
 			for _, b := range ref.Brokers {
@@ -110,6 +122,31 @@ func (a *app) completeArgument(s namedScreen, arg string) (out []string) {
 		}
 	}
 	return withPrefix(out, arg)
+}
+
+// topicCommand is ":topic NAME".
+func (a *app) topicCommand() ui.Command {
+	names := func() (names []string) {
+		for _, t := range a.session.Topics() {
+			names = append(names, t.Name)
+		}
+		return names
+	}
+	return ui.Command{Name: "topic", Args: "[TOPIC]", Help: "the partitions of a topic, or of all topics", Secondary: true,
+		Complete: func(arg string) []string {
+			found := withPrefix(names(), arg)
+			return found[:min(len(found), maxCompletions)]
+		},
+		Run: func(name string, _ ui.Control) (ui.Task, error) {
+			switch {
+			case a.session.Source == nil:
+				return nil, state.ErrNotOpen
+			case name != "" && !slices.Contains(names(), name):
+				return nil, fmt.Errorf("there is no topic %s", name)
+			}
+			a.Push(overview.NewPartitions(a.session, state.Scope{Topic: name, Partition: -1}))
+			return nil, nil
+		}}
 }
 
 // toCase returns to the first screen. Opening another one would analyse everything again.

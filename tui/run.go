@@ -29,6 +29,9 @@ type Options struct {
 	// Save writes a file that the user named: never over an existing one, never into an
 	// input. nil: nothing can be saved.
 	Save func(name string, write func(io.Writer) error) error
+	// Export writes records to a new file, under the same rules as Save, and returns its report.
+	// nil: records cannot be saved.
+	Export func(ctx context.Context, name string, chosen Selection) (report string, err error)
 	// Kafka is the release to predict for. Zero means the one that the files indicate, else the
 	// newest.
 	Kafka broker.Version

@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	"kafsck/internal/formats/registry"
-	"kafsck/internal/logs/logseek"
 	"kafsck/internal/testing/fixture"
 	"kafsck/tui/internal/batches"
 )
@@ -21,11 +20,11 @@ func TestSchemaValues(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, topic := range []string{"avro", "protobuf", "json"} {
-		s.open(batches.NewRecords(s.app.session, logs[topic], logseek.Target{}))
+		s.open(recordsOf(s, logs[topic]))
 		s.sees(`{"id":17,"customer":`, "decoded value (schema ", `"name": "Acme"`)
 		s.keys("/").text("=value.total < 0").keys("enter").sees(`"total": -0.05`)
 		checkFrame(t, s)
 	}
-	s.open(batches.NewRecords(s.app.session, logs["undecodable"], logseek.Target{}))
+	s.open(recordsOf(s, logs["undecodable"]))
 	s.sees("value not decoded: schema 999: unknown id", "value: 15 bytes")
 }

@@ -50,9 +50,9 @@ func openFixture(t *testing.T, name string) func(context.Context) (*Source, erro
 	return openDir(filepath.Join(fixture.Unpack(t, recording), stage))
 }
 
-func openDir(dir string) func(context.Context) (*Source, error) {
+func openDir(dirs ...string) func(context.Context) (*Source, error) {
 	return func(context.Context) (*Source, error) {
-		c, err := logdir.Discover([]string{dir}, logdir.Options{})
+		c, err := logdir.Discover(dirs, logdir.Options{})
 		if err != nil {
 			return nil, err
 		}

@@ -7,6 +7,7 @@ import (
 
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
 	"kafsck/tui/internal/ui"
 )
 
@@ -54,7 +55,7 @@ func (a *app) View() (out string) {
 // bodyHeight is what is left for a screen.
 func (a *app) bodyHeight() int {
 	h := a.h - 2
-	if a.line != nil && len(a.line.completions) > 1 {
+	if a.line != nil && (len(a.line.completions) > 1 || a.line.question.Title != "") {
 		h--
 	}
 	return max(h, 0)
@@ -74,26 +75,48 @@ func (a *app) tooSmall() string {
 
 const badge = " READ-ONLY "
 
-// header returns the top line: breadcrumbs and the read-only badge.
+// header returns the top line: breadcrumbs, progress in the background, and the read-only badge.
 func (a *app) header() string {
 	badge := badge
 	if a.w < 60 {
 		badge = " RO "
 	}
-	room := a.w - ui.Width(badge) - 1
+	progress := ""
+	if j := a.firstJob(false); j != nil {
+		progress = ui.Cut(visible.Escape(j.Describe(a.now())), a.w/2-2) + " "
+	}
+	room := a.w - ui.Width(progress) - ui.Width(badge) - 1
 	crumbs := make([]string, 0, a.at+1)
 	for _, e := range a.stack[:a.at+1] {
 		crumbs = append(crumbs, visible.Escape(e.screen.Title()))
 	}
-	text := "kafsck"
-	for _, c := range crumbs {
-		text += " › " + c
+	text := fitCrumbs(crumbs, room)
+	// A screen about one partition always names it, also when a command opened it.
+	if s, ok := a.top().screen.(interface{ Name() string }); ok && !strings.Contains(text, visible.Escape(s.Name())) {
+		crumbs[a.at] = visible.Escape(s.Name()) + " " + crumbs[a.at]
+		text = fitCrumbs(crumbs, room)
 	}
-	// The last crumbs matter most.
+	return a.styles.Bar.Render(ui.Fit(text, room)) + " " + a.styles.Dim.Render(progress) + a.styles.Badge.Render(badge)
+}
+
+// fitCrumbs joins the breadcrumbs, leaving out the first ones if they need more than room cells.
+func fitCrumbs(crumbs []string, room int) string {
+	text := "kafsck › " + strings.Join(crumbs, " › ")
 	for i := 1; ui.Width(text) > room && i < len(crumbs); i++ {
 		text = "… › " + strings.Join(crumbs[i:], " › ")
 	}
-	return a.styles.Bar.Render(ui.Fit(text, room)) + " " + a.styles.Badge.Render(badge)
+	return text
+}
+
+// firstJob returns the first running task that the current screen waits for, or the first that it
+// does not wait for. It returns nil if there is none.
+func (a *app) firstJob(awaited bool) *job {
+	for _, j := range a.jobs {
+		if (j.owner == a.top() && !j.InBackground()) == awaited {
+			return j
+		}
+	}
+	return nil
 }
 
 // bottomLines are the status line, or the line being typed with its completions.
@@ -103,6 +126,9 @@ func (a *app) bottomLines() []string {
 	}
 	var out []string
 	l := a.line
+	if l.question.Title != "" {
+		out = append(out, a.styles.Strong.Render(ui.Fit(visible.Escape(l.question.Title), a.w)))
+	}
 	if len(l.completions) > 1 {
 		var b strings.Builder
 		for i, o := range l.completions {
@@ -130,6 +156,8 @@ func (a *app) bottomLines() []string {
 	note := ""
 	if l.problem != "" {
 		note = "  " + a.styles.Level(narrate.LevelWarning).Render("! "+visible.Escape(l.problem))
+	} else if l.kind == lineAsk && (len(l.text) == 0 || l.suggested) {
+		note = "  " + a.styles.Dim.Render(l.question.Hint)
 	} else if l.kind == lineFilter && len(l.text) == 0 {
 		note = "  " + a.styles.Dim.Render("words, !word, column>=number, =condition")
 	} else if l.kind == lineFilter {
@@ -148,7 +176,7 @@ func (a *app) bottomLines() []string {
 // status returns the bottom line: a message, an error, progress or key hints, and the position.
 func (a *app) status() string {
 	e := a.top()
-	left := ""
+	left, awaited := "", a.firstJob(true)
 	switch {
 	case a.overlay != nil && a.notice.text == "":
 		left = a.styles.Dim.Render("j k scroll, y copies, q quits; any other key closes this")
@@ -157,18 +185,9 @@ func (a *app) status() string {
 		if a.notice.level >= narrate.LevelWarning {
 			left = a.styles.Level(a.notice.level).Render(a.notice.level.Symbol() + " " + left)
 		}
-	case len(a.jobs) > 0:
-		j := a.jobs[0]
-		for _, o := range a.jobs { // what this screen waits for comes first
-			if o.owner == e {
-				j = o
-				break
-			}
-		}
-		left = visible.Escape(j.Describe(a.now())) + a.styles.Dim.Render("  ctrl+c stops")
-		if len(a.jobs) > 1 {
-			left += a.styles.Dim.Render(" (" + ui.Itoa(len(a.jobs)) + " running)")
-		}
+	case awaited != nil:
+		s, stoppable := e.screen.(ui.Stoppable)
+		left = visible.Escape(awaited.Describe(a.now())) + a.styles.Dim.Render(words.If(stoppable && s.Running(), "  esc stops", "  ctrl+c stops"))
 	case e.failed != "":
 		left = a.styles.Level(narrate.LevelUnread).Render(ui.CutPath("E ", visible.Escape(e.failed), max(a.w-12, minWidth-12)))
 	}
@@ -196,12 +215,13 @@ func (a *app) hints(e *entry, w int) string {
 	for _, b := range e.screen.Bindings() {
 		first = append(first, ui.KeyHint{Key: keyName(b.Keys[0]), Text: visible.Escape(cmp.Or(b.Hint, short(b.Help)))})
 	}
+	global := globalKeysOf(e.screen)
 	for _, in := range []ui.Intent{openHelp, openFilter, openCommand, goBack, quit, openFindings, showCommand} {
 		if in == goBack && a.at == 0 {
 			continue
 		}
-		for _, b := range globalKeys {
-			if b.Intent == in && whyUnavailable(e.screen, in) == "" {
+		for _, b := range global {
+			if b.Intent == in {
 				rest = append(rest, ui.KeyHint{Key: keyName(b.Keys[0]), Text: cmp.Or(b.Hint, string(in))})
 			}
 		}
@@ -210,10 +230,10 @@ func (a *app) hints(e *entry, w int) string {
 	help := cells(rest[0])
 	var shown []ui.KeyHint
 	for _, h := range first {
-		if n := cells(h); w-n >= help-2 {
-			shown = append(shown, h)
-			w -= n
+		if w-cells(h) < help-2 {
+			break // they are in the order of their importance
 		}
+		shown, w = append(shown, h), w-cells(h)
 	}
 	for i, h := range rest {
 		if n := cells(h); i == 0 || w >= n-2 {

@@ -49,6 +49,8 @@ type Options struct {
 	Redact    bool
 	Decode    decodeFlag
 	Schemas   input.FileList
+	// Picked, if set, limits the export to the records that were chosen in the browser.
+	Picked Picks
 
 	// misnamed: the name of the output ends in .csv, but no --format was given, so it holds JSON Lines.
 	misnamed bool

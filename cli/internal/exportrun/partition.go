@@ -42,6 +42,9 @@ func (x *Exporter) partition(ctx context.Context, p *incident.Partition) error {
 	if x.o.Lost {
 		return x.exportLost(ctx, p, out)
 	}
+	if x.o.Picked != nil {
+		return x.exportPicked(ctx, p, out)
+	}
 	c, why, err := x.chooseCopy(p)
 	if err != nil {
 		return err
@@ -191,7 +194,7 @@ func (x *Exporter) source(p *incident.Partition, c *incident.Copy, hanging func(
 func (x *Exporter) keeps(r *export.Record) bool {
 	o := x.o
 	switch {
-	case o.Lost && !o.Offsets.Contains(r.Offset):
+	case o.Lost && (!o.Offsets.Contains(r.Offset) || o.Picked != nil && !covers(o.Picked[r.Partition], r.Offset)):
 		return false
 	case !o.Times.Contains(r.Timestamp) || !o.Epochs.Contains(int64(r.LeaderEpoch)):
 		return false

@@ -49,7 +49,11 @@ func (s *lossScreen) Command() string {
 }
 
 func (s *lossScreen) Bindings() []ui.Binding {
-	return s.Links(nil, state.ToLeader, state.ToDiff, state.ToHistory)
+	links := s.Links(nil, state.ToDiff, state.ToLeader, state.ToHistory)
+	if s.of == nil && s.Result != nil && s.Session.NoLostRecords(s.Session.ScopeOf(s.Index)) == nil {
+		return append([]ui.Binding{state.SaveLostBinding}, links...)
+	}
+	return links
 }
 
 func (s *lossScreen) Start() ui.Task {
@@ -88,20 +92,25 @@ func (s *lossScreen) Deliver(v any, ctl ui.Control) ui.Task {
 
 func (s *lossScreen) Handle(in ui.Intent, ctl ui.Control) ui.Task {
 	if in == ui.Open && s.Row() >= 0 && s.Result != nil { // nil while it is read again
-		s.openLost(s.list[s.Row()].loss, ctl)
+		s.openLost(s.list[s.Row()], ctl)
 	}
 	return s.Split.Handle(in, ctl)
 }
 
-// openLost jumps to the first lost record on a copy that holds it.
-func (s *lossScreen) openLost(l *incident.Loss, ctl ui.Control) {
+// openLost lists the records of a loss, from a copy that has them.
+func (s *lossScreen) openLost(x listedLoss, ctl ui.Control) {
+	l := x.loss
 	if l.From == nil {
 		ctl.Warn("its offsets are not recorded: there is nothing to jump to")
 		return
 	}
 	for i := range l.Copies {
 		if c := state.CopyOf(s.Result, &l.Copies[i]); c != nil {
-			s.OpenOffset(c, *l.From, ctl)
+			if x.leads == "" && l.Counts() {
+				ctl.Open(state.LostRoute{Scope: s.Session.ScopeOf(s.Index), Offset: l.From})
+			} else {
+				s.OpenRecords(c, *l.From, ctl)
+			}
 			return
 		}
 	}
@@ -199,7 +208,7 @@ func lossDetails(w *state.Session, p *incident.Partition, l *incident.Loss) (d n
 	return d
 }
 
-func (s *lossScreen) Hints() []ui.KeyHint { return []ui.KeyHint{{Key: "enter", Text: "first record"}} }
+func (s *lossScreen) Hints() []ui.KeyHint { return []ui.KeyHint{{Key: "enter", Text: "records"}} }
 
 // brokerNames joins the names of brokers.
 func brokerNames(list []incident.BrokerRef) string {

@@ -216,7 +216,7 @@ func (s *txnsScreen) Handle(in ui.Intent, ctl ui.Control) ui.Task {
 			ctl.Warn("none of its records is in this copy")
 			return nil
 		}
-		s.OpenOffset(s.all.Copies[s.copy].Copy, at, ctl)
+		s.OpenRecords(s.all.Copies[s.copy].Copy, at, ctl)
 		return nil
 	case "next-aborted", "previous-aborted":
 		by := 1

@@ -28,6 +28,8 @@ type batchScreen struct {
 	in         space // of the bytes at the right
 	inHex      bool  // the keys go to the bytes
 	wantedByte int64 // byte of the file that was asked for, -1 none
+	// wantedRecord counts from 1; 0 means none.
+	wantedRecord int
 }
 
 // openRecord is a record whose fields are shown.
@@ -43,6 +45,11 @@ func NewBatch(w *state.Session, l *Log, t logseek.Target, f *finding.Finding) ui
 		s.wantedByte = t.N
 	}
 	return s
+}
+
+// NewBatchAtRecord opens a batch with the fields of its nth record shown.
+func NewBatchAtRecord(w *state.Session, l *Log, t logseek.Target, nth int) ui.Screen {
+	return &batchScreen{batchCursor: batchCursor{w: w, log: l, target: t}, wantedByte: -1, wantedRecord: nth + 1}
 }
 
 func (s *batchScreen) Title() string {
@@ -109,6 +116,9 @@ func (s *batchScreen) show(d *batchData) {
 	}
 	s.in = nowhere
 	s.showSpace(inFrame)
+	if s.wantedRecord > 0 {
+		d.selected, s.wantedRecord = s.wantedRecord-1, 0
+	}
 	switch {
 	case d.selected >= 0 && d.selected < d.inTree():
 		s.expand(d.selected, false)
@@ -246,8 +256,13 @@ func (s *batchScreen) openRecords(ctl ui.Control) ui.Task {
 		ctl.Notify("there are no records in these bytes")
 		return nil
 	}
-	record, _ := s.line(s.cursor)
-	ctl.Push(newRecordsOf(s.batchCursor, max(record, 0)))
+	route := RecordsRoute{s.log, s.target, -1}
+	if i, _ := s.line(s.cursor); i >= 0 {
+		if r, ok := s.data.record(i); ok {
+			route.Offset = r.Offset
+		}
+	}
+	ctl.Open(route)
 	return nil
 }
 

@@ -10,7 +10,7 @@ import (
 	"kafsck/tui/internal/ui"
 )
 
-// batchCursor is what the batch and the records screen share: one batch, and the ways to another.
+// batchCursor is one batch, and the ways to another.
 type batchCursor struct {
 	w       *state.Session
 	log     *Log
@@ -52,7 +52,9 @@ func (c *batchCursor) accept(v any, ctl ui.Control) bool {
 	d, ok := v.(*batchData)
 	if ok {
 		c.data, c.log, c.target = d, d.log, logseek.Position.At(d.frame.Pos)
-		d.schemas, _ = c.schemas()
+		if c.w != nil && c.w.Source != nil {
+			d.decoder = d.log.Decoder(c.w.Source.Schemas)
+		}
 		if d.note != "" {
 			ctl.Warn("%s", d.note)
 		}

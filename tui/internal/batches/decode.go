@@ -7,15 +7,15 @@ import (
 	"sort"
 
 	"kafsck/batch"
-	"kafsck/internal/formats/registry"
 	"kafsck/internal/logs/logseek"
 	"kafsck/segment"
+	"kafsck/tui/internal/record"
 	"kafsck/tui/internal/ui"
 )
 
 // batchData is one frame with its bytes.
 type batchData struct {
-	schemas *registry.Registry
+	decoder record.Decoder
 	log     *Log
 	frame   logseek.Frame
 	// raw is the whole frame; nil where it is no batch or too large: then its bytes are
@@ -69,7 +69,7 @@ func readData(ctx context.Context, l *Log, fr logseek.Frame) (*batchData, error)
 		return nil, err
 	}
 	defer f.Close()
-	d := &batchData{log: l, frame: fr, fileSize: f.Size, file: l.File().Path, selected: -1}
+	d := &batchData{log: l, decoder: l.Decoder(nil), frame: fr, fileSize: f.Size, file: l.File().Path, selected: -1}
 	if d.start, err = f.Bytes(fr.Pos, min(fr.Len, batch.HeaderSize)); err != nil || !fr.HasHeader() {
 		return d, err
 	}
@@ -96,7 +96,7 @@ func readData(ctx context.Context, l *Log, fr logseek.Frame) (*batchData, error)
 func (d *batchData) decode(ctx context.Context, raw *segment.Frame) {
 	d.compressed = d.frame.Batch.Attributes.Codec() != batch.None
 	if raw.Raw == nil {
-		d.problem, d.overLimit = errTooLarge.Error(), true
+		d.problem, d.overLimit = record.ErrTooLarge.Error(), true
 		return
 	}
 	v := batch.View{Header: raw.Batch.Header, Raw: raw.Raw}

@@ -1,3 +1,3 @@
-// Package batches has the screens for the content of a [Log]: its batches ([NewList]), the fields
-// and bytes of one ([NewBatch]), and its records ([NewRecords]).
+// Package batches has the screens for the bytes of a [Log]: its batches ([NewList]), and the fields
+// and bytes of one batch ([NewBatch]).
 package batches

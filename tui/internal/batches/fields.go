@@ -6,10 +6,10 @@ import (
 
 	"kafsck/batch"
 	"kafsck/internal/answer/narrate"
-	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/internal/formats/wire"
 	"kafsck/segment"
+	"kafsck/tui/internal/record"
 	"kafsck/tui/internal/ui"
 )
 
@@ -225,7 +225,7 @@ func messageFields(raw []byte, h *batch.LegacyHeader) []field {
 			add(name, at, int64(len(raw)), "longer than the message").level = narrate.LevelDamage
 			return out
 		}
-		add(name, at, at+n, preview(raw[at:at+n]))
+		add(name, at, at+n, record.Quoted(raw[at:at+n]))
 		at += n
 	}
 	return out
@@ -321,7 +321,7 @@ func recordFields(b []byte, at, end int64, in space, h *batch.Header, shift int6
 		if broken() {
 			return false
 		}
-		add(name, preview(v))
+		add(name, record.Quoted(v))
 		return true
 	}
 	if n := r.Varint(); !number("length", n) {
@@ -381,37 +381,6 @@ func recordFields(b []byte, at, end int64, in space, h *batch.Header, shift int6
 	}
 	return out
 }
-
-// preview returns the start of a key or value, unescaped: text in quotes, anything else in hex.
-func preview(b []byte) string {
-	if b == nil {
-		return "null"
-	}
-	const most = 120
-	shown := b[:min(len(b), most)]
-	if !visible.IsText(visible.WholeRunes(b[:min(len(b), 1024)])) {
-		text := "0x" + fmt.Sprintf("%x", shown[:min(len(shown), 32)])
-		if len(b) > 32 {
-			text += "… (" + words.Count(len(b), "byte", "bytes") + ")"
-		}
-		return text
-	}
-	text := string(shown)
-	if len(b) > 0 && (b[0] == '{' || b[0] == '[') {
-		return text + cutMark(len(b) > most, len(b))
-	}
-	return inQuotes(text) + cutMark(len(b) > most, len(b))
-}
-
-func cutMark(cut bool, n int) string {
-	if !cut {
-		return ""
-	}
-	return "… (" + words.Count(n, "byte", "bytes") + ")"
-}
-
-// inQuotes quotes text without escaping it.
-func inQuotes(s string) string { return `"` + s + `"` }
 
 // recordLength is the number of bytes of the record that b begins with, its length field
 // included.

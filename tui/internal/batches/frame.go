@@ -58,27 +58,32 @@ func damageText(f *logseek.Frame) string {
 	return f.Damage.Error()
 }
 
+// DescribeFrame grades and words bytes that are not a batch.
+func DescribeFrame(f *logseek.Frame) (narrate.Level, string) {
+	return frameLevel(f, true), frameText(f)
+}
+
 // frameText describes what the columns do not show, most important first.
 func frameText(f *logseek.Frame) string {
 	switch f.Kind {
 	case segment.Zeros:
-		return "zeros: no batch (preallocated, not written before a crash, or a hole)"
+		return "zeros, where the file was preallocated or a crash left it unwritten"
 	case segment.Torn:
 		if f.Claimed > f.Len {
-			return "torn: a batch of " + ui.Itoa(f.Claimed) + " bytes of which " + ui.Itoa(f.Len) + " are in the file"
+			return "torn batch: the file has " + ui.Itoa(f.Len) + " of its " + ui.Itoa(f.Claimed) + " bytes"
 		}
-		return "torn: too few bytes for a batch; Kafka ignores them"
+		return "torn batch: its header is incomplete, and Kafka ignores it"
 	case segment.Junk:
-		return "junk: no recognisable batch" + words.Prefixed(": ", damageText(f))
+		return "junk that is not a batch" + words.Prefixed(": ", damageText(f))
 	case segment.Embedded:
-		return "embedded: a whole batch that is not part of this log"
+		return "embedded batch: it lies inside other bytes and is not part of this log"
 	}
 	parts := []string{damageText(f)}
 	switch first, _ := f.Offsets(); f.Order {
 	case logseek.Overlaps:
 		parts = append(parts, "starts below offset "+ui.Itoa(f.Expected)+", the end of the previous batch")
 	case logseek.EpochDrops:
-		parts = append(parts, "epoch below "+ui.Itoa(f.Expected)+" before it")
+		parts = append(parts, "its epoch is lower than the previous batch's epoch "+ui.Itoa(f.Expected))
 	case logseek.AfterGap:
 		parts = append(parts, "offsets "+words.Span(f.Expected, first)+" are missing before it")
 	}

@@ -6,6 +6,7 @@ import (
 
 	"kafsck/batch"
 	"kafsck/internal/base/words"
+	"kafsck/tui/internal/record"
 )
 
 // legacyWrapper is what the messages inside a wrapper of magic 0 or 1 take from it (see
@@ -21,7 +22,7 @@ func (d *batchData) decodeLegacy(ctx context.Context) {
 	h := d.frame.Legacy
 	d.legacy, d.compressed = &legacyWrapper{wrapper: h}, h.Codec() != batch.None
 	if d.raw == nil {
-		d.problem, d.overLimit = errTooLarge.Error(), true
+		d.problem, d.overLimit = record.ErrTooLarge.Error(), true
 		return
 	}
 	fail := func(err error) {
@@ -95,13 +96,4 @@ func (d *batchData) inTree() int {
 // recordsText counts the records.
 func (d *batchData) recordsText() string {
 	return words.Count(len(d.records), "record", "records")
-}
-
-// timestampType is what the timestamp of a record is.
-func (d *batchData) timestampType(i int) batch.TimestampType {
-	if d.legacy == nil {
-		return d.frame.Batch.Attributes.TimestampType()
-	}
-	r, _ := d.legacyRecord(i)
-	return r.TimestampType
 }

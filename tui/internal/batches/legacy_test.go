@@ -98,7 +98,7 @@ func oldLines(t *testing.T, l *Log, size int64) (out []string, inside int) {
 					t.Errorf("%s, offset %d: the fields end at %d, the record at %d", d.file, r.Offset, at, to)
 				}
 			}
-			line := fmt.Sprintf("offset: %d %v: %d keySize: %d valueSize: %d isValid: %v crc: %d", r.Offset, d.timestampType(i), r.Timestamp,
+			line := fmt.Sprintf("offset: %d %v: %d keySize: %d valueSize: %d isValid: %v crc: %d", r.Offset, old.TimestampType, r.Timestamp,
 				sizeOrNull(r.Key), sizeOrNull(r.Value), batch.CheckLegacyCRC(old.Raw) == nil, old.CRC)
 			if r.Key != nil {
 				line += " key: " + string(r.Key)

@@ -119,7 +119,7 @@ func (s *batchesScreen) Handle(in ui.Intent, ctl ui.Control) ui.Task {
 		case f == nil:
 			return nil
 		case in == "records" && f.InLog():
-			ctl.Push(NewRecords(s.w, s.log, logseek.Position.At(f.Pos)))
+			ctl.Open(RecordsRoute{s.log, logseek.Position.At(f.Pos), -1})
 		default:
 			ctl.Push(NewBatch(s.w, s.log, logseek.Position.At(f.Pos), nil))
 		}

@@ -3,13 +3,17 @@ package batches
 import (
 	"context"
 	"fmt"
+	"path"
 	"slices"
+	"strings"
 
-	"kafsck/batch"
 	"kafsck/incident"
+	"kafsck/internal/base/words"
+	"kafsck/internal/formats/registry"
 	"kafsck/internal/logs/logseek"
 	"kafsck/logdir"
-	"kafsck/segment"
+	"kafsck/replica"
+	"kafsck/tui/internal/record"
 	"kafsck/tui/internal/ui"
 )
 
@@ -23,8 +27,9 @@ type Log struct {
 	// metadata: the records are those of __cluster_metadata.
 	metadata bool
 	// Gaps: offsets may be missing, as in a compacted log.
-	Gaps bool
-	copy *incident.Copy // nil: not analysed
+	Gaps  bool
+	copy  *incident.Copy // nil: not analysed
+	state replica.State  // "": see State
 }
 
 // AtSegment is the same log at another segment.
@@ -39,7 +44,7 @@ func LogOf(p *incident.Partition, c *incident.Copy) *Log {
 	if c.Log == nil || c.Log.Partition == nil {
 		return nil
 	}
-	l := &Log{part: c.Log.Partition, Log: logseek.Log{Segments: c.Log.Segments}, copy: c, Gaps: p == nil || p.Ruling.Policy != "delete"}
+	l := &Log{part: c.Log.Partition, Log: logseek.Log{Segments: c.Log.Segments}, copy: c, state: c.State, Gaps: p == nil || p.Ruling.Policy != "delete"}
 	l.metadata = l.part == l.part.LogDir.Metadata
 	if len(l.Segments) == 0 {
 		return nil
@@ -68,8 +73,51 @@ func LogContaining(part *logdir.Partition, file *logdir.File) *Log {
 	return l
 }
 
-// errTooLarge is reported for a batch that is too large to hold in memory.
-var errTooLarge = fmt.Errorf("%w: batches above %s are not decoded here", batch.ErrTooLarge, ui.HumanBytes(segment.MaxRaw))
+// LogOfSource is the log that some segment files form, before they are analysed.
+func LogOfSource(src replica.Source) *Log {
+	return &Log{part: src.Partition, Log: logseek.Log{Segments: src.Segments}, Gaps: true, state: src.State}
+}
+
+// Dir returns the directory of the log.
+func (l *Log) Dir() *logdir.Partition { return l.part }
+
+// State says whether the log is a replica, or how its files were set aside.
+func (l *Log) State() replica.State {
+	if l.state != "" {
+		return l.state
+	}
+	if suffix := l.File().Suffix; suffix != logdir.NoSuffix {
+		return replica.State(strings.TrimPrefix(path.Ext(l.File().Name), "."))
+	}
+	return replica.State(l.part.State.String())
+}
+
+// OffsetsText returns ", offsets 0–199" for a log that was analysed, and "" for others.
+func (l *Log) OffsetsText() string {
+	if l.copy == nil || l.copy.Err != nil || l.copy.Log.Empty() {
+		return ""
+	}
+	return ", " + words.Offsets(l.copy.Log.LogStartOffset, l.copy.Log.LogEndOffset)
+}
+
+// Decoder returns the decoder for the log's records. schemas may be nil.
+func (l *Log) Decoder(schemas *registry.Registry) record.Decoder {
+	if l.metadata {
+		return record.MetadataDecoder()
+	}
+	return record.NewDecoder(l.part.Topic, schemas)
+}
+
+// RecordsRoute leads to the list of a log's records.
+type RecordsRoute struct {
+	Log    *Log
+	Target logseek.Target
+	// Offset selects a record in the target's batch; -1 selects the first.
+	Offset int64
+}
+
+// IsRoute implements ui.Route.
+func (RecordsRoute) IsRoute() {}
 
 // reader returns the log for use in a task, which shows its progress under label.
 func (l *Log) reader(ctx context.Context, label string) logseek.Log {

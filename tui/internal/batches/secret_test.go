@@ -14,6 +14,8 @@ import (
 	"kafsck/internal/testing/fixture"
 	"kafsck/kraft"
 	"kafsck/segment"
+	"kafsck/tui/internal/record"
+	"kafsck/tui/internal/ui"
 )
 
 // TestSecretsAreNotShown: of the users that a recorded cluster has, no salt and no key stands in a
@@ -31,7 +33,7 @@ func TestSecretsAreNotShown(t *testing.T) {
 			if f.Kind != segment.Batch || f.Damage != nil || f.Batch.Attributes.Control() {
 				continue
 			}
-			d := &batchData{frame: logseek.FrameOf(&f), raw: f.Raw, start: f.Raw[:batch.HeaderSize], selected: -1, log: &Log{metadata: true}}
+			d := &batchData{frame: logseek.FrameOf(&f), raw: f.Raw, start: f.Raw[:batch.HeaderSize], selected: -1, decoder: record.MetadataDecoder()}
 			d.decode(t.Context(), &f)
 			for i := range d.records {
 				r, _ := d.record(i)
@@ -45,15 +47,15 @@ func TestSecretsAreNotShown(t *testing.T) {
 				if err := json.Unmarshal(m.AppendKafkaJSON(nil), &plain); err != nil {
 					t.Fatal(err)
 				}
-				rows := recordRows(d, "")
-				line, err := json.Marshal(rows.JSON(i))
+				whole := &record.Record{Record: r, Frame: &f}
+				line, err := json.Marshal(d.decoder.JSON(whole, ""))
 				if err != nil {
 					t.Fatal(err)
 				}
 				if !strings.Contains(string(line), `"valueSha256"`) || strings.Contains(string(line), `"value":`) {
 					t.Errorf("%s", line)
 				}
-				shown := string(line) + fmt.Sprint(d.recordDetail(i, 120)) + fmt.Sprint(d.fieldsOf(i)) + fmt.Sprint(rows.Cells(i))
+				shown := string(line) + fmt.Sprint(d.decoder.Detail(whole, 120, &ui.Theme{})) + fmt.Sprint(d.fieldsOf(i)) + d.decoder.Line(whole)
 				if !strings.Contains(shown, "not shown: it holds a secret") || !strings.Contains(shown, "USER_SCRAM_CREDENTIAL_RECORD") {
 					t.Errorf("%s", shown)
 				}

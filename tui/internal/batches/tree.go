@@ -1,10 +1,10 @@
 package batches
 
 import (
-	"cmp"
 	"slices"
 
 	"kafsck/internal/answer/narrate"
+	"kafsck/tui/internal/record"
 	"kafsck/tui/internal/ui"
 )
 
@@ -85,7 +85,12 @@ func (s *batchScreen) recordLine(i int) field {
 		return f
 	}
 	f.name = "record " + ui.Itoa(r.Offset)
-	f.value = cmp.Or(d.decodedLine(&r), preview(r.Key)+" → "+d.previewValue(&r))
+	shown := &record.Record{Record: r, Frame: &d.frame.Frame}
+	if d.legacy != nil {
+		old, _ := d.legacyRecord(i)
+		shown.Legacy = &old
+	}
+	f.value = d.decoder.Line(shown)
 	return f
 }
 

@@ -7,12 +7,13 @@ import (
 	"iter"
 	"math"
 	"slices"
-	"strings"
 
 	"kafsck/batch"
 	"kafsck/diff"
 	"kafsck/internal/answer/narrate"
 	"kafsck/replica"
+	"kafsck/segment"
+	"kafsck/tui/internal/record"
 )
 
 // diffItem is a batch or a record of one side; the zero value is nothing.
@@ -23,8 +24,11 @@ type diffItem struct {
 	sum        uint32 // of a batch its CRC, of a record that of its content
 	records    int32
 	damaged    bool
+	isRecord   bool
 	timeMs     int64
-	text       string // of a record: key and value, shortened; raw
+	text       string // raw: a record's key and value, shortened
+	// record is nil for a batch, and for a record that is too large to keep.
+	record *record.Record
 }
 
 // diffRow is what both sides have at an offset, or a range that is left out.
@@ -59,8 +63,9 @@ type diffSource struct {
 	hunks   []diffHunk // by offset
 	from    int64      // the later log start
 	to      int64      // the later log end
-	records bool       // rows are records, else batches
-	context int        // equal rows shown around a difference, -1 all
+	decoder record.Decoder
+	records bool // rows are records, else batches
+	context int  // equal rows shown around a difference, -1 all
 }
 
 // diffHunk is a difference of this pair.
@@ -108,7 +113,7 @@ func (d *diffSource) items(side int, from int64) iter.Seq2[comparedItem, error] 
 				if log.RecordsHashed() && !b.Control() {
 					r.Key, r.Value = showHash(r.Key), showHash(r.Value)
 				}
-				if !yield(recordItem(&b, &r), nil) {
+				if !yield(d.recordItem(&b, &r), nil) {
 					return
 				}
 			}
@@ -129,18 +134,13 @@ func showHash(hash []byte) []byte {
 // comparedItem is an item with what comparing it takes.
 type comparedItem struct {
 	diffItem
-	block  replica.Block
-	record bool
+	block replica.Block
 }
 
-func recordItem(b *replica.Block, r *batch.Record) comparedItem {
-	const most = 60
-	part := func(v []byte) string {
-		if v == nil {
-			return "null"
-		}
-		return string(v[:min(len(v), most)])
-	}
+// keptBytes is the size up to which a row holds its records for the preview.
+const keptBytes = 4 << 10
+
+func (d *diffSource) recordItem(b *replica.Block, r *batch.Record) comparedItem {
 	h := crc32.NewIEEE()
 	put := func(v []byte) {
 		n := int64(len(v))
@@ -156,23 +156,25 @@ func recordItem(b *replica.Block, r *batch.Record) comparedItem {
 		put([]byte(x.Key))
 		put(x.Value)
 	}
-	text := part(r.Value)
-	if r.Key != nil {
-		text = part(r.Key) + "=" + text
+	header := batch.Header{Attributes: b.Attributes, PartitionLeaderEpoch: b.Epoch, ProducerID: b.ProducerID, ProducerEpoch: b.ProducerEpoch}
+	shown := &record.Record{Record: *r, Frame: &segment.Frame{Kind: segment.Batch, Batch: batch.View{Header: header}}}
+	item := diffItem{ok: true, base: r.Offset, last: r.Offset, epoch: b.Epoch, sum: h.Sum32(), records: 1, timeMs: r.Timestamp, isRecord: true}
+	if item.text = d.decoder.Line(shown); max(r.Len, int64(len(r.Key)+len(r.Value))) <= keptBytes {
+		item.record = shown.Clone()
 	}
-	return comparedItem{diffItem: diffItem{ok: true, base: r.Offset, last: r.Offset, epoch: b.Epoch, sum: h.Sum32(), records: 1, timeMs: r.Timestamp, text: strings.Clone(text)}, record: true}
+	return comparedItem{diffItem: item}
 }
 
 func compareItems(a, b *comparedItem) rowMatch {
 	switch {
-	case a.record && b.record:
+	case a.isRecord && b.isRecord:
 		if a.sum == b.sum && a.timeMs == b.timeMs {
 			if a.epoch != b.epoch {
 				return epochDiffers
 			}
 			return identical
 		}
-	case a.record || b.record:
+	case a.isRecord || b.isRecord:
 	case a.block.Same(&b.block):
 		return identical
 	case a.block.SameRecords(&b.block):

@@ -114,5 +114,6 @@ func TestDiffWindows(t *testing.T) {
 }
 
 func rowText(r diffRow) string {
+	r.side[0].record, r.side[1].record = nil, nil
 	return fmt.Sprintf("%d %v %v %d", r.at, r.side[0], r.side[1], r.same)
 }

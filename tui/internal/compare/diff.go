@@ -22,6 +22,10 @@ type diffScreen struct {
 	state.Subject
 	pair    [2]int    // indexes of p.Copies, -1 not chosen yet
 	brokers [2]string // as asked for by name
+	// log and offset name a record to compare with the leader's; see state.ScreenRoute.
+	log     string
+	offset  *int64
+	batches bool // rows are batches, not records
 	src     *diffSource
 	window  []diffRow
 	cursor  int // in window
@@ -43,7 +47,7 @@ const (
 
 // NewDiff compares the brokers that the route names, else the pair with the worst difference.
 func NewDiff(w *state.Session, r state.ScreenRoute) ui.Screen {
-	return &diffScreen{Subject: state.Subject{Session: w, Index: r.Partition}, pair: [2]int{-1, -1}, brokers: r.Brokers, height: 10}
+	return &diffScreen{Subject: state.Subject{Session: w, Index: r.Partition}, pair: [2]int{-1, -1}, brokers: r.Brokers, log: r.Log, offset: r.Offset, height: 10}
 }
 
 func (s *diffScreen) Title() string {
@@ -57,8 +61,9 @@ func (s *diffScreen) Command() string { return s.CommandFor("diff") }
 
 func (s *diffScreen) Bindings() []ui.Binding {
 	return []ui.Binding{
-		{Keys: []string{"r"}, Intent: "records", Help: "records, or batches again"},
-		{Keys: []string{"p"}, Intent: "next-pair", Help: "pair: the next two replicas", Hint: "next pair"},
+		{Keys: []string{"r"}, Intent: "records", Help: "switch between records and batches", Hint: words.If(s.batches, "records", "batches")},
+		{Keys: []string{"b"}, Intent: "batch", Help: "the batch of this row, with its fields and bytes", Hint: "bytes"},
+		{Keys: []string{"p"}, Intent: "next-pair", Help: "compare the next two replicas", Hint: "next pair"},
 		{Keys: []string{"+", "="}, Intent: "more-context", Help: "more equal rows around a difference", Hint: "more context"},
 		{Keys: []string{"-"}, Intent: "less-context", Help: "fewer equal rows around a difference", Hint: "less"},
 	}
@@ -90,6 +95,9 @@ func (s *diffScreen) Deliver(v any, ctl ui.Control) ui.Task {
 		if len(s.src.hunks) > 0 {
 			h := s.worstHunk()
 			to = s.src.hunks[h].from
+		}
+		if s.offset != nil {
+			to, s.offset = *s.offset, nil
 		}
 		return s.load(to)
 	case diffPart:
@@ -145,10 +153,13 @@ func (s *diffScreen) Handle(in ui.Intent, ctl ui.Control) ui.Task {
 	case "more-context", "less-context":
 		return s.changeContext(in == "more-context", ctl)
 	case "records":
-		s.src.records = !s.src.records
+		s.batches = !s.batches
+		s.src.records = !s.batches
 		return s.load(s.cursorOffset())
 	case ui.Open:
-		s.openRow(ctl)
+		s.openRow(s.OpenRecords, ctl)
+	case "batch":
+		s.openRow(s.OpenBatch, ctl)
 	}
 	return s.extend()
 }
@@ -232,13 +243,13 @@ func (s *diffScreen) nextPair(ctl ui.Control) ui.Task {
 	at := slices.IndexFunc(pairs, func(x [2]int) bool {
 		return x == s.pair || x == [2]int{s.pair[1], s.pair[0]}
 	})
-	s.pair, s.brokers = pairs[(at+1)%len(pairs)], [2]string{}
+	s.pair, s.brokers, s.log = pairs[(at+1)%len(pairs)], [2]string{}, ""
 	ctl.Restart()
 	return s.compare()
 }
 
 // openRow opens the row's batch or record on the chosen side, else on the other.
-func (s *diffScreen) openRow(ctl ui.Control) {
+func (s *diffScreen) openRow(open func(*incident.Copy, int64, ui.Control), ctl ui.Control) {
 	if s.cursor >= len(s.window) {
 		return
 	}
@@ -251,7 +262,7 @@ func (s *diffScreen) openRow(ctl ui.Control) {
 	if !r.side[side].ok {
 		side = 1 - side
 	}
-	s.OpenOffset(s.Result.Copies[s.pair[side]], r.side[side].base, ctl)
+	open(s.Result.Copies[s.pair[side]], r.side[side].base, ctl)
 }
 
 func (s *diffScreen) Commands() []ui.Command {
@@ -271,15 +282,10 @@ func (s *diffScreen) Position() string {
 	if s.src == nil || len(s.window) == 0 {
 		return ""
 	}
-	n := len(s.src.hunks)
-	text := fmt.Sprintf("at %d of %d–%d", s.cursorOffset(), s.src.from, s.src.to-1)
-	if n > 0 {
-		if h := s.window[s.cursor].hunk; h >= 0 {
-			return fmt.Sprintf("difference %d/%d  %s", h+1, n, text)
-		}
-		return fmt.Sprintf("%s  %s", words.Count(n, "difference", "differences"), text)
+	if n, h := len(s.src.hunks), s.window[s.cursor].hunk; h >= 0 {
+		return fmt.Sprintf("difference %d/%d", h+1, n)
 	}
-	return text
+	return fmt.Sprintf("offset %d", s.cursorOffset())
 }
 
 // CopyText gives the selected row; its JSON is what both sides have.
@@ -300,9 +306,9 @@ func (s *diffScreen) CopyText(kind ui.CopyKind) (string, error) {
 		}
 		return ui.JSONLine(out), nil
 	case ui.CopyCell:
-		return visible.Escape(itemText(&r.side[s.side], s.src.records)), nil
+		return visible.Escape(itemText(&r.side[s.side])), nil
 	}
-	return visible.Escape(itemText(&r.side[0], s.src.records) + "\t" + itemText(&r.side[1], s.src.records)), nil
+	return visible.Escape(itemText(&r.side[0]) + "\t" + itemText(&r.side[1])), nil
 }
 
 // Save writes the differences of the pair.
@@ -321,5 +327,5 @@ func (s *diffScreen) Save(format string) (func(io.Writer) error, error) {
 }
 
 func (s *diffScreen) Hints() []ui.KeyHint {
-	return []ui.KeyHint{{Key: "n", Text: "next"}, {Key: "enter", Text: "batch"}, {Key: "tab", Text: "other side"}}
+	return []ui.KeyHint{{Key: "enter", Text: "record"}, {Key: "tab", Text: "other side"}, {Key: "n", Text: "next"}}
 }

@@ -10,6 +10,8 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
 	"kafsck/replica"
+	"kafsck/tui/internal/record"
+	"kafsck/tui/internal/state"
 	"kafsck/tui/internal/ui"
 )
 
@@ -25,13 +27,13 @@ func (s *diffScreen) choosePair() string {
 			}
 			if k < 0 {
 				s.pair = [2]int{-1, -1}
-				return "Broker " + name + " has no copy of it that could be read."
+				return "Broker " + name + " has no readable copy of this partition."
 			}
 			s.pair[i] = k
 		}
 		return ""
 	}
-	if s.pair[0] >= 0 {
+	if s.pair[0] >= 0 || s.pairWithLeader() {
 		return ""
 	}
 	best := narrate.LevelNone
@@ -71,6 +73,27 @@ func (s *diffScreen) choosePair() string {
 	return ""
 }
 
+// pairWithLeader pairs the log of a record with the leader's. For a record of the leader itself
+// it takes a replica that differs at the record's offset, and else any other.
+func (s *diffScreen) pairWithLeader() bool {
+	own, other := state.CopyNamed(s.Result, s.log), s.Result.LossBaseline()
+	if own == nil {
+		return false
+	}
+	if other == nil || other == own || !other.Readable() {
+		other = nil
+		for _, c := range s.Result.ReadableLive() {
+			if c != own && (other == nil || s.offset != nil && c.EpochAt(*s.offset) != own.EpochAt(*s.offset)) {
+				other = c
+			}
+		}
+	}
+	if other != nil {
+		s.pair = [2]int{slices.Index(s.Result.Copies, own), slices.Index(s.Result.Copies, other)}
+	}
+	return other != nil
+}
+
 func hunkLevel(k diff.Kind) narrate.Level {
 	switch k {
 	case diff.Behind, diff.Compaction:
@@ -96,7 +119,7 @@ func (s *diffScreen) compare() ui.Task {
 		return nil
 	}
 	a, b := s.Result.Copies[s.pair[0]], s.Result.Copies[s.pair[1]]
-	src := &diffSource{logs: [2]*replica.Log{a.Log, b.Log}, context: 3,
+	src := &diffSource{logs: [2]*replica.Log{a.Log, b.Log}, context: 3, records: !s.batches, decoder: record.NewDecoder(s.Result.Topic, s.Session.Source.Schemas),
 		from: min(a.Log.LogStartOffset, b.Log.LogStartOffset), to: max(a.Log.LogEndOffset, b.Log.LogEndOffset)}
 	judged := false
 	for i := range s.Result.Divergences {
@@ -132,12 +155,12 @@ func (s *diffScreen) compare() ui.Task {
 }
 
 func hunkOf(d *diff.Divergence, a, b *incident.Copy) diffHunk {
-	text := fmt.Sprintf("%s: broker %s has %s, broker %s has %s", d.Kind, a.Broker.Name, narrate.SideText(&d.Sides[0]), b.Broker.Name, narrate.SideText(&d.Sides[1]))
+	text := fmt.Sprintf("Broker %s has %s. Broker %s has %s", a.Broker.Name, narrate.SideText(&d.Sides[0]), b.Broker.Name, narrate.SideText(&d.Sides[1]))
 	if d.EqualFrom != nil {
-		text += fmt.Sprintf("; equal again from %d on", *d.EqualFrom)
+		text += fmt.Sprintf(". The logs are equal again from offset %d", *d.EqualFrom)
 	}
 	if d.CopiedLater {
-		text += "; only in the copy that was taken later"
+		text += ". The difference is only that one copy was taken later"
 	}
 	return diffHunk{d.From, d.To, d.Kind, hunkLevel(d.Kind), text}
 }

@@ -2,11 +2,13 @@ package compare
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
+	"kafsck/tui/internal/state"
 	"kafsck/tui/internal/ui"
 )
 
@@ -22,9 +24,9 @@ func (s *diffScreen) View(w, h int, st *ui.Theme) string {
 		return st.Dim.Render("Comparing …")
 	}
 	lines := s.head(w, h, st)
-	below := s.below(w, st)
-	if h < 14 {
-		below = nil
+	var below []string
+	if h >= 14 {
+		below = s.below(w, (h-len(lines))*3/5, st)
 	}
 	s.height = max(h-len(lines)-len(below), 1)
 	s.to(s.cursor)
@@ -43,26 +45,20 @@ func (s *diffScreen) head(w, h int, st *ui.Theme) []string {
 	l, text := narrate.LevelOK, "The two logs are identical."
 	switch n := len(s.src.hunks); {
 	case n == 0 && !s.src.logs[0].SameBlocks(s.src.logs[1]):
-		text = "No difference in content: the logs were compacted or batched differently."
+		text = "The two logs differ only in how they were compacted or batched."
 	case n > 0 && s.cursor < len(s.window) && s.window[s.cursor].hunk >= 0:
 		k := s.window[s.cursor].hunk
-		l, text = s.src.hunks[k].level, fmt.Sprintf("Difference %d of %d: %s.", k+1, n, s.src.hunks[k].text)
+		l, text = s.src.hunks[k].level, fmt.Sprintf("%s (%s).", s.src.hunks[k].text, s.src.hunks[k].kind)
 	case n > 0:
 		worst := &s.src.hunks[s.worstHunk()]
-		l, text = worst.level, fmt.Sprintf("%s; the worst: %s.", words.Count(n, "difference", "differences"), worst.text)
+		l, text = worst.level, fmt.Sprintf("The logs have %s. %s (%s).", words.Count(n, "difference", "differences"), worst.text, worst.kind)
 	}
-	lines := st.Headline(l, text, w, h/4)
+	lines := append(st.Headline(l, text, w, h/4), s.Caveats(w, st)...)
 	half := max((w-5)/2, 4)
 	var names [2]string
 	for i := range names {
 		c := s.Result.Copies[s.pair[i]]
-		name := "broker " + c.Broker.Name
-		if s.Result.Ruling.Leader != nil && c.Broker == *s.Result.Ruling.Leader {
-			name += " (leads)"
-		}
-		if string(c.State) != "live" {
-			name += " " + string(c.State)
-		}
+		name := state.CopyLabel(s.Result, c)
 		look := st.Header
 		if i == s.side {
 			look = look.Underline(true)
@@ -117,7 +113,7 @@ func (s *diffScreen) row(i, half, w int, st *ui.Theme) string {
 		if selected && k == s.side {
 			look = st.Cell
 		}
-		b.WriteString(look.Render(ui.Fit(visible.Escape(itemText(x, s.src.records)), half)))
+		b.WriteString(look.Render(ui.Fit(visible.Escape(itemText(x)), half)))
 		if k == 0 {
 			b.WriteString(ui.LevelStyle(st, max(l, narrate.LevelNone), selected).Render(mid))
 		} else if selected { // the bar reaches the window's edge
@@ -127,56 +123,54 @@ func (s *diffScreen) row(i, half, w int, st *ui.Theme) string {
 	return b.String()
 }
 
-// itemText is a batch or record in a column: what fits comes first.
-func itemText(x *diffItem, records bool) string {
-	if !x.ok {
+// itemText returns a batch or a record on one line, the most telling part first.
+func itemText(x *diffItem) string {
+	switch {
+	case !x.ok:
 		return ""
+	case x.isRecord:
+		return ui.Itoa(x.base) + " " + x.text
 	}
-	text := words.Span(x.base, x.last+1)
-	if x.epoch >= 0 {
-		text += " e" + ui.Itoa(x.epoch)
-	}
-	if x.damaged {
-		text += " D"
-	}
-	if records && x.base == x.last && x.text != "" {
-		return text + " " + x.text
-	}
-	if x.records >= 0 {
-		text += " " + words.Comma(x.records) + "r"
-	}
-	text += fmt.Sprintf(" crc %08x", x.sum)
-	if x.text != "" {
-		text += " " + x.text
-	}
-	return text
+	parts := []string{words.If(x.damaged, "damaged", ""), words.If(x.epoch >= 0, "epoch "+ui.Itoa(x.epoch), ""),
+		words.If(x.records >= 0, words.Count(x.records, "record", "records"), ""), x.text}
+	return words.Span(x.base, x.last+1) + " " + strings.Join(slices.DeleteFunc(parts, func(s string) bool { return s == "" }), ", ")
 }
 
-// below describes the selected row.
-func (s *diffScreen) below(w int, st *ui.Theme) []string {
+var matchWords = map[rowMatch]string{
+	identical: "the same on both sides", epochDiffers: "the same, but in different leader epochs", different: "different",
+	leftOnly: "only on the left", rightOnly: "only on the right",
+}
+
+// below shows both sides of the selected row in full, in h lines.
+func (s *diffScreen) below(w, h int, st *ui.Theme) []string {
 	if s.cursor >= len(s.window) || s.window[s.cursor].fold() {
-		return nil
+		return make([]string, h)
 	}
-	r := &s.window[s.cursor]
-	var d narrate.Lines
-	for i := range r.side {
-		x := &r.side[i]
-		label := "broker " + s.Result.Copies[s.pair[i]].Broker.Name
-		if !x.ok {
-			d.Add(label, "nothing begins at offset "+ui.Itoa(r.at))
-			continue
+	r, half := &s.window[s.cursor], max((w-5)/2, 4)
+	var sides [2][]string
+	for i := range sides {
+		if sides[i] = s.detail(&r.side[i], half, st); len(sides[i]) > h-1 {
+			sides[i] = append(sides[i][:h-2], st.Dim.Render("… enter shows all"))
 		}
-		text := fmt.Sprintf("%s, epoch %d, %s, checksum %08x", words.Offsets(x.base, x.last+1), x.epoch, words.Count(max(x.records, 0), "record", "records"), x.sum)
-		if x.timeMs >= 0 {
-			text += ", " + ui.Clock(x.timeMs)
-		}
-		if x.damaged {
-			text += "; damaged"
-		}
-		d.Add(label, text)
+		sides[i] = ui.Box(sides[i], half, h-1)
 	}
-	lines := append([]string{st.Rule(w)}, ui.DrawLines(d, w, st)...)
-	lines = lines[:min(len(lines), 5)]
-	legend := "= same  ≈ same records, other epoch  ≠ other  < > on one side only"
-	return append(lines, st.Dim.Render(ui.Cut(legend, w)))
+	title := fmt.Sprintf("── offset %d: %s ", r.at, matchWords[r.same])
+	lines := []string{st.Dim.Render(ui.Cut(title+strings.Repeat("─", max(w-ui.Width(title), 0)), w))}
+	for i := range h - 1 {
+		lines = append(lines, "  "+sides[0][i]+st.Dim.Render(" │ ")+sides[1][i])
+	}
+	return lines
+}
+
+// detail lays out one side of a row.
+func (s *diffScreen) detail(x *diffItem, w int, st *ui.Theme) []string {
+	switch {
+	case !x.ok:
+		return []string{st.Dim.Render("nothing starts at this offset")}
+	case x.record != nil:
+		return s.src.decoder.Detail(x.record, w, st)
+	case x.isRecord:
+		return append(ui.Wrap(visible.Escape(x.text), w), st.Dim.Render("… enter shows all"))
+	}
+	return ui.Wrap(fmt.Sprintf("batch of offsets %s, CRC %08x%s", itemText(x), x.sum, words.Prefixed(", written ", ui.Clock(x.timeMs))), w)
 }

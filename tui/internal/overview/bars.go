@@ -7,6 +7,7 @@ import (
 
 	"kafsck/epoch"
 	"kafsck/internal/answer/narrate"
+	"kafsck/tui/internal/state"
 	"kafsck/tui/internal/ui"
 )
 
@@ -71,6 +72,8 @@ func (s scale) around(offset, size int64, bounds scale) scale {
 
 // lane is the bar of one replica.
 type lane struct {
+	status    state.Status
+	sentence  string // what the copy holds
 	label     string // raw
 	from, to  int64  // log start and end
 	ranges    epoch.Lineage

@@ -6,11 +6,13 @@ import (
 
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
+	"kafsck/tui/internal/state"
 	"kafsck/tui/internal/ui"
 )
 
 // legendText breaks between the signs only.
-const legendText = "═\u00a0differs  x\u00a0lost  ·\u00a0no\u00a0batch  S\u00a0log\u00a0start  H\u00a0high\u00a0watermark  F\u00a0fork  L\u00a0lost  D\u00a0other\u00a0difference  B\u00a0behind"
+const legendText = "═\u00a0differs  x\u00a0lost  ·\u00a0no\u00a0batch  S\u00a0log\u00a0start  H\u00a0high\u00a0watermark  F\u00a0first\u00a0diverging\u00a0offset  L\u00a0first\u00a0lost\u00a0offset  D\u00a0other\u00a0difference  B\u00a0lags"
 
 func (s *partitionScreen) View(w, h int, st *ui.Theme) string {
 	if s.Result == nil {
@@ -19,7 +21,7 @@ func (s *partitionScreen) View(w, h int, st *ui.Theme) string {
 	l, sentence := s.Subject.Headline()
 	lines := st.Headline(l, sentence, w, h/4)
 	if h >= 10 {
-		lines = append(lines, st.UnreadPaths(s.Result.Errors, w)...)
+		lines = append(lines, s.Caveats(w, st)...)
 	}
 	room := h - len(lines)
 	tableRoom := min(s.Rows.Count, 6) + 1
@@ -72,7 +74,7 @@ func (s *partitionScreen) viewChart(w, h int, st *ui.Theme) []string {
 	if h < 8 {
 		legend = nil
 	}
-	info := s.info(w, max(spare-len(legend), 2), st)
+	info := s.info(w, st)
 	if spare < len(info)+len(legend) && len(legend) > 1 {
 		legend = ui.WrapTo(strings.Join(legend, " "), w, 1)
 	}
@@ -139,38 +141,30 @@ func (s *partitionScreen) viewLane(i int, selected bool, labels, column int, dou
 	return out
 }
 
-// info says what the cursor is on, in the selected replica first, in at most most lines.
-func (s *partitionScreen) info(w, most int, st *ui.Theme) []string {
-	var parts []string
-	r := s.Row()
-	if c := s.copy(); c != nil && c.Log != nil && c.Err == nil {
-		where := "offset " + ui.Itoa(s.cursor) + " on broker " + c.Broker.Name
-		switch e := c.Log.Lineage.At(s.cursor); {
-		case s.cursor >= c.Log.LogEndOffset:
-			where += ": past its log end"
-		case e >= 0:
-			where += ": epoch " + ui.Itoa(e)
-		}
-		parts = append(parts, where)
+// info says what the selected replica holds and what it has at the cursor, in a line each.
+func (s *partitionScreen) info(w int, st *ui.Theme) []string {
+	c := s.copy()
+	if c == nil {
+		return nil
 	}
-	step := s.chart.step()
-	worst := narrate.LevelNone
-	var items []string
-	for _, own := range []bool{true, false} {
-		for _, x := range s.stops {
-			near := x.at == s.cursor || step > 1 && s.chart.column(x.at) == s.chart.column(s.cursor)
-			if !near || (x.lane == r) != own {
-				continue
-			}
-			text := x.text
-			if !own {
-				text = "broker " + s.Result.Copies[x.lane].Broker.Name + ": " + text
-			}
-			if !slices.Contains(items, text) {
-				items = append(items, text)
-				worst = max(worst, x.level)
-			}
+	l := &s.lanes[s.Row()]
+	lines := st.Headline(l.level.When(l.status.Holding != state.NothingLost), l.sentence, w, 1)
+	if c.Log == nil || c.Err != nil {
+		return lines
+	}
+	where := "offset " + ui.Itoa(s.cursor) + " on broker " + c.Broker.Name
+	var facts []string
+	switch e := c.Log.Lineage.At(s.cursor); {
+	case s.cursor >= c.Log.LogEndOffset:
+		facts = append(facts, "after its last record")
+	case e >= 0:
+		facts = append(facts, "epoch "+ui.Itoa(e))
+	}
+	for _, m := range l.marks {
+		near := m.at == s.cursor || s.chart.step() > 1 && s.chart.column(m.at) == s.chart.column(s.cursor)
+		if near && !slices.Contains(facts, m.text) {
+			facts = append(facts, m.text)
 		}
 	}
-	return st.Headline(worst, strings.Join(append(parts, items...), "; "), w, min(most, 6))
+	return append(lines, st.Dim.Render(ui.Cut(visible.Escape(where+words.Prefixed(": ", strings.Join(facts, ", "))), w)))
 }

@@ -3,31 +3,23 @@ package overview
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"kafsck/diff"
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/words"
-	"kafsck/replica"
 	"kafsck/tui/internal/state"
 )
 
 // lanesOf makes the bars of a partition, one a copy.
 func lanesOf(p *incident.Partition) []lane {
-	lanes := make([]lane, len(p.Copies))
+	lanes, class := make([]lane, len(p.Copies)), new(verdict.Case).Add(p).Class
 	for i, c := range p.Copies {
 		l := &lanes[i]
-		l.label = "broker " + c.Broker.Name
-		if !c.Broker.Known {
-			l.label = c.Broker.Name
-		}
-		if c.State != replica.Live {
-			l.label += " " + string(c.State)
-		}
-		if p.Ruling.Leader != nil && c.Broker == *p.Ruling.Leader && c.State == replica.Live && !c.Extra {
-			l.label += " (leads)"
-		}
-		l.level = copyLevel(p, c)
+		l.label, l.status = state.CopyLabel(p, c), state.StatusOf(p, class, c)
+		l.level, l.sentence = l.status.Level, replicaSentence(p, c, &l.status)
 		switch {
 		case c.Err != nil:
 			l.empty, l.readError = "not read: ", c.Err.Error()
@@ -41,7 +33,7 @@ func lanesOf(p *incident.Partition) []lane {
 		if l.from >= l.to {
 			l.empty = fmt.Sprintf("no batches; the next offset is %d", l.to)
 		}
-		l.marks = append(l.marks, barMark{l.from, 'S', narrate.LevelNone, fmt.Sprintf("log start %d (by the %s)", l.from, g.LogStartSource)})
+		l.marks = append(l.marks, barMark{l.from, 'S', narrate.LevelNone, fmt.Sprintf("log start offset %d (from the %s)", l.from, g.LogStartSource)})
 		if g.HighWatermark != nil {
 			m := barMark{*g.HighWatermark, 'H', narrate.LevelNote, fmt.Sprintf("high watermark %d", *g.HighWatermark)}
 			if m.at > l.to {
@@ -53,6 +45,34 @@ func lanesOf(p *incident.Partition) []lane {
 	markDivergences(p, lanes)
 	markLosses(p, lanes)
 	return lanes
+}
+
+// replicaSentence says in one line what a copy has of the lost records, or else which offsets it has.
+func replicaSentence(p *incident.Partition, c *incident.Copy, status *state.Status) string {
+	name := words.Capital(state.CopyLabel(p, c))
+	lost, held := verdict.Total(p.Topic, p.Losses).Lost(), verdict.Total(p.Topic, status.Held).Lost()
+	ranges := narrate.RangesOf(status.Held, narrate.LossGrades...)
+	count := func(c verdict.Count) string { return strings.Trim(c.Cell(), "()") }
+	switch {
+	case c.Err != nil || c.Log == nil:
+		return name + " could not be read."
+	case status.Holding == state.Holds:
+		return fmt.Sprintf("%s holds all %s missing records: %s.", name, count(lost), ranges.Where())
+	case status.Holding == state.HoldsSome:
+		return fmt.Sprintf("%s holds %s of the %s missing records: %s.", name, count(held), count(lost), ranges.Where())
+	case status.Holding == state.Lacks && len(status.Held) == 0:
+		var holders []incident.BrokerRef
+		for _, part := range verdict.Parts(p) {
+			holders = verdict.Union(holders, part.Totals.Holders...)
+		}
+		if len(holders) == 0 {
+			return name + " lacks the records, and no other copy here has them."
+		}
+		return fmt.Sprintf("%s lacks the records that %s %s.", name, narrate.Brokers(holders), words.Plural(len(holders), "holds", "hold"))
+	case c.Log.Empty():
+		return name + " has no records."
+	}
+	return name + " has " + words.Offsets(c.Log.LogStartOffset, c.Log.LogEndOffset) + "."
 }
 
 // markDivergences marks forks and other differences on both sides.
@@ -72,12 +92,12 @@ func markDivergences(p *incident.Partition, lanes []lane) {
 			if side == 1 {
 				other = d.A
 			}
-			m := barMark{d.From, 'D', narrate.LevelWarning, fmt.Sprintf("%s: offsets %s differ from broker %s", d.Kind, words.Span(d.From, d.To), other.Broker.Name)}
+			m := barMark{d.From, 'D', narrate.LevelWarning, fmt.Sprintf("differs from broker %s at %s (%s)", other.Broker.Name, words.Offsets(d.From, d.To), d.Kind)}
 			x := laneSpan{d.Sides[side].From, d.Sides[side].To, fillDiffer, narrate.LevelWarning}
 			switch {
 			case fork:
 				m.sign = 'F'
-				m.text = fmt.Sprintf("%s with broker %s: here %s, there %s", d.Kind, other.Broker.Name, narrate.SideText(&d.Sides[side]), narrate.SideText(&d.Sides[1-side]))
+				m.text = "diverges from broker " + other.Broker.Name
 			case d.Kind == diff.Behind || d.Kind == diff.LeaderBehind:
 				m.sign, m.level = 'B', narrate.LevelNote
 				x.level = narrate.LevelNone
@@ -103,7 +123,7 @@ func markLosses(p *incident.Partition, lanes []lane) {
 		if l.To != nil {
 			to = *l.To
 		}
-		m := barMark{*l.From, 'L', narrate.LevelLoss, fmt.Sprintf("lost: offsets %s, committed: %s", narrate.LossRange(l), l.Committed)}
+		m := barMark{*l.From, 'L', narrate.LevelLoss, "lost offsets " + narrate.LossRange(l)}
 		marked := false
 		for k := range l.Copies {
 			if c := state.CopyOf(p, &l.Copies[k]); c != nil {
@@ -115,7 +135,7 @@ func markLosses(p *incident.Partition, lanes []lane) {
 		}
 		for k, c := range p.Copies {
 			if !marked && c.Log != nil && c.Err == nil && (p.Ruling.Leader == nil || c.Broker == *p.Ruling.Leader) {
-				m.text += "; no copy here holds it"
+				m.text += ", which no copy here has"
 				lanes[k].marks = append(lanes[k].marks, m)
 				break
 			}

@@ -10,6 +10,7 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/base/words"
+	"kafsck/tui/internal/recordlist"
 	"kafsck/tui/internal/state"
 	"kafsck/tui/internal/ui"
 )
@@ -43,12 +44,22 @@ func (s *partitionScreen) Title() string   { return s.Name() }
 func (s *partitionScreen) Command() string { return s.CommandFor("") }
 
 func (s *partitionScreen) Bindings() []ui.Binding {
-	return slices.Concat([]ui.Binding{
+	keys := s.Links(s.copy(), state.ToDiff, state.ToLoss)
+	keys = append(keys, state.FindKeyBinding)
+	if s.Result != nil && s.Session.NoLostRecords(s.Session.ScopeOf(s.Index)) == nil {
+		keys = append(keys, state.SaveLostBinding)
+	}
+	if !s.inTable { // there, / filters the table
+		keys = append(keys, ui.Binding{Keys: []string{"/"}, Intent: ui.Search, Help: "search the keys and values of all replicas", Hint: "search"})
+	}
+	return slices.Concat(keys, []ui.Binding{
+		{Keys: []string{"b"}, Intent: "batch", Help: "the batch at the cursor, with its fields and bytes", Hint: "batch"},
+		{Keys: []string{"c"}, Intent: "segments", Help: "segments of this replica", Hint: "segments"},
+	}, s.Links(s.copy(), state.ToLeader, state.ToStart, state.ToHistory, state.ToTxns, state.ToFindings), []ui.Binding{
+		{Keys: []string{"r"}, Intent: openRecords, Help: "the records at the cursor", Hint: "records"},
 		{Keys: []string{"+", "="}, Intent: "zoom-in", Help: "zoom in, around the cursor"},
 		{Keys: []string{"-"}, Intent: "zoom-out", Help: "zoom out"},
-		{Keys: []string{"0"}, Intent: "zoom-all", Help: "all offsets", Hint: "all"},
-	}, s.Links(s.copy(), state.ToDiff, state.ToLoss, state.ToLeader, state.ToStart, state.ToHistory, state.ToTxns, state.ToFindings), []ui.Binding{
-		{Keys: []string{"c"}, Intent: "segments", Help: "segments of this replica", Hint: "segments"},
+		{Keys: []string{"0"}, Intent: "zoom-all", Help: "show all offsets"},
 	})
 }
 
@@ -155,7 +166,16 @@ func (s *partitionScreen) Handle(in ui.Intent, ctl ui.Control) ui.Task {
 			s.openCopy(ctl)
 			return nil
 		}
-		s.openCursor(ctl)
+		s.openCursor(s.OpenRecords, ctl)
+		return nil
+	case openRecords:
+		s.openCursor(s.OpenRecords, ctl)
+		return nil
+	case "batch":
+		s.openCursor(s.OpenBatch, ctl)
+		return nil
+	case ui.Search:
+		recordlist.AskSearch(s.Session, s.Session.ScopeOf(s.Index), ctl)
 		return nil
 	}
 	if s.inTable {
@@ -234,7 +254,7 @@ func (s *partitionScreen) openCopy(ctl ui.Control) {
 }
 
 // openCursor opens the offset under the cursor in the selected replica.
-func (s *partitionScreen) openCursor(ctl ui.Control) {
+func (s *partitionScreen) openCursor(open func(*incident.Copy, int64, ui.Control), ctl ui.Control) {
 	c := s.copy()
 	if c == nil || c.Err != nil || c.Log == nil {
 		s.openCopy(ctl)
@@ -244,10 +264,9 @@ func (s *partitionScreen) openCursor(ctl ui.Control) {
 	if at >= c.Log.LogEndOffset && c.Log.LogEndOffset > c.Log.LogStartOffset {
 		at = c.Log.LogEndOffset - 1
 	}
-	if at < s.cursor {
-		ctl.Notify("the log of broker %s ends at offset %d: this is its last record", c.Broker.Name, at)
+	if open(c, at, ctl); at < s.cursor {
+		ctl.Notify("the log of broker %s ends before the cursor; this is its last record", c.Broker.Name)
 	}
-	s.OpenOffset(c, at, ctl)
 }
 
 func (s *partitionScreen) Commands() []ui.Command {
@@ -307,5 +326,5 @@ func (s *partitionScreen) Hints() []ui.KeyHint {
 	if s.inTable {
 		return []ui.KeyHint{{Key: "enter", Text: "segments"}, {Key: "tab", Text: "chart"}}
 	}
-	return []ui.KeyHint{{Key: "enter", Text: "batch"}, {Key: "tab", Text: "replicas"}}
+	return []ui.KeyHint{{Key: "enter", Text: "records"}}
 }

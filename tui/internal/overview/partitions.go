@@ -1,59 +1,202 @@
 package overview
 
 import (
+	"fmt"
 	"slices"
 
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/replica"
 	"kafsck/tui/internal/state"
 	"kafsck/tui/internal/ui"
 )
 
+// partitionsScreen lists the partitions of a topic, or of all topics, with a column for each broker.
+type partitionsScreen struct {
+	*ui.Table
+	w       *state.Session
+	scope   state.Scope
+	indexes []int
+	missing verdict.Totals
+}
+
+// NewPartitions lists the partitions in a scope, worst first.
+func NewPartitions(w *state.Session, scope state.Scope) ui.Screen {
+	s := &partitionsScreen{w: w, scope: scope, indexes: w.Indexes(scope), Table: ui.NewTable(partitionRows(w, nil), 1)}
+	s.SortDescending(1)
+	return s
+}
+
+func (s *partitionsScreen) Title() string {
+	return words.If(s.scope == state.Everything, "partitions", s.scope.Topic)
+}
+func (s *partitionsScreen) Command() string { return s.w.Command("", s.w.Flags(s.scope)...) }
+func (s *partitionsScreen) Start() ui.Task  { return nil }
+
+func (s *partitionsScreen) Deliver(any, ui.Control) ui.Task { return nil }
+
+// Refresh shows what has been analysed since the last call.
+func (s *partitionsScreen) Refresh(ui.Control) ui.Task {
+	s.missing = s.w.Missing(s.scope)
+	return s.SetRows(partitionRows(s.w, s.indexes))
+}
+
+func (s *partitionsScreen) Partition() int {
+	if s.Row() < 0 {
+		return -1
+	}
+	return s.indexes[s.Row()]
+}
+
+// Scope is the topic of the list or, in the list of all topics, that of the selected partition.
+func (s *partitionsScreen) Scope() state.Scope {
+	if index := s.Partition(); s.scope == state.Everything && index >= 0 {
+		return state.Scope{Topic: s.w.Refs[index].Topic, Partition: -1}
+	}
+	return s.scope
+}
+
+// SaveOffer covers the partitions that are listed.
+func (s *partitionsScreen) SaveOffer() (state.SaveOffer, error) { return s.w.OfferLost(s.scope) }
+
+func (s *partitionsScreen) selectedIsLost() bool {
+	index := s.Partition()
+	return index >= 0 && s.w.Summaries[index] != nil && len(s.w.Summaries[index].LostRanges) > 0
+}
+
+func (s *partitionsScreen) Bindings() []ui.Binding {
+	return recordKeys(s.selectedIsLost(), s.missing.Recoverable.Ranges > 0)
+}
+
+func (s *partitionsScreen) Hints() []ui.KeyHint { return []ui.KeyHint{{Key: "enter", Text: "open"}} }
+
+func (s *partitionsScreen) Handle(in ui.Intent, ctl ui.Control) ui.Task {
+	switch index := s.Partition(); {
+	case index < 0:
+	case in == ui.Open:
+		ctl.Open(state.ScreenRoute{Screen: state.ToPartition, Partition: index})
+	case in == openRecords && s.selectedIsLost():
+		ctl.Open(state.LostRoute{Scope: s.w.ScopeOf(index)})
+	case in == openRecords:
+		return s.w.OpenLeader(index, -1, ctl)
+	}
+	return s.Table.Handle(in, ctl)
+}
+
+func (s *partitionsScreen) View(w, h int, st *ui.Theme) string {
+	level, text := narrate.LevelNone, words.Capital(s.w.Describe(s.scope))+": "+words.Count(len(s.indexes), "partition", "partitions")+"."
+	if s.missing.Partitions > 0 {
+		level = narrate.LevelLoss
+		text = fmt.Sprintf("%s: the leaders lack %s in %s of %s.", words.Capital(s.w.Describe(s.scope)), s.missing.Phrase(),
+			words.Comma(s.missing.Partitions), words.Count(len(s.indexes), "partition", "partitions"))
+	}
+	lines := st.Headline(level, text, w, h/4)
+	for _, l := range s.w.ScopeNote() {
+		lines = append(lines, st.Headline(l.Level, l.Text, w, h/6)...)
+	}
+	return ui.Stack(lines, s.ViewTable(w, h-len(lines), st))
+}
+
+// CopyText gives all directories of a partition as its path.
+func (s *partitionsScreen) CopyText(kind ui.CopyKind) (string, error) {
+	if kind != ui.CopyPath || s.Row() < 0 {
+		return s.Table.CopyText(kind)
+	}
+	var partitions []int
+	for _, row := range s.Selection() {
+		partitions = append(partitions, s.indexes[row])
+	}
+	return directoriesOf(s.w, partitions), nil
+}
+
+// directoriesOf returns the directories of some partitions, quoted for a shell.
+func directoriesOf(w *state.Session, partitions []int) string {
+	var dirs []string
+	for _, index := range partitions {
+		for _, p := range w.DirsOf(w.Refs[index]) {
+			dirs = append(dirs, w.Typed(p.Dir))
+		}
+	}
+	return visible.Command(dirs...)
+}
+
+// worstColumn shows the word of a class. It sorts by class, and then by the records lost.
+func worstColumn(of func(row int) (verdict.Class, verdict.Count), level func(row int) narrate.Level, pending func(row int) bool) ui.Column {
+	column := ui.TextColumn("worst", 0, func(i int) string { class, _ := of(i); return class.Word() }).
+		Valued(func(i int) any { return level(i) }).Coloured(level).Unless(pending, "…")
+	column.SortKey = func(i int) any {
+		if pending(i) {
+			return nil
+		}
+		const recordBits = 56
+		class, lost := of(i)
+		return int64(class)<<recordBits | min(lost.Records, 1<<recordBits-1)
+	}
+	return column
+}
+
+// lostColumn counts missing records as the text verdict does, and says so if they are not gone.
+func lostColumn(of func(row int) state.Part) ui.Column {
+	return ui.NumberColumn("lost", words.Comma, func(i int) int64 { return of(i).Totals.Lost().Records }).ShownAs(func(i int) string {
+		part := of(i)
+		lost := part.Totals.Lost()
+		switch {
+		case part.Class == verdict.AtRisk:
+			return lost.Cell() + " at risk"
+		case part.Class == verdict.Repairable:
+			return lost.Cell() + " repairable"
+		case part.Class == verdict.MaybeLost && lost.All() > 0:
+			return lost.Cell() + "?"
+		}
+		return lost.Cell()
+	}).Coloured(func(i int) narrate.Level { return narrate.ClassLevel(of(i).Class).When(of(i).Class != verdict.OK) })
+}
+
 // fewBrokers is how many brokers leave room for words in their columns.
 const fewBrokers = 8
 
-// caseRows lists the partitions with what is known of them so far.
-func caseRows(w *state.Session) *ui.Rows {
-	refs, parts := w.Refs, slices.Clone(w.Summaries) // summaries are replaced, never changed
+// partitionRows lists partitions with what is known of them so far.
+func partitionRows(w *state.Session, indexes []int) *ui.Rows {
+	all, parts, present := w.Refs, make([]*state.Summary, len(indexes)), map[incident.BrokerRef]bool{}
+	ref := func(i int) *incident.Ref { return &all[indexes[i]] }
+	for i, index := range indexes {
+		parts[i] = w.Summaries[index] // summaries are replaced, never changed
+		for _, b := range ref(i).Brokers {
+			present[b] = true
+		}
+	}
 	pending := func(i int) bool { return parts[i] == nil }
-	noLoss := func(i int) bool { return pending(i) || parts[i].Missing().Ranges == 0 }
 	severity := func(i int) narrate.Level {
 		if pending(i) {
 			return narrate.LevelNone
 		}
 		return parts[i].Worst
 	}
-	worst := ui.TextColumn("worst", 0, func(i int) string { return severity(i).Word() }).
-		Valued(func(i int) any { return severity(i) }).Coloured(severity).Unless(pending, "…")
-	worst.SortKey = func(i int) any { // by class, then by records lost
-		if pending(i) {
-			return nil
-		}
-		const recordBits = 56
-		return int64(parts[i].Class)<<recordBits | min(parts[i].Missing().Records, 1<<recordBits-1)
+	columns := []ui.Column{
+		ui.TextColumn("partition", 60, func(i int) string { return ref(i).Name }),
+		worstColumn(func(i int) (verdict.Class, verdict.Count) { return parts[i].Class, parts[i].Missing().Totals.Lost() }, severity, pending),
+		lostColumn(func(i int) state.Part { return parts[i].Missing() }).Unless(func(i int) bool { return parts[i].Missing().Class == verdict.OK }, ""),
 	}
-	columns := []ui.Column{ui.TextColumn("partition", 60, func(i int) string { return refs[i].Name }), worst}
 	for _, b := range w.Brokers {
-		columns = append(columns, replicaColumn(b, parts, len(w.Brokers) <= fewBrokers).
-			Unless(func(i int) bool { return pending(i) && slices.Contains(refs[i].Brokers, b) }, "…"))
+		if present[b] {
+			columns = append(columns, replicaColumn(b, parts, len(present) <= fewBrokers).
+				Unless(func(i int) bool { return pending(i) && slices.Contains(ref(i).Brokers, b) }, "…"))
+		}
 	}
 	columns = append(columns, ui.AllUnless(pending, "…",
-		ui.TextColumn("leader", 0, func(i int) string { return parts[i].Leader }).
-			ShownAs(func(i int) string { return leaderCell(parts[i]) }),
-		ui.NumberColumn("lost", words.Comma, func(i int) int64 { return parts[i].Missing().Records }).
-			ShownAs(func(i int) string { return lostCell(parts[i]) }).Unless(noLoss, "").
-			Coloured(func(i int) narrate.Level { return narrate.LevelLoss.When(!noLoss(i)) }),
+		ui.TextColumn("leader", 0, func(i int) string { return parts[i].Leader }).ShownAs(func(i int) string { return leaderCell(parts[i]) }),
 		ui.OptionalColumn("log end", ui.Itoa, "?", func(i int) int64 { return parts[i].To }),
 		ui.NumberColumn("size", ui.HumanBytes, func(i int) int64 { return parts[i].Bytes }),
 		ui.NumberColumn("findings", ui.BlankIfZero(words.Comma), func(i int) int { return parts[i].Findings }),
 	)...)
-	columns = append(columns, ui.TextColumn("topic id", 22, func(i int) string { return refs[i].TopicID }))
-	return &ui.Rows{Count: len(refs), Columns: columns, Severity: severity, JSON: func(i int) any { return summaryJSON(&refs[i], parts[i]) }}
+	columns = append(columns, ui.TextColumn("topic id", 22, func(i int) string { return ref(i).TopicID }))
+	return &ui.Rows{Count: len(indexes), Columns: columns, Severity: severity, JSON: func(i int) any { return summaryJSON(ref(i), parts[i]) }}
 }
 
-// replicaColumn shows the state of each partition on one broker.
+// replicaColumn shows how each partition stands on one broker.
 func replicaColumn(b incident.BrokerRef, parts []*state.Summary, wide bool) ui.Column {
 	levelAt := func(i int) narrate.Level {
 		if c := parts[i].Cell(b.Name); c != nil {
@@ -61,10 +204,13 @@ func replicaColumn(b incident.BrokerRef, parts []*state.Summary, wide bool) ui.C
 		}
 		return narrate.LevelNone
 	}
-	col := ui.TextColumn(words.If(wide && b.Known, "broker ", "")+b.Name, 16, func(i int) string {
+	col := ui.TextColumn(words.If(wide && b.Known, "broker ", "")+b.Name, 24, func(i int) string {
 		c := parts[i].Cell(b.Name)
-		return c.Level.Symbol() + words.If(wide && c.Level > narrate.LevelOK, " "+c.Level.Word(), "") +
-			words.If(c.State == replica.Live, "", " ("+string(c.State)+")")
+		word := c.Holding.String()
+		if word == "" && c.Level > narrate.LevelOK {
+			word = c.Level.Word()
+		}
+		return c.Level.Symbol() + words.If(wide, words.Prefixed(" ", word), "") + words.If(c.State == replica.Live, "", " ("+string(c.State)+")")
 	}).Valued(func(i int) any { return levelAt(i) }).Coloured(levelAt)
 	col.Quiet = true
 	return col.Unless(func(i int) bool { return levelAt(i) == narrate.LevelNone }, "")
@@ -74,21 +220,18 @@ func leaderCell(s *state.Summary) string {
 	return words.If(s.Leader == "", "none", s.Leader+words.If(s.Guess, " (guess)", ""))
 }
 
-func lostCell(s *state.Summary) string {
-	return words.If(s.Lost.Ranges == 0 && s.Maybe.All() > 0, s.Maybe.Cell()+"?", s.Missing().Cell())
-}
-
 func summaryJSON(ref *incident.Ref, s *state.Summary) any {
 	if s == nil {
 		return map[string]any{"partition": ref.Name, "topicId": ui.OrNull(ref.TopicID), "pending": true}
 	}
 	brokers := map[string]string{}
 	for _, c := range s.Cells {
-		brokers[c.Broker] = c.Level.Word()
+		brokers[c.Broker.Name] = c.Level.Word()
 	}
+	missing := s.Missing().Totals
 	return map[string]any{
 		"partition": ref.Name, "topicId": ui.OrNull(ref.TopicID), "worst": s.Worst.Word(), "judged": s.Judged, "bytes": s.Bytes,
-		"leader": ui.OrNull(s.Leader), "logEndOffset": ui.OrNil(s.To), "lost": s.Lost.All(), "maybeLost": s.Maybe.All(),
+		"leader": ui.OrNull(s.Leader), "logEndOffset": ui.OrNil(s.To), "lost": missing.Committed.All(), "maybeLost": missing.Unproven.All(),
 		"verdict": s.Class.String(), "brokers": brokers,
 	}
 }

@@ -1,16 +1,13 @@
 package overview
 
 import (
-	"path"
 	"slices"
 	"strings"
 
 	"kafsck/epoch"
-	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/base/words"
-	"kafsck/replica"
 	"kafsck/tui/internal/state"
 	"kafsck/tui/internal/ui"
 )
@@ -19,11 +16,17 @@ import (
 func copyRows(w *state.Session, p *incident.Partition, lanes []lane) *ui.Rows {
 	list, worst := p.Copies, make([]string, len(p.Copies))
 	for i, c := range list {
-		if f := worstFinding(p, c); c.Err != nil {
+		if f := lanes[i].status.Worst; c.Err != nil {
 			worst[i] = "not read: " + c.Err.Error()
 		} else if f != nil {
 			worst[i] = f.Severity.String() + " " + string(f.Code)
 		}
+	}
+	findingLevel := func(i int) narrate.Level {
+		if f := lanes[i].status.Worst; f != nil {
+			return narrate.LevelOf(f.Severity)
+		}
+		return narrate.LevelUnread.When(list[i].Err != nil)
 	}
 	severity := func(i int) narrate.Level { return lanes[i].level }
 	return &ui.Rows{
@@ -33,7 +36,7 @@ func copyRows(w *state.Session, p *incident.Partition, lanes []lane) *ui.Rows {
 		JSON:     func(i int) any { return replicaJSON(p, list[i]) },
 		Columns: slices.Concat([]ui.Column{
 			state.BrokerColumn(func(i int) incident.BrokerRef { return list[i].Broker }),
-			ui.TextColumn("state", 0, func(i int) string { return string(list[i].State) + words.If(list[i].Extra, " (second)", "") }),
+			ui.TextColumn("state", 0, func(i int) string { return state.Role(p, list[i]) }),
 		}, ui.AllUnless(func(i int) bool { return list[i].Log == nil || list[i].Err != nil }, "?",
 			ui.NumberColumn("log start", ui.Itoa, func(i int) int64 { return list[i].Log.LogStartOffset }),
 			ui.NumberColumn("log end", ui.Itoa, func(i int) int64 { return list[i].Log.LogEndOffset }),
@@ -43,8 +46,8 @@ func copyRows(w *state.Session, p *incident.Partition, lanes []lane) *ui.Rows {
 			ui.NumberColumn("segments", words.Comma, func(i int) int { return len(list[i].Log.Segments) }),
 			ui.NumberColumn("size", ui.HumanBytes, func(i int) int64 { return list[i].Log.Bytes }),
 		), []ui.Column{
-			ui.TextColumn("worst finding", 40, func(i int) string { return worst[i] }).Valued(func(i int) any { return severity(i) }).
-				Coloured(func(i int) narrate.Level { return severity(i).When(worst[i] != "") }).Growing(),
+			ui.TextColumn("worst finding", 40, func(i int) string { return worst[i] }).Valued(func(i int) any { return findingLevel(i) }).
+				Coloured(findingLevel).Growing(),
 			ui.TextColumn("directory", 80, func(i int) string { return list[i].Dir }),
 		}),
 	}
@@ -80,38 +83,4 @@ func replicaJSON(p *incident.Partition, c *incident.Copy) any {
 	out["highWatermark"], out["recoveryPoint"] = g.HighWatermark, g.RecoveryPoint
 	out["bytes"], out["segments"] = g.Bytes, len(g.Segments)
 	return out
-}
-
-// findingOf reports whether a finding concerns a copy.
-func findingOf(c *incident.Copy, f *finding.Finding) bool {
-	if f.At.Broker != c.Broker.Name {
-		return false
-	}
-	if f.At.File == "" {
-		return c.State == replica.Live && !c.Extra
-	}
-	return f.At.File == c.Dir || strings.HasPrefix(f.At.File, c.Dir+"/") || c.State == replica.Live && !c.Extra && !strings.Contains(f.At.File, "/"+path.Base(c.Dir)+"/")
-}
-
-// worstFinding is the worst finding of a copy, nil without one.
-func worstFinding(p *incident.Partition, c *incident.Copy) *finding.Finding {
-	var worst *finding.Finding
-	for i := range p.Findings {
-		f := &p.Findings[i]
-		if findingOf(c, f) && (worst == nil || f.Severity > worst.Severity) {
-			worst = f
-		}
-	}
-	return worst
-}
-
-// copyLevel is how bad a copy is.
-func copyLevel(p *incident.Partition, c *incident.Copy) narrate.Level {
-	if c.Err != nil {
-		return narrate.LevelUnread
-	}
-	if f := worstFinding(p, c); f != nil {
-		return narrate.LevelOf(f.Severity)
-	}
-	return narrate.LevelOK
 }

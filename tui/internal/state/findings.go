@@ -23,7 +23,8 @@ const keepBytes = 48 << 20
 const NotKept = "not kept in memory: enter analyses the partition again and shows it"
 
 // addFinding records a finding. It is copied, so that its slice can be freed.
-func (w *Session) addFinding(part, nth int, f *finding.Finding) {
+func (w *Session) addFinding(r *results, part, nth int, f *finding.Finding) {
+	r.plan.Add(f)
 	found := &FindingRef{
 		Code: f.Code, Broker: w.internBroker(f.At.Broker), From: f.At.From, Position: f.At.Position,
 		Part: int32(part), nth: int32(nth), Count: int32(min(max(f.Count, 1), 1<<30)), Severity: f.Severity,
@@ -33,12 +34,12 @@ func (w *Session) addFinding(part, nth int, f *finding.Finding) {
 	if f.Severity == finding.Note {
 		room /= 4
 	}
-	if part < 0 || w.keptBytes+size <= room {
+	if part < 0 || r.keptBytes+size <= room {
 		own := *f
 		found.Full = &own
-		w.keptBytes += size
+		r.keptBytes += size
 	}
-	w.Findings = append(w.Findings, found)
+	r.Findings = append(r.Findings, found)
 }
 
 func findingSize(f *finding.Finding) int {

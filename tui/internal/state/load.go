@@ -10,28 +10,60 @@ import (
 	"kafsck/tui/internal/ui"
 )
 
-// OpenedCase is the first answer: the inputs are open, nothing is analysed.
+// results is what one pass over all partitions has found so far.
+type results struct {
+	// Summaries are the analysed partitions, by index into Refs; nil means not yet.
+	Summaries []*Summary
+	analysed  int
+	overall   verdict.Case
+	plan      verdict.PlanHint
+	Findings  []*FindingRef // in the order of analysis
+	keptBytes int           // taken by the findings that are kept in full
+	unread    []string      // failed reads, each once, at most maxUnread
+
+	logBytes, unreadBytes int64 // sums over Summaries
+}
+
+// OpenedCase is the first answer: the inputs are open, and nothing is analysed yet.
 type OpenedCase struct {
 	Source  *Source
 	Refs    []incident.Ref
 	Brokers []incident.BrokerRef
 }
 
-// AnalysedChunk is partitions that were analysed since the last answer.
+// AnalysedChunk is the partitions that were analysed since the last answer.
 type AnalysedChunk []*AnalysedPartition
 
-// analysisDone is the end of it, with what could not be read of no partition.
+// analysisDone ends a pass.
 type analysisDone struct {
-	errors   []logdir.PathError
-	findings []finding.Finding // that only all partitions together show
+	errors   []logdir.PathError // failed reads that belong to no partition
+	findings []finding.Finding  // those that only all partitions together show
 	verdict  verdict.Case
 }
 
-// analyseAll analyses all partitions.
-func analyseAll(src *Source) ui.Task {
+// pass says how the partitions are read.
+type pass uint8
+
+const (
+	fullPass pass = iota
+	quickPass
+	verifyingPass // a full pass while the quick verdict is on the screen
+)
+
+// analyseAll returns the task that analyses all partitions.
+func analyseAll(src *Source, kind pass) ui.Task {
 	return ui.Stream(func(ctx context.Context, emit func(any) bool) any {
-		add := ui.Progress(ctx, "analysing", src.Bytes, true)
-		inc := src.Incident.With(func(o *incident.Options) { o.Progress = add })
+		var progress func(int64)
+		switch kind {
+		case quickPass:
+			progress = ui.Progress(ctx, "quick reading", 0, true)
+		case verifyingPass:
+			ui.InBackground(ctx)
+			progress = ui.Progress(ctx, "verifying", src.Bytes, true)
+		default:
+			progress = ui.Progress(ctx, "analysing", src.Bytes, true)
+		}
+		inc := src.Incident.With(func(o *incident.Options) { o.Progress, o.Quick = progress, kind == quickPass })
 		v := verdict.Begin(inc, src.Findings, finding.Warning)
 		var chunk AnalysedChunk
 		send := func() bool {
@@ -41,7 +73,7 @@ func analyseAll(src *Source) ui.Task {
 		i, due := 0, ui.Throttle()
 		for p := range inc.Partitions(ctx) {
 			j := &AnalysedPartition{Index: i, Summary: summarize(p, v.Add(p).Class), Findings: p.Findings, errors: p.Errors, partition: p}
-			if len(chunk) >= maxRecent { // only the newest results are kept whole
+			if len(chunk) >= maxRecent { // only the newest results are kept in full
 				chunk[len(chunk)-maxRecent].partition = nil
 			}
 			chunk = append(chunk, j)
@@ -63,11 +95,16 @@ func analyseAll(src *Source) ui.Task {
 }
 
 // Load returns the task that opens the inputs or, if they are open, analyses them again. Its
-// results go to apply.
+// results go to Apply.
 func (w *Session) Load() ui.Task {
 	if w.Source != nil {
-		w.reset()
-		return analyseAll(w.Source)
+		w.results, w.verifying = *w.newResults(), nil
+		w.Round++
+		w.Complete, w.stopped, w.recent, w.preliminary = false, false, nil, w.Source.Quick
+		if w.preliminary {
+			return analyseAll(w.Source, quickPass)
+		}
+		return analyseAll(w.Source, fullPass)
 	}
 	w.Err = nil
 	return func(ctx context.Context) any {
@@ -79,7 +116,7 @@ func (w *Session) Load() ui.Task {
 	}
 }
 
-// Apply records a result of load and returns the next task, if any.
+// Apply records a result of Load and returns the next task, if any.
 func (w *Session) Apply(result any) ui.Task {
 	switch v := result.(type) {
 	case error:
@@ -90,46 +127,71 @@ func (w *Session) Apply(result any) ui.Task {
 		w.Source, w.Refs, w.Brokers = v.Source, v.Refs, v.Brokers
 		return w.Load()
 	case AnalysedChunk:
-		for _, j := range v {
-			w.addPartition(j)
+		for _, p := range v {
+			w.addPartition(p)
 		}
 	case analysisDone:
-		w.Complete, w.overall = true, v.verdict
-		for i := range v.findings {
-			w.addFinding(-1, 0, &v.findings[i])
-		}
-		w.addUnread(v.errors)
+		return w.endPass(v)
 	}
 	return nil
 }
 
-// reset forgets what was analysed.
-func (w *Session) reset() {
-	w.Summaries = make([]*Summary, len(w.Refs))
-	w.Round++
-	w.overall = verdict.Case{}
-	w.analysed, w.Complete, w.stopped = 0, false, false
-	w.Totals, w.Findings, w.recent, w.keptBytes, w.unread = totals{}, nil, nil, 0, nil
-	w.addUnread(w.Source.Incident.Case.Errors)
-	w.addUnread(w.Source.Incident.Errors)
-	for i := range w.Source.Findings {
-		w.addFinding(-1, 0, &w.Source.Findings[i])
+// endPass starts the verification after a quick pass, and replaces the quick results after that.
+func (w *Session) endPass(done analysisDone) ui.Task {
+	if w.verifying != nil {
+		w.results, w.verifying, w.preliminary = *w.verifying, nil, false
+		w.Round++
 	}
+	w.Complete, w.overall = true, done.verdict
+	for i := range done.findings {
+		w.addFinding(&w.results, -1, 0, &done.findings[i])
+	}
+	if w.addUnread(done.errors); !w.preliminary {
+		return nil
+	}
+	w.verifying = w.newResults()
+	return analyseAll(w.Source, verifyingPass)
 }
 
-// addPartition takes a analysed partition.
+// newResults returns what is known before any partition is read.
+func (w *Session) newResults() *results {
+	r := &results{Summaries: make([]*Summary, len(w.Refs))}
+	r.addUnread(w.Source.Incident.Case.Errors)
+	r.addUnread(w.Source.Incident.Errors)
+	for i := range w.Source.Findings {
+		w.addFinding(r, -1, 0, &w.Source.Findings[i])
+	}
+	return r
+}
+
 func (w *Session) addPartition(p *AnalysedPartition) {
-	if w.Summaries[p.Index] == nil {
-		w.analysed++
-		w.Totals.add(p.Summary)
-		w.addUnread(p.errors)
+	r := &w.results
+	if w.verifying != nil {
+		r.setSummary(p.Index, p.Summary) // its row shows the verified result at once
+		r = w.verifying
+	}
+	if r.Summaries[p.Index] == nil {
+		r.analysed++
+		r.addUnread(p.errors)
 		for i := range p.Findings {
-			w.addFinding(p.Index, i, &p.Findings[i])
+			w.addFinding(r, p.Index, i, &p.Findings[i])
 		}
 	}
-	w.Summaries[p.Index] = p.Summary
-	if p.Verdict != nil {
-		w.overall = *p.Verdict
+	if r.setSummary(p.Index, p.Summary); p.Verdict != nil {
+		r.overall = *p.Verdict
 	}
+	w.uncache(p.Index) // an earlier result may be from a quick reading
 	w.Cache(p.Index, p.partition)
+}
+
+func (r *results) setSummary(index int, s *Summary) {
+	if old := r.Summaries[index]; old != nil {
+		r.logBytes, r.unreadBytes = r.logBytes-old.Bytes, r.unreadBytes-old.Unread
+	}
+	r.Summaries[index], r.logBytes, r.unreadBytes = s, r.logBytes+s.Bytes, r.unreadBytes+s.Unread
+}
+
+// isVerified reports whether the pass over all partitions has read every byte of this one.
+func (w *Session) isVerified(index int) bool {
+	return !w.preliminary || w.verifying != nil && w.verifying.Summaries[index] != nil
 }

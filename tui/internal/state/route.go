@@ -21,6 +21,7 @@ const (
 	ToFindings  ScreenName = "findings"
 	ToMetadata  ScreenName = "metadata"
 	ToSegments  ScreenName = "segments"
+	ToGroups    ScreenName = "groups"
 )
 
 // The routes between the families of screens. A partition is given by its index, -1 meaning all.
@@ -31,13 +32,22 @@ type (
 		Partition int
 		Copy      *incident.Copy
 		Brokers   [2]string // to compare, by name
+		// Log and Offset, if set, name a record to compare with the leader's; see CopyNamed.
+		Log    string
+		Offset *int64
+	}
+	// LostRoute leads to the lost records of a scope. In one partition it may start at an offset.
+	LostRoute struct {
+		Scope  Scope
+		Offset *int64
 	}
 	// SegmentsRoute leads to the files of a copy.
 	SegmentsRoute struct {
 		Partition *incident.Partition
 		Copy      *incident.Copy
 	}
-	// OffsetRoute leads to the batch that holds an offset, or to its records.
+	// OffsetRoute leads to the batch that holds an offset, or to the list of records there. For the
+	// list, an offset of -1 means the start of the log.
 	OffsetRoute struct {
 		Partition *incident.Partition
 		Copy      *incident.Copy
@@ -52,9 +62,16 @@ type (
 )
 
 func (ScreenRoute) IsRoute()   {}
+func (LostRoute) IsRoute()     {}
 func (SegmentsRoute) IsRoute() {}
 func (OffsetRoute) IsRoute()   {}
 func (FindingRoute) IsRoute()  {}
+
+// The keys about records are the same on every screen that has them.
+var (
+	FindKeyBinding  = ui.Binding{Keys: []string{"f"}, Intent: ui.FindKey, Help: "find the records with a key", Hint: "find key"}
+	SaveLostBinding = ui.Binding{Keys: []string{"e"}, Intent: ui.SaveRecords, Help: "save the lost records to a new file", Hint: "save lost"}
+)
 
 // linkKeys gives each screen of a partition the same key everywhere.
 var linkKeys = map[ScreenName]ui.Binding{

@@ -8,7 +8,6 @@ import (
 	"kafsck/broker"
 	"kafsck/finding"
 	"kafsck/incident"
-	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/formats/registry"
 	"kafsck/logdir"
@@ -25,18 +24,14 @@ type Session struct {
 
 	Brokers []incident.BrokerRef
 	Refs    []incident.Ref // all selected partitions, in order
-	// Summaries are the analysed partitions, by index of refs; nil: not yet.
-	Summaries []*Summary
-	analysed  int
-	// Complete: all are analysed. stopped: the user cancelled that.
+	results
+	// verifying collects the full results while those of the quick reading are shown; else nil.
+	verifying *results
+	// Complete means that all partitions are analysed, and stopped that the user cancelled a pass.
 	Complete, stopped bool
-	Round             int // how often all of it was begun
-	Totals            totals
-	overall           verdict.Case
-	Findings          []*FindingRef  // in the order of analysis
-	keptBytes         int            // of whole ones
+	preliminary       bool           // the results are those of the quick reading
+	Round             int            // changes whenever the results are replaced
 	Kafka             broker.Version // release to predict for, zero: not named
-	unread            []string       // failed reads, each once, at most maxUnread
 
 	// recent are the newest whole results, at most maxRecent: what is not among them is
 	// analysed again when its screen opens.
@@ -47,7 +42,7 @@ type Session struct {
 const maxUnread = 1000
 
 // addUnread keeps failed reads.
-func (w *Session) addUnread(list []logdir.PathError) {
+func (w *results) addUnread(list []logdir.PathError) {
 	for i := range list {
 		if len(w.unread) >= maxUnread {
 			return
@@ -91,11 +86,16 @@ func (w *Session) Typed(shown string) string {
 	return w.Source.Typed(shown)
 }
 
+// Cache keeps the result of a partition, unless a verified one has made it obsolete.
 func (w *Session) Cache(index int, p *incident.Partition) {
-	if p != nil {
-		w.recent = slices.DeleteFunc(w.recent, func(r cachedPartition) bool { return r.index == index })
+	if p != nil && (UnreadBytes(p) == 0 || !w.isVerified(index)) {
+		w.uncache(index)
 		w.recent = append(slices.Delete(w.recent, 0, max(len(w.recent)+1-maxRecent, 0)), cachedPartition{index, p})
 	}
+}
+
+func (w *Session) uncache(index int) {
+	w.recent = slices.DeleteFunc(w.recent, func(r cachedPartition) bool { return r.index == index })
 }
 
 // Cached returns the full result of a partition, or nil if it needs Analyse.
@@ -112,6 +112,18 @@ func (w *Session) Cached(index int) *incident.Partition {
 // the first.
 func (w *Session) IndexOf(name string) int {
 	return slices.IndexFunc(w.Refs, func(r incident.Ref) bool { return r.Name == name })
+}
+
+// Owns reports whether a directory is a copy of a partition.
+func Owns(ref incident.Ref, dir *logdir.Partition) bool {
+	_, inCluster := ref.Cluster.BrokerRefs[dir.LogDir.Broker]
+	sameID := !dir.HasTopicID || ref.TopicID == "" || dir.TopicID.String() == ref.TopicID
+	return dir.Topic == ref.Topic && dir.Partition == ref.Number && inCluster && sameID
+}
+
+// IndexOfDir returns the partition that a directory is a copy of, or -1.
+func (w *Session) IndexOfDir(dir *logdir.Partition) int {
+	return slices.IndexFunc(w.Refs, func(ref incident.Ref) bool { return ref.Topic == dir.Topic && Owns(ref, dir) })
 }
 
 // DirsOf returns the directories of a partition. Tasks may call it: discovery's result is fixed.
@@ -139,13 +151,13 @@ func LogBytes(dirs ...*logdir.Partition) (n int64) {
 var errNoPartition = errors.New("the partition no longer exists")
 
 // Analyse returns a task that analyses one partition and delivers an *incident.Partition. change,
-// if set, adjusts the options of the case.
+// if set, adjusts the options. A partition that is not verified yet gets the quick reading.
 func (w *Session) Analyse(index int, change func(*incident.Options)) ui.Task {
-	ref, inc := w.Refs[index], w.Source.Incident
+	ref, inc, quick := w.Refs[index], w.Source.Incident, !w.isVerified(index)
 	return func(ctx context.Context) any {
 		add := ui.Progress(ctx, "analysing "+ref.Name, LogBytes(w.DirsOf(ref)...), true)
 		one := inc.With(func(o *incident.Options) {
-			o.Progress = add
+			o.Progress, o.Quick = add, quick
 			if change != nil {
 				change(o)
 			}
@@ -160,6 +172,9 @@ func (w *Session) Analyse(index int, change func(*incident.Options)) ui.Task {
 		return p
 	}
 }
+
+// InFull is the change for Analyse that reads every byte.
+func InFull(o *incident.Options) { o.Quick = false }
 
 // Close ends access to the inputs.
 func (w *Session) Close() {
@@ -222,4 +237,8 @@ type Source struct {
 	// Schemas decodes keys and values; nil shows them as stored. SchemaFlags make dump do the same.
 	Schemas     *registry.Registry
 	SchemaFlags []string
+	// Quick shows the verdict of a quick reading first, and verifies it in the background.
+	Quick bool
+	// Selects is the filter of --topic and --partition; nil selects all.
+	Selects func(topic string, partition int32) bool
 }

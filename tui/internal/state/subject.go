@@ -1,6 +1,7 @@
 package state
 
 import (
+	"context"
 	"strings"
 
 	"kafsck/incident"
@@ -18,13 +19,13 @@ type Subject struct {
 	started bool
 	Err     error // why there is no result
 
-	// sentence is the verdict of toldOf: a frame must not add up all findings again.
+	// sentence is the verdict on headlineOf, kept because a frame must not add up all findings again.
 	headlineOf *incident.Partition
 	level      narrate.Level
 	sentence   string
 }
 
-// Headline is storyVerdict of the partition, worked out once.
+// Headline returns the verdict on the partition, which is worked out once.
 func (a *Subject) Headline() (narrate.Level, string) {
 	if a.headlineOf != a.Result {
 		a.headlineOf = a.Result
@@ -36,7 +37,7 @@ func (a *Subject) Headline() (narrate.Level, string) {
 // Partition is the index in Session.Refs.
 func (a *Subject) Partition() int { return a.Index }
 
-func (a *Subject) Name() string { return a.Session.Refs[a.Index].Name }
+func (a *Subject) Name() string { return a.Session.NameOf(a.Index) }
 
 // Load returns the task that analyses the partition, or nil if the first call finds it cached.
 func (a *Subject) Load() ui.Task {
@@ -48,7 +49,15 @@ func (a *Subject) Load() ui.Task {
 			return nil
 		}
 	}
-	return a.Session.Analyse(a.Index, a.Options)
+	options := a.Options
+	return a.Session.Analyse(a.Index, func(o *incident.Options) {
+		if again { // the user asked for it, perhaps to replace a quick reading
+			InFull(o)
+		}
+		if options != nil {
+			options(o)
+		}
+	})
 }
 
 // Accept stores a delivered partition or error, and reports whether it was a partition.
@@ -79,7 +88,26 @@ func (a *Subject) Waiting(w int, st *ui.Theme) string {
 
 // Head returns the lines above a table: a headline and the partition's failed reads.
 func (a *Subject) Head(l narrate.Level, text string, w, h int, st *ui.Theme) []string {
-	return append(st.Headline(l, text, w, h/3), st.UnreadPaths(a.Result.Errors, w)...)
+	return append(st.Headline(l, text, w, h/3), a.Caveats(w, st)...)
+}
+
+// Caveats returns the lines about what was not read of the partition.
+func (a *Subject) Caveats(w int, st *ui.Theme) []string {
+	lines := st.UnreadPaths(a.Result.Errors, w)
+	if n := UnreadBytes(a.Result); n > 0 {
+		lines = append(lines, st.Headline(narrate.LevelWarning, "Quick reading: "+ui.HumanBytes(n)+" are not checked for damage. Press R to read them.", w, 1)...)
+	}
+	return lines
+}
+
+// CopyNamed finds a readable copy by the shown path of its first segment, or returns nil.
+func CopyNamed(p *incident.Partition, firstSegment string) *incident.Copy {
+	for _, c := range p.Copies {
+		if c.Err == nil && c.Log != nil && len(c.Log.Segments) > 0 && c.Log.Segments[0].Log.Path == firstSegment {
+			return c
+		}
+	}
+	return nil
 }
 
 // CopyOf finds the copy that a loss names, nil if it cannot be read.
@@ -99,17 +127,54 @@ func CopyOf(p *incident.Partition, ref *incident.CopyRef) *incident.Copy {
 	return same
 }
 
-// OpenOffset opens an offset in a copy, or says why it cannot.
-func (a *Subject) OpenOffset(c *incident.Copy, offset int64, ctl ui.Control) {
-	switch {
+// OpenBatch opens the batch that holds an offset in a copy, or says why it cannot.
+func (a *Subject) OpenBatch(c *incident.Copy, offset int64, ctl ui.Control) {
+	open(OffsetRoute{Partition: a.Result, Copy: c, Offset: offset}, ctl)
+}
+
+// OpenRecords is OpenBatch for the list of records. An offset of -1 means the start of the log.
+func (a *Subject) OpenRecords(c *incident.Copy, offset int64, ctl ui.Control) {
+	open(OffsetRoute{Partition: a.Result, Copy: c, Offset: offset, Records: true}, ctl)
+}
+
+func open(r OffsetRoute, ctl ui.Control) {
+	switch c := r.Copy; {
 	case c == nil:
-		ctl.Warn("no copy among these inputs holds it")
+		ctl.Warn("no copy among the inputs has these records")
 	case c.Err != nil:
 		ctl.Warn("this copy could not be read: %v", c.Err)
 	case c.Log == nil || len(c.Log.Segments) == 0:
 		ctl.Warn("this copy has no segments")
 	default:
-		ctl.Open(OffsetRoute{Partition: a.Result, Copy: c, Offset: offset})
+		ctl.Open(r)
+	}
+}
+
+// OpenLeader opens the records of a partition's leader, or else of its first copy. It returns the
+// task that has to analyse the partition first, if any.
+func (w *Session) OpenLeader(index int, offset int64, ctl ui.Control) ui.Task {
+	subject := &Subject{Session: w, Index: index}
+	show := func() ui.Task {
+		c := subject.Result.Ruling.LeaderCopy
+		if c == nil && len(subject.Result.Copies) > 0 {
+			c = subject.Result.Copies[0]
+		}
+		subject.OpenRecords(c, offset, ctl)
+		return nil
+	}
+	analyse := subject.Load()
+	if analyse == nil {
+		return show()
+	}
+	return func(ctx context.Context) any {
+		result := analyse(ctx)
+		return ui.Callback(func() ui.Task {
+			if !subject.Accept(result) {
+				ctl.Warn("%v", subject.Err)
+				return nil
+			}
+			return show()
+		})
 	}
 }
 

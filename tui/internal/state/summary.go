@@ -1,40 +1,45 @@
 package state
 
 import (
-	"fmt"
-
 	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/words"
 	"kafsck/logdir"
 	"kafsck/replica"
 )
 
-// Summary is what is kept of every analysed partition: small, since there may be
-// 100,000 of them. It is not changed after it was made.
+// Summary is what is kept of every analysed partition. It is small, since there may be 100,000 of
+// them, and it never changes.
 type Summary struct {
 	Worst  narrate.Level
-	Cells  []BrokerCell // of brokers with a copy, in the order of copies
+	Class  verdict.Class
+	Cells  []BrokerCell // one for each broker with a copy
 	Leader string       // raw; "" without a leader
 	Guess  bool
 	Judged bool
-	// Crashed means that a crash of all in-sync replicas leaves its loss undetermined.
-	Crashed bool
-	To      int64 // log end of the leader, else the largest; -1 if unknown
-	Bytes   int64 // of all copies
-	Class   verdict.Class
-	// Lost and Maybe are the records that the leader lacks: committed, and possibly committed.
-	Lost, Maybe verdict.Count
-	Findings    int
+	To     int64 // the leader's log end offset, or else the largest; -1 if unknown
+	Bytes  int64 // of all copies
+	// Unread is how many of Bytes a quick reading left out.
+	Unread int64
+	// Parts count the records that the leader lacks, worst first; see verdict.Parts.
+	Parts      []Part
+	LostRanges []LostRange
+	Findings   int
 }
 
-// BrokerCell is a partition on a broker.
+// Part is a verdict.Part without its losses.
+type Part struct {
+	Class  verdict.Class
+	Totals verdict.Totals
+}
+
+// BrokerCell is how a partition stands on one broker.
 type BrokerCell struct {
-	Broker string // name
-	Level  narrate.Level
-	State  replica.State // of the live copy, else of what there is
+	Broker  incident.BrokerRef
+	Level   narrate.Level
+	Holding Holding
+	State   replica.State // of its first copy
 }
 
 // AnalysedPartition is delivered for each partition.
@@ -48,138 +53,138 @@ type AnalysedPartition struct {
 	Verdict *verdict.Case
 }
 
-// summarize makes the summary of a result.
 func summarize(p *incident.Partition, class verdict.Class) *Summary {
-	s := &Summary{Class: class, Worst: narrate.ClassLevel(class), Judged: p.Ruling.Judged, Crashed: p.OpenCrash() != nil, Guess: p.Ruling.Guess, To: -1}
+	s := &Summary{
+		Class: class, Worst: narrate.ClassLevel(class), Judged: p.Ruling.Judged, Guess: p.Ruling.Guess, To: -1,
+		Findings: len(p.Findings), LostRanges: lostRanges(p), Unread: UnreadBytes(p),
+	}
+	if s.Findings > 0 {
+		s.Worst = max(s.Worst, narrate.LevelNote)
+	}
 	if p.Ruling.Leader != nil {
 		s.Leader = p.Ruling.Leader.Name
 	}
+	for _, part := range verdict.Parts(p) {
+		s.Parts = append(s.Parts, Part{part.Class, part.Totals})
+	}
 	for _, c := range p.Copies {
-		b := s.Cell(c.Broker.Name)
-		if b == nil {
-			s.Cells = append(s.Cells, BrokerCell{Broker: c.Broker.Name, Level: narrate.LevelOK, State: c.State})
-			b = &s.Cells[len(s.Cells)-1]
-		}
-		if c.Err != nil {
-			b.Level = narrate.LevelUnread
-		}
-		if c.Log == nil || c.Err != nil {
-			continue
-		}
-		for _, seg := range c.Log.Segments {
-			s.Bytes += seg.Log.Size
-		}
-		ruling := p.Ruling.Leader != nil && c.Broker == *p.Ruling.Leader
-		if c.State == replica.Live && (s.To < 0 || ruling || s.Leader == "" && c.Log.LogEndOffset > s.To) {
-			s.To = c.Log.LogEndOffset
-		}
+		s.addCopy(p, c)
 	}
-	for i := range p.Findings {
-		f := &p.Findings[i]
-		s.Findings++
-		s.Worst = max(s.Worst, narrate.LevelNote)
-		l := min(narrate.LevelOf(f.Severity), s.Worst)
-		if b := s.Cell(f.At.Broker); b != nil {
-			b.Level = max(b.Level, l)
-		}
-	}
-	for i := range p.Divergences {
-		d := &p.Divergences[i]
-		if b := s.Cell(d.B.Broker.Name); b != nil && verdict.Matters(d) {
-			b.Level = max(b.Level, narrate.LevelWarning)
-		}
-	}
-	if parts := verdict.Parts(p); len(parts) > 0 {
-		s.Lost, s.Maybe = parts[0].Totals.Committed, parts[0].Totals.Unproven
-		if b := s.Cell(s.Leader); b != nil { // it is the leader's log that lacks them
-			b.Level = max(b.Level, s.Worst)
+	for i := range s.Cells {
+		// A replica and its .deleted files may each hold a part, and all of it together.
+		if cell := &s.Cells[i]; cell.Holding == HoldsSome {
+			_, cell.Holding = holding(p, func(ref *incident.CopyRef) bool { return ref.Broker == cell.Broker })
 		}
 	}
 	return s
 }
 
-// Missing is lost plus maybe.
-func (s *Summary) Missing() verdict.Count {
-	return verdict.Totals{Committed: s.Lost, Unproven: s.Maybe}.Lost()
+func (s *Summary) addCopy(p *incident.Partition, c *incident.Copy) {
+	cell := s.Cell(c.Broker.Name)
+	if cell == nil {
+		s.Cells = append(s.Cells, BrokerCell{Broker: c.Broker, State: c.State})
+		cell = &s.Cells[len(s.Cells)-1]
+	}
+	status := StatusOf(p, s.Class, c)
+	cell.Level, cell.Holding = max(cell.Level, status.Level), max(cell.Holding, status.Holding)
+	if c.Log == nil || c.Err != nil {
+		return
+	}
+	for _, seg := range c.Log.Segments {
+		s.Bytes += seg.Log.Size
+	}
+	leads := p.Ruling.Leader != nil && c.Broker == *p.Ruling.Leader
+	if c.State == replica.Live && (s.To < 0 || leads || s.Leader == "" && c.Log.LogEndOffset > s.To) {
+		s.To = c.Log.LogEndOffset
+	}
 }
 
-// totals are sums over the analysed partitions.
-type totals struct {
-	ByWorst      [narrate.Levels]int
-	Undetermined int // partitions whose loss cannot be determined
-	Bytes        int64
-}
-
-func (t *totals) add(s *Summary) {
-	t.ByWorst[s.Worst]++
-	if !s.Judged || s.Crashed {
-		t.Undetermined++
-	}
-	t.Bytes += s.Bytes
-}
-
-// Headline is the headline of the case, as far as it is known; raw text.
-func (w *Session) Headline() (narrate.Level, string) {
-	switch {
-	case w.Err != nil:
-		return narrate.LevelUnread, "NOT READ: " + w.Err.Error()
-	case w.Source == nil:
-		return narrate.LevelNone, "Looking for Kafka's directories …"
-	}
-	v := w.overall
-	v.Unread = len(w.unread)
-	class, sofar := v.Class(), ""
-	switch {
-	case w.stopped && !w.Complete:
-		sofar = fmt.Sprintf(" (stopped: %s of %s partitions analysed)", words.Comma(w.analysed), words.Comma(len(w.Refs)))
-	case !w.Complete:
-		sofar = fmt.Sprintf(" so far (%s of %s partitions analysed)", words.Comma(w.analysed), words.Comma(len(w.Refs)))
-	}
-	switch {
-	case class == verdict.OK && !w.Complete:
-		return narrate.LevelNone, "Nothing found" + sofar + "."
-	case class == verdict.OK && len(w.Refs) == 0:
-		return narrate.LevelOK, "OK: nothing is damaged. No partition of a topic is among these inputs" + w.metadataHint() + "."
-	}
-	text := narrate.ClassSentence(&v, class) + sofar + "." + narrate.KnownSentences(&v.Known)
-	if v.Unread > 0 {
-		text += " NOT READ: " + words.Some(w.unread, 1) + "."
-	}
-	for _, k := range v.Classes() {
-		if k != class && k > verdict.Warning && k != verdict.NotRead {
-			text += " " + narrate.ClassSentence(&v, k) + "."
+// UnreadBytes returns how much of a partition's logs a quick reading left out.
+func UnreadBytes(p *incident.Partition) (n int64) {
+	for _, c := range p.Copies {
+		if c.Log != nil {
+			n += c.Log.UnreadBytes()
 		}
 	}
-	if hot := verdict.HotCopy(w.Source.Incident.HotCopies); hot != "" {
-		text += " " + hot
-	}
-	advice, commands := v.CollectAdvice()
-	for _, more := range append([]string{verdict.BundleScope(w.Source.Incident.Case), v.CopyAdvice(), advice}, commands...) {
-		text += words.Prefixed(" ", more)
-	}
-	return narrate.ClassLevel(class), text
+	return n
 }
 
-// metadataHint says where to look when nothing but cluster metadata was given.
-func (w *Session) metadataHint() string {
-	for _, cl := range w.Source.Incident.Clusters {
-		for _, b := range cl.Brokers {
-			for _, d := range b.Dirs {
-				if d.Metadata != nil {
-					return "; M shows those in the cluster metadata"
-				}
-			}
-		}
+// Missing returns the worst part of what the leader lacks, or the zero Part. s may be nil.
+func (s *Summary) Missing() Part {
+	if s == nil || len(s.Parts) == 0 {
+		return Part{}
 	}
-	return ""
+	return s.Parts[0]
 }
 
 // Cell returns the partition's cell for a broker, or nil. s may be nil.
 func (s *Summary) Cell(broker string) *BrokerCell {
 	for i := 0; s != nil && i < len(s.Cells); i++ {
-		if s.Cells[i].Broker == broker {
+		if s.Cells[i].Broker.Name == broker {
 			return &s.Cells[i]
 		}
 	}
 	return nil
+}
+
+// Topic adds up the partitions of a topic, as far as they are analysed.
+type Topic struct {
+	Name       string
+	Partitions []int // indexes into Session.Refs
+	Worst      int   // one of Partitions
+	Analysed   int
+	Class      verdict.Class
+	Level      narrate.Level
+	Bytes      int64
+	// Missing is the worst kind of missing records: gone, at risk or repairable.
+	Missing Part
+	// Lacking are the brokers whose replicas have none of them.
+	Lacking     []incident.BrokerRef
+	Recoverable bool
+}
+
+// Topics returns all topics, in the order of their first partitions.
+func (w *Session) Topics() (topics []*Topic) {
+	byName := map[string]*Topic{}
+	for i := range w.Refs {
+		t := byName[w.Refs[i].Topic]
+		if t == nil {
+			t = &Topic{Name: w.Refs[i].Topic, Worst: i}
+			topics, byName[t.Name] = append(topics, t), t
+		}
+		t.Partitions = append(t.Partitions, i)
+		if s := w.Summaries[i]; s != nil {
+			if worst := w.Summaries[t.Worst]; worst == nil || s.Class > worst.Class || s.Class == worst.Class && len(s.Parts) > 0 && verdict.Compare(s.Missing().Totals, worst.Missing().Totals) > 0 {
+				t.Worst = i
+			}
+			t.add(s)
+		}
+	}
+	return topics
+}
+
+func (t *Topic) add(s *Summary) {
+	t.Analysed++
+	t.Bytes += s.Bytes
+	if t.Recoverable = t.Recoverable || len(s.LostRanges) > 0; s.Class >= t.Class {
+		t.Class, t.Level = s.Class, max(s.Worst, t.Level.When(s.Class == t.Class))
+	}
+	if len(s.Parts) == 0 {
+		return
+	}
+	// LOST and LOST? are counted together, as in the text verdict.
+	kind := func(p Part) verdict.Class { return min(p.Class, verdict.MaybeLost) }
+	part := s.Missing()
+	if kind(part) > kind(t.Missing) {
+		t.Missing, t.Lacking = Part{}, nil
+	} else if kind(part) < kind(t.Missing) {
+		return
+	}
+	t.Missing.Class = max(t.Missing.Class, part.Class)
+	t.Missing.Totals.Add(part.Totals)
+	for _, cell := range s.Cells {
+		if cell.Holding == Lacks {
+			t.Lacking = verdict.Union(t.Lacking, cell.Broker)
+		}
+	}
 }

@@ -160,7 +160,7 @@ func (t *Table) line(i int, shown []placedColumn, w int, st *Theme) string {
 		if selected && p.index == t.Col {
 			style = st.Cell
 		}
-		if from, to := t.activeFilter.matchIn(text); to > 0 && !col.Quiet {
+		if from, to := cmp.Or(t.activeFilter, t.highlighted).matchIn(text); to > 0 && !col.Quiet {
 			b.WriteString(style.Render(text[:from]))
 			b.WriteString(matchStyle(st, style).Render(text[from:to]))
 			text = text[to:]

@@ -26,6 +26,14 @@ const (
 	NextMark Intent = "next-mark"
 )
 
+// The intents about records. A screen offers them by binding a key.
+const (
+	// FindKey and SaveRecords are carried out by the root.
+	FindKey     Intent = "find-key"
+	SaveRecords Intent = "save-records"
+	Search      Intent = "search"
+)
+
 // Binding is a line of the key table.
 type Binding struct {
 	Keys   []string // as bubbletea names them

@@ -60,6 +60,11 @@ type (
 	Partitioned interface{ Partition() int }
 	// Refresher is notified when the shared state changes.
 	Refresher interface{ Refresh(ctl Control) Task }
+	// Stoppable has a task that Escape stops before it leaves the screen.
+	Stoppable interface {
+		Running() bool
+		Stop(ctl Control)
+	}
 	// Restarter is notified when its tasks are cancelled, and may return a new one.
 	Restarter interface{ Restarted() Task }
 )
@@ -89,8 +94,20 @@ type Control interface {
 	Warn(format string, args ...any)
 	// Show lays raw text over the screen until a key is pressed.
 	Show(title string, lines []string)
+	// Ask lets the user type a line.
+	Ask(q Question)
 	// Changed notifies the other screens that the shared state has changed.
 	Changed()
+}
+
+// Question is a prompt for one line of text.
+type Question struct {
+	Title  string // shown above the prompt; optional
+	Prompt string
+	Text   string // the suggested answer
+	Hint   string
+	// Answer takes the text. If it returns an error, that is shown and the line stays open.
+	Answer func(text string) error
 }
 
 // Route names a screen without constructing it. Package state declares the types.
@@ -103,6 +120,8 @@ type Command struct {
 	Name string
 	Args string // as help shows them, such as "OFFSET"
 	Help string
+	// Secondary means that an abbreviation which also fits another command stands for that one.
+	Secondary bool
 	// Complete gives the possible arguments that begin with arg; may be nil.
 	Complete func(arg string) []string
 	// Run does it; an error is shown and the line stays open.

@@ -31,6 +31,7 @@ type Table struct {
 	// stickToTop keeps a cursor that is on the first line there when rows are reordered.
 	stickToTop   bool
 	activeFilter *filter
+	highlighted  *filter // shown like a filter's matches, without leaving out rows
 	onlyFaults   bool
 	Marks        map[int]bool
 
@@ -201,6 +202,11 @@ func (t *Table) toMark(ctl Control) {
 		}
 	}
 	ctl.Notify("the marked rows are not among those shown")
+}
+
+// Highlight marks a text wherever a cell has it.
+func (t *Table) Highlight(text string) {
+	t.highlighted = &filter{terms: []filterTerm{plainTerm(text, false)}}
 }
 
 // Filter is the text of the filter.

@@ -83,7 +83,20 @@ type Meter struct {
 	total   atomic.Int64 // 0 if unknown
 	done    atomic.Int64
 	running *atomic.Int32
+
+	background atomic.Bool
 }
+
+// InBackground marks the task of ctx as one that the user need not wait for. Its progress then
+// leaves the status line to the key hints.
+func InBackground(ctx context.Context) {
+	if j, _ := ctx.Value(meterKey{}).(*Meter); j != nil {
+		j.background.Store(true)
+	}
+}
+
+// InBackground reports whether the task was marked so.
+func (j *Meter) InBackground() bool { return j.background.Load() }
 
 type meterKey struct{}
 

@@ -44,15 +44,15 @@ func parseWhere(text string, r *Rows) (*filter, error) {
 	}
 	c, err := query.Compile(e, kinds)
 	if err != nil {
-		return nil, whereProblem(err)
+		return nil, WhereProblem(err)
 	}
 	w.cond = c
 	f.where = w
 	return f, nil
 }
 
-// whereProblem is what is wrong with an expression, on one line.
-func whereProblem(err error) error {
+// WhereProblem is what is wrong with an expression, on one line.
+func WhereProblem(err error) error {
 	e, ok := errors.AsType[*query.Error](err)
 	if !ok || len(e.Names) == 0 {
 		return err

@@ -1,0 +1,73 @@
+package cli
+
+import (
+	"bytes"
+	"fmt"
+	"math"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+
+	"kafsck/cli/internal/console"
+	"kafsck/cli/internal/input"
+	"kafsck/export"
+	"kafsck/internal/testing/fixture"
+	"kafsck/logdir"
+	"kafsck/tui"
+)
+
+func TestBrowserSavesThroughTheExport(t *testing.T) {
+	const partition = "unclean-demo-0"
+	dir := filepath.Join(fixture.Unpack(t, "unclean-election"), "stage-b")
+	a := &console.App{}
+	b := browse{cmd: newTUICommand(a), args: []string{dir}, input: &input.Options{}, discover: func() (*logdir.Case, error) { return logdir.Discover([]string{dir}, logdir.Options{}) }}
+	b.cmd.SetContext(t.Context())
+	pick := func(broker int, from, to int64) tui.RecordRange {
+		return tui.RecordRange{Partition: partition, Log: fmt.Sprintf("broker-%d/%s/00000000000000000000.log", broker, partition), From: from, To: to}
+	}
+	span := func(broker int, from, to int64, lost bool) (records []string) {
+		for offset := from; offset < to; offset++ {
+			records = append(records, fmt.Sprint(broker, offset, lost))
+		}
+		return records
+	}
+	for _, c := range []struct {
+		chosen tui.Selection
+		want   []string
+	}{
+		{tui.Selection{Lost: true}, span(1, 100, 200, true)},
+		{tui.Selection{Lost: true, Quick: true, Topic: "unclean-demo"}, span(1, 100, 200, true)},
+		{tui.Selection{Lost: true, Ranges: []tui.RecordRange{pick(1, 150, 151), pick(1, 101, 102)}}, []string{"1 101 true", "1 150 true"}},
+		{tui.Selection{Ranges: []tui.RecordRange{pick(2, 105, 106), pick(1, 105, 106), pick(1, 7, 8)}}, []string{"1 7 false", "1 105 false", "2 105 false"}},
+		{tui.Selection{Partitions: []string{partition}, Ranges: []tui.RecordRange{pick(2, 0, math.MaxInt64)}}, span(2, 0, 120, false)},
+	} {
+		name := filepath.Join(t.TempDir(), "saved.jsonl")
+		if _, err := b.export(t.Context(), a, name, c.chosen); err != nil {
+			t.Fatalf("%+v: %v", c.chosen, err)
+		}
+		saved, err := os.ReadFile(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		var got []string
+		for r, err := range export.ReadJSONL(bytes.NewReader(saved)) {
+			if err != nil {
+				t.Fatal(err)
+			}
+			got = append(got, fmt.Sprint(r.Broker, r.Offset, r.Lost != nil))
+		}
+		if !slices.Equal(got, c.want) {
+			t.Errorf("%+v: saved %v, want %v", c.chosen, got, c.want)
+		}
+		_, err = b.export(t.Context(), a, name, tui.Selection{Lost: true})
+		if after, _ := os.ReadFile(name); err == nil || !bytes.Equal(after, saved) {
+			t.Errorf("an existing file was overwritten: %v", err)
+		}
+	}
+	inside := filepath.Join(dir, "broker-1", "saved.jsonl")
+	_, err := b.export(t.Context(), a, inside, tui.Selection{Lost: true})
+	if _, missing := os.Stat(inside); err == nil || missing == nil {
+		t.Errorf("a file was written into an input: %v", err)
+	}
+}

@@ -1,0 +1,247 @@
+package overview
+
+import (
+	"slices"
+	"strings"
+
+	"kafsck/incident"
+	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
+	"kafsck/tui/internal/state"
+	"kafsck/tui/internal/ui"
+)
+
+// topicsScreen is the first screen: the verdict, what to do now, and a row for each topic. It owns
+// the tasks that open and analyse the inputs.
+type topicsScreen struct {
+	*ui.Table
+	w      *state.Session
+	topics []*state.Topic
+}
+
+// NewTopics returns the first screen.
+func NewTopics(w *state.Session) ui.Screen {
+	s := &topicsScreen{w: w, Table: ui.NewTable(topicRows(nil), 1)}
+	s.SortDescending(1) // worst first
+	return s
+}
+
+func (s *topicsScreen) Title() string   { return "topics" }
+func (s *topicsScreen) Command() string { return s.w.Command("") }
+
+func (s *topicsScreen) selected() *state.Topic {
+	if s.Row() < 0 {
+		return nil
+	}
+	return s.topics[s.Row()]
+}
+
+// Partition returns the worst partition of the selected topic.
+func (s *topicsScreen) Partition() int {
+	if t := s.selected(); t != nil {
+		return t.Worst
+	}
+	return -1
+}
+
+// Scope is the selected topic.
+func (s *topicsScreen) Scope() state.Scope {
+	if t := s.selected(); t != nil {
+		return state.Scope{Topic: t.Name, Partition: -1}
+	}
+	return state.Everything
+}
+
+// SaveOffer covers all topics, since that is what the advice on this screen asks for.
+func (s *topicsScreen) SaveOffer() (state.SaveOffer, error) { return s.w.OfferLost(state.Everything) }
+
+const (
+	openRecords   ui.Intent = "records"
+	allPartitions ui.Intent = "partitions"
+	fullVerdict   ui.Intent = "verdict"
+	openMetadata  ui.Intent = "metadata"
+	openGroups    ui.Intent = "groups"
+)
+
+func (s *topicsScreen) Bindings() []ui.Binding {
+	t := s.selected()
+	return slices.Concat(recordKeys(t != nil && t.Recoverable, s.w.Recoverable()), []ui.Binding{
+		{Keys: []string{"p"}, Intent: allPartitions, Help: "the partitions of all topics", Hint: "all partitions"},
+		{Keys: []string{"v"}, Intent: fullVerdict, Help: "the verdict and the advice in full", Hint: "verdict"},
+		{Keys: []string{"U"}, Intent: openGroups, Help: "consumer groups and their positions", Hint: "groups"},
+		{Keys: []string{"M"}, Intent: openMetadata, Help: "metadata: who led each partition"},
+	})
+}
+
+// recordKeys returns the keys that lead from a topic or a partition to records.
+func recordKeys(selectedIsLost, anyIsLost bool) []ui.Binding {
+	keys := []ui.Binding{
+		{Keys: []string{"r"}, Intent: openRecords, Help: "the lost records; if there are none, all records", Hint: words.If(selectedIsLost, "lost records", "records")},
+		state.FindKeyBinding,
+	}
+	if anyIsLost {
+		keys = append(keys, state.SaveLostBinding)
+	}
+	return keys
+}
+
+func (s *topicsScreen) Hints() []ui.KeyHint { return []ui.KeyHint{{Key: "enter", Text: "open"}} }
+
+// Start opens the inputs; later it only analyses them again.
+func (s *topicsScreen) Start() ui.Task {
+	task := s.w.Load()
+	s.topics = s.w.Topics()
+	s.Rows = topicRows(s.topics)
+	return task
+}
+
+func (s *topicsScreen) Deliver(v any, ctl ui.Control) ui.Task {
+	ctl.Run(s.w.Apply(v))
+	ctl.Changed()
+	s.topics = s.w.Topics()
+	return s.SetRows(topicRows(s.topics))
+}
+
+func (s *topicsScreen) Handle(in ui.Intent, ctl ui.Control) ui.Task {
+	switch t := s.selected(); {
+	case in == fullVerdict:
+		var lines []string
+		for _, l := range slices.Concat(s.w.Statements(), s.w.Advice(), s.w.ScopeNote()) {
+			lines = append(lines, l.Text, "")
+		}
+		ctl.Show("Verdict", append(lines, "For the reasons and every step, run: "+s.Command()))
+	case s.w.Source == nil:
+	case in == openMetadata:
+		ctl.Open(state.ScreenRoute{Screen: state.ToMetadata, Partition: -1})
+	case in == openGroups:
+		ctl.Open(state.ScreenRoute{Screen: state.ToGroups, Partition: -1})
+	case in == allPartitions:
+		ctl.Push(NewPartitions(s.w, state.Everything))
+	case t == nil:
+	case in == openRecords && t.Recoverable:
+		ctl.Open(state.LostRoute{Scope: s.Scope()})
+	case in == openRecords && len(t.Partitions) == 1:
+		return s.w.OpenLeader(t.Worst, -1, ctl)
+	case in == ui.Open && len(t.Partitions) == 1:
+		ctl.Open(state.ScreenRoute{Screen: state.ToPartition, Partition: t.Worst})
+	case in == ui.Open || in == openRecords:
+		if ctl.Push(NewPartitions(s.w, s.Scope())); in == openRecords {
+			ctl.Notify("choose a partition, then press r again")
+		}
+	}
+	return s.Table.Handle(in, ctl)
+}
+
+func (s *topicsScreen) View(w, h int, st *ui.Theme) string {
+	// The advice and the scope are never shortened for the sake of the other lines.
+	var advice []string
+	for i, l := range s.w.Advice() {
+		for k, line := range ui.Wrap(visible.Escape(l.Text), w-len(doNow)) {
+			label := words.If(i+k == 0, doNow, strings.Repeat(" ", len(doNow)))
+			advice = append(advice, st.Strong.Render(label)+st.Level(l.Level).Bold(true).Render(line))
+		}
+	}
+	for _, l := range s.w.ScopeNote() {
+		advice = append(advice, st.Flagged(l.Level, l.Text, w)...)
+	}
+	advice = shortened(advice, max(h/2, 2), w, st)
+	var lines []string
+	for _, l := range s.w.Statements() {
+		lines = append(lines, st.Headline(l.Level, l.Text, w, h)...)
+	}
+	lines = shortened(lines, max(min(h/3, h*2/3-len(advice)), 2), w, st)
+	if s.w.Source == nil {
+		return ui.Stack(lines)
+	}
+	if h >= 16 && len(advice) > 0 {
+		lines = append(lines, "")
+	}
+	if lines = append(lines, advice...); h < 16 {
+		return ui.Stack(lines, s.ViewTable(w, max(h-len(lines), 1), st))
+	}
+	return ui.Stack(lines, "", s.ViewTable(w, h-len(lines)-2, st), st.Dim.Render(ui.Cut(s.extent(), w)))
+}
+
+const doNow = "Do now: "
+
+// shortened keeps at most n lines, and says where the rest is.
+func shortened(lines []string, n, w int, st *ui.Theme) []string {
+	if len(lines) <= n {
+		return lines
+	}
+	const more = "… v shows all"
+	return append(lines[:n-1:n-1], ui.Fit(strings.TrimSuffix(ui.Cut(lines[n-1], w-len(more)+1), "…"), w-ui.Width(more))+st.Dim.Render(more))
+}
+
+// extent says how much the inputs hold.
+func (s *topicsScreen) extent() string {
+	brokers, controllers := 0, 0
+	for _, cl := range s.w.Source.Incident.Clusters {
+		for _, b := range cl.Brokers {
+			if cl.IsDedicatedController(b) {
+				controllers++
+			} else {
+				brokers++
+			}
+		}
+	}
+	parts := []string{words.Count(brokers, "broker", "brokers")}
+	if controllers > 0 {
+		parts = append(parts, words.Count(controllers, "controller", "controllers"))
+	}
+	return strings.Join(append(parts, words.Count(len(s.w.Refs), "partition", "partitions"), ui.HumanBytes(s.w.BytesRead())+" read"), " · ")
+}
+
+// CopyText gives all directories of a topic as its path.
+func (s *topicsScreen) CopyText(kind ui.CopyKind) (string, error) {
+	if kind != ui.CopyPath || s.Row() < 0 {
+		return s.Table.CopyText(kind)
+	}
+	var partitions []int
+	for _, row := range s.Selection() {
+		partitions = append(partitions, s.topics[row].Partitions...)
+	}
+	return directoriesOf(s.w, partitions), nil
+}
+
+func topicRows(topics []*state.Topic) *ui.Rows {
+	pending := func(i int) bool { return topics[i].Analysed == 0 }
+	nothingLost := func(i int) bool { return topics[i].Missing.Class == verdict.OK }
+	severity := func(i int) narrate.Level { return topics[i].Level }
+	worst := worstColumn(func(i int) (verdict.Class, verdict.Count) { return topics[i].Class, topics[i].Missing.Totals.Lost() }, severity, pending)
+	columns := slices.Concat([]ui.Column{ui.TextColumn("topic", 40, func(i int) string { return topics[i].Name }), worst},
+		ui.AllUnless(nothingLost, "",
+			lostColumn(func(i int) state.Part { return topics[i].Missing }),
+			ui.NumberColumn("recoverable", words.Comma, func(i int) int64 { return topics[i].Missing.Totals.Recoverable.Records }).
+				ShownAs(func(i int) string { return topics[i].Missing.Totals.Recoverable.Cell() }),
+			ui.TextColumn("holds", 20, func(i int) string { return brokersCell(topics[i].Missing.Totals.Holders) }),
+			ui.TextColumn("lacks", 20, func(i int) string { return brokersCell(topics[i].Lacking) })),
+		[]ui.Column{
+			ui.NumberColumn("partitions", words.Comma, func(i int) int { return len(topics[i].Partitions) }),
+			ui.NumberColumn("size", ui.HumanBytes, func(i int) int64 { return topics[i].Bytes }).Unless(pending, "…"),
+		})
+	if !slices.ContainsFunc(topics, func(t *state.Topic) bool { return t.Missing.Class != verdict.OK }) {
+		columns = slices.Delete(columns, 4, 6)
+	}
+	return &ui.Rows{Count: len(topics), Columns: columns, Severity: severity, JSON: func(i int) any {
+		t := topics[i]
+		return map[string]any{
+			"topic": t.Name, "partitions": len(t.Partitions), "pending": t.Analysed < len(t.Partitions), "worst": t.Level.Word(), "verdict": t.Class.String(),
+			"lost": t.Missing.Totals.Committed.All(), "maybeLost": t.Missing.Totals.Unproven.All(), "recoverable": t.Missing.Totals.Recoverable.All(), "bytes": t.Bytes,
+		}
+	}}
+}
+
+// brokersCell names brokers briefly: "brokers 1, 3".
+func brokersCell(brokers []incident.BrokerRef) string {
+	var names []string
+	for _, b := range brokers {
+		names = append(names, b.Name)
+	}
+	if len(names) == 0 {
+		return "none"
+	}
+	return words.Plural(len(names), "broker ", "brokers ") + strings.Join(names, ", ")
+}

@@ -1,0 +1,98 @@
+package record
+
+import (
+	"bytes"
+	"encoding/hex"
+
+	"kafsck/batch"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
+	"kafsck/tui/internal/ui"
+)
+
+// How many bytes a cell shows of text, and of binary data.
+const (
+	maxCellText   = 160
+	maxCellBinary = 32
+)
+
+// KeyCell returns the start of the key on one line, as raw text.
+func (d *Decoder) KeyCell(r *Record) string {
+	if r.IsControl() {
+		return ""
+	}
+	if decoded := d.DecodedKey(r); decoded != nil {
+		return Cell(decoded)
+	}
+	return Cell(r.Key)
+}
+
+// ValueCell returns the start of the value on one line, as raw text.
+func (d *Decoder) ValueCell(r *Record) string {
+	if r.IsControl() {
+		return controlLine(&r.Record)
+	}
+	if decoded := d.DecodedValue(r); decoded != nil {
+		return Cell(decoded)
+	}
+	if d.IsSecret(&r.Record) {
+		return Hidden(r.Value)
+	}
+	return Cell(r.Value)
+}
+
+// Line returns key and value on one line, as raw text.
+func (d *Decoder) Line(r *Record) string {
+	if r.IsControl() || d.metadata {
+		return d.ValueCell(r)
+	}
+	return d.KeyCell(r) + " → " + d.ValueCell(r)
+}
+
+// Cell is Quoted, but uses quotes only for text that would look like null, binary data or nothing.
+func Cell(b []byte) string {
+	ambiguous := len(b) == 0 || string(b) == "null" || bytes.HasPrefix(b, []byte("0x")) || b[0] == ' ' || b[len(b)-1] == ' '
+	return shorten(b, ambiguous)
+}
+
+// Quoted returns the start of some bytes: text in quotes, JSON as it is, and binary data in hex.
+func Quoted(b []byte) string { return shorten(b, len(b) == 0 || b[0] != '{' && b[0] != '[') }
+
+func shorten(b []byte, quote bool) string {
+	if b == nil {
+		return "null"
+	}
+	text, limit := "", maxCellText
+	switch start := visible.WholeRunes(b[:min(len(b), maxCellText)]); {
+	case !visible.IsText(visible.WholeRunes(b[:min(len(b), 1024)])):
+		text, limit = "0x"+hex.EncodeToString(b[:min(len(b), maxCellBinary)]), maxCellBinary
+	case quote:
+		text = `"` + string(start) + `"`
+	default:
+		text = string(start)
+	}
+	if len(b) > limit {
+		text += "… (" + words.Count(len(b), "byte", "bytes") + ")"
+	}
+	return text
+}
+
+// Hidden is shown in place of a secret.
+func Hidden(value []byte) string {
+	return words.Count(len(value), "byte", "bytes") + ", not shown: it holds a secret"
+}
+
+// controlLine returns a control record on one line.
+func controlLine(r *batch.Record) string {
+	c, err := batch.ParseControl(r.Key, r.Value)
+	if err != nil {
+		return err.Error()
+	}
+	switch c.Type {
+	case batch.ControlAbort, batch.ControlCommit:
+		return c.Type.String() + ", coordinator epoch " + ui.Itoa(c.CoordinatorEpoch)
+	case batch.ControlLeaderChange:
+		return c.Type.String() + ", leader " + ui.Itoa(c.LeaderID)
+	}
+	return c.Type.String()
+}

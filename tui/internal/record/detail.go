@@ -1,0 +1,227 @@
+package record
+
+import (
+	"bytes"
+	"encoding/binary"
+	"encoding/json"
+	"fmt"
+	"strings"
+
+	"kafsck/batch"
+	"kafsck/internal/answer/narrate"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
+	"kafsck/internal/formats/registry"
+	"kafsck/kraft"
+	"kafsck/tui/internal/ui"
+)
+
+// Limits of what is laid out of one record.
+const (
+	maxShownBytes   = 64 << 10
+	maxShownHeaders = 1000
+)
+
+// layout collects the styled lines of a record.
+type layout struct {
+	width int
+	theme *ui.Theme
+	lines []string
+}
+
+// Detail lays out a record in full, in styled lines of at most width cells.
+func (d *Decoder) Detail(r *Record, width int, theme *ui.Theme) []string {
+	t := &layout{width: max(width, 10), theme: theme}
+	if r.IsControl() {
+		t.control(&r.Record, r.Header())
+	} else {
+		t.keyAndValue(d, r)
+	}
+	for n, header := range r.Headers {
+		if n == maxShownHeaders {
+			t.add(theme.Dim, words.Comma(len(r.Headers)-n)+" more headers. Save the record to see all of them.")
+			break
+		}
+		t.bytes(`header "`+header.Key+`"`, header.Value)
+	}
+	t.origin(r)
+	return t.lines
+}
+
+func (t *layout) add(style ui.Style, raw string) {
+	for _, line := range ui.Wrap(visible.Escape(raw), t.width) {
+		t.lines = append(t.lines, style.Render(line))
+	}
+}
+
+func (t *layout) problem(raw string) { t.add(t.theme.Level(narrate.LevelDamage), raw) }
+
+// origin says when and by whom the record was written.
+func (t *layout) origin(r *Record) {
+	h := r.Header()
+	facts := []string{"no timestamp"}
+	if r.Timestamp != -1 {
+		facts[0] = fmt.Sprintf("%s %s", r.timestampType(), ui.Timestamp(r.Timestamp))
+	}
+	if r.Legacy != nil {
+		facts = append(facts, fmt.Sprintf("message format %d", r.Legacy.Magic))
+	} else {
+		facts = append(facts, fmt.Sprintf("leader epoch %d", h.PartitionLeaderEpoch))
+	}
+	t.add(t.theme.Dim, strings.Join(append(facts, words.Count(r.Len, "byte", "bytes")), ", "))
+	if h.HasProducer() {
+		t.add(t.theme.Dim, fmt.Sprintf("producer %d, producer epoch %d", h.ProducerID, h.ProducerEpoch)+
+			words.If(r.Sequence >= 0, fmt.Sprintf(", sequence %d", r.Sequence), "")+words.If(r.InTransaction(), ", in a transaction", ""))
+	}
+}
+
+// keyAndValue shows key and value decoded where that is possible, and otherwise as they are stored.
+func (t *layout) keyAndValue(d *Decoder, r *Record) {
+	decoded := d.withSchemas(r)
+	kind := "" // the type of one of Kafka's own records
+	switch {
+	case d.metadata:
+		m, err := kraft.DecodeRecord(r.Value)
+		if err != nil {
+			t.problem("This is not a valid metadata record: " + err.Error())
+		} else {
+			kind = m.Type()
+		}
+	case d.internal:
+		own := d.own.Decode(r.Key, r.Value)
+		if kind = own.Name; own.Err != nil {
+			t.problem("This is not a valid record of " + d.topic + ": " + own.Err.Error())
+		}
+	}
+	show := func(name string, stored, asJSON []byte, schema *registry.Value) {
+		switch {
+		case schema.Failed():
+			t.problem(name + " not decoded: " + schema.Label())
+			t.bytes(name, stored)
+		case schema != nil:
+			t.bytes("decoded "+name+" ("+schema.Label()+")", asJSON)
+		case asJSON != nil:
+			t.bytes("decoded "+name+" ("+kind+")", asJSON)
+		case name == "value" && d.IsSecret(&r.Record):
+			t.add(t.theme.Key, "value: "+Hidden(stored))
+		default:
+			t.bytes(name, stored)
+		}
+	}
+	if !d.metadata || r.Key != nil {
+		show("key", r.Key, d.DecodedKey(r), decoded.Key)
+	}
+	show("value", r.Value, d.DecodedValue(r), decoded.Value)
+}
+
+// bytes lays out JSON indented, text as lines, and anything else in hex.
+func (t *layout) bytes(name string, b []byte) {
+	size := words.Count(len(b), "byte", "bytes")
+	text := visible.WholeRunes(b[:min(len(b), maxShownBytes)])
+	label, short := visible.Escape(name)+": ", visible.Escape(Cell(b))
+	var indented bytes.Buffer
+	switch {
+	case len(b) > 0 && !visible.IsText(text):
+		t.add(t.theme.Key, name+": "+size+asInteger(b))
+		t.hex(b)
+	case len(b) <= maxShownBytes && looksLikeJSON(b) && json.Indent(&indented, b, "", "  ") == nil:
+		t.add(t.theme.Key, name+": JSON, "+size)
+		t.text(indented.String())
+	case len(b) <= maxCellText && ui.Width(label+short) <= t.width && !bytes.ContainsRune(b, '\n'):
+		t.lines = append(t.lines, t.theme.Key.Render(label)+short)
+	case len(b) == 0:
+		t.add(t.theme.Key, name+": "+short)
+	default:
+		t.add(t.theme.Key, name+": text, "+size)
+		t.text(string(text))
+		t.omitted(len(b) - len(text))
+	}
+}
+
+func (t *layout) hex(b []byte) {
+	perLine := 16
+	switch {
+	case t.width < 42:
+		perLine = 4
+	case t.width < 76:
+		perLine = 8
+	}
+	shown := b[:min(len(b), maxShownBytes/16)]
+	for at := 0; at < len(shown); at += perLine {
+		row := ui.HexRow(shown[at:min(at+perLine, len(shown))], perLine, func(int) ui.Style { return ui.Style{} })
+		t.lines = append(t.lines, ui.Cut(fmt.Sprintf("  %6d  ", at)+row, t.width))
+	}
+	t.omitted(len(b) - len(shown))
+}
+
+func (t *layout) omitted(n int) {
+	if n > 0 {
+		t.add(t.theme.Dim, "… "+ui.HumanBytes(int64(n))+" more. Save the record to see all of it.")
+	}
+}
+
+// text lays out text line by line. A line feed ends a line; other control characters are escaped.
+func (t *layout) text(s string) {
+	for line := range strings.SplitSeq(strings.TrimSuffix(s, "\n"), "\n") {
+		for _, part := range ui.Wrap(visible.Escape(strings.TrimSuffix(line, "\r")), t.width-2) {
+			t.lines = append(t.lines, "  "+part)
+		}
+	}
+}
+
+// asInteger gives the number that 4 or 8 bytes stand for, since keys and counters often are one.
+func asInteger(b []byte) string {
+	switch len(b) {
+	case 4:
+		return ", as a big-endian integer " + ui.Itoa(int32(binary.BigEndian.Uint32(b)))
+	case 8:
+		return ", as a big-endian integer " + ui.Itoa(int64(binary.BigEndian.Uint64(b)))
+	}
+	return ""
+}
+
+func looksLikeJSON(b []byte) bool {
+	trimmed := bytes.TrimSpace(b)
+	return len(trimmed) > 1 && (trimmed[0] == '{' || trimmed[0] == '[') && json.Valid(b)
+}
+
+// control explains a control record.
+//
+// Sources: ControlRecordType, EndTransactionMarker, KIP-98; KRaft's in KIP-595, KIP-630, KIP-853.
+func (t *layout) control(r *batch.Record, h *batch.Header) {
+	c, err := batch.ParseControl(r.Key, r.Value)
+	if err != nil {
+		t.problem("This control record cannot be decoded: " + err.Error())
+		t.bytes("key", r.Key)
+		t.bytes("value", r.Value)
+		return
+	}
+	t.add(t.theme.Key, "control record: "+controlLine(r))
+	say := func(format string, args ...any) { t.add(t.theme.Text, fmt.Sprintf(format, args...)) }
+	switch c.Type {
+	case batch.ControlAbort:
+		say("This marker aborts the transaction of producer %d. Consumers with isolation.level=read_committed do not get the records of that transaction.", h.ProducerID)
+	case batch.ControlCommit:
+		say("This marker commits the transaction of producer %d. Consumers with isolation.level=read_committed get the records of that transaction.", h.ProducerID)
+	case batch.ControlLeaderChange:
+		say("Node %d became leader of the metadata quorum in epoch %d. The voters were %s, and %s voted for it.", c.LeaderID, h.PartitionLeaderEpoch, voterIDs(c.Voters), voterIDs(c.GrantingVoters))
+	case batch.ControlSnapshotHeader:
+		say("This record starts a metadata snapshot. The snapshot covers the metadata up to %s.", ui.Timestamp(c.LastContainedLogTimestamp))
+	case batch.ControlSnapshotFooter:
+		say("This record ends a metadata snapshot, so the snapshot is complete.")
+	case batch.ControlKRaftVersion:
+		say("kraft.version is %d from here on.", c.KRaftVersion)
+	case batch.ControlKRaftVoters:
+		say("The voters of the metadata quorum are %s from here on.", voterIDs(c.Voters))
+	default:
+		say("Kafka skips control records of types that it does not know.")
+	}
+}
+
+func voterIDs(voters []batch.Voter) string {
+	var ids []string
+	for _, v := range voters {
+		ids = append(ids, ui.Itoa(v.ID))
+	}
+	return "[" + strings.Join(words.First(ids, 20), ", ") + "]"
+}

@@ -1,0 +1,15 @@
+// Package recordlist has the one list of records that the browser uses for a replica ([NewReplica]),
+// for lost records ([NewLost]) and for the results of a search ([NewSearch]).
+//
+// A list is made of sources. A source is one log, or a range of its offsets. The list holds a window
+// of rows and reads more as the cursor nears either end, so it opens at any offset of any log after a
+// few small reads. Sources are read straight from their segments, in file order, and need no analysis.
+// Bytes that are not a batch get a row of their own, so damage is never mistaken for absence.
+//
+// Two things do need the analysed partition, and load it only when asked: the state of a
+// transaction, which comes from the export so that a saved file says the same, and the batches that a
+// bundle has saved.
+//
+// A search reads every copy of every partition in its scope. A record that several copies have is
+// listed once, with their brokers. That is what shows the history of a key on each replica.
+package recordlist

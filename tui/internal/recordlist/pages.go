@@ -1,0 +1,184 @@
+package recordlist
+
+import (
+	"context"
+	"slices"
+
+	"kafsck/internal/logs/logseek"
+	"kafsck/tui/internal/record"
+)
+
+// A page ends after pageRows rows or pageBytes bytes, whichever comes first.
+const (
+	pageRows  = 200
+	pageBytes = 128 << 10
+	// keptBytes is the size up to which a row of a page holds its record.
+	keptBytes = 8 << 10
+)
+
+// page is consecutive rows of a list.
+type page struct {
+	rows []*row
+	// last means that the list has no more rows in the direction of reading.
+	last bool
+	err  error
+}
+
+// sources are the parts of a list, in order.
+type sources []*source
+
+// after reads the rows from a place in one source on. If wanted is set, the page starts with the
+// first record that it accepts.
+func (list sources) after(ctx context.Context, index int, from place, wanted func(*record.Record) bool) (p page) {
+	var read int64
+	add := func(r *row) bool {
+		if len(p.rows) == 0 {
+			read = 0
+		}
+		// A page does not end inside a batch for its size, or the next one would read that batch again.
+		if len(p.rows) == pageRows || read > pageBytes && r.at.nth == 0 {
+			return false
+		}
+		p.rows = append(p.rows, r)
+		return true
+	}
+	w := &walker{onRead: func(n int64) { read += n }}
+	w.gap = func(at place, g gap) bool { return add(gapRow(w.source, at, g)) }
+	w.record = func(at place, r *record.Record) bool {
+		if wanted != nil && !wanted(r) {
+			p.rows = nil
+			return true
+		}
+		wanted = nil
+		return add(recordRow(w.source, at, r, keptBytes))
+	}
+	for i := index; i < len(list); i++ {
+		if w.source = list[i]; i > index {
+			if from, p.err = w.source.start(ctx); p.err != nil {
+				return p
+			}
+		}
+		var ended bool
+		if ended, p.err = w.walk(ctx, from); !ended {
+			return p
+		}
+	}
+	p.last = true
+	return p
+}
+
+// before reads the rows that precede a place in one source. A log can only be read forwards, so
+// it steps back and reads up to the place, with ever longer steps.
+func (list sources) before(ctx context.Context, index int, end place) (p page) {
+	w := &walker{}
+	var found []*row
+	dropped := false
+	add := func(r *row) bool {
+		if found = append(found, r); len(found) == 2*pageRows {
+			found, dropped = slices.Delete(found, 0, pageRows), true
+		}
+		return true
+	}
+	w.gap = func(at place, g gap) bool { return at.compare(end) < 0 && add(gapRow(w.source, at, g)) }
+	w.record = func(at place, r *record.Record) bool {
+		return at.compare(end) < 0 && add(recordRow(w.source, at, r, keptBytes))
+	}
+	for distance := int64(pageBytes / 2); index >= 0; index, end = index-1, logEnd {
+		w.source = list[index]
+		var first, from place
+		if first, p.err = w.source.start(ctx); p.err != nil {
+			return p
+		}
+		for atStart := false; !atStart; distance = min(distance*4, 16<<20) {
+			if from, p.err = w.source.stepBack(ctx, end, distance); p.err != nil {
+				return p
+			}
+			if atStart = from.compare(first) <= 0; atStart {
+				from = first
+			}
+			found = nil
+			if _, p.err = w.walk(ctx, from); p.err != nil {
+				return p
+			}
+			p.rows, end = append(found, p.rows...), from
+			if dropped || len(p.rows) >= pageRows/8 && !(atStart && index == 0) {
+				return p
+			}
+		}
+	}
+	p.last = true
+	return p
+}
+
+// target is where a list opens.
+type target struct {
+	logseek.Target
+	segment int // that a position or an epoch refers to
+	// offset selects a record in the batch at a position; -1 selects the first.
+	offset int64
+}
+
+// listStart is the target of a list's first row.
+var listStart = target{offset: -1}
+
+func offsetTarget(offset int64) target {
+	return target{Target: logseek.Offset.At(offset), offset: offset}
+}
+
+// accepts reports whether a record is the target's or comes after it.
+func (t target) accepts(r *record.Record) bool {
+	if t.Kind == logseek.Time {
+		return r.Timestamp >= t.N
+	}
+	return t.offset < 0 || r.Offset >= t.offset
+}
+
+// opened is the first page of a list.
+type opened struct {
+	page
+	sources sources
+	// atStart and atEnd say whether the page holds the list's first and last row.
+	atStart, atEnd bool
+	// missed means that no record lies at or after the target, so the page ends the list.
+	missed bool
+}
+
+// open reads the page at a target in one source.
+func (list sources) open(ctx context.Context, index int, t target) opened {
+	o := opened{sources: list}
+	if len(list) == 0 {
+		o.atStart, o.atEnd = true, true
+		return o
+	}
+	if t.Kind != logseek.End {
+		var from place
+		if t == listStart {
+			from, o.err = list[index].start(ctx)
+		} else {
+			from, o.err = list[index].locate(ctx, t.segment, t.Target)
+		}
+		if o.err != nil {
+			return o
+		}
+		o.page = list.after(ctx, index, from, t.accepts)
+		if o.atStart, o.atEnd = t == listStart && index == 0, o.last; len(o.rows) > 0 || o.err != nil {
+			return o
+		}
+	}
+	o.page = list.before(ctx, len(list)-1, logEnd)
+	o.atStart, o.atEnd, o.missed = o.last, true, true
+	return o
+}
+
+// read returns the whole record at a place, or nil if the file no longer has it.
+func (s *source) read(ctx context.Context, at place) (found *record.Record, err error) {
+	w := &walker{source: s, gap: func(place, gap) bool { return false }}
+	w.record = func(here place, r *record.Record) bool {
+		if here == at {
+			found = r.Clone()
+		}
+		return false
+	}
+	_, err = w.walk(ctx, at)
+	return found, err
+}

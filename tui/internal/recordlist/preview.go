@@ -1,0 +1,134 @@
+package recordlist
+
+import (
+	"fmt"
+	"strings"
+
+	"kafsck/internal/answer/narrate"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
+	"kafsck/segment"
+	"kafsck/tui/internal/record"
+	"kafsck/tui/internal/ui"
+)
+
+// besideFrom is the width from which the preview stands beside the list and not below it.
+const besideFrom = 140
+
+// preview shows the selected record in full.
+type preview struct {
+	ui.Scroller
+	focused bool
+	loaded  loadedRecord
+
+	// lines are kept between frames, because laying out a large record takes milliseconds.
+	lines []string
+	of    previewKey
+}
+
+// previewKey is everything that the lines of a preview depend on.
+type previewKey struct {
+	id     rowID
+	record *record.Record
+	width  int
+	theme  *ui.Theme
+}
+
+// view draws the head lines, the list and the preview. Without rows it shows the text empty.
+func (t *table) view(head []string, empty string, w, h int, st *ui.Theme) string {
+	head = append(head, st.Unread(t.unread, w)...)
+	room := h - len(head)
+	r := t.selected()
+	if r == nil {
+		t.Height = room / 2
+		return ui.Stack(head, st.Headline(narrate.LevelNone, empty, w, room)...)
+	}
+	if w >= besideFrom {
+		left := w * 3 / 5
+		list := ui.Box(strings.Split(t.ViewTable(left, room, st), "\n"), left, room)
+		for i, line := range ui.Box(t.viewPreview(r, w-left-3, room, st), w-left-3, room) {
+			list[i] += st.Dim.Render(" │ ") + line
+		}
+		return ui.Stack(head, list...)
+	}
+	listed := min(t.Len()+1, room/2)
+	switch {
+	case room < 10 && t.preview.focused:
+		listed = 0
+	case room < 10:
+		listed = room
+	case t.preview.focused:
+		listed = min(listed, 4)
+	}
+	if listed > 0 {
+		head = append(head, ui.Box(strings.Split(t.ViewTable(w, listed, st), "\n"), w, listed)...)
+	}
+	if listed == room {
+		return ui.Stack(head)
+	}
+	return ui.Stack(head, t.viewPreview(r, w, room-listed, st)...)
+}
+
+// viewPreview draws a title and the visible lines of a row's record.
+func (t *table) viewPreview(r *row, w, h int, st *ui.Theme) []string {
+	p := &t.preview
+	key := previewKey{r.id(), t.recordOf(r), w, st}
+	if key != p.of {
+		if key.id != p.of.id {
+			p.Top = 0
+		}
+		if p.of, p.lines = key, nil; key.record != nil {
+			p.lines = r.source.decoder.Detail(key.record, w, st)
+		}
+	}
+	lines := append(t.remarks(r, w, st), p.lines...)
+	from, to := p.Window(len(lines), max(h-1, 0))
+	title, style := "── "+visible.Escape(previewTitle(r))+" ", st.Dim
+	scroll := ""
+	if p.focused {
+		scroll, style = " tab: back to the list ──", st.Header
+	} else if to < len(lines) {
+		scroll = fmt.Sprintf(" tab: %s ──", words.Count(len(lines)-to, "more line", "more lines"))
+	}
+	title = ui.Cut(title, w-ui.Width(scroll))
+	title += strings.Repeat("─", max(w-ui.Width(title+scroll), 0)) + scroll
+	return append([]string{style.Render(ui.Cut(title, w))}, lines[from:to]...)
+}
+
+func previewTitle(r *row) string {
+	switch {
+	case r.record == nil:
+		return r.source.label()
+	case len(r.holders) > 1:
+		return fmt.Sprintf("offset %d of %s on %s", r.record.Offset, r.source.at.Partition, brokersText(brokersOf(r.holders)))
+	}
+	return fmt.Sprintf("offset %d of %s", r.record.Offset, r.source.label())
+}
+
+// remarks returns what the reader must know before reading a record.
+func (t *table) remarks(r *row, w int, st *ui.Theme) (lines []string) {
+	say := func(level narrate.Level, text string) { lines = append(lines, st.Flagged(level, text, w)...) }
+	switch {
+	case r.record == nil:
+		say(r.level, words.Capital(r.value)+".")
+		return lines
+	case r.record.Frame.Kind == segment.Embedded:
+		say(r.level, "This batch lies inside other bytes and is not part of the log.")
+	case r.level == narrate.LevelDamage:
+		say(r.level, "This record is in a damaged batch, so its content may be wrong.")
+	}
+	if r.lost {
+		say(narrate.LevelLoss, "The leader lacks this record.")
+	}
+	if outcome := r.outcome(); r.inTransaction() && outcome != "" {
+		lines = append(lines, st.Key.Render("transaction: ")+string(outcome))
+	}
+	switch loaded := t.preview.loaded; {
+	case t.recordOf(r) != nil:
+	case loaded.id == r.id():
+		lines = append(lines, st.Unread(ui.CauseFirst(loaded.err), w)...)
+	default:
+		lines = append(lines, st.Dim.Render("Reading …"))
+	}
+	return lines
+}

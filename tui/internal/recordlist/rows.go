@@ -1,0 +1,130 @@
+package recordlist
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"kafsck/internal/answer/narrate"
+	"kafsck/internal/base/words"
+	"kafsck/segment"
+	"kafsck/tui/internal/record"
+	"kafsck/tui/internal/ui"
+)
+
+// row is a record, or a gap between records. It does not change once a screen has it.
+type row struct {
+	source *source
+	at     place
+	// record is nil in a gap. Unless complete is set, it lacks key, value and headers.
+	record     *record.Record
+	complete   bool
+	key, value string // as cells
+	level      narrate.Level
+	lost       bool
+
+	// holders are all logs in which a search found this record, source being the first.
+	holders []*source
+	// newest says where each replica has its newest record with the key that was searched for.
+	newest string
+}
+
+// rowID identifies a row across windows.
+type rowID struct {
+	source *source
+	at     place
+}
+
+func (r *row) id() rowID { return rowID{r.source, r.at} }
+
+// recordRow makes a row, which holds the record if that has at most keep bytes.
+func recordRow(s *source, at place, rec *record.Record, keep int64) *row {
+	r := &row{source: s, at: at, complete: rec.Len <= keep, key: s.decoder.KeyCell(rec), value: s.decoder.ValueCell(rec), lost: s.isLost(rec.Offset)}
+	if r.complete {
+		r.record = rec.Clone()
+	} else {
+		r.record = rec.Outline()
+	}
+	switch {
+	case rec.Frame.Damage != nil || rec.BadCRC:
+		r.level = narrate.LevelDamage
+	case rec.Frame.Kind == segment.Embedded:
+		r.level = narrate.LevelWarning
+	}
+	return r
+}
+
+func gapRow(s *source, at place, g gap) *row {
+	return &row{source: s, at: at, value: g.text, level: g.level}
+}
+
+func (r *row) severity() narrate.Level {
+	return max(r.level, narrate.LevelLoss.When(r.lost && r.level == narrate.LevelNone))
+}
+
+// file returns the shown path of the row's segment.
+func (r *row) file() string { return r.source.log.Segments[r.at.segment].Log.Path }
+
+// brokersOf returns the brokers of some logs, each once.
+func brokersOf(logs []*source) (brokers []string) {
+	for _, s := range logs {
+		if !slices.Contains(brokers, s.broker) {
+			brokers = append(brokers, s.broker)
+		}
+	}
+	return brokers
+}
+
+func brokersText(brokers []string) string {
+	return words.Plural(len(brokers), "broker ", "brokers ") + words.Some(brokers, 6)
+}
+
+// columns says which optional columns a table has.
+type columns struct{ partition, brokers bool }
+
+// tableRows turns rows into the content of a table.
+func tableRows(rows []*row, with columns, typed func(path string) string) *ui.Rows {
+	isGap := func(i int) bool { return rows[i].record == nil }
+	var list []ui.Column
+	if with.partition {
+		list = append(list, ui.TextColumn("partition", 24, func(i int) string { return rows[i].source.at.Partition }))
+	}
+	list = append(list, ui.NumberColumn("offset", ui.Itoa, func(i int) int64 { return rows[i].record.Offset }).Unless(isGap, ""))
+	if with.brokers {
+		list = append(list, ui.TextColumn("brokers", 14, func(i int) string { return strings.Join(brokersOf(rows[i].holders), " ") }))
+	}
+	when := ui.TimeColumn("time", shortTime, func(i int) int64 { return rows[i].record.Timestamp }).Unless(isGap, "")
+	when.Min = 0
+	list = append(list, when, ui.TextColumn("key", 24, func(i int) string { return rows[i].key }))
+	if slices.ContainsFunc(rows, func(r *row) bool { return r.record != nil && r.record.Header().Attributes.Transactional() }) {
+		list = append(list, ui.TextColumn("transaction", 0, func(i int) string { return transactionCell(rows[i]) }))
+	}
+	value := ui.TextColumn("value", 200, func(i int) string { return rows[i].value }).Growing()
+	return &ui.Rows{
+		Count:    len(rows),
+		Columns:  append(list, value.Coloured(func(i int) narrate.Level { return rows[i].level })),
+		Severity: func(i int) narrate.Level { return rows[i].severity() },
+		Path:     func(i int) string { return typed(rows[i].file()) },
+		JSON:     func(i int) any { return rows[i].source.decoder.JSON(rows[i].record, rows[i].file()) },
+	}
+}
+
+// shortTime leaves out the year and the milliseconds, which the preview has.
+func shortTime(ms int64) string {
+	if t := time.UnixMilli(ms).UTC(); ms >= 0 && t.Year() <= 9999 {
+		return t.Format("Jan 02 15:04:05")
+	}
+	return ui.Timestamp(ms)
+}
+
+func transactionCell(r *row) string {
+	switch {
+	case r.record != nil && r.record.IsControl():
+		return "marker"
+	case !r.inTransaction():
+		return ""
+	case r.outcome() == "":
+		return "…"
+	}
+	return string(r.outcome())
+}

@@ -1,0 +1,224 @@
+package recordlist
+
+import (
+	"slices"
+
+	"kafsck/internal/answer/narrate"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
+	"kafsck/internal/logs/logseek"
+	"kafsck/tui/internal/batches"
+	"kafsck/tui/internal/state"
+	"kafsck/tui/internal/ui"
+)
+
+// area is the logs of a list, as something to search.
+type area struct {
+	name string
+	logs sources
+}
+
+// searchScreen lists the records that a query finds, as it finds them.
+type searchScreen struct {
+	table
+	query Query
+	area  *area // nil: all copies of the partitions in the scope
+	found found
+	// running is false once the search has ended or was stopped.
+	running bool
+}
+
+// Searcher is a screen that decides itself what a search covers.
+type Searcher interface{ OpenSearch(Query) ui.Screen }
+
+// NewSearch searches all copies of the partitions in a scope.
+func NewSearch(w *state.Session, scope state.Scope, q Query) ui.Screen {
+	return newSearch(w, scope, q, nil)
+}
+
+func newSearch(w *state.Session, scope state.Scope, q Query, in *area) *searchScreen {
+	s := &searchScreen{query: q, area: in}
+	oneLog := in != nil && len(in.logs) <= 1
+	s.table = newTable(w, scope, columns{partition: !oneLog && len(w.Indexes(scope)) > 1, brokers: in == nil})
+	if q.isText() {
+		s.Highlight(q.text)
+	}
+	return s
+}
+
+// AskSearch asks for a text or a condition, and searches a scope for it.
+func AskSearch(w *state.Session, scope state.Scope, ctl ui.Control) { askSearch(w, scope, nil, ctl) }
+
+func askSearch(w *state.Session, scope state.Scope, in *area, ctl ui.Control) {
+	prompt := "search this list: "
+	if in == nil {
+		prompt = "search " + w.Describe(scope) + ": "
+	}
+	ctl.Ask(ui.Question{Prompt: prompt, Hint: "text in a key or value, or =condition", Answer: func(text string) error {
+		q, err := TextQuery(text)
+		if err == nil {
+			ctl.Push(newSearch(w, scope, q, in))
+		}
+		return err
+	}})
+}
+
+func (s *searchScreen) Title() string {
+	return words.If(s.query.isKey(), "key "+s.query.text, "search")
+}
+
+// Scope is the partition or the topic that is searched.
+func (s *searchScreen) Scope() state.Scope { return s.scope }
+
+// OpenSearch looks for something else in the same place.
+func (s *searchScreen) OpenSearch(q Query) ui.Screen {
+	if s.scope == state.Everything {
+		return newSearch(s.session, s.scope, q, s.area)
+	}
+	return newSearch(s.session, s.scope, q, nil)
+}
+
+func (s *searchScreen) Command() string {
+	flags := slices.Concat([]string{"--records", "--full"}, s.schemaFlags(), []string{"--where", s.query.expression()})
+	if s.area == nil {
+		return s.session.Command("dump", append(flags, s.session.Flags(s.scope)...)...)
+	}
+	command := append([]string{"kafsck", "dump"}, flags...)
+	for _, log := range s.area.logs {
+		if dir := s.session.Typed(log.log.Dir().Dir); !slices.Contains(command, dir) {
+			command = append(command, dir)
+		}
+	}
+	return visible.Command(command...)
+}
+
+const (
+	widen ui.Intent = "widen"
+	inLog ui.Intent = "in-log"
+)
+
+func (s *searchScreen) Bindings() []ui.Binding {
+	list := recordBindings()
+	if wider, ok := s.wider(); ok {
+		hint := words.If(wider.Partition >= 0, "all replicas", words.If(wider.Topic != "", "whole topic", "all topics"))
+		list = slices.Insert(list, 0, ui.Binding{Keys: []string{"a"}, Intent: widen, Help: "search " + s.session.Describe(wider) + " for the same", Hint: hint})
+	}
+	return append(list, ui.Binding{Keys: []string{"r"}, Intent: inLog, Help: "the records before and after this one", Hint: "in its log"})
+}
+
+// wider returns the next larger scope: from a list to its partition, to the topic, to all topics.
+func (s *searchScreen) wider() (scope state.Scope, ok bool) {
+	switch {
+	case s.scope == state.Everything:
+		return scope, false
+	case s.area != nil:
+		return s.scope, true
+	case s.scope.Partition >= 0:
+		return state.Scope{Topic: s.scope.Topic, Partition: -1}, true
+	}
+	return state.Everything, true
+}
+
+func (s *searchScreen) Start() ui.Task {
+	s.running, s.noOutcomes, s.found, s.unread = true, false, found{}, nil
+	clear(s.marked)
+	s.show(nil)
+	if s.area != nil {
+		return searchTask(s.query, s.area.logs, nil)
+	}
+	return searchTask(s.query, nil, partitionsIn(s.session, s.scope))
+}
+
+// Running reports whether Escape would stop the search.
+func (s *searchScreen) Running() bool { return s.running }
+
+// Stop ends the search and keeps what it has found.
+func (s *searchScreen) Stop(ctl ui.Control) {
+	s.running = false
+	ctl.Restart()
+	s.complete(ctl)
+}
+
+func (s *searchScreen) Deliver(v any, ctl ui.Control) ui.Task {
+	defer s.complete(ctl)
+	switch v := v.(type) {
+	case found:
+		s.found, s.running, s.unread = v, !v.done, ui.CauseFirst(v.unread)
+		atTop := s.Cursor == 0
+		arrange := s.show(v.rows)
+		if atTop {
+			s.MoveTo(0)
+		}
+		return arrange
+	case error:
+		s.running = false
+	default:
+		s.deliver(v)
+	}
+	return nil
+}
+
+func (s *searchScreen) Handle(in ui.Intent, ctl ui.Control) ui.Task {
+	defer s.complete(ctl)
+	switch r := s.selected(); {
+	case in == ui.Search:
+		askSearch(s.session, s.scope, s.area, ctl)
+	case in == widen:
+		wider, _ := s.wider()
+		if s.running {
+			s.Stop(ctl)
+		}
+		ctl.Push(newSearch(s.session, wider, s.query, nil))
+	case in == inLog && r != nil:
+		ctl.Open(batches.RecordsRoute{Log: r.source.log.AtSegment(r.at.segment), Target: logseek.Position.At(r.at.position), Offset: r.record.Offset})
+	default:
+		return s.handle(in, ctl)
+	}
+	return nil
+}
+
+func (s *searchScreen) where() string {
+	if s.area != nil {
+		return s.area.name
+	}
+	return s.session.Describe(s.scope)
+}
+
+// incomplete says why the search may have missed records, or returns "".
+func (s *searchScreen) incomplete() string {
+	switch f := &s.found; {
+	case s.running:
+		return "The search is still running."
+	case !f.done:
+		return "The search was stopped, so there may be more."
+	case f.full:
+		return "The search ended at its limit of " + words.Comma(maxHits) + " records, so there are more."
+	case f.unread != nil:
+		return "Some files could not be read, so there may be more."
+	case f.skipped > 0:
+		return words.Count(f.skipped, "damaged or missing part", "damaged or missing parts") + " of the logs could not be searched."
+	case f.undecodable > 0:
+		return "The condition could not be tested on " + words.Count(f.undecodable, "record", "records") + "."
+	}
+	return ""
+}
+
+func (s *searchScreen) View(w, h int, st *ui.Theme) string {
+	count := "No records"
+	if n := len(s.rows); n > 0 {
+		count = words.Count(n, "record", "records")
+	}
+	text := count + " " + s.query.phrase() + " in " + s.where() + words.If(s.running, " so far.", ".")
+	head := st.Headline(narrate.LevelNone, text, w, min(h/6, 2))
+	if !s.running && h >= 12 {
+		head = append(head, st.Flagged(narrate.LevelWarning, s.incomplete(), w)...)
+	}
+	if r := s.selected(); r != nil && r.newest != "" && h >= 12 {
+		head = append(head, st.Headline(narrate.LevelNone, "Newest in "+r.source.at.Partition+": "+r.newest+".", w, 2)...)
+	}
+	empty := ""
+	if wider, ok := s.wider(); ok && !s.running && len(s.rows) == 0 {
+		empty = "Press a to search " + words.If(wider.Partition >= 0, "all replicas of ", "") + s.session.Describe(wider) + "."
+	}
+	return s.view(head, empty, w, h, st)
+}

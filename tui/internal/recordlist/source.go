@@ -1,0 +1,189 @@
+package recordlist
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"math"
+	"slices"
+	"sync"
+
+	"kafsck/export"
+	"kafsck/incident"
+	"kafsck/internal/formats/registry"
+	"kafsck/logdir"
+	"kafsck/query"
+	"kafsck/replica"
+	"kafsck/tui/internal/batches"
+	"kafsck/tui/internal/record"
+	"kafsck/tui/internal/state"
+)
+
+// source is the offsets [from, to) of one log. Tasks share it.
+type source struct {
+	index     int        // in its list
+	partition *partition // nil for a log that the verdict does not cover, such as the metadata
+	log       *batches.Log
+	state     replica.State
+	broker    string
+	decoder   record.Decoder
+	at        query.Place
+	from, to  int64
+	lost      []state.LostRange // those that this log holds
+
+	boundsLock sync.Mutex
+	bounds     map[int][]int64 // known frame boundaries by segment, for logs without an index
+
+	transactionsLock sync.Mutex
+	transactions     *export.Transactions
+	outcomes         sync.Map // from a batch's place to its export.TransactionState
+}
+
+// partition is what a task needs to know of one of Session.Refs.
+type partition struct {
+	index   int
+	ref     incident.Ref
+	lost    []state.LostRange
+	inc     *incident.Incident
+	schemas *registry.Registry
+
+	lock     sync.Mutex
+	analysed *incident.Partition
+	analyse  func(context.Context) any
+}
+
+func newPartition(w *state.Session, index int) *partition {
+	p := &partition{
+		index: index, ref: w.Refs[index], inc: w.Source.Incident, schemas: w.Source.Schemas,
+		analyse: w.Analyse(index, state.InFull), // a quick reading may not see all transactions
+	}
+	if cached := w.Cached(index); cached != nil && state.UnreadBytes(cached) == 0 {
+		p.analysed = cached
+	}
+	if summary := w.SummaryOf(index); summary != nil {
+		p.lost = summary.LostRanges
+	}
+	return p
+}
+
+func partitionsIn(w *state.Session, scope state.Scope) (list []*partition) {
+	for _, index := range w.Indexes(scope) {
+		list = append(list, newPartition(w, index))
+	}
+	return list
+}
+
+// directories returns the directories of each partition.
+func directories(list []*partition) map[*partition][]*logdir.Partition {
+	byName, found := map[string][]*partition{}, map[*partition][]*logdir.Partition{}
+	if len(list) == 0 {
+		return found
+	}
+	for _, p := range list {
+		byName[p.ref.Name] = append(byName[p.ref.Name], p)
+	}
+	for dir := range list[0].inc.Case.AllPartitions() {
+		candidates := byName[dir.Name()]
+		if i := slices.IndexFunc(candidates, func(p *partition) bool { return state.Owns(p.ref, dir) }); i >= 0 {
+			found[candidates[i]] = append(found[candidates[i]], dir)
+		}
+	}
+	return found
+}
+
+// sources returns the logs in a partition's directories, including files that were set aside.
+func (p *partition) sources(dirs []*logdir.Partition) (sources []*source, err error) {
+	for _, dir := range dirs {
+		views, failed := replica.View(dir)
+		err = cmp.Or(err, failed)
+		for _, view := range views {
+			if len(view.Segments) > 0 {
+				sources = append(sources, newSource(p, batches.LogOfSource(view), view.State, p.schemas))
+			}
+		}
+	}
+	return sources, err
+}
+
+// lostSources returns a source for each lost range, read from the first copy that has the range.
+func (p *partition) lostSources(dirs []*logdir.Partition) (sources []*source, err error) {
+	logs, err := p.sources(dirs)
+	for _, lost := range p.lost {
+		for _, ref := range lost.Copies {
+			if i := slices.IndexFunc(logs, func(s *source) bool { return s.is(ref) }); i >= 0 {
+				s := newSource(p, logs[i].log, logs[i].state, p.schemas)
+				s.from, s.to = lost.From, lost.To
+				sources = append(sources, s)
+				break
+			}
+		}
+	}
+	slices.SortStableFunc(sources, func(a, b *source) int { return cmp.Compare(a.from, b.from) })
+	return sources, err
+}
+
+// newSource returns the source for all of a log. p may be nil.
+func newSource(p *partition, log *batches.Log, logState replica.State, schemas *registry.Registry) *source {
+	dir := log.Dir()
+	broker := dir.LogDir.Broker
+	s := &source{
+		partition: p, log: log, state: logState, broker: broker.String(), decoder: log.Decoder(schemas),
+		at:   query.Place{Partition: dir.Name(), Broker: broker.ID, BrokerKnown: broker.IDKnown},
+		from: math.MinInt64, to: math.MaxInt64, bounds: map[int][]int64{},
+	}
+	if p != nil {
+		s.at.TopicID = p.ref.TopicID
+		for _, lost := range p.lost {
+			if slices.ContainsFunc(lost.Copies, s.is) {
+				s.lost = append(s.lost, lost)
+			}
+		}
+	}
+	return s
+}
+
+// id is the path of the first segment, which no other log has.
+func (s *source) id() string { return s.log.Segments[0].Log.Path }
+
+// is reports whether a loss means this log. It names a copy by its directory or its first file.
+func (s *source) is(ref incident.CopyRef) bool {
+	return ref.State == s.state && (ref.File == s.log.Dir().Dir || ref.File == s.id())
+}
+
+func (s *source) isLost(offset int64) bool {
+	return slices.ContainsFunc(s.lost, func(r state.LostRange) bool { return r.From <= offset && offset < r.To })
+}
+
+func (s *source) bounded() bool { return s.to != math.MaxInt64 }
+
+// label names the log: "orders-0 on broker 1".
+func (s *source) label() string {
+	label := s.at.Partition + " on broker " + s.broker
+	if aside := state.SetAside(s.state); aside != "" {
+		label += " (" + aside + ")"
+	}
+	return label
+}
+
+var errNotAnalysed = errors.New("the analysis could not read this log")
+
+// analysed returns the partition and the copy that the log is. It analyses them on the first call.
+func (s *source) analysed(ctx context.Context) (*incident.Partition, *incident.Copy, error) {
+	p := s.partition
+	if p == nil {
+		return nil, nil, errNotAnalysed
+	}
+	p.lock.Lock()
+	defer p.lock.Unlock()
+	if p.analysed == nil {
+		result := p.analyse(ctx)
+		if err, failed := result.(error); failed {
+			return nil, nil, err
+		}
+		p.analysed = result.(*incident.Partition)
+	}
+	if c := state.CopyNamed(p.analysed, s.id()); c != nil {
+		return p.analysed, c, nil
+	}
+	return nil, nil, errNotAnalysed
+}

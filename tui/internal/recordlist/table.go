@@ -1,0 +1,296 @@
+package recordlist
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
+	"kafsck/internal/logs/logseek"
+	"kafsck/segment"
+	"kafsck/tui/internal/batches"
+	"kafsck/tui/internal/record"
+	"kafsck/tui/internal/state"
+	"kafsck/tui/internal/ui"
+)
+
+// table is what every list of records has: rows, marks, the preview, and the keys for a record.
+type table struct {
+	*ui.Table
+	session *state.Session
+	scope   state.Scope
+	with    columns
+	rows    []*row
+	marked  map[rowID]*row
+	preview preview
+
+	loading    bool  // a large record is being read for the preview
+	lookingUp  bool  // the outcomes of transactions are being looked up
+	noOutcomes bool  // the user stopped that
+	unread     error // the last failed read
+}
+
+func newTable(w *state.Session, scope state.Scope, with columns) table {
+	return table{Table: ui.NewTable(tableRows(nil, with, nil), 1), session: w, scope: scope, with: with, marked: map[rowID]*row{}}
+}
+
+// selected returns the row under the cursor, or nil.
+func (t *table) selected() *row {
+	if i := t.Row(); i >= 0 {
+		return t.rows[i]
+	}
+	return nil
+}
+
+// show replaces the rows. The cursor stays on its row, at the same height on the screen.
+func (t *table) show(rows []*row) ui.Task {
+	before, height := t.selected(), t.Cursor-t.First
+	t.rows = rows
+	t.Reset(tableRows(rows, t.with, t.session.Typed))
+	t.Col, t.Cursor = min(t.Col, len(t.Rows.Columns)-1), 0
+	for i, r := range rows {
+		if t.marked[r.id()] != nil {
+			t.Marks[i] = true
+		}
+		if before != nil && r.id() == before.id() {
+			t.Cursor = i
+		}
+	}
+	t.First = max(t.Cursor-height, 0)
+	return t.Rearrange()
+}
+
+// Restarted forgets the tasks that were cancelled.
+func (t *table) Restarted() ui.Task {
+	t.loading, t.lookingUp = false, false
+	return t.Table.Restarted()
+}
+
+// loadedRecord is a record that was too large to keep in its row.
+type loadedRecord struct {
+	id     rowID
+	record *record.Record
+	err    error
+}
+
+// complete starts to read what the rows on the screen still lack.
+func (t *table) complete(ctl ui.Control) {
+	if r := t.selected(); r != nil && r.record != nil && !r.complete && t.preview.loaded.id != r.id() && !t.loading {
+		t.loading = true
+		ctl.Run(func(ctx context.Context) any {
+			found, err := r.source.read(ctx, r.at)
+			if found == nil && err == nil {
+				err = errors.New("the file has changed, and this record is gone")
+			}
+			return loadedRecord{r.id(), found, err}
+		})
+	}
+	if t.lookingUp || t.noOutcomes {
+		return
+	}
+	var pending []*row
+	for i := max(t.Cursor-t.Height, 0); i < min(t.Cursor+2*t.Height, t.Len()); i++ {
+		if r := t.rows[t.At(i)]; r.inTransaction() && r.outcome() == "" {
+			pending = append(pending, r)
+		}
+	}
+	if t.lookingUp = len(pending) > 0; t.lookingUp {
+		ctl.Run(lookUpOutcomes(pending))
+	}
+}
+
+// deliver takes the results of the tasks that complete starts.
+func (t *table) deliver(v any) {
+	switch v := v.(type) {
+	case loadedRecord:
+		t.loading, t.preview.loaded = false, v
+	case outcomesFound:
+		if t.lookingUp, t.noOutcomes = false, v.err == ui.ErrStopped; !t.noOutcomes {
+			t.unread = cmp.Or(ui.CauseFirst(v.err), t.unread)
+		}
+	}
+}
+
+// recordOf returns the whole record of a row, or nil if it is not in memory.
+func (t *table) recordOf(r *row) *record.Record {
+	switch {
+	case r.complete:
+		return r.record
+	case t.preview.loaded.id == r.id():
+		return t.preview.loaded.record
+	}
+	return nil
+}
+
+// The intents of a list of records.
+const (
+	openBatch  ui.Intent = "bytes"
+	compare    ui.Intent = "compare"
+	keyHistory ui.Intent = "key-history"
+)
+
+// recordBindings returns the keys that every list of records has.
+func recordBindings() []ui.Binding {
+	return []ui.Binding{
+		{Keys: []string{"/"}, Intent: ui.Search, Help: "search keys and values for a text, or for =condition", Hint: "search"},
+		state.FindKeyBinding,
+		{Keys: []string{"d"}, Intent: compare, Help: "compare with the leader's record at this offset", Hint: "compare"},
+		{Keys: []string{"e", "w"}, Intent: ui.SaveRecords, Help: "save the marked records, or else the list, to a new file", Hint: "save"},
+		{Keys: []string{"b"}, Intent: openBatch, Help: "the record's batch, with its fields and bytes", Hint: "batch"},
+		{Keys: []string{"K"}, Intent: keyHistory, Help: "all records with this record's key, on every replica", Hint: "same key"},
+	}
+}
+
+// handle takes the intents that every list of records has.
+func (t *table) handle(in ui.Intent, ctl ui.Control) ui.Task {
+	if in == ui.NextPane || in == ui.PrevPane || in == ui.Open {
+		t.preview.focused = !t.preview.focused
+		return nil
+	}
+	if t.preview.focused && t.preview.Scroll(in) {
+		return nil
+	}
+	r := t.selected()
+	switch {
+	case r == nil:
+	case in == openBatch:
+		t.openBatch(r, ctl)
+	case in == compare:
+		t.compare(r, ctl)
+	case in == keyHistory:
+		t.openKeyHistory(r, ctl)
+	case in == ui.Mark && r.record == nil:
+		ctl.Notify("this row is not a record")
+		return nil
+	case in == ui.Mark && t.marked[r.id()] != nil:
+		delete(t.marked, r.id())
+	case in == ui.Mark:
+		marked := *r
+		if whole := t.recordOf(r); whole != nil {
+			marked.record, marked.complete = whole, true
+		}
+		t.marked[r.id()] = &marked
+	}
+	return t.Table.Handle(in, ctl)
+}
+
+func (t *table) openBatch(r *row, ctl ui.Control) {
+	if r.source.inBundle() {
+		ctl.Notify("a bundle has no segment files, so their bytes cannot be shown")
+		return
+	}
+	log, target := r.source.log.AtSegment(r.at.segment), logseek.Position.At(r.at.position)
+	ctl.Push(batches.NewBatchAtRecord(t.session, log, target, r.at.nth))
+}
+
+func (t *table) compare(r *row, ctl ui.Control) {
+	if r.record == nil || r.source.partition == nil {
+		ctl.Notify("only records of a topic can be compared with the leader's")
+		return
+	}
+	ctl.Open(state.ScreenRoute{Screen: state.ToDiff, Partition: r.source.partition.index, Log: r.source.id(), Offset: &r.record.Offset})
+}
+
+func (t *table) openKeyHistory(r *row, ctl ui.Control) {
+	switch whole := t.recordOf(r); {
+	case whole == nil || whole.Key == nil || whole.IsControl():
+		ctl.Notify("this row has no key")
+	case r.source.partition == nil:
+		ctl.Push(newSearch(t.session, t.scope, exactKey(whole.Key), &area{r.source.label(), sources{r.source}}))
+	default:
+		ctl.Push(newSearch(t.session, t.session.ScopeOf(r.source.partition.index), exactKey(whole.Key), nil))
+	}
+}
+
+// Partition returns the partition of the selected record.
+func (t *table) Partition() int {
+	if r := t.selected(); r != nil && r.source.partition != nil {
+		return r.source.partition.index
+	}
+	return t.scope.Partition
+}
+
+// markedRows returns the marked rows in the order of their logs.
+func (t *table) markedRows() []*row {
+	return slices.SortedFunc(maps.Values(t.marked), func(a, b *row) int {
+		return cmp.Or(a.source.index-b.source.index, a.at.compare(b.at))
+	})
+}
+
+// CopyText copies from the marked rows, or else the selected one. A cell is copied in full.
+func (t *table) CopyText(kind ui.CopyKind) (string, error) {
+	selected := t.selected()
+	if selected == nil {
+		return "", ui.ErrNothingToCopy
+	}
+	rows := t.markedRows()
+	if len(rows) == 0 || kind == ui.CopyCell {
+		rows = []*row{selected}
+	}
+	var lines []string
+	for i, r := range rows {
+		switch whole := t.recordOf(r); {
+		case kind == ui.CopyCell:
+			return t.cellText(r, whole), nil
+		case kind == ui.CopyPath:
+			lines = append(lines, visible.Command(t.session.Typed(r.file())))
+		case kind == ui.CopyRow:
+			lines = append(lines, strings.Join(tableRows(rows, t.with, nil).Cells(i), "\t"))
+		case whole == nil:
+			return "", ui.ErrNothingToCopy
+		default:
+			lines = append(lines, ui.JSONLine(r.source.decoder.JSON(whole, r.file())))
+		}
+	}
+	return strings.Join(lines, "\n"), nil
+}
+
+func (t *table) cellText(r *row, whole *record.Record) string {
+	if whole != nil {
+		d := &r.source.decoder
+		switch column := t.ColumnNames()[t.Col]; {
+		case column == "key" && len(whole.Key) > 0 && !d.Decodes() && visible.IsText(whole.Key):
+			return visible.Escape(string(whole.Key))
+		case column == "value" && d.DecodedValue(whole) != nil:
+			return visible.Escape(string(d.DecodedValue(whole)))
+		case column == "value" && len(whole.Value) > 0 && !d.IsSecret(&whole.Record) && visible.IsText(whole.Value):
+			return visible.Escape(string(whole.Value))
+		}
+	}
+	return t.Rows.Cells(t.Row())[t.Col]
+}
+
+// dumpCommand returns the command that prints the selected row.
+func (t *table) dumpCommand() string {
+	r := t.selected()
+	if r == nil {
+		return ""
+	}
+	command := slices.Concat([]string{"kafsck", "dump", "--records", "--full"}, t.schemaFlags())
+	if r.record != nil {
+		f := r.record.Frame
+		command = append(command, "--positions", ui.Itoa(f.Pos)+".."+ui.Itoa(f.End()-1))
+		if f.Kind != segment.Embedded {
+			command = append(command, "--offsets", ui.Itoa(r.record.Offset))
+		}
+	} else {
+		command = append(command, "--positions", ui.Itoa(r.at.position))
+	}
+	return visible.Command(append(command, t.session.Typed(r.file()))...)
+}
+
+func (t *table) schemaFlags() []string {
+	if t.session.Source == nil {
+		return nil
+	}
+	return t.session.Source.SchemaFlags
+}
+
+// marksText counts the marks for the status line.
+func (t *table) marksText() string {
+	return words.If(len(t.marked) == 0, "", words.Count(len(t.marked), "mark", "marks")+"  ")
+}

@@ -1,0 +1,148 @@
+package state
+
+import (
+	"path"
+	"slices"
+	"strings"
+
+	"kafsck/finding"
+	"kafsck/incident"
+	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/verdict"
+	"kafsck/replica"
+)
+
+// Holding says whether a copy, or a broker, has the lost records of its partition.
+type Holding uint8
+
+// The holdings. Of a broker's copies, the greatest one counts.
+const (
+	NothingLost Holding = iota // or the copy has no part in the loss
+	Lacks
+	HoldsSome
+	Holds
+)
+
+func (h Holding) String() string { return [...]string{"", "lacks", "holds some", "holds"}[h] }
+
+// Status is how a copy stands. Every screen takes its letter and its word from here.
+type Status struct {
+	Level   narrate.Level
+	Holding Holding
+	// Held are the lost ranges that the copy has.
+	Held []incident.Loss
+	// Worst is the copy's worst finding, or nil.
+	Worst *finding.Finding
+}
+
+// StatusOf describes a copy of a partition whose verdict has the given class.
+func StatusOf(p *incident.Partition, class verdict.Class, c *incident.Copy) Status {
+	if c.Err != nil {
+		return Status{Level: narrate.LevelUnread}
+	}
+	s := Status{Level: narrate.LevelOK}
+	s.Held, s.Holding = holding(p, func(ref *incident.CopyRef) bool { return CopyOf(p, ref) == c })
+	if s.Holding == Lacks && !isReplica(c) {
+		s.Holding = NothingLost // files that were set aside are not expected to have the records
+	}
+	worst := max(narrate.ClassLevel(class), narrate.LevelNote)
+	for i := range p.Findings {
+		f := &p.Findings[i]
+		if !concerns(f, c) {
+			continue
+		}
+		if s.Worst == nil || f.Severity > s.Worst.Severity {
+			s.Worst = f
+		}
+		// A finding about lost records also names the copy that holds them, which has lost nothing.
+		if len(s.Held) == 0 || !verdict.Repeats(p, f) {
+			s.Level = max(s.Level, min(narrate.LevelOf(f.Severity), worst))
+		}
+	}
+	diverges := slices.ContainsFunc(p.Divergences, func(d incident.Divergence) bool { return d.B == c && verdict.Matters(&d) })
+	switch {
+	case s.Holding == Lacks:
+		s.Level = max(s.Level, narrate.ClassLevel(verdict.Parts(p)[0].Class))
+	case s.Holding > Lacks || diverges:
+		s.Level = max(s.Level, narrate.LevelWarning)
+	}
+	return s
+}
+
+// holding returns the lost ranges that are in the copies which has accepts.
+func holding(p *incident.Partition, has func(*incident.CopyRef) bool) (held []incident.Loss, h Holding) {
+	all := 0
+	for l := range incident.Pieces(p.Losses) {
+		if !l.Counts() {
+			continue
+		}
+		all++
+		if slices.ContainsFunc(l.Copies, func(ref incident.CopyRef) bool { return has(&ref) }) {
+			held = append(held, *l)
+		}
+	}
+	switch {
+	case all == 0:
+		return nil, NothingLost
+	case len(held) == 0:
+		return nil, Lacks
+	case len(held) < all:
+		return held, HoldsSome
+	}
+	return held, Holds
+}
+
+// isReplica reports whether the broker would load this copy when it starts.
+func isReplica(c *incident.Copy) bool { return c.State == replica.Live && !c.Extra }
+
+// concerns reports whether a finding is about a copy.
+func concerns(f *finding.Finding, c *incident.Copy) bool {
+	if f.At.Broker != c.Broker.Name {
+		return false
+	}
+	if f.At.File == c.Dir || strings.HasPrefix(f.At.File, c.Dir+"/") {
+		return true
+	}
+	// A finding about the broker, or about a file of its log directory, counts for its replica.
+	return isReplica(c) && !strings.Contains(f.At.File, "/"+path.Base(c.Dir)+"/")
+}
+
+// Role says what a copy is to its partition: leader, follower, or how it was set aside.
+func Role(p *incident.Partition, c *incident.Copy) string {
+	switch {
+	case c.State != replica.Live:
+		return SetAside(c.State)
+	case c.Extra:
+		return "second directory"
+	case p.Ruling.Leader == nil:
+		return "replica"
+	case c.Broker == *p.Ruling.Leader:
+		return "leader"
+	}
+	return "follower"
+}
+
+// SetAside names files that a broker does not serve, and returns "" for a replica.
+func SetAside(s replica.State) string {
+	switch s {
+	case replica.Live:
+		return ""
+	case replica.Deleted, replica.Cleaned, replica.Swap:
+		return "." + string(s) + " files"
+	case replica.Replaced:
+		return "replaced files"
+	}
+	return string(s) + " directory"
+}
+
+// CopyLabel names a copy: "broker 1", "broker 2 (leader)" or "broker 3 (.deleted files)".
+func CopyLabel(p *incident.Partition, c *incident.Copy) string {
+	label := c.Broker.Name
+	if c.Broker.Known {
+		label = "broker " + label
+	}
+	if role := Role(p, c); role != "follower" && role != "replica" {
+		label += " (" + role + ")"
+	}
+	return label
+}
