@@ -29,7 +29,7 @@ func (v *view) future() []finding.Finding {
 		return nil
 	}
 	severity := warning
-	if v.s.Compacted || v.log.State != replica.Live && v.log.State != replica.Future || v.s.RetentionMs < 0 {
+	if ms, _ := v.retention().Limits(); ms < 0 {
 		severity = note // nothing waits for its time
 	}
 	var f finding.Finding

@@ -226,7 +226,7 @@ func LogWith(l *replica.Log, s Subject, load Loader) []finding.Finding {
 			}
 		}
 	}
-	for _, more := range []func() []finding.Finding{v.overflow, v.future, v.recordsMissing, v.cleanerStuck, v.oldestRemoved} {
+	for _, more := range []func() []finding.Finding{v.overflow, v.future, v.inSeconds, v.recordsMissing, v.cleanerStuck, v.oldestRemoved} {
 		for _, f := range more() {
 			out = merge(out, f)
 		}

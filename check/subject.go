@@ -17,8 +17,10 @@ type Subject struct {
 	Compacted bool
 	// PolicyKnown: cluster metadata name the cleanup policy; else Compacted is concluded from the files.
 	PolicyKnown bool
-	// RetentionMs is the topic's retention.ms by the cluster metadata, -1 for ever, 0 unknown.
+	// RetentionMs is the topic's retention.ms, -1 for no limit, 0 if unknown.
 	RetentionMs int64
+	// AlsoDeletes is set if retention applies to a compacted topic: its cleanup.policy is compact,delete.
+	AlsoDeletes bool
 }
 
 // At makes a place of which nothing but the names is known.

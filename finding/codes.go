@@ -114,6 +114,7 @@ const (
 	TimeIndexMissing                     Code = "timeindex-missing"
 	TimeIndexOutOfOrder                  Code = "timeindex-out-of-order"
 	TimeIndexWrong                       Code = "timeindex-wrong"
+	TimestampInSeconds                   Code = "timestamp-in-seconds"
 	TimestampNegative                    Code = "timestamp-negative"
 	TmpFileLeftover                      Code = "tmp-file-leftover"
 	TopicsSetAside                       Code = "topics-set-aside"

@@ -28,7 +28,7 @@ func CheckCopies(ctx context.Context, inc *model.Inputs, p *model.Partition) {
 			continue
 		}
 		s := check.Subject{Partition: p.Name, TopicID: p.TopicID, Broker: c.Broker.Name, Compacted: p.Compacted(),
-			PolicyKnown: p.Ruling.PolicySource == "metadata", RetentionMs: retentionMs(p)}
+			PolicyKnown: p.Ruling.PolicySource == "metadata", RetentionMs: retentionMs(p, c), AlsoDeletes: p.Compacted() && alsoDeletes(p, c)}
 		if err := check.ExplainChecksums(ctx, c.Log); err != nil {
 			if ctx.Err() == nil {
 				c.Err = err
@@ -252,11 +252,19 @@ func addFinding(p *model.Partition, code finding.Code, sev finding.Severity, bro
 	})
 }
 
-// retentionMs returns the topic's retention.ms by the cluster state: -1 for no limit, 0 if unknown.
-func retentionMs(p *model.Partition) int64 {
-	s := p.Config().Get(clusterstate.RetentionMs)
-	if !s.Dynamic() {
+// retentionMs returns the retention.ms of a copy: -1 for no limit, 0 if no input sets it.
+func retentionMs(p *model.Partition, c *model.Copy) int64 {
+	switch s := p.Config().OnBroker(c.Broker.ID).Get(clusterstate.RetentionMs); {
+	case s.Int() < 0:
+		return -1
+	case s.Origin == clusterstate.KafkaDefault:
 		return 0
+	default:
+		return max(s.Int(), 1)
 	}
-	return cmp.Or(s.Int(), -1)
+}
+
+func alsoDeletes(p *model.Partition, c *model.Copy) bool {
+	policy := p.Config().OnBroker(c.Broker.ID).Get(clusterstate.CleanupPolicy)
+	return policy.Has("compact") && policy.Has("delete")
 }

@@ -1,0 +1,50 @@
+package check
+
+import (
+	"cmp"
+	"fmt"
+
+	"kafsck/broker"
+	"kafsck/finding"
+	"kafsck/internal/base/parse"
+	"kafsck/internal/base/words"
+	"kafsck/replica"
+)
+
+// retention returns the settings by which a broker deletes the log's segments when they are old.
+func (v *view) retention() *broker.LogConfig {
+	served := v.log.State == replica.Live || v.log.State == replica.Future
+	return &broker.LogConfig{Delete: served && (!v.s.Compacted || v.s.AlsoDeletes), RetentionMs: cmp.Or(v.s.RetentionMs, defaultRetention.Milliseconds()), RetentionBytes: -1}
+}
+
+// inSeconds reports segments whose largest timestamp is a plausible date only as a number of seconds.
+func (v *view) inSeconds() []finding.Finding {
+	var f finding.Finding
+	n := 0
+	for i, s := range v.log.Segments {
+		ms := v.log.SegmentTime(i)
+		if !parse.LooksLikeSeconds(ms) {
+			continue
+		}
+		if n++; n == 1 {
+			f = raise(finding.TimestampInSeconds, note, v.s.At(s.Log.Path), "")
+		}
+		// No clock is needed: the question is whether the segment was due when it was written.
+		alone := broker.StoredLog{Segments: []broker.StoredSegment{{Size: 1, MaxTimestamp: ms}}}
+		if broker.Retention(&alone, v.retention(), ms*1000).Segments() > 0 {
+			f.Severity = warning
+		}
+		if f.AddFile(s.Log.Path); n <= maxExamples {
+			claim := fmt.Sprintf("%s: the largest timestamp, %d, is %s to Kafka, but %s in seconds", s.Log.Path, ms, date(ms), date(ms*1000))
+			f.Evidence = append(f.Evidence, finding.Evidence{Claim: claim, Place: finding.InFile(s.Log.Path)})
+		}
+	}
+	if n == 0 {
+		return nil
+	}
+	f.Count, f.Summary = n, words.Count(n, "segment has", "segments have")+" timestamps in seconds, which Kafka takes for 1970"
+	if f.Severity == warning {
+		f.Summary += ": retention by time deletes " + words.Plural(n, "it", "them") + " as soon as no older segment stays"
+	}
+	return []finding.Finding{f}
+}
