@@ -94,6 +94,8 @@ const (
 	NoteBundles
 	// NoteNewerKafka names a release, metadata.version or metadata record that is newer than kafsck.
 	NoteNewerKafka
+	// NoteZooKeeper names a data directory of ZooKeeper, which is not read.
+	NoteZooKeeper
 )
 
 func (k NoteKind) String() string {
@@ -124,6 +126,8 @@ func (k NoteKind) String() string {
 		return "bundles"
 	case NoteNewerKafka:
 		return "newer-kafka"
+	case NoteZooKeeper:
+		return "zookeeper"
 	case NoteChanged:
 		return "changed"
 	}

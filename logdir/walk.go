@@ -217,6 +217,7 @@ func (d *discovery) container(f *folder, depth int) (found bool, unknown []*File
 		return true, nil
 	}
 	d.saw(f, nil)
+	d.noteZooKeeper(f)
 	claimed := map[string]bool{}  // children that became something
 	below := map[string][]*File{} // what was unknown below them
 	children := map[string]*folder{}
