@@ -17,6 +17,11 @@ var ErrRoutineStart = errors.New("the bundle has no start prediction for this di
 // LoadReplica is Load with the directory's lines in the checkpoint files. For a directory in a bundle it
 // returns what was predicted on the broker: outcome, offsets, epochs and actions.
 func LoadReplica(ctx context.Context, dir *logdir.Partition, v Version) (*Loaded, error) {
+	return LoadReplicaWithout(ctx, dir, v, nil)
+}
+
+// LoadReplicaWithout is LoadReplica after a quick read. It assumes that the unread ranges are intact, and skips them.
+func LoadReplicaWithout(ctx context.Context, dir *logdir.Partition, v Version, unread []logdir.UnreadRange) (*Loaded, error) {
 	if dir.Collected != nil {
 		return collectedLoad(dir, v)
 	}
@@ -25,7 +30,7 @@ func LoadReplica(ctx context.Context, dir *logdir.Partition, v Version) (*Loaded
 	in.RecoveryPoint, _ = d.RecoveryPoints.Line(dir)
 	in.LogStart, _ = d.LogStarts.Line(dir)
 	in.HighWatermark, _ = d.HighWatermarks.Line(dir)
-	return Load(ctx, dir, in)
+	return loadWithout(ctx, dir, in, unread)
 }
 
 // loadChanges are the releases from which on LoadReplica may give another result.
@@ -33,9 +38,14 @@ var loadChanges = []Version{{0, 8}, {2, 8}, {3, 0}, {3, 1}, {3, 2}, {4, 0}, {4, 
 
 // CollectLoads predicts the load of a directory for every release, to be kept in a bundle.
 func CollectLoads(ctx context.Context, dir *logdir.Partition) (loads []bundle.Load, err error) {
+	return CollectLoadsWithout(ctx, dir, nil)
+}
+
+// CollectLoadsWithout is CollectLoads after a quick read: see LoadReplicaWithout.
+func CollectLoadsWithout(ctx context.Context, dir *logdir.Partition, unread []logdir.UnreadRange) (loads []bundle.Load, err error) {
 	var previous bundle.Load
 	for _, v := range loadChanges {
-		l, err := LoadReplica(ctx, dir, v)
+		l, err := LoadReplicaWithout(ctx, dir, v, unread)
 		if err != nil {
 			return nil, err
 		}

@@ -143,7 +143,15 @@ func (l *Loaded) State(broker int32) State {
 //
 // An error is a failed read, or more than kafsck holds in memory; what Kafka refuses is an Outcome.
 func Load(ctx context.Context, p *logdir.Partition, in LoadInput) (*Loaded, error) {
-	l := &loader{ctx: ctx, in: in, p: p, out: &Loaded{Dir: p.Dir, Outcome: OK}}
+	return loadWithout(ctx, p, in, nil)
+}
+
+// loadWithout is Load that does not read the ranges that a quick read skipped.
+func loadWithout(ctx context.Context, p *logdir.Partition, in LoadInput, unread []logdir.UnreadRange) (*Loaded, error) {
+	l := &loader{ctx: ctx, in: in, p: p, out: &Loaded{Dir: p.Dir, Outcome: OK}, unread: map[string][]logdir.UnreadRange{}}
+	for _, u := range unread {
+		l.unread[u.File] = append(l.unread[u.File], u)
+	}
 	defer l.reader.close()
 	var err error
 	if l.dir, err = newModelDir(p); err != nil {

@@ -97,6 +97,11 @@ func (l *loader) loadProducers(ps *producerState, f *modelFile, from, to int64) 
 	var all []ended
 	pos := from
 	for {
+		if u := l.unreadAt(f, pos, to); u != nil {
+			clear(loaded)
+			ps.forgetOpenTransactions()
+			pos, all = u.End(), nil
+		}
 		w, ok, err := l.next(f, pos, to)
 		if err != nil {
 			return err

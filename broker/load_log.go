@@ -13,6 +13,8 @@ import (
 
 // loader is a LogLoader at work on a model of one directory.
 type loader struct {
+	unread map[string][]logdir.UnreadRange // by file name; see unreadAt
+
 	ctx context.Context
 	in  LoadInput
 	p   *logdir.Partition

@@ -266,7 +266,11 @@ func (ps *producerState) take() error {
 	ps.l.forgetStates(f)
 	ps.snapshots[ps.mapEnd] = name
 	ps.snapEnd = ps.mapEnd
-	ps.l.act(Action{Action: ActWriteSnapshot, File: name, Why: "the state of " + words.Count(len(ps.producers), "producer", "producers") + " at offset " + itoa(ps.mapEnd) + "."})
+	who := words.Count(len(ps.producers), "producer", "producers")
+	if len(ps.l.unread) > 0 {
+		who = "the producers" // a quick read has not seen all of them
+	}
+	ps.l.act(Action{Action: ActWriteSnapshot, File: name, Why: "the state of " + who + " at offset " + itoa(ps.mapEnd) + "."})
 	return nil
 }
 

@@ -156,6 +156,10 @@ func (l *loader) recoverAll(s *modelSegment, index *offsetIndex, times *timeInde
 	lastIndexed := int64(0)
 	l.readMax(s, times)
 	for {
+		if u := l.unreadAt(s.log, valid, end); u != nil {
+			ps.forgetOpenTransactions()
+			valid, ps.mapEnd = u.End(), u.To
+		}
 		w, ok, err := l.next(s.log, valid, end)
 		if err == nil && !ok {
 			return valid, nil, nil

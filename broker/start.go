@@ -34,6 +34,9 @@ type StartOptions struct {
 	// Only says which partitions are loaded, nil all. The others are taken to come up as they are;
 	// their names and places count all the same.
 	Only func(p *logdir.Partition) bool
+	// Unread returns the bytes of a directory that a quick read skipped. They are assumed to be intact, and
+	// are not read. If Unread is nil, everything is read that Kafka would read.
+	Unread func(p *logdir.Partition) []logdir.UnreadRange
 	// Progress is told how many bytes of .log files have been dealt with; may be nil.
 	Progress func(bytes int64)
 }
@@ -262,7 +265,11 @@ func (s *starter) load(ctx context.Context, d *StartedDir, sp *StartedPartition)
 		sp.Err = errIncomplete
 	} else {
 		in.findUndated = true
-		sp.Loaded, sp.Err = Load(ctx, p, in)
+		var unread []logdir.UnreadRange
+		if s.opt.Unread != nil {
+			unread = s.opt.Unread(p)
+		}
+		sp.Loaded, sp.Err = loadWithout(ctx, p, in, unread)
 	}
 	if s.opt.Progress != nil {
 		var n int64

@@ -17,7 +17,7 @@ type Loader func() *broker.Loaded
 // latestLoader predicts a start of the newest release.
 func latestLoader(l *replica.Log) Loader {
 	return sync.OnceValue(func() *broker.Loaded {
-		loaded, _ := broker.LoadReplica(context.Background(), l.Partition, broker.Latest) // the findings then do without it
+		loaded, _ := broker.LoadReplicaWithout(context.Background(), l.Partition, broker.Latest, l.Unread) // the findings then do without it
 		return loaded
 	})
 }

@@ -85,7 +85,7 @@ func (s *states) load(from int64) error {
 	var list []part
 	s.from = from
 	s.ended, s.open, s.to = map[int64][]span{}, map[int64]span{}, math.MaxInt64
-	for t, err := range s.log.Transactions(s.reading) {
+	for t, err := range s.log.TransactionsSince(s.reading, from) {
 		if err != nil {
 			return err
 		}

@@ -15,6 +15,7 @@ const worthKeeping = 1024
 //
 // The newest blocks come from a table that the pass built. Older blocks are read from the segments again, and a
 // long range of them is cached for the next call.
+// After a quick read, this includes the blocks in Unread: see [Log.NeedsFullRead].
 func (l *Log) Blocks(from, to int64) iter.Seq2[Block, error] {
 	if l.collected != nil {
 		return l.collectedBlocks(from, to, false)
@@ -58,6 +59,10 @@ func (l *Log) readBlocks(from int64, yield func(*Block) bool) error {
 	if x := l.Fingerprint.before(from, l.Ascending); x != nil {
 		start, covered = walk.Start{Segment: x.segment, Position: x.position, Offset: x.prevNext, Epoch: x.prevEpoch}, x.prevNext
 	}
+	if later := l.startAfterUnread(start, from); later != start {
+		start, covered = later, later.Offset
+	}
+	yield = l.checkingUnread(start.Offset, yield)
 	if !l.opt.KeepBlocks || !l.Ascending {
 		return w.Run(start, yield)
 	}

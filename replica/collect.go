@@ -26,6 +26,10 @@ type Collector struct {
 	// Redact, if not nil, returns the parts of a record that may be stored. Every record is then stored in that
 	// form.
 	Redact func(key, value []byte) (storedKey, storedValue []byte)
+	// Quick reads only the ends of a log and the batches around its leader epoch changes, as ReadQuick does.
+	// It has no effect together with Redact. QuickProbeBytes replaces the default probe size unless it is 0.
+	Quick           bool
+	QuickProbeBytes int64
 }
 
 const (
@@ -51,6 +55,9 @@ var ErrChanged = errors.New("the log changed while it was read")
 func (c *Collector) Read(ctx context.Context, src Source, opt Options) (*Log, error) {
 	opt.Transactions, opt.KeepBlocks = true, true
 	opt.keepTransactions = int(min(max(c.Budget/128, c.RawBytes/1024, MinBundledTransactions), bundle.MaxRows/8))
+	if l := c.readQuick(ctx, src, opt); l != nil {
+		return l, nil
+	}
 	return Read(ctx, src, opt)
 }
 
@@ -60,9 +67,12 @@ func (c *Collector) Save(ctx context.Context, l *Log) (*bundle.Log, error) {
 	wanted := c.wanted(l)
 	w := newStretchWriter(ctx, c, l, wanted)
 	var err error
-	if spans.Contains(wanted[bundle.Batches], math.MinInt64, math.MaxInt64) {
+	switch {
+	case len(l.Unread) > 0:
+		err = w.addReadRanges()
+	case spans.Contains(wanted[bundle.Batches], math.MinInt64, math.MaxInt64):
 		err = w.addBlocks(math.MinInt64, math.MaxInt64)
-	} else {
+	default:
 		err = w.addWindows()
 	}
 	if err != nil {
@@ -76,6 +86,7 @@ func (c *Collector) Save(ctx context.Context, l *Log) (*bundle.Log, error) {
 	out.Fingerprint = bundle.EncodeTable(stretches)
 	if !isComplete(stretches) {
 		out.Producers, out.ProducersFrom = l.newestProducers(int(max(c.Budget/128, 64)))
+		out.ProducersFrom = max(out.ProducersFrom, l.ReadToEndFrom())
 	}
 	return out, nil
 }
@@ -142,22 +153,24 @@ func (c *Collector) wanted(l *Log) (d detailSpans) {
 	} else if c.RawBytes > 0 {
 		d[bundle.Records] = []Span{{l.offsetBefore(c.RawBytes), end}}
 	}
-	records := max(l.Records, l.Batches)
+	records, bytesRead := max(l.Records, l.Batches), l.Bytes-l.UnreadBytes()
 	if l.HasLegacy && len(l.Segments) > 0 {
 		records = max(records, min(end-l.Segments[0].BaseOffset, l.Bytes))
 	}
-	if c.Redact != nil || l.Batches == 0 || l.Batches*headerCost+records*hashCost <= c.Budget && l.Bytes/hashedPerBudget <= c.Budget {
+	allHashesFit := l.Batches*headerCost+records*hashCost <= c.Budget && bytesRead/hashedPerBudget <= c.Budget
+	if c.Redact != nil || l.Batches == 0 || allHashesFit {
 		d[bundle.Batches], d[bundle.Hashes] = []Span{everything}, []Span{everything}
 		return d
 	}
 	headerCount := c.Budget / 2 / headerCost
-	hashed := min(c.Budget/2/hashCost, c.Budget*hashedPerBudget/max(l.Bytes/records, 1))
+	hashed := min(c.Budget/2/hashCost, c.Budget*hashedPerBudget/max(bytesRead/records, 1))
 	add := func(level bundle.Detail, from, to int64) { d[level] = append(d[level], Span{from, to}) }
 	mark := func(offset, batches int64) {
 		add(bundle.Batches, f.reach(offset, -batches, end), f.reach(offset, batches, end))
 	}
 	// A checksum over a range of offsets is useless if the offsets are out of order, so store every header then.
-	if !l.Ascending || l.Anomalies.Counts[HeaderImpossible] > 0 || l.Batches <= headerCount {
+	unordered := !l.Ascending || l.Anomalies.Counts[HeaderImpossible] > 0
+	if unordered || l.Batches <= headerCount || len(l.Unread) > 0 {
 		add(bundle.Batches, everything.From, everything.To)
 	}
 	changes := l.Lineage[min(max(len(l.Lineage)-markedEpochs, 1), len(l.Lineage)):]

@@ -17,7 +17,11 @@ type comparison struct{ differing, uncompared []Span }
 // the result omits spans with too little detail to compare. The caller must report those, using [Log.Uncompared].
 func (l *Log) Differing(o *Log) []Span {
 	if l.collected == nil && o.collected == nil {
-		return l.Fingerprint.Differing(&o.Fingerprint)
+		differing := l.Fingerprint.Differing(&o.Fingerprint)
+		if from := max(l.comparedFrom, o.comparedFrom); from > 0 {
+			return spans.Clip(differing, from, math.MaxInt64)
+		}
+		return differing
 	}
 	c := l.comparedWith(o)
 	if c == nil {
@@ -52,6 +56,9 @@ func (l *Log) compare(o *Log) *comparison {
 			c.differing, c.uncompared = []Span{everything}, []Span{shared}
 		}
 		c.differing = spans.Clip(c.differing, shared.From, math.MaxInt64)
+		if l.Ascending && o.Ascending {
+			c.leaveOutUnread(l, o, shared)
+		}
 	}
 	if l.byRecord {
 		// Any later record may supersede one that differs, so its hashes are needed up to the end.

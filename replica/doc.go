@@ -13,6 +13,9 @@
 // batch headers. [Log.Blocks] answers from that table, or reads the requested range again. A [Collector]
 // saves a log to a bundle, from which Read restores it.
 //
+// [ReadQuick] makes the same pass over all copies of a partition, but skips the ranges in which probes show
+// them to be regular and equal. [Log.Unread] lists those ranges. Blocks still reads them when it is asked to.
+//
 // This package reports facts and does not grade them. A bad CRC or a gap is an [Anomaly], and the check
 // package decides how serious it is. A failed read is an error, never an anomaly.
 //
@@ -20,6 +23,7 @@
 //
 //	walk          reads segments and turns their bytes into blocks
 //	headers       corrects base offsets and leader epochs, which no CRC covers
+//	probe         chooses what a quick read skips
 //	watch         the interface of the checks that run during a walk
 //	indexes       checks .index and .timeindex files
 //	producers     checks sequence numbers, .snapshot and .txnindex files

@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 	"sort"
@@ -28,7 +29,7 @@ func (l *Log) describe(w *bundle.Writer) *bundle.Log {
 		State: string(l.State), Segments: l.segmentNames(), Swapped: l.Swapped,
 		End: l.LogEndOffset, FirstBatch: [2]int64{l.first.Base, l.first.Last}, StepBack: l.stepBack, Sparse: l.Sparse, Legacy: l.HasLegacy,
 		Batches: l.Batches, Records: l.Records, Bytes: l.Bytes, BytesVerified: l.BytesVerified, SegmentTimes: l.segmentTimes,
-		AnomalyCounts: map[string]int{},
+		AnomalyCounts: map[string]int{}, Unread: l.describeUnread(),
 		Transactions: bundle.Transactions{
 			Committed: t.Committed, Aborted: t.Aborted, AbortedByIndex: t.AbortedByIndex, Doubtful: t.Doubtful, MarkerOnly: t.MarkerOnly,
 			Spanned: t.Spanned, Regressed: t.Regressed, Unknown: t.Unknown, Gaps: t.Gaps, Overflow: t.Overflow,
@@ -79,7 +80,7 @@ func (l *Log) takeFacts(x *bundle.Log) (err error) {
 			break
 		}
 	}
-	if err := l.takeAnomalies(x); err != nil {
+	if err := cmp.Or(l.takeAnomalies(x), l.takeUnread(x.Unread)); err != nil {
 		return err
 	}
 	t := &x.Transactions

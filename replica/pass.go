@@ -20,10 +20,17 @@ import (
 // fewProducers is the largest producer state that Options.DropProducers keeps.
 const fewProducers = 1 << 10
 
+// quickFirstRead is the size of the first read when a few blocks are fetched after a quick pass.
+const quickFirstRead = 4 << 10
+
 // newWalker returns a walker for reading the log again, after the first pass.
 func (l *Log) newWalker() *walk.Walker {
 	wrap := func(seg int, r io.ReaderAt) io.ReaderAt { return rereader{r, l, seg} }
-	return &walk.Walker{Segments: l.Segments, Corrector: l.corrector(), Wrap: wrap, NoFastPath: l.noFastPath}
+	w := &walk.Walker{Segments: l.Segments, Corrector: l.corrector(), Wrap: wrap, NoFastPath: l.noFastPath}
+	if len(l.Unread) > 0 {
+		w.FirstRead = quickFirstRead
+	}
+	return w
 }
 
 func (l *Log) corrector() *headers.Corrector {
@@ -34,7 +41,7 @@ func (l *Log) corrector() *headers.Corrector {
 // watchedLog describes the log to the watchers.
 func (l *Log) watchedLog() *watch.Log {
 	w := &watch.Log{Partition: l.Partition, Segments: l.Segments, OwnsDirectory: l.ownsDirectory(), Superseded: l.State == Deleted || l.State == Replaced,
-		HighWatermark: l.HighWatermark, Anomalies: &l.Anomalies, SkipCheck: l.skip}
+		HighWatermark: l.HighWatermark, Anomalies: &l.Anomalies, SkipCheck: l.skip, Quick: len(l.Unread) > 0, TrustPreallocation: l.opt.TrustPreallocation}
 	if l.State == Live || l.State == Future {
 		if start, ok := l.Partition.LogDir.LogStarts.Line(l.Partition); ok {
 			w.CheckpointedStart = start
@@ -45,11 +52,12 @@ func (l *Log) watchedLog() *watch.Log {
 
 func (o *Options) readsAhead() bool { return !o.NoReadAhead && budget.Jobs() > 1 }
 
-// pass walks the log with the checks that opt selects. It replaces the results of any earlier pass.
+// pass walks the log, except for l.Unread, with the checks that opt selects. It replaces the results of
+// any earlier pass.
 func (l *Log) pass(ctx context.Context, opt Options) error {
 	l.resetResults()
 	t := newTally(ctx, l, opt)
-	w := &walk.Walker{Segments: l.Segments, Corrector: t.corrector, Anomalies: &l.Anomalies, Counter: t,
+	w := &walk.Walker{Segments: l.Segments, Corrector: t.corrector, Anomalies: &l.Anomalies, Counter: t, Skip: l.Unread,
 		Frames: opt.Frames, ReadAhead: opt.readsAhead(), NoFastPath: l.noFastPath}
 	watched := l.watchedLog()
 	if opt.Files {

@@ -2,7 +2,9 @@ package replica
 
 import (
 	"context"
+	"errors"
 	"sync"
+	"sync/atomic"
 
 	"kafsck/batch"
 	"kafsck/epoch"
@@ -85,6 +87,11 @@ type Log struct {
 	outsideSegment bool             // some batch has offsets that do not belong in its segment
 	inflated       headers.Inflated // see findInflatedOffsets
 
+	// After a quick read, cleanedTo is the highest cleaner checkpoint of the partition, and comparedFrom is
+	// the offset below which the replicas are not compared because their compacted parts were skipped.
+	cleanedTo, comparedFrom int64
+	needsFullRead           atomic.Bool
+
 	collected *collected // set only for a log from a bundle
 	// recent are the transactions that ended at or after recentFrom. They are kept for writing a bundle.
 	recent     []Transaction
@@ -117,6 +124,9 @@ type Options struct {
 	NoReadAhead bool
 	// Files also reads the .index, .timeindex, .txnindex and .snapshot files, and compares them with the batches.
 	Files bool
+	// TrustPreallocation finds the end of a large preallocated index by binary search, instead of verifying
+	// that all of its unused part is zero.
+	TrustPreallocation bool
 	// Records decodes every record of every batch.
 	Records bool
 	// NowMs is the current time in ms, for finding timestamps in the future. 0 disables that check.
@@ -145,21 +155,37 @@ func Read(ctx context.Context, src Source, opt Options) (*Log, error) {
 	if src.Partition.Collected != nil {
 		return restore(src, opt)
 	}
+	l := newLog(src, opt)
+	return l, l.readPlanned(ctx)
+}
+
+func newLog(src Source, opt Options) *Log {
 	l := &Log{Source: src, dense: true, opt: opt}
-	l.opt.Frames = nil
 	l.readSmallFiles()
+	return l
+}
+
+// readPlanned reads everything that is not in l.Unread.
+func (l *Log) readPlanned(ctx context.Context) error {
+	opt := l.opt
+	l.opt.Frames = nil // later passes must not call it
 	if err := l.pass(ctx, opt); err != nil {
-		return l, err
+		return err
+	}
+	if len(l.Unread) > 0 && (!l.Ascending || l.outsideSegment) {
+		return errNeedsFullRead
 	}
 	if err := l.findInflatedOffsets(ctx); err != nil {
-		return l, err
+		return err
 	}
 	if err := l.reportFutureTimestamps(opt.NowMs); err != nil {
-		return l, err
+		return err
 	}
 	l.findLogStart()
-	return l, nil
+	return nil
 }
+
+var errNeedsFullRead = errors.New("the offsets are out of order, so no part of the log can be skipped")
 
 // readSmallFiles copies this partition's entries from the checkpoint files. The entries of the log directory apply
 // only to a live or future replica, not to a directory or file that was set aside.

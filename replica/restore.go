@@ -132,9 +132,12 @@ func (l *Log) supplement(in *bundle.Listing) error {
 			return err
 		}
 		c.pages = append(c.pages, pages...)
+		if err := l.supplementUnread(pages); err != nil {
+			return err
+		}
 		for i := range c.stretches {
 			s := &c.stretches[i]
-			if s.Detail > bundle.Summary {
+			if s.Detail > bundle.Summary || isUnread(s) {
 				continue
 			}
 			var sum, count int64
@@ -228,7 +231,10 @@ func (l *Log) Lacks(from, to int64, level bundle.Detail) *bundle.Missing {
 	hull := Span{math.MaxInt64, math.MinInt64}
 	for _, s := range c.stretches {
 		if lo, hi := max(from, s.From), min(to, s.To); lo < hi && (s.Detail == bundle.Summary || !spans.Contains(have, lo, hi)) {
-			hull = Span{min(hull.From, s.From), max(hull.To, s.To)}
+			if !isUnread(&s) { // a supplement must have the entire stretch, to be verified against its checksum
+				lo, hi = s.From, s.To
+			}
+			hull = Span{min(hull.From, lo), max(hull.To, hi)}
 		}
 	}
 	if hull.From >= hull.To {

@@ -25,9 +25,10 @@ type tally struct {
 	runs        runFinder
 	lastSegment int // segment of the last block; -1 before the first block
 
-	table     *blocktable.Builder // nil while blocks are not being cached
-	totalSize int64               // of all segments; 0 without Options.KeepBlocks
-	scratch   Block
+	table        *blocktable.Builder // nil while blocks are not being cached
+	totalSize    int64               // of all segments; 0 without Options.KeepBlocks
+	skippedBytes int64               // the part of Log.Bytes that was not read
+	scratch      Block
 }
 
 func newTally(ctx context.Context, l *Log, opt Options) *tally {
@@ -72,7 +73,7 @@ func (t *tally) pauseOrResumeTable() {
 	if t.totalSize == 0 || l.Batches == 0 {
 		return
 	}
-	stillNeeded := (t.totalSize - l.Bytes) / max(l.Bytes/l.Batches, 1) * blocktable.UsualRowBytes
+	stillNeeded := (t.totalSize - l.Bytes) / max((l.Bytes-t.skippedBytes)/l.Batches, 1) * blocktable.UsualRowBytes
 	switch limit := int64(blocktable.MemoryLimit()); {
 	case stillNeeded > 2*limit:
 		t.table = nil
@@ -94,6 +95,10 @@ func (t *tally) Frame(f *segment.Frame) bool {
 // Block implements walk.Counter.
 func (t *tally) Block(b *Block, prevEnd int64, prevEpoch int32) {
 	l := t.log
+	if b.Summary {
+		t.skipped(b)
+		return
+	}
 	l.Fingerprint.add(b, prevEnd, prevEpoch)
 	t.checkOrder(b)
 	l.Batches++
@@ -112,6 +117,20 @@ func (t *tally) Block(b *Block, prevEnd int64, prevEpoch int32) {
 		t.table.Add(b)
 	}
 	t.lastSegment = b.Segment
+}
+
+// skipped counts a range that a quick read leaves out. The block table starts again after it.
+func (t *tally) skipped(b *Block) {
+	l := t.log
+	t.checkOrder(b)
+	t.addIntact(b)
+	t.runs.see(b)
+	l.Bytes += b.Length
+	t.skippedBytes += b.Length
+	l.LogEndOffset, t.lastSegment = max(l.LogEndOffset, b.Next()), b.Segment
+	if t.totalSize > 0 {
+		t.table = blocktable.NewBuilder(l.LogEndOffset, blocktable.DropOldest)
+	}
 }
 
 // checkOrder compares the offsets of a block with the blocks before it and with the names of the segments.

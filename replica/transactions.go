@@ -44,6 +44,12 @@ func (l *Log) LastStableOffset() (offset int64, cut bool) {
 // Transactions reads the log again and yields every transaction. Finished transactions come first, in the order of
 // their markers, followed by the open ones, ordered by first offset. A failed read or ctx's error is yielded last.
 func (l *Log) Transactions(ctx context.Context) iter.Seq2[Transaction, error] {
+	return l.TransactionsSince(ctx, 0)
+}
+
+// TransactionsSince is like Transactions, but after a quick read it may omit or shorten the transactions whose
+// marker is below offset. It then starts at a producer snapshot instead of at the start of the log.
+func (l *Log) TransactionsSince(ctx context.Context, offset int64) iter.Seq2[Transaction, error] {
 	if l.collected != nil {
 		return l.collectedTransactions
 	}
@@ -60,10 +66,16 @@ func (l *Log) Transactions(ctx context.Context) iter.Seq2[Transaction, error] {
 		w := l.newWalker()
 		w.Watchers, w.ReadAhead = []watch.Watcher{watcher}, l.opt.readsAhead()
 		n := 0
-		err := w.Run(walk.SegmentStart(0), func(*Block) bool {
+		start := walk.SegmentStart(0)
+		if len(l.Unread) > 0 {
+			if s, ok := l.newestSnapshot(min(offset, l.LogEndOffset)); ok {
+				start.Segment = l.segmentOf(s.oldestOpen)
+			}
+		}
+		err := w.Run(start, l.checkingUnread(-1, func(*Block) bool {
 			n++
 			return !stopped && (n%1024 != 0 || ctx.Err() == nil)
-		})
+		}))
 		switch {
 		case stopped:
 			return
@@ -88,7 +100,7 @@ func (l *Log) TransactionsAcross(ctx context.Context, cut int64) ([]Transaction,
 		return nil, l.bundleError(l.missing(Span{cut, l.recentFrom}, bundle.Batches, true))
 	}
 	var out []Transaction
-	for t, err := range l.Transactions(ctx) {
+	for t, err := range l.TransactionsSince(ctx, cut) {
 		if err != nil {
 			return nil, err
 		}

@@ -1,14 +1,15 @@
 package replica
 
-// UnreadRange is a part of one segment's .log that a quick read skipped. No CRC in it was checked, and
-// neither were the index entries and producer snapshots that describe it.
-type UnreadRange struct {
-	Segment          int    // index into Log.Segments
-	File             string // name of the .log
-	Position, Length int64  // bytes in that file
-	From, To         int64  // offsets [From, To)
-	Epoch            int32  // leader epoch of the batches on both sides
-}
+import (
+	"sort"
+
+	"kafsck/logdir"
+	"kafsck/replica/internal/probe"
+	"kafsck/replica/internal/walk"
+)
+
+// UnreadRange is a part of one segment's .log that a quick read skipped.
+type UnreadRange = logdir.UnreadRange
 
 // UnreadBytes returns how many bytes of the .log files a quick read skipped.
 func (l *Log) UnreadBytes() (bytes int64) {
@@ -16,4 +17,59 @@ func (l *Log) UnreadBytes() (bytes int64) {
 		bytes += u.Length
 	}
 	return bytes
+}
+
+// ReadToEndFrom returns the offset after the last skipped range, from which on everything was read. It is 0
+// after a full read.
+func (l *Log) ReadToEndFrom() int64 {
+	if n := len(l.Unread); n > 0 {
+		return l.Unread[n-1].To
+	}
+	return 0
+}
+
+// NeedsFullRead reports whether Blocks has read a part of Unread and found it damaged or irregular. The fields
+// of the log do not reflect that, so conclusions from it must be discarded and drawn again from a full read.
+func (l *Log) NeedsFullRead() bool { return l.needsFullRead.Load() }
+
+// startAfterUnread moves the start of a walk forward, so that it does not read skipped bytes just to reach the
+// offset from.
+func (l *Log) startAfterUnread(start walk.Start, from int64) walk.Start {
+	i := sort.Search(len(l.Unread), func(i int) bool { return l.Unread[i].From > from }) - 1
+	if i < 0 || l.Unread[i].To <= start.Offset {
+		return start
+	}
+	u := &l.Unread[i]
+	if from >= u.To {
+		return walk.Start{Segment: u.Segment, Position: u.End(), Offset: u.To, Epoch: u.Epoch}
+	}
+	finder := probe.NewFinder(l.Segments)
+	defer finder.Close()
+	if b, ok := finder.AtOrBefore(from); ok && b.Segment == u.Segment && b.Position > u.Position && b.Position < u.End() {
+		return walk.Start{Segment: b.Segment, Position: b.Position, Offset: b.BaseOffset, Epoch: u.Epoch}
+	}
+	return walk.Start{Segment: u.Segment, Position: u.Position, Offset: u.From, Epoch: u.Epoch}
+}
+
+// checkingUnread wraps the yield function of a walk that begins at the offset next, or -1 if that is unknown. The
+// wrapper sets needsFullRead if a block in a skipped range is not what the quick read assumed.
+func (l *Log) checkingUnread(next int64, yield func(*Block) bool) func(*Block) bool {
+	if len(l.Unread) == 0 {
+		return yield
+	}
+	return func(b *Block) bool {
+		i := sort.Search(len(l.Unread), func(i int) bool {
+			u := &l.Unread[i]
+			return u.Segment > b.Segment || u.Segment == b.Segment && u.End() >= b.Position
+		})
+		// The block directly after a range is included, because it shows a gap at the end of that range.
+		if i < len(l.Unread) && l.Unread[i].Segment == b.Segment && l.Unread[i].Position <= b.Position {
+			incomplete := next >= 0 && b.Base != next || !b.Control() && int64(b.Records) != b.Next()-b.Base
+			if b.Flaws != 0 || b.Epoch != l.Unread[i].Epoch || incomplete && next >= l.cleanedTo {
+				l.needsFullRead.Store(true)
+			}
+		}
+		next = b.Next()
+		return yield(b)
+	}
 }

@@ -1,6 +1,7 @@
 package segment
 
 import (
+	"cmp"
 	"hash/crc32"
 	"io"
 	"iter"
@@ -31,6 +32,9 @@ type ScanOptions struct {
 	From int64
 	// BufferSize in bytes; 0 means DefaultBufferSize, at least 4 KiB are taken.
 	BufferSize int
+	// FirstRead is the size in bytes of the first read of a scan that does not read ahead. Later reads grow
+	// up to BufferSize. 0 means 64 KiB, and at least 4 KiB are read.
+	FirstRead int
 	// NextOffset is the lowest offset that may follow at From, below 0 if not known: the
 	// segment's base offset, or the end of the segment before. Only the search after
 	// damage asks for it, and mostly if that is at From; chained batches are yielded
@@ -112,7 +116,7 @@ func newScanner(r io.ReaderAt, from, size int64, opt ScanOptions, mem *buffers) 
 	s := &scanner{pos: from, size: size, offsets: newTracker(opt.NextOffset)}
 	first := n
 	if !opt.ReadAhead {
-		first = min(n, firstBuffer)
+		first = min(n, int64(max(cmp.Or(opt.FirstRead, firstBuffer), minBuffer)))
 	}
 	s.main = window{r: r, size: size, buf: sized(&mem.current, int(first)), pos: from, most: int(n)}
 	if opt.ReadAhead && n < size-from {

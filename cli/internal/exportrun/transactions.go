@@ -2,6 +2,7 @@ package exportrun
 
 import (
 	"context"
+	"math"
 	"slices"
 
 	"kafsck/commitment"
@@ -35,12 +36,16 @@ func cutTransactions(ctx context.Context, p *incident.Partition, leader *inciden
 			losses, holders = append(losses, l), append(holders, c)
 		}
 	}
+	since := int64(math.MaxInt64) // only transactions that end at or after this offset matter
+	for _, l := range losses {
+		since = min(since, *l.From)
+	}
 	var found []cutTransaction
 	for i, holder := range holders {
 		if slices.Index(holders, holder) < i {
 			continue
 		}
-		for t, err := range holder.Log.Transactions(ctx) {
+		for t, err := range holder.Log.TransactionsSince(ctx, since) {
 			if err != nil {
 				return nil, err
 			}
@@ -66,7 +71,10 @@ func cutTransactions(ctx context.Context, p *incident.Partition, leader *inciden
 	if len(found) == 0 {
 		return nil, nil
 	}
-	for t, err := range leader.Log.Transactions(ctx) {
+	for _, c := range found {
+		since = min(since, c.from)
+	}
+	for t, err := range leader.Log.TransactionsSince(ctx, since) {
 		if err != nil {
 			return nil, err
 		}

@@ -27,7 +27,7 @@ import (
 func loaderOf(ctx context.Context, p *model.Partition, c *model.Copy) check.Loader {
 	return sync.OnceValue(func() *broker.Loaded {
 		release, _ := p.Cluster.ReleaseFor(broker.Latest, false)
-		loaded, err := model.LoadCopy(ctx, c.Log.Partition, release)
+		loaded, err := model.LoadCopy(ctx, c, release)
 		if err != nil && ctx.Err() == nil && !errors.Is(err, broker.ErrRoutineStart) {
 			p.Errors = append(p.Errors, model.FailedRead(c.Dir, err))
 		}

@@ -105,7 +105,7 @@ func swapComplete(ctx context.Context, inc *model.Inputs, p *model.Partition, c 
 		severity, why = finding.Warning, "a clean shutdown leaves no such files, so someone else renamed or copied them"
 	}
 	version, _ := p.Cluster.ReleaseFor(broker.Latest, false)
-	loaded, err := model.LoadCopy(ctx, c.Log.Partition, version)
+	loaded, err := model.LoadCopy(ctx, c, version)
 	if err != nil {
 		if ctx.Err() == nil {
 			p.Errors = append(p.Errors, model.FailedRead(c.Dir, err))

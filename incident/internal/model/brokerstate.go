@@ -24,7 +24,7 @@ func AfterStart(ctx context.Context, c *Copy, v broker.Version) (s broker.State,
 
 // AfterStartOf is afterStart of a directory that may differ from the copy's in its epochs.
 func AfterStartOf(ctx context.Context, c *Copy, dir *logdir.Partition, v broker.Version) (s broker.State, offline string, err error) {
-	loaded, err := LoadCopy(ctx, dir, v)
+	loaded, err := broker.LoadReplicaWithout(ctx, dir, v, c.Log.Unread)
 	if errors.Is(err, broker.ErrRoutineStart) {
 		s, offline = StateOf(c, v)
 		return s, offline, nil
@@ -41,9 +41,9 @@ func AfterStartOf(ctx context.Context, c *Copy, dir *logdir.Partition, v broker.
 	return s, "", nil
 }
 
-// LoadCopy predicts the load of a directory, with its lines in the checkpoint files.
-func LoadCopy(ctx context.Context, dir *logdir.Partition, v broker.Version) (*broker.Loaded, error) {
-	return broker.LoadReplica(ctx, dir, v)
+// LoadCopy predicts the load of a copy's directory, with its lines in the checkpoint files.
+func LoadCopy(ctx context.Context, c *Copy, v broker.Version) (*broker.Loaded, error) {
+	return broker.LoadReplicaWithout(ctx, c.Log.Partition, v, c.Log.Unread)
 }
 
 // StateOf returns the state of a replica as it is on disk. offline says why a start refuses it.

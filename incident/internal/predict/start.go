@@ -12,6 +12,7 @@ import (
 	"kafsck/incident/internal/loss"
 	"kafsck/incident/internal/model"
 	"kafsck/incident/internal/quorum"
+	"kafsck/incident/internal/reader"
 	"kafsck/internal/base/spans"
 	"kafsck/logdir"
 	"kafsck/replica"
@@ -54,6 +55,7 @@ func StartBrokers(inc *model.Inputs, ctx context.Context, opt StartOptions) (*mo
 		starters[cl] = quorum.NewStarter(inc, cl)
 		starters[cl].AnyRelease = opt.AnyRelease
 	}
+	opt.Unread = reader.UnreadRanges(ctx, inc)
 	for i, node := range out.Brokers {
 		o := opt.StartOptions
 		o.Version, _ = node.Cluster.ReleaseFor(o.Version, opt.VersionGiven)

@@ -45,6 +45,7 @@ type PartitionDirs struct {
 	Number  int32
 	id      wire.UUID // zero when unknown
 	dirs    []model.ReplicaDir
+	inFull  bool // see InFull
 }
 
 // nameMayBeCut reports whether the name of the topic may be only the beginning of it.

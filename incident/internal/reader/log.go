@@ -75,9 +75,14 @@ func readOnePass(ctx context.Context, o *model.Options, src replica.Source, opt 
 	if o.FilesOnly {
 		return replica.Glance(ctx, src)
 	}
+	return replica.Read(ctx, src, withChecks(o, opt))
+}
+
+// withChecks adds the checks that the run asks for to the options of one read.
+func withChecks(o *model.Options, opt replica.Options) replica.Options {
 	opt.Files, opt.Records, opt.Transactions, opt.NowMs = o.Files, o.Records, o.Transactions, o.NowMs
-	opt.NoReadAhead, opt.DropProducers = noReadAhead(o), true
-	return replica.Read(ctx, src, opt)
+	opt.NoReadAhead, opt.DropProducers, opt.TrustPreallocation = noReadAhead(o), true, o.Quick
+	return opt
 }
 
 func tryOpen(f *logdir.File) error {

@@ -19,8 +19,8 @@ import (
 // its end: what is missing from it may be what matters.
 var errIncomplete = errors.New("the directory could not be listed completely")
 
-// readCopies reads every copy of a partition.
-func readCopies(inc *model.Inputs, ctx context.Context, g *PartitionDirs, p *model.Partition, tap Tap) {
+// listCopies returns the copies of a partition. Their logs have only their Source set.
+func listCopies(g *PartitionDirs) (copies []*model.Copy) {
 	for _, m := range g.dirs {
 		ref, d := g.Cluster.BrokerRefs[m.Broker], g.Cluster.Disks[m.Broker]
 		sources, err := replica.View(m.Dir)
@@ -30,23 +30,37 @@ func readCopies(inc *model.Inputs, ctx context.Context, g *PartitionDirs, p *mod
 			err = errIncomplete
 		}
 		if err != nil {
-			p.Copies = append(p.Copies, &model.Copy{Broker: ref, State: replica.State(m.Dir.State.String()), Dir: m.Dir.Dir, Err: err, Disk: d})
+			copies = append(copies, &model.Copy{Broker: ref, State: replica.State(m.Dir.State.String()), Dir: m.Dir.Dir, Err: err, Disk: d})
 			continue
 		}
 		for _, s := range sources {
-			p.Copies = append(p.Copies, &model.Copy{Broker: ref, State: s.State, Dir: m.Dir.Dir, Log: &replica.Log{Source: s}, Disk: d})
+			copies = append(copies, &model.Copy{Broker: ref, State: s.State, Dir: m.Dir.Dir, Log: &replica.Log{Source: s}, Disk: d})
 		}
 	}
+	return copies
+}
+
+// readCopies reads every copy of a partition.
+func readCopies(inc *model.Inputs, ctx context.Context, g *PartitionDirs, p *model.Partition, tap Tap) {
+	p.Copies = listCopies(g)
 	small, leader := g.Bytes() < smallPartition, likelyLeader(p)
 	light := NewSchedule(inc.Options).isLight(g)
 	var wg sync.WaitGroup
 	panics := make([]*overlap.Panic, len(p.Copies))
 	unread := make([][]logdir.PathError, len(p.Copies))
+	base := replica.Options{Progress: inc.Options.Progress, Reread: p.Work.Add, KeepBlocks: len(p.Copies) > 1 || small}
+	quick := tap == nil && readQuick(ctx, inc, g, p.Copies, base) // a tap needs every frame
 	for i, c := range p.Copies {
 		if c.Err != nil {
 			continue
 		}
-		opt := replica.Options{Progress: inc.Options.Progress, Reread: p.Work.Add, KeepBlocks: len(p.Copies) > 1 || small}
+		if quick {
+			if unread[i] = limitsReached(c.Log); base.Progress != nil {
+				base.Progress(c.Log.Bytes)
+			}
+			continue
+		}
+		opt := base
 		if tap != nil && c == leader && c.Log.Partition.Collected == nil {
 			opt.Frames = tap(c.Broker, c.Log.Source)
 		}

@@ -26,12 +26,12 @@ func (t *Transactions) compareMarkers(ctx context.Context) {
 	if len(sides) < 2 || sameTransactions(sides) {
 		return
 	}
-	from := int64(0) // a bundle lists only recent transactions
+	from := int64(0) // a bundle lists only recent transactions, and a quick read has seen only those
 	for _, s := range sides {
-		from = max(from, s.c.Log.TransactionsFrom())
+		from = max(from, s.c.Log.TransactionsFrom(), s.c.Log.ReadToEndFrom())
 	}
 	for _, s := range sides {
-		next, stop := iter.Pull2(s.c.Log.Transactions(ctx))
+		next, stop := iter.Pull2(s.c.Log.TransactionsSince(ctx, from))
 		defer stop()
 		s.pull = next
 		for s.next(); s.have && s.cur.Marker < from; {

@@ -176,7 +176,20 @@ type Log struct {
 	Producers     [][2]int64 `json:"producers,omitempty"`
 	ProducersFrom int64      `json:"producersFrom"`
 
+	// Unread lists what a quick collection skipped. Fingerprint has a stretch without batches for each range.
+	Unread []Unread `json:"unread,omitempty"`
+
 	Fingerprint []byte `json:"fingerprint"` // a table of Stretch
+}
+
+// Unread is a range of bytes in one segment that was not read, with the offsets [From, To) that it holds.
+type Unread struct {
+	Segment  int   `json:"segment"`
+	Position int64 `json:"position"`
+	Length   int64 `json:"length"`
+	From     int64 `json:"from"`
+	To       int64 `json:"to"`
+	Epoch    int32 `json:"epoch"`
 }
 
 // EpochRange is the offsets [From, To) of one leader epoch.

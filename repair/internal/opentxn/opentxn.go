@@ -196,7 +196,8 @@ func (p *partition) findOpen(read *logread.Reader) {
 	if p.extension != nil {
 		end = p.extension.End
 	}
-	if p.extension != nil && (p.log.Txns.AbortedByIndex > 0 || p.log.HasFlaws()) {
+	partlyRead := len(p.log.Unread) > 0 && !p.log.FromBundle() // Txns may lack a transaction that began in a skipped range
+	if partlyRead || p.extension != nil && (p.log.Txns.AbortedByIndex > 0 || p.log.HasFlaws()) {
 		list = nil
 		for t := range logread.Each(read, p.log.Transactions(read.Ctx)) {
 			if t.State == replica.TransactionOpen || t.Marker >= end {

@@ -44,7 +44,7 @@ type Block struct {
 	BaseSequence  int32
 	Legacy        bool // message format 0 or 1
 	Magic         int8 // the message format, 0 to 2
-	// Summary marks a block that represents many batches. Only Log.Outline returns such blocks.
+	// Summary marks a block that represents many batches. Of the methods of Log, only Outline returns such blocks.
 	Summary bool
 
 	spanWritten int64 // number of offsets according to the header

@@ -8,6 +8,7 @@ import (
 	"kafsck/internal/files/rofs"
 	"kafsck/logdir"
 	"kafsck/replica/internal/readfile"
+	"kafsck/replica/internal/watch"
 	"kafsck/segment"
 )
 
@@ -33,11 +34,13 @@ type cursor struct {
 	width  int64
 	strict bool // equal keys are out of order
 	shape  segment.IndexShape
+	log    *watch.Log
 	scan   func(r io.ReaderAt, size int64, add func(key, val int64)) error
 
-	chunk []entry // entries that were read ahead
-	next  int     // index of the next entry in chunk
-	read  int64   // entries read so far
+	chunkSize int64   // number of entries in the next read
+	chunk     []entry // entries that were read ahead
+	next      int     // index of the next entry in chunk
+	read      int64   // entries read so far
 
 	good    entry // the last entry that the batches confirmed
 	anyGood bool
@@ -48,16 +51,28 @@ type cursor struct {
 // chunkEntries is the number of entries in one read. It is large because each read reopens the file.
 const chunkEntries = 8192
 
-// open resets the cursor to the start of a file, which may be nil. It keeps scan, width and strict.
+// largeIndex is the size in bytes above which watch.Log.TrustPreallocation applies.
+const largeIndex = 1 << 20
+
+// firstQuickChunk is the number of entries in the first read of a quick pass. Later reads double in size.
+const firstQuickChunk = 32
+
+// open resets the cursor to the start of a file, which may be nil. It keeps scan, width, strict and log.
 func (c *cursor) open(file *logdir.File, shape func(io.ReaderAt, int64) (segment.IndexShape, error)) error {
-	*c = cursor{at: math.MaxInt64, file: file, width: c.width, strict: c.strict, scan: c.scan, chunk: c.chunk[:0]}
+	*c = cursor{at: math.MaxInt64, file: file, width: c.width, strict: c.strict, scan: c.scan, log: c.log, chunk: c.chunk[:0], chunkSize: chunkEntries}
 	if file == nil {
 		return nil
 	}
 	return readfile.With(file, func(f rofs.File) error {
-		f = inMemory(f, file.Size)
 		var err error
-		if c.shape, err = shape(f, file.Size); err != nil {
+		if c.log.Quick && file.Size > firstQuickChunk*c.width || c.log.TrustPreallocation && file.Size > largeIndex {
+			c.chunkSize = firstQuickChunk
+			c.shape, err = searchShape(f, file.Size, c.width)
+		} else {
+			f = inMemory(f, file.Size)
+			c.shape, err = shape(f, file.Size)
+		}
+		if err != nil {
 			return err
 		}
 		return c.fill(f)
@@ -106,7 +121,8 @@ func (c *cursor) peek() (*entry, error) {
 
 func (c *cursor) fill(f rofs.File) error {
 	c.chunk, c.next = c.chunk[:0], 0
-	n := min(c.shape.Entries-c.read, chunkEntries)
+	n := min(c.shape.Entries-c.read, c.chunkSize)
+	c.chunkSize = min(2*c.chunkSize, chunkEntries)
 	if n <= 0 {
 		return nil
 	}

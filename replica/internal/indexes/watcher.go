@@ -54,8 +54,8 @@ type Watcher struct {
 // NewWatcher returns a watcher that adds what it finds to l.Anomalies.
 func NewWatcher(l *watch.Log) *Watcher {
 	w := &Watcher{log: l}
-	w.index = cursor{width: segment.IndexEntrySize, strict: true, scan: scanOffsets(&w.base)}
-	w.times = cursor{width: segment.TimeEntrySize, scan: scanTimes(&w.base)}
+	w.index = cursor{width: segment.IndexEntrySize, strict: true, log: l, scan: scanOffsets(&w.base)}
+	w.times = cursor{width: segment.TimeEntrySize, log: l, scan: scanTimes(&w.base)}
 	return w
 }
 

@@ -167,7 +167,7 @@ func (s *Producers) producer(id int64) *Producer {
 			s.Overflow = true
 			return nil
 		}
-		if s.table.count+1 == s.share {
+		if s.table.count+1 == s.share && !s.holdsLargeState {
 			largeState.Lock()
 			s.holdsLargeState = true
 		}

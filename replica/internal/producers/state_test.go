@@ -31,8 +31,9 @@ type recorder struct {
 	producers int                          // entries that were equal
 }
 
-func (r *recorder) Begin(seg int) error { r.seg = seg; return nil }
-func (r *recorder) End(int) error       { return nil }
+func (r *recorder) Begin(seg int) error            { r.seg = seg; return nil }
+func (r *recorder) Skip(*logdir.UnreadRange) error { return nil }
+func (r *recorder) End(int) error                  { return nil }
 
 func (r *recorder) Message(_, _ int64, h *batch.LegacyHeader) error {
 	r.state.advance(h.Offset, h.Offset, false)

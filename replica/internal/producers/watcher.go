@@ -5,6 +5,7 @@ import (
 
 	"kafsck/batch"
 	"kafsck/internal/base/budget"
+	"kafsck/logdir"
 	"kafsck/replica/internal/anomaly"
 	"kafsck/replica/internal/block"
 	"kafsck/replica/internal/txnindex"
@@ -163,4 +164,30 @@ func (w *Watcher) NextNeeded(next int64) (position, offset int64) {
 func (w *Watcher) Bulk(x *watch.Bulk) {
 	w.afterDamage, w.prevEnd = false, x.End
 	w.state.Next = x.Next
+}
+
+// Skip implements watch.Watcher. Any producer may have written in the skipped bytes, so all are forgotten.
+// The .txnindex entries and snapshots for those offsets are not checked, except for the newest snapshot,
+// which is the one that a broker loads.
+func (w *Watcher) Skip(u *logdir.UnreadRange) error {
+	if w.held != nil {
+		w.reportHeld(u.From)
+	}
+	s := w.state
+	s.table, s.last, s.ongoing, s.head, s.opened = producerTable{}, nil, nil, 0, 0
+	s.Complete, s.Next = false, u.To
+	w.damaged, w.later, w.nextLater = true, nil, math.MaxInt64
+	for q := &w.snaps; len(q.list) > 1 && q.at <= u.To; q.next() {
+		q.list = q.list[1:]
+	}
+	if u.Segment != w.seg {
+		return nil
+	}
+	w.prevEnd = u.End()
+	for w.txns.OK && w.txns.At < u.To {
+		if err := w.nextTxn(); err != nil {
+			return err
+		}
+	}
+	return nil
 }

@@ -327,3 +327,11 @@ func (w *Watcher) NextNeeded(next int64) (position, offset int64) {
 func (w *Watcher) Bulk(x *watch.Bulk) {
 	w.prevEnd, w.next, w.sum.EndMs = x.End, x.Next, x.MaxTimestamp
 }
+
+// Skip implements watch.Watcher. The skipped bytes may have ended any open transaction, so all are forgotten.
+func (w *Watcher) Skip(u *logdir.UnreadRange) error {
+	clear(w.open)
+	clear(w.lastMarker)
+	w.waiting, w.prevEnd, w.next = nil, u.End(), u.To
+	return nil
+}

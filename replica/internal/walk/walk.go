@@ -44,6 +44,8 @@ func SegmentStart(seg int) Start { return Start{Segment: seg, Offset: -1, Epoch:
 type Walker struct {
 	Segments  []*logdir.Segment
 	Corrector *headers.Corrector
+	// Skip lists ranges to leave out, in file order and after the start. Each becomes one block with Summary set.
+	Skip []logdir.UnreadRange
 	// Anomalies receives everything that is not an intact batch.
 	Anomalies *anomaly.List
 	// Counter enables the fast path, whose batches are passed to it and not to Run's yield function. A
@@ -56,6 +58,7 @@ type Walker struct {
 	// Wrap replaces the reader of each .log, for example to count the bytes.
 	Wrap      func(seg int, r io.ReaderAt) io.ReaderAt
 	ReadAhead bool // read on a second core
+	FirstRead int  // size of the first read at each new position; 0 selects the default
 	// NoFastPath makes every batch wait for its successor, so that tests can compare both paths.
 	NoFastPath bool
 
@@ -100,6 +103,9 @@ func (w *Walker) readSegment(position int64) (goOn bool, err error) {
 	if w.prevEnd < 0 && !w.hasPending {
 		w.prevEnd = s.BaseOffset
 	}
+	if w.skipsHere() && w.Skip[0].Length == s.Log.Size {
+		return w.skip()
+	}
 	f, err := s.Log.Open()
 	if err != nil {
 		return false, &segment.ReadError{Path: s.Log.Path, Op: "open", Err: err}
@@ -109,6 +115,16 @@ func (w *Walker) readSegment(position int64) (goOn bool, err error) {
 		if err := x.Begin(w.seg); err != nil {
 			return false, err
 		}
+	}
+	for w.skipsHere() {
+		u := w.Skip[0]
+		if goOn, err := w.readBytes(f, position, u.Position); err != nil || !goOn {
+			return false, readfile.WithPath(err, s.Log.Path)
+		}
+		if goOn, err := w.skip(); err != nil || !goOn {
+			return false, err
+		}
+		position = u.End()
 	}
 	if goOn, err := w.readBytes(f, position, s.Log.Size); err != nil || !goOn {
 		return false, readfile.WithPath(err, s.Log.Path)
@@ -121,13 +137,30 @@ func (w *Walker) readSegment(position int64) (goOn bool, err error) {
 	return true, nil
 }
 
+func (w *Walker) skipsHere() bool { return len(w.Skip) > 0 && w.Skip[0].Segment == w.seg }
+
+// skip leaves out the next range of w.Skip. Its summary block is checked against its neighbours like any other.
+func (w *Walker) skip() (goOn bool, err error) {
+	u := &w.Skip[0]
+	w.Skip = w.Skip[1:]
+	for _, x := range w.Watchers {
+		if err := x.Skip(u); err != nil {
+			return false, err
+		}
+	}
+	w.incoming = block.Block{Summary: true, Base: u.From, Last: u.To - 1, Epoch: u.Epoch, WrittenBase: u.From, WrittenEpoch: u.Epoch, Magic: 2,
+		Records: -1, MaxTimestamp: -1, ProducerID: -1, ProducerEpoch: -1, BaseSequence: -1, Segment: u.Segment, Position: u.Position, Length: u.Length}
+	block.SetWrittenSpan(&w.incoming, u.To-u.From)
+	return w.push(&w.incoming), nil
+}
+
 // readBytes reads the positions [from, to) of the current segment.
 func (w *Walker) readBytes(r io.ReaderAt, from, to int64) (goOn bool, err error) {
 	if w.Wrap != nil {
 		r = w.Wrap(w.seg, r)
 	}
 	w.enterFastPath()
-	for run, err := range segment.Runs(r, to, segment.ScanOptions{From: from, NextOffset: w.expectedOffset(), ReadAhead: w.ReadAhead, Reuse: true}) {
+	for run, err := range segment.Runs(r, to, segment.ScanOptions{From: from, NextOffset: w.expectedOffset(), ReadAhead: w.ReadAhead, FirstRead: w.FirstRead, Reuse: true}) {
 		if err != nil {
 			return false, err
 		}

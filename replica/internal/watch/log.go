@@ -23,6 +23,11 @@ type Log struct {
 	CheckpointedStart int64
 	HighWatermark     *int64 // nil if unknown
 
+	// Quick is true if parts of the log are skipped. Watchers then read as little of their files as they can.
+	Quick bool
+	// TrustPreallocation allows watchers not to read the unused part of a large preallocated index.
+	TrustPreallocation bool
+
 	Anomalies *anomaly.List
 	// SkipCheck records that a file or directory was not checked, because of the memory budget.
 	SkipCheck func(path, why string)

@@ -1,7 +1,10 @@
 // Package watch defines the interface between the walk over a log and the checks that run during it.
 package watch
 
-import "kafsck/batch"
+import (
+	"kafsck/batch"
+	"kafsck/logdir"
+)
 
 // Watcher receives the batches of a log in file order. For each segment the walk calls Begin, then Batch or
 // Message for each intact batch, then End. An error is a failed read, and stops the walk.
@@ -16,6 +19,9 @@ type Watcher interface {
 	Batch(position int64, h *batch.Header, raw []byte) error
 	// Message receives a message of format 0 or 1. A compressed message counts as one.
 	Message(position, size int64, h *batch.LegacyHeader) error
+	// Skip announces bytes that a quick read leaves out. If they are an entire segment, Begin and End are not
+	// called for it. That is never the case for the first or the last segment.
+	Skip(u *logdir.UnreadRange) error
 	// End finishes the segment with this index.
 	End(seg int) error
 }
