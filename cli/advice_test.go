@@ -112,8 +112,8 @@ func TestTotalsWithSeveralFaultsInOneLog(t *testing.T) {
 	rewrite(t, dir+"/orders-0/00000000000000000100.log", corruptBatch(2))
 	rewrite(t, dir+"/orders-0/00000000000000000200.log", func(b []byte) []byte { return b[:len(b)-100] })
 	expectProse(t, "loss", dir, 1, " 30 committed records")
-	expectProse(t, "predict leader", dir, 1, "best leader loses (at least )?250 committed records", "30 committed records, as kafsck loss counts")
-	expectProse(t, "predict start", dir, 1, `orders-0, offsets 50–299\)`, "250 in all", "30 committed records, as kafsck loss counts")
+	expectProse(t, "predict leader", dir, 1, "best leader loses (at least )?250 committed records", "LOST SO FAR (at least )?30 committed records")
+	expectProse(t, "predict start", dir, 1, `orders-0, offsets 50–299\)`, "250 in all", "LOST SO FAR (at least )?30 committed records")
 }
 
 // Recorded on Kafka 3.7.2 by fork in conformance/live/procedures.py. Broker 1 must start to lead one
@@ -166,7 +166,7 @@ func TestThrottleByRelease(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(fixture.Unpack(t, "kraft39-unclean-election"), "stage-b")
 	const catchup = "predict catchup --throttle 1KB --leader-throttle 1KB --all --kafka "
-	expectProse(t, catchup+"3.8", dir, 1, "!--entity-default", "as soon as it answers.*--entity-name 2 --add-config leader.*--entity-name 1 --add-config follower")
+	expectProse(t, catchup+"3.8", dir, 1, "!--entity-default", "as soon as it is up.*--entity-name 2 --add-config leader.*--entity-name 1 --add-config follower")
 	expectProse(t, catchup+"3.9", dir, 1, "--entity-default")
 }
 
@@ -195,7 +195,7 @@ func TestUncleanSettingInHistory(t *testing.T) {
 	replace("true", "True")
 	expectProse(t, "history --full", dir, 1, `enable was true \(topic config`)
 	replace("metadata.version\x00\x15", "metadata.version\x00\x13") // from 3.9 to 3.7
-	expectProse(t, "history --full", dir, 1, "before 3.9 ignores it")
+	expectProse(t, "history --full", dir, 1, "before 3.9 ignores unclean")
 }
 
 // One producer's transaction stays open for 30 minutes; the coordinator is not among the inputs.

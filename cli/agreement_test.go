@@ -32,7 +32,7 @@ func TestVerbsAgreeOnOrdinaryInput(t *testing.T) {
 		s.remove("broker-9")
 		s.remove("broker-[23]/" + metadataLog)
 		s.expect("", 1, "metadata is older")
-		if code, text := prose("predict", "start", s.dir); code&2 == 0 || !strings.Contains(text, "metadata is older") {
+		if code, text := prose("predict", "start", s.dir); code&2 == 0 || !strings.Contains(text, "older than these logs") {
 			s.Errorf("exit code %d: %s", code, text)
 		}
 	})

@@ -35,7 +35,7 @@ func TestRecordsNotDecoded(t *testing.T) {
 		says string
 	}{
 		{0, []string{"check"}, "nothing is damaged"},
-		{2, []string{"check", "--level", "records"}, "nothing was found in what could be decoded"},
+		{2, []string{"check", "--level", "records"}, "No problem was found in the records that could be decoded"},
 		{2, []string{"check", "--level", "records", "--quiet"}, ""},
 		{2, []string{"check", "--level", "records", "--json"}, `"exitCode":2`},
 		{3, []string{"check", "--level", "records", "--fail-on", "note"}, "records-not-decoded"},

@@ -45,7 +45,7 @@ func TestDemoIsReal(t *testing.T) {
 			t.Errorf("the demo does not show\n%s", want)
 		}
 	}
-	if !strings.Contains(story, "Of 220 records that producers were told are safe, 100 are not in the leader's log.") {
+	if !strings.Contains(story, "Of 220 records that were acknowledged to producers, 100 are not in the leader's log.") {
 		t.Errorf("the comparison with the acknowledgements is missing:\n%s", story)
 	}
 }

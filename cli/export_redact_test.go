@@ -92,7 +92,7 @@ func TestExportLostRedacted(t *testing.T) {
 			t.Fatalf("record %d (-whole +redacted):\n%s", i, d)
 		}
 	}
-	if !strings.Contains(errs, "Nothing can be\nput back from it") {
+	if !strings.Contains(errs, "This file cannot be\nrestored") {
 		t.Errorf("the report does not say so: %s", errs)
 	}
 }

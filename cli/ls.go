@@ -31,6 +31,7 @@ The logs are read, because only the last batch shows where a log ends.` + pathHe
 		RunE:    func(cmd *cobra.Command, args []string) error { return runLs(cmd.Context(), a, cmd, args, o) },
 	}
 	addInputFlags(&o.input, cmd.Flags())
+	addFullFlag(cmd)
 	return cmd
 }
 
@@ -64,7 +65,7 @@ func lsCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir.C
 	case a.Quiet:
 		return s.endQuiet(ctx, bits)
 	}
-	t := &report.Listing{Case: s.c, Scope: &s.scope}
+	t := &report.Listing{Case: s.c, Scope: &s.scope, Paths: s.paths}
 	t.Errors(s.errors())
 	for p := range s.partitions(ctx, bits) {
 		t.Add(p)

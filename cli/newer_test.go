@@ -58,7 +58,7 @@ func TestNewerMetadataAreNamed(t *testing.T) {
 			}
 			for _, verb := range []string{"", "check", "loss", "history", "predict start", "predict leader", "predict catchup", "repair plan"} {
 				_, text := prose(append(strings.Fields(verb), s.dir)...)
-				if strings.Contains(text, "cannot be the release") || strings.Contains(text, "kafsck assumed Kafka") != (c.named != nil) ||
+				if strings.Contains(text, "were not written by") || strings.Contains(text, "kafsck assumed Kafka") != (c.named != nil) ||
 					slices.ContainsFunc(c.named, func(name string) bool { return !strings.Contains(text, name) }) {
 					s.Errorf("kafsck %s should name %q:\n%s", verb, c.named, text)
 				}

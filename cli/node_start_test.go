@@ -121,7 +121,8 @@ func TestStartOfAKRaftNode(t *testing.T) {
 	})
 	runScene(t, "only controller left out", threeBrokers, func(s scene) {
 		s.remove("broker-9")
-		for _, verb := range []string{"", "repair plan"} {
+		s.expect("", 0, "kafsck repair plan before you start any node")
+		for _, verb := range []string{"--full", "repair plan"} {
 			s.expect(verb, 0, `No controller \(node 9\)`, "last copies")
 		}
 		s.remove("broker-1")
@@ -129,7 +130,8 @@ func TestStartOfAKRaftNode(t *testing.T) {
 	})
 	runScene(t, "no metadata anywhere", threeBrokers, func(s scene) {
 		s.remove("*/" + metadataLog)
-		for _, verb := range []string{"", "repair plan"} {
+		s.expect("", 0, "kafsck repair plan before you start any node")
+		for _, verb := range []string{"--full", "repair plan"} {
 			s.expect(verb, 0, "do not start any", "kafsck export")
 		}
 	})
@@ -324,10 +326,10 @@ func TestSeverityFollowsTheConsequence(t *testing.T) {
 	})
 	runScene(t, "leftovers", "base/P1", func(s scene) {
 		write(s.T, s.dir+"/orders-0/old.tmp1", "12345")
-		s.expect("", 0, "1 file of 5 bytes that Kafka ignores and never deletes")
+		s.expect("--full", 0, "1 file of 5 bytes that Kafka ignores and never deletes")
 	})
 	runScene(t, "no high watermarks", "base/P1", func(s scene) {
 		s.remove("replication-offset-checkpoint")
-		s.expect("", 0, "replication-offset-checkpoint is missing")
+		s.expect("--full", 0, "replication-offset-checkpoint is missing")
 	})
 }

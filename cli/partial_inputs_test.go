@@ -20,7 +20,7 @@ func TestPartOfABusyCluster(t *testing.T) {
 		code        int
 		says, never string
 	}{
-		{"--topic safe busy/incident/broker-5 busy/incident/broker-9", 2, "none of these replicas is eligible", "whoever is elected"},
+		{"--topic safe busy/incident/broker-5 busy/incident/broker-9", 2, "no replica among the inputs is eligible", "whoever is elected"},
 		{"--topic orders busy/incident/broker-1 busy/incident/broker-9", 2, "keep broker 1 stopped", "OK"},
 		{"predict start --topic orders busy/incident/broker-1 busy/incident/broker-9", 2, "KEEP STOPPED", "OK broker 1"},
 		{"--topic safe busy/incident/broker-3 busy/incident/broker-9", 2, "add the log directories of broker 1", "whoever is elected"},
@@ -34,9 +34,9 @@ func TestPartOfABusyCluster(t *testing.T) {
 		{"loss --topic orders busy/incident/broker-1 busy/incident/broker-9", 2, "it may hold the last copy of records (12)", "…"},
 		{"--topic orders busy/healed/broker-1 busy/healed/broker-9", 0, "CAUTION 12 partitions had an unclean election", "ONLY IF"},
 		{"check --topic orders busy/healed", 0, "kafsck loss says LOST", "OK nothing"},
-		{"loss busy/healed", 3, "in 18 partitions; 15 more may have lost records", "records in 33 partitions"},
-		{"busy/healthy-hot/broker-1 busy/healthy-hot/broker-3", 3, "whether anything is lost in 15 partitions", "whether anything of"},
-		{"groups busy/healthy-hot", 0, "10 are ahead of the copied logs", "none lies beyond"},
+		{"loss busy/healed", 3, "in 18 partitions; 15 more partitions may have lost records", "records in 33 partitions"},
+		{"busy/healthy-hot/broker-1 busy/healthy-hot/broker-3", 3, "whether anything is lost in 15 partitions", "has lost records:"},
+		{"groups busy/healthy-hot", 0, "10 are ahead of the copied logs", "every group can resume"},
 		{"--topic orders busy/incident/broker-5", 1, "may hold the records", "OK"},
 		{"--topic orders --acks busy/acks.jsonl busy/healthy-frozen", 2, "acknowledged after the copy", "LOST"},
 		{"--topic ledger hot-copies/reverse-order/broker-1", 0, "nothing is damaged", "hanging"},

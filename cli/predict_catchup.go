@@ -73,6 +73,7 @@ first, with whether they were committed. Nothing is changed.` + pathHelp + exitH
 		RunE: func(cmd *cobra.Command, args []string) error { return runCatchup(cmd.Context(), a, cmd, args, o) },
 	}
 	addInputFlags(&o.input, cmd.Flags())
+	addFullFlag(cmd)
 	o.judge.addFlags(cmd.Flags())
 	o.judge.addKnownFlag(cmd.Flags())
 	f := cmd.Flags()

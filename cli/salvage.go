@@ -80,6 +80,7 @@ for kafsck repair apply. Cluster metadata are not salvaged.
 	}
 	f := cmd.Flags()
 	addInputFlags(&o.input, f)
+	addFullFlag(cmd)
 	addManifestFlag(&o.input, f)
 	f.Var(&o.leaders, "leader", "treat this broker as the leader regardless of the metadata, such as orders-0=2 (repeatable)")
 	f.StringVar(&o.prefer, "prefer", "", "if replicas diverge, follow this `BROKER` (id or folder) in every partition that it has")

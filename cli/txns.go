@@ -87,6 +87,7 @@ open for longer than transaction.max.timeout.ms.` + pathHelp + exitHelp(
 	}
 	f := cmd.Flags()
 	addInputFlags(&o.input, f)
+	addFullFlag(cmd)
 	o.judge.addFlags(f)
 	f.BoolVar(&o.all, "all", false, "also show finished transactions, and partitions that have only finished ones")
 	f.Var(&o.producers, "producer-id", "only transactions of this producer id (repeatable)")

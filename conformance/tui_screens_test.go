@@ -39,7 +39,7 @@ var browserScreens = []browserScreen{
 		"The case: which partitions are affected, on which brokers, and what is lost in all?"},
 	{"partition", "unclean-election/stage-b", [][2]string{toPartition}, `offsets (\d+)–\d+; still on broker (\d+)`,
 		"A partition: where do the logs diverge, what is lost, and who still has it?"},
-	{"loss", "unclean-election/stage-b", [][2]string{toPartition, {"L", "still held by"}}, `^›L (\d+)–\d+ +(\d+) (yes)`,
+	{"loss", "unclean-election/stage-b", [][2]string{toPartition, {"L", "still on"}}, `^›L (\d+)–\d+ +(\d+) (yes)`,
 		"Loss: which records are gone, had they been committed, and what proves it?"},
 	{"leaders", "unclean-election/stage-b", [][2]string{toPartition, {"C", "followers truncate"}}, `^›L (\d+) .* (\d+) +\d+ +\d+ +\d+ +\d+: to`,
 		"Candidate leaders: what does it cost to elect each, and who cuts how much?"},

@@ -277,7 +277,7 @@ func (lab *browserLab) walkToAborted(t *testing.T, x *terminal) {
 	x.press("Enter").sees("C leaders", "log end")
 	s := x.press("T").sees("transactional id", "1/20")
 	client := []any{"client", "before-kill"}
-	x.wants(s, `stop at offset (\d+) of (\d+)\.`, lab.text(t, truth, append(client, "listOffsets", part, "lso")...), lab.text(t, truth, append(client, "listOffsets", part, "latest")...))
+	x.wants(s, `stop at offset (\d+); the log ends at (\d+)\.`, lab.text(t, truth, append(client, "listOffsets", part, "lso")...), lab.text(t, truth, append(client, "listOffsets", part, "latest")...))
 
 	// What the clients did, in the order of the ends of the transactions.
 	type transaction struct{ state, first, last, records string }

@@ -26,8 +26,8 @@ func TestSuggestedCommandsFitBundles(t *testing.T) {
 func TestMissingDetailIsNoAgreement(t *testing.T) {
 	bundles := collectAll(t, writeCluster(t, longLog{to: 3000}, longLog{to: 3000, rewritten: 1777}), littleDetail...)
 	for _, verb := range []string{"diff", "predict leader"} {
-		r := kafsck(t, append(strings.Fields(verb), bundles)...).want(t, 2, "too little detail", "on broker 2: kafsck collect")
-		if strings.Contains(r.out, "agree") || strings.Contains(r.out, "leader is missing") {
+		r := kafsck(t, append(strings.Fields(verb), bundles)...).want(t, 2, "lack the detail", "on broker 2: kafsck collect")
+		if strings.Contains(r.out, "agree") || strings.Contains(r.out, "leader's log is missing") {
 			t.Errorf("%s:\n%s", verb, r.out)
 		}
 	}

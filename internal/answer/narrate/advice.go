@@ -15,20 +15,14 @@ import (
 
 // KeepStopped says which brokers must not be started, and why.
 func KeepStopped(a verdict.Advice) string {
-	starts, truncates, may := "it starts as a follower", "it truncates its log", "it may truncate its log"
-	if len(a.KeepStopped) > 1 {
-		starts, truncates, may = "they start as followers", "they truncate their logs", "they may truncate their logs"
-	}
-	result := truncates + " and " + words.Plural(len(a.KeepStopped), "drops", "drop") + " these records"
-	if a.Uncertain {
-		result = may + " and drop these records"
-	}
-	until := words.If(a.Guess, " until the leader is known", "")
-	return fmt.Sprintf("Keep %s stopped%s: if %s of %s, %s.", Brokers(a.KeepStopped), until, starts, Brokers(a.Leaders), result)
+	n := len(a.KeepStopped)
+	truncate := words.If(a.Uncertain, "may truncate", words.Plural(n, "truncates", "truncate"))
+	return fmt.Sprintf("Keep %s stopped%s: %s %s the records that %s %s.", Brokers(a.KeepStopped), words.If(a.Guess, " until the leader is known", ""),
+		words.Plural(n, "if it starts, it", "if they start, they"), truncate, Brokers(a.Leaders), words.Plural(len(a.Leaders), "lacks", "lack"))
 }
 
-// DumpCommand is the command that shows the first held records that a partition has lost, with all
-// others of the same fork. It is "" if no copy holds any.
+// DumpCommand returns the command that prints the first lost records of a partition that a copy still has,
+// together with the others that were lost in the same event. It returns "" if no copy has any.
 func DumpCommand(typed func(path string) string, x *incident.Partition) string {
 	for _, grade := range LossGrades {
 		for i := range x.Losses {
@@ -57,10 +51,10 @@ func DumpLoss(typed func(path string) string, x *incident.Partition, l *incident
 	return dumpLosses(typed, x, []incident.Loss{*l})
 }
 
-// dumpLosses returns the command that prints the records of ascending losses. Replicas of a compacted
-// partition each hold other records of a fork, so it may have to read several.
+// dumpLosses returns the command that prints the records of losses, which are in ascending order. In a compacted
+// partition each replica may have different lost records, so the command may read several replicas.
 func dumpLosses(typed func(path string) string, x *incident.Partition, losses []incident.Loss) string {
-	const mostFiles = 3 // of one replica; its directory stands for more
+	const mostFiles = 3 // for more files of one replica, the command names its directory
 	var copies []incident.CopyRef
 	files := map[incident.CopyRef][]string{}
 	for _, l := range slices.Backward(slices.Collect(incident.Pieces(losses))) { // the longest copy first

@@ -26,13 +26,13 @@ func keptProse(kept []incident.KeptRange) string {
 	return words.List(parts)
 }
 
-// keptNames says what a follower has where it stays different from its leader.
+// keptNames describes each way in which a follower can stay different from its leader.
 var keptNames = map[diff.Kind]string{
-	diff.EpochFork: "other records", diff.ContentFork: "other records", diff.SameEpochConflict: "other records in the same epoch",
-	diff.Damaged: "damaged bytes on one side", diff.MissingRange: "a hole on one side",
+	diff.EpochFork: "different records", diff.ContentFork: "different records", diff.SameEpochConflict: "different records of the same epoch",
+	diff.Damaged: "a difference caused by damage", diff.MissingRange: "a difference caused by missing records",
 }
 
-// Truncations returns a cell that says where the followers truncate, grouped by outcome.
+// Truncations returns a table cell that says where the followers truncate, grouped by outcome.
 func Truncations(c *incident.Candidacy) string {
 	var outcomes []string
 	who := map[string][]string{}
@@ -80,13 +80,13 @@ func CandidateStatus(c *incident.Candidacy) (status []string) {
 func Candidate(x *incident.Partition, c *incident.Candidacy, command func(verb string, extra ...string) string) (out Lines) {
 	switch {
 	case c.RepairFirst:
-		out.At(LevelDamage, "cannot yet", c.CannotLead+"; the log directory goes offline. The rest assumes a regenerated leader-epoch-checkpoint")
+		out.At(LevelDamage, "cannot lead", c.CannotLead+". Its log directory would go offline. The rows below assume that leader-epoch-checkpoint has been regenerated")
 	case c.CannotLead != "":
-		out.At(LevelDamage, "cannot", c.CannotLead+"; the log directory goes offline")
+		out.At(LevelDamage, "cannot lead", c.CannotLead+". Its log directory would go offline")
 		return out
 	}
 	if c.CutByStart.From < c.CutByStart.To {
-		out.At(LevelWarning, "its start", fmt.Sprintf("cuts %s off its own log; see %s", words.Offsets(c.CutByStart.From, c.CutByStart.To), command("predict", "start")))
+		out.At(LevelWarning, "its start", fmt.Sprintf("truncates %s of its own log; see %s", words.Offsets(c.CutByStart.From, c.CutByStart.To), command("predict", "start")))
 	}
 	totals := verdict.Total(x.Topic, c.Losses)
 	for _, grade := range []commitment.Grade{commitment.Yes, commitment.Unknown, commitment.No} {
@@ -96,25 +96,25 @@ func Candidate(x *incident.Partition, c *incident.Candidacy, command func(verb s
 		}
 	}
 	for _, s := range c.CutShort {
-		out.At(LevelLoss, "cut short", fmt.Sprintf("broker %s's log ends at %d, below its high watermark %d%s: %s were committed there, and this leader does not have them", s.Broker.Name, s.LogEnd, s.HighWatermark,
+		out.At(LevelLoss, "log too short", fmt.Sprintf("broker %s's log ends at %d, below its high watermark %d%s. This leader lacks the committed %s", s.Broker.Name, s.LogEnd, s.HighWatermark,
 			words.Prefixed(", ", s.File), words.Offsets(s.LogEnd, s.HighWatermark)))
 	}
 	for i := range c.Losses {
-		out.Add("saved", onlyInDeletedFiles(&c.Losses[i]))
+		out.Add("save first", onlyInDeletedFiles(&c.Losses[i]))
 	}
 	if c.LostAll() == 0 && c.Lost[commitment.No] == 0 && len(c.CutShort) == 0 {
 		if x.Leadership != nil && verdict.LossUnknown(x.Leadership) {
-			out.At(LevelWarning, "lost", "not known: every record that only an absent replica holds")
+			out.At(LevelWarning, "lost", "unknown: a replica that is not among the inputs may have more records")
 		} else {
-			out.At(LevelOK, "lost", "nothing that any copy here holds")
+			out.At(LevelOK, "lost", "nothing that is in these inputs")
 		}
 	}
 	if c.CopiedLater > 0 {
-		counted := "all of these are counted as lost"
+		counted := "They are counted as lost"
 		if c.Leads {
-			counted = "they are not counted as lost"
+			counted = "They are not counted as lost"
 		}
-		out.Add("copy times", "its disk was copied before others: "+words.Count(c.CopiedLater, "offset", "offsets")+" above its end may have reached it since, if it ran; "+counted)
+		out.Add("copy times", "its disk was copied before the others. If it was running, it may since have fetched the "+words.Count(c.CopiedLater, "offset", "offsets")+" that its copy lacks. "+counted)
 	}
 	for k := range c.Followers {
 		f := &c.Followers[k]
@@ -123,8 +123,8 @@ func Candidate(x *incident.Partition, c *incident.Candidacy, command func(verb s
 	}
 	if c.BrokenCount > 0 {
 		b := &c.Broken[0]
-		out.At(LevelWarning, "transactions", fmt.Sprintf("%s open in its log although %s marker is on broker %s: read_committed consumers stop at offset %d (producer id %d) until it is aborted by hand; see kafsck txns",
-			words.Count(c.BrokenCount, "stays", "stay"), "the "+markerWords[b.State], b.HeldBy.Name, b.First, b.ProducerID))
+		out.At(LevelWarning, "transactions", fmt.Sprintf("%s open in its log, although %s marker is on broker %s. Consumers with read_committed stop at offset %d until you abort the transaction of producer %d; see kafsck txns",
+			words.Count(c.BrokenCount, "transaction stays", "transactions stay"), "the "+markerWords[b.State], b.HeldBy.Name, b.First, b.ProducerID))
 	}
 	if len(c.Groups) > 0 {
 		out.Add("groups", groupsProse(c))
@@ -132,7 +132,7 @@ func Candidate(x *incident.Partition, c *incident.Candidacy, command func(verb s
 	return out
 }
 
-// IfLeads heads the details of a candidate.
+// IfLeads returns the heading for the details of a candidate.
 func IfLeads(l *incident.Leadership, c *incident.Candidacy) string {
 	name := c.Copy.Broker.Name
 	switch {
@@ -160,14 +160,14 @@ func onlyInDeletedFiles(l *incident.Loss) string {
 		}
 		files = append(files, c.File+" of broker "+c.Broker.Name)
 	}
-	return "only in " + words.Few(files, 4) + ", which a start deletes: copy it first. To restore it, stop the broker and rename it to .log, unless another segment has its offsets"
+	return "the lost records are only in " + words.Few(files, 4) + ", which a start deletes. Copy each file first. To restore a file, stop the broker and rename it to .log, unless another segment has the same offsets"
 }
 
 var (
 	markerWords = map[replica.TransactionState]string{replica.TransactionCommitted: "COMMIT", replica.TransactionAborted: "ABORT"}
 	gradeLabels = map[commitment.Grade]string{commitment.Yes: "lost", commitment.Unknown: "maybe lost", commitment.No: "not lost"}
 	gradeWords  = map[commitment.Grade]string{commitment.Yes: "committed ", commitment.Unknown: "", commitment.No: ""}
-	gradeTails  = map[commitment.Grade]string{commitment.Unknown: "; nothing proves that they were committed", commitment.No: "; never committed, acks=1 producers may have been told ok"}
+	gradeTails  = map[commitment.Grade]string{commitment.Unknown: "; nothing proves that they were committed", commitment.No: "; they were never committed, but acks=1 producers may have had an acknowledgement"}
 )
 
 // followerProse says what a follower does under the new leader.
@@ -178,13 +178,13 @@ func followerProse(f *incident.FollowerFate) string {
 	var s string
 	switch {
 	case f.Stuck:
-		s = fmt.Sprintf("is stuck: its offset %d or its newest epoch is not in the leader's log, and it retries forever (OFFSET_OUT_OF_RANGE)", f.To)
+		s = fmt.Sprintf("is stuck: the leader's log lacks its offset %d or its newest epoch, so it retries forever (OFFSET_OUT_OF_RANGE)", f.To)
 	case f.Rebuild:
 		s = words.If(f.State.LogEnd < f.To, fmt.Sprintf("ends at %d,", f.State.LogEnd), "diverges")
-		s += fmt.Sprintf(" below the leader's log start %d: it discards its whole log", f.To)
+		s += fmt.Sprintf(" below the leader's log start offset %d, so it discards its entire log", f.To)
 		s += discardedProse(f) + fmt.Sprintf(" and restarts at %d", f.To)
 		if f.Base >= 0 {
-			s += fmt.Sprintf("; that lies inside the leader's batch that begins at %d, so that its first segment begins there, below its log start", f.Base)
+			s += fmt.Sprintf(". That offset is inside a batch, so its first segment begins at %d", f.Base)
 		}
 	case f.To < f.State.LogEnd:
 		s = fmt.Sprintf("truncates from %d to %d", f.State.LogEnd, f.To)
@@ -193,13 +193,13 @@ func followerProse(f *incident.FollowerFate) string {
 		}
 		s += decidedBy(f) + discardedProse(f)
 		if f.Base >= 0 {
-			s += fmt.Sprintf("; offset %d lies inside its batch that begins at %d, which is dropped whole", f.To, f.Base)
+			s += fmt.Sprintf(". Offset %d is inside a batch, so that batch is dropped too, from offset %d", f.To, f.Base)
 		}
 	default:
 		s = "truncates nothing"
 	}
 	if len(f.Kept) > 0 {
-		s += "; it keeps " + keptProse(f.Kept) + ", unlike its leader, and nothing ever corrects that"
+		s += ". It keeps " + keptProse(f.Kept) + ", and Kafka never corrects that"
 	}
 	if f.Stuck {
 		return s
@@ -210,13 +210,13 @@ func followerProse(f *incident.FollowerFate) string {
 	return s + "; has nothing to fetch"
 }
 
-// decidedBy names what decided about the cut where it is not the leader epoch.
+// decidedBy says what determines the truncation offset, if it is not the leader epoch.
 func decidedBy(f *incident.FollowerFate) string {
 	switch f.How {
 	case broker.CutByHighWatermark:
-		return " (it has no leader epochs to compare: its high watermark decides)"
+		return " (by its high watermark, because it has no leader epochs)"
 	case broker.CutByLeaderEnd:
-		return " (out of range: the leader's log end decides)"
+		return " (to the leader's log end offset)"
 	}
 	return ""
 }
@@ -225,13 +225,13 @@ func discardedProse(f *incident.FollowerFate) string {
 	if f.ThrownAway == 0 && f.ThrownAwayBytes == 0 {
 		return ""
 	}
-	s := ": " + words.Count(f.ThrownAway, "record", "records") + " (" + words.Count(f.ThrownAwayBytes, "byte", "bytes") + ") thrown away"
+	s := ", dropping " + words.Count(f.ThrownAway, "record", "records") + " (" + words.Count(f.ThrownAwayBytes, "byte", "bytes") + ")"
 	switch {
 	case f.Again == 0:
 	case f.Again == f.ThrownAway:
 		s += ", all of which the leader has as well"
 	default:
-		s += ", " + words.Comma(f.Again) + " of them are in the leader's log as well"
+		s += ", " + words.Comma(f.Again) + " of which the leader has as well"
 	}
 	return s
 }
@@ -240,7 +240,7 @@ func groupsProse(c *incident.Candidacy) string {
 	var beyond, inside, maybe []string
 	for i := range c.Groups {
 		g := &c.Groups[i]
-		word := fmt.Sprintf("%s at %d", g.Group, g.Position)
+		word := fmt.Sprintf("%s (at offset %d)", g.Group, g.Position)
 		switch {
 		case g.Beyond:
 			beyond = append(beyond, word)
@@ -252,13 +252,13 @@ func groupsProse(c *incident.Candidacy) string {
 	}
 	var out []string
 	if len(beyond) > 0 {
-		out = append(out, fmt.Sprintf("beyond the new end %d: %s: out of range, auto.offset.reset decides where they resume", c.State.LogEnd, words.Few(beyond, 4)))
+		out = append(out, fmt.Sprintf("%[2]s would be beyond the new log end offset %[1]d, so auto.offset.reset decides where to resume", c.State.LogEnd, words.Few(beyond, 4)))
 	}
 	if len(inside) > 0 {
-		out = append(out, "have read records that this leader does not have: "+words.Few(inside, 4))
+		out = append(out, words.Few(inside, 4)+" had read records that this leader lacks")
 	}
 	if len(maybe) > 0 {
-		out = append(out, "may have read records that this leader does not have (in which epoch is not known): "+words.Few(maybe, 4))
+		out = append(out, words.Few(maybe, 4)+" may have read records that this leader lacks")
 	}
 	return strings.Join(out, "; ")
 }

@@ -11,13 +11,13 @@ import (
 )
 
 // CrashRisk says why a crash of all in-sync replicas leaves a partition undetermined.
-const CrashRisk = "A killed process loses nothing, but a machine that goes down loses the records that it had not flushed. Kafka's files cannot rule that out."
+const CrashRisk = "A machine that goes down loses its unflushed records, and Kafka's files cannot rule that out."
 
 // CrashHappened says which brokers crashed, and when.
 func CrashHappened(e *verdict.CrashEvent) string {
 	who := brokerIDs(e.Brokers()) + " went down without a clean shutdown"
 	if !e.Recorded {
-		return who + words.Prefixed(" at ", words.Period(e.FromMs, e.ToMs)) + ", before a controller could record it (a snapshot of running nodes that misses their unflushed data looks the same)"
+		return who + words.Prefixed(" at ", words.Period(e.FromMs, e.ToMs)) + ", before a controller noticed (a snapshot of running nodes can look the same)"
 	}
 	return who + words.Prefixed(", noticed by the controller at ", words.Period(e.FromMs, e.ToMs))
 }
@@ -28,30 +28,30 @@ func CrashOfPartition(c *incident.Crash) string {
 	return "all in-sync replicas crashed (" + CrashHappened(&e) + "), so records that they had not flushed may be gone"
 }
 
-// CrashEvidence names the evidence that would settle open crashes and has not been given.
+// CrashEvidence says which further inputs would show whether the crashes lost records.
 func CrashEvidence(events []verdict.CrashEvent, serverLogs bool) string {
 	var list []string
 	advice := ""
 	if slices.ContainsFunc(events, func(e verdict.CrashEvent) bool { return e.AcksComplete }) {
-		advice = "The acknowledgements cannot settle these partitions: they never cover Kafka's own topics, and compaction or retention may have removed a record. "
+		advice = "The acknowledgements are not enough here: they never cover internal topics, and compaction or retention may have removed a record. "
 	} else if slices.ContainsFunc(events, func(e verdict.CrashEvent) bool { return e.AcksGiven }) {
-		list = append(list, "--acks-complete, if the --acks files list every acknowledged record (they never cover Kafka's own topics)")
+		list = append(list, "--acks-complete if the --acks files list every acknowledged record (internal topics stay undetermined)")
 	} else {
-		list = append(list, "--acks FILE, the producers' acknowledgements, which show every lost record")
+		list = append(list, "--acks FILE with the producers' acknowledgements")
 	}
 	if !serverLogs && slices.ContainsFunc(events, func(e verdict.CrashEvent) bool { return e.Open > 0 && !e.Pending }) {
-		list = append(list, "--server-log FILE, the brokers' logs of the restart, which show what followers truncated")
+		list = append(list, "--server-log FILE with the brokers' logs of the restart")
 	}
 	if len(list) > 0 {
-		advice += "Add " + words.Join(list, "; or ") + ". "
+		advice += "Add " + words.Join(list, ", or ") + ". "
 	}
-	return advice + "If the machines stayed up (see their uptime), the crash lost nothing."
+	return advice + "If uptime shows that the machines stayed up, the crash lost nothing."
 }
 
 var settledBy = map[string]string{
-	incident.SettledByAcks:       "the acknowledgements show whatever was lost",
-	incident.SettledByTruncation: "the server logs show what was truncated",
-	incident.SettledByCleanStart: "the server logs show that the shutdown was clean after all",
+	incident.SettledByAcks:       "The acknowledgements show what was lost",
+	incident.SettledByTruncation: "The server logs show what was truncated",
+	incident.SettledByCleanStart: "The server logs show that the shutdown was clean",
 }
 
 // CrashRemarks are the sentences about partitions that a crash does not leave undetermined.
@@ -68,12 +68,12 @@ func CrashRemarks(events []verdict.CrashEvent) (out []string) {
 		}
 	}
 	if single > 0 {
-		out = append(out, fmt.Sprintf("%s only one replica, and %s went down without a clean shutdown. If a machine went down too, records that were not flushed are gone.",
+		out = append(out, fmt.Sprintf("%s only one replica, and %s went down without a clean shutdown. If the machine went down too, its unflushed records are gone.",
 			words.Count(single, "partition has", "partitions have"), brokerIDs(slices.Compact(slices.Sorted(slices.Values(brokers))))))
 	}
 	for _, by := range slices.Sorted(maps.Keys(settled)) {
 		if text := settledBy[by]; text != "" {
-			out = append(out, fmt.Sprintf("All in-sync replicas of %s were down at once; %s there.", words.Count(settled[by], "partition", "partitions"), text))
+			out = append(out, fmt.Sprintf("All in-sync replicas of %s were down at the same time. %s.", words.Count(settled[by], "partition", "partitions"), text))
 		}
 	}
 	return out
@@ -82,7 +82,7 @@ func CrashRemarks(events []verdict.CrashEvent) (out []string) {
 // ExtendFirst says why no broker may start before the replicas have been extended.
 func ExtendFirst(brokers []incident.BrokerRef) string {
 	return "Keep " + Brokers(brokers) + " stopped. Kafka may elect the shortest log, and the others then truncate theirs to match it. " +
-		"First extend every replica to the longest copy, with kafsck repair plan; after that the brokers can start in any order."
+		"First extend every replica to the longest copy with kafsck repair plan. After that, the brokers can start in any order."
 }
 
 func brokerIDs(ids []int32) string {
@@ -96,7 +96,7 @@ func brokerIDs(ids []int32) string {
 // MayLead says who can become leader after a pending crash.
 func MayLead(c *incident.Crash) string {
 	if len(c.MayLead) == 0 {
-		return "all in-sync replicas crashed, and Kafka elects nobody by itself"
+		return "all in-sync replicas crashed, and Kafka will not elect a leader by itself"
 	}
 	return "all in-sync replicas crashed, and Kafka " + words.Plural(len(c.MayLead), "would elect ", "may elect any of ") + brokerIDs(c.MayLead) +
 		words.If(len(c.MayLead) == 1 && len(c.Awaited) > 1, " once "+brokerIDs(c.Awaited)+" have started", "")

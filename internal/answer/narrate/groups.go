@@ -19,7 +19,7 @@ type GroupResult struct {
 	Unread bool   // some input could not be read
 }
 
-// GroupHeadline is one result: a word in capitals and the sentence after it, as raw text.
+// GroupHeadline is one result: a status word and the sentence after it, not escaped.
 type GroupHeadline struct{ Word, Text string }
 
 // Headlines says what is wrong with the groups, the worst first, or else that nothing is.
@@ -28,8 +28,8 @@ func (t *GroupResult) Headlines() []GroupHeadline {
 	if len(list) == 0 || !t.anyRead() {
 		return []GroupHeadline{t.allClear()}
 	}
-	if len(t.Views) > 0 {
-		list[0].Text += " (" + t.subject() + t.remarks() + ")"
+	if len(t.Views) > 0 && t.AsOf+t.remarks() != "" {
+		list[0].Text += " (checked: " + t.subject() + t.remarks() + ")"
 	}
 	return list
 }
@@ -39,7 +39,7 @@ func (t *GroupResult) anyRead() bool {
 	return slices.ContainsFunc(t.Groups.Partitions, func(p *incident.InternalPartition) bool { return p.From != nil })
 }
 
-// Where names the groups that have such positions, and counts the positions.
+// Where returns the groups that have a committed offset for which is returns true, and the number of such offsets.
 func (t *GroupResult) Where(is func(*incident.Meeting) bool) (groups []string, positions int) {
 	for _, v := range t.Views {
 		if n := v.Count(is); n > 0 {
@@ -61,10 +61,10 @@ func (t *GroupResult) problems() (out []GroupHeadline) {
 			kind      incident.MeetingKind
 			one, many string
 		}{
-			{incident.BeyondEnd, "position lies beyond the log end", "positions lie beyond the log end"},
-			{incident.Replaced, "position lies after records that were replaced", "positions lie after records that were replaced"},
-			{incident.LostEpoch, "position is in a leader epoch that the log no longer has", "positions are in a leader epoch that the log no longer has"},
-			{incident.CommitLost, "position was lost", "positions were lost"},
+			{incident.BeyondEnd, "committed offset is beyond the log end", "committed offsets are beyond the log end"},
+			{incident.Replaced, "committed offset follows records that were replaced", "committed offsets follow records that were replaced"},
+			{incident.LostEpoch, "committed offset is in a leader epoch that the log no longer has", "committed offsets are in a leader epoch that the log no longer has"},
+			{incident.CommitLost, "committed offset was lost", "committed offsets were lost"},
 		} {
 			if n := t.finds(x.kind); n > 0 {
 				parts = append(parts, words.Count(n, x.one, x.many))
@@ -84,27 +84,27 @@ func (t *GroupResult) problems() (out []GroupHeadline) {
 	add("SKIPS", "will skip records", skips(incident.WillSkip))
 	add("SKIPPED", "skipped records", skips(incident.HasSkipped))
 	add("BLOCKED", "cannot read to the end of the log", func(m *incident.Meeting) bool { return m.Stop.Cause != "" })
-	add("READ LOST", "read records that were then lost,", (*incident.Meeting).ReadLost)
+	add("READ LOST", "read lost records", (*incident.Meeting).ReadLost)
 	add("SKIPPED?", "may have skipped records", skips(incident.MayHaveSkipped))
 	if groups, n := t.Where(func(m *incident.Meeting) bool { return m.BeyondShortest }); n > 0 {
-		out = append(out, GroupHeadline{"AT RISK", fmt.Sprintf("%s may skip records in %s if the brokers start with these logs, because Kafka may elect a shorter replica; extend the replicas first",
+		out = append(out, GroupHeadline{"AT RISK", fmt.Sprintf("%s may skip records in %s if the brokers start now, because Kafka may elect a shorter replica. Extend the replicas first",
 			words.Some(groups, 3), words.Count(n, "partition", "partitions"))})
 	}
 	add("REPEATS", "will read records twice", func(m *incident.Meeting) bool { return m.AgainTo > 0 })
 	return out
 }
 
-// doubts says which commits are missing, and what that leaves open.
+// doubts says which commits are missing, and what cannot be known without them.
 func (t *GroupResult) doubts() (out []GroupHeadline) {
 	if names := t.gapNames(true); names != "" {
-		out = append(out, GroupHeadline{"LOST", "commits were lost from " + names + "; other copies have them, and were taken into account"})
+		out = append(out, GroupHeadline{"LOST", "commits were lost from " + names + ". They were read from other replicas instead"})
 	}
 	if names := t.gapNames(false); names != "" {
-		out = append(out, GroupHeadline{"UNDETERMINED", "commits may be gone from " + names + ". Groups may have read further than shown, lost records included, " +
-			"and would then read some records twice. A group whose commits are all gone is not listed, and starts where auto.offset.reset says"})
+		out = append(out, GroupHeadline{"UNDETERMINED", "commits may be gone from " + names + ". Groups may have read further than shown, and may then read records twice. " +
+			"A group that lost all its commits is not listed; auto.offset.reset decides where it starts"})
 	}
 	if groups, n := t.Where(func(m *incident.Meeting) bool { return m.HistoryGone }); n > 0 {
-		out = append(out, GroupHeadline{"UNDETERMINED", fmt.Sprintf("%s may have read lost records in %s: Kafka has cleaned up the commits from that time",
+		out = append(out, GroupHeadline{"UNDETERMINED", fmt.Sprintf("%s may have read lost records in %s, but compaction has removed the commits that would show it",
 			words.Some(groups, 3), words.Count(n, "partition", "partitions"))})
 	}
 	return out
@@ -134,9 +134,9 @@ func (t *GroupResult) gapNames(held bool) string {
 	return strings.Join(parts, ", and from ")
 }
 
-// subject says what was looked at.
+// subject counts the groups and committed offsets that were checked.
 func (t *GroupResult) subject() string {
-	return words.Count(len(t.Views), "group", "groups") + ", " + words.Count(t.positions(), "position", "positions") + words.Prefixed(" as of ", t.AsOf)
+	return words.Count(len(t.Views), "group", "groups") + ", " + words.Count(t.positions(), "committed offset", "committed offsets") + words.Prefixed(" as of ", t.AsOf)
 }
 
 func (t *GroupResult) positions() int {
@@ -150,29 +150,29 @@ func (t *GroupResult) remarks() (s string) {
 		s += "; " + words.Comma(n) + " could not be checked"
 	}
 	if n := t.finds(incident.BelowStart); n > 0 {
-		s += "; " + words.Count(n, "lies", "lie") + " below the log start"
+		s += "; " + words.Count(n, "is", "are") + " below the log start"
 	}
 	if n := t.finds(incident.OtherTopic); n > 0 {
-		s += "; " + words.Count(n, "belongs", "belong") + " to a topic of this name that was deleted"
+		s += "; " + words.Count(n, "belongs", "belong") + " to a deleted topic of the same name"
 	}
 	return s
 }
 
 // allClear is the headline where nothing was found, which may be because nothing could be checked.
 func (t *GroupResult) allClear() GroupHeadline {
-	const fits = ": none lies beyond its log end or on records that were replaced"
+	const fits = ": every group can resume where it stopped"
 	what, all, unknown := t.subject(), t.positions(), t.finds(incident.MeetingUnknown)
 	_, ahead := t.Where(func(m *incident.Meeting) bool { return m.Kind == incident.InLog && m.Lag < 0 })
 	switch {
 	case len(t.Groups.Partitions) == 0:
 		return GroupHeadline{"NOTHING", "no partition of __consumer_offsets is among these inputs, so nothing is known of any group: " +
-			"copy the directories __consumer_offsets-* of all brokers (each group lives in one of them)"}
+			"add the __consumer_offsets-* directories of all brokers"}
 	case !t.anyRead():
 		return GroupHeadline{"NOTHING", "no partition of __consumer_offsets could be read: nothing is known of any group"}
 	case len(t.Views) == 0:
 		return GroupHeadline{"NOTHING", "no group matches in the partitions of __consumer_offsets that were read"}
 	case t.AllAbsent():
-		return GroupHeadline{"POSITIONS", what + "; the logs that they point into are not among the inputs, so they could not be checked"}
+		return GroupHeadline{"POSITIONS", what + ". They could not be checked, because their topics are not among the inputs"}
 	case unknown == all && all > 0:
 		return GroupHeadline{"POSITIONS", what + "; they could not be checked"}
 	case t.Unread:
@@ -180,7 +180,7 @@ func (t *GroupResult) allClear() GroupHeadline {
 	case unknown > 0:
 		return GroupHeadline{"OK?", what + fits + t.remarks()}
 	case ahead > 0:
-		return GroupHeadline{"OK", what + ": none is stranded; " + words.Count(ahead, "is", "are") + " ahead of the copied logs, as expected in a copy of running brokers" + t.remarks()}
+		return GroupHeadline{"OK", what + ": every group can resume; " + words.Count(ahead, "is", "are") + " ahead of the copied logs, as expected in a copy of running brokers" + t.remarks()}
 	}
 	return GroupHeadline{"OK", what + fits + t.remarks()}
 }

@@ -10,14 +10,14 @@ import (
 	"kafsck/internal/base/words"
 )
 
-// PartitionHeadline is a partition in one sentence: lost or not, who leads and why; raw.
+// PartitionHeadline says whether a partition has lost records, and who leads it and why. The text is not escaped.
 func PartitionHeadline(p *incident.Partition) (Level, string) {
 	l, text := classHeadline(p)
 	switch crash := p.PendingCrash(); {
 	case crash != nil && !crash.Single:
-		text += " Nobody leads: " + MayLead(crash) + "."
+		text += " There is no leader: " + MayLead(crash) + "."
 	case p.Ruling.Leader == nil && p.Ruling.Grounds != "":
-		text += " The metadata show no leader " + p.Ruling.Grounds + "."
+		text += " The metadata shows no leader " + p.Ruling.Grounds + "."
 	case p.Ruling.Leader == nil:
 		text += " No leader: " + p.Ruling.Why + "."
 	case p.Ruling.Guess && p.Ruling.Grounds != "":
@@ -41,7 +41,7 @@ func classHeadline(p *incident.Partition) (Level, string) {
 		}
 		text = strings.Join(parts, ". ")
 	case class == verdict.NotRead:
-		text += p.Errors[0].Path + "; what follows is not complete"
+		text += p.Errors[0].Path + "; this answer is incomplete"
 	case class == verdict.Undetermined && v.OnlyCrashed():
 		text += CrashOfPartition(p.OpenCrash())
 	case class == verdict.Undetermined && (!p.Ruling.Judged || len(p.Undetermined) == 0):
@@ -54,15 +54,15 @@ func classHeadline(p *incident.Partition) (Level, string) {
 			text += fmt.Sprintf("; if broker %s leads: %s", c.Leader.Name, CandidateLoses(p.Topic, c.Losses))
 		}
 	case class == verdict.Differs:
-		text += "the replicas are not the same, but no committed record is lost"
+		text += "the replicas differ, but no committed record is lost"
 	case class != verdict.OK:
 		text += v.Headline(class)
 	case v.Known.Any():
 		text += v.Known.NothingLost()
 	case len(p.Live()) < 2:
-		text += "nothing points to a loss; only one live replica is here, so there is nothing to compare it with"
+		text += "there is no sign of a loss, but the inputs have no second replica to compare with"
 	case len(p.Divergences) > 0:
-		text += "nothing is lost; the replicas differ only as healthy ones do"
+		text += "nothing is lost, and the differences between the replicas are normal"
 	default:
 		text += "nothing is lost; the replicas agree"
 	}
@@ -93,7 +93,8 @@ func ClassSentence(v *verdict.Case, k verdict.Class) string {
 	return text
 }
 
-// heldAndApart says who still holds lost records, and which a headline does not count.
+// heldAndApart says which brokers still have the lost records, and what else was lost that the headline does not
+// count.
 func heldAndApart(t verdict.Totals) string {
 	var names []string
 	for _, b := range t.Holders {
@@ -106,10 +107,10 @@ func heldAndApart(t verdict.Totals) string {
 	} else if len(names) > 0 {
 		text = "; some still on " + holders
 	}
-	return text + words.Prefixed("; not counted: ", t.Apart())
+	return text + words.Prefixed("; plus ", t.Apart())
 }
 
-// SideText is one side of a divergence.
+// SideText describes what one side of a divergence holds.
 func SideText(x *diff.Side) string {
 	if x.From >= x.To {
 		return "nothing"

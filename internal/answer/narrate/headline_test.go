@@ -15,9 +15,9 @@ func TestWording(t *testing.T) {
 	for _, c := range [][2]string{
 		{CandidateLoses("t", unproven), "loses 5 records that may have been committed"},
 		{heldAndApart(verdict.Total("t", unproven)), "; still on brokers 1 and 3"},
-		{leaderless[strings.Index(leaderless, ". ")+2:], "The metadata show no leader (epoch 2, ISR [], ELR [1])."},
+		{leaderless[strings.Index(leaderless, ". ")+2:], "The metadata shows no leader (epoch 2, ISR [], ELR [1])."},
 		{GroupEffect(&incident.GroupLoss{Meets: incident.MeetsReset, Position: 3, LogEnd: 9}),
-			"its position 3 is below the start of the log, so it skips to the end or starts over, as auto.offset.reset decides"},
+			"its offset 3 is below the log start offset, so it skips to the end or starts over, as auto.offset.reset decides"},
 	} {
 		if c[0] != c[1] {
 			t.Errorf("got %q, want %q", c[0], c[1])

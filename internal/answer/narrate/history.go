@@ -13,29 +13,29 @@ import (
 // UncleanElection states an unclean election with its proof, then why it happened and what it lost.
 func UncleanElection(p *incident.PartitionHistory, u *incident.UncleanElection) (out Lines) {
 	c := &p.Changes[u.Index]
-	proof := fmt.Sprintf("broker %d for epoch %d, %s", c.Leader, c.LeaderEpoch, p.Numbering.Position(c.Offset))
+	proof := fmt.Sprintf("broker %d was elected for epoch %d at %s", c.Leader, c.LeaderEpoch, p.Numbering.Position(c.Offset))
 	if c.TimeMs >= 0 {
 		proof += ", " + words.Time(c.TimeMs)
 	}
 	if u.Before != nil {
-		proof += fmt.Sprintf(": it was in neither the ISR [%s] nor the ELR [%s]", words.Join(u.Before.ISR, ", "), words.Join(u.Before.ELR, ", "))
+		proof += fmt.Sprintf(". It was in neither the ISR [%s] nor the ELR [%s]", words.Join(u.Before.ISR, ", "), words.Join(u.Before.ELR, ", "))
 	} else {
-		proof += ": the state before is not known for certain"
+		proof += ". The ISR before the election is not known for certain"
 	}
 	if c.Recovering {
-		proof += ", and the record sets the recovery state to RECOVERING"
+		proof += ", and the partition was marked RECOVERING"
 	}
 	switch {
 	case c.PrevLeader >= 0:
-		proof += fmt.Sprintf("; broker %d had led before", c.PrevLeader)
+		proof += fmt.Sprintf(". The previous leader was broker %d", c.PrevLeader)
 	default:
-		proof += "; who had led before is not known"
+		proof += ". The previous leader is not known"
 	}
 	out.At(ElectionLevel(u), "UNCLEAN", proof)
 	switch u.Enabled {
 	case "true":
 		if u.MayBeIgnored {
-			out.Add("why", "probably requested with kafka-leader-election.sh: unclean.leader.election.enable was true, but a KRaft controller before 3.9 ignores it")
+			out.Add("why", "probably requested with kafka-leader-election.sh, because a KRaft controller before 3.9 ignores unclean.leader.election.enable=true")
 			break
 		}
 		out.Add("why", "unclean.leader.election.enable was true ("+u.EnabledSource+")")
@@ -43,7 +43,7 @@ func UncleanElection(p *incident.PartitionHistory, u *incident.UncleanElection) 
 		if u.SameLeader {
 			break
 		}
-		out.Add("why", "unclean.leader.election.enable was not true in the metadata: somebody asked for it (kafka-leader-election --election-type UNCLEAN), a broker's properties file allows it, or the controller chose the last known leader (KIP-966)")
+		out.Add("why", "the metadata does not enable unclean.leader.election.enable. Either somebody ran kafka-leader-election.sh, a properties file enables it, or the controller elected the last known leader (KIP-966)")
 	}
 	word := map[incident.Lost]string{incident.LostYes: "yes", incident.LostMaybe: "maybe", incident.LostNothing: "nothing", incident.LostKnown: "known", incident.LostUnknown: "not known"}[u.Lost]
 	prose := word + ": " + u.Why
@@ -74,7 +74,7 @@ func UncleanBefore(p *incident.PartitionHistory) bool {
 	return p.RecoveringBefore && len(p.Changes[0].Replicas) > 1
 }
 
-// Elections counts unclean elections by what they lost.
+// Elections counts unclean elections by their outcome.
 type Elections struct {
 	Known                      int // those whose losses the files of --known list
 	Elections, Partitions      int
@@ -135,6 +135,8 @@ func CountElections(histories []*incident.History) (n Elections) {
 	return n
 }
 
+const sameLeaderAgain = " re-elected the last leader, which loses nothing unless its machine had crashed"
+
 // Outcome says what the unclean elections lost.
 func (n *Elections) Outcome() string {
 	var parts []string
@@ -167,20 +169,18 @@ func (n *Elections) Outcome() string {
 		}
 	}
 	switch {
-	case n.Same == n.Elections && n.Same == 1:
-		parts = append(parts, "it re-elected the last leader, which loses nothing unless its machine had crashed")
 	case n.Same == n.Elections:
-		parts = append(parts, "each re-elected the last leader, which loses nothing unless its machine had crashed")
+		parts = append(parts, words.Plural(n.Same, "it", "each")+sameLeaderAgain)
 	case n.Same > 0:
 		add(n.None-n.Same, "lost nothing", "lost nothing")
-		parts = append(parts, words.Comma(n.Same)+" re-elected the last leader, which loses nothing unless its machine had crashed")
+		parts = append(parts, words.Comma(n.Same)+sameLeaderAgain)
 	default:
 		add(n.None, "lost nothing", "lost nothing")
 	}
 	return words.List(parts)
 }
 
-// Reach says which period the histories cover.
+// Reach says which period the metadata of the histories covers.
 func Reach(histories []*incident.History) string {
 	var parts []string
 	for _, h := range histories {
@@ -199,7 +199,7 @@ func Reach(histories []*incident.History) string {
 			w += " until " + words.Time(r.ToMs)
 		}
 		if h.Windowed() {
-			w += "; only the time asked for is shown"
+			w += "; only the selected period is shown"
 		}
 		if h.Cluster.ID != "" && len(histories) > 1 {
 			w += " in cluster " + h.Cluster.ID
@@ -226,10 +226,10 @@ func HistoryHeadline(histories ...*incident.History) (Level, string) {
 		text += " " + words.Count(n.Leaderless, "partition has", "partitions have") + " no leader at the end."
 	}
 	if reach := Reach(histories); reach != "" {
-		text += " The history is known " + reach + "."
+		text += " The metadata covers the time " + reach + "."
 	}
 	if len(n.Ahead) > 0 {
-		text += fmt.Sprintf(" It ends before leader epoch %d of %s.", n.Ahead[0].Ahead, n.Ahead[0].Name)
+		text += fmt.Sprintf(" The metadata ends before leader epoch %d of %s.", n.Ahead[0].Ahead, n.Ahead[0].Name)
 	}
 	return max(LevelOK, LevelNote.When(n.Elections+n.Leaderless > 0), LevelWarning.When(n.Unknown > 0), LevelLoss.When(n.Yes+n.Maybe > 0)), text
 }

@@ -14,26 +14,26 @@ import (
 
 // Warnings about the recommended leader.
 const (
-	RepairFirst     = "the best leader does not start with its leader-epoch-checkpoint; with a regenerated one it does"
-	Forked          = "a follower keeps records that differ from its leader's at the same offsets; Kafka never corrects that"
-	EpochsMatter    = "the epoch files decide: with regenerated ones a follower would end elsewhere"
-	ShortestMayLead = "all in-sync replicas crashed, and Kafka may elect one that lacks records which another still has"
+	RepairFirst     = "the best leader does not start until its leader-epoch-checkpoint is regenerated"
+	Forked          = "a follower has different records than its leader at the same offsets, and Kafka never corrects that"
+	EpochsMatter    = "a follower would truncate to another offset if the epoch files were regenerated"
+	ShortestMayLead = "all in-sync replicas crashed, and Kafka may elect one of the shorter ones"
 	TopicDeleted    = "the topic was deleted; nobody will lead it"
 )
 
-// LeaderOutcome explains a class of leader choice; lost is what the best leader loses.
+// LeaderOutcome explains a class of leader choice. lost is what the best leader loses.
 func LeaderOutcome(class verdict.LeaderClass, lost verdict.Totals) string {
 	switch {
 	case class == verdict.LeaderNone:
 		return "no replica among these inputs starts"
 	case class == verdict.LeaderOpen:
-		return "a replica that leads, may be elected cleanly or led before is not among these inputs, and may hold records that no other has"
+		return "a replica that is not among these inputs may be the best leader, and may have records that the others lack"
 	case class == verdict.LeaderSafe:
-		return "the recommended leader keeps every record that a replica holds and that may have been committed"
+		return "the recommended leader has every committed record that is still on some replica"
 	case lost.Partitions == 0:
-		return "even the best leader leaves a transaction open, or lacks offsets below a high watermark"
+		return "even the best leader leaves a transaction open or lacks committed offsets"
 	}
-	return "even the best leader loses " + lost.Phrase() + words.Prefixed("; also ", lost.Apart())
+	return "even the best leader loses " + lost.Phrase() + words.Prefixed(", plus ", lost.Apart())
 }
 
 // LeaderHeadline sums up the choice of leader for one partition.
@@ -88,12 +88,12 @@ func Leadership(x *incident.Partition) (out Lines) {
 			}
 			who += ", such as broker " + best.Copy.Broker.Name
 		}
-		label := "least loss"
+		label := "loses least"
 		switch verdict.LeaderClassOf(l) {
 		case verdict.LeaderSafe:
 			label = "recommended"
 		case verdict.LeaderOpen:
-			label = "of these"
+			label = "best so far"
 		}
 		out.Add(label, who+": "+RecommendationReason(l))
 	} else {
@@ -107,18 +107,18 @@ func Leadership(x *incident.Partition) (out Lines) {
 		out.At(max(LevelWarning, LevelLoss.When(a.Better())), "absent", absentProse(&a))
 	}
 	if best != nil && l.Election() == "" {
-		out.Add("decide", "elect nobody yet: add what is absent to these inputs, or start it")
+		out.Add("decide", "do not elect a leader yet. First add the missing replica to these inputs, or start its broker")
 	}
 	if l.Unclean.Enabled && best != nil && !best.Leads {
-		out.Add("unclean", "unclean.leader.election.enable is true ("+l.Unclean.Source+"): as long as nobody leads, the controller elects whichever replica is up first, by itself")
+		out.Add("unclean", "unclean.leader.election.enable is true ("+l.Unclean.Source+"). While there is no leader, the controller elects the first replica that comes up")
 	}
 	if anyway := verdict.Total(x.Topic, verdict.LostAnyway(x)); anyway.Partitions > 0 {
-		out.At(LevelLoss, "already lost", anyway.Phrase()+", on no replica; add these to every candidate's losses")
+		out.At(LevelLoss, "already lost", anyway.Phrase()+", which no replica has. Every candidate loses them, in addition to the figures below")
 	}
 	if best != nil && best.Forks() > 0 {
 		for i := range best.Followers {
 			if f := &best.Followers[i]; len(f.Kept) > 0 {
-				out.At(LevelWarning, "forked", forkProse(x, best, f))
+				out.At(LevelWarning, "diverged", forkProse(x, best, f))
 			}
 		}
 	}
@@ -158,18 +158,18 @@ func Holes(x *incident.Partition) string {
 		words.Plural(n, "disappears", "disappear"), words.Plural(len(brokers), "it", "one of them"))
 }
 
-// forkProse is what to do about a follower that stays different.
+// forkProse says what to do about a follower that stays different from its leader.
 func forkProse(x *incident.Partition, best *incident.Candidacy, f *incident.FollowerFate) string {
 	me, dir := f.Copy.Broker.Name, fmt.Sprintf("%s-%d", x.Topic, x.Number)
-	s := fmt.Sprintf("broker %s keeps %s, unlike broker %s, and Kafka %s never corrects it. To fix it: ", me, keptProse(f.Kept), best.Copy.Broker.Name, x.Leadership.Version)
+	s := fmt.Sprintf("broker %s keeps %s compared with broker %s, and Kafka %s never corrects that. ", me, keptProse(f.Kept), best.Copy.Broker.Name, x.Leadership.Version)
 	if keptRepairable(f.Kept) && !f.Stuck {
-		return s + "kafsck repair plan takes what is damaged or missing from an intact replica, which makes the two equal"
+		return s + "Run kafsck repair plan: it copies the damaged or missing batches from an intact replica"
 	}
-	s += "decide which of the two is right"
+	s += "Decide which of the two replicas is right"
 	if f.Otherwise != nil {
-		return s + "; first try the regenerated epochs (see epochs)"
+		return s + ", but first try kafsck repair epochs"
 	}
-	return s + fmt.Sprintf("; if it is the leader, stop broker %s, move its directory %s out of the log directory (keep it: what it alone holds is nowhere else) and start it: it is rebuilt from the leader", me, dir)
+	return s + fmt.Sprintf(". If the leader is right, stop broker %s, move its directory %s out of the log directory, and start it again. Keep the moved directory: it has the only copy of those records", me, dir)
 }
 
 // keptRepairable reports whether a repair can restore every range in which a follower differs.
@@ -177,7 +177,7 @@ func keptRepairable(kept []incident.KeptRange) bool {
 	return len(kept) > 0 && !slices.ContainsFunc(kept, func(k incident.KeptRange) bool { return len(k.MendedBy) == 0 })
 }
 
-// ForksRepairable reports whether a repair makes all followers that stay different like their leader.
+// ForksRepairable reports whether a repair can make every diverged follower equal to its leader.
 func ForksRepairable(c *incident.Candidacy) bool {
 	return !slices.ContainsFunc(c.Followers, func(f incident.FollowerFate) bool {
 		return f.Stuck || len(f.Kept) > 0 && !keptRepairable(f.Kept)
@@ -189,49 +189,49 @@ func RecommendationReason(l *incident.Leadership) string {
 	best := l.Recommended()
 	if best == nil {
 		if len(l.Candidates) == 0 {
-			return "no live replica could be read"
+			return "no replica could be read"
 		}
 		return "no replica starts: " + l.Candidates[0].CannotLead
 	}
 	why := ""
 	if l.Open() {
-		why = "as far as these inputs tell, "
+		why = "as far as these inputs show, "
 	}
 	switch yes, maybe := best.Lost[commitment.Yes], best.Lost[commitment.Unknown]; {
 	case yes > 0:
-		why += "it loses the fewest committed records, " + words.Comma(yes)
+		why += "it loses " + words.Count(yes, "committed record", "committed records")
 		if maybe > 0 {
 			why += ", and " + words.Comma(maybe) + " that may have been committed"
 		}
 	case maybe > 0:
-		why += "it loses no record that is known to have been committed, but " + words.Comma(maybe) + " that may have been"
+		why += "it loses only " + words.Count(maybe, "record", "records") + " that may have been committed"
 	case len(best.CutShort) > 0:
 		s := best.CutShort[0]
-		why += fmt.Sprintf("nothing that any copy here holds is lost; but broker %s's log was cut short, and %s, committed, are gone", s.Broker.Name, words.Offsets(s.LogEnd, s.HighWatermark))
+		why += fmt.Sprintf("it has every record in these inputs, but broker %s's log is too short: the committed %s are gone", s.Broker.Name, words.Offsets(s.LogEnd, s.HighWatermark))
 	case verdict.LossUnknown(l):
-		why = "it has every committed record that these inputs hold; what it would lose depends on the absent replica"
+		why = "it has every committed record in these inputs, but the missing replica may have more"
 	default:
-		why += "nothing that was committed, or may have been, is lost"
+		why += "it loses no committed record"
 	}
 	switch {
 	case best.Leads:
-		why += "; it leads already"
+		why += ". It is already the leader"
 	case l.Extend:
-		why += "; but Kafka may elect a shorter one, so extend the replicas first (kafsck repair plan)"
+		why += ". Kafka may elect a shorter replica, so extend the replicas first (kafsck repair plan)"
 	case best.Eligible && len(l.Awaited) > 0:
-		why += "; Kafka elects a leader by itself once " + brokerIDs(l.Awaited) + words.Plural(len(l.Awaited), " has", " have") + " started"
+		why += ". Kafka elects a leader by itself once " + brokerIDs(l.Awaited) + words.Plural(len(l.Awaited), " has", " have") + " started"
 	case best.Eligible:
-		why += "; it may be elected cleanly"
+		why += ". It can be elected cleanly"
 	case l.Known && slices.Contains(l.ELR, best.Copy.Broker.ID) && len(l.ISR) == 0:
-		why += "; but it did not shut down cleanly and leaves the ELR when it starts, so that its election is an unclean one"
+		why += ". It needs an unclean election, because it crashed and therefore leaves the ELR when it starts"
 	case l.Known:
-		why += "; but it is in neither ISR nor ELR, so that its election is an unclean one"
+		why += ". It needs an unclean election, because it is in neither the ISR nor the ELR"
 	}
 	if best.RepairFirst {
-		why += "; it starts only after its epochs are repaired (kafsck repair epochs)"
+		why += ". It starts only after kafsck repair epochs"
 	}
 	if best.BrokenCount > 0 {
-		why += "; " + words.Count(best.BrokenCount, "transaction stays", "transactions stay") + " open in its log"
+		why += ". " + words.Count(best.BrokenCount, "transaction stays", "transactions stay") + " open in its log"
 	}
 	return why
 }
@@ -242,26 +242,26 @@ func absentProse(a *incident.AbsentReplica) string {
 	case a.Unread:
 		s += "its directory could not be read"
 	case a.HasDisk:
-		s += "its directories hold no live replica"
+		s += "its disk has no directory of this partition in use"
 	default:
 		s += "its disk is not among the inputs"
 	}
 	if a.Foreign {
-		s += fmt.Sprintf(" (a broker %d of another cluster is)", a.Broker)
+		s += fmt.Sprintf(" (the broker %d among the inputs belongs to another cluster)", a.Broker)
 	}
 	switch {
 	case a.Leads:
-		return s + ": it leads, so it may hold records that no candidate here has. The counts leave them out"
+		return s + ". It is the leader, so it may have records that these candidates lack. The counts do not include them"
 	case a.Eligible:
-		return s + ": it may be elected cleanly, so it holds every committed record and may be the better leader"
+		return s + ". It can be elected cleanly, so it has every committed record and may be the better leader"
 	}
 	switch {
 	case a.Holds:
-		return s + ": it led, or was in sync, when another was elected uncleanly, so it may hold committed records that no candidate here has. Copy its disk, and add it to these inputs. The counts leave them out"
+		return s + ". It was in sync before an unclean election, so it may have committed records that the counts do not include. Copy its disk and add it to these inputs"
 	case a.LastKnown:
-		return s + ": it is the last known leader and may hold committed records that no candidate here has. Copy its disk, and add it to these inputs"
+		return s + ". It is the last known leader and may have committed records that these candidates lack. Copy its disk and add it to these inputs"
 	}
-	return s + ": what it alone holds, and what it would truncate, is not known"
+	return s + ". Its records, and what it would truncate, are not known"
 }
 
 // epochEffects lists the followers that regenerated epoch files would make a difference to.
@@ -283,7 +283,7 @@ func epochEffects(l *incident.Leadership) (out Lines) {
 		}
 	}
 	if more > 0 {
-		out.At(LevelWarning, "", words.Count(more, "more follower is affected likewise", "more followers are affected likewise"))
+		out.At(LevelWarning, "", words.Count(more, "more follower is affected in the same way", "more followers are affected in the same way"))
 	}
 	return out
 }
@@ -296,9 +296,9 @@ func epochsProse(l *incident.Leadership, c *incident.Candidacy, f *incident.Foll
 	}
 	me, leader := "broker "+f.Copy.Broker.Name, "broker "+c.Copy.Broker.Name
 	if c.CannotLead != "" && !l.Repaired {
-		return fmt.Sprintf("if %s leads: with the epoch files as they are it does not start itself; with regenerated ones (kafsck repair epochs) it does, and %s %s", leader, me, asIs.prose(f.State.LogEnd))
+		return fmt.Sprintf("%s does not start with its current epoch file. After kafsck repair epochs it can lead, and %s %s", leader, me, asIs.prose(f.State.LogEnd))
 	}
-	return fmt.Sprintf("if %s leads: with the epoch files as they are %s %s; with regenerated ones (kafsck repair epochs) it %s", leader, me, asIs.prose(f.State.LogEnd), repaired.prose(f.State.LogEnd))
+	return fmt.Sprintf("if %s leads, %s %s. After kafsck repair epochs it %s", leader, me, asIs.prose(f.State.LogEnd), repaired.prose(f.State.LogEnd))
 }
 
 // followerOutcome is one of the two outcomes that epochsProse compares.
@@ -315,14 +315,14 @@ func (s *followerOutcome) prose(end int64) string {
 	case s.Stuck:
 		return "is stuck in OFFSET_OUT_OF_RANGE and replicates nothing"
 	case s.Rebuild:
-		return "discards its whole log"
+		return "discards its entire log"
 	}
 	out := "truncates nothing"
 	if s.To < end {
 		out = fmt.Sprintf("truncates to %d", s.To)
 	}
 	if len(s.kept) > 0 {
-		out += " and keeps " + keptProse(s.kept) + " for good"
+		out += " and keeps " + keptProse(s.kept) + " permanently"
 	}
 	return out
 }

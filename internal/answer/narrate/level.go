@@ -6,20 +6,20 @@ import (
 	"kafsck/internal/answer/verdict"
 )
 
-// Level is how bad something is. It has a letter as well as a colour.
+// Level is a degree of severity, for the colour and the symbol of a line.
 type Level uint8
 
-// Symbol is the letter that stands for a level: one cell wide.
+// Symbol returns the single character that stands for a level.
 func (l Level) Symbol() string {
 	return [Levels]string{" ", "·", "n", "!", "D", "L", "E"}[l]
 }
 
-// Word is the level in words.
+// Word returns the name of the level.
 func (l Level) Word() string {
 	return [Levels]string{"", "ok", "note", "warning", "damage", "loss", "not read"}[l]
 }
 
-// Fault reports whether "only faults" shows it.
+// Fault reports whether the level is a warning or worse, which the browser's "only faults" filter keeps.
 func (l Level) Fault() bool { return l >= LevelWarning }
 
 // When returns l if the condition holds, else no level.
@@ -30,7 +30,7 @@ func (l Level) When(condition bool) Level {
 	return LevelNone
 }
 
-// The levels, from nothing to worst; the middle four are finding's severities.
+// The levels, in rising order. LevelNote to LevelLoss match the severities of findings.
 const (
 	LevelNone    Level = iota // nothing known, or nothing to say
 	LevelOK                   // looked at, nothing found
@@ -42,10 +42,10 @@ const (
 	Levels
 )
 
-// LevelOf is the level of a finding's severity.
+// LevelOf returns the level of a finding's severity.
 func LevelOf(s finding.Severity) Level { return LevelNote + Level(min(s, finding.Loss)) }
 
-// ClassLevel is the colour and symbol of a class.
+// ClassLevel returns the level of a verdict class.
 func ClassLevel(c verdict.Class) Level {
 	switch c {
 	case verdict.OK:

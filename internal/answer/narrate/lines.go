@@ -18,7 +18,7 @@ type Lines []Line
 // Add appends a line, unless text is empty.
 func (d *Lines) Add(label, text string) { d.At(LevelNone, label, text) }
 
-// At is Add with a level.
+// At appends a line with a level, unless text is empty.
 func (d *Lines) At(l Level, label, text string) {
 	if text != "" {
 		*d = append(*d, Line{label, text, l})

@@ -3,7 +3,6 @@ package narrate
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"kafsck/commitment"
 	"kafsck/incident"
@@ -12,7 +11,7 @@ import (
 	"kafsck/replica"
 )
 
-// LossHeadline is the headline of one part of a partition's losses, without its word.
+// LossHeadline returns the headline for one part of a partition's losses, without the status word.
 func LossHeadline(name string, x *incident.Partition, part verdict.Part) string {
 	all := RangesOf(part.Losses, LossGrades...)
 	records := part.Totals.Phrase() + " of " + name
@@ -21,7 +20,7 @@ func LossHeadline(name string, x *incident.Partition, part verdict.Part) string 
 	}
 	switch {
 	case part.Class == verdict.MaybeLost && !slices.ContainsFunc(part.Losses, func(l incident.Loss) bool { return l.To != nil || l.Cause != incident.CauseUnclean }):
-		return "records of " + name + " may have been thrown away by an unclean election; how many is not recorded: " + all.Where()
+		return "records of " + name + " may have been lost in an unclean election, in unknown number: " + all.Where()
 	case part.Class == verdict.AtRisk && x.NeedsExtension():
 		return records + ": nothing is gone yet, but " + all.Where() + words.If(all.single(), " is", " are") + " truncated if Kafka elects broker " + x.LossBaseline().Broker.Name
 	case part.Class == verdict.AtRisk:
@@ -30,7 +29,7 @@ func LossHeadline(name string, x *incident.Partition, part verdict.Part) string 
 	return records + ": " + all.Where() + words.If(all.single(), " is ", " are ") + whereMissing(x, part.Losses)
 }
 
-// LossSize words the number of records in one loss.
+// LossSize formats the number of records in one loss.
 func LossSize(topic string, l *incident.Loss) string {
 	c := verdict.CountOf(topic, l)
 	return c.Phrase("") + words.Prefixed(" plus ", c.Apart())
@@ -62,8 +61,8 @@ func whereMissing(x *incident.Partition, losses []incident.Loss) string {
 	return "not in the log of " + LeaderOf(x) + repairableProse(losses) + holdersProse(losses)
 }
 
-// holdersProse names the holders of several lost ranges; "" if a repair restores them or no copy
-// has any.
+// holdersProse names the brokers that have the records of several lost ranges. It returns "" if no copy has any,
+// or if a repair restores them, which repairableProse reports.
 func holdersProse(losses []incident.Loss) string {
 	var refs []incident.BrokerRef
 	n, held, all := 0, 0, true
@@ -106,15 +105,16 @@ func repairableProse(losses []incident.Loss) string {
 			}
 		}
 	}
-	return ". They are intact on " + Brokers(refs) + ": kafsck repair plan takes them from there"
+	return ". They are intact on " + Brokers(refs) + ", and kafsck repair plan restores them from there"
 }
 
-// LossCells is one loss on a line, as cells.
+// LossCells returns one loss as the cells of a table row.
 func LossCells(topic string, l *incident.Loss) []string {
 	return []string{rangeOf(l).String(), verdict.CountOf(topic, l).Phrase(""), words.Epochs(l.Epochs), "committed: " + string(l.Committed), HeldBy([]incident.Loss{*l})}
 }
 
-// HeldBy names who holds records of losses that count, or of a single one.
+// HeldBy names the brokers that still have the lost records. Of several losses, it ignores those that were never
+// committed.
 func HeldBy(losses []incident.Loss) string {
 	var refs []incident.BrokerRef
 	var states []string
@@ -125,21 +125,22 @@ func HeldBy(losses []incident.Loss) string {
 		}
 		refs = verdict.Union(refs, l.HeldBy...)
 		for _, c := range l.Copies {
-			if c.State != replica.Live && c.State != incident.RemoteState && !slices.Contains(states, string(c.State)) {
-				states = append(states, string(c.State))
+			if c.State != replica.Live && c.State != incident.RemoteState && !slices.Contains(states, StateFiles(c.State)) {
+				states = append(states, StateFiles(c.State))
 			}
 		}
 	}
 	switch {
 	case len(refs) == 0:
-		return "held by nobody"
+		return "in no copy"
 	case len(states) > 0:
-		return "held by " + Brokers(refs) + " (" + strings.Join(states, ", ") + ")"
+		return "still on " + Brokers(refs) + " (in " + words.List(states) + ")"
 	}
-	return "held by " + Brokers(refs)
+	return "still on " + Brokers(refs)
 }
 
-const NeverCommitted = "no loss for acks=all producers, but acks=1 producers may have had an acknowledgement"
+// NeverCommitted says what the loss of uncommitted records means for producers.
+const NeverCommitted = "acks=all producers lost nothing, but acks=1 producers may have had an acknowledgement"
 
 // UncommittedProse describes missing records that were provably never committed.
 func UncommittedProse(name string, x *incident.Partition) string {
@@ -147,7 +148,7 @@ func UncommittedProse(name string, x *incident.Partition) string {
 	if s.Losses == 0 {
 		return ""
 	}
-	return fmt.Sprintf("%s of %s (%s), never committed, not in the log of %s: %s",
+	return fmt.Sprintf("%s of %s (%s) never reached the log of %s. They were not committed: %s",
 		verdict.Total(x.Topic, x.Losses).Uncommitted.Phrase(""), name, s.Where(), LeaderOf(x), NeverCommitted)
 }
 
@@ -159,7 +160,7 @@ func UndeterminedProse(u incident.Undetermined) string {
 	return "broker " + u.Broker.Name + " lacks " + words.Offsets(u.From, u.To) + words.Prefixed(": ", u.Why)
 }
 
-// LossLine is a loss in one line.
+// LossLine describes a loss in one line.
 func LossLine(topic string, l *incident.Loss) string {
 	s := RangesOf([]incident.Loss{*l}, l.Committed)
 	return s.Where() + ", " + LossSize(topic, l)

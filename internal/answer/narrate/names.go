@@ -1,11 +1,13 @@
 package narrate
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
 	"kafsck/incident"
 	"kafsck/internal/base/words"
+	"kafsck/replica"
 )
 
 // Brokers names brokers with their noun: "brokers 1 and 3".
@@ -32,6 +34,7 @@ func Brokers(refs []incident.BrokerRef) string {
 	return parts
 }
 
+// BrokerIDs names each broker with its noun: "broker 1 and broker 3".
 func BrokerIDs(ids []int32) string {
 	parts := make([]string, len(ids))
 	for i, id := range ids {
@@ -47,7 +50,7 @@ func LeaderOf(x *incident.Partition) string {
 	case r.Leader == nil, crash != nil && crash.Shortest != nil:
 		return "whoever is elected"
 	case kept != nil:
-		return "broker " + r.Leader.Name + " in " + kept.Dir + " (the newer of its two directories; the broker does not start with both)"
+		return "broker " + r.Leader.Name + " in " + kept.Dir + " (the newer of its two directories for this partition)"
 	case r.Guess:
 		return "broker " + r.Leader.Name + " (guessed to be the leader)"
 	}
@@ -77,4 +80,26 @@ func RulingProse(x *incident.Partition) string {
 		return "nobody: " + x.Ruling.Why
 	}
 	return "broker " + x.Ruling.Leader.Name + ": " + x.Ruling.Why
+}
+
+// stateFiles says where a copy lies that is not the replica which its broker uses.
+var stateFiles = map[replica.State]string{
+	replica.Deleted:  ".deleted files",
+	replica.Swap:     ".swap files",
+	replica.Cleaned:  ".cleaned files",
+	replica.Replaced: "files that a compaction replaces",
+}
+
+// StateFiles names the files or the directory of a copy that its broker does not use, such as ".deleted files".
+func StateFiles(state replica.State) string {
+	return cmp.Or(stateFiles[state], "a -"+string(state)+" directory")
+}
+
+// ReplicaName names a broker's copy of a partition: "broker 1", or "broker 1 (.deleted files)". The state of an
+// ordinary replica is left out, because its name, "live", would suggest that the broker is running.
+func ReplicaName(broker string, state replica.State) string {
+	if state == replica.Live {
+		return "broker " + broker
+	}
+	return "broker " + broker + " (" + StateFiles(state) + ")"
 }

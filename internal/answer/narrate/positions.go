@@ -23,7 +23,7 @@ func PositionNotes(p *incident.GroupPosition, allAbsent bool) []string {
 	case incident.BelowStart:
 		notes = append(notes, fmt.Sprintf("%s below the log start", words.Comma(m.LogStart-p.Offset)))
 	case incident.Replaced:
-		notes = append(notes, "records below were replaced")
+		notes = append(notes, "earlier records were replaced")
 	case incident.LostEpoch:
 		notes = append(notes, "in a lost epoch")
 	case incident.CommitLost:
@@ -41,7 +41,7 @@ func PositionNotes(p *incident.GroupPosition, allAbsent bool) []string {
 	return notes
 }
 
-// positionEffects are the notes on what a position means for the records that the group gets.
+// positionEffects returns the notes on which records the group skips, repeats or cannot read.
 func positionEffects(p *incident.GroupPosition) (notes []string) {
 	m := &p.Meeting
 	if m.ReadLost() {
@@ -72,7 +72,7 @@ var skipVerbs = map[incident.Skip]string{
 	incident.WillSkip: "will skip", incident.ClientDecides: "may skip", incident.HasSkipped: "skipped", incident.MayHaveSkipped: "may have skipped",
 }
 
-// ExplainPosition says what the notes on a position mean, in whole sentences of raw text.
+// ExplainPosition explains the notes on a group's committed offset, in sentences that are not escaped.
 func ExplainPosition(v *incident.GroupView, p *incident.GroupPosition) (out []string) {
 	m := &p.Meeting
 	if p.Deleted || m.Absent {
@@ -92,10 +92,10 @@ func ExplainPosition(v *incident.GroupView, p *incident.GroupPosition) (out []st
 	case stop.MoreReplicas:
 		out = append(out, "A consumer fails at the damaged batch. A replica that is not among the inputs may have it intact: add the other brokers' disks before you reset the group.")
 	case stop.Cause == incident.StopDamage:
-		out = append(out, "A consumer fails at the damaged batch, and no copy here has it intact. Once the group has got there, it has to be moved past it.")
+		out = append(out, "A consumer fails at the damaged batch, and no input has an intact copy of it. When the group reaches the batch, reset its offset past it.")
 	}
 	if m.NoCommitSinceFork && v.State != nil && len(v.State.Members) > 0 {
-		out = append(out, "The group has not committed since the log lost records. A consumer that kept running may be further, and may still commit a position after the cut.")
+		out = append(out, "The group has not committed since the log lost records. A consumer that kept running may have read further, and may still commit an offset beyond the truncation.")
 	}
 	return out
 }
@@ -106,7 +106,7 @@ func positionCause(p *incident.GroupPosition) string {
 	log := fmt.Sprintf("broker %s's log", m.Broker.Name)
 	switch m.Basis {
 	case "guess":
-		log += " (its leadership is a guess)"
+		log += " (guessed to be the leader)"
 	case "extended":
 		log += " (the longest after the crash)"
 	case "longest":
@@ -114,12 +114,12 @@ func positionCause(p *incident.GroupPosition) string {
 	}
 	switch {
 	case m.Kind == incident.CommitLost:
-		return "The group has no position any more, so auto.offset.reset decides where it starts: latest skips all that it has not read."
+		return "The group's committed offset is gone, so auto.offset.reset decides where it starts. With latest, it skips all unread records."
 	case m.Kind == incident.LostEpoch:
 		return "The group last read records of a leader epoch that " + log + " no longer has. No client notices that."
 	case m.Kind == incident.BeyondEnd && m.From >= m.LogEnd:
 		// In the log's own epoch, a truncation looks the same as a disk that was copied too early.
-		return "The position is beyond the end of " + log + ": records were cut off, or written after that disk was copied, or the position was set by hand."
+		return "The committed offset is beyond the end of " + log + ". Either the log was truncated, or the disk was copied too early, or somebody reset the offset."
 	case m.Harmful():
 		return "The group had read records that " + log + " no longer has" + words.If(m.ByTime, ", judging by the time of its commit.", ".")
 	case m.AgainTo > 0:
@@ -128,7 +128,7 @@ func positionCause(p *incident.GroupPosition) string {
 	return ""
 }
 
-// skipOutcome says how a skip comes about.
+// skipOutcome explains why a group skips records.
 func skipOutcome(p *incident.GroupPosition) string {
 	switch m := &p.Meeting; {
 	case m.Skip == incident.NoSkip || m.Kind == incident.CommitLost || m.Kind == incident.LostEpoch:
@@ -140,7 +140,7 @@ func skipOutcome(p *incident.GroupPosition) string {
 	case p.Share:
 		return "New records take the offsets of lost ones. A share group never goes back by itself, so it does not get them."
 	case m.Kind == incident.BeyondEnd:
-		return "Its commit has no leader epoch. While the log is shorter, auto.offset.reset decides; once the log has grown, the group continues without the new records before its position."
+		return "Its commit has no leader epoch. If it resumes now, auto.offset.reset decides where. If the log first grows past its offset, the group skips the new records."
 	}
 	return "The consumer does not notice, and continues without the records that the log has at these offsets."
 }

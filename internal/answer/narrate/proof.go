@@ -12,38 +12,43 @@ import (
 
 // Causes explains each cause of a loss.
 var Causes = map[string]string{
-	incident.CauseUnclean:       "unclean election: a broker became leader that did not have these records",
-	incident.CauseNotReplicated: "not replicated: the next leader was elected before it had fetched these records",
-	incident.CauseLeaderBehind:  "the leader's log ends before another replica's, in the same epoch",
-	incident.CauseMissingRange:  "the leader's log has a hole there",
-	incident.CauseRecordLoss:    "compacted topic: the latest value of a key is gone",
-	incident.CauseDamage:        "the bytes are damaged in the leader's log",
-	incident.CauseCrash:         "all in-sync replicas crashed, and at least one had not flushed these records",
+	incident.CauseUnclean:       "a broker that lacked these records was elected uncleanly",
+	incident.CauseNotReplicated: "the next leader was elected before it had fetched these records",
+	incident.CauseLeaderBehind:  "the leader's log is shorter than a follower's, without any election in between",
+	incident.CauseMissingRange:  "these offsets are missing from the middle of the leader's log",
+	incident.CauseRecordLoss:    "the latest value of a key is missing from a compacted topic",
+	incident.CauseDamage:        "the leader's log is damaged at these offsets",
+	incident.CauseCrash:         "all in-sync replicas crashed before these records were flushed everywhere",
 	incident.CauseUnknown:       "not known",
 }
 
-// LossProof says when the lost records were written, who holds them, whether they were committed,
-// why they are lost, and who had read them. brief keeps two proofs and only names the groups.
+// LossProof says when the lost records were written, which brokers still have them, whether they were committed,
+// why they are lost, and which groups had read them. With brief, it shows fewer proofs and only the names of the
+// groups.
 func LossProof(l *incident.Loss, brief bool) (out Lines) {
 	if len(l.Epochs) > 0 || l.FirstMs >= 0 {
 		out.Add("written in", words.Epochs(l.Epochs)+words.Prefixed(", ", words.Period(l.FirstMs, l.LastMs)))
 	}
 	for i, c := range l.Copies {
-		holder := words.If(c.Broker.IsRemoteTier(), "the remote tier: segment ", "broker "+c.Broker.Name+" ("+string(c.State)+"): ")
-		out.Add(onFirst(i, "still held by"), holder+c.File)
+		holder := words.If(c.Broker.IsRemoteTier(), "the remote tier: segment ", ReplicaName(c.Broker.Name, c.State)+": ")
+		out.Add(onFirst(i, "still on"), holder+c.File)
 	}
 	switch {
 	case len(l.Copies) == 0 && len(l.AskFor) > 0:
-		out.At(LevelWarning, "still held by", "no copy among these inputs; "+BrokerIDs(l.AskFor)+", not among them, may hold these records: copy that disk before it is started")
+		out.At(LevelWarning, "still on", "no copy among these inputs. The disk of "+brokerIDs(l.AskFor)+" may have these records: copy it before that broker starts")
 	case len(l.Copies) == 0:
-		out.Add("still held by", "no copy among these inputs")
+		out.Add("still on", "no copy among these inputs")
 	}
-	for i, e := range sortedEvidence(l.Evidence) {
+	evidence := sortedEvidence(l.Evidence)
+	for i, e := range evidence {
+		if brief && i == 1 && e.Says == commitment.Yes && l.Committed == commitment.Yes && coversAll(l, evidence[0]) {
+			break // one proof for all the records is enough
+		}
 		if brief && i == 2 && len(l.Evidence) > 3 {
-			out.Add("", fmt.Sprintf("and %s: kafsck loss shows all", words.Count(len(l.Evidence)-i, "more proof", "more proofs")))
+			out.Add("", "kafsck loss shows "+words.Count(len(l.Evidence)-i, "more proof", "more proofs"))
 			break
 		}
-		out.At(GradeLevel(e.Says).When(i == 0), onFirst(i, "committed"), proofLabel(l, e)+e.Claim+"; see "+e.Source)
+		out.At(GradeLevel(e.Says).When(i == 0), onFirst(i, "committed"), proofLabel(l, e, i == 0)+e.Claim+"; see "+e.Source)
 	}
 	if len(l.Evidence) == 0 {
 		out.Add("committed", unproved(l))
@@ -52,7 +57,7 @@ func LossProof(l *incident.Loss, brief bool) (out Lines) {
 	case commitment.AckedAll:
 		out.Add("acknowledged", "yes, to an acks=all producer")
 	case commitment.AckedLeader:
-		out.Add("acknowledged", "to an acks=1 producer, by the leader alone")
+		out.Add("acknowledged", "yes, but only to an acks=1 producer")
 	case commitment.AckedNo:
 		out.Add("acknowledged", "no")
 	}
@@ -60,15 +65,21 @@ func LossProof(l *incident.Loss, brief bool) (out Lines) {
 	return append(out, readers(l, brief)...)
 }
 
-// proofLabel is what a proof says, with its offsets if it covers only a part of the loss.
-func proofLabel(l *incident.Loss, e commitment.Evidence) string {
+// proofLabel returns the answer that a proof gives, with its offsets if it covers only a part of the loss.
+// Evidence that decides nothing gets an answer only if it comes first.
+func proofLabel(l *incident.Loss, e commitment.Evidence, first bool) string {
 	switch {
 	case e.Says == commitment.Unknown:
-		return ""
-	case e.From < e.To && (e.From != *l.From || e.To != *l.To):
+		return words.If(first, "unknown: ", "")
+	case !coversAll(l, e):
 		return string(e.Says) + ", for " + words.Offsets(e.From, e.To) + ": "
 	}
 	return string(e.Says) + ": "
+}
+
+// coversAll reports whether a proof applies to every offset of a loss.
+func coversAll(l *incident.Loss, e commitment.Evidence) bool {
+	return e.From >= e.To || e.From == *l.From && e.To == *l.To
 }
 
 func sortedEvidence(list []commitment.Evidence) []commitment.Evidence {
@@ -80,9 +91,9 @@ func sortedEvidence(list []commitment.Evidence) []commitment.Evidence {
 
 func unproved(l *incident.Loss) string {
 	if len(l.Epochs) == 1 {
-		return fmt.Sprintf("not known: written by the leader of epoch %d; nothing proves that it was replicated", l.Epochs[0])
+		return fmt.Sprintf("unknown: nothing proves that the leader of epoch %d replicated them", l.Epochs[0])
 	}
-	return "not known: nothing proves that they were replicated"
+	return "unknown: nothing proves that they were replicated"
 }
 
 // causeOf says why the leader's log lacks the records, and names the election.
@@ -98,10 +109,10 @@ func causeOf(l *incident.Loss) string {
 	if l.Cause == incident.CauseUnclean {
 		return fmt.Sprintf("unclean election of broker %d for epoch %d, %s%s", e.Leader, e.Epoch, when, e.Numbering.Position(e.Offset))
 	}
-	return fmt.Sprintf("not replicated: broker %d had not fetched them when it was elected for epoch %d, %s%s", e.Leader, e.Epoch, when, e.Numbering.Position(e.Offset))
+	return fmt.Sprintf("broker %d had not fetched these records when it was elected for epoch %d, %s%s", e.Leader, e.Epoch, when, e.Numbering.Position(e.Offset))
 }
 
-// shownReaders is how many groups the text names for a loss; JSON has all.
+// shownReaders is how many groups the text names for one loss. JSON lists all of them.
 const shownReaders = 5
 
 // readers names the consumer groups that had read lost records and, unless brief, the effect on each.
@@ -127,25 +138,25 @@ func GroupEffect(g *incident.GroupLoss) string {
 	switch g.Meets {
 	case incident.MeetsReset:
 		if g.Position < 0 {
-			return "it has no saved position any more, so auto.offset.reset decides where it continues"
+			return "its committed offset is gone, so auto.offset.reset decides where it continues"
 		}
 		const reset = ", so it skips to the end or starts over, as auto.offset.reset decides"
 		if g.Position <= g.LogEnd {
-			return fmt.Sprintf("its position %d is below the start of the log", g.Position) + reset
+			return fmt.Sprintf("its offset %d is below the log start offset", g.Position) + reset
 		}
-		return fmt.Sprintf("its position %d is beyond the log's end at %d%s; if the log grows past %[1]d first, it misses the new records below that without any error", g.Position, g.LogEnd, reset)
+		return fmt.Sprintf("its offset %d is beyond the log end offset %d%s. If the log grows past %[1]d first, the group skips the new records without any error", g.Position, g.LogEnd, reset)
 	case incident.MeetsTruncation:
-		s := fmt.Sprintf("it notices that the log was cut below its position %d", g.Position)
+		s := fmt.Sprintf("a client since 2.3 notices the truncation below its offset %d", g.Position)
 		if g.GapFrom >= 0 {
 			s += fmt.Sprintf(" and goes back to %d", g.GapFrom)
 		}
-		return s + " (clients since 2.3); with auto.offset.reset=none it fails with LogTruncationException"
+		return s + ". With auto.offset.reset=none it fails with LogTruncationException"
 	case incident.MeetsGap:
-		return fmt.Sprintf("it continues at position %d without any error, and never reads the new records at %s", g.Position, words.Offsets(g.GapFrom, cmp.Or(g.GapTo, g.Position)))
+		return fmt.Sprintf("it continues at offset %d without any error, and never reads the new records at %s", g.Position, words.Offsets(g.GapFrom, cmp.Or(g.GapTo, g.Position)))
 	case incident.MeetsAgain:
-		return fmt.Sprintf("its position is now %d, so it will read the new records that replace the lost ones", g.Position)
+		return fmt.Sprintf("it is now at offset %d, so it will read the new records that replace the lost ones", g.Position)
 	case incident.MeetsNothing:
-		return fmt.Sprintf("it has since continued in the leader's log, and is at position %d", g.Position) + words.Prefixed("; ", g.Why)
+		return fmt.Sprintf("it has since continued in the leader's log, and is at offset %d", g.Position) + words.Prefixed("; ", g.Why)
 	}
 	return "the effect is not known: " + g.Why
 }

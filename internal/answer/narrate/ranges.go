@@ -9,19 +9,19 @@ import (
 	"kafsck/internal/base/words"
 )
 
-// lossRanges is where the losses of some grades lie. Package verdict counts their records.
+// lossRanges is the offset ranges of some losses. Package verdict counts their records.
 type lossRanges struct {
 	Losses int
 	ranges []lostRange
 }
 
-// lostRange is where losses lie; a bound that is not recorded is -1.
+// lostRange is the offsets [from, to). A bound that is not known is -1.
 type lostRange struct{ from, to int64 }
 
 func (r lostRange) String() string {
 	switch {
 	case r.from < 0:
-		return "somewhere"
+		return "unknown"
 	case r.to < 0:
 		return fmt.Sprintf("%d and above", r.from)
 	}
@@ -39,6 +39,7 @@ func rangeOf(l *incident.Loss) lostRange {
 	return r
 }
 
+// RangesOf returns the offset ranges of the losses that have one of the grades.
 func RangesOf(losses []incident.Loss, grades ...commitment.Grade) lossRanges {
 	var s lossRanges
 	for i := range losses {
@@ -75,12 +76,12 @@ func (s *lossRanges) Where() string {
 	return "offsets " + words.List(FewRanges(parts))
 }
 
-// single reports whether all is one offset.
+// single reports whether the ranges consist of one offset.
 func (s *lossRanges) single() bool {
 	return len(s.ranges) == 1 && s.ranges[0].from >= 0 && s.ranges[0].to == s.ranges[0].from+1
 }
 
-// LossGrades are the grades that make a loss.
+// LossGrades are the grades of records that count as lost: committed, or possibly committed.
 var LossGrades = []commitment.Grade{commitment.Yes, commitment.Unknown}
 
 // LossRange returns the offsets of one loss, for a cell.

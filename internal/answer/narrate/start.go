@@ -13,7 +13,7 @@ import (
 	"kafsck/internal/base/words"
 )
 
-// StartEpochs is the epochs after the load.
+// StartEpochs lists the leader epochs of a log after the start, up to a limit.
 func StartEpochs(ps *incident.PartitionStart, most int) string {
 	var parts []string
 	for i, e := range ps.Epochs {
@@ -35,7 +35,7 @@ func StartAction(ps *incident.PartitionStart, x broker.Action) string {
 	s := ""
 	switch x.Action {
 	case broker.ActTruncate:
-		s = fmt.Sprintf("cuts %s at position %d, dropping %s", file, x.Position, words.Count(x.Bytes, "byte", "bytes"))
+		s = fmt.Sprintf("truncates %s at position %d, dropping %s", file, x.Position, words.Count(x.Bytes, "byte", "bytes"))
 		if x.From < x.ToOffset {
 			s += ", " + words.Offsets(x.From, x.ToOffset)
 		}
@@ -50,7 +50,7 @@ func StartAction(ps *incident.PartitionStart, x broker.Action) string {
 			}
 		}
 	case broker.ActMarkDeleted:
-		s = fmt.Sprintf("deletes %s a minute later (renames it to .deleted)", file)
+		s = fmt.Sprintf("renames %s to .deleted and deletes it a minute later", file)
 		if x.Bytes > 0 {
 			s += ": " + words.Count(x.Bytes, "byte", "bytes")
 		}
@@ -62,7 +62,7 @@ func StartAction(ps *incident.PartitionStart, x broker.Action) string {
 	case broker.ActRecover:
 		s = "reads every batch of " + file + " and rebuilds its indexes"
 	case broker.ActCreateTimeIndex:
-		s = "makes an empty " + file
+		s = "creates an empty " + file
 	case broker.ActRebuildIndex, broker.ActRebuildTxnIndex:
 		s = "rebuilds " + file
 	case broker.ActWriteSnapshot, broker.ActRewriteEpochs, broker.ActWriteMetadata:
@@ -70,7 +70,7 @@ func StartAction(ps *incident.PartitionStart, x broker.Action) string {
 	case broker.ActDeleteSnapshot:
 		s = "deletes " + file
 	case broker.ActCreateSegment:
-		s = "makes the empty segment " + file
+		s = "creates the empty segment " + file
 	case broker.ActSplit:
 		s = "splits " + file
 	case broker.ActRenameStray:
@@ -90,16 +90,16 @@ func StartAction(ps *incident.PartitionStart, x broker.Action) string {
 	return s
 }
 
-// goneProse says what is known of records that go away.
+// goneProse describes records that a start removes: who else has them, and whether they were committed.
 func goneProse(g *incident.GoneRecords) string {
-	s := fmt.Sprintf("%s of %s ", words.Count(g.Records, "record", "records"), words.Offsets(g.From, g.To))
+	s := fmt.Sprintf("%s at %s ", words.Count(g.Records, "record", "records"), words.Offsets(g.From, g.To))
 	switch {
 	case !g.Lost:
-		return s + "that no other live copy among these inputs holds"
+		return s + "that no other replica among these inputs has"
 	case len(g.HeldBy) > 0:
-		s += "that the leader lacks, still held by " + Brokers(g.HeldBy)
+		s += "that the leader lacks, still on " + Brokers(g.HeldBy)
 	default:
-		s += "that no live copy holds"
+		s += "that no replica has"
 	}
 	switch g.Committed {
 	case "yes":
@@ -107,33 +107,33 @@ func goneProse(g *incident.GoneRecords) string {
 	case "no":
 		s += ", never committed"
 	default:
-		s += ", not known whether committed"
+		s += ", possibly committed"
 	}
 	return s
 }
 
-// BelowWatermark is what was committed and is missing after a cut.
+// BelowWatermark describes the committed offsets that are missing after a start has truncated the log.
 func BelowWatermark(ps *incident.PartitionStart) string {
 	s := ps.BelowWatermark
-	prose := fmt.Sprintf("%s: committed, as the directory's high watermark %d lies above; missing after the start; ", words.Offsets(s.From, s.To), s.To)
+	prose := fmt.Sprintf("%s will be missing after the start, although the high watermark is %d. ", words.Offsets(s.From, s.To), s.To)
 	switch {
 	case len(ps.WatermarkHeldBy) > 0:
 	case len(ps.WatermarkCutBy) > 0:
-		return prose + Brokers(ps.WatermarkCutBy) + " " + words.Plural(len(ps.WatermarkCutBy), "does", "do") +
-			" not have all of them either: the log is damaged there, or its own start cuts it as well. Start none of them before the logs are repaired"
+		return prose + words.Capital(Brokers(ps.WatermarkCutBy)) + " " + words.Plural(len(ps.WatermarkCutBy), "does", "do") +
+			" not keep all of them either. Repair the logs before you start any of these brokers"
 	default:
-		return prose + "no other live copy among these inputs covers them"
+		return prose + "No other replica among these inputs has them"
 	}
-	return prose + Brokers(ps.WatermarkHeldBy) + " " + words.Plural(len(ps.WatermarkHeldBy), "has", "have") + " offsets up to there"
+	return prose + words.Capital(Brokers(ps.WatermarkHeldBy)) + " " + words.Plural(len(ps.WatermarkHeldBy), "has", "have") + " these offsets"
 }
 
-// AsFollower is what a replica throws away as a follower, after its start.
+// AsFollower says what a replica truncates after its start, when it begins to follow the leader.
 func AsFollower(f *incident.Follows) string {
-	s := fmt.Sprintf("then, as follower of broker %s%s, ", f.Leader.Name, words.If(f.Guess, " (a guess)", ""))
+	s := fmt.Sprintf("as a follower of broker %s%s, it then ", f.Leader.Name, words.If(f.Guess, " (a guess)", ""))
 	if f.Rebuild {
 		s += fmt.Sprintf("discards its log and restarts at %d", f.To)
 	} else {
-		s += fmt.Sprintf("truncates it to %d", f.To)
+		s += fmt.Sprintf("truncates its log to %d", f.To)
 	}
 	return s + words.If(len(f.Lost) == 0, "", ": "+lostProse(f.Lost)+" ("+GoneRanges(f.Lost)+")")
 }
@@ -147,7 +147,7 @@ func lostProse(list []incident.GoneRecords) string {
 	return LostCounts(n)
 }
 
-// LostCounts words numbers of records by grade.
+// LostCounts formats numbers of records by whether they were committed.
 func LostCounts(n map[commitment.Grade]int64) string {
 	var parts []string
 	add := func(n int64, one, many string) {
@@ -167,7 +167,7 @@ func LostCounts(n map[commitment.Grade]int64) string {
 	return words.List(parts)
 }
 
-// GoneRanges lists the offsets of gone records.
+// GoneRanges lists the offsets of removed records. Adjacent ranges are joined.
 func GoneRanges(all []incident.GoneRecords) string {
 	var parts []string
 	for i, g := range all {
@@ -187,7 +187,7 @@ func GoneRanges(all []incident.GoneRecords) string {
 	return words.List(parts)
 }
 
-// everyDir names the log directories of which none stays in service.
+// everyDir refers to all log directories of a broker, in the singular or the plural.
 func everyDir(b *incident.BrokerStart) string {
 	if len(b.Dirs) == 1 {
 		return "its log directory"
@@ -203,35 +203,35 @@ func StartFailure(b *incident.BrokerStart, who string) (out Lines) {
 	case b.Outcome == broker.BrokerAborts:
 		say("FAILS", "%s does not start: %s", who, reason)
 	case b.LastDir():
-		say("FAILS", "%s stops unless it has other log directories: %s goes offline: %s", who, everyDir(b), reason)
+		say("FAILS", "%s stops unless it has other log directories, because %s goes offline: %s", who, everyDir(b), reason)
 	case b.Stops():
 		say("FAILS", "%s stops, because the directory with its metadata log goes offline: %s", who, reason)
 	case b.Outcome == broker.DirOffline:
 		say("FAILS", "%s starts without a log directory: %s", who, reason)
 	}
 	if b.Doubt != "" {
-		say(verdict.StartMayFail.Word(), "do not start %s as it is: %s", who, b.DoubtFile+": "+b.Doubt)
+		say(verdict.StartMayFail.Word(), "do not start %s yet: %s", who, b.DoubtFile+": "+b.Doubt)
 	}
 	if b.Order != "" {
 		say("", "Or %s.", b.Order)
 	}
 	if b.Outcome != broker.OK && !b.BeforeLogs && slices.ContainsFunc(b.Dirs, func(d *broker.StartedDir) bool { return d.Marker }) {
-		say("", "The attempt removes .kafka_cleanshutdown: the start after it recovers the logs as after a crash.")
+		say("", "The failed start removes .kafka_cleanshutdown, so the next start runs log recovery.")
 	}
 	return out
 }
 
-// Shutdown says how a start finds a log directory.
+// Shutdown says whether a start treats the last shutdown of a log directory as clean.
 func Shutdown(d *broker.StartedDir) string {
 	switch {
 	case d.Clean && d.Marker:
-		return "clean: .kafka_cleanshutdown is there, and the start removes it"
+		return "clean shutdown"
 	case d.Clean:
-		return "clean, as asked for; .kafka_cleanshutdown is not there"
+		return "assuming a clean shutdown, although .kafka_cleanshutdown is missing"
 	case d.Marker:
-		return "unclean, as asked for; .kafka_cleanshutdown is there"
+		return "assuming an unclean shutdown, although .kafka_cleanshutdown exists"
 	}
-	return "unclean: no .kafka_cleanshutdown"
+	return "unclean shutdown (no .kafka_cleanshutdown)"
 }
 
 // BrokerStart describes the start of a broker, apart from its partitions.
@@ -284,7 +284,7 @@ func DirectoryStart(ps *incident.PartitionStart) (out Lines) {
 // StartCondition returns what must be true for the predicted starts to hold, or "".
 func StartCondition(brokers []*incident.BrokerStart) string {
 	if slices.ContainsFunc(brokers, func(b *incident.BrokerStart) bool { return b.MetadataAbsent }) {
-		return "__cluster_metadata-0 still exists elsewhere: these inputs have none. If it is gone from the only voter, do not start: every partition would be renamed to -stray. kafsck export saves the records."
+		return "__cluster_metadata-0 still exists on the controllers; these inputs do not contain it. If the only controller has lost it, do not start: every partition would be renamed to -stray. kafsck export can save the records."
 	}
 	return ""
 }

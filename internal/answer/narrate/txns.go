@@ -21,32 +21,32 @@ func EndedTransactions(c *incident.CopyTransactions) string {
 	return text + TransactionAnomalies(c)
 }
 
-// TransactionAnomalies are what no transaction of a healthy cluster shows, or few.
+// TransactionAnomalies lists what is unusual about the transactions of a copy. Each item begins with "; ".
 func TransactionAnomalies(c *incident.CopyTransactions) string {
 	text := ""
 	if c.AbortedByIndex > 0 {
-		text += "; " + words.Count(c.AbortedByIndex, "aborted one is known from the .txnindex alone, its marker cannot", "aborted ones are known from the .txnindex alone, their markers cannot") + " be read"
+		text += "; " + words.Count(c.AbortedByIndex, "aborted transaction is known only from the .txnindex, because its marker cannot", "aborted transactions are known only from the .txnindex, because their markers cannot") + " be read"
 	}
 	if c.Doubtful > 0 {
-		text += "; in " + words.Count(c.Doubtful, "of these", "of these") + " records may have been ended by another marker, which cannot be read: whether they were committed is not known (kafsck export marks them)"
+		text += "; the outcome of " + words.Count(c.Doubtful, "transaction", "transactions") + " is uncertain, because a marker cannot be read (kafsck export marks the records)"
 	}
 	if c.Spanned > 0 {
-		text += "; " + words.Count(c.Spanned, "marker ended", "markers ended") + " records of two producer epochs: the older ones belong to a transaction that had hung"
+		text += "; " + words.Count(c.Spanned, "marker ended", "markers ended") + " records of two producer epochs, so an earlier transaction had been hanging"
 	}
 	if c.Regressed > 0 {
 		text += "; " + words.Count(c.Regressed, "marker carries", "markers carry") + " a lower coordinator epoch than the one before (KAFKA-9144: harmless by itself)"
 	}
 	if c.Unknown > 0 {
-		text += fmt.Sprintf("; %s that no release writes, the first at offset %d", words.Count(c.Unknown, "control batch of a producer is of a type", "control batches of producers are of types"), c.FirstUnknown)
+		text += fmt.Sprintf("; %s that no Kafka release writes, the first at offset %d", words.Count(c.Unknown, "control batch has a type", "control batches have types"), c.FirstUnknown)
 	}
 	if c.Overflow {
-		text += "; more than 262,144 were open at a time: those beyond were not followed"
+		text += "; more than 262,144 transactions were open at once, and kafsck did not track the rest"
 	}
 	return text
 }
 
-// Hanging is the consequence of a hanging transaction.
-const Hanging = "no marker will come, and read-committed consumers stop there"
+// Hanging says what a hanging transaction means for consumers.
+const Hanging = "no marker will ever arrive, so read_committed consumers are blocked"
 
 // TransactionHeadline sums up the transactions of one copy.
 func TransactionHeadline(all *incident.Transactions, c *incident.CopyTransactions) (Level, string) {
@@ -56,7 +56,7 @@ func TransactionHeadline(all *incident.Transactions, c *incident.CopyTransaction
 			hanging++
 		}
 	}
-	text := fmt.Sprintf("Broker %s: %d open, %s. Read-committed consumers stop at offset %d of %d.",
+	text := fmt.Sprintf("Broker %s: %d open, %s. Consumers with read_committed stop at offset %d; the log ends at %d.",
 		c.Copy.Broker.Name, len(c.Open), EndedTransactions(c), c.LastStable, c.Copy.Log.LogEndOffset)
 	if len(all.Missing) > 0 {
 		text += " " + words.Count(all.MissingCount, "marker is", "markers are") + " missing: " + MissingMarker(all, 0) + "."
@@ -73,12 +73,12 @@ func TransactionHeadline(all *incident.Transactions, c *incident.CopyTransaction
 // MissingMarker describes entry i of all.Missing.
 func MissingMarker(all *incident.Transactions, i int) string {
 	m := &all.Missing[i]
-	text := fmt.Sprintf("broker %s holds the records of producer %d from offset %d without the %s marker that broker %s has at offset %d, although its log reaches to %d: ",
+	text := fmt.Sprintf("broker %s has the records of producer %d from offset %d, but not the %s marker that broker %s has at offset %d. Its log reaches offset %d, and ",
 		m.Lacks.Broker.Name, m.ProducerID, m.First, markerWords[m.State], m.Has.Broker.Name, m.Marker, m.Lacks.Log.LogEndOffset-1)
 	if m.Open {
-		return text + "there the transaction is still open"
+		return text + "the transaction is still open in it"
 	}
-	return text + fmt.Sprintf("there the producer's next marker, at offset %d, ends it together with its next transaction", m.EndedAt)
+	return text + fmt.Sprintf("the producer's next marker, at offset %d, ends both this transaction and the next one", m.EndedAt)
 }
 
 // WhyOpen says why an open transaction hangs, or does not.
@@ -88,13 +88,13 @@ func WhyOpen(x *incident.OpenTransaction) string {
 
 // DoNotAbort is the warning for a hanging transaction that its coordinator committed.
 func DoNotAbort(x *incident.OpenTransaction) string {
-	return fmt.Sprintf("producer %d, offset %d: the coordinator committed it, so aborting it would hide records that were committed; look for a replica that has the marker (kafsck diff) and make it the leader", x.ProducerID, x.First)
+	return fmt.Sprintf("producer %d, offset %d: the coordinator committed this transaction, so aborting it would hide committed records. Find a replica that has the marker (kafsck diff) and make it the leader", x.ProducerID, x.First)
 }
 
 // OpenTransaction describes an open transaction and, if it hangs, what to do.
 func OpenTransaction(p *incident.Partition, all *incident.Transactions, x *incident.OpenTransaction) (out Lines) {
 	out.At(max(LevelNote, LevelWarning.When(x.Hanging)), x.StateText(), WhyOpen(x))
-	out.Add("coordinator", words.Prefixed("the marker is missing here; it decided to ", x.Decision))
+	out.Add("coordinator", words.Prefixed("the marker is missing from this log, but the coordinator decided to ", x.Decision))
 	out.Add("coordinator", words.If(x.TransactionalID == "", all.CoordinatorUnknown, ""))
 	switch {
 	case x.Hanging && x.Decision == "commit":

@@ -9,18 +9,19 @@ import (
 	"kafsck/replica"
 )
 
-// holding is what one copy has of the newest history.
+// holding is the part of the newest history that one copy has. The newest history is the sequence of leader epochs
+// of the replica that followed the latest leader.
 type holding struct {
 	copy  *incident.Copy
 	spans []replica.Span // the offsets that it has intact, or that its cleaner removed
 	end   int64          // after its last intact batch of that history
 	// unflushed is the base offset of the first segment that a start after a crash reads again.
 	unflushed int64
-	// damaged is the first offset from there on at which it has bytes that are no intact batch, or never.
+	// damaged is the offset of the first damaged batch at or after unflushed, or never.
 	damaged    int64
 	torn       bool // it ends with a partly written batch, or with zeros
-	forked     bool // it also has batches of another history
-	disordered bool // it has flaws from there on that no crash leaves
+	forked     bool // it also has batches that diverge from the newest history
+	disordered bool // after unflushed it has faults that a crash cannot cause
 }
 
 // newestHistory returns the epochs of the replica that has followed the latest leader. Kafka flushes the epoch
@@ -44,14 +45,15 @@ func newestHistory(p *incident.Partition) (history epoch.Cache) {
 	return history
 }
 
-// sharedEnd returns where a log leaves a history, by the rule with which a follower truncates.
+// sharedEnd returns the offset at which a log diverges from a history. It uses the rule by which a follower
+// truncates.
 func sharedEnd(l *replica.Log, history epoch.Cache) int64 {
 	for _, r := range slices.Backward(l.Lineage) {
 		next, end := slices.IndexFunc(history, func(e epoch.Entry) bool { return e.Epoch > r.Epoch }), int64(never)
 		if next >= 0 {
 			end = history[next].StartOffset
 		}
-		// Of the epochs before its first one, a history says only that they had ended by then.
+		// A history does not say where older epochs ended, only that they ended before its first epoch began.
 		if r.From < end && (history.Has(r.Epoch) || next == 0) {
 			return min(r.To, end)
 		}
@@ -96,7 +98,7 @@ func holdingOf(p *incident.Partition, c *incident.Copy, history epoch.Cache) hol
 		case replica.BaseOutOfLine, replica.EpochOutOfLine, replica.BelowSegment, replica.EmbeddedBatch:
 			h.disordered = h.disordered || a.Segment >= first
 		case replica.Gap, replica.SegmentGap:
-			// A segment whose end was not flushed leaves a gap too. The cleaner has not been there yet.
+			// A segment whose end was not flushed leaves a gap too. Compaction cannot explain that gap, because it has not reached the segment yet.
 			if p.Compacted() && (a.Kind == replica.Gap || a.From < max(flushed, cleaned)) {
 				continue
 			}
@@ -110,8 +112,8 @@ func holdingOf(p *incident.Partition, c *incident.Copy, history epoch.Cache) hol
 	return h
 }
 
-// damagedFrom returns the first offset of some damage. Bytes that leave no offset open count from the start of their
-// segment, unless no batch follows them.
+// damagedFrom returns the first offset that some damage affects. Damaged bytes between two consecutive offsets
+// count from the start of their segment, unless they are at the end of the log.
 func damagedFrom(l *replica.Log, a replica.Anomaly) int64 {
 	if a.From < 0 && a.Segment == len(l.Segments)-1 && a.Position+a.Length == l.Segments[a.Segment].Log.Size {
 		return l.LogEndOffset

@@ -18,14 +18,14 @@ type Extension struct {
 	// End is the offset after the last intact batch of the newest history, and Longest a copy that has that batch.
 	End     int64
 	Longest *incident.Copy
-	// HighWatermark is the highest checkpointed one of that history. It may exceed End.
+	// HighWatermark is the highest checkpointed high watermark of the newest history. It may exceed End.
 	HighWatermark int64
 	Replicas      []Replica
 	// Absent are the assigned brokers whose replica is not among the inputs.
 	Absent []int32
 }
 
-// Replica is what one replica needs.
+// Replica says what one replica lacks, and where the missing records come from.
 type Replica struct {
 	Copy *incident.Copy
 	// Obstacle says why it cannot be extended, or is empty.
@@ -51,12 +51,13 @@ type Obstacle string
 // The obstacles.
 const (
 	Lagging    Obstacle = "lagging"    // it is out of sync, cannot be elected, and catches up by itself
-	Forked     Obstacle = "forked"     // it has records of another history
+	Forked     Obstacle = "forked"     // it has diverged from the newest history
 	Unreadable Obstacle = "unreadable" // it could not be read
 	Disordered Obstacle = "disordered" // its offsets or epochs are out of order, or the cleaner was replacing segments
 )
 
-// Of returns the extension of a partition. It is nil unless all in-sync replicas crashed and none runs again.
+// Of returns the extension of a partition. It returns nil unless all in-sync replicas crashed and none of them has
+// started since.
 func Of(p *incident.Partition) *Extension {
 	crash := p.PendingCrash()
 	if crash == nil || len(Running(p)) > 0 {
@@ -99,8 +100,9 @@ func Of(p *incident.Partition) *Extension {
 	return x
 }
 
-// leaveLagging leaves to replication the replicas that were out of sync before the crash and cannot be elected, if
-// no other lacks anything or if retention has removed the records that they would need next.
+// leaveLagging marks the replicas that were out of sync before the crash and cannot be elected, so that
+// replication catches them up. It does so if all other replicas are complete, or if retention has removed the
+// records that the lagging replica needs next.
 func (x *Extension) leaveLagging(crash *incident.Crash) {
 	eligible := func(r Replica) bool {
 		id := r.Copy.Broker.ID
@@ -114,7 +116,8 @@ func (x *Extension) leaveLagging(crash *incident.Crash) {
 	}
 }
 
-// fill finds a source for each offset that a replica lacks, from where a start reads its log again.
+// fill finds a source for each offset that a replica lacks, beginning at the first segment that log recovery
+// reads.
 func (x *Extension) fill(r *Replica, own holding, sources []holding) {
 	lacking := spans.Gaps(own.spans, own.unflushed, x.End)
 	for _, h := range sources {
@@ -124,7 +127,7 @@ func (x *Extension) fill(r *Replica, own holding, sources []holding) {
 		}
 	}
 	slices.SortFunc(r.Takes, func(a, b Take) int { return cmp.Compare(a.From, b.From) })
-	// A start would cut the log at damage that nobody can fill. An old gap that all copies share is harmless.
+	// A start truncates the log at damage that no copy can replace. An old gap that all copies share is harmless.
 	r.From, r.Torn = min(r.From, own.end, own.damaged), own.torn || own.damaged != never
 	r.Gaps = spans.Clip(lacking, max(r.From, x.Longest.Log.LogStartOffset), x.End)
 }
@@ -137,12 +140,14 @@ func (x *Extension) Replica(c *incident.Copy) *Replica {
 	return nil
 }
 
-// CutShort reports whether some replica has lost records, as opposed to being stopped in the middle of a write.
+// CutShort reports whether some replica has lost records. A replica that only ends in a partly written batch has
+// not.
 func (x *Extension) CutShort() bool {
 	return len(x.Replicas) > 1 && (x.HighWatermark > x.End || slices.ContainsFunc(x.Replicas, func(r Replica) bool { return len(r.Takes) > 0 }))
 }
 
-// Complete reports whether no assigned replica can have anything at End, so that a batch may be added there.
+// Complete reports whether all assigned replicas are known to end at or before End, so that a batch can safely be
+// added there.
 func (x *Extension) Complete() bool {
 	return len(x.Absent) == 0 && !slices.ContainsFunc(x.Replicas, func(r Replica) bool { return r.Obstacle != "" && r.Obstacle != Lagging })
 }
@@ -203,7 +208,8 @@ func absent(p *incident.Partition) (ids []int32) {
 	return ids
 }
 
-// contradicted reports whether replicas differ although their leader epochs agree. Epochs then prove nothing.
+// contradicted reports whether replicas have different records although their leader epochs agree. In that case
+// the epochs cannot be trusted to compare the logs.
 func contradicted(p *incident.Partition) bool {
 	return slices.ContainsFunc(p.Divergences, func(d incident.Divergence) bool {
 		return d.Kind == diff.SameEpochConflict || d.Kind == diff.ContentFork

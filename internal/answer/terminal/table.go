@@ -9,13 +9,12 @@ import (
 	"kafsck/internal/base/words"
 )
 
-// Table aligns cells in columns two spaces apart; a column whose header starts
-// with '>' is aligned right.
+// Table aligns cells in columns that are two spaces apart. A column whose header starts with '>' is aligned right.
 type Table struct {
 	Header []string
 	Rows   [][]string
 	notes  map[int][]string // lines below a row
-	// Wrap: the last column is prose, which is wrapped where the line would get too wide.
+	// Wrap means that the last column is prose, which is wrapped if the line gets too wide.
 	Wrap bool
 }
 
@@ -29,8 +28,8 @@ func (t *Table) Add(cells ...string) {
 	t.Rows = append(t.Rows, cells)
 }
 
-// MaxCell is how wide a cell gets that others stand behind: foreign names can be 32 KiB
-// long, and --json has them whole.
+// MaxCell is the greatest width of any cell but the last. A name from a disk can be 32 KiB long; --json has it in
+// full.
 const MaxCell = 120
 
 // Note puts a line below the last row.
@@ -76,7 +75,7 @@ func (t *Table) Lines(indent string) []string {
 		}
 		cells = slices.Clone(cells)
 		prose := cells[last]
-		cells[last] = "|" // holds the place
+		cells[last] = "|" // a placeholder, to measure where the last column begins
 		first := strings.TrimSuffix(line(cells), "|")
 		if visible.Width(first) > words.Width()/2+10 {
 			return append([]string{strings.TrimRight(first, " ")}, Wrap(indent+strings.Repeat(" ", 8), prose)...)
@@ -92,7 +91,8 @@ func (t *Table) Lines(indent string) []string {
 	return out
 }
 
-// Top renders the first foldedRows rows and counts the others, which are called one or many.
+// Top renders the first FoldedRows rows and counts the others. one and many are the singular and plural of their
+// noun.
 func (t *Table) Top(indent, one, many string) []string {
 	rest := len(t.Rows) - FoldedRows
 	if rest <= 1 {

@@ -8,8 +8,8 @@ import (
 	"kafsck/kraft"
 )
 
-// PassedOver returns the brokers that have not followed since an unclean election of another one,
-// where the leader's log is not there to show what that election dropped.
+// PassedOver returns the brokers whose logs predate an unclean election of another broker. It applies only if the
+// leader's log is not among the inputs, so that nothing shows what the election dropped.
 func PassedOver(p *incident.Partition) []incident.BrokerRef {
 	if p.Ruling.Judged {
 		return nil
@@ -39,7 +39,7 @@ func noEligibleCandidate(p *incident.Partition) bool {
 	return len(p.Candidates) > 0 && len(p.Ruling.Eligible) > 0 && len(EligibleElsewhere(p)) == len(p.Ruling.Eligible)
 }
 
-// WhyUndetermined explains a Partition.Leader of Undetermined.
+// WhyUndetermined says why it is not known whether a partition has lost records.
 func WhyUndetermined(p *incident.Partition) string { return whyUndetermined(p, p.Ruling.Reason) }
 
 // SharedWhyUndetermined is WhyUndetermined without the partition's name where the leader's replica is absent,
@@ -50,7 +50,7 @@ func SharedWhyUndetermined(p *incident.Partition) string {
 	case leader == nil || p.Ruling.Judged || len(p.Errors) > 0 || slices.ContainsFunc(p.Live(), func(c *incident.Copy) bool { return c.Broker == *leader }):
 		return WhyUndetermined(p)
 	case p.Cluster.Broker(leader.ID) != nil:
-		return whyUndetermined(p, "broker "+leader.Name+" is the leader, but its directories hold no live replica of it")
+		return whyUndetermined(p, "broker "+leader.Name+" is the leader, but its disk has no usable directory of this partition")
 	}
 	return whyUndetermined(p, "broker "+leader.Name+" is the leader, and its disk is not among the inputs")
 }
@@ -62,10 +62,10 @@ func whyUndetermined(p *incident.Partition, reason string) string {
 		}
 	}
 	if p.Ruling.Judged && noEligibleCandidate(p) {
-		return fmt.Sprintf("there is no leader and none of these replicas is eligible, so electing one may lose records; add the disk of broker %d", p.Ruling.Eligible[0])
+		return fmt.Sprintf("the partition has no leader, and no replica among the inputs is eligible. Electing one may lose records, so add the disk of broker %d", p.Ruling.Eligible[0])
 	}
 	if passed := PassedOver(p); len(passed) > 0 {
-		return reason + "; there was an unclean election, so keep broker " + passed[0].Name + " stopped: it may hold the last copy of records"
+		return reason + ". There was an unclean election, so keep broker " + passed[0].Name + " stopped: it may hold the last copy of records"
 	}
 	return reason
 }

@@ -8,23 +8,24 @@ import (
 	"kafsck/replica"
 )
 
-// Advice says what would destroy the last copies of lost records.
+// Advice says which brokers to keep stopped and which files to save, so that the last copies of lost records
+// survive.
 type Advice struct {
-	// KeepStopped are the brokers that truncate such records when they follow one of Leaders.
+	// KeepStopped are the brokers that truncate lost records when they follow one of Leaders.
 	KeepStopped, Leaders []incident.BrokerRef
-	// Guess: a leader is only guessed. Uncertain: the truncation depends on the Kafka release,
-	// or on whether an epoch file is repaired first.
+	// Guess is set if a leader is only guessed. Uncertain is set if the truncation depends on the Kafka
+	// release, or on whether an epoch file is repaired first.
 	Guess, Uncertain bool
 	// ExtendFirst are the brokers that must not start before their replicas have been extended to
 	// the longest copy, after a crash of all in-sync replicas.
 	ExtendFirst []incident.BrokerRef
 	// ChooseLeader means that a partition without a leader can lose records if the brokers are simply started.
 	ChooseLeader bool
-	// Save are files with such records that their broker is about to delete.
+	// Save lists the files that hold lost records and that their broker is about to delete.
 	Save []incident.CopyRef
-	// AskFor are the brokers that are not among the inputs and may hold such records.
+	// AskFor are the brokers that are not among the inputs and may hold lost records.
 	AskFor []int32
-	// Wait comes before all other advice. Its MayBeDown is not settled; see Wait.Given.
+	// Wait takes precedence over all other advice. Call Wait.Given before using its MayBeDown.
 	Wait Wait
 }
 
@@ -44,8 +45,8 @@ func Advise(p *incident.Partition) Advice {
 	a := Advice{Wait: WaitOf(p), ChooseLeader: slices.ContainsFunc(p.Candidates, func(c incident.Candidate) bool {
 		return Loses(c) && (len(p.Ruling.MayLead) == 0 || slices.Contains(p.Ruling.MayLead, c.Leader.ID))
 	})}
-	// Uneven logs are extended even if the files do not prove their ends committed. Known has the
-	// advice for records that --known lists.
+	// After a crash, replicas of different lengths are extended even if nothing proves that the extra records
+	// were committed. If --known lists those records, Known.ExtendFirst gives this advice instead.
 	if isExtensible(p) && len(p.Known.Losses) == 0 {
 		for _, c := range p.Live() {
 			a.ExtendFirst = Union(a.ExtendFirst, c.Broker)
@@ -77,7 +78,7 @@ func Advise(p *incident.Partition) Advice {
 			case replica.Delete:
 				a.save(c)
 			case replica.Deleted, replica.Replaced, replica.Swap:
-				if len(l.Files) == 0 { // the first shard files name only the copy
+				if len(l.Files) == 0 { // shard files of earlier releases do not list the single files
 					a.save(c)
 				}
 			}
@@ -121,7 +122,7 @@ func truncates(p *incident.Partition, b incident.BrokerRef, l *incident.Loss) (m
 	if slices.ContainsFunc(eras, drops) {
 		return true, known
 	}
-	// A wrong epoch file can hide the fork from Kafka, but only until it is repaired.
+	// A wrong epoch file can hide the divergence from Kafka, but only until it is repaired.
 	lead.Epochs, follow.Epochs = leader.Log.Lineage.Rebuild(), follower.Log.Lineage.Rebuild()
 	return slices.ContainsFunc(eras, drops), false
 }

@@ -8,7 +8,7 @@ import (
 	"kafsck/logdir"
 )
 
-// BundleScope says which inputs are bundles and how far they reach; "" without any.
+// BundleScope says how many inputs are bundles and which period they cover. It returns "" if none is.
 func BundleScope(c *logdir.Case) string {
 	bundles := map[*bundle.Bundle]bool{}
 	var from, to, since int64

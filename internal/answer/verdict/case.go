@@ -28,8 +28,8 @@ type Case struct {
 	Empty bool
 	// TornCopies is the number of partitions that a hot copy leaves undetermined.
 	TornCopies int
-	// NeedDetail is how many of those only lack detail in a bundle. Requests are the first ranges that a
-	// supplement can add, of RequestCount.
+	// NeedDetail is how many of those partitions are undetermined only because a bundle lacks detail.
+	// RequestCount is the number of collect commands that would add the detail, and Requests has the first few.
 	NeedDetail, RequestCount int
 	Requests                 []incident.Undetermined
 
@@ -51,7 +51,7 @@ func Begin(inc *incident.Incident, findings []finding.Finding, failOn finding.Se
 // Coverage is how much of a cluster the inputs hold; see Question and Case for its fields.
 type Coverage struct{ OneBroker, Empty bool }
 
-// CoverageOf looks at the listing of the inputs.
+// CoverageOf determines the coverage from the directory listing, without reading any log.
 func CoverageOf(inc *incident.Incident) Coverage {
 	type node struct {
 		cluster *incident.Cluster
@@ -148,7 +148,7 @@ func (c *Case) Snapshot() Case {
 	return s
 }
 
-// Status returns the exit bits.
+// Status returns the exit code of the verdict.
 func (c *Case) Status() Status {
 	if c.Unread > 0 || c.Empty {
 		return c.status | Incomplete
@@ -159,7 +159,7 @@ func (c *Case) Status() Status {
 // Class returns the worst class that applies.
 func (c *Case) Class() Class { return append(c.Classes(), OK)[0] }
 
-// Classes returns the classes that need a headline, worst first. That of Lost covers MaybeLost.
+// Classes returns the classes that need a headline, worst first. The headline of Lost includes MaybeLost.
 func (c *Case) Classes() []Class {
 	var out []Class
 	for k := Lost; k > OK; k-- {
@@ -176,7 +176,7 @@ func (c *Case) Classes() []Class {
 // OnlyCrashed reports whether crashes account for all that is undetermined.
 func (c *Case) OnlyCrashed() bool { return c.Crashed > 0 && c.counts[Undetermined] == c.Crashed }
 
-// Totals returns the totals behind the headline of a class from Repairable to Lost.
+// Totals returns the totals that the headline of a class reports. k is a class from Repairable to Lost.
 func (c *Case) Totals(k Class) *Totals {
 	switch k {
 	case AtRisk:
@@ -195,7 +195,7 @@ func (c *Case) Missing() Totals {
 	return t
 }
 
-// Events returns the causes of what is gone, the greatest loss first.
+// Events returns the causes of the losses, the greatest loss first.
 func (c *Case) Events() []Event { return c.events.List() }
 
 // Topic is what one topic lost.
@@ -222,7 +222,7 @@ func (c *Case) Headline(k Class) string {
 		records += ","
 	}
 	if maybe := c.counts[MaybeLost]; k == Lost && maybe > 0 && t.Unproven.Records == 0 {
-		return records + " in " + words.Count(n, "partition", "partitions") + "; " + words.Comma(maybe) + " more may have lost records"
+		return records + " in " + words.Count(n, "partition", "partitions") + "; " + words.Count(maybe, "more partition", "more partitions") + " may have lost records"
 	}
 	records += " in " + words.Count(t.Partitions, "partition", "partitions")
 	have := words.Count(n, "partition has", "partitions have")
@@ -231,22 +231,22 @@ func (c *Case) Headline(k Class) string {
 		return records
 	case AtRisk:
 		if len(c.Advice.ExtendFirst) > 0 {
-			return records + ": not gone yet, but starting the brokers as they are can truncate them"
+			return records + ": not gone yet, but starting the brokers now can truncate them"
 		}
 		return records + ": not gone yet, but the leader's next start deletes them from its log"
 	case Repairable:
-		return records + ": the leader's log lacks them, and a repair restores them from other replicas"
+		return records + ": the leader lacks them, but a repair can restore them from other replicas"
 	case LosesAnyway:
-		return have + " no leader; whichever of these replicas is elected, records are lost"
+		return have + " no leader, and electing any of these replicas loses records"
 	case Damaged:
 		return words.Count(n, "finding", "findings")
 	case Differs:
-		return have + " replicas that are not the same"
+		return have + " replicas that differ"
 	case NotRead:
 		return words.Count(c.Unread, "path", "paths") + " could not be read, so this answer is incomplete"
 	case Undetermined:
 		if c.Empty {
-			return "no partition directory (NAME-NUMBER) and no cluster metadata are among these inputs"
+			return "these inputs contain no partition directory (such as orders-0) and no cluster metadata"
 		}
 		return "whether anything is lost in " + words.Count(n, "partition", "partitions") + words.If(n == c.Crashed, " whose in-sync replicas all crashed", "")
 	case NoLeader:

@@ -5,8 +5,8 @@ import (
 	"kafsck/incident"
 )
 
-// WorkingRates returns the rates of a plan. A rate that new data alone would use up is replaced by twice that
-// minimum. ok is false if a replica never catches up and no rate would help.
+// WorkingRates returns throttle rates at which every replica catches up. If new writes alone would use up a rate
+// of the plan, it is raised to twice the write rate. ok is false if no rate would help.
 func WorkingRates(p *incident.CatchupPlan) (r incident.Rates, ok bool) {
 	r = p.Rates
 	raise := func(rate *float64, least float64) { *rate = max(*rate, 2*least) }

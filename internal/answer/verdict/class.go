@@ -52,7 +52,7 @@ const (
 	Incomplete
 )
 
-// Question is what a verdict is about.
+// Question holds the options that affect a verdict.
 type Question struct {
 	// LossOnly leaves out findings and differences between replicas.
 	LossOnly bool

@@ -13,7 +13,7 @@ type CrashEvent struct {
 	Cluster      *incident.Cluster
 	Processes    []incident.Process // by broker
 	FromMs, ToMs int64
-	// Pending, Recorded, AcksGiven and AcksComplete hold for some partition; see incident.Crash.
+	// Each of these is set if it is set for any of the partitions; see incident.Crash.
 	Pending, Recorded, AcksGiven, AcksComplete bool
 	// Open counts the partitions that stay undetermined, and Topics counts them by topic.
 	Open   int
@@ -36,7 +36,7 @@ func (e *CrashEvent) Brokers() []int32 {
 // Crashes groups the crashes of partitions into events. The zero value is ready for Add.
 type Crashes struct{ events []CrashEvent }
 
-// Add takes in the crashes of one partition.
+// Add adds the crashes of one partition. Crashes that share a broker process are merged into one event.
 func (cs *Crashes) Add(cluster *incident.Cluster, topic string, crashes []incident.Crash) {
 	for i := range crashes {
 		c := &crashes[i]
@@ -102,8 +102,8 @@ func CrashesOf(histories []*incident.History) *Crashes {
 	return cs
 }
 
-// cutByCrash reports whether two replicas differ only in how much of their end a crash has left.
-func cutByCrash(p *incident.Partition, d *incident.Divergence) bool {
+// shortenedByCrash reports whether two replicas differ only because a crash left them with different lengths.
+func shortenedByCrash(p *incident.Partition, d *incident.Divergence) bool {
 	return p.PendingCrash() != nil && (d.Kind == diff.MissingRange || d.Kind == diff.LeaderBehind) &&
 		d.From >= min(d.A.Log.LogEndOffset, d.B.Log.LogEndOffset)
 }

@@ -41,7 +41,7 @@ func NewElections(histories []*incident.History) *Elections {
 }
 
 // NeedTruncated adds the selected partitions that a server log shows to have been truncated: its
-// lines may be the only trace of the loss.
+// lines may be the only evidence of the loss.
 func (e *Elections) NeedTruncated(inc *incident.Incident, selects func(topic string, partition int32) bool) {
 	for _, cl := range inc.Clusters {
 		for _, b := range cl.Brokers {
@@ -80,7 +80,7 @@ func (e *Elections) Add(p *incident.Partition) Status {
 	return status
 }
 
-// MetadataStatus is Problem if the metadata are damaged or have a gap, or their copies fork.
+// MetadataStatus returns Problem if the metadata log is damaged or has a gap, or if its copies have diverged.
 func MetadataStatus(h *incident.History) Status {
 	if h.State == nil {
 		return StatusOf(len(h.Unreadable()) > 0, false)

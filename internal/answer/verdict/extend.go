@@ -12,7 +12,7 @@ import (
 
 // Extension says whether replicas must be extended before the brokers start, and how that is done from bundles.
 type Extension struct {
-	// Needed means that a crash has cut the end off a log that Kafka may elect.
+	// Needed means that a crash has shortened a replica that Kafka may elect.
 	Needed bool
 	// Folder is the name of the folder with the bundles, or "" without any.
 	Folder string
@@ -20,22 +20,22 @@ type Extension struct {
 	Brokers []BundledBroker
 }
 
-// BundledBroker is a broker that makes its own plan.
+// BundledBroker is a broker whose input is a bundle. Its repair has to be planned on the broker itself.
 type BundledBroker struct {
 	Name   string
 	Bundle string   // the name of its file, without the extension
 	Dirs   []string // its log directories on the broker
-	// LacksTails means that records or detail must be collected from it first.
+	// LacksTails means that its bundle lacks the last records of some log, which collect --tails can add.
 	LacksTails bool
 }
 
-// LacksTails reports whether some broker must collect its tails.
+// LacksTails reports whether collect --tails has to run on some broker before a plan can be made.
 func (x *Extension) LacksTails() bool {
 	return x.Needed && slices.ContainsFunc(x.Brokers, func(b BundledBroker) bool { return b.LacksTails })
 }
 
-// isExtensible reports whether a crash has left uneven logs, and a plan can extend them: it leaves a
-// partition alone while one of its brokers runs.
+// isExtensible reports whether a crash has left replicas of different lengths that a plan can extend. A plan never
+// changes a partition while one of its brokers is running.
 func isExtensible(p *incident.Partition) bool {
 	crash := p.PendingCrash()
 	return crash != nil && crash.Shortest != nil && len(tails.Running(p)) == 0

@@ -9,7 +9,7 @@ import (
 	"kafsck/repair"
 )
 
-// SelfTruncating are the forks that a follower removes by itself when it starts.
+// SelfTruncating records the offset to which each diverged follower truncates its own log when it starts.
 type SelfTruncating struct{ offsets map[follower]int64 }
 
 type follower struct {
@@ -17,7 +17,7 @@ type follower struct {
 	broker    int32
 }
 
-// Add takes in the forks of a partition.
+// Add adds the diverged followers of a partition whose leader is known.
 func (s *SelfTruncating) Add(p *incident.Partition) {
 	leader := p.Ruling.LeaderCopy
 	if leader == nil || p.Ruling.Guess || p.Cluster.Metadata == nil {
@@ -37,7 +37,7 @@ func (s *SelfTruncating) Add(p *incident.Partition) {
 	}
 }
 
-// Covers reports whether all that a plan does is to cut followers where their start would cut them anyway.
+// Covers reports whether a plan only truncates records that the followers would truncate anyway when they start.
 func (s *SelfTruncating) Covers(p *repair.Plan) bool {
 	return len(p.Actions) > 0 && !slices.ContainsFunc(p.Actions, func(a repair.Action) bool {
 		id := p.Roots[a.Root].Broker
@@ -49,7 +49,8 @@ func (s *SelfTruncating) Covers(p *repair.Plan) bool {
 	})
 }
 
-// OfElection reports whether a finding that a plan leaves is a result of an election, and no damage.
+// OfElection reports whether a finding that a plan does not repair results from an election rather than from
+// damage.
 func OfElection(l repair.Left) bool {
 	return slices.Contains([]finding.Code{finding.Divergence, finding.AckedRecordsOnlyOn, finding.ReplicaAheadOfLeader, finding.UncleanElectionEstimate,
 		finding.EpochSkipsCommittedRange, finding.MetadataStale, finding.LeaderNotAmongInputs}, finding.Code(l.Code))

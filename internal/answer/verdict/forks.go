@@ -10,7 +10,7 @@ import (
 	"kafsck/replica"
 )
 
-// Fork is the lowest offset at which a follower's history differs from its leader's.
+// Fork is the lowest offset at which a follower has diverged from its leader.
 type Fork struct {
 	Partition, Leader string
 	Guess             bool // the leader is only guessed
@@ -18,7 +18,7 @@ type Fork struct {
 	Offset            int64
 }
 
-// Forks returns one Fork for each live replica that a truncation could bring back to the leader's history.
+// Forks returns a Fork for each follower that has diverged and that a truncation would bring back in line.
 func Forks(p *incident.Partition) (forks []Fork) {
 	for i := range p.Divergences {
 		d := &p.Divergences[i]

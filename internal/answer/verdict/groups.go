@@ -6,8 +6,8 @@ import (
 	"kafsck/incident"
 )
 
-// GroupsStatus is Problem if something is known to be wrong with a group, and Incomplete if commits that would
-// show it may be gone, or none could be read at all.
+// GroupsStatus returns Problem if a group is known to be affected. It returns Incomplete if the commits that would
+// show this may be lost, or if no commits could be read.
 func GroupsStatus(g *incident.Groups, views incident.GroupViews, gaps []incident.CommitGap) Status {
 	some := func(is func(*incident.Meeting) bool) bool {
 		return slices.ContainsFunc(views, func(v *incident.GroupView) bool { return v.Count(is) > 0 })

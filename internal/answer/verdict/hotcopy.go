@@ -5,9 +5,9 @@ import (
 	"kafsck/internal/base/words"
 )
 
-// BetterCopy explains undetermined ranges and says how to settle them.
+// BetterCopy explains why a hot copy leaves ranges undetermined, and how to get a better copy.
 const BetterCopy = "A copy of a running broker can lack records that were never lost. " +
-	"To find out, add a controller's __cluster_metadata-0 copied a minute later, or copy again: stop the broker first, or use a snapshot of its volume."
+	"To find out, add a controller's __cluster_metadata-0 that was copied a minute later. Or take a new copy, from the stopped broker or from a snapshot of its volume."
 
 // HotCopy says which brokers were copied while they ran, or returns "".
 func HotCopy(copies []incident.HotCopy) string {
@@ -37,5 +37,5 @@ func HotCopy(copies []incident.HotCopy) string {
 	if from > 0 && to >= from {
 		window = " (" + words.Period(from, to) + ")"
 	}
-	return who + " copied while running" + window + "; only what was settled before the copy began was judged." + evidence
+	return who + " copied while running" + window + ". Records written during the copy were not judged." + evidence
 }

@@ -66,12 +66,12 @@ func (k *Known) Add(p *incident.Partition) {
 	}
 }
 
-// Any reports whether a verdict would have been worse without the files.
+// Any reports whether the files of --known changed the verdict.
 func (k *Known) Any() bool {
 	return k.RestoredPartitions+k.Lost.Partitions+k.AtRisk.Partitions+k.Undetermined+k.Harmless > 0
 }
 
-// NothingLost begins an all-clear, which must not deny the known losses.
+// NothingLost returns the start of an OK headline. It says "nothing new" if --known lists losses.
 func (k *Known) NothingLost() string {
 	if k.Any() {
 		return "nothing new is lost"
@@ -79,15 +79,16 @@ func (k *Known) NothingLost() string {
 	return "nothing is lost"
 }
 
-// leaderStatus is what a missing or unknown leader would set, were it not known.
+// leaderStatus returns the status that a missing or unknown leader would cause if --known did not list the
+// partition.
 func leaderStatus(p *incident.Partition) Status {
 	return StatusOf(AllLose(p), !p.Ruling.Judged || noEligibleCandidate(p))
 }
 
-// Unjudged reports whether a partition cannot be judged and no file of --known says so.
+// Unjudged reports whether a partition cannot be judged, unless --known has already accepted that.
 func Unjudged(p *incident.Partition) bool { return !p.Ruling.Judged && !p.Known.Unsettled }
 
-// RepeatsKnown reports whether a note only shows the short log of a known loss once more.
+// RepeatsKnown reports whether a note about a short log only repeats a loss that --known lists.
 func RepeatsKnown(p *incident.Partition, f *finding.Finding) bool {
 	return f.Severity == finding.Note && check.Has(f.Code, check.ShortLog) && f.At.From >= 0 &&
 		slices.ContainsFunc(p.Known.Losses, func(k incident.KnownLoss) bool { return k.Loss.To == nil || *k.Loss.To > f.At.From })

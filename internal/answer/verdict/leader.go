@@ -35,7 +35,7 @@ func LeaderClassOf(l *incident.Leadership) LeaderClass {
 	return LeaderSafe
 }
 
-// Word is the class as it heads a verdict.
+// Word returns the word that begins the headline of the class.
 func (c LeaderClass) Word() string {
 	return map[LeaderClass]string{LeaderNone: "NO LEADER", LeaderUnsafe: "NO SAFE LEADER", LeaderOpen: "NOT KNOWN", LeaderUnproven: "NOT PROVED SAFE", LeaderSafe: "OK"}[c]
 }
@@ -50,7 +50,7 @@ type LeaderChoice struct {
 	EpochsMatter bool // with other epoch files a follower would truncate elsewhere
 	// Holes means that a follower in the ISR lacks committed records, so that a failover loses them.
 	Holes bool
-	// Findings and Incomplete are the exit bits.
+	// Findings sets Problem in the exit code, and Incomplete sets Incomplete.
 	Findings, Incomplete bool
 }
 
@@ -74,8 +74,8 @@ func LostAnyway(p *incident.Partition) []incident.Loss {
 	return slices.DeleteFunc(slices.Clone(p.Losses), func(l incident.Loss) bool { return l.Basis == "copy" })
 }
 
-// LostUnder adds up what is lost if c leads: the records that it lacks or cuts at its start, and
-// those that are lost anyway.
+// LostUnder adds up what is lost if c is elected: the records that it lacks, those that its own start truncates,
+// and those that no replica has.
 func LostUnder(p *incident.Partition, c *incident.Candidacy) Totals {
 	return Total(p.Topic, slices.Concat(c.Losses, LostAnyway(p)))
 }

@@ -147,7 +147,7 @@ func Matters(d *incident.Divergence) bool {
 
 // Diverges reports whether any divergence of a partition matters.
 func Diverges(p *incident.Partition) bool {
-	return slices.ContainsFunc(p.Divergences, func(d incident.Divergence) bool { return Matters(&d) && !cutByCrash(p, &d) })
+	return slices.ContainsFunc(p.Divergences, func(d incident.Divergence) bool { return Matters(&d) && !shortenedByCrash(p, &d) })
 }
 
 // Differences returns the divergences that matter and that no loss, actual or predicted,
@@ -162,7 +162,7 @@ func Differences(p *incident.Partition) []*incident.Divergence {
 		overlaps := func(l incident.Loss) bool {
 			return l.Counts() && l.From != nil && *l.From < d.To && (l.To == nil || d.From < *l.To)
 		}
-		if Matters(d) && !cutByCrash(p, d) && (d.Kind == diff.SameEpochConflict || !slices.ContainsFunc(p.Losses, overlaps)) {
+		if Matters(d) && !shortenedByCrash(p, d) && (d.Kind == diff.SameEpochConflict || !slices.ContainsFunc(p.Losses, overlaps)) {
 			out = append(out, d)
 		}
 	}

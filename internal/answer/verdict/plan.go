@@ -13,7 +13,7 @@ import (
 type RepairCost struct {
 	// Reported is what kafsck loss reports for the same partitions.
 	Reported Totals
-	// Dropped is the part of Reported that the plan cuts from a replica. A record that is cut
+	// Dropped is the part of Reported that the plan removes from a replica. A record that is removed
 	// from several replicas counts once.
 	Dropped Totals
 	// Other counts the remaining records that the plan drops. UpTo marks it as an upper bound.
@@ -31,13 +31,13 @@ type RepairCost struct {
 type heldLoss struct {
 	from, to, records int64
 	totals            Totals
-	brokers           []int32 // whose live log holds it
+	brokers           []int32 // whose current log still has these records
 }
 
 // PlanNeedsAttention reports whether a plan has work in it or leaves findings unrepaired.
 func PlanNeedsAttention(p *repair.Plan) bool { return len(p.Actions) > 0 || p.Findings() > 0 }
 
-// Add takes in the losses of a partition.
+// Add adds the losses of a partition.
 func (c *RepairCost) Add(p *incident.Partition) {
 	c.Reported.Add(Total(p.Topic, p.Losses))
 	for l := range incident.Pieces(p.Losses) {

@@ -16,7 +16,7 @@ type PlanHint struct {
 	damaged map[string][]string // brokers by partition
 }
 
-// Add takes in one finding.
+// Add notes what a plan could do about one finding.
 func (h *PlanHint) Add(f *finding.Finding) {
 	if f.Listed {
 		h.Listed = true

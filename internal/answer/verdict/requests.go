@@ -8,13 +8,13 @@ import (
 	"kafsck/internal/files/bundle"
 )
 
-// maxRequests is how many collect commands, or partitions in one, are worth typing one by one.
+// maxRequests limits how many collect commands are printed, and how many partitions one of them names.
 const maxRequests = 6
 
 // replacement is a bundle that must be collected again.
 type replacement struct {
 	broker, command    string
-	partitions, topics []string // to hash whole
+	partitions, topics []string // to be fingerprinted in full by the new bundle
 }
 
 func (c *Case) addRequests(p *incident.Partition) {
@@ -35,7 +35,7 @@ func (c *Case) addRequests(p *incident.Partition) {
 }
 
 func (c *Case) addReplacement(p *incident.Partition, u incident.Undetermined) {
-	command, whole := cmp.Or(u.Replace, u.Collect), u.Whole // the first shard files have only Collect
+	command, whole := cmp.Or(u.Replace, u.Collect), u.Whole // shard files of earlier releases have no Replace
 	c.replacements = slices.Clone(c.replacements)           // a Snapshot may share it
 	at := slices.IndexFunc(c.replacements, func(r replacement) bool { return r.command == command })
 	if at < 0 {
@@ -69,22 +69,22 @@ func (c *Case) CopyAdvice() string {
 	return BetterCopy
 }
 
-// CollectAdvice says how to fetch what the bundles lack; nothing if they lack nothing. Bundles are
-// replaced first, since detail adds only to the bundle that it was asked for.
+// CollectAdvice says how to collect what the bundles lack, or returns nothing if they lack nothing. Bundles that
+// must be replaced come first, because added detail fits only the bundle that it was requested for.
 func (c *Case) CollectAdvice() (advice string, commands []string) {
 	switch {
 	case len(c.replacements) > 0:
-		advice = "To settle this, collect again, and replace all earlier bundles of these brokers by the new ones."
+		advice = "To find out, collect again, and replace all earlier bundles of these brokers with the new ones."
 		for _, r := range c.replacements {
 			commands = append(commands, r.String())
 		}
 	case c.Extension.LacksTails():
 		return "", nil // collect --tails fetches that detail too
 	case c.RequestCount > len(c.Requests):
-		advice = "To settle this, run again with --json > verdict.jsonl, copy that file to the brokers, and put the bundles that they make of it beside the first ones."
+		advice = "To find out, run this again with --json > verdict.jsonl and copy that file to the brokers. Run the command below there, and put the new bundles next to the first ones."
 		commands = []string{"on each broker: kafsck collect LOGDIR... --missing verdict.jsonl --out $(hostname).detail.kafsck"}
 	case c.RequestCount > 0:
-		advice = "To settle this, collect what is missing and put the new bundles beside the first ones."
+		advice = "To find out, run the commands below and put the new bundles next to the first ones."
 		for _, u := range c.Requests {
 			commands = append(commands, "on broker "+u.Broker.Name+": "+u.Collect)
 		}
@@ -92,7 +92,7 @@ func (c *Case) CollectAdvice() (advice string, commands []string) {
 		return "", nil
 	}
 	if c.diverges {
-		advice += " Until then start no stopped broker: it may hold the last copy of records."
+		advice += " Until then, do not start any stopped broker: it may hold the last copy of some records."
 	}
 	return advice, commands
 }

@@ -15,28 +15,28 @@ type StartEffects uint16
 // The effects, worst first.
 const (
 	StartFails        StartEffects = 1 << iota // the node stops, or a log directory goes offline
-	StartMayFail                               // it reads something damaged or contradictory, with an unknown result
+	StartMayFail                               // the node reads damaged or contradictory metadata, with an unknown result
 	StartBlocked                               // too few voters start for a quorum
 	StartForgets                               // the quorum comes up without metadata that it had
 	StartTruncates                             // as a follower it drops records that the leader lacks
-	StartDeletes                               // it removes records that no leading log holds
+	StartDeletes                               // it deletes files with records that the leader lacks
 	StartCuts                                  // it shortens a log
 	StartHides                                 // records stay in the files beyond the new log end
-	StartExpires                               // retention takes a segment for one of 1970
+	StartExpires                               // a segment is dated 1970, so retention can delete it
 	StartStrays                                // a directory is renamed to -stray
 	StartElects                                // nobody leads, and who starts first decides what is lost
-	StartUnread                                // something that decides could not be read
-	StartUndetermined                          // a copy of running brokers leaves the end of a log undecided
+	StartUnread                                // a file that affects the start could not be read
+	StartUndetermined                          // a hot copy does not show where a log really ends
 	StartPassedOver                            // it may truncate, and the uncleanly elected leader is not among the inputs
 	StartStale                                 // the metadata do not say who leads, so what followers truncate is a guess
 
 	startUnknown = StartStale | StartUnread | StartUndetermined | StartPassedOver
 )
 
-// Findings reports whether the effects set exit bit 1.
+// Findings reports whether the effects set Problem in the exit code.
 func (e StartEffects) Findings() bool { return e&^startUnknown != 0 }
 
-// Incomplete reports whether the effects set exit bit 2.
+// Incomplete reports whether the effects set Incomplete in the exit code.
 func (e StartEffects) Incomplete() bool { return e&startUnknown != 0 }
 
 // Each lists the single effects, worst first.
@@ -48,25 +48,25 @@ func (e StartEffects) Each() (out []StartEffects) {
 }
 
 var startWords = map[StartEffects][2]string{
-	0:                 {"OK", "nothing of value is deleted or cut"},
+	0:                 {"OK", "the start loses no record"},
 	StartFails:        {"FAILS", "the start fails, or a log directory goes offline"},
-	StartMayFail:      {"MAY FAIL", "the node may stop, hang or come up with wrong metadata; do not start it as it is"},
-	StartBlocked:      {"BLOCKED", "the start depends on a majority of the controllers, and too few of them are fit to start"},
-	StartStale:        {"WARNING", "the cluster metadata are older than these logs or incomplete, so the leaders and what their followers truncate are a guess; add a controller's metadata directory"},
-	StartForgets:      {"DO NOT START", "the cluster would forget metadata, and set the partitions of forgotten topics aside as -stray. Save every __cluster_metadata-0 first: the copies on brokers may be the last ones"},
-	StartTruncates:    {"KEEP STOPPED", "following the leader truncates records that the leader lacks"},
-	StartDeletes:      {"COPY", "the start removes records that no leading log holds; copy the files first"},
-	StartCuts:         {"CUTS", "the start cuts a log short"},
+	StartMayFail:      {"MAY FAIL", "the node may stop, hang or come up with wrong metadata. Repair it before you start it"},
+	StartBlocked:      {"BLOCKED", "the start needs a majority of the controllers, and too few of them can start"},
+	StartStale:        {"WARNING", "the cluster metadata is incomplete or older than these logs, so the leaders are guesses. Add a controller's metadata directory"},
+	StartForgets:      {"DO NOT START", "the cluster would forget topics and rename their partition directories to -stray. First save every __cluster_metadata-0: the copies on the brokers may be the last ones"},
+	StartTruncates:    {"KEEP STOPPED", "starting truncates records that the leader lacks"},
+	StartDeletes:      {"COPY", "starting deletes files with records that the leader lacks. Copy those files first"},
+	StartCuts:         {"CUTS", "starting truncates a damaged log"},
 	StartHides:        {"HIDES", "after the start, records beyond the new log end are no longer served"},
-	StartExpires:      {"EXPIRES", "zeros at the end of a .timeindex date its segment to 1970, so retention by time can delete it; repair it first"},
-	StartStrays:       {"STRAY", "the start takes directories out of service and renames them to -stray"},
-	StartElects:       {"WAIT", "there is no leader, and the order of the starts can decide what is lost"},
+	StartExpires:      {"EXPIRES", "a .timeindex ends in zeros, so Kafka dates its segment to 1970 and retention can delete it. Repair it first"},
+	StartStrays:       {"STRAY", "the start renames directories to -stray and no longer serves them"},
+	StartElects:       {"WAIT", "there is no leader, and the order in which the brokers start can decide what is lost"},
 	StartUnread:       {"NOT READ", "some files could not be read, so the prediction is incomplete"},
-	StartUndetermined: {"UNDETERMINED", "records at the end of a log are lost, or were written after it was copied"},
-	StartPassedOver:   {"KEEP STOPPED", "another broker was elected uncleanly, so following it may truncate the last copy of records; add the leader's disk"},
+	StartUndetermined: {"UNDETERMINED", "records are missing from the end of a log. They are either lost or newer than the copy"},
+	StartPassedOver:   {"KEEP STOPPED", "another broker was elected uncleanly, so starting may truncate the last copy of some records. Add the leader's disk"},
 }
 
-// Word heads a verdict with the worst of the effects.
+// Word returns the headline word of the worst effect.
 func (e StartEffects) Word() string { return startWords[e&-e][0] }
 
 // Meaning explains Word.
@@ -102,7 +102,8 @@ func DirectoryEffects(ps *incident.PartitionStart) StartEffects {
 		StartStrays.when(ps.Stray != "") | StartElects.when(ps.Unled)
 }
 
-// StartFault says why a node should not be started as it is, by its own files alone; "" if nothing does.
+// StartFault says why a node should not be started, judging by its own files alone. It returns "" if there is no
+// reason.
 func StartFault(b *incident.BrokerStart) string {
 	if b.Outcome != broker.OK {
 		return b.Reason()
@@ -128,8 +129,8 @@ func FailingStarts(starts *incident.Starts) []*incident.BrokerStart {
 	return slices.DeleteFunc(slices.Clone(starts.Brokers), func(b *incident.BrokerStart) bool { return StartFault(b) == "" })
 }
 
-// RemovedTotals counts the records that starts remove from a partition of a topic, as Total counts
-// losses. Each list is one replica's; a lost record that several of them hold counts once.
+// RemovedTotals counts the records that starts remove from one partition, in the same way as Total counts losses.
+// Each list belongs to one replica. A record that several replicas lose counts once.
 func RemovedTotals(topic string, replicas ...[]incident.GoneRecords) Totals {
 	var losses []incident.Loss
 	most := map[*incident.Loss]int64{}
@@ -157,13 +158,13 @@ func RemovedTotals(topic string, replicas ...[]incident.GoneRecords) Totals {
 // StartTally adds up the starts of some partitions.
 type StartTally struct {
 	Effects StartEffects
-	// Partitions and Brokers are who has each single effect.
+	// Partitions counts the partitions that have each effect, and Brokers lists the brokers.
 	Partitions map[StartEffects]int
 	Brokers    map[StartEffects][]incident.BrokerRef
 	// Removed are the records that starting and following remove, each counted once. Reported is
 	// what kafsck loss reports before any start.
 	Removed, Reported Totals
-	// ExtendFirst is that of Advice.
+	// ExtendFirst has the same meaning as Advice.ExtendFirst.
 	ExtendFirst []incident.BrokerRef
 }
 
@@ -178,12 +179,12 @@ func (t *StartTally) note(b incident.BrokerRef, effects StartEffects) StartEffec
 	return effects
 }
 
-// AddNode takes in a node and returns its effects.
+// AddNode adds the effects that belong to a node rather than a partition, and returns them.
 func (t *StartTally) AddNode(b *incident.BrokerStart) StartEffects {
 	return t.note(b.Broker, NodeEffects(b))
 }
 
-// Add takes in a partition and returns the effects on all its directories.
+// Add adds a partition and returns the effects on all its directories.
 func (t *StartTally) Add(p *incident.Partition) (effects StartEffects) {
 	var removed [][]incident.GoneRecords
 	stale := slices.ContainsFunc(p.Findings, func(f finding.Finding) bool { return f.Code == finding.MetadataStale && f.Severity >= finding.Warning })

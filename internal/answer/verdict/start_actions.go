@@ -28,8 +28,7 @@ func holdsGone(ps *incident.PartitionStart, name string) bool {
 	return slices.ContainsFunc(ps.Gone, func(g incident.GoneRecords) bool { return path.Base(g.File) == name })
 }
 
-// CutsOnlyZeros reports whether all that a start cuts off a log is zeros, and nothing that was committed
-// is missing afterwards.
+// CutsOnlyZeros reports whether a start truncates only zeros, and no committed record is missing afterwards.
 func CutsOnlyZeros(ps *incident.PartitionStart) bool {
 	for _, x := range ps.Actions {
 		if ShortensLog(ps, x) && x.From < x.ToOffset {
@@ -39,7 +38,7 @@ func CutsOnlyZeros(ps *incident.PartitionStart) bool {
 	return ps.Cut.Harmless() && CutBytes(ps) == ps.Cut.Bytes && ps.BelowWatermark.From >= ps.BelowWatermark.To
 }
 
-// CutBytes is what the actions of a start take off a log.
+// CutBytes returns the number of bytes that a start removes from a log.
 func CutBytes(ps *incident.PartitionStart) int64 {
 	var n int64
 	for _, x := range ps.Actions {
@@ -50,12 +49,12 @@ func CutBytes(ps *incident.PartitionStart) int64 {
 	return n
 }
 
-// ShortensLog reports whether an action takes bytes off the log, and no finished compaction replaces them.
+// ShortensLog reports whether an action removes bytes from the log that no finished compaction replaces.
 func ShortensLog(ps *incident.PartitionStart, x broker.Action) bool {
 	return x.Shortens(ps.Compacted) && !ps.CopiedRunning
 }
 
-// LoadCuts reports whether a load takes records off a log that is not compacted, such as the metadata log.
+// LoadCuts reports whether loading removes records from a log that is not compacted, such as the metadata log.
 func LoadCuts(sp *broker.StartedPartition) bool {
 	return slices.ContainsFunc(sp.Actions, func(x broker.Action) bool { return x.Shortens(false) })
 }

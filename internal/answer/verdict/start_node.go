@@ -11,7 +11,7 @@ import (
 	"kafsck/replica"
 )
 
-// StartWork counts what a start does that costs no record.
+// StartWork counts the work of a start that loses no record.
 type StartWork struct {
 	ScanBytes int64
 	Recovered int // segments that are read in full
@@ -19,12 +19,12 @@ type StartWork struct {
 	Unfilled  int // time indexes that are created and left empty
 	Replaced  int // segments that a finished compaction replaces
 	Empty     int // .deleted logs of 0 bytes that are removed
-	// Expired are the removed .deleted logs whose records have expired, were cleaned away, or are also in a live log.
+	// Expired counts the removed .deleted segments whose records have expired, were compacted, or are still in a replica.
 	Expired      int
 	ExpiredBytes int64
 }
 
-// Add takes in the start of one directory.
+// Add adds the start of one partition directory.
 func (w *StartWork) Add(ps *incident.PartitionStart) {
 	w.ScanBytes += ps.ScanBytes
 	recovered := map[string]bool{} // a segment may be read twice
@@ -51,7 +51,7 @@ func (w *StartWork) Add(ps *incident.PartitionStart) {
 	}
 }
 
-// PartitionSpan is a range of offsets of a partition, which is named as the caller of NodeStart.Add names it.
+// PartitionSpan is a range of offsets in one partition. Partition is the name that was given to NodeStart.Add.
 type PartitionSpan struct {
 	Partition string
 	replica.Span
@@ -98,14 +98,14 @@ type NodeStart struct {
 	Undated  []string           // time indexes that let retention delete their segments
 
 	Save Doomed // records that may have been committed
-	// SaveIsLost: the leader's log lacks some of them. Otherwise only no other live copy here has them.
+	// SaveIsLost is set if the leader lacks some of the records in Save. Otherwise they are only absent from the other inputs.
 	SaveIsLost    bool
 	DeletedTopics Doomed
 	Uncommitted   int64 // removed records that were never committed
 	Follower      FollowerCuts
 }
 
-// Add takes in one directory of partition p, which is called name.
+// Add adds one directory of partition p. name is how the output refers to the partition.
 func (n *NodeStart) Add(p *incident.Partition, ps *incident.PartitionStart, name string) {
 	n.Dirs++
 	if ps.Loaded == nil {
@@ -153,7 +153,7 @@ func (n *NodeStart) Add(p *incident.Partition, ps *incident.PartitionStart, name
 
 func (n *NodeStart) addCut(ps *incident.PartitionStart, name string) {
 	c := ps.Cut
-	// Where the log could not be read, its actions are all that is known.
+	// If the log could not be read, only the actions show how many bytes are removed.
 	if c.Bytes = max(c.Bytes, CutBytes(ps)); c.Bytes == 0 || ps.CopiedRunning {
 		return
 	}

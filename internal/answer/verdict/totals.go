@@ -72,8 +72,8 @@ func Sum(counts ...int64) (total int64) {
 	return total
 }
 
-// Phrase words the count for a headline: "at least 80 committed records" for the adjective
-// "committed ". It counts users' records, and names the other kinds only if there are none.
+// Phrase formats the count for a headline, such as "at least 80 committed records" for the adjective "committed ".
+// It counts user records, and names the other kinds only if there are no user records.
 func (c Count) Phrase(adjective string) string {
 	phrase := words.Count(c.Records, adjective+"record", adjective+"records")
 	switch {
@@ -88,8 +88,8 @@ func (c Count) Phrase(adjective string) string {
 	return phrase
 }
 
-// Cell words the count for a table: "80", "80+" for a lower bound, "?" for an unknown number,
-// and "(80)" for records of Kafka's own topics or of unknown kind.
+// Cell formats the count for a table: "80", "80+" for a lower bound, "?" for an unknown number, and "(80)" for
+// records of internal topics or of unknown kind.
 func (c Count) Cell() string {
 	more := ""
 	if c.AtLeast {
@@ -104,7 +104,7 @@ func (c Count) Cell() string {
 	return words.Comma(c.Records) + more
 }
 
-// Apart words what Phrase leaves out: "3 aborted records and 9 transaction markers", or "".
+// Apart lists what Phrase leaves out, such as "3 aborted records and 9 transaction markers". It may return "".
 func (c Count) Apart() string {
 	if c.Records == 0 {
 		return ""
@@ -115,7 +115,7 @@ func (c Count) Apart() string {
 func (c Count) otherKinds(adjective string) string {
 	var parts []string
 	if c.Unclassified > 0 {
-		parts = append(parts, words.Count(c.Unclassified, adjective+"offset", adjective+"offsets")+" of transactions (data, aborted records or markers)")
+		parts = append(parts, words.Count(c.Unclassified, adjective+"offset", adjective+"offsets")+" of transactional topics (how many were records is unknown)")
 	}
 	if c.Aborted > 0 {
 		parts = append(parts, words.Count(c.Aborted, "aborted record", "aborted records"))
@@ -137,7 +137,7 @@ type Totals struct {
 	// Recoverable is the part of Lost that a copy still holds, and Holders are their brokers.
 	Recoverable Count
 	Holders     []incident.BrokerRef
-	// Partitions is the number of partitions with a part in Lost.
+	// Partitions is the number of partitions that contribute to Lost.
 	Partitions int
 }
 
@@ -199,7 +199,7 @@ func (t Totals) Lost() Count {
 	return t.Committed
 }
 
-// Phrase words Lost: "80 committed records (plus 5 records that may have been committed)".
+// Phrase formats Lost, such as "80 committed records (plus 5 records that may have been committed)".
 func (t Totals) Phrase() string {
 	committed, unproven := t.Committed.Phrase("committed "), t.Unproven.Phrase("")+" that may have been committed"
 	switch {
@@ -215,7 +215,7 @@ func (t Totals) Phrase() string {
 	return committed + " (plus " + unproven + ")"
 }
 
-// Apart words what Phrase leaves out, or returns "".
+// Apart lists what Phrase leaves out, or returns "".
 func (t Totals) Apart() string {
 	var rest Count
 	for _, c := range []Count{t.Committed, t.Unproven} {

@@ -14,13 +14,13 @@ type Wait struct {
 	Disks []incident.BrokerRef
 	// KeepStopped are the brokers, among the inputs or not, whose start may truncate the last copy of records.
 	KeepStopped []incident.BrokerRef
-	// Holders are the missing brokers that may hold records which the leader lacks. They cause no wait by
-	// themselves, since Advice.AskFor covers them, but a wait for any other reason includes them.
+	// Holders are the missing brokers that may hold records which the leader lacks. They alone are no reason to
+	// wait, because Advice.AskFor names them. If there is another reason, the advice includes them.
 	Holders []incident.BrokerRef
 	// Leaderless means that some partition has no leader, and only a missing replica is eligible.
 	Leaderless bool
-	// MayBeDown are the brokers whose short logs are explained by a hot copy or by a crash. Only a
-	// controller's metadata tell which.
+	// MayBeDown are the brokers whose logs are too short, either because of a hot copy or because of a crash.
+	// Only a controller's metadata shows which.
 	MayBeDown []incident.BrokerRef
 }
 
@@ -31,7 +31,7 @@ func (w *Wait) Add(o Wait) {
 	w.Leaderless, w.MayBeDown = w.Leaderless || o.Leaderless, Union(w.MayBeDown, o.MayBeDown...)
 }
 
-// Any reports whether a disk is awaited.
+// Any reports whether the user has to add a disk before going on.
 func (w Wait) Any() bool { return len(w.Disks)+len(w.MayBeDown) > 0 }
 
 // Forbids reports whether some broker must not start.
@@ -40,7 +40,7 @@ func (w Wait) Forbids() bool { return len(w.KeepStopped) > 0 }
 // Doubts reports whether some broker must not start, or may not be safe to start.
 func (w Wait) Doubts() bool { return w.Forbids() || len(w.MayBeDown) > 0 }
 
-// WaitOf returns the wait for one partition. MayBeDown holds only after Given.
+// WaitOf returns the wait for one partition. Its MayBeDown lists candidates, which Given narrows down.
 func WaitOf(p *incident.Partition) (w Wait) {
 	for _, u := range p.Undetermined {
 		if u.Collect == "" {
@@ -60,7 +60,7 @@ func WaitOf(p *incident.Partition) (w Wait) {
 		for _, process := range crash.Processes {
 			inSync = append(inSync, process.Broker)
 		}
-		// Any of them may be the shortest and be elected, and any may be the longest.
+		// A missing in-sync replica may be the longest, or it may be the shortest and get elected.
 		if missing := among(absent, inSync...); len(missing) > 0 {
 			for _, c := range p.Live() {
 				if slices.Contains(inSync, c.Broker.ID) {
@@ -75,7 +75,7 @@ func WaitOf(p *incident.Partition) (w Wait) {
 	return w
 }
 
-// Given keeps in MayBeDown only the brokers that are not proved to have been running, and none if a
+// Given removes from MayBeDown the brokers that are proved to have been running. It removes all of them if a
 // controller is among the inputs.
 func (w Wait) Given(copies []incident.HotCopy, controller bool) Wait {
 	w.MayBeDown = slices.DeleteFunc(slices.Clone(w.MayBeDown), func(b incident.BrokerRef) bool {
@@ -84,8 +84,9 @@ func (w Wait) Given(copies []incident.HotCopy, controller bool) Wait {
 	return w
 }
 
-// WaitBeforeSteps is the stricter wait for a procedure that starts brokers for the sake of other partitions.
-// It must start no broker with a replica that cannot be judged, nor a missing one that may hold lost records.
+// WaitBeforeSteps returns a stricter wait, for a procedure that starts brokers because of other partitions. Such a
+// procedure must not start a broker whose replica cannot be judged, or a missing broker that may hold lost
+// records.
 func WaitBeforeSteps(p *incident.Partition) (w Wait) {
 	absent := AbsentBrokers(p)
 	if leader := p.Ruling.Leader; !p.Ruling.Judged && leader != nil && slices.Contains(absent, leader.ID) {

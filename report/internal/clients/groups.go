@@ -8,10 +8,10 @@ import (
 	"strconv"
 
 	"kafsck/incident"
+	"kafsck/internal/answer/narrate"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/internaltopic"
-	"kafsck/replica"
 	"kafsck/report/internal/page"
 )
 
@@ -23,7 +23,7 @@ type Groups struct {
 	Views  incident.GroupViews
 	// Clusters counts the clusters among the inputs; with several each group names its own.
 	Clusters int
-	// Homeless explains each requested group whose commits are not among the inputs.
+	// Homeless has a sentence for each requested group whose commits are not among the inputs.
 	Homeless []string
 	// Gaps are the partitions from which commits of these groups may be gone.
 	Gaps []incident.CommitGap
@@ -70,10 +70,10 @@ func (t *Groups) Print(w io.Writer) error {
 		say(t.block(v, allAbsent)...)
 	}
 	if n := len(order) - len(shown); n > 0 {
-		say("", fmt.Sprintf("… and %s; all with --all, one with --group NAME.", words.Count(n, "more group", "more groups")))
+		say("", fmt.Sprintf("… and %s. --full shows all, and --group NAME shows one.", words.Count(n, "more group", "more groups")))
 	}
 	if n := len(t.Views) - len(order); n > 0 {
-		say("", words.Count(n, "group without members and without a position is left out; with --all", "groups without members and without a position are left out; with --all"))
+		say("", words.Count(n, "empty group is not shown; --full shows it", "empty groups are not shown; --full shows them"))
 	}
 	bottom := slices.Concat([]string{""}, t.sources(), []string{page.CheckedLine(t.Scope)})
 	next := t.next()
@@ -88,7 +88,7 @@ func (t *Groups) Print(w io.Writer) error {
 
 // groupSummary is a row for each group, with the topics in which it is affected.
 func groupSummary(order []*incident.GroupView) []string {
-	tab := page.Table{Header: []string{"GROUP", ">POSITIONS", ">AFFECTED", "AFFECTED IN"}, Wrap: true}
+	tab := page.Table{Header: []string{"GROUP", ">PARTITIONS", ">AFFECTED", "AFFECTED IN"}, Wrap: true}
 	for _, v := range slices.SortedStableFunc(slices.Values(order), func(a, b *incident.GroupView) int { return cmp.Compare(affected(b), affected(a)) }) {
 		var topics page.Tallies
 		for p := range v.Positions() {
@@ -101,7 +101,7 @@ func groupSummary(order []*incident.GroupView) []string {
 	return append([]string{""}, tab.Top("  ", "group", "groups")...)
 }
 
-// byRank are all groups, those in trouble first.
+// byRank returns all groups, the affected ones first.
 func (t *Groups) byRank() []*incident.GroupView {
 	return slices.SortedStableFunc(slices.Values(t.Views), func(a, b *incident.GroupView) int { return rank(a) - rank(b) })
 }
@@ -123,7 +123,7 @@ func rank(v *incident.GroupView) int {
 
 func affected(v *incident.GroupView) int { return v.Count((*incident.Meeting).Affected) }
 
-// block is one group.
+// block shows one group.
 func (t *Groups) block(v *incident.GroupView, allAbsent bool) []string {
 	lines := page.Wrap("", t.head(v))
 	lines = append(lines, t.members(v)...)
@@ -134,17 +134,17 @@ func (t *Groups) block(v *incident.GroupView, allAbsent bool) []string {
 	}
 	lines = append(lines, positionTable(v, shown, allAbsent)...)
 	if n := len(positions) - len(shown); n > 0 {
-		lines = append(lines, fmt.Sprintf("  … and %s; all with --all", words.Count(n, "more position", "more positions")))
+		lines = append(lines, fmt.Sprintf("  … and %s (--full shows all)", words.Count(n, "more partition", "more partitions")))
 	}
 	lines = append(lines, explanations(v, positions)...)
 	if n, _ := v.Len(); n > v.Live() && !t.All {
 		n -= v.Live()
-		lines = append(lines, fmt.Sprintf("  %s; with --all", words.Count(n, "deleted position is left out", "deleted positions are left out")))
+		lines = append(lines, fmt.Sprintf("  %s (--full shows all)", words.Count(n, "deleted offset is not shown", "deleted offsets are not shown")))
 	}
 	return lines
 }
 
-// sources say where the answer was read, and what is missing from it.
+// sources says from which replicas the commits were read, and which commits are missing.
 func (t *Groups) sources() []string {
 	type source struct{ topic, who, why string }
 	numbers := map[source][]int32{}
@@ -154,10 +154,7 @@ func (t *Groups) sources() []string {
 	for _, p := range partitions {
 		who := ""
 		if c := p.From; c != nil {
-			who = "broker " + visible.Escape(c.Broker.Name)
-			if c.State != replica.Live {
-				who += " (" + string(c.State) + ")"
-			}
+			who = narrate.ReplicaName(c.Broker.Name, c.State)
 		}
 		s := source{p.Topic.String(), who, p.Why}
 		if numbers[s] == nil {
@@ -170,11 +167,13 @@ func (t *Groups) sources() []string {
 			unread = append(unread, fmt.Sprintf("%s %s: %s", s.topic, partitionNumbers(numbers[s]), visible.Escape(s.why)))
 			continue
 		}
-		read = append(read, fmt.Sprintf("%s %s read from %s; %s", s.topic, partitionNumbers(numbers[s]), s.who, visible.Escape(s.why)))
+		if t.All || t.Chosen {
+			read = append(read, fmt.Sprintf("%s %s from %s (%s)", s.topic, partitionNumbers(numbers[s]), s.who, s.why))
+		}
 	}
 	for _, p := range partitions {
 		if c := p.From; c != nil && c.Skipped > 0 {
-			skipped = append(skipped, fmt.Sprintf("%s of %s that cannot be trusted, the first at %s: what was committed there is not known",
+			skipped = append(skipped, fmt.Sprintf("%s of %s could not be trusted, the first at %s. The commits there are not known",
 				words.Count(c.Skipped, "batch or byte range", "batches or byte ranges"), visible.Escape(p.Name()), visible.Escape(c.SkippedAt)))
 		}
 	}
@@ -183,10 +182,10 @@ func (t *Groups) sources() []string {
 			undecoded = append(undecoded, fmt.Sprintf("%s, such as offset %d of %s: %s", words.Count(u.Count, "record", "records"), u.First.Offset, PartitionName(topic.Topic.String(), u.First.Partition), visible.Escape(u.Reason)))
 		}
 	}
-	lines := slices.Concat(page.FirstSentences(t.Paths, "Positions: ", read), page.FirstSentences(t.Paths, "Not read: ", unread),
+	lines := slices.Concat(page.FirstSentences(t.Paths, "Read: ", read), page.FirstSentences(t.Paths, "Not read: ", unread),
 		page.FirstSentences(t.Paths, "Skipped: ", skipped), page.FirstSentences(t.Paths, "Not decoded: ", undecoded))
 	if n := t.Groups.Thinned; n > 0 {
-		lines = append(lines, page.Wrap("Left out: ", fmt.Sprintf("%s commits that were followed by one with the same epoch and no lower offset within %s; positions are not affected", words.Comma(n), words.Duration(float64(max(t.Groups.ThinnedMs, 1000))/1000)))...)
+		lines = append(lines, page.Wrap("Left out: ", fmt.Sprintf("%s intermediate commits, each followed by another within %s. The final offsets are not affected", words.Comma(n), words.Duration(float64(max(t.Groups.ThinnedMs, 1000))/1000)))...)
 	}
 	return append(lines, t.missing()...)
 }
@@ -196,7 +195,7 @@ func (t *Groups) Topics() []*incident.InternalTopic {
 	return []*incident.InternalTopic{&t.Groups.InternalTopic, &t.Groups.Shares}
 }
 
-// missing are partitions of these topics that exist and were not read.
+// missing names the partitions of the internal topics that exist but are not among the inputs.
 func (t *Groups) missing() []string {
 	var lines []string
 	for _, topic := range t.Topics() {
@@ -209,7 +208,7 @@ func (t *Groups) missing() []string {
 				}
 			}
 			if len(not) > 0 {
-				lines = append(lines, page.Wrap("Missing: ", fmt.Sprintf("%s of the %d partitions of %s %s not among the inputs (%s): positions that are kept there are not shown",
+				lines = append(lines, page.Wrap("Missing: ", fmt.Sprintf("%s of the %d partitions of %s %s not among the inputs (%s), so the groups stored there are not shown",
 					words.Comma(len(not)), total, topic.Topic, words.Plural(len(not), "is", "are"), partitionNumbers(not)))...)
 			}
 		}

@@ -29,7 +29,7 @@ func (t *Groups) head(v *incident.GroupView) string {
 		s += ", " + st.State
 	}
 	if st.State == "Dead" && v.Live() > 0 {
-		s += " (the group's record is deleted, its positions are not)"
+		s += " (the group was deleted, but its committed offsets remain)"
 	}
 	if st.Kind == internaltopic.ClassicGroup {
 		if st.Epoch >= 0 {

@@ -19,13 +19,12 @@ type openRow struct {
 	x      *incident.OpenTransaction
 	copies []*incident.CopyTransactions
 	live   bool // on some live replica
-	// behind: only copies hold it that have not fetched its marker yet: in the leader's log
-	// it has ended.
+	// behind is set if the transaction has ended in the leader's log, and these copies have not fetched its marker yet.
 	behind bool
 }
 
-// leaderCopy is the transactions of the ruling leader's live replica, nil where nobody
-// rules or its log is not among the inputs.
+// leaderCopy returns the transactions in the leader's replica, or nil if there is no leader or its log is not
+// among the inputs.
 func leaderCopy(p *incident.Partition, tx *incident.Transactions) *incident.CopyTransactions {
 	for i := range tx.Copies {
 		if c := &tx.Copies[i]; ruling(p, c.Copy) && !c.Copy.Extra {
@@ -35,9 +34,8 @@ func leaderCopy(p *incident.Partition, tx *incident.Transactions) *incident.Copy
 	return nil
 }
 
-// ended reports whether a transaction that is open in other copies has ended in the
-// leader's: its log holds all of it, reaches further than these copies, and has it no more
-// among the open ones.
+// ended reports whether a transaction that is open on followers has ended on the leader. That is so if the
+// leader's log covers the transaction, is longer than the followers' logs, and does not list it as open.
 func (r *openRow) ended(leader *incident.CopyTransactions) bool {
 	if leader == nil || slices.Contains(r.copies, leader) || r.x.Hanging {
 		return false
@@ -51,8 +49,8 @@ func (r *openRow) ended(leader *incident.CopyTransactions) bool {
 	return log.LogStartOffset <= r.x.First && r.x.Last < log.LogEndOffset && leader.Any()
 }
 
-// openRows joins the same transaction of several replicas. What is said of it is what the
-// ruling leader's copy says, else the first.
+// openRows merges the same open transaction of several replicas into one row. The row describes the leader's copy
+// if it has the transaction, and otherwise the first copy.
 func openRows(p *incident.Partition, tx *incident.Transactions) []openRow {
 	type key struct {
 		producer, first int64
@@ -90,7 +88,7 @@ func ruling(p *incident.Partition, c *incident.Copy) bool {
 	return p.Ruling.Leader != nil && *p.Ruling.Leader == c.Broker && c.State == replica.Live
 }
 
-// endedText counts what has ended, of the copy that has most of it.
+// endedText counts the finished transactions of the copy that has the most.
 func endedText(tx *incident.Transactions) string {
 	var most *incident.CopyTransactions
 	for i := range tx.Copies {
@@ -111,14 +109,14 @@ func (t *Txns) openTable(rows []openRow) []string {
 		tab.Header = append(tab.Header, "TRANSACTIONAL ID")
 	}
 	for i, r := range rows {
-		if i == openListed && !t.All {
-			tab.Note(fmt.Sprintf("… %s, all with --all", words.Count(len(rows)-openListed, "more", "more")))
+		if i == openListed && !t.All && !page.ShowsAll(t.Paths) {
+			tab.Note(fmt.Sprintf("… %s (--full shows all)", words.Count(len(rows)-openListed, "more", "more")))
 			break
 		}
 		state := "open"
 		switch {
 		case r.behind:
-			state = "behind"
+			state = "lagging"
 		case r.x.Hanging:
 			state = "hanging"
 		}
@@ -165,7 +163,7 @@ func holders(copies []*incident.CopyTransactions) string {
 	return strings.Join(names, ", ")
 }
 
-// whys is the proof of each row. What is not known is said once.
+// whys explains why each transaction is open or hanging. Transactions that are merely open share one explanation.
 func whys(rows []openRow, all bool) []string {
 	var lines []string
 	said := map[string]bool{}
@@ -189,7 +187,7 @@ func whys(rows []openRow, all bool) []string {
 		lines = append(lines, page.WideLabelRow(2, label, narrate.WhyOpen(r.x))...)
 	}
 	if left > 0 {
-		lines = append(lines, "  … "+words.Count(left, "more reason, all with --all", "more reasons, all with --all"))
+		lines = append(lines, "  … "+words.Count(left, "more reason (--full shows all)", "more reasons (--full shows all)"))
 	}
 	return lines
 }

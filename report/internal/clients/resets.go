@@ -123,7 +123,7 @@ func (t *Groups) next() []string {
 		case t.Out != "":
 			last = visible.Command("bash", filepath.Join(t.Out, resetScript), kafkacmd.Broker)
 		case commands == nil:
-			out = append(out, "They are too many to print; this command writes them to a script.")
+			out = append(out, "There are too many resets to print. The next command writes them to a script.")
 			last = t.Paths.Again("groups", "--out", filepath.Join(t.Paths.OutDir, "resets"))
 		case last == "":
 			last, commands = commands[len(commands)-1], commands[:len(commands)-1]
@@ -174,13 +174,13 @@ func (t *Groups) resetAdvice(resets []groupReset) string {
 	s := fmt.Sprintf("Reset %s %s while the brokers are running and all %s consumers are stopped, and start the consumers only afterwards. Kafka refuses to reset an active group.",
 		words.Plural(len(names), "group", "groups"), words.Some(names, 3), words.Plural(len(names), "its", "their"))
 	if _, n := t.result().Where(func(m *incident.Meeting) bool { return m.BeyondShortest }); n > 0 {
-		s += " These offsets hold once the replicas have been extended. If the brokers start without that, copy their disks again and repeat this command."
+		s += " These offsets are valid only after the replicas have been extended. If the brokers start without that, copy their disks again and repeat this command."
 	}
 	if back > 0 {
-		s += " Going back prevents the skip, however much has been written since."
+		s += " After the reset, no new records are skipped."
 	}
 	if twice > 0 {
-		s += " " + words.Count(twice, "offset that was read after the skip is", "offsets that were read after the skip are") + " then read twice."
+		s += " " + words.Count(twice, "offset that the group has already read is", "offsets that the group has already read are") + " then read twice."
 	}
 	if dropped > 0 {
 		s += " Moving past the damage skips " + words.Count(dropped, "record", "records") + "."
@@ -189,7 +189,7 @@ func (t *Groups) resetAdvice(resets []groupReset) string {
 		s += " Before Kafka 4.4 a share group can only be reset to a time, so it also gets a few earlier records again."
 	}
 	if slices.ContainsFunc(resets, func(r groupReset) bool { return r.group.Preview }) {
-		s += " The leader is not certain, and another replica may have what was read: decide who leads before you replace --dry-run with --execute."
+		s += " The leader is not certain, and another replica may still have the records. Choose the leader before you replace --dry-run with --execute."
 	}
 	return s
 }

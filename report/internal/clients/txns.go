@@ -35,24 +35,25 @@ type Txns struct {
 	All      bool // partitions without anything open, too
 	Filtered bool // only some transactions were asked for
 
-	blocks   []string // partitions to look at, or all
-	quiet    []string // those whose transactions have all ended, a line each
-	open     int      // open transactions that do not hang, replicas taken together
-	opens    int      // partitions with such
-	behind   int      // open only in copies that have not fetched the marker yet
-	stops    []string // where read-committed consumers stop, by partition
-	sure     int      // hanging transactions
-	likely   int      // those of which only file times say so
-	hangs    int      // partitions with any
+	blocks   []txnBlock      // the partitions that are shown in detail
+	topics   page.TopicTable // the partitions of blocks that are not urgent
+	quiet    []string        // those whose transactions have all ended, a line each
+	open     int             // open transactions that do not hang, replicas taken together
+	opens    int             // partitions with such
+	behind   int             // open only in copies that have not fetched the marker yet
+	stops    []string        // for each partition, where read_committed consumers stop
+	sure     int             // hanging transactions
+	likely   int             // transactions that seem to hang, judging only by file times
+	hangs    int             // partitions with any
 	missing  int
 	contrary int
 	ended    int64 // finished transactions that are listed, or would be
 	none     int   // partitions without any transaction
-	doubtful int64 // finished ones of which a marker may have been lost
-	blind    bool  // the coordinator's word is not known
+	doubtful int64 // finished transactions whose marker may have been lost
+	blind    bool  // __transaction_state is not among the inputs
 }
 
-// Add takes in one partition. Nothing of it is kept but text.
+// Add adds one partition. Only its text is kept.
 func (t *Txns) Add(x *incident.Partition, tx *incident.Transactions, finished []Finished) {
 	rows := openRows(x, tx)
 	open, sure, likely := 0, 0, 0
@@ -97,13 +98,38 @@ func (t *Txns) Add(x *incident.Partition, tx *incident.Transactions, finished []
 	}
 	switch {
 	case len(rows) > 0 || tx.MissingCount > 0 || len(tx.Contrary) > 0 || len(x.Errors) > 0 || listed, t.All && any:
-		t.blocks = append(t.blocks, t.block(x, tx, rows, finished))
+		urgent := sure+likely+tx.MissingCount+len(tx.Contrary)+len(x.Errors) > 0 || doubtful > 0 || listed
+		if !urgent {
+			t.topics.Add(x.Topic, x.Name, words.If(open > 0, "open", "open on a lagging follower"))
+		}
+		t.blocks = append(t.blocks, txnBlock{t.block(x, tx, rows, finished), urgent})
 	case any:
 		t.quiet = append(t.quiet, page.PartitionLabel(t.Paths, x)+": "+endedText(tx))
 	}
 }
 
-// Rows of open transactions and of proof that one partition gets without --all.
+// txnBlock is the text of one partition. An urgent one is shown even if the others are folded into a table.
+type txnBlock struct {
+	text   string
+	urgent bool
+}
+
+// details shows the partitions with open transactions, or counts them by topic if that gets too long.
+func (t *Txns) details() (lines, hint []string) {
+	var all, urgent []string
+	for _, b := range t.blocks {
+		all = append(all, "", strings.TrimRight(b.text, "\n"))
+		if b.urgent {
+			urgent = append(urgent, all[len(all)-2:]...)
+		}
+	}
+	if t.All || t.Filtered || len(urgent) == len(all) || !page.ShouldFold(t.Paths, len(t.blocks), all) {
+		return all, nil
+	}
+	return append(urgent, t.topics.Lines("TRANSACTIONS")...), page.UnfoldHint(t.Paths, t.topics.Example(), "txns")
+}
+
+// How many open transactions, explanations and commands one partition gets without --full.
 const (
 	openListed  = 20
 	whysListed  = 5
@@ -120,15 +146,14 @@ func (t *Txns) block(x *incident.Partition, tx *incident.Transactions, rows []op
 	for _, f := range finished {
 		say(finishedTable(&f)...)
 	}
-	say(whys(rows, t.All)...)
+	say(whys(rows, t.All || page.ShowsAll(t.Paths))...)
 	say(markerLines(x, tx)...)
 	say(copyLines(tx)...)
 	say(commands(x, rows)...)
 	return strings.Join(lines, "\n")
 }
 
-// stopPlaces says where read-committed consumers stop: on the leader, or, where nobody is
-// known to lead, on each live replica.
+// stopPlaces says where read_committed consumers stop: on the leader or, if there is none, on each replica.
 func stopPlaces(x *incident.Partition, tx *incident.Transactions) string {
 	var said []string
 	leader := leaderCopy(x, tx)
@@ -146,14 +171,14 @@ func stopPlaces(x *incident.Partition, tx *incident.Transactions) string {
 			text += " on broker " + visible.Escape(c.Copy.Broker.Name)
 			switch {
 			case c == leader && x.Ruling.Guess:
-				text += ", guessed to be the leader,"
+				text += " (guessed to be the leader)"
 			case c == leader:
-				text += ", the leader,"
+				text += " (the leader)"
 			}
 		}
-		text += fmt.Sprintf(" of %d", end)
+		text += fmt.Sprintf(", where the log ends at %d", end)
 		if c.Cut && c.LastStable < c.FirstUnstable {
-			text += fmt.Sprintf(" (its high watermark; when that moves on, at offset %d)", c.FirstUnstable)
+			text += fmt.Sprintf(" (that is its high watermark; the open transaction begins at offset %d)", c.FirstUnstable)
 		}
 		said = append(said, text)
 	}
@@ -168,10 +193,10 @@ func stopPlaces(x *incident.Partition, tx *incident.Transactions) string {
 
 // stopText says where read-committed consumers stop, and since when; "" if they do not.
 func stopText(x *incident.Partition, tx *incident.Transactions, rows []openRow) string {
-	text := words.Prefixed(": read-committed consumers stop at ", stopPlaces(x, tx))
+	text := words.Prefixed(": read_committed consumers stop at ", stopPlaces(x, tx))
 	for _, r := range rows {
 		if text != "" && r.live && !r.behind {
-			text += fmt.Sprintf(". The transaction of producer %d is open since %s", r.x.ProducerID, clockOr(r.x.SinceMs, "an unknown time"))
+			text += fmt.Sprintf(". The transaction of producer %d has been open since %s", r.x.ProducerID, clockOr(r.x.SinceMs, "an unknown time"))
 			if r.x.OpenMs >= 60_000 {
 				text += ", " + words.Millis(r.x.OpenMs)
 			}
@@ -212,7 +237,7 @@ func finishedTable(f *Finished) []string {
 	return append(append(lines, tab.Lines("  ")...), "")
 }
 
-// markerLines tells of markers that replicas do not share.
+// markerLines reports the markers that some replica lacks, or that differ between replicas.
 func markerLines(x *incident.Partition, tx *incident.Transactions) []string {
 	var lines []string
 	for i := range tx.Missing {
@@ -227,13 +252,13 @@ func markerLines(x *incident.Partition, tx *incident.Transactions) []string {
 			lines = append(lines, "  … "+words.Count(len(tx.Contrary)-whysListed, "more", "more")+", in --json")
 			break
 		}
-		lines = append(lines, page.WideLabelRow(2, "markers differ", fmt.Sprintf("at offset %d broker %s has producer %d %s, broker %s producer %d %s",
+		lines = append(lines, page.WideLabelRow(2, "markers differ", fmt.Sprintf("at offset %d, broker %s has producer %d as %s, but broker %s has producer %d as %s",
 			c.Offset, visible.Escape(c.A.Broker.Name), c.OfA.ProducerID, c.OfA.State, visible.Escape(c.B.Broker.Name), c.OfB.ProducerID, c.OfB.State))...)
 	}
 	return lines
 }
 
-// copyLines count what ended in each copy, and name what is odd about it.
+// copyLines counts the finished transactions in each copy, and names anything unusual.
 func copyLines(tx *incident.Transactions) []string {
 	var lines, texts []string
 	var brokers [][]string
@@ -244,7 +269,7 @@ func copyLines(tx *incident.Transactions) []string {
 			text = "no transaction with records here"
 		}
 		if c.MarkerOnly > 0 {
-			text += ", " + words.Count(c.MarkerOnly, "marker", "markers") + " without records before (nothing was written here, or it is cleaned or deleted)"
+			text += ", " + words.Count(c.MarkerOnly, "marker", "markers") + " without records (none were written to this partition, or they have been removed)"
 		}
 		text += narrate.TransactionAnomalies(c)
 		name := visible.Escape(c.Copy.Broker.Name)
@@ -286,7 +311,7 @@ func commands(x *incident.Partition, rows []openRow) []string {
 		}
 		n++
 		if n == 1 {
-			lines = append(lines, "", "  To end it on the running cluster: look, then abort (Kafka 3.0 and later; older brokers need the second form)",
+			lines = append(lines, "", "  On the running cluster, check the producer and then abort the transaction. Brokers before 3.0 need the second abort command.",
 				"    "+visible.Command(kafkacmd.Transactions("describe-producers", x.Topic, x.Number)...))
 		}
 		lines = append(lines,
@@ -318,49 +343,48 @@ func (t *Txns) Print(w io.Writer) error {
 		say("HANGING ", "%s in %s: "+narrate.Hanging, words.Count(t.sure, "transaction", "transactions"), of(t.hangs))
 	}
 	if t.likely > 0 {
-		say("MAY HANG ", "%s in %s: no marker came for over a week, by the times of the files alone", words.Count(t.likely, "transaction", "transactions"), of(t.hangs))
+		say("MAY HANG ", "%s in %s: open for over a week, judging only by file times", words.Count(t.likely, "transaction", "transactions"), of(t.hangs))
 	}
 	if t.missing > 0 {
-		say("MISSING ", "%s that another replica has", words.Count(t.missing, "marker", "markers"))
+		say("MISSING ", "%s missing from one replica but present in another", words.Count(t.missing, "marker", "markers"))
 	}
 	if t.contrary > 0 {
-		say("CONTRARY ", "%s at which replicas hold different markers", words.Count(t.contrary, "offset", "offsets"))
+		say("CONFLICT ", "%s at which replicas hold different markers", words.Count(t.contrary, "offset", "offsets"))
 	}
 	if t.open > 0 {
-		say("OPEN    ", "%s in %s: normal while the producer works", words.Count(t.open, "transaction", "transactions"), of(t.opens))
+		say("OPEN    ", "%s in %s, which is normal while a producer is running", words.Count(t.open, "transaction", "transactions"), of(t.opens))
 	}
 	if t.open+t.sure+t.likely > 0 && len(t.stops) == 1 && t.stops[0] != "" {
-		say("        ", "Read-committed consumers stop at %s.", t.stops[0])
+		say("        ", "Consumers with read_committed stop at %s.", t.stops[0])
 	}
 	if t.doubtful > 0 {
-		say("UNKNOWN ", "whether all records of %s were committed: a marker in between cannot be read, and no .txnindex covers it", words.Count(t.doubtful, "finished transaction", "finished transactions"))
+		say("UNKNOWN ", "the outcome of %s: a marker cannot be read, and no .txnindex records it", words.Count(t.doubtful, "finished transaction", "finished transactions"))
 	}
 	switch {
 	case t.sure+t.likely+t.missing+t.contrary+t.open+t.Scope.Errors > 0 || t.doubtful > 0:
 	case t.behind > 0:
 		say("OK      ", "in the leaders' logs every transaction has ended")
 	case t.Filtered && t.ended > 0:
-		say("OK      ", "%s, and all of these have ended", words.Count(t.ended, "transaction matches", "transactions match"))
+		say("OK      ", "%s, and none is open", words.Count(t.ended, "transaction matches", "transactions match"))
 	case t.Filtered:
 		say("OK      ", "no open transaction matches")
 	case n == 0:
 		say("", "Nothing to look at: no partition directory is among these inputs.")
 	case t.none == n:
-		say("OK      ", "no transactions: no batch of these logs belongs to one")
+		say("OK      ", "these logs contain no transactions")
 	default:
-		say("OK      ", "every transaction has ended: read-committed consumers stop nowhere before the high watermark")
+		say("OK      ", "every transaction has ended, so no consumer is blocked")
 	}
 	if t.behind > 0 {
-		say("BEHIND  ", "%s open only in copies that have not fetched the marker yet: in the leader's log %s ended", words.Count(t.behind, "transaction is", "transactions are"),
+		say("LAGGING ", "%s open only on followers that have not fetched the marker yet; on the leader %s ended", words.Count(t.behind, "transaction is", "transactions are"),
 			words.If(t.behind == 1, "it has", "they have"))
 	}
-	for _, b := range t.blocks {
-		out = append(out, "", strings.TrimRight(b, "\n"))
-	}
+	details, hint := t.details()
+	out = append(out, details...)
 	if len(t.quiet) > 0 {
 		out = append(out, "")
 		if n := len(t.quiet); n > page.MaxListed {
-			say("", "%s: all transactions have ended (each with --all)", words.Count(n, "partition", "partitions"))
+			say("", "All transactions have ended in %s (--all shows them).", words.Count(n, "partition", "partitions"))
 		} else {
 			out = append(out, t.quiet...)
 		}
@@ -373,9 +397,9 @@ func (t *Txns) Print(w io.Writer) error {
 	}
 	out = append(out, "")
 	if t.blind {
-		say("", "Which open transactions the coordinator still knows is in __transaction_state: add the log directories of all brokers that hold its partitions.")
+		say("", "To see whether the coordinator still knows these transactions, add the log directories with __transaction_state.")
 	}
-	out = append(out, page.CheckedLine(t.Scope))
+	out = append(append(out, page.CheckedLine(t.Scope)), hint...)
 	if t.missing+t.contrary > 0 {
 		out = append(out, "Next: "+t.Paths.Again("diff"))
 	}

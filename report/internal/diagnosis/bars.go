@@ -11,7 +11,7 @@ import (
 	"kafsck/internal/base/visible"
 )
 
-// barStyle is the characters that bars are drawn with.
+// barStyle is the set of characters that bars are drawn with.
 type barStyle struct {
 	begin, fill, end rune
 	crowd            rune // several epochs begin within one column
@@ -23,7 +23,7 @@ var (
 	asciiBars   = barStyle{begin: '|', fill: '-', end: '|', crowd: '#', gap: '.'}
 )
 
-// bar is one line: which epoch the offsets [from, to) of a log carry.
+// bar is one line of the drawing. It shows the leader epochs of the offsets [from, to) of a log.
 type bar struct {
 	label    string
 	from, to int64
@@ -37,8 +37,8 @@ type bar struct {
 //	broker 1  ├0──────┼1─────┤
 //	broker 2  ├0──────┼1─────┼4────────────────────┤
 //
-// width is that of the whole line in columns. crowded tells that some column
-// stands for several epochs; gaps that offsets without a batch were drawn.
+// width is the width of a line in columns. crowded is set if some column covers several epochs, and gaps
+// if offsets without a batch were drawn.
 func drawBars(bars []bar, width int, style barStyle, indent string) (lines []string, crowded, gaps bool) {
 	low, high, labels := int64(math.MaxInt64), int64(math.MinInt64), 0
 	for _, b := range bars {
@@ -100,8 +100,8 @@ func drawBars(bars []bar, width int, style barStyle, indent string) (lines []str
 	return append([]string{indent + strings.Repeat(" ", labels) + "  " + axis(ticks, low, high, room, column)}, lines...), crowded, gaps
 }
 
-// axis writes offsets above the columns where epochs begin, as far as they do
-// not run into each other, and the greatest log end at its end.
+// axis returns the line of offsets above the bars: the start of each epoch where there is room, and the greatest
+// log end offset.
 func axis(ticks []int64, low, high int64, room int, column func(int64) int) string {
 	slices.Sort(ticks)
 	ticks = slices.Compact(append([]int64{low}, ticks...))

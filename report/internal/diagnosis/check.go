@@ -18,8 +18,8 @@ import (
 	"kafsck/report/internal/page"
 )
 
-// Check gathers findings for text: all of one code and severity are one group, so
-// that the same harmless fact on a hundred partitions is one line.
+// Check collects findings for kafsck check. Findings of one code and severity form a group, so that the same fact
+// about a hundred partitions is printed once.
 type Check struct {
 	Paths *page.Paths
 	Scope *page.Scope
@@ -68,14 +68,14 @@ func (t *Check) Notes(notes []logdir.Note) {
 	}
 }
 
-// Errors takes in what could not be read.
+// Errors adds the paths that could not be read.
 func (t *Check) Errors(list []logdir.PathError) {
 	for _, e := range list {
 		t.errors = append(t.errors, visible.Escape(e.Path)+": "+visible.Escape(e.Err.Error()))
 	}
 }
 
-// Add takes in one partition. Nothing of it is kept but findings.
+// Add adds one partition. Only its findings are kept.
 func (t *Check) Add(p *incident.Partition) {
 	t.Errors(p.Errors)
 	t.Findings(page.PartitionLabel(t.Paths, p), p.Findings)
@@ -115,7 +115,7 @@ func (t *Check) Findings(label string, list []finding.Finding) {
 	}
 }
 
-// Print writes verdict, findings, scope and what to ask next.
+// Print writes the headline, the findings, what was checked, and the next command.
 func (t *Check) Print(w io.Writer) error {
 	slices.SortStableFunc(t.groups, func(a, b *checkGroup) int {
 		return cmp.Or(cmp.Compare(b.key.severity, a.key.severity), strings.Compare(string(a.key.code), string(b.key.code)))
@@ -123,6 +123,9 @@ func (t *Check) Print(w io.Writer) error {
 	top := slices.Concat(t.verdict(), page.TornHeadline(&t.losses), page.FirstSentences(t.Paths, "NOT READ ", t.errors))
 	var lines []string
 	for _, g := range t.groups {
+		if g.key.severity == finding.Note && t.foldsNotes() {
+			continue
+		}
 		if g.key.severity == finding.Note && !page.ShowsAll(t.Paths) {
 			lines = append(lines, g.note()...)
 			continue
@@ -130,6 +133,7 @@ func (t *Check) Print(w io.Writer) error {
 		lines = append(lines, "")
 		lines = append(lines, t.group(g)...)
 	}
+	lines = append(lines, t.foldedNotes()...)
 	bottom := slices.Concat(page.FirstSentences(t.Paths, "note     ", t.notes), []string{""}, t.footer())
 	step, alternative := planCommand(&t.plan, t.Paths)
 	if step == "" && t.counts[finding.Loss] == 0 && t.losses.Class() >= verdict.MaybeLost {
@@ -144,12 +148,15 @@ func (t *Check) Print(w io.Writer) error {
 	return page.Write(w, lines)
 }
 
-// summary shows the loss, the findings by topic, and one example of each of the worst codes.
+// summary shows the findings by topic, and one example of each of the worst codes.
 func (t *Check) summary() []string {
-	out := slices.Concat(page.LossSummary(t.Paths, &t.losses), t.topics.Lines("FINDINGS"), []string{""})
+	out := slices.Concat(t.topics.Lines("FINDINGS"), []string{""})
 	var rest [finding.Loss + 1][]string
 	for _, g := range t.groups {
 		severity, first := g.key.severity, &g.shown[0]
+		if severity == finding.Note && t.foldsNotes() {
+			continue
+		}
 		if severity == finding.Note || len(out) > page.ScreenLines {
 			rest[severity] = append(rest[severity], fmt.Sprintf("%s × %s", words.Comma(g.n), g.key.code))
 			continue
@@ -166,42 +173,63 @@ func (t *Check) summary() []string {
 			out = append(out, page.Wrap(fmt.Sprintf("%-*s", checkIndent, severityWords[severity]), words.Some(codes, page.FoldedRows))...)
 		}
 	}
-	return append(out, page.AdviceLines("", t.losses.Advice, false)...)
+	return slices.Concat(out, t.foldedNotes(), page.LossPointer(&t.losses), page.AdviceLines("", t.losses.Advice, false))
 }
 
-// verdict counts what was found, worst first.
+// maxListedNotes is the most notes that are listed with their places. A healthy cluster has hundreds.
+const maxListedNotes = 12
+
+func (t *Check) foldsNotes() bool {
+	return t.counts[finding.Note] > maxListedNotes && !page.ShowsDetail(t.Paths)
+}
+
+// foldedNotes names the codes of the notes, if there are too many notes to list.
+func (t *Check) foldedNotes() []string {
+	if !t.foldsNotes() {
+		return nil
+	}
+	var codes []string
+	for _, g := range t.groups {
+		if g.key.severity == finding.Note {
+			codes = append(codes, string(g.key.code))
+		}
+	}
+	return page.Wrap("note     ", "--full shows "+words.Comma(t.counts[finding.Note])+" notes: "+strings.Join(codes, ", "))
+}
+
+// verdict counts the findings, worst first.
 func (t *Check) verdict() []string {
 	var parts []string
 	n := 0
 	for s := finding.Loss; s >= finding.Warning; s-- {
 		if c := t.counts[s]; c > 0 {
 			n += c
-			parts = append(parts, words.Count(c, s.String(), words.If(s == finding.Warning, "warnings", s.String())))
+			parts = append(parts, map[finding.Severity]string{
+				finding.Loss:    words.Count(c, "finding", "findings") + " about lost records",
+				finding.Damage:  words.Count(c, "finding", "findings") + " about damage",
+				finding.Warning: words.Count(c, "warning", "warnings"),
+			}[s])
 		}
 	}
 	notes := t.counts[finding.Note]
 	switch {
 	case n > 0:
-		line := fmt.Sprintf("%s: %s", words.Count(n, "finding", "findings"), strings.Join(parts, ", "))
-		if notes > 0 {
-			line += ", and " + words.Count(notes, "note", "notes")
-		}
-		return page.Wrap("", line)
+		return page.Wrap("FOUND    ", words.List(parts))
 	case len(t.errors) > 0:
-		return page.Wrap("", "nothing was found in what could be read")
+		return page.Wrap("", "No problem was found in the files that could be read.")
 	case t.losses.TornCopies > 0:
 		return nil
 	case t.has(finding.RecordsNotDecoded):
-		return page.Wrap("", "nothing was found in what could be decoded")
+		return page.Wrap("", "No problem was found in the records that could be decoded.")
 	case t.losses.Class() >= verdict.MaybeLost:
 		return page.Wrap("OK?      ", "nothing is damaged, but kafsck loss says "+t.losses.Class().Word()+": "+t.losses.Headline(t.losses.Class()))
 	}
 	line := "nothing is damaged"
 	if t.Level == page.LevelFiles {
-		line = "names, sizes and small files are as they should be"
+		line = "file names, sizes and checkpoint files are correct"
 	}
-	if notes > 0 {
-		line += fmt.Sprintf("; %s on what is normal or harmless", words.Count(notes, "note", "notes"))
+	if notes > 0 && !t.foldsNotes() {
+		line += fmt.Sprintf("; %s on harmless details", words.Count(notes, "note", "notes"))
 	}
 	return page.Wrap("OK       ", line)
 }
@@ -210,7 +238,7 @@ var severityWords = [...]string{"note", "WARNING", "DAMAGE", "LOSS"}
 
 const checkIndent = 9
 
-// group shows the findings of one code: what is the same for all of them once.
+// group shows the findings of one code. Text that is the same for all of them is printed once.
 func (t *Check) group(g *checkGroup) []string {
 	pad := strings.Repeat(" ", checkIndent)
 	head := string(g.key.code)
@@ -258,7 +286,7 @@ func (g *checkGroup) kafkaDiffers() bool {
 	return slices.ContainsFunc(g.shown, func(x checkItem) bool { return narrate.KafkaDoes(&x.f) != narrate.KafkaDoes(&g.shown[0].f) })
 }
 
-// sameAdvice reports whether the same is to be done about all findings shown.
+// sameAdvice reports whether all findings that are shown have the same advice.
 func (g *checkGroup) sameAdvice() bool {
 	return !slices.ContainsFunc(g.shown, func(x checkItem) bool { return x.f.Next != g.shown[0].f.Next })
 }
@@ -274,8 +302,8 @@ func findingPlace(label string, f *finding.Finding) string {
 	return label + words.Prefixed(words.If(label == "", "broker ", " on broker "), visible.Escape(f.At.Broker))
 }
 
-// proof is the place and the evidence, which mostly names the place itself; short shows fewer places.
-// more is the command that shows all.
+// proof prints the place and the evidence of a finding. short prints fewer places, and full prints all. more is
+// the command that shows the rest.
 func (it *checkItem) proof(short, full bool, more string) []string {
 	pad := strings.Repeat(" ", checkIndent+2)
 	f := &it.f
@@ -293,7 +321,7 @@ func (it *checkItem) proof(short, full bool, more string) []string {
 		}
 		lines = append(lines, page.Wrap(pad, place)...)
 	}
-	// The places first, as many as fit, then what is said of all of them.
+	// List as many places as fit, then the evidence that applies to all of them.
 	places, said := splitEvidence(f)
 	most := len(places)
 	switch {
@@ -313,7 +341,7 @@ func (it *checkItem) proof(short, full bool, more string) []string {
 	case f.Count > most && len(places) > most:
 		line := "… and " + words.Comma(f.Count-most) + " more: " + more
 		if known := max(len(places), len(f.Places)); f.Count > known {
-			line += fmt.Sprintf(" names %d of the %s", known, words.Comma(f.Count))
+			line += fmt.Sprintf(" lists %d of the %s", known, words.Comma(f.Count))
 		}
 		lines = append(lines, pad+line)
 	case f.Count > most && most > 1:
@@ -365,7 +393,7 @@ func evidenceProse(e *finding.Evidence) string {
 func clip(s string) string {
 	most := 200
 	if !strings.Contains(s, " ") {
-		most = 60 // it is not prose, and no line can be broken in it
+		most = 60 // a value without spaces cannot be wrapped
 	}
 	if r := []rune(s); len(r) > most {
 		return string(r[:most]) + "…"
@@ -407,7 +435,7 @@ func (x *checkItem) file() string {
 func (t *Check) footer() []string {
 	var out []string
 	if len(t.groups) > 0 {
-		out = append(out, fmt.Sprintf("kafsck explain %s describes a code.", t.groups[0].key.code))
+		out = append(out, fmt.Sprintf("For details on a code, run: kafsck explain %s", t.groups[0].key.code))
 	}
 	if t.Level != page.LevelFiles && t.Scope.Guessed > 0 && t.Scope.Compared > 0 {
 		out = append(out, page.LimitLines(t.Scope)...)
@@ -415,7 +443,7 @@ func (t *Check) footer() []string {
 	said := page.ScopeProse(t.Scope) + "; records inside batches were not decoded (--level records)"
 	switch t.Level {
 	case page.LevelFiles:
-		said = fmt.Sprintf("Checked: %s, %s, %s, %s: names, sizes and small files only; no record was read, %s of .log files are not verified (--level batches)",
+		said = fmt.Sprintf("Checked: file names, sizes and checkpoint files of %s, %s, %s and %s. The %s of .log files were not read (--level batches reads them)",
 			page.Nodes(t.Scope), words.Count(t.Scope.Partitions, "partition", "partitions"), words.Count(t.Scope.Replicas, "replica", "replicas"),
 			words.Count(t.Scope.Segments, "segment", "segments"), words.Count(t.Scope.Bytes, "byte", "bytes")) + page.ManifestClause(t.Scope)
 	case page.LevelRecords:
@@ -432,14 +460,16 @@ func (t *Check) has(code finding.Code) bool {
 	return slices.ContainsFunc(t.groups, func(g *checkGroup) bool { return g.key.code == code })
 }
 
-// undecoded says whether a finding names batches whose records were not read: their
-// CRC is wrong, what is inside is damaged, or they decompress to too much.
+// undecoded reports whether some batch was not decoded: its CRC is wrong, its records are damaged, or it is too
+// large.
 func (t *Check) undecoded() bool {
 	return slices.ContainsFunc(t.groups, func(g *checkGroup) bool { return check.Has(g.key.code, check.Undecoded) })
 }
 
-// planCommand returns the next command, or "" if a plan would have nothing to do. alternative are lines
-// that offer another one.
+const salvageInstead = "or, to combine several damaged replicas into one log: "
+
+// planCommand returns the command that plans a repair, or "" if a plan would be empty. alternative offers a salvage
+// salvage where that may do better.
 func planCommand(h *verdict.PlanHint, p *page.Paths) (command string, alternative []string) {
 	switch {
 	case p.Again == nil:
@@ -454,7 +484,7 @@ func planCommand(h *verdict.PlanHint, p *page.Paths) (command string, alternativ
 		verb = append(verb, "--level", "records")
 	}
 	if h.Salvage {
-		alternative = []string{"      or, for the longest good log out of several damaged ones: " + p.Again("salvage")}
+		alternative = []string{"      " + salvageInstead + p.Again("salvage")}
 	}
 	return p.Again("repair", append(verb, "--out", "plan.json")...), alternative
 }

@@ -35,12 +35,12 @@ func TestCheckGroups(t *testing.T) {
 		c.Findings(p, []finding.Finding{noteOn(p)})
 	}
 	got := checkText(t, c)
-	want := `OK       nothing is damaged; 12 notes on what is normal or harmless
+	want := `OK       nothing is damaged; 12 notes on harmless details
 note     12 × index-not-trimmed: orders-0 on broker 1, orders-1 on broker 1, orders-2 on broker 1 and 9 more
 
-kafsck explain index-not-trimmed describes a code.
-Checked: 1 broker, 12 partitions, 12 replicas, 12 segments, 3 batches, 100 bytes (every CRC checked); records
-inside batches were not decoded (--level records)
+For details on a code, run: kafsck explain index-not-trimmed
+Checked: 1 broker, 12 partitions, 12 replicas, 3 batches, 100 B (every CRC checked); records inside batches
+were not decoded (--level records)
 `
 	if got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
@@ -61,12 +61,12 @@ func TestCheckOrder(t *testing.T) {
 	c.Findings("", []finding.Finding{{Code: "log-start-beyond-end", Severity: finding.Loss, Count: 1, Summary: "deletes all", Next: "Lower it.",
 		At: finding.Location{Partition: "t-0", Broker: "2", Position: -1, Length: -1, From: 0, To: 300, Epoch: -1}}})
 	got := checkText(t, c)
-	if !strings.HasPrefix(got, "10 findings: 1 loss, 9 damage, and 1 note\n") {
+	if !strings.HasPrefix(got, "FOUND    1 finding about lost records and 9 findings about damage\n") {
 		t.Errorf("verdict:\n%s", got)
 	}
 	at := -1
 	for _, s := range []string{"LOSS     log-start-beyond-end\n", "t-0 on broker 2: deletes all\n", "DAMAGE   epoch-file-malformed, 9 findings\n", "t-4 on broker 1: cannot be parsed\n",
-		"… and 4 more: kafsck check x\n", "Kafka  Stops.\n", "do     Repair it.\n", "note     index-not-trimmed", "kafsck explain log-start-beyond-end", "record"} {
+		"… and 4 more: kafsck check x\n", "Kafka  Stops.\n", "do     Repair it.\n", "note     index-not-trimmed", "kafsck explain log-start-beyond-end", "every record decoded"} {
 		i := strings.Index(got, s)
 		if i <= at {
 			t.Errorf("%q is not where it should be:\n%s", s, got)
@@ -93,9 +93,9 @@ func TestCheckPlaces(t *testing.T) {
 		c.Findings("t-0", []finding.Finding{f})
 	}
 	got := checkText(t, c)
-	for _, want := range []string{"x.log position 3\n           … and 16 more: kafsck check x names 16 of the 20\n           offsets 0–159: intact on broker 3\n",
-		"x.log position 1\n           … and 18 more: kafsck check x names 16 of the 20\n           offsets 0–159: intact on broker 4\n",
-		"\nNext: kafsck repair x\n      or, for the longest good log out of several damaged ones: kafsck salvage x\n"} {
+	for _, want := range []string{"x.log position 3\n           … and 16 more: kafsck check x lists 16 of the 20\n           offsets 0–159: intact on broker 3\n",
+		"x.log position 1\n           … and 18 more: kafsck check x lists 16 of the 20\n           offsets 0–159: intact on broker 4\n",
+		"\nNext: kafsck repair x\n      or, to combine several damaged replicas into one log: kafsck salvage x\n"} {
 		if !strings.Contains(got, want) {
 			t.Errorf("%q is missing:\n%s", want, got)
 		}

@@ -1,6 +1,7 @@
 package diagnosis
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"math"
@@ -17,11 +18,11 @@ import (
 	"kafsck/report/internal/page"
 )
 
-// meaning says what a kind of divergence means for its two brokers.
+// meaning says what a divergence means for its two brokers.
 func meaning(d *incident.Divergence) string {
 	copies, sides := OrderSides(d)
 	a, b := sideName(copies, 0), sideName(copies, 1)
-	lacks, has := b, a // the side that holds nothing there
+	lacks, has := b, a // lacks is the side without records in the range
 	if sides[0].From == sides[0].To && sides[1].From < sides[1].To {
 		lacks, has = a, b
 	}
@@ -34,16 +35,16 @@ func meaning(d *incident.Divergence) string {
 	case diff.Behind:
 		s = lacks + " has not fetched these yet, which is normal"
 	case diff.LeaderBehind:
-		s = "the leader, " + lacks + ", lacks what " + has + " holds"
+		s = "the leader, " + lacks + ", lacks records that " + has + " has"
 		if d.CopiedLater {
-			s = has + "'s disk was copied later than that of " + lacks + ": no difference"
+			s = has + "'s disk was copied later than that of " + lacks + ", which explains the difference"
 		}
 	case diff.EpochFork:
 		s = fmt.Sprintf("written under different leaders: %s on %s, %s on %s", held(sides[0]), a, held(sides[1]), b)
 	case diff.ContentFork:
 		s = a + " and " + b + " hold different records, and the leader epochs do not explain why"
 	case diff.SameEpochConflict:
-		s = a + " and " + b + " hold different batches under one leader epoch, which must never happen"
+		s = a + " and " + b + " have different batches in the same leader epoch, which Kafka never allows"
 	case diff.MissingRange:
 		s = "missing on " + fault
 	case diff.Damaged:
@@ -51,7 +52,7 @@ func meaning(d *incident.Divergence) string {
 	case diff.RecordLoss:
 		s = missingKeys(d) + " missing on " + fault + ", and " + words.Plural(d.To-d.From, "disappears", "disappear") + " if that broker leads"
 	case diff.Compaction:
-		s = a + " and " + b + " were cleaned at different times, which is normal"
+		s = a + " and " + b + " were compacted at different times, which is normal"
 	}
 	if d.EqualFrom != nil {
 		s += fmt.Sprintf("; equal again from offset %d", *d.EqualFrom)
@@ -59,7 +60,7 @@ func meaning(d *incident.Divergence) string {
 	return s
 }
 
-// missingKeys is the subject and verb of a sentence about a record-loss.
+// missingKeys returns the subject and verb of a sentence about keys that a replica lacks.
 func missingKeys(d *incident.Divergence) string {
 	switch {
 	case d.Key == "":
@@ -70,8 +71,7 @@ func missingKeys(d *incident.Divergence) string {
 	return fmt.Sprintf("key %q is", d.Key)
 }
 
-// sideName names one of two copies that are compared: by its directory, too, where both are on one
-// broker.
+// sideName names one of two compared copies. It adds the directory if both are on the same broker.
 func sideName(copies [2]*incident.Copy, i int) string {
 	name := "broker " + visible.Escape(copies[i].Broker.Name)
 	if copies[0].Broker == copies[1].Broker {
@@ -94,16 +94,17 @@ type Diff struct {
 
 	blocks  []string
 	differ  int
+	uneven  int      // partitions whose replicas differ only in how much a crash has left of them
 	normal  []string // differences that healthy replicas have
 	alone   []string
 	agree   []string
 	unknown int
 	verdict verdict.Case
 	topics  page.TopicTable
-	healthy page.Tallies // kinds of the differences in normal
+	healthy page.Tallies // the reasons for the differences in normal
 }
 
-// Add takes in one partition. Nothing of it is kept but text.
+// Add adds one partition. Only its text is kept.
 func (t *Diff) Add(x *incident.Partition) {
 	name := page.PartitionLabel(t.Paths, x)
 	t.verdict.Add(x)
@@ -130,11 +131,17 @@ func (t *Diff) Add(x *incident.Partition) {
 	var lines []string
 	say := func(more ...string) { lines = append(lines, more...) }
 	matters := verdict.Diverges(x)
+	if !matters && settled && slices.ContainsFunc(x.Divergences, func(d incident.Divergence) bool { return verdict.Matters(&d) }) {
+		t.uneven++ // after a crash of all in-sync replicas
+		t.topics.Add(x.Topic, x.Name, "different lengths")
+		t.blocks = append(t.blocks, strings.Join(page.Wrap("", name+": "+logEnds(live)), "\n"))
+		return
+	}
 	if !matters && settled {
 		for i := range x.Divergences {
 			d := &x.Divergences[i]
-			t.healthy.Add(string(d.Kind))
-			t.normal = append(t.normal, fmt.Sprintf("%s: %s %s: %s", name, d.Kind, words.Offsets(d.From, d.To), meaning(d)))
+			t.healthy.Add(normalReason(d))
+			t.normal = append(t.normal, fmt.Sprintf("%s, %s: %s", name, words.Offsets(d.From, d.To), meaning(d)))
 		}
 		return
 	}
@@ -163,6 +170,9 @@ func (t *Diff) Add(x *incident.Partition) {
 			say(page.LabelRow(2, "compared", sideName(copies, 0)+" with "+sideName(copies, 1)+": "+prefix(d))...)
 		}
 		say(page.LabelRow(2, string(d.Kind), words.Offsets(d.From, d.To)+": "+meaning(d))...)
+		if d.Kind == diff.RecordLoss && !page.ShowsDetail(t.Paths) {
+			continue // the row above says it all
+		}
 		rows := page.Table{Header: []string{"", "", "", ""}}
 		for i, c := range copies {
 			what := words.Span(sides[i].From, sides[i].To)
@@ -179,12 +189,38 @@ func (t *Diff) Add(x *incident.Partition) {
 	t.blocks = append(t.blocks, strings.Join(lines, "\n"))
 }
 
+// differenceNames are the kinds of divergence in plain words.
+var differenceNames = map[diff.Kind]string{
+	diff.EpochFork: "diverged", diff.ContentFork: "diverged", diff.SameEpochConflict: "diverged within an epoch",
+	diff.LeaderBehind: "leader is shorter", diff.MissingRange: "records missing", diff.RecordLoss: "keys missing",
+}
+
+// normalReason says why a difference is harmless.
+func normalReason(d *incident.Divergence) string {
+	switch {
+	case d.CopiedLater:
+		return "copied at different times"
+	case d.Kind == diff.Compaction:
+		return "compacted at different times"
+	}
+	return "follower lag"
+}
+
+// logEnds lists where the replicas end.
+func logEnds(replicas []*incident.Copy) string {
+	var ends []string
+	for _, c := range replicas {
+		ends = append(ends, fmt.Sprintf("%d on broker %s", c.Log.LogEndOffset, c.Broker.Name))
+	}
+	return "the log ends at offset " + words.List(ends)
+}
+
 // differenceKinds names what is wrong with the replicas of a partition.
 func differenceKinds(x *incident.Partition) []string {
 	var kinds []string
 	for i := range x.Divergences {
 		if d := &x.Divergences[i]; verdict.Matters(d) {
-			kinds = append(kinds, string(d.Kind))
+			kinds = append(kinds, cmp.Or(differenceNames[d.Kind], string(d.Kind)))
 		}
 	}
 	if len(x.Errors) > 0 {
@@ -196,23 +232,23 @@ func differenceKinds(x *incident.Partition) []string {
 	return kinds
 }
 
-// prefix says up to where two replicas hold the same.
+// prefix says up to which offset two replicas are identical.
 func prefix(d *incident.Divergence) string {
 	start := max(d.A.Log.LogStartOffset, d.B.Log.LogStartOffset)
 	if d.CommonEnd <= start {
-		return "nothing in common at the start"
+		return "they differ from the first offset"
 	}
-	return "the same at " + words.Offsets(start, d.CommonEnd)
+	return "identical at " + words.Offsets(start, d.CommonEnd)
 }
 
-// extent is the offsets that all of these replicas hold.
+// extent returns the offsets that all of the replicas have.
 func extent(live []*incident.Copy) string {
 	from, to := live[0].Log.LogStartOffset, live[0].Log.LogEndOffset
 	for _, c := range live {
 		from, to = max(from, c.Log.LogStartOffset), min(to, c.Log.LogEndOffset)
 	}
 	if from >= to {
-		return "no offsets in common"
+		return "no records to compare"
 	}
 	return "offsets " + words.Span(from, to)
 }
@@ -226,19 +262,22 @@ func (t *Diff) Print(w io.Writer) error {
 	}
 	switch n := t.Scope.Partitions; {
 	case t.differ > 0:
-		say("DIFFER ", "%s of %s: their replicas are not the same", words.Comma(t.differ), words.Count(n, "partition", "partitions"))
-	case t.unknown+t.Scope.Errors+t.verdict.TornCopies > 0:
+		say("DIFFER ", "the replicas differ in %s of %s", words.Comma(t.differ), words.Count(n, "partition", "partitions"))
+	case t.uneven+t.unknown+t.Scope.Errors+t.verdict.TornCopies > 0:
 	case t.Scope.Known.Any():
-		say("OK     ", "the replicas agree, apart from what is known")
+		say("OK     ", "the replicas agree, apart from what --known lists")
 	case t.Scope.Compared == 0:
-		say("", "Nothing to compare: one replica of each partition is among these inputs.")
+		say("", "Nothing to compare: these inputs have only one replica of each partition.")
 	case len(t.normal) > 0:
-		say("OK     ", "the replicas differ only as healthy ones do")
+		say("OK     ", "the replicas agree, apart from normal differences")
 	default:
 		say("OK     ", "the replicas agree")
 	}
+	if t.uneven > 0 {
+		say("UNEVEN ", "a crash has left replicas of different lengths in %s. Run kafsck loss before you start any broker", words.Count(t.uneven, "partition", "partitions"))
+	}
 	if t.unknown > 0 {
-		say("UNDETERMINED ", "for %s: the log of the leader is missing", words.Count(t.unknown, "partition", "partitions"))
+		say("UNDETERMINED ", "%s cannot be compared, because the leader's log is missing", words.Count(t.unknown, "partition", "partitions"))
 	}
 	if t.Scope.Errors > 0 {
 		say("NOT READ ", "%s could not be read, so this answer is incomplete", words.Count(t.Scope.Errors, "path", "paths"))
@@ -246,12 +285,12 @@ func (t *Diff) Print(w io.Writer) error {
 	out = append(out, page.TornHeadline(&t.verdict)...)
 	bottom := slices.Concat([]string{""}, page.LimitLines(t.Scope), []string{page.CheckedLine(t.Scope)})
 	var next []string
-	if t.differ > 0 {
+	if t.differ+t.uneven > 0 {
 		next = page.NextSteps(t.Paths.Again("loss"))
 	}
 	text := slices.Concat(out, t.details(), bottom, next)
 	if page.ShouldFold(t.Paths, len(t.blocks)+len(t.normal), text) {
-		if export := page.ExportCommand(t.Paths, t.verdict.Missing()); export != "" {
+		if export := page.ExportCommand(t.Paths, t.verdict.Missing()); export != "" && t.differ > 0 {
 			next = page.NextSteps(export)
 		}
 		text = slices.Concat(out, t.summary(), bottom, page.UnfoldHint(t.Paths, t.topics.Example(), "diff"), next)
@@ -259,7 +298,7 @@ func (t *Diff) Print(w io.Writer) error {
 	return page.Write(w, text)
 }
 
-// details shows every partition that differs, then the others in a line each.
+// details shows every partition that differs, then one line for each of the others.
 func (t *Diff) details() []string {
 	var out []string
 	for _, b := range t.blocks {
@@ -276,11 +315,8 @@ func (t *Diff) details() []string {
 }
 
 func (t *Diff) summary() []string {
-	out := append(page.LossSummary(t.Paths, &t.verdict), t.topics.Lines("DIFFERENCE")...)
-	if others := t.others(0); len(others) > 0 {
-		out = append(append(out, ""), others...)
-	}
-	return out
+	out := t.topics.Lines("DIFFERENCE")
+	return page.Paragraphs(out, append(t.others(0), page.LossPointer(&t.verdict)...))
 }
 
 // others lists the partitions without a problem, or counts them where there are more than limit.
@@ -294,16 +330,19 @@ func (t *Diff) others(limit int) []string {
 			out = append(out, page.Wrap("", s)...)
 		}
 	}
-	add(t.normal, words.Count(len(t.normal), "difference is", "differences are")+" normal for healthy replicas: "+t.healthy.String())
-	add(t.agree, words.Count(len(t.agree), "partition", "partitions")+": the replicas agree")
+	add(t.normal, words.Count(len(t.normal), "difference is", "differences are")+" normal: "+t.healthy.String())
+	if len(t.normal) > limit {
+		limit = 0 // single partitions would look special next to a count
+	}
+	add(t.agree, "The replicas agree in "+words.Count(len(t.agree), "partition", "partitions")+".")
 	add(t.alone, words.Count(len(t.alone), "partition", "partitions")+oneReplica)
 	return out
 }
 
 const oneReplica = ": one replica only, nothing to compare"
 
-// OrderSides returns the sides of a divergence the way they are shown: the ruling
-// leader first, else the longer log, then the lower id.
+// OrderSides returns the sides of a divergence in the order in which they are shown: the leader first, otherwise
+// the longer log, otherwise the lower broker id.
 func OrderSides(d *incident.Divergence) ([2]*incident.Copy, [2]diff.Side) {
 	copies, sides := [2]*incident.Copy{d.A, d.B}, d.Sides
 	endA, endB := d.A.Log.LogEndOffset, d.B.Log.LogEndOffset

@@ -1,17 +1,17 @@
 package diagnosis
 
 import (
-	"io"
 	"slices"
 	"strings"
 
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
 	"kafsck/report/internal/page"
 )
 
-// Digest is what a Triage prints, as whole sentences for other layouts.
+// Digest is the content of a Triage as sentences and commands, for the report and other layouts.
 type Digest struct {
 	Verdict    *verdict.Case
 	Headlines  []Statement // worst first, never empty
@@ -31,11 +31,11 @@ type Statement struct {
 	Gist               string // the main fact of Detail, or ""
 }
 
-// DigestOf completes t. bits are its exit bits.
+// DigestOf returns the digest of t, after its last partition. bits is the exit code.
 func DigestOf(t *Triage, bits int) Digest {
-	t.Print(io.Discard, bits) // completes and sorts the items
+	t.finish()
 	v := &t.verdict
-	d := Digest{Verdict: v, Unavoidable: t.unavoidable, Advice: unwrap(page.AdviceLines("", v.Advice, false))}
+	d := Digest{Verdict: v, Unavoidable: t.unavoidable, Advice: page.Advice(v.Advice, false), Limits: t.limits(), Remarks: t.remarks(true)}
 	if v.Class() == verdict.OK || v.Class() == verdict.Warning && bits == 0 {
 		d.Headlines = []Statement{{Word: verdict.OK.Word(), Text: t.allClear()}}
 	}
@@ -48,8 +48,30 @@ func DigestOf(t *Triage, bits int) Digest {
 	for _, it := range t.items {
 		d.Statements = append(d.Statements, Statement{it.class, it.word(), it.prose, strings.Join(it.body, "\n"), it.gist})
 	}
-	if events := v.Crashes.List(); v.Crashes.Open() {
-		evidence := "More evidence can show what the crash lost. " + narrate.CrashEvidence(events, t.Paths.ServerLogs)
+	if _, text := t.condition(); text != "" && t.unclean == 0 { // a report states unclean elections itself
+		d.Limits = slices.Insert(d.Limits, 0, "This holds only if "+text)
+	}
+	d.addEvidence(t)
+	d.addSteps(t.next())
+	for _, line := range narrate.Known(&t.Scope.Known) {
+		d.Remarks = append(d.Remarks, words.Capital(line.Label)+": "+line.Text+".")
+	}
+	d.Limits = append(d.Limits, verdict.HotCopy(t.Scope.HotCopies))
+	d.Remarks = append(d.Remarks, t.Scope.Bundles, t.checked())
+	for _, list := range []*[]string{&d.Advice, &d.Commands, &d.Limits, &d.Remarks} {
+		*list = slices.DeleteFunc(*list, func(s string) bool { return s == "" })
+		for i, s := range *list {
+			(*list)[i] = visible.Escape(s)
+		}
+	}
+	return d
+}
+
+// addEvidence says which further inputs would resolve what is undetermined.
+func (d *Digest) addEvidence(t *Triage) {
+	v := &t.verdict
+	if v.Crashes.Open() {
+		evidence := "More evidence can show what the crash lost. " + narrate.CrashEvidence(v.Crashes.List(), t.Paths.ServerLogs)
 		if v.LostByUncleanElection() { // that is the main event, and the first screen has room for one
 			d.Limits = append(d.Limits, narrate.CrashRisk+" "+evidence)
 		} else {
@@ -57,29 +79,19 @@ func DigestOf(t *Triage, bits int) Digest {
 		}
 	}
 	advice, commands := v.CollectAdvice()
-	d.Advice, d.Commands = append(d.Advice, unwrap([]string{v.CopyAdvice(), advice})...), commands
-	for _, line := range t.next() {
-		d.Commands = append(d.Commands, strings.TrimSpace(strings.TrimPrefix(strings.TrimPrefix(line, "Next:"), "Then:")))
-	}
-	d.Limits = append(d.Limits, unwrap(append(page.LimitLines(t.Scope), visible.Escape(verdict.HotCopy(t.Scope.HotCopies))))...)
-	if t.unclean == 0 { // a report states unclean elections itself
-		d.Limits = append(unwrap(t.conditions()), d.Limits...)
-	}
-	d.Remarks = unwrap(t.footer())
-	if t.elsewhere > 0 {
-		d.Limits = slices.Insert(d.Limits, 0, d.Remarks[0])
-	}
-	limits := strings.Join(d.Limits, " ")
-	d.Remarks = slices.DeleteFunc(d.Remarks, func(s string) bool { return strings.Contains(limits, s) })
-	return d
+	d.Advice, d.Commands = append(d.Advice, v.CopyAdvice(), advice), append(d.Commands, commands...)
 }
 
-// unwrap joins wrapped lines into paragraphs, which end with a full stop.
-func unwrap(lines []string) (out []string) {
-	for paragraph := range strings.SplitAfterSeq(strings.Join(lines, "\n"), ".\n") {
-		if s := strings.Join(strings.Fields(paragraph), " "); s != "" {
-			out = append(out, s)
+// addSteps sorts the end of the verdict into advice and commands.
+func (d *Digest) addSteps(steps narrate.Blocks) {
+	for _, b := range steps {
+		switch b.Kind {
+		case narrate.CommandBlock:
+			d.Commands = append(d.Commands, b.Text+words.If(b.Label == salvageInstead, "  # instead of the plan", ""))
+		case narrate.HeadlineBlock: // the wait for a missing disk, which comes before all other advice
+			d.Advice = slices.Insert(d.Advice, 0, words.Capital(b.Text)+".")
+		default:
+			d.Advice = append(d.Advice, b.Text)
 		}
 	}
-	return out
 }

@@ -21,7 +21,7 @@ func defectRows(c *incident.CopyEpochs, name string) []string {
 	if c.Agree {
 		return nil
 	}
-	lines := []string{"  " + name + ": its leader-epoch-checkpoint does not fit its log"}
+	lines := []string{"  " + name + ": its leader-epoch-checkpoint does not match its log"}
 	n := 0
 	for _, d := range c.Differences {
 		if d.Legitimate {
@@ -33,7 +33,7 @@ func defectRows(c *incident.CopyEpochs, name string) []string {
 		lines = append(lines, page.WideLabelRow(4, string(d.Kind), entryOf(&d)+visible.Escape(d.Reason))...)
 	}
 	if n > maxDefects {
-		lines = append(lines, "    … "+words.Count(n-maxDefects, "more, in --json", "more, all in --json"))
+		lines = append(lines, "    … "+words.Count(n-maxDefects, "more in --json", "more in --json"))
 	}
 	written, loaded := entryList(c.Written), entryList(c.Loaded)
 	switch {
@@ -60,7 +60,7 @@ func suspectRows(c *incident.CopyEpochs, name string) []string {
 		if s.From >= 0 {
 			at = "the batch at " + words.Offsets(s.From, s.To)
 		}
-		lines = append(lines, page.WideLabelRow(2, "suspect", fmt.Sprintf("%s: %s carries epoch %s, which neither its neighbours nor any other source confirms; treated as epoch %s", name, at, s.Written, s.Taken))...)
+		lines = append(lines, page.WideLabelRow(2, "suspect", fmt.Sprintf("%s: %s has epoch %s, which no other source confirms. kafsck treats it as epoch %s", name, at, s.Written, s.Taken))...)
 	}
 	return lines
 }
@@ -99,18 +99,18 @@ func entryList(es []epoch.Entry) string {
 
 // legitimateReasons explains each kind of legitimate difference, for when several share a row.
 var legitimateReasons = map[epoch.DifferenceKind]string{
-	epoch.FileAbsent:       "messages of format 0 and 1 carry no leader epochs, or there is nothing to record",
+	epoch.FileAbsent:       "the log is empty, or its messages are of format 0 or 1, which have no leader epoch",
 	epoch.FileEmpty:        "Kafka empties the file of a directory that it is about to delete",
-	epoch.EqualStart:       "leaders that wrote nothing; only Kafka up to 2.0.0 keeps such entries beside their successors",
-	epoch.AtEnd:            "elected leader, and nothing written since: a leader records its epoch at once, and no batch carries it yet",
-	epoch.BelowStart:       "the log start moved and the file was not written since, or the older offsets lie in tiered storage",
-	epoch.AtStart:          "the log starts inside the epoch's batches, and so does the entry: records were deleted up to there, or the replica was rebuilt from there",
-	epoch.InsideFirstEpoch: "the log start moved into the first epoch; log-start-offset-checkpoint does not say so yet",
-	epoch.BatchesDamaged:   "the batches at these starts are damaged; nothing contradicts the entries",
-	epoch.CompactedAway:    "compaction removed the batches at these starts; the file has the original offsets",
-	epoch.EpochFallsBack:   "batches of an older epoch follow newer ones: Kafka before 2.0 lets this happen (KIP-279) and never records it; the log may hold a fork that no truncation saw",
-	incident.LaterStart:    "the replica fetched the epoch from a leader that compaction had already cleaned",
-	incident.LeaderUnknown: "the leader by the metadata does not know its own epoch: copied before it took over, restarted since, or moved to another disk",
+	epoch.EqualStart:       "these leaders wrote nothing, and Kafka up to 2.0.0 keeps their entries",
+	epoch.AtEnd:            "the broker became leader and has written nothing since",
+	epoch.BelowStart:       "the log start offset has moved since the file was written, or the older offsets are in tiered storage",
+	epoch.AtStart:          "the log starts in the middle of this epoch, after records were deleted or the replica was rebuilt",
+	epoch.InsideFirstEpoch: "the log start offset has moved, and log-start-offset-checkpoint does not show it yet",
+	epoch.BatchesDamaged:   "the first batches of these epochs are damaged, so the entries cannot be checked",
+	epoch.CompactedAway:    "compaction removed the first batches of these epochs, and the file keeps their original offsets",
+	epoch.EpochFallsBack:   "batches of an older epoch follow newer ones. Kafka before 2.0 allows that (KIP-279), and the replicas may have diverged unnoticed",
+	incident.LaterStart:    "the replica fetched this epoch after the leader had compacted it",
+	incident.LeaderUnknown: "the leader's file lacks its current epoch: it was copied before the election, or has since restarted or moved to another disk",
 }
 
 // legitimateRows lists the legitimate differences, one row for each kind.
@@ -157,12 +157,12 @@ func legitimateRows(e *incident.Epochs, names []string) []string {
 	var lines []string
 	for _, g := range groups {
 		reason := cmp.Or(g.reason, legitimateReasons[g.kind])
-		lines = append(lines, page.WideLabelRow(2, "legitimate", strings.Join(g.where, ", ")+": "+visible.Escape(reason))...)
+		lines = append(lines, page.WideLabelRow(2, "normal", strings.Join(g.where, ", ")+": "+visible.Escape(reason))...)
 	}
 	return lines
 }
 
-// commonHistoryRows says how far the replicas were written under the same leaders.
+// commonHistoryRows says up to which offset the replicas have the same leader epochs.
 func commonHistoryRows(x *incident.Partition, e *incident.Epochs) []string {
 	if len(e.Pairs) == 0 {
 		return nil
@@ -171,7 +171,7 @@ func commonHistoryRows(x *incident.Partition, e *incident.Epochs) []string {
 		return p.Meeting != e.Pairs[0].Meeting || p.Parted || !p.Overlap
 	})
 	if p := e.Pairs[0]; same {
-		return page.WideLabelRow(2, "in common", "all replicas were written under the same leaders up to "+upTo(p.Meeting))
+		return page.WideLabelRow(2, "in common", "all replicas have the same leader epochs up to "+upTo(p.Meeting))
 	}
 	var parted, apart []string
 	var extents []epoch.Meeting
@@ -181,17 +181,17 @@ func commonHistoryRows(x *incident.Partition, e *incident.Epochs) []string {
 		a, b := sideName(sides, 0), sideName(sides, 1)
 		switch {
 		case p.Parted:
-			if l := x.Ruling.Leader; l != nil && *l == p.B.Broker && p.A.Broker != p.B.Broker { // from the leader, not the other way round
+			if l := x.Ruling.Leader; l != nil && *l == p.B.Broker && p.A.Broker != p.B.Broker { // say that the follower diverged from the leader
 				a, b = b, a
 				p.Epochs[0], p.Epochs[1] = p.Epochs[1], p.Epochs[0]
 			}
-			last := fmt.Sprintf("at epoch %s, offset %d", epochName(p.Epoch), p.Offset)
+			last := fmt.Sprintf("at offset %d, after epoch %s", p.Offset, epochName(p.Epoch))
 			if p.Epoch < 0 {
 				last = fmt.Sprintf("at offset %d", p.Offset)
 			}
-			parted = append(parted, page.WideLabelRow(2, "diverged", fmt.Sprintf("%s diverged from %s %s: from there on %s carries epoch %s, %s epoch %s", b, a, last, a, epochName(p.Epochs[0]), b, epochName(p.Epochs[1])))...)
+			parted = append(parted, page.WideLabelRow(2, "diverged", fmt.Sprintf("%s diverged from %s %s. From there on, %s has epoch %s and %s has epoch %s", b, a, last, a, epochName(p.Epochs[0]), b, epochName(p.Epochs[1])))...)
 		case !p.Overlap:
-			apart = append(apart, page.WideLabelRow(2, "nothing in common", fmt.Sprintf("%s and %s have batches at no common offset", a, b))...)
+			apart = append(apart, page.WideLabelRow(2, "nothing in common", fmt.Sprintf("%s and %s have no offsets in common", a, b))...)
 		default:
 			if pairs[p.Meeting] == nil {
 				extents = append(extents, p.Meeting)
@@ -201,7 +201,7 @@ func commonHistoryRows(x *incident.Partition, e *incident.Epochs) []string {
 	}
 	lines := slices.Concat(parted, apart)
 	for _, m := range extents {
-		lines = append(lines, page.WideLabelRow(2, "in common", strings.Join(pairs[m], ", ")+": written under the same leaders up to "+upTo(m))...)
+		lines = append(lines, page.WideLabelRow(2, "in common", strings.Join(pairs[m], ", ")+": the same leader epochs up to "+upTo(m))...)
 	}
 	return lines
 }

@@ -24,23 +24,22 @@ type Epochs struct {
 	Width int  // of the bars, in columns
 	ASCII bool // bars without line-drawing characters
 
-	blocks   []string // partitions to look at, or all
-	first    string   // the first partition that is fine
-	fine     []string // those that are, a line each
-	defects  int      // partitions with a file that does not fit its log
-	files    int      // such files
-	parted   int      // partitions whose replicas diverged
-	suspect  int      // batches with a suspect epoch
-	repair   bool     // some file is wrong, and not only its log too short
-	leftover int      // legitimate differences in partitions that are fine
-	legacy   int      // partitions with messages that carry no epochs
-	topics   page.TopicTable
-	events   verdict.Events // unclean elections after which replicas diverged
+	blocks  []string // the text of each partition with a problem, or of all with All
+	first   string   // the first partition that is fine
+	fine    []string // one line for each partition that is fine
+	defects int      // partitions with a file that does not fit its log
+	files   int      // such files
+	parted  int      // partitions whose replicas diverged
+	suspect int      // batches with a suspect epoch
+	repair  bool     // repair epochs would help: some file is wrong, rather than its log too short
+	legacy  int      // partitions with messages that carry no epochs
+	topics  page.TopicTable
+	events  verdict.Events // unclean elections after which replicas diverged
 }
 
-// Add takes in one partition. Nothing of it is kept but text.
+// Add adds one partition. Only its text is kept.
 func (t *Epochs) Add(x *incident.Partition, e *incident.Epochs) {
-	defects, legitimate, suspect := 0, 0, 0
+	defects, suspect := 0, 0
 	for i := range e.Copies {
 		c := &e.Copies[i]
 		if !c.Agree {
@@ -50,7 +49,6 @@ func (t *Epochs) Add(x *incident.Partition, e *incident.Epochs) {
 		for _, d := range c.Differences {
 			switch {
 			case d.Legitimate:
-				legitimate++
 			case d.Kind != epoch.BatchesMissing && d.Kind != epoch.BeyondEnd:
 				t.repair = true
 			}
@@ -87,7 +85,6 @@ func (t *Epochs) Add(x *incident.Partition, e *incident.Epochs) {
 	case t.first == "":
 		t.first = t.block(x, e)
 	}
-	t.leftover += legitimate
 	t.fine = append(t.fine, name+": "+summary(e))
 }
 
@@ -107,8 +104,8 @@ func summary(e *incident.Epochs) string {
 	return words.Count(len(e.Copies), "copy", "copies") + ", " + parts
 }
 
-// block is one partition in full: bars, table, differences, what the replicas
-// have in common.
+// block shows one partition in full: the bars, the table of epochs, faults in the files, and how far the replicas
+// agree.
 func (t *Epochs) block(x *incident.Partition, e *incident.Epochs) string {
 	lines := []string{page.PartitionLabel(t.Paths, x)}
 	say := func(more ...string) { lines = append(lines, more...) }
@@ -127,8 +124,7 @@ func (t *Epochs) block(x *incident.Partition, e *incident.Epochs) string {
 	return strings.Join(lines, "\n")
 }
 
-// copyNames names each directory: its broker, and its state where that is not
-// enough.
+// copyNames names each copy by its broker, and by its state or directory where that is not enough.
 func copyNames(e *incident.Epochs, noun string) []string {
 	names, used := make([]string, len(e.Copies)), map[string]bool{}
 	for i := range e.Copies {
@@ -176,8 +172,7 @@ const (
 	newestRows = 20
 )
 
-// epochTable is one row an epoch: its offsets in each copy, who led, and since
-// when.
+// epochTable has one row for each epoch: its offsets in each copy, its leader, and when it began.
 func (t *Epochs) epochTable(e *incident.Epochs, names []string) []string {
 	order := t.shownEpochs(e)
 	if len(order.epochs) == 0 {
@@ -252,8 +247,8 @@ func (t *Epochs) epochTable(e *incident.Epochs, names []string) []string {
 	return append(lines, "")
 }
 
-// shown is the epochs that have a row, ascending, and how many have none: those
-// behind the first oldestRows.
+// shown is the epochs that get a row, in ascending order. hidden counts those that are left out after the first
+// oldestRows.
 type shown struct {
 	epochs []int32
 	hidden int
@@ -277,8 +272,7 @@ func (t *Epochs) shownEpochs(e *incident.Epochs) shown {
 	return shown{epochs: all}
 }
 
-// firstWritten is the time of the first batch of each epoch that a copy still
-// holds, in ms: its largest timestamp.
+// firstWritten returns, for each epoch, the timestamp of its first batch that some copy still has.
 func firstWritten(e *incident.Epochs) map[int32]int64 {
 	out := map[int32]int64{}
 	for i := range e.Copies {
@@ -316,7 +310,7 @@ func electionCells(elected map[int32]incident.Election, k int32, unwritten []int
 		leader = fmt.Sprint(x.Leader)
 	}
 	if x.FromSnapshot {
-		remark = "or before: from a snapshot"
+		remark = "or earlier (from a snapshot)"
 	}
 	if x.Unclean {
 		remark = "unclean"
@@ -343,10 +337,10 @@ func (t *Epochs) Print(w io.Writer) error {
 	}
 	if t.defects > 0 {
 		say("DIFFER ", "%s of %s: %s", words.Comma(t.defects), words.Count(n, "partition", "partitions"),
-			words.Count(t.files, "leader-epoch-checkpoint does not fit the batches of its log", "leader-epoch-checkpoint files do not fit the batches of their logs"))
+			words.Count(t.files, "leader-epoch-checkpoint does not match its log", "leader-epoch-checkpoint files do not match their logs"))
 	}
 	if t.parted > 0 {
-		say("DIVERGED ", "%s of %s: from some offset on, replicas were written under different leaders", words.Comma(t.parted), words.Count(n, "partition", "partitions"))
+		say("DIVERGED ", "%s of %s: the replicas have different leader epochs at the same offsets", words.Comma(t.parted), words.Count(n, "partition", "partitions"))
 	}
 	if t.suspect > 0 {
 		say("SUSPECT ", "%s a leader epoch that nothing else confirms; the CRC does not cover this field", words.Count(t.suspect, "batch carries", "batches carry"))
@@ -356,7 +350,7 @@ func (t *Epochs) Print(w io.Writer) error {
 	case n == 0:
 		say("", "Nothing to compare: no partition directory is among these inputs.")
 	default:
-		say("OK     ", "the leader epochs agree: every leader-epoch-checkpoint fits its log, and no replicas diverged")
+		say("OK     ", "every leader-epoch-checkpoint matches its log, and no replicas have diverged")
 	}
 	headlines := len(out)
 	if len(t.blocks) == 0 && len(t.fine) == 1 {
@@ -368,12 +362,9 @@ func (t *Epochs) Print(w io.Writer) error {
 	if len(t.fine) > 0 {
 		out = append(out, "")
 		if n := len(t.fine); n > page.MaxListed {
-			say("", "%s: the leader epochs agree (each with --all)", words.Count(n, "partition", "partitions"))
+			say("", "--all shows the %s whose leader epochs agree.", words.Count(n, "partition", "partitions"))
 		} else {
 			out = append(out, t.fine...)
-		}
-		if t.leftover > 0 {
-			say("", "%s, as healthy brokers leave them (named with --all)", words.Count(t.leftover, "difference between a file and its batches is legitimate", "differences between files and their batches are legitimate"))
 		}
 	}
 	bottom := len(out)
@@ -382,7 +373,7 @@ func (t *Epochs) Print(w io.Writer) error {
 		say("", "Without cluster metadata (__cluster_metadata-0) elections cannot be shown.")
 	}
 	if t.legacy > 0 {
-		say("", "Messages of format 0 and 1 carry no leader epoch: %s of those, and they cannot be checked here.", words.Count(t.legacy, "partition holds some", "partitions hold some"))
+		say("", "%s messages of format 0 or 1. Those have no leader epoch, so they cannot be checked.", words.Count(t.legacy, "partition holds", "partitions hold"))
 	}
 	out = append(out, page.CheckedLine(t.Scope))
 	var next []string

@@ -24,8 +24,7 @@ func Explain(w io.Writer, c check.Code) error {
 	return page.Write(w, lines)
 }
 
-// ListCodes writes all codes with their severities and the first sentence of what
-// they mean.
+// ListCodes writes every code with its severities and the first sentence of its meaning.
 func ListCodes(w io.Writer, codes []check.Code) error {
 	t := page.Table{Header: []string{"code", "severity", "scope"}}
 	for _, c := range codes {

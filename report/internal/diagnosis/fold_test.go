@@ -61,7 +61,7 @@ func TestManyTopicsGroupsAndEventsFit(t *testing.T) {
 	for _, width := range []int{72, 110} {
 		words.SetWidth(width)
 		for _, text := range printAll(t, &page.Scope{}, partitions) {
-			if strings.Count(text, "\n") > page.LongestText || !strings.Contains(text, "40,000 committed records in 4,000 partitions") ||
+			if strings.Count(text, "\n") > page.LongestText || !strings.Contains(text, "40,000 committed records") ||
 				!strings.Contains(text, "Next: kafsck export --lost --out lost.jsonl copies\n") {
 				t.Errorf("width %d:\n%s", width, text)
 			}

@@ -17,7 +17,7 @@ import (
 	"kafsck/report/internal/page"
 )
 
-// Losses gathers what is lost in all partitions.
+// Losses collects the losses of all partitions for kafsck loss.
 type Losses struct {
 	Paths *page.Paths
 	Scope *page.Scope
@@ -25,7 +25,7 @@ type Losses struct {
 	verdict verdict.Case
 	blocks  []string
 	none    int // partitions with nothing to report
-	// topics counts the partitions of each class by topic; reasons, why they cannot be judged.
+	// topics counts the partitions of each class by topic. reasons counts why partitions cannot be judged.
 	topics  map[verdict.Class]page.Tallies
 	reasons page.Tallies
 	unread  []string
@@ -35,19 +35,19 @@ type Losses struct {
 		class  verdict.Class
 		totals verdict.Totals
 	}
-	notes  []string
-	untold bool    // a loss whose end is not recorded, and of which no copy is left
-	askFor []int32 // brokers not among the inputs that may hold lost records
-	// groups are the reasons why not all groups are known that had read lost records.
+	notes      []string
+	endUnknown bool    // some loss has no known end, and no copy has its records
+	askFor     []int32 // brokers not among the inputs that may hold lost records
+	// groups has the reasons why it is not known which groups had read lost records.
 	groups []string
 }
 
-// Notes takes in what is to be said of the brokers' text logs.
+// Notes adds the notes about the evidence, such as those on server logs.
 func (t *Losses) Notes(notes []logdir.Note) {
 	t.notes = append(t.notes, page.EvidenceNotes(notes)...)
 }
 
-// Add takes in one partition. Nothing of it is kept but text.
+// Add adds one partition. Only its text is kept.
 func (t *Losses) Add(x *incident.Partition) {
 	var lines []string
 	say := func(more ...string) { lines = append(lines, more...) }
@@ -89,7 +89,7 @@ func (t *Losses) Add(x *incident.Partition) {
 	}
 }
 
-// count keeps what the summary says of a partition.
+// count adds a partition to the counts of the summary.
 func (t *Losses) count(x *incident.Partition, v verdict.Partition) {
 	classes := []verdict.Class{v.Leader}
 	for _, part := range verdict.Parts(x) {
@@ -134,7 +134,7 @@ func (t *Losses) lostRecords(x *incident.Partition, say func(...string)) {
 	if x.Ruling.Leader != nil || len(x.Candidates) == 0 {
 		say(page.LabelRow(2, "leader", narrate.RulingProse(x))...)
 	} else {
-		say(page.Wrap("  ", "whoever leads:")...)
+		say(page.Wrap("  ", "lost under any leader:")...)
 	}
 	counts, atRisk := false, false
 	for i := range x.Losses {
@@ -150,7 +150,7 @@ func (t *Losses) lostRecords(x *incident.Partition, say func(...string)) {
 		say(page.LabelRow(2, word, narrate.LossLine(x.Topic, l))...)
 		say(page.Narration(4, narrate.LossProof(l, false))...)
 		if l.Committed == commitment.No {
-			say(page.LabelRow(4, "so", narrate.NeverCommitted)...)
+			say(page.LabelRow(4, "effect", narrate.NeverCommitted)...)
 		}
 		counts = counts || l.Counts()
 	}
@@ -158,7 +158,7 @@ func (t *Losses) lostRecords(x *incident.Partition, say func(...string)) {
 		return
 	}
 	if atRisk {
-		say(page.Wrap("  ", "What is at risk is not gone yet: the next start of "+narrate.LeaderOf(x)+" deletes it from its log, in favour of the .swap files beside it.")...)
+		say(page.Wrap("  ", "These records are not gone yet. When "+narrate.LeaderOf(x)+" starts, it replaces them with the .swap files in the same directory.")...)
 	}
 	say(page.AdviceLines("  ", verdict.Advise(x), true)...)
 	if next := narrate.DumpCommand(t.Paths.Typed, x); next != "" {
@@ -168,7 +168,7 @@ func (t *Losses) lostRecords(x *incident.Partition, say func(...string)) {
 	for i := range x.Losses {
 		l := &x.Losses[i]
 		if l.Counts() && l.Basis == "trace" && len(l.Copies) == 0 {
-			t.untold = t.untold || l.To == nil && l.Cause != incident.CauseDamage
+			t.endUnknown = t.endUnknown || l.To == nil && l.Cause != incident.CauseDamage
 			for _, id := range l.AskFor {
 				if !slices.Contains(t.askFor, id) {
 					t.askFor = append(t.askFor, id)
@@ -178,7 +178,7 @@ func (t *Losses) lostRecords(x *incident.Partition, say func(...string)) {
 	}
 }
 
-// next is what to run, or to fetch, after this answer as a whole.
+// next returns the next commands, or says which input to add.
 func (t *Losses) next() []string {
 	if extend := page.ExtendSteps(t.Paths, &t.verdict); len(extend) > 0 {
 		return extend
@@ -194,9 +194,9 @@ func (t *Losses) next() []string {
 	case len(lines) > 0:
 		return lines
 	case len(t.askFor) > 0:
-		return page.Wrap("Next: ", "copy the log directories of "+page.BrokerIDs(t.askFor)+" and give them as well: they may hold what is lost here.")
-	case t.untold && !t.Paths.ServerLogs:
-		return append(page.Wrap("Next: ", "the brokers' own text logs may say how much was cut off. Give the server.log of each broker, with the older ones (server.log.DATE, .gz as they are):"),
+		return page.Wrap("Next: ", "copy the log directories of "+page.BrokerIDs(t.askFor)+" and add them to the inputs. They may have the lost records.")
+	case t.endUnknown && !t.Paths.ServerLogs:
+		return append(page.Wrap("Next: ", "the server logs may show how much was truncated. Add each broker's server.log and its rotated files (.gz is fine):"),
 			"  "+t.Paths.Again("loss", "--server-log", "FILE"))
 	}
 	return nil
@@ -216,7 +216,7 @@ func (t *Losses) Print(w io.Writer) error {
 	return page.Write(w, out)
 }
 
-// headlines is a headline for each class that applies; summary adds causes and topics.
+// headlines returns a headline for each class that applies. With summary, it adds the causes and the topics.
 func (t *Losses) headlines(summary bool) []string {
 	v, out := &t.verdict, page.MixedHeadline(t.Paths)
 	if v.Class() == verdict.OK && v.Known.AtRisk.Partitions == 0 {
@@ -224,7 +224,7 @@ func (t *Losses) headlines(summary bool) []string {
 		if len(t.Scope.Absent) > 0 || t.Scope.WithoutMetadata > 0 || t.Scope.Compared == 0 {
 			prose += " as far as these inputs show"
 		}
-		out = append(out, page.Headline(verdict.OK.Word(), prose+words.If(v.Known.Any(), "", ": every record found is in the leader's log, was never committed, or was removed by retention or compaction"))...)
+		out = append(out, page.Headline(verdict.OK.Word(), prose+words.If(v.Known.Any(), "", ". Every record is in the leader's log, was never committed, or was removed by retention or compaction"))...)
 		out = append(out, page.LaterElectionLines(t.Scope)...)
 	}
 	for _, k := range v.Classes() {
@@ -252,7 +252,7 @@ func (t *Losses) headlines(summary bool) []string {
 	return out
 }
 
-// bottom says how far the answer goes.
+// bottom returns the remarks, the limits of the answer, and what was checked.
 func (t *Losses) bottom() []string {
 	out := append(page.BetterCopy(&t.verdict), page.CrashRemarks(&t.verdict.Crashes)...)
 	if len(t.blocks) > 0 && t.none > 0 {
@@ -260,7 +260,7 @@ func (t *Losses) bottom() []string {
 	}
 	var groups []string
 	for _, why := range t.groups {
-		groups = append(groups, "Not known: which consumer groups had read lost records; "+visible.Escape(why)+".")
+		groups = append(groups, "It is not known which consumer groups had read lost records: "+visible.Escape(why)+".")
 	}
 	return slices.Concat(out, page.FirstSentences(t.Paths, "", groups), page.FirstSentences(t.Paths, "note ", t.notes), page.LimitLines(t.Scope), []string{page.CheckedLine(t.Scope)})
 }

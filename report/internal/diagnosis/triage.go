@@ -7,8 +7,9 @@ import (
 	"slices"
 
 	"kafsck/commitment"
+	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/terminal"
 	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/report/internal/page"
 )
@@ -16,27 +17,22 @@ import (
 // maxLines is what fits on a small terminal. A loss in several partitions and a hot copy get more.
 const maxLines = 20
 
-// Print writes the verdict. bits are the exit bits that it leads to.
+// Print writes the verdict. bits is its exit code.
 func (t *Triage) Print(w io.Writer, bits int) error {
 	v := &t.verdict
-	if v.Empty = t.Scope.Partitions == 0 && t.Scope.MetadataLogs == 0; v.Empty {
-		t.items = append(t.items, item{class: verdict.Undetermined, prose: v.Headline(verdict.Undetermined), next: t.Paths.Again("check")})
-	}
-	slices.SortStableFunc(t.items, func(a, b item) int {
-		return cmp.Or(cmp.Compare(b.class, a.class), verdict.Compare(b.totals, a.totals))
-	})
+	t.finish()
 	var top, bottom []string
 	switch class := v.Class(); {
 	case v.Known.AtRisk.Partitions > 0: // no all-clear while a start can still lose records
 	case class <= verdict.Warning && bits == 0:
-		top = append(page.Headline(verdict.OK.Word(), t.allClear()), t.conditions()...)
+		top = append(page.Headline(verdict.OK.Word(), t.allClear()), t.conditionLines()...)
 	case class <= verdict.NoLeader && t.Scope.Divergences == 0:
-		bottom = append(page.Headline("", "Apart from that: "+t.allClear()), t.conditions()...)
+		bottom = append(page.Headline("", "Apart from that: "+t.allClear()), t.conditionLines()...)
 	}
 	summary, items := t.summary()
 	summary, items = t.atRiskSummary(summary, items)
 	if advice := page.AdviceLines("", v.Advice, page.ShowsAll(t.Paths)); len(summary) > 0 && !page.ShowsDetail(t.Paths) && len(v.Advice.ExtendFirst) == 0 {
-		summary = append(summary, advice...) // next to the records that it speaks of
+		summary = append(summary, advice...) // keep the advice next to the loss
 	} else {
 		bottom = append(bottom, advice...)
 	}
@@ -44,7 +40,7 @@ func (t *Triage) Print(w io.Writer, bits int) error {
 	if v.Class() == verdict.Undetermined && v.OnlyCrashed() { // nothing is worse, so they come first
 		top, crashes = append(top, crashes...), nil
 	}
-	bottom = slices.Concat(bottom, page.BetterCopy(v), t.footer(), t.next())
+	bottom = slices.Concat(bottom, page.BetterCopy(v), t.footer(), terminal.Render(t.next()))
 	// On a narrow terminal the same text takes more lines.
 	budget := max(maxLines, maxLines*words.DefaultWidth/words.Width())
 	if len(summary) > 0 || len(t.Scope.HotCopies) > 0 || v.Crashes.Open() {
@@ -52,6 +48,18 @@ func (t *Triage) Print(w io.Writer, bits int) error {
 	}
 	lines := slices.Concat(top, summary, t.fit(items, budget-len(top)-page.LineCount(bottom)), crashes, bottom)
 	return page.Write(w, lines)
+}
+
+// finish completes the verdict after the last partition, and sorts the items worst first.
+func (t *Triage) finish() {
+	v := &t.verdict
+	if empty := t.Scope.Partitions == 0 && t.Scope.MetadataLogs == 0; empty && !v.Empty {
+		v.Empty = true
+		t.items = append(t.items, item{class: verdict.Undetermined, prose: v.Headline(verdict.Undetermined), next: t.Paths.Again("check")})
+	}
+	slices.SortStableFunc(t.items, func(a, b item) int {
+		return cmp.Or(cmp.Compare(b.class, a.class), verdict.Compare(b.totals, a.totals))
+	})
 }
 
 // summary reports a loss in several partitions by event, and returns the items left to show.
@@ -73,7 +81,7 @@ func (t *Triage) summary() (lines []string, rest []item) {
 	return lines, t.items[n:]
 }
 
-// atRiskSummary adds what an extension of the replicas saves in several partitions, in place of their items.
+// atRiskSummary replaces the items of several partitions at risk after a crash with one summary.
 func (t *Triage) atRiskSummary(lines []string, items []item) ([]string, []item) {
 	v := &t.verdict
 	if len(v.Advice.ExtendFirst) == 0 || v.AtRisk.Partitions < 2 || page.ShowsDetail(t.Paths) {
@@ -90,7 +98,7 @@ func (t *Triage) atRiskSummary(lines []string, items []item) ([]string, []item) 
 		page.LabelRow(page.BodyIndent, "recoverable", page.RecoverableProse(v.AtRisk))), items
 }
 
-// allClear says what was not found, and how far that goes.
+// allClear returns the sentence of an OK, with its limits.
 func (t *Triage) allClear() string {
 	said := t.Scope.Known.NothingLost() + ", nothing is damaged"
 	if len(t.Scope.Absent) > 0 {
@@ -98,17 +106,17 @@ func (t *Triage) allClear() string {
 	}
 	switch {
 	case t.Scope.Partitions == 0:
-		return "cluster metadata only (" + words.Count(t.Scope.MetadataLogs, "metadata log", "metadata logs") + "): nothing is damaged there; no partition is among these inputs, so nothing can be said about records"
+		return "cluster metadata only (" + words.Count(t.Scope.MetadataLogs, "metadata log", "metadata logs") + "): it is intact. No partition is among these inputs, so no records were checked"
 	case t.Scope.Known.Any():
 	case t.Scope.Compared == 0:
-		said = "nothing is damaged; one replica of each partition is among these inputs, so nothing was compared"
+		said = "nothing is damaged; these inputs have only one replica of each partition, so nothing was compared"
 	case t.Scope.Compared < t.Scope.Partitions:
-		said += fmt.Sprintf(", and the replicas agree (%s had nothing to compare with)", words.Count(t.Scope.Partitions-t.Scope.Compared, "partition", "partitions"))
+		said += fmt.Sprintf(", and the replicas agree (%s had only one replica among these inputs)", words.Count(t.Scope.Partitions-t.Scope.Compared, "partition", "partitions"))
 	default:
 		said += ", and the replicas agree"
 	}
 	if t.Scope.Behind > 0 {
-		said += fmt.Sprintf(" (%s not fetched everything yet, which is normal)", words.Count(t.Scope.Behind, "follower has", "followers have"))
+		said += words.If(t.Scope.Known.Any(), "", ", apart from normal follower lag")
 	}
 	if n := t.Scope.Losses[commitment.No]; n > 0 {
 		said += "; see the note on records that were never committed"
@@ -116,26 +124,33 @@ func (t *Triage) allClear() string {
 	return said
 }
 
-// conditions says what an all-clear does not cover; nothing for a worse verdict.
-func (t *Triage) conditions() []string {
-	if t.verdict.Class() > verdict.Warning {
-		return nil
+// condition returns what an OK does not cover, as a status word and a sentence. The text is "" if there is
+// no such condition, or if the verdict is worse than a warning.
+func (t *Triage) condition() (word, text string) {
+	switch {
+	case t.verdict.Class() > verdict.Warning:
+		return "", ""
+	case t.unclean == 0:
+		return "ONLY IF", page.LaterElection(t.Scope)
 	}
-	if t.unclean == 0 {
-		return page.LaterElectionLines(t.Scope)
-	}
-	return page.Wrap("CAUTION ", words.Count(t.unclean, "partition", "partitions")+" had an unclean election and may have lost records. Add the leaders' disks to find out.")
+	return "CAUTION", words.Count(t.unclean, "partition", "partitions") + " had an unclean election and may have lost records. Add the leaders' disks to find out."
 }
 
-// fit lays out the items in room lines: every group of items gets its headline,
-// and what is left of the room goes to their proof, worst first. Nothing is left
-// out in silence.
+func (t *Triage) conditionLines() []string {
+	if word, text := t.condition(); text != "" {
+		return page.Headline(word, text)
+	}
+	return nil
+}
+
+// fit lays out the items in at most room lines. Every group of items gets a headline, and the remaining room goes
+// to their details, worst first. Whatever is left out is counted.
 func (t *Triage) fit(items []item, room int) []string {
 	var all []string
 	for i := range items {
 		all = append(append(all, items[i].head()...), items[i].body...)
 	}
-	// Below the summary of a wide loss, the proof of single partitions would only distract.
+	// If many partitions lost records, details of single partitions would distract from the summary.
 	groups := groupItems(items)
 	repeats := slices.ContainsFunc(groups, func(g []item) bool { return g[0].class == verdict.Undetermined && len(g) > page.ShownNames })
 	if len(all) <= room && t.verdict.Gone.Partitions <= page.FewPartitions && !repeats || page.ShowsDetail(t.Paths) {
@@ -154,7 +169,7 @@ func (t *Triage) fit(items []item, room int) []string {
 			for _, g := range groups[i:] {
 				rest += len(g)
 			}
-			return append(slices.Concat(heads[:i]...), fmt.Sprintf("… and %s: %s", words.Count(rest, "more thing", "more things"), t.moreOf(groups[i][0].class)))
+			return append(slices.Concat(heads[:i]...), fmt.Sprintf("… and %s: %s", words.Count(rest, "more result", "more results"), t.moreOf(groups[i][0].class)))
 		}
 		used += len(heads[i])
 	}
@@ -242,7 +257,7 @@ func (t *Triage) moreOf(c verdict.Class) string {
 	return t.Paths.Again("", "--full")
 }
 
-// groupItems splits the items into runs of one class and group.
+// groupItems groups the items by class and group, in the order of their first occurrence.
 func groupItems(items []item) [][]item {
 	var out [][]item
 	index := map[string]int{}
@@ -272,7 +287,7 @@ func (t *Triage) groupHead(g []item) (word, prose string) {
 	return fmt.Sprintf("%-6s ", g[0].word()), prose
 }
 
-// placesOf names what findings of one code are about: partitions, or the brokers themselves.
+// placesOf names the partitions or brokers that a group of findings is about.
 func placesOf(g []item) string {
 	const most = 3
 	var where []string
@@ -284,75 +299,81 @@ func placesOf(g []item) string {
 	return words.Prefixed(" ", words.Some(where, most))
 }
 
-// footer returns the remarks that apply to the whole verdict: its limits and scope.
-func (t *Triage) footer() []string {
-	var out []string
-	say := func(format string, args ...any) { out = append(out, page.Wrap("", fmt.Sprintf(format, args...))...) }
-	if t.elsewhere > 0 {
-		say("One broker's data alone: %s led by brokers that are not among these inputs, so losses there cannot be determined.", words.Count(t.elsewhere, "partition is", "partitions are"))
+// footer returns the remarks on the verdict, its limits, and what was checked.
+func (t *Triage) footer() (out []string) {
+	for _, sentence := range slices.Concat(t.limits(), t.remarks(page.ShowsDetail(t.Paths))) {
+		out = append(out, page.Wrap("", sentence)...)
 	}
+	return append(out, page.ScopeLine(t.Scope, t.checked()))
+}
+
+// limits says what cannot be seen because an input is missing.
+func (t *Triage) limits() (out []string) {
+	if t.elsewhere > 0 {
+		out = append(out, "These inputs are one broker's data. "+words.Count(t.elsewhere, "partition is", "partitions are")+" led by other brokers, so a loss there cannot be seen.")
+	}
+	out = append(out, page.Limits(t.Scope)...)
+	if hint := page.QuorumHint(t.Paths, t.Scope); hint != "" {
+		out = append(out, hint)
+	}
+	return out
+}
+
+// remarks returns the facts that are no problem in themselves. Without all, it leaves out those that ask nothing of the reader.
+func (t *Triage) remarks(all bool) (out []string) {
+	say := func(format string, args ...any) { out = append(out, fmt.Sprintf(format, args...)) }
 	if t.unjudged > 0 {
 		say("%s no leader. Some replicas are not among these inputs, so an unclean election may lose records.", words.Count(t.unjudged, "partition has", "partitions have"))
 	}
-	if t.leaderless > 0 {
-		one, many := "partition has", "partitions have"
-		if slices.ContainsFunc(t.items, func(it item) bool { return it.class == verdict.NoLeader || it.class == verdict.LosesAnyway }) {
-			one, many = "other partition has", "other partitions have"
-		}
-		say("%s no leader, as after a clean stop; whoever is elected, nothing is lost there.", words.Count(t.leaderless, one, many))
+	if t.leaderless > 0 && all {
+		say("%s no leader, but would lose nothing in an election.", words.Count(t.leaderless, "partition has", "partitions have"))
 	}
-	out = append(out, page.CrashRemarks(&t.verdict.Crashes)...)
+	out = append(out, narrate.CrashRemarks(t.verdict.Crashes.List())...)
 	if t.removed > 0 {
-		say("%s to a topic that was deleted: nothing there is a loss.", words.Count(t.removed, "partition belongs", "partitions belong"))
+		say("%s to a deleted topic, so missing records there are not counted as lost.", words.Count(t.removed, "partition belongs", "partitions belong"))
 	}
 	if t.retried > 0 {
-		say("%s written again at another offset by an idempotent retry: no loss.", words.Count(t.retried, "record was", "records were"))
+		say("%s not lost but written again at another offset, by an idempotent retry.", words.Count(t.retried, "record was", "records were"))
 	}
-	if n := len(t.noteOrder); n > 0 {
-		first := t.notes[t.noteOrder[0]]
-		line := visible.Escape(first.summaries[0])
-		switch len(first.summaries) {
-		case 1:
-		case 2:
-			line += "; " + visible.Escape(first.summaries[1])
-		default:
-			line += "; and others"
+	if all {
+		for _, code := range t.noteOrder {
+			say("Harmless: %s × %s, such as: %s.", words.Comma(t.notes[code].n), code, t.notes[code].example)
 		}
-		if first.n > 1 {
-			line = fmt.Sprintf("%s × %s (%s)", words.Comma(first.n), t.noteOrder[0], line)
-		}
-		if n > 1 {
-			line += fmt.Sprintf(", and %s", words.Count(n-1, "other kind of note", "other kinds of notes"))
-		}
-		say("Harmless: %s; all are in --json.", line)
 	}
-	out = append(out, page.LimitLines(t.Scope)...)
-	checked := page.ScopeProse(t.Scope)
-	if t.Scope.Batches > 0 && t.verdict.Class() <= verdict.Warning {
-		checked += "; records inside batches were not decoded (kafsck check --level records)"
-	}
-	return append(out, page.ScopeLine(t.Scope, checked))
+	return out
 }
 
-// next is the commands to run now. Saving lost records comes before anything that changes a log.
-func (t *Triage) next() []string {
-	if len(t.items) == 0 && t.Scope.Partitions == 0 {
-		return page.NextSteps(t.Paths.Again("history"))
+// checked says what was checked.
+func (t *Triage) checked() string {
+	if t.Scope.Batches > 0 && t.verdict.Class() <= verdict.Warning {
+		return page.ScopeProse(t.Scope) + "; records inside batches were not decoded (kafsck check --level records)"
 	}
-	if extend := page.ExtendSteps(t.Paths, &t.verdict); len(extend) > 0 {
+	return page.ScopeProse(t.Scope)
+}
+
+// next returns the commands to run now. Saving lost records comes before anything that changes a log.
+func (t *Triage) next() narrate.Blocks {
+	if len(t.items) == 0 && t.Scope.Partitions == 0 {
+		return page.NextBlocks(t.Paths.Again("history"))
+	}
+	if extend := page.ExtendBlocks(t.Paths, &t.verdict); len(extend) > 0 {
 		return extend
 	}
 	classes := t.verdict.Classes()
-	plan, alternative := planCommand(&t.plan, t.Paths)
+	plan, _ := planCommand(&t.plan, t.Paths)
 	if w := t.Scope.Wait(); w.Any() {
-		return page.WaitSteps(w, nil, page.ExportCommand(t.Paths, t.verdict.Missing()), plan)
+		return page.WaitBlocks(w, nil, page.ExportCommand(t.Paths, t.verdict.Missing()), plan)
 	}
 	if len(classes) == 0 && t.verdict.Known.Any() {
 		plan = "" // notes alone do not reopen a closed incident
 	}
 	worse := slices.ContainsFunc(classes, func(c verdict.Class) bool { return c > verdict.Damaged && c != verdict.Repairable })
 	if plan != "" && !worse {
-		return append(page.NextSteps(plan), alternative...)
+		next := page.NextBlocks(plan)
+		if t.plan.Salvage {
+			next.Command(6, salvageInstead, t.Paths.Again("salvage"))
+		}
+		return next
 	}
 	first := page.ExportCommand(t.Paths, t.verdict.Missing())
 	for i := 0; first == "" && i < len(t.items); i++ {
@@ -367,5 +388,5 @@ func (t *Triage) next() []string {
 	if first == "" && t.verdict.OnlyCrashed() && !slices.ContainsFunc(t.verdict.Crashes.List(), func(e verdict.CrashEvent) bool { return e.Pending }) {
 		return page.AcceptSteps(t.Paths)
 	}
-	return page.NextSteps(first, page.ElectCommand(t.Paths, &t.verdict), plan)
+	return page.NextBlocks(first, page.ElectCommand(t.Paths, &t.verdict), plan)
 }

@@ -25,7 +25,7 @@ var detailVerbs = map[verdict.Class]string{
 	verdict.Differs: "diff", verdict.Damaged: "check", verdict.Warning: "check",
 }
 
-// item is one statement of the verdict. It is small, so that its partition need not be kept.
+// item is one statement of the verdict. It holds only text, so that its partition can be freed.
 type item struct {
 	class  verdict.Class // OK for a note
 	group  string        // items of one class and group are summed up together
@@ -34,8 +34,8 @@ type item struct {
 	where  string   // what a finding is about: "t-0 on broker 1"
 	short  string   // replaces prose below the headline of a group
 	gist   string   // the main fact of body, for a layout without it
-	body   []string // lines of proof
-	breaks []int    // the lengths to which body may be cut; nil: any
+	body   []string // the lines of detail
+	breaks []int    // the lengths to which body may be shortened; nil allows any
 	next   string
 	totals verdict.Totals
 }
@@ -53,8 +53,7 @@ func (it *item) head() []string { return page.Headline(it.word(), it.prose) }
 type Triage struct {
 	Paths *page.Paths
 	Scope *page.Scope
-	// OneBroker: a single broker's disk was given, so that leaders elsewhere are
-	// normal.
+	// OneBroker is set if the inputs are a single broker's disk. Leaders on other brokers are then expected.
 	OneBroker bool
 
 	verdict    verdict.Case
@@ -72,22 +71,20 @@ type Triage struct {
 	noteOrder   []finding.Code
 }
 
+// noteCount counts the harmless notes of one code.
 type noteCount struct {
-	n         int
-	summaries []string // that differ
+	n       int
+	example string // the summary of the first
 }
 
-// maxSummaries is how many different notes of one code are kept.
-const maxSummaries = 3
-
-// Notes takes in what is to be said of the inputs themselves.
+// Notes adds the notes about the inputs.
 func (t *Triage) Notes(notes []logdir.Note) {
 	for _, n := range notes {
 		t.items = append(t.items, item{group: "input " + n.Kind.String(), prose: visible.Escape(n.Text)})
 	}
 }
 
-// Errors takes in what could not be read.
+// Errors adds the paths that could not be read.
 func (t *Triage) Errors(list []logdir.PathError) {
 	t.verdict.Unread += len(list)
 	t.unread(list)
@@ -99,7 +96,7 @@ func (t *Triage) unread(list []logdir.PathError) {
 	}
 }
 
-// Add takes in one partition. Nothing of it is kept but text.
+// Add adds one partition. Only its text is kept.
 func (t *Triage) Add(x *incident.Partition) {
 	t.verdict.OneBroker = t.OneBroker
 	v := t.verdict.Add(x)
@@ -155,7 +152,7 @@ func (t *Triage) losses(x *incident.Partition) {
 	}
 }
 
-// differences says how replicas differ where no loss has said so already.
+// differences reports the differences between replicas that no loss already reports.
 func (t *Triage) differences(x *incident.Partition) {
 	var body, short, details []string
 	for _, d := range verdict.Differences(x) {
@@ -174,7 +171,7 @@ func (t *Triage) differences(x *incident.Partition) {
 	if len(body) == 0 {
 		return
 	}
-	it := item{class: verdict.Differs, prose: "the replicas of " + page.PartitionLabel(t.Paths, x) + " are not the same", body: body}
+	it := item{class: verdict.Differs, prose: "the replicas of " + page.PartitionLabel(t.Paths, x) + " differ", body: body}
 	it.gist = strings.Join(words.First(details, 2), "; ")
 	it.short = page.PartitionLabel(t.Paths, x) + ": " + strings.Join(short, ", ")
 	it.body = append(it.body, page.LabelRow(page.BodyIndent, "leader", narrate.RulingProse(x))...)
@@ -195,7 +192,7 @@ func brokersLacking(x *incident.Partition, d *incident.Divergence) (brokers []in
 func (t *Triage) leadership(x *incident.Partition, class verdict.Class) {
 	name := page.PartitionLabel(t.Paths, x)
 	undetermined := func(why string) {
-		t.items = append(t.items, item{class: verdict.Undetermined, prose: "whether anything of " + name + " is lost: " + why, short: name + ": " + why})
+		t.items = append(t.items, item{class: verdict.Undetermined, prose: "whether " + name + " has lost records: " + why, short: name + ": " + why})
 	}
 	switch {
 	case class == verdict.Undetermined:
@@ -245,9 +242,9 @@ func candidateRows(p *page.Paths, x *incident.Partition, indent int) (prose stri
 	}
 	switch absent := verdict.EligibleElsewhere(x); {
 	case verdict.AllLose(x) && len(absent) > 0:
-		prose += "; each replica among these inputs would lose records, and " + page.BrokerIDs(absent) + ", which may lead, is not among them"
+		prose += "; each replica among these inputs would lose records, and " + page.BrokerIDs(absent) + ", which can be elected cleanly, is not among them"
 	case verdict.AllLose(x):
-		prose += "; whoever is elected, records are lost"
+		prose += ", and every replica would lose records as leader"
 	default:
 		prose += "; nothing is lost yet, but a wrong election would lose records"
 	}
@@ -258,7 +255,7 @@ func candidateRows(p *page.Paths, x *incident.Partition, indent int) (prose stri
 		c := &x.Candidates[i]
 		role := ""
 		if len(x.Ruling.Eligible) > 0 {
-			role = " (not eligible, an unclean election)"
+			role = " (needs an unclean election)"
 			if c.Eligible {
 				role = " (eligible)"
 				eligible++
@@ -280,18 +277,18 @@ func candidateRows(p *page.Paths, x *incident.Partition, indent int) (prose stri
 	case len(x.Ruling.Eligible) == 0 && len(x.Ruling.MayLead) == 0:
 		body = append(body, page.LabelRow(indent, "decide", "name the leader with --leader "+visible.Escape(x.Name)+"=ID, or add the newest cluster metadata")...)
 	case eligible == 0 && len(x.Ruling.Eligible) > 0:
-		body = append(body, page.LabelRow(indent, "verdict", fmt.Sprintf("no eligible replica (%s) is among these inputs: add its disk", page.BrokerIDs(x.Ruling.Eligible)))...)
+		body = append(body, page.LabelRow(indent, "do", fmt.Sprintf("no eligible replica (%s) is among these inputs: add its disk", page.BrokerIDs(x.Ruling.Eligible)))...)
 	case len(safe) > 0 && x.PendingCrash() != nil:
-		body = append(body, page.LabelRow(indent, "verdict", narrate.MayLead(x.PendingCrash())+"; elect no other")...)
+		body = append(body, page.LabelRow(indent, "do", narrate.MayLead(x.PendingCrash())+". Do not elect another")...)
 	case len(safe) > 0:
-		body = append(body, page.LabelRow(indent, "verdict", "nothing is lost if "+words.Plural(len(safe), "", "one of ")+page.Brokers(safe)+" leads; start it first, and elect no other")...)
+		body = append(body, page.LabelRow(indent, "do", "nothing is lost if "+words.Plural(len(safe), "", "one of ")+page.Brokers(safe)+" leads. Start it first, and do not elect another")...)
 	default:
-		body = append(body, page.LabelRow(indent, "verdict", "every replica that Kafka may elect would lose something; save all of these disks first")...)
+		body = append(body, page.LabelRow(indent, "do", "save all of these disks first: every replica that Kafka may elect would lose records")...)
 	}
 	return prose, body
 }
 
-// Findings takes in the findings that belong to no partition.
+// Findings adds the findings that belong to no partition.
 func (t *Triage) Findings(list []finding.Finding) {
 	t.verdict.AddFindings(list)
 	for i := range list {
@@ -300,13 +297,13 @@ func (t *Triage) Findings(list []finding.Finding) {
 	}
 }
 
-// finding takes in one finding about what label names.
+// finding adds one finding. label names its partition, if it has one.
 func (t *Triage) finding(label, summary string, f *finding.Finding) {
 	if f.Severity == finding.Note {
 		if c, _ := check.Lookup(f.Code); c.Normal {
 			return
 		}
-		if f.Code == incident.HangingTransaction { // consumers stop there, if it is one
+		if f.Code == incident.HangingTransaction { // only a note, but it may block consumers
 			t.items = append(t.items, item{group: string(f.Code), prose: label + " on broker " + visible.Escape(f.At.Broker) + ": " + visible.Escape(summary), next: t.Paths.Again("txns")})
 			return
 		}
@@ -314,13 +311,10 @@ func (t *Triage) finding(label, summary string, f *finding.Finding) {
 			t.notes = map[finding.Code]*noteCount{}
 		}
 		if t.notes[f.Code] == nil {
-			t.notes[f.Code] = &noteCount{}
+			t.notes[f.Code] = &noteCount{example: f.Summary}
 			t.noteOrder = append(t.noteOrder, f.Code)
 		}
-		n := t.notes[f.Code]
-		if n.n += f.Count; len(n.summaries) < maxSummaries && !slices.Contains(n.summaries, f.Summary) {
-			n.summaries = append(n.summaries, f.Summary)
-		}
+		t.notes[f.Code].n += f.Count
 		return
 	}
 	it := item{class: t.verdict.FindingClass(f), group: string(f.Code), where: findingPlace(label, f)}

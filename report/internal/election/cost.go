@@ -15,13 +15,13 @@ import (
 	"kafsck/report/internal/page"
 )
 
-// givenUp is what the advised elections of a cluster truncate from the copies.
+// givenUp is the records that the recommended elections of one cluster truncate.
 type givenUp struct {
 	verdict.Totals
 	leaders map[string]int32 // the new leader of each partition that gets one
 }
 
-// giveUp notes the election of best, and the records that other replicas drop under it.
+// giveUp records the election of best, and the records that the other replicas then truncate.
 func (t *Leaders) giveUp(x *incident.Partition, best *incident.Candidacy) {
 	if !x.Leadership.Known || !best.Copy.Broker.Known {
 		return
@@ -46,16 +46,16 @@ func restoreCommand(file string) string {
 
 // costOfKeeping is what it costs to leave the current leaders in place.
 func (t *Leaders) costOfKeeping() string {
-	return "That puts " + t.reported.Recoverable.Phrase("") + " at new offsets, after records that were written later."
+	return "The " + t.reported.Recoverable.Phrase("") + " get new offsets, after the records that were written since."
 }
 
 // costOfElections is what it costs to stop the current leaders and elect others.
 func (t *Leaders) costOfElections(cl *incident.Cluster, c *incident.Course) string {
 	cost := "This means an outage of " + page.BrokerIDs(c.Stop) + ". It drops "
 	if g := t.elected[cl]; g != nil && g.Partitions > 0 {
-		cost += g.Phrase() + " that these copies hold" + words.If(g.Apart() != "", " (also "+g.Apart()+")", "") + ", and "
+		cost += g.Phrase() + words.If(g.Apart() != "", " (plus "+g.Apart()+")", "") + ", and "
 	}
-	return cost + "whatever was written to these partitions since the copy. The steps save those records, but they get new offsets, and consumers may read records twice."
+	return cost + "anything written to these partitions since the copy. The steps save and resend those records, but with new offsets, so consumers may read records twice."
 }
 
 // saveDropped exports what the new leaders lack, before any start truncates it. It returns the
@@ -95,9 +95,9 @@ func (s *procedure) afterCrash() {
 	if v.AtRisk.Partitions == 0 {
 		return
 	}
-	brokers, gone := page.Brokers(v.Advice.ExtendFirst), "No record that a replica holds is lost."
+	brokers, gone := page.Brokers(v.Advice.ExtendFirst), "Every record that some replica has is kept."
 	if v.Gone.Partitions > 0 {
-		gone = "Only what no replica holds stays lost: " + v.Gone.Phrase() + "."
+		gone = "Records that no replica has stay lost: " + v.Gone.Phrase() + "."
 	}
 	s.heading("Recommended: make every replica as long as the longest copy. All records keep their offsets. " + gone)
 	if s.t.reported.Recoverable.Ranges > 0 {
@@ -106,9 +106,9 @@ func (s *procedure) afterCrash() {
 	s.Step("Keep %s stopped, and plan the repair. Then run the commands that it prints:", brokers)
 	s.Run(page.ExtendCommand(s.t.Paths, s.t.Scope))
 	s.Step("Start %s, in any order. Some partitions get a leader only when all have started.", brokers)
-	s.heading("Without the repair, a start can also truncate " + v.AtRisk.Phrase() + ". They can be produced again with new offsets, but " +
-		"group offsets and transaction outcomes that are truncated with them cannot.")
-	s.Step("Save every record that some possible leader lacks:")
+	s.heading("Without the repair, a start can also truncate " + v.AtRisk.Phrase() + ". You can produce them again with new offsets, but " +
+		"truncated group offsets and transaction outcomes stay lost.")
+	s.Step("Save every record that could be truncated:")
 	s.Run(page.ExportCommand(s.t.Paths, v.AtRisk))
 	s.Step("Start %s. Then produce the saved records again; this command shows what it would send:", brokers)
 	s.Run(restoreCommand(s.t.lostFile()))

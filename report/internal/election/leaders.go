@@ -16,14 +16,13 @@ import (
 	"kafsck/report/internal/page"
 )
 
-// Leaders gathers what would happen with each replica as leader, partition by partition.
+// Leaders collects, for each partition, what would happen with each replica as leader.
 type Leaders struct {
 	Paths *page.Paths
 	Scope *page.Scope
-	// All also shows partitions whose leader is as good as any and whose followers lose
-	// nothing, and all of them in full; Full those with something to say.
+	// All shows every partition in full. Full shows in full only those in which the choice of leader matters.
 	All, Full bool
-	// Part: not all partitions were asked about, so that the order is that of a part.
+	// Part is set if only some partitions were selected, so that the steps do not consider the others.
 	Part bool
 	// Out is the directory that Files are written to, "" none.
 	Out string
@@ -31,39 +30,39 @@ type Leaders struct {
 	Starts *incident.Starts
 
 	parts    []ledPartition
-	quiet    int // partitions of which nothing is to be said
+	quiet    int // partitions in which the choice of leader does not matter
 	led      int // those of quiet that have a leader
 	verdicts map[verdict.LeaderClass]int
 	lost     map[verdict.LeaderClass]verdict.Totals // under the recommended leaders
-	// reported is what kafsck loss reports, anyway the part of it that no replica holds.
+	// reported is what kafsck loss reports. anyway is the part of it that no replica has.
 	reported, anyway verdict.Totals
 	undetermined     verdict.Case // partitions that a hot copy or a bundle leaves undecided
 	topics           map[string]*leaderTopic
 	differ           int // partitions in which regenerated epochs make a difference
 	repair           int // partitions whose best leader needs them to start
 	forked           int // partitions in which a follower stays different
-	// mendable are partitions without a safe leader of which a repair brings back all that is lost;
-	// unforked those of forked in which it makes the replicas equal.
-	mendable, unforked int
-	asked              bool
-	versions           []broker.Version
-	repaired           bool
-	hints              []*incident.ReleaseHint
-	eras               int // partitions in which an older release would cut elsewhere
-	plans              incident.Plans
-	prefer             []page.PreferredElection
-	unknown            unknownElections
-	beforeSteps        verdict.Wait
+	// repairable counts the partitions without a safe leader in which a repair restores all lost records.
+	// unforked counts the partitions of forked in which a repair makes the replicas equal.
+	repairable, unforked int
+	asked                bool
+	versions             []broker.Version
+	repaired             bool
+	hints                []*incident.ReleaseHint
+	eras                 int // partitions in which an older release would cut elsewhere
+	plans                incident.Plans
+	prefer               []page.PreferredElection
+	unknown              unknownElections
+	beforeSteps          verdict.Wait
 	// extend covers the partitions whose replicas are to be extended before any start.
 	extend verdict.Case
 	// holes describes the partitions in which a failover would lose committed records.
 	holes []string
 	// elected has the leader that the steps elect for each partition, where that drops records.
 	elected map[*incident.Cluster]*givenUp
-	save    []incident.BrokerRef // who alone holds what the elections give up
+	save    []incident.BrokerRef // the brokers with the only copies of records that the elections truncate
 }
 
-// ledPartition is what is kept of a partition.
+// ledPartition is the text and the sort keys of one partition.
 type ledPartition struct {
 	name, plain string // as shown, and raw
 	rank        int    // 0 is the worst
@@ -75,7 +74,7 @@ type ledPartition struct {
 // verdictRank orders the verdicts, worst first.
 var verdictRank = []verdict.LeaderClass{verdict.LeaderNone, verdict.LeaderUnsafe, verdict.LeaderOpen, verdict.LeaderUnproven, verdict.LeaderSafe}
 
-// Add takes in one partition. Little of it is kept but text.
+// Add adds one partition. Only its text and its counts are kept.
 func (t *Leaders) Add(x *incident.Partition) {
 	if t.verdicts == nil {
 		t.verdicts, t.lost, t.topics = map[verdict.LeaderClass]int{}, map[verdict.LeaderClass]verdict.Totals{}, map[string]*leaderTopic{}
@@ -113,7 +112,7 @@ func (t *Leaders) Add(x *incident.Partition) {
 	t.parts = append(t.parts, part)
 }
 
-// sum counts a partition in the verdict and hands it to the plan.
+// sum adds a partition to the totals and to the election plan.
 func (t *Leaders) sum(x *incident.Partition, choice verdict.LeaderChoice, part *ledPartition) {
 	l := x.Leadership
 	t.repaired, t.asked = l.Repaired, true
@@ -155,7 +154,7 @@ func (t *Leaders) sum(x *incident.Partition, choice verdict.LeaderChoice, part *
 			}
 		}
 		if v == verdict.LeaderUnsafe && len(best.CutShort) == 0 && best.BrokenCount == 0 && incident.Mended(best.Losses) {
-			t.mendable++
+			t.repairable++
 		}
 		if best.RepairFirst {
 			t.repair++
@@ -174,7 +173,7 @@ func (t *Leaders) sum(x *incident.Partition, choice verdict.LeaderChoice, part *
 	}
 }
 
-// holders notes who alone holds what the election gives up.
+// holders records the brokers that have the records which the election of best truncates.
 func (t *Leaders) holders(best *incident.Candidacy) {
 	for i := range best.Losses {
 		if best.Losses[i].Counts() {
@@ -187,8 +186,8 @@ func (t *Leaders) holders(best *incident.Candidacy) {
 	}
 }
 
-// unremarkable: whoever leads now does so without loss, or every replica would, and no
-// follower drops, keeps or rebuilds anything.
+// unremarkable reports whether the choice of leader does not matter: the current leader, or else every replica,
+// loses nothing, and no follower truncates or stays different.
 func unremarkable(l *incident.Leadership, choice verdict.LeaderChoice) bool {
 	best := l.Recommended()
 	if best == nil || !l.Safe() || choice.EpochsMatter || l.EraMatters || choice.Holes {
@@ -214,8 +213,8 @@ func harmless(c *incident.Candidacy) bool {
 	})
 }
 
-// Print writes the verdict, a table over all partitions, what to do, and the partitions with
-// something to say, worst first.
+// Print writes the headlines, a table of the partitions, the steps, and the details of each partition, worst
+// first.
 func (t *Leaders) Print(w io.Writer) error {
 	out := page.MixedHeadline(t.Paths)
 	out = slices.Concat(out, t.verdict(), page.SaveKnownLines(&t.Scope.Known))
@@ -227,7 +226,9 @@ func (t *Leaders) Print(w io.Writer) error {
 		detailed = append(detailed, "", p.block)
 	}
 	detailed = page.Paragraphs(detailed, append(t.foot(), t.next()...))
-	if !t.All && !t.Full && page.ShouldFold(t.Paths, len(t.parts), detailed) {
+	// Without any step to take, the details of several partitions are not worth two screens.
+	needless := len(t.parts) > 1 && !t.HasSteps() && !page.ShowsDetail(t.Paths) && page.LineCount(detailed) > 2*page.ScreenLines
+	if !t.All && !t.Full && (needless || page.ShouldFold(t.Paths, len(t.parts), detailed)) {
 		detailed = t.summary(out)
 	}
 	return page.Write(w, detailed)
@@ -243,39 +244,39 @@ func (t *Leaders) verdict() (out []string) {
 		t.release(say)
 	}
 	if n := t.extend.AtRisk.Partitions; n > 0 {
-		say("EXTEND FIRST ", "in %s %s. At risk: %s.", partitions(n), narrate.ShortestMayLead, t.extend.AtRisk.Phrase())
+		say("EXTEND FIRST ", "in %s, %s. At risk: %s.", partitions(n), narrate.ShortestMayLead, t.extend.AtRisk.Phrase())
 	}
 	for _, class := range verdictRank {
 		if n := t.verdicts[class]; n > 0 && class != verdict.LeaderSafe { // that one comes last
-			say(fmt.Sprintf("%-6s ", class.Word()), "in %s: %s", partitions(n), narrate.LeaderOutcome(class, t.lost[class]))
+			say(fmt.Sprintf("%-6s ", class.Word()), "in %s, %s", partitions(n), narrate.LeaderOutcome(class, t.lost[class]))
 		}
 	}
 	if t.reported.Partitions > 0 {
-		say("LOST NOW ", "%s", t.lostNowPhrase())
+		say("LOST SO FAR ", "%s", t.lostNowPhrase())
 	}
 	if n := len(t.holes); n > 0 {
-		say("FAILOVER ", "in %s a follower in the ISR lacks committed records. %s%s", partitions(n), words.If(n > 1, "For example ", ""), t.holes[0])
+		say("FAILOVER ", "in %s, an in-sync follower lacks committed records. %s%s", partitions(n), words.If(n > 1, "For example ", ""), t.holes[0])
 	}
-	if t.mendable > 0 {
-		say("REPAIRABLE ", "in %s the best leader's log is only damaged: kafsck repair plan restores the records from other replicas, and nothing is lost", partitions(t.mendable))
+	if t.repairable > 0 {
+		say("REPAIRABLE ", "in %s, the best leader's log is only damaged. kafsck repair plan restores its records from other replicas", partitions(t.repairable))
 	}
 	out = append(out, page.TornHeadline(&t.undetermined)...)
 	if n := t.verdicts[verdict.LeaderSafe]; n > 0 {
-		say(fmt.Sprintf("%-6s ", page.OkWord(t.Scope)), "in %s %s", partitions(n), narrate.LeaderOutcome(verdict.LeaderSafe, verdict.Totals{}))
+		say(fmt.Sprintf("%-6s ", page.OkWord(t.Scope)), "in %s, %s", partitions(n), narrate.LeaderOutcome(verdict.LeaderSafe, verdict.Totals{}))
 		out = append(out, page.LaterElectionLines(t.Scope)...)
 	}
-	out = append(out, page.HotCopyLines(t.Scope, "In-sync replicas count as equal to their leader, wherever their copies end.")...)
+	out = append(out, page.HotCopyLines(t.Scope, "The copies end at different times, so in-sync replicas are treated as equal to their leader.")...)
 	if !t.asked {
-		say("NOTHING ", "to predict: no live replica could be judged")
+		say("NOTHING ", "to predict: no replica could be judged")
 	}
 	if t.repair > 0 {
-		say("REPAIR FIRST ", "in %s %s", partitions(t.repair), narrate.RepairFirst)
+		say("REPAIR FIRST ", "in %s, %s", partitions(t.repair), narrate.RepairFirst)
 	}
 	if t.forked > 0 {
-		say("FORKED ", "in %s %s", partitions(t.forked), narrate.Forked)
+		say("DIVERGED ", "in %s, %s", partitions(t.forked), narrate.Forked)
 	}
 	if t.differ > 0 {
-		say("EPOCHS ", "in %s %s", partitions(t.differ), narrate.EpochsMatter)
+		say("EPOCHS ", "in %s, %s", partitions(t.differ), narrate.EpochsMatter)
 	}
 	if t.eras == 0 {
 		t.release(say)
@@ -283,7 +284,7 @@ func (t *Leaders) verdict() (out []string) {
 	return out
 }
 
-// release says where the directories are of another release than the one that is assumed.
+// release warns if the directories may be of another Kafka release than the assumed one.
 func (t *Leaders) release(say func(word, format string, args ...any)) {
 	for _, h := range t.hints {
 		if len(h.Brokers) == 0 {
@@ -291,7 +292,7 @@ func (t *Leaders) release(say func(word, format string, args ...any)) {
 		}
 		also := ""
 		if t.eras > 0 {
-			also = fmt.Sprintf(" In %s it decides where followers truncate, so what follows may be wrong.", words.Count(t.eras, "partition", "partitions"))
+			also = fmt.Sprintf(" In %s the release decides where followers truncate, so the prediction may be wrong.", words.Count(t.eras, "partition", "partitions"))
 		}
 		say("RELEASE? ", "%s%s", page.ReleaseProse(h), also)
 	}
@@ -299,21 +300,21 @@ func (t *Leaders) release(say func(word, format string, args ...any)) {
 
 // lostNowPhrase relates the prediction to the total of kafsck loss.
 func (t *Leaders) lostNowPhrase() string {
-	s := t.reported.Phrase() + ", as kafsck loss counts: with the current leaders, before any restart."
+	s := t.reported.Phrase() + "."
 	switch w := t.wait(); {
 	case t.anyway.Partitions > 0 && len(w.Disks) > 0:
-		s += " What no replica here holds may still be on " + page.Brokers(w.Disks) + "."
+		s += " The records that these inputs lack may still be on " + page.Brokers(w.Disks) + "."
 	case t.anyway.Lost() == t.reported.Lost():
 		s += " No replica holds them, so no election brings them back."
 	case t.anyway.Partitions > 0:
-		s += " No election brings back the part that no replica holds: " + t.anyway.Phrase() + "."
+		s += " No election brings back those that no replica has: " + t.anyway.Phrase() + "."
 	}
 	return s
 }
 
 // table is one row for each partition with something to say, worst first.
 func (t *Leaders) table() []string {
-	tab := page.Table{Header: []string{"PARTITION", "LEADS NOW", "BEST", ">LOST NOW", ">LOST THEN", ">MAYBE", "ELECTION"}}
+	tab := page.Table{Header: []string{"PARTITION", "LEADS NOW", "BEST", ">LOST NOW", ">LOST AT BEST", ">MAYBE", "ELECTION"}}
 	for _, p := range t.parts {
 		if len(p.cells) > 0 {
 			tab.Add(append([]string{page.ShortName(p.name)}, p.cells...)...)
@@ -325,7 +326,7 @@ func (t *Leaders) table() []string {
 	return tab.Lines("")
 }
 
-// leaderRowOf is a partition's row but for its name.
+// leaderRowOf returns the cells of a partition's row, without its name.
 func leaderRowOf(x *incident.Partition, choice verdict.LeaderChoice) []string {
 	l := x.Leadership
 	now := "nobody"
@@ -358,7 +359,7 @@ func leaderRowOf(x *incident.Partition, choice verdict.LeaderChoice) []string {
 	return []string{now, page.ShortName(who), lostNow(x), words.Comma(page.TableCount(choice.Lost.Committed)), words.Comma(page.TableCount(choice.Lost.Unproven)), electionWord(l)}
 }
 
-// lostNow is what is lost if nothing is done: under who leads, or the worst of those that
+// lostNow returns what is lost if the operator does nothing: under the current leader, or under the worst one that
 // the controller may elect by itself.
 func lostNow(x *incident.Partition) string {
 	l := x.Leadership
@@ -380,9 +381,9 @@ func lostNow(x *incident.Partition) string {
 }
 
 // electNobody stands for the best leader or the election while a missing disk leaves the loss unknown.
-const electNobody = "elect nobody yet"
+const electNobody = "do not elect yet"
 
-var electionWords = map[incident.ElectionKind]string{"": "not yet", incident.NoElection: "none needed", incident.Automatic: "by itself", incident.Preferred: "preferred", incident.Unclean: "unclean"}
+var electionWords = map[incident.ElectionKind]string{"": "not yet", incident.NoElection: "none needed", incident.Automatic: "automatic", incident.Preferred: "preferred", incident.Unclean: "unclean"}
 
 func electionWord(l *incident.Leadership) string {
 	if l.Extend {
@@ -402,21 +403,13 @@ func (t *Leaders) foot() (out []string) {
 		if len(t.parts) > 0 {
 			other = "other "
 		}
-		outcome := "the leader can stay or, where there is none, any replica may lead"
-		switch t.led {
-		case t.quiet:
-			outcome = "the leader can stay"
-		case 0:
-			outcome = "any replica may lead"
+		if len(t.parts) > 0 || t.led < t.quiet || len(t.wait().MayBeDown) > 0 {
+			say("%s %s%s %s%s (--all shows them).", words.Comma(t.quiet), other, words.Plural(t.quiet, "partition needs", "partitions need"),
+				words.If(t.led == t.quiet, "no election", "no particular leader"), words.If(len(t.wait().MayBeDown) > 0, ", but only if the brokers are running", ""))
 		}
-		say("In %s %s %s, and followers drop nothing%s (--all shows them).", words.Comma(t.quiet), other+words.Plural(t.quiet, "partition", "partitions"), outcome,
-			words.If(len(t.wait().MayBeDown) > 0, ", but only if the brokers are running", ""))
 	}
 	if t.asked {
-		files := "the epoch files as they are"
-		if t.repaired {
-			files = "regenerated epochs (--with-repair epochs)"
-		}
+		files := words.If(t.repaired, " and regenerated epoch files (--with-repair epochs)", "")
 		var versions []string
 		for _, v := range t.versions {
 			versions = append(versions, v.String())
@@ -424,12 +417,15 @@ func (t *Leaders) foot() (out []string) {
 		why := ""
 		for _, h := range t.hints {
 			if len(h.Brokers) == 0 {
-				why = " (" + h.Why + "; another one with --kafka)"
+				why = " (" + h.Why + "; use --kafka for another release)"
 			}
 		}
-		say("Predicted for Kafka %s%s with %s, each replica as it stands after its broker's start.", strings.Join(versions, " and "), why, files)
+		say("Assumes Kafka %s%s%s.", strings.Join(versions, " and "), why, files)
 	}
 	out = append(out, page.LimitLines(t.Scope)...)
+	if hint := page.QuorumHint(t.Paths, t.Scope); hint != "" {
+		say("%s", hint)
+	}
 	return append(out, page.CheckedLine(t.Scope))
 }
 
@@ -444,11 +440,11 @@ func (t *Leaders) next() []string {
 		return page.WaitSteps(w, page.Indented(extend), page.ExportCommand(t.Paths, t.reported))
 	case t.extend.AtRisk.Partitions > 0:
 		return page.NextSteps(page.ExportCommand(t.Paths, t.reported), page.ExtendCommand(t.Paths, t.Scope))
-	case t.reported.Recoverable.Ranges > 0 && t.mendable == 0 && t.HasSteps():
+	case t.reported.Recoverable.Ranges > 0 && t.repairable == 0 && t.HasSteps():
 		return []string{"Next: " + t.exportLost()}
 	case (t.repair > 0 || t.differ > 0) && !t.repaired:
 		return []string{"Next: " + t.Paths.Again("repair", "epochs", "--out", "DIR"), "      " + t.Paths.Again("predict", "leader", "--with-repair", "epochs")}
-	case t.mendable+t.unforked > 0:
+	case t.repairable+t.unforked > 0:
 		return []string{"Next: " + t.Paths.Again("repair", "plan", "--out", "plan.json")}
 	case len(t.holes) > 0 && t.reported.Partitions == 0:
 		return page.NextSteps(t.Paths.Again("diff"))

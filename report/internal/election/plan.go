@@ -20,7 +20,7 @@ import (
 // maxInline is the longest list that is written out in a command; longer ones need --out.
 const maxInline = 4
 
-// procedure is what to do for all partitions together, with the files that its commands read.
+// procedure is the numbered steps for all partitions, and the files that their commands read.
 type procedure struct {
 	page.Steps
 	t     *Leaders
@@ -30,7 +30,7 @@ type procedure struct {
 // HasSteps reports whether any election is advised.
 func (t *Leaders) HasSteps() bool { return t.needsSteps() && !t.wait().Forbids() }
 
-// wait returns the missing disks that come before any step.
+// wait returns the missing disks that must be added before any step.
 func (t *Leaders) wait() verdict.Wait {
 	w := t.Scope.Wait()
 	if t.needsSteps() {
@@ -58,7 +58,7 @@ func (t *Leaders) exportLost() string {
 
 func (t *Leaders) outDir() string { return cmp.Or(t.Out, "elections") }
 
-// stepsPointer says, after prose, where the whole procedure and its files are.
+// stepsPointer appends to prose where the steps and their files are, or the command that writes them.
 func (t *Leaders) stepsPointer(prose string) []string {
 	if t.Out != "" {
 		return page.Wrap("", prose+" The steps and their files were written to "+visible.Escape(t.Out)+"; see steps.txt.")
@@ -70,7 +70,7 @@ func (t *Leaders) stepsPointer(prose string) []string {
 	return page.WithCommand("", prose+" Write the steps and their files with:", t.Paths.Again("predict", again...))
 }
 
-// procedure lays out the steps. With brief, the way that needs an outage is only named.
+// procedure lays out the steps. With brief, it leaves out those of the option that needs an outage.
 func (t *Leaders) procedure(brief bool) *procedure {
 	s := &procedure{t: t, files: map[string]string{}}
 	if !t.HasSteps() {
@@ -80,7 +80,7 @@ func (t *Leaders) procedure(brief bool) *procedure {
 		return s
 	}
 	if t.Part {
-		s.heading("These steps cover the selected partitions only. Others on the same brokers may need another order: run this again without --partition and --topic.")
+		s.heading("These steps cover only the selected partitions. Other partitions on the same brokers may need a different order, so also run this without --partition and --topic.")
 	}
 	s.afterCrash()
 	for _, p := range t.plans {
@@ -108,7 +108,7 @@ func (t *Leaders) procedure(brief bool) *procedure {
 		s.elections(c, t.elected[p.Cluster])
 	}
 	if len(t.unknown.wanted) > 0 {
-		s.heading("To do (who leads and who is in the ISR is not known from these inputs)")
+		s.heading("To do (these inputs do not show the current leader or the ISR)")
 		s.withoutMetadata()
 	}
 	if len(s.files) > 0 || t.Out != "" {
@@ -131,13 +131,13 @@ func (s *procedure) file(name, content string, entries int) (string, []string) {
 	return filepath.Join(s.t.outDir(), name), nil
 }
 
-// keepLeaders is the way that leaves serving partitions alone.
+// keepLeaders adds Option A, which leaves the current leaders in place.
 func (s *procedure) keepLeaders(p *incident.ElectionPlan) {
 	s.heading("Option A, without an outage: keep the current leaders and produce the lost records again. " + s.t.costOfKeeping())
 	s.saveLost()
 	c := p.KeepingLeaders().Course()
 	if c.Needed() {
-		s.Step("Do not delete these copies yet: the export leaves out the partitions without a leader.")
+		s.Step("Do not delete the copies yet: the export does not include the partitions without a leader.")
 	}
 	s.repairs(p.Cluster)
 	s.elections(c, nil)
@@ -152,12 +152,11 @@ func (s *procedure) saveLost() {
 
 func (s *procedure) saveCopies() {
 	if len(s.t.save) > 0 {
-		s.Step("Keep a copy of the log directories of %s: records that exist only there are truncated in the last steps.", page.Brokers(verdict.Union(nil, s.t.save...)))
+		s.Step("Keep a copy of the log directories of %s. The last steps truncate records that exist only there.", page.Brokers(verdict.Union(nil, s.t.save...)))
 	}
 }
 
-// repairs puts first what the model of the broker says would go wrong in a start. A nil cluster
-// means all.
+// repairs adds a first step for the brokers that would fail to start. A nil cluster means all clusters.
 func (s *procedure) repairs(cluster *incident.Cluster) {
 	failing := slices.DeleteFunc(verdict.FailingStarts(s.t.Starts), func(b *incident.BrokerStart) bool { return cluster != nil && b.Cluster != cluster })
 	if len(failing) == 0 {
@@ -171,7 +170,7 @@ func (s *procedure) repairs(cluster *incident.Cluster) {
 	for _, b := range failing {
 		refs = append(refs, b.Broker)
 	}
-	s.Step("Repair %s before any start (%s). Apply the plan with --skip truncate. Go on only when predict start no longer reports the fault.", page.Brokers(refs), visible.Escape(verdict.StartFault(failing[0])))
+	s.Step("Repair %s before you start any broker (%s). Apply the plan with --skip truncate. Continue only when predict start no longer reports the fault.", page.Brokers(refs), visible.Escape(verdict.StartFault(failing[0])))
 	if s.t.Part {
 		s.Out = append(s.Out, page.Wrap("     ", "Run kafsck check and kafsck repair plan on all partitions.")...)
 		return
@@ -179,14 +178,15 @@ func (s *procedure) repairs(cluster *incident.Cluster) {
 	s.Run(page.RepairOrCheck(s.t.Paths, failing))
 }
 
-// elections are the settings, stops, starts and elections of a course. dropped is what it gives up, or nil.
+// elections adds the steps of a course: settings, stops, starts and elections. dropped is what the course
+// truncates, or nil.
 func (s *procedure) elections(c *incident.Course, dropped *givenUp) {
 	for i, x := range c.Conflicts {
 		if i == maxInline && !s.t.Paths.Full && s.t.Out == "" {
 			s.Out = append(s.Out, "  CONFLICT in "+words.Count(len(c.Conflicts)-i, "more partition", "more partitions")+" (--full)")
 			break
 		}
-		s.Out = append(s.Out, page.Wrap("  CONFLICT ", fmt.Sprintf("%s needs broker %d up before broker %d, other partitions the reverse. In this order broker %d is elected for it, and %s", visible.Escape(x.Name), x.Wanted, x.First, x.First, moreLost(x.More)))...)
+		s.Out = append(s.Out, page.Wrap("  CONFLICT ", fmt.Sprintf("%s needs broker %d to start before broker %d, but other partitions need the opposite. With these steps, broker %d is elected and %s", visible.Escape(x.Name), x.Wanted, x.First, x.First, moreLost(x.More)))...)
 	}
 	ownSetting, inherited := s.disableUnclean(c)
 	s.stops(c)
@@ -208,7 +208,7 @@ func (s *procedure) elections(c *incident.Course, dropped *givenUp) {
 		for _, p := range s.t.prefer {
 			moves = append(moves, fmt.Sprintf("%s from broker %d to broker %d", visible.Escape(p.Name), p.Leader, p.Wanted))
 		}
-		s.Step("Hand over %s. Both must be up and in the ISR; a preferred election takes the first replica of the assignment, so that one is put first. No data moves.", words.Few(moves, 4))
+		s.Step("Move the leadership of %s. Both brokers must be up and in the ISR. These commands only reorder the replicas and hold a preferred election; no data moves.", words.Few(moves, 4))
 		s.Run(page.PreferredCommands(s.t.prefer, s.t.versions[0], s.file)...)
 	}
 	if saved != "" {
@@ -272,15 +272,15 @@ func (s *procedure) stops(c *incident.Course) {
 	if len(c.HeldVoters) == 0 {
 		return
 	}
-	quorum := fmt.Sprintf("%s also %s. Elections and commands need %d of controllers %s.", upperFirst(page.BrokerIDs(c.HeldVoters)), words.Plural(len(c.HeldVoters), "runs a controller", "run controllers"), c.Majority(), listIDs(c.Voters))
+	quorum := fmt.Sprintf("%s also %s. At least %d of controllers %s must stay up.", upperFirst(page.BrokerIDs(c.HeldVoters)), words.Plural(len(c.HeldVoters), "runs a controller", "run controllers"), c.Majority(), listIDs(c.Voters))
 	if short := c.Majority() - len(c.Voters) + len(c.HeldVoters); short > 0 {
-		quorum += fmt.Sprintf(" Start %d of the stopped nodes as controller only: %s. Undo that when its broker is to start.", short, kafkacmd.ControllerOnly(s.t.versions[0]))
+		quorum += fmt.Sprintf(" Start %d of the stopped nodes as controller only: %s. Undo that when the steps start its broker.", short, kafkacmd.ControllerOnly(s.t.versions[0]))
 	}
 	s.Out = append(s.Out, page.Wrap("     ", quorum)...)
 }
 
-// start is the start of a broker with the elections that follow it. earlier are brokers that need
-// no step of their own, because their start elects nobody.
+// start adds the start of a broker and the elections that follow it. earlier are brokers that start in the same
+// step, because their start triggers no election.
 func (s *procedure) start(earlier []int32, x incident.BrokerElections) {
 	names := func(list []incident.ElectedPartition) string { return words.Few(escaped(PartitionNames(list)), 4) }
 	text := "Start " + page.BrokerIDs(append(slices.Clone(earlier), x.Broker)) + "."
@@ -289,7 +289,7 @@ func (s *procedure) start(earlier []int32, x incident.BrokerElections) {
 		who = fmt.Sprintf("broker %d", x.Broker)
 	}
 	if len(x.Resumed) > 0 {
-		text += " All in-sync replicas of " + names(x.Resumed) + " had crashed; now that they are back, the controller elects the last known leader."
+		text += " All in-sync replicas of " + names(x.Resumed) + " had crashed, so the controller now elects the last known leader."
 		until = "each of these partitions has a leader"
 	}
 	if len(x.Automatic) > 0 {
@@ -300,11 +300,11 @@ func (s *procedure) start(earlier []int32, x incident.BrokerElections) {
 		text += " Elect " + who + " for " + names(x.Unclean) + "."
 		commands = page.UncleanCommands(x.Unclean, s.t.versions[0], s.file)
 	}
-	s.Step("%s Go on only when %s:", text, until)
+	s.Step("%s Continue only when %s:", text, until)
 	s.Run(commands...)
 }
 
-// withoutMetadata is for partitions of which no metadata tell who may be elected.
+// withoutMetadata adds the steps for partitions whose ISR is not known, because the inputs have no metadata.
 func (s *procedure) withoutMetadata() {
 	u := &s.t.unknown
 	var all []incident.ElectedPartition
@@ -313,12 +313,12 @@ func (s *procedure) withoutMetadata() {
 		all = append(all, w.partitions...)
 		wanted = append(wanted, fmt.Sprintf("broker %s for %s", w.broker, words.Few(escaped(PartitionNames(w.partitions)), 4)))
 	}
-	s.Step("Ask the cluster first. Wanted is %s: where that is the Leader already, nothing is to be done.", words.List(wanted))
+	s.Step("Check the current leaders first. The best leader is %s. Where it already leads, there is nothing to do.", words.List(wanted))
 	s.Run(page.DescribeCommand(all, u.version))
 	s.saveCopies()
 	s.repairs(nil)
 	if kafkacmd.ElectionTool.In(u.version) {
-		s.Step("If %s is true for a topic, set it to false before anything is started: the controller would elect whichever replica is up first, by itself.", page.UncleanEnable)
+		s.Step("If %s is true for a topic, set it to false before you start any broker. Otherwise the controller elects the first replica that comes up.", page.UncleanEnable)
 	}
 	for _, w := range u.wanted {
 		alone := fmt.Sprintf("Keep every other replica of %s stopped and start broker %s alone. If it is in the ISR it leads at once, without a command.", words.Few(escaped(PartitionNames(w.partitions)), 4), w.broker)
@@ -327,25 +327,25 @@ func (s *procedure) withoutMetadata() {
 		case !kafkacmd.DynamicUnclean.In(u.version):
 			// A change of the topic alone has no effect before the next election of a controller
 			// (Kafka's notable changes in 2.1.0).
-			s.Step("If the describe says that broker %s is not in the ISR, set this now, before it is started: releases before 2.1 look at it only when a controller is elected.", w.broker)
+			s.Step("If broker %s is not in the ISR, set this before you start it. Releases before 2.1 read the setting only when a controller is elected.", w.broker)
 			for _, topic := range page.TopicsOf(w.partitions) {
 				s.Run(page.UncleanConfig(topic, u.version, true))
 			}
 			s.Step("%s", alone)
 			s.Run(page.DescribeCommand(w.partitions, u.version))
-			s.Step("It must say Leader: %s. Then delete the setting, and only then start the others.", w.broker)
+			s.Step("Check that the output says Leader: %s. Then delete the setting, and only then start the other brokers.", w.broker)
 			for _, topic := range page.TopicsOf(w.partitions) {
 				s.Run(page.UncleanConfig(topic, u.version, false))
 			}
 			continue
 		case !kafkacmd.ElectionTool.In(u.version):
-			alone += " Otherwise set this; delete it (last line) when it is elected:"
+			alone += " Otherwise run the commands below. Run the last one only after the broker is elected:"
 		default:
 			alone += " Otherwise:"
 		}
 		s.Step("%s", alone)
 		s.Run(commands...)
-		s.Step("It must say Leader: %s. Only then start the others: each truncates its log to match the leader.", w.broker)
+		s.Step("Check that the output says Leader: %s. Only then start the other brokers: each truncates its log to match the leader.", w.broker)
 	}
 }
 
@@ -354,9 +354,9 @@ func moreLost(c incident.Cost) string {
 	case c.Committed > 0:
 		return words.Count(c.Committed, "more committed record is", "more committed records are") + " lost"
 	case c.Maybe > 0:
-		return words.Count(c.Maybe, "more record is", "more records are") + " lost that may have been committed"
+		return words.Count(c.Maybe, "more possibly committed record is", "more possibly committed records are") + " lost"
 	}
-	return "that is worse for it; see its details"
+	return "that is the worse choice; see the partition's details"
 }
 
 func listIDs(ids []int32) string {
@@ -385,7 +385,7 @@ func PartitionNames(list []incident.ElectedPartition) []string {
 	return out
 }
 
-// unknownElections are partitions of which no metadata say who may be elected.
+// unknownElections lists the partitions whose ISR is not known, by their best leader.
 type unknownElections struct {
 	wanted  []wantedLeader
 	version broker.Version
@@ -396,7 +396,7 @@ type wantedLeader struct {
 	partitions []incident.ElectedPartition
 }
 
-// add takes in a partition whose best leader is not just any.
+// add adds a partition if some replica would be a better leader than the others.
 func (u *unknownElections) add(x *incident.Partition) {
 	l := x.Leadership
 	best := l.Recommended()

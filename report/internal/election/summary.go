@@ -46,7 +46,7 @@ func (t *Leaders) addToTopic(x *incident.Partition, choice verdict.LeaderChoice)
 
 // summary is the text for many partitions: the verdict in head, a table by topic and the steps.
 func (t *Leaders) summary(head []string) []string {
-	tab := page.Table{Header: []string{"TOPIC", ">PARTITIONS", ">NO LEADER", ">LOST NOW", ">LOST AT BEST", ">UNCLEAN", "BEST LEADER"}}
+	tab := page.Table{Header: []string{"TOPIC", ">PARTITIONS", ">NO LEADER", ">LOST NOW", ">LOST AT BEST", ">NEED UNCLEAN", "BEST LEADER"}}
 	for _, x := range slices.SortedFunc(maps.Values(t.topics), func(a, b *leaderTopic) int {
 		return cmp.Or(cmp.Compare(b.now.Records, a.now.Records), cmp.Compare(b.then.Records, a.then.Records), cmp.Compare(b.leaderless, a.leaderless), cmp.Compare(a.name, b.name))
 	}) {
@@ -65,13 +65,13 @@ func (t *Leaders) summary(head []string) []string {
 		example = t.parts[0].plain
 	}
 	if t.Scope.Errors > 0 {
-		head = append(head, page.Wrap("NOT READ ", words.Count(t.Scope.Errors, "path", "paths")+" (--full names them); what they hold may change the answer")...)
+		head = append(head, page.Wrap("NOT READ ", words.Count(t.Scope.Errors, "path", "paths")+" could not be read (--full names them), which may change this prediction")...)
 	}
 	head = page.Paragraphs(head, tab.Top("", "topic", "topics"))
 	foot := slices.Concat(t.foot(), page.UnfoldHint(t.Paths, example, "predict", "leader"), t.next())
 	steps := t.procedure(t.Out == "").Out
 	if t.HasSteps() && len(head)+len(steps)+len(foot)+page.ScopeHeight > page.LongestText { // half a procedure is worse than none
-		steps = t.stepsPointer("Start and stop no broker before you have read the steps.")
+		steps = t.stepsPointer("Read the steps before you start or stop any broker.")
 	}
 	return page.Paragraphs(head, steps, foot)
 }

@@ -17,7 +17,7 @@ import (
 	"kafsck/report/internal/page"
 )
 
-// History prints what the cluster metadata tell over time.
+// History prints the leaders, ISR changes and elections in the cluster metadata.
 type History struct {
 	Paths     *page.Paths
 	Scope     *page.Scope
@@ -39,7 +39,7 @@ type History struct {
 // Add takes in a partition whose logs were read, for the totals.
 func (t *History) Add(p *incident.Partition) { t.losses.Add(p) }
 
-// Notes takes in what is to be said of the brokers' text logs.
+// Notes adds the notes about the evidence, such as those on server logs.
 func (t *History) Notes(notes []logdir.Note) { t.notes = append(t.notes, page.EvidenceNotes(notes)...) }
 
 // Partitions that are shown in full without being asked for.
@@ -79,6 +79,11 @@ func (t *History) lines(folded bool) []string {
 			say(t.summary(h, topics)...)
 			continue
 		}
+		if t.isQuiet(h) {
+			say(t.sources(h, true)...)
+			say("No leader or ISR has changed. --full shows the partitions, brokers and settings.")
+			continue
+		}
 		say(t.sources(h, false)...)
 		if t.Timeline != nil {
 			continue
@@ -113,10 +118,31 @@ func (t *History) lines(folded bool) []string {
 	return append(out, page.NextSteps(next)...)
 }
 
-// verdict is the first lines: unclean elections, and what is not known.
+// isQuiet reports whether nothing has happened to any partition of a cluster, and the user has not asked for details.
+func (t *History) isQuiet(h *incident.History) bool {
+	askedForDetail := t.Timeline != nil || t.Churn || t.Limit == 0 || page.ShowsDetail(t.Paths) || h.Windowed()
+	if askedForDetail || len(h.Partitions) <= fullOthers {
+		return false
+	}
+	return !slices.ContainsFunc(h.Partitions, func(p *incident.PartitionHistory) bool {
+		return busy(&p.Churn) > 0 || p.Churn.Reassigned > 0 || p.Topic.RemovedAt >= 0 || p.RecoveringBefore
+	})
+}
+
+// verdict returns the headlines: the unclean elections, other losses, and what is not known.
 func (t *History) verdict() []string {
 	crashes := verdict.CrashesOf(t.Histories)
-	out := append(t.lossHeadlines(), page.CrashLines(t.Paths, crashes)...)
+	elections, none := t.elections(len(t.lossHeadlines()) > 0 || crashes.Open())
+	context := append(t.lossHeadlines(), page.CrashSummary(t.Paths, crashes)...)
+	if none { // the other problems are the answer, so they come first
+		return slices.Concat(context, elections, page.CrashRemarks(crashes))
+	}
+	return slices.Concat(elections, context, page.CrashRemarks(crashes))
+}
+
+// elections returns the headlines about unclean elections and about what the metadata does not show. none is
+// set if no other replica was elected uncleanly. otherProblem suppresses the word OK.
+func (t *History) elections(otherProblem bool) (out []string, none bool) {
 	say := func(word, format string, args ...any) {
 		out = append(out, page.Wrap(word, fmt.Sprintf(format, args...))...)
 	}
@@ -129,19 +155,19 @@ func (t *History) verdict() []string {
 			unreadable = append(unreadable, h.Unreadable()...)
 		}
 		if len(unreadable) > 0 {
-			say("DAMAGED ", "no record of the metadata logs of %s can be read: who led, the ISR and elections are not known. Another broker or controller of the cluster has a copy", page.Brokers(unreadable))
-			return out
+			say("DAMAGED ", "the metadata log of %s cannot be read, so leaders, ISRs and elections are not known. Add another broker or controller of the cluster", page.Brokers(unreadable))
+			return out, true
 		}
-		say("NO METADATA ", "no metadata log (__cluster_metadata-0) is among these inputs: who led, the ISR and elections are not known. "+
-			"A ZooKeeper cluster keeps them in ZooKeeper, not in its log directories; in a KRaft cluster every broker and controller has a copy")
+		say("NO METADATA ", "these inputs have no metadata log (__cluster_metadata-0), so leaders, ISRs and elections are not known. "+
+			"In a KRaft cluster every broker and controller has a copy; a ZooKeeper cluster keeps none in its log directories")
 		if t.Timeline == nil {
-			out = append(out, page.WithCommand("", "Batches, files and text logs still carry times:", t.Paths.Again("history", "--all"))...)
+			out = append(out, page.WithCommand("", "For a timeline of batches, files and server logs:", t.Paths.Again("history", "--all"))...)
 		}
-		return out
+		return out, true
 	}
 	n := narrate.CountElections(t.Histories)
 	clear := "OK      "
-	if len(out) > 0 || n.RecoveringBefore > 0 {
+	if otherProblem || n.RecoveringBefore > 0 {
 		clear = "        "
 	}
 	if t.Scope.Errors > 0 {
@@ -165,24 +191,24 @@ func (t *History) verdict() []string {
 		say(clear, "no unclean election in %s, %s", words.Count(n.Selected, "partition", "partitions"), narrate.Reach(t.Histories))
 	}
 	if n.RecoveringBefore > 0 {
-		say("UNCLEAN ", "%s: an unclean election before the metadata begin, of which nothing else is recorded",
-			words.Count(n.RecoveringBefore, "partition was RECOVERING when the oldest state was saved", "partitions were RECOVERING when the oldest state was saved"))
+		say("UNCLEAN ", "%s, so an unclean election happened before the metadata begins. Its details are not recorded",
+			words.Count(n.RecoveringBefore, "partition is RECOVERING in the oldest snapshot", "partitions are RECOVERING in the oldest snapshot"))
 	}
 	if n.RecoveringAlone > 0 {
-		say("        ", "%s RECOVERING with a single replica, so no other copy was passed over.", words.Count(n.RecoveringAlone, "partition was", "partitions were"))
+		say("        ", "%s RECOVERING with a single replica, which loses nothing.", words.Count(n.RecoveringAlone, "partition was", "partitions were"))
 	}
 	if len(n.Ahead) > 0 {
 		p := n.Ahead[0]
-		say("STALE   ", "the metadata end before leader epoch %d of %s began, which its leader-epoch-checkpoint knows%s: later elections are not known; give the log directory of another broker or controller as well",
+		say("STALE   ", "the metadata ends before leader epoch %d of %s%s. Later elections are not known; add the log directory of another broker or controller",
 			p.Ahead, t.name(p), others(len(n.Ahead)-1))
 	}
 	if n.Leaderless > 0 {
-		say("NO LEADER ", "%s no leader at the end of the metadata, as when the eligible brokers are stopped", words.Count(n.Leaderless, "partition has", "partitions have"))
+		say("NO LEADER ", "%s no leader at the end of the metadata", words.Count(n.Leaderless, "partition has", "partitions have"))
 	}
 	if n.Elections+n.RecoveringBefore > 0 {
-		say("        ", "The history is known %s.", narrate.Reach(t.Histories))
+		say("        ", "The metadata covers the time %s.", narrate.Reach(t.Histories))
 	}
-	return append(out, page.CrashRemarks(crashes)...)
+	return out, n.Elections == n.Same && n.RecoveringBefore == 0
 }
 
 // others counts what is like the one that was named.
@@ -190,7 +216,7 @@ func others(n int) string {
 	if n == 0 {
 		return ""
 	}
-	return ", and likewise for " + words.Count(n, "other partition", "other partitions")
+	return " (and of " + words.Count(n, "other partition", "other partitions") + ")"
 }
 
 // name is a partition's name, with its topic id where the name is not enough.
@@ -202,7 +228,7 @@ func (t *History) name(p *incident.PartitionHistory) string {
 	return name
 }
 
-// sources is where the metadata come from, and what is missing from them.
+// sources says which copies the metadata comes from, and what is missing from it.
 func (t *History) sources(h *incident.History, folded bool) []string {
 	var out []string
 	say := func(prose string) { out = append(out, page.Wrap("  ", prose)...) }
@@ -224,20 +250,20 @@ func (t *History) sources(h *incident.History, folded bool) []string {
 		if r.FromMs >= 0 {
 			at = ", " + words.Time(r.FromMs)
 		}
-		say(fmt.Sprintf("They reach back to %s (snapshot %s%s). Who led, elections, unclean ones among them, and topics deleted before that are not known.", source.Position(r.From), visible.Escape(r.Snapshot), at))
+		say(fmt.Sprintf("The metadata begins at %s (snapshot %s%s). Earlier elections and deleted topics are not known.", source.Position(r.From), visible.Escape(r.Snapshot), at))
 	default:
-		say(fmt.Sprintf("They reach back to %s, without the state at that point: what no later record states is not known, and leader epochs may be wrong.", source.Position(r.From)))
+		say(fmt.Sprintf("The metadata begins at %s without a snapshot. The earlier state is not known, and leader epochs may be wrong.", source.Position(r.From)))
 	}
 	if r.Oldest < r.From {
 		at := ""
 		if r.OldestMs >= 0 {
 			at = " (" + words.Time(r.OldestMs) + ")"
 		}
-		what := "Older snapshots give single states"
+		what := "Older snapshots reach"
 		if h.Log.StartOffset >= 0 && h.Log.StartOffset <= r.Oldest {
 			what = "Older records and snapshots reach"
 		}
-		say(fmt.Sprintf("%s back to %s%s; what happened in what is missing between is not known.", what, source.Position(r.Oldest), at))
+		say(fmt.Sprintf("%s back to %s%s, but with gaps.", what, source.Position(r.Oldest), at))
 	}
 	if gaps := spans.Merge(h.State.Gaps); len(gaps) > 0 {
 		var parts []string
@@ -263,25 +289,25 @@ func (t *History) sources(h *incident.History, folded bool) []string {
 		if b.Before >= 0 && b.After >= 0 && b.Before != b.After {
 			who = fmt.Sprintf(", where controller %d took over from %d", b.After, b.Before)
 		}
-		say(fmt.Sprintf("Times run backwards %s, by up to %s (at %s%s). The order here is that of the %s, which no clock changes.",
+		say(fmt.Sprintf("The clock goes backwards %s, by up to %s (at %s%s). Events are shown in the order of the %s.",
 			words.Count(b.Count, "time", "times"), words.Millis(b.ByMs), source.Position(b.At), who, source.Units()))
 	}
 	return out
 }
 
-// copyRemarks names a copy's damage and where it parts from the others.
+// copyRemarks reports damage in a copy of the metadata log, and where it diverges from the others.
 func copyRemarks(h *incident.History, i int, say func(string)) {
 	c := &h.Copies[i]
 	if n := len(c.Log.Damaged) + c.Log.DamagedDropped; n > 0 {
 		d := c.Log.Damaged[0]
 		prose := fmt.Sprintf("%s is damaged in %s %s at position %d: %s", copyName(c), words.Count(n, "place:", "places, first in"), visible.Escape(d.File), d.Pos, visible.Escape(d.Why))
 		if len(h.Copies) > 1 && len(h.State.Gaps) == 0 {
-			prose += "; another copy has what it lacks"
+			prose += "; another copy has these records intact"
 		}
 		say(prose + ".")
 	}
 	if c.Log.OpenTransaction >= 0 {
-		say(fmt.Sprintf("%s ends within a metadata transaction that began at offset %d: its records are not applied, as Kafka does not.", copyName(c), c.Log.OpenTransaction))
+		say(fmt.Sprintf("%s ends inside a metadata transaction that began at offset %d. Like Kafka, kafsck ignores those records.", copyName(c), c.Log.OpenTransaction))
 	}
 	l := &c.Line
 	if l.ForkAt < 0 {
@@ -295,7 +321,7 @@ func copyRemarks(h *incident.History, i int, say func(string)) {
 	if !l.Agreed {
 		at += " or before (they share no record)"
 	}
-	say(fmt.Sprintf("FORK: %s parts from %s %s (raft epoch %d against %d). Its records from there on (%s) are left out: an uncommitted tail of a controller that lost its leadership looks like this, and so do disks of two clusters.",
+	say(fmt.Sprintf("DIVERGED: %s differs from %s %s (raft epoch %d against %d). Its records from there on (%s) are ignored. Either it is a former active controller with uncommitted records, or the disks belong to two clusters.",
 		copyName(c), against, at, l.RaftEpoch, l.Other, words.Offsets(l.ForkAt, l.To)))
 }
 
@@ -312,7 +338,7 @@ func copiesTable(h *incident.History) *page.Table {
 			when = words.Time(c.Log.EndTimeMs)
 		}
 		if i > 0 {
-			remark = "as new"
+			remark = "up to date"
 			if c.LagRecords > 0 {
 				remark = words.Count(c.LagRecords, "record", "records")
 				if c.LagMs > 0 {
@@ -321,11 +347,11 @@ func copiesTable(h *incident.History) *page.Table {
 				remark += " behind: copied or stopped earlier"
 			}
 			if c.Line.Adds > 0 {
-				remark += "; gives " + words.Count(c.Line.Adds, "batch", "batches") + " that newer copies lack"
+				remark += "; has " + words.Count(c.Line.Adds, "batch", "batches") + " that newer copies lack"
 			}
 		}
 		if c.Line.ForkAt >= 0 {
-			remark = fmt.Sprintf("FORK at %d", c.Line.ForkAt)
+			remark = fmt.Sprintf("diverged at %d", c.Line.ForkAt)
 		}
 		held := "none"
 		if c.Line.From >= 0 {

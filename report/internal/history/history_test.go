@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"kafsck/incident"
+	"kafsck/internal/admin/clusterstate"
 	"kafsck/kraft"
 	"kafsck/report/internal/page"
 )
@@ -23,7 +24,7 @@ func TestRecoveringHasOneVerdict(t *testing.T) {
 	for word, replicas := range map[string][]int32{"OK": {1}, "UNCLEAN": {1, 2}} {
 		p := &incident.PartitionHistory{Topic: &kraft.Topic{}, Changes: make([]kraft.Change, 1), RecoveringBefore: true, Ahead: -1}
 		p.Changes[0].Members = &kraft.Members{Replicas: replicas}
-		h := &History{Paths: &page.Paths{}, Scope: &page.Scope{}, Histories: []*incident.History{{Cluster: &incident.Cluster{}, Log: &kraft.Log{}, Partitions: []*incident.PartitionHistory{p}}}}
+		h := &History{Paths: &page.Paths{}, Scope: &page.Scope{}, Histories: []*incident.History{{Cluster: &incident.Cluster{}, State: &clusterstate.State{}, Partitions: []*incident.PartitionHistory{p}}}}
 		got := strings.Join(h.verdict(), "\n")
 		if !strings.HasPrefix(got, word) || strings.Contains(got, "OK") == strings.Contains(got, "UNCLEAN") {
 			t.Errorf("replicas %v:\n%s", replicas, got)

@@ -10,34 +10,28 @@ import (
 	"kafsck/report/internal/page"
 )
 
-// lossHeadlines leads with the totals that kafsck loss gives, unless a single statement below
-// covers them, and names the losses that no unclean election explains.
+// lossHeadlines reports the losses that no unclean election explains. The headline of the elections has the others.
 func (t *History) lossHeadlines() []string {
-	var out []string
 	v := &t.losses
-	if v.Missing().Partitions > 1 || len(t.Others) > 0 && narrate.CountElections(t.Histories).Yes > 0 {
-		out = page.LossSummary(t.Paths, v)
-		for _, k := range []verdict.Class{verdict.AtRisk, verdict.Repairable} {
-			if v.Totals(k).Partitions > 0 {
-				out = append(out, page.CaseHeadline(v, k)...)
-			}
-		}
-	}
-	totalled := len(out) > 0
-	var others []string
+	var out, others []string
 	for _, x := range t.Others {
 		for _, part := range verdict.Parts(x) {
-			if totalled {
-				others = append(others, page.PartHeadline(t.Paths, x, part))
-			} else {
-				out = append(out, page.Headline(part.Class.Word()+" ", page.PartHeadline(t.Paths, x, part))...)
-			}
+			others = append(others, page.PartHeadline(t.Paths, x, part))
+			out = append(out, page.Headline(part.Class.Word()+" ", page.PartHeadline(t.Paths, x, part))...)
 		}
 	}
-	if len(others) > 0 {
-		out = append(out, page.BodyPad+"Of these, not attributed to an unclean election below:")
+	if len(t.Others) > page.FewPartitions || len(t.Others) > 0 && narrate.CountElections(t.Histories).Yes > 0 {
+		out = nil
+		for _, k := range v.Classes() {
+			if k >= verdict.Repairable {
+				out = append(out, page.Headline(k.Word(), v.Headline(k))...)
+			}
+		}
+		if narrate.CountElections(t.Histories).Elections > 0 || page.ShowsDetail(t.Paths) {
+			out = slices.Concat(out, []string{page.BodyPad + "Not caused by an unclean election:"}, page.FirstSentences(t.Paths, page.BodyPad, others))
+		}
 	}
-	return slices.Concat(out, page.FirstSentences(t.Paths, page.BodyPad, others), page.TornHeadline(v))
+	return append(out, page.TornHeadline(v)...)
 }
 
 var electionOutcomes = map[incident.Lost]string{

@@ -14,11 +14,12 @@ import (
 	"kafsck/report/internal/page"
 )
 
-// partitions are those worth a block of their own.
+// partitions shows the partitions that get a block of their own: those with an unclean election, or all if there
+// are few.
 func (t *History) partitions(h *incident.History) []string {
 	var full []*incident.PartitionHistory
 	for _, p := range h.Partitions {
-		// The last leader put back is common after a kill, and loses nothing.
+		// Re-electing the last leader is common after a kill, and loses nothing.
 		if narrate.UncleanBefore(p) || slices.ContainsFunc(p.Unclean, func(u incident.UncleanElection) bool { return !u.SameLeader }) {
 			full = append(full, p)
 		}
@@ -41,7 +42,7 @@ func (t *History) partitions(h *incident.History) []string {
 			rest = append(rest[:page.MaxListed], words.Count(n-page.MaxListed, "other", "others"))
 		}
 		out = append(out, "")
-		out = append(out, page.Wrap("", "Unclean elections also in "+words.List(rest)+"; all in full with --limit 0, one with --partition NAME.")...)
+		out = append(out, page.Wrap("", "Unclean elections also in "+words.List(rest)+". --full shows all, and --partition NAME shows one.")...)
 	}
 	return out
 }
@@ -59,7 +60,7 @@ func gravity(p *incident.PartitionHistory) int {
 func (t *History) block(h *incident.History, p *incident.PartitionHistory) []string {
 	out := []string{t.name(p) + deleted(p)}
 	if narrate.UncleanBefore(p) {
-		out = append(out, page.LabelRow(2, "UNCLEAN", "before the metadata begin: the oldest state says RECOVERING, which an unclean election leaves behind; when it was is not recorded")...)
+		out = append(out, page.LabelRow(2, "UNCLEAN", "before the metadata begins, at an unknown time: the oldest snapshot marks the partition RECOVERING")...)
 	}
 	for i := range p.Unclean {
 		lines := narrate.UncleanElection(p, &p.Unclean[i])
@@ -111,7 +112,7 @@ func (t *History) changes(h *incident.History, p *incident.PartitionHistory) []s
 		}
 	}
 	if len(inside) == 0 {
-		return page.LabelRow(2, "changes", "none between the times asked for")
+		return page.LabelRow(2, "changes", "none in the selected period")
 	}
 	var times []int64
 	for _, i := range inside {
@@ -139,7 +140,7 @@ func (t *History) changes(h *incident.History, p *incident.PartitionHistory) []s
 		}
 		tab.Add(append(line, visible.Escape(h.Happened(p, i)))...)
 		if n := skipped[k]; n > 0 {
-			tab.Note(fmt.Sprintf("… %s, all with --limit 0", words.Count(n, "more change", "more changes")))
+			tab.Note(fmt.Sprintf("… %s (--full shows all)", words.Count(n, "more change", "more changes")))
 		}
 	}
 	return tab.Lines("  ")
@@ -167,11 +168,11 @@ func elrCell(c *kraft.Change) string {
 // churnProse is a partition's totals in a sentence.
 func churnProse(p *incident.PartitionHistory) string {
 	n := &p.Churn
-	parts := []string{words.Count(n.LeaderChanges, "leader change", "leader changes"), words.Count(n.Shrinks, "ISR shrink", "ISR shrinks"), words.Count(n.Expands, "ISR expand", "ISR expands")}
+	parts := []string{words.Count(n.LeaderChanges, "leader change", "leader changes"), words.Count(n.Shrinks, "ISR shrink", "ISR shrinks"), words.Count(n.Expands, "ISR expansion", "ISR expansions")}
 	if n.Leaderless > 0 || n.LeaderlessMs > 0 {
 		still := ""
 		if p.Last().Leader < 0 && p.Topic.RemovedAt < 0 {
-			still = " up to the end of the metadata, and still"
+			still = " and still without one at the end"
 		}
 		parts = append(parts, "without a leader for "+words.Millis(n.LeaderlessMs)+still)
 	}
@@ -189,7 +190,7 @@ func churnProse(p *incident.PartitionHistory) string {
 	return strings.Join(parts, ", ")
 }
 
-// busy orders partitions by what happened to them.
+// busy scores how much has happened to a partition. It is 0 if nothing has.
 func busy(n *incident.Churn) int {
 	return 100*n.Unclean + 3*n.LeaderChanges + n.Leaderless + n.Shrinks + n.Expands
 }
@@ -201,10 +202,13 @@ func (t *History) totals(h *incident.History) []string {
 		parts := slices.Clone(h.Partitions)
 		slices.SortStableFunc(parts, func(a, b *incident.PartitionHistory) int { return cmp.Compare(busy(&b.Churn), busy(&a.Churn)) })
 		shown := parts
-		if n := t.shortRows(); n > 0 && len(parts) > n {
+		if quiet := slices.IndexFunc(parts, func(p *incident.PartitionHistory) bool { return busy(&p.Churn) == 0 }); quiet > 0 && len(parts) > page.MaxListed && !t.Churn {
+			shown = parts[:quiet]
+		}
+		if n := t.shortRows(); n > 0 && len(shown) > n {
 			shown = parts[:n]
 		}
-		tab := page.Table{Header: []string{"PARTITION", ">LEADER", ">EPOCH", "ISR", ">LED BY ANOTHER", ">UNCLEAN", ">SHRINKS", ">EXPANDS", ">LEADERLESS", ">UNDER MIN ISR"}}
+		tab := page.Table{Header: []string{"PARTITION", ">LEADER", ">EPOCH", "ISR", ">LEADER CHANGES", ">UNCLEAN", ">SHRINKS", ">EXPANDS", ">LEADERLESS", ">UNDER MIN ISR"}}
 		unknown := false
 		for _, p := range shown {
 			c, n := p.Last(), &p.Churn
@@ -236,7 +240,7 @@ func (t *History) totals(h *incident.History) []string {
 		out = append(out, "")
 		out = append(out, tab.Lines("")...)
 		if n := len(parts) - len(shown); n > 0 {
-			out = append(out, fmt.Sprintf("… %s, all with --churn, one in full with --partition NAME", words.Count(n, "quieter partition", "quieter partitions")))
+			out = append(out, fmt.Sprintf("… and %s. --churn shows all, and --partition NAME shows one in full.", words.Count(n, "quieter partition", "quieter partitions")))
 		}
 		if unknown {
 			out = append(out, page.Wrap("", "?: min.insync.replicas is not in the metadata; give it with --min-isr N or --server-properties FILE.")...)
@@ -282,7 +286,7 @@ func (t *History) brokers(h *incident.History) []string {
 		if b.FencedMs > 0 {
 			fenced = words.Millis(b.FencedMs)
 			if b.Fenced == 0 {
-				fenced += ", at its start"
+				fenced += ", while starting"
 			}
 		}
 		tab.Add(fmt.Sprint(b.ID), words.Comma(b.Registered), words.Comma(b.Fenced), fenced, "+"+words.Comma(b.LeaderGained), "-"+words.Comma(b.LeaderLost), words.Comma(b.UncleanlyElected), "+"+words.Comma(b.JoinedISR), "-"+words.Comma(b.LeftISR), state)
@@ -294,12 +298,11 @@ func (t *History) brokers(h *incident.History) []string {
 	return out
 }
 
-// events are topics, configurations, brokers and controllers.
+// events lists the changes to topics, settings, brokers and controllers.
 func (t *History) events(h *incident.History) []string {
 	var list []*incident.MetadataEvent
 	for i := range h.Events {
-		// What a snapshot repeats is state, no event; every start of a broker reports its
-		// directories.
+		// A snapshot restates the state and is no event. Directory changes are noise: every broker start reports one.
 		if e := &h.Events[i]; !e.FromSnapshot && e.Kind != incident.BrokerDirsChanged {
 			if n := len(list); n > 0 && e.Kind == incident.MetadataGap && list[n-1].Kind == e.Kind && list[n-1].To == e.Offset {
 				joined := *list[n-1]
@@ -318,13 +321,13 @@ func (t *History) events(h *incident.History) []string {
 		times = append(times, e.TimeMs)
 	}
 	title, cell := page.ClockColumn(times)
-	tab := page.Table{Header: []string{title, ">OFFSET", "CLUSTER"}, Wrap: true}
+	tab := page.Table{Header: []string{title, ">OFFSET", "EVENT"}, Wrap: true}
 	rows, skipped := t.shownRows(len(list), func(int) bool { return false })
 	for k, i := range rows {
 		e := list[i]
 		tab.Add(cell(e.TimeMs), fmt.Sprint(e.Offset), visible.Escape(e.Says()))
 		if n := skipped[k]; n > 0 {
-			tab.Note(fmt.Sprintf("… %s, all with --limit 0", words.Count(n, "more event", "more events")))
+			tab.Note(fmt.Sprintf("… %s (--full shows all)", words.Count(n, "more event", "more events")))
 		}
 	}
 	return append([]string{""}, tab.Lines("")...)

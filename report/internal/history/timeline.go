@@ -72,7 +72,7 @@ func (t *Timeline) lines() []string {
 	}
 	out = append(out, "")
 	remark := func(prose string) { out = append(out, page.Wrap("", prose)...) }
-	remark("Clocks of different machines may differ: controller and broker are those nodes' own clocks, client is what a producer wrote into its batch and may be anything, file is a modification time that a copy may have changed. Metadata rows keep their order whatever the clocks say.")
+	remark("The CLOCK column says whose clock gave the time, and clocks may differ. A client time is set by the producer, and copying may have changed a file time. Metadata rows are always in log order.")
 	if ids := t.Options.Skewed(); len(ids) > 0 {
 		var parts []string
 		for _, id := range ids {

@@ -32,12 +32,12 @@ func (d *Demo) Command(says, command string, output []byte) {
 	d.b.WriteByte('\n')
 }
 
-// Lesson ends the story. told is the number of acknowledged records, gone how many of them the leader lacks.
-func (d *Demo) Lesson(told, gone int64, extract string) {
+// Lesson ends the story. acknowledged is the number of acknowledged records, gone how many of them the leader lacks.
+func (d *Demo) Lesson(acknowledged, gone int64, extract string) {
 	d.Story(fmt.Sprintf(`
-Of %s that producers were told are safe, %s are not in the leader's log. Had somebody just started broker 1,
-it would have deleted their last copy. Try these commands yourself on the directories that this one writes:
-$ %s`, words.Count(told, "record", "records"), words.Comma(gone), extract))
+Of %s that were acknowledged to producers, %s are not in the leader's log. Starting broker 1
+would have deleted their last copy. To try these commands yourself, first write the directories to disk:
+$ %s`, words.Count(acknowledged, "record", "records"), words.Comma(gone), extract))
 }
 
 // Print writes everything.

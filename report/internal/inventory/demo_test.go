@@ -17,7 +17,7 @@ func TestDemoPrints(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := []string{"Once upon a time.", "", "# It was lost.", "$ kafsck x", "LOST", ""}
-	if got := strings.Split(out.String(), "\n"); !slices.Equal(got[:len(want)], want) || !strings.HasPrefix(got[len(want)], "Of 220 records that producers were told are safe, 100 are not") {
+	if got := strings.Split(out.String(), "\n"); !slices.Equal(got[:len(want)], want) || !strings.HasPrefix(got[len(want)], "Of 220 records that were acknowledged to producers, 100 are not") {
 		t.Errorf("got\n%s", out.String())
 	}
 }

@@ -23,7 +23,7 @@ type ExportSkipped struct {
 	Position, Length int64 // bytes
 	From, To         int64 // offsets [From, To), as far as they are known
 	Reason           string
-	Limit            bool // a limit of kafsck: the bytes may be sound
+	Limit            bool // a limit of kafsck was exceeded; the bytes may be intact
 }
 
 // ExportedPartition is what was exported of one partition.
@@ -191,17 +191,17 @@ func (e *Export) Print(w io.Writer) error {
 	case skipped > 0:
 		fmt.Fprintf(&b, "DAMAGED  %s; %s could not be exported, about %s\n", what, words.Count(skipped, "byte range", "byte ranges"), words.Count(skippedOf, "offset", "offsets"))
 	case e.Lost && records == 0 && e.noCopy() > 0:
-		fmt.Fprintf(&b, "NOT HERE  records are lost, in %s, and no copy here has them\n", words.Count(e.noCopy(), "range", "ranges"))
+		fmt.Fprintf(&b, "NOTHING TO EXPORT  no copy among these inputs has the lost records\n")
 	case missing > 0:
 		fmt.Fprintf(&b, "HOLES  %s; %s missing from the log, in %s\n", what, words.Count(missingOf, "offset is", "offsets are"), words.Count(missing, "range", "ranges"))
 	case overlaps > 0:
-		fmt.Fprintf(&b, "DAMAGED  %s; %s of them in batches that follow others with the same offsets\n", what, words.Comma(overlaps))
+		fmt.Fprintf(&b, "DAMAGED  %s; %s of them repeat the offsets of earlier batches\n", what, words.Comma(overlaps))
 	case undecided > 0:
 		fmt.Fprintf(&b, "DONE   %s\n", what)
 	case e.Lost && records == 0 && e.OtherGrades.Losses > 0:
-		fmt.Fprintf(&b, "NONE   no record that a copy here has was lost with these grades; without --grade %s exported\n", e.OtherGrades.text())
+		fmt.Fprintf(&b, "NONE   no recoverable record has these grades; without --grade, %s exported\n", e.OtherGrades.text())
 	case e.Lost && records == 0:
-		fmt.Fprintf(&b, "OK     %s that a copy here still has\n", e.Scope.Known.NothingLost())
+		fmt.Fprintf(&b, "OK     nothing to export: as far as these inputs show, %s\n", e.Scope.Known.NothingLost())
 		for _, line := range page.LaterElectionLines(&e.Scope) {
 			fmt.Fprintln(&b, line)
 		}
@@ -214,7 +214,7 @@ func (e *Export) Print(w io.Writer) error {
 		}
 	}
 	if n := len(e.NotLeading); n > 0 {
-		warning := fmt.Sprintf("the metadata do not show the broker of --against as the leader of %s (%s). The real leader may have those records, and sending them would duplicate them. Export again without --against, or with the leader's copy and --partition.",
+		warning := fmt.Sprintf("the broker given with --against is not the leader of %s (%s). The real leader may have those records, and sending them would create duplicates. Export again without --against, or with the leader's copy and --partition.",
 			words.Count(n, "exported partition", "exported partitions"), visible.Escape(words.Some(e.NotLeading, 3)))
 		fmt.Fprintln(&b, strings.Join(page.Wrap("WARNING ", warning), "\n"))
 	}
@@ -225,13 +225,17 @@ func (e *Export) Print(w io.Writer) error {
 		fmt.Fprintf(&b, "UNKNOWN  %s left out: the outcome of the transaction is unknown\n", words.Count(undecided, "more record", "more records"))
 	}
 	if e.Redacted && records > 0 {
-		b.WriteString("\nRedacted: keys, values and header values are left out, their sizes and SHA-256 are there. Nothing can be\nput back from it: for that, export again without --redact, and keep the copies until then.\n")
+		b.WriteString("\nRedacted: keys, values and header values are replaced by their sizes and SHA-256. This file cannot be\nrestored. To restore the records, keep the copies and export again without --redact.\n")
 	}
 	var details strings.Builder
 	for _, p := range e.List {
 		e.partition(&details, p)
 	}
 	if page.ShouldFold((&page.Paths{Full: e.Full}), len(e.List), []string{b.String(), details.String()}) {
+		if e.Lost && records == 0 {
+			_, err := io.WriteString(w, b.String()) // a table of zeros would add nothing
+			return err
+		}
 		fmt.Fprintln(&b, strings.Join(e.summary(), "\n"))
 	} else {
 		b.WriteString(details.String())
@@ -269,7 +273,7 @@ func (e *Export) partition(b *strings.Builder, p *ExportedPartition) {
 		if visible.Width(line) > words.Width() && label != "next" {
 			line = strings.Join(page.LabelRow(2, label, prose), "\n")
 		}
-		fmt.Fprintln(b, line)
+		fmt.Fprintln(b, strings.TrimRight(line, " "))
 	}
 	fmt.Fprintf(b, "\n%s: %s\n", visible.Escape(p.Partition), words.Count(p.Records, "record", "records"))
 	if a := p.Against; a != nil {
@@ -278,22 +282,27 @@ func (e *Export) partition(b *strings.Builder, p *ExportedPartition) {
 		}
 		row("compared with", "%s, %s", visible.Escape(a.Dir), p.Why)
 		if p.Records > 0 {
-			row("absent", "%12s  neither there nor newer records of their keys", words.Comma(a.Marks["absent"]))
-			row("superseded", "%12s  a newer record of the key is there", words.Comma(a.Marks["superseded"]))
-			row("duplicate", "%12s  there already, at another offset", words.Comma(a.Marks["duplicate"]))
-			if n := a.Marks["unknown"]; n > 0 {
-				row("unknown", "%12s  not compared: a bundle lacks the new log, or a transaction there is open", words.Comma(n))
+			count := func(label string, n int64, meaning string) {
+				if n > 0 {
+					row(label, "%12s  %s", words.Comma(n), meaning)
+				}
 			}
-			row("committed", "%12s  %s unknown, %s no", words.Comma(a.Grades[commitment.Yes]), words.Comma(a.Grades[commitment.Unknown]), words.Comma(a.Grades[commitment.No]))
+			count("absent", a.Marks["absent"], "not in that log")
+			count("superseded", a.Marks["superseded"], "that log has a newer record of the same key")
+			count("duplicate", a.Marks["duplicate"], "already in that log, at another offset")
+			count("unknown", a.Marks["unknown"], "not compared: a bundle lacks that log, or a transaction is open in it")
+			count("committed", a.Grades[commitment.Yes], "")
+			count("unproven", a.Grades[commitment.Unknown], "may have been committed")
+			count("uncommitted", a.Grades[commitment.No], "never committed")
 		}
 		if a.Retried > 0 {
-			row("not here", "%12s  were sent again by their producers and are in the log: no loss", words.Comma(a.Retried))
+			row("not lost", "%12s  were sent again by their producers and are in the log", words.Comma(a.Retried))
 		}
 		if a.NoCopy > 0 {
-			row("no copy", "%12s  lost ranges that no copy here holds; kafsck loss names the brokers that may", words.Comma(a.NoCopy))
+			row("no copy", "%12s  lost ranges are in none of these inputs; kafsck loss names the brokers that may have them", words.Comma(a.NoCopy))
 		}
 		if a.Untold > 0 {
-			row("remote tier", "%12s  lost ranges that only the remote tier holds", words.Comma(a.Untold))
+			row("remote tier", "%12s  lost ranges are only in the remote tier", words.Comma(a.Untold))
 		}
 	} else {
 		row("taken from", "%s, %s", visible.Escape(p.Dir), p.Why)
@@ -312,25 +321,25 @@ func (e *Export) partition(b *strings.Builder, p *ExportedPartition) {
 			row("transactions", "%s", strings.Join(parts, ", "))
 		}
 		if p.Control > 0 {
-			row("control", "%s among them, marked", words.Count(p.Control, "control record is", "control records are"))
+			row("control", "%s included and marked as such", words.Count(p.Control, "control record is", "control records are"))
 		}
 		if p.Filtered > 0 {
 			row("left out", "%s by the filters", words.Count(p.Filtered, "record", "records"))
 		}
 	}
 	if p.BelowStart {
-		row("below", "offsets below %d were deleted for clients and are not exported; --offsets 0.. takes what is left of them", p.From)
+		row("below", "offsets below the log start offset %d are not exported; --offsets 0.. includes those that are still on disk", p.From)
 	}
 	if p.StoppedAt != "" {
 		row("ends", "%s", p.StoppedAt)
 	}
 	if u := p.Undecided; u.Records > 0 {
-		row("unknown", "%s left out, between %s: the end of their transactions cannot be read, "+
-			"and no .txnindex records it; without --committed they are exported, with transactionState unknown", words.Count(u.Records, "record is", "records are"), words.Offsets(u.From, u.To))
+		row("unknown", "%s left out, within %s, because the outcome of their transactions cannot be read. "+
+			"Without --committed they are exported, with transactionState unknown", words.Count(u.Records, "record is", "records are"), words.Offsets(u.From, u.To))
 	}
 	if o := p.Overlaps; o.Records > 0 {
-		row("overlap", "%s among them, between %s: their batches follow others "+
-			"with the same offsets; batchPosition tells them apart", words.Count(o.Records, "record is", "records are"), words.Offsets(o.From, o.To))
+		row("overlap", "%s included, within %s, whose batches repeat earlier offsets. "+
+			"The field batchPosition distinguishes them", words.Count(o.Records, "record is", "records are"), words.Offsets(o.From, o.To))
 	}
 	for i, s := range p.Missing {
 		label := words.If(i == 0, "missing", "")
@@ -338,7 +347,7 @@ func (e *Export) partition(b *strings.Builder, p *ExportedPartition) {
 			row("", "and %s more: --json lists them", words.Comma(p.MissingN-4))
 			break
 		}
-		row(label, "%s: in no batch of this log; kafsck loss shows who has them", words.Offsets(s.From, s.To))
+		row(label, "%s: not in this log; kafsck loss shows which broker has them", words.Offsets(s.From, s.To))
 	}
 	if p.Tail > 0 {
 		row("end of log", "%s of an incomplete batch, as left by a crash", words.Count(p.Tail, "byte", "bytes"))

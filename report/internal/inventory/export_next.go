@@ -23,7 +23,7 @@ func (e *Export) SavedAll() bool {
 // savedHeadline is the first line of an export of which SavedAll holds.
 func (e *Export) savedHeadline(what string) string {
 	if e.noCopy() > 0 {
-		return "SAVED  " + what + ": all that a copy here has"
+		return "SAVED  " + what + ": all that these inputs can recover"
 	}
 	return "SAVED  " + what + ": all that were lost"
 }
@@ -42,8 +42,8 @@ func (e *Export) exposedWarning() []string {
 	if e.Full {
 		limit = len(e.exposed)
 	}
-	return page.Wrap("WARNING ", "ABORT markers are lost. If the producer's next marker is a COMMIT, read_committed consumers get aborted records in "+
-		words.Some(e.exposed, limit)+". No restore undoes that: tell the owners of the data.")
+	return page.Wrap("WARNING ", "ABORT markers are lost. If the producer's next marker is a COMMIT, read_committed consumers will see aborted records in "+
+		words.Some(e.exposed, limit)+". A restore cannot undo that, so notify the owners of the data.")
 }
 
 // nextSteps ends the summary of lost records that were written to a file.

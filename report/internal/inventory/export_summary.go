@@ -74,20 +74,20 @@ func (e *Export) lostRows(records int64) []string {
 			kinds = append(kinds, words.Comma(n)+" never committed")
 		}
 		if e.BeforeFork > 0 {
-			kinds = append(kinds, words.Comma(e.BeforeFork)+" earlier ones of transactions whose COMMIT marker is lost")
+			kinds = append(kinds, words.Comma(e.BeforeFork)+" earlier records of transactions whose COMMIT marker is lost")
 		}
 		row("written", words.Count(records, "record", "records")+" in all"+words.Prefixed(": ", strings.Join(kinds, "; ")))
 	}
-	if written.Committed.All() > 0 && written.Unproven.All() > 0 {
+	if written.Committed.All() > 0 && written.Unproven.All() > 0 && written.Phrase() != e.totals.found.AtRisk.Phrase() {
 		row("of these", written.Phrase())
 	}
 	for _, k := range []verdict.Class{verdict.AtRisk, verdict.Repairable} {
 		if v := &e.totals.found; v.Totals(k).Partitions > 0 {
-			row("includes", v.Headline(k))
+			row(words.If(k == verdict.AtRisk, "at risk", "repairable"), v.Headline(k))
 		}
 	}
 	if found.Recoverable.Ranges < found.Lost().Ranges {
-		row("lost in all", found.Phrase()+"; recoverable: "+page.RecoverableProse(found))
+		row("lost in all", found.Phrase()+words.If(found.Recoverable.Ranges > 0, ", of which these inputs have "+found.Recoverable.Phrase(""), ""))
 	}
 	if n := found.Recoverable.All() - lost.All(); n > 0 {
 		row("not written", words.Count(n, "recoverable record", "recoverable records")+": excluded by a flag, unreadable, only in the remote tier, or in a partition that was left out")

@@ -20,22 +20,28 @@ import (
 type Listing struct {
 	Case  *logdir.Case
 	Scope *page.Scope
+	// Paths says how much to show. If it is nil, every partition directory is listed.
+	Paths *page.Paths
 
 	rows   map[string][]listed // by shown directory of the partition
 	errors []logdir.PathError
 }
 
-// listed is one row of a log directory's table, with the lines below it.
+// listed is one row of a log directory's table, or a line below such a row.
 type listed struct {
 	cells []string
 	aside bool
-	line  string
+	// The values that the summary by topic adds up.
+	topic           string
+	segments        int
+	bytes, newestMs int64
+	line            string
 }
 
-// Errors takes in what could not be read.
+// Errors adds the paths that could not be read.
 func (t *Listing) Errors(list []logdir.PathError) { t.errors = append(t.errors, list...) }
 
-// Add takes in one partition. Nothing of it is kept but text.
+// Add adds one partition. Only its rows are kept.
 func (t *Listing) Add(x *incident.Partition) {
 	if t.rows == nil {
 		t.rows = map[string][]listed{}
@@ -46,14 +52,21 @@ func (t *Listing) Add(x *incident.Partition) {
 			t.rows[c.Dir] = append(t.rows[c.Dir], listed{aside: true, line: asideProse(c)})
 			continue
 		}
-		t.rows[c.Dir] = append(t.rows[c.Dir], listed{cells: rowOf(x, c)})
+		row := listed{cells: rowOf(x, c), topic: x.Topic, newestMs: -1}
+		if c.Log != nil {
+			row.segments, row.bytes = len(c.Log.Segments), jsonline.LogBytes(c.Log)
+			if c.Err == nil {
+				row.newestMs = c.Log.MaxTimestamp
+			}
+		}
+		t.rows[c.Dir] = append(t.rows[c.Dir], row)
 	}
 }
 
 var listHeader = []string{"PARTITION", "STATE", ">START", ">END", ">HIGH WATERMARK", ">EPOCH", ">SEGMENTS", ">BYTES", "NEWEST RECORD"}
 
 func rowOf(x *incident.Partition, c *incident.Copy) []string {
-	cells := []string{visible.Escape(x.Name), string(c.State), "?", "?", "?", "?", "?", "?", "not read"}
+	cells := []string{visible.Escape(x.Name), stateCell(c.State), "?", "?", "?", "?", "?", "?", "not read"}
 	if c.Log == nil {
 		return cells
 	}
@@ -77,9 +90,9 @@ func rowOf(x *incident.Partition, c *incident.Copy) []string {
 
 var asideMeaning = map[string]string{
 	"deleted":  "waiting for deletion (.deleted)",
-	"swap":     "of an unfinished swap (.swap)",
-	"replaced": "to be replaced by a complete swap",
-	"cleaned":  "unfinished output of the cleaner (.cleaned)",
+	"swap":     "of an unfinished compaction (.swap)",
+	"replaced": "that a finished compaction (.swap) will replace",
+	"cleaned":  "of unfinished cleaner output (.cleaned)",
 }
 
 func asideProse(c *incident.Copy) string {
@@ -92,11 +105,20 @@ func asideProse(c *incident.Copy) string {
 
 // Print writes brokers, their log directories, and what is in those.
 func (t *Listing) Print(w io.Writer) error {
+	out := t.lines(false)
+	if t.Paths != nil && page.ShouldFold(t.Paths, 0, out) {
+		out = append(t.lines(true), page.UnfoldHint(t.Paths, "", "ls")...)
+	}
+	return page.Write(w, out)
+}
+
+// lines lists each partition directory or, if folded, each topic of a log directory.
+func (t *Listing) lines(folded bool) []string {
 	var out []string
 	for _, b := range t.Case.Brokers {
 		out = append(out, brokerHead(b))
 		for _, d := range b.Dirs {
-			out = append(out, t.logDir(d)...)
+			out = append(out, t.logDir(d, folded)...)
 		}
 		out = append(out, "")
 	}
@@ -112,14 +134,13 @@ func (t *Listing) Print(w io.Writer) error {
 	if n := len(out); n > 0 && out[n-1] != "" {
 		out = append(out, "")
 	}
-	out = append(out, page.ListedLine(t.Scope))
-	return page.Write(w, out)
+	return append(out, page.ListedLine(t.Scope))
 }
 
 func brokerHead(b *logdir.Broker) string {
 	head := "broker " + visible.Escape(b.String())
 	if !b.IDKnown {
-		head += " (the folder's name; its id is not known, name it with --broker ID=PATH)"
+		head += " (named after its folder; give its id with --broker ID=PATH)"
 	} else if b.IDSource != "" {
 		head += " (id from " + visible.Escape(b.IDSource) + ")"
 	}
@@ -129,7 +150,7 @@ func brokerHead(b *logdir.Broker) string {
 	return head
 }
 
-func (t *Listing) logDir(d *logdir.LogDir) []string {
+func (t *Listing) logDir(d *logdir.LogDir, folded bool) []string {
 	facts := []string{words.Count(len(d.Partitions), "partition directory", "partition directories")}
 	switch {
 	case d.Bare:
@@ -152,6 +173,9 @@ func (t *Listing) logDir(d *logdir.LogDir) []string {
 		facts = append(facts, "newest file "+words.Time(d.NewestModTime.UnixMilli()))
 	}
 	out := page.Wrap("  "+visible.Escape(d.Path)+"  ", strings.Join(facts, ", "))
+	if folded {
+		return append(out, t.byTopic(d)...)
+	}
 	rows := page.Table{Header: listHeader}
 	for _, p := range d.Partitions {
 		list := t.rows[p.Dir]

@@ -68,7 +68,7 @@ func (v *Verified) Print(w io.Writer) error {
 	case v.Incomplete:
 		fmt.Fprintf(w, "INCOMPLETE  %s, but not everything could be read\n", same)
 	default:
-		fmt.Fprintf(w, "OK     %s, and there is no other\n", same)
+		fmt.Fprintf(w, "OK     %s, and there are no other files\n", same)
 	}
 	for i := range v.Different {
 		f := &v.Different[i]

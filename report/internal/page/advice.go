@@ -4,7 +4,6 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/visible"
 	"kafsck/logdir"
 	"kafsck/replica"
 )
@@ -14,23 +13,30 @@ const maxFilesToSave = 3
 
 // AdviceLines says what must not happen before the lost records are saved. With all, every file
 // that is about to be deleted is named.
-func AdviceLines(indent string, a verdict.Advice, all bool) []string {
-	var out []string
+func AdviceLines(indent string, a verdict.Advice, all bool) (out []string) {
+	for _, sentence := range Advice(a, all) {
+		out = append(out, Wrap(indent, sentence)...)
+	}
+	return out
+}
+
+// Advice is AdviceLines as paragraphs that are not wrapped.
+func Advice(a verdict.Advice, all bool) (out []string) {
 	if len(a.ExtendFirst) > 0 && !a.Wait.Forbids() {
-		out = Wrap(indent, narrate.ExtendFirst(a.ExtendFirst))
+		out = append(out, narrate.ExtendFirst(a.ExtendFirst))
 	}
 	if len(a.KeepStopped) > 0 {
-		out = append(out, Wrap(indent, narrate.KeepStopped(a))...)
+		out = append(out, narrate.KeepStopped(a))
 	}
 	if len(a.Save) > maxFilesToSave && !all {
 		var owners []incident.BrokerRef
 		for _, c := range a.Save {
 			owners = verdict.Union(owners, c.Broker)
 		}
-		return append(out, Wrap(indent, "Some of the records are in files that a start of "+Brokers(owners)+" deletes: save them first (kafsck predict start lists them).")...)
+		return append(out, "Starting "+narrate.Brokers(owners)+" deletes files with lost records. Save them first; kafsck predict start lists them.")
 	}
 	for _, c := range a.Save {
-		out = append(out, Wrap(indent, "Save "+visible.Escape(c.File)+" of broker "+visible.Escape(c.Broker.Name)+": "+whenDeleted(c.State)+".")...)
+		out = append(out, "Save "+c.File+" of broker "+c.Broker.Name+": "+whenDeleted(c.State)+".")
 	}
 	return out
 }
@@ -40,13 +46,13 @@ func whenDeleted(s replica.State) string {
 	case replica.Delete:
 		return "a running broker deletes this directory"
 	case replica.Deleted:
-		return "it is marked for deletion, and a start deletes it at once"
+		return "it is marked for deletion, and the broker deletes it when it starts"
 	}
-	return "a start drops it"
+	return "the broker deletes it when it starts"
 }
 
-// RepairOrCheck is the command for starts that fail. A plan is offered where it is sure to have
-// an action; check says what to do in all other cases.
+// RepairOrCheck returns the next command for brokers that fail to start. It offers a plan only where the plan is
+// sure to have an action; otherwise kafsck check says what to do.
 func RepairOrCheck(p *Paths, failing []*incident.BrokerStart) string {
 	for _, b := range failing {
 		for _, d := range b.Dirs {

@@ -21,13 +21,13 @@ func ClustersApart(list []*incident.Cluster) []string {
 	for _, cl := range list {
 		refs := cl.Refs()
 		is := words.If(len(refs) > 1, "are", "is")
-		of := "of cluster " + visible.Escape(cl.ID)
+		of := "in cluster " + visible.Escape(cl.ID)
 		if cl.ID == "" {
-			of = "of no known cluster"
+			of = "in no known cluster"
 		}
 		parts = append(parts, fmt.Sprintf("%s %s %s", Brokers(refs), is, of))
 	}
-	return Wrap(fmt.Sprintf("%s CLUSTERS  ", cmp.Or(map[int]string{2: "TWO", 3: "THREE"}[len(list)], fmt.Sprint(len(list)))), strings.Join(parts, ", ")+": each is checked separately")
+	return Wrap(fmt.Sprintf("%s CLUSTERS  ", cmp.Or(map[int]string{2: "TWO", 3: "THREE"}[len(list)], fmt.Sprint(len(list)))), strings.Join(parts, ", ")+". Each cluster is checked separately")
 }
 
 // ReleaseHints returns headlines for inputs that point to an older release than the default, when --kafka was
@@ -38,7 +38,7 @@ func ReleaseHints(list []*incident.Cluster) []string {
 		switch _, h := cl.ReleaseFor(broker.Latest, false); {
 		case h == nil:
 		case len(h.Brokers) == 0:
-			out = append(out, Wrap("RELEASE  ", fmt.Sprintf("%s. Predicted for %s; another one with --kafka", h.Why, h.Release))...)
+			out = append(out, Wrap("RELEASE  ", fmt.Sprintf("%s. Assuming Kafka %s; use --kafka for another release", h.Why, h.Release))...)
 		default:
 			out = append(out, Wrap("RELEASE? ", ReleaseProse(h))...)
 		}
@@ -51,13 +51,13 @@ func ReleaseDoubts(release string, doubts []string) []string {
 	if len(doubts) == 0 {
 		return nil
 	}
-	return Wrap("WARNING  ", fmt.Sprintf("Kafka %s cannot be the release of these directories: %s. This prediction does not apply to them: name the right release with --kafka, or leave that out.",
+	return Wrap("WARNING  ", fmt.Sprintf("These directories were not written by Kafka %s: %s. So this prediction does not apply. Give the right release with --kafka, or omit the flag.",
 		release, strings.Join(doubts, "; ")))
 }
 
-// ReleaseProse says that the directories leave the release open, and which one is taken.
+// ReleaseProse says that the directories do not show their Kafka release, and which release is assumed.
 func ReleaseProse(h *incident.ReleaseHint) string {
-	return fmt.Sprintf("%s: %s. Predicted for %s; name the release, such as %s.", Brokers(h.Brokers), h.Why, h.Release, h.Flag)
+	return fmt.Sprintf("%s: %s. Assuming Kafka %s; if that is wrong, give the release, such as %s.", Brokers(h.Brokers), h.Why, h.Release, h.Flag)
 }
 
 // MixedClusters says which brokers belong to which cluster, or returns "" if there is only one.
@@ -79,12 +79,12 @@ func MixedClusters(all []*logdir.Broker) string {
 	var parts []string
 	for _, id := range order {
 		noun, verb := words.Plural(len(of[id]), "broker ", "brokers "), words.Plural(len(of[id]), " is", " are")
-		parts = append(parts, noun+words.List(of[id])+verb+" of cluster "+visible.Escape(id))
+		parts = append(parts, noun+words.List(of[id])+verb+" in cluster "+visible.Escape(id))
 	}
 	return strings.Join(parts, "; ") + ": each cluster is checked separately"
 }
 
-// MixedHeadline is the first lines of an answer about several clusters, or about a newer Kafka.
+// MixedHeadline returns the headlines that warn of several clusters, or of a Kafka release newer than kafsck.
 func MixedHeadline(p *Paths) []string {
 	if p == nil || p.Mixed == "" {
 		return NewerHeadline(p)
@@ -92,7 +92,7 @@ func MixedHeadline(p *Paths) []string {
 	return append(Wrap("MIXED  ", p.Mixed), NewerHeadline(p)...)
 }
 
-// NewerHeadline is the first lines of an answer about a Kafka that is newer than kafsck.
+// NewerHeadline returns the headlines that warn of a Kafka release newer than kafsck.
 func NewerHeadline(p *Paths) (out []string) {
 	if p != nil {
 		for _, text := range p.Newer {

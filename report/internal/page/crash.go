@@ -9,9 +9,11 @@ import (
 	"kafsck/internal/base/words"
 )
 
-// CrashLines reports the crashes that leave partitions undetermined, each once, with the evidence
-// that would settle them.
-func CrashLines(p *Paths, crashes *verdict.Crashes) []string {
+// CrashLines reports each crash that leaves partitions undetermined, and which further input would show what it
+// lost.
+func CrashLines(p *Paths, crashes *verdict.Crashes) []string { return crashLines(p, crashes, true) }
+
+func crashLines(p *Paths, crashes *verdict.Crashes, withAdvice bool) []string {
 	events := slices.DeleteFunc(crashes.List(), func(e verdict.CrashEvent) bool { return e.Open == 0 })
 	if len(events) == 0 {
 		return nil
@@ -32,6 +34,9 @@ func CrashLines(p *Paths, crashes *verdict.Crashes) []string {
 			out = append(out, LabelRow(BodyIndent, "crash", "… and "+words.Count(len(events)-i, "earlier one", "earlier ones")+" (--full shows all)")...)
 		}
 	}
+	if !withAdvice {
+		return append(out, LabelRow(BodyIndent, "to find out", "see kafsck loss")...)
+	}
 	return slices.Concat(out, LabelRow(BodyIndent, "topics", topics.String()), LabelRow(BodyIndent, "why", narrate.CrashRisk),
 		LabelRow(BodyIndent, "to find out", narrate.CrashEvidence(events, p.ServerLogs)))
 }
@@ -40,7 +45,7 @@ func CrashLines(p *Paths, crashes *verdict.Crashes) []string {
 // several times is in several events, so those are not added up.
 func CrashHeadline(events []verdict.CrashEvent) string {
 	if len(events) > 1 {
-		return "whether anything is lost after " + words.Comma(len(events)) + " crashes, each of all in-sync replicas of some partitions"
+		return "whether anything is lost after " + words.Comma(len(events)) + " crashes that each took down all in-sync replicas of some partitions"
 	}
 	return "whether anything is lost in " + words.Count(events[0].Open, "partition", "partitions") + " whose in-sync replicas all crashed"
 }
@@ -53,10 +58,16 @@ func CrashRemarks(crashes *verdict.Crashes) (out []string) {
 	return out
 }
 
-// ExtendCommand begins the extension of the replicas. With bundles that takes several commands, which the verdict prints.
+// ExtendCommand returns the first command of extending the replicas. With bundles several commands are needed, so
+// it returns the verdict command, which prints them.
 func ExtendCommand(p *Paths, s *Scope) string {
 	if s.Bundles != "" {
 		return p.Again("")
 	}
 	return p.Again("repair", "plan", "--out", "plan.json")
+}
+
+// CrashSummary is CrashLines without the advice, for a verb whose question is not what was lost.
+func CrashSummary(p *Paths, crashes *verdict.Crashes) []string {
+	return crashLines(p, crashes, ShowsDetail(p))
 }

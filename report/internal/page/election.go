@@ -15,8 +15,8 @@ import (
 
 const UncleanEnable = "unclean.leader.election.enable"
 
-// fileFor provides a file that a command reads, and that lists a number of entries. It returns the
-// file's path and the commands that create it.
+// fileFor provides an input file for a command. entries is the number of items in content. It returns the path of
+// the file and the commands that create it.
 type fileFor func(name, content string, entries int) (path string, create []string)
 
 // InlineFile creates the file with a shell command.
@@ -24,8 +24,8 @@ func InlineFile(name, content string, _ int) (string, []string) {
 	return name, []string{"echo " + visible.Word(content) + " > " + name}
 }
 
-// ElectionCommands are the commands that make a partition's recommended replica its leader,
-// when the right brokers are up. They are complete, but for the host.
+// ElectionCommands returns the commands that make the recommended replica the leader, once the right brokers are
+// up. Only the host has to be filled in.
 func ElectionCommands(x *incident.Partition) []string {
 	l := x.Leadership
 	me := []incident.ElectedPartition{{Name: x.Name, Topic: x.Topic, Number: x.Number}}
@@ -38,7 +38,8 @@ func ElectionCommands(x *incident.Partition) []string {
 	return []string{}
 }
 
-// DescribeCommand shows who leads, in all topics if several are concerned.
+// DescribeCommand returns the command that shows the leaders: of one topic, or of all topics if the list has
+// several.
 func DescribeCommand(list []incident.ElectedPartition, v broker.Version) string {
 	parts := kafkacmd.Describe(v)
 	if topics := TopicsOf(list); len(topics) == 1 {
@@ -47,6 +48,7 @@ func DescribeCommand(list []incident.ElectedPartition, v broker.Version) string 
 	return visible.Command(parts...)
 }
 
+// TopicsOf returns the distinct topics of the partitions, in order.
 func TopicsOf(list []incident.ElectedPartition) (out []string) {
 	for _, p := range list {
 		if !slices.Contains(out, p.Topic) {
@@ -56,7 +58,7 @@ func TopicsOf(list []incident.ElectedPartition) (out []string) {
 	return out
 }
 
-// electCommands is one election, of one partition or of a list in a file.
+// electCommands returns the commands for one election. Several partitions are passed in a file.
 func electCommands(kind, file string, list []incident.ElectedPartition, provide fileFor) []string {
 	tool := kafkacmd.Elect(kind)
 	if len(list) == 1 {
@@ -73,13 +75,13 @@ func electCommands(kind, file string, list []incident.ElectedPartition, provide 
 func quoted(topic string) string {
 	b, err := json.Marshal(topic)
 	if err != nil {
-		panic(err) // a string always is
+		panic(err) // encoding a string cannot fail
 	}
 	return string(b)
 }
 
-// UncleanCommands elect what is alive. kafka-leader-election.sh is of 2.4 (KIP-460); before
-// that the configuration of the topic makes the controller do it.
+// UncleanCommands returns the commands for an unclean election. Before Kafka 2.4 there is no election tool
+// (KIP-460), so the commands enable unclean elections for the topic and disable them again.
 func UncleanCommands(list []incident.ElectedPartition, v broker.Version, provide fileFor) (out []string) {
 	if kafkacmd.ElectionTool.In(v) {
 		return append(electCommands("unclean", "elect.json", list, provide), DescribeCommand(list, v))
@@ -94,7 +96,7 @@ func UncleanCommands(list []incident.ElectedPartition, v broker.Version, provide
 	return out
 }
 
-// UncleanConfig sets or deletes the topic's configuration, through ZooKeeper.
+// UncleanConfig returns the command that enables unclean elections for a topic, or removes that setting.
 func UncleanConfig(topic string, v broker.Version, set bool) string {
 	parts := kafkacmd.Alter(v, "topics", topic)
 	if set {
@@ -103,14 +105,15 @@ func UncleanConfig(topic string, v broker.Version, set bool) string {
 	return visible.Command(append(parts, "--delete-config", UncleanEnable)...)
 }
 
-// PreferredElection is a partition that another replica of the ISR is to lead.
+// PreferredElection is a partition whose leadership should move to another in-sync replica.
 type PreferredElection struct {
 	incident.ElectedPartition
 	Wanted, Leader int32
-	// order is the assignment with the wanted one first, nil if it is that already.
+	// order is the replica list with the new leader first; nil if no reassignment is needed.
 	order []int32
 }
 
+// PreferredOf returns the preferred election that makes the recommended replica the leader.
 func PreferredOf(x *incident.Partition) PreferredElection {
 	l := x.Leadership
 	p := PreferredElection{ElectedPartition: incident.ElectedPartition{Name: x.Name, Topic: x.Topic, Number: x.Number}, Wanted: l.Recommended().Copy.Broker.ID, Leader: l.Leader}
@@ -120,7 +123,8 @@ func PreferredOf(x *incident.Partition) PreferredElection {
 	return p
 }
 
-// PreferredCommands elect the first of the assignment, and put the wanted replica there first.
+// PreferredCommands returns the commands that move the wanted replica to the front of the replica list and then
+// elect it.
 func PreferredCommands(list []PreferredElection, v broker.Version, provide fileFor) (out []string) {
 	var orders []string
 	var all []incident.ElectedPartition

@@ -4,26 +4,31 @@ import (
 	"path"
 	"slices"
 
+	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/terminal"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/visible"
 )
 
-// maxBrokerCommands is for how many brokers a command is written out.
+// maxBrokerCommands is the largest number of brokers that each get a command of their own.
 const maxBrokerCommands = 12
 
-// ExtendSteps leads to the extension of the replicas, or is empty if none is needed. From bundles, the brokers
-// first exchange their tails, and then each makes its own plan. Records that no extension saves are exported first.
-// If a missing disk forbids a start, the steps lead to that disk instead.
-func ExtendSteps(p *Paths, c *verdict.Case) []string {
+// ExtendSteps returns the steps that extend the replicas after a crash, or nothing if that is not needed. It first
+// exports the records that extending cannot save. With bundles, the brokers exchange the ends of their logs and
+// then each makes its own plan. If a disk is missing, the steps ask for that disk instead.
+func ExtendSteps(p *Paths, c *verdict.Case) []string { return terminal.Render(ExtendBlocks(p, c)) }
+
+// ExtendBlocks is ExtendSteps before it is laid out.
+func ExtendBlocks(p *Paths, c *verdict.Case) narrate.Blocks {
 	export := ExportCommand(p, c.Gone)
 	if w := c.Advice.Wait; w.Forbids() {
 		w.MayBeDown = nil
-		return WaitSteps(w, extendSteps(p, c, "", Indented), export)
+		return WaitBlocks(w, extendSteps(p, c, "", indentedBlocks), export)
 	}
-	return extendSteps(p, c, export, NextSteps)
+	return extendSteps(p, c, export, NextBlocks)
 }
 
-func extendSteps(p *Paths, c *verdict.Case, export string, layout func(...string) []string) []string {
+func extendSteps(p *Paths, c *verdict.Case, export string, layout func(...string) narrate.Blocks) (out narrate.Blocks) {
 	x := &c.Extension
 	switch {
 	case !x.Needed && len(c.Advice.ExtendFirst) == 0:
@@ -31,17 +36,17 @@ func extendSteps(p *Paths, c *verdict.Case, export string, layout func(...string
 	case len(x.Brokers) == 0:
 		return layout(export, p.Again("repair", "plan", "--out", "plan.json"))
 	case !x.LacksTails():
-		out := Wrap("", "Copy the folder "+visible.Escape(x.Folder)+" to each stopped broker, and plan there.")
+		out.Text(0, "Copy the folder %s to each stopped broker, and run the plan command there.", x.Folder)
 		return append(out, layout(append([]string{export}, onBrokers(x.Brokers, func(b verdict.BundledBroker) []string {
 			return slices.Concat([]string{"kafsck", "repair", "plan", "--out", "plan.json"}, stoppedFlag(p), b.Dirs, []string{x.Folder})
 		})...)...)...)
 	}
-	out := Wrap("", "The bundles lack the records to extend the replicas with. Copy the folder "+visible.Escape(x.Folder)+" to these brokers, collect the tails there, and bring the new bundles back into it:")
+	out.Text(0, "The bundles lack the records that are needed to extend the replicas. Copy the folder %s to the brokers below, run these commands there, and copy the new bundles back into the folder:", x.Folder)
 	sources := slices.DeleteFunc(slices.Clone(x.Brokers), func(b verdict.BundledBroker) bool { return !b.LacksTails })
 	for _, command := range onBrokers(sources, func(b verdict.BundledBroker) []string {
 		return slices.Concat([]string{"kafsck", "collect"}, b.Dirs, []string{"--tails", x.Folder, "--out", path.Join(x.Folder, b.Bundle+".tails.kafsck")})
 	}) {
-		out = append(out, "  "+command)
+		out.Command(2, "", command)
 	}
 	return append(out, layout(visible.Command(slices.Concat([]string{"kafsck"}, stoppedFlag(p), []string{x.Folder})...))...)
 }

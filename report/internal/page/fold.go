@@ -12,9 +12,9 @@ import (
 )
 
 const (
-	FewPartitions = 3   // so few are shown with their proof, up to LongestText
+	FewPartitions = 3   // this many partitions are shown in detail, unless that exceeds LongestText
 	ScreenLines   = 40  // text that fits a screen is never folded
-	LongestText   = 100 // lines, without --full or --partition
+	LongestText   = 100 // the most lines that a verb prints without --full or --partition
 )
 
 // ShowsAll reports whether --full was given. p may be nil.
@@ -23,8 +23,8 @@ func ShowsAll(p *Paths) bool { return p != nil && p.Full }
 // ShowsDetail reports whether --full or --partition was given. p may be nil.
 func ShowsDetail(p *Paths) bool { return p != nil && (p.Full || p.Proof) }
 
-// ShouldFold reports whether a summary replaces detailed, the text that shows each of the affected
-// partitions. An element of detailed may hold several lines.
+// ShouldFold reports whether the detailed text is too long and should be replaced by a summary. affected is the
+// number of partitions that it shows. An element of detailed may hold several lines.
 func ShouldFold(p *Paths, affected int, detailed []string) bool {
 	if ShowsDetail(p) {
 		return false
@@ -41,8 +41,7 @@ func UnfoldHint(p *Paths, partition, verb string, extra ...string) []string {
 	return WithCommand("", "Details of one partition (--full shows all):", p.Again(verb, append(extra, "--partition", partition)...))
 }
 
-// WithCommand wraps prose as indented does and appends a command. The command is never wrapped,
-// so that it can be pasted.
+// WithCommand wraps prose and appends a command. The command is never wrapped, so that it can be pasted.
 func WithCommand(first, prose, command string) []string {
 	lines := Wrap(first, prose)
 	last := &lines[len(lines)-1]
@@ -62,7 +61,7 @@ func LineCount(lines []string) int {
 	return n
 }
 
-// FirstSentences wraps each of the first few sentences behind a label, and counts the others.
+// FirstSentences prints the first few sentences, each after the label, and counts the others.
 func FirstSentences(p *Paths, label string, sentences []string) []string {
 	const most = 4
 	var out []string
@@ -141,9 +140,19 @@ func (t *TopicTable) Lines(title string) []string {
 	}
 	tab := Table{Header: []string{"TOPIC", ">PARTITIONS", title}, Wrap: true}
 	for _, topic := range t.partitions.names() {
-		tab.Add(visible.Escape(topic), words.Comma(t.partitions[topic]), t.problems[topic].String())
+		tab.Add(topic, words.Comma(t.partitions[topic]), t.problems[topic].among(t.partitions[topic]))
 	}
 	return append([]string{""}, tab.Top(BodyPad, "topic", "topics")...)
+}
+
+// among is String, without the counts if every name applies to all of the total.
+func (t Tallies) among(total int) string {
+	for _, n := range t {
+		if n != total {
+			return t.String()
+		}
+	}
+	return words.Some(t.names(), 4)
 }
 
 // MaxListed is how many healthy partitions are named one by one.

@@ -8,12 +8,13 @@ import (
 
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/terminal"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 )
 
-// BodyPad indents what stands below a headline.
+// BodyPad indents the rows below a headline.
 const (
 	BodyPad    = "       "
 	BodyIndent = len(BodyPad)
@@ -21,10 +22,10 @@ const (
 
 const (
 	shownEvents = 3
-	ShownNames  = 5 // in one sentence
+	ShownNames  = 5 // the most names that one sentence lists
 )
 
-// CaseHeadline is the headline of one class, with the records that it does not count.
+// CaseHeadline returns the headline of one class, and a row for the records that the headline does not count.
 func CaseHeadline(c *verdict.Case, k verdict.Class) []string {
 	out := Headline(k.Word(), c.Headline(k))
 	if k >= verdict.Repairable {
@@ -33,26 +34,27 @@ func CaseHeadline(c *verdict.Case, k verdict.Class) []string {
 	return out
 }
 
+// ApartRow returns the row for the lost records that a headline does not count, such as transaction markers.
 func ApartRow(t verdict.Totals) []string {
 	if t.Apart() == "" {
 		return nil
 	}
-	return LabelRow(BodyIndent, "not counted", t.Apart())
+	return LabelRow(BodyIndent, "plus", t.Apart())
 }
 
-// LossSummary is the headline of what is gone and its causes, or nothing if nothing is gone.
+// LossSummary returns the headline of the lost records and their causes, or nothing if none are lost.
 func LossSummary(p *Paths, c *verdict.Case) []string {
 	if c.Class() < verdict.MaybeLost {
 		return nil
 	}
 	out := append(CaseHeadline(c, c.Class()), EventRows(p, c.Events())...)
 	if ids := c.Advice.AskFor; len(ids) > 0 {
-		out = append(out, LabelRow(BodyIndent, "keep stopped", BrokerIDs(ids)+", not among these inputs, may hold the records: take a copy before any start")...)
+		out = append(out, LabelRow(BodyIndent, "keep stopped", BrokerIDs(ids)+" may have the records. Copy each disk before the broker starts, and add the copy to these inputs")...)
 	}
 	return out
 }
 
-// EventRows says of each event what happened, what can be recovered and who had read it.
+// EventRows says for each event what happened, what can be recovered, and which groups had read the records.
 func EventRows(p *Paths, events []verdict.Event) []string {
 	var out []string
 	row := func(label, prose string) { out = append(out, LabelRow(BodyIndent, label, prose)...) }
@@ -76,6 +78,7 @@ func EventRows(p *Paths, events []verdict.Event) []string {
 	return out
 }
 
+// EventProse names the cause of an event and counts its partitions.
 func EventProse(e *verdict.Event) string {
 	where := " in " + words.Count(e.Partitions, "partition", "partitions")
 	if e.Leader < 0 {
@@ -88,18 +91,19 @@ func EventProse(e *verdict.Event) string {
 	return fmt.Sprintf("election of broker %d, which lacked these records,%s", e.Leader, where)
 }
 
+// RecoverableProse says how many of the lost records can be recovered, and from which brokers.
 func RecoverableProse(t verdict.Totals) string {
 	switch t.Recoverable.Ranges {
 	case 0:
-		return "none: no copy among these inputs holds them"
+		return "none from these inputs"
 	case t.Lost().Ranges:
 		return "all, from " + Brokers(t.Holders)
 	}
-	return t.Recoverable.Phrase("") + ", from " + Brokers(t.Holders) + "; no copy among these inputs holds the rest"
+	return t.Recoverable.Phrase("") + ", from " + Brokers(t.Holders) + "; these inputs do not have the rest"
 }
 
-// LossTable is what is gone by topic, between empty lines. Kafka's own topics stand in
-// parentheses, so that the other rows add up to the headline.
+// LossTable returns the lost records by topic, between empty lines. Counts that are not part of the headline's
+// total are in parentheses.
 func LossTable(p *Paths, c *verdict.Case) []string {
 	tab := Table{Header: []string{"TOPIC", ">PARTITIONS", ">LOST", ">RECOVERABLE", "FROM"}, Wrap: true}
 	for _, t := range c.Topics() {
@@ -116,10 +120,34 @@ func LossTable(p *Paths, c *verdict.Case) []string {
 	if ShowsAll(p) {
 		rows = tab.Lines(BodyPad)
 	}
-	return slices.Concat([]string{""}, rows, []string{""})
+	return slices.Concat([]string{""}, rows, lossLegend(c), []string{""})
 }
 
-// ExportCommand saves the lost records, or is "" if no directory among the inputs holds any.
+// lossLegend explains the signs that the cells of LossTable use.
+func lossLegend(c *verdict.Case) []string {
+	var atLeast, unknown, apart bool
+	for _, t := range c.Topics() {
+		lost := t.Lost()
+		unknown = unknown || lost.AtLeast && lost.All() == 0
+		atLeast = atLeast || lost.AtLeast && lost.All() > 0
+		apart = apart || lost.Records == 0 && lost.Internal+lost.Unclassified > 0
+	}
+	signs := []string{words.If(atLeast, "N+: at least N", ""), words.If(unknown, "?: unknown", ""), words.If(apart, "(N): not in the total", "")}
+	if signs = slices.DeleteFunc(signs, func(s string) bool { return s == "" }); len(signs) == 0 {
+		return nil
+	}
+	return Wrap(BodyPad, words.Join(signs, "; "))
+}
+
+// LossPointer is one sentence for a verb that is not about loss but has found some. It returns nothing otherwise.
+func LossPointer(c *verdict.Case) []string {
+	if c.Class() < verdict.MaybeLost {
+		return nil
+	}
+	return Wrap("", "Lost: "+c.Gone.Phrase()+". kafsck loss shows the cause and what can be recovered.")
+}
+
+// ExportCommand returns the command that saves the lost records, or "" if no directory among the inputs has any.
 func ExportCommand(p *Paths, t verdict.Totals) string {
 	if !slices.ContainsFunc(t.Holders, func(b incident.BrokerRef) bool { return !b.IsRemoteTier() }) {
 		return ""
@@ -131,8 +159,8 @@ func ExportCommand(p *Paths, t verdict.Totals) string {
 	return p.Again("export", "--lost", "--out", filepath.Join(p.OutDir, "lost.jsonl"))
 }
 
-// ElectCommand chooses leaders, or is "" if no loss depends on an election.
-// After an export it is also left out if starting the brokers elects leaders that lose nothing.
+// ElectCommand returns the command that recommends leaders, or "" if no loss depends on an election. It also
+// returns "" if there are records to export and starting the brokers elects leaders that lose nothing.
 func ElectCommand(p *Paths, c *verdict.Case) string {
 	if c.Gone.Recoverable.Ranges > 0 && !c.Advice.ChooseLeader {
 		return ""
@@ -144,18 +172,19 @@ func ElectCommand(p *Paths, c *verdict.Case) string {
 }
 
 // NextSteps labels the commands that are not empty with Next and Then.
-func NextSteps(commands ...string) []string {
-	var out []string
-	label := "Next: "
+func NextSteps(commands ...string) []string { return terminal.Render(NextBlocks(commands...)) }
+
+// NextBlocks is NextSteps before it is laid out.
+func NextBlocks(commands ...string) (out narrate.Blocks) {
 	for _, c := range slices.Compact(commands) {
 		if c != "" {
-			out, label = append(out, label+c), "Then: "
+			out.Command(0, words.If(len(out) == 0, "Next: ", "Then: "), c)
 		}
 	}
 	return out
 }
 
-// BetterCopy says how to settle undetermined ranges, if there are any.
+// BetterCopy says which further input would resolve the undetermined ranges, if there are any.
 func BetterCopy(c *verdict.Case) []string {
 	if c.CopyAdvice() == "" {
 		return collectLines(c)
@@ -180,7 +209,7 @@ func TornHeadline(c *verdict.Case) []string {
 	if c.TornCopies == 0 {
 		return nil
 	}
-	prose := "whether anything is lost in " + words.Count(c.TornCopies, "partition", "partitions") + ". " + cmp.Or(c.CopyAdvice(), "The bundles have too little detail.")
+	prose := "whether anything is lost in " + words.Count(c.TornCopies, "partition", "partitions") + ". " + cmp.Or(c.CopyAdvice(), "The bundles lack the detail to decide.")
 	return append(Headline(verdict.Undetermined.Word(), prose), collectLines(c)...)
 }
 

@@ -17,14 +17,14 @@ func KnownLines(k *verdict.Known) (out []string) {
 	return out
 }
 
-// AcceptSteps closes a past crash for which no further evidence exists.
-func AcceptSteps(p *Paths) []string {
+// AcceptSteps returns the commands that record a past crash as known, for when there is no further evidence.
+func AcceptSteps(p *Paths) (out narrate.Blocks) {
 	list, file := p.Again("loss", "--json"), "known.jsonl"
 	for n := 2; strings.Contains(list, file); n++ { // the shell would empty a file that the command reads
 		file = fmt.Sprintf("known-%d.jsonl", n)
 	}
-	return append(Wrap("", "If no such evidence exists, accept the crash so that it is not reported again."),
-		NextSteps(list+" > "+file, p.Again("", "--known", file))...)
+	out.Text(0, "If you have no such evidence, record the crash as known, so that it is not reported again.")
+	return append(out, NextBlocks(list+" > "+file, p.Again("", "--known", file))...)
 }
 
 // SaveKnownLines warns that an election or a start truncates known records that were never restored.
@@ -33,5 +33,5 @@ func SaveKnownLines(k *verdict.Known) []string {
 		return nil
 	}
 	return Wrap("SAVE FIRST ", "the copies of "+Brokers(k.Lost.Holders)+" still hold "+k.Lost.Recoverable.Phrase("")+
-		" that --known lists as lost and not as restored. A start can truncate them: before any step below, run kafsck export --lost without --known.")
+		" that --known lists as lost and that were never restored. Starting a broker can truncate them. Before any step below, run kafsck export --lost without --known.")
 }

@@ -3,7 +3,7 @@ package page
 // Level is how deep a check looks.
 type Level string
 
-// The levels, each with all of those before it.
+// The levels. Each includes the checks of the ones before it.
 const (
 	LevelFiles   Level = "files"
 	LevelBatches Level = "batches"

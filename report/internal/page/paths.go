@@ -11,20 +11,19 @@ import (
 
 // Paths tells the printers how to name inputs and follow-up commands, and how much to show.
 type Paths struct {
-	// Typed gives the path of a shown one as the user would type it.
+	// Typed converts a path as kafsck shows it to the path that the user would type.
 	Typed func(shown string) string `json:"-"`
-	// Again gives the command line of another verb over the same inputs; extra words
-	// stand before the PATHs.
+	// Again returns the command line that runs a verb on the same inputs. The extra words go before the PATHs.
 	Again func(verb string, extra ...string) string `json:"-"`
 	// Ambiguous names partitions that exist under several topic ids or clusters.
 	Ambiguous map[string]bool
-	// ServerLogs: the brokers' text logs were given.
+	// ServerLogs is set if --server-log was given.
 	ServerLogs bool
-	// Stopped: --stopped was given.
+	// Stopped is set if --stopped was given.
 	Stopped bool
-	// Mixed says which brokers are of which cluster, "" where all are of one.
+	// Mixed says which brokers belong to which cluster. It is "" if there is only one cluster.
 	Mixed string
-	// Newer names what is newer than kafsck, and the model that was used for it.
+	// Newer has a sentence for each sign of a Kafka release that is newer than kafsck.
 	Newer []string
 	// Full shows everything. Proof shows each partition in detail, because the user chose them by
 	// name. Without either, long text is replaced by a summary.
@@ -35,8 +34,7 @@ type Paths struct {
 	WithoutRecords []string
 }
 
-// PartitionLabel names a partition, with its topic id where the name alone could mean
-// another.
+// PartitionLabel names a partition. It adds the topic id or cluster if several partitions have that name.
 func PartitionLabel(p *Paths, x *incident.Partition) string {
 	name := visible.Escape(x.Name)
 	if p.Ambiguous[x.Name] {
@@ -48,7 +46,7 @@ func PartitionLabel(p *Paths, x *incident.Partition) string {
 	return name
 }
 
-// RepairedFile is one plan and what became of it.
+// RepairedFile is the plan for one leader-epoch-checkpoint, and where the new file was written.
 type RepairedFile struct {
 	Plan    *repair.EpochPlan
 	Label   string // the partition's name, unambiguous

@@ -29,20 +29,20 @@ type Scope struct {
 	// Quorum says what to do if the controllers' metadata, which the inputs lack, are gone; else "".
 	Quorum string
 
-	Findings    [finding.Loss + 1]int // facts by severity
-	Divergences int                   // those that matter
+	Findings    [finding.Loss + 1]int // by severity
+	Divergences int                   // those for which verdict.Matters holds
 	Behind      int                   // followers that have not fetched everything: normal
 	Losses      map[commitment.Grade]int
 	Known       verdict.Known // what --known lists, which is in no other count
-	NotJudged   int           // partitions of which it cannot be told
+	NotJudged   int           // partitions that could not be judged
 	Errors      int
-	// MetadataLogs are directories of the cluster's metadata that were read; no count has them.
+	// MetadataLogs is the number of __cluster_metadata directories that were read. The other counts exclude them.
 	MetadataLogs int
-	// Manifest is the list that the inputs agreed with, nil where none was given.
+	// Manifest is the manifest that the inputs were verified against, or nil.
 	Manifest *manifest.Citation
 	// HotCopies are the brokers that were copied while they ran.
 	HotCopies []incident.HotCopy
-	// Bundles says how far the bundles among the inputs reach; "" without any.
+	// Bundles says which period the bundles among the inputs cover. It is "" if there are none.
 	Bundles string
 
 	WithoutMetadata int            // partitions without cluster metadata
@@ -65,7 +65,7 @@ func (s *Scope) Add(p *incident.Partition, absent []int32) {
 			s.Replicas++
 		}
 		switch {
-		case c.Err != nil: // what could be read of it
+		case c.Err != nil: // count the part that could be read
 			s.Segments += c.Fragments.Segments
 			s.Batches += c.Fragments.Batches
 			s.Bytes += c.Fragments.Bytes
@@ -125,10 +125,10 @@ func (s *Scope) AddFindings(list []finding.Finding) {
 	}
 }
 
-// CheckedLine states the scope.
+// CheckedLine says what was checked.
 func CheckedLine(s *Scope) string { return ScopeLine(s, ScopeProse(s)) }
 
-// ScopeLine states the scope in a verb's own words.
+// ScopeLine says what was checked, in a verb's own words. It adds the lines about --known, hot copies and bundles.
 func ScopeLine(s *Scope, prose string) string {
 	lines := Wrap("", prose)
 	if s.Bundles != "" {
@@ -154,7 +154,7 @@ func ManifestClause(s *Scope) string {
 	return "; " + Citation(s.Manifest)
 }
 
-// CountNodes counts the nodes among the inputs, and notes how far they reach.
+// CountNodes counts the nodes among the inputs, and notes the period that bundles cover.
 func (s *Scope) CountNodes(inc *incident.Incident) {
 	s.Brokers, s.Controllers, s.Bundles = len(inc.Case.Brokers), 0, verdict.BundleScope(inc.Case)
 	for _, cl := range inc.Clusters {
@@ -176,11 +176,11 @@ func Nodes(s *Scope) string {
 }
 
 func (s *Scope) counted() string {
-	line := fmt.Sprintf("%s, %s, %s, %s, %s, %s", Nodes(s), words.Count(s.Partitions, "partition", "partitions"),
-		words.Count(s.Replicas, "replica", "replicas"), words.Count(s.Segments, "segment", "segments"), words.Count(s.Batches, "batch", "batches"), words.Count(s.Bytes, "byte", "bytes"))
+	line := fmt.Sprintf("%s, %s, %s, %s, %s", Nodes(s), words.Count(s.Partitions, "partition", "partitions"),
+		words.Count(s.Replicas, "replica", "replicas"), words.Count(s.Batches, "batch", "batches"), words.Bytes(s.Bytes))
 	switch rest := s.Bytes - s.BytesVerified; {
 	case s.Batches == 0 && s.Partitions == 0 && s.MetadataLogs > 0:
-		return line + "; beside these " + words.Count(s.MetadataLogs, "copy of the metadata log", "copies of the metadata log")
+		return line + ", and " + words.Count(s.MetadataLogs, "copy of the metadata log", "copies of the metadata log")
 	case s.Batches == 0:
 		return line
 	case rest == 0:
@@ -190,8 +190,8 @@ func (s *Scope) counted() string {
 	}
 }
 
-// OkWord opens the line of a prediction that found nothing wrong. It is no plain OK while an
-// input was not read, or a missing disk may forbid a start.
+// OkWord returns the status word of a prediction that found nothing wrong. It is "OK?" while an input was not read
+// or a missing disk may forbid a start.
 func OkWord(s *Scope) string {
 	if s.Errors > 0 || s.Wait().Doubts() {
 		return "OK?"
@@ -204,37 +204,48 @@ func UnreadHeadline(s *Scope, result string) []string {
 	if s.Errors == 0 {
 		return nil
 	}
-	return Wrap("NOT READ ", words.Count(s.Errors, "input", "inputs")+", which may change this "+result)
+	return Wrap("NOT READ ", words.Count(s.Errors, "input", "inputs")+" could not be read, which may change this "+result)
 }
 
-// LimitLines states what the inputs do not allow kafsck to see.
-func LimitLines(s *Scope) []string {
-	var out []string
+// LimitLines says what cannot be seen because an input is missing.
+func LimitLines(s *Scope) (out []string) {
+	for _, sentence := range Limits(s) {
+		out = append(out, Wrap("", sentence)...)
+	}
+	return out
+}
+
+// Limits is LimitLines as sentences that are not wrapped.
+func Limits(s *Scope) (out []string) {
 	if s.WithoutMetadata > 0 {
-		line := "Without cluster metadata (__cluster_metadata-0) a loss that left no copy cannot be seen"
-		if s.Guessed > 0 {
-			line += ", and leaders are guesses"
-		}
-		out = append(out, Wrap("", line+".")...)
+		out = append(out, "These inputs lack the cluster metadata (__cluster_metadata-0), so "+words.If(s.Guessed > 0, "leaders are guesses and ", "")+"a loss may go unnoticed.")
 	}
 	if len(s.Absent) > 0 {
-		ids := slices.Sorted(maps.Keys(s.Absent))
-		out = append(out, Wrap("", "Not among these inputs: the replicas on "+BrokerIDs(ids)+".")...)
+		out = append(out, "Not among these inputs: the replicas on "+BrokerIDs(slices.Sorted(maps.Keys(s.Absent)))+".")
 	}
-	return append(out, QuorumLines(s)...)
+	return out
 }
 
-// LaterElectionLines qualifies an all-clear. A stopped broker's metadata end where it stopped, so an
-// absent broker may have been elected since.
+// LaterElectionLines adds a condition to an OK. A stopped broker's metadata ends when it stopped, so a broker that
+// is not among the inputs may have been elected since.
 func LaterElectionLines(s *Scope) []string {
-	if len(s.Absent) == 0 || s.Controllers > 0 {
-		return nil
+	if condition := LaterElection(s); condition != "" {
+		return Headline("ONLY IF", condition)
 	}
-	return Wrap("ONLY IF ", "no leader was elected after these brokers' metadata end. Before you start a stopped broker, add the disks of "+
-		BrokerIDs(slices.Sorted(maps.Keys(s.Absent)))+" or a controller's current metadata.")
+	return nil
 }
 
-// QuorumLines warns that the inputs do not show whether the controllers still have their metadata.
+// LaterElection returns the condition of LaterElectionLines, or "" if there is none.
+func LaterElection(s *Scope) string {
+	if len(s.Absent) == 0 || s.Controllers > 0 {
+		return ""
+	}
+	return "no leader was elected after the metadata on these brokers ends. Before you start a stopped broker, add the disks of " +
+		BrokerIDs(slices.Sorted(maps.Keys(s.Absent))) + " or a controller's current metadata."
+}
+
+// QuorumLines says what to do if the controllers have lost their metadata, which the inputs do not show. It
+// belongs in the verbs that lead to a start.
 func QuorumLines(s *Scope) []string {
 	if s.Quorum == "" {
 		return nil
@@ -242,8 +253,7 @@ func QuorumLines(s *Scope) []string {
 	return Wrap("", s.Quorum)
 }
 
-// HotCopyLines says what follows for a verb if brokers were copied while they ran. The line that
-// states the scope names them.
+// HotCopyLines says what a hot copy means for a verb. ScopeLine names the brokers that were running.
 func HotCopyLines(s *Scope, consequence string) []string {
 	if len(s.HotCopies) == 0 {
 		return nil
@@ -270,11 +280,21 @@ func EvidenceNotes(notes []logdir.Note) []string {
 	return out
 }
 
-// IsSetAside distinguishes files set aside within a directory from whole directories.
+// IsSetAside reports whether a copy consists of renamed files inside a partition directory, such as .deleted
+// files, rather than of a directory.
 func IsSetAside(s replica.State) bool {
 	switch s {
 	case replica.Deleted, replica.Swap, replica.Replaced, replica.Cleaned:
 		return true
 	}
 	return false
+}
+
+// QuorumHint is the short form of QuorumLines, for a verdict: most inputs that lack the controllers' metadata
+// were only copied without it. It returns "" if there is nothing to say.
+func QuorumHint(p *Paths, s *Scope) string {
+	if s.Quorum == "" || ShowsAll(p) {
+		return s.Quorum
+	}
+	return "If the controllers have really lost their metadata, run kafsck repair plan before you start any node."
 }

@@ -16,8 +16,8 @@ const (
 	FoldedRows = terminal.FoldedRows
 )
 
-// ClockColumn prints times with milliseconds, and the day in the column's title where
-// all are of one day.
+// ClockColumn returns the title and the formatter of a column of times. If all times are on one day, the date goes
+// in the title.
 func ClockColumn(times []int64) (title string, cell func(int64) string) {
 	day, same := "", true
 	for _, ms := range times {
@@ -43,7 +43,7 @@ func ClockColumn(times []int64) (title string, cell func(int64) string) {
 	}
 }
 
-// TableCount is the number that a table shows for one topic.
+// TableCount returns the number that a table shows for one topic: its user records, or its internal records.
 func TableCount(c verdict.Count) int64 { return verdict.Sum(c.Records, c.Internal) }
 
 // Row is terminal.Row.

@@ -23,7 +23,7 @@ func LabelRow(indent int, label, prose string) []string {
 // LabelWidth is the width of the label column in LabelRow.
 const LabelWidth = terminal.LabelWidth
 
-// WideLabelRow is labelled with room for the longest kind.
+// WideLabelRow is LabelRow with a wider label column.
 func WideLabelRow(indent int, label, prose string) []string {
 	return Wrap(strings.Repeat(" ", indent)+fmt.Sprintf("%-18s ", label), prose)
 }
@@ -34,17 +34,19 @@ func Headline(word, prose string) []string { return terminal.Headline(word, pros
 // ShortName shortens a name in a table.
 func ShortName(name string) string { return visible.Clip(name, 44) }
 
-// Steps are numbered sentences with commands below them.
+// Steps builds a numbered list of instructions, each with its commands below it.
 type Steps struct {
 	Out []string
 	N   int
 }
 
+// Step adds an instruction.
 func (s *Steps) Step(format string, args ...any) {
 	s.N++
 	s.Out = append(s.Out, Wrap(fmt.Sprintf("  %d. ", s.N), fmt.Sprintf(format, args...))...)
 }
 
+// Run adds commands to the last instruction.
 func (s *Steps) Run(commands ...string) {
 	for _, c := range commands {
 		s.Out = append(s.Out, "       "+c)
@@ -68,7 +70,7 @@ func Write(w io.Writer, lines []string) error {
 	return err
 }
 
-// LabelRows prints items under one label. Past limit it only counts them, and says where all are.
+// LabelRows prints up to limit items under one label. It counts the others and says where to find them.
 func LabelRows(label string, items []string, limit int, where string) (out []string) {
 	for i, item := range items {
 		if i == limit && len(items) > limit+1 {

@@ -24,7 +24,7 @@ func groupSimilar(p *repair.Plan) []*actionGroup {
 	at := map[[5]string]*actionGroup{}
 	for i := range p.Actions {
 		a := &p.Actions[i]
-		if a.Confirm { // each is to be weighed by itself
+		if a.Confirm { // the operator confirms each of these separately
 			out = append(out, &actionGroup{[]*repair.Action{a}, a.Does})
 			continue
 		}
@@ -48,7 +48,7 @@ func groupSimilar(p *repair.Plan) []*actionGroup {
 			at[key] = g
 			out = append(out, g)
 		} else if does != a.Does {
-			g.does = does + ", in each (--json names the files)"
+			g.does = does + ", in each directory (--json names the files)"
 		}
 		g.list = append(g.list, a)
 	}
@@ -57,8 +57,16 @@ func groupSimilar(p *repair.Plan) []*actionGroup {
 
 // actions shows every action of the plan in detail.
 func (t *RepairPlan) actions() (out []string) {
+	firstWithReason := map[string]string{}
 	for _, g := range groupSimilar(t.Plan) {
-		out = append(append(out, ""), t.block(g)...)
+		a := g.list[0]
+		why := a.Why
+		if id := firstWithReason[why]; id == "" {
+			firstWithReason[why] = a.ID
+		} else if len(why) > words.Width() && !page.ShowsAll(t.Paths) {
+			why = "same as " + id
+		}
+		out = append(append(out, ""), t.block(g, why)...)
 	}
 	return out
 }
@@ -69,7 +77,7 @@ const maxTransactions = 4
 // maxDirs is how many directories of a block are named.
 const maxDirs = 6
 
-func (t *RepairPlan) block(g *actionGroup) []string {
+func (t *RepairPlan) block(g *actionGroup, why string) []string {
 	a := g.list[0]
 	head := fmt.Sprintf("%-3s %s  %s", a.ID, a.Kind, visible.Escape(t.where(a)))
 	if !a.Carried() {
@@ -91,10 +99,10 @@ func (t *RepairPlan) block(g *actionGroup) []string {
 		say("in", words.If(t.Paths.Full, words.List(dirs), words.Few(dirs, maxDirs)))
 	}
 	say("does", g.does)
-	say("why", a.Why)
+	say("why", why)
 	say("loses", losesProse(a))
 	if a.Committed != nil {
-		say("hw", a.Committed.Said())
+		say("ends", a.Committed.Said())
 	}
 	for i := range a.Transactions {
 		if i == maxTransactions && len(a.Transactions) > maxTransactions+1 {
@@ -103,7 +111,7 @@ func (t *RepairPlan) block(g *actionGroup) []string {
 		}
 		say(words.If(i == 0, "txns", ""), a.Transactions[i].Said())
 	}
-	if a.Reads != nil {
+	if a.Reads != nil && (page.ShowsDetail(t.Paths) || slowsStart(a)) {
 		say("start", readsProse(a))
 	}
 	return out
@@ -120,7 +128,7 @@ func (t *RepairPlan) where(a *repair.Action) string {
 // losesProse says which offsets an action drops, and how to undo it.
 func losesProse(a *repair.Action) string {
 	if len(a.Loses) == 0 {
-		return "none; " + a.Undo
+		return "nothing; " + a.Undo
 	}
 	var list []string
 	for i, l := range a.Loses {
@@ -133,19 +141,25 @@ func losesProse(a *repair.Action) string {
 			one += fmt.Sprintf(" (%s)", words.Count(int(*l.Records), "record", "records"))
 		}
 		if len(l.HeldBy) > 0 {
-			one += " " + heldByIDs(l.HeldBy)
+			one += ", " + heldByIDs(l.HeldBy)
 			if l.Note != "" {
 				one += " (" + l.Note + ")"
 			}
 		} else {
-			one += " held by no other copy here"
+			one += ", in no other copy"
 		}
 		list = append(list, one)
 	}
 	return strings.Join(list, "; ") + "; " + a.Undo
 }
 
-// readsProse says how much more the next start reads because of an action.
+// slowsStart reports whether an action makes the next start read so much more that the operator will notice.
+func slowsStart(a *repair.Action) bool {
+	const noticeable = 64 << 20
+	return a.Reads.Bytes+a.Reads.Others-a.Reads.BytesBefore-a.Reads.OthersBefore >= noticeable
+}
+
+// readsProse says how much more data the next start has to read because of an action.
 func readsProse(a *repair.Action) string {
 	r := a.Reads
 	var why []string
@@ -158,13 +172,13 @@ func readsProse(a *repair.Action) string {
 	if r.Marker {
 		why = append(why, "the clean shutdown marker is removed")
 	}
-	before := func(n int64) string { return words.If(n == 0, "nothing", words.Bytes(n)) + " without this" }
+	before := func(n int64) string { return words.If(n == 0, "nothing", words.Bytes(n)) + " otherwise" }
 	if r.Bytes <= r.BytesBefore && r.Others <= r.OthersBefore {
 		return strings.Join(why, ", and ") + "; the next start reads no extra data"
 	}
 	s := fmt.Sprintf("%s: the next start reads %s of this log (%s)", strings.Join(why, ", and "), words.Bytes(r.Bytes), before(r.BytesBefore))
 	if r.Others != r.OthersBefore {
-		s += fmt.Sprintf(", and %s of the other logs beside it (%s)", words.Bytes(r.Others), before(r.OthersBefore))
+		s += fmt.Sprintf(", and %s of the other logs in its log directory (%s)", words.Bytes(r.Others), before(r.OthersBefore))
 	}
 	return s
 }
@@ -191,5 +205,5 @@ func actionIDs(actions []*repair.Action) string {
 // heldByIDs names the brokers that hold dropped records.
 func heldByIDs(ids []int32) string {
 	ids = slices.Compact(slices.Sorted(slices.Values(ids)))
-	return "held by " + words.Plural(len(ids), "broker ", "brokers ") + words.Join(ids, ", ")
+	return "still on " + words.Plural(len(ids), "broker ", "brokers ") + words.Join(ids, ", ")
 }

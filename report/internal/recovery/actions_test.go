@@ -39,7 +39,7 @@ func TestPlanBlocks(t *testing.T) {
 	text := planText(t, p)
 	for _, want := range []string{
 		"\na1–a18  rebuild-index\n    in    broker-1/t-1, broker-1/t-2, broker-1/t-3, broker-1/t-4, broker-1/t-5, broker-1/t-6 and 12 more\n" +
-			"    does  1 .index file built anew from its .log, in each (--json names the files)\n",
+			"    does  1 .index file built anew from its .log, in each directory (--json names the files)\n",
 		"\na19 remove-file  broker-1/t-3\n"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("no %q in\n%s", want, text)

@@ -74,7 +74,7 @@ func (t *Applied) verdict() []string {
 	head := words.Count(len(d.Carried), "action", "actions") + " carried out"
 	switch {
 	case !d.Complete():
-		return page.Wrap("REPAIRED IN PART  ", head+", but not the whole plan; review what remains before a broker starts on it")
+		return page.Wrap("REPAIRED IN PART  ", head+", but part of the plan was not. Review the rest before you start a broker")
 	case d.Out == "":
 		return page.Wrap("REPAIRED  ", head+" in place and verified against the plan")
 	}
@@ -91,9 +91,9 @@ func (t *Applied) written() []string {
 	}
 	add(f.Copied, "copied")
 	add(f.Cloned, "cloned (blocks shared)")
-	add(f.Linked, "linked (one file with its input)")
+	add(f.Linked, "hard-linked to the input")
 	add(f.Resumed, "kept from the previous run")
-	add(f.Composed, "put together from whole batches")
+	add(f.Composed, "assembled from intact batches")
 	add(f.Rebuilt, "rebuilt from the logs")
 	add(f.Written, "written")
 	if len(parts) == 0 {
@@ -145,7 +145,7 @@ func (t *Applied) dropped(limit int) []string {
 			where = d.Backups[0]
 		}
 	}
-	out := page.LabelRow(2, "set aside", fmt.Sprintf("%s of inputs in %s that the result does not hold, kept in %s", words.Bytes(bytes), words.Count(len(d.Dropped), "piece", "pieces"), visible.Escape(where)))
+	out := page.LabelRow(2, "set aside", fmt.Sprintf("%s of the inputs (%s) are not in the result, and are kept in %s", words.Bytes(bytes), words.Count(len(d.Dropped), "piece", "pieces"), visible.Escape(where)))
 	if limit == 0 {
 		return out
 	}
@@ -167,7 +167,7 @@ func bytesOf(x *repair.Dropped) string {
 	return fmt.Sprintf("%s bytes from position %d", words.Comma(x.To-x.From), x.From)
 }
 
-// next is how to check the result and put it in place.
+// next says how to check the result and put it in place.
 func (t *Applied) next() []string {
 	d := t.Done
 	if d.Plan.AfterCrash != nil && d.OK() && t.extendedAll() {
@@ -182,7 +182,7 @@ func (t *Applied) next() []string {
 	}
 	out := []string{"Check the result:", check}
 	if !d.OK() {
-		return append(out, page.Wrap("", "A broker would not start on this yet. Fix the problems above, or leave the old directory where it is.")...)
+		return append(out, page.Wrap("", "A broker would not start on this result. Fix the problems above, or keep using the old directory.")...)
 	}
 	out = append(out, page.Wrap("", "Run this on the stopped broker, and "+installNotes)...)
 	for _, line := range t.installCommands(maxCommands) {
@@ -219,8 +219,8 @@ func (t *Applied) undo() []string {
 	return []string{"To undo it, as long as no broker has run on it:", "  " + visible.Command("kafsck", "repair", "undo", t.Done.Backups[0])}
 }
 
-// resultPaths are the repaired directories with the inputs that needed no repair. Without those, another broker
-// would be taken for the leader.
+// resultPaths returns the repaired directories and the inputs that needed no repair. Without the latter, kafsck
+// could take the wrong broker for the leader.
 func (t *Applied) resultPaths() (paths []string) {
 	d := t.Done
 	if d.Out != "" {
@@ -234,7 +234,7 @@ func (t *Applied) resultPaths() (paths []string) {
 	return append(paths, d.Plan.Unused...)
 }
 
-const installNotes = "make its user the owner of the new files. LOGDIR is its log directory. If that is a mount point, move its contents to a folder outside it instead of the mv:"
+const installNotes = "make the broker's user the owner of the new files. LOGDIR is its log directory. If LOGDIR is a mount point, do not run the mv; move its contents to a folder outside it instead:"
 
 // maxInstalls is for how many log directories the steps after a crash have commands.
 const maxInstalls = 12
@@ -252,7 +252,7 @@ func (t *Applied) installCommands(limit int) (out []string) {
 			return append(out, "… and so on for all directories of the result")
 		}
 		from, to, aside := path.Join(d.Out, r.Name), "LOGDIR", "LOGDIR.before-repair"
-		if r.Partition { // a foreign folder in a log directory stops a broker
+		if r.Partition { // an unknown folder inside a log directory would stop the broker
 			dir := path.Base(strings.TrimSuffix(r.Path, "/"))
 			from, to, aside = path.Join(d.Out, dir), "LOGDIR/"+dir, "LOGDIR.before-repair-"+dir
 		}

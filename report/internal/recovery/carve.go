@@ -62,7 +62,7 @@ func (t *Carving) verdict() []string {
 		}
 	}
 	if len(t.Logs) == 0 {
-		head := "no record batch with a CRC that verifies in " + visible.Escape(t.File)
+		head := "no intact record batch in " + visible.Escape(t.File)
 		if n := t.Embedded + t.Lone + t.Loose + t.Amid; n > 0 {
 			head = fmt.Sprintf("no log in %s; %s found that may not belong to any log, see below", visible.Escape(t.File), words.Count(n, "batch was", "batches were"))
 		}
@@ -75,13 +75,13 @@ func (t *Carving) verdict() []string {
 	head := fmt.Sprintf("%s of %s in %s (%s)", words.Count(len(t.Logs), "likely log", "likely logs"), words.Count(t.inLogs(), "batch", "batches"), visible.Escape(t.File), words.Bytes(size))
 	switch {
 	case named == len(t.Logs) && named == 1:
-		head += ", its partition is known"
+		head += "; its partition is known"
 	case named == len(t.Logs):
-		head += ", all of known partitions"
+		head += "; all their partitions are known"
 	case named == 1:
-		head += ", 1 of a known partition"
+		head += "; the partition of 1 is known"
 	case named > 0:
-		head += fmt.Sprintf(", %s of known partitions", words.Comma(named))
+		head += fmt.Sprintf("; the partitions of %s are known", words.Comma(named))
 	default:
 		head += "; their partitions are unknown"
 	}
@@ -92,9 +92,9 @@ func (t *Carving) verdict() []string {
 		label = "SALVAGED  "
 		head += "; written to " + visible.Escape(path.Join(t.Done.Out, "salvaged"))
 		if t.Done.Complete() {
-			head += ", a start on it loads them as planned, nothing truncated"
+			head += ", and a broker would load them without truncating"
 		} else {
-			head += ", but a start on it fails, see below"
+			head += ", but a broker would fail to load them (see below)"
 		}
 	}
 	return page.Wrap(label, head)
@@ -179,7 +179,7 @@ func (t *Carving) details() []string {
 func (t *Carving) detail(l *repair.CarvedLog) []string {
 	var out []string
 	if l.Named != "" {
-		out = append(out, page.LabelRow(2, "named", visible.Escape(l.Named))...)
+		out = append(out, page.LabelRow(2, "identified", visible.Escape(l.Named))...)
 	}
 	var holes []string
 	for _, h := range l.Holes {
@@ -207,21 +207,21 @@ func (t *Carving) rest() []string {
 	if len(t.Apart) > 0 {
 		where = fmt.Sprintf(", the first at position %d", t.Apart[0].Pos)
 	}
-	kept := "not in the result; --json lists them"
+	kept := "Not in the result; --json lists them"
 	if t.Done != nil {
-		kept = "byte for byte in " + path.Join(visible.Escape(t.Done.Out), "lost+found")
+		kept = "Saved unchanged in " + path.Join(visible.Escape(t.Done.Out), "lost+found")
 	}
 	row := func(label string, n int64, one, many, prose string) {
 		if n > 0 {
 			out = append(out, page.Wrap(fmt.Sprintf("%-10s", label), words.Count(n, one, many)+prose+".")...)
 		}
 	}
-	row("Embedded", t.Embedded, "batch lies", "batches lie", " in the bytes of damaged batches"+where+": part of a record's value, not of a log; "+kept)
-	row("Lone", t.Lone, "message", "messages", " in an old format with no neighbours: a CRC over few bytes proves little; "+kept)
-	row("Amid", t.Amid, "batch lies", "batches lie", " amid bytes that belong to no batch, and no offset is missing on either side: it may be the content of a value; "+kept)
-	row("Loose", t.Loose, "batch has", "batches have", " a header across the border of two blocks, and no neighbour confirms its offset, which may come from another file; "+kept)
-	row("Metadata", t.Snapshots, "snapshot", "snapshots", " of the cluster metadata in "+words.Count(t.SnapshotBatches, "batch", "batches")+": no log; "+kept)
-	row("Damaged", t.Damaged, "batch lies", "batches lie", " between intact ones, with a CRC that does not verify: not taken")
+	row("Embedded", t.Embedded, "batch lies", "batches lie", " inside damaged batches"+where+", probably as part of a record's value. "+kept)
+	row("Lone", t.Lone, "message", "messages", " in an old format, with no other message nearby, which may be a chance match. "+kept)
+	row("Amid", t.Amid, "batch lies", "batches lie", " among other data, where no offset is missing, so probably inside a record's value. "+kept)
+	row("Loose", t.Loose, "batch has", "batches have", " a header that spans two disk blocks, so the offset may come from another file. "+kept)
+	row("Metadata", t.Snapshots, "snapshot", "snapshots", " of the cluster metadata in "+words.Count(t.SnapshotBatches, "batch", "batches")+", which is not a partition's log. "+kept)
+	row("Damaged", t.Damaged, "batch lies", "batches lie", " between intact batches, with a wrong CRC. Not in the result")
 	for i, e := range t.Unread {
 		if i == 3 {
 			out = append(out, fmt.Sprintf("          … and %s more, all in --json", words.Count(len(t.Unread)-i, "place", "places")))
@@ -229,8 +229,8 @@ func (t *Carving) rest() []string {
 		}
 		out = append(out, page.Wrap("Unread    ", fmt.Sprintf("%s at position %d: %s.", words.Count(e.Len, "byte", "bytes"), e.Pos, visible.Escape(e.Err.Error())))...)
 	}
-	row("Untested", t.Stats.Untested, "place", "places", fmt.Sprintf(", from position %d on, that look like headers of batches above 4 MiB: their CRCs would have read the file more than four times", t.Stats.FirstUntested))
-	row("Unsorted", t.Unsorted, "batch", "batches", ": there are too many pieces to sort. --json lists all batches; cut the image into parts and scan each")
+	row("Untested", t.Stats.Untested, "place", "places", fmt.Sprintf(", from position %d on, may hold batches above 4 MiB. Checking their CRCs would have taken too long", t.Stats.FirstUntested))
+	row("Unsorted", t.Unsorted, "batch", "batches", " not assigned to a log, because there are too many pieces. --json lists all batches; or split the image and scan each part")
 	return out
 }
 
@@ -242,22 +242,22 @@ func (t *Carving) next() []string {
 		if t.Stats.Unread > 0 {
 			return page.Wrap("Next: ", "copy what can be read with GNU ddrescue, and scan the copy.")
 		}
-		return page.Wrap("Next: ", "records in a compressed or encrypted file, or in a file system that compresses, cannot be found this way: read the files through the file system, and scan those.")
+		return page.Wrap("Next: ", "a scan cannot find records in compressed or encrypted data. If the file system compresses or encrypts, mount it and scan its files instead.")
 	case t.PlanFile != "":
-		return []string{"Written: " + visible.Escape(t.PlanFile) + ", and nothing else.", "Next: " + visible.Command("kafsck", "repair", "apply", t.PlanFile, "--out", "carved")}
+		return []string{"Written: " + visible.Escape(t.PlanFile) + ". No log was changed.", "Next: " + visible.Command("kafsck", "repair", "apply", t.PlanFile, "--out", "carved")}
 	case t.Done == nil:
 		return append(t.identifyHint(), "Nothing was written. Next: "+t.WithOut)
 	}
 	at := path.Join(t.Done.Out, "salvaged")
 	places := t.places("")
 	all := func(parts ...string) string { return "  " + visible.Command(append(parts, places...)...) }
-	out := []string{"Look at it, and read the records out, of all logs or of one:", all("kafsck", "check"), "  " + visible.Command("kafsck", "export", at, "--out", "records.jsonl"),
+	out := []string{"Check the result, and export the records of all logs or of one:", all("kafsck", "check"), "  " + visible.Command("kafsck", "export", at, "--out", "records.jsonl"),
 		"  " + visible.Command("kafsck", "export", path.Join(at, t.Logs[0].Dir), "--out", "records.jsonl")}
 	out = append(t.identifyHint(), out...)
 	if len(t.Typed) > 0 {
 		for i := range t.Logs {
 			if t.Logs[i].Partition == t.Logs[i].Dir {
-				return append(append(out, "Or join it to the copies, which proves each batch again:"), "  "+t.Join(t.Logs[i].Dir, t.places(t.Logs[i].Dir)))
+				return append(append(out, "Or merge it with the other copies, which verifies each batch again:"), "  "+t.Join(t.Logs[i].Dir, t.places(t.Logs[i].Dir)))
 			}
 		}
 	}
@@ -298,9 +298,9 @@ func (t *Carving) identifyHint() []string {
 		return page.Wrap("", which+fmt.Sprintf("The records may identify it, such as those of %s.", path.Join(t.Done.Out, t.Logs[example].PlaceName(), t.Logs[example].Dir)))
 	}
 	if len(t.Typed) > 0 {
-		return page.Wrap("", which+"None of the PATHs has these batches: another replica, or a backup, may identify them. With --out each log is written under a name of its own, and its records may identify it.")
+		return page.Wrap("", which+"None of the PATHs has these batches; try another replica or a backup. Or write the logs with --out and identify them by their records.")
 	}
-	return page.Wrap("", which+"Another replica, a backup, or what is left of the log directory can identify it: give that as a PATH. With --out each log is written under a name of its own, and its records may identify it.")
+	return page.Wrap("", which+"To identify it, add another replica, a backup or the rest of the log directory as a PATH. Or write the logs with --out and identify them by their records.")
 }
 
 func (t *Carving) searched() []string {
@@ -312,9 +312,9 @@ func (t *Carving) searched() []string {
 	case s.Zeros > 0:
 		line += fmt.Sprintf(" (%s of zeros)", words.Bytes(s.Zeros))
 	}
-	line += fmt.Sprintf(", %s with a CRC that verifies", words.Count(t.Batches, "batch", "batches"))
+	line += fmt.Sprintf(", %s intact", words.Count(t.Batches, "batch", "batches"))
 	if t.Again > 0 {
-		line += fmt.Sprintf(", %s", words.Count(t.Again, "of them is a further copy", "of them are further copies"))
+		line += fmt.Sprintf(", %s", words.Count(t.Again, "of them a duplicate", "of them duplicates"))
 	}
 	if t.Known > 0 {
 		line += fmt.Sprintf("; compared with %s of the PATHs", words.Count(t.Known, "batch", "batches"))

@@ -33,12 +33,12 @@ func crashRows(p *repair.Plan) (out []string) {
 		}
 	}
 	if replicas > 0 {
-		row("extended", "%s of %s, with %s (%s) in all from the longest copies", words.Count(replicas, "replica", "replicas"),
+		row("extended", "%s of %s, with %s (%s) from the longest copies", words.Count(replicas, "replica", "replicas"),
 			words.Count(len(partitions), "partition", "partitions"), words.Count(records, "record", "records"), words.Bytes(bytes))
 	}
 	if list := transactionsEndedBy(after, repair.ByPlan); len(list) > 0 {
 		commits := len(slices.DeleteFunc(slices.Clone(list), func(t repair.CrashTxn) bool { return !t.Committed() }))
-		row("markers", "written again for %s (%s committed): no disk has them, but other files prove the outcome",
+		row("markers", "recreated for %s (%s committed). No disk has these markers, but other files prove the outcome",
 			words.Count(len(list), "transaction", "transactions"), words.Comma(commits))
 	}
 	if list := transactionsEndedBy(after, repair.ByCoordinator); len(list) > 0 {
@@ -48,7 +48,7 @@ func crashRows(p *repair.Plan) (out []string) {
 		row("hanging", "%s, to be ended after the start", words.Count(len(list), "transaction", "transactions"))
 	}
 	if ids := staleIDs(after, true); len(ids) > 0 {
-		row("expired", "transactional %s %s: the coordinator's log is older than the partitions, which would refuse its markers",
+		row("expired", "transactional %s %s, because the partitions would reject the markers of the coordinator, whose log is older",
 			words.Plural(len(ids), "id", "ids"), words.Few(ids, examples))
 	}
 	if n := len(after.Missing); n > 0 {
@@ -60,7 +60,7 @@ func crashRows(p *repair.Plan) (out []string) {
 		if len(absentBrokers(after)) > 0 {
 			label = "not here"
 		}
-		row(label, "at least %s (records, transaction markers and internal-topic records together) at the end of %s, such as %s of %s", words.Count(offsets, "committed offset", "committed offsets"),
+		row(label, "at least %s at the end of %s, such as %s of %s. This count includes markers and internal topics", words.Count(offsets, "committed offset", "committed offsets"),
 			words.Count(n, "partition", "partitions"), words.Offsets(after.Missing[0].From, after.Missing[0].To), after.Missing[0].Partition)
 	}
 	return append(out, unextendedRows(after)...)
@@ -68,11 +68,11 @@ func crashRows(p *repair.Plan) (out []string) {
 
 // unextendedAdvice gives, by reason, what is wrong with such replicas and what to do.
 var unextendedAdvice = map[string]string{
-	"absent":     "not among the inputs. If Kafka elects it, the others are cut to its length: add its directories or its bundle, and plan again",
-	"running":    "it is running, so no replica is extended. Start no other broker: stop this one, and plan again",
-	"forked":     "it has records of another history, and no fork is crossed. Save them before the start, with kafsck export --lost",
-	"unreadable": "it could not be read. If Kafka elects it, the others are cut to its length: make it readable, and plan again",
-	"disordered": "it needs another repair first, or a start may cut the others to its length: apply this plan, and plan again with --all",
+	"absent":     "not among the inputs. If Kafka elects it, the other replicas are truncated to its length. Add its directories or its bundle, and plan again",
+	"running":    "the broker is running, so no replica is extended. Do not start another broker; stop this one and plan again",
+	"forked":     "it has diverged from the other replicas. Before the start, save its records with kafsck export --lost",
+	"unreadable": "it could not be read. If Kafka elects it, the other replicas are truncated to its length. Make it readable, and plan again",
+	"disordered": "it needs another repair first, or a start may truncate the other replicas to its length. Apply this plan, then plan again with --all",
 }
 
 func unextendedRows(after *repair.AfterCrash) (out []string) {
@@ -108,15 +108,15 @@ func staleIDs(after *repair.AfterCrash, expired bool) (ids []string) {
 func (t *RepairPlan) crashVerdict(cost *verdict.RepairCost) []string {
 	p := t.Plan
 	head := words.Count(len(p.Actions), "action", "actions") + words.If(len(p.AfterCrash.OtherBrokers) > 0, " on this broker", "")
-	out := page.Wrap("PLAN  ", fmt.Sprintf("%s, no record is dropped. All in-sync replicas of %s crashed, and Kafka may elect the shortest: keep the brokers stopped until this is applied.",
+	out := page.Wrap("PLAN  ", fmt.Sprintf("%s; no record is dropped. All in-sync replicas of %s crashed, and Kafka may elect the shortest one. Keep the brokers stopped until this plan is applied.",
 		head, words.Count(p.AfterCrash.Partitions, "partition", "partitions")))
 	if cost.Reported.Partitions > 0 {
-		out = append(out, page.Wrap("      ", "Without it, kafsck loss counts "+cost.Reported.Phrase()+" as lost or at risk.")...)
+		out = append(out, page.Wrap("      ", "Without this plan, "+cost.Reported.Phrase()+" are lost or at risk.")...)
 	}
 	return out
 }
 
-// crashSummary stands for the list of actions, of which nearly every replica has one.
+// crashSummary replaces the list of actions, since nearly every replica has one after a crash.
 func (t *RepairPlan) crashSummary() (out []string) {
 	var kinds []string
 	for _, group := range t.groupActions(func(a *repair.Action) string { return string(a.Kind) }) {

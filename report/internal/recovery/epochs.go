@@ -75,9 +75,9 @@ func (t *RepairedEpochs) verdict(written int) []string {
 	out := visible.Escape(t.Out)
 	switch {
 	case written == 0:
-		return page.Wrap("RIGHT  ", right+": nothing was written")
+		return page.Wrap("OK     ", right+": nothing was written")
 	case changed == 0:
-		return page.Wrap("RIGHT  ", right+"; what was written to "+out+" is the same to Kafka")
+		return page.Wrap("OK     ", right+"; what was written to "+out+" is equivalent")
 	case len(t.Files) == 1:
 		return page.Wrap("WRONG  ", "the leader-epoch-checkpoint "+wrong(t.Files[0].Plan)+"; a regenerated one was written to "+out)
 	}
@@ -93,7 +93,7 @@ func wrong(p *repair.EpochPlan) string {
 	case len(p.Old.Loaded) == 0 && len(p.Entries) > 0:
 		return "has no epoch that Kafka would load"
 	}
-	return "does not fit its log"
+	return "does not match its log"
 }
 
 func (t *RepairedEpochs) title(f *page.RepairedFile) string {
@@ -141,23 +141,23 @@ func refusedProse(r *repair.RefusedEntry) string {
 	if r.Broker != nil {
 		from = "broker " + visible.Escape(r.Broker.Name)
 	}
-	return fmt.Sprintf("%d %d of %s: %s", r.Epoch, r.StartOffset, from, visible.Escape(r.Why))
+	return fmt.Sprintf("entry \"%d %d\" from %s: %s", r.Epoch, r.StartOffset, from, visible.Escape(r.Why))
 }
 
 func oldFile(p *repair.EpochPlan) string {
 	o := &p.Old
 	switch {
 	case o.Absent && len(p.Entries) == 0:
-		return "none, which is right: no batch records an epoch"
+		return "none, and none is needed: no batch has a leader epoch"
 	case o.Absent:
 		return "missing: after a clean stop Kafka would start with no epochs at all"
 	case o.Malformed != nil:
 		effect := words.If(o.Malformed.Unchecked, "the broker does not start", "Kafka takes the log directory offline")
 		return "malformed, " + visible.Escape(o.Malformed.String()) + "; " + effect
 	case !p.Changed:
-		return "already correct: Kafka would hold the same epochs with it"
+		return "already correct"
 	}
-	return "Kafka would hold " + entries(o.Loaded) + " with it"
+	return "Kafka would load " + entries(o.Loaded) + " from it"
 }
 
 func entries(c epoch.Cache) string {
@@ -188,7 +188,7 @@ func (t *RepairedEpochs) unchangedLine(f *page.RepairedFile) string {
 		case r.Source == repair.Headers:
 			from = "a batch header"
 		}
-		line += fmt.Sprintf("; not taken: %d %d of %s", r.Epoch, r.StartOffset, from)
+		line += fmt.Sprintf("; ignored the entry \"%d %d\" from %s", r.Epoch, r.StartOffset, from)
 		if n > 1 {
 			line += fmt.Sprintf(" and %d more (in --json)", n-1)
 		}
@@ -206,7 +206,7 @@ func (t *RepairedEpochs) next(written []page.RepairedFile) []string {
 		return nil
 	}
 	var diffs, moves []string
-	note := "Put in place while the broker is stopped, owned by its user (the paths are those given here: on the broker, take its log directory)"
+	note := "Install each file while its broker is stopped, and make the broker's user its owner. On the broker, replace these paths with its log directory"
 	for _, f := range changed[:min(len(changed), maxCommands)] {
 		fresh := strings.TrimSuffix(t.Out, "/") + "/" + f.Written
 		if !f.Plan.Old.Absent {
@@ -218,7 +218,7 @@ func (t *RepairedEpochs) next(written []page.RepairedFile) []string {
 	var out []string
 	if len(diffs) > 0 {
 		out = append(append(out, "Compare:"), diffs...)
-		note += "; the damaged file stays beside the new one, where Kafka ignores it"
+		note += ". Kafka ignores the old file that stays next to the new one"
 	}
 	out = append(out, page.Wrap("", note+":")...)
 	out = append(out, moves...)

@@ -29,7 +29,7 @@ func (t *RepairPlan) forks() []string {
 	out := append(page.Wrap("", "The replicas have diverged. First save the records that only one side has:"), "  "+t.Paths.Again("export", "--lost", "--out", "lost.jsonl"))
 	for _, f := range list[:min(len(list), maxForks)] {
 		why := words.If(f.Guess, "it is guessed to be the leader", "it is the leader")
-		out = append(out, page.Wrap("", fmt.Sprintf("To keep broker %s's history of %s (%s), truncate broker %d where they diverge (needs --confirm):", visible.Escape(f.Leader), visible.Escape(f.Partition), why, f.Follower))...)
+		out = append(out, page.Wrap("", fmt.Sprintf("To keep broker %s's records of %s (%s), truncate broker %d where they diverge (needs --confirm):", visible.Escape(f.Leader), visible.Escape(f.Partition), why, f.Follower))...)
 		out = append(out, "  "+t.Paths.Again("repair", "plan", "--truncate", fmt.Sprintf("%d:%s@%d", f.Follower, f.Partition, f.Offset), "--out", "plan.json"))
 	}
 	if n := len(list) - maxForks; n > 0 {

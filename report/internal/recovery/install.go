@@ -22,7 +22,7 @@ const maxPlaced = 2
 // in the ISR or ELR that lacks the data is elected as soon as its broker is up, and the salvaged log is then
 // truncated to match (PartitionChangeBuilder, KIP-966).
 func installSalvage(p *repair.Plan, dir string) []string {
-	read := "read the records out: "
+	read := "export the records: "
 	for i := range p.Roots {
 		if r := &p.Roots[i]; r.New && len(placedIn(p, i)) > 0 {
 			read += visible.Command("kafsck", "export", path.Join(dir, r.Name), "--out", "records.jsonl")
@@ -41,7 +41,7 @@ func installSalvage(p *repair.Plan, dir string) []string {
 			continue
 		}
 		if r.Broker == nil && !slices.ContainsFunc(list, func(x incident.ElectedPartition) bool { return x.Topic != repair.CarvedTopic }) {
-			out = append(out, page.Wrap("", "The partitions of the logs in "+visible.Escape(path.Join(dir, r.Name))+" are unknown: their names are placeholders, so do not give them to a broker.")...)
+			out = append(out, page.Wrap("", "The partitions of the logs in "+visible.Escape(path.Join(dir, r.Name))+" are unknown. The directory names are placeholders, so do not give them to a broker.")...)
 			continue
 		}
 		if placed++; placed > maxPlaced {
@@ -85,15 +85,15 @@ func placeSteps(s *page.Steps, p *repair.Plan, r *repair.Root, at string, list [
 	pick := func(one, many string) string { return words.Plural(len(list), one, many) }
 	controllers := ""
 	if !version.Before(2, 8) {
-		controllers = " A majority of the controllers must be up: start as many of the stopped ones as that takes as controllers only (" + kafkacmd.ControllerOnly(version) + ")."
+		controllers = " A majority of the controllers must stay up. If necessary, start stopped nodes as controllers only (" + kafkacmd.ControllerOnly(version) + ")."
 	}
-	s.Step("Stop all brokers that have a replica of %s, and leave them stopped. A broker that is stopped is missing in its other partitions too.%s", pick("it", "these partitions"), controllers)
-	s.Step("On %s move the old %s out of the log directory, and keep %s. Copy %s from %s in, owned by the broker's user, with %s lines of the checkpoint files (docs/salvage.md).",
+	s.Step("Stop all brokers that have a replica of %s, and leave them stopped. This also affects their other partitions.%s", pick("this partition", "these partitions"), controllers)
+	s.Step("On %s, move the old %s out of the log directory and keep %s. Copy %s from %s into the log directory, owned by the broker's user. Also copy %s lines of the checkpoint files (docs/salvage.md).",
 		who, pick("partition directory", "partition directories"), pick("it", "them"), pick("the new one", "the new ones"), visible.Escape(at), pick("its", "their"))
-	s.Step("Start broker %s alone, and see who leads. If that is nobody, elect it, whoever is in the ISR or ELR:", id)
+	s.Step("Start broker %s alone, and check the leader. If there is none, force an unclean election:", id)
 	s.Run(page.DescribeCommand(list, version))
 	s.Run(page.UncleanCommands(list, version, page.InlineFile)...)
-	s.Step("It must say Leader: %s, Isr: %s%s. Only then go on: an emptied replica that is still in the ISR or ELR (KIP-966) is elected at once when its broker starts, and broker %s then cuts the salvaged log to nothing.",
+	s.Step("Check that the output says Leader: %s, Isr: %s%s. Do not continue before that: an emptied replica that is still in the ISR or ELR would be elected, and broker %s would then truncate the entire salvaged log.",
 		id, id, pick("", " in all of these partitions"), id)
-	s.Step("On the other brokers, one by one: move their %s aside as well. Where Elr still names the broker, delete .kafka_cleanshutdown from its log directories. Start it, and wait until it is in the ISR.", pick("directory of it", "directories of these partitions"))
+	s.Step("On each other broker in turn, move the %s out of the log directory too. If Elr still lists the broker, delete .kafka_cleanshutdown from its log directories. Start it, and wait until it is in the ISR.", pick("directory of this partition", "directories of these partitions"))
 }

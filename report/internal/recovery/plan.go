@@ -57,7 +57,7 @@ func (t *RepairPlan) Print(w io.Writer) error {
 	cost := t.cost.Weigh(p)
 	out := slices.Concat(page.ReleaseDoubts(p.Kafka, p.KafkaDoubts), page.NewerHeadline(t.Paths), page.UnreadHeadline(t.Scope, "plan"), t.verdict(&cost), page.QuorumLines(t.Scope))
 	if p.AfterCrash == nil || t.repairsHotCopy() { // a controller that survived the crash is no reason to warn
-		out = append(out, page.HotCopyLines(t.Scope, "Nothing is planned for what the copying explains. Never put a repair of this copy back: it lacks everything written since. Stop the broker and plan on its files.")...)
+		out = append(out, page.HotCopyLines(t.Scope, "This is a copy of a running broker. Never put a repair of it back: it lacks everything written since. Stop the broker and plan on its own files.")...)
 	}
 	if t.undetermined > 0 {
 		out = append(out, page.Wrap("UNDETERMINED ", "in "+words.Count(t.undetermined, "partition", "partitions")+". "+verdict.BetterCopy)...)
@@ -134,20 +134,20 @@ func leftLines(p *repair.Plan, all bool) (out []string) {
 func (t *RepairPlan) verdict(cost *verdict.RepairCost) []string {
 	p := t.Plan
 	if len(p.Actions) == 0 {
-		head := "nothing here calls for a repair"
+		head := "nothing needs a repair"
 		label := "NOTHING TO DO  "
 		switch {
 		case t.Skipped:
 			head = "every action was left out with --skip"
 		case len(p.Left) == 0 && t.Scope.Wait().Doubts():
-			label, head = "NOT KNOWN  ", "no repair can be planned from these inputs, but a missing disk may call for one"
+			label, head = "NOT KNOWN  ", "no repair can be planned from these inputs, but a missing disk may change that"
 		case len(p.Left) > 0:
 			label = "NO REPAIR  "
-			head = words.Count(len(p.Left), "finding", "findings") + " that cannot be repaired by changing files; see below for what to do"
+			head = words.Count(len(p.Left), "finding", "findings") + " that changing files cannot repair; see below for what to do"
 		}
 		out := page.Wrap(label, head)
 		if t.Notes > 0 && !t.All {
-			out = append(out, page.Wrap("  ", fmt.Sprintf("%s: harmless, or fixed by the broker's next start. --all plans those too.", words.Count(t.Notes, "note", "notes")))...)
+			out = append(out, page.Wrap("  ", fmt.Sprintf("%s left alone: harmless, or fixed by the broker's next start. --all includes them in the plan.", words.Count(t.Notes, "note", "notes")))...)
 		}
 		return out
 	}
@@ -160,40 +160,41 @@ func (t *RepairPlan) verdict(cost *verdict.RepairCost) []string {
 	head := words.Count(len(p.Actions), "action", "actions")
 	switch {
 	case cost.Drops:
-		head += ", dropping " + droppedPhrase(cost)
+		head += ", deleting " + droppedPhrase(cost)
 	case slices.ContainsFunc(p.Actions, func(a repair.Action) bool { return a.Kind == repair.RestoreMetadata }):
-		head += "; cluster metadata are restored, and later changes may be missing"
+		head += "; the cluster metadata is restored, but its latest changes may be missing"
 	case slices.ContainsFunc(p.Actions, func(a repair.Action) bool { return a.Kind == repair.CutTail }):
-		head += ", no whole record is lost" // of a torn batch some were lost before
+		head += ", no complete record is lost" // the records of a partly written batch are already lost
 	default:
 		head += ", no record is lost"
 	}
 	if slices.ContainsFunc(p.Actions, func(a repair.Action) bool { return a.Committed != nil && a.Kind != repair.Truncate }) {
-		head += "; a log ends below what was committed (see hw)"
+		head += "; a repaired log ends below its high watermark, so committed records are lost"
 	}
 	out := page.Wrap("PLAN  ", head)
 	if apart := cost.Dropped.Apart(); apart != "" {
-		out = append(out, page.Wrap("  ", "Also dropped: "+apart+".")...)
+		out = append(out, page.Wrap("  ", "Also deleted: "+apart+".")...)
 	}
 	if cost.Drops && cost.Reported.Phrase() != cost.Dropped.Phrase() {
-		out = append(out, page.Wrap("  ", "kafsck loss counts "+cost.Reported.Phrase()+". The plan counts only what it cuts from live logs, not records that it leaves alone or that are already gone.")...)
+		out = append(out, page.Wrap("  ", "kafsck loss counts "+cost.Reported.Phrase()+" as lost. The plan counts only the records that it deletes itself.")...)
 	}
 	if list := p.Unconfirmed(); len(list) > 0 {
-		out = append(out, page.Wrap("  ", fmt.Sprintf("%s %s confirmation: pass --confirm ID or KIND to repair apply, or set \"confirmed\": true in the plan. --only confirms what it selects.", actionIDs(list), words.Plural(len(list), "needs", "need")))...)
+		out = append(out, page.Wrap("  ", fmt.Sprintf("%s %s confirmation: pass --confirm with an id or a kind to repair apply, or set \"confirmed\": true in the plan.", actionIDs(list), words.Plural(len(list), "needs", "need")))...)
 	}
 	return out
 }
 
-// needless reports whether the plan only cuts followers that Kafka cuts too, and nobody has asked for that.
+// needless reports whether the plan only truncates followers that Kafka would truncate anyway, and the user did
+// not ask for that.
 func (t *RepairPlan) needless() bool {
 	return len(t.Asked) == 0 && t.followers.Covers(t.Plan) && !slices.ContainsFunc(t.Plan.Left, func(l repair.Left) bool { return !verdict.OfElection(l) })
 }
 
 func (t *RepairPlan) needlessVerdict(cost *verdict.RepairCost) []string {
 	out := page.Wrap("NO REPAIR NEEDED  ", "nothing is damaged; followers truncate by themselves when they start")
-	text := fmt.Sprintf("The plan lists the same %s (--full shows them). Do not apply it", words.Count(len(t.Plan.Actions), "cut", "cuts"))
+	text := fmt.Sprintf("Do not apply this plan: Kafka makes its %s anyway (--full shows the plan)", words.Count(len(t.Plan.Actions), "truncation", "truncations"))
 	if cost.Reported.Partitions > 0 {
-		text += ". Save the lost records before those brokers start: kafsck loss counts " + cost.Reported.Phrase()
+		text += ". Before those brokers start, save what is lost: " + cost.Reported.Phrase()
 	}
 	return append(out, page.Wrap("  ", text+".")...)
 }
@@ -202,7 +203,7 @@ func (t *RepairPlan) needlessVerdict(cost *verdict.RepairCost) []string {
 func droppedPhrase(cost *verdict.RepairCost) string {
 	s, other := "", ""
 	if cost.Dropped.Partitions > 0 {
-		s, other = cost.Dropped.Phrase()+" (missing on the leader)", "other "
+		s, other = cost.Dropped.Phrase()+" that the leader lacks", "other "
 		if cost.Other > 0 {
 			s += " and "
 		}
@@ -215,9 +216,9 @@ func droppedPhrase(cost *verdict.RepairCost) string {
 	}
 	switch {
 	case cost.Unheld:
-		return s + "; no other copy here holds all of them"
+		return s + "; some of them exist nowhere else in these inputs"
 	case len(cost.HeldBy) == 0:
-		return s + ", all held by other copies"
+		return s + ", all of which other replicas have"
 	}
 	return s + ", " + heldByIDs(cost.HeldBy)
 }
@@ -238,7 +239,7 @@ func (t *RepairPlan) waitSteps() (out []string) {
 	}
 	command := t.Paths.Again("repair", append([]string{"plan", "--out", "plan.json"}, t.flags()...)...)
 	if t.Out != "" {
-		out, command = []string{"Written: " + visible.Escape(t.Out) + words.If(planned, "", ", a plan without actions") + ", and nothing else."}, t.apply(t.Out)
+		out, command = []string{"Written: " + visible.Escape(t.Out) + words.If(planned, "", ", a plan without actions") + ". No log was changed."}, t.apply(t.Out)
 	}
 	switch {
 	case !planned:
@@ -262,7 +263,7 @@ func (t *RepairPlan) next(cost *verdict.RepairCost) []string {
 	}
 	if len(t.Plan.Actions) == 0 {
 		if t.Out != "" {
-			out = append(out, "Written: "+visible.Escape(t.Out)+", a plan without actions, and nothing else.")
+			out = append(out, "Written: "+visible.Escape(t.Out)+", a plan without actions.")
 		}
 		if after := t.Plan.AfterCrash; after != nil && len(t.Plan.Left)+len(after.Unextended) == 0 {
 			out = append(out, restartSteps(new(page.Steps), t.Plan, t.Plan.Paths)...)
@@ -277,19 +278,19 @@ func (t *RepairPlan) next(cost *verdict.RepairCost) []string {
 		if t.Plan.AfterCrash != nil {
 			return append(out, "Next: "+t.Paths.Again("repair", again...))
 		}
-		return append(out, "Next: "+t.Paths.Again("repair", again...), "      then review plan.json, and: "+t.apply("plan.json"))
+		return append(out, "Next: "+t.Paths.Again("repair", again...), "      then review plan.json, and run: "+t.apply("plan.json"))
 	}
-	out = append(out, "Written: "+visible.Escape(t.Out)+", and nothing else. Review it; it may be edited.", "Next: "+t.apply(t.Out))
+	out = append(out, "Written: "+visible.Escape(t.Out)+". No log was changed. Review the plan; you may edit it.", "Next: "+t.apply(t.Out))
 	if list := t.Plan.Unconfirmed(); len(list) > 0 && len(t.confirmed()) == 0 {
-		out = append(out, "      that leaves "+actionIDs(list)+" undone: add --confirm with the id or kind of those you want")
+		out = append(out, "      this skips "+actionIDs(list)+" unless you add --confirm with their ids or kinds")
 	}
 	return out
 }
 
-// afterNeedless leads to the export, and never to cuts that Kafka makes by itself.
+// afterNeedless leads to the export of the lost records. It never suggests applying the plan.
 func (t *RepairPlan) afterNeedless(cost *verdict.RepairCost) (out []string) {
 	if t.Out != "" {
-		out = append(out, "Written: "+visible.Escape(t.Out)+", and nothing else.")
+		out = append(out, "Written: "+visible.Escape(t.Out)+". No log was changed.")
 	}
 	if cost.Reported.Partitions > 0 {
 		out = append(out, "Next: "+t.Paths.Again("export", "--lost", "--out", "lost.jsonl"))
@@ -297,8 +298,8 @@ func (t *RepairPlan) afterNeedless(cost *verdict.RepairCost) (out []string) {
 	return out
 }
 
-// confirmed are the actions that the printed command confirms: all if none runs without that. Otherwise only
-// extensions, since a replica that is left out could be elected.
+// confirmed returns the actions that the printed command confirms. If every action needs confirmation, that is all
+// of them. Otherwise it is only the extensions, because Kafka could elect a replica that was left short.
 func (t *RepairPlan) confirmed() []*repair.Action {
 	list := t.Plan.Unconfirmed()
 	if len(list) == len(t.Plan.Actions) {

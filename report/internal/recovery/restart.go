@@ -40,7 +40,7 @@ func restartSteps(s *page.Steps, p *repair.Plan, result []string) []string {
 		result = []string{after.BundleFolder} // kafsck groups judges them as they are once extended
 	}
 	if n := len(after.Groups); n > 0 {
-		s.Step("%s %s had read records that are on no disk, and would skip new ones. Run the resets that this prints:",
+		s.Step("%s %s had read records that are now lost, and would skip new ones. Run the resets that this command prints:",
 			words.Plural(n, "Group", "Groups"), visible.Escape(words.Few(after.Groups, examples)))
 		s.Run(onPaths(result, "groups"))
 	}
@@ -51,10 +51,10 @@ func restartSteps(s *page.Steps, p *repair.Plan, result []string) []string {
 	s.Step("%s", clients)
 	if bundled {
 		cluster = []string{newBundles}
-		s.Step("Record what the crash has cost, so that only new losses are reported. First collect a bundle from every broker and controller into the new folder %s; N is the node's id:", newBundles)
+		s.Step("Record the losses of this crash, so that later runs report only new ones. First collect a bundle from every broker and controller into the new folder %s (N is the node's id):", newBundles)
 		s.Run("on each node: kafsck collect LOGDIR... --out " + newBundles + "/broker-N.kafsck")
 	} else {
-		s.Step("Record what the crash has cost, so that only new losses are reported. If the PATHs are copies, take new ones first. Leave out the directories from before the repair:")
+		s.Step("Record the losses of this crash, so that later runs report only new ones. If the PATHs are copies, take new ones first. Leave out the directories from before the repair:")
 	}
 	s.Run(onPaths(cluster, "loss", "--json") + " > " + knownFile)
 	return append(s.Out, "Next: "+onPaths(cluster, "--known", knownFile))
@@ -91,7 +91,7 @@ func abortSteps(s *page.Steps, after *repair.AfterCrash) {
 		for _, t := range committed {
 			places = append(places, fmt.Sprintf("%s-%d at offset %d", t.Topic, t.Partition, t.First))
 		}
-		s.Step("Committed transactions hang in %s. Their markers can only be written if every replica is extended, and no Kafka tool commits. Save their records with kafsck export, abort them with kafka-transactions.sh, and send the records again.",
+		s.Step("Committed transactions are hanging in %s, and no Kafka tool can commit them. Save their records with kafsck export, abort them with kafka-transactions.sh, and send the records again.",
 			visible.Escape(words.Few(places, examples)))
 	}
 }

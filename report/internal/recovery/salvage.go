@@ -7,10 +7,12 @@ import (
 	"slices"
 	"strings"
 
+	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/repair"
+	"kafsck/replica"
 	"kafsck/report/internal/page"
 )
 
@@ -26,35 +28,34 @@ type Salvage struct {
 	Lost verdict.Totals
 }
 
-// maxSalvaged, maxGaps and maxCopies are how many partitions, gaps of one and copies are printed.
+// maxGaps and maxCopies limit the gaps and the copies that are printed for one partition.
 const (
-	maxSalvaged = 8
-	maxGaps     = 8
-	maxCopies   = 6
+	maxGaps   = 8
+	maxCopies = 6
 )
 
-// Print writes the verdict, each partition with its gaps and where its batches come from, what is
-// kept, and what to do next.
+// Print writes the headline, each partition or a table by topic, what is left out, and the next command.
 func (t *Salvage) Print(w io.Writer) error {
-	list := t.Plan.Salvaged.Partitions
-	out := append(page.HotCopyLines(t.Scope, "Gaps at the ends of logs may only come from copying running brokers. Salvage a copy of stopped brokers instead."), t.verdict()...)
-	order := make([]int, len(list))
-	for i := range order {
-		order[i] = i
-	}
-	// Those that need attention come first.
-	slices.SortStableFunc(order, func(a, b int) int { return troubles(&list[b]) - troubles(&list[a]) })
-	for n, i := range order {
-		if n == maxSalvaged {
-			out = append(out, "", fmt.Sprintf("… and %s more, all in %s", words.Count(len(list)-n, "partition", "partitions"), t.all()))
-			break
+	head := append(t.verdict(), page.HotCopyLines(t.Scope, "Gaps at the ends of these logs may be caused by the copying itself. Salvage a copy of stopped brokers instead.")...)
+	list := slices.Clone(t.Plan.Salvaged.Partitions)
+	slices.SortStableFunc(list, func(a, b repair.SalvagedPartition) int { return troubles(&b) - troubles(&a) })
+	var body []string
+	for i := range list {
+		body = page.Paragraphs(body, t.partition(&list[i]))
+		if len(body) > page.LongestText && !page.ShowsDetail(t.Paths) {
+			break // this will be folded
 		}
-		out = append(append(out, ""), t.partition(&list[i])...)
 	}
-	out = append(append(out, ""), t.kept()...)
-	out = append(append(out, ""), t.next()...)
-	out = append(out, page.CheckedLine(t.Scope))
-	return page.Write(w, out)
+	foot := []string{page.CheckedLine(t.Scope)}
+	if len(list) > 1 && page.ShouldFold(t.Paths, len(list), slices.Concat(head, body, t.kept())) {
+		body = salvageByTopic(list)
+		if t.Done == nil {
+			foot = append(foot, page.UnfoldHint(t.Paths, list[0].Partition, "salvage")...)
+		} else {
+			foot = append(foot, "Details of each partition are in gaps.json in the result.")
+		}
+	}
+	return page.Write(w, page.Paragraphs(head, body, t.kept(), append(foot, t.next()...)))
 }
 
 func (t *Salvage) all() string { return words.If(t.Done != nil, "gaps.json", "--json") }
@@ -92,7 +93,7 @@ func (t *Salvage) verdict() []string {
 		return page.Wrap("NOTHING TO SALVAGE  ", "no copy of a partition among the inputs could be read")
 	}
 	if none == len(s.Partitions) {
-		head := "no copy of " + words.Count(none, "partition", "partitions") + " has a whole batch"
+		head := "no copy of " + words.Count(none, "partition", "partitions") + " has an intact batch"
 		if s.Apart() {
 			head += " with a confirmed offset"
 		}
@@ -104,41 +105,35 @@ func (t *Salvage) verdict() []string {
 		}
 		return page.Wrap("NOTHING TO SALVAGE  ", head)
 	}
-	head := fmt.Sprintf("%s of %s in %s (%s)", words.Count(len(s.Partitions)-none, "partition", "partitions"), words.Comma(len(s.Partitions)), words.Count(batches, "batch", "batches"), words.Bytes(size))
+	head := fmt.Sprintf("%s of %s: %s (%s)", words.Comma(len(s.Partitions)-none), words.Count(len(s.Partitions), "partition", "partitions"), words.Count(batches, "batch", "batches"), words.Bytes(size))
 	switch {
 	case gaps == 0 && none == 0:
 		head += ", no gap"
 	case gaps > 0:
-		head += fmt.Sprintf("; %s in %s: %s missing", words.Count(gaps, "gap", "gaps"), words.Count(len(s.Partitions)-none-whole, "partition", "partitions"), words.Count(missing, "offset is", "offsets are"))
+		head += fmt.Sprintf("; %s in %s, where %s missing", words.Count(gaps, "gap", "gaps"), words.Count(len(s.Partitions)-none-whole, "partition", "partitions"), words.Count(missing, "offset is", "offsets are"))
 	}
 	if none > 0 {
 		head += fmt.Sprintf("; no intact batch in %s", words.Count(none, "partition", "partitions"))
 	}
-	head += excludedProse(s, "of another history", func(p *repair.SalvagedPartition) *repair.Apart { return p.Other })
-	head += excludedProse(s, "whose history is unproven", func(p *repair.SalvagedPartition) *repair.Apart { return p.Unproven })
-	head += conflictsProse(s)
-	head += changedOutcomesProse(s)
-	if slices.ContainsFunc(s.Partitions, func(p repair.SalvagedPartition) bool { return p.Revives }) {
-		head += "; deleted keys may come back"
-	}
 	if t.Done != nil {
 		var at []string
 		for _, name := range t.results() {
-			at = append(at, visible.Escape(path.Join(t.Done.Out, name)))
+			at = append(at, path.Join(t.Done.Out, name))
 		}
-		head += "; a start on " + words.Few(at, 4) + words.If(t.Done.Complete(), " loads it as planned, nothing truncated", " fails, see below")
+		head += "; a broker would " + words.If(t.Done.Complete(), "load ", "fail to load ") + words.Few(at, 4) + words.If(t.Done.Complete(), " without truncating", " (see below)")
 	}
-	out := page.Wrap(label, head)
-	var apart int64
-	for i := range s.Partitions {
-		if other := s.Partitions[i].Other; other != nil {
-			apart += other.Records
-		}
+	var rows narrate.Lines
+	rows.Add("left out", excludedProse(s, "diverging from the chosen log", func(p *repair.SalvagedPartition) *repair.Apart { return p.Other }))
+	rows.Add("left out", excludedProse(s, "not proved to belong to the chosen log", func(p *repair.SalvagedPartition) *repair.Apart { return p.Unproven }))
+	rows.Add("left out", conflictsProse(s))
+	rows.Add("caution", changedOutcomesProse(s))
+	if slices.ContainsFunc(s.Partitions, func(p repair.SalvagedPartition) bool { return p.Revives }) {
+		rows.Add("caution", "deleted keys may come back")
 	}
-	if apart > 0 && t.Lost.Partitions > 0 && apart != t.Lost.Committed.Records {
-		out = append(out, page.Wrap("  ", "kafsck loss counts "+t.Lost.Phrase()+" as lost. The figures above count what is left out of this history, committed or not, also in internal topics.")...)
+	if s.OffLine() && t.Lost.Partitions > 0 {
+		rows.Add("lost", t.Lost.Phrase()+", according to kafsck loss")
 	}
-	return out
+	return append(page.Wrap(label, head), page.Narration(2, rows)...)
 }
 
 // none reports whether no partition of the plan has a batch.
@@ -170,12 +165,11 @@ func excludedProse(s *repair.Salvaged, what string, of func(*repair.SalvagedPart
 	if n == 0 {
 		return ""
 	}
-	verb := words.Plural(all.Batches, "is", "are")
 	in := words.Count(all.Records, "record", "records")
 	if n == 1 {
 		in += ", " + words.Offsets(all.From, all.To)
 	}
-	return fmt.Sprintf("; %s %s (%s) %s not in it", words.Count(all.Batches, "batch", "batches"), what, in, verb)
+	return fmt.Sprintf("%s %s (%s)", words.Count(all.Batches, "batch", "batches"), what, in)
 }
 
 // contradicted reports whether whole batches are not in the result because others contradict them.
@@ -205,8 +199,7 @@ func conflictsProse(s *repair.Salvaged) string {
 	if n > 1 {
 		at = ""
 	}
-	verb := words.Plural(batches, "is", "are")
-	return fmt.Sprintf("; %s with conflicting offsets (%s%s) %s not in it", words.Count(batches, "batch", "batches"), words.Count(records, "record", "records"), at, verb)
+	return fmt.Sprintf("%s with conflicting offsets (%s%s)", words.Count(batches, "batch", "batches"), words.Count(records, "record", "records"), at)
 }
 
 func (t *Salvage) partition(p *repair.SalvagedPartition) []string {
@@ -231,7 +224,7 @@ func (t *Salvage) partition(p *repair.SalvagedPartition) []string {
 		head += ", no gap"
 	}
 	out := []string{head}
-	out = append(out, page.LabelRow(2, "history", visible.Escape(p.Why))...)
+	out = append(out, page.LabelRow(2, "chosen log", visible.Escape(p.Why))...)
 	out = append(out, t.copies(p)...)
 	var gaps []string
 	for i := range p.Gaps {
@@ -242,9 +235,9 @@ func (t *Salvage) partition(p *repair.SalvagedPartition) []string {
 		out = append(out, page.LabelRow(2, "cleaned", fmt.Sprintf("%s between batches, left by compaction: no record is missing there", words.Count(p.Cleaned, "hole", "holes")))...)
 	}
 	if p.HighWatermark != nil {
-		out = append(out, page.LabelRow(2, "watermark", fmt.Sprintf("%s: %s", words.Comma(*p.HighWatermark), visible.Escape(p.HighWatermarkWhy)))...)
+		out = append(out, page.LabelRow(2, "committed", fmt.Sprintf("high watermark %d: %s", *p.HighWatermark, visible.Escape(p.HighWatermarkWhy)))...)
 	} else if p.Batches > 0 {
-		out = append(out, page.LabelRow(2, "watermark", "none: "+visible.Escape(p.HighWatermarkWhy))...)
+		out = append(out, page.LabelRow(2, "committed", "no high watermark: "+visible.Escape(p.HighWatermarkWhy))...)
 	}
 	out = append(out, t.transactionRows(p)...)
 	for _, n := range p.Notes {
@@ -265,20 +258,15 @@ func (t *Salvage) copies(p *repair.SalvagedPartition) []string {
 }
 
 func (t *Salvage) copy(c *repair.SalvagedOf) string {
-	who := "broker " + visible.Escape(c.Broker)
-	if c.State != "live" {
-		who += " (" + c.State + ")"
-	}
+	who := narrate.ReplicaName(c.Broker, replica.State(c.State))
 	if c.Error != "" {
 		return who + ": could not be read, so it was not used: " + visible.Escape(c.Error)
 	}
 	var parts []string
 	if c.Taken > 0 {
-		parts = append(parts, words.Count(c.Taken, "batch", "batches"))
-	} else if c.SameBytes > 0 {
-		parts = append(parts, "none used (identical to those used)")
+		parts = append(parts, words.Count(c.Taken, "batch", "batches")+" used")
 	} else {
-		parts = append(parts, "none used")
+		parts = append(parts, "no batch needed")
 	}
 	for _, x := range []struct {
 		n    int64
@@ -295,7 +283,7 @@ func (t *Salvage) copy(c *repair.SalvagedOf) string {
 		}
 		parts = append(parts, s)
 	}
-	for what, a := range map[string]*repair.Apart{"of another history": c.Other, "whose history is unproven": c.Unproven} {
+	for what, a := range map[string]*repair.Apart{"diverging from the chosen log": c.Other, "not proved to belong to the chosen log": c.Unproven} {
 		if a != nil {
 			parts = append(parts, fmt.Sprintf("%s %s (%s)", words.Comma(a.Batches), what, words.Offsets(a.From, a.To)))
 		}
@@ -303,23 +291,23 @@ func (t *Salvage) copy(c *repair.SalvagedOf) string {
 	slices.Sort(parts[1:])
 	s := who + ": " + strings.Join(parts, ", ")
 	if c.KeptBytes > 0 {
-		s += "; " + words.Bytes(c.KeptBytes) + " to lost+found"
+		s += "; " + words.Bytes(c.KeptBytes) + " saved in lost+found"
 	}
 	return s
 }
 
 // gapReasons explains each cause of a gap.
 var gapReasons = map[repair.GapWhy]string{
-	repair.GapDamaged:  "intact in no copy",
+	repair.GapDamaged:  "no copy has them intact",
 	repair.GapMissing:  "in no copy",
-	repair.GapUnproven: "the history or the offsets of the batches there are unproven",
-	repair.GapTail:     "above the end of every copy with this history",
+	repair.GapUnproven: "the batches found there are not proved to belong to this log",
+	repair.GapTail:     "no copy reaches these offsets",
 }
 
 // gapContents describes what a copy holds in a gap.
 var gapContents = map[repair.GapHas]string{
-	repair.HasDamage: "damaged", repair.HasNothing: "nothing there", repair.HasOther: "another history", repair.HasUnproven: "batches, unproven",
-	repair.HasNotYet: "starts above", repair.HasEnded: "ends below", repair.HasUnread: "could not be read",
+	repair.HasDamage: "damaged", repair.HasNothing: "missing", repair.HasOther: "diverged", repair.HasUnproven: "unproven",
+	repair.HasNotYet: "log starts later", repair.HasEnded: "log ends earlier", repair.HasUnread: "could not be read",
 }
 
 func (t *Salvage) gap(p *repair.SalvagedPartition, g *repair.Gap) string {
@@ -353,9 +341,9 @@ func (t *Salvage) gap(p *repair.SalvagedPartition, g *repair.Gap) string {
 	}
 	var parts []string
 	for _, h := range kinds {
-		parts = append(parts, strings.Join(by[h], ", ")+" "+gapContents[h])
+		parts = append(parts, words.Plural(len(by[h]), "broker ", "brokers ")+words.List(by[h])+": "+gapContents[h])
 	}
-	if len(parts) > 0 {
+	if len(parts) > 0 && (g.Why != repair.GapTail || len(kinds) > 1) {
 		s += " (" + strings.Join(parts, "; ") + ")"
 	}
 	return s
@@ -368,13 +356,13 @@ func changedOutcomesProse(s *repair.Salvaged) string {
 		p := &s.Partitions[i]
 		n += p.TransactionCount
 		if p.TransactionCount > len(p.Transactions) || slices.ContainsFunc(p.Transactions, repair.PlanTxn.Unsure) {
-			may = ", or may"
+			may = "may "
 		}
 	}
 	if n == 0 {
 		return ""
 	}
-	return "; " + words.Count(n, "transaction ends", "transactions end") + " differently than in the copies" + may
+	return words.Count(n, "transaction ", "transactions ") + may + words.If(n == 1 && may == "", "has", "have") + " a different outcome than in the copies"
 }
 
 // transactionRows lists the transactions that lost their marker or changed their outcome.
@@ -387,9 +375,9 @@ func (t *Salvage) transactionRows(p *repair.SalvagedPartition) []string {
 				byGap++
 			}
 		}
-		s := fmt.Sprintf("%s no end in this log; read_committed consumers stop at offset %s", words.Count(p.OpenCount, "transaction has", "transactions have"), words.Comma(p.Open[0].From))
+		s := fmt.Sprintf("%s no marker in this log, so read_committed consumers stop at offset %s", words.Count(p.OpenCount, "transaction has", "transactions have"), words.Comma(p.Open[0].From))
 		if byGap > 0 {
-			s += fmt.Sprintf("; the end of %s may have been in a gap", words.Plural(p.OpenCount, "it", words.Comma(byGap)+" of them"))
+			s += fmt.Sprintf("; the marker of %s may have been in a gap", words.Plural(p.OpenCount, "it", words.Comma(byGap)+" of them"))
 		}
 		out = append(out, page.LabelRow(2, "open", s)...)
 	}
@@ -405,7 +393,7 @@ func (t *Salvage) transactionRows(p *repair.SalvagedPartition) []string {
 		out = append(out, page.LabelRow(2, words.If(i == 0, "txns", ""), visible.Escape(p.Transactions[i].Said()))...)
 	}
 	if p.Ended > 0 {
-		out = append(out, page.LabelRow(2, "ended", fmt.Sprintf("%s over a gap: the marker after it may belong to a later one, and what was aborted in between may read as committed", words.Count(p.Ended, "transaction reaches", "transactions reach")))...)
+		out = append(out, page.LabelRow(2, "ended", fmt.Sprintf("%s across a gap. If an ABORT marker was in the gap, aborted records may now read as committed", words.Count(p.Ended, "transaction reaches", "transactions reach")))...)
 	}
 	return out
 }
@@ -428,44 +416,44 @@ func (t *Salvage) kept() []string {
 		}
 	}
 	if pieces == 0 {
-		return page.Wrap("Not in the result: ", "nothing; every batch that the copies of these partitions hold is in it.")
+		return page.Wrap("Not in the result: ", "nothing. Every batch of the copies is in the result.")
 	}
 	where := "lost+found"
 	if t.Done != nil {
 		where = path.Join(t.Done.Out, "lost+found")
 	}
-	out := page.Wrap("Not in the result: ", fmt.Sprintf("%s in %s, byte for byte in %s:", words.Bytes(size), words.Count(pieces, "piece", "pieces"), visible.Escape(where)))
+	out := page.Wrap("Not in the result: ", fmt.Sprintf("%s in %s, saved unchanged in %s:", words.Bytes(size), words.Count(pieces, "piece", "pieces"), visible.Escape(where)))
 	for _, why := range whys {
 		out = append(out, page.Wrap(fmt.Sprintf("  %6s  ", words.Comma(by[why])), visible.Escape(why))...)
 	}
 	return out
 }
 
-// next is what to do with it.
+// next returns the next commands.
 func (t *Salvage) next() []string {
 	switch {
 	case t.none():
-		return page.Wrap("", "Give it other copies of these partitions: replicas on other brokers, older snapshots of the disks, what a broker has set aside. Files without any batch may be encrypted, or belong to another program. kafsck salvage --scan FILE looks for batches in any file, whatever its name.")
+		return page.Wrap("", "Add other copies of these partitions, such as other brokers' replicas or older disk snapshots. Files without any batch may be encrypted or may not be Kafka's. kafsck salvage --scan FILE searches any file for batches.")
 	case len(t.Plan.Actions) == 0:
 		return nil
 	case t.Done == nil && t.Plan.Salvaged.OffLine() && t.File == "":
-		out := []string{"Nothing was written. Records outside this history may have been acknowledged:", "  " + t.Paths.Again("loss"), "  " + t.Paths.Again("export", "--lost", "--out", "lost.jsonl")}
-		return append(out, "Next, or with --prefer BROKER for another history:", "  "+t.Paths.Again("salvage", "--out", "salvaged"))
+		out := []string{"Nothing was written. The records that are left out may have been acknowledged. To list and save them:", "  " + t.Paths.Again("loss"), "  " + t.Paths.Again("export", "--lost", "--out", "lost.jsonl")}
+		return append(out, "Next (add --prefer BROKER to keep that broker's records instead):", "  "+t.Paths.Again("salvage", "--out", "salvaged"))
 	case t.File != "":
-		return []string{"Written: " + visible.Escape(t.File) + ", and nothing else.", "Next: " + visible.Command("kafsck", "repair", "apply", t.File, "--out", "salvaged")}
+		return []string{"Written: " + visible.Escape(t.File) + ". No log was changed.", "Next: " + visible.Command("kafsck", "repair", "apply", t.File, "--out", "salvaged")}
 	case t.Done == nil && t.contradicted():
-		return []string{"Nothing was written. Batches with conflicting offsets, with file and position:", "  " + t.Paths.Again("check"), "Next:", "  " + t.Paths.Again("salvage", "--out", "salvaged")}
+		return []string{"Nothing was written. To see where the batches with conflicting offsets are:", "  " + t.Paths.Again("check"), "Next:", "  " + t.Paths.Again("salvage", "--out", "salvaged")}
 	case t.Done == nil:
 		return []string{"Nothing was written. Next: " + t.Paths.Again("salvage", "--out", "salvaged")}
 	}
 	var out []string
 	if t.Plan.Salvaged.OffLine() {
-		out = append(out, "Records outside this history may have been acknowledged:", "  "+t.Paths.Again("loss"), "  "+t.Paths.Again("export", "--lost", "--out", "lost.jsonl"))
+		out = append(out, "The records that are left out may have been acknowledged. To list and save them:", "  "+t.Paths.Again("loss"), "  "+t.Paths.Again("export", "--lost", "--out", "lost.jsonl"))
 	}
 	if t.contradicted() {
-		out = append(out, page.Wrap("", "Batches with conflicting offsets, with file and position: "+visible.Escape(path.Join(t.Done.Out, "lost+found", "manifest.json")))...)
+		out = append(out, page.Wrap("", "The batches with conflicting offsets are listed in "+visible.Escape(path.Join(t.Done.Out, "lost+found", "manifest.json")))...)
 	}
-	out = append(out, "Look at the result:")
+	out = append(out, "Check the result:")
 	for _, name := range t.results() {
 		at := path.Join(t.Done.Out, name)
 		out = append(out, "  "+visible.Command("kafsck", "check", at), "  "+visible.Command("kafsck", "predict", "start", at))

@@ -20,15 +20,15 @@ import (
 	"kafsck/report/internal/page"
 )
 
-// Catchups prints what followers throw away and fetch, and how long it takes.
+// Catchups prints what followers truncate and fetch, and how long that takes.
 type Catchups struct {
 	Paths    *page.Paths
 	Scope    *page.Scope
 	Plan     *incident.CatchupPlan
 	InForce  []incident.ThrottleInForce
-	Follower *int32 // asked for
+	Follower *int32 // the broker of --follower, or nil
 	Version  broker.Version
-	// Assumed: nobody has named the release.
+	// Assumed is set if --kafka was not given.
 	Assumed  bool
 	Clusters []*incident.Cluster
 	All      bool
@@ -56,16 +56,22 @@ func (t *Catchups) Print(w io.Writer) error {
 		extendFirst(&out)
 	}
 	out = append(out, t.verdict()...)
-	out.Verbatim(page.HotCopyLines(t.Scope, "In-sync replicas count as equal to their leader, wherever their copies end.")...)
+	out.Verbatim(page.HotCopyLines(t.Scope, "The copies end at different times, so in-sync replicas are treated as equal to their leader.")...)
+	var details narrate.Blocks
 	for i := range t.Plan.Brokers {
 		if b := &t.Plan.Brokers[i]; !verdict.CaughtUp(b) || t.All {
-			t.broker(&out, b)
+			t.broker(&details, b)
 		}
 	}
+	var hint []string
+	if topics := t.byTopic(); !t.All && page.ShouldFold(t.Paths, topics.partitions, terminal.Render(slices.Concat(out, details))) {
+		details, hint = t.summary(topics), page.UnfoldHint(t.Paths, topics.example, "predict", "catchup")
+	}
+	out = append(out, details...)
 	t.unpredicted(&out)
 	t.inForce(&out)
 	t.throttles(&out)
-	lines := page.Paragraphs(terminal.Render(out), []string{page.CheckedLine(t.Scope)})
+	lines := page.Paragraphs(terminal.Render(out), append([]string{page.CheckedLine(t.Scope)}, hint...))
 	if extend {
 		lines = append(lines, page.NextSteps(page.ExtendCommand(t.Paths, t.Scope))...)
 	} else if t.drops() {
@@ -76,15 +82,18 @@ func (t *Catchups) Print(w io.Writer) error {
 
 // extendFirst warns that the prediction shows the worst outcome of a crash.
 func extendFirst(out *narrate.Blocks) {
-	out.Headline("EXTEND FIRST", "%s. This prediction is for that case; an extension of the replicas prevents it.", narrate.ShortestMayLead)
+	out.Headline("EXTEND FIRST", "%s. The prediction below assumes that it does. Extending the replicas prevents that.", narrate.ShortestMayLead)
 }
+
+// showsAll reports whether --all or --full was given.
+func (t *Catchups) showsAll() bool { return t.All || page.ShowsAll(t.Paths) }
 
 // drops reports whether any follower discards records that its leader lacks.
 func (t *Catchups) drops() bool {
 	return slices.ContainsFunc(t.Plan.Brokers, func(b incident.BrokerCatchup) bool { return narrate.LostCounts(b.Lost) != "" })
 }
 
-// verdict is one sentence for each broker that has something to do.
+// verdict returns the headlines: one for each broker that has to fetch or truncate.
 func (t *Catchups) verdict() (out narrate.Blocks) {
 	var synced []incident.BrokerRef
 	for i := range t.Plan.Brokers {
@@ -99,22 +108,22 @@ func (t *Catchups) verdict() (out narrate.Blocks) {
 		out.Headline(t.label(b), "%s", t.sentence(b))
 	}
 	if t.drops() && t.Reported.Partitions > 0 {
-		out.Headline("LOST NOW  ", "%s, as kafsck loss counts. The numbers above count a record once for each broker that drops it, "+
-			"and include transaction markers, aborted records and Kafka's own topics.", t.Reported.Phrase())
+		out.Headline("LOST SO FAR", "%s. The numbers above count each replica separately, "+
+			"and include markers, aborted records and internal topics.", t.Reported.Phrase())
 	}
 	if len(synced) > 0 && (len(out) == 0 || t.Follower == nil) {
 		out.Headline("IN SYNC   ", "%s %s everything%s", narrate.Brokers(synced), words.Plural(len(synced), "has", "have"), words.If(len(out) == 0, " that the leaders have", ""))
 	}
 	if n := len(t.Plan.Untold); n > 0 {
-		out.Headline("NOT KNOWN ", "%s without a leader's log to fetch from, or with a log that could not be read", words.Count(n, "replica or partition", "replicas or partitions"))
+		out.Headline("NOT KNOWN ", "%s cannot be predicted: the leader's log is missing, or a log could not be read", words.Count(n, "replica or partition", "replicas or partitions"))
 	}
 	if n := t.Scope.Errors; n > 0 {
-		out.Headline("NOT READ  ", "%s (named on stderr): this prediction may be wrong", words.Count(n, "file or directory", "files and directories"))
+		out.Headline("NOT READ  ", "%s could not be read (see stderr), so this prediction may be wrong", words.Count(n, "file or directory", "files and directories"))
 	}
 	switch {
 	case len(out) > 0:
 	case t.Follower != nil:
-		out.Headline("NOTHING   ", "no replica of broker %d that follows among these inputs", *t.Follower)
+		out.Headline("NOTHING   ", "broker %d has no follower replica among these inputs", *t.Follower)
 	default:
 		out.Headline("NOTHING   ", "no follower among these inputs")
 	}
@@ -154,15 +163,15 @@ func (t *Catchups) lossHeadline(out *narrate.Blocks, b *incident.BrokerCatchup) 
 		}
 	}
 	if where = append(where, internal...); len(where) > 4 {
-		where = append(where[:3], fmt.Sprintf("and %d partitions more", len(where)-3))
+		where = []string{"in " + words.Count(len(where), "partition", "partitions")}
 	}
 	lack := words.If(len(leaders) > 1, "lack", "lacks")
 	who := narrate.Brokers(leaders)
 	if guess {
-		who += " (guessed to lead)"
+		who += " (guessed to be leading)"
 	}
-	out.Headline("CUTS      ", "broker %s drops %s, which %s %s (%s)%s", b.Follower.Name, what, who, lack, strings.Join(where, "; "),
-		words.If(counts, ": keep it stopped until they are saved or it is elected", ""))
+	out.Headline("TRUNCATES ", "broker %s truncates what %s %s: %s (%s)%s", b.Follower.Name, who, lack, what, strings.Join(where, "; "),
+		words.If(counts, ". Keep it stopped until the records are saved", ""))
 }
 
 func (t *Catchups) label(b *incident.BrokerCatchup) string {
@@ -176,7 +185,7 @@ func (t *Catchups) label(b *incident.BrokerCatchup) string {
 	case b.Replicas[broker.Rebuild] > 0:
 		return "REBUILD   "
 	case b.FetchBytes == 0:
-		return "CUTS      "
+		return "TRUNCATES "
 	}
 	return "CATCH UP  "
 }
@@ -185,7 +194,7 @@ func (t *Catchups) sentence(b *incident.BrokerCatchup) string {
 	var parts []string
 	who := "broker " + b.Follower.Name
 	if b.Moves {
-		who += "'s copying between its disks"
+		who += "'s move between disks"
 	}
 	amount := words.Bytes(b.FetchBytes)
 	if b.Absent {
@@ -195,11 +204,11 @@ func (t *Catchups) sentence(b *incident.BrokerCatchup) string {
 	case b.Never > 0:
 		parts = append(parts, fmt.Sprintf("%s may never catch up (%s to fetch %s): %s", who, amount, t.rates(b), t.need(b)))
 	case b.FetchBytes == 0:
-		parts = append(parts, fmt.Sprintf("%s cuts %s off and has nothing to fetch", who, words.Bytes(b.CutBytes+b.DeletedBytes)))
+		parts = append(parts, fmt.Sprintf("%s truncates %s and has nothing to fetch", who, words.Bytes(b.CutBytes+b.DeletedBytes)))
 	case math.IsNaN(b.Seconds) && b.Rate+b.LeaderRate > 0:
-		parts = append(parts, fmt.Sprintf("%s has %s to fetch; some of its replicas are under no throttle, so the time is unknown", who, amount))
+		parts = append(parts, fmt.Sprintf("%s has %s to fetch; the time is unknown, because some of its replicas are not throttled", who, amount))
 	case math.IsNaN(b.Seconds):
-		parts = append(parts, fmt.Sprintf("%s has %s to %s; no throttle is given, so the time is unknown", who, amount, words.If(b.Moves, "copy", "fetch")))
+		parts = append(parts, fmt.Sprintf("%s has %s to %s; the time is unknown without a throttle", who, amount, words.If(b.Moves, "copy", "fetch")))
 	default:
 		parts = append(parts, fmt.Sprintf("%s catches up %s in %s %s", who, amount, words.Duration(b.Seconds), t.rates(b)))
 	}
@@ -210,7 +219,7 @@ func (t *Catchups) sentence(b *incident.BrokerCatchup) string {
 		parts = append(parts, words.Count(n, "partition is rebuilt from scratch", "partitions are rebuilt from scratch"))
 	}
 	if n := b.Truncated; n > 0 && b.FetchBytes > 0 && narrate.LostCounts(b.Lost) == "" {
-		parts = append(parts, words.Count(n, "partition cuts its log first", "partitions cut their logs first"))
+		parts = append(parts, words.Count(n, "partition is truncated first", "partitions are truncated first"))
 	}
 	var peak int64
 	grows := false
@@ -218,25 +227,25 @@ func (t *Catchups) sentence(b *incident.BrokerCatchup) string {
 		peak += d.Peak
 		grows = grows || d.Grows
 	}
-	text := "peak disk " + words.Bytes(peak)
+	text := "peak disk use " + words.Bytes(peak)
 	if grows {
-		text = "peak disk at least " + words.Bytes(peak)
+		text = "peak disk use at least " + words.Bytes(peak)
 	}
 	return strings.Join(append(parts, text), "; ")
 }
 
-// rates says what limits a broker.
+// rates says which throttles limit a broker.
 func (t *Catchups) rates(b *incident.BrokerCatchup) string {
 	var parts []string
 	if b.Rate > 0 {
 		parts = append(parts, rateText(b.Rate))
 	}
 	if b.LeaderRate > 0 {
-		parts = append(parts, rateText(b.LeaderRate)+" a leader")
+		parts = append(parts, rateText(b.LeaderRate)+" per leader")
 	}
 	s := "at " + strings.Join(parts, " and ")
 	if b.InForce {
-		s += " (set already, by the metadata)"
+		s += " (already set in the cluster)"
 	}
 	if b.Write > 0 {
 		s += ", with " + rateText(b.Write) + " of new data"
@@ -246,7 +255,7 @@ func (t *Catchups) rates(b *incident.BrokerCatchup) string {
 
 func (t *Catchups) need(b *incident.BrokerCatchup) string {
 	if len(b.Needs) == 0 {
-		return "its share is used up by new data"
+		return "new writes use up the entire throttle"
 	}
 	n := &b.Needs[0]
 	s := fmt.Sprintf("%s must be above %s", needFlag(n), rateText(n.Rate))
@@ -269,7 +278,7 @@ func needFlag(n *incident.Need) string {
 	return "its throttle"
 }
 
-// broker is the table of one broker, its disks, and what is thrown away.
+// broker describes one broker: a table of its partitions, its disk use, and what it truncates.
 func (t *Catchups) broker(out *narrate.Blocks, b *incident.BrokerCatchup) {
 	title := "broker " + b.Follower.Name
 	if b.Moves {
@@ -287,9 +296,9 @@ func (t *Catchups) broker(out *narrate.Blocks, b *incident.BrokerCatchup) {
 			rows = append(rows, f)
 		}
 	}
-	tab := narrate.Table{Header: []string{"PARTITION", ">LEADER", ">LOG END", ">CUT TO", "THEN", ">FETCH FROM", ">TO FETCH", ">THROWN AWAY", ">TIME"},
-		Limit: terminal.Limit(maxCatchupRows, t.All), More: fmt.Sprintf("… the %d largest; %%s more with --all or --json", maxCatchupRows)}
-	folded := len(rows) > maxCatchupRows && !t.All
+	tab := narrate.Table{Header: []string{"PARTITION", ">LEADER", ">LOG END", ">TRUNCATE TO", "THEN", ">FETCH FROM", ">TO FETCH", ">DROPPED", ">TIME"},
+		Limit: terminal.Limit(maxCatchupRows, t.showsAll()), More: fmt.Sprintf("… the %d largest; %%s more with --full or --json", maxCatchupRows)}
+	folded := len(rows) > maxCatchupRows && !t.showsAll()
 	if folded {
 		slices.SortStableFunc(rows, func(a, b *incident.TimedCatchup) int { return cmp.Compare(b.FetchBytes, a.FetchBytes) })
 	}
@@ -308,7 +317,7 @@ func (t *Catchups) broker(out *narrate.Blocks, b *incident.BrokerCatchup) {
 			end = "-"
 		}
 		tab.Add(f.Partition, leader, end, cut, wayText(f), fmt.Sprint(f.FetchFrom), words.Bytes(f.FetchBytes), words.Bytes(f.ThrownAway()), timeText(f.Seconds))
-		if (f.Why != "" || f.State == incident.FollowerEmpty || f.CutByStart.From < f.CutByStart.To) && (notes < maxCatchupNotes || t.All) {
+		if (f.Why != "" || f.State == incident.FollowerEmpty || f.CutByStart.From < f.CutByStart.To) && (notes < maxCatchupNotes || t.showsAll()) {
 			notes++
 			tab.Rows[len(tab.Rows)-1].Notes = []string{t.sentenceOf(f)}
 		}
@@ -328,14 +337,14 @@ func (t *Catchups) broker(out *narrate.Blocks, b *incident.BrokerCatchup) {
 	}
 	for _, d := range b.Dirs {
 		least := words.If(d.Grows, "at least ", "")
-		out.Text(2, "%s: .log files of these partitions %s now, %s%s at the peak, %s%s when all is fetched and the old segments are gone.",
-			cmp.Or(d.Path, "a disk that is not known"), words.Bytes(d.Now), least, words.Bytes(d.Peak), least, words.Bytes(d.After))
+		out.Text(2, "%s: these partitions use %s now, %s%s at the peak, and %s%s after catching up.",
+			cmp.Or(d.Path, "an unknown disk"), words.Bytes(d.Now), least, words.Bytes(d.Peak), least, words.Bytes(d.After))
 	}
 	if b.CutBytes > 0 {
-		out.Text(2, "%s are cut off inside a file and gone at once: copy the files before the broker starts.", words.Bytes(b.CutBytes))
+		out.Text(2, "Truncation removes %s at once. Copy the files before the broker starts.", words.Bytes(b.CutBytes))
 	}
 	if b.DeletedBytes > 0 {
-		out.Text(2, "%s are renamed .deleted and removed after %s, or at once when the broker restarts: copy them before it starts if anybody may need them.",
+		out.Text(2, "Segments of %s are renamed to .deleted and removed after %s, or sooner if the broker restarts. If you may need them, copy them before it starts.",
 			words.Bytes(b.DeletedBytes), words.Duration(t.Plan.Rates.DeleteDelay.Seconds()))
 	}
 	t.guesses(out, b)
@@ -356,41 +365,41 @@ func wayText(f *incident.TimedCatchup) string {
 	return "catch up"
 }
 
-// sentenceOf explains a rebuild, a replica that gets stuck, and what its own start cuts.
+// sentenceOf explains why a replica is rebuilt or stuck, and what its own start truncates.
 func (t *Catchups) sentenceOf(f *incident.TimedCatchup) string {
 	s := f.Why
 	switch f.State {
 	case incident.FollowerEmpty:
-		s = "its disks hold no replica of it"
+		s = "the broker has no replica of this partition yet"
 	case incident.FollowerAbsent:
 		s = fmt.Sprintf("the leader's log starts at %d", f.FetchFrom)
 	}
 	if f.EmptyDeleted >= 0 {
-		s += fmt.Sprintf("; offset %d lies inside a batch, so that its first segment is %020d.log", f.FetchFrom, f.FirstSegment)
+		s += fmt.Sprintf("; offset %d is inside a batch, so the first segment will be %020d.log", f.FetchFrom, f.FirstSegment)
 	}
 	if cut := f.CutByStart; cut.From < cut.To {
 		if s != "" {
 			s += "; "
 		}
-		s += fmt.Sprintf("its own start cuts %s off already: %s", words.Offsets(cut.From, cut.To), t.Paths.Again("predict", "start"))
+		s += fmt.Sprintf("its own start already truncates %s: %s", words.Offsets(cut.From, cut.To), t.Paths.Again("predict", "start"))
 	}
 	return s
 }
 
-// guesses names one leader that is a guess.
+// guesses says for how many partitions the leader is a guess, with one example.
 func (t *Catchups) guesses(out *narrate.Blocks, b *incident.BrokerCatchup) {
 	n, why := 0, ""
 	for i := range t.Plan.Followers {
 		if f := &t.Plan.Followers[i]; f.Follower == b.Follower && f.Guess && f.Way != broker.InSync && (f.State == incident.FollowerFuture) == b.Moves {
 			if n++; n == 1 {
-				why = fmt.Sprintf("%s from broker %s: %s", f.Partition, f.Leader.Name, f.LeaderWhy)
+				why = fmt.Sprintf("broker %s for %s (%s)", f.Leader.Name, f.Partition, f.LeaderWhy)
 			}
 		}
 	}
 	if n == 1 {
-		out.Text(2, "The leader is a guess. %s. --leader PARTITION=ID takes another.", why)
+		out.Text(2, "The leader is a guess: %s. Use --leader PARTITION=ID to choose another.", why)
 	} else if n > 1 {
-		out.Text(2, "The leader is a guess for %s partitions, such as %s. --leader PARTITION=ID takes another.", words.Comma(n), why)
+		out.Text(2, "The leader is a guess for %s partitions, such as %s. Use --leader PARTITION=ID to choose another.", words.Comma(n), why)
 	}
 }
 
@@ -409,14 +418,14 @@ func (t *Catchups) unpredicted(out *narrate.Blocks) {
 		}
 	}
 	if alone > 0 {
-		out.Text(0, "No other replica %s is among the inputs, which could lead instead: give the log directories of the other brokers as well.", words.Plural(len(t.Plan.Untold), "of it", "of these partitions"))
+		out.Text(0, "No other replica %s is among the inputs. Add the log directories of the other brokers.", words.Plural(len(t.Plan.Untold), "of it", "of these partitions"))
 	}
 	if len(t.Plan.Untold) > alone {
-		out.Text(0, "Name a leader whose log is among the inputs: --leader PARTITION=ID")
+		out.Text(0, "Use --leader PARTITION=ID to name a leader whose log is among the inputs.")
 	}
 }
 
-// rateText is a rate for people: in the unit in which it is a round number.
+// rateText formats a rate in the unit in which it is a round number.
 func rateText(r float64) string {
 	for _, u := range []struct {
 		name string
@@ -429,7 +438,7 @@ func rateText(r float64) string {
 	return words.Bytes(int64(r)) + "/s"
 }
 
-// timeText is Duration in a table.
+// timeText formats a duration for a table cell.
 func timeText(seconds float64) string {
 	switch {
 	case math.IsNaN(seconds):

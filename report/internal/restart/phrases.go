@@ -10,13 +10,13 @@ import (
 	"kafsck/internal/base/words"
 )
 
-// summed is the rest of a directory's actions in a few words.
+// summed describes the harmless actions of a start in one directory, in a few words.
 func summed(ps *incident.PartitionStart) string {
 	var work verdict.StartWork
 	work.Add(ps)
 	var parts []string
 	if work.Replaced > 0 {
-		parts = append(parts, "a finished compaction (.swap) takes the place of "+words.Count(work.Replaced, "segment", "segments"))
+		parts = append(parts, "a finished compaction (.swap) replaces "+words.Count(work.Replaced, "segment", "segments"))
 	}
 	if verdict.CutsOnlyZeros(ps) {
 		parts = append(parts, zerosProse(&ps.Cut))
@@ -28,7 +28,7 @@ func summed(ps *incident.PartitionStart) string {
 		parts = append(parts, words.Count(work.Indexes, "missing index is built", "missing indexes are built"))
 	}
 	if n := work.Unfilled; n > 0 {
-		parts = append(parts, words.Count(n, "missing .timeindex is made and stays empty", "missing .timeindex files are made and stay empty"))
+		parts = append(parts, words.Count(n, "missing .timeindex is created empty", "missing .timeindex files are created empty"))
 	}
 	if ps.EpochFileRewritten {
 		parts = append(parts, "leader-epoch-checkpoint is rewritten")
@@ -36,7 +36,7 @@ func summed(ps *incident.PartitionStart) string {
 	return strings.Join(parts, ", ")
 }
 
-// savedProse is what a file to save holds.
+// savedProse lists the offsets in a file that should be saved.
 func savedProse(f *verdict.DoomedFile) string {
 	var parts []string
 	for _, g := range f.Records {
@@ -52,12 +52,12 @@ func savedProse(f *verdict.DoomedFile) string {
 	return words.List(parts) + grade
 }
 
-// zerosProse is a cut of zeros alone.
+// zerosProse describes a truncation that removes only zeros.
 func zerosProse(c *incident.CutTotals) string {
-	return fmt.Sprintf("%s of zeros at the end of a log %s cut off, without a record in them", words.Count(c.Zeros, "byte", "bytes"), words.Plural(c.Zeros, "is", "are"))
+	return fmt.Sprintf("%s of zeros %s truncated, but no record is lost", words.Count(c.Zeros, "byte", "bytes"), words.Plural(c.Zeros, "is", "are"))
 }
 
-// cutProse is what the start takes off logs, in records.
+// cutProse says how many records and bytes a start truncates.
 func cutProse(c *incident.CutTotals) string {
 	rest := c.Bytes - c.Zeros - c.Torn
 	switch {
@@ -66,19 +66,19 @@ func cutProse(c *incident.CutTotals) string {
 	case c.Records > 0:
 		return fmt.Sprintf("it drops %s (%s)", words.Count(c.Records, "record", "records"), words.Count(c.Bytes, "byte", "bytes"))
 	case c.Torn > 0 && rest == 0:
-		return fmt.Sprintf("no whole record: %s of a batch that was not written to its end", words.Count(c.Torn, "byte", "bytes"))
+		return fmt.Sprintf("it drops no complete record, only %s of a partly written batch", words.Count(c.Torn, "byte", "bytes"))
 	case c.Zeros > 0:
-		return fmt.Sprintf("no whole record: %s, %s of them zeros", words.Count(c.Bytes, "byte", "bytes"), words.Comma(c.Zeros))
+		return fmt.Sprintf("it drops no complete record, only %s, of which %s are zeros", words.Count(c.Bytes, "byte", "bytes"), words.Comma(c.Zeros))
 	}
-	return fmt.Sprintf("no whole record: %s of a damaged or torn batch", words.Count(c.Bytes, "byte", "bytes"))
+	return fmt.Sprintf("it drops no complete record, only %s of a damaged or partly written batch", words.Count(c.Bytes, "byte", "bytes"))
 }
 
-// watermarkShort is narrate.BelowWatermark in few words, for a verdict.
+// watermarkShort is a short form of narrate.BelowWatermark, for use below a headline.
 func watermarkShort(s verdict.PartitionSpan) string {
 	return s.Partition + ": " + words.Offsets(s.From, s.To) + words.If(s.To == s.From+1, " was", " were") + " committed (" + words.Comma(s.To-s.From) + " in all)"
 }
 
-// things names what is to be copied: files, or whole -delete directories.
+// things returns the noun for what has to be copied: "directory" if all are -delete directories, otherwise "file".
 func things(list []verdict.DoomedFile) (one, many string) {
 	for _, f := range list {
 		if !f.Directory {
@@ -88,7 +88,7 @@ func things(list []verdict.DoomedFile) (one, many string) {
 	return "directory", "directories"
 }
 
-// counting are the records that may have been committed.
+// counting returns the records that were committed or may have been.
 func counting(list []incident.GoneRecords) []incident.GoneRecords {
 	return slices.DeleteFunc(slices.Clone(list), func(g incident.GoneRecords) bool { return !g.Counts() })
 }

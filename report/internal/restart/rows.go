@@ -21,7 +21,7 @@ const (
 	maxStartRows    = 20 // of a broker's table
 )
 
-// partitionRow is a partition directory with something to tell.
+// partitionRow is the table row of a partition directory that the start affects.
 type partitionRow struct {
 	rank  int // worst first
 	cells []string
@@ -40,8 +40,8 @@ const (
 
 var startHeader = []string{"PARTITION", "OUTCOME", ">START", ">END", ">RECOVERY POINT", "EPOCHS"}
 
-// rowName is the partition, and the directory as well where the broker has several of it in one state:
-// on two disks, or since Kafka reads p-12 and p-012 alike.
+// rowName names the partition. It adds the directory if the broker has two directories of the partition in the
+// same state. That happens with two disks, or because Kafka reads p-12 and p-012 as the same name.
 func (t *Starts) rowName(x *incident.Partition, ps *incident.PartitionStart) string {
 	name := page.PartitionLabel(t.Paths, x)
 	if st := ps.Partition.State; st != logdir.Live {
@@ -55,15 +55,15 @@ func (t *Starts) rowName(x *incident.Partition, ps *incident.PartitionStart) str
 	return name
 }
 
-// row is a partition directory; tells is false when nothing of value changes.
-func (t *Starts) row(x *incident.Partition, ps *incident.PartitionStart) (row partitionRow, tells bool) {
+// row returns the row of a partition directory. matters is false if the start changes nothing of value there.
+func (t *Starts) row(x *incident.Partition, ps *incident.PartitionStart) (row partitionRow, matters bool) {
 	name := t.rowName(x, ps)
 	if ps.Loaded == nil {
 		return partitionRow{rank: rankUnread, cells: []string{name, "not read", "?", "?", "?", "?"}, notes: []string{"not read: " + fmt.Sprint(ps.Err)}}, true
 	}
 	row = partitionRow{rank: rankRest, cells: []string{name, string(ps.Loaded.Outcome), "-", "-", "-", "-"}}
 	note := func(format string, args ...any) { row.notes = append(row.notes, fmt.Sprintf(format, args...)) }
-	worse := func(rank int) { row.rank, tells = min(row.rank, rank), true }
+	worse := func(rank int) { row.rank, matters = min(row.rank, rank), true }
 	if ps.Loaded.Outcome == broker.DirOffline || ps.Loaded.Outcome == broker.BrokerAborts {
 		note("%s", ps.Loaded.Why)
 		worse(rankFails)
@@ -102,10 +102,11 @@ func (t *Starts) row(x *incident.Partition, ps *incident.PartitionStart) (row pa
 			note("%s", s)
 		}
 	}
-	return row, tells
+	return row, matters
 }
 
-// table prints the rows of a broker, worst first. Of rows with the same to tell only the last tells it.
+// table returns the rows of a broker, worst first. Rows with the same notes share them, below the last of these
+// rows.
 func (t *Starts) table(rows []partitionRow) narrate.Table {
 	slices.SortStableFunc(rows, func(a, b partitionRow) int {
 		return cmp.Or(cmp.Compare(a.rank, b.rank), slices.Compare(a.notes, b.notes))
@@ -128,28 +129,28 @@ func (t *Starts) table(rows []partitionRow) narrate.Table {
 	return tab
 }
 
-// actions tells what takes something of value away, and what does not.
+// actions describes the actions of a start. value has those that remove records, and rest has the harmless ones.
 func (t *Starts) actions(ps *incident.PartitionStart) (value, rest []string) {
-	told := 0
+	shown := 0
 	for _, x := range ps.Actions {
 		switch {
 		case !verdict.ActionMatters(ps, x):
 			rest = append(rest, narrate.StartAction(ps, x))
-		case told >= maxStartActions && !t.All && !t.Paths.Full:
-			told++
+		case shown >= maxStartActions && !t.All && !t.Paths.Full:
+			shown++
 		default:
-			told++
+			shown++
 			value = append(value, narrate.StartAction(ps, x))
 		}
 	}
 	if ps.Partition.State == logdir.Delete && len(ps.Gone) > 0 {
-		s := "the whole directory is deleted: it was queued for deletion"
+		s := "the directory is deleted, because it was queued for deletion"
 		if ps.RemovedAt >= 0 {
-			s = fmt.Sprintf("the whole directory is deleted: the topic was (metadata offset %d)", ps.RemovedAt)
+			s = fmt.Sprintf("the directory is deleted, because the topic was deleted (metadata offset %d)", ps.RemovedAt)
 		}
 		value = append(value, s)
 	}
-	if more := told - maxStartActions; more > 0 && !t.All && !t.Paths.Full {
+	if more := shown - maxStartActions; more > 0 && !t.All && !t.Paths.Full {
 		value = append(value, fmt.Sprintf("… and %s like these, all with --full", words.Count(more, "action", "actions")))
 	}
 	return value, rest

@@ -26,7 +26,7 @@ type Starts struct {
 	Clusters []*incident.Cluster
 	// Errors are the failed reads that belong to no partition.
 	Errors []logdir.PathError
-	// Assumed: nobody has named the release that is started.
+	// Assumed is set if --kafka was not given.
 	Assumed bool
 	All     bool // every partition and every action
 
@@ -37,7 +37,7 @@ type Starts struct {
 	unled  []string // partitions
 }
 
-// Add takes in the directories of one partition.
+// Add adds the directories of one partition.
 func (t *Starts) Add(x *incident.Partition) {
 	if t.parts == nil {
 		t.parts = map[*incident.BrokerStart][]partitionRow{}
@@ -45,7 +45,7 @@ func (t *Starts) Add(x *incident.Partition) {
 	t.tallyPartition(x)
 	for _, ps := range x.Starts {
 		t.total(ps.Start).Add(x, ps, page.PartitionLabel(t.Paths, x))
-		if row, tells := t.row(x, ps); tells || ps.Hidden.From < ps.Hidden.To || t.All {
+		if row, matters := t.row(x, ps); matters || ps.Hidden.From < ps.Hidden.To || t.All {
 			t.parts[ps.Start] = append(t.parts[ps.Start], row)
 		}
 	}
@@ -92,7 +92,9 @@ func (t *Starts) Print(w io.Writer) error {
 	context.Verbatim(page.HotCopyLines(t.Scope, "Half-copied files are not counted as damage. For an exact prediction, stop the broker first.")...)
 	body := append(t.verdicts(), context...)
 	for _, b := range t.Brokers {
-		t.block(&body, b)
+		if t.showsBlock(b) {
+			t.block(&body, b)
+		}
 	}
 	foot := append(terminal.Render(t.limits()), page.CheckedLine(t.Scope))
 	whole := func() []string {
@@ -107,7 +109,7 @@ func (t *Starts) Print(w io.Writer) error {
 	return page.Write(w, whole())
 }
 
-// cautions states once each thing that the prediction had to leave open, with its directories.
+// cautions lists each uncertainty of the prediction once, with the directories that it affects.
 func (t *Starts) cautions(out *narrate.Blocks) {
 	dirs := map[string][]string{}
 	for _, b := range t.Brokers {
@@ -124,7 +126,7 @@ func (t *Starts) cautions(out *narrate.Blocks) {
 	}
 }
 
-// block is a broker's log directories and the partitions of which there is something to tell.
+// block describes the log directories of a broker, and the partitions that its start affects.
 func (t *Starts) block(out *narrate.Blocks, b *incident.BrokerStart) {
 	sum := t.total(b)
 	out.Gap()
@@ -143,16 +145,16 @@ func (t *Starts) block(out *narrate.Blocks, b *incident.BrokerStart) {
 		work = append(work, "rebuilds "+words.Count(sum.Indexes, "index", "indexes"))
 	}
 	if sum.Unfilled > 0 {
-		work = append(work, "makes "+words.Count(sum.Unfilled, "missing .timeindex, which stays empty", "missing .timeindex files, which stay empty"))
+		work = append(work, "creates "+words.Count(sum.Unfilled, "empty .timeindex", "empty .timeindex files"))
 	}
 	if sum.Zeros.Zeros > 0 {
-		work = append(work, fmt.Sprintf("cuts %s of zeros off %s", words.Count(sum.Zeros.Zeros, "byte", "bytes"), words.Count(sum.Zeros.Logs, "log", "logs")))
+		work = append(work, fmt.Sprintf("truncates %s of zeros from %s", words.Count(sum.Zeros.Zeros, "byte", "bytes"), words.Count(sum.Zeros.Logs, "log", "logs")))
 	}
 	if sum.Replaced > 0 {
-		work = append(work, fmt.Sprintf("puts a finished compaction (.swap) in the place of %s", words.Count(sum.Replaced, "segment", "segments")))
+		work = append(work, fmt.Sprintf("replaces %s with a finished compaction (.swap)", words.Count(sum.Replaced, "segment", "segments")))
 	}
 	if sum.Expired > 0 {
-		work = append(work, fmt.Sprintf("deletes %s of %s whose records have expired, were cleaned away, or are also in a live log", words.Count(sum.Expired, ".deleted segment", ".deleted segments"), words.Count(sum.ExpiredBytes, "byte", "bytes")))
+		work = append(work, fmt.Sprintf("deletes %s (%s) that nobody needs any more", words.Count(sum.Expired, ".deleted segment", ".deleted segments"), words.Count(sum.ExpiredBytes, "byte", "bytes")))
 	}
 	if sum.Empty > 0 {
 		work = append(work, "deletes "+words.Count(sum.Empty, ".deleted segment", ".deleted segments")+" of 0 bytes")
@@ -170,11 +172,11 @@ func (t *Starts) block(out *narrate.Blocks, b *incident.BrokerStart) {
 		out.Table(2, t.table(rows))
 	}
 	if quiet := sum.Dirs - len(t.parts[b]); quiet > 0 && !t.Scope.Wait().Doubts() {
-		out.Text(2, "No records are at risk in %s (each with --all).", words.Count(quiet, "partition directory", "partition directories"))
+		out.Text(2, "No records are at risk in %s; --all lists them.", words.Count(quiet, "partition directory", "partition directories"))
 	}
 }
 
-// dir is one log directory, and its metadata log where it changes.
+// dir describes one log directory, and its metadata log if the start changes that.
 func (t *Starts) dir(out *narrate.Blocks, b *incident.BrokerStart, d *broker.StartedDir) {
 	shown := d.LogDir.Path
 	if shown == "." || shown == "" {
@@ -185,7 +187,7 @@ func (t *Starts) dir(out *narrate.Blocks, b *incident.BrokerStart, d *broker.Sta
 		out.Row(2, "", "%s", x)
 	}
 	if d.Outcome != broker.OK && b.Outcome == broker.BrokerAborts {
-		out.Row(2, "", "it would go offline as well: %s", d.Why)
+		out.Row(2, "", "this directory would also go offline: %s", d.Why)
 	}
 	if m := d.Metadata; m != nil && m.Loaded != nil && (verdict.LoadCuts(m) || t.All) {
 		out.Row(2, "metadata log", "offsets %d to %d after the start", m.LogStartOffset, m.LogEndOffset)
@@ -199,22 +201,32 @@ func (t *Starts) dir(out *narrate.Blocks, b *incident.BrokerStart, d *broker.Sta
 	}
 }
 
-// limits says what a prediction of these inputs leaves open.
+// limits says what cannot be predicted from these inputs.
 func (t *Starts) limits() (out narrate.Blocks) {
 	if slices.ContainsFunc(t.Brokers, func(b *incident.BrokerStart) bool {
 		return !b.Asked && !b.MetadataAbsent && !b.ZooKeeper && !b.Version.Before(3, 7) && t.total(b).Dirs > 0
 	}) {
-		out.Text(0, "Without cluster metadata kafsck cannot determine which directories are no longer assigned to a broker: a start renames those to -stray as well.")
+		out.Text(0, "Without cluster metadata, kafsck cannot see which partitions are no longer assigned to a broker. A start also renames those directories to -stray.")
 	}
 	for _, b := range t.Brokers {
 		for _, d := range b.Dirs {
 			if d.LogDir.Live {
-				out.Text(0, "A broker runs on %s: its files change, and this is what a start would do to them as they were read.", d.LogDir.Path)
+				out.Text(0, "A broker is running on %s. This prediction is for the files as they were when kafsck read them.", d.LogDir.Path)
 			}
 			if d.LogDir.Bare {
-				out.Text(0, "%s has no meta.properties and no checkpoint files: kafsck assumes that they were not copied. A broker refuses a log directory without meta.properties, and without recovery points recovers every segment.", t.Paths.Typed(d.LogDir.Path))
+				out.Text(0, "%s has no meta.properties and no checkpoint files, so kafsck assumes that they were not copied. If they are really missing, the broker refuses to start.", t.Paths.Typed(d.LogDir.Path))
 			}
 		}
 	}
 	return out
+}
+
+// showsBlock reports whether the details of a broker are printed. Among several brokers, one whose start is
+// unremarkable needs only its headline.
+func (t *Starts) showsBlock(b *incident.BrokerStart) bool {
+	if t.All || page.ShowsDetail(t.Paths) || len(t.Brokers) == 1 {
+		return true
+	}
+	ignoresFiles := slices.ContainsFunc(b.Dirs, func(d *broker.StartedDir) bool { return len(d.Ignored) > 0 })
+	return len(t.parts[b]) > 0 || verdict.NodeEffects(b) != 0 || ignoresFiles
 }

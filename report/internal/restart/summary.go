@@ -70,7 +70,7 @@ func (t *Starts) summary() (out narrate.Blocks) {
 		out.Headline(page.OkWord(t.Scope), "%s: %s", nodes("node", safe), verdict.StartEffects(0).Meaning())
 	}
 	if removed := t.tally.Removed; removed.Partitions > 0 {
-		out.Headline("TOTAL", "starting all brokers %s %s, each counted once%s", words.If(len(t.tally.ExtendFirst) > 0, "can remove", "removes"), removed.Phrase(), words.Prefixed("; also ", removed.Apart()))
+		out.Headline("TOTAL", "starting all brokers %s %s%s", words.If(len(t.tally.ExtendFirst) > 0, "can remove", "removes"), removed.Phrase(), words.Prefixed(", plus ", removed.Apart()))
 	}
 	return out
 }
@@ -93,10 +93,10 @@ func (t *Starts) failing() []*incident.BrokerStart {
 	return verdict.FailingStarts(&incident.Starts{Brokers: t.Brokers})
 }
 
-// comparedWithLoss explains why the total differs from that of kafsck loss, if it does.
+// comparedWithLoss adds the total of kafsck loss, if it differs from what the starts remove.
 func (t *Starts) comparedWithLoss(out *narrate.Blocks) {
 	if reported := t.tally.Reported; reported.Partitions > 0 && reported.Phrase() != t.tally.Removed.Phrase() {
-		out.Headline("LOST NOW", "%s, as kafsck loss counts before any start. This prediction counts only the readable records that a start removes.", reported.Phrase())
+		out.Headline("LOST SO FAR", "%s. The other numbers here count only what the starts would remove.", reported.Phrase())
 	}
 }
 
@@ -127,7 +127,7 @@ func (t *Starts) next() (out []string) {
 		sum := t.total(b)
 		partitions += sum.Dirs
 		if len(b.Dirs) > 0 && b.Dirs[0].LogDir.Archived() {
-			continue // in an archive, which no start changes
+			continue // a start cannot change an archive, so there is nothing to save
 		}
 		for _, f := range sum.Save.Files {
 			files = append(files, t.Paths.Typed(f.Path))
@@ -138,7 +138,7 @@ func (t *Starts) next() (out []string) {
 			}
 		}
 	}
-	if len(files) > maxStartActions { // a command with only some of them would lose the rest
+	if len(files) > maxStartActions { // too many files to name, so copy their log directories
 		files = dirs
 	}
 	effects := t.tally.Effects

@@ -26,9 +26,9 @@ type ThrottleCommand struct {
 // maxTopicCommands is how many topics get commands of their own without --all.
 const maxTopicCommands = 3
 
-// ThrottleCommands returns the commands that set and remove a throttle on a release. A rate and the replica
-// lists only work together (KIP-73); moves between disks need only a rate. A rate too low for the new data is
-// raised, and if none would work there are no commands.
+// ThrottleCommands returns the commands that set and remove a throttle on a Kafka release. A replication throttle
+// needs both a rate and replica lists (KIP-73); a move between disks needs only a rate. A rate that new writes
+// would use up is raised. If no rate would work, there are no commands.
 func ThrottleCommands(p *incident.CatchupPlan, v broker.Version) []ThrottleCommand {
 	enough, ok := verdict.WorkingRates(p)
 	if !ok {
@@ -60,17 +60,16 @@ func ThrottleCommands(p *incident.CatchupPlan, v broker.Version) []ThrottleComma
 	return out
 }
 
-// throttled is a broker or a topic with its configuration, name and value.
+// throttled is a broker or a topic with the settings to give it, as pairs of name and value.
 type throttled struct {
 	entity  string
 	configs [][2]string
 }
 
-// throttleRates are the rates, for the default of all brokers (entity ""): only the
-// broker itself takes a configuration of its own over --bootstrap-server, and the one
-// that returns is down (4.3.1: "Timed out waiting for a node assignment"). The lists
-// confine them (BrokerConfigHandler.processConfigChanges falls back to the default).
-// A move has no list, and its broker runs. Before 3.9 a default has no effect, so each broker gets its own.
+// throttleRates returns the rate settings. They are set as the default of all brokers (entity ""), because the
+// returning broker is down, and a broker that is down cannot accept a setting of its own. The replica lists limit
+// the default to the right partitions. Before Kafka 3.9 a default rate has no effect, so each broker gets its own.
+// So does a broker that moves replicas between its disks, since it is running.
 func throttleRates(p *incident.CatchupPlan, r *incident.Rates, v broker.Version) []throttled {
 	var out []throttled
 	seen := map[[2]string]bool{}
@@ -147,7 +146,7 @@ func throttleLists(p *incident.CatchupPlan, r *incident.Rates) []throttled {
 	return out
 }
 
-// throttles is how to set and remove the throttle, and how to watch.
+// throttles says how to set and remove the throttle, and how to watch the progress.
 func (t *Catchups) throttles(out *narrate.Blocks) {
 	follows, moves := false, false
 	for i := range t.Plan.Followers {
@@ -162,30 +161,30 @@ func (t *Catchups) throttles(out *narrate.Blocks) {
 	out.Gap()
 	commands := ThrottleCommands(t.Plan, t.Version)
 	if t.short() && !t.All && len(commands) > 0 {
-		out.Text(0, "This finishes too quickly to need a throttle. The commands that set and remove one, and what to watch: --all")
+		out.Text(0, "This finishes too quickly to need a throttle. --all shows the commands anyway.")
 		return
 	}
 	lists := slices.ContainsFunc(commands, func(c ThrottleCommand) bool { return c.Layer == "topic" })
 	set := "Set the throttle:"
-	remove := "Remove it when the copies have taken their replica's place:"
+	remove := "Remove the throttle when the move has finished:"
 	if lists {
-		set = "Set the throttle before the broker starts, in both layers: the replicas it applies to, and the rates, as the default of all brokers, since a broker that is down takes no configuration of its own; a broker's own rate takes precedence. --add-config replaces an existing list; look first with --describe."
+		set = "Set the throttle before the broker starts. The rates are set as the default of all brokers; a broker's own rate overrides them. --add-config replaces an existing replica list, so check first with --describe."
 		if !kafkacmd.DefaultThrottle.In(t.Version) {
-			set = "Set the replica lists and the leaders' rates before the broker starts. Set the returning broker's own rate as soon as it answers: it accepts none while it is down, and before 3.9 a default rate has no effect. Until then only a leader's rate (--leader-throttle) limits it. --add-config replaces an existing list; look first with --describe."
+			set = "Set the replica lists and the leaders' rates before the broker starts. Set the returning broker's rate as soon as it is up; until then only --leader-throttle limits it. --add-config replaces an existing replica list, so check first with --describe."
 		}
 		if !kafkacmd.ConfigsViaBroker.In(t.Version) {
-			set = "Set the throttle before the broker starts, in both layers: the replicas it applies to, and the rate of each broker. --add-config replaces an existing list; look first with --describe."
+			set = "Set the replica lists and the rate of each broker before the broker starts. --add-config replaces an existing replica list, so check first with --describe."
 		}
-		remove = "Remove it when all replicas are in the ISR: one that stays slows the next recovery down. kafka-reassign-partitions.sh --verify removes throttles of its own accord, unless --preserve-throttles is given."
+		remove = "Remove the throttle when all replicas are in the ISR, or it slows down the next recovery. Note that kafka-reassign-partitions.sh --verify also removes it, unless you pass --preserve-throttles."
 	}
 	enough, ok := verdict.WorkingRates(t.Plan)
 	switch raised := raisedProse(&t.Plan.Rates, &enough); {
 	case !ok:
-		out.Text(0, "No commands for a throttle: new data use up every budget that is known. Give a greater rate.")
+		out.Text(0, "No throttle commands are shown, because new writes use up every given rate. Give a higher rate.")
 	case raised != "":
-		out.Text(0, "These commands set a sufficient rate, twice the rate of new data: %s.", raised)
+		out.Text(0, "The given rate is too low, so these commands use twice the write rate: %s.", raised)
 	case len(commands) == 0 && !t.limited():
-		out.Text(0, "For the time and the commands that set a throttle give --throttle RATE (follower's side), --leader-throttle RATE, or --move-throttle RATE for -future copies.")
+		out.Text(0, "To get the time and the throttle commands, add --throttle RATE (followers), --leader-throttle RATE (leaders) or --move-throttle RATE (moves between disks).")
 	}
 	t.listCommands(out, commands, "set", set)
 	t.listCommands(out, commands, "remove", remove)
@@ -195,8 +194,9 @@ func (t *Catchups) throttles(out *narrate.Blocks) {
 	if follows {
 		out.Headline("Watch the ISR:", "%s", visible.Command(kafkacmd.Describe(t.Version, "--under-replicated-partitions")...))
 	}
-	out.Text(0, "Do not trust offsetLag of kafka-log-dirs.sh: for a replica it is the broker's own high watermark less its own log end, which is 0 "+
-		"however far it is behind its leader. Only for a -future copy is it a distance, to the broker's own replica. -1 is not known. It counts offsets, not bytes.")
+	if t.showsAll() {
+		out.Text(0, "Do not use offsetLag of kafka-log-dirs.sh to watch a follower: it stays 0 however far the follower lags. It is meaningful only for a move between disks.")
+	}
 }
 
 // listCommands prints the commands that have one purpose, below an introduction.
@@ -222,17 +222,17 @@ func (t *Catchups) listCommands(out *narrate.Blocks, commands []ThrottleCommand,
 // shortCatchup is the time in seconds below which a throttle is pointless.
 const shortCatchup = 10
 
-// short reports whether everything is done within shortCatchup, under the rates that are known.
+// short reports whether all brokers catch up within shortCatchup.
 func (t *Catchups) short() bool {
 	return !slices.ContainsFunc(t.Plan.Brokers, func(b incident.BrokerCatchup) bool { return !(b.Seconds <= shortCatchup) })
 }
 
-// limited reports whether throttles that are set already limit what is to be fetched.
+// limited reports whether a throttle that is already set limits some broker.
 func (t *Catchups) limited() bool {
 	return slices.ContainsFunc(t.Plan.Brokers, func(b incident.BrokerCatchup) bool { return b.InForce })
 }
 
-// raisedProse names the rates that are set in place of those that are too small.
+// raisedProse lists the rates that were raised because they were too low.
 func raisedProse(was, is *incident.Rates) string {
 	var parts []string
 	for _, x := range []struct {
@@ -252,7 +252,7 @@ func (t *Catchups) inForce(out *narrate.Blocks) {
 		return
 	}
 	out.Gap()
-	out.Text(0, "Set already, by the newest metadata among these inputs:")
+	out.Text(0, "Throttles that are already set in the cluster:")
 	var items narrate.Blocks
 	for _, x := range t.InForce {
 		value := x.Value

@@ -14,14 +14,14 @@ import (
 	"kafsck/report/internal/page"
 )
 
-// safeStart is what is said of a node whose start does no harm. Nodes with the same one share a line.
+// safeStart describes a start that does no harm. Nodes with the same description share one headline.
 type safeStart struct {
 	prose      string // "" if the start is not safe
 	controller bool   // the node is a dedicated controller
 	bare       bool   // only partition directories are here, without a log directory around them
 }
 
-// verdicts are those of all brokers; the ones that start with nothing to tell share a line.
+// verdicts returns the headlines of all brokers. Brokers whose start is safe share one headline.
 func (t *Starts) verdicts() (out narrate.Blocks) {
 	fine := map[safeStart][]incident.BrokerRef{}
 	var kinds []safeStart
@@ -41,7 +41,7 @@ func (t *Starts) verdicts() (out narrate.Blocks) {
 		if n > 4 {
 			names = append(slices.Clone(names[:3]), fmt.Sprintf("%d more", n-3))
 		}
-		out.Headline("WAIT", "before any broker is started: %s no leader (%s), and who is elected decides how many records are lost. Which broker is up first may decide it: kafsck predict leader",
+		out.Headline("WAIT", "%s no leader (%s). The order in which the brokers start may decide what is lost, so run kafsck predict leader first",
 			words.Count(n, "partition has", "partitions have"), words.List(names))
 	}
 	for _, e := range (t.tally.Effects & (verdict.StartBlocked | verdict.StartStale | verdict.StartUndetermined | verdict.StartPassedOver)).Each() {
@@ -57,7 +57,7 @@ func (t *Starts) verdicts() (out narrate.Blocks) {
 		case k.controller:
 			who = nodes("controller", refs)
 		case k.bare:
-			who, verb = "what is here of "+who, words.Plural(len(refs), "loads", "load")
+			who, verb = "the copied part of "+who, words.Plural(len(refs), "loads", "load")
 		}
 		out.Headline(page.OkWord(t.Scope), "%s %s; %s", who, verb, k.prose)
 	}
@@ -82,7 +82,7 @@ func (t *Starts) who(b *incident.BrokerStart) string {
 	return "broker " + b.Broker.Name
 }
 
-// verdict is a broker in at most a few lines; ok is what is said of one with nothing to tell.
+// verdict returns the headlines of one broker. If its start is safe, there are none, and ok describes the start.
 func (t *Starts) verdict(b *incident.BrokerStart) (out narrate.Blocks, ok safeStart) {
 	sum, who := t.total(b), t.who(b)
 	say := out.Headline
@@ -100,17 +100,17 @@ func (t *Starts) verdict(b *incident.BrokerStart) (out narrate.Blocks, ok safeSt
 	if len(sum.Save.Files) > 0 && sum.Save.Records > 0 {
 		kind := words.If(sum.Save.Records == 1, "lost record", "lost records")
 		if !sum.SaveIsLost {
-			kind = words.Plural(sum.Save.Records, "record", "records") + " that no other live copy among these inputs holds"
+			kind = words.Plural(sum.Save.Records, "record", "records") + " that no other replica among these inputs has"
 		}
-		say("COPY", "%s %s %s %s: copy %s first, on the broker's own disk if these inputs are copies", after, actsOn(sum.Save.Files), words.Comma(sum.Save.Records), kind, words.Plural(len(sum.Save.Files), "it", "these"))
+		say("COPY", "%s %s %s %s. Copy %s first", after, actsOn(sum.Save.Files), words.Comma(sum.Save.Records), kind, words.Plural(len(sum.Save.Files), "it", "these"))
 		listFiles(&out, sum.Save.Files)
 	}
 	if n := len(sum.DeletedTopics.Files); n > 0 {
-		say("DELETES", "%s deletes %s, with %s: copy what was deleted by mistake first", after, words.Count(n, "directory of a deleted topic", "directories of deleted topics"), words.Count(sum.DeletedTopics.Records, "record", "records"))
+		say("DELETES", "%s deletes %s, with %s. If a topic was deleted by mistake, copy its directories first", after, words.Count(n, "directory of a deleted topic", "directories of deleted topics"), words.Count(sum.DeletedTopics.Records, "record", "records"))
 		listFiles(&out, sum.DeletedTopics.Files)
 	}
 	if sum.Cut.Logs > 0 {
-		say("CUTS", "%s cuts %s: %s (%s)", after, words.Count(sum.Cut.Logs, "log", "logs"), cutProse(&sum.Cut), firstCut(sum.FirstCut)+words.If(sum.Cut.Logs > 1, ", …", ""))
+		say("CUTS", "%s truncates %s: %s (%s)", after, words.Count(sum.Cut.Logs, "log", "logs"), cutProse(&sum.Cut), firstCut(sum.FirstCut)+words.If(sum.Cut.Logs > 1, ", …", ""))
 		var missing narrate.Blocks
 		for _, m := range sum.Missing {
 			missing.Text(page.BodyIndent, "%s", watermarkShort(m))
@@ -119,57 +119,53 @@ func (t *Starts) verdict(b *incident.BrokerStart) (out narrate.Blocks, ok safeSt
 	}
 	var hidden narrate.Blocks
 	for _, h := range sum.Hidden {
-		hidden.Headline("HIDES", "%s: %s ends at offset %d then, and nobody reads its offsets %d–%d any more: they stay in its files, and new records take their offsets. Have it repaired first: kafsck repair plan", after, h.Partition, h.From, h.From, h.To-1)
+		hidden.Headline("HIDES", "after %s, %s ends at offset %d. Offsets %d–%d become unreadable and will be reused. Repair it first with kafsck repair plan", words.If(b.BeforeLogs, "that is fixed and "+who+" starts", who+" starts"), h.Partition, h.From, h.From, h.To-1)
 	}
 	out.List(hidden, maxStartActions, "… and records of %s more partitions")
 	if n := len(sum.Undated); n > 0 {
 		say(verdict.StartExpires.Word(), "%s, %s (%s): %s", who, words.Count(n, "segment", "segments"), sum.Undated[0]+words.If(n > 1, ", …", ""), verdict.StartExpires.Meaning())
 	}
 	if sum.Strays > 0 {
-		say("STRAY", "%s takes %s out of service (renamed to -stray)", after, words.Count(sum.Strays, "partition directory", "partition directories"))
+		say("STRAY", "%s renames %s to -stray and no longer serves the records there", after, words.Count(sum.Strays, "partition directory", "partition directories"))
 	}
 	if m := metadataTakes(b); m != nil {
-		say("CUTS", "%s cuts its metadata log %s", after, m.Partition.Dir)
+		say("CUTS", "%s truncates its metadata log %s", after, m.Partition.Dir)
 	}
 	if sum.Unreadable > 0 {
-		say("NOT READ", "%s of %s: nothing is known of these", words.Count(sum.Unreadable, "partition directory", "partition directories"), who)
+		say("NOT READ", "%s of %s could not be read", words.Count(sum.Unreadable, "partition directory", "partition directories"), who)
 	}
 	if failed := t.failedReads(b); len(failed) > 0 {
 		more := ""
 		if n := len(failed) - 1; n > 0 {
 			more = fmt.Sprintf(", and %d more", n)
 		}
-		say("NOT READ", "%s: how %s starts is not known for certain", failed[0].Path+more, who)
+		say("NOT READ", "%s could not be read, so the prediction for %s is uncertain", failed[0].Path+more, who)
 	}
 	if len(out) > 0 {
 		return out, ok
 	}
 	switch {
 	case sum.Uncommitted > 0:
-		say("COPY", "%s deletes %s never committed; acks=1 producers may have been told otherwise", after, words.Count(sum.Uncommitted, "record that was", "records that were"))
+		say("COPY", "%s deletes %s never committed; acks=1 producers may have had an acknowledgement", after, words.Count(sum.Uncommitted, "record that was", "records that were"))
 		return out, ok
 	case sum.Zeros.Logs > 0:
 		ok.prose = zerosProse(&sum.Zeros)
-	case sum.Expired > 0 || sum.Replaced > 0:
-		ok.prose = "nothing is cut, and what it deletes has expired, was cleaned away, or is also in a live log"
-	case sum.Empty > 0:
-		ok.prose = "nothing is cut, and what it deletes is empty"
 	default:
-		ok.prose = "nothing is deleted or cut"
+		ok.prose = verdict.StartEffects(0).Meaning()
 	}
 	switch {
 	case b.Cluster.IsDedicatedController(b.Started.Broker):
 		ok.controller = true
 	case slices.ContainsFunc(b.Dirs, func(d *broker.StartedDir) bool { return d.LogDir.Bare }):
 		ok.bare = true
-		ok.prose += "; no broker starts on it without a meta.properties, see below"
+		ok.prose += "; a real start also needs meta.properties (see below)"
 	case sum.LeaderAway > 0 || sum.Replicated > 0 && t.alone(b):
 		ok.prose += "; add the leader's disk to see what it truncates as a follower"
 	}
 	return nil, ok
 }
 
-// failedReads are those below a broker's log directories, but for its partitions.
+// failedReads returns the read errors in a broker's log directories, except those inside a partition directory.
 func (t *Starts) failedReads(b *incident.BrokerStart) []logdir.PathError {
 	var out []logdir.PathError
 	for _, e := range t.Errors {
@@ -194,7 +190,7 @@ func (t *Starts) alone(b *incident.BrokerStart) bool {
 	return !slices.ContainsFunc(t.Brokers, func(o *incident.BrokerStart) bool { return o != b && o.Cluster == b.Cluster })
 }
 
-// keep warns of a broker that throws lost records away as soon as it follows.
+// keep warns that a broker truncates lost records as soon as it follows its leader.
 func (t *Starts) keep(out *narrate.Blocks, sum *verdict.NodeStart, who string, aborts bool) {
 	k := &sum.Follower
 	if len(k.Partitions) == 0 {
@@ -205,25 +201,14 @@ func (t *Starts) keep(out *narrate.Blocks, sum *verdict.NodeStart, who string, a
 		where = append(where, name+": "+narrate.GoneRanges(k.Records[i]))
 	}
 	if len(where) > 4 {
-		where = append(slices.Clone(where[:3]), fmt.Sprintf("and %d partitions more", len(where)-3))
+		where = []string{"in " + words.Count(len(where), "partition", "partitions")}
 	}
-	begins := "its start cuts nothing, but"
-	switch {
-	case aborts:
-		begins = "it does not start now, but once it does,"
-	case sum.Cut.Logs > 0 || len(sum.Save.Files) > 0 || len(sum.DeletedTopics.Files) > 0:
-		begins = "after its start,"
-	}
-	maybe := "then truncates"
-	if k.Guess {
-		maybe = "(a guess) it may then truncate"
-	} else {
-		maybe = "it " + maybe
-	}
-	out.Headline("KEEP STOPPED ", "%s: %s as follower of %s %s %s (%s)", who, begins, narrate.Brokers(k.Leaders), maybe, k.Lost.Phrase(), strings.Join(where, "; "))
+	leader := narrate.Brokers(k.Leaders) + words.If(k.Guess, " (guessed to be leading)", "")
+	out.Headline("KEEP STOPPED", "%s: %s it %s what %s %s: %s (%s)", who, words.If(aborts, "once it is able to start,", "if it starts,"),
+		words.If(k.Guess, "may truncate", "truncates"), leader, words.Plural(len(k.Leaders), "lacks", "lack"), k.Lost.Phrase(), strings.Join(where, "; "))
 }
 
-// firstCut names the partition of a cut, and its offsets if they are known.
+// firstCut names a truncated partition, and the offsets if they are known.
 func firstCut(s verdict.PartitionSpan) string {
 	if s.From >= s.To {
 		return s.Partition
@@ -231,7 +216,7 @@ func firstCut(s verdict.PartitionSpan) string {
 	return s.Partition + ", " + words.Offsets(s.From, s.To)
 }
 
-// actsOn says what a start does to the files that hold something.
+// actsOn says whether a start deletes or truncates the files, as the verb phrase of a sentence.
 func actsOn(save []verdict.DoomedFile) string {
 	deletes := 0
 	for _, f := range save {
@@ -242,9 +227,9 @@ func actsOn(save []verdict.DoomedFile) string {
 	one, many := things(save)
 	switch cuts := len(save) - deletes; {
 	case deletes == 0:
-		return "cuts " + words.Count(cuts, "file that holds", "files that hold")
+		return "truncates " + words.Count(cuts, "file that holds", "files that hold")
 	case cuts > 0:
-		return fmt.Sprintf("deletes %s and cuts %d that hold", words.Count(deletes, "file", "files"), cuts)
+		return fmt.Sprintf("deletes %s and truncates %d more, which together hold", words.Count(deletes, "file", "files"), cuts)
 	}
 	return "deletes " + words.Count(deletes, one+" that holds", many+" that hold")
 }
