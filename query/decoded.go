@@ -2,9 +2,12 @@ package query
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"math"
 	"slices"
+
+	"github.com/expr-lang/expr/ast"
 
 	"kafsck/internal/formats/registry"
 )
@@ -78,8 +81,37 @@ func (c *Condition) NeedsSchemas() bool {
 }
 
 // Undecodable reports whether the condition looks into a key or value that could not be decoded.
-func (c *Condition) Undecodable(l *Line) bool {
-	return l.Schema.Key.Failed() && c.reads("key", "decodedKey") || l.Schema.Value.Failed() && c.reads("value", "decodedValue")
+func (c *Condition) Undecodable(l *Line) bool { return c.UndecodableCause(l) != "" }
+
+// UndecodableCause says why the condition cannot look into the key or value of a record, or returns
+// "" if it can. The answer of Match is then unreliable, so callers should count and report such
+// records. The text completes the phrase "3 records with …".
+func (c *Condition) UndecodableCause(l *Line) string {
+	// The records of Kafka's own topics are binary too, but their fields are under other names.
+	if isInternal := l.Decoded != nil || l.Metadata != nil || l.Control != nil || l.Why != ""; isInternal || l.Record == nil {
+		return ""
+	}
+	cause := func(name, decodedName string, raw []byte, v *registry.Value) registry.Cause {
+		switch {
+		case v.Failed() && (c.reads(name, decodedName) || l.ShowsDecoded && c.comparesContent(name)):
+			return v.Cause()
+		case v == nil && c.reads(name, decodedName) && registry.IsOpaque(raw):
+			return registry.CauseOpaque
+		}
+		return ""
+	}
+	return string(cmp.Or(cause("value", "decodedValue", l.Record.Value, l.Schema.Value), cause("key", "decodedKey", l.Record.Key, l.Schema.Key)))
+}
+
+// comparesContent reports whether the condition uses a field of records for more than a test for nil.
+func (c *Condition) comparesContent(name string) bool {
+	return slices.ContainsFunc(c.slots, func(s slot) bool {
+		f := s.field[Record]
+		return f != nil && f.Name == name && nil != ast.Find(c.program.Node(), func(n ast.Node) bool {
+			id, ok := n.(*ast.IdentifierNode)
+			return ok && id.Value == s.name
+		})
+	})
 }
 
 // reads reports whether the condition has a path into the field stored, or uses one of the others.

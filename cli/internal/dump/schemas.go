@@ -1,8 +1,10 @@
 package dump
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"kafsck/cli/internal/console"
@@ -11,16 +13,16 @@ import (
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/words"
 	"kafsck/internal/formats/registry"
+	"kafsck/query"
 	"kafsck/report"
 )
 
-// Schemas decodes keys and values for one run, and counts the failures. nil decodes nothing.
+// Schemas decodes keys and values for one run, and counts the failures. A nil Schemas decodes nothing.
 type Schemas struct {
 	registry *registry.Registry
-	show     bool // false: only --where needs them
-	where    *whereFilter
-	failed   int64
-	first    string
+	show     bool          // the output shows decoded values; otherwise only --where needs them
+	where    *whereFilter  // nil unless the condition uses decoded values
+	failed   failureCounts // printed records that could not be decoded
 }
 
 // LoadSchemas reads the schemas if the output shows decoded values or the filter looks into them.
@@ -40,7 +42,8 @@ func LoadSchemas(ctx context.Context, a *console.App, named input.FileList, path
 	return s, err
 }
 
-// decode skips Kafka's own records, whose version numbers look like the framing.
+// decode decodes the key and value of a record. It skips the records of internal topics, which
+// start with a version number that looks like a schema id.
 func (s *Schemas) decode(partition string, r *report.DumpRecord) registry.Record {
 	if s == nil || r.Decoded != nil || r.Why != "" {
 		return registry.Record{}
@@ -55,9 +58,7 @@ func (s *Schemas) attach(partition string, r *report.DumpRecord) (failure string
 	}
 	r.Schema = s.decode(partition, r)
 	if failure = r.Schema.Failure(); failure != "" {
-		if s.failed++; s.first == "" {
-			s.first = locate(partition, r.Offset, failure)
-		}
+		s.failed.add(cmp.Or(r.Schema.Value.Cause(), r.Schema.Key.Cause()), query.Place{Partition: partition}, r.Offset, r.Schema)
 	}
 	return failure
 }
@@ -71,27 +72,57 @@ func (s *Schemas) Attach(r *export.Record) {
 	}
 }
 
-// Report sums up the failures. Only a filter that could not see a record makes the result
-// incomplete: the output still has the bytes of the others.
+// Report prints the number of records that could not be decoded, by cause. The result is incomplete
+// only if --where needed their fields. Otherwise the output still contains their stored bytes.
 func (s *Schemas) Report(a *console.App) {
-	switch {
-	case s == nil:
-		return
-	case s.where != nil && s.where.undecodable != "":
-		a.Fail(exit.Incomplete)
-		a.Complain("--where may have missed records that could not be decoded; the first is %s", s.where.undecodable)
-	case s.failed > 0:
-		a.Complain("%s could not be decoded; the first is %s", words.Count(s.failed, "record", "records"), s.first)
-	default:
+	if s == nil {
 		return
 	}
-	if s.registry.Empty() {
+	failures := s.failed
+	if s.where != nil && len(s.where.undecodable) > 0 {
+		failures = s.where.undecodable
+		a.Fail(exit.Incomplete)
+		a.Complain("--where may have missed records, because it could not look into %s:", words.Count(failures.total(), "record", "records"))
+	} else if len(failures) > 0 {
+		a.Complain("%s could not be decoded:", words.Count(failures.total(), "record", "records"))
+	}
+	for _, f := range failures {
+		a.Complain("  %s with %s; the first is at %s", words.Comma(f.count), f.cause, f.first)
+	}
+	if s.registry.Empty() && slices.ContainsFunc(failures, func(f failureCount) bool { return f.cause == registry.CauseUnknownSchema }) {
 		a.Complain("hint: found no %[1]s topic; add --schemas with a copy of %[1]s-0 or a folder of schemas", registry.Topic)
 	}
 }
 
-func locate(partition string, offset int64, failure string) string {
-	return strings.TrimSpace(fmt.Sprintf("%s offset %d (%s)", partition, offset, failure))
+// failureCounts counts records that could not be decoded. It has one element for each cause.
+type failureCounts []failureCount
+
+type failureCount struct {
+	cause registry.Cause
+	count int64
+	first string // the place of the first such record, and the decoder's message
+}
+
+func (counts *failureCounts) add(cause registry.Cause, at query.Place, offset int64, decoded registry.Record) {
+	if i := slices.IndexFunc(*counts, func(f failureCount) bool { return f.cause == cause }); i >= 0 {
+		(*counts)[i].count++
+		return
+	}
+	first := strings.TrimSpace(fmt.Sprintf("%s offset %d", cmp.Or(at.Partition, at.File), offset))
+	for _, v := range []*registry.Value{decoded.Value, decoded.Key} {
+		if v.Cause() == cause && v.Framing == "" { // For another framing, the cause says it all.
+			first += " (" + v.Label() + ")"
+			break
+		}
+	}
+	*counts = append(*counts, failureCount{cause, 1, first})
+}
+
+func (counts failureCounts) total() (n int64) {
+	for _, f := range counts {
+		n += f.count
+	}
+	return n
 }
 
 func topicOf(partition string) string {

@@ -9,6 +9,7 @@ import (
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
+	"kafsck/internal/formats/registry"
 	"kafsck/internal/logs/indexrows"
 	"kafsck/query"
 	"kafsck/report"
@@ -24,8 +25,8 @@ type whereFilter struct {
 	line    query.Line           // reused, to avoid an allocation for each line
 	lacking map[*query.Kind]bool // kinds of lines that were skipped because they lack a field of the condition
 
-	schemas     *Schemas // nil unless the condition uses decoded keys or values
-	undecodable string   // the first record whose fields the condition needed but could not be decoded
+	schemas     *Schemas      // nil unless the condition uses decoded keys or values
+	undecodable failureCounts // records whose key or value the condition could not look into
 }
 
 // Expression is the value of --where.
@@ -211,8 +212,8 @@ func (w *whereFilter) record(r *report.DumpRecord) bool {
 		l.Decoded = r.Decoded
 	}
 	l.Schema, l.ShowsDecoded = w.schemas.decode(w.at.Partition, r), w.schemas != nil && w.schemas.show
-	if w.undecodable == "" && w.cond.Undecodable(&l) {
-		w.undecodable = locate(w.at.Partition, r.Offset, l.Schema.Failure())
+	if cause := w.cond.UndecodableCause(&l); cause != "" {
+		w.undecodable.add(registry.Cause(cause), w.at, r.Offset, l.Schema)
 	}
 	return w.match(l)
 }

@@ -9,25 +9,23 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"github.com/twmb/avro"
-
 	"kafsck/internal/formats/wire"
 )
 
-// avroReader turns Avro's binary encoding straight into JSON. The library's decoder would lose
-// the order of fields, and it bounds each array but not their total.
+// avroReader turns Avro's binary encoding straight into JSON. That keeps the order of the fields,
+// and lets one limit bound the whole output.
 type avroReader struct {
 	*wire.Reader
 	out   *output
-	named map[string]*avro.SchemaNode
+	types avroTypes
 }
 
-func decodeAvro(out *output, payload []byte, root *avro.SchemaNode, named map[string]*avro.SchemaNode) error {
-	r := avroReader{wire.New(payload), out, named}
-	if root.Type == "bytes" { // Confluent's serializers write these without a length
+func decodeAvro(out *output, payload []byte, root *avroType, types avroTypes) error {
+	r := avroReader{wire.New(payload), out, types}
+	if root.kind == "bytes" { // Confluent's serializers write these without a length
 		r.bytes(root, r.Bytes(r.Remaining()))
 	} else {
-		r.value(root, "", 0)
+		r.value(root, 0)
 	}
 	if r.Remaining() > 0 {
 		r.Fail("more bytes follow the value")
@@ -35,18 +33,18 @@ func decodeAvro(out *output, payload []byte, root *avro.SchemaNode, named map[st
 	return r.Err()
 }
 
-func (r *avroReader) value(n *avro.SchemaNode, namespace string, depth int) {
+func (r *avroReader) value(n *avroType, depth int) {
 	if err := cmp.Or(r.Err(), r.out.check(depth)); err != nil {
 		r.Fail(err.Error())
 		return
 	}
-	switch n.Type {
+	switch n = r.types.resolve(n); n.kind {
 	case "null":
 		r.out.WriteString("null")
 	case "boolean":
 		r.out.scalar(r.Bool())
 	case "int", "long":
-		r.out.scalar(logicalInteger(n.LogicalType, r.Varlong()))
+		r.out.scalar(logicalInteger(n.logical, r.Varlong()))
 	case "float":
 		r.out.scalar(math.Float32frombits(bits.ReverseBytes32(r.Uint32())))
 	case "double":
@@ -56,42 +54,36 @@ func (r *avroReader) value(n *avro.SchemaNode, namespace string, depth int) {
 	case "bytes":
 		r.bytes(n, r.Bytes(r.Varlong()))
 	case "fixed":
-		r.bytes(n, r.Bytes(int64(n.Size)))
+		r.bytes(n, r.Bytes(int64(n.size)))
 	case "enum":
-		if i, ok := r.choice("enum", len(n.Symbols)); ok {
-			r.out.scalar(n.Symbols[i])
+		if i, ok := r.choice("enum", len(n.symbols)); ok {
+			r.out.scalar(n.symbols[i])
 		}
 	case "union":
-		if i, ok := r.choice("union", len(n.Branches)); ok {
-			r.value(&n.Branches[i], namespace, depth)
+		if i, ok := r.choice("union", len(n.branches)); ok {
+			r.value(n.branches[i], depth)
 		}
 	case "array":
 		r.out.WriteByte('[')
 		for range r.items {
 			r.out.next()
-			r.value(n.Items, namespace, depth+1)
+			r.value(n.element, depth+1)
 		}
 		r.out.WriteByte(']')
 	case "map":
 		r.out.WriteByte('{')
 		for range r.items {
 			r.out.field(r.string())
-			r.value(n.Values, namespace, depth+1)
+			r.value(n.element, depth+1)
 		}
 		r.out.WriteByte('}')
 	case "record", "error":
 		r.out.WriteByte('{')
-		for i := 0; i < len(n.Fields) && r.Err() == nil; i++ {
-			r.out.field(n.Fields[i].Name)
-			r.value(&n.Fields[i].Type, n.Namespace, depth+1)
+		for i := 0; i < len(n.fields) && r.Err() == nil; i++ {
+			r.out.field(n.fields[i].name)
+			r.value(n.fields[i].typ, depth+1)
 		}
 		r.out.WriteByte('}')
-	default:
-		if target := cmp.Or(r.named[fullName(namespace, n.Type)], r.named[n.Type]); target != nil {
-			r.value(target, namespace, depth)
-		} else {
-			r.Fail("unknown type " + n.Type)
-		}
 	}
 }
 
@@ -126,16 +118,27 @@ func (r *avroReader) string() string {
 	return string(b)
 }
 
-func (r *avroReader) bytes(n *avro.SchemaNode, b []byte) {
+func (r *avroReader) bytes(n *avroType, b []byte) {
 	switch {
-	case n.LogicalType == "decimal":
-		if err := r.out.decimal(b, n.Scale); err != nil {
-			r.Fail(err.Error())
+	case n.logical == "decimal":
+		r.decimal(b, n.scale)
+	case n.logical == "big-decimal": // The bytes hold the unscaled number and the scale, in Avro's encoding.
+		inner := wire.New(b)
+		if unscaled, scale := inner.Bytes(inner.Varlong()), inner.Varlong(); inner.Err() != nil || inner.Remaining() > 0 {
+			r.Fail("a big-decimal is malformed")
+		} else {
+			r.decimal(unscaled, int(scale))
 		}
-	case n.LogicalType == "uuid" && len(b) == 16:
+	case n.logical == "uuid" && len(b) == 16:
 		r.out.scalar(formatUUID(b))
 	default:
 		r.out.scalar(b)
+	}
+}
+
+func (r *avroReader) decimal(unscaled []byte, scale int) {
+	if err := r.out.decimal(unscaled, scale); err != nil {
+		r.Fail(err.Error())
 	}
 }
 

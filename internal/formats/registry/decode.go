@@ -14,13 +14,36 @@ import (
 
 // Value is a key or value that names a schema. Its JSON form describes the schema.
 type Value struct {
-	ID     *int32 `json:"id"` // nil for an unknown GUID
+	ID     *int32 `json:"id"` // nil for an unknown GUID and for another framing
 	GUID   string `json:"guid,omitempty"`
 	Format string `json:"format,omitempty"`
 	Name   string `json:"name,omitempty"` // of the Avro record or Protobuf message
-	Error  string `json:"error,omitempty"`
+	// Framing names a framing other than Confluent's. kafsck does not decode those, so Error is set.
+	Framing string `json:"framing,omitempty"`
+	Error   string `json:"error,omitempty"`
 
-	data json.RawMessage
+	data  json.RawMessage
+	cause Cause
+}
+
+// Cause is the kind of reason why a key or value was not decoded. There are only a few, so that
+// callers can count records by cause. Its text completes the phrase "3 records with …".
+type Cause string
+
+// The causes, apart from one for each unsupported framing.
+const (
+	CauseUnknownSchema  Cause = "an unknown schema id"
+	CauseUnusableSchema Cause = "a schema that cannot be used"
+	CauseBadPayload     Cause = "data that cannot be decoded with its schema"
+	CauseOpaque         Cause = "binary data in an unknown format" // see IsOpaque
+)
+
+// Cause returns why decoding failed, or "" if v is nil or was decoded.
+func (v *Value) Cause() Cause {
+	if v == nil {
+		return ""
+	}
+	return v.cause
 }
 
 // JSON returns the decoded content, or nil if v is nil or could not be decoded.
@@ -36,6 +59,9 @@ func (v *Value) Failed() bool { return v != nil && v.Error != "" }
 
 // Label names the schema, followed by the reason if decoding failed.
 func (v *Value) Label() string {
+	if v.Framing != "" {
+		return v.Error
+	}
 	label := "schema " + v.GUID
 	if v.ID != nil {
 		label = fmt.Sprint("schema ", *v.ID)
@@ -46,16 +72,16 @@ func (v *Value) Label() string {
 	return label
 }
 
-// Record is a decoded record. A key or value without Schema Registry framing is nil.
+// Record is a decoded record. A key or value without a recognised framing is nil.
 type Record struct{ Key, Value *Value }
 
 // Failure returns why the value, or else the key, could not be decoded; "" if neither failed.
 func (r Record) Failure() string {
 	switch {
 	case r.Value.Failed():
-		return "value " + r.Value.Label()
+		return "value: " + r.Value.Label()
 	case r.Key.Failed():
-		return "key " + r.Key.Label()
+		return "key: " + r.Key.Label()
 	}
 	return ""
 }
@@ -65,33 +91,40 @@ func (r *Registry) Decode(topic string, rec *batch.Record) Record {
 	if r == nil {
 		return Record{}
 	}
-	var keyID, valueID []byte
-	for _, h := range rec.Headers {
-		switch h.Key {
-		case "__key_schema_id":
-			keyID = h.Value
-		case "__value_schema_id":
-			valueID = h.Value
-		}
+	return Record{
+		Key:   r.decode(&part{isKey: true, topic: topic, data: rec.Key, headers: rec.Headers}),
+		Value: r.decode(&part{topic: topic, data: rec.Value, headers: rec.Headers}),
 	}
-	return Record{r.decode(topic+"-key", keyID, rec.Key), r.decode(topic+"-value", valueID, rec.Value)}
 }
 
-// decode reads the framing: a zero byte and a 4-byte id, or a one and a 16-byte GUID. It is either
-// in front of the payload or in a header.
-func (r *Registry) decode(subject string, header, b []byte) *Value {
-	if b == nil {
+func (r *Registry) decode(p *part) *Value {
+	if p.data == nil {
 		return nil
 	}
+	if v := r.decodeConfluent(p); v != nil {
+		return v
+	}
+	if framing := p.otherFraming(); framing != "" {
+		return &Value{Framing: framing, Error: framing + " framing is not supported", cause: Cause(framing + " framing, which kafsck does not decode")}
+	}
+	return nil
+}
+
+// decodeConfluent returns nil if the data does not have Confluent's framing. That is a zero byte and
+// a 4-byte id, or a one and a 16-byte GUID, either in front of the payload or in a header.
+func (r *Registry) decodeConfluent(p *part) *Value {
+	b, header := p.data, p.idHeader()
 	if header != nil {
 		b = slices.Concat(header, b)
+	} else if p.hasApicurioHeader() {
+		return nil // The payload may start with a zero byte by chance.
 	}
 	v := &Value{}
 	var candidates []*schema
 	switch {
 	case len(b) >= 5 && b[0] == 0:
 		v.ID, b = new(int32(binary.BigEndian.Uint32(b[1:]))), b[5:]
-		if candidates = r.candidates(*v.ID, subject); candidates == nil && *v.ID <= 0 {
+		if candidates = r.candidates(*v.ID, p.subject()); candidates == nil && *v.ID <= 0 {
 			return nil // ids start at 1; this is usually a small number from LongSerializer
 		}
 	case len(b) >= 17 && b[0] == 1:
@@ -104,8 +137,11 @@ func (r *Registry) decode(subject string, header, b []byte) *Value {
 	default:
 		return nil
 	}
-	if err := v.decode(candidates, b); err != nil {
-		v.Error = err.Error()
+	if cause, err := v.decode(candidates, b); err != nil {
+		v.cause, v.Error = cause, err.Error()
+	}
+	if header == nil && v.GUID == "" && r.isPlainNumber(p, v, candidates) {
+		return nil
 	}
 	return v
 }
@@ -124,31 +160,31 @@ func (r *Registry) candidates(id int32, subject string) []*schema {
 	return own
 }
 
-func (v *Value) decode(candidates []*schema, payload []byte) (err error) {
+func (v *Value) decode(candidates []*schema, payload []byte) (cause Cause, err error) {
 	defer func() {
 		if p := recover(); p != nil { // a bug in a library must not end a whole export
-			err = fmt.Errorf("the decoder failed: %v", p)
+			cause, err = CauseBadPayload, fmt.Errorf("the decoder failed: %v", p)
 		}
 	}()
 	switch {
 	case len(candidates) == 0:
-		return errors.New("unknown id")
+		return CauseUnknownSchema, errors.New("unknown id")
 	case len(candidates) > 1: // the wrong one could decode to plausible nonsense
-		return fmt.Errorf("%d different schemas have this id; choose one with --schemas", len(candidates))
+		return CauseUnusableSchema, fmt.Errorf("%d different schemas have this id; choose one with --schemas", len(candidates))
 	case len(payload) > maxPayload:
-		return fmt.Errorf("larger than the limit of %d MiB", maxPayload>>20)
+		return CauseBadPayload, fmt.Errorf("larger than the limit of %d MiB", maxPayload>>20)
 	}
 	v.Format = candidates[0].Format
 	decode, err := candidates[0].decoder()
 	if err != nil {
-		return fmt.Errorf("unusable schema: %w", err)
+		return CauseUnusableSchema, fmt.Errorf("unusable schema: %w", err)
 	}
 	var out output
 	if v.Name, err = decode(&out, payload); err != nil {
-		return fmt.Errorf("bad payload: %w", err)
+		return CauseBadPayload, fmt.Errorf("bad payload: %w", err)
 	}
 	v.data = out.Bytes()
-	return nil
+	return "", nil
 }
 
 // decodeJSON does not validate: a document that violates its schema is still worth reading.

@@ -14,6 +14,7 @@ const (
 	maxPayload = 4 << 20
 	maxOutput  = 32 << 20
 	maxDepth   = 100
+	maxDecimal = 1000 // for both the bytes and the scale of a decimal
 )
 
 var (
@@ -79,9 +80,8 @@ func (o *output) scalar(v any) {
 
 // decimal writes a big-endian two's complement integer, divided by 10^scale, as an exact number.
 func (o *output) decimal(unscaled []byte, scale int) error {
-	const limit = 1000
-	if len(unscaled) > limit || scale > limit || scale < -limit {
-		return fmt.Errorf("a decimal of %d bytes with scale %d; the limit of both is %d", len(unscaled), scale, limit)
+	if len(unscaled) > maxDecimal || scale > maxDecimal || scale < -maxDecimal {
+		return fmt.Errorf("a decimal of %d bytes with scale %d; the limit of both is %d", len(unscaled), scale, maxDecimal)
 	}
 	n := new(big.Int).SetBytes(unscaled)
 	if len(unscaled) > 0 && unscaled[0] >= 0x80 {

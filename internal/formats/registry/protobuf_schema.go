@@ -28,8 +28,18 @@ func compileProtobuf(s *schema, refs []reference, files []*schema) (decoder, err
 	if err != nil {
 		return nil, err
 	}
+	file = fileOfMessages(file)
 	types := dynamicpb.NewTypes(&l.linked)
 	return func(out *output, payload []byte) (string, error) { return decodeProtobuf(out, payload, file, types) }, nil
+}
+
+// fileOfMessages returns the file whose messages the indexes in a payload count. A schema that only
+// re-exports another file with "import public" stands for that file (ProtobufSchema.effectiveFile).
+func fileOfMessages(file protoreflect.FileDescriptor) protoreflect.FileDescriptor {
+	for file.Messages().Len() == 0 && file.Imports().Len() == 1 && file.Imports().Get(0).IsPublic {
+		file = file.Imports().Get(0).FileDescriptor
+	}
+	return file
 }
 
 func (l *protoLinker) compile(path, text string) (protoreflect.FileDescriptor, error) {
@@ -76,11 +86,8 @@ func (l *protoLinker) load(path string) error {
 func (l *protoLinker) source(path string) (text string, ok bool) {
 	for _, ref := range l.refs {
 		if ref.Name == path {
-			text, ok = ref.target.Text, true
+			return ref.target.Text, true
 		}
-	}
-	if ok {
-		return text, true
 	}
 	var nearest *schema
 	for _, f := range l.files {

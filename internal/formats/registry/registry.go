@@ -1,9 +1,9 @@
 package registry
 
 import (
+	"bytes"
 	"cmp"
-	"crypto/md5"
-	"encoding/binary"
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -22,12 +22,13 @@ type Registry struct {
 	byID      map[int32][]*schema // several after a fork of the topic, or in different contexts
 	byGUID    map[string]*schema
 	byVersion map[subjectVersion]*schema
-	files     []*schema // source files, which refer to each other by import path or type name
+	subjects  map[string]bool // without their context
+	files     []*schema       // source files, which refer to each other by import path or type name
 }
 
 // New returns an empty registry.
 func New() *Registry {
-	return &Registry{byID: map[int32][]*schema{}, byGUID: map[string]*schema{}, byVersion: map[subjectVersion]*schema{}}
+	return &Registry{byID: map[int32][]*schema{}, byGUID: map[string]*schema{}, byVersion: map[subjectVersion]*schema{}, subjects: map[string]bool{}}
 }
 
 // Empty reports whether no schema has an id.
@@ -47,6 +48,9 @@ type schema struct {
 	Format     string      `json:"schemaType"`
 	Text       string      `json:"schema"`
 	References []reference `json:"references"`
+	// Only the GUID depends on these two.
+	Metadata json.RawMessage `json:"metadata"`
+	RuleSet  json.RawMessage `json:"ruleSet"`
 
 	path     string   // of a source file
 	subjects []string // all that it is registered under, without their context
@@ -67,7 +71,10 @@ type decoder func(out *output, payload []byte) (name string, err error)
 // add keeps deleted schemas too: old records still use them.
 func (r *Registry) add(s *schema) {
 	s.Format = cmp.Or(s.Format, formatAvro)
-	s.GUID = cmp.Or(s.GUID, s.hash())
+	if s.GUID == "" {
+		s.GUID = s.computeGUID()
+	}
+	guid := s.GUID
 	version := s.subjectVersion
 	context, subject := splitContext(s.Subject)
 	for i := range s.References {
@@ -79,12 +86,13 @@ func (r *Registry) add(s *schema) {
 		ref.target = r.byVersion[ref.subjectVersion]
 	}
 	known := r.byID[*s.ID]
-	if i := slices.IndexFunc(known, func(o *schema) bool { return o.GUID == s.GUID }); i >= 0 {
+	if i := slices.IndexFunc(known, func(o *schema) bool { return o.GUID == guid || bytes.Equal(o.content(), s.content()) }); i >= 0 {
 		s = known[i]
 	} else {
 		s.decoder = sync.OnceValues(func() (decoder, error) { return r.compile(s) })
-		r.byID[*s.ID], r.byGUID[s.GUID] = append(known, s), s
+		r.byID[*s.ID] = append(known, s)
 	}
+	r.byGUID[guid], r.subjects[subject] = s, true
 	if !slices.Contains(s.subjects, subject) {
 		s.subjects = append(s.subjects, subject)
 	}
@@ -101,37 +109,22 @@ func splitContext(subject string) (context, rest string) {
 	return "", subject
 }
 
-// hash is the GUID that the registry gives a schema without metadata or rules.
-func (s *schema) hash() string {
-	if len(s.MD5) == md5.Size {
-		return formatUUID(s.MD5)
-	}
-	b := []byte(s.Text)
-	for _, ref := range s.References {
-		b = binary.BigEndian.AppendUint32(append(b, ref.Name+ref.Subject...), uint32(ref.Version))
-	}
-	sum := md5.Sum(b)
-	return formatUUID(sum[:])
-}
-
-func formatUUID(b []byte) string {
-	return fmt.Sprintf("%x-%x-%x-%x-%x", b[:4], b[4:6], b[6:8], b[8:10], b[10:])
-}
-
 // dependencies lists the references of s, direct or not, each after those that it needs itself.
+// Like the registry, it takes only the first reference of each name, even if a later one asks for
+// another version (AbstractSchemaProvider.resolveReferences).
 func (r *Registry) dependencies(s *schema) ([]reference, error) {
 	var list []reference
-	seen := map[reference]bool{}
+	seen := map[string]bool{}
 	var visit func(s *schema) error
 	visit = func(s *schema) error {
 		for _, ref := range s.References {
+			if seen[ref.Name] {
+				continue
+			}
+			seen[ref.Name] = true
 			if ref.target = cmp.Or(ref.target, r.byVersion[ref.subjectVersion]); ref.target == nil {
 				return fmt.Errorf("it refers to version %d of subject %s, which was not found", ref.Version, ref.Subject)
 			}
-			if seen[ref] {
-				continue
-			}
-			seen[ref] = true
 			if err := visit(ref.target); err != nil {
 				return err
 			}

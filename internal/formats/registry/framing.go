@@ -1,0 +1,125 @@
+package registry
+
+import (
+	"bytes"
+	"encoding/binary"
+	"encoding/json"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"kafsck/batch"
+)
+
+// part is the key or the value of a record.
+type part struct {
+	isKey   bool
+	topic   string // empty if unknown
+	data    []byte
+	headers []batch.RecordHeader
+}
+
+// choose returns the first string for a key and the second for a value.
+func (p *part) choose(forKey, forValue string) string {
+	if p.isKey {
+		return forKey
+	}
+	return forValue
+}
+
+// subject returns the subject that Confluent's serializers use by default.
+func (p *part) subject() string { return p.topic + p.choose("-key", "-value") }
+
+// idHeader returns the header in which Confluent's serializers can put the framing, or nil.
+func (p *part) idHeader() (value []byte) {
+	for _, h := range p.headers {
+		if h.Key == p.choose("__key_schema_id", "__value_schema_id") {
+			value = h.Value
+		}
+	}
+	return value
+}
+
+// The framings that kafsck recognises but does not decode. These are the values of Value.Framing.
+const (
+	framingGlue         = "AWS Glue"
+	framingApicurio     = "Apicurio"
+	framingSingleObject = "Avro single-object"
+	framingContainer    = "Avro container file"
+)
+
+// hasApicurioHeader reports whether a header names the schema in Apicurio's way. The payload then
+// has no framing of its own.
+func (p *part) hasApicurioHeader() bool {
+	return slices.ContainsFunc(p.headers, func(h batch.RecordHeader) bool {
+		name, ok := strings.CutPrefix(h.Key, p.choose("apicurio.key.", "apicurio.value."))
+		return ok && (name == "globalId" || name == "contentId" || name == "contentHash" || name == "artifactId")
+	})
+}
+
+// otherFraming names the framing of data that does not have Confluent's, or returns "".
+func (p *part) otherFraming() string {
+	const glueVersion, glueUncompressed, glueZlib, glueHeaderSize = 3, 0, 5, 18
+	switch b := p.data; {
+	case p.hasApicurioHeader():
+		if json.Valid(b) {
+			return "" // JSON can be shown and filtered without its schema.
+		}
+		return framingApicurio
+	case len(b) >= glueHeaderSize && b[0] == glueVersion && (b[1] == glueUncompressed || b[1] == glueZlib):
+		return framingGlue
+	case len(b) >= 9 && b[0] == 0 && isSmallID(binary.BigEndian.Uint64(b[1:])) && !p.mayBeNumbers():
+		return framingApicurio // a zero byte and an id of eight bytes
+	case len(b) >= 10 && bytes.HasPrefix(b, []byte("\xc3\x01")):
+		return framingSingleObject
+	case bytes.HasPrefix(b, []byte("Obj\x01")):
+		return framingContainer
+	}
+	return ""
+}
+
+func isSmallID(id uint64) bool { return id > 0 && id < 1<<32 }
+
+// mayBeNumbers reports whether the data has the size of the binary numbers that Kafka's own
+// serializers write. Those often start with a zero byte, just like the framing. A long has 8 bytes.
+// A key may also be a UUID, or a long followed by the window times that Kafka Streams appends.
+func (p *part) mayBeNumbers() bool {
+	size := len(p.data)
+	return size == 8 || p.isKey && (size == 16 || size == 20 || size == 24)
+}
+
+// isPlainNumber decides whether data that starts like Confluent's framing is in fact a number.
+// v is the result of decoding it with one of the candidates.
+func (r *Registry) isPlainNumber(p *part, v *Value, candidates []*schema) bool {
+	switch {
+	case !p.mayBeNumbers() || r.subjects[p.subject()]:
+		return false
+	case len(candidates) == 0:
+		return true
+	case len(p.data) != 8:
+		return false // A known id is unlikely to appear by chance in the longer forms.
+	}
+	// Longs from 2^24 upwards run through all small ids, and three bytes can decode by chance.
+	return v.Failed() || p.isKey && p.topic != "" && belongsToOtherTopics(candidates[0], p)
+}
+
+// belongsToOtherTopics reports whether a schema is registered only for the keys or values of other
+// topics. A mirrored topic, such as dc1.orders, counts as its original.
+func belongsToOtherTopics(s *schema, p *part) bool {
+	return !slices.ContainsFunc(s.subjects, func(subject string) bool {
+		namedAfterTopic := strings.HasSuffix(subject, "-key") || strings.HasSuffix(subject, "-value")
+		return !namedAfterTopic || strings.HasSuffix(p.subject(), "."+subject)
+	})
+}
+
+// IsOpaque reports whether a key or value without a recognised framing is binary data that may
+// have fields, such as Avro or Protobuf without a schema id. A filter cannot look into it. Text and
+// plain numbers are not opaque.
+func IsOpaque(b []byte) bool {
+	mayHaveID := len(b) == 8 && b[0] == 0 && int32(binary.BigEndian.Uint32(b[1:])) > 0
+	if isNumber := len(b) == 2 || len(b) == 4 || len(b) == 8; isNumber && !mayHaveID {
+		return false
+	}
+	isControl := func(c byte) bool { return c < ' ' && c != '\t' && c != '\n' && c != '\r' && c != 0x1b }
+	return !utf8.Valid(b) || slices.ContainsFunc(b, isControl)
+}
