@@ -39,11 +39,11 @@
           failed_when: collected.rc not in [0, 2] # after 2 there may be a bundle of what was readable
 
         - name: Fetch the bundle
-          ansible.builtin.fetch:
-            src: "{{ work.path }}/bundle.kafsck"
-            dest: "{{ local_bundle }}"
-            flat: true
-            fail_on_missing: "{{ collected.rc == 0 }}"
+          ansible.builtin.import_tasks: fetch.yml
+          vars:
+            fetch_name: bundle.kafsck
+            fetch_to: "{{ local_bundle }}"
+            fetch_required: "{{ collected.rc == 0 }}"
 
         - name: Report what was not read
           ansible.builtin.fail:

@@ -48,10 +48,11 @@
           when: local_tails is not exists
 
         - name: Fetch the tails
-          ansible.builtin.fetch:
-            src: "{{ work.path }}/tails.kafsck"
-            dest: "{{ local_tails }}"
-            flat: true
+          ansible.builtin.import_tasks: fetch.yml
+          vars:
+            fetch_name: tails.kafsck
+            fetch_to: "{{ local_tails }}"
+            fetch_required: true
           when: tails is not skipped
 
         - name: Copy the tails of all brokers

@@ -1,5 +1,6 @@
-# Collects a bundle from the volume of one Strimzi node. collect.sh replaces the pod name
-# my-cluster-kafka-0, the node id in kafka-log0, and the image. See ../README.md.
+# Collects a bundle from the volumes of one Strimzi node. collect.sh replaces the pod name
+# my-cluster-kafka-0, the node id in kafka-log0, and the image. It repeats the lines marked
+# "each volume" for every claim of the pod. See ../README.md.
 apiVersion: batch/v1
 kind: Job
 metadata:
@@ -11,14 +12,15 @@ spec:
     spec:
       restartPolicy: Never
       automountServiceAccountToken: false
-      # A ReadWriteOnce volume can be shared only on the broker's node. Remove this if its pod is gone.
+      # A ReadWriteOnce volume can be shared only on the broker's node. collect.sh removes
+      # this if the broker's pod is gone.
       affinity:
         podAffinity:
           requiredDuringSchedulingIgnoredDuringExecution:
             - topologyKey: kubernetes.io/hostname
               labelSelector:
                 matchLabels:
-                  statefulset.kubernetes.io/pod-name: my-cluster-kafka-0
+                  strimzi.io/pod-name: my-cluster-kafka-0
       tolerations: # nodes reserved for Kafka are often tainted
         - operator: Exists
       # Strimzi's user. Do not add fsGroup: it can change the ownership of the broker's files.
@@ -30,7 +32,12 @@ spec:
       containers:
         - name: collect
           image: kafsck:latest
-          args: [collect, /var/lib/kafka/data-0/kafka-log0, --rate, 100MiB, --out, /out/bundle.kafsck]
+          args:
+            - collect
+            - /var/lib/kafka/data-0/kafka-log0 # each volume
+            - --rate=100MiB
+            - --out
+            - /out/bundle.kafsck
           env:
             - {name: TMPDIR, value: /out}
           resources:
@@ -41,7 +48,7 @@ spec:
             readOnlyRootFilesystem: true
             capabilities: {drop: [ALL]}
           volumeMounts:
-            - {name: data, mountPath: /var/lib/kafka/data-0, readOnly: true}
+            - {name: data-0, mountPath: /var/lib/kafka/data-0, readOnly: true} # each volume
             - {name: out, mountPath: /out}
         # kafsck's image has no shell, so this container keeps the bundle available for a day.
         - name: fetch
@@ -55,7 +62,6 @@ spec:
             - {name: out, mountPath: /out, readOnly: true}
       terminationGracePeriodSeconds: 5
       volumes:
-        - name: data
-          persistentVolumeClaim: {claimName: data-0-my-cluster-kafka-0, readOnly: true}
+        - {name: data-0, persistentVolumeClaim: {claimName: data-0-my-cluster-kafka-0, readOnly: true}} # each volume
         - name: out
           emptyDir: {}

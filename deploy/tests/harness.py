@@ -80,5 +80,6 @@ class Case(unittest.TestCase):
         return self.dir / stage
 
     def losses(self, *paths: str | Path) -> list[tuple[object, ...]]:
-        lines = map(json.loads, self.call("kafsck", "loss", "--json", *paths, code=1).splitlines())
+        """In both recordings that are used, all in-sync replicas of some partitions crashed, so the exit code is 3."""
+        lines = map(json.loads, self.call("kafsck", "loss", "--json", *paths, code=3).splitlines())
         return [(x["partition"], x["from"], x["to"], x["records"], x["committed"], x["heldBy"]) for x in lines if x["type"] == "loss"]

@@ -10,7 +10,7 @@ mkdir -p "$tools"
 
 if [[ ! -x $tools/conda/bin/kube-apiserver ]]; then
 	if ! command -v micromamba >/dev/null; then
-		echo "micromamba is missing: it installs kube-apiserver, etcd and sshd from conda-forge" >&2
+		echo "micromamba is missing: it installs Kubernetes, etcd and sshd from conda-forge" >&2
 		exit 1
 	fi
 	micromamba create -y -q -p "$tools/conda" --override-channels -c conda-forge kubernetes-server=1.34 kubernetes-client=1.34 etcd openssh

@@ -82,6 +82,17 @@ class Ansible(Case):
         self.assertIn("Next: kafsck --known", output)
         self.assertEqual(list((self.dir / "work").iterdir()), [])
 
+    def test_become_streams_the_bundle(self) -> None:
+        """Under become, Ansible's fetch runs the module slurp, which holds the whole file in memory."""
+        stage = self.recording("busy/incident")
+        brokers = sorted(stage.iterdir())
+        # An inventory variable outranks a task's "become: false", so it is the harder case.
+        self.inventory(*(f"{b.name} kafsck_log_dirs={b} ansible_become=true" for b in brokers))
+        output = self.call(*playbook("collect"), "--become", "-vvv")
+        self.assertIn("modules/stat.py", output)
+        self.assertNotIn("modules/slurp.py", output)
+        self.assertEqual(self.losses("bundles"), self.losses(stage))
+
     def test_one_host_down(self) -> None:
         stage = self.recording("busy/incident")
         brokers = sorted(stage.iterdir())
