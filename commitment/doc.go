@@ -1,22 +1,24 @@
-// Package commitment grades whether records had been committed: whether the
-// leader's high watermark had passed them, so that an acks=all producer may have
-// been told "ok".
+// Package commitment grades whether records were committed: whether the leader's high watermark had passed them, so
+// that an acks=all producer may have got an acknowledgement.
 //
-// It is a court: each [Witness] looks at a [Piece] of the lost records and may
-// give [Evidence] for or against. [Weigh] makes the grade. All evidence is kept
-// and shown; a "yes" stands against a "no", and without either the grade is
-// unknown, never guessed.
+// Each [Witness] looks at a [Piece] of the lost records and may give [Evidence] for or against. [Weigh] makes the
+// grade. All evidence is kept and shown. A "yes" overrules a "no", and without either the grade is unknown.
+// Evidence that covers only part of a range names its offsets.
 //
-//	witness            says   needs
-//	high-watermark     yes    replication-offset-checkpoint of a holder
-//	log-start          yes    log start of a replica on the same line
-//	isr-history        yes    cluster metadata with the ISR of that time
-//	acks               yes/no the producer's own acknowledgement log
-//	clean-election     no     cluster metadata with every election since
+//   - high-watermark (yes): a replica that has the record checkpointed a high watermark above it, after the
+//     record's epoch began.
+//   - log-start (yes): a replica that had the same records now starts above them. Kafka deletes only committed
+//     records from the start of a log.
+//   - isr-history (yes): every member of the ISR of that time has the record, and the ISR met min.insync.replicas.
+//   - later-record (yes): a later record of the same log is committed. This also covers records that only a
+//     .deleted file has.
+//   - tiered (yes): the remote tier has a finished copy of the offset in the same epoch. The tier also counts as
+//     having the records, until the segment is deleted.
+//   - acks (yes or no): the producer's own log of acknowledgements.
+//   - clean-election (no): the next leader came from the ISR or ELR without the record, and no later unclean
+//     election can have brought it back.
 //
-// Group commits, completed transactions, tiered copies and broker logs are
-// further witnesses of the same shape; each takes a file of its own here.
+// Group commits, completed transactions and server logs are further witnesses of the same shape.
 //
-// This package knows values only: it reads no file, and it never invents a
-// proof where a witness is missing.
+// This package works on values only. It reads no file, and a missing witness is never replaced by a guess.
 package commitment

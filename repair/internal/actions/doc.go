@@ -1,3 +1,15 @@
 // Package actions turns the findings of an incident into a repair plan. [Build] plans each partition
 // directory, then the files of the log directories, and lists the findings that it cannot repair.
+//
+// The clean shutdown marker covers a whole log directory. Without it, a start truncates every log at the first
+// damaged batch above its recovery point. If that would cost another partition records, the plan keeps the marker
+// and rebuilds the changed indexes and snapshots itself. It then removes only the broker epoch from the marker
+// (Kafka 3.7 and later), so that the controller treats the shutdown as unclean (KIP-966).
+//
+// A missing time index is always rebuilt, because Kafka would create an empty one and base retention on the file's
+// time.
+//
+// A voter whose metadata is restored keeps its own quorum-state. If it has lost that file and is not the only
+// voter, it starts in a new epoch, so that it cannot vote twice. In a dynamic quorum it gets back the directory.id
+// by which the quorum knows it.
 package actions

@@ -10,6 +10,15 @@
 // has no batch and the surrounding batches allow it. Another replica counts only below the last batch
 // that both hold (offset, epoch, CRC): above it their leaders may differ, and its entries would make
 // Kafka truncate at the wrong offset. Nothing is guessed; [EpochPlan.Unknown] lists what no source knows.
+// In detail:
+//
+//   - Epoch 0 begins at the log start. An epoch that contradicts both neighbouring batches is reported and ignored.
+//     At either end of the log, another replica or the metadata must contradict it.
+//   - An old file that does not parse is not used at all, because a truncated number still looks valid.
+//   - Another replica also counts only below the first difference in epochs. If replicas disagree on where an epoch
+//     starts, the earliest wins, since later starts come from compaction.
+//   - If all records were deleted, entries keep their true starts. A log start below 0 or beyond the log end is
+//     ignored, with a note.
 //
 // Sources: LogSegment.recover, LeaderEpochFileCache (assign, truncateFromStart, truncateFromEnd),
 // LogLoader.load and LeaderEpochCheckpointFile.Formatter of Kafka 4.3.1.

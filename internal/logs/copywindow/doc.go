@@ -1,0 +1,19 @@
+// Package copywindow decides whether a broker was running while its files were copied, and in
+// which window of time they were read.
+//
+// Files of such a copy contradict each other in the way that a power failure also produces: a
+// checkpoint names offsets that the log does not reach. Only other nodes' metadata, showing that
+// the broker stayed up, prove which of the two it was.
+//
+// The evidence for each answer is:
+//
+//   - Stopped: it has a clean shutdown marker, or the metadata shows that it went down.
+//   - Copied at one instant: no files contradict each other in time.
+//   - Maybe running: files or batches are newer than its own metadata log, or several logs end below their
+//     checkpoint or their followers.
+//   - Running: metadata copied more than 9 seconds later (the session timeout) shows that it never went down. Or it
+//     was serving, and was copied within an hour of such a broker.
+//
+// File times are optional. If they were kept, a log that was modified after its checkpoint and still lacks the
+// checkpointed offsets has lost them, whatever the broker was doing.
+package copywindow
