@@ -118,13 +118,13 @@ func (f *gradeFlag) Set(s string) error {
 func (o *Options) Check() error {
 	switch {
 	case o.Redact && bool(o.Decode):
-		return exit.Usagef("--redact leaves out what --value-format schema would decode")
+		return exit.Usagef("--redact and --value-format schema cannot be combined")
 	case !o.Lost && o.Against != "":
-		return exit.Usagef("--against is for --lost")
+		return exit.Usagef("--against needs --lost")
 	case !o.Lost && len(o.Grades) > 0:
-		return exit.Usagef("--grade is for --lost")
+		return exit.Usagef("--grade needs --lost")
 	case o.FromSet && o.From == "":
-		return exit.Usagef("--from wants a broker, by id or folder")
+		return exit.Usagef("--from needs a broker id or folder")
 	case o.Lost && o.Stray:
 		return exit.Usagef("--stray cannot be used with --lost")
 	case o.Lost && o.FromSet:

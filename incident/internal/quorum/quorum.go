@@ -47,7 +47,7 @@ func metadataAfterStart(inc *model.Inputs, cl *model.Cluster, b *logdir.Broker) 
 			return s, false
 		}
 		if loaded.Outcome != broker.OK {
-			s.unusable = obstacle{file: dir.Dir, why: "the metadata log does not open", certain: true}
+			s.unusable = obstacle{file: dir.Dir, why: "the metadata log cannot be opened", certain: true}
 			return s, !dir.Incomplete
 		}
 		s.end = loaded.LogEndOffset
@@ -149,13 +149,13 @@ func (q *Loss) Describe(b *logdir.Broker) string {
 	case s.dir == nil:
 		what = "its metadata directory is gone, or on a disk that was not given"
 	case s.fetched:
-		what = "after a start from this copy it lacks metadata " + words.Offsets(s.end, s.reached)
+		what = "after a start from this copy it would lack metadata " + words.Offsets(s.end, s.reached)
 	case s.end < s.reached:
-		what = "after a start it lacks metadata " + words.Offsets(s.end, s.reached)
+		what = "after a start it would lack metadata " + words.Offsets(s.end, s.reached)
 	case s.noSegments:
 		what = fmt.Sprintf("its metadata log has no segments, so it lacks everything from offset %d on", s.end)
 	case s.unusable.why != "":
-		what = "its metadata are not fit to start from"
+		what = "it cannot start from its metadata"
 	}
 	return fmt.Sprintf("node %d %s, and %s", b.ID, role, what)
 }

@@ -90,13 +90,13 @@ func (st *Starter) worstObstacle(node *logdir.Broker, v broker.Version, unread *
 	}
 	for _, d := range node.Dirs {
 		if len(checkBootstrap(d, "", unread)) > 0 && d.Metadata != nil {
-			all = append(all, obstacle{file: d.Bootstrap.Path, why: "it is damaged, and is read at every start, even with a whole metadata log", certain: surelyUnusable(d.Bootstrap, false)})
+			all = append(all, obstacle{file: d.Bootstrap.Path, why: "it is damaged, and Kafka reads it at every start, even if the metadata log is intact", certain: surelyUnusable(d.Bootstrap, false)})
 		}
 	}
 	state, ok := metadataAfterStart(st.inc, st.cl, node)
 	all = append(all, state.unusable)
 	if ok && state.dir != nil && state.end == 0 && len(model.VoterIDs(st.cl)) == 0 && !neverStarted(st.cl) {
-		all = append(all, obstacle{file: state.dir.Dir, why: "the metadata log is empty. If this node is the only voter, it never comes up or renames every partition to -stray"})
+		all = append(all, obstacle{file: state.dir.Dir, why: "the metadata log is empty. If this node is the only voter, it either fails to start or renames every partition to -stray"})
 	}
 	if f, file := settingsOf(st.cl, node); metadataAbsent(st.cl, node) && f.HasRole(serverprops.Controller) && len(f.Voters()) == 0 && allDirsGiven(st.cl, node) {
 		all = append(all, obstacle{file: file, why: "it makes this node a controller, but none of its directories has a metadata log. If it is the only voter, it never comes up or renames every partition to -stray",
@@ -196,7 +196,7 @@ func DescribeAbsence(inc *model.Inputs, cl *model.Cluster) string {
 		return ""
 	}
 	if slices.ContainsFunc(cl.Brokers, func(b *logdir.Broker) bool { return metadataAbsent(cl, b) }) {
-		return "If __cluster_metadata-0 is gone from every node, start none: a start renames all partitions to -stray. kafsck export saves their records."
+		return "If every node has lost __cluster_metadata-0, do not start any, because a start renames all partitions to -stray. kafsck export saves their records."
 	}
 	voters := model.VoterIDs(cl)
 	if cl.Metadata == nil || len(voters) == 0 || len(inc.Clusters) > 1 || slices.ContainsFunc(voters, func(id int32) bool { return cl.Broker(id) != nil }) {
@@ -207,7 +207,7 @@ func DescribeAbsence(inc *model.Inputs, cl *model.Cluster) string {
 			return ""
 		}
 	}
-	return fmt.Sprintf("No controller (%s %s) is among these inputs. If the controllers' metadata are lost, the brokers hold the last copies: "+
-		"start no node, format a directory for each controller with cluster id %s, and run kafsck repair plan on all of them.",
+	return fmt.Sprintf("No controller (%s %s) is among the inputs. If the controllers have lost their metadata, the brokers have the last copies. "+
+		"In that case do not start any node. Format a directory for each controller with cluster id %s, and run kafsck repair plan on all nodes.",
 		words.Plural(len(voters), "node", "nodes"), words.List(words.Each(voters)), cl.ID)
 }

@@ -223,7 +223,7 @@ func (l Log) After(ctx context.Context, last Frame) (*Window, error) {
 
 // ErrNoBoundary means that no frame ends at the position given to Before: an index has pointed at
 // a batch inside other bytes.
-var ErrNoBoundary = errors.New("no frame ends at this position")
+var ErrNoBoundary = errors.New("no batch ends at this position")
 
 // Before reads the frames that precede pos. A .log can only be read forwards, so it tries ever
 // earlier starting points.
