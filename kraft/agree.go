@@ -12,29 +12,44 @@ import (
 // markEvery is the distance between two marks, in bytes.
 const markEvery = 32 << 10
 
+// probeBuffer is the size of a read that looks at a few batches.
+const probeBuffer = 2 * markEvery
+
 // runningSum adds up a digest of every batch that was replayed. Two copies hold the same batches
 // between two offsets if their sums grow by the same amount there.
 type runningSum struct {
-	sum   uint64
+	total
 	end   int64 // the offset after the last batch
 	marks []mark
 	file  *segmentFile // of the last mark
 	due   int64        // position of the next one
 }
 
-// mark is the sum before a batch. The first batch of every segment has one.
+// total is the sum of the digests of some batches, and their number.
+type total struct {
+	sum   uint64
+	count int
+}
+
+// mark is the total before a batch. The first batch of every segment has one.
 type mark struct {
 	offset, position int64
 	file             string
-	sum              uint64
+	total
 }
 
 func (s *runningSum) add(f *segmentFile, position int64, h *batch.Header) {
 	if f != s.file || position >= s.due {
-		s.marks = append(s.marks, mark{h.BaseOffset, position, f.Name, s.sum})
+		s.marks = append(s.marks, mark{h.BaseOffset, position, f.Name, s.total})
 		s.file, s.due = f, position+markEvery
 	}
-	s.sum, s.end = s.sum+digest(h), h.NextOffset()
+	s.total.add(h)
+	s.end = h.NextOffset()
+}
+
+func (t *total) add(h *batch.Header) {
+	t.sum += digest(h)
+	t.count++
 }
 
 func digest(h *batch.Header) uint64 {
@@ -42,25 +57,25 @@ func digest(h *batch.Header) uint64 {
 	return hi ^ lo
 }
 
-// at returns the sum before an offset, if a batch begins or ends there and can be read.
-func (s *runningSum) at(in Input, offset int64) (sum uint64, ok bool) {
+// at returns the total before an offset, if a batch begins or ends there and can be read.
+func (s *runningSum) at(in Input, offset int64) (t total, ok bool) {
 	if offset == s.end {
-		return s.sum, true
+		return s.total, true
 	}
 	m := s.marks[sort.Search(len(s.marks), func(i int) bool { return s.marks[i].offset > offset })-1]
 	i := slices.IndexFunc(in.Logs, func(f File) bool { return f.Name == m.file })
 	if m.offset == offset || i < 0 {
-		return m.sum, i >= 0
+		return m.total, i >= 0
 	}
-	for f, err := range segment.Walk(in.Logs[i].R, in.Logs[i].Size, segment.ScanOptions{From: m.position, NextOffset: m.offset, Reuse: true}) {
+	for f, err := range segment.Walk(in.Logs[i].R, in.Logs[i].Size, segment.ScanOptions{From: m.position, NextOffset: m.offset, BufferSize: probeBuffer, Reuse: true}) {
 		if err != nil || f.Kind != segment.Batch || f.Damage != nil {
 			break
 		}
-		if m.sum += digest(&f.Batch.Header); f.Batch.NextOffset() >= offset {
-			return m.sum, f.Batch.NextOffset() == offset
+		if m.add(&f.Batch.Header); f.Batch.NextOffset() >= offset {
+			return m.total, f.Batch.NextOffset() == offset
 		}
 	}
-	return 0, false
+	return total{}, false
 }
 
 // Agree reports whether undamaged copies hold the same batches wherever they overlap, so that [Merge]
@@ -84,7 +99,7 @@ func Agree(copies []Input, logs []*Log) bool {
 			for n, offset := range []int64{from, to} {
 				x, foundX := a.at(copies[i], offset)
 				y, foundY := b.at(copies[k], offset)
-				if apart[n] = x - y; !foundX || !foundY {
+				if apart[n] = x.sum - y.sum; !foundX || !foundY {
 					return false
 				}
 			}

@@ -93,6 +93,8 @@ type Log struct {
 
 	configs map[configKey][]int // positions in Configs
 	batches runningSum
+	// votersSince is the offset of the last record that set KRaftVersion or the voters of a dynamic quorum.
+	votersSince int64
 }
 
 // Snapshot is a snapshot file.

@@ -138,9 +138,9 @@ func (l *Log) control(at origin, c batch.Control) {
 			l.Voters = slices.Clone(e.Voters)
 		}
 	case batch.ControlKRaftVersion:
-		l.KRaftVersion = c.KRaftVersion
+		l.KRaftVersion, l.votersSince = c.KRaftVersion, at.offset
 	case batch.ControlKRaftVoters:
-		l.Voters = voters()
+		l.Voters, l.votersSince = voters(), at.offset
 	}
 }
 

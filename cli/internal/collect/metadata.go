@@ -3,6 +3,7 @@ package collect
 import (
 	"strings"
 
+	"kafsck/internal/files/bundle"
 	"kafsck/kraft"
 	"kafsck/logdir"
 )
@@ -10,9 +11,10 @@ import (
 // maxReplayedBytes bounds the memory of a replay. Larger metadata are left to the verdict.
 const maxReplayedBytes = 192 << 20
 
-// replaysCleanly checks a metadata log on its own node. Every node has a copy of the whole cluster's
+// replayMetadata checks a metadata log on its own node. Every node has a copy of the whole cluster's
 // metadata, so a verdict that decoded them all would take time in proportion to brokers times partitions.
-func replaysCleanly(p *logdir.Partition) bool {
+// The digest lets the verdict compare this copy with another one without unpacking it.
+func replayMetadata(p *logdir.Partition) (intact bool, digest *bundle.Digest) {
 	const snapshotWeight = 8 // a snapshot is all state, while a log is mostly NoOp records
 	in, bytes := kraft.Input{CompareSnapshots: true}, p.LogBytes()
 	for f := range p.AllFiles() {
@@ -24,15 +26,24 @@ func replaysCleanly(p *logdir.Partition) bool {
 		}
 		r, err := f.Open()
 		if err != nil {
-			return false
+			return false, nil
 		}
 		defer r.Close()
-		*list = append(*list, kraft.File{Name: f.Name, R: r, Size: f.Size})
-		bytes = max(bytes, weight*f.Size)
-	}
-	if bytes > maxReplayedBytes {
-		return false
+		if bytes = max(bytes, weight*f.Size); bytes > maxReplayedBytes {
+			return false, nil
+		}
+		masked, err := kraft.Redact(kraft.File{Name: f.Name, R: r, Size: f.Size}) // masking changes the CRCs
+		if err != nil {
+			return false, nil
+		}
+		*list = append(*list, kraft.File{Name: f.Name, R: masked, Size: f.Size})
 	}
 	l, err := kraft.Read(in)
-	return err == nil && len(l.Damaged)+len(l.SnapshotDifferences) == 0
+	if err != nil || len(l.Damaged)+len(l.SnapshotDifferences) > 0 {
+		return false, nil
+	}
+	if d, ok := l.Digest(); ok {
+		digest = new(bundle.Digest(d))
+	}
+	return true, digest
 }

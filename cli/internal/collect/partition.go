@@ -35,7 +35,9 @@ func (x *collection) describe(j *job, s snapshot, progress replica.Progress) (l 
 	}
 	if s.isMetadata() {
 		x.saveContents(l, s.AllFiles(), func(f *logdir.File) bool { return f.BaseOffset >= 0 })
-		l.Replayed = len(l.Errors) == 0 && !x.Supplement && replaysCleanly(s.Partition)
+		if len(l.Errors) == 0 && !x.Supplement {
+			l.Replayed, l.Digest = replayMetadata(s.Partition)
+		}
 		return l, len(l.Errors) == 0
 	}
 	facts := &bundle.Facts{Ranges: j.ranges}

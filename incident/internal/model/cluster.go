@@ -50,6 +50,9 @@ type MetadataDir struct {
 	Dir               *logdir.Partition
 	SnapshotsCompared bool       // Log.SnapshotDifferences is set
 	Log               *kraft.Log // of the live files
+	// Outlined is set if this copy was not read, because its digests are equal to those of another copy.
+	// Log then has only what kraft.Log.Outline describes.
+	Outlined *UnreadDir
 }
 
 // JoinedMetadata is one history of all copies of a cluster's metadata log.

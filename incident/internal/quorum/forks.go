@@ -411,6 +411,9 @@ func copiesAgree(cl *model.Cluster) bool {
 	var inputs []kraft.Input
 	var logs []*kraft.Log
 	for _, c := range cl.MetadataCopies {
+		if c.Outlined != nil { // it is equal to a part of another copy
+			continue
+		}
 		in, err := open.input(c.Dir, false)
 		if err != nil || slices.ContainsFunc(c.Dir.Segments, func(s *logdir.Segment) bool { return s.Suffix == logdir.Deleted }) {
 			return false // the first pass has not seen segments that were set aside

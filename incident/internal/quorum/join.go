@@ -42,33 +42,55 @@ func joinCopies(cl *model.Cluster) model.JoinedMetadata {
 		}
 		return out
 	}
-	var open metadataFiles
-	defer open.close()
-	var inputs []kraft.Input
-	var read []model.MetadataDir
-	for _, c := range copies {
-		in, err := open.input(c.Dir, true)
-		if err != nil {
-			out.Errors = append(out.Errors, model.FailedRead(c.Dir.Dir, err))
-			continue
-		}
-		inputs, read = append(inputs, in), append(read, c)
+	log, joined, failed, err := merge(copies, false)
+	// An outlined copy shares the fate of the copy that holds it, so a divergence may concern it too.
+	diverged := slices.ContainsFunc(joined, func(c model.JoinedCopy) bool { return c.Line.ForkAt >= 0 })
+	if (diverged || len(failed) > 0) && slices.ContainsFunc(copies, func(c model.MetadataDir) bool { return c.Outlined != nil }) {
+		log, joined, failed, err = merge(copies, true)
 	}
-	m, err := kraft.Merge(inputs)
+	out.Errors = failed
 	if err != nil {
 		// The newest copy has been read as a whole before.
 		out.Errors = append(out.Errors, logdir.PathError{Path: first.Dir.Dir, Err: fmt.Errorf("joining the copies of the metadata log: %w", err)})
 		alone()
 		return out
 	}
-	if m.Log.EndOffset < 0 {
-		return out
-	}
-	out.Log = m.Log
-	for i, c := range read {
-		out.Copies = append(out.Copies, model.JoinedCopy{MetadataDir: c, Line: m.Copies[i]})
+	if log.EndOffset >= 0 {
+		out.Log, out.Copies = log, joined
 	}
 	return out
+}
+
+// merge replays copies as one log, and leaves out those that cannot be opened. It reads the outlined
+// copies only if readOutlined is set, since they add no batch.
+func merge(copies []model.MetadataDir, readOutlined bool) (log *kraft.Log, joined []model.JoinedCopy, failed []logdir.PathError, err error) {
+	var open metadataFiles
+	defer open.close()
+	var inputs []kraft.Input
+	var places []int // of each input in joined
+	for _, c := range copies {
+		if c.Outlined == nil || readOutlined {
+			in, err := open.input(c.Dir, true)
+			if err != nil {
+				failed = append(failed, model.FailedRead(c.Dir.Dir, err))
+				continue
+			}
+			inputs, places = append(inputs, in), append(places, len(joined))
+		}
+		line := kraft.Line{From: c.Log.StartOffset, To: c.Log.EndOffset, Agreed: true, ForkAt: -1, Against: -1, RaftEpoch: -1, Other: -1}
+		joined = append(joined, model.JoinedCopy{MetadataDir: c, Line: line})
+	}
+	m, err := kraft.Merge(inputs)
+	if err != nil {
+		return nil, nil, failed, err
+	}
+	for i, line := range m.Copies {
+		if line.Against >= 0 {
+			line.Against = places[line.Against]
+		}
+		joined[places[i]].Line = line
+	}
+	return m.Log, joined, failed, nil
 }
 
 // JoinMetadata lets the cluster's metadata reach as far back as any copy does, and be

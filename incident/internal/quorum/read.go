@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"math"
 	"slices"
 	"strings"
 	"sync"
@@ -13,77 +14,131 @@ import (
 	"kafsck/logdir"
 )
 
-// ReadMetadata reads the copies of the metadata log; the newest one counts.
+// ReadMetadata reads the copies of the metadata log, and makes the newest one Cluster.Metadata.
 func ReadMetadata(inc *model.Inputs, cl *model.Cluster) {
+	copies := listCopies(cl)
 	work := model.NewWork(inc.Options)
 	defer work.Expect(0)
 	bytes := int64(0)
-	for _, n := range model.QuorumNodes(cl) {
-		if n.Dir.Metadata != nil {
-			bytes += n.Dir.Metadata.LogBytes()
-		}
+	for _, c := range copies {
+		bytes += c.Dir.LogBytes()
 	}
 	work.Expect(bytes)
-	compared, skimmed := inc.Options.Files && !inc.Options.FilesOnly, false
+	readCopies(inc, copies, work)
+	for _, c := range copies {
+		if c.err != nil {
+			inc.Errors = append(inc.Errors, logdir.PathError{Path: c.Dir.Dir, Err: c.err})
+			continue
+		}
+		cl.MetadataCopies = append(cl.MetadataCopies, c.MetadataDir)
+		if c.Log.Batches == 0 {
+			continue
+		}
+		if c.disk.Metadata == nil || newerMetadata(c.Log, c.disk.Metadata) {
+			c.disk.Metadata = c.Log
+		}
+		if cl.Metadata == nil || newerMetadata(c.Log, cl.Metadata) {
+			cl.Metadata, cl.MetadataFrom = c.Log, from(&c.MetadataDir)
+		}
+	}
+	for _, c := range copies {
+		if c.err != nil || c.Log != cl.Metadata || !c.partial {
+			continue
+		}
+		// The cluster state comes from the newest copy, so that one is needed in full after all.
+		if full, err := readMetadataLog(c.Dir, kraft.Input{}, work); err != nil {
+			inc.Errors = append(inc.Errors, logdir.PathError{Path: c.Dir.Dir, Err: err})
+		} else {
+			full.SnapshotDifferences = c.Log.SnapshotDifferences
+			*cl.Metadata, newestCopy(cl).Outlined = *full, nil
+		}
+	}
+	cl.Joined = sync.OnceValue(func() model.JoinedMetadata { return joinCopies(cl) })
+}
+
+// pendingCopy is a copy of the metadata log while ReadMetadata works on it.
+type pendingCopy struct {
+	model.MetadataDir
+	digested
+	disk    *model.Disk
+	partial bool  // Log lacks the topics or partitions
+	err     error // a failed read
+}
+
+// listCopies names the nodes of a cluster, and returns their metadata directories in the order of the nodes.
+func listCopies(cl *model.Cluster) (copies []*pendingCopy) {
 	for i, b := range cl.Brokers {
-		d := &model.Disk{}
-		cl.Disks[b] = d
+		disk := &model.Disk{}
 		ref := model.BrokerRef{ID: b.ID, Known: b.IDKnown, Name: b.Name}
 		if b.IDKnown {
 			ref.Name = fmt.Sprint(b.ID)
 		} else {
 			ref.ID = int32(-1000 - i) // never equal to a real id
 		}
-		cl.BrokerRefs[b] = ref
-		for _, ld := range b.Dirs {
-			if ld.NewestModTime.After(d.Newest) {
-				d.Newest = ld.NewestModTime
+		cl.Disks[b], cl.BrokerRefs[b] = disk, ref
+		for _, d := range b.Dirs {
+			if d.NewestModTime.After(disk.Newest) {
+				disk.Newest = d.NewestModTime
 			}
-			if ld.Metadata == nil {
-				continue
-			}
-			skim := len(cl.MetadataCopies) >= fullCopies && ld.Metadata.Collected != nil && ld.Metadata.Collected.Replayed
-			log, err := readMetadataLog(ld.Metadata, kraft.Input{CompareSnapshots: compared && !skim, SkipPartitions: skim}, work)
-			if err != nil {
-				inc.Errors = append(inc.Errors, logdir.PathError{Path: ld.Metadata.Dir, Err: err})
-				continue
-			}
-			cl.MetadataCopies = append(cl.MetadataCopies, model.MetadataDir{Broker: ref, Dir: ld.Metadata, Log: log, SnapshotsCompared: compared || skim})
-			dropRedundantHistories(cl)
-			if log.Batches == 0 {
-				continue
-			}
-			if d.Metadata == nil || newerMetadata(log, d.Metadata) {
-				d.Metadata = log
-			}
-			if cl.Metadata == nil || newerMetadata(log, cl.Metadata) {
-				cl.Metadata, cl.MetadataFrom, skimmed = log, from(&cl.MetadataCopies[len(cl.MetadataCopies)-1]), skim
+			if d.Metadata != nil {
+				copies = append(copies, &pendingCopy{MetadataDir: model.MetadataDir{Broker: ref, Dir: d.Metadata}, disk: disk})
 			}
 		}
 	}
-	if skimmed { // the newest copy gives the history
-		dir := newestCopy(cl).Dir
-		if whole, err := readMetadataLog(dir, kraft.Input{}, work); err != nil {
-			inc.Errors = append(inc.Errors, logdir.PathError{Path: dir.Dir, Err: err})
-		} else {
-			*cl.Metadata = *whole
-		}
-	}
-	cl.Joined = sync.OnceValue(func() model.JoinedMetadata { return joinCopies(cl) })
+	return copies
 }
 
-// fullCopies is how many copies of the metadata log keep their partitions in memory, beside the newest.
-// Of further ones that collect has replayed, the records about partitions are not decoded again.
+// fullCopies is how many copies of the metadata log keep their topics and partitions in memory, beside
+// the newest. More would make the memory grow with brokers times partitions.
 const fullCopies = 8
 
-// dropRedundantHistories keeps memory from growing with brokers times partitions. The copy that was read
-// last may yet turn out to be the newest.
-func dropRedundantHistories(cl *model.Cluster) {
-	for i := fullCopies; i < len(cl.MetadataCopies)-1; i++ {
-		if l := cl.MetadataCopies[i].Log; l != cl.Metadata {
-			l.Partitions, l.Topics = nil, nil
+// readCopies sets the Log or the error of each copy. A copy is not read if its digests show that a copy
+// with precedence holds all of it, because it would add nothing to the joined log.
+func readCopies(inc *model.Inputs, copies []*pendingCopy, work *model.Work) {
+	for _, c := range copies {
+		c.digested = digestsOf(inc.Options, c.Dir, len(copies))
+	}
+	compare := inc.Options.Files && !inc.Options.FilesOnly
+	var read []*pendingCopy
+	var newest *pendingCopy
+	for _, c := range newestFirst(copies) {
+		if len(c.digests) > 0 {
+			if c.Log = outlineFrom(read, c); c.Log != nil {
+				c.Outlined = &model.UnreadDir{Broker: c.Broker, Dir: c.Dir, Unread: c.unread}
+				c.SnapshotsCompared, c.partial = true, true
+				continue
+			}
+		}
+		// collect has already checked the records about partitions, which are most of the work.
+		c.partial = len(read) >= fullCopies && c.Dir.Collected != nil && c.Dir.Collected.Replayed
+		c.SnapshotsCompared = compare || c.partial
+		if c.Log, c.err = readMetadataLog(c.Dir, kraft.Input{CompareSnapshots: compare && !c.partial, SkipPartitions: c.partial}, work); c.err != nil {
+			continue
+		}
+		read = append(read, c)
+		older := c
+		if c.Log.Batches > 0 && (newest == nil || newerMetadata(c.Log, newest.Log)) {
+			newest, older = c, newest
+		}
+		if older != nil && slices.Index(read, older) >= fullCopies {
+			older.Log.Partitions, older.Log.Topics, older.partial = nil, nil, true
 		}
 	}
+}
+
+// newestFirst puts the copies without digests first, since they must be read in any case. The others
+// follow from the newest to the oldest.
+func newestFirst(copies []*pendingCopy) []*pendingCopy {
+	end := func(c *pendingCopy) kraft.Digest {
+		if len(c.digests) == 0 {
+			return kraft.Digest{RaftEpoch: math.MaxInt32}
+		}
+		return c.digests[len(c.digests)-1]
+	}
+	return slices.SortedStableFunc(slices.Values(copies), func(a, b *pendingCopy) int {
+		x, y := end(a), end(b)
+		return cmp.Or(cmp.Compare(y.RaftEpoch, x.RaftEpoch), cmp.Compare(y.To, x.To))
+	})
 }
 
 // newerMetadata orders metadata copies: raft epoch, end offset, and of equal ones the

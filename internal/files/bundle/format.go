@@ -60,8 +60,19 @@ type Listing struct {
 	OlderSegments int `json:"olderSegments,omitempty"`
 	// Replayed marks a metadata log in which collect found no damage and no snapshot that contradicts it.
 	Replayed bool `json:"replayed,omitempty"`
+	// Digest describes all batches of such a log, as they are stored in the bundle.
+	Digest *Digest `json:"digest,omitempty"`
 
 	LogDir *LogDir `json:"-"`
+}
+
+// Digest is a kraft.Digest.
+type Digest struct {
+	From      int64  `json:"from"`
+	To        int64  `json:"to"`
+	RaftEpoch int32  `json:"raftEpoch"`
+	TimeMs    int64  `json:"timeMs"`
+	Sum       uint64 `json:"sum,string"`
 }
 
 // File is an entry of a directory. Its content is in Text or Chunks, or not in the bundle.

@@ -1,0 +1,14 @@
+package model
+
+import (
+	"kafsck/logdir"
+	"kafsck/replica"
+)
+
+// UnreadDir lists the bytes of a directory that were not checked.
+type UnreadDir struct {
+	Broker BrokerRef
+	Dir    *logdir.Partition
+	// Unread is empty if collect has checked every byte on the node. A snapshot has Segment -1.
+	Unread []replica.UnreadRange
+}
