@@ -82,6 +82,7 @@ func (inc *Incident) readEvidence(ctx context.Context, g *reader.PartitionDirs, 
 	name := g.Ref().Topic
 	sub := &Incident{Case: inc.Case, Clusters: inc.Clusters, slots: inc.slots, opt: Options{
 		Background: inc.opt.Background, Leaders: inc.opt.Leaders, MinISR: inc.opt.MinISR, Progress: work.Add,
+		Quick: inc.opt.Quick, QuickProbeBytes: inc.opt.QuickProbeBytes,
 		Match: func(topic string, _ int32) bool { return topic == name }}}
 	p, ready := sub.prepare(ctx, g, tap)
 	sub.conclude(ctx, p, ready)
@@ -94,9 +95,10 @@ func (inc *Incident) readEvidence(ctx context.Context, g *reader.PartitionDirs, 
 }
 
 // needsCommits reports whether judging these partitions will ask for group commits. The pipeline
-// then has __consumer_offsets decoded while it is read for the first time.
+// then has __consumer_offsets decoded while it is read for the first time. A quick run waits until a
+// partition asks, because often none does.
 func (inc *Incident) needsCommits(list []*reader.PartitionDirs) bool {
-	return inc.opt.Compare && !inc.opt.FilesOnly && !inc.opt.DivergencesOnly && slices.ContainsFunc(list, func(g *reader.PartitionDirs) bool {
+	return inc.opt.Compare && !inc.opt.Quick && !inc.opt.FilesOnly && !inc.opt.DivergencesOnly && slices.ContainsFunc(list, func(g *reader.PartitionDirs) bool {
 		return !slices.Contains(model.InternalTopics, g.Ref().Topic)
 	})
 }

@@ -11,7 +11,7 @@ import (
 	"kafsck/internal/testing/fixture"
 )
 
-// Most copies of the metadata log are only skimmed, which must change no answer.
+// Most copies of the metadata log are only compared by their digests, which must change no answer.
 func TestManyCopiesOfTheMetadata(t *testing.T) {
 	const metadata = "/__cluster_metadata-0"
 	root := fixture.Unpack(t, "unclean-election")
@@ -40,7 +40,7 @@ func TestManyCopiesOfTheMetadata(t *testing.T) {
 	bundles := collectAll(t, stage)
 	for name, want := range map[string]bool{"broker-50": true, "broker-51": false} {
 		replayed := slices.ContainsFunc(unpack(must(os.ReadFile(filepath.Join(bundles, name+".kafsck")))), func(m member) bool {
-			return strings.Contains(string(m.data), `"replayed":true`)
+			return strings.Contains(string(m.data), `"replayed":true,"digest":`)
 		})
 		if replayed != want {
 			t.Errorf("%s: replayed is %v", name, replayed)
@@ -48,4 +48,5 @@ func TestManyCopiesOfTheMetadata(t *testing.T) {
 	}
 	got := kafsck(t, "--json", bundles).want(t, 1, `"cause":"unclean-election"`, "broker 50's metadata log", `"code":"metadata-log-damaged"`)
 	sameLines(t, "verdict", comparable(got), comparable(kafsck(t, "--json", stage)))
+	sameLines(t, "history", comparable(kafsck(t, "history", "--json", bundles)), comparable(kafsck(t, "history", "--json", stage)))
 }

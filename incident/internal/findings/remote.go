@@ -170,6 +170,9 @@ func remoteList(ctx context.Context, inc *model.Inputs, source *topics.Source, p
 	if given, ok := inc.Options.RemoteSegments[p.Name]; ok {
 		return given, true
 	}
+	if !p.Config().Get(clusterstate.RemoteStorageEnable).Bool() && source.Skips(internaltopic.RemoteLogMetadata, p) {
+		return nil, false
+	}
 	for _, s := range source.RemoteSegments(ctx).Of(p) {
 		listed = true
 		if s.Held() {

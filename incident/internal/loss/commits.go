@@ -8,6 +8,7 @@ import (
 	"kafsck/epoch"
 	"kafsck/incident/internal/model"
 	"kafsck/incident/internal/topics"
+	"kafsck/internaltopic"
 	"kafsck/kraft"
 	"kafsck/replica"
 )
@@ -97,7 +98,7 @@ func epochInForce(p *model.Partition, ms int64) (int32, bool) {
 // readBeyondEveryEnd finds offsets past every log end that a group had read, using commits without an
 // epoch. consumedTraces handles those with one.
 func (j *Finder) readBeyondEveryEnd(leader *model.Copy) []model.Loss {
-	if j.p.Compacted() || j.p.Ruling.Guess && !guessSuffices(j.p) {
+	if j.p.Compacted() || j.p.Ruling.Guess && !guessSuffices(j.p) || j.topics.Skips(internaltopic.ConsumerOffsets, j.p) {
 		return nil
 	}
 	j.PlacedCommits()
@@ -160,7 +161,7 @@ func (j *Finder) groupWitness(holders []*model.Copy) commitment.Witness {
 
 // consumedTraces finds offsets that a group had read on an abandoned fork.
 func (j *Finder) consumedTraces(leader *model.Copy) []model.Loss {
-	if j.p.Compacted() || leader.Log.LatestEpoch() < 0 {
+	if j.p.Compacted() || leader.Log.LatestEpoch() < 0 || j.topics.Skips(internaltopic.ConsumerOffsets, j.p) {
 		return nil
 	}
 	highest := map[int32]placed{}       // by epoch, commits that carry it

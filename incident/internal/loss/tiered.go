@@ -6,6 +6,7 @@ import (
 
 	"kafsck/commitment"
 	"kafsck/incident/internal/model"
+	"kafsck/internaltopic"
 	"kafsck/replica"
 )
 
@@ -74,7 +75,7 @@ func (j *Finder) alsoRemote(l *model.Loss, e int32) {
 // onlyRemote finds records that the remote tier holds in an epoch that the leader's log left below them.
 // Brokers do not serve them any more, since their epoch is not in the leader's lineage there.
 func (j *Finder) onlyRemote(leader *model.Copy) []model.Loss {
-	if j.p.Compacted() || leader.Log.LatestEpoch() < 0 {
+	if j.p.Compacted() || leader.Log.LatestEpoch() < 0 || j.topics.Skips(internaltopic.RemoteLogMetadata, j.p) {
 		return nil
 	}
 	var out []model.Loss

@@ -8,11 +8,15 @@ import (
 	"kafsck/incident/internal/loss"
 	"kafsck/incident/internal/model"
 	"kafsck/incident/internal/topics"
+	"kafsck/internaltopic"
 )
 
 // findStrandedGroups finds the group positions that do not match the candidate's log.
 func (w *leaderPrediction) findStrandedGroups(ctx context.Context, out *model.Candidacy) {
 	p := w.p
+	if len(out.Losses) == 0 && w.topics.Skips(internaltopic.ConsumerOffsets, p) {
+		return
+	}
 	for _, c := range w.topics.Groups(ctx).PositionsIn(p) {
 		if !c.Rules || c.Offset < 0 {
 			continue

@@ -20,7 +20,7 @@ type partialCollector interface {
 // differences returns the spans of a log that have to be decoded after first was decoded without
 // trouble. ok is false if all of it has to be.
 func (s *internalScan) differences(log, first *replica.Log) (spans []replica.Span, ok bool) {
-	if first == nil || !log.Ascending || log.Bytes != log.BytesVerified {
+	if first == nil || !log.Ascending || log.Bytes != log.BytesVerified+log.UnreadBytes() {
 		return nil, false
 	}
 	spans = diff.LogContent{Log: log}.Differing(diff.LogContent{Log: first})

@@ -127,6 +127,9 @@ type Cache struct {
 	groups       *Groups
 	transactions *TransactionLog
 	remote       *RemoteSegments
+
+	sizesOnce sync.Once
+	largest   map[internaltopic.Topic]int64 // see Source.largestReplica
 }
 
 // Groups reads __consumer_offsets: every commit in every copy, and the state of every group

@@ -168,7 +168,7 @@ func (r *internalReader) partition(ctx context.Context, g *reader.PartitionDirs)
 	p := &InternalPartition{Cluster: g.Cluster, Topic: r.topic, Number: g.Number}
 	var early *internalScan
 	var earlySegments []*logdir.Segment
-	judged := r.Judge(ctx, g, func(broker model.BrokerRef, src replica.Source) func(int, *segment.Frame) {
+	var tap reader.Tap = func(broker model.BrokerRef, src replica.Source) func(int, *segment.Frame) {
 		if !r.duringPass {
 			return nil
 		}
@@ -177,7 +177,13 @@ func (r *internalReader) partition(ctx context.Context, g *reader.PartitionDirs)
 			early.file = src.Segments[seg].Log
 			early.frame(f)
 		}
-	}, r.work)
+	}
+	if r.Inputs.Options.Quick {
+		// A tap would have every copy read in full. Without it only the authoritative copy is, below, and the
+		// others are decoded where they differ from it.
+		tap = nil
+	}
+	judged := r.Judge(ctx, g, tap, r.work)
 	p.TopicID, p.Ruling, p.Story = judged.TopicID, judged.Ruling, judged
 	from := p.choose(judged)
 	if from == nil || !slices.Equal(from.Log.Segments, earlySegments) {
