@@ -145,7 +145,7 @@ func TestGroupsDamaged(t *testing.T) {
 		"__consumer_offsets-0/" + logtest.LogName(0): {Data: slices.Concat(first, second, third)},
 	}
 	_, out, _ := groupsOf(t, rofs.FromFS(tree), false, nil)
-	want := fmt.Sprintf("Skipped: 1 batch or byte range of __consumer_offsets-0 could not be trusted, the first at __consumer_offsets-0/%s, position %d.", logtest.LogName(0), len(first))
+	want := fmt.Sprintf("Skipped: 1 batch or byte range of __consumer_offsets-0 could not be read, the first at __consumer_offsets-0/%s, position %d.", logtest.LogName(0), len(first))
 	if got := strings.Join(strings.Fields(out), " "); !strings.Contains(got, want) {
 		t.Errorf("want %q in\n%s", want, out)
 	}

@@ -29,7 +29,7 @@ func TestPartOfABusyCluster(t *testing.T) {
 		{"predict start --topic orders busy/incident/broker-1 busy/incident/broker-3", 0, "ONLY IF no leader was elected", "KEEP STOPPED"},
 		{"predict leader --topic orders busy/incident/broker-1 busy/incident/broker-3", 0, "ONLY IF no leader was elected", "LOST"},
 		{"export --lost --topic orders --out ./none.jsonl busy/incident/broker-1 busy/incident/broker-3", 0, "ONLY IF no leader was elected", "DONE"},
-		{"export --lost --topic safe --against busy/incident/broker-5 --out ./safe.jsonl busy/incident", 0, "as the leader of 12 exported partitions", "INCOMPLETE"},
+		{"export --lost --topic safe --against busy/incident/broker-5 --out ./safe.jsonl busy/incident", 0, "is not the leader of 12 exported partitions", "INCOMPLETE"},
 		{"export --lost --topic orders --against busy/incident/broker-5 --out ./orders.jsonl busy/incident", 0, "4,336 lost records", "WARNING"},
 		{"loss --topic orders busy/incident/broker-1 busy/incident/broker-9", 2, "it may hold the last copy of records (12)", "…"},
 		{"--topic orders busy/healed/broker-1 busy/healed/broker-9", 0, "CAUTION 12 partitions had an unclean election", "ONLY IF"},
@@ -37,10 +37,10 @@ func TestPartOfABusyCluster(t *testing.T) {
 		{"loss busy/healed", 3, "in 18 partitions; 15 more partitions may have lost records", "records in 33 partitions"},
 		{"busy/healthy-hot/broker-1 busy/healthy-hot/broker-3", 3, "whether anything is lost in 15 partitions", "has lost records:"},
 		{"groups busy/healthy-hot", 0, "10 are ahead of the copied logs", "every group can resume"},
-		{"--topic orders busy/incident/broker-5", 1, "may hold the records", "OK"},
+		{"--topic orders busy/incident/broker-5", 1, "may have the records", "OK"},
 		{"--topic orders --acks busy/acks.jsonl busy/healthy-frozen", 2, "acknowledged after the copy", "LOST"},
 		{"--topic ledger hot-copies/reverse-order/broker-1", 0, "nothing is damaged", "hanging"},
-		{"loss --partition orders-0 busy/incident", 1, "high watermark is", "high watermark is 790"},
+		{"loss --partition orders-0 busy/incident", 1, "high watermark, 992", "high watermark, 790"},
 	} {
 		args := strings.Fields(c.command)
 		for i, arg := range args {

@@ -74,7 +74,10 @@ func TestBusyClusterIsSummarised(t *testing.T) {
 		t.Errorf("the file has %s user records and names %d partitions as left out:\n%s", total, leftOut, out)
 	}
 	for _, verb := range []string{"", "loss", "diff", "check", "history"} {
-		for _, want := range []string{"LOST   " + words.Comma(committed) + " committed records", "unclean election of broker 5 in 31 partitions", "Next: kafsck export --lost"} {
+		if answersLoss := verb == "" || verb == "loss"; strings.HasPrefix(texts[verb], "LOST") != answersLoss || strings.Contains(texts[verb], "recoverable") != answersLoss {
+			t.Errorf("kafsck %s does not answer its own question:\n%s", verb, texts[verb])
+		}
+		for _, want := range []string{" " + words.Comma(committed) + " committed records", "Next: kafsck export --lost"} {
 			if !strings.Contains(texts[verb], want) {
 				t.Errorf("kafsck %s lacks %q:\n%s", verb, want, texts[verb])
 			}

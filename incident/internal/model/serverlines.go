@@ -13,13 +13,13 @@ type LogLine struct {
 	File string // as the user named it
 }
 
-// Source returns the file name and line number, for use as evidence.
+// Source names the place of the line.
 func (l *LogLine) Source() string { return fmt.Sprintf("%s line %d", l.File, l.Line) }
 
-// ServerLines holds the relevant lines of all server logs, grouped by the partition that they mention.
+// ServerLines are the lines of all server logs that count, by the partition's name.
 type ServerLines struct {
 	ByPartition map[ClusterPartition][]LogLine
-	Others      map[*Cluster][]LogLine // lines that mention no partition
+	Others      map[*Cluster][]LogLine // about no partition by name
 }
 
 type ClusterPartition struct {
@@ -27,8 +27,8 @@ type ClusterPartition struct {
 	Name    string
 }
 
-// ServerLines returns the lines of the server logs that mention a partition, in order. It leaves out lines that
-// name another topic id.
+// ServerLines are the lines of the server logs about a partition, in order; lines that name another topic
+// id are left out.
 func (inc *Inputs) ServerLines(cl *Cluster, topic string, number int32, topicID string) []LogLine {
 	list := inc.Lines.ByPartition[ClusterPartition{cl, fmt.Sprintf("%s-%d", topic, number)}]
 	if topicID == "" {

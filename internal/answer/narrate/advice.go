@@ -84,7 +84,7 @@ func dumpLosses(typed func(path string) string, x *incident.Partition, losses []
 	return visible.Command(parts...)
 }
 
-// holding returns the segment files of a copy in which [from, to) lies.
+// holding returns the segment files of a copy that contain the offsets [from, to).
 func holding(x *incident.Partition, ref incident.CopyRef, from, to int64) []*logdir.File {
 	for _, c := range x.Copies {
 		if c.Err != nil || c.Log == nil || c.Broker != ref.Broker || c.State != ref.State || len(c.Log.Segments) == 0 {

@@ -110,11 +110,11 @@ func Candidate(x *incident.Partition, c *incident.Candidacy, command func(verb s
 		}
 	}
 	if c.CopiedLater > 0 {
-		counted := "They are counted as lost"
+		counted := "They are counted as lost here"
 		if c.Leads {
 			counted = "They are not counted as lost"
 		}
-		out.Add("copy times", "its disk was copied before the others. If it was running, it may since have fetched the "+words.Count(c.CopiedLater, "offset", "offsets")+" that its copy lacks. "+counted)
+		out.Add("copy times", "this disk was copied before the others, so the broker may since have fetched the "+words.Count(c.CopiedLater, "offset", "offsets")+" that its copy lacks. "+counted)
 	}
 	for k := range c.Followers {
 		f := &c.Followers[k]

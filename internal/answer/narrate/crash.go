@@ -11,7 +11,7 @@ import (
 )
 
 // CrashRisk says why a crash of all in-sync replicas leaves a partition undetermined.
-const CrashRisk = "A machine that goes down loses its unflushed records, and Kafka's files cannot rule that out."
+const CrashRisk = "If a machine went down, its unflushed records are gone. Kafka's files do not show that."
 
 // CrashHappened says which brokers crashed, and when.
 func CrashHappened(e *verdict.CrashEvent) string {
@@ -54,7 +54,8 @@ var settledBy = map[string]string{
 	incident.SettledByCleanStart: "The server logs show that the shutdown was clean",
 }
 
-// CrashRemarks are the sentences about partitions that a crash does not leave undetermined.
+// CrashRemarks describes the crashes that need no further evidence: those of single replicas, and those that
+// acknowledgements or server logs have resolved.
 func CrashRemarks(events []verdict.CrashEvent) (out []string) {
 	single, settled := 0, map[string]int{}
 	var brokers []int32

@@ -180,7 +180,7 @@ func (t *GroupResult) allClear() GroupHeadline {
 	case unknown > 0:
 		return GroupHeadline{"OK?", what + fits + t.remarks()}
 	case ahead > 0:
-		return GroupHeadline{"OK", what + ": every group can resume; " + words.Count(ahead, "is", "are") + " ahead of the copied logs, as expected in a copy of running brokers" + t.remarks()}
+		return GroupHeadline{"OK", what + ": no group is stranded; " + words.Count(ahead, "is", "are") + " ahead of the copied logs, as expected in a copy of running brokers" + t.remarks()}
 	}
 	return GroupHeadline{"OK", what + fits + t.remarks()}
 }

@@ -68,8 +68,9 @@ func UncleanElection(p *incident.PartitionHistory, u *incident.UncleanElection) 
 	return append(out, Line{"lost", prose, ElectionLevel(u)})
 }
 
-// UncleanBefore reports whether the oldest state of a partition shows that an election passed
-// over another replica. Kafka also marks a sole replica RECOVERING when it is elected again.
+// UncleanBefore reports whether an unclean election happened before the metadata begins. The oldest state then
+// says RECOVERING. A partition with a single replica does not count, because Kafka also marks it RECOVERING when
+// it re-elects that replica.
 func UncleanBefore(p *incident.PartitionHistory) bool {
 	return p.RecoveringBefore && len(p.Changes[0].Replicas) > 1
 }
@@ -79,13 +80,13 @@ type Elections struct {
 	Known                      int // those whose losses the files of --known list
 	Elections, Partitions      int
 	Yes, Maybe, None, Unknown  int
-	Same                       int            // of None: those that re-elected the last leader
-	records, unproven          verdict.Totals // of the elections in Yes, and in Maybe
-	RecoveringAlone            int            // RECOVERING with a single replica
+	Same                       int            // the elections in None that re-elected the last leader
+	records, unproven          verdict.Totals // what the elections in Yes and in Maybe lost
+	RecoveringAlone            int            // partitions that are RECOVERING but have only one replica
 	Single                     *incident.PartitionHistory
 	Selected, RecoveringBefore int
 	Ahead                      []*incident.PartitionHistory
-	Leaderless                 int // at the end of the metadata
+	Leaderless                 int // partitions without a leader at the end of the metadata
 }
 
 // CountElections adds up the partitions of some histories.
@@ -216,7 +217,7 @@ func ElectionLevel(u *incident.UncleanElection) Level {
 	return max(LevelNote, LevelWarning.When(u.Lost == incident.LostUnknown), LevelLoss.When(u.Lost == incident.LostYes || u.Lost == incident.LostMaybe))
 }
 
-// HistoryHeadline sums up the unclean elections in some histories, and how far these reach.
+// HistoryHeadline sums up the unclean elections in the histories, and says which period they cover.
 func HistoryHeadline(histories ...*incident.History) (Level, string) {
 	n, text := CountElections(histories), "No unclean election."
 	if n.Elections > 0 {

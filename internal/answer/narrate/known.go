@@ -36,7 +36,7 @@ func Known(k *verdict.Known) (out Lines) {
 	return out
 }
 
-// KnownSentences is Known as text that follows another sentence.
+// KnownSentences returns Known as sentences, to be appended to another sentence.
 func KnownSentences(k *verdict.Known) (text string) {
 	for _, line := range Known(k) {
 		text += " " + words.Capital(line.Label) + ": " + line.Text + "."

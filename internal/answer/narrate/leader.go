@@ -67,7 +67,7 @@ func LeaderHeadline(x *incident.Partition) (Level, string) {
 	default:
 		level = LevelOK
 	}
-	for i, line := range Leadership(x) { // the recommendation, and what limits it
+	for i, line := range Leadership(x) { // keep the recommendation, and any line that reports a loss
 		if i == 0 || line.Level == LevelLoss {
 			text += ". " + words.Capital(line.Label) + ": " + line.Text
 		}
@@ -113,7 +113,7 @@ func Leadership(x *incident.Partition) (out Lines) {
 		out.Add("unclean", "unclean.leader.election.enable is true ("+l.Unclean.Source+"). While there is no leader, the controller elects the first replica that comes up")
 	}
 	if anyway := verdict.Total(x.Topic, verdict.LostAnyway(x)); anyway.Partitions > 0 {
-		out.At(LevelLoss, "already lost", anyway.Phrase()+", which no replica has. Every candidate loses them, in addition to the figures below")
+		out.At(LevelLoss, "already lost", anyway.Phrase()+". No replica has them, so add them to each candidate's losses below")
 	}
 	if best != nil && best.Forks() > 0 {
 		for i := range best.Followers {
@@ -161,7 +161,7 @@ func Holes(x *incident.Partition) string {
 // forkProse says what to do about a follower that stays different from its leader.
 func forkProse(x *incident.Partition, best *incident.Candidacy, f *incident.FollowerFate) string {
 	me, dir := f.Copy.Broker.Name, fmt.Sprintf("%s-%d", x.Topic, x.Number)
-	s := fmt.Sprintf("broker %s keeps %s compared with broker %s, and Kafka %s never corrects that. ", me, keptProse(f.Kept), best.Copy.Broker.Name, x.Leadership.Version)
+	s := fmt.Sprintf("broker %s stays different from broker %[3]s (%[2]s), and Kafka %[4]s never corrects that. ", me, keptProse(f.Kept), best.Copy.Broker.Name, x.Leadership.Version)
 	if keptRepairable(f.Kept) && !f.Stuck {
 		return s + "Run kafsck repair plan: it copies the damaged or missing batches from an intact replica"
 	}
@@ -264,7 +264,7 @@ func absentProse(a *incident.AbsentReplica) string {
 	return s + ". Its records, and what it would truncate, are not known"
 }
 
-// epochEffects lists the followers that regenerated epoch files would make a difference to.
+// epochEffects lists the followers that would truncate differently with regenerated epoch files.
 func epochEffects(l *incident.Leadership) (out Lines) {
 	shown, more := 0, 0
 	for i := range l.Candidates {

@@ -20,7 +20,7 @@ func LossHeadline(name string, x *incident.Partition, part verdict.Part) string 
 	}
 	switch {
 	case part.Class == verdict.MaybeLost && !slices.ContainsFunc(part.Losses, func(l incident.Loss) bool { return l.To != nil || l.Cause != incident.CauseUnclean }):
-		return "records of " + name + " may have been lost in an unclean election, in unknown number: " + all.Where()
+		return "records of " + name + " may have been lost in an unclean election. Their number is unknown: " + all.Where()
 	case part.Class == verdict.AtRisk && x.NeedsExtension():
 		return records + ": nothing is gone yet, but " + all.Where() + words.If(all.single(), " is", " are") + " truncated if Kafka elects broker " + x.LossBaseline().Broker.Name
 	case part.Class == verdict.AtRisk:
@@ -35,7 +35,7 @@ func LossSize(topic string, l *incident.Loss) string {
 	return c.Phrase("") + words.Prefixed(" plus ", c.Apart())
 }
 
-// whereMissing says what the leader's log has in place of lost records.
+// whereMissing says whether the lost records are damaged or absent, and in which log.
 func whereMissing(x *incident.Partition, losses []incident.Loss) string {
 	damaged, damagedEverywhere, traces, n := 0, 0, 0, 0
 	for i := range losses {
@@ -148,11 +148,11 @@ func UncommittedProse(name string, x *incident.Partition) string {
 	if s.Losses == 0 {
 		return ""
 	}
-	return fmt.Sprintf("%s of %s (%s) never reached the log of %s. They were not committed: %s",
+	return fmt.Sprintf("%s of %s (%s) are not in the log of %s, but they were never committed: %s",
 		verdict.Total(x.Topic, x.Losses).Uncommitted.Phrase(""), name, s.Where(), LeaderOf(x), NeverCommitted)
 }
 
-// UndeterminedProse names a range that a hot copy lacks.
+// UndeterminedProse describes a range of offsets that a hot copy lacks.
 func UndeterminedProse(u incident.Undetermined) string {
 	if u.Collect != "" {
 		return u.Why

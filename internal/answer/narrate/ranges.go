@@ -84,7 +84,7 @@ func (s *lossRanges) single() bool {
 // LossGrades are the grades of records that count as lost: committed, or possibly committed.
 var LossGrades = []commitment.Grade{commitment.Yes, commitment.Unknown}
 
-// LossRange returns the offsets of one loss, for a cell.
+// LossRange returns the offsets of one loss as a table cell.
 func LossRange(l *incident.Loss) string {
 	if l.From == nil && l.To != nil {
 		return fmt.Sprint("up to ", *l.To-1)

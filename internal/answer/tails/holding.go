@@ -14,7 +14,7 @@ import (
 type holding struct {
 	copy  *incident.Copy
 	spans []replica.Span // the offsets that it has intact, or that its cleaner removed
-	end   int64          // after its last intact batch of that history
+	end   int64          // the offset after its last intact batch of the newest history
 	// unflushed is the base offset of the first segment that a start after a crash reads again.
 	unflushed int64
 	// damaged is the offset of the first damaged batch at or after unflushed, or never.

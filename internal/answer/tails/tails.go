@@ -28,12 +28,12 @@ type Extension struct {
 // Replica says what one replica lacks, and where the missing records come from.
 type Replica struct {
 	Copy *incident.Copy
-	// Obstacle says why it cannot be extended, or is empty.
+	// Obstacle says why the replica cannot be extended. It is empty if it can.
 	Obstacle Obstacle
-	// From is the first offset that it lacks, or the end of the extension.
+	// From is the first offset that the replica lacks. If it lacks none, From equals Extension.End.
 	From  int64
 	Takes []Take
-	// Torn means that it has bytes which are no intact batch, in the segments that a start reads again.
+	// Torn means that the segments which log recovery reads contain damaged or partly written batches.
 	Torn bool
 	// Gaps are the offsets above From that no copy has, although retention and compaction have not removed them.
 	Gaps []replica.Span
@@ -67,7 +67,7 @@ func Of(p *incident.Partition) *Extension {
 	newest := newestHistory(p)
 	var sources []holding
 	for _, c := range p.Copies {
-		// Retention renames a segment a minute before it deletes it. After compaction such files are outdated.
+		// A segment that retention has renamed to .deleted is still a valid source. One that compaction has replaced is not.
 		if c.Readable() && c.Log.Ascending && !c.Extra && (c.State == replica.Live || c.State == replica.Deleted && !p.Compacted()) {
 			sources = append(sources, holdingOf(p, c, newest))
 		}
@@ -152,7 +152,7 @@ func (x *Extension) Complete() bool {
 	return len(x.Absent) == 0 && !slices.ContainsFunc(x.Replicas, func(r Replica) bool { return r.Obstacle != "" && r.Obstacle != Lagging })
 }
 
-// Request is detail that the bundle of a source lacks.
+// Request names records or fingerprints that must still be collected from a source broker.
 type Request struct {
 	bundle.Range
 	Source *incident.Copy
@@ -181,8 +181,8 @@ func (r *Replica) Requests() (list []Request) {
 	return list
 }
 
-// Running returns the replicas whose broker runs although the partition has had no leader since its crash. If the
-// controllers went down too, the metadata still show every broker as running, and only the files can tell.
+// Running returns the replicas whose broker is running although the partition has had no leader since the crash.
+// If the controllers crashed too, the metadata still shows every broker as running, so the files have to decide.
 func Running(p *incident.Partition) []*incident.Copy {
 	crash := p.PendingCrash()
 	return slices.DeleteFunc(p.ReadableLive(), func(c *incident.Copy) bool {

@@ -42,8 +42,8 @@ func noEligibleCandidate(p *incident.Partition) bool {
 // WhyUndetermined says why it is not known whether a partition has lost records.
 func WhyUndetermined(p *incident.Partition) string { return whyUndetermined(p, p.Ruling.Reason) }
 
-// SharedWhyUndetermined is WhyUndetermined without the partition's name where the leader's replica is absent,
-// so that all partitions of that leader share one reason.
+// SharedWhyUndetermined is WhyUndetermined, but leaves out the partition's name if the leader's replica is
+// missing. All partitions of that leader can then be listed under one reason.
 func SharedWhyUndetermined(p *incident.Partition) string {
 	leader := p.Ruling.Leader
 	switch {
@@ -70,7 +70,7 @@ func whyUndetermined(p *incident.Partition, reason string) string {
 	return reason
 }
 
-// AbsentBrokers returns the brokers that have a replica of p by the metadata, but are not among the inputs.
+// AbsentBrokers returns the brokers that have a replica of p according to the metadata, but are not among the inputs.
 func AbsentBrokers(p *incident.Partition) []int32 {
 	if p.TopicID == "" || len(p.Changes) == 0 {
 		return nil

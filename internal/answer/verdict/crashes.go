@@ -50,7 +50,7 @@ func (cs *Crashes) Add(cluster *incident.Cluster, topic string, crashes []incide
 		default:
 			e.Single = 1
 		}
-		// The list is replaced and never changed, since a Snapshot may share it.
+		// Build a new list rather than change the old one, which a Snapshot may be reading.
 		var rest []CrashEvent
 		for _, old := range cs.events {
 			if old.Cluster == cluster && slices.ContainsFunc(old.Processes, func(p incident.Process) bool { return slices.Contains(c.Processes, p) }) {

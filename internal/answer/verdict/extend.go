@@ -16,7 +16,7 @@ type Extension struct {
 	Needed bool
 	// Folder is the name of the folder with the bundles, or "" without any.
 	Folder string
-	// Brokers are those with a replica of a crashed partition in a bundle.
+	// Brokers lists the brokers whose bundle has a replica of a crashed partition.
 	Brokers []BundledBroker
 }
 
@@ -54,7 +54,7 @@ func (x *Extension) add(p *incident.Partition) {
 	if extension == nil {
 		return
 	}
-	x.Brokers = slices.Clone(x.Brokers) // a Snapshot may share it
+	x.Brokers = slices.Clone(x.Brokers) // a Snapshot may be reading the old slice
 	requests := extension.Requests()
 	for _, c := range bundled {
 		b := x.broker(c)

@@ -10,12 +10,12 @@ import (
 
 // Known totals what the files of --known list. None of it is in any other total.
 type Known struct {
-	// Restored is the number of records that receipts say are in the log again.
+	// Restored is the number of records that kafsck-restore has produced again, according to its receipts.
 	Restored           int64
 	RestoredPartitions int
-	// Lost are the listed losses of which nothing was restored.
+	// Lost counts the listed losses that have not been restored.
 	Lost Totals
-	// AtRisk are the listed records that an extension of the replicas of ExtendFirst still saves.
+	// AtRisk counts the listed records that can still be saved, by extending the replicas on the brokers in ExtendFirst.
 	AtRisk      Totals
 	ExtendFirst []incident.BrokerRef
 	// Undetermined is the number of partitions that would be undetermined without the files.

@@ -13,7 +13,7 @@ type LeaderClass string
 // The classes, worst first.
 const (
 	LeaderNone     LeaderClass = "none"            // no replica starts
-	LeaderUnsafe   LeaderClass = "unsafe"          // committed records are lost, or a transaction breaks
+	LeaderUnsafe   LeaderClass = "unsafe"          // committed records are lost, or a transaction loses its marker
 	LeaderOpen     LeaderClass = "open"            // an absent replica may be better
 	LeaderUnproven LeaderClass = "not-proved-safe" // records that may have been committed are lost
 	LeaderSafe     LeaderClass = "safe"
@@ -46,7 +46,7 @@ type LeaderChoice struct {
 	// Lost is everything that is lost under the recommended leader.
 	Lost         Totals
 	RepairFirst  bool // the recommended leader starts only with a repaired epoch file
-	Forked       bool // a follower stays different from it
+	Forked       bool // a follower stays different from the recommended leader
 	EpochsMatter bool // with other epoch files a follower would truncate elsewhere
 	// Holes means that a follower in the ISR lacks committed records, so that a failover loses them.
 	Holes bool

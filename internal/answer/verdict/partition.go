@@ -89,7 +89,7 @@ func LossClass(p *incident.Partition, l *incident.Loss) Class {
 	return MaybeLost
 }
 
-// Part is the losses of a partition that share one headline.
+// Part is the losses of one partition that have the same class, and so share a headline.
 type Part struct {
 	Class  Class
 	Losses []incident.Loss
@@ -194,12 +194,12 @@ func (q Question) FindingStatus(list []finding.Finding) Status {
 func Repeats(p *incident.Partition, f *finding.Finding) bool {
 	switch {
 	case check.Has(f.Code, check.Restates):
-		return true // Options.Tell makes these from losses and divergences
+		return true // such findings are generated from the losses and divergences
 	case f.Code == finding.LeaderNotAmongInputs:
 		return !p.Ruling.Judged
 	case check.Has(f.Code, check.ShortLog):
 		if f.At.From < 0 {
-			return false // no records are missing with it
+			return false // this finding names no missing offsets
 		}
 		for i := range p.Divergences {
 			if d := &p.Divergences[i]; Matters(d) && (d.A.Broker.Name == f.At.Broker || d.B.Broker.Name == f.At.Broker) && d.To > f.At.From {

@@ -57,7 +57,7 @@ func (c *RepairCost) Add(p *incident.Partition) {
 	}
 }
 
-// Weigh returns c with the cost of a plan filled in.
+// Weigh returns a copy of c in which the fields about plan p are filled in.
 func (c RepairCost) Weigh(p *repair.Plan) RepairCost {
 	counted := map[*heldLoss]bool{}
 	others := map[string][]replica.Span{}

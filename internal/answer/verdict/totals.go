@@ -19,7 +19,7 @@ type Count struct {
 	Aborted  int64 `json:"abortedRecords"`  // of aborted transactions
 	Markers  int64 `json:"controlRecords"`  // transaction markers
 	Internal int64 `json:"internalRecords"` // everything in Kafka's own topics
-	// Unclassified are offsets of transactional partitions of which no copy shows the kind.
+	// Unclassified counts offsets in transactional partitions that no copy has. Each may be a record or a marker.
 	Unclassified int64 `json:"unclassifiedRecords"`
 	// AtLeast is set when the size of some range is a lower bound, or unknown.
 	AtLeast bool `json:"atLeast"`
@@ -134,7 +134,7 @@ type Totals struct {
 	Committed   Count
 	Unproven    Count // may have been committed
 	Uncommitted Count // never committed, so no loss to an acks=all producer
-	// Recoverable is the part of Lost that a copy still holds, and Holders are their brokers.
+	// Recoverable is the part of Lost that some copy still has. Holders are the brokers with those copies.
 	Recoverable Count
 	Holders     []incident.BrokerRef
 	// Partitions is the number of partitions that contribute to Lost.
@@ -208,7 +208,7 @@ func (t Totals) Phrase() string {
 	case t.Committed.Ranges == 0:
 		return unproven
 	case t.Unproven.All() == 0, t.Unproven.Records == 0 && t.Committed.Records > 0:
-		return t.Lost().Phrase("committed ") // "at least" covers ranges of unknown size, and Apart the other kinds
+		return t.Lost().Phrase("committed ") // no further user records can be counted, so one phrase is enough
 	case t.Unproven.Records == 0:
 		return committed + " and " + unproven
 	}

@@ -168,12 +168,12 @@ func (t *Groups) sources() []string {
 			continue
 		}
 		if t.All || t.Chosen {
-			read = append(read, fmt.Sprintf("%s %s from %s (%s)", s.topic, partitionNumbers(numbers[s]), s.who, s.why))
+			read = append(read, fmt.Sprintf("%s %s from %s: %s", s.topic, partitionNumbers(numbers[s]), s.who, s.why))
 		}
 	}
 	for _, p := range partitions {
 		if c := p.From; c != nil && c.Skipped > 0 {
-			skipped = append(skipped, fmt.Sprintf("%s of %s could not be trusted, the first at %s. The commits there are not known",
+			skipped = append(skipped, fmt.Sprintf("%s of %s could not be read, the first at %s. The commits there are not known",
 				words.Count(c.Skipped, "batch or byte range", "batches or byte ranges"), visible.Escape(p.Name()), visible.Escape(c.SkippedAt)))
 		}
 	}

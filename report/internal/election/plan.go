@@ -274,7 +274,7 @@ func (s *procedure) stops(c *incident.Course) {
 	}
 	quorum := fmt.Sprintf("%s also %s. At least %d of controllers %s must stay up.", upperFirst(page.BrokerIDs(c.HeldVoters)), words.Plural(len(c.HeldVoters), "runs a controller", "run controllers"), c.Majority(), listIDs(c.Voters))
 	if short := c.Majority() - len(c.Voters) + len(c.HeldVoters); short > 0 {
-		quorum += fmt.Sprintf(" Start %d of the stopped nodes as controller only: %s. Undo that when the steps start its broker.", short, kafkacmd.ControllerOnly(s.t.versions[0]))
+		quorum += fmt.Sprintf(" Start %d of the stopped nodes as controller only: %s. Restore the setting before you start that node as a broker.", short, kafkacmd.ControllerOnly(s.t.versions[0]))
 	}
 	s.Out = append(s.Out, page.Wrap("     ", quorum)...)
 }
@@ -339,7 +339,7 @@ func (s *procedure) withoutMetadata() {
 			}
 			continue
 		case !kafkacmd.ElectionTool.In(u.version):
-			alone += " Otherwise run the commands below. Run the last one only after the broker is elected:"
+			alone += " Otherwise run the commands below. The last one removes the setting again, so run it only after the election:"
 		default:
 			alone += " Otherwise:"
 		}

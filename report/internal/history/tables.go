@@ -178,7 +178,7 @@ func churnProse(p *incident.PartitionHistory) string {
 	}
 	switch {
 	case n.UnderMinISRMs == nil:
-		parts = append(parts, "time under min.insync.replicas not known (it is not in the metadata: --min-isr N or --server-properties FILE)")
+		parts = append(parts, "min.insync.replicas not known (give it with --min-isr N or --server-properties FILE)")
 	case *n.UnderMinISRMs > 0:
 		parts = append(parts, fmt.Sprintf("under min.insync.replicas %d (%s) for %s", n.MinISR, visible.Escape(n.MinISRSource), words.Millis(*n.UnderMinISRMs)))
 	default:

@@ -77,7 +77,7 @@ func (v *Verified) Print(w io.Writer) error {
 		}
 	}
 	if v.otherPaths() {
-		return page.Write(w, page.Wrap("", "The missing and the unlisted names differ only by a leading folder: with several PATHs, each name begins with the name of its PATH. Give the same PATHs as when the list was made."))
+		return page.Write(w, page.Wrap("", "The missing and the unlisted files differ only in their first folder. Give the same PATHs as when the list was made."))
 	}
 	return nil
 }

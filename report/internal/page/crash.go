@@ -50,7 +50,7 @@ func CrashHeadline(events []verdict.CrashEvent) string {
 	return "whether anything is lost in " + words.Count(events[0].Open, "partition", "partitions") + " whose in-sync replicas all crashed"
 }
 
-// CrashRemarks reports the crashes that leave nothing undetermined.
+// CrashRemarks lays out narrate.CrashRemarks.
 func CrashRemarks(crashes *verdict.Crashes) (out []string) {
 	for _, remark := range narrate.CrashRemarks(crashes.List()) {
 		out = append(out, Wrap("", remark)...)

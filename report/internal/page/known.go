@@ -20,14 +20,14 @@ func KnownLines(k *verdict.Known) (out []string) {
 // AcceptSteps returns the commands that record a past crash as known, for when there is no further evidence.
 func AcceptSteps(p *Paths) (out narrate.Blocks) {
 	list, file := p.Again("loss", "--json"), "known.jsonl"
-	for n := 2; strings.Contains(list, file); n++ { // the shell would empty a file that the command reads
+	for n := 2; strings.Contains(list, file); n++ { // do not redirect into a file that the command also reads
 		file = fmt.Sprintf("known-%d.jsonl", n)
 	}
 	out.Text(0, "If you have no such evidence, record the crash as known, so that it is not reported again.")
 	return append(out, NextBlocks(list+" > "+file, p.Again("", "--known", file))...)
 }
 
-// SaveKnownLines warns that an election or a start truncates known records that were never restored.
+// SaveKnownLines warns that a start would truncate records that --known lists and that were never restored.
 func SaveKnownLines(k *verdict.Known) []string {
 	if k.Lost.Recoverable.Records == 0 {
 		return nil

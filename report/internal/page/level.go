@@ -1,6 +1,6 @@
 package page
 
-// Level is how deep a check looks.
+// Level says how much of a log a check reads.
 type Level string
 
 // The levels. Each includes the checks of the ones before it.

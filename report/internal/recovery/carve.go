@@ -79,9 +79,9 @@ func (t *Carving) verdict() []string {
 	case named == len(t.Logs):
 		head += "; all their partitions are known"
 	case named == 1:
-		head += "; the partition of 1 is known"
+		head += "; the partition of one log is known"
 	case named > 0:
-		head += fmt.Sprintf("; the partitions of %s are known", words.Comma(named))
+		head += fmt.Sprintf("; the partitions of %s logs are known", words.Comma(named))
 	default:
 		head += "; their partitions are unknown"
 	}
@@ -295,7 +295,7 @@ func (t *Carving) identifyHint() []string {
 		which = fmt.Sprintf("The partition of %s is unknown. ", words.Count(n, "log", "logs"))
 	}
 	if t.Done != nil {
-		return page.Wrap("", which+fmt.Sprintf("The records may identify it, such as those of %s.", path.Join(t.Done.Out, t.Logs[example].PlaceName(), t.Logs[example].Dir)))
+		return page.Wrap("", which+fmt.Sprintf("Look at the records to identify it, for example in %s.", path.Join(t.Done.Out, t.Logs[example].PlaceName(), t.Logs[example].Dir)))
 	}
 	if len(t.Typed) > 0 {
 		return page.Wrap("", which+"None of the PATHs has these batches; try another replica or a backup. Or write the logs with --out and identify them by their records.")

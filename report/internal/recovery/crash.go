@@ -48,7 +48,7 @@ func crashRows(p *repair.Plan) (out []string) {
 		row("hanging", "%s, to be ended after the start", words.Count(len(list), "transaction", "transactions"))
 	}
 	if ids := staleIDs(after, true); len(ids) > 0 {
-		row("expired", "transactional %s %s, because the partitions would reject the markers of the coordinator, whose log is older",
+		row("expired", "transactional %s %s. The coordinator's log is out of date, so the partitions would reject its markers",
 			words.Plural(len(ids), "id", "ids"), words.Few(ids, examples))
 	}
 	if n := len(after.Missing); n > 0 {
@@ -122,7 +122,7 @@ func (t *RepairPlan) crashSummary() (out []string) {
 	for _, group := range t.groupActions(func(a *repair.Action) string { return string(a.Kind) }) {
 		kinds = append(kinds, words.Comma(len(group))+" "+string(group[0].Kind))
 	}
-	out = page.LabelRow(2, "actions", words.List(kinds)+"; --full lists them, and --partition those of one partition")
+	out = page.LabelRow(2, "actions", words.List(kinds)+"; --full lists all, and --partition lists those of one partition")
 	if len(t.Plan.Left) > 0 {
 		out = append(append(out, "", "Not repaired:"), leftLines(t.Plan, false)...)
 	}

@@ -30,7 +30,7 @@ func restartSteps(s *page.Steps, p *repair.Plan, result []string) []string {
 		s.Step("Deal with the replicas under NOT EXTENDED. Until then, the start order still decides what those partitions lose.")
 	}
 	if absent := absentBrokers(after); len(absent) > 0 {
-		s.Step("Keep producers and consumers stopped, and start no broker before you have planned with the replicas of %s. If they are gone for good, start the other brokers, "+
+		s.Step("Keep producers and consumers stopped. Do not start any broker before you have planned again with the disks of %s. If those disks are dead, start the other brokers, "+
 			"force an unclean election where no leader is elected, and start %[1]s last. Wait until no partition is under-replicated.", page.BrokerIDs(absent))
 	} else {
 		s.Step("Keep producers and consumers stopped. Start the brokers, in any order, and wait until no partition is under-replicated.")
@@ -46,7 +46,7 @@ func restartSteps(s *page.Steps, p *repair.Plan, result []string) []string {
 	}
 	clients := "Start the clients. Restart any that kept running: the brokers may have lost a producer's sequence numbers, and a consumer may be beyond the log end."
 	if ids := staleIDs(after, false); len(ids) > 0 {
-		clients += " The partitions refuse the markers of " + visible.Escape(words.Few(ids, examples)) + ": use a new transactional.id."
+		clients += " The partitions would reject the transaction markers of " + visible.Escape(words.Few(ids, examples)) + ", so give those producers a new transactional.id."
 	}
 	s.Step("%s", clients)
 	if bundled {

@@ -36,10 +36,10 @@ type Catchups struct {
 	Reported verdict.Totals
 }
 
-// What is shown without All.
+// Limits on what is printed by default.
 const (
-	maxCatchupRows  = 20 // of a broker's table
-	maxCatchupNotes = 3  // reasons of rebuilds
+	maxCatchupRows  = 20 // rows in the table of one broker
+	maxCatchupNotes = 3  // explanations below the rows of one table
 	maxUntold       = 5
 	maxInForce      = 5
 )
@@ -82,7 +82,7 @@ func (t *Catchups) Print(w io.Writer) error {
 
 // extendFirst warns that the prediction shows the worst outcome of a crash.
 func extendFirst(out *narrate.Blocks) {
-	out.Headline("EXTEND FIRST", "%s. The prediction below assumes that it does. Extending the replicas prevents that.", narrate.ShortestMayLead)
+	out.Headline("EXTEND FIRST", "%s. This prediction assumes that worst case. To prevent it, extend the replicas first.", narrate.ShortestMayLead)
 }
 
 // showsAll reports whether --all or --full was given.
@@ -210,7 +210,7 @@ func (t *Catchups) sentence(b *incident.BrokerCatchup) string {
 	case math.IsNaN(b.Seconds):
 		parts = append(parts, fmt.Sprintf("%s has %s to %s; the time is unknown without a throttle", who, amount, words.If(b.Moves, "copy", "fetch")))
 	default:
-		parts = append(parts, fmt.Sprintf("%s catches up %s in %s %s", who, amount, words.Duration(b.Seconds), t.rates(b)))
+		parts = append(parts, fmt.Sprintf("%s copies %s in %s %s", who, amount, words.Duration(b.Seconds), t.rates(b)))
 	}
 	if n := b.Replicas[broker.Stuck]; n > 0 {
 		parts = append(parts, words.Count(n, "partition gets stuck", "partitions get stuck"))
@@ -381,7 +381,7 @@ func (t *Catchups) sentenceOf(f *incident.TimedCatchup) string {
 		if s != "" {
 			s += "; "
 		}
-		s += fmt.Sprintf("its own start already truncates %s: %s", words.Offsets(cut.From, cut.To), t.Paths.Again("predict", "start"))
+		s += fmt.Sprintf("its start already truncates %s; see %s", words.Offsets(cut.From, cut.To), t.Paths.Again("predict", "start"))
 	}
 	return s
 }

@@ -98,7 +98,7 @@ func throttleRates(p *incident.CatchupPlan, r *incident.Rates, v broker.Version)
 			add(leader, "leader.replication.throttled.rate", r.LeaderThrottle)
 		}
 	}
-	if kafkacmd.ConfigsViaBroker.In(v) { // a returning broker's command can only run after its start
+	if kafkacmd.ConfigsViaBroker.In(v) { // the returning broker accepts its setting only after its start, so list it last
 		returning := func(x throttled) bool {
 			return slices.ContainsFunc(x.configs, func(c [2]string) bool { return x.entity != "" && strings.HasPrefix(c[0], "follower.") })
 		}
