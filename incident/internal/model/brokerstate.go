@@ -9,20 +9,20 @@ import (
 	"kafsck/logdir"
 )
 
-// BrokerState returns what a broker of release v holds in memory of a readable copy after a
-// start that leaves its files unchanged.
+// BrokerState returns the in-memory state that a broker of release v would have for this copy, if its start changed
+// no file. The copy must be readable.
 func (c *Copy) BrokerState(v broker.Version) broker.State {
 	s, _ := StateOf(c, v)
 	return s
 }
 
-// AfterStart returns the state of a replica after its broker's next start. If the start refuses it,
-// offline says why and the state is that on disk. Stray directories are left to predict start.
+// AfterStart returns the state of a replica after its broker's next start. If the broker cannot load the replica,
+// offline says why, and the state is the one on disk. It does not predict whether the directory becomes a stray.
 func AfterStart(ctx context.Context, c *Copy, v broker.Version) (s broker.State, offline string, err error) {
 	return AfterStartOf(ctx, c, c.Log.Partition, v)
 }
 
-// AfterStartOf is afterStart of a directory that may differ from the copy's in its epochs.
+// AfterStartOf is AfterStart for a variant of the copy's directory that has other leader epochs.
 func AfterStartOf(ctx context.Context, c *Copy, dir *logdir.Partition, v broker.Version) (s broker.State, offline string, err error) {
 	loaded, err := broker.LoadReplicaWithout(ctx, dir, v, c.Log.Unread)
 	if errors.Is(err, broker.ErrRoutineStart) {
@@ -41,12 +41,12 @@ func AfterStartOf(ctx context.Context, c *Copy, dir *logdir.Partition, v broker.
 	return s, "", nil
 }
 
-// LoadCopy predicts the load of a copy's directory, with its lines in the checkpoint files.
+// LoadCopy predicts how a broker loads a partition directory, given its entries in the checkpoint files.
 func LoadCopy(ctx context.Context, c *Copy, v broker.Version) (*broker.Loaded, error) {
 	return broker.LoadReplicaWithout(ctx, c.Log.Partition, v, c.Log.Unread)
 }
 
-// StateOf returns the state of a replica as it is on disk. offline says why a start refuses it.
+// StateOf returns the state of a replica as it is on disk. If a broker cannot load the replica, offline says why.
 func StateOf(c *Copy, v broker.Version) (s broker.State, offline string) {
 	l := c.Log
 	s = broker.State{Broker: c.Broker.ID, LogStart: l.LogStartOffset, LogEnd: l.LogEndOffset, Epochs: l.Loaded.TruncateFromEnd(l.LogEndOffset), Legacy: UsesOldFormat(c, v)}
@@ -60,7 +60,8 @@ func StateOf(c *Copy, v broker.Version) (s broker.State, offline string) {
 	return s, offline
 }
 
-// UsesOldFormat: since 3.0 every topic is of format 2, whatever its old segments hold.
+// UsesOldFormat reports whether a broker of release v treats the copy as having message format 0 or 1. Since Kafka
+// 3.0 every topic has format 2, whatever its old segments contain.
 func UsesOldFormat(c *Copy, v broker.Version) bool {
 	return c.Log.HasLegacy && len(c.Log.Loaded) == 0 && v.Before(3, 0)
 }

@@ -11,70 +11,71 @@ import (
 	"kafsck/replica"
 )
 
-// CatchupOptions say which followers are looked at, and how they truncate.
+// CatchupOptions select the followers to predict, and the Kafka release whose truncation rules apply.
 type CatchupOptions struct {
-	// Follower is the broker that returns; nil takes every follower among the inputs.
+	// Follower is the id of the broker that is about to rejoin. If it is nil, all followers among the inputs are
+	// predicted.
 	Follower *int32
 	Version  broker.Version
-	// VersionGiven: the user named the release; otherwise Cluster.ReleaseFor decides.
+	// VersionGiven is set if the user chose Version. Otherwise Cluster.ReleaseFor chooses the release.
 	VersionGiven bool
 }
 
-// FollowerState says what there is of a follower's replica.
+// FollowerState says whether a follower already has a replica of the partition, and of which kind.
 type FollowerState string
 
-// The states.
+// The values of FollowerState.
 const (
 	FollowerLive FollowerState = "live"
 	// FollowerFuture is a -future directory, which is filled from the broker's own replica.
 	FollowerFuture FollowerState = "future"
-	// FollowerEmpty: the broker's disks are here and hold no replica of the partition.
+	// FollowerEmpty means that the broker's disks are among the inputs but have no replica of the partition.
 	FollowerEmpty FollowerState = "empty"
-	// FollowerAbsent: the broker's disks are not among the inputs; counted as empty,
-	// which is the most that it can have to fetch.
+	// FollowerAbsent means that the broker's disks are not among the inputs. It is treated as empty, which gives an
+	// upper bound for what it must fetch.
 	FollowerAbsent FollowerState = "absent"
 )
 
-// FollowerCatchup is how one replica gets to the end of its leader's log. It holds
-// no log.
+// FollowerCatchup predicts what one replica truncates and fetches to reach its leader's log end. It keeps no
+// reference to a log, so many of them fit in memory.
 type FollowerCatchup struct {
-	// Extend means that an extension of the replicas before the start prevents the truncation.
+	// Extend is set if the truncation can be prevented by extending the shorter replicas before the brokers start.
 	Extend bool
-	// Known means that the files of --known list every loss of the partition.
+	// Known is set if the --known files list every loss of the partition.
 	Known bool
 
 	Partition, Topic, TopicID string
 	Number                    int32
 	Leader                    BrokerRef
 	LeaderWhy                 string
-	Guess                     bool // the leader is one
+	Guess                     bool // set if the leader was guessed
 	Follower                  BrokerRef
 	State                     FollowerState
-	Dir                       string // of the follower's replica, "" without one
-	LogDir                    string // that it lies in, "" not known
-	LogStart, LogEnd          int64  // of the follower's log before
-	Bytes                     int64  // of its .log files before
-	// CutByStart is the range of offsets that its broker's own start takes off its log's
-	// end, before it meets the leader; empty most often. The bytes are among those of
-	// Catchup.
+	Dir                       string // the follower's partition directory; empty if it has none
+	LogDir                    string // the log directory that contains Dir; empty if unknown
+	LogStart, LogEnd          int64  // the follower's offsets before it truncates
+	Bytes                     int64  // the size of its .log files before it truncates
+	// CutByStart is the range of offsets that the broker truncates when it starts, before it contacts the leader.
+	// It is usually empty. The byte counts in Catchup include it.
 	CutByStart replica.Span
 	How        broker.Cut
 	broker.Catchup
-	// Lost are the records that it discards and that its leader lacks, if partitions were compared.
+	// Lost lists the records that the follower truncates and that the leader does not have. It needs
+	// Options.Compare.
 	Lost []GoneRecords
 }
 
-// Truncates reports whether the follower cuts off offsets that it has.
+// Truncates reports whether the follower removes any offsets from the end of its log.
 func (f *FollowerCatchup) Truncates() bool { return f.TruncateTo < f.LogEnd }
 
-// CatchupUntold is a partition of which nothing can be predicted, and why.
+// CatchupUntold names a partition whose catch-up cannot be predicted, and the reason.
 type CatchupUntold struct {
 	Partition, TopicID, Why string
-	Alone                   bool // the inputs hold one copy of it at most
+	Alone                   bool // the inputs have at most one live replica of the partition
 }
 
-// Catchups predicts what each follower of a judged partition discards and fetches after its start. untold
-// is set if that cannot be predicted. Failed reads are added to p.Errors.
+// Catchups predicts what each follower of the partition truncates and fetches after its start. If that cannot be
+// predicted, untold says why. Failed reads are added to p.Errors.
 func (p *Partition) Catchups(ctx context.Context, opt CatchupOptions) (list []FollowerCatchup, untold *CatchupUntold) {
 	if p.Ruling.Removed || len(p.Live()) == 0 && !p.has(replica.Future) {
 		return nil, nil
@@ -87,7 +88,7 @@ func (p *Partition) Catchups(ctx context.Context, opt CatchupOptions) (list []Fo
 			return list, nil
 		}
 		if opt.Follower != nil && p.Ruling.Leader != nil && p.Ruling.Leader.ID == *opt.Follower {
-			return list, nil // it leads: nothing to catch up with
+			return list, nil // the selected broker is the leader, so it has nothing to fetch
 		}
 		return list, &CatchupUntold{p.Name, p.TopicID, why, len(p.Live()) < 2}
 	}
@@ -123,7 +124,7 @@ func (p *Partition) Catchups(ctx context.Context, opt CatchupOptions) (list []Fo
 	return list, nil
 }
 
-// unreadable reports a failed read.
+// unreadable adds a failed read to p.Errors, and returns it as the reason why nothing can be predicted.
 func (p *Partition) unreadable(c *Copy, err error) *CatchupUntold {
 	p.Errors = append(p.Errors, FailedRead(c.Dir, err))
 	return &CatchupUntold{p.Name, p.TopicID, "a copy could not be read: " + err.Error(), len(p.Live()) < 2}
@@ -133,14 +134,15 @@ func (p *Partition) has(s replica.State) bool {
 	return slices.ContainsFunc(p.Copies, func(c *Copy) bool { return c.State == s })
 }
 
-// concerns reports whether a broker has a replica, by its disks or the metadata.
+// concerns reports whether a broker has a replica of the partition on its disks, or is assigned one.
 func (p *Partition) concerns(id int32) bool {
 	n := len(p.Changes)
 	return p.liveOf(id) != nil || n > 0 && slices.Contains(p.Changes[n-1].Replicas, id)
 }
 
-// fetchSource is the replica that the followers fetch from: the leader's; where nobody leads, that of the
-// first broker in the assignment that the controller may elect. After a crash it is the shortest of those.
+// fetchSource returns the replica that the followers fetch from. That is normally the leader. Without a leader, it
+// is the first assigned replica that the controller may elect. After a crash, it is the shortest replica that may
+// be elected.
 func (p *Partition) fetchSource() (c *Copy, why string, guess bool) {
 	r := &p.Ruling
 	switch crash := p.PendingCrash(); {
@@ -174,8 +176,8 @@ func (p *Partition) liveOf(id int32) *Copy {
 	return nil
 }
 
-// leading returns the state of c as leader. The leader in the metadata is running and keeps its log as it
-// is; any other broker starts first.
+// leading returns the state that c has as the leader. The current leader is assumed to be running with its log as
+// it is. Any other broker must start first, which may truncate its log.
 func (p *Partition) leading(ctx context.Context, c *Copy, v broker.Version) (s broker.State, offline string, err error) {
 	if p.leadsByMetadata(c) {
 		s, offline = StateOf(c, v)
@@ -185,13 +187,15 @@ func (p *Partition) leading(ctx context.Context, c *Copy, v broker.Version) (s b
 	return broker.BecomeLeader(s, LeadingEpoch(p, c)), offline, nil
 }
 
-// leadsByMetadata reports whether the replica's broker leads, and so runs.
+// leadsByMetadata reports whether the cluster state names the replica's broker as the leader, and that broker has
+// not crashed.
 func (p *Partition) leadsByMetadata(c *Copy) bool {
 	n := len(p.Changes)
 	return n > 0 && !p.Stale && p.Changes[n-1].Leader == c.Broker.ID && p.PendingCrash() == nil
 }
 
-// LeadingEpoch is the epoch in which a replica leads.
+// LeadingEpoch returns the leader epoch that a replica has if it leads: the current epoch for the current leader,
+// and otherwise the next one.
 func LeadingEpoch(p *Partition, c *Copy) int32 {
 	next := int32(-1)
 	for _, x := range p.Live() {
@@ -209,17 +213,16 @@ func LeadingEpoch(p *Partition, c *Copy) int32 {
 	return next
 }
 
-// followed is a follower: its copy, nil if it has none.
+// followed describes one follower. copy is nil if the broker has no replica yet.
 type followed struct {
 	ref   BrokerRef
 	state FollowerState
 	copy  *Copy
-	dirs  []*logdir.LogDir // of a broker without a replica
+	dirs  []*logdir.LogDir // the broker's log directories, if it has no replica yet
 }
 
-// followers are the live replicas but the leader's, and the brokers that by the
-// metadata have a replica and hold none. A copy that could not be read is left out:
-// p.Errors has it.
+// followers returns the live replicas other than the leader, and the brokers that are assigned a replica but do not
+// have one. It leaves out copies that could not be read; those are in p.Errors.
 func (p *Partition) followers(leader *Copy, opt CatchupOptions) []followed {
 	var out []followed
 	wanted := func(b BrokerRef) bool {
@@ -248,8 +251,8 @@ func (p *Partition) followers(leader *Copy, opt CatchupOptions) []followed {
 	return out
 }
 
-// moves are the -future directories: each is filled from the live replica of its
-// own broker, by the same rules (ReplicaAlterLogDirsThread).
+// moves predicts the catch-up of the -future directories. Each one fetches from the live replica on its own broker,
+// by the same rules as a follower (ReplicaAlterLogDirsThread).
 func (p *Partition) moves(ctx context.Context, opt CatchupOptions) []FollowerCatchup {
 	var out []FollowerCatchup
 	for _, c := range p.Copies {
@@ -279,10 +282,10 @@ func (p *Partition) moves(ctx context.Context, opt CatchupOptions) []FollowerCat
 	return out
 }
 
-// predict fills in what the follower does; c is nil where it has nothing yet.
+// predict fills in what the follower truncates and fetches. c is nil if it has no replica yet.
 func (f *FollowerCatchup) predict(ctx context.Context, v broker.Version, lead broker.State, from broker.Extents, c *Copy) (err error) {
 	mine, own, offline := broker.State{Broker: f.Follower.ID}, broker.Extents{}, ""
-	before := mine // its start
+	before := mine // the state before the broker starts
 	own.Find = func(int64) (broker.Place, bool, error) { return broker.Place{}, false, nil }
 	if c != nil {
 		before, _ = StateOf(c, v)
@@ -306,7 +309,7 @@ func (f *FollowerCatchup) predict(ctx context.Context, v broker.Version, lead br
 	}
 	t := broker.Truncate(v.Era(), lead, mine)
 	f.How = t.How
-	// What the start cuts off is discarded like the rest.
+	// Count what the broker's start truncates as part of the discarded bytes.
 	mine.LogEnd = max(mine.LogEnd, before.LogEnd)
 	f.Catchup, err = broker.PlanCatchup(lead, mine, from, own, t)
 	return err
@@ -334,7 +337,7 @@ func (p *Partition) lossesIf(leader *Copy) []Loss {
 	return nil
 }
 
-// lose fills in what the follower discards and the leader does not have.
+// lose sets f.Lost to the records that the follower truncates and that the leader does not have.
 func (f *FollowerCatchup) lose(losses []Loss, c *Copy) error {
 	t := broker.Truncation{To: f.TruncateTo, Rebuild: f.Way == broker.Rebuild}
 	spans, err := DroppedOffsets(c, broker.State{LogEnd: f.LogEnd}, t)

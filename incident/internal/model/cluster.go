@@ -10,7 +10,7 @@ import (
 	"kafsck/logdir"
 )
 
-// Cluster is the nodes that have the same cluster id, with what their files say about the cluster.
+// Cluster groups the nodes that have the same cluster id, and holds what their files say about the cluster.
 type Cluster struct {
 	ID      string // cluster.id; empty if unknown
 	Brokers []*logdir.Broker
@@ -18,12 +18,13 @@ type Cluster struct {
 	State *clusterstate.State
 	// Properties are the server.properties files that the user gave.
 	Properties []clusterstate.Properties
-	// OwnProperties are those of them that are known to belong to a node.
+	// OwnProperties maps a node to its own server.properties, if that file was given and could be identified.
 	OwnProperties map[*logdir.Broker]clusterstate.Properties
-	// Relabelled maps the id of a broker to the other node.id that its registered disk has now.
+	// Relabelled lists brokers whose disks now carry another node.id. It maps the registered id to the id on the
+	// disk.
 	Relabelled map[int32]int32
-	// Refetching are the nodes whose own metadata are gone, or are contradicted by newer ones. They depend on
-	// what their controllers have.
+	// Refetching lists the nodes whose own metadata log is missing, or is contradicted by a newer copy. When they
+	// start, they must fetch the metadata from the controllers.
 	Refetching []BrokerRef
 
 	// Metadata is the KRaft metadata log, joined from all readable copies. If the copies conflict, it is
@@ -41,35 +42,39 @@ type Cluster struct {
 
 	Disks      map[*logdir.Broker]*Disk
 	BrokerRefs map[*logdir.Broker]BrokerRef
-	Runs       map[int32][]Run // of each broker, oldest first
+	// Runs lists the processes of each broker, oldest first.
+	Runs map[int32][]Run
 }
 
 // MetadataDir is one copy of the metadata log that could be read.
 type MetadataDir struct {
-	Broker            BrokerRef
-	Dir               *logdir.Partition
-	SnapshotsCompared bool       // Log.SnapshotDifferences is set
-	Log               *kraft.Log // of the live files
-	// Outlined is set if this copy was not read, because its digests are equal to those of another copy.
-	// Log then has only what kraft.Log.Outline describes.
+	Broker BrokerRef
+	Dir    *logdir.Partition
+	// SnapshotsCompared is set if the snapshots have been compared with the log. The result is in
+	// Log.SnapshotDifferences.
+	SnapshotsCompared bool
+	// Log is the result of replaying this copy alone, without its .deleted files.
+	Log *kraft.Log
+	// Outlined is set if this copy was not read, because its digests show that another copy holds the same batches.
+	// Log then has only the fields that kraft.Log.Outline fills in.
 	Outlined *UnreadDir
 }
 
-// JoinedMetadata is one history of all copies of a cluster's metadata log.
+// JoinedMetadata is the result of merging all copies of a cluster's metadata log.
 type JoinedMetadata struct {
-	Log    *kraft.Log // nil without a copy that says anything
+	Log    *kraft.Log // nil if no copy holds a record
 	Copies []JoinedCopy
 	Errors []logdir.PathError // failed reads
 }
 
-// JoinedCopy is a copy, compared with the newer ones.
+// JoinedCopy is one copy of the metadata log. Line says how it compares with the newer copies.
 type JoinedCopy struct {
 	MetadataDir
 	Line kraft.Line
 }
 
-// IsRunning reports whether the newest metadata show a broker as registered and not fenced,
-// and its disk does not show that it lost power since.
+// IsRunning reports whether the cluster state shows a broker as registered and not fenced. It is false if the
+// broker's disk shows that it has lost power since then.
 func IsRunning(cl *Cluster, id int32) bool {
 	if cl.State == nil || cl.State.Brokers[id] == nil {
 		return false
@@ -100,10 +105,11 @@ func (cl *Cluster) IsDedicatedController(b *logdir.Broker) bool {
 		!slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return len(d.Partitions) > 0 })
 }
 
-// VoterIDs are the ids of the metadata quorum, as far as the inputs name them.
+// VoterIDs returns the node ids of the voters in the metadata quorum, or nothing if no input names them.
 func VoterIDs(cl *Cluster) []int32 {
 	newest := cl.Metadata
-	for _, c := range cl.MetadataCopies { // a snapshot without a log still names a dynamic quorum
+	// A copy that has only a snapshot still names the voters of a dynamic quorum.
+	for _, c := range cl.MetadataCopies {
 		if cl.Metadata == nil && len(c.Log.Voters) > 0 && (newest == nil || c.Log.EndOffset > newest.EndOffset) {
 			newest = c.Log
 		}
@@ -119,8 +125,8 @@ func VoterIDs(cl *Cluster) []int32 {
 	return nil
 }
 
-// QuorumNodes are the log directories in which the nodes keep their metadata logs, of a node without
-// one the first.
+// QuorumNodes returns the log directories that contain a metadata log. For a node without a metadata log, it
+// returns the node's first log directory.
 func QuorumNodes(cl *Cluster) []check.MetadataNode {
 	var out []check.MetadataNode
 	for _, b := range cl.Brokers {

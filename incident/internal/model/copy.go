@@ -10,14 +10,14 @@ import (
 	"kafsck/replica"
 )
 
-// BrokerRef identifies a broker to people and programs.
+// BrokerRef identifies a broker in results. It also works for a broker whose id is unknown.
 type BrokerRef struct {
-	ID    int32 // meaningful when Known
+	ID    int32 // valid only if Known is set
 	Known bool
 	Name  string // the id as text, or the folder's name
 }
 
-// RemoteTier represents remote storage among the holders of records.
+// RemoteTier stands for tiered storage in a list of brokers that hold some records.
 var RemoteTier = BrokerRef{ID: -900, Name: "remote tier"}
 
 // IsRemoteTier reports whether b is remote storage rather than a broker.
@@ -28,39 +28,42 @@ const RemoteState replica.State = "remote"
 
 func NodeRef(id int32) BrokerRef { return BrokerRef{ID: id, Known: true, Name: fmt.Sprint(id)} }
 
-// Copy is one set of files of a partition: a live replica or something set
-// aside.
+// Copy is one set of a partition's files. It is either a live replica, or files that a broker has set aside, such
+// as .deleted segments or a -stray directory.
 type Copy struct {
 	Index  int
 	Broker BrokerRef
 	State  replica.State
-	Dir    string // shown path of the partition directory
+	Dir    string // path of the partition directory, as printed
 	Log    *replica.Log
-	Err    error // a failed read: nothing is concluded from this copy
-	// Extra marks a second live directory of the same broker: the one of the older epoch, or the
-	// shorter one. The broker does not start with both.
+	// Err is set if a read failed. Nothing is concluded from such a copy.
+	Err error
+	// Extra is set if the broker has two live directories of this partition and this is the one with the older
+	// epoch or the shorter log. A broker refuses to start with both.
 	Extra bool
-	// Fragments counts what was read of a log that could not be read whole, all zero otherwise.
+	// Fragments counts the parts that could still be read after a read of the log failed. Otherwise it is zero.
 	Fragments Extent
 
 	Disk *Disk
 	End  LogEnd
-	// Override replaces Log as the source of batches and records; nil for a log on disk.
+	// Override, if not nil, supplies the batches and records instead of Log.
 	Override diff.Content
-	// Shared holds the results of comparisons among the copies of the partition; may be nil.
+	// Shared caches the results of comparisons between the copies of the partition. It may be nil.
 	Shared *diff.Shared
-	// Clipped marks the predicted state of a log whose start truncates it.
+	// Clipped is set if this copy is not on disk, but is the prediction of a log after its broker's start has
+	// truncated it.
 	Clipped bool
 }
 
-// Extent is how much of a log was read.
+// Extent counts how much of a log was read.
 type Extent struct {
-	Segments             int
-	Batches              int64
-	Bytes, BytesVerified int64 // of .log files; those of batches whose CRC was checked
+	Segments int
+	Batches  int64
+	// Bytes is the size of the .log files. BytesVerified is the size of the batches whose CRC was checked.
+	Bytes, BytesVerified int64
 }
 
-// Content returns the copy for comparison.
+// Content returns the batches and records of the copy, in the form that package diff compares.
 func (c *Copy) Content() diff.Content {
 	if c.Override != nil {
 		return c.Override
@@ -82,8 +85,8 @@ func Logs(copies []*Copy) []*replica.Log {
 	return out
 }
 
-// file names the copy in lists: the directory, or the first file when files of
-// it were set aside.
+// file returns the path that identifies the copy: its directory or, for files set aside inside a directory, the
+// first of them.
 func (c *Copy) file() string {
 	switch c.State {
 	case replica.Deleted, replica.Swap, replica.Replaced, replica.Cleaned:
@@ -103,8 +106,8 @@ type CopyRef struct {
 	File   string
 }
 
-// EpochAt returns the leader epoch of an offset, or -1. The checkpoint answers for offsets that
-// compaction has emptied.
+// EpochAt returns the leader epoch of an offset, or -1 if it is unknown. If compaction has removed the batch, the
+// answer comes from leader-epoch-checkpoint.
 func (c *Copy) EpochAt(offset int64) int32 {
 	if at := c.Log.Lineage.At(offset); at >= 0 || offset >= c.Log.LogEndOffset {
 		return at
@@ -116,15 +119,16 @@ func StartAtOrAfter(c *Copy, e int32) (int64, bool) {
 	return epoch.StartAtOrAfter(c.Log.Lineage, c.Log.Checkpoint, e)
 }
 
-// UnreadableKinds are the anomalies of batches, or of what may have been some, that nobody can read.
+// UnreadableKinds are the anomalies that make bytes of a log unreadable, so that any records in them are lost.
 var UnreadableKinds = []replica.AnomalyKind{replica.BadChecksum, check.UnknownMagic, replica.JunkBytes, replica.ZeroHole}
 
-// DamagedAt reports whether one stretch of a copy that nobody can read has all the offsets [from, to).
+// DamagedAt reports whether a single damaged part of the copy covers all offsets in [from, to).
 func DamagedAt(c *Copy, from, to int64) bool {
 	if !slices.ContainsFunc(UnreadableKinds, func(k replica.AnomalyKind) bool { return c.Log.Anomalies.Counts[k] > 0 }) {
 		return false
 	}
-	anomalies, _ := c.Log.AnomaliesIn(from, to) // after a failed read the loss only gets a less exact cause
+	// An error here only makes the cause of the loss less exact, so it is ignored.
+	anomalies, _ := c.Log.AnomaliesIn(from, to)
 	return slices.ContainsFunc(anomalies, func(a replica.Anomaly) bool {
 		return slices.Contains(UnreadableKinds, a.Kind) && a.From >= 0 && a.From <= from && to <= a.To
 	})

@@ -7,87 +7,90 @@ import (
 	"kafsck/replica"
 )
 
-// Process identifies one run of a broker, from its registration to its end.
+// Process identifies one broker process, from its registration with the controller until it ends.
 type Process struct {
 	Broker      int32
 	BrokerEpoch int64
 }
 
-// String is the form in JSON, such as "3@247".
+// String returns the broker id and broker epoch as they appear in JSON, such as "3@247".
 func (p Process) String() string { return fmt.Sprintf("%d@%d", p.Broker, p.BrokerEpoch) }
 
-// Moment is a place in the metadata log. Offset is -1 for something that has not happened.
+// Moment is the offset and time of an event in the cluster state. Offset is -1 if the event has not happened.
 type Moment struct{ Offset, TimeMs int64 }
 
-// Never is the Moment of something that the metadata do not record.
+// Never is the Moment of an event that the cluster state does not record.
 var Never = Moment{-1, -1}
 
-// Recorded reports whether m is in the metadata.
+// Recorded reports whether the cluster state records the event.
 func (m Moment) Recorded() bool { return m.Offset >= 0 }
 
-// Run is what the metadata record of a process.
+// Run is the life of one broker process, as the cluster state records it.
 type Run struct {
 	Process
 	Registered Moment
-	// Stopping is when it began a controlled shutdown, Down when it was fenced for the last time
-	// or replaced, and Replaced when the broker's next process registered.
+	// Stopping is when the process began a controlled shutdown. Down is when it was last fenced, or else replaced.
+	// Replaced is when the broker's next process registered.
 	Stopping, Down, Replaced Moment
 }
 
-// Evidence that settles a crash, as in JSON.
+// The kinds of evidence that can show what a crash lost. They are the values of Crash.SettledBy, and appear in JSON
+// output.
 const (
-	SettledByAcks       = "acks"        // the acknowledgements cover the time of the crash
+	SettledByAcks       = "acks"        // the producers' acknowledgement log covers the time of the crash
 	SettledByTruncation = "server-log"  // a server log shows what was truncated after it
 	SettledByCleanStart = "clean-start" // a server log shows that the leader had shut down cleanly
 )
 
-// Crash is the end of all in-sync replicas of a partition without a clean shutdown. A killed
-// process loses nothing, and a machine that goes down loses what it had not flushed. Kafka's files
-// cannot tell the two apart.
+// Crash records that all in-sync replicas of a partition went down without a clean shutdown. If only the processes
+// were killed, nothing is lost. If the machines went down, unflushed records are lost. Kafka's files look the same
+// in both cases.
 type Crash struct {
-	// Processes are those that ended, by broker. They identify the crash: see Same.
+	// Processes are the broker processes that crashed, sorted by broker id. They identify the crash; see Same.
 	Processes []Process
-	// TimeMs is when the controller noticed it or, if it is not Recorded, when the metadata end.
+	// TimeMs is when the controller noticed the crash. If Recorded is false, it is the time of the newest metadata.
 	TimeMs int64
 	// Recorded is false if the controllers went down too and the metadata still name a leader.
 	Recorded bool
-	// Pending means that nobody has led since, so that every replica still has its whole log.
+	// Pending is set if no leader has been elected since the crash, so that no replica has truncated its log yet.
 	Pending bool
-	// MayLead are the brokers that Kafka may elect for a Pending crash, and Awaited those that must
-	// all have started before it is sure to elect one; see controller.Outlook.
+	// MayLead lists the brokers that Kafka may elect while the crash is Pending. An election is certain only after
+	// all brokers in Awaited have started. See controller.Outlook.
 	MayLead, Awaited []int32
-	// Shortest is the possible leader with the shortest log, if the crash has cut a log. Partition.Losses
-	// are then what that log lacks: see Partition.LossBaseline.
+	// Shortest is the broker in MayLead with the shortest log, if the crash has shortened a log. Partition.Losses
+	// then lists what that log lacks; see Partition.LossBaseline.
 	Shortest *BrokerRef
-	// Leader took the partition over in LeaderEpoch; both are -1 while the crash is Pending.
+	// Leader is the broker that led after the crash, and LeaderEpoch is its epoch. Both are -1 while the crash is
+	// Pending.
 	Leader, LeaderEpoch int32
-	// Resumed means that Leader is one of the in-sync replicas, and InPlace that the controller
-	// did not even replace it, so that its epoch went on.
+	// Resumed is set if Leader is one of the in-sync replicas that crashed. InPlace is set if it was the leader
+	// before and kept its epoch, because the controller never replaced it.
 	Resumed, InPlace bool
-	// End is where the log ends that the crash left: the longest while it is Pending, else the
-	// leader's. It is nil without that log.
+	// End is the log end offset that the crash left: that of the longest replica while the crash is Pending, and
+	// afterwards that of the new leader. It is nil if that replica is not among the inputs.
 	End *int64
-	// Single marks a partition with one replica, for which nobody expects to survive a crash.
+	// Single is set if the partition has only one replica. Such a partition is not expected to survive a crash
+	// without loss.
 	Single bool
-	// AcksGiven means that the run had acknowledgements, whether or not they settle it.
+	// AcksGiven is set if the user gave an acknowledgement log, even if it does not cover this crash.
 	AcksGiven bool
-	// AcksComplete means that they were declared complete.
+	// AcksComplete is set if the user declared that log to be complete.
 	AcksComplete bool
-	// SettledBy is the evidence that shows what was lost, or "".
+	// SettledBy names the evidence that shows what the crash lost. It is empty if there is none.
 	SettledBy string
 }
 
-// Open reports whether the crash leaves undetermined what the partition lost.
+// Open reports whether it is still unknown what the crash lost.
 func (c *Crash) Open() bool { return !c.Single && c.SettledBy == "" }
 
-// Same reports whether processes, in their JSON form, are of this crash. A process ends only
-// once, so one in common is enough. Copies taken before and after the start need not list the
-// same ones.
+// Same reports whether a list of processes, in the form of Process.String, describes this crash. One process in
+// common is enough, because a process can crash only once. The lists can differ if one copy was taken before the
+// restart and one after it.
 func (c *Crash) Same(processes []string) bool {
 	return slices.ContainsFunc(c.Processes, func(p Process) bool { return slices.Contains(processes, p.String()) })
 }
 
-// OpenCrash returns the latest crash that leaves the partition undetermined, or nil.
+// OpenCrash returns the latest crash for which it is unknown what was lost, or nil.
 func (p *Partition) OpenCrash() *Crash {
 	for i := len(p.Crashes) - 1; i >= 0; i-- {
 		if p.Crashes[i].Open() {
@@ -97,8 +100,8 @@ func (p *Partition) OpenCrash() *Crash {
 	return nil
 }
 
-// PendingCrash returns the crash after which the partition has not had a leader yet, or nil.
-// Ruling.Leader may still name one: that broker has crashed, and need not lead again.
+// PendingCrash returns the crash after which no leader has been elected yet, or nil. Ruling.Leader may still name
+// the broker that led before the crash, but another one may be elected.
 func (p *Partition) PendingCrash() *Crash {
 	if n := len(p.Crashes); n > 0 && p.Crashes[n-1].Pending {
 		return &p.Crashes[n-1]
@@ -106,7 +109,7 @@ func (p *Partition) PendingCrash() *Crash {
 	return nil
 }
 
-// CrashBefore returns the crash that removed the end of the log in which a loss lay, or nil.
+// CrashBefore returns the crash that removed the records of a loss from the end of the log, or nil.
 func (p *Partition) CrashBefore(l *Loss) *Crash {
 	for i := len(p.Crashes) - 1; i >= 0 && l.From != nil; i-- {
 		c := &p.Crashes[i]
@@ -118,8 +121,8 @@ func (p *Partition) CrashBefore(l *Loss) *Crash {
 	return nil
 }
 
-// LossBaseline returns the log that lacks Losses: the leader's or, before the start after a crash,
-// the shortest that Kafka may elect. It is nil if there is neither.
+// LossBaseline returns the log against which Partition.Losses were found. That is the leader's log or, while a
+// crash is pending, the shortest log that Kafka may elect. It is nil if there is neither.
 func (p *Partition) LossBaseline() *Copy {
 	if c := p.PendingCrash(); c != nil && c.Shortest != nil {
 		for _, live := range p.ReadableLive() {
@@ -131,9 +134,9 @@ func (p *Partition) LossBaseline() *Copy {
 	return p.Ruling.LeaderCopy
 }
 
-// AwaitsStart reports whether l is only lost if the brokers start as they are: all in-sync replicas
-// have crashed, and a replica that is longer than the one Kafka may elect still has the records, or
-// one that is not among the inputs may have them.
+// AwaitsStart reports whether a loss can still be prevented before the brokers start. That is so if all in-sync
+// replicas have crashed, and the records are in a replica that is longer than the one Kafka may elect, or may be in
+// a replica that is not among the inputs.
 func (p *Partition) AwaitsStart(l *Loss) bool {
 	crash, short := p.PendingCrash(), p.LossBaseline()
 	if crash != nil && l.Cause == CauseCrash && len(l.AskFor) > 0 {
@@ -152,12 +155,14 @@ func (p *Partition) LostSoFar() []Loss {
 	return slices.DeleteFunc(slices.Clone(p.Losses), func(l Loss) bool { return p.AwaitsStart(&l) })
 }
 
-// NeedsExtension reports whether the brokers must not start as they are: see AwaitsStart.
+// NeedsExtension reports whether the shorter replicas must be extended before the brokers start, to prevent a loss.
+// See AwaitsStart.
 func (p *Partition) NeedsExtension() bool {
 	return slices.ContainsFunc(p.Losses, func(l Loss) bool { return l.Counts() && p.AwaitsStart(&l) })
 }
 
-// Continues reports whether long goes on where short ends, in the same history.
+// Continues reports whether long is a continuation of short: it is longer, and their leader epochs do not differ at
+// the last offset of short.
 func Continues(long, short *Copy) bool {
 	end := short.Log.LogEndOffset
 	if long.Log.LogEndOffset <= end {

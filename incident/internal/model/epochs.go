@@ -15,56 +15,57 @@ import (
 	"kafsck/replica"
 )
 
-// Epochs is the leader epochs of one partition, side by side.
+// Epochs compares the leader epochs of all copies of one partition.
 type Epochs struct {
-	Copies []CopyEpochs // one a partition directory, in the order of Partition.Copies
-	Pairs  []EpochPair  // of the live replicas
-	// Elections are the leader epochs that the metadata know, oldest first; nil
-	// without metadata of this partition.
+	Copies []CopyEpochs // one for each partition directory, in the order of Partition.Copies
+	Pairs  []EpochPair  // one for each pair of live replicas
+	// Elections lists the leader epochs in the cluster state, oldest first. It is nil if the state does not know
+	// the partition.
 	Elections []Election
-	// Unwritten are the epochs of Elections with a leader of which no copy holds a batch, as far as that can
-	// be determined: those above the oldest epoch that a copy still knows, and not such that a checkpoint
-	// gives offsets to.
+	// Unwritten lists the epochs in which a leader was elected but wrote nothing: no copy has a batch of the epoch,
+	// and no checkpoint assigns offsets to it. Epochs older than the oldest one in any copy are left out, since
+	// retention may have deleted their batches.
 	Unwritten []int32
 	Errors    []logdir.PathError
 }
 
-// CopyEpochs is the leader epochs of one partition directory.
+// CopyEpochs holds the leader epochs of one partition directory.
 type CopyEpochs struct {
 	Copy      *Copy
 	Ranges    []EpochRange
 	Written   []epoch.Entry         // leader-epoch-checkpoint as written, nil when absent
-	Malformed *checkpoint.Malformed // Kafka refuses the file; Written is the part that parses
-	// Loaded is what Kafka holds after loading the file, before any recovery; nil when
-	// it refuses the file.
+	Malformed *checkpoint.Malformed // set if Kafka rejects the file; Written then has the entries that parse
+	// Loaded is Kafka's epoch cache after it has loaded the file, before any log recovery. It is nil if Kafka
+	// rejects the file.
 	Loaded  epoch.Cache
-	Rebuilt epoch.Cache // from batch headers, cut at the log start
-	// Differences of the file from the batches, legitimate ones among them.
+	Rebuilt epoch.Cache // derived from the batch headers, from the log start offset on
+	// Differences lists where the file and the batches disagree, including the differences that normal operation
+	// explains.
 	Differences []epoch.Difference
-	Agree       bool // all are legitimate
+	Agree       bool // set if normal operation explains all Differences
 	// Suspects are the first 256 batches with an unconfirmed leader epoch; SuspectCount counts all.
 	Suspects     []SuspectEpoch
 	SuspectCount int
 }
 
-// SuspectEpoch is a batch at the offsets [From, To) whose leader epoch, which no
-// CRC covers, fits neither its neighbours nor any other source.
+// SuspectEpoch is a batch at offsets [From, To) whose leader epoch matches neither the neighbouring batches nor any
+// other source. The CRC does not cover that field, so it may be damaged.
 type SuspectEpoch struct {
 	From, To int64
-	Written  string // as the header has it
-	Taken    string // what it was taken for
+	Written  string // the epoch in the batch header
+	Taken    string // the epoch that kafsck assumed instead
 }
 
-// EpochRange is the offsets of one epoch in one copy, [From, To).
+// EpochRange is the range of offsets [From, To) that one leader epoch covers in one copy.
 type EpochRange struct {
 	Epoch        int32
 	From, To     int64
 	InBatches    bool
 	InCheckpoint bool
-	InMetadata   *bool // nil: unknown
+	InMetadata   *bool // whether the cluster state has the epoch; nil if unknown
 }
 
-// EpochPair is how far two live replicas were written under the same leaders.
+// EpochPair says up to which offset two live replicas have the same leader epochs.
 type EpochPair struct {
 	A, B *Copy
 	epoch.Meeting
@@ -73,25 +74,27 @@ type EpochPair struct {
 // Election is one leader epoch as the cluster metadata record it.
 type Election struct {
 	Epoch        int32
-	Leader       int32                  // -1: nobody
-	Offset       int64                  // metadata offset
-	TimeMs       int64                  // the controller's clock
+	Leader       int32                  // -1 if the partition had no leader in this epoch
+	Offset       int64                  // of the change in the cluster state
+	TimeMs       int64                  // by the controller's clock
 	Unclean      bool                   // the leader was in neither ISR nor ELR
-	FromSnapshot bool                   // it is this old at least
-	Numbering    clusterstate.Numbering // words Offset
+	FromSnapshot bool                   // known only from a snapshot, so it happened at TimeMs or earlier
+	Numbering    clusterstate.Numbering // formats Offset for people
 }
 
-// The kinds of difference that need more than one copy to be seen.
+// These kinds of difference can be found only by comparing a copy with other replicas or with the cluster state.
 const (
-	// SiblingFile: the file is another replica's, line for line.
+	// SiblingFile means that the file was copied from another replica: it is identical to that replica's file.
 	SiblingFile epoch.DifferenceKind = "sibling-file"
-	// LaterStart: compaction hid the beginning of the epoch from a follower.
+	// LaterStart means that a follower has the epoch start later, because compaction had removed its first records
+	// before the follower fetched them.
 	LaterStart epoch.DifferenceKind = "later-start"
-	// LeaderUnknown: the leader does not know its own epoch.
+	// LeaderUnknown means that the leader's file lacks the leader's current epoch.
 	LeaderUnknown epoch.DifferenceKind = "leader-epoch-missing"
 )
 
-// Epochs compares the leader epochs of a judged partition. Unreadable copies are listed in Errors.
+// Epochs compares the leader epochs of a partition's copies. The partition must have been read. Failed reads are
+// listed in the result's Errors.
 func (p *Partition) Epochs() *Epochs {
 	out := &Epochs{}
 	changes := p.Changes
@@ -99,7 +102,7 @@ func (p *Partition) Epochs() *Epochs {
 		switch c.State {
 		case replica.Live, replica.Future, replica.Stray, replica.Delete:
 		default:
-			continue // files that were set aside have no file of their own
+			continue // segments that were set aside have no leader-epoch-checkpoint of their own
 		}
 		if !c.Readable() {
 			continue // reported in Partition.Errors
@@ -189,8 +192,8 @@ func (p *Partition) epochsOf(c *Copy, changes []kraft.Change) (CopyEpochs, error
 	return out, nil
 }
 
-// onlyLogs reports whether nothing but .log files of a partition was given, by
-// their own PATHs or as such a folder.
+// onlyLogs reports whether the user gave only .log files of a partition, either one by one or in a folder with no
+// other files.
 func onlyLogs(p *logdir.Partition) bool {
 	if !p.LogDir.Bare || !p.LogDir.Partial {
 		return false
@@ -203,9 +206,9 @@ func onlyLogs(p *logdir.Partition) bool {
 	return true
 }
 
-// rangesOf joins the epochs of batches and checkpoint. An epoch that only the
-// checkpoint knows lasts up to the next entry, as Kafka has it, and is empty at or
-// above the log end. The last epoch in the batches lasts up to the log end.
+// rangesOf combines the epochs in the batches with those in leader-epoch-checkpoint. An epoch that is only in the
+// file lasts until the next entry, as in Kafka, and is empty if it starts at or after the log end. The last epoch
+// in the batches lasts until the log end.
 func rangesOf(l *replica.Log, changes []kraft.Change) []EpochRange {
 	out := []EpochRange{}
 	inFile, inBatches := map[int32]bool{}, map[int32]bool{}
@@ -288,14 +291,14 @@ func (e *Epochs) compareCopies(p *Partition) {
 	}
 }
 
-// contradicts reports whether batches disprove an entry of the file. Replicas in
-// sync have equal files, so that an equal one alone says nothing.
+// contradicts reports whether the batches disprove an entry of the file. That is needed to call a file copied,
+// because in-sync replicas normally have identical files.
 func contradicts(ds []epoch.Difference) bool {
 	return slices.ContainsFunc(ds, func(d epoch.Difference) bool { return d.Kind == epoch.InsideOtherEpoch })
 }
 
-// laterStarts finds epochs of a compacted topic that one replica lets start later
-// than another does: it fetched them when their beginning had been cleaned away.
+// laterStarts finds the epochs of a compacted topic that start later on one replica than on another. That happens
+// when a follower fetches an epoch after compaction has removed its first records.
 func laterStarts(live []*CopyEpochs) {
 	type start struct {
 		offset int64
@@ -321,10 +324,10 @@ func laterStarts(live []*CopyEpochs) {
 	}
 }
 
-// maxDifferences bounds what is added here to what epoch.Compare returns.
+// maxDifferences is the length at which laterStarts stops adding to a copy's list of differences.
 const maxDifferences = 1000
 
-// leaderKnows notes where the leader by the metadata does not know its own epoch.
+// leaderKnows adds a LeaderUnknown difference if the leader's copy has no entry and no batch for its current epoch.
 func (e *Epochs) leaderKnows(p *Partition, changes []kraft.Change) {
 	if len(changes) == 0 || p.Stale || p.Ruling.LeaderCopy == nil {
 		return
@@ -346,7 +349,7 @@ func (e *Epochs) leaderKnows(p *Partition, changes []kraft.Change) {
 	}
 }
 
-// unwritten finds the elections that left no batch.
+// unwritten returns the epochs whose leader wrote no batch. See Epochs.Unwritten.
 func (e *Epochs) unwritten() []int32 {
 	known := map[int32]bool{}
 	oldest := int32(math.MaxInt32)

@@ -10,8 +10,8 @@ import (
 	"kafsck/replica"
 )
 
-// extentsOf describes a log for broker.PlanCatchup. Zeros and torn bytes after the last batch are not
-// counted: the start of the broker cuts them off.
+// extentsOf describes the segments of a log for broker.PlanCatchup. It leaves out zeros and a partly written batch
+// at the end, because the broker truncates them when it starts.
 func extentsOf(l *replica.Log, obstacles bool) (broker.Extents, error) {
 	var e broker.Extents
 	for _, s := range l.Segments {

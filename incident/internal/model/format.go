@@ -23,7 +23,7 @@ func Evidencef(format string, args ...any) finding.Evidence {
 	return finding.Evidence{Claim: fmt.Sprintf(format, args...)}
 }
 
-// UnreadFile reports a failed read under the name of its file.
+// UnreadFile turns a failed read into a PathError with the path of the file.
 func UnreadFile(failed *segment.ReadError) logdir.PathError {
 	plain := *failed
 	plain.Path = ""
@@ -33,7 +33,8 @@ func UnreadFile(failed *segment.ReadError) logdir.PathError {
 	return logdir.PathError{Path: failed.Path, Err: &plain}
 }
 
-// FailedRead reports a failed read under the name of its file, if known, or else of dir.
+// FailedRead turns a failed read into a PathError. The path is that of the file if err names one, and otherwise
+// dir.
 func FailedRead(dir string, err error) logdir.PathError {
 	if failed, ok := errors.AsType[*segment.ReadError](err); ok && failed.Path != "" {
 		return UnreadFile(failed)

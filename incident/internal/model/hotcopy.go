@@ -12,59 +12,60 @@ import (
 	"kafsck/logdir"
 )
 
-// HotCopy is a broker whose files were copied while it ran, each at another moment.
+// HotCopy describes a broker whose files were copied while it ran, so that each file shows a different moment.
 type HotCopy struct {
 	Broker BrokerRef
 	// FromMs and ToMs bound the time in which the files were copied.
 	FromMs, ToMs int64
 	// Why is the evidence that the broker was running.
 	Why string
-	// Proved is false where a power failure or an outage of the controllers would leave the same files.
+	// Proved is false if the broker may have been down after all: a power failure, or an outage of the controllers,
+	// would leave the same files.
 	Proved bool
 }
 
-// Undetermined is a range that a hot copy lacks where the files do not show whether it was
-// written after they were copied or is lost, or one of which a bundle has too little detail.
+// Undetermined is a range of offsets that may or may not be lost. Either a hot copy lacks the records and they may
+// have been written after the copy, or a bundle has too little detail to compare them.
 type Undetermined struct {
 	Broker   BrokerRef
 	From, To int64 // [From, To)
 	Why      string
-	// Replace is the part of Collect that makes a new bundle, which is the same for all its partitions.
+	// Replace is the part of the Collect command that writes a new bundle. It is the same for all partitions of
+	// that bundle.
 	Replace string
-	// Whole: the new bundle must hash this partition in full.
+	// Whole is set if the new bundle must have the hashes of all records of this partition.
 	Whole bool
-	// Collect is the command that fetches what a bundle lacks. Detail is "batches" or "hashes" if a
-	// supplement will do.
+	// Collect is the command that fetches the detail that a bundle lacks. Detail is "batches" or "hashes" if a
+	// supplementary bundle is enough.
 	Collect, Detail string
 }
 
-// CopySlack is how far apart two disks of one snapshot may end: a follower of
-// the metadata log lags a little, and its log grows by a record every half
-// second.
+// CopySlack is how far apart the metadata logs of two disks may end even though they were copied at the same
+// moment. A follower of that log lags a little, and the log grows every half second.
 const CopySlack = 2 * time.Second
 
-// A commit without a leader epoch places itself by its time, the coordinator's clock, among
-// the elections in the metadata, the controller's. Clean elections keep every record that a
-// consumer can have read, so it does not matter on which side of one it falls. An unclean one
-// parts two lines, and a commit near it can be of either: it is written up to
-// max.poll.interval.ms (5 min by default) after the records were fetched, and the clocks differ.
+// These margins apply to a consumer group's commit that has no leader epoch. We find its epoch by comparing its
+// time with the times of the elections. Near an unclean election that is ambiguous, for two reasons. A commit can
+// be written up to CommitLag (the default max.poll.interval.ms) after its records were fetched. And the clocks of
+// the group coordinator and the controller can differ by ClockMargin.
 const (
 	CommitLag   = 5 * time.Minute
 	ClockMargin = 5 * time.Second
 )
 
-// Disk is what is known of when a broker's directories were copied.
+// Disk holds the evidence of when a broker's directories were copied.
 type Disk struct {
-	Metadata *kraft.Log // its own copy, nil without one
-	Newest   time.Time  // newest file time
+	Metadata *kraft.Log // the node's own copy of the metadata log, or nil
+	Newest   time.Time  // the latest modification time of its files
 	Window   copywindow.Window
 }
 
-// CheckpointInterval is how far replication-offset-checkpoint may lag
-// (replica.high.watermark.checkpoint.interval.ms, default).
+// CheckpointInterval is how far replication-offset-checkpoint may lag behind the real high watermark. It is the
+// default of replica.high.watermark.checkpoint.interval.ms.
 const CheckpointInterval = 5 * time.Second
 
-// SettledBeforeMs is the time before which no file of a running broker was copied.
+// SettledBeforeMs returns a time before the first file of any running broker was copied, so that all copies should
+// have what was written earlier. hot is false if no broker was running.
 func SettledBeforeMs(cl *Cluster) (ms int64, hot bool) {
 	ms = math.MaxInt64
 	for _, d := range cl.Disks {
@@ -78,20 +79,21 @@ func SettledBeforeMs(cl *Cluster) (ms int64, hot bool) {
 // Hot reports whether the files of the copy may have been read at different moments.
 func (c *Copy) Hot() bool { return c.Disk != nil && c.Disk.Window.Hot() }
 
-// LogEnd says what it means when other files name offsets beyond the end of a copied log.
+// LogEnd explains offsets that other files mention but that lie beyond the end of a copied log.
 type LogEnd uint8
 
 const (
-	EndFinal     LogEnd = iota // the broker's log ended there, so they are missing from it
-	EndUncertain               // they were written after the log was copied, or are lost
-	EndGrowing                 // they were written after the log was copied
+	EndFinal     LogEnd = iota // the broker's log really ended there, so the offsets are missing
+	EndUncertain               // the offsets were either written after the copy was made, or are lost
+	EndGrowing                 // the offsets were written after the copy was made
 )
 
-// copyTimes is how close together the times of all files of a disk lie where a copy has
-// set them: no broker writes all its files within so little.
+// If all modification times on a disk lie within copyTimes of each other, the program that copied the files must
+// have set them. A broker does not write all its files so quickly.
 const copyTimes = 3 * time.Second
 
-// WhyTimesLost explains why a broker's file times seem to have been set by the copy; "" if they do not.
+// WhyTimesLost returns the evidence that copying has replaced the modification times of a broker's files, or "" if
+// there is none.
 func WhyTimesLost(b *logdir.Broker, d *Disk) string {
 	var oldest, newest time.Time
 	n := 0
@@ -125,8 +127,8 @@ func WhyTimesLost(b *logdir.Broker, d *Disk) string {
 	return ""
 }
 
-// ExcuseEpochSkew marks the differences between leader-epoch-checkpoint and its log that a running
-// broker produces by updating the two at different moments.
+// ExcuseEpochSkew marks as legitimate those differences between leader-epoch-checkpoint and the log that arise
+// because a running broker updates the two files at different moments.
 func ExcuseEpochSkew(p *Partition, c *Copy, differences []epoch.Difference) {
 	l := c.Log
 	for i := range differences {
@@ -142,8 +144,9 @@ func ExcuseEpochSkew(p *Partition, c *Copy, differences []epoch.Difference) {
 	}
 }
 
-// logStartMoved reports whether the first entry of a replica's leader-epoch-checkpoint is its real
-// log start. A follower takes over the leader's log start at once, and checkpoints it a minute later.
+// logStartMoved reports whether a replica's real log start offset is the first entry of its
+// leader-epoch-checkpoint. A follower adopts the leader's log start offset at once, but writes it to
+// log-start-offset-checkpoint up to a minute later.
 func (p *Partition) logStartMoved(c *Copy) bool {
 	start := c.Log.Checkpoint[0].StartOffset
 	return !c.Log.Partition.LogDir.CleanShutdown && start > c.Log.LogStartOffset && slices.ContainsFunc(p.Live(), func(other *Copy) bool {

@@ -2,16 +2,16 @@ package model
 
 import "slices"
 
-// SettledByKnown marks a crash that a file of --known lists.
+// SettledByKnown is the Crash.SettledBy of a crash that a --known file lists.
 const SettledByKnown = "known"
 
-// Known is the part of a partition's results that the files of --known list. It has been taken
-// out of the other fields of the Partition, so it sets no exit bit.
+// Known holds those results of a partition that a --known file lists. They have been removed from the other fields
+// of the Partition, so they do not affect the exit code.
 type Known struct {
 	Losses []KnownLoss
-	// Undetermined are ranges as in Partition.Undetermined.
+	// Undetermined holds the ranges that were removed from Partition.Undetermined.
 	Undetermined []Undetermined
-	// Unsettled says that the partition still cannot be judged, or still has no leader, as listed.
+	// Unsettled is set if a file lists the partition as undetermined or leaderless, and that is still the case.
 	Unsettled bool
 	// Elections are the leader epochs of the unclean elections that the files account for.
 	Elections []int32
@@ -20,29 +20,29 @@ type Known struct {
 // KnownState says what became of a known loss.
 type KnownState string
 
-// The states, as in JSON.
+// The values of KnownState. They appear in JSON output.
 const (
 	// KnownRestored means that kafsck-restore has put records of the loss back.
 	KnownRestored KnownState = "restored"
 	// KnownListed means that a file lists the loss, and no records were put back.
 	KnownListed KnownState = "known"
-	// KnownHarmless means that these inputs cannot rule out a loss at an election, and an earlier
-	// run had found none there; or that the records were never committed.
+	// KnownHarmless means that an earlier run found no loss at this election, although the present inputs cannot
+	// rule one out. It is also used for records that were never committed.
 	KnownHarmless KnownState = "harmless"
 )
 
-// KnownLoss is a loss that a file lists.
+// KnownLoss is a loss that a --known file lists.
 type KnownLoss struct {
 	Loss  Loss
 	State KnownState
 	File  string
-	// Restored is the number of records that the file says are in the log again. Where several
-	// losses belong to one range of the file, the first one has them all.
+	// Restored is the number of records that were put back, according to the file. If one range in the file covers
+	// several losses, the first of them carries the full count.
 	Restored int64
 }
 
-// LeaderEpoch returns the newest leader epoch in the metadata, or nil without any. It tells a later
-// run which elections this one has seen.
+// LeaderEpoch returns the partition's newest leader epoch in the cluster state, or nil if there is none. A later
+// run uses it to find out which elections this run has already seen.
 func (p *Partition) LeaderEpoch() *int32 {
 	if len(p.Changes) == 0 {
 		return nil
@@ -61,7 +61,8 @@ func (p *Partition) AllLosses() []Loss {
 	return all
 }
 
-// OnlyKnownLosses reports whether the files of --known account for something in p, and no other loss counts.
+// OnlyKnownLosses reports whether a --known file lists a result of p, and p has no other loss that counts in the
+// verdict.
 func (p *Partition) OnlyKnownLosses() bool {
 	listed := len(p.Known.Losses)+len(p.Known.Elections) > 0 || slices.ContainsFunc(p.Crashes, func(c Crash) bool { return c.SettledBy == SettledByKnown })
 	return listed && p.OpenCrash() == nil && !slices.ContainsFunc(p.Losses, func(l Loss) bool { return l.Counts() })

@@ -9,62 +9,63 @@ import (
 	"kafsck/replica"
 )
 
-// Leadership is what would happen with each live replica of a partition as leader.
+// Leadership predicts what would happen if each live replica of a partition became its leader.
 type Leadership struct {
 	Version  broker.Version
-	Repaired bool // predicted with regenerated epochs
-	// Hint is the evidence for the release if the user named none; may be nil.
+	Repaired bool // the prediction uses regenerated leader epochs
+	// Hint is the evidence from which Version was chosen, if the user named no release. It may be nil.
 	Hint *ReleaseHint
-	// EraMatters: nobody named the release, and followers of an older one of those that it may
-	// be cut their logs elsewhere.
+	// EraMatters is set if the release is uncertain and affects the result: followers of an older possible release
+	// would truncate at other offsets.
 	EraMatters bool
-	// Epoch is the newest leader epoch that anybody saw, -1 without epochs.
+	// Epoch is the newest leader epoch in any input, or -1 if there is none.
 	Epoch int32
 	// Candidates are the live replicas that could be read, best first.
 	Candidates []Candidacy
-	// Best counts the candidates that are equally good, from the first on; 0: none can
-	// lead. The first of them is the recommended one.
+	// Best is the number of candidates at the front of the list that are equally good. It is 0 if no candidate can
+	// lead. The first candidate is the recommended one.
 	Best int
-	// Known: the metadata are there and not stale. Then the rest is what they say:
-	// Replicas in the order of the assignment, Leader -1 for none or for one that has crashed.
+	// Known is set if the cluster state is available and up to date. The following fields then come from it.
+	// Replicas is in the order of the assignment. Leader is -1 if there is no leader or it has crashed.
 	Known        bool
 	Replicas     []int32
 	Leader       int32
 	ISR, ELR     []int32
 	LastKnownELR []int32
-	// MayLead are the brokers that the controller may elect without an unclean election, if nobody
-	// leads or the leader has crashed. A member of the ELR that crashed is not among them: it leaves
-	// the ELR when it registers. Awaited must all have started before one of them is sure to lead.
+	// MayLead lists the brokers that the controller may elect cleanly if there is no leader or it has crashed. It
+	// excludes crashed members of the ELR, because they leave the ELR when they register again. An election is
+	// certain only after all brokers in Awaited have started.
 	MayLead, Awaited []int32
-	// Extend means that the replicas should be made equally long instead of choosing among them.
+	// Extend is set if the shorter replicas should be extended to the longest one, instead of choosing a leader
+	// among them.
 	Extend bool
-	// Unclean is unclean.leader.election.enable for the partition, by the metadata.
+	// Unclean is the unclean.leader.election.enable that applies to the partition.
 	Unclean UncleanSetting
-	// Absent are the replicas by the metadata, stale or not, that are not among the
-	// candidates.
+	// Absent lists the assigned replicas that are not among the Candidates. It is filled in even if the cluster
+	// state is out of date.
 	Absent []AbsentReplica
-	// OldFormat: the newest batches of some replica are of message format 0 or 1.
+	// OldFormat is set if the newest batches of some replica have message format 0 or 1.
 	OldFormat bool
 }
 
-// LeaderAbsent reports whether the leader is missing from the inputs, so that replacing it cannot be
-// advised.
+// LeaderAbsent reports whether the current leader is missing from the inputs. kafsck then cannot advise replacing
+// it.
 func (l *Leadership) LeaderAbsent() bool {
 	return slices.ContainsFunc(l.Absent, func(a AbsentReplica) bool { return a.Leads })
 }
 
-// AbsentReplica is a replica by the metadata of which no live directory is among the
-// inputs, or none that could be read.
+// AbsentReplica is an assigned replica for which the inputs have no readable live directory.
 type AbsentReplica struct {
 	Broker   int32
 	Leads    bool
-	Eligible bool // in the ISR, else in the ELR
-	Unread   bool // it is among the inputs, and could not be read
+	Eligible bool // it is in the ISR or, if that is empty, in the ELR
+	Unread   bool // its directory is among the inputs but could not be read
 	HasDisk  bool // other directories of its broker are among the inputs
-	// Holds: it led, or was in the ISR or ELR, when another was elected uncleanly, and has not
-	// followed since. LastKnown: nobody leads, and it was the last leader known.
+	// Holds is set if the replica may still have records that an unclean election discarded: it was the leader, or
+	// in the ISR or ELR, and has not followed a leader since. LastKnown is set if the partition has no leader and
+	// this replica was the last one.
 	Holds, LastKnown bool
-	// Foreign: a broker of that id is among the inputs, of another cluster.
+	// Foreign is set if the inputs contain a broker with this id that belongs to another cluster.
 	Foreign bool
 }
 
@@ -74,10 +75,10 @@ func (a *AbsentReplica) Better() bool { return a.Leads || a.Eligible || a.Holds 
 // UncleanSetting is unclean.leader.election.enable as the controller applies it.
 type UncleanSetting struct {
 	Enabled bool
-	// Source is where it is set: "topic config", "broker N config" or "cluster default", or
-	// "--server-properties"; "": nowhere.
+	// Source says where the value is set: "topic config", "broker N config", "cluster default" or
+	// "--server-properties". It is empty if the value is set nowhere.
 	Source string
-	// Unknown: it is not in the metadata, and the controller's properties were not given.
+	// Unknown is set if the cluster state has no value and the controller's server.properties was not given.
 	Unknown bool
 }
 
@@ -88,66 +89,68 @@ type CutShort struct {
 	File                  string
 }
 
-// Candidacy is one live replica as leader.
+// Candidacy predicts what happens if one live replica becomes the leader.
 type Candidacy struct {
 	Copy *Copy
-	// State is what the broker holds of it after its start; CannotLead says why it holds
-	// nothing, "" if it does.
+	// State is the replica's state after its broker has started. CannotLead, if not empty, says why the broker
+	// cannot load the replica.
 	State      broker.State
 	CannotLead string
-	// RepairFirst: only its leader-epoch-checkpoint keeps it from leading. The prediction uses regenerated
-	// epochs.
+	// RepairFirst is set if only a damaged leader-epoch-checkpoint prevents the replica from leading. The
+	// prediction then uses regenerated epochs.
 	RepairFirst bool
-	// Epoch is the one in which it leads; where it leads already, the present one.
+	// Epoch is the leader epoch in which the replica would lead. If it is the leader already, that is the current
+	// epoch.
 	Epoch    int32
-	Eligible bool // may be elected cleanly by the newest metadata
-	Leads    bool // leads by the newest metadata
-	// CutByStart is the range of offsets that its own start takes off its log's end.
+	Eligible bool // the cluster state allows a clean election of this replica
+	Leads    bool // the cluster state names this replica as the leader
+	// CutByStart is the range of offsets that the broker truncates from the end of this log when it starts.
 	CutByStart replica.Span
-	// Losses are the records that some copy holds and this one does not; Lost counts
-	// their records by grade.
+	// Losses lists the records that another copy has and this replica lacks. Lost counts them by whether they were
+	// committed.
 	Losses []Loss
 	Lost   map[commitment.Grade]int64
-	// CopiedLater are offsets above its end, in its own newest epoch, that only disks copied
-	// later hold: if its broker ran on, it may have them by now. They are counted as lost,
-	// but for who leads already.
+	// CopiedLater counts the offsets beyond this replica's end, in its newest epoch, that exist only on disks
+	// copied later. If its broker kept running, it may have them by now. They count as lost unless the replica is
+	// the leader already.
 	CopiedLater int64
-	// Followers are the other live replicas that could be read, in their order.
+	// Followers predicts what each of the other readable live replicas does under this leader.
 	Followers []FollowerFate
-	// Broken are the transactions that have an end in another copy and none here, by
-	// first offset; at most maxBroken, BrokenCount counts all.
+	// Broken lists the transactions whose end marker is in another copy but not in this one, sorted by first
+	// offset. The list may be shortened; BrokenCount is the full number.
 	Broken      []BrokenTransaction
 	BrokenCount int
 	Groups      []StrandedGroup
-	// CutShort are replicas below whose high watermark records are missing that this one
-	// does not have either. They are not counted in Lost.
+	// CutShort lists the replicas that end below their own high watermark, if this candidate lacks those records
+	// too. Lost does not count them.
 	CutShort []CutShort
-	// Holes counts the committed records that it lacks below its log end although it is in the ISR.
-	// HoleKeys are the first of their keys, in a compacted topic.
+	// Holes counts the committed records that this replica lacks below its log end, although it is in the ISR. For
+	// a compacted topic, HoleKeys has the first few of their keys.
 	Holes    int64
 	HoleKeys []string
 }
 
-// FollowerFate is what a replica does when it meets the leader.
+// FollowerFate predicts what a replica does when it starts to follow a candidate leader.
 type FollowerFate struct {
 	Copy  *Copy
-	State broker.State // before
-	// Offline says why the replica does not start, "" if it does; then nothing else is set.
+	State broker.State // before it truncates
+	// Offline, if not empty, says why the broker cannot load the replica. The fields below are then not set.
 	Offline string
 	broker.Truncation
-	// ThrownAway counts the records that it drops, and Again those that it then fetches again.
+	// ThrownAway counts the records that the follower truncates. Again counts those of them that it then fetches
+	// again.
 	ThrownAway, Again, ThrownAwayBytes int64
-	BelowHighWatermark                 bool // it drops offsets below its own high watermark
-	// Base is the first offset of the batch that To lies inside of, -1 if it lies inside of
-	// none. A truncation drops that batch of its own log whole; after a rebuild it is the
-	// leader's, and the new log begins with it, below its own log start.
+	BelowHighWatermark                 bool // it truncates below its own high watermark
+	// Base is the base offset of the batch that contains the truncation offset To, or -1 if To is at a batch
+	// boundary. A truncation removes that entire batch. After a rebuild, Base refers to the leader's batch, with
+	// which the new log begins.
 	Base int64
-	// Kept are the ranges in which it still differs from the leader.
+	// Kept lists the ranges in which the follower still differs from the leader afterwards.
 	Kept []KeptRange
-	// FetchBytes is what it fetches to reach the leader's end as it is now.
+	// FetchBytes is how much the follower must fetch to reach the leader's current log end.
 	FetchBytes int64
-	// Otherwise is what it would do with the other epochs: regenerated ones or, with
-	// LeaderOptions.Repaired, the files as they are. nil: the same.
+	// Otherwise is the result with the other set of leader epochs: the regenerated ones or, with
+	// LeaderOptions.Repaired, those on disk. It is nil if the result is the same.
 	Otherwise *Alternative
 }
 
@@ -155,24 +158,24 @@ type FollowerFate struct {
 type KeptRange struct {
 	From, To int64
 	Kind     diff.Kind
-	// MendedBy are the brokers from which a repair takes what is damaged or missing there.
+	// MendedBy lists the brokers from which a repair can copy the damaged or missing records of the range.
 	MendedBy []BrokerRef
 }
 
-// Alternative is what a follower does with other epoch caches.
+// Alternative is what a follower would do with the other set of leader epochs. See FollowerFate.Otherwise.
 type Alternative struct {
 	broker.Truncation
 	Kept []KeptRange
-	// Offline: with these epochs the follower or the leader does not start.
+	// Offline, if not empty, says why the follower or the leader cannot be loaded with these epochs.
 	Offline string
 }
 
-// BrokenTransaction is a transaction whose end the candidate does not have: it stays open there from First
-// on, and read_committed consumers get nothing after it.
+// BrokenTransaction is a transaction whose end marker the candidate lacks. It stays open on that replica, so
+// read_committed consumers receive nothing from offset First on.
 type BrokenTransaction struct {
 	ProducerID    int64
 	ProducerEpoch int16
-	First, Marker int64 // offsets; the marker's in the copy that has it
+	First, Marker int64 // offsets of its first record, and of its marker in the copy that has one
 	State         replica.TransactionState
 	HeldBy        BrokerRef
 }
@@ -181,18 +184,19 @@ type BrokenTransaction struct {
 type StrandedGroup struct {
 	Group    string
 	Position int64 // the next offset that it would read
-	TimeMs   int64 // when it was committed, -1 unknown
-	// Beyond: above the log end. Otherwise the group has read records below its position
-	// that the candidate does not have.
+	TimeMs   int64 // when the offset was committed, or -1 if unknown
+	// Beyond is set if Position is above the candidate's log end offset. Otherwise the group has read records below
+	// Position that the candidate lacks.
 	Beyond bool
-	// Guess: when and in which epoch it read them is not known, so it may have read others.
+	// Guess is set if the commit has neither a leader epoch nor a usable time, so the group may have read other
+	// records at those offsets.
 	Guess bool
 }
 
-// LostAll counts the records that are lost or may be.
+// LostAll counts the lost records that were committed or may have been.
 func (c *Candidacy) LostAll() int64 { return c.Lost[commitment.Yes] + c.Lost[commitment.Unknown] }
 
-// FetchBytes is what all followers fetch together.
+// FetchBytes returns how much all followers must fetch in total.
 func (c *Candidacy) FetchBytes() int64 {
 	var n int64
 	for i := range c.Followers {
@@ -201,7 +205,7 @@ func (c *Candidacy) FetchBytes() int64 {
 	return n
 }
 
-// Forks counts the followers that stay different from the leader, or stuck.
+// Forks counts the followers that would keep diverging from the leader, or could not fetch from it.
 func (c *Candidacy) Forks() int {
 	n := 0
 	for i := range c.Followers {
@@ -212,21 +216,22 @@ func (c *Candidacy) Forks() int {
 	return n
 }
 
-// ElectionKind is how a replica comes to lead.
+// ElectionKind says which kind of election makes a replica the leader.
 type ElectionKind string
 
-// The kinds. The controller elects, not a tool: of the replicas that are alive the first one in
-// the assignment that is in the ISR (with an empty ISR, in the ELR), then a sole last known
-// leader, and only in an unclean election the first one that is alive
-// (see package controller). So what decides is who is up.
+// The kinds of election. An operator cannot name a leader directly; the controller chooses among the running
+// brokers. It takes the first assigned replica that is in the ISR or, if the ISR is empty, in the ELR. Failing
+// that, it takes the last known leader. Only an unclean election takes any running replica. So an operator steers
+// the result by choosing which brokers run. See package controller.
 const (
-	NoElection ElectionKind = "none"      // it leads
-	Automatic  ElectionKind = "automatic" // nobody leads, and it may be elected cleanly
-	Preferred  ElectionKind = "preferred" // another leads, and it is in the ISR
-	Unclean    ElectionKind = "unclean"   // it is not known to be in the ISR or ELR
+	NoElection ElectionKind = "none"      // the replica is the leader already
+	Automatic  ElectionKind = "automatic" // there is no leader, and the replica may be elected cleanly
+	Preferred  ElectionKind = "preferred" // another broker leads, and the replica is in the ISR
+	Unclean    ElectionKind = "unclean"   // the replica is not known to be in the ISR or ELR
 )
 
-// Election is how the recommended replica becomes leader; "" if an absent replica may be better.
+// Election returns the kind of election that makes the recommended replica the leader. It returns "" if there is no
+// recommendation, or if a replica that is not among the inputs may be better.
 func (l *Leadership) Election() ElectionKind {
 	best := l.Recommended()
 	switch {
@@ -235,7 +240,8 @@ func (l *Leadership) Election() ElectionKind {
 	case best.Leads:
 		return NoElection
 	case len(l.Awaited) > 0 && slices.ContainsFunc(l.Candidates[l.Best:], func(c Candidacy) bool { return c.Eligible && c.LostAll() > best.LostAll() }):
-		return Unclean // the order of the starts does not decide which of MayLead is elected
+		// Starting the brokers in a certain order cannot keep the controller from electing a worse replica.
+		return Unclean
 	case best.Eligible && l.Leader < 0:
 		return Automatic
 	case best.Eligible:
@@ -244,7 +250,7 @@ func (l *Leadership) Election() ElectionKind {
 	return Unclean
 }
 
-// Electable are the brokers that may be elected without an unclean election.
+// Electable returns the brokers that may become the leader without an unclean election.
 func (l *Leadership) Electable() []int32 {
 	switch {
 	case l.MayLead != nil:
@@ -255,8 +261,8 @@ func (l *Leadership) Electable() []int32 {
 	return l.ELR
 }
 
-// Ahead are the replicas before a broker in the assignment: an unclean election takes the
-// first that is alive.
+// Ahead returns the replicas that come before a broker in the assignment. An unclean election chooses the first one
+// that is running.
 func (l *Leadership) Ahead(id int32) []int32 {
 	if i := slices.Index(l.Replicas, id); i >= 0 {
 		return l.Replicas[:i]
@@ -264,7 +270,7 @@ func (l *Leadership) Ahead(id int32) []int32 {
 	return l.Replicas
 }
 
-// Recommended is the best candidate, nil without one.
+// Recommended returns the best candidate, or nil if none can lead.
 func (l *Leadership) Recommended() *Candidacy {
 	if l.Best == 0 {
 		return nil
@@ -272,23 +278,23 @@ func (l *Leadership) Recommended() *Candidacy {
 	return &l.Candidates[0]
 }
 
-// Safe reports whether the recommended candidate loses nothing that was committed or may
-// have been, breaks no transaction, and no replica that may be elected cleanly is absent.
+// Safe reports whether electing the recommended candidate is harmless, needs no repair first, and cannot be worse
+// than electing a replica that is not among the inputs.
 func (l *Leadership) Safe() bool {
 	c := l.Recommended()
 	return c != nil && c.Harmless() && !c.RepairFirst && !l.Open()
 }
 
-// Open reports whether an absent replica may be the better leader.
+// Open reports whether a replica that is not among the inputs may be a better leader.
 func (l *Leadership) Open() bool {
 	return slices.ContainsFunc(l.Absent, func(a AbsentReplica) bool { return a.Better() })
 }
 
-// CanLead reports whether the replica comes up, if need be with regenerated epochs.
+// CanLead reports whether the broker can load the replica, if necessary after its leader epochs are regenerated.
 func (c *Candidacy) CanLead() bool { return c.CannotLead == "" || c.RepairFirst }
 
-// Harmless reports whether under this leader nothing is lost that was committed or may have
-// been, and no transaction breaks.
+// Harmless reports whether electing this replica loses no record that may have been committed, and leaves no
+// transaction without its marker.
 func (c *Candidacy) Harmless() bool {
 	return c.LostAll() == 0 && c.BrokenCount == 0 && len(c.CutShort) == 0
 }

@@ -12,10 +12,12 @@ import (
 
 // Loss is a range of records that the leader's log does not have.
 type Loss struct {
-	From, To     *int64 // [From, To); nil: not recorded
-	Records      *int64
-	Epochs       []int32
-	Basis        string // "copy" or "trace"
+	From, To *int64 // offsets [From, To); nil if unknown
+	Records  *int64
+	Epochs   []int32
+	// Basis is "copy" if some copy still holds the records, and "trace" if only indirect evidence shows that they
+	// existed.
+	Basis        string
 	ToExact      bool
 	Committed    commitment.Grade
 	Acknowledged commitment.Acked
@@ -23,39 +25,41 @@ type Loss struct {
 	HeldBy       []BrokerRef
 	Copies       []CopyRef
 	Cause        string
-	// Files are the files with these records, for those of Copies that are set aside inside a directory.
+	// Files names the individual files that hold the records, for those Copies that are files set aside inside a
+	// partition directory.
 	Files []CopyRef
-	// MendedBy are the brokers from which a repair takes these records into the log that lacks them,
-	// which is only damaged there; nil: none, or it is not known.
+	// MendedBy lists the brokers from which a repair can copy the records back, if the leader's log lacks them only
+	// because it is damaged. It is nil if no such broker is known.
 	MendedBy []BrokerRef
-	// Election is the one that caused it, nil where none did or none is known.
+	// Election is the election that caused the loss, or nil if none is known.
 	Election *Election
-	// AskFor are brokers whose disks are not among the inputs and may hold the records: no
-	// copy here does, and one of these led before, or was in the ISR or the ELR.
+	// AskFor lists brokers that may still hold the records but whose disks are not among the inputs. They were the
+	// leader, or in the ISR or ELR, before the election. It is set only if no given copy holds the records.
 	AskFor []int32
-	// Groups are the consumer groups that had read into the range.
+	// Groups lists the consumer groups that had already read some of the lost records.
 	Groups []GroupLoss
-	// GroupsUnknown says why there may be more of them, "" if there are no more.
+	// GroupsUnknown says why Groups may be incomplete. It is empty if the list is complete.
 	GroupsUnknown string
-	// FirstMs and LastMs are the batches' max timestamps at both ends, -1 unknown.
+	// FirstMs and LastMs are the largest timestamps in the first and in the last lost batch, or -1 if unknown.
 	FirstMs, LastMs int64
-	// DataRecords is Records without control records; nil where Records is. Where no copy
-	// holds the range, control records cannot be recognised and it equals Records.
+	// DataRecords is Records without the control records, and is nil if Records is nil. If no copy holds the range,
+	// control records cannot be recognised and the two are equal.
 	DataRecords *int64
-	// AbortedRecords are those of DataRecords that belong to aborted transactions.
+	// AbortedRecords counts those of the DataRecords that belong to aborted transactions.
 	AbortedRecords int64
-	// Unclassified is set for a trace in a partition with transactions, where an unknown part of
-	// Records are markers and aborted records.
+	// Unclassified is set if no copy holds the records and the partition uses transactions. An unknown share of
+	// Records is then transaction markers and aborted records.
 	Unclassified bool
-	// Parts divide a fork of a compacted partition by who holds which records; nil otherwise.
-	// HeldBy and Copies then name everyone who holds some part. See Pieces.
+	// Parts splits the loss by which replicas hold which records. It is set only for a divergence in a compacted
+	// partition. HeldBy and Copies then list every replica that holds any part. See Pieces.
 	Parts []Loss
 }
 
-// Counts reports whether the loss counts in headline and exit code.
+// Counts reports whether the records may have been committed. Only such losses affect the verdict and the exit
+// code.
 func (l *Loss) Counts() bool { return l.Committed != commitment.No }
 
-// The causes of a loss, as in the JSON contract.
+// The values of Loss.Cause. They appear in JSON output.
 const (
 	CauseUnclean       = "unclean-election"
 	CauseNotReplicated = "not-replicated"
@@ -67,56 +71,60 @@ const (
 	CauseUnknown       = "unknown"
 )
 
-// GroupLoss is a consumer group that had read records that are lost, and what it meets
-// when it comes back.
+// GroupLoss describes a consumer group that had read lost records, and what happens when it resumes.
 type GroupLoss struct {
-	Group string // raw
-	// Read is the position up to which it had read on the lost line: [Loss.From, Read).
+	Group string // not escaped
+	// Read is the offset up to which the group had read the lost records. It has seen the offsets [Loss.From,
+	// Read).
 	Read int64
-	// Position is the next offset that it reads.
+	// Position is the group's committed offset, which is the next one that it reads.
 	Position int64
-	// CommitMs is when Position was committed, -1 unknown.
+	// CommitMs is when Position was committed, or -1 if unknown.
 	CommitMs int64
-	// LeaderEpoch of its last commit, -1 unknown.
+	// LeaderEpoch is the leader epoch in the group's last commit, or -1 if unknown.
 	LeaderEpoch int32
 	Meets       Meets
-	// LogEnd is the leader's. GapFrom is the offset of the fork below Position, or -1.
+	// LogEnd is the leader's log end offset. GapFrom is the offset below Position at which the logs diverge, or -1.
 	LogEnd, GapFrom int64
-	// GapTo is the end of the new records that it skips, with MeetsGap; 0 means Position.
+	// GapTo is the end of the new records that the group skips, if Meets is MeetsGap. 0 means that they end at
+	// Position.
 	GapTo int64
-	Why   string // MeetsUnknown: why; MeetsNothing: a doubt, if any
+	// Why gives the reason for MeetsUnknown. With MeetsNothing it may name a remaining doubt.
+	Why string
 }
 
-// Meets says what a group that had read lost records meets when it comes back.
+// Meets says what happens when a group that had read lost records resumes.
 type Meets string
 
 const (
-	// MeetsReset: its position lies beyond the end of the leader's log, or it has none any more. The fetch is
-	// answered with OFFSET_OUT_OF_RANGE and auto.offset.reset decides: latest leaves out what is written until
-	// then, earliest reads everything again.
+	// MeetsReset means that the group's offset is beyond the leader's log end, or has been deleted.
+	// auto.offset.reset then decides: "latest" skips all records written until then, and "earliest" reads
+	// everything again.
 	MeetsReset Meets = "reset"
-	// MeetsTruncation: its commit has a leader epoch, so the consumer notices the truncation (KIP-320, clients
-	// since 2.3). It resumes at the fork, or throws LogTruncationException with auto.offset.reset=none.
+	// MeetsTruncation means that the commit has a leader epoch, so a client of Kafka 2.3 or later notices the
+	// truncation (KIP-320). It resumes where the logs diverge, or throws LogTruncationException if
+	// auto.offset.reset is "none".
 	MeetsTruncation Meets = "truncation-detected"
-	// MeetsGap: new records lie below its position, and it never reads them.
+	// MeetsGap means that new records were written below the group's offset, so it never reads them.
 	MeetsGap Meets = "gap"
-	// MeetsAgain: its position is not above the fork, so it reads the replacements of records that it had
-	// read.
+	// MeetsAgain means that the group's offset is at or below the divergence. It reads new records at offsets that
+	// it had already read.
 	MeetsAgain Meets = "duplicates"
-	// MeetsNothing: it has come back already and reads on in the leader's log.
+	// MeetsNothing means that the group has already resumed and is reading the leader's log.
 	MeetsNothing Meets = "nothing"
 	MeetsUnknown Meets = "unknown"
 )
 
-// Candidate is what would be lost if a live replica led; only where there is no leader.
+// Candidate lists what would be lost if one replica became the leader. It is used only for partitions without a
+// leader.
 type Candidate struct {
 	Leader   BrokerRef
 	Eligible bool
 	Losses   []Loss
 }
 
-// Pieces yields the losses with each one that has Parts replaced by them. Every copy that a piece
-// names holds all of that piece.
+// Pieces yields the losses, replacing each loss that has Parts by those parts. Every copy that a yielded loss names
+// holds all of its records.
 func Pieces(losses []Loss) iter.Seq[*Loss] {
 	return func(yield func(*Loss) bool) {
 		for i := range losses {
@@ -133,7 +141,8 @@ func Pieces(losses []Loss) iter.Seq[*Loss] {
 	}
 }
 
-// Mended reports whether all losses that count can be had from other replicas by a repair.
+// Mended reports whether a repair can restore all losses that count from other replicas. It is false if there are
+// none.
 func Mended(losses []Loss) bool {
 	n := 0
 	for i := range losses {
@@ -147,8 +156,8 @@ func Mended(losses []Loss) bool {
 	return n > 0
 }
 
-// Pending reports whether nothing of a loss is gone yet: the leader's own directory holds the records
-// in files that its next start deletes, in favour of the .swap files beside them. See also AwaitsStart.
+// Pending reports whether the records of a loss are still in the leader's own directory, in segments that its next
+// start will replace with .swap files. See also AwaitsStart.
 func (p *Partition) Pending(l *Loss) bool {
 	leader := p.Ruling.LeaderCopy
 	if leader == nil || !leader.Readable() {
@@ -160,9 +169,9 @@ func (p *Partition) Pending(l *Loss) bool {
 	})
 }
 
-// AbsentHolders are the brokers that are not among the inputs and may hold what an election discarded: who
-// led before, and who was in the ISR or the ELR, unless the metadata say that it has followed since and so
-// has cut its log.
+// AbsentHolders returns the brokers that may still hold the records that an election discarded, but are not among
+// the inputs. Candidates are the previous leader and the members of the previous ISR and ELR. A broker that has
+// rejoined the ISR since is left out, because it has truncated those records.
 func AbsentHolders(p *Partition, elected *kraft.Change) []int32 {
 	var out []int32
 	i := slices.IndexFunc(p.Changes, func(c kraft.Change) bool { return c.Offset == elected.Offset })

@@ -18,42 +18,43 @@ import (
 
 // Options select the partitions, the evidence and the stages of a run.
 type Options struct {
-	// Leaders names the leader of a partition ("t-0") by broker id, against whatever metadata say.
+	// Leaders maps a partition name, such as "t-0", to the id of its leader. It overrides the cluster state.
 	Leaders map[string]int32
-	// MinISR is the static min.insync.replicas of the brokers, 0 unknown; MinISRSource
-	// says where it comes from.
+	// MinISR is the min.insync.replicas in the brokers' static configuration, or 0 if unknown. MinISRSource names
+	// the flag or file that gave it.
 	MinISR       int
 	MinISRSource string
-	// ServerProperties are the static settings of a broker or controller; nil: unknown.
+	// ServerProperties holds the static settings of one broker or controller. It is nil if no file was given.
 	ServerProperties map[string]string
 	// PropertyFiles are the static settings of each node. If it is empty, ServerProperties stands for all nodes.
 	PropertyFiles []clusterstate.Properties
-	// MaxTransactionTimeout is the brokers' transaction.max.timeout.ms; 0: unknown.
+	// MaxTransactionTimeout is the brokers' transaction.max.timeout.ms, or 0 if unknown.
 	MaxTransactionTimeout time.Duration
 	Acks                  *commitment.AckLog
 	// Stopped says that all brokers were down when they were copied, which their files cannot always show.
 	Stopped bool
-	// Known lists losses and undetermined partitions that are not to be reported again; nil: none.
+	// Known lists losses and undetermined partitions that the user has already dealt with. They are not reported
+	// again. It may be nil.
 	Known *knownfile.List
-	// KeepAtRisk leaves records that only a start would lose among the losses, even if Known lists them.
+	// KeepAtRisk keeps reporting records that the next start of the brokers would lose, even if Known lists them.
 	KeepAtRisk bool
-	// ServerLogs are server logs of brokers, as they were read.
+	// ServerLogs are the parsed server.log files of the brokers.
 	ServerLogs []*serverlog.File
-	// Match selects partitions; nil takes all.
+	// Match selects the partitions to read. If it is nil, all are read.
 	Match func(topic string, partition int32) bool
-	// All also reports legitimate compaction differences.
+	// All also reports differences between replicas that normal compaction explains.
 	All bool
-	// Compare false only reads and describes the copies.
+	// Compare turns on the comparison of replicas. Without it, the copies are only read and described.
 	Compare bool
-	// Files also checks the files beside each .log (indexes, producer snapshots) and
-	// those of the log directories; Records also decodes every record.
+	// Files also checks the indexes, the producer snapshots and the checkpoint files. Records also decodes every
+	// record.
 	Files, Records bool
 	// NowMs is the current time for checks of timestamps; 0 skips them.
 	NowMs int64
 	// Transactions follows the transactions of every copy: see Incident.Transactions.
 	Transactions bool
-	// FilesOnly reads no .log but for the little that a start's own probe of the log
-	// end reads: names, sizes and small files are judged, nothing is compared.
+	// FilesOnly checks only file names, sizes and small files, and compares nothing. Of the .log files it reads
+	// only the few bytes that a starting broker reads to find the log end.
 	FilesOnly bool
 	// Quick reads only the ends of each log, a few batches around each leader epoch change, and the ranges
 	// in which replicas differ. Each replica.Log lists the rest in Unread; damage there goes unseen.
@@ -64,53 +65,54 @@ type Options struct {
 	// Tell also reports divergences and losses as findings.
 	Tell     bool
 	Progress replica.Progress
-	// ExtraProgress is told of the reading that Progress does not count: metadata, internal topics, and
-	// what is read again. Both numbers are changes since the last call; expected may be negative.
+	// ExtraProgress receives the progress of the reads that Progress does not count: the metadata log, internal
+	// topics, and repeated reads. Both arguments are changes since the last call, so expected may be negative.
 	ExtraProgress func(read, expected int64)
-	// DivergencesOnly says that losses will not be looked at. They may then be incomplete, and
-	// internal topics are read only if Partition.Undetermined depends on them.
+	// DivergencesOnly promises that the caller will not look at losses, which may then be incomplete. Internal
+	// topics are read only if Partition.Undetermined depends on them.
 	DivergencesOnly bool
-	// Background leaves a core free where there is another one, for who waits at a keyboard.
+	// Background keeps one core free, if there are several, so that an interactive program stays responsive.
 	Background bool
-	// Leadership asks for a prediction of each replica as leader; nil: none.
+	// Leadership, if not nil, asks what would happen if each replica became the leader.
 	Leadership *LeaderOptions
-	// RemoteSegments lists the remote segments of a partition ("t-0"), whatever
-	// __remote_log_metadata says.
+	// RemoteSegments maps a partition name, such as "t-0", to its segments in tiered storage. It overrides
+	// __remote_log_metadata.
 	RemoteSegments map[string][]check.RemoteSegment
-	// Salvaged are, by the host path of a partition directory that kafsck salvage made, the offsets
-	// that its gap list names.
+	// Salvaged lists the offsets that kafsck salvage could not recover. The key is the host path of a partition
+	// directory that it wrote.
 	Salvaged map[string][]SalvageGap
-	// Starts asks what the next start of each broker removes: see Incident.Start; nil: nothing.
+	// Starts, if not nil, asks which records the next start of each broker removes. See Incident.Start.
 	Starts *Starts
 }
 
-// SalvageGap is offsets [From, To) that a salvage found in no copy.
+// SalvageGap is a range of offsets [From, To) that a salvage could not recover from any copy.
 type SalvageGap struct {
 	From, To int64
-	// Unproven: some copy had batches there, of which nothing proved that they belong.
+	// Unproven is set if a copy had batches at these offsets, but nothing proved that they belong to this log.
 	Unproven bool
 }
 
 // LeaderOptions ask what would happen with each replica as leader.
 type LeaderOptions struct {
 	Version broker.Version
-	// VersionGiven: the user named the release; otherwise Cluster.ReleaseFor decides.
+	// VersionGiven is set if the user chose Version. Otherwise Cluster.ReleaseFor chooses the release.
 	VersionGiven bool
 	// Regenerate returns the leader epochs that a repair would write for a copy. An
 	// error is a failed read.
 	Regenerate func(ctx context.Context, p *Partition, c *Copy) (epoch.Cache, error)
-	// Repaired predicts with the regenerated epochs in place of the files as they are.
+	// Repaired makes the prediction use the epochs from Regenerate instead of the leader-epoch-checkpoint files.
 	Repaired bool
 }
 
-// Inputs is what every stage may know about a run.
+// Inputs holds the data of a run that all stages share.
 type Inputs struct {
 	Case      *logdir.Case
 	Clusters  []*Cluster
 	HotCopies []HotCopy
 	Options   *Options
 	Lines     ServerLines
-	Slots     chan struct{} // one is taken while a log is read
+	// Slots limits how many large logs are read at once. A reader holds one element while it reads.
+	Slots chan struct{}
 
 	// Errors and Notes collect what a stage reports about the inputs as a whole.
 	Errors []logdir.PathError

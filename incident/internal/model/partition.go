@@ -10,33 +10,39 @@ import (
 	"kafsck/replica"
 )
 
-// Ruling says the leader a partition and how that is known.
+// Ruling says which broker leads a partition, and how that was determined.
 type Ruling struct {
 	Leader *BrokerRef // nil: there is no leader
 	Why    string
-	// Basis and Grounds are the parts of Why, for those who word it differently.
-	Basis    RulingBasis
-	Grounds  string // what follows the heading "guess" or "no leader", without a tie-break
-	Guess    bool
-	Judged   bool    // false: cannot determine, see Reason
-	Reason   string  // why it cannot be determined
-	Eligible []int32 // who may be elected cleanly by the newest metadata: the ISR, else the ELR
-	// MayLead is who the controller may elect by itself if nobody leads or the leader has crashed. Unlike
-	// Eligible it allows for members of the ELR that leave it when they start.
+	// Basis and Grounds hold the content of Why, for callers that word it in their own way.
+	Basis RulingBasis
+	// Grounds is the reason for a guess, or for there being no leader. It does not mention a tie-break.
+	Grounds string
+	Guess   bool
+	// Judged is false if there is no usable leader's log to compare the other copies with.
+	Judged bool
+	// Reason explains why Judged is false.
+	Reason string
+	// Eligible lists the brokers that a clean election may choose: the ISR or, if that is empty, the eligible
+	// leader replicas (ELR).
+	Eligible []int32
+	// MayLead lists the brokers that the controller may elect on its own if the partition has no leader or the
+	// leader has crashed. Unlike Eligible, it takes into account that a crashed broker leaves the ELR when it
+	// restarts.
 	MayLead []int32
 	Policy  string // "delete" or "compact"
-	// PolicySource: "metadata", "cleaner-checkpoint", "batches", "internal-topic" or
-	// "default".
+	// PolicySource says how Policy is known: "metadata", "server-properties", "cleaner-checkpoint", "batches",
+	// "internal-topic" or "default".
 	PolicySource string
-	// Removed: the topic was deleted.
+	// Removed is set if the topic has been deleted.
 	Removed bool
 
 	// LeaderCopy is the leader's live replica; nil if it is not among the inputs or unreadable.
 	LeaderCopy *Copy `json:"-"`
 }
 
-// RulingBasis says how the leader was determined. It is empty where the topic is unknown or deleted, and
-// where no guess was possible.
+// RulingBasis says how the leader was determined. It is empty if the topic is unknown or deleted, or if no guess
+// was possible.
 type RulingBasis string
 
 // The bases of a ruling.
@@ -58,9 +64,10 @@ func (r *Ruling) GuessGrounds(tieBreak string) string {
 // Divergence is a difference between two live replicas.
 type Divergence struct {
 	diff.Divergence
-	A, B  *Copy // sides 0 and 1
+	A, B  *Copy // the replicas that diff.Divergence calls sides 0 and 1
 	Ruled bool  // A is the leader
-	// Key is the first key that one side of a record-loss lacks, cut to MaxKeyBytes; "" if it is not known.
+	// Key is the first record key that one replica lacks, in a divergence of kind record-loss. It is truncated to
+	// MaxKeyBytes, and empty if unknown.
 	Key string
 }
 
@@ -69,50 +76,54 @@ const MaxKeyBytes = 64
 
 // Partition is one partition with the results of every stage.
 type Partition struct {
-	Work *Work // counts what is read after the first pass
+	Work *Work // reports the progress of reads after the first pass
 
 	Name    string // "t-0"
 	Topic   string
 	Number  int32
-	TopicID string // Kafka's text form, "" unknown
+	TopicID string // as Kafka prints it; empty if unknown
 	Cluster *Cluster
-	Copies  []*Copy // live replicas by broker, then what was set aside
-	// Changes is what the cluster metadata know of the partition, in metadata order, also
-	// of a deleted topic; nil without metadata of it.
+	// Copies lists the live replicas in order of broker id, followed by the copies that were set aside, such as
+	// -stray directories.
+	Copies []*Copy
+	// Changes lists the partition's changes of leader and ISR, oldest first, even if the topic has been deleted. It
+	// is nil if the cluster state does not know the partition.
 	Changes []kraft.Change
 	Ruling  Ruling
-	// Stale: the metadata are older than a log of this partition.
+	// Stale is set if the cluster state is older than one of the partition's logs, so that it may name the wrong
+	// leader.
 	Stale       bool
 	Divergences []Divergence
 	Losses      []Loss
 	Candidates  []Candidate
-	// Undetermined ranges are neither lost nor known to be safe.
+	// Undetermined lists the ranges for which the inputs cannot show whether records were lost.
 	Undetermined []Undetermined
-	// Crashes are the times when all of its in-sync replicas crashed, oldest first.
+	// Crashes lists the occasions on which all in-sync replicas crashed, oldest first.
 	Crashes []Crash
-	// Known is what the files of Options.Known list.
+	// Known holds the results that Options.Known lists, and that are therefore not reported again.
 	Known Known
-	// Leadership is what Options.Leadership asked for; nil also where a topic was deleted
-	// or a copy could not be read.
+	// Leadership is the prediction that Options.Leadership asked for. It is nil if the topic was deleted or a copy
+	// could not be read.
 	Leadership *Leadership
-	// Starts are the next starts of its directories, with Options.Starts.
+	// Starts says what the next broker start does to each of the partition's directories. It needs Options.Starts.
 	Starts []*PartitionStart
-	// Unserved are its -stray directories with records that nobody deleted and no live log holds.
+	// Unserved lists the -stray directories with records that were not deleted on purpose and that no live replica
+	// holds.
 	Unserved []UnservedDir
-	// Retried counts dropped records that were written again at another offset.
+	// Retried counts the truncated records that their producer wrote again at another offset.
 	Retried  int64
 	Findings []finding.Finding
 	Errors   []logdir.PathError
 
-	// Dirs are its directories among the inputs.
+	// Dirs lists the partition's directories among the inputs.
 	Dirs []ReplicaDir
-	// Metadata is its entry in the cluster metadata.
+	// Metadata is the partition's entry in the cluster state.
 	Metadata PartitionMetadata
-	// ServerLines are the lines of the server logs about it, in order.
+	// ServerLines are the lines in the server logs that mention the partition, in order.
 	ServerLines []LogLine
 }
 
-// UnservedDir is a directory of Partition.Unserved.
+// UnservedDir is one entry of Partition.Unserved.
 type UnservedDir struct {
 	Topic, TopicID string
 	Partition      int32
@@ -120,7 +131,7 @@ type UnservedDir struct {
 	Records        int64 // 0 if they were not counted
 }
 
-// Live returns the live replicas, one a broker.
+// Live returns the replicas that the brokers would load, at most one for each broker.
 func (p *Partition) Live() []*Copy {
 	var out []*Copy
 	for _, c := range p.Copies {
@@ -139,7 +150,7 @@ const (
 	CompactPolicy = "compact"
 )
 
-// InternalTopics are compacted whatever the metadata say.
+// InternalTopics are Kafka's own topics that count as compacted when nothing states their cleanup policy.
 var InternalTopics = []string{"__consumer_offsets", "__transaction_state", "__share_group_state"}
 
 const RemoteLogTopic = "__remote_log_metadata"
@@ -147,12 +158,13 @@ const RemoteLogTopic = "__remote_log_metadata"
 // PartitionMetadata is the partition's entry in the cluster metadata.
 type PartitionMetadata struct {
 	Topic   *kraft.Topic
-	Part    *kraft.Partition // nil when the metadata do not know it
+	Part    *kraft.Partition // nil if the cluster state does not know the partition
 	Removed bool
-	// Foreign: the metadata know the topic's name under another id only.
+	// Foreign is set if the directories do not belong to the topic of this name in the cluster state: their topic
+	// id is different.
 	Foreign bool
-	// Owner is the topic that has this id by the metadata, "" where that is this one: then the
-	// partition is foreign, too.
+	// Owner is set if the cluster state assigns the directories' topic id to a topic with another name. It holds
+	// that name, and Foreign is set too.
 	Owner string
 }
 
@@ -181,7 +193,7 @@ func (p *Partition) LatestEpoch() int32 {
 	return latest
 }
 
-// DirOf is the directory of a copy.
+// DirOf returns the directory that contains a copy, or nil.
 func (p *Partition) DirOf(c *Copy) *logdir.Partition {
 	for _, m := range p.Dirs {
 		if m.Dir.Dir == c.Dir {
@@ -191,7 +203,7 @@ func (p *Partition) DirOf(c *Copy) *logdir.Partition {
 	return nil
 }
 
-// OtherCopyOfBroker reports whether c is extra only because its broker was copied twice.
+// OtherCopyOfBroker reports whether c is marked as Extra only because the inputs contain two copies of its broker.
 func OtherCopyOfBroker(p *Partition, c *Copy) bool {
 	dir := p.DirOf(c)
 	return c.Extra && dir != nil && !slices.ContainsFunc(p.Dirs, func(m ReplicaDir) bool {

@@ -7,16 +7,16 @@ import (
 	"kafsck/finding"
 )
 
-// RunningAndSound reports whether a replica was copied from a running broker and has no fault
-// beyond what the copying explains.
+// RunningAndSound reports whether a replica was copied from a running broker and has no finding of severity damage
+// or worse.
 func RunningAndSound(p *Partition, c *Copy) bool {
 	return c.Hot() && !slices.ContainsFunc(p.Findings, func(f finding.Finding) bool {
 		return f.At.Broker == c.Broker.Name && f.Severity >= finding.Damage
 	})
 }
 
-// InSync reports whether a replica was running and in sync when it was copied. It then has what
-// the leader has, wherever its copy happens to end.
+// InSync reports whether a replica was running and in sync when it was copied. Such a replica has all of the
+// leader's records, even if its copy ends earlier.
 func InSync(p *Partition, c *Copy) bool {
 	leader := p.Ruling.LeaderCopy
 	if leader == nil || !p.Ruling.Judged || !RunningAndSound(p, c) || !RunningAndSound(p, leader) {

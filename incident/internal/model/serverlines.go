@@ -13,13 +13,13 @@ type LogLine struct {
 	File string // as the user named it
 }
 
-// Source names the place of the line.
+// Source returns the file name and line number, for use as evidence.
 func (l *LogLine) Source() string { return fmt.Sprintf("%s line %d", l.File, l.Line) }
 
-// ServerLines are the lines of all server logs that count, by the partition's name.
+// ServerLines holds the relevant lines of all server logs, grouped by the partition that they mention.
 type ServerLines struct {
 	ByPartition map[ClusterPartition][]LogLine
-	Others      map[*Cluster][]LogLine // about no partition by name
+	Others      map[*Cluster][]LogLine // lines that mention no partition
 }
 
 type ClusterPartition struct {
@@ -27,8 +27,8 @@ type ClusterPartition struct {
 	Name    string
 }
 
-// ServerLines are the lines of the server logs about a partition, in order; lines that name another topic
-// id are left out.
+// ServerLines returns the lines of the server logs that mention a partition, in order. It leaves out lines that
+// name another topic id.
 func (inc *Inputs) ServerLines(cl *Cluster, topic string, number int32, topicID string) []LogLine {
 	list := inc.Lines.ByPartition[ClusterPartition{cl, fmt.Sprintf("%s-%d", topic, number)}]
 	if topicID == "" {

@@ -7,7 +7,7 @@ import (
 	"kafsck/replica"
 )
 
-// SpansFrom is the offsets of the intact batches of a segment at and after a position.
+// SpansFrom returns the offset ranges of a segment's intact batches, from a byte position to the end of the file.
 func SpansFrom(c *Copy, segment int, position int64) ([]replica.Span, error) {
 	bounds := segmentBounds(c, segment)
 	var out []replica.Span
@@ -30,7 +30,8 @@ func segmentBounds(c *Copy, segment int) replica.Span {
 	return replica.Span{From: from, To: max(from, to)}
 }
 
-// NameSetAsideFiles fills in Loss.Files, by the same steps that say what a start removes with a file.
+// NameSetAsideFiles fills in Loss.Files. It uses the same functions as the prediction of a start, so that both name
+// the same files.
 func NameSetAsideFiles(p *Partition) {
 	for _, c := range p.Copies {
 		if !c.Readable() || !slices.Contains([]replica.State{replica.Deleted, replica.Replaced, replica.Swap}, c.State) {
@@ -50,8 +51,8 @@ func NameSetAsideFiles(p *Partition) {
 	}
 }
 
-// mayHoldLost reports whether a segment has records of the one loss. Where that cannot be read, as from
-// some bundles, it errs on the side of saving the file.
+// mayHoldLost reports whether a segment holds records of a loss. If that cannot be determined, as with some
+// bundles, it returns true, so that the user is advised to save the file.
 func mayHoldLost(c *Copy, segment int, loss []Loss) bool {
 	if b := segmentBounds(c, segment); b.To <= *loss[0].From || *loss[0].To <= b.From {
 		return false

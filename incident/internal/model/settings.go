@@ -30,9 +30,9 @@ func (cl *Cluster) Numbering() clusterstate.Numbering {
 	return cl.State.Source.Numbering
 }
 
-// MinISR returns the min.insync.replicas of a topic and where it is set: in the cluster state, or else
-// by --min-isr or --server-properties. It returns 0 rather than Kafka's default, because a wrong
-// value would prove that records were committed when they were not.
+// MinISR returns the min.insync.replicas of a topic and where it is set: in the cluster state, or else by --min-isr
+// or --server-properties. If it is set nowhere, the result is 0 rather than Kafka's default, because a wrong value
+// could prove that uncommitted records were committed.
 func MinISR(config clusterstate.TopicConfig, static int, staticSource string) (n int, source string) {
 	if s := config.Get(clusterstate.MinISR); s.Dynamic() {
 		return int(s.Int()), s.From()

@@ -11,52 +11,54 @@ import (
 	"kafsck/replica"
 )
 
-// Starts are the next starts of all brokers among the inputs.
+// Starts holds the predicted next start of every broker among the inputs.
 type Starts struct {
 	Brokers []*BrokerStart
 
 	ByDir map[*logdir.Partition]StartedDir
 }
 
-// StartedDir is a partition directory with the start that it is part of.
+// StartedDir links a partition directory to the predicted start of its broker.
 type StartedDir struct {
 	Start     *BrokerStart
 	Dir       *broker.StartedDir
 	Partition *broker.StartedPartition
 }
 
-// BrokerStart is the next start of one broker.
+// BrokerStart is the predicted next start of one broker.
 type BrokerStart struct {
 	Broker  BrokerRef
 	Cluster *Cluster
 	*broker.Started
-	// Asked: the metadata say which directories belong on the broker. Otherwise strays cannot be predicted.
+	// Asked is set if the cluster state says which partitions are assigned to the broker. Without that, stray
+	// directories cannot be predicted.
 	Asked bool
-	// MetadataLoss says that this voter has lost metadata which the quorum cannot replace; "" mostly.
+	// MetadataLoss, if not empty, describes metadata that this voter has lost and that the quorum cannot replace.
 	MetadataLoss string
-	// MetadataAbsent: no metadata log is among the inputs of this KRaft node's cluster. The prediction
-	// assumes that it was only left out of the copy.
+	// MetadataAbsent is set for a KRaft node if the inputs contain no metadata log of its cluster. The prediction
+	// assumes that the log exists and was only left out of the copy.
 	MetadataAbsent bool
-	// Refetches is set if the node is among Cluster.Refetching. QuorumUnknown adds that its metadata log is
-	// known to be incomplete, and that the inputs do not show a quorum from which it could fetch.
+	// Refetches is set if the node is in Cluster.Refetching. QuorumUnknown is also set if its metadata log is known
+	// to be incomplete and the inputs show no quorum to fetch the rest from.
 	Refetches, QuorumUnknown bool
-	// Doubt says why DoubtFile may make the start fail, where the model cannot decide; "" mostly.
+	// Doubt, if not empty, explains why DoubtFile may make the start fail in a case that the model cannot decide.
 	Doubt, DoubtFile string
-	// Blocked: too few voters are fit to start, and this node depends on them.
+	// Blocked is set if the node cannot start because too few voters of the metadata quorum can.
 	Blocked bool
-	// Advice says how to remove the cause of a failure or of Doubt, where no repair does; "" mostly.
+	// Advice, if not empty, says how to fix a failure or a Doubt that kafsck repair cannot fix.
 	Advice string
-	// OldestRelease is set if the start fails because the release is older than this one.
+	// OldestRelease is set if the start fails because the Kafka release is too old. It is the oldest release that
+	// would work.
 	OldestRelease broker.Version
 	// Settings is nil unless server.properties files were given.
 	Settings *SettingsCheck
 }
 
-// SettingsCheck says how far a node's server.properties was compared with its directories.
+// SettingsCheck records which settings in a node's server.properties were compared with its directories.
 type SettingsCheck struct {
-	File     string   // "" if none of the files is this node's
-	Compared []string // keys
-	// NotCompared has a phrase for each setting that the prediction needed and could not use.
+	File     string   // empty if no given file belongs to this node
+	Compared []string // names of the settings that were compared
+	// NotCompared describes each setting that the prediction needed but could not use.
 	NotCompared []string
 }
 
@@ -65,50 +67,53 @@ type PartitionStart struct {
 	*broker.StartedPartition
 	Start *BrokerStart
 	Dir   *broker.StartedDir
-	// Gone are the records that the start removes and that no leader's log holds: the losses of the partition
-	// where it is known the leader, else what no other live copy among the inputs holds.
+	// Gone lists the records that the start removes and that the leader does not have. If the leader is unknown, it
+	// lists the records that no other live replica has.
 	Gone []GoneRecords
 	// StrayRecords counts all records of a directory that the start deletes as a stray.
 	StrayRecords int64
-	// Cut is what the start takes off the log itself.
+	// Cut adds up what the start truncates from the log itself.
 	Cut CutTotals
-	// BelowWatermark are the offsets from the new log end up to the directory's high watermark where
-	// the start cuts the log: they had been committed. Empty mostly. WatermarkHeldBy are the brokers
-	// whose live logs reach over all of them.
+	// BelowWatermark is the range of committed offsets that the start truncates, from the new log end offset to the
+	// directory's high watermark. It is usually empty. WatermarkHeldBy lists the brokers whose live replicas have
+	// the full range.
 	BelowWatermark  replica.Span
 	WatermarkHeldBy []BrokerRef
-	// WatermarkCutBy are those whose log reaches over them, but is damaged there, or is cut by the
-	// start of that broker as well.
+	// WatermarkCutBy lists the brokers whose replicas cover that range, but are damaged there or will also be
+	// truncated when they start.
 	WatermarkCutBy []BrokerRef
-	// Hidden are offsets from the new log end on of whole batches that stay in the files, where the
-	// start cuts nothing: nobody reads them, and new records take their offsets. Empty mostly.
+	// Hidden is the range of intact batches that stay in the files but lie beyond the new log end offset. Consumers
+	// cannot read them, and new records will reuse their offsets. It is usually empty.
 	Hidden replica.Span
-	// Compacted: the cleanup policy of the topic includes compact.
+	// Compacted is set if the topic's cleanup policy includes compact.
 	Compacted bool
 	// RemovedAt is the metadata offset at which the topic was deleted, -1 if it was not.
 	RemovedAt int64
-	// Follows is what the broker does next as a follower; nil where it leads, or nothing is known.
+	// Follows predicts how the broker truncates its log when it then follows the leader. It is nil if the broker
+	// leads, or if that cannot be predicted.
 	Follows *Follows
-	// LeaderAway is the leader by the metadata whose log is not among the inputs: what this broker cuts
-	// as its follower is not known.
+	// LeaderAway is the partition's leader if its log is not among the inputs. What this broker truncates as a
+	// follower is then unknown.
 	LeaderAway *BrokerRef
-	// Unled: nobody leads, and who is elected decides how many records are lost.
+	// Unled is set if the partition has no leader, and the number of lost records depends on which broker is
+	// elected.
 	Unled bool
-	// CopiedRunning: the directory is sound and was copied from a running broker, so Cut describes
-	// the copy only.
+	// CopiedRunning is set if the directory is intact and was copied from a running broker. Cut then describes only
+	// the copy, not the broker's real disk.
 	CopiedRunning bool
 }
 
-// GoneRecords are records that a broker removes: a start with one file, a follower off its log.
+// GoneRecords describes records that a broker removes, either from one file when it starts, or from the end of its
+// log when it follows a leader.
 type GoneRecords struct {
-	File      string // shown path of the .log; "" of a follower
+	File      string // path of the .log, as printed; empty for a follower's truncation
 	State     replica.State
 	Action    broker.Action
 	From, To  int64 // offsets [From, To)
 	Records   int64
-	Committed commitment.Grade // Unknown where there is no leader
-	// Lost: the leader's log lacks the records. False: there is no leader, or this is the leader's log itself,
-	// and no other live copy among the inputs holds them.
+	Committed commitment.Grade // Unknown if the partition has no leader
+	// Lost is set if the leader's log lacks the records. It is false if there is no leader, or if the records are
+	// removed from the leader itself and no other live replica has them.
 	Lost   bool
 	HeldBy []BrokerRef // brokers whose live logs hold them too
 	// Of is the loss that the records are part of; nil unless Lost.
@@ -118,32 +123,31 @@ type GoneRecords struct {
 // Counts reports whether the records may have been committed.
 func (g *GoneRecords) Counts() bool { return g.Committed != commitment.No }
 
-// CutTotals adds up what a start takes off a log: the whole records, and the bytes that are part of
-// none.
+// CutTotals adds up what a start truncates from a log: intact records, and bytes that belong to no record.
 type CutTotals struct {
-	Logs    int   // .log files that are cut or deleted
-	Bytes   int64 // in total
-	Records int64 // in whole batches
-	Zeros   int64 // bytes of zeros at the end of a file, as preallocation and a power cut leave them
+	Logs    int   // .log files that are truncated or deleted
+	Bytes   int64 // all bytes removed
+	Records int64 // records in intact batches
+	Zeros   int64 // zeros at the end of a file, left by preallocation or a power failure
 	Torn    int64 // bytes of a batch that was never written to its end
-	Damaged int64 // offsets of damaged bytes: how many records stood there is not known
-	// Replaced are bytes of files whose place a finished compaction takes; they are in none of the others.
+	Damaged int64 // offsets covered by damaged bytes; their number of records is unknown
+	// Replaced is the size of the segments that a finished compaction replaces. The other fields do not include it.
 	Replaced int64
 }
 
 // Harmless reports whether only zeros are removed.
 func (t *CutTotals) Harmless() bool { return t.Records == 0 && t.Bytes > 0 && t.Bytes == t.Zeros }
 
-// Follows is what a broker does to its log after its start, when it meets the leader.
+// Follows predicts how a restarted broker truncates its log to match the leader's.
 type Follows struct {
 	Leader BrokerRef
-	Guess  bool // the leader is one
+	Guess  bool // set if the leader was guessed
 	broker.Truncation
-	// Lost are the records that it discards and that the leader lacks.
+	// Lost lists the records that the follower truncates and that the leader does not have.
 	Lost []GoneRecords
 }
 
-// Count adds up the lost records of one grade.
+// Count returns the number of lost records that have the given grade of commitment.
 func (f *Follows) Count(grade commitment.Grade) int64 { return countGone(f.Lost, grade) }
 
 func countGone(list []GoneRecords, grade commitment.Grade) int64 {
@@ -156,7 +160,7 @@ func countGone(list []GoneRecords, grade commitment.Grade) int64 {
 	return n
 }
 
-// LossesWith is those of some losses that a copy holds in ranges.
+// LossesWith returns the parts of the losses that the copy c holds within the given offset ranges.
 func LossesWith(losses []Loss, c *Copy, ranges []replica.Span) ([]GoneRecords, error) {
 	me := c.Ref()
 	var out []GoneRecords
@@ -175,7 +179,7 @@ func LossesWith(losses []Loss, c *Copy, ranges []replica.Span) ([]GoneRecords, e
 					g.HeldBy = append(g.HeldBy, x.Broker)
 				}
 			}
-			if n > 0 || l.DataRecords != nil && *l.DataRecords == 0 { // a range of markers alone counts too
+			if n > 0 || l.DataRecords != nil && *l.DataRecords == 0 { // keep a range that has only transaction markers
 				out = append(out, g)
 			}
 		}
@@ -186,7 +190,7 @@ func LossesWith(losses []Loss, c *Copy, ranges []replica.Span) ([]GoneRecords, e
 	return out, nil
 }
 
-// CountRecords counts the records of a copy in a span.
+// CountRecords counts a copy's data records in a range of offsets. It skips control batches and damaged batches.
 func CountRecords(c *Copy, s replica.Span) (int64, error) {
 	var n int64
 	for b, err := range c.Content().Blocks(s.From, s.To) {
@@ -205,8 +209,8 @@ func CountRecords(c *Copy, s replica.Span) (int64, error) {
 	return n, nil
 }
 
-// DroppedOffsets is the offsets that a follower drops: from the batch that the cut lies inside of to its
-// log end, or, in a rebuild, everything.
+// DroppedOffsets returns the offsets that a follower removes. A truncation removes everything from the start of the
+// batch that contains the truncation offset. A rebuild removes the entire log.
 func DroppedOffsets(c *Copy, mine broker.State, t broker.Truncation) ([]replica.Span, error) {
 	from := t.To
 	switch {

@@ -9,6 +9,7 @@ import (
 type UnreadDir struct {
 	Broker BrokerRef
 	Dir    *logdir.Partition
-	// Unread is empty if collect has checked every byte on the node. A snapshot has Segment -1.
+	// Unread is empty for a bundle, because collect has checked every byte on the node. The entry for a snapshot
+	// has Segment -1.
 	Unread []replica.UnreadRange
 }

@@ -7,12 +7,12 @@ import (
 	"kafsck/logdir"
 )
 
-// Work reports to Options.ExtraProgress what one task reads. nil reports nothing.
+// Work reports the bytes that one task reads to Options.ExtraProgress. A nil *Work is valid and reports nothing.
 type Work struct {
 	report func(read, expected int64)
 
 	mu   sync.Mutex
-	left int64 // expected, and not yet read
+	left int64 // bytes that are expected but have not been read yet
 }
 
 // NewWork returns nil if the options do not ask for progress.
@@ -45,7 +45,7 @@ func (w *Work) Add(bytes int64) {
 	w.left = max(w.left-bytes, 0)
 }
 
-// NotChecked names a check that was not made because it does not fit in the memory budget.
+// NotChecked returns the error for a check that was skipped because it would exceed the memory budget.
 func NotChecked(path, why string) logdir.PathError {
 	return logdir.PathError{Path: path, Err: fmt.Errorf("not fully checked: %s; raise --memory", why)}
 }
