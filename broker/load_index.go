@@ -92,6 +92,9 @@ func (l *loader) setLast(x *offsetIndex) error {
 // indexBlock is how many bytes of an index are read at once: what a search looks at first.
 const indexBlock = 8192
 
+// quickIndexBlock replaces indexBlock after a quick read, where the indexes would be most of the bytes read.
+const quickIndexBlock = 1024
+
 // offsetEntry is OffsetIndex.parseEntry.
 func (l *loader) offsetEntry(x *offsetIndex, n int64) (offsetEntry, error) {
 	if b := x.f.offsets; x.f.isBuilt {
@@ -108,7 +111,11 @@ func (l *loader) offsetEntry(x *offsetIndex, n int64) (offsetEntry, error) {
 	if at := n * offsetEntrySize; !x.haveBlock || at < x.blockAt || at+offsetEntrySize > x.blockAt+int64(len(x.block)) {
 		// A search begins at the end and goes to the middle: the block ends with the entry.
 		from := max(0, at+offsetEntrySize-indexBlock)
-		b, err := l.reader.small(x.f, from, at+offsetEntrySize-from)
+		length := at + offsetEntrySize - from
+		if len(l.unread) > 0 {
+			from, length = at-at%quickIndexBlock, quickIndexBlock
+		}
+		b, err := l.reader.small(x.f, from, length)
 		if err != nil {
 			return offsetEntry{}, err
 		}

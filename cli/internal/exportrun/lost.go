@@ -180,7 +180,7 @@ func (x *Exporter) exportLost(ctx context.Context, p *incident.Partition, out *r
 		return x.lostRecords(ctx, reporting)
 	}
 	against := x.source(p, log, hanging).Everything()
-	if log.Log.FromBundle() { // nothing before the logs part can be newer than a lost record
+	if log.Log.FromBundle() || len(log.Log.Unread) > 0 { // no record from before the divergence can be newer than a lost one
 		against.From = log.Log.LogEndOffset
 		for _, s := range sources {
 			against.From = min(against.From, s.From)
