@@ -49,7 +49,7 @@ var faults = []fault{
 	{"fewer records than offsets on a topic that the metadata call not compacted", codes("records-missing-in-batches"), "TestProducers"},
 	{"an empty batch that the cleaner kept", nil, "compaction TestProducers"},
 	{"a gap in a producer's sequence numbers, no offset missing", codes("sequence-gap"), "BR-55b TestProducers"},
-	{"sequence numbers that were there before", codes("sequence-repeat"), "TestProducers"},
+	{"these sequence numbers were already used", codes("sequence-repeat"), "TestProducers"},
 	{"sequence gaps of a compacted topic; the wrap from 2147483647 to 0; a new producer epoch from 0; any sequence of an unknown producer", nil, "BR-55a TestProducers"},
 	{"more producers than are followed at a time", codes("producers-not-compared"), "TestTooManyProducers"},
 	{"a control batch of a producer that is no ABORT or COMMIT", codes("transaction-marker-invalid"), "TestProducers"},

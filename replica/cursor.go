@@ -7,7 +7,7 @@ import "iter"
 type Cursor struct {
 	Block Block // the next block, if OK
 	OK    bool
-	Err   error // the failed read that ended the stream
+	Err   error // the failed read that stopped the cursor
 
 	next func() (Block, error, bool)
 	stop func()
@@ -30,5 +30,5 @@ func (c *Cursor) Advance() {
 	}
 }
 
-// Stop ends the stream.
+// Stop releases the cursor.
 func (c *Cursor) Stop() { c.stop() }

@@ -61,7 +61,8 @@ func (l *Log) compare(o *Log) *comparison {
 		}
 	}
 	if l.byRecord {
-		// Any later record may supersede one that differs, so its hashes are needed up to the end.
+		// In a compacted log any later record may supersede one that differs, so record hashes are needed from
+		// the difference to the end of the log.
 		hashedFrom := max(l.hashedFrom(), o.hashedFrom())
 		for _, s := range spans.Clip(c.differing, shared.From, shared.To) {
 			if s.From < hashedFrom {

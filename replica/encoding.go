@@ -57,7 +57,7 @@ func (l *Log) describe(w *bundle.Writer) *bundle.Log {
 	return out
 }
 
-var errInconsistent = bundle.Malformed(errors.New("the description of a log contradicts itself"))
+var errInconsistent = bundle.Malformed(errors.New("the bundle's description of a log is inconsistent"))
 
 // takeFacts fills in the log from its description in a bundle. It is the reverse of describe.
 func (l *Log) takeFacts(x *bundle.Log) (err error) {

@@ -7,16 +7,16 @@ import (
 )
 
 // maxWindows limits the memory of a fingerprint. When a log needs more windows, they are made wider.
-const maxWindows = 1 << 14 // 1 MiB
+const maxWindows = 1 << 14 // takes 1 MiB
 
 // Window is a checksum of all blocks whose base offset lies in one aligned range of offsets. The checksums of two
 // adjacent windows add up to that of a window twice as wide.
 type Window struct {
 	Sum    uint64
-	Count  int64 // blocks
+	Count  int64 // number of blocks
 	Flawed bool  // a block has a flaw, so the window never compares equal
 
-	key       int64 // base offset >> shift
+	key       int64 // base offset of its blocks, shifted right by Fingerprint.shift
 	segment   int   // segment and position of its first block
 	position  int64
 	prevNext  int64 // end offset and leader epoch of the block before the window
@@ -59,7 +59,7 @@ func (f *Fingerprint) window(base int64, fresh Window) *Window {
 			return f.window(base, fresh)
 		}
 		if n == cap(f.windows) {
-			// append would grow in smaller steps, and copy five times as much in all.
+			// Double the capacity. append grows large slices in smaller steps, and would copy five times as much.
 			f.windows = slices.Grow(f.windows, min(max(n, 16), maxWindows-n))
 		}
 		f.windows = append(f.windows, fresh)

@@ -65,8 +65,8 @@ func (l *Log) locateTimestamp(seg int, ms, limit int64, a *Anomaly) error {
 		}
 		return true
 	})
-	if a.Detail = "1 batch of the segment is stamped so"; n != 1 {
-		a.Detail = fmt.Sprintf("%s batches of the segment are stamped so", humanize.Comma(int64(n)))
+	if a.Detail = "1 batch of this segment has a timestamp in the future"; n != 1 {
+		a.Detail = fmt.Sprintf("%s batches of this segment have timestamps in the future", humanize.Comma(int64(n)))
 	}
 	return err
 }

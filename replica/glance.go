@@ -52,7 +52,7 @@ func (l *Log) glanceAt(ctx context.Context, i int) error {
 	empty := s.Log.Size == 0
 	detail := ""
 	if empty {
-		detail = "the segment is empty: a broker makes the file when it is first needed"
+		detail = "the segment is empty, and a broker creates this file only when it needs it"
 	}
 	report := func(kind AnomalyKind, f *logdir.File, position int64, want, got string) {
 		l.Anomalies.Add(Anomaly{Kind: kind, Segment: i, File: f, Position: position, From: -1, To: -1, Epoch: -1, Want: want, Got: got, Detail: detail})
@@ -91,7 +91,7 @@ func (l *Log) glanceAt(ctx context.Context, i int) error {
 		case shape.Entries == 0 && !empty && l.watchedLog().Closed(i) && f.Kind == logdir.KindTimeIndex:
 			report(x.zeroed, f, 0, "", fmt.Sprintf("%d zero bytes", f.Size))
 		default:
-			report(IndexNotTrimmed, f, shape.Entries*x.width, "", fmt.Sprintf("%d zero bytes behind %d entries", f.Size-shape.Entries*x.width, shape.Entries))
+			report(IndexNotTrimmed, f, shape.Entries*x.width, "", fmt.Sprintf("%d zero bytes after %d entries", f.Size-shape.Entries*x.width, shape.Entries))
 		}
 	}
 	return l.glanceAtSnapshot(i, s.Snapshot)

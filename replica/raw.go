@@ -91,7 +91,7 @@ func (r *rawReader) read(p []byte, position, fileSize int64) (int, error) {
 
 func (r *rawReader) close() {
 	if r.file != nil {
-		r.file.Close() // nothing was written: a failed close loses nothing
+		r.file.Close() // the file is read-only, so a failed close loses nothing
 		r.file = nil
 	}
 }

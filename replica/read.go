@@ -96,9 +96,9 @@ type Log struct {
 	// recent are the transactions that ended at or after recentFrom. They are kept for writing a bundle.
 	recent     []Transaction
 	recentFrom int64
-	// See CompareWithBundles.
+	// CompareWithBundles sets these.
 	hashRecords, byRecord bool
-	compared              sync.Map // *comparison by the other *Log
+	compared              sync.Map // caches a *comparison for each *Log that this one was compared with
 }
 
 // SkippedCheck is a check of a file or directory that did not fit in the memory budget.

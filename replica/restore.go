@@ -27,7 +27,7 @@ type collected struct {
 // FromBundle reports whether the log comes from a bundle instead of from segment files.
 func (l *Log) FromBundle() bool { return l.collected != nil }
 
-// summarized reports whether some of the log's blocks are unknown.
+// summarized reports whether the log comes from a bundle that lacks some batch headers.
 func (l *Log) summarized() bool { return l.collected != nil && !isComplete(l.collected.stretches) }
 
 func isComplete(list []bundle.Stretch) bool {

@@ -23,7 +23,7 @@ const (
 	maxRuns  = 256 // limit on the short runs that are stored
 )
 
-// runWatch finds the short runs of a log.
+// runFinder finds the short runs of a log.
 type runFinder struct {
 	run  Run  // the current run
 	any  bool // run is valid

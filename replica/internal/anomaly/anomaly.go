@@ -33,7 +33,7 @@ type Anomaly struct {
 	Segment  int          // index into Log.Segments
 	File     *logdir.File // the affected file; nil means the segment's .log
 	Position int64        // position of the first affected byte
-	Length   int64        // bytes
+	Length   int64        // in bytes
 	From, To int64        // affected offsets [From, To); -1 if unknown
 	Epoch    int32
 	Want     string

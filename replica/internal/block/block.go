@@ -38,8 +38,8 @@ type Block struct {
 	Codec         batch.Codec
 	Attributes    batch.Attributes // for formats 0 and 1, only the codec and the timestamp type
 	Records       int32            // record count of the header; -1 unknown
-	MaxTimestamp  int64            // ms since 1970, -1 none
-	ProducerID    int64            // -1 none
+	MaxTimestamp  int64            // ms since 1970; -1 if there is none
+	ProducerID    int64            // -1 if there is none
 	ProducerEpoch int16
 	BaseSequence  int32
 	Legacy        bool // message format 0 or 1
@@ -51,7 +51,7 @@ type Block struct {
 
 	Segment  int   // index into Log.Segments
 	Position int64 // byte position in that segment's file
-	Length   int64 // bytes
+	Length   int64 // in bytes
 }
 
 // Next returns the exclusive end offset.

@@ -30,7 +30,7 @@ type Table struct {
 
 type tablePage struct {
 	spill.Page
-	end int64 // above every offset in this page and those before it
+	end int64 // end offset of all blocks up to and including this page
 }
 
 // Covers reports whether the table has all blocks of [from, to). A nil table has none.
@@ -59,7 +59,7 @@ func (t *Table) Each(from int64, yield func(*block.Block) bool) error {
 // Builder builds a Table from blocks in ascending order.
 type Builder struct {
 	table *Table
-	limit int  // bytes of memory
+	limit int  // memory limit in bytes
 	spill bool // write pages beyond the limit to disk instead of dropping the oldest
 	err   error
 

@@ -26,7 +26,7 @@ func ReportImpossible(found *anomaly.List, seg int, position int64, h *batch.Hea
 	case h.LastOffsetDelta < 0 && found.Room(anomaly.HeaderImpossible):
 		report(anomaly.HeaderImpossible, "at least 0", fmt.Sprint(h.LastOffsetDelta), "lastOffsetDelta")
 	case h.LastOffsetDelta >= 0 && (h.RecordCount < 0 || int64(h.RecordCount) > offsets) && found.Room(anomaly.HeaderImpossible):
-		report(anomaly.HeaderImpossible, fmt.Sprintf("0 to %d records", offsets), fmt.Sprint(h.RecordCount), "recordCount: the batch has no more offsets")
+		report(anomaly.HeaderImpossible, fmt.Sprintf("0 to %d records", offsets), fmt.Sprint(h.RecordCount), "recordCount does not fit the batch's offsets")
 	}
 	if x := uint16(h.Attributes) & unusedAttributes; x != 0 && found.Room(anomaly.AttributesUnknown) {
 		report(anomaly.AttributesUnknown, "bits 7 to 15 are 0", fmt.Sprintf("0x%04x", uint16(h.Attributes)), "attributes")

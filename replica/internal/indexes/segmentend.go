@@ -33,7 +33,7 @@ func (w *Watcher) End(int) error {
 	}
 	lastOffsetKnown := !w.hole && !tail && w.backwards < 2
 	if c := &w.index; lastOffsetKnown && c.anyGood && c.good.val > w.prevLast {
-		w.reportWrong(c, c.good, anomaly.IndexWrongOffset, fmt.Sprintf("at most offset %d, the last of the segment", w.prevLast))
+		w.reportWrong(c, c.good, anomaly.IndexWrongOffset, fmt.Sprintf("at most offset %d, the segment's last offset", w.prevLast))
 	}
 	w.checkSpan(w.prevEnd)
 	w.checkFinalTime(tail)
@@ -62,7 +62,7 @@ func (w *Watcher) checkTrailingTimeEntries(tail bool) error {
 	for c.ok {
 		e := c.cur
 		unknown := tail || w.hole || w.backwards == 2 || e.key <= w.prevLast
-		if err := w.finishEntry(c, e, unknown, anomaly.TimeIndexWrong, fmt.Sprintf("at most offset %d, the last of the segment", w.prevLast)); err != nil {
+		if err := w.finishEntry(c, e, unknown, anomaly.TimeIndexWrong, fmt.Sprintf("at most offset %d, the segment's last offset", w.prevLast)); err != nil {
 			return err
 		}
 	}
@@ -78,14 +78,14 @@ func (w *Watcher) checkFinalTime(tail bool) {
 	if !w.closed || !maxTimeKnown || !otherwiseIntact || c.good.val >= w.maxTime {
 		return
 	}
-	w.reportWrong(c, c.good, anomaly.TimeIndexWrong, fmt.Sprintf("timestamp %d, the largest of the segment, in the last entry", w.maxTime))
+	w.reportWrong(c, c.good, anomaly.TimeIndexWrong, fmt.Sprintf("the segment's largest timestamp, %d, in the last entry", w.maxTime))
 }
 
 // checkSizes reports index files that are missing, misaligned, empty or padded with zeros.
 func (w *Watcher) checkSizes(s *logdir.Segment) {
 	empty := ""
 	if s.Log.Size == 0 {
-		empty = "the segment is empty: brokers make the file when they first need it"
+		empty = "the segment is empty, and a broker creates this file only when it needs it"
 	}
 	active := w.seg == len(w.log.Segments)-1 && !w.log.Superseded
 	for _, c := range []*cursor{&w.index, &w.times} {
@@ -117,7 +117,7 @@ func (w *Watcher) checkSizes(s *logdir.Segment) {
 			continue
 		case c.shape.Entries == 0 && needed && w.closed && w.prevEnd > segment.DefaultIndexInterval:
 			// A smaller .log needs no entry yet, so its index may legitimately contain only zeros.
-			a.Kind, a.Detail = full, fmt.Sprintf("%s bytes, beside a .log of %s bytes", humanize.Comma(c.file.Size), humanize.Comma(s.Log.Size))
+			a.Kind, a.Detail = full, fmt.Sprintf("%s bytes of zeros, although the .log has %s bytes", humanize.Comma(c.file.Size), humanize.Comma(s.Log.Size))
 		default:
 			a.Kind = anomaly.IndexNotTrimmed
 		}
@@ -135,5 +135,5 @@ func (w *Watcher) reportStale(c *cursor) {
 		count += " or more"
 	}
 	w.log.Anomalies.Add(anomaly.Anomaly{Kind: anomaly.IndexStale, Segment: w.seg, File: c.file, Position: c.stale.number * c.width, Length: (c.shape.Entries - c.stale.number) * c.width, From: -1, To: -1, Epoch: -1,
-		Got: fmt.Sprintf("entry %d: %d, %d", c.stale.number, c.stale.key, c.stale.val), Detail: count + " entries that the batches contradict or that lie behind the log end"})
+		Got: fmt.Sprintf("entry %d: %d, %d", c.stale.number, c.stale.key, c.stale.val), Detail: count + " entries contradict the batches or point past the end of the log"})
 }

@@ -19,8 +19,8 @@ const maxSpan = 16 << 20
 // extent holds the fields of a batch or message that the indexes refer to.
 type extent struct {
 	pos, end   int64 // bytes in the .log
-	base, last int64 // offsets, inclusive, as written
-	maxTime    int64 // ms, -1 none
+	base, last int64 // offsets, both inclusive, according to the header
+	maxTime    int64 // in ms; -1 if there is none
 }
 
 // Watcher compares the .index and .timeindex of each segment with the segment's batches. The package comment lists
@@ -228,16 +228,16 @@ func (w *Watcher) wrongOffset(e *entry) (anomaly.Kind, string) {
 	}
 	c := &w.index
 	if c.anyGood && c.good.val > w.prevLast && !w.hole {
-		w.reportWrong(c, c.good, anomaly.IndexWrongOffset, fmt.Sprintf("at most offset %d, which ends before the next entry", w.prevLast))
+		w.reportWrong(c, c.good, anomaly.IndexWrongOffset, fmt.Sprintf("at most offset %d, the last offset before the next entry's position", w.prevLast))
 		c.good.val = w.prevLast // already reported, and must not make the next entry look wrong too
 	}
 	switch {
 	case e.val > w.prevLast:
 		return "", ""
 	case c.anyGood && e.val <= c.good.val:
-		return anomaly.IndexOutOfOrder, fmt.Sprintf("above offset %d of the entry before", c.good.val)
+		return anomaly.IndexOutOfOrder, fmt.Sprintf("an offset above the previous entry's %d", c.good.val)
 	}
-	return anomaly.IndexWrongOffset, fmt.Sprintf("above offset %d, which lies before that position", w.prevLast)
+	return anomaly.IndexWrongOffset, fmt.Sprintf("an offset above %d, the last offset before that position", w.prevLast)
 }
 
 // checkTimeEntries checks the .timeindex entries up to the last offset of a batch.
@@ -267,7 +267,7 @@ func (w *Watcher) checkTimeEntry(e entry, below, upTo int64, passed bool) error 
 	switch {
 	case w.backwards == 2:
 	case c.anyGood && e.val <= c.good.val:
-		kind, want = anomaly.TimeIndexOutOfOrder, fmt.Sprintf("above %d, the timestamp of the entry before", c.good.val)
+		kind, want = anomaly.TimeIndexOutOfOrder, fmt.Sprintf("a timestamp above the previous entry's %d", c.good.val)
 	case below > e.val || upTo < e.val && !w.hole && !w.hasFormat0:
 		kind, want = anomaly.TimeIndexWrong, fmt.Sprintf("timestamp %d, the largest up to offset %d", upTo, e.key)
 	}
@@ -336,7 +336,7 @@ func (w *Watcher) reportWrong(c *cursor, e entry, kind anomaly.Kind, want string
 	w.log.Anomalies.Add(anomaly.Anomaly{Kind: kind, Segment: w.seg, File: c.file, Position: e.number * c.width, Length: c.width, From: offset, To: block.AddOffset(offset, 1), Epoch: -1,
 		Want: want, Got: got, Detail: fmt.Sprintf("entry %d", e.number)})
 	if c.bad == watch.MaxBadEntries {
-		w.log.NotCompared(w.seg, c.file, e.number*c.width, fmt.Sprintf("after %d wrong entries", watch.MaxBadEntries))
+		w.log.NotCompared(w.seg, c.file, e.number*c.width, fmt.Sprintf("the check stopped after %d wrong entries", watch.MaxBadEntries))
 	}
 	return c.bad < watch.MaxBadEntries
 }
@@ -349,7 +349,7 @@ func (w *Watcher) checkSpan(to int64) {
 	hasEntries := w.index.file != nil && w.index.shape.Entries > 0
 	if length-w.biggest > maxSpan && w.closed && undamaged && hasEntries {
 		w.log.Anomalies.Add(anomaly.Anomaly{Kind: anomaly.IndexSpanMissing, Segment: w.seg, File: w.index.file, Position: w.index.cur.number * w.index.width, Length: 0, From: -1, To: -1, Epoch: -1,
-			Want: fmt.Sprintf("an entry at least every %s bytes and one append", humanize.Comma(int64(maxSpan))), Got: fmt.Sprintf("none for position %d to %d of the .log", w.prevEntry, to)})
+			Want: fmt.Sprintf("an entry about every %s bytes or more often", humanize.Comma(int64(maxSpan))), Got: fmt.Sprintf("none for position %d to %d of the .log", w.prevEntry, to)})
 	}
 	w.prevEntry, w.biggest = to, 0
 }

@@ -87,11 +87,11 @@ func (b *Rebuilder) Read(ctx context.Context, log io.ReaderAt, size int64, abort
 			return nil
 		}
 		if h.RecordCount == 0 {
-			return nil // the cleaner emptied it
+			return nil // the cleaner removed the record of this marker
 		}
 		c, timestamp, ok := watch.Marker(h, raw())
 		if !ok {
-			return &segment.Unsound{Kind: segment.Batch, Position: position, Err: fmt.Errorf("a control batch of producer %d that is no transaction marker", h.ProducerID)}
+			return &segment.Unsound{Kind: segment.Batch, Position: position, Err: fmt.Errorf("a control batch of producer %d that is not a transaction marker", h.ProducerID)}
 		}
 		t := b.state.applyMarker(p, h, &c, timestamp)
 		if !t.aborted || t.first < 0 || out == nil {

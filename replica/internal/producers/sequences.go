@@ -35,7 +35,7 @@ func (w *Watcher) checkSequence(p *Producer, position int64, h *batch.Header) {
 	want, last := int32(0), "new producer epoch"
 	if h.ProducerEpoch == p.ProducerEpoch && p.LastSequence >= 0 {
 		want = batch.IncrementSequence(p.LastSequence, 1)
-		last = fmt.Sprintf("last one at offset %d", p.LastOffset)
+		last = fmt.Sprintf("previous batch at offset %d", p.LastOffset)
 	}
 	if h.BaseSequence == want {
 		return
@@ -52,9 +52,9 @@ func (w *Watcher) checkSequence(p *Producer, position int64, h *batch.Header) {
 	if !w.log.Anomalies.Room(kind) {
 		return
 	}
-	detail := fmt.Sprintf("producer %d, epoch %d (%s): %d sequence numbers are left out", h.ProducerID, h.ProducerEpoch, last, ahead)
+	detail := fmt.Sprintf("producer %d, epoch %d (%s): %d sequence numbers are missing", h.ProducerID, h.ProducerEpoch, last, ahead)
 	if kind == anomaly.SequenceRepeat {
-		detail = fmt.Sprintf("producer %d, epoch %d (%s): sequence numbers that were there before", h.ProducerID, h.ProducerEpoch, last)
+		detail = fmt.Sprintf("producer %d, epoch %d (%s): these sequence numbers were already used", h.ProducerID, h.ProducerEpoch, last)
 	}
 	a := w.batchAnomaly(kind, position, h)
 	a.Want, a.Got, a.Detail = fmt.Sprintf("sequence %d", want), fmt.Sprintf("sequence %d", h.BaseSequence), detail
@@ -74,7 +74,7 @@ func (w *Watcher) checkMarker(p *Producer, position int64, h *batch.Header, c *b
 	if p.LastMarker >= 0 && c.CoordinatorEpoch < p.CoordinatorEpoch && w.log.Anomalies.Room(anomaly.CoordinatorEpochBack) {
 		a := w.batchAnomaly(anomaly.CoordinatorEpochBack, position, h)
 		a.Want, a.Got = fmt.Sprintf("coordinator epoch %d or above", p.CoordinatorEpoch), fmt.Sprint(c.CoordinatorEpoch)
-		a.Detail = fmt.Sprintf("producer %d, epoch %d, marker before it at offset %d", h.ProducerID, h.ProducerEpoch, p.LastMarker)
+		a.Detail = fmt.Sprintf("producer %d, epoch %d, previous marker at offset %d", h.ProducerID, h.ProducerEpoch, p.LastMarker)
 		w.log.Anomalies.Add(a)
 	}
 }
@@ -85,7 +85,7 @@ func (w *Watcher) reportEpochBack(p *Producer, position int64, h *batch.Header, 
 	}
 	a := w.batchAnomaly(anomaly.ProducerEpochBack, position, h)
 	a.Want, a.Got = fmt.Sprintf("producer epoch %d or above", p.ProducerEpoch), fmt.Sprint(h.ProducerEpoch)
-	a.Detail = fmt.Sprintf("%s of producer %d; its epoch %d was at offset %d", what, h.ProducerID, p.ProducerEpoch, p.lastEvent())
+	a.Detail = fmt.Sprintf("%s of producer %d, which already used epoch %d at offset %d", what, h.ProducerID, p.ProducerEpoch, p.lastEvent())
 	w.log.Anomalies.Add(a)
 }
 
@@ -109,7 +109,7 @@ func (w *Watcher) reportOverflow() {
 		return
 	}
 	a := w.newAnomaly(anomaly.ProducersNotCompared)
-	a.Position, a.Detail = -1, fmt.Sprintf("the log has more than %d producers: the later ones, and .txnindex and .snapshot files from there on, were not checked", maxProducers())
+	a.Position, a.Detail = -1, fmt.Sprintf("the log has more than %d producers, so the rest of them and the later .txnindex and .snapshot files were not checked", maxProducers())
 	w.log.SkipCheck(w.log.Partition.Dir, a.Detail)
 	w.log.Anomalies.Add(a)
 }

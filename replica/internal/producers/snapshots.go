@@ -130,8 +130,8 @@ func (w *Watcher) checkSnapshot(f *logdir.File, compare bool) error {
 		return nil
 	}
 	if q.compared += int64(c.entries + w.state.table.count); q.compared > limit {
-		w.log.NotCompared(w.seg, f, 0, "too many producers in too many snapshots: this one and those behind it were only decoded")
-		w.log.SkipCheck(f.Path, "too many producers in too many snapshots to compare this one and the later ones")
+		w.log.NotCompared(w.seg, f, 0, "the snapshots list too many producers, so this one and the later ones were not compared with the log")
+		w.log.SkipCheck(f.Path, "the snapshots list too many producers, so this one and the later ones were not compared with the log")
 		return nil
 	}
 	if w.state.Overflow {
@@ -186,14 +186,14 @@ func (c *snapshotComparison) finish() {
 	for p := range w.state.table.all() {
 		inRange := p.lastEvent() >= w.floor && p.lastEvent() < f.BaseOffset
 		if len(c.wrong) < watch.MaxBadEntries && p.seen != w.snaps.number && inRange && !w.expired(f, p) {
-			c.add(f.Size, 0, &p.ProducerEntry, "missing", fmt.Sprintf("an entry: its last batch or marker is at offset %d", p.lastEvent()), "none")
+			c.add(f.Size, 0, &p.ProducerEntry, "missing", fmt.Sprintf("an entry, because the producer wrote at offset %d", p.lastEvent()), "none")
 		}
 	}
 	for _, a := range c.wrong {
 		w.log.Anomalies.Add(a)
 	}
 	if len(c.wrong) == watch.MaxBadEntries {
-		w.log.NotCompared(w.seg, f, c.wrong[watch.MaxBadEntries-1].Position, fmt.Sprintf("after %d wrong producers", watch.MaxBadEntries))
+		w.log.NotCompared(w.seg, f, c.wrong[watch.MaxBadEntries-1].Position, fmt.Sprintf("the check stopped after %d wrong producers", watch.MaxBadEntries))
 	}
 }
 
@@ -227,7 +227,7 @@ func (w *Watcher) contradiction(e *segment.ProducerEntry, p *Producer, offset in
 		return "transaction's first offset", "below the snapshot's own offset " + show(offset), show(e.CurrentTxnFirstOffset)
 	case p == nil:
 		if complete && e.LastOffset >= floor {
-			return "last offset", "a batch of the producer", show(e.LastOffset) + ", which another one wrote"
+			return "last offset", "a batch of the producer", show(e.LastOffset) + ", which another producer wrote"
 		}
 		return "", "", ""
 	case p.lastEvent() >= offset:

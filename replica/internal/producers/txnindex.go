@@ -23,7 +23,7 @@ func (w *Watcher) beginTxns(s *logdir.Segment) error {
 		if n := f.Size % segment.TxnEntrySize; n > 0 {
 			a := w.newAnomaly(anomaly.TxnIndexMalformed)
 			a.File, a.Position, a.Length = f, f.Size-n, n
-			a.Want, a.Got, a.Detail = fmt.Sprintf("a multiple of %d bytes", segment.TxnEntrySize), humanize.Comma(f.Size)+" bytes", "partial entry; Kafka ignores it"
+			a.Want, a.Got, a.Detail = fmt.Sprintf("a multiple of %d bytes", segment.TxnEntrySize), humanize.Comma(f.Size)+" bytes", "the last entry is incomplete, and Kafka ignores it"
 			w.log.Anomalies.Add(a)
 		}
 	}
@@ -42,16 +42,16 @@ func (w *Watcher) nextTxn() error {
 		want, got, why := "", "", ""
 		switch {
 		case t.Refused():
-			want, got, why = "version 0", fmt.Sprintf("version 0x%04x", uint16(t.Version)), "refused: Kafka throws here and reads no further"
+			want, got, why = "version 0", fmt.Sprintf("version 0x%04x", uint16(t.Version)), "Kafka fails on this entry and does not read the rest of the file"
 		case t.LastOffset < c.Base:
-			want, got, why = fmt.Sprintf("last offset %d or above, the base offset of the segment", c.Base), fmt.Sprint(t.LastOffset), "below the segment: Kafka recovers the segment"
+			want, got, why = fmt.Sprintf("last offset %d or above, the base offset of the segment", c.Base), fmt.Sprint(t.LastOffset), "the entry refers to an offset before this segment, so Kafka recovers the segment"
 		case t.LastOffset <= c.Accepted:
-			want, got, why = fmt.Sprintf("last offset above %d, that of the entry before", c.Accepted), fmt.Sprint(t.LastOffset), "order"
+			want, got, why = fmt.Sprintf("a last offset above the previous entry's %d", c.Accepted), fmt.Sprint(t.LastOffset), "the entries are out of order"
 		case t.FirstOffset > t.LastOffset:
-			want, got, why = fmt.Sprintf("first offset at most %d, the last", t.LastOffset), fmt.Sprint(t.FirstOffset), "first behind last"
+			want, got, why = fmt.Sprintf("a first offset of at most %d, the entry's last offset", t.LastOffset), fmt.Sprint(t.FirstOffset), "the transaction ends before it begins"
 		case t.Version != 0:
 			c.Accepted = t.LastOffset
-			w.badTxn(anomaly.TxnIndexMalformed, "version 0", fmt.Sprintf("version 0x%04x", uint16(t.Version)), "Kafka 4.4 throws here; earlier releases read the entry all the same")
+			w.badTxn(anomaly.TxnIndexMalformed, "version 0", fmt.Sprintf("version 0x%04x", uint16(t.Version)), "Kafka 4.4 fails on this entry, but earlier releases accept it")
 			return nil
 		default:
 			c.Accepted = t.LastOffset
@@ -80,7 +80,7 @@ func (w *Watcher) badTxn(kind anomaly.Kind, want, got, why string) {
 	c := &w.txns
 	w.log.Anomalies.Add(w.txnAnomaly(kind, want, got, why))
 	if w.txnsBad++; w.txnsBad == watch.MaxBadEntries {
-		w.log.NotCompared(w.seg, c.File, c.Entry.Pos(), fmt.Sprintf("after %d wrong entries", watch.MaxBadEntries))
+		w.log.NotCompared(w.seg, c.File, c.Entry.Pos(), fmt.Sprintf("the check stopped after %d wrong entries", watch.MaxBadEntries))
 		c.Stop()
 	}
 }
@@ -97,9 +97,9 @@ func (w *Watcher) checkTxns(h *batch.Header, last int64, done *completed) error 
 			done = nil
 		case w.state.wentBackwards:
 		case h.BaseOffset <= t.LastOffset:
-			w.badTxn(anomaly.TxnIndexMismatch, fmt.Sprintf("an ABORT marker of producer %d at offset %d", t.ProducerID, t.LastOffset), describe(h), "no marker")
+			w.badTxn(anomaly.TxnIndexMismatch, fmt.Sprintf("an ABORT marker of producer %d at offset %d", t.ProducerID, t.LastOffset), describe(h), "the log has no such marker")
 		case w.state.Complete: // the log has no gaps, yet no batch has the marker's offset
-			w.badTxn(anomaly.TxnIndexMismatch, fmt.Sprintf("an ABORT marker of producer %d at offset %d", t.ProducerID, t.LastOffset), "no batch there", "no marker")
+			w.badTxn(anomaly.TxnIndexMismatch, fmt.Sprintf("an ABORT marker of producer %d at offset %d", t.ProducerID, t.LastOffset), "no batch there", "the log has no such marker")
 		case !w.afterDamage:
 			w.reportLostMarker()
 		}
@@ -124,7 +124,7 @@ func (w *Watcher) checkTxns(h *batch.Header, last int64, done *completed) error 
 			a.Position = c.Entry.Pos()
 		}
 	}
-	a.Want, a.Got, a.Detail = fmt.Sprintf("an entry for the transaction of producer %d that began at offset %d and was aborted at %d", h.ProducerID, done.first, h.BaseOffset), "none", "missing"
+	a.Want, a.Got, a.Detail = fmt.Sprintf("an entry for the transaction of producer %d that began at offset %d and was aborted at %d", h.ProducerID, done.first, h.BaseOffset), "none", "an aborted transaction has no entry"
 	w.held = &a
 	return nil
 }
@@ -146,8 +146,8 @@ func (w *Watcher) reportLostMarker() {
 	if p == nil || !p.open() || p.TxnFirstRecords < t.FirstOffset || p.TxnFirstRecords > t.LastOffset {
 		return
 	}
-	w.badTxn(anomaly.TxnDataWithoutMarker, fmt.Sprintf("an ABORT marker of producer %d at offset %d, as long as records of its transaction are here", t.ProducerID, t.LastOffset),
-		fmt.Sprintf("records from offset %d, no marker", p.TxnFirstRecords), "marker gone")
+	w.badTxn(anomaly.TxnDataWithoutMarker, fmt.Sprintf("an ABORT marker of producer %d at offset %d, because records of its transaction remain", t.ProducerID, t.LastOffset),
+		fmt.Sprintf("records from offset %d, no marker", p.TxnFirstRecords), "the ABORT marker is missing from the log")
 }
 
 func describe(h *batch.Header) string {
@@ -158,7 +158,7 @@ func describe(h *batch.Header) string {
 	if h.ProducerID < 0 {
 		return fmt.Sprintf("%s at offset %d without producer id", kind, h.BaseOffset)
 	}
-	return fmt.Sprintf("%s of producer %d at offset %d that is no ABORT marker", kind, h.ProducerID, h.BaseOffset)
+	return fmt.Sprintf("%s of producer %d at offset %d that is not an ABORT marker", kind, h.ProducerID, h.BaseOffset)
 }
 
 // compareTxn compares the current .txnindex entry with the transaction that its marker aborted.
@@ -171,15 +171,15 @@ func (w *Watcher) compareTxn(h *batch.Header, done *completed) {
 		// The transaction may have begun in batches that were compacted or damaged. But it cannot begin after its
 		// first remaining record.
 		if !w.damaged && done.firstRecords >= 0 && t.FirstOffset > done.firstRecords {
-			w.badTxn(anomaly.TxnIndexMismatch, fmt.Sprintf("first offset at most %d", done.firstRecords), fmt.Sprint(t.FirstOffset), "first offset")
+			w.badTxn(anomaly.TxnIndexMismatch, fmt.Sprintf("first offset at most %d", done.firstRecords), fmt.Sprint(t.FirstOffset), "the entry has the wrong first offset")
 		}
 		return
 	case t.FirstOffset < s.First: // the transaction began before the first batch of the log
 	case done.first < 0:
-		w.badTxn(anomaly.TxnIndexMismatch, fmt.Sprintf("no entry: the marker at offset %d ends no transaction of producer %d", h.BaseOffset, h.ProducerID), fmt.Sprintf("a transaction from offset %d", t.FirstOffset), "no transaction")
+		w.badTxn(anomaly.TxnIndexMismatch, fmt.Sprintf("no entry, because producer %d had no open transaction at offset %d", h.ProducerID, h.BaseOffset), fmt.Sprintf("a transaction from offset %d", t.FirstOffset), "the log has no such transaction")
 		return
 	case t.FirstOffset != done.first && done.first >= w.floor:
-		w.badTxn(anomaly.TxnIndexMismatch, fmt.Sprintf("first offset %d", done.first), fmt.Sprint(t.FirstOffset), "first offset")
+		w.badTxn(anomaly.TxnIndexMismatch, fmt.Sprintf("first offset %d", done.first), fmt.Sprint(t.FirstOffset), "the entry has the wrong first offset")
 		return
 	}
 	next := h.BaseOffset + 1
@@ -189,12 +189,12 @@ func (w *Watcher) compareTxn(h *batch.Header, done *completed) {
 		// A follower writes the entries for a fetch response after appending all of it. The last stable offset can
 		// therefore belong to a transaction that begins after the marker. Check that when the walk gets there.
 		if len(w.later) < watch.MaxBadEntries {
-			w.later = append(w.later, laterStart{t.LastStableOffset, w.txnAnomaly(anomaly.TxnIndexMismatch, fmt.Sprintf("last stable offset %d, or the first offset of a transaction behind the marker", next), fmt.Sprint(t.LastStableOffset), "last stable offset")})
+			w.later = append(w.later, laterStart{t.LastStableOffset, w.txnAnomaly(anomaly.TxnIndexMismatch, fmt.Sprintf("last stable offset %d, or the first offset of a transaction after the marker", next), fmt.Sprint(t.LastStableOffset), "the entry has the wrong last stable offset")})
 			w.nextLater = min(w.nextLater, t.LastStableOffset)
 		}
 	case done.lastStable < w.floor:
 	default:
-		w.badTxn(anomaly.TxnIndexMismatch, fmt.Sprintf("last stable offset %d", done.lastStable), fmt.Sprint(t.LastStableOffset), "last stable offset")
+		w.badTxn(anomaly.TxnIndexMismatch, fmt.Sprintf("last stable offset %d", done.lastStable), fmt.Sprint(t.LastStableOffset), "the entry has the wrong last stable offset")
 	}
 }
 
@@ -269,7 +269,7 @@ func (w *Watcher) endTxns() error {
 				first = c.Entry.Number
 			}
 		case w.state.Complete:
-			w.badTxn(anomaly.TxnIndexMismatch, want, fmt.Sprint(c.Entry.LastOffset), "behind the segment")
+			w.badTxn(anomaly.TxnIndexMismatch, want, fmt.Sprint(c.Entry.LastOffset), "the entry refers to an offset after this segment")
 		case w.prevEnd == w.log.Segments[w.seg].Log.Size:
 			w.reportLostMarker()
 		}
@@ -284,7 +284,7 @@ func (w *Watcher) endTxns() error {
 		a := w.newAnomaly(anomaly.IndexStale)
 		a.File, a.Position = c.File, first*segment.TxnEntrySize
 		a.Length = c.File.Size - a.Position
-		a.Detail = "entries of transactions behind the log end"
+		a.Detail = "these entries describe transactions after the log end offset"
 		w.log.Anomalies.Add(a)
 	}
 	return nil

@@ -35,7 +35,7 @@ func (d *recordDecoder) batch(it *parcelItem, raw []byte) {
 		return // headers.ReportImpossible reports this
 	}
 	if codec != batch.None && d.parcel.skip {
-		report(anomaly.DecompressionLimit, fmt.Sprintf("at most %d times the size of the log", maxExpansion), "more", "compressed batches were no longer decoded from here on")
+		report(anomaly.DecompressionLimit, fmt.Sprintf("at most %d times the size of the log", maxExpansion), "more", "the records expand too much, so the remaining compressed batches were not decoded")
 		return
 	}
 	var sum summary
@@ -62,7 +62,7 @@ func (d *recordDecoder) batch(it *parcelItem, raw []byte) {
 		report(anomaly.RecordInvalid, e.Want, e.Got, e.Place())
 	}
 	if err == nil && h.RecordCount > 0 && h.Attributes.TimestampType() == batch.CreateTime && sum.maxTimestamp != h.MaxTimestamp {
-		report(anomaly.MaxTimestampMismatch, fmt.Sprint(sum.maxTimestamp), fmt.Sprint(h.MaxTimestamp), "maxTimestamp of the header, want the largest of the records")
+		report(anomaly.MaxTimestampMismatch, fmt.Sprint(sum.maxTimestamp), fmt.Sprint(h.MaxTimestamp), "the header's maxTimestamp is not the largest timestamp of the records")
 	}
 }
 

@@ -74,7 +74,7 @@ func (w *Checker) Frame(seg int, f *segment.Frame, next int64) {
 	if f.Raw == nil {
 		w.send()
 		a := anomaly.Anomaly{Kind: anomaly.DecompressionLimit, Segment: seg, Position: f.Pos, Length: f.Len, From: -1, To: -1, Epoch: -1,
-			Want: "at most " + humanize.Comma(segment.MaxRaw) + " bytes", Got: humanize.Comma(f.Len) + " bytes", Detail: "the batch was not held in memory as a whole"}
+			Want: "at most " + humanize.Comma(segment.MaxRaw) + " bytes", Got: humanize.Comma(f.Len) + " bytes", Detail: "the batch is too large for kafsck to decode its records"}
 		if f.Kind == segment.Batch {
 			a = anomaly.AtBatch(a, &f.Batch.Header)
 		}

@@ -42,7 +42,7 @@ func (d *recordDecoder) message(it *parcelItem, raw []byte) {
 		report(anomaly.CodecUnknown, "a codec of 0 to 3", fmt.Sprint(int(codec)), "")
 		return
 	case codec != batch.None && d.parcel.skip:
-		report(anomaly.DecompressionLimit, fmt.Sprintf("at most %d times the size of the log", maxExpansion), "more", "compressed batches were no longer decoded from here on")
+		report(anomaly.DecompressionLimit, fmt.Sprintf("at most %d times the size of the log", maxExpansion), "more", "the records expand too much, so the remaining compressed batches were not decoded")
 		return
 	}
 	_, value, extra, err := batch.LegacyFields(raw)
@@ -51,7 +51,7 @@ func (d *recordDecoder) message(it *parcelItem, raw []byte) {
 		return
 	}
 	if extra != 0 {
-		report(anomaly.RecordInvalid, "", "", fmt.Sprintf("%s bytes behind the value of the message", humanize.Comma(int64(extra))))
+		report(anomaly.RecordInvalid, "", "", fmt.Sprintf("%s extra bytes follow the value of the message", humanize.Comma(int64(extra))))
 		return
 	}
 	if codec == batch.None {
@@ -90,7 +90,7 @@ func (d *recordDecoder) message(it *parcelItem, raw []byte) {
 		}
 	}
 	if h.Magic == 1 && h.TimestampType() == batch.CreateTime && sum.maxTimestamp != h.Timestamp {
-		report(anomaly.MaxTimestampMismatch, fmt.Sprint(sum.maxTimestamp), fmt.Sprint(h.Timestamp), "timestamp of the compressed message, want the largest of those inside")
+		report(anomaly.MaxTimestampMismatch, fmt.Sprint(sum.maxTimestamp), fmt.Sprint(h.Timestamp), "the compressed message does not have the largest timestamp of its inner messages")
 	}
 }
 
@@ -124,7 +124,7 @@ func unwrap(raw []byte, h *batch.LegacyHeader, next int64, d *batch.Decompressor
 		sum.bytes += r.Len
 	}
 	if sum.defect == nil && sum.records > 0 && last != h.Offset {
-		sum.defect = &batch.Error{Pos: 0, Field: "offset", Want: fmt.Sprintf("%d, that of the last message inside", last), Got: fmt.Sprint(h.Offset), Err: batch.ErrRecord}
+		sum.defect = &batch.Error{Pos: 0, Field: "offset", Want: fmt.Sprintf("%d, the offset of the last inner message", last), Got: fmt.Sprint(h.Offset), Err: batch.ErrRecord}
 	}
 	return sum, nil
 }
@@ -149,7 +149,7 @@ func (sum *unwrapped) check(r *batch.LegacyRecord, h *batch.LegacyHeader, last, 
 	case r.Offset <= last:
 		return fault("offset", fmt.Sprintf("above %d", last), fmt.Sprint(r.Offset))
 	case sum.records == 0 && r.Offset < next && h.Offset >= next:
-		return fault("offset", fmt.Sprintf("at least %d, where the log before it ends", next), fmt.Sprint(r.Offset))
+		return fault("offset", fmt.Sprintf("at least %d, the offset after the previous message", next), fmt.Sprint(r.Offset))
 	}
 	return nil
 }

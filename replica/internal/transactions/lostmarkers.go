@@ -25,7 +25,7 @@ const markerSize = 78
 // that nothing was aborted there.
 type lostMarkers struct {
 	index     txnindex.Cursor
-	begun     bool // the first entry was read
+	begun     bool // the first .txnindex entry has been loaded
 	untrusted bool // an entry is malformed or contradicts the log, so the file is not trusted
 
 	anyTo    int64 // end offset of the last damage that may hide a marker of either type

@@ -30,7 +30,7 @@ func (w *Walker) addFrame(f *segment.Frame) bool {
 		w.fromLegacy(b, f)
 	case segment.Embedded:
 		w.report(anomaly.Anomaly{Kind: anomaly.EmbeddedBatch, Segment: w.seg, Position: f.Pos, Length: f.Len, From: -1, To: -1,
-			Detail: "a whole batch inside damaged bytes; not part of the log"})
+			Detail: "this intact batch lies inside damaged bytes and is not part of the log"})
 		fallthrough
 	default:
 		w.holes = append(w.holes, hole{w.seg, f.Pos, f.Len, f.Kind})
@@ -168,7 +168,7 @@ func ReportFlaws(b *block.Block, report func(anomaly.Anomaly)) {
 	if b.Flaws&block.SuspectBase != 0 {
 		want := fmt.Sprint(b.Base)
 		if b.Astray() {
-			want += " or a little above"
+			want += " or slightly higher"
 		}
 		add(anomaly.BaseOutOfLine, want, fmt.Sprint(b.WrittenBase))
 	}

@@ -58,5 +58,5 @@ func (l *Log) NotCompared(seg int, file *logdir.File, position int64, why string
 
 // SnapshotTooLarge returns the reason to give SkipCheck for a snapshot that exceeds the decoder's limit.
 func SnapshotTooLarge(p *segment.SnapshotProblem) string {
-	return fmt.Sprintf("the snapshot has %s, and %s are read", p.Got, p.Want)
+	return fmt.Sprintf("the snapshot has %s, but kafsck reads %s", p.Got, p.Want)
 }
