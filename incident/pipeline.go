@@ -20,6 +20,8 @@ import (
 	"kafsck/logdir"
 )
 
+var errStartSkippedDamage = errors.New("the predicted start may be wrong, because it skipped bytes that turned out to be damaged; run the command again without --quick")
+
 // judge takes one partition through the stages that the options ask for.
 func (inc *Incident) judge(ctx context.Context, g *reader.PartitionDirs) *Partition {
 	p, ready := inc.prepareOnce(ctx, g)
@@ -28,6 +30,9 @@ func (inc *Incident) judge(ctx context.Context, g *reader.PartitionDirs) *Partit
 		// A judge came across damage in a range that the quick read had skipped.
 		p, ready = inc.prepare(ctx, g.InFull(), nil)
 		inc.conclude(ctx, p, ready)
+		if inc.opt.Starts != nil {
+			p.Errors = append(p.Errors, logdir.PathError{Path: p.Name, Err: errStartSkippedDamage})
+		}
 	}
 	return p
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -13,6 +14,7 @@ import (
 	"kafsck/internal/files/rofs"
 	"kafsck/internal/testing/fixture"
 	"kafsck/internal/testing/logtest"
+	"kafsck/logdir"
 	"kafsck/replica"
 	"kafsck/segment"
 )
@@ -28,8 +30,8 @@ func quickFile(broker int, base int64, extension string) string {
 // more records in epoch 0, and broker 2 has 30 in epoch 1.
 func divergedCluster(t *testing.T, common int64) fstest.MapFS {
 	t.Helper()
-	tree := logtest.FS(t, fmt.Sprintf(`broker 1 ; topic t-0 ; epochs 0:0 ; hw %d ; recovery 0
-broker 2 ; topic t-0 ; epochs 0:0 1:%d ; hw %d ; recovery 0`, common+50, common, common+30))
+	tree := logtest.FS(t, fmt.Sprintf(`broker 1 ; topic t-0 id=hF7bEvJ3TEm5wvFBX5mlPw ; epochs 0:0 ; hw %d ; recovery 0
+broker 2 ; topic t-0 id=hF7bEvJ3TEm5wvFBX5mlPw ; epochs 0:0 1:%d ; hw %d ; recovery 0`, common+50, common, common+30))
 	for base := int64(0); base < common; base += quickSegment {
 		shared := batchesOf(base, min(base+quickSegment, common), 0, nil)
 		for i, tail := range [][]byte{batchesOf(common, common+50, 0, nil), batchesOf(common, common+30, 1, nil)} {
@@ -98,14 +100,33 @@ func TestQuickReadsMoreWhereAProbeDisagrees(t *testing.T) {
 			other := batchesOf(1200, 2000, 0, func(_ *logtest.Batch, r *logtest.Record) bool { r.Value[0] = 1; return true })
 			copy(tree[quickFile(2, 1000, "log")].Data[200*batchSize:], other)
 		},
-		"damage that only a judge reads": func(tree fstest.MapFS) {
-			tree[quickFile(2, 3000, "log")].Data[300*batchSize+100] ^= 1
-			tree["broker-1/replication-offset-checkpoint"].Data = []byte("0\n0\n") // makes the judge look before the divergence
-		},
 	} {
 		tree := divergedCluster(t, 3500)
 		fault(tree)
 		compareQuick(t, name, rofs.FromFS(tree), replica.DefaultProbeBytes, false)
+	}
+}
+
+// The search for retries of the records lost at offset 1200 reads on into a range that the quick read skipped.
+func TestQuickStartsOverWhenAJudgeReadsDamage(t *testing.T) {
+	tree, batchSize := divergedCluster(t, 3500), len(batchesOf(0, 1, 0, nil))
+	for broker := 1; broker <= 2; broker++ {
+		other := batchesOf(1200, 2000, 0, func(b *logtest.Batch, r *logtest.Record) bool {
+			b.Producer, r.Value[0] = &logtest.Producer{ID: int64(broker), Sequence: int32(b.BaseOffset - 1200)}, byte(broker)
+			return true
+		})
+		copy(tree[quickFile(broker, 1000, "log")].Data[200*batchSize:], other)
+	}
+	if skipped := compareQuick(t, "intact", rofs.FromFS(tree), replica.DefaultProbeBytes, false); skipped == 0 {
+		t.Fatal("nothing was skipped")
+	}
+	tree[quickFile(2, 2000, "log")].Data[700*batchSize+100] ^= 1
+	p := judgedWithPredictions(t, rofs.FromFS(tree), replica.DefaultProbeBytes)[0]
+	if l := p.Copies[1].Log; len(l.Unread) > 0 || l.Anomalies.Counts[replica.BadChecksum] != 1 {
+		t.Errorf("unread %v, anomalies %v", l.Unread, l.Anomalies.Counts)
+	}
+	if !slices.ContainsFunc(p.Errors, func(e logdir.PathError) bool { return e.Path == p.Name }) {
+		t.Error("the predicted starts have not seen the damage, which must be an error")
 	}
 }
 

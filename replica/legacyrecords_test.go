@@ -64,7 +64,7 @@ func TestLegacyRecordFaults(t *testing.T) {
 		{"cleaned", logtest.Wrapper(logtest.Gzip, m(1, 12, 7), m(1, 15, 9)).Encode(), "", ""},
 		{"no timestamps", with(logtest.Wrapper(logtest.Gzip, m(1, 10, -1), m(1, 11, -1)), func(w *logtest.Message) { w.Timestamp = -1 }), "", ""},
 		{"append time", with(logtest.Wrapper(logtest.Gzip, m(1, 10, 7), m(1, 11, 9)), func(w *logtest.Message) { w.AppendTime, w.Timestamp = true, 500 }), "", ""},
-		{"timestamp", with(logtest.Wrapper(logtest.Gzip, m(1, 10, 7), m(1, 11, 9)), func(w *logtest.Message) { w.Timestamp = 8 }), "max-timestamp-mismatch 10-12", "want the largest of those inside"},
+		{"timestamp", with(logtest.Wrapper(logtest.Gzip, m(1, 10, 7), m(1, 11, 9)), func(w *logtest.Message) { w.Timestamp = 8 }), "max-timestamp-mismatch 10-12", "want 9, got 8"},
 		{"magic 0, last offset", pack(0, 11, m(0, 10, 0)).Encode(), "record-invalid 10-12", "offset at byte 0: want 10, the offset of the last inner message, got 11"},
 		{"magic 0, from 0", pack(0, 11, m(0, 0, 0), m(0, 1, 0)).Encode(), "record-invalid 0-12", "inner message 0 offset at decompressed byte 0: want at least 10, the offset after the previous message, got 0"},
 		{"offsets stand", with(pack(1, 11, m(1, 10, 7), m(1, 10, 9)), none), "record-invalid 11-12", "inner message 1 offset at decompressed byte 35: want above 11, got 11"},

@@ -9,9 +9,9 @@ import (
 )
 
 func TestAnomaliesAreInFileOrder(t *testing.T) {
-	intact := logtest.Log(t, "topic t-0 ; segment 0 ; batch records=3 size=40000")
-	wrongCount := logtest.Log(t, "topic t-0 ; segment 0 ; batch records=3 ; damage batch=0 field=count set=2 fixcrc")
-	wrongTime := logtest.Log(t, "topic t-0 ; segment 0 ; batch records=3 codec=zstd maxts=5")
+	intact := logtest.Log(t, "batch records=3 size=40000")
+	wrongCount := logtest.Log(t, "batch records=3 ; damage batch=0 field=count set=2 fixcrc")
+	wrongTime := logtest.Log(t, "batch records=3 codec=zstd ; damage batch=0 field=maxtimestamp set=5 fixcrc")
 	var found anomaly.List
 	checker := NewChecker(&found)
 	for i, raw := range [][]byte{wrongCount, intact, intact, intact, wrongTime, intact, intact, intact, wrongCount} {

@@ -25,7 +25,7 @@ func TestClosed(t *testing.T) {
 }
 
 func TestMarker(t *testing.T) {
-	v, err := batch.ParseView(logtest.Log(t, "topic t-0 ; segment 0 ; marker abort pid=1 pepoch=0 coordinator=4 ts=77"))
+	v, err := batch.ParseView(logtest.Log(t, "marker abort pid=1 pepoch=0 coordinator=4 ts=77"))
 	if err != nil {
 		t.Fatal(err)
 	}
