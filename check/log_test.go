@@ -121,7 +121,7 @@ func TestLogs(t *testing.T) {
 // kinds are the AnomalyKinds that package replica declares.
 func kinds(t *testing.T) []replica.AnomalyKind {
 	t.Helper()
-	names, err := filepath.Glob(filepath.Join(fixture.Root(t), "replica", "*.go"))
+	names, err := filepath.Glob(filepath.Join(fixture.Root(t), "replica", "internal", "anomaly", "*.go"))
 	if err != nil || len(names) == 0 {
 		t.Fatal(err, names)
 	}
@@ -136,7 +136,7 @@ func kinds(t *testing.T) []replica.AnomalyKind {
 			if !ok || len(v.Values) != 1 {
 				return true
 			}
-			if id, ok := v.Type.(*ast.Ident); !ok || id.Name != "AnomalyKind" {
+			if id, ok := v.Type.(*ast.Ident); !ok || id.Name != "Kind" {
 				return true
 			}
 			if lit, ok := v.Values[0].(*ast.BasicLit); ok {
