@@ -95,8 +95,8 @@ func TestStartOfAKRaftNode(t *testing.T) {
 	})
 	runScene(t, "partition removed everywhere", threeBrokers, func(s scene) {
 		s.remove("*/epochs-0")
-		s.agree(2, "epochs-0.*high watermark is 419")
-		s.expect("loss", 2, "epochs-0.*high watermark is 419")
+		s.agree(2, "epochs-0.*high watermark .*419")
+		s.expect("loss", 2, "epochs-0.*high watermark .*419")
 		s.expect("check --topic *?[^s]", 0)
 	})
 	runScene(t, "only controller wiped", threeBrokers, func(s scene) {

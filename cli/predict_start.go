@@ -43,6 +43,10 @@ ZooKeeper broker or the metadata.version point to a release before 4.0; the verd
 then says so. .kafka_cleanshutdown shows whether the broker stopped cleanly;
 --clean and --unclean override it.
 
+--server-properties is compared with the directories of its node: the id, log.dirs,
+metadata.log.dir, process.roles and controller.quorum.voters. The output names each
+of these that could not be compared.
+
 A started broker follows the current leaders and truncates its logs where they
 diverge. If that drops records that a leader lacks, the verdict is KEEP STOPPED,
 whatever the start itself does; this needs the leader's disk among the inputs. Use
@@ -52,7 +56,7 @@ Not modelled: a -future directory that its broker takes over as the live one
 because the cluster metadata assign the replica to that log directory
 already (KAFKA-16082).` + pathHelp + exitHelp(
 			"0  the broker starts, and no records are affected",
-			"1  a log is truncated, a file with records is deleted, a directory becomes -stray, the start can fail,",
+			"1  a log is truncated, a file or directory with records is deleted, a directory becomes -stray, the start can fail,",
 			"   the broker drops lost records as a follower, or the election decides what is lost",
 			"2  something could not be read, or the metadata are older than the logs (3: both)"),
 		Example: `  kafsck predict start copies/broker-1

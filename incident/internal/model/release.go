@@ -109,6 +109,11 @@ func (cl *Cluster) Refs() []BrokerRef {
 	return out
 }
 
+// UsesZooKeeper reports whether the cluster has brokers with ZooKeeper, and no metadata log.
+func (cl *Cluster) UsesZooKeeper() bool {
+	return cl != nil && cl.Metadata == nil && slices.ContainsFunc(cl.Brokers, UsesZooKeeper)
+}
+
 // UsesZooKeeper reports whether a broker's directories are those of one with ZooKeeper.
 func UsesZooKeeper(b *logdir.Broker) bool {
 	return !slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return d.Metadata != nil }) && slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool {

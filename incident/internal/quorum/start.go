@@ -32,9 +32,6 @@ func NewStarter(inc *model.Inputs, cl *model.Cluster) *Starter {
 func (st *Starter) Start(ctx context.Context, ref model.BrokerRef, node *logdir.Broker, opt broker.StartOptions) (*model.BrokerStart, error) {
 	cl, lost := st.cl, st.lost
 	s := &model.BrokerStart{Broker: ref, Cluster: cl, MetadataAbsent: metadataAbsent(cl, node)}
-	if s.Refetches = slices.Contains(cl.Refetching, ref); s.Refetches {
-		s.QuorumUnknown = !hasIntactMajority(cl) && lost == nil && slices.ContainsFunc(node.Dirs, func(d *logdir.LogDir) bool { return d.Metadata != nil })
-	}
 	var unread []logdir.PathError
 	worst := st.worstObstacle(node, opt.Version, &unread)
 	if worst.certain {
@@ -71,6 +68,9 @@ func (st *Starter) Start(ctx context.Context, ref model.BrokerRef, node *logdir.
 	if !s.Stops() {
 		s.DoubtFile, s.Doubt = worst.file, worst.why
 	}
+	s.Refetches = slices.Contains(cl.Refetching, ref)
+	s.QuorumUnknown = s.Refetches && lost == nil && worst.why == "" && !s.Stops() && !hasIntactMajority(cl) &&
+		slices.ContainsFunc(node.Dirs, func(d *logdir.LogDir) bool { return d.Metadata != nil })
 	if s.Doubt != "" || worst.certain && s.Why == worst.why {
 		s.Advice, s.OldestRelease = worst.advice, worst.oldest
 	}

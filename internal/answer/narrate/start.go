@@ -212,11 +212,33 @@ func StartFailure(b *incident.BrokerStart, who string) (out Lines) {
 	if b.Doubt != "" {
 		say(verdict.StartMayFail.Word(), "do not start %s yet: %s", who, b.DoubtFile+": "+b.Doubt)
 	}
+	if b.Advice != "" {
+		say("", "%s", b.Advice)
+	}
 	if b.Order != "" {
 		say("", "Or %s.", b.Order)
 	}
-	if b.Outcome != broker.OK && !b.BeforeLogs && slices.ContainsFunc(b.Dirs, func(d *broker.StartedDir) bool { return d.Marker }) {
+	if b.Outcome != broker.OK && !b.BeforeLogs && b.Advice == "" && slices.ContainsFunc(b.Dirs, func(d *broker.StartedDir) bool { return d.Marker }) {
 		say("", "The failed start removes .kafka_cleanshutdown, so the next start runs log recovery.")
+	}
+	return out
+}
+
+// Stray says why a start takes a directory out of service, and how. It returns "" if the directory stays.
+func Stray(ps *incident.PartitionStart) string {
+	if ps.DeletesStray() {
+		return "deleted with its " + words.Count(ps.StrayRecords, "record", "records") + ": " + ps.Stray
+	}
+	return words.Prefixed("renamed to -stray: ", ps.Stray)
+}
+
+// Settings says how far a node's server.properties was compared with its directories.
+func Settings(b *incident.BrokerStart) (out []string) {
+	if c := b.Settings; c != nil && len(c.Compared) > 0 {
+		out = append(out, c.File+": compared "+words.List(c.Compared))
+	}
+	if c := b.Settings; c != nil && len(c.NotCompared) > 0 {
+		out = append(out, "could not compare "+strings.Join(c.NotCompared, "; "))
 	}
 	return out
 }
@@ -255,7 +277,7 @@ func DirectoryStart(ps *incident.PartitionStart) (out Lines) {
 		return Lines{{"not read", fmt.Sprint(ps.Err), LevelUnread}}
 	}
 	out.At(LevelDamage, "fails", ps.Why)
-	out.At(LevelWarning, "stray", words.Prefixed("renamed to -stray: ", ps.Stray))
+	out.At(LevelWarning, "stray", Stray(ps))
 	out.Add("uncertain", ps.Unsure)
 	for i := range ps.Gone {
 		g := &ps.Gone[i]
@@ -286,5 +308,19 @@ func StartCondition(brokers []*incident.BrokerStart) string {
 	if slices.ContainsFunc(brokers, func(b *incident.BrokerStart) bool { return b.MetadataAbsent }) {
 		return "__cluster_metadata-0 still exists on the controllers; these inputs do not contain it. If the only controller has lost it, do not start: every partition would be renamed to -stray. kafsck export can save the records."
 	}
-	return ""
+	var refetching []incident.BrokerRef
+	for _, b := range brokers {
+		if b.Refetches && b.MetadataLoss == "" && b.Doubt == "" {
+			refetching = append(refetching, b.Broker)
+		}
+	}
+	return Refetching(refetching)
+}
+
+// Refetching returns the condition for nodes that cannot rely on their own metadata, or "" if there are none.
+func Refetching(nodes []incident.BrokerRef) string {
+	if len(nodes) == 0 {
+		return ""
+	}
+	return "the controllers still have the cluster metadata, and are running first. The metadata log of " + Brokers(nodes) + " is missing, incomplete or contradicted, so it must be fetched again."
 }

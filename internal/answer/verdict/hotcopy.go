@@ -6,8 +6,17 @@ import (
 )
 
 // BetterCopy explains why a hot copy leaves ranges undetermined, and how to get a better copy.
-const BetterCopy = "A copy of a running broker can lack records that were never lost. " +
-	"To find out, add a controller's __cluster_metadata-0 that was copied a minute later. Or take a new copy, from the stopped broker or from a snapshot of its volume."
+const BetterCopy = hotCopyDoubt + "add a controller's __cluster_metadata-0 that was copied a minute later. Or take " + newCopy
+
+const (
+	hotCopyDoubt = "A copy of a running broker can lack records that were never lost. To find out, "
+	newCopy      = "a new copy, from the stopped broker or from a snapshot of its volume."
+)
+
+// BetterCopy is the constant of that name, except that a cluster with ZooKeeper has no metadata log to add.
+func (w Wait) BetterCopy() string {
+	return words.If(w.ZooKeeper, hotCopyDoubt+"take "+newCopy, BetterCopy)
+}
 
 // HotCopy says which brokers were copied while they ran, or returns "".
 func HotCopy(copies []incident.HotCopy) string {

@@ -66,7 +66,7 @@ func (c *Case) CopyAdvice() string {
 	if c.TornCopies == c.NeedDetail {
 		return ""
 	}
-	return BetterCopy
+	return c.Advice.Wait.BetterCopy()
 }
 
 // CollectAdvice says how to collect what the bundles lack, or returns nothing if they lack nothing. Bundles that

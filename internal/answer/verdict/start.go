@@ -10,25 +10,26 @@ import (
 )
 
 // StartEffects is the set of harmful things that a start does. Empty means that it is safe.
-type StartEffects uint16
+type StartEffects uint32
 
 // The effects, worst first.
 const (
-	StartFails        StartEffects = 1 << iota // the node stops, or a log directory goes offline
-	StartMayFail                               // the node reads damaged or contradictory metadata, with an unknown result
-	StartBlocked                               // too few voters start for a quorum
-	StartForgets                               // the quorum comes up without metadata that it had
-	StartTruncates                             // as a follower it drops records that the leader lacks
-	StartDeletes                               // it deletes files with records that the leader lacks
-	StartCuts                                  // it shortens a log
-	StartHides                                 // records stay in the files beyond the new log end
-	StartExpires                               // a segment is dated 1970, so retention can delete it
-	StartStrays                                // a directory is renamed to -stray
-	StartElects                                // nobody leads, and who starts first decides what is lost
-	StartUnread                                // a file that affects the start could not be read
-	StartUndetermined                          // a hot copy does not show where a log really ends
-	StartPassedOver                            // it may truncate, and the uncleanly elected leader is not among the inputs
-	StartStale                                 // the metadata do not say who leads, so what followers truncate is a guess
+	StartFails         StartEffects = 1 << iota // the node stops, or a log directory goes offline
+	StartMayFail                                // the node reads damaged or contradictory metadata, with an unknown result
+	StartBlocked                                // too few voters start for a quorum
+	StartForgets                                // the quorum comes up without metadata that it had
+	StartTruncates                              // as a follower it drops records that the leader lacks
+	StartDeletesStrays                          // an old release deletes a directory that later ones rename to -stray
+	StartDeletes                                // it deletes files with records that the leader lacks
+	StartCuts                                   // it shortens a log
+	StartHides                                  // records stay in the files beyond the new log end
+	StartExpires                                // a segment is dated 1970, so retention can delete it
+	StartStrays                                 // a directory is renamed to -stray
+	StartElects                                 // nobody leads, and who starts first decides what is lost
+	StartUnread                                 // a file that affects the start could not be read
+	StartUndetermined                           // a hot copy does not show where a log really ends
+	StartPassedOver                             // it may truncate, and the uncleanly elected leader is not among the inputs
+	StartStale                                  // the metadata do not say who leads, so what followers truncate is a guess
 
 	startUnknown = StartStale | StartUnread | StartUndetermined | StartPassedOver
 )
@@ -48,22 +49,23 @@ func (e StartEffects) Each() (out []StartEffects) {
 }
 
 var startWords = map[StartEffects][2]string{
-	0:                 {"OK", "the start loses no record"},
-	StartFails:        {"FAILS", "the start fails, or a log directory goes offline"},
-	StartMayFail:      {"MAY FAIL", "the node may stop, hang or come up with wrong metadata. Repair it before you start it"},
-	StartBlocked:      {"BLOCKED", "the start needs a majority of the controllers, and too few of them can start"},
-	StartStale:        {"WARNING", "the cluster metadata is incomplete or older than these logs, so the leaders are guesses. Add a controller's metadata directory"},
-	StartForgets:      {"DO NOT START", "the cluster would forget topics and rename their partition directories to -stray. First save every __cluster_metadata-0: the copies on the brokers may be the last ones"},
-	StartTruncates:    {"KEEP STOPPED", "starting truncates records that the leader lacks"},
-	StartDeletes:      {"COPY", "starting deletes files with records that the leader lacks. Copy those files first"},
-	StartCuts:         {"CUTS", "starting truncates a damaged log"},
-	StartHides:        {"HIDES", "after the start, records beyond the new log end are no longer served"},
-	StartExpires:      {"EXPIRES", "a .timeindex ends in zeros, so Kafka dates its segment to 1970 and retention can delete it. Repair it first"},
-	StartStrays:       {"STRAY", "the start renames directories to -stray and no longer serves them"},
-	StartElects:       {"WAIT", "there is no leader, and the order in which the brokers start can decide what is lost"},
-	StartUnread:       {"NOT READ", "some files could not be read, so the prediction is incomplete"},
-	StartUndetermined: {"UNDETERMINED", "records are missing from the end of a log. They are either lost or newer than the copy"},
-	StartPassedOver:   {"KEEP STOPPED", "another broker was elected uncleanly, so starting may truncate the last copy of some records. Add the leader's disk"},
+	0:                  {"OK", "the start loses no record"},
+	StartFails:         {"FAILS", "the start fails, or a log directory goes offline"},
+	StartMayFail:       {"MAY FAIL", "the node may stop, hang or come up with wrong metadata. Repair it before you start it"},
+	StartBlocked:       {"BLOCKED", "the start needs a majority of the controllers, and too few of them can start"},
+	StartStale:         {"WARNING", "the cluster metadata is incomplete or older than these logs, so the leaders are guesses. Add a controller's metadata directory"},
+	StartForgets:       {"DO NOT START", "the cluster would forget topics and rename their partition directories to -stray, or before Kafka 3.6.1 delete them. First save every __cluster_metadata-0: the copies on the brokers may be the last ones"},
+	StartTruncates:     {"KEEP STOPPED", "starting truncates records that the leader lacks"},
+	StartDeletesStrays: {"DELETES", "the start deletes directories that the cluster metadata does not assign to the broker. Copy them first"},
+	StartDeletes:       {"COPY", "starting deletes files with records that the leader lacks. Copy those files first"},
+	StartCuts:          {"CUTS", "starting truncates a damaged log"},
+	StartHides:         {"HIDES", "after the start, records beyond the new log end are no longer served"},
+	StartExpires:       {"EXPIRES", "a .timeindex ends in zeros, so Kafka dates its segment to 1970 and retention can delete it. Repair it first"},
+	StartStrays:        {"STRAY", "the start renames directories to -stray and no longer serves them"},
+	StartElects:        {"WAIT", "there is no leader, and the order in which the brokers start can decide what is lost"},
+	StartUnread:        {"NOT READ", "some files could not be read, so the prediction is incomplete"},
+	StartUndetermined:  {"UNDETERMINED", "records are missing from the end of a log. They are either lost or newer than the copy"},
+	StartPassedOver:    {"KEEP STOPPED", "another broker was elected uncleanly, so starting may truncate the last copy of some records. Add the leader's disk"},
 }
 
 // Word returns the headline word of the worst effect.
@@ -82,7 +84,7 @@ func (e StartEffects) when(applies bool) StartEffects {
 // NodeEffects judges the part of a start that belongs to no partition.
 func NodeEffects(b *incident.BrokerStart) StartEffects {
 	e := StartFails.when(b.Outcome != broker.OK) | StartForgets.when(b.MetadataLoss != "") | StartUnread.when(len(b.Errors) > 0) |
-		StartMayFail.when(b.Doubt != "") | StartBlocked.when(b.Blocked)
+		StartMayFail.when(b.Doubt != "") | StartBlocked.when(b.Blocked) | StartStale.when(b.QuorumUnknown)
 	for _, d := range b.Dirs {
 		e |= StartCuts.when(d.Metadata != nil && d.Metadata.Loaded != nil && LoadCuts(d.Metadata))
 	}
@@ -96,6 +98,9 @@ func DirectoryEffects(ps *incident.PartitionStart) StartEffects {
 	}
 	cuts := slices.ContainsFunc(ps.Actions, func(x broker.Action) bool { return ShortensLog(ps, x) && ActionMatters(ps, x) })
 	truncates := ps.Follows != nil && slices.ContainsFunc(ps.Follows.Lost, func(g incident.GoneRecords) bool { return g.Counts() })
+	if ps.DeletesStray() {
+		return StartDeletesStrays
+	}
 	return StartFails.when(ps.Loaded.Outcome == broker.DirOffline || ps.Loaded.Outcome == broker.BrokerAborts) |
 		StartTruncates.when(truncates) | StartDeletes.when(len(ps.Gone) > 0) | StartCuts.when(cuts) |
 		StartHides.when(ps.Hidden.From < ps.Hidden.To) | StartExpires.when(len(ps.Undated) > 0 && !ps.CopiedRunning) |
@@ -164,6 +169,8 @@ type StartTally struct {
 	// Removed are the records that starting and following remove, each counted once. Reported is
 	// what kafsck loss reports before any start.
 	Removed, Reported Totals
+	// StrayRecords are those in the directories of StartDeletesStrays, counted for one replica of each partition.
+	StrayRecords int64
 	// ExtendFirst has the same meaning as Advice.ExtendFirst.
 	ExtendFirst []incident.BrokerRef
 }
@@ -187,6 +194,7 @@ func (t *StartTally) AddNode(b *incident.BrokerStart) StartEffects {
 // Add adds a partition and returns the effects on all its directories.
 func (t *StartTally) Add(p *incident.Partition) (effects StartEffects) {
 	var removed [][]incident.GoneRecords
+	fullestStray := &incident.PartitionStart{}
 	stale := slices.ContainsFunc(p.Findings, func(f finding.Finding) bool { return f.Code == finding.MetadataStale && f.Severity >= finding.Warning })
 	for _, ps := range p.Starts {
 		comesUp := ps.Outcome == broker.OK && ps.Start.Doubt == "" && ps.Start.MetadataLoss == ""
@@ -195,9 +203,15 @@ func (t *StartTally) Add(p *incident.Partition) (effects StartEffects) {
 		if ps.Follows != nil {
 			gone = slices.Concat(gone, ps.Follows.Lost)
 		}
-		if ps.RemovedAt < 0 {
+		switch {
+		case ps.StrayRecords > fullestStray.StrayRecords:
+			fullestStray = ps
+		case ps.RemovedAt < 0 && !ps.DeletesStray():
 			removed = append(removed, gone)
 		}
+	}
+	if t.StrayRecords += fullestStray.StrayRecords; fullestStray.RemovedAt < 0 {
+		removed = append(removed, fullestStray.Gone)
 	}
 	for _, c := range p.Copies {
 		effects |= t.note(c.Broker, StartUnread.when(c.Err != nil))

@@ -101,7 +101,8 @@ type NodeStart struct {
 	// SaveIsLost is set if the leader lacks some of the records in Save. Otherwise they are only absent from the other inputs.
 	SaveIsLost    bool
 	DeletedTopics Doomed
-	Uncommitted   int64 // removed records that were never committed
+	DeletedStrays Doomed // whole directories, whether or not another replica has their records
+	Uncommitted   int64  // removed records that were never committed
 	Follower      FollowerCuts
 }
 
@@ -120,6 +121,11 @@ func (n *NodeStart) Add(p *incident.Partition, ps *incident.PartitionStart, name
 		n.LeaderAway++
 	}
 	effects := DirectoryEffects(ps)
+	if effects&StartDeletesStrays != 0 {
+		n.DeletedStrays.Files = append(n.DeletedStrays.Files, DoomedFile{Path: ps.Partition.Dir, Directory: true, Deleted: true, Records: ps.Gone})
+		n.DeletedStrays.Records += ps.StrayRecords
+		return
+	}
 	if effects&StartStrays != 0 {
 		n.Strays++
 	}

@@ -22,13 +22,23 @@ type Wait struct {
 	// MayBeDown are the brokers whose logs are too short, either because of a hot copy or because of a crash.
 	// Only a controller's metadata shows which.
 	MayBeDown []incident.BrokerRef
+	// ZooKeeper is set if those brokers use ZooKeeper, so that there is no such metadata.
+	ZooKeeper bool
 }
 
 // Add merges the wait for other partitions into w.
 func (w *Wait) Add(o Wait) {
 	w.Disks, w.KeepStopped = Union(w.Disks, o.Disks...), Union(w.KeepStopped, o.KeepStopped...)
-	w.Holders = Union(w.Holders, o.Holders...)
+	w.Holders, w.ZooKeeper = Union(w.Holders, o.Holders...), w.ZooKeeper || o.ZooKeeper
 	w.Leaderless, w.MayBeDown = w.Leaderless || o.Leaderless, Union(w.MayBeDown, o.MayBeDown...)
+}
+
+// Evidence names the input that shows whether the brokers of MayBeDown were running.
+func (w Wait) Evidence() string {
+	if w.ZooKeeper {
+		return "copies of the stopped brokers"
+	}
+	return "a controller's __cluster_metadata-0"
 }
 
 // Any reports whether the user has to add a disk before going on.
@@ -44,7 +54,7 @@ func (w Wait) Doubts() bool { return w.Forbids() || len(w.MayBeDown) > 0 }
 func WaitOf(p *incident.Partition) (w Wait) {
 	for _, u := range p.Undetermined {
 		if u.Collect == "" {
-			w.MayBeDown = Union(w.MayBeDown, u.Broker)
+			w.MayBeDown, w.ZooKeeper = Union(w.MayBeDown, u.Broker), p.Cluster.UsesZooKeeper()
 		}
 	}
 	absent := AbsentBrokers(p)

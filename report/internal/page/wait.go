@@ -35,13 +35,13 @@ func WaitBlocks(w verdict.Wait, extend narrate.Blocks, first ...string) (out nar
 	if n := len(w.MayBeDown); n > 0 {
 		down := narrate.Brokers(w.MayBeDown) + words.Plural(n, " is", " are") + " down"
 		out.Text(0, "If %s, this is a crash and not a hot copy. Starting may then truncate records that another replica still has. "+
-			"If the controllers are down too, run this again with --stopped.", down)
+			"If %s, run this again with --stopped.", down, words.If(w.ZooKeeper, "all brokers are down", "the controllers are down too"))
 		keep = append(keep, "if "+down+", keep "+words.Plural(n, "it", "them")+" stopped")
-		add = append(add, "a controller's __cluster_metadata-0")
+		add = append(add, w.Evidence())
 	}
 	next := NextBlocks(first...)
 	out = append(out, next...)
-	out.Headline(words.If(len(next) == 0, "Next:", "Then:"), "%s", words.Join(append(keep, "add "+words.List(add)+" and run this again"), "; "))
+	out.Headline(words.If(len(next) == 0, "Next:", "Then:"), "%s", words.Join(append(keep, words.If(w.ZooKeeper && len(add) == 1, "take ", "add ")+words.List(add)+" and run this again"), "; "))
 	return out
 }
 

@@ -75,7 +75,7 @@ func (t *Starts) row(x *incident.Partition, ps *incident.PartitionStart) (row pa
 		worse(rankFollows)
 	}
 	if ps.Stray != "" {
-		note("renamed to -stray: %s", ps.Stray)
+		note("%s", narrate.Stray(ps))
 		worse(rankStray)
 	}
 	if ps.Unsure != "" {

@@ -75,17 +75,14 @@ func (t *Starts) Print(w io.Writer) error {
 	reported := map[string]bool{}
 	for _, b := range t.Brokers {
 		lines := page.ReleaseDoubts(b.Version.String(), b.Cluster.Contradicts(b.Version))
-		if key := strings.Join(lines, "\n"); !reported[key] {
+		if key := strings.Join(lines, "\n"); !reported[key] && b.Advice == "" { // with advice, the release is reported as a failure
 			reported[key] = true
 			head.Verbatim(lines...)
 		}
 		t.tally.AddNode(b)
 	}
 	t.cautions(&context)
-	if t.tally.Effects&(verdict.StartTruncates|verdict.StartPassedOver|verdict.StartStale|verdict.StartForgets|verdict.StartFails) == 0 {
-		context.Verbatim(page.LaterElectionLines(t.Scope)...)
-	}
-	if condition := narrate.StartCondition(t.Brokers); condition != "" {
+	for _, condition := range t.conditions() {
 		context.Headline("ONLY IF", "%s", condition)
 	}
 	t.comparedWithLoss(&context)
@@ -134,6 +131,9 @@ func (t *Starts) block(out *narrate.Blocks, b *incident.BrokerStart) {
 	for _, d := range b.Dirs {
 		t.dir(out, b, d)
 	}
+	for i, line := range narrate.Settings(b) {
+		out.Row(2, words.If(i == 0, "settings", ""), "%s", line)
+	}
 	var work []string
 	if sum.Recovered > 0 {
 		work = append(work, fmt.Sprintf("recovers %s", words.Count(sum.Recovered, "segment", "segments")))
@@ -171,7 +171,7 @@ func (t *Starts) block(out *narrate.Blocks, b *incident.BrokerStart) {
 		out.Gap()
 		out.Table(2, t.table(rows))
 	}
-	if quiet := sum.Dirs - len(t.parts[b]); quiet > 0 && !t.Scope.Wait().Doubts() {
+	if quiet := sum.Dirs - len(t.parts[b]); quiet > 0 && b.Doubt == "" && !t.Scope.Wait().Doubts() {
 		out.Text(2, "No records are at risk in %s; --all lists them.", words.Count(quiet, "partition directory", "partition directories"))
 	}
 }
@@ -208,6 +208,15 @@ func (t *Starts) limits() (out narrate.Blocks) {
 	}) {
 		out.Text(0, "Without cluster metadata, kafsck cannot see which partitions are no longer assigned to a broker. A start also renames those directories to -stray.")
 	}
+	var unconfigured []incident.BrokerRef
+	for _, b := range t.Brokers {
+		if b.Settings != nil && !t.showsBlock(b) {
+			unconfigured = append(unconfigured, b.Broker)
+		}
+	}
+	if len(unconfigured) > 0 {
+		out.Text(0, "No file of --server-properties is known to belong to %s, so ids, directories, roles and voters were not compared there.", nodes("node", unconfigured))
+	}
 	for _, b := range t.Brokers {
 		for _, d := range b.Dirs {
 			if d.LogDir.Live {
@@ -228,5 +237,5 @@ func (t *Starts) showsBlock(b *incident.BrokerStart) bool {
 		return true
 	}
 	ignoresFiles := slices.ContainsFunc(b.Dirs, func(d *broker.StartedDir) bool { return len(d.Ignored) > 0 })
-	return len(t.parts[b]) > 0 || verdict.NodeEffects(b) != 0 || ignoresFiles
+	return len(t.parts[b]) > 0 || verdict.NodeEffects(b) != 0 || ignoresFiles || b.Settings != nil && b.Settings.File != ""
 }

@@ -67,7 +67,7 @@ func (t *Starts) summary() (out narrate.Blocks) {
 		}
 	}
 	if len(safe) > 0 && t.tally.Effects&verdict.StartForgets == 0 && !t.Scope.Wait().Doubts() {
-		out.Headline(page.OkWord(t.Scope), "%s: %s", nodes("node", safe), verdict.StartEffects(0).Meaning())
+		out.Headline(t.okWord(), "%s: %s", nodes("node", safe), verdict.StartEffects(0).Meaning())
 	}
 	if removed := t.tally.Removed; removed.Partitions > 0 {
 		out.Headline("TOTAL", "starting all brokers %s %s%s", words.If(len(t.tally.ExtendFirst) > 0, "can remove", "removes"), removed.Phrase(), words.Prefixed(", plus ", removed.Apart()))
@@ -80,11 +80,14 @@ func (t *Starts) effect(out *narrate.Blocks, e verdict.StartEffects) {
 	if n := t.tally.Partitions[e]; n > 0 {
 		where += ", " + words.Count(n, "partition", "partitions")
 	}
+	if e == verdict.StartDeletesStrays {
+		where += ", " + words.Count(t.tally.StrayRecords, "record", "records")
+	}
 	out.Headline(e.Word(), "%s: %s", where, e.Meaning())
 	if e == verdict.StartFails || e == verdict.StartMayFail {
 		failing := slices.DeleteFunc(t.failing(), func(b *incident.BrokerStart) bool { return !slices.Contains(t.tally.Brokers[e], b.Broker) })
 		for _, b := range failing[:min(len(failing), page.FewPartitions)] {
-			out.Text(page.BodyIndent, "%s", verdict.StartFault(b))
+			out.Text(page.BodyIndent, "%s", verdict.StartFault(b)+words.Prefixed(". ", b.Advice))
 		}
 	}
 }
@@ -129,11 +132,12 @@ func (t *Starts) next() (out []string) {
 		if len(b.Dirs) > 0 && b.Dirs[0].LogDir.Archived() {
 			continue // a start cannot change an archive, so there is nothing to save
 		}
-		for _, f := range sum.Save.Files {
+		save := slices.Concat(sum.Save.Files, sum.DeletedStrays.Files)
+		for _, f := range save {
 			files = append(files, t.Paths.Typed(f.Path))
 		}
 		for _, d := range b.Dirs {
-			if len(sum.Save.Files) > 0 {
+			if len(save) > 0 {
 				dirs = append(dirs, t.Paths.Typed(d.LogDir.Path))
 			}
 		}
@@ -142,6 +146,14 @@ func (t *Starts) next() (out []string) {
 		files = dirs
 	}
 	effects := t.tally.Effects
+	// Until a wrong release or configuration is corrected, the rest of the prediction does not apply.
+	if at := slices.IndexFunc(t.Brokers, func(b *incident.BrokerStart) bool { return b.Advice != "" }); at >= 0 {
+		again := []string{"start"}
+		if oldest := t.Brokers[at].OldestRelease; oldest.Major > 0 {
+			again = append(again, "--kafka", oldest.String())
+		}
+		return []string{"Next: " + t.Paths.Again("predict", again...), "      (after the correction above)"}
+	}
 	if w := t.Scope.Wait(); w.Forbids() || w.Doubts() && !effects.Findings() {
 		extend := words.If(len(t.tally.ExtendFirst) > 0, page.ExtendCommand(t.Paths, t.Scope), "")
 		return page.WaitSteps(w, page.Indented(extend), page.ExportCommand(t.Paths, t.tally.Reported))

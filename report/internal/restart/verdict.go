@@ -52,16 +52,30 @@ func (t *Starts) verdicts() (out narrate.Blocks) {
 	}
 	for _, k := range kinds {
 		refs := fine[k]
-		who, verb := narrate.Brokers(refs), words.Plural(len(refs), "starts", "start")
+		n := len(verdict.Union(nil, refs...)) // a broker may have been copied twice
+		who, verb := narrate.Brokers(refs), words.Plural(n, "starts", "start")
 		switch {
 		case k.controller:
 			who = nodes("controller", refs)
 		case k.bare:
-			who, verb = "the copied part of "+who, words.Plural(len(refs), "loads", "load")
+			who, verb = "the copied part of "+who, words.Plural(n, "loads", "load")
 		}
-		out.Headline(page.OkWord(t.Scope), "%s %s; %s", who, verb, k.prose)
+		out.Headline(t.okWord(), "%s %s; %s", who, verb, k.prose)
 	}
 	return out
+}
+
+// okWord is no plain OK if an ONLY IF line follows.
+func (t *Starts) okWord() string {
+	return words.If(len(t.conditions()) > 0, "OK?", page.OkWord(t.Scope))
+}
+
+// conditions returns what must be true for the predictions to hold.
+func (t *Starts) conditions() (out []string) {
+	if t.tally.Effects&(verdict.StartTruncates|verdict.StartPassedOver|verdict.StartStale|verdict.StartForgets|verdict.StartFails) == 0 {
+		out = append(out, page.LaterElection(t.Scope))
+	}
+	return slices.DeleteFunc(append(out, narrate.StartCondition(t.Brokers)), func(s string) bool { return s == "" })
 }
 
 // nodes names nodes with another noun than "broker".
@@ -95,8 +109,14 @@ func (t *Starts) verdict(b *incident.BrokerStart) (out narrate.Blocks, ok safeSt
 	after := "starting " + who
 	if b.BeforeLogs {
 		after = "once that is fixed, starting " + who
+	} else if b.Outcome == broker.BrokerAborts && b.Advice != "" {
+		after = "even the failing start of " + who
 	}
 	t.keep(&out, sum, who, b.Outcome == broker.BrokerAborts)
+	if d := sum.DeletedStrays; len(d.Files) > 0 {
+		say("DELETES", "%s deletes %s with %s, because the cluster metadata does not assign %s to this broker. Copy %[4]s first", after,
+			words.Count(len(d.Files), "partition directory", "partition directories"), words.Count(d.Records, "record", "records"), words.Plural(len(d.Files), "it", "them"))
+	}
 	if len(sum.Save.Files) > 0 && sum.Save.Records > 0 {
 		kind := words.If(sum.Save.Records == 1, "lost record", "lost records")
 		if !sum.SaveIsLost {
