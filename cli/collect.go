@@ -40,7 +40,7 @@ records that repair plan needs to extend the shorter replicas.` + exitHelp(
 			"0 the bundle was written; run kafsck on it for a verdict",
 			"2 something could not be read (the bundle lists it), or the bundle could not be written",
 			"4 FILE exists, or is inside a LOGDIR"),
-		Example: `  kafsck collect /var/lib/kafka/data --out broker-1.kafsck
+		Example: `  kafsck collect --quick /var/lib/kafka/data --out broker-1.kafsck
   ssh broker-2 kafsck collect /data1 /data2 --since 2h --out - > broker-2.kafsck
   kafsck broker-*.kafsck`,
 		Args: needPaths,
@@ -55,8 +55,8 @@ records that repair plan needs to extend the shorter replicas.` + exitHelp(
 				return exit.Usagef("--out - would write a bundle to a terminal").Hint("redirect it to a file; run ssh or kubectl exec without -t")
 			case o.TailBytes > 0 && !withRecords:
 				return exit.Usagef("--tail needs --with-records")
-			case o.Supplement && (withRecords || o.SinceMs != 0 || o.Detail > 0 || len(o.Whole) > 0):
-				return exit.Usagef("--batches, --hashes, --records, --missing and --tails fetch only ranges; leave out --with-records, --since, --detail and --whole")
+			case o.Supplement && (withRecords || o.Quick || o.SinceMs != 0 || o.Detail > 0 || len(o.Whole) > 0):
+				return exit.Usagef("--batches, --hashes, --records, --missing and --tails fetch only ranges; leave out --with-records, --quick, --since, --detail and --whole")
 			case withRecords && o.TailBytes == 0:
 				o.TailBytes = defaultTail
 			}
@@ -70,11 +70,13 @@ records that repair plan needs to extend the shorter replicas.` + exitHelp(
 					return err
 				}
 			}
+			o.QuickProbeBytes = quickProbeBytes()
 			return collect.Run(cmd.Context(), a, args, out, o)
 		},
 	}
 	f := cmd.Flags()
 	f.StringVar(&out, "out", "", "write the bundle to the new `FILE`; - is standard output")
+	f.BoolVar(&o.Quick, quickFlag, false, "read only the end of each log and its leader changes; damage elsewhere goes unseen (docs/quick.md)")
 	f.Func("since", "read only segments written since `TIME`: a date, or a duration such as 2h", func(s string) (err error) {
 		o.SinceMs, err = parseSince(s, time.Now())
 		return err

@@ -13,6 +13,7 @@ import (
 	"kafsck/cli/internal/exportrun"
 	"kafsck/cli/internal/input"
 	"kafsck/incident"
+	"kafsck/internal/base/exit"
 	"kafsck/logdir"
 	"kafsck/segment"
 )
@@ -99,6 +100,9 @@ an error or an interrupt leaves no file.
 func runExport(ctx context.Context, a *console.App, cmd *cobra.Command, args []string, o *exportrun.Options, judge *judgeOptions) error {
 	if err := o.Check(); err != nil {
 		return err
+	}
+	if isQuick(cmd) && !o.Lost {
+		return exit.Usagef("--quick is for --lost; any other export has to read all records")
 	}
 	opt, err := judge.options(cmd)
 	if err != nil {

@@ -213,7 +213,7 @@ func (r *historyRun) open(cmd *cobra.Command, c *logdir.Case, args []string, opt
 	if len(c.Errors) > 0 {
 		r.app.Fail(exit.Incomplete)
 	}
-	opt.Compare = true
+	opt.Compare, opt.Quick, opt.QuickProbeBytes = true, isQuick(cmd), quickProbeBytes()
 	opt.Match = r.reads
 	s.progress = r.app.NewProgress(0) // historyCase adds the logs that it needs
 	opt.Progress, opt.ExtraProgress = s.progress.Add, s.progress.Adjust

@@ -97,8 +97,8 @@ func carriedFlags(cmd, verb *cobra.Command, extra []string) []string {
 			}
 		}
 	}
-	for _, name := range []string{"acks-complete", "stopped"} {
-		if f := cmd.Flags().Lookup(name); f != nil && f.Changed && verb.Flags().Lookup(name) != nil {
+	for _, name := range []string{"acks-complete", "stopped", quickFlag} {
+		if on, _ := cmd.Flags().GetBool(name); on && verb.Flags().Lookup(name) != nil {
 			flags = append(flags, "--"+name)
 		}
 	}

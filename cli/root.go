@@ -87,6 +87,7 @@ on one screen.` + pathHelp + exitHelp(
 	addMetricsFlag(cmd)
 
 	cmd.AddCommand(newLsCommand(a), newUsageCommand(a), newCheckCommand(a), newDiffCommand(a), newLossCommand(a), newReportCommand(a), newEpochsCommand(a), newHistoryCommand(a), newTxnsCommand(a), newGroupsCommand(a), newPredictCommand(a), newDumpCommand(a), newRepairCommand(a), newSalvageCommand(a), newManifestCommand(a), newCollectCommand(a), newExportCommand(a), newMergeCommand(a), newExplainCommand(a), newDemoCommand(a), newTUICommand(a), newCompletionCommand(a))
+	addQuickFlags(cmd)
 	cmd.SetHelpFunc(func(cmd *cobra.Command, _ []string) { fmt.Fprint(cmd.OutOrStdout(), helpText(cmd)) })
 	cmd.SetHelpCommand(newHelpCommand())
 	wrapArgErrors(cmd)

@@ -32,6 +32,7 @@ type session struct {
 	app      *console.App
 	c        *logdir.Case
 	inc      *incident.Incident
+	opt      incident.Options // with which inc was opened
 	scope    report.Scope
 	paths    *report.Paths
 	progress *console.Progress
@@ -71,10 +72,12 @@ func openCase(a *console.App, cmd *cobra.Command, c *logdir.Case, args []string,
 		a.Fail(exit.Incomplete)
 	}
 	opt.Match = in.Selects
+	opt.Quick, opt.QuickProbeBytes = opt.Quick || isQuick(cmd), quickProbeBytes()
 	if !opt.FilesOnly {
 		s.read = in.Selects
 	}
-	s.progress = a.NewProgress(input.LogBytes(c, in.Selects) / int64(max(s.shard.Count, 1)))
+	logBytes := input.LogBytes(c, in.Selects)
+	s.progress = a.NewProgress(logBytes / int64(max(s.shard.Count, 1)))
 	opt.Progress, opt.ExtraProgress = s.progress.Add, s.progress.Adjust
 	allowForReplicas(c)
 	if opt.Files || opt.Tell {
@@ -83,7 +86,7 @@ func openCase(a *console.App, cmd *cobra.Command, c *logdir.Case, args []string,
 	if opt.Compare {
 		c.Notes = append(c.Notes, input.RepairNotes(c, in)...)
 	}
-	s.inc = incident.Open(c, opt)
+	s.inc, s.opt = incident.Open(c, opt), opt
 	s.inc.VerifyAcks(cmd.Context())
 	if opt.Leadership == nil { // a prediction may assume a leader that is not among the inputs
 		if err := s.checkLeaders(opt.Leaders); err != nil {
@@ -109,6 +112,9 @@ func openCase(a *console.App, cmd *cobra.Command, c *logdir.Case, args []string,
 	s.scope.MetadataLogs = s.metadataLogs()
 	s.scope.Errors = len(c.Errors) + len(s.inc.Errors)
 	s.paths = s.newPaths(cmd, args, in, len(opt.ServerLogs) > 0)
+	if s.wantsPreliminary(cmd, logBytes) {
+		s.showPreliminary(cmd)
+	}
 	return s, nil
 }
 
@@ -344,6 +350,7 @@ func (s *session) newPaths(cmd *cobra.Command, args []string, in *input.Options,
 		Typed: input.Locate(s.c), Again: followUpOnDisk(cmd, args, input.UnpackedInputs(s.c, args, brokersOf(cmd)), s.scope.Bundles != ""),
 		Ambiguous: input.AmbiguousNames(s.c, in), Mixed: report.MixedClusters(s.c.Brokers),
 		ServerLogs: serverLogs, Stopped: stopped, Full: full, Proof: len(in.Partitions) > 0, OutDir: console.OutsideOf(args),
+		InFull:         fullRunCommand(cmd, args),
 		WithoutRecords: input.WithoutRecords(s.c), Newer: newerKafka(s.c.Notes),
 	}
 }

@@ -3,6 +3,7 @@ package incident
 import (
 	"context"
 	"iter"
+	"slices"
 	"sync"
 
 	"kafsck/incident/internal/crash"
@@ -69,6 +70,16 @@ func (inc *Incident) One(ctx context.Context, want Ref) *Partition {
 		return p
 	}
 	return nil
+}
+
+// Quick reports whether parts of the logs may be skipped: with Options.Quick, or because a bundle was collected that way.
+func (inc *Incident) Quick() bool {
+	for _, b := range inc.Case.Brokers {
+		if slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return d.Collected != nil && d.Collected.LogDir.Bundle.Quick }) {
+			return true
+		}
+	}
+	return inc.opt.Quick
 }
 
 // With is the same inputs under other options, without reading the metadata again. It

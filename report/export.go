@@ -96,6 +96,11 @@ func (j *JSON) Exported(p *ExportedPartition) {
 
 // ExportSummary ends the JSON lines of an export. redacted: nothing can be put back from it.
 func (j *JSON) ExportSummary(exitCode int, list []*ExportedPartition, errors int, redacted bool) {
+	j.ScopedExportSummary(exitCode, list, errors, redacted, new(Scope))
+}
+
+// ScopedExportSummary is ExportSummary for an export that may have used a quick read.
+func (j *JSON) ScopedExportSummary(exitCode int, list []*ExportedPartition, errors int, redacted bool, s *Scope) {
 	type line struct {
 		Type       string           `json:"type"`
 		ExitCode   int              `json:"exitCode"`
@@ -108,8 +113,9 @@ func (j *JSON) ExportSummary(exitCode int, list []*ExportedPartition, errors int
 		Undecided  int64            `json:"recordsUndecided"`
 		Marks      map[string]int64 `json:"marks,omitempty"`
 		Errors     int              `json:"errors"`
+		Quick      *quickLine       `json:"quick,omitempty"`
 	}
-	l := line{Type: "summary", ExitCode: exitCode, Partitions: len(list), Redacted: redacted, Errors: errors}
+	l := line{Quick: quickLineOf(s.Quick), Type: "summary", ExitCode: exitCode, Partitions: len(list), Redacted: redacted, Errors: errors}
 	if redacted {
 		l.PutBack = new(bool)
 	}

@@ -3,6 +3,7 @@ package report
 import (
 	"kafsck/commitment"
 	"kafsck/finding"
+	"kafsck/internal/answer/verdict"
 	"kafsck/logdir"
 	"kafsck/manifest"
 )
@@ -21,6 +22,20 @@ type summaryLine struct {
 
 	Manifest *manifest.Citation `json:"manifest,omitempty"`
 	Known    *knownTotalsLine   `json:"known,omitempty"`
+	Quick    *quickLine         `json:"quick,omitempty"`
+}
+
+type quickLine struct {
+	SkippedBytes int64 `json:"skippedBytes"`
+	SkippedLogs  int   `json:"skippedLogs"`
+}
+
+// quickLineOf returns nil for a full run.
+func quickLineOf(q verdict.QuickScope) *quickLine {
+	if !q.Used {
+		return nil
+	}
+	return &quickLine{q.SkippedBytes, q.SkippedLogs}
 }
 
 type judgedSummaryLine struct {
@@ -35,7 +50,7 @@ type judgedSummaryLine struct {
 // listed.
 func (j *JSON) Summary(s *Scope, exitCode int, judged bool) {
 	j.hotCopies(s.HotCopies)
-	l := judgedSummaryLine{summaryLine: summaryLine{"summary", exitCode, s.Brokers, s.Partitions, s.Replicas, s.Segments, s.Batches, s.Bytes, s.BytesVerified, s.Errors, s.Manifest, knownTotalsOf(&s.Known)}}
+	l := judgedSummaryLine{summaryLine: summaryLine{"summary", exitCode, s.Brokers, s.Partitions, s.Replicas, s.Segments, s.Batches, s.Bytes, s.BytesVerified, s.Errors, s.Manifest, knownTotalsOf(&s.Known), quickLineOf(s.Quick)}}
 	if !judged {
 		j.Line(l.summaryLine)
 		return

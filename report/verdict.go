@@ -18,6 +18,7 @@ type verdictLine struct {
 	KeepStopped []brokerID       `json:"keepStopped"`
 	Events      []lossEventLine  `json:"events"`
 	Crashes     []crashEventLine `json:"crashes"`
+	Quick       *quickLine       `json:"quick,omitempty"`
 }
 
 type totalsLine struct {
@@ -66,8 +67,12 @@ type undeterminedLine struct {
 // Verdict writes the verdict on all inputs.
 func (j *JSON) Verdict(c *verdict.Case) {
 	class := c.Class()
-	l := verdictLine{"verdict", class.String(), class.Word() + " " + c.Headline(class), totalsLineOf(c.Gone), totalsLineOf(c.AtRisk), totalsLineOf(c.Repairable),
-		c.Uncommitted, brokerIDsOf(verdict.Union(c.Advice.KeepStopped, slices.Concat(c.Advice.ExtendFirst, c.Advice.Wait.KeepStopped)...)), []lossEventLine{}, crashEventLines(&c.Crashes)}
+	word := class.Word()
+	if class == verdict.OK {
+		word = c.Quick.Word(word)
+	}
+	l := verdictLine{"verdict", class.String(), word + " " + c.Headline(class), totalsLineOf(c.Gone), totalsLineOf(c.AtRisk), totalsLineOf(c.Repairable),
+		c.Uncommitted, brokerIDsOf(verdict.Union(c.Advice.KeepStopped, slices.Concat(c.Advice.ExtendFirst, c.Advice.Wait.KeepStopped)...)), []lossEventLine{}, crashEventLines(&c.Crashes), quickLineOf(c.Quick)}
 	for _, e := range c.Events() {
 		l.Events = append(l.Events, lossEventLine{e.Cause, atLeast0(e.Leader), periodOf(e.FromMs, e.ToMs), totalsLineOf(e.Totals), append([]string{}, e.Groups...)})
 	}

@@ -27,6 +27,10 @@ type Options struct {
 	Whole input.Patterns
 	// TailBytes of each log, and all files that are about to be deleted, are saved with their records.
 	TailBytes int64
+	// Quick reads only the end of each log and the batches around its leader changes. QuickProbeBytes
+	// replaces the default amount that is read at each, unless it is 0.
+	Quick           bool
+	QuickProbeBytes int64
 	// Supplement makes a bundle of only the Ranges.
 	Supplement bool
 	Ranges     []Request
@@ -60,6 +64,8 @@ type job struct {
 	dir    *logDir
 	ranges []bundle.Range // of a supplement
 	result bundle.Done
+	// skippedBytes is what a quick read left out of the directory's own log.
+	skippedBytes int64
 }
 
 // plan reads the files of the log directories themselves, and lists their partitions.

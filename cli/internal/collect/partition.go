@@ -49,7 +49,7 @@ func (x *collection) describe(j *job, s snapshot, progress replica.Progress) (l 
 	case x.Supplement:
 		clean, err = true, x.saveRanges(facts, sources, progress)
 	default:
-		clean, err = x.saveLogs(l, facts, sources, progress)
+		clean, err = x.saveLogs(j, l, facts, sources, progress)
 	}
 	if err == nil && !x.Supplement && l.OlderSegments == 0 {
 		// An unreadable index is among the errors already, and kafsck usage can do without this part.
@@ -64,12 +64,12 @@ func (x *collection) describe(j *job, s snapshot, progress replica.Progress) (l 
 }
 
 func (x *collection) collector(src replica.Source) *replica.Collector {
-	c := &replica.Collector{Out: x.out, Budget: x.Detail, RawBytes: x.TailBytes}
+	c := &replica.Collector{Out: x.out, Budget: x.Detail, RawBytes: x.TailBytes, Quick: x.Quick, QuickProbeBytes: x.QuickProbeBytes}
 	if topic, internal := internaltopic.TopicOf(src.Partition.Topic); internal {
 		c.Redact = topic.Redact
 	}
 	if len(x.Whole) > 0 && (x.Whole.Match(src.Partition.Name()) || x.Whole.Match(src.Partition.Topic)) {
-		c.Budget = unlimited
+		c.Budget, c.Quick = unlimited, false
 	}
 	if x.TailBytes > 0 && (src.State == replica.Deleted || src.State == replica.Replaced) {
 		c.RawBytes = unlimited
@@ -77,8 +77,9 @@ func (x *collection) collector(src replica.Source) *replica.Collector {
 	return c
 }
 
-func (x *collection) saveLogs(l *bundle.Listing, facts *bundle.Facts, sources []replica.Source, progress replica.Progress) (clean bool, err error) {
+func (x *collection) saveLogs(j *job, l *bundle.Listing, facts *bundle.Facts, sources []replica.Source, progress replica.Progress) (clean bool, err error) {
 	p, routine := sources[0].Partition, false
+	var unread []logdir.UnreadRange
 	for i, listed := 0, len(sources); i < len(sources); i++ {
 		src := sources[i]
 		c := x.collector(src)
@@ -92,6 +93,7 @@ func (x *collection) saveLogs(l *bundle.Listing, facts *bundle.Facts, sources []
 		}
 		if facts.Logs = append(facts.Logs, saved); i == 0 {
 			clean, routine = onlyRoutineAnomalies(log), startIsRoutine(log)
+			unread, j.skippedBytes = log.Unread, log.UnreadBytes()
 		}
 		// Only the other brokers show whether this is a copy that caught the cleaner at work.
 		saved.Alternative = i >= listed
@@ -109,11 +111,11 @@ func (x *collection) saveLogs(l *bundle.Listing, facts *bundle.Facts, sources []
 		}
 	}
 	if !routine && len(l.Errors) == 0 && (p.State == logdir.Live || p.State == logdir.Future) {
-		facts.Loads, err = broker.CollectLoads(x.ctx, p)
+		facts.Loads, err = broker.CollectLoadsWithout(x.ctx, p, unread)
 		if err == nil && p.Epochs != nil && p.Epochs.Malformed != nil {
 			repaired := *p
 			repaired.Epochs = new(checkpoint.EpochFile)
-			facts.RepairedLoads, err = broker.CollectLoads(x.ctx, &repaired)
+			facts.RepairedLoads, err = broker.CollectLoadsWithout(x.ctx, &repaired, unread)
 		}
 	}
 	return clean, err

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"kafsck/cli/internal/console"
+	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
@@ -27,7 +28,7 @@ const maxResumeAge = 6 * time.Hour
 
 // Run is kafsck collect.
 func Run(ctx context.Context, a *console.App, paths []string, out string, opt Options) error {
-	header := bundle.Header{Writer: a.Version, StartedMs: now(), SinceMs: opt.SinceMs, WithRecords: opt.TailBytes > 0, Supplement: opt.Supplement}
+	header := bundle.Header{Writer: a.Version, StartedMs: now(), SinceMs: opt.SinceMs, WithRecords: opt.TailBytes > 0, Supplement: opt.Supplement, Quick: opt.Quick}
 	header.WithRecords = header.WithRecords || slices.ContainsFunc(opt.Ranges, func(r Request) bool { return r.Detail == bundle.Records })
 	c, err := discover(a, paths)
 	if err != nil {
@@ -99,7 +100,7 @@ func discover(a *console.App, paths []string) (*logdir.Case, error) {
 
 // request identifies what is collected. The time of --since is left out, as "2h" moves on.
 func (x *collection) request(opt Options) string {
-	text := fmt.Sprint(opt.Detail, opt.Whole, opt.TailBytes, opt.Supplement, opt.Ranges)
+	text := fmt.Sprint(opt.Detail, opt.Whole, opt.TailBytes, opt.Supplement, opt.Ranges, opt.Quick)
 	for _, d := range x.dirs {
 		text += fmt.Sprintln(d.Path, d.HostPath, d.listing.State)
 	}
@@ -172,11 +173,16 @@ func (x *collection) report(a *console.App, c *logdir.Case, out string, size int
 	}
 	what := words.If(x.Supplement, "detail of ", "") + words.Count(replicas, "replica", "replicas") + words.If(x.Supplement, "", " ("+words.Bytes(x.bytes())+")")
 	holds := words.If(x.out.Header.WithRecords, "It holds records.", "It holds no keys, values or credentials.")
+	quick := verdict.QuickScope{Used: x.Quick}
+	for _, j := range x.jobs {
+		quick.SkippedBytes, quick.SkippedLogs = quick.SkippedBytes+j.skippedBytes, quick.SkippedLogs+int(min(j.skippedBytes, 1))
+	}
+	holds += words.Prefixed("\n", strings.Join(visible.Wrap("", "", quick.Sentence(), words.Width()), "\n"))
 	switch {
 	case a.JSON:
 		j := a.JSONWriter("collect")
 		j.Errors(errs)
-		j.Summary(&report.Scope{Brokers: len(c.Brokers), Replicas: replicas, Bytes: x.bytes(), Errors: len(errs)}, a.Bits, false)
+		j.Summary(&report.Scope{Brokers: len(c.Brokers), Replicas: replicas, Bytes: x.bytes(), Errors: len(errs), Quick: quick}, a.Bits, false)
 		return j.Err()
 	case out == Stdout || a.Quiet:
 		tell(a, "collected %s into %s", what, words.Bytes(size))

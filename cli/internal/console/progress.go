@@ -21,6 +21,10 @@ type Progress struct {
 	format      func(int64) string
 	done, total atomic.Int64
 	spent       time.Duration // while it was the newest; guarded by line.mu
+
+	// announcement is written at announceAt. Both are guarded by line.mu.
+	announcement string
+	announceAt   time.Time
 }
 
 // NewProgress begins a phase that reads so many bytes.
@@ -123,4 +127,15 @@ func (p *ApplyProgress) Finish() {
 	if p.bar != nil {
 		p.bar.Finish()
 	}
+}
+
+// AnnounceAfter writes text above the status line once the phase has gone on for another delay.
+// If the phase ends first, or is not shown, the text is dropped.
+func (p *Progress) AnnounceAfter(delay time.Duration, text string) {
+	if p.line == nil {
+		return
+	}
+	p.line.mu.Lock()
+	defer p.line.mu.Unlock()
+	p.announcement, p.announceAt = text, time.Now().Add(delay)
 }

@@ -69,6 +69,13 @@ func (l *statusLine) tick(passed time.Duration, draw bool) {
 	if len(l.phases) == 0 {
 		return
 	}
+	for _, p := range l.phases {
+		if p.announcement != "" && !l.midLine && !time.Now().Before(p.announceAt) {
+			l.clear()
+			io.WriteString(l.out, p.announcement)
+			p.announcement = ""
+		}
+	}
 	p := l.phases[len(l.phases)-1]
 	if p.spent += passed; !draw || l.midLine {
 		return

@@ -158,7 +158,7 @@ func (x *Exporter) finish() error {
 		return x.text.Print(a.Stderr)
 	case x.lines != nil:
 		x.lines.LeftOut(&x.text)
-		x.lines.ExportSummary(a.Bits, x.text.List, x.text.Unread, x.o.Redact)
+		x.lines.ScopedExportSummary(a.Bits, x.text.List, x.text.Unread, x.o.Redact, &x.text.Scope)
 		return x.lines.Err()
 	}
 	return x.text.Print(a.Stdout)

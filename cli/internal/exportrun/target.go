@@ -128,21 +128,21 @@ func (w *fileWriter) end(x *Exporter, out *report.ExportedPartition) error {
 	if out.SkippedN > 0 {
 		bits = exit.Findings
 	}
-	if err := w.close(bits, []*report.ExportedPartition{out}, 0); err != nil {
+	if err := w.close(x, bits, []*report.ExportedPartition{out}, 0); err != nil {
 		return err
 	}
 	return w.file.Close()
 }
 
 // close writes the summary line, the Parquet footer or the last CSV rows.
-func (w *fileWriter) close(bits int, list []*report.ExportedPartition, errors int) error {
+func (w *fileWriter) close(x *Exporter, bits int, list []*report.ExportedPartition, errors int) error {
 	if w.parquet != nil {
 		return w.parquet.Close()
 	}
 	if w.csv != nil {
 		return w.csv.Close()
 	}
-	w.json.ExportSummary(bits, list, errors, w.redact)
+	w.json.ScopedExportSummary(bits, list, errors, w.redact, &x.text.Scope)
 	return w.json.Err()
 }
 
@@ -205,7 +205,7 @@ func (t *Target) commit(x *Exporter) error {
 		return fmt.Errorf("writing the result: %w", err)
 	}
 	if t.shared != nil {
-		if err := t.shared.close(t.App.Bits, x.text.List, x.text.Unread); err != nil {
+		if err := t.shared.close(x, t.App.Bits, x.text.List, x.text.Unread); err != nil {
 			return fmt.Errorf("writing the result: %w", err)
 		}
 	}

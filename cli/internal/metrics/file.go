@@ -36,7 +36,7 @@ func Begin(path string) (*File, error) {
 // End writes the outcome of the run.
 func (f *File) End(exitCode int) error {
 	complete := 0
-	if f.Results != nil && f.Results.SkippedSegments == 0 && exitCode&^exit.Findings == 0 {
+	if f.Results != nil && f.Results.SkippedSegments == 0 && f.Results.Scope.Quick.SkippedBytes == 0 && exitCode&^exit.Findings == 0 {
 		complete = 1
 	}
 	t := f.status(complete)
@@ -50,7 +50,7 @@ func (f *File) End(exitCode int) error {
 
 func (f *File) status(complete int) *text {
 	t := &text{}
-	t.gauge("run_complete", complete, "1 if the run ended with exit code 0 or 1 and skipped no segment.")
+	t.gauge("run_complete", complete, "1 if the run ended with exit code 0 or 1 and skipped no part of a log.")
 	t.gauge("run_timestamp_seconds", f.start.Unix(), "Time at which the run started.")
 	return t
 }

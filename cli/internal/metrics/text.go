@@ -30,6 +30,12 @@ func (t *text) family(name, label, help string) func(labelValue string, value an
 func (t *text) results(r *Results) {
 	t.gauge("unread_inputs", r.Unread, "Paths, bundles and shards that could not be read or are missing.")
 	t.gauge("skipped_segments", r.SkippedSegments, "Segments that collect --since left out.")
+	quick := 0
+	if r.Scope.Quick.Used {
+		quick = 1
+	}
+	t.gauge("quick", quick, "1 if the run, or a bundle among its inputs, used --quick.")
+	t.gauge("skipped_bytes", r.Scope.Quick.SkippedBytes, "Log bytes that --quick did not read; damage in them goes unseen.")
 	t.gauge("absent_brokers", len(r.Scope.Absent), "Brokers that have replicas according to the metadata but are not among the inputs.")
 	t.gauge("checked_partitions", r.Scope.Partitions, "Partitions that were checked.")
 	t.gauge("verified_bytes", r.Scope.BytesVerified, "Log bytes whose CRC was checked.")

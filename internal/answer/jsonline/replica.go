@@ -7,23 +7,33 @@ import (
 
 // Replica is a "replica" line: one partition directory.
 type Replica struct {
-	Type              string   `json:"type"`
-	Partition         string   `json:"partition"`
-	TopicID           *string  `json:"topicId"`
-	Broker            BrokerID `json:"broker"`
-	Dir               string   `json:"dir"`
-	State             string   `json:"state"`
-	LogStartOffset    *int64   `json:"logStartOffset"`
-	LogStartSource    *string  `json:"logStartSource"`
-	LogEndOffset      *int64   `json:"logEndOffset"`
-	HighWatermark     *int64   `json:"highWatermark"`
-	RecoveryPoint     *int64   `json:"recoveryPoint"`
-	Bytes             int64    `json:"bytes"`
-	Segments          int      `json:"segments"`
-	Batches           *int64   `json:"batches"`
-	LatestEpoch       *int32   `json:"latestEpoch"`
-	NewestTimestamp   *string  `json:"newestTimestamp"`
-	NewestTimestampMs *int64   `json:"newestTimestampMs"`
+	Type              string         `json:"type"`
+	Partition         string         `json:"partition"`
+	TopicID           *string        `json:"topicId"`
+	Broker            BrokerID       `json:"broker"`
+	Dir               string         `json:"dir"`
+	State             string         `json:"state"`
+	LogStartOffset    *int64         `json:"logStartOffset"`
+	LogStartSource    *string        `json:"logStartSource"`
+	LogEndOffset      *int64         `json:"logEndOffset"`
+	HighWatermark     *int64         `json:"highWatermark"`
+	RecoveryPoint     *int64         `json:"recoveryPoint"`
+	Bytes             int64          `json:"bytes"`
+	Segments          int            `json:"segments"`
+	Batches           *int64         `json:"batches"`
+	LatestEpoch       *int32         `json:"latestEpoch"`
+	NewestTimestamp   *string        `json:"newestTimestamp"`
+	NewestTimestampMs *int64         `json:"newestTimestampMs"`
+	Skipped           []SkippedRange `json:"skipped,omitempty"`
+}
+
+// SkippedRange is a part of a segment that a quick run did not read.
+type SkippedRange struct {
+	File     string `json:"file"`
+	Position int64  `json:"position"`
+	Length   int64  `json:"length"`
+	From     int64  `json:"from"`
+	To       int64  `json:"to"`
 }
 
 // SetAside is a "set-aside" line: the files of one suffix, such as .deleted, in a partition directory.
@@ -53,6 +63,9 @@ func ReplicaOf(p *incident.Partition, c *incident.Copy) Replica {
 	l.LogStartOffset, l.LogStartSource, l.LogEndOffset = &c.Log.LogStartOffset, Text(c.Log.LogStartSource), &c.Log.LogEndOffset
 	l.HighWatermark, l.RecoveryPoint = c.Log.HighWatermark, c.Log.RecoveryPoint
 	l.Batches = &c.Log.Batches
+	for _, u := range c.Log.Unread {
+		l.Skipped = append(l.Skipped, SkippedRange{u.File, u.Position, u.Length, u.From, u.To})
+	}
 	l.LatestEpoch = AtLeast0(c.Log.LatestEpoch())
 	l.NewestTimestamp, l.NewestTimestampMs = Timestamp(c.Log.MaxTimestamp)
 	return l

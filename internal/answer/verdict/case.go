@@ -20,6 +20,7 @@ type Case struct {
 	Crashes                  Crashes
 	Extension                Extension
 	Known                    Known
+	Quick                    QuickScope
 	// Crashed is the number of partitions that only a crash leaves undetermined.
 	Crashed int
 	// Unread is the number of paths that could not be read, those of partitions included.
@@ -49,7 +50,10 @@ func Begin(inc *incident.Incident, findings []finding.Finding, failOn finding.Se
 }
 
 // Coverage is how much of a cluster the inputs hold; see Question and Case for its fields.
-type Coverage struct{ OneBroker, Empty bool }
+type Coverage struct {
+	OneBroker, Empty bool
+	Quick            QuickScope
+}
 
 // CoverageOf determines the coverage from the directory listing, without reading any log.
 func CoverageOf(inc *incident.Incident) Coverage {
@@ -66,12 +70,12 @@ func CoverageOf(inc *incident.Incident) Coverage {
 	metadata := slices.ContainsFunc(inc.Case.Brokers, func(b *logdir.Broker) bool {
 		return slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return d.Metadata != nil })
 	})
-	return Coverage{OneBroker: len(withData) <= 1, Empty: len(withData) == 0 && !metadata}
+	return Coverage{OneBroker: len(withData) <= 1, Empty: len(withData) == 0 && !metadata, Quick: QuickScopeOf(inc)}
 }
 
 // Begin starts the verdict on inputs with this coverage.
 func (v Coverage) Begin(findings []finding.Finding, failOn finding.Severity) *Case {
-	c := &Case{Question: Question{OneBroker: v.OneBroker, FailOn: failOn}, Empty: v.Empty}
+	c := &Case{Question: Question{OneBroker: v.OneBroker, FailOn: failOn}, Empty: v.Empty, Quick: v.Quick}
 	c.AddFindings(findings)
 	return c
 }
@@ -91,6 +95,7 @@ func (c *Case) Add(p *incident.Partition) Partition {
 	}
 	c.Crashes.Add(p.Cluster, p.Topic, p.Crashes)
 	c.Extension.add(p)
+	c.Quick.Add(p)
 	if p.OpenCrash() != nil && v.Leader != Undetermined && len(p.Undetermined) == 0 {
 		c.Crashed++
 		c.counts[Undetermined]++
@@ -252,10 +257,10 @@ func (c *Case) Headline(k Class) string {
 	case NoLeader:
 		return have + " no leader; electing the wrong replica would lose records"
 	case Warning:
-		return words.Count(n, "warning", "warnings") + "; " + c.Known.NothingLost() + " or damaged"
+		return words.Count(n, "warning", "warnings") + "; " + c.Quick.Limit(c.Known.NothingLost()+" or damaged")
 	}
 	if c.LossOnly {
-		return c.Known.NothingLost()
+		return c.Quick.Limit(c.Known.NothingLost())
 	}
-	return c.Known.NothingLost() + ", nothing is damaged"
+	return c.Quick.Limit(c.Known.NothingLost() + ", nothing is damaged")
 }

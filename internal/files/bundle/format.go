@@ -3,7 +3,16 @@ package bundle
 import "strings"
 
 // Version is the newest version of the format.
-const Version = 1
+const Version = 2
+
+// lowestVersion returns the oldest version that can describe a bundle, so that earlier releases can read
+// as many bundles as possible. They must refuse a quick one, since they would take it for fully verified.
+func (h Header) lowestVersion() int {
+	if h.Quick {
+		return 2
+	}
+	return 1
+}
 
 // Ref is the number of a member of the container. 0, the header's, stands for none.
 type Ref int
@@ -20,6 +29,8 @@ type Header struct {
 	WithRecords bool   `json:"withRecords,omitempty"`
 	// Supplement marks a bundle that only adds detail to an earlier one.
 	Supplement bool `json:"supplement,omitempty"`
+	// Quick marks a bundle whose logs were read only in part; see Log.Unread.
+	Quick bool `json:"quick,omitempty"`
 }
 
 // Index is the last member.

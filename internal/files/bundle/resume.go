@@ -63,7 +63,7 @@ func Resume(unfinished io.Reader, out io.Writer) (w *Writer, size int64, done ma
 			done[l.Path] = Done{ref, l.State, l.Errors}
 		}
 	}
-	if w.zip.Flush() != nil || w.Header.Version != Version || !bytes.Equal(w.out.sum.Sum(nil), intact) {
+	if w.zip.Flush() != nil || w.Header.Version != w.Header.lowestVersion() || !bytes.Equal(w.out.sum.Sum(nil), intact) {
 		return nil, 0, nil
 	}
 	w.out.to = out

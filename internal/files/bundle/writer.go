@@ -40,7 +40,7 @@ type Writer struct {
 
 // NewWriter begins a bundle.
 func NewWriter(out io.Writer, h Header) *Writer {
-	h.Format, h.Version = formatName, Version
+	h.Format, h.Version = formatName, h.lowestVersion()
 	w := newWriter(out, h)
 	w.AddJSON(headerName, h)
 	return w

@@ -128,6 +128,8 @@ type dirFacts struct {
 	// losses is set, with compared, for a broker's second live directory: its offsets, by who else has them.
 	losses   []plan.PlanLoss
 	compared bool
+	// partlyRead means that a quick read skipped parts of the log, which may be damaged.
+	partlyRead bool
 }
 
 // locatedFinding is a finding with the directory that it concerns.

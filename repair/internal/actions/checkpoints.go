@@ -78,7 +78,7 @@ func (b *builder) raiseRecoveryPoints(t *assemble.Target) {
 		key := lineKey{t, plan.RecoveryPoints, f.dir.Topic, f.dir.Partition}
 		told := slices.ContainsFunc(b.findingsByDir[f.dir], func(x *locatedFinding) bool { return x.Severity > finding.Note })
 		at, _ := t.Dir.RecoveryPoints.Line(f.dir)
-		if f.dir.State != logdir.Live || told || b.lines[key] || at >= f.end || slices.ContainsFunc(b.Plan.Actions, func(a plan.Action) bool { return a.Root == t.Index && a.Dir == assemble.DirName(f.dir) }) {
+		if f.dir.State != logdir.Live || f.partlyRead || told || b.lines[key] || at >= f.end || slices.ContainsFunc(b.Plan.Actions, func(a plan.Action) bool { return a.Root == t.Index && a.Dir == assemble.DirName(f.dir) }) {
 			continue
 		}
 		b.lines[key] = true

@@ -81,7 +81,7 @@ func (w *dirPlanner) planDirectory() {
 }
 
 func (w *dirPlanner) recordFacts() {
-	f := &dirFacts{dir: w.dir, start: w.log.LogStartOffset, end: w.log.LogEndOffset, epoch: w.log.Lineage.Latest()}
+	f := &dirFacts{dir: w.dir, start: w.log.LogStartOffset, end: w.log.LogEndOffset, epoch: w.log.Lineage.Latest(), partlyRead: len(w.log.Unread) > 0}
 	if n := len(w.log.Segments); n > 0 {
 		f.first, f.last = w.log.Segments[0].BaseOffset, w.log.Segments[n-1].BaseOffset
 	}

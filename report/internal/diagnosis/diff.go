@@ -265,13 +265,13 @@ func (t *Diff) Print(w io.Writer) error {
 		say("DIFFER ", "the replicas differ in %s of %s", words.Comma(t.differ), words.Count(n, "partition", "partitions"))
 	case t.uneven+t.unknown+t.Scope.Errors+t.verdict.TornCopies > 0:
 	case t.Scope.Known.Any():
-		say("OK     ", "the replicas agree, apart from what --known lists")
+		out = append(out, page.AllClear(t.Scope, "OK     ", "the replicas agree, apart from what --known lists")...)
 	case t.Scope.Compared == 0:
 		say("", "Nothing to compare: these inputs have only one replica of each partition.")
 	case len(t.normal) > 0:
-		say("OK     ", "the replicas agree, apart from normal differences")
+		out = append(out, page.AllClear(t.Scope, "OK     ", "the replicas agree, apart from normal differences")...)
 	default:
-		say("OK     ", "the replicas agree")
+		out = append(out, page.AllClear(t.Scope, "OK     ", "the replicas agree")...)
 	}
 	if t.uneven > 0 {
 		say("UNEVEN ", "a crash has left replicas of different lengths in %s. Run kafsck loss before you start any broker", words.Count(t.uneven, "partition", "partitions"))

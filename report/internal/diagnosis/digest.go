@@ -37,7 +37,7 @@ func DigestOf(t *Triage, bits int) Digest {
 	v := &t.verdict
 	d := Digest{Verdict: v, Unavoidable: t.unavoidable, Advice: page.Advice(v.Advice, false), Limits: t.limits(), Remarks: t.remarks(true)}
 	if v.Class() == verdict.OK || v.Class() == verdict.Warning && bits == 0 {
-		d.Headlines = []Statement{{Word: verdict.OK.Word(), Text: t.allClear()}}
+		d.Headlines = []Statement{{Word: t.Scope.Quick.Word(verdict.OK.Word()), Text: t.allClear()}}
 	}
 	for _, k := range v.Classes() {
 		if k == verdict.Warning && v.Class() > k {
@@ -57,6 +57,7 @@ func DigestOf(t *Triage, bits int) Digest {
 		d.Remarks = append(d.Remarks, words.Capital(line.Label)+": "+line.Text+".")
 	}
 	d.Limits = append(d.Limits, verdict.HotCopy(t.Scope.HotCopies))
+	d.Limits = slices.Insert(d.Limits, 0, t.Scope.Quick.Sentence())
 	d.Remarks = append(d.Remarks, t.Scope.Bundles, t.checked())
 	for _, list := range []*[]string{&d.Advice, &d.Commands, &d.Limits, &d.Remarks} {
 		*list = slices.DeleteFunc(*list, func(s string) bool { return s == "" })

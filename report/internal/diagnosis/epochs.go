@@ -350,7 +350,7 @@ func (t *Epochs) Print(w io.Writer) error {
 	case n == 0:
 		say("", "Nothing to compare: no partition directory is among these inputs.")
 	default:
-		say("OK     ", "every leader-epoch-checkpoint matches its log, and no replicas have diverged")
+		out = append(out, page.AllClear(t.Scope, "OK     ", "every leader-epoch-checkpoint matches its log, and no replicas have diverged")...)
 	}
 	headlines := len(out)
 	if len(t.blocks) == 0 && len(t.fine) == 1 {

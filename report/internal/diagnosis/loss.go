@@ -224,7 +224,7 @@ func (t *Losses) headlines(summary bool) []string {
 		if len(t.Scope.Absent) > 0 || t.Scope.WithoutMetadata > 0 || t.Scope.Compared == 0 {
 			prose += " as far as these inputs show"
 		}
-		out = append(out, page.Headline(verdict.OK.Word(), prose+words.If(v.Known.Any(), "", ". Every record is in the leader's log, was never committed, or was removed by retention or compaction"))...)
+		out = append(out, page.Headline(t.Scope.Quick.Word(verdict.OK.Word()), t.Scope.Quick.Limit(prose)+words.If(v.Known.Any() || t.Scope.Quick.Used, "", ". Every record is in the leader's log, was never committed, or was removed by retention or compaction"))...)
 		out = append(out, page.LaterElectionLines(t.Scope)...)
 	}
 	for _, k := range v.Classes() {

@@ -25,7 +25,7 @@ func (t *Triage) Print(w io.Writer, bits int) error {
 	switch class := v.Class(); {
 	case v.Known.AtRisk.Partitions > 0: // no all-clear while a start can still lose records
 	case class <= verdict.Warning && bits == 0:
-		top = append(page.Headline(verdict.OK.Word(), t.allClear()), t.conditionLines()...)
+		top = append(page.Headline(t.Scope.Quick.Word(verdict.OK.Word()), t.allClear()), t.conditionLines()...)
 	case class <= verdict.NoLeader && t.Scope.Divergences == 0:
 		bottom = append(page.Headline("", "Apart from that: "+t.allClear()), t.conditionLines()...)
 	}
@@ -121,7 +121,7 @@ func (t *Triage) allClear() string {
 	if n := t.Scope.Losses[commitment.No]; n > 0 {
 		said += "; see the note on records that were never committed"
 	}
-	return said
+	return t.Scope.Quick.Limit(said)
 }
 
 // condition returns what an OK does not cover, as a status word and a sentence. The text is "" if there is
@@ -387,6 +387,9 @@ func (t *Triage) next() narrate.Blocks {
 	}
 	if first == "" && t.verdict.OnlyCrashed() && !slices.ContainsFunc(t.verdict.Crashes.List(), func(e verdict.CrashEvent) bool { return e.Pending }) {
 		return page.AcceptSteps(t.Paths)
+	}
+	if first == "" && plan == "" && len(classes) == 0 && !t.Scope.Preliminary {
+		first = t.Paths.InFull
 	}
 	return page.NextBlocks(first, page.ElectCommand(t.Paths, &t.verdict), plan)
 }

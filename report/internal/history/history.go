@@ -166,7 +166,7 @@ func (t *History) elections(otherProblem bool) (out []string, none bool) {
 		return out, true
 	}
 	n := narrate.CountElections(t.Histories)
-	clear := "OK      "
+	clear := fmt.Sprintf("%-7s ", t.Scope.Quick.Word("OK"))
 	if otherProblem || n.RecoveringBefore > 0 {
 		clear = "        "
 	}

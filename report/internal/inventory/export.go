@@ -201,7 +201,7 @@ func (e *Export) Print(w io.Writer) error {
 	case e.Lost && records == 0 && e.OtherGrades.Losses > 0:
 		fmt.Fprintf(&b, "NONE   no recoverable record has these grades; without --grade, %s exported\n", e.OtherGrades.text())
 	case e.Lost && records == 0:
-		fmt.Fprintf(&b, "OK     nothing to export: as far as these inputs show, %s\n", e.Scope.Known.NothingLost())
+		fmt.Fprintln(&b, strings.Join(page.AllClear(&e.Scope, "OK     ", e.Scope.Known.NothingLost()+" as far as these inputs show, so there is nothing to export"), "\n"))
 		for _, line := range page.LaterElectionLines(&e.Scope) {
 			fmt.Fprintln(&b, line)
 		}
@@ -217,6 +217,9 @@ func (e *Export) Print(w io.Writer) error {
 		warning := fmt.Sprintf("the broker given with --against is not the leader of %s (%s). The real leader may have those records, and sending them would create duplicates. Export again without --against, or with the leader's copy and --partition.",
 			words.Count(n, "exported partition", "exported partitions"), visible.Escape(words.Some(e.NotLeading, 3)))
 		fmt.Fprintln(&b, strings.Join(page.Wrap("WARNING ", warning), "\n"))
+	}
+	if e.Scope.Quick.Used {
+		fmt.Fprintln(&b, strings.Join(page.Wrap("", e.Scope.Quick.Sentence()), "\n"))
 	}
 	for _, line := range e.exposedWarning() {
 		fmt.Fprintln(&b, line)

@@ -21,6 +21,8 @@ type Paths struct {
 	ServerLogs bool
 	// Stopped is set if --stopped was given.
 	Stopped bool
+	// InFull is the command for the full verdict after a run with --quick, else "".
+	InFull string
 	// Mixed says which brokers belong to which cluster. It is "" if there is only one cluster.
 	Mixed string
 	// Newer has a sentence for each sign of a Kafka release that is newer than kafsck.

@@ -44,6 +44,9 @@ type Scope struct {
 	HotCopies []incident.HotCopy
 	// Bundles says which period the bundles among the inputs cover. It is "" if there are none.
 	Bundles string
+	// Quick says what a quick run did not read. Preliminary means that the full run is already under way.
+	Quick       verdict.QuickScope
+	Preliminary bool
 
 	WithoutMetadata int            // partitions without cluster metadata
 	Guessed         int            // partitions whose leader is a guess
@@ -58,6 +61,7 @@ type Scope struct {
 func (s *Scope) Add(p *incident.Partition, absent []int32) {
 	s.Partitions++
 	s.Known.Add(p)
+	s.Quick.Add(p)
 	s.wait.Add(verdict.WaitOf(p))
 	live := 0
 	for _, c := range p.Copies {
@@ -128,9 +132,13 @@ func (s *Scope) AddFindings(list []finding.Finding) {
 // CheckedLine says what was checked.
 func CheckedLine(s *Scope) string { return ScopeLine(s, ScopeProse(s)) }
 
-// ScopeLine says what was checked, in a verb's own words. It adds the lines about --known, hot copies and bundles.
+// ScopeLine says what was checked, in a verb's own words. It adds the lines about --known, hot copies, bundles
+// and a quick run.
 func ScopeLine(s *Scope, prose string) string {
 	lines := Wrap("", prose)
+	if s.Quick.Used {
+		lines = append(lines, Wrap("", s.Quick.Sentence())...)
+	}
 	if s.Bundles != "" {
 		lines = append(Wrap("", s.Bundles), lines...)
 	}
@@ -157,6 +165,7 @@ func ManifestClause(s *Scope) string {
 // CountNodes counts the nodes among the inputs, and notes the period that bundles cover.
 func (s *Scope) CountNodes(inc *incident.Incident) {
 	s.Brokers, s.Controllers, s.Bundles = len(inc.Case.Brokers), 0, verdict.BundleScope(inc.Case)
+	s.Quick = verdict.QuickScopeOf(inc)
 	for _, cl := range inc.Clusters {
 		s.Quorum = cmp.Or(s.Quorum, cl.AbsentQuorum)
 		for _, b := range cl.Brokers {
@@ -183,6 +192,9 @@ func (s *Scope) counted() string {
 		return line + ", and " + words.Count(s.MetadataLogs, "copy of the metadata log", "copies of the metadata log")
 	case s.Batches == 0:
 		return line
+	case s.Quick.SkippedBytes > 0:
+		return fmt.Sprintf("%s, %s, %s, %s of %s", Nodes(s), words.Count(s.Partitions, "partition", "partitions"),
+			words.Count(s.Replicas, "replica", "replicas"), words.Bytes(s.BytesVerified), words.Bytes(s.Bytes))
 	case rest == 0:
 		return line + " (every CRC checked)"
 	default:
@@ -194,9 +206,18 @@ func (s *Scope) counted() string {
 // or a missing disk may forbid a start.
 func OkWord(s *Scope) string {
 	if s.Errors > 0 || s.Wait().Doubts() {
-		return "OK?"
+		return s.Quick.Word("OK?")
 	}
-	return "OK"
+	return s.Quick.Word("OK")
+}
+
+// AllClear is the headline of a verb that found nothing wrong. word includes its padding. That of a quick
+// run has another word, and speaks only of what was read.
+func AllClear(s *Scope, word, prose string) []string {
+	if s.Quick.Used {
+		word = s.Quick.Word("OK ")
+	}
+	return Wrap(word, s.Quick.Limit(prose))
 }
 
 // UnreadHeadline is the first line of a prediction or plan that lacks some of its inputs.

@@ -134,7 +134,7 @@ func leftLines(p *repair.Plan, all bool) (out []string) {
 func (t *RepairPlan) verdict(cost *verdict.RepairCost) []string {
 	p := t.Plan
 	if len(p.Actions) == 0 {
-		head := "nothing needs a repair"
+		head := t.Scope.Quick.Limit("nothing needs a repair")
 		label := "NOTHING TO DO  "
 		switch {
 		case t.Skipped:
@@ -191,7 +191,7 @@ func (t *RepairPlan) needless() bool {
 }
 
 func (t *RepairPlan) needlessVerdict(cost *verdict.RepairCost) []string {
-	out := page.Wrap("NO REPAIR NEEDED  ", "nothing is damaged; followers truncate by themselves when they start")
+	out := page.Wrap("NO REPAIR NEEDED  ", t.Scope.Quick.Limit("nothing is damaged; followers truncate by themselves when they start"))
 	text := fmt.Sprintf("Do not apply this plan: Kafka makes its %s anyway (--full shows the plan)", words.Count(len(t.Plan.Actions), "truncation", "truncations"))
 	if cost.Reported.Partitions > 0 {
 		text += ". Before those brokers start, save what is lost: " + cost.Reported.Phrase()

@@ -1,0 +1,65 @@
+package verdict
+
+import (
+	"kafsck/incident"
+	"kafsck/internal/base/words"
+	"kafsck/replica"
+)
+
+// QuickScope says what a quick run did not read. It is the zero value for a full run.
+type QuickScope struct {
+	// Used is true with --quick, and for bundles that were collected with it, even if the logs were
+	// so small that nothing was skipped.
+	Used bool
+	// SkippedBytes were not read, in SkippedLogs logs.
+	SkippedBytes int64
+	SkippedLogs  int
+}
+
+// QuickScopeOf returns the scope of an incident before any partition has been added. It counts
+// what was skipped in copies of the metadata log.
+func QuickScopeOf(inc *incident.Incident) QuickScope {
+	q := QuickScope{Used: inc.Quick()}
+	for _, dir := range inc.UnreadMetadata() {
+		q.add(dir.Unread)
+	}
+	return q
+}
+
+func (q *QuickScope) add(skipped []replica.UnreadRange) {
+	for _, u := range skipped {
+		q.SkippedBytes = Sum(q.SkippedBytes, u.Length)
+	}
+	if len(skipped) > 0 {
+		q.Used, q.SkippedLogs = true, q.SkippedLogs+1
+	}
+}
+
+// Add counts what was skipped in the logs of a partition.
+func (q *QuickScope) Add(p *incident.Partition) {
+	for _, c := range p.Copies {
+		if c.Log != nil {
+			q.add(c.Log.Unread)
+		}
+	}
+}
+
+// Word marks the word of an all-clear, so that nobody takes it for that of a full run.
+func (q QuickScope) Word(allClear string) string { return words.If(q.Used, "QUICK ", "") + allClear }
+
+// Limit restricts the statement of an all-clear to what was read.
+func (q QuickScope) Limit(allClear string) string {
+	return words.If(q.Used, "in the parts that were read, ", "") + allClear
+}
+
+// Sentence states what was not read and what follows from that. It is "" for a full run.
+func (q QuickScope) Sentence() string {
+	switch {
+	case !q.Used:
+		return ""
+	case q.SkippedLogs == 0:
+		return "This was a quick run. It skipped nothing in the logs that it needed, because they are small or looked irregular."
+	}
+	return "This was a quick run. It did not read " + words.Bytes(q.SkippedBytes) + " in " + words.Count(q.SkippedLogs, "log", "logs") +
+		". Damage, missing records and hanging transactions in those parts would go unseen."
+}
