@@ -25,7 +25,7 @@ type difference struct {
 var differences = []difference{
 	{epoch.FileAbsent, finding.EpochFileMissing, "leader-epoch-checkpoint is absent, though batches have leader epochs"},
 	{epoch.FileEmpty, finding.EpochFileMissing, "leader-epoch-checkpoint has no entries, though batches have leader epochs"},
-	{epoch.FileOnOldFormat, finding.EpochFileOnLegacyFormat, "leader-epoch-checkpoint has entries, but no batch of this log carries a leader epoch"},
+	{epoch.FileOnOldFormat, finding.EpochFileOnLegacyFormat, "leader-epoch-checkpoint has entries, but no batch of this log has a leader epoch"},
 	{epoch.NotMonotonic, finding.EpochFileNotMonotonic, "leader-epoch-checkpoint is out of order, so Kafka drops some of its entries when it loads the file"},
 	{siblingFile, finding.EpochFileOfSibling, "leader-epoch-checkpoint belongs to another replica and does not match the batches of this log"},
 	{epoch.InsideOtherEpoch, finding.EpochStartWrong, "an epoch in leader-epoch-checkpoint starts inside the batches of another epoch"},

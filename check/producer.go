@@ -86,7 +86,7 @@ func (v *view) cleanerStuck() []finding.Finding {
 		wait += "; the cleaner reaches the damage when the active segment is rolled"
 	}
 	f := raise(finding.CleanerStuckBefore, damage, at, fmt.Sprintf("the log cleaner is at offset %d and cannot get past %s, so %s in %s are never compacted", position, what, inBytes(dirty), words.Count(segments, "segment", "segments")),
-		finding.Evidence{Claim: from, Got: fmt.Sprintf("%d, the first offset that is not cleaned", position)},
+		finding.Evidence{Claim: from, Got: fmt.Sprintf("%d, the first offset that is not compacted", position)},
 		v.evidence(a),
 		says("%s", wait))
 	return []finding.Finding{f}

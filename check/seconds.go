@@ -42,9 +42,9 @@ func (v *view) inSeconds() []finding.Finding {
 	if n == 0 {
 		return nil
 	}
-	f.Count, f.Summary = n, words.Count(n, "segment has", "segments have")+" timestamps in seconds, which Kafka takes for 1970"
+	f.Count, f.Summary = n, words.Count(n, "segment has", "segments have")+" timestamps in seconds, which Kafka reads as dates in 1970"
 	if f.Severity == warning {
-		f.Summary += ": retention by time deletes " + words.Plural(n, "it", "them") + " as soon as no older segment stays"
+		f.Summary += "; retention deletes " + words.Plural(n, "it", "them") + " as soon as all older segments are deleted"
 	}
 	return []finding.Finding{f}
 }

@@ -71,14 +71,14 @@ var usageTerms = []Code{
 		"Kafka keeps the newest record of a key until a tombstone replaces it.",
 		"Nothing, or have the producer write tombstones for keys that are no longer needed."),
 	usageTerm("nothing-stays", note,
-		"A log is empty, or all its segments are due.",
+		"A log is empty, or all its segments are due for deletion.",
 		"The partition has had no writes within its retention.",
 		"Kafka deletes every segment, the active one too, and begins an empty one at the log end offset.",
 		"Nothing. To keep the records, raise the retention before the broker starts."),
 	usageTerm("not-read", warning,
 		"kafsck usage could not read what it needs to judge a log.",
 		"A file is unreadable or was deleted meanwhile, or collect --since left segments out of a bundle.",
-		"Nothing is known about what Kafka does.",
+		"It is unknown what Kafka does with this log.",
 		"Correct the cause that the error message names, and run kafsck usage again."),
 }
 

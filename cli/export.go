@@ -84,7 +84,7 @@ an error or an interrupt leaves no file.
 	f.Var(&o.Where, "where", "only records that match `EXPR`")
 	f.BoolVar(&o.Committed, "committed", false, "only what a read_committed consumer gets: no aborted or open transactions, no control records, up to the last stable offset")
 	f.BoolVar(&o.Lost, "lost", false, "only records that are missing from the leader's log but survive in a copy")
-	f.BoolVar(&o.Stray, "stray", false, "export the -stray directories instead of the live replicas")
+	f.BoolVar(&o.Stray, "stray", false, "export the -stray directories instead of the current replicas")
 	f.StringVar(&o.Against, "against", "", "with --lost: compare with the log in `LEADER_DIR`, and treat its broker as the leader")
 	f.Var(&o.Grades, "grade", "with --lost: only records whose committed state is in this list: yes,unknown,no")
 	f.Var(&o.MaxBatch, "max-batch-size", "export batches of up to this `SIZE` after decompression; each must fit in memory (default 64MiB)")

@@ -113,7 +113,7 @@ func (o *judgeOptions) addFlags(f *pflag.FlagSet) {
 const serverPropertiesHelp = "a node's server.properties `FILE`, for its id, directories, roles, voters and topic defaults (repeatable)"
 
 func (o *judgeOptions) addGradeFlags(f *pflag.FlagSet) {
-	f.IntVar(&o.minISR, "min-isr", 0, "the brokers' static min.insync.replicas is `N` (it is not in the metadata)")
+	f.IntVar(&o.minISR, "min-isr", 0, "`N` is min.insync.replicas in the brokers' server.properties, which the metadata does not show")
 	f.Var(&o.serverProperties, "server-properties", serverPropertiesHelp)
 	f.Var(&o.acks, "acks", "`FILE` or folder that lists the acknowledged records (JSON Lines, see docs/json.md; repeatable)")
 	f.BoolVar(&o.acksComplete, "acks-complete", false, "the --acks file is complete, so records that it does not list were not acknowledged")

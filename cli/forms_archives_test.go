@@ -42,7 +42,7 @@ func TestFormsOfArchives(t *testing.T) {
 		runForm(t, sure(filepath.Glob("copies/*"))...).equals(clean)
 		data := take(name)
 		put(name, data[:len(data)/2])
-		runForm(t, "copies").loses(0).notRead(h.holder+".tgz", "cut short")
+		runForm(t, "copies").loses(0).notRead(h.holder+".tgz", "truncated")
 		put("copies/other.tar.lz4", "\x04\x22\x4d\x18")
 		runForm(t, "copies").notRead("other.tar.lz4", "lz4 -d")
 	})

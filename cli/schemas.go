@@ -32,7 +32,7 @@ type browserSchemas struct {
 }
 
 func (s *browserSchemas) addFlags(flags *pflag.FlagSet) {
-	flags.StringVar(&s.format, "value-format", "auto", "`format` of keys and values: auto decodes Avro, Protobuf and JSON if the _schemas topic is among the inputs; schema insists on it")
+	flags.StringVar(&s.format, "value-format", "auto", "`format` of keys and values: auto decodes Avro, Protobuf and JSON if the _schemas topic is among the inputs; schema requires schemas")
 	addSchemasFlag(flags, &s.named)
 }
 

@@ -119,8 +119,8 @@ and from --server-properties. Any other setting is named as assumed.
 --move-to is for a broker that is too full to start. It prints a shell script that
 moves leftovers and due segments to another disk. Pipe it to sh to run it.` + pathHelp + exitHelp(
 			"0  retention and compaction work as configured, whether or not segments are due",
-			"1  a fault keeps segments or dates them to 1970, or a broker nears vm.max_map_count",
-			"2  something could not be read or answered (3: both)",
+			"1  a fault blocks retention or dates segments to 1970, or a broker is close to vm.max_map_count",
+			"2  something could not be read or evaluated (3: both)",
 			"4  --move-to was refused because the broker is running"),
 		Example: `  kafsck usage --server-properties server.properties /var/lib/kafka/data
   kafsck usage --topic orders --set retention.ms=86400000 /var/lib/kafka/data
@@ -133,7 +133,7 @@ moves leftovers and due segments to another disk. Pipe it to sh to run it.` + pa
 	f := cmd.Flags()
 	addInputFlags(&o.input, f)
 	f.Var(&o.judge.serverProperties, "server-properties", "read the brokers' settings for retention and compaction from this `FILE` (repeatable)")
-	f.Var(&o.at, "at", "ask about this `TIME`, such as 2026-11-30T10:00Z or +3d (default: now)")
+	f.Var(&o.at, "at", "evaluate retention at this `TIME`, such as 2026-11-30T10:00Z or +3d (default: now)")
 	f.Var(&o.set, "set", "show what this topic setting would delete, such as retention.ms=86400000 (repeatable)")
 	f.Var(&o.level, "level", "files, or records to read compacted logs and show what compaction would free")
 	f.Var(&o.kafka, "kafka", "write commands for this `RELEASE` of Kafka, such as 2.8 (default: what the inputs show, else "+broker.Latest.String()+")")

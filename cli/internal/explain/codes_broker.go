@@ -1,7 +1,25 @@
 package explain
 
+import (
+	"strings"
+
+	"kafsck/internal/answer/verdict"
+)
+
+// startHeadlines takes the headlines of predict start from the table that prints them.
+func startHeadlines() group {
+	g := group{name: "headline of kafsck predict start"}
+	for effect := verdict.StartFails; effect != 0; effect <<= 1 {
+		if meaning := effect.Meaning(); meaning != "" {
+			g.entries = append(g.entries, entry{effect.Word(), strings.ToUpper(meaning[:1]) + meaning[1:] + "."})
+		}
+	}
+	return g
+}
+
 // brokerGroups are the codes of kafsck predict and kafsck usage.
 var brokerGroups = []group{
+	startHeadlines(),
 	{"outcome of a start", "broker.Outcome", []entry{
 		{"ok", "The broker loads the log."},
 		{"log-dir-offline", "The broker takes the log directory offline. A broker with only one log directory stops."},
@@ -65,5 +83,13 @@ var brokerGroups = []group{
 		{"deleted-files", "Files that were renamed to .deleted. The next start deletes them."},
 		{"cleaned-files", "Unfinished output of the log cleaner. The next start deletes it."},
 		{"interrupted-swap", "Files of an unfinished compaction. Do not move them, because the next start needs them all to finish or undo it."},
+	}},
+	{"headline of kafsck predict leader", "", []entry{
+		{"EXTEND FIRST", "All in-sync replicas crashed, and their logs differ in length. Use kafsck repair plan to extend them before any broker starts."},
+		{"FAILOVER", "A follower in the ISR has a gap where the leader has committed records. Electing it would lose them."},
+	}},
+	{"headline of kafsck usage", "", []entry{
+		{"DUE", "The next retention check deletes segments."},
+		{"HELD", "A fault keeps Kafka from deleting or compacting segments."},
 	}},
 }

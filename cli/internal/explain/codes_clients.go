@@ -89,4 +89,22 @@ var clientsGroups = []group{
 		{"undecided", "It was held back, because it depends on a transaction whose outcome is unknown."},
 		{"missing", "It has yet to be sent."},
 	}},
+	{"headline of kafsck groups", "", []entry{
+		{"STRANDED", "A group's position no longer fits the log, so the group cannot resume where it stopped."},
+		{"SKIPS", "The group will miss records that the log has or will have. A reset prevents that."},
+		{"SKIPPED", "The group has already passed records without reading them."},
+		{"SKIPPED?", "The group has continued, and its commits do not show whether it went back first."},
+		{"REPEATS", "The group will read records a second time."},
+		{"READ LOST", "The group has processed records that no longer exist."},
+		{"BLOCKED", "A damaged batch or a hanging transaction stops the group."},
+	}},
+	{"what a group finds under a new leader", "", []entry{
+		{"out-of-range", "Its position is above that replica's log end."},
+		{"gone-records", "It has read records that this replica lacks."},
+	}},
+	{"which log a group's position is compared with", "", []entry{
+		{"ruling", "The leader's log."},
+		{"longest", "The longest log, because there is no leader and the replicas agree."},
+		{"extended", "The longest log, which a repair gives to every replica after a crash of all in-sync replicas."},
+	}},
 }

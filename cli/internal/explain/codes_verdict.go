@@ -31,6 +31,7 @@ var verdictGroups = []group{
 		{"repaired", "A repair truncated this log below its high watermark."},
 		{"bundles", "The note says when the bundles were collected, and how far back they reach."},
 		{"newer-kafka", "The Kafka release or its metadata is newer than this kafsck."},
+		{"zookeeper", "A folder has ZooKeeper's data, which kafsck does not read."},
 	}},
 	{"state of a directory or segment", "replica.State model.State", []entry{
 		{"live", "The replica's current directory, which the broker loads when it starts. It does not mean that the broker is running."},
@@ -83,5 +84,23 @@ var verdictGroups = []group{
 		{"restored", "kafsck-restore has written the lost records to the cluster again."},
 		{"known", "A file lists the loss, and no records were restored."},
 		{"harmless", "An earlier run found no loss there, or the records were never committed."},
+	}},
+	{"condition of an OK", "", []entry{
+		{"ONLY IF", "The answer depends on something that the inputs cannot show. The line says what to add or check."},
+		{"CAUTION", "Something that is not among the inputs, or a race inside Kafka, could change the answer."},
+		{"metadata-exist-elsewhere", "No node among the inputs has a __cluster_metadata-0. A start is safe only if it still exists on another disk."},
+		{"controllers-have-metadata", "The node's own metadata is missing or out of date. A start is safe only if the other controllers are running."},
+		{"no-later-election", "Other replicas and all controllers are missing from the inputs. A start is safe only if no other broker has been elected since."},
+	}},
+	{"what a loss is based on", "", []entry{
+		{"copy", "A copy still has the records."},
+		{"trace", "No copy has the records. Other evidence, such as a high watermark, shows that they existed."},
+	}},
+	{"what is at a position of a .log, if not a batch", "", []entry{
+		{"legacy", "A message of format 0 or 1."},
+		{"zeros", "Zero bytes."},
+		{"torn", "A partly written batch at the end of the file."},
+		{"junk", "Bytes that are not a batch."},
+		{"embedded", "An intact batch inside damaged bytes. It is not part of the log."},
 	}},
 }

@@ -17,7 +17,7 @@ import (
 type group struct {
 	name string
 	// declared says where the codes are declared, separated by spaces: package.Type, or for untyped
-	// constants the package and the first word of their names.
+	// constants the package and the first word of their names. It is empty if they are not constants.
 	declared string
 	entries  []entry
 }

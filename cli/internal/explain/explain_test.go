@@ -133,6 +133,9 @@ func TestHeadlinesAreFound(t *testing.T) {
 	if terms := Lookup("LOST?"); len(terms) != 1 || terms[0].Code != verdict.MaybeLost.String() {
 		t.Errorf("LOST?: %v", terms)
 	}
+	if terms := Lookup("keep_stopped"); len(terms) == 0 {
+		t.Error("the headlines of predict start are not found")
+	}
 	if near := Near("take-from-siblings"); !slices.Equal(near, []string{"take-from-sibling"}) {
 		t.Errorf("near: %v", near)
 	}

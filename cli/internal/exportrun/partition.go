@@ -149,7 +149,7 @@ func (x *Exporter) chooseCopy(p *incident.Partition) (c *incident.Copy, why stri
 		newest := slices.MaxFunc(readable, func(a, b *incident.Copy) int {
 			return cmp.Or(cmp.Compare(a.Log.LatestEpoch(), b.Log.LatestEpoch()), cmp.Compare(a.Log.LogEndOffset, b.Log.LogEndOffset), cmp.Compare(a.Log.Records, b.Log.Records))
 		})
-		return newest, fmt.Sprintf("the longest of %d -stray directories in the newest leader epoch; --from BROKER takes another", len(readable)), nil
+		return newest, fmt.Sprintf("the longest of %d -stray directories with the latest leader epoch; --from BROKER chooses another", len(readable)), nil
 	}
 	if first.State == replica.Live && !slices.ContainsFunc(readable, func(c *incident.Copy) bool { return !c.Log.SameBlocks(first.Log) }) {
 		return first, "no leader is known, and all replicas among the inputs are identical", nil

@@ -79,7 +79,7 @@ func (t *EpochTargets) Write(out string, onlyChanged bool, keepOut []string, fil
 		}
 		dir, ok := t.below(p.Inputs[0].Partition)
 		if !ok {
-			panic(fmt.Sprintf("repair: %s is no target", p.Dir))
+			panic(fmt.Sprintf("repair: %s is not a target", p.Dir))
 		}
 		files[i].Written = dir + "/leader-epoch-checkpoint"
 		list = append(list, apply.File{Name: files[i].Written, Plan: p})

@@ -90,7 +90,7 @@ func (r *Report) setCommand(t *Topic, name string, value any) []string {
 // letRun is the way to free what is due. If a broker keeps due segments, its settings are not those that
 // were assumed.
 func (r *Report) letRun(due int64) Remedy {
-	m := Remedy{Bytes: due, What: "Start the broker, after the command has shown what a start does. It checks retention every 5 minutes by default.",
+	m := Remedy{Bytes: due, What: "Run the command to see what a start does, and then start the broker. It checks retention every 5 minutes by default.",
 		Cost: "The due records are deleted permanently. To keep them, raise the retention first.", Commands: []string{r.Again("predict", "start")}}
 	if slices.ContainsFunc(r.Disks, func(d *Disk) bool { return d.Dir.Live }) {
 		m.What, m.Commands = "Wait for the next check of retention, which comes every 5 minutes by default.", []string{}

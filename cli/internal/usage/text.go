@@ -86,7 +86,7 @@ func replicas(list []*Replica) string { return words.Count(len(list), "replica",
 
 func (p *printer) headlines() (b narrate.Blocks) {
 	if p.Unread > 0 {
-		b.Headline("INCOMPLETE", "%s could not be read or answered, so the figures may be too low.", words.Count(p.Unread, "input", "inputs"))
+		b.Headline("INCOMPLETE", "%s could not be read or evaluated, so the figures may be too low.", words.Count(p.Unread, "input", "inputs"))
 	}
 	held := p.where(func(x *Replica) bool { return x.Held })
 	if len(held) > 0 {
@@ -98,7 +98,7 @@ func (p *printer) headlines() (b narrate.Blocks) {
 	}
 	p.due(&b, len(held) > 0 || p.Unread > 0)
 	if list := p.where(func(x *Replica) bool { return x.Misdated > 0 }); len(list) > 0 {
-		b.Headline("WARNING", "%s due only because Kafka dates %s to 1970, as in %s. kafsck check shows the cause.",
+		b.Headline("WARNING", "%s due for deletion only because Kafka dates %s to 1970, as in %s. kafsck check shows the cause.",
 			words.Count(sum(list, func(x *Replica) int64 { return int64(x.Misdated) }), "segment is", "segments are"), words.If(len(list) == 1 && list[0].Misdated == 1, "it", "them"), p.name(list[0]))
 	}
 	if near := slices.DeleteFunc(slices.Clone(p.Nodes), func(n *Node) bool { return !n.NearMapLimit() }); len(near) > 0 {
@@ -321,7 +321,7 @@ func (p *printer) tooFull() (b narrate.Blocks) {
 	if slices.ContainsFunc(p.Replicas, func(x *Replica) bool {
 		return x.DueBytes > 0 && len(x.log.Segments) > 1 && x.movableSegments() == 0 && len(x.assumed()) > 0
 	}) {
-		unproved = " Segments that are due only by assumed settings must stay."
+		unproved = " Do not move segments whose expiry depends on assumed settings."
 	}
 	if len(parts) == 0 && len(p.Named)+len(p.NamedPartitions) > 0 {
 		b.Text(0, "Only the selected partitions are counted. If a broker is too full to start, run kafsck usage on all of them.")

@@ -191,7 +191,7 @@ func checkLeftover(inc *model.Inputs, p *model.Partition, c, live *model.Copy) {
 		what = "deletes it soon after its start"
 	}
 	if m := p.Cluster.Metadata; c.State == replica.Stray && m != nil && m.SnapshotEnd > 0 && p.Metadata.Topic == nil && c.Log.Bytes > 0 {
-		what += ". The metadata do not reach back far enough to show whether its topic was deleted; if it was not, see kafsck explain " + string(finding.TopicsSetAside)
+		what += ". The metadata does not go back far enough to show whether its topic was deleted; if it was not, see kafsck explain " + string(finding.TopicsSetAside)
 	}
 	addFinding(p, finding.LeftoverDirectory, finding.Note, c.Broker.Name, c.Dir, fmt.Sprintf("a %s directory is left over; the broker %s", c.State, what), "")
 	addEvidence(p, describeCopy(c))

@@ -60,7 +60,7 @@ func UnusedSettings(cl *model.Cluster, b *logdir.Broker) []logdir.PathError {
 func variables(f serverprops.Settings, file string, ofNode bool) (out []logdir.PathError) {
 	for _, key := range f.Variables() {
 		if serverprops.DescribesNode(key) == ofNode {
-			out = append(out, logdir.PathError{Path: file, Err: fmt.Errorf("%s=%s was not used, because only the node can resolve the variable; put its value into a copy of the file", key, f[key])})
+			out = append(out, logdir.PathError{Path: file, Err: fmt.Errorf("%s=%s was ignored, because only the node can resolve the variable; put its value into a copy of the file", key, f[key])})
 		}
 	}
 	return out
@@ -97,7 +97,7 @@ func checkedSettings(cl *model.Cluster, b *logdir.Broker) *model.SettingsCheck {
 	if !zooKeeper {
 		note(serverprops.Roles, f[serverprops.Roles] != "", "")
 		if !isDynamic(cl) {
-			note(serverprops.Voters, f[serverprops.Voters]+f[serverprops.BootstrapServers] != "", words.If(len(storedVoters(cl)) == 0, "no metadata name the voters", ""))
+			note(serverprops.Voters, f[serverprops.Voters]+f[serverprops.BootstrapServers] != "", words.If(len(storedVoters(cl)) == 0, "no metadata lists the voters", ""))
 		}
 	}
 	return out

@@ -91,7 +91,7 @@ func (l *locatedDirs) notCompared() string {
 	case names == "":
 		return ""
 	case l.allGiven():
-		return "the inputs are taken for a copy of " + names
+		return "the inputs are assumed to be a copy of " + names
 	default:
 		return fmt.Sprintf("the inputs lack %d of %s, and a missing or unformatted directory can stop the start", len(l.configured)-len(l.disks), names)
 	}

@@ -142,7 +142,7 @@ func explain(what string, err error) error {
 	}
 	state := "corrupt"
 	if errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, io.EOF) {
-		state = "cut short"
+		state = "truncated"
 	}
 	return fmt.Errorf("the %s is %s (%v), so none of it is used; copy it again, or unpack what is left of it", what, state, err)
 }

@@ -193,7 +193,7 @@ func (l *Listing) ReadFacts() (*Facts, error) {
 	}
 	for _, log := range f.Logs {
 		if log == nil {
-			return nil, Malformed(errors.New("an empty entry among its logs"))
+			return nil, Malformed(errors.New("its list of logs has an empty entry"))
 		}
 	}
 	return f, nil

@@ -212,7 +212,7 @@ func (d *decoder) length(short, nullable bool, name string) int64 {
 	case n < -1:
 		d.r.FailWith(wire.Error{Null: name, What: fmt.Sprintf("%s: negative length %d", name, n)})
 	case n == -1 && !nullable:
-		d.r.FailWith(wire.Error{Null: name, What: name + " is null and must not be"})
+		d.r.FailWith(wire.Error{Null: name, What: name + " must not be null"})
 	case n > d.r.Remaining():
 		d.r.Fail(fmt.Sprintf("%s: length %d, %d bytes left", name, n, d.r.Remaining()))
 	default:

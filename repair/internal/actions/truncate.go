@@ -64,13 +64,13 @@ func (w *dirPlanner) divergenceCut() (*truncation, string) {
 		}
 	}
 	if ruled {
-		return t, fmt.Sprintf("broker %s is the leader (%s), and this log diverges from it at offset %d: it must be cut there to follow; export the records first", w.p.Ruling.Leader.Name, w.p.Ruling.Why, from)
+		return t, fmt.Sprintf("broker %s is the leader (%s), and this log diverges from it at offset %d, so it must be truncated there to follow; export the records first", w.p.Ruling.Leader.Name, w.p.Ruling.Why, from)
 	}
 	others := w.agreeingBrokers(from)
 	if len(others) < 2 {
 		return nil, ""
 	}
-	return t, fmt.Sprintf("the leader is unknown, and brokers %s hold the same batch at offset %d where this log has another; export the records first", words.List(others), from)
+	return t, fmt.Sprintf("the leader is unknown, and brokers %s agree on the batch at offset %d, while this log has a different one; export the records first", words.List(others), from)
 }
 
 // agreeingBrokers names the other live replicas that reach beyond an offset, if all of them have the same batch

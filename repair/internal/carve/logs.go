@@ -175,7 +175,7 @@ func (c *imageScan) summarize(chain []*run) CarvedLog {
 		l.Assumed = append(l.Assumed, fmt.Sprintf("and so on for %s more", words.Count(more, "piece", "pieces")))
 	}
 	if cut > 0 {
-		l.Doubts = append(l.Doubts, fmt.Sprintf("%s inside the claimed length of a damaged batch, but that length could not be confirmed", words.Count(cut, "batch lies", "batches lie")))
+		l.Doubts = append(l.Doubts, fmt.Sprintf("%s inside the claimed length of a damaged batch, but that length could not be confirmed", words.Count(cut, "batch is", "batches are")))
 	}
 	for k := batch.None; k <= batch.Zstd; k++ {
 		if codecs&(1<<k) != 0 {

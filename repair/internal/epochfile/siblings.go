@@ -130,7 +130,7 @@ func (d *draft) considerEntry(e EpochEntry, s *sibling) {
 	if e.Source == File {
 		how = "file"
 	}
-	e.Said = fmt.Sprintf("%s of %s, which matches this log up to offset %d; this log has no batches at this offset", how, s.name(), s.common-1)
+	e.Said = fmt.Sprintf("%s of %s, which matches this log up to offset %d (this log's own batches are gone there)", how, s.name(), s.common-1)
 	e.Source, e.Broker = Sibling, broker
 	if !d.admit(e) {
 		d.refuse(e.Entry, Sibling, broker, "contradicts the entries around it")
