@@ -15,8 +15,8 @@ class Monitoring(Case):
 
     def test_metrics(self) -> None:
         stage = self.recording("busy/incident")
-        self.write("shard", self.call("kafsck", "--shard", "1/2", "--json", stage, code=1))
-        for code, args in [(2, ["check", "nowhere"]), (3, ["merge", "shard"]), (1, ["check", str(stage)]), (1, [str(stage)])]:
+        self.write("shard", self.call("kafsck", "--shard", "1/2", "--json", stage, code=3))
+        for code, args in [(2, ["check", "nowhere"]), (3, ["merge", "shard"]), (1, ["check", str(stage)]), (3, [str(stage)])]:
             self.call("kafsck", *args, "--metrics", "m.prom", code=code)
             self.assertIn(f"kafsck_exit_code {code}\n", self.metrics())
         names = re.compile(r"kafsck_\w+")

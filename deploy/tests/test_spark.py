@@ -47,11 +47,11 @@ class Spark(Case):
         driver = self.start("driver", *submit, "--out", "shards", "--", stage)
         self.wait_until((self.dir / "stalled").exists)
         kill(self.started["victim"])
-        self.assertEqual(driver.wait(TIMEOUT), 1, self.log("driver"))
+        self.assertEqual(driver.wait(TIMEOUT), 3, self.log("driver"))
         self.assertIn("Lost executor", self.log("driver"))
-        self.assertIn(self.call("kafsck", stage, code=1), self.log("driver"))
-        self.assertEqual(self.call("kafsck", "merge", "--json", "shards", code=1), self.call("kafsck", "--json", stage, code=1))
-        self.assertIn("kafsck_run_complete 1", (self.dir / "m.prom").read_text().splitlines())
+        self.assertIn(self.call("kafsck", stage, code=3), self.log("driver"))
+        self.assertEqual(self.call("kafsck", "merge", "--json", "shards", code=3), self.call("kafsck", "--json", stage, code=3))
+        self.assertIn("kafsck_exit_code 3", (self.dir / "m.prom").read_text().splitlines())
 
         # A shard that fails on every attempt is named, and the others still give their result.
         output = self.call(*submit, "--out", "partial", "--", "loss", stage, code=3)
