@@ -23,6 +23,9 @@ func TestWhereCountsWhatItCannotDecode(t *testing.T) {
 	sure(0, os.Mkdir(dir, 0o755))
 	sure(0, os.WriteFile(filepath.Join(dir, logtest.LogName(0)), logtest.Batch{Records: records}.Encode(), 0o644))
 
+	if _, out, _ := kafsck("export", "--where", "value.f == 1", "--out", filepath.Join(t.TempDir(), "out.jsonl"), dir); !strings.HasPrefix(out, "INCOMPLETE") {
+		t.Errorf("the summary of the export is\n%s", out)
+	}
 	for _, verb := range [][]string{{"dump", "--records"}, {"export"}} {
 		for _, c := range []struct {
 			flags   []string

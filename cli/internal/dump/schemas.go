@@ -79,7 +79,7 @@ func (s *Schemas) Report(a *console.App) {
 		return
 	}
 	failures := s.failed
-	if s.where != nil && len(s.where.undecodable) > 0 {
+	if s.Unsearched() > 0 {
 		failures = s.where.undecodable
 		a.Fail(exit.Incomplete)
 		a.Complain("--where may have missed records, because it could not look into %s:", words.Count(failures.total(), "record", "records"))
@@ -92,6 +92,14 @@ func (s *Schemas) Report(a *console.App) {
 	if s.registry.Empty() && slices.ContainsFunc(failures, func(f failureCount) bool { return f.cause == registry.CauseUnknownSchema }) {
 		a.Complain("hint: found no %[1]s topic; add --schemas with a copy of %[1]s-0 or a folder of schemas", registry.Topic)
 	}
+}
+
+// Unsearched returns the number of records whose key or value --where needed but could not decode.
+func (s *Schemas) Unsearched() int64 {
+	if s == nil || s.where == nil {
+		return 0
+	}
+	return s.where.undecodable.total()
 }
 
 // failureCounts counts records that could not be decoded. It has one element for each cause.

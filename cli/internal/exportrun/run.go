@@ -92,6 +92,7 @@ func (x *Exporter) Run(ctx context.Context, s Source) error {
 	}
 	a.ComplainAll(s.Errors())
 	x.schemas.Report(a)
+	x.text.Unsearched = x.schemas.Unsearched()
 
 	if n := len(x.text.Untold); n > 0 && x.text.SavedAll() && !a.Quiet && !a.JSON {
 		a.Fail(exit.Incomplete) // the summary names the partitions without a leader

@@ -137,6 +137,8 @@ type Export struct {
 	Full bool
 	// Unread is the number of paths that could not be read.
 	Unread int
+	// Unsearched is the number of records that --where could not look into.
+	Unsearched int64
 	// Scope counts the inputs. AddLosses adds the partitions.
 	Scope page.Scope
 	// NotLeading are the partitions that were compared with --against, though the metadata name
@@ -181,6 +183,8 @@ func (e *Export) Print(w io.Writer) error {
 		fmt.Fprintf(&b, "INCOMPLETE  %s; %s left out\n", what, words.Count(len(e.Untold), "partition was", "partitions were"))
 	case e.Unread > 0:
 		fmt.Fprintf(&b, "INCOMPLETE  %s; %s could not be read\n", what, words.Count(e.Unread, "path", "paths"))
+	case e.Unsearched > 0:
+		fmt.Fprintf(&b, "INCOMPLETE  %s; --where could not look into %s\n", what, words.Count(e.Unsearched, "record", "records"))
 	case e.totals.found.TornCopies > 0:
 		fmt.Fprintf(&b, "INCOMPLETE  %s\n", what)
 	case tooLarge > 0 && tooLarge == skipped && missing+overlaps == 0:
