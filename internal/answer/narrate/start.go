@@ -306,7 +306,7 @@ func DirectoryStart(ps *incident.PartitionStart) (out Lines) {
 // StartCondition returns what must be true for the predicted starts to hold, or "".
 func StartCondition(brokers []*incident.BrokerStart) string {
 	if slices.ContainsFunc(brokers, func(b *incident.BrokerStart) bool { return b.MetadataAbsent }) {
-		return "__cluster_metadata-0 still exists on the controllers; these inputs do not contain it. If the only controller has lost it, do not start: every partition would be renamed to -stray. kafsck export can save the records."
+		return "the controllers still have __cluster_metadata-0, which these inputs lack. If the only controller has lost it, do not start: every partition would be renamed to -stray. kafsck export can save the records."
 	}
 	var refetching []incident.BrokerRef
 	for _, b := range brokers {

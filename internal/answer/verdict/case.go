@@ -13,7 +13,7 @@ import (
 // Case is the verdict on all inputs. The zero value is ready for Add.
 type Case struct {
 	Question
-	// Gone, AtRisk and Repairable total the parts of all partitions; see Parts.
+	// Gone, AtRisk and Repairable add up the losses of all partitions, as Parts splits them.
 	Gone, AtRisk, Repairable Totals
 	Uncommitted              Count
 	Advice                   Advice
@@ -21,7 +21,7 @@ type Case struct {
 	Extension                Extension
 	Known                    Known
 	Quick                    QuickScope
-	// Crashed is the number of partitions that only a crash leaves undetermined.
+	// Crashed is the number of partitions that are undetermined only because of a crash.
 	Crashed int
 	// Unread is the number of paths that could not be read, those of partitions included.
 	Unread int
@@ -35,10 +35,10 @@ type Case struct {
 	Requests                 []incident.Undetermined
 
 	replacements []replacement
-	diverges     bool // some replicas differ, or may after an unclean election
+	diverges     bool // some replicas have diverged, or may have after an unclean election
 
 	status Status
-	counts [classes]int // findings for Damaged and Warning, else partitions
+	counts [classes]int // the number of findings for Damaged and Warning; of partitions for the other classes
 	events Events
 	topics map[string]Totals
 }
@@ -178,7 +178,7 @@ func (c *Case) Classes() []Class {
 	return out
 }
 
-// OnlyCrashed reports whether crashes account for all that is undetermined.
+// OnlyCrashed reports whether every undetermined partition is undetermined because of a crash.
 func (c *Case) OnlyCrashed() bool { return c.Crashed > 0 && c.counts[Undetermined] == c.Crashed }
 
 // Totals returns the totals that the headline of a class reports. k is a class from Repairable to Lost.

@@ -36,7 +36,7 @@ func (c *Case) addRequests(p *incident.Partition) {
 
 func (c *Case) addReplacement(p *incident.Partition, u incident.Undetermined) {
 	command, whole := cmp.Or(u.Replace, u.Collect), u.Whole // shard files of earlier releases have no Replace
-	c.replacements = slices.Clone(c.replacements)           // a Snapshot may share it
+	c.replacements = slices.Clone(c.replacements)           // a Snapshot may be reading the old slice
 	at := slices.IndexFunc(c.replacements, func(r replacement) bool { return r.command == command })
 	if at < 0 {
 		at, c.replacements = len(c.replacements), append(c.replacements, replacement{broker: u.Broker.Name, command: command})
@@ -61,7 +61,7 @@ func (r replacement) String() string {
 	return line
 }
 
-// CopyAdvice is BetterCopy if a hot copy leaves something undetermined, else "".
+// CopyAdvice returns BetterCopy if a hot copy leaves some range undetermined, and otherwise "".
 func (c *Case) CopyAdvice() string {
 	if c.TornCopies == c.NeedDetail {
 		return ""

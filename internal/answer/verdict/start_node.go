@@ -87,14 +87,14 @@ type NodeStart struct {
 	Dirs       int // partition directories
 	Unreadable int
 	Strays     int
-	Replicated int // live replicas of partitions that may have others
-	LeaderAway int // live replicas whose leader's log is not among the inputs
+	Replicated int // replicas whose partition may have further replicas
+	LeaderAway int // replicas whose leader's log is not among the inputs
 
 	Cut      incident.CutTotals
 	FirstCut PartitionSpan      // its Span is empty if no offset is known
-	Zeros    incident.CutTotals // cuts of nothing but zeros, which are not in Cut
-	Missing  []PartitionSpan    // committed, and missing after a cut
-	Hidden   []PartitionSpan    // in the files, but above the log end after the start
+	Zeros    incident.CutTotals // truncations that remove only zeros; Cut excludes them
+	Missing  []PartitionSpan    // committed offsets that are missing after the truncation
+	Hidden   []PartitionSpan    // offsets that stay in the files, beyond the log end offset
 	Undated  []string           // time indexes that let retention delete their segments
 
 	Save Doomed // records that may have been committed
@@ -177,7 +177,7 @@ func (n *NodeStart) addCut(ps *incident.PartitionStart, name string) {
 	sum.Damaged += c.Damaged
 }
 
-// cutSpan covers the offsets that a start takes off a log.
+// cutSpan returns the range of offsets that a start removes from a log.
 func cutSpan(ps *incident.PartitionStart) replica.Span {
 	s := replica.Span{From: math.MaxInt64, To: -1}
 	cover := func(from, to int64) {
@@ -199,7 +199,7 @@ func (d *Doomed) add(ps *incident.PartitionStart, g incident.GoneRecords) {
 	if ps.Partition.State == logdir.Delete {
 		file.Path, file.Directory = ps.Partition.Dir, true
 	}
-	if n := len(d.Files); n == 0 || d.Files[n-1].Path != file.Path { // the ranges of one file come together
+	if n := len(d.Files); n == 0 || d.Files[n-1].Path != file.Path { // the ranges of one file are adjacent in the list
 		d.Files = append(d.Files, file)
 	}
 	last := &d.Files[len(d.Files)-1]

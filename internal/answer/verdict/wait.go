@@ -128,7 +128,8 @@ func among(absent []int32, ids ...int32) (out []incident.BrokerRef) {
 	return out
 }
 
-// LossUnknown reports whether an absent replica leaves open what an election would lose.
+// LossUnknown reports whether the loss of an election cannot be predicted, because a replica is missing from the
+// inputs.
 func LossUnknown(l *incident.Leadership) bool {
 	return l.Open() && !slices.ContainsFunc(l.Candidates, func(c incident.Candidacy) bool { return c.Leads })
 }

@@ -250,9 +250,9 @@ func (t *History) sources(h *incident.History, folded bool) []string {
 		if r.FromMs >= 0 {
 			at = ", " + words.Time(r.FromMs)
 		}
-		say(fmt.Sprintf("The metadata begins at %s (snapshot %s%s). Earlier elections and deleted topics are not known.", source.Position(r.From), visible.Escape(r.Snapshot), at))
+		say(fmt.Sprintf("These inputs begin at %s (snapshot %s%s). Earlier elections and deleted topics are not known.", source.Position(r.From), visible.Escape(r.Snapshot), at))
 	default:
-		say(fmt.Sprintf("The metadata begins at %s without a snapshot. The earlier state is not known, and leader epochs may be wrong.", source.Position(r.From)))
+		say(fmt.Sprintf("These inputs begin at %s without a snapshot. The earlier state is not known, and leader epochs may be wrong.", source.Position(r.From)))
 	}
 	if r.Oldest < r.From {
 		at := ""
@@ -344,7 +344,7 @@ func copiesTable(h *incident.History) *page.Table {
 				if c.LagMs > 0 {
 					remark += " (" + words.Millis(c.LagMs) + ")"
 				}
-				remark += " behind: copied or stopped earlier"
+				remark += " older: copied or stopped earlier"
 			}
 			if c.Line.Adds > 0 {
 				remark += "; has " + words.Count(c.Line.Adds, "batch", "batches") + " that newer copies lack"

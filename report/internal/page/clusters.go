@@ -12,7 +12,7 @@ import (
 	"kafsck/logdir"
 )
 
-// ClustersApart is the headline for disks of several clusters, or nil for one.
+// ClustersApart returns a headline if the disks belong to several clusters, and nil otherwise.
 func ClustersApart(list []*incident.Cluster) []string {
 	if len(list) < 2 {
 		return nil

@@ -52,7 +52,7 @@ func ifDead(w verdict.Wait, extend narrate.Blocks) (out narrate.Blocks) {
 	why := "Only " + missing + " can be elected cleanly in some partitions. An unclean election would lose an unknown number of records. If " +
 		UncleanEnable + " is true, starting another replica triggers one."
 	if w.Forbids() {
-		why = "Without " + words.Plural(n, "the disk of ", "the disks of ") + missing + ", kafsck cannot predict what a start would truncate. It may be the last copy of some records."
+		why = "Without " + words.Plural(n, "the disk of ", "the disks of ") + missing + ", kafsck cannot predict what a start would truncate. A start may delete the last copy of some records."
 	}
 	dead := words.Plural(n, "If that disk is dead", "If those disks are dead") + ": keep these copies, " + words.If(len(extend) > 0, "extend the replicas as below, ", "") +
 		"start the other brokers, and force an unclean election where no leader is elected. Only then start " + missing + " with " + words.Plural(n, "an empty disk.", "empty disks.")

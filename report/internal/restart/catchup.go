@@ -40,7 +40,7 @@ type Catchups struct {
 const (
 	maxCatchupRows  = 20 // rows in the table of one broker
 	maxCatchupNotes = 3  // explanations below the rows of one table
-	maxUntold       = 5
+	maxUnpredicted  = 5
 	maxInForce      = 5
 )
 
@@ -64,7 +64,9 @@ func (t *Catchups) Print(w io.Writer) error {
 		}
 	}
 	var hint []string
-	if topics := t.byTopic(); !t.All && page.ShouldFold(t.Paths, topics.partitions, terminal.Render(slices.Concat(out, details))) {
+	topics := t.byTopic()
+	tooMany := topics.partitions > maxCatchupRows && !page.ShowsDetail(t.Paths)
+	if !t.All && (tooMany || page.ShouldFold(t.Paths, topics.partitions, terminal.Render(slices.Concat(out, details)))) {
 		details, hint = t.summary(topics), page.UnfoldHint(t.Paths, topics.example, "predict", "catchup")
 	}
 	out = append(out, details...)
@@ -105,14 +107,14 @@ func (t *Catchups) verdict() (out narrate.Blocks) {
 			continue
 		}
 		t.lossHeadline(&out, b)
-		out.Headline(t.label(b), "%s", t.sentence(b))
+		out.Headline(t.label(b), "%s", t.describeWork(b))
 	}
 	if t.drops() && t.Reported.Partitions > 0 {
 		out.Headline("LOST SO FAR", "%s. The numbers above count each replica separately, "+
 			"and include markers, aborted records and internal topics.", t.Reported.Phrase())
 	}
 	if len(synced) > 0 && (len(out) == 0 || t.Follower == nil) {
-		out.Headline("IN SYNC   ", "%s %s everything%s", narrate.Brokers(synced), words.Plural(len(synced), "has", "have"), words.If(len(out) == 0, " that the leaders have", ""))
+		out.Headline("IN SYNC   ", "%s %s everything that the leaders have", narrate.Brokers(synced), words.Plural(len(synced), "has", "have"))
 	}
 	if n := len(t.Plan.Untold); n > 0 {
 		out.Headline("NOT KNOWN ", "%s cannot be predicted: the leader's log is missing, or a log could not be read", words.Count(n, "replica or partition", "replicas or partitions"))
@@ -190,7 +192,8 @@ func (t *Catchups) label(b *incident.BrokerCatchup) string {
 	return "CATCH UP  "
 }
 
-func (t *Catchups) sentence(b *incident.BrokerCatchup) string {
+// describeWork says how much a broker has to fetch, how long that takes, and how much disk it needs.
+func (t *Catchups) describeWork(b *incident.BrokerCatchup) string {
 	var parts []string
 	who := "broker " + b.Follower.Name
 	if b.Moves {
@@ -202,7 +205,7 @@ func (t *Catchups) sentence(b *incident.BrokerCatchup) string {
 	}
 	switch {
 	case b.Never > 0:
-		parts = append(parts, fmt.Sprintf("%s may never catch up (%s to fetch %s): %s", who, amount, t.rates(b), t.need(b)))
+		parts = append(parts, fmt.Sprintf("%s may never catch up (%s to fetch %s): %s", who, amount, t.rates(b), t.requiredRate(b)))
 	case b.FetchBytes == 0:
 		parts = append(parts, fmt.Sprintf("%s truncates %s and has nothing to fetch", who, words.Bytes(b.CutBytes+b.DeletedBytes)))
 	case math.IsNaN(b.Seconds) && b.Rate+b.LeaderRate > 0:
@@ -253,12 +256,13 @@ func (t *Catchups) rates(b *incident.BrokerCatchup) string {
 	return s
 }
 
-func (t *Catchups) need(b *incident.BrokerCatchup) string {
+// requiredRate says how high a throttle has to be for a broker to catch up at all.
+func (t *Catchups) requiredRate(b *incident.BrokerCatchup) string {
 	if len(b.Needs) == 0 {
 		return "new writes use up the entire throttle"
 	}
 	n := &b.Needs[0]
-	s := fmt.Sprintf("%s must be above %s", needFlag(n), rateText(n.Rate))
+	s := fmt.Sprintf("%s must be above %s", throttleName(n), rateText(n.Rate))
 	if rest := len(b.Needs) - 1; rest > 0 {
 		s += fmt.Sprintf(" (and %s)", words.Count(rest, "more throttle", "more throttles"))
 	}
@@ -268,7 +272,7 @@ func (t *Catchups) need(b *incident.BrokerCatchup) string {
 	return s
 }
 
-func needFlag(n *incident.Need) string {
+func throttleName(n *incident.Need) string {
 	switch n.Side {
 	case "leader":
 		return "the throttle of leader " + n.Broker.Name
@@ -319,7 +323,7 @@ func (t *Catchups) broker(out *narrate.Blocks, b *incident.BrokerCatchup) {
 		tab.Add(f.Partition, leader, end, cut, wayText(f), fmt.Sprint(f.FetchFrom), words.Bytes(f.FetchBytes), words.Bytes(f.ThrownAway()), timeText(f.Seconds))
 		if (f.Why != "" || f.State == incident.FollowerEmpty || f.CutByStart.From < f.CutByStart.To) && (notes < maxCatchupNotes || t.showsAll()) {
 			notes++
-			tab.Rows[len(tab.Rows)-1].Notes = []string{t.sentenceOf(f)}
+			tab.Rows[len(tab.Rows)-1].Notes = []string{t.explainReplica(f)}
 		}
 	}
 	if len(rows) > 1 {
@@ -365,8 +369,8 @@ func wayText(f *incident.TimedCatchup) string {
 	return "catch up"
 }
 
-// sentenceOf explains why a replica is rebuilt or stuck, and what its own start truncates.
-func (t *Catchups) sentenceOf(f *incident.TimedCatchup) string {
+// explainReplica explains why a replica is rebuilt or stuck, and what its own start truncates.
+func (t *Catchups) explainReplica(f *incident.TimedCatchup) string {
 	s := f.Why
 	switch f.State {
 	case incident.FollowerEmpty:
@@ -408,7 +412,7 @@ func (t *Catchups) unpredicted(out *narrate.Blocks) {
 	out.Gap()
 	alone := 0
 	for i, u := range t.Plan.Untold {
-		if i == maxUntold && !t.All {
+		if i == maxUnpredicted && !t.All {
 			out.Text(2, "… and %s more with --all", words.Comma(len(t.Plan.Untold)-i))
 			return
 		}
