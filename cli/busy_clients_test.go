@@ -2,7 +2,10 @@ package cli
 
 import (
 	"os"
+	"path/filepath"
 	"testing"
+
+	"github.com/google/go-cmp/cmp"
 
 	"kafsck/internal/testing/busytest"
 	"kafsck/internal/testing/fixture"
@@ -16,4 +19,33 @@ func TestBusyClusterAgainstItsClients(t *testing.T) {
 		recording = fixture.Unpack(t, "busy")
 	}
 	busytest.Check(t, recording, kafsck)
+}
+
+// On every stage of such a recording, loss --quick gives the lines of the full run.
+func TestBusyClusterAgainstItsClientsQuick(t *testing.T) {
+	recording := os.Getenv("KAFSCK_BUSY_RECORDING")
+	if recording == "" {
+		fixture.SkipUnlessExhaustive(t, "judges the busy recording twice")
+		recording = fixture.Unpack(t, "busy")
+	}
+	tinyProbes(t)
+	nodes, _ := filepath.Glob(filepath.Join(recording, "*", "*", "meta.properties"))
+	seen, skipped := map[string]bool{}, int64(0)
+	for _, node := range nodes {
+		stage := filepath.Dir(filepath.Dir(node))
+		if seen[stage] {
+			continue
+		}
+		seen[stage] = true
+		wantCode, full, _ := kafsck("loss", "--json", stage)
+		code, quick, _ := kafsck("loss", "--json", "--quick", stage)
+		types := []string{"loss", "undetermined", "crash"}
+		if diff := cmp.Diff(ofType(t, full, types...), ofType(t, quick, types...)); code != wantCode || diff != "" {
+			t.Errorf("%s: exit code %d, want %d\n%.3000s", stage, code, wantCode, diff)
+		}
+		skipped += skippedBytes(t, quick)
+	}
+	if skipped == 0 {
+		t.Errorf("nothing was skipped in %d stages", len(seen))
+	}
 }

@@ -55,8 +55,8 @@ records that repair plan needs to extend the shorter replicas.` + exitHelp(
 				return exit.Usagef("--out - would write a bundle to a terminal").Hint("redirect it to a file; run ssh or kubectl exec without -t")
 			case o.TailBytes > 0 && !withRecords:
 				return exit.Usagef("--tail needs --with-records")
-			case o.Supplement && (withRecords || o.Quick || o.SinceMs != 0 || o.Detail > 0 || len(o.Whole) > 0):
-				return exit.Usagef("--batches, --hashes, --records, --missing and --tails fetch only ranges; leave out --with-records, --quick, --since, --detail and --whole")
+			case o.Supplement && (withRecords || o.SinceMs != 0 || o.Detail > 0 || len(o.Whole) > 0):
+				return exit.Usagef("--batches, --hashes, --records, --missing and --tails fetch only ranges; leave out --with-records, --since, --detail and --whole")
 			case withRecords && o.TailBytes == 0:
 				o.TailBytes = defaultTail
 			}
@@ -70,7 +70,8 @@ records that repair plan needs to extend the shorter replicas.` + exitHelp(
 					return err
 				}
 			}
-			o.QuickProbeBytes = quickProbeBytes()
+			// A supplement reads only its ranges anyway, so a script may pass --quick to every collection.
+			o.Quick, o.QuickProbeBytes = o.Quick && !o.Supplement, quickProbeBytes()
 			return collect.Run(cmd.Context(), a, args, out, o)
 		},
 	}

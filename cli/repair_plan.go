@@ -156,8 +156,9 @@ func runRepairPlan(ctx context.Context, a *console.App, cmd *cobra.Command, args
 				}
 			}
 		},
-		Hash:     work.hash,
-		Progress: work.hashed,
+		OnlyShown: isQuick(cmd) && o.out == "",
+		Hash:      work.hash,
+		Progress:  work.hashed,
 	})
 	if err := work.end(ctx, err); err != nil {
 		return err

@@ -188,3 +188,6 @@ func Salvage(ctx context.Context, inc *incident.Incident, opt SalvageOptions) (*
 
 // StartCuts returns what a broker start removes from the .log files of a partition.
 func StartCuts(l *broker.Loaded) []StartCut { return actions.StartCuts(l) }
+
+// NotHashed is the SHA-256 of every input of a plan that was built with BuildOptions.OnlyShown.
+const NotHashed = plan.NotHashed

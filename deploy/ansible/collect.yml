@@ -32,7 +32,7 @@
 
         - name: Read the log directories
           ansible.builtin.command:
-            cmd: "./kafsck collect --out bundle.kafsck {{ kafsck_flags | default('') }} {{ log_dirs | map('quote') | join(' ') }}"
+            cmd: "./kafsck collect --out bundle.kafsck {{ '--quick' if kafsck_quick | default(true) | bool else '' }} {{ kafsck_flags | default('') }} {{ log_dirs | map('quote') | join(' ') }}"
             chdir: "{{ work.path }}"
           register: collected
           changed_when: false

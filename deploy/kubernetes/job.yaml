@@ -35,6 +35,7 @@ spec:
           args:
             - collect
             - /var/lib/kafka/data-0/kafka-log0 # each volume
+            - --quick # remove this line to check every CRC
             - --rate=100MiB
             - --out
             - /out/bundle.kafsck

@@ -41,6 +41,8 @@ type BuildOptions struct {
 	// Hash is called with the total size of the inputs before hashing, Progress with the bytes hashed.
 	Hash     func(total int64)
 	Progress func(bytes int64)
+	// OnlyShown says that the plan will not be saved or applied, so its inputs need not be hashed.
+	OnlyShown bool
 }
 
 // Build judges all partitions of an incident that was opened with Options.Files, and plans the repairs that the
@@ -96,6 +98,7 @@ func Build(ctx context.Context, inc *incident.Incident, opt BuildOptions) (*plan
 	if err := b.Plan.Select(opt.Only, opt.Skip); err != nil {
 		return nil, err
 	}
+	b.OnlyShown = opt.OnlyShown
 	if err := b.Finish(opt.Hash, opt.Progress); err != nil {
 		return nil, err
 	}

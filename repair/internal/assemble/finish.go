@@ -159,6 +159,10 @@ func (b *Planner) hashInputs(begin, progress func(bytes int64)) error {
 				b.Plan.Left = append(b.Plan.Left, plan.Left{Code: "not-copied", Root: new(t.Index), File: name, Why: "it is " + f.Odd + ", which is not copied", Next: "check it by hand"})
 				continue
 			}
+			if b.OnlyShown {
+				members = append(members, plan.PlanInput{Root: t.Index, File: name, Size: f.Size, SHA256: plan.NotHashed})
+				continue
+			}
 			todo = append(todo, hashJob{t, f, name})
 			total += f.Size
 		}

@@ -75,6 +75,10 @@ type Root struct {
 	Bundle bool `json:"bundle,omitempty"`
 }
 
+// NotHashed is the SHA-256 of every input of a plan that is only shown. No file has it, so such a plan
+// could not be applied.
+const NotHashed = "0000000000000000000000000000000000000000000000000000000000000000"
+
 // PlanInput is a file that the result depends on. Apply refuses if one changed, or files were added or removed.
 type PlanInput struct {
 	Root   int    `json:"root"`   // index of Plan.Roots
