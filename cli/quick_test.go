@@ -118,6 +118,15 @@ func TestQuickBundles(t *testing.T) {
 		}
 		_, want, _ := kafsck("loss", "--json", stage)
 		_, got, _ := kafsck("loss", "--json", bundles)
+		// With so little detail, replicas that diverged long before their end need supplements.
+		for round := 0; round < 3 && len(ofType(t, got, "undetermined")) > 0; round++ {
+			missing := filepath.Join(t.TempDir(), "missing.jsonl")
+			write(t, missing, got)
+			for i, meta := range brokers {
+				kafsck("collect", "--quick", "--missing", missing, "--out", filepath.Join(bundles, fmt.Sprint(i, ".", round, ".kafsck")), filepath.Dir(meta))
+			}
+			_, got, _ = kafsck("loss", "--json", bundles)
+		}
 		totals := func(out string) any { return ofType(t, out, "verdict")[0]["lost"] }
 		if diff := cmp.Diff(totals(want), totals(got)); diff != "" {
 			t.Errorf("%s: %s", name, diff)

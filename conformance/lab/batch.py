@@ -41,7 +41,7 @@ def build(programs: Path, scorer: bool) -> None:
 
 
 def score(recording: Path, programs: Path) -> str:
-    test = [str(programs / "score"), "-test.run", "^TestBusyClusterAgainstItsClients$", "-test.v"]
+    test = [str(programs / "score"), "-test.run", "^TestBusyClusterAgainstItsClients", "-test.v"]
     env = os.environ | {"KAFSCK_BUSY_RECORDING": str(recording)}
     done = subprocess.run(test, cwd=ROOT / "cli", env=env, capture_output=True, text=True, check=False)
     (recording / "score.txt").write_text(done.stdout + done.stderr)

@@ -67,7 +67,7 @@ func (t *Starts) verdicts() (out narrate.Blocks) {
 
 // okWord is no plain OK if an ONLY IF line follows.
 func (t *Starts) okWord() string {
-	return words.If(len(t.conditions()) > 0, "OK?", page.OkWord(t.Scope))
+	return words.If(len(t.conditions()) > 0, t.Scope.Quick.Word("OK?"), page.OkWord(t.Scope))
 }
 
 // conditions returns what must be true for the predictions to hold.
