@@ -59,8 +59,9 @@ func Runs(r io.ReaderAt, size int64, opt ScanOptions) iter.Seq2[*Run, error] {
 		}
 		mem := new(buffers)
 		if opt.Reuse {
-			mem = sharedBuffers.Get().(*buffers)
-			defer sharedBuffers.Put(mem)
+			pool := poolFor(size - from)
+			mem = pool.Get().(*buffers)
+			defer pool.Put(mem)
 		}
 		s := newScanner(r, from, size, opt, mem)
 		defer s.main.settle()
