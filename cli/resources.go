@@ -32,7 +32,7 @@ type resourceOptions struct {
 func (o *resourceOptions) addFlags(f *pflag.FlagSet) {
 	f.StringVar(&o.tmpDir, "tmp-dir", "", "`DIR` for decompressed archives and for data that exceeds --memory (default: the system's temporary directory)")
 	f.Var(&o.memory, "memory", "memory budget, such as 2GiB; the limits on producers, commits and keys grow with it (default: 256MiB)")
-	f.IntVar(&o.jobs, "jobs", 0, "work on `N` logs at once; 1 suits a single spinning disk (default: the number of cores)")
+	f.IntVar(&o.jobs, "jobs", 0, "work on `N` logs at once; 1 suits a single spinning disk (default: one large log for each core, and up to 32 small ones)")
 }
 
 // apply sets the budget of the process.

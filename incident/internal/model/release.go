@@ -12,8 +12,8 @@ import (
 	"kafsck/logdir"
 )
 
-// metadataReleases are the levels of the feature metadata.version with which a release
-// begins (MetadataVersion of Kafka 4.4.0), newest first.
+// metadataReleases maps each Kafka release to the first level of metadata.version that it introduced, newest first.
+// It follows MetadataVersion in Kafka 4.4.0.
 var metadataReleases = []struct {
 	level   int16
 	release broker.Version
@@ -35,23 +35,27 @@ func FirstRelease(level int16) broker.Version {
 	return broker.Version{Major: 3}
 }
 
-// DeletesStrays reports whether the cluster's release, as far as the inputs show it, deletes the directories
-// that later releases rename to -stray.
+// DeletesStrays reports whether the inputs show a Kafka release that deletes stray directories. Later releases
+// rename them to -stray instead.
 func (cl *Cluster) DeletesStrays() bool {
 	v, _ := cl.ReleaseFor(broker.Latest, false)
 	return v.DeletesStrays()
 }
 
-// ReleaseHint is evidence of the Kafka release in the directories or the metadata.
+// ReleaseHint is evidence about the cluster's Kafka release, from the log directories or from the metadata.
 type ReleaseHint struct {
-	Brokers []BrokerRef // whose directories say so; empty: the metadata do
-	// Why is a sentence without its full stop; Flag is the flag that follows it.
+	// Brokers are those whose directories give the evidence. It is empty if the evidence is in the metadata.
+	Brokers []BrokerRef
+	// Why describes the evidence, without a final full stop. Flag is the command-line option that selects a
+	// matching release.
 	Why, Flag string
-	Release   broker.Version // of the metadata; the newest that it can be where the directories say so
+	// Release is the release of the metadata.version, or else the newest release that can have written the
+	// directories.
+	Release broker.Version
 }
 
-// OtherRelease returns evidence against the assumed release, or nil: ZooKeeper directories, which Kafka 4
-// no longer has, or an older metadata.version.
+// OtherRelease returns evidence that the cluster does not run the assumed release, or nil. The evidence is an older
+// metadata.version, or the directories of a ZooKeeper broker, which Kafka 4 does not support.
 func (cl *Cluster) OtherRelease(assumed broker.Version) *ReleaseHint {
 	if !assumed.Before(4, 0) {
 		var old []BrokerRef
@@ -86,8 +90,8 @@ func (cl *Cluster) metadataRelease() (level int16, release broker.Version, ok bo
 	return 0, release, false
 }
 
-// ReleaseFor returns the release for predictions: the one named, else that of the directories or metadata,
-// else the assumed one. hint is set if the inputs decided.
+// ReleaseFor returns the Kafka release to use for predictions. A release that the user named comes first, then one
+// that the inputs show, then the default. hint is set if the inputs decided.
 func (cl *Cluster) ReleaseFor(asked broker.Version, named bool) (v broker.Version, hint *ReleaseHint) {
 	v = cmp.Or(asked, broker.Latest)
 	if named {
@@ -99,7 +103,7 @@ func (cl *Cluster) ReleaseFor(asked broker.Version, named bool) (v broker.Versio
 	return v, hint
 }
 
-// Refs are the brokers of a cluster, by id.
+// Refs returns the nodes of the cluster, sorted by id.
 func (cl *Cluster) Refs() []BrokerRef {
 	var out []BrokerRef
 	for _, b := range cl.Brokers {
@@ -109,12 +113,12 @@ func (cl *Cluster) Refs() []BrokerRef {
 	return out
 }
 
-// UsesZooKeeper reports whether the cluster has brokers with ZooKeeper, and no metadata log.
+// UsesZooKeeper reports whether a broker's directories were written in ZooKeeper mode.
 func (cl *Cluster) UsesZooKeeper() bool {
 	return cl != nil && cl.Metadata == nil && slices.ContainsFunc(cl.Brokers, UsesZooKeeper)
 }
 
-// UsesZooKeeper reports whether a broker's directories are those of one with ZooKeeper.
+// UsesZooKeeper reports whether a broker's directories were written in ZooKeeper mode.
 func UsesZooKeeper(b *logdir.Broker) bool {
 	return !slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return d.Metadata != nil }) && slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool {
 		return d.Meta != nil && d.Meta.Malformed == nil && len(d.Meta.Properties) > 0 && d.Meta.Version == 0

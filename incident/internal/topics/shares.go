@@ -102,10 +102,10 @@ const shareAvailable = 0
 
 // electedBefore reports whether the partition had left leader epoch 0 at a time.
 func (k shareKey) electedBefore(ms int64) bool {
-	if k.cluster.Metadata == nil {
+	if k.cluster.State == nil {
 		return false
 	}
-	p := k.cluster.Metadata.Partitions[kraft.PartitionID{Topic: k.topic, Partition: k.partition}]
+	p := k.cluster.State.Partitions[kraft.PartitionID{Topic: k.topic, Partition: k.partition}]
 	return p != nil && slices.ContainsFunc(p.Changes, func(c kraft.Change) bool { return c.LeaderEpoch > 0 && c.TimeMs <= ms })
 }
 

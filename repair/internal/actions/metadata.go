@@ -33,7 +33,7 @@ func (b *builder) restoreMetadata() {
 			continue
 		}
 		a := plan.Action{Kind: plan.RestoreMetadata, Confirm: true, Edits: b.metadataEdits(&r),
-			Does: fmt.Sprintf("%s is rebuilt from %s, up to metadata offset %d (%s). Stop every node, put all restored directories in place, start the controllers, then the brokers", MetadataDir, r.Source.Dir, r.Log.EndOffset-1, time.UnixMilli(r.Log.EndTimeMs).UTC().Format(time.RFC3339)),
+			Does: fmt.Sprintf("%s is rebuilt from %s, up to %s (%s). Stop every node, put all restored directories in place, start the controllers, then the brokers", MetadataDir, r.Source.Dir, incident.StateNumbering{}.Position(r.Log.EndOffset-1), time.UnixMilli(r.Log.EndTimeMs).UTC().Format(time.RFC3339)),
 			Why: r.Why + ". This is the newest intact copy among the inputs. Be sure to include the disks of all brokers, copied after they stopped. " +
 				"Later changes to topics, configurations and leaders are missing"}
 		if r.Source == r.Target.Metadata {
@@ -41,7 +41,7 @@ func (b *builder) restoreMetadata() {
 			a.Why = r.Why + ". No intact copy among the inputs is newer"
 		}
 		if r.Reached > r.Log.EndOffset {
-			a.Why += fmt.Sprintf(": at least metadata offsets %d–%d", r.Log.EndOffset, r.Reached-1)
+			a.Why += ": at least " + incident.StateNumbering{}.Positions(r.Log.EndOffset, r.Reached)
 		}
 		if m := r.Target.Meta; !r.DirectoryID.IsZero() && m.DirectoryID != r.DirectoryID.String() {
 			text := fmt.Sprintf("#\nnode.id=%d\nversion=1\ncluster.id=%s\ndirectory.id=%s\n", m.NodeID, m.ClusterID, r.DirectoryID)
