@@ -13,13 +13,17 @@ import (
 	"kafsck/replica"
 )
 
-// findPolicy decides whether the topic is compacted: the metadata's cleanup.policy,
-// else a line of cleaner-offset-checkpoint, else a batch with fewer records than
-// offsets, else the topic's name.
+// findPolicy decides whether the topic is compacted. It uses cleanup.policy if the cluster state sets it,
+// or if server.properties makes compact the default. Otherwise it looks for signs of compaction: an entry in
+// cleaner-offset-checkpoint, a batch with fewer records than offsets, or the name of an internal topic.
 func findPolicy(p *model.Partition) {
 	r := &p.Ruling
 	r.Policy, r.PolicySource = model.DeletePolicy, "default"
-	if s := p.Config().Get(clusterstate.CleanupPolicy); s.Dynamic() {
+	switch s := p.Config().Get(clusterstate.CleanupPolicy); {
+	case s.Origin == clusterstate.ServerProperties && !s.Assumed && s.Has(model.CompactPolicy):
+		r.Policy, r.PolicySource = model.CompactPolicy, string(s.Origin)
+		return
+	case s.Dynamic():
 		r.PolicySource = "metadata"
 		if s.Has(model.CompactPolicy) {
 			r.Policy = model.CompactPolicy
