@@ -122,7 +122,7 @@ func (r *rules) edgeRemedy(from, to string) string {
 
 func (r *rules) mayUse(name, path string) bool {
 	for library, users := range r.Libraries {
-		if below(path, library) && slices.Contains(users, name) {
+		if below(path, library) && slices.ContainsFunc(users, func(user string) bool { return below(name, user) }) {
 			return true
 		}
 	}

@@ -6,8 +6,8 @@ import "slices"
 var (
 	helpers  = []string{"internal/formats", "internal/files", "internal/base"}
 	decoders = with(helpers, "batch", "segment", "checkpoint", "epoch", "logdir", "kraft", "internaltopic", "serverlog", "manifest")
-	readers  = with(decoders, "replica", "internal/logs", "internal/logs/logseek", "internal/formats/registry")
-	judges   = with(readers, "finding", "broker", "diff", "commitment", "check", "internal/logs/splice", "internal/admin", "internal/admin/groupreset")
+	readers  = with(decoders, "replica", "internal/logs", "internal/logs/logseek", "internal/logs/indexrows", "internal/formats/registry", "internal/admin/clusterstate")
+	judges   = with(readers, "finding", "broker", "diff", "commitment", "check", "internal/logs/splice", "internal/logs/stored", "internal/admin", "internal/admin/groupreset")
 	answers  = with(judges, "incident", "repair", "internal/answer", "internal/answer/tails")
 )
 
@@ -23,7 +23,7 @@ var product = rules{
 		{"internal/restore", with(helpers, "batch", "export", "internal/admin/groupreset", "internal/files/outfile")},
 
 		{"cli", with(answers, "tui", "report", "export", "query", "repair/apply", "internal/logs/framing", "internal/files/outfile")},
-		{"tui", with(answers, "query")},
+		{"tui", with(answers, "query", "export")},
 		{"report", answers},
 		{"export", readers},
 		{"internal/answer", with(judges, "incident", "repair", "internal/answer/tails")},
@@ -37,14 +37,17 @@ var product = rules{
 
 		{"internal/admin", []string{"broker"}},
 		{"internal/logs/splice", with(readers, "diff")},
+		{"internal/logs/stored", with(readers, "broker")},
 		{"check", with(readers, "finding", "broker")},
 		{"commitment", with(readers, "finding")},
 		{"diff", with(readers, "finding")},
-		{"broker", with(decoders, "internal/logs/framing")},
 		{"finding", nil},
 
-		{"query", with(decoders, "internal/formats/registry")},
-		{"internal/logs", with(decoders, "replica", "internal/logs/logseek")},
+		{"query", with(decoders, "internal/formats/registry", "internal/logs/indexrows")},
+		{"internal/logs", with(decoders, "replica", "internal/logs/logseek", "internal/admin/clusterstate")},
+		{"internal/admin/clusterstate", with(decoders, "broker")},
+		{"broker", with(decoders, "internal/logs/framing")},
+		{"internal/logs/indexrows", decoders},
 		{"replica", with(decoders, "internal/logs/logseek")},
 		{"internal/logs/logseek", decoders},
 		{"internal/formats/registry", decoders},
@@ -95,7 +98,7 @@ var product = rules{
 
 	// Libraries names each module outside the standard library with the
 	// packages that may use it, so that a library can be replaced in one
-	// place. A path covers all below it.
+	// place. Both paths cover everything below them.
 	Libraries: map[string][]string{
 		"github.com/klauspost/compress":              {"batch", "internal/files/archive", "internal/files/bundle", "internal/testing/logtest", "internal/testing/fixture"},
 		"github.com/pierrec/lz4/v4":                  {"batch", "internal/testing/logtest"},
@@ -113,7 +116,7 @@ var product = rules{
 		"github.com/charmbracelet":                   {"internal/base/visible", "tui", "tui/internal/ui"},
 		"github.com/expr-lang/expr":                  {"query"},
 		"github.com/parquet-go/parquet-go":           {"export"},
-		"github.com/twmb/avro":                       {"internal/formats/registry"},
+		"github.com/mikelolasagasti/xz":              {"internal/files/archive"},
 		"github.com/bufbuild/protocompile":           {"internal/formats/registry"},
 		"google.golang.org/protobuf":                 {"internal/formats/registry"},
 		"google.golang.org/genproto":                 {"internal/formats/registry"},
