@@ -2,7 +2,6 @@ package cli
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -14,20 +13,9 @@ import (
 // helpWidth is the number of columns that every help text fits.
 const helpWidth = 100
 
-// commandGroups orders the verbs of the main help. A test fails if one is missing.
-var commandGroups = []struct {
-	title string
-	verbs []string
-}{
-	{"Incident commands", []string{"loss", "diff", "check", "epochs", "history", "groups", "txns", "usage", "predict", "report", "collect", "merge"}},
-	{"Browsing commands", []string{"tui", "ls", "dump"}},
-	{"Recovery commands", []string{"export", "repair", "salvage", "manifest"}},
-	{"Other commands", []string{"demo", "explain", "completion", "help"}},
-}
-
 // helpText is a command's --help: summary and examples first, details after.
 // packaging/manual.sh makes the man pages from this layout.
-func helpText(cmd *cobra.Command) string {
+func helpText(cmd *cobra.Command, verbs []helpSection) string {
 	cmd.InitDefaultHelpFlag()
 	cmd.InitDefaultVersionFlag()
 	parts := []string{wrapHelp(cmd.Short, "", "")}
@@ -45,8 +33,8 @@ func helpText(cmd *cobra.Command) string {
 	if cmd.HasParent() {
 		section("Commands", commandList(cmd.Commands()))
 	} else {
-		for _, group := range commandGroups {
-			section(group.title, commandList(subcommands(cmd, group.verbs)))
+		for _, group := range verbs {
+			section(group.title, commandList(group.commands))
 		}
 	}
 	section("Description", fitDescription(cmd.Long))
@@ -67,15 +55,6 @@ func examples(cmd *cobra.Command) string {
 		lines = append(lines, "  "+command)
 	}
 	return strings.Join(lines, "\n")
-}
-
-func subcommands(cmd *cobra.Command, names []string) (found []*cobra.Command) {
-	for _, name := range names {
-		if i := slices.IndexFunc(cmd.Commands(), func(c *cobra.Command) bool { return c.Name() == name }); i >= 0 {
-			found = append(found, cmd.Commands()[i])
-		}
-	}
-	return found
 }
 
 func commandList(commands []*cobra.Command) string {

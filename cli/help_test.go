@@ -60,7 +60,10 @@ func TestDocsCommandReference(t *testing.T) {
 	for _, cmd := range allCommands(commandTree()) {
 		name := cmd.CommandPath()
 		index += fmt.Sprintf("| [%s](#%s) | %s |\n", name, strings.ReplaceAll(name, " ", "-"), cmd.Short)
-		sections += fmt.Sprintf("\n## %s\n\n```text\n%s```\n", name, helpText(cmd))
+		var help strings.Builder
+		cmd.SetOut(&help)
+		cmd.HelpFunc()(cmd, nil)
+		sections += fmt.Sprintf("\n## %s\n\n```text\n%s```\n", name, &help)
 	}
 	comparePage(t, "../docs/reference/commands.md", index+sections)
 }

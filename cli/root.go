@@ -86,10 +86,9 @@ on one screen.` + pathHelp + exitHelp(
 	addShardFlag(cmd)
 	addMetricsFlag(cmd)
 
-	cmd.AddCommand(newLsCommand(a), newUsageCommand(a), newCheckCommand(a), newDiffCommand(a), newLossCommand(a), newReportCommand(a), newEpochsCommand(a), newHistoryCommand(a), newTxnsCommand(a), newGroupsCommand(a), newPredictCommand(a), newDumpCommand(a), newRepairCommand(a), newSalvageCommand(a), newManifestCommand(a), newCollectCommand(a), newExportCommand(a), newMergeCommand(a), newExplainCommand(a), newDemoCommand(a), newTUICommand(a), newCompletionCommand(a))
+	sections := addVerbs(a, cmd)
 	addQuickFlags(cmd)
-	cmd.SetHelpFunc(func(cmd *cobra.Command, _ []string) { fmt.Fprint(cmd.OutOrStdout(), helpText(cmd)) })
-	cmd.SetHelpCommand(newHelpCommand())
+	cmd.SetHelpFunc(func(cmd *cobra.Command, _ []string) { fmt.Fprint(cmd.OutOrStdout(), helpText(cmd, sections)) })
 	wrapArgErrors(cmd)
 	hideStatedDefaults(cmd)
 	return cmd

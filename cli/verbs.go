@@ -1,0 +1,52 @@
+package cli
+
+import (
+	"github.com/spf13/cobra"
+
+	"kafsck/cli/internal/console"
+)
+
+// newCommand makes the command of one verb, with its flags and help.
+type newCommand func(*console.App) *cobra.Command
+
+// verbGroup is one section of the main help.
+type verbGroup struct {
+	title string
+	verbs []newCommand
+}
+
+// verbGroups is the table of all verbs, in the order of the main help. It is a function because
+// merge builds a second root command, which a variable could not refer to.
+func verbGroups() []verbGroup {
+	return []verbGroup{
+		{"Incident commands", []newCommand{
+			newLossCommand, newDiffCommand, newCheckCommand, newEpochsCommand, newHistoryCommand, newGroupsCommand, newTxnsCommand,
+			newUsageCommand, newPredictCommand, newReportCommand, newCollectCommand, newMergeCommand,
+		}},
+		{"Browsing commands", []newCommand{newTUICommand, newLsCommand, newDumpCommand}},
+		{"Recovery commands", []newCommand{newExportCommand, newRepairCommand, newSalvageCommand, newManifestCommand}},
+		{"Other commands", []newCommand{newDemoCommand, newExplainCommand, newCompletionCommand}},
+	}
+}
+
+// helpSection is a title of the main help with its commands.
+type helpSection struct {
+	title    string
+	commands []*cobra.Command
+}
+
+// addVerbs adds all verbs and the help command to root, and returns them as its help lists them.
+func addVerbs(a *console.App, root *cobra.Command) (sections []helpSection) {
+	for _, group := range verbGroups() {
+		section := helpSection{title: group.title}
+		for _, newVerb := range group.verbs {
+			section.commands = append(section.commands, newVerb(a))
+		}
+		root.AddCommand(section.commands...)
+		sections = append(sections, section)
+	}
+	help, last := newHelpCommand(), &sections[len(sections)-1]
+	root.SetHelpCommand(help)
+	last.commands = append(last.commands, help)
+	return sections
+}
