@@ -218,7 +218,7 @@ func (e *Export) Print(w io.Writer) error {
 		}
 	}
 	if n := len(e.NotLeading); n > 0 {
-		warning := fmt.Sprintf("the broker given with --against is not the leader of %s (%s). The real leader may have those records, and sending them would create duplicates. Export again without --against, or with the leader's copy and --partition.",
+		warning := fmt.Sprintf("according to the metadata, the broker given with --against is not the leader of %s (%s). The real leader may have those records, and sending them would create duplicates. Export again without --against, or with the leader's copy and --partition.",
 			words.Count(n, "exported partition", "exported partitions"), visible.Escape(words.Some(e.NotLeading, 3)))
 		fmt.Fprintln(&b, strings.Join(page.Wrap("WARNING ", warning), "\n"))
 	}
