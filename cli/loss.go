@@ -8,6 +8,7 @@ import (
 	"kafsck/cli/internal/console"
 	"kafsck/cli/internal/input"
 	"kafsck/cli/internal/shard"
+	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/internal/answer/verdict"
 	"kafsck/logdir"
@@ -29,7 +30,7 @@ evidence on whether it was committed (acknowledged to an acks=all producer), whi
 copies still have it, and which consumer groups are affected. For a partition
 without a leader, show what electing each replica would lose.` + pathHelp + exitHelp(
 			"0  nothing lost",
-			"1  records are lost, or may be; or there is no leader and every election loses some",
+			"1  records are lost, may be lost or are only in -stray directories; or there is no leader and every election loses some",
 			"2  something could not be read, or the disk of a leader, or of an eligible replica, is not among the inputs (3: both)"),
 		Example: `  kafsck loss copies/
   kafsck loss --server-log logs/broker-1.log --server-log logs/broker-2.log.gz copies/
@@ -58,9 +59,17 @@ func lossCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir
 }
 
 func lossOutput(s *session, _ shard.Question) verbOutput {
+	v := &verdict.Case{Question: verdict.Question{LossOnly: true}}
+	var unserved []finding.Finding
 	return verbOutput{
-		verb: "loss", judged: true,
-		verdict: &verdict.Case{Question: verdict.Question{LossOnly: true}},
+		verb: "loss", judged: true, verdict: v,
+		later: func() {
+			unserved = s.inc.LaterFindings() // the other later findings need Options.Files
+			s.scope.AddFindings(unserved)
+			v.AddFindings(unserved)
+			s.app.Fail(v.Status())
+		},
+		end: func(j *report.JSON) { j.CaseFindings(s.c, unserved) },
 		lines: func(j *report.JSON, p *incident.Partition) {
 			j.Ruling(p)
 			j.Losses(p)
@@ -70,6 +79,7 @@ func lossOutput(s *session, _ shard.Question) verbOutput {
 			t.Notes(s.c.Notes)
 			return t.Add, func() error {
 				t.Notes(append(s.inc.LaterNotes(), s.changes()...))
+				t.Unserved(unserved)
 				s.explainErrors()
 				return t.Print(s.app.Stdout)
 			}

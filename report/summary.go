@@ -6,6 +6,7 @@ import (
 	"kafsck/internal/answer/verdict"
 	"kafsck/logdir"
 	"kafsck/manifest"
+	"kafsck/report/internal/page"
 )
 
 type summaryLine struct {
@@ -23,6 +24,8 @@ type summaryLine struct {
 	Manifest *manifest.Citation `json:"manifest,omitempty"`
 	Known    *knownTotalsLine   `json:"known,omitempty"`
 	Quick    *quickLine         `json:"quick,omitempty"`
+
+	Conditions []string `json:"conditions,omitempty"`
 }
 
 type quickLine struct {
@@ -50,7 +53,10 @@ type judgedSummaryLine struct {
 // listed.
 func (j *JSON) Summary(s *Scope, exitCode int, judged bool) {
 	j.hotCopies(s.HotCopies)
-	l := judgedSummaryLine{summaryLine: summaryLine{"summary", exitCode, s.Brokers, s.Partitions, s.Replicas, s.Segments, s.Batches, s.Bytes, s.BytesVerified, s.Errors, s.Manifest, knownTotalsOf(&s.Known), quickLineOf(s.Quick)}}
+	l := judgedSummaryLine{summaryLine: summaryLine{"summary", exitCode, s.Brokers, s.Partitions, s.Replicas, s.Segments, s.Batches, s.Bytes, s.BytesVerified, s.Errors, s.Manifest, knownTotalsOf(&s.Known), quickLineOf(s.Quick), nil}}
+	for _, c := range page.Conditions(s) {
+		l.Conditions = append(l.Conditions, c.Name)
+	}
 	if !judged {
 		j.Line(l.summaryLine)
 		return

@@ -37,6 +37,9 @@ func AddConsequences(inc *model.Inputs, cl *model.Cluster, list []finding.Findin
 			}
 			list = append(list, finding.Finding{Code: finding.MetadataLogDamaged, Severity: finding.Warning, Count: 1, At: check.Subject{Broker: name}.At(s.dir.Dir), Summary: summary, Next: check.Next(finding.MetadataLogDamaged)})
 		}
+		if fatal && s.dir == nil && !reported { // only server.properties shows that the node is a voter
+			list = append(list, finding.Finding{Code: finding.VoterLostState, Count: 1, At: check.Subject{Broker: name}.At(b.Dirs[0].Path)})
+		}
 		for i := range list {
 			switch f := &list[i]; {
 			case f.At.Broker != name:
@@ -67,7 +70,7 @@ func (q *Loss) explain(cl *model.Cluster, b *logdir.Broker, f *finding.Finding) 
 	f.Next = "Save every __cluster_metadata-0 before you start any node. " + lastCopies(cl, q, b)
 	if q.Nodes[b].dir == nil {
 		f.Summary = q.Describe(b)
-		f.Next = "If metadata.log.dir names another disk, add it to the inputs. " + f.Next
+		f.Next = words.If(q.Nodes[b].allGiven, "", "If metadata.log.dir names another disk, add it to the inputs. ") + f.Next
 	} else {
 		f.Summary += "; " + q.Describe(b)
 	}

@@ -23,6 +23,8 @@ type metadataState struct {
 	// noSegments is set if only snapshots are left. Kafka always keeps a segment, so an unknown number of
 	// records after end is gone.
 	noSegments bool
+	// allGiven is set if dir is nil although the inputs hold every directory that the node is configured with.
+	allGiven bool
 }
 
 // lost reports whether the node has forgotten metadata that it had.
@@ -35,6 +37,7 @@ func (s metadataState) lost() bool {
 func metadataAfterStart(inc *model.Inputs, cl *model.Cluster, b *logdir.Broker) (s metadataState, ok bool) {
 	at := slices.IndexFunc(cl.MetadataCopies, func(c model.MetadataDir) bool { return slices.Contains(b.Dirs, c.Dir.LogDir) })
 	if at < 0 {
+		s.allGiven = allDirsGiven(cl, b)
 		return s, !slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return d.Metadata != nil || d.Partial || d.Incomplete || d.Bare })
 	}
 	dir, log := cl.MetadataCopies[at].Dir, cl.MetadataCopies[at].Log
@@ -117,7 +120,7 @@ func Lost(inc *model.Inputs, cl *model.Cluster) *Loss {
 		}
 		if s, ok := metadataAfterStart(inc, cl, b); ok && (s.lost() || s.unusable.why != "") {
 			q.Nodes[b], ids[b.ID] = s, true
-			q.ForgetsFrom, certain = max(q.ForgetsFrom, s.end), certain && (s.dir != nil || allDirsGiven(cl, b)) && s.unusable.why == ""
+			q.ForgetsFrom, certain = max(q.ForgetsFrom, s.end), certain && (s.dir != nil || s.allGiven) && s.unusable.why == ""
 		}
 	}
 	if len(ids) == 0 || len(q.voters)-len(ids) > len(q.voters)/2 || neverStarted(cl) {
@@ -146,6 +149,8 @@ func (q *Loss) Describe(b *logdir.Broker) string {
 	}
 	what := "its metadata log is empty"
 	switch s := q.Nodes[b]; {
+	case s.allGiven:
+		what = "its metadata directory is gone"
 	case s.dir == nil:
 		what = "its metadata directory is gone, or on a disk that was not given"
 	case s.fetched:

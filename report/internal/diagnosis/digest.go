@@ -48,7 +48,7 @@ func DigestOf(t *Triage, bits int) Digest {
 	for _, it := range t.items {
 		d.Statements = append(d.Statements, Statement{it.class, it.word(), it.prose, strings.Join(it.body, "\n"), it.gist})
 	}
-	if _, text := t.condition(); text != "" && t.unclean == 0 { // a report states unclean elections itself
+	for _, text := range t.conditions() {
 		d.Limits = slices.Insert(d.Limits, 0, "This holds only if "+text)
 	}
 	d.addEvidence(t)

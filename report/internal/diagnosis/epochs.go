@@ -370,7 +370,7 @@ func (t *Epochs) Print(w io.Writer) error {
 	bottom := len(out)
 	out = append(out, "")
 	if t.Scope.WithoutMetadata > 0 {
-		say("", "Without cluster metadata (__cluster_metadata-0) elections cannot be shown.")
+		say("", "%s, so elections cannot be shown.", t.Scope.Metadata.Lack())
 	}
 	if t.legacy > 0 {
 		say("", "%s messages of format 0 or 1. Those have no leader epoch, so they cannot be checked.", words.Count(t.legacy, "partition holds", "partitions hold"))

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"kafsck/commitment"
+	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
@@ -40,6 +41,14 @@ type Losses struct {
 	askFor     []int32 // brokers not among the inputs that may hold lost records
 	// groups has the reasons why it is not known which groups had read lost records.
 	groups []string
+	// unserved are the findings about records in -stray directories.
+	unserved []finding.Finding
+}
+
+// Unserved adds the findings about records that are on a disk but out of service.
+func (t *Losses) Unserved(list []finding.Finding) {
+	t.unserved = list
+	t.verdict.AddFindings(list)
 }
 
 // Notes adds the notes about the evidence, such as those on server logs.
@@ -187,6 +196,9 @@ func (t *Losses) next() []string {
 		return page.WaitSteps(w, nil, page.ExportCommand(t.Paths, t.verdict.Missing()))
 	}
 	steps := []string{page.ExportCommand(t.Paths, t.verdict.Missing()), page.ElectCommand(t.Paths, &t.verdict)}
+	if len(t.unserved) > 0 {
+		steps = append(steps, exportStrays(t.Paths))
+	}
 	if t.verdict.Repairable.Partitions > 0 {
 		steps = append(steps, t.Paths.Again("repair", "plan"))
 	}
@@ -229,6 +241,12 @@ func (t *Losses) headlines(summary bool) []string {
 	}
 	for _, k := range v.Classes() {
 		if k == verdict.Undetermined && v.OnlyCrashed() {
+			continue
+		}
+		if k == verdict.Damaged {
+			for _, f := range t.unserved {
+				out = slices.Concat(out, page.Headline(k.Word(), visible.Escape(f.Summary)), page.LabelRow(page.BodyIndent, "do", f.Next))
+			}
 			continue
 		}
 		out = append(out, page.CaseHeadline(v, k)...)

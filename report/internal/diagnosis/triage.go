@@ -10,6 +10,7 @@ import (
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/terminal"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/report/internal/page"
 )
@@ -124,23 +125,25 @@ func (t *Triage) allClear() string {
 	return t.Scope.Quick.Limit(said)
 }
 
-// condition returns what an OK does not cover, as a status word and a sentence. The text is "" if there is
-// no such condition, or if the verdict is worse than a warning.
-func (t *Triage) condition() (word, text string) {
-	switch {
-	case t.verdict.Class() > verdict.Warning:
-		return "", ""
-	case t.unclean == 0:
-		return "ONLY IF", page.LaterElection(t.Scope)
+// conditions returns what must be true for an OK to hold. There is none if the verdict is worse than a warning.
+func (t *Triage) conditions() (out []string) {
+	for _, c := range page.Conditions(t.Scope) {
+		// After a known unclean election, a caution replaces the doubt about a later one.
+		if t.verdict.Class() <= verdict.Warning && (t.unclean == 0 || c.Text != page.LaterElection(t.Scope)) {
+			out = append(out, c.Text)
+		}
 	}
-	return "CAUTION", words.Count(t.unclean, "partition", "partitions") + " had an unclean election and may have lost records. Add the leaders' disks to find out."
+	return out
 }
 
-func (t *Triage) conditionLines() []string {
-	if word, text := t.condition(); text != "" {
-		return page.Headline(word, text)
+func (t *Triage) conditionLines() (out []string) {
+	if t.verdict.Class() <= verdict.Warning && t.unclean > 0 {
+		out = page.Headline("CAUTION", words.Count(t.unclean, "partition", "partitions")+" had an unclean election and may have lost records. Add the leaders' disks to find out.")
 	}
-	return nil
+	for _, text := range t.conditions() {
+		out = append(out, page.Headline("ONLY IF", visible.Escape(text))...)
+	}
+	return out
 }
 
 // fit lays out the items in at most room lines. Every group of items gets a headline, and the remaining room goes
@@ -313,7 +316,7 @@ func (t *Triage) limits() (out []string) {
 		out = append(out, "These inputs are one broker's data. "+words.Count(t.elsewhere, "partition is", "partitions are")+" led by other brokers, so a loss there cannot be seen.")
 	}
 	out = append(out, page.Limits(t.Scope)...)
-	if hint := page.QuorumHint(t.Paths, t.Scope); hint != "" {
+	if hint := page.QuorumHint(t.Paths, t.Scope); hint != "" && (page.ShowsAll(t.Paths) || !t.Scope.Metadata.Absent || len(t.conditions()) == 0) {
 		out = append(out, hint)
 	}
 	return out

@@ -27,7 +27,10 @@ type Scope struct {
 
 	Controllers int // how many of Brokers are dedicated controllers
 	// Quorum says what to do if the controllers' metadata, which the inputs lack, are gone; else "".
-	Quorum string
+	Quorum   string
+	Metadata MetadataScope
+	// ExtraCopies is how many of Brokers are further copies of a node that is counted already.
+	ExtraCopies int
 
 	Findings    [finding.Loss + 1]int // by severity
 	Divergences int                   // those for which verdict.Matters holds
@@ -94,7 +97,7 @@ func (s *Scope) Add(p *incident.Partition, absent []int32) {
 		switch d := &p.Divergences[i]; {
 		case verdict.Matters(d):
 			s.Divergences++
-		case d.Kind == diff.Behind:
+		case d.Kind == diff.Behind && d.A.Broker != d.B.Broker: // an older copy of one broker is no follower
 			s.Behind++
 		}
 	}
@@ -166,7 +169,9 @@ func ManifestClause(s *Scope) string {
 func (s *Scope) CountNodes(inc *incident.Incident) {
 	s.Brokers, s.Controllers, s.Bundles = len(inc.Case.Brokers), 0, verdict.BundleScope(inc.Case)
 	s.Quick = verdict.QuickScopeOf(inc)
+	s.Metadata, s.ExtraCopies = metadataScopeOf(inc.Clusters), 0
 	for _, cl := range inc.Clusters {
+		s.ExtraCopies += len(cl.Brokers) - len(slices.Compact(cl.Refs()))
 		s.Quorum = cmp.Or(s.Quorum, cl.AbsentQuorum)
 		for _, b := range cl.Brokers {
 			if cl.IsDedicatedController(b) {
@@ -178,10 +183,8 @@ func (s *Scope) CountNodes(inc *incident.Incident) {
 
 // Nodes states the number of brokers, or of nodes if dedicated controllers are among them.
 func Nodes(s *Scope) string {
-	if s.Controllers > 0 {
-		return words.Count(s.Brokers, "node", "nodes")
-	}
-	return words.Count(s.Brokers, "broker", "brokers")
+	noun := words.If(s.Controllers > 0, "node", "broker")
+	return words.Count(s.Brokers-s.ExtraCopies, noun, noun+"s") + words.If(s.ExtraCopies > 0, " in "+words.Comma(s.Brokers)+" copies", "")
 }
 
 func (s *Scope) counted() string {
@@ -239,7 +242,7 @@ func LimitLines(s *Scope) (out []string) {
 // Limits is LimitLines as sentences that are not wrapped.
 func Limits(s *Scope) (out []string) {
 	if s.WithoutMetadata > 0 {
-		out = append(out, "These inputs lack the cluster metadata (__cluster_metadata-0), so "+words.If(s.Guessed > 0, "leaders are guesses and ", "")+"a loss may go unnoticed.")
+		out = append(out, s.Metadata.Lack()+", so "+words.If(s.Guessed > 0, "leaders are guesses and ", "")+"a loss may go unnoticed.")
 	}
 	if len(s.Absent) > 0 {
 		out = append(out, "Not among these inputs: the replicas on "+BrokerIDs(slices.Sorted(maps.Keys(s.Absent)))+".")

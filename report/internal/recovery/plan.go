@@ -60,7 +60,7 @@ func (t *RepairPlan) Print(w io.Writer) error {
 		out = append(out, page.HotCopyLines(t.Scope, "This is a copy of a running broker. Never put a repair of it back: it lacks everything written since. Stop the broker and plan on its own files.")...)
 	}
 	if t.undetermined > 0 {
-		out = append(out, page.Wrap("UNDETERMINED ", "in "+words.Count(t.undetermined, "partition", "partitions")+". "+verdict.BetterCopy)...)
+		out = append(out, page.Wrap("UNDETERMINED ", "in "+words.Count(t.undetermined, "partition", "partitions")+". "+t.Scope.Wait().BetterCopy())...)
 	}
 	body, next := t.actions(), t.next(&cost)
 	if len(p.Left) > 0 {

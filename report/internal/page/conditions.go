@@ -1,0 +1,64 @@
+package page
+
+import (
+	"slices"
+
+	"kafsck/incident"
+	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/words"
+)
+
+// MetadataScope says what the inputs lack of the cluster metadata.
+type MetadataScope struct {
+	// ZooKeeper is set if every cluster without metadata uses ZooKeeper, and so has no metadata log to add.
+	ZooKeeper bool
+	// SnapshotOnly is set if a cluster has snapshots of its metadata log, but no segment with a record.
+	SnapshotOnly bool
+	// Absent is set if stopped KRaft nodes are among the inputs, and none has a metadata log.
+	Absent     bool
+	Refetching []incident.BrokerRef
+}
+
+func metadataScopeOf(clusters []*incident.Cluster) (m MetadataScope) {
+	kraft := false
+	for _, cl := range clusters {
+		m.Refetching = verdict.Union(m.Refetching, cl.Refetching...)
+		if cl.State != nil {
+			continue
+		}
+		m.ZooKeeper, kraft = m.ZooKeeper || cl.UsesZooKeeper(), kraft || !cl.UsesZooKeeper()
+		m.Absent = m.Absent || len(cl.MetadataCopies) == 0 && cl.AbsentQuorum != ""
+		for _, c := range cl.MetadataCopies {
+			m.SnapshotOnly = m.SnapshotOnly || c.Log.EndOffset > 0
+		}
+	}
+	m.ZooKeeper = m.ZooKeeper && !kraft
+	return m
+}
+
+// Lack is the first half of a sentence on why the current leaders are not known.
+func (m MetadataScope) Lack() string {
+	switch {
+	case m.ZooKeeper:
+		return "These brokers keep their cluster metadata in ZooKeeper, whose data kafsck does not read"
+	case m.SnapshotOnly:
+		return "These inputs have a snapshot of the cluster metadata (see kafsck history) but none of the changes after it"
+	}
+	return "These inputs lack the cluster metadata (__cluster_metadata-0)"
+}
+
+// Condition is something that must be true for an OK to hold, and that the inputs cannot show.
+type Condition struct {
+	Name string // stable, for JSON
+	Text string // follows "only if"
+}
+
+// Conditions returns the conditions of an OK.
+func Conditions(s *Scope) []Condition {
+	return slices.DeleteFunc([]Condition{
+		{"metadata-exist-elsewhere", words.If(s.Metadata.Absent, "the controllers still have their __cluster_metadata-0. If they have lost it, run kafsck repair plan before you start any node.", "")},
+		{"controllers-have-metadata", narrate.Refetching(s.Metadata.Refetching)},
+		{"no-later-election", LaterElection(s)},
+	}, func(c Condition) bool { return c.Text == "" })
+}
