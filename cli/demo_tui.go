@@ -12,11 +12,12 @@ import (
 // demoTour is shown over the first screen: the incident and the keys that lead through
 // it, on one small screen.
 var demoTour = []string{
-	"A recorded incident: topic unclean-demo, brokers 1 and 2, acks=all. Broker 1 acknowledged offsets 100–199 on its own and then died. " +
-		"An unclean election made broker 2 the leader, although its log ended at 100.",
+	"This is a recorded incident. Broker 1 acknowledged offsets 100–199 of topic unclean-demo alone, and then died. An unclean election made broker 2 the leader, although its log ended at 100.",
 	"",
+	"  r        the lost records; there, d compares one with the leader's",
+	"  enter    the partition: both logs by leader epoch, and where they diverge",
+	"  e        save the lost records to a new file",
 	"  F        the findings; enter shows one and the bytes that it is about",
-	"  enter    the partition: both logs by leader epoch, where they diverge",
 	"  O        back here, from wherever you are; esc goes one step back, ] forward",
 	"  /        filter a list as you type; z shows only faults; s sorts",
 	"  :        commands; tab completes them",

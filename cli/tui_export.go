@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"path/filepath"
 	"strings"
 
 	"kafsck/cli/internal/console"
@@ -14,6 +15,9 @@ import (
 // what that prints.
 func (b browse) export(ctx context.Context, a *console.App, name string, chosen tui.Selection) (string, error) {
 	o := &exportrun.Options{Input: *b.input, Out: name, Lost: chosen.Lost}
+	if strings.EqualFold(filepath.Ext(name), ".csv") {
+		o.Format = exportrun.FormatCSV // the browser has no --format
+	}
 	if chosen.Topic != "" {
 		o.Input.Topics = input.Patterns{chosen.Topic}
 	}

@@ -65,6 +65,13 @@ func TestBrowserSavesThroughTheExport(t *testing.T) {
 			t.Errorf("an existing file was overwritten: %v", err)
 		}
 	}
+	table := filepath.Join(t.TempDir(), "saved.csv")
+	if _, err := b.export(t.Context(), a, table, tui.Selection{Lost: true}); err != nil {
+		t.Fatal(err)
+	}
+	if text, _ := os.ReadFile(table); !bytes.Contains(text, []byte(",onlyleader-1,")) {
+		t.Errorf("this is not a table of readable values: %.300s", text)
+	}
 	inside := filepath.Join(dir, "broker-1", "saved.jsonl")
 	_, err := b.export(t.Context(), a, inside, tui.Selection{Lost: true})
 	if _, missing := os.Stat(inside); err == nil || missing == nil {

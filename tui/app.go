@@ -194,7 +194,7 @@ func (a *app) dispatch(b ui.Binding) {
 		a.showCommand(e)
 	case openCopy:
 		a.copying = true
-		a.notify(narrate.LevelOK, "copy: c cell, r row, p path, j JSON")
+		a.notify(narrate.LevelOK, "copy what? c cell, r row, p path, j JSON")
 	case openSave:
 		a.openSave(e)
 	case ui.FindKey:

@@ -193,7 +193,7 @@ func TestJumps(t *testing.T) {
 	if got := selectedBatch(s); got.MaxTimestampMs < f.MaxTimestampMs || got.From > f.From {
 		t.Errorf(":time went to %d, want %d", got.From, f.From)
 	}
-	s.keys(":").text("epoch 3").keys("enter").sees("no batch has leader epoch 3; there are 0, 1, 4").keys("esc")
+	s.keys(":").text("epoch 3").keys("enter").sees("no batch has leader epoch 3; the epochs are 0, 1, 4").keys("esc")
 	s.keys(":").text("goto 999999").keys("enter").sees("is not in this log")
 	s.open(files.OpenOffset(s.app.session, p, c, 200))
 	s.sees("record 200", "offsetDelta", "offset 200")

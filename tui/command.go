@@ -151,7 +151,7 @@ func (a *app) releaseCommand() ui.Command {
 			} else if _, given := a.session.Release(); given {
 				a.notify(narrate.LevelOK, "starts and leaders are predicted for Kafka "+v.String())
 			} else {
-				a.notify(narrate.LevelOK, "starts and leaders are predicted for the release that the files indicate, else for Kafka "+broker.Latest.String())
+				a.notify(narrate.LevelOK, "predictions use the release that the files show, or else Kafka "+broker.Latest.String())
 			}
 			a.refresh(a.top())
 			return nil, nil

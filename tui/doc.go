@@ -3,17 +3,23 @@
 // This package is the root: it owns the terminal, turns keys into intents, runs the tasks that
 // screens return, and resolves their routes (routes.go). Below internal/ are
 //
-//	ui        the Screen interface, tasks, and the widgets: table, hex pane, themes
-//	state     what the screens share: the opened case, its results so far, the routes
-//	overview  the case, its findings, and the replicas of a partition
-//	analysis  loss, leaders, next start, history, transactions
-//	compare   two replicas side by side
-//	files     segments, indexes and checkpoint files
-//	batches   batches, records and their bytes
+//	ui          the Screen interface, tasks, and the widgets: table, hex pane, themes
+//	state       what the screens share: the opened case, its results and advice, the routes
+//	overview    topics, partitions, findings, and the replicas of a partition
+//	recordlist  the list of records, for a replica, lost ranges or a search
+//	analysis    loss, leaders, next start, history, transactions, groups
+//	compare     two replicas side by side
+//	files       segments, indexes and checkpoint files
+//	batches     batches and their bytes
+//	record      how one record is shown
 //
 // The first frame is drawn before anything is read. No screen blocks: whatever touches a file is a
 // task. A failed read is shown as an error, never as damage or as an empty result.
 //
 // The browser only presents what other packages have determined. It writes nothing itself: a table
-// is saved through [Options.Save]. Text from a disk is escaped on its way into a view.
+// is saved through [Options.Save], and records through [Options.Export]. Text from a disk is escaped
+// on its way into a view.
+//
+// The terminal is never asked for its background colour, because one that does not answer would delay
+// the start by seconds. Copying uses OSC 52, and no terminal confirms that it worked.
 package tui

@@ -15,7 +15,7 @@ var filterHelp = [][2]string{
 	{"!word", "rows without it"},
 	{`"two words"`, "a phrase"},
 	{"column >= 10 && column2 == x", "by a column's value (== != < <= > >=): numbers, sizes such as 1MiB, text"},
-	{`=codec == "lz4" || offset in 10..19`, "a condition as for dump --where: also ! ( ) contains startsWith matches nil time > \"2026-11-30\""},
+	{`=codec == "lz4" || offset in 10..19`, "a condition in the language of dump --where"},
 }
 
 // openHelp lays the help over the screen: made from the key table, the screen's own
@@ -43,7 +43,7 @@ func (a *app) openHelp() {
 		keys(own)
 	}
 	if t, ok := s.(ui.Sortable); ok && t.Unsortable() != "" {
-		head("Sorting is unavailable. " + words.Capital(t.Unsortable()))
+		head(words.Capital(t.Unsortable()))
 	}
 	head("Everywhere")
 	global := globalKeysOf(s)

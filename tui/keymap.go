@@ -34,19 +34,19 @@ var globalKeys = []ui.Binding{
 	{Keys: []string{"pgdown", "ctrl+f"}, Intent: ui.PageDown, Help: "one page down"},
 	{Keys: []string{"ctrl+u"}, Intent: ui.HalfUp, Help: "half a page up"},
 	{Keys: []string{"ctrl+d"}, Intent: ui.HalfDown, Help: "half a page down"},
-	{Keys: []string{"home", "g"}, Intent: ui.Top, Help: "to the first"},
-	{Keys: []string{"end", "G"}, Intent: ui.Bottom, Help: "to the last"},
+	{Keys: []string{"home", "g"}, Intent: ui.Top, Help: "to the first row"},
+	{Keys: []string{"end", "G"}, Intent: ui.Bottom, Help: "to the last row"},
 	{Keys: []string{"enter"}, Intent: ui.Open, Help: "open what is selected"},
 	{Keys: []string{"tab"}, Intent: ui.NextPane, Help: "next part of the screen"},
 	{Keys: []string{"shift+tab"}, Intent: ui.PrevPane, Help: "previous part of the screen"},
 	{Keys: []string{"n"}, Intent: ui.Next, Help: "next fault or difference"},
 	{Keys: []string{"N"}, Intent: ui.Previous, Help: "previous fault or difference"},
 	{Keys: []string{"s"}, Intent: ui.SortBy, Help: "sort by the selected column; repeat to reverse, then to reset"},
-	{Keys: []string{"z"}, Intent: ui.Faults, Help: "toggle showing only faults"},
+	{Keys: []string{"z"}, Intent: ui.Faults, Help: "show only rows with a fault, or all again"},
 	{Keys: []string{" ", "m"}, Intent: ui.Mark, Help: "mark or unmark the row"},
 	{Keys: []string{"'"}, Intent: ui.NextMark, Help: "to the next marked row"},
 
-	{Keys: []string{"/"}, Intent: openFilter, Help: "filter: words, !word to leave out, column>=number, =condition"},
+	{Keys: []string{"/"}, Intent: openFilter, Help: "filter the rows; see the end of this help"},
 	{Keys: []string{":"}, Intent: openCommand, Help: "command line; tab completes"},
 	{Keys: []string{"?"}, Intent: openHelp, Help: "this help"},
 	{Keys: []string{"esc", "[", "alt+left"}, Intent: goBack, Help: "back; esc clears a filter first"},
@@ -54,10 +54,10 @@ var globalKeys = []ui.Binding{
 	{Keys: []string{"O"}, Intent: openCase, Help: "the first screen: verdict and topics"},
 	{Keys: []string{"F"}, Intent: openFindings, Help: "all findings"},
 	{Keys: []string{"x"}, Intent: showCommand, Help: "the kafsck command for this view", Hint: "as a command"},
-	{Keys: []string{"y"}, Intent: openCopy, Help: "copy: then c cell, r row, p path, j JSON"},
+	{Keys: []string{"y"}, Intent: openCopy, Help: "copy; then press c for the cell, r the row, p the path, j JSON"},
 	{Keys: []string{"w"}, Intent: openSave, Help: "save the table as NAME.csv or NAME.json"},
 	{Keys: []string{"R"}, Intent: reload, Help: "read this view again"},
-	{Keys: []string{"ctrl+c"}, Intent: stopTasks, Help: "stop what is being read; with nothing running: quit"},
+	{Keys: []string{"ctrl+c"}, Intent: stopTasks, Help: "stop reading; quit if nothing is being read"},
 	{Keys: []string{"ctrl+z"}, Intent: suspend, Help: "suspend to the shell"},
 	{Keys: []string{"q"}, Intent: quit, Help: "quit"},
 }
@@ -69,13 +69,13 @@ func whyUnavailable(s ui.Screen, in ui.Intent) (why string) {
 	_, filters := s.(ui.Filterable)
 	_, saves := s.(ui.Saver)
 	if t, ok := s.(ui.TableHider); ok && t.TableHidden() && slices.Contains([]ui.Intent{ui.SortBy, ui.Faults, ui.Mark, ui.NextMark, openFilter, openSave}, in) {
-		return "it applies to the table; press tab"
+		return "press tab first, to get to the table"
 	}
 	switch {
 	case in == ui.SortBy && !rows:
 		return "this view has no columns to sort by"
 	case in == ui.Faults && !rows:
-		return "this view shows all; n goes to the next fault or difference"
+		return "this view cannot hide rows; n goes to the next fault or difference"
 	case (in == ui.Mark || in == ui.NextMark) && !rows:
 		return "this view has no rows to mark"
 	case in == openFilter && !filters:

@@ -104,7 +104,7 @@ func (l *line) edit(key string, runes []rune) bool {
 			return false
 		}
 		if len(l.text)+len(runes) > maxLine {
-			l.problem = "longer than " + words.Comma(maxLine) + " characters: ignored"
+			l.problem = "ignored: a line may have at most " + words.Comma(maxLine) + " characters"
 			return false
 		}
 		if suggested {

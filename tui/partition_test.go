@@ -109,14 +109,14 @@ func TestLossWithEvidence(t *testing.T) {
 	loss := want.Losses[0]
 	s := newSim(t, 120, 40, openFixture(t, "unclean-election/stage-b")).settle()
 	s.keys("enter", "L")
-	s.sees("100–199", "committed        yes: broker 1's checkpointed high watermark is 200", "metadata offset 61", "still held by    broker 1 (live)")
+	s.sees("100–199", "checkpointed high watermark", "metadata offset 61", "broker-1/unclean-demo-0")
 	s.keys("enter")
 	s.sees(fmt.Sprintf("── offset %d of", *loss.From))
 	s.keys("esc").sees("› loss")
 }
 
 // replicaRow is a row of the table of replicas.
-var replicaRow = regexp.MustCompile(`(?m)^[› ][*A-Za-z!· ] (\d+) +(leader|follower|replica|\S+ files|\S+ directory) +(\d+) +(\d+) +(\d+|none) `)
+var replicaRow = regexp.MustCompile(`(?m)^[› ][*A-Za-z!· ] (\d+) +(leader|follower|replica|\S+ files|a \S+ directory) +(\d+) +(\d+) +(\d+|none) `)
 
 // sameReplicas compares the table with the replicas of expected.json.
 func sameReplicas(t *testing.T, s *sim, want expectedPartition) {
@@ -290,7 +290,7 @@ func TestToTheISRChange(t *testing.T) {
 	if r[0] != "61" || r[1] != "0" || r[2] != "1" || r[3] != "[1]" || !strings.Contains(r[4], "made the loss possible") {
 		t.Errorf("the change that made the loss possible is shown as %q", r)
 	}
-	s.sees("from here on broker 2 was not in the ISR")
+	s.sees("Broker 2 left the ISR here")
 	// expected.json cites the same record: the ISR in force when the lost records were written.
 	s.keys("enter").sees("history › records", "── offset 61 of")
 	s.keys("esc").sees("› history")
@@ -351,8 +351,8 @@ func TestCandidateLeaders(t *testing.T) {
 	s.keys("enter", "C")
 	// expected.json of stage-b: broker 2 rules and lacks 100–199, of which it wrote 100–119
 	// anew; so under broker 1 these 20 are lost, and both cut to 100.
-	s.sees("NO SAFE LEADER", "Least loss: broker 1", "broker 2         truncates from 120 to 100, below its high watermark 120: 20 records")
-	s.keys("j").sees("100 committed records: offsets 100–199, held by broker 1", "broker 1         truncates from 200 to 100")
+	s.sees("NO SAFE LEADER", "›L 1       best", "broker 2         truncates from 120 to 100, below its high watermark 120")
+	s.keys("j").sees("100 committed records: offsets 100–199, still on broker 1", "broker 1         truncates from 200 to 100")
 	s.keys("enter").sees("If broker 2 remains leader", "100–199").keys("enter").sees("── offset 100 of")
 	s.keys("esc", "esc", "k", "enter").sees("If broker 1 leads, in epoch ", ": 20 committed records lost.", "100–119")
 }
@@ -360,7 +360,7 @@ func TestCandidateLeaders(t *testing.T) {
 func TestNextStart(t *testing.T) {
 	s := newSim(t, 140, 40, openFixture(t, "unclean-election/stage-b")).settle()
 	s.keys("enter", "S")
-	s.sees("KEEP STOPPED: broker 1", "as follower of broker 2, truncates it to 100: 100 committed records (offsets 100–199)")
+	s.sees("KEEP STOPPED: broker 1", "follower of broker 2", "100 committed records", "100–199")
 	s.keys("enter").sees("00000000000000000000.log")
 	s.keys("esc", ":").text("start").keys("enter").sees("broker 1", "__cluster_metadata-0")
 }
@@ -462,7 +462,7 @@ func TestRandomKeysOnStories(t *testing.T) {
 // One disk alone: no all-clear over what is not here.
 func TestOneReplicaAlone(t *testing.T) {
 	s := newSim(t, 160, 30, openDir(filepath.Join(fixture.Unpack(t, "unclean-election"), "stage-b", "broker-1"))).settle()
-	s.keys("enter").sees("only one live replica is here")
+	s.keys("enter").sees("no second replica")
 	s.keys("C").sees("broker 2 has a replica")
 	s.keys("esc", "d").sees("fewer than two copies")
 }

@@ -140,7 +140,7 @@ func TestWorkIsStopped(t *testing.T) {
 	if !slices.Equal(l.got, []any{"first", ui.ErrStopped}) {
 		t.Errorf("delivered %v", l.got)
 	}
-	s.keys("j").sees("E stopped: this is not complete")
+	s.keys("j").sees("E you stopped the reading")
 	if s.app.quitting {
 		t.Error("ctrl+c quits while something runs")
 	}

@@ -32,7 +32,7 @@ var namedScreens = []namedScreen{
 	{state.ToPartition, "[PARTITION]", "the replicas of a partition side by side", false, overview.NewPartition},
 	{state.ToDiff, "[BROKER BROKER | PARTITION]", "two replicas of a partition, record by record", false, compare.NewDiff},
 	{state.ToLoss, "[PARTITION]", "what is lost, with its evidence", false, analysis.NewLoss},
-	{state.ToLeader, "[PARTITION]", "each replica as leader: what is lost, what followers truncate", false, analysis.NewLeaders},
+	{state.ToLeader, "[PARTITION]", "what is lost and truncated with each replica as leader", false, analysis.NewLeaders},
 	{state.ToStart, "[PARTITION]", "what each broker does to its files at its next start", true, analysis.NewStarts},
 	{state.ToHistory, "[PARTITION]", "who led a partition when, with which ISR", false, analysis.NewHistory},
 	{state.ToMetadata, "", "partitions in the cluster metadata: leaders, ISR, elections", true, analysis.NewMetadata},
@@ -104,7 +104,7 @@ func (a *app) partitionFor(name string) (int, error) {
 	if len(a.session.Refs) == 1 {
 		return 0, nil
 	}
-	return -1, errors.New("which partition? give its name")
+	return -1, errors.New("which partition? add its name to the command")
 }
 
 // maxCompletions bounds the names that tab offers.

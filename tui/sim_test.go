@@ -76,8 +76,14 @@ func (s *sim) send(m tea.Msg) {
 // settle runs all works to their end.
 func (s *sim) settle() *sim {
 	s.t.Helper()
+	return s.runUntil(func() bool { return false })
+}
+
+// runUntil runs tasks until a condition holds or none is left.
+func (s *sim) runUntil(done func() bool) *sim {
+	s.t.Helper()
 	deadline := time.Now().Add(time.Minute)
-	for len(s.cmds) > 0 {
+	for len(s.cmds) > 0 && !done() {
 		if time.Now().After(deadline) {
 			s.t.Fatal("works do not end")
 		}

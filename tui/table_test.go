@@ -65,7 +65,7 @@ func TestFilter(t *testing.T) {
 			t.Errorf("%s: %v, want %v", c.text, got, c.want)
 		}
 	}
-	s.text("/").keys("ctrl+u").text("a || b").sees("|| is not understood").keys("esc")
+	s.text("/").keys("ctrl+u").text("a || b").sees("to use ||").keys("esc")
 }
 
 // TestLongListInTheBackground: a million rows are filtered and sorted as work, and the

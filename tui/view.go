@@ -93,7 +93,7 @@ func (a *app) header() string {
 	text := fitCrumbs(crumbs, room)
 	// A screen about one partition always names it, also when a command opened it.
 	if s, ok := a.top().screen.(interface{ Name() string }); ok && !strings.Contains(text, visible.Escape(s.Name())) {
-		crumbs[a.at] = visible.Escape(s.Name()) + " " + crumbs[a.at]
+		crumbs[a.at] = ui.Cut(visible.Escape(s.Name()), room/2) + " " + crumbs[a.at]
 		text = fitCrumbs(crumbs, room)
 	}
 	return a.styles.Bar.Render(ui.Fit(text, room)) + " " + a.styles.Dim.Render(progress) + a.styles.Badge.Render(badge)
@@ -260,7 +260,7 @@ func short(help string) string {
 func (a *app) showCommand(e *entry) {
 	c := e.screen.Command()
 	if c == "" {
-		a.notify(narrate.LevelOK, "there is no command for this view yet: nothing has been read")
+		a.notify(narrate.LevelOK, "this view has no command until the inputs are open")
 		return
 	}
 	a.overlay = &overlay{title: "Equivalent command", lines: []string{c, "", "y copies it; any other key closes this"}, copyText: c}

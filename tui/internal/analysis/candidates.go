@@ -6,6 +6,7 @@ import (
 
 	"kafsck/commitment"
 	"kafsck/incident"
+	"kafsck/internal/answer/jsonline"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/base/words"
 	"kafsck/tui/internal/state"
@@ -32,7 +33,7 @@ func leaderRows(p *incident.Partition) *ui.Rows {
 		Count:    len(list),
 		Severity: func(i int) narrate.Level { return candidateLevel(&list[i]) },
 		Path:     func(i int) string { return list[i].Copy.Dir },
-		JSON:     func(i int) any { return candidateJSON(p, &list[i]) },
+		JSON:     func(i int) any { return candidateJSON(p, i) },
 		Columns: []ui.Column{
 			state.BrokerColumn(func(i int) incident.BrokerRef { return list[i].Copy.Broker }),
 			ui.TextColumn("now", 0, func(i int) string {
@@ -45,7 +46,7 @@ func leaderRows(p *incident.Partition) *ui.Rows {
 			ui.NumberColumn("uncommitted", words.Comma, func(i int) int64 { return list[i].Lost[commitment.No] }).Unless(offline, ""),
 			ui.TextColumn("followers truncate", 40, func(i int) string { return narrate.Truncations(&list[i]) }).Unless(offline, "does not start"),
 			ui.NumberColumn("to fetch", ui.HumanBytes, func(i int) int64 { return list[i].FetchBytes() }).Unless(offline, ""),
-			ui.NumberColumn("forks", words.Comma, func(i int) int { return list[i].Forks() }).Unless(offline, ""),
+			ui.NumberColumn("diverging", words.Comma, func(i int) int { return list[i].Forks() }).Unless(offline, ""),
 			ui.NumberColumn("broken txns", words.Comma, func(i int) int { return list[i].BrokenCount }).Unless(offline, ""),
 			ui.NumberColumn("epoch", ui.Itoa, func(i int) int32 { return list[i].Epoch }).Unless(offline, ""),
 		},
@@ -53,12 +54,10 @@ func leaderRows(p *incident.Partition) *ui.Rows {
 }
 
 // candidateJSON returns the predicted-leader line of --json.
-func candidateJSON(p *incident.Partition, c *incident.Candidacy) any {
-	followers := []any{}
-	for i := range c.Followers {
-		f := &c.Followers[i]
-		followers = append(followers, map[string]any{"broker": state.BrokerJSON(f.Copy.Broker), "truncateTo": f.To, "belowHighWatermark": f.BelowHighWatermark, "rebuild": f.Rebuild, "stuck": f.Stuck, "fetchBytes": f.FetchBytes})
+func candidateJSON(p *incident.Partition, i int) any {
+	var followers []map[string]any
+	for _, f := range p.Leadership.Candidates[i].Followers {
+		followers = append(followers, map[string]any{"rebuild": f.Rebuild, "stuck": f.Stuck})
 	}
-	return map[string]any{"type": "predicted-leader", "partition": p.Name, "leader": state.BrokerJSON(c.Copy.Broker), "logEndOffset": c.State.LogEnd,
-		"lost": c.LostAll(), "lostCommitted": c.Lost[commitment.Yes], "followers": followers}
+	return ui.Extended(jsonline.PredictedLeaderOf(p, p.Leadership, i), map[string]any{"followers": followers})
 }

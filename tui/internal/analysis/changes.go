@@ -3,6 +3,7 @@ package analysis
 import (
 	"fmt"
 
+	"kafsck/internal/answer/jsonline"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/base/words"
 	"kafsck/tui/internal/ui"
@@ -20,7 +21,7 @@ func (f *changeList) severity(row int) narrate.Level {
 
 // happened says what a change did, and what it has to do with a loss.
 func (f *changeList) happened(row int) string {
-	text := f.descriptions[row] + words.If(len(f.enables[row]) > 0, "; made the loss possible", "")
+	text := f.descriptions[row] + words.If(len(f.enables[row]) > 0, "; this made the loss possible", "")
 	if k, ok := f.unclean[row]; ok {
 		text += fmt.Sprintf("; unclean, lost: %s", f.x.Unclean[k].Lost)
 	}
@@ -53,11 +54,6 @@ func historyRows(f *changeList) *ui.Rows {
 		ui.TextColumn("replicas", 20, func(i int) string { return idsText(list[i].Replicas) }),
 		ui.NumberColumn("partition epoch", ui.Itoa, func(i int) int32 { return list[i].PartitionEpoch }),
 	}, JSON: func(i int) any {
-		c := &list[i]
-		return map[string]any{
-			"type": "leadership", "partition": f.x.Name, "topicId": f.x.Topic.ID.String(), "leader": c.Leader, "leaderEpoch": c.LeaderEpoch,
-			"isr": c.ISR, "elr": c.ELR, "lastKnownElr": c.LastKnownELR, "recovering": c.Recovering, "unclean": c.Unclean,
-			"metadataOffset": c.Offset, "timeMs": c.TimeMs, "time": ui.Clock(c.TimeMs),
-		}
+		return ui.Extended(jsonline.LeadershipOf(f.x, i), map[string]any{"time": ui.Clock(list[i].TimeMs)})
 	}}
 }

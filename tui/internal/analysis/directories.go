@@ -128,7 +128,8 @@ func startRows(w *state.Session, list []startRow) *ui.Rows {
 		Columns: []ui.Column{
 			state.BrokerColumn(func(i int) incident.BrokerRef { return list[i].broker.Broker }),
 			ui.TextColumn("partition", 40, func(i int) string { return list[i].name }),
-			ui.TextColumn("state", 0, func(i int) string { return list[i].state }),
+			ui.TextColumn("state", 0, func(i int) string { return list[i].state }).
+				ShownAs(func(i int) string { return words.If(list[i].state == "live", "replica", list[i].state) }),
 			ui.TextColumn("outcome", 0, func(i int) string { return list[i].outcome }),
 			offset("log start", func(i int) int64 { return list[i].part.LogStartOffset }),
 			offset("log end", func(i int) int64 { return list[i].part.LogEndOffset }),
@@ -169,7 +170,7 @@ func (x startRow) details(p *incident.Partition, analysing string) narrate.Lines
 	}
 	d := narrate.DirectoryStart(&incident.PartitionStart{StartedPartition: x.part, Start: x.broker, Dir: x.dir, RemovedAt: -1})
 	if x.part != x.dir.Metadata {
-		d.Add("", words.If(analysing == x.name, "Analysing what the start loses …", "enter: what the start loses, and what it truncates as a follower"))
+		d.Add("", words.If(analysing == x.name, "Analysing what the start loses …", "Press enter to see which records this start deletes or truncates."))
 	}
 	return d
 }

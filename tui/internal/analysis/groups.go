@@ -40,11 +40,14 @@ func NewGroups(w *state.Session, r state.ScreenRoute) ui.Screen {
 	return &groupsScreen{w: w, index: r.Partition, Split: ui.Split{Table: ui.NewTable(positionRows(&groupPositions{}), 1)}}
 }
 
-func (s *groupsScreen) Title() string          { return "groups" + words.Prefixed(" in ", s.w.NameOf(s.index)) }
-func (s *groupsScreen) Command() string        { return s.w.PartitionCommand(s.w.NameOf(s.index), "groups") }
-func (s *groupsScreen) Bindings() []ui.Binding { return nil }
+func (s *groupsScreen) Title() string   { return "groups" + words.Prefixed(" in ", s.w.NameOf(s.index)) }
+func (s *groupsScreen) Command() string { return s.w.PartitionCommand(s.w.NameOf(s.index), "groups") }
+func (s *groupsScreen) Bindings() []ui.Binding {
+	return []ui.Binding{{Keys: []string{"v"}, Intent: "verdict", Help: "the verdict on the groups in full", Hint: "verdict"}}
+}
+
 func (s *groupsScreen) Hints() []ui.KeyHint {
-	return []ui.KeyHint{{Key: "enter", Text: "records at this position"}}
+	return []ui.KeyHint{{Key: "enter", Text: "records"}}
 }
 
 func (s *groupsScreen) Start() ui.Task {
@@ -126,6 +129,13 @@ func (s *groupsScreen) Partition() int {
 
 func (s *groupsScreen) Handle(in ui.Intent, ctl ui.Control) ui.Task {
 	switch p := s.selected(); {
+	case in == "verdict" && s.found != nil:
+		var lines []string
+		for _, line := range s.found.headlines {
+			lines = append(lines, line.Word+": "+line.Text+".", "")
+		}
+		ctl.Show("Verdict on the groups", lines)
+		return nil
 	case in != ui.Open || p == nil:
 		return s.Split.Handle(in, ctl)
 	case s.Partition() < 0:
@@ -146,7 +156,7 @@ func (s *groupsScreen) View(w, h int, st *ui.Theme) string {
 	}
 	var head []string
 	for i, line := range s.found.headlines {
-		head = append(head, st.Headline(level.When(i == 0 && level.Fault()), line.Word+": "+line.Text+".", w, max(h*2/5-len(head), 1))...)
+		head = append(head, st.Headline(level.When(i == 0 && level.Fault()), line.Word+": "+line.Text+".", w, max(h/3-len(head), 1))...)
 	}
 	head = append(head[:min(len(head), h/2)], st.UnreadPaths(s.found.errors, w)...)
 	if len(s.found.list) == 0 {

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"kafsck/incident"
+	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
@@ -93,7 +94,7 @@ func (s *historyScreen) readHistory() ui.Task {
 		})
 		none := "No copy of the cluster metadata is among these inputs."
 		for _, h := range one.Histories(incident.HistoryOptions{}) {
-			if h.Cluster != p.Cluster || h.Log == nil {
+			if h.Cluster != p.Cluster || h.State == nil {
 				continue
 			}
 			none = "The cluster metadata among these inputs does not list this partition."
@@ -170,7 +171,7 @@ func (s *historyScreen) Handle(in ui.Intent, ctl ui.Control) ui.Task {
 // openRecord shows the metadata record of a change, in the newest copy that has it.
 func (s *historyScreen) openRecord(c *kraft.Change, ctl ui.Control) ui.Task {
 	if c.FromSnapshot {
-		ctl.Notify("this state comes from a snapshot (%s): the record itself is gone", s.found.h.Log.SnapshotName)
+		ctl.Notify("this state comes from a snapshot, so there is no record to show")
 		return nil
 	}
 	var dirs []*logdir.Partition
@@ -237,7 +238,7 @@ func (s *historyScreen) verdict() (narrate.Level, string) {
 	one.Partitions = []*incident.PartitionHistory{s.found.x}
 	l, text := narrate.HistoryHeadline(&one)
 	leader := words.If(last.Leader < 0, "nobody", "broker "+ui.Itoa(last.Leader))
-	return l, fmt.Sprintf("At the end %s leads, epoch %d, ISR %s. %s", leader, last.LeaderEpoch, idsText(last.ISR), text)
+	return l, fmt.Sprintf("At the end %s leads, in epoch %d with ISR %s. %s", leader, last.LeaderEpoch, idsText(last.ISR), text)
 }
 
 func (s *historyScreen) details(i int) (d narrate.Lines) {
@@ -248,7 +249,7 @@ func (s *historyScreen) details(i int) (d narrate.Lines) {
 	for _, k := range f.enables[i] {
 		u := &f.x.Unclean[k]
 		e := &f.x.Changes[u.Index]
-		d.At(narrate.LevelWarning, "led to loss", fmt.Sprintf("from here on broker %d was not in the ISR: the unclean election for epoch %d (metadata offset %d) chose it anyway, without the records written since", e.Leader, e.LeaderEpoch, e.Offset))
+		d.At(narrate.LevelWarning, "led to loss", fmt.Sprintf("Broker %d left the ISR here and missed the later records. The unclean election for epoch %d (metadata offset %d) made it the leader anyway.", e.Leader, e.LeaderEpoch, e.Offset))
 	}
 	if k, ok := f.unclean[i]; ok {
 		u := &f.x.Unclean[k]
@@ -256,7 +257,7 @@ func (s *historyScreen) details(i int) (d narrate.Lines) {
 	}
 	when := ui.Clock(c.TimeMs) + " by the controller's clock"
 	if c.FromSnapshot {
-		when = "not after " + when + " (from a snapshot)"
+		when = "at or before " + when + " (from a snapshot)"
 	}
 	d.Add("when", fmt.Sprintf("%s; metadata offset %d, raft epoch %d", when, c.Offset, c.RaftEpoch))
 	leader := "nobody"
@@ -264,16 +265,15 @@ func (s *historyScreen) details(i int) (d narrate.Lines) {
 		leader = "broker " + ui.Itoa(c.Leader)
 	}
 	d.Add("state", fmt.Sprintf("leader %s, epoch %d, partition epoch %d; ISR %s, ELR %s, last known ELR %s, replicas %s", leader, c.LeaderEpoch, c.PartitionEpoch, idsText(c.ISR), idsText(c.ELR), idsText(c.LastKnownELR), idsText(c.Replicas)))
-	if n, source, ok := f.h.Log.MinISR(c.Offset, f.x.Topic.Name, c.Leader); ok {
-		d.Add("", fmt.Sprintf("min.insync.replicas %d (%s)", n, source))
+	if setting := f.h.TopicConfig(f.x.Topic.Name, c.Offset).OnBroker(c.Leader).Get(clusterstate.MinISR); setting.Dynamic() {
+		d.Add("", fmt.Sprintf("min.insync.replicas %d (%s)", setting.Int(), setting.From()))
 	}
 	if c.Recovering {
-		d.Add("", "leader recovery state: RECOVERING, since an unclean election")
+		d.Add("", "The leader is still recovering from an unclean election.")
 	}
 	if c.Uncertain {
-		d.At(narrate.LevelWarning, "", "part of the metadata log before this is missing or damaged: the fields may be wrong")
+		d.At(narrate.LevelWarning, "", "An earlier part of the metadata log is missing or damaged, so these values may be wrong.")
 	}
-	d.Add("", "enter: the record itself, in the metadata log")
 	return d
 }
 

@@ -75,7 +75,7 @@ func (s *leadersScreen) Deliver(v any, ctl ui.Control) ui.Task {
 func (s *leadersScreen) Handle(in ui.Intent, ctl ui.Control) ui.Task {
 	if in == ui.Open && s.Row() >= 0 && s.Result != nil { // nil while it is predicted again
 		if c := &s.Result.Leadership.Candidates[s.Row()]; len(c.Losses) == 0 {
-			ctl.Notify("broker %s as leader loses no record that is among these inputs", c.Copy.Broker.Name)
+			ctl.Notify("with broker %s as leader, no record in the inputs is lost", c.Copy.Broker.Name)
 		} else {
 			ctl.Push(newLossOf(s.Subject, c))
 		}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"kafsck/incident"
+	"kafsck/internal/answer/jsonline"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/visible"
@@ -68,16 +69,16 @@ func (s *lossScreen) Start() ui.Task {
 // show lists the losses of the candidate, else of the partition, else of every possible leader.
 func (s *lossScreen) show() ui.Task {
 	s.list = nil
-	add := func(losses []incident.Loss, leader string) {
+	add := func(losses []incident.Loss, leader *incident.BrokerRef) {
 		for i := range losses {
 			s.list = append(s.list, listedLoss{&losses[i], leader})
 		}
 	}
 	if s.of != nil {
-		add(s.of.Losses, s.of.Copy.Broker.Name)
-	} else if add(s.Result.Losses, ""); s.list == nil {
+		add(s.of.Losses, &s.of.Copy.Broker)
+	} else if add(s.Result.Losses, nil); s.list == nil {
 		for _, c := range s.Result.Candidates {
-			add(c.Losses, c.Leader.Name)
+			add(c.Losses, &c.Leader)
 		}
 	}
 	return s.SetRows(lossRows(s.Result, s.list))
@@ -101,12 +102,12 @@ func (s *lossScreen) Handle(in ui.Intent, ctl ui.Control) ui.Task {
 func (s *lossScreen) openLost(x listedLoss, ctl ui.Control) {
 	l := x.loss
 	if l.From == nil {
-		ctl.Warn("its offsets are not recorded: there is nothing to jump to")
+		ctl.Warn("the offsets of this loss are unknown, so its records cannot be shown")
 		return
 	}
 	for i := range l.Copies {
 		if c := state.CopyOf(s.Result, &l.Copies[i]); c != nil {
-			if x.leads == "" && l.Counts() {
+			if x.leads == nil && l.Counts() {
 				ctl.Open(state.LostRoute{Scope: s.Session.ScopeOf(s.Index), Offset: l.From})
 			} else {
 				s.OpenRecords(c, *l.From, ctl)
@@ -116,11 +117,11 @@ func (s *lossScreen) openLost(x listedLoss, ctl ui.Control) {
 	}
 	switch {
 	case len(l.Copies) > 0:
-		ctl.Warn("its holder cannot be opened here: %s", visible.Escape(l.Copies[0].File))
+		ctl.Warn("the browser cannot open the copy that has these records: %s", visible.Escape(l.Copies[0].File))
 	case len(l.AskFor) > 0:
-		ctl.Warn("no copy here holds it; the disk of broker %s, not among the inputs, may", idsText(l.AskFor))
+		ctl.Warn("no input has these records; add the disk of %s, which may have them", narrate.BrokerIDs(l.AskFor))
 	default:
-		ctl.Warn("no copy among these inputs holds it")
+		ctl.Warn("no copy among the inputs has these records")
 	}
 }
 
@@ -145,12 +146,12 @@ func (s *lossScreen) View(w, h int, st *ui.Theme) string {
 // listedLoss is a loss, and the candidate under whom it would be one.
 type listedLoss struct {
 	loss  *incident.Loss
-	leads string // "" for the current leader
+	leads *incident.BrokerRef // nil for the current leader
 }
 
 // severity is at most a warning for a loss that depends on who is elected.
 func (x listedLoss) severity() narrate.Level {
-	if x.leads != "" {
+	if x.leads != nil {
 		return min(narrate.GradeLevel(x.loss.Committed), narrate.LevelWarning)
 	}
 	return narrate.GradeLevel(x.loss.Committed)
@@ -167,11 +168,11 @@ func lossRows(p *incident.Partition, list []listedLoss) *ui.Rows {
 			ui.NumberColumn("records", words.Comma, func(i int) int64 { return *list[i].loss.Records }).
 				Unless(func(i int) bool { return list[i].loss.Records == nil }, "?"),
 			ui.TextColumn("committed", 0, func(i int) string { return string(list[i].loss.Committed) }),
-			ui.TextColumn("held by", 20, func(i int) string { return cmp.Or(brokerNames(list[i].loss.HeldBy), "nobody here") }),
+			ui.TextColumn("held by", 20, func(i int) string { return cmp.Or(brokerNames(list[i].loss.HeldBy), "no input") }),
 			ui.TextColumn("epochs", 16, func(i int) string { return words.Join(list[i].loss.Epochs, " ") }),
 			ui.TextColumn("cause", 24, func(i int) string { return list[i].loss.Cause }),
 			ui.TextColumn("acknowledged", 0, func(i int) string { return string(list[i].loss.Acknowledged) }),
-			ui.TextColumn("if leads", 0, func(i int) string { return list[i].leads }),
+			ui.TextColumn("if leads", 0, func(i int) string { return list[i].leads.Name }).Unless(func(i int) bool { return list[i].leads == nil }, ""),
 			clockColumn("written", func(i int) int64 { return list[i].loss.FirstMs }),
 		},
 	}
@@ -179,21 +180,14 @@ func lossRows(p *incident.Partition, list []listedLoss) *ui.Rows {
 
 // lossJSON returns the loss line of --json.
 func lossJSON(p *incident.Partition, x listedLoss) any {
-	l := x.loss
-	held := []any{}
-	for _, b := range l.HeldBy {
-		held = append(held, state.BrokerJSON(b))
+	if x.leads != nil {
+		return ui.Extended(jsonline.LossOf(p, x.loss, jsonline.BrokerOf(*x.leads)), map[string]any{"ifLeads": x.leads.Name})
 	}
-	kinds := []any{}
-	for _, e := range l.Evidence {
-		kinds = append(kinds, map[string]any{"kind": e.Kind, "says": e.Says, "claim": e.Claim, "source": e.Source})
+	var leader jsonline.BrokerID
+	if p.Ruling.Leader != nil {
+		leader = jsonline.BrokerOf(*p.Ruling.Leader)
 	}
-	out := map[string]any{"type": "loss", "partition": p.Name, "topicId": ui.OrNull(p.TopicID), "from": l.From, "to": l.To, "records": l.Records, "dataRecords": l.DataRecords, "abortedRecords": l.AbortedRecords, "epochs": l.Epochs, "basis": l.Basis,
-		"toExact": l.ToExact, "committed": l.Committed, "acknowledged": l.Acknowledged, "evidence": kinds, "heldBy": held, "cause": l.Cause}
-	if x.leads != "" {
-		out["ifLeads"] = x.leads
-	}
-	return out
+	return jsonline.LossOf(p, x.loss, leader)
 }
 
 // lossDetails returns the evidence for a loss, and what to do about it.

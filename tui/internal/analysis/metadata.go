@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"kafsck/incident"
+	"kafsck/internal/answer/jsonline"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/base/words"
 	"kafsck/tui/internal/state"
@@ -51,7 +52,7 @@ func (s *metadataScreen) Start() ui.Task {
 			if ctx.Err() != nil {
 				return ctx.Err()
 			}
-			if h.Log == nil && len(h.Errors) == 0 {
+			if h.State == nil && len(h.Errors) == 0 {
 				continue
 			}
 			all.histories = append(all.histories, h)
@@ -104,7 +105,7 @@ func (s *metadataScreen) View(w, h int, st *ui.Theme) string {
 	}
 	l, text := narrate.HistoryHeadline(s.all.histories...)
 	for _, t := range s.all.histories {
-		text += words.If(t.Log == nil, "", " It covers metadata offsets "+words.Span(t.Reach.From, t.Reach.To)+".")
+		text += words.If(t.State == nil, "", " The inputs have metadata offsets "+words.Span(t.Reach.From, t.Reach.To)+".")
 	}
 	head := st.Headline(l, text, w, h/3)
 	for _, t := range s.all.histories {
@@ -127,7 +128,7 @@ func metadataRows(list []partitionHistory) *ui.Rows {
 		ui.NumberColumn("epoch", ui.Itoa, func(i int) int32 { return list[i].x.Last().LeaderEpoch }),
 		isrColumn(func(i int) []int32 { return list[i].x.Last().ISR }),
 		ui.NumberColumn("unclean", count, func(i int) int { return churn(i).Unclean }),
-		ui.NumberColumn("led by another", count, func(i int) int { return churn(i).LeaderChanges }),
+		ui.NumberColumn("leader changes", count, func(i int) int { return churn(i).LeaderChanges }),
 		ui.NumberColumn("shrinks", count, func(i int) int { return churn(i).Shrinks }),
 		ui.NumberColumn("expands", count, func(i int) int { return churn(i).Expands }),
 		ui.NumberColumn("leaderless", duration, func(i int) int64 { return churn(i).LeaderlessMs }),
@@ -144,8 +145,10 @@ func metadataRows(list []partitionHistory) *ui.Rows {
 
 func churnJSON(x *incident.PartitionHistory) any {
 	last := x.Last()
-	return map[string]any{"partition": x.Name, "topicId": x.Topic.ID.String(), "leader": last.Leader, "leaderEpoch": last.LeaderEpoch, "isr": last.ISR, "elr": last.ELR, "deleted": x.Topic.RemovedAt >= 0,
-		"unclean": x.Churn.Unclean, "leaderChanges": x.Churn.LeaderChanges, "shrinks": x.Churn.Shrinks, "expands": x.Churn.Expands, "leaderlessMs": x.Churn.LeaderlessMs, "underMinIsrMs": x.Churn.UnderMinISRMs}
+	return ui.Extended(jsonline.ChurnOf(x), map[string]any{
+		"leader": last.Leader, "leaderEpoch": last.LeaderEpoch, "isr": last.ISR, "elr": last.ELR, "deleted": x.Topic.RemovedAt >= 0,
+		"unclean": x.Churn.Unclean, "shrinks": x.Churn.Shrinks, "expands": x.Churn.Expands,
+	})
 }
 
 func (s *metadataScreen) Hints() []ui.KeyHint { return []ui.KeyHint{{Key: "enter", Text: "history"}} }

@@ -80,6 +80,9 @@ func (s *startScreen) Partition() int {
 	return max(s.w.IndexOf(s.only), 0)
 }
 
+// Name returns the one partition that the screen is about, or "".
+func (s *startScreen) Name() string { return s.only }
+
 func (s *startScreen) Title() string { return "next start" + s.w.ReleaseCrumb() }
 
 func (s *startScreen) Command() string {
@@ -161,7 +164,7 @@ func (s *startScreen) Handle(in ui.Intent, ctl ui.Control) ui.Task {
 		}
 		x := s.list[r]
 		if x.part == nil {
-			ctl.Notify("select one of its partition directories")
+			ctl.Notify("this row is a broker; select one of the partitions below it")
 			return nil
 		}
 		p := s.analysed[x.key()]

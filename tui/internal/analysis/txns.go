@@ -41,7 +41,7 @@ const maxTxns = 500_000
 
 // NewTxns lists the transactions of the route's copy, else of the leader's.
 func NewTxns(w *state.Session, r state.ScreenRoute) ui.Screen {
-	s := &txnsScreen{Subject: state.Subject{Session: w, Index: r.Partition, Options: func(o *incident.Options) { o.Transactions = true }}}
+	s := &txnsScreen{Subject: state.Subject{Session: w, Index: r.Partition, Options: func(o *incident.Options) { o.Transactions, o.Quick = true, false }}}
 	if s.Table = ui.NewTable(txnRows(nil, nil, nil), 1); r.Copy != nil {
 		s.want = r.Copy.Dir
 	}
@@ -213,7 +213,7 @@ func (s *txnsScreen) Handle(in ui.Intent, ctl ui.Control) ui.Task {
 			at = t.marker
 		}
 		if at < 0 {
-			ctl.Warn("none of its records is in this copy")
+			ctl.Warn("this replica has no record of this transaction")
 			return nil
 		}
 		s.OpenRecords(s.all.Copies[s.copy].Copy, at, ctl)
@@ -256,7 +256,7 @@ func (s *txnsScreen) View(w, h int, st *ui.Theme) string {
 	if len(s.list) == 0 {
 		note := "No transactions."
 		if !s.complete {
-			note = "No transactions so far; reading."
+			note = "No transactions so far."
 		}
 		return ui.Stack(head, "", st.Dim.Render(note))
 	}
@@ -269,11 +269,11 @@ func (s *txnsScreen) verdict() (narrate.Level, string) {
 		return narrate.LevelUnread, "NOT READ: no copy could be read."
 	}
 	l, text := narrate.TransactionHeadline(s.all, &s.all.Copies[s.copy])
-	tail := fmt.Sprintf(" Replica %d of %d.", s.copy+1, len(s.all.Copies))
+	tail := fmt.Sprintf(" This is replica %d of %d.", s.copy+1, len(s.all.Copies))
 	if s.truncated {
-		tail += fmt.Sprintf(" Only the first %s finished ones are listed; kafsck txns --all has all.", words.Comma(maxTxns))
+		tail += fmt.Sprintf(" Only the first %s finished transactions are listed. kafsck txns --all lists every one.", words.Comma(maxTxns))
 	} else if s.failed {
-		tail += " Not all could be read."
+		tail += " Some transactions could not be read."
 	} else if !s.complete {
 		tail += " Still reading."
 	}

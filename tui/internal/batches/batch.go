@@ -76,7 +76,7 @@ func (s *batchScreen) Command() string {
 
 func (s *batchScreen) Bindings() []ui.Binding {
 	return []ui.Binding{
-		{Keys: []string{"r"}, Intent: "records", Help: "records, with their values in full"},
+		{Keys: []string{"r"}, Intent: "records", Help: "list the records, with their values in full", Hint: "records"},
 		{Keys: []string{">"}, Intent: "next-batch", Help: "next batch"},
 		{Keys: []string{"<"}, Intent: "previous-batch", Help: "previous batch", Hint: "previous"},
 		{Keys: []string{"b"}, Intent: "batches", Help: "the list of batches around this one", Hint: "batches"},

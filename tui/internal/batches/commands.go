@@ -24,9 +24,9 @@ func LogCommands(l *Log, goTo func(*Log, logseek.Target, ui.Control) ui.Task) []
 		}
 	}
 	return []ui.Command{
-		{Name: "goto", Args: "OFFSET", Help: "to the batch that holds an offset", Run: number(logseek.Offset, "an offset")},
-		{Name: "position", Args: "BYTE", Help: "to the byte of this segment", Run: number(logseek.Position, "a position in bytes")},
-		{Name: "epoch", Args: "EPOCH", Help: "to the first batch of a leader epoch",
+		{Name: "goto", Args: "OFFSET", Help: "go to an offset", Run: number(logseek.Offset, "an offset")},
+		{Name: "position", Args: "BYTE", Help: "go to a position in this segment", Run: number(logseek.Position, "a position in bytes")},
+		{Name: "epoch", Args: "EPOCH", Help: "go to the first batch of a leader epoch",
 			Complete: func(arg string) []string {
 				var out []string
 				for _, r := range LineageOf(l) {
@@ -54,9 +54,9 @@ func LogCommands(l *Log, goTo func(*Log, logseek.Target, ui.Control) ui.Task) []
 						known = append(known, t)
 					}
 				}
-				return nil, fmt.Errorf("no batch has leader epoch %d; there are %s", n, strings.Join(known, ", "))
+				return nil, fmt.Errorf("no batch has leader epoch %d; the epochs are %s", n, strings.Join(known, ", "))
 			}},
-		{Name: "time", Args: "TIME", Help: "to the first batch of that time or later (RFC 3339, or ms since 1970)",
+		{Name: "time", Args: "TIME", Help: "go to a time (RFC 3339, or ms since 1970)",
 			Run: func(arg string, ctl ui.Control) (ui.Task, error) {
 				t, err := parse.Time(arg)
 				if err != nil {

@@ -48,7 +48,7 @@ func readBatch(l *Log, t logseek.Target, bounds []int64) ui.Task {
 			return err
 		}
 		if r.Selected < 0 {
-			return fmt.Errorf("%s: there is nothing at this place: the file is empty", r.log.File().Path)
+			return fmt.Errorf("%s is empty", r.log.File().Path)
 		}
 		d, err := readData(ctx, r.log, r.Frames[r.Selected])
 		if err != nil {

@@ -74,10 +74,10 @@ func batchFields(d *batchData) []field {
 		f := add("computed", 21, d.frame.Len, hex32(d.computed)+" over bytes 21 to the end")
 		f.depth, f.level = 1, narrate.LevelDamage
 		if d.flip != nil {
-			f := add("one bit flipped", d.flip.Position, d.flip.Position+1, fmt.Sprintf("bit %d of byte %d (%s) explains it; enter goes there", d.flip.Bit, d.flip.Position, d.flip.Field))
+			f := add("one bit flipped", d.flip.Position, d.flip.Position+1, fmt.Sprintf("bit %d of byte %d (%s) is flipped; enter goes there", d.flip.Bit, d.flip.Position, d.flip.Field))
 			f.depth, f.level, f.jump = 1, narrate.LevelDamage, d.flip.Position
 		} else if d.flipSearched {
-			f := add("more than one bit differs", 21, d.frame.Len, "no single flipped bit explains it")
+			f := add("more than one bit differs", 21, d.frame.Len, "no single flipped bit makes the CRC match")
 			f.depth, f.level = 1, narrate.LevelDamage
 		}
 	}
@@ -252,7 +252,7 @@ func otherFields(d *batchData) []field {
 	claim := add("batchLength as read", 8, 12, ui.Itoa(length))
 	switch {
 	case length < 14:
-		claim.value += ": Kafka refuses less than 14"
+		claim.value += ": Kafka refuses a length below 14"
 		claim.level = narrate.LevelDamage
 	case 12+length > f.Len:
 		claim.value += ": " + words.Comma(12+length-f.Len) + " more than there are"

@@ -94,11 +94,11 @@ func (x *scanResults) emptyText() string {
 	case !x.done:
 		return "scanning the segment; nothing so far …"
 	case x.faults && x.text == "":
-		return "No fault in this segment: every byte is a batch whose CRC verifies. z shows all again."
+		return "No fault in this segment: all its batches are intact. z shows them again."
 	case x.faults:
-		return "No fault that passes the filter. z shows all again."
+		return "No fault matches the filter. z shows all batches again."
 	}
-	return "No batch of this segment passes the filter."
+	return "No batch matches the filter. To search keys and values, press esc, r and /."
 }
 
 func (x *scanResults) position(cursor int) string {
@@ -108,7 +108,7 @@ func (x *scanResults) position(cursor int) string {
 	}
 	switch {
 	case x.truncated:
-		t += " (more: only the first " + words.Comma(maxHits) + " are listed)"
+		t += " (only the first " + words.Comma(maxHits) + " are listed)"
 	case x.why != "":
 		t += " (not complete)"
 	case !x.done:

@@ -51,7 +51,7 @@ func (a place) compare(b place) int { return cmp.Or(a.segment-b.segment, cmp.Com
 // framesKept bounds the frames in memory.
 const framesKept = 4096
 
-const noSort = "only part of the log is in memory; / and z search the whole segment"
+const noSort = "this list is read as you scroll, so it cannot be sorted; filter it with / or z"
 
 func NewList(w *state.Session, l *Log, t logseek.Target) ui.Screen {
 	s := &batchesScreen{w: w, log: l, target: t, marked: map[place]bool{}, counted: map[*logdir.File]FrameCount{}}
@@ -80,7 +80,7 @@ func (s *batchesScreen) Command() string {
 
 func (s *batchesScreen) Bindings() []ui.Binding {
 	return []ui.Binding{
-		{Keys: []string{"r"}, Intent: "records", Help: "records of the batch", Hint: "records"},
+		{Keys: []string{"r"}, Intent: "records", Help: "list the records, starting at this batch", Hint: "records"},
 		{Keys: []string{">"}, Intent: "next-segment", Help: "next segment of the log", Hint: "next segment"},
 		{Keys: []string{"<"}, Intent: "previous-segment", Help: "previous segment", Hint: "previous"},
 		{Keys: []string{"c"}, Intent: "count", Help: "count and check all batches of the segment", Hint: "count and check"},
@@ -137,7 +137,7 @@ func (s *batchesScreen) Handle(in ui.Intent, ctl ui.Control) ui.Task {
 	case ui.Faults:
 		return s.changeScan(s.Filter(), s.scan == nil || !s.scan.faults, ctl)
 	case "count":
-		ctl.Notify("every batch of the segment is read and its CRC verified")
+		ctl.Notify("reading every batch of the segment and checking its CRC")
 		return CountFrames(s.log)
 	case ui.Mark:
 		if f := s.selected(); f != nil {
@@ -188,7 +188,7 @@ func (s *batchesScreen) moveBy(by int, ctl ui.Control) ui.Task {
 	case want >= n && !s.atEnd:
 		s.pendingMove = min(want-n+1, framesKept/2)
 	case want >= n && s.atEnd && by == 1 && s.log.At+1 < len(s.log.Segments):
-		ctl.Notify("the end of this segment; > opens the next one")
+		ctl.Notify("this is the end of the segment; > opens the next one")
 	}
 	s.MoveTo(want)
 	return s.prefetch()
@@ -355,7 +355,7 @@ func mergeBounds(a, b []int64) []int64 {
 
 func (s *batchesScreen) Commands() []ui.Command {
 	list := LogCommands(s.log, s.goTo)
-	return append(list, ui.Command{Name: "segment", Args: "BASE", Help: "to the segment with this base offset",
+	return append(list, ui.Command{Name: "segment", Args: "BASE", Help: "go to the segment with this base offset",
 		Complete: func(arg string) []string {
 			var out []string
 			for _, x := range s.log.Segments {

@@ -90,7 +90,7 @@ func (s *batchesScreen) Save(format string) (func(io.Writer) error, error) {
 		marked := maps.Clone(s.marked)
 		keep = func(pos int64) bool { return marked[place{l.At, pos}] }
 	case s.scan != nil && (!s.scan.done || s.scan.truncated):
-		return nil, errors.New("the scan is not complete")
+		return nil, errors.New("the filter has not been applied to the whole segment yet")
 	case s.scan != nil:
 		hits, i := s.scan.hits, 0
 		keep = func(pos int64) bool {

@@ -226,7 +226,7 @@ func (s *batchScreen) CopyText(kind ui.CopyKind) (string, error) {
 		const most = 32 << 10
 		from, to := s.hex.Highlighted[0], min(s.hex.Highlighted[1], s.hex.Src.Size)
 		if to-from > most {
-			return "", fmt.Errorf("%s are too many to copy", words.Count(to-from, "byte", "bytes"))
+			return "", fmt.Errorf("%s is too much to copy", words.Count(to-from, "byte", "bytes"))
 		}
 		b, ok := s.hex.Src.Bytes(from, to)
 		if !ok || to <= from {

@@ -37,11 +37,11 @@ func locate(ctx context.Context, l *Log, t logseek.Target, bounds []int64) (*see
 func missNote(t logseek.Target, f *logseek.Frame) string {
 	switch first, _ := f.Offsets(); {
 	case t.Kind == logseek.Offset && !t.Matches(f):
-		return fmt.Sprintf("offset %d is not in this log: this is the last batch before it", t.N)
+		return fmt.Sprintf("offset %d is not in this log; this is the last batch before it", t.N)
 	case t.Kind == logseek.Offset && first > t.N:
 		return fmt.Sprintf("no batch holds offset %d; this is the next one", t.N)
 	case t.Kind == logseek.Time && !t.Matches(f):
-		return fmt.Sprintf("no batch from %s on; this is the end", ui.Timestamp(t.N))
+		return fmt.Sprintf("no batch is as new as %s; this is the last one", ui.Timestamp(t.N))
 	case t.Kind == logseek.Epoch && !t.Matches(f):
 		return fmt.Sprintf("no batch of this segment has leader epoch %d", t.N)
 	}

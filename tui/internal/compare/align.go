@@ -1,6 +1,7 @@
 package compare
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"hash/crc32"
@@ -11,6 +12,7 @@ import (
 	"kafsck/batch"
 	"kafsck/diff"
 	"kafsck/internal/answer/narrate"
+	"kafsck/internal/files/bundle"
 	"kafsck/replica"
 	"kafsck/segment"
 	"kafsck/tui/internal/record"
@@ -101,6 +103,11 @@ func (d *diffSource) items(side int, from int64) iter.Seq2[comparedItem, error] 
 				}
 				continue
 			}
+			saved, err := d.savedRecords(log, &b, &unpack)
+			if err != nil {
+				yield(comparedItem{}, err)
+				return
+			}
 			none := true
 			for r, err := range (diff.LogContent{Log: log}).Records(&b, &unpack) {
 				if err != nil {
@@ -113,7 +120,7 @@ func (d *diffSource) items(side int, from int64) iter.Seq2[comparedItem, error] 
 				if log.RecordsHashed() && !b.Control() {
 					r.Key, r.Value = showHash(r.Key), showHash(r.Value)
 				}
-				if !yield(d.recordItem(&b, &r), nil) {
+				if !yield(d.recordItem(&b, &r, saved[r.Offset]), nil) {
 					return
 				}
 			}
@@ -122,6 +129,27 @@ func (d *diffSource) items(side int, from int64) iter.Seq2[comparedItem, error] 
 			}
 		}
 	}
+}
+
+// savedRecords returns the records that a bundle has saved of a batch, by offset. They are only
+// shown: bundles are compared by hashes, since the other side may have nothing else.
+func (d *diffSource) savedRecords(log *replica.Log, b *replica.Block, unpack *batch.Decompressor) (map[int64]*record.Record, error) {
+	if !log.FromBundle() || b.Legacy || log.Lacks(b.Base, b.Next(), bundle.Records) != nil {
+		return nil, nil
+	}
+	raw, err := log.ReadBlock(b, nil)
+	if err != nil {
+		return nil, err
+	}
+	saved := map[int64]*record.Record{}
+	if view, err := batch.ParseView(raw); err == nil {
+		// A record that cannot be decoded is shown by its hashes.
+		_ = record.Each(&segment.Frame{Kind: segment.Batch, Batch: view, Raw: raw}, unpack, func(r *record.Record) bool {
+			saved[r.Offset] = r.Clone()
+			return true
+		})
+	}
+	return saved, nil
 }
 
 func showHash(hash []byte) []byte {
@@ -140,7 +168,8 @@ type comparedItem struct {
 // keptBytes is the size up to which a row holds its records for the preview.
 const keptBytes = 4 << 10
 
-func (d *diffSource) recordItem(b *replica.Block, r *batch.Record) comparedItem {
+// recordItem makes the item of a record. saved, if set, is shown in its place.
+func (d *diffSource) recordItem(b *replica.Block, r *batch.Record, saved *record.Record) comparedItem {
 	h := crc32.NewIEEE()
 	put := func(v []byte) {
 		n := int64(len(v))
@@ -157,9 +186,9 @@ func (d *diffSource) recordItem(b *replica.Block, r *batch.Record) comparedItem 
 		put(x.Value)
 	}
 	header := batch.Header{Attributes: b.Attributes, PartitionLeaderEpoch: b.Epoch, ProducerID: b.ProducerID, ProducerEpoch: b.ProducerEpoch}
-	shown := &record.Record{Record: *r, Frame: &segment.Frame{Kind: segment.Batch, Batch: batch.View{Header: header}}}
+	shown := cmp.Or(saved, &record.Record{Record: *r, Frame: &segment.Frame{Kind: segment.Batch, Batch: batch.View{Header: header}}})
 	item := diffItem{ok: true, base: r.Offset, last: r.Offset, epoch: b.Epoch, sum: h.Sum32(), records: 1, timeMs: r.Timestamp, isRecord: true}
-	if item.text = d.decoder.Line(shown); max(r.Len, int64(len(r.Key)+len(r.Value))) <= keptBytes {
+	if item.text = d.decoder.Line(shown); max(shown.Len, int64(len(shown.Key)+len(shown.Value))) <= keptBytes {
 		item.record = shown.Clone()
 	}
 	return comparedItem{diffItem: item}

@@ -64,8 +64,8 @@ func (s *diffScreen) Bindings() []ui.Binding {
 		{Keys: []string{"r"}, Intent: "records", Help: "switch between records and batches", Hint: words.If(s.batches, "records", "batches")},
 		{Keys: []string{"b"}, Intent: "batch", Help: "the batch of this row, with its fields and bytes", Hint: "bytes"},
 		{Keys: []string{"p"}, Intent: "next-pair", Help: "compare the next two replicas", Hint: "next pair"},
-		{Keys: []string{"+", "="}, Intent: "more-context", Help: "more equal rows around a difference", Hint: "more context"},
-		{Keys: []string{"-"}, Intent: "less-context", Help: "fewer equal rows around a difference", Hint: "less"},
+		{Keys: []string{"+", "="}, Intent: "more-context", Help: "show more equal rows around a difference", Hint: "more context"},
+		{Keys: []string{"-"}, Intent: "less-context", Help: "show fewer equal rows around a difference", Hint: "less context"},
 	}
 }
 
@@ -215,9 +215,9 @@ func (s *diffScreen) changeContext(more bool, ctl ui.Control) ui.Task {
 	}
 	s.src.context = contextSizes[i]
 	if s.src.context < 0 {
-		ctl.Notify("context: everything")
+		ctl.Notify("all equal rows are shown")
 	} else {
-		ctl.Notify("context: %d equal rows around a difference", s.src.context)
+		ctl.Notify("%d equal rows are shown around each difference", s.src.context)
 	}
 	return s.load(s.cursorOffset())
 }
@@ -237,7 +237,7 @@ func (s *diffScreen) nextPair(ctl ui.Control) ui.Task {
 		}
 	}
 	if len(pairs) < 2 {
-		ctl.Notify("there is no other pair")
+		ctl.Notify("there are no other replicas to compare")
 		return nil
 	}
 	at := slices.IndexFunc(pairs, func(x [2]int) bool {
@@ -255,7 +255,7 @@ func (s *diffScreen) openRow(open func(*incident.Copy, int64, ui.Control), ctl u
 	}
 	r := &s.window[s.cursor]
 	if r.fold() {
-		ctl.Notify("nothing differs here; + shows more of it")
+		ctl.Notify("these offsets are equal and hidden; + shows more of them")
 		return
 	}
 	side := s.side
@@ -266,7 +266,7 @@ func (s *diffScreen) openRow(open func(*incident.Copy, int64, ui.Control), ctl u
 }
 
 func (s *diffScreen) Commands() []ui.Command {
-	return []ui.Command{{Name: "goto", Args: "OFFSET", Help: "to an offset", Run: func(arg string, _ ui.Control) (ui.Task, error) {
+	return []ui.Command{{Name: "goto", Args: "OFFSET", Help: "go to an offset", Run: func(arg string, _ ui.Control) (ui.Task, error) {
 		n, err := strconv.ParseInt(strings.ReplaceAll(arg, ",", ""), 10, 64)
 		if err != nil || s.src == nil {
 			return nil, fmt.Errorf("%q is not an offset", arg)

@@ -156,6 +156,9 @@ func (s *diffScreen) compare() ui.Task {
 
 func hunkOf(d *diff.Divergence, a, b *incident.Copy) diffHunk {
 	text := fmt.Sprintf("Broker %s has %s. Broker %s has %s", a.Broker.Name, narrate.SideText(&d.Sides[0]), b.Broker.Name, narrate.SideText(&d.Sides[1]))
+	if d.Sides[1].From >= d.Sides[1].To {
+		text += " there"
+	}
 	if d.EqualFrom != nil {
 		text += fmt.Sprintf(". The logs are equal again from offset %d", *d.EqualFrom)
 	}

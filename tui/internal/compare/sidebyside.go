@@ -136,9 +136,19 @@ func itemText(x *diffItem) string {
 	return words.Span(x.base, x.last+1) + " " + strings.Join(slices.DeleteFunc(parts, func(s string) bool { return s == "" }), ", ")
 }
 
-var matchWords = map[rowMatch]string{
-	identical: "the same on both sides", epochDiffers: "the same, but in different leader epochs", different: "different",
-	leftOnly: "only on the left", rightOnly: "only on the right",
+// matchText says how the two sides of a row compare.
+func (s *diffScreen) matchText(m rowMatch) string {
+	switch m {
+	case leftOnly:
+		return "only on broker " + s.Result.Copies[s.pair[0]].Broker.Name
+	case rightOnly:
+		return "only on broker " + s.Result.Copies[s.pair[1]].Broker.Name
+	case epochDiffers:
+		return "the same, but in different leader epochs"
+	case identical:
+		return "the same on both sides"
+	}
+	return "different"
 }
 
 // below shows both sides of the selected row in full, in h lines.
@@ -154,7 +164,7 @@ func (s *diffScreen) below(w, h int, st *ui.Theme) []string {
 		}
 		sides[i] = ui.Box(sides[i], half, h-1)
 	}
-	title := fmt.Sprintf("── offset %d: %s ", r.at, matchWords[r.same])
+	title := fmt.Sprintf("── offset %d: %s ", r.at, visible.Escape(s.matchText(r.same)))
 	lines := []string{st.Dim.Render(ui.Cut(title+strings.Repeat("─", max(w-ui.Width(title), 0)), w))}
 	for i := range h - 1 {
 		lines = append(lines, "  "+sides[0][i]+st.Dim.Render(" │ ")+sides[1][i])
@@ -166,7 +176,7 @@ func (s *diffScreen) below(w, h int, st *ui.Theme) []string {
 func (s *diffScreen) detail(x *diffItem, w int, st *ui.Theme) []string {
 	switch {
 	case !x.ok:
-		return []string{st.Dim.Render("nothing starts at this offset")}
+		return []string{st.Dim.Render(words.If(s.batches, "no batch starts at this offset", "no record at this offset"))}
 	case x.record != nil:
 		return s.src.decoder.Detail(x.record, w, st)
 	case x.isRecord:

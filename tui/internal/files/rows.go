@@ -70,7 +70,8 @@ func segmentRows(w *state.Session, list []segmentRow, facts []segmentFacts) *ui.
 		JSON:     func(i int) any { return segmentJSON(&list[i], &facts[i]) },
 		Columns: slices.Concat([]ui.Column{
 			ui.TextColumn("segment", 34, func(i int) string { return list[i].name() }),
-			ui.TextColumn("state", 0, func(i int) string { return list[i].state }),
+			ui.TextColumn("state", 0, func(i int) string { return list[i].state }).
+				ShownAs(func(i int) string { return words.If(list[i].state == "live", "in the log", list[i].state) }),
 			ui.NumberColumn("size", ui.HumanBytes, func(i int) int64 { return list[i].file.Size }),
 			ui.OptionalColumn("batches", words.Comma, "", func(i int) int64 { return facts[i].Batches }).Unless(pending, ""),
 			ui.TextColumn("what", 32, func(i int) string { return cmp.Or(facts[i].problem, list[i].note) }),

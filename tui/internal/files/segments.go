@@ -232,7 +232,7 @@ func (s *segmentsScreen) headline() string {
 		return s.part.Dir + "  not analysed"
 	}
 	l := s.c.Log
-	text := s.c.Dir + "  " + string(s.c.State) + "  "
+	text := s.c.Dir + words.Prefixed("  ", state.SetAside(s.c.State)) + "  "
 	if s.c.Err != nil {
 		text += "not read to its end"
 	} else if l.LogEndOffset > l.LogStartOffset {

@@ -6,6 +6,7 @@ import (
 
 	"kafsck/check"
 	"kafsck/finding"
+	"kafsck/internal/answer/jsonline"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/base/words"
 	"kafsck/tui/internal/state"
@@ -51,21 +52,16 @@ func findingRows(w *state.Session, list []*state.FindingRef) *ui.Rows {
 	}
 }
 
-// findingJSON is the line of check --json, as far as the finding is in memory.
+// findingJSON returns the line of check --json, as far as the finding is in memory.
 func findingJSON(found *state.FindingRef, partition string) any {
-	out := map[string]any{
-		"type": "finding", "code": found.Code, "severity": found.Severity.String(), "count": found.Count,
-		"partition": ui.OrNull(partition), "broker": ui.OrNull(found.Broker), "position": ui.OrNil(found.Position), "from": ui.OrNil(found.From),
-		"topicId": nil, "file": nil, "length": nil, "to": nil,
-	}
-	if n, err := strconv.ParseInt(found.Broker, 10, 32); err == nil {
-		out["broker"] = n
-	}
-	if f := found.Full; f != nil {
-		out["topicId"], out["file"], out["length"], out["to"] = ui.OrNull(f.At.TopicID), ui.OrNull(f.At.File), ui.OrNil(f.At.Length), ui.OrNil(f.At.To)
-		if out["summary"] = f.Summary; f.Next != "" {
-			out["next"] = f.Next
+	at := finding.Location{Partition: partition, Broker: found.Broker, Position: found.Position, From: found.From, Length: -1, To: -1, Epoch: -1}
+	f := cmp.Or(found.Full, &finding.Finding{Code: found.Code, Severity: found.Severity, Count: int(found.Count), At: at})
+	line := jsonline.FindingOf(f, func(name string) jsonline.BrokerID {
+		if id, err := strconv.ParseInt(name, 10, 32); err == nil {
+			return id
 		}
-	}
-	return out
+		return name
+	})
+	line.Partition, line.Count = jsonline.Text(partition), int(found.Count)
+	return line
 }

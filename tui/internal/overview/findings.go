@@ -61,11 +61,12 @@ func (s *findingsScreen) Start() ui.Task { return nil }
 
 // Refresh takes the findings that came since the last time.
 func (s *findingsScreen) Refresh(ctl ui.Control) ui.Task {
-	if s.round != s.w.Round { // everything is analysed again
+	replaced := s.round != s.w.Round
+	if replaced {
 		s.round, s.seen, s.groups, s.list = s.w.Round, 0, nil, nil
 	}
 	fresh := s.w.Findings[min(s.seen, len(s.w.Findings)):]
-	if len(fresh) == 0 {
+	if len(fresh) == 0 && !replaced {
 		return nil
 	}
 	s.seen = len(s.w.Findings)
@@ -117,7 +118,7 @@ func (s *findingsScreen) Deliver(v any, ctl ui.Control) ui.Task {
 		if full := f.FindIn(p.Findings); full != nil {
 			ctl.Open(state.FindingRoute{Partition: int(f.Part), Finding: full})
 		} else {
-			ctl.Warn("%s no longer has this finding: have the files changed?", p.Name)
+			ctl.Warn("%s no longer has this finding; its files may have changed", p.Name)
 		}
 	}
 	return nil
@@ -159,7 +160,7 @@ func explain(code finding.Code) []string {
 
 func (s *findingsScreen) View(w, h int, st *ui.Theme) string {
 	if s.Rows.Count == 0 {
-		return st.Dim.Render(words.If(s.w.Complete, "No findings.", "No findings so far."))
+		return st.Dim.Render(words.If(s.w.Complete && len(s.w.ScopeNote()) == 0, "No findings.", "No findings so far."))
 	}
 	room := h
 	var detail []string
@@ -218,5 +219,5 @@ func (s *findingsScreen) Hints() []ui.KeyHint {
 	if s.code == "" {
 		return []ui.KeyHint{{Key: "enter", Text: "list"}}
 	}
-	return []ui.KeyHint{{Key: "enter", Text: "its bytes"}}
+	return []ui.KeyHint{{Key: "enter", Text: "bytes"}}
 }

@@ -31,7 +31,7 @@ func lanesOf(p *incident.Partition) []lane {
 		g := c.Log
 		l.from, l.to, l.ranges = g.LogStartOffset, g.LogEndOffset, g.Lineage
 		if l.from >= l.to {
-			l.empty = fmt.Sprintf("no batches; the next offset is %d", l.to)
+			l.empty = fmt.Sprintf("no records; the log end offset is %d", l.to)
 		}
 		l.marks = append(l.marks, barMark{l.from, 'S', narrate.LevelNone, fmt.Sprintf("log start offset %d (from the %s)", l.from, g.LogStartSource)})
 		if g.HighWatermark != nil {

@@ -225,7 +225,7 @@ func (s *partitionScreen) toStop(forward bool, ctl ui.Control) {
 		}
 	}
 	if best < 0 {
-		ctl.Notify("no further mark in this direction")
+		ctl.Notify("the chart has no further mark in this direction")
 		return
 	}
 	s.goTo(s.stops[best].at, s.stops[best].lane)
@@ -282,7 +282,7 @@ func (s *partitionScreen) Commands() []ui.Command {
 			s.goTo(n, -1)
 			return nil, nil
 		}},
-		{Name: "epoch", Args: "EPOCH", Help: "to the first offset of a leader epoch", Run: func(arg string, _ ui.Control) (ui.Task, error) {
+		{Name: "epoch", Args: "EPOCH", Help: "go to the first offset of a leader epoch", Run: func(arg string, _ ui.Control) (ui.Task, error) {
 			n, err := strconv.ParseInt(arg, 10, 32)
 			if err != nil {
 				return nil, fmt.Errorf("%q is not a leader epoch", arg)
@@ -295,7 +295,7 @@ func (s *partitionScreen) Commands() []ui.Command {
 					}
 				}
 			}
-			return nil, fmt.Errorf("no batch carries epoch %d", n)
+			return nil, fmt.Errorf("no batch has leader epoch %d", n)
 		}},
 	}
 }

@@ -123,17 +123,26 @@ func directoriesOf(w *state.Session, partitions []int) string {
 	return visible.Command(dirs...)
 }
 
+// standing is what the column "worst" needs of a topic or a partition.
+type standing struct {
+	class   verdict.Class
+	missing state.Part
+	unread  int64 // bytes that a quick reading left out
+}
+
 // worstColumn shows the word of a class. It sorts by class, and then by the records lost.
-func worstColumn(of func(row int) (verdict.Class, verdict.Count), level func(row int) narrate.Level, pending func(row int) bool) ui.Column {
-	column := ui.TextColumn("worst", 0, func(i int) string { class, _ := of(i); return class.Word() }).
-		Valued(func(i int) any { return level(i) }).Coloured(level).Unless(pending, "…")
+func worstColumn(of func(row int) standing, level func(row int) narrate.Level, pending func(row int) bool) ui.Column {
+	column := ui.TextColumn("worst", 0, func(i int) string {
+		s := of(i)
+		return words.If(s.class == verdict.OK && s.unread > 0, "QUICK ", "") + s.class.Word()
+	}).Valued(func(i int) any { return level(i) }).Coloured(level).Unless(pending, "…")
 	column.SortKey = func(i int) any {
 		if pending(i) {
 			return nil
 		}
 		const recordBits = 56
-		class, lost := of(i)
-		return int64(class)<<recordBits | min(lost.Records, 1<<recordBits-1)
+		s := of(i)
+		return int64(s.class)<<recordBits | min(s.missing.Totals.Lost().Records, 1<<recordBits-1)
 	}
 	return column
 }
@@ -177,7 +186,7 @@ func partitionRows(w *state.Session, indexes []int) *ui.Rows {
 	}
 	columns := []ui.Column{
 		ui.TextColumn("partition", 60, func(i int) string { return ref(i).Name }),
-		worstColumn(func(i int) (verdict.Class, verdict.Count) { return parts[i].Class, parts[i].Missing().Totals.Lost() }, severity, pending),
+		worstColumn(func(i int) standing { return standing{parts[i].Class, parts[i].Missing(), parts[i].Unread} }, severity, pending),
 		lostColumn(func(i int) state.Part { return parts[i].Missing() }).Unless(func(i int) bool { return parts[i].Missing().Class == verdict.OK }, ""),
 	}
 	for _, b := range w.Brokers {

@@ -6,6 +6,7 @@ import (
 
 	"kafsck/epoch"
 	"kafsck/incident"
+	"kafsck/internal/answer/jsonline"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/base/words"
 	"kafsck/tui/internal/state"
@@ -33,10 +34,10 @@ func copyRows(w *state.Session, p *incident.Partition, lanes []lane) *ui.Rows {
 		Count:    len(list),
 		Severity: severity,
 		Path:     func(i int) string { return w.Typed(list[i].Dir) },
-		JSON:     func(i int) any { return replicaJSON(p, list[i]) },
+		JSON:     func(i int) any { return jsonline.ReplicaOf(p, list[i]) },
 		Columns: slices.Concat([]ui.Column{
 			state.BrokerColumn(func(i int) incident.BrokerRef { return list[i].Broker }),
-			ui.TextColumn("state", 0, func(i int) string { return state.Role(p, list[i]) }),
+			ui.TextColumn("state", 0, func(i int) string { return string(list[i].State) }).ShownAs(func(i int) string { return state.Role(p, list[i]) }),
 		}, ui.AllUnless(func(i int) bool { return list[i].Log == nil || list[i].Err != nil }, "?",
 			ui.NumberColumn("log start", ui.Itoa, func(i int) int64 { return list[i].Log.LogStartOffset }),
 			ui.NumberColumn("log end", ui.Itoa, func(i int) int64 { return list[i].Log.LogEndOffset }),
@@ -70,17 +71,4 @@ func epochsText(l epoch.Lineage) string {
 		items = append(items, name)
 	}
 	return strings.Join(items, " ")
-}
-
-// replicaJSON returns the replica line of --json.
-func replicaJSON(p *incident.Partition, c *incident.Copy) any {
-	out := map[string]any{"type": "replica", "partition": p.Name, "topicId": ui.OrNull(p.TopicID), "broker": state.BrokerJSON(c.Broker), "dir": c.Dir, "state": c.State}
-	if c.Err != nil || c.Log == nil {
-		return out
-	}
-	g := c.Log
-	out["logStartOffset"], out["logStartSource"], out["logEndOffset"] = g.LogStartOffset, g.LogStartSource, g.LogEndOffset
-	out["highWatermark"], out["recoveryPoint"] = g.HighWatermark, g.RecoveryPoint
-	out["bytes"], out["segments"] = g.Bytes, len(g.Segments)
-	return out
 }

@@ -66,9 +66,12 @@ const (
 )
 
 func (s *topicsScreen) Bindings() []ui.Binding {
-	t := s.selected()
-	return slices.Concat(recordKeys(t != nil && t.Recoverable, s.w.Recoverable()), []ui.Binding{
-		{Keys: []string{"p"}, Intent: allPartitions, Help: "the partitions of all topics", Hint: "all partitions"},
+	var keys []ui.Binding
+	if t := s.selected(); len(s.topics) > 0 {
+		keys = append(recordKeys(t != nil && t.Recoverable, s.w.Recoverable()),
+			ui.Binding{Keys: []string{"p"}, Intent: allPartitions, Help: "the partitions of all topics", Hint: "all partitions"})
+	}
+	return slices.Concat(keys, []ui.Binding{
 		{Keys: []string{"v"}, Intent: fullVerdict, Help: "the verdict and the advice in full", Hint: "verdict"},
 		{Keys: []string{"U"}, Intent: openGroups, Help: "consumer groups and their positions", Hint: "groups"},
 		{Keys: []string{"M"}, Intent: openMetadata, Help: "metadata: who led each partition"},
@@ -210,20 +213,28 @@ func topicRows(topics []*state.Topic) *ui.Rows {
 	pending := func(i int) bool { return topics[i].Analysed == 0 }
 	nothingLost := func(i int) bool { return topics[i].Missing.Class == verdict.OK }
 	severity := func(i int) narrate.Level { return topics[i].Level }
-	worst := worstColumn(func(i int) (verdict.Class, verdict.Count) { return topics[i].Class, topics[i].Missing.Totals.Lost() }, severity, pending)
+	worst := worstColumn(func(i int) standing { return standing{topics[i].Class, topics[i].Missing, topics[i].Unread} }, severity, pending)
 	columns := slices.Concat([]ui.Column{ui.TextColumn("topic", 40, func(i int) string { return topics[i].Name }), worst},
 		ui.AllUnless(nothingLost, "",
 			lostColumn(func(i int) state.Part { return topics[i].Missing }),
 			ui.NumberColumn("recoverable", words.Comma, func(i int) int64 { return topics[i].Missing.Totals.Recoverable.Records }).
 				ShownAs(func(i int) string { return topics[i].Missing.Totals.Recoverable.Cell() }),
 			ui.TextColumn("holds", 20, func(i int) string { return brokersCell(topics[i].Missing.Totals.Holders) }),
-			ui.TextColumn("lacks", 20, func(i int) string { return brokersCell(topics[i].Lacking) })),
+			ui.TextColumn("lacks", 20, func(i int) string {
+				return words.If(len(topics[i].Missing.Totals.Holders) == 0, "all", brokersCell(topics[i].Lacking))
+			})),
 		[]ui.Column{
 			ui.NumberColumn("partitions", words.Comma, func(i int) int { return len(topics[i].Partitions) }),
 			ui.NumberColumn("size", ui.HumanBytes, func(i int) int64 { return topics[i].Bytes }).Unless(pending, "…"),
 		})
 	if !slices.ContainsFunc(topics, func(t *state.Topic) bool { return t.Missing.Class != verdict.OK }) {
 		columns = slices.Delete(columns, 4, 6)
+	}
+	// The column "lost" has room for only one kind of missing records.
+	alsoAtRisk := func(t *state.Topic) bool { return t.Missing.Class > verdict.AtRisk && t.AtRisk.Ranges > 0 }
+	if slices.ContainsFunc(topics, alsoAtRisk) {
+		columns = slices.Insert(columns, 4, ui.NumberColumn("at risk", words.Comma, func(i int) int64 { return topics[i].AtRisk.Records }).
+			ShownAs(func(i int) string { return topics[i].AtRisk.Cell() }).Unless(func(i int) bool { return !alsoAtRisk(topics[i]) }, ""))
 	}
 	return &ui.Rows{Count: len(topics), Columns: columns, Severity: severity, JSON: func(i int) any {
 		t := topics[i]

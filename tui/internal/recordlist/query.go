@@ -2,6 +2,7 @@ package recordlist
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"encoding/hex"
 	"encoding/json"
@@ -114,6 +115,7 @@ type matcher struct {
 	line  query.Line
 	// undecodable counts the records that a condition could not look into.
 	undecodable int64
+	cause       string // for the first of them
 }
 
 func (q Query) matcher() *matcher {
@@ -151,8 +153,9 @@ func (m *matcher) mayMatch(f *segment.Frame) bool {
 func (m *matcher) matches(r *record.Record) bool {
 	switch {
 	case m.condition != nil:
-		if m.decoder.Describe(r, &m.line); m.condition.Undecodable(&m.line) {
-			m.undecodable++
+		m.decoder.Describe(r, &m.line)
+		if cause := m.condition.UndecodableCause(&m.line); cause != "" {
+			m.undecodable, m.cause = m.undecodable+1, cmp.Or(m.cause, cause)
 		}
 		return m.where.Match(&m.line)
 	case r.IsControl():

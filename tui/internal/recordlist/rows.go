@@ -90,12 +90,12 @@ func tableRows(rows []*row, with columns, typed func(path string) string) *ui.Ro
 		list = append(list, ui.TextColumn("partition", 24, func(i int) string { return rows[i].source.at.Partition }))
 	}
 	list = append(list, ui.NumberColumn("offset", ui.Itoa, func(i int) int64 { return rows[i].record.Offset }).Unless(isGap, ""))
-	if with.brokers {
-		list = append(list, ui.TextColumn("brokers", 14, func(i int) string { return strings.Join(brokersOf(rows[i].holders), " ") }))
-	}
 	when := ui.TimeColumn("time", shortTime, func(i int) int64 { return rows[i].record.Timestamp }).Unless(isGap, "")
 	when.Min = 0
 	list = append(list, when, ui.TextColumn("key", 24, func(i int) string { return rows[i].key }))
+	if with.brokers {
+		list = append(list, ui.TextColumn("brokers", 14, func(i int) string { return strings.Join(brokersOf(rows[i].holders), ", ") }))
+	}
 	if slices.ContainsFunc(rows, func(r *row) bool { return r.record != nil && r.record.Header().Attributes.Transactional() }) {
 		list = append(list, ui.TextColumn("transaction", 0, func(i int) string { return transactionCell(rows[i]) }))
 	}

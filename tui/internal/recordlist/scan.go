@@ -29,7 +29,8 @@ type found struct {
 	done, full bool
 	// skipped counts damaged places, and undecodable the records that a condition could not test.
 	skipped, undecodable int64
-	unread               error // the first failed read
+	cause                string // why the first record could not be tested; see query.Condition.UndecodableCause
+	unread               error  // the first failed read
 }
 
 // scan is a running search.
@@ -183,7 +184,7 @@ func (s *scan) sorted() []*row {
 
 func (s *scan) snapshot() found {
 	f := s.found
-	f.rows, f.undecodable = slices.Concat(s.rows, s.sorted()), s.matcher.undecodable
+	f.rows, f.undecodable, f.cause = slices.Concat(s.rows, s.sorted()), s.matcher.undecodable, s.matcher.cause
 	if s.matcher.where != nil {
 		f.undecodable += s.matcher.where.Failed
 	}

@@ -198,7 +198,7 @@ func (s *searchScreen) incomplete() string {
 	case f.skipped > 0:
 		return words.Count(f.skipped, "damaged or missing part", "damaged or missing parts") + " of the logs could not be searched."
 	case f.undecodable > 0:
-		return "The condition could not be tested on " + words.Count(f.undecodable, "record", "records") + "."
+		return "The condition could not be tested on " + words.Count(f.undecodable, "record", "records") + words.Prefixed(", such as one with ", f.cause) + "."
 	}
 	return ""
 }

@@ -20,7 +20,7 @@ type FindingRef struct {
 // keepBytes bounds what whole findings take: notes get a quarter of it.
 const keepBytes = 48 << 20
 
-const NotKept = "not kept in memory: enter analyses the partition again and shows it"
+const NotKept = "This finding is not kept in memory. Press enter to analyse its partition again."
 
 // addFinding records a finding. It is copied, so that its slice can be freed.
 func (w *Session) addFinding(r *results, part, nth int, f *finding.Finding) {

@@ -124,15 +124,10 @@ func Role(p *incident.Partition, c *incident.Copy) string {
 
 // SetAside names files that a broker does not serve, and returns "" for a replica.
 func SetAside(s replica.State) string {
-	switch s {
-	case replica.Live:
+	if s == replica.Live {
 		return ""
-	case replica.Deleted, replica.Cleaned, replica.Swap:
-		return "." + string(s) + " files"
-	case replica.Replaced:
-		return "replaced files"
 	}
-	return string(s) + " directory"
+	return narrate.StateFiles(s)
 }
 
 // CopyLabel names a copy: "broker 1", "broker 2 (leader)" or "broker 3 (.deleted files)".

@@ -88,7 +88,7 @@ func (w *Session) Typed(shown string) string {
 
 // Cache keeps the result of a partition, unless a verified one has made it obsolete.
 func (w *Session) Cache(index int, p *incident.Partition) {
-	if p != nil && (UnreadBytes(p) == 0 || !w.isVerified(index)) {
+	if p != nil && (!w.isVerified(index) || w.Summaries[index] == nil || UnreadBytes(p) <= w.Summaries[index].Unread) {
 		w.uncache(index)
 		w.recent = append(slices.Delete(w.recent, 0, max(len(w.recent)+1-maxRecent, 0)), cachedPartition{index, p})
 	}

@@ -2,10 +2,12 @@ package state
 
 import (
 	"context"
+	"slices"
 	"strings"
 
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
+	"kafsck/internal/base/words"
 	"kafsck/tui/internal/ui"
 )
 
@@ -30,6 +32,9 @@ func (a *Subject) Headline() (narrate.Level, string) {
 	if a.headlineOf != a.Result {
 		a.headlineOf = a.Result
 		a.level, a.sentence = narrate.PartitionHeadline(a.Result)
+		if a.level == narrate.LevelOK && UnreadBytes(a.Result) > 0 {
+			a.sentence = "QUICK " + a.sentence
+		}
 	}
 	return a.level, a.sentence
 }
@@ -95,10 +100,13 @@ func (a *Subject) Head(l narrate.Level, text string, w, h int, st *ui.Theme) []s
 func (a *Subject) Caveats(w int, st *ui.Theme) []string {
 	lines := st.UnreadPaths(a.Result.Errors, w)
 	if n := UnreadBytes(a.Result); n > 0 {
-		lines = append(lines, st.Headline(narrate.LevelWarning, "Quick reading: "+ui.HumanBytes(n)+" are not checked for damage. Press R to read them.", w, 1)...)
+		remedy := words.If(slices.ContainsFunc(a.Result.Copies, fromBundle), "", " Press R to read them.")
+		lines = append(lines, st.Headline(narrate.LevelWarning, "Quick reading: "+ui.HumanBytes(n)+" are not checked for damage."+remedy, w, 1)...)
 	}
 	return lines
 }
+
+func fromBundle(c *incident.Copy) bool { return c.Log != nil && c.Log.FromBundle() }
 
 // CopyNamed finds a readable copy by the shown path of its first segment, or returns nil.
 func CopyNamed(p *incident.Partition, firstSegment string) *incident.Copy {

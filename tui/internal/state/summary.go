@@ -136,8 +136,11 @@ type Topic struct {
 	Class      verdict.Class
 	Level      narrate.Level
 	Bytes      int64
+	Unread     int64 // of Bytes, by a quick reading
 	// Missing is the worst kind of missing records: gone, at risk or repairable.
 	Missing Part
+	// AtRisk are the records that a start can still lose.
+	AtRisk verdict.Count
 	// Lacking are the brokers whose replicas have none of them.
 	Lacking     []incident.BrokerRef
 	Recoverable bool
@@ -165,12 +168,17 @@ func (w *Session) Topics() (topics []*Topic) {
 
 func (t *Topic) add(s *Summary) {
 	t.Analysed++
-	t.Bytes += s.Bytes
+	t.Bytes, t.Unread = t.Bytes+s.Bytes, t.Unread+s.Unread
 	if t.Recoverable = t.Recoverable || len(s.LostRanges) > 0; s.Class >= t.Class {
 		t.Class, t.Level = s.Class, max(s.Worst, t.Level.When(s.Class == t.Class))
 	}
 	if len(s.Parts) == 0 {
 		return
+	}
+	for _, part := range s.Parts {
+		if part.Class == verdict.AtRisk {
+			t.AtRisk.Add(part.Totals.Lost())
+		}
 	}
 	// LOST and LOST? are counted together, as in the text verdict.
 	kind := func(p Part) verdict.Class { return min(p.Class, verdict.MaybeLost) }

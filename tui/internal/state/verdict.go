@@ -33,7 +33,7 @@ func (w *Session) Statements() (lines narrate.Lines) {
 	}
 	v := w.verdict()
 	class, progress := v.Class(), ""
-	if done := fmt.Sprintf("%s of %s partitions analysed", words.Comma(w.analysed), words.Comma(len(w.Refs))); !w.Complete {
+	if done := words.Comma(w.analysed) + " of " + words.Count(len(w.Refs), "partition", "partitions") + " analysed"; !w.Complete {
 		progress = words.If(w.stopped, " (stopped: "+done+")", " so far ("+done+")")
 	}
 	switch {
@@ -41,8 +41,8 @@ func (w *Session) Statements() (lines narrate.Lines) {
 		return narrate.Lines{{Text: "Nothing found" + progress + "."}}
 	case class == verdict.OK && len(w.Refs) == 0:
 		return narrate.Lines{{Level: narrate.LevelOK, Text: "OK: nothing is damaged. The inputs hold no partition of a topic." + w.metadataHint()}}
-	case class <= verdict.Warning && w.preliminary:
-		lines.Add("", "PRELIMINARY: the quick reading found no loss and no damage"+progress+"."+narrate.KnownSentences(&v.Known))
+	case class == verdict.OK && (w.preliminary || w.unreadBytes > 0):
+		lines.Add("", "QUICK OK: no loss and no damage were found in what was read"+progress+"."+narrate.KnownSentences(&v.Known))
 	default:
 		lines.At(narrate.ClassLevel(class), "", narrate.ClassSentence(&v, class)+progress+"."+narrate.KnownSentences(&v.Known))
 	}
@@ -85,9 +85,13 @@ func (w *Session) metadataHint() string {
 	return ""
 }
 
-// ScopeNote says what a preliminary verdict has not read. It is empty once all is verified.
+// ScopeNote says what the verdict has not read. It is empty once everything is verified.
 func (w *Session) ScopeNote() (lines narrate.Lines) {
-	if !w.preliminary {
+	if !w.preliminary && w.unreadBytes > 0 {
+		lines.At(narrate.LevelWarning, "", "The bundles were collected with --quick, which did not read "+ui.HumanBytes(w.unreadBytes)+" of the logs. Damage there would go unseen.")
+		return lines
+	}
+	if !w.preliminary || w.analysed == 0 {
 		return nil
 	}
 	text := "This is the quick verdict."
@@ -98,7 +102,7 @@ func (w *Session) ScopeNote() (lines narrate.Lines) {
 	case w.stopped:
 		text += " Press R on the first screen to read everything."
 	case w.verifying != nil:
-		text += fmt.Sprintf(" Verified so far: %s of %s.", words.Comma(w.verifying.analysed), words.Count(len(w.Refs), "partition", "partitions"))
+		text += fmt.Sprintf(" Partitions verified: %s of %s.", words.Comma(w.verifying.analysed), words.Comma(len(w.Refs)))
 	}
 	lines.At(narrate.LevelWarning, "", text)
 	return lines

@@ -81,7 +81,7 @@ func ParseFilter(text string, r *Rows) (*filter, error) {
 			continue
 		}
 		if (w.text == "||") && !w.quoted {
-			return nil, fmt.Errorf("|| is not understood here: start the filter with = to use it")
+			return nil, fmt.Errorf("to use ||, start the filter with =")
 		}
 		// "epoch == 7" with spaces is one term.
 		if !w.quoted && i+2 < len(items) && slices.Contains(operators, items[i+1].text) && columnOf(columns, w.text) >= 0 {

@@ -50,7 +50,7 @@ func (s *Theme) Loading(err error, text string, w int) string {
 	if err == nil {
 		return s.Dim.Render(visible.Escape(text) + " …")
 	}
-	return Stack(s.Flagged(narrate.LevelUnread, "not read: "+err.Error(), w), s.Dim.Render("R tries again."))
+	return Stack(s.Flagged(narrate.LevelUnread, "not read: "+err.Error(), w), s.Dim.Render("Press R to try again."))
 }
 
 // Unread returns the line for a failed read, to stand above the content read before it.

@@ -88,3 +88,27 @@ func visibleJSON(data []byte) []byte {
 	}
 	return out
 }
+
+// Extended returns a line of --json with the fields that only the browser's copy of it has. Where
+// both have a list, its elements are extended one by one.
+func Extended(line any, fields map[string]any) any {
+	data, err := json.Marshal(line)
+	decoder := json.NewDecoder(bytes.NewReader(data))
+	decoder.UseNumber() // offsets may not fit in a float
+	var object map[string]any
+	if err != nil || decoder.Decode(&object) != nil {
+		return line
+	}
+	for name, value := range fields {
+		elements, isList := object[name].([]any)
+		more, extendsList := value.([]map[string]any)
+		if !isList || !extendsList {
+			object[name] = value
+			continue
+		}
+		for i := range min(len(elements), len(more)) {
+			elements[i] = Extended(elements[i], more[i])
+		}
+	}
+	return object
+}

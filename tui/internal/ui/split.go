@@ -73,9 +73,9 @@ func (s *Split) ViewSplit(head []string, details func(row int) narrate.Lines, w,
 		return strings.Join(lines, "\n")
 	}
 	from, to := s.text.Window(len(text), below-1)
-	rule, look := "── tab: this text ", st.Dim
+	rule, look := "── tab: scroll the details ", st.Dim
 	if s.textFocused {
-		rule, look = "── tab: the table ", st.Header
+		rule, look = "── tab: back to the table ", st.Header
 	}
 	if len(text) > to-from {
 		rule += fmt.Sprintf("· %d–%d of %d lines ", from+1, to, len(text))

@@ -162,7 +162,7 @@ func (t *Table) Handle(in Intent, ctl Control) Task {
 		}
 		t.onlyFaults = !t.onlyFaults
 		if t.onlyFaults {
-			ctl.Notify("only faults; z shows all again")
+			ctl.Notify("showing only rows with a fault; z shows all rows again")
 		}
 		return t.Rearrange()
 	case SortBy:
@@ -201,7 +201,7 @@ func (t *Table) toMark(ctl Control) {
 			return
 		}
 	}
-	ctl.Notify("the marked rows are not among those shown")
+	ctl.Notify("%v", errMarksHidden)
 }
 
 // Highlight marks a text wherever a cell has it.
@@ -303,7 +303,7 @@ func (t *Table) Position() string {
 		text = "… " + text
 	}
 	if t.cancelled {
-		text = "stopped: neither sorted nor filtered  " + text
+		text = "sorting and filtering stopped  " + text
 	}
 	return text
 }
@@ -350,7 +350,7 @@ func (t *Table) Save(format string) (func(io.Writer) error, error) {
 	return t.Rows.Saver(format, order), nil
 }
 
-var errMarksHidden = errors.New("the marked rows are not among those shown")
+var errMarksHidden = errors.New("the filter hides all marked rows")
 
 // Restarted resumes a sort or filter that was cancelled with the screen's other tasks.
 func (t *Table) Restarted() Task {

@@ -31,7 +31,7 @@ type Partial struct {
 type Callback func() Task
 
 // ErrStopped is delivered where the user stopped the task.
-var ErrStopped = errors.New("stopped: this is not complete (R starts it again)")
+var ErrStopped = errors.New("you stopped the reading, so this is not complete; R reads again")
 
 // Stream returns a task that delivers many values: produce calls emit for each, which waits
 // until the last one was taken (so that nothing piles up) and returns false when the

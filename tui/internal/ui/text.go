@@ -50,7 +50,14 @@ func CutPath(text, path string, w int) string {
 // Wrap breaks prose into lines of at most w cells, between words where it can.
 func Wrap(s string, w int) []string {
 	w = max(w, 1)
-	return strings.Split(ansi.Wrap(s, w, ""), "\n")
+	var lines []string
+	for line := range strings.SplitSeq(ansi.Wrap(s, w, ""), "\n") {
+		if Width(line) > w { // ansi.Wrap lets a space before a hyphen stand out
+			line = ansi.Hardwrap(strings.TrimRight(line, " "), w, true)
+		}
+		lines = append(lines, strings.Split(line, "\n")...)
+	}
+	return lines
 }
 
 // Box makes h lines of w cells: what is too much is cut, what is missing is blank.
