@@ -5,11 +5,11 @@
 #   bench/browse.sh
 #
 #   BYTES=1073741824     size of the one segment
-#   SPARSE=10737418240   size of the sparse log
+#   SPARSE=10737418240   size of each of the two sparse logs
 #   SEGMENTS=20000       segments in the directory of many
 #   RUNS=20              runs of each
 #
-# Needs Go, less, and BYTES + 1 GiB below $TMPDIR. The data are removed at the end. Other
+# Needs Go, less, and BYTES + 2 GiB below $TMPDIR. The data are removed at the end. Other
 # work on the machine shows in every figure: the load is printed with them.
 set -euo pipefail
 cd "$(dirname "$0")"
@@ -35,9 +35,11 @@ rm "$work"/noindex/broker-1/t-0/*.{index,timeindex}
 "$work/gen" -out "$work/many" -bytes 8192 -batch 1024 -segments "$segments" -brokers 1
 "$work/gen" -out "$work/small" -bytes 65536 -brokers 1
 "$work/gen" -out "$work/sparse" -bytes "$sparse" -batch $((128 << 10)) -brokers 1 -sparse
+"$work/gen" -out "$work/indexed" -bytes $((sparse / 10)) -segments 10 -batch $((64 << 10)) -brokers 1 -sparse -indexed 12
 ls -l "$work/many/broker-1/t-0" >"$work/listing"
 log=$work/large/broker-1/t-0/00000000000000000000.log
 end=$(sed -n 's/^t 0 //p' "$work/large/broker-1/replication-offset-checkpoint")
+indexed_end=$(sed -n 's/^t 0 //p' "$work/indexed/broker-1/replication-offset-checkpoint")
 cat "$log" >/dev/null # warm
 
 # measure LABEL FLAG... WHAT PROGRAM ARGUMENT...
@@ -49,21 +51,26 @@ measure() {
 }
 
 kafsck=$work/kafsck
-measure "first frame, 1 segment" -runs "$runs" -data t-0 first "$kafsck" tui "$work/large"
+measure "first frame, 1 segment" -runs "$runs" -data "1 partition" first "$kafsck" tui "$work/large"
 measure "less, that segment" -runs "$runs" first less -f "$log"
-measure "first frame, many segments" -runs "$runs" -data t-0 first "$kafsck" tui "$work/many"
+measure "first frame, many segments" -runs "$runs" -data "1 partition" first "$kafsck" tui "$work/many"
 measure "less, their listing" -runs "$runs" first less "$work/listing"
 measure "ls | less, many segments" -runs "$runs" first sh -c "ls -l '$work/many/broker-1/t-0' | less"
 measure "jump with index" -runs "$runs" -end "$end" jump "$kafsck" "$work/large"
 measure "jump without index" -runs "$runs" -end "$end" jump "$kafsck" "$work/noindex"
 measure "key to frame, scanning" -runs 600 keys "$kafsck" "$work/sparse"
 measure "scrolled, MiB" scroll "$kafsck" "$work/sparse"
+measure "record list, KiB read" -runs "$runs" -end "$indexed_end" list "$kafsck" "$work/indexed"
+measure "search" -runs 5 search "$kafsck" "$work/large"
 measure "ls, small directory" -runs 30 exit "$kafsck" ls "$work/small"
 
 printf '\n%d cores, load %s\n\n' "$(nproc)" "$(cut -d' ' -f1-3 /proc/loadavg)"
 awk -F '\t' '
 	function below(name, at, most, what) {
 		if (name in best) bars[++n] = sprintf("%-4s %-32s %8.1f, at most %s (%s)", at < most ? "ok" : "MISS", name, at, most, what)
+	}
+	function above(name, least) {
+		if (name in best) bars[++n] = sprintf("%-4s %-32s %8.1f, at least %s (median)", median[name] >= least ? "ok" : "MISS", name, median[name], least)
 	}
 	BEGIN { printf "%-34s %9s %9s %9s %9s %6s\n", "ms", "best", "median", "99th", "largest", "runs" }
 	{ printf "%-34s %9.1f %9.1f %9.1f %9.1f %6d\n", $1, $2, $3, $4, $5, $6
@@ -75,6 +82,12 @@ awk -F '\t' '
 		below("jump without index", largest["jump without index"], 1000, "largest")
 		below("key to frame, scanning", high["key to frame, scanning"], 16, "99th")
 		below("scrolled, MiB", largest["scrolled, MiB"], 256, "resident")
+		below("record list, KiB read", largest["record list, KiB read"], 1024, "largest")
+		above("search key, % of dump", 80)
+		above("search text, % of dump", 80)
+		above("search condition, % of dump", 80)
+		below("search, key to frame", high["search, key to frame"], 50, "99th")
+		below("search, MiB", largest["search, MiB"], 256, "resident")
 		below("ls, small directory", median["ls, small directory"], 20, "median")
 		printf "\n"
 		for (i = 1; i <= n; i++) print bars[i]

@@ -11,6 +11,8 @@
 //	browse … jump -end OFFSET KAFSCK DIR        :goto of random offsets in t-0's first log
 //	browse … keys KAFSCK DIR                    keys while all batches of a log are scanned
 //	browse … scroll KAFSCK DIR                  memory after a log was scrolled end to end
+//	browse … list -end OFFSET KAFSCK DIR        KiB read to open the records at random offsets
+//	browse … search KAFSCK DIR                  speed against dump --where, keys, and memory
 package main
 
 import (
@@ -43,10 +45,10 @@ func main() {
 	flag.Parse()
 	args := flag.Args()
 	if b.table == "" || len(args) < 2 {
-		fmt.Fprintln(os.Stderr, "usage: browse -table FILE -label TEXT first|exit|jump|keys|scroll PROGRAM [ARGUMENT...]")
+		fmt.Fprintln(os.Stderr, "usage: browse -table FILE -label TEXT first|exit|jump|keys|scroll|list|search PROGRAM [ARGUMENT...]")
 		os.Exit(64)
 	}
-	run := map[string]func([]string) error{"first": b.first, "exit": b.exit, "jump": b.jump, "keys": b.keys, "scroll": b.scroll}[args[0]]
+	run := map[string]func([]string) error{"first": b.first, "exit": b.exit, "jump": b.jump, "keys": b.keys, "scroll": b.scroll, "list": b.list, "search": b.search}[args[0]]
 	err := errors.New("nothing of that name is measured")
 	if run != nil {
 		err = run(args[1:])
@@ -124,7 +126,7 @@ func batches(command []string, judged bool) (*terminal, error) {
 	if err != nil {
 		return nil, err
 	}
-	if _, err := t.until("the partition", patience, t.shows("t-0")); err != nil {
+	if _, err := t.until("the partition", patience, t.shows("1 partition")); err != nil {
 		return nil, err
 	}
 	if judged {
@@ -192,14 +194,14 @@ func (b *bench) jump(command []string) error {
 	return b.put(b.label, values)
 }
 
-// keys moves through the batches while the case is judged behind them.
+// keys moves through the batches while the logs are verified in the background.
 func (b *bench) keys(command []string) error {
 	t, err := batches(command, false)
 	if err != nil {
 		return err
 	}
 	defer t.close("q")
-	running := func() bool { return strings.Contains(t.line(-1), "%") && strings.Contains(t.line(-1), "ctrl+c") }
+	running := func() bool { return strings.Contains(t.line(0), "verifying") }
 	var values []float64
 	key := "j"
 	for i := 0; len(values) < b.runs && i < 4*b.runs; i++ {
@@ -262,19 +264,10 @@ func (b *bench) scroll(command []string) error {
 	time.Sleep(200 * time.Millisecond)
 	t.keys("G")
 	time.Sleep(200 * time.Millisecond)
-	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", t.cmd.Process.Pid))
+	kib, err := t.counter("status", "VmHWM")
 	if err != nil {
 		return err
 	}
-	for line := range strings.Lines(string(status)) {
-		if f := strings.Fields(line); len(f) > 1 && f[0] == "VmHWM:" {
-			kib, err := strconv.ParseFloat(f[1], 64)
-			if err != nil {
-				return err
-			}
-			fmt.Printf("scrolled end to end in %.0f s\n", took.Seconds())
-			return b.put(b.label, []float64{kib / 1024})
-		}
-	}
-	return errors.New("no VmHWM")
+	fmt.Printf("scrolled end to end in %.0f s\n", took.Seconds())
+	return b.put(b.label, []float64{kib / 1024})
 }

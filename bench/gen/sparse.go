@@ -3,9 +3,12 @@ package main
 import (
 	"bytes"
 	"encoding/binary"
+	"errors"
+	"fmt"
 	"hash/crc32"
 	"math/rand/v2"
 	"os"
+	"path/filepath"
 )
 
 // writeSparse writes a log of -bytes in one file whose batches have one record each, of
@@ -50,5 +53,64 @@ func sparseBatch(o options) ([]byte, error) {
 	b := made.bytes
 	clear(b[90 : len(b)-1]) // the value; before it header, lengths and key, behind it the count of headers: 0
 	binary.BigEndian.PutUint32(b[17:], crc32.Checksum(b[21:], castagnoli))
+	return b, nil
+}
+
+// writeIndexedSparse writes -segments segments of -bytes each, with their offset indexes. A batch
+// has -indexed ordinary records and then one of zeros, which is a hole. It gives the log end offset.
+func writeIndexedSparse(dir string, o options) (int64, error) {
+	batch, err := mostlyZeros(o)
+	if err != nil {
+		return 0, err
+	}
+	head, size := bytes.TrimRight(batch, "\x00"), int64(len(batch))
+	var offset int64
+	for range o.segments {
+		name, base := filepath.Join(dir, fmt.Sprintf("%020d", offset)), offset
+		file, err := os.Create(name + ".log")
+		if err != nil {
+			return 0, err
+		}
+		var index []byte
+		var position int64
+		for ; position+size <= o.bytes && err == nil; position += size {
+			binary.BigEndian.PutUint64(head, uint64(offset))
+			_, err = file.WriteAt(head, position)
+			if offset += int64(o.indexed) + 1; position > 0 {
+				index = binary.BigEndian.AppendUint32(index, uint32(offset-1-base))
+				index = binary.BigEndian.AppendUint32(index, uint32(position))
+			}
+		}
+		if err := errors.Join(err, file.Truncate(position), file.Close(), os.WriteFile(name+".index", index, 0o644)); err != nil {
+			return 0, err
+		}
+	}
+	return offset, nil
+}
+
+// mostlyZeros is a batch of -batch bytes whose last record has a value of zeros.
+func mostlyZeros(o options) ([]byte, error) {
+	random, small := rand.New(rand.NewPCG(1, 2)), o
+	small.batchBytes = 0 // one record
+	made, err := makeBatch(small, random, 0, 1700000000000)
+	if err != nil {
+		return nil, err
+	}
+	b := made.bytes
+	for delta := 1; delta < o.indexed; delta++ {
+		b = append(b, makeRecord(o, random, delta)...)
+	}
+	const framing = 19 // of a record with a key of 8 bytes and a value of 8 KiB to 1 MiB
+	if o.recordBytes = o.batchBytes - len(b) - framing; o.recordBytes < 8<<10 {
+		return nil, errors.New("-indexed: the records leave no room for a hole in -batch")
+	}
+	b = append(b, makeRecord(o, random, o.indexed)...)
+	clear(b[len(b)-1-o.recordBytes:])
+	be := binary.BigEndian
+	be.PutUint32(b[8:], uint32(len(b)-12))
+	be.PutUint32(b[23:], uint32(o.indexed))
+	be.PutUint64(b[35:], uint64(made.maxTimestamp)+uint64(o.indexed))
+	be.PutUint32(b[57:], uint32(o.indexed+1))
+	be.PutUint32(b[17:], crc32.Checksum(b[21:], castagnoli))
 	return b, nil
 }
