@@ -28,7 +28,7 @@ func (s *browserScreen) section(capture string) string {
 	}
 	way := "opens first"
 	if len(keys) > 0 {
-		way = "from the case: " + strings.Join(keys, " ")
+		way = "from the first screen: " + strings.Join(keys, " ")
 	}
 	return "\n**" + strings.Replace(s.asks, ":", ":**", 1) + " (" + way + "; `" + s.on + "`)\n\n```text\n" + capture + "```\n"
 }

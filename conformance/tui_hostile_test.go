@@ -98,14 +98,14 @@ func (lab *browserLab) testHostile(t *testing.T) {
 	x.tmux("pipe-pane", "-o", "cat > '"+raw+"'")
 	x.press("Enter")
 	x.until("the overview", func(s string) bool {
-		return strings.Contains(s, evilShown) && !strings.Contains(s, "so far") && strings.Contains(s, "/3")
+		return strings.Contains(s, evilShown) && isVerified(s) && strings.Contains(s, "/3")
 	})
 	// The evil partition stands first, then __consumer_offsets and __transaction_state. A word behind > is
 	// no key: it is waited for, and so is the evil text at a !.
 	for _, walk := range []string{
-		"g Enter ! Enter >batch r >records g ! Tab x Escape ? Escape b",
-		"g j Enter >__consumer_offsets-0 Enter >batch r >records j",
-		"G Enter >__transaction_state-0 Enter >batch r >records",
+		"g Enter ! Enter >records g ! Tab x Escape ? Escape b >batch", "g p >partitions !", "g Enter / o w n e d Enter >search ! K >key ! e Escape", "U >groups !",
+		"g j Enter >__consumer_offsets-0 Enter >records j",
+		"G Enter >__transaction_state-0 Enter >records",
 		"g Enter d >diff", "g Enter L >loss", "g Enter C >candidate", "g Enter S >start ! x Escape",
 		"g Enter H >history", "g Enter T >transactions", "g Enter i >findings !",
 		"g Enter c ! x Escape E >leader-epoch-checkpoint ! b",
@@ -124,7 +124,7 @@ func (lab *browserLab) testHostile(t *testing.T) {
 				x.step(word)
 			}
 		}
-		x.press("O").titled(`› case +READ-ONLY`)
+		x.press("O").titled(`› topics +READ-ONLY`)
 	}
 	x.press("q")
 	x.tmuxGone()

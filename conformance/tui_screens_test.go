@@ -30,56 +30,51 @@ type browserScreen struct {
 }
 
 var (
-	toPartition = [2]string{"Enter", "log end"}
-	toSegments  = [2]string{"c", "every file"}
+	toPartition   = [2]string{"Enter", "log end"}
+	toSegments    = [2]string{"c", "every file"}
+	toOrders      = [2]string{"j", "2/7"}
+	toLostRecords = [2]string{"r", "The leader lacks this record"}
 )
 
 var browserScreens = []browserScreen{
-	{"case", "unclean-election/stage-b", nil, `^›L (\S+) .* (\d+) +(\d+) [\d.]+ KiB`,
-		"The case: which partitions are affected, on which brokers, and what is lost in all?"},
+	{"topics", "busy/incident", nil, `^›L \S+ +LOST .* brokers (\d+), (\d+) +broker (\d+)`,
+		"The first screen: what is lost in which topic, and what to do now."},
+	{"partitions", "busy/incident", [][2]string{toOrders, {"Enter", "holds some"}}, `^›L (\S+) +LOST .* (\d+) +(\d+)(?: +[\d.]+ KiB|$)`, ""},
+	{"lost-records", "busy/incident", [][2]string{toOrders, toLostRecords}, `^›L (\S+) +(\d+) `,
+		"Lost records: one list across batches, segments and partitions."},
+	{"search", "busy/incident", [][2]string{toOrders, {"f", "find key"}, {"k52", ": k52"}, {"Enter", "in topic orders."}}, `^›  (\S+) +(\d+) `,
+		"A key: its records, and the brokers that have each."},
+	{"groups", "busy/incident", [][2]string{{"U", "log end"}}, `^›! (\S+) +\S+ +(\d+) +(\d+) `, ""},
 	{"partition", "unclean-election/stage-b", [][2]string{toPartition}, `offsets (\d+)–\d+; still on broker (\d+)`,
-		"A partition: where do the logs diverge, what is lost, and who still has it?"},
-	{"loss", "unclean-election/stage-b", [][2]string{toPartition, {"L", "still on"}}, `^›L (\d+)–\d+ +(\d+) (yes)`,
-		"Loss: which records are gone, had they been committed, and what proves it?"},
-	{"leaders", "unclean-election/stage-b", [][2]string{toPartition, {"C", "followers truncate"}}, `^›L (\d+) .* (\d+) +\d+ +\d+ +\d+ +\d+: to`,
-		"Candidate leaders: what does it cost to elect each, and who cuts how much?"},
+		"A partition: where its replicas diverge, and which one holds the lost records."},
+	{"loss", "unclean-election/stage-b", [][2]string{toPartition, {"L", "still on"}}, `^›L (\d+)–\d+ +(\d+) (yes)`, ""},
+	{"leaders", "unclean-election/stage-b", [][2]string{toPartition, {"C", "followers truncate"}}, `^›L (\d+) .* (\d+) +\d+ +\d+ +\d+ +\d+: to`, ""},
 	{"leader-loss", "unclean-election/stage-b", [][2]string{toPartition, {"C", "followers truncate"}, {"Enter", "If broker 1 leads"}}, `^›! (\d+)–\d+ +(\d+) (yes)`, ""},
-	{"starts", "unclean-election/stage-b", [][2]string{toPartition, {"S", "afterwards"}}, `^›L (\d+) +(\S+) live`,
-		"Next start: what does each broker do to these files when it is started?"},
-	{"history", "unclean-election/stage-b", [][2]string{toPartition, {"H", "what happened"}}, `^›L +(\d+) `,
-		"History: who led when, with which ISR, and which change made the loss possible?"},
-	{"diff", "unclean-election/stage-b", [][2]string{toPartition, {"d", "difference 1/1"}}, `(epoch-fork): broker (\d+) has offsets (\d+)`,
-		"Differences: two replicas side by side, with what is not the same."},
-	{"diff-records", "unclean-election/stage-b", [][2]string{toPartition, {"d", "difference 1/1"}, {"r", "onlyleader-1"}}, `(epoch-fork): broker (\d+) has offsets (\d+)`, ""},
-	{"findings", "divergence/stage-b", [][2]string{{"F", "what it means"}}, `^›L (loss) +(\S+)`,
-		"Findings: everything that was found, grouped, worst first."},
+	{"starts", "unclean-election/stage-b", [][2]string{toPartition, {"S", "afterwards"}}, `^›L (\d+) +(\S+) replica`, ""},
+	{"history", "unclean-election/stage-b", [][2]string{toPartition, {"H", "what happened"}}, `^›L +(\d+) `, ""},
+	{"diff", "unclean-election/stage-b", [][2]string{toPartition, {"d", "difference 1/1"}}, `Broker (\d+) has offsets (\d+)`,
+		"The diff: the records of two replicas, side by side."},
+	{"diff-batches", "unclean-election/stage-b", [][2]string{toPartition, {"d", "difference 1/1"}, {"r", "CRC"}}, `Broker (\d+) has offsets (\d+)`, ""},
+	{"findings", "divergence/stage-b", [][2]string{{"F", "what it means"}}, `^›L (loss) +(\S+)`, ""},
 	{"findings-of-code", "divergence/stage-b", [][2]string{{"F", "what it means"}, {"Enter", "proof"}}, `^›L (loss) +(\S+) `, ""},
-	{"segments", "unclean-election/stage-b", [][2]string{toPartition, toSegments}, `live  offsets (\d+)–\d+  high watermark (\d+) `,
-		"Segments: what lies in a replica's directory, and what is wrong with which file?"},
+	{"segments", "unclean-election/stage-b", [][2]string{toPartition, toSegments}, `  offsets (\d+)–\d+  high watermark (\d+) `, ""},
 	{"files", "unclean-election/stage-b", [][2]string{toPartition, toSegments, {"Tab", "offset index"}}, "", ""},
-	{"batches", "unclean-election/stage-b", [][2]string{toPartition, toSegments, {"Enter", "codec"}}, `^› +(\d+) +(\d+) +(\d+) `,
-		"Batches: what is in a segment, from any offset, position or time?"},
-	{"batch", "unclean-election/stage-b", [][2]string{toPartition, {"Enter", "valueLength"}}, `^offsets (\d+)–(\d+)  epoch (\d+) `,
-		"A batch: which byte is which field?"},
-	{"records", "unclean-election/stage-b", [][2]string{toPartition, {"Enter", "valueLength"}, {"r", "no headers"}}, `^› +(\d+) \S+ \S+ +null `,
-		"Records: keys, values and headers, JSON and Kafka's own records decoded."},
-	{"transactions", "transactions/stage1-killed", [][2]string{{"G", "5/5"}, {"Enter", "log end"}, {"T", "transactional id"}}, `^›[n·] +(aborted|committed) +(\d+) +(\d+) +(\d+) +(\d+) `,
-		"Transactions: which were aborted, which hang, and where do read-committed consumers stop?"},
-	{"epochs", "divergence/stage-b", [][2]string{toPartition, toSegments, {"E", "as written"}}, `^›. +(\d+) `,
-		"A leader-epoch-checkpoint: as written, as Kafka loads it, as the batches say it should be."},
-	{"index", "compaction/stage1-clean", [][2]string{toPartition, {"j", "on broker 2:"}, toSegments, {"Tab", "offset index"}, {"Enter", "position"}}, `^› +(\d+) +(\d+)`,
-		"An index file: entry by entry; b shows the bytes of any file."},
+	{"batches", "unclean-election/stage-b", [][2]string{toPartition, toSegments, {"Enter", "codec"}}, `^› +(\d+) +(\d+) +(\d+) `, ""},
+	{"batch", "unclean-election/stage-b", [][2]string{toPartition, {"b", "valueLength"}}, `^offsets (\d+)–(\d+)  epoch (\d+) `, ""},
+	{"records", "unclean-election/stage-b", [][2]string{toPartition, {"Enter", "value: onlyleader-1"}}, `^›L +(\d+) `, ""},
+	{"transactions", "transactions/stage1-killed", [][2]string{{"p", "1/5"}, {"G", "5/5"}, {"Enter", "high watermark"}, {"T", "transactional id"}}, `^›[n·] +(aborted|committed) +(\d+) +(\d+) +(\d+) +(\d+) `, ""},
+	{"epochs", "divergence/stage-b", [][2]string{toPartition, toSegments, {"E", "as written"}}, `^›. +(\d+) `, ""},
+	{"index", "compaction/stage1-clean", [][2]string{toPartition, {"j", "on broker 2:"}, toSegments, {"Tab", "offset index"}, {"Enter", "position"}}, `^› +(\d+) +(\d+)`, ""},
 	{"bytes", "compaction/stage1-clean", [][2]string{toPartition, {"j", "on broker 2:"}, toSegments, {"Tab", "offset index"}, {"Enter", "position"}, {"b", "byte 0 of"}}, "", ""},
-	{"metadata", "metadata/kafka-4.3.1/stage2-clean", [][2]string{{"M", "led by another"}}, `^›n (\S+) `,
-		"Metadata: what do the controllers know of every partition, also of those not copied here?"},
-	{"metadata-history", "metadata/kafka-4.3.1/stage2-clean", [][2]string{{"M", "led by another"}, {"Enter", "what happened"}}, `^› +(\d+) `, ""},
+	{"metadata", "metadata/kafka-4.3.1/stage2-clean", [][2]string{{"M", "leader changes"}}, `^›n (\S+) `, ""},
+	{"metadata-history", "metadata/kafka-4.3.1/stage2-clean", [][2]string{{"M", "leader changes"}, {"Enter", "what happened"}}, `^› +(\d+) `, ""},
 }
 
 // The sizes of the layouts; a window can shrink to 40×10.
 var layoutSizes = [][2]int{{120, 40}, {80, 24}, {40, 10}}
 
 // docsSize is that of the captures in docs/tui.md.
-var docsSize = [2]int{100, 22}
+var docsSize = [2]int{80, 24}
 
 func (lab *browserLab) testScreens(t *testing.T) {
 	docs := &docsFile{name: "../docs/tui.md"}
@@ -112,9 +107,7 @@ func (lab *browserLab) testScreens(t *testing.T) {
 
 func (lab *browserLab) testScreen(t *testing.T, s *browserScreen, docs *docsFile) {
 	x := lab.open(t, layoutSizes[0][0], layoutSizes[0][1], s.on)
-	x.until("a complete overview", func(s string) bool {
-		return strings.Contains(s, "kafsck › case") && !strings.Contains(s, "so far") && (strings.Contains(s, " read · ") || strings.Contains(s, " read\n")) && !strings.Contains(s, "…  ")
-	})
+	x.judged("kafsck › topics")
 	for _, k := range s.keys {
 		x.press(k[0]).sees(k[1])
 	}
@@ -123,7 +116,7 @@ func (lab *browserLab) testScreen(t *testing.T, s *browserScreen, docs *docsFile
 		docs.check(t, x, s)
 	}
 	// A window in which help and command fit.
-	x.resize(200, 130)
+	x.resize(200, 140)
 	x.checkKeys(x.checkHelp())
 	lab.checkTwin(t, x, s)
 }

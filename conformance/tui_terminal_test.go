@@ -60,6 +60,8 @@ func TestBrowser(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+	fixture.UnpackTo(t, "busy", lab.data)
+	t.Run("tasks", lab.testTasks)
 	t.Run("walks", lab.testWalks)
 	t.Run("screens", lab.testScreens)
 	t.Run("hostile", lab.testHostile)
@@ -229,12 +231,16 @@ func (x *terminal) sees(texts ...string) string {
 	})
 }
 
-// judged waits until the overview is complete.
+// judged waits until the first screen is complete and verified.
 func (x *terminal) judged(text string) string {
 	x.t.Helper()
 	return x.until("a complete overview with "+text, func(s string) bool {
-		return strings.Contains(s, text) && !strings.Contains(s, "so far") && !strings.Contains(s, "…  ")
+		return strings.Contains(s, text) && isVerified(s)
 	})
+}
+
+func isVerified(screen string) bool {
+	return strings.Contains(screen, " read\n") && !regexp.MustCompile(`so far|quick|QUICK|verifying|ctrl\+c stops|…  `).MatchString(screen)
 }
 
 // press sends one key by tmux's name of it, and fails where that is one more than the
@@ -299,7 +305,7 @@ func (lab *browserLab) testQuit(t *testing.T) {
 		t.Run(strings.Join(append(keys, "q"), " "), func(t *testing.T) {
 			t.Parallel()
 			x := lab.start(t, 80, 24, "sh", "-c", `"$@"; echo "exit code $?"; stty -a; exec sleep 600`, "sh", lab.kafsck, "tui", "unclean-election/stage-b")
-			x.sees("LOST: 100 committed records")
+			x.judged("LOST: 100 committed records")
 			for _, k := range keys {
 				before := x.screen()
 				x.press(k).until("another screen", func(s string) bool { return s != before })

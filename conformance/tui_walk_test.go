@@ -22,10 +22,10 @@ func (lab *browserLab) testWalks(t *testing.T) {
 		run  func(t *testing.T, x *terminal)
 		on   string
 	}{
-		{"the first lost record's bytes", 2, lab.walkToLostBytes, "unclean-election/stage-b"},
-		{"the fork", 2, lab.walkToFork, "divergence/stage-b"},
-		{"the ISR change that made the loss possible", 4, lab.walkToISRChange, "unclean-election/stage-b"},
-		{"an aborted transaction", 6, lab.walkToAborted, "transactions/stage1-killed"},
+		{"the first lost record's bytes", 3, lab.walkToLostBytes, "unclean-election/stage-b"},
+		{"the fork", 3, lab.walkToFork, "divergence/stage-b"},
+		{"the ISR change that made the loss possible", 5, lab.walkToISRChange, "unclean-election/stage-b"},
+		{"an aborted transaction", 8, lab.walkToAborted, "transactions/stage1-killed"},
 		{"a record that cleaning removed", 4, lab.walkToCleaned, "compaction/stage1-clean"},
 		{"a leadership change", 5, lab.walkToLeaderChange, "metadata/kafka-4.3.1/stage2-clean"},
 	} {
@@ -49,13 +49,13 @@ func (lab *browserLab) walkToLostBytes(t *testing.T, x *terminal) {
 	s := x.judged("LOST:")
 	x.wants(s, `^LOST: (\d+) committed records in 1 partition; still on broker (\d+)\.`,
 		lab.text(t, expected, append(answer, "committedLost")...), lab.text(t, expected, append(loss, "heldBy", 0)...))
-	x.wants(s, `^›L (\S+) +loss .*? (\d+) +(\d+) +(\d+) [\d.]+ KiB +\d+ (\S+)`, part,
-		lab.text(t, truth, append(client, "leader")...), lab.text(t, expected, append(loss, "records")...),
-		lab.text(t, truth, append(client, "latest")...), lab.text(t, truth, "stages", "stage-b", "brokers", "broker-2", "partitions", part, "topicId"))
+	records := lab.text(t, expected, append(loss, "records")...)
+	x.wants(s, `^›L unclean-demo +LOST +(\d+) +(\d+) broker (\d+) +broker (\d+) `,
+		records, records, lab.text(t, expected, append(loss, "heldBy", 0)...), lab.text(t, truth, append(client, "leader")...))
 
 	from, to := asInt(t, lab.fact(t, expected, append(loss, "from")...)), asInt(t, lab.fact(t, expected, append(loss, "to")...))
-	s = x.press("Enter").sees("C leaders", "log end")
-	x.wants(s, `offsets (\d+)–(\d+); still on broker (\d+)\. Broker (\d+) leads: the cluster metadata names it as leader in epoch (\d+), with ISR (\[.*?\])`,
+	s = x.press("Enter").sees("d diff", "high watermark")
+	x.wants(s, `offsets (\d+)–(\d+); still on broker (\d+)\. Broker (\d+) leads: the cluster metadata names it as leader\sin epoch (\d+), with ISR (\[.*?\])`,
 		fmt.Sprint(from), fmt.Sprint(to-1), lab.text(t, expected, append(loss, "heldBy", 0)...), lab.text(t, truth, append(client, "leader")...),
 		lab.text(t, expected, append(answer, "divergences", 0, "sides", 0, "epochs", 0)...), lab.text(t, truth, append(client, "isr")...))
 	for _, broker := range []string{"1", "2"} {
@@ -64,16 +64,17 @@ func (lab *browserLab) walkToLostBytes(t *testing.T, x *terminal) {
 		for _, r := range lab.fact(t, truth, append(log, "batchEpochRanges")...).([]any) {
 			epochs = append(epochs, asText(r.(map[string]any)["epoch"]))
 		}
-		x.wants(s, `^.. `+broker+` +live +(\d+) +(\d+) +(\d+) ([\d ]+?) {3,}(\d+) `,
+		x.wants(s, `^.. `+broker+` +(?:leader|follower) +(\d+) +(\d+) +(\d+) ([\d ]+?) {3,}(\d+) `,
 			lab.text(t, truth, append(log, "logStart")...), lab.text(t, truth, append(log, "logEnd")...), lab.text(t, truth, append(log, "highWatermark")...),
 			strings.Join(epochs, " "), fmt.Sprint(len(lab.fact(t, truth, append(log, "segments")...).([]any))))
 	}
 
 	// The cursor stands on the first lost record of the copy that holds it.
-	s = x.press("Enter").sees("bytes of the file", "valueLength")
 	acked := lab.acked(t, "unclean-election", "unclean-demo", from)
+	x.wants(x.press("Enter").sees("The leader lacks this record"), `^value: (\S+)`, acked)
+	s = x.press("b").sees("bytes of the file", "valueLength")
 	x.wants(s, `^offsets (\d+)–\d+  epoch (\d+) `, fmt.Sprint(from), lab.text(t, expected, append(loss, "epochs", 0)...))
-	x.wants(s, `^›-record (\d+) +null → "(.*?)" +│`, fmt.Sprint(from), acked)
+	x.wants(s, `^›-record (\d+) +null → (.*?) +│`, fmt.Sprint(from), acked)
 	b := lab.seesBytes(t, s, filepath.Join("unclean-election/stage-b/broker-1", part))
 	if !strings.Contains(string(b), acked) {
 		t.Errorf("the bytes shown do not hold the value %q that the producer was told is safe:\n%s", acked, s)
@@ -161,7 +162,8 @@ func (lab *browserLab) seesBytes(t *testing.T, screen string, dirs ...string) []
 
 func (lab *browserLab) walkToFork(t *testing.T, x *terminal) {
 	const truth, expected = "divergence/truth.json", "divergence/expected.json"
-	s := x.judged("LOST:")
+	x.judged("LOST:")
+	s := x.press("p").sees("log end")
 	for name, p := range lab.fact(t, expected, "stages", "stage-b", "partitions").(map[string]any) {
 		p := p.(map[string]any)
 		end := int64(0)
@@ -175,9 +177,9 @@ func (lab *browserLab) walkToFork(t *testing.T, x *terminal) {
 		if n := asInt(t, p["committedLost"]); n > 0 {
 			lost = fmt.Sprint(n)
 		}
-		x.wants(s, `^.. `+name+` .*? (none|\d+) +(\d*) +(\d+) +[\d.]+ KiB `, asText(p["leader"]), lost, fmt.Sprint(end))
+		x.wants(s, `^.. `+name+` +[A-Z ]+? +(\d*) +[Ln!·].*? (none|\d+) +(\d+) +[\d.]+ KiB`, lost, asText(p["leader"]), fmt.Sprint(end))
 	}
-	x.press("Enter").sees("C leaders", "log end")
+	x.press("Enter").sees("d diff", "high watermark")
 	s = x.press("d").sees("difference 1/1")
 	fork := []any{"stages", "stage-b", "partitions", "div-multi-0", "divergences", 0}
 	want := []string{lab.text(t, expected, append(fork, "kind")...)}
@@ -186,17 +188,18 @@ func (lab *browserLab) walkToFork(t *testing.T, x *terminal) {
 		want = append(want, lab.text(t, expected, append(at, "broker")...), lab.text(t, expected, append(at, "from")...),
 			fmt.Sprint(asInt(t, lab.fact(t, expected, append(at, "to")...))-1), lab.text(t, expected, append(at, "epochs", 0)...))
 	}
-	x.wants(s, `^Difference 1 of 1: (\S+): broker (\d+) has offsets (\d+)–(\d+) of epoch (\d+), broker (\d+) has offsets (\d+)–(\d+) of epoch (\d+)\.`, want...)
-	// The selected row is where they part: one epoch on the left, another on the right.
-	x.wants(s, `^› (\d+)(?:–\d+)? e(\d+) .* ≠ (\d+)(?:–\d+)? e(\d+) `, want[2], want[4], want[6], want[8])
+	x.wants(s, `^Broker (\d+) has offsets (\d+)–(\d+) of epoch (\d+)\. Broker (\d+) has offsets (\d+)–(\d+) of epoch (\d+) \((\S+)\)\.`, append(want[1:], want[0])...)
+	// The selected row is where they diverge: one epoch on the left, another on the right.
+	x.wants(s, `^› (\d+) .* ≠ (\d+) `, want[2], want[6])
+	x.wants(s, `(?s)leader\s+epoch (\d+).*?leader\s+epoch (\d+)`, want[4], want[8])
 	// Above it both are the same.
-	x.wants(s, `(?:–| )(\d+) e0 \d+r crc [0-9a-f]+ += .*\n› `, fmt.Sprint(asInt(t, lab.fact(t, expected, append(fork, "commonEnd")...))-1))
+	x.wants(s, `^  (\d+) .* = .*\n› `, fmt.Sprint(asInt(t, lab.fact(t, expected, append(fork, "commonEnd")...))-1))
 }
 
 func (lab *browserLab) walkToISRChange(t *testing.T, x *terminal) {
 	const truth, part = "unclean-election/truth.json", "unclean-demo-0"
 	x.judged("LOST:")
-	x.press("Enter").sees("C leaders", "log end")
+	x.press("Enter").sees("d diff", "high watermark")
 	s := x.press("H").sees("what happened", "4/4")
 	// The end is what the cluster said at that moment; the third change is stage-a's state.
 	client := []any{"stages", "stage-b", "client", part}
@@ -217,14 +220,14 @@ func (lab *browserLab) walkToISRChange(t *testing.T, x *terminal) {
 		}
 	}
 	s = x.press("N").sees("2/4")
-	x.wants(s, `^›! +(\d+) \S+ \S+ +0 +(\d+) (\[.*?\]) +broker (\d+) left the ISR; made the loss possible`,
+	x.wants(s, `^›! +(\d+) \S+ \S+ +0 +(\d+) (\[.*?\]) +broker (\d+) left the ISR; this made the loss possible`,
 		x.finds(s, `metadata offset (\d+), raft`)[0], lab.text(t, truth, "facts", "oldLeader"), isr, lab.text(t, truth, "facts", "newLeader"))
 	x.wants(s, `leader broker (\d+), epoch 0, .*ISR (\[.*?\]),`, lab.text(t, truth, "facts", "oldLeader"), isr)
 
 	// The record itself, in the bytes of a controller's metadata log.
 	offset := x.finds(s, `^›! +(\d+)`)[0]
-	s = x.press("Enter").sees("metadata record: PARTITION_CHANGE_RECORD", "no headers")
-	x.wants(s, `^offset (\d+), `, offset)
+	s = x.press("Enter").sees("decoded value (PARTITION_CHANGE_RECORD)", `"isr": [`)
+	x.wants(s, `^── offset (\d+) of`, offset)
 	if got := "[" + strings.Join(strings.Fields(x.finds(s, `(?s)"isr": \[(.*?)\]`)[0]), " ") + "]"; got != isr {
 		t.Errorf("the record says ISR %s, the cluster %s", got, isr)
 	}
@@ -232,49 +235,16 @@ func (lab *browserLab) walkToISRChange(t *testing.T, x *terminal) {
 	for _, broker := range []string{"broker-1", "broker-2", "broker-3"} {
 		logs = append(logs, filepath.Join("unclean-election/stage-b", broker, "__cluster_metadata-0"))
 	}
-	lab.seesValue(t, s, logs...)
-}
-
-// valueRow is a line of a value's bytes on the records screen.
-var valueRow = regexp.MustCompile(`(?m)^ {2,}\d+  ((?:[0-9a-f]{2} {1,2}){1,16})`)
-
-// seesValue looks for the bytes of a value that is on the screen in the segments of the
-// directories.
-func (lab *browserLab) seesValue(t *testing.T, screen string, dirs ...string) {
-	t.Helper()
-	var value []byte
-	for _, m := range valueRow.FindAllStringSubmatch(screen, -1) {
-		b, err := hex.DecodeString(strings.ReplaceAll(m[1], " ", ""))
-		if err != nil {
-			t.Fatal(err)
-		}
-		value = append(value, b...)
-	}
-	if len(value) < 24 {
-		t.Fatalf("only %d bytes of a value are on the screen:\n%s", len(value), screen)
-	}
-	for _, dir := range dirs {
-		files, err := filepath.Glob(filepath.Join(lab.data, dir, "*.log"))
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, file := range files {
-			if data, err := os.ReadFile(file); err != nil {
-				t.Fatal(err)
-			} else if strings.Contains(string(data), string(value)) {
-				return
-			}
-		}
-	}
-	t.Errorf("no segment of %q holds the value % x:\n%s", dirs, value, screen)
+	lab.seesBytes(t, x.press("b").sees("bytes of the file", "valueLength"), logs...)
 }
 
 func (lab *browserLab) walkToAborted(t *testing.T, x *terminal) {
 	const truth, part = "transactions/truth.json", "tx-orders-0"
 	x.judged("OK: nothing is lost")
+	x.press("p").sees("1/5")
 	x.press("j").sees("2/5")
 	x.press("j").sees("3/5")
-	x.press("Enter").sees("C leaders", "log end")
+	x.press("Enter").sees("d diff", "high watermark")
 	s := x.press("T").sees("transactional id", "1/20")
 	client := []any{"client", "before-kill"}
 	x.wants(s, `stop at offset (\d+); the log ends at (\d+)\.`, lab.text(t, truth, append(client, "listOffsets", part, "lso")...), lab.text(t, truth, append(client, "listOffsets", part, "latest")...))
@@ -332,7 +302,8 @@ func (lab *browserLab) walkToAborted(t *testing.T, x *terminal) {
 	s = x.press("a").sees("3/20")
 	x.wants(s, `^›n aborted +(\d+) +\d+ +(\d+) `, producers["tx-app-2"], aborted)
 	last := x.finds(s, `^›n aborted +\d+ +\d+ +\d+ +(\d+) `)[0]
-	s = x.press("Enter").sees("bytes of the file", "valueLength")
+	x.press("Enter").sees("transaction: aborted")
+	s = x.press("b").sees("bytes of the file", "valueLength")
 	x.wants(s, `^offsets (\d+)–(\d+) .* producer (\d+) `, aborted, last, producers["tx-app-2"])
 	x.wants(s, `^ +bit 4 transactional +(\d), yes`, "1")
 	x.wants(s, `^›-record (\d+) `, aborted)
@@ -352,19 +323,19 @@ func (lab *browserLab) walkToCleaned(t *testing.T, x *terminal) {
 	const truth, part = "compaction/truth.json", "compact-plain-0"
 	x.judged("OK: nothing is lost")
 	x.press("j").sees("2/4")
-	s := x.press("Enter").sees("C leaders", "log end")
+	s := x.press("Enter").sees("d diff", "high watermark")
 	first := map[string]string{}
 	for _, broker := range []string{"1", "2", "3"} {
 		log := []any{"stages", "stage1-clean", "broker-" + broker, "partitions", part}
-		x.wants(s, `^.. `+broker+` +live +(\d+) +(\d+) +(\d+) .*? (\d+) +[\d.]+ KiB`, lab.text(t, truth, append(log, "logStart")...), lab.text(t, truth, append(log, "logEnd")...),
+		x.wants(s, `^.. `+broker+` +(?:leader|follower) +(\d+) +(\d+) +(\d+) .*? (\d+) +[\d.]+ KiB`, lab.text(t, truth, append(log, "logStart")...), lab.text(t, truth, append(log, "logEnd")...),
 			lab.text(t, truth, append(log, "highWatermark")...), fmt.Sprint(len(lab.fact(t, truth, append(log, "segments")...).([]any))))
 		first[broker] = lab.text(t, truth, append(log, "segments", 0, "firstBatchBaseOffset")...)
 	}
 	// Broker 1 was cleaned, broker 2 never.
-	s = x.press("d").sees("broker 1 (leads)", "of 0–143")
-	x.wants(s, `(?s)^› +> (\d+)(?:–\d+)? e0 .*?\n  (\d+)(?:–\d+)? e0 `, first["2"], first["1"])
+	s = x.press("d").sees("broker 1 (leader), offsets 0–143", "only on broker 2")
+	x.wants(s, `^› +> (\d+) `, first["2"])
 	// The record itself, in the copy that still has it.
-	s = x.press("Enter").sees("bytes of the file", "valueLength")
+	s = x.press("b").sees("bytes of the file", "valueLength")
 	x.wants(s, `^›-record (\d+) `, first["2"])
 	lab.seesBytes(t, s, filepath.Join("compaction/stage1-clean/broker-2", part))
 }
@@ -372,8 +343,8 @@ func (lab *browserLab) walkToCleaned(t *testing.T, x *terminal) {
 func (lab *browserLab) walkToLeaderChange(t *testing.T, x *terminal) {
 	const expected = "metadata/expected.json"
 	node := []any{"runs", "kafka-4.3.1", "stage2-clean", "node-1"}
-	x.sees("No partition of a topic is among these inputs")
-	s := x.press("M").sees("led by another", "1/29")
+	x.sees("The inputs hold no partition of a topic")
+	s := x.press("M").sees("leader changes", "1/29")
 	x.wants(s, `metadata offsets 0–(\d+)\.`, fmt.Sprint(asInt(t, lab.fact(t, expected, append(node, "end")...))-1))
 	partitions := lab.fact(t, expected, append(node, "partitions")...).(map[string]any)
 	if len(partitions) != 22 {
@@ -390,15 +361,15 @@ func (lab *browserLab) walkToLeaderChange(t *testing.T, x *terminal) {
 	x.press("j").sees("2/29")
 	s = x.press("Enter").sees("history of topic-1-1", "what happened")
 	p := partitions["topic-1-1"].(map[string]any)
-	x.wants(s, `At the end nobody leads, epoch (\d+), ISR (\[.*?\])\.`, asText(p["leaderEpoch"]), asText(p["isr"]))
+	x.wants(s, `At the end nobody leads, in epoch (\d+) with ISR (\[.*?\])\.`, asText(p["leaderEpoch"]), asText(p["isr"]))
 	x.wants(s, `ISR (\[.*?\]), ELR (\[.*?\]), last known ELR (\[.*?\]), replicas (\[.*?\])`, asText(p["isr"]), asText(p["elr"]), asText(p["lastKnownElr"]), asText(p["replicas"]))
 	// The cursor stands on the newest change: nobody led any more.
 	change := x.finds(s, `^› +(\d+) \S+ \S+ +(\d+) +none (\[.*?\]) +no leader`)
 	if change[1] != asText(p["leaderEpoch"]) || change[2] != asText(p["isr"]) {
 		t.Errorf("the newest change is of epoch %s with ISR %s, the recording says %s and %s", change[1], change[2], asText(p["leaderEpoch"]), asText(p["isr"]))
 	}
-	s = x.press("Enter").sees("metadata record: PARTITION_CHANGE_RECORD", `"leader"`)
-	x.wants(s, `^offset (\d+), `, change[0])
+	s = x.press("Enter").sees("decoded value (PARTITION_CHANGE_RECORD)", `"leader": `)
+	x.wants(s, `^── offset (\d+) of`, change[0])
 	x.wants(s, `^ +"leader": (-?\d+)`, asText(p["leader"]))
 	s = x.press("b").sees("bytes of the file", "valueLength")
 	x.wants(s, `^›-record (\d+) `, change[0])

@@ -10,7 +10,7 @@ from pathlib import Path
 from rich.console import Console
 from rich.text import Text
 
-COLUMNS, ROWS = 100, 22
+COLUMNS, ROWS = 80, 24
 
 # Rich's own template loads a web font; this one needs no network.
 TEMPLATE = """<svg xml:space="preserve" viewBox="0 0 {width} {height}" xmlns="http://www.w3.org/2000/svg">
@@ -39,8 +39,10 @@ def capture(kafsck: str, work: str) -> str:
     tmux("new-session", "-d", "-x", str(COLUMNS), "-y", str(ROWS), kafsck, "tui", "--theme", "dark", "incident")
     try:
         wait_for("LOST")
-        tmux("send-keys", "Enter")
-        return wait_for("log end")
+        tmux("send-keys", "r")
+        wait_for("The leader lacks this record")
+        tmux("send-keys", "d")
+        return wait_for("difference 1/1")
     finally:
         tmux("kill-session")
 
