@@ -171,6 +171,15 @@ func TestInputsAreDescribedAsTheyAre(t *testing.T) {
 			}
 		}
 	})
+	runScene(t, "ZooKeeper after a crash or in a hot copy", "short-power-cut/copies", func(s scene) {
+		s.remove("*/" + metadataLog)
+		for _, id := range []string{"3", "4", "5"} {
+			s.replace("broker-"+id+"/meta.properties", "(?s).+", "version=0\nbroker.id="+id+"\n")
+		}
+		if _, text := prose(s.dir); !strings.Contains(text, "UNDETERMINED") || strings.Contains(text, "controller") || strings.Contains(text, "__cluster_metadata") {
+			s.Error(text)
+		}
+	})
 	runScene(t, "only a snapshot", "kraft-nodes/dynamic", func(s scene) {
 		s.remove("broker-1/" + metadataLog + "*.log")
 		s.expect("", exit.Findings, "snapshot", "!lack the cluster metadata")

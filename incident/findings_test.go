@@ -175,6 +175,7 @@ func TestEveryCode(t *testing.T) {
 		{"foreign-files", finding.Note, healthy, write("orders-0/notes.txt", "x")},
 		{"deleted-files-remain", finding.Note, healthy, write(seg("050", "index.deleted"), "x")},
 		{"start-unsafe", finding.Damage, below(cases, "BR-79c"), replace("meta.properties", "node.id=1", "node.id=2")},
+		{"topics-set-aside", finding.Damage, below(cases, "BR-79c"), write("old-0.5d0c6a1f83b24e7c9a41f0e2b7c3d869-stray/00000000000000000000.log", string(healthy[seg("000", "log")].Data))},
 		{"cleaner-file-malformed", finding.Damage, healthy, write("cleaner-offset-checkpoint", "0\nx\n")},
 		{"metadata-log-damaged", finding.Damage, below(cases, "BR-79c"), patch("__cluster_metadata-0/00000000000000000568.log", func(b []byte) []byte { b[100] ^= 1; return b })},
 		{"meta-properties-malformed", finding.Damage, healthy, replace("meta.properties", "version=1", "version=9")},

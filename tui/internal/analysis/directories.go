@@ -61,7 +61,7 @@ func startRowsOf(starts *predictedStarts, only string) (out []startRow) {
 				if p.Loaded != nil {
 					x.actions, x.reads = int64(len(p.Actions)), p.ScanBytes
 				}
-				x.outcome = words.If(p.Stray != "", "stray", words.If(p.Err != nil, "not read", string(p.Outcome)))
+				x.outcome = words.If(p.Stray != "" && !p.DeletesStray(), "stray", words.If(p.Err != nil, "not read", string(p.Outcome)))
 				if p.Partition.HasTopicID {
 					x.id = p.Partition.TopicID.String()
 				}

@@ -231,7 +231,7 @@ func missingDisks(wait verdict.Wait) string {
 		add = append(add, "the log directories of "+narrate.Brokers(disks))
 	}
 	if len(wait.MayBeDown) > 0 {
-		add = append(add, "a controller's __cluster_metadata-0")
+		add = append(add, wait.Evidence())
 	}
 	return words.If(wait.Leaderless, "Elect no leader yet. ", "") + "Add " + words.List(add) + " to the inputs."
 }
