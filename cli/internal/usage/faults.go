@@ -13,8 +13,13 @@ import (
 
 // This file has the remedies for reasons that are faults. They free what the settings already allow to go.
 
-// maxPartitions bounds the partitions in one command, which must fit a terminal's input line.
-const maxPartitions = 40
+// These bound the names in one command, which must fit a terminal's input line.
+const (
+	maxPartitions = 40
+	maxTopics     = 5
+)
+
+func someTopics(list []*Replica) string { return words.Some(topicsOf(list), 2) }
 
 // deleteMisdated proposes to delete the segments that would be due but for timestamps in the future.
 func (r *Report) deleteMisdated(list []*Replica) []Remedy {
@@ -71,13 +76,19 @@ func expiredTo(x *Replica, nowMs int64) int64 {
 }
 
 func (r *Report) rebuildTimeIndexes(list []*Replica) []Remedy {
-	t := list[0].Topic
+	list = slices.DeleteFunc(slices.Clone(list), func(x *Replica) bool { return !x.Held })
+	plan := []string{"kafsck", "repair", "plan", "--all", "--only", "rebuild-timeindex"}
+	if topics := topicsOf(list); len(topics) <= maxTopics {
+		for _, topic := range topics {
+			plan = append(plan, "--topic", topic)
+		}
+	}
 	return []Remedy{{
-		Bytes: sum(list, func(x *Replica) int64 { return max(x.dueWithIndexes, 0) }),
-		What:  fmt.Sprintf("Stop %s, rebuild the time indexes of %s on its own disks, and start it again.", brokers(list), t.Name),
+		Bytes: sum(list, func(x *Replica) int64 { return x.dueWithIndexes }),
+		What:  fmt.Sprintf("Stop %s, rebuild the time indexes of %s on its own disks, and start it again.", brokers(list), someTopics(list)),
 		Cost:  "The broker is down meanwhile. Retention then deletes the records that have expired.",
 		Commands: []string{
-			visible.Command("kafsck", "repair", "plan", "--all", "--only", "rebuild-timeindex", "--topic", t.Name, "--out", "plan.json", "LOGDIR"),
+			visible.Command(append(plan, "--out", "plan.json", "LOGDIR")...),
 			"kafsck repair apply plan.json --in-place",
 		},
 	}}
@@ -96,12 +107,19 @@ func (r *Report) addRelease(m *Remedy, list []*Replica, change func(*broker.Stor
 	}
 }
 
+func (r *Report) underReplicated(list []*Replica) []string {
+	return kafkacmd.Describe(r.Release(list[0].Topic.Cluster), "--under-replicated-partitions")
+}
+
 func (r *Report) restoreISR(list []*Replica) []Remedy {
-	t := list[0].Topic
+	running := map[int32]bool{}
+	for _, d := range r.Disks {
+		running[d.Node.Ref.ID] = running[d.Node.Ref.ID] || d.Dir.Live
+	}
 	var absent []int32
 	for _, x := range list {
 		if state := x.state(); state != nil {
-			absent = append(absent, slices.DeleteFunc(slices.Clone(state.Replicas), func(id int32) bool { return slices.Contains(state.ISR, id) })...)
+			absent = append(absent, slices.DeleteFunc(slices.Clone(state.Replicas), func(id int32) bool { return running[id] || slices.Contains(state.ISR, id) })...)
 		}
 	}
 	slices.Sort(absent)
@@ -109,9 +127,9 @@ func (r *Report) restoreISR(list []*Replica) []Remedy {
 	if absent = slices.Compact(absent); len(absent) > 0 {
 		who = words.Plural(len(absent), "broker ", "brokers ") + words.Some(words.Each(absent), 5)
 	}
-	m := Remedy{What: fmt.Sprintf("Bring the replicas of %s back in sync: start %s. The command shows the progress.", t.Name, who),
+	m := Remedy{What: fmt.Sprintf("Bring the replicas of %s back in sync: start %s. The command lists the partitions that are not yet.", someTopics(list), who),
 		Cost:     "The followers fetch what they lack. Run kafsck predict start on a stopped broker before you start it.",
-		Commands: []string{visible.Command(kafkacmd.Describe(r.Release(t.Cluster), "--topic", t.Name)...)}}
+		Commands: []string{visible.Command(r.underReplicated(list)...)}}
 	r.addRelease(&m, list, func(l *broker.StoredLog, _ *broker.LogConfig) { *l = l.Committed() })
 	return []Remedy{m}
 }
@@ -147,17 +165,21 @@ const restartCost = "Partitions without another in-sync replica are offline duri
 
 // restartCleaner checks first: the cleaner gives a log up at a damaged batch, and would do so again.
 func (r *Report) restartCleaner(list []*Replica) []Remedy {
-	t := list[0].Topic
-	m := Remedy{What: fmt.Sprintf("Check %s and repair any damage. Then restart %s, which makes the cleaner try again.", t.Name, brokers(list)),
-		Cost: restartCost, Commands: []string{r.Again("check", "--level", "records", "--partition", t.Name+"-*")}}
+	check := []string{"--level", "records"}
+	if topics := topicsOf(list); len(topics) <= maxTopics {
+		for _, topic := range topics {
+			check = append(check, "--partition", topic+"-[0-9]*")
+		}
+	}
+	m := Remedy{What: fmt.Sprintf("Check %s and repair any damage. Then restart %s, which makes the cleaner try again.", someTopics(list), brokers(list)),
+		Cost: restartCost, Commands: []string{r.Again("check", check...)}}
 	m.addCompaction(list)
 	return []Remedy{m}
 }
 
 func (r *Report) enableCleaner(list []*Replica) []Remedy {
-	t := list[0].Topic
-	m := Remedy{What: fmt.Sprintf("Set log.cleaner.enable=true and log.cleaner.threads=1 in server.properties, and restart %s, to clean %s. Before each restart, the command must list nothing.", brokers(list), t.Name),
-		Cost: restartCost, Commands: []string{visible.Command(kafkacmd.Describe(r.Release(t.Cluster), "--under-replicated-partitions")...)}}
+	m := Remedy{What: fmt.Sprintf("Set log.cleaner.enable=true and log.cleaner.threads=1 in server.properties, and restart %s. Before each restart, wait until the command lists nothing.", brokers(list)),
+		Cost: restartCost, Commands: []string{visible.Command(r.underReplicated(list)...)}}
 	r.addRelease(&m, list, func(_ *broker.StoredLog, c *broker.LogConfig) { c.CleanerDisabled = false })
 	return []Remedy{m}
 }
@@ -165,7 +187,7 @@ func (r *Report) enableCleaner(list []*Replica) []Remedy {
 func (r *Report) resumeUploads(list []*Replica) []Remedy {
 	t := list[0].Topic
 	m := Remedy{Cost: tieredCost,
-		What:     fmt.Sprintf("Let the leaders of %s write to remote storage again. Their server.log has the error.", t.Name),
+		What:     fmt.Sprintf("Let the leaders of %s write to remote storage again. Their server.log has the error.", someTopics(list)),
 		Commands: []string{visible.Command("grep", "-A3", "Error occurred while copying log segments", "server.log")}}
 	if kafkacmd.TieredOffsets.In(r.Release(t.Cluster)) {
 		m.Commands = append(m.Commands, visible.Command(kafkacmd.LatestTiered(t.Name)...))

@@ -26,6 +26,9 @@ func (s Sizes) Total() int64 {
 	return s.Records + s.Indexes + s.Preallocated + s.Leftovers + s.Metadata + s.Other
 }
 
+// Used leaves out the preallocated bytes, which on a running broker can outweigh the records.
+func (s Sizes) Used() int64 { return s.Total() - s.Preallocated }
+
 func (s *Sizes) add(x Sizes) {
 	*s = Sizes{s.Records + x.Records, s.Indexes + x.Indexes, s.Preallocated + x.Preallocated, s.Leftovers + x.Leftovers, s.Metadata + x.Metadata, s.Other + x.Other}
 }

@@ -93,6 +93,8 @@ func (r *Report) refuseMove(target string) error {
 		switch {
 		case dir.Collected != nil || dir.Archived() || dir.HostPath == "":
 			return exit.Usagef("--move-to needs the broker's own log directories, not a bundle or an archive")
+		case dir.Partial || dir.Bare:
+			return exit.Usagef("--move-to needs entire log directories, to see all segments and whether the broker runs").Hint("select partitions with --topic or --partition")
 		case err == nil && filepath.IsLocal(below):
 			return exit.Usagef("--move-to: the directory is inside the log directory %s", dir.HostPath).Hint("choose a directory on another disk")
 		case dir.Live:

@@ -8,13 +8,10 @@ import (
 	"kafsck/internal/base/words"
 )
 
-// why explains the reason of one replica, whose name is the subject of the sentence before.
+// why explains the reason of one replica, which the caller has just named.
 func (x *Replica) why() string {
 	s, rest := x.settings, &x.Rest
 	ms, bytes := s.Limits()
-	if len(rest.Segments) == 0 {
-		return "Its files could not be read."
-	}
 	oldest, active := &rest.Segments[0], &rest.Segments[len(rest.Segments)-1]
 	expires := words.Time(oldest.Date() + min(max(ms, 0), math.MaxInt64-max(oldest.Date(), 0)))
 	switch x.Reason {

@@ -17,57 +17,85 @@ import (
 type Remedy struct {
 	// Reason is what it overcomes; empty for what is due, and for the change of Options.Set.
 	Reason broker.Reason
-	Topic  string // empty for what is due
-	// Bytes are freed on the disks among the inputs. With AtMost, they are the bytes that the cleaner reads.
+	Topic  string // empty if it concerns several
+	// Bytes are freed on the disks among the inputs. With AtMost, they are only an upper bound.
 	Bytes  int64
 	AtMost bool
 	// Deletes is set if records are lost that the present settings keep.
 	Deletes    bool
 	What, Cost string
 	Commands   []string
+
+	compacts bool
 }
 
-// remedies gives the way out of each reason. A function gets the replicas of one topic that have the
-// reason, largest first.
-var remedies = map[broker.Reason]func(r *Report, list []*Replica) []Remedy{
-	broker.WithinRetention:  (*Report).lowerLimit,
-	broker.NoLimit:          (*Report).lowerLimit,
-	broker.ActiveSegment:    (*Report).rollSooner,
-	broker.DirtyRatio:       (*Report).lowerRatio,
-	broker.CompactionLag:    (*Report).lowerLag,
-	broker.FutureTimestamp:  (*Report).deleteMisdated,
+// A finder returns the ways out for replicas that have the same reason. It gets them largest first.
+type finder func(r *Report, list []*Replica) []Remedy
+
+// topicRemedies act on one topic.
+var topicRemedies = map[broker.Reason]finder{
+	broker.WithinRetention: (*Report).lowerLimit,
+	broker.NoLimit:         (*Report).lowerLimit,
+	broker.ActiveSegment:   (*Report).rollSooner,
+	broker.DirtyRatio:      (*Report).lowerRatio,
+	broker.CompactionLag:   (*Report).lowerLag,
+	broker.FutureTimestamp: (*Report).deleteMisdated,
+	broker.OpenTransaction: (*Report).abortTransactions,
+}
+
+// brokerRemedies act on brokers, and so on all topics at once.
+var brokerRemedies = map[broker.Reason]finder{
 	broker.MissingTimeIndex: (*Report).rebuildTimeIndexes,
 	broker.HighWatermark:    (*Report).restoreISR,
-	broker.OpenTransaction:  (*Report).abortTransactions,
 	broker.StuckCleaner:     (*Report).restartCleaner,
 	broker.CleanerDisabled:  (*Report).enableCleaner,
 	broker.PendingUpload:    (*Report).resumeUploads,
 }
 
 func (r *Report) findRemedies() {
-	if due := sum(r.Replicas, func(x *Replica) int64 { return x.DueBytes }); due > 0 && len(r.Set) == 0 {
-		r.Remedies = append(r.Remedies, r.letRun(due))
-	}
-	for _, t := range r.Topics {
-		if len(r.Set) > 0 {
-			r.addRemedies(t, "", r.applyChange(t))
-			continue
+	if len(r.Set) > 0 {
+		for _, t := range r.Topics {
+			r.addRemedies(t.Replicas, "", r.applyChange(t))
 		}
-		for _, group := range byReason(t.Replicas) {
-			if find := remedies[group[0].Reason]; find != nil {
-				r.addRemedies(t, group[0].Reason, find(r, group))
-			}
+	} else {
+		r.addRemedies(nil, "", r.letRun())
+		r.apply(brokerRemedies, r.bySize())
+		for _, t := range r.Topics {
+			r.apply(topicRemedies, t.Replicas)
 		}
 	}
 	largestFirst(r.Remedies, func(m Remedy) int64 { return m.Bytes })
 }
 
-func (r *Report) addRemedies(t *Topic, reason broker.Reason, list []Remedy) {
+func (r *Report) apply(finders map[broker.Reason]finder, replicas []*Replica) {
+	for _, group := range byReason(replicas) {
+		if find := finders[group[0].Reason]; find != nil {
+			r.addRemedies(group, group[0].Reason, find(r, group))
+		}
+	}
+}
+
+func (r *Report) addRemedies(replicas []*Replica, reason broker.Reason, list []Remedy) {
+	topic := ""
+	if names := topicsOf(replicas); len(names) == 1 {
+		topic = names[0]
+	}
 	for _, m := range list {
-		if m.Topic, m.Reason = t.Name, reason; m.Bytes > 0 {
+		if m.Topic, m.Reason = topic, reason; m.Bytes > 0 {
 			r.Remedies = append(r.Remedies, m)
 		}
 	}
+}
+
+// topicsOf names the topics of some replicas, in their order.
+func topicsOf(replicas []*Replica) (names []string) {
+	seen := map[*Topic]bool{}
+	for _, x := range replicas {
+		if !seen[x.Topic] {
+			seen[x.Topic], names = true, append(names, x.Topic.Name)
+		}
+	}
+	return names
 }
 
 // byReason groups replicas and keeps their order. The group that keeps the most bytes comes first.
@@ -87,15 +115,15 @@ func (r *Report) setCommand(t *Topic, name string, value any) []string {
 	return []string{visible.Command(kafkacmd.SetTopic(r.Release(t.Cluster), t.Name, fmt.Sprint(name, "=", value))...)}
 }
 
-// letRun is the way to free what is due. If a broker keeps due segments, its settings are not those that
-// were assumed.
-func (r *Report) letRun(due int64) Remedy {
-	m := Remedy{Bytes: due, What: "Run the command to see what a start does, and then start the broker. It checks retention every 5 minutes by default.",
-		Cost: "The due records are deleted permanently. To keep them, raise the retention first.", Commands: []string{r.Again("predict", "start")}}
+// letRun is the way to free what is due.
+func (r *Report) letRun() []Remedy {
+	m := Remedy{Bytes: sum(r.Replicas, func(x *Replica) int64 { return x.DueBytes }), Commands: []string{r.Again("predict", "start")},
+		What: "Let the broker run. It checks retention every 5 minutes by default. If it is stopped, see first what else its start does.",
+		Cost: "The due records are deleted permanently. To keep them, raise the retention first."}
 	if slices.ContainsFunc(r.Disks, func(d *Disk) bool { return d.Dir.Live }) {
 		m.What, m.Commands = "Wait for the next check of retention, which comes every 5 minutes by default.", []string{}
 	}
-	return m
+	return []Remedy{m}
 }
 
 // changes lists Options.Set as NAME=VALUE.
@@ -245,14 +273,14 @@ func (r *Report) chosenWith(list []*Replica, change func(*broker.LogConfig)) []*
 }
 
 // addCompaction adds what the compaction of some replicas frees. Without their records, only an upper
-// bound is known: each dirty record replaces at most one other.
+// bound is known: a few small tombstones can remove nearly all sealed segments.
 func (m *Remedy) addCompaction(list []*Replica) {
 	for _, x := range list {
-		if x.Compactable >= 0 {
+		if m.compacts = true; x.Compactable >= 0 {
 			m.Bytes += x.Compactable
 			continue
 		}
-		m.Bytes, m.AtMost = m.Bytes+x.Rest.Bytes(x.Cleanable.From, max(len(x.Rest.Segments)-1, 0)), true
+		m.Bytes, m.AtMost = m.Bytes+x.Rest.Bytes(0, max(len(x.Rest.Segments)-1, 0)), true
 	}
 }
 

@@ -3,8 +3,10 @@
 package usage
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"sync"
@@ -14,6 +16,7 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/base/budget"
+	"kafsck/internal/logs/stored"
 	"kafsck/logdir"
 )
 
@@ -111,6 +114,7 @@ func Survey(ctx context.Context, inc *incident.Incident, opt Options) (*Report, 
 		return nil, err
 	}
 	r.addUp()
+	r.listErrors()
 	r.findRemedies()
 	return r, nil
 }
@@ -173,20 +177,34 @@ func (r *Report) addUp() {
 	for _, x := range r.Replicas {
 		x.Disk.Sizes.add(x.Sizes)
 		x.Disk.DueBytes += x.DueBytes
-		x.Topic.Bytes += x.Sizes.Total()
+		x.Topic.Bytes += x.Sizes.Used()
 		x.Topic.DueBytes += x.DueBytes
-		for _, err := range []error{x.Err, x.recordsErr} {
-			if failed, ok := errors.AsType[logdir.PathError](err); ok {
-				r.Errors = append(r.Errors, failed)
-			} else if err != nil {
-				r.Errors = append(r.Errors, logdir.PathError{Path: x.Dir.Dir, Err: err})
-			}
-		}
 	}
 	for _, t := range r.Topics {
-		largestFirst(t.Replicas, func(x *Replica) int64 { return x.Sizes.Total() })
+		largestFirst(t.Replicas, func(x *Replica) int64 { return x.Sizes.Used() })
 	}
 	largestFirst(r.Topics, func(t *Topic) int64 { return t.Bytes })
+}
+
+// listErrors names each failed read. What a bundle cannot answer is said once, with a count.
+func (r *Report) listErrors() {
+	unanswered := map[error][]*Replica{}
+	for _, x := range r.Replicas {
+		err := cmp.Or(x.Err, x.recordsErr)
+		switch failed, hasPath := errors.AsType[logdir.PathError](err); {
+		case err == stored.ErrOlderSegments || err == errNoRecords:
+			unanswered[err] = append(unanswered[err], x)
+		case hasPath:
+			r.Errors = append(r.Errors, failed)
+		case err != nil:
+			r.Errors = append(r.Errors, logdir.PathError{Path: x.Dir.Dir, Err: err})
+		}
+	}
+	for _, err := range []error{stored.ErrOlderSegments, errNoRecords} {
+		if list := unanswered[err]; len(list) > 0 {
+			r.Errors = append(r.Errors, logdir.PathError{Path: list[0].Dir.Dir, Err: fmt.Errorf("%w (this concerns %s)", err, replicas(list))})
+		}
+	}
 }
 
 // NeedsAttention reports whether something other than the settings keeps or deletes records, or a node

@@ -3,6 +3,7 @@ package usage
 import (
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
 	"kafsck/broker"
@@ -35,8 +36,9 @@ type limits struct{ disks, rows, reasons, remedies int }
 func (r *Report) Text(v View) []string {
 	p := &printer{Report: r, View: v, reasons: byReason(r.bySize())}
 	// Faults come first, because the reader must not miss them.
-	held := func(g []*Replica) bool { return slices.ContainsFunc(g, func(x *Replica) bool { return x.Held }) }
-	largestFirst(p.reasons, func(g []*Replica) int64 { return map[bool]int64{true: 1}[held(g)] })
+	normal := func(g []*Replica) bool { return !slices.ContainsFunc(g, func(x *Replica) bool { return x.Held }) }
+	faults := slices.DeleteFunc(slices.Clone(p.reasons), normal)
+	p.reasons = append(faults, slices.DeleteFunc(p.reasons, func(g []*Replica) bool { return !normal(g) })...)
 	head, foot := p.headlines(), p.tooFull()
 	tries := []limits{{6, 10, 6, 5}, {4, 6, 4, 4}, {3, 5, 3, 3}, {3, 3, 3, 2}, {2, 3, 2, 2}, {1, 2, 2, 1}, {1, 1, 1, 1}}
 	if v.Full {
@@ -64,7 +66,7 @@ type printer struct {
 
 func (r *Report) bySize() []*Replica {
 	list := slices.Clone(r.Replicas)
-	largestFirst(list, func(x *Replica) int64 { return x.Sizes.Total() })
+	largestFirst(list, func(x *Replica) int64 { return x.Sizes.Used() })
 	return list
 }
 
@@ -86,7 +88,7 @@ func replicas(list []*Replica) string { return words.Count(len(list), "replica",
 
 func (p *printer) headlines() (b narrate.Blocks) {
 	if p.Unread > 0 {
-		b.Headline("INCOMPLETE", "%s could not be read or evaluated, so the figures may be too low.", words.Count(p.Unread, "input", "inputs"))
+		b.Headline("INCOMPLETE", "The figures may be too low. See the %s.", words.Count(p.Unread, "error message", "error messages"))
 	}
 	held := p.where(func(x *Replica) bool { return x.Held })
 	if len(held) > 0 {
@@ -94,9 +96,9 @@ func (p *printer) headlines() (b narrate.Blocks) {
 		for _, g := range byReason(held) {
 			causes = append(causes, string(g[0].Reason))
 		}
-		b.Headline("HELD", "A fault keeps Kafka from shrinking %s of %s: %s.", replicas(held), words.Bytes(sum(held, (*Replica).keptBytes)), words.List(causes))
+		b.Headline("HELD", "A fault keeps Kafka from shrinking %s with %s of records: %s.", replicas(held), words.Bytes(sum(held, (*Replica).keptBytes)), words.List(causes))
 	}
-	p.due(&b, len(held) > 0 || p.Unread > 0)
+	p.due(&b, len(held) > 0)
 	if list := p.where(func(x *Replica) bool { return x.Misdated > 0 }); len(list) > 0 {
 		b.Headline("WARNING", "%s due for deletion only because Kafka dates %s to 1970, as in %s. kafsck check shows the cause.",
 			words.Count(sum(list, func(x *Replica) int64 { return int64(x.Misdated) }), "segment is", "segments are"), words.If(len(list) == 1 && list[0].Misdated == 1, "it", "them"), p.name(list[0]))
@@ -105,9 +107,12 @@ func (p *printer) headlines() (b narrate.Blocks) {
 		largestFirst(near, func(n *Node) int64 { return int64(n.Indexes) })
 		b.Headline("WARNING", "Broker %s has %s index files to map into memory%s. A broker crashes at vm.max_map_count, which is %s by default. Raise it, also in /etc/sysctl.conf, unless it is higher already:",
 			near[0].Ref.Name, words.Comma(near[0].Indexes), words.If(len(near) > 1, ", and "+words.Count(len(near)-1, "other is", "others are")+" also near the limit", ""), words.Comma(defaultMaxMapCount))
-		b.Command(8, "", "sysctl -w vm.max_map_count="+words.Join([]int{max(1<<20, 4*near[0].Indexes)}, ""))
+		b.Command(8, "", "sysctl -w vm.max_map_count="+strconv.Itoa(max(1<<20, 4*near[0].Indexes)))
 	}
 	p.assumptions(&b)
+	if slices.ContainsFunc(p.Disks, func(d *Disk) bool { return d.Dir.Partial }) {
+		b.Text(0, "Only the given partition directories are counted, not the rest of their disk.")
+	}
 	for _, note := range p.Notes {
 		b.Text(0, "%s", note)
 	}
@@ -115,9 +120,9 @@ func (p *printer) headlines() (b narrate.Blocks) {
 }
 
 // due says what the next check of retention deletes.
-func (p *printer) due(b *narrate.Blocks, troubled bool) {
+func (p *printer) due(b *narrate.Blocks, held bool) {
 	due := p.where(func(x *Replica) bool { return x.DueBytes > 0 })
-	total, bytes := words.Bytes(sum(p.Disks, func(d *Disk) int64 { return d.Sizes.Total() })), sum(due, func(x *Replica) int64 { return x.DueBytes })
+	total, bytes := words.Bytes(sum(p.Disks, func(d *Disk) int64 { return d.Sizes.Used() })), sum(due, func(x *Replica) int64 { return x.DueBytes })
 	subject, change := "The next check of retention", ""
 	if p.AtMs != p.NowMs {
 		subject = "A check of retention at " + words.Time(p.AtMs)
@@ -126,8 +131,12 @@ func (p *printer) due(b *narrate.Blocks, troubled bool) {
 		subject += " with " + words.List(p.changes())
 		change = " Without the change it deletes " + words.Bytes(sum(p.Replicas, func(x *Replica) int64 { return x.DueBefore })) + "."
 	}
+	if len(due) == 0 && p.Unread > 0 {
+		b.Headline("KEPT", "%s deletes nothing from the logs that could be read.%s", subject, change)
+		return
+	}
 	if len(due) == 0 {
-		b.Headline(words.If(troubled, "KEPT", "OK"), "%s deletes none of the %s.%s", subject, total, change)
+		b.Headline(words.If(held, "KEPT", "OK"), "%s deletes none of the %s.%s", subject, total, change)
 		return
 	}
 	emptied := ""
@@ -174,14 +183,14 @@ func size(n int64) string { return words.If(n == 0, "-", words.Bytes(n)) }
 
 func (p *printer) disks(b *narrate.Blocks, limit int) {
 	disks := slices.Clone(p.Disks)
-	largestFirst(disks, func(d *Disk) int64 { return d.Sizes.Total() })
-	t := narrate.Table{Header: []string{"LOG DIRECTORY", "BROKER", ">SIZE", ">RECORDS", ">INDEXES", ">PREALLOCATED", ">LEFTOVERS", ">METADATA", ">OTHER", ">DUE"}, Limit: limit, More: "… and %s more (--full)"}
+	largestFirst(disks, func(d *Disk) int64 { return d.Sizes.Used() })
+	t := narrate.Table{Header: []string{"LOG DIRECTORY", "BROKER", ">SIZE", ">RECORDS", ">INDEXES", ">LEFTOVERS", ">METADATA", ">OTHER", ">DUE", ">PREALLOCATED"}, Limit: limit, More: "… and %s more (--full)"}
 	var foreign *Disk
 	var unmeasured []string
 	for _, d := range disks {
 		s := d.Sizes
-		t.Add(p.Typed(d.Dir.Path), d.Node.Ref.Name, size(s.Total()), size(s.Records), size(s.Indexes), size(s.Preallocated), size(s.Leftovers), size(s.Metadata), size(s.Other), size(d.DueBytes))
-		if foreign == nil && d.foreignBytes > s.Total()/20 {
+		t.Add(p.Typed(d.Dir.Path), d.Node.Ref.Name, size(s.Used()), size(s.Records), size(s.Indexes), size(s.Leftovers), size(s.Metadata), size(s.Other), size(d.DueBytes), size(s.Preallocated))
+		if foreign == nil && d.foreignBytes > s.Used()/20 {
 			foreign = d
 		}
 		unmeasured = append(unmeasured, d.Unmeasured...)
@@ -225,7 +234,7 @@ func (p *printer) logs(b *narrate.Blocks, limit int) {
 			}
 		}
 		t.Add(p.withoutCompactable([]string{name, second,
-			size(sum(list, func(x *Replica) int64 { return x.Sizes.Total() })), size(sum(list, func(x *Replica) int64 { return x.DueBytes })),
+			size(sum(list, func(x *Replica) int64 { return x.Sizes.Used() })), size(sum(list, func(x *Replica) int64 { return x.DueBytes })),
 			size(sum(list, func(x *Replica) int64 { return max(x.Compactable, 0) })),
 			list[0].settings.limit(), words.If(len(reasons) == 0, "-", strings.Join(words.First(reasons, 2), ", "))})...)
 	}
@@ -286,6 +295,9 @@ func (p *printer) ways(b *narrate.Blocks, limit int) {
 			b.Command(4, "", command)
 		}
 	}
+	if !p.Records && slices.ContainsFunc(shown, func(m Remedy) bool { return m.AtMost && m.compacts }) {
+		b.Text(2, "Compaction may free much less than these upper bounds. --level records estimates how much.")
+	}
 }
 
 // tooFull says what may be taken from a broker that has no room to start.
@@ -342,7 +354,7 @@ func (p *printer) moveCommand() string {
 	for _, change := range p.changes() {
 		extra = append(extra, "--set", change)
 	}
-	if len(p.Nodes) == 1 && !slices.ContainsFunc(p.Disks, func(d *Disk) bool { return d.Dir.Collected != nil || d.Dir.Archived() }) {
+	if len(p.Nodes) == 1 && !slices.ContainsFunc(p.Disks, func(d *Disk) bool { return d.Dir.Collected != nil || d.Dir.Archived() || d.Dir.Partial || d.Dir.Bare }) {
 		return p.Again("usage", extra...)
 	}
 	// --set without the filters would apply to every topic.
