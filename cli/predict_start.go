@@ -50,14 +50,17 @@ of these that could not be compared.
 A started broker follows the current leaders and truncates its logs where they
 diverge. If that drops records that a leader lacks, the verdict is KEEP STOPPED,
 whatever the start itself does; this needs the leader's disk among the inputs. Use
-predict leader to choose a leader. Normal retention and cleaning are not reported.
+predict leader to choose a leader.
+
+If the configured retention then deletes an entire log, the verdict is EXPIRES.
+kafsck usage shows everything that retention and the cleaner will do.
 
 Not modelled: a -future directory that its broker takes over as the live one
 because the cluster metadata assign the replica to that log directory
 already (KAFKA-16082).` + pathHelp + exitHelp(
 			"0  the broker starts, and no records are affected",
 			"1  a log is truncated, a file or directory with records is deleted, a directory becomes -stray, the start can fail,",
-			"   the broker drops lost records as a follower, or the election decides what is lost",
+			"   retention empties a log, the broker drops lost records as a follower, or the election decides what is lost",
 			"2  something could not be read, or the metadata are older than the logs (3: both)"),
 		Example: `  kafsck predict start copies/broker-1
   kafsck predict start --unclean --kafka 3.9 /var/lib/kafka/data
@@ -100,6 +103,7 @@ func runPredictStart(ctx context.Context, a *console.App, cmd *cobra.Command, ar
 	if err != nil {
 		return finishError(ctx, err)
 	}
+	starts.RetentionAtMs = retentionClock().UnixMilli()
 	s.inc.ExpectStarts(starts)
 	if missing := s.inc.MissingPartitions(); len(missing) > 0 {
 		s.inc.Errors = append(s.inc.Errors, missing...)

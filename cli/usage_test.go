@@ -177,3 +177,30 @@ func TestUsageFitsAScreen(t *testing.T) {
 		t.Errorf("exit code %d and %d lines:\n%s", code, n, stdout)
 	}
 }
+
+func TestStartPredictsExpiry(t *testing.T) {
+	base := filepath.Join(fixture.Unpack(t, "base"), "P1") // 300 records of 2023
+	const old = "broker 1 ; clean ; topic t-0 id=hF7bEvJ3TEm5wvFBX5mlPw ; segment 0 ; batch records=5 ; "
+	for _, tc := range []struct {
+		dir, properties string
+		records         any
+	}{
+		{base, "log.retention.hours=168", json.Number("300")},
+		{base, "log.retention.ms=-1\nlog.retention.bytes=0", json.Number("300")},
+		{base, "log.cleanup.policy=delete", nil}, // only the default takes them
+		{base, "log.retention.hours=-1", nil},
+		{base, "log.retention.hours=168\nlog.cleanup.policy=compact", nil},
+		{logtest.Dir(t, old+"logstart 2"), "log.retention.hours=1", json.Number("3")},
+		{logtest.Dir(t, old+fmt.Sprint("segment 5 ; batch ts=", retentionClock().UnixMilli())), "log.retention.hours=1", nil},
+	} {
+		file := filepath.Join(t.TempDir(), "server.properties")
+		write(t, file, tc.properties+"\n")
+		code, stdout, stderr := kafsck("predict", "start", "--json", "--server-properties", file, tc.dir)
+		all := lines(t, stdout)
+		l := all[slices.IndexFunc(all, func(l map[string]any) bool { return l["type"] == "predicted-start" })]
+		expires := tc.records != nil
+		if l["expiringRecords"] != tc.records || (code == 1) != expires || (fmt.Sprint(l["verdicts"]) == "[EXPIRES]") != expires {
+			t.Errorf("%q: exit code %d, %v records, verdicts %v; want %v records\n%s", tc.properties, code, l["expiringRecords"], l["verdicts"], tc.records, stderr)
+		}
+	}
+}

@@ -105,6 +105,7 @@ func (inc *Incident) compareCopies(ctx context.Context, p *Partition) {
 	}
 	if opt.Starts != nil {
 		succeeded(p, predict.Starts(in, p))
+		succeeded(p, predict.Expiries(ctx, in, p))
 	}
 }
 

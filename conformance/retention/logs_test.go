@@ -42,9 +42,9 @@ func aged(ages ...time.Duration) (list []piece) {
 // written is a log that a test has put in the place of a topic's empty one.
 type written struct {
 	*node
-	topic, dir string
-	bases      []int64
-	end        int64
+	topic, dir    string
+	bases         []int64
+	logStart, end int64
 }
 
 // write replaces the log of a topic on the stopped node, with all of it committed and flushed. Its records

@@ -215,9 +215,9 @@ func (n *node) partitionDir(topic string) string {
 type line struct {
 	Type, Partition, Topic, Reason, What string
 	Bytes                                int64
-	DueSegments                          int
+	DueSegments, ExpiringRecords         int
 	AtMost                               bool
-	Assumed, Commands, Verdicts          []string
+	Assumed, Commands                    []string
 }
 
 // ask runs a verb on the node's disks, and returns its lines of one type by topic, or remedies by reason.

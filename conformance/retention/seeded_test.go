@@ -53,7 +53,7 @@ func TestLiveRetention(t *testing.T) {
 		w.checkpoint("cleaner", cleanedTo[x.Name])
 	}
 	must(t, os.Remove(filepath.Join(n.disks[1], ".kafka_cleanshutdown")))
-	said := n.ask("usage", "usage")
+	said, starts := n.ask("usage", "usage"), n.ask("predict start", "predicted-start")
 
 	differences := func() (list []string) {
 		for _, x := range topics {
@@ -81,6 +81,9 @@ func TestLiveRetention(t *testing.T) {
 	for i, x := range topics {
 		if reasons[said[x.Name].Reason]++; i < retentionCases {
 			segments, due = segments+len(logs[x.Name].bases), due+said[x.Name].DueSegments
+		}
+		if w := logs[x.Name]; i < retentionCases && (starts[x.Name].ExpiringRecords > 0) != (w.size() == 0 && w.logStart < w.end) {
+			t.Errorf("%s: predict start says that %d records expire, and Kafka left %d bytes", w.dir, starts[x.Name].ExpiringRecords, w.size())
 		}
 		if assumed := said[x.Name].Assumed; len(assumed) > 0 {
 			t.Errorf("%s: %v are assumed although all settings were given", x.Name, assumed)
@@ -157,7 +160,8 @@ func randomLog(n *node, r *rand.Rand, topic string) *written {
 	w.checkpoint("recovery-point", pick(r, w.end, r.Int64N(w.end+1), 0))
 	w.checkpoint("replication", pick(r, w.end, r.Int64N(w.end+1)))
 	if r.IntN(4) == 0 {
-		w.checkpoint("log-start", pick(r, pick(r, w.bases...), r.Int64N(w.end+1)))
+		w.logStart = pick(r, pick(r, w.bases...), r.Int64N(w.end+1))
+		w.checkpoint("log-start", w.logStart)
 	}
 	return w
 }

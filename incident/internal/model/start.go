@@ -16,6 +16,8 @@ type Starts struct {
 	Brokers []*BrokerStart
 
 	ByDir map[*logdir.Partition]StartedDir
+	// RetentionAtMs, unless 0, is the time for which PartitionStart.Expiry is predicted.
+	RetentionAtMs int64
 }
 
 // StartedDir links a partition directory to the predicted start of its broker.
@@ -74,6 +76,8 @@ type PartitionStart struct {
 	StrayRecords int64
 	// Cut adds up what the start truncates from the log itself.
 	Cut CutTotals
+	// Expiry is set if retention then deletes the entire log.
+	Expiry Expiry
 	// BelowWatermark is the range of committed offsets that the start truncates, from the new log end offset to the
 	// directory's high watermark. It is usually empty. WatermarkHeldBy lists the brokers whose live replicas have
 	// the full range.

@@ -77,6 +77,7 @@ type Start struct {
 	Follows            *followsPart `json:"follows"`
 	LeaderAway         *BrokerID    `json:"leaderAway"`
 	Leaderless         bool         `json:"leaderless"`
+	ExpiringRecords    int64        `json:"expiringRecords,omitempty"`
 	Verdicts           []string     `json:"verdicts,omitempty"`
 }
 
@@ -207,6 +208,9 @@ func (l *Start) after(ps *incident.PartitionStart) {
 	}
 	for _, e := range verdict.DirectoryEffects(ps).Each() {
 		l.Verdicts = append(l.Verdicts, e.Word())
+	}
+	if ps.Expiry.Configured() {
+		l.ExpiringRecords = ps.Expiry.Records
 	}
 	l.TopicDeleted, l.Leaderless, l.StrayRecords = ps.RemovedAt >= 0, ps.Unled, ps.StrayRecords
 	if f := ps.Follows; f != nil {

@@ -24,6 +24,7 @@ const (
 	StartCuts                                   // it shortens a log
 	StartHides                                  // records stay in the files beyond the new log end
 	StartExpires                                // a segment is dated 1970, so retention can delete it
+	StartEmpties                                // the configured retention deletes all records of a log
 	StartStrays                                 // a directory is renamed to -stray
 	StartElects                                 // nobody leads, and who starts first decides what is lost
 	StartUnread                                 // a file that affects the start could not be read
@@ -61,6 +62,7 @@ var startWords = map[StartEffects][2]string{
 	StartCuts:          {"CUTS", "starting truncates a damaged log"},
 	StartHides:         {"HIDES", "after the start, records beyond the new log end are no longer served"},
 	StartExpires:       {"EXPIRES", "a .timeindex ends in zeros, so Kafka dates its segment to 1970 and retention can delete it. Repair it first"},
+	StartEmpties:       {"EXPIRES", "all records are beyond the configured retention, which deletes them soon after the start. To keep them, raise the retention first"},
 	StartStrays:        {"STRAY", "the start renames directories to -stray and no longer serves them"},
 	StartElects:        {"WAIT", "there is no leader, and the order in which the brokers start can decide what is lost"},
 	StartUnread:        {"NOT READ", "some files could not be read, so the prediction is incomplete"},
@@ -101,9 +103,10 @@ func DirectoryEffects(ps *incident.PartitionStart) StartEffects {
 	if ps.DeletesStray() {
 		return StartDeletesStrays
 	}
+	undated := len(ps.Undated) > 0 && !ps.CopiedRunning
 	return StartFails.when(ps.Loaded.Outcome == broker.DirOffline || ps.Loaded.Outcome == broker.BrokerAborts) |
 		StartTruncates.when(truncates) | StartDeletes.when(len(ps.Gone) > 0) | StartCuts.when(cuts) |
-		StartHides.when(ps.Hidden.From < ps.Hidden.To) | StartExpires.when(len(ps.Undated) > 0 && !ps.CopiedRunning) |
+		StartHides.when(ps.Hidden.From < ps.Hidden.To) | StartExpires.when(undated) | StartEmpties.when(ps.Expiry.Configured() && !undated) |
 		StartStrays.when(ps.Stray != "") | StartElects.when(ps.Unled)
 }
 
@@ -171,6 +174,8 @@ type StartTally struct {
 	Removed, Reported Totals
 	// StrayRecords are those in the directories of StartDeletesStrays, counted for one replica of each partition.
 	StrayRecords int64
+	// Expiring are the logs of StartEmpties. ExpiringByDefault would be, if an input gave their retention.
+	Expiring, ExpiringByDefault Expiring
 	// ExtendFirst has the same meaning as Advice.ExtendFirst.
 	ExtendFirst []incident.BrokerRef
 }
@@ -213,6 +218,8 @@ func (t *StartTally) Add(p *incident.Partition) (effects StartEffects) {
 	if t.StrayRecords += fullestStray.StrayRecords; fullestStray.RemovedAt < 0 {
 		removed = append(removed, fullestStray.Gone)
 	}
+	t.Expiring.add(p, false)
+	t.ExpiringByDefault.add(p, true)
 	for _, c := range p.Copies {
 		effects |= t.note(c.Broker, StartUnread.when(c.Err != nil))
 	}

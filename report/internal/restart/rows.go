@@ -90,6 +90,10 @@ func (t *Starts) row(x *incident.Partition, ps *incident.PartitionStart) (row pa
 		note("%s", narrate.BelowWatermark(ps))
 		worse(rankGone)
 	}
+	if verdict.DirectoryEffects(ps)&verdict.StartEmpties != 0 {
+		note("retention then deletes every record")
+		worse(rankGone)
+	}
 	if verdict.DirectoryEffects(ps)&verdict.StartExpires != 0 {
 		note("%s in zeros", words.Count(len(ps.Undated), "sealed .timeindex ends", "sealed .timeindex files end"))
 		worse(rankGone)

@@ -87,6 +87,7 @@ func (t *Starts) Print(w io.Writer) error {
 	}
 	t.comparedWithLoss(&context)
 	context.Verbatim(page.HotCopyLines(t.Scope, "Half-copied files are not counted as damage. For an exact prediction, stop the broker first.")...)
+	t.expiresByDefault(&context)
 	body := append(t.verdicts(), context...)
 	for _, b := range t.Brokers {
 		if t.showsBlock(b) {

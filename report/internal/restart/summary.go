@@ -76,6 +76,10 @@ func (t *Starts) summary() (out narrate.Blocks) {
 }
 
 func (t *Starts) effect(out *narrate.Blocks, e verdict.StartEffects) {
+	if e == verdict.StartEmpties {
+		t.expires(out)
+		return
+	}
 	where := narrate.Brokers(t.tally.Brokers[e])
 	if n := t.tally.Partitions[e]; n > 0 {
 		where += ", " + words.Count(n, "partition", "partitions")
@@ -169,6 +173,9 @@ func (t *Starts) next() (out []string) {
 	}
 	if effects&(verdict.StartFails|verdict.StartMayFail|verdict.StartForgets|verdict.StartCuts|verdict.StartHides|verdict.StartExpires|verdict.StartStrays) != 0 || partitions == 0 {
 		add(page.RepairOrCheck(t.Paths, t.failing()))
+	}
+	if effects&verdict.StartEmpties != 0 {
+		add(t.Paths.Again("usage"))
 	}
 	if effects&(verdict.StartTruncates|verdict.StartElects) != 0 || len(out) == 0 {
 		add(t.Paths.Again("predict", "leader"))
