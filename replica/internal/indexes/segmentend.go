@@ -135,5 +135,5 @@ func (w *Watcher) reportStale(c *cursor) {
 		count += " or more"
 	}
 	w.log.Anomalies.Add(anomaly.Anomaly{Kind: anomaly.IndexStale, Segment: w.seg, File: c.file, Position: c.stale.number * c.width, Length: (c.shape.Entries - c.stale.number) * c.width, From: -1, To: -1, Epoch: -1,
-		Got: fmt.Sprintf("entry %d: %d, %d", c.stale.number, c.stale.key, c.stale.val), Detail: count + " entries contradict the batches or point past the end of the log"})
+		Got: fmt.Sprintf("entry %d: %d, %d", c.stale.number, c.stale.key, c.stale.val), Detail: "entries that contradict the batches or point past the end of the log: " + count})
 }
