@@ -13,12 +13,9 @@ import (
 // A bundle stores each range that a quick read skipped as a summary stretch without batches. Brokers are
 // collected separately, so unlike in a quick read of directories, the replicas skip different ranges.
 
-const (
-	// bundleProbeBytes is larger than DefaultProbeBytes, because whoever judges a bundle cannot read more.
-	bundleProbeBytes = 16 << 10
-	// A quick collection reads a tail of tailPerBudget times Collector.Budget, up to maxBundleTail bytes.
-	tailPerBudget, maxBundleTail = 4, 16 << 20
-)
+// A quick collection reads a tail of a fifth of Collector.Budget, but at least bundleTailProbes probes. It
+// needs a tail because it cannot know where the other replicas end.
+const bundleTailProbes = 24
 
 func isUnread(s *bundle.Stretch) bool { return s.Detail == bundle.Summary && s.Count == 0 }
 
@@ -28,8 +25,9 @@ func (c *Collector) readQuick(ctx context.Context, src Source, opt Options) *Log
 		return nil
 	}
 	opt.TrustPreallocation = true
-	tail := 2*c.RawBytes + min(c.Budget, maxBundleTail/tailPerBudget)*tailPerBudget
-	logs := ReadQuick(ctx, []Source{src}, opt, Quick{ProbeBytes: cmp.Or(c.QuickProbeBytes, bundleProbeBytes), TailBytes: tail})
+	probeBytes := cmp.Or(c.QuickProbeBytes, DefaultProbeBytes)
+	tail := 2*c.RawBytes + max(c.Budget/5, bundleTailProbes*probeBytes)
+	logs := ReadQuick(ctx, []Source{src}, opt, Quick{ProbeBytes: probeBytes, TailBytes: tail})
 	if logs == nil {
 		return nil
 	}

@@ -1,9 +1,12 @@
 package replica
 
 import (
+	"iter"
+	"math"
 	"sort"
 
 	"kafsck/logdir"
+	"kafsck/replica/internal/block"
 	"kafsck/replica/internal/probe"
 	"kafsck/replica/internal/walk"
 )
@@ -31,6 +34,30 @@ func (l *Log) ReadToEndFrom() int64 {
 // NeedsFullRead reports whether Blocks has read a part of Unread and found it damaged or irregular. The fields
 // of the log do not reflect that, so conclusions from it must be discarded and drawn again from a full read.
 func (l *Log) NeedsFullRead() bool { return l.needsFullRead.Load() }
+
+// BlocksAroundUnread yields all blocks of a log like Blocks, but does not read the ranges of Unread that end at
+// or below an offset. It yields one block with Summary set for each of them, with its position and length.
+func (l *Log) BlocksAroundUnread(below int64) iter.Seq2[Block, error] {
+	return func(yield func(Block, error) bool) {
+		from := int64(math.MinInt64)
+		yieldUpTo := func(to int64) bool {
+			for b, err := range l.Blocks(from, to) {
+				if !yield(b, err) || err != nil {
+					return false
+				}
+			}
+			return true
+		}
+		for i := 0; i < len(l.Unread) && l.Unread[i].To <= below; i++ {
+			u := &l.Unread[i]
+			if from < u.From && !yieldUpTo(u.From) || !yield(block.FromUnread(u), nil) {
+				return
+			}
+			from = u.To
+		}
+		yieldUpTo(math.MaxInt64)
+	}
+}
 
 // startAfterUnread moves the start of a walk forward, so that it does not read skipped bytes just to reach the
 // offset from.

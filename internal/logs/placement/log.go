@@ -22,6 +22,10 @@ type Log struct {
 	// positions that they should have; Stored finds their bytes.
 	Swaps [][2]replica.Block
 
+	// TrustUnreadBelow makes Plausible yield each range below this offset that a quick read skipped as one
+	// usable block, without reading it.
+	TrustUnreadBelow int64
+
 	// Survey sets the following.
 	Usable      Totals
 	Indexes     []*logdir.File // index files that confirmed an offset
@@ -84,7 +88,7 @@ func (l *Log) EpochMatches(b *replica.Block) bool {
 // Plausible yields all blocks. A batch is usable unless something contradicts its offset.
 func (l *Log) Plausible() iter.Seq[Batch] {
 	all := func(yield func(Batch) bool) {
-		for block := range l.read.Blocks(l.Log, math.MinInt64, math.MaxInt64) {
+		for block := range logread.Each(l.read, l.BlocksAroundUnread(l.TrustUnreadBelow)) {
 			if s, ok := l.settled[PlaceOf(&block)]; ok {
 				block = s.Block
 			}

@@ -207,6 +207,7 @@ func answer(a *plan.Action, list ...*locatedFinding) {
 
 // planPartition plans for all directories of a partition.
 func (b *builder) planPartition(p *incident.Partition) {
+	defer b.refuseSkippedDamage(p)
 	first := len(b.Plan.Actions)
 	for _, c := range p.Copies {
 		if c.Err != nil || c.Log == nil || !epochfile.Regenerates(c) {

@@ -71,7 +71,9 @@ func (w *dirPlanner) planDirectory() {
 		w.noteChangedTxns(before)
 		w.noteCommittedLoss(before)
 		p := w.promise()
-		p.Records = w.countRecords(&p)
+		if !w.opt.OnlyShown || len(w.log.Unread) == 0 { // counting reads the entire log, and only apply needs the number
+			p.Records = w.countRecords(&p)
+		}
 		w.Plan.Promises = append(w.Plan.Promises, p)
 		return
 	}

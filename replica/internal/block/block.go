@@ -4,6 +4,7 @@ import (
 	"math"
 
 	"kafsck/batch"
+	"kafsck/logdir"
 )
 
 // Flaw is a set of bits that says what is wrong with a block.
@@ -44,7 +45,7 @@ type Block struct {
 	BaseSequence  int32
 	Legacy        bool // message format 0 or 1
 	Magic         int8 // the message format, 0 to 2
-	// Summary marks a block that represents many batches. Of the methods of Log, only Outline returns such blocks.
+	// Summary marks a block that represents many batches. Log.Blocks never returns such a block.
 	Summary bool
 
 	spanWritten int64 // number of offsets according to the header
@@ -102,6 +103,12 @@ func FromHeader(b *Block, h *batch.Header) {
 		CRC: h.CRC, Codec: h.Attributes.Codec(), Attributes: h.Attributes, Records: h.RecordCount, MaxTimestamp: h.MaxTimestamp,
 		ProducerID: h.ProducerID, ProducerEpoch: h.ProducerEpoch, BaseSequence: h.BaseSequence, Magic: h.Magic,
 	}
+}
+
+// FromUnread returns the summary block for a range that a quick read skipped.
+func FromUnread(u *logdir.UnreadRange) Block {
+	return Block{Summary: true, Base: u.From, Last: u.To - 1, Epoch: u.Epoch, WrittenBase: u.From, WrittenEpoch: u.Epoch, spanWritten: u.To - u.From, Magic: 2,
+		Records: -1, MaxTimestamp: -1, ProducerID: -1, ProducerEpoch: -1, BaseSequence: -1, Segment: u.Segment, Position: u.Position, Length: u.Length}
 }
 
 // AddOffset adds delta to an offset that may be damaged. The result saturates instead of overflowing, and

@@ -148,9 +148,7 @@ func (w *Walker) skip() (goOn bool, err error) {
 			return false, err
 		}
 	}
-	w.incoming = block.Block{Summary: true, Base: u.From, Last: u.To - 1, Epoch: u.Epoch, WrittenBase: u.From, WrittenEpoch: u.Epoch, Magic: 2,
-		Records: -1, MaxTimestamp: -1, ProducerID: -1, ProducerEpoch: -1, BaseSequence: -1, Segment: u.Segment, Position: u.Position, Length: u.Length}
-	block.SetWrittenSpan(&w.incoming, u.To-u.From)
+	w.incoming = block.FromUnread(u)
 	return w.push(&w.incoming), nil
 }
 
