@@ -19,6 +19,8 @@ type Case struct {
 	Inputs  []string    // the PATHs as given
 	Notes   []Note      // what a reader of the result should know, in the order of discovery
 	Unknown []*File     // what lies in no log directory; a folder stands for all below it
+	// ZooKeeper lists the directories with ZooKeeper's data, in the order of discovery.
+	ZooKeeper []*ZooKeeperDir
 
 	trees []rofs.FS
 }

@@ -217,15 +217,15 @@ func (d *discovery) container(f *folder, depth int) (found bool, unknown []*File
 		return true, nil
 	}
 	d.saw(f, nil)
-	d.noteZooKeeper(f)
-	claimed := map[string]bool{}  // children that became something
+	claimed := d.zooKeeperDir(f) // children that became something
+	found = len(claimed) > 0
 	below := map[string][]*File{} // what was unknown below them
 	children := map[string]*folder{}
 	why := map[string]string{}
 	bare := false
 	for i := range f.entries {
 		e := &f.entries[i]
-		if d.inspect(f, e).archive {
+		if !claimed[e.name] && d.inspect(f, e).archive {
 			if ok, files := d.searchArchive(f, e, depth); ok {
 				claimed[e.name], below[e.name], found = true, files, true
 			}

@@ -5,13 +5,68 @@ import (
 	"path"
 	"slices"
 	"strings"
+
+	"kafsck/internal/formats/zookeeper"
 )
 
-// noteZooKeeper names a data directory of ZooKeeper, so that nobody takes it for evidence that was used.
-func (d *discovery) noteZooKeeper(f *folder) {
-	if path.Base(f.name) == "version-2" && slices.ContainsFunc(f.entries, func(e entry) bool {
-		return strings.HasPrefix(e.name, "log.") || strings.HasPrefix(e.name, "snapshot.")
-	}) {
-		d.note(NoteZooKeeper, []string{f.shown}, fmt.Sprintf("%q holds ZooKeeper's data, which kafsck does not read. Keep it: it records the leaders and in-sync replicas", f.shown))
+// zooKeeperFolder is the name of the folder that ZooKeeper makes in its dataDir and its dataLogDir.
+const zooKeeperFolder = "version-2"
+
+// ZooKeeperDir is a directory with snapshots or transaction logs of ZooKeeper.
+type ZooKeeperDir struct {
+	Path     string  // shown path
+	HostPath string  // as in LogDir
+	Files    []*File // the snapshots and transaction logs, by name
+}
+
+// ZooKeeperMembers groups the ZooKeeper directories of the case by server.
+func (c *Case) ZooKeeperMembers() []zookeeper.Member {
+	var dirs []zookeeper.Dir
+	for _, d := range c.ZooKeeper {
+		dir := zookeeper.Dir{Path: d.Path}
+		for _, f := range d.Files {
+			dir.Files = append(dir.Files, zookeeper.File{Name: f.Name, Path: f.Path, Size: max(f.Size, 0), Open: f.Open})
+		}
+		dirs = append(dirs, dir)
 	}
+	return zookeeper.Members(dirs)
+}
+
+// zooKeeperDir takes in ZooKeeper's files in a folder, and returns their names.
+func (d *discovery) zooKeeperDir(f *folder) (claimed map[string]bool) {
+	claimed = map[string]bool{}
+	var own []*entry
+	for i := range f.entries {
+		if kind, _ := zookeeper.ParseName(f.entries[i].name); kind != zookeeper.OtherFile && f.entries[i].mayBeFile() {
+			own = append(own, &f.entries[i])
+		}
+	}
+	// A rotated text log is called log.1 too, so in a folder of another name the content decides.
+	name := path.Base(f.in.fullName(f.name))
+	if len(own) == 0 || name != zooKeeperFolder && !slices.ContainsFunc(own, f.startsLikeZooKeeper) {
+		return claimed
+	}
+	if f.name != "." && name != zooKeeperFolder && strings.HasPrefix(name, zooKeeperFolder) {
+		d.note(NoteZooKeeper, []string{f.shown}, fmt.Sprintf("%q was skipped, because ZooKeeper reads only %s; to use it, give it as a PATH of its own", f.shown, zooKeeperFolder))
+		return claimed
+	}
+	dir := &ZooKeeperDir{Path: f.shown, HostPath: f.in.hostPath(f.name)}
+	if dir.Path == "." {
+		dir.Path = name
+	}
+	for _, e := range own {
+		dir.Files, claimed[e.name] = append(dir.Files, d.newFile(f, e, fileName{base: -1, epoch: -1})), true
+	}
+	d.c.ZooKeeper = append(d.c.ZooKeeper, dir)
+	d.note(NoteZooKeeper, []string{f.shown}, fmt.Sprintf("%q holds ZooKeeper's data, which kafsck does not read. Keep it: it records the leaders and in-sync replicas", f.shown))
+	return claimed
+}
+
+func (f *folder) startsLikeZooKeeper(e *entry) bool {
+	file, err := f.in.fsys.Open(joinName(f.name, e.name))
+	if err != nil {
+		return false
+	}
+	defer file.Close()
+	return zookeeper.HasHeader(file)
 }

@@ -1,0 +1,89 @@
+package zookeeper
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"unicode"
+)
+
+// Dir is a version-2 directory.
+type Dir struct {
+	Path  string // as shown to the user
+	Files []File // files of other kinds are ignored
+}
+
+// Member holds the files of one ZooKeeper server.
+type Member struct {
+	Dirs            []string // the paths of its dataDir and, if that is separate, its dataLogDir
+	Snapshots, Logs []File   // oldest first
+}
+
+// Members groups directories by server. Nothing in a dataLogDir names its server, so a directory
+// with only logs is joined to the directory of snapshots whose path is most like its own.
+func Members(dirs []Dir) []Member {
+	var members, logsOnly []Member
+	for _, d := range dirs {
+		m := Member{Dirs: []string{d.Path}}
+		for _, f := range d.Files {
+			switch kind, _ := ParseName(f.Name); kind {
+			case SnapshotFile:
+				m.Snapshots = append(m.Snapshots, f)
+			case LogFile:
+				m.Logs = append(m.Logs, f)
+			}
+		}
+		for _, files := range [][]File{m.Snapshots, m.Logs} {
+			slices.SortStableFunc(files, func(a, b File) int { return cmp.Compare(a.Zxid(), b.Zxid()) })
+		}
+		if len(m.Snapshots) > 0 {
+			members = append(members, m)
+		} else if len(m.Logs) > 0 {
+			logsOnly = append(logsOnly, m)
+		}
+	}
+
+	// The closest pairs are joined first, so that a server without a partner does not take another's.
+	type pair struct{ member, logs, likeness int }
+	var pairs []pair
+	for i, m := range members {
+		for j, l := range logsOnly {
+			// A dataDir can still hold the logs from before dataLogDir was set.
+			if len(m.Logs) == 0 || m.Logs[len(m.Logs)-1].Zxid() < l.Logs[0].Zxid() {
+				pairs = append(pairs, pair{i, j, likeness(m.Dirs[0], l.Dirs[0])})
+			}
+		}
+	}
+	slices.SortStableFunc(pairs, func(a, b pair) int { return cmp.Compare(b.likeness, a.likeness) })
+	joined := make([]bool, len(logsOnly))
+	for _, p := range pairs {
+		if m, l := &members[p.member], logsOnly[p.logs]; len(m.Dirs) == 1 && !joined[p.logs] {
+			m.Dirs, m.Logs, joined[p.logs] = append(m.Dirs, l.Dirs...), append(m.Logs, l.Logs...), true
+		}
+	}
+	for j, l := range logsOnly {
+		if !joined[j] {
+			members = append(members, l) // ZooKeeper 3.4 runs without a snapshot at first
+		}
+	}
+	return members
+}
+
+// likeness is highest for paths with the same numbers in them, such as data-1 and datalog-1. Among
+// those, it grows with the length of the common beginning and end.
+func likeness(a, b string) int {
+	numbers := func(path string) []string {
+		return strings.FieldsFunc(path, func(r rune) bool { return !unicode.IsDigit(r) })
+	}
+	prefix, suffix := 0, 0
+	for prefix < min(len(a), len(b)) && a[prefix] == b[prefix] {
+		prefix++
+	}
+	for suffix < min(len(a), len(b))-prefix && a[len(a)-1-suffix] == b[len(b)-1-suffix] {
+		suffix++
+	}
+	if slices.Equal(numbers(a), numbers(b)) {
+		return 1<<20 + prefix + suffix
+	}
+	return prefix + suffix
+}
