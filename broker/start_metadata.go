@@ -52,7 +52,7 @@ func (s *starter) metadata(ctx context.Context) error {
 		}
 		switch {
 		case p.MetaFile == nil:
-			write := Action{Action: ActWriteMetadata, File: "partition.metadata", Why: "it is missing, and the topic id of the metadata log is known"}
+			write := Action{Action: ActWriteMetadata, File: "partition.metadata", Why: "it is missing, so Kafka writes it with the metadata log's fixed topic id"}
 			sp.Loaded.Actions = append(sp.Loaded.Actions, write)
 			sp.Loaded.relist([]Action{write})
 		case p.HasTopicID && p.TopicID != metadataTopicID && sp.Loaded.Outcome == OK:

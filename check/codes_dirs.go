@@ -6,7 +6,7 @@ import "kafsck/finding"
 // concerned.
 var dirCodes = []Code{
 	{Code: finding.FileUnreadable, Scope: ScopeLogDir, Severities: severities(damage), Meaning: "Some files have a different owner or mode, so the user who owns the rest of the log directory cannot read them.",
-		How:   "A restore, an upgrade or a tool that ran as another user; a manual chmod. The contents may be intact.",
+		How:   "A restore, an upgrade or a tool ran as another user, or someone ran chmod. The contents may be intact.",
 		Kafka: "Reading fails with an IOException: the log directory goes offline, and with one log directory the broker stops. A .log is opened when its partition is loaded.",
 		Do: "In the copy that you will start, give the file the same owner and mode as its neighbours (chown, chmod). " +
 			"Files that kafsck itself could not read are reported separately as errors.",
@@ -14,7 +14,8 @@ var dirCodes = []Code{
 	{Code: finding.RecoveryWillScan, Normal: true, Scope: ScopeLogDir, Severities: severities(note), Meaning: "The next start is unclean, and the broker must scan older segments as well as the active ones before it serves clients.",
 		How: "The broker was killed while its recovery points were out of date. Kafka writes them once a minute, at a clean shutdown, and after loading all logs. " +
 			"If a start is killed before that, the next one repeats the scan.",
-		Kafka: "Reads each log from the segment containing its recovery point to the end and rebuilds the indexes, num.recovery.threads.per.data.dir at a time. Then it writes the new recovery points.",
+		Kafka: "Scans each log from the segment with its recovery point to the end, and rebuilds the indexes. " +
+			"It works on num.recovery.threads.per.data.dir logs at a time. Then it writes the new recovery points.",
 		Do: "Let the start finish; raise the timeout of whatever restarts the broker. " +
 			"kafsck check --level batches checks every CRC beforehand and changes nothing. " +
 			"Do not raise recovery points by hand, because that would hide any damage. kafsck repair plan --all raises them after such a check."},
@@ -29,17 +30,17 @@ var dirCodes = []Code{
 	{Code: finding.DeletedFilesRemain, Normal: true, Scope: ScopeLogDir, Severities: severities(note), Meaning: "Files that were renamed to .deleted still take up space.",
 		How:   "Normal for a minute after retention, compaction or a truncation. They stay if the broker stops first, or if their directory is renamed meanwhile (KAFKA-16424).",
 		Kafka: "Tries to remove them once, after file.delete.delay.ms. After that, only a restart removes them.",
-		Do:    "If they stay on a running broker, restart it. Run kafsck predict start first: they may be the last copy of lost records."},
+		Do:    "If the files remain on a running broker, restart it. Run kafsck predict start first, because they may be the last copy of lost records."},
 	{Code: finding.DirectoryID, Scope: ScopeCase, Severities: severities(note, warning, damage), When: "a note if a directory has no id yet; a warning if two disks of a broker may be copies of the same disk",
 		Meaning: "The directory.id of a log directory is a reserved value, duplicates that of another directory, or is missing although the broker's other directories have one.",
-		How:     "A disk or a volume that was cloned, meta.properties copied from another directory.",
-		Kafka:   "3.7 and later refuse to start with a reserved directory.id, or with the same id in two log directories (\"Duplicate directory ID\"). Older versions do not check.",
+		How:     "A disk or volume was cloned, or meta.properties was copied from another directory.",
+		Kafka:   "Kafka 3.7 and later refuse to start with a reserved directory.id, or with the same id in two log directories (\"Duplicate directory ID\"). Older versions do not check.",
 		Do: "In the copy that you will start, delete the directory.id line of the cloned directory. Kafka 3.7 and later then write a new one. " +
 			"Do not do this in the metadata directory of a voter with kraft.version 1, because the quorum identifies the voter by that id (kafsck " +
 			"explain voter-directory-mismatch). kafsck ls shows what each directory contains.",
 		WhyNotRepaired: "the id identifies the disk to the controller, and only you know which disk this is"},
 	{Code: finding.NodeIDMismatch, Scope: ScopeCase, Severities: severities(damage), Meaning: "The log directories in one broker's folder have different node ids in meta.properties.",
-		How:            "A volume attached to the wrong broker, meta.properties copied from another broker, inputs placed in the wrong folder.",
+		How:            "A volume was attached to the wrong broker, meta.properties was copied from another broker, or the inputs were placed in the wrong folder.",
 		Kafka:          "Refuses to start (\"Stored node id doesn't match\").",
 		Do:             "Find out whose partitions the directory holds before you change anything: kafsck ls lists them, and kafsck history shows who had which replica. If the copies were only misplaced, use one folder per broker.",
 		WhyNotRepaired: "only you know which node the disk belongs to"},
@@ -84,12 +85,12 @@ var dirCodes = []Code{
 			"If the other voters are not a majority, no safe procedure is documented, so keep every copy.",
 		WhyNotRepaired: "a voter that lost its state may vote twice in one epoch, which can lose committed metadata"},
 	{Code: finding.QuorumLeaderConflict, Scope: ScopeCase, Severities: severities(damage), Meaning: "One raft epoch has two different leaders. The quorum-state files of two nodes disagree, or one disagrees with the metadata log.",
-		How:   "A voter that forgot its vote and voted twice; a quorum-state copied from another node or time.",
+		How:   "A voter forgot its vote and voted twice, or quorum-state was copied from another node or time.",
 		Kafka: "Does not notice unless the nodes communicate in that epoch.",
 		Do:    "Compare the metadata logs (kafsck history): the epoch's LEADER_CHANGE record names its leader. The node that disagrees must refetch the metadata. " + rebuildNode},
 	{Code: finding.VoterDirectoryMismatch, Scope: ScopeCase, Severities: severities(warning, damage), When: "damage if no majority is left", Meaning: "A voter's directory.id in the quorum differs from the one in its metadata directory (kraft.version 1).",
 		How:   "The disk was reformatted, or metadata.log.dir was moved.",
-		Kafka: "The node counts as an observer, not as that voter: the quorum has one voter fewer than it lists (KIP-853).",
+		Kafka: "Treats the node as an observer instead of a voter, so the quorum has one voter fewer than it lists (KIP-853).",
 		Do:    "Remove the old voter and add the new one: kafka-metadata-quorum.sh remove-controller, then add-controller."},
 	{Code: finding.ReplicasMissing, Scope: ScopeBroker, Severities: severities(warning), Meaning: "The cluster metadata assigns replicas to a broker, but they are not in that broker's log directories among the inputs.",
 		How: "A disk was replaced, formatted, emptied, not mounted, or left out of the copy. kafsck ignores replicas that are being added, and those that a hot copy may have missed.",

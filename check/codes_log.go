@@ -15,7 +15,7 @@ var logCodes = []Code{
 		WhyNotRepaired: "neither the cleaner's output nor the originals are complete",
 		DoByHand:       "kafsck predict start shows every deletion and rename. Copy the originals (.log and .log.deleted) before the broker is started."},
 	{Code: finding.OldestSegmentRemoved, Scope: ScopeReplica, Severities: severities(note), Meaning: "The oldest segments are missing, and the broker did not finish deleting them itself: leader-epoch-checkpoint still starts at an earlier offset.",
-		How:   "Files deleted by hand to free space, a copy that omitted them, a kill between the deletion and the checkpoint write.",
+		How:   "The files were deleted by hand or left out of the copy, or the broker was killed before it updated the checkpoint.",
 		Kafka: "Starts at the first remaining segment, as after retention. Consumers below it are reset by auto.offset.reset.",
 		Do:    "No action is needed if the records had expired. Otherwise copy the segments back from another replica before starting this broker."},
 	{Code: finding.MessageFormatFallsBack, Scope: ScopeReplica, Severities: severities(note), Meaning: "Messages of format 0 or 1 follow batches or messages of a newer format.",

@@ -49,7 +49,7 @@ var producerCodes = []Code{
 		How: "The broker did not recognize a retry. Causes include a lost producer snapshot, a repeated append (KAFKA-7866), and a client older than 2.4 " +
 			"that restarted at sequence 0 in the same epoch.",
 		Kafka:          "A leader drops a repeat of any of a producer's last five batches and rejects other repeats. Followers, recovery and readers do not check: consumers read the records twice.",
-		Do:             "kafsck dump --records --from N shows both batches; compare their values before treating them as duplicates.",
+		Do:             "kafsck dump --records --offsets A..B shows both batches. Compare their values before you treat them as duplicates.",
 		WhyNotRepaired: "the batches have valid CRCs, so they were written this way"},
 	{Code: finding.ProducerEpochRegression, Scope: ScopeSegment, Severities: severities(warning, damage), When: "a warning if the file is no longer in use",
 		Meaning:        "A batch or marker has an older producer epoch than an earlier one from the same producer: a fenced producer wrote to the log.",

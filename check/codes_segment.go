@@ -5,13 +5,15 @@ import "kafsck/finding"
 // segmentCodes are about the bytes of a .log.
 var segmentCodes = []Code{
 	{Code: finding.BatchCRCMismatch, Traits: LocalDamage | DamagedBytes | Undecoded | LogEdit, Plan: damage, Scope: ScopeSegment, Severities: severities(warning, damage), When: "a warning if the file is no longer in use, such as a .deleted file",
-		Meaning:  "The CRC-32C stored in a batch does not match its bytes. If a single flipped bit explains it, the finding names the bit.",
-		How:      "Bit rot, a faulty disk, controller or memory, a bad copy. Followers check the CRC on append, so the same damage on every replica points to an old broker version, the platform, or copies cloned from one source.",
-		Kafka:    "Serves the stored bytes unchecked. Consumers and followers reject them, and replication stops there. A start that recovers the segment (no clean shutdown marker, segment at or above the recovery point) truncates the log here and drops every later segment.",
+		Meaning: "The CRC-32C stored in a batch does not match its bytes. If a single flipped bit explains it, the finding names the bit.",
+		How: "Bit rot, faulty hardware, or a bad copy. Followers check the CRC when they append. " +
+			"So the same damage on every replica points to an old broker version, the platform, or copies cloned from one source.",
+		Kafka: "Serves the stored bytes unchecked. Consumers and followers reject them, and replication stops there. " +
+			"If an unclean start recovers the segment, it truncates the log here and drops every later segment.",
 		Do:       "kafsck repair plan restores the batch from an intact replica, or lists the records that would be dropped. Avoid an unclean restart of this broker until then.",
 		DoByHand: saveAround},
 	{Code: finding.LogBytesUnreadable, Traits: LocalDamage | DamagedBytes | LogEdit, Plan: damage, Scope: ScopeSegment, Severities: severities(warning, damage), When: "a warning if the file is no longer in use",
-		Meaning:  "The bytes between two batches are not a batch, so the offsets in between cannot be read.",
+		Meaning:  "There are unreadable bytes between two batches, so the offsets in between cannot be read.",
 		How:      "Overwritten or lost blocks, a damaged length or magic byte, or a foreign file.",
 		Kafka:    "Readers stop with CorruptRecordException, or silently treat it as the end of the data. Recovery truncates the log here and drops every later segment.",
 		Do:       "kafsck repair plan restores these offsets from an intact replica, or lists the records that would be dropped. Avoid an unclean restart of this broker until then.",
@@ -36,7 +38,7 @@ var segmentCodes = []Code{
 			"kafsck predict start shows what a start would do. If records were lost, elect another replica that has them (see kafsck diff)."},
 	{Code: finding.TornTail, Traits: ShortLog | Tail, Plan: warning, Scope: ScopeSegment, Severities: severities(note, warning, damage), When: "damage if the next start would hide complete records; otherwise a warning after a clean shutdown, or if a checkpoint shows that the batch was once complete",
 		Meaning: "The last batch was only partly written.",
-		How:     "A kill or a crash during a write: normal. If the records are below the high watermark, data that had already been written was lost.",
+		How:     "Normal after a kill or a crash during a write. But if the records are below the high watermark, committed data was lost.",
 		Kafka: "Readers treat it as the end of the data, and an unclean start truncates it. " +
 			"After a clean shutdown it stays, and new batches are appended after it, where readers fail. " +
 			"If the last .index entry points at this batch, Kafka may also take the segment's base offset as the log end. " +
@@ -73,7 +75,7 @@ var segmentCodes = []Code{
 	{Code: finding.SegmentOverlap, Traits: LogEdit, Plan: damage, Scope: ScopeReplica, Severities: severities(warning, damage), When: "a warning if the file is no longer in use",
 		Meaning:  "A segment begins below the end of the one before it.",
 		How:      "A segment copied back by hand, an interrupted segment replacement, or a changed base offset in a file name.",
-		Kafka:    "Accepted silently: readers may see the same offsets twice or skip some.",
+		Kafka:    "Accepts it silently. Readers may see the same offsets twice, or skip some.",
 		Do:       "kafsck repair plan removes the duplicates. kafsck ls shows the segments, and kafsck diff shows which ones the other replicas have.",
 		DoByHand: "kafsck ls shows the segments, and kafsck diff shows which ones the other replicas have."},
 	{Code: finding.OffsetGap, Traits: Gap | LogEdit, Plan: damage, Scope: ScopeSegment, Severities: severities(damage), Meaning: "Offsets are missing between two batches of one segment of a topic that is not compacted.",
@@ -88,7 +90,7 @@ var segmentCodes = []Code{
 		Do:       "If the offsets are real, an unclean start or kafsck repair plan splits the segment. kafsck dump shows the offsets; if they look damaged, compare with the other replicas (kafsck diff).",
 		DoByHand: "kafsck dump shows the offsets; if they look damaged, compare with the other replicas (kafsck diff)."},
 	{Code: finding.SegmentGap, Traits: LocalDamage | Gap | LogEdit | Secondary, Plan: loss, Scope: ScopeReplica, Severities: severities(loss), Meaning: "A segment starts above the end of the previous one, on a topic that is not compacted: a segment and its records are missing.",
-		How:            "Files deleted by hand to free space, or not restored; a start that truncated a damaged segment and kept the later ones.",
+		How:            "The files were deleted by hand or not restored, or a start truncated a damaged segment and kept the later ones.",
 		Kafka:          "Does not check this; consumers silently skip the gap, and followers rebuilt from this replica inherit it.",
 		Do:             "kafsck repair plan restores the offsets from a replica that has them. If no replica has the offsets, look for the segment among the .deleted files (kafsck ls).",
 		WhyNotRepaired: noDonor,
@@ -125,13 +127,13 @@ var segmentCodes = []Code{
 		WhyNotRepaired: "the batch has a valid CRC, and its compression format is unknown"},
 	{Code: finding.LZ4HeaderChecksumWrong, Traits: Undecoded, Scope: ScopeSegment, Severities: severities(warning, damage), When: "a warning if the file is no longer in use",
 		Meaning:        "The LZ4 frame of a format 2 batch has a wrong header checksum. Only --level records detects this.",
-		How:            "A client that kept the historical mistake of formats 0 and 1 (KAFKA-3160).",
+		How:            "A client still uses the wrong checksum that was standard in format 0 (KAFKA-3160).",
 		Kafka:          "Accepts the batch; Java consumers refuse to decompress it.",
 		Do:             "Inspect the batch with kafsck dump --records, and skip its offsets in the consumer.",
 		WhyNotRepaired: writtenThisWay},
 	{Code: finding.LZ4LegacyChecksum, Scope: ScopeSegment, Severities: severities(note), Meaning: "Messages of format 0 carry LZ4 frames with the historical wrong header checksum. Only --level records detects this.",
 		How:   "Every Kafka client before 0.10 wrote them this way.",
-		Kafka: "Reads it; clients in other languages may not.",
+		Kafka: "Reads these messages. Non-Java clients may fail to.",
 		Do:    "No action is needed; the messages are readable."},
 	{Code: finding.MaxTimestampMismatch, Scope: ScopeSegment, Severities: severities(warning), Meaning: "The largest timestamp in a batch's header does not match its records. Only --level records detects this.",
 		How:            "A bug in some versions (KAFKA-16310, KAFKA-16341), or a proxy that rewrote records.",

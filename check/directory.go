@@ -172,7 +172,7 @@ func oddNames(unknown []*logdir.File, s Subject) []finding.Finding {
 	}
 	var out []finding.Finding
 	if len(left) > 0 {
-		f := raise(finding.TmpFileLeftover, note, s.At(left[0].Path), words.Count(len(left), "unfinished write of a checkpoint was left behind", "unfinished writes of checkpoints were left behind"))
+		f := raise(finding.TmpFileLeftover, note, s.At(left[0].Path), words.Count(len(left), "unfinished checkpoint write left a .tmp file", "unfinished checkpoint writes left .tmp files"))
 		f.Count, f.Evidence, f.Files = len(left), fileList(left), paths(left)
 		out = append(out, f)
 	}
@@ -202,7 +202,7 @@ func renamedSegments(p *logdir.Partition, s Subject) []finding.Finding {
 		if !strings.HasSuffix(file.Name, ".log") {
 			f.Kafka = "Ignores the file: its records are not served."
 		}
-		f.Next = "With the broker stopped, decompress the file if need be and rename it. Keep log rotation away from the log directory."
+		f.Next = "Stop the broker, decompress the file if necessary, and rename it. Exclude the log directory from log rotation."
 		out = append(out, f)
 	}
 	return out

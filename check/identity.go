@@ -123,7 +123,7 @@ func sharedDirectoryID(id string, list []*logdir.LogDir) *finding.Finding {
 			severity, summary = damage, fmt.Sprintf("log directories of %s share a directory.id", words.Count(len(nodesOf(list)), "node", "different nodes"))
 			kafka = "The controller refuses to register a broker with a directory that another broker has registered (InvalidRegistrationException)."
 		case disk && alsoDisk && a == b && summary == "":
-			summary = fmt.Sprintf("two directories that look like disks of broker %s share a directory.id: a cloned disk, or two copies of one disk", d.Broker)
+			summary = fmt.Sprintf("two log directories of broker %s have the same directory.id, so one is a clone or a second copy of the other", d.Broker)
 		default:
 			continue
 		}

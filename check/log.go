@@ -184,8 +184,8 @@ var rules = []rule{
 	{replica.BaseOutOfLine, is(finding.BaseOffsetOutOfLine, damage), plural("batch has a base offset that does not fit between the adjacent batches (the CRC does not cover this field)", "batches have base offsets that do not fit between the adjacent batches (the CRC does not cover this field)")},
 	{replica.EpochOutOfLine, is(finding.EpochOutOfLine, damage), plural("batch has a leader epoch that appears nowhere else (the CRC does not cover this field)", "batches have leader epochs that appear nowhere else (the CRC does not cover this field)")},
 	{replica.Backwards, backwards, plural("batch starts below the end of the one before it", "batches start below the end of those before them")},
-	{replica.Gap, insideGap, plural("gap in the offsets of a log that is not compacted", "gaps in the offsets of a log that is not compacted")},
-	{replica.SegmentGap, gap(finding.SegmentGap, loss), plural("gap between the offsets of two segments of a log that is not compacted", "gaps between the offsets of segments of a log that is not compacted")},
+	{replica.Gap, insideGap, plural("gap in the offsets, although the topic is not compacted", "gaps in the offsets, although the topic is not compacted")},
+	{replica.SegmentGap, gap(finding.SegmentGap, loss), plural("gap between two segments, although the topic is not compacted", "gaps between segments, although the topic is not compacted")},
 	{replica.BelowSegment, belowSegment, plural("batch is below the base offset of its segment", "batches are below the base offsets of their segments")},
 	{replica.FormatBack, formatBack, plural("message of an older format follows a newer one", "messages of an older format follow newer ones")},
 	{replica.EmbeddedBatch, is(finding.EmbeddedBatch, note), plural("intact batch is inside damaged bytes; it is not part of the log", "intact batches are inside damaged bytes; they are not part of the log")},
@@ -202,7 +202,7 @@ func plural(one, many string) func(int) string {
 // summaries of codes that are not those of the rule: one kind of anomaly may be
 // several findings.
 var summaries = map[finding.Code]func(int) string{
-	finding.SegmentOverlap:        plural("batch of a segment is below the end of the segment before it", "batches of a segment are below the end of the segment before it"),
+	finding.SegmentOverlap:        plural("batch repeats offsets of the previous segment", "batches repeat offsets of the previous segment"),
 	finding.SegmentOffsetOverflow: plural("segment has offsets at least 2³¹ above its base offset, which its index cannot store", "segments have offsets at least 2³¹ above their base offsets, which their indexes cannot store"),
 	finding.ZeroTail:              plural("segment ends in zero bytes", "segments end in zero bytes"),
 }

@@ -133,7 +133,7 @@ var checkpointFiles = []checkpointFile{
 	{"log-start-offset-checkpoint", finding.LogStartFileMalformed, warning, func(d *logdir.LogDir) *logdir.CheckpointFile { return d.LogStarts },
 		"Warns and starts every log at its first segment." + queuedAsFailed, "Warns and starts every log at its first segment."},
 	{"cleaner-offset-checkpoint", finding.CleanerFileMalformed, warning, func(d *logdir.LogDir) *logdir.CheckpointFile { return d.CleanerOffsets },
-		"Treats it as empty, so every log is compacted again from its start." + queuedAsFailed, "The cleaner stops with the exception."},
+		"Treats it as empty, so every log is compacted again from its start." + queuedAsFailed, "The log cleaner stops with an exception."},
 }
 
 func (c *checkpointFile) judge(f *logdir.CheckpointFile, s Subject) []finding.Finding {

@@ -35,7 +35,7 @@ func (v *view) inSeconds() []finding.Finding {
 			f.Severity = warning
 		}
 		if f.AddFile(s.Log.Path); n <= maxExamples {
-			claim := fmt.Sprintf("%s: the largest timestamp, %d, is %s to Kafka, but %s in seconds", s.Log.Path, ms, date(ms), date(ms*1000))
+			claim := fmt.Sprintf("%s: Kafka reads the largest timestamp, %d, as %s; taken as seconds, it is %s", s.Log.Path, ms, date(ms), date(ms*1000))
 			f.Evidence = append(f.Evidence, finding.Evidence{Claim: claim, Place: finding.InFile(s.Log.Path)})
 		}
 	}

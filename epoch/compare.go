@@ -152,7 +152,7 @@ func (c *comparer) wholeFile() bool {
 		return true
 	case in.FileAbsent && len(c.rebuilt) == 0:
 		if in.HasLegacy {
-			c.fine(FileAbsent, -1, -1, "", "messages of format 0 and 1 carry no leader epochs, and Kafka keeps no file for them")
+			c.fine(FileAbsent, -1, -1, "", "messages of format 0 and 1 have no leader epochs, so Kafka keeps no file for them")
 		} else {
 			c.fine(FileAbsent, -1, -1, "", "there is no file, and there are no batches that would need one")
 		}

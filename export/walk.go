@@ -280,7 +280,7 @@ func (w *walk) flush(b *replica.Block, o *strays, to int64) {
 	}
 	what := fmt.Sprintf("record %d of the batch has offsetDelta %d", x.first, x.delta)
 	if x.count > 1 {
-		what = fmt.Sprintf("%d records of the batch from record %d on, the first with offsetDelta %d", x.count, x.first, x.delta)
+		what = fmt.Sprintf("%d records of the batch, starting at record %d, have invalid offsets; the first has offsetDelta %d", x.count, x.first, x.delta)
 	}
 	if x.least > int64(x.last) {
 		what += ", past the batch's last offset"

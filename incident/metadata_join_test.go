@@ -41,7 +41,7 @@ func TestOlderCopyReachesBack(t *testing.T) {
 			sources = append(sources, e.Source)
 		}
 	}
-	const joined = "the metadata log joined from 2 copies: broker 2's metadata log (broker-2/__cluster_metadata-0), broker 1's metadata log (broker-1/__cluster_metadata-0), metadata offset 61"
+	const joined = "the metadata log, combined from 2 copies: broker 2's metadata log (broker-2/__cluster_metadata-0), broker 1's metadata log (broker-1/__cluster_metadata-0), metadata offset 61"
 	if !slices.Contains(sources, joined) {
 		t.Errorf("sources %q", sources)
 	}

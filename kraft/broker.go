@@ -33,7 +33,7 @@ func (p *replayer) broker(at origin, apiKey uint32, b *schema.Struct) error {
 		if p.doubt > 0 {
 			return nil // its registration lies in a gap
 		}
-		return fmt.Errorf("record about broker %d, which is not registered", id)
+		return fmt.Errorf("a record refers to broker %d, which is not registered", id)
 	}
 	e = known.Events[len(known.Events)-1]
 	before := e

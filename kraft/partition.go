@@ -147,7 +147,7 @@ func (p *replayer) partitionChange(at origin, b *schema.Struct) error {
 		if p.doubt > 0 {
 			return nil // its PartitionRecord lies in a gap
 		}
-		return fmt.Errorf("change of a partition that does not exist: %s-%d", id.Topic, id.Partition)
+		return fmt.Errorf("a record changes partition %s-%d, which does not exist", id.Topic, id.Partition)
 	}
 	prev := s.last()
 	c, m := *prev, *prev.Members
@@ -192,7 +192,7 @@ func (p *replayer) clearELR(at origin, name string) error {
 		if p.doubt > 0 {
 			return nil
 		}
-		return fmt.Errorf("clearing the ELR of a topic that does not exist: %q", name)
+		return fmt.Errorf("a record clears the ELR of topic %q, which does not exist", name)
 	}
 	var ids []PartitionID
 	for pid, s := range p.states {

@@ -212,7 +212,7 @@ func (rd *reader) batch(f *segmentFile, pos int64, v batch.View) error {
 	lowest := int64(0)
 	for rec, err := range v.Records(rd.decompressor) {
 		if err == nil && (int64(rec.OffsetDelta) < lowest || rec.OffsetDelta > v.LastOffsetDelta) {
-			err = fmt.Errorf("offset delta %d of a record is not in %d to %d", rec.OffsetDelta, lowest, v.LastOffsetDelta)
+			err = fmt.Errorf("a record has offset delta %d, outside the range %d to %d", rec.OffsetDelta, lowest, v.LastOffsetDelta)
 		}
 		if err != nil {
 			fail(v.BaseOffset, err)

@@ -228,7 +228,7 @@ func (p *replayer) removeTopic(at origin, id wire.UUID) error {
 		if p.doubt > 0 {
 			return nil // its creation lies in a gap
 		}
-		return fmt.Errorf("removal of a topic that does not exist: %s", id)
+		return fmt.Errorf("a record removes topic %s, which does not exist", id)
 	}
 	t.RemovedAt, t.RemovedMs = at.offset, at.timeMs
 	if p.byName[t.Name] == id {

@@ -32,7 +32,7 @@ func checkDeletedStrays(inc *model.Inputs, p *model.Partition) (found bool) {
 		case m == broker.TopicGone:
 			doomed, why = append(doomed, c), "no topic in the cluster metadata has the topic id "+p.TopicID
 		case m == broker.Unassigned && c.Broker.Known && p.Ruling.Judged && len(p.Ruling.Eligible) > 0 && !replicaAbsent(p):
-			doomed, why = append(doomed, c), "the cluster metadata assign the partition to other brokers"
+			doomed, why = append(doomed, c), "the cluster metadata assigns the partition to other brokers"
 		default:
 			kept = max(kept, c.Log.LogEndOffset)
 		}
@@ -52,7 +52,7 @@ func checkDeletedStrays(inc *model.Inputs, p *model.Partition) (found bool) {
 		fmt.Sprintf("the next start of Kafka %s deletes this partition%s, because %s", release, words.If(records > 0, " with its "+words.Count(records, "record", "records"), ""), why),
 		"Copy the directories before any start. kafsck export saves their records.")
 	f := &p.Findings[len(p.Findings)-1]
-	f.Records, f.Unrepairable, f.Kafka = records, true, "Before 3.6.1, a KRaft broker deletes a directory that its metadata do not assign to it."
+	f.Records, f.Unrepairable, f.Kafka = records, true, "Before 3.6.1, a KRaft broker deletes any directory that the metadata does not assign to it."
 	for _, c := range doomed {
 		addEvidence(p, describeCopy(c))
 	}

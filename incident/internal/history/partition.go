@@ -248,7 +248,7 @@ func (p *PartitionHistory) joinOne(u *UncleanElection, x *model.Partition) {
 		case last.Uncertain:
 			tell(LostUnknown, "part of the metadata log is missing or damaged before the last change to this partition")
 		default:
-			tell(LostUnknown, "the metadata are older than the logs")
+			tell(LostUnknown, "the metadata is older than the logs")
 		}
 		return
 	}

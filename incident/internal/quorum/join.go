@@ -51,7 +51,7 @@ func joinCopies(cl *model.Cluster) model.JoinedMetadata {
 	out.Errors = failed
 	if err != nil {
 		// The newest copy has been read as a whole before.
-		out.Errors = append(out.Errors, logdir.PathError{Path: first.Dir.Dir, Err: fmt.Errorf("joining the copies of the metadata log: %w", err)})
+		out.Errors = append(out.Errors, logdir.PathError{Path: first.Dir.Dir, Err: fmt.Errorf("combining the copies of the metadata log: %w", err)})
 		alone()
 		return out
 	}
@@ -122,7 +122,7 @@ func JoinMetadata(inc *model.Inputs, cl *model.Cluster) {
 	}
 	cl.Metadata = j.Log
 	if len(reported) > 1 {
-		cl.MetadataFrom = fmt.Sprintf("the metadata log joined from %d copies: %s", len(reported), strings.Join(reported, ", "))
+		cl.MetadataFrom = fmt.Sprintf("the metadata log, combined from %d copies: %s", len(reported), strings.Join(reported, ", "))
 	}
 }
 

@@ -39,6 +39,6 @@ func NoteNewer(inc *model.Inputs, cl *model.Cluster) {
 	}
 	if len(facts) > 0 {
 		inc.Notes = append(inc.Notes, logdir.Note{Kind: logdir.NoteNewerKafka, Paths: []string{path}, Text: fmt.Sprintf(
-			"the metadata is newer than this kafsck, so kafsck assumed Kafka %s: %s", broker.Latest, strings.Join(words.First(facts, 6), "; "))})
+			"the metadata is from a newer Kafka release, so kafsck assumed Kafka %s: %s", broker.Latest, strings.Join(words.First(facts, 6), "; "))})
 	}
 }

@@ -73,7 +73,7 @@ func checkedSettings(cl *model.Cluster, b *logdir.Broker) *model.SettingsCheck {
 	case len(cl.Properties) == 0:
 		return nil
 	case f == nil:
-		return &model.SettingsCheck{NotCompared: []string{"any setting, because no single file has node.id=" + b.String()}}
+		return &model.SettingsCheck{NotCompared: []string{"all settings, because no single file has node.id=" + b.String()}}
 	}
 	out := &model.SettingsCheck{File: file}
 	note := func(key string, set bool, lacks string) {

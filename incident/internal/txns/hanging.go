@@ -177,7 +177,7 @@ func (j *hanging) byCoordinator(c *model.Copy, x *OpenTransaction) bool {
 		return false
 	}
 	if copied := copiedMs(c); copied >= 0 && s.UpdateMs > copied+model.CopySlack.Milliseconds() {
-		x.Why = fmt.Sprintf("this copy ends at %s, and the transaction changed state later, at %s", words.Time(copied), words.Time(s.UpdateMs))
+		x.Why = fmt.Sprintf("this copy ends at %s, and the transaction's state changed after that, at %s", words.Time(copied), words.Time(s.UpdateMs))
 		return true
 	}
 	if d, ok := w.Decided(&x.Transaction, j.p); ok {
@@ -205,7 +205,7 @@ func (j *hanging) byCoordinator(c *model.Copy, x *OpenTransaction) bool {
 	case s.ProducerID != x.ProducerID:
 		return hangs("its transactional id now uses producer id %d (%s), so nothing will end the transaction of producer id %d", s.ProducerID, state, x.ProducerID)
 	case s.ProducerEpoch < x.ProducerEpoch:
-		x.Why = fmt.Sprintf("__transaction_state among the inputs is older than this transaction (%s)", state)
+		x.Why = fmt.Sprintf("the copy of __transaction_state is older than this transaction (%s)", state)
 		return false
 	case s.Status == internaltopic.TransactionOngoing && s.ProducerEpoch == x.ProducerEpoch && topics.IncludesPartition(&s, j.p):
 		newest := max(c.Log.Txns.NewestMarkerMs, w.NewestMs)

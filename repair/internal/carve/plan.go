@@ -93,7 +93,7 @@ func (l *CarvedLog) reason() string {
 	case l.Named != "":
 		return l.Named
 	case len(l.Pieces) == 1:
-		return "they are adjacent; their partition is unknown"
+		return "the batches are adjacent in the file; their partition is unknown"
 	}
 	return "their offsets follow each other; their partition is unknown"
 }
@@ -170,7 +170,7 @@ func (t *Carving) keepExcluded(p *plan.Plan, name string) []plan.Edit {
 			k.Why = "a snapshot of the cluster metadata, not a log"
 		}
 		if a.Loose {
-			k.Why = "its offset field may belong to another file system block, and no adjacent batch confirms it"
+			k.Why = "its base offset may come from an unrelated file system block, and no adjacent batch confirms it"
 		}
 		if a.Amid {
 			k.Why = "it may be a record's value, because it is surrounded by unreadable bytes and no offset is missing there"

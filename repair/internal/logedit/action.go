@@ -99,7 +99,7 @@ func (a *logAction) addHole(h *hole) {
 		}
 		if len(h.duplicates) == 0 && h.intact {
 			a.Confirm, a.misplaced = true, true
-			a.addClause("moves %d bytes with wrong offsets from between offsets %d and %d to lost+found", h.Bytes, h.From-1, h.Next.Base)
+			a.addClause("moves %d bytes with wrong offsets, found between offsets %d and %d, to lost+found", h.Bytes, h.From-1, h.Next.Base)
 		} else if len(h.duplicates) == 0 {
 			a.addClause("removes %d bytes without records between offsets %d and %d", h.Bytes, h.From-1, h.Next.Base)
 		}

@@ -205,7 +205,7 @@ func (v *validator) checkEdit(a *Action, e *Edit) string {
 	case !known && (e.Op == Rename || e.Op == Remove && !v.anyBelow(a.Root, e.File)):
 		return "there is no such input file to " + string(e.Op)
 	case e.Op == Rename && !v.inside(a.Root, e.To):
-		return fmt.Sprintf("to %q is not a path below root %d", e.To, a.Root)
+		return fmt.Sprintf("the new name %q is not a path below root %d", e.To, a.Root)
 	case e.To == e.File:
 		return "\"to\" is the same as the file's name"
 	case e.Op == Compose:
@@ -224,7 +224,7 @@ func (v *validator) checkEdit(a *Action, e *Edit) string {
 func (v *validator) checkKeep(a *Action, e *Edit) string {
 	switch {
 	case len(e.Pieces) != 1 || e.Kept == nil:
-		return "keep needs exactly one piece, and the field \"kept\""
+		return "a keep edit needs exactly one piece, and the field \"kept\""
 	case e.Kept.Why == "":
 		return "it must say why the bytes are not in the result"
 	}
@@ -303,7 +303,7 @@ func (v *validator) checkRebuild(a *Action, e *Edit) string {
 		return "a snapshot is built from logs, from another snapshot, or from both"
 	}
 	if ext := path.Ext(e.File); ext == ".txnindex" && len(e.Logs) == 0 {
-		return "a .txnindex needs its log, preceded by the logs since the snapshot"
+		return "rebuilding a .txnindex needs its .log and all earlier ones since the snapshot"
 	} else if (ext == ".index" || ext == ".timeindex") && (len(e.Logs) != 1 || e.Snapshot != "") {
 		return "an index needs exactly one log and no snapshot"
 	}

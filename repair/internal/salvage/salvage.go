@@ -38,7 +38,7 @@ const maxListedTxns = 100
 // topicName matches the names that Kafka accepts (org.apache.kafka.common.internals.Topic.validate).
 var topicName = regexp.MustCompile(`^[a-zA-Z0-9._-]{1,249}$`)
 
-var errNoTopic = errors.New("not a valid topic name, so it was left out; copy the directory under its original name (letters, digits, '.', '_', '-') and salvage that")
+var errNoTopic = errors.New("skipped, because this is not a valid topic name; copy the directory under its original name (letters, digits, '.', '_', '-') and salvage that")
 
 // Salvage assembles the longest sound log of each partition from all copies: the unchanged batches of one
 // history, at their offsets. The plan writes them to a new log directory, and the rest to lost+found.
