@@ -156,7 +156,7 @@ func TestDirectoriesAndNodes(t *testing.T) {
 					tree[live+removed+"stray/"+rest] = f
 				}
 			}
-		}, "assigns this partition to broker 2"},
+		}, "assigns this partition to broker"},
 
 		{"a cached index that does not ascend", "remote-index-cache-corrupt", finding.Warning, tiered, patch(cached, func(b []byte) []byte { copy(b[12:24], make([]byte, 12)); b[23] = 1; return b }), otherID},
 		{"a cached index under a bad name", "remote-index-cache-corrupt", finding.Warning, tiered, moved(cached, cached[:strings.LastIndex(cached, "/")]+"/7_x.index"), "not a remote segment id"},
@@ -304,7 +304,7 @@ func TestSameTopic(t *testing.T) {
 		if !strings.Contains(fmt.Sprint(got[x.code]), x.want) {
 			t.Errorf("%s: %v", x.id, got[x.code])
 		}
-		if text := fmt.Sprint(checked(t, incident.Options{FilesOnly: true}, below(cases, x.id))[x.code]); !strings.Contains(text, "--level files does not check") {
+		if text := fmt.Sprint(checked(t, incident.Options{FilesOnly: true}, below(cases, x.id))[x.code]); !strings.Contains(text, "not compared at --level files") {
 			t.Errorf("%s at level files: %s", x.id, text)
 		}
 	}

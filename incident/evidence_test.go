@@ -103,7 +103,7 @@ func TestTransactionsProve(t *testing.T) {
 		t.Errorf("got %s\nwant %s", got, want)
 	}
 	e := p.Losses[0].Evidence[0]
-	for _, s := range []string{"the later offsets 130–131", "of tx-app-1 (producer id 0, epoch 11)"} {
+	for _, s := range []string{"the later offsets 130–131", "of tx-app-1 (producer id 0, epoch 11;"} {
 		if !strings.Contains(e.Claim, s) {
 			t.Errorf("the claim lacks %q: %s", s, e.Claim)
 		}

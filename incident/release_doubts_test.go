@@ -19,14 +19,14 @@ func TestContradicts(t *testing.T) {
 		want                  []string // a part of each sentence, in order
 	}{
 		{"unclean-election", "stage-b", "4.3", nil},
-		{"unclean-election", "stage-b", "4.2", []string{"metadata.version is 30, which no release before 4.3 knows"}},
+		{"unclean-election", "stage-b", "4.2", []string{"metadata.version is 30, which needs Kafka 4.3 or later"}},
 		{"unclean-election", "stage-b", "2.8", []string{"metadata.version is 30"}},
-		{"unclean-election", "stage-b", "1.0", []string{"that is KRaft", "topic ids in partition.metadata"}},
+		{"unclean-election", "stage-b", "1.0", []string{"the inputs use KRaft", "partition.metadata files have topic ids"}},
 		{"kraft39-unclean-election", "stage-b", "3.9", nil},
 		{"kraft39-unclean-election", "stage-b", "4.3", nil}, // an update
-		{"kraft39-unclean-election", "stage-b", "3.8", []string{"metadata.version is 21, which no release before 3.9 knows"}},
+		{"kraft39-unclean-election", "stage-b", "3.8", []string{"metadata.version is 21, which needs Kafka 3.9 or later"}},
 		{"zk-unclean-election", "stage-b", "3.9", nil},
-		{"zk-unclean-election", "stage-b", "4.0", []string{"a broker with ZooKeeper, which Kafka 4 no longer has"}},
+		{"zk-unclean-election", "stage-b", "4.0", []string{"Kafka 4 does not support ZooKeeper"}},
 		{"kip279-silent-fork", "stage-a", "1.1", nil},
 	} {
 		c, err := logdir.DiscoverFS(rofs.FromFS(below(fixture.Tree(t, x.archive), x.dir)), "case", logdir.Options{})

@@ -212,7 +212,7 @@ func guessLeader(p *model.Partition) error {
 	}
 	if len(tied) > 1 {
 		r.Basis = model.LeaderByTieBreak
-		r.Grounds += fmt.Sprintf("; of brokers %s, which share that epoch, it has the longest log", nameList(tied))
+		r.Grounds += fmt.Sprintf("; brokers %s share that epoch, so it was chosen by longest log", nameList(tied))
 	}
 	r.Why = "guess " + r.GuessGrounds("lowest id")
 	return nil

@@ -212,7 +212,7 @@ func adviseOnDuplicates(p *model.Partition, a, b *model.Copy, filesOnly bool) {
 		return
 	}
 	if filesOnly {
-		f.Evidence = append(f.Evidence, model.Evidencef("--level files does not check which directory is further ahead"))
+		f.Evidence = append(f.Evidence, model.Evidencef("the two logs were not compared at --level files"))
 		return
 	}
 	text, _, err := compareHistories(a.Log.Partition, b.Log.Partition)

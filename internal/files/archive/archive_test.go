@@ -107,13 +107,13 @@ func TestCutArchive(t *testing.T) {
 	for _, data := range [][]byte{sample("gnu.tgz"), sample("gnu.tar.zst"), sample("gnu.tar.xz"), sample("gnu.tar.bz2"), sample("zip64.zip")} {
 		for _, n := range []int{20, len(data) / 2, len(data) - 3} {
 			_, err := open(t, &Opener{}, data[:n])
-			wantError(t, err, "cut short")
+			wantError(t, err, "is truncated")
 		}
 	}
 	plain := decompressed(sample("gnu.tgz"))
 	for n := blockSize; n < len(bytes.TrimRight(plain, "\x00")); n += 5 * blockSize / 2 {
 		_, err := open(t, &Opener{}, plain[:n])
-		wantError(t, err, "cut short")
+		wantError(t, err, "is truncated")
 	}
 	flipped := sample("gnu.tgz")
 	flipped[len(flipped)-6] ^= 1
