@@ -39,7 +39,7 @@ func payloadFields(name, decodedName, doc string, part func(*Line) ([]byte, *reg
 	stored.inside = content
 	decoded := Field{Name: decodedName, Type: Open, Maybe: true, Doc: "decoded with its schema, or as plain JSON", inside: content,
 		open: func(l *Line, as Type) value { return exact(content(l), as) }}
-	schema := document(name+"Schema", "its id, format, name and error", func(l *Line) json.Marshaler {
+	schema := document(name+"Schema", "the id, format and name of its schema, or an error", func(l *Line) json.Marshaler {
 		_, v := part(l)
 		if v == nil {
 			return nil

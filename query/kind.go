@@ -114,7 +114,7 @@ func when(name, doc string, get func(l *Line) int64) []Field {
 			ms := get(l)
 			return value{n: ms, ok: ms >= 0}
 		}},
-		num(name+"Ms", "the same in ms since 1970; -1 none", get),
+		num(name+"Ms", "the same in milliseconds since 1970; -1 if there is none", get),
 	}
 }
 

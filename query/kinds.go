@@ -50,7 +50,7 @@ var (
 	Embedded = newKind("frame embedded", "an intact batch that is not part of the log", place("frame"), stretch("embedded"), embeddedFields,
 		[]Field{alias("offset", "from", embeddedFields), alias("epoch", "leaderEpoch", embeddedFields)})
 
-	Stretch = newKind("frame", "bytes outside any batch: zeros, a torn batch or junk", place("frame"), stretch(""))
+	Stretch = newKind("frame", "bytes outside any batch: zeros, a partly written batch or junk", place("frame"), stretch(""))
 )
 
 // place are the fields that every line has.
@@ -87,7 +87,7 @@ var batchFields = slicesOf(
 		num("baseOffset", "", func(l *Line) int64 { return l.header().BaseOffset }),
 		num("batchLength", "bytes after this field", func(l *Line) int64 { return int64(l.header().Length) }),
 		num("partitionLeaderEpoch", "", func(l *Line) int64 { return int64(l.header().PartitionLeaderEpoch) }),
-		num("magic", "2", func(l *Line) int64 { return int64(l.header().Magic) }),
+		num("magic", "always 2", func(l *Line) int64 { return int64(l.header().Magic) }),
 		str("crc", "as stored, \"0x…\"", func(l *Line) string { return hex32(l.header().CRC) }),
 		strMaybe("computedCrc", "set only if it differs from the stored CRC", func(l *Line) string {
 			if l.Frame.Raw == nil || !errors.Is(l.Frame.Damage, batch.ErrCRC) {
@@ -102,9 +102,9 @@ var batchFields = slicesOf(
 		boolean("control", "", func(l *Line) bool { return l.header().Attributes.Control() }),
 		boolean("deleteHorizon", "baseTimestamp is the delete horizon", func(l *Line) bool { return l.header().Attributes.DeleteHorizon() }),
 		num("lastOffsetDelta", "", func(l *Line) int64 { return int64(l.header().LastOffsetDelta) }),
-		num("producerId", "-1 none", func(l *Line) int64 { return l.header().ProducerID }),
-		num("producerEpoch", "-1 none", func(l *Line) int64 { return int64(l.header().ProducerEpoch) }),
-		num("baseSequence", "-1 none", func(l *Line) int64 { return int64(l.header().BaseSequence) }),
+		num("producerId", "-1 if there is none", func(l *Line) int64 { return l.header().ProducerID }),
+		num("producerEpoch", "-1 if there is none", func(l *Line) int64 { return int64(l.header().ProducerEpoch) }),
+		num("baseSequence", "-1 if there is none", func(l *Line) int64 { return int64(l.header().BaseSequence) }),
 		num("recordCount", "the record count in the header", func(l *Line) int64 { return int64(l.header().RecordCount) }),
 	},
 	when("baseTimestamp", "", func(l *Line) int64 { return l.header().BaseTimestamp }),
@@ -116,8 +116,8 @@ var oldFields = []Field{
 	num("leaderEpoch", "-1 if there is none", func(*Line) int64 { return -1 }),
 	num("producerId", "-1 if there is none", func(*Line) int64 { return -1 }),
 	num("producerEpoch", "-1 if there is none", func(*Line) int64 { return -1 }),
-	boolean("transactional", "false", func(*Line) bool { return false }),
-	boolean("control", "false", func(*Line) bool { return false }),
+	boolean("transactional", "always false", func(*Line) bool { return false }),
+	boolean("control", "always false", func(*Line) bool { return false }),
 	num("magic", "0 or 1", func(l *Line) int64 { return int64(l.Legacy.Magic) }),
 	str("codec", "taken from the record's wrapper", func(l *Line) string { return l.Legacy.Codec.String() }),
 	str("timestampType", "CreateTime, LogAppendTime, NoTimestampType", func(l *Line) string { return l.Legacy.TimestampType.String() }),
@@ -151,7 +151,7 @@ var recordFields = slicesOf(decodedFields, []Field{
 	{Name: "headers", Type: Number, Doc: "the number of headers; headers[\"name\"] or header(\"name\") is the value of the last one of that name, as text",
 		get:   func(l *Line) value { return number(int64(len(l.Record.Headers))) },
 		keyed: headerOf},
-	num("sequence", "-1 none", func(l *Line) int64 { return int64(l.Record.Sequence) }),
+	num("sequence", "-1 if there is none", func(l *Line) int64 { return int64(l.Record.Sequence) }),
 	strMaybe("controlType", "ABORT, COMMIT, LEADER_CHANGE, SNAPSHOT_HEADER, …; nil for other records", func(l *Line) string {
 		if l.Control == nil {
 			return ""
@@ -170,14 +170,14 @@ var recordFields = slicesOf(decodedFields, []Field{
 })
 
 func sizeOf(name string, of func(l *Line) []byte) Field {
-	return renamed("(--value-format redacted)", numMaybe(name, "bytes", func(l *Line) (int64, bool) {
+	return renamed("(--value-format redacted)", numMaybe(name, "size in bytes", func(l *Line) (int64, bool) {
 		b := of(l)
 		return int64(len(b)), b != nil
 	}))
 }
 
 func hashOf(name string, of func(l *Line) []byte) Field {
-	return renamed("(--value-format redacted)", strMaybe(name, "in hex", func(l *Line) string {
+	return renamed("(--value-format redacted)", strMaybe(name, "SHA-256 in hex", func(l *Line) string {
 		b := of(l)
 		if b == nil {
 			return ""
@@ -226,7 +226,7 @@ func stretch(kind string) []Field {
 			return l.Frame.Kind.String()
 		}),
 		num("position", "position of the first byte", func(l *Line) int64 { return l.Frame.Pos }),
-		num("length", "bytes", func(l *Line) int64 { return l.Frame.Len }),
+		num("length", "size in bytes", func(l *Line) int64 { return l.Frame.Len }),
 		damageField,
 	}
 }

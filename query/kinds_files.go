@@ -45,10 +45,10 @@ var (
 	QuorumFile = newKind("quorum-state", "quorum-state", place("quorum-state"), []Field{
 		num("version", "0 or 1", func(l *Line) int64 { return int64(l.Quorum.Version) }),
 		strMaybe("clusterId", "", func(l *Line) string { return l.Quorum.ClusterID }),
-		num("leaderId", "-1 unknown", func(l *Line) int64 { return int64(l.Quorum.LeaderID) }),
+		num("leaderId", "-1 if it is unknown", func(l *Line) int64 { return int64(l.Quorum.LeaderID) }),
 		num("leaderEpoch", "raft epoch", func(l *Line) int64 { return int64(l.Quorum.LeaderEpoch) }),
 		renamed("leaderEpoch", num("epoch", "the same as leaderEpoch", func(l *Line) int64 { return int64(l.Quorum.LeaderEpoch) })),
-		num("votedId", "-1 nobody", func(l *Line) int64 { return int64(l.Quorum.VotedID) }),
+		num("votedId", "-1 if it has not voted", func(l *Line) int64 { return int64(l.Quorum.VotedID) }),
 		strMaybe("votedDirectoryId", "", func(l *Line) string {
 			if l.Quorum.VotedDirectoryID.IsZero() {
 				return ""

@@ -6,47 +6,57 @@ import (
 	"strings"
 )
 
-// Reference is the table of all names of dump's lines, in Markdown, for docs/where.md. A name that
-// is described differently in different kinds of lines has several rows.
+// Reference lists the names of dump's lines in Markdown, for docs/reference/where.md: first those that
+// every line has, then one table for each kind of line, then the functions.
 func Reference() string {
-	type row struct {
-		name, typ, doc string
-		kinds          []string
-	}
-	var rows []*row
-	for _, k := range DumpKinds {
-		for _, f := range k.Fields {
-			doc := f.Doc
-			if f.As != "" && !strings.Contains(doc, f.As) {
-				doc = strings.TrimPrefix(fmt.Sprintf("%s (in JSON: %s)", doc, f.As), " ")
-			}
-			if f.Maybe && !strings.Contains(doc, "nil") {
-				doc = strings.TrimPrefix(doc+"; nil: none", "; ")
-			}
-			i := slices.IndexFunc(rows, func(r *row) bool { return r.name == f.Name && r.doc == doc })
-			if i < 0 {
-				i = len(rows)
-				rows = append(rows, &row{name: f.Name, typ: f.Type.String(), doc: doc})
-			}
-			rows[i].kinds = append(rows[i].kinds, k.Name)
-		}
-	}
-	slices.SortStableFunc(rows, func(a, b *row) int { return strings.Compare(strings.ToLower(a.name), strings.ToLower(b.name)) })
 	var b strings.Builder
-	b.WriteString("| name | is | of | |\n|---|---|---|---|\n")
-	for _, r := range rows {
-		kinds := strings.Join(r.kinds, ", ")
-		if len(r.kinds) == len(DumpKinds) {
-			kinds = "all"
+	table := func(heading, intro string, fields []Field) {
+		fmt.Fprintf(&b, "## %s\n\n%s\n\n| name | type | meaning |\n|---|---|---|\n", heading, intro)
+		for _, f := range fields {
+			fmt.Fprintf(&b, "| `%s` | %s | %s |\n", f.Name, f.referenceType(), f.referenceDoc())
 		}
-		fmt.Fprintf(&b, "| `%s` | %s | %s | %s |\n", r.name, strings.TrimPrefix(r.typ, "a "), kinds, r.doc)
+		b.WriteString("\n")
 	}
-	b.WriteString("\n| function | |\n|---|---|\n")
+	everywhere := place("")
+	table("Every line", "All kinds of line have these names.", everywhere)
+	for _, k := range DumpKinds {
+		listed := everywhere
+		if k == Record {
+			listed = slices.Concat(everywhere, batchFields)
+		}
+		own := slices.DeleteFunc(slices.Clone(k.Fields), func(f Field) bool {
+			return slices.ContainsFunc(listed, func(other Field) bool { return other.Name == f.Name && other.Doc == f.Doc })
+		})
+		table(k.Name, strings.ToUpper(k.Doc[:1])+k.Doc[1:]+".", own)
+	}
+	b.WriteString("## Functions\n\n| function | result |\n|---|---|\n")
 	for _, f := range slices.Sorted(functionTexts) {
 		call, what, _ := strings.Cut(f, ": ")
 		fmt.Fprintf(&b, "| `%s` | %s |\n", call, what)
 	}
 	return b.String()
+}
+
+func (f *Field) referenceType() string {
+	name := strings.TrimPrefix(f.Type.String(), "a ")
+	if f.Type == Open {
+		return "any"
+	} else if f.Maybe {
+		return name + ", or nil"
+	}
+	return name
+}
+
+// referenceDoc adds how the field appears in JSON, if it differs there.
+func (f *Field) referenceDoc() string {
+	inJSON := ""
+	switch {
+	case strings.HasPrefix(f.As, "("): // a flag, not a name
+		inJSON = "JSON has it only with " + strings.Trim(f.As, "()")
+	case f.As != "" && !strings.Contains(f.Doc, f.As):
+		inJSON = "in JSON, " + f.As
+	}
+	return strings.Trim(f.Doc+"; "+inJSON, "; ")
 }
 
 func functionTexts(yield func(string) bool) {

@@ -5,34 +5,53 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
 	"kafsck/internal/testing/fixture"
 )
 
-var update = flag.Bool("update", false, "write the table of docs/where.md")
+var update = flag.Bool("update", false, "write docs/reference/where.md")
 
-const tableBegins = "<!-- made by go test ./query -update -->\n"
+const referenceHead = `# Names in ` + "`--where`" + `
 
-// TestReference compares the table of docs/where.md with the code, and compiles every example
-// in the document.
+These are all names that [a filter](../where.md) can use, by kind of line. This file is made from package query (` + "`make docs`" + `).
+
+`
+
+// TestReference compares docs/reference/where.md with the code. In docs/where.md it compiles every
+// example, and looks up every name of the tables for records and batches.
 func TestReference(t *testing.T) {
-	path := filepath.Join(fixture.Root(t), "docs", "where.md")
-	b, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	before, _, found := strings.Cut(string(b), tableBegins)
-	want := before + tableBegins + "\n" + Reference()
+	docs := filepath.Join(fixture.Root(t), "docs")
+	path, want := filepath.Join(docs, "reference", "where.md"), referenceHead+Reference()
 	if *update {
 		if err := os.WriteFile(path, []byte(want), 0o644); err != nil {
 			t.Fatal(err)
 		}
-		b = []byte(want)
 	}
-	if !found || string(b) != want {
-		t.Error("docs/where.md is not what the code says; go test ./query -update writes it")
+	if got, err := os.ReadFile(path); err != nil || string(got) != want {
+		t.Errorf("docs/reference/where.md is not what the code says; go test ./query -update writes it (%v)", err)
+	}
+	b, err := os.ReadFile(filepath.Join(docs, "where.md"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	before, tables, _ := strings.Cut(string(b), "\n## Fields of a record\n")
+	records, tables, _ := strings.Cut(tables, "\n## Fields of a batch\n")
+	batches, _, _ := strings.Cut(tables, "\n## ")
+	for kind, table := range map[*Kind]string{Record: records, Batch: batches} {
+		rows := regexp.MustCompile("(?m)^\\| `(.*?)` \\|").FindAllStringSubmatch(table, -1)
+		if len(rows) == 0 {
+			t.Errorf("no table for %s", kind.Name)
+		}
+		for _, row := range rows {
+			for name := range strings.SplitSeq(row[1], "`, `") {
+				if !slices.Contains(kind.Names(), name) {
+					t.Errorf("a %s has no %s", kind.Name, name)
+				}
+			}
+		}
 	}
 	n := 0
 	for _, m := range regexp.MustCompile("(?m)^(?:.*--where '([^']*)'.*|\\| `([^`]+)` \\| .*)$").FindAllStringSubmatch(before, -1) {

@@ -107,7 +107,7 @@ func WhereHelp() string {
 It applies to batches, or with --records to records, and to index entries and files. A line
 does not match if it lacks a field that the condition uses. Fields of a batch:
 ` + nameList(query.Batch) + `Fields of a record (--records), in addition to those of its batch:
-` + nameList(query.Record, query.Batch.Names()...) + `For other lines see docs/where.md, or the output of --json.
+` + nameList(query.Record, query.Batch.Names()...) + `For other lines see docs/reference/where.md, or the output of --json.
 
 `
 }

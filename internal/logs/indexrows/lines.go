@@ -18,7 +18,7 @@ type FileLine struct {
 	Kind      string `json:"kind" doc:"index, timeindex, txnindex"`
 	Entries   int64  `json:"entries" doc:"number of entries, up to the last non-zero one"`
 	Unused    int64  `json:"unusedEntries" doc:"number of zero-filled entries at the end"`
-	Remainder int64  `json:"remainder" doc:"trailing bytes that do not make a whole entry"`
+	Remainder int64  `json:"remainder" doc:"trailing bytes that are too few for an entry"`
 }
 
 // NewFileLine returns the summary of an index file.
@@ -46,7 +46,7 @@ type OffsetLine struct {
 	Extent
 	Offset      int64 `json:"offset" column:"offset"`
 	LogPosition int64 `json:"logPosition" column:"position in the .log" doc:"position of a batch in the .log"`
-	Relative    int32 `json:"relativeOffset" doc:"as written"`
+	Relative    int32 `json:"relativeOffset" doc:"as stored in the file"`
 	FlawFields
 }
 
@@ -59,9 +59,9 @@ func NewOffsetLine(e *segment.OffsetEntry, flaw Flaw) OffsetLine {
 type TimeLine struct {
 	Extent
 	Timestamp   *Timestamp `json:"timestamp" column:"timestamp"`
-	TimestampMs int64      `json:"timestampMs" doc:"the same in ms since 1970; -1 none"`
+	TimestampMs int64      `json:"timestampMs" doc:"the same in milliseconds since 1970; -1 if there is none"`
 	Offset      int64      `json:"offset" column:"offset"`
-	Relative    int32      `json:"relativeOffset" doc:"as written"`
+	Relative    int32      `json:"relativeOffset" doc:"as stored in the file"`
 	FlawFields
 }
 
@@ -103,10 +103,10 @@ type SnapshotLine struct {
 	Version     int16            `json:"version" doc:"1"`
 	CRC         string           `json:"crc" doc:"as stored, \"0x…\""`
 	ComputedCRC string           `json:"computedCrc,omitempty" doc:"set only if it differs from the stored CRC"`
-	Producers   int32            `json:"producers" doc:"as written"`
+	Producers   int32            `json:"producers" doc:"as stored in the file"`
 	Trailing    int64            `json:"trailingBytes" doc:"bytes after the last producer"`
 	LeftBehind  bool             `json:"leftBehind,omitempty" doc:"the file is valid apart from its trailing bytes"`
-	Malformed   *SnapshotProblem `json:"malformed" doc:"why Kafka deletes it: short, version, crc, count; too large: a limit of kafsck"`
+	Malformed   *SnapshotProblem `json:"malformed" doc:"why Kafka deletes it: short, version, crc or count. Or too large, if it exceeds a limit of kafsck"`
 }
 
 // SnapshotProblem is the reason why a snapshot cannot be used.
@@ -146,10 +146,10 @@ type ProducerLine struct {
 	FirstOffset      *int64     `json:"firstOffset" doc:"taken from the producer's last batch"`
 	LastOffset       *int64     `json:"lastOffset" doc:"taken from the producer's last batch"`
 	OffsetDelta      int32      `json:"offsetDelta" doc:"last - first offset"`
-	FirstSequence    int32      `json:"firstSequence" doc:"-1 none"`
-	LastSequence     int32      `json:"lastSequence" doc:"-1 none"`
+	FirstSequence    int32      `json:"firstSequence" doc:"-1 if there is none"`
+	LastSequence     int32      `json:"lastSequence" doc:"-1 if there is none"`
 	Timestamp        *Timestamp `json:"timestamp" doc:"time of the producer's last batch or marker"`
-	TimestampMs      int64      `json:"timestampMs" doc:"the same in ms since 1970; -1 none"`
+	TimestampMs      int64      `json:"timestampMs" doc:"the same in milliseconds since 1970; -1 if there is none"`
 	CoordinatorEpoch int32      `json:"coordinatorEpoch" doc:"taken from the producer's last marker; -1 if there is none"`
 	OpenFrom         *int64     `json:"openFrom" doc:"first offset of its open transaction"`
 }
