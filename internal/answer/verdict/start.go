@@ -29,8 +29,8 @@ const (
 	StartElects                                 // nobody leads, and who starts first decides what is lost
 	StartUnread                                 // a file that affects the start could not be read
 	StartUndetermined                           // a hot copy does not show where a log really ends
-	StartPassedOver                             // it may truncate, and the uncleanly elected leader is not among the inputs
-	StartStale                                  // the metadata do not say who leads, so what followers truncate is a guess
+	StartPassedOver                             // the leader was elected uncleanly and is not among the inputs, so this replica may be truncated
+	StartStale                                  // the metadata is too old to name the leader, so the truncation is a guess
 
 	startUnknown = StartStale | StartUnread | StartUndetermined | StartPassedOver
 )
@@ -58,8 +58,8 @@ var startWords = map[StartEffects][2]string{
 	StartForgets:       {"DO NOT START", "the cluster would forget topics and rename their partition directories to -stray, or before Kafka 3.6.1 delete them. First save every __cluster_metadata-0: the copies on the brokers may be the last ones"},
 	StartTruncates:     {"KEEP STOPPED", "starting truncates records that the leader lacks"},
 	StartDeletesStrays: {"DELETES", "the start deletes directories that the cluster metadata does not assign to the broker. Copy them first"},
-	StartDeletes:       {"COPY", "starting deletes files with records that the leader lacks. Copy those files first"},
-	StartCuts:          {"CUTS", "starting truncates a damaged log"},
+	StartDeletes:       {"COPY", "starting deletes records that the leader lacks. Copy their files first"},
+	StartCuts:          {"CUTS", "starting truncates a log"},
 	StartHides:         {"HIDES", "after the start, records beyond the new log end are no longer served"},
 	StartExpires:       {"EXPIRES", "a .timeindex ends in zeros, so Kafka dates its segment to 1970 and retention can delete it. Repair it first"},
 	StartEmpties:       {"EXPIRES", "all records are beyond the configured retention, which deletes them soon after the start. To keep them, raise the retention first"},
@@ -73,7 +73,7 @@ var startWords = map[StartEffects][2]string{
 // Word returns the headline word of the worst effect.
 func (e StartEffects) Word() string { return startWords[e&-e][0] }
 
-// Meaning explains Word.
+// Meaning returns the sentence that follows Word in a headline.
 func (e StartEffects) Meaning() string { return startWords[e&-e][1] }
 
 func (e StartEffects) when(applies bool) StartEffects {

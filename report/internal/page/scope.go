@@ -26,7 +26,7 @@ type Scope struct {
 	Batches, Bytes, BytesVerified           int64
 
 	Controllers int // how many of Brokers are dedicated controllers
-	// Quorum says what to do if the controllers' metadata, which the inputs lack, are gone; else "".
+	// Quorum says what to do if the controllers have lost their metadata. It is set only if the inputs lack that metadata.
 	Quorum   string
 	Metadata MetadataScope
 	// ExtraCopies is how many of Brokers are further copies of a node that is counted already.
@@ -34,7 +34,7 @@ type Scope struct {
 
 	Findings    [finding.Loss + 1]int // by severity
 	Divergences int                   // those for which verdict.Matters holds
-	Behind      int                   // followers that have not fetched everything: normal
+	Behind      int                   // followers that lag, which is normal
 	Losses      map[commitment.Grade]int
 	Known       verdict.Known // what --known lists, which is in no other count
 	NotJudged   int           // partitions that could not be judged
@@ -54,13 +54,12 @@ type Scope struct {
 	WithoutMetadata int            // partitions without cluster metadata
 	Guessed         int            // partitions whose leader is a guess
 	Compared        int            // partitions of which at least two live directories were read
-	Absent          map[int32]bool // brokers with replicas by the metadata whose disks are not among the inputs
+	Absent          map[int32]bool // brokers that have replicas according to the metadata, but no disk among the inputs
 
 	wait verdict.Wait
 }
 
-// Add counts a partition. absent are the brokers that have a replica of it by
-// the metadata and none among the inputs.
+// Add counts a partition. absent are the brokers whose replica of it is not among the inputs.
 func (s *Scope) Add(p *incident.Partition, absent []int32) {
 	s.Partitions++
 	s.Known.Add(p)
@@ -264,7 +263,7 @@ func LaterElection(s *Scope) string {
 	if len(s.Absent) == 0 || s.Controllers > 0 {
 		return ""
 	}
-	return "no leader was elected after the metadata on these brokers ends. Before you start a stopped broker, add the disks of " +
+	return "no election has happened that these brokers do not know about. Before you start a stopped broker, add the disks of " +
 		BrokerIDs(slices.Sorted(maps.Keys(s.Absent))) + " or a controller's current metadata."
 }
 
@@ -293,7 +292,7 @@ func Citation(c *manifest.Citation) string {
 // ScopeHeight is the number of lines to reserve for the line that says what was checked.
 const ScopeHeight = 4
 
-// EvidenceNotes returns the notes that bear on the evidence for a loss.
+// EvidenceNotes returns the notes that affect the evidence for a loss, such as those on server logs.
 func EvidenceNotes(notes []logdir.Note) []string {
 	var out []string
 	for _, n := range notes {
@@ -320,5 +319,9 @@ func QuorumHint(p *Paths, s *Scope) string {
 	if s.Quorum == "" || ShowsAll(p) {
 		return s.Quorum
 	}
-	return "If the controllers have really lost their metadata, run kafsck repair plan before you start any node."
+	const check = "run kafsck repair plan before you start any node."
+	if s.WithoutMetadata > 0 { // Limits has just said what is missing
+		return "If the controllers lack it too, " + check
+	}
+	return "No controller is among these inputs. If the controllers have lost their metadata, " + check
 }

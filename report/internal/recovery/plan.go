@@ -57,7 +57,7 @@ func (t *RepairPlan) Print(w io.Writer) error {
 	cost := t.cost.Weigh(p)
 	out := slices.Concat(page.ReleaseDoubts(p.Kafka, p.KafkaDoubts), page.NewerHeadline(t.Paths), page.UnreadHeadline(t.Scope, "plan"), t.verdict(&cost), page.QuorumLines(t.Scope))
 	if p.AfterCrash == nil || t.repairsHotCopy() { // a controller that survived the crash is no reason to warn
-		out = append(out, page.HotCopyLines(t.Scope, "This is a copy of a running broker. Never put a repair of it back: it lacks everything written since. Stop the broker and plan on its own files.")...)
+		out = append(out, page.HotCopyLines(t.Scope, "This copy was taken from a running broker and lacks everything written since. Never put a repaired version of it back. Stop the broker and plan on its own files.")...)
 	}
 	if t.undetermined > 0 {
 		out = append(out, page.Wrap("UNDETERMINED ", "in "+words.Count(t.undetermined, "partition", "partitions")+". "+t.Scope.Wait().BetterCopy())...)
@@ -143,7 +143,7 @@ func (t *RepairPlan) verdict(cost *verdict.RepairCost) []string {
 			label, head = "NOT KNOWN  ", "no repair can be planned from these inputs, but a missing disk may change that"
 		case len(p.Left) > 0:
 			label = "NO REPAIR  "
-			head = words.Count(len(p.Left), "finding", "findings") + " that changing files cannot repair; see below for what to do"
+			head = words.Count(len(p.Left), "finding", "findings") + " that no plan can repair; see below for what to do"
 		}
 		out := page.Wrap(label, head)
 		if t.Notes > 0 && !t.All {

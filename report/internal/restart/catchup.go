@@ -149,7 +149,7 @@ func (t *Catchups) lossHeadline(out *narrate.Blocks, b *incident.BrokerCatchup) 
 		}
 		lost := f.Lost
 		if counts {
-			lost = counting(lost)
+			lost = possiblyCommitted(lost)
 		}
 		if len(lost) == 0 {
 			continue

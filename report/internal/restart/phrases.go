@@ -10,8 +10,8 @@ import (
 	"kafsck/internal/base/words"
 )
 
-// summed describes the harmless actions of a start in one directory, in a few words.
-func summed(ps *incident.PartitionStart) string {
+// harmlessWork describes the harmless actions of a start in one directory, in a few words.
+func harmlessWork(ps *incident.PartitionStart) string {
 	var work verdict.StartWork
 	work.Add(ps)
 	var parts []string
@@ -78,8 +78,8 @@ func watermarkShort(s verdict.PartitionSpan) string {
 	return s.Partition + ": " + words.Offsets(s.From, s.To) + words.If(s.To == s.From+1, " was", " were") + " committed (" + words.Comma(s.To-s.From) + " in all)"
 }
 
-// things returns the noun for what has to be copied: "directory" if all are -delete directories, otherwise "file".
-func things(list []verdict.DoomedFile) (one, many string) {
+// doomedNouns returns the noun for what has to be copied: "directory" if all are -delete directories, otherwise "file".
+func doomedNouns(list []verdict.DoomedFile) (one, many string) {
 	for _, f := range list {
 		if !f.Directory {
 			return "file", "files"
@@ -88,7 +88,7 @@ func things(list []verdict.DoomedFile) (one, many string) {
 	return "directory", "directories"
 }
 
-// counting returns the records that were committed or may have been.
-func counting(list []incident.GoneRecords) []incident.GoneRecords {
+// possiblyCommitted returns the records that were committed or may have been.
+func possiblyCommitted(list []incident.GoneRecords) []incident.GoneRecords {
 	return slices.DeleteFunc(slices.Clone(list), func(g incident.GoneRecords) bool { return !g.Counts() })
 }

@@ -15,10 +15,10 @@ import (
 	"kafsck/report/internal/page"
 )
 
-// What is shown without All.
+// Limits on what is printed by default.
 const (
-	maxStartActions = 6  // of a partition directory
-	maxStartRows    = 20 // of a broker's table
+	maxStartActions = 6  // actions of one partition directory
+	maxStartRows    = 20 // rows in the table of one broker
 )
 
 // partitionRow is the table row of a partition directory that the start affects.
@@ -102,7 +102,7 @@ func (t *Starts) row(x *incident.Partition, ps *incident.PartitionStart) (row pa
 	case t.All:
 		row.notes = append(row.notes, rest...)
 	case ps.Stray == "" && ps.Partition.State != logdir.Delete:
-		if s := summed(ps); s != "" {
+		if s := harmlessWork(ps); s != "" {
 			note("%s", s)
 		}
 	}

@@ -30,11 +30,11 @@ type Starts struct {
 	Assumed bool
 	All     bool // every partition and every action
 
-	tally  verdict.StartTally
-	topics map[string]*startTopic
-	parts  map[*incident.BrokerStart][]partitionRow
-	totals map[*incident.BrokerStart]*verdict.NodeStart
-	unled  []string // partitions
+	tally      verdict.StartTally
+	topics     map[string]*startTopic
+	parts      map[*incident.BrokerStart][]partitionRow
+	totals     map[*incident.BrokerStart]*verdict.NodeStart
+	leaderless []string // partitions in which the order of the starts decides what is lost
 }
 
 // Add adds the directories of one partition.
@@ -95,16 +95,16 @@ func (t *Starts) Print(w io.Writer) error {
 		}
 	}
 	foot := append(terminal.Render(t.limits()), page.CheckedLine(t.Scope))
-	whole := func() []string {
+	lines := func() []string {
 		return slices.Concat(terminal.Render(head), page.Paragraphs(terminal.Render(body), foot), t.next())
 	}
-	if affected, example := t.affected(); !t.All && page.ShouldFold(t.Paths, affected, whole()) {
+	if affected, example := t.affected(); !t.All && page.ShouldFold(t.Paths, affected, lines()) {
 		body = append(t.summary(), context...)
 		body.Gap()
 		body.Verbatim(t.topicTable()...)
 		foot = append(foot, page.UnfoldHint(t.Paths, example, "predict", "start")...)
 	}
-	return page.Write(w, whole())
+	return page.Write(w, lines())
 }
 
 // cautions lists each uncertainty of the prediction once, with the directories that it affects.
@@ -155,7 +155,7 @@ func (t *Starts) block(out *narrate.Blocks, b *incident.BrokerStart) {
 		work = append(work, fmt.Sprintf("replaces %s with a finished compaction (.swap)", words.Count(sum.Replaced, "segment", "segments")))
 	}
 	if sum.Expired > 0 {
-		work = append(work, fmt.Sprintf("deletes %s (%s) that nobody needs any more", words.Count(sum.Expired, ".deleted segment", ".deleted segments"), words.Count(sum.ExpiredBytes, "byte", "bytes")))
+		work = append(work, fmt.Sprintf("deletes %s (%s) whose records have expired, were compacted, or are still in a replica", words.Count(sum.Expired, ".deleted segment", ".deleted segments"), words.Count(sum.ExpiredBytes, "byte", "bytes")))
 	}
 	if sum.Empty > 0 {
 		work = append(work, "deletes "+words.Count(sum.Empty, ".deleted segment", ".deleted segments")+" of 0 bytes")

@@ -28,7 +28,7 @@ func (t *Starts) tallyPartition(x *incident.Partition) {
 		return
 	}
 	if effects&verdict.StartElects != 0 {
-		t.unled = append(t.unled, page.PartitionLabel(t.Paths, x))
+		t.leaderless = append(t.leaderless, page.PartitionLabel(t.Paths, x))
 	}
 	if t.topics == nil {
 		t.topics = map[string]*startTopic{}

@@ -18,7 +18,7 @@ import (
 type safeStart struct {
 	prose      string // "" if the start is not safe
 	controller bool   // the node is a dedicated controller
-	bare       bool   // only partition directories are here, without a log directory around them
+	bare       bool   // the input has partition directories but no meta.properties or checkpoints
 }
 
 // verdicts returns the headlines of all brokers. Brokers whose start is safe share one headline.
@@ -36,8 +36,8 @@ func (t *Starts) verdicts() (out narrate.Blocks) {
 		}
 		fine[ok] = append(fine[ok], b.Broker)
 	}
-	if n := len(t.unled); n > 0 {
-		names := t.unled
+	if n := len(t.leaderless); n > 0 {
+		names := t.leaderless
 		if n > 4 {
 			names = append(slices.Clone(names[:3]), fmt.Sprintf("%d more", n-3))
 		}
@@ -48,7 +48,7 @@ func (t *Starts) verdicts() (out narrate.Blocks) {
 		t.effect(&out, e)
 	}
 	if t.tally.Effects&(verdict.StartForgets|verdict.StartPassedOver) != 0 || t.Scope.Wait().Doubts() {
-		return out // no start is known to be safe then
+		return out // with these problems, no start can be called safe
 	}
 	for _, k := range kinds {
 		refs := fine[k]
@@ -112,7 +112,7 @@ func (t *Starts) verdict(b *incident.BrokerStart) (out narrate.Blocks, ok safeSt
 	} else if b.Outcome == broker.BrokerAborts && b.Advice != "" {
 		after = "even the failing start of " + who
 	}
-	t.keep(&out, sum, who, b.Outcome == broker.BrokerAborts)
+	t.warnOfTruncation(&out, sum, who, b.Outcome == broker.BrokerAborts)
 	if d := sum.DeletedStrays; len(d.Files) > 0 {
 		say("DELETES", "%s deletes %s with %s, because the cluster metadata does not assign %s to this broker. Copy %[4]s first", after,
 			words.Count(len(d.Files), "partition directory", "partition directories"), words.Count(d.Records, "record", "records"), words.Plural(len(d.Files), "it", "them"))
@@ -148,7 +148,7 @@ func (t *Starts) verdict(b *incident.BrokerStart) (out narrate.Blocks, ok safeSt
 	if sum.Strays > 0 {
 		say("STRAY", "%s renames %s to -stray and no longer serves the records there", after, words.Count(sum.Strays, "partition directory", "partition directories"))
 	}
-	if m := metadataTakes(b); m != nil {
+	if m := truncatedMetadataLog(b); m != nil {
 		say("CUTS", "%s truncates its metadata log %s", after, m.Partition.Dir)
 	}
 	if sum.Unreadable > 0 {
@@ -210,8 +210,8 @@ func (t *Starts) alone(b *incident.BrokerStart) bool {
 	return !slices.ContainsFunc(t.Brokers, func(o *incident.BrokerStart) bool { return o != b && o.Cluster == b.Cluster })
 }
 
-// keep warns that a broker truncates lost records as soon as it follows its leader.
-func (t *Starts) keep(out *narrate.Blocks, sum *verdict.NodeStart, who string, aborts bool) {
+// warnOfTruncation warns that a broker truncates lost records as soon as it follows its leader.
+func (t *Starts) warnOfTruncation(out *narrate.Blocks, sum *verdict.NodeStart, who string, aborts bool) {
 	k := &sum.Follower
 	if len(k.Partitions) == 0 {
 		return
@@ -244,7 +244,7 @@ func actsOn(save []verdict.DoomedFile) string {
 			deletes++
 		}
 	}
-	one, many := things(save)
+	one, many := doomedNouns(save)
 	switch cuts := len(save) - deletes; {
 	case deletes == 0:
 		return "truncates " + words.Count(cuts, "file that holds", "files that hold")
@@ -263,7 +263,7 @@ func listFiles(out *narrate.Blocks, files []verdict.DoomedFile) {
 	out.List(items, maxStartActions, "… and %s more")
 }
 
-func metadataTakes(b *incident.BrokerStart) *broker.StartedPartition {
+func truncatedMetadataLog(b *incident.BrokerStart) *broker.StartedPartition {
 	for _, d := range b.Dirs {
 		if d.Metadata != nil && d.Metadata.Loaded != nil && verdict.LoadCuts(d.Metadata) {
 			return d.Metadata
