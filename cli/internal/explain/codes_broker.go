@@ -91,5 +91,6 @@ var brokerGroups = []group{
 	{"headline of kafsck usage", "", []entry{
 		{"DUE", "The next retention check deletes segments."},
 		{"HELD", "A fault keeps Kafka from deleting or compacting segments."},
+		{"KEPT", "The next retention check deletes nothing from the logs that were read. The headline above it names a fault or a failed read."},
 	}},
 }
