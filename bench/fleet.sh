@@ -70,9 +70,12 @@ many() {
 			rm -r logs
 		done
 		quarter=${cpu:-}
+		sync "$folder"/*
+		for bundle in "$folder"/*; do dd if="$bundle" iflag=nocache count=0 status=none; done # a cold cache
 		measure 1 "verdict, $brokers brokers, $(du -sm "$folder" | cut -f1) MiB of bundles" "$folder"
 	done
-	require "memory and growth" "$mib < 1024 && $cpu / $quarter < 4 * 1.3"
+	awk "BEGIN { print \"100 brokers take\", $cpu / $quarter, \"times the CPU of 25\" }"
+	require "memory and growth" "$mib < 1024 && $cpu / $quarter <= 4.2"
 }
 
 for part in ${*:-large many}; do "$part"; done
