@@ -249,7 +249,7 @@ func (s *historyScreen) details(i int) (d narrate.Lines) {
 	for _, k := range f.enables[i] {
 		u := &f.x.Unclean[k]
 		e := &f.x.Changes[u.Index]
-		d.At(narrate.LevelWarning, "led to loss", fmt.Sprintf("Broker %d left the ISR here and missed the later records. The unclean election for epoch %d (metadata offset %d) made it the leader anyway.", e.Leader, e.LeaderEpoch, e.Offset))
+		d.At(narrate.LevelWarning, "led to loss", fmt.Sprintf("Broker %d left the ISR here and missed the later records. The unclean election for epoch %d (%s) made it the leader anyway.", e.Leader, e.LeaderEpoch, f.x.Numbering.Position(e.Offset)))
 	}
 	if k, ok := f.unclean[i]; ok {
 		u := &f.x.Unclean[k]
@@ -259,7 +259,7 @@ func (s *historyScreen) details(i int) (d narrate.Lines) {
 	if c.FromSnapshot {
 		when = "at or before " + when + " (from a snapshot)"
 	}
-	d.Add("when", fmt.Sprintf("%s; metadata offset %d, raft epoch %d", when, c.Offset, c.RaftEpoch))
+	d.Add("when", fmt.Sprintf("%s; %s, raft epoch %d", when, f.x.Numbering.Position(c.Offset), c.RaftEpoch))
 	leader := "nobody"
 	if c.Leader >= 0 {
 		leader = "broker " + ui.Itoa(c.Leader)

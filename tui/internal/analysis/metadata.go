@@ -105,7 +105,9 @@ func (s *metadataScreen) View(w, h int, st *ui.Theme) string {
 	}
 	l, text := narrate.HistoryHeadline(s.all.histories...)
 	for _, t := range s.all.histories {
-		text += words.If(t.State == nil, "", " The inputs have metadata offsets "+words.Span(t.Reach.From, t.Reach.To)+".")
+		if t.State != nil {
+			text += " The inputs have " + t.State.Source.Positions(t.Reach.From, t.Reach.To) + "."
+		}
 	}
 	head := st.Headline(l, text, w, h/3)
 	for _, t := range s.all.histories {
