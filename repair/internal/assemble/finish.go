@@ -217,7 +217,11 @@ func SetContentID(p *plan.Plan) error {
 	}
 	for i := range p.Actions {
 		a := &p.Actions[i]
-		content.Actions = append(content.Actions, action{a.Kind, a.Root, a.Dir, a.Edits})
+		edits := slices.Clone(a.Edits)
+		for j := range edits {
+			edits[j].Kept = nil // it only describes, in prose, what the edit moves to lost+found
+		}
+		content.Actions = append(content.Actions, action{a.Kind, a.Root, a.Dir, edits})
 	}
 	h := sha256.New()
 	if err := json.NewEncoder(h).Encode(&content); err != nil {
