@@ -18,6 +18,8 @@ import (
 type gentleFS struct {
 	rofs.FS
 	pace *pacer
+	// quick lets the small reads of a quick collection use the page cache.
+	quick bool
 	// hideCleaned leaves out what a running cleaner is still writing.
 	hideCleaned bool
 	// sinceMs, unless 0, hides the oldest segments that were last written before it. older counts them.
@@ -65,8 +67,14 @@ func (g *gentleFS) Open(name string) (rofs.File, error) {
 	if err != nil || strings.HasSuffix(name, "-checkpoint") || strings.HasSuffix(name, ".metadata") {
 		return f, err // a page each, and read at every listing
 	}
+	if g.quick {
+		return gentleFile{rofs.UncachedFrom(f, probeReadBytes+1), g.pace}, nil
+	}
 	return gentleFile{rofs.Uncached(f), g.pace}, nil
 }
+
+// probeReadBytes is the size of the largest read that counts as a probe.
+const probeReadBytes = 4 << 10
 
 type gentleFile struct {
 	rofs.File

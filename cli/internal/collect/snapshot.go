@@ -26,7 +26,7 @@ func (s snapshot) isMetadata() bool {
 
 func (x *collection) list(p *logdir.Partition) snapshot {
 	s := snapshot{Partition: p, listing: bundle.Listing{Path: p.Dir, ReadFromMs: now()}}
-	tree := &gentleFS{FS: p.LogDir.FS, pace: &x.pace, hideCleaned: p.LogDir.Live}
+	tree := &gentleFS{FS: p.LogDir.FS, pace: &x.pace, quick: x.Quick, hideCleaned: p.LogDir.Live}
 	// Any record of an internal topic may be the evidence that is needed.
 	if _, internal := internaltopic.TopicOf(p.Topic); !internal && !s.isMetadata() {
 		tree.sinceMs = x.SinceMs

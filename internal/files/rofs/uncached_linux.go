@@ -19,7 +19,11 @@ var directBuffers = sync.Pool{New: func() any { return new([directBytes]byte) }}
 // Uncached returns a file whose reads add nothing to the page cache, and so push nothing out of it.
 // What is cached already is read from there, the rest with O_DIRECT. On a file system without
 // O_DIRECT it reads as usual.
-func Uncached(f File) File {
+func Uncached(f File) File { return UncachedFrom(f, 0) }
+
+// UncachedFrom is Uncached for reads of at least minBytes. Smaller reads use the page cache, without read-ahead,
+// because O_DIRECT would fetch the same block from the disk again for each of them.
+func UncachedFrom(f File, minBytes int) File {
 	disk, ok := f.(*osFile)
 	if !ok {
 		return f
@@ -28,19 +32,20 @@ func Uncached(f File) File {
 	// Both are hints: no read-ahead, and no promotion of the pages that are read.
 	_ = unix.Fadvise(int(fd), 0, 0, unix.FADV_RANDOM)
 	_ = unix.Fadvise(int(fd), 0, 0, unix.FADV_NOREUSE)
-	return &uncachedFile{osFile: disk, fd: fd}
+	return &uncachedFile{osFile: disk, fd: fd, minBytes: max(minBytes, 1)}
 }
 
 type uncachedFile struct {
 	*osFile
-	fd uintptr
-	mu sync.Mutex // O_DIRECT is a state of the descriptor
+	fd       uintptr
+	minBytes int
+	mu       sync.Mutex // O_DIRECT is a state of the descriptor
 }
 
 func (u *uncachedFile) ReadAt(p []byte, pos int64) (int, error) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	if len(p) > 0 && !u.cached(pos, int64(len(p))) {
+	if len(p) >= u.minBytes && !u.cached(pos, int64(len(p))) {
 		if n, err := u.readDirect(p, pos); err == nil || err == io.EOF {
 			return n, err
 		}

@@ -71,9 +71,10 @@ func lastEntry(file *logdir.File, width int64, accept func(entry []byte) bool) (
 	}
 	// Entries below low are used, those from high on are not. The end of the file is tried first, and
 	// then its start, because most indexes are either trimmed or almost empty.
+	const lastEntries = 16
 	count, perPage := file.Size/width, pageSize/width
 	low, high := int64(0), count
-	for from, first := max(count-perPage, 0), true; low < high; first = false {
+	for from, first := max(count-lastEntries, 0), true; low < high; first = false {
 		to := min(from+perPage, high)
 		b := page[:(to-from)*width]
 		// A running broker trims an index when it rolls the segment.
@@ -159,16 +160,17 @@ func walk(ctx context.Context, log *logdir.File, position int64, each func(*head
 	defer pages.Put(page)
 	var b []byte // the bytes at position, as far as they have been read
 	var h header
+	length := int64(batch.HeaderSize) // many callers want only the first header
 	for ok := true; position < log.Size; {
 		if int64(len(b)) < min(batch.HeaderSize, log.Size-position) {
-			n, err := f.ReadAt(page[:min(pageSize, log.Size-position)], position)
+			n, err := f.ReadAt(page[:min(length, log.Size-position)], position)
 			if err == io.EOF {
 				err = nil
 			}
 			if err = cmp.Or(ctx.Err(), err); err != nil {
 				return failed(log, err)
 			}
-			b = page[:n]
+			b, length = page[:n], pageSize
 		}
 		if h, ok = parseHeader(b, position); !ok || h.next <= position || h.next > log.Size || !each(&h) {
 			break
