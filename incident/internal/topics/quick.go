@@ -13,9 +13,9 @@ import (
 )
 
 // largeInProbes is the size of a replica, in probes of a quick read, from which an internal topic is worth
-// skipping. It is 1 MiB by default. The quick read skips a part of so large a log too, and reports that part as
+// skipping. It is 512 KiB by default. The quick read skips a part of so large a log too, and reports that part as
 // not read.
-const largeInProbes = 512
+const largeInProbes = 256
 
 // Skips reports whether a quick run should judge a partition without asking an internal topic for evidence.
 // That evidence can reveal a loss that left no other trace, but decoding it takes time in proportion to the
