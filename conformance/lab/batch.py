@@ -54,10 +54,11 @@ def score(recording: Path, programs: Path) -> str:
     return f"{'WRONG' if done.returncode else 'PASSED'} [{variant}] {figures}"
 
 
-def run_one(run: Run, out: Path, libs: Path, programs: Path, port: int) -> str:
+def run_one(run: Run, out: Path, libs: Path, programs: Path, port: int, zookeeper: bool) -> str:
     kind, seed = run
     script = ["busy.py"] if kind == "busy" else ["drill.py", "--bin", str(programs), kind]
     command = [sys.executable, "-B", *script, str(out), str(seed), "--libs", str(libs), "--port", str(port)]
+    command += ["--zookeeper"] * zookeeper
     done = subprocess.run(command, cwd=HERE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
     out.mkdir(exist_ok=True)
     (out / "lab.txt").write_text(done.stdout)
@@ -75,6 +76,7 @@ def main() -> int:
     parser.add_argument("--jobs", type=int, default=2, help="clusters at a time")
     parser.add_argument("--port", type=int, default=20000, help="the first loopback port; each job takes 20")
     parser.add_argument("--keep", action="store_true", help="keep the directories of passed runs too")
+    parser.add_argument("--zookeeper", action="store_true", help="run with ZooKeeper, which needs the jars of Kafka 3.9")
     args = parser.parse_args()
     runs = list(dict.fromkeys(run for listed in args.runs for run in listed))
     args.out.mkdir(parents=True, exist_ok=True)
@@ -86,7 +88,7 @@ def main() -> int:
     def run_and_report(run: Run) -> str:
         out, port, start = folder / f"{run[0]}-{run[1]}", ports.get(), time.time()
         try:
-            line = run_one(run, out, args.libs.resolve(), Path(programs), port)
+            line = run_one(run, out, args.libs.resolve(), Path(programs), port, args.zookeeper)
         finally:
             ports.put(port)
         result = next(result for result in RESULTS if line.startswith(result))

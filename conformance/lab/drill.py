@@ -126,7 +126,7 @@ class PowerCut(Drill):
     def first_steps(self) -> list[Step]:
         if not self.variant.bundles:
             return [Step("kafsck copies")]
-        collect = [Step(f"kafsck collect LOGDIR... --out bundles/broker-{n}.kafsck", n) for n in self.lab.all_ids()]
+        collect = [Step(f"kafsck collect LOGDIR... --out bundles/{self.lab.copy_name(n)}.kafsck", n) for n in self.lab.all_ids()]
         for step in collect:
             self.oncall.run(step)
         return [Step("kafsck bundles")]
@@ -289,6 +289,7 @@ def main() -> int:
     parser.add_argument("--libs", type=Path, required=True, help="the directory with Kafka's jars")
     parser.add_argument("--bin", type=Path, required=True, help="the directory with kafsck and kafsck-restore")
     parser.add_argument("--port", type=int, default=20000, help="the first of 20 loopback ports")
+    parser.add_argument("--zookeeper", action="store_true", help="run with ZooKeeper, which needs the jars of Kafka 3.9")
     args = parser.parse_args()
     kind = DRILLS[args.drill]
     variant = kind.variants[args.seed % len(kind.variants)]
@@ -299,6 +300,7 @@ def main() -> int:
         with tempfile.TemporaryDirectory() as work:
             jvm = Jvm(args.libs, Path(work))
             shape = Shape(args.seed, variant.combined, variant.dirs, not jvm.before_4, variant.secure)
+            shape = shape.with_zookeeper() if args.zookeeper else shape
             name = f"{shape} {variant}".strip()
             with running(out, args.libs, jvm, shape, args.port, kind.unclean or variant.unclean_allowed) as lab:
                 drill = kind(lab, variant, out, args.bin.resolve())

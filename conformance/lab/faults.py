@@ -6,7 +6,7 @@ import struct
 import time
 from pathlib import Path
 
-from loadlab import CONTROLLER, TIMEOUT, LoadCluster
+from loadlab import LoadCluster
 from workload import TOPICS, Row, Workload, write_rows
 
 BATCH_HEADER = struct.Struct(">qi15xqq")  # base offset, length, first timestamp, highest timestamp
@@ -44,9 +44,8 @@ def cut_power(lab: LoadCluster, rng: random.Random, out: Path) -> list[Row]:
 
     Write the cuts to power-cuts.json, and return the rows of disks.jsonl.
     """
-    fencings = count_fencings(lab)
     now = time.time()
-    lab.kill_at_once(lab.brokers)
+    lab.cut_power()
     before = lab.list_disks(lab.brokers)
     seconds = [rng.uniform(*span) for span in rng.sample(UNFLUSHED_SECONDS, 3)]
     cuts = []
@@ -61,8 +60,7 @@ def cut_power(lab: LoadCluster, rng: random.Random, out: Path) -> list[Row]:
     (out / "power-cuts.json").write_text(json.dumps(cuts))
     disks = write_disks(out, before, lab.list_disks(lab.brokers))
     lab.say("power cut:", ", ".join(f"{s:.1f} s on {n}" for n, s in zip(lab.brokers, seconds)))
-    if not lab.shape.combined:
-        lab.until("the fencing of all brokers", lambda: count_fencings(lab) >= fencings + 3, TIMEOUT)
+    lab.wait_power_cut_noticed()
     return disks
 
 
@@ -76,10 +74,6 @@ def write_disks(out: Path, before: list[Row], after: list[Row]) -> list[Row]:
     disks = [records[key] for key in sorted(records)]
     write_rows(out / "disks.jsonl", disks)
     return disks
-
-
-def count_fencings(lab: LoadCluster) -> int:
-    return 0 if lab.shape.combined else Path(lab.log_file(CONTROLLER)).read_text().count("Fencing broker")
 
 
 def hold_followers_back(load: Workload, leader: int, rng: random.Random, internal_too: bool) -> None:

@@ -31,7 +31,7 @@ def copy_hot(lab: LoadCluster, rng: random.Random, stage: Path, controller: bool
                     time.sleep(duration / len(entries))
 
     for n in nodes:
-        copy_tree(Path(lab.node_dir(n)), stage / f"broker-{n}", seconds if lab.alive(n) else 0)
+        copy_tree(Path(lab.node_dir(n)), stage / lab.copy_name(n), seconds if lab.alive(n) else 0)
     lab.say(stage.name, nodes, f"in {order} order, {seconds} s each")
 
 

@@ -9,12 +9,13 @@ import subprocess
 import time
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
 from jvm import Jvm
 from kafkalab import Client, Cluster, Reply, java_bin
+from zookeeper import ZooKeeperCluster
 
 CONTROLLER = 9
 TIMEOUT = 150
@@ -62,9 +63,16 @@ class Shape:
     dirs: int = 1
     share: bool = False
     secure: bool = False  # a second listener with SASL_SSL
+    zookeeper: bool = False  # node 9 is a ZooKeeper server
+    shared_power: bool = False  # a power cut stops ZooKeeper too
+
+    def with_zookeeper(self) -> "Shape":
+        """Where the controllers would lose power with the brokers, ZooKeeper does."""
+        return replace(self, zookeeper=True, combined=False, shared_power=self.combined)
 
     def __str__(self) -> str:
-        words = ["combined" if self.combined else "separate-controller", f"dirs={self.dirs}"]
+        kind = "zookeeper" if self.zookeeper else "combined" if self.combined else "separate-controller"
+        words = [kind, *["shared-power"] * self.shared_power, f"dirs={self.dirs}"]
         return " ".join(words + ["share"] * self.share + ["SASL_SSL"] * self.secure)
 
 
@@ -79,6 +87,7 @@ class LoadCluster(Cluster):
     def __init__(self, work: Path, libs: Path, jvm: Jvm, shape: Shape, port: int, unclean: bool) -> None:
         self.jvm = jvm
         self.shape = shape
+        self.killed_at: dict[int, float] = {}
         self.brokers = random.Random(shape.seed).sample(range(1, CONTROLLER), 3)
         config = CONFIG | ({} if jvm.before_4 else CONFIG_SINCE_4) | {"unclean.leader.election.enable": str(unclean).lower()}
         super().__init__(str(work), str(libs), self.brokers, port, shape.dirs, config, controller=None if shape.combined else CONTROLLER)
@@ -195,6 +204,17 @@ class LoadCluster(Cluster):
         for n in nodes:
             self.kill(n)
 
+    def cut_power(self) -> None:
+        self.fencings_before = self.count_fencings()
+        self.kill_at_once(self.brokers)
+
+    def wait_power_cut_noticed(self) -> None:
+        if not self.shape.combined and self.alive(CONTROLLER):
+            self.until("the fencing of all brokers", lambda: self.count_fencings() >= self.fencings_before + 3, TIMEOUT)
+
+    def count_fencings(self) -> int:
+        return 0 if self.shape.combined else Path(self.log_file(CONTROLLER)).read_text().count("Fencing broker")
+
     def replica_dirs(self, n: int) -> list[Path]:
         dirs = [path for log_dir in self.log_dirs(n) for path in sorted(Path(log_dir).glob("*-*")) if path.is_dir()]
         return [path for path in dirs if path.name.rpartition("-")[2].isdigit() and path.name != "__cluster_metadata-0"]
@@ -210,6 +230,41 @@ class LoadCluster(Cluster):
             shutil.copy(log, out)
 
 
+class ZooKeeperLoadCluster(ZooKeeperCluster, LoadCluster):
+    """Odd seeds use a chroot, and every third seed a dataLogDir and compressed snapshots."""
+
+    def up(self) -> None:
+        self.chroot = "/kafka/lab" * (self.shape.seed % 2)
+        if self.shape.seed % 3 == 0:
+            self.separate_log, self.compression = True, "gz"
+        super().up()
+        if self.shape.secure:
+            self.add_scram_user("operator", PASSWORD)
+
+    def cut_power(self) -> None:
+        super().cut_power()
+        if self.shape.shared_power:
+            self.kill(self.zookeeper)
+
+    def count_fencings(self) -> int:
+        return self.expired_sessions()
+
+    def start_in_turn(self, nodes: Sequence[int]) -> None:
+        if not self.alive(self.zookeeper):
+            self.restart_zookeeper(sessions=len(self.brokers))
+        super().start_in_turn(nodes)
+
+    def start(self, n: int, wait: bool = False) -> None:
+        """A broker exits if its id is still registered, so wait until the session of its killed process has expired."""
+        time.sleep(max(0, self.killed_at.get(n, 0) + self.session_ms / 1000 + 1 - time.time()))
+        super().start(n, wait)
+
+    def kill(self, n: int) -> None:
+        super().kill(n)
+        if n != self.zookeeper:
+            self.killed_at[n] = time.time()
+
+
 class NodeExited(Exception):
     """A node ended although the lab did not stop it."""
 
@@ -218,7 +273,9 @@ class NodeExited(Exception):
 def running(out: Path, libs: Path, jvm: Jvm, shape: Shape, port: int, unclean: bool) -> Iterator[LoadCluster]:
     """Start a cluster in the work directory of jvm. At the end, also after SIGTERM, stop it and copy its text logs to out."""
     signal.signal(signal.SIGTERM, signal.default_int_handler)
-    lab = LoadCluster(jvm.work, libs, jvm, shape, port, unclean)
+    if shape.zookeeper and not jvm.before_4:
+        raise RuntimeError(f"Kafka {jvm.release} cannot run with ZooKeeper")
+    lab = (ZooKeeperLoadCluster if shape.zookeeper else LoadCluster)(jvm.work, libs, jvm, shape, port, unclean)
     try:
         lab.up()
         yield lab
