@@ -3,7 +3,7 @@
 import subprocess
 from pathlib import Path
 
-from kafkalab import Cluster
+from kafkalab import HERE, Cluster
 
 KRAFT_ONLY = ("process.roles", "node.id", "controller.", "broker.heartbeat.", "broker.session.", "initial.broker.registration.")
 
@@ -48,9 +48,10 @@ class ZooKeeperCluster(Cluster):
         }
 
     def program(self, n: int) -> list[str]:
+        logging = f"-Dlog4j.configuration=file:{HERE}/../live/log4j.properties"  # these releases also come with Log4j 1
         if n != self.zookeeper:
-            return super().program(n)
-        return [f"-Dzookeeper.snapshot.compression.method={self.compression}", "org.apache.zookeeper.server.ZooKeeperServerMain"]
+            return [logging, *super().program(n)]
+        return [logging, f"-Dzookeeper.snapshot.compression.method={self.compression}", "org.apache.zookeeper.server.ZooKeeperServerMain"]
 
     def format_node(self, n: int, *args: str) -> None:
         """A broker formats its own directories when it first connects to ZooKeeper."""
