@@ -19,7 +19,7 @@ import (
 // maxText is the size of the largest checkpoint file that discovery reads.
 const maxText = 32 << 20
 
-// listFiles adds the files to a listing, Kafka's small text files with their content.
+// listFiles adds the files to a listing. For Kafka's small text files it also stores the content.
 func listFiles(l *bundle.Listing, files iter.Seq[*logdir.File]) {
 	for f := range files {
 		entry := bundle.File{Name: f.Name, Size: f.Size, ModifiedUs: f.ModTime.UnixMicro(), Perm: uint32(f.Mode.Perm())}
@@ -48,8 +48,9 @@ func fail(l *bundle.Listing, path string, err error) {
 	l.Errors = append(l.Errors, bundle.Failure{Path: path, Why: segment.PlainCause(err).Error()})
 }
 
-// textCleaners return what is stored of each kind of text file. A damaged one may hold any block of the
-// disk, and people add settings to meta.properties.
+// textCleaners has, for each kind of text file, a function that masks what must not be stored in a
+// bundle. A damaged file may hold any block of the disk, and operators add their own settings to
+// meta.properties.
 var textCleaners = map[logdir.Kind]func([]byte) string{
 	logdir.KindLock:              func([]byte) string { return "" },
 	logdir.KindHighWatermarks:    cleanOffsets,
@@ -73,7 +74,8 @@ var (
 	cleanMarker = regexp.MustCompile(`^([{}:,\s]|"(version|brokerEpoch)"\s*:\s*-?\d+)*$`)
 )
 
-// maskUnless masks the lines that Kafka does not write, unless the text is known to be sound.
+// maskUnless masks every line that Kafka would not have written, unless the text is known to be
+// intact.
 func maskUnless(sound bool, text []byte) string {
 	if sound {
 		return string(text)
@@ -86,7 +88,8 @@ func maskUnless(sound bool, text []byte) string {
 	})
 }
 
-// saveContents stores the selected files of the cluster metadata, which l lists already.
+// saveContents stores the content of the selected files, which l must already list. It is used for
+// the files of the cluster metadata.
 func (x *collection) saveContents(l *bundle.Listing, files iter.Seq[*logdir.File], selected func(*logdir.File) bool) {
 	for i, f := range slices.Collect(files)[:len(l.Files)] {
 		if f.Why != "" || !selected(f) || x.ctx.Err() != nil {
@@ -99,7 +102,8 @@ func (x *collection) saveContents(l *bundle.Listing, files iter.Seq[*logdir.File
 	}
 }
 
-// withoutText masks text in an index or producer snapshot, where only damage can have put it.
+// withoutText masks runs of printable text in an index or producer snapshot. Only damage can put
+// text there, and it could be private data.
 type withoutText struct{ io.ReaderAt }
 
 func (r withoutText) ReadAt(p []byte, position int64) (int, error) {

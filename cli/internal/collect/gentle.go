@@ -14,7 +14,8 @@ import (
 	"kafsck/logdir"
 )
 
-// gentleFS is a partition directory as collect sees it: read at a limited rate and past the page cache.
+// gentleFS reads a partition directory without disturbing the broker: at a limited rate, and
+// bypassing the page cache.
 type gentleFS struct {
 	rofs.FS
 	pace *pacer
@@ -22,7 +23,8 @@ type gentleFS struct {
 	quick bool
 	// hideCleaned leaves out what a running cleaner is still writing.
 	hideCleaned bool
-	// sinceMs, unless 0, hides the oldest segments that were last written before it. older counts them.
+	// sinceMs, unless it is 0, hides the oldest segments that were last written before that time.
+	// older counts the hidden segments.
 	sinceMs int64
 	older   int
 }
@@ -43,8 +45,8 @@ func (g *gentleFS) ReadDir(name string) ([]fs.DirEntry, error) {
 	}), err
 }
 
-// firstRecent returns the base offset, as names have it, of the first segment that is read; "" if all
-// are. The last one with records is always read.
+// firstRecent returns the base offset of the first segment to read, formatted as in file names, or
+// "" if all segments are read. The last segment that has records is always read.
 func (g *gentleFS) firstRecent(entries []fs.DirEntry) (first string) {
 	for _, e := range entries {
 		base, isLog := strings.CutSuffix(e.Name(), ".log")
@@ -65,7 +67,7 @@ func (g *gentleFS) firstRecent(entries []fs.DirEntry) (first string) {
 func (g *gentleFS) Open(name string) (rofs.File, error) {
 	f, err := g.FS.Open(name)
 	if err != nil || strings.HasSuffix(name, "-checkpoint") || strings.HasSuffix(name, ".metadata") {
-		return f, err // a page each, and read at every listing
+		return f, err // these files are tiny and are read at every listing
 	}
 	if g.quick {
 		return gentleFile{rofs.UncachedFrom(f, probeReadBytes+1), g.pace}, nil
@@ -95,16 +97,16 @@ func (f gentleFile) SyscallConn() (syscall.RawConn, error) {
 	return nil, errors.ErrUnsupported
 }
 
-// pacer keeps all readers together at a rate.
+// pacer limits the combined rate of all readers.
 type pacer struct {
 	ctx  context.Context
-	rate int64 // bytes a second; 0 unlimited
+	rate int64 // bytes per second; 0 means no limit
 
 	mu  sync.Mutex
-	due time.Time // when the bytes so far are paid for
+	due time.Time // when the bytes read so far would have been read at that rate
 }
 
-// maxCredit is how much unused time may be made up for in a burst.
+// maxCredit is how much idle time readers may make up for by reading in a burst.
 const maxCredit = 100 * time.Millisecond
 
 // delay returns how long to wait after reading some bytes.

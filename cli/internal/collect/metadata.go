@@ -8,7 +8,8 @@ import (
 	"kafsck/logdir"
 )
 
-// maxReplayedBytes bounds the memory of a replay. Larger metadata are left to the verdict.
+// maxReplayedBytes limits the memory of a replay. Larger metadata are checked only later, when the
+// bundles are read.
 const maxReplayedBytes = 192 << 20
 
 // replayMetadata checks a metadata log on its own node. Every node has a copy of the whole cluster's
@@ -32,7 +33,7 @@ func replayMetadata(p *logdir.Partition) (intact bool, digest *bundle.Digest) {
 		if bytes = max(bytes, weight*f.Size); bytes > maxReplayedBytes {
 			return false, nil
 		}
-		masked, err := kraft.Redact(kraft.File{Name: f.Name, R: r, Size: f.Size}) // masking changes the CRCs
+		masked, err := kraft.Redact(kraft.File{Name: f.Name, R: r, Size: f.Size}) // the digest must cover the masked batches, whose CRCs differ
 		if err != nil {
 			return false, nil
 		}

@@ -24,8 +24,8 @@ const (
 	maxAlternatives = 16
 )
 
-// describe reads a partition directory. clean says that it was read whole and looks like that of a
-// healthy broker.
+// describe reads a partition directory. clean is true if all of it could be read and it looks like
+// that of a healthy broker.
 func (x *collection) describe(j *job, s snapshot, progress replica.Progress) (l *bundle.Listing, clean bool) {
 	l = &s.listing
 	l.State = stateOf(s.AllFiles())
@@ -95,7 +95,8 @@ func (x *collection) saveLogs(j *job, l *bundle.Listing, facts *bundle.Facts, so
 			clean, routine = onlyRoutineAnomalies(log), startIsRoutine(log)
 			unread, j.skippedBytes = log.Unread, log.UnreadBytes()
 		}
-		// Only the other brokers show whether this is a copy that caught the cleaner at work.
+		// Overlapping segments may only mean that the cleaner was at work. Only the other brokers
+		// can show that, so save the log without the overlapping segment too.
 		saved.Alternative = i >= listed
 		if without, found := log.WithoutOverlappingSegment(); found && src.State == replica.Live && !p.LogDir.CleanShutdown && i < listed+maxAlternatives {
 			sources = append(sources, without)
@@ -121,7 +122,8 @@ func (x *collection) saveLogs(j *job, l *bundle.Listing, facts *bundle.Facts, so
 	return clean, err
 }
 
-// readLog makes the pass of kafsck check. An unreadable index costs only the checks of such files.
+// readLog reads a log in the same way as kafsck check. If an index or snapshot cannot be read, it
+// reads the log again without checking those files.
 func (x *collection) readLog(l *bundle.Listing, c *replica.Collector, src replica.Source, progress replica.Progress) (*replica.Log, error) {
 	log, err := c.Read(x.ctx, src, replica.Options{Files: true, NowMs: now(), Progress: progress})
 	if failed, ok := errors.AsType[*segment.ReadError](err); ok && !slices.ContainsFunc(src.Segments, func(s *logdir.Segment) bool { return s.Log.Path == failed.Path }) {
@@ -138,15 +140,16 @@ func (x *collection) readLog(l *bundle.Listing, c *replica.Collector, src replic
 	return log, check.ExplainChecksums(x.ctx, log)
 }
 
-// routineAnomalies are those of every running or killed broker, and of compaction.
+// routineAnomalies are the anomalies that any running or killed broker, or compaction, leaves in a
+// log.
 var routineAnomalies = []replica.AnomalyKind{replica.IndexNotTrimmed, replica.IndexStale, replica.TxnIndexBehind, replica.Gap, replica.SegmentGap, replica.FutureTimestamp}
 
 func onlyRoutineAnomalies(l *replica.Log) bool {
 	return !slices.ContainsFunc(l.Anomalies.Kept, func(a replica.Anomaly) bool { return !slices.Contains(routineAnomalies, a.Kind) })
 }
 
-// startIsRoutine reports whether a start has nothing to mend. Predicting one reads the active segment
-// again for each release, which is not worth it then.
+// startIsRoutine reports whether a broker start has nothing to repair in the log. The prediction of
+// the start is then skipped, because it would read the active segment again for each Kafka release.
 func startIsRoutine(l *replica.Log) bool {
 	p := l.Partition
 	for f := range p.AllFiles() {
@@ -155,7 +158,7 @@ func startIsRoutine(l *replica.Log) bool {
 		}
 	}
 	if p.LogDir.CleanShutdown && l.Anomalies.Counts[replica.IndexNotTrimmed]+l.Anomalies.Counts[replica.IndexStale] > 0 {
-		return false // they are believed
+		return false // after a clean shutdown, Kafka trusts these indexes
 	}
 	for _, r := range l.Lineage {
 		if from := max(r.From, l.LogStartOffset); from < r.To && (l.Loaded.EpochFor(from) != r.Epoch || l.Loaded.EpochFor(r.To-1) != r.Epoch) {

@@ -19,7 +19,7 @@ import (
 // Request asks for detail of a range.
 type Request struct {
 	bundle.Range
-	Broker string // "" any
+	Broker string // "" means any broker
 }
 
 // ParseRequest reads PARTITION:FIRST-LAST.
@@ -32,7 +32,8 @@ func ParseRequest(s string, detail bundle.Detail) (Request, error) {
 	return Request{Range: bundle.Range{Partition: name, From: max(span.First, 0), To: min(span.Last, math.MaxInt64-1) + 1, Detail: detail}}, err
 }
 
-// ReadRequests finds what is missing in the JSON Lines of a verdict. It never asks for records.
+// ReadRequests reads the JSON Lines of a verdict and returns requests for the detail that the
+// verdict lacked. It never requests records.
 func ReadRequests(r io.Reader) (list []Request, err error) {
 	text, err := textfile.NewReader(r)
 	if err != nil {

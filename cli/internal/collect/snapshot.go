@@ -13,7 +13,8 @@ import (
 	"kafsck/logdir"
 )
 
-// snapshot is a partition directory as it was listed at one moment. Its logs are read up to these sizes.
+// snapshot is a partition directory as it was listed at one moment. Its logs are read only up to
+// the sizes in that listing.
 type snapshot struct {
 	*logdir.Partition
 	listing bundle.Listing // with the small files
@@ -50,8 +51,8 @@ func stateOf(files iter.Seq[*logdir.File]) string {
 	return fmt.Sprintf("%x", h.Sum64())
 }
 
-// stillValid reports whether the files that are in both listings were at most appended to. A
-// truncation comes with a change of leader-epoch-checkpoint.
+// stillValid reports whether the files that are in both listings are unchanged except for appends.
+// It also compares leader-epoch-checkpoint, because a truncation changes that file.
 func (s snapshot) stillValid(later snapshot) bool {
 	if (s.Epochs == nil) != (later.Epochs == nil) || s.TopicID != later.TopicID ||
 		s.Epochs != nil && !slices.Equal(s.Epochs.Entries, later.Epochs.Entries) {

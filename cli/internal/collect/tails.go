@@ -8,8 +8,8 @@ import (
 	"kafsck/replica"
 )
 
-// TailRequests returns the records that the replicas of a crashed partition need from each other, and the detail
-// that the verdict lacks, so that one more collection is enough.
+// TailRequests returns requests for the records that the replicas of a crashed partition need from
+// each other. It adds the detail that the verdict lacks, so that one more collection is enough.
 func TailRequests(p *incident.Partition) (list []Request) {
 	for _, u := range p.Undetermined {
 		for _, detail := range []bundle.Detail{bundle.Batches, bundle.Hashes} {

@@ -14,37 +14,37 @@ import (
 	"kafsck/report"
 )
 
-// App is one run of kafsck: its streams, the flags that every command has, and
-// the exit bits collected so far.
+// App holds the state of one run of kafsck: its streams, the flags that every command has, and the
+// exit code so far.
 type App struct {
 	Stdin  io.Reader
 	Stdout io.Writer // the result; buffered, flushed by Main
 	Stderr io.Writer // everything else
-	// terminal streams, for progress only
+	// RawOut and RawErr are the unbuffered streams of the process, which may be terminals.
 	RawOut, RawErr io.Writer
 	status         *statusLine // nil unless RawErr is a terminal
 
 	JSON  bool // --json
 	Quiet bool // --quiet: the exit code and errors only
-	Bits  int  // exit bits collected so far
+	Bits  int  // the bits of the exit code so far
 
 	JSONBegun bool   // JSON output has begun
 	Finished  bool   // see Committed
-	Aftermath string // the state that an interrupt would leave; "" means an incomplete result
+	Aftermath string // what to report after an interrupt; "" means that the result is incomplete
 
 	Unread []logdir.PathError // inputs that could not be read
 
 	Metrics *metrics.File // nil without --metrics
 
 	Verb       []string        // the command that runs, such as "repair", "plan"
-	NeedsDisk  bool            // it cannot work on archives
-	Opener     *archive.Opener // nil until it runs
+	NeedsDisk  bool            // the command cannot work on archives
+	Opener     *archive.Opener // nil until the command runs
 	StdinTaken bool
-	Version    string // of kafsck, for output that names its writer
+	Version    string // the version of kafsck, for output that records it
 }
 
-// Complain writes one message to stderr: the program's name, no capital, no full
-// stop. Names in it are escaped.
+// Complain writes a message to stderr, with the program's name before each line. The message should
+// begin in lower case and have no full stop. Control characters in it are escaped.
 func (a *App) Complain(format string, args ...any) {
 	for line := range strings.Lines(fmt.Sprintf(format, args...)) {
 		fmt.Fprintf(a.Stderr, "kafsck: %s\n", visible.Escape(strings.TrimRight(line, "\n")))
@@ -58,11 +58,11 @@ func (a *App) ComplainAll(list []logdir.PathError) {
 	}
 }
 
-// Fail adds exit bits.
+// Fail adds bits to the exit code.
 func (a *App) Fail(bits verdict.Status) { a.Bits |= int(bits) }
 
-// JSONWriter begins JSON output: the first object names command and version.
-// Every command that supports --json ends with its Summary.
+// JSONWriter begins JSON output with an object that names the command and the version. The command
+// must end that output by calling Summary.
 func (a *App) JSONWriter(command string) *report.JSON {
 	a.JSONBegun = true
 	return report.NewJSON(a.Stdout, command, a.Version)

@@ -63,7 +63,7 @@ func OutsideOf(inputs []string) string {
 	dir := "."
 	for slices.ContainsFunc(inputs, func(in string) bool { return Within(dir, in) }) {
 		parent := filepath.Join(dir, "..")
-		if Within(parent, dir) { // the root
+		if Within(parent, dir) { // dir is the root directory
 			break
 		}
 		dir = parent

@@ -20,14 +20,14 @@ type Progress struct {
 	name        string
 	format      func(int64) string
 	done, total atomic.Int64
-	spent       time.Duration // while it was the newest; guarded by line.mu
+	spent       time.Duration // how long it has been the displayed phase; guarded by line.mu
 
 	// announcement is written at announceAt. Both are guarded by line.mu.
 	announcement string
 	announceAt   time.Time
 }
 
-// NewProgress begins a phase that reads so many bytes.
+// NewProgress begins a phase that reads total bytes.
 func (a *App) NewProgress(total int64) *Progress { return a.NewBar("reading", total) }
 
 // NewBar begins a phase that is measured in bytes.
@@ -35,7 +35,7 @@ func (a *App) NewBar(name string, total int64) *Progress {
 	return a.begin(name, total, func(n int64) string { return words.Bytes(n) })
 }
 
-// NewCount begins a phase that counts things, of which there are none yet.
+// NewCount begins a phase that counts items. Its total starts at 0; see Adjust.
 func (a *App) NewCount(name string) *Progress {
 	return a.begin(name, 0, func(n int64) string { return words.Comma(n) })
 }
@@ -43,7 +43,7 @@ func (a *App) NewCount(name string) *Progress {
 func (a *App) begin(name string, total int64, format func(int64) string) *Progress {
 	p := &Progress{name: name, format: format}
 	p.total.Store(total)
-	// JSON lines on the same terminal would run through the bar.
+	// JSON lines on the same terminal would be mixed up with the bar.
 	if a.status != nil && !a.Quiet && !(a.JSON && IsTerminal(a.RawOut)) {
 		p.line = a.status
 		p.line.add(p)
@@ -57,7 +57,7 @@ func (p *Progress) Shown() bool { return p.line != nil }
 // Add counts work that was done.
 func (p *Progress) Add(done int64) { p.done.Add(done) }
 
-// Adjust counts work that was done, and changes the total.
+// Adjust adds done to the completed work and total to the expected work.
 func (p *Progress) Adjust(done, total int64) {
 	p.total.Add(total)
 	p.done.Add(done)
@@ -70,8 +70,8 @@ func (p *Progress) Finish() {
 	}
 }
 
-// describe returns the text of the status line and the share that is done. It promises no time
-// while the total is unknown or has been reached.
+// describe returns the text of the status line and the fraction of the work that is done. The text
+// has no estimate of the remaining time while the total is unknown or already reached.
 func (p *Progress) describe() (text string, share float64) {
 	done, total := p.done.Load(), p.total.Load()
 	switch spent := p.spent.Round(time.Second); {

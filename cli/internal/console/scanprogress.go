@@ -14,9 +14,9 @@ import (
 //	kafsck: searched 118 GiB of 500 GiB, 1.9 GiB/s, about 3m20s left
 type ScanProgress struct {
 	*Progress
-	Verb              string // begins the line; "" is "searched"
+	Verb              string // the first word of the line; "" means "searched"
 	app               *App
-	size, at          int64 // bytes; size below 0: not known
+	size, at          int64 // total and completed bytes; size is negative if unknown
 	began, lastReport time.Time
 	now               func() time.Time
 }

@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	// firstDraw keeps the line away from commands that answer at once.
+	// firstDraw is the delay before the status line appears, so that quick commands show none.
 	firstDraw = 500 * time.Millisecond
 	redraw    = 200 * time.Millisecond
 	barSteps  = 100
@@ -19,8 +19,8 @@ const (
 	barColumns = barWidth + 12
 )
 
-// statusLine draws the current phase on a terminal, without escape sequences. A clock drives it, so
-// that it also moves while a read hangs.
+// statusLine draws the current phase on a terminal, without escape sequences. It is redrawn by a
+// timer, so that it keeps updating even while a read hangs.
 type statusLine struct {
 	out io.Writer
 
@@ -30,8 +30,8 @@ type statusLine struct {
 	midLine bool                     // other output has not ended its line
 }
 
-// ShowProgress draws phases until stop is called, if RawErr is a terminal. It returns RawOut and
-// RawErr as writers that keep their text clear of the bar.
+// ShowProgress draws the status line until stop is called, if RawErr is a terminal. It returns
+// writers for RawOut and RawErr that erase the status line before they write.
 func (a *App) ShowProgress() (stdout, stderr io.Writer, stop func()) {
 	if !IsTerminal(a.RawErr) {
 		return a.RawOut, a.RawErr, func() {}

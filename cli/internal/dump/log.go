@@ -47,8 +47,8 @@ type logDump struct {
 	decompressor   *batch.Decompressor
 	decoder        Kind // the format of its records; kindNone for a user topic
 
-	// pending holds stretches of bytes that are not batches. They have no offsets of their own, so
-	// only the next batch shows whether they lie within --offsets.
+	// pending holds the frames that are not batches. They have no offsets of their own, so only the
+	// next batch shows whether they lie within --offsets.
 	pending         []segment.Frame
 	nextOffset      int64 // the offset after the previous batch; negative if unknown
 	previousMatched bool  // the previous batch matched the filters
@@ -69,7 +69,7 @@ func (l *logDump) printHeading() {
 	}
 }
 
-// addFrame prints a batch, or a stretch of other bytes, if it matches the filters.
+// addFrame prints a batch, or a range of other bytes, if it matches the filters.
 func (l *logDump) addFrame(ctx context.Context, f *segment.Frame) {
 	var first, last int64
 	switch f.Kind {

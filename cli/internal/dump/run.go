@@ -56,7 +56,7 @@ func Run(ctx context.Context, a *console.App, args []string, opt *Options) error
 	return d.Finish(ctx)
 }
 
-// New returns a Dumper that prints text or JSON, as the flags of a say.
+// New returns a Dumper that prints text or JSON, depending on the global flags in a.
 func New(a *console.App, opt *Options) *Dumper {
 	d := &Dumper{a: a, opt: opt}
 	w := a.Stdout

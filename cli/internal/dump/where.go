@@ -169,7 +169,7 @@ func (w *whereFilter) matchLine() bool {
 	return w.matcher.Match(&w.line)
 }
 
-// frame tests a stretch of bytes that is not a batch.
+// frame tests a range of bytes that is not a batch.
 func (w *whereFilter) frame(f *segment.Frame) bool {
 	return w.match(query.Line{Kind: query.KindOfFrame(f), Frame: f})
 }

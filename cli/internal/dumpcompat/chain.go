@@ -14,13 +14,13 @@ import (
 // batchReader reads the batches of a log as far as Kafka does, through a large buffer.
 type batchReader struct {
 	r    io.ReaderAt
-	size int64 // of the file
-	end  int64 // where the slice ends that Kafka reads
-	pos  int64 // of the next batch
+	size int64 // the size of the file
+	end  int64 // the position up to which Kafka reads
+	pos  int64 // the position of the next batch
 
-	buf []byte // bytes of the file from at on
+	buf []byte // buffered bytes of the file, starting at the position at
 	at  int64
-	mem []byte // what buf is a part of
+	mem []byte // the backing array of buf
 }
 
 const readSize = 1 << 20
@@ -32,8 +32,8 @@ func newBatchReader(r io.ReaderAt, size int64) *batchReader {
 // rawBatch is a batch with its bytes, which are valid until the next one is read.
 type rawBatch struct {
 	framing.Entry
-	head []byte // the first 61 bytes from pos, or less at the end of the file
-	raw  []byte // the whole batch, nil if it has more than segment.MaxRaw bytes or was not asked for
+	head []byte // the first 61 bytes, or fewer at the end of the file
+	raw  []byte // all bytes of the batch; nil if not requested or larger than segment.MaxRaw
 }
 
 // exception is what Kafka throws at a position.
@@ -76,7 +76,7 @@ func (c *batchReader) load(pos, n int64) error {
 	return nil
 }
 
-// next reads the batch at c.pos and advances past it. Without whole it loads only the header.
+// next reads the batch at c.pos and advances past it. If whole is false, it loads only the header.
 func (c *batchReader) next(b *rawBatch, whole bool) error {
 	e, err := framing.Next(c.bytes, c.pos, c.end)
 	if err == framing.ErrLength {
@@ -99,7 +99,8 @@ func (c *batchReader) next(b *rawBatch, whole bool) error {
 	return nil
 }
 
-// lastOffset is that of the batch as Kafka computes it; it needs the header of magic 2.
+// lastOffset returns the batch's last offset as Kafka computes it. It fails if the file ends within
+// the header of a v2 batch.
 func (b *rawBatch) lastOffset() (int64, error) {
 	if b.Legacy() {
 		return b.Offset, nil
@@ -114,7 +115,7 @@ func (b *rawBatch) short() error {
 	return &exception{b.Pos, "the file ends within the header of the batch"}
 }
 
-// maxTimestamp is the largest timestamp by the header; -1 if it has none.
+// maxTimestamp returns the largest timestamp according to the header, or -1 if the header has none.
 func (b *rawBatch) maxTimestamp() int64 {
 	switch {
 	case b.Magic >= 2 && len(b.head) >= batch.HeaderSize:
@@ -125,14 +126,14 @@ func (b *rawBatch) maxTimestamp() int64 {
 	return -1
 }
 
-// valid is RecordBatch.isValid.
+// valid reports whether the batch passes its CRC check, as Kafka's RecordBatch.isValid does.
 func (c *batchReader) valid(b *rawBatch) (bool, error) {
 	if !b.Legacy() && b.Size < batch.HeaderSize {
 		return false, nil
 	}
 	read := func(pos, n int64) ([]byte, error) { return b.raw[pos-b.Pos:][:n], nil }
 	if b.raw == nil {
-		read, b.head = c.bytes, slices.Clone(b.head) // reading on reuses the buffer
+		read, b.head = c.bytes, slices.Clone(b.head) // further reads overwrite the buffer that head points into
 	}
 	stored, computed, err := b.CRC(read, readSize)
 	return stored == computed, err

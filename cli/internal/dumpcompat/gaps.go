@@ -11,29 +11,29 @@ import (
 	"kafsck/logdir"
 )
 
-// gapFinder finds what kafka-dump-log reports as "Non-consecutive offsets": records whose offset
-// is not the one of the record before + 1, where the first record of a file is expected to have
-// offset 0. It also looks for signs that the log was compacted, which leaves such gaps.
+// gapFinder finds what kafka-dump-log reports as "Non-consecutive offsets": records whose offset is
+// not one more than that of the previous record. The tool expects the first record of a file to
+// have offset 0. gapFinder also looks for signs of compaction, which leaves such gaps.
 type gapFinder struct {
 	path string
 	last int64 // offset of the last record, -1 before the first
 	any  bool
 
-	end     int64 // where the last batch ended, exclusive; of messages: the last offset + 1
-	start   int64 // base offset of the batch that is read
-	pending int64 // where this batch ends
+	end     int64 // the offset after the previous batch or legacy message
+	start   int64 // base offset of the current batch
+	pending int64 // the offset after the current batch
 	known   bool  // start and pending are known
 	within  bool  // a record of this batch was read
 	cleaned bool  // a batch has fewer records than when it was written
 	pairs   pairList
 }
 
-// Why a gap is reported.
+// These are the causes of a reported gap.
 const (
 	gapReal    = iota // nothing explains it
 	gapFirst          // the first record of the file
-	gapCleaned        // between records that were in one batch, or at the edges of two that meet
-	gapHole           // between batches
+	gapCleaned        // within one batch, or between two batches whose offset ranges are adjacent
+	gapHole           // between two batches whose offset ranges are not adjacent
 )
 
 func newGapFinder(path string) *gapFinder { return &gapFinder{path: path, last: -1} }
@@ -78,7 +78,7 @@ func (g *gapFinder) record(offset int64) {
 	}
 }
 
-// run takes the offsets of records in a row.
+// run takes the offsets of a series of consecutive records.
 func (g *gapFinder) run(r offsetRun) {
 	g.record(r.first)
 	g.last = r.last
@@ -87,7 +87,7 @@ func (g *gapFinder) run(r offsetRun) {
 	}
 }
 
-// report hands over what was found.
+// report adds the gaps that were found to a reportSet, with an explanation for each harmless one.
 func (g *gapFinder) report(to *reportSet) {
 	if g.pairs.n == 0 {
 		return
@@ -110,7 +110,8 @@ func (g *gapFinder) report(to *reportSet) {
 	})
 }
 
-// compactedBy returns evidence from around a log that its topic is compacted, or "".
+// compactedBy looks for evidence outside the log file that its topic is compacted. It returns a
+// description of the evidence, or "".
 func compactedBy(path string) string {
 	abs, err := filepath.Abs(path)
 	if err != nil {
@@ -147,7 +148,7 @@ type pairList struct {
 	buf      []byte
 	last     int64
 	unsorted bool
-	dropped  int // did not fit
+	dropped  int // reports that were dropped because buf was full
 }
 
 // maxPairs bounds pairList.buf, in bytes: about ten million reports. Kafka itself runs out of memory earlier.
@@ -168,7 +169,7 @@ func (p *pairList) add(a, b int64, why byte) {
 	p.n++
 }
 
-// each hands out the pairs in their order.
+// each calls yield for every pair, in the order in which they were added.
 func (p *pairList) each(yield func(a, b int64, why byte)) {
 	last := int64(0)
 	for buf := p.buf; len(buf) > 0; {

@@ -23,13 +23,13 @@ type indexDump struct {
 	path string
 	base int64
 
-	f       rofs.File // the file itself
+	f       rofs.File // the index file
 	size    int64
-	log     rofs.File // nil: it could not be opened, entries are printed unchecked
+	log     rofs.File // nil if the .log could not be opened; entries are then printed unchecked
 	logSize int64
 
-	chain *batchReader // of the log, for looks at one place
-	walk  logWalk      // of the log, from its beginning
+	chain *batchReader // reads single batches of the .log at any position
+	walk  logWalk      // reads the .log once from its beginning
 	pairs pairList
 }
 
@@ -50,7 +50,7 @@ func (d *dumper) openIndex(path, name string) *indexDump {
 		d.reportException(path, "%s has %d bytes, more than the %d of the largest segment", beside, x.logSize, math.MaxInt32)
 	}
 	if x.f, x.size, err = d.open(path); err != nil {
-		if errors.Is(err, fs.ErrNotExist) && x.log != nil { // Kafka makes an empty file, and throws then
+		if errors.Is(err, fs.ErrNotExist) && x.log != nil { // Kafka would create an empty file and then throw
 			d.reportException(path, "there is no such file")
 		} else {
 			d.reportUnread(path, err)
@@ -107,7 +107,7 @@ func (d *dumper) index(ctx context.Context, path, name string) {
 	d.mismatches.add(absolute(path), &x.pairs, falseAlarmReason)
 }
 
-// sanityCheck does the check of a broker's start (OffsetIndex.sanityCheck).
+// sanityCheck runs the check that a broker makes on startup (OffsetIndex.sanityCheck).
 func (x *indexDump) sanityCheck() {
 	var last segment.OffsetEntry
 	for e, err := range offsetEntries(tail(x.f, x.size, segment.IndexEntrySize), segment.IndexEntrySize, x.base) {
@@ -124,15 +124,16 @@ func (x *indexDump) sanityCheck() {
 	x.d.out.Line(x.path, " passed sanity check.")
 }
 
-// Why an index entry is reported though lookups by it are right.
+// These are the reasons why kafka-dump-log reports an index entry. All but entryReal are false
+// alarms: lookups with such an entry work.
 const (
-	entryReal    = iota // they are not, or that is unknown
+	entryReal    = iota // the entry is wrong, or no harmless explanation is known
 	entryUnused         // a preallocated index without entries
-	entryAppend         // of a set of batches that were appended at once
-	entryFirst          // as written up to Kafka 1.1
-	entryInside         // of a time index: a record within its batch
-	entryCleaned        // of a time index: the record is gone
-	entryEarlier        // of a time index: the time is that of an earlier batch
+	entryAppend         // the entry covers several batches that were appended at once
+	entryFirst          // the entry has a first offset, as written up to Kafka 1.1
+	entryInside         // a time index entry names a record inside a batch, not its last one
+	entryCleaned        // a time index entry names a record that compaction removed
+	entryEarlier        // a time index entry has the timestamp of an earlier batch
 )
 
 func falseAlarmReason(why byte) string {
@@ -177,7 +178,7 @@ func (x *indexDump) check(e, before *segment.OffsetEntry) {
 	x.pairs.add(e.Offset, last, byte(why))
 }
 
-// lastOffsetAt is that of the batch at a position.
+// lastOffsetAt returns the last offset of the batch at a position.
 func (x *indexDump) lastOffsetAt(position int64) (int64, error) {
 	if position < 0 || position > x.logSize {
 		return 0, &exception{position, "the log has " + strconv.FormatInt(x.logSize, 10) + " bytes"}
@@ -200,16 +201,17 @@ func (d *dumper) threwOrUnread(path, what string, err error) {
 	d.reportUnread(path, err)
 }
 
-// logWalk goes through a log once, in the order of positions that are asked for.
+// logWalk reads the batch headers of a log once, from start to end. Callers must ask for positions
+// in ascending order.
 type logWalk struct {
 	chain *batchReader
-	last  int64 // the largest last offset of the batches before chain.pos, -1 none
-	times int64 // their largest timestamp, -1 none
-	err   error // why it ended
+	last  int64 // the largest last offset of the batches before chain.pos; -1 if none
+	times int64 // the largest timestamp of those batches; -1 if none
+	err   error // the error that ended the walk
 
-	peeked bool // next is the batch at chain.pos
+	peeked bool // next already holds the batch at chain.pos
 	next   rawBatch
-	nextAt int64 // its last offset
+	nextAt int64 // the last offset of next
 
 	far int64 // an offset that the log is known to reach
 }
@@ -236,7 +238,7 @@ func (w *logWalk) step() {
 	w.chain.pos, w.peeked = w.next.End(), false
 }
 
-// to goes on to a position and reports whether a batch begins there.
+// to advances to a position and reports whether a batch begins there.
 func (w *logWalk) to(position int64) bool {
 	for w.chain.pos < position && w.peek() {
 		w.step()

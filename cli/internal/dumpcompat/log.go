@@ -22,8 +22,8 @@ type logDump struct {
 	chain        *batchReader
 	decompressor *batch.Decompressor
 	gaps         *gapFinder
-	pipeline     *pipeline // nil: one core
-	reads        int64     // batches, to look for an interrupt now and then
+	pipeline     *pipeline // nil if records are not formatted in parallel
+	reads        int64     // counts batches, to check for an interrupt at intervals
 }
 
 // log prints a .log or .checkpoint.
@@ -61,7 +61,8 @@ func (d *dumper) log(ctx context.Context, path, name string) {
 	}
 }
 
-// snapshotName takes the name of a snapshot apart (Snapshots.parse): 20 digits, a dash, 10 digits.
+// snapshotName parses the name of a metadata snapshot as Snapshots.parse does: 20 digits, a dash
+// and 10 digits.
 func snapshotName(name string) (end, epoch string, ok bool) {
 	if len(name) < 31 || name[20] != '-' {
 		return "", "", false
@@ -120,7 +121,7 @@ func (l *logDump) batch(b *rawBatch) {
 		l.d.reportException(l.path, "%s", b.short())
 		return
 	}
-	h, _ := batch.ParseHeader(b.head) // filled in whatever is wrong
+	h, _ := batch.ParseHeader(b.head) // the fields are filled in even if the header is invalid
 	if err := l.d.out.Batch(&h, b.Pos, valid); err != nil {
 		l.d.reportException(l.path, "batch at position %d: %s", b.Pos, err)
 		return
@@ -130,7 +131,7 @@ func (l *logDump) batch(b *rawBatch) {
 	}
 }
 
-// records prints those of a batch of magic 2 or above.
+// records prints the records of a batch of magic 2 or above.
 func (l *logDump) records(pos, total int64, v *batch.View) {
 	switch {
 	case total < batch.HeaderSize:
@@ -138,7 +139,7 @@ func (l *logDump) records(pos, total int64, v *batch.View) {
 		return
 	case v.RecordCount == 0:
 		l.gaps.emptied(&v.Header)
-		return // Kafka does not look at the bytes
+		return // Kafka does not read the body of an empty batch
 	case v.Raw == nil:
 		l.tooLarge(pos, total)
 		return
@@ -164,7 +165,7 @@ func (l *logDump) tooLarge(pos, total int64) {
 // recordsEnd reports why the remaining records of a batch are missing.
 func (l *logDump) recordsEnd(pos int64, codec batch.Codec, err error) {
 	switch {
-	case errors.Is(err, batch.ErrTorn): // Kafka takes that for the end
+	case errors.Is(err, batch.ErrTorn): // Kafka treats this as the end of the records
 	case errors.Is(err, batch.ErrTooLarge):
 		l.d.out.CutLine()
 		l.d.warn("%s: batch at position %d: %s; a limit of kafsck, the rest of its records is not shown", l.path, pos, err)
@@ -185,7 +186,7 @@ func (l *logDump) legacy(b *rawBatch, valid bool) {
 		l.d.reportException(l.path, "message at position %d: magic %d", b.Pos, b.Magic)
 		return
 	}
-	h, _ := batch.ParseLegacyHeader(b.head) // filled in whatever is wrong
+	h, _ := batch.ParseLegacyHeader(b.head) // the fields are filled in even if the header is invalid
 	if err := l.d.out.Legacy(&h, b.Pos, valid); err != nil {
 		l.d.reportException(l.path, "message at position %d: %s", b.Pos, err)
 		return
@@ -246,7 +247,7 @@ func (l *logDump) printAfterException(ctx context.Context, f rofs.File, threw *e
 	}
 }
 
-// frame prints a batch that kafsck found beyond Kafka's reach.
+// frame prints a batch that kafsck found after the point where Kafka stops reading.
 func (l *logDump) frame(f *segment.Frame) {
 	b := rawBatch{Entry: framing.Entry{Pos: f.Pos, Size: f.Len, Magic: 2}, raw: f.Raw}
 	if f.Kind == segment.Legacy {
@@ -268,8 +269,9 @@ func (l *logDump) frame(f *segment.Frame) {
 	}
 }
 
-// warnOfHiddenBatches says whether there are batches in what Kafka calls invalid bytes. They are not printed:
-// kafka-dump-log ends without an exception here, and so the output is the same.
+// warnOfHiddenBatches warns if there are batches in what Kafka calls invalid bytes. It does not
+// print them: kafka-dump-log ends normally here, so standard output has to stay identical to that
+// tool's.
 func (l *logDump) warnOfHiddenBatches(ctx context.Context, f rofs.File) {
 	n := 0
 	first := int64(0)

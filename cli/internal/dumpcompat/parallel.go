@@ -17,16 +17,16 @@ import (
 // batch by logDump.
 type pipeline struct {
 	l          *logDump
-	current    *chunk   // being gathered
-	pending    []*chunk // with workers, the oldest first
+	current    *chunk   // the chunk that is being filled
+	pending    []*chunk // the chunks that workers are formatting, oldest first
 	free       []*chunk
-	maxPending int // chunks under way
+	maxPending int // the limit on len(pending)
 }
 
 const (
-	chunkBytes = 512 << 10 // of batches in a chunk
-	// maxChunkText bounds the lines of a chunk in bytes, and chunkDecompressLimit what is decompressed of one
-	// batch: what is larger is printed as it is read.
+	chunkBytes = 512 << 10 // the most bytes of batches in one chunk
+	// maxChunkText limits the formatted text of a chunk, and chunkDecompressLimit the decompressed
+	// size of one batch. A chunk that exceeds either is printed batch by batch instead.
 	maxChunkText         = 8 << 20
 	chunkDecompressLimit = 4 << 20
 )
@@ -35,7 +35,7 @@ const (
 type chunk struct {
 	raw     []byte
 	batches []chunkBatch
-	runs    []offsetRun // of all batches
+	runs    []offsetRun // the offsets of the records of all batches, in order
 
 	text         bytes.Buffer
 	out          *report.Kafka
@@ -46,12 +46,12 @@ type chunk struct {
 
 type chunkBatch struct {
 	pos      int64
-	from, to int // in chunk.raw
+	from, to int // the batch is chunk.raw[from:to]
 	header   batch.Header
-	runs     int // in chunk.runs
+	runs     int // how many entries of chunk.runs belong to the batch
 }
 
-// offsetRun are records with consecutive offsets, both inclusive.
+// offsetRun is a range of consecutive record offsets. Both ends are included.
 type offsetRun struct{ first, last int64 }
 
 // newPipeline returns nil if there is only one core, or no records to format.
@@ -67,7 +67,7 @@ func (x *pipeline) accepts(b *rawBatch) bool {
 	return x != nil && b.Magic >= 2 && b.Size >= batch.HeaderSize && b.Size <= chunkBytes && b.raw != nil
 }
 
-// add takes a batch, which must be one that takes accepts.
+// add appends a batch to the current chunk. The caller must have checked it with accepts.
 func (x *pipeline) add(ctx context.Context, b *rawBatch) {
 	if x.current != nil && len(x.current.raw)+len(b.raw) > chunkBytes {
 		x.send(ctx)
@@ -139,7 +139,7 @@ func (x *pipeline) receive(ctx context.Context) {
 	}
 }
 
-// drain prints all that was taken so far.
+// drain prints all batches that were added so far.
 func (x *pipeline) drain(ctx context.Context) {
 	if x == nil {
 		return
@@ -157,7 +157,7 @@ func (part *chunk) print() bool {
 	for i := range part.batches {
 		b := &part.batches[i]
 		raw := part.raw[b.from:b.to:b.to]
-		h, _ := batch.ParseHeader(raw) // filled in whatever is wrong
+		h, _ := batch.ParseHeader(raw) // the fields are filled in even if the header is invalid
 		b.header, b.runs = h, 0
 		v := batch.View{Header: h, Raw: raw}
 		if part.out.Batch(&h, b.pos, v.ComputedCRC() == h.CRC) != nil {
@@ -181,7 +181,7 @@ func (part *chunk) print() bool {
 	return part.out.Flush() == nil
 }
 
-// giveUp drops the lines.
+// giveUp discards the chunk's formatted text and returns false.
 func (part *chunk) giveUp() bool {
 	part.out.Flush()
 	part.text = bytes.Buffer{}

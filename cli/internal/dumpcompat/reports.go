@@ -8,19 +8,20 @@ import (
 	"kafsck/internal/formats/javatext"
 )
 
-// reportSet are the reports of one kind that kafka-dump-log prints at its end, by file.
+// reportSet holds the reports of one kind that kafka-dump-log prints at the end of its run, grouped
+// by file.
 type reportSet struct {
-	files []string // as they came
+	files []string // in the order in which they were added
 	of    map[string]*fileReport
 }
 
 type fileReport struct {
 	pairs   *pairList
-	isFalse func(why byte) string // why a report is false, "" it is not
+	isFalse func(why byte) string // explains a false alarm; returns "" for a real problem
 }
 
-// add takes the reports about a file; of a file that is named twice the later ones join the
-// earlier ones.
+// add adds the reports about a file. If the file was named twice, the new reports are appended to
+// the earlier ones.
 func (r *reportSet) add(file string, pairs *pairList, isFalse func(byte) string) {
 	if pairs.n == 0 {
 		return
@@ -47,8 +48,8 @@ func (d *dumper) reports() {
 	d.report(&d.nonConsecutive, "Non-consecutive offsets in ", "  ", " is followed by ", ascending)
 }
 
-// The orders in which Kafka prints reports about a file: as they were found, or as a TreeMap
-// gives them out, where of several with one key the last stays.
+// These are the orders in which Kafka prints the reports about a file. The sorted orders come from
+// a TreeMap, which keeps only the last of several reports with the same key.
 const (
 	asFound = iota
 	ascending
@@ -74,7 +75,7 @@ func (d *dumper) report(r *reportSet, title, first, second string, order int) {
 // maxSorted bounds the pairs that are sorted in memory.
 const maxSorted = 2 << 20
 
-// inOrder hands out the pairs as Kafka prints them.
+// inOrder calls yield for the pairs in the order in which Kafka prints them.
 func (p *pairList) inOrder(order int, yield func(a, b int64, why byte)) {
 	if order == asFound || order == ascending && !p.unsorted || p.n > maxSorted {
 		p.each(yield)

@@ -31,11 +31,12 @@ type Options struct {
 	Remote, Share                   bool
 	KeyDecoder, ValueDecoder        string
 	DecoderGiven                    bool // naming a class turns on keys and values, even the default class
-	// Release is the one whose tool is matched.
+	// Release is the Kafka release whose kafka-dump-log is imitated.
 	Release broker.Version
 }
 
-// DefaultRelease does not follow broker.Latest, because scripts parse its output.
+// DefaultRelease is the Kafka release whose kafka-dump-log is imitated by default. It does not
+// follow broker.Latest, because scripts that parse the output must keep working.
 var DefaultRelease = broker.Version{Major: 4, Minor: 3}
 
 const DecoderPackage = "org.apache.kafka.tools.api."
@@ -60,7 +61,7 @@ func (k *Options) printerOptions() (report.KafkaOptions, error) {
 	if k.MaxBytes < 0 || k.MaxMessageSize < 0 {
 		return opt, exit.Usagef("--max-bytes and --max-message-size cannot be below 0")
 	}
-	switch p := &opt.Parser; { // in this order, as Kafka
+	switch p := &opt.Parser; { // the first flag that is set wins, in the same order as in Kafka
 	case k.Offsets:
 		p.Topic = internaltopic.ConsumerOffsets
 	case k.Transactions:
@@ -88,7 +89,7 @@ type dumper struct {
 	notFound                   reportSet
 }
 
-// Run prints FILEs.
+// Run prints the files that args and k.Files name.
 func Run(ctx context.Context, a *console.App, args []string, k *Options) error {
 	opt, err := k.printerOptions()
 	if err != nil {
@@ -163,7 +164,8 @@ func javaPath(p string) string {
 	return p
 }
 
-// absolute is File.getAbsolutePath: the working directory before a relative path, and nothing else.
+// absolute imitates Java's File.getAbsolutePath: it puts the working directory before a relative
+// path, and does not clean the result.
 func absolute(p string) string {
 	if filepath.IsAbs(p) {
 		return p
@@ -175,7 +177,7 @@ func absolute(p string) string {
 	return strings.TrimSuffix(dir, "/") + "/" + p
 }
 
-// file prints one file by what follows the last dot of its name.
+// file prints one file. Its extension decides how it is read.
 func (d *dumper) file(ctx context.Context, path string) {
 	d.out.Line("Dumping ", path)
 	name := path[strings.LastIndexByte(path, '/')+1:]

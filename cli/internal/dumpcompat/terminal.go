@@ -10,8 +10,8 @@ import (
 // terminalText escapes control and invisible characters, so that record contents cannot control a terminal.
 type terminalText struct {
 	w       io.Writer
-	line    []byte // the beginning of one whose end was not written yet
-	escaped bool   // something was
+	line    []byte // the start of a line whose end has not been written yet
+	escaped bool   // at least one character was escaped
 }
 
 // maxTerminalLine bounds what is kept of a line, in bytes.
@@ -45,12 +45,12 @@ func (t *terminalText) Write(p []byte) (int, error) {
 
 func (t *terminalText) show(line []byte, end string) error {
 	text := visible.Escape(string(line))
-	t.escaped = t.escaped || len(text) != len(line) // an escape is longer
+	t.escaped = t.escaped || len(text) != len(line) // escaping always makes the text longer
 	_, err := io.WriteString(t.w, text+end)
 	return err
 }
 
-// Flush writes what has no end of line.
+// Flush writes the last line if it has no newline.
 func (t *terminalText) Flush() error {
 	err := t.show(t.line, "")
 	t.line = nil

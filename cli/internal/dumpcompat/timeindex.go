@@ -19,9 +19,9 @@ type timeIndexDump struct {
 	*indexDump
 	lookup       offsetLookup
 	decompressor *batch.Decompressor
-	previous     int64        // timestamp of the entry before, -1 none
-	cursor       searchCursor // where the entry before was found
-	broken       *exception   // Kafka cannot read the log to its end
+	previous     int64        // timestamp of the previous entry; -1 if there is none
+	cursor       searchCursor // where the previous entry's batch was found
+	broken       *exception   // set if Kafka would throw before the end of the log
 	reported     bool
 
 	order, missing pairList
@@ -58,7 +58,7 @@ func (d *dumper) timeIndex(ctx context.Context, path, name string) {
 	d.notFound.add(absolute(path), &t.missing, falseAlarmReason)
 }
 
-// sanityCheck does the check of a broker's start (TimeIndex.sanityCheck).
+// sanityCheck runs the check that a broker makes on startup (TimeIndex.sanityCheck).
 func (t *timeIndexDump) sanityCheck() {
 	var first, last segment.TimeEntry
 	if t.size >= segment.TimeEntrySize {
@@ -89,7 +89,7 @@ func (t *timeIndexDump) sanityCheck() {
 	t.d.out.Line(t.path, " passed sanity check.")
 }
 
-// tail reads the last entry of width bytes.
+// tail returns a reader for the last entry of an index whose entries are width bytes long.
 func tail(r io.ReaderAt, size, width int64) io.ReaderAt {
 	return io.NewSectionReader(r, (size/width-1)*width, width)
 }
@@ -118,7 +118,8 @@ func (t *timeIndexDump) entries(ctx context.Context) {
 	}
 }
 
-// findException finds out whether Kafka reads the log to its end, which it does for every entry.
+// findException finds out whether Kafka would throw while it reads the log to its end.
+// kafka-dump-log reads that far for every entry.
 func (t *timeIndexDump) findException() {
 	c := newBatchReader(t.log, t.logSize)
 	var b rawBatch
@@ -131,7 +132,8 @@ func (t *timeIndexDump) findException() {
 	}
 }
 
-// searchCursor is a batch that was found, and how far the log is known to be in order.
+// searchCursor remembers the batch that the last search found, and whether the offsets ascended up
+// to that batch.
 type searchCursor struct {
 	pos     int64
 	wanted  int64
@@ -179,7 +181,8 @@ func (t *timeIndexDump) checkTime(e *segment.TimeEntry) error {
 func (t *timeIndexDump) find(position, offset int64) (*rawBatch, int64, error) {
 	c := t.chain
 	c.pos, c.end = position, t.logSize
-	// Mostly entries and batches go up: then the search may begin where the last one ended.
+	// Entries and batches usually ascend, and then the search can continue where the last one
+	// ended.
 	if t.cursor.ordered && t.cursor.pos > position && offset >= t.cursor.wanted {
 		c.pos = t.cursor.pos
 	}
@@ -259,7 +262,7 @@ func (t *timeIndexDump) classify(e *segment.TimeEntry, found bool) byte {
 	}
 	w := &t.walk
 	if e.Offset <= w.last {
-		return entryReal // entries that go back
+		return entryReal // the entry's offset goes backwards
 	}
 	for w.peek() && w.nextAt < e.Offset {
 		w.step()
@@ -292,7 +295,7 @@ type offsetLookup struct {
 	at, n   int64
 }
 
-// warmEntries are those at the end that Kafka looks at first.
+// warmEntries is the number of entries at the end of an index that Kafka searches first.
 const warmEntries = 8192 / segment.IndexEntrySize
 
 func (l *offsetLookup) entry(i int64) (offset, position int64, err error) {

@@ -11,8 +11,9 @@ import (
 const bundleHint = "for many partitions, collect the bundles again with --with-records and a large enough --tail before the brokers start. " +
 	"If it is too late for that, --from BROKER without --lost exports the records that a bundle has"
 
-// collectedPart narrows sources from bundles to the records that were saved, which are the newest.
-// If that leaves any out, it names all that the first such log lacks.
+// collectedPart narrows each source that comes from a bundle to the records that the bundle saved,
+// which are the newest. If that leaves records out, it reports everything that the first such log
+// lacks.
 func (x *Exporter) collectedPart(p *incident.Partition, sources []*export.Source) []*export.Source {
 	var first *bundle.Missing
 	sources = slices.DeleteFunc(sources, func(s *export.Source) bool {
@@ -35,7 +36,8 @@ func (x *Exporter) collectedPart(p *incident.Partition, sources []*export.Source
 	return sources
 }
 
-// leaveOut names a partition that is not exported, with the command that fetches what a bundle lacks for it.
+// leaveOut reports that a partition is not exported. If a bundle lacks detail for it, the report
+// includes the command that collects that detail.
 func (x *Exporter) leaveOut(p *incident.Partition, why string) {
 	if at := slices.IndexFunc(p.Undetermined, func(u incident.Undetermined) bool { return u.Collect != "" }); at >= 0 {
 		x.lacking++

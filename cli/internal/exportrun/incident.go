@@ -7,7 +7,7 @@ import (
 	"kafsck/report"
 )
 
-// describe begins what the export says about a partition for kafsck-restore.
+// describe starts the description of a partition that the export includes for kafsck-restore.
 func describe(p *incident.Partition) *receipt.ExportedPartition {
 	d := &receipt.ExportedPartition{Partition: p.Name, TopicID: nullable(p.TopicID), ClusterID: nullable(p.Cluster.ID)}
 	if p.Ruling.PolicySource != "default" || p.Metadata.Topic != nil {
@@ -31,7 +31,7 @@ func nullable(s string) *string {
 	return &s
 }
 
-// rangeOf identifies a loss for the receipt.
+// rangeOf converts a loss to the form in which receipts identify it.
 func rangeOf(l *incident.Loss, saved receipt.Saved) receipt.Loss {
 	r := receipt.Loss{From: l.From, To: l.To, Epochs: l.Epochs, Cause: l.Cause, Committed: string(l.Committed), Records: l.Records, Saved: saved}
 	if e := l.Election; e != nil {
@@ -40,8 +40,8 @@ func rangeOf(l *incident.Loss, saved receipt.Saved) receipt.Loss {
 	return r
 }
 
-// addPartition keeps the description of an exported partition. If partial, something that a copy
-// has was left out, and no range may pass for completely saved.
+// addPartition records the description of an exported partition. partial means that records which a
+// copy has were left out, so no range may be marked as completely saved.
 func (x *Exporter) addPartition(d *receipt.ExportedPartition, partial bool) {
 	for i := range d.Ranges {
 		r := &d.Ranges[i]

@@ -22,7 +22,8 @@ import (
 	"kafsck/segment"
 )
 
-// applyAgainst makes the broker of --against the leader of all partitions there.
+// applyAgainst treats the broker whose directory --against names as the leader of every partition
+// in that directory.
 func (x *Exporter) applyAgainst(c *logdir.Case, opt *incident.Options) error {
 	host, err := archive.RealPath(x.o.Against)
 	if err != nil {
@@ -55,8 +56,8 @@ func (x *Exporter) isAgainst(p *logdir.Partition) bool {
 	return x.against != "" && (p.HostPath == x.against || strings.HasPrefix(p.HostPath, x.against+"/"))
 }
 
-// leaderLog returns the log that lost records are compared with and describes it, or returns nil and the
-// reason.
+// leaderLog returns the log that lost records are compared with, and a description of it. If there
+// is no such log, it returns nil and the reason.
 func (x *Exporter) leaderLog(p *incident.Partition) (c *incident.Copy, why string) {
 	if len(p.Errors) > 0 {
 		return nil, "a copy could not be read"
@@ -86,7 +87,7 @@ func (x *Exporter) leaderLog(p *incident.Partition) (c *incident.Copy, why strin
 // exportLost exports what a partition lost.
 func (x *Exporter) exportLost(ctx context.Context, p *incident.Partition, out *report.ExportedPartition) error {
 	if p.Ruling.Removed || !slices.ContainsFunc(p.Copies, func(c *incident.Copy) bool { return c.State != replica.Delete }) && x.Paths.Ambiguous[p.Name] {
-		return nil // deleted on purpose, as kafsck loss has it: nothing is lost
+		return nil // deleted on purpose, which kafsck loss does not count as a loss either
 	}
 	x.text.AddLosses(p)
 	x.app.Fail(verdict.HotCopyStatus(p))
@@ -98,7 +99,7 @@ func (x *Exporter) exportLost(ctx context.Context, p *incident.Partition, out *r
 	}
 	a := &report.ExportedAgainst{Broker: log.Broker, Dir: log.Dir, Marks: map[string]int64{}, Grades: map[commitment.Grade]int64{}, Retried: p.Retried}
 	out.Broker, out.State, out.Dir, out.Why, out.Against = log.Broker, log.State, log.Dir, why, a
-	out.LogEnd, out.From = log.Log.LogEndOffset, 1 // no range of its own: To is 0
+	out.LogEnd, out.From = log.Log.LogEndOffset, 1 // From > To: a lost-records export has no single range
 	hanging := x.hanging(ctx, p)
 	var sources []*export.Source
 	described, lacking, filtered := describe(p), x.lacking, x.filtered
@@ -180,7 +181,7 @@ func (x *Exporter) exportLost(ctx context.Context, p *incident.Partition, out *r
 		return x.lostRecords(ctx, reporting)
 	}
 	against := x.source(p, log, hanging).Everything()
-	if log.Log.FromBundle() || len(log.Log.Unread) > 0 { // no record from before the divergence can be newer than a lost one
+	if log.Log.FromBundle() || len(log.Log.Unread) > 0 { // records before the divergence cannot be newer than a lost one, so skip them
 		against.From = log.Log.LogEndOffset
 		for _, s := range sources {
 			against.From = min(against.From, s.From)
@@ -192,7 +193,8 @@ func (x *Exporter) exportLost(ctx context.Context, p *incident.Partition, out *r
 	return x.write(p, out, export.Compare(ctx, both, against), reporting...)
 }
 
-// pastDamage extends a lost range over the damage right after it, so that the export names those bytes.
+// pastDamage extends a lost range over any damage directly after it, so that the export reports
+// those bytes as skipped.
 func pastDamage(log *replica.Log, to int64) int64 {
 	for _, a := range log.Anomalies.Kept {
 		if (a.Kind == replica.BadChecksum || a.Kind == replica.JunkBytes || a.Kind == replica.ZeroHole) && a.From == to && a.To > to {
@@ -202,7 +204,7 @@ func pastDamage(log *replica.Log, to int64) int64 {
 	return to
 }
 
-// lostRecords are the records of all sources that the filters keep.
+// lostRecords yields the records of all sources that pass the filters.
 func (x *Exporter) lostRecords(ctx context.Context, sources []*export.Source) iter.Seq2[*export.Record, error] {
 	return func(yield func(*export.Record, error) bool) {
 		for _, s := range sources {
@@ -221,8 +223,8 @@ func (x *Exporter) lostRecords(ctx context.Context, sources []*export.Source) it
 	}
 }
 
-// holderOf is a copy among the inputs that has the records of a loss; remote: only the remote
-// tier has them.
+// holderOf returns a copy among the inputs that has the records of a loss. If there is none, remote
+// reports whether tiered storage has them.
 func holderOf(p *incident.Partition, l *incident.Loss) (c *incident.Copy, remote bool) {
 	if l.Basis != "copy" || l.From == nil || l.To == nil {
 		return nil, false

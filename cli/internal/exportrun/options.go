@@ -52,7 +52,8 @@ type Options struct {
 	// Picked, if set, limits the export to the records that were chosen in the browser.
 	Picked Picks
 
-	// misnamed: the name of the output ends in .csv, but no --format was given, so it holds JSON Lines.
+	// misnamed is set if the output's name ends in .csv although, without --format, it holds JSON
+	// Lines.
 	misnamed bool
 }
 

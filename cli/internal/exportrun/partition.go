@@ -17,7 +17,8 @@ import (
 	"kafsck/report"
 )
 
-// partition exports one partition, or says why not. An error ends the run.
+// partition exports one partition, or reports why it is left out. A returned error ends the entire
+// export.
 func (x *Exporter) partition(ctx context.Context, p *incident.Partition) error {
 	if x.o.Stray && len(strayCopies(p)) == 0 {
 		return nil
@@ -99,7 +100,7 @@ func (x *Exporter) chooseCopy(p *incident.Partition) (c *incident.Copy, why stri
 	if strays := strayCopies(p); len(strays) > 0 && (x.o.Stray || len(live) == 0) {
 		live = strays
 	} else if len(live) == 0 {
-		live = p.Copies // what was set aside is all that there is
+		live = p.Copies // only set-aside copies exist
 	}
 	var readable []*incident.Copy
 	for _, c := range live {
@@ -157,7 +158,8 @@ func (x *Exporter) chooseCopy(p *incident.Partition) (c *incident.Copy, why stri
 	return nil, "no leader is known (" + cmp.Or(p.Ruling.Reason, p.Ruling.Why) + "), and the replicas differ; choose one with --from BROKER", nil
 }
 
-// hanging returns, for each copy, a test of whether an open transaction hangs.
+// hanging returns a function that gives, for one copy, a predicate that reports whether the open
+// transaction of a producer at a first offset is hanging.
 func (x *Exporter) hanging(ctx context.Context, p *incident.Partition) func(c *incident.Copy) func(producer, first int64) bool {
 	tx := x.judge.Judge(ctx, p)
 	return func(c *incident.Copy) func(producer, first int64) bool {
@@ -204,7 +206,7 @@ func (x *Exporter) keeps(r *export.Record) bool {
 	return x.where.Keeps(r)
 }
 
-// write writes the records of a partition, and reports those that sources skip.
+// write writes the records of a partition, and reports the records that the sources had to skip.
 func (x *Exporter) write(p *incident.Partition, out *report.ExportedPartition, records iter.Seq2[*export.Record, error], sources ...*export.Source) error {
 	w, err := x.target.partition(x, p, out)
 	if err != nil {
@@ -229,7 +231,7 @@ func (x *Exporter) write(p *incident.Partition, out *report.ExportedPartition, r
 			continue
 		}
 		if r.Lost != nil && r.Lost.Cause == export.CauseMarkerLost {
-			r.Lost.Mark = export.Mark{Kind: export.NotCompared, Offset: -1} // only the live log can decide
+			r.Lost.Mark = export.Mark{Kind: export.NotCompared, Offset: -1} // only the log of the running cluster can decide this
 		}
 		x.schemas.Attach(r)
 		if err := w.Write(r); err != nil {

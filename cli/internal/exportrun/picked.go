@@ -14,13 +14,13 @@ import (
 
 // Pick is the offsets [From, To) of one copy of a partition.
 type Pick struct {
-	// Log is the shown path of the copy's first segment.
+	// Log identifies the copy by the path of its first segment, as kafsck displays it.
 	Log      string
 	From, To int64
 }
 
-// Picks are the records that a user chose in the browser, by partition name. Among lost records
-// only their offsets count, because the export chooses the copy itself.
+// Picks are the records that a user chose in the browser, by partition name. In an export of lost
+// records only the offsets of a Pick matter, because the export chooses the copy itself.
 type Picks map[string][]Pick
 
 // Sort prepares the picks for use. Those of one log must not overlap.
@@ -30,7 +30,7 @@ func (p Picks) Sort() {
 	}
 }
 
-// covers reports whether one of the sorted picks has an offset.
+// covers reports whether one of the sorted picks contains offset.
 func covers(picks []Pick, offset int64) bool {
 	i := sort.Search(len(picks), func(i int) bool { return picks[i].To > offset })
 	return i < len(picks) && picks[i].From <= offset

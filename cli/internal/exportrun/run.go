@@ -25,27 +25,28 @@ type Exporter struct {
 	judge   *incident.TransactionJudge
 	where   *dump.RecordFilter
 	schemas *dump.Schemas
-	against string // host path
+	against string // the real path of the --against directory
 	lacking int    // partitions that are left out, wholly or in part, because a bundle lacks something
-	// filtered counts the records that a filter of --lost dropped and that could be restored.
+	// filtered counts the restorable records that a filter dropped from an export with --lost.
 	filtered int64
 	lost     []*receipt.ExportedPartition
 	text     report.Export
-	lines    *report.JSON // of --json beside --out; nil: none
+	lines    *report.JSON // the --json output when the export goes to --out; otherwise nil
 }
 
-// Source is the opened inputs of an export.
+// Source holds the opened inputs of an export.
 type Source struct {
 	Inc      *incident.Incident
 	From     []*logdir.Broker // named by --from, else nil
 	Paths    *report.Paths
 	Progress *console.Progress
 	Errors   func() []logdir.PathError // failed reads that belong to no partition
-	// ConfirmWith are the flags and paths with which kafsck gives its verdict on the same inputs.
+	// ConfirmWith holds the flags and paths that make kafsck give its verdict on the same inputs.
 	ConfirmWith []string
 }
 
-// New checks --where and --against, and sets in opt what the export needs of the incident.
+// New validates --where and --against, and sets the options in opt that the export needs for
+// opening the incident.
 func New(c *logdir.Case, o *Options, opt *incident.Options, t *Target) (x *Exporter, err error) {
 	x = &Exporter{app: t.App, o: o, target: t}
 	if o.Format == FormatCSV && o.Out == "" && t.App.JSON {
@@ -108,7 +109,8 @@ func (x *Exporter) Run(ctx context.Context, s Source) error {
 		if x.lacking > 0 && (o.Lost || x.lacking == n) {
 			how = bundleHint
 		}
-		// Lost records and those in a bundle may be the last copies, so what is known is saved in any case.
+		// Lost records, and records in a bundle, may be the last ones in existence. They are
+		// therefore saved even if other partitions are left out.
 		if t.writes() && (!o.Lost && x.lacking < n || len(x.text.List) == 0 && (n == partitions || x.lacking > 0)) {
 			return x.abort(fmt.Errorf("%s cannot be exported: %s", words.Count(n, "partition", "partitions"), how))
 		}
@@ -152,7 +154,7 @@ func (x *Exporter) finish() error {
 	switch {
 	case a.Quiet:
 		return nil
-	case !x.target.writes(): // the lines are on standard output
+	case !x.target.writes(): // the records went to standard output
 		if a.JSON {
 			return nil
 		}

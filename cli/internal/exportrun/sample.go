@@ -12,7 +12,8 @@ import (
 	"kafsck/report"
 )
 
-// SampleLost returns up to limit of the users' records that a partition lost and a copy holds.
+// SampleLost returns up to limit of the lost records of a partition that some copy still has. It
+// leaves out internal topics, transaction markers and aborted records.
 func SampleLost(ctx context.Context, p *incident.Partition, limit int, format report.ValueFormat, schemas *dump.Schemas) (list []report.DocumentRecord, err error) {
 	if limit == 0 || verdict.IsInternal(p.Topic) {
 		return nil, nil

@@ -23,10 +23,10 @@ type Target struct {
 	Redact bool
 	file   *outfile.File
 	dir    *outfile.Dir
-	name   string // as typed
+	name   string // the value of --out
 	lost   bool   // the export is of lost records
 	taken  map[string]bool
-	shared *fileWriter // of standard output and of one file
+	shared *fileWriter // the writer for all partitions; nil if the target is a directory
 }
 
 // fileWriter is one output file being written.
@@ -36,13 +36,13 @@ type fileWriter struct {
 	redact  bool
 	parquet *export.Parquet
 	csv     *export.CSV
-	file    *outfile.DirFile // of its own, in a directory
+	file    *outfile.DirFile // set if the partition has its own file in a directory
 }
 
-// writes reports whether files are written.
+// writes reports whether the export goes to a file or a directory, rather than to standard output.
 func (t *Target) writes() bool { return t.file != nil || t.dir != nil }
 
-// Open begins the output, before anything is read.
+// Open creates the output. It is called before any input is read.
 func (t *Target) Open(name string, inputs []string) error {
 	if t.name = name; name == "" {
 		return nil
@@ -95,7 +95,7 @@ func (t *Target) writer(w io.Writer) *fileWriter {
 	return &fileWriter{Write: lines.Write, json: report.NewJSON(w, "export", t.App.Version), redact: t.Redact}
 }
 
-// partition is where a partition's records go.
+// partition returns the writer for a partition's records.
 func (t *Target) partition(x *Exporter, p *incident.Partition, out *report.ExportedPartition) (*fileWriter, error) {
 	if t.dir == nil {
 		out.File = t.name
@@ -103,7 +103,7 @@ func (t *Target) partition(x *Exporter, p *incident.Partition, out *report.Expor
 	}
 	name := p.Name + "." + string(t.Format)
 	if t.taken[name] {
-		name = p.Name + "." + p.TopicID + "." + string(t.Format) // two topics had the name
+		name = p.Name + "." + p.TopicID + "." + string(t.Format) // two topics had the same name
 	}
 	if t.taken[name] {
 		return nil, fmt.Errorf("two partitions would be written to %s: give the inputs of one cluster", name)
@@ -119,7 +119,7 @@ func (t *Target) partition(x *Exporter, p *incident.Partition, out *report.Expor
 	return w, nil
 }
 
-// end ends the file of a partition, where it has one of its own.
+// end finishes and closes a partition's file, if the partition has a file of its own.
 func (w *fileWriter) end(x *Exporter, out *report.ExportedPartition) error {
 	if w.file == nil {
 		return nil
@@ -146,8 +146,8 @@ func (w *fileWriter) close(x *Exporter, bits int, list []*report.ExportedPartiti
 	return w.json.Err()
 }
 
-// LeftOutFile lists what an export to a directory lacks. Readers of Parquet data sets skip names
-// that begin with an underscore.
+// LeftOutFile is the file that lists what an export to a directory leaves out. Its name begins with
+// an underscore because readers of Parquet data sets skip such names.
 const LeftOutFile = "_left-out.jsonl"
 
 // IncidentFile describes the lost ranges of an export to a directory.
@@ -159,7 +159,7 @@ func (t *Target) noteLeftOut(x *Exporter) error {
 		return nil
 	}
 	return t.note(LeftOutFile, (*export.Parquet).SetLeftOut, func(j *report.JSON) {
-		if t.writes() { // standard output began with the errors
+		if t.writes() { // on standard output, begin has already written the errors
 			j.Errors(x.Errors())
 		}
 		j.LeftOut(&x.text)
@@ -174,8 +174,9 @@ func (t *Target) noteIncident(x *Exporter) error {
 	return t.note(IncidentFile, (*export.Parquet).SetIncident, x.writeIncident)
 }
 
-// note writes lines that are not records: to a file of a directory, to the metadata of a Parquet
-// file, or after the records. A single CSV file has no place for them; the summary reports them.
+// note writes lines that are not records. They go to a separate file in a directory, into the
+// metadata of a Parquet file, or after the records in JSON Lines. A single CSV file has no place
+// for them, so only the summary reports them.
 func (t *Target) note(file string, metadata func(*export.Parquet, string), lines func(*report.JSON)) error {
 	write := func(j *report.JSON) error {
 		lines(j)
@@ -199,7 +200,7 @@ func (t *Target) note(file string, metadata func(*export.Parquet, string), lines
 	return write(t.shared.json)
 }
 
-// commit makes the output appear.
+// commit finishes the output and gives it its final name.
 func (t *Target) commit(x *Exporter) error {
 	if err := errors.Join(t.noteLeftOut(x), t.noteIncident(x)); err != nil {
 		return fmt.Errorf("writing the result: %w", err)

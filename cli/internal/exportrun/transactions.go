@@ -12,16 +12,18 @@ import (
 	"kafsck/replica"
 )
 
-// cutTransaction is a committed transaction that begins before a fork and whose marker is lost.
-// The new leader has its first records, but the producer's next marker decides their fate: after
-// an ABORT no read_committed consumer sees them, so they are lost like the rest.
+// cutTransaction is a committed transaction that begins before a divergence and whose marker is
+// lost. The new leader has the transaction's first records, but the producer's next marker now
+// decides their outcome. If that is an ABORT, no read_committed consumer sees them, so they are
+// lost like the rest.
 type cutTransaction struct {
 	holder   *incident.Copy
 	loss     *incident.Loss
 	producer int64
-	from, to int64 // the offsets before the fork
+	from, to int64 // the transaction's offsets before the divergence
 	cause    string
-	// aborted is the opposite case: a lost ABORT, so that the producer's next COMMIT exposes the records.
+	// aborted marks the opposite case: an ABORT marker was lost, so the producer's next COMMIT
+	// makes the aborted records visible.
 	aborted bool
 }
 
@@ -49,7 +51,8 @@ func cutTransactions(ctx context.Context, p *incident.Partition, leader *inciden
 			if err != nil {
 				return nil, err
 			}
-			// One that begins after the fork is lost with its range, whatever the leader has at that offset.
+			// A transaction that begins after the divergence is already part of a lost range,
+			// whatever the leader has at that offset.
 			lost := func(l *incident.Loss) bool { return *l.From <= t.First && t.First < *l.To }
 			if t.State == replica.TransactionOpen || t.Doubtful() || t.First < 0 || slices.ContainsFunc(losses, lost) || holder.EpochAt(t.First) != leader.EpochAt(t.First) {
 				continue
@@ -94,7 +97,8 @@ func cutTransactions(ctx context.Context, p *incident.Partition, leader *inciden
 	return slices.DeleteFunc(found, func(c cutTransaction) bool { return c.cause == "" }), nil
 }
 
-// source narrows s, a source of the holder, to the transaction's records before the fork.
+// source narrows s, which reads the copy that has the transaction, to the transaction's records
+// before the divergence.
 func (c *cutTransaction) source(s *export.Source) (*export.Source, receipt.Loss) {
 	s.From, s.To, s.Producer = c.from, c.to, &c.producer
 	s.Lost = &export.Lost{Committed: string(commitment.Yes), Acknowledged: string(c.loss.Acknowledged), Cause: c.cause}

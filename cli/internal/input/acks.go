@@ -13,7 +13,8 @@ import (
 	"kafsck/internal/files/textfile"
 )
 
-// acksName matches the files of a folder that must be acks files. Others may be, or are clutter.
+// acksName matches the names of files in a folder that must be acks files. A file with another name
+// is used only if its content looks like JSON.
 var acksName = regexp.MustCompile(`(?i)\back|\.(nd)?json`)
 
 // ReadAcks reads and joins the files of --acks.
@@ -44,7 +45,8 @@ func ReadAcks(a *console.App, values []string, complete bool) (*commitment.AckLo
 	return commitment.JoinAcks(logs, complete), nil
 }
 
-// startsWithJSON is also true of a file that cannot be read, so that the failure is reported.
+// startsWithJSON reports whether a file begins with a JSON object. It also returns true for a file
+// that cannot be read, so that the caller reports the failure.
 func startsWithJSON(a *console.App, name string) bool {
 	f, err := OpenSide(a, name)
 	if err != nil {

@@ -21,7 +21,7 @@ func NeedsFiles(command string) bool {
 // RefuseBundlesForVerb returns an error if the running verb cannot work on a bundle among the inputs.
 func RefuseBundlesForVerb(a *console.App, c *logdir.Case) error {
 	verb := strings.Join(a.Verb, " ")
-	if NeedsFiles(verb) && !(verb == "repair plan" && hasDirectory(c)) { // it takes the other brokers as bundles
+	if NeedsFiles(verb) && !(verb == "repair plan" && hasDirectory(c)) { // repair plan accepts bundles for the other brokers
 		return RefuseBundles(c, "kafsck "+verb)
 	}
 	return nil
@@ -31,7 +31,8 @@ func hasDirectory(c *logdir.Case) bool {
 	return slices.ContainsFunc(c.Brokers, func(b *logdir.Broker) bool { return b.Dirs[0].Collected == nil })
 }
 
-// RefuseBundles returns an error if there is a bundle among the inputs. what needs the real files.
+// RefuseBundles returns an error if there is a bundle among the inputs. The argument what names the
+// command or flag that needs the real files.
 func RefuseBundles(c *logdir.Case, what string) error {
 	for _, a := range ArchivesOf(c) {
 		if a.Bundle != nil {
@@ -42,7 +43,7 @@ func RefuseBundles(c *logdir.Case, what string) error {
 	return nil
 }
 
-// WithoutRecords names the brokers that are given as bundles, of which none holds records.
+// WithoutRecords returns the names of the brokers that are given as bundles without any records.
 func WithoutRecords(c *logdir.Case) (names []string) {
 	for _, b := range c.Brokers {
 		if d := b.Dirs[0].Collected; d != nil && !d.LogDir.Bundle.WithRecords && !supplementedWithRecords(b) {

@@ -18,8 +18,8 @@ import (
 // maxChanged is how many files a note about changes names.
 const maxChanged = 5
 
-// Changes collects the .log files that changed after they were listed, so that what was read of them may be
-// inconsistent.
+// Changes collects the .log files that changed after they were listed. What was read from such a
+// file may be inconsistent.
 type Changes struct {
 	paths []string // at most maxChanged
 	n     int
@@ -28,7 +28,8 @@ type Changes struct {
 	Failed []logdir.PathError
 }
 
-// CheckPartitions is Check for the segments of the given directories. It looks at several at once.
+// CheckPartitions calls Check for the segments of the given directories, several directories at a
+// time.
 func (x *Changes) CheckPartitions(dirs []*logdir.Partition) {
 	for looks := range overlap.Map(len(dirs), budget.Requests(), func(i int) (looks []look) {
 		for _, s := range dirs[i].Segments {
@@ -57,7 +58,7 @@ func mayChange(f *logdir.File) bool {
 	return f.Kind == logdir.KindLog && f.Err == nil && f.Mode.IsRegular() && archive.Of(fsys) == nil
 }
 
-// look is the present state of a file.
+// look is the result of a new stat call on a file.
 type look struct {
 	file *logdir.File
 	info fs.FileInfo

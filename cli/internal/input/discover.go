@@ -15,15 +15,15 @@ import (
 	"kafsck/logdir"
 )
 
-// DiscoveryOptions are the same for every verb and the browser.
+// DiscoveryOptions returns the options for logdir.Discover, which all verbs and the browser share.
 func DiscoveryOptions(a *console.App, brokers []logdir.BrokerID) logdir.Options {
 	verb := strings.Join(a.Verb, " ")
 	asBroker := a.NeedsDisk || verb == "salvage" || verb == "predict start"
 	return logdir.Options{BrokerIDs: brokers, Opener: a.Opener, AsBroker: asBroker, PreferUnpacked: a.NeedsDisk}
 }
 
-// Discover lists the log directories below paths. Failed reads go into the case's Errors and set exit bit 2.
-// An error means that nothing is usable.
+// Discover lists the log directories below paths. A failed read is added to the case's Errors and
+// sets exit.Incomplete in the exit code. A returned error means that no input is usable.
 func Discover(a *console.App, paths []string, brokers []logdir.BrokerID) (*logdir.Case, error) {
 	if a.NeedsDisk {
 		if err := RefuseArchives(paths); err != nil {
@@ -38,7 +38,7 @@ func Discover(a *console.App, paths []string, brokers []logdir.BrokerID) (*logdi
 	opt, bar := DiscoveryOptions(a, brokers), a.NewCount("listing directories")
 	logDirs, entries := 0, 0
 	opt.Progress = func(found, listed int) {
-		if found > 0 { // how many more will follow is not known, so each has its own estimate
+		if found > 0 { // the total is not known yet, so each log directory gets its own bar
 			logDirs++
 			entries += found
 			allowForListings(entries)
@@ -67,8 +67,8 @@ func Discover(a *console.App, paths []string, brokers []logdir.BrokerID) (*logdi
 	return c, nil
 }
 
-// allowForListings raises Go's soft memory limit while a very large cluster is listed, which would
-// otherwise keep the garbage collector running without pause.
+// allowForListings raises Go's soft memory limit to fit the listings of n replicas. In a very large
+// cluster the garbage collector would otherwise run without pause.
 func allowForListings(n int) {
 	const bytesPerReplica = 8 << 10
 	debug.SetMemoryLimit(max(int64(n)*bytesPerReplica, debug.SetMemoryLimit(-1)))
@@ -76,8 +76,8 @@ func allowForListings(n int) {
 
 var errStdinPath = exit.Usagef("standard input cannot be a PATH").Hint("save it to a file; only kafsck dump - reads a segment from a pipe")
 
-// OpenArchivesEarly decompresses the archives among paths, and directly in them, while a progress
-// bar can still be drawn. Discovery reports the failures.
+// OpenArchivesEarly decompresses the archives that paths name or directly contain, while a progress
+// bar can still be drawn. It ignores failures, because discovery reports them later.
 func OpenArchivesEarly(a *console.App, paths []string) {
 	if a.Opener == nil {
 		return

@@ -35,7 +35,8 @@ type Matcher func(pattern string) bool
 // MatchName matches a name against shell patterns.
 func MatchName(name string) Matcher {
 	return func(pattern string) bool {
-		// A name may hold a slash only by damage; then it matches nothing but itself.
+		// Only a damaged name can contain a slash. Such a name matches only a pattern that equals
+		// it.
 		ok, _ := path.Match(pattern, name)
 		return ok || pattern == name
 	}
@@ -55,7 +56,8 @@ func matchPartition(topic string, partition int32) Matcher {
 	}
 }
 
-// accepts tries each value whole before it splits it, since a group's name may hold a comma.
+// accepts reports whether any pattern matches; an empty list accepts everything. Each value is
+// tried as it is before it is split into a list, because a group's name may contain a comma.
 func (f Patterns) accepts(m Matcher) bool {
 	return len(f) == 0 || slices.ContainsFunc(f, func(value string) bool {
 		return m(value) || strings.ContainsAny(value, ", ") && slices.ContainsFunc(parse.List(value), m)
@@ -98,8 +100,8 @@ type PartitionID struct {
 	Number int32
 }
 
-// Unmatched names the values of --topic and --partition that select neither a directory of c nor
-// one of the other partitions that a verb knows of.
+// Unmatched returns an error for each value of --topic and --partition that matches neither a
+// directory of c nor one of others, which are further partitions that the verb knows of.
 func (o *Options) Unmatched(c *logdir.Case, others ...PartitionID) []logdir.PathError {
 	if len(o.Topics)+len(o.Partitions) == 0 {
 		return nil

@@ -18,16 +18,16 @@ import (
 type Image struct {
 	io.ReaderAt
 	Close  func()
-	Size   int64 // below 0 not known
+	Size   int64 // negative if unknown
 	Device bool
 	info   fs.FileInfo
 	Hole   func(pos int64) (end int64) // nil if holes cannot be detected
 
-	Within, TopicID string // the partition directory that it lies in as a segment
-	Dir             string // the log directory above that
+	Within, TopicID string // if the file is a segment: the name and topic id of its partition
+	Dir             string // if the file is a segment: its log directory
 }
 
-// OpenImage opens what --scan names: a file, or a device that can be read at positions.
+// OpenImage opens the regular file or block device that --scan names.
 func OpenImage(name string) (*Image, error) {
 	info, err := os.Stat(name)
 	if err != nil {
@@ -79,7 +79,8 @@ func OpenImage(name string) (*Image, error) {
 	return s, nil
 }
 
-// isSegmentLog reports whether a file is a .log by its name, set aside or not.
+// isSegmentLog reports whether name is that of a segment's .log file, with or without a suffix such
+// as .deleted.
 func isSegmentLog(name string) bool {
 	number, rest, _ := strings.Cut(name, ".")
 	return len(number) == 20 && strings.Trim(number, "0123456789") == "" && (rest == "log" || strings.HasPrefix(rest, "log."))

@@ -8,9 +8,9 @@ import (
 	"kafsck/logdir"
 )
 
-// Locate returns the function that gives a shown path the way the user would
-// type it: shown paths are relative to a PATH, and begin with its base name when
-// there are several.
+// Locate returns a function that converts a path as kafsck displays it into the path that the user
+// would type. Displayed paths are relative to a PATH argument, and begin with that argument's base
+// name when there are several.
 func Locate(c *logdir.Case) func(string) string {
 	type place struct{ shown, host string }
 	var places []place
@@ -59,7 +59,8 @@ func Locate(c *logdir.Case) func(string) string {
 	}
 }
 
-// TypedPaths returns the function that writes an absolute path as one below a PATH, if it is.
+// TypedPaths returns a function that rewrites an absolute path so that it starts with the PATH
+// argument that contains it. The function returns false if no argument does.
 func TypedPaths(paths []string) func(host string) (string, bool) {
 	type input struct{ typed, host string }
 	var inputs []input

@@ -16,13 +16,13 @@ import (
 	"kafsck/internal/formats/serverprops"
 )
 
-// maxProperties bounds a server.properties: they are a few kilobytes.
+// maxProperties limits the size of a server.properties file. Real ones are a few kilobytes.
 const maxProperties = 1 << 20
 
 const minISRKey = "min.insync.replicas"
 
-// clusterWide are the settings of which kafsck uses one value for all nodes, with Kafka's defaults and the
-// role of the nodes that apply them.
+// clusterWide lists the settings for which kafsck uses one value for all nodes. Each has Kafka's
+// default, and a test for the role of the nodes that apply it.
 var clusterWide = []struct {
 	key, fallback string
 	applies       func(incident.PropertiesFile) bool
@@ -75,7 +75,7 @@ func ReadServerProperties(a *console.App, values []string, opt *incident.Options
 	return nil
 }
 
-// preferred returns the files of the nodes with a role, or all files if there is none.
+// preferred returns the files for which hasRole is true, or all files if there is no such file.
 func preferred(files []incident.PropertiesFile, hasRole func(incident.PropertiesFile) bool) []incident.PropertiesFile {
 	if !slices.ContainsFunc(files, hasRole) {
 		return files

@@ -37,7 +37,8 @@ func (f *RemoteListFlag) Set(s string) error {
 // maxRemoteList bounds a list of remote segments: 500,000 of them take some 60 MB.
 const maxRemoteList = 64 << 20
 
-// Read reads the lists that the flag names. One about a partition that c lacks is added to its Errors.
+// Read reads the lists that the flag names. If a list is for a partition that c does not have, it
+// adds an error to c.Errors.
 func (f RemoteListFlag) Read(a *console.App, c *logdir.Case) (map[string][]check.RemoteSegment, error) {
 	out := map[string][]check.RemoteSegment{}
 	for _, name := range slices.Sorted(maps.Keys(f)) {

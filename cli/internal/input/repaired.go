@@ -16,8 +16,8 @@ import (
 // maxDocument bounds a gaps.json or repair.json that is read, in bytes.
 const maxDocument = 64 << 20
 
-// SalvageGaps reads the gaps.json beside log directories that kafsck salvage made. It only explains findings,
-// so a missing or invalid file is ignored.
+// SalvageGaps reads the gaps.json that kafsck salvage leaves next to the log directories that it
+// makes. The file only helps to explain findings, so a missing or invalid one is ignored.
 func SalvageGaps(c *logdir.Case) map[string][]incident.SalvageGap {
 	lists := map[string]*repair.Salvaged{}
 	out := map[string][]incident.SalvageGap{}
@@ -84,7 +84,8 @@ func readDocument(name string, into any) bool {
 	return json.NewDecoder(io.LimitReader(f, maxDocument)).Decode(into) == nil
 }
 
-// maxRootDepth is how far below OUT a log directory of a repair is looked for: OUT/broker-1/disk2.
+// maxRootDepth is how many levels a log directory can lie below the output directory of a repair,
+// as in OUT/broker-1/disk2.
 const maxRootDepth = 3
 
 // RepairNotes reports logs that a repair truncated below their high watermark. The repair lowered the

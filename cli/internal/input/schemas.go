@@ -39,7 +39,8 @@ func Schemas(ctx context.Context, a *console.App, named FileList, paths []string
 	return r, ctx.Err()
 }
 
-// schemaPlaces returns the folders among paths, and the _schemas-0 beside a partition or segment.
+// schemaPlaces returns the directories to search for schemas: those among paths, and any _schemas-0
+// directory next to a partition or segment among paths.
 func schemaPlaces(a *console.App, paths []string) (places []string) {
 	add := func(dir string) bool {
 		info, err := a.Opener.Stat(dir)
@@ -58,8 +59,9 @@ func schemaPlaces(a *console.App, paths []string) (places []string) {
 	return places
 }
 
-// addSchemaTopics reports whether it found the registry's topic. With anyName, a partition that
-// is given by itself counts too, because the topic can be renamed.
+// addSchemaTopics adds the schemas from each copy of the registry's topic below paths, and reports
+// whether it found one. With anyName, a partition directory that is given directly is read whatever
+// its name, because the topic's name is configurable.
 func addSchemaTopics(ctx context.Context, a *console.App, r *registry.Registry, paths []string, anyName bool) (found bool) {
 	c, _ := logdir.Discover(paths, logdir.Options{Opener: a.Opener}) // the verb reports paths that it cannot read
 	defer c.Close()

@@ -20,7 +20,7 @@ type ServerLogFlag []serverLogFile
 
 type serverLogFile struct {
 	Path   string
-	Broker int32 // -1: take it from the log's lines
+	Broker int32 // -1 if the broker id is to be taken from the log's lines
 }
 
 func (f *ServerLogFlag) String() string { return "" }
@@ -80,13 +80,14 @@ func ReadServerLogs(ctx context.Context, a *console.App, values ServerLogFlag, o
 }
 
 var (
-	// otherLog matches what a broker's logs folder holds beside server.log; these may be empty.
+	// otherLog matches the files that a broker's logs folder holds besides server.log. It is normal
+	// for them to contain no events.
 	otherLog = regexp.MustCompile(`(?i)gc\.log|kafka-request|kafka-authorizer|log-cleaner|^controller\.log|state-change|kafkaServer\.out|zookeeper`)
 	anyLog   = regexp.MustCompile(`(?i)\.log|\.out\b|server|broker`)
 )
 
-// dropUnrelated drops the files that are expected to say nothing about partitions, provided that
-// another one does. The remaining ones are used, or reported as not used.
+// dropUnrelated drops the files that are not expected to say anything about partitions, provided
+// that some other file does. Every remaining file is either used or reported as not used.
 func dropUnrelated(logs []*serverlog.File, files []sideFile) (kept []*serverlog.File) {
 	useful := func(f *serverlog.File) bool { return len(f.Events)+len(f.Brokers) > 0 }
 	if !slices.ContainsFunc(logs, useful) {

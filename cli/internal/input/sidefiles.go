@@ -38,11 +38,12 @@ func (f *FileList) Set(s string) error {
 	return nil
 }
 
-// sideFile is a text input beside the log directories.
+// sideFile is a text file that is given in addition to the log directories, such as an acks file or
+// a server log.
 type sideFile struct {
 	name string
 	info fs.FileInfo // nil for standard input
-	// inFolder: it was found in a folder, and may be about something else.
+	// inFolder is set if the file was found in a folder rather than named, so it may be unrelated.
 	inFolder bool
 }
 
@@ -100,7 +101,8 @@ func expandPatterns(a *console.App, value string) (names []string) {
 	return names
 }
 
-// filesAt lists a file, or the files in a folder or archive outside its log directories.
+// filesAt returns the file called name or, for a folder or archive, the files in it. It skips the
+// files and directories that belong to a Kafka log directory.
 func filesAt(a *console.App, name string, depth int) ([]sideFile, error) {
 	const maxDepth = 16
 	if name == StdinName {
@@ -184,8 +186,8 @@ func readText(a *console.App, name string, limit int64) ([]byte, error) {
 	return data, nil
 }
 
-// IsSideInput reports whether name is a file other than Kafka data, or a folder of only such files beside
-// first.
+// IsSideInput reports whether name is a file that is not Kafka data, or a folder that contains only
+// such files and has the same parent directory as first.
 func IsSideInput(name, first string) bool {
 	name = filepath.Clean(name)
 	info, err := os.Stat(name)

@@ -18,7 +18,8 @@ import (
 	"kafsck/logdir"
 )
 
-// NeedsDisk reports whether a verb makes or applies a plan, which refers to real directories.
+// NeedsDisk reports whether a verb makes or applies a plan. A plan refers to real directories, so
+// such a verb cannot work on archives.
 func NeedsDisk(verb []string, hasFlag func(name string) bool) bool {
 	return len(verb) > 0 && (verb[0] == "repair" || verb[0] == "salvage" && (hasFlag("out") || hasFlag("plan")))
 }
@@ -35,7 +36,8 @@ func RefuseArchives(paths []string) error {
 	return unpackFirst(packed, func(string) (string, bool) { return "", false })
 }
 
-// unpackFirst refuses archives, if there are any, with the commands that unpack them.
+// unpackFirst returns an error that gives the commands for unpacking the archives, or nil if there
+// are none.
 func unpackFirst(packed []*archive.Archive, typed func(host string) (string, bool)) error {
 	if len(packed) == 0 {
 		return nil
@@ -51,7 +53,7 @@ func ArchivesOf(c *logdir.Case) (list []*archive.Archive) {
 	var add func(a *archive.Archive)
 	add = func(a *archive.Archive) {
 		if a != nil && !slices.Contains(list, a) {
-			add(a.Outer) // it is unpacked first
+			add(a.Outer) // the outer archive must be unpacked first
 			list = append(list, a)
 		}
 	}
@@ -63,7 +65,7 @@ func ArchivesOf(c *logdir.Case) (list []*archive.Archive) {
 	return list
 }
 
-// Unpacking is the shell commands that unpack archives into one new folder.
+// Unpacking holds the shell commands that unpack archives into one new folder.
 type Unpacking struct {
 	folder string
 	Steps  []string
@@ -72,9 +74,11 @@ type Unpacking struct {
 
 type unpacked struct{ archive, dir string }
 
-// PlanUnpacking returns the commands that unpack archives. typed shortens a path to what the user gave.
+// PlanUnpacking returns the commands that unpack archives. typed converts an absolute path to the
+// form in which the user gave it.
 func PlanUnpacking(packed []*archive.Archive, typed func(host string) (string, bool)) *Unpacking {
-	// The folder is named after these very archives, so that two incidents are never mixed in it.
+	// The folder's name is a hash of the archives, so that the files of two incidents are never
+	// mixed in one folder.
 	id := crc32.NewIEEE()
 	for _, a := range packed {
 		if info, err := os.Stat(a.Path); err == nil {
@@ -85,7 +89,7 @@ func PlanUnpacking(packed []*archive.Archive, typed func(host string) (string, b
 	mkdir := []string{"mkdir", "-p"}
 	for i, a := range packed {
 		file := u.PlaceOf(a.Path)
-		if short, ok := typed(a.Path); ok && a.Outer == nil && !strings.Contains(short, ":") { // to tar, a:b is on host a
+		if short, ok := typed(a.Path); ok && a.Outer == nil && !strings.Contains(short, ":") { // tar would take a:b for file b on host a
 			file = short
 		}
 		dir := filepath.Join(u.folder, archive.Stem(filepath.Base(a.Path)))
@@ -113,7 +117,7 @@ func (u *Unpacking) PlaceOf(name string) string {
 	return name
 }
 
-// Paths returns the PATHs that stand for args after the unpacking.
+// Paths returns the PATH arguments that replace args after the unpacking.
 func (u *Unpacking) Paths(c *logdir.Case, args []string) (paths []string) {
 	whole := false
 	for _, arg := range args {
@@ -135,10 +139,11 @@ func (u *Unpacking) Paths(c *logdir.Case, args []string) (paths []string) {
 // Unpacked is how a command line changes once its archives are unpacked.
 type Unpacked struct {
 	Steps, Paths []string
-	BrokerDirs   map[string]string // by the directory that --broker names
+	BrokerDirs   map[string]string // the new place of each directory that --broker names
 }
 
-// UnpackedInputs returns nil if no input is an archive.
+// UnpackedInputs returns the commands that unpack the inputs, and the paths to use afterwards. It
+// returns nil if no input is an archive.
 func UnpackedInputs(c *logdir.Case, args []string, brokers BrokerFlag) *Unpacked {
 	packed := ArchivesOf(c)
 	if len(packed) == 0 || verdict.BundleScope(c) != "" { // a bundle cannot be unpacked

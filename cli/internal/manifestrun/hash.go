@@ -13,8 +13,8 @@ import (
 // total counts what was hashed.
 type total struct{ files, bytes int64 }
 
-// hashFiles hashes files in parallel and calls each in their original order. It reports and skips those it
-// cannot read.
+// hashFiles hashes files in parallel, and calls the function each for every file in the original
+// order. It reports and skips the files that it cannot read.
 func hashFiles(ctx context.Context, a *console.App, files []treeFile, each func(l *treeFile, sum string) error) (total, error) {
 	var all total
 	var bytes int64

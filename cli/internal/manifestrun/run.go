@@ -27,16 +27,16 @@ type Options struct {
 	Verify string
 }
 
-// tree is one PATH of a manifest.
+// tree is the directory of one PATH argument.
 type tree struct {
 	fsys   rofs.FS
-	prefix string // of the names in the list, "" or "name/"
+	prefix string // precedes each name in the manifest: "" or "name/"
 }
 
 // treeFile is a file with the tree that it lies in.
 type treeFile struct {
 	tree *tree
-	name string // in the list
+	name string // the file's name in the manifest
 	file manifest.File
 }
 
@@ -157,8 +157,9 @@ func openTrees(a *console.App, args []string, entries []manifest.Entry) (files, 
 	return files, others, closeAll, nil
 }
 
-// isWholeFile reports whether a PATH, even an archive, gets one checksum. The members of an archive
-// are summed when it is written with a slash, or verified against a list that does not name it.
+// isWholeFile reports whether a PATH is a file that gets a single checksum, even if it is an
+// archive. The members of an archive get their own checksums if the PATH ends with a slash, or if
+// it is verified against a manifest that does not name the archive itself.
 func isWholeFile(arg string, entries []manifest.Entry) bool {
 	if info, err := os.Stat(arg); err != nil || info.IsDir() {
 		return false
@@ -166,7 +167,7 @@ func isWholeFile(arg string, entries []manifest.Entry) bool {
 	return len(entries) == 0 || slices.ContainsFunc(entries, func(e manifest.Entry) bool { return path.Base(e.Path) == filepath.Base(arg) })
 }
 
-// cannotRead keeps a failed read for the JSON lines and complains about it.
+// cannotRead reports a failed read on stderr, and records it for the JSON output and the exit code.
 func cannotRead(a *console.App, name string, err error) {
 	a.Fail(exit.Incomplete)
 	err = segment.PlainCause(err)
@@ -194,7 +195,8 @@ func printManifest(ctx context.Context, a *console.App, files, others []treeFile
 	return err
 }
 
-// writeList writes the manifest. sha256sum needs the names unchanged; on a terminal they are escaped.
+// writeList writes the manifest. Names are escaped only for a terminal, because sha256sum needs
+// them unchanged.
 func writeList(ctx context.Context, a *console.App, w io.Writer, escape bool, files, others []treeFile) (total, error) {
 	write := func(l *treeFile, sum string) error {
 		line := manifest.Entry{Path: l.name, SHA256: sum, Other: l.file.Other}.Line()

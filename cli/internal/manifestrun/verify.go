@@ -20,7 +20,8 @@ import (
 	"kafsck/report"
 )
 
-// readManifest reads the list that a flag names, and takes its own SHA-256.
+// readManifest reads the manifest that a flag names. It also returns the SHA-256 of the manifest
+// file itself.
 func readManifest(a *console.App, flag, name string) (entries []manifest.Entry, sum string, err error) {
 	// Opening a pipe without a writer would block forever.
 	if info, err := os.Stat(name); err == nil && !info.Mode().IsRegular() {

@@ -62,8 +62,9 @@ func (f *File) write(t *text) error {
 	return nil
 }
 
-// replaceable guards against "--metrics *.jsonl", which would overwrite the first input: shards
-// are JSON, and logs, bundles and archives are binary.
+// replaceable reports whether path may be overwritten with metrics. It guards against "--metrics
+// *.jsonl", which would overwrite the first input. It refuses JSON (shards) and binary files (logs,
+// bundles and archives).
 func replaceable(path string) bool {
 	if info, err := os.Lstat(path); err != nil || !info.Mode().IsRegular() {
 		return err != nil // the write reports any error

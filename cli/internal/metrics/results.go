@@ -10,7 +10,7 @@ import (
 // Inputs is what is known before any partition is judged.
 type Inputs struct {
 	History         *History // nil without cluster metadata
-	SkippedSegments int      // by collect --since
+	SkippedSegments int      // segments that collect --since left out
 }
 
 // Results is what a run found.
@@ -24,7 +24,8 @@ type Results struct {
 	verdict   verdict.Case
 	diverging int
 	known     map[Election]bool
-	// undetermined counts as kafsck loss does, which includes partitions whose leader is absent.
+	// undetermined counts the partitions whose losses could not be determined. As in kafsck loss,
+	// that includes partitions whose leader is not among the inputs.
 	undetermined int
 	repeats      [finding.Loss + 1]int // findings that only restate a loss or a divergence
 }
@@ -54,12 +55,12 @@ func (r *Results) Add(p *incident.Partition) {
 // History totals the counts of kafsck history.
 type History struct {
 	Unclean, Shrinks, Expands int
-	LastUncleanMs             int64 // 0 none
-	// Elections are the times of the unclean elections, which shards of earlier releases lack.
+	LastUncleanMs             int64 // 0 if there was no unclean election
+	// Elections holds the time of each unclean election. It is nil in shards of earlier releases.
 	Elections map[Election]int64
 }
 
-// Election identifies an election. Topic ids tell clusters apart.
+// Election identifies an election. The topic id also distinguishes clusters.
 type Election struct {
 	TopicID          string
 	Partition, Epoch int32
@@ -78,7 +79,8 @@ func (r *Results) lastUnclean() (ms int64) {
 	return ms
 }
 
-// HistoryOf returns nil if the inputs have no readable cluster metadata.
+// HistoryOf counts the elections and ISR changes of an incident. It returns nil if the inputs have
+// no readable cluster metadata.
 func HistoryOf(inc *incident.Incident) *History {
 	var total *History
 	for _, h := range inc.Histories(incident.HistoryOptions{}) {

@@ -15,8 +15,8 @@ import (
 	"kafsck/report"
 )
 
-// EpochTargets are the partition directories below PATH, and what their files are
-// called below the output directory.
+// EpochTargets selects the partition directories below PATH, and maps them to names below the
+// output directory.
 type EpochTargets struct {
 	Root string // PATH without symbolic links, "" for a tree that is not on disk
 }
@@ -69,7 +69,7 @@ func (t *EpochTargets) Writable(files []report.RepairedFile) (kept []report.Repa
 	return kept, unwritable
 }
 
-// Write writes the checkpoints below out and records their names in files.
+// Write writes the leader-epoch-checkpoint files below out, and records the name of each in files.
 func (t *EpochTargets) Write(out string, onlyChanged bool, keepOut []string, files []report.RepairedFile) error {
 	var list []apply.File
 	for i := range files {
@@ -90,8 +90,8 @@ func (t *EpochTargets) Write(out string, onlyChanged bool, keepOut []string, fil
 	return apply.Epochs(out, keepOut, list)
 }
 
-// ParentDirs returns the log directories around all partitions. No output may go there: an unknown folder
-// stops a broker.
+// ParentDirs returns the log directories that contain the partitions. No output may be written
+// there, because an unknown directory in a log directory stops the broker.
 func ParentDirs(c *logdir.Case) []string {
 	var out []string
 	for p := range c.AllPartitions() {
@@ -102,7 +102,8 @@ func ParentDirs(c *logdir.Case) []string {
 	return out
 }
 
-// RunningBrokerNotes names the other log directories that a plan depends on while a broker may write to them.
+// RunningBrokerNotes returns a note for each other log directory that the plan reads while a
+// running broker may still write to it.
 func RunningBrokerNotes(p *repair.EpochPlan) []string {
 	var out []string
 	own := p.Inputs[0].Partition.LogDir
@@ -140,8 +141,8 @@ func IsUnrelatedLink(c *logdir.Case, path string) bool {
 	return false
 }
 
-// IsUnselected reports whether a path lies in a partition directory that is not
-// selected: what cannot be read there does not matter.
+// IsUnselected reports whether a path lies in a partition directory that the flags do not select.
+// Failed reads in such a directory do not matter.
 func IsUnselected(c *logdir.Case, in *input.Options, path string) bool {
 	for p := range c.AllPartitions() {
 		if !in.Selects(p.Topic, p.Partition) && (path == p.Dir || strings.HasPrefix(path, p.Dir+"/")) {

@@ -34,8 +34,8 @@ func (id identity) differenceFrom(want identity) string {
 	return "its inputs had different file names, sizes or times"
 }
 
-// majority returns an output of the run with the most different shards, or nil if none is usable.
-// In a tie the first file decides.
+// majority finds the run that has the most distinct shards among outputs, and returns one of its
+// outputs. It returns nil if no output is usable. In a tie, the run of the earlier file wins.
 func majority(outputs []*Output) (best *Output) {
 	shards := map[identity]map[int]bool{}
 	for _, o := range outputs {

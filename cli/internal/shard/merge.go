@@ -26,7 +26,7 @@ type Merged struct {
 	lateErrs  []pathError
 }
 
-// stream is the partitions of a shard that are not decoded yet.
+// stream holds the partitions of one shard that are not decoded yet.
 type stream struct {
 	*decoder
 	left int
@@ -51,7 +51,7 @@ func Merge(outputs []*Output) (*Merged, []logdir.PathError) {
 		if m.Incident == nil {
 			m.begin(&first, o.command)
 		}
-		// A read can fail on one machine only.
+		// Take the errors of every shard, because a read may have failed on only one machine.
 		errs = appendNew(errs, first.Errors)
 		m.Status |= first.Run.Status
 		m.end(&last)
@@ -67,7 +67,8 @@ func Merge(outputs []*Output) (*Merged, []logdir.PathError) {
 	return m, nil
 }
 
-// validate decodes a whole state once, so that a shard is either used in full or not at all.
+// validate decodes the entire state of a shard once, so that the shard is either used in full or
+// not at all.
 func validate(d *decoder, partitions int) (first prologue, last epilogue, err error) {
 	err = d.decode(&first)
 	for ; err == nil && partitions > 0; partitions-- {

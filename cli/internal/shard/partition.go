@@ -16,8 +16,8 @@ type partition struct {
 	Results incident.Partition
 	Cluster int
 	Copies  []savedCopy
-	Leader  int      // -1 none
-	Sides   [][2]int // for each divergence
+	Leader  int      // index into Copies; -1 if there is no leader
+	Sides   [][2]int // for each divergence, the indexes of its two copies
 	Errors  []pathError
 }
 
@@ -68,7 +68,7 @@ func savePartition(p *incident.Partition, clusters []*incident.Cluster, typed fu
 	return saved
 }
 
-// outline keeps the offsets, epochs and counts of a log.
+// outline returns a copy of a log that has only its offsets, epochs and counts.
 func outline(l *replica.Log) *replica.Log {
 	return &replica.Log{
 		LogStartOffset: l.LogStartOffset, LogStartSource: l.LogStartSource, LogEndOffset: l.LogEndOffset,
@@ -87,7 +87,8 @@ func (s *partition) consistent(clusters int) bool {
 		!slices.ContainsFunc(s.Results.Findings, func(f finding.Finding) bool { return f.Severity > finding.Loss })
 }
 
-// restore rebuilds the partition, and adds to typed how the user would type its files.
+// restore rebuilds the partition. For each segment it adds to typed the path as the user would type
+// it.
 func (s *partition) restore(clusters []*incident.Cluster, typed map[string]string) *incident.Partition {
 	p := &s.Results
 	p.Cluster, p.Errors = clusters[s.Cluster], restoreErrors(s.Errors)

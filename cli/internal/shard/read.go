@@ -37,12 +37,13 @@ type header struct {
 
 func (o *Output) spec() Spec { return Spec{o.header.Shard, o.header.Of} }
 
-// unreadable stands for a file that could not be opened.
+// unreadable returns the Output for a file that could not be opened or parsed.
 func unreadable(file string, err error) *Output { return &Output{file: file, err: err} }
 
 var (
 	firstLine = []byte(`{"type":"kafsck",`)
-	// usedLines begin the lines that a merge decodes. The others only go into the checksum.
+	// usedLines are the prefixes of the lines that a merge decodes. All other lines only go into
+	// the checksum.
 	usedLines = [][]byte{firstLine, []byte(`{"type":"shard`), []byte(`{"type":"error",`), []byte(`{"type":"summary",`)}
 )
 
@@ -58,7 +59,7 @@ func read(file string, r io.Reader, version string) []*Output {
 		if len(line) == 0 {
 			continue
 		}
-		// After a cut, the next output may begin in the middle of a line.
+		// If the previous output was truncated, the next one may begin in the middle of a line.
 		switch start := bytes.Index(line, firstLine); {
 		case start >= 0:
 			line, current = line[start:], &Output{file: file, sum: sha256.New()}
@@ -123,7 +124,7 @@ func (o *Output) name() string {
 	return "shard " + o.spec().String()
 }
 
-// check says why an output that was read to its end cannot be used.
+// check returns an error if an output that was read to its end cannot be used.
 func (o *Output) check(version string) error {
 	isShard := o.spec().valid() && o.header.Partitions >= 0 && slices.Contains([]string{"triage", "check", "diff", "loss"}, o.command)
 	switch {

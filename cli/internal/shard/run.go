@@ -17,7 +17,7 @@ import (
 	"kafsck/report"
 )
 
-// Question is what the output of a verb depends on, apart from the results.
+// Question holds everything apart from the results that the output of a verb depends on.
 type Question struct {
 	Verb     string
 	FailOn   finding.Severity
@@ -28,7 +28,8 @@ type Question struct {
 // Run is what every shard knows before it judges its first partition.
 type Run struct {
 	Question Question
-	// Flags are those that affect the result. With the other three they give the suggested commands.
+	// Flags are the flags that affect the result. Together with Args, TmpDir and Unpacked, they are
+	// used to build the suggested commands.
 	Flags, Args []string
 	TmpDir      string
 	Unpacked    *input.Unpacked
@@ -60,7 +61,7 @@ type epilogue struct {
 type cluster struct {
 	ID          string
 	HasMetadata bool                  // the cluster has a KRaft metadata log
-	Source      *incident.StateSource // of the cluster state; nil if that is unknown
+	Source      *incident.StateSource // where the cluster state came from; nil if the state is unknown
 	Features    map[string][]kraft.FeatureChange
 	Brokers     []clusterBroker
 	Relabelled  map[int32]int32

@@ -36,8 +36,8 @@ func (s *Spec) Set(text string) error {
 
 func (s Spec) valid() bool { return 1 <= s.Number && s.Number <= s.Count && s.Count <= MaxCount }
 
-// Has reports whether the partition at an index of the sorted list belongs to this shard. Dealing
-// them out in turn spreads each topic evenly.
+// Has reports whether the partition at this index of the sorted list belongs to this shard.
+// Partitions are assigned round-robin, which spreads each topic evenly.
 func (s Spec) Has(index int) bool { return s.Count == 0 || index%s.Count == s.Number-1 }
 
 // Size returns how many of total partitions belong to this shard.

@@ -11,8 +11,9 @@ import (
 	"github.com/fxamacker/cbor/v2"
 )
 
-// The state is a deflated sequence of CBOR items: a prologue, the partitions and an epilogue.
-// JSON would alter names that are not UTF-8, and gob cannot tell a pointer to 0 from nil.
+// The state is a deflated sequence of CBOR items: a prologue, the partitions and an epilogue. CBOR
+// is used because JSON would alter names that are not UTF-8, and gob cannot distinguish a pointer
+// to 0 from nil.
 
 // stateFormat stays the same while the carried types only gain fields.
 const stateFormat = 1

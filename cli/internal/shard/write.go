@@ -44,10 +44,11 @@ func (w *Writer) Add(p *incident.Partition) {
 	w.state.encode(savePartition(p, w.inc.Clusters, w.typed))
 }
 
-// End writes the state and the checksum. notes and errs came up after the partitions were judged.
+// End writes the state and the checksum. notes and errs are those that arose after the partitions
+// were judged.
 func (w *Writer) End(notes []logdir.Note, errs []logdir.PathError) {
 	w.state.encode(&epilogue{w.inc.LaterEvidence(), notes, saveErrors(errs)})
-	w.state.zip.Close() // writes to memory
+	w.state.zip.Close() // cannot fail: it writes to memory
 	for chunk := range slices.Chunk(w.state.packed.Bytes(), chunkBytes) {
 		w.JSON.ShardState(chunk)
 	}

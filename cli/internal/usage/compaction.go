@@ -13,13 +13,14 @@ import (
 	"kafsck/segment"
 )
 
-// maxKeys bounds the keys that all jobs remember. Beyond it, a sample of the keys stands for all.
+// maxKeys limits how many keys all jobs together keep in memory. Beyond that, the estimate uses a
+// sample of the keys.
 const maxKeys = 2 << 20
 
 var errNoRecords = errors.New("a bundle does not show what compaction would free; run kafsck usage --level records on the broker")
 
-// readCompactable estimates the bytes that compaction frees once the replica's reason no longer holds.
-// It returns -1 with an error.
+// readCompactable estimates how many bytes compaction would free if nothing kept the cleaner from
+// the replica. On an error it returns -1.
 func (x *Replica) readCompactable(ctx context.Context, atMs int64) (int64, error) {
 	if x.Dir.Collected != nil {
 		return -1, errNoRecords
@@ -72,18 +73,19 @@ type compactor struct {
 	aborted map[int64][]segment.AbortedTxn // by producer, in the order of offsets
 	codecs  *batch.Decompressor
 
-	// latest has the bytes of the newest record of each key whose hash has none of the bits of sample.
+	// latest maps each sampled key to the size of its newest record. A key is sampled if its hash
+	// has none of the bits that are set in sample.
 	latest map[uint64]float32
 	sample uint64
 	limit  int
 
-	records []keyed // of one batch
+	records []keyed // the records of the current batch
 }
 
 type keyed struct {
 	hash    uint64
 	length  int64
-	dropped bool // whether or not a newer record follows
+	dropped bool // the cleaner drops it even if no newer record has its key
 }
 
 func (c *compactor) readAborted(f logdir.OpenFile, size int64) error {
@@ -143,7 +145,7 @@ func (c *compactor) note(r *batch.Record, tombstonesExpired bool) {
 	c.records = append(c.records, keyed{hash ^ hash>>32, r.Len, r.Key == nil || r.Value == nil && tombstonesExpired})
 }
 
-// count takes in the noted records of a batch of so many bytes.
+// count adds c.records to the estimate. bytes is the size of their batch.
 func (c *compactor) count(bytes int64) {
 	total := sum(c.records, func(r keyed) int64 { return r.length })
 	for _, r := range c.records {

@@ -11,9 +11,10 @@ import (
 	"kafsck/internal/base/words"
 )
 
-// This file has the remedies for reasons that are faults. They free what the settings already allow to go.
+// This file has the remedies for faults that keep data on disk. They free only data that the
+// settings already allow to be deleted.
 
-// These bound the names in one command, which must fit a terminal's input line.
+// These limit the number of names in one command, which must fit in a terminal's input line.
 const (
 	maxPartitions = 40
 	maxTopics     = 5
@@ -21,13 +22,14 @@ const (
 
 func someTopics(list []*Replica) string { return words.Some(topicsOf(list), 2) }
 
-// deleteMisdated proposes to delete the segments that would be due but for timestamps in the future.
+// deleteMisdated proposes to delete the segments that would have expired if their timestamps were
+// not in the future.
 func (r *Report) deleteMisdated(list []*Replica) []Remedy {
 	t, s := list[0].Topic, list[0].settings
 	if ownedBySystem(t) || s.Uploads() { // the command would also delete from remote storage
 		return nil
 	}
-	// The command acts at once, so it must not rely on a moment that is yet to come.
+	// The command acts at once, so it must not be based on a time in the future.
 	now := min(r.AtMs, r.NowMs)
 	var starts []kafkacmd.LogStart
 	for _, x := range list {
@@ -56,8 +58,9 @@ func (r *Report) deleteMisdated(list []*Replica) []Remedy {
 	return []Remedy{m}
 }
 
-// expiredTo returns the offset up to which a log would be due if each segment with a timestamp in the
-// future were dated by its file, or by the next segment. Neither was written before it.
+// expiredTo returns the offset up to which a log would have expired if each segment with a future
+// timestamp were dated by its file's modification time, or by the next segment. Neither of those
+// times can be earlier than the segment's last write.
 func expiredTo(x *Replica, nowMs int64) int64 {
 	l := x.Rest
 	l.Segments = slices.Clone(l.Segments)
@@ -134,8 +137,8 @@ func (r *Report) restoreISR(list []*Replica) []Remedy {
 	return []Remedy{m}
 }
 
-// abortTransactions aborts only what Kafka's own tool reports as hanging, because the coordinator may be
-// about to commit a transaction that merely looks old.
+// abortTransactions proposes to abort only the transactions that Kafka's own tool reports as
+// hanging, because the coordinator may be about to commit one that merely looks old.
 func (r *Report) abortTransactions(list []*Replica) (out []Remedy) {
 	t := list[0].Topic
 	byPartition := map[int32][]*Replica{}
@@ -163,7 +166,8 @@ func (r *Report) abortTransactions(list []*Replica) (out []Remedy) {
 
 const restartCost = "Partitions without another in-sync replica are offline during the restart."
 
-// restartCleaner checks first: the cleaner gives a log up at a damaged batch, and would do so again.
+// restartCleaner proposes to check the logs and then restart the cleaner. The check comes first
+// because the cleaner gives up on a log at a damaged batch, and would do so again.
 func (r *Report) restartCleaner(list []*Replica) []Remedy {
 	check := []string{"--level", "records"}
 	if topics := topicsOf(list); len(topics) <= maxTopics {

@@ -26,7 +26,8 @@ func (s Sizes) Total() int64 {
 	return s.Records + s.Indexes + s.Preallocated + s.Leftovers + s.Metadata + s.Other
 }
 
-// Used leaves out the preallocated bytes, which on a running broker can outweigh the records.
+// Used is Total without the preallocated bytes, which on a running broker can exceed the size of
+// the records.
 func (s Sizes) Used() int64 { return s.Total() - s.Preallocated }
 
 func (s *Sizes) add(x Sizes) {
@@ -43,7 +44,8 @@ const (
 	DeletedTopic    LeftoverKind = "deleted-topic"
 	DeletedFiles    LeftoverKind = "deleted-files"
 	CleanedFiles    LeftoverKind = "cleaned-files"
-	// InterruptedSwap is never movable: a start decides by the .cleaned files which .swap files are complete.
+	// InterruptedSwap files must never be moved, because a starting broker uses the .cleaned files
+	// to decide which .swap files are complete.
 	InterruptedSwap LeftoverKind = "interrupted-swap"
 )
 
@@ -55,7 +57,8 @@ type Leftover struct {
 	Bytes int64
 }
 
-// Movable reports whether a stopped broker starts the same without the files.
+// Movable reports whether the files can be moved away from a stopped broker without changing what
+// its next start does.
 func (l *Leftover) Movable() bool { return l.Kind != InterruptedSwap }
 
 // Disk is one log directory.
@@ -65,7 +68,8 @@ type Disk struct {
 	Sizes     Sizes
 	DueBytes  int64
 	Leftovers []*Leftover
-	// Unmeasured are the subdirectories that could not be listed, such as a lost+found of root's.
+	// Unmeasured are the subdirectories that could not be listed, such as a lost+found that belongs
+	// to root.
 	Unmeasured []string
 
 	// foreign is the largest entry that is not Kafka's.
@@ -73,7 +77,7 @@ type Disk struct {
 	foreignBytes int64
 }
 
-// newDisk measures what belongs to no partition.
+// newDisk measures the files of a log directory that belong to no partition.
 func newDisk(node *Node, d *logdir.LogDir) *Disk {
 	disk := &Disk{Node: node, Dir: d}
 	for f := range d.AllFiles() {
@@ -188,8 +192,9 @@ func (d *Disk) addLeftover(s *Sizes, kind LeftoverKind, p *logdir.Partition, fil
 	d.Leftovers, s.Leftovers, s.Preallocated = append(d.Leftovers, l), s.Leftovers+l.Bytes, s.Preallocated+unused
 }
 
-// preallocated adds up the selected index files that are larger than their .log, and so are nearly empty.
-// Leftovers are judged by their sizes alone, because a bundle has no more of them.
+// preallocated adds up the sizes of the selected index files that are larger than their .log, and
+// so must be nearly empty. Leftovers are judged by size alone, because a bundle has only their
+// sizes.
 func preallocated(p *logdir.Partition, selected func(*logdir.File) bool) (n int64) {
 	for _, s := range p.Segments {
 		for _, index := range []*logdir.File{s.Index, s.TimeIndex} {

@@ -70,7 +70,7 @@ type remedyLine struct {
 	Commands []string `json:"commands"`
 }
 
-// WriteJSON writes all lines but for notes, errors and the summary.
+// WriteJSON writes all lines except notes, errors and the summary.
 func (r *Report) WriteJSON(j *report.JSON) {
 	for _, n := range r.Nodes {
 		j.Line(nodeLine{"usage-broker", jsonline.BrokerOf(n.Ref), n.Indexes, n.NearMapLimit()})

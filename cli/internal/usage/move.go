@@ -12,9 +12,9 @@ import (
 	"kafsck/logdir"
 )
 
-// movableSegments returns how many of the oldest segments may be taken from the stopped broker. They must
-// be due by settings that are not assumed, and committed. The active segment always stays, because it
-// holds the log end offset.
+// movableSegments returns how many of the oldest segments may be moved away from the stopped
+// broker. They must be committed, and due for deletion under settings that are known rather than
+// assumed. The active segment always stays, because it holds the log end offset.
 func (x *Replica) movableSegments() int {
 	if x.Err != nil || x.Dir.State != logdir.Live || x.settings.Uploads() || x.Misdated > 0 || x.Sizes.Leftovers > 0 && x.swapping() {
 		return 0
@@ -79,8 +79,9 @@ func (r *Report) MoveScript(target string) (string, error) {
 	case len(s.nodes) == 0:
 		return "echo 'kafsck: nothing can be moved safely; kafsck usage says why'\n", nil
 	}
-	// The function keeps a script that was cut short from running at all. A new directory cannot hold a
-	// file that mv would overwrite, so the script can be made and run again after a failure.
+	// The commands are inside a shell function so that a truncated script does not run at all. Each
+	// run moves into a new directory, so mv cannot overwrite anything, and the script can be
+	// generated and run again after a failure.
 	return "#!/bin/sh\n# Moves files that the broker does not need. Run it only while the broker is stopped.\nset -eu\nmove() {\n" +
 		"to=$(mktemp -d " + shellWord(filepath.Join(target, "kafsck-moved.XXXXXX")) + ")\n" + s.text.String() +
 		"echo \"The files are now in $to. Keep them until the broker is back in sync.\"\n}\nmove\n", nil
@@ -104,8 +105,8 @@ func (r *Report) refuseMove(target string) error {
 	return nil
 }
 
-// filesOf lists the files of segments in the order in which they may go: a log that is left without its
-// oldest segments is valid at every step, and a start removes indexes without a .log.
+// filesOf lists the files of segments in a safe order for moving them. A log without its oldest
+// segments is valid at every step, and a starting broker removes indexes that have no .log.
 func filesOf(segments []*logdir.Segment) (files []*logdir.File) {
 	for _, s := range segments {
 		files = append(files, s.Log, s.Index, s.TimeIndex, s.TxnIndex)
@@ -115,7 +116,7 @@ func filesOf(segments []*logdir.Segment) (files []*logdir.File) {
 
 type script struct {
 	text  strings.Builder
-	disk  string // the directory for the log directory at hand
+	disk  string // the target subdirectory for the current log directory
 	nodes []string
 }
 

@@ -8,7 +8,8 @@ import (
 	"kafsck/internal/base/words"
 )
 
-// why explains the reason of one replica, which the caller has just named.
+// why explains why the replica's data stay on disk. The text does not name the replica; the caller
+// does.
 func (x *Replica) why() string {
 	s, rest := x.settings, &x.Rest
 	ms, bytes := s.Limits()
@@ -57,7 +58,7 @@ func (x *Replica) why() string {
 	return "This log is compacted. The newest record of every key stays until a tombstone replaces it."
 }
 
-// limit words the policy and the limits of a replica for a table.
+// limit formats the cleanup policy and the retention limits for a table cell.
 func (s *settings) limit() string {
 	var parts []string
 	if s.Compact {

@@ -15,13 +15,15 @@ import (
 
 // Remedy is one way to free space.
 type Remedy struct {
-	// Reason is what it overcomes; empty for what is due, and for the change of Options.Set.
+	// Reason is the obstacle that the remedy removes. It is empty for segments that are already
+	// due, and for the change in Options.Set.
 	Reason broker.Reason
-	Topic  string // empty if it concerns several
-	// Bytes are freed on the disks among the inputs. With AtMost, they are only an upper bound.
+	Topic  string // empty if the remedy concerns several topics
+	// Bytes is how much the remedy frees on the disks among the inputs. If AtMost is set, it is
+	// only an upper bound.
 	Bytes  int64
 	AtMost bool
-	// Deletes is set if records are lost that the present settings keep.
+	// Deletes is set if the remedy deletes records that the current settings would keep.
 	Deletes    bool
 	What, Cost string
 	Commands   []string
@@ -29,7 +31,8 @@ type Remedy struct {
 	compacts bool
 }
 
-// A finder returns the ways out for replicas that have the same reason. It gets them largest first.
+// A finder returns the remedies for replicas that keep their data for the same reason. The list has
+// the largest replica first.
 type finder func(r *Report, list []*Replica) []Remedy
 
 // topicRemedies act on one topic.
@@ -115,7 +118,7 @@ func (r *Report) setCommand(t *Topic, name string, value any) []string {
 	return []string{visible.Command(kafkacmd.SetTopic(r.Release(t.Cluster), t.Name, fmt.Sprint(name, "=", value))...)}
 }
 
-// letRun is the way to free what is due.
+// letRun returns the remedy for segments that are already due: letting the broker run.
 func (r *Report) letRun() []Remedy {
 	m := Remedy{Bytes: sum(r.Replicas, func(x *Replica) int64 { return x.DueBytes }), Commands: []string{r.Again("predict", "start")},
 		What: "Let the broker run. It checks retention every 5 minutes by default. If it is stopped, see first what else its start does.",
@@ -178,14 +181,15 @@ var periods = []int64{365 * dayMs, 90 * dayMs, 30 * dayMs, 14 * dayMs, 7 * dayMs
 // records of those are still state, so their deletion is never proposed.
 func ownedBySystem(t *Topic) bool { return strings.HasPrefix(t.Name, "_") }
 
-// lowerLimit proposes the longest retention that frees a quarter of the logs. It proposes a size where
-// every such period would also delete the newest records of a log.
+// lowerLimit proposes the longest retention time that frees a quarter of the logs. If every such
+// time would also delete the newest records of a log, it proposes a size limit instead.
 func (r *Report) lowerLimit(list []*Replica) []Remedy {
 	t, s := list[0].Topic, list[0].settings
 	if ownedBySystem(t) || !s.Delete {
 		return nil
 	}
-	// try returns what other limits free in all replicas of the topic, and whether they empty one.
+	// try returns how much the given limits would free in all replicas of the topic, and whether
+	// they would empty a replica.
 	try := func(ms, bytes int64) (freed int64, empties bool) {
 		for _, x := range t.Replicas {
 			c := x.settings.LogConfig

@@ -25,13 +25,15 @@ type Replica struct {
 	Sizes Sizes
 
 	broker.Outlook
-	// DueBytes is the size of the .log files that are due. DueBefore is the same without Options.Set.
+	// DueBytes is the size of the .log files that are due for deletion. DueBefore is that size
+	// without the changes in Options.Set.
 	DueBytes, DueBefore int64
 	// Misdated counts the due segments that are dated 1970, and so are younger than they seem.
 	Misdated int
-	// Held is set if Reason is a fault, and not the normal working of the topic's settings.
+	// Held is set if Reason is a fault, rather than the normal effect of the topic's settings.
 	Held bool
-	// Compactable is about what compaction would free; -1 if the records were not read.
+	// Compactable estimates the bytes that compaction would free. It is -1 if the records were not
+	// read.
 	Compactable int64
 	Err         error
 
@@ -39,7 +41,8 @@ type Replica struct {
 	log      *stored.Log
 	// uploadsUnknown is set for a tiered log if the inputs do not show what is in remote storage.
 	uploadsUnknown bool
-	// dueWithIndexes is about how many more bytes would be due with the missing time indexes.
+	// dueWithIndexes estimates how many more bytes would be due if the missing time indexes were
+	// rebuilt.
 	dueWithIndexes int64
 	recordsErr     error
 }
@@ -100,7 +103,7 @@ func (x *Replica) judge(ctx context.Context, opt *Options, remote *uploads) (err
 	return nil
 }
 
-// forget leaves only the sizes of a replica that could not be read.
+// forget clears everything except the sizes, for a replica that could not be read.
 func (x *Replica) forget() {
 	*x = Replica{Dir: x.Dir, Disk: x.Disk, Topic: x.Topic, Sizes: x.Sizes, Err: x.Err, settings: x.settings, Compactable: -1}
 	x.Reason = NotRead
@@ -138,7 +141,7 @@ func (x *Replica) watermarkAdvances() bool {
 	return state != nil && (len(state.Replicas) == 1 || len(state.ISR) >= min(needed, len(state.Replicas)))
 }
 
-// isFault tells a fault from a wait that ends by itself.
+// isFault reports whether the replica's Reason is a fault, rather than a wait that ends by itself.
 func (x *Replica) isFault(atMs int64) bool {
 	ranUntil := min(x.Disk.Node.RanUntilMs, atMs)
 	switch x.Reason {
@@ -160,7 +163,8 @@ func (x *Replica) keptBytes() int64 { return x.Rest.Bytes(0, len(x.Rest.Segments
 // emptied reports whether all records of the log are due.
 func (x *Replica) emptied() bool { return x.DueBytes > 0 && x.Reason == broker.NothingStays }
 
-// assumed lists the settings that decide about the replica and that the inputs do not show.
+// assumed lists the settings that affect the result for the replica but had to be assumed, because
+// the inputs do not show them.
 func (x *Replica) assumed() (list []incident.Setting) {
 	s := x.settings
 	add := func(candidates ...incident.Setting) {
@@ -182,7 +186,7 @@ func (x *Replica) assumed() (list []incident.Setting) {
 // uploads is what __remote_log_metadata says about remote storage.
 type uploads struct {
 	to   map[uploadKey]int64
-	read map[*incident.Cluster]int // partitions of that topic
+	read map[*incident.Cluster]int // how many partitions of that topic were read
 }
 
 type uploadKey struct {
@@ -205,8 +209,8 @@ func newUploads(remote *incident.RemoteSegments) *uploads {
 	return u
 }
 
-// of returns the offset up to which a replica's partition is uploaded. Without any record about the
-// partition, that is known only if no partition of __remote_log_metadata is missing.
+// of returns the offset up to which a replica's partition is uploaded. If there is no record about
+// the partition, the answer is known only if all partitions of __remote_log_metadata were read.
 func (u *uploads) of(x *Replica) (to int64, unknown bool) {
 	if to, found := u.to[uploadKey{x.Dir.TopicID, x.Dir.Partition}]; found {
 		return to, false

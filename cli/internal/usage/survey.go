@@ -20,11 +20,12 @@ import (
 	"kafsck/logdir"
 )
 
-// Options say what is asked.
+// Options are the parameters of a survey.
 type Options struct {
-	// NowMs is the present, and AtMs the moment that is asked about.
+	// NowMs is the current time, and AtMs is the time for which retention is evaluated.
 	NowMs, AtMs int64
-	// Set are topic settings to try. Kafka's own topics get them only if Named lists them.
+	// Set holds topic settings to try out. They apply to Kafka's internal topics only if Named
+	// lists those.
 	Set map[string]string
 	// Named and NamedPartitions are the values of --topic and --partition.
 	Named, NamedPartitions []string
@@ -186,7 +187,8 @@ func (r *Report) addUp() {
 	largestFirst(r.Topics, func(t *Topic) int64 { return t.Bytes })
 }
 
-// listErrors names each failed read. What a bundle cannot answer is said once, with a count.
+// listErrors reports each failed read. An error that is due to a bundle's lack of detail is
+// reported once, with a count.
 func (r *Report) listErrors() {
 	unanswered := map[error][]*Replica{}
 	for _, x := range r.Replicas {

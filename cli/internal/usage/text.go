@@ -119,7 +119,7 @@ func (p *printer) headlines() (b narrate.Blocks) {
 	return b
 }
 
-// due says what the next check of retention deletes.
+// due prints what the broker's next retention check deletes.
 func (p *printer) due(b *narrate.Blocks, held bool) {
 	due := p.where(func(x *Replica) bool { return x.DueBytes > 0 })
 	total, bytes := words.Bytes(sum(p.Disks, func(d *Disk) int64 { return d.Sizes.Used() })), sum(due, func(x *Replica) int64 { return x.DueBytes })
@@ -219,7 +219,8 @@ func withoutEmptyColumns(t narrate.Table) narrate.Table {
 	return t
 }
 
-// logs lists topics, or replicas where those say more.
+// logs prints the table of topics. It lists replicas instead if ByReplica is set or there is only
+// one topic.
 func (p *printer) logs(b *narrate.Blocks, limit int) {
 	byReplica := p.ByReplica || len(p.Topics) == 1
 	table := func(name, second string) narrate.Table {
@@ -263,7 +264,7 @@ func (p *printer) withoutCompactable(cells []string) []string {
 	return slices.Delete(cells, 4, 5)
 }
 
-// whyKept says each reason once, with its largest replica as the example.
+// whyKept prints each reason once, with one replica as the example.
 func (p *printer) whyKept(b *narrate.Blocks, limit int) {
 	var items narrate.Blocks
 	for _, g := range p.reasons {
@@ -300,7 +301,7 @@ func (p *printer) ways(b *narrate.Blocks, limit int) {
 	}
 }
 
-// tooFull says what may be taken from a broker that has no room to start.
+// tooFull says which files may be moved away from a broker whose disk is too full for it to start.
 func (p *printer) tooFull() (b narrate.Blocks) {
 	byKind := map[LeftoverKind]int64{}
 	for _, d := range p.Disks {
@@ -348,7 +349,8 @@ func (p *printer) tooFull() (b narrate.Blocks) {
 	return b
 }
 
-// moveCommand names the inputs only if they can be a broker's own directories.
+// moveCommand returns the --move-to command to suggest. It names the current inputs only if they
+// could be a broker's own directories.
 func (p *printer) moveCommand() string {
 	extra := []string{"--move-to", "OTHER_DISK"}
 	for _, change := range p.changes() {

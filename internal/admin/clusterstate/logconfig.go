@@ -5,7 +5,8 @@ import "kafsck/broker"
 // LogSettings are the settings that decide what a broker deletes and compacts.
 type LogSettings struct {
 	broker.LogConfig
-	// These say where the values come from. TimeLimit and SizeLimit are those of LogConfig.Limits.
+	// These settings record where the values came from. TimeLimit and SizeLimit belong to the two
+	// results of LogConfig.Limits.
 	Policy, TimeLimit, SizeLimit, DirtyRatio, CompactionLag Setting
 }
 

@@ -40,7 +40,8 @@ func (s Setting) Dynamic() bool {
 	return s.Origin == TopicLevel || s.Origin == BrokerLevel || s.Origin == ClusterLevel
 }
 
-// From words the origin for people. JSON shows the same words for the first four, so they must not change.
+// From describes the origin for people. The texts of the first four cases also appear in JSON, so
+// they must not change.
 func (s Setting) From() string {
 	switch s.Origin {
 	case TopicLevel:

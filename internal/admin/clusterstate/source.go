@@ -26,12 +26,12 @@ type Numbering struct {
 	Hex bool
 }
 
-// Position words the number of one change, such as "metadata offset 12".
+// Position formats the number of one change, such as "metadata offset 12".
 func (s Numbering) Position(offset int64) string {
 	return s.unit() + " " + s.number(offset)
 }
 
-// Positions words the half-open range [from, to), such as "metadata offsets 12–19".
+// Positions formats the half-open range [from, to), such as "metadata offsets 12–19".
 func (s Numbering) Positions(from, to int64) string {
 	if to-from <= 1 {
 		return s.Position(from)

@@ -33,8 +33,8 @@ const NoBroker = -1
 // State is what the controller knew about a cluster. It must not be modified after its first use.
 type State struct {
 	Source Source
-	// StartOffset and EndOffset are the half-open range of offsets whose changes the source holds. Of
-	// earlier changes it has only the result.
+	// StartOffset and EndOffset are the half-open range of offsets whose changes the source holds.
+	// For earlier offsets, the source has only the resulting state.
 	StartOffset, EndOffset int64
 	// EndTimeMs is the time of the newest entry in the source, by the controller's clock; -1 if unknown.
 	// The state says nothing about later events.

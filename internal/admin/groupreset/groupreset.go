@@ -1,5 +1,6 @@
-// Package groupreset decides whether a group has to be moved back after its log lost records. An export describes
-// each group as a Reader, and kafsck-restore compares that with the position that the group has by then.
+// Package groupreset decides whether a group's offset has to be reset after a partition lost
+// records. An export describes each group as a Reader. kafsck-restore later compares that with the
+// group's current position on the cluster.
 package groupreset
 
 // Kind says where a group keeps its positions.
@@ -11,21 +12,24 @@ const (
 	Share    Kind = "share"
 )
 
-// Risk is what the files showed of a group when the export was made.
+// Risk says how a group was affected by the loss, according to the files at the time of the export.
 type Risk string
 
 const (
-	// Safe: it has continued at or before the fork, or with a client that checks leader epochs.
+	// Safe means that the group continued at or before the divergence, or with a client that checks
+	// leader epochs.
 	Safe Risk = "safe"
-	// Open: it was not after the fork, but a consumer that kept running may commit such a position later.
+	// Open means that the group's position was not after the divergence, but a consumer that kept
+	// running may still commit such a position.
 	Open Risk = "open"
-	// Stranded: it stood on lost records, with a leader epoch that lets its client notice.
+	// Stranded means that the group's position was among the lost records, with a leader epoch that
+	// lets its client notice the truncation.
 	Stranded Risk = "stranded"
-	// Skips: it will skip records, or has, or may have.
+	// Skips means that the group will skip records, has skipped some, or may have.
 	Skips Risk = "skips"
 )
 
-// Reader is a group that reads a partition whose log was cut.
+// Reader is a group that reads a partition whose log was truncated.
 type Reader struct {
 	Group string `json:"group"`
 	// GroupBytes is the id if it is not valid UTF-8, which JSON cannot hold.
@@ -34,9 +38,9 @@ type Reader struct {
 	Topic      string `json:"topic"`
 	TopicID    string `json:"topicId,omitempty"`
 	Partition  int32  `json:"partition"`
-	// Fork is the offset from which the group has to read so that it skips nothing.
+	// Fork is the offset where the logs diverge. The group must read from there to skip nothing.
 	Fork int64 `json:"fork"`
-	// Epoch is the first leader epoch after the cut; -1 unknown.
+	// Epoch is the first leader epoch after the truncation, or -1 if that is unknown.
 	Epoch int32 `json:"epoch"`
 	// Position is the group's position in the files; -1 if its commits were lost.
 	Position int64 `json:"position"`
@@ -54,25 +58,29 @@ func (r Reader) ID() string {
 // AtRisk reports whether the group may turn out to need a reset.
 func (r Reader) AtRisk() bool { return r.Risk != Safe }
 
-// Position is where a group stands on the running cluster.
+// Position is a group's current position on the running cluster.
 type Position struct {
-	Offset int64 // -1 none
-	Epoch  int32 // of a consumer group's commit; -1 none
+	Offset int64 // -1 if the group has no position
+	Epoch  int32 // the leader epoch of a consumer group's commit; -1 if there is none
 }
 
-// Target returns the offset to which the group has to be moved from its live position. It is never after it.
+// Target returns the offset to which the group must be reset, given its current position. ok is
+// false if no reset is needed. It never moves a group forwards.
 func (r Reader) Target(live Position) (offset int64, ok bool) {
 	switch {
 	case live.Offset < 0:
-		// If it had a position in the files, somebody has deleted that since.
+		// If the group had a position in the files, somebody has deleted it since, so leave it
+		// alone.
 		return r.Fork, r.Position < 0
 	case r.Kind == Share && r.Risk == Skips && live.Offset == r.Position:
-		// Even at or before the fork, it has acknowledged offsets after it. A reset forgets those.
+		// A share group may have acknowledged offsets after the divergence even though its position
+		// is not after it. A reset clears those acknowledgements.
 		return min(r.Fork, live.Offset), true
 	case live.Offset <= r.Fork:
 		return 0, false
 	case r.Kind == Consumer && live.Epoch >= 0 && r.Epoch >= 0:
-		// A commit from after the cut comes from a client that has checked its position against the new log.
+		// A commit with an epoch from after the truncation comes from a client that has checked its
+		// position against the new log.
 		return r.Fork, live.Epoch < r.Epoch || r.Risk == Skips
 	}
 	return r.Fork, r.AtRisk()
@@ -90,7 +98,7 @@ type Done struct {
 	Moved bool `json:"moved"`
 }
 
-// Settles reports whether d is the reset of r.
+// Settles reports whether d is about the same group and partition as r.
 func (d Done) Settles(r Reader) bool {
 	return d.Group == r.Group && d.Kind == r.Kind && d.Topic == r.Topic && d.Partition == r.Partition
 }

@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// ShareResetToOffset is kafka-share-groups.sh with --to-offset and --from-file. Before, it resets only to a time
-// or to an end of the log.
+// ShareResetToOffset is the support for --to-offset and --from-file in kafka-share-groups.sh.
+// Earlier releases can reset only to a time or to either end of the log.
 var ShareResetToOffset = Feature{Major: 4, Minor: 4}
 
 // Group is a group whose positions are to be changed.

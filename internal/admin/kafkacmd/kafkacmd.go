@@ -1,5 +1,5 @@
-// Package kafkacmd builds the command lines of Kafka's own tools that kafsck prints. What differs
-// between releases is decided by one table, the Feature values.
+// Package kafkacmd builds the command lines of Kafka's own tools that kafsck prints. All
+// differences between Kafka releases are expressed as Feature values.
 package kafkacmd
 
 import (
@@ -9,7 +9,7 @@ import (
 	"kafsck/broker"
 )
 
-// Feature is something that Kafka has had since a release.
+// Feature is a capability of Kafka, identified by the first release that has it.
 type Feature broker.Version
 
 // In reports whether release v has the feature.
@@ -20,7 +20,7 @@ var (
 	DynamicUnclean       = Feature{Major: 2, Minor: 1} // enabling unclean elections on a topic triggers one
 	TopicsViaBroker      = Feature{Major: 2, Minor: 2} // kafka-topics.sh --bootstrap-server (KIP-377)
 	ElectionTool         = Feature{Major: 2, Minor: 4} // kafka-leader-election.sh (KIP-460)
-	ConfigsViaBroker     = Feature{Major: 3, Minor: 0} // before, --zookeeper also reaches a broker that is down
+	ConfigsViaBroker     = Feature{Major: 3, Minor: 0} // earlier releases use --zookeeper, which also works for a stopped broker
 	BootstrapController  = Feature{Major: 3, Minor: 7} // kafka-configs.sh --bootstrap-controller (KIP-919)
 	DefaultThrottle      = Feature{Major: 3, Minor: 9} // a cluster-wide replication rate takes effect (KAFKA-10190)
 	KRaftUnclean         = Feature{Major: 3, Minor: 9} // a KRaft controller obeys unclean.leader.election.enable
@@ -70,8 +70,9 @@ func Transactions(subcommand, topic string, partition int32) []string {
 	return tool("kafka-transactions.sh", true, subcommand, "--topic", topic, "--partition", fmt.Sprint(partition))
 }
 
-// Format writes a missing meta.properties and leaves the node's other disks alone. A controller
-// of a dynamic quorum must join the existing voters: --standalone would found a second quorum.
+// Format returns the command that writes a missing meta.properties and leaves the node's other
+// disks alone. A controller of a dynamic quorum must join the existing voters, because --standalone
+// would create a second quorum.
 func Format(clusterID string, dynamicVoter bool) []string {
 	args := []string{"kafka-storage.sh", "format", "--cluster-id", clusterID, "--config", "server.properties", "--ignore-formatted"}
 	if dynamicVoter {

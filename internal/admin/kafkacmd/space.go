@@ -31,7 +31,8 @@ type LogStart struct {
 	Offset    int64  `json:"offset"`
 }
 
-// DeleteRecords returns a command and its standard input. It needs no file, for which a full disk has no room.
+// DeleteRecords returns a kafka-delete-records.sh command and the text for its standard input. It
+// avoids a JSON file, because the disk may be full.
 func DeleteRecords(starts []LogStart) (command []string, input string) {
 	list, _ := json.Marshal(starts) // strings and numbers always encode
 	return tool("kafka-delete-records.sh", true, "--offset-json-file", "/dev/stdin"), `{"version":1,"partitions":` + string(list) + "}"

@@ -48,8 +48,9 @@ func Jobs() int { return cmp.Or(get().Jobs, cores) }
 // file descriptors.
 const defaultRequests = 32
 
-// Requests returns how many small reads may be outstanding at once. They mostly wait, so by default
-// there are more of them than cores. A number of jobs that the user has set applies to them too.
+// Requests returns how many small reads may be outstanding at once. Such reads mostly wait, so by
+// default the limit is higher than the number of cores. If the user has set the number of jobs,
+// that is the limit.
 func Requests() int {
 	return cmp.Or(get().Jobs, max(min(Scale(defaultRequests), defaultRequests), cores))
 }

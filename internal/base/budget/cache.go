@@ -28,11 +28,11 @@ var cache struct {
 	bytes   int
 }
 
-// Cache keeps a value that takes so many bytes.
+// Cache stores a value and charges its size, bytes, to the shared budget.
 func Cache[T any](value *T, bytes int) *Cached[T] {
 	c := new(Cached[T])
 	c.value.Store(value)
-	ref := weak.Make(c) // the value is freed with its owner
+	ref := weak.Make(c) // a weak pointer, so that the value is freed with its owner
 	cache.Lock()
 	defer cache.Unlock()
 	cache.bytes += bytes + entryBytes

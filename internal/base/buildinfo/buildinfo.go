@@ -14,8 +14,8 @@ type Build struct {
 	Version, Commit, Date string
 }
 
-// Of reads what the go command recorded. It records no commit for "go run",
-// or outside a git checkout.
+// Of returns the Build that the go command recorded in a binary. The go command records no commit
+// for "go run", or outside a git checkout.
 func Of(info *debug.BuildInfo, ok bool) Build {
 	b := Build{Version: "dev", Commit: "unknown", Date: "unknown"}
 	if !ok {

@@ -1,3 +1,3 @@
-// Package exit defines kafsck's exit codes and the errors that carry them. The codes below 8 are
-// bits, as in fsck, and add up.
+// Package exit defines kafsck's exit codes and the errors that carry them. As in fsck, the codes
+// below 8 are bits that can be combined.
 package exit

@@ -36,7 +36,8 @@ func (e *UsageError) Hint(format string, args ...any) *UsageError {
 	return e
 }
 
-// Failure ends a run with the given exit bits. A plain error ends it with Incomplete.
+// Failure is an error that ends a run with the given bits in the exit code. Any other error ends it
+// with Incomplete.
 type Failure struct {
 	Bits int
 	Err  error

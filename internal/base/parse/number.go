@@ -21,7 +21,7 @@ var (
 	ungroup     = strings.NewReplacer(",", "", "_", "")
 )
 
-// Number reads a whole number from 0 on: 1200 or 1,200.
+// Number reads a non-negative integer, such as 1200 or 1,200.
 func Number(s string) (int64, error) {
 	s = strings.TrimSpace(s)
 	n, err := strconv.ParseInt(ungroup.Replace(s), 10, 64)
@@ -43,8 +43,9 @@ func Size(s string) (float64, error) {
 	return 0, fmt.Errorf("%q is not a size such as 50MiB, 1.5GB or 1048576", s)
 }
 
-// List splits "a,b", "a, b" and "a, b and c". A comma in a pattern's [brackets] does not split.
-// A list without any item is returned as its only item, so that it is never taken for no filter.
+// List splits "a,b", "a, b" and "a, b and c" into items. A comma inside a pattern's [brackets] does
+// not split. If s has no items, List returns s itself as the only item, because an empty list would
+// be taken to mean that there is no filter.
 func List(s string) []string {
 	var items []string
 	text, start, inBrackets := strings.ReplaceAll(s, " and ", ",")+",", 0, false

@@ -12,13 +12,15 @@ type Span struct{ First, Last int64 }
 
 var (
 	rangeSeparator = regexp.MustCompile(`\.\.|[–—…]| to | - `)
-	// A bare hyphen separates only numbers: dates are full of them, and -5 is not ..5.
+	// A hyphen without spaces separates only plain numbers, because dates contain hyphens and -5
+	// must not be read as ..5.
 	hyphenated = regexp.MustCompile(`^([\d,_]+)-([\d,_]*)$`)
 	yearMonth  = regexp.MustCompile(`^\d{4}-\d{0,2}$`)
 	timeOfDay  = regexp.MustCompile(`^\d\d:\d\d`)
 )
 
-// Numbers reads A..B, A-B, A–B, A.., ..B or N. what names a number in messages; none exceeds limit.
+// Numbers reads a range written as A..B, A-B, A–B, A.., ..B or N. No number may exceed limit. what
+// is the noun for the numbers in error messages.
 func Numbers(s, what string, limit int64) (Span, error) {
 	from, to, isRange := cutRange(s)
 	return between(from, to, isRange, func(text string) (Span, error) {

@@ -30,8 +30,8 @@ func Time(s string) (Span, error) {
 	return Span{}, fmt.Errorf("%q is not a time; use RFC 3339 (2026-11-30T01:52:09Z), '2026-11-30 01:52' (UTC), or seconds or milliseconds since 1970", s)
 }
 
-// LooksLikeSeconds reports whether a count since 1970 has ten digits: from 2001 on as seconds,
-// but in early 1970 as milliseconds.
+// LooksLikeSeconds reports whether a count since 1970 has ten digits. As seconds that is a time
+// from 2001 on; as milliseconds it would be in early 1970.
 func LooksLikeSeconds(n int64) bool { return 1e9 <= n && n < 1e10 }
 
 func sinceEpoch(n int64, unit string) (Span, error) {
@@ -48,8 +48,9 @@ func sinceEpoch(n int64, unit string) (Span, error) {
 	return Span{n, n}, nil
 }
 
-// Date reads a date with an optional time and zone (UTC without one) as the milliseconds that it
-// covers: 2026-11-30 is the whole day, and 2026-11-30 10:00 the whole minute.
+// Date reads a date with an optional time and zone; the default zone is UTC. It returns the range
+// of milliseconds that the text covers: 2026-11-30 is the entire day, and 2026-11-30 10:00 the
+// entire minute.
 func Date(s string) (Span, bool) {
 	m := dateTime.FindStringSubmatch(strings.TrimSpace(s))
 	if m == nil {
@@ -83,7 +84,7 @@ var (
 func Duration(s string) (time.Duration, error) {
 	text := groupedNumber.ReplaceAllStringFunc(unitNames.Replace(Word(s)), ungroup.Replace)
 	text = dayCount.ReplaceAllStringFunc(text, func(days string) string {
-		n, _ := strconv.ParseFloat(strings.TrimSuffix(days, "d"), 64) // too many give +Inf, refused below
+		n, _ := strconv.ParseFloat(strings.TrimSuffix(days, "d"), 64) // an overflow gives +Inf, which is refused below
 		return strconv.FormatFloat(24*n, 'f', -1, 64) + "h"
 	})
 	d, err := time.ParseDuration(text)

@@ -1,19 +1,16 @@
-// Package quietterm keeps libraries from asking the terminal questions before
-// main has begun.
+// Package quietterm stops libraries from querying the terminal before main starts.
 //
-// bubbletea v1 asks for the background colour in an init function (tea_init.go:
-// lipgloss.HasDarkBackground, which writes ESC ] 11 ; ? and ESC [ 6 n and waits up
-// to five seconds for an answer), in whatever program it is linked into: each verb
-// would write escape sequences and wait. It does not ask a terminal called "dumb".
-// So this package's init sets TERM=dumb, for every verb: the browser chooses its
-// colours without asking, too, since its first frame must not wait for an answer.
+// bubbletea v1 queries the background colour in an init function: tea_init.go calls
+// lipgloss.HasDarkBackground, which writes ESC ] 11 ; ? and ESC [ 6 n and waits up to five seconds
+// for an answer. Every verb would therefore write escape sequences and wait. The query is skipped
+// if TERM is "dumb", so this package's init sets TERM=dumb. That suits the browser too, whose first
+// frame must not wait for an answer.
 //
-// The order: packages without a dependency between them are initialised in the
-// order of their import paths, each as soon as all that it imports is initialised
-// (the language specification, "Package initialization"). This package imports os
-// alone. bubbletea imports os/signal, which imports os, and "kafsck/internal/…" sorts
-// before "os/signal"; so this init runs first. That must not rest on an argument:
-// a test on a pseudo terminal proves it for the program as it is linked.
+// This init must run before bubbletea's. Go initialises packages in the order of their import
+// paths, each as soon as its imports are initialised (see "Package initialization" in the language
+// specification). This package imports only os. bubbletea imports os/signal, which imports os, and
+// "kafsck/internal/…" sorts before "os/signal". A test on a pseudo terminal checks the order in the
+// linked program.
 package quietterm
 
 import "os"
@@ -28,10 +25,10 @@ func init() {
 	os.Setenv("TERM", "dumb")
 }
 
-// Term is the terminal's name as the program was given it, "" if it was not.
+// Term returns the value that TERM had when the program started, or "" if it was not set.
 func Term() string { return term }
 
-// Restore gives TERM its value back, for a verb that takes over the terminal.
+// Restore resets TERM to its original value. A verb that takes over the terminal calls it.
 func Restore() {
 	if termSet {
 		os.Setenv("TERM", term)

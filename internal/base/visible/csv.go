@@ -7,8 +7,8 @@ import (
 
 var negativeNumber = regexp.MustCompile(`^-\d[\d,]*(\.\d+)?$`)
 
-// Cell keeps a spreadsheet from running a CSV cell as a formula, by an apostrophe in front.
-// Negative numbers stay numbers.
+// Cell prefixes an apostrophe to a CSV cell that a spreadsheet would run as a formula. Negative
+// numbers are left unchanged.
 func Cell(s string) string {
 	text := strings.TrimLeft(s, " \t\r\n")
 	if text == "" || !strings.Contains("=+-@", text[:1]) || negativeNumber.MatchString(s) {

@@ -5,8 +5,8 @@ import (
 	"unicode/utf8"
 )
 
-// IsText reports whether b reads as text: UTF-8 in which at most every tenth character
-// is one that cannot be printed. A number in binary is mostly those.
+// IsText reports whether b looks like text: valid UTF-8 in which at most one character in ten is
+// unprintable. A binary number consists mostly of unprintable characters.
 func IsText(b []byte) bool {
 	n, odd := 0, 0
 	for i := 0; i < len(b); {
@@ -28,7 +28,7 @@ func IsText(b []byte) bool {
 	return odd*10 <= n
 }
 
-// WholeRunes drops a character that was cut at the end.
+// WholeRunes returns b without an incomplete UTF-8 character at its end.
 func WholeRunes(b []byte) []byte {
 	for n := 1; n < utf8.UTFMax && n <= len(b); n++ {
 		if utf8.RuneStart(b[len(b)-n]) {

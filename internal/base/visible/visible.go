@@ -1,8 +1,8 @@
-// Package visible makes foreign text fit to be looked at and typed: names, keys and
-// values come from disks that nobody vouches for, and must neither drive a terminal
-// nor be taken apart by a shell.
+// Package visible makes untrusted text safe to display and to paste. Names, keys and values come
+// from disks, and must not be able to control a terminal or be interpreted by a shell.
 //
-// It is a leaf, used by everything that talks to people (cli, report, tui).
+// It imports no other package of kafsck, and is used by all that print for people (cli, report,
+// tui).
 package visible
 
 import (
@@ -12,10 +12,10 @@ import (
 	"unicode/utf8"
 )
 
-// Escape makes text safe for a terminal: control characters, invalid UTF-8 and
-// everything invisible (bidi marks, zero-width and format characters, odd
-// spaces, line separators) become \n, \x1b, \u202e and the like. A backslash
-// stays as it is: this is for reading, --json is for exactness.
+// Escape makes text safe for a terminal. Control characters, invalid UTF-8 and invisible characters
+// (bidi marks, zero-width and format characters, unusual spaces, line separators) become \n, \x1b,
+// \u202e and the like. Backslashes are not escaped, so the result is readable but not reversible;
+// --json gives the exact text.
 func Escape(s string) string {
 	if isPlain(s) {
 		return s
@@ -69,9 +69,9 @@ func isPrintable(s string) bool {
 	return true
 }
 
-// Word quotes a word so that a shell takes it as typed: as it is when that
-// is safe, in single quotes, or as $'…' (bash, zsh, ksh) when it holds what a
-// terminal must not see.
+// Word quotes s so that a shell passes it on unchanged. It returns s itself if that is safe, and
+// otherwise uses single quotes. If s has unprintable characters, it uses $'…', which bash, zsh and
+// ksh understand.
 func Word(s string) string {
 	const safe = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_@%+=:,./-"
 	if s != "" && strings.Trim(s, safe) == "" {
@@ -90,7 +90,7 @@ func Word(s string) string {
 			b.WriteRune(r)
 		case r != utf8.RuneError && strconv.IsPrint(r):
 			b.WriteRune(r)
-		default: // byte by byte, which every such shell knows
+		default: // octal bytes, which all of these shells understand
 			for _, c := range []byte(s[i : i+size]) {
 				fmt.Fprintf(&b, `\%03o`, c)
 			}

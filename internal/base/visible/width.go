@@ -18,7 +18,7 @@ func Clip(s string, n int) string {
 // Width returns the number of terminal columns that escaped text takes.
 func Width(s string) (columns int) {
 	for _, r := range s {
-		if r >= utf8.RuneSelf && r != '–' { // the dash of a range is in every line of a dump
+		if r >= utf8.RuneSelf && r != '–' { // the en dash is in every line of a dump, so keep it on the fast path
 			return ansi.StringWidth(s)
 		}
 		columns++

@@ -35,8 +35,8 @@ func Epochs(epochs []int32) string {
 	return Plural(len(epochs), "epoch ", "epochs ") + Few(Each(epochs), 5)
 }
 
-// Runs sorts numbers and shortens three or more in a row to a range, each number behind prefix:
-// "a0–a3", "a7". After limit items it counts the remaining numbers.
+// Runs sorts numbers and shortens three or more consecutive ones to a range. Each number follows
+// prefix: "a0–a3", "a7". After limit items, it only gives a count of the remaining numbers.
 func Runs[N Integer](numbers []N, prefix string, limit int) (items []string) {
 	for rest := slices.Sorted(slices.Values(numbers)); len(rest) > 0; {
 		n := 1

@@ -23,8 +23,8 @@ func Period(from, to int64) string {
 	return Time(from) + " – " + Time(to)
 }
 
-// Duration is a time for people, rounded to two units: "12 d 3 h", "5 h 50 min",
-// "42 s".
+// Duration formats a length of time for people, rounded to two units: "12 d 3 h", "5 h 50 min", "42
+// s".
 func Duration(seconds float64) string {
 	if seconds < 0.5 {
 		return "less than 1 s"

@@ -68,7 +68,7 @@ func First(items []string, limit int) []string {
 	return append(items[:limit:limit], Comma(len(items)-limit)+" more")
 }
 
-// Few is Some, except that it never counts a single item, which takes as much room as naming it.
+// Few is like Some, but never ends with "and 1 more", because naming that item takes no more room.
 func Few(items []string, limit int) string {
 	if len(items) == limit+1 {
 		return List(items)

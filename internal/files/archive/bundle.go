@@ -12,7 +12,7 @@ import (
 	"kafsck/internal/files/rofs"
 )
 
-// scanBundle makes a tree of what a bundle lists. A supplement has none.
+// scanBundle builds the directory tree of the files that a bundle lists. A supplement gets no tree.
 func (o *Opener) scanBundle(a *Archive, file *io.SectionReader) (err error) {
 	if a.Bundle, err = bundle.Open(file, filepath.Base(a.Path)); err != nil {
 		return err
@@ -36,7 +36,8 @@ func (o *Opener) scanBundle(a *Archive, file *io.SectionReader) (err error) {
 	return nil
 }
 
-// addListing leaves the files of a partition in the bundle until they are asked for: a cluster has millions.
+// addListing adds a listed directory to the tree. The file list of a partition directory stays in
+// the bundle until it is needed, because a cluster has millions of files.
 func (a *Archive) addListing(l *bundle.Listing, ref bundle.Ref) error {
 	dir, files := newDir(""), l.Files
 	a.listings[l.Path], l.Files, l.State = l, nil, ""
@@ -63,7 +64,8 @@ type listingRef struct {
 	ref bundle.Ref
 }
 
-// childrenOf returns the entries of a directory. Those of the last one from a bundle are kept.
+// childrenOf returns the entries of a directory. It caches the entries of the directory most
+// recently read from a bundle.
 func (a *Archive) childrenOf(dir *member) (map[string]*member, error) {
 	if dir.listing == nil {
 		return dir.children, nil
@@ -112,7 +114,7 @@ func BundleOf(fsys rofs.FS) *bundle.Bundle {
 	return nil
 }
 
-// ListingOf returns what a bundle says about a directory; nil if it lies in none.
+// ListingOf returns a bundle's listing of a directory, or nil if the directory is not in a bundle.
 func ListingOf(fsys rofs.FS, dir string) *bundle.Listing {
 	if t, ok := fsys.(tree); ok {
 		return t.archive.listings[path.Join(t.dir, dir)]

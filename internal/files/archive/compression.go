@@ -18,7 +18,7 @@ const maxWindow = 128 << 20
 type compression struct {
 	magic, name string
 	open        func(*bufio.Reader) (io.Reader, error) // nil if kafsck does not read the format
-	unpack      string                                 // the command to suggest in that case
+	unpack      string                                 // the command that unpacks the format, suggested when open is nil
 }
 
 var compressions = []compression{

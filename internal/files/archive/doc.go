@@ -6,6 +6,6 @@
 // Member names and links exist only in memory and are never passed to the operating system, so
 // they cannot reach outside.
 //
-// An archive is used whole or not at all: members come in any order, so the files missing from
+// An archive is used in full or not at all: members come in any order, so the files missing from
 // a truncated archive would look like damage on the broker.
 package archive

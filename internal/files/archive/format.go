@@ -30,7 +30,8 @@ func (h Head) IsZip() bool {
 	return !h.Compressed && (bytes.HasPrefix(h.Bytes, []byte("PK\x03\x04")) || bytes.HasPrefix(h.Bytes, []byte("PK\x05\x06")))
 }
 
-// isTar goes by the header's checksum, since the oldest format has no magic number.
+// isTar recognises a tar archive by the checksum of its first header, because the oldest tar format
+// has no magic number.
 func (h Head) isTar() bool {
 	if len(h.Bytes) < blockSize {
 		return false
@@ -46,8 +47,9 @@ func (h Head) isTar() bool {
 }
 
 var (
-	// archiveName also matches formats that are not read, pieces of split archives, unfinished
-	// downloads and disk images: they may hold a broker, so opening them must fail visibly.
+	// archiveName matches the names of archives. It also matches unsupported formats, pieces of
+	// split archives, unfinished downloads and disk images. Such files may hold a broker's data, so
+	// they must cause an error rather than be skipped silently.
 	archiveName = regexp.MustCompile(`(?i)\.(tar(\.(gz|zstd?|bz2|xz|lz4|lzo|lzma|lz|br|z))?|tgz|tzst|tbz2?|txz|zip|kafsck|7z|rar|cpio(\.gz)?|img|qcow2|vmdk|vhdx?|squashfs)` +
 		`(\.(gpg|age|enc|crdownload|part[-\w]*|\d+|a[a-z]))?$`)
 	// documentName matches programs and documents that use zip as their container.

@@ -7,7 +7,8 @@ import (
 	"github.com/dustin/go-humanize"
 )
 
-// The limits of docs/inputs.md. Sizes are checked on a member's header, before it is decompressed.
+// These are the limits that docs/inputs.md states. Sizes are checked in a member's header, before
+// the member is decompressed.
 const (
 	maxMembers = 500_000
 	maxNesting = 3    // archives inside one another
@@ -22,12 +23,12 @@ const (
 
 	largeTotal = 16 << 30
 	totalRatio = 2000
-	// Preallocated indexes are zeros, which compress without bound. Up to this size they do
-	// not count towards the total.
+	// Preallocated index files consist of zeros, which compress extremely well. An index file of up
+	// to this size does not count towards the total.
 	largeIndex = 32 << 20
 )
 
-// refusal is an error that does not mean that the archive is corrupt.
+// refusal marks an error whose cause is not a corrupt archive, such as an exceeded limit.
 type refusal struct{ error }
 
 func (r refusal) Unwrap() error { return r.error }

@@ -8,7 +8,8 @@ import (
 	"time"
 )
 
-// extent says that length bytes of a member, from pos on, are stored in its source at stored.
+// extent maps part of a member to its source: the length bytes at pos in the member are found at
+// the position stored in the source.
 type extent struct{ pos, length, stored int64 }
 
 // member is a file, directory or link. It serves as its own fs.FileInfo and open file.
@@ -22,9 +23,9 @@ type member struct {
 
 	source   io.ReaderAt
 	extents  []extent // ascending; the gaps are zeros
-	target   string   // of a symbolic link
+	target   string   // where a symbolic link points
 	children map[string]*member
-	listing  *listingRef // where a bundle has the children
+	listing  *listingRef // for a directory in a bundle, the listing that has its children
 }
 
 func (m *member) Name() string               { return m.name }

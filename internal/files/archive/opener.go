@@ -60,7 +60,8 @@ func (o *Opener) interrupted() error {
 	return nil
 }
 
-// Enter opens the archive name of fsys. realPath is its path as [RealPath] gives it.
+// Enter opens the archive called name in fsys as a directory. realPath is the archive's path as
+// [RealPath] returns it.
 func (o *Opener) Enter(fsys rofs.FS, name, realPath string) (rofs.FS, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -115,7 +116,7 @@ func (o *Opener) scan(a *Archive, file *io.SectionReader) error {
 	case !head.Compressed:
 		return (&tarScan{opener: o, archive: a, stream: file, plain: file}).scan()
 	}
-	// The expanded size is not known in advance, but it is no less than this.
+	// The expanded size is not known in advance, but it is at least the compressed size.
 	if err := o.reserve(file.Size()); err != nil {
 		return err
 	}
@@ -147,8 +148,9 @@ func explain(what string, err error) error {
 	return fmt.Errorf("the %s is %s (%v), so none of it is used; copy it again, or unpack what is left of it", what, state, err)
 }
 
-// Expand spools a single file, decompressed if need be, and returns a tree that holds it as name.
-// like gives its time and permissions, and is nil for a pipe.
+// Expand copies a single file into the spool, decompressing it if necessary, and returns a
+// directory that holds it under name. The file gets the modification time and permissions of like,
+// which is nil for a pipe.
 func (o *Opener) Expand(r io.Reader, name string, like fs.FileInfo) (rofs.FS, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()

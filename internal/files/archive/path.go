@@ -9,7 +9,8 @@ import (
 	"kafsck/internal/files/rofs"
 )
 
-// Split finds the archive on disk that name is or leads into, and the slash-separated rest.
+// Split splits a path that is, or leads into, an archive on disk. It returns the archive's path and
+// the slash-separated path inside it.
 func Split(name string) (file, rest string, ok bool) {
 	for file, rest = filepath.Clean(name), "."; file != filepath.Dir(file); file, rest = filepath.Dir(file), path.Join(filepath.Base(file), rest) {
 		info, err := os.Stat(file)
@@ -54,7 +55,8 @@ func SameFile(a, b fs.FileInfo) bool {
 	return os.SameFile(a, b)
 }
 
-// resolve opens the archives along name. ok is false if there is none, or o is nil.
+// resolve opens each archive that the path name passes through. ok is false if there is none, or if
+// o is nil.
 func (o *Opener) resolve(name string) (at tree, ok bool, err error) {
 	if o == nil {
 		return at, false, nil

@@ -7,8 +7,9 @@ import (
 	"strings"
 )
 
-// dataExtents returns the parts of a member that the archive stores, in their order. raw is all
-// that archive/tar read for h. Source: the GNU tar manual, "Storing Sparse Files".
+// dataExtents returns the parts of a possibly sparse member that the archive stores, in order. raw
+// holds all the bytes that archive/tar read for the header h. See "Storing Sparse Files" in the GNU
+// tar manual.
 func dataExtents(h *tar.Header, raw []byte) ([]extent, error) {
 	pairs := []int64{0, h.Size} // position and length
 	switch {
@@ -49,7 +50,8 @@ func ownHeader(raw []byte) []byte {
 	return raw
 }
 
-// oldSparseMap reads the 4 entries of a GNU header and the 21 of each block after it.
+// oldSparseMap reads a sparse map in the old GNU format, which has 4 entries in the header and 21
+// in each block after it.
 func oldSparseMap(raw []byte) (pairs []int64) {
 	const entry = 24
 	for at, count := 386, 4; len(raw) >= blockSize; at, count, raw = 0, 21, raw[blockSize:] {

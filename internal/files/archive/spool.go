@@ -13,7 +13,8 @@ import (
 
 const (
 	chunkSize = 64 << 10
-	// spareSpace stays free in the temporary directory, which a broker may share.
+	// spareSpace is left free in the temporary directory, because a broker may be using the same
+	// disk.
 	spareSpace = 32 << 20
 	// spaceInterval is how much is written between two checks of the free space.
 	spaceInterval = 16 << 20
@@ -38,7 +39,7 @@ func (o *Opener) spoolError(err error) error {
 	return refusal{fmt.Errorf("cannot decompress into %s: %w; give another directory with --tmp-dir", o.tmpDir(), err)}
 }
 
-// reserve opens the spool and checks that need more bytes fit.
+// reserve opens the spool if necessary, and checks that the disk has room for need more bytes.
 func (o *Opener) reserve(need int64) error {
 	if free, known := freeSpace(o.tmpDir()); known && free-spareSpace < need {
 		return o.spoolError(fmt.Errorf("it needs at least %s of free space and has %s", inBytes(need+spareSpace), inBytes(free)))
@@ -55,7 +56,8 @@ func (o *Opener) reserve(need int64) error {
 	return nil
 }
 
-// store spools up to limit bytes of r as the content of m from pos on, and returns how many came.
+// store copies up to limit bytes of r into the spool, as the content of m from pos on. It returns
+// the number of bytes read.
 func (o *Opener) store(m *member, r io.Reader, pos, limit int64) (int64, error) {
 	s := &o.spool
 	for done := int64(0); done < limit; {
@@ -80,7 +82,8 @@ func (o *Opener) store(m *member, r io.Reader, pos, limit int64) (int64, error) 
 	return limit, nil
 }
 
-// fill is io.ReadFull, but keeps the end of the data apart from a decompressor's ErrUnexpectedEOF.
+// fill is like io.ReadFull, but returns io.EOF at the end of the data even after a partial read.
+// The caller can then distinguish that from a decompressor's io.ErrUnexpectedEOF.
 func fill(r io.Reader, buf []byte) (n int, err error) {
 	for n < len(buf) && err == nil {
 		var k int

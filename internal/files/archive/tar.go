@@ -12,7 +12,8 @@ import (
 
 const (
 	blockSize = 512
-	// maxPadding bounds the zeros after the last member. More is the unwritten rest of a download.
+	// maxPadding is the most zeros allowed after the last member. More zeros than that are the
+	// unwritten part of an unfinished download.
 	maxPadding = 16 << 20
 	// maxHeaders bounds the extended headers and the sparse map of one member.
 	maxHeaders = 4 << 20
@@ -20,8 +21,9 @@ const (
 	typeDumpDir, typeLabel = 'D', 'V'
 )
 
-// tarScan indexes one tar archive. archive/tar parses the headers; the data are handled here,
-// because it neither reveals their position nor skips the holes of a sparse member.
+// tarScan indexes one tar archive. Package archive/tar parses the headers, but tarScan handles the
+// data itself, because that package neither reveals the data's position nor skips the holes of a
+// sparse member.
 type tarScan struct {
 	opener  *Opener
 	archive *Archive

@@ -18,18 +18,19 @@ import (
 type Archive struct {
 	Path  string // absolute, without symbolic links
 	Zip   bool
-	Outer *Archive // the archive that it lies in; nil if it is on disk
-	// Skipped are members that have no place in the tree: their name or hard link leads
-	// outside, or through something that is not a directory.
+	Outer *Archive // the archive that contains this one; nil if it is on disk
+	// Skipped lists the members that were left out of the tree, because their name or hard link
+	// leads outside the archive or through something that is not a directory.
 	Skipped []string
 	// Replaced are files that occur more than once. The last one counts, as when unpacking.
 	Replaced []string
-	// Bundle is set if kafsck collect wrote it. Most of its files cannot be opened.
+	// Bundle is set if the archive is a bundle from kafsck collect. Most files in a bundle are only
+	// listed and cannot be opened.
 	Bundle *bundle.Bundle
 
 	root       *member
 	budget     *budget
-	depth      int                        // how many archives lie around it
+	depth      int                        // how many archives contain this one
 	listings   map[string]*bundle.Listing // by directory
 	lastListed atomic.Pointer[member]
 }
@@ -88,7 +89,8 @@ func (a *Archive) add(name string, m *member) error {
 
 var errLeavesArchive = errors.New("it leads out of the archive")
 
-// find looks a name up. It follows symbolic links on the way, and with follow the last one too.
+// find looks up a name in the tree. It always follows symbolic links among the parent directories.
+// If follow is true, it also follows a link in the last element.
 func (a *Archive) find(name string, follow bool) (*member, error) {
 	const maxLinks = 40
 	trail, links := []*member{a.root}, 0

@@ -16,8 +16,8 @@ import (
 	"github.com/klauspost/compress/zstd"
 )
 
-// directoryGuard counts the entries of the central directory while archive/zip loads it, which
-// it does whole and without a limit.
+// directoryGuard limits the entries of a zip's central directory while archive/zip reads it,
+// because that package loads all of it without any limit.
 type directoryGuard struct {
 	io.ReaderAt
 	entries int
@@ -66,7 +66,7 @@ func (o *Opener) scanZip(a *Archive, file *io.SectionReader) error {
 		if err := a.add(name, m); err != nil {
 			return err
 		}
-		z.File[i] = nil // its header takes more memory than the member
+		z.File[i] = nil // free the zip header, which takes more memory than our member
 	}
 	return nil
 }
@@ -81,7 +81,8 @@ func (o *Opener) admitZip(a *Archive, z *zip.Reader) error {
 		if err := a.budget.addSize(f.Name, int64(f.UncompressedSize64)); err != nil {
 			return err
 		}
-		// What compresses a hundredfold is mostly zeros, which take no space.
+		// A member that compresses a hundredfold is mostly zeros, and zeros take no space in the
+		// spool.
 		if f.Method != zip.Store && f.UncompressedSize64/100 < f.CompressedSize64 {
 			need += int64(f.UncompressedSize64)
 		}
@@ -146,7 +147,8 @@ func (o *Opener) verifyStored(f *zip.File) error {
 	return nil
 }
 
-// openZipXZ is a zip.Decompressor. Those cannot return an error, so the first read does.
+// openZipXZ is a zip.Decompressor. A Decompressor cannot return an error, so any error is returned
+// by the first read.
 func openZipXZ(compressed io.Reader) io.ReadCloser {
 	r, err := newXZReader(bufio.NewReader(compressed))
 	if err != nil {
@@ -159,7 +161,8 @@ type failingReader struct{ err error }
 
 func (r failingReader) Read([]byte) (int, error) { return 0, r.err }
 
-// zipTime reads a time without a zone as local time, as unzip does. archive/zip marks those as UTC.
+// zipTime returns a member's modification time. Like unzip, it takes a time without a zone as local
+// time; archive/zip marks such times as UTC.
 func zipTime(f *zip.File) time.Time {
 	t := f.Modified
 	if t.Location() != time.UTC {

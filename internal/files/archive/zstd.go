@@ -10,8 +10,8 @@ import (
 	"github.com/klauspost/compress/zstd"
 )
 
-// idle is the last released decoder, until it is collected. Reusing it keeps a second window from
-// being allocated while the first still occupies memory.
+// idle holds the last released decoder until the garbage collector frees it. Reusing the decoder
+// avoids allocating a second window while the first still occupies memory.
 var idle struct {
 	sync.Mutex
 	decoder weak.Pointer[zstd.Decoder]

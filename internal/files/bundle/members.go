@@ -27,7 +27,7 @@ func (m memberFS) Open(name string) (fs.File, error) {
 	return memberFile{bytes.NewReader(data), name}, nil
 }
 
-// memberFile is an open member, and its own description.
+// memberFile is an open member. It also serves as its own fs.FileInfo.
 type memberFile struct {
 	*bytes.Reader
 	name string

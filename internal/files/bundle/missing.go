@@ -16,11 +16,12 @@ type Range struct {
 	Detail    Detail `json:"detail"`
 }
 
-// Missing is the error of a question that needs more detail than was collected.
+// Missing is the error returned when a question needs more detail than the bundle has.
 type Missing struct {
 	Range
 	In *Listing
-	// Anew says that no supplement can help: the log has changed, or has to be read whole.
+	// Anew means that a supplement cannot help and a new bundle is needed, because the log has
+	// changed or has to be read in full.
 	Anew bool
 }
 
@@ -33,10 +34,12 @@ func (m *Missing) What() string {
 	return [...]string{"segments", "batch headers", "record hashes", "records"}[m.Detail]
 }
 
-// Whole returns the flag that has a partition or topic hashed in full, quoted for a shell.
+// Whole returns the --whole flag, quoted for a shell, that makes collect hash all of a partition or
+// topic.
 func Whole(name string) string { return " --whole " + visible.Command(name) }
 
-// Replacement returns the command that makes a new bundle, and whether it needs Whole for this partition.
+// Replacement returns the command that collects a new bundle. whole is true if that command also
+// needs the --whole flag for this partition.
 func (m *Missing) Replacement() (command string, whole bool) {
 	b := m.In.LogDir.Bundle
 	line := []string{"kafsck", "collect"}

@@ -25,8 +25,8 @@ const Extension = ".kafsck"
 type Bundle struct {
 	Header
 	Index
-	Name string // of its file
-	Path string // of its file on this machine, if an archive.Opener has opened it
+	Name string // the name of the bundle's file
+	Path string // the path of that file, if an archive.Opener opened it
 
 	file    io.ReaderAt
 	members []extent
@@ -35,12 +35,13 @@ type Bundle struct {
 
 type extent struct{ at, size int64 }
 
-// Recognize reports whether a file that starts with head is a bundle, perhaps a spoiled one.
+// Recognize reports whether a file is a bundle, possibly a damaged one, judging by its name and its
+// first bytes.
 func Recognize(name string, head []byte) bool {
 	return strings.HasSuffix(name, Extension) || bytes.HasPrefix(head[min(len(head), localHeaderSize):], []byte(headerName))
 }
 
-// Malformed describes content that collect cannot have written.
+// Malformed returns the error for content that collect cannot have written.
 func Malformed(why error) error {
 	return fmt.Errorf("the bundle is malformed (%w); collect it again", why)
 }
@@ -87,7 +88,8 @@ func Open(file *io.SectionReader, name string) (*Bundle, error) {
 	return b, nil
 }
 
-// readHeader comes before the checksum, which a later version may compute differently.
+// readHeader reads the header and checks the format version. It runs before the checksum is
+// verified, because a later version may compute the checksum differently.
 func (b *Bundle) readHeader(file *io.SectionReader) error {
 	name, _, data, err := nextMember(io.NewSectionReader(file, 0, file.Size()))
 	_, failedRead := errors.AsType[*fs.PathError](err)
@@ -220,7 +222,8 @@ func (s *Set) Add(l *Listing) {
 	s.supplements[l.key()] = append(s.supplements[l.key()], l)
 }
 
-// Supplements returns the later listings of the same directory in its Set.
+// Supplements returns the listings of the same directory in the supplements that were added to l's
+// Set.
 func (l *Listing) Supplements() []*Listing {
 	s := l.LogDir.Bundle.set
 	s.mu.Lock()

@@ -14,7 +14,8 @@ import (
 // localHeaderSize is the length of a member's header in a zip file, up to its name.
 const localHeaderSize = 30
 
-// nextMember reads a member without the directory at the end of the file.
+// nextMember reads the next member of a zip file from its local header, without using the central
+// directory at the end of the file.
 func nextMember(r io.Reader) (name string, packed, data []byte, err error) {
 	var head [localHeaderSize]byte
 	if _, err := io.ReadFull(r, head[:]); err != nil {
@@ -43,12 +44,12 @@ type Done struct {
 	Errors []Failure
 }
 
-// Resume reads the intact start of an unfinished bundle, and returns a Writer that goes on after
-// its first size bytes, with the completed directories by path. The Writer is nil if there is
-// nothing to resume.
+// Resume reads the intact start of an unfinished bundle, which is size bytes long, and returns a
+// Writer that continues after it. done has the completed directories by path. The Writer is nil if
+// there is nothing to resume.
 func Resume(unfinished io.Reader, out io.Writer) (w *Writer, size int64, done map[string]Done) {
 	in, done := bufio.NewReader(unfinished), map[string]Done{}
-	// Writing the members again, to nowhere, restores the zip directory and the checksum.
+	// Writing the members again to io.Discard rebuilds the zip directory and the running checksum.
 	w = newWriter(io.Discard, Header{})
 	read := newWriter(io.Discard, Header{}).out
 	var intact []byte

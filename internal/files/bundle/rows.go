@@ -25,7 +25,8 @@ type Stretch struct {
 	Flawed         int64 // not 0 if a batch has a flaw
 	MaxTimestampMs int64
 	Detail         Detail
-	// Members: tables of Batch and Record, and the bytes of the batches.
+	// These refer to members of the bundle: a table of Batch, a table of Record, and the raw bytes
+	// of the batches.
 	Batches, Records, Raw int64
 }
 
@@ -39,12 +40,12 @@ type Batch struct {
 	Magic, Attributes, Flags                int64
 	RecordCount, MaxTimestampMs             int64
 	ProducerID, ProducerEpoch, BaseSequence int64
-	// What the header says, less the corrected value.
+	// Each of these is the value in the header minus the corrected value.
 	BaseError, EpochError, SpanError int64
 	SegmentBase                      int64
 	// Position is counted from the end of the batch in the row above.
 	Position int64
-	// RecordRows is how many rows of the table of records are its own.
+	// RecordRows is how many rows of the Record table belong to this batch.
 	RecordRows int64
 }
 
@@ -57,7 +58,7 @@ const (
 	Misplaced
 	Legacy
 	HasRecords
-	Undecodable // the bytes after its last record row are no record
+	Undecodable // the bytes after its last listed record cannot be decoded
 	HasRaw
 )
 
@@ -70,20 +71,21 @@ func (b *Batch) columns(to []*int64) []*int64 {
 type Record struct {
 	Offset, TimestampMs int64
 	Key, Value          Field
-	Headers             int64 // their hash; 0 without any
+	Headers             int64 // the hash of the record's headers; 0 if it has none
 }
 
 // Field is a key or a value.
 type Field struct {
-	Length int64 // of the stored bytes; -1 for null
-	Hash   int64 // of the original; 0 if the stored bytes are the original
+	Length int64 // length of the stored bytes; -1 for null
+	Hash   int64 // hash of the original bytes; 0 if the original itself is stored
 }
 
 func (r *Record) columns(to []*int64) []*int64 {
 	return append(to, &r.Offset, &r.TimestampMs, &r.Key.Length, &r.Key.Hash, &r.Value.Length, &r.Value.Hash, &r.Headers)
 }
 
-// Hash stands for a key, a value or a list of headers. It is never 0.
+// Hash returns the number that a bundle stores in place of a key, a value or a list of headers. It
+// is never 0.
 func Hash(data []byte) int64 {
 	sum := sha256.Sum256(data)
 	return int64(binary.BigEndian.Uint64(sum[:])) | 1

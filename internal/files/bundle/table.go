@@ -8,7 +8,7 @@ import (
 // MaxRows is the most rows that a table may have.
 const MaxRows = 1 << 20
 
-// row is a pointer to a struct that names its columns, in their order in the format.
+// row is a pointer to a struct that can list its fields in the order of the table's columns.
 type row[T any] interface {
 	*T
 	columns(to []*int64) []*int64

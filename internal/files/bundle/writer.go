@@ -101,7 +101,8 @@ func (w *Writer) AddJSON(kind string, value any) Ref {
 	return w.Add(kind, data)
 }
 
-// AddListing completes a directory. From then on it survives an interrupt.
+// AddListing stores the listing that completes a directory, and flushes it. A resumed collection
+// need not read that directory again.
 func (w *Writer) AddListing(l *Listing) Ref {
 	ref := w.AddJSON(listingName, l)
 	w.mu.Lock()
@@ -124,7 +125,8 @@ func (w *Writer) Close(index *Index) (int64, error) {
 	if w.AddJSON("index.json", index); w.err != nil {
 		return 0, w.err
 	}
-	// The comment is the last thing that zip writes, so a placeholder can be cut off.
+	// The zip comment holds the checksum of all bytes before it. The zip writer writes the comment
+	// last, so write a placeholder and replace it with the checksum.
 	var end bytes.Buffer
 	w.out.held = &end
 	if err := w.zip.SetComment(strings.Repeat("0", checksumSize)); err != nil {
@@ -146,7 +148,7 @@ type checksummed struct {
 	to   io.Writer
 	sum  hash.Hash
 	size int64
-	held *bytes.Buffer // if not nil, it takes the bytes instead
+	held *bytes.Buffer // if not nil, writes go here and are neither hashed nor counted
 }
 
 func (c *checksummed) Write(p []byte) (int, error) {

@@ -1,4 +1,4 @@
-// Package demodata embeds the recorded incident that "kafsck demo" tells: the log
+// Package demodata embeds the recorded incident that "kafsck demo" shows: the log
 // directories of three brokers after an unclean leader election, as an operator
 // would copy them, and the producers' acknowledgement log.
 //

@@ -12,21 +12,21 @@ import (
 	"time"
 )
 
-// Dir is a directory under way. Write files into it, then Commit; Discard without
-// Commit leaves nothing behind.
+// Dir is a directory that is being written. Write files into it, then call Commit. Calling Discard
+// instead removes everything that was written.
 type Dir struct {
 	path   string // the target
-	stage  string // where files are written
-	into   bool   // the target exists, empty: the stage lies inside it
+	stage  string // the temporary directory in which files are written
+	into   bool   // the target is an existing empty directory, and stage is inside it
 	root   *os.Root
-	folder map[string]bool // made in the stage, slash paths
+	folder map[string]bool // the subdirectories created in stage, as slash-separated paths
 	done   bool
 }
 
-// NewDir begins the directory at path, which must not exist or be empty. The directory
-// above it must exist.
+// NewDir begins writing the directory at path, which must be empty or not exist. Its parent must
+// exist.
 //
-// Errors are *fs.PathError; errors.Is tells ErrExists.
+// Errors are of type *fs.PathError. Use errors.Is to test for ErrExists.
 func NewDir(path string) (*Dir, error) {
 	d := &Dir{path: path, folder: map[string]bool{}}
 	entries, err := os.ReadDir(path)
@@ -66,14 +66,15 @@ func isDir(path string) bool {
 	return err == nil && info.IsDir()
 }
 
-// dangles tells a symbolic link that leads nowhere from a name that is free.
+// dangles reports whether path, which could not be opened, is a dangling symbolic link rather than
+// an unused name.
 func dangles(path string) bool {
 	_, err := os.Lstat(path)
 	return err == nil
 }
 
-// WriteFile writes one file, flushed to disk, with the modification time given (zero:
-// now). name is a slash path inside the directory; folders on the way are made.
+// WriteFile writes one file and flushes it to disk. name is a slash-separated path inside the
+// directory; missing parent directories are created. A zero modTime means the current time.
 func (d *Dir) WriteFile(name string, r io.Reader, modTime time.Time) error {
 	if !fs.ValidPath(name) || name == "." {
 		return &fs.PathError{Op: "create", Path: name, Err: fs.ErrInvalid}
@@ -116,8 +117,8 @@ func (d *Dir) makeFolder(name string) error {
 	return nil
 }
 
-// Commit makes the directory appear under its name, complete and on disk, or not at
-// all; one that existed is filled entry by entry.
+// Commit makes the directory appear under its final name, complete and flushed to disk, or not at
+// all. If the directory already existed, its entries appear one by one.
 func (d *Dir) Commit() error {
 	if d.done {
 		panic("outfile: Commit or Discard came before Commit")
@@ -135,7 +136,8 @@ func (d *Dir) Commit() error {
 	if d.into {
 		return d.fill()
 	}
-	// os.Rename refuses a directory that exists, and the system one that is a file.
+	// This cannot overwrite anything: os.Rename refuses an existing directory, and the operating
+	// system refuses an existing file.
 	if err := os.Rename(d.stage, d.path); err != nil {
 		if _, statErr := os.Lstat(d.path); statErr == nil {
 			return exists(d.path)
@@ -145,7 +147,7 @@ func (d *Dir) Commit() error {
 	return syncDir(filepath.Dir(filepath.Clean(d.path)))
 }
 
-// fill moves what was written out of the stage into the directory around it.
+// fill moves the entries of the staging directory into the target directory that contains it.
 func (d *Dir) fill() error {
 	entries, err := os.ReadDir(d.path)
 	if err != nil {
@@ -169,8 +171,7 @@ func (d *Dir) fill() error {
 	return syncDir(d.path)
 }
 
-// Discard gives the directory up and removes what was written. After Commit it does
-// nothing.
+// Discard abandons the directory and removes what was written. After Commit it does nothing.
 func (d *Dir) Discard() {
 	if d.done {
 		return

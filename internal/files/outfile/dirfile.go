@@ -9,8 +9,8 @@ import (
 	"path/filepath"
 )
 
-// DirFile is a file under way inside a Dir, for content that comes piece by piece. Close
-// it before Commit.
+// DirFile is a file that is being written inside a Dir, for content that arrives in pieces. Close
+// it before calling Commit.
 type DirFile struct {
 	name string
 	f    *os.File
@@ -35,8 +35,8 @@ func (d *Dir) Create(name string) (*DirFile, error) {
 // Write implements io.Writer.
 func (f *DirFile) Write(p []byte) (int, error) { return f.w.Write(p) }
 
-// Close ends the file, flushed to disk. Without it the file is not whole, which Discard of
-// its Dir makes good.
+// Close flushes the file to disk and closes it. A file that was not closed is incomplete, and its
+// Dir must then be discarded.
 func (f *DirFile) Close() error {
 	err := f.w.Flush()
 	if err == nil {

@@ -10,15 +10,15 @@ import (
 	"runtime"
 )
 
-// ErrExists says that the target exists (for a directory: and is not empty). Nothing
-// was written.
+// ErrExists means that the target already exists and is not an empty directory that may be filled.
+// Nothing was written.
 var ErrExists = errors.New("already exists")
 
-// bufferSize of a File's writes, in bytes.
+// bufferSize is the size of a File's write buffer, in bytes.
 const bufferSize = 256 << 10
 
-// File is a file under way. Write to it, then Commit; Discard without Commit leaves
-// nothing behind. A failed write is kept and returned by Commit, too.
+// File is a file that is being written. Write to it, then call Commit. Calling Discard instead
+// removes what was written. If a write fails, Commit returns that error too.
 type File struct {
 	path string // the target
 	tmp  *os.File
@@ -26,9 +26,9 @@ type File struct {
 	done bool
 }
 
-// Create begins the file at path, which must not exist. Its directory must.
+// Create begins writing the file at path. The file must not exist, but its directory must.
 //
-// Errors are *fs.PathError; errors.Is tells ErrExists.
+// Errors are of type *fs.PathError. Use errors.Is to test for ErrExists.
 func Create(path string) (*File, error) {
 	if _, err := os.Lstat(path); err == nil {
 		return nil, exists(path)
@@ -57,7 +57,7 @@ func (f *File) Commit() error {
 	if err := f.w.Flush(); err != nil {
 		return err
 	}
-	if err := f.tmp.Chmod(0o644); err != nil { // CreateTemp's 0600 is for secrets
+	if err := f.tmp.Chmod(0o644); err != nil { // CreateTemp used 0600, which is too strict for a result
 		return err
 	}
 	if err := f.tmp.Sync(); err != nil {
@@ -72,7 +72,7 @@ func (f *File) Commit() error {
 	return syncDir(filepath.Dir(f.path))
 }
 
-// Discard gives the file up. After Commit it does nothing.
+// Discard abandons the file and removes it. After Commit it does nothing.
 func (f *File) Discard() {
 	if f.done {
 		return
@@ -82,9 +82,9 @@ func (f *File) Discard() {
 	os.Remove(f.tmp.Name()) // gone already after a Commit by rename
 }
 
-// place gives the file at from the name to unless that exists. A hard link is the one
-// portable way that cannot overwrite; where the file system has none, the name is
-// looked at and then taken.
+// place gives the file at from the name to, unless that name exists. It uses a hard link, which is
+// the only portable way that cannot overwrite a file. On a file system without hard links, it
+// checks that the name is unused and then renames the file.
 func place(from, to string) error {
 	err := os.Link(from, to)
 	if err == nil || errors.Is(err, fs.ErrExist) {

@@ -2,5 +2,5 @@
 
 package outfile
 
-// FreeSpace is not known on this system.
+// FreeSpace reports that the free space is unknown on this system.
 func FreeSpace(string) (bytes int64, known bool) { return 0, false }

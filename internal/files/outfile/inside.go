@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// Inside reports whether a name that need not exist lies in a directory or below it, symbolic links
-// on the way resolved. The folder of the name must exist; a directory that does not holds nothing.
+// Inside reports whether name lies in dir or below it, after resolving symbolic links. name need
+// not exist, but its parent directory must. If dir does not exist, the result is false.
 func Inside(name, dir string) (bool, error) {
 	parent, err := real(filepath.Dir(filepath.Clean(name)))
 	if err != nil {

@@ -8,7 +8,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// lockedByOther locks f until it is closed, and reports whether another process was first.
+// lockedByOther tries to lock f until it is closed, and reports whether another process already
+// holds the lock.
 func lockedByOther(f *os.File) bool {
 	return unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.LOCK_NB) == unix.EWOULDBLOCK
 }

@@ -7,15 +7,15 @@ import (
 	"path/filepath"
 )
 
-// Replace writes a status file atomically, over the previous one. If that fails, as on a full
-// disk, it removes the previous one, which would otherwise pass for current.
+// Replace atomically replaces a status file. If that fails, as on a full disk, it removes the
+// previous file, which could otherwise be mistaken for the current status.
 func Replace(path string, content []byte) error {
 	err := replace(path, content)
 	if err != nil {
 		os.Remove(path)
 	}
 	if e, ok := errors.AsType[*fs.PathError](err); ok {
-		return e.Err // its path is that of the temporary file
+		return e.Err // the PathError would name the temporary file
 	}
 	return err
 }

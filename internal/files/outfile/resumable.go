@@ -11,14 +11,15 @@ import (
 // PartialSuffix ends the name of a Resumable until it is complete.
 const PartialSuffix = ".partial"
 
-// Resumable is a file under way that outlasts an interrupt. Read what an earlier run left, call Keep,
-// write the rest, then Commit.
+// Resumable is a file that is being written and that survives an interrupt. Read what an earlier
+// run left, call Keep, write the rest, then call Commit.
 type Resumable struct {
 	*os.File
 	path string
 }
 
-// Resume opens the unfinished file for path, or creates it. errors.Is tells ErrExists.
+// Resume opens the unfinished file for path, or creates it. If path itself exists, the error wraps
+// ErrExists.
 func Resume(path string) (*Resumable, error) {
 	if _, err := os.Lstat(path); err == nil {
 		return nil, exists(path)
@@ -41,7 +42,7 @@ func Resume(path string) (*Resumable, error) {
 	return &Resumable{f, path}, nil
 }
 
-// Keep cuts the file after size bytes. Writing goes on there.
+// Keep truncates the file to size bytes. Writing continues at that position.
 func (r *Resumable) Keep(size int64) error {
 	_, err := r.Seek(size, io.SeekStart)
 	return errors.Join(err, r.Truncate(size))

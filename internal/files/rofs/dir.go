@@ -9,9 +9,9 @@ import (
 	"syscall"
 )
 
-// Dir returns the tree below the directory at path, a path of the operating system. The path itself
-// may be or contain symbolic links: the user named it. Below it os.Root keeps every access inside.
-// Release it with [Close].
+// Dir returns the tree below the directory at path, which is an operating system path. The path
+// itself may contain symbolic links, because the user named it. Below it, os.Root keeps every
+// access inside the directory. Release the tree with [Close].
 func Dir(path string) (FS, error) {
 	root, err := os.OpenRoot(path)
 	if err != nil {
@@ -31,8 +31,8 @@ func (d *dirFS) Close() error {
 
 func (d *dirFS) Open(name string) (File, error) { return d.open(name, false) }
 
-// Listed returns fsys for opening files that ReadDir has shown to be regular. That listing then
-// stands for the look before the open.
+// Listed returns a view of fsys for opening files that ReadDir has already shown to be regular. It
+// skips the stat call that Open otherwise makes first.
 func Listed(fsys FS) FS {
 	if d, ok := fsys.(*dirFS); ok {
 		return listedFS{d}
@@ -54,8 +54,9 @@ func (d *dirFS) open(name string, listed bool) (File, error) {
 	return openRegular(d.root, filepath.FromSlash(name), name, false)
 }
 
-// openRegular looks before it opens: see the package comment on pipes and devices. The second look, at the
-// open descriptor, is the one that counts; the first only avoids touching what is no file.
+// openRegular opens a file only if it is regular. The stat call before the open avoids touching
+// pipes and devices (see the package comment). The stat call on the open descriptor decides,
+// because the file may have been replaced in between.
 func openRegular(root *os.Root, relative, name string, listed bool) (File, error) {
 	if !listed {
 		info, err := root.Stat(relative)
@@ -81,8 +82,8 @@ func openRegular(root *os.Root, relative, name string, listed bool) (File, error
 	return &osFile{f: f, name: name}, nil
 }
 
-// ReadDir costs one open, the directory reads, and one stat per entry: os.File gives entries of a
-// Root their FileInfo at once, relative to the open directory, so Info never walks the path again.
+// ReadDir needs one open, the directory reads, and one stat call per entry. Inside an os.Root,
+// os.File fetches each entry's FileInfo immediately, so Info does not resolve the path again.
 func (d *dirFS) ReadDir(name string) ([]fs.DirEntry, error) {
 	f, err := d.openDir(name)
 	if err != nil {
@@ -155,6 +156,6 @@ func (o *osFile) Stat() (fs.FileInfo, error) {
 	return info, nil
 }
 
-// SyscallConn gives access to the descriptor for questions that ReadAt cannot ask (is this file
-// locked?). It is there only for files on disk.
+// SyscallConn gives access to the descriptor, for example to test whether the file is locked. Only
+// files on disk have this method.
 func (o *osFile) SyscallConn() (syscall.RawConn, error) { return o.f.SyscallConn() }

@@ -1,4 +1,4 @@
-// Package rofs is the read-only file seam under everything that looks at a Kafka log directory.
+// Package rofs is the read-only file system through which kafsck reads a Kafka log directory.
 //
 // The inputs of a forensic tool are evidence. All access to them goes through [FS], which has no
 // operation that could create, change, rename or remove anything, so no caller can do so by

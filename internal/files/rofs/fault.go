@@ -7,7 +7,8 @@ import (
 	"syscall"
 )
 
-// Fault wraps fsys and asks f before every operation; an error that f returns becomes the result.
+// Fault wraps fsys and calls f before every operation. If f returns an error, the operation fails
+// with that error.
 //
 //	op        name       pos, length
 //	"open"    the file   0, 0

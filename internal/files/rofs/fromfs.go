@@ -68,7 +68,7 @@ func (w wrapFS) Readlink(name string) (string, error) {
 	return to, nil
 }
 
-// readerFile reads at positions from one value and closes another.
+// readerFile combines an io.ReaderAt with the fs.File that must be closed afterwards.
 type readerFile struct {
 	io.ReaderAt
 	f fs.File

@@ -7,8 +7,8 @@ import (
 	"sync"
 )
 
-// dirHandles keeps the directories open that were opened last. os.Root opens every directory of a
-// path for each call, which costs more than reading a small file.
+// dirHandles keeps the most recently opened directories open. Without it, os.Root would open every
+// directory of a path on each call, which costs more than reading a small file.
 type dirHandles struct {
 	mu    sync.Mutex
 	dirs  map[dirKey]*os.Root
@@ -19,7 +19,8 @@ type dirHandles struct {
 // maxHandles is twice the default number of overlapping requests, each of which works in one directory.
 const maxHandles = 64
 
-// handles is shared by all trees, so that the number of open descriptors does not grow with theirs.
+// handles is shared by all trees, so that the number of open descriptors does not grow with the
+// number of trees.
 var handles = dirHandles{dirs: map[dirKey]*os.Root{}}
 
 type dirKey struct {

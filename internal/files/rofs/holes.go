@@ -11,10 +11,12 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Holes returns a function that tells, of a position in an open file, where the hole that it lies in ends:
-// bytes that the file system does not keep and that are read as zeros. Behind the last byte that is kept
-// that is the highest int64; where there is no hole, or the system cannot say, it is the position itself.
-// nil: it cannot say of any. Positions are asked with lseek; ReadAt does not mind.
+// Holes returns a function that finds the holes of a sparse file: the ranges that the file system
+// does not store and that read as zeros. It returns nil if f is not a file on disk.
+//
+// Given a position in a hole, the function returns the end of that hole, or math.MaxInt64 if no
+// data follow. Given any other position, or if the system cannot say, it returns the position
+// itself. It uses lseek, which does not affect ReadAt.
 func Holes(f io.ReaderAt) func(pos int64) (end int64) {
 	c, ok := f.(syscall.Conn)
 	if !ok {

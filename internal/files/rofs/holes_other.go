@@ -4,5 +4,5 @@ package rofs
 
 import "io"
 
-// Holes is nil: the system cannot say where a file has holes.
+// Holes returns nil, because this system cannot report the holes of a sparse file.
 func Holes(io.ReaderAt) func(pos int64) (end int64) { return nil }

@@ -8,8 +8,8 @@ import (
 	"math"
 )
 
-// FS is a tree of files that can only be looked at. Names are slash-separated and relative to the
-// root, which is ".".
+// FS is a read-only tree of files. Names are slash-separated and relative to the root, which is
+// ".".
 type FS interface {
 	// Open opens a regular file. It follows a symbolic link that stays inside the tree.
 	Open(name string) (File, error)
@@ -40,8 +40,8 @@ type statter interface {
 	Stat(name string) (fs.FileInfo, error)
 }
 
-// Stat describes name, following symbolic links that stay inside the tree. A link that dangles
-// gives fs.ErrNotExist, one that leaves the tree another error.
+// Stat describes name, following symbolic links that stay inside the tree. It returns
+// fs.ErrNotExist for a dangling link, and a different error for a link that leaves the tree.
 func Stat(fsys FS, name string) (fs.FileInfo, error) {
 	if s, ok := fsys.(statter); ok {
 		return s.Stat(name)
@@ -66,8 +66,8 @@ func Readlink(fsys FS, name string) (string, error) {
 	return "", &fs.PathError{Op: "readlink", Path: name, Err: errors.ErrUnsupported}
 }
 
-// Close releases what fsys holds open (the directory handle of [Dir]). Files opened before stay
-// usable; the FS does not.
+// Close releases what fsys holds open, such as the directory handle of [Dir]. Files that are
+// already open stay usable, but the FS does not.
 func Close(fsys FS) error {
 	if c, ok := fsys.(io.Closer); ok {
 		return c.Close()
@@ -75,9 +75,10 @@ func Close(fsys FS) error {
 	return nil
 }
 
-// ReadFile returns the content of a file of at most limit bytes (limit ≥ 0). A larger file gives
-// [ErrTooLarge] before a byte of it is read. The size is not believed beyond that check: memory grows
-// with the bytes that really arrive, and a file that grows past the limit meanwhile is refused too.
+// ReadFile returns the content of a file of at most limit bytes (limit ≥ 0). For a larger file it
+// returns [ErrTooLarge] without reading anything. It allocates memory for the bytes that it really
+// reads, not for the reported size, and also refuses a file that grows past the limit while it is
+// read.
 func ReadFile(fsys FS, name string, limit int64) ([]byte, error) {
 	f, err := fsys.Open(name)
 	if err != nil {
@@ -93,7 +94,7 @@ func ReadFile(fsys FS, name string, limit int64) ([]byte, error) {
 	}
 	n := limit
 	if n < math.MaxInt64 {
-		n++ // one byte more than allowed tells a file that grew
+		n++ // read one byte past the limit to detect a file that grew
 	}
 	b, err := io.ReadAll(io.NewSectionReader(f, 0, n))
 	if err != nil {

@@ -8,10 +8,10 @@ import (
 	"slices"
 )
 
-// Snapshot describes every name of the tree: mode, size, modification time, and SHA-256 of the
-// content of regular files. Two snapshots with an act in between prove that the act created,
-// removed, renamed and changed nothing; compare them with [Changes]. Symbolic links are not
-// followed. It reads the whole tree: for tests, and for inputs that must not have changed.
+// Snapshot records every name in the tree with its mode, size and modification time, and the
+// SHA-256 of each regular file. Take one before and one after an operation, and compare them with
+// [Changes], to prove that the operation changed nothing. Symbolic links are not followed. It reads
+// the entire tree, so it is meant for tests and for inputs that must not have changed.
 func Snapshot(fsys FS) (map[string]string, error) {
 	tree := map[string]string{}
 	return tree, snapshot(fsys, ".", tree)
@@ -22,7 +22,7 @@ func snapshot(fsys FS, dir string, tree map[string]string) error {
 	if err != nil {
 		return err
 	}
-	// The time of a directory tells of names that came and went.
+	// A directory's modification time reveals files that were created and removed again.
 	tree[dir] = fmt.Sprintf("%v %v", info.Mode(), info.ModTime().UTC())
 	entries, err := fsys.ReadDir(dir)
 	if err != nil {
@@ -70,7 +70,7 @@ func hash(fsys FS, name string) ([]byte, error) {
 	return h.Sum(nil), nil
 }
 
-// Changes names what differs between two snapshots, sorted; nothing if nothing does.
+// Changes returns the differences between two snapshots, sorted, or nil if there are none.
 func Changes(before, after map[string]string) []string {
 	var lines []string
 	for name, was := range before {

@@ -16,9 +16,9 @@ const (
 // directBuffers are aligned, since Go gives an allocation of this size whole pages.
 var directBuffers = sync.Pool{New: func() any { return new([directBytes]byte) }}
 
-// Uncached returns a file whose reads add nothing to the page cache, and so push nothing out of it.
-// What is cached already is read from there, the rest with O_DIRECT. On a file system without
-// O_DIRECT it reads as usual.
+// Uncached returns a file whose reads add nothing to the page cache, and so evict nothing from it.
+// Data that is already cached is read from the cache, and the rest with O_DIRECT. On a file system
+// without O_DIRECT it reads as usual.
 func Uncached(f File) File { return UncachedFrom(f, 0) }
 
 // UncachedFrom is Uncached for reads of at least minBytes. Smaller reads use the page cache, without read-ahead,
@@ -39,7 +39,7 @@ type uncachedFile struct {
 	*osFile
 	fd       uintptr
 	minBytes int
-	mu       sync.Mutex // O_DIRECT is a state of the descriptor
+	mu       sync.Mutex // O_DIRECT is set on the descriptor, so reads must not overlap
 }
 
 func (u *uncachedFile) ReadAt(p []byte, pos int64) (int, error) {
@@ -53,7 +53,8 @@ func (u *uncachedFile) ReadAt(p []byte, pos int64) (int, error) {
 	return u.osFile.ReadAt(p, pos)
 }
 
-// cached is false if the kernel does not say: before Linux 6.5, or for a file of another user.
+// cached reports whether a range is entirely in the page cache. It returns false if the kernel does
+// not say, as before Linux 6.5 or for another user's file.
 func (u *uncachedFile) cached(pos, length int64) bool {
 	var stat unix.Cachestat_t
 	page := int64(unix.Getpagesize())

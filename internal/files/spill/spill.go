@@ -19,7 +19,7 @@ const (
 
 // Store holds pages. After the last Put, Get may be called from several goroutines.
 type Store struct {
-	// Memory is how many more bytes are kept in memory.
+	// Memory is how many more bytes may be kept in memory. Later pages go to the file.
 	Memory int
 
 	file            *outfile.Scratch
@@ -60,7 +60,8 @@ func (s *Store) write(data []byte) (err error) {
 		if s.file, err = outfile.NewScratch(budget.TmpDir()); err != nil {
 			return err
 		}
-		// A cached store has no owner that could close it.
+		// A Store in a cache has no owner that could close it, so close the file when the Store is
+		// freed.
 		runtime.AddCleanup(s, func(f *outfile.Scratch) { f.Close() }, s.file)
 	}
 	_, err = s.file.Write(data)

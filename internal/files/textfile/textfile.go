@@ -1,5 +1,5 @@
-// Package textfile reads text files as people hand them over: compressed, with a byte order
-// mark, or in UTF-16, which is what a redirection in Windows PowerShell writes.
+// Package textfile reads text files in the forms in which users supply them: compressed, with a
+// byte order mark, or in UTF-16, which a redirection in Windows PowerShell writes.
 package textfile
 
 import (
@@ -27,7 +27,7 @@ func NewReader(r io.Reader) (io.Reader, error) {
 	if err != nil && err != io.EOF {
 		return nil, err
 	}
-	// Without a mark, UTF-16 shows in the zero halves of the first two characters.
+	// Without a byte order mark, recognise UTF-16 by the zero bytes in the first two characters.
 	zeroAt := func(i int) bool {
 		return len(head) == 4 && head[i] == 0 && head[i+2] == 0 && head[1-i] != 0 && head[3-i] != 0
 	}

@@ -19,22 +19,24 @@ import (
 
 const replacement = "\uFFFD"
 
-// AppendUTF8 appends what new String(b, UTF_8) holds, as UTF-8: b itself where that is sound.
+// AppendUTF8 appends b as Java decodes it with new String(b, UTF_8). Valid UTF-8 is appended
+// unchanged.
 //
-// Of what is not, Java makes one U+FFFD for each longest part that could begin a character
-// ("maximal subpart"), with one exception: a surrogate in three bytes is one U+FFFD, not three.
+// In invalid input, Java replaces each longest sequence that could begin a character (a "maximal
+// subpart") with one U+FFFD. As an exception, a surrogate encoded in three bytes becomes one
+// U+FFFD, not three.
 func AppendUTF8(dst, b []byte) []byte {
 	if utf8.Valid(b) {
 		return append(dst, b...)
 	}
 	start := len(dst)
-	most := len(replacement)*len(b) + 1 // that can come out; alone writes a byte more than it counts
+	most := len(replacement)*len(b) + 1 // the longest result, plus the extra byte that PutUint32 writes
 	dst = slices.Grow(dst, most)
 	out := dst[start : start+most]
 	n := 0
 	for i := 0; i < len(b); {
 		c := b[i]
-		if c < 0xC2 || c > 0xF4 { // begins nothing
+		if c < 0xC2 || c > 0xF4 { // c does not begin a multi-byte character
 			binary.LittleEndian.PutUint32(out[n:], alone[c])
 			n += int(aloneSize[c])
 			i++
@@ -59,9 +61,9 @@ func AppendUTF8(dst, b []byte) []byte {
 	return dst[:start+n]
 }
 
-// alone is what a byte that begins no longer character comes out as, in little-endian order, and
-// aloneSize how many bytes that are: ASCII itself, or U+FFFD. Two tables and no branch: of random
-// bytes no branch can be predicted.
+// For a byte that does not begin a multi-byte character, alone holds the output in little-endian
+// order: the byte itself if it is ASCII, and otherwise U+FFFD. aloneSize holds the length of that
+// output. Tables are used because a branch would be unpredictable on random bytes.
 var (
 	alone     [256]uint32
 	aloneSize [256]uint8
@@ -76,13 +78,14 @@ func init() {
 	}
 }
 
-// malformed is how many bytes one U+FFFD stands for; b begins with what is no character.
+// malformed returns how many bytes at the start of b, which is invalid UTF-8, Java replaces with
+// one U+FFFD.
 func malformed(b []byte) int {
 	at := func(i int) byte {
 		if i < len(b) {
 			return b[i]
 		}
-		return 0 // no continuation
+		return 0 // not a continuation byte
 	}
 	continues := func(i int) bool { return at(i)&0xC0 == 0x80 }
 	switch first := b[0]; {
@@ -142,9 +145,9 @@ func needsEscape(b []byte) bool {
 	return false
 }
 
-// AppendDouble appends Double.toString(f): 1.0, 1.0E10, 1.0E-5, NaN, -Infinity. The digits are
-// the fewest that tell f from its neighbours, as Java's have been since 19; before, there was
-// sometimes one more.
+// AppendDouble appends f as Java's Double.toString formats it: 1.0, 1.0E10, 1.0E-5, NaN, -Infinity.
+// It uses the fewest digits that identify f, as Java does since version 19. Earlier versions
+// sometimes wrote one more digit.
 func AppendDouble(dst []byte, f float64) []byte {
 	switch abs := math.Abs(f); {
 	case math.IsNaN(f):
@@ -158,7 +161,7 @@ func AppendDouble(dst []byte, f float64) []byte {
 		if f < 0 {
 			dst = append(dst, '-')
 		}
-		return append(dst, "4.9E-324"...) // two digits at the least
+		return append(dst, "4.9E-324"...) // Java writes at least two digits
 	case abs >= 1e-3 && abs < 1e7 || f == 0:
 		start := len(dst)
 		dst = strconv.AppendFloat(dst, f, 'f', -1, 64)
@@ -172,11 +175,11 @@ func AppendDouble(dst []byte, f float64) []byte {
 	if !strings.Contains(mantissa, ".") {
 		dst = append(dst, ".0"...)
 	}
-	n, _ := strconv.Atoi(exponent) // strconv wrote it
+	n, _ := strconv.Atoi(exponent) // cannot fail: strconv wrote the number
 	return strconv.AppendInt(append(dst, 'E'), int64(n), 10)
 }
 
-// HashCode is String.hashCode: over UTF-16 code units.
+// HashCode returns Java's String.hashCode, which is computed over UTF-16 code units.
 func HashCode(s string) int32 {
 	var h uint32
 	for _, r := range s {
@@ -190,8 +193,9 @@ func HashCode(s string) int32 {
 	return int32(h)
 }
 
-// HashOrder puts keys, distinct and in the order in which they came into a new java.util.HashMap,
-// into the order in which that gives them out: by bucket, and in a bucket as they came.
+// HashOrder returns keys in the order in which a java.util.HashMap iterates over them: by bucket,
+// and within a bucket by insertion. keys must be distinct and in the order of insertion into a new
+// map.
 func HashOrder(keys []string) []string {
 	buckets := 16
 	for len(keys)*4 > buckets*3 {

@@ -1,6 +1,6 @@
 // Package knownfile reads the files of --known: receipts of kafsck-restore, and the JSON output of
-// an earlier kafsck loss or verdict. It only states what they list; incident/internal/known decides
-// which of today's losses those are.
+// an earlier kafsck loss or verdict. It only states what the files list. Package
+// incident/internal/known matches that with the losses that the current run finds.
 package knownfile
 
 // List is the content of all files. The zero value is empty and ready for Read.
@@ -12,7 +12,7 @@ type List struct {
 // File is one file that was read.
 type File struct {
 	Name string
-	// ClusterIDs and TopicIDs are those that it names.
+	// ClusterIDs and TopicIDs are the ids that occur in the file.
 	ClusterIDs, TopicIDs map[string]bool
 }
 
@@ -25,20 +25,24 @@ type Partition struct {
 	Ranges  []Range
 	// Unfinished are the ranges of a receipt that still have records to restore.
 	Unfinished []Range
-	// Undetermined are the ranges of which the files did not show whether they were lost.
+	// Undetermined are the ranges for which the earlier run could not determine whether records
+	// were lost.
 	Undetermined []Range
-	// Candidates are what an election would have lost, in a partition without a leader.
+	// Candidates are the ranges that an election would have lost. They are set for a partition that
+	// had no leader.
 	Candidates []Range
 	// Crashes holds the processes of each crash, such as "3@247".
 	Crashes [][]string
 
-	// Examined says that the earlier run judged the partition and lists all that it had lost.
-	// Unsettled says that it could not judge it, or found no leader.
+	// Examined means that the earlier run judged the partition and listed all of its losses.
+	// Unsettled means that the run could not judge the partition, or found no leader.
 	Examined, Unsettled bool
-	// Leader and LeaderEpoch are those at that time, nil if there was none or the file does not say.
+	// Leader and LeaderEpoch are the values at the time of the earlier run. They are nil if there
+	// was no leader or the file does not say.
 	Leader, LeaderEpoch *int32
-	// LastElection is set for the output of releases that wrote no leader epochs and no crashes. It
-	// is the latest election that the file names for any partition, with Offset -1 if there is none.
+	// LastElection is set only for the output of older releases, which wrote no leader epochs and
+	// no crashes. It is the latest election that the file names for any partition; its Offset is -1
+	// if the file names none.
 	LastElection *Election
 }
 
@@ -47,12 +51,13 @@ type Range struct {
 	From, To *int64
 	Epochs   []int32
 	Election *Election
-	// Open says that the loss may go on after To.
+	// Open means that the loss may extend beyond To.
 	Open bool
-	// OnlyData says that From and To are those of exported records, so that transaction markers and
-	// aborted records may lie outside.
+	// OnlyData means that From and To cover only the exported records. Lost transaction markers and
+	// aborted records may lie outside the range.
 	OnlyData bool
-	// AtRisk says that the records were not lost yet: only a start without an extension would lose them.
+	// AtRisk means that the records were not lost yet. They would be lost only if the brokers
+	// started without a repair that extends the log.
 	AtRisk bool
 	// Restored is the number of its records that are in the log again.
 	Restored int64
@@ -64,8 +69,8 @@ type Election struct {
 	Offset, TimeMs int64
 }
 
-// Of returns what the files say about a partition such as "orders-0". An id that either side
-// lacks matches any.
+// Of returns what the files say about a partition such as "orders-0". An empty cluster id or topic
+// id, in the arguments or in a file, matches any id.
 func (l *List) Of(clusterID, topicID, name string) (out []*Partition) {
 	if l == nil {
 		return nil

@@ -15,7 +15,7 @@ const newestSchema = 1
 
 var errNeither = errors.New("neither a receipt of kafsck-restore nor the output of kafsck loss --json")
 
-// outputLine has the fields of all lines that are used.
+// outputLine combines the fields of all the line types that this package reads.
 type outputLine struct {
 	rangeFields
 	Command   string `json:"command"`
@@ -30,7 +30,7 @@ type outputLine struct {
 	Judged      bool
 	Processes   []string
 	Losses      []rangeFields
-	// Loss and RestoredRecords are those of a known-loss line.
+	// Loss is set in a known-loss line, as is RestoredRecords.
 	Loss rangeFields
 }
 
@@ -61,7 +61,8 @@ func (x *rangeFields) asRange() (Range, error) {
 	return r, nil
 }
 
-// output is the state of reading one file, which may hold several runs or some lines of one.
+// output is the state of reading one file. The file may hold the output of several runs, or only
+// some lines of one run.
 type output struct {
 	list       *List
 	partitions map[[2]string]*Partition

@@ -11,9 +11,9 @@ var errUnicodeEscape = errors.New(`malformed \u escape`)
 // Property is one logical line of a properties file.
 type Property struct {
 	Key, Value string
-	Line       int    // number of the natural line it begins on, 1-based
+	Line       int    // the physical line on which it begins, counted from 1
 	Text       []byte // the logical line, continuations joined
-	Err        error  // errUnicodeEscape: Java gives up here
+	Err        error  // set for a malformed \u escape, at which Java stops reading
 }
 
 // Parse reads the syntax of java.util.Properties.load(InputStream):
@@ -43,7 +43,7 @@ func Parse(b []byte) []Property {
 type propertyLines struct {
 	b       []byte
 	pos     int
-	natural int // number of the natural line that pos is in
+	natural int // the number of the physical line that contains pos
 }
 
 func (r *propertyLines) next() (text []byte, line int, ok bool) {
@@ -97,7 +97,7 @@ func (r *propertyLines) next() (text []byte, line int, ok bool) {
 	return text, line, true
 }
 
-// take returns the next byte, CRLF as one CR.
+// take returns the next byte. It returns a CRLF pair as a single CR.
 func (r *propertyLines) take() byte {
 	c := r.b[r.pos]
 	r.pos++

@@ -19,10 +19,10 @@ type ExportedPartition struct {
 	// Records is the number of the partition's records in the export.
 	Records int64  `json:"records"`
 	Ranges  []Loss `json:"ranges"`
-	// LeaderEpoch and Crashes are as in Partition.
+	// LeaderEpoch and Crashes have the same meaning as in [Partition].
 	LeaderEpoch *int32  `json:"leaderEpoch,omitempty"`
 	Crashes     []Crash `json:"crashes,omitempty"`
-	// Groups are those that read the partition, and may have to be moved back.
+	// Groups are the groups that read the partition. Their offsets may have to be reset.
 	Groups []groupreset.Reader `json:"groups,omitempty"`
 }
 

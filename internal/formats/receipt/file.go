@@ -65,8 +65,8 @@ func (r *Receipt) Write(w io.Writer) error {
 	return out.Flush()
 }
 
-// Read reads one receipt, which may be compressed, re-indented or in UTF-16. A file that was cut
-// short is an error, and any other kind of file is ErrNotReceipt.
+// Read reads one receipt, which may be compressed, re-indented or in UTF-16. A truncated receipt is
+// an error. For any other kind of file, Read returns ErrNotReceipt.
 func Read(in io.Reader) (*Receipt, error) {
 	text, err := textfile.NewReader(in)
 	if err != nil {

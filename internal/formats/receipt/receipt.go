@@ -1,8 +1,9 @@
-// Package receipt is the file in which kafsck-restore records what became of each lost range.
-// "kafsck --known" reads it to close an incident, so the package has no network code.
+// Package receipt reads and writes the file in which kafsck-restore records what became of each
+// lost range. "kafsck --known" reads that file to close an incident. kafsck never opens a network
+// connection, so this package must have no network code.
 //
-// A receipt is JSON Lines: a header, one line for each partition, and a summary that shows that
-// the file is complete. Later versions may add fields and line types, and must read version 1.
+// A receipt is JSON Lines: a header, one line for each partition, and a summary that shows that the
+// file is complete. Later versions may add fields and line types, and must still read version 1.
 package receipt
 
 import "kafsck/internal/admin/groupreset"
@@ -20,8 +21,8 @@ type Receipt struct {
 type Header struct {
 	Program   string `json:"program"`   // name and version
 	WrittenMs int64  `json:"writtenMs"` // milliseconds since 1970
-	ClusterID string `json:"clusterId"` // of the live cluster
-	Export    string `json:"export"`    // the path as typed
+	ClusterID string `json:"clusterId"` // the id of the cluster that was restored to
+	Export    string `json:"export"`    // the path of the export, as the user typed it
 }
 
 // Partition is a partition that lost records, or may have.
@@ -33,9 +34,11 @@ type Partition struct {
 	ToTopic   string  `json:"toTopic,omitempty"`
 	ToTopicID string  `json:"toTopicId,omitempty"`
 	Ranges    []Range `json:"ranges"`
-	// LeaderEpoch, if set, says that Ranges has every loss that counts up to this leader epoch.
+	// LeaderEpoch, if set, means that Ranges lists every loss that kafsck counts, up to this leader
+	// epoch.
 	LeaderEpoch *int32 `json:"leaderEpoch,omitempty"`
-	// Crashes are the times when all in-sync replicas crashed, which left undetermined what was lost.
+	// Crashes are the occasions on which all in-sync replicas crashed, so that it could not be
+	// determined what was lost.
 	Crashes []Crash `json:"crashes,omitempty"`
 	// Resets are the groups that --reset-groups has dealt with.
 	Resets []groupreset.Done `json:"resets,omitempty"`
@@ -46,14 +49,16 @@ type Crash struct {
 	Processes []string `json:"processes"`
 }
 
-// Loss identifies a lost range as "kafsck loss" reports it. Exports carry it to the receipt.
+// Loss identifies a lost range as "kafsck loss" reports it. An export includes it, and
+// kafsck-restore copies it to the receipt.
 type Loss struct {
 	// From and To are the old offsets [From, To); nil if the files do not record that end.
 	From *int64 `json:"from"`
 	To   *int64 `json:"to"`
 	// Epochs are the leader epochs of the lost records, as far as they are known.
 	Epochs []int32 `json:"epochs"`
-	// Election caused the loss. It is nil if none is known, as in exports of earlier releases.
+	// Election is the election that caused the loss. It is nil if none is known, as in exports of
+	// earlier releases.
 	Election *Election `json:"election"`
 	Cause    string    `json:"cause,omitempty"`
 	// Committed is the grade: yes, no or unknown.
@@ -76,9 +81,10 @@ type Election struct {
 type Saved string
 
 const (
-	// SavedAll means every record that could be read from a copy.
+	// SavedAll means that the export has every record that could be read from a copy.
 	SavedAll Saved = "all"
-	// SavedPart means that a flag, a limit or a bundle without records left out some that a copy has.
+	// SavedPart means that some records that a copy has were left out, because of a flag, a limit,
+	// or a bundle without records.
 	SavedPart Saved = "part"
 	// NoCopy means that no input had the records: they are not recoverable.
 	NoCopy Saved = "no-copy"

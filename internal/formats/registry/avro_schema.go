@@ -18,16 +18,16 @@ import (
 // of decimals. Registries hold many schemas in which those are invalid, because Avro's Java library
 // accepts them, and the records are readable all the same.
 type avroType struct {
-	kind    string // as in the specification, or avroReference
+	kind    string // a type name from the Avro specification, or avroReference
 	name    string // the full name of a record, enum or fixed, or of the type that is referred to
 	logical string // empty unless the logical type is defined for this kind
-	scale   int    // of a decimal
-	size    int    // of a fixed
+	scale   int    // the scale, for a decimal
+	size    int    // the size in bytes, for a fixed
 
-	symbols  []string    // of an enum
-	fields   []avroField // of a record
-	branches []*avroType // of a union
-	element  *avroType   // of an array or a map
+	symbols  []string    // the symbols, for an enum
+	fields   []avroField // the fields, for a record
+	branches []*avroType // the alternatives, for a union
+	element  *avroType   // the type of the items of an array or the values of a map
 
 	// unqualified is the name of a reference as it was written. If the enclosing namespace has no
 	// type of that name, Avro looks for one without a namespace.

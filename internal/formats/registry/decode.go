@@ -12,12 +12,13 @@ import (
 	"kafsck/batch"
 )
 
-// Value is a key or value that names a schema. Its JSON form describes the schema.
+// Value is a key or value whose framing refers to a schema. Marshalling a Value gives a description
+// of that schema; the JSON method gives the content.
 type Value struct {
-	ID     *int32 `json:"id"` // nil for an unknown GUID and for another framing
+	ID     *int32 `json:"id"` // nil if the GUID is unknown or the framing is not Confluent's
 	GUID   string `json:"guid,omitempty"`
 	Format string `json:"format,omitempty"`
-	Name   string `json:"name,omitempty"` // of the Avro record or Protobuf message
+	Name   string `json:"name,omitempty"` // the name of the Avro record or Protobuf message
 	// Framing names a framing other than Confluent's. kafsck does not decode those, so Error is set.
 	Framing string `json:"framing,omitempty"`
 	Error   string `json:"error,omitempty"`
@@ -146,7 +147,8 @@ func (r *Registry) decodeConfluent(p *part) *Value {
 	return v
 }
 
-// candidates prefers the schemas of the record's own subject among those with an id.
+// candidates returns the schemas that have this id. If some of them are registered under the
+// record's own subject, it returns only those.
 func (r *Registry) candidates(id int32, subject string) []*schema {
 	var own []*schema
 	for _, s := range r.byID[id] {

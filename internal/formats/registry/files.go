@@ -13,12 +13,12 @@ import (
 	"strings"
 )
 
-// ErrNoSchema marks a file that is about something else.
+// ErrNoSchema is returned for a file that contains no schema.
 var ErrNoSchema = errors.New("no schema with an id; want ID.avsc, ID.proto, ID.json or the registry's answer to GET /schemas")
 
-// AddFile adds a source file or saved answers of the registry's REST API. A source file's name
-// begins with its id, as in 17.avsc or 17-order.proto; without one it only serves as a reference.
-// The name has forward slashes.
+// AddFile adds a schema source file, or a file of saved responses of the registry's REST API. The
+// name of a source file begins with the schema id, as in 17.avsc or 17-order.proto. A file without
+// an id can only be referred to by other schemas. name must use forward slashes.
 func (r *Registry) AddFile(name string, text []byte) error {
 	s := &schema{ID: idInName(name), Text: string(text), path: name}
 	extension := strings.ToLower(path.Ext(name))
@@ -55,8 +55,8 @@ func idInName(name string) *int32 {
 	return new(int32(id))
 }
 
-// addAnswers reads a series of objects or arrays of them. The answer to GET /schemas/ids/N does not
-// repeat the id, so it takes that of its file.
+// addAnswers adds the schemas in saved REST responses, which are a series of JSON objects or arrays
+// of objects. The response to GET /schemas/ids/N does not include the id, so fileID is used for it.
 func (r *Registry) addAnswers(text []byte, fileID *int32) (added bool, err error) {
 	d := json.NewDecoder(bytes.NewReader(text))
 	for {
@@ -88,7 +88,8 @@ func (r *Registry) addAnswers(text []byte, fileID *int32) (added bool, err error
 	}
 }
 
-// plainTypeError rewords a JSON value of the wrong type without Go's names.
+// plainTypeError rewords the error for a JSON value of the wrong type, so that it does not mention
+// Go types.
 func plainTypeError(err error) error {
 	e, ok := errors.AsType[*json.UnmarshalTypeError](err)
 	if !ok {

@@ -99,7 +99,8 @@ func (r *Registry) isPlainNumber(p *part, v *Value, candidates []*schema) bool {
 	case len(p.data) != 8:
 		return false // A known id is unlikely to appear by chance in the longer forms.
 	}
-	// Longs from 2^24 upwards run through all small ids, and three bytes can decode by chance.
+	// The bytes of a long from 2^24 upwards look like the framing with a small schema id, and the
+	// remaining three bytes may decode by chance.
 	return v.Failed() || p.isKey && p.topic != "" && belongsToOtherTopics(candidates[0], p)
 }
 

@@ -8,8 +8,8 @@ import (
 	"math/big"
 )
 
-// Limits of one key or value. The output needs its own, because a few bytes can claim any
-// number of empty items.
+// These limits apply to one key or value. The output needs its own limit, because a few bytes of
+// input can claim any number of empty items.
 const (
 	maxPayload = 4 << 20
 	maxOutput  = 32 << 20

@@ -21,7 +21,7 @@ import (
 type protoWriter struct {
 	out    *output
 	types  *dynamicpb.Types
-	parsed int // bytes; those of an Any are parsed again at each level
+	parsed int // bytes parsed so far; the bytes of an Any count again at each level
 }
 
 func decodeProtobuf(out *output, payload []byte, file protoreflect.FileDescriptor, types *dynamicpb.Types) (string, error) {
@@ -34,7 +34,8 @@ func decodeProtobuf(out *output, payload []byte, file protoreflect.FileDescripto
 	return string(message.FullName()), w.decode(message, r.Bytes(r.Remaining()), 0)
 }
 
-// readMessageIndexes follows the path to a message of the file. An empty path means the first.
+// readMessageIndexes reads the list of indexes at the start of a payload, and returns the message
+// type of the file that they select. An empty list selects the first message.
 func readMessageIndexes(r *wire.Reader, file protoreflect.FileDescriptor) (message protoreflect.MessageDescriptor, err error) {
 	messages, count := file.Messages(), r.Varint()
 	for range max(count, 1) {
@@ -82,7 +83,8 @@ func (w *protoWriter) message(m protoreflect.Message, depth int) error {
 	return w.out.WriteByte('}')
 }
 
-// shownFields includes zero values that are not on the wire, so that a filter can find them.
+// shownFields returns the fields of m to write. It includes fields with zero values that are not on
+// the wire, so that a filter can match them.
 func shownFields(m protoreflect.Message) (list []protoreflect.FieldDescriptor) {
 	fields := m.Descriptor().Fields()
 	for i := range fields.Len() {

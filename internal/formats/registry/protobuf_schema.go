@@ -33,8 +33,9 @@ func compileProtobuf(s *schema, refs []reference, files []*schema) (decoder, err
 	return func(out *output, payload []byte) (string, error) { return decodeProtobuf(out, payload, file, types) }, nil
 }
 
-// fileOfMessages returns the file whose messages the indexes in a payload count. A schema that only
-// re-exports another file with "import public" stands for that file (ProtobufSchema.effectiveFile).
+// fileOfMessages returns the file that the message indexes in a payload refer to. A schema that
+// only re-exports another file with "import public" stands for that file
+// (ProtobufSchema.effectiveFile).
 func fileOfMessages(file protoreflect.FileDescriptor) protoreflect.FileDescriptor {
 	for file.Messages().Len() == 0 && file.Imports().Len() == 1 && file.Imports().Get(0).IsPublic {
 		file = file.Imports().Get(0).FileDescriptor

@@ -19,10 +19,10 @@ const (
 
 // Registry is a set of schemas. Once filled, it can decode on several goroutines.
 type Registry struct {
-	byID      map[int32][]*schema // several after a fork of the topic, or in different contexts
+	byID      map[int32][]*schema // several if the topic's replicas diverged, or in different contexts
 	byGUID    map[string]*schema
 	byVersion map[subjectVersion]*schema
-	subjects  map[string]bool // without their context
+	subjects  map[string]bool // the known subjects, without their context prefix
 	files     []*schema       // source files, which refer to each other by import path or type name
 }
 
@@ -52,8 +52,8 @@ type schema struct {
 	Metadata json.RawMessage `json:"metadata"`
 	RuleSet  json.RawMessage `json:"ruleSet"`
 
-	path     string   // of a source file
-	subjects []string // all that it is registered under, without their context
+	path     string   // set if the schema came from a source file
+	subjects []string // the subjects that it is registered under, without their context prefix
 	decoder  func() (decoder, error)
 }
 
@@ -68,7 +68,8 @@ type reference struct {
 // decoder writes a payload as JSON and returns the name of its type.
 type decoder func(out *output, payload []byte) (name string, err error)
 
-// add keeps deleted schemas too: old records still use them.
+// add adds a schema to the registry. Deleted schemas are added too, because old records still use
+// them.
 func (r *Registry) add(s *schema) {
 	s.Format = cmp.Or(s.Format, formatAvro)
 	if s.GUID == "" {

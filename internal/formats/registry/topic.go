@@ -59,7 +59,8 @@ func (r *Registry) addFrame(f *segment.Frame, d *batch.Decompressor) error {
 	return nil
 }
 
-// addRecord ignores the topic's other records: configuration, deletions and no-ops.
+// addRecord adds the schema in a record's value. It ignores the topic's other records:
+// configuration, deletions and no-ops.
 func (r *Registry) addRecord(value []byte) {
 	if s := new(schema); json.Unmarshal(value, s) == nil && s.ID != nil && s.Text != "" {
 		r.add(s)

@@ -7,7 +7,8 @@ import (
 	"kafsck/internal/formats/wire"
 )
 
-// get finds a field; a name that is not in the table is a mistake in our code.
+// get returns the field with this name and its value. It panics if the table has no such field,
+// because that is a programming error.
 func (s *Struct) get(name string) (*Field, *value) {
 	for i := range s.fields {
 		if s.fields[i].Name == name {
@@ -104,7 +105,8 @@ func (s *Struct) Struct(name string) (v Struct, ok bool) {
 	return field.structs[0], true
 }
 
-// Int32s are the elements of an array of Int32, copied; nil if null, else not nil.
+// Int32s returns a copy of the elements of an array of Int32. The result is nil only if the array
+// is null.
 func (s *Struct) Int32s(name string) []int32 {
 	v := s.elements(name, Int32)
 	if v.null {
@@ -117,8 +119,8 @@ func (s *Struct) Int32s(name string) []int32 {
 	return out
 }
 
-// RawInt32s are the same elements as they stand on the wire, four bytes each,
-// borrowed; nil if null.
+// RawInt32s returns the elements of an array of Int32 in wire format, four bytes each, without
+// copying them. It returns nil if the array is null.
 func (s *Struct) RawInt32s(name string) []byte {
 	v := s.elements(name, Int32)
 	if v.null {
@@ -127,7 +129,8 @@ func (s *Struct) RawInt32s(name string) []byte {
 	return v.raw[: 4*v.n : 4*v.n]
 }
 
-// UUIDs are the elements of an array of UUID, copied; nil if null, else not nil.
+// UUIDs returns a copy of the elements of an array of UUID. The result is nil only if the array is
+// null.
 func (s *Struct) UUIDs(name string) []wire.UUID {
 	v := s.elements(name, UUID)
 	if v.null {
@@ -140,7 +143,8 @@ func (s *Struct) UUIDs(name string) []wire.UUID {
 	return out
 }
 
-// Texts are the elements of an array of String, copied; nil if null, else not nil.
+// Texts returns a copy of the elements of an array of String. The result is nil only if the array
+// is null.
 func (s *Struct) Texts(name string) []string {
 	v := s.elements(name, String)
 	if v.null {

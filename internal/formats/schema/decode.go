@@ -7,8 +7,8 @@ import (
 	"kafsck/internal/formats/wire"
 )
 
-// maxValues caps the fields and elements of one message. The largest that Kafka
-// writes, a consumer group with all its members, has some ten thousand.
+// maxValues limits the number of fields and elements in one message. The largest message that Kafka
+// writes, a consumer group with all its members, has about ten thousand.
 const maxValues = 1 << 19
 
 // maxDepth caps how deep structs nest; Kafka's tables need four.
@@ -29,21 +29,21 @@ type Tagged struct {
 type Struct struct {
 	fields  []Field
 	version int16
-	values  []value  // parallel to fields
-	Unknown []Tagged // in wire order
+	values  []value  // values[i] is the value of fields[i]
+	Unknown []Tagged // the tagged fields that the table does not know, in wire order
 }
 
 type value struct {
 	present bool // was on the wire
 	null    bool
-	n       int64 // number, truth value, bits of a float64; number of elements of a fixed-size type
+	n       int64 // a number, a bool, the bits of a float64, or the length of an array of fixed-size elements
 	raw     []byte
 	list    [][]byte // elements of an array of strings or bytes
 	structs []Struct // elements of an array of structs, or the one struct
 }
 
-// Decode reads one message of the version given. r stands behind it afterwards, and
-// what remains is the caller's to judge. The error is ErrVersion (wrapped), or the
+// Decode reads one message of the given version. Afterwards r is positioned after the message, and
+// the caller decides whether remaining bytes are an error. The error wraps ErrVersion, or is the
 // *wire.Error of r.
 func Decode(r *wire.Reader, m *Message, version int16) (Struct, error) {
 	if version < 0 || version > m.Max {
@@ -64,7 +64,7 @@ type decoder struct {
 
 func (d *decoder) ok() bool { return d.r.Err() == nil }
 
-// spend counts values against the cap, before they are allocated.
+// spend counts n values against maxValues before they are allocated, and reports whether they fit.
 func (d *decoder) spend(n int) bool {
 	if n > d.budget {
 		d.r.Fail(fmt.Sprintf("more than %d values in one message", maxValues))
@@ -108,7 +108,8 @@ func defaultOf(f *Field) value {
 	return value{null: f.Null, n: f.defaultNumber()}
 }
 
-// defaultNumber is 0 for arrays: there n is the number of elements.
+// defaultNumber returns the default for value.n. It is 0 for an array, where n is the number of
+// elements.
 func (f *Field) defaultNumber() int64 {
 	if f.Array {
 		return 0
@@ -195,7 +196,7 @@ func (d *decoder) number(t Type) int64 {
 	return d.r.Int64() // Int64, and the bits of Float64
 }
 
-// length reads a length or count; null is -1.
+// length reads a length or count. It returns -1 for null or after an error.
 func (d *decoder) length(short, nullable bool, name string) int64 {
 	var n int64
 	switch {
@@ -236,7 +237,7 @@ func (d *decoder) array(f *Field, v *value) {
 		return
 	}
 	if w := f.Type.width(); w > 0 {
-		if v.raw = d.r.Bytes(n * w); d.ok() { // n ≤ what remains: no overflow
+		if v.raw = d.r.Bytes(n * w); d.ok() { // n is at most the remaining bytes, so n*w cannot overflow
 			v.n = n
 		}
 		return

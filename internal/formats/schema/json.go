@@ -12,15 +12,14 @@ import (
 // redacted stands for the value of a secret field.
 const redacted = "(redacted)"
 
-// AppendJSON appends the struct as Kafka's generated JsonConverter classes write
-// it, which is also what kafka-dump-log shows: fields in schema order, those that
-// the version lacks and tagged ones with their default value left out, bytes in
-// base64, ids in Kafka's text form. Secret fields are replaced; tags that the table
-// does not know are not shown.
+// AppendJSON appends the struct as Kafka's generated JsonConverter classes write it, which is also
+// what kafka-dump-log shows. Fields are in schema order, bytes are in base64, and ids are in
+// Kafka's text form. It leaves out fields that the version lacks, tagged fields that have their
+// default value, and tags that the table does not know. Secret fields are redacted.
 func (s *Struct) AppendJSON(b []byte) []byte { return s.appendJSON(b, false) }
 
-// AppendPlainJSON is AppendJSON with secret fields as they are: byte for byte what
-// kafka-dump-log shows.
+// AppendPlainJSON is like AppendJSON but does not redact secret fields, so the result is exactly
+// what kafka-dump-log shows.
 func (s *Struct) AppendPlainJSON(b []byte) []byte { return s.appendJSON(b, true) }
 
 func (s *Struct) appendJSON(b []byte, secrets bool) []byte {
@@ -123,7 +122,7 @@ func appendScalar(b []byte, t Type, n int64, raw []byte) []byte {
 		return strconv.AppendBool(b, n != 0)
 	case Float64:
 		f := math.Float64frombits(uint64(n))
-		if math.IsNaN(f) || math.IsInf(f, 0) { // no JSON number; Jackson quotes them
+		if math.IsNaN(f) || math.IsInf(f, 0) { // JSON has no such numbers; Jackson writes them as strings
 			b = append(b, '"')
 			return append(javatext.AppendDouble(b, f), '"')
 		}

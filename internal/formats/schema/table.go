@@ -8,7 +8,7 @@ type Type uint8
 // The types of Kafka's schemas.
 const (
 	Bool Type = iota // 1 byte, 0 = false
-	Int8             // and so on: big endian
+	Int8             // this and the other integers are big endian
 	Int16
 	Uint16
 	Int32
@@ -42,15 +42,15 @@ type Field struct {
 	Name     string // as in Kafka's JSON: brokerId
 	Type     Type
 	Array    bool    // an array of Type
-	Fields   []Field // of Nested
+	Fields   []Field // the fields of the struct, if Type is Nested
 	Since    int16   // first version with the field, inclusive
-	Before   int16   // first version without it again; 0 = none
+	Before   int16   // first version that no longer has the field; 0 if it was never removed
 	Nullable bool    // null may be on the wire
 
-	Tagged  bool   // in the tag section
+	Tagged  bool   // the field is stored among the tagged fields
 	Tag     uint32 // its tag
-	Default int64  // of an absent tagged number; strings, bytes and arrays are empty
-	Null    bool   // the default is null instead
+	Default int64  // the value of an absent tagged number; absent strings, bytes and arrays are empty
+	Null    bool   // an absent field is null, and Default is not used
 	Secret  bool   // not to be shown (keys, salts)
 }
 

@@ -16,7 +16,8 @@ import (
 	"kafsck/internal/formats/properties"
 )
 
-// Settings are the keys and values of one node's file. It may be an excerpt, so a missing key proves nothing.
+// Settings are the keys and values of one node's file. The file may be an excerpt, so a missing key
+// proves nothing.
 type Settings map[string]string
 
 // entry is one line of a file.
@@ -35,8 +36,8 @@ var (
 	variable = regexp.MustCompile(`\$\{.*\}|\{\{.*\}\}`)
 )
 
-// Parse refuses a file with which Kafka would not start, or in which a setting would silently be taken
-// for its default.
+// Parse reads a server.properties file. It refuses a file with which Kafka would not start, or in
+// which Kafka would silently ignore a setting and use the default.
 func Parse(data []byte) (Settings, error) {
 	last := map[string]entry{} // a repeated key has its last value
 	var malformed error
@@ -68,7 +69,8 @@ func Parse(data []byte) (Settings, error) {
 	return f, nil
 }
 
-// intendedKey undoes the spellings of container images, such as KAFKA_CFG_NODE_ID.
+// intendedKey converts the spelling that container images use, such as KAFKA_CFG_NODE_ID, to
+// Kafka's key.
 func intendedKey(key string) string {
 	key = strings.ReplaceAll(strings.ToLower(key), "_", ".")
 	return strings.TrimPrefix(strings.TrimPrefix(key, "kafka."), "cfg.")
@@ -115,13 +117,15 @@ func (f Settings) Get(key string) string {
 	return trim(f[key])
 }
 
-// Number returns the id that a key sets. A negative one stands for none.
+// Number returns the id that a key sets. ok is false if the key is not set to a number of 0 or
+// more.
 func (f Settings) Number(key string) (id int32, ok bool) {
 	n, err := strconv.ParseInt(f.Get(key), 10, 32)
 	return int32(n), err == nil && n >= 0
 }
 
-// ID returns the node's id and the key that sets it, or an empty key. Kafka takes either key for the other.
+// ID returns the node's id and the key that sets it, or an empty key if there is none. Kafka
+// accepts node.id and broker.id interchangeably.
 func (f Settings) ID() (id int32, key string) {
 	for _, key := range []string{NodeID, BrokerID} {
 		if id, ok := f.Number(key); ok {

@@ -31,8 +31,8 @@ func DescribesNode(key string) bool {
 	return slices.Contains([]string{NodeID, BrokerID, Roles, LogDirs, LogDir, MetadataDir, Voters, BootstrapServers, ZooKeeper}, key)
 }
 
-// used has a check for every setting that kafsck uses. A check returns what Kafka wants in place of a
-// value that it refuses, or "".
+// used maps every setting that kafsck uses to a function that checks its value. The function
+// returns "" for a valid value, and otherwise describes what Kafka expects.
 var used = map[string]func(value string) (want string){
 	NodeID: integer(32), BrokerID: integer(32), Roles: someOf(Broker, Controller), Voters: voters,
 	LogDirs: directories, LogDir: directories, MetadataDir: anything, BootstrapServers: anything, ZooKeeper: anything,

@@ -1,6 +1,6 @@
 // Package wire reads Kafka's primitive types from a byte slice.
 //
-// A [Reader] is a sticky, bounds-checked cursor: the first read that fails is
+// A [Reader] is a bounds-checked cursor: the first read that fails is
 // remembered with its position, every later read returns a zero value, and the
 // caller asks [Reader.Err] once at the end. A decoder written with it reads like
 // the table of the format:

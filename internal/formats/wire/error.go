@@ -6,7 +6,7 @@ import "strconv"
 type Error struct {
 	Pos  int64  // byte position in the slice where the failed read began
 	What string // for example "int32: 4 bytes needed, 1 left"
-	// Short: the input ended inside the value.
+	// Short is set if the input ended in the middle of the value.
 	Short bool
 	// Null names a field that is null, or has a negative length, where that is not allowed.
 	Null string

@@ -8,8 +8,8 @@ import (
 
 // Reader is a cursor over a byte slice. The zero value reads an empty slice.
 //
-// It is not safe for concurrent use. A copy continues on its own from where the
-// original stood.
+// It is not safe for concurrent use. A copy of a Reader continues independently from the same
+// position.
 type Reader struct {
 	b   []byte
 	pos int
@@ -19,7 +19,7 @@ type Reader struct {
 // New returns a Reader at the beginning of b.
 func New(b []byte) *Reader { return &Reader{b: b} }
 
-// Make is New as a value, for decoders that must not allocate.
+// Make is like New but returns a value, for decoders that must not allocate.
 func Make(b []byte) Reader { return Reader{b: b} }
 
 // Pos is the byte position of the next read; after a failed read it is the
@@ -38,14 +38,15 @@ func (r *Reader) Err() error {
 	return r.err
 }
 
-// Fail records a failure found by the caller at the current position (a value out
-// of its range, say), unless an earlier one is already there.
+// Fail records an error that the caller found at the current position, such as a value out of
+// range. It does nothing if there is already an error.
 func (r *Reader) Fail(what string) { r.FailWith(Error{What: what}) }
 
-// FailWith is Fail for an error whose kind callers can tell. It sets the position.
+// FailWith is like Fail but takes an Error, so that the caller can set Short or Null. It fills in
+// Pos.
 func (r *Reader) FailWith(e Error) {
 	if r.err == nil {
-		failure := e // only a failure allocates
+		failure := e // copied here so that only a failure allocates
 		failure.Pos = int64(r.pos)
 		r.err = &failure
 	}
@@ -168,7 +169,7 @@ func (r *Reader) Bytes(n int64) []byte {
 		r.FailWith(Error{Null: "bytes", What: "bytes: negative length " + strconv.FormatInt(n, 10)})
 		return nil
 	}
-	// Compared as int64: a length that does not fit an int can never be there.
+	// Compare as int64, because n may not fit in an int.
 	if n > int64(len(r.b)-r.pos) {
 		r.short(n, "bytes")
 		return nil

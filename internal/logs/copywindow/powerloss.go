@@ -8,10 +8,13 @@ import (
 	"kafsck/logdir"
 )
 
-// lostPower reports for each node whether it went down together with the others and without
-// flushing. Combined nodes take the metadata quorum with them, so no record says so. The files do:
-// every metadata log, which Kafka flushes twice a second, ends at the same moment, nothing was
-// written after it, and logs end long before it, below their own high watermark or their followers.
+// lostPower reports, for each node, whether it went down at the same time as the others without
+// flushing its logs.
+//
+// When combined broker and controller nodes lose power, the metadata quorum stops too, so no
+// metadata record reports the failure. The files show it instead. Every metadata log, which Kafka
+// flushes twice a second, ends at the same moment, and nothing was written after that moment.
+// Partition logs end long before it, below their own high watermark or their followers' logs.
 func lostPower(samples []sample, history *clusterstate.State) []bool {
 	lost := make([]bool, len(samples))
 	if history == nil {
@@ -26,7 +29,8 @@ func lostPower(samples []sample, history *clusterstate.State) []bool {
 	if moment == 0 {
 		return lost
 	}
-	// Copies of running brokers rarely end at the very same record, so less is needed where they do.
+	// Copies of running brokers rarely end at the very same metadata record. If these copies do, a
+	// shorter lag of the partition logs is enough evidence.
 	longBefore := int64(slack)
 	for _, s := range samples {
 		if end := s.metadataEndMs(); len(s.tails) > 0 && end != moment {
@@ -44,17 +48,18 @@ func lostPower(samples []sample, history *clusterstate.State) []bool {
 		down, known := wentDown(s.Node, w, history)
 		switch end := s.metadataEndMs(); {
 		case down != nil && end < moment-slack:
-			continue // it had gone down before
+			continue // this node had gone down earlier
 		case end < moment-slack, w.ToMs > end+slack, SeenRunning(s.Broker):
 			return lost
 		case known && down == nil && history.EndTimeMs > end+sessionTimeout+slack:
-			return lost // the controller went on and did not miss it
+			return lost // the controller kept running and never fenced this broker
 		}
 		together = append(together, i)
 		for _, t := range s.tails {
 			checkpoint := t.dir.LogDir.HighWatermarks
 			watermark, ok := checkpoint.Line(t.dir)
-			// Watermarks are saved only every few seconds, so a short cut may show only by comparison.
+			// High watermarks are checkpointed only every few seconds, so a small loss may show
+			// only in comparison with the other replicas.
 			below, cut := ok && watermark > t.End, t.shortLeader || t.Torn && t.longest.End > t.End
 			if !below && !cut || !stayedInSync(history, t.dir, s.Broker.ID, moment) {
 				continue
@@ -69,9 +74,9 @@ func lostPower(samples []sample, history *clusterstate.State) []bool {
 			}
 		}
 	}
-	// One running broker leaves the same files if its metadata log is copied last. Several
-	// whose copies end at the same moment do not, unless the copies took no time, and then the
-	// short logs were written up to that moment.
+	// A single running broker leaves the same evidence if its metadata log is copied last, so old
+	// logs count only if several nodes end at the same moment. Running brokers could do that only
+	// in an instant copy, and then their short logs would have been written up to that moment.
 	if len(together) < 2 {
 		old = 0
 	}
@@ -84,9 +89,9 @@ func lostPower(samples []sample, history *clusterstate.State) []bool {
 	return lost
 }
 
-// stayedInSync reports whether a replica was in the ISR of one leader for the last checkpoint intervals
-// before a moment. Any other may have just truncated its log to follow a leader, and then ends below
-// its high watermark until the next checkpoint.
+// stayedInSync reports whether a replica stayed in the ISR, under one leader, during the two
+// checkpoint intervals before the time ms. Any other replica may have just truncated its log to
+// follow a new leader, and then rightly ends below its high watermark until the next checkpoint.
 func stayedInSync(history *clusterstate.State, dir *logdir.Partition, broker int32, ms int64) bool {
 	p := history.Partitions[kraft.PartitionID{Topic: dir.TopicID, Partition: dir.Partition}]
 	if p == nil {
@@ -106,7 +111,8 @@ func stayedInSync(history *clusterstate.State, dir *logdir.Partition, broker int
 	return true
 }
 
-// metadataEndMs is when the node last wrote its metadata log, 0 if that log does not keep time.
+// metadataEndMs returns when the node last wrote its metadata log. It returns 0 if that log has no
+// NoOpRecords, because its end then says nothing about when the node stopped.
 func (s sample) metadataEndMs() int64 {
 	if m := s.Metadata; m != nil && m.Counts[noOpRecord] > 0 {
 		return m.EndTimeMs

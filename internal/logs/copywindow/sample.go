@@ -14,21 +14,23 @@ import (
 )
 
 const (
-	// sampleSize logs of a broker are chosen by name, so that brokers choose the same ones, and
-	// newestSize more by modification time, so that a few busy ones among many idle ones are seen.
+	// The sample of a broker has sampleSize logs chosen by name, so that all brokers choose the
+	// same partitions. It also has the newestSize most recently modified logs, so that a few busy
+	// partitions among many idle ones are not missed.
 	sampleSize = 64
 	newestSize = 16
-	// manyLogs replicas include some that the broker leads.
+	// manyLogs is a number of replicas large enough that the broker probably leads some of them.
 	manyLogs = 6
 	// MaxTailBytes bounds what is read of one log.
 	MaxTailBytes = 2 << 20
 	// tailsAtOnce bounds the memory of reading tails, each of which may take MaxTailBytes.
 	tailsAtOnce = 16
-	// noOpRecord is the metadata record that keeps the end of the log current, since Kafka 3.3.
+	// noOpRecord is the type of the metadata record that an idle controller writes regularly, since
+	// Kafka 3.3.
 	noOpRecord = 20
 )
 
-// sample is the ends of some logs of one node.
+// sample holds the last batches of some of the logs of one node.
 type sample struct {
 	Node
 	tails []tail
@@ -39,11 +41,12 @@ type tail struct {
 	dir         *logdir.Partition
 	segment     *logdir.Segment
 	nameHash    uint32
-	longest     replica.Tail // of all sampled replicas
-	shortLeader bool         // a follower has more of this leader's current epoch
+	longest     replica.Tail // the tail of the longest sampled replica of this partition
+	shortLeader bool         // this is the leader, yet a follower has more records of its current epoch
 }
 
-// lastSegment returns the active segment of a live directory, nil without one.
+// lastSegment returns the active segment of a partition directory. It returns nil if there is none,
+// or if the directory is not in the state logdir.Live.
 func lastSegment(p *logdir.Partition) *logdir.Segment {
 	if p == nil || p.State != logdir.Live {
 		return nil
@@ -56,7 +59,8 @@ func lastSegment(p *logdir.Partition) *logdir.Segment {
 	return nil
 }
 
-// takeSample has no tails for a node that shut down cleanly or holds no records.
+// takeSample reads the ends of a sample of the node's logs. The sample is empty if the node shut
+// down cleanly or holds no records.
 func takeSample(n Node) sample {
 	var all []tail
 	for _, d := range n.Broker.Dirs {
@@ -124,8 +128,10 @@ func compareReplicas(samples []sample, history *clusterstate.State) {
 	}
 }
 
-// byOtherReplicas stands in for cluster metadata. When a broker dies, the partitions that it led go
-// on in a new epoch. If the other replicas go on without one, they were only copied later.
+// byOtherReplicas infers what happened to the node from the other replicas, for use when there is
+// no cluster metadata. When a broker dies, the partitions that it led continue in a new leader
+// epoch (replaced). If the other replicas continue in the same epoch, this node was merely copied
+// before them (copiedEarlier).
 func (s sample) byOtherReplicas() (replaced, copiedEarlier bool) {
 	var behind, farBehind, newEpoch int
 	for _, t := range s.tails {
@@ -143,7 +149,7 @@ func (s sample) byOtherReplicas() (replaced, copiedEarlier bool) {
 	return replaced, !replaced && (farBehind >= manyLogs || behind >= manyLogs && 2*behind > len(s.tails))
 }
 
-// window is what the node's own files show.
+// window estimates the copy window from the node's own files alone.
 func (s sample) window() Window {
 	if len(s.tails) == 0 {
 		return Window{}
@@ -171,7 +177,8 @@ func (s sample) window() Window {
 		}
 	}
 	w.include(metadataMs)
-	// Without file times the newest batch alone may come from a wrong clock.
+	// Without file times, ignore the newest batch, because its timestamp may come from a wrong
+	// clock.
 	slices.Sort(written)
 	if !w.fileTimes {
 		written = written[:len(written)-1]
@@ -205,8 +212,8 @@ func (s sample) window() Window {
 	return w
 }
 
-// keptFileTimes reports whether the metadata log, or else most logs, were last modified when their
-// last batch was written.
+// keptFileTimes reports whether the copy preserved modification times. It did if the metadata log,
+// or most of the sampled logs, were last modified at the time of their last batch.
 func (s sample) keptFileTimes() bool {
 	agrees := func(segment *logdir.Segment, ms int64) bool {
 		apart := segment.Log.ModTime.UnixMilli() - ms

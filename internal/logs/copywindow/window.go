@@ -16,11 +16,12 @@ const (
 	checkpointInterval = 5_000
 	// sessionTimeout is the default of broker.session.timeout.ms: a dead broker is fenced by then.
 	sessionTimeout = 9_000
-	// unflushed bounds how much of a log's end a power failure removes.
+	// unflushed is the longest period of writes that a power failure removes from the end of a log.
 	unflushed = 60_000
 	// sameOperation is the longest pause between the copies of two brokers that were taken together.
 	sameOperation = 3_600_000
-	// longestCopy bounds a window. A time beyond it comes from a wrong clock or an edit.
+	// longestCopy is the longest that a window can be. A time further away comes from a wrong clock
+	// or an edited file.
 	longestCopy = 24 * 3_600_000
 )
 
@@ -30,8 +31,8 @@ type State uint8
 // The states, from least to most evidence of a running broker.
 const (
 	Stopped      State = iota // it had shut down, or the metadata show that it was down
-	Consistent                // nothing shows that its files are of different moments
-	MaybeRunning              // its files are of different moments, or it lost unflushed data
+	Consistent                // nothing shows that its files were read at different moments
+	MaybeRunning              // its files were read at different moments, or it lost unflushed data
 	Running                   // the metadata show that it stayed up
 )
 
@@ -48,11 +49,11 @@ type Window struct {
 	busy      bool // many logs were written up to the end of the window
 }
 
-// Hot reports whether the broker's files may be of different moments.
+// Hot reports whether the broker may have been running while its files were copied.
 func (w Window) Hot() bool { return w.State >= MaybeRunning }
 
-// SettledBeforeMs is the time before which no file was read. FromMs is an estimate from a sample,
-// so the length of the window is allowed for once more.
+// SettledBeforeMs returns a time that safely precedes the reading of every file. FromMs is only
+// estimated from a sample, so for a hot copy the length of the window is subtracted as a margin.
 func (w Window) SettledBeforeMs() int64 {
 	if !w.Hot() {
 		return w.FromMs - slack
@@ -60,8 +61,9 @@ func (w Window) SettledBeforeMs() int64 {
 	return w.FromMs - (w.ToMs - w.FromMs) - checkpointInterval
 }
 
-// MayBeLater reports whether a broker under load may have gone on, unnoticed, with what it wrote at
-// some time. A copy that takes less than a checkpoint interval can leave no sign.
+// MayBeLater reports whether a busy broker may have written more after the time ms without the copy
+// showing it. A copy that takes less than a checkpoint interval may show no sign that the broker
+// was running.
 func (w Window) MayBeLater(ms int64) bool {
 	return w.busy && ms >= w.ToMs-2*checkpointInterval
 }
@@ -125,7 +127,8 @@ func Find(nodes []Node, history *clusterstate.State) []Window {
 		}
 		windows[i] = w
 	}
-	// Nothing copied later can speak for the last broker, but it was copied like the others.
+	// For the broker that was copied last, no later metadata can prove that it was running. If it
+	// was copied together with a running broker, assume that it was running too.
 	own := slices.Clone(windows)
 	for i := range windows {
 		w := &windows[i]
@@ -139,7 +142,8 @@ func Find(nodes []Node, history *clusterstate.State) []Window {
 	return windows
 }
 
-// observed takes the window from a bundle, if collect saw the broker running.
+// observed sets the window from a bundle if collect saw the broker running, and reports whether it
+// did.
 func (w *Window) observed(n Node, history *clusterstate.State) bool {
 	for _, d := range n.Broker.Dirs {
 		if d.Collected == nil || !d.Collected.LogDir.Running {
@@ -155,8 +159,9 @@ func (w *Window) observed(n Node, history *clusterstate.State) bool {
 	return false
 }
 
-// wentDown returns the metadata event that ended the broker process whose files were copied, nil
-// if that process was serving at the end of the metadata. known is false if they do not say.
+// wentDown returns the metadata event that ended the broker process whose files were copied. It
+// returns nil if that process was still serving at the end of the metadata log. known is false if
+// the metadata do not show either.
 func wentDown(n Node, w Window, history *clusterstate.State) (down *kraft.BrokerEvent, known bool) {
 	if history == nil || !n.Broker.IDKnown || history.Brokers[n.Broker.ID] == nil {
 		return nil, false
@@ -186,8 +191,9 @@ func wentDown(n Node, w Window, history *clusterstate.State) (down *kraft.Broker
 	return down, true
 }
 
-// ownEnd is the end of a node's metadata log, or else the offset of an event. A broker epoch is the
-// offset of the registration, so it dates a registration that is only known from a snapshot.
+// ownEnd returns the end offset of the node's own metadata log, or the offset of e if the node has
+// none. The caller compares it with the broker epoch, which is the offset of the registration and
+// so also dates a registration that is known only from a snapshot.
 func ownEnd(n Node, e *kraft.BrokerEvent) int64 {
 	if n.Metadata != nil {
 		return n.Metadata.EndOffset

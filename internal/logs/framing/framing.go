@@ -25,7 +25,7 @@ type Entry struct {
 // HeadSize is the number of bytes up to and including the magic.
 const HeadSize = batch.LogOverhead + 5
 
-// Reader returns n bytes at pos. They need only stay valid until the next call.
+// Reader returns n bytes at pos. The bytes need to stay valid only until the next call.
 type Reader func(pos, n int64) ([]byte, error)
 
 var (

@@ -19,9 +19,9 @@ const (
 
 // Field describes one field of a struct in lines.go. Its methods take a pointer to such a struct.
 type Field struct {
-	Name     string // in JSON and in --where
+	Name     string // the field's name in JSON and in --where
 	Doc      string
-	Heading  string // in the text of dump; empty if that has no column for the field
+	Heading  string // its column heading in dump's text output; empty if it has no column
 	Type     Type
 	Optional bool // some rows have no value
 

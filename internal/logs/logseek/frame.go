@@ -12,7 +12,8 @@ import (
 type Frame struct {
 	segment.Frame
 	Order Order
-	// Expected is the offset that should have come here; for EpochDrops, the previous epoch.
+	// Expected is the offset at which the batch should have started. For EpochDrops it is the
+	// previous leader epoch.
 	Expected int64
 }
 
@@ -97,7 +98,7 @@ func (f *Frame) setOrder(next int64, epoch int32) {
 	}
 }
 
-// Follow sets Order once the preceding frames have been read.
+// Follow sets f.Order by comparing f with the last batch among the frames before it.
 func (f *Frame) Follow(before []Frame) {
 	for _, b := range slices.Backward(before) {
 		if b.InLog() {

@@ -90,8 +90,9 @@ func LastIndexed(ctx context.Context, s *logdir.Segment) (int64, error) {
 	return e.Position, err
 }
 
-// searchIndex returns the last entry that before accepts; in an unordered index, any such entry.
-// It returns fallback if there is none, or if the index is missing or unreadable.
+// searchIndex returns the last entry for which before is true. If the index is out of order, it may
+// return any such entry. It returns fallback if there is none, or if the index is missing or
+// unreadable.
 func searchIndex[E any](ctx context.Context, file *logdir.File, base int64, entry func(index, int64, int64) (E, error), before func(E) bool, fallback E) E {
 	if file == nil {
 		return fallback
@@ -102,7 +103,7 @@ func searchIndex[E any](ctx context.Context, file *logdir.File, base int64, entr
 	}
 	defer x.Close()
 	found := fallback
-	// The last entry comes first, because many searches end there.
+	// Try the last entry first, because many searches end there.
 	for lo, i, hi := int64(-1), x.Entries-1, x.Entries; i > lo; i = lo + (hi-lo)/2 {
 		switch e, err := entry(x, i, base); {
 		case err != nil:
@@ -128,7 +129,8 @@ func positionBelow(ctx context.Context, s *logdir.Segment, pos int64) int64 {
 	return max(searchIndex(ctx, s.Index, s.BaseOffset, index.offsetEntry, before, segment.OffsetEntry{}).Position, 0)
 }
 
-// timeEntryUpTo returns the last .timeindex entry at or below ms, else the base offset at time -1.
+// timeEntryUpTo returns the last .timeindex entry with a timestamp at or below ms. If there is
+// none, it returns the segment's base offset with the timestamp -1.
 func timeEntryUpTo(ctx context.Context, s *logdir.Segment, ms int64) segment.TimeEntry {
 	before := func(e segment.TimeEntry) bool { return e.Timestamp <= ms }
 	return searchIndex(ctx, s.TimeIndex, s.BaseOffset, index.timeEntry, before, segment.TimeEntry{Offset: s.BaseOffset, Timestamp: -1})

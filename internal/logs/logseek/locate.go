@@ -9,14 +9,15 @@ import (
 // Location is where a target lies in a log.
 type Location struct {
 	Segment int // index into Log.Segments
-	// Position is that of the target's frame, or the size of the .log if the segment ends before it.
+	// Position is where the target's frame begins, or the size of the .log if the segment ends
+	// before the target.
 	Position int64
 	// Bounds are ascending frame boundaries that were passed on the way.
 	Bounds []int64
 }
 
-// Locate is Seek for callers that read the batches themselves: it stops at the target. bounds are
-// known frame boundaries of the current segment.
+// Locate finds a target like Seek, but returns only its position, for callers that read the batches
+// themselves. bounds are known frame boundaries of the current segment.
 func (l Log) Locate(ctx context.Context, t Target, bounds []int64) (Location, error) {
 	current := l.At
 	switch t.Kind {

@@ -12,13 +12,14 @@ import (
 	"kafsck/segment"
 )
 
-// Log is the segments of one log, one of which is current.
+// Log holds the segments of one log and marks one of them as the current segment.
 type Log struct {
 	Segments []*logdir.Segment // ascending, each with a .log
-	At       int               // the current one
+	At       int               // index of the current segment
 	// ReadAhead lets long reads use a second core.
 	ReadAhead bool
-	// Progress, if set, is called before a read of up to total bytes and returns their counter.
+	// Progress, if set, is called before a read of up to total bytes. The function that it returns
+	// is called with the size of each piece read.
 	Progress func(total int64) (add func(n int64))
 }
 
@@ -52,7 +53,7 @@ type Target struct {
 	N    int64
 }
 
-// Kind says how the number of a Target is meant.
+// Kind says what the number in a Target means.
 type Kind uint8
 
 // Offset and Time search the whole log, the other kinds the current segment.
@@ -78,7 +79,7 @@ func (t Target) matches(end, lastOffset, ms int64, epoch int32) bool {
 		t.Kind == Time && ms >= t.N || t.Kind == Epoch && int64(epoch) == t.N
 }
 
-// matchesAny is Matches for a run of sound batches.
+// matchesAny reports whether t matches any batch in a run of intact batches.
 func (t Target) matchesAny(run []segment.SoundBatch) bool {
 	for i := range run {
 		if h := &run[i].Header; t.matches(run[i].Pos+h.Size(), h.LastOffset(), h.MaxTimestamp, h.PartitionLeaderEpoch) {
@@ -92,16 +93,18 @@ func (t Target) matchesAny(run []segment.SoundBatch) bool {
 const (
 	FramesBefore = 64
 	FramesAfter  = 192
-	// enoughBytes ends a read of large batches early, once it has FramesAfter/4 frames.
+	// enoughBytes limits a read of large batches: it ends after this many bytes, provided that it
+	// has FramesAfter/4 frames.
 	enoughBytes = 8 << 20
 )
 
-// Window is consecutive frames of one segment.
+// Window holds consecutive frames of one segment.
 type Window struct {
 	Segment int   // index into Log.Segments
-	Size    int64 // of its .log
+	Size    int64 // size of the segment's .log
 	Frames  []Frame
-	// Selected is the frame that Seek found, else the last one; -1 in an empty file.
+	// Selected is the index of the frame that Seek found, or of the last frame if none matched. It
+	// is -1 for an empty file.
 	Selected int
 	// Bounds are ascending frame boundaries. Passing them to later calls saves reading.
 	Bounds []int64
@@ -176,7 +179,7 @@ func (l Log) startFor(f *File, t Target, bounds []int64) int64 {
 	return known
 }
 
-// lastBound returns the last boundary that is not too far, or 0.
+// lastBound returns the last boundary for which tooFar is false, or 0 if there is none.
 func lastBound(bounds []int64, tooFar func(pos int64) bool) int64 {
 	if i := sort.Search(len(bounds), func(i int) bool { return tooFar(bounds[i]) }); i > 0 {
 		return bounds[i-1]
@@ -225,8 +228,8 @@ func (l Log) After(ctx context.Context, last Frame) (*Window, error) {
 // a batch inside other bytes.
 var ErrNoBoundary = errors.New("no batch ends at this position")
 
-// Before reads the frames that precede pos. A .log can only be read forwards, so it tries ever
-// earlier starting points.
+// Before reads the frames that precede pos. A .log can only be read forwards, so Before tries
+// earlier and earlier starting points until it has enough frames.
 func (l Log) Before(ctx context.Context, pos int64, bounds []int64) (*Window, error) {
 	f, err := Open(ctx, l.File())
 	if err != nil {

@@ -8,7 +8,8 @@ import (
 	"kafsck/logdir"
 )
 
-// Summary is what the two ends of a segment show. Unknown values are -1.
+// Summary holds what can be learned from reading only the two ends of a segment. Unknown values are
+// -1.
 type Summary struct {
 	FirstMs, LastMs int64
 	Batches         int64
@@ -16,8 +17,8 @@ type Summary struct {
 	IndexEntries, TimeEntries int64
 }
 
-// A .log of up to smallLog bytes is read whole. Of a larger one, only the first header is read, and
-// what follows the last index entry if that is at most maxTail bytes.
+// A .log of up to smallLog bytes is read in full. From a larger one, Summarize reads the first
+// header, and the bytes after the last index entry if there are at most maxTail of them.
 const (
 	smallLog = 64 << 10
 	maxTail  = 1 << 20

@@ -16,8 +16,9 @@ type walker struct {
 
 func newWalker(f *File) *walker { return &walker{f: f, next: -1, epoch: -1} }
 
-// run calls each for the frames from pos on, until it returns false. Of a run of sound batches that
-// skip accepts, only the last FramesBefore are visited. long selects a buffer for a long read.
+// run calls each for every frame from pos on, until each returns false. If skip returns true for a
+// run of intact batches, only the last FramesBefore of them are visited. long selects a buffer
+// suited to a long read.
 func (w *walker) run(l Log, pos int64, long bool, skip func([]segment.SoundBatch) bool, each func(*Frame) bool) error {
 	opt := segment.ScanOptions{From: pos, NextOffset: w.next, BufferSize: 256 << 10}
 	if long {
@@ -83,9 +84,9 @@ func (w *walker) inOrder(run []segment.SoundBatch) bool {
 	return true
 }
 
-// Scan calls each for the frames of the current segment until it returns false; the frame is valid
-// during the call only. With skipRegular it may leave out batches that are sound and in order. It
-// returns frame boundaries for a later Seek.
+// Scan calls each for every frame of the current segment, until each returns false. The frame is
+// valid only during the call. With skipRegular, Scan may leave out batches that are intact and in
+// order. It returns frame boundaries for a later Seek.
 func (l Log) Scan(ctx context.Context, skipRegular bool, each func(*Frame) bool) (bounds []int64, err error) {
 	f, err := Open(ctx, l.File())
 	if err != nil {

@@ -10,19 +10,19 @@ import (
 // Class says whether a batch can be used at its offset, or why not.
 type Class uint8
 
-// The classes.
+// The classes of a batch. Every class but Usable gives a reason why the batch cannot be used.
 const (
 	Usable      Class = iota + 1
-	Damaged           // fails its CRC, or is no batch
+	Damaged           // it fails its CRC, or the bytes are not a batch
 	WrongOffset       // its neighbours or other copies contradict its base offset
-	Impossible        // no log can have its offsets
-	TooWide           // claims offsets beyond its records that other batches have; Last is corrected
+	Impossible        // its offsets are negative or too large for any log
+	TooWide           // its last offset is too high and overlaps other batches; Last is corrected
 	Shadowed          // a later segment has its offsets, and a broker reads that one
 	Duplicate         // an earlier batch has its offsets
-	Unconfirmed       // nothing confirms its offset, or that it is not the value of a record
+	Unconfirmed       // nothing confirms its offset, or it may be the value of a destroyed record
 )
 
-// Batch is a classified block.
+// Batch is a block of a log together with its Class.
 type Batch struct {
 	replica.Block
 	Class Class
@@ -36,17 +36,18 @@ type Batch struct {
 	support support
 }
 
-// headerState is how far the offsets in a header can be trusted, in ascending order.
+// headerState says how far the offsets in a batch header can be trusted. Higher values mean more
+// trust.
 type headerState uint8
 
 const (
 	garbage  headerState = iota
 	readable             // the CRC fails, but the offsets can be compared with the neighbours'
-	overlong             // the CRC passes; see TooWide
+	overlong             // the CRC passes, but the last offset is too high; see TooWide
 	intact
 )
 
-// support is what evidence other than its own header says about a batch's offset.
+// support records whether evidence outside a batch's own header confirms or refutes its offset.
 type support uint8
 
 const (
@@ -54,14 +55,15 @@ const (
 	confirmed
 	refuted
 	contested // another copy has it at a different offset, and either may be right
-	nested    // it lies in an island
+	nested    // it lies between damaged bytes and may be a record's value; see island
 )
 
 const (
 	corrupt = replica.BadCRC | replica.Unreadable
 	flawed  = corrupt | replica.SuspectBase | replica.Misplaced
 
-	// The least bytes that an offset takes: a framed message of format 0, a record of format 2.
+	// These are the fewest bytes that one offset occupies: a message of format 0 with its framing,
+	// and a record of format 2.
 	minMessage, minRecord = 26, 7
 )
 
@@ -80,7 +82,7 @@ func (b *Batch) first() int64 {
 // opaque reports whether b is a damaged wrapper of format 0 or 1, whose first offset is unknown.
 func (b *Batch) opaque() bool { return !b.sound() && b.Legacy && b.Codec != batch.None }
 
-// width returns the number of offsets, or 0 if that is unknown.
+// width returns the number of offsets that b covers, or 0 if that is unknown.
 func (b *Batch) width() int64 {
 	switch {
 	case b.sound():
@@ -91,7 +93,7 @@ func (b *Batch) width() int64 {
 	return b.WrittenSpan()
 }
 
-// after returns the edge that b leaves for its successor.
+// after returns the place where b ends and the offset that the next batch should have there.
 func (b *Batch) after(weak bool) edge {
 	next := b.first() + b.width()
 	if b.Legacy {
@@ -100,13 +102,14 @@ func (b *Batch) after(weak bool) edge {
 	return edge{ExtentOf(&b.Block).End(), slot{next, true, weak}}
 }
 
-// Flawless reports whether nothing is known against a block's bytes or offsets.
+// Flawless reports whether a block has no known flaw in its bytes or its offsets.
 func Flawless(b *replica.Block) bool { return b.Flaws&flawed == 0 && possible(b) }
 
 // Records returns the record count in the header, limited to the number of offsets.
 func Records(b *replica.Block) int64 { return max(0, min(int64(b.Records), b.WrittenSpan())) }
 
-// possible reports whether a log can have these offsets. Package replica clamps them at 2^63−2.
+// possible reports whether b's offsets are in the range that a log can have. Package replica clamps
+// offsets at 2^63−2, so that value means that they overflowed.
 func possible(b *replica.Block) bool {
 	return b.Base >= 0 && b.Last >= b.Base && b.Last < math.MaxInt64-1
 }

@@ -14,7 +14,7 @@ import (
 //	|--A 0–9--|~~B 10–19~~|--C 20–29--|   the header of a damaged batch counts too
 //	|--A 0–9--|--X 73–82--|--C 20–29--|   X fits exactly between A and C: its own offset is wrong
 //	|--A 0–9--|--X 73–82--|~~~~~~~~~~~~   wrong as well, in a log without holes
-//	~~~~~~~~~~|--X 73–82--|~~~~~~~~~~~~   unconfirmed, unless Survey found a witness
+//	~~~~~~~~~~|--X 73–82--|~~~~~~~~~~~~   unconfirmed, unless other files confirm it
 //	0.log |--A 0–9--|                     the file name confirms it
 //
 // In a compacted log most batches have only their order to go by. There the majority wins, and a tie
@@ -32,10 +32,11 @@ func (l *Log) Confirmed() iter.Seq[*Batch] {
 	}
 }
 
-// assess rates a block without its neighbours. end is where the last usable batch ends.
+// assess judges a block on its own, without looking at its neighbours. end is the offset after the
+// last usable batch.
 func (l *Log) assess(block replica.Block, end int64) *Batch {
 	b, width := &Batch{Block: block, claimed: block.Base}, block.WrittenSpan()
-	b.Flaws &^= replica.Misplaced // order decides that
+	b.Flaws &^= replica.Misplaced // the order stage decides this again
 	outOfRange := b.Flaws&corrupt == 0 && !possible(&b.Block) && validWidth(width) && l.Segments[b.Segment].BaseOffset <= math.MaxInt64-math.MaxInt32
 	if outOfRange {
 		b.Base, b.Last = -width, -1
@@ -45,7 +46,7 @@ func (l *Log) assess(block replica.Block, end int64) *Batch {
 		if b.header = intact; l.Narrow(&b.Block) {
 			b.header = overlong
 		}
-		b.Relocated = b.Flaws&replica.SuspectBase != 0 // by the offsets inside a wrapper
+		b.Relocated = b.Flaws&replica.SuspectBase != 0 // corrected from the offsets inside a legacy wrapper
 		if l.inIsland(&b.Block) && l.witnessed[PlaceOf(&b.Block)] != confirmed {
 			b.support, b.Class = nested, Unconfirmed
 		} else if b.Relocated || outOfRange || l.displaced(&b.Block, end) {
@@ -57,8 +58,9 @@ func (l *Log) assess(block replica.Block, end int64) *Batch {
 	return b
 }
 
-// displaced reports whether a batch cannot have its offset: a witness refutes it, it claims to open its
-// segment although other bytes precede it, or it is too far from the segment's base for an index.
+// displaced reports whether a batch cannot be at the offset in its header. That is so if other
+// evidence refutes the offset, if the batch claims the segment's base offset although other bytes
+// precede it, or if the offset is too far above the segment's base to fit in an index entry.
 func (l *Log) displaced(b *replica.Block, end int64) bool {
 	base := l.Segments[b.Segment].BaseOffset
 	return l.witnessed[PlaceOf(b)] == refuted || l.astray[PlaceOf(b)] ||
@@ -68,24 +70,25 @@ func (l *Log) displaced(b *replica.Block, end int64) bool {
 // maxChained bounds the blocks that wait for a confirmed successor.
 const maxChained = 64
 
-// chain confirms or refutes offsets by adjacent blocks, and passes the blocks on to order.
+// chain confirms or refutes the offset of each block by comparing it with the adjacent blocks. It
+// then passes the block on to the order stage.
 type chain struct {
 	log      *Log
 	order    order
-	left     edge     // after the last confirmed block, or at the start of a segment
-	pending  []*Batch // the adjacent blocks since then
-	width    int64    // their offsets; -1 if unknown
-	overflow bool     // there were more than maxChained
+	left     edge     // the end of the last confirmed block, or the start of a segment
+	pending  []*Batch // the adjacent blocks after left that are still undecided
+	width    int64    // how many offsets the pending blocks cover; -1 if unknown
+	overflow bool     // more than maxChained blocks were pending
 }
 
-// slot is the offset that the neighbours on one side leave for a block. A weak one comes from a file
-// name or a damaged header, and can confirm but not refute.
+// slot is the offset that a block should have according to its neighbours on one side. A weak slot
+// comes from a file name or a damaged header, so it can confirm an offset but not refute one.
 type slot struct {
 	offset      int64
 	known, weak bool
 }
 
-// edge is a place at which an offset is expected.
+// edge is a place in the log together with the offset that is expected there.
 type edge struct {
 	Place
 	slot
@@ -124,8 +127,9 @@ func (c *chain) add(b *Batch) {
 	c.left = after
 }
 
-// expected returns the offset at which the block right before b ends, or -1, and whether there is such a
-// block. In a log without holes, junk that is too short for a batch does not separate two blocks:
+// expected returns the offset at which the block directly before b ends, or -1, and reports whether
+// there is such a block. In a log without gaps, two blocks still count as adjacent if the junk
+// between them is too short to have been a batch:
 //
 //	|--A 0–9--|~~ 61 bytes ~~|--B 10–19--|   no batch was there
 //	|--A 0–9--|~~ 70 bytes ~~|--B 10–19--|   one may have been, so B's offset may be wrong
@@ -160,7 +164,8 @@ func (c *chain) postpone(b *Batch) {
 
 func (s slot) firm() bool { return s.known && !s.weak }
 
-// across returns the slot on the other side of b, forwards (1) or backwards (-1).
+// across moves the slot to the other side of b by adding (direction 1) or subtracting (direction
+// -1) the number of offsets that b covers.
 func (s slot) across(b *Batch, direction int64) slot {
 	if !s.known || !validWidth(b.width()) || s.offset > math.MaxInt64-b.width() {
 		return slot{}
@@ -190,7 +195,8 @@ func (c *chain) settle(next *Batch) {
 	c.pending, c.left, c.width, c.overflow = c.pending[:0], edge{}, 0, false
 }
 
-// decide compares a block's offset with the slots that its left and right neighbours leave.
+// decide confirms, corrects or rejects b's offset by comparing it with the offsets that its left
+// and right neighbours imply.
 func (c *chain) decide(b *Batch, left, right slot, hasNeighbour bool) {
 	relocate := func(s slot) {
 		b.Last, b.Base, b.Relocated = s.offset+b.Last-b.Base, s.offset, true

@@ -36,7 +36,8 @@ func (e Extent) End() Place { return Place{e.Segment, e.Position + e.Length} }
 // Adjacent reports whether b begins at the byte where a ends.
 func Adjacent(a, b *replica.Block) bool { return ExtentOf(a).End() == PlaceOf(b) }
 
-// Search returns the first of some sorted extents that ends after p, and whether it contains p.
+// Search returns the index of the first extent in a sorted list that ends after p, and reports
+// whether that extent contains p.
 func Search[E interface {
 	End() Place
 	Compare(Place) int

@@ -6,24 +6,25 @@ import (
 	"kafsck/replica"
 )
 
-// holeCounter determines whether adjacent batches skip offsets the way a cleaner leaves them. One wrong
-// offset does not look like that, because the next batch lies below it, but two may.
+// holeCounter decides whether a log has the gaps in its offsets (holes) that compaction leaves. A
+// single wrong offset does not look like a hole, because the next batch lies below it. Two wrong
+// offsets in a row may look like holes.
 //
 //	|--0–9--|--20–29--|--30–39--|      a hole
 //	|--0–9--|--74–83--|--20–29--|      a wrong offset
 //	|--0–9--|--20–29--|--40–49--|      doubtful: counts if there are many, or little else
 type holeCounter struct {
-	blocks, joints      int // a joint: a batch that continues its predecessor or its file name
-	all, sure, doubtful int // holes
+	blocks, joints      int // a joint is a batch that starts where its predecessor ends, or at its segment's base
+	all, sure, doubtful int // the number of holes, by how certain they are
 
-	run        int   // adjacent blocks so far
-	pending    []int // positions in the run of blocks after a hole, until two more have followed
+	run        int   // the length of the current run of adjacent blocks
+	pending    []int // the run index of each block after a hole, kept until two more blocks have followed
 	prev       replica.Block
 	joined     bool // prev is a joint
 	afterJoint bool // the last pending hole follows a joint
 }
 
-// add takes the next sound block, of a segment with this base offset.
+// add takes the next block that passes its CRC. base is the base offset of its segment.
 func (h *holeCounter) add(b *replica.Block, base int64) {
 	joined := false
 	switch {
@@ -54,7 +55,8 @@ func (h *holeCounter) add(b *replica.Block, base int64) {
 	h.prev, h.joined = *b, joined
 }
 
-// addDamaged takes a block that only fails its CRC. Its header counts if it continues the run.
+// addDamaged takes a block whose only flaw is a failed CRC. The block is counted if the offsets in
+// its header continue the current run.
 func (h *holeCounter) addDamaged(b *replica.Block) {
 	if h.run > 0 && Adjacent(&h.prev, b) && b.WrittenBase == h.prev.Next() && validWidth(b.WrittenSpan()) {
 		b.Base, b.Last = b.WrittenBase, b.WrittenBase+b.WrittenSpan()-1
@@ -68,7 +70,8 @@ func (h *holeCounter) countPending() {
 	h.doubtful += before - len(h.pending)
 }
 
-// normal reports, after the last block, whether holes are normal in the log.
+// normal reports whether the log has enough holes for them to be normal rather than signs of wrong
+// offsets. Call it after the last block.
 func (h *holeCounter) normal() bool {
 	h.countPending()
 	return h.sure > 0 || h.doubtful >= max(4, h.blocks/16) || h.all > h.joints

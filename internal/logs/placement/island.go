@@ -12,8 +12,9 @@ import (
 // MaxValueBytes is the most that a record can hold: the default of socket.request.max.bytes.
 const MaxValueBytes = 100 << 20
 
-// island is a run of sound batches between damaged bytes. A destroyed batch leaves offsets missing. If
-// none are, the island may be a record's value inside one, and its CRCs prove nothing:
+// island is a run of intact batches with damaged bytes on both sides. A destroyed batch normally
+// leaves offsets missing. If no offsets are missing, the island may really be the value of a record
+// inside a destroyed batch, and then its valid CRCs prove nothing:
 //
 //	|--A 0–9--|~~~~ 110 bytes ~~~~|--B 10–19--|~~ 51 bytes ~~|--C 20–29--|
 //	|--A 0–9--|    batch 10–19, which has B as a value       |--C 20–29--|
@@ -22,11 +23,12 @@ type island struct {
 	replica.Span
 	batches int
 	before  edge  // where the batch before it ends
-	junk    int64 // damaged bytes before it in its segment
+	junk    int64 // the number of damaged bytes before it in its segment
 }
 
-// islandFinder collects the islands for which suspect returns true. It is told whether no offset is
-// missing on the left and on the right; next is nil at the end of the log.
+// islandFinder collects the islands for which suspect returns true. The arguments left and right
+// are true if no offset is missing on that side. next is the batch after the island, or nil at the
+// end of the log.
 type islandFinder struct {
 	log     *Log
 	suspect func(i *island, left, right bool, next *replica.Block) bool
@@ -34,7 +36,7 @@ type islandFinder struct {
 	found   []Extent
 }
 
-// add takes the next sound batch in file order, or nil at the end.
+// add takes the next intact batch in file order, or nil at the end of the log.
 func (f *islandFinder) add(b *replica.Block) {
 	i := &f.current
 	if i.batches > 0 && b != nil && i.End() == PlaceOf(b) {
@@ -45,7 +47,7 @@ func (f *islandFinder) add(b *replica.Block) {
 	case i.batches == 0:
 	case i.End().Position < f.log.Segments[i.Segment].Log.Size && len(f.found) < maxTracked &&
 		f.suspect(i, i.before.known && i.before.offset == i.From, b != nil && b.Base == i.To, b):
-		f.found = append(f.found, i.Extent) // and it counts as damage before the next one
+		f.found = append(f.found, i.Extent) // its bytes count as damage before the next island
 	default:
 		i.before = edge{i.End(), slot{offset: i.To, known: true}}
 	}
@@ -57,18 +59,20 @@ func (f *islandFinder) add(b *replica.Block) {
 	}
 }
 
-// needsWitness selects the islands for Confirmed, where an index entry or another copy can still confirm
-// each batch. For a single batch it is enough that one side has no offset missing.
+// needsWitness reports whether Confirmed must treat an island as doubtful, so that each of its
+// batches needs an index entry or another replica to confirm it. An island of a single batch is
+// doubtful even if only one side has no offset missing.
 func (l *Log) needsWitness(i *island, left, right bool, next *replica.Block) bool {
 	return i.junk >= l.minBatch() && i.Length <= MaxValueBytes && (left && (right || next == nil) || i.batches == 1 && (left || right))
 }
 
-// unindexedIslands returns the islands for Plausible: those with no offset missing on one side, unless
-// the damage can also be a torn segment end or a misplaced write, or the index points into them.
+// unindexedIslands returns the islands that Plausible treats as doubtful: those with no offset
+// missing on at least one side. It leaves out an island if the index points into it, or if a torn
+// segment end or a misplaced write could also explain the damage.
 func (l *Log) unindexedIslands(batches iter.Seq[Batch]) []Extent {
 	other := Place{Segment: -1} // the latest sign of another kind of damage
 	f := islandFinder{log: l, suspect: func(i *island, left, right bool, next *replica.Block) bool {
-		return i.junk >= batch.HeaderSize+minRecord-1 && // a record's header count follows its value
+		return i.junk >= batch.HeaderSize+minRecord-1 && // the enclosing record needs one more byte, after its value
 			(left || right) && (next == nil || next.Segment == i.Segment) && other.Compare(i.before.Place) < 0 && !l.indexed(i)
 	}}
 	f.current.before.slot = slot{offset: l.Segments[0].BaseOffset, known: true}
@@ -87,7 +91,8 @@ func (l *Log) unindexedIslands(batches iter.Seq[Batch]) []Extent {
 	return f.found
 }
 
-// indexed reports whether the index points to a batch of an island. It never points into a value.
+// indexed reports whether the offset index points to a batch of the island. An index entry never
+// points into a record's value, so such an island consists of real batches.
 func (l *Log) indexed(i *island) bool {
 	s := l.Segments[i.Segment]
 	if s.Index == nil {

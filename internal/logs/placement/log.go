@@ -22,11 +22,11 @@ type Log struct {
 	// positions that they should have; Stored finds their bytes.
 	Swaps [][2]replica.Block
 
-	// TrustUnreadBelow makes Plausible yield each range below this offset that a quick read skipped as one
-	// usable block, without reading it.
+	// TrustUnreadBelow is an offset. Below it, Plausible does not read the ranges that a quick read
+	// skipped, and yields each of them as one usable block.
 	TrustUnreadBelow int64
 
-	// Survey sets the following.
+	// The remaining exported fields are set by Survey.
 	Usable      Totals
 	Indexes     []*logdir.File // index files that confirmed an offset
 	IndexErrors []error
@@ -38,12 +38,12 @@ type Log struct {
 	shadowedAt []int64  // by segment: the offset from which a later segment takes precedence
 	witnessed  map[Place]support
 	astray     map[Place]bool     // see replica.Block.Astray
-	widths     map[Place]int64    // the true number of offsets of TooWide batches
-	wrapped    map[Place][2]int64 // first and last offset inside legacy wrappers, where the header differs
+	widths     map[Place]int64    // the true number of offsets of each TooWide batch
+	wrapped    map[Place][2]int64 // first and last offset inside a legacy wrapper, if its header differs
 
 	suspect    bool // some offsets may be wrong
-	sparse     bool // holes between adjacent batches are normal: a cleaner or a salvage left them
-	cleaned    bool // some batch rightly has fewer records than offsets
+	sparse     bool // gaps between adjacent batches are normal: compaction or a salvage left them
+	cleaned    bool // compaction left some batch with fewer records than offsets
 	compressed bool // some batch is compressed, or may have been
 }
 
@@ -75,7 +75,8 @@ func (l *Log) has(kinds ...replica.AnomalyKind) bool {
 	return slices.ContainsFunc(kinds, func(k replica.AnomalyKind) bool { return l.Anomalies.Counts[k] > 0 })
 }
 
-// endsAt reports whether a checkpoint has this offset. Checkpoints only hold ends of batches.
+// endsAt reports whether the recovery point or the high watermark equals offset. Both always lie at
+// the end of a batch, so a match confirms that a batch ends there.
 func (l *Log) endsAt(offset int64) bool {
 	return l.RecoveryPoint != nil && *l.RecoveryPoint == offset || l.HighWatermark != nil && *l.HighWatermark == offset
 }
@@ -117,8 +118,8 @@ func (l *Log) Plausible() iter.Seq[Batch] {
 	return all
 }
 
-// Claimed yields the blocks from an offset on, or all if they do not ascend. They have the offsets that
-// their headers claim, not those that package replica inferred.
+// Claimed yields the blocks from an offset on, or all blocks if the log's offsets do not ascend.
+// The blocks have the offsets that their headers claim, not those that package replica inferred.
 func (l *Log) Claimed(from int64) iter.Seq[replica.Block] {
 	if !l.Ascending || len(l.Swaps) > 0 {
 		from = math.MinInt64

@@ -8,11 +8,12 @@ import (
 )
 
 const (
-	maxInverted = 12   // batches among which a wrong offset is sought by order alone
-	maxOrdered  = 4096 // blocks that wait for that decision
+	maxInverted = 12   // the most batches compared when their order alone must reveal a wrong offset
+	maxOrdered  = 4096 // the most blocks that may wait for that decision
 )
 
-// order gives blocks their final class, so that the usable ones ascend, and yields them.
+// order is the last stage of Confirmed. It gives each block its final class, such that the offsets
+// of the usable blocks ascend, and yields the block.
 type order struct {
 	log     *Log
 	next    int64 // the offset after the last usable batch that was yielded
@@ -21,8 +22,8 @@ type order struct {
 	stopped bool
 
 	pending  []*Batch
-	usable   []*Batch // those of pending that are usable so far
-	inverted bool     // they do not ascend
+	usable   []*Batch // the pending blocks that are usable so far
+	inverted bool     // the offsets in usable do not ascend
 }
 
 func (o *order) add(b *Batch) {
@@ -46,7 +47,8 @@ func (o *order) add(b *Batch) {
 	}
 }
 
-// unreachable reports whether the bytes since the last usable batch are too few to reach b's offset.
+// unreachable reports whether b's offset is impossibly high, because the bytes since the last
+// usable batch are too few to hold all the offsets in between.
 func (o *order) unreachable(b *Batch) bool {
 	from, bytes, each := o.next, b.Position-o.end.Position, int64(minRecord)
 	if from < 0 || o.end.Segment != b.Segment {
@@ -101,11 +103,12 @@ func (o *order) classify(b *Batch) Class {
 	return Duplicate
 }
 
-// keepAscending refutes the batches that are in none of the heaviest ascending subsequences. Those that
-// are in only some of them become unconfirmed. A confirmed batch weighs as much as four others.
+// keepAscending resolves batches whose offsets are out of order by finding the ascending
+// subsequences of greatest weight. A batch that is in none of them is refuted, and one that is in
+// only some of them becomes unconfirmed. A confirmed batch weighs 4 and any other 1.
 func keepAscending(list []*Batch) {
 	n := len(list)
-	weight, before, after := make([]int, n), make([]int, n), make([]int, n) // the heaviest on either side of each
+	weight, before, after := make([]int, n), make([]int, n), make([]int, n) // best weight on each side of a batch
 	for i, b := range list {
 		if weight[i] = 1; b.support == confirmed {
 			weight[i] = 4

@@ -13,9 +13,11 @@ import (
 var offsetAnomalies = []replica.AnomalyKind{replica.BadChecksum, replica.JunkBytes, replica.ZeroHole, replica.EmbeddedBatch,
 	replica.BaseOutOfLine, replica.Backwards, replica.Gap, replica.SegmentGap, replica.BelowSegment}
 
-// Survey gathers the evidence for Confirmed from all copies of a partition. compactPolicy says that the
-// topic is known to be compacted. It reports whether the policy or the batches show compaction, and
-// whether in some copy only the last batch does.
+// Survey gathers the evidence that Confirmed needs from all copies of a partition. compactPolicy
+// says that the topic is known to be compacted.
+//
+// compacted is true if the policy or the batches show compaction. onlyLast is true if, in some
+// copy, the last batch is the only sign of compaction.
 func Survey(r *logread.Reader, copies []*replica.Log, compactPolicy bool) (logs []*Log, compacted, onlyLast bool) {
 	tooWide := map[batchKey]int64{}
 	for i, c := range copies {
@@ -36,8 +38,9 @@ func Survey(r *logread.Reader, copies []*replica.Log, compactPolicy bool) (logs 
 	return logs, compacted, onlyLast
 }
 
-// inspect finds what is normal in a log that may have wrong offsets, and adds to the TooWide batches.
-// It reports whether the last batch is the only one with fewer records than offsets.
+// inspect reads a log that may have wrong offsets. It finds out whether gaps are normal in the log,
+// collects its islands, and adds its TooWide batches to tooWide. It reports whether the last batch
+// is the only one with fewer records than offsets.
 func (l *Log) inspect(tooWide map[batchKey]int64) bool {
 	l.suspect, l.cleaned = l.has(offsetAnomalies...), l.Sparse
 	var last *replica.Block
@@ -93,7 +96,7 @@ func (l *Log) openWrapper(b *replica.Block, unpack *batch.Decompressor) {
 			first = last
 		}
 	}
-	if first >= 0 && b.Magic == 0 && last == b.WrittenBase+b.WrittenSpan()-1 { // absolute, and covered by the CRC
+	if first >= 0 && b.Magic == 0 && last == b.WrittenBase+b.WrittenSpan()-1 { // inner offsets of format 0 are absolute and covered by the CRC
 		l.witnessed[PlaceOf(b)] = confirmed
 	}
 	if first >= 0 && last >= first && (first != b.Base || last != b.Last) {
@@ -133,7 +136,8 @@ func (l *Log) measure() {
 	}
 }
 
-// count adds a usable batch to the totals. A swapped one counts against the log.
+// count adds a usable batch to the totals. A swapped batch is counted as rejected, because it does
+// not lie in its proper place.
 func (l *Log) count(b *replica.Block) {
 	t := &l.Usable
 	t.From, t.To = min(t.From, b.Base), max(t.To, b.Next())

@@ -6,20 +6,22 @@ import (
 	"kafsck/replica"
 )
 
-// settledBlock replaces a block that was out of order.
+// settledBlock is the corrected form of a block that was out of order.
 type settledBlock struct {
 	replica.Block
 	swapped bool
 }
 
-// shiftedExtent is a swapped batch at its proper position. Its bytes are shift further on.
+// shiftedExtent is the place where a swapped batch belongs. Its bytes are really stored at
+// Position+shift.
 type shiftedExtent struct {
 	Extent
 	shift int64
 }
 
-// findSwaps examines each batch that steps back into the gap before its predecessor. A reader trusts
-// the first of the two, but that one may be wrong, or they may only have changed places.
+// findSwaps examines each batch whose offsets fall into the gap before its predecessor. Package
+// replica trusts the first of the two batches, but the first may have a wrong offset, or the two
+// may only have changed places.
 //
 //	| 0–9 | 20–29 | 10–19 | 30–39 |     swapped: the second fills the gap exactly
 //	| 0–9 | 36–37 | 30–31 | 50–59 |     compacted: other copies must decide
@@ -27,15 +29,15 @@ type shiftedExtent struct {
 // If strict, a swap also needs epochs that ascend afterwards: a header with one wrong field confirms nothing.
 func (l *Log) findSwaps(others []*replica.Log, strict bool) {
 	var first replica.Block
-	end, floor := l.Segments[0].BaseOffset, int32(math.MinInt32) // of the last flawless batch before first
+	end, floor := l.Segments[0].BaseOffset, int32(math.MinInt32) // end offset and epoch of the last flawless batch before first
 	swapped, refutedEnd := false, int64(math.MinInt64)
 	for second := range l.read.Blocks(l.Log, math.MinInt64, math.MaxInt64) {
 		was := [2]replica.Block{first, second}
 		if second.Flaws == replica.SuspectBase && second.WrittenBase == end && end+second.WrittenSpan() == first.Base {
-			second.Flaws, second.Base, second.Last = replica.Misplaced, end, first.Base-1 // it also fitted behind first, by chance
+			second.Flaws, second.Base, second.Last = replica.Misplaced, end, first.Base-1 // it only fitted after first by chance
 		}
 		if second.Base < refutedEnd && second.Base >= max(end, first.Next()) {
-			second.Flaws &^= replica.Misplaced // it only lies below a refuted offset
+			second.Flaws &^= replica.Misplaced // it was only out of order relative to a refuted offset
 		}
 		stepsBack := first.Length > 0 && first.Whole() && second.Flaws&^replica.SuspectEpoch == replica.Misplaced &&
 			Adjacent(&first, &second) && second.Base >= end && first.Base > end && !first.Legacy && !second.Legacy
@@ -78,7 +80,8 @@ func (l *Log) arbitrate(first, second *replica.Block, end int64, others []*repli
 	return false
 }
 
-// lookUp searches the offsets [from, to) of other copies for b.
+// lookUp searches the offsets [from, to) of the other copies for b, and returns whether they
+// confirm or refute b's offset.
 func (l *Log) lookUp(b *replica.Block, from, to int64, others []*replica.Log) (result support) {
 	for _, o := range others {
 		for x := range l.read.Blocks(o, from, max(to, b.Next())) {
@@ -88,7 +91,7 @@ func (l *Log) lookUp(b *replica.Block, from, to int64, others []*replica.Log) (r
 				return confirmed
 			case same:
 				result = refuted
-			case x.Base == b.Base && x.Last == b.Last && result == unsupported: // cleaning changes only the CRC
+			case x.Base == b.Base && x.Last == b.Last && result == unsupported: // compaction may have changed the CRC
 				result = confirmed
 			}
 		}
@@ -110,7 +113,8 @@ func (l *Log) swap(first, second *replica.Block, epochsFit bool) {
 	l.shifted = append(l.shifted, shiftedExtent{ExtentOf(first), second.Length}, shiftedExtent{ExtentOf(second), -first.Length})
 }
 
-// Stored returns where the file has the bytes of e: at e itself, unless it includes swapped batches.
+// Stored returns the extents of the file that really hold the bytes of e. That is e itself, unless
+// e includes swapped batches.
 func (l *Log) Stored(e Extent) (parts []Extent) {
 	for e.Length > 0 {
 		part := e

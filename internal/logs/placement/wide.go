@@ -7,28 +7,29 @@ import (
 	"kafsck/replica"
 )
 
-// thinFinder separates cleaned batches from TooWide ones; both have fewer records than offsets. The CRC
-// covers the last offset, so a wrong one was written that way. A leader rejects it
-// (LogValidator.validateBatch), but a follower or a tool that writes files does not.
+// thinFinder examines thin batches, which have fewer records than offsets, and separates those that
+// compaction left from TooWide ones. The CRC covers the last offset, so a batch with a wrong last
+// offset was written that way. A leader rejects such a batch (LogValidator.validateBatch), but a
+// follower or a tool that writes files does not.
 //
 //	|--0–9--|--10–2147483657, 10 records--|--20–29--|--30–39--|   the second is wrong, not those after it
 //	|--0–9--|--10–29, 3 records--|--30–39--|                      cleaned
 type thinFinder struct {
 	open, overlapped []thinBatch
-	count            int // includes batches without any record
+	count            int // the number of thin batches, including empty ones
 }
 
 type thinBatch struct {
 	replica.Block
 	recordsEnd int64
-	overlaps   int  // later batches that begin among its surplus offsets
+	overlaps   int  // how many later batches begin between recordsEnd and its last offset
 	continued  bool // the adjacent batch begins at recordsEnd
 }
 
 // maxOpenThin is how many of the latest thin batches each new batch is compared with.
 const maxOpenThin = 16
 
-// add takes the next sound batch in file order.
+// add takes the next intact batch in file order.
 func (f *thinFinder) add(b *replica.Block) {
 	for i := range f.open {
 		if t := &f.open[i]; t.recordsEnd <= b.Base && b.Base < t.Next() {
@@ -53,8 +54,9 @@ func (f *thinFinder) retire(keep int) {
 	}
 }
 
-// tooWide returns the wrong batches. In a log without holes one overlapping batch decides. With holes it
-// takes two, or one that begins exactly where the records end.
+// tooWide returns the thin batches whose last offset is wrong. In a log without gaps, one
+// overlapping batch is enough to show that. In a log with gaps it takes two, or one that begins
+// exactly where the thin batch's records end.
 func (f *thinFinder) tooWide(sparse bool) (out []replica.Block) {
 	f.retire(0)
 	for _, t := range f.overlapped {
@@ -69,7 +71,8 @@ func isThin(b *replica.Block) bool {
 	return !b.Legacy && !b.Control() && b.Records == 0 || NeededWidth(b) > 0
 }
 
-// NeededWidth returns how many offsets the records of a batch need if it claims more, else 0.
+// NeededWidth returns how many offsets the records of a batch need. It returns 0 unless the header
+// claims more offsets than that.
 func NeededWidth(b *replica.Block) int64 {
 	n := int64(b.Records)
 	if b.Codec == batch.None {
@@ -97,7 +100,8 @@ type batchKey struct {
 
 func keyOf(b *replica.Block) batchKey { return batchKey{b.Base, b.Length, b.CRC} }
 
-// adoptWidths marks the batches that are TooWide in any copy. This one may end before that shows.
+// adoptWidths marks the batches of l that were found to be TooWide in any copy. That is needed
+// because l may end before the batches that would reveal it.
 func (l *Log) adoptWidths(tooWide map[batchKey]int64) {
 	if len(tooWide) == 0 || !l.Sparse {
 		return

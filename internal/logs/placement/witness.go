@@ -9,14 +9,15 @@ import (
 	"kafsck/replica"
 )
 
-// query is a sound batch that its neighbours do not confirm, at the offset that it claims.
+// query is an intact batch whose offset its neighbours do not confirm. Block has the offset that
+// the header claims.
 type query struct {
 	replica.Block
 	log       *Log
-	rejected  bool // it is unusable without a witness
-	nested    bool // so equal bytes elsewhere, or a checkpoint at its end, prove nothing
+	rejected  bool // it is unusable unless other evidence confirms it
+	nested    bool // it lies in an island, so equal bytes elsewhere or a checkpoint prove nothing
 	confirmed bool
-	repeats   []int64 // offsets at which its own log has it again
+	repeats   []int64 // other offsets at which the same batch occurs in its own log
 	sightings []sighting
 }
 
@@ -29,7 +30,8 @@ type sighting struct {
 
 const maxSightings = 8
 
-// consultWitnesses checks unconfirmed offsets against the files beside each log and the other copies.
+// consultWitnesses checks the offsets that adjacent batches do not confirm against other evidence:
+// each log's checkpoints and indexes, and the other copies.
 func consultWitnesses(logs []*Log) {
 	var queries []*query
 	for _, l := range logs {
@@ -60,8 +62,9 @@ func consultWitnesses(logs []*Log) {
 	}
 }
 
-// consultFiles looks for a checkpoint at either end of a batch, or an index entry with its position and
-// last offset. The entry for an append of several batches has a later offset and does not count.
+// consultFiles confirms a batch if a checkpoint names the offset at either of its ends, or if an
+// index entry has its position and last offset. An index entry for an append of several batches has
+// a later offset, and does not count.
 func (l *Log) consultFiles(queries []*query) {
 	open, segments := map[Place]*query{}, []int{}
 	for _, q := range queries {
@@ -82,8 +85,8 @@ func (l *Log) consultFiles(queries []*query) {
 	}
 }
 
-// consultCopies looks for the same batch, or for a confirmed one that has the same offset at the same
-// position of the same segment.
+// consultCopies searches the other copies for each queried batch. It also accepts a confirmed batch
+// that begins or ends with the same offset at the same position of the same segment.
 func consultCopies(logs []*Log, queries []*query) {
 	type boundary struct{ segmentBase, position, offset int64 }
 	boundaries := func(l *Log, b *replica.Block) (start, end boundary) {
@@ -113,7 +116,7 @@ func consultCopies(logs []*Log, queries []*query) {
 	}
 }
 
-// sight records that b, in l, has the same content.
+// sight records that the batch b of log l has the same content as the queried batch.
 func (q *query) sight(l *Log, b *Batch) {
 	base := b.WrittenBase
 	if b.sound() {
@@ -131,9 +134,12 @@ func (q *query) sight(l *Log, b *Batch) {
 	}
 }
 
-// verdict refutes the offset if a sighting is confirmed or two copies agree on one. Timestamps and
-// sequence numbers make a producer's batches unique. A batch without a producer may have been sent
-// twice, so its sightings count only if the offsets differ in one bit.
+// verdict weighs the evidence on the queried batch's offset. The offset is refuted if another copy
+// has the batch at a different, confirmed offset, or if two copies agree on a different offset.
+//
+// Timestamps and sequence numbers make the batches of an idempotent producer unique. A batch
+// without a producer id may have been sent twice, so a sighting of it counts only if the two
+// offsets differ in a single bit.
 func (q *query) verdict() (result support) {
 	if q.confirmed {
 		return confirmed

@@ -10,15 +10,15 @@ import (
 	"kafsck/replica"
 )
 
-// Answer says what another copy has at offsets of a log.
+// Answer says what another replica holds at some offsets, compared with a given log.
 type Answer uint8
 
 // The answers, from the most useful to the least.
 const (
 	Same         Answer = iota // the records that the log has there, or had before it was damaged
 	Absent                     // no batch
-	Unknown                    // intact batches, and nothing shows which history they belong to
-	OtherHistory               // other records, from the other side of a fork
+	Unknown                    // intact batches, but nothing shows whether they are the same records
+	OtherHistory               // different records, because the two logs diverge
 	Damaged                    // bytes that cannot be read, or a gap that compaction does not explain
 )
 
@@ -31,7 +31,7 @@ type Part struct {
 // Holding is what one copy has in a range of offsets.
 type Holding struct {
 	Log   *replica.Log
-	Parts []Part // ascending, and together the whole range
+	Parts []Part // in ascending order; together they cover the range
 }
 
 // Offsets returns the offsets that have one of the answers.
@@ -44,8 +44,8 @@ func (h Holding) Offsets(answers ...Answer) (out []replica.Span) {
 	return out
 }
 
-// Answer returns the least useful answer of all parts, so Same means that the copy holds the whole range.
-// Offsets that the copy's cleaner has emptied do not count against it.
+// Answer returns the least useful answer of all parts, so Same means that the copy holds the entire
+// range. Offsets that compaction has removed from the copy are ignored.
 func (h Holding) Answer() Answer {
 	worst := Same
 	for _, p := range h.Parts {
@@ -57,10 +57,12 @@ func (h Holding) Answer() Answer {
 	return worst
 }
 
-// Holders says for each of the other copies whether it has the records that log has in a range of offsets,
-// or had there before they were damaged or went missing. An error is a failed read.
+// Holders reports, for each of the other copies, whether it has the records that log has in a range
+// of offsets, or had there before they were damaged or went missing. It returns an error only if a
+// read fails.
 //
-// An intact batch at the same offset is not enough, since a fork uses its offsets a second time.
+// An intact batch at the same offset is not enough, because logs that diverge have different
+// records at the same offsets.
 func Holders(log *replica.Log, in replica.Span, others ...*replica.Log) ([]Holding, error) {
 	if len(others) == 0 {
 		return nil, nil
@@ -80,12 +82,12 @@ func Holders(log *replica.Log, in replica.Span, others ...*replica.Log) ([]Holdi
 	return out, nil
 }
 
-// history is what a log shows of its own records in a range.
+// history is the evidence that a log has about its own records in a range of offsets.
 type history struct {
 	log        *replica.Log
 	in         replica.Span
 	intact     []replica.Span
-	headers    []replica.Block // of batches that fail their CRC, ascending
+	headers    []replica.Block // the batches that fail their CRC, in ascending order
 	prev, next *replica.Block  // the intact batches that adjoin the range, or nil
 	listed     epoch.Cache     // the epoch checkpoint as written, which also covers a lost tail
 }
@@ -113,7 +115,7 @@ func readHistory(log *replica.Log, in replica.Span) (*history, error) {
 	return h, nil
 }
 
-// compare walks another copy's batches in the range.
+// compare reads another copy's batches in the range and returns an answer for every offset.
 func (h *history) compare(other *replica.Log) (parts []Part, err error) {
 	mine, theirs := diff.LogContent{Log: h.log}, diff.LogContent{Log: other}
 	conflicts, err := diff.Conflicts(theirs, mine, h.intact)
@@ -170,7 +172,8 @@ func (h *history) compare(other *replica.Log) (parts []Part, err error) {
 	return parts, nil
 }
 
-// nextChange returns the first offset in (from, to) at which the log's own evidence changes, else to.
+// nextChange returns the first offset between from and to, both excluded, at which an intact range,
+// a conflict or a checkpointed epoch begins or ends. It returns to if there is none.
 func (h *history) nextChange(from, to int64, conflicts []replica.Span) int64 {
 	cut := func(offset int64) {
 		if from < offset && offset < to {
@@ -210,7 +213,8 @@ func (h *history) compareBatch(own *replica.Block, other *replica.Log) (Answer, 
 			return Unknown, err
 		case b.SameRecords(own):
 			return Same, nil
-		// The cleaner and a change of the message format rewrite batches without changing the history.
+		// Compaction and a change of the message format rewrite batches, so a different batch
+		// proves divergence only if neither can have happened.
 		case b.Whole() && !b.Summary && !h.log.Sparse && !other.Sparse && !b.Legacy && !own.Legacy:
 			return OtherHistory, nil
 		case b.Whole() && !b.Summary && b.Legacy && own.Legacy && b.Codec == own.Codec && b.Base == own.Base && b.Last == own.Last:
@@ -220,7 +224,8 @@ func (h *history) compareBatch(own *replica.Block, other *replica.Log) (Answer, 
 	return Unknown, nil
 }
 
-// judge decides whether b is what the log had at an offset where it has no intact batch now.
+// judge decides whether the other copy's batch b is what the log used to have at offset. The log
+// itself has no intact batch there any more.
 func (h *history) judge(b *replica.Block, offset int64, around neighbours) Answer {
 	var header *replica.Block
 	if i, found := slices.BinarySearchFunc(h.headers, offset, compareOffset); found {
@@ -258,7 +263,9 @@ func compareOffset(b replica.Block, offset int64) int {
 	return 0
 }
 
-// judgeByEpoch decides by the leader epoch: an epoch has one leader, which gives an offset to one record.
+// judgeByEpoch compares the leader epoch of the other copy's batch with the epoch that the log had
+// at offset. An epoch has one leader, and a leader assigns each offset once, so equal epochs mean
+// the same record.
 func (h *history) judgeByEpoch(theirs int32, offset int64, header *replica.Block) (answer Answer, decided bool) {
 	before, after := int32(-1), int32(math.MaxInt32)
 	for _, r := range h.log.Lineage {
@@ -271,7 +278,7 @@ func (h *history) judgeByEpoch(theirs int32, offset int64, header *replica.Block
 	}
 	written, listed := int32(-1), h.listed.EpochFor(offset)
 	if header != nil && before <= header.WrittenEpoch && header.WrittenEpoch <= after {
-		written = header.WrittenEpoch // no CRC covers it, so it counts only where it fits its neighbours
+		written = header.WrittenEpoch // the CRC does not cover the epoch, so it must fit its neighbours
 	}
 	switch {
 	case before <= after && (theirs < before || theirs > after):

@@ -17,7 +17,7 @@ const maxRuns = 4096
 //	| batch 180–189 | damaged 190–199 | batch 200–209 |
 //	  Prev            Bytes             Next             offsets [190, 200)
 type Hole struct {
-	replica.Span                // without Next, To is what the damaged headers claim
+	replica.Span                // if Next is nil, To comes from the damaged headers
 	Prev, Next   *replica.Block // nil at the ends of the log
 	Bytes        int64
 	Headers      []replica.Block // batches that fail their CRC, but whose offsets fit
@@ -33,7 +33,7 @@ func (h *Hole) Described() bool {
 	return h.Bytes > 0 && rest == 0
 }
 
-// offer describes b as the next batch of a patch.
+// offer builds the Offer for appending the donor's batch b to the patch p.
 func (h *Hole) offer(p *Patch, b *replica.Block) Offer {
 	o := Offer{Span: replica.Span{From: b.Base, To: b.Next()}, Epoch: b.Epoch, SameTopic: true,
 		Hole: Bounds{h.Span, -1, math.MaxInt32, h.Prev == nil, h.Next == nil},
@@ -49,7 +49,7 @@ func (h *Hole) offer(p *Patch, b *replica.Block) Offer {
 	return o
 }
 
-// Patch is the donors' batches for one hole.
+// Patch lists the batches of donors that fill one hole.
 type Patch struct {
 	Runs    []Run
 	Batches int
@@ -57,13 +57,14 @@ type Patch struct {
 	CRCSum  uint32
 }
 
-// Run is adjacent batches of one donor and epoch, as one block. It spans no segment base of the target.
+// Run is a series of adjacent batches from one donor and one epoch, described as a single block. It
+// never crosses a segment boundary of the target.
 type Run struct {
 	replica.Block
 	Donor *replica.Log
 }
 
-// extend adds a batch to p and reports whether p is still within its limit.
+// extend adds a batch to p and reports whether p still has at most maxRuns runs.
 func (t *Target) extend(p *Patch, b *replica.Block, donor *replica.Log) bool {
 	p.Batches, p.Bytes, p.CRCSum = p.Batches+1, p.Bytes+b.Length, p.CRCSum+b.CRC
 	if n := len(p.Runs); n > 0 {

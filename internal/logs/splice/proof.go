@@ -9,18 +9,18 @@ import (
 	"kafsck/replica"
 )
 
-// Proof is a set of reasons to believe that a donor's batches belong to the target's history.
+// Proof is a set of reasons to believe that a donor's batches are the ones that the target lost.
 type Proof uint8
 
 // The kinds of proof. Batches are the same if their offsets, epochs and CRCs are.
 const (
 	Twin         Proof = 1 << iota // a damaged header in the hole describes this very batch
-	Enclosed                       // the donor has the same batches on both sides, or after a hole at the log start
-	SameLeader                     // one leader wrote them and the batch after the hole, or the last batch of the log
+	Enclosed                       // both logs have the same batches around the hole (only after it, at the log start)
+	SameLeader                     // their epoch is that of the batch after the hole, or of the log's last batch
 	Checkpoint                     // the target's epoch checkpoint assigns their offsets to their epoch
 	Continuation                   // they follow the target's last batch, which the donor has too
-	NextEpoch                      // the donor goes on into the epoch of the batch after the hole
-	Compatible                     // nothing speaks against them
+	NextEpoch                      // the donor's log also has the epoch of the batch after the hole
+	Compatible                     // nothing contradicts them
 )
 
 // Trust says when the target's epoch checkpoint overrules a donor.
@@ -28,14 +28,14 @@ type Trust uint8
 
 // The levels of trust.
 const (
-	Never       Trust = iota // it is malformed
-	IfLater                  // if it names a later epoch; it may lag behind the log
+	Never       Trust = iota // the checkpoint is missing or malformed
+	IfLater                  // only if it names a later epoch than the donor, since it may lag the log
 	IfDifferent              // also if it names an earlier one and is up to date at the end of the hole
 )
 
-// Target is a log with holes.
+// Target is a log whose holes are to be filled from donors.
 type Target struct {
-	Blocks    func(l *replica.Log, from, to int64) iter.Seq[replica.Block] // reads it and its donors
+	Blocks    func(l *replica.Log, from, to int64) iter.Seq[replica.Block] // reads the target or a donor
 	Log       *replica.Log
 	Compacted bool
 	Epochs    epoch.Cache // its epoch checkpoint
@@ -43,7 +43,8 @@ type Target struct {
 	Later     []epoch.Entry // epochs that are known to begin after its last batch
 }
 
-// NewTarget returns a target that goes by the epoch checkpoint as Kafka would load it.
+// NewTarget returns a Target that uses the epoch checkpoint in the form in which Kafka would load
+// it.
 func NewTarget(r *logread.Reader, log *replica.Log, compacted bool) *Target {
 	t := &Target{Blocks: r.Blocks, Log: log, Compacted: compacted, Epochs: log.Loaded}
 	if f := log.Partition.Epochs; f != nil && f.Malformed == nil {
@@ -55,11 +56,12 @@ func NewTarget(r *logread.Reader, log *replica.Log, compacted bool) *Target {
 // Bounds describes a hole by the batches around it.
 type Bounds struct {
 	replica.Span        // the missing offsets
-	Before, After int32 // the epochs on both sides; -1 and MaxInt32 without a batch
+	Before, After int32 // the epochs of the adjacent batches; -1 and MaxInt32 where there is none
 	Head, Tail    bool  // it lies before the first batch, or after the last
 }
 
-// Offer is a run of a donor's batches of one epoch, with what a comparison of both logs has shown.
+// Offer is a run of a donor's batches of one epoch, proposed for a hole. It includes what a
+// comparison of the two logs has shown.
 type Offer struct {
 	replica.Span
 	Epoch int32
@@ -67,7 +69,7 @@ type Offer struct {
 
 	Twin                  bool
 	SameBefore, SameAfter bool // the logs share a batch on that side, and none differs in between
-	SameTopic             bool // otherwise equal epochs do not mean the same leader
+	SameTopic             bool // if false, equal epochs do not imply the same leader
 	HasNextEpoch          bool
 }
 
@@ -99,12 +101,14 @@ func (t *Target) contradicts(o Offer) bool {
 	if t.Trust != IfDifferent {
 		return t.Trust == IfLater && o.Epoch >= 0 && listed > o.Epoch
 	}
-	// A replica that caught up from a cleaned log lists later starts.
+	// The checkpoint may be inexact in a compacted log: a replica that caught up from a compacted
+	// leader records later start offsets for its epochs.
 	current := !t.Compacted && !o.Hole.Tail && t.Epochs.EpochFor(o.Hole.To) == o.Hole.After
 	return listed >= 0 && (listed > o.Epoch || listed < o.Epoch && current)
 }
 
-// Superseded reports whether an epoch after e had begun by this offset beyond the target's last batch.
+// Superseded reports whether an epoch later than e is known to have begun at or before offset. The
+// offset lies beyond the target's last batch.
 func (t *Target) Superseded(e int32, offset int64) bool {
 	return slices.ContainsFunc(t.Later, func(x epoch.Entry) bool { return x.Epoch > e && x.StartOffset <= offset })
 }

@@ -8,8 +8,8 @@ import (
 	"kafsck/replica"
 )
 
-// Fill returns a patch with the Enclosed proof from the first donor that has one, else from several
-// together. The hole must have a Next.
+// Fill returns a patch for the hole that has the Enclosed proof. It uses the first donor that can
+// fill the hole alone, and otherwise combines several donors. h.Next must not be nil.
 func (t *Target) Fill(h *Hole, donors ...*replica.Log) Patch {
 	for _, d := range donors {
 		if p, _ := t.enclosed(h, !t.Compacted && !d.Sparse, d); p.Batches > 0 {
@@ -23,7 +23,8 @@ func (t *Target) Fill(h *Hole, donors ...*replica.Log) Patch {
 	return p
 }
 
-// Sources returns the donors that can each fill a hole of an uncompacted log, else those that can together.
+// Sources returns the donors that can each fill a hole of an uncompacted log alone. If there are
+// none, it returns the donors that can fill it together.
 func (t *Target) Sources(h *Hole, donors ...*replica.Log) (out []*replica.Log) {
 	for _, d := range donors {
 		if _, ok := t.enclosed(h, true, d); ok {
@@ -38,8 +39,8 @@ func (t *Target) Sources(h *Hole, donors ...*replica.Log) (out []*replica.Log) {
 	return out
 }
 
-// enclosed collects the batches that lead across a hole. Each undecodable batch in it needs a readable
-// counterpart with the same offsets and epoch.
+// enclosed collects the donors' batches between the two batches that surround a hole. Each
+// undecodable batch in the hole needs a readable counterpart with the same offsets and epoch.
 func (t *Target) enclosed(h *Hole, dense bool, donors ...*replica.Log) (p Patch, ok bool) {
 	var bad map[placement.Place]bool
 	wanted := len(h.Undecodable)
@@ -53,7 +54,7 @@ func (t *Target) enclosed(h *Hole, dense bool, donors ...*replica.Log) (p Patch,
 			wanted--
 		}
 		o := h.offer(&p, b)
-		o.SameBefore, o.SameAfter = true, true // or cross fails
+		o.SameBefore, o.SameAfter = true, true // cross fails if this is not true
 		sameFormat := b.Legacy == h.Next.Legacy || h.Prev != nil && b.Legacy == h.Prev.Legacy
 		return sameFormat && !bad[placement.PlaceOf(b)] && t.Prove(o)&Enclosed != 0 && t.extend(&p, b, donor)
 	})
@@ -81,9 +82,10 @@ func (t *Target) Marker(h *Hole, donors ...*replica.Log) Patch {
 	return Patch{}
 }
 
-// cross reports whether the donors lead from h.Prev to h.Next and accept returned true for each batch
-// between. If dense, no offset may be skipped. A donor can take over at a batch that it shares with
-// another, but two that offer different batches end the search.
+// cross passes the donors' batches between h.Prev and h.Next to accept. It reports whether they
+// connect the two and all were accepted. If dense is true, no offset may be skipped. One donor can
+// take over from another at a batch that both have. The search fails if two donors offer different
+// batches.
 //
 //	target    | 0–9 | damaged ~~~~~~~~~~~~~~~~~~~ | 40–49 |
 //	donor 1   | 0–9 | 10–19 | 20–29 | damaged     | 40–49 |
@@ -119,8 +121,9 @@ func (t *Target) cross(h *Hole, dense bool, donors []*replica.Log, accept func(*
 	}
 }
 
-// successor advances to an offset and returns the batch there if it is flawless and directly follows
-// the donor's own copy of last. After junk it could be the value of a destroyed record.
+// successor advances the cursor to offset and returns the batch there, if that batch is flawless
+// and directly follows the donor's own copy of last. A batch that follows junk is refused, because
+// it could be the value of a destroyed record.
 func successor(c *replica.Cursor, last *replica.Block, offset int64) *replica.Block {
 	shared, end := last == nil, placement.Place{Segment: -1}
 	for ; c.OK && c.Block.Last < offset; c.Advance() {
@@ -134,8 +137,9 @@ func successor(c *replica.Cursor, last *replica.Block, offset int64) *replica.Bl
 	return nil
 }
 
-// Within returns a donor's batches inside a hole, if all are flawless and have an accepted proof. The
-// neighbours need not be the same. Of a Described hole it takes only the batches that the headers name.
+// Within returns a donor's batches inside a hole, if all of them are flawless and have one of the
+// accepted proofs. The donor need not have the same batches around the hole. If the hole is
+// Described, only the batches that match its damaged headers are taken.
 func (t *Target) Within(h *Hole, donor *replica.Log, accepted Proof) (p Patch) {
 	described := h.Described()
 	for b := range t.Blocks(donor, h.From, h.To) {
@@ -157,8 +161,8 @@ func (t *Target) Within(h *Hole, donor *replica.Log, accepted Proof) (p Patch) {
 	return p
 }
 
-// Fragments returns a donor's sound batches inside a hole without any proof, or nil if its batches
-// around the hole, or its epochs, show another history.
+// Fragments returns a donor's intact batches inside a hole, without requiring any proof. It returns
+// nil if the donor's epochs, or its batches around the hole, show that the two logs diverge.
 func (t *Target) Fragments(h *Hole, donor *replica.Log) (out []replica.Block) {
 	from, to := h.From, h.To
 	if h.Prev != nil {
@@ -180,7 +184,8 @@ func (t *Target) Fragments(h *Hole, donor *replica.Log) (out []replica.Block) {
 	return out
 }
 
-// undercut reports whether the donor's next batch lies below the hole at from, so that b's offset is in doubt.
+// undercut reports whether the donor's batch after b steps back to an offset below from, the start
+// of the hole. That puts b's own offset in doubt.
 func undercut(donor *replica.Log, b *replica.Block, from int64) bool {
 	return !donor.Ascending && slices.ContainsFunc(donor.Anomalies.Kept, func(a replica.Anomaly) bool {
 		return a.Kind == replica.Backwards && a.From < from && a.Segment == b.Segment && a.Position == b.Position+b.Length

@@ -9,7 +9,7 @@ import (
 	"kafsck/segment"
 )
 
-// ErrOlderSegments is the result of Read for a directory of which a bundle holds only the newest segments.
+// ErrOlderSegments is returned by Read if a bundle has only the newest segments of the directory.
 var ErrOlderSegments = errors.New("collect --since left out the oldest segments; collect without it, or run kafsck usage on the broker")
 
 // Collect reads everything that a Log can hold, to be kept in a bundle.
@@ -31,7 +31,7 @@ func Collect(ctx context.Context, dir *logdir.Partition) (*bundle.Stored, error)
 	return s, nil
 }
 
-// restore takes from a bundle what Read and the later reads take from the files.
+// restore fills in the Log from a bundle, in place of reading the files.
 func (l *Log) restore(clean bool) error {
 	facts, err := l.dir.Collected.ReadFacts()
 	switch {

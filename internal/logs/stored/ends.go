@@ -18,7 +18,7 @@ const pageSize = 4096
 
 var pages = sync.Pool{New: func() any { return new([pageSize]byte) }}
 
-// readDate finds the timestamp by which a broker dates segment i.
+// readDate finds the timestamp from which a broker measures the age of segment i.
 func (l *Log) readDate(ctx context.Context, i int, rebuilt bool) error {
 	s, files, active := &l.Segments[i], l.Files[i], i == len(l.Files)-1
 	if err := ctx.Err(); err != nil {
@@ -53,8 +53,9 @@ func (l *Log) readDate(ctx context.Context, i int, rebuilt bool) error {
 	return nil
 }
 
-// lastEntry returns the last entry of an index that is not all zeros and that accept, if not nil, takes.
-// unused is the size of what follows. A search keeps a preallocated file of 10 MiB from being read.
+// lastEntry returns the last entry of an index that is not all zeros and for which accept, unless
+// it is nil, returns true. unused is the number of bytes after that entry. It searches the file, to
+// avoid reading all 10 MiB of a preallocated index.
 func lastEntry(file *logdir.File, width int64, accept func(entry []byte) bool) (entry []byte, unused int64, err error) {
 	if file == nil || file.Size < width {
 		return nil, 0, nil
@@ -100,15 +101,16 @@ func lastEntry(file *logdir.File, width int64, accept func(entry []byte) bool) (
 	return entry, (count - low) * width, nil
 }
 
-// tail is what the batches at the end of a segment say.
+// tail holds what the batches at the end of a segment show.
 type tail struct {
 	end, maxTimestamp int64
 	size              int64 // the position after the last batch
-	unusedIndex       int64 // bytes
+	unusedIndex       int64 // unused bytes at the end of the offset index
 }
 
-// readTail reads the batch headers from the last entry of the offset index on, or all of them. The time
-// index covers the earlier batches, because Kafka appends to both indexes at once.
+// readTail reads the batch headers from the last entry of the offset index on, or every header if
+// all is true. The time index covers the earlier batches, because Kafka appends to both indexes at
+// once.
 func readTail(ctx context.Context, s *logdir.Segment, all bool) (t tail, err error) {
 	position := func(entry []byte) int64 { return int64(binary.BigEndian.Uint32(entry[4:])) }
 	last, unused, err := lastEntry(s.Index, segment.IndexEntrySize, func(e []byte) bool { return position(e) < s.Log.Size })
@@ -146,7 +148,8 @@ func parseHeader(b []byte, position int64) (header, bool) {
 	return header{h.Offset + 1, position + h.TotalSize(), h.Timestamp, -1, false}, err == nil
 }
 
-// walk calls each for the batches from a position on, until it returns false or no complete batch follows.
+// walk calls each for every batch from a position on, until each returns false or no complete batch
+// follows.
 func walk(ctx context.Context, log *logdir.File, position int64, each func(*header) bool) error {
 	if position >= log.Size {
 		return nil

@@ -15,16 +15,19 @@ import (
 
 // Log is the log of one partition directory.
 type Log struct {
-	// LogEnd is only a lower bound, and FirstTimestamp and OpenTransaction are -1, until they are read.
+	// In StoredLog, LogEnd is only a lower bound until ReadEnd is called. FirstTimestamp and
+	// OpenTransaction are -1 until they are read.
 	broker.StoredLog
-	// Files are those of each segment.
+	// Files holds the files of each segment, in the order of Segments.
 	Files []*logdir.Segment
 	// Preallocated is the number of unused bytes at the ends of index files.
 	Preallocated int64
-	// Producer wrote the open transaction, most recently at TransactionMs.
+	// Producer is the id of the producer of the open transaction, and TransactionMs is the time of
+	// its last write.
 	Producer, TransactionMs int64
-	// FromOldBundle is set if a bundle lacks the ends of the files. Dates are then those of the
-	// batches, and first timestamps, transactions and preallocated bytes are unknown.
+	// FromOldBundle is set if the log comes from a bundle that lacks these facts. Segments are then
+	// dated by their batches, and first timestamps, transactions and preallocated bytes are
+	// unknown.
 	FromOldBundle bool
 
 	dir      *logdir.Partition
@@ -113,9 +116,9 @@ func (l *Log) ReadFirstTimestamps(ctx context.Context, from int) error {
 	return nil
 }
 
-// ReadTransactions finds the oldest open transaction that began before the active segment. A later one
-// holds nothing back. The newest producer snapshot names the candidates, and batch headers after the
-// snapshot are read only while one of them is open.
+// ReadTransactions finds the oldest open transaction that began before the active segment; a later
+// one does not keep any segment from being freed. The candidates come from the newest producer
+// snapshot. Batch headers after the snapshot are read only while a candidate is still open.
 func (l *Log) ReadTransactions(ctx context.Context) error {
 	if err := l.ReadEnd(ctx); err != nil || l.dir.Collected != nil || len(l.Files) < 2 {
 		return err
@@ -181,8 +184,8 @@ func failed(f *logdir.File, err error) error {
 	return logdir.PathError{Path: f.Path, Err: segment.PlainCause(err)}
 }
 
-// WithTimeIndexes returns the log as it would be with its missing time indexes rebuilt. The dates that
-// it adds are those of the last batches, which is an estimate.
+// WithTimeIndexes returns the log as it would be after its missing time indexes were rebuilt. It
+// estimates the date of each such segment from its last batches.
 func (l *Log) WithTimeIndexes(ctx context.Context) (broker.StoredLog, error) {
 	dated := l.StoredLog
 	dated.Segments = slices.Clone(l.Segments)
