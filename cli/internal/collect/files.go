@@ -76,8 +76,8 @@ var (
 
 // maskUnless masks every line that Kafka would not have written, unless the text is known to be
 // intact.
-func maskUnless(sound bool, text []byte) string {
-	if sound {
+func maskUnless(intact bool, text []byte) string {
+	if intact {
 		return string(text)
 	}
 	return anyLine.ReplaceAllStringFunc(string(text), func(line string) string {

@@ -159,7 +159,7 @@ func falseAlarmReason(why byte) string {
 func (x *indexDump) check(e, before *segment.OffsetEntry) {
 	last, err := x.lastOffsetAt(e.Position)
 	if err != nil {
-		x.d.threwOrUnread(x.path, "entry with offset "+strconv.FormatInt(e.Offset, 10), err)
+		x.d.reportEntryError(x.path, "entry with offset "+strconv.FormatInt(e.Offset, 10), err)
 		return
 	}
 	if last == e.Offset {
@@ -193,7 +193,7 @@ func (x *indexDump) lastOffsetAt(position int64) (int64, error) {
 	return b.lastOffset()
 }
 
-func (d *dumper) threwOrUnread(path, what string, err error) {
+func (d *dumper) reportEntryError(path, what string, err error) {
 	if t, ok := errors.AsType[*exception](err); ok {
 		d.reportException(path, "%s: %s", what, t)
 		return

@@ -87,7 +87,7 @@ func (l *logDump) print(ctx context.Context, f rofs.File, name string) {
 			continue
 		}
 		l.pipeline.drain(ctx)
-		threw, isThrew := errors.AsType[*exception](err)
+		threw, isException := errors.AsType[*exception](err)
 		switch {
 		case err == nil:
 			l.batch(&b)
@@ -97,7 +97,7 @@ func (l *logDump) print(ctx context.Context, f rofs.File, name string) {
 				d.out.Line("Found ", strconv.FormatInt(rest, 10), " invalid bytes at the end of ", name)
 				l.warnOfHiddenBatches(ctx, f)
 			}
-		case isThrew:
+		case isException:
 			l.printAfterException(ctx, f, threw)
 		default:
 			d.reportUnread(l.path, err)

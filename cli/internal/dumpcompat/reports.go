@@ -16,13 +16,13 @@ type reportSet struct {
 }
 
 type fileReport struct {
-	pairs   *pairList
-	isFalse func(why byte) string // explains a false alarm; returns "" for a real problem
+	pairs    *pairList
+	whyFalse func(why byte) string // explains a false alarm; returns "" for a real problem
 }
 
 // add adds the reports about a file. If the file was named twice, the new reports are appended to
 // the earlier ones.
-func (r *reportSet) add(file string, pairs *pairList, isFalse func(byte) string) {
+func (r *reportSet) add(file string, pairs *pairList, whyFalse func(byte) string) {
 	if pairs.n == 0 {
 		return
 	}
@@ -34,7 +34,7 @@ func (r *reportSet) add(file string, pairs *pairList, isFalse func(byte) string)
 		r.of = map[string]*fileReport{}
 	}
 	r.files = append(r.files, file)
-	r.of[file] = &fileReport{pairs, isFalse}
+	r.of[file] = &fileReport{pairs, whyFalse}
 }
 
 // reports prints the reports that kafka-dump-log writes to stderr at the end, in its order, and explains each
@@ -62,7 +62,7 @@ func (d *dumper) report(r *reportSet, title, first, second string, order int) {
 		fmt.Fprintln(d.a.Stderr, title+file)
 		rep.pairs.inOrder(order, func(a, b int64, why byte) {
 			fmt.Fprintf(d.a.Stderr, "%s%d%s%d\n", first, a, second, b)
-			if not := rep.isFalse(why); not != "" {
+			if not := rep.whyFalse(why); not != "" {
 				d.a.Complain("a false report: %s", not)
 			}
 		})

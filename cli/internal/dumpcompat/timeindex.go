@@ -108,7 +108,7 @@ func (t *timeIndexDump) entries(ctx context.Context) {
 				t.findException()
 			}
 			if err := t.checkTime(&e); err != nil {
-				t.d.threwOrUnread(t.path, "entry with offset "+strconv.FormatInt(e.Offset, 10), err)
+				t.d.reportEntryError(t.path, "entry with offset "+strconv.FormatInt(e.Offset, 10), err)
 			}
 		}
 		if !t.d.k.VerifyOnly {

@@ -113,15 +113,15 @@ func (x *Exporter) exportLost(ctx context.Context, p *incident.Partition, out *r
 		described.Records = out.Records
 		x.addPartition(described, x.lacking > lacking || x.filtered > filtered || out.TooLarge > 0)
 	}()
-	cuts, err := cutTransactions(ctx, p, log)
+	splits, err := splitTransactions(ctx, p, log)
 	if err != nil {
 		return err
 	}
-	for i := range cuts {
-		if cuts[i].aborted {
-			x.text.AddExposed(p.Name, cuts[i].producer, cuts[i].from, cuts[i].to)
+	for i := range splits {
+		if splits[i].aborted {
+			x.text.AddExposed(p.Name, splits[i].producer, splits[i].from, splits[i].to)
 		} else if len(x.o.Grades) == 0 || slices.Contains(x.o.Grades, commitment.Yes) {
-			s, r := cuts[i].source(x.source(p, cuts[i].holder, hanging))
+			s, r := splits[i].source(x.source(p, splits[i].holder, hanging))
 			sources, described.Ranges = append(sources, s), append(described.Ranges, r)
 		}
 	}
@@ -133,7 +133,7 @@ func (x *Exporter) exportLost(ctx context.Context, p *incident.Partition, out *r
 			}
 			continue
 		}
-		c, remote := holderOf(p, l)
+		c, remote := copyWithRecords(p, l)
 		switch {
 		case c != nil:
 			described.Ranges = append(described.Ranges, rangeOf(l, receipt.SavedAll))
@@ -223,9 +223,9 @@ func (x *Exporter) lostRecords(ctx context.Context, sources []*export.Source) it
 	}
 }
 
-// holderOf returns a copy among the inputs that has the records of a loss. If there is none, remote
+// copyWithRecords returns a copy among the inputs that has the records of a loss. If there is none, remote
 // reports whether tiered storage has them.
-func holderOf(p *incident.Partition, l *incident.Loss) (c *incident.Copy, remote bool) {
+func copyWithRecords(p *incident.Partition, l *incident.Loss) (c *incident.Copy, remote bool) {
 	if l.Basis != "copy" || l.From == nil || l.To == nil {
 		return nil, false
 	}

@@ -111,7 +111,9 @@ func (x *Exporter) Run(ctx context.Context, s Source) error {
 		}
 		// Lost records, and records in a bundle, may be the last ones in existence. They are
 		// therefore saved even if other partitions are left out.
-		if t.writes() && (!o.Lost && x.lacking < n || len(x.text.List) == 0 && (n == partitions || x.lacking > 0)) {
+		needsReplicaChoice := !o.Lost && x.lacking < n
+		nothingToSave := len(x.text.List) == 0 && (n == partitions || x.lacking > 0)
+		if t.writes() && (needsReplicaChoice || nothingToSave) {
 			return x.abort(fmt.Errorf("%s cannot be exported: %s", words.Count(n, "partition", "partitions"), how))
 		}
 		a.Complain("hint: %s", how)

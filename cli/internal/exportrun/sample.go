@@ -29,7 +29,7 @@ func SampleLost(ctx context.Context, p *incident.Partition, limit int, format re
 		return visible.Clip(visible.Escape(string(v.JSON())), maxBytes)
 	}
 	for l := range incident.Pieces(p.Losses) {
-		c, _ := holderOf(p, l)
+		c, _ := copyWithRecords(p, l)
 		if c == nil || !l.Counts() {
 			continue
 		}

@@ -12,11 +12,11 @@ import (
 	"kafsck/replica"
 )
 
-// cutTransaction is a committed transaction that begins before a divergence and whose marker is
+// splitTransaction is a committed transaction that begins before a divergence and whose marker is
 // lost. The new leader has the transaction's first records, but the producer's next marker now
 // decides their outcome. If that is an ABORT, no read_committed consumer sees them, so they are
 // lost like the rest.
-type cutTransaction struct {
+type splitTransaction struct {
 	holder   *incident.Copy
 	loss     *incident.Loss
 	producer int64
@@ -27,14 +27,14 @@ type cutTransaction struct {
 	aborted bool
 }
 
-// cutTransactions finds the transactions whose first records do not have their true outcome in the
+// splitTransactions finds the transactions whose first records do not have their true outcome in the
 // leader's log.
-func cutTransactions(ctx context.Context, p *incident.Partition, leader *incident.Copy) ([]cutTransaction, error) {
+func splitTransactions(ctx context.Context, p *incident.Partition, leader *incident.Copy) ([]splitTransaction, error) {
 	var losses []*incident.Loss
 	var holders []*incident.Copy
 	for l := range incident.Pieces(p.Losses) {
 		hole := slices.Contains([]string{incident.CauseDamage, incident.CauseMissingRange, incident.CauseRecordLoss}, l.Cause)
-		if c, _ := holderOf(p, l); c != nil && !hole && c.Log.Txns != nil && c.Log.Txns.Any() {
+		if c, _ := copyWithRecords(p, l); c != nil && !hole && c.Log.Txns != nil && c.Log.Txns.Any() {
 			losses, holders = append(losses, l), append(holders, c)
 		}
 	}
@@ -42,7 +42,7 @@ func cutTransactions(ctx context.Context, p *incident.Partition, leader *inciden
 	for _, l := range losses {
 		since = min(since, *l.From)
 	}
-	var found []cutTransaction
+	var found []splitTransaction
 	for i, holder := range holders {
 		if slices.Index(holders, holder) < i {
 			continue
@@ -57,7 +57,7 @@ func cutTransactions(ctx context.Context, p *incident.Partition, leader *inciden
 			if t.State == replica.TransactionOpen || t.Doubtful() || t.First < 0 || slices.ContainsFunc(losses, lost) || holder.EpochAt(t.First) != leader.EpochAt(t.First) {
 				continue
 			}
-			cut := cutTransaction{holder: holder, producer: t.ProducerID, from: t.First, to: t.Marker, aborted: t.State == replica.TransactionAborted}
+			cut := splitTransaction{holder: holder, producer: t.ProducerID, from: t.First, to: t.Marker, aborted: t.State == replica.TransactionAborted}
 			for k, l := range losses {
 				if t.Across(*l.From) {
 					cut.to = min(cut.to, *l.From)
@@ -81,7 +81,7 @@ func cutTransactions(ctx context.Context, p *incident.Partition, leader *inciden
 		if err != nil {
 			return nil, err
 		}
-		i := slices.IndexFunc(found, func(c cutTransaction) bool { return c.producer == t.ProducerID && c.from == t.First })
+		i := slices.IndexFunc(found, func(c splitTransaction) bool { return c.producer == t.ProducerID && c.from == t.First })
 		switch {
 		case i < 0:
 		case found[i].aborted:
@@ -94,12 +94,12 @@ func cutTransactions(ctx context.Context, p *incident.Partition, leader *inciden
 			found[i].cause = export.CauseMarkerLost
 		}
 	}
-	return slices.DeleteFunc(found, func(c cutTransaction) bool { return c.cause == "" }), nil
+	return slices.DeleteFunc(found, func(c splitTransaction) bool { return c.cause == "" }), nil
 }
 
 // source narrows s, which reads the copy that has the transaction, to the transaction's records
 // before the divergence.
-func (c *cutTransaction) source(s *export.Source) (*export.Source, receipt.Loss) {
+func (c *splitTransaction) source(s *export.Source) (*export.Source, receipt.Loss) {
 	s.From, s.To, s.Producer = c.from, c.to, &c.producer
 	s.Lost = &export.Lost{Committed: string(commitment.Yes), Acknowledged: string(c.loss.Acknowledged), Cause: c.cause}
 	r := rangeOf(c.loss, receipt.SavedAll)

@@ -67,27 +67,27 @@ const (
 	minMessage, minRecord = 26, 7
 )
 
-func (b *Batch) sound() bool { return b.header >= overlong }
+func (b *Batch) passesCRC() bool { return b.header >= overlong }
 
 // refute takes a batch out of consideration because its offset is wrong.
 func (b *Batch) refute() { b.Class, b.Flaws = 0, b.Flaws|replica.SuspectBase }
 
 func (b *Batch) first() int64 {
-	if b.sound() {
+	if b.passesCRC() {
 		return b.Base
 	}
 	return b.WrittenBase
 }
 
-// opaque reports whether b is a damaged wrapper of format 0 or 1, whose first offset is unknown.
-func (b *Batch) opaque() bool { return !b.sound() && b.Legacy && b.Codec != batch.None }
+// isDamagedWrapper reports whether b is a damaged wrapper of format 0 or 1, whose first offset is unknown.
+func (b *Batch) isDamagedWrapper() bool { return !b.passesCRC() && b.Legacy && b.Codec != batch.None }
 
 // width returns the number of offsets that b covers, or 0 if that is unknown.
 func (b *Batch) width() int64 {
 	switch {
-	case b.sound():
+	case b.passesCRC():
 		return b.Next() - b.Base
-	case b.opaque():
+	case b.isDamagedWrapper():
 		return 0
 	}
 	return b.WrittenSpan()

@@ -47,7 +47,7 @@ func (l *Log) assess(block replica.Block, end int64) *Batch {
 			b.header = overlong
 		}
 		b.Relocated = b.Flaws&replica.SuspectBase != 0 // corrected from the offsets inside a legacy wrapper
-		if l.inIsland(&b.Block) && l.witnessed[PlaceOf(&b.Block)] != confirmed {
+		if l.inIsland(&b.Block) && l.evidence[PlaceOf(&b.Block)] != confirmed {
 			b.support, b.Class = nested, Unconfirmed
 		} else if b.Relocated || outOfRange || l.displaced(&b.Block, end) {
 			b.support = refuted
@@ -63,8 +63,12 @@ func (l *Log) assess(block replica.Block, end int64) *Batch {
 // precede it, or if the offset is too far above the segment's base to fit in an index entry.
 func (l *Log) displaced(b *replica.Block, end int64) bool {
 	base := l.Segments[b.Segment].BaseOffset
-	return l.witnessed[PlaceOf(b)] == refuted || l.astray[PlaceOf(b)] ||
-		b.Flaws&(corrupt|replica.SuspectBase) == 0 && (b.Position > 0 && b.Base == base && end <= base || b.Base > base && b.Base-base > math.MaxInt32)
+	if l.evidence[PlaceOf(b)] == refuted || l.astray[PlaceOf(b)] {
+		return true
+	}
+	claimsSegmentStart := b.Position > 0 && b.Base == base && end <= base
+	beyondIndexRange := b.Base > base && b.Base-base > math.MaxInt32
+	return b.Flaws&(corrupt|replica.SuspectBase) == 0 && (claimsSegmentStart || beyondIndexRange)
 }
 
 // maxChained bounds the blocks that wait for a confirmed successor.
@@ -109,15 +113,19 @@ func (c *chain) add(b *Batch) {
 		}
 	}
 	fits := false
-	if n := len(c.pending); !b.opaque() && b.support != refuted {
+	if n := len(c.pending); !b.isDamagedWrapper() && b.support != refuted {
 		if fits = expected >= 0 && expected == b.first(); fits && n > 0 {
 			c.pending[n-1].support = confirmed
 		}
-		fits = fits || b.Position == 0 && b.first() == base || c.left.known && !c.overflow && c.width > 0 && c.left.offset+c.width == b.first()
+		opensSegment := b.Position == 0 && b.first() == base
+		followsPending := c.left.known && !c.overflow && c.width > 0 && c.left.offset+c.width == b.first()
+		fits = fits || opensSegment || followsPending
 	}
 	after := b.after(b.header != intact)
 	closesSegment := b.Segment+1 < len(l.Segments) && after.Position == l.Segments[b.Segment].Log.Size && after.offset == l.Segments[b.Segment+1].BaseOffset
-	if b.support == refuted || !(fits || closesSegment || b.sound() && !l.suspect || l.witnessed[PlaceOf(&b.Block)] == confirmed) {
+	beyondDoubt := b.passesCRC() && !l.suspect
+	isConfirmed := fits || closesSegment || beyondDoubt || l.evidence[PlaceOf(&b.Block)] == confirmed
+	if b.support == refuted || !isConfirmed {
 		c.postpone(b)
 		return
 	}
@@ -178,7 +186,7 @@ func (s slot) across(b *Batch, direction int64) slot {
 func (c *chain) settle(next *Batch) {
 	var left, right slot
 	if next != nil {
-		right = slot{next.first(), !next.opaque(), !next.sound()}
+		right = slot{next.first(), !next.isDamagedWrapper(), !next.passesCRC()}
 	}
 	fromRight := make([]slot, len(c.pending))
 	for i, b := range slices.Backward(c.pending) {
@@ -217,7 +225,7 @@ func (c *chain) decide(b *Batch, left, right slot, hasNeighbour bool) {
 		relocate(left)
 	case dense && right.firm():
 		relocate(right)
-	case dense || !hasNeighbour || c.log.witnessed[PlaceOf(&b.Block)] == contested:
+	case dense || !hasNeighbour || c.log.evidence[PlaceOf(&b.Block)] == contested:
 		b.Class = Unconfirmed
 	}
 	c.order.add(b)

@@ -59,11 +59,13 @@ func (f *islandFinder) add(b *replica.Block) {
 	}
 }
 
-// needsWitness reports whether Confirmed must treat an island as doubtful, so that each of its
+// needsConfirmation reports whether Confirmed must treat an island as doubtful, so that each of its
 // batches needs an index entry or another replica to confirm it. An island of a single batch is
 // doubtful even if only one side has no offset missing.
-func (l *Log) needsWitness(i *island, left, right bool, next *replica.Block) bool {
-	return i.junk >= l.minBatch() && i.Length <= MaxValueBytes && (left && (right || next == nil) || i.batches == 1 && (left || right))
+func (l *Log) needsConfirmation(i *island, left, right bool, next *replica.Block) bool {
+	fitsInRecord := i.junk >= l.minBatch() && i.Length <= MaxValueBytes
+	nothingMissing := left && (right || next == nil)
+	return fitsInRecord && (nothingMissing || i.batches == 1 && (left || right))
 }
 
 // unindexedIslands returns the islands that Plausible treats as doubtful: those with no offset

@@ -34,9 +34,9 @@ type Log struct {
 	read       *logread.Reader
 	settled    map[Place]settledBlock
 	shifted    []shiftedExtent
-	islands    []Extent // in file order
-	shadowedAt []int64  // by segment: the offset from which a later segment takes precedence
-	witnessed  map[Place]support
+	islands    []Extent           // in file order
+	shadowedAt []int64            // by segment: the offset from which a later segment takes precedence
+	evidence   map[Place]support  // what checkpoints, indexes and other copies say about an offset
 	astray     map[Place]bool     // see replica.Block.Astray
 	widths     map[Place]int64    // the true number of offsets of each TooWide batch
 	wrapped    map[Place][2]int64 // first and last offset inside a legacy wrapper, if its header differs
@@ -60,7 +60,7 @@ func Open(r *logread.Reader, log *replica.Log, others []*replica.Log) *Log {
 }
 
 func open(r *logread.Reader, log *replica.Log, others []*replica.Log, strict bool) *Log {
-	l := &Log{Log: log, read: r, settled: map[Place]settledBlock{}, witnessed: map[Place]support{},
+	l := &Log{Log: log, read: r, settled: map[Place]settledBlock{}, evidence: map[Place]support{},
 		astray: map[Place]bool{}, widths: map[Place]int64{}, wrapped: map[Place][2]int64{}}
 	if f := log.Partition.Epochs; f != nil && f.Malformed == nil {
 		l.Epochs = epoch.Load(f.Entries)

@@ -34,7 +34,7 @@ func Survey(r *logread.Reader, copies []*replica.Log, compactPolicy bool) (logs 
 		l.sparse = l.sparse || compacted
 		l.measure()
 	}
-	consultWitnesses(logs)
+	gatherEvidence(logs)
 	return logs, compacted, onlyLast
 }
 
@@ -52,7 +52,7 @@ func (l *Log) inspect(tooWide map[batchKey]int64) bool {
 	}
 	var holes holeCounter
 	var thin thinFinder
-	islands := islandFinder{log: l, suspect: l.needsWitness}
+	islands := islandFinder{log: l, suspect: l.needsConfirmation}
 	unpack := batch.NewDecompressor(0)
 	for b := range l.Claimed(math.MinInt64) {
 		l.compressed = l.compressed || b.Flaws&replica.Unreadable == 0 && b.Codec != batch.None
@@ -60,7 +60,7 @@ func (l *Log) inspect(tooWide map[batchKey]int64) bool {
 		case replica.BadCRC:
 			holes.addDamaged(&b)
 		case 0:
-			if b.Legacy && b.Codec != batch.None && max(len(l.wrapped), len(l.witnessed)) < maxTracked {
+			if b.Legacy && b.Codec != batch.None && max(len(l.wrapped), len(l.evidence)) < maxTracked {
 				l.openWrapper(&b, unpack)
 			}
 			holes.add(&b, l.Segments[b.Segment].BaseOffset)
@@ -97,7 +97,7 @@ func (l *Log) openWrapper(b *replica.Block, unpack *batch.Decompressor) {
 		}
 	}
 	if first >= 0 && b.Magic == 0 && last == b.WrittenBase+b.WrittenSpan()-1 { // inner offsets of format 0 are absolute and covered by the CRC
-		l.witnessed[PlaceOf(b)] = confirmed
+		l.evidence[PlaceOf(b)] = confirmed
 	}
 	if first >= 0 && last >= first && (first != b.Base || last != b.Last) {
 		l.wrapped[PlaceOf(b)], b.Base, b.Last = [2]int64{first, last}, first, last
@@ -129,7 +129,7 @@ func (l *Log) measure() {
 		for b := range l.Confirmed() {
 			if b.Class == Usable {
 				l.count(&b.Block)
-			} else if b.sound() {
+			} else if b.passesCRC() {
 				l.Usable.Rejected++
 			}
 		}

@@ -39,8 +39,10 @@ func (l *Log) findSwaps(others []*replica.Log, strict bool) {
 		if second.Base < refutedEnd && second.Base >= max(end, first.Next()) {
 			second.Flaws &^= replica.Misplaced // it was only out of order relative to a refuted offset
 		}
-		stepsBack := first.Length > 0 && first.Whole() && second.Flaws&^replica.SuspectEpoch == replica.Misplaced &&
-			Adjacent(&first, &second) && second.Base >= end && first.Base > end && !first.Legacy && !second.Legacy
+		intactPair := first.Length > 0 && first.Whole() && Adjacent(&first, &second) && !first.Legacy && !second.Legacy
+		onlyMisplaced := second.Flaws&^replica.SuspectEpoch == replica.Misplaced
+		inGapBeforeFirst := second.Base >= end && first.Base > end
+		stepsBack := intactPair && onlyMisplaced && inGapBeforeFirst
 		epochsFit := stepsBack && floor <= second.WrittenEpoch && second.WrittenEpoch <= first.WrittenEpoch && first.WrittenEpoch <= l.LatestEpoch()
 		if swapped = stepsBack && !swapped && (epochsFit || !strict) && l.arbitrate(&first, &second, end, others); swapped {
 			l.swap(&first, &second, epochsFit)

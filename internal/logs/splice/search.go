@@ -147,14 +147,15 @@ func (t *Target) Within(h *Hole, donor *replica.Log, accepted Proof) (p Patch) {
 			continue
 		}
 		o := h.offer(&p, &b)
-		if !o.Twin && undercut(donor, &b, h.From) {
+		if !o.Twin && nextStepsBack(donor, &b, h.From) {
 			continue
 		}
 		o.HasNextEpoch = donor.Lineage.Has(o.Hole.After)
 		laterLeader := !o.Twin && slices.ContainsFunc(h.Headers, func(d replica.Block) bool {
 			return d.Base == b.Base && d.WrittenEpoch > b.Epoch && d.WrittenEpoch <= o.Hole.After
 		})
-		if b.Flaws != 0 || b.Base < h.From || b.Next() > h.To || laterLeader || t.Prove(o)&accepted == 0 || !t.extend(&p, &b, donor) {
+		insideHole := h.From <= b.Base && b.Next() <= h.To
+		if b.Flaws != 0 || !insideHole || laterLeader || t.Prove(o)&accepted == 0 || !t.extend(&p, &b, donor) {
 			return Patch{}
 		}
 	}
@@ -184,9 +185,9 @@ func (t *Target) Fragments(h *Hole, donor *replica.Log) (out []replica.Block) {
 	return out
 }
 
-// undercut reports whether the donor's batch after b steps back to an offset below from, the start
+// nextStepsBack reports whether the donor's batch after b steps back to an offset below from, the start
 // of the hole. That puts b's own offset in doubt.
-func undercut(donor *replica.Log, b *replica.Block, from int64) bool {
+func nextStepsBack(donor *replica.Log, b *replica.Block, from int64) bool {
 	return !donor.Ascending && slices.ContainsFunc(donor.Anomalies.Kept, func(a replica.Anomaly) bool {
 		return a.Kind == replica.Backwards && a.From < from && a.Segment == b.Segment && a.Position == b.Position+b.Length
 	})

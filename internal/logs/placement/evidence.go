@@ -30,9 +30,9 @@ type sighting struct {
 
 const maxSightings = 8
 
-// consultWitnesses checks the offsets that adjacent batches do not confirm against other evidence:
+// gatherEvidence checks the offsets that adjacent batches do not confirm against other evidence:
 // each log's checkpoints and indexes, and the other copies.
-func consultWitnesses(logs []*Log) {
+func gatherEvidence(logs []*Log) {
 	var queries []*query
 	for _, l := range logs {
 		if !l.suspect {
@@ -40,7 +40,7 @@ func consultWitnesses(logs []*Log) {
 		}
 		first := len(queries)
 		for b := range l.Confirmed() {
-			if b.sound() && b.support != confirmed && len(queries) < maxTracked {
+			if b.passesCRC() && b.support != confirmed && len(queries) < maxTracked {
 				q := &query{Block: b.Block, log: l, rejected: b.Class == Unconfirmed || b.Class == WrongOffset, nested: b.support == nested}
 				q.Base, q.Last = b.claimed, b.claimed+b.Last-b.Base
 				queries = append(queries, q)
@@ -54,7 +54,7 @@ func consultWitnesses(logs []*Log) {
 	changed := map[*Log]bool{}
 	for _, q := range queries {
 		if s := q.verdict(); s != unsupported {
-			q.log.witnessed[PlaceOf(&q.Block)], changed[q.log] = s, true
+			q.log.evidence[PlaceOf(&q.Block)], changed[q.log] = s, true
 		}
 	}
 	for l := range changed {
@@ -107,7 +107,7 @@ func consultCopies(logs []*Log, queries []*query) {
 					q.sight(l, b)
 				}
 			}
-			if start, end := boundaries(l, &b.Block); b.support == confirmed && b.sound() {
+			if start, end := boundaries(l, &b.Block); b.support == confirmed && b.passesCRC() {
 				for _, q := range slices.Concat(byStart[start], byStart[end], byEnd[start]) {
 					q.confirmed = q.confirmed || q.log != l
 				}
@@ -119,17 +119,17 @@ func consultCopies(logs []*Log, queries []*query) {
 // sight records that the batch b of log l has the same content as the queried batch.
 func (q *query) sight(l *Log, b *Batch) {
 	base := b.WrittenBase
-	if b.sound() {
+	if b.passesCRC() {
 		base = b.claimed
 	}
 	switch {
 	case l == q.log:
-		if b.sound() && PlaceOf(&b.Block) != PlaceOf(&q.Block) && len(q.repeats) < maxSightings {
+		if b.passesCRC() && PlaceOf(&b.Block) != PlaceOf(&q.Block) && len(q.repeats) < maxSightings {
 			q.repeats = append(q.repeats, base)
 		}
 	case base == q.Base:
-		q.confirmed = q.confirmed || !q.nested || b.support == confirmed && b.sound()
-	case b.sound() && b.Flaws&replica.SuspectBase == 0 && !q.Legacy && b.Last-b.Base == q.Last-q.Base && len(q.sightings) < maxSightings:
+		q.confirmed = q.confirmed || !q.nested || b.support == confirmed && b.passesCRC()
+	case b.passesCRC() && b.Flaws&replica.SuspectBase == 0 && !q.Legacy && b.Last-b.Base == q.Last-q.Base && len(q.sightings) < maxSightings:
 		q.sightings = append(q.sightings, sighting{l, base, b.support == confirmed || l.EpochMatches(&b.Block) && !q.log.EpochMatches(&q.Block)})
 	}
 }
