@@ -131,4 +131,6 @@ const (
 	WatermarkFileMalformed               Code = "watermark-file-malformed"
 	ZeroCapacityIndex                    Code = "zero-capacity-index"
 	ZeroTail                             Code = "zero-tail"
+	ZooKeeperDamaged                     Code = "zookeeper-damaged"
+	ZooKeeperIncomplete                  Code = "zookeeper-incomplete"
 )

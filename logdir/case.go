@@ -96,7 +96,7 @@ const (
 	NoteBundles
 	// NoteNewerKafka names a release, metadata.version or metadata record that is newer than kafsck.
 	NoteNewerKafka
-	// NoteZooKeeper names a data directory of ZooKeeper, which is not read.
+	// NoteZooKeeper says why a data directory of ZooKeeper was not used.
 	NoteZooKeeper
 )
 

@@ -58,7 +58,6 @@ func (d *discovery) zooKeeperDir(f *folder) (claimed map[string]bool) {
 		dir.Files, claimed[e.name] = append(dir.Files, d.newFile(f, e, fileName{base: -1, epoch: -1})), true
 	}
 	d.c.ZooKeeper = append(d.c.ZooKeeper, dir)
-	d.note(NoteZooKeeper, []string{f.shown}, fmt.Sprintf("%q holds ZooKeeper's data, which kafsck does not read. Keep it: it records the leaders and in-sync replicas", f.shown))
 	return claimed
 }
 

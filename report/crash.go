@@ -46,7 +46,7 @@ func (j *JSON) crashes(partition, topicID string, crashes []incident.Crash) {
 
 // CrashHistory writes the crashes in the history of a partition.
 func (j *JSON) CrashHistory(p *incident.PartitionHistory) {
-	j.crashes(p.Name, p.Topic.ID.String(), p.Crashes)
+	j.crashes(p.Name, p.TopicID(), p.Crashes)
 }
 
 func crashEventLines(crashes *verdict.Crashes) []crashEventLine {

@@ -210,7 +210,7 @@ func (j *JSON) UncleanElections(p *incident.PartitionHistory) {
 	for i := range p.Unclean {
 		u := &p.Unclean[i]
 		c := &p.Changes[u.Index]
-		l := uncleanElectionLine{Type: "unclean-election", Partition: p.Name, TopicID: text(p.Topic.ID.String()), Leader: c.Leader, LeaderEpoch: c.LeaderEpoch,
+		l := uncleanElectionLine{Type: "unclean-election", Partition: p.Name, TopicID: text(p.TopicID()), Leader: c.Leader, LeaderEpoch: c.LeaderEpoch,
 			PreviousLeader: atLeast0(c.PrevLeader), SameLeader: u.SameLeader, Recovering: c.Recovering, Enabled: text(u.Enabled), EnabledSource: text(u.EnabledSource),
 			MetadataOffset: c.Offset, Lost: string(u.Lost), Why: u.Why, Losses: []lostByLine{}, AskFor: orEmpty(u.AskFor)}
 		if u.Before != nil {

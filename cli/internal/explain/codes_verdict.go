@@ -31,7 +31,7 @@ var verdictGroups = []group{
 		{"repaired", "A repair truncated this log below its high watermark."},
 		{"bundles", "The note says when the bundles were collected, and how far back they reach."},
 		{"newer-kafka", "The Kafka release or its metadata is newer than this kafsck."},
-		{"zookeeper", "A folder has ZooKeeper's data, which kafsck does not read."},
+		{"zookeeper", "A folder has ZooKeeper's data that was not used. The note says why."},
 	}},
 	{"state of a directory or segment", "replica.State model.State", []entry{
 		{"live", "The replica's current directory, which the broker loads when it starts. It does not mean that the broker is running."},

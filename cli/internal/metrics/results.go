@@ -1,6 +1,8 @@
 package metrics
 
 import (
+	"cmp"
+
 	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/internal/answer/verdict"
@@ -94,7 +96,7 @@ func HistoryOf(inc *incident.Incident) *History {
 			for _, u := range p.Unclean {
 				c := &p.Changes[u.Index]
 				total.LastUncleanMs = max(total.LastUncleanMs, c.TimeMs)
-				total.Elections[Election{p.Topic.ID.String(), p.Number, c.LeaderEpoch}] = c.TimeMs
+				total.Elections[Election{cmp.Or(p.TopicID(), p.Topic.Name), p.Number, c.LeaderEpoch}] = c.TimeMs
 			}
 		}
 	}

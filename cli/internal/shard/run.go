@@ -7,10 +7,12 @@ import (
 	"fmt"
 	"slices"
 
+	"kafsck/broker"
 	"kafsck/cli/internal/input"
 	"kafsck/cli/internal/metrics"
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/internal/admin/zkstate"
 	"kafsck/internal/answer/verdict"
 	"kafsck/kraft"
 	"kafsck/logdir"
@@ -65,6 +67,13 @@ type cluster struct {
 	Features    map[string][]kraft.FeatureChange
 	Brokers     []clusterBroker
 	Relabelled  map[int32]int32
+	ZooKeeper   *zooKeeper
+}
+
+// zooKeeper holds what the answer needs of Cluster.ZooKeeper.
+type zooKeeper struct {
+	IsSource, KRaftInCharge bool
+	Oldest, Newest          broker.Version
 }
 
 type clusterBroker struct {
@@ -77,6 +86,9 @@ func saveCluster(cl *incident.Cluster) cluster {
 	saved := cluster{ID: cl.ID, Relabelled: cl.Relabelled}
 	if cl.State != nil {
 		saved.HasMetadata, saved.Source, saved.Features = cl.Metadata != nil, &incident.StateSource{Numbering: cl.Numbering()}, cl.State.Features
+	}
+	if zk := cl.ZooKeeper; zk != nil {
+		saved.ZooKeeper = &zooKeeper{cl.StateFromZooKeeper(), zk.KRaftInCharge, zk.Oldest, zk.Newest}
 	}
 	for _, b := range cl.Brokers {
 		x := clusterBroker{Ref: cl.BrokerRefs[b], Broker: logdir.Broker{ID: b.ID, IDKnown: b.IDKnown, Name: b.Name, ClusterID: b.ClusterID}}
@@ -98,6 +110,12 @@ func (c *cluster) restore() *incident.Cluster {
 	}
 	if c.HasMetadata || c.Source != nil { // older files have no Source
 		cl.State = &incident.ClusterState{Features: c.Features, Source: *cmp.Or(c.Source, &incident.StateSource{})}
+	}
+	if zk := c.ZooKeeper; zk != nil {
+		cl.ZooKeeper = &zkstate.Cluster{KRaftInCharge: zk.KRaftInCharge, Oldest: zk.Oldest, Newest: zk.Newest}
+		if zk.IsSource {
+			cl.ZooKeeper.State = cl.State
+		}
 	}
 	for _, x := range c.Brokers {
 		b := &x.Broker

@@ -113,6 +113,10 @@ func (j judge) byELR(run *model.Run) (crashed, known bool) {
 // They cannot if the controllers were shut down first, as happens to the last of the combined
 // nodes when a cluster is stopped node by node.
 func (j judge) wouldRecordShutdown(run *model.Run) bool {
+	if j.cluster.StateFromZooKeeper() {
+		// ZooKeeper's log shows whether the broker closed its session. A snapshot does not.
+		return !slices.ContainsFunc(j.cluster.State.Brokers[run.Broker].Events, func(e kraft.BrokerEvent) bool { return e.FromSnapshot && e.Offset == run.Down.Offset })
+	}
 	m := j.cluster.Metadata
 	if m == nil || !slices.ContainsFunc(m.Features["metadata.version"], func(f kraft.FeatureChange) bool {
 		return f.Level >= recordsShutdowns && f.Offset <= run.Down.Offset

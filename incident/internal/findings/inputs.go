@@ -7,6 +7,7 @@ import (
 
 	"kafsck/check"
 	"kafsck/finding"
+	"kafsck/incident/internal/ensemble"
 	"kafsck/incident/internal/model"
 	"kafsck/incident/internal/quorum"
 	"kafsck/internal/base/words"
@@ -44,6 +45,7 @@ func CheckInputs(inc *model.Inputs) []finding.Finding {
 		out = append(out, missingReplicas(inc, cl)...)
 		out = append(out[:first], quorum.AddConsequences(inc, cl, out[first:])...)
 	}
+	out = append(out, ensemble.Findings(inc)...)
 	known := func(topic string) bool {
 		return slices.ContainsFunc(inc.Clusters, func(c *model.Cluster) bool { return c.State != nil && len(c.State.TopicByName(topic)) > 0 })
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"kafsck/incident/internal/model"
+	"kafsck/internal/admin/zkstate"
 	"kafsck/kraft"
 )
 
@@ -179,6 +180,9 @@ func (e *MetadataEvent) Says() string {
 		phrases = fmt.Sprintf("controller %d becomes the active controller", e.Broker)
 	case BrokerRegistered:
 		phrases = fmt.Sprintf("broker %d registered: its process started", e.Broker)
+		if e.Numbering == zkstate.Numbering {
+			phrases = fmt.Sprintf("broker %d registered in ZooKeeper: it started, or it reconnected after its session expired", e.Broker)
+		}
 		if e.FromSnapshot {
 			phrases = fmt.Sprintf("broker %d is registered", e.Broker)
 		}
@@ -186,10 +190,16 @@ func (e *MetadataEvent) Says() string {
 		phrases = fmt.Sprintf("broker %d unregistered", e.Broker)
 	case BrokerFenced:
 		phrases = fmt.Sprintf("broker %d fenced: its heartbeats stopped, or it shut down", e.Broker)
+		if e.Numbering == zkstate.Numbering {
+			phrases = fmt.Sprintf("broker %d is offline: its ZooKeeper session ended", e.Broker)
+		}
 	case BrokerUnfenced:
 		phrases = fmt.Sprintf("broker %d unfenced: it serves again", e.Broker)
 	case BrokerShutdownBegins:
 		phrases = fmt.Sprintf("broker %d begins a controlled shutdown", e.Broker)
+		if e.Numbering == zkstate.Numbering {
+			phrases = fmt.Sprintf("broker %d shuts down and closes its ZooKeeper session", e.Broker)
+		}
 	case BrokerDirsChanged:
 		phrases = fmt.Sprintf("broker %d reports a change of log directories", e.Broker)
 	case MetadataGap:

@@ -154,7 +154,7 @@ func Histories(inc *model.Inputs, opt HistoryOptions) []*History {
 // no copy of the cluster gave a single record.
 func (h *History) Unreadable() []model.BrokerRef {
 	var out []model.BrokerRef
-	if h.Log != nil {
+	if h.Log != nil || h.Cluster.UsesZooKeeper() {
 		return nil
 	}
 	for _, b := range h.Cluster.Brokers {
@@ -197,7 +197,15 @@ func (h *History) reach() {
 	l := h.Log
 	if l == nil {
 		s := h.State
-		h.Reach = Reach{From: s.StartOffset, FromMs: -1, To: s.EndOffset, ToMs: s.EndTimeMs, Oldest: s.StartOffset, OldestMs: -1}
+		r := Reach{From: s.StartOffset, FromMs: cmp.Or(s.StartTimeMs, -1), To: s.EndOffset, ToMs: s.EndTimeMs}
+		if r.From > 0 {
+			r.Snapshot = s.Source.FileOf(r.From - 1)
+		}
+		r.Oldest, r.OldestMs = r.From, r.FromMs
+		if n := len(s.Gaps); n > 0 && s.Gaps[n-1].To > r.From {
+			r.From, r.FromMs, r.Snapshot = min(s.Gaps[n-1].To, r.To), -1, ""
+		}
+		h.Reach = r
 		return
 	}
 	r := Reach{From: max(l.SnapshotEnd, 0), FromMs: -1, Snapshot: l.SnapshotName, To: l.EndOffset, ToMs: l.EndTimeMs}

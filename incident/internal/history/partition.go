@@ -140,6 +140,9 @@ func (b *BrokerHistory) lifecycle(h *History, x *kraft.Broker) {
 	}
 }
 
+// TopicID returns Kafka's text form of the topic's id, or "" if the topic has none.
+func (p *PartitionHistory) TopicID() string { return clusterstate.IDText(p.Topic.ID) }
+
 // logsAhead looks for directories that know a newer leader epoch than the metadata. Only
 // the small files are read.
 func (h *History) logsAhead(cl *model.Cluster) {
@@ -158,7 +161,7 @@ func (h *History) logsAhead(cl *model.Cluster) {
 					continue
 				}
 				p := byName[dir.Name()]
-				if dir.HasTopicID {
+				if dir.HasTopicID && (p == nil || p.TopicID() != "") {
 					p = byID[kraft.PartitionID{Topic: dir.TopicID, Partition: dir.Partition}]
 				}
 				if p == nil {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"kafsck/incident/internal/model"
+	"kafsck/internal/admin/clusterstate"
 	"kafsck/serverlog"
 )
 
@@ -153,17 +154,17 @@ func (t *Timeline) metadata(h *History) {
 			e.Brokers = []model.BrokerRef{model.NodeRef(x.Broker)}
 		}
 		if !x.TopicID.IsZero() {
-			e.TopicID = x.TopicID.String()
+			e.TopicID = clusterstate.IDText(x.TopicID)
 		}
 		t.at(&e, x.TimeMs, ControllerClock, h.Controller(x.Offset))
 		list = append(list, e)
 	}
 	for _, p := range h.Partitions {
-		t.names[model.ClusterPartition{Cluster: h.Cluster, Name: p.Name}] = p.Topic.ID.String()
+		t.names[model.ClusterPartition{Cluster: h.Cluster, Name: p.Name}] = p.TopicID()
 		for i := range p.Changes {
 			c := &p.Changes[i]
 			e := event(h.Cluster, TimeLeadership)
-			e.Partition, e.TopicID, e.MetadataOffset, e.Epoch = p.Name, p.Topic.ID.String(), c.Offset, c.LeaderEpoch
+			e.Partition, e.TopicID, e.MetadataOffset, e.Epoch = p.Name, p.TopicID(), c.Offset, c.LeaderEpoch
 			if c.Leader >= 0 {
 				e.Brokers = []model.BrokerRef{model.NodeRef(c.Leader)}
 			}
@@ -264,7 +265,7 @@ func (t *Timeline) replayed(cl *model.Cluster, partition, topicID string, l *mod
 	}
 	at := int64(-1)
 	for _, p := range h.Partitions {
-		if p.Name != partition || topicID != "" && p.Topic.ID.String() != topicID {
+		if p.Name != partition || topicID != "" && p.TopicID() != topicID {
 			continue
 		}
 		for i := range p.Unclean {

@@ -5,6 +5,7 @@ import (
 
 	"kafsck/check"
 	"kafsck/internal/admin/clusterstate"
+	"kafsck/internal/admin/zkstate"
 	"kafsck/internal/formats/serverprops"
 	"kafsck/kraft"
 	"kafsck/logdir"
@@ -26,6 +27,10 @@ type Cluster struct {
 	// Refetching lists the nodes whose own metadata log is missing, or is contradicted by a newer copy. When they
 	// start, they must fetch the metadata from the controllers.
 	Refetching []BrokerRef
+
+	// ZooKeeper is what the newest ZooKeeper server among the inputs holds about the cluster, or nil. It is set
+	// even if it is not the source of State, because it has another cluster id or because KRaft was in charge.
+	ZooKeeper *zkstate.Cluster
 
 	// Metadata is the KRaft metadata log, joined from all readable copies. If the copies conflict, it is
 	// the newest copy alone. It is nil if no copy holds a record. Use it only for questions about the

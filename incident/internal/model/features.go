@@ -2,8 +2,16 @@ package model
 
 import "kafsck/internal/admin/kafkacmd"
 
-// Has reports whether the metadata.version proves that the cluster's release has a feature.
+// Has reports whether the metadata.version, or the format of the nodes in ZooKeeper, proves that the cluster's release has a feature.
 func (cl *Cluster) Has(f kafkacmd.Feature) bool {
+	if cl.StateFromZooKeeper() {
+		return f.In(cl.ZooKeeper.Oldest)
+	}
 	_, release, ok := cl.metadataRelease()
 	return ok && f.In(release)
+}
+
+// TruncatesOnFetch reports whether the inputs prove that followers use the truncation protocol of Kafka 2.7 and later.
+func (cl *Cluster) TruncatesOnFetch() bool {
+	return cl.Metadata != nil || cl.StateFromZooKeeper() && !cl.ZooKeeper.Oldest.Before(2, 7)
 }

@@ -10,6 +10,7 @@ import (
 	"kafsck/commitment"
 	"kafsck/epoch"
 	"kafsck/internal/admin/clusterstate"
+	"kafsck/internal/admin/zkstate"
 	"kafsck/internal/formats/knownfile"
 	"kafsck/logdir"
 	"kafsck/replica"
@@ -111,6 +112,8 @@ type Inputs struct {
 	HotCopies []HotCopy
 	Options   *Options
 	Lines     ServerLines
+	// ZooKeeper lists the ZooKeeper servers whose files are among the inputs.
+	ZooKeeper []*zkstate.Server
 	// Slots limits how many large logs are read at once. A reader holds one element while it reads.
 	Slots chan struct{}
 

@@ -57,6 +57,10 @@ type ReleaseHint struct {
 // OtherRelease returns evidence that the cluster does not run the assumed release, or nil. The evidence is an older
 // metadata.version, or the directories of a ZooKeeper broker, which Kafka 4 does not support.
 func (cl *Cluster) OtherRelease(assumed broker.Version) *ReleaseHint {
+	if !assumed.Before(4, 0) && cl.StateFromZooKeeper() {
+		newest := cl.ZooKeeper.Newest
+		return &ReleaseHint{Why: fmt.Sprintf("the cluster uses ZooKeeper, whose nodes were written by Kafka %s or older", newest), Flag: "--kafka " + newest.String(), Release: newest}
+	}
 	if !assumed.Before(4, 0) {
 		var old []BrokerRef
 		for _, b := range cl.Brokers {
@@ -113,14 +117,28 @@ func (cl *Cluster) Refs() []BrokerRef {
 	return out
 }
 
-// UsesZooKeeper reports whether a broker's directories were written in ZooKeeper mode.
+// UsesZooKeeper reports whether ZooKeeper, and not KRaft, was in charge of the cluster.
 func (cl *Cluster) UsesZooKeeper() bool {
-	return cl != nil && cl.Metadata == nil && slices.ContainsFunc(cl.Brokers, UsesZooKeeper)
+	if cl == nil || cl.Metadata != nil || cl.ZooKeeper != nil && cl.ZooKeeper.KRaftInCharge {
+		return false
+	}
+	return cl.StateFromZooKeeper() || slices.ContainsFunc(cl.Brokers, FormattedForZooKeeper)
 }
 
-// UsesZooKeeper reports whether a broker's directories were written in ZooKeeper mode.
+// StateFromZooKeeper reports whether State was read from ZooKeeper's files.
+func (cl *Cluster) StateFromZooKeeper() bool {
+	return cl.ZooKeeper != nil && cl.State != nil && cl.State == cl.ZooKeeper.State
+}
+
+// UsesZooKeeper reports whether a broker's directories were written in ZooKeeper mode, outside a migration to KRaft.
 func UsesZooKeeper(b *logdir.Broker) bool {
-	return !slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return d.Metadata != nil }) && slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool {
+	return !slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return d.Metadata != nil }) && FormattedForZooKeeper(b)
+}
+
+// FormattedForZooKeeper reports whether a broker has a meta.properties of version 0. It keeps that version
+// during a migration, until it is restarted in KRaft mode.
+func FormattedForZooKeeper(b *logdir.Broker) bool {
+	return slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool {
 		return d.Meta != nil && d.Meta.Malformed == nil && len(d.Meta.Properties) > 0 && d.Meta.Version == 0
 	})
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"kafsck/incident/internal/model"
+	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/formats/wire"
 	"kafsck/kraft"
 	"kafsck/logdir"
@@ -133,9 +134,10 @@ func lookUpMetadata(g *PartitionDirs, p *model.Partition) (k model.PartitionMeta
 		return k
 	}
 	id := g.id
-	if id.IsZero() {
+	if m.Topics[id] == nil {
+		// With ZooKeeper, a directory or a topic may have no id. A deleted topic counts if no other has its name.
 		for _, t := range m.TopicByName(p.Topic) {
-			if t.RemovedAt < 0 {
+			if (g.id.IsZero() || clusterstate.IsStandIn(t.ID)) && (t.RemovedAt < 0 || p.Cluster.StateFromZooKeeper()) {
 				id = t.ID
 			}
 		}

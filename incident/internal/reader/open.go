@@ -3,6 +3,7 @@ package reader
 import (
 	"slices"
 
+	"kafsck/incident/internal/ensemble"
 	"kafsck/incident/internal/model"
 	"kafsck/incident/internal/quorum"
 	"kafsck/internal/logs/copywindow"
@@ -33,6 +34,7 @@ func Open(inc *model.Inputs) {
 		cl.Brokers = append(cl.Brokers, b)
 	}
 	joinUnknown(inc)
+	ensemble.Open(inc)
 	for _, cl := range inc.Clusters {
 		readState(inc, cl)
 		quorum.MatchProperties(inc, cl)

@@ -1,6 +1,7 @@
 package reader
 
 import (
+	"kafsck/incident/internal/ensemble"
 	"kafsck/incident/internal/model"
 	"kafsck/incident/internal/quorum"
 	"kafsck/internal/admin/clusterstate"
@@ -10,14 +11,15 @@ import (
 // nil if its store is not among the inputs, and adds failed reads to Inputs.Errors.
 var stateSources = []func(*model.Inputs, *model.Cluster) *clusterstate.State{
 	quorum.ReadState,
+	ensemble.ReadState,
 }
 
-// readState sets the state of a cluster from the first source that has one. It calls every source,
-// because each also reads what the checks of its own files need.
+// readState sets the state of a cluster from the last source that has one. A later source can see
+// what the earlier ones found, and so decide which store was in charge during a migration.
 func readState(inc *model.Inputs, cl *model.Cluster) {
 	cl.Properties = model.StaticProperties(inc.Options)
 	for _, read := range stateSources {
-		if state := read(inc, cl); cl.State == nil {
+		if state := read(inc, cl); state != nil {
 			cl.State = state
 		}
 	}

@@ -2,6 +2,7 @@ package clusterstate
 
 import (
 	"cmp"
+	"slices"
 	"strconv"
 )
 
@@ -10,11 +11,28 @@ type Source struct {
 	// Name identifies the files for people, such as "broker 1's metadata log (b1/__cluster_metadata-0)".
 	Name string
 	Numbering
+	// Files says which file holds each change, in order. It is empty if Name is exact enough.
+	Files []SourceFile
+}
+
+// SourceFile is a file that holds the changes after those of the previous file, up to and including an offset.
+type SourceFile struct {
+	Path    string
+	Through int64
+}
+
+// FileOf returns the path of the file that holds a change, or Name if that is not known.
+func (s Source) FileOf(offset int64) string {
+	i, _ := slices.BinarySearchFunc(s.Files, offset, func(f SourceFile, offset int64) int { return cmp.Compare(f.Through, offset) })
+	if i == len(s.Files) {
+		return s.Name
+	}
+	return s.Files[i].Path
 }
 
 // Cite names the files and one change in them, for use as evidence.
 func (s Source) Cite(offset int64) string {
-	return s.Name + ", " + s.Position(offset)
+	return s.FileOf(offset) + ", " + s.Position(offset)
 }
 
 // Numbering says how a store numbers its changes. A result that holds such a number carries its

@@ -2,6 +2,7 @@ package clusterstate
 
 import (
 	"cmp"
+	"encoding/binary"
 	"math"
 	"slices"
 	"sync"
@@ -24,6 +25,26 @@ type (
 	TopicID = wire.UUID
 )
 
+// standInPrefix starts every id from StandInID. No random UUID of Kafka has it.
+const standInPrefix = "kafsck\x00\x00"
+
+// StandInID returns the nth key for a topic that has no id, as before Kafka 2.8. It must never be shown.
+func StandInID(n int) (id TopicID) {
+	binary.BigEndian.PutUint64(id[copy(id[:], standInPrefix):], uint64(n))
+	return id
+}
+
+// IsStandIn reports whether an id is from StandInID.
+func IsStandIn(id TopicID) bool { return string(id[:len(standInPrefix)]) == standInPrefix }
+
+// IDText returns Kafka's text form of an id, or "" if the topic has none.
+func IDText(id TopicID) string {
+	if IsStandIn(id) {
+		return ""
+	}
+	return id.String()
+}
+
 // Now selects the newest state in methods that take an offset.
 const Now = math.MaxInt64
 
@@ -36,6 +57,10 @@ type State struct {
 	// StartOffset and EndOffset are the half-open range of offsets whose changes the source holds.
 	// For earlier offsets, the source has only the resulting state.
 	StartOffset, EndOffset int64
+	// StartTimeMs is the time of the state at StartOffset; 0 if the source does not say.
+	StartTimeMs int64
+	// SessionTimeoutMs is how long the controller may take to notice a dead broker; 0 means KRaft's default.
+	SessionTimeoutMs int64
 	// EndTimeMs is the time of the newest entry in the source, by the controller's clock; -1 if unknown.
 	// The state says nothing about later events.
 	EndTimeMs int64

@@ -53,7 +53,7 @@ type Churn struct {
 // LeadershipOf returns the state of a partition after its change i.
 func LeadershipOf(p *incident.PartitionHistory, i int) Leadership {
 	c := &p.Changes[i]
-	l := Leadership{Type: "leadership", Partition: p.Name, TopicID: Text(p.Topic.ID.String()), Leader: c.Leader, LeaderEpoch: c.LeaderEpoch, PartitionEpoch: c.PartitionEpoch,
+	l := Leadership{Type: "leadership", Partition: p.Name, TopicID: Text(p.TopicID()), Leader: c.Leader, LeaderEpoch: c.LeaderEpoch, PartitionEpoch: c.PartitionEpoch,
 		ISR: OrEmpty(c.ISR), ELR: OrEmpty(c.ELR), LastKnownELR: OrEmpty(c.LastKnownELR), Replicas: OrEmpty(c.Replicas), Adding: OrEmpty(c.Adding), Removing: OrEmpty(c.Removing),
 		Recovering: c.Recovering, Unclean: c.Unclean, PreviousLeader: AtLeast0(c.PrevLeader), LeaderWritten: c.LeaderWritten, FromSnapshot: c.FromSnapshot, Uncertain: c.Uncertain,
 		TopicDeleted: p.Topic.RemovedAt >= 0, MetadataOffset: c.Offset, RaftEpoch: c.RaftEpoch}
@@ -64,7 +64,7 @@ func LeadershipOf(p *incident.PartitionHistory, i int) Leadership {
 // ChurnOf returns the totals of a partition's elections and ISR changes.
 func ChurnOf(p *incident.PartitionHistory) Churn {
 	n := &p.Churn
-	l := Churn{Type: "churn", Partition: p.Name, TopicID: Text(p.Topic.ID.String()), Elections: n.Elections, LeaderChanges: n.LeaderChanges, UncleanElections: n.Unclean,
+	l := Churn{Type: "churn", Partition: p.Name, TopicID: Text(p.TopicID()), Elections: n.Elections, LeaderChanges: n.LeaderChanges, UncleanElections: n.Unclean,
 		ISRShrinks: n.Shrinks, ISRExpands: n.Expands, Reassigned: n.Reassigned, LeaderlessMs: n.LeaderlessMs, UnderMinISRMs: n.UnderMinISRMs, UnderMinISR: n.Under,
 		MinISRSource: Text(n.MinISRSource), RecoveringAtStart: p.RecoveringBefore, NewerEpochInLogs: AtLeast0(p.Ahead), Least: n.Gaps}
 	if n.MinISR > 0 {

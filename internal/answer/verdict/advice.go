@@ -115,7 +115,7 @@ func truncates(p *incident.Partition, b incident.BrokerRef, l *incident.Loss) (m
 		return t.Rebuild || t.To < *l.To
 	}
 	eras := []broker.Era{release.Era()}
-	known := p.Cluster.Metadata != nil
+	known := p.Cluster.TruncatesOnFetch()
 	if !known {
 		eras = []broker.Era{broker.KIP101, broker.KIP279, broker.FetchEra}
 	}

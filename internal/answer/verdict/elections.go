@@ -26,7 +26,7 @@ func NewElections(histories []*incident.History) *Elections {
 	e := &Elections{Needed: map[string]bool{}, histories: map[historyKey]*incident.PartitionHistory{}}
 	for _, h := range histories {
 		for _, p := range h.Partitions {
-			e.histories[historyKey{h.Cluster, p.Topic.ID.String(), p.Name}] = p
+			e.histories[historyKey{h.Cluster, p.TopicID(), p.Name}] = p
 			if p.Topic.RemovedAt >= 0 {
 				continue
 			}

@@ -20,7 +20,7 @@ type follower struct {
 // Add adds the diverged followers of a partition whose leader is known.
 func (s *SelfTruncating) Add(p *incident.Partition) {
 	leader := p.Ruling.LeaderCopy
-	if leader == nil || p.Ruling.Guess || p.Cluster.Metadata == nil {
+	if leader == nil || p.Ruling.Guess || !p.Cluster.TruncatesOnFetch() {
 		return
 	}
 	release, _ := p.Cluster.ReleaseFor(broker.Version{}, false)

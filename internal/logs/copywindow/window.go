@@ -1,6 +1,7 @@
 package copywindow
 
 import (
+	"cmp"
 	"slices"
 
 	"kafsck/internal/admin/clusterstate"
@@ -122,7 +123,7 @@ func Find(nodes []Node, history *clusterstate.State) []Window {
 			}
 		case down != nil && down.TimeMs < w.ToMs+unflushed:
 			w = Window{}
-		case stayedUp[i] && w.ToMs > 0 && history.EndTimeMs > w.ToMs+sessionTimeout:
+		case stayedUp[i] && w.ToMs > 0 && history.EndTimeMs > w.ToMs+cmp.Or(history.SessionTimeoutMs, sessionTimeout):
 			w.State, w.Why = Running, "metadata copied later show that it never went down"
 		}
 		windows[i] = w

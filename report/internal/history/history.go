@@ -158,8 +158,13 @@ func (t *History) elections(otherProblem bool) (out []string, none bool) {
 			say("DAMAGED ", "the metadata log of %s cannot be read, so leaders, ISRs and elections are not known. Add another broker or controller of the cluster", page.Brokers(unreadable))
 			return out, true
 		}
-		say("NO METADATA ", "these inputs have no metadata log (__cluster_metadata-0), so leaders, ISRs and elections are not known. "+
-			"In a KRaft cluster every broker and controller has a copy; a ZooKeeper cluster keeps none in its log directories")
+		if slices.ContainsFunc(t.Histories, func(h *incident.History) bool { return h.Cluster.UsesZooKeeper() }) {
+			say("NO METADATA ", "these inputs lack ZooKeeper's data for this cluster, so leaders, ISRs and elections are not known. "+
+				"Add the version-2 directory from ZooKeeper's dataDir, and from its dataLogDir if it has one")
+		} else {
+			say("NO METADATA ", "these inputs have no metadata log (__cluster_metadata-0), so leaders, ISRs and elections are not known. "+
+				"In a KRaft cluster every broker and controller has a copy; for a ZooKeeper cluster, add ZooKeeper's version-2 directory")
+		}
 		if t.Timeline == nil {
 			out = append(out, page.WithCommand("", "For a timeline of batches, files and server logs:", t.Paths.Again("history", "--all"))...)
 		}
@@ -223,7 +228,7 @@ func others(n int) string {
 func (t *History) name(p *incident.PartitionHistory) string {
 	name := visible.Escape(p.Name)
 	if p.Again || t.Paths.Ambiguous[p.Name] {
-		name += " (topic id " + p.Topic.ID.String() + ")"
+		name += words.If(p.TopicID() == "", " (created at "+p.Numbering.Position(p.Topic.CreatedAt)+")", " (topic id "+p.TopicID()+")")
 	}
 	return name
 }
@@ -234,7 +239,9 @@ func (t *History) sources(h *incident.History, folded bool) []string {
 	say := func(prose string) { out = append(out, page.Wrap("  ", prose)...) }
 	r, source := &h.Reach, h.State.Source
 	head := "Metadata: offsets " + words.Span(h.State.StartOffset, r.To)
-	if len(h.Copies) == 1 {
+	if h.Log == nil {
+		head = "Metadata: " + source.Positions(h.State.StartOffset, r.To) + ", from " + visible.Escape(source.Name)
+	} else if len(h.Copies) == 1 {
 		head += ", from " + copyName(&h.Copies[0])
 	} else if len(h.Copies) > 1 {
 		head += ", joined from " + words.Count(len(h.Copies), "copy", "copies")
@@ -245,6 +252,10 @@ func (t *History) sources(h *incident.History, folded bool) []string {
 	}
 	switch {
 	case r.Whole():
+	case h.Log == nil:
+		if r.Oldest > 0 {
+			say(fmt.Sprintf("These inputs begin at %s (%s). Earlier elections and deleted topics are not known.", source.Position(r.Oldest), words.Time(r.OldestMs)))
+		}
 	case r.Snapshot != "":
 		at := ""
 		if r.FromMs >= 0 {
@@ -254,7 +265,7 @@ func (t *History) sources(h *incident.History, folded bool) []string {
 	default:
 		say(fmt.Sprintf("These inputs begin at %s without a snapshot. The earlier state is not known, and leader epochs may be wrong.", source.Position(r.From)))
 	}
-	if r.Oldest < r.From {
+	if r.Oldest < r.From && h.Log != nil {
 		at := ""
 		if r.OldestMs >= 0 {
 			at = " (" + words.Time(r.OldestMs) + ")"
@@ -277,7 +288,14 @@ func (t *History) sources(h *incident.History, folded bool) []string {
 		if len(gaps) == 1 && gaps[0].To == gaps[0].From+1 {
 			noun, parts = "", []string{source.Position(gaps[0].From)}
 		}
-		say("Missing from every copy: " + noun + words.List(parts) + ". Elections and ISR changes there are not known, and the counts below are lower bounds.")
+		if h.Log == nil {
+			noun, parts = "", parts[:0]
+			for _, g := range gaps {
+				parts = append(parts, source.Positions(g.From, g.To))
+			}
+			parts = words.First(parts, 4)
+		}
+		say(words.If(h.Log == nil, "Missing from the transaction logs: ", "Missing from every copy: ") + noun + words.List(parts) + ". Elections and ISR changes there are not known, and the counts below are lower bounds.")
 	}
 	var remarks []string
 	for i := range h.Copies {

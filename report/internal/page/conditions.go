@@ -11,7 +11,7 @@ import (
 
 // MetadataScope says what the inputs lack of the cluster metadata.
 type MetadataScope struct {
-	// ZooKeeper is set if every cluster without metadata uses ZooKeeper, and so has no metadata log to add.
+	// ZooKeeper is set if every cluster without metadata uses ZooKeeper.
 	ZooKeeper bool
 	// SnapshotOnly is set if a cluster has snapshots of its metadata log, but no segment with a record.
 	SnapshotOnly bool
@@ -41,7 +41,7 @@ func metadataScopeOf(clusters []*incident.Cluster) (m MetadataScope) {
 func (m MetadataScope) Lack() string {
 	switch {
 	case m.ZooKeeper:
-		return "These brokers keep their cluster metadata in ZooKeeper, whose data kafsck does not read"
+		return "These inputs lack the cluster metadata (ZooKeeper's version-2 directory)"
 	case m.SnapshotOnly:
 		return "These inputs have a snapshot of the cluster metadata (see kafsck history) but none of the changes after it"
 	}

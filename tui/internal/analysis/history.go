@@ -99,7 +99,7 @@ func (s *historyScreen) readHistory() ui.Task {
 			}
 			none = "The cluster metadata among these inputs does not list this partition."
 			for _, x := range h.Partitions {
-				if x.Name != p.Name || p.TopicID != "" && x.Topic.ID.String() != p.TopicID || p.TopicID == "" && x.Topic.RemovedAt >= 0 {
+				if x.Name != p.Name || (p.TopicID == "" || x.TopicID() != p.TopicID) && (p.TopicID != "" && x.TopicID() != "" || x.Topic.RemovedAt >= 0) {
 					continue
 				}
 				x.Join(p)
@@ -259,7 +259,7 @@ func (s *historyScreen) details(i int) (d narrate.Lines) {
 	if c.FromSnapshot {
 		when = "at or before " + when + " (from a snapshot)"
 	}
-	d.Add("when", fmt.Sprintf("%s; %s, raft epoch %d", when, f.x.Numbering.Position(c.Offset), c.RaftEpoch))
+	d.Add("when", when+"; "+f.x.Numbering.Position(c.Offset)+words.If(c.RaftEpoch < 0, "", fmt.Sprintf(", raft epoch %d", c.RaftEpoch)))
 	leader := "nobody"
 	if c.Leader >= 0 {
 		leader = "broker " + ui.Itoa(c.Leader)

@@ -87,7 +87,7 @@ func (s *metadataScreen) Handle(in ui.Intent, ctl ui.Control) ui.Task {
 	t := s.all.list[r]
 	// With its logs at hand the history also says what an unclean election threw away.
 	for i := range s.w.Refs {
-		if ref := &s.w.Refs[i]; ref.Name == t.x.Name && ref.TopicID == t.x.Topic.ID.String() && ref.Cluster == t.h.Cluster {
+		if ref := &s.w.Refs[i]; ref.Name == t.x.Name && (ref.TopicID == t.x.TopicID() || (ref.TopicID == "" || t.x.TopicID() == "") && t.x.Topic.RemovedAt < 0) && ref.Cluster == t.h.Cluster {
 			ctl.Push(newHistoryOf(s.w, i, nil))
 			return nil
 		}
@@ -136,7 +136,7 @@ func metadataRows(list []partitionHistory) *ui.Rows {
 		ui.NumberColumn("leaderless", duration, func(i int) int64 { return churn(i).LeaderlessMs }),
 		ui.NumberColumn("under min ISR", duration, func(i int) int64 { return *churn(i).UnderMinISRMs }).
 			Unless(func(i int) bool { return churn(i).UnderMinISRMs == nil }, "?"),
-		ui.TextColumn("topic id", 22, func(i int) string { return list[i].x.Topic.ID.String() }),
+		ui.TextColumn("topic id", 22, func(i int) string { return list[i].x.TopicID() }),
 	}, Severity: func(i int) (l narrate.Level) {
 		for _, u := range list[i].x.Unclean {
 			l = max(l, narrate.LevelNote, narrate.LevelWarning.When(!u.SameLeader))
