@@ -162,6 +162,23 @@ func TestUsageMovesOnlyWhatIsNotNeeded(t *testing.T) {
 	}
 }
 
+func TestUsageMoveScriptWarns(t *testing.T) {
+	dir := logtest.Dir(t, "broker 1 ; clean ; topic gone-0 dir=gone-0.0123456789abcdef0123456789abcdef-stray ; segment 0 ; batch")
+	_, script, _ := kafsck("usage", "--move-to", t.TempDir(), dir)
+	out, err := exec.Command("sh", "-c", script).CombinedOutput()
+	if err != nil || !strings.Contains(string(out), "Do not delete") || !strings.Contains(string(out), "frees no space") {
+		t.Errorf("%v\n%s", err, out)
+	}
+}
+
+// The broker of this recording was killed before it had checkpointed its last high watermarks.
+func TestUsageSeesNoFaultInALaggingCheckpoint(t *testing.T) {
+	dir := filepath.Join(fixture.Unpack(t, "tiered"), "stage1-killed")
+	if !slices.ContainsFunc(usageLines(t, 0, dir)["usage"], func(l map[string]any) bool { return l["reason"] == "high-watermark" }) {
+		t.Error("no replica waits for its high watermark")
+	}
+}
+
 func TestUsageFitsAScreen(t *testing.T) {
 	var spec strings.Builder
 	for disk := range 8 {

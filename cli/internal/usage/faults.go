@@ -130,7 +130,7 @@ func (r *Report) restoreISR(list []*Replica) []Remedy {
 	if absent = slices.Compact(absent); len(absent) > 0 {
 		who = words.Plural(len(absent), "broker ", "brokers ") + words.Some(words.Each(absent), 5)
 	}
-	m := Remedy{What: fmt.Sprintf("Bring the replicas of %s back in sync: start %s. The command lists the partitions that are not yet.", someTopics(list), who),
+	m := Remedy{What: fmt.Sprintf("Bring the replicas of %s back in sync: start %s. The command lists the partitions that are still out of sync.", someTopics(list), who),
 		Cost:     "The followers fetch what they lack. Run kafsck predict start on a stopped broker before you start it.",
 		Commands: []string{visible.Command(r.underReplicated(list)...)}}
 	r.addRelease(&m, list, func(l *broker.StoredLog, _ *broker.LogConfig) { *l = l.Committed() })

@@ -59,9 +59,12 @@ func (r *Report) MoveScript(target string) (string, error) {
 	if err := r.refuseMove(target); err != nil {
 		return "", err
 	}
-	s := &script{}
+	s, warning := &script{}, ""
 	for i, d := range r.Disks {
 		s.disk = fmt.Sprintf("%d-%s", i+1, filepath.Base(d.Dir.HostPath))
+		if sameFileSystem(d.Dir.HostPath, target) {
+			warning += "echo " + shellWord("kafsck: "+visible.Escape(target)+" is on the same file system as "+visible.Escape(d.Dir.HostPath)+", so moving files there frees no space.") + " >&2\n"
+		}
 		for _, l := range d.Leftovers {
 			if l.Movable() {
 				s.move(d.Node, l.Dir, l.Files)
@@ -84,7 +87,17 @@ func (r *Report) MoveScript(target string) (string, error) {
 	// generated and run again after a failure.
 	return "#!/bin/sh\n# Moves files that the broker does not need. Run it only while the broker is stopped.\nset -eu\nmove() {\n" +
 		"to=$(mktemp -d " + shellWord(filepath.Join(target, "kafsck-moved.XXXXXX")) + ")\n" + s.text.String() +
-		"echo \"The files are now in $to. Keep them until the broker is back in sync.\"\n}\nmove\n", nil
+		"echo \"The files are now in $to. " + r.howLongToKeep() + "\"\n" + warning + "}\nmove\n", nil
+}
+
+// howLongToKeep says when moved files may be deleted. Replication never replaces a -stray directory.
+func (r *Report) howLongToKeep() string {
+	for _, d := range r.Disks {
+		if slices.ContainsFunc(d.Leftovers, func(l *Leftover) bool { return l.Kind == StrayDirectory }) {
+			return "Do not delete the moved files: a -stray directory may be the only copy of its partition, even after the broker is back in sync."
+		}
+	}
+	return "Keep the moved files until the broker is back in sync: they may be the last copy of lost records."
 }
 
 func (r *Report) refuseMove(target string) error {

@@ -35,7 +35,8 @@ func (x *Replica) why() string {
 	case broker.MissingTimeIndex:
 		return fmt.Sprintf("The time index of segment %d is missing or empty. Kafka dates the segment by its file instead, and keeps it until %s.", oldest.Base, expires)
 	case broker.HighWatermark:
-		return fmt.Sprintf("Its high watermark is %d and its log end offset is %d. Kafka keeps every segment with uncommitted records.", rest.HighWatermark, rest.LogEnd)
+		return fmt.Sprintf("Its high watermark is %d and its log end offset is %d. Kafka keeps every segment with uncommitted records.%s", rest.HighWatermark, rest.LogEnd,
+			words.If(x.checkpointMayLag(), " The broker may not have checkpointed a newer high watermark yet. In that case retention deletes these segments too.", ""))
 	case broker.PendingUpload:
 		if x.uploadsUnknown {
 			return "Its oldest segment stays until it is in remote storage. The inputs lack the partition of __remote_log_metadata that shows whether it is."

@@ -141,12 +141,22 @@ func (x *Replica) watermarkAdvances() bool {
 	return state != nil && (len(state.Replicas) == 1 || len(state.ISR) >= min(needed, len(state.Replicas)))
 }
 
+// checkpointMayLag reports whether the high watermark may be low only because the broker, which writes its
+// checkpoint every 5 seconds, was killed or copied right after the last append.
+func (x *Replica) checkpointMayLag() bool {
+	const marginMs = 60_000
+	lastAppend := x.log.Segments[len(x.log.Segments)-1].ModifiedMs
+	return x.state() == nil && !x.Dir.LogDir.CleanShutdown && x.Disk.Node.RanUntilMs-lastAppend < marginMs
+}
+
 // isFault reports whether the replica's Reason is a fault, rather than a wait that ends by itself.
 func (x *Replica) isFault(atMs int64) bool {
 	ranUntil := min(x.Disk.Node.RanUntilMs, atMs)
 	switch x.Reason {
-	case broker.FutureTimestamp, broker.HighWatermark, broker.StuckCleaner, broker.CleanerDisabled:
+	case broker.FutureTimestamp, broker.StuckCleaner, broker.CleanerDisabled:
 		return true
+	case broker.HighWatermark:
+		return !x.checkpointMayLag()
 	case broker.MissingTimeIndex:
 		return x.dueWithIndexes > 0
 	case broker.OpenTransaction:

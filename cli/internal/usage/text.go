@@ -98,7 +98,7 @@ func (p *printer) headlines() (b narrate.Blocks) {
 		}
 		b.Headline("HELD", "A fault keeps Kafka from shrinking %s with %s of records: %s.", replicas(held), words.Bytes(sum(held, (*Replica).keptBytes)), words.List(causes))
 	}
-	p.due(&b, len(held) > 0)
+	p.due(&b, len(p.where(func(x *Replica) bool { return x.Held || x.Reason == broker.HighWatermark })) > 0)
 	if list := p.where(func(x *Replica) bool { return x.Misdated > 0 }); len(list) > 0 {
 		b.Headline("WARNING", "%s due for deletion only because Kafka dates %s to 1970, as in %s. kafsck check shows the cause.",
 			words.Count(sum(list, func(x *Replica) int64 { return int64(x.Misdated) }), "segment is", "segments are"), words.If(len(list) == 1 && list[0].Misdated == 1, "it", "them"), p.name(list[0]))
@@ -334,7 +334,7 @@ func (p *printer) tooFull() (b narrate.Blocks) {
 	if slices.ContainsFunc(p.Replicas, func(x *Replica) bool {
 		return x.DueBytes > 0 && len(x.log.Segments) > 1 && x.movableSegments() == 0 && len(x.assumed()) > 0
 	}) {
-		unproved = " Do not move segments whose expiry depends on assumed settings."
+		unproved = " Some segments are due only by assumed settings. Add those settings to see whether they can be moved."
 	}
 	if len(parts) == 0 && len(p.Named)+len(p.NamedPartitions) > 0 {
 		b.Text(0, "Only the selected partitions are counted. If a broker is too full to start, run kafsck usage on all of them.")
@@ -344,7 +344,7 @@ func (p *printer) tooFull() (b narrate.Blocks) {
 		b.Text(0, "If a broker is too full to start, enlarge its volume: no file can be moved away safely.%s %s", unproved, keep)
 		return b
 	}
-	b.Text(0, "If a broker is too full to start, you can move %s to another disk. Keep the moved files until it is back in sync: they may be the last copy of lost records.%s %s", words.List(parts), unproved, keep)
+	b.Text(0, "If a broker is too full to start, you can move %s to another disk. %s%s %s", words.List(parts), p.howLongToKeep(), unproved, keep)
 	b.Command(4, "", p.moveCommand()+" | sh  # on the stopped broker")
 	return b
 }
