@@ -98,6 +98,9 @@ func carriedFlags(cmd, verb *cobra.Command, extra []string) []string {
 		}
 	}
 	for _, name := range []string{"acks-complete", "stopped", quickFlag} {
+		if name == quickFlag && verb.Name() == "export" && !slices.Contains(extra, "--lost") {
+			continue // any other export refuses the flag
+		}
 		if on, _ := cmd.Flags().GetBool(name); on && verb.Flags().Lookup(name) != nil {
 			flags = append(flags, "--"+name)
 		}

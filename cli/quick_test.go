@@ -137,3 +137,17 @@ func TestQuickBundles(t *testing.T) {
 		}
 	}
 }
+
+func TestQuickIsNotTakenForQuiet(t *testing.T) {
+	if code, _, stderr := kafsck("check", "--quick", t.TempDir()); code != 64 || strings.Contains(stderr, "--quiet") || !strings.Contains(stderr, "kafsck PATH") {
+		t.Errorf("exit code %d: %s", code, stderr)
+	}
+}
+
+func TestQuickExportDoesNotClaimAllLosses(t *testing.T) {
+	tinyProbes(t)
+	stage := filepath.Join(fixture.Unpack(t, "unclean-election"), "stage-b")
+	if _, text := prose("export", "--lost", "--quick", "--out", filepath.Join(t.TempDir(), "lost.jsonl"), stage); !strings.Contains(text, "all that this quick run found") {
+		t.Error(text)
+	}
+}

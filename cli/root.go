@@ -16,6 +16,7 @@ import (
 	"kafsck/cli/internal/input"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
 )
 
 const pathHelp = `
@@ -64,7 +65,10 @@ on one screen.` + pathHelp + exitHelp(
 	cmd.SetVersionTemplate("kafsck {{.Version}}\n")
 	cmd.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
 		e := exit.Usagef("%s", describeFlagError(err))
-		if near := nearFlag(cmd, err); near != "" {
+		// A similar flag means something else, as --quiet does for --quick, so it would be bad advice.
+		if name, others := flagOfOthers(cmd, err); len(others) > 0 {
+			e.Hint("--%s is a flag of %s", name, words.Some(others, 4))
+		} else if near := nearFlag(cmd, err); near != "" {
 			e.Hint("did you mean --%s?", near)
 		}
 		return e.Hint("%s --help", cmd.CommandPath())
@@ -121,6 +125,26 @@ func nearFlag(cmd *cobra.Command, err error) string {
 		}
 	})
 	return best
+}
+
+// flagOfOthers returns an unknown flag and the commands that have it.
+func flagOfOthers(cmd *cobra.Command, err error) (name string, others []string) {
+	unknown, ok := errors.AsType[*pflag.NotExistError](err)
+	if !ok {
+		return "", nil
+	}
+	name = unknown.GetSpecifiedName()
+	var visit func(*cobra.Command)
+	visit = func(c *cobra.Command) {
+		if f := c.Flags().Lookup(name); f != nil && !f.Hidden && !c.Hidden {
+			others = append(others, c.CommandPath()+words.If(c.HasParent(), "", " PATH"))
+		}
+		for _, sub := range c.Commands() {
+			visit(sub)
+		}
+	}
+	visit(cmd.Root())
+	return name, others
 }
 
 // noCommand refuses an unknown subcommand.

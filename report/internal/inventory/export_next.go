@@ -25,7 +25,7 @@ func (e *Export) savedHeadline(what string) string {
 	if e.noCopy() > 0 {
 		return "SAVED  " + what + ": all that these inputs can recover"
 	}
-	return "SAVED  " + what + ": all that were lost"
+	return "SAVED  " + what + words.If(e.Scope.Quick.SkippedLogs > 0, ": all that this quick run found", ": all that were lost")
 }
 
 // AddExposed records an aborted transaction that began in the offsets [from, to) before a fork,
