@@ -119,7 +119,7 @@ var replicaCodes = []Code{
 		Do:             "kafsck repair plan writes it with the topic id from other replicas or the cluster metadata among the inputs. The id is the same in all partitions of the topic.",
 		WhyNotRepaired: "the topic id is not in any other replica or in the metadata among the inputs",
 		DoByHand:       idOutside},
-	{Code: finding.LeftoverDirectory, Scope: ScopeReplica, Severities: severities(note, warning, loss), When: "loss if a -stray directory of the current topic is longer than the broker's current directory, or a -delete directory is longer than every " +
+	{Code: finding.LeftoverDirectory, Scope: ScopeReplica, Severities: severities(note, warning, loss), When: "loss if a -stray directory of the current topic is longer than the broker's current directory, or a -stray or -delete directory is longer than every " +
 		"current replica; a warning if it is the broker's only directory for an assigned replica",
 		Meaning: "A -delete or -stray directory takes up space.",
 		How:     "A topic that was deleted or recreated while the broker was down, or a replica that was moved away.",

@@ -215,6 +215,9 @@ func lostState(nodes []MetadataNode, newest *kraft.Log) []finding.Finding {
 			f := raise(finding.VoterLostState, warning, Subject{Broker: n.Name}.At(p.Dir), "the metadata log has no quorum-state file, so this node has forgotten its vote")
 			f.Evidence = append(f.Evidence, finding.About(p.Dir, " holds a log and no quorum-state"))
 			f.Kafka = "Starts, and uses the epoch of its log; any vote it cast in that epoch is forgotten."
+			if voter && len(voters) == 1 {
+				f.Next = "This node is the only voter, so its forgotten vote cannot elect a second leader. Start it; it writes the file again. Do not format it."
+			}
 			out = append(out, f)
 			continue
 		case held:

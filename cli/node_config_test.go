@@ -248,6 +248,28 @@ func TestOldReleasesDeleteStrays(t *testing.T) {
 	})
 }
 
+func TestAdviceForASingleNode(t *testing.T) {
+	t.Parallel()
+	runScene(t, "a disk without meta.properties is not called dead", singleNode, func(s scene) {
+		unnamed := scene{s.T, filepath.Join(s.TempDir(), "kafka-b")}
+		s.must(os.CopyFS(unnamed.dir, os.DirFS(s.dir)))
+		unnamed.remove("meta.properties")
+		unnamed.expect("", exit.Findings|exit.Incomplete, "add --broker ID=PATH", "!empty disk")
+		numbered := scene{s.T, filepath.Join(s.TempDir(), "volume-2")}
+		s.must(os.Rename(unnamed.dir, numbered.dir))
+		numbered.expect("check", exit.Findings, "node.id is only a guess")
+	})
+	runScene(t, "the only voter has no vote to forget", singleNode, func(s scene) {
+		s.remove("__cluster_metadata-0/quorum-state")
+		s.expect("check", exit.Findings, "only voter", "!Keep it stopped")
+	})
+	runScene(t, "unchanged", singleNode, func(s scene) {
+		s.expect("", 0, "without a clean shutdown before an earlier start")
+		s.expect("predict start --kafka 7.6", 0, `use --kafka 3\.6`)
+		s.expect("predict start"+s.configured("log.dirs="+s.dir+",/second"), 0, "the inputs lack /second,")
+	})
+}
+
 func TestTopicsSetAside(t *testing.T) {
 	t.Parallel()
 	const code, suffix = "topics-set-aside", ".000000000000000000000000000a51de-stray"
@@ -295,6 +317,25 @@ func TestTopicsSetAside(t *testing.T) {
 		s.must(err)
 		s.change("zk-unclean-0/"+segmentZero, func([]byte) []byte { return stray })
 		expect(s, 3, 307)
+	})
+	runScene(t, "the next command of a quick run works", singleNode, func(s scene) {
+		setAside(s, "broker-1", "")
+		s.expect("--quick", exit.Findings, "Next: kafsck export --stray", "!export --stray .*--quick")
+	})
+	runScene(t, "the metadata still assign the partition", singleNode, func(s scene) {
+		dir := filepath.Join(s.dir, "compact-swap-0")
+		s.must(os.Rename(dir, dir+suffix))
+		if f := s.ask("check").first("leftover-directory"); f.Severity != "loss" {
+			s.Errorf("%+v", f)
+		}
+		s.expect("predict start", exit.Findings, "STRAY", "!loses no record", "Next: kafsck check")
+		s.expect("", exit.Findings, "rename each -stray directory")
+		if _, plan, _ := kafsck("repair", "plan", s.dir); strings.Contains(plan, "move-aside") {
+			s.Errorf("the plan moves the only copy away:\n%s", plan)
+		}
+		expectExport(s, 220)
+		s.must(os.Rename(dir+suffix, dir))
+		s.expect("predict start", 0)
 	})
 	runScene(t, "replicas are counted once", threeBrokers, func(s scene) {
 		for _, b := range []string{"broker-1", "broker-2", "broker-3"} {

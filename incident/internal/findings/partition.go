@@ -178,6 +178,16 @@ func checkLeftover(inc *model.Inputs, p *model.Partition, c, live *model.Copy) {
 		addEvidence(p, describeCopy(live), describeCopy(c))
 		return
 	}
+	if c.State == replica.Stray && live == nil && isAssigned(p, c) && c.Log.Bytes > 0 && !inc.Options.FilesOnly && !replicaAbsent(p) && reachesFurthest(p, end) {
+		advice := "Do not delete this directory. Save its records with kafsck export --stray."
+		if len(p.Live()) == 0 { // otherwise clients may have written other records at these offsets
+			advice += fmt.Sprintf(" To serve them again, rename each -stray directory of this partition to %s before you start any of its brokers.", p.Name)
+		}
+		addFinding(p, finding.LeftoverDirectory, finding.Loss, c.Broker.Name, c.Dir,
+			fmt.Sprintf("no current replica reaches offset %d, where this -stray directory ends; broker %s starts with an empty log instead", end, c.Broker.Name), advice)
+		addEvidence(p, describeCopy(c))
+		return
+	}
 	if live == nil && isAssigned(p, c) {
 		addFinding(p, finding.LeftoverDirectory, finding.Warning, c.Broker.Name, c.Dir,
 			fmt.Sprintf("the cluster metadata assigns this partition to broker %s, but the broker has only a %s directory for it", c.Broker.Name, c.State),

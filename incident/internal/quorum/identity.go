@@ -72,6 +72,9 @@ func SuggestMetaProperties(inc *model.Inputs, cl *model.Cluster, b *logdir.Broke
 			f.Next += ". The directory.id is unknown; leave it out, and the broker generates one"
 		}
 		f.Next += "."
+		if b.IDSource == "folder name" {
+			f.Next += " The node.id is only a guess from the folder name. If server.properties has another, write that one."
+		}
 	}
 }
 

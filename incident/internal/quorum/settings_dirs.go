@@ -93,7 +93,10 @@ func (l *locatedDirs) notCompared() string {
 	case l.allGiven():
 		return "the inputs are assumed to be a copy of " + names
 	default:
-		return fmt.Sprintf("the inputs lack %d of %s, and a missing or unformatted directory can stop the start", len(l.configured)-len(l.disks), names)
+		if n := len(l.configured) - len(l.disks); n < len(l.unmatched()) {
+			names = fmt.Sprintf("%d of %s", n, names)
+		}
+		return "the inputs lack " + names + ", and a missing or unformatted directory can stop the start"
 	}
 }
 

@@ -59,9 +59,11 @@ var settledBy = map[string]string{
 func CrashRemarks(events []verdict.CrashEvent) (out []string) {
 	single, settled := 0, map[string]int{}
 	var brokers []int32
+	restarted := true
 	for i := range events {
 		e := &events[i]
 		if single += e.Single; e.Single > 0 {
+			restarted = restarted && !e.Pending
 			brokers = append(brokers, e.Brokers()...)
 		}
 		for by, n := range e.Settled {
@@ -69,8 +71,8 @@ func CrashRemarks(events []verdict.CrashEvent) (out []string) {
 		}
 	}
 	if single > 0 {
-		out = append(out, fmt.Sprintf("%s only one replica, and %s went down without a clean shutdown. If the machine went down too, its unflushed records are gone.",
-			words.Count(single, "partition has", "partitions have"), brokerIDs(slices.Compact(slices.Sorted(slices.Values(brokers))))))
+		out = append(out, fmt.Sprintf("%s only one replica, and %s went down without a clean shutdown%s. If the machine went down too, its unflushed records are gone.",
+			words.Count(single, "partition has", "partitions have"), brokerIDs(slices.Compact(slices.Sorted(slices.Values(brokers)))), words.If(restarted, " before an earlier start", "")))
 	}
 	for _, by := range slices.Sorted(maps.Keys(settled)) {
 		if text := settledBy[by]; text != "" {

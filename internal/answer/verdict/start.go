@@ -7,6 +7,7 @@ import (
 	"kafsck/broker"
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/replica"
 )
 
 // StartEffects is the set of harmful things that a start does. Empty means that it is safe.
@@ -26,6 +27,7 @@ const (
 	StartExpires                                // a segment is dated 1970, so retention can delete it
 	StartEmpties                                // the configured retention deletes all records of a log
 	StartStrays                                 // a directory is renamed to -stray
+	StartUnserved                               // it creates an empty log, while the records are only in a -stray directory
 	StartElects                                 // nobody leads, and who starts first decides what is lost
 	StartUnread                                 // a file that affects the start could not be read
 	StartUndetermined                           // a hot copy does not show where a log really ends
@@ -64,6 +66,7 @@ var startWords = map[StartEffects][2]string{
 	StartExpires:       {"EXPIRES", "a .timeindex ends in zeros, so Kafka dates its segment to 1970 and retention can delete it. Repair it first"},
 	StartEmpties:       {"EXPIRES", "all records are beyond the configured retention, which deletes them soon after the start. To keep them, raise the retention first"},
 	StartStrays:        {"STRAY", "the start renames directories to -stray and no longer serves them"},
+	StartUnserved:      {"STRAY", "the start creates an empty log, and the records stay in a -stray directory that no broker serves. Run kafsck check first"},
 	StartElects:        {"WAIT", "there is no leader, and the order in which the brokers start can decide what is lost"},
 	StartUnread:        {"NOT READ", "some files could not be read, so the prediction is incomplete"},
 	StartUndetermined:  {"UNDETERMINED", "records are missing from the end of a log. They are either lost or newer than the copy"},
@@ -191,6 +194,15 @@ func (t *StartTally) note(b incident.BrokerRef, effects StartEffects) StartEffec
 	return effects
 }
 
+// onlyInStray reports whether a -stray directory has records that no replica has, and is all that its broker has of
+// the partition.
+func onlyInStray(p *incident.Partition, c *incident.Copy) bool {
+	return c.State == replica.Stray && !slices.ContainsFunc(p.Live(), func(o *incident.Copy) bool { return o.Broker == c.Broker }) &&
+		slices.ContainsFunc(p.Findings, func(f finding.Finding) bool {
+			return f.Code == finding.LeftoverDirectory && f.Severity == finding.Loss && f.At.File == c.Dir
+		})
+}
+
 // AddNode adds the effects that belong to a node rather than a partition, and returns them.
 func (t *StartTally) AddNode(b *incident.BrokerStart) StartEffects {
 	return t.note(b.Broker, NodeEffects(b))
@@ -221,7 +233,7 @@ func (t *StartTally) Add(p *incident.Partition) (effects StartEffects) {
 	t.Expiring.add(p, false)
 	t.ExpiringByDefault.add(p, true)
 	for _, c := range p.Copies {
-		effects |= t.note(c.Broker, StartUnread.when(c.Err != nil))
+		effects |= t.note(c.Broker, StartUnread.when(c.Err != nil)|StartUnserved.when(onlyInStray(p, c)))
 	}
 	for _, b := range PassedOver(p) {
 		effects |= t.note(b, StartPassedOver)

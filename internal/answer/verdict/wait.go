@@ -12,6 +12,8 @@ import (
 type Wait struct {
 	// Disks are the brokers whose log directories are missing.
 	Disks []incident.BrokerRef
+	// Unidentified are the inputs without a broker id. They may be those disks.
+	Unidentified []incident.BrokerRef
 	// KeepStopped are the brokers, among the inputs or not, whose start may truncate the last copy of records.
 	KeepStopped []incident.BrokerRef
 	// Holders are the missing brokers that may hold records which the leader lacks. They alone are no reason to
@@ -30,6 +32,7 @@ type Wait struct {
 func (w *Wait) Add(o Wait) {
 	w.Disks, w.KeepStopped = Union(w.Disks, o.Disks...), Union(w.KeepStopped, o.KeepStopped...)
 	w.Holders, w.ZooKeeper = Union(w.Holders, o.Holders...), w.ZooKeeper || o.ZooKeeper
+	w.Unidentified = Union(w.Unidentified, o.Unidentified...)
 	w.Leaderless, w.MayBeDown = w.Leaderless || o.Leaderless, Union(w.MayBeDown, o.MayBeDown...)
 }
 
@@ -62,6 +65,11 @@ func WaitOf(p *incident.Partition) (w Wait) {
 		return w
 	}
 	w.Holders = absentHolders(p, absent)
+	for _, c := range p.Live() {
+		if !c.Broker.Known {
+			w.Unidentified = Union(w.Unidentified, c.Broker)
+		}
+	}
 	if passed := PassedOver(p); len(passed) > 0 && p.Ruling.Leader != nil && slices.Contains(absent, p.Ruling.Leader.ID) {
 		w.Disks, w.KeepStopped = among(absent, p.Ruling.Leader.ID), passed
 	}

@@ -22,7 +22,13 @@ func WaitSteps(w verdict.Wait, extend []string, first ...string) []string {
 func WaitBlocks(w verdict.Wait, extend narrate.Blocks, first ...string) (out narrate.Blocks) {
 	var keep, add []string
 	w.Add(verdict.Wait{Disks: w.Holders, KeepStopped: w.Holders})
-	if len(w.Disks) > 0 {
+	switch {
+	case len(w.Disks) == 0:
+	case len(w.Unidentified) > 0: // the advice for a dead disk would discard one that is here
+		n := len(w.Unidentified)
+		out.Text(0, "No meta.properties gives the id of %s. %s may be the missing %s.", Brokers(w.Unidentified), words.Plural(n, "It", "They"), Brokers(w.Disks))
+		add = append(add, "--broker ID=PATH for "+narrate.Brokers(w.Unidentified))
+	default:
 		out = ifDead(w, extend)
 		add = append(add, "the log directories of "+narrate.Brokers(w.Disks))
 	}

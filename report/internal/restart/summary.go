@@ -174,6 +174,9 @@ func (t *Starts) next() (out []string) {
 	if effects&(verdict.StartFails|verdict.StartMayFail|verdict.StartForgets|verdict.StartCuts|verdict.StartHides|verdict.StartExpires|verdict.StartStrays) != 0 || partitions == 0 {
 		add(page.RepairOrCheck(t.Paths, t.failing()))
 	}
+	if check := t.Paths.Again("check"); effects&verdict.StartUnserved != 0 && !slices.Contains(commands, check) {
+		add(check)
+	}
 	if effects&verdict.StartEmpties != 0 {
 		add(t.Paths.Again("usage"))
 	}
