@@ -191,5 +191,12 @@ func AbsentHolders(p *Partition, elected *kraft.Change) []int32 {
 			ask(id)
 		}
 	}
+	// Without those disks, a replica that stayed in sync longer than the new leader may hold the only copy of some
+	// records, and its start would truncate them.
+	for k := i - 1; len(out) > 0 && k >= 0 && !slices.Contains(p.Changes[k].ISR, elected.Leader); k-- {
+		for _, id := range p.Changes[k].ISR {
+			ask(id)
+		}
+	}
 	return out
 }
