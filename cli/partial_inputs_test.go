@@ -37,6 +37,8 @@ func TestPartOfABusyCluster(t *testing.T) {
 		{"loss busy/healed", 3, "in 18 partitions; 15 more partitions may have lost records", "records in 33 partitions"},
 		{"busy/healthy-hot/broker-1 busy/healthy-hot/broker-3", 3, "whether anything is lost in 15 partitions", "has lost records:"},
 		{"groups busy/healthy-hot", 0, "10 are ahead of the copied logs", "every group can resume"},
+		{"busy/incident/broker-5", 3, "keep brokers 1 and 3 stopped", "keep broker 1 stopped"},
+		{"loss busy/incident", 3, "14 partitions have no leader; in 13 of them", "13 partitions have"},
 		{"--topic orders busy/incident/broker-5", 1, "may have the records", "OK"},
 		{"--topic orders --acks busy/acks.jsonl busy/healthy-frozen", 2, "acknowledged after the copy", "LOST"},
 		{"--topic ledger hot-copies/reverse-order/broker-1", 0, "nothing is damaged", "hanging"},

@@ -36,6 +36,7 @@ type Case struct {
 
 	replacements []replacement
 	diverges     bool // some replicas have diverged, or may have after an unclean election
+	leaderless   int  // partitions without a leader, except those of class LosesAnyway, which has its own headline
 
 	status Status
 	counts [classes]int // the number of findings for Damaged and Warning; of partitions for the other classes
@@ -86,6 +87,9 @@ func (c *Case) Add(p *incident.Partition) Partition {
 	c.status |= v.Status
 	c.Unread += len(p.Errors)
 	c.counts[v.Leader]++
+	if v.Leader == NoLeader || v.Leader != LosesAnyway && OutageOf(p).Partitions > 0 {
+		c.leaderless++
+	}
 	if len(p.Undetermined) > 0 {
 		c.TornCopies++
 		c.addRequests(p)
@@ -255,6 +259,9 @@ func (c *Case) Headline(k Class) string {
 		}
 		return "whether anything is lost in " + words.Count(n, "partition", "partitions") + words.If(n == c.Crashed, " whose in-sync replicas all crashed", "")
 	case NoLeader:
+		if c.leaderless > n {
+			return words.Comma(c.leaderless) + " partitions have no leader; in " + words.Comma(n) + " of them, electing the wrong replica would lose records"
+		}
 		return have + " no leader; electing the wrong replica would lose records"
 	case Warning:
 		return words.Count(n, "warning", "warnings") + "; " + c.Quick.Limit(c.Known.NothingLost()+" or damaged")
