@@ -55,8 +55,10 @@ func (d *Document) happened() (text []string) {
 			text = append(text, cause(&e))
 		}
 	}
+	// An election with an unknown outcome is the event. The statements would only repeat it for each partition.
+	openElection := v.Verdict.Class() == verdict.Undetermined && len(d.others.undetermined) > 0
 	for _, s := range v.Statements {
-		if len(events) == 0 && s.Class == v.Verdict.Class() && s.Class != verdict.OK {
+		if len(events) == 0 && !openElection && s.Class == v.Verdict.Class() && s.Class != verdict.OK {
 			text = append(text, sentence(openings[s.Class]+s.Text)+words.If(s.Gist == "", "", " "+sentence(s.Gist)))
 		}
 	}

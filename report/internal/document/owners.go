@@ -73,6 +73,10 @@ func (d *Document) topicSentences(t *verdict.TopicState, open int) (text []strin
 	switch open = max(open, t.Known.Undetermined); {
 	case slices.Contains(t.Classes(), verdict.LosesAnyway):
 		add("Topic %s will lose records when it gets a leader again, because none of the replicas that were examined has them all.", t.Name)
+	case open > 0 && t.Gone.Partitions >= open && t.Gone.Committed.Ranges == 0: // "may have lost" has said it
+	case d.others.byTopic[t.Name] > 0 && !anyLoss:
+		add("%s may have lost records: in %s, %s. The disks that were examined do not show whether anything was lost.",
+			topic, share(d.others.byTopic[t.Name], t.Partitions), plainCauses[incident.CauseUnclean])
 	case open > 0 && anyLoss:
 		add("More records may be lost in %s; the disks that were examined neither show that nor rule it out.", share(open, t.Partitions))
 	case open > 0:
@@ -80,8 +84,11 @@ func (d *Document) topicSentences(t *verdict.TopicState, open int) (text []strin
 	case !anyLoss:
 		add("No lost record was found in topic %s.", t.Name)
 	}
-	if slices.Contains(t.Classes(), verdict.Damaged) || slices.Contains(t.Classes(), verdict.Differs) {
-		add("Some of its replicas are damaged or differ from each other, which the cluster's operator has to resolve.")
+	if slices.Contains(t.Classes(), verdict.Damaged) {
+		add("Some of its files are damaged, which the cluster's operator has to resolve.")
+	}
+	if slices.Contains(t.Classes(), verdict.Differs) {
+		add("Its replicas differ from each other, which the cluster's operator has to resolve.")
 	}
 	return text
 }
@@ -111,7 +118,7 @@ func (d *Document) lossSentences(t *verdict.TopicState) (text []string) {
 		text = append(text, "A copy of all of them exists, and the cluster's operator can export them or send them to the topic again.")
 	default:
 		text = append(text, "A copy of "+recoverable.Phrase("")+" exists, and the cluster's operator can export them or send them to the topic again. "+
-			"The others "+elsewhere)
+			words.If(recoverable.Records < t.Gone.Lost().Records, "The others ", "Any others ")+elsewhere)
 	}
 	if groups := readers(&t.Case); groups != "" {
 		text = append(text, sentence(groups+" had already read some of them"+words.If(t.Gone.Recoverable.Ranges > 0, ", and may get those twice if they are sent again", "")))
@@ -137,6 +144,8 @@ func share(n, of int) string {
 		return fmt.Sprintf("%s of %s partitions", words.Comma(n), words.Comma(of))
 	case n == 1:
 		return "1 partition"
+	case n == 2:
+		return "both partitions"
 	}
 	return "all " + words.Comma(n) + " partitions"
 }
