@@ -14,6 +14,7 @@ import (
 	"kafsck/cli/internal/input"
 	"kafsck/incident"
 	"kafsck/internal/base/exit"
+	"kafsck/internal/formats/registry"
 	"kafsck/logdir"
 	"kafsck/segment"
 )
@@ -129,7 +130,20 @@ func runExport(ctx context.Context, a *console.App, cmd *cobra.Command, args []s
 	if err != nil {
 		return err
 	}
+	// A table is for people, so it decodes by itself, as the browser does.
+	if o.Format == exportrun.FormatCSV && !o.Redact && !cmd.Flags().Changed("value-format") && (len(o.Schemas) > 0 || hasSchemaTopic(c)) {
+		o.Decode = true
+	}
 	return exportCase(ctx, a, cmd, c, args, o, opt, t)
+}
+
+func hasSchemaTopic(c *logdir.Case) bool {
+	for p := range c.AllPartitions() {
+		if p.Topic == registry.Topic {
+			return true
+		}
+	}
+	return false
 }
 
 // exportCase runs the verb on discovered inputs.

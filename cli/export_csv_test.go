@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -49,6 +50,21 @@ func TestExportCSVHasEveryRecord(t *testing.T) {
 					t.Fatalf("%v: %s at offset %s is %q (%s), want %q", args, name, row["offset"], cell, format, original)
 				}
 			}
+		}
+	}
+}
+
+func TestExportCSVDecodesSchemaValues(t *testing.T) {
+	t.Parallel()
+	broker := filepath.Join(fixture.Unpack(t, "schemas"), "broker-1")
+	for flag, want := range map[string]string{"--full": "decoded", "--value-format=base64": "base64", "--redact": "sha256"} {
+		code, out, errs := kafsck("export", "--format", "csv", "--topic", "avro", flag, broker)
+		rows, err := csv.NewReader(strings.NewReader(out)).ReadAll()
+		if err != nil || code != 0 || len(rows) < 2 {
+			t.Fatalf("%s: exit %d, %d rows: %v %s", flag, code, len(rows), err, errs)
+		}
+		if got := rows[1][slices.Index(rows[0], "valueFormat")]; got != want {
+			t.Errorf("%s: the value's format is %s, want %s", flag, got, want)
 		}
 	}
 }
