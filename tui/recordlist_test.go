@@ -126,6 +126,7 @@ func TestWhatIsSaved(t *testing.T) {
 		{"e enter", "lost.jsonl", Selection{Lost: true}},
 		{"r w a . c s v enter", "a.csv", Selection{Lost: true, Topic: "unclean-demo"}},
 		{"enter enter e enter", "lost-unclean-demo-0.jsonl", Selection{Lost: true, Partitions: only}},
+		{"r d e enter", "lost-unclean-demo-0.jsonl", Selection{Lost: true, Partitions: only}},
 		{"r m j m e enter", "marked.jsonl", Selection{Lost: true, Partitions: only, Ranges: []RecordRange{record("1", 100), record("1", 102)}}},
 		{"enter / = o f f s e t = = 1 0 5 enter e enter", "found.jsonl", Selection{Partitions: only, Ranges: []RecordRange{record("1", 105), record("2", 105)}}},
 	} {
@@ -134,6 +135,14 @@ func TestWhatIsSaved(t *testing.T) {
 			t.Errorf("%s: saved %+v as %s, want %+v", c.keys, got, name, c.want)
 		}
 	}
+}
+
+// After a power loss, most of what the leaders lack is still on other replicas.
+func TestRecordsAtRiskAreNotCalledLost(t *testing.T) {
+	fixture.SkipUnlessExhaustive(t, "unpacks the power loss recording")
+	s := newSim(t, 160, 24, openFixture(t, "recovery-power-loss/power")).settle()
+	s.keys("r").sees("(78+ lost, 960 at risk)")
+	s.keys("O", "enter").sees("(78+ lost, 960 at risk)")
 }
 
 // New commands do not take the abbreviations of older ones.

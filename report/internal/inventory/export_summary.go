@@ -90,7 +90,7 @@ func (e *Export) lostRows(records int64) []string {
 		row("lost in all", found.Phrase()+words.If(found.Recoverable.Ranges > 0, ", of which these inputs have "+found.Recoverable.Phrase(""), ""))
 	}
 	if n := found.Recoverable.All() - lost.All(); n > 0 {
-		row("not written", words.Count(n, "recoverable record", "recoverable records")+": excluded by a flag, unreadable, only in the remote tier, or in a partition that was left out")
+		row("not written", words.Count(n, "recoverable record", "recoverable records")+": not selected, unreadable, only in the remote tier, or in a partition that was left out")
 	}
 	if n := e.totals.leaderless; n > 0 {
 		row("left out", words.Count(n, "partition", "partitions")+words.If(n == len(e.Untold), " of "+e.totals.leftOutTopics.String(), "")+words.Plural(n, " has", " have")+" no leader yet. Nothing is lost there unless the wrong replica is elected.")

@@ -60,13 +60,17 @@ func (s *diffScreen) Title() string {
 func (s *diffScreen) Command() string { return s.CommandFor("diff") }
 
 func (s *diffScreen) Bindings() []ui.Binding {
-	return []ui.Binding{
+	var keys []ui.Binding
+	if s.Result != nil && s.Session.NoLostRecords(s.Session.ScopeOf(s.Index)) == nil {
+		keys = append(keys, state.SaveLostBinding)
+	}
+	return append(keys, []ui.Binding{
 		{Keys: []string{"r"}, Intent: "records", Help: "switch between records and batches", Hint: words.If(s.batches, "records", "batches")},
 		{Keys: []string{"b"}, Intent: "batch", Help: "the batch of this row, with its fields and bytes", Hint: "bytes"},
 		{Keys: []string{"p"}, Intent: "next-pair", Help: "compare the next two replicas", Hint: "next pair"},
 		{Keys: []string{"+", "="}, Intent: "more-context", Help: "show more equal rows around a difference", Hint: "more context"},
 		{Keys: []string{"-"}, Intent: "less-context", Help: "show fewer equal rows around a difference", Hint: "less context"},
-	}
+	}...)
 }
 
 func (s *diffScreen) Start() ui.Task {

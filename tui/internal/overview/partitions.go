@@ -21,6 +21,7 @@ type partitionsScreen struct {
 	scope   state.Scope
 	indexes []int
 	missing verdict.Totals
+	lacking string // missing, in words
 }
 
 // NewPartitions lists the partitions in a scope, worst first.
@@ -40,7 +41,7 @@ func (s *partitionsScreen) Deliver(any, ui.Control) ui.Task { return nil }
 
 // Refresh shows what has been analysed since the last call.
 func (s *partitionsScreen) Refresh(ui.Control) ui.Task {
-	s.missing = s.w.Missing(s.scope)
+	s.missing, s.lacking = s.w.Missing(s.scope), s.w.DescribeMissing(s.scope)
 	return s.SetRows(partitionRows(s.w, s.indexes))
 }
 
@@ -90,7 +91,7 @@ func (s *partitionsScreen) View(w, h int, st *ui.Theme) string {
 	level, text := narrate.LevelNone, words.Capital(s.w.Describe(s.scope))+": "+words.Count(len(s.indexes), "partition", "partitions")+"."
 	if s.missing.Partitions > 0 {
 		level = narrate.LevelLoss
-		text = fmt.Sprintf("%s: the leaders lack %s in %s of %s.", words.Capital(s.w.Describe(s.scope)), s.missing.Phrase(),
+		text = fmt.Sprintf("%s: the leaders lack %s in %s of %s.", words.Capital(s.w.Describe(s.scope)), s.lacking,
 			words.Comma(s.missing.Partitions), words.Count(len(s.indexes), "partition", "partitions"))
 	}
 	lines := st.Headline(level, text, w, h/4)

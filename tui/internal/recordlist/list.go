@@ -372,7 +372,7 @@ func (s *listScreen) View(w, h int, st *ui.Theme) string {
 	if s.lost {
 		missing := s.session.Missing(s.scope)
 		leaders := words.If(s.scope.Partition >= 0, "The leader of %s lacks %s.", "The leaders of %s lack %s.")
-		level, text = narrate.LevelLoss, fmt.Sprintf(leaders, s.session.Describe(s.scope), missing.Phrase())
+		level, text = narrate.LevelLoss, fmt.Sprintf(leaders, s.session.Describe(s.scope), s.session.DescribeMissing(s.scope))
 		if missing.Recoverable.Ranges < missing.Lost().Ranges {
 			text += " The inputs have only some of them."
 		}

@@ -81,6 +81,32 @@ func (w *Session) Missing(s Scope) (sum verdict.Totals) {
 	return sum
 }
 
+// DescribeMissing counts the records that the leaders in a scope lack. If some are only at risk, it
+// adds the two figures of the first screen.
+func (w *Session) DescribeMissing(s Scope) string {
+	var lost, atRisk verdict.Totals
+	for _, i := range w.Indexes(s) {
+		if summary := w.SummaryOf(i); summary != nil {
+			for _, part := range summary.Parts {
+				switch part.Class {
+				case verdict.Lost, verdict.MaybeLost:
+					lost.Add(part.Totals)
+				case verdict.AtRisk:
+					atRisk.Add(part.Totals)
+				}
+			}
+		}
+	}
+	phrase := w.Missing(s).Phrase()
+	switch {
+	case atRisk.Partitions == 0:
+		return phrase
+	case lost.Partitions == 0:
+		return phrase + " (" + atRisk.Lost().Cell() + " at risk, not gone yet)"
+	}
+	return phrase + " (" + lost.Lost().Cell() + " lost, " + atRisk.Lost().Cell() + " at risk)"
+}
+
 // SummaryOf returns the summary of a partition, or nil if no screen has analysed it yet.
 func (w *Session) SummaryOf(index int) *Summary {
 	if s := w.Summaries[index]; s != nil {
