@@ -46,11 +46,11 @@ func TestStartOutcomes(t *testing.T) {
 	}{
 		{"BR-01a", ".", broker.DirOffline, false, "leader-epoch-checkpoint"},
 		{"BR-01b", ".", broker.BrokerAborts, false, "leader-epoch-checkpoint"},
-		{"BR-41a", ".", broker.DirOffline, false, "recovery-point-offset-checkpoint is refused"},
+		{"BR-41a", ".", broker.DirOffline, false, "recovery-point-offset-checkpoint is malformed"},
 		{"BR-47b", ".", broker.OK, false, ""},
-		{"BR-67a", "disk1 disk2", broker.BrokerAborts, false, "both are live"},
+		{"BR-67a", "disk1 disk2", broker.BrokerAborts, false, "second directory for the same partition"},
 		{"BR-67b", "disk1 disk2", broker.OK, false, ""},
-		{"BR-69a", ".", broker.BrokerAborts, false, "no partition's"},
+		{"BR-69a", ".", broker.BrokerAborts, false, "not named TOPIC-PARTITION"},
 		{"BR-69e", ".", broker.OK, false, ""},
 		{"BR-69f", ".", broker.OK, false, ""},
 		{"BR-74a", ".", broker.BrokerAborts, true, "missing"},
@@ -95,7 +95,7 @@ func TestStartIdentity(t *testing.T) {
 		{"reserved directory.id", strings.Replace(sound, "k_kCGHpPRjy0p5hJuSmcCA", "AAAAAAAAAAAAAAAAAAAAAg", 1), broker.Latest, broker.BrokerAborts, "reserved"},
 		{"other node.id", strings.NewReplacer("node.id=1", "node.id=2", "k_kC", "m_kC").Replace(sound), broker.Latest, broker.BrokerAborts, "node.id 2"},
 		{"other cluster.id", strings.NewReplacer("AAAg", "AAAw", "k_kC", "m_kC").Replace(sound), broker.Latest, broker.BrokerAborts, "cluster.id"},
-		{"malformed", "version=7\n", broker.Latest, broker.DirOffline, "meta.properties is refused"},
+		{"malformed", "version=7\n", broker.Latest, broker.DirOffline, "meta.properties is malformed"},
 		{"missing", "", broker.Latest, broker.BrokerAborts, "missing"},
 	} {
 		dir := t.TempDir()
