@@ -117,6 +117,9 @@ func (f *gradeFlag) Set(s string) error {
 
 // Check refuses contradictory flags and chooses the default format.
 func (o *Options) Check() error {
+	if o.Out == "-" { // as in collect and in most other programs
+		o.Out = ""
+	}
 	switch {
 	case o.Redact && bool(o.Decode):
 		return exit.Usagef("--redact and --value-format schema cannot be combined")

@@ -230,7 +230,7 @@ func (d *Document) recoverable() []string {
 		text = []string{sentence(page.RecoverableProse(missing))}
 	}
 	if v.Gone.Recoverable.Ranges > 0 {
-		text = append(text, "They have to be exported and sent again.")
+		text = append(text, "Export them, then send them with kafsck-restore.")
 	}
 	if missing.Recoverable.Ranges < missing.Lost().Ranges && len(v.Advice.AskFor) == 0 {
 		text = append(text, "What no broker holds can only come from a backup, or from the applications that sent or read it.")

@@ -42,11 +42,11 @@ func (d *Document) outageAdvice() string {
 	case a.Wait.Any() || len(a.AskFor) > 0:
 		return "Do not end the outage before the missing disks have been examined."
 	case len(a.ExtendFirst) > 0:
-		return "After the repair, start " + brokers + " to end the outage."
+		return "Apply the repair, then start " + brokers + " to end the outage."
 	case a.ChooseLeader || slices.Contains(v.Classes(), verdict.LosesAnyway):
 		return "Before you end the outage, choose the leaders with kafsck predict leader."
 	case len(a.KeepStopped)+len(a.Save) > 0:
-		return "After the export, start " + brokers + " to end the outage." + noElection
+		return "Export the lost records, then start " + brokers + " to end the outage." + noElection
 	case v.Class() > verdict.NoLeader:
 		return "Check with kafsck predict start that it is safe, then start " + brokers + " to end the outage." + noElection
 	}
