@@ -13,6 +13,7 @@ import (
 	"kafsck/incident/internal/model"
 	"kafsck/incident/internal/reader"
 	"kafsck/incident/internal/topics"
+	"kafsck/internal/admin/zkstate"
 	"kafsck/logdir"
 )
 
@@ -28,6 +29,7 @@ type Incident struct {
 
 	opt      Options
 	slots    chan struct{}
+	ensemble []*zkstate.Server
 	internal topics.Cache
 	shared   sync.Map // *sharedRead by PartitionDirs.Key
 	lines    model.ServerLines
@@ -38,7 +40,7 @@ type Incident struct {
 }
 
 func (inc *Incident) inputs() *model.Inputs {
-	return &model.Inputs{Case: inc.Case, Clusters: inc.Clusters, HotCopies: inc.HotCopies, Options: &inc.opt, Lines: inc.lines, Slots: inc.slots}
+	return &model.Inputs{Case: inc.Case, Clusters: inc.Clusters, HotCopies: inc.HotCopies, Options: &inc.opt, Lines: inc.lines, Slots: inc.slots, ZooKeeper: inc.ensemble}
 }
 
 func (inc *Incident) topics() *topics.Source {
@@ -86,7 +88,7 @@ func (inc *Incident) Quick() bool {
 // does not wait for what the other one reads, and what was read of Kafka's own topics is
 // not shared.
 func (inc *Incident) With(change func(*Options)) *Incident {
-	other := &Incident{Case: inc.Case, Clusters: inc.Clusters, Errors: inc.Errors, Notes: inc.Notes, HotCopies: inc.HotCopies, opt: inc.opt, lines: inc.lines}
+	other := &Incident{Case: inc.Case, Clusters: inc.Clusters, Errors: inc.Errors, Notes: inc.Notes, HotCopies: inc.HotCopies, opt: inc.opt, lines: inc.lines, ensemble: inc.ensemble}
 	change(&other.opt)
 	other.slots = reader.NewReadSlots(&other.opt)
 	other.txns = other.TransactionJudge(TransactionOptions{})
@@ -115,6 +117,7 @@ func Open(c *logdir.Case, opt Options) *Incident {
 		cl.Runs = crash.Runs(cl)
 	}
 	inc.Clusters, inc.HotCopies, inc.lines, inc.Errors, inc.Notes = in.Clusters, in.HotCopies, in.Lines, in.Errors, in.Notes
+	inc.ensemble = in.ZooKeeper
 	inc.txns = inc.TransactionJudge(TransactionOptions{})
 	return inc
 }
