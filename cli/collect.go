@@ -31,6 +31,9 @@ checkpoints, metadata, findings, fingerprints, and details of the end of each lo
 It has no keys, values or credentials unless you ask for records. The broker may
 be running.
 
+On a ZooKeeper server, give its dataDir and dataLogDir. The bundle then has Kafka's
+brokers, topics and leaders, but no credentials and no data of other applications.
+
 After an interrupt, the same command resumes from FILE.partial.
 
 If a verdict needs more detail, kafsck prints a collect command with --batches,

@@ -5,17 +5,13 @@ import (
 	"encoding/binary"
 	"fmt"
 	"io"
-	"regexp"
 	"sort"
 
 	"kafsck/batch"
 	"kafsck/internal/formats/schema"
+	"kafsck/internal/formats/serverprops"
 	"kafsck/segment"
 )
-
-// harmlessConfig matches the configurations whose values are kept. Plugins have secrets under names
-// of their own, so a list of Kafka's passwords would not do.
-var harmlessConfig = regexp.MustCompile(`(^|\.)(ms|minutes|hours|bytes|size|messages|ratio|rate|threads|fetchers|replicas|policy|enable|disable|type|level|version|preallocate)$`)
 
 // Redact returns a segment or snapshot with its credentials masked, and with them whatever could hide
 // one: damaged bytes, unknown records and unknown configurations. Positions stay the same. A changed
@@ -87,7 +83,7 @@ func redactRecord(value []byte) {
 		return
 	}
 	rec.body.EachField(func(f *schema.Field, content []byte) {
-		if f == nil || f.Secret || rec.APIKey == keyConfig && f.Name == "value" && !harmlessConfig.MatchString(rec.body.Text("name")) {
+		if f == nil || f.Secret || rec.APIKey == keyConfig && f.Name == "value" && !serverprops.IsHarmless(rec.body.Text("name")) {
 			schema.Mask(content)
 		}
 	})

@@ -12,6 +12,7 @@ import (
 	"kafsck/cli/internal/input"
 	"kafsck/internal/base/budget"
 	"kafsck/internal/files/bundle"
+	"kafsck/internal/formats/zookeeper"
 	"kafsck/logdir"
 )
 
@@ -49,6 +50,10 @@ type collection struct {
 	progress func(bytes int64)
 	dirs     []*logDir
 	jobs     []*job
+
+	zooKeeper        []*logdir.ZooKeeperDir
+	zooKeeperMembers []zookeeper.Member
+	zooKeeperErrors  []bundle.Failure
 }
 
 // logDir is a log directory that is being collected.
@@ -71,6 +76,9 @@ type job struct {
 // plan reads the files of the log directories themselves, and lists their partitions.
 func plan(ctx context.Context, c *logdir.Case, opt Options) *collection {
 	x := &collection{Options: opt, ctx: ctx, pace: pacer{ctx: ctx, rate: opt.Rate}}
+	if !x.Supplement {
+		x.zooKeeper, x.zooKeeperMembers = c.ZooKeeper, c.ZooKeeperMembers()
+	}
 	for _, b := range c.Brokers {
 		for _, d := range b.Dirs {
 			dir := &logDir{LogDir: d, listing: &bundle.Listing{Path: d.Path, ReadFromMs: now(), State: stateOfLogDir(d)}}
@@ -131,6 +139,7 @@ func (x *collection) write() (*bundle.Index, error) {
 	for d, e := range entries {
 		e.Running = d.Live || d.changed.Load()
 	}
+	x.saveZooKeeper(index)
 	index.EndedMs = now()
 	return index, cmp.Or(x.ctx.Err(), x.out.Err())
 }

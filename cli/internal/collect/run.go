@@ -36,7 +36,7 @@ func Run(ctx context.Context, a *console.App, paths []string, out string, opt Op
 	}
 	defer c.Close()
 	x := plan(ctx, c, opt)
-	header.Request = x.request(opt)
+	header.Request, header.ZooKeeper = x.request(opt), len(x.zooKeeper) > 0
 	commit := func() error { return nil }
 	if out == Stdout {
 		x.out = bundle.NewWriter(a.RawOut, header)
@@ -78,9 +78,9 @@ func Run(ctx context.Context, a *console.App, paths []string, out string, opt Op
 
 func discover(a *console.App, paths []string) (*logdir.Case, error) {
 	c, err := logdir.Discover(paths, logdir.Options{Opener: a.Opener, AsBroker: true})
-	if err == nil && len(c.Brokers) == 0 {
+	if err == nil && len(c.Brokers)+len(c.ZooKeeper) == 0 {
 		a.ComplainAll(c.Errors)
-		err = fmt.Errorf("no log directory in %s; give the directories of the broker's log.dirs and metadata.log.dir", strings.Join(paths, ", "))
+		err = fmt.Errorf("no log directory in %s; give the directories of the broker's log.dirs and metadata.log.dir, or ZooKeeper's dataDir and dataLogDir", strings.Join(paths, ", "))
 	}
 	for _, b := range c.Brokers {
 		for _, d := range b.Dirs {
@@ -103,6 +103,9 @@ func (x *collection) request(opt Options) string {
 	text := fmt.Sprint(opt.Detail, opt.Whole, opt.TailBytes, opt.Supplement, opt.Ranges, opt.Quick)
 	for _, d := range x.dirs {
 		text += fmt.Sprintln(d.Path, d.HostPath, d.listing.State)
+	}
+	for _, d := range x.zooKeeper {
+		text += fmt.Sprintln(d.Path, d.HostPath)
 	}
 	return fmt.Sprintf("%x", uint64(bundle.Hash([]byte(text))))
 }
@@ -156,7 +159,7 @@ func (x *collection) failuresOutsidePartitions(c *logdir.Case) (list []bundle.Fa
 }
 
 func (x *collection) report(a *console.App, c *logdir.Case, out string, size int64, index *bundle.Index) error {
-	failures, errs, replicas := index.Errors, x.unmatched(c), 0
+	failures, errs, replicas := slices.Concat(index.Errors, x.zooKeeperErrors), x.unmatched(c), 0
 	for _, d := range x.dirs {
 		failures = append(failures, d.listing.Errors...)
 	}
@@ -172,6 +175,9 @@ func (x *collection) report(a *console.App, c *logdir.Case, out string, size int
 		a.Fail(exit.Incomplete)
 	}
 	what := words.If(x.Supplement, "detail of ", "") + words.Count(replicas, "replica", "replicas") + words.If(x.Supplement, "", " ("+words.Bytes(x.bytes())+")")
+	if len(x.zooKeeper) > 0 {
+		what = words.If(len(x.dirs) > 0, what+" and ", "") + "Kafka's state in ZooKeeper"
+	}
 	holds := words.If(x.out.Header.WithRecords, "It holds records.", "It holds no keys, values or credentials.")
 	quick := verdict.QuickScope{Used: x.Quick}
 	for _, j := range x.jobs {

@@ -30,6 +30,36 @@ func (w *Writer) AddChunks(r io.ReaderAt, size int64) (chunks []Ref, err error) 
 	return chunks, nil
 }
 
+// AddContent stores what write produces as the content of f, and sets the size of f.
+func (w *Writer) AddContent(f *File, write func(io.Writer) error) error {
+	pieces := chunkWriter{out: w, file: f}
+	if err := write(&pieces); err != nil {
+		return err
+	}
+	return pieces.store(len(pieces.pending))
+}
+
+type chunkWriter struct {
+	out     *Writer
+	file    *File
+	pending []byte
+}
+
+func (c *chunkWriter) Write(p []byte) (int, error) {
+	if c.pending = append(c.pending, p...); len(c.pending) < ChunkSize {
+		return len(p), nil
+	}
+	return len(p), c.store(len(c.pending) / ChunkSize * ChunkSize)
+}
+
+// store moves the first n pending bytes into the bundle.
+func (c *chunkWriter) store(n int) error {
+	chunks, err := c.out.AddChunks(bytes.NewReader(c.pending), int64(n))
+	c.file.Chunks, c.file.Size = append(c.file.Chunks, chunks...), c.file.Size+int64(n)
+	c.pending = append(c.pending[:0], c.pending[n:]...)
+	return err
+}
+
 // Content returns the bytes of a file, or nil if the bundle only lists it.
 func (b *Bundle) Content(f *File) io.ReaderAt {
 	switch {

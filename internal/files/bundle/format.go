@@ -3,12 +3,16 @@ package bundle
 import "strings"
 
 // Version is the newest version of the format.
-const Version = 2
+const Version = 3
 
 // lowestVersion returns the oldest version that can describe a bundle, so that earlier releases can read
-// as many bundles as possible. They must refuse a quick one, since they would take it for fully verified.
+// as many bundles as possible. They must refuse a quick one, since they would take it for fully verified,
+// and one with ZooKeeper's data, since they would ignore those and guess the leaders.
 func (h Header) lowestVersion() int {
-	if h.Quick {
+	switch {
+	case h.ZooKeeper:
+		return 3
+	case h.Quick:
 		return 2
 	}
 	return 1
@@ -31,6 +35,8 @@ type Header struct {
 	Supplement bool `json:"supplement,omitempty"`
 	// Quick marks a bundle whose logs were read only in part; see Log.Unread.
 	Quick bool `json:"quick,omitempty"`
+	// ZooKeeper marks a bundle that holds directories of a ZooKeeper server.
+	ZooKeeper bool `json:"zookeeper,omitempty"`
 }
 
 // Index is the last member.
@@ -46,7 +52,7 @@ type Failure struct {
 	Why  string `json:"why"`
 }
 
-// LogDir is one log directory.
+// LogDir is one log directory, or one version-2 directory of ZooKeeper.
 type LogDir struct {
 	Source  string `json:"source"`  // its absolute path on the broker
 	Node    string `json:"node"`    // cluster id and node id
