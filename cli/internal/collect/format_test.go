@@ -120,7 +120,7 @@ func TestResume(t *testing.T) {
 	kafsck(t, "collect", stage+"/broker-1", "--out", name).want(t, 4, "exists")
 	write(t, bundles+"/notes.partial", []byte("somebody else's"))
 	kafsck(t, "collect", stage+"/broker-1", "--out", bundles+"/notes").want(t, 4, "notes.partial exists")
-	kafsck(t, "collect", stage+"/broker-1", "--out", stage+"/broker-1/b.kafsck").want(t, 4, "never changed")
+	kafsck(t, "collect", stage+"/broker-1", "--out", stage+"/broker-1/b.kafsck").want(t, 4, "is inside the input")
 }
 
 func TestVerbs(t *testing.T) {
