@@ -18,18 +18,21 @@ import (
 
 // Options say what goes into a bundle.
 type Options struct {
-	// SinceMs leaves out the segments that were last written before it; 0 none.
+	// SinceMs leaves out the segments that were last written before this time. With 0, none are
+	// left out.
 	SinceMs int64
-	// Rate limits reading, in bytes a second; 0 does not.
+	// Rate limits reading, in bytes per second. 0 means no limit.
 	Rate int64
-	// Detail is the budget of each log in bytes; 0 shares a default among all logs.
+	// Detail is how many bytes of detail the bundle may hold for each log. With 0, a default total
+	// is divided among all logs.
 	Detail int64
 	// Whole selects the partitions that get full detail.
 	Whole input.Patterns
-	// TailBytes of each log, and all files that are about to be deleted, are saved with their records.
+	// TailBytes is how much of the end of each log is saved with its records. If it is set, all
+	// files that are about to be deleted are saved with their records too.
 	TailBytes int64
-	// Quick reads only the end of each log and the batches around its leader changes. QuickProbeBytes
-	// replaces the default amount that is read at each, unless it is 0.
+	// Quick reads only the end of each log and the batches around its leader changes.
+	// QuickProbeBytes, unless it is 0, is how much is read at each of those places.
 	Quick           bool
 	QuickProbeBytes int64
 	// Supplement makes a bundle of only the Ranges.
@@ -37,7 +40,8 @@ type Options struct {
 	Ranges     []Request
 }
 
-// The default budgets for detail: of a bundle, and the bounds for one log.
+// The default budget for detail is bundleDetail bytes for a bundle, of which each log gets between
+// minDetail and maxDetail.
 const bundleDetail, minDetail, maxDetail = 32 << 20, 16 << 10, 256 << 10
 
 // collection is the state of one run.
@@ -45,7 +49,7 @@ type collection struct {
 	Options
 	ctx      context.Context
 	out      *bundle.Writer
-	done     map[string]bundle.Done // by an interrupted run
+	done     map[string]bundle.Done // the directories that an interrupted run completed
 	pace     pacer
 	progress func(bytes int64)
 	dirs     []*logDir
@@ -60,14 +64,15 @@ type collection struct {
 type logDir struct {
 	*logdir.LogDir
 	listing *bundle.Listing
-	changed atomic.Bool // something has written to it
+	changed atomic.Bool // something wrote to it during the collection
 }
 
-// job is a partition directory, as it was listed after the checkpoints were read.
+// job is one partition directory to collect. Its snapshot was listed after the checkpoints were
+// read.
 type job struct {
 	snapshot
 	dir    *logDir
-	ranges []bundle.Range // of a supplement
+	ranges []bundle.Range // the offsets to collect, in a supplement
 	result bundle.Done
 	// skippedBytes is what a quick read left out of the directory's own log.
 	skippedBytes int64
@@ -103,7 +108,8 @@ func plan(ctx context.Context, c *logdir.Case, opt Options) *collection {
 
 func now() int64 { return time.Now().UnixMilli() }
 
-// stateOfLogDir changes when the broker starts or stops, but not while it runs.
+// stateOfLogDir returns a digest of a log directory that changes when the broker starts or stops,
+// but not while it runs.
 func stateOfLogDir(d *logdir.LogDir) string {
 	pid, held := d.LockHolder()
 	files := slices.DeleteFunc(slices.Collect(d.AllFiles()), func(f *logdir.File) bool { return held && f.Kind != logdir.KindLock })
@@ -117,7 +123,7 @@ func (x *collection) bytes() (n int64) {
 	return n
 }
 
-// write collects everything but the index, which it returns.
+// write writes all of the bundle except the index, and returns the index.
 func (x *collection) write() (*bundle.Index, error) {
 	index, entries := new(bundle.Index), map[*logDir]*bundle.LogDir{}
 	for _, d := range x.dirs {
@@ -160,10 +166,11 @@ func (x *collection) each(selected func(*job) bool) {
 	wg.Wait()
 }
 
-// A directory that keeps changing is tried so often, with a growing pause.
+// A directory that keeps changing is read up to this many times. The pause grows with each attempt.
 const attempts, pause = 6, 50 * time.Millisecond
 
-// run collects one directory, again if it changed in any other way than by appends.
+// run collects one directory. It reads the directory again if that changed meanwhile in any way
+// other than by appends.
 func (x *collection) run(j *job) {
 	left := j.LogBytes()
 	progress := func(n int64) {
@@ -192,7 +199,8 @@ func (x *collection) run(j *job) {
 		if x.ctx.Err() != nil {
 			return
 		}
-		// A broker removes and rolls segments at any time. That only matters if it spoiled the reading.
+		// A broker may remove and roll segments at any time. That matters only if it disturbed the
+		// reading.
 		settled := s.stillValid(later) && (clean || s.sameFiles(later) && (!j.dir.Live || attempt > 1 && !s.swapping()))
 		if !settled && attempt == attempts {
 			listing.Facts = x.out.AddJSON(factsName, bundle.Facts{Error: errUnsettled})

@@ -16,7 +16,7 @@ const maxReplayedBytes = 192 << 20
 // metadata, so a verdict that decoded them all would take time in proportion to brokers times partitions.
 // The digest lets the verdict compare this copy with another one without unpacking it.
 func replayMetadata(p *logdir.Partition) (intact bool, digest *bundle.Digest) {
-	const snapshotWeight = 8 // a snapshot is all state, while a log is mostly NoOp records
+	const snapshotWeight = 8 // a snapshot needs more memory per byte than a log, which is mostly NoOp records
 	in, bytes := kraft.Input{CompareSnapshots: true}, p.LogBytes()
 	for f := range p.AllFiles() {
 		list, weight := &in.Logs, int64(1)

@@ -52,7 +52,8 @@ func (x *collection) describe(j *job, s snapshot, progress replica.Progress) (l 
 		clean, err = x.saveLogs(j, l, facts, sources, progress)
 	}
 	if err == nil && !x.Supplement && l.OlderSegments == 0 {
-		// An unreadable index is among the errors already, and kafsck usage can do without this part.
+		// Ignore the error: an unreadable index is already reported, and kafsck usage works without
+		// these facts.
 		facts.Stored, _ = stored.Collect(x.ctx, s.Partition)
 	}
 	if err != nil {

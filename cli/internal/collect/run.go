@@ -20,10 +20,10 @@ import (
 	"kafsck/report"
 )
 
-// Stdout is the name of standard output.
+// Stdout is the value of --out that means standard output.
 const Stdout = "-"
 
-// maxResumeAge is how long what was read of a running broker is kept after an interrupt.
+// maxResumeAge is how long an interrupted collection of a running broker can be resumed.
 const maxResumeAge = 6 * time.Hour
 
 // Run is kafsck collect.
@@ -69,7 +69,7 @@ func Run(ctx context.Context, a *console.App, paths []string, out string, opt Op
 	if err == nil {
 		err = commit()
 	}
-	if err != nil { // not wrapped: a closed pipe is a failure here
+	if err != nil { // %v, not %w: a closed pipe must count as a failure here
 		return fmt.Errorf("writing the bundle: %v%s", err, words.Prefixed("; ", a.Aftermath))
 	}
 	a.Committed(ctx)
@@ -98,7 +98,8 @@ func discover(a *console.App, paths []string) (*logdir.Case, error) {
 	return c, nil
 }
 
-// request identifies what is collected. The time of --since is left out, as "2h" moves on.
+// request returns a hash of what is being collected. It leaves out the time of --since, because a
+// relative value such as "2h" gives a different time in each run.
 func (x *collection) request(opt Options) string {
 	text := fmt.Sprint(opt.Detail, opt.Whole, opt.TailBytes, opt.Supplement, opt.Ranges, opt.Quick)
 	for _, d := range x.dirs {
@@ -110,7 +111,8 @@ func (x *collection) request(opt Options) string {
 	return fmt.Sprintf("%x", uint64(bundle.Hash([]byte(text))))
 }
 
-// resume goes on with an unfinished bundle of the same request, or starts afresh.
+// resume continues an unfinished bundle if it was started with the same request, and otherwise
+// starts a new one.
 func (x *collection) resume(a *console.App, f *outfile.Resumable, h bundle.Header) error {
 	var head [64]byte
 	if n, _ := f.ReadAt(head[:], 0); n > 0 && !bundle.Recognize("", head[:n]) {
@@ -144,7 +146,8 @@ func tell(a *console.App, format string, args ...any) {
 	}
 }
 
-// failuresOutsidePartitions leaves out what the later listing of a partition has replaced.
+// failuresOutsidePartitions returns the errors of discovery, except those in partition directories.
+// Those were listed again later, and that listing has its own errors.
 func (x *collection) failuresOutsidePartitions(c *logdir.Case) (list []bundle.Failure) {
 	relisted := map[string]bool{}
 	for _, j := range x.jobs {

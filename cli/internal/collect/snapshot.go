@@ -17,7 +17,7 @@ import (
 // the sizes in that listing.
 type snapshot struct {
 	*logdir.Partition
-	listing bundle.Listing // with the small files
+	listing bundle.Listing // includes the content of the small text files
 	gone    bool
 }
 

@@ -24,7 +24,7 @@ type gapFinder struct {
 	pending int64 // the offset after the current batch
 	known   bool  // start and pending are known
 	within  bool  // a record of this batch was read
-	cleaned bool  // a batch has fewer records than when it was written
+	cleaned bool  // some batch has fewer records than when it was written
 	pairs   pairList
 }
 

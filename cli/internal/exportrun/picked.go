@@ -23,7 +23,8 @@ type Pick struct {
 // records only the offsets of a Pick matter, because the export chooses the copy itself.
 type Picks map[string][]Pick
 
-// Sort prepares the picks for use. Those of one log must not overlap.
+// Sort orders each partition's picks by offset, as the export requires. The picks of one log must
+// not overlap.
 func (p Picks) Sort() {
 	for _, list := range p {
 		slices.SortFunc(list, func(a, b Pick) int { return cmp.Compare(a.From, b.From) })

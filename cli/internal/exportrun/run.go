@@ -26,7 +26,7 @@ type Exporter struct {
 	where   *dump.RecordFilter
 	schemas *dump.Schemas
 	against string // the real path of the --against directory
-	lacking int    // partitions that are left out, wholly or in part, because a bundle lacks something
+	lacking int    // partitions that are left out, in full or in part, because a bundle lacks detail
 	// filtered counts the restorable records that a filter dropped from an export with --lost.
 	filtered int64
 	lost     []*receipt.ExportedPartition

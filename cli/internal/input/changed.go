@@ -23,7 +23,7 @@ const maxChanged = 5
 type Changes struct {
 	paths []string // at most maxChanged
 	n     int
-	first string // what happened to the first
+	first string // what happened to the first file
 	// Failed are the files that could not be checked.
 	Failed []logdir.PathError
 }

@@ -53,7 +53,7 @@ func Locate(c *logdir.Case) func(string) string {
 			}
 		}
 		if len(dirs) > 0 && onDisk == 0 && len(c.Inputs) == 1 {
-			return NotFlag(filepath.Join(c.Inputs[0], filepath.FromSlash(shown))) // an embedded tree
+			return NotFlag(filepath.Join(c.Inputs[0], filepath.FromSlash(shown))) // the inputs are an embedded tree, not on disk
 		}
 		return shown
 	}

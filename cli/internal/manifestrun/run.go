@@ -83,7 +83,7 @@ func Run(ctx context.Context, a *console.App, args []string, o *Options) error {
 	return report.ManifestWritten(a.Stdout, o.Out, n.files, n.bytes, leftOut(others), args)
 }
 
-// leftOut counts the entries without a checksum that may lead to data, such as links.
+// leftOut counts the entries that have no checksum but may lead to data, such as symbolic links.
 func leftOut(others []treeFile) int {
 	n := 0
 	for i := range others {

@@ -67,7 +67,7 @@ func (f *File) write(t *text) error {
 // bundles and archives).
 func replaceable(path string) bool {
 	if info, err := os.Lstat(path); err != nil || !info.Mode().IsRegular() {
-		return err != nil // the write reports any error
+		return err != nil // if Lstat failed for another reason, the write reports it
 	}
 	f, err := os.Open(path)
 	if err != nil {

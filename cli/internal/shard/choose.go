@@ -54,8 +54,8 @@ func majority(outputs []*Output) (best *Output) {
 	return best
 }
 
-// choose returns the shards of one run in order, with nil for a missing one, and names everything
-// that is missing or left out.
+// choose returns the shards of one run in order, with nil for a missing one. problems names every
+// shard that is missing or left out.
 func choose(outputs []*Output) (chosen []*Output, problems []logdir.PathError) {
 	reference := majority(outputs)
 	var want identity
@@ -82,7 +82,7 @@ func choose(outputs []*Output) (chosen []*Output, problems []logdir.PathError) {
 	return chosen, append(missing(want, func(k int) bool { return chosen[k-1] == nil && !named[k] }), problems...)
 }
 
-// missing names all absent shards in one error, with long sequences as ranges.
+// missing returns one error that names all absent shards. It writes long sequences as ranges.
 func missing(run identity, absent func(number int) bool) []logdir.PathError {
 	var names []string
 	shards, partitions := 0, 0

@@ -196,7 +196,8 @@ func (r *Report) resumeUploads(list []*Replica) []Remedy {
 	if kafkacmd.TieredOffsets.In(r.Release(t.Cluster)) {
 		m.Commands = append(m.Commands, visible.Command(kafkacmd.LatestTiered(t.Name)...))
 	}
-	// The active segment alone is no sign of a fault: the broker rolls and uploads it by itself.
+	// An active segment that is not uploaded yet is not a fault: the broker rolls and uploads it by
+	// itself.
 	waiting := slices.DeleteFunc(slices.Clone(list), func(x *Replica) bool { return x.uploadsUnknown || len(x.Rest.Segments) < 2 })
 	r.addRelease(&m, waiting, func(l *broker.StoredLog, _ *broker.LogConfig) { l.UploadedTo = math.MaxInt64 })
 	return []Remedy{m}

@@ -136,7 +136,7 @@ func (x *Replica) watermarkAdvances() bool {
 	}
 	state, needed := x.state(), int(x.settings.minISR.Int())
 	if x.settings.minISR.Assumed {
-		needed = max(needed, 2) // the usual value in a server.properties
+		needed = max(needed, 2) // assume 2, the usual value in a server.properties
 	}
 	return state != nil && (len(state.Replicas) == 1 || len(state.ISR) >= min(needed, len(state.Replicas)))
 }

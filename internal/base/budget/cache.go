@@ -7,14 +7,16 @@ import (
 )
 
 const (
-	// cacheBytes is what all Cached values may take together under the default budget.
+	// cacheBytes is the most memory that all Cached values together may use under the default
+	// budget.
 	cacheBytes = 48 << 20
 	// entryBytes is charged for each value, so that small ones do not pile up.
 	entryBytes = 8 << 10
 )
 
-// Cached holds a value that can be computed again. When all such values together outgrow their share
-// of the budget, the oldest are dropped, so callers may keep any number of them. nil holds nothing.
+// Cached holds a value that can be computed again. When all Cached values together exceed their
+// share of the budget, the oldest are dropped, so callers may keep any number of them. A nil
+// *Cached holds nothing.
 type Cached[T any] struct{ value atomic.Pointer[T] }
 
 type cacheEntry struct {

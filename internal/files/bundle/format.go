@@ -18,17 +18,19 @@ func (h Header) lowestVersion() int {
 	return 1
 }
 
-// Ref is the number of a member of the container. 0, the header's, stands for none.
+// Ref is the number of a member of the bundle's zip file. Member 0 is the header, which nothing
+// refers to, so a Ref of 0 means no member.
 type Ref int
 
-// Header is the first member.
+// Header is the first member of a bundle.
 type Header struct {
 	Format    string `json:"format"`
 	Version   int    `json:"version"`
 	Writer    string `json:"writer"`
 	StartedMs int64  `json:"startedMs"`
 	SinceMs   int64  `json:"sinceMs,omitempty"`
-	// Request identifies the arguments of the collection, so that only the same one resumes it.
+	// Request identifies the arguments of the collection, so that only a collection with the same
+	// arguments resumes it.
 	Request     string `json:"request"`
 	WithRecords bool   `json:"withRecords,omitempty"`
 	// Supplement marks a bundle that only adds detail to an earlier one.
@@ -39,7 +41,7 @@ type Header struct {
 	ZooKeeper bool `json:"zookeeper,omitempty"`
 }
 
-// Index is the last member.
+// Index is the last member of a bundle. It lists the log directories.
 type Index struct {
 	EndedMs int64     `json:"endedMs"`
 	LogDirs []*LogDir `json:"logDirs"`
@@ -57,7 +59,8 @@ type LogDir struct {
 	Source  string `json:"source"`  // its absolute path on the broker
 	Node    string `json:"node"`    // cluster id and node id
 	Running bool   `json:"running"` // a broker was using it
-	// Listings are its own, then those of its partition directories.
+	// Listings refers to the listing of the log directory itself, followed by those of its
+	// partition directories.
 	Listings []Ref `json:"listings"`
 
 	Bundle *Bundle `json:"-"`
@@ -70,20 +73,22 @@ type Listing struct {
 	ReadToMs   int64     `json:"readToMs"`
 	Files      []File    `json:"files"`
 	Errors     []Failure `json:"errors,omitempty"`
-	// State identifies what was listed. An interrupted collection keeps a listing whose state is unchanged.
+	// State identifies the state of the directory when it was listed. A resumed collection reuses
+	// the listing if the state is unchanged.
 	State string `json:"state"`
 	Facts Ref    `json:"facts,omitempty"`
 	// OlderSegments counts the segments that --since left out.
 	OlderSegments int `json:"olderSegments,omitempty"`
 	// Replayed marks a metadata log in which collect found no damage and no snapshot that contradicts it.
 	Replayed bool `json:"replayed,omitempty"`
-	// Digest describes all batches of such a log, as they are stored in the bundle.
+	// Digest covers all batches of a replayed metadata log, in the form in which the bundle stores
+	// them.
 	Digest *Digest `json:"digest,omitempty"`
 
 	LogDir *LogDir `json:"-"`
 }
 
-// Digest is a kraft.Digest.
+// Digest is the stored form of a kraft.Digest.
 type Digest struct {
 	From      int64  `json:"from"`
 	To        int64  `json:"to"`
@@ -92,7 +97,8 @@ type Digest struct {
 	Sum       uint64 `json:"sum,string"`
 }
 
-// File is an entry of a directory. Its content is in Text or Chunks, or not in the bundle.
+// File is an entry of a directory. Its content is in Text or in Chunks. If neither is set, the
+// bundle only lists the file.
 type File struct {
 	Name       string     `json:"name"`
 	Type       string     `json:"type,omitempty"` // "" for a regular file, "dir" or "other"
@@ -101,7 +107,7 @@ type File struct {
 	Perm       uint32     `json:"perm"`
 	Owner      *[2]uint32 `json:"owner,omitempty"`
 	Text       *string    `json:"text,omitempty"`
-	Chunks     []Ref      `json:"chunks,omitempty"` // of ChunkSize bytes each; 0 is all zeros
+	Chunks     []Ref      `json:"chunks,omitempty"` // each holds ChunkSize bytes; Ref 0 is a chunk of zeros
 }
 
 // Facts is what collect found in one partition directory.
@@ -109,19 +115,22 @@ type Facts struct {
 	Error string `json:"error,omitempty"` // why its logs could not be read
 	Logs  []*Log `json:"logs"`
 	Tail  *Tail  `json:"tail,omitempty"`
-	// Loads ascend by release. There are none if a start finds nothing to mend.
+	// Loads predict what a broker start does to the log, ordered by Kafka release. The list is
+	// empty if a start finds nothing to repair.
 	Loads []Load `json:"loads,omitempty"`
-	// RepairedLoads are the same once a malformed leader-epoch-checkpoint is replaced.
+	// RepairedLoads are the same predictions for after a malformed leader-epoch-checkpoint has been
+	// replaced.
 	RepairedLoads []Load `json:"repairedLoads,omitempty"`
 	// Stored is absent from bundles that were written before kafsck usage existed.
 	Stored *Stored `json:"stored,omitempty"`
-	// Ranges are what a supplement was asked for.
+	// Ranges are the offsets for which a supplement was asked to collect detail.
 	Ranges []Range `json:"ranges,omitempty"`
 }
 
-// Stored is what retention and the cleaner know of the directory's own log.
+// Stored holds the facts about the directory's own log that retention and compaction depend on.
 type Stored struct {
-	// Segments have the size, the timestamp of the first batch, and the timestamp that dates the segment.
+	// Segments has three numbers for each segment: its size, the timestamp of its first batch, and
+	// the timestamp from which its age is measured.
 	Segments     [][3]int64 `json:"segments"`
 	End          int64      `json:"end"`
 	Preallocated int64      `json:"preallocated,omitempty"` // unused bytes of index files
@@ -137,12 +146,13 @@ type Tail struct {
 	Torn   bool  `json:"torn,omitempty"`
 }
 
-// Load is the predicted result of a start, from one release of Kafka on.
+// Load is the predicted result of a broker start. It applies to the Kafka release in Release and to
+// later ones.
 type Load struct {
 	Release       [2]int     `json:"release"`
 	Outcome       string     `json:"outcome"`
 	Why           string     `json:"why,omitempty"`
-	File          string     `json:"file,omitempty"` // the one that the load fails on
+	File          string     `json:"file,omitempty"` // the file on which loading fails
 	Start         int64      `json:"start"`
 	End           int64      `json:"end"`
 	HighWatermark int64      `json:"highWatermark"`
@@ -150,8 +160,9 @@ type Load struct {
 	Actions       []Action   `json:"actions,omitempty"`
 }
 
-// FailingFile returns File. The first bundles lacked that field, and their text begins with the name:
-// "NAME: ..." or "NAME at position N: ...".
+// FailingFile returns the name of the file on which loading fails. Early bundles lack the File
+// field, so for them the name is taken from the start of Why: "NAME: ..." or "NAME at position N:
+// ...".
 func (l *Load) FailingFile() string {
 	if l.File != "" {
 		return l.File
@@ -180,12 +191,13 @@ type Log struct {
 	State    string   `json:"state"`
 	Segments []string `json:"segments"`
 	Swapped  bool     `json:"swapped,omitempty"`
-	// Alternative marks the directory's own log without segments that overlap it.
+	// Alternative marks a variant of the directory's own log that leaves out the segments that
+	// overlap it.
 	Alternative bool `json:"alternative,omitempty"`
 
 	End           int64    `json:"end"`
 	FirstBatch    [2]int64 `json:"firstBatch"`         // base and last offset
-	StepBack      uint64   `json:"stepBack,omitempty"` // the most that offsets run backwards
+	StepBack      uint64   `json:"stepBack,omitempty"` // the largest amount by which offsets run backwards
 	Sparse        bool     `json:"sparse,omitempty"`
 	Legacy        bool     `json:"legacy,omitempty"`
 	Batches       int64    `json:"batches"`
@@ -200,11 +212,13 @@ type Log struct {
 	AnomalyCounts map[string]int `json:"anomalyCounts,omitempty"`
 	Transactions  Transactions   `json:"transactions"`
 
-	// Producers are id and last offset of each producer that wrote from ProducersFrom on.
+	// Producers holds the id and the last offset of each producer that wrote at or after the offset
+	// ProducersFrom.
 	Producers     [][2]int64 `json:"producers,omitempty"`
 	ProducersFrom int64      `json:"producersFrom"`
 
-	// Unread lists what a quick collection skipped. Fingerprint has a stretch without batches for each range.
+	// Unread lists the ranges that a quick collection skipped. For each of them, Fingerprint has a
+	// Stretch without batches.
 	Unread []Unread `json:"unread,omitempty"`
 
 	Fingerprint []byte `json:"fingerprint"` // a table of Stretch
@@ -237,7 +251,7 @@ type ShortRun struct {
 	After   int32 `json:"epochAfter"`
 }
 
-// Anomaly is a local finding before it is graded.
+// Anomaly is an irregularity in one log, before it is given a severity and becomes a finding.
 type Anomaly struct {
 	Kind     string `json:"kind"`
 	Segment  int    `json:"segment"`
@@ -269,7 +283,8 @@ type Transactions struct {
 	NewestMarkerMs int64 `json:"newestMarkerMs"`
 	EndMs          int64 `json:"endMs"`
 
-	// Open and Recent are tables of Transaction. Recent has those that ended from RecentFrom on.
+	// Open and Recent refer to tables of Transaction. Recent has the transactions that ended at or
+	// after RecentFrom.
 	Open       Ref   `json:"open,omitempty"`
 	Recent     Ref   `json:"recent,omitempty"`
 	RecentFrom int64 `json:"recentFrom,omitempty"`

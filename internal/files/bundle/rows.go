@@ -10,10 +10,10 @@ type Detail int64
 
 // The levels of detail.
 const (
-	Summary Detail = iota // only the sum of their digests
-	Batches               // their headers, and the transaction markers
+	Summary Detail = iota // only the sum of the batches' digests
+	Batches               // the batch headers and the transaction markers
 	Hashes                // a hash of each record
-	Records               // their bytes
+	Records               // the bytes of the records
 )
 
 func (d Detail) String() string { return [...]string{"summary", "batches", "hashes", "records"}[d] }

@@ -62,7 +62,7 @@ func (w *Writer) Add(kind string, data []byte) Ref {
 	var packed bytes.Buffer
 	deflater := deflaters.Get().(*flate.Writer)
 	deflater.Reset(&packed)
-	deflater.Write(data) // a buffer takes every write
+	deflater.Write(data) // writing to a bytes.Buffer cannot fail
 	deflater.Close()
 	deflaters.Put(deflater)
 

@@ -180,5 +180,5 @@ func (d *Dir) Discard() {
 	if d.root != nil {
 		d.root.Close()
 	}
-	os.RemoveAll(d.stage) // gone already after a Commit
+	os.RemoveAll(d.stage) // after a Commit it no longer exists
 }

@@ -79,7 +79,7 @@ func (f *File) Discard() {
 	}
 	f.done = true
 	f.tmp.Close()
-	os.Remove(f.tmp.Name()) // gone already after a Commit by rename
+	os.Remove(f.tmp.Name()) // it no longer exists if Commit renamed it
 }
 
 // place gives the file at from the name to, unless that name exists. It uses a hard link, which is

@@ -56,6 +56,6 @@ func (r *Resumable) Commit() error {
 	if err := place(r.Name(), r.path); err != nil {
 		return err
 	}
-	os.Remove(r.Name()) // gone already if it was renamed
+	os.Remove(r.Name()) // it no longer exists if place renamed it
 	return syncDir(filepath.Dir(r.path))
 }

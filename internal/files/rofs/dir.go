@@ -50,7 +50,8 @@ func (d *dirFS) open(name string, listed bool) (File, error) {
 			return f, nil
 		}
 	}
-	// Only the root can follow a link out of the file's own directory.
+	// Fall back to the root, because only it can follow a link that leaves the file's own
+	// directory.
 	return openRegular(d.root, filepath.FromSlash(name), name, false)
 }
 
@@ -99,7 +100,7 @@ func (d *dirFS) ReadDir(name string) ([]fs.DirEntry, error) {
 }
 
 func (d *dirFS) openDir(name string) (*os.File, error) {
-	// With the dot, name is opened as a directory, so a named pipe cannot block.
+	// The appended "/." opens name as a directory, so a named pipe cannot block the open.
 	if dir, base := handles.parentOf(d.root, name); dir != nil {
 		if f, err := dir.Open(filepath.FromSlash(base + "/.")); err == nil {
 			return f, nil

@@ -43,7 +43,8 @@ func (h *dirHandles) parentOf(root *os.Root, name string) (dir *os.Root, base st
 	if dir != nil {
 		return dir, base
 	}
-	// With the dot, the last name is opened as a directory, so a named pipe cannot block.
+	// The appended dot opens the last element as a directory, so a named pipe cannot block the
+	// open.
 	dir, err := root.OpenRoot(filepath.FromSlash(parent + "."))
 	if err != nil {
 		return nil, base

@@ -29,7 +29,8 @@ func UncachedFrom(f File, minBytes int) File {
 		return f
 	}
 	fd := disk.f.Fd()
-	// Both are hints: no read-ahead, and no promotion of the pages that are read.
+	// These calls are only hints, so errors are ignored. They turn off read-ahead and the promotion
+	// of pages that are read.
 	_ = unix.Fadvise(int(fd), 0, 0, unix.FADV_RANDOM)
 	_ = unix.Fadvise(int(fd), 0, 0, unix.FADV_NOREUSE)
 	return &uncachedFile{osFile: disk, fd: fd, minBytes: max(minBytes, 1)}

@@ -126,7 +126,7 @@ func (r *Registry) decodeConfluent(p *part) *Value {
 	case len(b) >= 5 && b[0] == 0:
 		v.ID, b = new(int32(binary.BigEndian.Uint32(b[1:]))), b[5:]
 		if candidates = r.candidates(*v.ID, p.subject()); candidates == nil && *v.ID <= 0 {
-			return nil // ids start at 1; this is usually a small number from LongSerializer
+			return nil // ids start at 1, so this is probably a small number from LongSerializer
 		}
 	case len(b) >= 17 && b[0] == 1:
 		v.GUID, b = formatUUID(b[1:17]), b[17:]
@@ -171,7 +171,7 @@ func (v *Value) decode(candidates []*schema, payload []byte) (cause Cause, err e
 	switch {
 	case len(candidates) == 0:
 		return CauseUnknownSchema, errors.New("unknown id")
-	case len(candidates) > 1: // the wrong one could decode to plausible nonsense
+	case len(candidates) > 1: // the wrong schema could decode the data into plausible nonsense
 		return CauseUnusableSchema, fmt.Errorf("%d different schemas have this id; choose one with --schemas", len(candidates))
 	case len(payload) > maxPayload:
 		return CauseBadPayload, fmt.Errorf("larger than the limit of %d MiB", maxPayload>>20)

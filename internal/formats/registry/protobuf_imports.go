@@ -32,7 +32,7 @@ import (
 
 // confluentImports declares the wire layout of Confluent's built-in types.
 var confluentImports = map[string]string{
-	"confluent/meta.proto": `syntax = "proto3";`, // only options, which are not interpreted
+	"confluent/meta.proto": `syntax = "proto3";`, // the real file has only options, which kafsck ignores
 	"confluent/type/decimal.proto": `syntax = "proto3"; package confluent.type;
 		message Decimal { bytes value = 1; uint32 precision = 2; int32 scale = 3; }`,
 	"confluent/type/variant.proto": `syntax = "proto3"; package confluent.type;

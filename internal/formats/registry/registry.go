@@ -48,7 +48,7 @@ type schema struct {
 	Format     string      `json:"schemaType"`
 	Text       string      `json:"schema"`
 	References []reference `json:"references"`
-	// Only the GUID depends on these two.
+	// Metadata and RuleSet are needed only to compute the GUID.
 	Metadata json.RawMessage `json:"metadata"`
 	RuleSet  json.RawMessage `json:"ruleSet"`
 

@@ -126,7 +126,7 @@ func (d *decoder) tags(s *Struct) {
 		}
 		i := s.tagged(tag)
 		if i >= 0 {
-			// Kafka's generated readers do not look at the size of a tag that they know.
+			// Like Kafka's generated readers, ignore the size of a known tag.
 			s.values[i] = d.field(&s.fields[i], true)
 			continue
 		}

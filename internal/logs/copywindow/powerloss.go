@@ -66,7 +66,7 @@ func lostPower(samples []sample, history *clusterstate.State) []bool {
 			}
 			short++
 			partitions[t.dir.Name()], uneven = true, uneven || t.longest.End > t.End
-			// Rounding keeps the order of two file times, so any difference counts here.
+			// Rounding preserves the order of two file times, so no slack is needed here.
 			if below && w.fileTimes && t.segment.Log.ModTime.After(checkpoint.File.ModTime) {
 				certain++
 			} else if t.TimeMs < moment-longBefore || t.Torn { // a copy rarely catches half an append

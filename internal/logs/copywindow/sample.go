@@ -170,7 +170,7 @@ func (s sample) window() Window {
 			checkpointMs = max(checkpointMs, checkpoint.File.ModTime.UnixMilli())
 		}
 		if t.Torn {
-			continue // typical of a full disk or a crash; a copy rarely catches half an append
+			continue // a torn tail suggests a full disk or a crash; a copy rarely catches half an append
 		}
 		if below := ok && watermark > t.End; below && !w.WrittenAfter(t.segment.Log, checkpoint.File) || !below && t.shortLeader {
 			short = append(short, ms)

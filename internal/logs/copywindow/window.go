@@ -11,7 +11,8 @@ import (
 
 // Times are in milliseconds.
 const (
-	// slack covers the lag of a metadata follower, and archives that round file times.
+	// slack is the tolerance when times are compared. It covers the lag of a metadata follower, and
+	// archives that round file times.
 	slack = 2_000
 	// checkpointInterval is the default of replica.high.watermark.checkpoint.interval.ms.
 	checkpointInterval = 5_000
@@ -47,7 +48,7 @@ type Window struct {
 	LostPower bool
 
 	fileTimes bool // the copy kept modification times
-	busy      bool // many logs were written up to the end of the window
+	busy      bool // many logs were still being written at the end of the window
 }
 
 // Hot reports whether the broker may have been running while its files were copied.

@@ -57,7 +57,8 @@ func FieldsOf[Line any]() []Field {
 		}
 		switch {
 		case t == reflect.TypeFor[Timestamp]():
-			// Read the number beside it, which also holds the times that RFC 3339 cannot express.
+			// Read the numeric field that follows it, which also holds the times that RFC 3339
+			// cannot express.
 			f.Type, f.index = Time, declared[i+1].Index
 		case t.Kind() == reflect.Bool:
 			f.Type = Bool

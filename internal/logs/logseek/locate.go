@@ -55,8 +55,8 @@ func (l Log) locateFrom(f *File, from int64, t Target) (Location, error) {
 	return found, err
 }
 
-// overshoots reports whether an earlier frame could match t too, because the index led straight
-// to the matching frame fr.
+// overshoots reports whether the index may have skipped an earlier frame that also matches t. That
+// is possible if the very first frame read, fr, matches.
 func overshoots(from int64, fr *Frame, t Target) bool {
 	first, _ := fr.Offsets()
 	return from > 0 && fr.Pos == from && (t.Kind == Time || t.Kind == Offset && first > t.N)

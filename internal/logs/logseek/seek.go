@@ -162,7 +162,7 @@ func (l Log) startFor(f *File, t Target, bounds []int64) int64 {
 	case Offset:
 		indexed = max(positionForOffset(f.ctx, s, t.N), lastBound(bounds, func(pos int64) bool {
 			head, err := f.Bytes(pos, batch.HeaderSize)
-			h, _ := batch.ParseHeader(head) // Plausible checks it
+			h, _ := batch.ParseHeader(head) // the error is ignored because batch.Plausible checks the header
 			return err == nil && batch.Plausible(head) && h.BaseOffset > t.N
 		}))
 	case Time:

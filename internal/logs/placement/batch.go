@@ -54,7 +54,7 @@ const (
 	unsupported support = iota
 	confirmed
 	refuted
-	contested // another copy has it at a different offset, and either may be right
+	contested // another copy has the batch at a different offset, and either may be right
 	nested    // it lies between damaged bytes and may be a record's value; see island
 )
 

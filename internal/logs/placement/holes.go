@@ -20,8 +20,8 @@ type holeCounter struct {
 	run        int   // the length of the current run of adjacent blocks
 	pending    []int // the run index of each block after a hole, kept until two more blocks have followed
 	prev       replica.Block
-	joined     bool // prev is a joint
-	afterJoint bool // the last pending hole follows a joint
+	joined     bool // prev started exactly where its predecessor ended
+	afterJoint bool // the block before the last pending hole was a joint
 }
 
 // add takes the next block that passes its CRC. base is the base offset of its segment.

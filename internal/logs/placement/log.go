@@ -35,7 +35,7 @@ type Log struct {
 	settled    map[Place]settledBlock
 	shifted    []shiftedExtent
 	islands    []Extent           // in file order
-	shadowedAt []int64            // by segment: the offset from which a later segment takes precedence
+	shadowedAt []int64            // for each segment, the offset from which a later segment takes precedence
 	evidence   map[Place]support  // what checkpoints, indexes and other copies say about an offset
 	astray     map[Place]bool     // see replica.Block.Astray
 	widths     map[Place]int64    // the true number of offsets of each TooWide batch

@@ -41,7 +41,7 @@ func (o *order) add(b *Batch) {
 	switch n := len(o.pending); {
 	case n >= maxOrdered, b.Class == Usable && b.support == confirmed && !o.inverted, o.inverted && len(o.usable) >= maxInverted:
 		o.flush(n, false)
-	case !o.inverted && len(o.usable) > 1: // its successor may still contradict b
+	case !o.inverted && len(o.usable) > 1: // keep b pending, because its successor may still contradict it
 		o.flush(n-1, false)
 		o.usable = append(o.usable, b)
 	}
@@ -65,7 +65,7 @@ func (o *order) flush(n int, logEnds bool) {
 	if o.inverted {
 		keepAscending(o.usable)
 	}
-	limit := int64(-1) // the base of the next usable batch
+	limit := int64(-1) // the base offset of the next usable batch
 	if logEnds {
 		limit = math.MaxInt64
 	}

@@ -30,7 +30,7 @@ type Trust uint8
 const (
 	Never       Trust = iota // the checkpoint is missing or malformed
 	IfLater                  // only if it names a later epoch than the donor, since it may lag the log
-	IfDifferent              // also if it names an earlier one and is up to date at the end of the hole
+	IfDifferent              // as IfLater, and also if it names an earlier epoch but is correct at the end of the hole
 )
 
 // Target is a log whose holes are to be filled from donors.
@@ -68,7 +68,7 @@ type Offer struct {
 	Hole  Bounds
 
 	Twin                  bool
-	SameBefore, SameAfter bool // the logs share a batch on that side, and none differs in between
+	SameBefore, SameAfter bool // the logs share a batch on that side of the run, and no batch in between differs
 	SameTopic             bool // if false, equal epochs do not imply the same leader
 	HasNextEpoch          bool
 }

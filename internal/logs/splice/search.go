@@ -64,8 +64,9 @@ func (t *Target) enclosed(h *Hole, dense bool, donors ...*replica.Log) (p Patch,
 	return p, true
 }
 
-// Marker returns the transaction marker at h.From from a donor that encloses the hole. Its other
-// batches there are not taken: the target's cleaner has removed them.
+// Marker returns the transaction marker at h.From from a donor that has the same batches on both
+// sides of the hole. The donor's other batches in the hole are not taken, because compaction
+// removed them from the target.
 func (t *Target) Marker(h *Hole, donors ...*replica.Log) Patch {
 	for i := range donors {
 		var p Patch

@@ -34,7 +34,7 @@ func (l *Log) readDate(ctx context.Context, i int, rebuilt bool) error {
 	}
 	switch {
 	case last != nil && unused == 0 && !(rebuilt && active):
-		return nil // the segment was closed with its largest timestamp
+		return nil // closing the segment put its largest timestamp into the time index
 	case !rebuilt:
 		if unused > 0 && !l.dir.LogDir.Live {
 			s.MaxTimestamp = 0 // a broker that opens the file takes the zeros for entries (KAFKA-10207)
