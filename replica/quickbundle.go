@@ -24,6 +24,11 @@ func (c *Collector) readQuick(ctx context.Context, src Source, opt Options) *Log
 	if !c.Quick || c.Redact != nil || c.RawBytes > math.MaxInt64/4 {
 		return nil
 	}
+	// Compacted replicas are compared record by record. A skipped range would hide records that only this
+	// replica still has, and the loss would be undercounted.
+	if _, compacted := src.Partition.LogDir.CleanerOffsets.Line(src.Partition); compacted {
+		return nil
+	}
 	opt.TrustPreallocation = true
 	probeBytes := cmp.Or(c.QuickProbeBytes, DefaultProbeBytes)
 	tail := 2*c.RawBytes + max(c.Budget/5, bundleTailProbes*probeBytes)
