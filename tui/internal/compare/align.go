@@ -3,6 +3,7 @@ package compare
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"hash/crc32"
 	"iter"
@@ -110,6 +111,10 @@ func (d *diffSource) items(side int, from int64) iter.Seq2[comparedItem, error] 
 			}
 			none := true
 			for r, err := range (diff.LogContent{Log: log}).Records(&b, &unpack) {
+				if _, readFailed := errors.AsType[*segment.ReadError](err); readFailed {
+					yield(comparedItem{}, err)
+					return
+				}
 				if err != nil {
 					break // a batch that cannot be decoded is shown as one
 				}
