@@ -290,7 +290,7 @@ func (t *Diff) Print(w io.Writer) error {
 	}
 	text := slices.Concat(out, t.details(), bottom, next)
 	if page.ShouldFold(t.Paths, len(t.blocks)+len(t.normal), text) {
-		if export := page.ExportCommand(t.Paths, t.verdict.Missing()); export != "" && t.differ > 0 {
+		if export := page.ExportCommand(t.Paths, t.verdict.Missing()); export != "" && t.uneven == 0 {
 			next = page.NextSteps(export)
 		}
 		text = slices.Concat(out, t.summary(), bottom, page.UnfoldHint(t.Paths, t.topics.Example(), "diff"), next)
