@@ -127,7 +127,7 @@ func TestFormsOfSettings(t *testing.T) {
 	two := put("config/server.properties", "min.insync.replicas=2\n")
 	runForm(t, h.held, flag, put("config/log4j.properties", "log4j.rootLogger=INFO\n")).exits(exit.Usage)
 	runForm(t, h.held, flag, "config").equals(runForm(t, h.held, "--min-isr", "2"))
-	runForm(t, h.held, flag, two, put("other", "node.id=2\n")).exits(exit.Usage).says("is 2 by")
+	runForm(t, h.held, flag, two, put("other", "node.id=2\n")).exits(exit.Usage).says("is 2 in")
 	runForm(t, h.held, flag, put("env", "KAFKA_MIN_INSYNC_REPLICAS=2\n")).exits(exit.Usage).says("spell it")
 	for name, text := range encodings(`[{"startOffset":0,"endOffset":9}]` + "\n") {
 		runForm(t, "check", h.held, "--remote-segments", "absent-0="+put(name, text)).notRead(name, "absent-0")

@@ -101,7 +101,7 @@ func (h *handover) testSegments(t *testing.T) {
 			linkTree(h.held, "copies")
 			put(segment+suffix, take(segment))
 			runForm(t, "check", "copies").exits(exit.Findings).says(".log"+suffix, "rename it back")
-			expectProse(t, "repair plan", "copies", exit.Findings|exit.Incomplete, "^NOT READ 1 input, which may change this plan")
+			expectProse(t, "repair plan", "copies", exit.Findings|exit.Incomplete, "^NOT READ 1 input could not be read, which may change this plan")
 		})
 	}
 	form(t, "copy beside the segment", func(t *testing.T) {

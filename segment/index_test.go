@@ -180,12 +180,12 @@ func TestSnapshotProblems(t *testing.T) {
 		{"nothing", nil, "short", 0, 0, "the file has 0 bytes, want at least 10 bytes"},
 		{"9 bytes", sound[:9], "short", 0, 0, "the file has 9 bytes, want at least 10 bytes"},
 		{"version", change(0, 0, 2), "version", 0, 0, "version at position 0: 2, want 1"},
-		{"a bit", change(20, 0xff), "crc", 1, 0, "the CRC does not verify: 0x120f3a78 is stored, the bytes give 0x"},
-		{"cut in the entry", sound[:55], "crc", 0, 0, "the CRC does not verify"},
+		{"a bit", change(20, 0xff), "crc", 1, 0, "the stored CRC is 0x120f3a78, but the computed CRC is 0x"},
+		{"cut in the entry", sound[:55], "crc", 0, 0, "the stored CRC is"},
 		{"cut and sealed", resealed(sound[:55]), "count", 0, 0, "count at position 6: 1, want 0 to 0"},
 		{"negative count", resealed(change(6, 0xff, 0xff, 0xff, 0xff)), "count", 0, 0, "count at position 6: -1, want 0 to 1"},
 		{"count beyond the file", resealed(change(6, 0x7f, 0xff, 0xff, 0xff)), "count", 1, 0, "count at position 6: 2147483647, want 0 to 1"},
-		{"bytes behind", append(bytes.Clone(sound), 1, 2, 3), "crc", 1, 3, "the CRC does not verify"},
+		{"bytes behind", append(bytes.Clone(sound), 1, 2, 3), "crc", 1, 3, "the stored CRC is"},
 		{"bytes behind, sealed", resealed(append(bytes.Clone(sound), 1, 2, 3)), "", 1, 3, ""},
 	} {
 		s := snapshot(t, c.b)

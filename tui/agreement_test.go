@@ -75,7 +75,7 @@ func agreedHeadline(t *testing.T, dir string) string {
 }
 
 func TestOneVerdictOnEveryStage(t *testing.T) {
-	const anyLeader = "whichever of these replicas is elected, records are lost"
+	const anyLeader = "electing any of these replicas loses records"
 	known := map[string]string{
 		"unclean-election/stage-a":       "UNDETERMINED whether anything is lost in 1 partition",
 		"hw-truncation-loss/stage-b":     anyLeader,

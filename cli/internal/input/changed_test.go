@@ -33,7 +33,7 @@ func TestChanged(t *testing.T) {
 		}
 	}
 	notes := x.Notes()
-	if len(notes) != 1 || !strings.HasPrefix(notes[0].Text, "7 .log files changed while they were read: ") || !strings.Contains(notes[0].Text, "0.log was deleted or renamed; also ") || !strings.Contains(notes[0].Text, "4.log and 2 more: ") {
+	if len(notes) != 1 || !strings.HasPrefix(notes[0].Text, "7 .log files changed while they were read: ") || !strings.Contains(notes[0].Text, "0.log was deleted or renamed; also ") || !strings.Contains(notes[0].Text, "4.log and 2 more. ") {
 		t.Errorf("%v", notes)
 	}
 	x = Changes{}

@@ -198,8 +198,8 @@ func TestRefusals(t *testing.T) {
 		bytes   []byte
 		why     string
 	}{
-		{"null string", &offsetCommitValue, []byte{0, 0, 0, 0, 0, 0, 0, 1, 0, 0, 0, 1, 0}, "metadata is null"},
-		{"null array", &everything, append(body()[:15], 0), "names is null"},
+		{"null string", &offsetCommitValue, []byte{0, 0, 0, 0, 0, 0, 0, 1, 0, 0, 0, 1, 0}, "metadata must not be null"},
+		{"null array", &everything, append(body()[:15], 0), "names must not be null"},
 		{"more values than the cap", &many, lots, "values in one message"},
 		{"count beyond the bytes", &many, []byte{0xff, 0xff, 0xff, 0xff, 0x0f, 1, 0}, "bytes left"},
 		{"depth", &deep, bytes.Repeat([]byte{1}, 64), "nest too deep"},
