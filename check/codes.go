@@ -47,7 +47,7 @@ type Code struct {
 // Codes returns every code that any part of kafsck raises, sorted by scope, then
 // in the order of the table.
 func Codes() []Code {
-	return slices.Concat(segmentCodes, recordCodes, producerCodes, logCodes, indexCodes, replicaCodes, comparisonCodes, logDirCodes, dirCodes, caseCodes, zooKeeperFileCodes)
+	return slices.Concat(segmentCodes, recordCodes, producerCodes, logCodes, indexCodes, replicaCodes, comparisonCodes, logDirCodes, dirCodes, caseCodes, zooKeeperFileCodes, agreementCodes)
 }
 
 var byCode = func() map[finding.Code]Code {

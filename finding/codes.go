@@ -131,6 +131,12 @@ const (
 	WatermarkFileMalformed               Code = "watermark-file-malformed"
 	ZeroCapacityIndex                    Code = "zero-capacity-index"
 	ZeroTail                             Code = "zero-tail"
+	ZooKeeperBrokerID                    Code = "zookeeper-broker-id"
+	ZooKeeperClusterID                   Code = "zookeeper-cluster-id"
 	ZooKeeperDamaged                     Code = "zookeeper-damaged"
 	ZooKeeperIncomplete                  Code = "zookeeper-incomplete"
+	ZooKeeperOlder                       Code = "zookeeper-older"
+	ZooKeeperTopicDeleting               Code = "zookeeper-topic-deleting"
+	ZooKeeperTopicID                     Code = "zookeeper-topic-id"
+	ZooKeeperTopicMissing                Code = "zookeeper-topic-missing"
 )

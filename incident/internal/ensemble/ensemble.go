@@ -162,7 +162,9 @@ func ReadState(inc *model.Inputs, cl *model.Cluster) *clusterstate.State {
 	case migrated && (zk.KRaftInCharge || lastElectionMs(zk) < migratedMs):
 		note(inc, zk.Server, "the cluster has migrated to KRaft")
 	case cl.ID != "" && zk.ID != "" && zk.ID != cl.ID:
-		note(inc, zk.Server, fmt.Sprintf("it has cluster id %q and the brokers have %q", zk.ID, cl.ID))
+		if !cl.UsesZooKeeper() { // otherwise the difference is a finding
+			note(inc, zk.Server, fmt.Sprintf("it has cluster id %q and the brokers have %q", zk.ID, cl.ID))
+		}
 	default: // this includes a migration that was reverted, after which a broker became the controller again
 		discardKRaft(cl)
 		return zk.State

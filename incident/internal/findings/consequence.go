@@ -12,6 +12,7 @@ import (
 	"kafsck/broker"
 	"kafsck/check"
 	"kafsck/finding"
+	"kafsck/incident/internal/agreement"
 	"kafsck/incident/internal/model"
 	"kafsck/incident/internal/quorum"
 	"kafsck/internal/base/words"
@@ -89,6 +90,9 @@ func gradeByStart(inc *model.Inputs, cl *model.Cluster, list []finding.Finding) 
 		inc.Errors = append(inc.Errors, quorum.UnusedSettings(cl, b)...)
 		has := func(test func(finding.Finding) bool) bool {
 			return slices.ContainsFunc(list, func(f finding.Finding) bool { return f.At.Broker == ref.Name && test(f) })
+		}
+		if refused, _ := agreement.OtherClusterID(cl, b); refused != "" {
+			continue // one finding covers all brokers
 		}
 		if !has(isUnusual) && !starter.Suspects(b, opt.Version) && !hasOddIdentity(b) {
 			continue

@@ -7,6 +7,7 @@ import (
 
 	"kafsck/check"
 	"kafsck/finding"
+	"kafsck/incident/internal/agreement"
 	"kafsck/incident/internal/ensemble"
 	"kafsck/incident/internal/model"
 	"kafsck/incident/internal/quorum"
@@ -44,6 +45,7 @@ func CheckInputs(inc *model.Inputs) []finding.Finding {
 		out = append(out, copiedIDs(inc, cl)...)
 		out = append(out, missingReplicas(inc, cl)...)
 		out = append(out[:first], quorum.AddConsequences(inc, cl, out[first:])...)
+		out = append(out, agreement.Findings(cl)...)
 	}
 	out = append(out, ensemble.Findings(inc)...)
 	known := func(topic string) bool {

@@ -119,9 +119,9 @@ func checkDirectories(ctx context.Context, inc *model.Inputs, p *model.Partition
 			checkLeftover(inc, p, c, live[c.Broker])
 		}
 	}
-	deleted := checkDeletedStrays(inc, p)
+	explained := checkDeletedStrays(inc, p) || checkAgainstZooKeeper(p)
 	switch {
-	case deleted:
+	case explained:
 	case p.Metadata.Owner != "":
 		addFinding(p, finding.TopicIDMismatch, finding.Damage, "", "",
 			fmt.Sprintf("the cluster metadata assigns topic id %s to %s, so partition.metadata was copied or edited", p.TopicID, p.Metadata.Owner), copiedIDNext)
@@ -131,7 +131,8 @@ func checkDirectories(ctx context.Context, inc *model.Inputs, p *model.Partition
 		}
 	case p.Metadata.Foreign && slices.ContainsFunc(p.Copies, func(c *model.Copy) bool { return c.State == replica.Live || c.State == replica.Future }):
 		addFinding(p, finding.TopicIDMismatch, finding.Warning, "", "",
-			fmt.Sprintf("in the cluster metadata, %s does not have topic id %s. These directories belong to another topic of the same name, and the broker will rename them to -stray", p.Topic, p.TopicID), "")
+			fmt.Sprintf("in the cluster metadata, %s does not have topic id %s. These directories belong to another topic of the same name%s", p.Topic, p.TopicID,
+				words.If(p.Cluster.UsesZooKeeper(), "", ", and the broker will rename them to -stray")), "")
 		for _, c := range p.Copies {
 			addEvidence(p, model.Evidencef("broker %s: %s", c.Broker.Name, c.Dir))
 		}
@@ -142,7 +143,7 @@ func checkDirectories(ctx context.Context, inc *model.Inputs, p *model.Partition
 		severity = finding.Note
 	}
 	switch {
-	case deleted || !p.Stale:
+	case explained || !p.Stale:
 	case p.Metadata.Topic == nil && p.TopicID != "" && quorum.KnowsAllTopics(inc, p.Cluster):
 		addFinding(p, finding.MetadataStale, finding.Warning, "", "", "no controller in the quorum knows this topic, so the next start renames its directories to -stray",
 			"If the topic was not deleted, the quorum has lost metadata. Copy every node before you start any of them. kafsck export saves the records.")

@@ -31,6 +31,8 @@ type Cluster struct {
 	// ZooKeeper is what the newest ZooKeeper server among the inputs holds about the cluster, or nil. It is set
 	// even if it is not the source of State, because it has another cluster id or because KRaft was in charge.
 	ZooKeeper *zkstate.Cluster
+	// FormerIDs maps the id on a broker's disks to the ids that ZooKeeper suggests it had before.
+	FormerIDs map[int32][]int32
 
 	// Metadata is the KRaft metadata log, joined from all readable copies. If the copies conflict, it is
 	// the newest copy alone. It is nil if no copy holds a record. Use it only for questions about the

@@ -93,6 +93,8 @@ type PartitionStart struct {
 	Compacted bool
 	// RemovedAt is the metadata offset at which the topic was deleted, -1 if it was not.
 	RemovedAt int64
+	// Disagreement says how ZooKeeper conflicts with the directory, if it certainly does.
+	Disagreement Disagreement
 	// Follows predicts how the broker truncates its log when it then follows the leader. It is nil if the broker
 	// leads, or if that cannot be predicted.
 	Follows *Follows

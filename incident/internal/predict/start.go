@@ -9,6 +9,7 @@ import (
 	"kafsck/broker"
 	"kafsck/commitment"
 	"kafsck/diff"
+	"kafsck/incident/internal/agreement"
 	"kafsck/incident/internal/loss"
 	"kafsck/incident/internal/model"
 	"kafsck/incident/internal/quorum"
@@ -109,6 +110,11 @@ func startOf(inc *model.Inputs, p *model.Partition, dir *logdir.Partition) *mode
 	ps := &model.PartitionStart{StartedPartition: at.Partition, Start: at.Start, Dir: at.Dir, Compacted: p.Compacted(), RemovedAt: -1}
 	if p.Metadata.Removed {
 		ps.RemovedAt = p.Metadata.Topic.RemovedAt
+	}
+	for _, c := range p.Copies {
+		if kind, certain := agreement.Of(p, c); certain && p.DirOf(c) == dir {
+			ps.Disagreement = kind
+		}
 	}
 	return ps
 }

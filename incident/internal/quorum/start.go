@@ -6,6 +6,9 @@ import (
 	"slices"
 
 	"kafsck/broker"
+	"kafsck/check"
+	"kafsck/finding"
+	"kafsck/incident/internal/agreement"
 	"kafsck/incident/internal/model"
 	"kafsck/internal/base/words"
 	"kafsck/internal/formats/serverprops"
@@ -92,6 +95,9 @@ func (st *Starter) worstObstacle(node *logdir.Broker, v broker.Version, unread *
 		if len(checkBootstrap(d, "", unread)) > 0 && d.Metadata != nil {
 			all = append(all, obstacle{file: d.Bootstrap.Path, why: "it is damaged, and Kafka reads it at every start, even if the metadata log is intact", certain: surelyUnusable(d.Bootstrap, false)})
 		}
+	}
+	if file, why := agreement.OtherClusterID(st.cl, node); file != "" {
+		all = append(all, obstacle{file: file, why: why, certain: true, advice: check.Next(finding.ZooKeeperClusterID)})
 	}
 	state, ok := metadataAfterStart(st.inc, st.cl, node)
 	all = append(all, state.unusable)

@@ -3,6 +3,7 @@ package reader
 import (
 	"slices"
 
+	"kafsck/incident/internal/agreement"
 	"kafsck/incident/internal/ensemble"
 	"kafsck/incident/internal/model"
 	"kafsck/incident/internal/quorum"
@@ -39,6 +40,7 @@ func Open(inc *model.Inputs) {
 		readState(inc, cl)
 		quorum.MatchProperties(inc, cl)
 		quorum.FindRelabelled(cl)
+		agreement.FindFormerIDs(cl)
 		findWindows(inc, cl)
 		quorum.FindRefetching(inc, cl)
 		cl.AbsentQuorum = quorum.DescribeAbsence(inc, cl)

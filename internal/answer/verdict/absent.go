@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"kafsck/incident"
+	"kafsck/internal/base/words"
 	"kafsck/kraft"
 )
 
@@ -58,7 +59,7 @@ func SharedWhyUndetermined(p *incident.Partition) string {
 func whyUndetermined(p *incident.Partition, reason string) string {
 	for _, id := range p.Ruling.Eligible {
 		if other, ok := p.Cluster.Relabelled[id]; ok {
-			return fmt.Sprintf("the disk of broker %d has node.id=%d in its meta.properties; correct that and run this again", id, other)
+			return fmt.Sprintf("the disk of broker %d has %s.id=%d in its meta.properties; correct that and run this again", id, words.If(p.Cluster.UsesZooKeeper(), "broker", "node"), other)
 		}
 	}
 	if p.Ruling.Judged && noEligibleCandidate(p) {

@@ -1,0 +1,109 @@
+package agreement
+
+import (
+	"fmt"
+	"slices"
+
+	"kafsck/check"
+	"kafsck/finding"
+	"kafsck/incident/internal/model"
+	"kafsck/internal/admin/clusterstate"
+	"kafsck/internal/admin/zkstate"
+	"kafsck/internal/base/words"
+	"kafsck/logdir"
+)
+
+// OtherClusterID returns the meta.properties for which a broker refuses to start with the cluster's
+// ZooKeeper, and a clause that says why. The path is empty if the cluster ids agree.
+func OtherClusterID(cl *model.Cluster, b *logdir.Broker) (path, why string) {
+	zk := cl.ZooKeeper
+	if zk == nil || zk.ID == "" || !cl.UsesZooKeeper() {
+		return "", ""
+	}
+	for _, d := range b.Dirs {
+		if d.Meta != nil && d.Meta.Malformed == nil && d.Meta.ClusterID != "" && d.Meta.ClusterID != zk.ID {
+			return d.MetaFile.Path, fmt.Sprintf("its cluster.id is %q, but ZooKeeper has %q", d.Meta.ClusterID, zk.ID)
+		}
+	}
+	return "", ""
+}
+
+// FindFormerIDs fills Cluster.FormerIDs. A broker's id has changed if most of its partitions were never
+// assigned to it, and all of those are assigned to one broker that is not among the inputs.
+func FindFormerIDs(cl *model.Cluster) {
+	if !knowsEverything(cl) {
+		return
+	}
+	cl.FormerIDs = map[int32][]int32{}
+	for _, b := range cl.Brokers {
+		own, foreign := assignments(cl.State, b)
+		if !b.IDKnown || len(foreign) <= own {
+			continue
+		}
+		former := slices.DeleteFunc(slices.Sorted(slices.Values(foreign[0])), func(id int32) bool {
+			return cl.Broker(id) != nil || model.IsRunning(cl, id) && cl.State.Brokers[b.ID] != nil ||
+				slices.ContainsFunc(foreign, func(replicas []int32) bool { return !slices.Contains(replicas, id) })
+		})
+		if cl.FormerIDs[b.ID] = former; len(former) == 1 {
+			cl.Relabelled[former[0]] = b.ID
+		}
+	}
+}
+
+// assignments counts the partitions on a broker's disks that were ever assigned to it. For each of the
+// others, it returns the current replicas.
+func assignments(s *clusterstate.State, b *logdir.Broker) (own int, foreign [][]int32) {
+	for _, d := range b.Dirs {
+		for _, dir := range d.Partitions {
+			topic := currentTopic(s, dir.Topic)
+			if dir.State != logdir.Live || topic == nil {
+				continue
+			}
+			switch part := s.Partitions[clusterstate.PartitionID{Topic: topic.ID, Partition: dir.Partition}]; {
+			case part == nil:
+			case slices.ContainsFunc(part.Changes, func(c clusterstate.Change) bool { return slices.Contains(c.Replicas, b.ID) }):
+				own++
+			default:
+				foreign = append(foreign, part.Changes[len(part.Changes)-1].Replicas)
+			}
+		}
+	}
+	return own, foreign
+}
+
+// Findings reports the cluster id and the broker ids that differ from those in ZooKeeper.
+func Findings(cl *model.Cluster) (out []finding.Finding) {
+	refused := newFinding(finding.ZooKeeperClusterID, "")
+	for _, b := range cl.Brokers {
+		if path, _ := OtherClusterID(cl, b); path != "" {
+			refused.Evidence = append(refused.Evidence, finding.About(path, ": cluster.id=%s", b.ClusterID))
+		}
+		if former := cl.FormerIDs[b.ID]; b.IDKnown && len(former) > 0 {
+			out = append(out, changedBrokerID(cl, b, former))
+		}
+	}
+	if zk := cl.ZooKeeper; len(refused.Evidence) > 0 {
+		refused.Summary = fmt.Sprintf("ZooKeeper has cluster id %q and the brokers have %q, so no broker starts with this ZooKeeper", zk.ID, cl.ID)
+		created := finding.About(zk.State.Source.FileOf(zk.IDCreated.Zxid), ", %s: creates %s/cluster/id", zkstate.Numbering.Position(zk.IDCreated.Zxid), zk.Chroot)
+		refused.Evidence = slices.Insert(refused.Evidence, 0, created)
+		out = append(out, refused)
+	}
+	return out
+}
+
+func changedBrokerID(cl *model.Cluster, b *logdir.Broker, former []int32) finding.Finding {
+	_, foreign := assignments(cl.State, b)
+	f := newFinding(finding.ZooKeeperBrokerID, cl.BrokerRefs[b].Name)
+	f.Summary = fmt.Sprintf("ZooKeeper assigns %s on this disk to %s %s and not to broker %d, so the broker's id has probably changed",
+		words.Count(len(foreign), "partition", "partitions"), words.Plural(len(former), "broker", "brokers"), words.List(words.Each(former)), b.ID)
+	for _, d := range b.Dirs {
+		if d.MetaFile != nil {
+			f.Evidence = append(f.Evidence, finding.About(d.MetaFile.Path, ": broker.id=%d", b.ID))
+		}
+	}
+	return f
+}
+
+func newFinding(code finding.Code, broker string) finding.Finding {
+	return finding.Finding{Code: code, Severity: finding.Damage, Count: 1, Next: check.Next(code), Unrepairable: true, At: check.Subject{Broker: broker}.At("")}
+}
