@@ -33,6 +33,9 @@ A line is shown only if it matches every range that you give. So --times hides a
 times from its first record to its maximum timestamp. With --records, each record
 is tested separately.
 
+ZooKeeper's files are shown by transaction or by node, with --records also their data.
+Kafka's credentials are hidden. --offsets selects zxids there, as decimal numbers.
+
 ` + schemaHelp + dump.WhereHelp() + dump.KnownFiles() + exitHelp(
 			"0  done; zeros or a partly written batch at the end of a log are normal after a crash",
 			"1  a CRC does not match, something cannot be decoded, an index has a partial entry\n     or a negative value, or Kafka would reject a file",

@@ -18,27 +18,29 @@ type Kind string
 
 // The kinds of files. A text file's kind is its file name.
 const (
-	kindNone          Kind = ""
-	kindLog           Kind = "log"
-	kindMetadata      Kind = "metadata-log"
-	kindGroups        Kind = "consumer-offsets"
-	kindTransactions  Kind = "transaction-state"
-	kindShareGroups   Kind = "share-group-state"
-	kindRemoteLog     Kind = "remote-log-metadata"
-	kindIndex         Kind = "index"
-	kindTimeIndex     Kind = "timeindex"
-	kindTxnIndex      Kind = "txnindex"
-	kindSnapshot      Kind = "snapshot"
-	kindEpochs        Kind = "leader-epoch-checkpoint"
-	kindWatermarks    Kind = "replication-offset-checkpoint"
-	kindRecovery      Kind = "recovery-point-offset-checkpoint"
-	kindLogStarts     Kind = "log-start-offset-checkpoint"
-	kindCleaner       Kind = "cleaner-offset-checkpoint"
-	kindPartition     Kind = "partition.metadata"
-	kindProperties    Kind = "meta.properties"
-	kindQuorum        Kind = "quorum-state"
-	kindCleanShutdown Kind = ".kafka_cleanshutdown"
-	kindOther         Kind = "other" // recognised but not decoded; --as does not accept it
+	kindNone              Kind = ""
+	kindLog               Kind = "log"
+	kindMetadata          Kind = "metadata-log"
+	kindGroups            Kind = "consumer-offsets"
+	kindTransactions      Kind = "transaction-state"
+	kindShareGroups       Kind = "share-group-state"
+	kindRemoteLog         Kind = "remote-log-metadata"
+	kindIndex             Kind = "index"
+	kindTimeIndex         Kind = "timeindex"
+	kindTxnIndex          Kind = "txnindex"
+	kindSnapshot          Kind = "snapshot"
+	kindEpochs            Kind = "leader-epoch-checkpoint"
+	kindWatermarks        Kind = "replication-offset-checkpoint"
+	kindRecovery          Kind = "recovery-point-offset-checkpoint"
+	kindLogStarts         Kind = "log-start-offset-checkpoint"
+	kindCleaner           Kind = "cleaner-offset-checkpoint"
+	kindPartition         Kind = "partition.metadata"
+	kindProperties        Kind = "meta.properties"
+	kindQuorum            Kind = "quorum-state"
+	kindCleanShutdown     Kind = ".kafka_cleanshutdown"
+	kindZooKeeperLog      Kind = "zookeeper-log"
+	kindZooKeeperSnapshot Kind = "zookeeper-snapshot"
+	kindOther             Kind = "other" // recognised but not decoded; --as does not accept it
 )
 
 // Kinds lists the values that --as accepts.
@@ -46,6 +48,7 @@ var Kinds = []Kind{
 	kindLog, kindMetadata, kindGroups, kindTransactions, kindShareGroups, kindRemoteLog,
 	kindIndex, kindTimeIndex, kindTxnIndex, kindSnapshot,
 	kindEpochs, kindWatermarks, kindRecovery, kindLogStarts, kindCleaner, kindPartition, kindProperties, kindQuorum, kindCleanShutdown,
+	kindZooKeeperLog, kindZooKeeperSnapshot,
 }
 
 // kindOf maps the kinds that package logdir recognises to those of dump.
@@ -110,7 +113,7 @@ func kindOfFile(f *logdir.File) Kind {
 			return kindEpochs
 		}
 	}
-	return kindNone
+	return zooKeeperKind(f.Name)
 }
 
 // baseOffsetOf returns the base offset in a file's name, or -1 if there is none. In the files of
@@ -175,6 +178,6 @@ func KnownFiles() string {
 	return `dump decodes .log segments, .index, .timeindex, .txnindex and .snapshot files (.deleted,
 .swap and .cleaned too, and those of a remote tier), *.checkpoint snapshots of the
 metadata, leader-epoch-checkpoint, the four *-offset-checkpoint files, partition.metadata,
-meta.properties, quorum-state and .kafka_cleanshutdown. Use --as KIND for a FILE that
-has been renamed.`
+meta.properties, quorum-state, .kafka_cleanshutdown, and ZooKeeper's log.* and snapshot.*
+files. Use --as KIND for a FILE that has been renamed.`
 }

@@ -5,6 +5,7 @@ import (
 
 	"kafsck/checkpoint"
 	"kafsck/internal/base/exit"
+	"kafsck/internal/formats/zookeeper"
 	"kafsck/query"
 	"kafsck/report"
 	"kafsck/segment"
@@ -15,6 +16,10 @@ const maxTextFile = 32 << 20
 
 // dumpFile decodes one file.
 func (d *Dumper) dumpFile(ctx context.Context, t *target) {
+	if t.kind.isZooKeeper() {
+		d.dumpZooKeeper(ctx, t, zookeeper.File{Name: t.file.Name, Path: t.path, Size: max(t.file.Size, 0), Open: t.file.Open})
+		return
+	}
 	d.where.setFile(t)
 	if t.kind.isLog() || t.kind.isIndex() {
 		if err := d.dumpBinary(ctx, t); err != nil {

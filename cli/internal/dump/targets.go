@@ -48,7 +48,7 @@ type target struct {
 }
 
 // ignored reports whether a broker would ignore the file as an unfinished write.
-func (t *target) ignored() bool { return t.file.Kind == logdir.KindTemporary }
+func (t *target) ignored() bool { return t.file != nil && t.file.Kind == logdir.KindTemporary }
 
 // fileOwner identifies the partition and the broker that a file belongs to.
 type fileOwner struct {
@@ -252,6 +252,7 @@ func (d *Dumper) DumpCase(ctx context.Context, c *logdir.Case) {
 			}
 		}
 	}
+	d.zooKeeperDirs(ctx, c)
 }
 
 // segmentName identifies a segment by the parts that its file names share.
@@ -299,7 +300,7 @@ func (d *Dumper) partition(ctx context.Context, p *logdir.Partition) {
 // dumpIfSelected decodes a file found in a directory, unless the flags or its kind exclude it.
 func (d *Dumper) dumpIfSelected(ctx context.Context, f *logdir.File, owner fileOwner) {
 	kind := kindOfFile(f)
-	if d.stopped(ctx) || kind == kindNone || kind == kindOther || !f.Mode.IsRegular() || f.Err != nil {
+	if d.stopped(ctx) || kind == kindNone || kind == kindOther || kind.isZooKeeper() || !f.Mode.IsRegular() || f.Err != nil {
 		return
 	}
 	switch {

@@ -51,9 +51,3 @@ func (r *replayer) setConfig(key nodeKey, w *write) {
 	}
 	c.zxid, c.values = w.Zxid, node.Config
 }
-
-// isSecret reports whether a setting may hold a credential. It errs on the side of hiding.
-func isSecret(name string) bool {
-	return slices.ContainsFunc([]string{"password", "passphrase", "secret", "jaas.config", "keystore.key", "certificate", "SCRAM-"},
-		func(part string) bool { return strings.Contains(name, part) })
-}

@@ -1,0 +1,98 @@
+package dump
+
+import (
+	"context"
+
+	"kafsck/internal/admin/zkstate"
+	"kafsck/internal/base/exit"
+	"kafsck/internal/formats/zookeeper"
+	"kafsck/logdir"
+	"kafsck/report"
+	"kafsck/segment"
+)
+
+func (k Kind) isZooKeeper() bool { return k == kindZooKeeperLog || k == kindZooKeeperSnapshot }
+
+// zooKeeperKind returns the kind of a file that is named like one of ZooKeeper's, or kindNone.
+func zooKeeperKind(name string) Kind {
+	kind, _ := zookeeper.ParseName(name)
+	return map[zookeeper.Kind]Kind{zookeeper.LogFile: kindZooKeeperLog, zookeeper.SnapshotFile: kindZooKeeperSnapshot}[kind]
+}
+
+// zooKeeperDirs decodes ZooKeeper's files in the order of their zxids. A filter that is given together
+// with log directories is meant for those, so ZooKeeper's files are then left out.
+func (d *Dumper) zooKeeperDirs(ctx context.Context, c *logdir.Case) {
+	if len(c.Brokers) > 0 && (d.opt.selective() || d.where != nil) {
+		return
+	}
+	for _, m := range c.ZooKeeperMembers() {
+		for _, files := range [][]zookeeper.File{m.Snapshots, m.Logs} {
+			for _, f := range files {
+				if !d.stopped(ctx) {
+					d.dumpZooKeeper(ctx, &target{kind: zooKeeperKind(f.Name), path: f.Path}, f)
+				}
+			}
+		}
+	}
+}
+
+// dumpZooKeeper prints the transactions of a log or the nodes of a snapshot.
+func (d *Dumper) dumpZooKeeper(ctx context.Context, t *target, f zookeeper.File) {
+	d.sum.Files++
+	if d.where != nil || d.opt.Epochs.Given {
+		d.out.Note("%s: skipped, because --where and --epochs do not apply to ZooKeeper's files", t.path)
+		return
+	}
+	d.sum.Bytes += f.Size
+	d.readAnyIndex = true // the entries are not batches
+	d.printHeading(t, f.Size)
+	out := d.out.(report.ZooKeeperDump)
+	selects := func(pos, zxid, timeMs int64) bool {
+		return d.opt.Positions.Contains(pos) && d.opt.Offsets.Contains(zxid) && d.opt.Times.Contains(timeMs)
+	}
+	var damage []zookeeper.Damage
+	var err error
+	if t.kind == kindZooKeeperLog {
+		var log zookeeper.Log
+		var data []report.NodeData
+		log, err = zookeeper.ReadLog(f, func(txn *zookeeper.Txn) bool {
+			if selects(txn.Pos, txn.Zxid, txn.TimeMs) {
+				data = data[:0]
+				for i := range txn.Ops {
+					data = append(data, d.nodeData(txn.Ops[i].Path, txn.Ops[i].Data))
+				}
+				d.sum.Entries++
+				out.ZooKeeperTxn(txn, data)
+			}
+			return !d.stopped(ctx)
+		})
+		if damage = log.Damage; err == nil && !d.stopped(ctx) {
+			out.ZooKeeperLog(&log)
+		}
+	} else {
+		var snap zookeeper.Snapshot
+		snap, err = zookeeper.ReadSnapshot(f, func(n *zookeeper.Node) bool {
+			if selects(n.Pos, n.Mzxid, n.MtimeMs) {
+				d.sum.Entries++
+				out.ZooKeeperNode(n, d.nodeData(n.Path, n.Data))
+			}
+			return !d.stopped(ctx)
+		})
+		if snap.Damage != nil {
+			damage = append(damage, *snap.Damage)
+		}
+		if err == nil && !d.stopped(ctx) {
+			out.ZooKeeperSnapshot(&snap)
+		}
+	}
+	if err != nil {
+		d.failed(t.path, segment.PlainCause(err))
+	}
+	if len(damage) > 0 {
+		d.a.Fail(exit.Findings)
+	}
+}
+
+func (d *Dumper) nodeData(path, data []byte) report.NodeData {
+	return report.NodeData{Bytes: data, Show: d.opt.Records, Secret: d.opt.Records && zkstate.HoldsSecret(path, data)}
+}
