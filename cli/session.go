@@ -243,6 +243,8 @@ func (s *session) nothingFound(args []string) error {
 	switch {
 	case s.metadataLogs() > 0:
 		return fmt.Errorf("%s has only cluster metadata and %s, so there is nothing to compare; kafsck history and kafsck check read the metadata", strings.Join(args, ", "), what)
+	case len(s.c.ZooKeeper) > 0 && !s.anyLogDir():
+		return fmt.Errorf("%s has only ZooKeeper's data; add the log directory of at least one broker, or use kafsck dump to see ZooKeeper's files", strings.Join(args, ", "))
 	case s.anyLogDir():
 		return fmt.Errorf("no replica in %s: %s; kafsck check can still check the log directories themselves", strings.Join(args, ", "), what)
 	}

@@ -21,6 +21,8 @@ type CleanElection struct {
 	Source string
 	// Numbering words the metadata offsets in evidence. The zero value suits a KRaft metadata log.
 	Numbering clusterstate.Numbering
+	// Files lets evidence name the file of a change instead of Source. It may be empty.
+	Files []clusterstate.SourceFile
 	// After holds, by leader epoch, the clean succession that ended it.
 	After map[int32]CleanSuccession
 }
@@ -40,6 +42,6 @@ func (w *CleanElection) Testify(p *Piece) (Evidence, bool) {
 	if !ok || s.Start > p.From {
 		return Evidence{}, false
 	}
-	return Evidence{Kind: CleanElectionKind, Says: No, Source: w.Source + ", " + w.Numbering.Position(s.MetadataOffset),
+	return Evidence{Kind: CleanElectionKind, Says: No, Source: clusterstate.Source{Name: w.Source, Numbering: w.Numbering, Files: w.Files}.Cite(s.MetadataOffset),
 		Claim: fmt.Sprintf("broker %d was elected cleanly for epoch %d at offset %d without these records, and a clean leader has every committed record", s.Leader, s.Epoch, s.Start)}, true
 }

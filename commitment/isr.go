@@ -34,6 +34,8 @@ type ISRHistory struct {
 	Source string
 	// Numbering words the metadata offsets in evidence. The zero value suits a KRaft metadata log.
 	Numbering clusterstate.Numbering
+	// Files lets evidence name the file of a change instead of Source. It may be empty.
+	Files []clusterstate.SourceFile
 	// Epochs holds the windows of each leader epoch in order of time.
 	Epochs map[int32][]ISRWindow
 }
@@ -62,7 +64,7 @@ func (w *ISRHistory) Testify(p *Piece) (Evidence, bool) {
 		if i > at {
 			how = fmt.Sprintf("had them, and the leader kept writing with that ISR from %s on", utc(x.FromMs))
 		}
-		return Evidence{Kind: ISRHistoryKind, Says: Yes, Source: w.Source + ", " + w.Numbering.Position(x.MetadataOffset),
+		return Evidence{Kind: ISRHistoryKind, Says: Yes, Source: clusterstate.Source{Name: w.Source, Numbering: w.Numbering, Files: w.Files}.Cite(x.MetadataOffset),
 			Claim: fmt.Sprintf("all in-sync replicas [%s] %s (min.insync.replicas %d, %s)", words.Join(x.ISR, ", "), how, x.MinISR, x.MinISRSource)}, true
 	}
 	return Evidence{}, false

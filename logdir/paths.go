@@ -13,6 +13,7 @@ import (
 
 	"kafsck/internal/files/archive"
 	"kafsck/internal/files/rofs"
+	"kafsck/internal/formats/zookeeper"
 )
 
 // partitionInput takes in a partition directory that is itself a PATH, with the files of the log
@@ -182,6 +183,10 @@ func (d *discovery) fileInput(in *input) {
 	file.Path = shown
 	if !isLog {
 		d.c.Unknown = append(d.c.Unknown, file)
+		if kind, _ := zookeeper.ParseName(base); kind != zookeeper.OtherFile && parent.startsLikeZooKeeper(e) {
+			d.emptyPaths = append(d.emptyPaths, PathError{in.given, errors.New("a single file of ZooKeeper; give its version-2 directory instead")})
+			return
+		}
 		d.emptyPaths = append(d.emptyPaths, PathError{in.given, errors.New("not a directory, an archive or a segment; a broker's text log needs --server-log, and kafsck dump shows Kafka's other files")})
 		return
 	}

@@ -169,7 +169,7 @@ func (p *printer) assumptions(b *narrate.Blocks) {
 		sources = append(sources, "each broker's --server-properties")
 	}
 	if noState {
-		sources = append(sources, "the topics' own settings (a controller's metadata directory, or --set)")
+		sources = append(sources, "the topics' own settings (a controller's metadata directory or ZooKeeper's version-2 directory, or --set)")
 	}
 	if len(list) > 0 {
 		b.Text(0, "Assumed: %s. To be sure, add %s.", strings.Join(list, ", "), words.List(sources))

@@ -66,7 +66,7 @@ func FindLeader(inc *model.Inputs, p *model.Partition) error {
 	switch {
 	case p.Metadata.Removed:
 		r.Removed = true
-		r.Why = fmt.Sprintf("according to the cluster metadata, the topic was deleted (offset %d)", p.Metadata.Topic.RemovedAt)
+		r.Why = fmt.Sprintf("according to the cluster metadata, the topic was deleted (%s)", p.Cluster.Numbering().Position(p.Metadata.Topic.RemovedAt))
 		return nil
 	case p.Metadata.Owner != "":
 		r.Why = fmt.Sprintf("according to the cluster metadata, the topic id belongs to topic %s", p.Metadata.Owner)
@@ -89,6 +89,9 @@ func FindLeader(inc *model.Inputs, p *model.Partition) error {
 	r.Basis = model.LeaderByMetadata
 	if last.Leader < 0 {
 		r.Grounds = fmt.Sprintf("(epoch %d, ISR %s, ELR %s)", last.LeaderEpoch, model.IdList(last.ISR), model.IdList(last.ELR))
+		if p.Cluster.StateFromZooKeeper() { // which has no ELR
+			r.Grounds = fmt.Sprintf("(epoch %d, ISR %s)", last.LeaderEpoch, model.IdList(last.ISR))
+		}
 		r.Why = "the cluster metadata has no leader " + r.Grounds
 		return nil
 	}

@@ -180,9 +180,6 @@ func (e *MetadataEvent) Says() string {
 		phrases = fmt.Sprintf("controller %d becomes the active controller", e.Broker)
 	case BrokerRegistered:
 		phrases = fmt.Sprintf("broker %d registered: its process started", e.Broker)
-		if e.Numbering == zkstate.Numbering {
-			phrases = fmt.Sprintf("broker %d registered in ZooKeeper: it started, or it reconnected after its session expired", e.Broker)
-		}
 		if e.FromSnapshot {
 			phrases = fmt.Sprintf("broker %d is registered", e.Broker)
 		}
@@ -195,6 +192,9 @@ func (e *MetadataEvent) Says() string {
 		}
 	case BrokerUnfenced:
 		phrases = fmt.Sprintf("broker %d unfenced: it serves again", e.Broker)
+		if e.Numbering == zkstate.Numbering {
+			phrases = fmt.Sprintf("broker %d is back with a new ZooKeeper session, without a restart", e.Broker)
+		}
 	case BrokerShutdownBegins:
 		phrases = fmt.Sprintf("broker %d begins a controlled shutdown", e.Broker)
 		if e.Numbering == zkstate.Numbering {

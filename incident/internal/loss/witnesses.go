@@ -219,7 +219,7 @@ func (j *Finder) isrWitness(holders []*model.Copy, gone map[int][]diff.Gone) (co
 	if !anyGone(gone) {
 		return nil, nil
 	}
-	w := &commitment.ISRHistory{Source: m.Source.Name, Numbering: m.Source.Numbering, Epochs: map[int32][]commitment.ISRWindow{}}
+	w := &commitment.ISRHistory{Source: m.Source.Name, Numbering: m.Source.Numbering, Files: m.Source.Files, Epochs: map[int32][]commitment.ISRWindow{}}
 	changes := j.p.Metadata.Part.Changes
 	for i := range changes {
 		c := &changes[i]
@@ -273,7 +273,7 @@ func cleanElectionWitness(p *model.Partition, leader *model.Copy) commitment.Wit
 	if p.Stale || p.Metadata.Part == nil {
 		return nil
 	}
-	w := &commitment.CleanElection{Source: p.Cluster.State.Source.Name, Numbering: p.Cluster.Numbering(), After: map[int32]commitment.CleanSuccession{}}
+	w := &commitment.CleanElection{Source: p.Cluster.State.Source.Name, Numbering: p.Cluster.Numbering(), Files: p.Cluster.State.Source.Files, After: map[int32]commitment.CleanSuccession{}}
 	for _, c := range p.Metadata.Part.Changes {
 		if _, done := w.After[c.LeaderEpoch]; done || c.Leader < 0 {
 			continue

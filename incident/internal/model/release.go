@@ -59,7 +59,7 @@ type ReleaseHint struct {
 func (cl *Cluster) OtherRelease(assumed broker.Version) *ReleaseHint {
 	if !assumed.Before(4, 0) && cl.StateFromZooKeeper() {
 		newest := cl.ZooKeeper.Newest
-		return &ReleaseHint{Why: fmt.Sprintf("the cluster uses ZooKeeper, whose nodes were written by Kafka %s or older", newest), Flag: "--kafka " + newest.String(), Release: newest}
+		return &ReleaseHint{Why: fmt.Sprintf("the cluster's nodes in ZooKeeper have the format of Kafka %s or older", newest), Flag: "--kafka " + newest.String(), Release: newest}
 	}
 	if !assumed.Before(4, 0) {
 		var old []BrokerRef

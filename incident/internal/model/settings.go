@@ -47,7 +47,7 @@ func MinISR(config clusterstate.TopicConfig, static int, staticSource string) (n
 // do not obey unclean.leader.election.enable.
 func MayIgnoreUnclean(cl *Cluster) bool {
 	v, _ := cl.ReleaseFor(broker.Latest, false)
-	return !kafkacmd.KRaftUnclean.In(v)
+	return !cl.UsesZooKeeper() && !kafkacmd.KRaftUnclean.In(v)
 }
 
 // UncleanSetting returns the unclean.leader.election.enable that the last active controller applies to a
@@ -59,6 +59,10 @@ func (inc *Inputs) UncleanSetting(cl *Cluster, topic string) UncleanSetting {
 	case s.Dynamic():
 		return UncleanSetting{Enabled: s.Bool(), Source: s.From()}
 	case slices.ContainsFunc(cl.Properties, clusterstate.Properties.IsController):
+		return UncleanSetting{Enabled: s.Bool(), Source: "--server-properties"}
+	}
+	if cl.UsesZooKeeper() && len(cl.Properties) > 0 { // any broker can become the controller
+		s = config.Get(clusterstate.UncleanElection)
 		return UncleanSetting{Enabled: s.Bool(), Source: "--server-properties"}
 	}
 	// A broker's file does not configure the controller. If it enables unclean elections, the

@@ -284,7 +284,7 @@ func (w *leaderPrediction) copiedLater(c *model.Copy) (int64, error) {
 // uncleanSetting is unclean.leader.election.enable as the predicted release applies it.
 func (w *leaderPrediction) uncleanSetting(topic string) model.UncleanSetting {
 	// metadata.version only bounds the release from below, so it cannot rule the setting out.
-	if w.opt.VersionGiven && !kafkacmd.KRaftUnclean.In(w.version) {
+	if w.opt.VersionGiven && !w.p.Cluster.UsesZooKeeper() && !kafkacmd.KRaftUnclean.In(w.version) {
 		return model.UncleanSetting{}
 	}
 	return w.inc.UncleanSetting(w.p.Cluster, topic)

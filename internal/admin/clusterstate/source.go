@@ -46,7 +46,7 @@ type Numbering struct {
 
 // Position formats the number of one change, such as "metadata offset 12".
 func (s Numbering) Position(offset int64) string {
-	return s.unit() + " " + s.number(offset)
+	return s.unit() + " " + s.Number(offset)
 }
 
 // Positions formats the half-open range [from, to), such as "metadata offsets 12–19".
@@ -54,7 +54,7 @@ func (s Numbering) Positions(from, to int64) string {
 	if to-from <= 1 {
 		return s.Position(from)
 	}
-	return s.Units() + " " + s.number(from) + "–" + s.number(to-1)
+	return s.Units() + " " + s.Number(from) + "–" + s.Number(to-1)
 }
 
 // Units is the plural of the unit, such as "metadata offsets".
@@ -62,7 +62,8 @@ func (s Numbering) Units() string { return s.unit() + "s" }
 
 func (s Numbering) unit() string { return cmp.Or(s.Unit, "metadata offset") }
 
-func (s Numbering) number(offset int64) string {
+// Number formats the number of a change as the store's own tools do.
+func (s Numbering) Number(offset int64) string {
 	if s.Hex {
 		return "0x" + strconv.FormatInt(offset, 16)
 	}

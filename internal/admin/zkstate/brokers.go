@@ -4,10 +4,14 @@ import (
 	"encoding/binary"
 	"encoding/json"
 
-	"kafsck/broker"
 	"kafsck/internal/admin/clusterstate"
 	"kafsck/kraft"
 )
+
+// startupRequests is less than the number of requests that a starting broker sends before it registers,
+// because it first creates all of Kafka's top-level nodes. A broker that has only lost its session
+// registers with one of the first requests of the new session.
+const startupRequests = 10
 
 // register applies a node under /brokers/ids. A broker is active for as long as that node exists.
 func (r *replayer) register(id int32, w *write) {
@@ -19,16 +23,26 @@ func (r *replayer) register(id int32, w *write) {
 	}
 	r.unregister(id, &write{Moment: w.created, fromSnapshot: true}, false) // the end of its last session lies in a gap
 
-	// Kafka's broker epoch is the zxid that created the node. ZooKeeper has no id for a process, so
-	// each registration counts as a new one.
+	// Kafka's broker epoch is the zxid that created the node. ZooKeeper has no id for a process, so the
+	// first epoch of a process stands in for one.
 	e := kraft.BrokerEvent{Offset: w.created.Zxid, TimeMs: w.created.TimeMs, FromSnapshot: w.fromSnapshot, Kind: kraft.Registered, BrokerEpoch: w.created.Zxid}
 	binary.BigEndian.PutUint64(e.IncarnationID[8:], uint64(e.BrokerEpoch))
+	if last := r.lastEvent(id); last != nil {
+		e.Offset = max(e.Offset, last.Offset) // a snapshot can contradict the logs
+		if !w.fromSnapshot && w.request < startupRequests {
+			e.Kind, e.IncarnationID = kraft.Unfenced, last.IncarnationID
+		}
+	}
 	r.addEvent(id, e)
 	r.registered[id] = w.session
 	r.sessionMs = max(r.sessionMs, int64(r.timeouts[w.session]))
 
 	var node struct{ Version int }
-	if json.Unmarshal(w.data, &node) == nil && node.Version >= 5 {
+	if json.Unmarshal(w.data, &node) != nil {
+		return
+	}
+	// Version 5 is written if the inter-broker protocol is 2.7 or later.
+	if r.oldRegistration = node.Version < 5; !r.oldRegistration {
 		r.atLeast(2, 7)
 	}
 }
@@ -89,8 +103,6 @@ func (r *replayer) setController(w *write) (valid bool) {
 	*list = append(*list, clusterstate.Controller{Offset: w.Zxid, TimeMs: w.TimeMs, ID: node.BrokerID})
 	r.KRaftInCharge = node.KRaftControllerEpoch >= 0
 	// Kafka 3.4 added the KRaft epoch as version 2, and writes it whatever the inter-broker protocol is.
-	if r.Newest = (broker.Version{Major: 3, Minor: 3}); node.Version >= 2 {
-		r.Newest = lastZooKeeperRelease
-	}
+	r.oldController = node.Version < 2
 	return true
 }

@@ -62,6 +62,12 @@ func (s *Server) Read(chroot string) (*Cluster, error) {
 	for _, gap := range s.Gaps {
 		state.Gaps = append(state.Gaps, clusterstate.Gap(gap))
 	}
+	if r.oldController {
+		r.Newest = broker.Version{Major: 3, Minor: 3}
+		if r.oldRegistration && r.Oldest.Before(2, 7) {
+			r.Newest = broker.Version{Major: 2, Minor: 6}
+		}
+	}
 	r.finishTopics()
 	slices.SortStableFunc(state.Configs, func(a, b clusterstate.ConfigChange) int { return cmp.Compare(a.Offset, b.Offset) })
 	for path, zxid := range r.invalid {

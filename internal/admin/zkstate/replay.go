@@ -20,6 +20,7 @@ type write struct {
 	created      Moment // zero if the write is a transaction that sets data
 	version      int32
 	session      int64 // the owner of an ephemeral node
+	request      int32 // its number within the session, for a creation in a log
 	fromSnapshot bool
 	data         []byte
 }
@@ -50,6 +51,9 @@ type replayer struct {
 	timeouts   map[int64]int32 // by session
 	sessionMs  int64           // the longest timeout of a broker's session
 	invalid    map[string]int64
+
+	// These are set if the last controller and the last registration used an old format.
+	oldController, oldRegistration bool
 }
 
 // nodeKey identifies a node other than the state of a partition.
@@ -86,7 +90,8 @@ func (r *replayer) Node(n *zookeeper.Node) {
 	if p.Kind != PartitionNode {
 		r.inSnapshot[p.key()] = true
 	}
-	if r.started && n.Mzxid > r.snapshot.File.Zxid() && !inGap(r.Server.Store, n.Mzxid) {
+	isNewTopic := p.Kind == TopicNode && r.topics[string(p.Name)] == nil // its partitions need it now
+	if r.started && !isNewTopic && n.Mzxid > r.snapshot.File.Zxid() && !inGap(r.Server.Store, n.Mzxid) {
 		return // the node changed while the snapshot was written, and the logs have each step
 	}
 	r.set(n.Path, p, &write{Moment: Moment{n.Mzxid, n.MtimeMs}, created: Moment{n.Czxid, n.CtimeMs}, version: n.Version, session: n.Owner, fromSnapshot: true, data: n.Data})
@@ -162,7 +167,7 @@ func (r *replayer) Txn(log *zookeeper.File, t *zookeeper.Txn) {
 		switch p := Classify(r.Chroot, op.Path); {
 		case p.Kind == OtherNode:
 		case op.Type.Creates():
-			r.set(op.Path, p, &write{Moment: at, created: at, session: op.Owner, data: op.Data})
+			r.set(op.Path, p, &write{Moment: at, created: at, session: op.Owner, request: t.Cxid, data: op.Data})
 		case op.Type.Sets():
 			r.set(op.Path, p, &write{Moment: at, version: op.Version, data: op.Data})
 		case op.Type.Deletes():

@@ -13,9 +13,15 @@ const (
 	newCopy      = "a new copy, from the stopped broker or from a snapshot of its volume."
 )
 
-// BetterCopy is the constant of that name, except that a cluster with ZooKeeper has no metadata log to add.
+// BetterCopy is the constant of that name, with other advice for a cluster that uses ZooKeeper.
 func (w Wait) BetterCopy() string {
-	return words.If(w.ZooKeeper, hotCopyDoubt+"take "+newCopy, BetterCopy)
+	switch {
+	case w.HasZooKeeper:
+		return hotCopyDoubt + "take " + newCopy
+	case w.ZooKeeper:
+		return hotCopyDoubt + "add ZooKeeper's version-2 directory, copied a minute later. Or take " + newCopy
+	}
+	return BetterCopy
 }
 
 // HotCopy says which brokers were copied while they ran, or returns "".

@@ -56,7 +56,7 @@ var startWords = map[StartEffects][2]string{
 	StartFails:         {"FAILS", "the start fails, or a log directory goes offline"},
 	StartMayFail:       {"MAY FAIL", "the node may stop, hang or come up with wrong metadata. Repair it before you start it"},
 	StartBlocked:       {"BLOCKED", "the start needs a majority of the controllers, and too few of them can start"},
-	StartStale:         {"WARNING", "the cluster metadata is incomplete or older than these logs, so the leaders are guesses. Add a controller's metadata directory"},
+	StartStale:         {"WARNING", "the cluster metadata is incomplete or older than these logs, so the leaders are guesses. Add a controller's metadata directory, or the current version-2 directory if the cluster uses ZooKeeper"},
 	StartForgets:       {"DO NOT START", "the cluster would forget topics and rename their partition directories to -stray, or before Kafka 3.6.1 delete them. First save every __cluster_metadata-0: the copies on the brokers may be the last ones"},
 	StartTruncates:     {"KEEP STOPPED", "starting truncates records that the leader lacks"},
 	StartDeletesStrays: {"DELETES", "the start deletes directories that the cluster metadata does not assign to the broker. Copy them first"},

@@ -24,8 +24,8 @@ type Wait struct {
 	// MayBeDown are the brokers whose logs are too short, either because of a hot copy or because of a crash.
 	// Only a controller's metadata shows which.
 	MayBeDown []incident.BrokerRef
-	// ZooKeeper is set if those brokers use ZooKeeper, so that there is no such metadata.
-	ZooKeeper bool
+	// ZooKeeper is set if those brokers use ZooKeeper, and HasZooKeeper if its data is among the inputs already.
+	ZooKeeper, HasZooKeeper bool
 }
 
 // Add merges the wait for other partitions into w.
@@ -33,13 +33,17 @@ func (w *Wait) Add(o Wait) {
 	w.Disks, w.KeepStopped = Union(w.Disks, o.Disks...), Union(w.KeepStopped, o.KeepStopped...)
 	w.Holders, w.ZooKeeper = Union(w.Holders, o.Holders...), w.ZooKeeper || o.ZooKeeper
 	w.Unidentified = Union(w.Unidentified, o.Unidentified...)
+	w.HasZooKeeper = w.HasZooKeeper || o.HasZooKeeper
 	w.Leaderless, w.MayBeDown = w.Leaderless || o.Leaderless, Union(w.MayBeDown, o.MayBeDown...)
 }
 
 // Evidence names the input that shows whether the brokers of MayBeDown were running.
 func (w Wait) Evidence() string {
-	if w.ZooKeeper {
+	switch {
+	case w.HasZooKeeper:
 		return "copies of the stopped brokers"
+	case w.ZooKeeper:
+		return "ZooKeeper's version-2 directory"
 	}
 	return "a controller's __cluster_metadata-0"
 }
@@ -58,6 +62,7 @@ func WaitOf(p *incident.Partition) (w Wait) {
 	for _, u := range p.Undetermined {
 		if u.Collect == "" {
 			w.MayBeDown, w.ZooKeeper = Union(w.MayBeDown, u.Broker), p.Cluster.UsesZooKeeper()
+			w.HasZooKeeper = p.Cluster.StateFromZooKeeper()
 		}
 	}
 	absent := AbsentBrokers(p)

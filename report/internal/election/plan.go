@@ -236,10 +236,13 @@ func (s *procedure) disableUnclean(c *incident.Course) (own, inherited []string)
 		}
 		inherited = append(inherited, u.Topic)
 		if u.Source == "" {
-			unknown = " Its current value is unknown: give the controller's file with --server-properties."
+			unknown = " Its current value is unknown: give " + words.If(s.t.Scope.Metadata.UsesZooKeeper(), "a broker's", "the controller's") + " file with --server-properties."
 		}
 	}
-	if kafkacmd.BootstrapController.In(s.t.versions[0]) {
+	switch zooKeeper := s.t.Scope.Metadata.UsesZooKeeper(); {
+	case zooKeeper && kafkacmd.ConfigsViaBroker.In(s.t.versions[0]):
+		noBroker = " If no broker is up, set it to false in every server.properties, and in each topic's node under /config/topics with zookeeper-shell.sh."
+	case !zooKeeper && kafkacmd.BootstrapController.In(s.t.versions[0]):
 		noBroker = " If no broker is up, use --bootstrap-controller " + kafkacmd.Controller + " instead of --bootstrap-server."
 	}
 	s.Step("Turn off %s, or the controller may elect whichever replica is up first.%s%s", page.UncleanEnable, unknown, noBroker)

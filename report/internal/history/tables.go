@@ -120,7 +120,7 @@ func (t *History) changes(h *incident.History, p *incident.PartitionHistory) []s
 	}
 	title, cell := page.ClockColumn(times)
 	elr := slices.ContainsFunc(inside, func(i int) bool { return len(p.Changes[i].ELR)+len(p.Changes[i].LastKnownELR) > 0 })
-	tab := page.Table{Header: []string{title, ">OFFSET", ">LEADER", ">EPOCH", "ISR"}}
+	tab := page.Table{Header: []string{title, offsetHeader(h), ">LEADER", ">EPOCH", "ISR"}}
 	if elr {
 		tab.Header = append(tab.Header, "ELR")
 	}
@@ -134,7 +134,7 @@ func (t *History) changes(h *incident.History, p *incident.PartitionHistory) []s
 		if c.Leader >= 0 {
 			leader = fmt.Sprint(c.Leader)
 		}
-		line := []string{cell(c.TimeMs), fmt.Sprint(c.Offset), leader, fmt.Sprint(c.LeaderEpoch), ids(c.ISR)}
+		line := []string{cell(c.TimeMs), p.Numbering.Number(c.Offset), leader, fmt.Sprint(c.LeaderEpoch), ids(c.ISR)}
 		if elr {
 			line = append(line, elrCell(c))
 		}
@@ -321,11 +321,11 @@ func (t *History) events(h *incident.History) []string {
 		times = append(times, e.TimeMs)
 	}
 	title, cell := page.ClockColumn(times)
-	tab := page.Table{Header: []string{title, ">OFFSET", "EVENT"}, Wrap: true}
+	tab := page.Table{Header: []string{title, offsetHeader(h), "EVENT"}, Wrap: true}
 	rows, skipped := t.shownRows(len(list), func(int) bool { return false })
 	for k, i := range rows {
 		e := list[i]
-		tab.Add(cell(e.TimeMs), fmt.Sprint(e.Offset), visible.Escape(e.Says()))
+		tab.Add(cell(e.TimeMs), e.Numbering.Number(e.Offset), visible.Escape(e.Says()))
 		if n := skipped[k]; n > 0 {
 			tab.Note(fmt.Sprintf("… %s (--full shows all)", words.Count(n, "more event", "more events")))
 		}
@@ -346,4 +346,9 @@ func BrokerState(b *incident.BrokerHistory) string {
 		return "controlled-shutdown"
 	}
 	return "active"
+}
+
+// offsetHeader names the column with the numbers of the changes.
+func offsetHeader(h *incident.History) string {
+	return words.If(h.Cluster.StateFromZooKeeper(), ">ZXID", ">OFFSET")
 }

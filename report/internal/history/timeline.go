@@ -53,7 +53,7 @@ func (t *Timeline) lines() []string {
 		e := &events[i]
 		at := ""
 		if e.MetadataOffset >= 0 {
-			at = fmt.Sprint(e.MetadataOffset)
+			at = e.Cluster.Numbering().Number(e.MetadataOffset)
 		}
 		says := visible.Clip(visible.Escape(e.Says), maxEventText)
 		if e.Backwards {

@@ -13,6 +13,10 @@ import (
 type MetadataScope struct {
 	// ZooKeeper is set if every cluster without metadata uses ZooKeeper.
 	ZooKeeper bool
+	// FromZooKeeper is set if the state of a cluster was read from ZooKeeper.
+	FromZooKeeper bool
+	// Unusable is set if ZooKeeper's data is among the inputs, but has another cluster id.
+	Unusable bool
 	// SnapshotOnly is set if a cluster has snapshots of its metadata log, but no segment with a record.
 	SnapshotOnly bool
 	// Absent is set if stopped KRaft nodes are among the inputs, and none has a metadata log.
@@ -24,10 +28,12 @@ func metadataScopeOf(clusters []*incident.Cluster) (m MetadataScope) {
 	kraft := false
 	for _, cl := range clusters {
 		m.Refetching = verdict.Union(m.Refetching, cl.Refetching...)
+		m.FromZooKeeper = m.FromZooKeeper || cl.StateFromZooKeeper()
 		if cl.State != nil {
 			continue
 		}
 		m.ZooKeeper, kraft = m.ZooKeeper || cl.UsesZooKeeper(), kraft || !cl.UsesZooKeeper()
+		m.Unusable = m.Unusable || cl.ZooKeeper != nil
 		m.Absent = m.Absent || len(cl.MetadataCopies) == 0 && cl.AbsentQuorum != ""
 		for _, c := range cl.MetadataCopies {
 			m.SnapshotOnly = m.SnapshotOnly || c.Log.EndOffset > 0
@@ -37,9 +43,14 @@ func metadataScopeOf(clusters []*incident.Cluster) (m MetadataScope) {
 	return m
 }
 
+// UsesZooKeeper reports whether advice should be that for a cluster with ZooKeeper.
+func (m MetadataScope) UsesZooKeeper() bool { return m.ZooKeeper || m.FromZooKeeper }
+
 // Lack is the first half of a sentence on why the current leaders are not known.
 func (m MetadataScope) Lack() string {
 	switch {
+	case m.ZooKeeper && m.Unusable:
+		return "The ZooKeeper data among these inputs has another cluster id"
 	case m.ZooKeeper:
 		return "These inputs lack the cluster metadata (ZooKeeper's version-2 directory)"
 	case m.SnapshotOnly:

@@ -260,11 +260,11 @@ func LaterElectionLines(s *Scope) []string {
 
 // LaterElection returns the condition of LaterElectionLines, or "" if there is none.
 func LaterElection(s *Scope) string {
-	if len(s.Absent) == 0 || s.Controllers > 0 {
+	if len(s.Absent) == 0 || s.Controllers > 0 || s.Metadata.FromZooKeeper {
 		return ""
 	}
 	return "no election has happened that these brokers do not know about. Before you start a stopped broker, add the disks of " +
-		BrokerIDs(slices.Sorted(maps.Keys(s.Absent))) + " or a controller's current metadata."
+		BrokerIDs(slices.Sorted(maps.Keys(s.Absent))) + words.If(s.Metadata.ZooKeeper, " or ZooKeeper's current version-2 directory.", " or a controller's current metadata.")
 }
 
 // QuorumLines says what to do if the controllers have lost their metadata, which the inputs do not show. It
