@@ -1,6 +1,6 @@
 // Apicheck fails if the module in the current directory breaks the API that "apidiff -m -w" saved
 // in a file. Unlike the apidiff command, it follows a type that has moved to another package and
-// left an alias, and compares its fields and methods.
+// left an alias, and compares its fields and methods. It also follows an internal package to another folder.
 package main
 
 import (
@@ -80,6 +80,7 @@ func breaks(released []*types.Package, current map[string]*types.Package) (list 
 			return []string{old.Path() + ": removed"}
 		}
 		undoMoves(old, now)
+		list = append(list, undoInternalMoves(old, now, current)...)
 	}
 	for _, old := range released {
 		for _, c := range apidiff.Changes(old, current[old.Path()]).Changes {
