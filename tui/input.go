@@ -49,7 +49,10 @@ func (a *app) key(m tea.KeyMsg) {
 			a.dispatch(b)
 			return
 		}
-		a.overlay = nil
+		retry := a.overlay.retry
+		if a.overlay = nil; retry != nil && key != "esc" {
+			retry()
+		}
 		return
 	}
 	if a.copying {

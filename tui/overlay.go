@@ -18,6 +18,8 @@ type overlay struct {
 	headed bool
 	// wrapped: the lines were laid out for the full width of the terminal.
 	wrapped bool
+	// retry, if set, runs when a key other than esc closes the overlay.
+	retry func()
 }
 
 // key scrolls; false: the key means something else.

@@ -2,6 +2,7 @@ package tui
 
 import (
 	"context"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -135,6 +136,22 @@ func TestWhatIsSaved(t *testing.T) {
 			t.Errorf("%s: saved %+v as %s, want %+v", c.keys, got, name, c.want)
 		}
 	}
+}
+
+func TestARefusedSaveKeepsTheName(t *testing.T) {
+	s := newSim(t, 80, 24, openFixture(t, "unclean-election/stage-b")).settle()
+	s.app.opt.Export = func(_ context.Context, file string, _ Selection) (string, error) {
+		if file == "a.csv" {
+			return "", fs.ErrExist
+		}
+		return "", nil
+	}
+	s.keys(strings.Fields("e a . c s v enter")...).sees("Nothing was saved").keys("enter").sees("save as: a.csv")
+	s.keys("enter").sees("Nothing was saved").keys("esc")
+	if s.app.line != nil {
+		t.Error("esc does not cancel the save")
+	}
+	s.keys(strings.Fields("e a . c s v enter enter home b enter")...).sees("Saved ba.csv")
 }
 
 // After a power loss, most of what the leaders lack is still on other replicas.

@@ -130,7 +130,12 @@ func (a *app) saveRecords(offer state.SaveOffer, name string) error {
 			case err != nil && ctx.Err() != nil && errors.Is(err, context.Canceled):
 				first.Show("Nothing was saved", []string{"You stopped the export."})
 			case err != nil:
-				first.Show("Nothing was saved", append(lines, err.Error()))
+				first.Show("Nothing was saved", append(lines, err.Error(), "", "Press enter to change the name, or esc to cancel."))
+				a.overlay.retry = func() {
+					offer.FileName = name
+					a.askFileName(offer)
+					a.line.suggested = false // typing edits the name instead of replacing it
+				}
 			default:
 				first.Show("Saved "+name, append([]string{offer.Caveat}, lines...))
 			}

@@ -1,6 +1,7 @@
 package overview
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -114,16 +115,22 @@ func markDivergences(p *incident.Partition, lanes []lane) {
 
 // markLosses marks each loss on the copies that hold it, else on the leader.
 func markLosses(p *incident.Partition, lanes []lane) {
+	var losses []*incident.Loss
 	for i := range p.Losses {
-		l := &p.Losses[i]
-		if l.From == nil || !l.Counts() {
-			continue
+		if l := &p.Losses[i]; l.From != nil && l.Counts() {
+			losses = append(losses, l)
 		}
+	}
+	slices.SortStableFunc(losses, func(a, b *incident.Loss) int { return cmp.Compare(*a.From, *b.From) })
+	for i, l := range losses {
 		to := *l.From + 1
 		if l.To != nil {
 			to = *l.To
 		}
 		m := barMark{*l.From, 'L', narrate.LevelLoss, "lost offsets " + narrate.LossRange(l)}
+		if len(losses) > 1 {
+			m.text = fmt.Sprintf("loss %d of %d: %s", i+1, len(losses), narrate.LossRange(l))
+		}
 		marked := false
 		for k := range l.Copies {
 			if c := state.CopyOf(p, &l.Copies[k]); c != nil {

@@ -178,7 +178,7 @@ func shortened(lines []string, n, w int, st *ui.Theme) []string {
 	return append(lines[:n-1:n-1], ui.Fit(strings.TrimSuffix(ui.Cut(lines[n-1], w-len(more)+1), "…"), w-ui.Width(more))+st.Dim.Render(more))
 }
 
-// extent says how much the inputs hold.
+// extent says how much the inputs hold. It explains the letter of a note, which stands beside an OK.
 func (s *topicsScreen) extent() string {
 	brokers, controllers := 0, 0
 	for _, cl := range s.w.Source.Incident.Clusters {
@@ -194,7 +194,11 @@ func (s *topicsScreen) extent() string {
 	if controllers > 0 {
 		parts = append(parts, words.Count(controllers, "controller", "controllers"))
 	}
-	return strings.Join(append(parts, words.Count(len(s.w.Refs), "partition", "partitions"), ui.HumanBytes(s.w.BytesRead())+" read"), " · ")
+	parts = append(parts, words.Count(len(s.w.Refs), "partition", "partitions"), ui.HumanBytes(s.w.BytesRead())+" read")
+	if slices.ContainsFunc(s.topics, func(t *state.Topic) bool { return t.Level == narrate.LevelNote }) {
+		parts = append(parts, narrate.LevelNote.Symbol()+" = harmless notes")
+	}
+	return strings.Join(parts, " · ")
 }
 
 // CopyText gives all directories of a topic as its path.
