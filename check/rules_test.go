@@ -107,6 +107,7 @@ var faults = []fault{
 	{"the newest segment was removed by hand", codes("active-segment-removed"), "BR-88d"},
 	{"a timestamp in the future holds back deletion", codes("future-timestamp"), "BR-93 TestFutureTimestamps"},
 	{"timestamps in seconds let retention delete new records", codes("timestamp-in-seconds"), "TestTimestampsInSeconds"},
+	{"retention empties a log at the next start", codes("retention-empties-log"), "TestStartPredictsExpiry"},
 }
 
 // TestFaults: every code and test that the table names exists, and testdata/rules.md is what the table

@@ -140,6 +140,18 @@ func TestStartWithServerProperties(t *testing.T) {
 	}
 }
 
+func TestADirectoryThatIsNotGivenIsACondition(t *testing.T) {
+	t.Parallel()
+	runScene(t, "one node", singleNode, func(s scene) {
+		all, more := s.configured("log.dirs="+s.dir), s.configured("log.dirs="+s.dir+",/second")
+		s.expect("predict start"+all, 0, `OK +broker`)
+		s.expect("predict start"+more, 0, `OK\? +broker`, "ONLY IF the other directories")
+		if got := s.ask("predict start" + more).all("summary")[0].Conditions; !slices.Equal(got, []string{"other-directories-intact"}) {
+			s.Errorf("conditions %v", got)
+		}
+	})
+}
+
 func TestSettingsThatCannotBeUsed(t *testing.T) {
 	t.Parallel()
 	runScene(t, "one node", singleNode, func(s scene) {

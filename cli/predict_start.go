@@ -11,6 +11,7 @@ import (
 	"kafsck/cli/internal/console"
 	"kafsck/cli/internal/input"
 	"kafsck/incident"
+	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/exit"
 	"kafsck/logdir"
@@ -53,6 +54,7 @@ whatever the start itself does; this needs the leader's disk among the inputs. U
 predict leader to choose a leader.
 
 If the configured retention then deletes an entire log, the verdict is EXPIRES.
+So it is for a log whose timestamps are in seconds, which Kafka dates to 1970.
 kafsck usage shows everything that retention and the cleaner will do.
 
 Not modelled: a -future directory that its broker takes over as the live one
@@ -105,6 +107,7 @@ func runPredictStart(ctx context.Context, a *console.App, cmd *cobra.Command, ar
 	}
 	starts.RetentionAtMs = retentionClock().UnixMilli()
 	s.inc.ExpectStarts(starts)
+	s.scope.DirsCondition = narrate.DirsCondition(starts.Brokers)
 	if missing := s.inc.MissingPartitions(); len(missing) > 0 {
 		s.inc.Errors = append(s.inc.Errors, missing...)
 		s.scope.Errors += len(missing)

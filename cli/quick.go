@@ -87,6 +87,7 @@ func (s *session) quickVerdict(ctx context.Context, cmd *cobra.Command) (string,
 	defer bar.Finish()
 	opt := s.opt
 	opt.Quick, opt.Compare, opt.Files, opt.Transactions = true, true, true, true
+	opt.RetentionAtMs = retentionClock().UnixMilli()
 	opt.Tell, opt.DivergencesOnly, opt.KeepAtRisk, opt.Leadership, opt.Starts = false, false, false, nil, nil
 	opt.Progress, opt.ExtraProgress = nil, nil
 

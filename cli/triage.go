@@ -25,6 +25,7 @@ type triageOptions struct {
 // triageCase runs the verb on discovered inputs.
 func triageCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir.Case, args []string, o *triageOptions, opt incident.Options) error {
 	opt.Compare, opt.Files, opt.Transactions = true, true, true
+	opt.RetentionAtMs = retentionClock().UnixMilli()
 	s, err := openCase(a, cmd, c, args, &o.input, opt)
 	if err != nil {
 		return err

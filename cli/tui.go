@@ -167,6 +167,7 @@ func (b browse) open(ctx context.Context) (*tui.Source, error) {
 	quiet := &console.App{Stdout: io.Discard, Stderr: io.Discard, RawOut: io.Discard, RawErr: io.Discard, Quiet: true}
 	opt := b.judge
 	opt.Compare, opt.Files, opt.Tell, opt.Transactions, opt.Background = true, true, true, true, true
+	opt.RetentionAtMs = retentionClock().UnixMilli()
 	s, err := openCase(quiet, b.cmd, c, b.args, b.input, opt)
 	if err != nil {
 		return nil, err

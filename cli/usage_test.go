@@ -102,7 +102,7 @@ func TestUsageTriesSettings(t *testing.T) {
 		{"--at 2023-11-15 --set retention.bytes=46020", "1", "within-retention", "--bootstrap-server HOST:9092 --alter --entity-type topics --entity-name orders --add-config retention.bytes=46020"},
 		{"--at 2023-11-15 --kafka 2.1 --set cleanup.policy=compact,delete,retention.ms=1", "3", "nothing-stays", "--zookeeper HOST:2181 --alter --entity-type topics --entity-name orders --add-config 'cleanup.policy=[compact,delete],retention.ms=1'"},
 	} {
-		got := usageLines(t, -1, append(strings.Fields(tc.args), dir)...)
+		got := usageLines(t, -1, append(strings.Fields(tc.args), "--topic", "orders", dir)...)
 		if l := got["usage"][0]; l["dueSegments"] != json.Number(tc.due) || l["reason"] != tc.reason {
 			t.Errorf("%s: %v due, reason %v; want %s and %s", tc.args, l["dueSegments"], l["reason"], tc.due, tc.reason)
 		}
@@ -162,6 +162,16 @@ func TestUsageMovesOnlyWhatIsNotNeeded(t *testing.T) {
 	}
 }
 
+func TestUsageSaysWhyDueSegmentsStay(t *testing.T) {
+	const log = "broker 1 ; clean ; topic t-0 ; segment 0 ; batch ; segment 1 ; batch ; hw 2 ; segment 2 ; batch"
+	for spec, want := range map[string]bool{log + " ; hw 3": true, log + fmt.Sprint(" ts=", retentionClock().UnixMilli()): false} {
+		_, stdout, _ := kafsck("usage", "--set", "cleanup.policy=delete,retention.ms=1", logtest.Dir(t, spec))
+		if text := strings.Join(strings.Fields(stdout), " "); !strings.Contains(text, "of due segments") || strings.Contains(text, "less than is due") != want {
+			t.Errorf("%s:\n%s", spec, stdout)
+		}
+	}
+}
+
 func TestUsageMoveScriptWarns(t *testing.T) {
 	dir := logtest.Dir(t, "broker 1 ; clean ; topic gone-0 dir=gone-0.0123456789abcdef0123456789abcdef-stray ; segment 0 ; batch")
 	_, script, _ := kafsck("usage", "--move-to", t.TempDir(), dir)
@@ -218,6 +228,45 @@ func TestStartPredictsExpiry(t *testing.T) {
 		expires := tc.records != nil
 		if l["expiringRecords"] != tc.records || (code == 1) != expires || (fmt.Sprint(l["verdicts"]) == "[EXPIRES]") != expires {
 			t.Errorf("%q: exit code %d, %v records, verdicts %v; want %v records\n%s", tc.properties, code, l["expiringRecords"], l["verdicts"], tc.records, stderr)
+		}
+		bundle := filepath.Join(t.TempDir(), "b.kafsck")
+		kafsck("collect", "--out", bundle, tc.dir)
+		for _, args := range [][]string{{"check", tc.dir}, {"check", "--level=files", tc.dir}, {tc.dir}, {"check", bundle}} {
+			code, stdout, _ := kafsck(append(args, "--json", "--server-properties", file)...)
+			if found := strings.Contains(stdout, `"code":"retention-empties-log"`); found != expires || expires && code != 1 {
+				t.Errorf("%q: %v has exit code %d, and disagrees with predict start:\n%s", tc.properties, args, code, stdout)
+			}
+		}
+	}
+}
+
+func TestStartPredictsExpiryOfTimestampsInSeconds(t *testing.T) {
+	const seconds = "broker 1 ; clean ; topic t-0 id=hF7bEvJ3TEm5wvFBX5mlPw ; segment 0 ; batch records=5 ts=1700000000"
+	for _, tc := range []struct {
+		spec, properties string
+		expires          bool
+	}{
+		{seconds, "log.cleanup.policy=delete", true},
+		{seconds, "log.retention.hours=168", true},
+		{seconds, "log.retention.hours=-1", false},
+		{seconds, "log.cleanup.policy=compact", false},
+		{seconds + " ; segment 5 ; batch", "log.cleanup.policy=delete", false}, // the rest expires only by default
+	} {
+		file := filepath.Join(t.TempDir(), "server.properties")
+		write(t, file, tc.properties+"\n")
+		code, stdout, _ := kafsck("predict", "start", "--server-properties", file, logtest.Dir(t, tc.spec))
+		if (code == 1) != tc.expires || strings.Contains(stdout, "1970") != tc.expires || strings.Contains(stdout, "loses no record") == tc.expires {
+			t.Errorf("%q: exit code %d\n%s", tc.properties, code, stdout)
+		}
+	}
+}
+
+func TestUsagePrintsDeletingCommandsOnlyForNamedTopics(t *testing.T) {
+	dir := logtest.Dir(t, "broker 1 ; clean ; topic a-0 ; segment 0 ; batch ; hw 1 ; topic b-0 ; segment 0 ; batch ; hw 1")
+	for args, want := range map[string]int{"": 0, "--partition a-0": 1, "--topic a": 1, "--topic a --topic b": 2} {
+		remedies := usageLines(t, 0, append(strings.Fields(args), "--at", "2020-01-01", "--set", "retention.bytes=0", dir)...)["usage-remedy"]
+		if got := strings.Count(fmt.Sprint(remedies), "--add-config"); got != want || len(remedies) == 0 {
+			t.Errorf("%q: %d commands, want %d: %v", args, got, want, remedies)
 		}
 	}
 }

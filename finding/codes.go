@@ -103,6 +103,7 @@ const (
 	ReplicaAheadOfLeader                 Code = "replica-ahead-of-leader"
 	ReplicaFarBehindOwnHW                Code = "replica-far-behind-own-hw"
 	ReplicasMissing                      Code = "replicas-missing"
+	RetentionEmptiesLog                  Code = "retention-empties-log"
 	SegmentGap                           Code = "segment-gap"
 	SegmentOffsetOverflow                Code = "segment-offset-overflow"
 	SegmentOverlap                       Code = "segment-overlap"

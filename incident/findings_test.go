@@ -238,8 +238,9 @@ func TestEveryCode(t *testing.T) {
 // raisedElsewhere are codes that other tests raise: those that need a log that only a
 // generator writes (packages replica and check), or a metadata log of a certain age (pairs).
 var raisedElsewhere = []finding.Code{
-	"replicas-missing",     // TestMissingReplicas
-	"timestamp-in-seconds", // check.TestTimestampsInSeconds
+	"retention-empties-log", // cli.TestStartPredictsExpiry
+	"replicas-missing",      // TestMissingReplicas
+	"timestamp-in-seconds",  // check.TestTimestampsInSeconds
 	// TestZooKeeperAgreement
 	"zookeeper-broker-id", "zookeeper-cluster-id", "zookeeper-older", "zookeeper-topic-deleting", "zookeeper-topic-id", "zookeeper-topic-missing",
 	"embedded-batch", "index-span-missing", "txnindex-behind", "not-compared", "records-not-decoded", "metadata-stale",

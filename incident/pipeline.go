@@ -68,6 +68,7 @@ func (inc *Incident) conclude(ctx context.Context, p *Partition, ready bool) {
 	}
 	if opt.Files {
 		findings.CheckRemoteLineage(ctx, in, source, p)
+		findings.ReportExpiries(p, predict.ExpiringCopies(ctx, in, p))
 		inc.space.Add(p)
 	}
 	if opt.FilesOnly || !opt.Compare || ctx.Err() != nil {

@@ -13,6 +13,8 @@ import (
 func TestSuggestedCommandsFitBundles(t *testing.T) {
 	stage := filepath.Join(fixture.Unpack(t, "unclean-election"), "stage-b")
 	kafsck(t, collectAll(t, stage)).want(t, 1, "Next: kafsck collect LOGDIR... --with-records --out NEW.kafsck # on broker 1;")
+	kafsck(t, collectAll(t, stage, "--quick")).want(t, 1, "Next: kafsck collect LOGDIR... --quick --with-records --out NEW.kafsck # on broker 1;")
+	kafsck(t, collectAll(t, stage, "--quick", "--with-records")).want(t, 1, "Next: kafsck export --lost")
 	bundles := collectAll(t, stage, "--with-records")
 	kafsck(t, bundles).want(t, 1, "Next: kafsck export --lost")
 	kafsck(t, "history", bundles).want(t, 1, "From 3 bundles")

@@ -90,6 +90,7 @@ var verdictGroups = []group{
 		{"CAUTION", "Something that is not among the inputs, or a race inside Kafka, could change the answer."},
 		{"metadata-exist-elsewhere", "No node among the inputs has a __cluster_metadata-0. A start is safe only if it still exists on another disk."},
 		{"controllers-have-metadata", "The node's own metadata is missing or out of date. A start is safe only if the other controllers are running."},
+		{"other-directories-intact", "--server-properties names a directory that is not among the inputs. A start is safe only if that directory is present and intact."},
 		{"no-later-election", "Other replicas and all controllers are missing from the inputs. A start is safe only if no other broker has been elected since."},
 	}},
 	{"what a loss is based on", "", []entry{

@@ -53,6 +53,14 @@ func WithoutRecords(c *logdir.Case) (names []string) {
 	return names
 }
 
+// HasQuickBundle reports whether a bundle among the inputs was collected with --quick.
+func HasQuickBundle(c *logdir.Case) bool {
+	return slices.ContainsFunc(c.Brokers, func(b *logdir.Broker) bool {
+		d := b.Dirs[0].Collected
+		return d != nil && d.LogDir.Bundle.Quick
+	})
+}
+
 func supplementedWithRecords(b *logdir.Broker) bool {
 	withRecords := func(l *bundle.Listing) bool { return l.LogDir.Bundle.WithRecords }
 	return slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool {

@@ -160,6 +160,14 @@ func (r *Report) applyChange(t *Topic) []Remedy {
 		m.Cost = tieredCost
 	}
 	m.Commands = []string{visible.Command(kafkacmd.SetTopic(r.Release(t.Cluster), t.Name, r.changes()...)...)}
+	if m.Deletes && len(r.Named)+len(r.NamedPartitions) == 0 {
+		// A list of such commands for all topics is too easy to paste.
+		args := []string{"--topic", t.Name}
+		for _, change := range r.changes() {
+			args = append(args, "--set", change)
+		}
+		m.What, m.Commands = "The change deletes records of "+t.Name+". To get its command, name the topic with --topic.", []string{r.Again("usage", args...)}
+	}
 	return []Remedy{m}
 }
 

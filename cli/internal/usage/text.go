@@ -344,7 +344,11 @@ func (p *printer) tooFull() (b narrate.Blocks) {
 		b.Text(0, "If a broker is too full to start, enlarge its volume: no file can be moved away safely.%s %s", unproved, keep)
 		return b
 	}
-	b.Text(0, "If a broker is too full to start, you can move %s to another disk. %s%s %s", words.List(parts), p.howLongToKeep(), unproved, keep)
+	why := ""
+	if segments > 0 && slices.ContainsFunc(p.Replicas, func(x *Replica) bool { return x.movableSegments() < x.Due.Segments() }) {
+		why = " That is less than is due, because only closed, committed segments that are certainly due can be moved."
+	}
+	b.Text(0, "If a broker is too full to start, you can move %s to another disk.%s %s%s %s", words.List(parts), why, p.howLongToKeep(), unproved, keep)
 	b.Command(4, "", p.moveCommand()+" | sh  # on the stopped broker")
 	return b
 }

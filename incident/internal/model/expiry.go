@@ -10,7 +10,17 @@ type Expiry struct {
 	// expiry rests on Kafka's default.
 	Limit     clusterstate.Setting
 	ByDefault bool
+	// InSeconds is set if all segments have timestamps in seconds. Kafka dates them to 1970, so the expiry
+	// depends neither on the day of the start nor on the exact limit, and ByDefault is not set.
+	InSeconds bool
 }
 
-// Configured reports whether records expire by a setting that is among the inputs.
+// Configured reports whether records expire without resting on an assumed limit: by a setting that is among
+// the inputs, or because their timestamps are in seconds.
 func (e *Expiry) Configured() bool { return e.Records > 0 && !e.ByDefault }
+
+// ExpiringCopy is a replica whose records all exceed a configured limit of retention.
+type ExpiringCopy struct {
+	Copy  *Copy
+	Limit clusterstate.Setting
+}

@@ -52,6 +52,9 @@ type Options struct {
 	Files, Records bool
 	// NowMs is the current time for checks of timestamps; 0 skips them.
 	NowMs int64
+	// RetentionAtMs, unless 0, reports the logs that their configured retention empties if a stopped broker
+	// starts at that time.
+	RetentionAtMs int64
 	// Transactions follows the transactions of every copy: see Incident.Transactions.
 	Transactions bool
 	// FilesOnly checks only file names, sizes and small files, and compares nothing. Of the .log files it reads

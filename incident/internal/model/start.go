@@ -62,6 +62,8 @@ type SettingsCheck struct {
 	Compared []string // names of the settings that were compared
 	// NotCompared describes each setting that the prediction needed but could not use.
 	NotCompared []string
+	// DirsNotGiven names the configured directories that are not among the inputs.
+	DirsNotGiven string
 }
 
 // PartitionStart is what the next start does to one partition directory.

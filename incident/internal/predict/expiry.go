@@ -2,11 +2,13 @@ package predict
 
 import (
 	"context"
+	"errors"
 	"slices"
 
 	"kafsck/broker"
 	"kafsck/incident/internal/model"
 	"kafsck/internal/admin/clusterstate"
+	"kafsck/internal/base/parse"
 	"kafsck/internal/logs/stored"
 	"kafsck/logdir"
 	"kafsck/replica"
@@ -25,29 +27,80 @@ func Expiries(ctx context.Context, inc *model.Inputs, p *model.Partition) error 
 		if !served || i < 0 || ps.LogStartOffset >= ps.LogEndOffset {
 			continue
 		}
-		settings := p.Config().OnBroker(ps.Start.Broker.ID).LogSettings(p.Compacted())
-		if !settings.Delete || settings.Uploads() { // a tiered log keeps its records in remote storage
-			continue
-		}
-		log, err := afterLoad(ctx, ps)
+		expiry, empties, err := expiryOf(p, ps.Start.Broker.ID, atMs, func() (broker.StoredLog, error) { return afterLoad(ctx, ps) })
 		if err != nil {
 			return err
 		}
-		due := broker.Retention(&log, &settings.LogConfig, atMs)
-		if log.Bytes(due.Segments(), len(log.Segments)) > 0 {
+		if !empties {
 			continue
 		}
-		limit := settings.TimeLimit
-		if due.ByTime == 0 {
-			limit = settings.SizeLimit
-		}
-		records, err := recordsAfterLoad(p.Copies[i], ps)
-		if err != nil {
+		if expiry.Records, err = recordsAfterLoad(p.Copies[i], ps); err != nil {
 			return err
 		}
-		ps.Expiry = model.Expiry{Records: records, Limit: limit, ByDefault: limit.Origin == clusterstate.KafkaDefault}
+		ps.Expiry = expiry
 	}
 	return nil
+}
+
+// ExpiringCopies applies the rule of Expiries to the replicas of stopped brokers as they are on disk, without
+// the cost of predicting the start. It leaves out logs that expire only by Kafka's default, and logs that are
+// dated 1970 by a fault with a finding of its own.
+func ExpiringCopies(ctx context.Context, inc *model.Inputs, p *model.Partition) (out []model.ExpiringCopy) {
+	if inc.Options.RetentionAtMs == 0 || p.Metadata.Removed || p.Metadata.Foreign {
+		return nil
+	}
+	for _, c := range p.ReadableLive() {
+		dir, settings, last := p.DirOf(c), p.Config().OnBroker(c.Broker.ID).LogSettings(p.Compacted()), p.Metadata.Last()
+		switch {
+		case dir == nil, dir.LogDir.Live, c.Hot(), c.Log.LogStartOffset >= c.Log.LogEndOffset:
+			continue
+		case last != nil && c.Broker.Known && !slices.Contains(last.Replicas, c.Broker.ID):
+			continue // the broker does not serve this directory
+		case settings.TimeLimit.Origin == clusterstate.KafkaDefault && settings.SizeLimit.Origin == clusterstate.KafkaDefault:
+			continue // saves reading the indexes
+		}
+		var log broker.StoredLog
+		expiry, empties, err := expiryOf(p, c.Broker.ID, inc.Options.RetentionAtMs, func() (broker.StoredLog, error) {
+			l, err := stored.Read(ctx, dir, dir.LogDir.CleanShutdown)
+			if err == nil {
+				log = l.Committed()
+				log.LogStart, log.LogEnd = c.Log.LogStartOffset, c.Log.LogEndOffset
+			}
+			return log, err
+		})
+		if err != nil && ctx.Err() == nil && !errors.Is(err, stored.ErrOlderSegments) {
+			p.Errors = append(p.Errors, model.FailedRead(c.Dir, err))
+		}
+		zeroed := slices.ContainsFunc(log.Segments, func(s broker.StoredSegment) bool { return s.Size > 0 && s.MaxTimestamp == 0 })
+		if empties && !expiry.ByDefault && !expiry.InSeconds && !zeroed {
+			out = append(out, model.ExpiringCopy{Copy: c, Limit: expiry.Limit})
+		}
+	}
+	return out
+}
+
+// expiryOf decides whether a check of retention deletes all records of a broker's log, and why. It does not
+// count the records. It calls read only if the settings allow such a deletion.
+func expiryOf(p *model.Partition, brokerID int32, atMs int64, read func() (broker.StoredLog, error)) (e model.Expiry, empties bool, err error) {
+	settings := p.Config().OnBroker(brokerID).LogSettings(p.Compacted())
+	if !settings.Delete || settings.Uploads() { // a tiered log keeps its records in remote storage
+		return e, false, nil
+	}
+	log, err := read()
+	if err != nil {
+		return e, false, err
+	}
+	due := broker.Retention(&log, &settings.LogConfig, atMs)
+	if due.Segments() == 0 || log.Bytes(due.Segments(), len(log.Segments)) > 0 {
+		return e, false, nil
+	}
+	e.Limit = settings.SizeLimit
+	if due.ByTime > 0 {
+		e.Limit = settings.TimeLimit
+		e.InSeconds = !slices.ContainsFunc(log.Segments, func(s broker.StoredSegment) bool { return s.Size > 0 && !parse.LooksLikeSeconds(s.Date()) })
+	}
+	e.ByDefault = e.Limit.Origin == clusterstate.KafkaDefault && !e.InSeconds
+	return e, true, nil
 }
 
 // afterLoad returns the log that a start leaves, once its records are committed.

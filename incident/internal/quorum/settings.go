@@ -93,6 +93,7 @@ func checkedSettings(cl *model.Cluster, b *logdir.Broker) *model.SettingsCheck {
 	note(words.If(idKey == serverprops.BrokerID || idKey == "" && zooKeeper, serverprops.BrokerID, serverprops.NodeID), idKey != "",
 		words.If(storedID(b) == nil, "no meta.properties has an id", ""))
 	dirs := locateDirs(f, b)
+	out.DirsNotGiven = dirs.notGiven()
 	note(serverprops.LogDirs, len(dirs.configured) > 0, dirs.notCompared())
 	if !zooKeeper {
 		note(serverprops.Roles, f[serverprops.Roles] != "", "")

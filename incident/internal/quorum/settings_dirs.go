@@ -93,11 +93,20 @@ func (l *locatedDirs) notCompared() string {
 	case l.allGiven():
 		return "the inputs are assumed to be a copy of " + names
 	default:
-		if n := len(l.configured) - len(l.disks); n < len(l.unmatched()) {
-			names = fmt.Sprintf("%d of %s", n, names)
-		}
-		return "the inputs lack " + names + ", and a missing or unformatted directory can stop the start"
+		return "the inputs lack " + l.notGiven() + ", and a missing or unformatted directory can stop the start"
 	}
+}
+
+// notGiven names the configured directories that are not among the inputs, or returns "".
+func (l *locatedDirs) notGiven() string {
+	unmatched, n := l.unmatched(), len(l.configured)-len(l.disks)
+	switch {
+	case n <= 0:
+		return ""
+	case n < len(unmatched):
+		return fmt.Sprintf("%d of %s", n, words.Some(unmatched, 4))
+	}
+	return words.Some(unmatched, 4)
 }
 
 func (l *locatedDirs) obstacle() obstacle {

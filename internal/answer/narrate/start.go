@@ -317,6 +317,20 @@ func StartCondition(brokers []*incident.BrokerStart) string {
 	return Refetching(refetching)
 }
 
+// DirsCondition returns the condition for nodes whose configured directories are not all among the inputs, or "".
+func DirsCondition(brokers []*incident.BrokerStart) string {
+	var dirs []string
+	for _, b := range brokers {
+		if b.Settings != nil && b.Settings.DirsNotGiven != "" {
+			dirs = append(dirs, b.Settings.DirsNotGiven+" on node "+b.Broker.Name)
+		}
+	}
+	if len(dirs) == 0 {
+		return ""
+	}
+	return "the other directories of --server-properties are present and intact. These inputs lack " + words.Some(dirs, 3) + ". Add them and run again."
+}
+
 // Refetching returns the condition for nodes that cannot rely on their own metadata, or "" if there are none.
 func Refetching(nodes []incident.BrokerRef) string {
 	if len(nodes) == 0 {

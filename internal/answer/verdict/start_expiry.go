@@ -1,28 +1,39 @@
 package verdict
 
-import "kafsck/incident"
+import (
+	"cmp"
+
+	"kafsck/incident"
+)
 
 // Expiring adds up the logs that retention empties soon after a start.
 type Expiring struct {
 	Partitions int
 	// Records are counted for one replica of each partition.
 	Records int64
-	// Example names the first partition, and Limit is the setting that its records exceed.
+	// Example names the first partition with ordinary timestamps, and Limit is the setting that its records exceed.
 	Example string
 	Limit   incident.Setting
+	// InSeconds counts the partitions whose timestamps are in seconds, and SecondsExample names the first.
+	InSeconds      int
+	SecondsExample string
 }
 
 // add takes in those replicas of a partition that expire by Kafka's default, or those that do not.
 func (e *Expiring) add(p *incident.Partition, byDefault bool) {
-	most := int64(0)
+	var most incident.PartitionStart
 	for _, ps := range p.Starts {
-		if x := &ps.Expiry; x.Records > most && x.ByDefault == byDefault {
-			if most = x.Records; e.Partitions == 0 {
-				e.Example, e.Limit = p.Name, x.Limit
-			}
+		if x := ps.Expiry; x.Records > most.Expiry.Records && x.ByDefault == byDefault {
+			most.Expiry = x
 		}
 	}
-	if most > 0 {
-		e.Partitions, e.Records = e.Partitions+1, e.Records+most
+	switch x := most.Expiry; {
+	case x.Records == 0:
+		return
+	case x.InSeconds:
+		e.InSeconds, e.SecondsExample = e.InSeconds+1, cmp.Or(e.SecondsExample, p.Name)
+	case e.Example == "":
+		e.Example, e.Limit = p.Name, x.Limit
 	}
+	e.Partitions, e.Records = e.Partitions+1, e.Records+most.Expiry.Records
 }

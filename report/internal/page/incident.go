@@ -154,7 +154,7 @@ func ExportCommand(p *Paths, t verdict.Totals) string {
 	}
 	lacking := slices.DeleteFunc(slices.Clone(t.Holders), func(b incident.BrokerRef) bool { return !slices.Contains(p.WithoutRecords, b.Name) })
 	if len(lacking) > 0 {
-		return "kafsck collect LOGDIR... --with-records --out NEW.kafsck  # on " + Brokers(lacking) + "; replace the old bundles and run again"
+		return "kafsck collect LOGDIR... " + words.If(p.QuickBundles, "--quick ", "") + "--with-records --out NEW.kafsck  # on " + Brokers(lacking) + "; replace the old bundles and run again"
 	}
 	return p.Again("export", "--lost", "--out", filepath.Join(p.OutDir, "lost.jsonl"))
 }

@@ -34,6 +34,8 @@ type Paths struct {
 	OutDir string
 	// WithoutRecords names the brokers whose bundles hold no records.
 	WithoutRecords []string
+	// QuickBundles is set if a bundle was collected with --quick, so that new ones should be too.
+	QuickBundles bool
 }
 
 // PartitionLabel names a partition. It adds the topic id or cluster if several partitions have that name.

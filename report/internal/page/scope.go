@@ -29,6 +29,8 @@ type Scope struct {
 	// Quorum says what to do if the controllers have lost their metadata. It is set only if the inputs lack that metadata.
 	Quorum   string
 	Metadata MetadataScope
+	// DirsCondition is set by predict start if a configured directory is not among the inputs.
+	DirsCondition string
 	// ExtraCopies is how many of Brokers are further copies of a node that is counted already.
 	ExtraCopies int
 

@@ -8,20 +8,28 @@ import (
 	"kafsck/internal/base/words"
 )
 
-// expires is the verdict on logs that their configured retention empties.
+// expires is the verdict on logs that retention empties, by a configured limit or because their timestamps are in seconds.
 func (t *Starts) expires(out *narrate.Blocks) {
 	e := &t.tally.Expiring
-	where := e.Example
-	if e.Partitions > 1 {
-		where = words.Comma(e.Partitions) + " partitions, such as " + e.Example
+	who, records := narrate.Brokers(t.tally.Brokers[verdict.StartEmpties]), words.Count(e.Records, "record", "records")
+	seconds := "The timestamps are in seconds in " + partitionsSuchAs(e.InSeconds, e.SecondsExample) + ". Kafka dates those records to 1970"
+	if e.InSeconds == e.Partitions {
+		out.Headline(verdict.StartEmpties.Word(), "retention deletes all %s at once after the start of %s. %s. Only a topic without a time limit keeps them. "+
+			"Before the start, set retention.ms=-1 on the topic, or save the records with kafsck export", records, who, seconds)
+		return
 	}
 	how := "raise it with kafka-configs.sh on a running broker, or copy the directories,"
 	if e.Limit.Origin == clusterstate.ServerProperties {
 		how = "raise it in server.properties"
 	}
-	out.Headline(verdict.StartEmpties.Word(), "soon after the start of %s, retention deletes all %s of %s. The limit is %s (%s)%s. To keep the records, %s before the start",
-		narrate.Brokers(t.tally.Brokers[verdict.StartEmpties]), words.Count(e.Records, "record", "records"), where, limitOf(e.Limit), e.Limit.Key+", "+e.Limit.From(),
-		words.If(e.Limit.Assumed, ", unless a setting that is not among the inputs overrides it", ""), how)
+	out.Headline(verdict.StartEmpties.Word(), "soon after the start of %s, retention deletes all %s of %s. The limit is %s (%s)%s. To keep the records, %s before the start%s",
+		who, records, partitionsSuchAs(e.Partitions, e.Example), limitOf(e.Limit), e.Limit.Key+", "+e.Limit.From(),
+		words.If(e.Limit.Assumed, ", unless a setting that is not among the inputs overrides it", ""), how,
+		words.If(e.InSeconds > 0, ". "+seconds+" and deletes them at once, unless retention.ms is -1", ""))
+}
+
+func partitionsSuchAs(n int, example string) string {
+	return words.If(n > 1, words.Comma(n)+" partitions, such as ", "") + example
 }
 
 // expiresByDefault is only a remark, because every copy that is kept for a week would get it.

@@ -76,7 +76,7 @@ func (t *Starts) conditions() (out []string) {
 	if t.tally.Effects&(verdict.StartTruncates|verdict.StartPassedOver|verdict.StartStale|verdict.StartForgets|verdict.StartFails) == 0 {
 		out = append(out, page.LaterElection(t.Scope))
 	}
-	return slices.DeleteFunc(append(out, narrate.StartCondition(t.Brokers)), func(s string) bool { return s == "" })
+	return slices.DeleteFunc(append(out, narrate.StartCondition(t.Brokers), narrate.DirsCondition(t.Brokers)), func(s string) bool { return s == "" })
 }
 
 // nodes names nodes with another noun than "broker".

@@ -208,8 +208,10 @@ func (s *startScreen) verdict() (narrate.Level, string) {
 		}
 	}
 	l, text := startLevel(effects), cmp.Or(strings.Join(sentences, " "), "OK: every broker starts, and no needed record is deleted or truncated.")
-	if condition := narrate.StartCondition(s.starts.Brokers); condition != "" {
-		l, text = max(l, narrate.LevelWarning), text+" ONLY IF "+condition
+	for _, condition := range []string{narrate.StartCondition(s.starts.Brokers), narrate.DirsCondition(s.starts.Brokers)} {
+		if condition != "" {
+			l, text = max(l, narrate.LevelWarning), text+" ONLY IF "+condition
+		}
 	}
 	release := broker.Latest
 	if len(s.starts.Brokers) > 0 {

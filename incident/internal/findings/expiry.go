@@ -1,0 +1,20 @@
+package findings
+
+import (
+	"fmt"
+
+	"kafsck/finding"
+	"kafsck/incident/internal/model"
+	"kafsck/internal/base/words"
+)
+
+// ReportExpiries adds a finding for each replica that retention empties soon after its broker's start.
+func ReportExpiries(p *model.Partition, list []model.ExpiringCopy) {
+	for _, x := range list {
+		c := x.Copy
+		addFinding(p, finding.RetentionEmptiesLog, finding.Warning, c.Broker.Name, c.Dir,
+			fmt.Sprintf("retention deletes all records (%s) soon after the broker starts", words.Offsets(c.Log.LogStartOffset, c.Log.LogEndOffset)), "")
+		addEvidence(p, model.Evidencef("the limit is %s=%s (%s)%s", x.Limit.Name, x.Limit.Value, x.Limit.Key+", "+x.Limit.From(),
+			words.If(x.Limit.Assumed, ", unless a setting that is not among the inputs overrides it", "")))
+	}
+}
