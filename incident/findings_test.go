@@ -242,6 +242,7 @@ var raisedElsewhere = []finding.Code{
 	"replicas-missing",      // TestMissingReplicas
 	"timestamp-in-seconds",  // check.TestTimestampsInSeconds
 	// TestZooKeeperAgreement
+	"zookeeper-damaged", "zookeeper-incomplete", // TestZooKeeperLayoutsGiveTheSameLeadersAndLosses
 	"zookeeper-broker-id", "zookeeper-cluster-id", "zookeeper-older", "zookeeper-topic-deleting", "zookeeper-topic-id", "zookeeper-topic-missing",
 	"embedded-batch", "index-span-missing", "txnindex-behind", "not-compared", "records-not-decoded", "metadata-stale",
 	"batch-header-impossible", "batch-attributes-unknown", "records-missing-in-batches", "timestamp-negative", "sequence-repeat", "transaction-marker-invalid", "producers-not-compared", "message-format-falls-back",
