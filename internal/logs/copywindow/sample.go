@@ -106,12 +106,19 @@ func (t *tail) read() (replica.Tail, bool, error) {
 }
 
 func compareReplicas(samples []sample, history *clusterstate.State) {
-	longest := map[string]replica.Tail{}
+	type partitionEpoch struct {
+		name  string
+		epoch int32
+	}
+	// After an unclean election the longest replica can be the old leader's, so each epoch has its own end.
+	longest, ends := map[string]replica.Tail{}, map[partitionEpoch]int64{}
 	for _, s := range samples {
 		for _, t := range s.tails {
 			if name := t.dir.Name(); t.End > longest[name].End {
 				longest[name] = t.Tail
 			}
+			key := partitionEpoch{t.dir.Name(), t.Epoch}
+			ends[key] = max(ends[key], t.End)
 		}
 	}
 	for _, s := range samples {
@@ -122,7 +129,7 @@ func compareReplicas(samples []sample, history *clusterstate.State) {
 			}
 			if p := history.Partitions[kraft.PartitionID{Topic: t.dir.TopicID, Partition: t.dir.Partition}]; p != nil {
 				now := p.Changes[len(p.Changes)-1]
-				t.shortLeader = now.Leader == s.Broker.ID && t.longest.Epoch == now.LeaderEpoch && t.longest.End > t.End
+				t.shortLeader = now.Leader == s.Broker.ID && ends[partitionEpoch{t.dir.Name(), now.LeaderEpoch}] > t.End
 			}
 		}
 	}
