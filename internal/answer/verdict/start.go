@@ -19,6 +19,7 @@ const (
 	StartMayFail                                // the node reads damaged or contradictory metadata, with an unknown result
 	StartBlocked                                // too few voters start for a quorum
 	StartForgets                                // the quorum comes up without metadata that it had
+	StartOutdated                               // ZooKeeper is older than the disks, so leader epochs go backwards
 	StartTruncates                              // as a follower it drops records that the leader lacks
 	StartDeletesStrays                          // an old release deletes a directory that later ones rename to -stray
 	StartDeletes                                // it deletes files with records that the leader lacks
@@ -28,11 +29,16 @@ const (
 	StartEmpties                                // the configured retention deletes all records of a log
 	StartStrays                                 // a directory is renamed to -stray
 	StartUnserved                               // it creates an empty log, while the records are only in a -stray directory
+	StartDeletesTopic                           // the topic is marked for deletion in ZooKeeper
+	StartIgnores                                // ZooKeeper does not match a directory, so the broker keeps it without serving it
 	StartElects                                 // nobody leads, and who starts first decides what is lost
 	StartUnread                                 // a file that affects the start could not be read
 	StartUndetermined                           // a hot copy does not show where a log really ends
 	StartPassedOver                             // the leader was elected uncleanly and is not among the inputs, so this replica may be truncated
 	StartStale                                  // the metadata is too old to name the leader, so the truncation is a guess
+
+	// StartDisagrees are the effects of a difference between ZooKeeper and the disks.
+	StartDisagrees = StartOutdated | StartDeletesTopic | StartIgnores
 
 	startUnknown = StartStale | StartUnread | StartUndetermined | StartPassedOver
 )
@@ -67,6 +73,9 @@ var startWords = map[StartEffects][2]string{
 	StartEmpties:       {"EXPIRES", "all records are beyond the configured retention, which deletes them soon after the start. To keep them, raise the retention first"},
 	StartStrays:        {"STRAY", "the start renames directories to -stray and no longer serves them"},
 	StartUnserved:      {"STRAY", "the start creates an empty log, and the records stay in a -stray directory that no broker serves. Run kafsck check first"},
+	StartOutdated:      {"DO NOT START", "ZooKeeper's data is older than the logs. If it is only an old copy, take a new one. If ZooKeeper really has this state, a replica that lacks records can be elected, and followers can stop replicating"},
+	StartDeletesTopic:  {"DELETES", "the topic is marked for deletion in ZooKeeper, so the broker deletes its directories after the start. If that was a mistake, copy them first"},
+	StartIgnores:       {"NOT SERVED", "the broker keeps these directories but does not serve them, because ZooKeeper lacks their topic or has another topic id or broker id"},
 	StartElects:        {"WAIT", "there is no leader, and the order in which the brokers start can decide what is lost"},
 	StartUnread:        {"NOT READ", "some files could not be read, so the prediction is incomplete"},
 	StartUndetermined:  {"UNDETERMINED", "records are missing from the end of a log. They are either lost or newer than the copy"},
@@ -110,7 +119,8 @@ func DirectoryEffects(ps *incident.PartitionStart) StartEffects {
 	return StartFails.when(ps.Loaded.Outcome == broker.DirOffline || ps.Loaded.Outcome == broker.BrokerAborts) |
 		StartTruncates.when(truncates) | StartDeletes.when(len(ps.Gone) > 0) | StartCuts.when(cuts) |
 		StartHides.when(ps.Hidden.From < ps.Hidden.To) | StartExpires.when(undated) | StartEmpties.when(ps.Expiry.Configured() && !undated) |
-		StartStrays.when(ps.Stray != "") | StartElects.when(ps.Unled)
+		StartStrays.when(ps.Stray != "") | StartElects.when(ps.Unled) |
+		StartOutdated.when(ps.Disagreement.Outdated()) | StartDeletesTopic.when(ps.Disagreement.Deletes()) | StartIgnores.when(ps.Disagreement.Unserved())
 }
 
 // StartFault says why a node should not be started, judging by its own files alone. It returns "" if there is no

@@ -66,7 +66,7 @@ func (t *Starts) summary() (out narrate.Blocks) {
 			safe = append(safe, b.Broker)
 		}
 	}
-	if len(safe) > 0 && t.tally.Effects&verdict.StartForgets == 0 && !t.Scope.Wait().Doubts() {
+	if len(safe) > 0 && t.tally.Effects&(verdict.StartForgets|verdict.StartOutdated) == 0 && !t.Scope.Wait().Doubts() {
 		out.Headline(t.okWord(), "%s: %s", nodes("node", safe), verdict.StartEffects(0).Meaning())
 	}
 	if removed := t.tally.Removed; removed.Partitions > 0 {
@@ -174,7 +174,7 @@ func (t *Starts) next() (out []string) {
 	if effects&(verdict.StartFails|verdict.StartMayFail|verdict.StartForgets|verdict.StartCuts|verdict.StartHides|verdict.StartExpires|verdict.StartStrays) != 0 || partitions == 0 {
 		add(page.RepairOrCheck(t.Paths, t.failing()))
 	}
-	if check := t.Paths.Again("check"); effects&verdict.StartUnserved != 0 && !slices.Contains(commands, check) {
+	if check := t.Paths.Again("check"); effects&(verdict.StartUnserved|verdict.StartDisagrees) != 0 && !slices.Contains(commands, check) {
 		add(check)
 	}
 	if effects&verdict.StartEmpties != 0 {
