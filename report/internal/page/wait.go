@@ -47,7 +47,8 @@ func WaitBlocks(w verdict.Wait, extend narrate.Blocks, first ...string) (out nar
 	}
 	next := NextBlocks(first...)
 	out = append(out, next...)
-	out.Headline(words.If(len(next) == 0, "Next:", "Then:"), "%s", words.Join(append(keep, words.If(w.HasZooKeeper && len(add) == 1, "take ", "add ")+words.List(add)+" and run this again"), "; "))
+	out.Headline(words.If(len(next) == 0, "Next:", "Then:"), "%s", words.Join(append(keep, words.If(w.HasZooKeeper && len(add) == 1, "take ", "add ")+words.List(add)+" and run this again"+
+		words.If(w.HasZooKeeper && len(w.MayBeDown) > 0, ", with --stopped if all brokers are down", "")), "; "))
 	return out
 }
 
