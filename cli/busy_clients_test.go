@@ -29,10 +29,10 @@ func TestBusyClusterAgainstItsClientsQuick(t *testing.T) {
 		recording = fixture.Unpack(t, "busy")
 	}
 	tinyProbes(t)
-	nodes, _ := filepath.Glob(filepath.Join(recording, "*", "*", "meta.properties"))
+	nodes, _ := filepath.Glob(filepath.Join(recording, "*", "broker-*"))
 	seen, skipped := map[string]bool{}, int64(0)
 	for _, node := range nodes {
-		stage := filepath.Dir(filepath.Dir(node))
+		stage := filepath.Dir(node)
 		if seen[stage] {
 			continue
 		}

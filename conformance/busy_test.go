@@ -21,6 +21,14 @@ func TestBusyDrillPowerCut(t *testing.T) { onBothReleases(t, "power") }
 
 func TestBusyDrillUncleanElection(t *testing.T) { onBothReleases(t, "unclean") }
 
+func TestBusyWithZooKeeper(t *testing.T) {
+	first := rand.IntN(1_000_000)
+	seeds := cmp.Or(os.Getenv("KAFSCK_BUSY_SEEDS"), fmt.Sprintf("%d-%d", first, first+2))
+	for _, kind := range []string{"busy", "power", "unclean"} {
+		t.Run(kind, func(t *testing.T) { runBatch(t, kind+":"+seeds, "target/lab-3.9.1", "--zookeeper") })
+	}
+}
+
 func onBothReleases(t *testing.T, kind string) {
 	first, listed := rand.IntN(1_000_000), os.Getenv("KAFSCK_BUSY_SEEDS")
 	for libs, seeds := range map[string]string{"target/lab": fmt.Sprintf("%d-%d", first, first+4), "target/lab-3.9.1": fmt.Sprint(first)} {

@@ -12,8 +12,8 @@ func TestLiveDrill(t *testing.T) {
 }
 
 // runBatch runs lab/batch.py. A seed does not fix the timing, so what a failed run wrote is kept.
-func runBatch(t *testing.T, runs, libs string) {
-	out, err := exec.Command("python3", "-B", "lab/batch.py", runs, "--libs", libs).CombinedOutput()
+func runBatch(t *testing.T, runs, libs string, flags ...string) {
+	out, err := exec.Command("python3", append([]string{"-B", "lab/batch.py", runs, "--libs", libs}, flags...)...).CombinedOutput()
 	if t.Logf("\n%s", out); err != nil {
 		t.Fatal(err)
 	}

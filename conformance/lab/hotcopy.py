@@ -11,7 +11,8 @@ from loadlab import LoadCluster
 
 def copy_hot(lab: LoadCluster, rng: random.Random, stage: Path, controller: bool) -> None:
     """Copy as an operator would: one node after the other, file by file, while they run."""
-    nodes = lab.all_ids() if controller else list(lab.brokers)
+    # A KRaft broker has its own copy of the cluster metadata. With ZooKeeper there is no other source.
+    nodes = lab.all_ids() if controller or lab.shape.zookeeper else list(lab.brokers)
     rng.shuffle(nodes)
     order = rng.choice(["name", "reverse", "random"])
     seconds = rng.choice([0, 1, 2])

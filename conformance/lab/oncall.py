@@ -26,6 +26,7 @@ COMMAND = re.compile(
 PROSE = re.compile(r"\w\)?[,.;:)]( |$)")  # a wrapped sentence may begin with the name of a program
 LOG_DIR = re.compile(r"\s*# \S*broker-(?P<broker>\d+)(?P<disk>/d\d)?/? ")
 START_BROKERS = re.compile(r"\b[Ss]tart (the |all )?(stopped )?brokers?\b")
+SAY_STOPPED = re.compile(r"If\s+all\s+brokers\s+are\s+down,\s+run\s+this\s+again\s+with\s+--stopped")
 TAKE_NEW_COPIES = re.compile(r"\btake\s+new\s+(ones|copies)\b")
 
 
@@ -74,6 +75,9 @@ class OnCall:
                     shutil.rmtree(set_aside)
                 continue
             output = self.run(step)
+            if SAY_STOPPED.search(output) and self.lab.stopped() == self.lab.brokers and "--stopped" not in step.text:
+                queue.insert(0, Step(step.text + " --stopped", step.broker))
+                continue
             steps = [] if " --known " in step.text else self.printed_steps(output)
             if START in steps and not started:
                 at = steps.index(START)

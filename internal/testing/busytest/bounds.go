@@ -11,7 +11,11 @@ import (
 // beforeStart judges the disks as a power cut left them. What is lost in the end depends on the start, so
 // kafsck may count every record that some disk lacks, but call unrecoverable only what all of them lack.
 func (j judge) beforeStart(t *testing.T, stage string) {
-	code, lines := j.run(t, "--json", stage)
+	args := []string{"--json", stage}
+	if j.zooKeeperCut {
+		args = append(args, "--stopped") // nothing has recorded the crash, so kafsck asks for this flag
+	}
+	code, lines := j.run(t, args...)
 	noAllClear(t, code, lines, j.cutEverywhere)
 	noAllClear(t, code, lines, j.lostAcked)
 	withinTruth(t, lines, j.cutSomewhere)

@@ -14,8 +14,10 @@ import (
 // truth is what the clients logged, and what Kafka's own classes read from the disks.
 type truth struct {
 	powerCut bool
-	acked    []record // in the order of acknowledgement
-	kept     map[record]bool
+	// zooKeeperCut is set if a power cut stops ZooKeeper together with the brokers.
+	zooKeeperCut bool
+	acked        []record // in the order of acknowledgement
+	kept         map[record]bool
 
 	// lostAcked counts the acknowledged records that are gone in the end, by partition.
 	lostAcked map[string]int
@@ -49,9 +51,11 @@ type diskRow struct {
 func (d diskRow) record() record { return record{d.Partition, d.Offset, d.ID} }
 
 func readTruth(t *testing.T, recording string) *truth {
+	scenario, _ := os.ReadFile(filepath.Join(recording, "scenario.json")) // older recordings have none
 	_, err := os.Stat(filepath.Join(recording, "power-cuts.json"))
 	tr := &truth{
-		powerCut: err == nil, kept: map[record]bool{}, lostAcked: map[string]int{}, lostAtMost: map[string]int{},
+		powerCut: err == nil, zooKeeperCut: strings.Contains(string(scenario), "shared-power"),
+		kept: map[record]bool{}, lostAcked: map[string]int{}, lostAtMost: map[string]int{},
 		cutSomewhere: map[string]int{}, cutEverywhere: map[string]int{},
 	}
 	read := rows[clientRow](t, recording, "read.jsonl")
