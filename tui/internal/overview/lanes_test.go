@@ -37,7 +37,7 @@ func TestTheLetterOfANoteIsExplained(t *testing.T) {
 	for level, want := range map[narrate.Level]bool{narrate.LevelOK: false, narrate.LevelNote: true} {
 		topic := &state.Topic{}
 		topic.Level = level
-		if got := (&topicsScreen{w: w, topics: []*state.Topic{topic}}).extent(); strings.Contains(got, "n = ") != want {
+		if got := (&topicsScreen{w: w, topics: []*state.Topic{topic}}).extent(80); strings.Contains(got, "n = ") != want {
 			t.Errorf("%s: %s", level.Word(), got)
 		}
 	}

@@ -164,7 +164,7 @@ func (s *topicsScreen) View(w, h int, st *ui.Theme) string {
 	if lines = append(lines, advice...); h < 16 {
 		return ui.Stack(lines, s.ViewTable(w, max(h-len(lines), 1), st))
 	}
-	return ui.Stack(lines, "", s.ViewTable(w, h-len(lines)-2, st), st.Dim.Render(ui.Cut(s.extent(), w)))
+	return ui.Stack(lines, "", s.ViewTable(w, h-len(lines)-2, st), st.Dim.Render(ui.Cut(s.extent(w), w)))
 }
 
 const doNow = "Do now: "
@@ -178,8 +178,8 @@ func shortened(lines []string, n, w int, st *ui.Theme) []string {
 	return append(lines[:n-1:n-1], ui.Fit(strings.TrimSuffix(ui.Cut(lines[n-1], w-len(more)+1), "…"), w-ui.Width(more))+st.Dim.Render(more))
 }
 
-// extent says how much the inputs hold. It explains the letter of a note, which stands beside an OK.
-func (s *topicsScreen) extent() string {
+// extent says how much the inputs hold. If there is room, it explains the letter of a note, which stands beside an OK.
+func (s *topicsScreen) extent(w int) string {
 	brokers, controllers := 0, 0
 	for _, cl := range s.w.Source.Incident.Clusters {
 		for _, b := range cl.Brokers {
@@ -195,10 +195,10 @@ func (s *topicsScreen) extent() string {
 		parts = append(parts, words.Count(controllers, "controller", "controllers"))
 	}
 	parts = append(parts, words.Count(len(s.w.Refs), "partition", "partitions"), ui.HumanBytes(s.w.BytesRead())+" read")
-	if slices.ContainsFunc(s.topics, func(t *state.Topic) bool { return t.Level == narrate.LevelNote }) {
-		parts = append(parts, narrate.LevelNote.Symbol()+" = harmless notes")
-	}
-	return strings.Join(parts, " · ")
+	text := strings.Join(parts, " · ")
+	explained := narrate.LevelNote.Symbol() + " = harmless notes · " + text
+	hasNotes := slices.ContainsFunc(s.topics, func(t *state.Topic) bool { return t.Level == narrate.LevelNote })
+	return words.If(hasNotes && ui.Width(explained) <= w, explained, text)
 }
 
 // CopyText gives all directories of a topic as its path.
