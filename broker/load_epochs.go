@@ -112,7 +112,7 @@ func (c *epochCache) write() error {
 	}
 	if t := d.files[epochsName+".tmp"]; t != nil {
 		delete(d.files, t.name)
-		c.l.act(Action{Action: ActDelete, File: t.name, Bytes: t.size, Why: "Kafka writes the new " + epochsName + " under this name first."})
+		c.l.act(Action{Action: ActDelete, File: t.name, Bytes: t.size, Why: "Kafka writes the new " + epochsName + " to this temporary file and then renames it."})
 	}
 	f := d.files[epochsName]
 	if f == nil {

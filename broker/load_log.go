@@ -201,7 +201,7 @@ func (l *loader) removeTemporary() (swaps []string, err error) {
 	}
 	for _, name := range swaps {
 		if !slices.Contains(valid, name) {
-			l.remove(name, "a .cleaned file at or below its offset shows that a compaction or a split did not finish.")
+			l.remove(name, "a compaction or a split did not finish: there is a .cleaned file with the same or a lower base offset.")
 		}
 	}
 	for _, name := range cleaned {

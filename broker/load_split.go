@@ -182,7 +182,7 @@ func (l *loader) replace(old *modelSegment, parts []*modelSegment) error {
 		if err := l.changeSuffix(p, ""); err != nil {
 			return err
 		}
-		l.act(Action{Action: ActSplit, File: name, To: final, Why: "its offsets span more than 2147483647: " + itoa(p.log.size) + " bytes go into " + final + "."})
+		l.act(Action{Action: ActSplit, File: name, To: final, Why: "the segment spans more than 2147483647 offsets, so " + itoa(p.log.size) + " bytes go into " + final + "."})
 	}
 	if was && !slices.ContainsFunc(parts, func(p *modelSegment) bool { return p.base == old.base }) {
 		return l.producers.markDeleted(old.base)

@@ -51,11 +51,11 @@ records that repair plan needs to extend the shorter replicas.` + exitHelp(
 			o.Supplement = len(o.Ranges) > 0 || cmd.Flags().Changed("missing") || cmd.Flags().Changed("tails")
 			switch {
 			case out == "":
-				return exit.Usagef("collect needs --out FILE, or --out - for standard output")
+				return exit.Usagef("collect needs --out FILE, or \"--out -\" for standard output")
 			case out == collect.Stdout && a.JSON:
-				return exit.Usagef("--out - and --json both write to standard output; give one of them")
+				return exit.Usagef("\"--out -\" and --json both write to standard output; give one of them")
 			case out == collect.Stdout && console.IsTerminal(a.RawOut):
-				return exit.Usagef("--out - would write a bundle to a terminal").Hint("redirect it to a file; run ssh or kubectl exec without -t")
+				return exit.Usagef("\"--out -\" would write a bundle to a terminal").Hint("redirect it to a file; run ssh or kubectl exec without -t")
 			case o.TailBytes > 0 && !withRecords:
 				return exit.Usagef("--tail needs --with-records")
 			case o.Supplement && (withRecords || o.SinceMs != 0 || o.Detail > 0 || len(o.Whole) > 0):
@@ -79,7 +79,7 @@ records that repair plan needs to extend the shorter replicas.` + exitHelp(
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&out, "out", "", "write the bundle to the new `FILE`; - is standard output")
+	f.StringVar(&out, "out", "", "write the bundle to the new `FILE`; \"-\" means standard output")
 	f.BoolVar(&o.Quick, quickFlag, false, "read only the end of each log and its leader changes; damage elsewhere goes unseen (docs/quick.md)")
 	f.Func("since", "read only segments written since `TIME`: a date, or a duration such as 2h", func(s string) (err error) {
 		o.SinceMs, err = parseSince(s, time.Now())
@@ -87,7 +87,7 @@ records that repair plan needs to extend the shorter replicas.` + exitHelp(
 	})
 	f.Func("rate", "read at most `SIZE` per second, such as 100MiB", func(s string) error { return setBytes(&o.Rate)(strings.TrimSuffix(s, "/s")) })
 	f.BoolVar(&withRecords, "with-records", false, "also save the last records of each log and those of .deleted files, for export --lost")
-	f.Func("tail", "how much of the end of each log --with-records saves, a `SIZE` (default 16MiB)", setBytes(&o.TailBytes))
+	f.Func("tail", "with --with-records: save this `SIZE` from the end of each log (default 16MiB)", setBytes(&o.TailBytes))
 	f.Func("detail", "use about `SIZE` for the details of each log (default 16KiB to 256KiB, depending on the number of logs)", setBytes(&o.Detail))
 	f.Var(&o.Whole, "whole", "hash every record of these topics or partitions (repeatable)")
 	for detail, what := range map[bundle.Detail]string{bundle.Batches: "batch headers", bundle.Hashes: "record hashes", bundle.Records: "records"} {
@@ -97,7 +97,7 @@ records that repair plan needs to extend the shorter replicas.` + exitHelp(
 			return err
 		})
 	}
-	f.StringVar(&missing, "missing", "", "fetch only the details that this `FILE`, the output of kafsck --json, asks for from this broker")
+	f.StringVar(&missing, "missing", "", "fetch only the details that an earlier run needs from this broker; `FILE` is the --json output of that run")
 	f.StringVar(&tails, "tails", "", "after a crash, fetch only the records that the other brokers lack, according to their bundles in `DIR`")
 	return cmd
 }

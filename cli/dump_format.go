@@ -34,7 +34,7 @@ func addDumpFormat(a *console.App, cmd *cobra.Command) {
 	var k dumpcompat.Options
 	flags := cmd.Flags()
 	own := ownFlags(flags)
-	flags.StringVar(&format, "format", "text", "output as `FORMAT`: "+strings.Join(dumpFormats, ", ")+" (like kafka-dump-log); json is the same as --json")
+	flags.StringVar(&format, "format", "text", "output as `FORMAT`: "+strings.Join(dumpFormats, ", ")+" (like kafka-dump-log); \"json\" is the same as --json")
 	addKafkaFlags(&k, flags)
 	cmd.Long = strings.Replace(cmd.Long, "\nExit codes:", kafkaHelp+"\nExit codes:", 1)
 	cmd.Example += "\n  kafsck dump --format kafka --print-data-log --files orders-0/00000000000000000000.log"

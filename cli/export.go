@@ -87,10 +87,10 @@ an error or an interrupt leaves no file.
 	f.BoolVar(&o.Lost, "lost", false, "only records that are missing from the leader's log but survive in a copy")
 	f.BoolVar(&o.Stray, "stray", false, "export the -stray directories instead of the current replicas")
 	f.StringVar(&o.Against, "against", "", "with --lost: compare with the log in `LEADER_DIR`, and treat its broker as the leader")
-	f.Var(&o.Grades, "grade", "with --lost: only records whose committed state is in this list: yes,unknown,no")
+	f.Var(&o.Grades, "grade", "with --lost: select records by whether they were committed; give one or more of yes,unknown,no")
 	f.Var(&o.MaxBatch, "max-batch-size", "export batches of up to this `SIZE` after decompression; each must fit in memory (default 64MiB)")
 	f.BoolVar(&o.Redact, "redact", false, "replace keys, values and header values with their sizes and SHA-256")
-	f.Var(&o.Decode, "value-format", "base64, or schema to add decoded keys and values beside the bytes")
+	f.Var(&o.Decode, "value-format", "\"base64\" writes keys and values as bytes; \"schema\" also adds their decoded form")
 	addSchemasFlag(f, &o.Schemas)
 	judge.addFlags(f)
 	judge.addGradeFlags(f)
@@ -103,7 +103,7 @@ func runExport(ctx context.Context, a *console.App, cmd *cobra.Command, args []s
 		return err
 	}
 	if isQuick(cmd) && !o.Lost {
-		return exit.Usagef("--quick is for --lost; any other export has to read all records")
+		return exit.Usagef("--quick needs --lost, because any other export has to read all records")
 	}
 	opt, err := judge.options(cmd)
 	if err != nil {

@@ -77,12 +77,12 @@ first, with whether they were committed. Nothing is changed.` + pathHelp + exitH
 	o.judge.addFlags(cmd.Flags())
 	o.judge.addKnownFlag(cmd.Flags())
 	f := cmd.Flags()
-	f.Int32Var(&o.follower, "follower", -1, "only the replicas of this broker `ID`; disks that are not among the inputs count as empty")
+	f.Int32Var(&o.follower, "follower", -1, "only the replicas of this broker `ID`; if the broker's disks are not among the inputs, they count as empty")
 	f.Lookup("follower").DefValue = ""
 	f.Var(&o.throttle, "throttle", "follower.replication.throttled.rate of each broker that fetches")
 	f.Var(&o.leaderThrottle, "leader-throttle", "leader.replication.throttled.rate of each leader")
 	f.Var(&o.moveThrottle, "move-throttle", "replica.alter.log.dirs.io.max.bytes.per.second, for -future copies")
-	f.Var(&o.write, "write-rate", "how fast producers write meanwhile: RATE is spread evenly over a broker's lagging partitions; PARTITION=RATE sets one (repeatable)")
+	f.Var(&o.write, "write-rate", "how fast producers write meanwhile: RATE is spread evenly over a broker's lagging partitions; PARTITION=RATE sets the rate of one partition (repeatable)")
 	o.deleteDelay = time.Minute
 	f.Var((*durationFlag)(&o.deleteDelay), "delete-delay", "file.delete.delay.ms of the topics, a `TIME` such as 60s")
 	f.Var(&o.kafka, "kafka", "the `RELEASE` of the brokers, such as 3.9: it decides how followers truncate, and which commands set a throttle")

@@ -78,7 +78,7 @@ leader can stay and whose followers drop nothing.` + pathHelp + exitHelp(
 	o.judge.addFlags(cmd.Flags())
 	o.judge.addGradeFlags(cmd.Flags())
 	cmd.Flags().Var(&o.kafka, "kafka", "release of the brokers, such as 3.9: it decides how followers truncate")
-	cmd.Flags().StringVar(&o.withRepair, "with-repair", "", "predict as if these files had been repaired first: `epochs`")
+	cmd.Flags().StringVar(&o.withRepair, "with-repair", "", "predict as if the leader-epoch-checkpoint files had been repaired first; the only value is \"`epochs`\"")
 	cmd.Flags().BoolVar(&o.all, "all", false, "show every partition, including those where nothing is at stake")
 	cmd.Flags().StringVar(&o.out, "out", "", "write the steps and the election files for all partitions to the new `DIR`")
 	addFullFlag(cmd)

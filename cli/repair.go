@@ -82,8 +82,8 @@ Inputs are opened read-only and never changed.` + exitHelp(
 	}
 	f := cmd.Flags()
 	f.StringVar(&o.out, "out", "", "the new directory `DIR` to write to; it must not exist")
-	f.StringArrayVar(&o.with, "with", nil, "other replicas to use as evidence: directories as in `PATH` (repeatable)")
-	f.StringVar(&o.source, "source", "merge", "`headers` takes entries only from the batches; merge also uses the old file and other replicas")
+	f.StringArrayVar(&o.with, "with", nil, "also use the replicas in this `PATH` as evidence (repeatable)")
+	f.StringVar(&o.source, "source", "merge", "\"`headers`\" takes entries only from the batches; \"merge\" also uses the old file and other replicas")
 	f.BoolVar(&o.keepTail, "keep-empty-tail", false, "keep the entry of a leader that has written nothing (it starts at the log end)")
 	f.BoolVar(&o.changed, "changed", false, "write only the files whose epochs differ from those that Kafka loads now")
 	addInputFlags(&o.input, f)

@@ -135,9 +135,9 @@ moves leftovers and due segments to another disk. Pipe it to sh to run it.` + pa
 	f.Var(&o.judge.serverProperties, "server-properties", "read the brokers' settings for retention and compaction from this `FILE` (repeatable)")
 	f.Var(&o.at, "at", "evaluate retention at this `TIME`, such as 2026-11-30T10:00Z or +3d (default: now)")
 	f.Var(&o.set, "set", "show what this topic setting would delete, such as retention.ms=86400000 (repeatable)")
-	f.Var(&o.level, "level", "files, or records to read compacted logs and show what compaction would free")
+	f.Var(&o.level, "level", "how deeply to read: \"files\" or \"records\"; \"records\" reads compacted logs to show what compaction would free")
 	f.Var(&o.kafka, "kafka", "write commands for this `RELEASE` of Kafka, such as 2.8 (default: what the inputs show, else "+broker.Latest.String()+")")
-	f.StringVar(&o.moveTo, "move-to", "", "print a script that moves what a stopped broker does not need to `DIR`")
+	f.StringVar(&o.moveTo, "move-to", "", "print a script that moves a stopped broker's unneeded files to `DIR`")
 	f.Bool("full", false, "show every disk, topic, replica and way to free space")
 	return cmd
 }

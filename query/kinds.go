@@ -148,7 +148,7 @@ var recordFields = slicesOf(decodedFields, []Field{
 	sizeOf("valueSize", func(l *Line) []byte { return l.Record.Value }),
 	hashOf("keySha256", func(l *Line) []byte { return l.Record.Key }),
 	hashOf("valueSha256", func(l *Line) []byte { return l.Record.Value }),
-	{Name: "headers", Type: Number, Doc: "the number of headers; headers[\"name\"] or header(\"name\") is the value of the last one of that name, as text",
+	{Name: "headers", Type: Number, Doc: "the number of headers; headers[\"name\"] or header(\"name\") is the value of the last header with that name, as text",
 		get:   func(l *Line) value { return number(int64(len(l.Record.Headers))) },
 		keyed: headerOf},
 	num("sequence", "-1 if there is none", func(l *Line) int64 { return int64(l.Record.Sequence) }),
@@ -166,7 +166,7 @@ var recordFields = slicesOf(decodedFields, []Field{
 	}),
 	document("metadata", "for __cluster_metadata: metadata.type, metadata.version, metadata.data.…; see docs/json.md", func(l *Line) json.Marshaler { return l.Metadata }),
 	document("decoded", "for internal topics: decoded.…; see docs/json.md", func(l *Line) json.Marshaler { return l.Decoded }),
-	strMaybe("undecoded", "why metadata, decoded or controlType is missing", func(l *Line) string { return l.Why }),
+	strMaybe("undecoded", "why the field \"metadata\", \"decoded\" or \"controlType\" is missing", func(l *Line) string { return l.Why }),
 })
 
 func sizeOf(name string, of func(l *Line) []byte) Field {

@@ -18,7 +18,7 @@ func Reference() string {
 		b.WriteString("\n")
 	}
 	everywhere := place("")
-	table("Every line", "All kinds of line have these names.", everywhere)
+	table("Every line", "These fields can be used with every type of line.", everywhere)
 	for _, k := range DumpKinds {
 		listed := everywhere
 		if k == Record {

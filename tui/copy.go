@@ -45,7 +45,7 @@ func (a *app) setClipboard(text, what string) {
 		return
 	}
 	if len(text) > maxCopy {
-		a.notify(narrate.LevelWarning, fmt.Sprintf("%s is too much for a terminal's clipboard; w saves it", ui.HumanBytes(int64(len(text)))))
+		a.notify(narrate.LevelWarning, fmt.Sprintf("%s is too much for the clipboard; press w to save it", ui.HumanBytes(int64(len(text)))))
 		return
 	}
 	a.notify(narrate.LevelOK, fmt.Sprintf("%s sent to the terminal's clipboard (%s)", what, words.Count(len(text), "byte", "bytes")))

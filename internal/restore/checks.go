@@ -63,7 +63,7 @@ func (r *Restore) checkIdentity(exportedFrom string) {
 	for _, t := range r.Topics {
 		if t.Internal && t.Name == SchemasTopic && slices.ContainsFunc(t.Partitions, func(p *Partition) bool { return p.Lost.Count > 0 }) {
 			r.Warnings = append(r.Warnings, Problem{Check: CheckTopic, Topic: t.Name,
-				Text: "Lost schemas are not sent, because Schema Registry may have reused their ids. If it has not, send them with --topic " + t.Name + "."})
+				Text: "Lost schemas are not sent, because Schema Registry may have reused their ids. If the ids were not reused, send the schemas with --topic " + t.Name + "."})
 		}
 		if t.Live == nil {
 			continue

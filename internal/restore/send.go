@@ -177,7 +177,7 @@ func (p *Partition) copyRecord(ctx context.Context, offset int64, to *cluster.Bu
 			}
 		}
 	}
-	return 0, fmt.Errorf("a restored record replaced the newer value at offset %d, and compaction has since removed that value; its producer must write it again", offset)
+	return 0, fmt.Errorf("a restored record replaced the newer value at offset %d, and compaction has since removed that value; the original producer must write the newer value again", offset)
 }
 
 // limiter spaces out batches so that all partitions together keep to a rate.

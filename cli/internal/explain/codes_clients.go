@@ -28,8 +28,8 @@ var clientsGroups = []group{
 	}},
 	{"what kafsck-restore expects of a group", "groupreset.Risk", []entry{
 		{"safe", "It has resumed at or before the point where the logs diverge, or its client checks leader epochs."},
-		{"open", "Its position was not after that point, but a consumer that kept running may still commit such a position."},
-		{"stranded", "Its position was on lost records, with a leader epoch that lets its client notice."},
+		{"open", "Its position was not after the point where the logs diverge, but a consumer that kept running may still commit one that is."},
+		{"stranded", "Its position was on lost records. The commit has a leader epoch, so the client can notice the truncation."},
 		{"skips", "It will skip records, has skipped them, or may have."},
 	}},
 	{"why offset commits may be lost", "topics.GapCause", []entry{
@@ -38,7 +38,7 @@ var clientsGroups = []group{
 		{"loss", "A partition of __consumer_offsets lost records for another reason."},
 	}},
 	{"what blocks a group", "topics.StopCause", []entry{
-		{"damaged-batch", "A batch cannot be read, so the consumer fails there until it is moved past it."},
+		{"damaged-batch", "A batch cannot be read, so the consumer fails there until the group's offset is reset past the batch."},
 		{"hanging-transaction", "A transaction hangs, so a read_committed consumer waits at its first record."},
 	}},
 	{"type of group", "internaltopic.GroupKind groupreset.Kind", []entry{

@@ -89,6 +89,6 @@ var historyGroups = []group{
 		{"epoch-falls-back", "A batch has an older epoch than an earlier batch."},
 		{"sibling-file", "The file was copied from another replica."},
 		{"later-start", "The epoch starts later than on another replica, because this replica fetched from a compacted log."},
-		{"leader-epoch-missing", "The metadata makes this broker the leader in an epoch that its file lacks."},
+		{"leader-epoch-missing", "The metadata makes this broker the leader in an epoch that the broker's leader-epoch-checkpoint lacks."},
 	}},
 }

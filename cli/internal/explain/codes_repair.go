@@ -52,7 +52,7 @@ var repairGroups = []group{
 	}},
 	{"what ends an open transaction after a repair", "plan.EndedBy", []entry{
 		{"plan", "The plan writes its marker."},
-		{"coordinator", "The coordinator still knows it, and aborts it after its timeout."},
+		{"coordinator", "The coordinator still knows the transaction, and aborts it when it times out."},
 		{"operator", "It hangs until you abort it. kafsck repair apply prints the command."},
 	}},
 	{"source of an entry in a rebuilt leader-epoch-checkpoint", "epochfile.Source", []entry{

@@ -71,7 +71,7 @@ func (f *decodeFlag) String() string {
 
 func (f *decodeFlag) Set(s string) error {
 	if *f = parse.Word(s) == "schema"; parse.Word(s) != f.String() {
-		return errors.New("want base64 or schema; --redact leaves values out")
+		return errors.New("want \"base64\" or \"schema\"; to leave values out, use --redact")
 	}
 	return nil
 }
@@ -108,7 +108,7 @@ func (f *gradeFlag) Set(s string) error {
 	for _, word := range parse.List(s) {
 		g := commitment.Grade(parse.Word(word))
 		if g != commitment.Yes && g != commitment.Unknown && g != commitment.No {
-			return errors.New("want some of yes, unknown and no, such as yes,unknown")
+			return errors.New("want one or more of \"yes\", \"unknown\" and \"no\", such as yes,unknown")
 		}
 		*f = append(*f, g)
 	}

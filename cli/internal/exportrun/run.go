@@ -104,7 +104,7 @@ func (x *Exporter) Run(ctx context.Context, s Source) error {
 		}
 		how := "name the replica with --from BROKER, or choose the others with --topic and --partition"
 		if o.Lost {
-			how = "name their leaders with --leader, or export again once they have one"
+			how = "name their leaders with --leader, or export again once each partition has a leader"
 		}
 		if x.lacking > 0 && (o.Lost || x.lacking == n) {
 			how = bundleHint

@@ -35,7 +35,7 @@ func OpenImage(name string) (*Image, error) {
 	}
 	switch mode := info.Mode(); {
 	case mode.IsDir():
-		return nil, exit.Usagef("--scan %s: it is a directory; give it as a PATH, and --scan a file or a disk image", name)
+		return nil, exit.Usagef("--scan %s: it is a directory; give it as a PATH instead. The --scan option takes a file or a disk image", name)
 	case mode.IsRegular():
 	case mode&fs.ModeDevice != 0 && mode&fs.ModeCharDevice == 0:
 		f, err := os.Open(name)

@@ -31,7 +31,7 @@ func (x *Replica) why() string {
 		return fmt.Sprintf("Its records are in the active segment%s. %s Only a write rolls it, after %s or when it is full.", since,
 			words.If(s.Compact, "Kafka never compacts that segment.", "Kafka deletes only entire segments."), duration(s.RollMs()))
 	case broker.FutureTimestamp:
-		return fmt.Sprintf("Segment %d has a record dated %s. That keeps this segment and all later ones.", oldest.Base, words.Time(oldest.MaxTimestamp))
+		return fmt.Sprintf("Segment %d has a record dated %s. Because of that timestamp, Kafka keeps this segment and all later ones.", oldest.Base, words.Time(oldest.MaxTimestamp))
 	case broker.MissingTimeIndex:
 		return fmt.Sprintf("The time index of segment %d is missing or empty. Kafka dates the segment by its file instead, and keeps it until %s.", oldest.Base, expires)
 	case broker.HighWatermark:
@@ -39,7 +39,7 @@ func (x *Replica) why() string {
 			words.If(x.checkpointMayLag(), " The broker may not have checkpointed a newer high watermark yet. In that case retention deletes these segments too.", ""))
 	case broker.PendingUpload:
 		if x.uploadsUnknown {
-			return "Its oldest segment stays until it is in remote storage. The inputs lack the partition of __remote_log_metadata that shows whether it is."
+			return "Its oldest segment stays until it is in remote storage. The inputs lack the partition of __remote_log_metadata that shows whether the segment has been uploaded."
 		}
 		return fmt.Sprintf("Segment %d is beyond the local retention, and stays until it is in remote storage.", oldest.Base)
 	case broker.OpenTransaction:
@@ -52,7 +52,7 @@ func (x *Replica) why() string {
 	case broker.CompactionDue:
 		return fmt.Sprintf("This log is %s dirty, and a running broker compacts it within minutes. If that does not happen, see kafsck explain stuck-cleaner.", percent(x.Cleanable.Ratio()))
 	case broker.StuckCleaner:
-		return fmt.Sprintf("This log is %s dirty, and was due for compaction more than an hour before the broker's last write. The cleaner has probably given it up.", percent(x.Cleanable.Ratio()))
+		return fmt.Sprintf("This log is %s dirty, and was due for compaction more than an hour before the broker's last write. The cleaner has probably stopped compacting this log.", percent(x.Cleanable.Ratio()))
 	case broker.CleanerDisabled:
 		return "Its broker has no log cleaner, so nothing is removed from any compacted topic."
 	}

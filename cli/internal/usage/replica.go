@@ -47,7 +47,7 @@ type Replica struct {
 	recordsErr     error
 }
 
-var errIncomplete = errors.New("the directory could not be listed completely, so kafsck cannot say what is due")
+var errIncomplete = errors.New("the directory could not be listed completely, so kafsck cannot say what is due for deletion")
 
 // judge reads as much of the log as its settings make necessary, and applies the model.
 func (x *Replica) judge(ctx context.Context, opt *Options, remote *uploads) (err error) {

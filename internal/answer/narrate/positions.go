@@ -88,7 +88,7 @@ func ExplainPosition(v *incident.GroupView, p *incident.GroupPosition) (out []st
 	case stop.Cause == incident.StopTransaction:
 		out = append(out, "A read_committed consumer gets nothing more until the transaction is ended.")
 	case stop.IntactOn.Name != "":
-		out = append(out, fmt.Sprintf("A consumer fails at the damaged batch. Broker %s has it intact, so repair the log and do not reset the group.", stop.IntactOn.Name))
+		out = append(out, fmt.Sprintf("A consumer fails at the damaged batch. Broker %s has the batch intact, so repair the log and do not reset the group.", stop.IntactOn.Name))
 	case stop.MoreReplicas:
 		out = append(out, "A consumer fails at the damaged batch. A replica that is not among the inputs may have it intact: add the other brokers' disks before you reset the group.")
 	case stop.Cause == incident.StopDamage:
@@ -140,7 +140,7 @@ func skipOutcome(p *incident.GroupPosition) string {
 	case p.Share:
 		return "New records take the offsets of lost ones. A share group never goes back by itself, so it does not get them."
 	case m.Kind == incident.BeyondEnd:
-		return "Its commit has no leader epoch. If it resumes now, auto.offset.reset decides where. If the log first grows past its offset, the group skips the new records."
+		return "The group's commit has no leader epoch. If the group resumes now, auto.offset.reset decides where. If the log first grows past the committed offset, the group skips the new records."
 	}
 	return "The consumer does not notice, and continues without the records that the log has at these offsets."
 }

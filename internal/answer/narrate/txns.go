@@ -73,7 +73,7 @@ func TransactionHeadline(all *incident.Transactions, c *incident.CopyTransaction
 // MissingMarker describes entry i of all.Missing.
 func MissingMarker(all *incident.Transactions, i int) string {
 	m := &all.Missing[i]
-	text := fmt.Sprintf("broker %s has the records of producer %d from offset %d, but not the %s marker that broker %s has at offset %d. Its log reaches offset %d, and ",
+	text := fmt.Sprintf("broker %s has the records of producer %d from offset %d, but not the %s marker that broker %s has at offset %d. The log without the marker reaches offset %d, and ",
 		m.Lacks.Broker.Name, m.ProducerID, m.First, markerWords[m.State], m.Has.Broker.Name, m.Marker, m.Lacks.Log.LogEndOffset-1)
 	if m.Open {
 		return text + "the transaction is still open in it"

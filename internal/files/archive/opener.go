@@ -164,7 +164,7 @@ func (o *Opener) Expand(r io.Reader, name string, like fs.FileInfo) (rofs.FS, er
 		release(content)
 	}
 	if m.size > math.MaxInt32 {
-		err = refusal{errors.New("it expands to 2 GiB or more, over the limit for a file of Kafka's")}
+		err = refusal{errors.New("it expands to 2 GiB or more, which is over the size limit for a Kafka file")}
 	}
 	if err != nil {
 		return nil, explain("compressed file", err)

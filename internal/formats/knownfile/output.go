@@ -54,7 +54,7 @@ func (x *rangeFields) asRange() (Range, error) {
 	}
 	switch {
 	case x.From == nil && x.To == nil && x.Election == nil && x.Epochs == nil:
-		return r, errors.New("a loss needs its offsets, its epochs or its election")
+		return r, errors.New("a loss entry must give offsets, epochs or an election")
 	case x.From != nil && x.To != nil && *x.From > *x.To:
 		return r, fmt.Errorf("a range begins at offset %d, after its end %d", *x.From, *x.To)
 	}

@@ -77,7 +77,7 @@ func Read(in io.Reader) (*Receipt, error) {
 	if err := lines.Decode(&head); head.Type != HeaderType {
 		return nil, ErrNotReceipt
 	} else if head.Version > Version {
-		return nil, fmt.Errorf("the receipt has version %d, and this release reads version %d: use a newer one", head.Version, Version)
+		return nil, fmt.Errorf("the receipt has version %d, and this release reads version %d: use a newer release", head.Version, Version)
 	} else if err != nil || head.Version < 1 {
 		return nil, errors.New("line 1: the receipt's header is damaged")
 	}

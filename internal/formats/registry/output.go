@@ -81,7 +81,7 @@ func (o *output) scalar(v any) {
 // decimal writes a big-endian two's complement integer, divided by 10^scale, as an exact number.
 func (o *output) decimal(unscaled []byte, scale int) error {
 	if len(unscaled) > maxDecimal || scale > maxDecimal || scale < -maxDecimal {
-		return fmt.Errorf("a decimal of %d bytes with scale %d; the limit of both is %d", len(unscaled), scale, maxDecimal)
+		return fmt.Errorf("a decimal of %d bytes with scale %d; size and scale may each be at most %d", len(unscaled), scale, maxDecimal)
 	}
 	n := new(big.Int).SetBytes(unscaled)
 	if len(unscaled) > 0 && unscaled[0] >= 0x80 {

@@ -85,7 +85,7 @@ func (s settings) versions() (lowest, highest uint16, err error) {
 		}
 	}
 	if len(enabled) == 0 {
-		return 0, 0, errors.New("ssl.enabled.protocols must include TLSv1.2 or TLSv1.3, and no higher than ssl.protocol; older versions are not supported")
+		return 0, 0, errors.New("ssl.enabled.protocols must include TLSv1.2 or TLSv1.3, and that version must not be higher than ssl.protocol; older versions are not supported")
 	}
 	return slices.Min(enabled), slices.Max(enabled), nil
 }

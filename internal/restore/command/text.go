@@ -118,7 +118,7 @@ func (s *session) result(written *receipt.Receipt) (out []string, code int) {
 		out = append(out, paragraph("", words.Count(rewritten, "key was", "keys were")+" updated by another producer just before the lost value was restored. The newer value was written again, so that it remains the latest.")...)
 	}
 	if n := s.unknown(); n > 0 {
-		out = append(out, paragraph("", "The marker that ended the transaction of "+records(n)+" is damaged, so they may have been aborted. Export again from another copy, if there is one.")...)
+		out = append(out, paragraph("", "The marker that ended the transaction of "+records(n)+" is damaged, so those records may have been aborted. Export again from another copy, if there is one.")...)
 	}
 	if n := partlySaved(written); n > 0 {
 		out = append(out, paragraph("", "The export has only a part of the lost records of "+words.Count(n, "partition", "partitions")+", so kafsck will keep reporting them. Export without filters to restore the rest.")...)

@@ -149,7 +149,7 @@ func (p *Partition) refuseRepeats() error {
 	for i := range p.entries {
 		e := &p.entries[i]
 		if e.offset <= highest && len(p.byPosition.equal(e)) > 1 {
-			return fmt.Errorf("the export has the record at offset %d twice: use it as kafsck wrote it", e.offset)
+			return fmt.Errorf("the export has the record at offset %d twice: use the export unchanged, as kafsck wrote it", e.offset)
 		}
 		highest = max(highest, e.offset)
 	}

@@ -100,7 +100,7 @@ func entryList(es []epoch.Entry) string {
 // legitimateReasons explains each kind of legitimate difference, for when several share a row.
 var legitimateReasons = map[epoch.DifferenceKind]string{
 	epoch.FileAbsent:       "the log is empty, or its messages are of format 0 or 1, which have no leader epoch",
-	epoch.FileEmpty:        "Kafka empties the file of a directory that it is about to delete",
+	epoch.FileEmpty:        "Kafka empties this file when it is about to delete the directory",
 	epoch.EqualStart:       "these leaders wrote nothing, and Kafka up to 2.0.0 keeps their entries",
 	epoch.AtEnd:            "the broker became leader and has written nothing since",
 	epoch.BelowStart:       "the log start offset has moved since the file was written, or the older offsets are in tiered storage",
@@ -110,7 +110,7 @@ var legitimateReasons = map[epoch.DifferenceKind]string{
 	epoch.CompactedAway:    "compaction removed the first batches of these epochs, and the file keeps their original offsets",
 	epoch.EpochFallsBack:   "batches of an older epoch follow newer ones. Kafka before 2.0 allows that (KIP-279), and the replicas may have diverged unnoticed",
 	incident.LaterStart:    "the replica fetched this epoch after the leader had compacted it",
-	incident.LeaderUnknown: "the leader's file lacks its current epoch: it was copied before the election, or has since restarted or moved to another disk",
+	incident.LeaderUnknown: "the leader's file lacks the current epoch: the file was copied before the election, or the broker has since restarted or moved the replica to another disk",
 }
 
 // legitimateRows lists the legitimate differences, one row for each kind.

@@ -213,7 +213,7 @@ func (d *Document) recoverable() []string {
 	switch {
 	case missing.Partitions > 0:
 	case d.view.Unavoidable.Partitions > 0:
-		return []string{"What an election drops can be exported from a copy that was saved before it."}
+		return []string{"Records that an election drops can be exported from a copy that was saved before the election."}
 	case d.others.partitions > 0 || v.Crashes.Open():
 		return []string{"Not known."}
 	case v.Known.RestoredPartitions > 0:

@@ -292,7 +292,7 @@ func (t *Leaders) release(say func(word, format string, args ...any)) {
 		}
 		also := ""
 		if t.eras > 0 {
-			also = fmt.Sprintf(" In %s the release decides where followers truncate, so the prediction may be wrong.", words.Count(t.eras, "partition", "partitions"))
+			also = fmt.Sprintf(" In %s the Kafka release decides where followers truncate, so the prediction may be wrong.", words.Count(t.eras, "partition", "partitions"))
 		}
 		say("RELEASE? ", "%s%s", page.ReleaseProse(h), also)
 	}

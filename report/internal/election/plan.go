@@ -170,7 +170,7 @@ func (s *procedure) repairs(cluster *incident.Cluster) {
 	for _, b := range failing {
 		refs = append(refs, b.Broker)
 	}
-	s.Step("Repair %s before you start any broker (%s). Apply the plan with --skip truncate. Continue only when predict start no longer reports the fault.", page.Brokers(refs), visible.Escape(verdict.StartFault(failing[0])))
+	s.Step("Repair %s before you start any broker (%s). Apply the plan with --skip truncate. Continue only when kafsck predict start no longer reports the fault.", page.Brokers(refs), visible.Escape(verdict.StartFault(failing[0])))
 	if s.t.Part {
 		s.Out = append(s.Out, page.Wrap("     ", "Run kafsck check and kafsck repair plan on all partitions.")...)
 		return

@@ -335,7 +335,7 @@ func (e *Export) partition(b *strings.Builder, p *ExportedPartition) {
 		}
 	}
 	if p.BelowStart {
-		row("below", "offsets below the log start offset %d are not exported; --offsets 0.. includes those that are still on disk", p.From)
+		row("below", "offsets below the log start offset %d are not exported; \"--offsets 0..\" includes those that are still on disk", p.From)
 	}
 	if p.StoppedAt != "" {
 		row("ends", "%s", p.StoppedAt)

@@ -234,7 +234,7 @@ func (t *Applied) resultPaths() (paths []string) {
 	return append(paths, d.Plan.Unused...)
 }
 
-const installNotes = "make the broker's user the owner of the new files. LOGDIR is its log directory. If LOGDIR is a mount point, do not run the mv; move its contents to a folder outside it instead:"
+const installNotes = "make the broker's user the owner of the new files. LOGDIR is its log directory. If LOGDIR is a mount point, do not run the mv command; move the contents of LOGDIR to a folder outside LOGDIR instead:"
 
 // maxInstalls is for how many log directories the steps after a crash have commands.
 const maxInstalls = 12

@@ -48,7 +48,7 @@ func crashRows(p *repair.Plan) (out []string) {
 		row("hanging", "%s, to be ended after the start", words.Count(len(list), "transaction", "transactions"))
 	}
 	if ids := staleIDs(after, true); len(ids) > 0 {
-		row("expired", "transactional %s %s. The coordinator's log is out of date, so the partitions would reject its markers",
+		row("expired", "transactional %s %s. The coordinator's log is out of date, so the partitions would reject the coordinator's markers",
 			words.Plural(len(ids), "id", "ids"), words.Few(ids, examples))
 	}
 	if n := len(after.Missing); n > 0 {

@@ -179,7 +179,7 @@ func (t *RepairPlan) verdict(cost *verdict.RepairCost) []string {
 		out = append(out, page.Wrap("  ", "kafsck loss counts "+cost.Reported.Phrase()+" as lost. The plan counts only the records that it deletes itself.")...)
 	}
 	if list := p.Unconfirmed(); len(list) > 0 {
-		out = append(out, page.Wrap("  ", fmt.Sprintf("%s %s confirmation: pass --confirm with an id or a kind to repair apply, or set \"confirmed\": true in the plan.", actionIDs(list), words.Plural(len(list), "needs", "need")))...)
+		out = append(out, page.Wrap("  ", fmt.Sprintf("%s %s confirmation: run kafsck repair apply with --confirm and an id or a kind, or set \"confirmed\": true in the plan.", actionIDs(list), words.Plural(len(list), "needs", "need")))...)
 	}
 	return out
 }

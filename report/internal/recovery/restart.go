@@ -80,7 +80,7 @@ func abortSteps(s *page.Steps, after *repair.AfterCrash) {
 		for _, t := range hanging {
 			records += t.Records
 		}
-		s.Step("Abort the %s that the coordinator no longer knows. No disk shows a commit, although a producer may have seen one. This hides %s from read_committed consumers:",
+		s.Step("Abort the %s that the coordinator no longer knows. No disk shows a commit, although a producer may have seen one. Aborting hides %s from read_committed consumers:",
 			words.Count(len(hanging), "open transaction", "open transactions"), words.Count(records, "record", "records"))
 		for _, t := range hanging {
 			s.Run(visible.Command(append(kafkacmd.Transactions("abort", t.Topic, t.Partition), "--start-offset", fmt.Sprint(t.First))...))

@@ -385,7 +385,7 @@ func (t *Catchups) explainReplica(f *incident.TimedCatchup) string {
 		if s != "" {
 			s += "; "
 		}
-		s += fmt.Sprintf("its start already truncates %s; see %s", words.Offsets(cut.From, cut.To), t.Paths.Again("predict", "start"))
+		s += fmt.Sprintf("the broker's start already truncates %s; see %s", words.Offsets(cut.From, cut.To), t.Paths.Again("predict", "start"))
 	}
 	return s
 }

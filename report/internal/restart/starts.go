@@ -216,7 +216,7 @@ func (t *Starts) limits() (out narrate.Blocks) {
 		}
 	}
 	if len(unconfigured) > 0 {
-		out.Text(0, "No file of --server-properties is known to belong to %s, so ids, directories, roles and voters were not compared there.", nodes("node", unconfigured))
+		out.Text(0, "No --server-properties file could be matched to %s, so ids, directories, roles and voters were not compared there.", nodes("node", unconfigured))
 	}
 	for _, b := range t.Brokers {
 		for _, d := range b.Dirs {

@@ -180,7 +180,7 @@ func (t *Catchups) throttles(out *narrate.Blocks) {
 	enough, ok := verdict.WorkingRates(t.Plan)
 	switch raised := raisedProse(&t.Plan.Rates, &enough); {
 	case !ok:
-		out.Text(0, "No throttle commands are shown, because new writes use up every given rate. Give a higher rate.")
+		out.Text(0, "No throttle commands are shown, because new writes alone would use up each throttle rate that you gave. Give a higher rate.")
 	case raised != "":
 		out.Text(0, "The given rate is too low, so these commands use twice the write rate: %s.", raised)
 	case len(commands) == 0 && !t.limited():

@@ -96,7 +96,7 @@ func (x *scanResults) emptyText() string {
 	case x.faults && x.text == "":
 		return "No fault in this segment: all its batches are intact. z shows them again."
 	case x.faults:
-		return "No fault matches the filter. z shows all batches again."
+		return "No fault matches the filter. Press z for all batches."
 	}
 	return "No batch matches the filter. To search keys and values, press esc, r and /."
 }

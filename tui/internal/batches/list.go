@@ -188,7 +188,7 @@ func (s *batchesScreen) moveBy(by int, ctl ui.Control) ui.Task {
 	case want >= n && !s.atEnd:
 		s.pendingMove = min(want-n+1, framesKept/2)
 	case want >= n && s.atEnd && by == 1 && s.log.At+1 < len(s.log.Segments):
-		ctl.Notify("this is the end of the segment; > opens the next one")
+		ctl.Notify("end of the segment; press > to open the next one")
 	}
 	s.MoveTo(want)
 	return s.prefetch()

@@ -259,7 +259,7 @@ func (s *diffScreen) openRow(open func(*incident.Copy, int64, ui.Control), ctl u
 	}
 	r := &s.window[s.cursor]
 	if r.fold() {
-		ctl.Notify("these offsets are equal and hidden; + shows more of them")
+		ctl.Notify("equal rows are hidden here; press + to show more of them")
 		return
 	}
 	side := s.side

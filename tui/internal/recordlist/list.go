@@ -311,7 +311,7 @@ func (s *listScreen) toFault(forward bool, ctl ui.Control) ui.Task {
 	if forward && s.atEnd || !forward && s.atStart {
 		ctl.Notify("no further fault in this direction")
 	} else {
-		ctl.Notify("no fault nearby; b and then n looks through the whole segment")
+		ctl.Notify("no fault nearby; press b, then n to search the entire segment")
 	}
 	return nil
 }

@@ -52,7 +52,7 @@ func (w *Session) OfferLost(s Scope) (SaveOffer, error) {
 	}
 	offer := SaveOffer{What: "all lost records", FileName: "lost.jsonl", Selection: Selection{Lost: true}}
 	if offer.Quick = w.preliminary; offer.Quick {
-		offer.Caveat = "The quick verdict found these records. If the verification finds more, save again."
+		offer.Caveat = "A quick read found these records. If the full read finds more, save again."
 	}
 	if s == Everything {
 		return offer, nil

@@ -101,7 +101,7 @@ func (a *Subject) Caveats(w int, st *ui.Theme) []string {
 	lines := st.UnreadPaths(a.Result.Errors, w)
 	if n := UnreadBytes(a.Result); n > 0 {
 		remedy := words.If(slices.ContainsFunc(a.Result.Copies, fromBundle), "", " Press R to read them.")
-		lines = append(lines, st.Headline(narrate.LevelWarning, "Quick reading: "+ui.HumanBytes(n)+" are not checked for damage."+remedy, w, 1)...)
+		lines = append(lines, st.Headline(narrate.LevelWarning, "Quick read: "+ui.HumanBytes(n)+" are not checked for damage."+remedy, w, 1)...)
 	}
 	return lines
 }
