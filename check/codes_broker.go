@@ -4,7 +4,7 @@ import "kafsck/finding"
 
 // rebuildNode is how a node gets its metadata log from the quorum again. Whoever never votes may lose all
 // of it (KIP-595: observers); what a voter loses with it its entry voter-lost-state says.
-const rebuildNode = "If the node is only a broker, stop it and move its __cluster_metadata-0 away. Then start it, unless kafsck predict start warns of -stray directories. " +
+const rebuildNode = "If the node is only a broker, stop it and move its __cluster_metadata-0 away. Then start the node, unless kafsck predict start warns of -stray directories. " +
 	"If the node is a voter, read kafsck explain voter-lost-state first, because a voter without that directory forgets its vote. Never do this on two voters at once."
 
 // logDirCodes are about the files of a log directory and of a whole broker.
@@ -13,7 +13,7 @@ var logDirCodes = []Code{
 		Meaning:  "replication-offset-checkpoint cannot be parsed, so its high watermarks are not used as evidence.",
 		How:      "A power cut, a full disk or a manual edit. Duplicate lines mean that two tools wrote the file.",
 		Kafka:    "Takes the log directory offline when it first reads the file, shortly after startup. Duplicate lines are harmless; the last one applies.",
-		Do:       "kafsck repair plan rebuilds the file from its readable lines, and kafsck dump shows it. A partition without a line gets its log start offset as the high watermark.",
+		Do:       "kafsck repair plan rebuilds the file from its readable lines, and kafsck dump shows its contents. A partition without a line gets its log start offset as the high watermark.",
 		DoByHand: "kafsck dump shows the file. A partition without a line gets its log start offset as the high watermark."},
 	{Code: finding.RecoveryPointFileMalformed, Plan: warning, Scope: ScopeLogDir, Severities: severities(warning, damage), When: "damage if it takes the log directory offline", Meaning: "recovery-point-offset-checkpoint cannot be parsed, or lists a partition twice.",
 		How: "A power cut, a full disk, or a manual edit (KAFKA-1758).",
@@ -37,7 +37,7 @@ var logDirCodes = []Code{
 	{Code: finding.MetaPropertiesMissing, Scope: ScopeLogDir, Severities: severities(note, warning, damage), When: "a note if cluster.id is present but empty; a warning in ZooKeeper mode",
 		Meaning:        "meta.properties is absent, empty, or lacks the node id or the cluster id.",
 		How:            "The file was deleted or not restored, or the disk was formatted for another use.",
-		Kafka:          "In KRaft mode the broker refuses to start. With ZooKeeper it takes a new id, and all its partitions are under-replicated.",
+		Kafka:          "In KRaft mode the broker refuses to start. With ZooKeeper it takes a new broker id, and all its partitions are under-replicated.",
 		Do:             "If another disk of the broker is among the PATHs, kafsck repair plan writes the file (needs --confirm). With no other disk, write a new file by hand: node.id from server.properties, cluster.id from meta.properties of any other node of the cluster. kafsck check shows the ids found in the inputs.",
 		WhyNotRepaired: "no other disk of this broker is among the inputs, so its ids are unknown",
 		DoByHand:       "With no other disk, write a new file by hand: node.id from server.properties, cluster.id from meta.properties of any other node of the cluster. kafsck check shows the ids found in the inputs."},
@@ -50,7 +50,7 @@ var logDirCodes = []Code{
 		Meaning: "quorum-state is malformed, or names an older epoch than the metadata log.",
 		How:     "A power cut, or a file restored from a different time.",
 		Kafka:   "Fails to start if the file is empty or malformed. If its epoch is only out of date, Kafka logs a warning and uses the epoch of the log.",
-		Do: "If the node is only a broker, it never votes, so move the file away in the copy that you will start. " +
+		Do: "If the node is only a broker, it never votes and does not need the file. Move the file away in the copy that you will start. " +
 			"A voter that loses this file forgets its vote and may vote twice in one epoch. kafsck explain voter-lost-state says when a voter can safely start without it.",
 		WhyNotRepaired: "quorum-state records this voter's vote. Without the original file, the voter may vote twice in one epoch, and the quorum may elect two leaders"},
 	{Code: finding.MetadataLogDamaged, Traits: MetadataFile, Scope: ScopeLogDir, Severities: severities(warning, damage), When: "a warning if an intact snapshot covers the missing records, or if only the end of the log is missing and no partition becomes -stray as a result",
@@ -133,7 +133,7 @@ var caseCodes = []Code{
 	{Code: finding.TopicsSetAside, Scope: ScopeCase, Severities: severities(damage), Meaning: "A broker renamed directories to -stray although their topics were never deleted, and no current replica has their records.",
 		How:   "The volume of a ZooKeeper broker was formatted for KRaft, the cluster metadata was lost or reformatted, or partition.metadata was missing.",
 		Kafka: "Keeps the directories and serves nothing from them. A client may create an empty topic of the same name.",
-		Do: "Do not delete them. Save the records with kafsck export --stray. To serve them again: create the topic with as many partitions as before, each with one replica on the broker that has its -stray directory, and with retention.ms=-1. " +
+		Do: "Do not delete the -stray directories. Save the records with kafsck export --stray. To serve them again: create the topic with as many partitions as before, each with one replica on the broker that has its -stray directory, and with retention.ms=-1. " +
 			"Stop that broker. Move each new partition directory out of the log directory, give the -stray directory its name, and copy the new partition.metadata into it. Start the broker.",
 		WhyNotRepaired: "the topics must be created again in the running cluster first"},
 	{Code: finding.ClusterIDMismatch, Scope: ScopeCase, Severities: severities(damage), Meaning: "Brokers that share a topic, or disks of one broker, have different cluster ids in meta.properties.",

@@ -70,7 +70,7 @@ var dirCodes = []Code{
 		How: "A record was changed on one disk along with its CRC, or a directory was restored from another time. " +
 			"A voter that lost its state and voted twice, or a failed leader with uncommitted records, can also cause it.",
 		Kafka:          "Does not compare records. The node replays its own copy, and fails at every start if a record contradicts its state.",
-		Do:             "Do not skip the record: this node must refetch the metadata. " + rebuildNode,
+		Do:             "Do not try to skip the record that differs. This node must refetch the metadata. " + rebuildNode,
 		WhyNotRepaired: metadataFromQuorum},
 	{Code: finding.VoterLostState, Scope: ScopeCase, Severities: severities(note, warning, loss), When: "loss if the node is or may be a voter; a warning if its role is unknown, only quorum-state is missing, or a voter's metadata directory is " +
 		"not among the inputs; a note if the node is only a broker",
@@ -109,7 +109,7 @@ var dirCodes = []Code{
 		DoByHand:       "Make room on the disk before the broker starts."},
 	{Code: finding.RemoteSegmentNotInLineage, Scope: ScopeCase, Severities: severities(warning), Meaning: "A segment in the remote tier has leader epochs that do not match those of the local log.",
 		How:            "An unclean election after the segment was copied. Older releases also misjudged valid segments this way (KAFKA-16511, KAFKA-15241).",
-		Kafka:          "Does not serve those offsets from the segment, and never deletes it by retention: it stays in the store.",
+		Kafka:          "Does not serve those offsets from the segment, and never deletes it by retention, so the segment stays in remote storage.",
 		Do:             "Do not delete the segment yet. It may be the last copy of acknowledged records, and kafsck loss shows whether it is. kafsck epochs shows the log's epochs.",
 		WhyNotRepaired: "kafsck does not change remote storage"},
 	{Code: finding.RemoteSegmentsNotChecked, Normal: true, Scope: ScopeCase, Severities: severities(note), Meaning: "A partition has segments in the remote tier, and nothing among the inputs lists them.",
@@ -117,8 +117,8 @@ var dirCodes = []Code{
 		Kafka: "Kafka is not affected. This finding concerns only the inputs.",
 		Do:    "Add the brokers that hold __remote_log_metadata, or give a list: kafsck check --remote-segments PARTITION=FILE."},
 	{Code: finding.RemoteIndexCacheCorrupt, Plan: warning, Scope: ScopeLogDir, Severities: severities(warning), Meaning: "A file in remote-log-index-cache is not a valid index: its entries are incomplete or out of order.",
-		How:      "A crash while it was fetched, or a bad file in the remote store (KAFKA-15511, KAFKA-15401).",
-		Kafka:    "Current releases check it on load and refetch it. Older ones keep it, so every read of that segment fails.",
+		How:      "A crash while the index was downloaded, or a bad file in the remote store (KAFKA-15511, KAFKA-15401).",
+		Kafka:    "Current releases check the index on load and download it again. Older releases keep the invalid index, so every read of that segment fails.",
 		Do:       "The file is a cache: kafsck repair plan removes it, and the broker refetches it. Local segments are not affected. If the finding recurs, the index in the remote store is bad.",
 		DoByHand: "Local segments are not affected. If the finding recurs, the index in the remote store is bad."},
 }

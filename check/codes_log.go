@@ -7,7 +7,7 @@ var logCodes = []Code{
 	{Code: finding.InterruptedSwap, Plan: warning, Normal: true, Scope: ScopeReplica, Severities: severities(note, warning, loss),
 		When:    "loss if the next start deletes original segments that extend beyond the .swap files; a warning if complete .swap files remain after a clean shutdown",
 		Meaning: "Cleaned or split segments were replacing the originals, and the replacement did not finish. Files ending in .cleaned, .swap or .deleted remain.",
-		How:     "Normal if the broker was killed or crashed while it renamed cleaned or split segments. After a clean shutdown, it means that someone else renamed or copied the files.",
+		How:     "Normal if the broker was killed or crashed while it renamed cleaned or split segments. After a clean shutdown, it means that something other than Kafka renamed or copied the files.",
 		Kafka: "If a .cleaned file exists, Kafka deletes it and the .swap files at or above its offset, and keeps the originals. " +
 			"Otherwise it deletes all other files in the offset range of the .swap files, and gives the .swap files their final names. " +
 			"It takes the end of that range from the .swap index, so it does not notice a truncated .swap file.",
@@ -16,7 +16,7 @@ var logCodes = []Code{
 		DoByHand:       "kafsck predict start shows every deletion and rename. Copy the originals (.log and .log.deleted) before the broker is started."},
 	{Code: finding.OldestSegmentRemoved, Scope: ScopeReplica, Severities: severities(note), Meaning: "The oldest segments are missing, and the broker did not finish deleting them itself: leader-epoch-checkpoint still starts at an earlier offset.",
 		How:   "The files were deleted by hand or left out of the copy, or the broker was killed before it updated the checkpoint.",
-		Kafka: "Starts at the first remaining segment, as after retention. Consumers below it are reset by auto.offset.reset.",
+		Kafka: "Starts at the first remaining segment, as after retention. Consumers at earlier offsets are reset by auto.offset.reset.",
 		Do:    "No action is needed if the records had expired. Otherwise copy the segments back from another replica before starting this broker."},
 	{Code: finding.MessageFormatFallsBack, Scope: ScopeReplica, Severities: severities(note), Meaning: "Messages of format 0 or 1 follow batches or messages of a newer format.",
 		How:   "message.format.version (up to Kafka 3.x) was lowered, or a follower with an older inter.broker.protocol.version was sent down-converted messages. Kafka 4.x writes only format 2, so newer segments in an old format came from elsewhere.",

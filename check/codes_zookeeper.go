@@ -15,7 +15,7 @@ var zooKeeperFileCodes = []Code{
 			"Never start Kafka with an empty ZooKeeper.",
 		WhyNotRepaired: zooKeeperNotRepaired},
 	{Code: finding.ZooKeeperIncomplete, Scope: ScopeCase, Severities: severities(warning),
-		Meaning:        "The files of a ZooKeeper server do not lead to its current state. An intact snapshot is missing, or transactions after it are.",
+		Meaning:        "The files of a ZooKeeper server do not lead to its current state. Either no snapshot is intact, or transactions after the snapshot are missing.",
 		How:            "Only one of dataDir and dataLogDir was copied, a log was deleted or damaged, or the server was copied while it ran.",
 		Kafka:          "ZooKeeper does not notice missing transactions, and starts with the state that the other files give. Without an intact snapshot, ZooKeeper 3.5 and later do not start.",
 		Do:             "Add the missing version-2 directory, or that of another member of the ensemble.",

@@ -291,6 +291,6 @@ func StaleQuorumState(p *logdir.Partition, name string, raftEpoch int32) []findi
 	}
 	f := raise(finding.QuorumState, warning, Subject{Broker: name}.At(p.QuorumStateFile.Path), fmt.Sprintf("quorum-state has epoch %d, but the metadata log has epoch %d", q.LeaderEpoch, raftEpoch),
 		finding.Evidence{Place: finding.InFile(p.QuorumStateFile.Path), Claim: p.QuorumStateFile.Path, Want: fmt.Sprintf("epoch %d or above", raftEpoch), Got: fmt.Sprint(q.LeaderEpoch)})
-	f.Kafka = "Logs a warning and uses the log's epoch; its vote in that epoch is forgotten."
+	f.Kafka = "Logs a warning and uses the log's epoch; the node's vote in that epoch is forgotten."
 	return []finding.Finding{f}
 }

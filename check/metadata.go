@@ -216,7 +216,7 @@ func lostState(nodes []MetadataNode, newest *kraft.Log) []finding.Finding {
 			f.Evidence = append(f.Evidence, finding.About(p.Dir, " holds a log and no quorum-state"))
 			f.Kafka = "Starts, and uses the epoch of its log; any vote it cast in that epoch is forgotten."
 			if voter && len(voters) == 1 {
-				f.Next = "This node is the only voter, so its forgotten vote cannot elect a second leader. Start it; it writes the file again. Do not format it."
+				f.Next = "This node is the only voter, so forgetting its vote cannot lead to a second leader. Start the node, and it writes the file again. Do not format the node."
 			}
 			out = append(out, f)
 			continue

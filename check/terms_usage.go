@@ -39,7 +39,7 @@ var usageTerms = []Code{
 		"An open transaction holds back the last stable offset of a compacted or tiered log.",
 		"A producer is still at work, or the transaction hangs because its marker was never written.",
 		"Kafka neither compacts nor uploads segments from the last stable offset on.",
-		"kafsck txns shows whether the transaction hangs. Abort it only then, with kafka-transactions.sh."),
+		"kafsck txns shows whether the transaction hangs. Only if it hangs, abort it with kafka-transactions.sh."),
 	usageTerm("compaction-lag", note,
 		"The dirty segments of a compacted log have records younger than min.compaction.lag.ms.",
 		"The topic is configured to let consumers see every value for that long. A timestamp in the future has the same effect.",

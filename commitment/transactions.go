@@ -60,7 +60,7 @@ func (w *Transactions) Testify(p *Piece) (Evidence, bool) {
 	}
 	e := Evidence{Kind: TransactionKind, Says: Yes, Claim: best.Claim, Source: best.Source}
 	if p.From < best.From {
-		e.Claim = fmt.Sprintf("the same replica has the later offsets %d–%d, which cannot be committed before these; %s", best.From, best.To-1, best.Claim)
+		e.Claim = fmt.Sprintf("the same replica has the later offsets %d–%d, and if those are committed, these records are too; %s", best.From, best.To-1, best.Claim)
 	}
 	return e, true
 }

@@ -247,7 +247,7 @@ func (c *comparer) head(kept Cache) {
 			c.fine(BelowStart, kept[0].Epoch, kept[0].StartOffset, "", "this entry and %d more start below the log start, %d; either the file has not been rewritten since the log start moved, or the older offsets are in tiered storage", below, in.LogStart)
 			return
 		}
-		c.fine(BelowStart, first.Epoch, first.StartOffset, "", "the log start is %d; either the file has not been rewritten since it moved, or the older offsets are in tiered storage", in.LogStart)
+		c.fine(BelowStart, first.Epoch, first.StartOffset, "", "the log start is %d; either the file has not been rewritten since the log start moved, or the older offsets are in tiered storage", in.LogStart)
 		return
 	}
 	if below > 0 { // the last of those below lies exactly at the log start
@@ -281,7 +281,7 @@ func (c *comparer) entry(i int) {
 	switch {
 	case has && first == e.StartOffset:
 	case e.StartOffset > in.LogEnd:
-		c.bad(BeyondEnd, e.Epoch, start, want, "this replica once reached offset %d, but its log ends at %d. The end was lost, or truncated just before the broker stopped. Kafka drops the entry when it loads the file", e.StartOffset, in.LogEnd)
+		c.bad(BeyondEnd, e.Epoch, start, want, "this replica once reached offset %d, but its log ends at %d. The end of the log was lost, or it was truncated just before the broker stopped. Kafka drops the entry when it loads the file", e.StartOffset, in.LogEnd)
 	case has && first < e.StartOffset:
 		c.startsLate(i, start, first, want)
 	case has:

@@ -135,7 +135,7 @@ func (w *walk) stray(seg int, from, to, before int64) {
 		return
 	}
 	x := Skipped{Place: w.At, Length: to - from, From: before, To: before,
-		Reason: "unreadable bytes, although no offset is missing; an adjacent batch may be a record's value rather than part of the log"}
+		Reason: "unreadable bytes, although no offset is missing, so a batch next to them may be part of a record's value rather than part of the log"}
 	x.File, x.Position = w.Log.Segments[seg].Log.Path, from
 	w.Skipped(x)
 }
@@ -325,7 +325,7 @@ func (w *walk) messages(b *replica.Block, raw []byte) error {
 			if err != nil {
 				one := *b
 				one.Base, one.Last = m.Offset, m.Offset
-				w.skip(&one, m.Offset, false, "the CRC of a message inside a compressed one does not match")
+				w.skip(&one, m.Offset, false, "the CRC of a message inside a compressed message does not match")
 				next = m.Offset + 1
 				continue
 			}
@@ -338,7 +338,7 @@ func (w *walk) messages(b *replica.Block, raw []byte) error {
 			one := *b
 			one.Base, one.Last = next, max(next, b.Last)
 			if one.Base < w.To && one.Last >= w.From {
-				w.skip(&one, next, false, fmt.Sprintf("a message inside a compressed one has offset %d instead of %d to %d; a consumer would skip it or the messages after it", m.Offset, next, b.Last))
+				w.skip(&one, next, false, fmt.Sprintf("a message inside a compressed message has offset %d instead of %d to %d; a consumer would skip it or the messages after it", m.Offset, next, b.Last))
 			}
 			continue
 		}

@@ -167,7 +167,7 @@ func (d *discovery) finish() (*Case, error) {
 			b := d.opt.BrokerIDs[i]
 			d.note(NoteBroker, []string{b.Path}, fmt.Sprintf("--broker %d=%q was ignored, because it matches no log directory without a broker id", b.ID, b.Path))
 			if d.opt.Opener != nil {
-				d.fail(b.Path, fmt.Errorf("--broker %d names no log directory among the inputs; give it as a PATH too", b.ID))
+				d.fail(b.Path, fmt.Errorf("--broker %d names no log directory among the inputs; give that directory as a PATH too", b.ID))
 			}
 		}
 	}

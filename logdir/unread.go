@@ -56,7 +56,7 @@ func strayRecords(name string, c content) error {
 	if c.compressed {
 		what = "holds compressed records"
 	}
-	return fmt.Errorf("%s, but a broker ignores this file name; kafsck dump shows them. If they belong in the log, restore the file as %020d.log; otherwise move it away", what, baseOf(name, c))
+	return fmt.Errorf("%s, but a broker ignores this file name; kafsck dump shows the contents. If they belong in the log, restore the file as %020d.log; otherwise move it away", what, baseOf(name, c))
 }
 
 // holdsRecords searches a directory or an archive for a segment that is not empty.

@@ -129,7 +129,7 @@ func choose(p *repair.Plan) (todo []*repair.Action, left []NotDone, cut map[stri
 		for _, id := range p.Promises[i].Actions {
 			if _, known := done[id]; !known && out[id] == "" && !cut[id] {
 				cut[id] = true
-				left = append(left, NotDone{ID: id, Why: "it was skipped or removed from the plan, so its problem in " + p.Promises[i].Dir + " is not repaired"})
+				left = append(left, NotDone{ID: id, Why: "it was skipped or removed from the plan, so the problem that it addresses in " + p.Promises[i].Dir + " is not repaired"})
 			}
 		}
 	}

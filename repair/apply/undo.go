@@ -166,7 +166,7 @@ func readJournals(path string) (first *journal, list []*journal, err error) {
 			return nil, nil, err
 		}
 		if j.State == stateDone || j.State != stateGone && old {
-			return nil, nil, refused("the repair covered several directories, and one folder of originals is missing: %s. Move it back, then undo again; nothing was changed", gone)
+			return nil, nil, refused("the repair covered several directories, and one folder of originals is missing: %s. Move it back, then run the undo again; nothing was changed", gone)
 		}
 	}
 	return first, list, nil

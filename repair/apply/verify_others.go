@@ -61,7 +61,7 @@ func (x *run) verifyOthers(ctx context.Context, group []*root, of map[*logdir.Lo
 			if c.From < c.To && covers(loses, c.From, c.To) {
 				continue
 			}
-			return x.fail(name, "on the result, a starting broker would do this: %s%s. It would not do so without the repair, and no action lists it as a loss: %s", cutSaid(&c), x.markerSaid(where.root), c.Why)
+			return x.fail(name, "on the result, a starting broker would do this: %s%s. The broker would not do so without the repair, and no action lists this as a loss: %s", cutSaid(&c), x.markerSaid(where.root), c.Why)
 		}
 	}
 	return nil

@@ -72,7 +72,7 @@ func FindLeader(inc *model.Inputs, p *model.Partition) error {
 		r.Why = fmt.Sprintf("according to the cluster metadata, the topic id belongs to topic %s", p.Metadata.Owner)
 		return nil
 	case p.Metadata.Foreign:
-		r.Why = "the cluster metadata has no topic with this id, and the name belongs to another topic"
+		r.Why = "the cluster metadata has no topic with this id, and the topic name belongs to a topic with another id"
 		return nil
 	case last == nil && p.Cluster.State != nil && len(p.Live()) > 0:
 		p.Stale = true
@@ -215,7 +215,7 @@ func guessLeader(p *model.Partition) error {
 	}
 	if len(tied) > 1 {
 		r.Basis = model.LeaderByTieBreak
-		r.Grounds += fmt.Sprintf("; brokers %s share that epoch, so it was chosen by longest log", nameList(tied))
+		r.Grounds += fmt.Sprintf("; brokers %s share that epoch, so the one with the longest log was chosen", nameList(tied))
 	}
 	r.Why = "guess " + r.GuessGrounds("lowest id")
 	return nil

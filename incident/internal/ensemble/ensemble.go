@@ -139,7 +139,7 @@ func whyUnused(inc *model.Inputs, s *zkstate.Server) string {
 	if len(s.Chroots) == 0 {
 		return "it has no nodes of Kafka"
 	}
-	return "no cluster in it could be matched with these brokers" + words.Prefixed("; its cluster ids are ", words.Some(ids, 3))
+	return "none of its Kafka clusters could be matched with these brokers" + words.Prefixed("; its cluster ids are ", words.Some(ids, 3))
 }
 
 func note(inc *model.Inputs, s *zkstate.Server, why string) {

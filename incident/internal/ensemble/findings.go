@@ -50,7 +50,7 @@ func newFinding(code finding.Code, severity finding.Severity, file string, posit
 func rejectedSnapshot(s *zkstate.Server, snap *zookeeper.Snapshot) finding.Finding {
 	f := newFinding(finding.ZooKeeperDamaged, finding.Damage, snap.File.Path, snap.Damage.Pos, "ZooKeeper's snapshot cannot be used: "+snap.Damage.Why, rebuild)
 	f.Evidence = []finding.Evidence{finding.About(snap.File.Path, ": %s were read before position %d", words.Count(snap.Nodes, "node", "nodes"), snap.Damage.Pos)}
-	f.Kafka = "ZooKeeper skips this snapshot and loads an older one. It does not start if none is intact."
+	f.Kafka = "ZooKeeper skips this snapshot and loads an older one. If no snapshot is intact, ZooKeeper does not start."
 	if s.Complete() {
 		f.Next = "No action is needed now. Other files hold the same data, and ZooKeeper will write a new snapshot."
 		if f.Severity = finding.Warning; snap.Unfinished {

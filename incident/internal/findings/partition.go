@@ -175,7 +175,7 @@ func checkLeftover(inc *model.Inputs, p *model.Partition, c, live *model.Copy) {
 	}
 	if c.State == replica.Delete && live != nil && live.Readable() && p.TopicID != "" && !inc.Options.FilesOnly && reachesFurthest(p, end) {
 		addFinding(p, finding.LeftoverDirectory, finding.Loss, c.Broker.Name, c.Dir,
-			fmt.Sprintf("the next start deletes this -delete directory, but it has the same topic id and ends at offset %d, beyond every current replica among the inputs", end), "Copy the directory before the broker starts. kafsck dump --records shows its records.")
+			fmt.Sprintf("the next start deletes this -delete directory, but the directory belongs to the current topic (same topic id) and ends at offset %d, beyond every current replica among the inputs", end), "Copy the directory before the broker starts. kafsck dump --records shows its records.")
 		addEvidence(p, describeCopy(live), describeCopy(c))
 		return
 	}

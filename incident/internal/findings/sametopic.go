@@ -237,7 +237,7 @@ func adviseOnDuplicates(p *model.Partition, a, b *model.Copy, filesOnly bool) {
 		f.Next = fmt.Sprintf("Both have the same epoch and end offset: keep either %s or %s, and move the other out of the log directory.", a.Dir, b.Dir)
 		return
 	}
-	f.Next = fmt.Sprintf("Keep %s: %s. Move %s out of the log directory, and do not delete it before the broker runs.", keep.Dir, why, other.Dir)
+	f.Next = fmt.Sprintf("Keep %s: %s. Move %s out of the log directory, and keep it until the broker is running again.", keep.Dir, why, other.Dir)
 	if other.Log.LogEndOffset > keep.Log.LogEndOffset {
 		f.Next += fmt.Sprintf(" The directory to move has the longer log (it ends at %d). kafsck loss shows its extra records.", other.Log.LogEndOffset)
 	}

@@ -102,7 +102,7 @@ func swapIncomplete(c *model.Copy, s check.Subject, left leftBySwap) finding.Fin
 func swapComplete(ctx context.Context, inc *model.Inputs, p *model.Partition, c *model.Copy, s check.Subject, left leftBySwap) []finding.Finding {
 	severity, why := finding.Note, "this is normal if the broker was killed during the replacement"
 	if c.Log.Partition.LogDir.CleanShutdown {
-		severity, why = finding.Warning, "a clean shutdown leaves no such files, so someone else renamed or copied them"
+		severity, why = finding.Warning, "a clean shutdown leaves no such files, so something other than Kafka renamed or copied them"
 	}
 	version, _ := p.Cluster.ReleaseFor(broker.Latest, false)
 	loaded, err := model.LoadCopy(ctx, c, version)

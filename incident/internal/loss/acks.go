@@ -101,7 +101,7 @@ func (j *Finder) beforeRestart(acks []commitment.Ack, lastHeld int) []commitment
 	log := cmp.Or(j.p.Ruling.LeaderCopy, j.p.ReadableLive()[0])
 	return slices.DeleteFunc(slices.Clone(acks), func(a commitment.Ack) bool {
 		if a.Order >= restart {
-			compare.AddUndetermined(j.p, log, a.Offset, a.Offset+1, "they were acknowledged after a restart that happened after these copies were taken")
+			compare.AddUndetermined(j.p, log, a.Offset, a.Offset+1, "these copies were taken before a restart, and the records were acknowledged after that restart")
 		}
 		return a.Order >= restart
 	})

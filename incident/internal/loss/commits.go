@@ -224,7 +224,7 @@ func (j *Finder) readInUnknownEpoch(leader *model.Copy, c *placed) []model.Loss 
 	}
 	mark := c.mark()
 	proof := commitment.Evidence{Kind: commitment.GroupCommitKind, Says: commitment.Unknown, Source: mark.Source,
-		Claim: mark.Told() + "; no log or metadata among the inputs has that epoch, so they are older than the commit or have lost that epoch"}
+		Claim: mark.Told() + "; no log or metadata among the inputs has that epoch, so the inputs either are older than the commit or have lost that epoch"}
 	l := trace(new(s.From), new(s.To), commitment.Unknown, model.CauseUnknown, proof)
 	l.Epochs = []int32{c.Epoch}
 	return []model.Loss{l}

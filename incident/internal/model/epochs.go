@@ -319,7 +319,7 @@ func laterStarts(live []*CopyEpochs) {
 				continue
 			}
 			c.Differences = append(c.Differences, epoch.Difference{Kind: LaterStart, Epoch: x.Epoch, StartOffset: x.StartOffset, Legitimate: true,
-				Reason: fmt.Sprintf("epoch %d starts at offset %d here but at %d on broker %s, because this replica fetched from a leader that was already compacted", x.Epoch, x.StartOffset, s.offset, s.broker)})
+				Reason: fmt.Sprintf("epoch %d starts at offset %d here but at %d on broker %s, because this replica fetched from a leader whose log was already compacted", x.Epoch, x.StartOffset, s.offset, s.broker)})
 		}
 	}
 }
@@ -343,7 +343,7 @@ func (e *Epochs) leaderKnows(p *Partition, changes []kraft.Change) {
 		}
 		c.Differences = append(c.Differences, epoch.Difference{Kind: LeaderUnknown, Epoch: last.LeaderEpoch, StartOffset: c.Copy.Log.LogEndOffset, Legitimate: true,
 			Want: fmt.Sprintf("%d %d", last.LeaderEpoch, c.Copy.Log.LogEndOffset),
-			Reason: fmt.Sprintf("the metadata make this broker the leader in epoch %d, but the file lacks that epoch. "+
+			Reason: fmt.Sprintf("according to the metadata, this broker is the leader in epoch %d, but the file lacks that epoch. "+
 				"The disk may have been copied before the election, or the broker restarted since. "+
 				"Moving a log to another disk also drops an epoch that has no batches, and followers then get OFFSET_OUT_OF_RANGE (KAFKA-15608)", last.LeaderEpoch)})
 	}

@@ -29,7 +29,7 @@ func (st *Starter) addCautions(s *model.BrokerStart) {
 			case fetched > 0 && assigned >= 0 && known.Changes[assigned].Offset >= fetched:
 				sp.Unsure = cmp.Or(sp.Unsure, "a broker without its own metadata log starts from the controller's snapshot, and may rename partitions created after that snapshot to -stray")
 			case hasNewDirectoryID(m, node.ID, d.LogDir):
-				sp.Unsure = cmp.Or(sp.Unsure, "the directory.id differs from the registered one, so the controller may not elect this replica when the broker starts")
+				sp.Unsure = cmp.Or(sp.Unsure, "the directory.id differs from the one in the broker's registration, so the controller may not elect this replica when the broker starts")
 			}
 		}
 	}

@@ -31,7 +31,7 @@ func AddConsequences(inc *model.Inputs, cl *model.Cluster, list []finding.Findin
 			if s.fetched {
 				summary = "this metadata log ends earlier than the brokers' copies of it. It was truncated or restored from a backup, or this node was copied before the brokers"
 			} else if s.end < s.reached {
-				summary = "the metadata log lacks " + words.Offsets(s.end, s.reached) + ", although other files in its directory show that it had them; segments were removed, truncated or not copied"
+				summary = "the metadata log lacks " + words.Offsets(s.end, s.reached) + ", although other files in its directory show that the log once had those records; segments were removed, truncated or not copied"
 			} else if s.noSegments {
 				summary = "only snapshots of the metadata log are left: its segments were removed or not copied"
 			}
@@ -87,7 +87,7 @@ func (q *Loss) explain(cl *model.Cluster, b *logdir.Broker, f *finding.Finding) 
 			}
 		}
 	}
-	f.Kafka = "Starts without the lost metadata. Brokers rename the directories of forgotten topics to -stray; before 3.6.1 they delete them."
+	f.Kafka = "Starts without the lost metadata. Brokers rename the directories of topics that the metadata no longer has to -stray; before 3.6.1 they delete them."
 	if len(strays) > 0 {
 		f.Severity = max(f.Severity, finding.Damage)
 		names := words.Some(slices.Sorted(maps.Keys(strays)), 3)
@@ -105,7 +105,7 @@ func lastCopies(cl *model.Cluster, q *Loss, b *logdir.Broker) string {
 		}
 	}
 	if len(dirs) == 0 {
-		return "There is no other voter to fetch from and no other copy among the inputs. Look for one on the brokers and in backups. " +
+		return "There is no other voter to fetch from and no other copy among the inputs. Look for a copy on the brokers and in backups. " +
 			"kafsck export can save the records without any metadata."
 	}
 	return "The copies in " + words.Some(dirs, 3) + " may be the last ones."

@@ -52,7 +52,7 @@ func SuggestMetaProperties(inc *model.Inputs, cl *model.Cluster, b *logdir.Broke
 		if len(lines) == 0 {
 			f.ByHand = "No input has this node's ids. Write a new file with version=1, the node.id from server.properties, and the cluster.id from meta.properties " +
 				"of any other node in the cluster."
-			f.Next = f.ByHand + " Or add another disk of this broker to the PATHs, and kafsck repair plan writes the file (this needs --confirm)."
+			f.Next = f.ByHand + " Or add another disk of this broker to the inputs. Then kafsck repair plan writes the file (this needs --confirm)."
 			continue
 		}
 		f.Evidence = append(append(f.Evidence, model.Evidencef("the file's contents, reconstructed from the other inputs:")), append(lines, model.Evidencef("version=1"))...)

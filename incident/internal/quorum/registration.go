@@ -85,7 +85,7 @@ func foreignDisk(cl *model.Cluster, b *logdir.Broker) obstacle {
 		return obstacle{}
 	}
 	return obstacle{file: d.MetaFile.Path, why: fmt.Sprintf("it has node.id=%d, but its directory.id is registered to broker %d", b.ID, owner), certain: true, late: true,
-		advice: fmt.Sprintf("Do not try to start it as node %d: the attempt takes broker %d's partitions out of service. Put node.id=%[2]d back in meta.properties, and configure the node with that id. Then they stay in service.", b.ID, owner)}
+		advice: fmt.Sprintf("Do not try to start it as node %d: the attempt takes broker %d's partitions out of service. Put node.id=%[2]d back in meta.properties, and configure the node with that id. Then the partitions stay in service.", b.ID, owner)}
 }
 
 // relabelledDisk finds a registered disk of b that was taken for another node's, because its
@@ -140,7 +140,7 @@ func unknownNode(cl *model.Cluster, b *logdir.Broker) obstacle {
 	if disk := cl.Disks[b]; disk == nil || disk.Metadata == nil || m.KRaftVersion >= 1 || len(m.Damaged) > 0 || m.Brokers[b.ID] != nil || slices.Contains(voters, b.ID) || !voterAbsent(cl, voters) {
 		return obstacle{}
 	}
-	return obstacle{file: b.Dirs[0].MetaFile.Path, why: fmt.Sprintf("it has node.id=%d, but the metadata have no such broker or voter; compare it with server.properties", b.ID)}
+	return obstacle{file: b.Dirs[0].MetaFile.Path, why: fmt.Sprintf("it has node.id=%d, but the metadata has no such broker or voter; compare the id with server.properties", b.ID)}
 }
 
 // electionObstacle finds a quorum-state with which a node that is no voter cannot follow the quorum.
@@ -163,7 +163,7 @@ func electionObstacle(inc *model.Inputs, cl *model.Cluster, b *logdir.Broker, di
 	if seen < len(voters) || q.LeaderEpoch <= newest+1 { // the voters' start begins one more epoch
 		return obstacle{}
 	}
-	return obstacle{file: dir.QuorumStateFile.Path, why: fmt.Sprintf("it has raft epoch %d, so the node ignores the voters, which are at epoch %d", q.LeaderEpoch, newest)}
+	return obstacle{file: dir.QuorumStateFile.Path, why: fmt.Sprintf("it has raft epoch %d, so the node ignores the voters, which are still at the older epoch %d", q.LeaderEpoch, newest)}
 }
 
 // voterAbsent reports whether one of the voters is not among the inputs.

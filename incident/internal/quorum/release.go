@@ -20,7 +20,7 @@ func releaseObstacle(cl *model.Cluster, b *logdir.Broker, v broker.Version) obst
 			return obstacle{}
 		}
 		return obstacle{file: metaFile(b), advice: migrateFirst,
-			why: fmt.Sprintf("it belongs to a broker with ZooKeeper, which Kafka %s does not support. Started as a KRaft node, it renames every partition to -stray", v)}
+			why: fmt.Sprintf("it belongs to a broker with ZooKeeper, which Kafka %s does not support. If the broker is started as a KRaft node, it renames every partition to -stray", v)}
 	}
 	level, file := neededLevel(cl, b)
 	oldest, cause := model.FirstRelease(level), fmt.Sprintf("metadata.version %d", level)

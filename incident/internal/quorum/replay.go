@@ -45,7 +45,7 @@ func replayObstacle(c *model.MetadataDir, loaded *broker.Loaded) obstacle {
 	if loaded != nil {
 		end = loaded.LogEndOffset
 		if end >= from && loaded.Epochs.Latest() > c.Log.RaftEpoch {
-			return obstacle{file: c.Dir.Dir, why: "recovery treats a damaged raft epoch as the latest one, so this log appears to diverge from those of other nodes"}
+			return obstacle{file: c.Dir.Dir, why: "log recovery takes the raft epoch of a damaged batch header as the latest epoch, so this log appears to diverge from those of other nodes"}
 		}
 		for _, d := range c.Log.Damaged {
 			if end >= from && isReplayed(c.Dir, d, loaded.Segments, from) {

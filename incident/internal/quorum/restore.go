@@ -52,7 +52,7 @@ func Restores(inc *model.Inputs) (out []MetadataRestore) {
 			case voterAbsent(cl, lost.voters):
 				r.Refusal = "a voter is not among the inputs, and the restored voters could overwrite its newer metadata; add its directory"
 			case s.dir == nil && len(b.Dirs) > 1:
-				r.Refusal = "the node has several disks: create an empty __cluster_metadata-0 in its metadata.log.dir, and plan again"
+				r.Refusal = "the node has several disks: create an empty __cluster_metadata-0 in its metadata.log.dir, and run kafsck repair plan again"
 			case r.Target.Partial || !wholeMeta(r.Target) || !wholeMeta(source.Dir.LogDir):
 				r.Refusal = "both meta.properties files are needed to prove that the copy belongs to this cluster"
 			default:

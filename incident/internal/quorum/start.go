@@ -102,10 +102,10 @@ func (st *Starter) worstObstacle(node *logdir.Broker, v broker.Version, unread *
 	state, ok := metadataAfterStart(st.inc, st.cl, node)
 	all = append(all, state.unusable)
 	if ok && state.dir != nil && state.end == 0 && len(model.VoterIDs(st.cl)) == 0 && !neverStarted(st.cl) {
-		all = append(all, obstacle{file: state.dir.Dir, why: "the metadata log is empty. If this node is the only voter, it either fails to start or renames every partition to -stray"})
+		all = append(all, obstacle{file: state.dir.Dir, why: "the metadata log is empty. If this node is the only voter, the node either fails to start or renames every partition to -stray"})
 	}
 	if f, file := settingsOf(st.cl, node); metadataAbsent(st.cl, node) && f.HasRole(serverprops.Controller) && len(f.Voters()) == 0 && allDirsGiven(st.cl, node) {
-		all = append(all, obstacle{file: file, why: "it makes this node a controller, but none of its directories has a metadata log. If it is the only voter, it never comes up or renames every partition to -stray",
+		all = append(all, obstacle{file: file, why: "it makes this node a controller, but none of its directories has a metadata log. If the node is the only voter, it either never comes up or renames every partition to -stray",
 			advice: "Copy the directories before any start, and look for __cluster_metadata-0 on the other nodes and in backups. kafsck export saves the records."})
 	}
 	if st.lost == nil && state.dir != nil {

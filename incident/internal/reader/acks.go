@@ -51,7 +51,7 @@ func VerifyAcks(inc *model.Inputs, ctx context.Context) {
 		case !slices.ContainsFunc(partitions, func(name string) bool { return known[name] }):
 			err = fmt.Errorf("this acks file covers only partitions that are not among the inputs, such as %s", partitions[0])
 		case s.unexplained > s.same || s.different > 0 && !anyMatch:
-			err = fmt.Errorf("this acks file was ignored, because its values do not match the records at their offsets (first: %s); it needs complete values, as text, from this cluster", s.first)
+			err = fmt.Errorf("this acks file was ignored, because its values do not match the records at their offsets (first: %s); the file must have the complete record values, as text, from this cluster", s.first)
 		default:
 			usable = append(usable, s.file)
 			continue

@@ -68,11 +68,11 @@ func (j *TransactionJudge) finding(p *model.Partition, c *CopyTransactions, x *O
 		case x.Basis == ByFileTimes && (!closedCleanly(c.Copy.Log) || x.Uncertain != ""):
 			f.Severity = finding.Note
 		}
-		f.Next = "Ask the running cluster first: " + strings.Join(kafkacmd.Transactions("find-hanging", p.Topic, p.Number), " ") + ". Abort it only if it is listed there; kafsck txns prints the command."
+		f.Next = "Ask the running cluster first: " + strings.Join(kafkacmd.Transactions("find-hanging", p.Topic, p.Number), " ") + ". Abort the transaction only if that command lists it; kafsck txns prints the abort command."
 		f.Summary = fmt.Sprintf("the transaction of producer %d (epoch %d) that starts at offset %d has no marker and may be hanging; read_committed consumers stop at offset %d", x.ProducerID, x.ProducerEpoch, x.First, c.FirstUnstable)
 	}
 	if x.Decision == "commit" {
-		f.Next = "Do not abort it, because the coordinator committed it. Use kafsck txns and kafsck diff to find a replica that has the marker, and make that replica the leader."
+		f.Next = "Do not abort the transaction, because the coordinator committed it. Use kafsck txns and kafsck diff to find a replica that has the marker, and make that replica the leader."
 	}
 	f.Evidence = append(f.Evidence, model.Evidencef("%s", x.Why))
 	if x.TransactionalID != "" {

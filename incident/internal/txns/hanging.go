@@ -100,13 +100,13 @@ func (j *hanging) judge(c *model.Copy, x *OpenTransaction) {
 	if settled, hot := model.SettledBeforeMs(j.p.Cluster); hot && x.LastMs >= settled-limit {
 		x.Why = "it was open while running brokers were copied, so its marker may have come later"
 	} else if c.Disk != nil && c.Disk.Window.MayBeLater(x.LastMs) {
-		x.Why = "it began just before the copy, and the broker may have been running, so its marker may have come later"
+		x.Why = "it began just before the directory was copied, and the broker may have been running, so its marker may have come later"
 	} else if j.byCoordinator(c, x) {
 		return
 	}
 	if x.SpansEpochs() {
 		x.Hanging, x.Basis = true, ByEpoch
-		x.Why = fmt.Sprintf("the producer began it in epoch %d and continued in epoch %d without a marker, so these records commit or abort with the producer's next transaction", x.FirstEpoch, x.ProducerEpoch)
+		x.Why = fmt.Sprintf("the producer began the transaction in producer epoch %d and continued in epoch %d without a marker, so these records commit or abort with the producer's next transaction", x.FirstEpoch, x.ProducerEpoch)
 		return
 	}
 	// Producers set the timestamps of their batches: only markers, and batches with
@@ -151,13 +151,13 @@ func (j *hanging) judge(c *model.Copy, x *OpenTransaction) {
 func (j *hanging) uncertain(c *model.Copy, x *OpenTransaction) string {
 	switch {
 	case x.Damaged:
-		return "part of the log after its first offset is damaged, and its marker may have been there"
+		return "part of the log after the transaction's first offset is damaged, and its marker may have been there"
 	case x.Batches > 0 && x.Records == 0 && x.Emptied >= 0:
 		return fmt.Sprintf("the transaction has ended, because the log cleaner removed its records and emptied its marker at offset %d. Kafka treats it as open only if it has to read the log again", x.Emptied)
 	case x.Batches > 0 && x.Records == 0:
 		return "the transaction has ended, because the log cleaner removed its records. Kafka treats it as open only if it has to read the log again"
 	case x.Mixed:
-		return "its producer wrote non-transactional records while it was open, which a broker rejects (InvalidTxnStateException)"
+		return "its producer wrote non-transactional records while the transaction was open, which a broker rejects (InvalidTxnStateException)"
 	case x.Gap && !j.p.Compacted() && !c.Log.Sparse:
 		return "offsets after its first offset are missing, and its marker may have been among them"
 	}
@@ -193,7 +193,7 @@ func (j *hanging) byCoordinator(c *model.Copy, x *OpenTransaction) bool {
 			x.Why = fmt.Sprintf("according to __transaction_state, the coordinator decided to %s it at %s and finished (%s at %s), but this log lacks the marker", x.Decision, words.Time(d.UpdateMs), s.Status, words.Time(s.UpdateMs))
 			return true
 		}
-		x.Why = fmt.Sprintf("according to __transaction_state, the coordinator decided to %s it at %s and was still writing markers; it will write this marker when it runs again", x.Decision, words.Time(d.UpdateMs))
+		x.Why = fmt.Sprintf("according to __transaction_state, the coordinator decided to %s it at %s and was still writing markers; the coordinator will write this marker when it runs again", x.Decision, words.Time(d.UpdateMs))
 		return true
 	}
 	hangs := func(format string, args ...any) bool {

@@ -59,7 +59,7 @@ func (w *dirPlanner) addDerivedEdits(edit *logedit.Result) {
 		w.start = max(w.start, results[i].Base)
 	}
 	if w.t.Partition != nil {
-		a.Why += "; the result lacks this partition's checkpoint entries and .kafka_cleanshutdown, so plan on the entire log directory before a broker uses it"
+		a.Why += "; the result lacks this partition's checkpoint entries and .kafka_cleanshutdown, so make a plan for the entire log directory before you start a broker on the result"
 		return
 	}
 	// Below its checkpoint the cleaner takes each key to be unique, so an old value from a replica that was

@@ -138,7 +138,7 @@ func (w *dirPlanner) repairedByExtension(edit *logedit.Extended, r *tails.Replic
 			x.answered = w.rebuilt[offsetOf(x.At.File)]
 		case !slices.Contains(logCodes, x.Code):
 		case x.At.From >= 0 && x.At.From < edit.RewrittenFrom:
-			x.refusal = "it is in an older segment, which the crash did not affect; apply this plan, then plan again"
+			x.refusal = "it is in an older segment, which the crash did not affect; apply this plan, then make a new one"
 		case len(r.Gaps) == 0 && x.Count <= 1:
 			list = append(list, x)
 		default:

@@ -74,7 +74,7 @@ func (b *builder) fixTopicIDs(t *assemble.Target) {
 		}
 		id := like[0].TopicID.String()
 		b.addAction(t, own, plan.Action{Kind: plan.WritePartitionMeta, Confirm: true, Does: "partition.metadata with topic id " + id + ", instead of " + own.TopicID.String(),
-			Why: worstSummary([]*locatedFinding{x}) + fmt.Sprintf("; its records and epochs match those in the %s with the new id, wherever they overlap. "+
+			Why: worstSummary([]*locatedFinding{x}) + fmt.Sprintf("; its records and epochs match those in the %s with the new id, at all offsets that they share. "+
 				"Check the id with kafka-topics.sh --describe, because a wrong id makes the broker rename the directory to -stray", words.Count(len(like), "directory", "directories")),
 			Undo: "the old file is in lost+found", Edits: []plan.Edit{assemble.WriteTopicID(assemble.DirName(own), id)}}, []*locatedFinding{x})
 	}
@@ -146,7 +146,7 @@ func (b *builder) moveDirsAside(t *assemble.Target) {
 			b.moveDuplicateAside(x)
 		case x.dir != nil && x.dir.State == logdir.Future:
 			b.addAction(t, x.dir, plan.Action{Kind: plan.MoveAside, Confirm: true, Does: assemble.DirName(x.dir) + " is moved out of the log directory, which cancels the move to this disk",
-				Why:  worstSummary([]*locatedFinding{x}) + "; you must decide, because the broker would otherwise continue the move. The current directory has the original data",
+				Why:  worstSummary([]*locatedFinding{x}) + "; you must decide whether to cancel the move, because the broker would otherwise continue it. The current directory has the original data",
 				Undo: "its contents are in lost+found", Edits: []plan.Edit{{Op: plan.Remove, File: assemble.DirName(x.dir)}}}, []*locatedFinding{x})
 		}
 	}

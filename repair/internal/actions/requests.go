@@ -137,8 +137,8 @@ func (w *dirPlanner) rescan() {
 		w.scans[i] = true
 		first := w.log.Segments[0].BaseOffset
 		a := plan.Action{Kind: plan.LowerRecovery, Undo: "the old files are in lost+found",
-			Does: fmt.Sprintf("%s: sets %s to %d, its first segment. The clean shutdown marker is removed, so the next start scans this entire log", plan.RecoveryPoints, w.p.Name, first),
-			Why:  "requested with " + t.Typed + "; without the marker, the start also scans the last segment of every other log in the directory"}
+			Does: fmt.Sprintf("%s: sets %s to %d, the base offset of its first segment. The clean shutdown marker is removed, so the next start scans this entire log", plan.RecoveryPoints, w.p.Name, first),
+			Why:  "requested with " + t.Typed + "; without the clean shutdown marker, the start also scans the last segment of every other log in the directory"}
 		if at, ok := w.t.Dir.RecoveryPoints.Line(w.dir); ok && at > first && !w.lines[lineKey{w.t, plan.RecoveryPoints, w.dir.Topic, w.dir.Partition}] {
 			w.setLine(&a, plan.RecoveryPoints, first)
 		}

@@ -64,7 +64,7 @@ func (w *dirPlanner) divergenceCut() (*truncation, string) {
 		}
 	}
 	if ruled {
-		return t, fmt.Sprintf("broker %s is the leader (%s), and this log diverges from it at offset %d, so it must be truncated there to follow; export the records first", w.p.Ruling.Leader.Name, w.p.Ruling.Why, from)
+		return t, fmt.Sprintf("broker %s is the leader (%s), and this log diverges from it at offset %d, so this log must be truncated there before it can follow the leader; export the records first", w.p.Ruling.Leader.Name, w.p.Ruling.Why, from)
 	}
 	others := w.agreeingBrokers(from)
 	if len(others) < 2 {

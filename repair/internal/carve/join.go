@@ -336,6 +336,6 @@ func (c *imageScan) joinIfSingleLog() {
 		if a.to == b.from {
 			why = fmt.Sprintf("offset %d follows offset %d", b.from, a.to-1)
 		}
-		c.link(a, b, why+", and nothing suggests that the file has a second log")
+		c.link(a, b, why+", and nothing suggests that the file contains batches of a second log")
 	}
 }

@@ -75,7 +75,7 @@ func (c *imageScan) buildLogs() {
 			used[l.Dir] = true
 			named[l.Dir] = 1
 		} else if l.Partition != "" && !strings.HasPrefix(l.Partition, metadataTopic+"-") {
-			l.Doubts = append(l.Doubts, "another log in this file has the same name; it is either a diverged replica or a part that cannot be connected")
+			l.Doubts = append(l.Doubts, "another log in this file has the same name; that log is either a diverged replica or a part that cannot be connected to this one")
 			if n := named[l.Partition]; n > 0 && n < maxPlaces {
 				l.Dir, l.Place = l.Partition, n
 				named[l.Partition]++

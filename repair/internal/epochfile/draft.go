@@ -160,7 +160,7 @@ func (d *draft) refuseMalformed() {
 
 func (d *draft) fileEntry(e epoch.Entry) {
 	if d.lineage.Latest() < 0 && d.log.HasLegacy {
-		d.refuse(e, File, nil, "no batch of this log has an epoch, and an entry would make followers truncate wrongly")
+		d.refuse(e, File, nil, "no batch of this log has an epoch, and an entry would make followers truncate at the wrong offset")
 		return
 	}
 	if ok, why := d.fits(e); !ok {

@@ -128,7 +128,7 @@ func (f *facts) startInsideBatch() {
 	}
 	for b := range f.Blocks(f.log, first.StartOffset, first.StartOffset+1) {
 		if b.Whole() && b.Base < first.StartOffset && first.StartOffset <= b.Last {
-			f.start, f.startSource = first.StartOffset, "the old file, whose first entry is inside a batch and so must be the log start"
+			f.start, f.startSource = first.StartOffset, "the old file; its first entry starts inside a batch, which happens only at the log start"
 		}
 	}
 }

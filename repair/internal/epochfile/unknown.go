@@ -25,7 +25,7 @@ func (d *draft) listUnknowns(p *incident.Partition) {
 		d.addUnknown("this log has no batches, so the entries from other sources cannot be checked against it")
 	}
 	if slices.ContainsFunc(d.entries, func(e EpochEntry) bool { return e.Source == Sibling }) {
-		d.addUnknown("the original file may have had later start offsets than those taken from other replicas, if this replica caught up from a compacted log; either version works")
+		d.addUnknown("some start offsets were taken from other replicas. If this replica caught up from a compacted log, its original file may have had later start offsets; Kafka works with either")
 	}
 	d.unknownStarts()
 	d.unknowns = append(d.unknowns, d.unconfirmed...)
@@ -34,7 +34,7 @@ func (d *draft) listUnknowns(p *incident.Partition) {
 		n += d.log.Anomalies.Counts[k]
 	}
 	if n > 0 {
-		d.addUnknown("this log is unreadable in %d place(s) (see kafsck check); an epoch that was written only there has no entry", n)
+		d.addUnknown("this log is unreadable in %d place(s) (see kafsck check); if all batches of an epoch were in those places, that epoch has no entry", n)
 	}
 	c := NewestLeadership(p)
 	if c != nil && !p.Stale && d.copy.Broker.Known && c.Leader == d.copy.Broker.ID && c.LeaderEpoch > d.latest() && d.entryOf(c.LeaderEpoch) == nil {

@@ -87,9 +87,9 @@ func (a *logAction) checkCleaning() {
 		if text := assemble.DescribeRevival(r, "broker "+o.Broker.Name); text != "" {
 			a.Confirm, a.Why = true, a.Why+"; "+text+". It is safer to let the broker fetch this replica again"
 		} else if fewer {
-			a.Confirm, a.Why = true, a.Why+fmt.Sprintf("; broker %s has less data there than this log had, or is more compacted, so records may still be missing, including tombstones and markers", o.Broker.Name)
+			a.Confirm, a.Why = true, a.Why+fmt.Sprintf("; broker %s has less data at these offsets than this log had, or its log is more compacted. So records may still be missing, including tombstones and markers", o.Broker.Name)
 		} else if donorOnly {
-			a.Confirm, a.Why = true, a.Why+fmt.Sprintf("; this may bring back deleted keys, if it is really broker %s that lost their tombstones", o.Broker.Name)
+			a.Confirm, a.Why = true, a.Why+fmt.Sprintf("; this may bring back deleted keys, because the fault may instead be that broker %s lost their tombstones", o.Broker.Name)
 		}
 	}
 }

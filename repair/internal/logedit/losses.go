@@ -40,7 +40,7 @@ func (s *editor) describeTornTail(x *finding.Finding) string {
 		}
 	}
 	if len(whole) == 0 {
-		return text + ". No other replica among the inputs has them intact. If you find one that does, make it the leader"
+		return text + ". No other replica among the inputs has them intact. If you find a replica that has them, make it the leader"
 	}
 	if len(whole) > 1 {
 		return text + fmt.Sprintf(". Brokers %s have them intact, so one of those brokers must be the leader", words.List(whole))

@@ -109,7 +109,7 @@ func (c *PlanCommitted) Said() string {
 	default:
 		s += "No other replica among the inputs has these records. "
 	}
-	s += fmt.Sprintf("If this replica becomes leader, it reuses %s for new records, and consumers that are already past that point miss them", at)
+	s += fmt.Sprintf("If this replica becomes leader, it reuses %s for new records, and consumers that are already past that point miss the new records", at)
 	if c.WasEnd != nil {
 		s += fmt.Sprintf(" (without the repair, the log end stays at %d, so as a follower it would never fetch the missing records)", *c.WasEnd)
 	}

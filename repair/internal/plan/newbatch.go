@@ -67,14 +67,14 @@ func (n *NewBatch) Append(segment []byte) []byte {
 // checkGenerate returns what is wrong with a Generate edit, or "".
 func checkGenerate(a *Action, e *Edit) string {
 	if a.Kind != Extend || len(e.Batches) == 0 || path.Base(e.File) != fmt.Sprintf("%020d.log", e.Batches[0].Offset) {
-		return "only an extend action can generate a file, and it must be a .log named after its first batch"
+		return "only an \"extend\" action can generate a file, and it must be a .log named after its first batch"
 	}
 	for i, n := range e.Batches {
 		switch m := n.Marker; {
 		case n.Offset != e.Batches[0].Offset+int64(i) || n.Offset < 0 || n.LeaderEpoch < 0:
 			return fmt.Sprintf("batch %d: offset %d in leader epoch %d does not follow the batch before it", i, n.Offset, n.LeaderEpoch)
 		case (m == nil) == (n.Expire == "") || len(n.Expire) > math.MaxInt16:
-			return fmt.Sprintf("batch %d: it needs either a marker or a transactional id to expire", i)
+			return fmt.Sprintf("batch %d: it must specify either a marker or the transactional id to be expired", i)
 		case m != nil && (m.ProducerID < 0 || m.ProducerEpoch < 0 || m.CoordinatorEpoch < 0):
 			return fmt.Sprintf("batch %d: ids and epochs of a marker cannot be negative", i)
 		}

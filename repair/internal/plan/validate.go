@@ -224,7 +224,7 @@ func (v *validator) checkEdit(a *Action, e *Edit) string {
 func (v *validator) checkKeep(a *Action, e *Edit) string {
 	switch {
 	case len(e.Pieces) != 1 || e.Kept == nil:
-		return "a keep edit needs exactly one piece, and the field \"kept\""
+		return "a \"keep\" edit needs exactly one piece, and the field \"kept\""
 	case e.Kept.Why == "":
 		return "it must say why the bytes are not in the result"
 	}
@@ -233,7 +233,7 @@ func (v *validator) checkKeep(a *Action, e *Edit) string {
 	}
 	x := e.Pieces[0]
 	if r := &v.plan.Roots[x.Root]; !r.Source {
-		return fmt.Sprintf("root %d is not a source; bytes that edits remove from it are kept automatically", x.Root)
+		return fmt.Sprintf("root %d is not a source; when an edit removes bytes from that root, they are kept automatically", x.Root)
 	} else if want := KeptAs(r, x, v.files[FileKey{x.Root, x.File}].Size); e.File != want {
 		return fmt.Sprintf("the file for the kept bytes must be named %q", want)
 	}

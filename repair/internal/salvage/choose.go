@@ -68,7 +68,7 @@ func (w *partitionBuilder) chooseReference() {
 	w.ref = slices.MinFunc(with, better)
 	why := w.p.Ruling.Why
 	if implausibleEpoch {
-		why = "an unconfirmed leader epoch that occurs in only one batch was ignored"
+		why = "a leader epoch was ignored, because it occurs in only one batch and nothing confirms it"
 	} else if w.p.Ruling.Leader != nil {
 		why = fmt.Sprintf("%s, but no intact batch of broker %s is among the inputs", why, w.p.Ruling.Leader.Name)
 	}

@@ -203,10 +203,10 @@ func (w *partitionBuilder) planFiles() {
 	}
 	w.chooseHighWatermark()
 	if n.HighWatermark = w.report.HighWatermark; r.Spec.Partition {
-		w.note("no copy has a meta.properties with node and cluster ids, so the result is only a partition directory; a broker scans it once when it starts")
+		w.note("no copy has a meta.properties with node and cluster ids, so the result is only a partition directory; a broker scans the log once when it starts")
 	}
 	if o.suspectEpochs > 0 {
-		w.note("%s a leader epoch that conflicts with the adjacent batches, and no copy has the right one. The records are intact and are kept unchanged. "+
+		w.note("%s a leader epoch that conflicts with the adjacent batches, and no copy has the right epoch. The records are intact and are kept unchanged. "+
 			"An epoch that is too high blocks followers; kafsck repair plan on the result then offers to remove the batch", words.Count(o.suspectEpochs, "batch has", "batches have"))
 	}
 	w.noteUncomparedTail()
