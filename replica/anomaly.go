@@ -17,7 +17,7 @@ func (l *Log) HasFlaws() bool {
 }
 
 // AnomaliesIn returns Anomalies.Kept, followed by the gaps and damaged blocks in [from, to) that the pass counted
-// but did not store. The error is a failed read.
+// but did not store. It returns an error only if a segment cannot be read.
 func (l *Log) AnomaliesIn(from, to int64) ([]Anomaly, error) {
 	counts, out := l.Anomalies.Counts, slices.Clip(l.Anomalies.Kept)
 	if max(counts[Gap], counts[BadChecksum], counts[JunkBytes], counts[ZeroHole]) <= anomaly.MaxKept {

@@ -57,8 +57,8 @@ func (l *Log) Comparable(field string) string {
 	return string(hashField(nil, []byte(field), 0))
 }
 
-// hashField appends the hash of a field to a buffer. It uses known as the hash unless that is 0. Null and empty
-// fields are returned unchanged.
+// hashField appends the hash of a field to a buffer. If the argument known is not 0, it is used as the hash.
+// Null and empty fields are returned unchanged.
 func hashField(to, field []byte, known int64) []byte {
 	switch {
 	case known != 0:

@@ -36,10 +36,11 @@ const (
 	// headerCost and hashCost are the approximate bytes that a bundle needs for one batch header and for the
 	// hashes of one record.
 	headerCost, hashCost = 12, 20
-	// hashedPerBudget limits the second read, which hashes records, to this multiple of the budget.
+	// hashedPerBudget limits the second read of a log, which hashes its records. That read covers
+	// at most this multiple of Collector.Budget.
 	hashedPerBudget = 16
-	// The newest recentEpochs epoch changes get a share of the budget. The newest markedEpochs get only the
-	// headers of the batches around them.
+	// recentEpochs is how many of the newest leader epoch changes get a share of the budget for detail.
+	// markedEpochs is how many of the newest changes get at least the headers of the batches around them.
 	recentEpochs, markedEpochs = 4, 64
 	// maxFlawed limits how many damaged batches of a log are described individually.
 	maxFlawed = 4096
@@ -61,7 +62,8 @@ func (c *Collector) Read(ctx context.Context, src Source, opt Options) (*Log, er
 	return Read(ctx, src, opt)
 }
 
-// Save writes the detail of a log, and returns its description.
+// Save writes the batch headers and record hashes of a log to the bundle, as far as the budget
+// allows, and returns the log's description.
 func (c *Collector) Save(ctx context.Context, l *Log) (*bundle.Log, error) {
 	defer l.Release()
 	wanted := c.wanted(l)
@@ -222,8 +224,8 @@ func (l *Log) offsetBefore(bytes int64) int64 {
 	return 0
 }
 
-// newestProducers returns the id and last offset of the most recent producers, at most limit of them. No producer
-// outside the list wrote at or after the offset from.
+// newestProducers returns the id and last offset of the most recent producers, at most limit of them. The result
+// from is an offset at or after which only the listed producers have written.
 func (l *Log) newestProducers(limit int) (list [][2]int64, from int64) {
 	if l.Producers == nil || l.Producers.Overflow {
 		return nil, l.LogEndOffset
@@ -236,7 +238,8 @@ func (l *Log) newestProducers(limit int) (list [][2]int64, from int64) {
 	return list, 0
 }
 
-// stretches converts the windows of an ascending log to the stretches of the bundle format.
+// stretches converts the fingerprint windows of a log to the checksummed offset ranges (stretches)
+// that a bundle stores. The offsets of the log must ascend.
 func (f *Fingerprint) stretches(end int64) []bundle.Stretch {
 	out := make([]bundle.Stretch, len(f.windows))
 	for i, w := range f.windows {

@@ -21,7 +21,7 @@ type (
 	Block = block.Block
 	// Flaw is a set of bits that says what is wrong with a block.
 	Flaw = block.Flaw
-	// Doubt overrides the leader epoch of some batches. See [Log.Doubt].
+	// Doubt is a correction of the leader epoch in some batch headers. See [Log.Doubt].
 	Doubt = headers.Doubt
 	// Producer is Kafka's state for one producer id.
 	Producer = producers.Producer

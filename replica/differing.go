@@ -86,8 +86,8 @@ func (l *Log) hashedFrom() int64 {
 	return math.MinInt64
 }
 
-// byStretches compares the checksums of the stretches. Where they differ, it compares the blocks that the bundles
-// have.
+// byStretches compares two logs by the checksums of their offset ranges (stretches). Where the checksums differ,
+// it compares the individual blocks that the bundles have.
 func (c *comparison) byStretches(a, b *Log) (err error) {
 	coarse, _ := unequal(slices.Values(a.stretches()), slices.Values(b.stretches()))
 	for _, s := range coarse {
@@ -124,8 +124,8 @@ func (l *Log) stretches() []bundle.Stretch {
 	return list
 }
 
-// TimesAround returns bounds for the largest timestamp below an offset. They are -1 if there is no batch to take
-// them from.
+// TimesAround returns a lower and an upper bound for the largest timestamp below an offset. A bound is -1 if
+// there is no batch to take it from.
 func (l *Log) TimesAround(offset int64) (atLeast, atMost int64) {
 	atLeast, atMost = -1, -1
 	for _, s := range l.stretches() {
@@ -139,8 +139,9 @@ func (l *Log) TimesAround(offset int64) (atLeast, atMost int64) {
 	return atLeast, atMost
 }
 
-// finest yields a span in the most detail available: a stretch for each known block, and the stored summary where
-// the blocks are unknown.
+// finest yields the offsets of a span in as much detail as is available. Where the individual blocks are known,
+// it yields one stretch for each. Elsewhere it yields the stretches that the bundle stores, which summarize many
+// blocks.
 func (l *Log) finest(in Span, failed *error) iter.Seq[bundle.Stretch] {
 	list := []bundle.Stretch{{From: in.From, To: in.To, Detail: bundle.Batches}}
 	if l.collected != nil {

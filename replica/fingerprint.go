@@ -47,7 +47,8 @@ func (f *Fingerprint) add(b *Block, prevNext int64, prevEpoch int32) {
 	}
 }
 
-// window returns the window for a base offset. If that window does not exist yet, it is created from fresh.
+// window returns the window that contains a base offset. If that window does not exist yet, it is
+// initialized from the argument fresh.
 func (f *Fingerprint) window(base int64, fresh Window) *Window {
 	fresh.key = base >> f.shift
 	n := len(f.windows)

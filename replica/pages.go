@@ -12,7 +12,7 @@ import (
 	"kafsck/replica/internal/headers"
 )
 
-// page is a stretch whose batch headers, and perhaps records, are stored in a bundle.
+// page is a range of offsets for which a bundle stores the batch headers, and perhaps the records.
 type page struct {
 	bundle.Stretch
 	in *bundle.Bundle
@@ -188,7 +188,8 @@ func (l *Log) summaries(from, to int64, each func(*Block) bool) {
 	}
 }
 
-// findStored returns the page that stores a block with the flag has: bundle.HasRecords or bundle.HasRaw.
+// findStored returns the page that stores a block with the required content. The argument has is
+// bundle.HasRecords or bundle.HasRaw.
 func (l *Log) findStored(b *Block, has int64) (*pageData, *storedBlock, error) {
 	for _, p := range l.collected.pages {
 		if p.To <= b.Base || p.From > b.Base || b.Summary {
@@ -210,8 +211,8 @@ func (l *Log) findStored(b *Block, has int64) (*pageData, *storedBlock, error) {
 	return nil, nil, l.lackError(b.Base, b.Next(), bundle.Hashes)
 }
 
-// ReadBlock reads the bytes of a block into buf, which is grown as needed. Unlike ReadRaw it also
-// finds those that a bundle has saved. The error is a *segment.ReadError.
+// ReadBlock reads the bytes of a block into buf, which is grown as needed. Unlike ReadRaw, it also
+// works for blocks whose bytes are saved in a bundle. The error is a *segment.ReadError.
 func (l *Log) ReadBlock(b *Block, buf []byte) ([]byte, error) {
 	if l.collected == nil {
 		return l.ReadRaw(b.Segment, b.Position, b.Length, buf)

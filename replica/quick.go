@@ -15,17 +15,18 @@ import (
 // DefaultProbeBytes is about how much a quick read takes on each side of an offset that it probes.
 const DefaultProbeBytes = 2 << 10
 
-// transactionalTail is how much of the tail, in probes, is read of a log in which transactions may be open
-// without a snapshot that lists them.
+// transactionalTail is how much is read at the end of a log that may have open transactions which no
+// producer snapshot lists. It is a multiple of the probe size.
 const transactionalTail = 1 << 12
 
-// tailFactors are the sizes of the tail, in probes, that a quick read tries one after the other until it
-// has seen where each open transaction begins.
+// tailFactors are the amounts to read at the end of a log, as multiples of the probe size. A quick read
+// tries them in order until it has seen where each open transaction begins.
 var tailFactors = [...]int64{0, transactionalTail, 1 << 16}
 
 // Quick says how much a quick read takes.
 type Quick struct {
-	// ProbeBytes replaces DefaultProbeBytes unless it is 0. Logs that are smaller than 128 probes are read in full.
+	// ProbeBytes replaces DefaultProbeBytes unless it is 0. Logs that are smaller than 128 times this size are read
+	// in full.
 	ProbeBytes int64
 	// TailBytes is about how much more to read before the end of the shortest live replica.
 	TailBytes int64

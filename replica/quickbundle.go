@@ -10,11 +10,12 @@ import (
 	"kafsck/internal/files/bundle"
 )
 
-// A bundle stores each range that a quick read skipped as a summary stretch without batches. Brokers are
-// collected separately, so unlike in a quick read of directories, the replicas skip different ranges.
+// A bundle stores each range that a quick read skipped as a stretch without batches. Each broker is
+// collected on its own, so the replicas of a partition skip different ranges. In a quick read of
+// directories, they all skip the same ones.
 
-// A quick collection reads a tail of a fifth of Collector.Budget, but at least bundleTailProbes probes. It
-// needs a tail because it cannot know where the other replicas end.
+// A quick collection reads the end of each log: a fifth of Collector.Budget, but at least bundleTailProbes
+// times the probe size. This is needed because one broker cannot know where the other replicas end.
 const bundleTailProbes = 24
 
 func isUnread(s *bundle.Stretch) bool { return s.Detail == bundle.Summary && s.Count == 0 }
@@ -89,8 +90,9 @@ func (l *Log) takeUnread(list []bundle.Unread) error {
 	return nil
 }
 
-// supplementUnread replaces parts of the unread stretches with the batches of a supplement. There is no checksum
-// to verify them against, so it accepts only intact batches that have the expected leader epoch.
+// supplementUnread fills in ranges that a quick collection skipped with the batches from a supplementary bundle.
+// There is no checksum to verify those batches against, so it accepts only intact ones that have the expected
+// leader epoch.
 func (l *Log) supplementUnread(pages []*page) error {
 	c := l.collected
 	var stretches []bundle.Stretch

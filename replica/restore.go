@@ -14,12 +14,13 @@ import (
 // collected holds the data that replaces the segment files for a log from a bundle.
 type collected struct {
 	facts *bundle.Log
-	// stretches cover the entire log without overlap. blocks[i] are the pages with the blocks of stretches[i].
+	// stretches are offset ranges that cover the entire log without overlap. blocks[i] lists the pages that
+	// hold the blocks of stretches[i].
 	stretches []bundle.Stretch
 	blocks    [][]*page
 	pages     []*page // all pages, including those of supplements
-	// supplemented are the offsets that supplements were collected for, even if a supplement did not match the
-	// log.
+	// supplemented are the offsets for which a supplementary bundle was collected, even if that bundle turned
+	// out not to match the log.
 	supplemented detailSpans
 	cache        [4]*pageData // guarded by Log.mu
 }

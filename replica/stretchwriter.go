@@ -11,14 +11,15 @@ import (
 	"kafsck/segment"
 )
 
-// A stretch with detail ends when it reaches any of these limits.
+// A stretch whose batch headers are stored ends when it reaches any of these limits.
 const (
 	stretchBatches = 4096
 	stretchRecords = 1 << 15
 	stretchPayload = 2 << 20
 )
 
-// stretchWriter divides a log into stretches, and writes each to the bundle at the wanted level of detail.
+// stretchWriter divides a log into ranges of offsets, called stretches, and writes each to the bundle at
+// the wanted level of detail.
 type stretchWriter struct {
 	*Collector
 	ctx        context.Context
@@ -47,7 +48,8 @@ func newStretchWriter(ctx context.Context, c *Collector, l *Log, wanted detailSp
 	return w
 }
 
-// addWindows adds the entire log from its fingerprint. It reads only those windows again that need detail.
+// addWindows adds the entire log, using the checksums in its fingerprint. It reads the log again only for
+// the windows that must be stored in detail.
 func (w *stretchWriter) addWindows() error {
 	l := w.log
 	w.boundaries = l.Fingerprint.boundaries(l.Bytes)

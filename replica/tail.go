@@ -18,7 +18,8 @@ type Tail struct {
 const usualTailBytes = 20 << 10
 
 // ReadTail finds the last intact format 2 batch within the last limit bytes of a segment. It does not use the
-// index, which may have been copied at a different time than the segment. The error is a failed read.
+// index, which may have been copied at a different time than the segment. It returns an error only if the
+// segment cannot be read.
 func ReadTail(s *logdir.Segment, limit int64) (tail Tail, ok bool, err error) {
 	r, err := s.Log.Open()
 	if err != nil {

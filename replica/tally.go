@@ -67,7 +67,8 @@ func (t *tally) Progress() bool {
 	return t.err == nil
 }
 
-// pauseOrResumeTable stops caching blocks while the rest of the log would evict them anyway.
+// pauseOrResumeTable stops caching blocks while so much of the log remains that they would be
+// evicted anyway, and resumes caching after that.
 func (t *tally) pauseOrResumeTable() {
 	l := t.log
 	if t.totalSize == 0 || l.Batches == 0 {

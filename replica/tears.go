@@ -13,10 +13,12 @@ type Tear struct {
 	Last bool
 }
 
-// Tears returns the tears among the stored anomalies. The error is a failed read.
+// Tears finds the segments, other than the last one, that end in an incomplete batch with offsets
+// missing after it. It looks only at the anomalies in l.Anomalies.Kept. It returns an error only if
+// a segment cannot be read.
 func (l *Log) Tears() ([]Tear, error) { return l.TearsIn(l.Blocks) }
 
-// TearsIn is like Tears, but reads blocks through the given function.
+// TearsIn is like Tears, but reads blocks through the given function instead of l.Blocks.
 func (l *Log) TearsIn(blocks func(from, to int64) iter.Seq2[Block, error]) ([]Tear, error) {
 	var out []Tear
 	for _, a := range l.Anomalies.Kept {

@@ -22,8 +22,8 @@ func (l *Log) UnreadBytes() (bytes int64) {
 	return bytes
 }
 
-// ReadToEndFrom returns the offset after the last skipped range, from which on everything was read. It is 0
-// after a full read.
+// ReadToEndFrom returns the offset after the last range that a quick read skipped. Everything from that
+// offset to the log end was read. It returns 0 after a full read.
 func (l *Log) ReadToEndFrom() int64 {
 	if n := len(l.Unread); n > 0 {
 		return l.Unread[n-1].To
@@ -36,7 +36,8 @@ func (l *Log) ReadToEndFrom() int64 {
 func (l *Log) NeedsFullRead() bool { return l.needsFullRead.Load() }
 
 // BlocksAroundUnread yields all blocks of a log like Blocks, but does not read the ranges of Unread that end at
-// or below an offset. It yields one block with Summary set for each of them, with its position and length.
+// or below an offset. For each such range it yields a single block, which has Summary set and gives the
+// position and length of the range.
 func (l *Log) BlocksAroundUnread(below int64) iter.Seq2[Block, error] {
 	return func(yield func(Block, error) bool) {
 		from := int64(math.MinInt64)
@@ -78,8 +79,8 @@ func (l *Log) startAfterUnread(start walk.Start, from int64) walk.Start {
 	return walk.Start{Segment: u.Segment, Position: u.Position, Offset: u.From, Epoch: u.Epoch}
 }
 
-// checkingUnread wraps the yield function of a walk that begins at the offset next, or -1 if that is unknown. The
-// wrapper sets needsFullRead if a block in a skipped range is not what the quick read assumed.
+// checkingUnread wraps the yield function of a walk. next is the offset at which the walk begins, or -1 if that
+// is unknown. The wrapper sets needsFullRead if a block in a skipped range is not what the quick read assumed.
 func (l *Log) checkingUnread(next int64, yield func(*Block) bool) func(*Block) bool {
 	if len(l.Unread) == 0 {
 		return yield

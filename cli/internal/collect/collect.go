@@ -23,8 +23,8 @@ type Options struct {
 	SinceMs int64
 	// Rate limits reading, in bytes per second. 0 means no limit.
 	Rate int64
-	// Detail is how many bytes of detail the bundle may hold for each log. With 0, a default total
-	// is divided among all logs.
+	// Detail is how many bytes of batch headers and record hashes the bundle may hold for each log.
+	// If it is 0, a default total is divided among all logs.
 	Detail int64
 	// Whole selects the partitions that get full detail.
 	Whole input.Patterns
@@ -199,8 +199,8 @@ func (x *collection) run(j *job) {
 		if x.ctx.Err() != nil {
 			return
 		}
-		// A broker may remove and roll segments at any time. That matters only if it disturbed the
-		// reading.
+		// A running broker may delete and roll segments at any time. That matters only if it
+		// interfered with reading the directory.
 		settled := s.stillValid(later) && (clean || s.sameFiles(later) && (!j.dir.Live || attempt > 1 && !s.swapping()))
 		if !settled && attempt == attempts {
 			listing.Facts = x.out.AddJSON(factsName, bundle.Facts{Error: errUnsettled})

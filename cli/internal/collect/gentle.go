@@ -23,8 +23,8 @@ type gentleFS struct {
 	quick bool
 	// hideCleaned leaves out what a running cleaner is still writing.
 	hideCleaned bool
-	// sinceMs, unless it is 0, hides the oldest segments that were last written before that time.
-	// older counts the hidden segments.
+	// sinceMs, unless it is 0, hides the oldest segments if they were last written before that
+	// time. older counts the hidden segments.
 	sinceMs int64
 	older   int
 }

@@ -96,8 +96,9 @@ func (x *collection) saveLogs(j *job, l *bundle.Listing, facts *bundle.Facts, so
 			clean, routine = onlyRoutineAnomalies(log), startIsRoutine(log)
 			unread, j.skippedBytes = log.Unread, log.UnreadBytes()
 		}
-		// Overlapping segments may only mean that the cleaner was at work. Only the other brokers
-		// can show that, so save the log without the overlapping segment too.
+		// Overlapping segments can be harmless: the cleaner may have been replacing them while they
+		// were read. That can be decided only later, by comparing with the other brokers' replicas.
+		// So also save a version of the log without the overlapping segment.
 		saved.Alternative = i >= listed
 		if without, found := log.WithoutOverlappingSegment(); found && src.State == replica.Live && !p.LogDir.CleanShutdown && i < listed+maxAlternatives {
 			sources = append(sources, without)

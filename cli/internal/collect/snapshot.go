@@ -28,7 +28,8 @@ func (s snapshot) isMetadata() bool {
 func (x *collection) list(p *logdir.Partition) snapshot {
 	s := snapshot{Partition: p, listing: bundle.Listing{Path: p.Dir, ReadFromMs: now()}}
 	tree := &gentleFS{FS: p.LogDir.FS, pace: &x.pace, quick: x.Quick, hideCleaned: p.LogDir.Live}
-	// Any record of an internal topic may be the evidence that is needed.
+	// --since does not apply to internal topics and the metadata log, because any of their records
+	// may be needed as evidence.
 	if _, internal := internaltopic.TopicOf(p.Topic); !internal && !s.isMetadata() {
 		tree.sinceMs = x.SinceMs
 	}

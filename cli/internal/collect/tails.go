@@ -9,7 +9,8 @@ import (
 )
 
 // TailRequests returns requests for the records that the replicas of a crashed partition need from
-// each other. It adds the detail that the verdict lacks, so that one more collection is enough.
+// each other. It also requests any batch headers and record hashes that the verdict lacks, so that
+// one more run of collect is enough.
 func TailRequests(p *incident.Partition) (list []Request) {
 	for _, u := range p.Undetermined {
 		for _, detail := range []bundle.Detail{bundle.Batches, bundle.Hashes} {

@@ -60,8 +60,9 @@ func (x *collection) saveZooKeeper(index *bundle.Index) {
 	}
 }
 
-// errNoSnapshots refuses a dataLogDir alone. Only the snapshots show which nodes are Kafka's, and logs
-// without those nodes would make an old snapshot look current.
+// errNoSnapshots is returned if ZooKeeper's dataLogDir is given without its dataDir. Only the
+// snapshots show which nodes belong to Kafka. Without them those nodes would be filtered out of the
+// transaction logs, and an old snapshot would then look current.
 var errNoSnapshots = errors.New("ZooKeeper's snapshots are missing; give its dataDir and its dataLogDir in one command")
 
 // keepKafkaState returns a filter that keeps only the nodes from which the state of a cluster is built.
@@ -104,7 +105,8 @@ func maskConfig(data []byte) []byte {
 	return masked
 }
 
-// listedPath ends in version-2, because a search skips copies such as version-2.bak.
+// listedPath returns the path under which a ZooKeeper directory is listed in the bundle. It always
+// ends in version-2, because the search for inputs skips other names, such as version-2.bak.
 func listedPath(dir *logdir.ZooKeeperDir) string {
 	if path.Base(dir.Path) == "version-2" {
 		return dir.Path

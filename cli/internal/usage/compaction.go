@@ -19,8 +19,8 @@ const maxKeys = 2 << 20
 
 var errNoRecords = errors.New("a bundle does not show what compaction would free; run kafsck usage --level records on the broker")
 
-// readCompactable estimates how many bytes compaction would free if nothing kept the cleaner from
-// the replica. On an error it returns -1.
+// readCompactable estimates how many bytes the cleaner would free if it compacted the replica now.
+// It returns -1 on an error.
 func (x *Replica) readCompactable(ctx context.Context, atMs int64) (int64, error) {
 	if x.Dir.Collected != nil {
 		return -1, errNoRecords
@@ -64,7 +64,8 @@ func withFile(file *logdir.File, read func(f logdir.OpenFile, size int64) error)
 }
 
 // compactor adds up the records that the cleaner would drop: those with a newer record of the same key,
-// those of aborted transactions, and expired tombstones. Each counts with its share of its batch.
+// those of aborted transactions, and expired tombstones. The size of each record is taken to be its
+// share of the batch's size.
 //
 // Source: Cleaner.shouldRetainRecord and shouldDiscardBatch.
 type compactor struct {

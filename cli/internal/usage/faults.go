@@ -22,8 +22,8 @@ const (
 
 func someTopics(list []*Replica) string { return words.Some(topicsOf(list), 2) }
 
-// deleteMisdated proposes to delete the segments that would have expired if their timestamps were
-// not in the future.
+// deleteMisdated handles segments that retention keeps only because their timestamps are in the
+// future. It proposes to delete those that were really written before the retention period.
 func (r *Report) deleteMisdated(list []*Replica) []Remedy {
 	t, s := list[0].Topic, list[0].settings
 	if ownedBySystem(t) || s.Uploads() { // the command would also delete from remote storage
@@ -58,9 +58,10 @@ func (r *Report) deleteMisdated(list []*Replica) []Remedy {
 	return []Remedy{m}
 }
 
-// expiredTo returns the offset up to which a log would have expired if each segment with a future
-// timestamp were dated by its file's modification time, or by the next segment. Neither of those
-// times can be earlier than the segment's last write.
+// expiredTo returns the offset below which a log is really older than its retention period. It
+// ignores timestamps in the future. A segment with such a timestamp is dated by its file's
+// modification time or by the next segment, whichever is earlier. This is safe because neither time
+// can be before the segment's last write.
 func expiredTo(x *Replica, nowMs int64) int64 {
 	l := x.Rest
 	l.Segments = slices.Clone(l.Segments)
@@ -97,7 +98,8 @@ func (r *Report) rebuildTimeIndexes(list []*Replica) []Remedy {
 	}}
 }
 
-// addRelease adds what retention and the cleaner free once a change has removed the obstacle.
+// addRelease adds to m the bytes that retention or the cleaner can free once the fault is fixed.
+// The function change applies the fix to a copy of each replica's log and settings.
 func (r *Report) addRelease(m *Remedy, list []*Replica, change func(*broker.StoredLog, *broker.LogConfig)) {
 	for _, x := range list {
 		l, c := x.Rest, x.settings.LogConfig

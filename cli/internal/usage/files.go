@@ -193,8 +193,8 @@ func (d *Disk) addLeftover(s *Sizes, kind LeftoverKind, p *logdir.Partition, fil
 }
 
 // preallocated adds up the sizes of the selected index files that are larger than their .log, and
-// so must be nearly empty. Leftovers are judged by size alone, because a bundle has only their
-// sizes.
+// so must be nearly empty. It uses only file sizes, because a bundle stores nothing else about
+// leftover files.
 func preallocated(p *logdir.Partition, selected func(*logdir.File) bool) (n int64) {
 	for _, s := range p.Segments {
 		for _, index := range []*logdir.File{s.Index, s.TimeIndex} {

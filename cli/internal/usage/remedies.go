@@ -118,7 +118,8 @@ func (r *Report) setCommand(t *Topic, name string, value any) []string {
 	return []string{visible.Command(kafkacmd.SetTopic(r.Release(t.Cluster), t.Name, fmt.Sprint(name, "=", value))...)}
 }
 
-// letRun returns the remedy for segments that are already due: letting the broker run.
+// letRun returns the remedy for segments that are already due for deletion. The broker only has to
+// run, and retention deletes them.
 func (r *Report) letRun() []Remedy {
 	m := Remedy{Bytes: sum(r.Replicas, func(x *Replica) int64 { return x.DueBytes }), Commands: []string{r.Again("predict", "start")},
 		What: "Let the broker run. It checks retention every 5 minutes by default. If it is stopped, see first what else its start does.",
@@ -186,7 +187,7 @@ const (
 var periods = []int64{365 * dayMs, 90 * dayMs, 30 * dayMs, 14 * dayMs, 7 * dayMs, 3 * dayMs, dayMs, 12 * hourMs, 6 * hourMs, hourMs}
 
 // ownedBySystem reports whether a topic belongs to Kafka or to a service such as a schema registry. Old
-// records of those are still state, so their deletion is never proposed.
+// records in such topics can still be current state, so deleting them is never proposed.
 func ownedBySystem(t *Topic) bool { return strings.HasPrefix(t.Name, "_") }
 
 // lowerLimit proposes the longest retention time that frees a quarter of the logs. If every such

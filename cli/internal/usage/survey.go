@@ -64,7 +64,8 @@ type Node struct {
 const (
 	// defaultMaxMapCount is vm.max_map_count in most Linux distributions.
 	defaultMaxMapCount = 65_530
-	// mapWarning leaves room for the JVM's own maps and for some days of growth.
+	// mapWarning is the number of mapped index files at which a warning is given. It leaves room
+	// for the JVM's own maps and for some days of growth.
 	mapWarning = defaultMaxMapCount * 8 / 10
 )
 
@@ -87,7 +88,8 @@ type Topic struct {
 type settings struct {
 	clusterstate.LogSettings
 	config incident.TopicConfig
-	// before are the settings without Options.Set; nil if that does not apply.
+	// before holds the settings as they are without Options.Set. It is nil if Options.Set does not
+	// apply to the topic.
 	before *broker.LogConfig
 	minISR incident.Setting
 }

@@ -363,7 +363,7 @@ func (p *printer) moveCommand() string {
 	if len(p.Nodes) == 1 && !slices.ContainsFunc(p.Disks, func(d *Disk) bool { return d.Dir.Collected != nil || d.Dir.Archived() || d.Dir.Partial || d.Dir.Bare }) {
 		return p.Again("usage", extra...)
 	}
-	// --set without the filters would apply to every topic.
+	// Repeat the filters in the command, because without them --set would apply to every topic.
 	for _, topic := range p.Named {
 		extra = append(extra, "--topic", topic)
 	}

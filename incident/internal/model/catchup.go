@@ -68,7 +68,7 @@ type FollowerCatchup struct {
 // Truncates reports whether the follower removes any offsets from the end of its log.
 func (f *FollowerCatchup) Truncates() bool { return f.TruncateTo < f.LogEnd }
 
-// CatchupUntold names a partition whose catch-up cannot be predicted, and the reason.
+// CatchupUntold names a partition whose catch-up cannot be predicted, and gives the reason.
 type CatchupUntold struct {
 	Partition, TopicID, Why string
 	Alone                   bool // the inputs have at most one live replica of the partition

@@ -29,7 +29,8 @@ type Cluster struct {
 	Refetching []BrokerRef
 
 	// ZooKeeper is what the newest ZooKeeper server among the inputs holds about the cluster, or nil. It is set
-	// even if it is not the source of State, because it has another cluster id or because KRaft was in charge.
+	// even if State comes from elsewhere, which happens if ZooKeeper has another cluster id or if KRaft was in
+	// charge.
 	ZooKeeper *zkstate.Cluster
 	// FormerIDs maps the id on a broker's disks to the ids that ZooKeeper suggests it had before.
 	FormerIDs map[int32][]int32
@@ -44,7 +45,8 @@ type Cluster struct {
 	Joined func() JoinedMetadata
 	// JoinReported is set if the failed reads of Joined are already in Incident.Errors.
 	JoinReported bool
-	// AbsentQuorum is advice for when the inputs lack the controllers' metadata logs and those logs are lost.
+	// AbsentQuorum is set if the inputs lack the controllers' metadata logs. It says what to do if those logs
+	// are really lost, and not just left out of the copy.
 	AbsentQuorum string
 
 	Disks      map[*logdir.Broker]*Disk

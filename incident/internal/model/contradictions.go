@@ -38,8 +38,8 @@ func (cl *Cluster) Contradicts(v broker.Version) []string {
 	if beforeKRaft {
 		say("the inputs use KRaft (a metadata log, or meta.properties version 1), which needs Kafka 2.8 or later")
 	}
-	// The newest release that kafsck models also stands for all later releases, so no metadata.version can be too
-	// new for it.
+	// The newest release that kafsck models also stands for all later releases, so no metadata.version is too new
+	// for that release.
 	olderThanLatest := v.Before(broker.Latest.Major, broker.Latest.Minor)
 	if level, first, ok := cl.metadataRelease(); ok && olderThanLatest && !beforeKRaft && v.Before(first.Major, first.Minor) {
 		say("the cluster's metadata.version is %d, which needs Kafka %s or later", level, first)

@@ -41,7 +41,8 @@ type Copy struct {
 	// Extra is set if the broker has two live directories of this partition and this is the one with the older
 	// epoch or the shorter log. A broker refuses to start with both.
 	Extra bool
-	// Fragments counts the parts that could still be read after a read of the log failed. Otherwise it is zero.
+	// Fragments counts the segments, batches and bytes that could still be read from a log that had a read
+	// error. It is zero if the log was read without an error.
 	Fragments Extent
 
 	Disk *Disk
@@ -50,8 +51,8 @@ type Copy struct {
 	Override diff.Content
 	// Shared caches the results of comparisons between the copies of the partition. It may be nil.
 	Shared *diff.Shared
-	// Clipped is set if this copy is not on disk, but is the prediction of a log after its broker's start has
-	// truncated it.
+	// Clipped is set if this copy does not exist on disk. It then represents the log as it will be after the
+	// broker has started and truncated it.
 	Clipped bool
 }
 

@@ -29,8 +29,8 @@ func (m Moment) Recorded() bool { return m.Offset >= 0 }
 type Run struct {
 	Process
 	Registered Moment
-	// Stopping is when the process began a controlled shutdown. Down is when it was last fenced, or else replaced.
-	// Replaced is when the broker's next process registered.
+	// Stopping is when the process began a controlled shutdown. Down is when it was last fenced or, if it never
+	// was, when it was replaced. Replaced is when the broker's next process registered.
 	Stopping, Down, Replaced Moment
 }
 
@@ -57,14 +57,14 @@ type Crash struct {
 	// MayLead lists the brokers that Kafka may elect while the crash is Pending. An election is certain only after
 	// all brokers in Awaited have started. See controller.Outlook.
 	MayLead, Awaited []int32
-	// Shortest is the broker in MayLead with the shortest log, if the crash has shortened a log. Partition.Losses
-	// then lists what that log lacks; see Partition.LossBaseline.
+	// Shortest is the broker in MayLead with the shortest log, provided that the crash has shortened any log.
+	// Partition.Losses then lists what this broker's log lacks; see Partition.LossBaseline.
 	Shortest *BrokerRef
 	// Leader is the broker that led after the crash, and LeaderEpoch is its epoch. Both are -1 while the crash is
 	// Pending.
 	Leader, LeaderEpoch int32
-	// Resumed is set if Leader is one of the in-sync replicas that crashed. InPlace is set if it was the leader
-	// before and kept its epoch, because the controller never replaced it.
+	// Resumed is set if Leader is one of the in-sync replicas that crashed. InPlace is set if Leader also led
+	// before the crash and kept its leader epoch, because the controller never replaced it.
 	Resumed, InPlace bool
 	// End is the log end offset that the crash left: that of the longest replica while the crash is Pending, and
 	// afterwards that of the new leader. It is nil if that replica is not among the inputs.
@@ -134,9 +134,9 @@ func (p *Partition) LossBaseline() *Copy {
 	return p.Ruling.LeaderCopy
 }
 
-// AwaitsStart reports whether a loss can still be prevented before the brokers start. That is so if all in-sync
-// replicas have crashed, and the records are in a replica that is longer than the one Kafka may elect, or may be in
-// a replica that is not among the inputs.
+// AwaitsStart reports whether a loss can still be prevented before the brokers start. That requires that all
+// in-sync replicas have crashed. In addition, either the records are in a replica that is longer than the one Kafka
+// may elect, or they may be in a replica that is not among the inputs.
 func (p *Partition) AwaitsStart(l *Loss) bool {
 	crash, short := p.PendingCrash(), p.LossBaseline()
 	if crash != nil && l.Cause == CauseCrash && len(l.AskFor) > 0 {
@@ -150,7 +150,8 @@ func (p *Partition) AwaitsStart(l *Loss) bool {
 	})
 }
 
-// LostSoFar returns the losses without those that only a start would cause.
+// LostSoFar returns the losses that have already happened. It leaves out those that will happen
+// only when the brokers start.
 func (p *Partition) LostSoFar() []Loss {
 	return slices.DeleteFunc(slices.Clone(p.Losses), func(l Loss) bool { return p.AwaitsStart(&l) })
 }

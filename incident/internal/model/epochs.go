@@ -71,7 +71,8 @@ type EpochPair struct {
 	epoch.Meeting
 }
 
-// Election is one leader epoch as the cluster metadata record it.
+// Election describes one leader epoch of a partition according to the cluster metadata: who became
+// the leader, when, and whether the election was unclean.
 type Election struct {
 	Epoch        int32
 	Leader       int32                  // -1 if the partition had no leader in this epoch
@@ -86,8 +87,8 @@ type Election struct {
 const (
 	// SiblingFile means that the file was copied from another replica: it is identical to that replica's file.
 	SiblingFile epoch.DifferenceKind = "sibling-file"
-	// LaterStart means that a follower has the epoch start later, because compaction had removed its first records
-	// before the follower fetched them.
+	// LaterStart means that the epoch starts at a higher offset on a follower than on another replica. Compaction
+	// had removed the epoch's first records before the follower fetched them.
 	LaterStart epoch.DifferenceKind = "later-start"
 	// LeaderUnknown means that the leader's file lacks the leader's current epoch.
 	LeaderUnknown epoch.DifferenceKind = "leader-epoch-missing"
@@ -243,8 +244,9 @@ func rangesOf(l *replica.Log, changes []kraft.Change) []EpochRange {
 	return out
 }
 
-// inMetadata reports whether the controller ever assigned an epoch; nil if the metadata do not reach back
-// that far. Epochs are consecutive, so those between two known ones existed.
+// inMetadata reports whether the controller ever assigned a leader epoch. It returns nil if the metadata
+// do not reach back that far. Epochs are consecutive, so every epoch between two known ones must have
+// existed.
 func inMetadata(e int32, changes []kraft.Change) *bool {
 	if len(changes) == 0 {
 		return nil
@@ -264,7 +266,7 @@ func inMetadata(e int32, changes []kraft.Change) *bool {
 	return &known
 }
 
-// compareCopies adds the differences that need several replicas.
+// compareCopies adds the differences that can be found only by comparing replicas with each other.
 func (e *Epochs) compareCopies(p *Partition) {
 	var live []*CopyEpochs
 	for i := range e.Copies {
@@ -291,8 +293,8 @@ func (e *Epochs) compareCopies(p *Partition) {
 	}
 }
 
-// contradicts reports whether the batches disprove an entry of the file. That is needed to call a file copied,
-// because in-sync replicas normally have identical files.
+// contradicts reports whether the batches disprove an entry of leader-epoch-checkpoint. Only then is the file
+// reported as copied from another replica, because in-sync replicas normally have identical files.
 func contradicts(ds []epoch.Difference) bool {
 	return slices.ContainsFunc(ds, func(d epoch.Difference) bool { return d.Kind == epoch.InsideOtherEpoch })
 }

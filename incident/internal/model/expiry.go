@@ -2,8 +2,8 @@ package model
 
 import "kafsck/internal/admin/clusterstate"
 
-// Expiry says that retention deletes all records of a log soon after its broker's start. The zero value
-// says that it does not.
+// Expiry describes a log whose records retention deletes entirely soon after its broker starts. The
+// zero value means that this does not happen.
 type Expiry struct {
 	Records int64
 	// Limit is the setting that the records exceed. ByDefault is set if no input sets it, so that the

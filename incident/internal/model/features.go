@@ -2,7 +2,8 @@ package model
 
 import "kafsck/internal/admin/kafkacmd"
 
-// Has reports whether the metadata.version, or the format of the nodes in ZooKeeper, proves that the cluster's release has a feature.
+// Has reports whether the inputs prove that the cluster's Kafka release has a feature. The evidence is the
+// metadata.version, or the format of the nodes in ZooKeeper.
 func (cl *Cluster) Has(f kafkacmd.Feature) bool {
 	if cl.StateFromZooKeeper() {
 		return f.In(cl.ZooKeeper.Oldest)

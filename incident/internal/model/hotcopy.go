@@ -79,7 +79,7 @@ func SettledBeforeMs(cl *Cluster) (ms int64, hot bool) {
 // Hot reports whether the files of the copy may have been read at different moments.
 func (c *Copy) Hot() bool { return c.Disk != nil && c.Disk.Window.Hot() }
 
-// LogEnd explains offsets that other files mention but that lie beyond the end of a copied log.
+// LogEnd says why a copied log ends below offsets that other files mention.
 type LogEnd uint8
 
 const (
@@ -88,8 +88,8 @@ const (
 	EndGrowing                 // the offsets were written after the copy was made
 )
 
-// If all modification times on a disk lie within copyTimes of each other, the program that copied the files must
-// have set them. A broker does not write all its files so quickly.
+// If all modification times on a disk lie within copyTimes of each other, they must have been set by the program
+// that copied the files. A broker does not write all its files in so short a time.
 const copyTimes = 3 * time.Second
 
 // WhyTimesLost returns the evidence that copying has replaced the modification times of a broker's files, or "" if

@@ -27,7 +27,7 @@ const (
 	// KnownListed means that a file lists the loss, and no records were put back.
 	KnownListed KnownState = "known"
 	// KnownHarmless means that an earlier run found no loss at this election, although the present inputs cannot
-	// rule one out. It is also used for records that were never committed.
+	// rule out a loss. The value is also used for records that were never committed.
 	KnownHarmless KnownState = "harmless"
 )
 
@@ -61,8 +61,8 @@ func (p *Partition) AllLosses() []Loss {
 	return all
 }
 
-// OnlyKnownLosses reports whether a --known file lists a result of p, and p has no other loss that counts in the
-// verdict.
+// OnlyKnownLosses reports whether a --known file lists a result for p, and p has no further loss of records that
+// may have been committed.
 func (p *Partition) OnlyKnownLosses() bool {
 	listed := len(p.Known.Losses)+len(p.Known.Elections) > 0 || slices.ContainsFunc(p.Crashes, func(c Crash) bool { return c.SettledBy == SettledByKnown })
 	return listed && p.OpenCrash() == nil && !slices.ContainsFunc(p.Losses, func(l Loss) bool { return l.Counts() })

@@ -15,8 +15,8 @@ type Leadership struct {
 	Repaired bool // the prediction uses regenerated leader epochs
 	// Hint is the evidence from which Version was chosen, if the user named no release. It may be nil.
 	Hint *ReleaseHint
-	// EraMatters is set if the release is uncertain and affects the result: followers of an older possible release
-	// would truncate at other offsets.
+	// EraMatters is set if the Kafka release is uncertain and the result depends on it. The cluster may run an
+	// older release, whose followers would truncate at other offsets.
 	EraMatters bool
 	// Epoch is the newest leader epoch in any input, or -1 if there is none.
 	Epoch int32
@@ -137,8 +137,8 @@ type FollowerFate struct {
 	// Offline, if not empty, says why the broker cannot load the replica. The fields below are then not set.
 	Offline string
 	broker.Truncation
-	// ThrownAway counts the records that the follower truncates. Again counts those of them that it then fetches
-	// again.
+	// ThrownAway counts the records that the follower truncates. Again counts how many of those records it then
+	// fetches again from the leader.
 	ThrownAway, Again, ThrownAwayBytes int64
 	BelowHighWatermark                 bool // it truncates below its own high watermark
 	// Base is the base offset of the batch that contains the truncation offset To, or -1 if To is at a batch
@@ -149,12 +149,14 @@ type FollowerFate struct {
 	Kept []KeptRange
 	// FetchBytes is how much the follower must fetch to reach the leader's current log end.
 	FetchBytes int64
-	// Otherwise is the result with the other set of leader epochs: the regenerated ones or, with
-	// LeaderOptions.Repaired, those on disk. It is nil if the result is the same.
+	// Otherwise is the result that the other set of leader epochs would give. The other set is
+	// normally the regenerated epochs. With LeaderOptions.Repaired, it is the epochs on disk.
+	// Otherwise is nil if both sets give the same result.
 	Otherwise *Alternative
 }
 
-// KeptRange is a range [From, To) in which follower and leader stay different.
+// KeptRange is a range of offsets [From, To) in which the follower still differs from the leader
+// after it has truncated its log.
 type KeptRange struct {
 	From, To int64
 	Kind     diff.Kind
@@ -188,8 +190,8 @@ type StrandedGroup struct {
 	// Beyond is set if Position is above the candidate's log end offset. Otherwise the group has read records below
 	// Position that the candidate lacks.
 	Beyond bool
-	// Guess is set if the commit has neither a leader epoch nor a usable time, so the group may have read other
-	// records at those offsets.
+	// Guess is set if the commit has neither a leader epoch nor a usable time, so it is uncertain which
+	// replica's records the group read at those offsets.
 	Guess bool
 }
 

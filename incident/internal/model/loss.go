@@ -25,8 +25,8 @@ type Loss struct {
 	HeldBy       []BrokerRef
 	Copies       []CopyRef
 	Cause        string
-	// Files names the individual files that hold the records, for those Copies that are files set aside inside a
-	// partition directory.
+	// Files names the individual files that hold the records. It covers only those Copies that consist of
+	// renamed files inside a partition directory, such as .deleted segments.
 	Files []CopyRef
 	// MendedBy lists the brokers from which a repair can copy the records back, if the leader's log lacks them only
 	// because it is damaged. It is nil if no such broker is known.
@@ -55,8 +55,8 @@ type Loss struct {
 	Parts []Loss
 }
 
-// Counts reports whether the records may have been committed. Only such losses affect the verdict and the exit
-// code.
+// Counts reports whether the loss counts towards the verdict and the exit code. It does if the records may
+// have been committed.
 func (l *Loss) Counts() bool { return l.Committed != commitment.No }
 
 // The values of Loss.Cause. They appear in JSON output.
@@ -115,16 +115,16 @@ const (
 	MeetsUnknown Meets = "unknown"
 )
 
-// Candidate lists what would be lost if one replica became the leader. It is used only for partitions without a
-// leader.
+// Candidate lists what would be lost if a particular replica became the leader. It is used only for partitions
+// without a leader.
 type Candidate struct {
 	Leader   BrokerRef
 	Eligible bool
 	Losses   []Loss
 }
 
-// Pieces yields the losses, replacing each loss that has Parts by those parts. Every copy that a yielded loss names
-// holds all of its records.
+// Pieces yields the losses, but replaces each loss that has Parts by those parts. As a result, every copy that a
+// yielded loss lists has all records of that loss.
 func Pieces(losses []Loss) iter.Seq[*Loss] {
 	return func(yield func(*Loss) bool) {
 		for i := range losses {
@@ -141,8 +141,8 @@ func Pieces(losses []Loss) iter.Seq[*Loss] {
 	}
 }
 
-// Mended reports whether a repair can restore all losses that count from other replicas. It is false if there are
-// none.
+// Mended reports whether a repair can copy all lost records that may have been committed back from other
+// replicas. It is false if there are no such records.
 func Mended(losses []Loss) bool {
 	n := 0
 	for i := range losses {
@@ -191,8 +191,8 @@ func AbsentHolders(p *Partition, elected *kraft.Change) []int32 {
 			ask(id)
 		}
 	}
-	// Without those disks, a replica that stayed in sync longer than the new leader may hold the only copy of some
-	// records, and its start would truncate them.
+	// The missing disks matter because a replica that stayed in sync longer than the new leader may hold the only
+	// copy of some records, and its start would truncate them.
 	for k := i - 1; len(out) > 0 && k >= 0 && !slices.Contains(p.Changes[k].ISR, elected.Leader); k-- {
 		for _, id := range p.Changes[k].ISR {
 			ask(id)

@@ -101,8 +101,8 @@ type LeaderOptions struct {
 	Version broker.Version
 	// VersionGiven is set if the user chose Version. Otherwise Cluster.ReleaseFor chooses the release.
 	VersionGiven bool
-	// Regenerate returns the leader epochs that a repair would write for a copy. An
-	// error is a failed read.
+	// Regenerate returns the leader epochs that a repair would write for a copy. It returns an
+	// error only if a file cannot be read.
 	Regenerate func(ctx context.Context, p *Partition, c *Copy) (epoch.Cache, error)
 	// Repaired makes the prediction use the epochs from Regenerate instead of the leader-epoch-checkpoint files.
 	Repaired bool

@@ -14,12 +14,15 @@ import (
 type Ruling struct {
 	Leader *BrokerRef // nil: there is no leader
 	Why    string
-	// Basis and Grounds hold the content of Why, for callers that word it in their own way.
+	// Basis and Grounds hold the same information as Why, for callers that build their own
+	// sentence.
 	Basis RulingBasis
-	// Grounds is the reason for a guess, or for there being no leader. It does not mention a tie-break.
+	// Grounds says why the leader had to be guessed, or why there is no leader. It does not say how a
+	// tie between replicas was broken.
 	Grounds string
 	Guess   bool
-	// Judged is false if there is no usable leader's log to compare the other copies with.
+	// Judged is true if the leader's log is available and usable, so that the other copies can be
+	// compared with it.
 	Judged bool
 	// Reason explains why Judged is false.
 	Reason string
@@ -203,7 +206,8 @@ func (p *Partition) DirOf(c *Copy) *logdir.Partition {
 	return nil
 }
 
-// OtherCopyOfBroker reports whether c is marked as Extra only because the inputs contain two copies of its broker.
+// OtherCopyOfBroker reports whether c is marked as Extra only because the same broker was copied twice, and both
+// copies are among the inputs.
 func OtherCopyOfBroker(p *Partition, c *Copy) bool {
 	dir := p.DirOf(c)
 	return c.Extra && dir != nil && !slices.ContainsFunc(p.Dirs, func(m ReplicaDir) bool {

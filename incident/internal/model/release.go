@@ -94,8 +94,8 @@ func (cl *Cluster) metadataRelease() (level int16, release broker.Version, ok bo
 	return 0, release, false
 }
 
-// ReleaseFor returns the Kafka release to use for predictions. A release that the user named comes first, then one
-// that the inputs show, then the default. hint is set if the inputs decided.
+// ReleaseFor returns the Kafka release to use for predictions. It prefers a release that the user named, then one
+// that the inputs show, then the default. hint is set if the release was derived from the inputs.
 func (cl *Cluster) ReleaseFor(asked broker.Version, named bool) (v broker.Version, hint *ReleaseHint) {
 	v = cmp.Or(asked, broker.Latest)
 	if named {

@@ -13,8 +13,8 @@ func (cl *Cluster) TopicConfig(topic string) clusterstate.TopicConfig {
 	return clusterstate.NewTopicConfig(cl.State, cl.Properties, topic)
 }
 
-// Config resolves the settings of the partition's topic. If the cluster state does not know this
-// topic, it is left out, because its settings would be those of another topic with the same name.
+// Config resolves the settings of the partition's topic. The cluster state is ignored if it does
+// not know this topic, because any settings under that name would belong to another topic.
 func (p *Partition) Config() clusterstate.TopicConfig {
 	if p.Metadata.Topic == nil {
 		return clusterstate.NewTopicConfig(nil, p.Cluster.Properties, p.Topic)
@@ -65,8 +65,9 @@ func (inc *Inputs) UncleanSetting(cl *Cluster, topic string) UncleanSetting {
 		s = config.Get(clusterstate.UncleanElection)
 		return UncleanSetting{Enabled: s.Bool(), Source: "--server-properties"}
 	}
-	// A broker's file does not configure the controller. If it enables unclean elections, the
-	// controller's file probably does too, and it is safer to expect one.
+	// A broker's server.properties does not configure the controller. But if that file enables
+	// unclean elections, the controller's file probably does too, and it is safer to expect an
+	// unclean election.
 	if s = config.Get(clusterstate.UncleanElection); s.Bool() {
 		return UncleanSetting{Enabled: true, Source: s.From()}
 	}

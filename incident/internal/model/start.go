@@ -43,7 +43,8 @@ type BrokerStart struct {
 	// Refetches is set if the node is in Cluster.Refetching. QuorumUnknown is also set if its metadata log is known
 	// to be incomplete and the inputs show no quorum to fetch the rest from.
 	Refetches, QuorumUnknown bool
-	// Doubt, if not empty, explains why DoubtFile may make the start fail in a case that the model cannot decide.
+	// Doubt, if not empty, explains why DoubtFile may make the start fail. It is used where kafsck cannot predict
+	// whether Kafka accepts the file.
 	Doubt, DoubtFile string
 	// Blocked is set if the node cannot start because too few voters of the metadata quorum can.
 	Blocked bool
@@ -120,8 +121,8 @@ type GoneRecords struct {
 	From, To  int64 // offsets [From, To)
 	Records   int64
 	Committed commitment.Grade // Unknown if the partition has no leader
-	// Lost is set if the leader's log lacks the records. It is false if there is no leader, or if the records are
-	// removed from the leader itself and no other live replica has them.
+	// Lost is set if the leader's log lacks the records. It is false if there is no leader. It is also false for
+	// records that the leader's own start removes and that no other live replica has.
 	Lost   bool
 	HeldBy []BrokerRef // brokers whose live logs hold them too
 	// Of is the loss that the records are part of; nil unless Lost.

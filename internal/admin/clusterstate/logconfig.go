@@ -10,8 +10,9 @@ type LogSettings struct {
 	Policy, TimeLimit, SizeLimit, DirtyRatio, CompactionLag Setting
 }
 
-// LogSettings resolves the settings for broker.Retention and broker.Cleaning. seenCompacted says that the
-// files show the cleaner's work. That outweighs a policy that is only assumed.
+// LogSettings resolves the settings for broker.Retention and broker.Cleaning. seenCompacted is set if the
+// files show that the log has been compacted. That evidence overrides a cleanup policy that is only
+// assumed.
 func (c TopicConfig) LogSettings(seenCompacted bool) LogSettings {
 	s := LogSettings{Policy: c.Get(CleanupPolicy), DirtyRatio: c.Get(MinCleanableRatio), CompactionLag: c.Get(MinCompactionLagMs)}
 	if s.Policy.Assumed && seenCompacted && !s.Policy.Has("compact") {

@@ -21,8 +21,8 @@ const (
 // Setting is the value of one setting, and where it came from.
 type Setting struct {
 	Name string // the name that was asked for, such as "retention.ms"
-	// Value is in the unit of Name, whichever synonym set it. It is empty if a setting that this
-	// package has no default for is not set.
+	// Value is in the unit of Name, even if it was set through a synonym with another unit. It is
+	// empty if the setting is not set and this package knows no default for it.
 	Value  string
 	Origin Origin
 	Key    string // the key that supplied the value, such as "log.retention.hours"

@@ -11,7 +11,8 @@ import (
 	"kafsck/kraft"
 )
 
-// These types describe any cluster. They are declared in package kraft because they were released there.
+// These types apply to ZooKeeper clusters as well as KRaft clusters. They are declared in package kraft
+// because they are part of its released API.
 type (
 	Topic         = kraft.Topic
 	PartitionID   = kraft.PartitionID
@@ -28,7 +29,8 @@ type (
 // standInPrefix starts every id from StandInID. No random UUID of Kafka has it.
 const standInPrefix = "kafsck\x00\x00"
 
-// StandInID returns the nth key for a topic that has no id, as before Kafka 2.8. It must never be shown.
+// StandInID returns the nth placeholder id for topics that have no id, as before Kafka 2.8. A
+// placeholder is only an internal key, and must never be shown.
 func StandInID(n int) (id TopicID) {
 	binary.BigEndian.PutUint64(id[copy(id[:], standInPrefix):], uint64(n))
 	return id

@@ -16,8 +16,8 @@ const (
 type Risk string
 
 const (
-	// Safe means that the group continued at or before the divergence, or with a client that checks
-	// leader epochs.
+	// Safe means that the group resumed at or before the offset where the logs diverge, or that its
+	// client checks leader epochs.
 	Safe Risk = "safe"
 	// Open means that the group's position was not after the divergence, but a consumer that kept
 	// running may still commit such a position.
@@ -32,7 +32,8 @@ const (
 // Reader is a group that reads a partition whose log was truncated.
 type Reader struct {
 	Group string `json:"group"`
-	// GroupBytes is the id if it is not valid UTF-8, which JSON cannot hold.
+	// GroupBytes holds the group id if that is not valid UTF-8, because a JSON string cannot
+	// represent such an id.
 	GroupBytes []byte `json:"groupBytes,omitempty"`
 	Kind       Kind   `json:"kind"`
 	Topic      string `json:"topic"`
@@ -69,8 +70,8 @@ type Position struct {
 func (r Reader) Target(live Position) (offset int64, ok bool) {
 	switch {
 	case live.Offset < 0:
-		// If the group had a position in the files, somebody has deleted it since, so leave it
-		// alone.
+		// The group has no position now. If it had one in the files, somebody has deleted it since,
+		// so leave the group alone.
 		return r.Fork, r.Position < 0
 	case r.Kind == Share && r.Risk == Skips && live.Offset == r.Position:
 		// A share group may have acknowledged offsets after the divergence even though its position

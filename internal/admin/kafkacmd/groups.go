@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// ShareResetToOffset is the support for --to-offset and --from-file in kafka-share-groups.sh.
+// ShareResetToOffset is the feature that kafka-share-groups.sh accepts --to-offset and --from-file.
 // Earlier releases can reset only to a time or to either end of the log.
 var ShareResetToOffset = Feature{Major: 4, Minor: 4}
 

@@ -7,7 +7,7 @@ import (
 	"kafsck/broker"
 )
 
-// The features that the ways to free disk space depend on.
+// These are the Kafka features that the commands for freeing disk space depend on.
 var (
 	TransactionsTool = Feature{Major: 3, Minor: 0} // kafka-transactions.sh (KIP-664)
 	TieredOffsets    = Feature{Major: 3, Minor: 9} // kafka-get-offsets.sh --time latest-tiered (KIP-1005)

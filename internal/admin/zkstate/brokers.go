@@ -78,7 +78,8 @@ func (r *replayer) addEvent(id int32, e kraft.BrokerEvent) {
 	r.State.Brokers[id].Events = append(r.State.Brokers[id].Events, e)
 }
 
-// addAbsentBrokers records as down the replicas that have not been registered since the history began.
+// addAbsentBrokers records brokers as down if they are assigned replicas but have not been registered
+// at any time in the available history.
 func (r *replayer) addAbsentBrokers(replicas []int32) {
 	for _, id := range replicas {
 		if r.State.Brokers[id] == nil && r.State.StartOffset > 0 {

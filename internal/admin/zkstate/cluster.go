@@ -9,7 +9,8 @@ import (
 	"kafsck/internal/formats/zookeeper"
 )
 
-// Numbering words the offsets of a state from ZooKeeper, which are zxids.
+// Numbering says how to print the offsets of a state that was read from ZooKeeper. Those offsets
+// are zxids.
 var Numbering = clusterstate.Numbering{Unit: "zxid", Hex: true}
 
 // Cluster is what ZooKeeper holds about one Kafka cluster.
@@ -26,7 +27,8 @@ type Cluster struct {
 	// KRaftInCharge is set if a KRaft controller took over during a migration, and no broker has become
 	// the controller since.
 	KRaftInCharge bool
-	// Oldest and Newest are the releases between which the format of the nodes places the cluster.
+	// Oldest and Newest are the oldest and the newest Kafka release that the cluster may run,
+	// judging by the format of its nodes.
 	Oldest, Newest broker.Version
 	// Invalid lists the nodes whose newest data Kafka could not parse, by path. They are ignored.
 	Invalid []InvalidNode

@@ -17,7 +17,7 @@ type config struct {
 }
 
 // setConfig records the settings in which a write differs from the node's last version. Like Kafka, it
-// takes data that is not valid for an empty configuration.
+// treats invalid data as an empty configuration.
 func (r *replayer) setConfig(key nodeKey, w *write) {
 	c := r.configs[key]
 	if c == nil {

@@ -157,7 +157,8 @@ func (r *replayer) Txn(log *zookeeper.File, t *zookeeper.Txn) {
 		delete(r.timeouts, t.Session)
 		for id, session := range r.registered {
 			if session == t.Session {
-				// A client numbers its request to close. ZooKeeper uses 0 when it expires the session.
+				// A client's own request to close its session has a request number. That number is 0
+				// if ZooKeeper expired the session.
 				r.remove(nodeKey{kind: BrokerNode, number: id}, &write{Moment: at}, t.Cxid != 0)
 			}
 		}
@@ -223,7 +224,8 @@ func (r *replayer) remove(key nodeKey, w *write, byOwner bool) {
 	}
 }
 
-// atLeast records that a node has a format which a release introduced.
+// atLeast records that the cluster runs at least the given Kafka release, because a node has a
+// format that this release introduced.
 func (r *replayer) atLeast(major, minor int) {
 	if r.Oldest.Before(major, minor) {
 		r.Oldest = broker.Version{Major: major, Minor: minor}

@@ -11,7 +11,8 @@ import (
 )
 
 const (
-	// maxChanges is the number of partition states above which each partition keeps only its newest keptChanges.
+	// maxChanges limits the number of partition states that are kept. Above it, each partition keeps only its
+	// newest keptChanges states.
 	maxChanges  = 1 << 20
 	keptChanges = 16
 	// maxCachedStates bounds the cache that saves parsing the same state for many partitions.
@@ -27,7 +28,8 @@ type topic struct {
 	partitions map[int32]*partition
 }
 
-// partition keeps two histories apart until the end, because they come from two nodes.
+// partition collects the assignments and the states of a partition separately, because they come
+// from two different nodes. They are merged at the end of the replay.
 type partition struct {
 	assignments []assignment
 	states      []kraft.Change // their Members have only the ISR
@@ -99,7 +101,8 @@ func (r *replayer) setTopic(name string, w *write) (valid bool) {
 	return true
 }
 
-// removeTopic dates the removal at the request to delete, since the brokers delete their replicas before the node goes.
+// removeTopic records that a topic was deleted. It uses the time of the request to delete, because the brokers delete
+// their replicas before the topic's node is removed.
 func (r *replayer) removeTopic(t *topic, at Moment) {
 	if asked, ok := r.PendingDeletes[t.Name]; ok && asked.Zxid > t.CreatedAt && asked.Zxid < at.Zxid {
 		at = asked

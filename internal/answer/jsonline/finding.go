@@ -43,7 +43,8 @@ type Finding struct {
 	Next      string       `json:"next"`
 }
 
-// FindingOf returns the line of a finding. broker turns the name of a broker into its id.
+// FindingOf returns the JSON line of a finding. The function broker converts the name of a broker
+// to its id.
 func FindingOf(f *finding.Finding, broker func(name string) BrokerID) Finding {
 	l := Finding{Type: "finding", Code: f.Code, Severity: f.Severity.String(), Partition: Text(f.At.Partition), TopicID: Text(f.At.TopicID), File: Text(f.At.File),
 		Position: AtLeast0(f.At.Position), Length: AtLeast0(f.At.Length), From: AtLeast0(f.At.From), To: AtLeast0(f.At.To), Epoch: AtLeast0(f.At.Epoch),

@@ -106,7 +106,8 @@ type strandedLine struct {
 	TimeMs *int64  `json:"timeMs"`
 }
 
-// epochSource names the epochs that a prediction was made with, or the other ones.
+// epochSource returns the JSON value that says where leader epochs came from: the files on disk, or
+// a repair that regenerated them.
 func epochSource(repaired bool) string { return words.If(repaired, "regenerated", "files") }
 
 // PredictedLeaderOf returns the line of candidate i.

@@ -71,7 +71,8 @@ func ReplicaOf(p *incident.Partition, c *incident.Copy) Replica {
 	return l
 }
 
-// SetAsideOf returns the line of a copy that consists of files set aside.
+// SetAsideOf returns the line for files that a broker has renamed and no longer uses, such as
+// .deleted segments.
 func SetAsideOf(p *incident.Partition, c *incident.Copy) SetAside {
 	l := SetAside{Type: "set-aside", Partition: p.Name, TopicID: Text(p.TopicID), Broker: BrokerOf(c.Broker), Dir: c.Dir, State: string(c.State),
 		Files: len(c.Log.Segments), Bytes: LogBytes(c.Log)}

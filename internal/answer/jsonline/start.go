@@ -198,7 +198,8 @@ func StartOf(p *incident.Partition, ps *incident.PartitionStart) Start {
 	return l
 }
 
-// after fills in what the records of the partition say of the start, and what comes next.
+// after fills in the effects of the start on the partition's records, and what happens after the
+// start.
 func (l *Start) after(ps *incident.PartitionStart) {
 	if c := ps.Cut; c.Bytes > 0 || c.Replaced > 0 {
 		l.Cut = &cutPart{c.Bytes, c.Records, c.Zeros, c.Torn, c.Replaced}
@@ -260,7 +261,7 @@ func actionOf(p *logdir.Partition, x broker.Action) actionPart {
 	return a
 }
 
-// below is the shown path of a file in a partition directory.
+// below returns the path under which a file in a partition directory is shown.
 func below(p *logdir.Partition, name string) string {
 	switch {
 	case name == ".":

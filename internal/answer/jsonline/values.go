@@ -7,7 +7,8 @@ import (
 	"kafsck/incident"
 )
 
-// BrokerID is a number where the id is known, else the folder's name.
+// BrokerID identifies a broker in JSON. It is the broker's id if that is known, and otherwise the
+// name of its folder.
 type BrokerID any
 
 // BrokerOf returns the id of a broker, or its name if the id is not known.
@@ -26,7 +27,8 @@ func Text(s string) *string {
 	return &s
 }
 
-// AtLeast0 is null for a negative number, which stands for unknown.
+// AtLeast0 returns nil, which JSON shows as null, for a negative number. Negative numbers stand for
+// unknown values.
 func AtLeast0[N int32 | int64](n N) *N {
 	if n < 0 {
 		return nil
@@ -46,8 +48,9 @@ func BrokersOf(refs []incident.BrokerRef) []BrokerID {
 	return ids
 }
 
-// Timestamp gives milliseconds since 1970 as RFC 3339 and as they are; both null
-// when negative. A year that RFC 3339 cannot write leaves the text null.
+// Timestamp converts milliseconds since 1970 to RFC 3339 text, and also returns the number itself.
+// Both results are nil if the number is negative. Only the text is nil if RFC 3339 cannot express
+// the year.
 func Timestamp(ms int64) (*string, *int64) {
 	if ms < 0 {
 		return nil, nil
@@ -72,6 +75,6 @@ func Pairs(c epoch.Cache) [][2]int64 {
 	return out
 }
 
-// MaxEpochs bounds each list of an epochs line: an election adds one entry, so that
-// only a damaged or hostile file has more.
+// MaxEpochs limits the length of each list in an epochs line. Each election adds only one entry, so
+// only a damaged or crafted file exceeds the limit.
 const MaxEpochs = 100_000

@@ -33,7 +33,8 @@ const NoLimit = 0
 type Table struct {
 	Header []string
 	Rows   []TableRow
-	// Limit is how many rows are shown. More counts the others, with one %s for their number.
+	// Limit is the number of rows that are shown. More is the format of the line that stands for
+	// the remaining rows, with one %s for their number.
 	Limit int
 	More  string
 	// Total is a last row that is shown whatever the limit.
@@ -83,7 +84,8 @@ func (b *Blocks) Table(indent int, t Table) {
 	}
 }
 
-// List appends at most limit items. more counts the others, with one %s for their number, and is laid out like an item.
+// List appends at most limit items. If there are more, it adds a last item from the format more, which has one %s for
+// the number of items left out.
 func (b *Blocks) List(items Blocks, limit int, more string) {
 	if len(items) > 0 {
 		*b = append(*b, Block{Kind: ListBlock, Items: items, Limit: limit, Text: more})

@@ -39,7 +39,8 @@ func (t *GroupResult) anyRead() bool {
 	return slices.ContainsFunc(t.Groups.Partitions, func(p *incident.InternalPartition) bool { return p.From != nil })
 }
 
-// Where returns the groups that have a committed offset for which is returns true, and the number of such offsets.
+// Where returns the groups that have a committed offset for which the function "is" returns true, and the number
+// of such offsets.
 func (t *GroupResult) Where(is func(*incident.Meeting) bool) (groups []string, positions int) {
 	for _, v := range t.Views {
 		if n := v.Count(is); n > 0 {
@@ -94,7 +95,8 @@ func (t *GroupResult) problems() (out []GroupHeadline) {
 	return out
 }
 
-// doubts says which commits are missing, and what cannot be known without them.
+// doubts says which of the groups' offset commits are missing, and what cannot be known without
+// them.
 func (t *GroupResult) doubts() (out []GroupHeadline) {
 	if names := t.gapNames(true); names != "" {
 		out = append(out, GroupHeadline{"LOST", "commits were lost from " + names + ". They were read from other replicas instead"})
@@ -158,7 +160,8 @@ func (t *GroupResult) remarks() (s string) {
 	return s
 }
 
-// allClear is the headline where nothing was found, which may be because nothing could be checked.
+// allClear returns the headline for a run that found no problem. That includes a run in which
+// nothing could be checked.
 func (t *GroupResult) allClear() GroupHeadline {
 	const fits = ": every group can resume where it stopped"
 	what, all, unknown := t.subject(), t.positions(), t.finds(incident.MeetingUnknown)
@@ -185,7 +188,8 @@ func (t *GroupResult) allClear() GroupHeadline {
 	return GroupHeadline{"OK", what + fits + t.remarks()}
 }
 
-// AllAbsent reports whether no position's log is among the inputs.
+// AllAbsent reports whether the inputs lack the logs of all partitions in which the groups have
+// committed offsets.
 func (t *GroupResult) AllAbsent() bool {
 	_, absent := t.Where(func(m *incident.Meeting) bool { return m.Absent })
 	return absent > 0 && absent == t.positions()

@@ -84,7 +84,8 @@ func CandidateLoses(topic string, list []incident.Loss) string {
 	return t.Phrase() + " lost"
 }
 
-// ClassSentence is the headline of one class, without a full stop.
+// ClassSentence returns the headline for one class of the verdict, including its status word but
+// without a full stop.
 func ClassSentence(v *verdict.Case, k verdict.Class) string {
 	text := k.Word() + ": " + v.Headline(k)
 	if k >= verdict.Repairable {

@@ -68,9 +68,9 @@ func UncleanElection(p *incident.PartitionHistory, u *incident.UncleanElection) 
 	return append(out, Line{"lost", prose, ElectionLevel(u)})
 }
 
-// UncleanBefore reports whether an unclean election happened before the metadata begins. The oldest state then
-// says RECOVERING. A partition with a single replica does not count, because Kafka also marks it RECOVERING when
-// it re-elects that replica.
+// UncleanBefore reports whether an unclean election happened before the oldest available metadata. The
+// partition's oldest known state is then RECOVERING. A partition with a single replica does not count, because
+// Kafka also marks it RECOVERING when it re-elects that replica.
 func UncleanBefore(p *incident.PartitionHistory) bool {
 	return p.RecoveringBefore && len(p.Changes[0].Replicas) > 1
 }
@@ -89,7 +89,7 @@ type Elections struct {
 	Leaderless                 int // partitions without a leader at the end of the metadata
 }
 
-// CountElections adds up the partitions of some histories.
+// CountElections counts the unclean elections in all partitions of the given histories.
 func CountElections(histories []*incident.History) (n Elections) {
 	for _, h := range histories {
 		n.Selected += len(h.Partitions)

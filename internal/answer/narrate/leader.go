@@ -158,7 +158,8 @@ func Holes(x *incident.Partition) string {
 		words.Plural(n, "disappears", "disappear"), words.Plural(len(brokers), "it", "one of them"))
 }
 
-// forkProse says what to do about a follower that stays different from its leader.
+// forkProse says what to do about a follower that would still diverge from its leader after it has
+// started.
 func forkProse(x *incident.Partition, best *incident.Candidacy, f *incident.FollowerFate) string {
 	me, dir := f.Copy.Broker.Name, fmt.Sprintf("%s-%d", x.Topic, x.Number)
 	s := fmt.Sprintf("broker %s stays different from broker %[3]s (%[2]s), and Kafka %[4]s never corrects that. ", me, keptProse(f.Kept), best.Copy.Broker.Name, x.Leadership.Version)

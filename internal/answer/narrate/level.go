@@ -19,7 +19,8 @@ func (l Level) Word() string {
 	return [Levels]string{"", "ok", "note", "warning", "damage", "loss", "not read"}[l]
 }
 
-// Fault reports whether the level is a warning or worse, which the browser's "only faults" filter keeps.
+// Fault reports whether the level is a warning or worse. The browser's "only faults" filter shows just
+// those levels.
 func (l Level) Fault() bool { return l >= LevelWarning }
 
 // When returns l if the condition holds, else no level.

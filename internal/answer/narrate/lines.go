@@ -25,7 +25,7 @@ func (d *Lines) At(l Level, label, text string) {
 	}
 }
 
-// onFirst returns the label for item i of a list: only the first has one.
+// onFirst returns the label for item i of a list. Only the first item is labelled.
 func onFirst(i int, label string) string { return words.If(i == 0, label, "") }
 
 // FewRanges shortens a list of more than four ranges to three and a count.

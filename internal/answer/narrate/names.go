@@ -57,7 +57,8 @@ func LeaderOf(x *incident.Partition) string {
 	return "its leader, broker " + r.Leader.Name
 }
 
-// duplicateLeaderCopy returns the leader's copy if that broker has a second live directory of the partition.
+// duplicateLeaderCopy returns the leader's replica if the leader has two directories for the partition, and
+// otherwise nil.
 func duplicateLeaderCopy(x *incident.Partition) *incident.Copy {
 	l := x.Ruling.Leader
 	if l == nil || !slices.ContainsFunc(x.Copies, func(c *incident.Copy) bool { return c.Extra && c.Broker == *l }) {
@@ -82,7 +83,8 @@ func RulingProse(x *incident.Partition) string {
 	return "broker " + x.Ruling.Leader.Name + ": " + x.Ruling.Why
 }
 
-// stateFiles says where a copy lies that is not the replica which its broker uses.
+// stateFiles describes each kind of file that a broker keeps in a partition directory but does not
+// use.
 var stateFiles = map[replica.State]string{
 	replica.Deleted:  ".deleted files",
 	replica.Swap:     ".swap files",

@@ -65,8 +65,9 @@ func LossProof(l *incident.Loss, brief bool) (out Lines) {
 	return append(out, readers(l, brief)...)
 }
 
-// proofLabel returns the answer that a proof gives, with its offsets if it covers only a part of the loss.
-// Evidence that decides nothing gets an answer only if it comes first.
+// proofLabel returns the label of a proof, which says whether the records were committed. It adds the
+// offsets if the proof covers only part of the loss. Evidence that decides nothing is labelled only if it
+// is the first in the list.
 func proofLabel(l *incident.Loss, e commitment.Evidence, first bool) string {
 	switch {
 	case e.Says == commitment.Unknown:

@@ -112,7 +112,8 @@ func goneProse(g *incident.GoneRecords) string {
 	return s
 }
 
-// BelowWatermark describes the committed offsets that are missing after a start has truncated the log.
+// BelowWatermark describes the offsets below the high watermark that are missing after a start has
+// truncated the log.
 func BelowWatermark(ps *incident.PartitionStart) string {
 	s := ps.BelowWatermark
 	prose := fmt.Sprintf("%s will be missing after the start, although the high watermark is %d. ", words.Offsets(s.From, s.To), s.To)
@@ -303,7 +304,8 @@ func DirectoryStart(ps *incident.PartitionStart) (out Lines) {
 	return out
 }
 
-// StartCondition returns what must be true for the predicted starts to hold, or "".
+// StartCondition returns the condition on which the predicted starts depend, or "" if there is
+// none.
 func StartCondition(brokers []*incident.BrokerStart) string {
 	if slices.ContainsFunc(brokers, func(b *incident.BrokerStart) bool { return b.MetadataAbsent }) {
 		return "the controllers still have __cluster_metadata-0, which these inputs lack. If the only controller has lost it, do not start: every partition would be renamed to -stray. kafsck export can save the records."
@@ -331,7 +333,8 @@ func DirsCondition(brokers []*incident.BrokerStart) string {
 	return "the other directories of --server-properties are present and intact. These inputs lack " + words.Some(dirs, 3) + ". Add them and run again."
 }
 
-// Refetching returns the condition for nodes that cannot rely on their own metadata, or "" if there are none.
+// Refetching returns the condition under which nodes can start although their own metadata log is missing or
+// unreliable. It returns "" if there are no such nodes.
 func Refetching(nodes []incident.BrokerRef) string {
 	if len(nodes) == 0 {
 		return ""

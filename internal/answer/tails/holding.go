@@ -9,15 +9,16 @@ import (
 	"kafsck/replica"
 )
 
-// holding is the part of the newest history that one copy has. The newest history is the sequence of leader epochs
-// of the replica that followed the latest leader.
+// holding describes which offsets of the newest history one copy has. The newest history is the sequence of leader
+// epochs in the replica that followed the most recent leader.
 type holding struct {
 	copy  *incident.Copy
 	spans []replica.Span // the offsets that it has intact, or that its cleaner removed
 	end   int64          // the offset after its last intact batch of the newest history
 	// unflushed is the base offset of the first segment that a start after a crash reads again.
 	unflushed int64
-	// damaged is the offset of the first damaged batch at or after unflushed, or never.
+	// damaged is the offset of the first damaged batch at or after unflushed. It is the constant
+	// never if there is no such batch.
 	damaged    int64
 	torn       bool // it ends with a partly written batch, or with zeros
 	forked     bool // it also has batches that diverge from the newest history
@@ -53,7 +54,8 @@ func sharedEnd(l *replica.Log, history epoch.Cache) int64 {
 		if next >= 0 {
 			end = history[next].StartOffset
 		}
-		// A history does not say where older epochs ended, only that they ended before its first epoch began.
+		// A sequence of epochs does not show where the epochs before its first entry ended. It shows only
+		// that they ended before that entry begins.
 		if r.From < end && (history.Has(r.Epoch) || next == 0) {
 			return min(r.To, end)
 		}

@@ -13,9 +13,11 @@ import (
 	"kafsck/replica"
 )
 
-// Extension says how the replicas of a partition become equal.
+// Extension says which records must be appended to the shorter replicas of a partition to make all
+// replicas equal.
 type Extension struct {
-	// End is the offset after the last intact batch of the newest history, and Longest a copy that has that batch.
+	// End is the offset after the last intact batch in the newest history (see holding). Longest is a copy that
+	// has that batch.
 	End     int64
 	Longest *incident.Copy
 	// HighWatermark is the highest checkpointed high watermark of the newest history. It may exceed End.
@@ -39,13 +41,14 @@ type Replica struct {
 	Gaps []replica.Span
 }
 
-// Take is a range of offsets and the copy that supplies it.
+// Take is a range of offsets that a replica lacks, together with the copy from which the records
+// can be taken.
 type Take struct {
 	replica.Span
 	Source *incident.Copy
 }
 
-// Obstacle is a reason to leave a replica alone.
+// Obstacle is a reason why a replica is not extended.
 type Obstacle string
 
 // The obstacles.
@@ -100,9 +103,9 @@ func Of(p *incident.Partition) *Extension {
 	return x
 }
 
-// leaveLagging marks the replicas that were out of sync before the crash and cannot be elected, so that
-// replication catches them up. It does so if all other replicas are complete, or if retention has removed the
-// records that the lagging replica needs next.
+// leaveLagging excludes from the extension the replicas that were out of sync before the crash and cannot be
+// elected. Normal replication will catch them up. A replica is excluded only if no electable replica needs
+// extending, or if retention has removed the records that it needs next.
 func (x *Extension) leaveLagging(crash *incident.Crash) {
 	eligible := func(r Replica) bool {
 		id := r.Copy.Broker.ID
@@ -140,8 +143,8 @@ func (x *Extension) Replica(c *incident.Copy) *Replica {
 	return nil
 }
 
-// CutShort reports whether some replica has lost records. A replica that only ends in a partly written batch has
-// not.
+// CutShort reports whether some replica has lost records. A partly written batch at the end of a replica does
+// not count as a loss.
 func (x *Extension) CutShort() bool {
 	return len(x.Replicas) > 1 && (x.HighWatermark > x.End || slices.ContainsFunc(x.Replicas, func(r Replica) bool { return len(r.Takes) > 0 }))
 }
@@ -166,8 +169,8 @@ func (x *Extension) Requests() (list []Request) {
 	return list
 }
 
-// Requests lists what must be collected before a replica can be extended from bundles. Each range begins with the
-// batch before the tail, which shows that both logs are the same up to there.
+// Requests lists what must be collected before a replica can be extended from bundles. Each range includes the
+// batch before the missing records, so that a plan can verify that both logs are the same up to that point.
 func (r *Replica) Requests() (list []Request) {
 	for _, t := range r.Takes {
 		log, from := t.Source.Log, max(t.From-1, 0)

@@ -80,7 +80,7 @@ func renderTable(indent string, t *narrate.Table) []string {
 	return out
 }
 
-// fold returns the items within a limit, and the number of the others.
+// fold returns the items that fit within a limit, and the number of items left out.
 func fold[T any](items []T, limit int) (shown []T, hidden int) {
 	if limit == narrate.NoLimit || len(items) <= limit {
 		return items, 0

@@ -9,8 +9,8 @@ import (
 	"kafsck/kraft"
 )
 
-// PassedOver returns the brokers whose logs predate an unclean election of another broker. It applies only if the
-// leader's log is not among the inputs, so that nothing shows what the election dropped.
+// PassedOver returns the brokers whose logs end before an unclean election that made another broker the leader.
+// It returns nil if the leader's log is available, because that log shows exactly what the election dropped.
 func PassedOver(p *incident.Partition) []incident.BrokerRef {
 	if p.Ruling.Judged {
 		return nil
@@ -29,7 +29,7 @@ func PassedOver(p *incident.Partition) []incident.BrokerRef {
 	return out
 }
 
-// HadUncleanElection reports whether the metadata record an unclean election of p.
+// HadUncleanElection reports whether the cluster metadata contain an unclean election for p.
 func HadUncleanElection(p *incident.Partition) bool {
 	return slices.ContainsFunc(p.Changes, func(c kraft.Change) bool { return c.Unclean })
 }

@@ -25,7 +25,8 @@ type Advice struct {
 	Save []incident.CopyRef
 	// AskFor are the brokers that are not among the inputs and may hold lost records.
 	AskFor []int32
-	// Wait takes precedence over all other advice. Call Wait.Given before using its MayBeDown.
+	// Wait names missing disks that the user must add first. It takes precedence over all other
+	// advice. Call Wait.Given before using Wait.MayBeDown.
 	Wait Wait
 }
 
@@ -97,8 +98,8 @@ func (a *Advice) save(files ...incident.CopyRef) {
 	}
 }
 
-// truncates reports whether broker b may, and whether it will, drop records of l when it starts
-// as a follower.
+// truncates reports two things about broker b starting as a follower: whether it may drop records
+// of l, and whether it is certain to.
 func truncates(p *incident.Partition, b incident.BrokerRef, l *incident.Loss) (may, will bool) {
 	if p.Ruling.Leader == nil || l.To == nil || b == *p.Ruling.Leader {
 		return false, false

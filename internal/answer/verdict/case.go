@@ -44,13 +44,14 @@ type Case struct {
 	topics map[string]Totals
 }
 
-// Begin starts the verdict on everything in the inputs, with the findings that belong to no
-// partition.
+// Begin creates the Case for all inputs, and counts the findings that belong to no partition. The
+// caller then adds each partition with Add.
 func Begin(inc *incident.Incident, findings []finding.Finding, failOn finding.Severity) *Case {
 	return CoverageOf(inc).Begin(findings, failOn)
 }
 
-// Coverage is how much of a cluster the inputs hold; see Question and Case for its fields.
+// Coverage says how much of a cluster the inputs hold. OneBroker is described in Question, and
+// Empty in Case.
 type Coverage struct {
 	OneBroker, Empty bool
 	Quick            QuickScope
@@ -74,7 +75,8 @@ func CoverageOf(inc *incident.Incident) Coverage {
 	return Coverage{OneBroker: len(withData) <= 1, Empty: len(withData) == 0 && !metadata, Quick: QuickScopeOf(inc)}
 }
 
-// Begin starts the verdict on inputs with this coverage.
+// Begin creates a Case that has no partitions yet. It copies the fields of v into the Case, and
+// counts the findings that belong to no partition.
 func (v Coverage) Begin(findings []finding.Finding, failOn finding.Severity) *Case {
 	c := &Case{Question: Question{OneBroker: v.OneBroker, FailOn: failOn}, Empty: v.Empty, Quick: v.Quick}
 	c.AddFindings(findings)
@@ -168,7 +170,8 @@ func (c *Case) Status() Status {
 // Class returns the worst class that applies.
 func (c *Case) Class() Class { return append(c.Classes(), OK)[0] }
 
-// Classes returns the classes that need a headline, worst first. The headline of Lost includes MaybeLost.
+// Classes returns the classes that need a headline, worst first. If both Lost and MaybeLost occur, they
+// share the headline of Lost.
 func (c *Case) Classes() []Class {
 	var out []Class
 	for k := Lost; k > OK; k-- {
@@ -223,7 +226,8 @@ func (c *Case) Topics() []Topic {
 	return out
 }
 
-// Headline returns the sentence that follows the word of a class.
+// Headline returns the sentence that follows the status word, such as "LOST", in the headline of a
+// class.
 func (c *Case) Headline(k Class) string {
 	n, t := c.counts[k], c.Totals(k)
 	records := t.Phrase()

@@ -56,8 +56,9 @@ const (
 type Question struct {
 	// LossOnly leaves out findings and differences between replicas.
 	LossOnly bool
-	// OneBroker says that one broker's disk was given, so leaders elsewhere are to be expected.
+	// OneBroker is set if the inputs are the disks of a single broker. It is then normal for
+	// leaders to be missing from the inputs.
 	OneBroker bool
-	// FailOn is the lowest severity of a finding that sets Problem.
+	// FailOn is the lowest severity at which a finding sets the Problem bit of the exit code.
 	FailOn finding.Severity
 }

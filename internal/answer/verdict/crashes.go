@@ -13,14 +13,15 @@ type CrashEvent struct {
 	Cluster      *incident.Cluster
 	Processes    []incident.Process // by broker
 	FromMs, ToMs int64
-	// Each of these is set if it is set for any of the partitions; see incident.Crash.
+	// Each of these flags is set if incident.Crash has it set for at least one of the partitions.
 	Pending, Recorded, AcksGiven, AcksComplete bool
 	// Open counts the partitions that stay undetermined, and Topics counts them by topic.
 	Open   int
 	Topics map[string]int
 	// Single counts the partitions with one replica.
 	Single int
-	// Settled counts the other partitions by the evidence that settled them.
+	// Settled counts the partitions for which evidence shows what the crash lost. The key is the
+	// kind of evidence; see incident.Crash.SettledBy.
 	Settled map[string]int
 }
 

@@ -40,8 +40,8 @@ func NewElections(histories []*incident.History) *Elections {
 	return e
 }
 
-// NeedTruncated adds the selected partitions that a server log shows to have been truncated: its
-// lines may be the only evidence of the loss.
+// NeedTruncated adds to Needed the selected partitions that were truncated according to a server
+// log. The server log may be the only evidence of such a loss.
 func (e *Elections) NeedTruncated(inc *incident.Incident, selects func(topic string, partition int32) bool) {
 	for _, cl := range inc.Clusters {
 		for _, b := range cl.Brokers {
@@ -56,7 +56,8 @@ func (e *Elections) NeedTruncated(inc *incident.Incident, selects func(topic str
 	}
 }
 
-// Add joins a judged partition with its history and returns its status.
+// Add matches the losses of a partition with the elections in its history, and returns the
+// partition's status.
 func (e *Elections) Add(p *incident.Partition) Status {
 	status := HotCopyStatus(p)
 	h := e.histories[historyKey{p.Cluster, p.TopicID, p.Name}]

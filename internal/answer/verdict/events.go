@@ -11,8 +11,8 @@ import (
 // returning broker within seconds; an operator who goes topic by topic takes longer.
 const eventGapMs = 60_000
 
-// Event is the elections of one broker at about one time, across partitions. Losses without a
-// known election form one event for each cause.
+// Event groups the elections that made one broker the leader of several partitions at about the
+// same time. Losses without a known election form one event for each cause.
 type Event struct {
 	Cluster      *incident.Cluster
 	Cause        string

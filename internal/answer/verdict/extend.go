@@ -10,7 +10,8 @@ import (
 	"kafsck/internal/files/bundle"
 )
 
-// Extension says whether replicas must be extended before the brokers start, and how that is done from bundles.
+// Extension says whether the shorter replicas must be extended with the records of longer ones before the
+// brokers start. It also has what is needed to do that from bundles.
 type Extension struct {
 	// Needed means that a crash has shortened a replica that Kafka may elect.
 	Needed bool

@@ -18,7 +18,7 @@ type Fork struct {
 	Offset            int64
 }
 
-// Forks returns a Fork for each follower that has diverged and that a truncation would bring back in line.
+// Forks returns a Fork for each diverged follower whose divergence can be removed by truncating its log.
 func Forks(p *incident.Partition) (forks []Fork) {
 	for i := range p.Divergences {
 		d := &p.Divergences[i]
@@ -35,7 +35,7 @@ func Forks(p *incident.Partition) (forks []Fork) {
 	return forks
 }
 
-// OpenForks returns the forks that remain after a plan.
+// OpenForks returns the divergences that would remain after a repair plan has been applied.
 func OpenForks(forks []Fork, plan *repair.Plan) []Fork {
 	open := map[string]bool{}
 	for _, l := range plan.Left {

@@ -8,7 +8,8 @@ import (
 	"kafsck/incident"
 )
 
-// Known totals what the files of --known list. None of it is in any other total.
+// Known adds up the results that the --known files list. These results are not counted in any other
+// total.
 type Known struct {
 	// Restored is the number of records that kafsck-restore has produced again, according to its receipts.
 	Restored           int64
@@ -85,7 +86,8 @@ func leaderStatus(p *incident.Partition) Status {
 	return StatusOf(AllLose(p), !p.Ruling.Judged || noEligibleCandidate(p))
 }
 
-// Unjudged reports whether a partition cannot be judged, unless --known has already accepted that.
+// Unjudged reports whether a partition has no usable leader's log to compare with. It returns false
+// if a --known file already lists the partition as undetermined or leaderless.
 func Unjudged(p *incident.Partition) bool { return !p.Ruling.Judged && !p.Known.Unsettled }
 
 // RepeatsKnown reports whether a note about a short log only repeats a loss that --known lists.

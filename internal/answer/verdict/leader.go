@@ -50,7 +50,9 @@ type LeaderChoice struct {
 	EpochsMatter bool // with other epoch files a follower would truncate elsewhere
 	// Holes means that a follower in the ISR lacks committed records, so that a failover loses them.
 	Holes bool
-	// Findings sets Problem in the exit code, and Incomplete sets Incomplete.
+	// Findings and Incomplete determine the exit code. Findings is set if no replica can lead, or
+	// if the recommended choice needs attention. Incomplete is set if the inputs leave the
+	// prediction uncertain.
 	Findings, Incomplete bool
 }
 

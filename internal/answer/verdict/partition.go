@@ -14,7 +14,8 @@ import (
 type Partition struct {
 	Class  Class // the worst that applies
 	Status Status
-	// Leader is NoLeader, LosesAnyway, Undetermined or OK.
+	// Leader grades the partition's leadership. It is one of NoLeader, LosesAnyway, Undetermined
+	// and OK.
 	Leader Class
 }
 
@@ -139,8 +140,8 @@ func EligibleElsewhere(p *incident.Partition) []int32 {
 	return out
 }
 
-// Matters reports whether a divergence is more than follower lag, cleaning at different times
-// or disks copied one after the other.
+// Matters reports whether a divergence needs attention. It does not if it is explained by follower
+// lag, by compaction at different times, or by disks that were copied one after the other.
 func Matters(d *incident.Divergence) bool {
 	return d.Kind != diff.Behind && d.Kind != diff.Compaction && !d.CopiedLater
 }
@@ -150,8 +151,8 @@ func Diverges(p *incident.Partition) bool {
 	return slices.ContainsFunc(p.Divergences, func(d incident.Divergence) bool { return Matters(&d) && !shortenedByCrash(p, &d) })
 }
 
-// Differences returns the divergences that matter and that no loss, actual or predicted,
-// already reports.
+// Differences returns the divergences that need attention (see Matters), except those that are
+// already reported as an actual or predicted loss.
 func Differences(p *incident.Partition) []*incident.Divergence {
 	if slices.ContainsFunc(p.Candidates, Loses) {
 		return nil

@@ -19,8 +19,8 @@ type RepairCost struct {
 	// Other counts the remaining records that the plan drops. UpTo marks it as an upper bound.
 	Other int64
 	UpTo  bool
-	// Drops is set if the plan drops any record. HeldBy are the brokers that hold all of them;
-	// Unheld is set if some are on no other copy.
+	// Drops is set if the plan drops any record. HeldBy lists the brokers that hold all of the
+	// dropped records. Unheld is set if some dropped records exist in no other copy.
 	Drops, Unheld bool
 	HeldBy        []int32
 
@@ -57,7 +57,7 @@ func (c *RepairCost) Add(p *incident.Partition) {
 	}
 }
 
-// Weigh returns a copy of c in which the fields about plan p are filled in.
+// Weigh returns a copy of c with the fields filled in that describe what plan p drops.
 func (c RepairCost) Weigh(p *repair.Plan) RepairCost {
 	counted := map[*heldLoss]bool{}
 	others := map[string][]replica.Span{}

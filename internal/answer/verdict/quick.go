@@ -11,7 +11,8 @@ type QuickScope struct {
 	// Used is true with --quick, and for bundles that were collected with it, even if the logs were
 	// so small that nothing was skipped.
 	Used bool
-	// SkippedBytes were not read, in SkippedLogs logs.
+	// SkippedBytes is the number of bytes that were not read. SkippedLogs is the number of logs
+	// that they belong to.
 	SkippedBytes int64
 	SkippedLogs  int
 }
@@ -44,10 +45,12 @@ func (q *QuickScope) Add(p *incident.Partition) {
 	}
 }
 
-// Word marks the word of an all-clear, so that nobody takes it for that of a full run.
+// Word returns the status word of a result without problems. After a quick run it adds the prefix
+// "QUICK", so that nobody mistakes the result for that of a full run.
 func (q QuickScope) Word(allClear string) string { return words.If(q.Used, "QUICK ", "") + allClear }
 
-// Limit restricts the statement of an all-clear to what was read.
+// Limit returns a sentence that says that nothing is wrong. After a quick run it adds that this
+// holds only for the parts that were read.
 func (q QuickScope) Limit(allClear string) string {
 	return words.If(q.Used, "in the parts that were read, ", "") + allClear
 }

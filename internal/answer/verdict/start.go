@@ -43,10 +43,11 @@ const (
 	startUnknown = StartStale | StartUnread | StartUndetermined | StartPassedOver
 )
 
-// Findings reports whether the effects set Problem in the exit code.
+// Findings reports whether the effects set the Problem bit of the exit code.
 func (e StartEffects) Findings() bool { return e&^startUnknown != 0 }
 
-// Incomplete reports whether the effects set Incomplete in the exit code.
+// Incomplete reports whether the effects leave the prediction incomplete, which the exit code then
+// shows.
 func (e StartEffects) Incomplete() bool { return e&startUnknown != 0 }
 
 // Each lists the single effects, worst first.
@@ -182,12 +183,14 @@ type StartTally struct {
 	// Partitions counts the partitions that have each effect, and Brokers lists the brokers.
 	Partitions map[StartEffects]int
 	Brokers    map[StartEffects][]incident.BrokerRef
-	// Removed are the records that starting and following remove, each counted once. Reported is
-	// what kafsck loss reports before any start.
+	// Removed counts the records that the brokers remove when they start or when they then follow a
+	// leader. Each record counts once. Reported is what kafsck loss reports before any start.
 	Removed, Reported Totals
-	// StrayRecords are those in the directories of StartDeletesStrays, counted for one replica of each partition.
+	// StrayRecords counts the records in the directories that a start deletes as strays. Only one replica of each
+	// partition is counted.
 	StrayRecords int64
-	// Expiring are the logs of StartEmpties. ExpiringByDefault would be, if an input gave their retention.
+	// Expiring adds up the logs that retention empties after the start. ExpiringByDefault adds up the logs
+	// that it empties only if Kafka's default retention applies, because no input gives their setting.
 	Expiring, ExpiringByDefault Expiring
 	// ExtendFirst has the same meaning as Advice.ExtendFirst.
 	ExtendFirst []incident.BrokerRef
@@ -204,8 +207,8 @@ func (t *StartTally) note(b incident.BrokerRef, effects StartEffects) StartEffec
 	return effects
 }
 
-// onlyInStray reports whether a -stray directory has records that no replica has, and is all that its broker has of
-// the partition.
+// onlyInStray reports whether c is a -stray directory with records that no replica has, on a broker that has no
+// other replica of the partition.
 func onlyInStray(p *incident.Partition, c *incident.Copy) bool {
 	return c.State == replica.Stray && !slices.ContainsFunc(p.Live(), func(o *incident.Copy) bool { return o.Broker == c.Broker }) &&
 		slices.ContainsFunc(p.Findings, func(f finding.Finding) bool {

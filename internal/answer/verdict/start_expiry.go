@@ -19,7 +19,9 @@ type Expiring struct {
 	SecondsExample string
 }
 
-// add takes in those replicas of a partition that expire by Kafka's default, or those that do not.
+// add counts the replicas of a partition that expire. With byDefault it counts only those that
+// expire by Kafka's default retention, and without it only those that expire by a configured
+// setting.
 func (e *Expiring) add(p *incident.Partition, byDefault bool) {
 	var most incident.PartitionStart
 	for _, ps := range p.Starts {

@@ -98,7 +98,8 @@ type NodeStart struct {
 	Undated  []string           // time indexes that let retention delete their segments
 
 	Save Doomed // records that may have been committed
-	// SaveIsLost is set if the leader lacks some of the records in Save. Otherwise they are only absent from the other inputs.
+	// SaveIsLost is set if the leader's log lacks some of the records in Save. If it is false, those records are not
+	// known to be lost, although no other input has them.
 	SaveIsLost    bool
 	DeletedTopics Doomed
 	DeletedStrays Doomed // whole directories, whether or not another replica has their records

@@ -27,8 +27,9 @@ func (o *Outage) Add(other Outage) {
 	o.EndedBy = slices.Compact(slices.Sorted(slices.Values(slices.Concat(o.EndedBy, other.EndedBy))))
 }
 
-// OutageOf returns the outage of one partition, which is empty if it has a leader. It is also
-// empty if a log is newer than the metadata or --leader names one: a leader was elected after they end.
+// OutageOf returns the outage of one partition, which is empty if it has a leader. It is also empty if
+// a log is newer than the metadata, or if --leader names a leader. In both cases a leader was elected
+// after the metadata end.
 func OutageOf(p *incident.Partition) (o Outage) {
 	if p.Ruling.Removed || p.Stale || p.Ruling.Leader != nil {
 		return o
@@ -56,7 +57,8 @@ type TopicState struct {
 	Outage     Outage
 	// Open is the number of partitions in which more may be lost than the inputs show.
 	Open int
-	// Restorable is what the files of --known list as lost in partitions where records were restored.
+	// Restorable adds up the losses that the --known files list, for the partitions in which records
+	// have been restored.
 	Restorable Totals
 }
 
@@ -96,7 +98,8 @@ func (s *TopicStates) Add(p *incident.Partition) {
 	s.Outage.Add(outage)
 }
 
-// Affected reports whether the topic's owner has anything to learn besides an all-clear.
+// Affected reports whether the topic has anything to report to its owner, such as a loss, an
+// undetermined partition or an outage.
 func (t *TopicState) Affected() bool {
 	return t.Class() > Warning || t.Open > 0 || t.Outage.Partitions > 0 || t.Known.Any()
 }

@@ -61,7 +61,8 @@ func (c *Count) Add(o Count) {
 // All returns the number of records of every kind.
 func (c Count) All() int64 { return Sum(c.Records, c.Aborted, c.Markers, c.Internal, c.Unclassified) }
 
-// Sum adds counts without overflow: a damaged offset can make one as large as an int64.
+// Sum adds counts without overflowing. A damaged offset can produce a count near the maximum of an
+// int64.
 func Sum(counts ...int64) (total int64) {
 	for _, n := range counts {
 		if n > 0 && total > math.MaxInt64-n {

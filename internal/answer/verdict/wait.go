@@ -16,8 +16,9 @@ type Wait struct {
 	Unidentified []incident.BrokerRef
 	// KeepStopped are the brokers, among the inputs or not, whose start may truncate the last copy of records.
 	KeepStopped []incident.BrokerRef
-	// Holders are the missing brokers that may hold records which the leader lacks. They alone are no reason to
-	// wait, because Advice.AskFor names them. If there is another reason, the advice includes them.
+	// Holders are the missing brokers that may hold records which the leader lacks. These brokers alone are no
+	// reason to wait, because Advice.AskFor already names them. If there is another reason to wait, the advice
+	// asks for their disks too.
 	Holders []incident.BrokerRef
 	// Leaderless means that some partition has no leader, and only a missing replica is eligible.
 	Leaderless bool
@@ -28,7 +29,7 @@ type Wait struct {
 	ZooKeeper, HasZooKeeper bool
 }
 
-// Add merges the wait for other partitions into w.
+// Add merges the Wait of other partitions into w.
 func (w *Wait) Add(o Wait) {
 	w.Disks, w.KeepStopped = Union(w.Disks, o.Disks...), Union(w.KeepStopped, o.KeepStopped...)
 	w.Holders, w.ZooKeeper = Union(w.Holders, o.Holders...), w.ZooKeeper || o.ZooKeeper
@@ -54,10 +55,12 @@ func (w Wait) Any() bool { return len(w.Disks)+len(w.MayBeDown) > 0 }
 // Forbids reports whether some broker must not start.
 func (w Wait) Forbids() bool { return len(w.KeepStopped) > 0 }
 
-// Doubts reports whether some broker must not start, or may not be safe to start.
+// Doubts reports whether some broker must not start, or may have crashed so that starting it could
+// be unsafe.
 func (w Wait) Doubts() bool { return w.Forbids() || len(w.MayBeDown) > 0 }
 
-// WaitOf returns the wait for one partition. Its MayBeDown lists candidates, which Given narrows down.
+// WaitOf returns the Wait for one partition. The result's MayBeDown lists every broker that might have
+// been down; call Given to remove those that were not.
 func WaitOf(p *incident.Partition) (w Wait) {
 	for _, u := range p.Undetermined {
 		if u.Collect == "" {
@@ -83,7 +86,8 @@ func WaitOf(p *incident.Partition) (w Wait) {
 		for _, process := range crash.Processes {
 			inSync = append(inSync, process.Broker)
 		}
-		// A missing in-sync replica may be the longest, or it may be the shortest and get elected.
+		// A missing in-sync replica matters either way. It may have the longest log, or it may have
+		// the shortest log and be elected.
 		if missing := among(absent, inSync...); len(missing) > 0 {
 			for _, c := range p.Live() {
 				if slices.Contains(inSync, c.Broker.ID) {
@@ -107,7 +111,7 @@ func (w Wait) Given(copies []incident.HotCopy, controller bool) Wait {
 	return w
 }
 
-// WaitBeforeSteps returns a stricter wait, for a procedure that starts brokers because of other partitions. Such a
+// WaitBeforeSteps returns a stricter Wait, for a procedure that starts brokers because of other partitions. Such a
 // procedure must not start a broker whose replica cannot be judged, or a missing broker that may hold lost
 // records.
 func WaitBeforeSteps(p *incident.Partition) (w Wait) {

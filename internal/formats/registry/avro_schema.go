@@ -57,8 +57,9 @@ func compileAvro(s *schema, refs []reference, files []*schema) (decoder, error) 
 		return nil, err
 	}
 	if s.path != "" && types.checkReferences(root, map[*avroType]bool{}) != nil {
-		// Source files do not list what they need, so try all that have no id of their own. An error
-		// in one of them matters only if it leaves a type undefined, which is checked below.
+		// Schema files do not list the schemas that they refer to, so parse every file that has no
+		// schema id of its own. An error in one of them matters only if it leaves a type undefined,
+		// which is checked below.
 		for _, f := range files {
 			if f.Format == formatAvro && f.ID == nil {
 				_, _ = types.parseText(f.Text)

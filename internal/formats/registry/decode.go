@@ -27,11 +27,13 @@ type Value struct {
 	cause Cause
 }
 
-// Cause is the kind of reason why a key or value was not decoded. There are only a few, so that
-// callers can count records by cause. Its text completes the phrase "3 records with …".
+// Cause is a category of reasons why a key or value was not decoded. There are only a few
+// categories, so that callers can count records by cause. The text of a Cause completes the phrase
+// "3 records with …".
 type Cause string
 
-// The causes, apart from one for each unsupported framing.
+// These are the fixed values of Cause. In addition, each framing that kafsck recognises but cannot
+// decode has a Cause of its own.
 const (
 	CauseUnknownSchema  Cause = "an unknown schema id"
 	CauseUnusableSchema Cause = "a schema that cannot be used"

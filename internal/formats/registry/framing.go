@@ -99,8 +99,8 @@ func (r *Registry) isPlainNumber(p *part, v *Value, candidates []*schema) bool {
 	case len(p.data) != 8:
 		return false // A known id is unlikely to appear by chance in the longer forms.
 	}
-	// The bytes of a long from 2^24 upwards look like the framing with a small schema id, and the
-	// remaining three bytes may decode by chance.
+	// A long of 2^24 or more can look like Confluent's framing with a small schema id. Its
+	// remaining three bytes may then happen to be valid for that schema.
 	return v.Failed() || p.isKey && p.topic != "" && belongsToOtherTopics(candidates[0], p)
 }
 

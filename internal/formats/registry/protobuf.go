@@ -59,7 +59,8 @@ func (w *protoWriter) decode(d protoreflect.MessageDescriptor, b []byte, depth i
 	m := dynamicpb.NewMessage(d)
 	options := proto.UnmarshalOptions{AllowPartial: true, RecursionLimit: maxDepth, Resolver: w.types}
 	if err := options.Unmarshal(b, m); err != nil {
-		// The library varies the space after its prefix from build to build.
+		// Remove the library's "proto:" prefix. The kind of space after it varies from build to
+		// build, so trim that separately.
 		return errors.New(strings.TrimSpace(strings.TrimPrefix(err.Error(), "proto:")))
 	}
 	return w.message(m, depth)

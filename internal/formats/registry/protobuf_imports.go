@@ -1,6 +1,6 @@
 package registry
 
-// The registry knows these imports itself, so its topic does not hold them.
+// Schema Registry has these imports built in, so they are not stored in its topic.
 import (
 	_ "google.golang.org/genproto/googleapis/type/calendarperiod"
 	_ "google.golang.org/genproto/googleapis/type/color"

@@ -60,8 +60,9 @@ type schema struct {
 type reference struct {
 	Name string `json:"name"`
 	subjectVersion
-	// target is the version that existed when the schema was registered. A subject that is
-	// deleted and created again starts over at version 1.
+	// target is the schema that the reference pointed to when it was registered. Subject and
+	// version alone are ambiguous, because a subject that is deleted and created again starts over
+	// at version 1.
 	target *schema
 }
 
@@ -100,7 +101,8 @@ func (r *Registry) add(s *schema) {
 	r.byVersion[version] = s
 }
 
-// splitContext splits ":.eu:orders-value" after ":.eu:".
+// splitContext separates the schema context from a subject. For example, it splits
+// ":.eu:orders-value" after ":.eu:".
 func splitContext(subject string) (context, rest string) {
 	if inner, ok := strings.CutPrefix(subject, ":."); ok {
 		if _, rest, ok := strings.Cut(inner, ":"); ok {

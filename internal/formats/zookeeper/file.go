@@ -71,5 +71,6 @@ func follows(last, next int64) bool {
 	return next == last+1 || epochOf(next) > epochOf(last) && counterOf(next) == 1
 }
 
-// validZxid leaves room to add to a zxid without overflow.
+// validZxid reports whether a zxid is in the accepted range. The range leaves room to add to a zxid
+// without overflow.
 func validZxid(zxid int64) bool { return zxid >= 0 && zxid < 1<<62 }

@@ -26,9 +26,10 @@ const (
 	// A transaction is framed by an 8-byte checksum, a 4-byte length and a final marker.
 	frameBytes = 12
 	endMarker  = 'B'
-	// maxDamage is the number of damaged places after which the rest of a log is given up.
+	// maxDamage is the number of damaged places after which the reader stops reading a log.
 	maxDamage = 100
-	// searchBudget bounds the bytes that are checksummed in vain while searching past damage.
+	// searchBudget limits the search for the next intact transaction after damage. It is how many
+	// bytes may be checksummed for candidates that turn out to be invalid.
 	searchBudget = 8 * MaxEntryBytes
 	windowBytes  = 256 << 10
 )
@@ -132,7 +133,8 @@ func (r *logReader) markerPos(pos int64) int64 {
 	return pos + frameBytes + int64(n)
 }
 
-// isMarker does not move the window, so that a wrong length costs neither memory nor a large read.
+// isMarker reports whether the end marker of a transaction is at a position. It does not move the
+// read window, so that a damaged length costs neither memory nor a large read.
 func (r *logReader) isMarker(pos int64) bool {
 	if i := pos - r.start; i >= 0 && i < int64(len(r.window)) {
 		return r.window[i] == endMarker

@@ -69,8 +69,9 @@ func Members(dirs []Dir) []Member {
 	return members
 }
 
-// likeness is highest for paths with the same numbers in them, such as data-1 and datalog-1. Among
-// those, it grows with the length of the common beginning and end.
+// likeness scores how similar two paths are. Paths with the same numbers in them, such as data-1
+// and datalog-1, score highest. Among those, the score grows with the length of the common prefix
+// and suffix.
 func likeness(a, b string) int {
 	numbers := func(path string) []string {
 		return strings.FieldsFunc(path, func(r rune) bool { return !unicode.IsDigit(r) })

@@ -9,17 +9,19 @@ import (
 )
 
 // Filter decides whether a node is kept when a file is rewritten, and returns the data to store for
-// it. data is nil for an operation that has none.
+// the node. The argument data is nil for an operation without data, such as a deletion.
 type Filter func(path, data []byte) (stored []byte, keep bool)
 
-// RewriteSnapshot writes an uncompressed snapshot with only the nodes that filter keeps. It has no
-// sessions and no access control lists. A damaged snapshot becomes a damaged one without nodes.
+// RewriteSnapshot writes an uncompressed snapshot with only the nodes that filter keeps. The output
+// has no sessions and no access control lists. If snap is damaged, no nodes are written, and the
+// output is deliberately made invalid so that readers still report the damage.
 func RewriteSnapshot(w io.Writer, snap Snapshot, filter Filter) error {
 	out, sum := bufio.NewWriter(w), adler32.New()
 	summed := io.MultiWriter(out, sum) // out keeps the first error until Flush
 	e := fileHeader(snapshotMagic).int32(0).int32(0)
 	if snap.Damage == nil {
-		// The root carries the newest zxid and time, because the nodes that showed them may be left out.
+		// Store the snapshot's newest zxid and time in the root node, because the filter may drop the
+		// nodes that they came from.
 		_, _ = summed.Write(e.node(nil, nil, Stat{Pzxid: snap.NewestZxid, MtimeMs: snap.NewestTimeMs}))
 		again, err := ReadSnapshot(snap.File, func(n *Node) bool {
 			if data, keep := filter(n.Path, n.Data); keep && len(n.Path) > 1 {
@@ -51,7 +53,8 @@ func RewriteSnapshot(w io.Writer, snap Snapshot, filter Filter) error {
 
 // RewriteLog writes a transaction log with only the operations that filter keeps, and without access
 // control lists. Every transaction keeps its zxid, time and session, so that the log has no new gaps.
-// It also keeps its position, unless filter makes data longer. Damaged bytes are replaced by asterisks.
+// Each transaction also keeps its byte position in the file, unless filter returns longer data than it
+// was given. Damaged bytes are replaced by asterisks.
 func RewriteLog(w io.Writer, log Log, filter Filter) error {
 	out := bufio.NewWriter(w) // keeps the first error until Flush
 	header := fileHeader(logMagic)
@@ -67,7 +70,8 @@ func RewriteLog(w io.Writer, log Log, filter Filter) error {
 			_ = out.WriteByte('*')
 		}
 		body = body[:0].txn(t, filter)
-		// Readers ignore what follows the fields of a transaction, since ZooKeeper puts its digest there.
+		// Pad the transaction to its original length. Readers ignore any bytes after the fields of a
+		// transaction, since ZooKeeper puts its digest there.
 		body = append(body, make([]byte, max(len(t.Raw)-len(body), 0))...)
 		_, _ = out.Write(encoder{}.int64(int64(adler32.Checksum(body))).int32(int32(len(body))))
 		_, _ = out.Write(append(body, endMarker))

@@ -181,7 +181,8 @@ type stream struct {
 	short  error // end, once bytes were needed that r does not have
 }
 
-// fill reports whether n bytes are available. The buffer grows only with bytes that really arrive.
+// fill reports whether n bytes are available. The buffer grows only as bytes are actually read, so
+// a damaged length cannot cause a large allocation.
 func (s *stream) fill(n int) bool {
 	for len(s.buf)-s.pos < n && s.end == nil {
 		if s.pos > 0 {

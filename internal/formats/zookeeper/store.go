@@ -10,7 +10,8 @@ const (
 	HistoryBytes = 2 << 30
 	// maxSnapshotTries is how many snapshots are read at most. ZooKeeper gives up at the same number.
 	maxSnapshotTries = 100
-	// maxRuns bounds the memory for a log whose zxids keep jumping. Beyond it, gaps are joined.
+	// maxRuns limits how many ranges of consecutive zxids are tracked, in case the zxids of a log
+	// keep jumping. Beyond this limit, gaps are merged.
 	maxRuns = 10_000
 )
 
@@ -63,7 +64,8 @@ func (s *Store) SnapshotZxid() int64 {
 	return s.Snapshots[len(s.Snapshots)-1].File.Zxid()
 }
 
-// Complete reports whether the files hold every transaction after the newest intact snapshot, as far as they show.
+// Complete reports whether the files hold every transaction after the newest intact snapshot. It can detect only
+// those missing transactions for which the files hold evidence.
 func (s *Store) Complete() bool {
 	return s.Usable && (len(s.Gaps) == 0 || s.Gaps[len(s.Gaps)-1].To <= s.SnapshotZxid()+1)
 }
@@ -119,7 +121,7 @@ func (s *Store) useSnapshot(f File) bool {
 	return s.read[f.Name]
 }
 
-// useOldestSnapshot keeps the oldest intact snapshot whose zxid is at least from and below before.
+// useOldestSnapshot keeps the oldest intact snapshot whose zxid is in the range [from, before).
 func (s *Store) useOldestSnapshot(from, before int64) {
 	for _, f := range s.Member.Snapshots {
 		if zxid := f.Zxid(); zxid >= from && zxid < before && s.useSnapshot(f) {
@@ -128,7 +130,8 @@ func (s *Store) useOldestSnapshot(from, before int64) {
 	}
 }
 
-// firstLog returns the index of the oldest log to read. The logs before the one that continues the snapshot are limited by HistoryBytes.
+// firstLog returns the index of the oldest log to read. The log that continues the snapshot is always read. Older logs
+// are read only up to a total size of HistoryBytes.
 func firstLog(logs []File, snapshot int64) int {
 	first := 0
 	for i, f := range logs {
@@ -198,8 +201,8 @@ func (s *Store) chooseStart(newest int64, hasSnapshot bool) {
 
 // findGaps compares the transactions in the logs with those that must have existed.
 func (s *Store) findGaps() {
-	// A snapshot proves that the transaction in its name existed. That reveals a gap at the end of an
-	// epoch, which a server has after it received a snapshot from the leader.
+	// A snapshot proves that the transaction in its name existed. That can reveal a gap at the end of
+	// an epoch. A server has such a gap if it caught up by receiving a snapshot from the leader.
 	proven := func(after, before int64) (newest int64) {
 		for _, f := range s.Member.Snapshots {
 			if zxid := f.Zxid(); zxid > after && zxid < before && counterOf(zxid) != 0 {

@@ -52,7 +52,8 @@ func (t Type) Deletes() bool { return t == Delete || t == DeleteContainer }
 // Sets reports whether the operation replaces the data of a node.
 func (t Type) Sets() bool { return t == SetData || t == Reconfig }
 
-// The owners that mark a container node and a node with a time to live. No session has such an id.
+// These values of Stat.Owner mark a container node and a node with a time to live. No session has
+// such an id.
 const (
 	containerOwner = math.MinInt64
 	ttlOwnerMask   = -1 << 56
@@ -101,7 +102,8 @@ func (t *Txn) decode(raw []byte) (why string) {
 	case CreateSession:
 		t.TimeoutMs = d.int32()
 	case CloseSession:
-		// A server can be set to write the digest without the list, so a list that does not parse is no damage.
+		// A server can be configured to write the digest without the list of deleted nodes. So if the list
+		// cannot be parsed, that is not damage.
 		list := d
 		for n := list.int32(); n > 0 && !list.failed && len(t.Ops) < maxOps; n-- {
 			t.Ops = append(t.Ops, Op{Type: Delete, Path: list.path()})

@@ -69,8 +69,8 @@ func (a *List) Add(x Anomaly) {
 	}
 }
 
-// Room reports whether another anomaly of this kind would be stored. If not, Room counts it, so that the caller
-// can skip the cost of formatting it.
+// Room reports whether another anomaly of this kind would be stored. If it would not, Room counts the anomaly
+// itself, so that the caller need not format it or call Add.
 func (a *List) Room(kind Kind) bool {
 	if a.Counts[kind] < MaxKept {
 		return true

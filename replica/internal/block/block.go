@@ -88,7 +88,8 @@ func (b *Block) LastSequence() int32 {
 // WrittenSpan returns the number of offsets according to the header.
 func (b *Block) WrittenSpan() int64 { return b.spanWritten }
 
-// SetWrittenSpan sets what b.WrittenSpan returns. It is not a method, so that it stays out of the public API.
+// SetWrittenSpan sets the value that b.WrittenSpan returns. It is a function rather than a method so that it
+// stays out of the public API.
 func SetWrittenSpan(b *Block, offsets int64) { b.spanWritten = offsets }
 
 // Astray reports whether the block is a batch with a valid CRC whose base offset is wrong and cannot be

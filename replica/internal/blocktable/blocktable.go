@@ -132,7 +132,8 @@ func (t *Builder) Finish() *budget.Cached[Table] {
 	return budget.Cache(t.table, t.limit-t.table.store.Memory+pageHeader*len(t.table.pages))
 }
 
-// The first byte of a row has these flags. Each of the first four announces an optional group of fields.
+// These flags are stored in the first byte of a row. Each of the first four says that an optional group
+// of fields is present.
 const (
 	rowPlace    = 1 << iota // the block does not start where the previous one ends
 	rowKind                 // epoch, attributes, format or flaws have changed

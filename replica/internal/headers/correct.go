@@ -30,7 +30,7 @@ type Doubt struct {
 	Written, Epoch int32
 }
 
-// Doubted returns the leader epoch that one of the doubts assigns to a block.
+// Doubted returns the corrected leader epoch of a block, if one of the Doubt entries applies to it.
 func Doubted(doubts []Doubt, b *block.Block) (leaderEpoch int32, ok bool) {
 	for _, d := range doubts {
 		if b.WrittenEpoch == d.Written && d.From <= b.Base && b.Base < d.To {
@@ -95,7 +95,8 @@ func (c *Corrector) discardOffsets(b *block.Block, n Neighbours) {
 	}
 }
 
-// replaceInflatedOffsets gives a batch that FindInflated found the range in which its true offsets must lie.
+// replaceInflatedOffsets corrects a batch whose base offset is too high (see FindInflated). It replaces the
+// batch's offsets with the range in which the true offsets must lie.
 func (c *Corrector) replaceInflatedOffsets(b *block.Block, n Neighbours) {
 	span := b.WrittenSpan()
 	if b.Legacy {

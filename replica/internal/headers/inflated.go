@@ -37,7 +37,7 @@ func (c *Corrector) IsInflated(b *block.Block) bool {
 //
 //	| 0–9 | 4116–4125 | 40–49 | 50–59 |     the second batch belongs somewhere in 10–39
 //
-// blocks must yield the entire log. The error is a failed read or ctx's error.
+// blocks must yield the entire log. It returns an error only if a read fails or ctx ends.
 func (c *Corrector) FindInflated(ctx context.Context, blocks iter.Seq2[block.Block, error]) (Inflated, error) {
 	found := Inflated{}
 	floor := c.Segments[0].BaseOffset // end offset of the batches accepted so far

@@ -51,7 +51,8 @@ type cursor struct {
 // chunkEntries is the number of entries in one read. It is large because each read reopens the file.
 const chunkEntries = 8192
 
-// largeIndex is the size in bytes above which watch.Log.TrustPreallocation applies.
+// largeIndex is the size in bytes above which the unused end of an index may be left unread. See
+// watch.Log.TrustPreallocation.
 const largeIndex = 1 << 20
 
 // firstQuickChunk is the number of entries in the first read of a quick pass. Later reads double in size.

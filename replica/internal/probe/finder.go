@@ -14,10 +14,11 @@ import (
 const (
 	// indexPage is how many bytes of a .index are read at once.
 	indexPage = 32 * segment.IndexEntrySize
-	// After singleHeaders headers in a row the batches are evidently small, and hopWindow bytes are read at once.
+	// Once singleHeaders headers in a row have been read one at a time, the batches are evidently small. The
+	// finder then reads hopWindow bytes at once.
 	singleHeaders, hopWindow = 8, 8 << 10
-	// maxHop is how far a search follows headers from an index entry. No append writes more than that
-	// without adding an entry.
+	// maxHop is how many bytes a search may advance from an index entry by following batch headers.
+	// No append writes more than that without adding an entry.
 	maxHop = 16 << 20
 )
 
@@ -132,8 +133,8 @@ func (f *Finder) floor(seg int, offset int64) (indexEntry, int64) {
 	return e, int64(n)
 }
 
-// hop passes the headers from an index entry on to visit, until visit returns false or the segment ends. It
-// returns false if it meets an invalid header, or one that contradicts the entry.
+// hop calls visit for each batch header, starting at an index entry, until visit returns false or the
+// segment ends. It returns false if it meets an invalid header, or one that contradicts the entry.
 func (f *Finder) hop(seg int, e indexEntry, visit func(Batch) bool) bool {
 	s := f.segments[seg]
 	var window []byte

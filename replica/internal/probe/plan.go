@@ -33,7 +33,8 @@ const (
 	// minLogProbes and minSkipProbes are the smallest log that is probed and the smallest range that is
 	// skipped, as multiples of Options.ProbeBytes. Reading less than that costs no more than probing it.
 	minLogProbes, minSkipProbes = 128, 16
-	// minCleanedProbes is the smallest compacted part that is skipped. A smaller one is worth comparing.
+	// minCleanedProbes is the size of the smallest compacted part of a log that is skipped, as a
+	// multiple of Options.ProbeBytes. A smaller part is cheap enough to read and compare.
 	minCleanedProbes = 1 << 13
 	// innerSamples is how many offsets inside a range are compared between replicas.
 	innerSamples = 3
@@ -224,7 +225,7 @@ func (p *planner) skipCleaned(landmark, from, to int64) bool {
 	return true
 }
 
-// sample is what the probes found of one range in one log.
+// sample holds the batches that the probes found in one range of one log.
 type sample struct {
 	first, last Batch // they are read; the batches between them may be skipped
 	inner       [innerSamples]batch.Header

@@ -63,7 +63,7 @@ func tooManyProducers() error {
 // Read applies the batches of a .log that has size bytes. It writes the segment's .txnindex entries to aborted,
 // unless that is nil.
 //
-// The error is a *segment.Unsound, a failed read or write, or ctx's error.
+// It returns a *segment.Unsound, the error of a failed read or write, or ctx's error.
 func (b *Rebuilder) Read(ctx context.Context, log io.ReaderAt, size int64, aborted io.Writer) error {
 	var out *bufio.Writer
 	if aborted != nil {

@@ -16,8 +16,8 @@ import (
 func maxProducers() int { return budget.Scale(1 << 20) }
 
 // manyProducers is the total number of producers that logs read in parallel may track. A log that exceeds its
-// share must lock largeState first, so only one such log proceeds at a time. This keeps maxProducers independent
-// of the number of jobs.
+// share must lock largeState first, so only one such log is read at a time. That way maxProducers need not
+// shrink as the number of jobs grows.
 const manyProducers = 1 << 18
 
 var largeState sync.Mutex

@@ -129,8 +129,8 @@ func (w *Watcher) checkTxns(h *batch.Header, last int64, done *completed) error 
 	return nil
 }
 
-// reportHeld reports the postponed anomaly, unless next, the base offset of the following batch, shows that the
-// marker's own offset is wrong.
+// reportHeld reports the anomaly that was postponed at a marker. next is the base offset of the following
+// batch. If next shows that the marker's own offset is wrong, nothing is reported.
 func (w *Watcher) reportHeld(next int64) {
 	if next >= w.held.To {
 		w.log.Anomalies.Add(*w.held)

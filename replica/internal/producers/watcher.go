@@ -47,7 +47,8 @@ func (w *Watcher) State() *Producers { return w.state }
 // Count returns the number of producers in State.
 func (w *Watcher) Count() int { return w.state.table.count }
 
-// Close lets another log with many producers be read.
+// Close releases the lock on largeState if this log holds it, so that another log with many
+// producers can be read.
 func (w *Watcher) Close() { w.state.unlockLargeState() }
 
 // Begin implements watch.Watcher.

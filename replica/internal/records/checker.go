@@ -124,8 +124,8 @@ func (w *Checker) send() {
 	}
 }
 
-// drain collects finished parcels, oldest first. It waits until at most bytes are in flight, in at most two
-// parcels for each core.
+// drain collects finished parcels, oldest first. It waits until no more than the given number of bytes is
+// queued or being decoded, and no more than two parcels for each core.
 func (w *Checker) drain(bytes int64) {
 	for len(w.queue) > 0 && (w.bytes > bytes || len(w.queue) > 2*runtime.GOMAXPROCS(0)) {
 		p := w.queue[0]
@@ -191,8 +191,8 @@ var largeDecoder struct {
 	batch.Decompressor
 }
 
-// decode calls with on the pooled decompressor, and retries with largeDecoder if the batch is too large for that.
-// The error wraps batch.ErrTooLarge if the batch exceeds batch.DefaultLimit.
+// decode calls the function "with" on the pooled decompressor, and retries with largeDecoder if the batch is too
+// large for that. The error wraps batch.ErrTooLarge if the batch exceeds batch.DefaultLimit.
 func (d *recordDecoder) decode(with func(*batch.Decompressor) error) error {
 	err := with(d.small)
 	if !errors.Is(err, batch.ErrTooLarge) {

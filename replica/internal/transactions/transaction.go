@@ -65,8 +65,8 @@ type Transaction struct {
 	// other fields of the marker are then unknown.
 	FromIndex bool
 	// DoubtTo, if greater than First, means that unreadable bytes may hide an earlier marker of this producer. The
-	// outcome of the records below DoubtTo is then unknown. GapTo is the same for missing offsets, and has no
-	// significance in a compacted log.
+	// outcome of the records below DoubtTo is then unknown. GapTo has the same meaning, but for a marker that may
+	// have been among missing offsets. GapTo is irrelevant in a compacted log, where gaps are normal.
 	DoubtTo, GapTo int64
 	// Mixed is true if the producer also wrote non-transactional batches while the transaction was open. Kafka
 	// refuses those with InvalidTxnStateException.

@@ -49,7 +49,8 @@ func (c *Cursor) fill(f rofs.File) error {
 	return nil
 }
 
-// Take moves to the next entry, and reports whether there is one. The error is a failed read.
+// Take moves to the next entry, and reports whether there is one. It returns an error only if the
+// file cannot be read.
 func (c *Cursor) Take() (bool, error) {
 	c.At, c.OK = math.MaxInt64, false
 	if c.File == nil || c.Stopped {

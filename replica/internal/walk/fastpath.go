@@ -18,7 +18,8 @@ type fastPath struct {
 	end    int64 // position after the last batch
 	bytes  int64 // taken since the fast path was entered
 
-	// The watchers need the first batch that starts at or after neededPosition or that reaches neededOffset.
+	// The next batch that the watchers must see is the first one that starts at or after neededPosition, or
+	// that reaches neededOffset.
 	neededPosition, neededOffset int64
 	// unseen summarizes the batches that the watchers have not received yet.
 	unseen watch.Bulk

@@ -7,7 +7,8 @@ import (
 )
 
 // Watcher receives the batches of a log in file order. For each segment the walk calls Begin, then Batch or
-// Message for each intact batch, then End. An error is a failed read, and stops the walk.
+// Message for each intact batch, then End. A method returns an error only if a read fails, and the error
+// stops the walk.
 //
 // Headers are passed as they are stored, without corrections. Damaged bytes are not passed at all. A watcher
 // recognizes damage when a batch does not start at the position where the previous one ended.
@@ -30,9 +31,9 @@ type Watcher interface {
 // costs more than the batch's CRC, so the walk summarizes the batches that no watcher needs.
 type BulkWatcher interface {
 	Watcher
-	// NextNeeded returns limits for the batches that may be summarized, given that the next batch starts at
-	// the offset next. The watcher must see the first batch that starts at or after position, or that
-	// reaches offset. Two zeros request the very next batch.
+	// NextNeeded says which batch the watcher must see next; the batches before that one may be summarized.
+	// next is the base offset of the upcoming batch. The watcher must see the first batch that starts at or
+	// after position, or that reaches offset. If both results are zero, it needs the very next batch.
 	NextNeeded(next int64) (position, offset int64)
 	// Bulk receives the summary of the batches that were not passed to Batch.
 	Bulk(x *Bulk)

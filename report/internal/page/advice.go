@@ -51,8 +51,8 @@ func whenDeleted(s replica.State) string {
 	return "the broker deletes it when it starts"
 }
 
-// RepairOrCheck returns the next command for brokers that fail to start. It offers a plan only where the plan is
-// sure to have an action; otherwise kafsck check says what to do.
+// RepairOrCheck returns the next command for brokers that fail to start. It suggests a repair plan only if that
+// plan is certain to contain an action. In all other cases it suggests kafsck check, which says what to do.
 func RepairOrCheck(p *Paths, failing []*incident.BrokerStart) string {
 	for _, b := range failing {
 		for _, d := range b.Dirs {

@@ -59,7 +59,8 @@ func (m MetadataScope) Lack() string {
 	return "These inputs lack the cluster metadata (__cluster_metadata-0)"
 }
 
-// Condition is something that must be true for an OK to hold, and that the inputs cannot show.
+// Condition is something that the inputs cannot show, but that must be true for an OK verdict to be
+// correct.
 type Condition struct {
 	Name string // stable, for JSON
 	Text string // follows "only if"

@@ -42,7 +42,7 @@ func crashLines(p *Paths, crashes *verdict.Crashes, withAdvice bool) []string {
 }
 
 // CrashHeadline is the sentence that follows the word UNDETERMINED. A partition that crashed
-// several times is in several events, so those are not added up.
+// several times belongs to several events, so the partition counts of the events are not added up.
 func CrashHeadline(events []verdict.CrashEvent) string {
 	if len(events) > 1 {
 		return "whether anything is lost after " + words.Comma(len(events)) + " crashes that each took down all in-sync replicas of some partitions"
@@ -67,7 +67,8 @@ func ExtendCommand(p *Paths, s *Scope) string {
 	return p.Again("repair", "plan", "--out", "plan.json")
 }
 
-// CrashSummary is CrashLines without the advice, for a verb whose question is not what was lost.
+// CrashSummary is CrashLines without the advice. It is for verbs whose main subject is not lost
+// records.
 func CrashSummary(p *Paths, crashes *verdict.Crashes) []string {
 	return crashLines(p, crashes, ShowsDetail(p))
 }

@@ -58,7 +58,8 @@ func stoppedFlag(p *Paths) []string {
 	return nil
 }
 
-// onBrokers writes a command for each broker or, for many, one with placeholders.
+// onBrokers writes one command for each broker. If there are many brokers, it writes a single
+// command with placeholders instead.
 func onBrokers(brokers []verdict.BundledBroker, command func(verdict.BundledBroker) []string) (out []string) {
 	if len(brokers) > maxBrokerCommands {
 		anyBroker := verdict.BundledBroker{Bundle: "broker-N", Dirs: []string{"LOGDIR..."}}

@@ -145,7 +145,7 @@ func (t *TopicTable) Lines(title string) []string {
 	return append([]string{""}, tab.Top(BodyPad, "topic", "topics")...)
 }
 
-// among is String, without the counts if every name applies to all of the total.
+// among is like String, but leaves out the counts if each of them equals total.
 func (t Tallies) among(total int) string {
 	for _, n := range t {
 		if n != total {

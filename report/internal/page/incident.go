@@ -139,7 +139,8 @@ func lossLegend(c *verdict.Case) []string {
 	return Wrap(BodyPad, words.Join(signs, "; "))
 }
 
-// LossPointer is one sentence for a verb that is not about loss but has found some. It returns nothing otherwise.
+// LossPointer returns one sentence about lost records, for a verb that has found some although its subject is not
+// loss. It returns nothing if no records are lost.
 func LossPointer(c *verdict.Case) []string {
 	if c.Class() < verdict.MaybeLost {
 		return nil

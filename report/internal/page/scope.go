@@ -31,7 +31,8 @@ type Scope struct {
 	Metadata MetadataScope
 	// DirsCondition is set by predict start if a configured directory is not among the inputs.
 	DirsCondition string
-	// ExtraCopies is how many of Brokers are further copies of a node that is counted already.
+	// ExtraCopies is the number of entries in Brokers that are additional copies of a node that is
+	// already counted.
 	ExtraCopies int
 
 	Findings    [finding.Loss + 1]int // by severity
@@ -136,8 +137,8 @@ func (s *Scope) AddFindings(list []finding.Finding) {
 // CheckedLine says what was checked.
 func CheckedLine(s *Scope) string { return ScopeLine(s, ScopeProse(s)) }
 
-// ScopeLine says what was checked, in a verb's own words. It adds the lines about --known, hot copies, bundles
-// and a quick run.
+// ScopeLine says what was checked, using the wording that the verb supplies. It adds the lines about --known,
+// hot copies, bundles and a quick run.
 func ScopeLine(s *Scope, prose string) string {
 	lines := Wrap("", prose)
 	if s.Quick.Used {
@@ -215,8 +216,9 @@ func OkWord(s *Scope) string {
 	return s.Quick.Word("OK")
 }
 
-// AllClear is the headline of a verb that found nothing wrong. word includes its padding. That of a quick
-// run has another word, and speaks only of what was read.
+// AllClear returns the headline of a verb that found nothing wrong. word is the status word, including
+// its padding. After a quick run, the headline has a different status word and refers only to the parts
+// that were read.
 func AllClear(s *Scope, word, prose string) []string {
 	if s.Quick.Used {
 		word = s.Quick.Word("OK ")
@@ -232,7 +234,7 @@ func UnreadHeadline(s *Scope, result string) []string {
 	return Wrap("NOT READ ", words.Count(s.Errors, "input", "inputs")+" could not be read, which may change this "+result)
 }
 
-// LimitLines says what cannot be seen because an input is missing.
+// LimitLines says what kafsck could not check because an input is missing.
 func LimitLines(s *Scope) (out []string) {
 	for _, sentence := range Limits(s) {
 		out = append(out, Wrap("", sentence)...)
@@ -269,8 +271,8 @@ func LaterElection(s *Scope) string {
 		BrokerIDs(slices.Sorted(maps.Keys(s.Absent))) + words.If(s.Metadata.ZooKeeper, " or ZooKeeper's current version-2 directory.", " or a controller's current metadata.")
 }
 
-// QuorumLines says what to do if the controllers have lost their metadata, which the inputs do not show. It
-// belongs in the verbs that lead to a start.
+// QuorumLines says what to do in case the controllers have lost their metadata. The inputs cannot show
+// whether they have. Verbs whose advice leads to starting a broker print these lines.
 func QuorumLines(s *Scope) []string {
 	if s.Quorum == "" {
 		return nil
@@ -315,8 +317,8 @@ func IsSetAside(s replica.State) bool {
 	return false
 }
 
-// QuorumHint is the short form of QuorumLines, for a verdict: most inputs that lack the controllers' metadata
-// were only copied without it. It returns "" if there is nothing to say.
+// QuorumHint is the short form of QuorumLines that a verdict prints. It is short because the controllers'
+// metadata is usually not lost, but only left out of the copy. It returns "" if there is nothing to say.
 func QuorumHint(p *Paths, s *Scope) string {
 	if s.Quorum == "" || ShowsAll(p) {
 		return s.Quorum

@@ -10,8 +10,9 @@ import (
 // Wait returns the missing disks that may decide what is lost.
 func (s *Scope) Wait() verdict.Wait { return s.wait.Given(s.HotCopies, s.Controllers > 0) }
 
-// WaitSteps ends an answer that needs a missing disk. first are the commands that are useful even without it.
-// extend are the lines that extend the other replicas after a crash, in case the disk is dead.
+// WaitSteps returns the last lines of an answer that depends on a missing disk. The commands in first are
+// useful even without that disk. The lines in extend say how to extend the other replicas after a crash, in
+// case the disk is dead.
 func WaitSteps(w verdict.Wait, extend []string, first ...string) []string {
 	var laidOut narrate.Blocks
 	laidOut.Verbatim(extend...)

@@ -32,7 +32,8 @@ func partitionsSuchAs(n int, example string) string {
 	return words.If(n > 1, words.Comma(n)+" partitions, such as ", "") + example
 }
 
-// expiresByDefault is only a remark, because every copy that is kept for a week would get it.
+// expiresByDefault mentions the logs that Kafka's default retention would empty. This is a remark
+// and not a headline, because it applies to every copy that is more than a week old.
 func (t *Starts) expiresByDefault(out *narrate.Blocks) {
 	if e := &t.tally.ExpiringByDefault; e.Partitions > 0 {
 		out.Text(0, "If the default retention of %s applies, it deletes all %s of %s after the start.",

@@ -133,7 +133,8 @@ func (t *Starts) table(rows []partitionRow) narrate.Table {
 	return tab
 }
 
-// actions describes the actions of a start. value has those that remove records, and rest has the harmless ones.
+// actions describes the actions of a start. The result value lists the actions that remove records, and rest
+// lists the harmless ones.
 func (t *Starts) actions(ps *incident.PartitionStart) (value, rest []string) {
 	shown := 0
 	for _, x := range ps.Actions {

@@ -46,7 +46,8 @@ func (t *Starts) worstTopics() []*startTopic {
 	})
 }
 
-// affected counts the partitions that a start harms, and names one of the worst topic.
+// affected counts the partitions that a start harms. As an example, it returns one partition of the
+// worst affected topic.
 func (t *Starts) affected() (n int, example string) {
 	for _, x := range t.worstTopics() {
 		n, example = n+x.affected, cmp.Or(example, x.example)

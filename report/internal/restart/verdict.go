@@ -66,7 +66,8 @@ func (t *Starts) verdicts() (out narrate.Blocks) {
 	return out
 }
 
-// okWord is no plain OK if an ONLY IF line follows.
+// okWord returns the status word for a safe start. It is "OK?" instead of "OK" if the prediction
+// depends on a condition, which an ONLY IF line then states.
 func (t *Starts) okWord() string {
 	return words.If(len(t.conditions()) > 0, t.Scope.Quick.Word("OK?"), page.OkWord(t.Scope))
 }
@@ -79,7 +80,8 @@ func (t *Starts) conditions() (out []string) {
 	return slices.DeleteFunc(append(out, narrate.StartCondition(t.Brokers), narrate.DirsCondition(t.Brokers)), func(s string) bool { return s == "" })
 }
 
-// nodes names nodes with another noun than "broker".
+// nodes lists the names of nodes after the given noun, such as "controller 1" or "controllers 1 and
+// 2". Each name appears once.
 func nodes(noun string, refs []incident.BrokerRef) string {
 	var names []string
 	for _, b := range refs {
@@ -237,7 +239,7 @@ func firstCut(s verdict.PartitionSpan) string {
 	return s.Partition + ", " + words.Offsets(s.From, s.To)
 }
 
-// actsOn says whether a start deletes or truncates the files, as the verb phrase of a sentence.
+// actsOn returns the verb phrase that says whether a start deletes or truncates the given files.
 func actsOn(save []verdict.DoomedFile) string {
 	deletes := 0
 	for _, f := range save {
