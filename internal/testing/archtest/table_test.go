@@ -7,7 +7,7 @@ var (
 	helpers  = []string{"internal/formats", "internal/files", "internal/base"}
 	decoders = with(helpers, "batch", "segment", "checkpoint", "epoch", "logdir", "kraft", "internaltopic", "serverlog", "manifest")
 	readers  = with(decoders, "replica", "internal/logs", "internal/logs/logseek", "internal/logs/indexrows", "internal/formats/registry", "internal/admin/clusterstate")
-	judges   = with(readers, "finding", "broker", "diff", "commitment", "check", "internal/logs/splice", "internal/logs/stored", "internal/admin", "internal/admin/groupreset")
+	judges   = with(readers, "finding", "broker", "diff", "commitment", "check", "internal/logs/splice", "internal/logs/stored", "internal/admin", "internal/admin/zkstate", "internal/admin/groupreset")
 	answers  = with(judges, "incident", "repair", "internal/answer", "internal/answer/tails")
 )
 
@@ -36,6 +36,7 @@ var product = rules{
 		{"incident", judges},
 
 		{"internal/admin", []string{"broker"}},
+		{"internal/admin/zkstate", with(decoders, "broker", "internal/admin/clusterstate")},
 		{"internal/logs/splice", with(readers, "diff")},
 		{"internal/logs/stored", with(readers, "broker")},
 		{"check", with(readers, "finding", "broker")},
