@@ -218,4 +218,4 @@ func WriteIndexes(ctx context.Context, r io.ReaderAt, size, base, interval int64
 }
 
 // ErrUnindexable is wrapped by [WriteIndexes] where the offsets of a log fit no index.
-var ErrUnindexable = errors.New("Kafka cannot recover this segment")
+var ErrUnindexable = errors.New("a broker cannot recover this segment")
