@@ -66,6 +66,9 @@ func Advise(p *incident.Partition) Advice {
 			}
 			continue
 		}
+		if len(l.Copies) > 0 {
+			a.Add(Advice{AskFor: absentOutOfSync(p)})
+		}
 		for _, c := range l.Copies {
 			switch c.State {
 			case replica.Live:
@@ -88,6 +91,12 @@ func Advise(p *incident.Partition) Advice {
 	}
 	a.Uncertain = len(certain) < len(a.KeepStopped)
 	return a
+}
+
+// absentOutOfSync returns the replicas that are not among the inputs and have not followed the leader yet.
+// One of them may have lost records that retention or compaction has removed from the other copies.
+func absentOutOfSync(p *incident.Partition) []int32 {
+	return slices.DeleteFunc(AbsentBrokers(p), func(id int32) bool { return slices.Contains(p.Changes[len(p.Changes)-1].ISR, id) })
 }
 
 func (a *Advice) save(files ...incident.CopyRef) {

@@ -22,7 +22,7 @@ func (e *Export) SavedAll() bool {
 
 // savedHeadline is the first line of an export of which SavedAll holds.
 func (e *Export) savedHeadline(what string) string {
-	if e.noCopy() > 0 {
+	if e.noCopy() > 0 || len(e.totals.found.Advice.AskFor) > 0 {
 		return "SAVED  " + what + ": all that these inputs can recover"
 	}
 	return "SAVED  " + what + words.If(e.Scope.Quick.SkippedLogs > 0, ": all that this quick run found", ": all that were lost")
