@@ -197,6 +197,16 @@ func (x *collection) report(a *console.App, c *logdir.Case, out string, size int
 		tell(a, "collected %s into %s", what, words.Bytes(size))
 		return nil
 	}
-	_, err := fmt.Fprintf(a.Stdout, "Collected %s into %s (%s). %s\nNext: put the bundles of all brokers in one folder, and run kafsck on it.\n", what, visible.Escape(out), words.Bytes(size), holds)
+	next := "Next: put the bundles of all brokers in one folder, and run kafsck on it."
+	if !x.Supplement && len(x.zooKeeper) == 0 && slices.ContainsFunc(x.dirs, (*logDir).usesZooKeeper) {
+		next = "Next: on a ZooKeeper server, run kafsck collect on its dataDir and dataLogDir.\n" +
+			"Then: put the bundles of ZooKeeper and of all brokers in one folder, and run kafsck on it."
+	}
+	_, err := fmt.Fprintf(a.Stdout, "Collected %s into %s (%s). %s\n%s\n", what, visible.Escape(out), words.Bytes(size), holds, next)
 	return err
+}
+
+// usesZooKeeper reports whether the directory has the meta.properties of a ZooKeeper cluster's broker.
+func (d *logDir) usesZooKeeper() bool {
+	return d.Meta != nil && d.Meta.Malformed == nil && len(d.Meta.Properties) > 0 && d.Meta.Version == 0
 }

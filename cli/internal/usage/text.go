@@ -321,7 +321,11 @@ func (p *printer) tooFull() (b narrate.Blocks) {
 	if len(parts) > 0 {
 		b.Text(0, "Leftovers: %s.", strings.Join(parts, "; "))
 	}
-	const keep = "Never remove other segments, index files, checkpoint files, meta.properties or __cluster_metadata-0 by hand."
+	keep := "Never remove other segments, index files, checkpoint files, meta.properties or __cluster_metadata-0 by hand."
+	if !slices.ContainsFunc(p.Nodes, func(n *Node) bool { return n.Cluster == nil || !n.Cluster.UsesZooKeeper() }) &&
+		!slices.ContainsFunc(p.Disks, func(d *Disk) bool { return d.Dir.Metadata != nil }) {
+		keep = "Never remove other segments, index files, checkpoint files or meta.properties by hand."
+	}
 	leftovers, segments := sum(p.Disks, (*Disk).movableLeftovers), sum(p.Replicas, (*Replica).movableBytes)
 	parts = nil
 	if leftovers > 0 {

@@ -13,6 +13,10 @@ import (
 // Happened describes a change of a partition. prev is the state before it, nil for the first. u is its
 // entry among the unclean elections, or nil.
 func Happened(prev, c *kraft.Change, u *UncleanElection) string {
+	return describeChange(prev, c, u, false)
+}
+
+func describeChange(prev, c *kraft.Change, u *UncleanElection, zooKeeper bool) string {
 	var phrases []string
 	say := func(format string, args ...any) { phrases = append(phrases, fmt.Sprintf(format, args...)) }
 	switch {
@@ -29,7 +33,7 @@ func Happened(prev, c *kraft.Change, u *UncleanElection) string {
 		say("follows a gap in the metadata log, so the epoch may be wrong")
 	}
 	if !c.FromSnapshot {
-		phrases = append(phrases, describeLeadership(prev, c, u)...)
+		phrases = append(phrases, describeLeadership(prev, c, u, zooKeeper)...)
 	}
 	if prev == nil {
 		return strings.Join(phrases, "; ")
@@ -59,7 +63,7 @@ func Happened(prev, c *kraft.Change, u *UncleanElection) string {
 }
 
 // describeLeadership describes a change of leader.
-func describeLeadership(prev, c *kraft.Change, u *UncleanElection) []string {
+func describeLeadership(prev, c *kraft.Change, u *UncleanElection, zooKeeper bool) []string {
 	switch {
 	case !c.LeaderWritten && u == nil:
 		return nil
@@ -74,7 +78,11 @@ func describeLeadership(prev, c *kraft.Change, u *UncleanElection) []string {
 		if u.SameLeader {
 			last = " (also the previous leader)"
 		}
-		return []string{fmt.Sprintf("broker %d%s elected UNCLEANLY, from outside the ISR and ELR", c.Leader, last)}
+		sets := "ISR and ELR"
+		if zooKeeper {
+			sets = "ISR"
+		}
+		return []string{fmt.Sprintf("broker %d%s elected UNCLEANLY, from outside the %s", c.Leader, last, sets)}
 	case prev == nil:
 		return []string{fmt.Sprintf("broker %d leads", c.Leader)}
 	case prev.Leader == c.Leader:
@@ -113,7 +121,7 @@ func (h *History) Happened(p *PartitionHistory, i int) string {
 		prev = &p.Changes[i-1]
 	}
 	c := &p.Changes[i]
-	said := Happened(prev, c, p.UncleanAt(i))
+	said := describeChange(prev, c, p.UncleanAt(i), p.Numbering == zkstate.Numbering)
 	if prev != nil && len(prev.ELR) > 0 && len(c.ELR) == 0 && h.minISRSet(p.Topic.Name, prev.Offset, c) {
 		said += " (min.insync.replicas was changed)"
 	}

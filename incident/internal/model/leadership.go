@@ -46,6 +46,9 @@ type Leadership struct {
 	Absent []AbsentReplica
 	// OldFormat is set if the newest batches of some replica have message format 0 or 1.
 	OldFormat bool
+	// ZooKeeper is set if the cluster state comes from ZooKeeper, which has no ELR. ZooKeeperOlder is set if that
+	// state is older than a replica's log, so that the controller would elect by an outdated ISR.
+	ZooKeeper, ZooKeeperOlder bool
 }
 
 // LeaderAbsent reports whether the current leader is missing from the inputs. kafsck then cannot advise replacing

@@ -8,6 +8,7 @@ import (
 	"kafsck/broker"
 	"kafsck/commitment"
 	"kafsck/diff"
+	"kafsck/incident/internal/agreement"
 	"kafsck/incident/internal/compare"
 	"kafsck/incident/internal/crash"
 	"kafsck/incident/internal/loss"
@@ -51,6 +52,7 @@ type leaderPrediction struct {
 
 func (w *leaderPrediction) leadership(ctx context.Context) (*model.Leadership, error) {
 	l := &model.Leadership{Version: w.version, Repaired: w.opt.Repaired, Hint: w.hint, Epoch: w.p.LatestEpoch(), Leader: -1}
+	l.ZooKeeper = w.p.Cluster.StateFromZooKeeper()
 	for _, c := range w.p.ReadableLive() {
 		s, err := w.start(ctx, c)
 		if err != nil {
@@ -58,6 +60,9 @@ func (w *leaderPrediction) leadership(ctx context.Context) (*model.Leadership, e
 		}
 		l.OldFormat = l.OldFormat || c.Log.HasLegacy && len(c.Log.Loaded) == 0
 		w.starts = append(w.starts, s)
+		if kind, certain := agreement.Of(w.p, c); certain && kind.Outdated() {
+			l.ZooKeeperOlder = true
+		}
 	}
 	if last := w.p.Metadata.Last(); last != nil {
 		l.Known, l.Epoch = !w.p.Stale, max(l.Epoch, last.LeaderEpoch)

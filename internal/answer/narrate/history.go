@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"kafsck/incident"
+	"kafsck/internal/admin/zkstate"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/words"
 )
@@ -17,7 +18,10 @@ func UncleanElection(p *incident.PartitionHistory, u *incident.UncleanElection) 
 	if c.TimeMs >= 0 {
 		proof += ", " + words.Time(c.TimeMs)
 	}
-	if u.Before != nil {
+	zooKeeper := p.Numbering == zkstate.Numbering // which has no ELR
+	if u.Before != nil && zooKeeper {
+		proof += fmt.Sprintf(". It was not in the ISR [%s]", words.Join(u.Before.ISR, ", "))
+	} else if u.Before != nil {
 		proof += fmt.Sprintf(". It was in neither the ISR [%s] nor the ELR [%s]", words.Join(u.Before.ISR, ", "), words.Join(u.Before.ELR, ", "))
 	} else {
 		proof += ". The ISR before the election is not known for certain"
@@ -41,6 +45,10 @@ func UncleanElection(p *incident.PartitionHistory, u *incident.UncleanElection) 
 		out.Add("why", "unclean.leader.election.enable was true ("+u.EnabledSource+")")
 	default:
 		if u.SameLeader {
+			break
+		}
+		if zooKeeper {
+			out.Add("why", "ZooKeeper's data does not enable unclean.leader.election.enable. Either somebody ran kafka-leader-election.sh, or a properties file enables it")
 			break
 		}
 		out.Add("why", "the metadata does not enable unclean.leader.election.enable. Either somebody ran kafka-leader-election.sh, a properties file enables it, or the controller elected the last known leader (KIP-966)")

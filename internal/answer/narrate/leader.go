@@ -18,6 +18,7 @@ const (
 	Forked          = "a follower has different records than its leader at the same offsets, and Kafka never corrects that"
 	EpochsMatter    = "a follower would truncate to another offset if the epoch files were regenerated"
 	ShortestMayLead = "all in-sync replicas crashed, and Kafka may elect one of the shorter ones"
+	ZooKeeperOlder  = "ZooKeeper's data is older than the logs, so Kafka may elect a replica that lacks records"
 	TopicDeleted    = "the topic was deleted; nobody will lead it"
 )
 
@@ -52,6 +53,8 @@ func LeaderHeadline(x *incident.Partition) (Level, string) {
 	case v.Class == verdict.LeaderUnsafe, v.Class == verdict.LeaderUnproven:
 		level = LevelLoss
 	case v.Class == verdict.LeaderOpen:
+	case x.Leadership.ZooKeeperOlder:
+		text = "DO NOT START: " + ZooKeeperOlder
 	case v.Incomplete || len(x.Errors) > 0:
 		level, text = max(level, LevelUnread.When(len(x.Errors) > 0)), "UNDETERMINED: the inputs are incomplete, so another leader may be better"
 	case x.Leadership.Extend:
@@ -225,6 +228,8 @@ func RecommendationReason(l *incident.Leadership) string {
 		why += ". It can be elected cleanly"
 	case l.Known && slices.Contains(l.ELR, best.Copy.Broker.ID) && len(l.ISR) == 0:
 		why += ". It needs an unclean election, because it crashed and therefore leaves the ELR when it starts"
+	case l.Known && l.ZooKeeper:
+		why += ". It needs an unclean election, because it is not in the ISR"
 	case l.Known:
 		why += ". It needs an unclean election, because it is in neither the ISR nor the ELR"
 	}

@@ -59,7 +59,7 @@ type LeaderChoice struct {
 // ChooseLeader judges a partition whose Leadership is set.
 func ChooseLeader(p *incident.Partition) LeaderChoice {
 	l := p.Leadership
-	v := LeaderChoice{Class: LeaderClassOf(l), Findings: true, Incomplete: l.Open() || l.EraMatters || len(p.Undetermined) > 0}
+	v := LeaderChoice{Class: LeaderClassOf(l), Findings: true, Incomplete: l.Open() || l.EraMatters || l.ZooKeeperOlder || len(p.Undetermined) > 0}
 	v.EpochsMatter = slices.ContainsFunc(l.Candidates, func(c incident.Candidacy) bool {
 		return slices.ContainsFunc(c.Followers, func(f incident.FollowerFate) bool { return f.Otherwise != nil })
 	})

@@ -7,6 +7,7 @@ import (
 
 	"kafsck/check"
 	"kafsck/epoch"
+	"kafsck/finding"
 	"kafsck/internal/base/words"
 	"kafsck/repair/internal/assemble"
 	"kafsck/repair/internal/epochfile"
@@ -30,6 +31,12 @@ func (w *dirPlanner) rewriteEpochs() {
 		return
 	}
 	if !w.epochs.Changed {
+		return
+	}
+	if slices.ContainsFunc(w.p.Findings, func(f finding.Finding) bool { return f.Code == finding.ZooKeeperOlder }) {
+		for _, x := range list {
+			x.refusal = "ZooKeeper's data is older than the logs, so the broker would drop the later epochs again; correct that first (zookeeper-older)"
+		}
 		return
 	}
 	sources := map[epochfile.Source]bool{}

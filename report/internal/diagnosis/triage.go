@@ -394,5 +394,9 @@ func (t *Triage) next() narrate.Blocks {
 	if first == "" && plan == "" && len(classes) == 0 && !t.Scope.Preliminary {
 		first = t.Paths.InFull
 	}
-	return page.NextBlocks(first, page.ElectCommand(t.Paths, &t.verdict), plan)
+	next := page.NextBlocks(first, page.ElectCommand(t.Paths, &t.verdict), plan)
+	if m := t.Scope.Metadata; len(next) == 0 && t.Scope.WithoutMetadata > 0 && m.ZooKeeper && !m.Unusable {
+		next.Text(0, "Next: add a copy of ZooKeeper's version-2 directory (from dataDir and dataLogDir), or its bundle, and run kafsck again.")
+	}
+	return next
 }

@@ -115,6 +115,9 @@ func moments(h *incident.History, c *chart) map[moment]occurrence {
 	for id, b := range h.State.Brokers {
 		for _, e := range b.Events {
 			if what := brokerEvents[e.Kind]; what != "" && !e.FromSnapshot {
+				if e.Kind == kraft.Fenced && h.Cluster.StateFromZooKeeper() {
+					what = "went offline"
+				}
 				add(e.Offset, e.TimeMs, id, what, 0)
 			}
 		}

@@ -31,7 +31,7 @@ func candidateTable(l *incident.Leadership) []string {
 		c := &l.Candidates[i]
 		name, cuts := "broker "+c.Copy.Broker.Name, narrate.Truncations(c)
 		if status := narrate.CandidateStatus(c); len(status) > 0 {
-			name += " (" + status[0] + ")"
+			name += " (" + words.If(l.ZooKeeper && c.Eligible && !c.Leads, "in the ISR", status[0]) + ")"
 		}
 		if visible.Width(cuts) > 32 {
 			cuts = fmt.Sprintf("%d followers, see below", len(c.Followers))

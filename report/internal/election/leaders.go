@@ -49,6 +49,7 @@ type Leaders struct {
 	repaired             bool
 	hints                []*incident.ReleaseHint
 	eras                 int // partitions in which an older release would cut elsewhere
+	outdated             int // partitions in which ZooKeeper is older than the logs
 	plans                incident.Plans
 	prefer               []page.PreferredElection
 	unknown              unknownElections
@@ -145,6 +146,9 @@ func (t *Leaders) sum(x *incident.Partition, choice verdict.LeaderChoice, part *
 	if l.EraMatters {
 		t.eras++
 	}
+	if l.ZooKeeperOlder {
+		t.outdated++
+	}
 	if best != nil {
 		part.yes, part.maybe = choice.Lost.Committed.Records, choice.Lost.Unproven.Records
 		if choice.Forked {
@@ -240,6 +244,9 @@ func (t *Leaders) verdict() (out []string) {
 		out = append(out, page.Wrap(word, fmt.Sprintf(format, args...))...)
 	}
 	partitions := func(n int) string { return words.Count(n, "partition", "partitions") }
+	if t.outdated > 0 {
+		say("DO NOT START ", "in %s, %s", partitions(t.outdated), narrate.ZooKeeperOlder)
+	}
 	if t.eras > 0 {
 		t.release(say)
 	}
@@ -262,7 +269,7 @@ func (t *Leaders) verdict() (out []string) {
 	}
 	out = append(out, page.TornHeadline(&t.undetermined)...)
 	if n := t.verdicts[verdict.LeaderSafe]; n > 0 {
-		say(fmt.Sprintf("%-6s ", page.OkWord(t.Scope)), "in %s, %s", partitions(n), narrate.LeaderOutcome(verdict.LeaderSafe, verdict.Totals{}))
+		say(fmt.Sprintf("%-6s ", words.If(t.outdated > 0, t.Scope.Quick.Word("OK?"), page.OkWord(t.Scope))), "in %s, %s", partitions(n), narrate.LeaderOutcome(verdict.LeaderSafe, verdict.Totals{}))
 		out = append(out, page.LaterElectionLines(t.Scope)...)
 	}
 	out = append(out, page.HotCopyLines(t.Scope, "The copies end at different times, so in-sync replicas are treated as equal to their leader.")...)
@@ -398,7 +405,7 @@ func electionWord(l *incident.Leadership) string {
 // foot says what was left out, and for which release the prediction holds.
 func (t *Leaders) foot() (out []string) {
 	say := func(format string, args ...any) { out = append(out, page.Wrap("", fmt.Sprintf(format, args...))...) }
-	if t.quiet > 0 {
+	if t.quiet > 0 && t.outdated == 0 {
 		other := ""
 		if len(t.parts) > 0 {
 			other = "other "
@@ -435,6 +442,8 @@ func (t *Leaders) next() []string {
 		return nil
 	}
 	switch w := t.wait(); {
+	case t.outdated > 0:
+		return page.NextSteps(t.Paths.Again("predict", "start"))
 	case w.Any():
 		extend := words.If(t.extend.AtRisk.Partitions > 0, page.ExtendCommand(t.Paths, t.Scope), "")
 		return page.WaitSteps(w, page.Indented(extend), page.ExportCommand(t.Paths, t.reported))

@@ -204,8 +204,9 @@ func (t *History) elections(otherProblem bool) (out []string, none bool) {
 	}
 	if len(n.Ahead) > 0 {
 		p := n.Ahead[0]
-		say("STALE   ", "the metadata ends before leader epoch %d of %s%s. Later elections are not known; add the log directory of another broker or controller",
-			p.Ahead, t.name(p), others(len(n.Ahead)-1))
+		say("STALE   ", "the metadata ends before leader epoch %d of %s%s. Later elections are not known; add %s",
+			p.Ahead, t.name(p), others(len(n.Ahead)-1),
+			words.If(t.Scope.Metadata.FromZooKeeper, "a newer copy of ZooKeeper's version-2 directory", "the log directory of another broker or controller"))
 	}
 	if n.Leaderless > 0 {
 		say("NO LEADER ", "%s no leader at the end of the metadata", words.Count(n.Leaderless, "partition has", "partitions have"))

@@ -264,7 +264,8 @@ func (t *History) brokers(h *incident.History) []string {
 	if len(h.Brokers) == 0 {
 		return nil
 	}
-	tab := page.Table{Header: []string{">BROKER", ">STARTS", ">FENCED", "FENCED FOR", ">LEADERSHIPS", "", ">UNCLEAN", ">ISR", "", "AT THE END"}}
+	down := words.If(h.Cluster.StateFromZooKeeper(), "offline", "fenced")
+	tab := page.Table{Header: []string{">BROKER", ">STARTS", ">" + strings.ToUpper(down), strings.ToUpper(down) + " FOR", ">LEADERSHIPS", "", ">UNCLEAN", ">ISR", "", "AT THE END"}}
 	shown := h.Brokers
 	if n := t.shortRows(); n > 0 && len(shown) > n {
 		shown = shown[:n]
@@ -277,7 +278,7 @@ func (t *History) brokers(h *incident.History) []string {
 			case b.Last.Kind == kraft.Unregistered:
 				state = "unregistered"
 			case b.Last.Fenced:
-				state = "fenced since " + words.Time(b.Last.TimeMs)
+				state = down + " since " + words.Time(b.Last.TimeMs)
 			case b.Last.InControlledShutdown:
 				state = "in a controlled shutdown since " + words.Time(b.Last.TimeMs)
 			}

@@ -306,10 +306,11 @@ func (e *Export) partition(b *strings.Builder, p *ExportedPartition) {
 			row("not lost", "%12s  were sent again by their producers and are in the log", words.Comma(a.Retried))
 		}
 		if a.NoCopy > 0 {
-			row("no copy", "%12s  lost ranges are in none of these inputs; kafsck loss names the brokers that may have them", words.Comma(a.NoCopy))
+			row("no copy", "%12s  lost %s in none of these inputs; kafsck loss names the brokers that may have %s", words.Comma(a.NoCopy),
+				words.If(a.NoCopy == 1, "range is", "ranges are"), words.If(a.NoCopy == 1, "it", "them"))
 		}
 		if a.Untold > 0 {
-			row("remote tier", "%12s  lost ranges are only in the remote tier", words.Comma(a.Untold))
+			row("remote tier", "%12s  lost %s only in the remote tier", words.Comma(a.Untold), words.If(a.Untold == 1, "range is", "ranges are"))
 		}
 	} else {
 		row("taken from", "%s, %s", visible.Escape(p.Dir), p.Why)
