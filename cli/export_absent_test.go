@@ -13,7 +13,7 @@ func TestExportAsksForAnAbsentReplicaBeforeAnyStart(t *testing.T) {
 	t.Parallel()
 	fixture.SkipUnlessExhaustive(t, "unpacks the busy recording")
 	stage := filepath.Join(fixture.Unpack(t, "busy"), "incident")
-	_, out, _ := kafsck("export", "--lost", "--out", filepath.Join(t.TempDir(), "lost.jsonl"), stage+"/broker-1", stage+"/broker-5", stage+"/broker-9")
+	_, out, _ := kafsck("export", "--lost", "--topic", "state", "--out", filepath.Join(t.TempDir(), "lost.jsonl"), stage+"/broker-1", stage+"/broker-5", stage+"/broker-9")
 	out = strings.Join(strings.Fields(out), " ")
 	if !strings.Contains(out, "Before you start broker 3, copy its disk") || strings.Contains(out, "all that were lost") || strings.Contains(out, "Start the stopped") {
 		t.Error(out)

@@ -127,7 +127,7 @@ func (cl *Cluster) UsesZooKeeper() bool {
 
 // StateFromZooKeeper reports whether State was read from ZooKeeper's files.
 func (cl *Cluster) StateFromZooKeeper() bool {
-	return cl.ZooKeeper != nil && cl.State != nil && cl.State == cl.ZooKeeper.State
+	return cl != nil && cl.ZooKeeper != nil && cl.State != nil && cl.State == cl.ZooKeeper.State
 }
 
 // UsesZooKeeper reports whether a broker's directories were written in ZooKeeper mode, outside a migration to KRaft.

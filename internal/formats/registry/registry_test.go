@@ -62,7 +62,7 @@ var payloads = []struct{ name, file, schema, payload, want string }{
 	{"claimed string", "1.avsc", `"string"`, long(1 << 60), "!bytes needed"},
 	{"claimed array", "1.avsc", avroInts, long(1 << 60), "!bad payload"},
 	{"claimed empty items", "1.avsc", `{"type":"array","items":"null"}`, long(1 << 60), "!expands beyond"},
-	{"long decimal", "1.avsc", avroMoney, "\x00" + long(2000) + strings.Repeat("x", 2000), "!limit"},
+	{"long decimal", "1.avsc", avroMoney, "\x00" + long(2000) + strings.Repeat("x", 2000), "!at most 1000"},
 	{"bad union", "1.avsc", avroNode, "\x01", "!union index -1"},
 	{"trailing bytes", "1.avsc", `"int"`, "\x02\x02", "!more bytes"},
 	{"deep Avro", "1.avsc", avroNode, strings.Repeat("\x02", 5000), "!nested deeper"},
