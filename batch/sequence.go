@@ -19,3 +19,6 @@ func DecrementSequence(sequence, by int32) int32 {
 	}
 	return sequence - by
 }
+
+// MaxInFlight is how many batches an idempotent producer can have unanswered, and so send again.
+const MaxInFlight = 5

@@ -174,9 +174,6 @@ func (m *retryMatch) settle() error {
 	return nil
 }
 
-// maxInFlight is how many batches an idempotent producer can have unanswered, and so send again.
-const maxInFlight = 5
-
 // resentTail collects records that may be retries of a log's own unreplicated tail. Once the log has
 // compacted that tail there is nothing to match them with; they count as cleaned, not as lost, if
 // the log has a later record of the same key.
@@ -199,7 +196,7 @@ func (t *resentTail) add(log Content, e *entry) bool {
 		return false
 	}
 	if seen := t.batches[b.ProducerID]; !slices.Contains(seen, b.Base) {
-		if len(seen) == maxInFlight {
+		if len(seen) == batch.MaxInFlight {
 			return false
 		}
 		if t.batches == nil {

@@ -7,12 +7,8 @@ import (
 	"kafsck/replica"
 )
 
-const (
-	// nearFork is how many offsets on each side of a fork are read to see what its producers did.
-	nearFork = 1000
-	// maxInFlight is how many batches an idempotent producer can have unanswered, and so send again.
-	maxInFlight = 5
-)
+// nearFork is how many offsets on each side of a fork are read to see what its producers did.
+const nearFork = 1000
 
 // withoutResent corrects the trace of a truncated tail that nothing proves committed. Its producers may have
 // had no acknowledgement and sent it again, and no copy is left to compare. lost is false if they all did.
@@ -52,7 +48,7 @@ func readResumption(leader *model.Copy, fork int64) (resumption, error) {
 			r.unbroken = false
 		case b.Base < fork:
 			last[b.ProducerID] = b
-		case after[b.ProducerID] < maxInFlight:
+		case after[b.ProducerID] < batch.MaxInFlight:
 			before, wrote := last[b.ProducerID]
 			if wrote {
 				r.retries += int64(b.Records)
