@@ -210,21 +210,13 @@ func (r *historyRun) open(cmd *cobra.Command, c *logdir.Case, args []string, opt
 		c.Close()
 		return nil, s.nothingFound(args)
 	}
-	if len(c.Errors) > 0 {
-		r.app.Fail(exit.Incomplete)
-	}
 	opt.Compare, opt.Quick, opt.QuickProbeBytes = true, isQuick(cmd), quickProbeBytes()
 	opt.Match = r.reads
 	s.progress = r.app.NewProgress(0) // historyCase adds the logs that it needs
 	opt.Progress, opt.ExtraProgress = s.progress.Add, s.progress.Adjust
-	s.inc = incident.Open(c, opt)
-	s.inc.VerifyAcks(cmd.Context())
+	s.openIncident(cmd.Context(), opt)
 	c.Notes = append(c.Notes, s.inc.Notes...)
-	if len(s.inc.Errors) > 0 {
-		r.app.Fail(exit.Incomplete)
-	}
-	s.scope.CountNodes(s.inc)
-	s.scope.Errors = len(c.Errors) + len(s.inc.Errors)
+	s.countInputs()
 	s.paths = s.newPaths(cmd, args, &r.o.input, len(opt.ServerLogs) > 0)
 	return s, nil
 }

@@ -14,10 +14,7 @@ import (
 
 	"kafsck/cli/internal/console"
 	"kafsck/cli/internal/input"
-	"kafsck/cli/internal/shard"
 	"kafsck/finding"
-	"kafsck/incident"
-	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/visible"
 )
 
@@ -85,9 +82,8 @@ func (s *session) showPreliminary(cmd *cobra.Command) {
 func (s *session) quickVerdict(ctx context.Context, cmd *cobra.Command) (string, error) {
 	bar := s.app.NewBar("quick read", 0)
 	defer bar.Finish()
-	opt := s.opt
-	opt.Quick, opt.Compare, opt.Files, opt.Transactions = true, true, true, true
-	opt.RetentionAtMs = retentionClock().UnixMilli()
+	opt := withTriageChecks(s.opt)
+	opt.Quick = true
 	opt.Tell, opt.DivergencesOnly, opt.KeepAtRisk, opt.Leadership, opt.Starts = false, false, false, nil, nil
 	opt.Progress, opt.ExtraProgress = nil, nil
 
@@ -95,14 +91,12 @@ func (s *session) quickVerdict(ctx context.Context, cmd *cobra.Command) (string,
 	app := &console.App{Stdout: &out, Stderr: &out, Version: s.app.Version, Bits: s.app.Bits}
 	paths := *s.paths
 	paths.Full, paths.Again = false, withQuick(cmd.Root(), s.paths.Again)
-	quick := &session{app: app, c: s.c, inc: incident.Open(s.c, opt), paths: &paths, progress: new(console.Progress), read: s.read}
-	quick.inc.VerifyAcks(ctx)
-	quick.inc.Errors = append(quick.inc.Errors, quick.inc.MissingPartitions()...)
-	quick.findings = quick.inc.Findings()
-	quick.scope.AddFindings(quick.findings)
-	quick.scope.CountNodes(quick.inc)
-	quick.scope.MetadataLogs, quick.scope.Errors, quick.scope.Preliminary = s.scope.MetadataLogs, len(quick.errors()), true
-	err := quick.writeOutput(ctx, triageOutput(quick, shard.Question{Verb: "triage", FailOn: finding.Warning, Coverage: verdict.CoverageOf(quick.inc)}))
+	quick := &session{app: app, c: s.c, paths: &paths, progress: new(console.Progress), read: s.read}
+	quick.openIncident(ctx, opt)
+	quick.checkDirectories()
+	quick.countInputs()
+	quick.scope.MetadataLogs, quick.scope.Preliminary = s.scope.MetadataLogs, true
+	err := quick.writeOutput(ctx, triageOutput(quick, triageQuestion(quick, finding.Warning)))
 	return out.String(), err
 }
 

@@ -86,8 +86,7 @@ func openCase(a *console.App, cmd *cobra.Command, c *logdir.Case, args []string,
 	if opt.Compare {
 		c.Notes = append(c.Notes, input.RepairNotes(c, in)...)
 	}
-	s.inc, s.opt = incident.Open(c, opt), opt
-	s.inc.VerifyAcks(cmd.Context())
+	s.openIncident(cmd.Context(), opt)
 	if opt.Leadership == nil { // a prediction may assume a leader that is not among the inputs
 		if err := s.checkLeaders(opt.Leaders); err != nil {
 			s.close()
@@ -95,27 +94,42 @@ func openCase(a *console.App, cmd *cobra.Command, c *logdir.Case, args []string,
 		}
 	}
 	c.Notes = slices.Concat(c.Notes, s.inc.Notes, newerReleaseNote(cmd))
-	if opt.Files {
-		s.findings = s.inc.Findings()
-		s.scope.AddFindings(s.findings)
-	}
-	if opt.Compare || opt.Files {
-		s.inc.Errors = append(s.inc.Errors, s.inc.MissingPartitions()...)
-	}
-	if len(s.inc.Errors) > 0 {
-		a.Fail(exit.Incomplete)
-	}
-	s.scope.CountNodes(s.inc)
+	s.checkDirectories()
+	s.countInputs()
 	if s.scope.Bundles != "" && a.JSON {
 		c.Notes = append(c.Notes, logdir.Note{Kind: logdir.NoteBundles, Paths: args, Text: s.scope.Bundles})
 	}
 	s.scope.MetadataLogs = s.metadataLogs()
-	s.scope.Errors = len(c.Errors) + len(s.inc.Errors)
 	s.paths = s.newPaths(cmd, args, in, len(opt.ServerLogs) > 0)
 	if s.wantsPreliminary(cmd, logBytes) {
 		s.showPreliminary(cmd)
 	}
 	return s, nil
+}
+
+// openIncident reads the cluster's state.
+func (s *session) openIncident(ctx context.Context, opt incident.Options) {
+	s.inc, s.opt = incident.Open(s.c, opt), opt
+	s.inc.VerifyAcks(ctx)
+}
+
+// checkDirectories collects the findings that belong to no partition, and the partitions that the inputs lack.
+func (s *session) checkDirectories() {
+	if s.opt.Files {
+		s.findings = s.inc.Findings()
+		s.scope.AddFindings(s.findings)
+	}
+	if s.opt.Compare || s.opt.Files {
+		s.inc.Errors = append(s.inc.Errors, s.inc.MissingPartitions()...)
+	}
+}
+
+// countInputs enters the nodes and the failed reads so far in the scope. A failed read makes the answer incomplete.
+func (s *session) countInputs() {
+	s.scope.CountNodes(s.inc)
+	if s.scope.Errors = len(s.errors()); s.scope.Errors > 0 {
+		s.app.Fail(exit.Incomplete)
+	}
 }
 
 func (s *session) close() {

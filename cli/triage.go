@@ -24,14 +24,23 @@ type triageOptions struct {
 
 // triageCase runs the verb on discovered inputs.
 func triageCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir.Case, args []string, o *triageOptions, opt incident.Options) error {
-	opt.Compare, opt.Files, opt.Transactions = true, true, true
-	opt.RetentionAtMs = retentionClock().UnixMilli()
-	s, err := openCase(a, cmd, c, args, &o.input, opt)
+	s, err := openCase(a, cmd, c, args, &o.input, withTriageChecks(opt))
 	if err != nil {
 		return err
 	}
 	defer s.close()
-	return s.answer(ctx, cmd, args, shard.Question{Verb: "triage", FailOn: finding.Severity(o.judge.failOn), Coverage: verdict.CoverageOf(s.inc)})
+	return s.answer(ctx, cmd, args, triageQuestion(s, finding.Severity(o.judge.failOn)))
+}
+
+// withTriageChecks turns on everything that the verdict is based on.
+func withTriageChecks(opt incident.Options) incident.Options {
+	opt.Compare, opt.Files, opt.Transactions = true, true, true
+	opt.RetentionAtMs = retentionClock().UnixMilli()
+	return opt
+}
+
+func triageQuestion(s *session, failOn finding.Severity) shard.Question {
+	return shard.Question{Verb: "triage", FailOn: failOn, Coverage: verdict.CoverageOf(s.inc)}
 }
 
 func triageOutput(s *session, q shard.Question) verbOutput {
