@@ -40,6 +40,7 @@ func (j *Finder) Find() error {
 		}
 		p.Losses = a.losses()
 		blameElections(p, leader, p.Losses)
+		nameAbsentReplicas(p, leader, p.Losses)
 		if err := markUnclassified(leader, p.Losses); err != nil {
 			return err
 		}
@@ -181,6 +182,7 @@ func (j *Finder) Under(leader *model.Copy) (losses []model.Loss, retried []repli
 	if compacted || slices.ContainsFunc(holders, func(h *model.Copy) bool { return h.Log.Sparse }) {
 		losses = joinCompactedForks(losses)
 	}
+	nameAbsentReplicas(j.p, leader, losses)
 	return losses, retried, findRepairSources(j.p, leader, losses)
 }
 

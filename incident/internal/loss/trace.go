@@ -287,19 +287,3 @@ func withoutSkewedTraces(p *model.Partition, log *model.Copy, forked bool, trace
 		return log.Hot() && compare.BeyondEnd(p, log, *l.To)
 	})
 }
-
-// nameAbsentHolders names, for each loss by an election that left no copy here, the brokers
-// whose disks may hold it.
-func nameAbsentHolders(p *model.Partition) {
-	for i := range p.Losses {
-		l := &p.Losses[i]
-		if l.Election == nil || len(l.Copies) > 0 || !l.Counts() {
-			continue
-		}
-		for k := range p.Changes {
-			if p.Changes[k].Offset == l.Election.Offset {
-				l.AskFor = model.AbsentHolders(p, &p.Changes[k])
-			}
-		}
-	}
-}

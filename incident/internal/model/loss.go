@@ -36,6 +36,9 @@ type Loss struct {
 	// AskFor lists brokers that may still hold the records but whose disks are not among the inputs. They were the
 	// leader, or in the ISR or ELR, before the election. It is set only if no given copy holds the records.
 	AskFor []int32
+	// MayHaveMore lists the brokers whose replica is not among the inputs, and may hold lost records that no given
+	// copy has. The range itself is exact, but a total that includes it is a lower bound.
+	MayHaveMore []int32
 	// Groups lists the consumer groups that had already read some of the lost records.
 	Groups []GroupLoss
 	// GroupsUnknown says why Groups may be incomplete. It is empty if the list is complete.

@@ -50,6 +50,7 @@ type Loss struct {
 	AskFor           []int32          `json:"askFor"`
 	DataRecords      *int64           `json:"dataRecords"`
 	AbortedRecords   int64            `json:"abortedRecords"`
+	MayHaveMore      []int32          `json:"mayHaveMore,omitempty"`
 	AtRisk           bool             `json:"atRisk,omitempty"`
 }
 
@@ -97,7 +98,7 @@ func LossOf(p *incident.Partition, x *incident.Loss, leader BrokerID) Loss {
 		l.Election = &c
 	}
 	l.DataRecords, l.AbortedRecords = cmp.Or(x.DataRecords, x.Records), x.AbortedRecords
-	l.AskFor, l.AtRisk = OrEmpty(x.AskFor), p.AwaitsStart(x)
+	l.AskFor, l.MayHaveMore, l.AtRisk = OrEmpty(x.AskFor), x.MayHaveMore, p.AwaitsStart(x)
 	l.Groups, l.GroupsUnknown = []groupLossLine{}, Text(x.GroupsUnknown)
 	for _, g := range x.Groups {
 		y := groupLossLine{Group: g.Group, ReadTo: g.Read, Position: AtLeast0(g.Position), LeaderEpoch: AtLeast0(g.LeaderEpoch), Meets: g.Meets, PartsAt: AtLeast0(g.GapFrom), Why: g.Why}

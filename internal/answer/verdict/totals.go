@@ -21,7 +21,8 @@ type Count struct {
 	Internal int64 `json:"internalRecords"` // everything in Kafka's own topics
 	// Unclassified counts offsets in transactional partitions that no copy has. Each may be a record or a marker.
 	Unclassified int64 `json:"unclassifiedRecords"`
-	// AtLeast is set when the size of some range is a lower bound, or unknown.
+	// AtLeast is set when the size of some range is a lower bound or unknown, or when a replica that is not among
+	// the inputs may hold further lost records.
 	AtLeast bool `json:"atLeast"`
 }
 
@@ -153,6 +154,9 @@ func Total(topic string, losses []incident.Loss) Totals {
 			continue
 		}
 		t.Partitions = 1
+		if len(l.MayHaveMore) > 0 {
+			t.OfGrade(l.Committed).AtLeast = true
+		}
 		if len(l.HeldBy) > 0 {
 			t.Recoverable.Add(c)
 			t.Holders = Union(t.Holders, l.HeldBy...)

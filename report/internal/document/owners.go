@@ -114,7 +114,7 @@ func (d *Document) lossSentences(t *verdict.TopicState) (text []string) {
 	switch recoverable := t.Gone.Recoverable; {
 	case recoverable.Ranges == 0:
 		text = append(text, "None of the disks that were examined holds the records. They "+elsewhere)
-	case recoverable.Ranges == t.Gone.Lost().Ranges:
+	case recoverable.Ranges == t.Gone.Lost().Ranges && !t.Gone.Lost().AtLeast:
 		text = append(text, "A copy of all of them exists, and the cluster's operator can export them or send them to the topic again.")
 	default:
 		text = append(text, "A copy of "+recoverable.Phrase("")+" exists, and the cluster's operator can export them or send them to the topic again. "+

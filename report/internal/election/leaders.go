@@ -363,7 +363,7 @@ func leaderRowOf(x *incident.Partition, choice verdict.LeaderChoice) []string {
 			who = strings.Join(names, " or ")
 		}
 	}
-	return []string{now, page.ShortName(who), lostNow(x), words.Comma(page.TableCount(choice.Lost.Committed)), words.Comma(page.TableCount(choice.Lost.Unproven)), electionWord(l)}
+	return []string{now, page.ShortName(who), lostNow(x), page.TableCell(choice.Lost.Committed), page.TableCell(choice.Lost.Unproven), electionWord(l)}
 }
 
 // lostNow returns what is lost if the operator does nothing: under the current leader, or under the worst one that

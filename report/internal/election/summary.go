@@ -54,7 +54,7 @@ func (t *Leaders) summary(head []string) []string {
 		if len(x.best) > 0 {
 			best = page.ShortName(page.Brokers(x.best))
 		}
-		now, then := words.Comma(page.TableCount(x.now)), words.Comma(page.TableCount(x.then))
+		now, then := page.TableCell(x.now), page.TableCell(x.then)
 		if x.unknown {
 			now, then, best = "?", "?", electNobody
 		}

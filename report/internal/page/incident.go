@@ -97,7 +97,7 @@ func RecoverableProse(t verdict.Totals) string {
 	case 0:
 		return "none from these inputs"
 	case t.Lost().Ranges:
-		return "all, from " + Brokers(t.Holders)
+		return words.If(t.Lost().AtLeast, "all that were counted", "all") + ", from " + Brokers(t.Holders)
 	}
 	return t.Recoverable.Phrase("") + ", from " + Brokers(t.Holders) + "; these inputs do not have the rest"
 }

@@ -5,6 +5,7 @@ import (
 
 	"kafsck/internal/answer/terminal"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/words"
 )
 
 // Table aligns cells in columns.
@@ -45,6 +46,11 @@ func ClockColumn(times []int64) (title string, cell func(int64) string) {
 
 // TableCount returns the number that a table shows for one topic: its user records, or its internal records.
 func TableCount(c verdict.Count) int64 { return verdict.Sum(c.Records, c.Internal) }
+
+// TableCell formats TableCount, with a + after a lower bound.
+func TableCell(c verdict.Count) string {
+	return words.Comma(TableCount(c)) + words.If(c.AtLeast, "+", "")
+}
 
 // Row is terminal.Row.
 func Row(indent string, cells []string, widths []int, right []bool) string {

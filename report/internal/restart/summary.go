@@ -115,7 +115,7 @@ func (t *Starts) topicTable() []string {
 		for _, e := range x.Effects.Each() {
 			effects = append(effects, e.Word())
 		}
-		tab.Add(page.ShortName(visible.Escape(x.name)), words.Comma(x.affected), words.Comma(page.TableCount(x.Removed.Lost())), strings.Join(effects, ", "))
+		tab.Add(page.ShortName(visible.Escape(x.name)), words.Comma(x.affected), page.TableCell(x.Removed.Lost()), strings.Join(effects, ", "))
 	}
 	if len(tab.Rows) == 0 {
 		return nil

@@ -1,0 +1,45 @@
+package loss
+
+import (
+	"slices"
+
+	"kafsck/incident/internal/model"
+)
+
+// nameAbsentHolders names, for each loss by an election that left no copy here, the brokers
+// whose disks may hold it.
+func nameAbsentHolders(p *model.Partition) {
+	for i := range p.Losses {
+		l := &p.Losses[i]
+		if l.Election == nil || len(l.Copies) > 0 || !l.Counts() {
+			continue
+		}
+		for k := range p.Changes {
+			if p.Changes[k].Offset == l.Election.Offset {
+				l.AskFor = model.AbsentHolders(p, &p.Changes[k])
+			}
+		}
+	}
+}
+
+// nameAbsentReplicas notes which absent replicas may hold more of what leader lacks. Such a replica may be longer
+// than the given ones, or may still have records that retention or compaction has removed from them.
+func nameAbsentReplicas(p *model.Partition, leader *model.Copy, losses []model.Loss) {
+	last := p.Metadata.Last()
+	if last == nil || len(losses) == 0 {
+		return
+	}
+	// The in-sync followers of a serving leader have truncated what it lacks.
+	serving := leader.Broker.Known && leader.Broker.ID == last.Leader && p.PendingCrash() == nil
+	absent := slices.DeleteFunc(slices.Clone(last.Replicas), func(id int32) bool {
+		_, relabelled := p.Cluster.Relabelled[id]
+		given := slices.ContainsFunc(p.Copies, func(c *model.Copy) bool { return c.Broker.Known && c.Broker.ID == id })
+		return given || relabelled || serving && slices.Contains(last.ISR, id)
+	})
+	for i := range losses {
+		// A defect in the leader's log has the same size whichever replicas are given.
+		if l := &losses[i]; len(absent) > 0 && l.Counts() && !isInLeadingHistory(l) && l.Cause != model.CauseRecordLoss {
+			l.MayHaveMore = absent
+		}
+	}
+}
