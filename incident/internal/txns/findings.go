@@ -26,7 +26,7 @@ func (j *TransactionJudge) Findings(ctx context.Context, p *model.Partition) []f
 		return nil
 	}
 	j.judgeOpen(ctx, p, tx)
-	p.Errors = append(p.Errors, j.Errors()...) // without these words nobody is called hanging
+	p.Errors = append(p.Errors, slices.Concat(j.Errors(), tx.Errors)...) // without these words nobody is called hanging
 	var out []finding.Finding
 	for i := range tx.Copies {
 		c := &tx.Copies[i]
@@ -71,8 +71,13 @@ func (j *TransactionJudge) finding(p *model.Partition, c *CopyTransactions, x *O
 		f.Next = "Ask the running cluster first: " + strings.Join(kafkacmd.Transactions("find-hanging", p.Topic, p.Number), " ") + ". Abort the transaction only if that command lists it; kafsck txns prints the abort command."
 		f.Summary = fmt.Sprintf("the transaction of producer %d (epoch %d) that starts at offset %d has no marker and may be hanging; read_committed consumers stop at offset %d", x.ProducerID, x.ProducerEpoch, x.First, c.FirstUnstable)
 	}
-	if x.Decision == "commit" {
+	switch {
+	case x.Decision == "commit" && x.MarkerOnReplica:
 		f.Next = "Do not abort the transaction, because the coordinator committed it. Use kafsck txns and kafsck diff to find a replica that has the marker, and make that replica the leader."
+	case x.Decision == "commit":
+		f.Next = "Do not abort the transaction yet, because the coordinator committed it. kafsck txns shows how to keep its records."
+	case x.LostIn != "":
+		f.Next = "Do not abort the transaction yet: it may have been committed, and its marker lost in " + x.LostIn + ". kafsck txns shows what decides that."
 	}
 	f.Evidence = append(f.Evidence, model.Evidencef("%s", x.Why))
 	if x.TransactionalID != "" {

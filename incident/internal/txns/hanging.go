@@ -15,6 +15,7 @@ type hanging struct {
 	p           *model.Partition
 	opt         TransactionOptions
 	coordinator *topics.Coordinator
+	outcomes    *outcomes
 }
 
 // all judges the open transactions of every copy. The leader's log says what holds, else the longest one
@@ -57,7 +58,9 @@ func (j *hanging) copy(c, ref *CopyTransactions) {
 			x.Why = fmt.Sprintf("the transaction is not open on broker %s, whose log reaches offset %d, so this replica lags or lacks the marker", ref.Copy.Broker.Name, ref.Copy.Log.LogEndOffset-1)
 			x.Uncertain = j.uncertain(c.Copy, &x)
 		default:
-			j.judge(c.Copy, &x)
+			if j.judge(c.Copy, &x); x.Hanging {
+				j.outcomes.settle(c.Copy, &x)
+			}
 		}
 		c.Open = append(c.Open, x)
 	}
@@ -97,11 +100,16 @@ func copiedMs(c *model.Copy) int64 {
 func (j *hanging) judge(c *model.Copy, x *OpenTransaction) {
 	x.Uncertain = j.uncertain(c, x)
 	limit := (j.opt.MaxTimeout + abortGrace).Milliseconds()
-	if settled, hot := model.SettledBeforeMs(j.p.Cluster); hot && x.LastMs >= settled-limit {
+	truncated := j.outcomes.truncated(c, &x.Transaction)
+	if settled, hot := model.SettledBeforeMs(j.p.Cluster); !truncated && hot && x.LastMs >= settled-limit {
 		x.Why = "it was open while running brokers were copied, so its marker may have come later"
-	} else if c.Disk != nil && c.Disk.Window.MayBeLater(x.LastMs) {
+	} else if !truncated && c.Disk != nil && c.Disk.Window.MayBeLater(x.LastMs) {
 		x.Why = "it began just before the directory was copied, and the broker may have been running, so its marker may have come later"
 	} else if j.byCoordinator(c, x) {
+		return
+	}
+	if truncated {
+		x.Hanging, x.Basis = true, ByLostMarker // settle gives the reason
 		return
 	}
 	if x.SpansEpochs() {

@@ -70,8 +70,9 @@ func (j *TransactionJudge) judgeOpen(ctx context.Context, p *model.Partition, ou
 		return
 	}
 	w := j.coordinators.Of(ctx, j.source, p.Cluster)
-	h := hanging{p: p, opt: j.opt, coordinator: w}
+	h := hanging{p: p, opt: j.opt, coordinator: w, outcomes: &outcomes{ctx: ctx, source: j.source, p: p, copies: out.Copies}}
 	h.all(out.Copies)
+	out.Errors = append(out.Errors, h.outcomes.errors...)
 	for _, c := range out.Copies {
 		if slices.ContainsFunc(c.Open, func(x OpenTransaction) bool { return x.TransactionalID == "" }) {
 			out.CoordinatorUnknown = w.Why()

@@ -73,6 +73,11 @@ type OpenTransaction struct {
 	// Decision is what the coordinator decided without its marker being here: "commit",
 	// "abort", or "".
 	Decision string
+	// MarkerOnReplica is set if the transaction hangs, and another live replica has its marker.
+	MarkerOnReplica bool
+	// LostIn names an election that may have removed the marker of a hanging transaction. It is set only if nothing
+	// shows the Decision, so the transaction may have been committed.
+	LostIn string
 	// SinceMs is when it began, ms: by the coordinator's clock where that is known, which
 	// SinceCoordinator says, else the timestamp of its first batch, which producers may set; -1
 	// unknown.
@@ -91,6 +96,7 @@ type HangingBasis string
 // The bases, the strongest first.
 const (
 	ByCoordinator HangingBasis = "coordinator"    // __transaction_state: it is over, or not known there
+	ByLostMarker  HangingBasis = "lost-marker"    // another copy has its marker, which an election removed from this log
 	ByEpoch       HangingBasis = "producer-epoch" // its producer went on under a newer epoch
 	ByClocks      HangingBasis = "broker-clocks"  // open for longer than any timeout, by the brokers' clocks
 	ByFileTimes   HangingBasis = "file-times"     // open for more than a week, by the times of the files

@@ -43,6 +43,7 @@ type Transaction struct {
 	Basis     *incident.HangingBasis `json:"basis,omitempty"`
 	Why       string                 `json:"why,omitempty"`
 	Decision  string                 `json:"decision,omitempty"`
+	LostIn    string                 `json:"markerMayBeLostIn,omitempty"`
 	Since     *string                `json:"since,omitempty"`
 	SinceMs   *int64                 `json:"sinceMs,omitempty"`
 	OpenMs    *int64                 `json:"openMs,omitempty"`
@@ -86,7 +87,7 @@ func OpenTransactionOf(p *incident.Partition, c *incident.Copy, x *incident.Open
 	t.Since, t.SinceMs = Timestamp(x.SinceMs)
 	t.State, t.Why, t.Decision, t.OpenMs, t.Uncertain = x.StateText(), x.Why, x.Decision, AtLeast0(x.OpenMs), x.Uncertain
 	if x.Hanging {
-		t.Basis = &x.Basis
+		t.Basis, t.LostIn = &x.Basis, x.LostIn
 		if c.State == replica.Live && x.Decision != "commit" {
 			t.Abort = &abortLine{incident.AbortCommand(p, x), incident.AbortCommandBefore30(p, x)}
 		}

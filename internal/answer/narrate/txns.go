@@ -88,7 +88,22 @@ func WhyOpen(x *incident.OpenTransaction) string {
 
 // DoNotAbort is the warning for a hanging transaction that its coordinator committed.
 func DoNotAbort(x *incident.OpenTransaction) string {
-	return fmt.Sprintf("producer %d, offset %d: the coordinator committed this transaction, so aborting it would hide committed records. Find a replica that has the marker (kafsck diff) and make it the leader", x.ProducerID, x.First)
+	text := fmt.Sprintf("producer %d, offset %d: the coordinator committed this transaction, so aborting it would hide committed records. ", x.ProducerID, x.First)
+	if x.MarkerOnReplica {
+		return text + "Find a replica that has the marker (kafsck diff) and make it the leader"
+	}
+	return text + "No current replica among these inputs has the marker, and no Kafka tool can write it. " +
+		"If no other replica has it, only an abort unblocks the consumers: export the records first, and produce them again afterwards"
+}
+
+// MayBeCommitted is the warning for a hanging transaction whose marker an election may have removed, or "".
+func MayBeCommitted(x *incident.OpenTransaction) string {
+	if x.LostIn == "" {
+		return ""
+	}
+	return fmt.Sprintf("producer %d, offset %d: this transaction may have been committed, and its marker lost in %s. An abort would then hide committed records. "+
+		"To find out, add a copy of the former leader's disk from before it rejoined, or a copy of __transaction_state from that time. "+
+		"Without one, ask the application, and export the records before you abort", x.ProducerID, x.First, x.LostIn)
 }
 
 // OpenTransaction describes an open transaction and, if it hangs, what to do.
@@ -100,6 +115,7 @@ func OpenTransaction(p *incident.Partition, all *incident.Transactions, x *incid
 	case x.Hanging && x.Decision == "commit":
 		out.At(LevelWarning, "do not abort", DoNotAbort(x))
 	case x.Hanging:
+		out.At(LevelWarning, "check first", MayBeCommitted(x))
 		out.Add("to end it", visible.Command(incident.AbortCommand(p, x)...))
 	}
 	return out

@@ -3,6 +3,7 @@ package clients
 import (
 	"fmt"
 	"io"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -149,7 +150,7 @@ func (t *Txns) block(x *incident.Partition, tx *incident.Transactions, rows []op
 	say(whys(rows, t.All || page.ShowsAll(t.Paths))...)
 	say(markerLines(x, tx)...)
 	say(copyLines(tx)...)
-	say(commands(x, rows)...)
+	say(t.commands(x, rows)...)
 	return strings.Join(lines, "\n")
 }
 
@@ -294,34 +295,43 @@ func copyLines(tx *incident.Transactions) []string {
 }
 
 // commands are what to run, once per hanging transaction on a live replica.
-func commands(x *incident.Partition, rows []openRow) []string {
-	var lines []string
+func (t *Txns) commands(x *incident.Partition, rows []openRow) []string {
+	var lines, aborts []string
 	n, left := 0, 0
 	for _, r := range rows {
-		if !r.live || !r.x.Hanging {
-			continue
-		}
-		if r.x.Decision == "commit" {
+		committed := r.x.Decision == "commit"
+		switch {
+		case !r.live || !r.x.Hanging:
+		case committed:
 			lines = append(lines, page.WideLabelRow(2, "do not abort", narrate.DoNotAbort(r.x))...)
-			continue
-		}
-		if n >= commandsMax {
+			if !r.x.MarkerOnReplica {
+				lines = append(lines, "    "+t.exportCommand(x, r.x), "  Only after that export:", "    "+visible.Command(incident.AbortCommand(x, r.x)...))
+			}
+		case n >= commandsMax:
 			left++
-			continue
+		default:
+			n++
+			if r.x.LostIn != "" {
+				lines = append(append(lines, page.WideLabelRow(2, "check first", narrate.MayBeCommitted(r.x))...), "    "+t.exportCommand(x, r.x))
+			}
+			aborts = append(aborts, "    "+visible.Command(incident.AbortCommand(x, r.x)...), "    "+visible.Command(incident.AbortCommandBefore30(x, r.x)...))
 		}
-		n++
-		if n == 1 {
-			lines = append(lines, "", "  On the running cluster, check the producer and then abort the transaction. Brokers before 3.0 need the second abort command.",
-				"    "+visible.Command(kafkacmd.Transactions("describe-producers", x.Topic, x.Number)...))
-		}
-		lines = append(lines,
-			"    "+visible.Command(incident.AbortCommand(x, r.x)...),
-			"    "+visible.Command(incident.AbortCommandBefore30(x, r.x)...))
+	}
+	if n > 0 {
+		lines = append(lines, "", "  On the running cluster, check the producer and then abort the transaction. Brokers before 3.0 need the second abort command.",
+			"    "+visible.Command(kafkacmd.Transactions("describe-producers", x.Topic, x.Number)...))
+		lines = append(lines, aborts...)
 	}
 	if left > 0 {
 		lines = append(lines, "  … "+words.Count(left, "more", "more")+", in --json")
 	}
 	return lines
+}
+
+// exportCommand saves the records of an open transaction.
+func (t *Txns) exportCommand(p *incident.Partition, x *incident.OpenTransaction) string {
+	return t.Paths.Again("export", "--partition", p.Name, "--offsets", fmt.Sprintf("%d..%d", x.First, max(x.Last, x.First)),
+		"--where", fmt.Sprintf("producerId == %d", x.ProducerID), "--out", filepath.Join(t.Paths.OutDir, fmt.Sprintf("%s-transaction-%d.jsonl", p.Name, x.First)))
 }
 
 // Print writes the verdict, the partitions to look at, the others, the scope and the next
