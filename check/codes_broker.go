@@ -131,10 +131,9 @@ var caseCodes = []Code{
 		WhyNotRepaired: "the topic id decides whether the cluster deletes the directory, and the files do not show which id is right",
 		DoByHand:       "Compare only directories with the same topic id."},
 	{Code: finding.TopicsSetAside, Scope: ScopeCase, Severities: severities(damage), Meaning: "A broker renamed directories to -stray although their topics were never deleted, and no current replica has their records.",
-		How:   "The volume of a ZooKeeper broker was formatted for KRaft, the cluster metadata was lost or reformatted, or partition.metadata was missing.",
-		Kafka: "Keeps the directories and serves nothing from them. A client may create an empty topic of the same name.",
-		Do: "Do not delete the -stray directories. Save the records with kafsck export --stray. To serve them again: create the topic with as many partitions as before, each with one replica on the broker that has its -stray directory, and with retention.ms=-1. " +
-			"Stop that broker. Move each new partition directory out of the log directory, give the -stray directory its name, and copy the new partition.metadata into it. Start the broker.",
+		How:            "The volume of a ZooKeeper broker was formatted for KRaft, the cluster metadata was lost or reformatted, or partition.metadata was missing.",
+		Kafka:          "Keeps the directories and serves nothing from them. A client may create an empty topic of the same name.",
+		Do:             "Do not delete the -stray directories. Save the records with kafsck export --stray and send them with kafsck-restore, or put the directories back with kafsck repair plan --adopt TOPIC, which keeps the offsets.",
 		WhyNotRepaired: "the topics must be created again in the running cluster first"},
 	{Code: finding.ClusterIDMismatch, Scope: ScopeCase, Severities: severities(damage), Meaning: "Brokers that share a topic, or disks of one broker, have different cluster ids in meta.properties.",
 		How:            "A volume from another cluster, or a reformatted node.",

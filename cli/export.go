@@ -31,8 +31,12 @@ header keys keep their order and bytes, and control records are marked as such.
 
 One replica of each partition is exported: the leader's, unless --from names
 another. A damaged batch is reported with its file, position and offsets, and the
-rest is exported. Records below the log start offset count as deleted; use
---offsets to export those that remain.
+rest is exported.
+
+A deleted topic is exported from its -delete or -stray directories. If its name has
+been used again, choose it with --topic-id or --deleted. Records that retention removed
+are exported from .deleted segments: alone with --below-log-start, or with the rest of
+the log with "--offsets 0..". kafsck-restore can send all of these to the cluster.
 
 --lost exports the lost records that "kafsck loss" finds in a copy. Each record says
 whether it was committed, and whether it is absent from the new log, superseded there
@@ -62,6 +66,8 @@ an error or an interrupt leaves no file.
 		Example: `  kafsck export copies/broker-2/orders-0 > orders-0.jsonl
   kafsck export --topic orders --committed --out orders/ copies/
   kafsck export --partition orders-3 --from 2 --out orders-3.parquet copies/
+  kafsck export --deleted --topic orders --out orders.jsonl copies/
+  kafsck export --below-log-start --topic audit --out removed.jsonl copies/
   kafsck export --lost --out lost.jsonl copies/
   kafsck export --lost --grade yes,unknown --against fresh/broker-2 --out lost.jsonl copies/
   kafsck export --lost --value-format schema --out lost.jsonl copies/
@@ -86,6 +92,9 @@ an error or an interrupt leaves no file.
 	f.BoolVar(&o.Committed, "committed", false, "only what a read_committed consumer gets: no aborted or open transactions, no control records, up to the last stable offset")
 	f.BoolVar(&o.Lost, "lost", false, "only records that are missing from the leader's log but survive in a copy")
 	f.BoolVar(&o.Stray, "stray", false, "export the -stray directories instead of the current replicas")
+	f.BoolVar(&o.Deleted, "deleted", false, "only deleted topics whose files remain")
+	f.BoolVar(&o.BelowStart, "below-log-start", false, "only records that retention or kafka-delete-records.sh removed, and whose files remain")
+	f.Var(&o.TopicIDs, "topic-id", "only the topic with this `ID`, for a name that several topics have had; may be repeated")
 	f.StringVar(&o.Against, "against", "", "with --lost: compare with the log in `LEADER_DIR`, and treat its broker as the leader")
 	f.Var(&o.Grades, "grade", "with --lost: select records by whether they were committed; give one or more of yes,unknown,no")
 	f.Var(&o.MaxBatch, "max-batch-size", "export batches of up to this `SIZE` after decompression; each must fit in memory (default 64MiB)")

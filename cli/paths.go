@@ -59,11 +59,11 @@ var carriedValues = []string{"min-isr", "server-properties", "acks", "known", "s
 // portableFlags are the carried flags that name no path, and so hold on another host too.
 var portableFlags = []string{"--topic", "--partition", "--leader", "--min-isr", "--kafka"}
 
-// carriedFlags returns the flags of this call that verb needs too. A --partition in extra replaces the
-// filters.
+// carriedFlags returns the flags of this call that verb needs too. A --partition or --adopt in extra
+// replaces the filters, and a --topic replaces that filter.
 func carriedFlags(cmd, verb *cobra.Command, extra []string) []string {
 	var flags []string
-	named := slices.Contains(extra, "--partition")
+	named := slices.Contains(extra, "--partition") || slices.Contains(extra, "--adopt")
 	cmd.Flags().Visit(func(f *pflag.Flag) {
 		if verb.Flags().Lookup(f.Name) == nil {
 			return
@@ -78,7 +78,7 @@ func carriedFlags(cmd, verb *cobra.Command, extra []string) []string {
 				flags = append(flags, "--leader", name+"="+fmt.Sprint(id))
 			}
 		case *input.Patterns:
-			if named || f.Name != "topic" && f.Name != "partition" {
+			if named || f.Name != "topic" && f.Name != "partition" || slices.Contains(extra, "--"+f.Name) {
 				return
 			}
 			for _, g := range *v {

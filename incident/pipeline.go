@@ -63,6 +63,9 @@ func (inc *Incident) conclude(ctx context.Context, p *Partition, ready bool) {
 	}
 	findings.CheckCopies(ctx, in, p)
 	inc.unserved.Add(p.Unserved)
+	if opt.Compare && !opt.FilesOnly {
+		findings.FindRemains(p)
+	}
 	if opt.Transactions {
 		p.Findings = append(p.Findings, inc.txns.Findings(ctx, p)...)
 	}

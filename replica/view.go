@@ -142,7 +142,10 @@ next:
 	for _, s := range segs {
 		end := s.BaseOffset
 		if len(segs) > 1 {
-			next, err := nextOffset(s)
+			next, err := probedEnd(s) // so that a quick run does not read the entire segment
+			if err == nil && next == s.BaseOffset {
+				next, err = nextOffset(s)
+			}
 			if err != nil {
 				return nil, err
 			}

@@ -2,11 +2,17 @@ package report
 
 import (
 	"kafsck/internal/formats/receipt"
+	"kafsck/report/internal/inventory"
 )
 
 type lostPartitionLine struct {
 	Type string `json:"type"`
 	receipt.ExportedPartition
+}
+
+type removedPartitionLine struct {
+	Type string `json:"type"`
+	receipt.RemovedPartition
 }
 
 type confirmationLine struct {
@@ -18,6 +24,14 @@ type confirmationLine struct {
 func (j *JSON) LostPartition(p *receipt.ExportedPartition) {
 	j.Line(lostPartitionLine{receipt.ExportedPartitionType, *p})
 }
+
+// RemovedPartition writes the line of an export that says how Kafka had removed a partition's records.
+func (j *JSON) RemovedPartition(p *receipt.RemovedPartition) {
+	j.Line(removedPartitionLine{receipt.RemovedPartitionType, *p})
+}
+
+// OtherTopic is a topic that is not exported because the current topic has the same name.
+type OtherTopic = inventory.OtherTopic
 
 // Confirmation writes the line of an export that holds the arguments of the confirming command.
 func (j *JSON) Confirmation(arguments []string) {

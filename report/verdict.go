@@ -19,6 +19,7 @@ type verdictLine struct {
 	Events      []lossEventLine  `json:"events"`
 	Crashes     []crashEventLine `json:"crashes"`
 	Quick       *quickLine       `json:"quick,omitempty"`
+	Remains     []remainsLine    `json:"remains,omitempty"`
 }
 
 type totalsLine struct {
@@ -72,7 +73,7 @@ func (j *JSON) Verdict(c *verdict.Case) {
 		word = c.Quick.Word(word)
 	}
 	l := verdictLine{"verdict", class.String(), word + " " + c.Headline(class), totalsLineOf(c.Gone), totalsLineOf(c.AtRisk), totalsLineOf(c.Repairable),
-		c.Uncommitted, brokerIDsOf(verdict.Union(c.Advice.KeepStopped, slices.Concat(c.Advice.ExtendFirst, c.Advice.Wait.KeepStopped)...)), []lossEventLine{}, crashEventLines(&c.Crashes), quickLineOf(c.Quick)}
+		c.Uncommitted, brokerIDsOf(verdict.Union(c.Advice.KeepStopped, slices.Concat(c.Advice.ExtendFirst, c.Advice.Wait.KeepStopped)...)), []lossEventLine{}, crashEventLines(&c.Crashes), quickLineOf(c.Quick), remainsLines(&c.Remains)}
 	for _, e := range c.Events() {
 		l.Events = append(l.Events, lossEventLine{e.Cause, atLeast0(e.Leader), periodOf(e.FromMs, e.ToMs), totalsLineOf(e.Totals), append([]string{}, e.Groups...)})
 	}

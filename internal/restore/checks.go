@@ -25,6 +25,8 @@ type Problem struct {
 	Text  string // what is wrong and, unless there is a Setting, what to do
 	// Setting is the topic setting that removes the problem, as NAME=VALUE, and Was its present value.
 	Setting, Was string
+	// Lasting means that the setting must stay after the restore.
+	Lasting bool
 }
 
 // Check names what was checked.
@@ -56,9 +58,13 @@ func sizeLimit(t *cluster.Topic) int64 {
 // checkIdentity makes sure that these are the cluster and the topics of the export, and that they may be used.
 func (r *Restore) checkIdentity(exportedFrom string) {
 	if exportedFrom != "" && r.ClusterID != "" && exportedFrom != r.ClusterID {
-		r.Problems = append(r.Problems, Problem{Check: CheckCluster,
-			Text: fmt.Sprintf("This is cluster %s, but the export is from cluster %s. Give a broker of that cluster.", r.ClusterID, exportedFrom)})
-		return
+		text := fmt.Sprintf("This is cluster %s, but the export is from cluster %s.", r.ClusterID, exportedFrom)
+		if removed := r.OfRemovedRecords(); !removed || r.ToTopic == "" {
+			r.Problems = append(r.Problems, Problem{Check: CheckCluster,
+				Text: text + " Give a broker of that cluster" + words.If(removed, ", or name the topic in this one with --to-topic.", ".")})
+			return
+		}
+		r.Warnings = append(r.Warnings, Problem{Check: CheckCluster, Topic: r.ToTopic, Text: text})
 	}
 	for _, t := range r.Topics {
 		if t.Internal && t.Name == SchemasTopic && slices.ContainsFunc(t.Partitions, func(p *Partition) bool { return p.Lost.Count > 0 }) {
@@ -76,10 +82,15 @@ func (r *Restore) checkIdentity(exportedFrom string) {
 	}
 }
 
+// OfRemovedRecords reports whether the export is of records that Kafka had removed, and not of lost ones.
+func (r *Restore) OfRemovedRecords() bool {
+	return slices.ContainsFunc(r.Partitions, func(p *lostfile.Partition) bool { return p.Removed != nil })
+}
+
 func (r *Restore) identityProblem(t *Topic) (Check, string) {
 	const needed = "The restore needs Describe, DescribeConfigs, Read and Write on the topic."
 	switch live := t.Live; {
-	case errors.Is(live.Err, kerr.UnknownTopicOrPartition) && r.ToTopic != "":
+	case errors.Is(live.Err, kerr.UnknownTopicOrPartition) && (r.ToTopic != "" || t.Partitions[0].Lost.TopicGone()):
 		return CheckTopic, "The cluster has no such topic. Create it first."
 	case errors.Is(live.Err, kerr.UnknownTopicOrPartition):
 		return CheckTopic, "The cluster has no such topic. Select the other topics with --topic, or send these records elsewhere with --to-topic."
@@ -98,14 +109,14 @@ func (r *Restore) identityProblem(t *Topic) (Check, string) {
 		switch {
 		case p.Lost.Count == 0:
 			continue
-		case r.ToTopic == "" && p.Lost.TopicID != "" && t.Live.ID() != "" && p.Lost.TopicID != t.Live.ID():
+		case r.ToTopic == "" && !p.Lost.TopicGone() && p.Lost.TopicID != "" && t.Live.ID() != "" && p.Lost.TopicID != t.Live.ID():
 			return CheckTopic, fmt.Sprintf("Its id is %s, but the records are from a topic with the id %s. Either this is another cluster, or the topic was deleted "+
 				"and created again. To send them to it anyway, use --topic %[3]s --to-topic %[3]s.", t.Live.ID(), p.Lost.TopicID, t.Name)
 		case !exists:
 			return CheckTopic, fmt.Sprintf("It has %s, but the export has records of partition %d. Records keep their partition, so add partitions first.",
 				words.Count(len(t.Live.Partitions), "partition", "partitions"), p.Lost.Number)
 		case taken[p.Lost.Number]:
-			return CheckTopic, "The export has records of two topics with the name " + t.Name + ". Export each topic separately."
+			return CheckTopic, "The export has records of two topics with the name " + t.Name + ". Export each topic separately, with --topic-id."
 		}
 		taken[p.Lost.Number] = true
 	}
@@ -194,8 +205,19 @@ func (r *Restore) checkLimits(t *Topic) {
 		note(&r.Warnings, CheckReplicas, "", 0, "%s fewer in-sync replicas than min.insync.replicas, and cannot be written to until more are back. Start the stopped brokers.",
 			words.Count(shortOfReplicas, "partition has", "partitions have"))
 	}
-	if limit := live.Number("retention.bytes", -1); hasPolicy(live, "delete") && limit >= 0 && mostBytes > limit {
+	// Records that Kafka had removed are sent only to keep them, and a receipt would count them as restored.
+	refuse := func(setting string, value int64, format string, args ...any) {
+		note(&r.Problems, CheckRetention, setting, value, format, args...)
+		r.Problems[len(r.Problems)-1].Lasting = true
+	}
+	switch limit := live.Number("retention.bytes", -1); {
+	case !hasPolicy(live, "delete") || limit < 0:
+	case r.OfRemovedRecords() && mostBytes > limit:
+		refuse("retention.bytes", 2*(limit+mostBytes), "One partition would receive %s, more than retention.bytes. Retention would delete its present records, and then restored ones.", words.Bytes(mostBytes))
+	case mostBytes > limit:
 		note(&r.Warnings, CheckRetention, "", 0, "One partition would receive %s, more than retention.bytes. Retention will delete its older records and the first restored ones.", words.Bytes(mostBytes))
+	case r.OfRemovedRecords():
+		note(&r.Warnings, CheckRetention, "", 0, "retention.bytes is %s, and one partition would receive %s. If it is near that limit, retention will delete its oldest records.", words.Bytes(limit), words.Bytes(mostBytes))
 	}
 	if live.Config("message.timestamp.type") == "LogAppendTime" || all.oldest == 0 {
 		return
@@ -212,7 +234,11 @@ func (r *Restore) checkLimits(t *Topic) {
 		}
 	}
 	slices.SortStableFunc(r.Problems, func(a, b Problem) int { return strings.Compare(a.Topic+" "+a.Setting, b.Topic+" "+b.Setting) })
-	if limit := live.Number("retention.ms", -1); hasPolicy(live, "delete") && limit >= 0 && age > limit {
+	switch limit := live.Number("retention.ms", -1); {
+	case !hasPolicy(live, "delete") || limit < 0:
+	case r.OfRemovedRecords() && slices.ContainsFunc(t.Partitions, func(p *Partition) bool { return p.planned.newest > 0 && now-p.planned.newest > limit }):
+		refuse("retention.ms", age+7*day, "The records are up to %s old, and retention.ms is %s. Retention would delete them again within minutes.", span(age), span(limit))
+	case age > limit:
 		note(&r.Warnings, CheckRetention, "", 0, "The oldest record is %s old, and retention.ms is %s. Such records may be deleted within minutes; raise the setting if consumers need longer.", span(age), span(limit))
 	}
 	if limit := live.Number("delete.retention.ms", math.MaxInt64); t.Compacted && age > limit {

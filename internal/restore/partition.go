@@ -99,6 +99,9 @@ func (p *Partition) plan(ctx context.Context, unreplicated bool) (err error) {
 // redirected reports whether the records go to another topic than they came from.
 func (p *Partition) redirected() bool {
 	live := p.topic.Live
+	if live != nil && p.Lost.TopicGone() && (p.Lost.TopicID == "" || p.Lost.TopicID != live.ID()) {
+		return true
+	}
 	return live != nil && p.run.ToTopic != "" && (live.Name != p.Lost.Topic || p.Lost.TopicID != live.ID() && p.Lost.TopicID != "" && live.ID() != "")
 }
 

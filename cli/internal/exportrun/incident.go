@@ -60,5 +60,10 @@ func (x *Exporter) writeIncident(j *report.JSON) {
 	for _, d := range x.lost {
 		j.LostPartition(d)
 	}
-	j.Confirmation(x.ConfirmWith)
+	for _, d := range x.removed {
+		j.RemovedPartition(d)
+	}
+	if x.o.Lost {
+		j.Confirmation(x.ConfirmWith)
+	}
 }

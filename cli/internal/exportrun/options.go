@@ -31,24 +31,27 @@ func (f *batchSizeFlag) Set(s string) error {
 
 // Options are the flags of kafsck export.
 type Options struct {
-	MaxBatch  batchSizeFlag
-	Input     input.Options
-	Out       string
-	Format    Format
-	From      string
-	FromSet   bool
-	Offsets   dump.OffsetRange
-	Times     dump.TimeRange
-	Epochs    dump.EpochRange
-	Where     dump.Expression
-	Committed bool
-	Lost      bool
-	Stray     bool
-	Against   string
-	Grades    gradeFlag
-	Redact    bool
-	Decode    decodeFlag
-	Schemas   input.FileList
+	MaxBatch   batchSizeFlag
+	Input      input.Options
+	Out        string
+	Format     Format
+	From       string
+	FromSet    bool
+	Offsets    dump.OffsetRange
+	Times      dump.TimeRange
+	Epochs     dump.EpochRange
+	Where      dump.Expression
+	Committed  bool
+	Lost       bool
+	Stray      bool
+	Deleted    bool
+	BelowStart bool
+	TopicIDs   topicIDs
+	Against    string
+	Grades     gradeFlag
+	Redact     bool
+	Decode     decodeFlag
+	Schemas    input.FileList
 	// Picked, if set, limits the export to the records that were chosen in the browser.
 	Picked Picks
 
@@ -131,6 +134,12 @@ func (o *Options) Check() error {
 		return exit.Usagef("--from needs a broker id or folder")
 	case o.Lost && o.Stray:
 		return exit.Usagef("--stray cannot be used with --lost")
+	case o.Lost && o.Deleted:
+		return exit.Usagef("--deleted cannot be used with --lost")
+	case o.Lost && o.BelowStart:
+		return exit.Usagef("--below-log-start cannot be used with --lost")
+	case o.Committed && o.BelowStart:
+		return exit.Usagef("--below-log-start cannot be used with --committed, because no consumer gets those records").Hint("kafsck-restore leaves out aborted records by itself")
 	case o.Lost && o.FromSet:
 		return exit.Usagef("--from cannot be used with --lost, which takes each record from a copy that has it")
 	}

@@ -20,9 +20,6 @@ import (
 // partition exports one partition, or reports why it is left out. A returned error ends the entire
 // export.
 func (x *Exporter) partition(ctx context.Context, p *incident.Partition) error {
-	if x.o.Stray && len(strayCopies(p)) == 0 {
-		return nil
-	}
 	if len(p.Errors) > 0 {
 		x.app.Fail(exit.Incomplete)
 		x.text.Unread += len(p.Errors)
@@ -50,20 +47,31 @@ func (x *Exporter) partition(ctx context.Context, p *incident.Partition) error {
 	if err != nil {
 		return err
 	}
+	if c == nil && x.o.BelowStart && !hasRemovedRecords(p) {
+		return nil
+	}
 	if c == nil {
 		x.text.LeaveOut(p, why)
 		return nil
 	}
 	src := x.source(p, c, x.hanging(ctx, p))
+	if sharesOnlyName(p, c) {
+		src.At.TopicID, out.TopicID = "", ""
+	}
 	out.Broker, out.State, out.Dir, out.Why = c.Broker, c.State, c.Dir, why
 	out.From, out.To, out.LogEnd = c.Log.LogStartOffset, c.Log.LogEndOffset, c.Log.LogEndOffset
-	if n := len(c.Log.Segments); n > 0 && !x.o.Offsets.Given {
-		out.BelowStart = c.Log.LogStartOffset > c.Log.Segments[0].BaseOffset
+	if !x.o.Offsets.Given && !x.o.BelowStart {
+		out.BelowStart = p.EarlierOf(c, out.From).From < out.From
 	}
 	if x.o.Offsets.Given {
 		out.From, out.To = max(x.o.Offsets.First, 0), out.LogEnd
 		if x.o.Offsets.Last < math.MaxInt64 {
 			out.To = min(out.To, x.o.Offsets.Last+1)
+		}
+	}
+	if x.o.BelowStart {
+		if out.To = min(out.To, c.Log.LogStartOffset); !x.o.Offsets.Given {
+			out.From = 0
 		}
 	}
 	if x.o.Committed {
@@ -78,16 +86,40 @@ func (x *Exporter) partition(ctx context.Context, p *incident.Partition) error {
 	}
 	out.To = max(out.To, out.From)
 	for _, an := range c.Log.Anomalies.Kept {
-		if an.Kind == replica.TornTail && an.Segment == len(c.Log.Segments)-1 {
+		if an.Kind == replica.TornTail && an.Segment == len(c.Log.Segments)-1 && !x.o.BelowStart {
 			out.Tail += an.Length
 		}
 	}
-	src.From, src.To, src.Overlaps = out.From, out.To, true
-	if len(x.collectedPart(p, []*export.Source{src})) == 0 {
+	src.From, src.To, src.Overlaps = min(max(out.From, firstOffset(c)), out.To), out.To, true
+	sources := []*export.Source{src}
+	earlier, err := x.earlierSource(ctx, p, c, out.From, out.To)
+	switch {
+	case err != nil:
+		return err
+	case earlier != nil:
+		defer earlier.Log.Release()
+		sources, out.Earlier = []*export.Source{earlier, src}, earlier.Log.Partition.Dir
+		out.EarlierTo = earlier.To
+	case x.o.BelowStart && src.From >= src.To:
 		return nil
 	}
-	out.From = src.From
-	return x.write(p, out, src.Records(ctx), src)
+	if sources = x.collectedPart(p, sources); len(sources) == 0 {
+		return nil
+	}
+	if out.From < sources[0].From && x.o.Offsets.Given && c.Log.Partition.Collected == nil {
+		out.Gone = replica.Span{From: out.From, To: sources[0].From}
+	}
+	out.From = sources[0].From
+	x.noteRemoved(p, c, out)
+	return x.write(p, out, func(yield func(*export.Record, error) bool) {
+		for _, s := range sources {
+			for r, err := range s.Records(ctx) {
+				if !yield(r, err) {
+					return
+				}
+			}
+		}
+	}, sources...)
 }
 
 func strayCopies(p *incident.Partition) []*incident.Copy {
@@ -97,10 +129,11 @@ func strayCopies(p *incident.Partition) []*incident.Copy {
 // chooseCopy returns the replica to export, or nil, with the reason in either case.
 func (x *Exporter) chooseCopy(p *incident.Partition) (c *incident.Copy, why string, err error) {
 	live := p.Live()
-	if strays := strayCopies(p); len(strays) > 0 && (x.o.Stray || len(live) == 0) {
-		live = strays
-	} else if len(live) == 0 {
-		live = p.Copies // only set-aside copies exist
+	outOfService := x.o.Stray || len(live) == 0 || p.Removal != ""
+	if x.o.Stray {
+		live = strayCopies(p)
+	} else if outOfService {
+		live = slices.DeleteFunc(slices.Clone(p.Copies), func(c *incident.Copy) bool { return c.Err == nil && !slices.Contains(p.Directories(), c) })
 	}
 	var readable []*incident.Copy
 	for _, c := range live {
@@ -117,9 +150,9 @@ func (x *Exporter) chooseCopy(p *incident.Partition) (c *incident.Copy, why stri
 		if len(readable) == 0 {
 			return nil, fmt.Sprintf("broker %s has no replica of it among the inputs", x.From[0]), nil
 		}
-		return readable[0], fmt.Sprintf("the replica of broker %s (--from)", x.From[0]), nil
+		return incident.Fullest(readable), fmt.Sprintf("the replica of broker %s (--from)", x.From[0]), nil
 	}
-	if l := p.Ruling.Leader; l != nil && !x.o.Stray {
+	if l := p.Ruling.Leader; l != nil && !outOfService {
 		for _, c := range live {
 			if c.Broker == *l {
 				if c.Err != nil {
@@ -146,13 +179,10 @@ func (x *Exporter) chooseCopy(p *incident.Partition) (c *incident.Copy, why stri
 		return readable[0], why, nil
 	}
 	first := readable[0]
-	if first.State == replica.Stray {
-		newest := slices.MaxFunc(readable, func(a, b *incident.Copy) int {
-			return cmp.Or(cmp.Compare(a.Log.LatestEpoch(), b.Log.LatestEpoch()), cmp.Compare(a.Log.LogEndOffset, b.Log.LogEndOffset), cmp.Compare(a.Log.Records, b.Log.Records))
-		})
-		return newest, fmt.Sprintf("the longest of %d -stray directories with the latest leader epoch; --from BROKER chooses another", len(readable)), nil
+	if outOfService || x.o.BelowStart { // replicas do not differ below their log start offsets, except in how much they keep
+		return incident.Fullest(readable), fmt.Sprintf("the longest of %d directories with the latest leader epoch; --from BROKER chooses another", len(readable)), nil
 	}
-	if first.State == replica.Live && !slices.ContainsFunc(readable, func(c *incident.Copy) bool { return !c.Log.SameBlocks(first.Log) }) {
+	if !slices.ContainsFunc(readable, func(c *incident.Copy) bool { return !c.Log.SameBlocks(first.Log) }) {
 		return first, "no leader is known, and all replicas among the inputs are identical", nil
 	}
 	return nil, "no leader is known (" + cmp.Or(p.Ruling.Reason, p.Ruling.Why) + "), and the replicas differ; choose one with --from BROKER", nil

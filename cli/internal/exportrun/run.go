@@ -30,6 +30,7 @@ type Exporter struct {
 	// filtered counts the restorable records that a filter dropped from an export with --lost.
 	filtered int64
 	lost     []*receipt.ExportedPartition
+	removed  []*receipt.RemovedPartition
 	text     report.Export
 	lines    *report.JSON // the --json output when the export goes to --out; otherwise nil
 }
@@ -70,11 +71,16 @@ func (x *Exporter) Run(ctx context.Context, s Source) error {
 	x.text = report.Export{Out: o.Out, Lost: o.Lost, Redacted: o.Redact, Full: s.Paths.Full || s.Paths.Proof, Unread: len(s.Errors()),
 		Next: func(p string) string { return s.Paths.Again("check", "--partition", p) }}
 	x.text.Paths, x.text.CSV = s.Paths, o.Format == FormatCSV
-	x.text.Selected = len(o.Input.Topics)+len(o.Input.Partitions) > 0
+	x.text.Selected = len(o.Input.Topics)+len(o.Input.Partitions)+len(o.TopicIDs) > 0
 	x.text.Scope.CountNodes(s.Inc)
+	x.text.PendingDeletes = pendingDeletes(s.Inc)
+	keep, err := x.selectPartitions()
+	if err != nil {
+		return x.abort(err)
+	}
 	t.begin(x)
 	partitions := 0
-	for p := range s.Inc.Partitions(ctx) {
+	for p := range s.Inc.SomePartitions(ctx, func(i int) bool { return keep[i] }) {
 		partitions++
 		p.Work.Expect(x.bytesToExport(p))
 		err := x.partition(ctx, p)
@@ -117,6 +123,9 @@ func (x *Exporter) Run(ctx context.Context, s Source) error {
 			return x.abort(fmt.Errorf("%s cannot be exported: %s", words.Count(n, "partition", "partitions"), how))
 		}
 		a.Complain("hint: %s", how)
+	}
+	if o.BelowStart && len(x.text.List)+len(x.text.Untold)+x.text.Unread == 0 {
+		return x.abort(errors.New("--below-log-start: the selected partitions have no files with records below their log start offset"))
 	}
 	return x.finish()
 }

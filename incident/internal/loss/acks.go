@@ -60,13 +60,23 @@ func (j *Finder) ackedWithoutRecord(start int64) ([]model.Loss, error) {
 		}
 	}
 	lastHeld := -1
-	for _, a := range acks {
-		if !wanted[id{a.Offset, j.comparable(a.Value)}] {
-			lastHeld = max(lastHeld, a.Order)
+	var firstHeld *commitment.Ack
+	var missing []commitment.Ack
+	for i, a := range acks {
+		if wanted[id{a.Offset, j.comparable(a.Value)}] {
+			missing = append(missing, a)
+			continue
+		}
+		if lastHeld = max(lastHeld, a.Order); firstHeld == nil || a.Order < firstHeld.Order {
+			firstHeld = &acks[i]
 		}
 	}
+	missing, err := j.ofThisTopic(missing, firstHeld)
+	if err != nil {
+		return nil, err
+	}
 	var out []model.Loss
-	for _, a := range j.beforeRestart(acks, lastHeld) {
+	for _, a := range j.beforeRestart(missing, lastHeld) {
 		k := id{a.Offset, j.comparable(a.Value)}
 		if !wanted[k] || j.p.Compacted() && !reused[a.Offset] && a.Offset < end {
 			continue

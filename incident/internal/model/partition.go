@@ -113,6 +113,11 @@ type Partition struct {
 	// Unserved lists the -stray directories with records that were not deleted on purpose and that no live replica
 	// holds.
 	Unserved []UnservedDir
+	// Removal is set if the partition's topic is out of service. NameTaken then says that another topic has its name.
+	Removal   Removal
+	NameTaken bool
+	// Remains is nil unless records that Kafka has removed can still be saved.
+	Remains *Remains
 	// Retried counts the truncated records that their producer wrote again at another offset.
 	Retried  int64
 	Findings []finding.Finding

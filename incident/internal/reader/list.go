@@ -22,6 +22,11 @@ type Ref struct {
 	Cluster *model.Cluster
 	// Brokers have a directory of it among the inputs, in the order of Cluster.Brokers.
 	Brokers []model.BrokerRef
+	// Removal and NameTaken are as in Partition.
+	Removal   model.Removal
+	NameTaken bool
+	// States are those of its directories, each once.
+	States []logdir.DirState
 }
 
 func (g *PartitionDirs) Ref() Ref {
@@ -29,7 +34,11 @@ func (g *PartitionDirs) Ref() Ref {
 	if !g.id.IsZero() {
 		r.TopicID = g.id.String()
 	}
+	r.Removal, r.NameTaken = g.removal()
 	for _, m := range g.dirs {
+		if !slices.Contains(r.States, m.Dir.State) {
+			r.States = append(r.States, m.Dir.State)
+		}
 		b := g.Cluster.BrokerRefs[m.Broker]
 		if n := len(r.Brokers); n == 0 || r.Brokers[n-1] != b {
 			r.Brokers = append(r.Brokers, b)
@@ -46,7 +55,8 @@ type PartitionDirs struct {
 	Number  int32
 	id      wire.UUID // zero when unknown
 	dirs    []model.ReplicaDir
-	inFull  bool // see InFull
+	liveIDs []wire.UUID // of all current directories with the name of its topic
+	inFull  bool        // see InFull
 }
 
 // nameMayBeCut reports whether the name of the topic may be only the beginning of it.
@@ -65,13 +75,13 @@ func List(inc *model.Inputs) []*PartitionDirs {
 			topic  string
 			number int32
 		}
-		byKey := map[key]*PartitionDirs{}
+		byKey, live := map[key]*PartitionDirs{}, liveTopics(cl)
 		var nameless, cut []model.ReplicaDir
 		put := func(id wire.UUID, topic string, m model.ReplicaDir) {
 			k := key{id, topic, m.Dir.Partition}
 			g := byKey[k]
 			if g == nil {
-				g = &PartitionDirs{Cluster: cl, topic: topic, Number: m.Dir.Partition, id: id}
+				g = &PartitionDirs{Cluster: cl, topic: topic, Number: m.Dir.Partition, id: id, liveIDs: live[topic]}
 				byKey[k] = g
 				out = append(out, g)
 			}

@@ -127,6 +127,7 @@ func logEndOf(c *model.Copy) int64 {
 func Read(ctx context.Context, inc *model.Inputs, g *PartitionDirs, tap Tap) *model.Partition {
 	p := &model.Partition{Name: g.name, Topic: g.topic, Number: g.Number, TopicID: g.Ref().TopicID, Cluster: g.Cluster, Dirs: g.dirs, Work: model.NewWork(inc.Options)}
 	p.Metadata = lookUpMetadata(g, p)
+	p.Removal, p.NameTaken = g.removal()
 	p.ServerLines = inc.ServerLines(p.Cluster, p.Topic, p.Number, p.TopicID)
 	readCopies(inc, ctx, g, p, tap)
 	return p

@@ -21,6 +21,7 @@ const (
 	MinCleanableRatio    = "min.cleanable.dirty.ratio"
 	RemoteStorageEnable  = "remote.storage.enable"
 	RemoteLogCopyDisable = "remote.log.copy.disable"
+	FileDeleteDelayMs    = "file.delete.delay.ms"
 	MinISR               = "min.insync.replicas"
 	UncleanElection      = "unclean.leader.election.enable"
 )
@@ -70,7 +71,7 @@ var definitions = map[string]definition{
 	CleanupPolicy:                     topicSetting(policies, "delete", "log.cleanup.policy"),
 	RetentionMs:                       topicSetting(limit, oneWeekMs, "log.retention.ms", "log.retention.minutes", "log.retention.hours"),
 	RetentionBytes:                    topicSetting(limit, "-1", "log.retention.bytes"),
-	"file.delete.delay.ms":            topicSetting(integer, "60000", "log.segment.delete.delay.ms"),
+	FileDeleteDelayMs:                 topicSetting(integer, "60000", "log.segment.delete.delay.ms"),
 	"message.timestamp.type":          topicSetting(text, "CreateTime", "log.message.timestamp.type"),
 	"log.retention.check.interval.ms": brokerSetting(integer, "300000"),
 	"log.initial.task.delay.ms":       brokerSetting(integer, "30000"),

@@ -2,6 +2,7 @@ package verdict
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"kafsck/finding"
@@ -21,6 +22,7 @@ type Case struct {
 	Extension                Extension
 	Known                    Known
 	Quick                    QuickScope
+	Remains                  Remains
 	// Crashed is the number of partitions that are undetermined only because of a crash.
 	Crashed int
 	// Unread is the number of paths that could not be read, those of partitions included.
@@ -109,6 +111,7 @@ func (c *Case) Add(p *incident.Partition) Partition {
 	c.diverges = c.diverges || Diverges(p) || len(PassedOver(p)) > 0
 	c.addLosses(p)
 	c.Known.Add(p)
+	c.Remains.Add(p)
 	if c.LossOnly {
 		return v
 	}
@@ -156,6 +159,7 @@ func (c *Case) AddFindings(list []finding.Finding) {
 func (c *Case) Snapshot() Case {
 	s := *c
 	s.events, s.topics = Events{}, nil
+	s.Remains.topics = maps.Clone(c.Remains.topics)
 	return s
 }
 

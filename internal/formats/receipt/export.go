@@ -6,6 +6,7 @@ import "kafsck/internal/admin/groupreset"
 // needs no other input. These are their types.
 const (
 	ExportedPartitionType = "lost-partition"
+	RemovedPartitionType  = "removed-partition"
 	ConfirmationType      = "confirmation"
 )
 
@@ -24,6 +25,16 @@ type ExportedPartition struct {
 	Crashes     []Crash `json:"crashes,omitempty"`
 	// Groups are the groups that read the partition. Their offsets may have to be reset.
 	Groups []groupreset.Reader `json:"groups,omitempty"`
+}
+
+// RemovedPartition is what an export says about a partition whose records Kafka had removed.
+type RemovedPartition struct {
+	Partition string  `json:"partition"`
+	TopicID   *string `json:"topicId"`
+	ClusterID *string `json:"clusterId"`
+	Reason    string  `json:"reason"`
+	// TopicGone means that any topic with this name in the cluster is another one.
+	TopicGone bool `json:"topicGone"`
 }
 
 // Confirmation holds the flags and paths that follow "kafsck --known RECEIPT".

@@ -52,6 +52,9 @@ EXPORT is the file or directory that "kafsck export --lost --out" wrote, in JSON
 or Parquet. Without --execute, kafsck-restore checks the cluster, prints what it would
 send to each topic, and changes nothing.
 
+It can also be an export of a deleted or -stray topic, which goes to the new topic of
+that name or to --to-topic, or of records that retention removed.
+
 It compares the export with the live log. An ordinary topic gets every missing record,
 in order. A compacted topic gets each key's last lost value, unless someone else has
 written that key since. Records of Kafka's own topics, records of transactions that were

@@ -50,7 +50,7 @@ func (s *session) refusal() []string {
 	for _, p := range problems[:min(len(problems), maxRows)] {
 		out = append(out, paragraph("", words.If(p.Topic == "", "", p.Topic+": ")+p.Text)...)
 		if p.Setting != "" {
-			out = append(out, "Change the setting for the restore, and set it back to "+visible.Escape(p.Was)+" afterwards:",
+			out = append(out, words.If(p.Lasting, "Raise the setting, and keep it for as long as the records are needed:", "Change the setting for the restore, and set it back to "+visible.Escape(p.Was)+" afterwards:"),
 				indent+s.kafkaTool("kafka-configs.sh", "--alter", "--entity-type", "topics", "--entity-name", p.Topic, "--add-config", p.Setting))
 		}
 	}
@@ -147,6 +147,9 @@ func partlySaved(r *receipt.Receipt) (partitions int) {
 }
 
 func (s *session) confirmation() []string {
+	if s.restore.OfRemovedRecords() { // kafsck reports no loss for them, so there is no incident to close
+		return []string{"The records have new offsets, which the receipt lists. Nothing else is left to do."}
+	}
 	command := visible.Command(slices.Concat([]string{"kafsck", "--known", notFlag(s.receipt)}, s.lost.ConfirmWith)...)
 	if s.lost.ConfirmWith == nil {
 		return []string{"For PATH, give the directories that the export was made from.", "Next: " + command + " PATH..."}

@@ -46,6 +46,8 @@ type Partition struct {
 	Count   int    // of its records
 	// Described is nil in exports of earlier releases, and in those made without --lost.
 	Described *receipt.ExportedPartition
+	// Removed is set if Kafka had removed the records, with their topic or by retention.
+	Removed *receipt.RemovedPartition
 
 	spool   *spool
 	extents []extent
@@ -53,6 +55,9 @@ type Partition struct {
 
 // Name returns the partition's name, such as "orders-0".
 func (p *Partition) Name() string { return p.Topic + "-" + strconv.Itoa(int(p.Number)) }
+
+// TopicGone reports whether the records are from a topic that no longer exists.
+func (p *Partition) TopicGone() bool { return p.Removed != nil && p.Removed.TopicGone }
 
 // Open reads the export at path, a file or a directory. It calls onRead for each record.
 func Open(ctx context.Context, path string, onRead func()) (*Export, error) {

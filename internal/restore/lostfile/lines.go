@@ -91,6 +91,8 @@ func (e *Export) note(kind string, line []byte) error {
 	switch kind {
 	case receipt.ExportedPartitionType:
 		return e.describe(line)
+	case receipt.RemovedPartitionType:
+		return e.describeRemoved(line)
 	case receipt.ConfirmationType:
 		var c receipt.Confirmation
 		err := json.Unmarshal(line, &c)
@@ -124,20 +126,35 @@ func (e *Export) describe(line []byte) error {
 	if err := json.Unmarshal(line, &d); err != nil {
 		return err
 	}
-	topicID := ""
-	if d.TopicID != nil {
-		topicID = *d.TopicID
+	p, err := e.identify(d.Partition, d.TopicID, d.ClusterID)
+	if err == nil {
+		p.Described = &d
 	}
-	p, err := e.partition(d.Partition, topicID)
-	if err != nil {
+	return err
+}
+
+func (e *Export) describeRemoved(line []byte) error {
+	var d receipt.RemovedPartition
+	if err := json.Unmarshal(line, &d); err != nil {
 		return err
 	}
-	p.Described = &d
-	if d.ClusterID != nil {
-		if e.ClusterID != "" && e.ClusterID != *d.ClusterID {
-			return fmt.Errorf("the export has records of the clusters %s and %s: export each cluster on its own", e.ClusterID, *d.ClusterID)
-		}
-		e.ClusterID = *d.ClusterID
+	p, err := e.identify(d.Partition, d.TopicID, d.ClusterID)
+	if err == nil {
+		p.Removed = &d
 	}
-	return nil
+	return err
+}
+
+// identify returns the partition that a line describes, and notes its cluster.
+func (e *Export) identify(name string, topicID, clusterID *string) (*Partition, error) {
+	if clusterID != nil {
+		if e.ClusterID != "" && e.ClusterID != *clusterID {
+			return nil, fmt.Errorf("the export has records of the clusters %s and %s: export each cluster on its own", e.ClusterID, *clusterID)
+		}
+		e.ClusterID = *clusterID
+	}
+	if topicID == nil {
+		return e.partition(name, "")
+	}
+	return e.partition(name, *topicID)
 }

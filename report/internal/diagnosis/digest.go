@@ -20,6 +20,10 @@ type Digest struct {
 	Commands   []string
 	Limits     []string // what the inputs cannot show
 	Remarks    []string
+	// Removed has a sentence for each kind of records that Kafka has removed and that can still be saved.
+	Removed []string
+	// WayBack has the steps for those, as text that is followed by its commands. They are not escaped.
+	WayBack narrate.Blocks
 	// Unavoidable is what the best elections lose in the partitions of class LosesAnyway.
 	Unavoidable verdict.Totals
 }
@@ -53,19 +57,35 @@ func DigestOf(t *Triage, bits int) Digest {
 	}
 	d.addEvidence(t)
 	d.addSteps(t.next())
+	d.addWayBack(t.wayBack())
 	for _, line := range narrate.Known(&t.Scope.Known) {
 		d.Remarks = append(d.Remarks, words.Capital(line.Label)+": "+line.Text+".")
 	}
 	d.Limits = append(d.Limits, verdict.HotCopy(t.Scope.HotCopies))
 	d.Limits = slices.Insert(d.Limits, 0, t.Scope.Quick.Sentence())
 	d.Remarks = append(d.Remarks, t.Scope.Bundles, t.checked())
-	for _, list := range []*[]string{&d.Advice, &d.Commands, &d.Limits, &d.Remarks} {
+	for _, list := range []*[]string{&d.Advice, &d.Commands, &d.Limits, &d.Remarks, &d.Removed} {
 		*list = slices.DeleteFunc(*list, func(s string) bool { return s == "" })
 		for i, s := range *list {
 			(*list)[i] = visible.Escape(s)
 		}
 	}
 	return d
+}
+
+// addWayBack adds what can still be saved of deleted topics, of -stray directories and after retention.
+func (d *Digest) addWayBack(w narrate.WayBack) {
+	if s := w.DeletedSentence(); s != "" {
+		d.Removed = append(d.Removed, words.Capital(s)+". "+w.Lifetime())
+		d.WayBack = append(d.WayBack, w.DeletedSteps()...)
+	}
+	if s := w.StraySentence(); s != "" {
+		d.Removed = append(d.Removed, "The "+s+".")
+		d.WayBack = append(d.WayBack, w.StraySteps()...)
+	}
+	if s := w.RetentionSentence(); s != "" {
+		d.Remarks = append(d.Remarks, s+" If that was a mistake: "+w.ExportRetention())
+	}
 }
 
 // addEvidence says which further inputs would resolve what is undetermined.
@@ -88,7 +108,7 @@ func (d *Digest) addSteps(steps narrate.Blocks) {
 	for _, b := range steps {
 		switch b.Kind {
 		case narrate.CommandBlock:
-			d.Commands = append(d.Commands, b.Text+words.If(b.Label == salvageInstead, "  # instead of the plan", ""))
+			d.Commands = append(d.Commands, b.Text+words.If(b.Label == salvageInstead, "  # instead of the plan", "")+words.If(b.Label == narrate.AdoptInstead, "  # instead of the export; it keeps the offsets", ""))
 		case narrate.HeadlineBlock: // the wait for a missing disk, which comes before all other advice
 			d.Advice = slices.Insert(d.Advice, 0, words.Capital(b.Text)+".")
 		default:

@@ -11,6 +11,7 @@ import (
 	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/terminal"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
@@ -197,7 +198,7 @@ func (t *Losses) next() []string {
 	}
 	steps := []string{page.ExportCommand(t.Paths, t.verdict.Missing()), page.ElectCommand(t.Paths, &t.verdict)}
 	if len(t.unserved) > 0 {
-		steps = append(steps, exportStrays(t.Paths))
+		steps = append(steps, page.WayBack(t.Paths, &t.verdict).ExportStrays())
 	}
 	if t.verdict.Repairable.Partitions > 0 {
 		steps = append(steps, t.Paths.Again("repair", "plan"))
@@ -236,7 +237,7 @@ func (t *Losses) headlines(summary bool) []string {
 		if len(t.Scope.Absent) > 0 || t.Scope.WithoutMetadata > 0 || t.Scope.Compared == 0 {
 			prose += " as far as these inputs show"
 		}
-		out = append(out, page.Headline(t.Scope.Quick.Word(verdict.OK.Word()), t.Scope.Quick.Limit(prose)+words.If(v.Known.Any() || t.Scope.Quick.Used, "", ". Every record is in the leader's log, was never committed, or was removed by retention or compaction"))...)
+		out = append(out, page.Headline(t.Scope.Quick.Word(verdict.OK.Word()), t.Scope.Quick.Limit(prose)+words.If(v.Known.Any() || t.Scope.Quick.Used || t.Scope.Removed > 0, "", ". Every record is in the leader's log, was never committed, or was removed by retention or compaction"))...)
 		out = append(out, page.LaterElectionLines(t.Scope)...)
 	}
 	for _, k := range v.Classes() {
@@ -263,7 +264,7 @@ func (t *Losses) headlines(summary bool) []string {
 			}
 		}
 	}
-	out = append(out, page.CrashLines(t.Paths, &v.Crashes)...)
+	out = slices.Concat(out, page.CrashLines(t.Paths, &v.Crashes), terminal.Render(page.WayBack(t.Paths, v).TopicBlocks()))
 	if summary && v.Uncommitted.Ranges > 0 {
 		out = append(out, page.Headline("note", "the leaders lack "+v.Uncommitted.Phrase("uncommitted ")+": "+narrate.NeverCommitted)...)
 	}

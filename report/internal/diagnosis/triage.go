@@ -41,13 +41,14 @@ func (t *Triage) Print(w io.Writer, bits int) error {
 	if v.Class() == verdict.Undetermined && v.OnlyCrashed() { // nothing is worse, so they come first
 		top, crashes = append(top, crashes...), nil
 	}
+	advised := len(bottom)
 	bottom = slices.Concat(bottom, page.BetterCopy(v), t.footer(), terminal.Render(t.next()))
 	// On a narrow terminal the same text takes more lines.
 	budget := max(maxLines, maxLines*words.DefaultWidth/words.Width())
 	if len(summary) > 0 || len(t.Scope.HotCopies) > 0 || v.Crashes.Open() {
 		budget += maxLines / 2 // their advice must not crowd out other headlines
 	}
-	lines := slices.Concat(top, summary, t.fit(items, budget-len(top)-page.LineCount(bottom)), crashes, bottom)
+	lines := slices.Concat(top, summary, t.fit(items, budget-len(top)-page.LineCount(bottom)), crashes, bottom[:advised], terminal.Render(t.wayBack().TopicBlocks()), bottom[advised:])
 	return page.Write(w, lines)
 }
 
@@ -109,10 +110,11 @@ func (t *Triage) allClear() string {
 	case t.Scope.Partitions == 0:
 		return "cluster metadata only (" + words.Count(t.Scope.MetadataLogs, "metadata log", "metadata logs") + "): it is intact. No partition is among these inputs, so no records were checked"
 	case t.Scope.Known.Any():
+	case t.Scope.Removed == t.Scope.Partitions:
 	case t.Scope.Compared == 0:
 		said = "nothing is damaged; these inputs have only one replica of each partition, so nothing was compared"
-	case t.Scope.Compared < t.Scope.Partitions:
-		said += fmt.Sprintf(", and the replicas agree (%s had only one replica among these inputs)", words.Count(t.Scope.Partitions-t.Scope.Compared, "partition", "partitions"))
+	case t.Scope.Compared < t.Scope.Partitions-t.Scope.Removed:
+		said += fmt.Sprintf(", and the replicas agree (%s had only one replica among these inputs)", words.Count(t.Scope.Partitions-t.Scope.Removed-t.Scope.Compared, "partition", "partitions"))
 	default:
 		said += ", and the replicas agree"
 	}
@@ -307,8 +309,13 @@ func (t *Triage) footer() (out []string) {
 	for _, sentence := range slices.Concat(t.limits(), t.remarks(page.ShowsDetail(t.Paths))) {
 		out = append(out, page.Wrap("", sentence)...)
 	}
+	if t.verdict.Class() <= verdict.Warning || page.ShowsDetail(t.Paths) { // during an incident it would only distract
+		out = append(out, terminal.Render(t.wayBack().RetentionBlocks())...)
+	}
 	return append(out, page.ScopeLine(t.Scope, t.checked()))
 }
+
+func (t *Triage) wayBack() narrate.WayBack { return page.WayBack(t.Paths, &t.verdict) }
 
 // limits says what cannot be seen because an input is missing.
 func (t *Triage) limits() (out []string) {
@@ -332,7 +339,7 @@ func (t *Triage) remarks(all bool) (out []string) {
 		say("%s no leader, but would lose nothing in an election.", words.Count(t.leaderless, "partition has", "partitions have"))
 	}
 	out = append(out, narrate.CrashRemarks(t.verdict.Crashes.List())...)
-	if t.removed > 0 {
+	if t.removed > 0 && len(t.verdict.Remains.Deleted()) == 0 {
 		say("%s to a deleted topic, so missing records there are not counted as lost.", words.Count(t.removed, "partition belongs", "partitions belong"))
 	}
 	if t.retried > 0 {
@@ -395,6 +402,9 @@ func (t *Triage) next() narrate.Blocks {
 		first = t.Paths.InFull
 	}
 	next := page.NextBlocks(first, page.ElectCommand(t.Paths, &t.verdict), plan)
+	if first == t.wayBack().ExportStrays() {
+		next = slices.Insert(next, 1, t.wayBack().AdoptStrays()...)
+	}
 	if m := t.Scope.Metadata; len(next) == 0 && t.Scope.WithoutMetadata > 0 && m.ZooKeeper && !m.Unusable {
 		next.Text(0, "Next: add a copy of ZooKeeper's version-2 directory (from dataDir and dataLogDir), or its bundle, and run kafsck again.")
 	}

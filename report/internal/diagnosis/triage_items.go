@@ -3,7 +3,6 @@ package diagnosis
 import (
 	"cmp"
 	"fmt"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -289,14 +288,6 @@ func candidateRows(p *page.Paths, x *incident.Partition, indent int) (prose stri
 	return prose, body
 }
 
-// exportStrays returns the command that saves the records of a topics-set-aside finding.
-func exportStrays(p *page.Paths) string {
-	if len(p.WithoutRecords) > 0 {
-		return "kafsck export --stray --out stray/ LOGDIR...  # on the brokers; the bundles lack the records"
-	}
-	return p.Again("export", "--stray", "--out", filepath.Join(p.OutDir, "stray")+string(filepath.Separator))
-}
-
 // Findings adds the findings that belong to no partition.
 func (t *Triage) Findings(list []finding.Finding) {
 	t.verdict.AddFindings(list)
@@ -328,7 +319,7 @@ func (t *Triage) finding(label, summary string, f *finding.Finding) {
 	}
 	it := item{class: t.verdict.FindingClass(f), group: string(f.Code), where: findingPlace(label, f)}
 	if f.Code == finding.TopicsSetAside {
-		it.next = exportStrays(t.Paths)
+		it.next = t.wayBack().ExportStrays()
 	}
 	it.prose = words.If(it.where == "", "", it.where+": ") + visible.Escape(summary)
 	for i, e := range f.Evidence {

@@ -7,6 +7,7 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/report/internal/page"
 )
@@ -28,7 +29,25 @@ func (d *Document) answers() []answer {
 	if d.topics.Outage.Partitions > 0 {
 		list = append(list, answer{Question: "What is unavailable", Text: d.unavailable()})
 	}
-	return append(list, answer{Question: "What can be recovered", Text: d.recoverable()}, answer{"What to do", d.advice(), d.view.Commands})
+	list = append(list, answer{Question: "What can be recovered", Text: d.recoverable()})
+	if advice := d.advice(); len(advice) > 0 {
+		list = append(list, answer{"What to do", advice, d.view.Commands})
+	}
+	return append(list, d.wayBack()...)
+}
+
+// wayBack gives each step for deleted topics and -stray directories as an answer of its own, because they are
+// alternatives and not a sequence.
+func (d *Document) wayBack() (list []answer) {
+	for _, b := range d.view.WayBack {
+		if b.Kind == narrate.CommandBlock {
+			last := &list[len(list)-1]
+			last.Commands = append(last.Commands, visible.Escape(b.Text))
+		} else {
+			list = append(list, answer{Question: b.Label, Text: []string{visible.Escape(b.Text)}})
+		}
+	}
+	return list
 }
 
 func sentence(s string) string { return words.Capital(s) + "." }
@@ -84,7 +103,7 @@ func (d *Document) happened() (text []string) {
 	if !explained && (d.others.partitions > 0 || v.Verdict.LostByUncleanElection()) {
 		text = append(text, "In an unclean election, a broker with outdated data takes over, and newer records disappear.")
 	}
-	if len(text) == 0 {
+	if text = append(text, v.Removed...); len(text) == 0 {
 		return []string{words.If(v.Selection == "", "These inputs", "The selected partitions") + " show no incident.",
 			"The report covers " + words.Count(d.Triage.Scope.Partitions, "partition", "partitions") + "."}
 	}
@@ -216,6 +235,8 @@ func (d *Document) recoverable() []string {
 		return []string{"Records that an election drops can be exported from a copy that was saved before the election."}
 	case d.others.partitions > 0 || v.Crashes.Open():
 		return []string{"Not known."}
+	case len(v.Remains.Deleted())+len(v.Remains.Topics(incident.RemovedAsStray)) > 0:
+		return []string{"The records of the deleted or -stray topics, for as long as their files or a copy of them exist."}
 	case v.Known.RestoredPartitions > 0:
 		return []string{words.Count(v.Known.Restored, "record has", "records have") + " been restored.", "Nothing else is known to need recovery."}
 	default:
@@ -265,6 +286,8 @@ func (d *Document) advice() []string {
 		return text
 	case len(v.Commands) > 0:
 		return []string{"Have the cluster's operator run:"}
+	case v.Verdict.Class() == verdict.OK && d.others.partitions == 0 && len(v.WayBack) > 0:
+		return nil
 	case v.Verdict.Class() == verdict.OK && d.others.partitions == 0:
 		return []string{"Nothing."}
 	}

@@ -43,6 +43,11 @@ type ExportedPartition struct {
 	Filtered int64            // records that a filter left out
 	// BelowStart: the log start offset, and there is a batch below it that was not looked at.
 	BelowStart bool
+	// Earlier, if not "", is the directory whose removed segments supplied the offsets below EarlierTo.
+	Earlier   string
+	EarlierTo int64
+	// Gone are offsets that were asked for, and that lie below all segments.
+	Gone replica.Span
 	// StoppedAt, if not "": why --committed ended below the log end LogEnd.
 	StoppedAt string
 	LogEnd    int64
@@ -148,11 +153,16 @@ type Export struct {
 	Partial, Selected bool
 	// Paths writes follow-up commands; it may be nil.
 	Paths *page.Paths
+	// PendingDeletes are the topics that are marked for deletion in ZooKeeper and still have current directories.
+	PendingDeletes []string
 	// BeforeFork counts the records that were written because the COMMIT marker of their transaction is lost.
 	BeforeFork int64
 
 	totals  exportTotals
 	exposed []string // see AddExposed
+	others  []OtherTopic
+	removed []removedTopic
+	served  bool // some exported partition has only records that are in service
 }
 
 // Print writes the verdict, then a row for each partition, then what is missing.
@@ -225,7 +235,7 @@ func (e *Export) Print(w io.Writer) error {
 	if e.Scope.Quick.Used {
 		fmt.Fprintln(&b, strings.Join(page.Wrap("", e.Scope.Quick.Sentence()), "\n"))
 	}
-	for _, line := range e.exposedWarning() {
+	for _, line := range append(e.exposedWarning(), e.otherTopicLines()...) {
 		fmt.Fprintln(&b, line)
 	}
 	if undecided > 0 {
@@ -314,6 +324,12 @@ func (e *Export) partition(b *strings.Builder, p *ExportedPartition) {
 		}
 	} else {
 		row("taken from", "%s, %s", visible.Escape(p.Dir), p.Why)
+	}
+	if p.Earlier != "" {
+		row("removed", "%s taken from what retention left in %s", words.Offsets(p.From, p.EarlierTo), visible.Escape(p.Earlier))
+	}
+	if g := p.Gone; g.From < g.To {
+		row("not on disk", "%s: below the log start offset, and the files are gone", words.Offsets(g.From, g.To))
 	}
 	if p.Records > 0 || p.Filtered > 0 {
 		if p.Against == nil {

@@ -48,19 +48,17 @@ func (e *Export) exposedWarning() []string {
 
 // nextSteps ends the summary of lost records that were written to a file.
 func (e *Export) nextSteps(records int64) []string {
-	if !e.Lost || e.Redacted || e.Out == "" || records == 0 {
+	if e.Redacted || e.Out == "" || records == 0 {
 		return nil
+	}
+	if !e.Lost {
+		return e.removedSteps()
 	}
 	out := []string{""}
 	if e.CSV && e.Paths != nil {
 		out = append(out, page.Wrap("", "Records cannot be restored from a CSV file. Export them as JSON Lines too, before you start a stopped broker.")...)
 		return append(out, page.NextSteps(e.Paths.Again("export", "--lost", "--out", "lost.jsonl"))...)
 	}
-	file := e.Out
-	if strings.HasPrefix(file, "-") {
-		file = "./" + file
-	}
-	restore := visible.Command("kafsck-restore", file, "--bootstrap-server", "HOST:9092")
 	if w := e.totals.found.Advice.Wait; w.Forbids() {
 		w.MayBeDown = nil
 		return append(out, page.WaitSteps(w, nil)...)
@@ -69,7 +67,26 @@ func (e *Export) nextSteps(records int64) []string {
 		out = append(out, page.Wrap("", "Do not start the brokers yet. Extending the replicas keeps these records at their offsets, and needs no restore.")...)
 		return append(out, page.NextSteps(e.Paths.Again("repair", "plan", "--out", "plan.json"))...)
 	}
-	return slices.Concat(out, page.Wrap("", e.startStep()), page.NextSteps(restore))
+	return slices.Concat(out, page.Wrap("", e.startStep()+e.pendingDeletions()), page.NextSteps(e.restoreCommand()))
+}
+
+func (e *Export) restoreCommand() string {
+	file := e.Out
+	if strings.HasPrefix(file, "-") {
+		file = "./" + file
+	}
+	return visible.Command("kafsck-restore", file, "--bootstrap-server", "HOST:9092")
+}
+
+// pendingDeletions warns that a start also carries out the deletions that ZooKeeper has queued.
+func (e *Export) pendingDeletions() string {
+	if len(e.PendingDeletes) == 0 {
+		return ""
+	}
+	n := len(e.PendingDeletes)
+	text := " A start also deletes " + words.Plural(n, "topic ", "topics ") + words.Some(e.PendingDeletes, page.ShownNames) + ", which " + words.Plural(n, "is", "are") +
+		" marked for deletion in ZooKeeper and not in this export."
+	return text + " If those records are needed, save them first with kafsck export --deleted."
 }
 
 // startStep says whether the brokers that hold lost records may start, which deletes those records.

@@ -57,6 +57,7 @@ type Scope struct {
 	WithoutMetadata int            // partitions without cluster metadata
 	Guessed         int            // partitions whose leader is a guess
 	Compared        int            // partitions of which at least two live directories were read
+	Removed         int            // partitions of topics that are out of service, which are not compared
 	Absent          map[int32]bool // brokers that have replicas according to the metadata, but no disk among the inputs
 
 	wait verdict.Wait
@@ -91,7 +92,9 @@ func (s *Scope) Add(p *incident.Partition, absent []int32) {
 			live++
 		}
 	}
-	if live > 1 && !p.Ruling.Removed {
+	if p.Removal != "" {
+		s.Removed++
+	} else if live > 1 {
 		s.Compared++
 	}
 	s.AddFindings(p.Findings)

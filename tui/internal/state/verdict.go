@@ -62,6 +62,16 @@ func (w *Session) Statements() (lines narrate.Lines) {
 			}
 		}
 	}
+	back := narrate.WayBack{Remains: &v.Remains}
+	if s := back.DeletedSentence(); s != "" {
+		lines.Add("", words.Capital(s)+". "+back.Lifetime())
+	}
+	if s := back.StraySentence(); s != "" {
+		lines.Add("", "The "+s+".")
+	}
+	if class <= verdict.Warning {
+		lines.Add("", back.RetentionSentence())
+	}
 	advice, commands := v.CollectAdvice()
 	for _, text := range append([]string{verdict.HotCopy(w.Source.Incident.HotCopies), verdict.BundleScope(w.Source.Incident.Case), v.CopyAdvice(), advice}, commands...) {
 		lines.Add("", text)
@@ -210,6 +220,9 @@ func (w *Session) Advice() (lines narrate.Lines) {
 	}
 	if wait.Any() {
 		lines.Add("", missingDisks(wait))
+	}
+	if r := &w.overall.Remains; len(r.Deleted())+len(r.Topics(incident.RemovedAsStray)) > 0 {
+		lines.Add("", "This command shows how to keep the files and get the records back: "+w.Command(""))
 	}
 	return lines
 }

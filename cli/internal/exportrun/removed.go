@@ -1,0 +1,91 @@
+package exportrun
+
+import (
+	"context"
+	"slices"
+
+	"kafsck/export"
+	"kafsck/incident"
+	"kafsck/internal/formats/receipt"
+	"kafsck/replica"
+	"kafsck/report"
+)
+
+// earlierSource returns the source of the records below the first segment of c, which .deleted segments or
+// other replicas still have. It returns nil if there are none from the offset from on.
+func (x *Exporter) earlierSource(ctx context.Context, p *incident.Partition, c *incident.Copy, from, to int64) (*export.Source, error) {
+	first := firstOffset(c)
+	e := p.Earliest(c, first)
+	if x.o.FromSet {
+		e = p.EarlierOf(c, first)
+	}
+	from, to = max(from, e.From), min(to, first)
+	if from >= to {
+		return nil, nil
+	}
+	s := x.source(p, e.Dir, x.hanging(ctx, p))
+	s.From, s.To, s.Overlaps = from, to, true
+	switch {
+	case e.Deleted == nil:
+	case e.Deleted.Log.Partition.Collected != nil || !e.Deleted.Log.Txns.Any() && len(e.Dir.Log.Segments) > 0 && firstOffset(e.Dir) >= to:
+		s.Log = e.Deleted.Log
+	default:
+		// The marker of a transaction may be in a segment that is still in service, so both are read as one log.
+		joined := e.Deleted.Log.Source
+		joined.Segments = slices.Clone(joined.Segments)
+		for i, segment := range joined.Segments {
+			if segment.BaseOffset >= firstOffset(e.Dir) {
+				joined.Segments = joined.Segments[:i]
+				break
+			}
+		}
+		joined.Segments = append(joined.Segments, e.Dir.Log.Segments...)
+		var err error
+		if s.Log, err = replica.Read(ctx, joined, replica.Options{Transactions: true}); err != nil {
+			return nil, err
+		}
+	}
+	return s, nil
+}
+
+// hasRemovedRecords reports whether any directory has records below its log start offset.
+func hasRemovedRecords(p *incident.Partition) bool {
+	return slices.ContainsFunc(p.Directories(), func(c *incident.Copy) bool { return p.EarlierOf(c, c.Log.LogStartOffset).From < c.Log.LogStartOffset })
+}
+
+// firstOffset is the base offset of a copy's first segment.
+func firstOffset(c *incident.Copy) int64 {
+	if len(c.Log.Segments) == 0 {
+		return c.Log.LogStartOffset
+	}
+	return c.Log.Segments[0].BaseOffset
+}
+
+// sharesOnlyName reports whether c is listed with a topic that it does not belong to. A KRaft broker writes the
+// topic id before the first record.
+func sharesOnlyName(p *incident.Partition, c *incident.Copy) bool {
+	return c.State == replica.Stray && !c.Log.Partition.HasTopicID && p.Cluster.Metadata != nil
+}
+
+// removalOf says why no broker serves the records that are exported from c, or returns "".
+func removalOf(p *incident.Partition, c *incident.Copy, out *report.ExportedPartition) incident.Removal {
+	switch {
+	case p.Removal != "":
+		return p.Removal
+	case sharesOnlyName(p, c):
+		return incident.RemovedAsStray
+	case c.State == replica.Live && out.From < c.Log.LogStartOffset:
+		return incident.RemovedByRetention
+	}
+	return ""
+}
+
+// noteRemoved describes an exported partition for kafsck-restore, if Kafka had removed its records.
+func (x *Exporter) noteRemoved(p *incident.Partition, c *incident.Copy, out *report.ExportedPartition) {
+	why := removalOf(p, c, out)
+	x.text.AddExported(p, why)
+	if why != "" {
+		x.removed = append(x.removed, &receipt.RemovedPartition{Partition: p.Name, TopicID: nullable(out.TopicID), ClusterID: nullable(p.Cluster.ID),
+			Reason: string(why), TopicGone: why != incident.RemovedByRetention})
+	}
+}

@@ -1,0 +1,105 @@
+package loss
+
+import (
+	"math"
+	"slices"
+
+	"kafsck/commitment"
+	"kafsck/diff"
+	"kafsck/incident/internal/compare"
+	"kafsck/incident/internal/model"
+	"kafsck/incident/internal/reader"
+	"kafsck/kraft"
+	"kafsck/logdir"
+	"kafsck/replica"
+)
+
+// ofThisTopic narrows missing, the acknowledgements that no copy has a record for, to those that are certainly
+// of this topic. An acknowledgement has no topic id, so it may be of an earlier topic with the same name.
+// firstHeld is the earliest one whose record a copy has, or nil.
+func (j *Finder) ofThisTopic(missing []commitment.Ack, firstHeld *commitment.Ack) ([]commitment.Ack, error) {
+	if len(missing) == 0 {
+		return nil, nil
+	}
+	seen := map[string]bool{} // ids of earlier topics whose files could be compared
+	for _, dir := range j.p.Namesakes() {
+		var err error
+		if missing, err = j.withoutHeldBy(dir, missing); err != nil {
+			return nil, err
+		}
+		seen[dir.TopicID.String()] = true
+	}
+	if len(missing) == 0 || j.earlierTopics() <= len(seen) {
+		return missing, nil
+	}
+	live := j.p.ReadableLive()
+	if len(live) == 0 {
+		return nil, nil
+	}
+	// In a single file, all that comes before the topic's first record is of an earlier topic, and nothing after it.
+	unclean := slices.ContainsFunc(j.p.Changes, func(c kraft.Change) bool { return c.Unclean })
+	ordered := firstHeld != nil && len(j.inc.Options.Acks.Files()) == 1
+	beginsAtFirst := ordered && firstHeld.Offset <= model.Fullest(live).Log.LogStartOffset && !unclean && len(j.p.Crashes) == 0
+	neverWritten := model.Fullest(live).Log.LogEndOffset == 0 && len(j.p.Changes) == 1
+	return slices.DeleteFunc(missing, func(a commitment.Ack) bool {
+		if ordered && a.Order > firstHeld.Order {
+			return false
+		}
+		if !beginsAtFirst && !neverWritten {
+			compare.AddUndetermined(j.p, live[0], a.Offset, a.Offset+1,
+				"the topic was deleted and created again, and these acknowledgements may be of either topic; give --acks only those since its creation")
+		}
+		return true
+	}), nil
+}
+
+// earlierTopics counts the deleted topics that had the partition's name, as far as the cluster state remembers.
+func (j *Finder) earlierTopics() (n int) {
+	if state := j.p.Cluster.State; state != nil {
+		for _, t := range state.TopicByName(j.p.Topic) {
+			if t.RemovedAt >= 0 && t != j.p.Metadata.Topic {
+				n++
+			}
+		}
+	}
+	return n
+}
+
+// withoutHeldBy drops the acknowledgements whose record a directory of another topic has, or has had.
+func (j *Finder) withoutHeldBy(dir *logdir.Partition, acks []commitment.Ack) ([]commitment.Ack, error) {
+	if len(acks) == 0 {
+		return nil, nil
+	}
+	sources, err := replica.View(dir)
+	if err != nil {
+		return nil, err
+	}
+	log, _, err := reader.ReadLog(j.inc, j.ctx, sources[0], nil)
+	if err != nil {
+		return nil, err
+	}
+	defer log.Release()
+	values := map[int64]string{}
+	for _, a := range acks {
+		values[a.Offset] = ""
+	}
+	present := map[int64]bool{}
+	for r, err := range diff.Records(diff.LogContent{Log: log}, []replica.Span{{From: acks[0].Offset, To: min(acks[len(acks)-1].Offset, math.MaxInt64-1) + 1}}) {
+		if err != nil {
+			return nil, err
+		}
+		if _, wanted := values[r.Offset]; wanted {
+			values[r.Offset], present[r.Offset] = string(r.Value), true
+		}
+	}
+	// Where retention or compaction has removed that topic's record, it explains one acknowledgement: the first.
+	explained := map[int64]bool{}
+	return slices.DeleteFunc(acks, func(a commitment.Ack) bool {
+		if present[a.Offset] {
+			return values[a.Offset] == log.Comparable(a.Value)
+		}
+		first := a.Offset < log.LogEndOffset && !explained[a.Offset]
+		explained[a.Offset] = true
+		return first
+	}), nil
+}

@@ -1,0 +1,128 @@
+package model
+
+import (
+	"cmp"
+	"slices"
+
+	"kafsck/internal/admin/clusterstate"
+	"kafsck/logdir"
+	"kafsck/replica"
+)
+
+// Removal says why no broker serves records whose files are still on disk. The values appear in JSON.
+type Removal string
+
+// The removals. The first three concern all records of a partition.
+const (
+	RemovedWithTopic Removal = "topic-deleted"
+	// RemovedOrMoved means that only -delete directories are among the inputs, and that no cluster state says
+	// whether other brokers have the partition.
+	RemovedOrMoved     Removal = "deleted-or-moved"
+	RemovedAsStray     Removal = "stray"
+	RemovedByRetention Removal = "retention" // or by kafka-delete-records.sh, which leaves the same files
+)
+
+// Remains are the records of a partition that Kafka has taken out of service, and that can still be saved.
+type Remains struct {
+	Why Removal
+	// Records counts the records of the fullest copy. If Estimated is set, it counts their offsets instead,
+	// because not all batches were read.
+	Records   int64
+	Estimated bool
+	Brokers   []BrokerRef // those that have files
+	// Queued is set if a broker is going to remove files. It then waits for DelayMs, the shortest delay of
+	// those brokers. DelayAssumed means that a server.properties which was not given may set another.
+	Queued       bool
+	DelayMs      int64
+	DelayAssumed bool
+	// Pending is set if the brokers have not acted on the deletion yet, and do so when they start.
+	Pending bool
+	// DeletedMs is when the topic was deleted; 0 if that is not known.
+	DeletedMs int64
+	// NameTaken is set if another topic has the name now.
+	NameTaken bool
+	// InBundle is set if a bundle only describes the files.
+	InBundle bool
+}
+
+// Directories returns the readable copies that are entire directories, as opposed to files set aside in one.
+func (p *Partition) Directories() []*Copy {
+	return slices.DeleteFunc(slices.Clone(p.Copies), func(c *Copy) bool {
+		return !c.Readable() || c.State != replica.Live && c.State != replica.Delete && c.State != replica.Stray && c.State != replica.Future
+	})
+}
+
+// Fullest returns the longest copy with the latest leader epoch. It has every committed record that the others
+// have, unless retention or an unclean election removed it. copies must be readable, and not empty.
+func Fullest(copies []*Copy) *Copy {
+	epoch := func(c *Copy) int32 {
+		if c.Log.Empty() { // a replica that lost its records can still have led
+			return -2
+		}
+		return c.Log.LatestEpoch()
+	}
+	return slices.MaxFunc(copies, func(a, b *Copy) int {
+		return cmp.Or(cmp.Compare(epoch(a), epoch(b)), cmp.Compare(a.Log.LogEndOffset, b.Log.LogEndOffset), cmp.Compare(a.Log.Records, b.Log.Records))
+	})
+}
+
+// Earlier is one directory's records below an offset.
+type Earlier struct {
+	Dir *Copy // the directory's own log
+	// Deleted has the .deleted segments that precede that log; nil if there are none.
+	Deleted *Copy
+	From    int64 // the base offset of the first segment
+}
+
+// EarlierOf returns what the directory of c has below the offset before.
+func (p *Partition) EarlierOf(c *Copy, before int64) Earlier {
+	e := Earlier{Dir: c, From: before}
+	if len(c.Log.Segments) > 0 {
+		e.From = min(before, c.Log.Segments[0].BaseOffset)
+	}
+	for _, d := range p.Copies {
+		if d.State == replica.Deleted && d.Dir == c.Dir && d.Readable() && !d.Log.Empty() && d.Log.Segments[0].BaseOffset < e.From {
+			e.Deleted, e.From = d, d.Log.Segments[0].BaseOffset
+		}
+	}
+	return e
+}
+
+// Earliest is EarlierOf for the directory that reaches back furthest, since each broker removes segments on its
+// own schedule. c wins a tie. A replica that is out of sync is not used, because it may have diverged.
+func (p *Partition) Earliest(c *Copy, before int64) Earlier {
+	best, last := p.EarlierOf(c, before), p.Metadata.Last()
+	for _, other := range p.ReadableLive() {
+		inSync := last == nil && other.Log.LatestEpoch() == c.Log.LatestEpoch() || last != nil && slices.Contains(last.ISR, other.Broker.ID)
+		if e := p.EarlierOf(other, before); inSync && c.State == replica.Live && e.From < best.From && other.Log.LogEndOffset >= before {
+			best = e
+		}
+	}
+	return best
+}
+
+// Tiered reports whether the topic keeps old segments in remote storage, so that a local deletion removes no records.
+func (p *Partition) Tiered() bool { return p.Config().Get(clusterstate.RemoteStorageEnable).Bool() }
+
+// Namesakes returns the directories of other topics that have or had the name of this partition.
+func (p *Partition) Namesakes() (out []*logdir.Partition) {
+	for _, b := range p.Cluster.Brokers {
+		for _, d := range b.Dirs {
+			for _, dir := range d.Partitions {
+				if dir.Partition == p.Number && dir.Topic == p.Topic && !slices.ContainsFunc(p.Dirs, func(m ReplicaDir) bool { return m.Dir == dir }) {
+					out = append(out, dir)
+				}
+			}
+		}
+	}
+	return out
+}
+
+// DeletionPending reports whether a topic is marked for deletion in ZooKeeper.
+func (cl *Cluster) DeletionPending(topic string) bool {
+	if !cl.StateFromZooKeeper() {
+		return false
+	}
+	_, pending := cl.ZooKeeper.PendingDeletes[topic]
+	return pending
+}

@@ -1,0 +1,20 @@
+package incident
+
+import "kafsck/incident/internal/model"
+
+// These types describe records that Kafka has removed, and whose files are still on disk.
+type (
+	Removal = model.Removal
+	Remains = model.Remains
+)
+
+// The values of Removal.
+const (
+	RemovedWithTopic   = model.RemovedWithTopic
+	RemovedOrMoved     = model.RemovedOrMoved
+	RemovedAsStray     = model.RemovedAsStray
+	RemovedByRetention = model.RemovedByRetention
+)
+
+// Fullest returns the longest of some readable copies with the latest leader epoch.
+func Fullest(copies []*Copy) *Copy { return model.Fullest(copies) }

@@ -1,0 +1,98 @@
+package verdict
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"kafsck/broker"
+	"kafsck/incident"
+)
+
+// Remains sums up, by topic, the records that Kafka has removed and that can still be saved. They change
+// neither the class nor the exit code, because a deletion is usually deliberate.
+type Remains struct {
+	// Release is that of the cluster, for commands of Kafka's tools.
+	Release broker.Version
+
+	topics map[remainsKey]TopicRemains
+}
+
+type remainsKey struct {
+	cluster   *incident.Cluster
+	topic, id string
+	why       incident.Removal
+}
+
+// TopicRemains is the sum of the Remains of a topic's partitions.
+type TopicRemains struct {
+	incident.Remains
+	Topic, TopicID string
+	Partitions     int // those that have such records
+	// Reported is set if the finding topics-set-aside names the topic.
+	Reported bool
+}
+
+// Add counts a partition. Retention on Kafka's own topics is left out, since nobody may send those records again.
+func (r *Remains) Add(p *incident.Partition) {
+	x := p.Remains
+	if x == nil || x.Why == incident.RemovedByRetention && IsInternal(p.Topic) {
+		return
+	}
+	if r.topics == nil {
+		r.topics = map[remainsKey]TopicRemains{}
+		r.Release, _ = p.Cluster.ReleaseFor(broker.Latest, false)
+	}
+	key := remainsKey{p.Cluster, p.Topic, p.TopicID, x.Why}
+	t := r.topics[key]
+	t.add(TopicRemains{*x, p.Topic, p.TopicID, 1, len(p.Unserved) > 0})
+	r.topics[key] = t
+}
+
+func (t *TopicRemains) add(o TopicRemains) {
+	t.Topic, t.TopicID, t.Why, t.Partitions = o.Topic, o.TopicID, o.Why, t.Partitions+o.Partitions
+	t.Records, t.Brokers = Sum(t.Records, o.Records), Union(slices.Clone(t.Brokers), o.Brokers...)
+	t.Estimated, t.Pending, t.NameTaken = t.Estimated || o.Estimated, t.Pending || o.Pending, t.NameTaken || o.NameTaken
+	t.InBundle, t.Reported = t.InBundle || o.InBundle, t.Reported || o.Reported
+	if o.Queued && (!t.Queued || o.DelayMs < t.DelayMs) {
+		t.Queued, t.DelayMs, t.DelayAssumed = true, o.DelayMs, o.DelayAssumed
+	}
+	t.DeletedMs = max(t.DeletedMs, o.DeletedMs)
+}
+
+// KeptUntilMs returns when a broker that kept running removes the files; 0 if that is not known.
+func (t *TopicRemains) KeptUntilMs() int64 {
+	if !t.Queued || t.Pending || t.DeletedMs == 0 {
+		return 0
+	}
+	return Sum(t.DeletedMs, t.DelayMs)
+}
+
+// Topics returns the topics that were removed in one of some ways, or all if none is given. Users' topics come
+// first, and among them those with the most records.
+func (r *Remains) Topics(ways ...incident.Removal) []TopicRemains {
+	list := slices.DeleteFunc(slices.Collect(maps.Values(r.topics)), func(t TopicRemains) bool { return len(ways) > 0 && !slices.Contains(ways, t.Why) })
+	rank := func(t TopicRemains) int64 {
+		if IsInternal(t.Topic) {
+			return 0
+		}
+		return t.Records
+	}
+	slices.SortFunc(list, func(a, b TopicRemains) int {
+		return cmp.Or(cmp.Compare(rank(b), rank(a)), cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.TopicID, b.TopicID), cmp.Compare(a.Why, b.Why))
+	})
+	return list
+}
+
+// Deleted returns the topics that were deleted, or may have been.
+func (r *Remains) Deleted() []TopicRemains {
+	return r.Topics(incident.RemovedWithTopic, incident.RemovedOrMoved)
+}
+
+// SumRemains adds up some topics. The names in the result mean nothing.
+func SumRemains(list []TopicRemains) (sum TopicRemains) {
+	for _, t := range list {
+		sum.add(t)
+	}
+	return sum
+}

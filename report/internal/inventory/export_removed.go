@@ -1,0 +1,149 @@
+package inventory
+
+import (
+	"path/filepath"
+	"slices"
+
+	"kafsck/broker"
+	"kafsck/incident"
+	"kafsck/internal/admin/clusterstate"
+	"kafsck/internal/admin/kafkacmd"
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
+	"kafsck/report/internal/page"
+)
+
+// OtherTopic is a topic that is not exported because the current topic has the same name.
+type OtherTopic struct{ Topic, TopicID string }
+
+// PassOver records such a topic.
+func (e *Export) PassOver(t OtherTopic) {
+	if !slices.Contains(e.others, t) {
+		e.others = append(e.others, t)
+	}
+}
+
+func (e *Export) otherTopicLines() (out []string) {
+	for i, t := range e.others {
+		if i == page.ShownNames && !e.Full {
+			return append(out, page.Headline("note", "and "+words.Count(len(e.others)-i, "more such topic", "more such topics")+"; --full lists them")...)
+		}
+		out = append(out, page.Headline("note", "an earlier topic with the name "+t.Topic+" is not included"+words.If(t.TopicID == "", "; --deleted or --stray selects it", ". To export it:"))...)
+		if t.TopicID != "" && e.Paths != nil {
+			out = append(out, page.BodyPad+e.Paths.Again("export", "--topic", t.Topic, "--topic-id", t.TopicID, "--out", filepath.Join(e.Paths.OutDir, t.Topic+"."+t.TopicID+".jsonl")))
+		}
+	}
+	return out
+}
+
+// removedTopic is an exported topic whose records Kafka had removed.
+type removedTopic struct {
+	name, id  string
+	why       incident.Removal
+	nameTaken bool
+	pending   bool
+	// partitions and replicas are as many as the topic had if known is set, and else as many as the inputs show.
+	partitions, replicas int
+	known                bool
+	settings             []string
+	release              broker.Version
+}
+
+// keptSettings are the settings of a deleted topic that its successor needs to hold the same records safely.
+var keptSettings = []string{clusterstate.CleanupPolicy, "max.message.bytes", clusterstate.MinISR}
+
+// AddExported records a partition of an export without --lost. why says how Kafka had removed its records, if it had.
+func (e *Export) AddExported(p *incident.Partition, why incident.Removal) {
+	if why == "" {
+		e.served = true
+		return
+	}
+	at := len(e.removed) - 1 // partitions come in the order of their topics
+	for at >= 0 && e.removed[at].name == p.Topic && e.removed[at].id != p.TopicID {
+		at--
+	}
+	if at < 0 || e.removed[at].name != p.Topic {
+		at, e.removed = len(e.removed), append(e.removed, newRemovedTopic(p, why))
+	}
+	if t := &e.removed[at]; !t.known {
+		t.partitions, t.replicas = max(t.partitions, int(p.Number)+1), max(t.replicas, len(p.Directories()))
+	}
+}
+
+func newRemovedTopic(p *incident.Partition, why incident.Removal) removedTopic {
+	t := removedTopic{name: p.Topic, id: p.TopicID, why: why, nameTaken: p.NameTaken || p.Removal == "" && p.Metadata.Topic != nil, pending: p.Cluster.DeletionPending(p.Topic)}
+	t.release, _ = p.Cluster.ReleaseFor(broker.Latest, false)
+	t.settings = []string{clusterstate.RetentionMs + "=-1", clusterstate.RetentionBytes + "=-1"}
+	old := p.Metadata.Topic
+	if old == nil || len(p.Changes) == 0 {
+		if p.Compacted() {
+			t.settings = append(t.settings, clusterstate.CleanupPolicy+"=compact")
+		}
+		return t
+	}
+	t.known, t.replicas = true, len(p.Changes[len(p.Changes)-1].Replicas)
+	for p.Cluster.State.Partitions[clusterstate.PartitionID{Topic: old.ID, Partition: int32(t.partitions)}] != nil {
+		t.partitions++
+	}
+	t.partitions = max(t.partitions, int(p.Number)+1)
+	config := p.Config()
+	if old.RemovedAt >= 0 {
+		config = config.At(old.RemovedAt - 1)
+	}
+	for _, name := range keptSettings {
+		if s := config.Get(name); s.Origin == clusterstate.TopicLevel {
+			t.settings = append(t.settings, name+"="+s.Value)
+		}
+	}
+	return t
+}
+
+// removedSteps ends the summary of an export of records that Kafka had removed.
+func (e *Export) removedSteps() []string {
+	if len(e.removed) == 0 || e.served && !e.Selected {
+		return nil
+	}
+	out := []string{""}
+	if e.CSV {
+		return append(out, page.Wrap("", "Records cannot be restored from a CSV file. To restore them, export them without --format csv too.")...)
+	}
+	var commands, taken, pending, guessed, moved, retained []string
+	for _, t := range e.removed {
+		switch {
+		case verdict.IsInternal(t.name): // kafsck-restore never sends them
+		case t.why == incident.RemovedByRetention:
+			retained = append(retained, t.name)
+		case t.nameTaken:
+			taken = append(taken, t.name)
+		default:
+			commands = append(commands, visible.Command(kafkacmd.NewTopic(t.release, t.name, t.partitions, t.replicas, t.settings...)...))
+			if !t.known {
+				guessed = append(guessed, t.name)
+			}
+			if t.why == incident.RemovedOrMoved {
+				moved = append(moved, t.name)
+			}
+			if t.pending {
+				pending = append(pending, t.name)
+			}
+		}
+	}
+	if len(commands)+len(taken)+len(retained) == 0 {
+		return nil
+	}
+	say := func(names []string, before, after string) {
+		if len(names) > 0 {
+			out = append(out, page.Wrap("", before+words.Some(names, page.ShownNames)+after)...)
+		}
+	}
+	say(pending, "The deletion of ", " is still pending in ZooKeeper. It runs when the brokers start, and only then can the topic be created again.")
+	say(retained, "Correct the retention of ", " first, or it removes the records again. They get new offsets, so consumers that have read them get them twice.")
+	say(taken, "The name ", " belongs to a new topic, where these records will follow its own. To keep them apart, create another topic and add --to-topic NAME.")
+	say(moved, "If the cluster still has ", " with the same topic id, these replicas were only moved, and nothing needs to be restored.")
+	say(guessed, "For ", ", the numbers of partitions and replicas are those among these inputs; raise them if the topic had more.")
+	if len(commands) > 0 {
+		out = append(out, page.Wrap("", "Retention is off in the new "+words.Plural(len(commands), "topic", "topics")+", so that the old records stay. Set it, and any other settings, afterwards.")...)
+	}
+	return append(out, page.NextSteps(append(commands, e.restoreCommand())...)...)
+}
