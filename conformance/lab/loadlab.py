@@ -65,6 +65,9 @@ class Shape:
     secure: bool = False  # a second listener with SASL_SSL
     zookeeper: bool = False  # node 9 is a ZooKeeper server
     shared_power: bool = False  # a power cut stops ZooKeeper too
+    controllers: int = 1  # separate ones, from node 9 on
+    dynamic: bool = False  # the voters are in the metadata log
+    brokers: tuple[int, ...] = ()  # their ids, if the seed must not choose them
 
     def with_zookeeper(self) -> "Shape":
         """Where the controllers would lose power with the brokers, ZooKeeper does."""
@@ -72,7 +75,9 @@ class Shape:
 
     def __str__(self) -> str:
         kind = "zookeeper" if self.zookeeper else "combined" if self.combined else "separate-controller"
-        words = [kind, *["shared-power"] * self.shared_power, f"dirs={self.dirs}"]
+        if self.controllers > 1:
+            kind = f"{self.controllers}-separate-controllers"
+        words = [kind, *["dynamic-quorum"] * self.dynamic, *["shared-power"] * self.shared_power, f"dirs={self.dirs}"]
         return " ".join(words + ["share"] * self.share + ["SASL_SSL"] * self.secure)
 
 
@@ -88,9 +93,13 @@ class LoadCluster(Cluster):
         self.jvm = jvm
         self.shape = shape
         self.killed_at: dict[int, float] = {}
-        self.brokers = random.Random(shape.seed).sample(range(1, CONTROLLER), 3)
+        self.brokers = list(shape.brokers) or random.Random(shape.seed).sample(range(1, CONTROLLER), 3)
         config = CONFIG | ({} if jvm.before_4 else CONFIG_SINCE_4) | {"unclean.leader.election.enable": str(unclean).lower()}
-        super().__init__(str(work), str(libs), self.brokers, port, shape.dirs, config, controller=None if shape.combined else CONTROLLER)
+        controller = None if shape.combined else CONTROLLER
+        super().__init__(str(work), str(libs), self.brokers, port, shape.dirs, config, controller=controller, dynamic=shape.dynamic)
+
+    def separate_controllers(self) -> list[int]:
+        return [] if self.shape.combined else list(range(CONTROLLER, CONTROLLER + self.shape.controllers))
 
     def java(self) -> list[str]:
         return self.jvm.command()
@@ -142,8 +151,7 @@ class LoadCluster(Cluster):
         if self.shape.secure:
             self.write_credentials()
             user = ["--add-scram", f"SCRAM-SHA-512=[name=operator,password={PASSWORD}]"]
-        for n in self.all_ids():
-            self.format_node(n, *user)
+        self.format(*user)
         self.start_all(self.all_ids())
 
     def start_all(self, nodes: Sequence[int]) -> None:
@@ -219,10 +227,11 @@ class LoadCluster(Cluster):
         dirs = [path for log_dir in self.log_dirs(n) for path in sorted(Path(log_dir).glob("*-*")) if path.is_dir()]
         return [path for path in dirs if path.name.rpartition("-")[2].isdigit() and path.name != "__cluster_metadata-0"]
 
-    def list_disks(self, nodes: Sequence[int]) -> list[Reply]:
-        """List the records of all replicas of stopped brokers."""
+    def list_disks(self, nodes: Sequence[int], contents: bool = False) -> list[Reply]:
+        """List the records of all replicas of stopped or idle brokers. contents adds keys, values and the commits of groups."""
         out = Path(self.root, "listing.jsonl")
-        self.call("disk", out=str(out), dirs=[{"node": n, "path": str(path)} for n in nodes for path in self.replica_dirs(n)])
+        dirs = [{"node": n, "path": str(path)} for n in nodes for path in self.replica_dirs(n)]
+        self.call("disk", out=str(out), dirs=dirs, contents=contents)
         return [json.loads(line) for line in out.read_text().splitlines()]
 
     def save_logs(self, out: Path) -> None:
@@ -271,13 +280,19 @@ class NodeExited(Exception):
 
 @contextmanager
 def running(out: Path, libs: Path, jvm: Jvm, shape: Shape, port: int, unclean: bool) -> Iterator[LoadCluster]:
-    """Start a cluster in the work directory of jvm. At the end, also after SIGTERM, stop it and copy its text logs to out."""
+    with prepared(out, libs, jvm, shape, port, unclean) as lab:
+        lab.up()
+        yield lab
+
+
+@contextmanager
+def prepared(out: Path, libs: Path, jvm: Jvm, shape: Shape, port: int, unclean: bool) -> Iterator[LoadCluster]:
+    """Define a cluster in the work directory of jvm. At the end, also after SIGTERM, stop it and copy its text logs to out."""
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     if shape.zookeeper and not jvm.before_4:
         raise RuntimeError(f"Kafka {jvm.release} cannot run with ZooKeeper")
     lab = (ZooKeeperLoadCluster if shape.zookeeper else LoadCluster)(jvm.work, libs, jvm, shape, port, unclean)
     try:
-        lab.up()
         yield lab
     finally:
         lab.down()

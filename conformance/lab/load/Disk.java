@@ -18,13 +18,13 @@ class Disk {
                 Arrays.sort(segments);
                 for (File segment : segments)
                     for (RecordBatch batch : MemoryRecords.readableRecords(ByteBuffer.wrap(Files.readAllBytes(segment.toPath()))).batches())
-                        list(batch, replica.get("node").asInt(), dir.getName(), out);
+                        list(batch, replica.get("node").asInt(), dir.getName(), q.path("contents").asBoolean(), out);
             }
         }
         return Workload.object();
     }
 
-    static void list(RecordBatch batch, int node, String partition, PrintWriter out) {
+    static void list(RecordBatch batch, int node, String partition, boolean contents, PrintWriter out) {
         batch.ensureValid();
         for (var record : batch) {
             ObjectNode row = Workload.object().put("node", node).put("partition", partition).put("offset", record.offset())
@@ -32,7 +32,27 @@ class Disk {
                 .put("content", Objects.hash(record.key(), record.value(), record.timestamp()));
             if (batch.isControlBatch()) row.put("marker", ControlRecordType.parse(record.key()).name());
             for (var header : record.headers()) if (header.key().equals("id")) row.put("id", new String(header.value(), StandardCharsets.UTF_8));
+            if (contents && !batch.isControlBatch()) {
+                row.put("transactional", batch.isTransactional());
+                if (partition.startsWith("__consumer_offsets-")) addCommit(row, record.key(), record.value());
+                if (!partition.startsWith("__")) row.put("key", text(record.key())).put("value", text(record.value()));
+            }
             out.println(row);
         }
+    }
+
+    static String text(ByteBuffer bytes) { return bytes == null ? null : StandardCharsets.UTF_8.decode(bytes).toString(); }
+
+    /** Key versions 0 and 1 are commits. Every version of their value begins with the offset. */
+    static void addCommit(ObjectNode row, ByteBuffer key, ByteBuffer value) {
+        if (key.getShort() > 1) return;
+        row.put("commit", shortText(key) + " " + shortText(key) + "-" + key.getInt());
+        row.put("committed", value == null ? null : value.getLong(value.position() + Short.BYTES));
+    }
+
+    static String shortText(ByteBuffer from) {
+        byte[] bytes = new byte[from.getShort()];
+        from.get(bytes);
+        return new String(bytes, StandardCharsets.UTF_8);
     }
 }

@@ -39,6 +39,10 @@ public class Workload {
             case "disk": return Disk.list(q);
             case "states": return states(q);
             case "members": return members(q);
+            case "send": return Steps.send(q);
+            case "commits": return Steps.commits(q);
+            case "lead": return Steps.lead(q);
+            case "allow": return Steps.allow(q);
             default: return LabClient.run(q);
         }
     }
@@ -135,6 +139,7 @@ public class Workload {
                 for (TopicPartitionInfo i : d.partitions()) {
                     ObjectNode state = object().put("topic", d.name()).put("partition", i.partition()).put("leader", i.leader() == null ? -1 : i.leader().id());
                     LabClient.ids(state, "isr", i.isr());
+                    LabClient.ids(state, "replicas", i.replicas());
                     states.put(new TopicPartition(d.name(), i.partition()), state);
                 }
             }
