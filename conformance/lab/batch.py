@@ -19,16 +19,18 @@ from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+import wayback
 from kafkalab import HERE
 
 ROOT = Path(HERE).parent.parent
 RESULTS = {"PASSED": 0, "WRONG": 1, "LAB FAILED": 2}
+KINDS = ("busy", "power", "unclean", *wayback.DRILLS)
 Run = tuple[str, int]
 
 
 def parse_runs(text: str) -> list[Run]:
-    if not re.fullmatch(r"(busy|power|unclean):\d+(-\d+)?(,\d+(-\d+)?)*", text):
-        raise argparse.ArgumentTypeError(f"{text} is not busy, power or unclean with seeds, such as power:1-5,8")
+    if not re.fullmatch(rf"({'|'.join(KINDS)}):\d+(-\d+)?(,\d+(-\d+)?)*", text):
+        raise argparse.ArgumentTypeError(f"{text} is not one of {', '.join(KINDS)} with seeds, such as power:1-5,8")
     kind, _, seeds = text.partition(":")
     spans = [[int(seed) for seed in span.split("-")] for span in seeds.split(",")]
     return [(kind, seed) for span in spans for seed in range(span[0], span[-1] + 1)]
@@ -56,7 +58,7 @@ def score(recording: Path, programs: Path) -> str:
 
 def run_one(run: Run, out: Path, libs: Path, programs: Path, port: int, zookeeper: bool) -> str:
     kind, seed = run
-    script = ["busy.py"] if kind == "busy" else ["drill.py", "--bin", str(programs), kind]
+    script = ["busy.py"] if kind == "busy" else ["wayback.py" if kind in wayback.DRILLS else "drill.py", "--bin", str(programs), kind]
     command = [sys.executable, "-B", *script, str(out), str(seed), "--libs", str(libs), "--port", str(port)]
     command += ["--zookeeper"] * zookeeper
     done = subprocess.run(command, cwd=HERE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
@@ -94,7 +96,7 @@ def main() -> int:
         result = next(result for result in RESULTS if line.startswith(result))
         if result == "PASSED" and not args.keep:
             shutil.rmtree(out)
-        print(f"{out.name:<12} {time.time() - start:3.0f}s {line}" + (f" (kept: {out})" if out.exists() else ""), flush=True)
+        print(f"{out.name:<13} {time.time() - start:3.0f}s {line}" + (f" (kept: {out})" if out.exists() else ""), flush=True)
         return result
 
     with tempfile.TemporaryDirectory() as programs:

@@ -97,7 +97,7 @@ def right_values(acks: list[Row], final: list[Row]) -> list[str]:
     return objection("keys have a wrong value", wrong)
 
 
-def replicas_agree(disks: list[Row], ends: dict[str, int]) -> list[str]:
+def replicas_agree(disks: list[Row], ends: dict[str, int], count: int = 3) -> list[str]:
     """Compare the replicas below each partition's high watermark. Compaction and retention run at different times on each."""
     logs: dict[str, dict[int, dict[int, tuple[int, int]]]] = defaultdict(lambda: defaultdict(dict))
     for row in disks:
@@ -111,7 +111,7 @@ def replicas_agree(disks: list[Row], ends: dict[str, int]) -> list[str]:
             versions = {log.get(offset) for log in replicas.values()}
             if compacted and offset < ends[partition] - 1:
                 versions.discard(None)
-            if len(versions) > 1 or len(replicas) < 3:
+            if len(versions) > 1 or len(replicas) < count:
                 diverged.append(f"{partition}@{offset}")
                 break
     return objection("partitions have replicas that diverge", diverged)

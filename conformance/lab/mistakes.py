@@ -47,7 +47,7 @@ class Clients:
 
     def send(self, topic: str, rounds: int, transactional_id: str | None = None) -> None:
         props = {"transactional.id": transactional_id} if transactional_id else {}
-        request = {"partitions": len(self.states([topic])), "rounds": rounds, "perBatch": 4, "first": len(self.acks), "props": props}
+        request = {"partitions": len(self.states([topic])), "rounds": rounds, "perBatch": 4, "first": 10**7 + len(self.acks), "props": props}
         self.acks += self.lab.call("send", check=True, topic=topic, **request)["acks"]
 
     def move_leaders(self, topics: Iterable[str], to: int | None = None) -> None:
@@ -74,6 +74,26 @@ class Clients:
         self.lab.until(f"the group {group}", lambda: wanted <= {row["value"] for row in received.rows() if row["group"] == group}, TIMEOUT)
         self.lab.call("finish", names=[group], abandon=False)
 
+    def start_load(self) -> None:
+        """Keep an idempotent producer, a transactional one and the group billing busy with orders."""
+        self.load_acks = GrowingLog(self.out / "acks.jsonl")
+        files = {"acks": str(self.load_acks.path), "transactions": str(self.out / "transactions.jsonl")}
+        request = {"topic": "orders", "partitions": 3, "perRound": 6, "firstKey": 0, "keys": 60, "tombstones": False, **files}
+        transactional = {"transactional.id": TRANSACTIONAL_ID, "transaction.timeout.ms": "15000"}
+        for number, props in enumerate([{}, transactional], 1):
+            self.lab.call("writer", check=True, name=f"writer-{number}", first=number * 10**6, seed=self.lab.shape.seed, props=props, **request)
+        received = str(self.out / "received.jsonl")
+        self.lab.call("reader", name="billing", topics=["orders"], bareOffsets=False, received=received)
+        self.wait_load()
+
+    def wait_load(self) -> None:
+        """Wait for about five seconds' worth of acknowledgements."""
+        wanted = len(self.load_acks.rows()) + 160
+        self.lab.until("acknowledgements", lambda: len(self.load_acks.rows()) >= wanted, TIMEOUT)
+
+    def abandon_load(self) -> None:
+        self.lab.call("finish", names=["writer-1", "writer-2", "billing"], abandon=True)
+
 
 def write_history(lab: LoadCluster, clients: Clients) -> None:
     """Start a cluster. Give orders several segments and leader epochs, with idempotent, committed and aborted records in each."""
@@ -93,7 +113,7 @@ def write_history(lab: LoadCluster, clients: Clients) -> None:
     clients.send("state", 1)
     lab.wait_in_sync()
     lab.until("the cleaner", lambda: all(cleaned(lab, n) for n in lab.brokers), TIMEOUT)
-    lab.until("equal replicas", lambda: replicas_are_equal(lab, "orders"), TIMEOUT)
+    lab.until("the last markers", lambda: transactions_ended(lab, "orders"), TIMEOUT)
 
 
 def cleaned(lab: LoadCluster, n: int) -> bool:
@@ -101,7 +121,7 @@ def cleaned(lab: LoadCluster, n: int) -> bool:
     return sum(path.read_text().count("state ") for path in checkpoints if path.exists()) == TOPICS["state"][0]
 
 
-def replicas_are_equal(lab: LoadCluster, topic: str) -> bool:
+def transactions_ended(lab: LoadCluster, topic: str) -> bool:
     """The markers of a transaction are written after its producer has its answer."""
     states = [state for state in lab.states(offsets=True) if state["topic"] == topic]
     return all(state["stable"] == state["end"] for state in states)
@@ -137,9 +157,10 @@ def lower_retention(lab: LoadCluster, copies: Path) -> None:
 
 
 def stop_all(lab: LoadCluster) -> None:
-    """A broker stops at once only while a majority of the controllers runs, so the last combined nodes stop together."""
-    lab.stop(*filter(lab.alive, lab.brokers))
-    lab.stop(*filter(lab.alive, lab.all_ids()))
+    """Stop the brokers first, because a controlled shutdown needs the controllers."""
+    for nodes in (lab.brokers, lab.separate_controllers()):
+        if running := list(filter(lab.alive, nodes)):
+            lab.stop(*running)
 
 
 def lose_metadata(lab: LoadCluster) -> None:

@@ -13,6 +13,7 @@ from loadlab import PASSWORD, TIMEOUT, LoadCluster
 
 MAX_COMMANDS = 60
 TOOLS = {
+    "kafka-configs.sh": "ConfigCommand",
     "kafka-consumer-groups.sh": "consumer.group.ConsumerGroupCommand",
     "kafka-leader-election.sh": "LeaderElectionCommand",
     "kafka-share-groups.sh": "consumer.group.ShareGroupCommand",

@@ -1,0 +1,87 @@
+"""The person on call in a drill of wayback.py: chooses one of the offered ways back, fills in placeholders, and decides nothing else."""
+
+import re
+import shlex
+from pathlib import Path
+
+from loadlab import LoadCluster
+from oncall import COMMAND, PROSE, OnCall, Step, WrongAnswer
+
+STOP, COPY, START = Step("stop the brokers"), Step("copy the log directories again"), Step("start the nodes")
+INSTRUCTIONS = {
+    STOP: re.compile(r"\b[Ss]top (the|all) brokers\b"),
+    COPY: re.compile(r"\bcopy their log directories again\b"),
+    START: re.compile(r"(?<!before you )(?<!not )\b[Ss]tart (the|all) (stopped )?(brokers|controllers?|nodes)\b"),
+}
+LABEL = re.compile(r"^\s*(Or, to keep the offsets|If that was a mistake|\d+\.):? ")
+LOG_DIR = re.compile(r"\s*# \S*(broker|controller)-(?P<node>\d+)(?P<disk>/d\d)?/?( |$)")
+NEW_COPIES = "new-copies"
+
+
+class Rescuer(OnCall):
+    def __init__(self, lab: LoadCluster, desk: Path, programs: Path, export: bool) -> None:
+        super().__init__(lab, desk, programs)
+        self.export = export
+        self.exported_before_start: list[Path] = []
+
+    def rescue(self, topics: list[str]) -> None:
+        """Run the verdict and all that it leads to."""
+        self.topics = topics
+        queue = [step for step in self.printed_steps(self.run(Step("kafsck copies"))) if not self.other_way(step)]
+        if not any(step.text.startswith("kafsck ") for step in queue):
+            raise WrongAnswer("the verdict does not offer this way back")
+        while queue:
+            step = queue.pop(0)
+            if step in INSTRUCTIONS:
+                self.note(f"\n({step.text})\n")
+                {STOP: self.stop, COPY: self.copy, START: self.start}[step]()
+            else:
+                queue = [s for s in self.printed_steps(self.run(step)) if s not in queue and s.text not in self.commands] + queue
+        if self.lab.stopped():
+            raise WrongAnswer(f"no step said to start the brokers; the last was: {self.commands[-1]}")
+
+    def other_way(self, step: Step) -> bool:
+        return " --adopt " in step.text if self.export else step.text.startswith("kafsck export ")
+
+    def stop(self) -> None:
+        self.lab.stop(*filter(self.lab.alive, self.lab.brokers))
+
+    def copy(self) -> None:
+        self.lab.snapshot(str(self.desk / NEW_COPIES))
+
+    def start(self) -> None:
+        if stopped := [n for n in self.lab.all_ids() if not self.lab.alive(n)]:
+            outs = [self.desk / out for c in self.commands if c.startswith("kafsck export ") for out in re.findall(r"--out (\S+)", c)]
+            self.exported_before_start = [file for out in outs for file in (sorted(out.glob("*.jsonl")) if out.is_dir() else [out])]
+            self.lab.start_all(stopped)
+
+    def printed_steps(self, output: str) -> list[Step]:
+        steps: list[Step] = []
+        log_dir, prose = "LOGDIR", ""
+
+        def end_prose() -> None:
+            found = [(match.start(), step) for step, words in INSTRUCTIONS.items() if (match := words.search(" ".join(prose.split())))]
+            steps.extend(step for _, step in sorted(found, key=lambda pair: pair[0]))
+
+        for line in output.splitlines():
+            text, _, remark = LABEL.sub(" ", line).partition("  # ")
+            if "kafsck repair undo" in line:  # offered for a change of mind, not as a step
+                continue
+            if heading := LOG_DIR.match(line):
+                log_dir = self.lab.node_dir(int(heading["node"])) + (heading["disk"] or "")
+            elif (command := COMMAND.fullmatch(text)) and not PROSE.search(command["text"]):
+                end_prose()
+                prose = ""
+                steps.append(Step(self.completed(command["text"], remark).replace("LOGDIR", log_dir)))
+            else:
+                prose += " " + line
+        end_prose()
+        return steps
+
+    def completed(self, text: str, remark: str) -> str:
+        """Fill in what only the operator knows."""
+        if "--adopt for each further topic" in remark:
+            text += "".join(f" --adopt {topic}" for topic in self.topics if topic not in shlex.split(text))
+        voters = [f"{n}@{address}" if self.lab.shape.dynamic else n for n, address in self.lab.voters().items()]
+        text = text.replace("--controller ID", " ".join(f"--controller {voter}" for voter in voters))
+        return text.replace("NEW-COPIES", NEW_COPIES)

@@ -1,0 +1,335 @@
+#!/usr/bin/env python3
+"""Take records out of service by a mistake, run the commands that kafsck prints, and ask the clients whether they are back.
+
+The last line, the exit code and the files in OUT are those of drill.py.
+"""
+
+import argparse
+import base64
+import json
+import random
+import shutil
+import subprocess
+import sys
+import tempfile
+import traceback
+from dataclasses import dataclass, replace
+from pathlib import Path
+
+import faults
+import judge
+import mistakes
+from drill import LAB_FAILED, PASSED, WRONG
+from held import Held, Record, places, served
+from jvm import Jvm
+from kafkalab import HERE
+from loadlab import LoadCluster, Shape, prepared
+from rescuer import Rescuer
+from workload import Row, partition_of, read_rows, write_rows
+
+ZOOKEEPER_RECORDING = Path(HERE).parent.parent / "testdata/fixtures/zookeeper-busy.tar.zst"
+SEPARATE, COMBINED = Shape(0), Shape(0, combined=True, dirs=2)
+
+
+@dataclass(frozen=True)
+class Variant:
+    shape: Shape = SEPARATE
+    export: bool = False  # of the two ways that kafsck offers, take export and restore
+    disk_missing: bool = False  # one broker's disk is gone too
+    killed: bool = False  # the brokers die one after another, under load
+    power_cut: bool = False  # they die at once under load, and each loses another unflushed tail
+    stage: str = ""  # of the recording with ZooKeeper
+
+    def __str__(self) -> str:
+        flags = [name.replace("_", "-") for name, on in vars(self).items() if on is True]
+        return " ".join([str(self.shape), *flags, self.stage]).strip()
+
+
+class WayBack:
+    variants: tuple[Variant, ...]  # the seed chooses one
+    transactional_id = mistakes.TRANSACTIONAL_ID
+
+    def __init__(self, lab: LoadCluster, variant: Variant, out: Path, programs: Path) -> None:
+        self.lab = lab
+        self.variant = variant
+        self.out = out
+        self.rng = random.Random(lab.shape.seed)
+        self.clients = mistakes.Clients(lab, out)
+        self.rescuer = Rescuer(lab, out, programs, variant.export)
+        self.objections: list[str] = []
+        self.figures: dict[str, int] = {}
+
+    def cause(self) -> list[Row]:
+        """Cause the incident and leave the copies in out. Return what the disks held of the topics that must come back."""
+        raise NotImplementedError
+
+    def check(self) -> None:
+        raise NotImplementedError
+
+    def run(self) -> None:
+        rows = self.cause()
+        write_rows(self.out / "disks.jsonl", rows)
+        self.held = Held(rows)
+        self.figures["records"] = len({row["value"] for row in self.held.records()})
+        log_starts = {n: len(self.server_log(n)) for n in self.lab.brokers}
+        try:
+            self.rescuer.rescue(self.held.topics)
+            self.figures["commands"] = len(self.rescuer.commands)
+            self.lab.wait_states("full ISRs", lambda state: state["leader"] >= 0 and sorted(state["isr"]) == sorted(state["replicas"]))
+            self.check()
+        except Exception as error:  # noqa: BLE001 (from here on, a cluster that does not serve is the fault of the commands)
+            traceback.print_exc()
+            self.objections.append(str(error))
+        logs = {n: self.server_log(n)[start:] for n, start in log_starts.items()}
+        self.objections += self.held.check_truncations(logs)
+        refused = [f"broker {n}" for n, log in logs.items() if "OutOfOrderSequenceException" in log]
+        self.objections += judge.objection("brokers took a new producer for an old one", refused)
+
+    def server_log(self, n: int) -> str:
+        path = Path(self.lab.log_file(n))
+        return path.read_text(errors="replace") if path.exists() else ""
+
+    def list_topic(self, topic: str) -> list[Row]:
+        return [row for row in self.lab.list_disks(self.lab.brokers, contents=True) if row["partition"].startswith(topic + "-")]
+
+    def read(self, topics: list[str], isolation: str) -> list[Row]:
+        path = self.out / f"{isolation}.jsonl"
+        self.lab.retry("read", topics=topics, out=str(path), props={"isolation.level": isolation})
+        return read_rows(path)
+
+    def exported(self) -> set[Record]:
+        rows = [json.loads(line) for path in self.rescuer.exported_before_start for line in path.read_text().splitlines()]
+        records = [row for row in rows if row["type"] == "record" and row["value"] and not row["partition"].startswith("__")]
+        return {(row["partition"], row["offset"], base64.b64decode(row["value"]).decode(errors="replace")) for row in records}
+
+    def object(self, objections: list[str]) -> None:
+        self.objections += [objection for objection in objections if objection not in self.objections]
+
+    def check_old_records(self) -> None:
+        self.wait_stable(self.held.topics)
+        reads = [self.read(self.held.topics, isolation) for isolation in ("read_uncommitted", "read_committed")]
+        self.object(self.held.check_served(reads[0], reads[1], self.exported()))
+
+    def wait_stable(self, topics: list[str]) -> None:
+        held_back: list[str] = []
+
+        def stable() -> bool:
+            states = self.lab.retry("states", offsets=True)["partitions"]
+            held_back[:] = sorted(partition_of(s) for s in states if s["topic"] in topics and s["stable"] < s["end"])
+            return not held_back
+
+        # The coordinator ends a transaction of the recording with ZooKeeper after a minute at the latest.
+        self.lab.within(70, stable)
+        self.object(judge.objection("transactions hang", held_back))
+
+    def check_producers(self, topic: str) -> None:
+        """An idempotent producer, the old transactional id and a new one write, and consumers get just what they should."""
+        first = len(self.clients.acks)
+        self.clients.send(topic, 2)
+        self.clients.send(topic, 3, self.transactional_id)
+        self.clients.send(topic, 2, f"new-writer-{first}")
+        self.wait_stable([topic])
+        new, read = self.clients.acks[first:], served(self.read([topic], "read_committed"))
+        self.object(judge.objection("new records are not at their offsets", places(served(r for r in new if not r["aborted"]) - read)))
+        self.object(judge.objection("new aborted records are readable", places(served(r for r in new if r["aborted"]) & read)))
+
+    def check_in_service(self, topic: str) -> None:
+        """Read and write under the first leaders and the next ones."""
+        self.check_old_records()
+        self.check_producers(topic)
+        self.clients.move_leaders(self.held.topics)
+        self.check_producers(topic)
+        self.check_old_records()
+
+    def check_crash_and_new_replica(self) -> None:
+        """Kill a broker and remove one of its replicas. It recovers the others, fetches that one again, and then leads all."""
+        n = self.rng.choice(self.lab.brokers)
+        self.lab.kill(n)
+        shutil.rmtree(self.rng.choice([path for path in self.lab.replica_dirs(n) if path.name.startswith("orders-")]))
+        self.lab.wait_fenced(n)
+        self.clients.send("orders", 1)
+        self.lab.start_all([n])
+        self.lab.wait_in_sync()
+        self.clients.move_leaders(["orders"], to=n)
+        self.check_producers("orders")
+        self.check_old_records()
+
+    def check_files(self, old_offsets: bool = True) -> None:
+        states = self.lab.retry("states", offsets=True)["partitions"]
+        self.lab.kill_at_once(self.lab.brokers)
+        self.lab.snapshot(str(self.out / "at-the-end"))
+        disks = self.lab.list_disks(self.lab.brokers, contents=True)
+        ends = {partition_of(state): state["end"] for state in states}
+        self.object(judge.replicas_agree(disks, ends, min(len(state["replicas"]) for state in states)))
+        if old_offsets:
+            self.object(self.held.check_files(disks, self.exported()))
+
+    def check_adopted(self) -> None:
+        self.check_in_service("orders")
+        self.check_crash_and_new_replica()
+        self.check_files()
+
+    def check_restored(self) -> None:
+        self.object(self.held.check_sent_again(self.read(["orders"], "read_uncommitted")))
+        self.clients.move_leaders(["orders"])
+        self.check_producers("orders")
+        self.check_files(old_offsets=False)
+
+
+class DeletedTopic(WayBack):
+    variants = (Variant(), Variant(COMBINED), Variant(export=True))
+
+    def cause(self) -> list[Row]:
+        mistakes.write_history(self.lab, self.clients)
+        rows = self.list_topic("orders")
+        mistakes.delete_topic(self.lab, self.out / "copies")
+        return rows
+
+    def check(self) -> None:
+        (self.check_restored if self.variant.export else self.check_adopted)()
+
+
+class StrayTopic(WayBack):
+    variants = (Variant(), Variant(COMBINED))
+
+    def cause(self) -> list[Row]:
+        mistakes.write_history(self.lab, self.clients)
+        rows = self.list_topic("orders") + self.list_topic("state")
+        mistakes.format_anew(self.lab)
+        self.lab.snapshot(str(self.out / "copies"))
+        return rows
+
+    def check(self) -> None:
+        self.check_adopted()
+
+
+class LowRetention(WayBack):
+    variants = (Variant(export=True),)
+
+    def cause(self) -> list[Row]:
+        mistakes.write_history(self.lab, self.clients)
+        rows = self.list_topic("orders")
+        mistakes.lower_retention(self.lab, self.out / "copies")
+        return rows
+
+    def check(self) -> None:
+        self.check_restored()
+
+
+class LostMetadata(WayBack):
+    variants: tuple[Variant, ...] = (
+        Variant(),
+        Variant(COMBINED),
+        Variant(Shape(0, controllers=3, dynamic=True)),
+        Variant(Shape(0, dirs=2), disk_missing=True),
+        Variant(Shape(0, controllers=3), killed=True),
+        Variant(Shape(0, combined=True, dynamic=True), power_cut=True),
+    )
+    written_topic = "orders"
+
+    def cause(self) -> list[Row]:
+        lab = self.lab
+        mistakes.write_history(lab, self.clients)
+        if self.variant.killed or self.variant.power_cut:
+            self.kill_under_load()
+        mistakes.stop_all(lab)
+        mistakes.lose_metadata(lab)
+        if self.variant.disk_missing:
+            shutil.rmtree(lab.node_dir(self.rng.choice(lab.brokers)))
+        return self.copy_brokers()
+
+    def copy_brokers(self) -> list[Row]:
+        left = [n for n in self.lab.brokers if Path(self.lab.node_dir(n)).exists()]
+        self.lab.snapshot(str(self.out / "copies"), left)
+        return self.lab.list_disks(left, contents=True)
+
+    def kill_under_load(self) -> None:
+        lab = self.lab
+        self.clients.start_load()
+        if self.variant.killed:
+            first = self.rng.choice(lab.brokers)
+            lab.kill(first)
+            lab.wait_fenced(first)
+            self.clients.wait_load()
+            lab.kill_at_once([n for n in lab.brokers if n != first])
+        else:
+            faults.cut_power(lab, self.rng, self.out)
+        self.clients.abandon_load()
+        if not Held(lab.list_disks(lab.brokers)).lengths_differ():
+            raise RuntimeError("all replicas have the same length")
+
+    def check(self) -> None:
+        self.object(judge.objection("directories became -stray", (path.name for path in mistakes.files(self.lab, "*-stray"))))
+        self.check_commits()
+        self.check_in_service(self.written_topic)
+        self.check_files()
+
+    def check_commits(self) -> None:
+        """A group that the printed commands have reset must not stand after its old offset."""
+        want = self.held.commits()
+        got = self.lab.retry("commits", groups=sorted({key.split()[0] for key in want}))["offsets"]
+        reset = any("--reset-" in command for command in self.rescuer.commands)
+        wrong = [key for key, offset in want.items() if got.get(key) != offset and not (reset and key in got and got[key] < offset)]
+        self.object(judge.objection("group offsets are not back", (f"{key} ({got.get(key)} for {want[key]})" for key in wrong)))
+        self.figures["group-offsets"] = len(want)
+        if not want:
+            self.objections.append("the disks held no group offset")
+
+
+class LostZooKeeper(LostMetadata):
+    """The brokers of Kafka 3.9.1 in the fixture zookeeper-busy start as KRaft brokers."""
+
+    variants = tuple(Variant(Shape(0, brokers=(1, 2, 3)), stage=stage) for stage in ("healthy-frozen", "incident"))
+    transactional_id = "ledger-writer"
+    written_topic = "ledger"
+
+    def cause(self) -> list[Row]:
+        lab = self.lab
+        lab.s["config"] |= mistakes.CONFIG | {"offsets.topic.num.partitions": 3}
+        archive = subprocess.run(["zstd", "-dc", ZOOKEEPER_RECORDING], capture_output=True, check=True).stdout
+        stage = f"zookeeper-busy/{self.variant.stage}"
+        subprocess.run(["tar", "-C", lab.root, "-xf", "-", stage], input=archive, check=True)
+        subprocess.run(["chmod", "-R", "u+w", Path(lab.root, stage)], check=True)
+        for n in lab.brokers:
+            Path(lab.root, stage, f"broker-{n}").rename(lab.node_dir(n))
+        return self.copy_brokers()
+
+
+DRILLS: dict[str, type[WayBack]] = {
+    "deleted": DeletedTopic,
+    "stray": StrayTopic,
+    "retention": LowRetention,
+    "metadata": LostMetadata,
+    "zookeeper": LostZooKeeper,
+}
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("drill", choices=DRILLS)
+    parser.add_argument("out", type=Path, help="a new directory")
+    parser.add_argument("seed", type=int)
+    parser.add_argument("--libs", type=Path, required=True, help="the directory with the jars of Kafka 4")
+    parser.add_argument("--bin", type=Path, required=True, help="the directory with kafsck and kafsck-restore")
+    parser.add_argument("--port", type=int, default=20000, help="the first of 20 loopback ports")
+    args = parser.parse_args()
+    kind = DRILLS[args.drill]
+    variant = kind.variants[args.seed % len(kind.variants)]
+    try:
+        out = args.out.resolve()
+        out.mkdir(parents=True)
+        shape = replace(variant.shape, seed=args.seed)
+        with tempfile.TemporaryDirectory() as work, prepared(out, args.libs, Jvm(args.libs, Path(work)), shape, args.port, False) as lab:
+            drill = kind(lab, variant, out, args.bin.resolve())
+            drill.run()
+    except Exception as error:  # noqa: BLE001 (whatever it is, the result line must say that the lab failed)
+        traceback.print_exc()
+        print(f"LAB FAILED [{variant}] {error!r}")
+        return LAB_FAILED
+    figures = " ".join(f"{key}={value}" for key, value in drill.figures.items())
+    print(f"{'WRONG' if drill.objections else 'PASSED'} [{variant}] {'; '.join([figures, *drill.objections])}")
+    return WRONG if drill.objections else PASSED
+
+
+if __name__ == "__main__":
+    sys.exit(main())
