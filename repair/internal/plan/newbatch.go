@@ -3,7 +3,6 @@ package plan
 import (
 	"encoding/binary"
 	"fmt"
-	"hash/crc32"
 	"math"
 	"path"
 
@@ -31,37 +30,19 @@ type NewMarker struct {
 
 // Append appends the batch to a segment's bytes, in message format 2.
 func (n *NewBatch) Append(segment []byte) []byte {
-	const transactionalControl, afterCRC = 0x30, 21
 	be := binary.BigEndian
-	attributes, producer, producerEpoch := uint16(0), int64(-1), int16(-1)
-	key, value := be.AppendUint16(nil, 0), []byte(nil) // both kinds of key begin with version 0
-	if m := n.Marker; m != nil {
-		kind := batch.ControlAbort
-		if m.Commit {
-			kind = batch.ControlCommit
-		}
-		attributes, producer, producerEpoch = transactionalControl, m.ProducerID, m.ProducerEpoch
-		key, value = be.AppendUint16(key, uint16(kind)), be.AppendUint32(be.AppendUint16(nil, 0), uint32(m.CoordinatorEpoch))
-	} else {
-		key = append(be.AppendUint16(key, uint16(len(n.Expire))), n.Expire...)
+	h := batchHeader{offset: n.Offset, timeMs: n.TimeMs, leaderEpoch: n.LeaderEpoch, producerID: -1, producerEpoch: -1}
+	m := n.Marker
+	if m == nil {
+		key := be.AppendUint16([]byte{0, 0}, uint16(len(n.Expire))) // after version 0
+		return appendBatch(segment, h, record{key: append(key, n.Expire...)})
 	}
-	record := append(binary.AppendVarint([]byte{0, 0, 0}, int64(len(key))), key...) // after attributes and two deltas
-	if value == nil {
-		record = binary.AppendVarint(record, -1)
-	} else {
-		record = append(binary.AppendVarint(record, int64(len(value))), value...)
+	kind := batch.ControlAbort
+	if m.Commit {
+		kind = batch.ControlCommit
 	}
-	record = append(record, 0) // no headers
-
-	body := be.AppendUint32(be.AppendUint16(nil, attributes), 0) // and the last offset delta
-	body = be.AppendUint64(be.AppendUint64(body, uint64(n.TimeMs)), uint64(n.TimeMs))
-	body = be.AppendUint16(be.AppendUint64(body, uint64(producer)), uint16(producerEpoch))
-	body = be.AppendUint32(be.AppendUint32(body, math.MaxUint32), 1) // no sequence number, and one record
-	body = append(binary.AppendVarint(body, int64(len(record))), record...)
-
-	segment = be.AppendUint32(be.AppendUint64(segment, uint64(n.Offset)), uint32(afterCRC+len(body)-batch.LogOverhead))
-	segment = append(be.AppendUint32(segment, uint32(n.LeaderEpoch)), 2)
-	return append(be.AppendUint32(segment, crc32.Checksum(body, crc32.MakeTable(crc32.Castagnoli))), body...)
+	h.attributes, h.producerID, h.producerEpoch = transactionalBatch|controlBatch, m.ProducerID, m.ProducerEpoch
+	return appendBatch(segment, h, record{controlKey(kind), be.AppendUint32([]byte{0, 0}, uint32(m.CoordinatorEpoch))})
 }
 
 // checkGenerate returns what is wrong with a Generate edit, or "".
