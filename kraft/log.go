@@ -72,6 +72,7 @@ type Log struct {
 	Configs    []ConfigChange // in metadata order
 	Brokers    map[int32]*Broker
 	Features   map[string][]FeatureChange // in metadata order
+	ACLs       map[wire.UUID]ACL          // those in force at EndOffset, by id; nil if there never was one
 
 	// Leaders of the quorum itself, in metadata order, from LEADER_CHANGE records.
 	Leaders      []RaftLeader

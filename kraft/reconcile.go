@@ -20,6 +20,7 @@ func (p *replayer) reconcile(at origin, snapshot *Log) {
 	p.tx = nil // snapshots are not taken within a transaction
 	p.reconcileTopics(at, snapshot)
 	p.reconcilePartitions(at, snapshot)
+	p.log.ACLs = snapshot.ACLs
 
 	for i := range snapshot.Configs {
 		c := &snapshot.Configs[i]

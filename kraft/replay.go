@@ -180,6 +180,9 @@ func (p *replayer) apply(at origin, rec Record, value []byte) error {
 		p.feature(at, b)
 	case keyRegisterBroker, keyUnregisterBroker, keyBrokerRegistrationChange, keyFenceBroker, keyUnfenceBroker:
 		return p.broker(at, rec.APIKey, b)
+	case keyAccessControlEntry, keyRemoveAccessControlEntry:
+		p.acl(rec.APIKey, b)
+		p.other(at, rec, value)
 	case keyNoOp:
 	default:
 		p.other(at, rec, value)

@@ -15,6 +15,9 @@ var secretConfigs = []string{
 	"password", "passphrase", "secret", "secret.key", "jaas.config", "ssl.keystore.key", "ssl.keystore.certificate.chain", "ssl.truststore.certificates",
 }
 
+// Secret reports whether the setting is one that Kafka treats as a password.
+func (c *ConfigChange) Secret() bool { return secretConfig(c.Name) }
+
 func secretConfig(name string) bool {
 	return slices.ContainsFunc(secretConfigs, func(end string) bool { return name == end || strings.HasSuffix(name, "."+end) })
 }
