@@ -10,6 +10,7 @@ import (
 	"kafsck/incident/internal/quorum"
 	"kafsck/incident/internal/reader"
 	"kafsck/incident/internal/txns"
+	"kafsck/internal/admin/clusterstate"
 	"kafsck/logdir"
 )
 
@@ -48,6 +49,11 @@ func (inc *Incident) Start(ctx context.Context, opt StartOptions) (*Starts, erro
 
 // MetadataRestores lists the voters whose metadata must be restored from another node.
 func (inc *Incident) MetadataRestores() []MetadataRestore { return quorum.Restores(inc.inputs()) }
+
+// IntactState returns the newest undamaged copy of a cluster's state, or nil.
+func (inc *Incident) IntactState(cl *Cluster) *clusterstate.State {
+	return quorum.IntactState(inc.inputs(), cl)
+}
 
 // ThrottlesInForce lists the throttles that the metadata set for the brokers and topics of a plan.
 func (inc *Incident) ThrottlesInForce(p *CatchupPlan) []ThrottleInForce {

@@ -1,6 +1,10 @@
 package incident
 
-import "kafsck/internal/admin/clusterstate"
+import (
+	"kafsck/broker"
+	"kafsck/incident/internal/model"
+	"kafsck/internal/admin/clusterstate"
+)
 
 // The types of Cluster.State and Cluster.TopicConfig.
 type (
@@ -11,3 +15,9 @@ type (
 	Setting        = clusterstate.Setting
 	PropertiesFile = clusterstate.Properties
 )
+
+// LeaderByFlag is the basis of a ruling whose leader Options.Leaders names.
+const LeaderByFlag = model.LeaderByFlag
+
+// FirstRelease returns the oldest release that knows a level of metadata.version.
+func FirstRelease(level int16) broker.Version { return model.FirstRelease(level) }

@@ -26,11 +26,12 @@ type span struct {
 
 // outFile is a file under way: the spans of one input or of several go into it.
 type outFile struct {
-	path   string // of the operating system
-	size   int64
-	target *target // of the result, nil in lost+found
-	drop   *drop
-	as     fs.FileInfo
+	path    string // of the operating system
+	size    int64
+	target  *target // of the result, nil in lost+found
+	drop    *drop
+	as      fs.FileInfo
+	stamper *stamper // nil unless its batches get another leader epoch
 
 	mu     sync.Mutex
 	f      writer
@@ -97,7 +98,7 @@ func (x *run) jobs() (jobs []*job, outs []*outFile) {
 		if x.stays(t) || t.edit != nil && (t.edit.Op != repair.Compose && t.edit.Op != repair.Rename) {
 			continue
 		}
-		o := &outFile{path: x.staged(t), size: t.size, target: t, as: x.asOf(t)}
+		o := &outFile{path: x.staged(t), size: t.size, target: t, as: x.asOf(t), stamper: newStamper(t.edit)}
 		outs = append(outs, o)
 		if t.from != "" {
 			to(t.root, t.from, span{0, t.size, o, 0})
@@ -294,7 +295,7 @@ type buffers struct{ two [2][]byte }
 // copyOne reads an input, and writes its spans unless the file system can share its blocks.
 func (x *run) copyOne(ctx context.Context, j *job, buf *buffers) error {
 	spans := j.spans
-	if o := j.whole(); o != nil && !o.kept && !j.root.Bundle {
+	if o := j.whole(); o != nil && !o.kept && !j.root.Bundle && o.stamper == nil {
 		done, err := x.share(j, o)
 		if err != nil {
 			return err

@@ -68,7 +68,7 @@ func (x *run) countEdits() {
 		switch t.edit.Op {
 		case repair.Compose:
 			f.Composed++
-		case repair.Write, repair.Line, repair.Generate:
+		case repair.Write, repair.Line, repair.Generate, repair.WriteMetadata:
 			f.Written++
 		case repair.Rebuild:
 			f.Rebuilt++

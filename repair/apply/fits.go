@@ -27,6 +27,9 @@ func Fits(p *repair.Plan) (action string, err error) {
 		_, err := newLayout(q)
 		return err
 	}
+	if together := p.Inseparable(); len(together) > 0 {
+		return "", try(together...)
+	}
 	// Actions that fit together are not tried alone: a plan has thousands, and each try reads all of it.
 	var first func(ids []string) (string, error)
 	first = func(ids []string) (string, error) {

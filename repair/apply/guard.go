@@ -63,10 +63,13 @@ func (x *run) sameIdentity(r *root) error {
 	if !r.written || r.New {
 		return nil
 	}
-	after := map[string]*target{}
+	after, folders := map[string]*target{}, map[string]bool{}
 	for _, t := range x.l.files {
 		if t.root == r {
 			after[t.file] = t
+			for dir := parent(t.file); dir != "."; dir = parent(dir) {
+				folders[dir+"/"] = true
+			}
 		}
 	}
 	for name, in := range r.inputs {
@@ -75,7 +78,7 @@ func (x *run) sameIdentity(r *root) error {
 		if t != nil && t.edit == nil {
 			continue
 		}
-		if dir != "" && !slices.ContainsFunc(x.l.files, func(o *target) bool { return o.root == r && strings.HasPrefix(o.file, dir) }) {
+		if dir != "" && !folders[dir] {
 			continue // all of it goes
 		}
 		if in.Size > maxIdentity {
@@ -90,6 +93,9 @@ func (x *run) sameIdentity(r *root) error {
 			was := checkpoint.ParsePartitionMetadata(old)
 			if was.Malformed != nil || t != nil && t.edit.Op == repair.Write && t.edit.Text != nil && checkpoint.ParsePartitionMetadata([]byte(*t.edit.Text)).TopicID == was.TopicID {
 				continue
+			}
+			if t != nil && t.action.Kind == repair.RebuildMetadata && t.action.Confirm {
+				continue // verifyRebuilt compares the id with the new metadata
 			}
 			if t != nil && t.action.Confirm && slices.Contains(t.action.Findings, string(finding.TopicIDMismatch)) && t.action.Kind == repair.WritePartitionMeta {
 				continue // asked for, of a directory that its siblings contradict; the check of the result holds it against them
@@ -106,7 +112,9 @@ func (x *run) sameIdentity(r *root) error {
 			}
 			if t != nil && t.edit.Op == repair.Write && t.edit.Text != nil {
 				now := checkpoint.ParseMetaProperties([]byte(*t.edit.Text))
-				if now.Malformed == nil && now.Version == was.Version && now.NodeID == was.NodeID && now.HasNodeID == was.HasNodeID && now.ClusterID == was.ClusterID && (now.DirectoryID == was.DirectoryID || t.action.Kind == repair.RestoreMetadata && t.action.Confirm) {
+				sameNode := now.Malformed == nil && now.NodeID == was.NodeID && now.HasNodeID == was.HasNodeID && now.ClusterID == was.ClusterID
+				forNewQuorum := t.action.Confirm && (t.action.Kind == repair.RestoreMetadata || t.action.Kind == repair.RebuildMetadata)
+				if sameNode && (forNewQuorum || now.Version == was.Version && now.DirectoryID == was.DirectoryID) {
 					continue
 				}
 			}

@@ -329,7 +329,7 @@ func (x *run) prepare(ctx context.Context, written []*root, made *[]string) ([]*
 
 // journalOf lists what is to be moved in a root.
 func (x *run) journalOf(r *root, all []string) *journal {
-	j := &journal{dir: x.backup(r), Type: "repair-journal", Version: repair.DoneVersion, Plan: x.l.plan.ID, Root: r.host, Partition: r.Partition, All: all}
+	j := &journal{dir: x.backup(r), Type: "repair-journal", Version: repair.DoneVersion, Plan: x.l.plan.ID, Root: r.host, Partition: r.Partition, Created: r.Place != "", All: all}
 	moves := map[string]*move{}
 	at := func(file string) *move {
 		if moves[file] == nil {

@@ -52,7 +52,7 @@ func (x *run) openRoots() error {
 				return err
 			}
 		}
-		if !r.File && !r.Bundle {
+		if !r.File && !r.Bundle && r.Place == "" {
 			if err := x.refuseLive(r); err != nil {
 				return err
 			}

@@ -40,7 +40,8 @@ type journal struct {
 	State     state    `json:"state"`
 	Root      string   `json:"root"`
 	Partition bool     `json:"partition,omitempty"`
-	All       []string `json:"all"` // the backup folders of the whole run
+	Created   bool     `json:"created,omitempty"` // the repair created the root, so an undo removes it
+	All       []string `json:"all"`               // the backup folders of the whole run
 	Moves     []move   `json:"moves"`
 	Removed   []string `json:"removedFolders,omitempty"`
 	Made      []string `json:"madeFolders,omitempty"`

@@ -38,8 +38,9 @@ type root struct {
 	written bool // it has a twin in the result
 	used    bool // written, or bytes are taken from it
 	inputs  map[string]*repair.PlanInput
-	names   []string // keys of inputs, sorted
-	folders []string // all below it
+	names   []string        // keys of inputs, sorted
+	folders []string        // all below it
+	removed map[string]bool // the files and folders of Remove edits
 	infos   map[string]fs.FileInfo
 	base    string // of a root that is a file: its name in the host path
 }
@@ -157,9 +158,12 @@ func newLayout(p *repair.Plan) (*layout, error) {
 	if l.todo, l.left, l.cut, err = choose(p); err != nil {
 		return nil, err
 	}
+	if err := l.checkInseparable(); err != nil {
+		return nil, err
+	}
 	names := map[string]bool{}
 	for i := range p.Roots {
-		r := &root{Root: p.Roots[i], index: i, inputs: map[string]*repair.PlanInput{}}
+		r := &root{Root: p.Roots[i], index: i, inputs: map[string]*repair.PlanInput{}, removed: map[string]bool{}}
 		top, _, _ := strings.Cut(r.Name, "/")
 		switch {
 		case r.Source:
@@ -196,6 +200,20 @@ func newLayout(p *repair.Plan) (*layout, error) {
 		r.names = slices.Sorted(maps.Keys(r.inputs))
 	}
 	return l, l.place()
+}
+
+// checkInseparable refuses to carry out only some of the actions that belong together.
+func (l *layout) checkInseparable() error {
+	carried := map[string]bool{}
+	for _, a := range l.todo {
+		carried[a.ID] = true
+	}
+	for _, id := range l.plan.Inseparable() {
+		if len(l.todo) > 0 && !carried[id] {
+			return nonsense("action %s is left out, but the %s actions are only safe together. Name them by their kind, not by id", id, l.todo[0].Kind)
+		}
+	}
+	return nil
 }
 
 func nested(outer, inner string) bool {
@@ -252,7 +270,7 @@ func (l *layout) place() error {
 		}
 	}
 	// Names become free before they are taken.
-	for _, ops := range [][]repair.Op{{repair.Remove}, {repair.Rename}, {repair.Compose, repair.Write, repair.Rebuild, repair.Line, repair.Generate}} {
+	for _, ops := range [][]repair.Op{{repair.Remove}, {repair.Rename}, {repair.Compose, repair.Write, repair.Rebuild, repair.Line, repair.Generate, repair.WriteMetadata}} {
 		var made []*target
 		for _, a := range l.todo {
 			for i := range a.Edits {
@@ -321,7 +339,7 @@ func (l *layout) keep(a *repair.Action, e *repair.Edit) error {
 // copyOf is the input of which a file of a new root is a copy: an edit composes it of that one alone,
 // whole. nil: of none.
 func (l *layout) copyOf(t *target) *repair.PlanInput {
-	if t.edit == nil || t.edit.Op != repair.Compose || len(t.edit.Pieces) != 1 || !t.root.New {
+	if t.edit == nil || t.edit.Op != repair.Compose || len(t.edit.Pieces) != 1 || !t.root.New || t.edit.LeaderEpoch != nil {
 		return nil
 	}
 	p := t.edit.Pieces[0]
@@ -337,6 +355,7 @@ func (l *layout) edit(files map[string]*target, r *root, a *repair.Action, e *re
 	switch e.Op {
 	case repair.Remove:
 		delete(files, e.File)
+		r.removed[e.File] = true
 		for _, name := range r.inputsBelow(e.File) {
 			delete(files, name)
 		}
@@ -384,7 +403,7 @@ func (l *layout) edit(files map[string]*target, r *root, a *repair.Action, e *re
 			from.used = true
 			made.size += p.Length
 		}
-	case repair.Generate:
+	case repair.Generate, repair.WriteMetadata:
 	case repair.Rebuild:
 		if _, ok := rebuilder(e); !ok {
 			return nil, nonsense("action %s rebuilds %s, but only an index or a snapshot can be rebuilt, and it needs logs to build from", a.ID, e.File)

@@ -265,7 +265,7 @@ func (x *run) rebuildState(ctx context.Context, t *target) error {
 // writeTexts writes the files that the plan holds whole.
 func (x *run) writeTexts(ctx context.Context) error {
 	for _, t := range x.l.files {
-		if t.edit == nil || t.edit.Op != repair.Write && t.edit.Op != repair.Line && t.edit.Op != repair.Generate {
+		if t.edit == nil || !slices.Contains([]repair.Op{repair.Write, repair.Line, repair.Generate, repair.WriteMetadata}, t.edit.Op) {
 			continue
 		}
 		text, err := x.text(t)
@@ -294,6 +294,12 @@ func (x *run) writeTexts(ctx context.Context) error {
 func (x *run) text(t *target) ([]byte, error) {
 	if t.edit.Op == repair.Write {
 		return []byte(*t.edit.Text), nil
+	}
+	if rebuilt := x.l.plan.Rebuilt; t.edit.Op == repair.WriteMetadata {
+		if path.Base(t.file) == rebuilt.LogName() {
+			return rebuilt.Log(), nil
+		}
+		return rebuilt.Snapshot(), nil
 	}
 	if t.edit.Op == repair.Generate {
 		var log []byte

@@ -140,8 +140,10 @@ func Run(ctx context.Context, plan *repair.Plan, opt Options) (*Done, error) {
 		return &x.done, nothingToDo(x.l)
 	}
 	if opt.InPlace {
-		if slices.ContainsFunc(plan.Roots, func(r repair.Root) bool { return r.New }) {
-			return nil, refused("this plan creates a new directory, so it cannot be applied in place; use --out; nothing was written")
+		removeUnused, err := x.placeNewRoots()
+		defer removeUnused()
+		if err != nil {
+			return nil, err
 		}
 		return x.runInPlace(ctx)
 	}
@@ -321,11 +323,9 @@ func (x *run) makeFolders() error {
 
 // removes reports whether an action removes a folder, or one above it.
 func (l *layout) removes(r *root, dir string) bool {
-	for _, a := range l.todo {
-		for i := range a.Edits {
-			if e := &a.Edits[i]; l.roots[a.Root] == r && e.Op == repair.Remove && (e.File == dir || nested(e.File, dir)) {
-				return true
-			}
+	for ; dir != "."; dir = parent(dir) {
+		if r.removed[dir] {
+			return true
 		}
 	}
 	return false

@@ -116,7 +116,7 @@ func (x *run) stream(ctx context.Context, j *job, spans []span, buf *buffers) (s
 			open, upcoming = append(open, upcoming[0]), upcoming[1:]
 		}
 		for _, s := range open {
-			if err := x.put(s, b, at); err != nil {
+			if err := x.put(s, h, b, at); err != nil {
 				return "", err
 			}
 		}
@@ -127,7 +127,7 @@ func (x *run) stream(ctx context.Context, j *job, spans []span, buf *buffers) (s
 			pending = nil
 			for k := range spans {
 				// The SHA-256 of the input's head is that of a file that is nothing else.
-				if s := &spans[k]; s.from == 0 && s.to == at && s.out.size == at && s.out.target != nil {
+				if s := &spans[k]; s.from == 0 && s.to == at && s.out.size == at && s.out.target != nil && s.out.stamper == nil {
 					s.out.target.sum = hex.EncodeToString(hash.Sum(nil))
 				}
 			}
@@ -146,7 +146,7 @@ func (x *run) stream(ctx context.Context, j *job, spans []span, buf *buffers) (s
 }
 
 // put writes what a span wants of the bytes that stand at a position of its input.
-func (x *run) put(s *span, b []byte, at int64) error {
+func (x *run) put(s *span, input io.ReaderAt, b []byte, at int64) error {
 	from, to := max(s.from, at), min(s.to, at+int64(len(b)))
 	if from >= to || s.out.kept {
 		return nil
@@ -155,7 +155,14 @@ func (x *run) put(s *span, b []byte, at int64) error {
 	if err != nil {
 		return err
 	}
-	_, err = f.WriteAt(b[from-at:to-at], s.at+from-s.from)
+	b = b[from-at : to-at]
+	if s.out.stamper != nil {
+		b = slices.Clone(b) // the original is being hashed, and may go into other files too
+		if err := s.out.stamper.stamp(input, b, from); err != nil {
+			return err
+		}
+	}
+	_, err = f.WriteAt(b, s.at+from-s.from)
 	return err
 }
 

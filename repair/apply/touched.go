@@ -48,7 +48,9 @@ func (l *layout) touched(r *root) map[string]*repair.Action {
 // restoresMetadata reports whether the metadata log of a root is replaced whole. It is no partition
 // and has no promise; the findings and the start of the result are verified as always.
 func (l *layout) restoresMetadata(r *root) bool {
-	return slices.ContainsFunc(l.todo, func(a *repair.Action) bool { return a.Root == r.index && a.Kind == repair.RestoreMetadata })
+	return slices.ContainsFunc(l.todo, func(a *repair.Action) bool {
+		return a.Root == r.index && (a.Kind == repair.RestoreMetadata || a.Kind == repair.RebuildMetadata)
+	})
 }
 
 // promised refuses a plan that changes a partition in any file, or in a line of a checkpoint, and

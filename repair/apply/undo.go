@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -97,6 +98,11 @@ func undo(ctx context.Context, sys system, path string) (*Undone, error) {
 	for _, j := range list {
 		if err := j.removeBackup(sys); err != nil {
 			return nil, &undoHalfway{err, j.dir}
+		}
+		if j.Created { // only now, because an interrupted undo must be able to lock the directory again
+			if err := removeEmpty(sys, j.Root); err != nil {
+				return nil, fmt.Errorf("the repair is undone, but the directory that it created remains: %w", err)
+			}
 		}
 	}
 	return done, nil

@@ -26,7 +26,7 @@ import (
 // that must be gone, and what a broker makes of it when it starts.
 func (x *run) verify(ctx context.Context) error {
 	x.countEdits()
-	tasks := []func() error{func() error { return x.verifyLosses(ctx) }, func() error { return x.verifyStarts(ctx) }}
+	tasks := []func() error{func() error { return x.verifyLosses(ctx) }, func() error { return x.verifyStarts(ctx) }, x.verifyRebuilt}
 	for _, r := range x.l.roots {
 		if r.written {
 			tasks = append(tasks, func() error { return x.verifyFindings(ctx, r) })
@@ -61,7 +61,7 @@ func (x *run) verifyComposed(ctx context.Context, t *target) error {
 	known := t.sum != "" // from the bytes as they were copied
 	a, b := make([]byte, chunk), make([]byte, chunk)
 	at := int64(0)
-	bounds := map[int64]bool{}
+	bounds, stamper := map[int64]bool{}, newStamper(t.edit)
 	if strings.HasSuffix(t.file, ".log") {
 		if err := x.wholePieces(ctx, t); err != nil {
 			return err
@@ -79,6 +79,9 @@ func (x *run) verifyComposed(ctx context.Context, t *target) error {
 			err := readFull(f, a[:n], at)
 			if err == nil {
 				err = readFull(src, b[:n], p.Position+done)
+			}
+			if err == nil && stamper != nil {
+				err = stamper.stamp(src, b[:n], p.Position+done)
 			}
 			if err == nil {
 				err = ctx.Err()
@@ -199,6 +202,22 @@ func (x *run) result(r *root) (*logdir.Case, error) {
 		}
 	}
 	return logdir.Discover(dirs, logdir.Options{})
+}
+
+// resultOrInput opens a root as a broker will find it. It fails if any part cannot be listed.
+func (x *run) resultOrInput(r *root) (c *logdir.Case, err error) {
+	if r.written {
+		c, err = x.result(r)
+	} else {
+		c, err = logdir.Discover([]string{r.Path}, logdir.Options{})
+	}
+	if err == nil && len(c.Errors) > 0 {
+		err = c.Errors[0]
+	}
+	if err != nil && c != nil {
+		c.Close()
+	}
+	return c, err
 }
 
 // mended are the codes of findings that the actions on a place claim to mend: of a partition,
@@ -356,23 +375,14 @@ func (x *run) verifyStart(ctx context.Context, group []*root, version broker.Ver
 	of := map[*logdir.LogDir]*root{}
 	told := repair.DoneStart{Broker: group[0].Broker, OK: true, Partitions: []repair.DonePartition{}}
 	for _, r := range group {
-		var c *logdir.Case
-		var err error
 		if r.written {
 			told.Roots = append(told.Roots, r.Name)
-			c, err = x.result(r)
-		} else {
-			c, err = logdir.Discover([]string{r.Path}, logdir.Options{})
 		}
-		if c != nil {
-			defer c.Close()
-		}
-		if err == nil && len(c.Errors) > 0 {
-			err = c.Errors[0]
-		}
+		c, err := x.resultOrInput(r)
 		if err != nil {
 			return err
 		}
+		defer c.Close()
 		for _, found := range c.Brokers {
 			if b.Name == "" {
 				b.ID, b.IDKnown, b.IDSource, b.Name, b.ClusterID = found.ID, found.IDKnown, found.IDSource, found.Name, found.ClusterID

@@ -28,7 +28,7 @@ func (x *run) verifyLogStarts(ctx context.Context, r *root) error {
 	}
 	for _, g := range x.l.logs(r) {
 		d, err := logdir.ParseDirName(g.dir)
-		if err != nil || len(g.out) == 0 {
+		if err != nil || len(g.out) == 0 || g.comesFromElsewhere() {
 			continue
 		}
 		from, _ := baseOf(g.out[0].file)
@@ -60,6 +60,13 @@ func (x *run) verifyLogStarts(ctx context.Context, r *root) error {
 		}
 	}
 	return nil
+}
+
+// comesFromElsewhere reports whether the log is that of a -delete or -stray directory that is put back. A broker has
+// dropped the lines of such a directory, so the input has no log start to compare with.
+func (g *logOf) comesFromElsewhere() bool {
+	a := g.out[0].action
+	return a != nil && (a.Kind == repair.Adopt || a.Kind == repair.RebuildMetadata)
 }
 
 // firstEpochStart is where the epoch file of a partition directory of the input begins, 0 unknown. A broker cuts

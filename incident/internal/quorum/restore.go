@@ -6,6 +6,7 @@ import (
 	"kafsck/check"
 	"kafsck/finding"
 	"kafsck/incident/internal/model"
+	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/formats/wire"
 	"kafsck/kraft"
 	"kafsck/logdir"
@@ -70,6 +71,21 @@ func Restores(inc *model.Inputs) (out []MetadataRestore) {
 		}
 	}
 	return out
+}
+
+// IntactState returns the newest state of a cluster that a controller, or ZooKeeper, could start from. It is nil if
+// every copy is damaged or incomplete.
+func IntactState(inc *model.Inputs, cl *model.Cluster) *clusterstate.State {
+	if cl.StateFromZooKeeper() && len(cl.State.Gaps) == 0 {
+		return cl.State
+	}
+	if best, _ := newestSoundMetadata(inc, cl); best != nil {
+		if best.Outlined != nil { // it has the same batches as the copy that was read
+			return cl.State
+		}
+		return clusterstate.FromKRaft(best.Log, best.Dir.Dir)
+	}
+	return nil
 }
 
 // newestSoundMetadata picks the newest copy whose log is undamaged and that holds the whole state, or nil.

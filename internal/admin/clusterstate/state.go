@@ -132,6 +132,22 @@ func (s *State) Config(at int64, resourceType int8, resource, key string) (value
 	return "", false
 }
 
+// SettingsAt returns the change that gave each stored setting its value at an offset, oldest first. No value is nil.
+func (s *State) SettingsAt(at int64) (out []ConfigChange) {
+	seen := map[configKey]bool{}
+	for _, c := range slices.Backward(s.Configs) {
+		key := configKey{c.ResourceType, c.ResourceName, c.Name}
+		if c.Offset > at || seen[key] {
+			continue
+		}
+		if seen[key] = true; c.Value != nil {
+			out = append(out, c)
+		}
+	}
+	slices.Reverse(out)
+	return out
+}
+
 // ControllerAt returns the id of the active controller at an offset, or NoBroker if it is not known.
 func (s *State) ControllerAt(at int64) int32 {
 	for _, c := range slices.Backward(s.Controllers) {

@@ -46,9 +46,9 @@ func newestHistory(p *incident.Partition) (history epoch.Cache) {
 	return history
 }
 
-// sharedEnd returns the offset at which a log diverges from a history. It uses the rule by which a follower
+// SharedEnd returns the offset at which a log diverges from a history. It uses the rule by which a follower
 // truncates.
-func sharedEnd(l *replica.Log, history epoch.Cache) int64 {
+func SharedEnd(l *replica.Log, history epoch.Cache) int64 {
 	for _, r := range slices.Backward(l.Lineage) {
 		next, end := slices.IndexFunc(history, func(e epoch.Entry) bool { return e.Epoch > r.Epoch }), int64(never)
 		if next >= 0 {
@@ -72,7 +72,7 @@ func holdingOf(p *incident.Partition, c *incident.Copy, history epoch.Cache) hol
 	if l.RecoveryPoint != nil {
 		flushed = *l.RecoveryPoint
 	}
-	h.end = sharedEnd(l, history)
+	h.end = SharedEnd(l, history)
 	h.forked = len(l.Lineage) > 0 && h.end < l.Lineage[len(l.Lineage)-1].To
 	cleaned, _ := l.Partition.LogDir.CleanerOffsets.Line(l.Partition)
 	if !h.forked && l.LogEndOffset <= cleaned {

@@ -20,7 +20,7 @@ func TestSharedEnd(t *testing.T) {
 		{"an epoch that the history lacks", epoch.Lineage{{Epoch: 2, From: 100, To: 180}, {Epoch: 3, From: 180, To: 220}}, 180},
 		{"older than the history", epoch.Lineage{{Epoch: 1, From: 0, To: 120}}, 100},
 	} {
-		if got := sharedEnd(&replica.Log{Lineage: c.lineage}, history); got != c.want {
+		if got := SharedEnd(&replica.Log{Lineage: c.lineage}, history); got != c.want {
 			t.Errorf("%s: %d, want %d", c.name, got, c.want)
 		}
 	}

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"path"
 	"slices"
-	"strings"
 	"time"
 
 	"kafsck/finding"
@@ -44,8 +43,7 @@ func (b *builder) restoreMetadata() {
 			a.Why += ": at least " + incident.StateNumbering{}.Positions(r.Log.EndOffset, r.Reached)
 		}
 		if m := r.Target.Meta; !r.DirectoryID.IsZero() && m.DirectoryID != r.DirectoryID.String() {
-			text := fmt.Sprintf("#\nnode.id=%d\nversion=1\ncluster.id=%s\ndirectory.id=%s\n", m.NodeID, m.ClusterID, r.DirectoryID)
-			a.Edits = append(a.Edits, plan.Edit{Op: plan.Write, File: "meta.properties", Text: &text})
+			a.Edits = append(a.Edits, assemble.WriteKRaftMeta(m.NodeID, m.ClusterID, r.DirectoryID))
 			a.Does += ". meta.properties gets the directory.id that the quorum has for this voter"
 		}
 		b.addAction(t, nil, a, answers)
@@ -93,13 +91,5 @@ func (b *builder) metadataEdits(r *incident.MetadataRestore) (edits []plan.Edit)
 // epoch it could vote twice, and it exits if another voter still names it as the leader
 // (QuorumState.transitionToFollower).
 func freshQuorumState(r *incident.MetadataRestore) string {
-	election := fmt.Sprintf(`"leaderId":-1,"leaderEpoch":%d,"votedId":-1`, r.Epoch+1)
-	if r.Log.KRaftVersion >= 1 {
-		return `{` + election + `,"votedDirectoryId":"AAAAAAAAAAAAAAAAAAAAAA","data_version":1}`
-	}
-	var voters []string
-	for _, id := range r.Voters {
-		voters = append(voters, fmt.Sprintf(`{"voterId":%d}`, id))
-	}
-	return `{"clusterId":"",` + election + `,"appliedOffset":0,"currentVoters":[` + strings.Join(voters, ",") + `],"data_version":0}`
+	return assemble.QuorumState(r.Epoch+1, r.Voters, r.Log.KRaftVersion >= 1)
 }

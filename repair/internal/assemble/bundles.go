@@ -37,7 +37,7 @@ func (b *Planner) BatchPiece(c *incident.Copy, block *replica.Block) plan.Piece 
 		return plan.Piece{}
 	}
 	if b.bundles[in] == nil {
-		spec := plan.Root{Name: b.uniqueName("bundle"), Path: in.Path, Broker: &c.Broker.ID, Bundle: true}
+		spec := plan.Root{Name: b.UniqueName("bundle"), Path: in.Path, Broker: &c.Broker.ID, Bundle: true}
 		b.bundles[in] = b.AddRoot(spec, new(logdir.LogDir)) // it has none of the files of a log directory
 		b.bundles[in].members = map[string]*Member{}
 	}

@@ -34,6 +34,8 @@ type NewSegment struct {
 	Pieces  []plan.Piece // none: an empty file
 	Size    int64        // of the pieces, bytes
 	Markers bool         // it has transaction markers
+	// Generated are its batches if no input has them. It then has no pieces.
+	Generated []plan.NewBatch
 }
 
 func (l *NewLog) dir() string { return fmt.Sprintf("%s-%d", l.Topic, l.Partition) }
@@ -47,8 +49,11 @@ func (l *NewLog) Edits(bare bool) []plan.Edit {
 	for i := range l.Segments {
 		s := &l.Segments[i]
 		log := name(s.Base, ".log")
-		edits = append(edits, plan.Edit{Op: plan.Compose, File: log, Pieces: s.Pieces})
-		if len(s.Pieces) == 0 {
+		content := plan.Edit{Op: plan.Compose, File: log, Pieces: s.Pieces}
+		if len(s.Generated) > 0 {
+			content = plan.Edit{Op: plan.Generate, File: log, Batches: s.Generated}
+		}
+		if edits = append(edits, content); len(s.Pieces)+len(s.Generated) == 0 {
 			continue // a broker makes the other files of an empty segment when it needs them
 		}
 		for _, ext := range []string{".index", ".timeindex"} {
@@ -139,6 +144,9 @@ const IndexInterval = segment.DefaultIndexInterval
 
 // MaxSegmentBytes limits a new segment. It is the default of segment.bytes.
 const MaxSegmentBytes = 1 << 30
+
+// SnapshotName is the name of the producer snapshot that ends at an offset.
+func SnapshotName(end int64) string { return fmt.Sprintf("%020d.snapshot", end) }
 
 // LogName is the name of the segment that begins at an offset.
 func LogName(base int64) string { return fmt.Sprintf("%020d.log", base) }

@@ -100,6 +100,21 @@ func (b *Planner) AddRoot(spec plan.Root, d *logdir.LogDir) *Target {
 	return t
 }
 
+// EarlierRoot returns the root for a partition directory of another case, from which bytes are taken. typed turns a
+// shown path of that case into the one that the user would type.
+func (b *Planner) EarlierRoot(dir *logdir.Partition, typed func(string) string) *Target {
+	d, only, shown := dir.LogDir, (*logdir.Partition)(nil), dir.LogDir.Path
+	if d.Partial {
+		only, shown = dir, dir.Dir
+	}
+	if i := slices.IndexFunc(b.Roots, func(t *Target) bool { return t.Dir == d && t.Partition == only }); i >= 0 {
+		return b.Roots[i]
+	}
+	t := b.AddRoot(plan.Root{Name: b.UniqueName("earlier"), Path: typed(shown), Partition: only != nil, Earlier: true}, d)
+	t.Partition = only
+	return t
+}
+
 // rootName returns a unique path below the output, based on the shown path.
 func (b *Planner) rootName(c *logdir.Case, shown, host string, only *logdir.Partition) string {
 	name := shown
@@ -118,11 +133,11 @@ func (b *Planner) rootName(c *logdir.Case, shown, host string, only *logdir.Part
 	if !plan.IsRelative(name) || slices.Contains(plan.ReservedNames, strings.Split(name, "/")[0]) {
 		name = "logdir"
 	}
-	return b.uniqueName(name)
+	return b.UniqueName(name)
 }
 
-// uniqueName numbers a name if a root has it already.
-func (b *Planner) uniqueName(name string) string {
+// UniqueName numbers a name if a root has it already.
+func (b *Planner) UniqueName(name string) string {
 	for i := 2; slices.ContainsFunc(b.Roots, func(o *Target) bool { return o.Spec.Name == name }); i++ {
 		name = fmt.Sprintf("%s-%d", strings.TrimRight(name, "-0123456789"), i)
 	}

@@ -47,8 +47,8 @@ func (n *NewBatch) Append(segment []byte) []byte {
 
 // checkGenerate returns what is wrong with a Generate edit, or "".
 func checkGenerate(a *Action, e *Edit) string {
-	if a.Kind != Extend || len(e.Batches) == 0 || path.Base(e.File) != fmt.Sprintf("%020d.log", e.Batches[0].Offset) {
-		return "only an \"extend\" action can generate a file, and it must be a .log named after its first batch"
+	if a.Kind != Extend && a.Kind != Adopt || len(e.Batches) == 0 || path.Base(e.File) != fmt.Sprintf("%020d.log", e.Batches[0].Offset) {
+		return "only an \"extend\" or \"adopt\" action can generate a file, and it must be a .log named after its first batch"
 	}
 	for i, n := range e.Batches {
 		switch m := n.Marker; {

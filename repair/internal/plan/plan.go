@@ -52,6 +52,10 @@ type Plan struct {
 	Salvaged *Salvaged `json:"salvaged,omitempty"`
 	// AfterCrash is set if all in-sync replicas of some partition crashed, none has led since, and records are missing.
 	AfterCrash *AfterCrash `json:"afterCrash,omitempty"`
+	// Adopted is set if the plan puts the directories of old topics back into service.
+	Adopted *Adopted `json:"adopted,omitempty"`
+	// Rebuilt is set if the plan writes new cluster metadata.
+	Rebuilt *Rebuilt `json:"rebuilt,omitempty"`
 }
 
 // Root is an input directory with a counterpart in the result: a log directory or a partition directory.
@@ -69,6 +73,10 @@ type Root struct {
 	// New: no input has such a directory; all of it comes from edits. With Partition it is not a
 	// log directory, only a folder of partition directories.
 	New bool `json:"new,omitempty"`
+	// Place is where a repair in place creates a new root. Without it, the plan cannot be applied in place.
+	Place string `json:"place,omitempty"`
+	// Earlier: the root is a source from an earlier copy, and no part of the cluster as it will start.
+	Earlier bool `json:"earlier,omitempty"`
 	// File: the root is a source, and Path is its only input file.
 	File bool `json:"file,omitempty"`
 	// Bundle: the root is a source, Path is a bundle, and its inputs are the members, by number.
@@ -117,6 +125,8 @@ const (
 	SalvageLog          Kind = "salvage"          // a partition put together from what several copies hold
 	RestoreMetadata     Kind = "restore-metadata" // a voter's metadata log, from another node's copy
 	WriteDirectory      Kind = "write-directory"  // the files of a new log directory itself
+	Adopt               Kind = "adopt"            // an old topic's log becomes a replica of a new topic
+	RebuildMetadata     Kind = "rebuild-metadata" // new cluster metadata, and what a broker needs to fit them
 )
 
 // Action is one repair. After names the actions that it depends on.
@@ -177,14 +187,15 @@ type Op string
 
 // The edits. Together they are all that apply can do.
 const (
-	Compose  Op = "compose"  // File is the Pieces of inputs, one after the other: whole batches, unchanged
-	Write    Op = "write"    // File is Text
-	Rebuild  Op = "rebuild"  // File, an index or snapshot by its suffix, is built from Logs as they are in the result
-	Remove   Op = "remove"   // File, or a directory with all below it, is not in the result
-	Rename   Op = "rename"   // File appears as To
-	Line     Op = "line"     // one line of File, an offset checkpoint, is set or removed; all others stay as they are
-	Generate Op = "generate" // File, a .log, is Batches
-	Keep     Op = "keep"     // the one piece of Pieces, of a root that is a source, goes to lost+found; File is its name there
+	Compose       Op = "compose"  // File is the Pieces of inputs, one after the other: whole batches, unchanged but for LeaderEpoch
+	Write         Op = "write"    // File is Text
+	Rebuild       Op = "rebuild"  // File, an index or snapshot by its suffix, is built from Logs as they are in the result
+	Remove        Op = "remove"   // File, or a directory with all below it, is not in the result
+	Rename        Op = "rename"   // File appears as To
+	Line          Op = "line"     // one line of File, an offset checkpoint, is set or removed; all others stay as they are
+	Generate      Op = "generate" // File, a .log, is Batches
+	WriteMetadata Op = "metadata" // File is the snapshot or the segment that Plan.Rebuilt describes, by its name
+	Keep          Op = "keep"     // the one piece of Pieces, of a root that is a source, goes to lost+found; File is its name there
 )
 
 // Edit is one change of one file, by its slash path below the action's root. Edits that are carried out may
@@ -203,6 +214,8 @@ type Edit struct {
 	Line     *OffsetLine `json:"line,omitempty"`    // Line
 	Kept     *Kept       `json:"kept,omitempty"`    // Keep
 	Batches  []NewBatch  `json:"batches,omitempty"` // Generate
+	// LeaderEpoch replaces that of every batch in the one piece of a Compose edit. Only an adopt action may set it.
+	LeaderEpoch *int32 `json:"leaderEpoch,omitempty"`
 }
 
 // Kept describes bytes that go to lost+found.

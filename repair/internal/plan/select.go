@@ -27,6 +27,18 @@ func (p *Plan) Carried() iter.Seq[*Action] {
 	}
 }
 
+// Inseparable returns the ids of the actions that must be carried out together. With only some of them, a broker
+// would truncate the adopted logs, or rename its partitions to -stray.
+func (p *Plan) Inseparable() []string {
+	switch {
+	case p.Adopted != nil:
+		return p.Adopted.Actions
+	case p.Rebuilt != nil:
+		return p.Rebuilt.Actions
+	}
+	return nil
+}
+
 // Unconfirmed returns the actions that still need confirmation.
 func (p *Plan) Unconfirmed() []*Action {
 	var out []*Action

@@ -15,7 +15,7 @@ import (
 // Validate refuses a plan with paths outside a root, pieces that no input has, conflicting edits or missing
 // dependencies. It reads no files. The error is a *Malformed.
 func (p *Plan) Validate() error {
-	v := &validator{plan: p, files: map[FileKey]*PlanInput{}, actions: map[string]*Action{}, kept: map[string]bool{}}
+	v := &validator{plan: p, files: map[FileKey]*PlanInput{}, actions: map[string]*Action{}, kept: map[string]bool{}, folders: map[FileKey]bool{}}
 	for _, step := range []func() error{v.checkHeader, v.checkRoots, v.checkInputs, v.checkActions, v.checkDependencies, v.checkConflicts, v.checkPromises} {
 		if err := step(); err != nil {
 			return err
@@ -36,6 +36,7 @@ func At(root int, file string) FileKey { return FileKey{root, file} }
 type validator struct {
 	plan    *Plan
 	files   map[FileKey]*PlanInput
+	folders map[FileKey]bool // those with inputs below them
 	actions map[string]*Action
 	kept    map[string]bool // names below lost+found
 }
@@ -53,6 +54,11 @@ func (v *validator) checkHeader() error {
 	if _, err := broker.ParseVersion(p.Kafka); err != nil {
 		return malformed("kafka", "%q is not a Kafka release", abbreviate(p.Kafka))
 	}
+	if p.Rebuilt != nil {
+		if why := p.Rebuilt.problem(); why != "" {
+			return malformed("rebuilt", "%s", why)
+		}
+	}
 	return nil
 }
 
@@ -68,6 +74,10 @@ func (v *validator) checkRoots() error {
 		switch {
 		case r.New && (r.Path != "" || r.Source):
 			return malformed(at, "a new root cannot have a path or be a source")
+		case r.New && r.Broker == nil && v.plan.Rebuilt != nil:
+			return malformed(at, "the new root of a controller needs its node id under \"broker\"")
+		case r.Place != "" && !r.New, r.Earlier && !r.Source:
+			return malformed(at, "only a new root can have a place, and only a source can be from an earlier copy")
 		case r.Path == "" && !r.New:
 			return malformed(at, "no path")
 		case r.File && (!r.Source || r.Partition || r.New):
@@ -120,6 +130,9 @@ func (v *validator) checkInputs() error {
 			return malformed(at, "file %q of root %d appears twice", in.File, in.Root)
 		}
 		v.files[FileKey{in.Root, in.File}] = in
+		for dir := path.Dir(in.File); dir != "."; dir = path.Dir(dir) {
+			v.folders[FileKey{in.Root, dir}] = true
+		}
 	}
 	return nil
 }
@@ -130,7 +143,7 @@ func (v *validator) inside(root int, file string) bool {
 }
 
 var kinds = []Kind{RewriteEpochs, RebuildIndex, RebuildTimeIndex, RebuildTxnIndex, RebuildSnapshot, CutTail, Truncate, Quarantine, TakeRange, Extend, Reorder, SplitSegment, FixLine, RewriteOffsets,
-	WritePartitionMeta, WriteMetaProperties, FinishCleaning, UndoCleaning, FinishRename, LowerRecovery, RemoveFile, MoveAside, SalvageLog, WriteDirectory, RestoreMetadata}
+	WritePartitionMeta, WriteMetaProperties, FinishCleaning, UndoCleaning, FinishRename, LowerRecovery, RemoveFile, MoveAside, SalvageLog, WriteDirectory, RestoreMetadata, Adopt, RebuildMetadata}
 
 func (v *validator) checkActions() error {
 	for i := range v.plan.Actions {
@@ -179,16 +192,16 @@ func (v *validator) checkActions() error {
 }
 
 // opFields lists the optional fields of Edit that each op may have.
-var opFields = map[Op][]string{Compose: {"pieces"}, Write: {"text"}, Rebuild: {"logs", "snapshot", "interval"},
-	Remove: {}, Rename: {"to"}, Line: {"line"}, Keep: {"pieces", "kept"}, Generate: {"batches"}}
+var opFields = map[Op][]string{Compose: {"pieces", "leaderEpoch"}, Write: {"text"}, Rebuild: {"logs", "snapshot", "interval"},
+	Remove: {}, Rename: {"to"}, Line: {"line"}, Keep: {"pieces", "kept"}, Generate: {"batches"}, WriteMetadata: {}}
 
 // checkEdit returns what is wrong with an edit, or "".
 func (v *validator) checkEdit(a *Action, e *Edit) string {
 	if opFields[e.Op] == nil {
 		return fmt.Sprintf("unknown op %q", e.Op)
 	}
-	present := []bool{e.To != "", e.Pieces != nil, e.Text != nil, e.Logs != nil, e.Snapshot != "", e.Interval != 0, e.Line != nil, e.Kept != nil, e.Batches != nil}
-	for i, name := range []string{"to", "pieces", "text", "logs", "snapshot", "interval", "line", "kept", "batches"} {
+	present := []bool{e.To != "", e.Pieces != nil, e.Text != nil, e.Logs != nil, e.Snapshot != "", e.Interval != 0, e.Line != nil, e.Kept != nil, e.Batches != nil, e.LeaderEpoch != nil}
+	for i, name := range []string{"to", "pieces", "text", "logs", "snapshot", "interval", "line", "kept", "batches", "leaderEpoch"} {
 		if present[i] && !slices.Contains(opFields[e.Op], name) {
 			return fmt.Sprintf("%s has no field %q", e.Op, name)
 		}
@@ -208,6 +221,13 @@ func (v *validator) checkEdit(a *Action, e *Edit) string {
 		return fmt.Sprintf("the new name %q is not a path below root %d", e.To, a.Root)
 	case e.To == e.File:
 		return "\"to\" is the same as the file's name"
+	case e.LeaderEpoch != nil && (a.Kind != Adopt || *e.LeaderEpoch < 0 || len(e.Pieces) != 1 || path.Ext(e.File) != ".log"):
+		return "only an \"adopt\" action can set a leader epoch, which cannot be negative, and only in a .log of one piece"
+	case e.Op == WriteMetadata:
+		r, name := v.plan.Rebuilt, path.Base(e.File)
+		if a.Kind != RebuildMetadata || r == nil || name != r.SnapshotName() && name != r.LogName() {
+			return "only a \"rebuild-metadata\" action can write metadata, and the file must be named after the offset and epoch under \"rebuilt\""
+		}
 	case e.Op == Compose:
 		return v.checkPieces(a, e)
 	case e.Op == Generate:
@@ -320,7 +340,7 @@ func (v *validator) checkRebuild(a *Action, e *Edit) string {
 
 // anyBelow reports whether an input lies inside a directory of a root.
 func (v *validator) anyBelow(root int, dir string) bool {
-	return slices.ContainsFunc(v.plan.Inputs, func(in PlanInput) bool { return in.Root == root && IsBelow(in.File, dir) })
+	return v.folders[FileKey{root, dir}]
 }
 
 // checkDependencies follows After.
@@ -396,7 +416,7 @@ type claim struct {
 // checkConflicts refuses carried edits of the same file, or of a file in a removed directory.
 func (v *validator) checkConflicts() error {
 	claims := map[FileKey][]claim{}
-	var gone []claim
+	gone := map[FileKey]claim{}
 	for a := range v.plan.Carried() {
 		for j := range a.Edits {
 			e := &a.Edits[j]
@@ -405,7 +425,7 @@ func (v *validator) checkConflicts() error {
 			}
 			c := claim{a, e}
 			if e.Op == Remove && v.files[FileKey{a.Root, e.File}] == nil {
-				gone = append(gone, c)
+				gone[FileKey{a.Root, e.File}] = c
 			}
 			names := []string{e.File}
 			if e.Op == Rename {
@@ -424,9 +444,9 @@ func (v *validator) checkConflicts() error {
 			}
 		}
 	}
-	for _, g := range gone {
-		for at, list := range claims {
-			if at.root == g.action.Root && IsBelow(at.file, g.edit.File) {
+	for at, list := range claims {
+		for dir := path.Dir(at.file); dir != "."; dir = path.Dir(dir) {
+			if g, removed := gone[FileKey{at.root, dir}]; removed {
 				return list[0].conflict("action %s removes the directory %q", g.action.ID, g.edit.File)
 			}
 		}

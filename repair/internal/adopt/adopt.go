@@ -1,0 +1,241 @@
+package adopt
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"kafsck/incident"
+	"kafsck/internal/admin/clusterstate"
+	"kafsck/internal/answer/tails"
+	"kafsck/internal/base/words"
+	"kafsck/logdir"
+	"kafsck/repair/internal/assemble"
+	"kafsck/repair/internal/opentxn"
+	"kafsck/repair/internal/plan"
+	"kafsck/repair/internal/reinstate"
+)
+
+// Request names a topic to adopt. ID chooses among several old topics of that name, and may be empty.
+type Request struct{ Topic, ID string }
+
+// adoptedEpoch is the leader epoch of all adopted batches.
+const adoptedEpoch = 0
+
+// planner holds the state of one Plan call.
+type planner struct {
+	*assemble.Planner
+	inc     *incident.Incident
+	cluster *incident.Cluster
+	opt     reinstate.Options
+}
+
+// topic is one request with the directories that were found for it.
+type topic struct {
+	Request
+	current []*incident.Partition // those of its name among the PATHs
+	old     *oldTopic
+	newID   string
+}
+
+// Plan plans the adoption of some topics. The error is a *NotReady, a *reinstate.Refused, or one of those that
+// building any plan can have.
+func Plan(ctx context.Context, inc *incident.Incident, requests []Request, opt reinstate.Options) (*plan.Plan, error) {
+	cl, err := reinstate.Cluster(inc)
+	if err != nil {
+		return nil, err
+	}
+	release, hint := cl.ReleaseFor(opt.Kafka, opt.KafkaNamed)
+	b := &planner{assemble.NewPlanner(ctx, assemble.NewPlan(opt.Kafsck, release, opt.Now), inc.Case, opt.Typed), inc, cl, opt}
+	if b.Plan.Adopted = new(plan.Adopted); hint != nil {
+		b.Plan.KafkaWhy = hint.Why
+	}
+	waiting := &NotReady{Kafka: release, Running: b.brokersRun()}
+	var topics []*topic
+	for _, r := range requests {
+		t, exists, err := b.find(r)
+		if err != nil {
+			return nil, err
+		}
+		if waiting.noteOld(t.old, cl); !exists {
+			waiting.Create = append(waiting.Create, t.old.recreation(r.Topic, cl))
+		}
+		topics = append(topics, t)
+	}
+	if len(waiting.Create) > 0 {
+		return nil, waiting
+	}
+	for _, t := range topics {
+		if err := b.planTopic(t); err != nil {
+			return nil, cmp.Or(b.Err(), err)
+		}
+	}
+	if waiting.Running { // only now, so that nobody stops a cluster for a plan that is then refused
+		return nil, waiting
+	}
+	for i := range b.Plan.Actions {
+		b.Plan.Adopted.Actions = append(b.Plan.Adopted.Actions, b.Plan.Actions[i].ID)
+	}
+	b.confirmTogether()
+	if err := b.Finish(opt.Hash, opt.Progress); err != nil {
+		return nil, err
+	}
+	return b.Plan, b.Plan.Validate()
+}
+
+// brokersRun reports whether a broker with partitions is running, or was when it was copied.
+func (b *planner) brokersRun() bool {
+	return slices.ContainsFunc(b.cluster.Brokers, func(node *logdir.Broker) bool {
+		hot := slices.ContainsFunc(b.inc.HotCopies, func(h incident.HotCopy) bool { return h.Broker == b.cluster.BrokerRefs[node] })
+		return reinstate.HasPartitions(node) && (hot || slices.ContainsFunc(node.Dirs, func(d *logdir.LogDir) bool { return d.Live }))
+	})
+}
+
+// find reads the directories of a topic's name, and reports whether the topic exists again.
+func (b *planner) find(r Request) (t *topic, exists bool, err error) {
+	t = &topic{Request: r}
+	if t.current, err = b.read(b.inc, r.Topic, b.opt.Seen); err != nil {
+		return nil, false, err
+	}
+	t.newID, exists = newID(b.cluster, r.Topic, t.current)
+	all := map[string]*oldTopic{}
+	oldTopics(all, t.current, t.newID, false)
+	if b.opt.Earlier != nil {
+		earlier, err := b.read(b.opt.Earlier, r.Topic, nil)
+		if err != nil {
+			return nil, false, err
+		}
+		oldTopics(all, earlier, t.newID, true)
+	}
+	t.old, err = chooseOld(r, all, t.newID)
+	return t, exists, err
+}
+
+func (b *planner) read(inc *incident.Incident, name string, seen func(*incident.Partition)) (list []*incident.Partition, err error) {
+	for p := range inc.Logs(b.Ctx, func(topic string, _ int32) bool { return topic == name }) {
+		if len(p.Errors) > 0 {
+			return nil, reinstate.Unreadable(p.Errors[0])
+		}
+		if list = append(list, p); seen != nil {
+			seen(p)
+		}
+	}
+	return list, b.Err()
+}
+
+// planTopic adds the actions for all replicas of a topic.
+func (b *planner) planTopic(t *topic) error {
+	target, err := findNew(b.Reader, b.cluster, t.Topic, t.newID, t.current)
+	if err != nil {
+		return err
+	}
+	for _, number := range t.old.numbers() {
+		if len(target.replicas[number]) == 0 {
+			return reinstate.Refuse("the old topic %s has partition %d, but the new one has only %s among the inputs. Start the brokers, "+
+				"raise it to %d with kafka-topics.sh --alter --partitions, and stop them again", t.Topic, number, words.Count(len(target.replicas), "partition", "partitions"), t.old.partitionCount())
+		}
+	}
+	b.Plan.Adopted.AssignmentUnknown = b.Plan.Adopted.AssignmentUnknown || !target.assigned
+	result := plan.AdoptedTopic{Name: t.Topic, OldID: t.old.id, NewID: t.newID}
+	config := b.cluster.TopicConfig(t.Topic)
+	for _, number := range target.numbers() {
+		copies := t.old.copies[number]
+		if len(copies) == 0 {
+			result.Empty = append(result.Empty, number)
+			continue
+		}
+		intact := slices.DeleteFunc(slices.Clone(copies), func(c *incident.Copy) bool { return !reinstate.Intact(b.Reader, c.Log) })
+		if len(intact) == 0 {
+			return reinstate.Refuse("every old directory of %s-%d is damaged, such as %s. Save its records with kafsck export --deleted, "+
+				"or build an intact directory with kafsck salvage and give that with --with", t.Topic, number, copies[0].Dir)
+		}
+		equal := reinstate.Equals(intact, reinstate.Best(intact))
+		best := slices.MinFunc(equal, func(a, b *incident.Copy) int { return cmp.Compare(reinstate.Start(a.Log), reinstate.Start(b.Log)) })
+		equal = slices.DeleteFunc(equal, func(c *incident.Copy) bool { return reinstate.Start(c.Log) != reinstate.Start(best.Log) })
+		result.LeftOut = append(result.LeftOut, reinstate.Surpluses(b.Reader, t.old.found[best], best, copies)...)
+		result.Expiry = reinstate.AddExpiry(b.Reader, result.Expiry, best, config.OnBroker(target.replicas[number][0].dir.Broker.ID), b.opt.Now)
+		result.Records += b.planPartition(t, target.replicas[number], best, equal)
+		result.Partitions++
+		for _, p := range target.replicas[number] {
+			result.Brokers = append(result.Brokers, p.dir.Broker.ID)
+		}
+		for _, c := range copies {
+			c.Log.Release()
+		}
+	}
+	if policy := config.Get(clusterstate.CleanupPolicy); result.Expiry == nil && policy.Has("compact") && !t.old.compacted() {
+		result.Expiry = &plan.Expiry{Setting: policy.Name, Value: policy.Value}
+	}
+	result.RetentionUnknown = config.LogSettings(false).Delete && config.Get(clusterstate.RetentionMs).Assumed
+	result.Brokers = slices.Compact(slices.Sorted(slices.Values(result.Brokers)))
+	b.Plan.Adopted.Topics = append(b.Plan.Adopted.Topics, result)
+	return b.Err()
+}
+
+// planPartition gives each place the log of best, or its own old copy if that is equal. It returns the number of records.
+func (b *planner) planPartition(t *topic, places []place, best *incident.Copy, equal []*incident.Copy) (records int64) {
+	markers, stayOpen := b.endTransactions(t.old.found[best], best)
+	for _, at := range places {
+		source := best
+		if i := slices.IndexFunc(equal, func(c *incident.Copy) bool { return c.Broker.ID == at.dir.Broker.ID }); i >= 0 {
+			source = equal[i]
+		}
+		log := reinstate.Read(b.Reader, b.rootOf(t.old.found[source], source), t.old.found[source], source)
+		log.SetEpoch(adoptedEpoch)
+		log.Close(markers, !stayOpen && t.old.mayPredate(b.cluster))
+		log.TopicID, log.HighWatermark, log.Compacted = t.newID, &log.End, t.old.compacted()
+		root := b.ByDir[at.dir.Path]
+		a, promise := log.Action(plan.Adopt, root)
+		a.Does = fmt.Sprintf("%s (%s) from %s replace the empty log, with the new topic id and leader epoch %d", words.Offsets(log.Start, log.End), words.Count(log.Records, "record", "records"), source.Dir, adoptedEpoch)
+		a.Why = "the topic was created again, and this is the most complete intact copy of the old partition"
+		if at.current != nil && at.current.Log.LogEndOffset > 0 {
+			a.Loses = []plan.PlanLoss{{To: at.current.Log.LogEndOffset, Records: new(int64(0)), HeldBy: []int32{}, Note: "transaction markers only"}}
+		}
+		for _, c := range t.old.copies[log.Partition] {
+			if c.Log.Partition.LogDir == at.dir {
+				a.Edits = append(a.Edits, reinstate.Remove(c.Log.Partition)...)
+			}
+		}
+		assemble.AddAction(b.Plan, a)
+		b.Plan.Promises, records = append(b.Plan.Promises, promise), max(records, log.Records)
+	}
+	return records
+}
+
+// rootOf returns the root that has the files of an old copy.
+func (b *planner) rootOf(p *incident.Partition, c *incident.Copy) *assemble.Target {
+	if p.Cluster == b.cluster {
+		return b.ByDir[c.Dir]
+	}
+	return b.EarlierRoot(c.Log.Partition, b.opt.EarlierTyped)
+}
+
+// endTransactions decides on the transactions that are open at the end of a log. It returns the markers of those
+// whose outcome is proved, and whether others stay open.
+func (b *planner) endTransactions(p *incident.Partition, c *incident.Copy) (markers []plan.NewBatch, stayOpen bool) {
+	if c.Log.Txns == nil || len(c.Log.Txns.Open) == 0 {
+		return nil, false
+	}
+	current := *p
+	current.Cluster = b.cluster // the coordinators are those of the cluster as it is now
+	end := c.Log.LogEndOffset
+	var resolver opentxn.Resolver
+	resolver.Add(&current, &tails.Extension{End: end, Longest: c, Replicas: []tails.Replica{{Copy: c, From: end}}})
+	result := resolver.Resolve(b.Reader, b.inc)
+	markers = result.Batches[&current]
+	for i := range markers {
+		markers[i].LeaderEpoch = adoptedEpoch
+	}
+	b.Plan.Adopted.Transactions = append(b.Plan.Adopted.Transactions, result.Transactions...)
+	return markers, len(markers) < len(result.Transactions)
+}
+
+// confirmTogether asks for confirmation of all actions if any record is at stake, since none is safe alone.
+func (b *planner) confirmTogether() {
+	atStake := slices.ContainsFunc(b.Plan.Actions, func(a plan.Action) bool { return len(a.Loses) > 0 }) ||
+		slices.ContainsFunc(b.Plan.Adopted.Topics, func(t plan.AdoptedTopic) bool { return t.Expiry != nil || len(t.LeftOut) > 0 })
+	for i := range b.Plan.Actions {
+		b.Plan.Actions[i].Confirm = atStake
+	}
+}

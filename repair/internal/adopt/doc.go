@@ -1,0 +1,12 @@
+// Package adopt plans how the directories of a deleted or -stray topic become the replicas of a new, empty topic of
+// the same name.
+//
+// Every replica of a partition gets the same log, because Kafka may elect any of them. All batches get leader epoch
+// 0, which every state of the new topic accepts. A follower stops at a batch with a higher epoch than its
+// partition's, and a consumer that has seen such a batch rejects the partition's metadata as outdated. The epoch
+// lies outside the CRC, so nothing else in a batch changes.
+//
+// A cluster with new metadata hands out producer ids from 0 again, and would reject a new producer's batch or take it
+// for a duplicate. So if the topic may be older than the metadata, its producers are dropped from the producer
+// state, unless a transaction stays open.
+package adopt

@@ -1,0 +1,73 @@
+package adopt
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+
+	"kafsck/incident"
+	"kafsck/internal/base/words"
+	"kafsck/repair/internal/reinstate"
+	"kafsck/replica"
+)
+
+// oldTopic is the directories of one topic id that may be adopted.
+type oldTopic struct {
+	id string
+	// copies has the logs of each partition, and found the partition that each of them was read with.
+	copies map[int32][]*incident.Copy
+	found  map[*incident.Copy]*incident.Partition
+	// cluster is the one whose state knows the topic, or nil.
+	cluster  *incident.Cluster
+	newestMs int64
+	bytes    int64
+}
+
+// numbers returns the partitions that have a copy, in order.
+func (o *oldTopic) numbers() []int32 { return slices.Sorted(maps.Keys(o.copies)) }
+
+// oldTopics groups by topic id the -delete and -stray directories of some partitions. With earlier set, the
+// partitions are from an earlier copy, where a live directory counts too unless it is one of the new topic.
+func oldTopics(into map[string]*oldTopic, partitions []*incident.Partition, newID string, earlier bool) {
+	for _, p := range partitions {
+		for _, c := range p.Copies {
+			setAside := c.State == replica.Delete || c.State == replica.Stray
+			backup := earlier && c.State == replica.Live && (p.TopicID != newID || newID == "")
+			if !c.Readable() || c.Log.FromBundle() || !setAside && !backup {
+				continue
+			}
+			o := into[p.TopicID]
+			if o == nil {
+				o = &oldTopic{id: p.TopicID, copies: map[int32][]*incident.Copy{}, found: map[*incident.Copy]*incident.Partition{}}
+				into[p.TopicID] = o
+			}
+			o.copies[p.Number], o.found[c] = append(o.copies[p.Number], c), p
+			o.newestMs, o.bytes = max(o.newestMs, c.Log.MaxTimestamp), o.bytes+c.Log.Bytes
+			if p.Metadata.Topic != nil {
+				o.cluster = p.Cluster
+			}
+		}
+	}
+}
+
+// chooseOld picks the old topic that a request means.
+func chooseOld(r Request, all map[string]*oldTopic, newID string) (*oldTopic, error) {
+	list := slices.DeleteFunc(slices.Collect(maps.Values(all)), func(o *oldTopic) bool { return o.bytes == 0 })
+	slices.SortFunc(list, func(a, b *oldTopic) int { return cmp.Or(cmp.Compare(b.newestMs, a.newestMs), cmp.Compare(a.id, b.id)) })
+	if r.ID == "" && len(list) > 1 { // directories with the id of the new topic are only replicas that were moved
+		list = slices.DeleteFunc(list, func(o *oldTopic) bool { return o.id == newID && newID != "" })
+	}
+	var choices []string
+	for _, o := range list {
+		if o.id == r.ID && r.ID != "" || r.ID == "" && len(list) == 1 {
+			return o, nil
+		}
+		choices = append(choices, fmt.Sprintf("%s@%s (%s, last written %s)", r.Topic, o.id, words.Count(len(o.copies), "partition", "partitions"), words.Time(o.newestMs)))
+	}
+	if len(list) == 0 {
+		return nil, reinstate.Refuse("no -delete or -stray directory of topic %s with records is among the inputs. A running broker removes -delete directories within "+
+			"a minute, so give the copies that still have them with --with", r.Topic)
+	}
+	return nil, reinstate.Refuse("%s. Give --adopt one of these: %s", words.If(r.ID == "", "several old topics are called "+r.Topic, "no old topic "+r.Topic+" has the id "+r.ID), words.List(choices))
+}

@@ -1,0 +1,28 @@
+package assemble
+
+import (
+	"fmt"
+	"strings"
+
+	"kafsck/internal/formats/wire"
+	"kafsck/repair/internal/plan"
+)
+
+// QuorumState returns a quorum-state file for a voter that has not voted in an epoch and knows no leader. Only the
+// file of a static quorum names the voters.
+func QuorumState(epoch int32, voters []int32, dynamic bool) string {
+	election := fmt.Sprintf(`"leaderId":-1,"leaderEpoch":%d,"votedId":-1`, epoch)
+	if dynamic {
+		return `{` + election + `,"votedDirectoryId":"AAAAAAAAAAAAAAAAAAAAAA","data_version":1}`
+	}
+	var list []string
+	for _, id := range voters {
+		list = append(list, fmt.Sprintf(`{"voterId":%d}`, id))
+	}
+	return `{"clusterId":"",` + election + `,"appliedOffset":0,"currentVoters":[` + strings.Join(list, ",") + `],"data_version":0}`
+}
+
+// WriteKRaftMeta returns the edit for a meta.properties of version 1.
+func WriteKRaftMeta(node int32, cluster string, directory wire.UUID) plan.Edit {
+	return Write("meta.properties", fmt.Sprintf("#\nnode.id=%d\nversion=1\ncluster.id=%s\ndirectory.id=%s\n", node, cluster, directory))
+}

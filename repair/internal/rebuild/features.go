@@ -1,0 +1,79 @@
+package rebuild
+
+import (
+	"maps"
+	"slices"
+
+	"kafsck/broker"
+	"kafsck/incident"
+	"kafsck/internal/admin/clusterstate"
+	"kafsck/logdir"
+	"kafsck/repair/internal/actions"
+	"kafsck/repair/internal/plan"
+	"kafsck/repair/internal/reinstate"
+)
+
+// defaults has the feature levels that kafka-storage.sh format chooses, from the release that first does so. It
+// leaves out eligible.leader.replicas.version and kraft.version.
+var defaults = []struct {
+	since broker.Version
+	name  string
+	level int16
+}{
+	{release(3, 3), plan.MetadataVersion, 7}, {release(3, 4), plan.MetadataVersion, 8}, {release(3, 5), plan.MetadataVersion, 11},
+	{release(3, 6), plan.MetadataVersion, 14}, {release(3, 7), plan.MetadataVersion, 19}, {release(3, 8), plan.MetadataVersion, 20},
+	{release(3, 9), plan.MetadataVersion, 21}, {release(4, 0), plan.MetadataVersion, 25}, {release(4, 1), plan.MetadataVersion, 27},
+	{release(4, 2), plan.MetadataVersion, 29}, {release(4, 3), plan.MetadataVersion, 30}, {release(4, 4), plan.MetadataVersion, 33},
+	{release(4, 0), "group.version", 1}, {release(4, 0), "transaction.version", 2},
+	{release(4, 2), "share.version", 1}, {release(4, 2), "streams.version", 1}, {release(4, 4), "share.version", 2},
+}
+
+func release(major, minor int) broker.Version { return broker.Version{Major: major, Minor: minor} }
+
+// lastWithZooKeeper is the release that is assumed for brokers that ran with ZooKeeper. Kafka 4 can run its
+// metadata too.
+var lastWithZooKeeper = release(3, 9)
+
+// chooseFeatures sets the feature levels, and the oldest release that can run them.
+func (b *planner) chooseFeatures(remnants []remnant) error {
+	v, levels := broker.Latest, map[string]int16{}
+	known := slices.IndexFunc(remnants, func(r remnant) bool { return len(r.Features[plan.MetadataVersion]) > 0 })
+	switch {
+	case b.opt.KafkaNamed:
+		v = b.opt.Kafka
+	case known >= 0:
+		for name := range remnants[known].Features {
+			levels[name], _ = remnants[known].FeatureAt(clusterstate.Now, name)
+		}
+		v, b.Plan.KafkaWhy = incident.FirstRelease(levels[plan.MetadataVersion]), "the older metadata have the features of that release"
+	case b.result.FromZooKeeper:
+		v, b.Plan.KafkaWhy = lastWithZooKeeper, "it is the last release with ZooKeeper"
+	case b.anyDir(func(d *logdir.LogDir) bool { return d.Bootstrap != nil }):
+		return &actions.NeedRelease{Why: "the new metadata must suit the brokers' release. Kafka 4.3 or older formatted them, but they may have been upgraded since"}
+	}
+	if v.Before(3, 3) {
+		return reinstate.Refuse("kafsck writes metadata for Kafka 3.3 and later, not for %s. Upgrade the brokers, and name that release with --kafka", v)
+	}
+	if len(levels) == 0 {
+		for _, f := range defaults {
+			if !v.Before(f.since.Major, f.since.Minor) {
+				levels[f.name] = f.level
+			}
+		}
+	}
+	delete(levels, "eligible.leader.replicas.version")
+	for _, name := range slices.Sorted(maps.Keys(levels)) {
+		if levels[name] > 0 {
+			b.result.Features = append(b.result.Features, plan.FeatureLevel{Name: name, Level: levels[name]})
+		}
+	}
+	if b.result.Dynamic() && v.Before(3, 9) {
+		return reinstate.Refuse("a dynamic quorum needs Kafka 3.9 or later, not %s. Give --controller the ids alone, or name the release with --kafka", v)
+	}
+	b.release, b.Plan.Kafka = v, v.String()
+	return nil
+}
+
+func (b *planner) anyDir(match func(*logdir.LogDir) bool) bool {
+	return slices.ContainsFunc(b.cluster.Brokers, func(node *logdir.Broker) bool { return slices.ContainsFunc(node.Dirs, match) })
+}

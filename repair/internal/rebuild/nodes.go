@@ -1,0 +1,161 @@
+package rebuild
+
+import (
+	"crypto/rand"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+
+	"kafsck/epoch"
+	"kafsck/internal/formats/serverprops"
+	"kafsck/internal/formats/wire"
+	"kafsck/logdir"
+	"kafsck/repair/internal/actions"
+	"kafsck/repair/internal/assemble"
+	"kafsck/repair/internal/plan"
+	"kafsck/repair/internal/reinstate"
+)
+
+// metadataTopicID is Uuid.METADATA_TOPIC_ID.
+const metadataTopicID = "AAAAAAAAAAAAAAAAAAAAAQ"
+
+// newID returns a random id. As in Uuid.randomUuid, its text does not begin with a dash.
+func newID() (id wire.UUID) {
+	for id.IsZero() || strings.HasPrefix(id.String(), "-") {
+		rand.Read(id[:])
+	}
+	return id
+}
+
+// identifyDirs notes the directory.id that each log directory will have.
+func (b *planner) identifyDirs() error {
+	for _, node := range b.cluster.Brokers {
+		for _, d := range node.Dirs {
+			if !assemble.HasIdentity(d) {
+				return reinstate.Refuse("%s has no meta.properties that names its node and cluster. Repair that first with kafsck repair plan", d.Path)
+			}
+			id, err := wire.ParseUUID(d.Meta.DirectoryID)
+			if fromZooKeeper := d.Meta.Version == 0; err != nil && (fromZooKeeper || b.result.Dynamic()) {
+				id = newID()
+			}
+			b.directoryIDs[d], b.result.FromZooKeeper = id, b.result.FromZooKeeper || d.Meta.Version == 0
+		}
+	}
+	return nil
+}
+
+// planNodes adds the actions for the controllers, and for the log directories that have old metadata or the
+// meta.properties of ZooKeeper.
+func (b *planner) planNodes() {
+	homes := map[*logdir.LogDir]bool{}
+	for i := range b.result.Controllers {
+		c := &b.result.Controllers[i]
+		root := b.controllerRoot(c.ID)
+		if c.Root = root.Spec.Name; b.result.Dynamic() {
+			c.DirectoryID = b.directoryIDs[root.Dir]
+		}
+		homes[root.Dir] = true
+		b.addAction(plan.Action{Root: root.Index, Edits: slices.Concat(b.metaEdit(root, c.ID), b.metadataEdits(root.Dir)),
+			Does: fmt.Sprintf("%s for controller %d, with the new metadata", actions.MetadataDir, c.ID),
+			Why:  "no intact and current copy of the cluster metadata is among the inputs"})
+	}
+	for _, node := range b.cluster.Brokers {
+		for _, d := range node.Dirs {
+			root := b.ByDir[d.Path]
+			b.dependOn(root)
+			if homes[d] {
+				continue
+			}
+			if edits := b.metaEdit(root, node.ID); len(edits) > 0 {
+				b.addAction(plan.Action{Root: root.Index, Edits: edits, Does: "meta.properties for KRaft, with the same node and cluster id", Why: "a KRaft broker needs version 1 of that file"})
+			}
+			if d.Metadata != nil && len(reinstate.Remove(d.Metadata)) > 0 {
+				b.addAction(plan.Action{Root: root.Index, Edits: reinstate.Remove(d.Metadata),
+					Does: "the old " + actions.MetadataDir + " is removed", Why: "the broker must fetch the new metadata from the controllers"})
+			}
+		}
+	}
+}
+
+// dependOn makes the files that decide replicas, leaders and epochs inputs of the plan, so that it is refused if a
+// broker has run since, even one whose directory needs no change.
+func (b *planner) dependOn(root *assemble.Target) {
+	root.Inputs[root.Dir.MetaFile.Name] = true
+	for _, p := range root.Live {
+		for _, f := range []*logdir.File{p.MetaFile, p.EpochsFile} {
+			if f != nil {
+				root.Inputs[assemble.FilePath(p, f.Name)] = true
+			}
+		}
+	}
+}
+
+// controllerRoot returns the root for a controller's metadata log. A node that is not among the inputs gets a new one.
+func (b *planner) controllerRoot(id int32) *assemble.Target {
+	if node := b.cluster.Broker(id); node != nil {
+		return b.ByDir[b.metadataHome(node).Path]
+	}
+	first := b.ByDir[b.cluster.Brokers[0].Dirs[0].Path].Spec
+	folder := first.Path
+	for range strings.Split(first.Name, "/") {
+		folder = path.Dir(path.Clean(folder))
+	}
+	name := b.UniqueName(fmt.Sprintf("controller-%d", id))
+	root := b.AddRoot(plan.Root{Name: name, New: true, Broker: &id, Place: path.Join(folder, name)}, new(logdir.LogDir))
+	b.directoryIDs[root.Dir] = newID()
+	return root
+}
+
+// metadataHome returns the log directory in which a node looks for its metadata log: where one is left, else the one
+// that its server.properties names, else its first.
+func (b *planner) metadataHome(node *logdir.Broker) *logdir.LogDir {
+	_, configured := serverprops.Settings(b.cluster.OwnProperties[node].Values).Dirs()
+	for _, match := range []func(*logdir.LogDir) bool{
+		func(d *logdir.LogDir) bool { return d.Metadata != nil },
+		func(d *logdir.LogDir) bool { return configured != "" && path.Base(d.Path) == path.Base(configured) },
+		func(d *logdir.LogDir) bool { return d.HighWatermarks == nil && len(d.Partitions) == 0 }, // a metadata.log.dir of its own
+	} {
+		if i := slices.IndexFunc(node.Dirs, match); i >= 0 {
+			return node.Dirs[i]
+		}
+	}
+	return node.Dirs[0]
+}
+
+// metaEdit returns the edit for a root's meta.properties, unless the file fits already.
+func (b *planner) metaEdit(root *assemble.Target, node int32) []plan.Edit {
+	id := b.directoryIDs[root.Dir]
+	if m := root.Dir.Meta; m != nil && m.Version == 1 && (id.IsZero() || m.DirectoryID == id.String()) {
+		return nil
+	}
+	return []plan.Edit{assemble.WriteKRaftMeta(node, b.cluster.ID, id)}
+}
+
+// metadataEdits replace the metadata log of a log directory.
+func (b *planner) metadataEdits(d *logdir.LogDir) []plan.Edit {
+	r := b.result
+	file := func(name string) string { return path.Join(actions.MetadataDir, name) }
+	var voters []int32
+	for _, c := range r.Controllers {
+		voters = append(voters, c.ID)
+	}
+	log := file(r.LogName())
+	edits := []plan.Edit{
+		{Op: plan.WriteMetadata, File: file(r.SnapshotName())},
+		{Op: plan.WriteMetadata, File: log},
+		{Op: plan.Rebuild, File: strings.TrimSuffix(log, ".log") + ".index", Logs: []string{log}, Interval: assemble.IndexInterval},
+		{Op: plan.Rebuild, File: strings.TrimSuffix(log, ".log") + ".timeindex", Logs: []string{log}, Interval: assemble.IndexInterval},
+		assemble.WriteEpochs(actions.MetadataDir, epoch.Cache{{Epoch: r.Epoch, StartOffset: r.Offset}}),
+		assemble.WriteTopicID(actions.MetadataDir, metadataTopicID),
+		assemble.Write(file("quorum-state"), assemble.QuorumState(r.Epoch, voters, r.Dynamic())),
+	}
+	if d.Metadata != nil {
+		for f := range d.Metadata.AllFiles() {
+			if !f.Mode.IsDir() && !slices.ContainsFunc(edits, func(e plan.Edit) bool { return e.File == file(f.Name) }) {
+				edits = append(edits, plan.Edit{Op: plan.Remove, File: file(f.Name)})
+			}
+		}
+	}
+	return edits
+}

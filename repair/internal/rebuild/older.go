@@ -1,0 +1,147 @@
+package rebuild
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"kafsck/incident"
+	"kafsck/internal/admin/clusterstate"
+	"kafsck/kraft"
+	"kafsck/repair/internal/plan"
+	"kafsck/repair/internal/reinstate"
+)
+
+// remnant is a copy of the cluster's state among the inputs.
+type remnant struct {
+	*clusterstate.State
+	log *kraft.Log // nil if the state is ZooKeeper's
+	// intact is the newest undamaged copy, or nil. State may be newer, and damaged.
+	intact *clusterstate.State
+}
+
+// remnants lists the state of the cluster among the PATHs, and among the earlier copies.
+func (b *planner) remnants() (out []remnant) {
+	for _, inc := range []*incident.Incident{b.inc, b.opt.Earlier} {
+		if inc == nil {
+			continue
+		}
+		for _, cl := range inc.Clusters {
+			if cl.ID != b.cluster.ID && cl.ID != "" {
+				continue
+			}
+			r := remnant{cl.State, cl.Metadata, inc.IntactState(cl)}
+			if r.State == nil { // a snapshot without a log still has the settings
+				for _, c := range cl.MetadataCopies {
+					if len(c.Log.Topics) > 0 && (r.log == nil || c.Log.EndOffset > r.log.EndOffset) {
+						r.State, r.log = clusterstate.FromKRaft(c.Log, c.Dir.Dir), c.Log
+					}
+				}
+			}
+			for _, c := range cl.MetadataCopies {
+				b.result.Offset, b.result.Epoch = max(b.result.Offset, c.Log.EndOffset), max(b.result.Epoch, c.Log.RaftEpoch)
+				if q := c.Dir.QuorumState; q != nil && q.Malformed == nil {
+					b.result.Epoch = max(b.result.Epoch, q.LeaderEpoch)
+				}
+			}
+			if r.State != nil {
+				out = append(out, r)
+			}
+		}
+	}
+	return out
+}
+
+// lookUp returns a state's entry for a topic on disk, or nil. Without ids, the name decides.
+func lookUp(s *clusterstate.State, t *diskTopic) *kraft.Topic {
+	for _, known := range slices.Backward(s.TopicByName(t.name)) {
+		if known.ID == t.id || known.RemovedAt < 0 && (t.id.IsZero() || clusterstate.IsStandIn(known.ID)) {
+			return known
+		}
+	}
+	return nil
+}
+
+// neverKnew reports whether a state has its entire history, and no trace of a topic.
+func neverKnew(s *clusterstate.State, t *diskTopic) bool {
+	return s.StartOffset == 0 && len(s.Gaps) == 0 && lookUp(s, t) == nil
+}
+
+// outdated reports whether the disks show a topic, a partition or an election that a state lacks.
+func outdated(s *clusterstate.State, topics []*diskTopic) bool {
+	for _, t := range topics {
+		known := lookUp(s, t)
+		if known == nil {
+			if t.liveBytes > 0 || t.strayBytes > 0 && neverKnew(s, t) {
+				return true
+			}
+			continue
+		}
+		for number, d := range t.partitions {
+			part := s.Partitions[kraft.PartitionID{Topic: known.ID, Partition: number}]
+			if known.RemovedAt < 0 && (part == nil || part.Changes[len(part.Changes)-1].LeaderEpoch < d.epoch) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// refuseIfIntact refuses to replace metadata that can still be used, because a rebuild always has less.
+func refuseIfIntact(remnants []remnant, topics []*diskTopic) error {
+	for _, r := range remnants {
+		switch {
+		case r.intact == nil || outdated(r.intact, topics):
+		case r.log == nil:
+			return reinstate.Refuse("%s is intact and knows every partition on these disks, so nothing has to be rebuilt. Start ZooKeeper on that data", r.intact.Source.Name)
+		default:
+			return reinstate.Refuse("%s is intact and knows every partition on these disks, so nothing has to be rebuilt. If the controllers have lost their copies, "+
+				"run kafsck repair plan without --rebuild-metadata on all nodes; it restores them from that one, with all settings and ACLs", r.intact.Source.Name)
+		}
+	}
+	return nil
+}
+
+// chooseOlder returns the remnant that knows most of the topics with records, or nil if none knows any. The
+// metadata of a controller that was formatted again know none.
+func chooseOlder(remnants []remnant, topics []*diskTopic) (best *remnant) {
+	most := 0
+	for i := range remnants {
+		r, known := &remnants[i], 0
+		for _, t := range topics {
+			if t.liveBytes+t.strayBytes > 0 && lookUp(r.State, t) != nil {
+				known++
+			}
+		}
+		if known > most || known == most && best != nil && r.EndTimeMs > best.EndTimeMs {
+			best, most = r, known
+		}
+	}
+	return best
+}
+
+// takeOverOlder copies what concerns no single topic from the older metadata, and lists what stays missing.
+func (b *planner) takeOverOlder() {
+	r, older := b.result, b.older
+	if older == nil || older.log == nil || len(older.Gaps) > 0 { // a gap may hide the removal of an ACL
+		r.NotRebuilt = append(r.NotRebuilt, plan.NoACLs)
+	} else {
+		for _, a := range slices.SortedFunc(maps.Values(older.log.ACLs), func(a, b kraft.ACL) int { return cmp.Compare(a.ID.String(), b.ID.String()) }) {
+			r.ACLs = append(r.ACLs, plan.ACL(a))
+		}
+	}
+	r.NotRebuilt = append(r.NotRebuilt, plan.NoCredentials, plan.NoQuotas)
+	if slices.ContainsFunc(r.Topics, func(t plan.RebuiltTopic) bool { return t.Chosen }) {
+		r.NotRebuilt = append(r.NotRebuilt, plan.NoTopicSettings)
+	}
+	if older == nil {
+		r.NotRebuilt = append(r.NotRebuilt, plan.NoBrokerSettings)
+		return
+	}
+	r.Older, r.NotRebuilt = &plan.OlderMetadata{Source: older.Source.Name, TimeMs: older.EndTimeMs}, append(r.NotRebuilt, plan.NoLaterChanges)
+	for _, c := range b.olderSettings {
+		if c.ResourceType != kraft.ResourceTopic && !c.Secret() {
+			r.Settings = append(r.Settings, plan.OtherSetting{ResourceType: c.ResourceType, Resource: c.ResourceName, Name: c.Name, Value: *c.Value})
+		}
+	}
+}

@@ -1,0 +1,131 @@
+package rebuild
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"kafsck/broker"
+	"kafsck/incident"
+	"kafsck/internal/admin/clusterstate"
+	"kafsck/internal/formats/wire"
+	"kafsck/kraft"
+	"kafsck/logdir"
+	"kafsck/repair/internal/assemble"
+	"kafsck/repair/internal/plan"
+	"kafsck/repair/internal/reinstate"
+)
+
+// planner holds the state of one Plan call.
+type planner struct {
+	*assemble.Planner
+	inc     *incident.Incident
+	cluster *incident.Cluster
+	opt     reinstate.Options
+	result  *plan.Rebuilt
+	release broker.Version // the oldest that can run the result
+
+	older              *remnant // supplies settings; nil if there is none
+	olderSettings      []kraft.ConfigChange
+	olderTopicSettings map[string][]kraft.ConfigChange
+
+	producerID   int64                        // the highest on disk
+	leads        map[int32]int                // how many partitions each broker leads
+	directoryIDs map[*logdir.LogDir]wire.UUID // zero for a directory without one
+	replaced     map[*logdir.Partition]bool   // live directories whose files an action replaces
+}
+
+// Plan plans new metadata for some controllers. The incident must have been opened with Options.Files and
+// Options.Compare. The error is a *reinstate.Refused, or one of those that building any plan can have.
+func Plan(ctx context.Context, inc *incident.Incident, controllers []plan.Controller, opt reinstate.Options) (*plan.Plan, error) {
+	cl, err := reinstate.Cluster(inc)
+	if err != nil {
+		return nil, err
+	}
+	b := &planner{Planner: assemble.NewPlanner(ctx, assemble.NewPlan(opt.Kafsck, broker.Latest, opt.Now), inc.Case, opt.Typed), inc: inc, cluster: cl, opt: opt,
+		result: &plan.Rebuilt{TimeMs: opt.Now.UnixMilli(), Controllers: slices.Clone(controllers)}, olderTopicSettings: map[string][]kraft.ConfigChange{},
+		leads: map[int32]int{}, directoryIDs: map[*logdir.LogDir]wire.UUID{}, replaced: map[*logdir.Partition]bool{}}
+	if err := b.plan(); err != nil {
+		return nil, cmp.Or(b.Err(), err)
+	}
+	b.Plan.Rebuilt = b.result
+	if err := b.Finish(opt.Hash, opt.Progress); err != nil {
+		return nil, err
+	}
+	b.Plan.Unused = nil // every node of the cluster is a root; the rest is of other clusters
+	return b.Plan, b.Plan.Validate()
+}
+
+func (b *planner) plan() error {
+	if err := b.identifyDirs(); err != nil {
+		return err
+	}
+	remnants := b.remnants()
+	b.result.Offset, b.result.Epoch = b.result.Offset+1, b.result.Epoch+1
+	onDisk, err := b.survey()
+	if err != nil {
+		return err
+	}
+	if err := cmp.Or(refuseIfIntact(remnants, onDisk), b.refuseRunning(), b.refuseStaticQuorum(remnants), b.chooseFeatures(remnants)); err != nil {
+		return err
+	}
+	topics, others, err := b.chooseTopics(onDisk, remnants)
+	if err != nil {
+		return err
+	}
+	if b.older = chooseOlder(remnants, topics); b.older != nil {
+		b.olderSettings = b.older.SettingsAt(clusterstate.Now)
+	}
+	for _, c := range b.olderSettings {
+		if c.ResourceType == kraft.ResourceTopic {
+			b.olderTopicSettings[c.ResourceName] = append(b.olderTopicSettings[c.ResourceName], c)
+		}
+	}
+	b.planNodes()
+	for _, t := range slices.Concat(topics, b.absentTopics(onDisk)) {
+		if err := b.addTopic(t); err != nil {
+			return err
+		}
+	}
+	for _, t := range others {
+		b.leaveOut(t)
+	}
+	b.takeOverOlder()
+	for _, node := range b.cluster.Brokers {
+		if reinstate.HasPartitions(node) {
+			b.result.Brokers = append(b.result.Brokers, node.ID)
+		}
+	}
+	b.result.AbsentBrokers = slices.Compact(slices.Sorted(slices.Values(b.result.AbsentBrokers)))
+	b.result.NextProducerID = b.producerID + producerMargin
+	return nil
+}
+
+// refuseRunning refuses the directories of a running node. Copies of running brokers are accepted, because
+// without metadata a killed broker cannot be told from one that runs.
+func (b *planner) refuseRunning() error {
+	for _, node := range b.cluster.Brokers {
+		for _, d := range node.Dirs {
+			if d.Live {
+				return &assemble.Running{Dir: d.Path}
+			}
+		}
+	}
+	return nil
+}
+
+// refuseStaticQuorum refuses to replace a dynamic quorum by one that the nodes are not configured for.
+func (b *planner) refuseStaticQuorum(remnants []remnant) error {
+	if !b.result.Dynamic() && slices.ContainsFunc(remnants, func(r remnant) bool { return r.log != nil && r.log.KRaftVersion > 0 }) {
+		return reinstate.Refuse("this cluster has a dynamic quorum, whose metadata must name the address of each controller. Give --controller ID@HOST:PORT, " +
+			"or ID@LISTENER://HOST:PORT if controller.listener.names is not CONTROLLER")
+	}
+	return nil
+}
+
+// addAction adds one of the plan's actions, which all need the same confirmation.
+func (b *planner) addAction(a plan.Action) {
+	a.Kind, a.Confirm = plan.RebuildMetadata, true
+	assemble.AddAction(b.Plan, a)
+	b.result.Actions = append(b.result.Actions, b.Plan.Actions[len(b.Plan.Actions)-1].ID)
+}

@@ -1,0 +1,226 @@
+package rebuild
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"kafsck/broker"
+	"kafsck/diff"
+	"kafsck/incident"
+	"kafsck/internal/formats/wire"
+	"kafsck/logdir"
+	"kafsck/repair/internal/assemble"
+	"kafsck/repair/internal/plan"
+	"kafsck/repair/internal/reinstate"
+	"kafsck/replica"
+	"kafsck/segment"
+)
+
+// diskTopic is what the disks hold under one name and topic id.
+type diskTopic struct {
+	name       string
+	id         wire.UUID // zero until one is assigned, if no directory has it
+	partitions map[int32]*diskPartition
+	// liveBytes and strayBytes are the sizes of the logs that would become its replicas.
+	liveBytes, strayBytes int64
+	compacted, tiered     bool
+}
+
+// diskPartition is the copies that would become the replicas of one partition.
+type diskPartition struct {
+	*incident.Partition
+	copies []*incident.Copy
+	// best are the equal copies that may lead.
+	best      []*incident.Copy
+	truncated []plan.Surplus
+	epoch     int32 // the highest in any copy
+	// obstacle is why no leader can be chosen. It matters only if the topic is rebuilt.
+	obstacle error
+}
+
+// survey reads all partitions and groups them into topics.
+func (b *planner) survey() (topics []*diskTopic, err error) {
+	setAside, byKey := setAsideBrokers(b.cluster), map[[2]string]*diskTopic{}
+	for p := range b.inc.Partitions(b.Ctx) {
+		if b.opt.Seen != nil {
+			b.opt.Seen(p)
+		}
+		if len(p.Errors) > 0 {
+			return nil, reinstate.Unreadable(p.Errors[0])
+		}
+		d := b.examine(p, setAside)
+		if d == nil {
+			continue
+		}
+		key := [2]string{p.Topic, p.TopicID}
+		t := byKey[key]
+		if t == nil {
+			t = &diskTopic{name: p.Topic, partitions: map[int32]*diskPartition{}}
+			t.id, _ = wire.ParseUUID(p.TopicID) // an empty id stays zero
+			byKey[key], topics = t, append(topics, t)
+		}
+		t.add(d)
+		t.tiered = t.tiered || len(b.inc.RemoteSegments(b.Ctx).Of(p)) > 0
+	}
+	for _, t := range b.inc.TransactionLog(b.Ctx).Transactions {
+		b.producerID = max(b.producerID, t.ProducerID)
+	}
+	return topics, b.Err()
+}
+
+func (t *diskTopic) add(d *diskPartition) {
+	t.partitions[d.Number], t.compacted = d, t.compacted || d.Compacted()
+	for _, c := range d.copies {
+		if t.compacted = t.compacted || c.Log.Sparse; c.State == replica.Live {
+			t.liveBytes += c.Log.Bytes
+		} else {
+			t.strayBytes += c.Log.Bytes
+		}
+	}
+}
+
+// setAsideBrokers finds the brokers that were started with empty metadata: most of their logs are -stray.
+func setAsideBrokers(cl *incident.Cluster) map[int32]bool {
+	out := map[int32]bool{}
+	for _, node := range cl.Brokers {
+		count := map[logdir.DirState]int{}
+		for _, d := range node.Dirs {
+			for _, p := range d.Partitions {
+				if p.LogBytes() > 0 {
+					count[p.State]++
+				}
+			}
+		}
+		out[node.ID] = count[logdir.Stray] > count[logdir.Live]
+	}
+	return out
+}
+
+// examine chooses the replicas and the possible leaders of a partition. It returns nil if there is no replica.
+func (b *planner) examine(p *incident.Partition, setAside map[int32]bool) *diskPartition {
+	d := &diskPartition{Partition: p, copies: p.Live(), epoch: -1}
+	noneLive := len(d.copies) == 0
+	for _, c := range p.Copies {
+		defer c.Log.Release()
+		b.noteProducers(c.Log)
+		d.epoch = max(d.epoch, c.Log.LatestEpoch(), c.Log.Loaded.Latest())
+		if c.Extra {
+			d.obstacle = reinstate.Refuse("broker %s has two directories of %s, and would not start. Repair that first with kafsck repair plan", c.Broker.Name, p.Name)
+		}
+	}
+	strays := slices.DeleteFunc(slices.Clone(p.Copies), func(c *incident.Copy) bool {
+		// Any other -stray directory is a replica that was moved to another broker.
+		return c.State != replica.Stray || c.Log.Partition.Renamed || c.Log.Partition.TopicCut || !noneLive && !setAside[c.Broker.ID]
+	})
+	for len(strays) > 0 {
+		id := strays[0].Broker.ID
+		onBroker := func(c *incident.Copy) bool { return c.Broker.ID == id }
+		if own := slices.DeleteFunc(slices.Clone(strays), func(c *incident.Copy) bool { return !onBroker(c) }); !slices.ContainsFunc(d.copies, onBroker) {
+			d.copies = append(d.copies, reinstate.Best(own))
+		}
+		strays = slices.DeleteFunc(strays, onBroker)
+	}
+	if len(d.copies) == 0 {
+		return nil
+	}
+	d.obstacle = cmp.Or(d.obstacle, b.chooseLeaders(d))
+	return d
+}
+
+// chooseLeaders finds the copies that may lead, and what the others would truncate.
+func (b *planner) chooseLeaders(d *diskPartition) error {
+	best := reinstate.Best(d.copies)
+	d.best = reinstate.Equals(d.copies, best)
+	if r := &d.Ruling; r.Basis == incident.LeaderByFlag && r.LeaderCopy != nil {
+		best, d.best = r.LeaderCopy, []*incident.Copy{r.LeaderCopy}
+	}
+	d.best = slices.DeleteFunc(d.best, func(c *incident.Copy) bool { return !reinstate.Intact(b.Reader, c.Log) })
+	if len(d.best) == 0 {
+		return reinstate.Refuse("%s is the best copy of %s, but it is damaged, and a start could truncate it. Repair it first with kafsck repair plan, or choose another leader with --leader %s=BROKER", best.Dir, d.Name, d.Name)
+	}
+	for _, x := range d.Divergences {
+		if x.Kind == diff.SameEpochConflict || x.Kind == diff.ContentFork {
+			return reinstate.Refuse("%s and %s have different records from offset %d on, which Kafka cannot detect from their leader epochs. "+
+				"Save both with kafsck export, and move one of them out of its log directory", x.A.Dir, x.B.Dir, x.CommonEnd)
+		}
+	}
+	for _, c := range d.copies {
+		if c.State == replica.Stray && !reinstate.Intact(b.Reader, c.Log) {
+			return reinstate.Refuse("%s is damaged. Move it out of its log directory; the other replicas have its records", c.Dir)
+		}
+	}
+	d.truncated = reinstate.Surpluses(b.Reader, d.Partition, d.best[0], d.copies)
+	return nil
+}
+
+// noteProducers raises the highest known producer id. The newest snapshot also has producers whose batches were deleted.
+func (b *planner) noteProducers(l *replica.Log) {
+	if l.Producers != nil {
+		for _, p := range l.Producers.All() {
+			b.producerID = max(b.producerID, p.ProducerID)
+		}
+	}
+	if l.Producers == nil || l.Producers.Overflow {
+		for block := range b.Blocks(l, 0, l.LogEndOffset) {
+			if block.Whole() {
+				b.producerID = max(b.producerID, block.ProducerID)
+			}
+		}
+	}
+	for _, s := range slices.Backward(l.Partition.Segments) {
+		if s.Snapshot != nil {
+			b.Check(b.noteSnapshot(s.Snapshot))
+			return
+		}
+	}
+}
+
+func (b *planner) noteSnapshot(file *logdir.File) error {
+	f, err := file.Open()
+	if err != nil {
+		return fmt.Errorf("%s: %w", file.Path, err)
+	}
+	defer f.Close()
+	highest := b.producerID
+	snapshot, err := segment.WalkSnapshot(f, file.Size, func(e segment.ProducerEntry) { highest = max(highest, e.ProducerID) })
+	if err == nil && snapshot.Problem == nil {
+		b.producerID = highest
+	}
+	return err
+}
+
+// prepareDirs adds the actions that make the directories of a topic fit the new metadata: a -stray directory gets its
+// name back, and one without a topic id gets that.
+func (b *planner) prepareDirs(t *diskTopic, d *diskPartition) {
+	for _, c := range d.copies {
+		dir, root := c.Log.Partition, b.ByDir[c.Dir]
+		if c.State == replica.Live && dir.HasTopicID {
+			continue
+		}
+		var a plan.Action
+		var promise plan.Promise
+		if c.State == replica.Stray || c.Log.HasFlaws() && reinstate.Intact(b.Reader, c.Log) { // the second has a torn end
+			log := reinstate.Read(b.Reader, root, d.Partition, c)
+			log.TopicID, log.Compacted = t.id.String(), t.compacted
+			a, promise = log.Action(plan.RebuildMetadata, root)
+			b.replaced[root.Live[d.Name]] = true
+		} else {
+			a = plan.Action{Root: root.Index, Partition: d.Name, Dir: d.Name, Edits: []plan.Edit{assemble.WriteTopicID(d.Name, t.id.String())}}
+			loaded, err := broker.LoadReplica(b.Ctx, dir, b.release)
+			if !b.Check(err) {
+				return
+			}
+			promise = plan.Promise{Root: root.Index, Dir: d.Name, Partition: d.Name, LogStartOffset: loaded.LogStartOffset, LogEndOffset: loaded.LogEndOffset, Epochs: assemble.EpochPairs(loaded.Epochs)}
+		}
+		c.Log.Release()
+		a.Does, a.Why = "partition.metadata with the topic id "+t.id.String(), "a KRaft broker renames a directory without a topic id to -stray"
+		if c.State == replica.Stray {
+			a.Edits = append(a.Edits, reinstate.Remove(dir)...)
+			a.Does, a.Why = assemble.DirName(dir)+" gets its name back", "a broker set it aside because its metadata did not know the topic"
+			b.result.Restored++
+		}
+		b.addAction(a)
+		b.Plan.Promises = append(b.Plan.Promises, promise)
+	}
+}

@@ -1,0 +1,238 @@
+package rebuild
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"math"
+	"path"
+	"slices"
+	"strconv"
+
+	"kafsck/incident"
+	"kafsck/internal/admin/clusterstate"
+	"kafsck/internal/formats/wire"
+	"kafsck/kraft"
+	"kafsck/repair/internal/assemble"
+	"kafsck/repair/internal/plan"
+	"kafsck/repair/internal/reinstate"
+	"kafsck/replica"
+)
+
+// epochMargin and producerMargin are the distances from the highest leader epoch and producer id on disk.
+const (
+	epochMargin    = 1000
+	producerMargin = 1_000_000
+)
+
+// maxEmpty bounds the partitions of a topic that are created without a copy, since a folder name can claim any number.
+const maxEmpty = 10_000
+
+// chooseTopics keeps one topic for each name. It prefers live directories with records, then -stray ones with records.
+func (b *planner) chooseTopics(all []*diskTopic, remnants []remnant) (chosen, others []*diskTopic, err error) {
+	byName := map[string][]*diskTopic{}
+	for _, t := range all {
+		deleted := slices.ContainsFunc(remnants, func(r remnant) bool {
+			known := lookUp(r.State, t)
+			return known != nil && known.RemovedAt >= 0
+		})
+		if deleted {
+			others = append(others, t)
+		} else {
+			byName[t.name] = append(byName[t.name], t)
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(byName)) {
+		list := byName[name]
+		slices.SortStableFunc(list, func(x, y *diskTopic) int {
+			return cmp.Or(cmp.Compare(y.liveBytes, x.liveBytes), cmp.Compare(y.strayBytes, x.strayBytes))
+		})
+		for _, t := range list[1:] {
+			mayBeCurrent := t.liveBytes > 0 || t.strayBytes > 0 && (list[0].liveBytes == 0 || slices.ContainsFunc(remnants, func(r remnant) bool { return neverKnew(r.State, t) }))
+			if mayBeCurrent {
+				return nil, nil, reinstate.Refuse("two topics called %s have records, such as in %s and %s, and only one can have that name. "+
+					"Move all directories of the other one out of the log directories; kafsck ls shows their topic ids", name, list[0].example(), t.example())
+			}
+		}
+		chosen, others = append(chosen, list[0]), append(others, list[1:]...)
+	}
+	return chosen, others, nil
+}
+
+// example names the largest directory of a topic.
+func (t *diskTopic) example() string {
+	var all []*incident.Copy
+	for _, number := range slices.Sorted(maps.Keys(t.partitions)) {
+		all = append(all, t.partitions[number].copies...)
+	}
+	return slices.MaxFunc(all, func(a, b *incident.Copy) int { return cmp.Compare(a.Log.Bytes, b.Log.Bytes) }).Dir
+}
+
+// addTopic puts a topic into the new metadata.
+func (b *planner) addTopic(t *diskTopic) error {
+	var known *kraft.Topic
+	if b.older != nil {
+		known = lookUp(b.older.State, t)
+	}
+	if t.id.IsZero() {
+		if t.id = newID(); known != nil && !clusterstate.IsStandIn(known.ID) {
+			t.id = known.ID
+		}
+	}
+	count := int64(0)
+	for number := range t.partitions {
+		count = max(count, int64(number)+1)
+	}
+	if count-int64(len(t.partitions)) > maxEmpty {
+		return reinstate.Refuse("topic %s has a partition %d, but only %d partitions are among the inputs. Move the directories that are not Kafka's out of the log directories", t.name, count-1, len(t.partitions))
+	}
+	topic := plan.RebuiltTopic{Name: t.name, ID: t.id, Chosen: known == nil}
+	differ := false
+	for number := int32(0); int64(number) < count || b.olderState(known, number) != nil; number++ {
+		d := t.partitions[number]
+		if d != nil && d.obstacle != nil {
+			return d.obstacle
+		}
+		p, found := b.assign(d, b.olderState(known, number))
+		if !found {
+			b.result.Empty = append(b.result.Empty, fmt.Sprintf("%s-%d", t.name, number))
+		}
+		if topic.Partitions = append(topic.Partitions, p); d == nil {
+			continue
+		}
+		differ = differ || len(d.best) < len(p.Replicas)
+		b.result.Truncated = append(b.result.Truncated, d.truncated...)
+		b.prepareDirs(t, d)
+		if known != nil {
+			topic.Expiry = reinstate.AddExpiry(b.Reader, topic.Expiry, d.best[0], clusterstate.NewTopicConfig(b.older.State, b.cluster.Properties, t.name).OnBroker(p.Leader), b.opt.Now)
+		}
+	}
+	b.placeEmpty(topic.Partitions)
+	topic.Settings = b.settings(t, &topic, differ)
+	b.result.Topics = append(b.result.Topics, topic)
+	return nil
+}
+
+// olderState returns the last state of a partition in the older metadata, or nil.
+func (b *planner) olderState(t *kraft.Topic, number int32) *kraft.Change {
+	if t == nil {
+		return nil
+	}
+	if part := b.older.Partitions[kraft.PartitionID{Topic: t.ID, Partition: number}]; part != nil {
+		return &part.Changes[len(part.Changes)-1]
+	}
+	return nil
+}
+
+// assign makes the copies of a partition its replicas. Brokers that are not among the inputs keep the replicas that the
+// older metadata give them, or they would set those aside when they return. found is false if no copy is known.
+func (b *planner) assign(d *diskPartition, older *kraft.Change) (p plan.RebuiltPartition, found bool) {
+	highest := int32(0)
+	if d != nil {
+		leader := slices.MinFunc(d.best, func(x, y *incident.Copy) int { return cmp.Compare(b.leads[x.Broker.ID], b.leads[y.Broker.ID]) })
+		p.Leader, highest = leader.Broker.ID, max(d.epoch, 0)
+		b.leads[p.Leader]++
+		for _, c := range slices.Concat([]*incident.Copy{leader}, d.copies) { // the first replica is the preferred leader
+			if !slices.Contains(p.Replicas, c.Broker.ID) {
+				p.Replicas, p.Directories = append(p.Replicas, c.Broker.ID), append(p.Directories, b.directoryIDs[c.Log.Partition.LogDir])
+			}
+		}
+	}
+	if older != nil {
+		highest = max(highest, older.LeaderEpoch)
+		for _, id := range older.Replicas {
+			if b.cluster.Broker(id) != nil {
+				continue
+			}
+			if d == nil && (len(p.Replicas) == 0 || id == older.Leader) {
+				p.Leader = id // the partition stays offline until that broker returns
+			}
+			p.Replicas, p.Directories = append(p.Replicas, id), append(p.Directories, wire.UUID{})
+			b.result.AbsentBrokers = append(b.result.AbsentBrokers, id)
+		}
+	}
+	p.LeaderEpoch = int32(min(int64(highest)+epochMargin, math.MaxInt32))
+	return p, len(p.Replicas) > 0
+}
+
+// placeEmpty gives the partitions without any copy the brokers of another partition of their topic.
+func (b *planner) placeEmpty(partitions []plan.RebuiltPartition) {
+	model := partitions[slices.IndexFunc(partitions, func(p plan.RebuiltPartition) bool { return len(p.Replicas) > 0 })]
+	for i := range partitions {
+		if p := &partitions[i]; len(p.Replicas) == 0 {
+			p.Replicas, p.Leader, p.Directories = model.Replicas, model.Leader, make([]wire.UUID, len(model.Replicas))
+		}
+	}
+}
+
+// absentTopics returns the topics of the older metadata that live on absent brokers alone. Any other topic without
+// directories has been deleted since.
+func (b *planner) absentTopics(onDisk []*diskTopic) (out []*diskTopic) {
+	if b.older == nil {
+		return nil
+	}
+	names := map[string]bool{}
+	for _, t := range onDisk {
+		names[t.name] = true
+	}
+	for _, t := range b.older.Topics {
+		absent := t.RemovedAt < 0 && !names[t.Name] && !clusterstate.IsStandIn(t.ID) && b.olderState(t, 0) != nil
+		for number := int32(0); absent && b.olderState(t, number) != nil; number++ {
+			replicas := b.olderState(t, number).Replicas
+			absent = len(replicas) > 0 && !slices.ContainsFunc(replicas, func(id int32) bool { return b.cluster.Broker(id) != nil })
+		}
+		if absent {
+			out = append(out, &diskTopic{name: t.Name, id: t.ID})
+		}
+	}
+	slices.SortFunc(out, func(x, y *diskTopic) int { return cmp.Compare(x.name, y.name) })
+	return out
+}
+
+// settings returns those of the older metadata, or else settings under which Kafka deletes nothing.
+func (b *planner) settings(t *diskTopic, topic *plan.RebuiltTopic, replicasDiffer bool) (list []plan.Setting) {
+	values := map[string]string{}
+	switch internal := clusterstate.InternalTopicSettings(t.name); {
+	case !topic.Chosen:
+		for _, c := range b.olderTopicSettings[t.name] {
+			values[c.Name] = *c.Value
+		}
+	case internal != nil:
+		if values = internal; t.name != "__consumer_offsets" { // the others are created with a minimum ISR of their own
+			fewest := slices.MinFunc(topic.Partitions, func(x, y plan.RebuiltPartition) int { return cmp.Compare(len(x.Replicas), len(y.Replicas)) })
+			values[clusterstate.MinISR] = strconv.Itoa(min(2, len(fewest.Replicas)))
+		}
+	case t.compacted || t.name == "_schemas":
+		// Kafka Connect and Schema Registry refuse a topic with another policy. The lag keeps the cleaner away.
+		values[clusterstate.CleanupPolicy], values[clusterstate.MinCompactionLagMs] = "compact", strconv.FormatInt(math.MaxInt64, 10)
+	default:
+		values[clusterstate.CleanupPolicy], values[clusterstate.RetentionMs], values[clusterstate.RetentionBytes] = "delete", "-1", "-1"
+		if t.tiered { // otherwise the log start would move up to the first local segment
+			values[clusterstate.RemoteStorageEnable] = "true"
+		}
+	}
+	if topic.Chosen || replicasDiffer {
+		values[clusterstate.UncleanElection] = "false"
+	}
+	list = []plan.Setting{}
+	for _, name := range slices.Sorted(maps.Keys(values)) {
+		list = append(list, plan.Setting{Name: name, Value: values[name]})
+	}
+	return list
+}
+
+// leaveOut deals with the directories of a topic that is not rebuilt. Empty live ones are removed, since they would
+// become -stray. Those with records stay as they are, and are listed.
+func (b *planner) leaveOut(t *diskTopic) {
+	for _, number := range slices.Sorted(maps.Keys(t.partitions)) {
+		for _, c := range t.partitions[number].copies {
+			dir, root := c.Log.Partition, b.ByDir[c.Dir]
+			if c.Log.Bytes > 0 {
+				b.result.LeftOut = append(b.result.LeftOut, path.Join(root.Spec.Name, assemble.DirName(dir)))
+			} else if edits := reinstate.Remove(dir); c.State == replica.Live && !b.replaced[dir] && len(edits) > 0 {
+				b.addAction(plan.Action{Root: root.Index, Partition: dir.Name(), Dir: dir.Name(), Edits: edits,
+					Does: "the empty directory is removed", Why: "it belongs to a topic that the new metadata do not have"})
+			}
+		}
+	}
+}

@@ -1,0 +1,96 @@
+package reinstate
+
+import (
+	"cmp"
+	"slices"
+
+	"kafsck/epoch"
+	"kafsck/incident"
+	"kafsck/internal/answer/tails"
+	"kafsck/internal/logs/logread"
+	"kafsck/repair/internal/plan"
+	"kafsck/replica"
+)
+
+// Best returns the copy that followed the latest leader or, if other copies continue it, the longest of those.
+// A leader that was elected uncleanly and wrote nothing thus costs no records. copies must not be empty.
+func Best(copies []*incident.Copy) *incident.Copy {
+	ranked := slices.SortedStableFunc(slices.Values(copies), func(a, b *incident.Copy) int {
+		return cmp.Or(cmp.Compare(b.Log.LatestEpoch(), a.Log.LatestEpoch()), cmp.Compare(b.Log.LogEndOffset, a.Log.LogEndOffset))
+	})
+	best := ranked[0]
+	for _, c := range ranked[1:] {
+		if c.Log.LogEndOffset > best.Log.LogEndOffset && Covers(c, best) {
+			best = c
+		}
+	}
+	return best
+}
+
+// Equals returns the copies that have the same history and end as one of them, itself included.
+func Equals(copies []*incident.Copy, one *incident.Copy) []*incident.Copy {
+	return slices.DeleteFunc(slices.Clone(copies), func(c *incident.Copy) bool {
+		return c != one && (c.Log.LogEndOffset != one.Log.LogEndOffset || !Covers(c, one) || !Covers(one, c))
+	})
+}
+
+// Covers reports whether a follower would truncate nothing under a leader.
+func Covers(leader, follower *incident.Copy) bool {
+	return keptEnd(leader.Log, follower.Log) >= follower.Log.LogEndOffset
+}
+
+// keptEnd returns the offset from which a follower has records that its leader lacks. Offsets below the leader's
+// log start do not count, because retention has deleted them.
+func keptEnd(leader, follower *replica.Log) int64 {
+	if len(follower.Segments) == 0 {
+		return follower.LogEndOffset
+	}
+	shared := leader.LogEndOffset
+	if len(follower.Lineage) > 0 { // messages of formats 0 and 1 have no epochs
+		shared = min(shared, tails.SharedEnd(follower, history(leader)))
+		if last := follower.Lineage[len(follower.Lineage)-1]; shared >= last.To { // the cleaner may have removed the last batches
+			shared = leader.LogEndOffset
+		}
+	}
+	return max(shared, leader.LogStartOffset, follower.LogStartOffset)
+}
+
+// history returns the epochs of a log. The checkpoint file also knows those whose batches were compacted away.
+func history(l *replica.Log) epoch.Cache {
+	if loaded := l.Loaded.TruncateFromEnd(l.LogEndOffset); len(loaded) > 0 && loaded.Latest() >= l.Lineage.Latest() {
+		return loaded
+	}
+	return l.Lineage.Rebuild()
+}
+
+// Surpluses lists what each copy has beyond the chosen one.
+func Surpluses(r *logread.Reader, p *incident.Partition, chosen *incident.Copy, copies []*incident.Copy) (out []plan.Surplus) {
+	for _, c := range copies {
+		if c == chosen || Covers(chosen, c) {
+			continue
+		}
+		s := plan.Surplus{Topic: p.Topic, Partition: p.Number, Broker: c.Broker.ID, From: keptEnd(chosen.Log, c.Log), To: c.Log.LogEndOffset}
+		for b := range r.Blocks(c.Log, s.From, s.To) {
+			if b.Whole() && !b.Control() {
+				s.Records += int64(max(b.Records, 0))
+			}
+		}
+		out = append(out, s)
+	}
+	return out
+}
+
+// Intact reports whether a log has no damage, apart from a partly written batch or zeros at its end.
+func Intact(r *logread.Reader, l *replica.Log) bool {
+	if !l.HasFlaws() {
+		return l.Ascending
+	}
+	flawed := false
+	for b := range r.Blocks(l, 0, endless) {
+		if flawed && b.Flaws == 0 || b.Flaws&^replica.Unreadable != 0 {
+			return false
+		}
+		flawed = flawed || b.Flaws != 0
+	}
+	return l.Ascending
+}

@@ -1,0 +1,85 @@
+package reinstate
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"kafsck/broker"
+	"kafsck/incident"
+	"kafsck/internal/base/words"
+	"kafsck/logdir"
+)
+
+// Options are common to both planners.
+type Options struct {
+	Kafsck string         // the version that makes the plan
+	Kafka  broker.Version // the release that will run on the result, if KafkaNamed is set
+	// KafkaNamed says that the user chose Kafka. Otherwise the release is inferred.
+	KafkaNamed bool
+	Now        time.Time
+	// Earlier holds copies that were taken before the inputs, or is nil. They are only read.
+	Earlier *incident.Incident
+	// Typed and EarlierTyped say how the user would type a shown path of the inputs and of Earlier.
+	Typed, EarlierTyped func(shown string) string
+	// Seen, unless nil, is called for each partition of the inputs once it is read.
+	Seen func(p *incident.Partition)
+	// Hash is called with the total size of the inputs before hashing, Progress with the bytes hashed.
+	Hash, Progress func(bytes int64)
+}
+
+// Refused says why no safe plan exists for these inputs, and what to do.
+type Refused struct{ Why string }
+
+func (r *Refused) Error() string { return r.Why }
+
+// Refuse returns a *Refused.
+func Refuse(format string, args ...any) error { return &Refused{fmt.Sprintf(format, args...)} }
+
+// Cluster returns the only cluster that has partitions among the inputs. It refuses inputs that are not the
+// entire log directories of its nodes, each given once.
+func Cluster(inc *incident.Incident) (*incident.Cluster, error) {
+	clusters := slices.DeleteFunc(slices.Clone(inc.Clusters), func(cl *incident.Cluster) bool {
+		return !slices.ContainsFunc(cl.Brokers, HasPartitions)
+	})
+	switch failed := slices.Concat(inc.Case.Errors, inc.Errors); {
+	case len(failed) > 0:
+		return nil, Unreadable(failed[0])
+	case len(clusters) == 0:
+		return nil, Refuse("there is no partition directory among the inputs. Give the log directories of all brokers")
+	case len(clusters) > 1:
+		return nil, Refuse("the inputs have partitions of %d clusters, such as %s and %s. Give those of one cluster", len(clusters), describe(clusters[0]), describe(clusters[1]))
+	}
+	seen := map[int32]*logdir.Broker{}
+	for _, b := range clusters[0].Brokers {
+		for _, d := range b.Dirs {
+			switch {
+			case d.Collected != nil:
+				return nil, Refuse("%s is a bundle, which lacks the records. Give the log directories of all brokers, or copies of them", d.Path)
+			case d.Partial:
+				return nil, Refuse("only some partitions of %s were given. Give the entire log directory, because its checkpoint files change too", d.Path)
+			case !b.IDKnown:
+				return nil, Refuse("%s has no meta.properties that names its broker. Repair that first with kafsck repair plan", d.Path)
+			}
+		}
+		if other := seen[b.ID]; other != nil {
+			return nil, Refuse("%s and %s are both copies of node %d. Give the newer one as a PATH, and the earlier one with --with", other.Dirs[0].Path, b.Dirs[0].Path, b.ID)
+		}
+		seen[b.ID] = b
+	}
+	return clusters[0], nil
+}
+
+func describe(cl *incident.Cluster) string {
+	return words.If(cl.ID == "", "one without a cluster id", cl.ID)
+}
+
+// HasPartitions reports whether a node has any partition directory, which a dedicated controller has not.
+func HasPartitions(b *logdir.Broker) bool {
+	return slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return len(d.Partitions) > 0 })
+}
+
+// Unreadable wraps a failed read. No plan is made without that input, because it may be the best copy.
+func Unreadable(err error) error {
+	return fmt.Errorf("%w; no plan was made, because this input may have the newest records. Make it readable, or leave it out", err)
+}

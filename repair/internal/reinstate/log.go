@@ -1,0 +1,144 @@
+package reinstate
+
+import (
+	"math"
+	"path"
+	"slices"
+
+	"kafsck/epoch"
+	"kafsck/incident"
+	"kafsck/internal/logs/logread"
+	"kafsck/logdir"
+	"kafsck/repair/internal/assemble"
+	"kafsck/repair/internal/plan"
+	"kafsck/replica"
+)
+
+const endless = math.MaxInt64
+
+// Log is an intact copy that is to become a live partition directory. Its indexes are built again, because a broker
+// does not close the files of a directory that it sets aside.
+type Log struct {
+	assemble.NewLog
+	Copy *incident.Copy
+	// Records counts the data records from the log start on. Exact is false if some headers do not show their number.
+	Records int64
+	Exact   bool
+
+	stamp      *int32
+	stateless  bool
+	generated  []plan.NewBatch
+	firstEpoch int64 // the offset of the first batch that has a leader epoch, or -1
+}
+
+// Read lays out the log of a copy whose files are in the root source.
+func Read(r *logread.Reader, source *assemble.Target, p *incident.Partition, c *incident.Copy) *Log {
+	from := c.Log
+	l := &Log{Copy: c, Exact: !from.HasLegacy, firstEpoch: -1,
+		NewLog: assemble.NewLog{Topic: p.Topic, Partition: p.Number, Start: Start(from), End: from.LogEndOffset, Epochs: history(from), Snapshots: true}}
+	for _, s := range from.Segments {
+		l.Segments = append(l.Segments, assemble.NewSegment{Base: s.BaseOffset})
+	}
+	for b := range r.Blocks(from, 0, endless) {
+		if b.Flaws != 0 {
+			break // the torn end
+		}
+		s := &l.Segments[b.Segment]
+		s.Size, s.Markers = b.Position+b.Length, s.Markers || b.Control()
+		if l.firstEpoch < 0 && !b.Legacy {
+			l.firstEpoch = b.Base
+		}
+		if !b.Control() && b.Next() > l.Start {
+			l.Records += min(int64(max(b.Records, 0)), b.Next()-l.Start)
+			l.Exact = l.Exact && b.Base >= l.Start
+		}
+	}
+	for i := range l.Segments {
+		if s := &l.Segments[i]; s.Size > 0 {
+			s.Pieces = []plan.Piece{{Root: source.Index, File: assemble.FilePath(from.Partition, from.Segments[i].Log.Name), Length: s.Size}}
+		}
+	}
+	if len(l.Segments) == 0 {
+		l.Segments = []assemble.NewSegment{{Base: l.End}}
+	}
+	l.Line = &l.Start
+	return l
+}
+
+// Start returns the log start offset of a copy. A broker drops the checkpoint line of a directory that it sets
+// aside, but the epoch file still begins at the log start (LeaderEpochFileCache.truncateFromStart). Without
+// that, records that were deleted on purpose would be served again.
+func Start(l *replica.Log) int64 {
+	if len(l.Loaded) == 0 || l.HasLegacy || len(l.Lineage) == 0 {
+		return l.LogStartOffset
+	}
+	first := l.Loaded[0]
+	if first.StartOffset < l.LogEndOffset && l.Lineage.At(first.StartOffset) != first.Epoch {
+		return l.LogStartOffset
+	}
+	return max(l.LogStartOffset, min(first.StartOffset, l.LogEndOffset))
+}
+
+// SetEpoch gives all batches one leader epoch.
+func (l *Log) SetEpoch(e int32) {
+	if lineage := l.Copy.Log.Lineage; slices.ContainsFunc(lineage, func(r epoch.Range) bool { return r.Epoch != e }) {
+		l.stamp = &e
+	}
+	if l.Epochs = nil; l.firstEpoch >= 0 {
+		l.Epochs = epoch.Cache{{Epoch: e, StartOffset: max(l.firstEpoch, l.Start)}}
+	}
+}
+
+// Close appends markers, and ends the log with an empty segment. With dropProducers, the producer snapshot before
+// that segment is empty, so a start after a crash does not find the old producers again either.
+func (l *Log) Close(markers []plan.NewBatch, dropProducers bool) {
+	if last := len(l.Segments) - 1; len(l.Segments[last].Pieces) == 0 && l.Segments[last].Base == l.End {
+		l.Segments = l.Segments[:last]
+	}
+	if l.generated = markers; len(markers) > 0 {
+		l.Segments = append(l.Segments, assemble.NewSegment{Base: l.End, Generated: markers, Markers: true})
+		l.End += int64(len(markers))
+	}
+	l.Segments, l.stateless = append(l.Segments, assemble.NewSegment{Base: l.End}), dropProducers
+}
+
+// Action returns the action that writes the log into a root. It replaces the files of the live directory of that
+// name, if there is one. The caller describes the action.
+func (l *Log) Action(kind plan.Kind, t *assemble.Target) (plan.Action, plan.Promise) {
+	promise := l.Promise(t.Index)
+	if l.Exact {
+		promise.Records = new(l.Records)
+	}
+	a := plan.Action{Kind: kind, Root: t.Index, Partition: promise.Partition, Dir: promise.Dir, Edits: l.Edits(false)}
+	written := map[string]bool{}
+	for i := range a.Edits {
+		e := &a.Edits[i]
+		written[e.File] = true
+		switch {
+		case e.Op == plan.Compose && len(e.Pieces) > 0:
+			e.LeaderEpoch = l.stamp
+		case e.Op == plan.Line && e.File == plan.LogStarts && l.Start == 0:
+			e.Line.Offset = nil // Kafka writes no line for a log that starts at 0
+		case l.stateless && path.Base(e.File) == assemble.SnapshotName(l.End):
+			e.Logs, e.Snapshot = []string{path.Join(a.Dir, assemble.LogName(l.End))}, ""
+		}
+	}
+	if old := t.Live[a.Dir]; old != nil {
+		for f := range old.AllFiles() {
+			if name := assemble.FilePath(old, f.Name); !written[name] && !f.Mode.IsDir() {
+				a.Edits = append(a.Edits, plan.Edit{Op: plan.Remove, File: name})
+			}
+		}
+	}
+	return a, promise
+}
+
+// Remove returns the edit that takes a directory out of its log directory, unless the directory has no files.
+func Remove(dir *logdir.Partition) []plan.Edit {
+	for f := range dir.AllFiles() {
+		if !f.Mode.IsDir() {
+			return []plan.Edit{{Op: plan.Remove, File: assemble.DirName(dir)}}
+		}
+	}
+	return nil
+}

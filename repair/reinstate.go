@@ -1,0 +1,59 @@
+package repair
+
+import (
+	"context"
+
+	"kafsck/incident"
+	"kafsck/repair/internal/adopt"
+	"kafsck/repair/internal/plan"
+	"kafsck/repair/internal/rebuild"
+	"kafsck/repair/internal/reinstate"
+)
+
+// The types of the plans that adopt old topics or rebuild the cluster metadata.
+type (
+	ACL              = plan.ACL
+	AdoptRequest     = adopt.Request
+	Adopted          = plan.Adopted
+	AdoptedTopic     = plan.AdoptedTopic
+	Controller       = plan.Controller
+	Expiry           = plan.Expiry
+	FeatureLevel     = plan.FeatureLevel
+	NewTopic         = adopt.NewTopic
+	NotReady         = adopt.NotReady
+	OlderMetadata    = plan.OlderMetadata
+	OtherSetting     = plan.OtherSetting
+	Rebuilt          = plan.Rebuilt
+	RebuiltPartition = plan.RebuiltPartition
+	RebuiltTopic     = plan.RebuiltTopic
+	Refused          = reinstate.Refused
+	ReinstateOptions = reinstate.Options
+	Setting          = plan.Setting
+	Surplus          = plan.Surplus
+	Unrebuilt        = plan.Unrebuilt
+)
+
+// The kinds of their actions, their edit, and the parts that rebuilt metadata may lack.
+const (
+	Adopt           = plan.Adopt
+	RebuildMetadata = plan.RebuildMetadata
+	WriteMetadata   = plan.WriteMetadata
+
+	NoACLs           = plan.NoACLs
+	NoBrokerSettings = plan.NoBrokerSettings
+	NoCredentials    = plan.NoCredentials
+	NoLaterChanges   = plan.NoLaterChanges
+	NoQuotas         = plan.NoQuotas
+	NoTopicSettings  = plan.NoTopicSettings
+)
+
+// PlanAdoption plans how the directories of deleted or -stray topics become the replicas of new topics of the same
+// names. The incidents must have been opened with Options.Transactions. See [adopt.Plan].
+func PlanAdoption(ctx context.Context, inc *incident.Incident, topics []AdoptRequest, opt ReinstateOptions) (*Plan, error) {
+	return adopt.Plan(ctx, inc, topics, opt)
+}
+
+// PlanMetadata plans new cluster metadata from the partitions on disk. See [rebuild.Plan].
+func PlanMetadata(ctx context.Context, inc *incident.Incident, controllers []Controller, opt ReinstateOptions) (*Plan, error) {
+	return rebuild.Plan(ctx, inc, controllers, opt)
+}
