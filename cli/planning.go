@@ -86,7 +86,9 @@ func planFailed(err error) error {
 	if x, ok := errors.AsType[*repair.NeedTails](err); ok {
 		return &exit.Failure{Bits: exit.Refused, Err: fmt.Errorf("%w. Run kafsck on the folder of bundles to get the collect commands", x)}
 	}
-	if _, ok := errors.AsType[*repair.Running](err); ok || repair.Changed(err) || errors.Is(err, manifest.ErrChanging) {
+	_, unsafe := errors.AsType[*repair.Refused](err)
+	_, early := errors.AsType[*repair.NotReady](err)
+	if _, running := errors.AsType[*repair.Running](err); running || unsafe || early || repair.Changed(err) || errors.Is(err, manifest.ErrChanging) {
 		return &exit.Failure{Bits: exit.Refused, Err: err}
 	}
 	return &exit.Failure{Bits: exit.Incomplete, Err: err}

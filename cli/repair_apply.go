@@ -94,7 +94,7 @@ func runRepairApply(ctx context.Context, a *console.App, cmd *cobra.Command, nam
 	}
 	began := time.Now()
 	done, err := applyPlan(ctx, a, plan, apply.Options{Out: o.out, KeepOut: repairrun.ExistingPaths(plan.Paths), Link: o.link, Resume: o.resume, InPlace: o.inPlace})
-	if _, failed := errors.AsType[*apply.Failed](err); failed && plan.Salvaged == nil {
+	if _, failed := errors.AsType[*apply.Failed](err); failed && plan.Salvaged == nil && plan.Inseparable() == nil {
 		err = fmt.Errorf("%w. The inputs are unchanged. If you did not edit the plan, --skip this partition's actions and use kafsck salvage for it", err)
 	}
 	if err != nil {

@@ -35,6 +35,7 @@ type repairPlanOptions struct {
 	out        string
 	all        bool
 	level      levelFlag
+	reinstate  reinstateOptions
 }
 
 func newRepairPlanCommand(a *console.App) *cobra.Command {
@@ -62,6 +63,12 @@ without a finding. The plan shows what is dropped and which other replicas have 
 These actions must be confirmed too.
 --rescan lowers the recovery point and removes the clean shutdown marker.
 
+--adopt puts the -delete or -stray directories of a topic back into service, with
+their offsets, once the topic exists again and the brokers are stopped. Before that,
+it prints those steps. --rebuild-metadata writes new controllers' directories from
+the partitions on disk, if no usable metadata or ZooKeeper data is left. Both need
+the entire log directories of all brokers, and plan no other repair.
+
 --out saves the plan for review and editing. It records the SHA-256 of every file in
 the directories to be repaired, and repair apply refuses if one has changed.
 
@@ -70,11 +77,13 @@ broker). Unpack archives first. Inputs are opened read-only.` + exitHelp(
 			"0  nothing to do, and nothing is wrong",
 			"1  the plan has actions, or there are findings that kafsck cannot repair",
 			"2  something could not be read (3: both)",
-			"4  refused: a broker is running on a directory, a file changed while it was read, PLAN.json exists or is inside a PATH"),
+			"4  refused: a broker is running on a directory, a file changed while it was read, PLAN.json exists or is inside a PATH, an adoption or rebuild is not safe yet"),
 		Example: `  kafsck repair plan copies/ --out plan.json
   kafsck repair plan copies/broker-1 copies/broker-2 --only take-from-sibling
   kafsck repair plan copies/ --skip a3 --out plan.json
-  kafsck repair plan --level records --topic orders copies/`,
+  kafsck repair plan --level records --topic orders copies/
+  kafsck repair plan --adopt orders --with first-copies/ --out plan.json copies/
+  kafsck repair plan --rebuild-metadata --controller 1,2,3 --out plan.json copies/`,
 		Args: needPaths,
 		RunE: func(cmd *cobra.Command, args []string) error { return runRepairPlan(cmd.Context(), a, cmd, args, o) },
 	}
@@ -94,6 +103,7 @@ broker). Unpack archives first. Inputs are opened read-only.` + exitHelp(
 	f.Var(&o.level, "level", "how deeply to check: batches or records")
 	f.StringVar(&o.out, "out", "", "write the plan to the new `FILE`")
 	f.BoolVar(&o.all, "all", false, "also plan what a broker would fix at its next start, and remove harmless leftovers")
+	o.reinstate.addFlags(f)
 	addFullFlag(cmd)
 	addMaxTimeoutFlag(cmd, &o.judge)
 	return cmd
@@ -103,6 +113,9 @@ func runRepairPlan(ctx context.Context, a *console.App, cmd *cobra.Command, args
 	if cmd.Flags().Changed("confirm") {
 		return exit.Usagef("--confirm is an option of kafsck repair apply. To confirm an action that drops records, use --confirm ID there, use --only ID here, or set \"confirmed\": true in the plan").
 			Hint("kafsck repair apply PLAN --out DIR --confirm ID")
+	}
+	if o.reinstate.used(cmd) {
+		return runReinstatePlan(ctx, a, cmd, args, o)
 	}
 	if report.Level(o.level) == report.LevelFiles {
 		return exit.Usagef("--level files is not enough for a plan; use batches or records")

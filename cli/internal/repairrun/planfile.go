@@ -74,6 +74,18 @@ func ReadPlan(name string) (*repair.Plan, error) {
 	return p, nil
 }
 
+// CheckFits fails if repair apply would refuse a plan. It is for plans from which no action can be dropped.
+func CheckFits(plan *repair.Plan) error {
+	if _, err := apply.Fits(plan); err != nil {
+		return unfit(err)
+	}
+	return nil
+}
+
+func unfit(err error) error {
+	return &exit.Failure{Bits: exit.Bug, Err: fmt.Errorf("kafsck made a plan that it cannot apply, which is a bug: %w", err)}
+}
+
 // DropInvalidActions moves the actions that repair apply would refuse to the plan's unrepaired findings.
 func DropInvalidActions(plan *repair.Plan) error {
 	for {
@@ -83,7 +95,7 @@ func DropInvalidActions(plan *repair.Plan) error {
 		}
 		i := slices.IndexFunc(plan.Actions, func(a repair.Action) bool { return a.ID == id })
 		if i < 0 {
-			return &exit.Failure{Bits: exit.Bug, Err: fmt.Errorf("kafsck made a plan that it cannot apply, which is a bug: %w", err)}
+			return unfit(err)
 		}
 		a := plan.Actions[i]
 		for _, code := range a.Findings {

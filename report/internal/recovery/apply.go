@@ -28,6 +28,9 @@ const maxApplied = 12
 func (t *Applied) Print(w io.Writer) error {
 	d := t.Done
 	out := t.verdict()
+	if r := d.Plan.Rebuilt; r != nil {
+		out = append(aclWarning(r), out...)
+	}
 	out = append(append(out, ""), t.written()...)
 	if m := d.Plan.Manifest; m != nil {
 		out = append(out, page.LabelRow(2, "planned from", page.Citation(m))...)
@@ -40,6 +43,8 @@ func (t *Applied) Print(w io.Writer) error {
 	}
 	if d.Plan.AfterCrash != nil && d.Complete() { // nearly every log has changed, and the plan has listed them
 		out = slices.Concat(out, crashRows(d.Plan), t.cautions(), t.dropped(0))
+	} else if d.Plan.Inseparable() != nil {
+		out = append(out, t.dropped(0)...)
 	} else {
 		out = slices.Concat(out, page.LabelRows("start", logs, maxApplied, "repair.json"), t.cautions(), t.dropped(maxApplied))
 	}
@@ -170,8 +175,13 @@ func bytesOf(x *repair.Dropped) string {
 // next says how to check the result and put it in place.
 func (t *Applied) next() []string {
 	d := t.Done
-	if d.Plan.AfterCrash != nil && d.OK() && t.extendedAll() {
-		return t.restart()
+	switch {
+	case d.Plan.AfterCrash != nil && d.OK() && t.extendedAll():
+		return restartSteps(t.installSteps(), d.Plan, t.resultPaths())
+	case d.Plan.Adopted != nil:
+		return t.afterAdoption()
+	case d.Plan.Rebuilt != nil:
+		return t.afterRebuild()
 	}
 	check := "  " + onPaths(t.resultPaths(), "predict", "start")
 	if d.Out == "" {
@@ -200,16 +210,16 @@ func (t *Applied) extendedAll() bool {
 	})
 }
 
-// restart lists the steps after a crash of all in-sync replicas.
-func (t *Applied) restart() []string {
-	var s page.Steps
+// installSteps begins the steps of a repair that all brokers need before any of them starts.
+func (t *Applied) installSteps() *page.Steps {
+	s := new(page.Steps)
 	if backups := t.Done.Backups; len(backups) > 0 { // not on a line of its own, where it would pass for a step
 		s.Out = []string{"Until a broker starts, this can be reverted with " + visible.Command("kafsck", "repair", "undo", backups[0]), ""}
 	} else {
 		s.Step("Put the result in place. Run this on each stopped broker, and %s", installNotes)
 		s.Run(t.installCommands(maxInstalls)...)
 	}
-	return restartSteps(&s, t.Done.Plan, t.resultPaths())
+	return s
 }
 
 func (t *Applied) undo() []string {
@@ -227,7 +237,10 @@ func (t *Applied) resultPaths() (paths []string) {
 		paths = append(paths, d.Out)
 	}
 	for i := range d.Plan.Roots {
-		if r := &d.Plan.Roots[i]; !r.Bundle && !r.File && !r.New && (d.Out == "" || !isRepaired(d, i)) {
+		switch r := &d.Plan.Roots[i]; {
+		case r.New && d.Out == "":
+			paths = append(paths, r.Place)
+		case !r.Bundle && !r.File && !r.New && !r.Earlier && (d.Out == "" || !isRepaired(d, i)):
 			paths = append(paths, r.Path)
 		}
 	}
@@ -260,7 +273,11 @@ func (t *Applied) installCommands(limit int) (out []string) {
 		if r.Broker != nil {
 			who += fmt.Sprintf(" (broker %d)", *r.Broker)
 		}
-		out = append(out, "# "+who, visible.Command("mv", to, aside), visible.Command("cp", "-a", from+"/.", to))
+		if out = append(out, "# "+who); r.New { // the controller's directory may be gone, or formatted again
+			out[len(out)-1] = fmt.Sprintf("# controller %d", *r.Broker)
+			out = append(out, visible.Command("mkdir", "-p", to))
+		}
+		out = append(out, visible.Command("mv", to, aside), visible.Command("cp", "-a", from+"/.", to))
 	}
 	return out
 }

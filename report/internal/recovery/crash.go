@@ -36,15 +36,15 @@ func crashRows(p *repair.Plan) (out []string) {
 		row("extended", "%s of %s, with %s (%s) from the longest copies", words.Count(replicas, "replica", "replicas"),
 			words.Count(len(partitions), "partition", "partitions"), words.Count(records, "record", "records"), words.Bytes(bytes))
 	}
-	if list := transactionsEndedBy(after, repair.ByPlan); len(list) > 0 {
+	if list := transactionsEndedBy(after.Transactions, repair.ByPlan); len(list) > 0 {
 		commits := len(slices.DeleteFunc(slices.Clone(list), func(t repair.CrashTxn) bool { return !t.Committed() }))
 		row("markers", "recreated for %s (%s committed). No disk has these markers, but other files prove the outcome",
 			words.Count(len(list), "transaction", "transactions"), words.Comma(commits))
 	}
-	if list := transactionsEndedBy(after, repair.ByCoordinator); len(list) > 0 {
+	if list := transactionsEndedBy(after.Transactions, repair.ByCoordinator); len(list) > 0 {
 		row("open", "%s, which the coordinator still knows and ends by itself", words.Count(len(list), "transaction", "transactions"))
 	}
-	if list := transactionsEndedBy(after, repair.ByOperator); len(list) > 0 {
+	if list := transactionsEndedBy(after.Transactions, repair.ByOperator); len(list) > 0 {
 		row("hanging", "%s, to be ended after the start", words.Count(len(list), "transaction", "transactions"))
 	}
 	if ids := staleIDs(after, true); len(ids) > 0 {
@@ -91,8 +91,8 @@ func unextendedRows(after *repair.AfterCrash) (out []string) {
 	return page.LabelRows("NOT EXTENDED", rows, maxCautions, "--json")
 }
 
-func transactionsEndedBy(after *repair.AfterCrash, by repair.EndedBy) []repair.CrashTxn {
-	return slices.DeleteFunc(slices.Clone(after.Transactions), func(t repair.CrashTxn) bool { return t.EndedBy != by })
+func transactionsEndedBy(open []repair.CrashTxn, by repair.EndedBy) []repair.CrashTxn {
+	return slices.DeleteFunc(slices.Clone(open), func(t repair.CrashTxn) bool { return t.EndedBy != by })
 }
 
 func staleIDs(after *repair.AfterCrash, expired bool) (ids []string) {

@@ -5,7 +5,6 @@ import (
 	"path"
 	"slices"
 
-	"kafsck/broker"
 	"kafsck/incident"
 	"kafsck/internal/admin/kafkacmd"
 	"kafsck/internal/base/visible"
@@ -78,10 +77,7 @@ func placeSteps(s *page.Steps, p *repair.Plan, r *repair.Root, at string, list [
 		id = fmt.Sprint(*r.Broker)
 		who = "broker " + id
 	}
-	version, err := broker.ParseVersion(p.Kafka)
-	if err != nil {
-		version = broker.Latest
-	}
+	version := releaseOf(p)
 	pick := func(one, many string) string { return words.Plural(len(list), one, many) }
 	controllers := ""
 	if !version.Before(2, 8) {

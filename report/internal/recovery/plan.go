@@ -35,6 +35,8 @@ type RepairPlan struct {
 	Asked []string
 	// Undecoded: some batches were too large to decode their records.
 	Undecoded bool
+	// Replan is needed for a plan that adopts topics.
+	Replan Replan
 
 	cost         verdict.RepairCost
 	followers    verdict.SelfTruncating
@@ -54,6 +56,9 @@ func (t *RepairPlan) Add(p *incident.Partition) {
 // Print writes the verdict, each action, what is left, and the next command.
 func (t *RepairPlan) Print(w io.Writer) error {
 	p := t.Plan
+	if p.Inseparable() != nil {
+		return t.printInseparable(w)
+	}
 	cost := t.cost.Weigh(p)
 	out := slices.Concat(page.ReleaseDoubts(p.Kafka, p.KafkaDoubts), page.NewerHeadline(t.Paths), page.UnreadHeadline(t.Scope, "plan"), t.verdict(&cost), page.QuorumLines(t.Scope))
 	if p.AfterCrash == nil || t.repairsHotCopy() { // a controller that survived the crash is no reason to warn
@@ -94,6 +99,20 @@ func (t *RepairPlan) Print(w io.Writer) error {
 	out = append(out, page.ScopeLine(t.Scope, page.ScopeProse(t.Scope)+decoded))
 	out = append(out, next...)
 	return page.Write(w, out)
+}
+
+// printInseparable writes a plan that adopts topics or rebuilds the metadata. Its actions are listed only on request,
+// because none can be left out.
+func (t *RepairPlan) printInseparable(w io.Writer) error {
+	text := t.adoption
+	if t.Plan.Rebuilt != nil {
+		text = t.rebuilding
+	}
+	body, next := text()
+	if t.Paths.Full {
+		body = append(body, t.actions()...)
+	}
+	return page.Write(w, slices.Concat(body, []string{"", page.ScopeLine(t.Scope, page.ScopeProse(t.Scope))}, next))
 }
 
 // maxLeft is how many kinds of unrepaired findings are printed without --full.
@@ -317,7 +336,7 @@ func (t *RepairPlan) apply(plan string) string {
 	list := t.confirmed()
 	for _, a := range list {
 		name := a.ID
-		if len(list) > page.FewPartitions {
+		if len(list) > page.FewPartitions || t.Plan.Inseparable() != nil {
 			name = string(a.Kind)
 		}
 		if !slices.Contains(parts, name) {

@@ -35,7 +35,7 @@ func restartSteps(s *page.Steps, p *repair.Plan, result []string) []string {
 	} else {
 		s.Step("Keep producers and consumers stopped. Start the brokers, in any order, and wait until no partition is under-replicated.")
 	}
-	abortSteps(s, after)
+	abortSteps(s, after.Transactions)
 	if bundled {
 		result = []string{after.BundleFolder} // kafsck groups judges them as they are once extended
 	}
@@ -72,8 +72,8 @@ func absentBrokers(after *repair.AfterCrash) (ids []int32) {
 }
 
 // abortSteps ends the transactions that would hang. It never aborts one that is known to be committed.
-func abortSteps(s *page.Steps, after *repair.AfterCrash) {
-	hanging := transactionsEndedBy(after, repair.ByOperator)
+func abortSteps(s *page.Steps, open []repair.CrashTxn) {
+	hanging := transactionsEndedBy(open, repair.ByOperator)
 	committed := slices.DeleteFunc(slices.Clone(hanging), func(t repair.CrashTxn) bool { return !t.Committed() })
 	if hanging = slices.DeleteFunc(hanging, func(t repair.CrashTxn) bool { return t.Committed() }); len(hanging) > 0 {
 		var records int64

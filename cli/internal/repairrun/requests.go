@@ -1,0 +1,73 @@
+package repairrun
+
+import (
+	"net"
+	"slices"
+	"strconv"
+	"strings"
+
+	"kafsck/internal/admin/clusterstate"
+	"kafsck/internal/base/exit"
+	"kafsck/internal/formats/wire"
+	"kafsck/repair"
+)
+
+// defaultListener is the controller listener of Kafka's sample configurations.
+const defaultListener = "CONTROLLER"
+
+// ParseAdoptions parses the values of --adopt, each TOPIC or TOPIC@ID.
+func ParseAdoptions(values []string) (list []repair.AdoptRequest, err error) {
+	for _, value := range values {
+		var r repair.AdoptRequest
+		var hasID bool
+		r.Topic, r.ID, hasID = strings.Cut(strings.TrimSpace(value), "@")
+		id, idErr := wire.ParseUUID(r.ID)
+		switch {
+		case r.Topic == "" || hasID && idErr != nil:
+			return nil, exit.Usagef("--adopt %q: want TOPIC, or TOPIC@ID with the topic id of the old topic", value)
+		case clusterstate.InternalTopicSettings(r.Topic) != nil:
+			return nil, exit.Usagef("--adopt %s: Kafka's own topics refer to the producer ids and leader epochs of the old metadata, so they cannot be adopted alone", r.Topic).
+				Hint("kafsck repair plan --rebuild-metadata --controller ID PATH...")
+		case slices.ContainsFunc(list, func(other repair.AdoptRequest) bool { return other.Topic == r.Topic }):
+			return nil, exit.Usagef("--adopt names topic %s twice", r.Topic)
+		case hasID:
+			r.ID = id.String()
+		}
+		list = append(list, r)
+	}
+	return list, nil
+}
+
+// ParseControllers parses the values of --controller: ID for a static quorum, and ID@[LISTENER://]HOST:PORT for a
+// dynamic one.
+func ParseControllers(values []string) (list []repair.Controller, err error) {
+	for _, value := range values {
+		c, ok := parseController(strings.TrimSpace(value))
+		switch {
+		case !ok:
+			return nil, exit.Usagef("--controller %q: want the node.id of a controller, such as 1, or ID@HOST:PORT for a dynamic quorum", value)
+		case slices.ContainsFunc(list, func(other repair.Controller) bool { return other.ID == c.ID }):
+			return nil, exit.Usagef("--controller names node %d twice", c.ID)
+		case len(list) > 0 && (list[0].Host == "") != (c.Host == ""):
+			return nil, exit.Usagef("--controller %s: give either all controllers an address, for a dynamic quorum, or none", value)
+		}
+		list = append(list, c)
+	}
+	return list, nil
+}
+
+func parseController(value string) (c repair.Controller, ok bool) {
+	number, address, dynamic := strings.Cut(value, "@")
+	id, err := strconv.ParseInt(number, 10, 32)
+	if c.ID = int32(id); err != nil || id < 0 || !dynamic {
+		return c, err == nil && id >= 0
+	}
+	c.Listener = defaultListener
+	if listener, rest, named := strings.Cut(address, "://"); named {
+		c.Listener, address = strings.ToUpper(listener), rest // Kafka normalises listener names to upper case
+	}
+	host, portText, err := net.SplitHostPort(address)
+	port, portErr := strconv.ParseUint(portText, 10, 16)
+	c.Host, c.Port = host, uint16(port)
+	return c, err == nil && portErr == nil && port > 0 && host != "" && c.Listener != "" && !strings.ContainsAny(address, " \t")
+}

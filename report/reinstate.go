@@ -1,0 +1,9 @@
+package report
+
+import "kafsck/report/internal/recovery"
+
+// The texts of an adoption that is not ready to be planned.
+type (
+	AdoptionSteps = recovery.AdoptionSteps
+	Replan        = recovery.Replan
+)
