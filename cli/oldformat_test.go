@@ -74,7 +74,13 @@ func TestAnswersWithoutEpochs(t *testing.T) {
 				plain := append(answers(t, "diff", "--json", path), answers(t, "loss", "--json", path)...)
 				plain = append(plain, answers(t, "ls", "--json", path)...)
 				logged := answers(t, append([]string{"loss", "--json", path}, logs...)...)
-				acked := answers(t, "loss", "--json", "--acks", filepath.Join(dir, "acks.jsonl"), path)
+				code, out, errs := kafsck("loss", "--json", "--acks", filepath.Join(dir, "acks.jsonl"), path)
+				acked := lines(t, out)
+				// These stages were copied before a leader used offsets again, and the file goes on after that.
+				older := strings.HasPrefix(stage, "stage-a") && name != "kip279-silent-fork"
+				if code > 3 || code >= 2 != older || errs != "" {
+					t.Errorf("%s: with acks: exit code %d: %s", stage, code, errs)
+				}
 				for part, w := range s.Partitions {
 					same := func(what string, got, want []string) {
 						t.Helper()
@@ -100,6 +106,10 @@ func TestAnswersWithoutEpochs(t *testing.T) {
 						if x.Leader != nil {
 							same("ruling with server logs", of(logged, part, "ruling", rulingText), []string{fmt.Sprint(brokerText(x.Leader), " guess true")})
 						}
+					}
+					if older {
+						basis := func(l map[string]any) string { return fmt.Sprint(l["basis"]) }
+						same("kinds of loss with later acks", of(acked, part, "loss", basis), of(plain, part, "loss", basis))
 					}
 					if x := w.WithAcks; x != nil {
 						got := of(acked, part, "loss", ackedText)

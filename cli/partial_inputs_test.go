@@ -41,6 +41,8 @@ func TestPartOfABusyCluster(t *testing.T) {
 		{"loss busy/incident", 3, "14 partitions have no leader; in 13 of them", "13 partitions have"},
 		{"--topic orders busy/incident/broker-5", 1, "may have the records", "OK"},
 		{"--topic orders --acks busy/acks.jsonl busy/healthy-frozen", 2, "acknowledged after the copy", "LOST"},
+		{"loss --acks busy/acks.jsonl busy/healthy-frozen/broker-1/orders-0", 2, "acknowledged after the copy", "LOST"},
+		{"--topic orders busy/incident/broker-1 busy/incident/broker-5", 1, "LOST at least 4,336 committed records", "all, from"},
 		{"--topic ledger hot-copies/reverse-order/broker-1", 0, "nothing is damaged", "hanging"},
 		{"loss --partition orders-0 busy/incident", 1, "high watermark, 992", "high watermark, 790"},
 	} {

@@ -58,6 +58,18 @@ func (l *AckLog) FirstReuseAfter(order int) (reuse int, found bool) {
 	return l.reuses[i], true
 }
 
+// InOneFile reports whether the acknowledgements with these two values of Order come from the same file. Only then
+// does their order say which was given first.
+func (l *AckLog) InOneFile(a, b int) bool {
+	end := 0
+	for _, f := range l.files {
+		if end += f.count; min(a, b) < end {
+			return max(a, b) < end
+		}
+	}
+	return true
+}
+
 // Answer says what the log knows of one record. An offset is acknowledged again
 // after a fork, so the value must match too.
 func (l *AckLog) Answer(partition string, offset int64, value []byte) Acked {

@@ -7,9 +7,11 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/fstest"
 
 	"kafsck/commitment"
 	"kafsck/incident"
+	"kafsck/internal/answer/verdict"
 	"kafsck/internal/testing/fixture"
 )
 
@@ -123,6 +125,69 @@ func TestAcksPastTheEndAfterAnUncleanElection(t *testing.T) {
 		p := inc.One(t.Context(), inc.Refs()[0])
 		if lost := slices.ContainsFunc(p.Losses, func(l incident.Loss) bool { return l.From != nil && *l.From == 9000 }); lost != wantLost {
 			t.Errorf("%s: offset 9000 lost: %v, want %v", stage, lost, wantLost)
+		}
+	}
+}
+
+// The acknowledgements of zookeeper-busy cover the whole run, and each copy only a part of it.
+func TestAcksThatAreNewerThanTheCopies(t *testing.T) {
+	t.Parallel()
+	tree := fixture.Tree(t, "zookeeper-busy")
+	var lines []string
+	for line := range strings.Lines(string(tree["acks.jsonl"].Data)) {
+		if strings.HasPrefix(line, `{"topic":"orders","partition":0,`) {
+			lines = append(lines, line)
+		}
+	}
+	join := func(files ...[]string) *commitment.AckLog {
+		var logs []*commitment.AckLog
+		for _, lines := range files {
+			log, err := commitment.ReadAcks(strings.NewReader(strings.Join(lines, "")), "acks.jsonl", false)
+			if err != nil {
+				t.Fatal(err)
+			}
+			logs = append(logs, log)
+		}
+		return commitment.JoinAcks(logs, false)
+	}
+	const beforeElection = 1245 // the old leaders acknowledged offsets 0 to 1244, and the new one 651 to 886
+	for _, c := range []struct {
+		folders      string
+		acks         *commitment.AckLog
+		lost         int64
+		undetermined bool
+	}{
+		{"healthy-frozen/broker-1", join(lines), 0, true},
+		{"healthy-frozen/broker-1 healthy-frozen/broker-2 healthy-frozen/broker-3", join(lines), 0, true},
+		{"incident/broker-2", join(lines), 0, true},
+		{"incident/broker-3", join(lines), 0, true},
+		{"incident/broker-1 incident/broker-2", join(lines), 594, false},
+		{"healed/broker-1", join(lines), 594, false},
+		{"healed/broker-1", join(lines[beforeElection:], lines[:beforeElection]), 594, false},
+	} {
+		disks := fstest.MapFS{}
+		for folder := range strings.FieldsSeq(c.folders) {
+			part(t, disks, "zookeeper-busy", folder+"/orders-0", folder+"/orders-0")
+		}
+		p := stories(t, incident.Options{Acks: c.acks}, disks)["orders-0"]
+		if lost := verdict.Total(p.Topic, p.Losses).Lost(); lost.Records != c.lost || len(p.Undetermined) > 0 != c.undetermined {
+			t.Errorf("%s with %s: lost %+v, undetermined %+v; want %d lost", c.folders, c.acks.Name, lost, p.Undetermined, c.lost)
+		}
+	}
+}
+
+// Compaction has removed records from this copy whose offsets a later leader used again.
+func TestCompactedRecordsAreNotLostToALaterLeader(t *testing.T) {
+	t.Parallel()
+	acks, err := commitment.ReadAcks(bytes.NewReader(fixture.Tree(t, "zookeeper-busy")["acks.jsonl"].Data), "acks.jsonl", false)
+	if err != nil {
+		t.Fatal(err)
+	}
+	disk := fstest.MapFS{}
+	part(t, disk, "zookeeper-busy", "incident/broker-2", "broker-2")
+	for name, p := range stories(t, incident.Options{Acks: acks, Match: func(topic string, _ int32) bool { return topic == "state" }}, disk) {
+		if len(p.Losses) > 0 || len(p.Undetermined) == 0 {
+			t.Errorf("%s: lost %s, undetermined %+v", name, lossLines(p.Losses, true), p.Undetermined)
 		}
 	}
 }

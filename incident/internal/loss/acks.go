@@ -1,14 +1,12 @@
 package loss
 
 import (
-	"cmp"
 	"math"
 	"slices"
 
 	"kafsck/commitment"
 	"kafsck/diff"
 	"kafsck/epoch"
-	"kafsck/incident/internal/compare"
 	"kafsck/incident/internal/model"
 	"kafsck/replica"
 )
@@ -36,11 +34,6 @@ func (j *Finder) ackedWithoutRecord(start int64) ([]model.Loss, error) {
 	// In a compacted log, a record that is gone may have been cleaned away. It is lost for certain only
 	// where its offset was used again, or lies beyond the end.
 	reused := map[int64]bool{}
-	for i := 1; i < len(acks); i++ {
-		if acks[i].Offset == acks[i-1].Offset && acks[i].Value != acks[i-1].Value {
-			reused[acks[i].Offset] = true
-		}
-	}
 	leader, end := j.p.Ruling.LeaderCopy, highestLogEnd(j.p)
 	if leader != nil {
 		end = leader.Log.LogEndOffset
@@ -75,8 +68,12 @@ func (j *Finder) ackedWithoutRecord(start int64) ([]model.Loss, error) {
 	if err != nil {
 		return nil, err
 	}
+	missing, truncation := j.withoutLaterAcks(missing, acks, lastHeld)
+	for a := range reuses(acks) {
+		reused[a.Offset] = reused[a.Offset] || a.Order < truncation
+	}
 	var out []model.Loss
-	for _, a := range j.beforeRestart(missing, lastHeld) {
+	for _, a := range missing {
 		k := id{a.Offset, j.comparable(a.Value)}
 		if !wanted[k] || j.p.Compacted() && !reused[a.Offset] && a.Offset < end {
 			continue
@@ -98,23 +95,6 @@ func (j *Finder) ackedWithoutRecord(start int64) ([]model.Loss, error) {
 		out = append(out, l)
 	}
 	return out, nil
-}
-
-// beforeRestart leaves out what was acknowledged after the start that followed a crash, if the copies were
-// taken before that start. The acknowledgements show such a start by using offsets a second time. lastHeld is
-// the Order of the last one whose record a copy has.
-func (j *Finder) beforeRestart(acks []commitment.Ack, lastHeld int) []commitment.Ack {
-	restart, restarted := j.inc.Options.Acks.FirstReuseAfter(lastHeld)
-	if !restarted || lastHeld < 0 || j.p.PendingCrash() == nil || len(j.p.ReadableLive()) == 0 {
-		return acks
-	}
-	log := cmp.Or(j.p.Ruling.LeaderCopy, j.p.ReadableLive()[0])
-	return slices.DeleteFunc(slices.Clone(acks), func(a commitment.Ack) bool {
-		if a.Order >= restart {
-			compare.AddUndetermined(j.p, log, a.Offset, a.Offset+1, "these copies were taken before a restart, and the records were acknowledged after that restart")
-		}
-		return a.Order >= restart
-	})
 }
 
 // comparable returns an acknowledged value as the records of the copies show it.

@@ -280,7 +280,7 @@ func withoutSkewedTraces(p *model.Partition, log *model.Copy, forked bool, trace
 			}
 			// Producers go on after a snapshot of a serving leader, and so does their log.
 			if w := log.Disk.Window; !w.Hot() && w.MayBeLater(w.ToMs) {
-				compare.AddUndetermined(p, log, *l.From, *l.To, "they were acknowledged after the copy was taken, or the end of the log was lost")
+				compare.AddUndetermined(p, log, *l.From, *l.To, acknowledgedLater)
 				return true
 			}
 		}

@@ -1,0 +1,91 @@
+package loss
+
+import (
+	"cmp"
+	"iter"
+	"math"
+	"slices"
+
+	"kafsck/commitment"
+	"kafsck/incident/internal/compare"
+	"kafsck/incident/internal/model"
+	"kafsck/kraft"
+)
+
+// withoutLaterAcks leaves out those of missing that may be newer than the copies, and reports them as undetermined.
+// Acknowledgements have no time, so their order decides: only those after the last one whose record a copy has can
+// be newer. lastHeld is the Order of that one, or -1. all are the partition's acknowledgements, by offset.
+// It also returns the result of laterTruncation.
+func (j *Finder) withoutLaterAcks(missing, all []commitment.Ack, lastHeld int) (earlier []commitment.Ack, truncation int) {
+	live := j.p.ReadableLive()
+	if len(live) == 0 {
+		return missing, math.MaxInt
+	}
+	log := cmp.Or(j.p.Ruling.LeaderCopy, slices.MaxFunc(live, func(a, b *model.Copy) int { return cmp.Compare(a.Log.LogEndOffset, b.Log.LogEndOffset) }))
+	end := log.Log.LogEndOffset
+	leaveOut := func(why string, later func(commitment.Ack) bool) {
+		missing = slices.DeleteFunc(missing, func(a commitment.Ack) bool {
+			if later(a) {
+				compare.AddUndetermined(j.p, log, a.Offset, a.Offset+1, why)
+			}
+			return later(a)
+		})
+	}
+	truncation, why := j.laterTruncation(log, all, lastHeld)
+	leaveOut(why, func(a commitment.Ack) bool { return a.Order >= truncation })
+	// The log was truncated if its last record has replaced another, or if it was written after offsets past its end.
+	truncated := slices.ContainsFunc(missing, func(a commitment.Ack) bool { return a.Offset == end-1 || a.Offset >= end && a.Order < lastHeld })
+	if !truncated && !log.Hot() && !mayHaveLostItsEnd(j.p, log) {
+		leaveOut(acknowledgedLater, func(a commitment.Ack) bool { return a.Offset >= end })
+	}
+	return missing, truncation
+}
+
+const acknowledgedLater = "they were acknowledged after the copy was taken, or the end of the log was lost"
+
+// laterTruncation returns the Order from which on the acknowledgements follow a truncation that the copies have not
+// been through, or math.MaxInt. They show a truncation by using offsets a second time.
+func (j *Finder) laterTruncation(log *model.Copy, all []commitment.Ack, lastHeld int) (order int, why string) {
+	acks := j.inc.Options.Acks
+	switch {
+	case lastHeld < 0:
+	case j.p.PendingCrash() != nil:
+		// The start after a crash concerns all partitions, so any of them may show it.
+		if restart, found := acks.FirstReuseAfter(lastHeld); found {
+			return restart, "these copies were taken before a restart, and the records were acknowledged after that restart"
+		}
+	case slices.ContainsFunc(j.p.Changes, func(c kraft.Change) bool { return c.Unclean && c.LeaderEpoch <= log.Log.LatestEpoch() }):
+		// This log has replaced records itself, which explains the offsets whatever the order of the lines.
+	default:
+		order = math.MaxInt
+		for a, before := range reuses(all) {
+			if a.Order > lastHeld && acks.InOneFile(before.Order, a.Order) {
+				order = min(order, a.Order)
+			}
+		}
+		return order, "they were acknowledged after the copy was taken, by a leader that used these offsets again. Add a newer copy of the leader to see what it has replaced"
+	}
+	return math.MaxInt, ""
+}
+
+// reuses yields each acknowledgement whose offset had another value before, with that earlier acknowledgement.
+func reuses(acks []commitment.Ack) iter.Seq2[commitment.Ack, commitment.Ack] {
+	return func(yield func(a, before commitment.Ack) bool) {
+		for i := 1; i < len(acks); i++ {
+			if a, before := acks[i], acks[i-1]; a.Offset == before.Offset && a.Value != before.Value && !yield(a, before) {
+				return
+			}
+		}
+	}
+}
+
+// mayHaveLostItsEnd reports whether the inputs show anything that can have shortened a log. Without such a sign, the
+// log looks exactly like a copy of one that has grown since.
+func mayHaveLostItsEnd(p *model.Partition, c *model.Copy) bool {
+	l := c.Log
+	above := func(checkpoint *int64) bool { return checkpoint != nil && *checkpoint > l.LogEndOffset }
+	unexplainedElection := l.LatestEpoch() > l.Lineage.Latest() && (len(p.Changes) == 0 || p.Stale)
+	return l.Empty() || above(l.HighWatermark) || above(l.RecoveryPoint) || len(p.Losses) > 0 ||
+		len(p.Crashes) > 0 || c.Disk.Window.LostPower || unexplainedElection ||
+		slices.ContainsFunc(p.Changes, func(x kraft.Change) bool { return x.Unclean && x.LeaderEpoch > l.Lineage.Latest() })
+}
