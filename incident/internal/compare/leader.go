@@ -31,7 +31,7 @@ func findPolicy(p *model.Partition) {
 		return
 	}
 	for _, c := range p.Copies {
-		if c.Log == nil || c.State != replica.Live {
+		if c.Log == nil || c.State != replica.Live && (p.Removal == "" || p.NameTaken) { // an entry has no topic id
 			continue
 		}
 		if f := c.Log.Partition.LogDir.CleanerOffsets; f != nil && f.OffsetFile != nil {
@@ -42,7 +42,8 @@ func findPolicy(p *model.Partition) {
 		}
 	}
 	for _, c := range p.Copies {
-		if c.Readable() && c.Log.Sparse {
+		// Once the settings are gone with the topic, a gap inside a segment is the cleaner's work too.
+		if c.Readable() && (c.Log.Sparse || p.Removal != "" && p.Metadata.Topic == nil && c.Log.Anomalies.Counts[replica.Gap] > 0) {
 			r.Policy, r.PolicySource = model.CompactPolicy, "batches"
 			return
 		}

@@ -20,7 +20,7 @@ import (
 // if it led, and what acknowledged records no copy has.
 func (j *Finder) Find() error {
 	p := j.p
-	if p.Ruling.Removed || j.p.Metadata.Foreign || !p.Ruling.Judged {
+	if p.Ruling.Removed || p.Metadata.Foreign || p.Removal != "" && len(p.Live()) == 0 || !p.Ruling.Judged {
 		return nil
 	}
 	defer nameAbsentHolders(p)

@@ -7,7 +7,6 @@ import (
 	"kafsck/commitment"
 	"kafsck/diff"
 	"kafsck/incident/internal/compare"
-	"kafsck/incident/internal/model"
 	"kafsck/incident/internal/reader"
 	"kafsck/kraft"
 	"kafsck/logdir"
@@ -36,16 +35,15 @@ func (j *Finder) ofThisTopic(missing []commitment.Ack, firstHeld *commitment.Ack
 	if len(live) == 0 {
 		return nil, nil
 	}
-	// In a single file, all that comes before the topic's first record is of an earlier topic, and nothing after it.
-	unclean := slices.ContainsFunc(j.p.Changes, func(c kraft.Change) bool { return c.Unclean })
+	// In a single file, all that follows a record of this topic is of this topic. The rest could only be if the
+	// log had been emptied, which takes an unclean election or a crash.
 	ordered := firstHeld != nil && len(j.inc.Options.Acks.Files()) == 1
-	beginsAtFirst := ordered && firstHeld.Offset <= model.Fullest(live).Log.LogStartOffset && !unclean && len(j.p.Crashes) == 0
-	neverWritten := model.Fullest(live).Log.LogEndOffset == 0 && len(j.p.Changes) == 1
+	doubt := len(j.p.Crashes) > 0 || slices.ContainsFunc(j.p.Changes, func(c kraft.Change) bool { return c.Unclean })
 	return slices.DeleteFunc(missing, func(a commitment.Ack) bool {
 		if ordered && a.Order > firstHeld.Order {
 			return false
 		}
-		if !beginsAtFirst && !neverWritten {
+		if doubt {
 			compare.AddUndetermined(j.p, live[0], a.Offset, a.Offset+1,
 				"the topic was deleted and created again, and these acknowledgements may be of either topic; give --acks only those since its creation")
 		}

@@ -14,12 +14,17 @@ func (cl *Cluster) TopicConfig(topic string) clusterstate.TopicConfig {
 }
 
 // Config resolves the settings of the partition's topic. The cluster state is ignored if it does
-// not know this topic, because any settings under that name would belong to another topic.
+// not know this topic, because any settings under that name would belong to another topic. A deleted
+// topic has the settings that it had last.
 func (p *Partition) Config() clusterstate.TopicConfig {
 	if p.Metadata.Topic == nil {
 		return clusterstate.NewTopicConfig(nil, p.Cluster.Properties, p.Topic)
 	}
-	return p.Cluster.TopicConfig(p.Metadata.Topic.Name)
+	config := p.Cluster.TopicConfig(p.Metadata.Topic.Name)
+	if p.Metadata.Removed {
+		return config.At(p.Metadata.Topic.RemovedAt - 1)
+	}
+	return config
 }
 
 // Numbering returns how the source of the cluster state numbers its changes.

@@ -95,8 +95,9 @@ func (w WayBack) RetentionSentence() string {
 		return ""
 	}
 	sum := verdict.SumRemains(list)
-	return "Retention removed " + remainingRecords(sum) + " of " + topicNames(list) + ". Brokers keep such files for " + millis(sum.DelayMs) +
-		words.If(sum.DelayAssumed, " by default", "") + ", or until a restart."
+	// A segment's timer is set when it is renamed, so a delay that was raised later does not apply to it.
+	return "Retention removed " + remainingRecords(sum) + " of " + topicNames(list) + ". The files go within " + millis(sum.DelayMs) +
+		words.If(sum.DelayAssumed, " (the default)", "") + ", or at a restart."
 }
 
 // Lifetime says how long the files of deleted topics last.
@@ -127,9 +128,11 @@ func (w WayBack) DeletedSteps() (b Blocks) {
 	if len(list) == 0 {
 		return nil
 	}
-	if sum := verdict.SumRemains(list); sum.Queued {
+	if sum := verdict.SumRemains(list); sum.Queued && sum.DelayMs >= oneDayMs {
+		b.step("If it was a mistake", "If that was a mistake, copy the files before then.")
+	} else if sum.Queued {
 		b.step("If it was a mistake", "If that was a mistake, copy the files before you start a stopped broker. On running brokers, raise the delay now, and set it back afterwards:")
-		b.Command(bodyIndent+2, "", visible.Command(kafkacmd.DelayDeletes(w.Release, max(oneDayMs, verdict.Sum(sum.DelayMs, sum.DelayMs)))...))
+		b.Command(bodyIndent+2, "", visible.Command(kafkacmd.DelayDeletes(w.Release, oneDayMs)...))
 	}
 	b.step(byExport, exportStep)
 	if len(list) > namedTopics {

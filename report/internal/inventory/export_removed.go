@@ -87,12 +87,8 @@ func newRemovedTopic(p *incident.Partition, why incident.Removal) removedTopic {
 		t.partitions++
 	}
 	t.partitions = max(t.partitions, int(p.Number)+1)
-	config := p.Config()
-	if old.RemovedAt >= 0 {
-		config = config.At(old.RemovedAt - 1)
-	}
 	for _, name := range keptSettings {
-		if s := config.Get(name); s.Origin == clusterstate.TopicLevel {
+		if s := p.Config().Get(name); s.Origin == clusterstate.TopicLevel {
 			t.settings = append(t.settings, name+"="+s.Value)
 		}
 	}

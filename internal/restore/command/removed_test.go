@@ -1,0 +1,73 @@
+package command
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"kafsck/export"
+	"kafsck/internal/base/exit"
+)
+
+const earlierTopicID = "l1NJhu2tRWerdFUtfRitcQ"
+
+func removedLine(topic, id, cluster string, topicGone bool) string {
+	return fmt.Sprintf(`{"type":"removed-partition","partition":"%s-0","topicId":%q,"clusterId":%q,"topicGone":%v}`, topic, id, cluster, topicGone)
+}
+
+// ofDeletedTopic returns records of an earlier topic with the name of a mock topic.
+func (m *mock) ofDeletedTopic(topic string, texts ...string) []*export.Record {
+	records := m.lose(topic, texts...)
+	for _, r := range records {
+		r.TopicID = earlierTopicID
+	}
+	return records
+}
+
+func TestDeletedTopicGoesToItsSuccessor(t *testing.T) {
+	m := newMock(t)
+	records := m.ofDeletedTopic("orders", "a=1", "b=2", "c=3", "d=4", "a=1")
+	records[1].State, records[3].State = export.Aborted, export.Open
+	m.save(records, removedLine("orders", earlierTopicID, clusterID, true))
+	if out := m.run(exit.Refused); !strings.Contains(out, "Create it first") {
+		t.Error(out)
+	}
+	m.topic("orders")
+	m.write("orders", "new=1") // at the offset of the first old record
+	for range 2 {
+		if out := m.run(0, "--execute"); strings.Contains(out, "--known") {
+			t.Error(out)
+		}
+		if got := m.texts("orders"); got != "new=1 a=1 c=3 a=1" {
+			t.Fatal(got)
+		}
+	}
+}
+
+func TestDeletedTopicGoesToAnotherClusterOnlyOnRequest(t *testing.T) {
+	m := newMock(t)
+	m.topic("orders")
+	m.save(m.ofDeletedTopic("orders", "a=1"), removedLine("orders", earlierTopicID, "anotherCluster", true))
+	m.run(exit.Refused, "--execute")
+	m.run(0, "--execute", "--to-topic", "orders")
+	if got := m.texts("orders"); got != "a=1" {
+		t.Error(got)
+	}
+}
+
+func TestRemovedRecordsAreRefusedIfRetentionWouldDeleteThemAgain(t *testing.T) {
+	m := newMock(t)
+	for topic, setting := range map[string]string{"young": "retention.ms=30000", "small": "retention.bytes=1", "enough": "retention.ms=3600000"} {
+		m.topic(topic, setting)
+		records := m.lose(topic, "a=1", "b=2") // a minute old
+		m.save(records, removedLine(topic, records[0].TopicID, clusterID, false))
+		if topic == "enough" {
+			m.run(0)
+			continue
+		}
+		name, _, _ := strings.Cut(setting, "=")
+		if out := m.run(exit.Refused, "--execute"); !strings.Contains(out, "--add-config "+name+"=") || strings.Contains(out, "set it back") {
+			t.Error(out)
+		}
+	}
+}
