@@ -59,11 +59,12 @@ var carriedValues = []string{"min-isr", "server-properties", "acks", "known", "s
 // portableFlags are the carried flags that name no path, and so hold on another host too.
 var portableFlags = []string{"--topic", "--partition", "--leader", "--min-isr", "--kafka"}
 
-// carriedFlags returns the flags of this call that verb needs too. A --partition or --adopt in extra
+// carriedFlags returns the flags of this call that verb needs too. A --partition in extra
 // replaces the filters, and a --topic replaces that filter.
 func carriedFlags(cmd, verb *cobra.Command, extra []string) []string {
 	var flags []string
-	named := slices.Contains(extra, "--partition") || slices.Contains(extra, "--adopt")
+	entire := slices.Contains(extra, "--adopt") || slices.Contains(extra, "--rebuild-metadata") // they refuse filters and --quick
+	named := entire || slices.Contains(extra, "--partition")
 	cmd.Flags().Visit(func(f *pflag.Flag) {
 		if verb.Flags().Lookup(f.Name) == nil {
 			return
@@ -98,7 +99,7 @@ func carriedFlags(cmd, verb *cobra.Command, extra []string) []string {
 		}
 	}
 	for _, name := range []string{"acks-complete", "stopped", quickFlag} {
-		if name == quickFlag && verb.Name() == "export" && !slices.Contains(extra, "--lost") {
+		if name == quickFlag && (entire || verb.Name() == "export" && !slices.Contains(extra, "--lost")) {
 			continue // any other export refuses the flag
 		}
 		if on, _ := cmd.Flags().GetBool(name); on && verb.Flags().Lookup(name) != nil {

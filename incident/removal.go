@@ -18,3 +18,6 @@ const (
 
 // Fullest returns the longest of some readable copies with the latest leader epoch.
 func Fullest(copies []*Copy) *Copy { return model.Fullest(copies) }
+
+// VoterIDs returns the node ids of a cluster's controllers, or nothing if no input names them.
+func VoterIDs(cl *Cluster) []int32 { return model.VoterIDs(cl) }

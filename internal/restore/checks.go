@@ -50,9 +50,9 @@ func hasPolicy(t *cluster.Topic, policy string) bool {
 
 func isCompacted(t *cluster.Topic) bool { return hasPolicy(t, "compact") }
 
-// sizeLimit is the largest batch that a topic accepts.
+// sizeLimit is the largest batch that a topic accepts. A batch must fit in one segment.
 func sizeLimit(t *cluster.Topic) int64 {
-	return min(t.Number("max.message.bytes", maxBatchBytes), t.Number("segment.bytes", math.MaxInt32))
+	return min(t.Number("max.message.bytes", maxBatchBytes), t.Number("segment.bytes", math.MaxInt32), t.Number("internal.segment.bytes", math.MaxInt32))
 }
 
 // checkIdentity makes sure that these are the cluster and the topics of the export, and that they may be used.
@@ -193,7 +193,7 @@ func (r *Restore) checkLimits(t *Topic) {
 		}
 		*list = append(*list, p)
 	}
-	for _, setting := range []string{"max.message.bytes", "segment.bytes"} {
+	for _, setting := range []string{"max.message.bytes", "segment.bytes", "internal.segment.bytes"} {
 		if limit := live.Number(setting, math.MaxInt64); all.largest > limit {
 			note(&r.Problems, CheckSize, setting, all.largest+all.largest/10, "A record needs %s bytes, and %s is %s.", words.Comma(all.largest), setting, words.Comma(limit))
 		}

@@ -32,8 +32,16 @@ const (
 	bodyIndent  = 7
 )
 
-// AdoptInstead is the label of the command that is an alternative to the export of -stray directories.
-const AdoptInstead = "Or, to keep the offsets: "
+// These label the commands that are alternatives to the export of -stray directories.
+const (
+	AdoptInstead   = "Or, to keep the offsets: "
+	RebuildInstead = "Or, with all nodes stopped, to get back all topics and the groups' offsets too: "
+)
+
+// usersTopics leaves out Kafka's own topics, which cannot be adopted.
+func usersTopics(list []verdict.TopicRemains) []verdict.TopicRemains {
+	return slices.DeleteFunc(slices.Clone(list), func(t verdict.TopicRemains) bool { return verdict.IsInternal(t.Topic) })
+}
 
 const (
 	byExport   = "Way back with new offsets"
@@ -184,9 +192,12 @@ func (w WayBack) export(list []verdict.TopicRemains, out string, flags ...string
 }
 
 func (w WayBack) adoptSteps(list []verdict.TopicRemains) (b Blocks) {
+	if list = usersTopics(list); len(list) == 0 {
+		return nil
+	}
 	b.step("Way back with the old offsets", "Or put the directories back, which keeps the offsets"+words.If(len(list) > namedTopics, "; add --adopt for each further topic:", ":"))
 	for i, t := range list {
-		if i == 0 || len(list) <= namedTopics && !verdict.IsInternal(t.Topic) {
+		if i == 0 || len(list) <= namedTopics {
 			b.Command(bodyIndent+2, "", w.adopt(t))
 		}
 	}
@@ -221,10 +232,14 @@ func (w WayBack) TopicBlocks() (b Blocks) {
 	return b
 }
 
-// AdoptStrays is the second way back for the topics of the finding topics-set-aside, whose export is the next command.
+// AdoptStrays gives the other ways back for the topics of the finding topics-set-aside, whose export is the next command.
 func (w WayBack) AdoptStrays() (b Blocks) {
-	if list := w.Topics(incident.RemovedAsStray); len(list) > 0 && w.StraySentence() == "" {
+	list := usersTopics(w.Topics(incident.RemovedAsStray))
+	if len(list) > 0 && w.StraySentence() == "" {
 		b.Command(0, AdoptInstead, w.adopt(list[0])+words.If(len(list) > 1, "  # add --adopt for each further topic", ""))
+	}
+	if len(w.Controllers) > 0 {
+		b.Command(0, RebuildInstead, w.Command("repair", "plan", "--rebuild-metadata", "--controller", words.Join(w.Controllers, ","), "--out", filepath.Join(w.OutDir, "plan.json")))
 	}
 	return b
 }

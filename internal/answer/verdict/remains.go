@@ -14,6 +14,9 @@ import (
 type Remains struct {
 	// Release is that of the cluster, for commands of Kafka's tools.
 	Release broker.Version
+	// Controllers is set if the groups' offsets are in -stray directories although nobody deleted them. The cluster
+	// has then lost all its metadata, which a rebuild for these controllers restores.
+	Controllers []int32
 
 	topics map[remainsKey]TopicRemains
 }
@@ -42,6 +45,9 @@ func (r *Remains) Add(p *incident.Partition) {
 	if r.topics == nil {
 		r.topics = map[remainsKey]TopicRemains{}
 		r.Release, _ = p.Cluster.ReleaseFor(broker.Latest, false)
+	}
+	if p.Topic == "__consumer_offsets" && len(p.Unserved) > 0 && r.Controllers == nil {
+		r.Controllers = incident.VoterIDs(p.Cluster)
 	}
 	key := remainsKey{p.Cluster, p.Topic, p.TopicID, x.Why}
 	t := r.topics[key]

@@ -103,12 +103,19 @@ func (d *Digest) addEvidence(t *Triage) {
 	d.Advice, d.Commands = append(d.Advice, v.CopyAdvice(), advice), append(d.Commands, commands...)
 }
 
+// alternatives says, by their label, what some commands replace.
+var alternatives = map[string]string{
+	salvageInstead:         "instead of the plan",
+	narrate.AdoptInstead:   "instead of the export; it keeps the offsets",
+	narrate.RebuildInstead: "instead of both, with all nodes stopped; it also keeps the groups' offsets",
+}
+
 // addSteps sorts the end of the verdict into advice and commands.
 func (d *Digest) addSteps(steps narrate.Blocks) {
 	for _, b := range steps {
 		switch b.Kind {
 		case narrate.CommandBlock:
-			d.Commands = append(d.Commands, b.Text+words.If(b.Label == salvageInstead, "  # instead of the plan", "")+words.If(b.Label == narrate.AdoptInstead, "  # instead of the export; it keeps the offsets", ""))
+			d.Commands = append(d.Commands, b.Text+words.Prefixed("  # ", alternatives[b.Label]))
 		case narrate.HeadlineBlock: // the wait for a missing disk, which comes before all other advice
 			d.Advice = slices.Insert(d.Advice, 0, words.Capital(b.Text)+".")
 		default:

@@ -95,6 +95,26 @@ func newRemovedTopic(p *incident.Partition, why incident.Removal) removedTopic {
 	return t
 }
 
+// createCommands returns a command for each topic. If they are many, those that are alike share one.
+func createCommands(topics []removedTopic) (commands []string) {
+	command := func(t removedTopic, name string) string {
+		return visible.Command(kafkacmd.NewTopic(t.release, name, t.partitions, t.replicas, t.settings...)...)
+	}
+	alike := map[string][]string{} // topic names by the command without one
+	for _, t := range topics {
+		alike[command(t, "")] = append(alike[command(t, "")], t.name)
+	}
+	for _, t := range topics {
+		switch names := alike[command(t, "")]; {
+		case len(names) <= page.ShownNames:
+			commands = append(commands, command(t, t.name))
+		case names[0] == t.name:
+			commands = append(commands, "printf '%s\\n' "+visible.Command(names...)+" | xargs -I TOPIC "+command(t, "TOPIC"))
+		}
+	}
+	return commands
+}
+
 // removedSteps ends the summary of an export of records that Kafka had removed.
 func (e *Export) removedSteps() []string {
 	if len(e.removed) == 0 || e.served && !e.Selected {
@@ -104,7 +124,8 @@ func (e *Export) removedSteps() []string {
 	if e.CSV {
 		return append(out, page.Wrap("", "Records cannot be restored from a CSV file. To restore them, export them without --format csv too.")...)
 	}
-	var commands, taken, pending, guessed, moved, retained []string
+	var create []removedTopic
+	var taken, pending, guessed, moved, retained []string
 	for _, t := range e.removed {
 		switch {
 		case verdict.IsInternal(t.name): // kafsck-restore never sends them
@@ -113,7 +134,7 @@ func (e *Export) removedSteps() []string {
 		case t.nameTaken:
 			taken = append(taken, t.name)
 		default:
-			commands = append(commands, visible.Command(kafkacmd.NewTopic(t.release, t.name, t.partitions, t.replicas, t.settings...)...))
+			create = append(create, t)
 			if !t.known {
 				guessed = append(guessed, t.name)
 			}
@@ -125,7 +146,7 @@ func (e *Export) removedSteps() []string {
 			}
 		}
 	}
-	if len(commands)+len(taken)+len(retained) == 0 {
+	if len(create)+len(taken)+len(retained) == 0 {
 		return nil
 	}
 	say := func(names []string, before, after string) {
@@ -138,8 +159,8 @@ func (e *Export) removedSteps() []string {
 	say(taken, "The name ", " belongs to a new topic, where these records will follow its own. To keep them apart, create another topic and add --to-topic NAME.")
 	say(moved, "If the cluster still has ", " with the same topic id, these replicas were only moved, and nothing needs to be restored.")
 	say(guessed, "For ", ", the numbers of partitions and replicas are those among these inputs; raise them if the topic had more.")
-	if len(commands) > 0 {
-		out = append(out, page.Wrap("", "Retention is off in the new "+words.Plural(len(commands), "topic", "topics")+", so that the old records stay. Set it, and any other settings, afterwards.")...)
+	if len(create) > 0 {
+		out = append(out, page.Wrap("", "Retention is off in the new "+words.Plural(len(create), "topic", "topics")+", so that the old records stay. Set it, and any other settings, afterwards.")...)
 	}
-	return append(out, page.NextSteps(append(commands, e.restoreCommand())...)...)
+	return append(out, page.NextSteps(append(createCommands(create), e.restoreCommand())...)...)
 }
