@@ -146,7 +146,7 @@ func checkDirectories(ctx context.Context, inc *model.Inputs, p *model.Partition
 	case explained || !p.Stale:
 	case p.Metadata.Topic == nil && p.TopicID != "" && quorum.KnowsAllTopics(inc, p.Cluster):
 		addFinding(p, finding.MetadataStale, finding.Warning, "", "", "no controller in the quorum knows this topic, so the next start renames its directories to -stray",
-			"If the topic was not deleted, the quorum has lost metadata. Copy every node before you start any of them. kafsck export saves the records.")
+			"If the topic was not deleted, the quorum has lost metadata. Start no node. If no newer copy of the metadata is left, use kafsck repair plan --rebuild-metadata.")
 	default:
 		addFinding(p, finding.MetadataStale, severity, "", "",
 			fmt.Sprintf("%s (newest epoch in the logs: %d); the leader is a guess", compare.WhyStale(p), p.LatestEpoch()), "")

@@ -106,7 +106,7 @@ func lastCopies(cl *model.Cluster, q *Loss, b *logdir.Broker) string {
 	}
 	if len(dirs) == 0 {
 		return "There is no other voter to fetch from and no other copy among the inputs. Look for a copy on the brokers and in backups. " +
-			"kafsck export can save the records without any metadata."
+			"If there is none, kafsck repair plan --rebuild-metadata writes new metadata from the partitions."
 	}
 	return "The copies in " + words.Some(dirs, 3) + " may be the last ones."
 }

@@ -106,7 +106,7 @@ func (st *Starter) worstObstacle(node *logdir.Broker, v broker.Version, unread *
 	}
 	if f, file := settingsOf(st.cl, node); metadataAbsent(st.cl, node) && f.HasRole(serverprops.Controller) && len(f.Voters()) == 0 && allDirsGiven(st.cl, node) {
 		all = append(all, obstacle{file: file, why: "it makes this node a controller, but none of its directories has a metadata log. If the node is the only voter, it either never comes up or renames every partition to -stray",
-			advice: "Copy the directories before any start, and look for __cluster_metadata-0 on the other nodes and in backups. kafsck export saves the records."})
+			advice: "Copy the directories before any start, and look for __cluster_metadata-0 on the other nodes and in backups. If there is none, use kafsck repair plan --rebuild-metadata."})
 	}
 	if st.lost == nil && state.dir != nil {
 		all = append(all, electionObstacle(st.inc, st.cl, node, state.dir))
@@ -202,7 +202,7 @@ func DescribeAbsence(inc *model.Inputs, cl *model.Cluster) string {
 		return ""
 	}
 	if slices.ContainsFunc(cl.Brokers, func(b *logdir.Broker) bool { return metadataAbsent(cl, b) }) {
-		return "If every node has lost __cluster_metadata-0, do not start any, because a start renames all partitions to -stray. kafsck export saves their records."
+		return "If every node has lost __cluster_metadata-0, do not start any, because a start renames all partitions to -stray. kafsck repair plan --rebuild-metadata writes new metadata."
 	}
 	voters := model.VoterIDs(cl)
 	if cl.Metadata == nil || len(voters) == 0 || len(inc.Clusters) > 1 || slices.ContainsFunc(voters, func(id int32) bool { return cl.Broker(id) != nil }) {

@@ -308,7 +308,7 @@ func DirectoryStart(ps *incident.PartitionStart) (out Lines) {
 // none.
 func StartCondition(brokers []*incident.BrokerStart) string {
 	if slices.ContainsFunc(brokers, func(b *incident.BrokerStart) bool { return b.MetadataAbsent }) {
-		return "the controllers still have __cluster_metadata-0, which these inputs lack. If the only controller has lost it, do not start: every partition would be renamed to -stray. kafsck export can save the records."
+		return "the controllers still have __cluster_metadata-0, which these inputs lack. If the only controller has lost it, do not start: every partition would be renamed to -stray. kafsck repair plan --rebuild-metadata writes new metadata."
 	}
 	var refetching []incident.BrokerRef
 	for _, b := range brokers {

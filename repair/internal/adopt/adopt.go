@@ -37,6 +37,8 @@ type topic struct {
 	current []*incident.Partition // those of its name among the PATHs
 	old     *oldTopic
 	newID   string
+	// compacted and mayPredate are the results of the old topic's methods of those names.
+	compacted, mayPredate bool
 }
 
 // Plan plans the adoption of some topics. The error is a *NotReady, a *reinstate.Refused, or one of those that
@@ -108,8 +110,11 @@ func (b *planner) find(r Request) (t *topic, exists bool, err error) {
 		}
 		oldTopics(all, earlier, t.newID, true)
 	}
-	t.old, err = chooseOld(r, all, t.newID)
-	return t, exists, err
+	if t.old, err = chooseOld(r, all, t.newID); err != nil {
+		return nil, false, err
+	}
+	t.compacted, t.mayPredate = t.old.compacted(), t.old.mayPredate(b.cluster)
+	return t, exists, nil
 }
 
 func (b *planner) read(inc *incident.Incident, name string, seen func(*incident.Partition)) (list []*incident.Partition, err error) {
@@ -164,7 +169,7 @@ func (b *planner) planTopic(t *topic) error {
 			c.Log.Release()
 		}
 	}
-	if policy := config.Get(clusterstate.CleanupPolicy); result.Expiry == nil && policy.Has("compact") && !t.old.compacted() {
+	if policy := config.Get(clusterstate.CleanupPolicy); result.Expiry == nil && policy.Has("compact") && !t.compacted {
 		result.Expiry = &plan.Expiry{Setting: policy.Name, Value: policy.Value}
 	}
 	result.RetentionUnknown = config.LogSettings(false).Delete && config.Get(clusterstate.RetentionMs).Assumed
@@ -183,8 +188,8 @@ func (b *planner) planPartition(t *topic, places []place, best *incident.Copy, e
 		}
 		log := reinstate.Read(b.Reader, b.rootOf(t.old.found[source], source), t.old.found[source], source)
 		log.SetEpoch(adoptedEpoch)
-		log.Close(markers, !stayOpen && t.old.mayPredate(b.cluster))
-		log.TopicID, log.HighWatermark, log.Compacted = t.newID, &log.End, t.old.compacted()
+		log.Close(markers, !stayOpen && t.mayPredate)
+		log.TopicID, log.HighWatermark, log.Compacted = t.newID, &log.End, t.compacted
 		root := b.ByDir[at.dir.Path]
 		a, promise := log.Action(plan.Adopt, root)
 		a.Does = fmt.Sprintf("%s (%s) from %s replace the empty log, with the new topic id and leader epoch %d", words.Offsets(log.Start, log.End), words.Count(log.Records, "record", "records"), source.Dir, adoptedEpoch)

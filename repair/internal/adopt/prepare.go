@@ -11,6 +11,7 @@ import (
 	"kafsck/internal/base/words"
 	"kafsck/kraft"
 	"kafsck/repair/internal/plan"
+	"kafsck/repair/internal/reinstate"
 	"kafsck/replica"
 )
 
@@ -108,12 +109,15 @@ func (o *oldTopic) settings() (values map[string]string, known bool) {
 // compacted reports whether the old topic's cleanup policy included compact, or its logs show compaction.
 func (o *oldTopic) compacted() bool {
 	values, _ := o.settings()
+	if policy, set := values[clusterstate.CleanupPolicy]; set {
+		return strings.Contains(policy, "compact")
+	}
 	for c, p := range o.found {
-		if c.Log.Sparse || p.Compacted() {
+		if reinstate.Compacted(p, c) {
 			return true
 		}
 	}
-	return strings.Contains(values[clusterstate.CleanupPolicy], "compact")
+	return false
 }
 
 // recreation describes the topic to create. Its replicas go where the old ones are, so that no log has to be

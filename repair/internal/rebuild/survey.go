@@ -70,9 +70,9 @@ func (b *planner) survey() (topics []*diskTopic, err error) {
 }
 
 func (t *diskTopic) add(d *diskPartition) {
-	t.partitions[d.Number], t.compacted = d, t.compacted || d.Compacted()
+	t.partitions[d.Number] = d
 	for _, c := range d.copies {
-		if t.compacted = t.compacted || c.Log.Sparse; c.State == replica.Live {
+		if t.compacted = t.compacted || reinstate.Compacted(d.Partition, c); c.State == replica.Live {
 			t.liveBytes += c.Log.Bytes
 		} else {
 			t.strayBytes += c.Log.Bytes

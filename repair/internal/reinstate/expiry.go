@@ -1,6 +1,7 @@
 package reinstate
 
 import (
+	"slices"
 	"time"
 
 	"kafsck/broker"
@@ -9,7 +10,15 @@ import (
 	"kafsck/internal/logs/logread"
 	"kafsck/internal/logs/stored"
 	"kafsck/repair/internal/plan"
+	"kafsck/replica"
 )
+
+// Compacted reports whether a copy is of a compacted topic. A directory that was set aside has lost its line in
+// cleaner-offset-checkpoint, so missing offsets have to serve as evidence.
+func Compacted(p *incident.Partition, c *incident.Copy) bool {
+	missing := func(a replica.Anomaly) bool { return a.Kind == replica.Gap || a.Kind == replica.SegmentGap }
+	return p.Compacted() || c.Log.Sparse || c.State != replica.Live && slices.ContainsFunc(c.Log.Anomalies.Kept, missing)
+}
 
 // horizon is how far ahead retention is predicted. Records that last a few more minutes are not saved.
 const horizon = 24 * time.Hour

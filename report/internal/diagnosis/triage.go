@@ -309,6 +309,7 @@ func (t *Triage) footer() (out []string) {
 	for _, sentence := range slices.Concat(t.limits(), t.remarks(page.ShowsDetail(t.Paths))) {
 		out = append(out, page.Wrap("", sentence)...)
 	}
+	out = append(out, page.RebuildLines(t.Paths, t.Scope)...)
 	if t.verdict.Class() <= verdict.Warning || page.ShowsDetail(t.Paths) { // during an incident it would only distract
 		out = append(out, terminal.Render(t.wayBack().RetentionBlocks())...)
 	}
@@ -323,7 +324,7 @@ func (t *Triage) limits() (out []string) {
 		out = append(out, "These inputs are one broker's data. "+words.Count(t.elsewhere, "partition is", "partitions are")+" led by other brokers, so a loss there cannot be seen.")
 	}
 	out = append(out, page.Limits(t.Scope)...)
-	if hint := page.QuorumHint(t.Paths, t.Scope); hint != "" && (page.ShowsAll(t.Paths) || !t.Scope.Metadata.Absent || len(t.conditions()) == 0) {
+	if hint := page.QuorumHint(t.Paths, t.Scope); hint != "" && !t.Scope.Metadata.Absent {
 		out = append(out, hint)
 	}
 	return out

@@ -69,7 +69,7 @@ type Condition struct {
 // Conditions returns the conditions of an OK.
 func Conditions(s *Scope) []Condition {
 	return slices.DeleteFunc([]Condition{
-		{"metadata-exist-elsewhere", words.If(s.Metadata.Absent, "the controllers still have their __cluster_metadata-0. If they have lost it, run kafsck repair plan before you start any node.", "")},
+		{"metadata-exist-elsewhere", words.If(s.Metadata.Absent, "the controllers still have their __cluster_metadata-0.", "")},
 		{"controllers-have-metadata", narrate.Refetching(s.Metadata.Refetching)},
 		{"other-directories-intact", s.DirsCondition},
 		{"no-later-election", LaterElection(s)},

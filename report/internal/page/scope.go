@@ -276,9 +276,9 @@ func LaterElection(s *Scope) string {
 
 // QuorumLines says what to do in case the controllers have lost their metadata. The inputs cannot show
 // whether they have. Verbs whose advice leads to starting a broker print these lines.
-func QuorumLines(s *Scope) []string {
-	if s.Quorum == "" {
-		return nil
+func QuorumLines(p *Paths, s *Scope) []string {
+	if s.Quorum == "" || s.Metadata.Absent {
+		return RebuildLines(p, s)
 	}
 	return Wrap("", s.Quorum)
 }

@@ -133,7 +133,7 @@ func (t *RepairPlan) adoption() (body, next []string) {
 	var records int64
 	for _, topic := range a.Topics {
 		names, records = append(names, topic.Name), records+topic.Records
-		rows = append(rows, fmt.Sprintf("%s: %s in %s, on %s", topic.Name, words.Count(topic.Records, "record", "records"), words.Count(topic.Partitions, "partition", "partitions"), page.BrokerIDs(topic.Brokers)))
+		rows = append(rows, fmt.Sprintf("%s: %s in %s, on %s", topic.Name, words.Count(topic.Records, "record", "records"), words.Count(topic.Partitions, "partition", "partitions"), brokerList(topic.Brokers)))
 		if topic.Expiry != nil {
 			warnings = append(warnings, page.Wrap("WARNING ", visible.Escape(expiryProse(topic.Name, topic.Expiry)))...)
 		}
@@ -224,6 +224,10 @@ func (t *Applied) afterAdoption() []string {
 	s.Step("Restart the clients. A consumer group has lost its positions in the old topic, so set them with kafka-consumer-groups.sh --reset-offsets, or auto.offset.reset decides where it reads.")
 	s.Step("Turn retention on again once it would delete nothing that you need.")
 	return s.Out
+}
+
+func brokerList(ids []int32) string {
+	return words.Plural(len(ids), "broker ", "brokers ") + words.Few(words.Each(ids), maxIDs)
 }
 
 // releaseOf returns the release that a plan was made for.

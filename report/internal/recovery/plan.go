@@ -60,7 +60,7 @@ func (t *RepairPlan) Print(w io.Writer) error {
 		return t.printInseparable(w)
 	}
 	cost := t.cost.Weigh(p)
-	out := slices.Concat(page.ReleaseDoubts(p.Kafka, p.KafkaDoubts), page.NewerHeadline(t.Paths), page.UnreadHeadline(t.Scope, "plan"), t.verdict(&cost), page.QuorumLines(t.Scope))
+	out := slices.Concat(page.ReleaseDoubts(p.Kafka, p.KafkaDoubts), page.NewerHeadline(t.Paths), page.UnreadHeadline(t.Scope, "plan"), t.verdict(&cost), page.QuorumLines(t.Paths, t.Scope))
 	if p.AfterCrash == nil || t.repairsHotCopy() { // a controller that survived the crash is no reason to warn
 		out = append(out, page.HotCopyLines(t.Scope, "This copy was taken from a running broker and lacks everything written since. Never put a repaired version of it back. Stop the broker and plan on its own files.")...)
 	}

@@ -62,7 +62,7 @@ func (t *RepairPlan) rebuilding() (body, next []string) {
 	row("brokers", "%s. These must be all brokers, with all their disks: any other would rename its partitions to -stray", words.Few(words.Each(r.Brokers), maxIDs))
 	if len(r.AbsentBrokers) > 0 {
 		row("", "%s, though not among the inputs, %s the replicas that the older metadata name. Records that only those replicas have are truncated when they return",
-			page.BrokerIDs(r.AbsentBrokers), words.Plural(len(r.AbsentBrokers), "keeps", "keep"))
+			brokerList(r.AbsentBrokers), words.Plural(len(r.AbsentBrokers), "keeps", "keep"))
 	}
 	row("replicas", "%s. The most complete copy leads, and the others catch up", words.List(counts))
 	if len(r.Empty) > 0 {
@@ -100,7 +100,7 @@ func controllerNames(r *repair.Rebuilt) string {
 }
 
 // truncatedPhrase says what diverged replicas lose when they start. Followers often lose the same records, so each
-// partition counts with its largest loss.
+// partition counts with its largest loss. Records below the leader's log start are not counted.
 func truncatedPhrase(r *repair.Rebuilt) string {
 	most, internal := map[string]int64{}, map[string]bool{}
 	for _, s := range r.Truncated {
@@ -116,12 +116,12 @@ func truncatedPhrase(r *repair.Rebuilt) string {
 	}
 	var parts []string
 	if len(most) > 0 {
-		parts = append(parts, fmt.Sprintf("%s in %s", words.Count(records, "record", "records"), words.Count(len(most), "partition", "partitions")))
+		parts = append(parts, fmt.Sprintf("at least %s in %s", words.Count(records, "record", "records"), words.Count(len(most), "partition", "partitions")))
 	}
 	if len(internal) > 0 {
-		parts = append(parts, "records in "+words.Count(len(internal), "partition", "partitions")+" of internal topics")
+		parts = append(parts, "the ends of "+words.Count(len(internal), "internal partition", "internal partitions"))
 	}
-	return "followers will truncate " + words.List(parts) + " that their leaders lack"
+	return "followers will truncate " + strings.Join(parts, ", and ")
 }
 
 // settingRows says where the settings come from, and lists those that kafsck chose, once for all topics that share them.
@@ -166,6 +166,7 @@ func (t *Applied) afterRebuild() []string {
 			s.Step("%s is the log directory of controller %d. Copy it to that node in place of the old one, and make Kafka's user its owner.", visible.Escape(root.Place), *root.Broker)
 		}
 	}
+	t.configurationStep(s)
 	exports := slices.ContainsFunc(r.Truncated, func(x repair.Surplus) bool {
 		return clusterstate.InternalTopicSettings(x.Topic) == nil && x.Records > 0
 	})
@@ -173,7 +174,6 @@ func (t *Applied) afterRebuild() []string {
 		s.Step("Before any start, save the diverged records, because %s:", truncatedPhrase(r))
 		s.Run(onPaths(t.resultPaths(), "export", "--lost", "--out", lostFile))
 	}
-	t.configurationStep(s)
 	s.Step("Keep all clients stopped. Start %s, then the brokers, and wait until no partition is under-replicated.", controllerNames(r))
 	if exports {
 		s.Step("Send the saved records again:")
