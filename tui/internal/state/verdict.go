@@ -222,7 +222,7 @@ func (w *Session) Advice() (lines narrate.Lines) {
 		lines.Add("", missingDisks(wait))
 	}
 	if r := &w.overall.Remains; len(r.Deleted())+len(r.Topics(incident.RemovedAsStray)) > 0 {
-		lines.Add("", "This command shows how to keep the files and get the records back: "+w.Command(""))
+		lines.Add("", "If the removed records are needed, this shows how to keep the files and get them back: "+w.Command(""))
 	}
 	return lines
 }

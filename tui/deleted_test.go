@@ -1,0 +1,13 @@
+package tui
+
+import (
+	"path/filepath"
+	"testing"
+
+	"kafsck/internal/testing/fixture"
+)
+
+func TestFirstScreenNamesWhatCanStillBeSaved(t *testing.T) {
+	stage := filepath.Join(fixture.Unpack(t, "deleted"), "recreated-and-retention")
+	opened(t, 120, 30, stage).sees("Topics oops and again were deleted; 600 records", "Retention removed 180 records of audit", "If the removed records are needed")
+}
