@@ -112,9 +112,10 @@ func (x *run) sameIdentity(r *root) error {
 			}
 			if t != nil && t.edit.Op == repair.Write && t.edit.Text != nil {
 				now := checkpoint.ParseMetaProperties([]byte(*t.edit.Text))
-				sameNode := now.Malformed == nil && now.NodeID == was.NodeID && now.HasNodeID == was.HasNodeID && now.ClusterID == was.ClusterID
+				sameNode := now.Malformed == nil && now.NodeID == was.NodeID && now.HasNodeID == was.HasNodeID
 				forNewQuorum := t.action.Confirm && (t.action.Kind == repair.RestoreMetadata || t.action.Kind == repair.RebuildMetadata)
-				if sameNode && (forNewQuorum || now.Version == was.Version && now.DirectoryID == was.DirectoryID) {
+				sameCluster := now.ClusterID == was.ClusterID || forNewQuorum && was.ClusterID == ""
+				if sameNode && sameCluster && (forNewQuorum || now.Version == was.Version && now.DirectoryID == was.DirectoryID) {
 					continue
 				}
 			}

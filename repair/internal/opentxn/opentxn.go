@@ -18,6 +18,8 @@ type Resolver struct {
 	// FromBundles limits the evidence to what every bundle has. Each broker reads its own logs whole, and would
 	// otherwise prove more than the others and write different markers.
 	FromBundles bool
+	// ReadOnly only reports who must end each transaction. The Result then has no batches.
+	ReadOnly bool
 
 	partitions   []*partition
 	coordinators map[coordinatorKey]*partition
@@ -29,6 +31,7 @@ type partition struct {
 	extension *tails.Extension      // nil unless it crashed
 	log       *replica.Log          // the longest
 	open      []replica.Transaction // at the end of the result
+	readOnly  bool
 }
 
 type coordinatorKey struct {
@@ -47,7 +50,7 @@ type Result struct {
 // Add takes in a partition with its extension, which may be nil. It reports whether the Result may have batches
 // for the partition.
 func (r *Resolver) Add(p *incident.Partition, x *tails.Extension) (pending bool) {
-	q := &partition{Partition: p, extension: x}
+	q := &partition{Partition: p, extension: x, readOnly: r.ReadOnly}
 	if x != nil && x.Longest != nil {
 		q.log = x.Longest.Log
 	} else if c := p.Ruling.LeaderCopy; c != nil && c.Readable() {
@@ -71,7 +74,7 @@ func (r *Resolver) Add(p *incident.Partition, x *tails.Extension) (pending bool)
 
 // writable reports whether a batch can be added after the end of all replicas.
 func (p *partition) writable() bool {
-	return p != nil && p.extension != nil && p.extension.Complete() && p.log.Lineage.Latest() >= 0
+	return p != nil && !p.readOnly && p.extension != nil && p.extension.Complete() && p.log.Lineage.Latest() >= 0
 }
 
 // onlyEndIsCut reports whether the longest log is intact up to its last batch. Torn bytes after that are dropped

@@ -34,6 +34,10 @@ type Rebuilt struct {
 	NotRebuilt []Unrebuilt `json:"notRebuilt"`
 	// Truncated is what followers remove when they start, because they have diverged from their leader.
 	Truncated []Surplus `json:"truncated,omitempty"`
+	// Transactions will hang, because the leader of their coordinator's log has lost them. StaleIDs are the
+	// transactional ids for which it has lost the latest producer epoch.
+	Transactions []CrashTxn `json:"transactions,omitempty"`
+	StaleIDs     []string   `json:"staleIds,omitempty"`
 	// Empty are the partitions of which no copy is known. They are created without records.
 	Empty []string `json:"empty,omitempty"`
 	// Restored counts the -stray directories that get their names back. LeftOut lists the directories with

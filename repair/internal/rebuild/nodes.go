@@ -28,12 +28,15 @@ func newID() (id wire.UUID) {
 	return id
 }
 
-// identifyDirs notes the directory.id that each log directory will have.
+// identifyDirs notes the cluster id, and the directory.id that each log directory will have.
 func (b *planner) identifyDirs() error {
+	if b.clusterID = b.cluster.ID; b.clusterID == "" { // brokers before 2.4 do not store it
+		b.clusterID = newID().String()
+	}
 	for _, node := range b.cluster.Brokers {
 		for _, d := range node.Dirs {
-			if !assemble.HasIdentity(d) {
-				return reinstate.Refuse("%s has no meta.properties that names its node and cluster. Repair that first with kafsck repair plan", d.Path)
+			if d.Meta == nil || d.Meta.Malformed != nil || !d.Meta.HasNodeID {
+				return reinstate.Refuse("%s has no meta.properties that names its node. Repair that first with kafsck repair plan", d.Path)
 			}
 			id, err := wire.ParseUUID(d.Meta.DirectoryID)
 			if fromZooKeeper := d.Meta.Version == 0; err != nil && (fromZooKeeper || b.result.Dynamic()) {
@@ -68,7 +71,7 @@ func (b *planner) planNodes() {
 				continue
 			}
 			if edits := b.metaEdit(root, node.ID); len(edits) > 0 {
-				b.addAction(plan.Action{Root: root.Index, Edits: edits, Does: "meta.properties for KRaft, with the same node and cluster id", Why: "a KRaft broker needs version 1 of that file"})
+				b.addAction(plan.Action{Root: root.Index, Edits: edits, Does: "meta.properties for KRaft, with the same node id", Why: "a KRaft broker needs version 1 of that file"})
 			}
 			if d.Metadata != nil && len(reinstate.Remove(d.Metadata)) > 0 {
 				b.addAction(plan.Action{Root: root.Index, Edits: reinstate.Remove(d.Metadata),
@@ -129,7 +132,7 @@ func (b *planner) metaEdit(root *assemble.Target, node int32) []plan.Edit {
 	if m := root.Dir.Meta; m != nil && m.Version == 1 && (id.IsZero() || m.DirectoryID == id.String()) {
 		return nil
 	}
-	return []plan.Edit{assemble.WriteKRaftMeta(node, b.cluster.ID, id)}
+	return []plan.Edit{assemble.WriteKRaftMeta(node, b.clusterID, id)}
 }
 
 // metadataEdits replace the metadata log of a log directory.

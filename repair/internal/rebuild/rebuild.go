@@ -12,6 +12,7 @@ import (
 	"kafsck/kraft"
 	"kafsck/logdir"
 	"kafsck/repair/internal/assemble"
+	"kafsck/repair/internal/opentxn"
 	"kafsck/repair/internal/plan"
 	"kafsck/repair/internal/reinstate"
 )
@@ -29,14 +30,16 @@ type planner struct {
 	olderSettings      []kraft.ConfigChange
 	olderTopicSettings map[string][]kraft.ConfigChange
 
+	clusterID    string
+	transactions opentxn.Resolver
 	producerID   int64                        // the highest on disk
 	leads        map[int32]int                // how many partitions each broker leads
 	directoryIDs map[*logdir.LogDir]wire.UUID // zero for a directory without one
 	replaced     map[*logdir.Partition]bool   // live directories whose files an action replaces
 }
 
-// Plan plans new metadata for some controllers. The incident must have been opened with Options.Files and
-// Options.Compare. The error is a *reinstate.Refused, or one of those that building any plan can have.
+// Plan plans new metadata for some controllers. The incident must have been opened with Options.Files,
+// Options.Compare and Options.Transactions. The error is a *reinstate.Refused, or one of those that building any plan can have.
 func Plan(ctx context.Context, inc *incident.Incident, controllers []plan.Controller, opt reinstate.Options) (*plan.Plan, error) {
 	cl, err := reinstate.Cluster(inc)
 	if err != nil {
@@ -44,7 +47,7 @@ func Plan(ctx context.Context, inc *incident.Incident, controllers []plan.Contro
 	}
 	b := &planner{Planner: assemble.NewPlanner(ctx, assemble.NewPlan(opt.Kafsck, broker.Latest, opt.Now), inc.Case, opt.Typed), inc: inc, cluster: cl, opt: opt,
 		result: &plan.Rebuilt{TimeMs: opt.Now.UnixMilli(), Controllers: slices.Clone(controllers)}, olderTopicSettings: map[string][]kraft.ConfigChange{},
-		leads: map[int32]int{}, directoryIDs: map[*logdir.LogDir]wire.UUID{}, replaced: map[*logdir.Partition]bool{}}
+		leads: map[int32]int{}, directoryIDs: map[*logdir.LogDir]wire.UUID{}, replaced: map[*logdir.Partition]bool{}, transactions: opentxn.Resolver{ReadOnly: true}}
 	if err := b.plan(); err != nil {
 		return nil, cmp.Or(b.Err(), err)
 	}
@@ -91,6 +94,7 @@ func (b *planner) plan() error {
 		b.leaveOut(t)
 	}
 	b.takeOverOlder()
+	b.findHanging()
 	for _, node := range b.cluster.Brokers {
 		if reinstate.HasPartitions(node) {
 			b.result.Brokers = append(b.result.Brokers, node.ID)

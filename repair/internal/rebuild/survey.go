@@ -2,19 +2,15 @@ package rebuild
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 
-	"kafsck/broker"
 	"kafsck/diff"
 	"kafsck/incident"
 	"kafsck/internal/formats/wire"
 	"kafsck/logdir"
-	"kafsck/repair/internal/assemble"
 	"kafsck/repair/internal/plan"
 	"kafsck/repair/internal/reinstate"
 	"kafsck/replica"
-	"kafsck/segment"
 )
 
 // diskTopic is what the disks hold under one name and topic id.
@@ -135,9 +131,10 @@ func (b *planner) chooseLeaders(d *diskPartition) error {
 	if r := &d.Ruling; r.Basis == incident.LeaderByFlag && r.LeaderCopy != nil {
 		best, d.best = r.LeaderCopy, []*incident.Copy{r.LeaderCopy}
 	}
-	d.best = slices.DeleteFunc(d.best, func(c *incident.Copy) bool { return !reinstate.Intact(b.Reader, c.Log) })
+	d.best = slices.DeleteFunc(d.best, func(c *incident.Copy) bool { return !reinstate.Intact(b.Reader, c.Log) || b.lacksRange(d, c) })
 	if len(d.best) == 0 {
-		return reinstate.Refuse("%s is the best copy of %s, but it is damaged, and a start could truncate it. Repair it first with kafsck repair plan, or choose another leader with --leader %s=BROKER", best.Dir, d.Name, d.Name)
+		return reinstate.Refuse("%s is the longest copy of %s, but it is damaged, or lacks offsets that another copy has. First repair the logs with kafsck repair plan, "+
+			"without --rebuild-metadata, and then plan the rebuild on the result. Or choose another leader with --leader %s=BROKER", best.Dir, d.Name, d.Name)
 	}
 	for _, x := range d.Divergences {
 		if x.Kind == diff.SameEpochConflict || x.Kind == diff.ContentFork {
@@ -154,73 +151,20 @@ func (b *planner) chooseLeaders(d *diskPartition) error {
 	return nil
 }
 
-// noteProducers raises the highest known producer id. The newest snapshot also has producers whose batches were deleted.
-func (b *planner) noteProducers(l *replica.Log) {
-	if l.Producers != nil {
-		for _, p := range l.Producers.All() {
-			b.producerID = max(b.producerID, p.ProducerID)
-		}
+// lacksRange reports whether a copy has a gap that another copy could fill. A leader never fetches those records.
+func (b *planner) lacksRange(d *diskPartition, c *incident.Copy) bool {
+	if c.State != replica.Live || d.Compacted() {
+		return false
 	}
-	if l.Producers == nil || l.Producers.Overflow {
-		for block := range b.Blocks(l, 0, l.LogEndOffset) {
-			if block.Whole() {
-				b.producerID = max(b.producerID, block.ProducerID)
-			}
-		}
-	}
-	for _, s := range slices.Backward(l.Partition.Segments) {
-		if s.Snapshot != nil {
-			b.Check(b.noteSnapshot(s.Snapshot))
-			return
-		}
-	}
-}
-
-func (b *planner) noteSnapshot(file *logdir.File) error {
-	f, err := file.Open()
-	if err != nil {
-		return fmt.Errorf("%s: %w", file.Path, err)
-	}
-	defer f.Close()
-	highest := b.producerID
-	snapshot, err := segment.WalkSnapshot(f, file.Size, func(e segment.ProducerEntry) { highest = max(highest, e.ProducerID) })
-	if err == nil && snapshot.Problem == nil {
-		b.producerID = highest
-	}
-	return err
-}
-
-// prepareDirs adds the actions that make the directories of a topic fit the new metadata: a -stray directory gets its
-// name back, and one without a topic id gets that.
-func (b *planner) prepareDirs(t *diskTopic, d *diskPartition) {
-	for _, c := range d.copies {
-		dir, root := c.Log.Partition, b.ByDir[c.Dir]
-		if c.State == replica.Live && dir.HasTopicID {
+	for _, a := range c.Log.Anomalies.Kept {
+		if a.Kind != replica.Gap && a.Kind != replica.SegmentGap || a.To <= c.Log.LogStartOffset {
 			continue
 		}
-		var a plan.Action
-		var promise plan.Promise
-		if c.State == replica.Stray || c.Log.HasFlaws() && reinstate.Intact(b.Reader, c.Log) { // the second has a torn end
-			log := reinstate.Read(b.Reader, root, d.Partition, c)
-			log.TopicID, log.Compacted = t.id.String(), t.compacted
-			a, promise = log.Action(plan.RebuildMetadata, root)
-			b.replaced[root.Live[d.Name]] = true
-		} else {
-			a = plan.Action{Root: root.Index, Partition: d.Name, Dir: d.Name, Edits: []plan.Edit{assemble.WriteTopicID(d.Name, t.id.String())}}
-			loaded, err := broker.LoadReplica(b.Ctx, dir, b.release)
-			if !b.Check(err) {
-				return
+		for _, other := range d.copies {
+			if other != c && b.Find(other.Log, a.From, (*replica.Block).Whole) != nil {
+				return true
 			}
-			promise = plan.Promise{Root: root.Index, Dir: d.Name, Partition: d.Name, LogStartOffset: loaded.LogStartOffset, LogEndOffset: loaded.LogEndOffset, Epochs: assemble.EpochPairs(loaded.Epochs)}
 		}
-		c.Log.Release()
-		a.Does, a.Why = "partition.metadata with the topic id "+t.id.String(), "a KRaft broker renames a directory without a topic id to -stray"
-		if c.State == replica.Stray {
-			a.Edits = append(a.Edits, reinstate.Remove(dir)...)
-			a.Does, a.Why = assemble.DirName(dir)+" gets its name back", "a broker set it aside because its metadata did not know the topic"
-			b.result.Restored++
-		}
-		b.addAction(a)
-		b.Plan.Promises = append(b.Plan.Promises, promise)
 	}
+	return false
 }

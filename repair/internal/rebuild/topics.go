@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"math"
-	"path"
 	"slices"
 	"strconv"
 
@@ -13,10 +12,8 @@ import (
 	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/formats/wire"
 	"kafsck/kraft"
-	"kafsck/repair/internal/assemble"
 	"kafsck/repair/internal/plan"
 	"kafsck/repair/internal/reinstate"
-	"kafsck/replica"
 )
 
 // epochMargin and producerMargin are the distances from the highest leader epoch and producer id on disk.
@@ -103,6 +100,7 @@ func (b *planner) addTopic(t *diskTopic) error {
 		differ = differ || len(d.best) < len(p.Replicas)
 		b.result.Truncated = append(b.result.Truncated, d.truncated...)
 		b.prepareDirs(t, d)
+		b.transactions.Add(d.Partition, d.asStarted())
 		if known != nil {
 			topic.Expiry = reinstate.AddExpiry(b.Reader, topic.Expiry, d.best[0], clusterstate.NewTopicConfig(b.older.State, b.cluster.Properties, t.name).OnBroker(p.Leader), b.opt.Now)
 		}
@@ -219,20 +217,4 @@ func (b *planner) settings(t *diskTopic, topic *plan.RebuiltTopic, replicasDiffe
 		list = append(list, plan.Setting{Name: name, Value: values[name]})
 	}
 	return list
-}
-
-// leaveOut deals with the directories of a topic that is not rebuilt. Empty live ones are removed, since they would
-// become -stray. Those with records stay as they are, and are listed.
-func (b *planner) leaveOut(t *diskTopic) {
-	for _, number := range slices.Sorted(maps.Keys(t.partitions)) {
-		for _, c := range t.partitions[number].copies {
-			dir, root := c.Log.Partition, b.ByDir[c.Dir]
-			if c.Log.Bytes > 0 {
-				b.result.LeftOut = append(b.result.LeftOut, path.Join(root.Spec.Name, assemble.DirName(dir)))
-			} else if edits := reinstate.Remove(dir); c.State == replica.Live && !b.replaced[dir] && len(edits) > 0 {
-				b.addAction(plan.Action{Root: root.Index, Partition: dir.Name(), Dir: dir.Name(), Edits: edits,
-					Does: "the empty directory is removed", Why: "it belongs to a topic that the new metadata do not have"})
-			}
-		}
-	}
 }

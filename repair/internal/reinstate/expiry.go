@@ -17,7 +17,9 @@ import (
 // cleaner-offset-checkpoint, so missing offsets have to serve as evidence.
 func Compacted(p *incident.Partition, c *incident.Copy) bool {
 	missing := func(a replica.Anomaly) bool { return a.Kind == replica.Gap || a.Kind == replica.SegmentGap }
-	return p.Compacted() || c.Log.Sparse || c.State != replica.Live && slices.ContainsFunc(c.Log.Anomalies.Kept, missing)
+	l := c.Log
+	beginsLate := len(l.Lineage) > 0 && l.Lineage[0].From > l.Segments[0].BaseOffset
+	return p.Compacted() || l.Sparse || c.State != replica.Live && (beginsLate || slices.ContainsFunc(l.Anomalies.Kept, missing))
 }
 
 // horizon is how far ahead retention is predicted. Records that last a few more minutes are not saved.

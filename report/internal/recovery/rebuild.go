@@ -71,6 +71,9 @@ func (t *RepairPlan) rebuilding() (body, next []string) {
 	if len(r.Truncated) > 0 {
 		row("diverged", "%s. repair apply prints the export that saves them before the start", truncatedPhrase(r))
 	}
+	if n := len(r.Transactions); n > 0 {
+		row("hanging", "%s, to be ended after the start", words.Count(n, "transaction", "transactions"))
+	}
 	if r.Restored > 0 {
 		row("renamed", "%s from -stray to their old names", words.Count(r.Restored, "directory", "directories"))
 	}
@@ -175,12 +178,16 @@ func (t *Applied) afterRebuild() []string {
 		s.Run(onPaths(t.resultPaths(), "export", "--lost", "--out", lostFile))
 	}
 	s.Step("Keep all clients stopped. Start %s, then the brokers, and wait until no partition is under-replicated.", controllerNames(r))
+	abortSteps(s, r.Transactions)
 	if exports {
 		s.Step("Send the saved records again:")
 		s.Run(visible.Command("kafsck-restore", lostFile, "--bootstrap-server", kafkacmd.Broker))
 	}
 	s.Step("Create again what could not be rebuilt: %susers, quotas and settings. Then restart the clients.%s", words.If(slices.Contains(r.NotRebuilt, repair.NoACLs), "ACLs, ", ""),
 		words.If(slices.Contains(r.NotRebuilt, repair.NoTopicSettings), " Until you set their retention, the topics with chosen settings delete nothing, so watch the disk space.", ""))
+	if len(r.StaleIDs) > 0 {
+		s.Step("%s", staleIDAdvice(r.StaleIDs))
+	}
 	if kafkacmd.EligibleLeaders.In(v) {
 		s.Step("Eligible leader replicas had to be off for the first start. If the cluster used them, which is the default, turn them on:")
 		s.Run(visible.Command(kafkacmd.UpgradeFeature("eligible.leader.replicas.version", 1)...))

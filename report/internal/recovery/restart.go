@@ -46,7 +46,7 @@ func restartSteps(s *page.Steps, p *repair.Plan, result []string) []string {
 	}
 	clients := "Start the clients. Restart any that kept running: the brokers may have lost a producer's sequence numbers, and a consumer may be beyond the log end."
 	if ids := staleIDs(after, false); len(ids) > 0 {
-		clients += " The partitions would reject the transaction markers of " + visible.Escape(words.Few(ids, examples)) + ", so give those producers a new transactional.id."
+		clients += " " + staleIDAdvice(ids)
 	}
 	s.Step("%s", clients)
 	if bundled {
@@ -58,6 +58,10 @@ func restartSteps(s *page.Steps, p *repair.Plan, result []string) []string {
 	}
 	s.Run(onPaths(cluster, "loss", "--json") + " > " + knownFile)
 	return append(s.Out, "Next: "+onPaths(cluster, "--known", knownFile))
+}
+
+func staleIDAdvice(ids []string) string {
+	return "The partitions would reject the transaction markers of " + visible.Escape(words.Few(ids, examples)) + ", so give those producers a new transactional.id."
 }
 
 // absentBrokers returns the brokers whose replicas were not extended because their disks are missing.

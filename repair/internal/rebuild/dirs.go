@@ -1,0 +1,64 @@
+package rebuild
+
+import (
+	"maps"
+	"path"
+	"slices"
+
+	"kafsck/broker"
+	"kafsck/repair/internal/assemble"
+	"kafsck/repair/internal/plan"
+	"kafsck/repair/internal/reinstate"
+	"kafsck/replica"
+)
+
+// prepareDirs adds the actions that make the directories of a topic fit the new metadata: a -stray directory gets its
+// name back, and one without a topic id gets that.
+func (b *planner) prepareDirs(t *diskTopic, d *diskPartition) {
+	for _, c := range d.copies {
+		dir, root := c.Log.Partition, b.ByDir[c.Dir]
+		if c.State == replica.Live && dir.HasTopicID {
+			continue
+		}
+		var a plan.Action
+		var promise plan.Promise
+		if c.State == replica.Stray || c.Log.HasFlaws() && reinstate.Intact(b.Reader, c.Log) { // the second has a torn end
+			log := reinstate.Read(b.Reader, root, d.Partition, c)
+			log.TopicID, log.Compacted = t.id.String(), t.compacted
+			a, promise = log.Action(plan.RebuildMetadata, root)
+			b.replaced[root.Live[d.Name]] = true
+		} else {
+			a = plan.Action{Root: root.Index, Partition: d.Name, Dir: d.Name, Edits: []plan.Edit{assemble.WriteTopicID(d.Name, t.id.String())}}
+			loaded, err := broker.LoadReplica(b.Ctx, dir, b.release)
+			if !b.Check(err) {
+				return
+			}
+			promise = plan.Promise{Root: root.Index, Dir: d.Name, Partition: d.Name, LogStartOffset: loaded.LogStartOffset, LogEndOffset: loaded.LogEndOffset, Epochs: assemble.EpochPairs(loaded.Epochs)}
+		}
+		c.Log.Release()
+		a.Does, a.Why = "partition.metadata with the topic id "+t.id.String(), "a KRaft broker renames a directory without a topic id to -stray"
+		if c.State == replica.Stray {
+			a.Edits = append(a.Edits, reinstate.Remove(dir)...)
+			a.Does, a.Why = assemble.DirName(dir)+" gets its name back", "a broker set it aside because its metadata did not know the topic"
+			b.result.Restored++
+		}
+		b.addAction(a)
+		b.Plan.Promises = append(b.Plan.Promises, promise)
+	}
+}
+
+// leaveOut deals with the directories of a topic that is not rebuilt. Empty live ones are removed, since they would
+// become -stray. Those with records stay as they are, and are listed.
+func (b *planner) leaveOut(t *diskTopic) {
+	for _, number := range slices.Sorted(maps.Keys(t.partitions)) {
+		for _, c := range t.partitions[number].copies {
+			dir, root := c.Log.Partition, b.ByDir[c.Dir]
+			if c.Log.Bytes > 0 {
+				b.result.LeftOut = append(b.result.LeftOut, path.Join(root.Spec.Name, assemble.DirName(dir)))
+			} else if edits := reinstate.Remove(dir); c.State == replica.Live && !b.replaced[dir] && len(edits) > 0 {
+				b.addAction(plan.Action{Root: root.Index, Partition: dir.Name(), Dir: dir.Name(), Edits: edits,
+					Does: "the empty directory is removed", Why: "it belongs to a topic that the new metadata do not have"})
+			}
+		}
+	}
+}
