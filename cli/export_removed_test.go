@@ -104,7 +104,8 @@ func TestAcknowledgementsOfAnEarlierTopic(t *testing.T) {
 			removeAll(t, stage+"/*/*/again-0.*-delete")
 		}
 		mustPrint(t, 0, "nothing is lost", "--topic", "again", "--acks", acks, stage)
-		mustPrint(t, 1, "1 committed record of again-0", "--topic", "again", "--acks", more, stage)
+		// One of the new topic is still reported. The brokers were running, so it may be newer than the copies.
+		mustPrint(t, 2, "broker 1 lacks offset 7:", "--topic", "again", "--acks", more, stage)
 	}
 }
 

@@ -312,7 +312,7 @@ func TestTopicsSetAside(t *testing.T) {
 		setAside(s, "broker-1", "")
 		expect(s, 4, 507)
 		expectExport(s, 507)
-		s.expect("", exit.Findings, "zk-failover.*zk-unclean", "partition.metadata", "Next: kafsck export --stray")
+		s.expect("", exit.Findings, "zk-failover.*zk-unclean", "kafsck repair plan --adopt zk-unclean", "Next: kafsck export --stray")
 		s.expect("loss", exit.Findings, "507 records", "!every record")
 		s.expect("repair plan --all", exit.Findings, "NO REPAIR")
 
