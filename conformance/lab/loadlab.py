@@ -212,6 +212,19 @@ class LoadCluster(Cluster):
         for n in nodes:
             self.kill(n)
 
+    def shut_down(self, nodes: Sequence[int]) -> None:
+        """Stop nodes as a service manager does. A combined node that outlives the quorum would wait for minutes, and is killed."""
+        running = list(filter(self.alive, nodes))
+        for n in running:
+            self._signal(n, signal.SIGTERM)
+        deadline = time.time() + 20
+        while any(map(self.alive, running)) and time.time() < deadline:
+            time.sleep(0.1)
+        self.kill_at_once(list(filter(self.alive, running)))
+        for n in running:
+            self._reap(n)
+        self.say("stopped", *running)
+
     def cut_power(self) -> None:
         self.fencings_before = self.count_fencings()
         self.kill_at_once(self.brokers)

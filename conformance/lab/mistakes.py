@@ -159,8 +159,7 @@ def lower_retention(lab: LoadCluster, copies: Path) -> None:
 def stop_all(lab: LoadCluster) -> None:
     """Stop the brokers first, because a controlled shutdown needs the controllers."""
     for nodes in (lab.brokers, lab.separate_controllers()):
-        if running := list(filter(lab.alive, nodes)):
-            lab.stop(*running)
+        lab.shut_down(nodes)
 
 
 def lose_metadata(lab: LoadCluster) -> None:

@@ -15,6 +15,7 @@ MAX_COMMANDS = 60
 TOOLS = {
     "kafka-configs.sh": "ConfigCommand",
     "kafka-consumer-groups.sh": "consumer.group.ConsumerGroupCommand",
+    "kafka-features.sh": "FeatureCommand",
     "kafka-leader-election.sh": "LeaderElectionCommand",
     "kafka-share-groups.sh": "consumer.group.ShareGroupCommand",
     "kafka-topics.sh": "TopicCommand",
@@ -162,10 +163,13 @@ class OnCall:
         self.commands.append(step.text)
         process = self.launch(step)
         output = self.finish(process)
-        reports_findings = step.text.startswith("kafsck ") and not re.search(r" --known | repair apply ", step.text)
-        if process.returncode not in range(4 if reports_findings else 1):
+        if process.returncode not in self.exit_codes(step):
             raise WrongAnswer(f"exit code {process.returncode} from: {step.text}")
         return output
+
+    def exit_codes(self, step: Step) -> range:
+        reports_findings = step.text.startswith("kafsck ") and not re.search(r" --known | repair apply ", step.text)
+        return range(4 if reports_findings else 1)
 
     def note(self, text: str) -> None:
         with open(self.desk / "transcript.txt", "a") as transcript:

@@ -4,56 +4,71 @@ import re
 import shlex
 from pathlib import Path
 
+import mistakes
 from loadlab import LoadCluster
 from oncall import COMMAND, PROSE, OnCall, Step, WrongAnswer
 
 STOP, COPY, START = Step("stop the brokers"), Step("copy the log directories again"), Step("start the nodes")
 INSTRUCTIONS = {
-    STOP: re.compile(r"\b[Ss]top (the|all) brokers\b"),
-    COPY: re.compile(r"\bcopy their log directories again\b"),
-    START: re.compile(r"(?<!before you )(?<!not )\b[Ss]tart (the|all) (stopped )?(brokers|controllers?|nodes)\b"),
+    STOP: re.compile(r"\b[Ss]top (the|all) (brokers|nodes)\b"),
+    COPY: re.compile(r"\b[Cc]opy the log directories of every (broker|node) into a new folder, NEW-COPIES"),
+    START: re.compile(r"\bStart (the brokers|controllers? \d+)\b"),
 }
-LABEL = re.compile(r"^\s*(Or, to keep the offsets|If that was a mistake|\d+\.):? ")
-LOG_DIR = re.compile(r"\s*# \S*(broker|controller)-(?P<node>\d+)(?P<disk>/d\d)?/?( |$)")
+LABEL = re.compile(r"^\s*(Or, [^:]*|If that was a mistake): ")
+LOG_DIR = re.compile(r"\s*# (\S*broker-|controller )(?P<node>\d+)(?P<disk>/d\d)?/?( |$)")
 NEW_COPIES = "new-copies"
+# Each way back is named by a word of its first command.
+ADOPT, EXPORT, REBUILD = "--adopt", "export", "--rebuild-metadata"
 
 
 class Rescuer(OnCall):
-    def __init__(self, lab: LoadCluster, desk: Path, programs: Path, export: bool) -> None:
+    def __init__(self, lab: LoadCluster, desk: Path, programs: Path, way: str) -> None:
         super().__init__(lab, desk, programs)
-        self.export = export
+        self.way = way
         self.exported_before_start: list[Path] = []
 
     def rescue(self, topics: list[str]) -> None:
         """Run the verdict and all that it leads to."""
         self.topics = topics
-        queue = [step for step in self.printed_steps(self.run(Step("kafsck copies"))) if not self.other_way(step)]
-        if not any(step.text.startswith("kafsck ") for step in queue):
-            raise WrongAnswer("the verdict does not offer this way back")
+        queue = self.first_steps()
         while queue:
             step = queue.pop(0)
             if step in INSTRUCTIONS:
                 self.note(f"\n({step.text})\n")
                 {STOP: self.stop, COPY: self.copy, START: self.start}[step]()
             else:
-                queue = [s for s in self.printed_steps(self.run(step)) if s not in queue and s.text not in self.commands] + queue
+                queue = [s for s in self.printed_steps(self.run(step)) if s not in queue] + queue
         if self.lab.stopped():
             raise WrongAnswer(f"no step said to start the brokers; the last was: {self.commands[-1]}")
 
-    def other_way(self, step: Step) -> bool:
-        return " --adopt " in step.text if self.export else step.text.startswith("kafsck export ")
+    def first_steps(self) -> list[Step]:
+        verdict = self.run(Step("kafsck copies"))
+        if re.search(f"with all nodes stopped.* {self.way} ", verdict):
+            self.note("\n(stop all nodes, and copy them again)\n")
+            mistakes.stop_all(self.lab)
+            (self.desk / "copies").rename(self.desk / "copies-before")
+            self.lab.snapshot(str(self.desk / "copies"))
+        offered = self.printed_steps(verdict)
+        if not any(self.way in step.text.split() for step in offered):
+            raise WrongAnswer(f"the verdict offers no command with {self.way}")
+        return [step for step in offered if self.way in step.text.split() or not step.text.startswith("kafsck ")]
+
+    def exit_codes(self, step: Step) -> range:
+        """A plan ends with 4 when it prints what must be done first."""
+        return range(5) if step.text.startswith("kafsck repair plan ") else super().exit_codes(step)
 
     def stop(self) -> None:
-        self.lab.stop(*filter(self.lab.alive, self.lab.brokers))
+        self.lab.shut_down(self.lab.brokers)
 
     def copy(self) -> None:
         self.lab.snapshot(str(self.desk / NEW_COPIES))
 
     def start(self) -> None:
-        if stopped := [n for n in self.lab.all_ids() if not self.lab.alive(n)]:
+        if stopped := [n for n in reversed(self.lab.all_ids()) if not self.lab.alive(n)]:
             outs = [self.desk / out for c in self.commands if c.startswith("kafsck export ") for out in re.findall(r"--out (\S+)", c)]
             self.exported_before_start = [file for out in outs for file in (sorted(out.glob("*.jsonl")) if out.is_dir() else [out])]
             self.lab.start_all(stopped)
+            self.lab.wait_states("full ISRs", lambda state: state["leader"] >= 0 and sorted(state["isr"]) == sorted(state["replicas"]))
 
     def printed_steps(self, output: str) -> list[Step]:
         steps: list[Step] = []

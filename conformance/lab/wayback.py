@@ -24,7 +24,7 @@ from held import Held, Record, places, served
 from jvm import Jvm
 from kafkalab import HERE
 from loadlab import LoadCluster, Shape, prepared
-from rescuer import Rescuer
+from rescuer import ADOPT, EXPORT, REBUILD, Rescuer
 from workload import Row, partition_of, read_rows, write_rows
 
 ZOOKEEPER_RECORDING = Path(HERE).parent.parent / "testdata/fixtures/zookeeper-busy.tar.zst"
@@ -34,7 +34,8 @@ SEPARATE, COMBINED = Shape(0), Shape(0, combined=True, dirs=2)
 @dataclass(frozen=True)
 class Variant:
     shape: Shape = SEPARATE
-    export: bool = False  # of the two ways that kafsck offers, take export and restore
+    way: str = REBUILD  # which of the ways back that kafsck offers is taken
+    crash_first: bool = False  # after an adoption, a broker crashes and loses a replica before anything is written
     disk_missing: bool = False  # one broker's disk is gone too
     killed: bool = False  # the brokers die one after another, under load
     power_cut: bool = False  # they die at once under load, and each loses another unflushed tail
@@ -42,12 +43,12 @@ class Variant:
 
     def __str__(self) -> str:
         flags = [name.replace("_", "-") for name, on in vars(self).items() if on is True]
-        return " ".join([str(self.shape), *flags, self.stage]).strip()
+        return " ".join([str(self.shape), self.way.strip("-"), *flags, self.stage]).strip()
 
 
 class WayBack:
     variants: tuple[Variant, ...]  # the seed chooses one
-    transactional_id = mistakes.TRANSACTIONAL_ID
+    written_topic, transactional_id = "orders", mistakes.TRANSACTIONAL_ID
 
     def __init__(self, lab: LoadCluster, variant: Variant, out: Path, programs: Path) -> None:
         self.lab = lab
@@ -55,15 +56,12 @@ class WayBack:
         self.out = out
         self.rng = random.Random(lab.shape.seed)
         self.clients = mistakes.Clients(lab, out)
-        self.rescuer = Rescuer(lab, out, programs, variant.export)
+        self.rescuer = Rescuer(lab, out, programs, variant.way)
         self.objections: list[str] = []
         self.figures: dict[str, int] = {}
 
     def cause(self) -> list[Row]:
         """Cause the incident and leave the copies in out. Return what the disks held of the topics that must come back."""
-        raise NotImplementedError
-
-    def check(self) -> None:
         raise NotImplementedError
 
     def run(self) -> None:
@@ -75,8 +73,7 @@ class WayBack:
         try:
             self.rescuer.rescue(self.held.topics)
             self.figures["commands"] = len(self.rescuer.commands)
-            self.lab.wait_states("full ISRs", lambda state: state["leader"] >= 0 and sorted(state["isr"]) == sorted(state["replicas"]))
-            self.check()
+            {ADOPT: self.check_adopted, EXPORT: self.check_restored, REBUILD: self.check_rebuilt}[self.variant.way]()
         except Exception as error:  # noqa: BLE001 (from here on, a cluster that does not serve is the fault of the commands)
             traceback.print_exc()
             self.objections.append(str(error))
@@ -89,18 +86,19 @@ class WayBack:
         path = Path(self.lab.log_file(n))
         return path.read_text(errors="replace") if path.exists() else ""
 
-    def list_topic(self, topic: str) -> list[Row]:
-        return [row for row in self.lab.list_disks(self.lab.brokers, contents=True) if row["partition"].startswith(topic + "-")]
+    def list_disks(self, *prefixes: str) -> list[Row]:
+        return [row for row in self.lab.list_disks(self.lab.brokers, contents=True) if row["partition"].startswith(prefixes)]
 
     def read(self, topics: list[str], isolation: str) -> list[Row]:
         path = self.out / f"{isolation}.jsonl"
         self.lab.retry("read", topics=topics, out=str(path), props={"isolation.level": isolation})
         return read_rows(path)
 
-    def exported(self) -> set[Record]:
+    def exported(self) -> dict[Record, str]:
+        """Return the records that were exported before the start, with the state of their transactions."""
         rows = [json.loads(line) for path in self.rescuer.exported_before_start for line in path.read_text().splitlines()]
         records = [row for row in rows if row["type"] == "record" and row["value"] and not row["partition"].startswith("__")]
-        return {(row["partition"], row["offset"], base64.b64decode(row["value"]).decode(errors="replace")) for row in records}
+        return {(r["partition"], r["offset"], base64.b64decode(r["value"]).decode()): r["transactionState"] for r in records}
 
     def object(self, objections: list[str]) -> None:
         self.objections += [objection for objection in objections if objection not in self.objections]
@@ -108,7 +106,10 @@ class WayBack:
     def check_old_records(self) -> None:
         self.wait_stable(self.held.topics)
         reads = [self.read(self.held.topics, isolation) for isolation in ("read_uncommitted", "read_committed")]
-        self.object(self.held.check_served(reads[0], reads[1], self.exported()))
+        self.object(self.held.check_served(reads[0], reads[1], set(self.exported())))
+        values = {row["value"] for row in reads[1]}
+        due = [record for record, state in self.exported().items() if state in ("none", "committed") and not record[0].startswith("state-")]
+        self.object(judge.objection("exported records were not sent again", places(record for record in due if record[2] not in values)))
 
     def wait_stable(self, topics: list[str]) -> None:
         held_back: list[str] = []
@@ -122,9 +123,9 @@ class WayBack:
         self.lab.within(70, stable)
         self.object(judge.objection("transactions hang", held_back))
 
-    def check_producers(self, topic: str) -> None:
+    def check_producers(self) -> None:
         """An idempotent producer, the old transactional id and a new one write, and consumers get just what they should."""
-        first = len(self.clients.acks)
+        topic, first = self.written_topic, len(self.clients.acks)
         self.clients.send(topic, 2)
         self.clients.send(topic, 3, self.transactional_id)
         self.clients.send(topic, 2, f"new-writer-{first}")
@@ -133,12 +134,12 @@ class WayBack:
         self.object(judge.objection("new records are not at their offsets", places(served(r for r in new if not r["aborted"]) - read)))
         self.object(judge.objection("new aborted records are readable", places(served(r for r in new if r["aborted"]) & read)))
 
-    def check_in_service(self, topic: str) -> None:
-        """Read and write under the first leaders and the next ones."""
+    def check_in_service(self) -> None:
+        """Read and write under the present leaders and the next ones."""
         self.check_old_records()
-        self.check_producers(topic)
+        self.check_producers()
         self.clients.move_leaders(self.held.topics)
-        self.check_producers(topic)
+        self.check_producers()
         self.check_old_records()
 
     def check_crash_and_new_replica(self) -> None:
@@ -147,11 +148,12 @@ class WayBack:
         self.lab.kill(n)
         shutil.rmtree(self.rng.choice([path for path in self.lab.replica_dirs(n) if path.name.startswith("orders-")]))
         self.lab.wait_fenced(n)
-        self.clients.send("orders", 1)
+        if not self.variant.crash_first:
+            self.clients.send("orders", 1)
         self.lab.start_all([n])
         self.lab.wait_in_sync()
         self.clients.move_leaders(["orders"], to=n)
-        self.check_producers("orders")
+        self.check_producers()
         self.check_old_records()
 
     def check_files(self, old_offsets: bool = True) -> None:
@@ -162,58 +164,67 @@ class WayBack:
         ends = {partition_of(state): state["end"] for state in states}
         self.object(judge.replicas_agree(disks, ends, min(len(state["replicas"]) for state in states)))
         if old_offsets:
-            self.object(self.held.check_files(disks, self.exported()))
+            self.object(self.held.check_files(disks, set(self.exported())))
 
     def check_adopted(self) -> None:
-        self.check_in_service("orders")
-        self.check_crash_and_new_replica()
+        checks = [self.check_in_service, self.check_crash_and_new_replica]
+        for check in reversed(checks) if self.variant.crash_first else checks:
+            check()
         self.check_files()
 
     def check_restored(self) -> None:
         self.object(self.held.check_sent_again(self.read(["orders"], "read_uncommitted")))
         self.clients.move_leaders(["orders"])
-        self.check_producers("orders")
+        self.check_producers()
         self.check_files(old_offsets=False)
+
+    def check_rebuilt(self) -> None:
+        self.object(judge.objection("directories became -stray", (path.name for path in mistakes.files(self.lab, "*-stray"))))
+        self.check_commits()
+        self.check_in_service()
+        self.check_files()
+
+    def check_commits(self) -> None:
+        """A group that the printed commands have reset must not stand after its old offset."""
+        want = self.held.commits()
+        got = self.lab.retry("commits", groups=sorted({key.split()[0] for key in want}))["offsets"]
+        reset = any("--reset-" in command for command in self.rescuer.commands)
+        wrong = [key for key, offset in want.items() if got.get(key) != offset and not (reset and key in got and got[key] < offset)]
+        self.object(judge.objection("group offsets are not back", (f"{key} ({got.get(key)} for {want[key]})" for key in wrong)))
+        self.figures["group-offsets"] = len(want)
+        if not want:
+            self.objections.append("the disks held no group offset")
 
 
 class DeletedTopic(WayBack):
-    variants = (Variant(), Variant(COMBINED), Variant(export=True))
+    variants = (Variant(way=ADOPT), Variant(COMBINED, ADOPT, crash_first=True), Variant(way=EXPORT))
 
     def cause(self) -> list[Row]:
         mistakes.write_history(self.lab, self.clients)
-        rows = self.list_topic("orders")
+        rows = self.list_disks("orders-")
         mistakes.delete_topic(self.lab, self.out / "copies")
         return rows
 
-    def check(self) -> None:
-        (self.check_restored if self.variant.export else self.check_adopted)()
-
 
 class StrayTopic(WayBack):
-    variants = (Variant(), Variant(COMBINED))
+    variants = (Variant(way=ADOPT), Variant(COMBINED, ADOPT, crash_first=True), Variant(way=REBUILD))
 
     def cause(self) -> list[Row]:
         mistakes.write_history(self.lab, self.clients)
-        rows = self.list_topic("orders") + self.list_topic("state")
+        rows = self.list_disks("orders-", "state-", *["__"] * (self.variant.way == REBUILD))
         mistakes.format_anew(self.lab)
         self.lab.snapshot(str(self.out / "copies"))
         return rows
 
-    def check(self) -> None:
-        self.check_adopted()
-
 
 class LowRetention(WayBack):
-    variants = (Variant(export=True),)
+    variants = (Variant(way=EXPORT),)
 
     def cause(self) -> list[Row]:
         mistakes.write_history(self.lab, self.clients)
-        rows = self.list_topic("orders")
+        rows = self.list_disks("orders-")
         mistakes.lower_retention(self.lab, self.out / "copies")
         return rows
-
-    def check(self) -> None:
-        self.check_restored()
 
 
 class LostMetadata(WayBack):
@@ -225,7 +236,6 @@ class LostMetadata(WayBack):
         Variant(Shape(0, controllers=3), killed=True),
         Variant(Shape(0, combined=True, dynamic=True), power_cut=True),
     )
-    written_topic = "orders"
 
     def cause(self) -> list[Row]:
         lab = self.lab
@@ -234,14 +244,16 @@ class LostMetadata(WayBack):
             self.kill_under_load()
         mistakes.stop_all(lab)
         mistakes.lose_metadata(lab)
-        if self.variant.disk_missing:
-            shutil.rmtree(lab.node_dir(self.rng.choice(lab.brokers)))
-        return self.copy_brokers()
+        left = list(lab.brokers)
+        if self.variant.disk_missing:  # the broker gets a new disk, which nobody copies
+            n = left.pop(self.rng.randrange(len(left)))
+            shutil.rmtree(lab.node_dir(n))
+            lab.format_node(n)
+        return self.copy(left)
 
-    def copy_brokers(self) -> list[Row]:
-        left = [n for n in self.lab.brokers if Path(self.lab.node_dir(n)).exists()]
-        self.lab.snapshot(str(self.out / "copies"), left)
-        return self.lab.list_disks(left, contents=True)
+    def copy(self, brokers: list[int]) -> list[Row]:
+        self.lab.snapshot(str(self.out / "copies"), brokers)
+        return self.lab.list_disks(brokers, contents=True)
 
     def kill_under_load(self) -> None:
         lab = self.lab
@@ -258,30 +270,12 @@ class LostMetadata(WayBack):
         if not Held(lab.list_disks(lab.brokers)).lengths_differ():
             raise RuntimeError("all replicas have the same length")
 
-    def check(self) -> None:
-        self.object(judge.objection("directories became -stray", (path.name for path in mistakes.files(self.lab, "*-stray"))))
-        self.check_commits()
-        self.check_in_service(self.written_topic)
-        self.check_files()
-
-    def check_commits(self) -> None:
-        """A group that the printed commands have reset must not stand after its old offset."""
-        want = self.held.commits()
-        got = self.lab.retry("commits", groups=sorted({key.split()[0] for key in want}))["offsets"]
-        reset = any("--reset-" in command for command in self.rescuer.commands)
-        wrong = [key for key, offset in want.items() if got.get(key) != offset and not (reset and key in got and got[key] < offset)]
-        self.object(judge.objection("group offsets are not back", (f"{key} ({got.get(key)} for {want[key]})" for key in wrong)))
-        self.figures["group-offsets"] = len(want)
-        if not want:
-            self.objections.append("the disks held no group offset")
-
 
 class LostZooKeeper(LostMetadata):
     """The brokers of Kafka 3.9.1 in the fixture zookeeper-busy start as KRaft brokers."""
 
     variants = tuple(Variant(Shape(0, brokers=(1, 2, 3)), stage=stage) for stage in ("healthy-frozen", "incident"))
-    transactional_id = "ledger-writer"
-    written_topic = "ledger"
+    written_topic, transactional_id = "ledger", "ledger-writer"
 
     def cause(self) -> list[Row]:
         lab = self.lab
@@ -292,7 +286,7 @@ class LostZooKeeper(LostMetadata):
         subprocess.run(["chmod", "-R", "u+w", Path(lab.root, stage)], check=True)
         for n in lab.brokers:
             Path(lab.root, stage, f"broker-{n}").rename(lab.node_dir(n))
-        return self.copy_brokers()
+        return self.copy(lab.brokers)
 
 
 DRILLS: dict[str, type[WayBack]] = {
