@@ -16,6 +16,7 @@ INSTRUCTIONS = {
 }
 LABEL = re.compile(r"^\s*(Or, [^:]*|If that was a mistake): ")
 LOG_DIR = re.compile(r"\s*# (\S*broker-|controller )(?P<node>\d+)(?P<disk>/d\d)?/?( |$)")
+SAY_STOPPED = re.compile(r"run\s+this\s+again\s+with\s+--stopped")
 NEW_COPIES = "new-copies"
 # Each way back is named by a word of its first command.
 ADOPT, EXPORT, REBUILD = "--adopt", "export", "--rebuild-metadata"
@@ -43,6 +44,8 @@ class Rescuer(OnCall):
 
     def first_steps(self) -> list[Step]:
         verdict = self.run(Step("kafsck copies"))
+        if SAY_STOPPED.search(verdict) and not any(map(self.lab.alive, self.lab.all_ids())):
+            verdict = self.run(Step("kafsck copies --stopped"))
         if re.search(f"with all nodes stopped.* {self.way} ", verdict):
             self.note("\n(stop all nodes, and copy them again)\n")
             mistakes.stop_all(self.lab)
