@@ -124,7 +124,7 @@ func Open(c *logdir.Case, opt Options) *Incident {
 
 // Logs reads the matching partitions and finds their leaders, without comparing replicas.
 func (inc *Incident) Logs(ctx context.Context, match func(topic string, partition int32) bool) iter.Seq[*Partition] {
-	sub := &Incident{Case: inc.Case, Clusters: inc.Clusters, opt: inc.opt, slots: inc.slots}
+	sub := &Incident{Case: inc.Case, Clusters: inc.Clusters, opt: inc.opt, slots: inc.slots, txns: inc.txns}
 	sub.opt.Compare, sub.opt.Files, sub.opt.Records, sub.opt.Tell = false, false, false, false
 	sub.opt.Match = func(topic string, partition int32) bool {
 		return (inc.opt.Match == nil || inc.opt.Match(topic, partition)) && match(topic, partition)
