@@ -29,6 +29,7 @@ type (
 	Refused          = reinstate.Refused
 	ReinstateOptions = reinstate.Options
 	Setting          = plan.Setting
+	Stamp            = plan.Stamp
 	Surplus          = plan.Surplus
 	Unrebuilt        = plan.Unrebuilt
 )

@@ -102,10 +102,11 @@ func TestAdoptedLogs(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		name, now, earlier string
+		stamp              repair.Stamp
 		harm               func(t *testing.T, old string)
 	}{
 		{name: "deleted", now: "deleted/recreated", earlier: "deleted/deleted"},
-		{name: "stray", now: "stray/recreated"},
+		{name: "stray", now: "stray/recreated", stamp: repair.Stamp{AddToProducerID: 1 << 40}},
 		{name: "one copy is missing, one short and one damaged", now: "deleted/recreated", earlier: "deleted/deleted", harm: func(t *testing.T, old string) {
 			removeGlob(t, old, "broker-1", "orders-[01].*")
 			short := glob(t, old, "broker-3", "orders-0.*", "*.log")
@@ -131,7 +132,7 @@ func TestAdoptedLogs(t *testing.T) {
 			var want [3][]byte
 			for n := range want {
 				log := joinedLog(t, old, "broker-2", fmt.Sprintf("orders-%d.*", n))
-				if want[n] = withEpoch(log, 0); bytes.Equal(want[n], log) {
+				if want[n] = stamped(log, c.stamp); bytes.Equal(want[n], log) {
 					t.Fatalf("orders-%d has no leader epoch above 0", n)
 				}
 			}
@@ -149,12 +150,6 @@ func TestAdoptedLogs(t *testing.T) {
 						t.Errorf("%s has other batches in orders-%d than the old topic", broker, n)
 					}
 				}
-			}
-			// Only a cluster with new metadata hands out the old producer ids again.
-			last, err := os.Stat(slices.Max(glob(t, copies, "broker-1", "orders-0", "*.snapshot")))
-			must(t, err)
-			if empty := last.Size() == 10; empty != (c.name == "stray") {
-				t.Errorf("the last producer snapshot has %d bytes", last.Size())
 			}
 			nothingWrong(t, copies, "orders")
 			_, err = undo(t.Context(), quick{}, filepath.Join(copies, "broker-1"))

@@ -31,7 +31,7 @@ type outFile struct {
 	target  *target // of the result, nil in lost+found
 	drop    *drop
 	as      fs.FileInfo
-	stamper *stamper // nil unless its batches get another leader epoch
+	stamper *stamper // nil unless its batches get other headers
 
 	mu     sync.Mutex
 	f      writer

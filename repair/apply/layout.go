@@ -339,7 +339,7 @@ func (l *layout) keep(a *repair.Action, e *repair.Edit) error {
 // copyOf is the input of which a file of a new root is a copy: an edit composes it of that one alone,
 // whole. nil: of none.
 func (l *layout) copyOf(t *target) *repair.PlanInput {
-	if t.edit == nil || t.edit.Op != repair.Compose || len(t.edit.Pieces) != 1 || !t.root.New || t.edit.LeaderEpoch != nil {
+	if t.edit == nil || t.edit.Op != repair.Compose || len(t.edit.Pieces) != 1 || !t.root.New || t.edit.Stamp != nil {
 		return nil
 	}
 	p := t.edit.Pieces[0]

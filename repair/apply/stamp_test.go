@@ -3,6 +3,7 @@ package apply
 import (
 	"bytes"
 	"encoding/binary"
+	"hash/crc32"
 	"path"
 	"slices"
 	"testing"
@@ -11,13 +12,19 @@ import (
 	"kafsck/repair"
 )
 
-// withEpoch returns a log in which every batch of format 2 has a leader epoch.
-func withEpoch(log []byte, epoch uint32) []byte {
+// stamped returns a log in which every batch of format 2 has a stamp, and a CRC that was computed from all its bytes.
+func stamped(log []byte, s repair.Stamp) []byte {
+	be := binary.BigEndian
 	log = slices.Clone(log)
 	for _, b := range split(log) {
-		if b[16] >= 2 {
-			binary.BigEndian.PutUint32(b[12:], epoch)
+		if b[16] < 2 {
+			continue
 		}
+		if id := int64(be.Uint64(b[43:])); id >= 0 {
+			be.PutUint64(b[43:], uint64(id+s.AddToProducerID))
+		}
+		be.PutUint32(b[12:], uint32(s.LeaderEpoch))
+		be.PutUint32(b[17:], crc32.Checksum(b[21:], crc32.MakeTable(crc32.Castagnoli)))
 	}
 	return log
 }
@@ -35,11 +42,11 @@ func TestStampInAnyChunks(t *testing.T) {
 	if len(byMagic[0]) == 0 || len(byMagic[1]) == 0 || len(byMagic[2]) == 0 {
 		t.Fatal("the recording lacks a message format")
 	}
-	log := slices.Concat(byMagic[2], byMagic[0], byMagic[1], byMagic[2])
-	const epoch = 0x01020304
-	want := withEpoch(log, epoch)
+	log := slices.Concat(byMagic[2], byMagic[0], byMagic[1], joinedLog(t, unpackStage(t, "way-back", "stray/stray/broker-1"), "orders-0.*"), byMagic[0])
+	stamp := repair.Stamp{LeaderEpoch: 0x01020304, AddToProducerID: 1<<40 + 255}
+	want := stamped(log, stamp)
 	for size := 1; size < 100; size++ {
-		s := newStamper(&repair.Edit{LeaderEpoch: new(int32(epoch)), Pieces: []repair.Piece{{Length: int64(len(log))}}})
+		s := newStamper(&repair.Edit{Stamp: &stamp, Pieces: []repair.Piece{{Length: int64(len(log))}}})
 		got := slices.Clone(log)
 		for at := 0; at < len(got); at += size {
 			must(t, s.stamp(bytes.NewReader(log), got[at:min(at+size, len(got))], int64(at)))

@@ -23,6 +23,9 @@ type Request struct{ Topic, ID string }
 // adoptedEpoch is the leader epoch of all adopted batches.
 const adoptedEpoch = 0
 
+// producerShift moves old producer ids beyond any that new metadata will hand out.
+const producerShift = 1 << 40
+
 // planner holds the state of one Plan call.
 type planner struct {
 	*assemble.Planner
@@ -34,11 +37,11 @@ type planner struct {
 // topic is one request with the directories that were found for it.
 type topic struct {
 	Request
-	current []*incident.Partition // those of its name among the PATHs
-	old     *oldTopic
-	newID   string
-	// compacted and mayPredate are the results of the old topic's methods of those names.
-	compacted, mayPredate bool
+	current   []*incident.Partition // those of its name among the PATHs
+	old       *oldTopic
+	newID     string
+	compacted bool
+	stamp     plan.Stamp
 }
 
 // Plan plans the adoption of some topics. The error is a *NotReady, a *reinstate.Refused, or one of those that
@@ -113,7 +116,10 @@ func (b *planner) find(r Request) (t *topic, exists bool, err error) {
 	if t.old, err = chooseOld(r, all, t.newID); err != nil {
 		return nil, false, err
 	}
-	t.compacted, t.mayPredate = t.old.compacted(), t.old.mayPredate(b.cluster)
+	t.compacted, t.stamp = t.old.compacted(), plan.Stamp{LeaderEpoch: adoptedEpoch}
+	if t.old.mayPredate(b.cluster) {
+		t.stamp.AddToProducerID = producerShift
+	}
 	return t, exists, nil
 }
 
@@ -142,7 +148,7 @@ func (b *planner) planTopic(t *topic) error {
 		}
 	}
 	b.Plan.Adopted.AssignmentUnknown = b.Plan.Adopted.AssignmentUnknown || !target.assigned
-	result := plan.AdoptedTopic{Name: t.Topic, OldID: t.old.id, NewID: t.newID}
+	result := plan.AdoptedTopic{Name: t.Topic, OldID: t.old.id, NewID: t.newID, Stamp: t.stamp}
 	config := b.cluster.TopicConfig(t.Topic)
 	for _, number := range target.numbers() {
 		copies := t.old.copies[number]
@@ -180,15 +186,15 @@ func (b *planner) planTopic(t *topic) error {
 
 // planPartition gives each place the log of best, or its own old copy if that is equal. It returns the number of records.
 func (b *planner) planPartition(t *topic, places []place, best *incident.Copy, equal []*incident.Copy) (records int64) {
-	markers, stayOpen := b.endTransactions(t.old.found[best], best)
+	markers := b.endTransactions(t, best)
 	for _, at := range places {
 		source := best
 		if i := slices.IndexFunc(equal, func(c *incident.Copy) bool { return c.Broker.ID == at.dir.Broker.ID }); i >= 0 {
 			source = equal[i]
 		}
 		log := reinstate.Read(b.Reader, b.rootOf(t.old.found[source], source), t.old.found[source], source)
-		log.SetEpoch(adoptedEpoch)
-		log.Close(markers, !stayOpen && t.mayPredate)
+		log.Stamp(t.stamp)
+		log.Append(markers)
 		log.TopicID, log.HighWatermark, log.Compacted = t.newID, &log.End, t.compacted
 		root := b.ByDir[at.dir.Path]
 		a, promise := log.Action(plan.Adopt, root)
@@ -217,23 +223,26 @@ func (b *planner) rootOf(p *incident.Partition, c *incident.Copy) *assemble.Targ
 }
 
 // endTransactions decides on the transactions that are open at the end of a log. It returns the markers of those
-// whose outcome is proved, and whether others stay open.
-func (b *planner) endTransactions(p *incident.Partition, c *incident.Copy) (markers []plan.NewBatch, stayOpen bool) {
+// whose outcome is proved.
+func (b *planner) endTransactions(t *topic, c *incident.Copy) []plan.NewBatch {
 	if c.Log.Txns == nil || len(c.Log.Txns.Open) == 0 {
-		return nil, false
+		return nil
 	}
-	current := *p
-	current.Cluster = b.cluster // the coordinators are those of the cluster as it is now
+	current := *t.old.found[c]
+	if current.Cluster = b.cluster; t.stamp.AddToProducerID != 0 {
+		current.Cluster = nil // what the present coordinators know of these ids may concern other producers
+	}
 	end := c.Log.LogEndOffset
 	var resolver opentxn.Resolver
 	resolver.Add(&current, &tails.Extension{End: end, Longest: c, Replicas: []tails.Replica{{Copy: c, From: end}}})
 	result := resolver.Resolve(b.Reader, b.inc)
-	markers = result.Batches[&current]
+	markers := result.Batches[&current]
 	for i := range markers {
-		markers[i].LeaderEpoch = adoptedEpoch
+		markers[i].LeaderEpoch = t.stamp.LeaderEpoch
+		markers[i].Marker.ProducerID += t.stamp.AddToProducerID
 	}
 	b.Plan.Adopted.Transactions = append(b.Plan.Adopted.Transactions, result.Transactions...)
-	return markers, len(markers) < len(result.Transactions)
+	return markers
 }
 
 // confirmTogether asks for confirmation of all actions if any record is at stake, since none is safe alone.

@@ -3,10 +3,9 @@
 //
 // Every replica of a partition gets the same log, because Kafka may elect any of them. All batches get leader epoch
 // 0, which every state of the new topic accepts. A follower stops at a batch with a higher epoch than its
-// partition's, and a consumer that has seen such a batch rejects the partition's metadata as outdated. The epoch
-// lies outside the CRC, so nothing else in a batch changes.
+// partition's, and a consumer that has seen such a batch rejects the partition's metadata as outdated.
 //
-// A cluster with new metadata hands out producer ids from 0 again, and would reject a new producer's batch or take it
-// for a duplicate. So if the topic may be older than the metadata, its producers are dropped from the producer
-// state, unless a transaction stays open.
+// A cluster with new metadata hands out producer ids from 0 again. A partition would then fence a new producer, or
+// take its batch for a duplicate. So if the topic may be older than the metadata, its producer ids are raised. Removing
+// the producer snapshots would not be enough, because a new replica builds them again from the batches.
 package adopt

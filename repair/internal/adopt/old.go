@@ -32,7 +32,7 @@ func (o *oldTopic) numbers() []int32 { return slices.Sorted(maps.Keys(o.copies))
 func oldTopics(into map[string]*oldTopic, partitions []*incident.Partition, newID string, earlier bool) {
 	for _, p := range partitions {
 		for _, c := range p.Copies {
-			setAside := c.State == replica.Delete || c.State == replica.Stray
+			setAside := c.State == replica.Delete || c.State == replica.Stray || c.State == replica.Live && p.Metadata.Removed // its broker was down
 			backup := earlier && c.State == replica.Live && (p.TopicID != newID || newID == "")
 			if !c.Readable() || c.Log.FromBundle() || !setAside && !backup {
 				continue

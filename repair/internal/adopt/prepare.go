@@ -163,7 +163,7 @@ func (o *oldTopic) recreation(name string, cl *incident.Cluster) NewTopic {
 // noteOld records whether the old directories among the PATHs of cl are about to be removed.
 func (n *NotReady) noteOld(o *oldTopic, cl *incident.Cluster) {
 	for c, p := range o.found {
-		if p.Cluster == cl && c.State == replica.Delete {
+		if p.Cluster == cl && c.State != replica.Stray {
 			n.Perishable, n.InUse = true, n.InUse || c.Log.Partition.LogDir.Live
 		}
 	}

@@ -145,8 +145,5 @@ const IndexInterval = segment.DefaultIndexInterval
 // MaxSegmentBytes limits a new segment. It is the default of segment.bytes.
 const MaxSegmentBytes = 1 << 30
 
-// SnapshotName is the name of the producer snapshot that ends at an offset.
-func SnapshotName(end int64) string { return fmt.Sprintf("%020d.snapshot", end) }
-
 // LogName is the name of the segment that begins at an offset.
 func LogName(base int64) string { return fmt.Sprintf("%020d.log", base) }

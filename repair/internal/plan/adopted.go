@@ -16,6 +16,8 @@ type AdoptedTopic struct {
 	Name  string `json:"name"`
 	OldID string `json:"oldId,omitempty"` // empty before Kafka 2.8
 	NewID string `json:"newId,omitempty"`
+	// Stamp is how the headers of its batches change.
+	Stamp Stamp `json:"stamp"`
 	// Records and Partitions count what comes back, each record once. Aborted records are included.
 	Records    int64   `json:"records"`
 	Partitions int     `json:"partitions"`

@@ -187,7 +187,7 @@ type Op string
 
 // The edits. Together they are all that apply can do.
 const (
-	Compose       Op = "compose"  // File is the Pieces of inputs, one after the other: whole batches, unchanged but for LeaderEpoch
+	Compose       Op = "compose"  // File is the Pieces of inputs, one after the other: whole batches, unchanged but for a Stamp
 	Write         Op = "write"    // File is Text
 	Rebuild       Op = "rebuild"  // File, an index or snapshot by its suffix, is built from Logs as they are in the result
 	Remove        Op = "remove"   // File, or a directory with all below it, is not in the result
@@ -214,8 +214,15 @@ type Edit struct {
 	Line     *OffsetLine `json:"line,omitempty"`    // Line
 	Kept     *Kept       `json:"kept,omitempty"`    // Keep
 	Batches  []NewBatch  `json:"batches,omitempty"` // Generate
-	// LeaderEpoch replaces that of every batch in the one piece of a Compose edit. Only an adopt action may set it.
-	LeaderEpoch *int32 `json:"leaderEpoch,omitempty"`
+	// Stamp changes the header of every batch in the one piece of a Compose edit. Only an adopt action may have it.
+	Stamp *Stamp `json:"stamp,omitempty"`
+}
+
+// Stamp makes the batches of an old topic acceptable in a new one. Their records stay as they are.
+type Stamp struct {
+	LeaderEpoch int32 `json:"leaderEpoch"`
+	// AddToProducerID is added to the id of every batch that has a producer. The CRC is adjusted to match.
+	AddToProducerID int64 `json:"addToProducerId,omitempty"`
 }
 
 // Kept describes bytes that go to lost+found.

@@ -192,7 +192,7 @@ func (v *validator) checkActions() error {
 }
 
 // opFields lists the optional fields of Edit that each op may have.
-var opFields = map[Op][]string{Compose: {"pieces", "leaderEpoch"}, Write: {"text"}, Rebuild: {"logs", "snapshot", "interval"},
+var opFields = map[Op][]string{Compose: {"pieces", "stamp"}, Write: {"text"}, Rebuild: {"logs", "snapshot", "interval"},
 	Remove: {}, Rename: {"to"}, Line: {"line"}, Keep: {"pieces", "kept"}, Generate: {"batches"}, WriteMetadata: {}}
 
 // checkEdit returns what is wrong with an edit, or "".
@@ -200,8 +200,8 @@ func (v *validator) checkEdit(a *Action, e *Edit) string {
 	if opFields[e.Op] == nil {
 		return fmt.Sprintf("unknown op %q", e.Op)
 	}
-	present := []bool{e.To != "", e.Pieces != nil, e.Text != nil, e.Logs != nil, e.Snapshot != "", e.Interval != 0, e.Line != nil, e.Kept != nil, e.Batches != nil, e.LeaderEpoch != nil}
-	for i, name := range []string{"to", "pieces", "text", "logs", "snapshot", "interval", "line", "kept", "batches", "leaderEpoch"} {
+	present := []bool{e.To != "", e.Pieces != nil, e.Text != nil, e.Logs != nil, e.Snapshot != "", e.Interval != 0, e.Line != nil, e.Kept != nil, e.Batches != nil, e.Stamp != nil}
+	for i, name := range []string{"to", "pieces", "text", "logs", "snapshot", "interval", "line", "kept", "batches", "stamp"} {
 		if present[i] && !slices.Contains(opFields[e.Op], name) {
 			return fmt.Sprintf("%s has no field %q", e.Op, name)
 		}
@@ -221,8 +221,8 @@ func (v *validator) checkEdit(a *Action, e *Edit) string {
 		return fmt.Sprintf("the new name %q is not a path below root %d", e.To, a.Root)
 	case e.To == e.File:
 		return "\"to\" is the same as the file's name"
-	case e.LeaderEpoch != nil && (a.Kind != Adopt || *e.LeaderEpoch < 0 || len(e.Pieces) != 1 || path.Ext(e.File) != ".log"):
-		return "only an \"adopt\" action can set a leader epoch, which cannot be negative, and only in a .log of one piece"
+	case e.Stamp != nil && (a.Kind != Adopt || e.Stamp.LeaderEpoch < 0 || e.Stamp.AddToProducerID < 0 || len(e.Pieces) != 1 || path.Ext(e.File) != ".log"):
+		return "only an \"adopt\" action can have a stamp, whose numbers cannot be negative, and only in a .log of one piece"
 	case e.Op == WriteMetadata:
 		r, name := v.plan.Rebuilt, path.Base(e.File)
 		if a.Kind != RebuildMetadata || r == nil || name != r.SnapshotName() && name != r.LogName() {

@@ -2,7 +2,6 @@ package reinstate
 
 import (
 	"math"
-	"path"
 	"slices"
 
 	"kafsck/epoch"
@@ -20,21 +19,18 @@ const endless = math.MaxInt64
 // does not close the files of a directory that it sets aside.
 type Log struct {
 	assemble.NewLog
-	Copy *incident.Copy
 	// Records counts the data records from the log start on. Exact is false if some headers do not show their number.
 	Records int64
 	Exact   bool
 
-	stamp      *int32
-	stateless  bool
-	generated  []plan.NewBatch
-	firstEpoch int64 // the offset of the first batch that has a leader epoch, or -1
+	lineage epoch.Lineage
+	stamp   *plan.Stamp
 }
 
 // Read lays out the log of a copy whose files are in the root source.
 func Read(r *logread.Reader, source *assemble.Target, p *incident.Partition, c *incident.Copy) *Log {
 	from := c.Log
-	l := &Log{Copy: c, Exact: !from.HasLegacy, firstEpoch: -1,
+	l := &Log{Exact: !from.HasLegacy, lineage: from.Lineage,
 		NewLog: assemble.NewLog{Topic: p.Topic, Partition: p.Number, Start: Start(from), End: from.LogEndOffset, Epochs: history(from), Snapshots: true}}
 	for _, s := range from.Segments {
 		l.Segments = append(l.Segments, assemble.NewSegment{Base: s.BaseOffset})
@@ -45,9 +41,6 @@ func Read(r *logread.Reader, source *assemble.Target, p *incident.Partition, c *
 		}
 		s := &l.Segments[b.Segment]
 		s.Size, s.Markers = b.Position+b.Length, s.Markers || b.Control()
-		if l.firstEpoch < 0 && !b.Legacy {
-			l.firstEpoch = b.Base
-		}
 		if !b.Control() && b.Next() > l.Start {
 			l.Records += min(int64(max(b.Records, 0)), b.Next()-l.Start)
 			l.Exact = l.Exact && b.Base >= l.Start
@@ -79,27 +72,24 @@ func Start(l *replica.Log) int64 {
 	return max(l.LogStartOffset, min(first.StartOffset, l.LogEndOffset))
 }
 
-// SetEpoch gives all batches one leader epoch.
-func (l *Log) SetEpoch(e int32) {
-	if lineage := l.Copy.Log.Lineage; slices.ContainsFunc(lineage, func(r epoch.Range) bool { return r.Epoch != e }) {
-		l.stamp = &e
+// Stamp changes the headers of all batches.
+func (l *Log) Stamp(s plan.Stamp) {
+	if s.AddToProducerID != 0 || slices.ContainsFunc(l.lineage, func(r epoch.Range) bool { return r.Epoch != s.LeaderEpoch }) {
+		l.stamp = &s
 	}
-	if l.Epochs = nil; l.firstEpoch >= 0 {
-		l.Epochs = epoch.Cache{{Epoch: e, StartOffset: max(l.firstEpoch, l.Start)}}
+	if l.Epochs = nil; len(l.lineage) > 0 {
+		l.Epochs = epoch.Cache{{Epoch: s.LeaderEpoch, StartOffset: max(l.lineage[0].From, l.Start)}}
 	}
 }
 
-// Close appends markers, and ends the log with an empty segment. With dropProducers, the producer snapshot before
-// that segment is empty, so a start after a crash does not find the old producers again either.
-func (l *Log) Close(markers []plan.NewBatch, dropProducers bool) {
-	if last := len(l.Segments) - 1; len(l.Segments[last].Pieces) == 0 && l.Segments[last].Base == l.End {
-		l.Segments = l.Segments[:last]
+// Append adds transaction markers in a segment of their own.
+func (l *Log) Append(markers []plan.NewBatch) {
+	if len(markers) == 0 {
+		return
 	}
-	if l.generated = markers; len(markers) > 0 {
-		l.Segments = append(l.Segments, assemble.NewSegment{Base: l.End, Generated: markers, Markers: true})
-		l.End += int64(len(markers))
-	}
-	l.Segments, l.stateless = append(l.Segments, assemble.NewSegment{Base: l.End}), dropProducers
+	l.Segments = slices.DeleteFunc(l.Segments, func(s assemble.NewSegment) bool { return s.Base == l.End })
+	l.Segments = append(l.Segments, assemble.NewSegment{Base: l.End, Generated: markers, Markers: true})
+	l.End += int64(len(markers))
 }
 
 // Action returns the action that writes the log into a root. It replaces the files of the live directory of that
@@ -116,11 +106,9 @@ func (l *Log) Action(kind plan.Kind, t *assemble.Target) (plan.Action, plan.Prom
 		written[e.File] = true
 		switch {
 		case e.Op == plan.Compose && len(e.Pieces) > 0:
-			e.LeaderEpoch = l.stamp
+			e.Stamp = l.stamp
 		case e.Op == plan.Line && e.File == plan.LogStarts && l.Start == 0:
 			e.Line.Offset = nil // Kafka writes no line for a log that starts at 0
-		case l.stateless && path.Base(e.File) == assemble.SnapshotName(l.End):
-			e.Logs, e.Snapshot = []string{path.Join(a.Dir, assemble.LogName(l.End))}, ""
 		}
 	}
 	if old := t.Live[a.Dir]; old != nil {

@@ -183,11 +183,6 @@ func (c *snapshotComparison) add(position, length int64, p *segment.ProducerEntr
 // finish looks for producers that are missing from the snapshot, and then reports all differences.
 func (c *snapshotComparison) finish() {
 	w, f := c.w, c.file
-	if c.entries == 0 && len(w.state.Open()) == 0 {
-		// No damage yields an intact snapshot without entries. A broker writes one if it finds no snapshot after a
-		// clean shutdown, and so does an adoption. From here on, Kafka knows nothing of the earlier producers.
-		w.floor = max(w.floor, f.BaseOffset)
-	}
 	for p := range w.state.table.all() {
 		inRange := p.lastEvent() >= w.floor && p.lastEvent() < f.BaseOffset
 		if len(c.wrong) < watch.MaxBadEntries && p.seen != w.snaps.number && inRange && !w.expired(f, p) {

@@ -16,7 +16,7 @@ import (
 type Watcher struct {
 	log         *watch.Log
 	state       *Producers
-	floor       int64 // the checkpointed log start offset, or the last empty snapshot; Kafka's recovery ignores batches below it
+	floor       int64 // the checkpointed log start offset; Kafka's recovery ignores batches below it
 	seg         int
 	prevEnd     int64            // position after the last batch of the segment
 	afterDamage bool             // unreadable bytes directly precede the current batch

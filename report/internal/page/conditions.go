@@ -7,6 +7,7 @@ import (
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/words"
+	"kafsck/logdir"
 )
 
 // MetadataScope says what the inputs lack of the cluster metadata.
@@ -20,8 +21,10 @@ type MetadataScope struct {
 	// SnapshotOnly is set if a cluster has snapshots of its metadata log, but no segment with a record.
 	SnapshotOnly bool
 	// Absent is set if stopped KRaft nodes are among the inputs, and none has a metadata log.
-	Absent     bool
-	Refetching []incident.BrokerRef
+	Absent bool
+	// Rebuildable is set if a cluster without any metadata has several brokers whose entire log directories are there.
+	Rebuildable bool
+	Refetching  []incident.BrokerRef
 }
 
 func metadataScopeOf(clusters []*incident.Cluster) (m MetadataScope) {
@@ -35,12 +38,17 @@ func metadataScopeOf(clusters []*incident.Cluster) (m MetadataScope) {
 		m.ZooKeeper, kraft = m.ZooKeeper || cl.UsesZooKeeper(), kraft || !cl.UsesZooKeeper()
 		m.Unusable = m.Unusable || cl.ZooKeeper != nil
 		m.Absent = m.Absent || len(cl.MetadataCopies) == 0 && cl.AbsentQuorum != ""
+		m.Rebuildable = m.Rebuildable || len(cl.MetadataCopies) == 0 && cl.ZooKeeper == nil && len(cl.Brokers) > 1 && !slices.ContainsFunc(cl.Brokers, isIncomplete)
 		for _, c := range cl.MetadataCopies {
 			m.SnapshotOnly = m.SnapshotOnly || c.Log.EndOffset > 0
 		}
 	}
 	m.ZooKeeper = m.ZooKeeper && !kraft
 	return m
+}
+
+func isIncomplete(b *logdir.Broker) bool {
+	return slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return d.Partial || d.Bare })
 }
 
 // UsesZooKeeper reports whether advice should be that for a cluster with ZooKeeper.

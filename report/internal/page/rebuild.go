@@ -6,9 +6,9 @@ func RebuildLines(p *Paths, s *Scope) []string {
 	lost := ""
 	switch m := s.Metadata; {
 	case p.Again == nil:
-	case m.Absent:
+	case m.Absent, m.Rebuildable && !m.ZooKeeper: // after a power cut, the brokers look as if they were running
 		lost = "If no node has __cluster_metadata-0 any more, start none, or all partitions are renamed to -stray. Rebuild it, with --controller for each controller's node.id:"
-	case m.ZooKeeper && !m.Unusable && s.Brokers > 1 && s.WithoutMetadata > 0:
+	case m.Rebuildable:
 		lost = "If ZooKeeper's data is lost, stop the brokers and move them to KRaft, with --controller for each new controller's node.id:"
 	}
 	if lost == "" {

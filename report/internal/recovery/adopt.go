@@ -131,8 +131,9 @@ func (t *RepairPlan) adoption() (body, next []string) {
 	a := t.Plan.Adopted
 	var names, warnings, rows []string
 	var records int64
+	var shifted bool
 	for _, topic := range a.Topics {
-		names, records = append(names, topic.Name), records+topic.Records
+		names, records, shifted = append(names, topic.Name), records+topic.Records, shifted || topic.Stamp.AddToProducerID != 0
 		rows = append(rows, fmt.Sprintf("%s: %s in %s, on %s", topic.Name, words.Count(topic.Records, "record", "records"), words.Count(topic.Partitions, "partition", "partitions"), brokerList(topic.Brokers)))
 		if topic.Expiry != nil {
 			warnings = append(warnings, page.Wrap("WARNING ", visible.Escape(expiryProse(topic.Name, topic.Expiry)))...)
@@ -140,7 +141,8 @@ func (t *RepairPlan) adoption() (body, next []string) {
 	}
 	body = page.Wrap("PLAN  ", fmt.Sprintf("%s of %s %s come back at their old offsets", words.Count(records, "record", "records"), words.Plural(len(names), "topic", "topics"), visible.Escape(words.Few(names, examples))))
 	body = slices.Concat(body, warnings, []string{""}, t.rows("adopted", rows), t.adoptionCautions(),
-		page.LabelRow(2, "actions", words.Comma(len(t.Plan.Actions))+" adopt, one for each replica. The batches get leader epoch 0; nothing else in them changes. --full lists the actions"))
+		page.LabelRow(2, "actions", words.Comma(len(t.Plan.Actions))+" adopt, one for each replica; --full lists them. The batches get leader epoch 0"+
+			words.If(shifted, ", and producer ids that the cluster will not hand out again", "")+". Their records do not change"))
 	if len(warnings) > 0 {
 		return body, t.keepRecordsSteps()
 	}
