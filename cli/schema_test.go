@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -78,13 +79,32 @@ func validateLines(output string, load lazySchema) error {
 	for line := range strings.Lines(output) {
 		value, err := jsonschema.UnmarshalJSON(strings.NewReader(line))
 		if err == nil {
-			err = schema.Validate(value)
+			err = forTypeOf(value, schema).Validate(value)
 		}
 		if err != nil {
 			return fmt.Errorf("%w\nin %.300s", err, line)
 		}
 	}
 	return nil
+}
+
+// forTypeOf leaves out the branches of a schema that apply only to other types of line. Trying each of them takes
+// longer than the rest of the validation.
+func forTypeOf(line any, schema *jsonschema.Schema) *jsonschema.Schema {
+	fields, _ := line.(map[string]any)
+	name, ok := fields["type"].(string)
+	if !ok {
+		return schema
+	}
+	narrowed := *schema
+	narrowed.AllOf = slices.DeleteFunc(slices.Clone(schema.AllOf), func(branch *jsonschema.Schema) bool {
+		if branch.If == nil || branch.Else != nil {
+			return false
+		}
+		condition := branch.If.Properties["type"]
+		return condition != nil && condition.Const != nil && *condition.Const != name
+	})
+	return &narrowed
 }
 
 // validateReleased checks JSON output against the schema of every pinned release.

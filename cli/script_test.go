@@ -4,12 +4,12 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strconv"
-	"strings"
 	"sync"
 	"testing"
 
@@ -24,10 +24,15 @@ import (
 var update = flag.Bool("update", false, "write what the scripts' commands print into the scripts")
 
 func TestMain(m *testing.M) {
-	testscript.Main(m, map[string]func(){
+	testscript.Main(prepared{m}, map[string]func(){
 		"kafsck": func() { os.Exit(cli.Main(os.Args[1:], os.Stdin, os.Stdout, os.Stderr)) },
 	})
 }
+
+// prepared defers fixture.Main until testscript knows that this process runs the tests, and not a command.
+type prepared struct{ *testing.M }
+
+func (m prepared) Run() int { return fixture.Main(m.M) }
 
 // TestScripts runs what a user types. Beside testscript's own commands there
 // are:
@@ -60,9 +65,9 @@ func TestScripts(t *testing.T) {
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
 			"fixture": func(ts *testscript.TestScript, neg bool, args []string) {
 				for _, name := range args {
-					archive, _, _ := strings.Cut(name, "/")
 					dir := ts.MkAbs(name)
-					ts.Check(copyTree(filepath.Join(recordings.of(t, archive), name), dir))
+					fixture.UnpackTo(t, name, ts.MkAbs("."))
+					ts.Check(makeReadOnly(dir))
 					take(ts, dir)
 				}
 			},
@@ -89,6 +94,7 @@ func TestScripts(t *testing.T) {
 			},
 		},
 		Setup: func(env *testscript.Env) error {
+			env.Setenv("GOGC", strconv.Itoa(fixture.GCPercent))
 			work := env.WorkDir
 			env.Defer(func() {
 				mu.Lock()
@@ -125,7 +131,7 @@ var raced = []string{"triage", "loss", "diff", "check", "epochs", "repair-epochs
 
 // treeOf describes every entry below dir.
 func treeOf(dir string) (map[string]string, error) {
-	tree := map[string]string{}
+	tree, hash, buf := map[string]string{}, xxh3.New(), make([]byte, 64<<10)
 	err := filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
 		if err != nil {
 			return err
@@ -136,11 +142,16 @@ func treeOf(dir string) (map[string]string, error) {
 		}
 		says := fmt.Sprint(info.Mode(), " ", info.ModTime().UnixNano())
 		if info.Mode().IsRegular() {
-			data, err := os.ReadFile(path)
+			file, err := os.Open(path)
 			if err != nil {
 				return err
 			}
-			says += fmt.Sprintf(" %d %x", info.Size(), xxh3.Hash128(data))
+			defer file.Close()
+			hash.Reset()
+			if _, err := io.CopyBuffer(hash, io.LimitReader(file, info.Size()), buf); err != nil {
+				return err
+			}
+			says += fmt.Sprintf(" %d %x", info.Size(), hash.Sum128())
 		}
 		tree[path] = says
 		return nil
@@ -148,60 +159,15 @@ func treeOf(dir string) (map[string]string, error) {
 	return tree, err
 }
 
-// recordings holds each archive unpacked once for all scripts.
-var recordings = unpacked{dirs: map[string]string{}}
-
-type unpacked struct {
-	mu   sync.Mutex
-	dirs map[string]string
-}
-
-// of returns the directory that holds NAME/ of an archive.
-func (u *unpacked) of(t *testing.T, name string) string {
-	u.mu.Lock()
-	defer u.mu.Unlock()
-	if u.dirs[name] == "" {
-		dir := t.TempDir()
-		fixture.UnpackTo(t, name, dir)
-		u.dirs[name] = dir
-	}
-	return u.dirs[name]
-}
-
-// copyTree copies a tree with its times and without write permissions.
-func copyTree(from, to string) error {
-	if err := os.MkdirAll(filepath.Dir(to), 0o755); err != nil {
-		return err
-	}
-	var dirs []string // their modes are set last
-	err := filepath.WalkDir(from, func(path string, d fs.DirEntry, err error) error {
+// makeReadOnly removes the write permissions of a tree.
+func makeReadOnly(dir string) error {
+	return filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
 		if err != nil {
 			return err
 		}
-		rel, err := filepath.Rel(from, path)
-		if err != nil {
-			return err
-		}
-		dest := filepath.Join(to, rel)
 		if d.IsDir() {
-			dirs = append(dirs, dest)
-			return os.Mkdir(dest, 0o755)
+			return os.Chmod(path, 0o555)
 		}
-		info, err := d.Info()
-		if err != nil {
-			return err
-		}
-		data, err := os.ReadFile(path)
-		if err != nil {
-			return err
-		}
-		if err := errors.Join(fixture.WriteSparse(dest, data), os.Chmod(dest, 0o444)); err != nil {
-			return err
-		}
-		return os.Chtimes(dest, info.ModTime(), info.ModTime())
+		return os.Chmod(path, 0o444)
 	})
-	for _, d := range dirs {
-		err = errors.Join(err, os.Chmod(d, 0o555))
-	}
-	return err
 }
