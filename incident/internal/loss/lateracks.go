@@ -68,6 +68,11 @@ func (j *Finder) laterTruncation(log *model.Copy, all []commitment.Ack, lastHeld
 	return math.MaxInt, ""
 }
 
+// since leaves out the acknowledgements before first, which may be of an earlier topic with the same name.
+func since(acks []commitment.Ack, first *commitment.Ack) []commitment.Ack {
+	return slices.DeleteFunc(slices.Clone(acks), func(a commitment.Ack) bool { return first != nil && a.Order < first.Order })
+}
+
 // reuses yields each acknowledgement whose offset had another value before, with that earlier acknowledgement.
 func reuses(acks []commitment.Ack) iter.Seq2[commitment.Ack, commitment.Ack] {
 	return func(yield func(a, before commitment.Ack) bool) {
