@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"syscall"
 	"testing"
 
@@ -64,39 +66,47 @@ func TestFailedReads(t *testing.T) {
 			return lsCase(context.Background(), a, &cobra.Command{}, c, []string{"x"}, &lsOptions{})
 		},
 	}
-	for _, op := range []string{"open", "readdir", "lstat", "stat", "read"} {
-		for _, name := range names {
-			asked := false
-			for verb, run := range commands {
-				for _, json := range []bool{false, true} {
-					asked = false
-					whole, err := rofs.Dir(dir) // the command closes it
-					if err != nil {
-						t.Fatal(err)
+	for verb, command := range commands {
+		for _, json := range []bool{false, true} {
+			run := func(fault func(op, name string, pos, length int64) error) (code int, output string) {
+				whole, err := rofs.Dir(dir) // the command closes it
+				if err != nil {
+					t.Fatal(err)
+				}
+				c, err := logdir.DiscoverFS(rofs.Fault(whole, fault), "x", logdir.Options{})
+				if err != nil {
+					t.Fatal(err)
+				}
+				var out, errs bytes.Buffer
+				a := &console.App{Stdout: &out, Stderr: &errs, JSON: json}
+				code = guard(a, func() int {
+					if err := command(a, c); err != nil {
+						return reportError(a, err)
 					}
-					faulty := rofs.Fault(whole, func(o, n string, pos, length int64) error {
+					return a.Bits
+				})
+				return code, out.String() + errs.String()
+			}
+			var made operations
+			run(made.record)
+			tried := 0
+			for _, op := range []string{"open", "readdir", "lstat", "stat", "read"} {
+				for _, name := range names {
+					if !made.has(op, name) {
+						continue
+					}
+					var asked atomic.Bool
+					code, all := run(func(o, n string, _, _ int64) error {
 						if o == op && n == name {
-							asked = true
+							asked.Store(true)
 							return syscall.EIO
 						}
 						return nil
 					})
-					c, err := logdir.DiscoverFS(faulty, "x", logdir.Options{})
-					if err != nil {
-						t.Fatal(err)
+					if !asked.Load() {
+						continue
 					}
-					var out, errs bytes.Buffer
-					a := &console.App{Stdout: &out, Stderr: &errs, JSON: json}
-					code := guard(a, func() int {
-						if err := run(a, c); err != nil {
-							return reportError(a, err)
-						}
-						return a.Bits
-					})
-					if !asked {
-						continue // this command does not need it
-					}
-					all := out.String() + errs.String()
+					tried++
 					if code&exit.Incomplete == 0 || code > 3 {
 						t.Errorf("%s of %s fails, %s: exit code %d\n%s", op, name, verb, code, all)
 					}
@@ -108,8 +118,24 @@ func TestFailedReads(t *testing.T) {
 					}
 				}
 			}
+			if tried == 0 {
+				t.Errorf("%s: no operation was made to fail", verb)
+			}
 		}
 	}
+}
+
+// operations are those that a command makes when nothing fails. No other one can be the first to fail.
+type operations struct{ made sync.Map }
+
+func (o *operations) record(op, name string, _, _ int64) error {
+	o.made.Store([2]string{op, name}, true)
+	return nil
+}
+
+func (o *operations) has(op, name string) bool {
+	_, made := o.made.Load([2]string{op, name})
+	return made
 }
 
 // sampled is every nth of a list: for the race detector, which sees the same goroutines in all.

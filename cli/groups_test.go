@@ -52,9 +52,20 @@ func TestGroupsFailedReads(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(fixture.Unpack(t, "unclean-three-replicas"), "stage-b")
 	names := namesBelow(t, dir)
+	var made operations
+	for _, json := range []bool{false, true} {
+		whole, err := rofs.Dir(dir)
+		if err != nil {
+			t.Fatal(err)
+		}
+		groupsOf(t, rofs.Fault(whole, made.record), json, nil)
+	}
 	failed := 0
 	for _, op := range []string{"open", "readdir", "lstat", "stat", "read"} {
 		for i, name := range names {
+			if !made.has(op, name) {
+				continue
+			}
 			whole, err := rofs.Dir(dir) // the command closes it
 			if err != nil {
 				t.Fatal(err)
