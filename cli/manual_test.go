@@ -100,11 +100,11 @@ func replayConsole(t *testing.T, dir, block string) string {
 	return b.String()
 }
 
-// runShown runs a command in a shell. TestMain has put kafsck on the PATH.
+// runShown runs a command in a shell.
 func runShown(t *testing.T, dir, command string) string {
 	t.Helper()
 	cmd := exec.Command("sh", "-c", command)
-	cmd.Dir, cmd.Env = dir, append(os.Environ(), "COLUMNS=")
+	cmd.Dir, cmd.Env = dir, append(os.Environ(), "COLUMNS=", "PATH="+SearchPath(t))
 	out, err := cmd.CombinedOutput()
 	if findings := strings.HasPrefix(command, "kafsck ") && cmd.ProcessState.ExitCode() == exit.Findings; err != nil && !findings {
 		t.Errorf("%s: %v\n%s", command, err, out)

@@ -32,10 +32,7 @@ func TestOnATerminal(t *testing.T) {
 	hangups := make(chan os.Signal, 1)
 	signal.Notify(hangups, syscall.SIGHUP)
 	defer signal.Stop(hangups)
-	program := filepath.Join(t.TempDir(), "kafsck")
-	if out, err := exec.Command("go", "build", "-o", program, "kafsck").CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
+	program := Program(t)
 	for _, c := range []struct {
 		name string
 		run  func(t *testing.T, program string)

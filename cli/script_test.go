@@ -32,7 +32,10 @@ func TestMain(m *testing.M) {
 // prepared defers fixture.Main until testscript knows that this process runs the tests, and not a command.
 type prepared struct{ *testing.M }
 
-func (m prepared) Run() int { return fixture.Main(m.M) }
+func (m prepared) Run() int {
+	defer cli.RemoveProgram()
+	return fixture.Main(m.M)
+}
 
 // TestScripts runs what a user types. Beside testscript's own commands there
 // are:
@@ -53,6 +56,7 @@ func TestScripts(t *testing.T) {
 		defer mu.Unlock()
 		inputs[dir] = tree
 	}
+	path := cli.SearchPath(t)
 	params := testscript.Params{
 		Dir:           "testdata/script",
 		UpdateScripts: *update,
@@ -94,6 +98,7 @@ func TestScripts(t *testing.T) {
 			},
 		},
 		Setup: func(env *testscript.Env) error {
+			env.Setenv("PATH", path)
 			env.Setenv("GOGC", strconv.Itoa(fixture.GCPercent))
 			work := env.WorkDir
 			env.Defer(func() {

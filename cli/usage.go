@@ -24,9 +24,17 @@ import (
 	"kafsck/report"
 )
 
-// retentionClock is the time against which the age of records is measured. Tests fix it, so that their
-// recordings do not grow older.
-var retentionClock = time.Now
+// retentionDate is empty except in tests, which fix the date so that their recordings do not grow older. It is a
+// string so that they can set it through the linker too.
+var retentionDate string
+
+// retentionClock returns the time against which the age of records is measured.
+func retentionClock() time.Time {
+	if date, err := time.Parse(time.DateOnly, retentionDate); err == nil {
+		return date
+	}
+	return time.Now()
+}
 
 type usageOptions struct {
 	input  input.Options

@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -18,9 +17,7 @@ import (
 )
 
 // By this time, the default retention has passed for every recording.
-func init() {
-	retentionClock = func() time.Time { return time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC) }
-}
+func init() { retentionDate = "2030-01-01" }
 
 // usageLines runs kafsck usage and returns its JSON lines by type.
 func usageLines(t *testing.T, wantCode int, args ...string) map[string][]map[string]any {
