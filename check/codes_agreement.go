@@ -11,6 +11,7 @@ var agreementCodes = []Code{
 		How:     "ZooKeeper lost its data, zookeeper.connect names the wrong ensemble or chroot, or the inputs are from two clusters.",
 		Kafka:   "The broker exits at its start, before it loads any log.",
 		Do: "Check zookeeper.connect and its chroot, and look for ZooKeeper's old version-2 directory or a backup of it. " +
+			"If there is none, kafsck repair plan --rebuild-metadata moves the brokers to KRaft. " +
 			"Do not delete meta.properties. The broker would then start with a ZooKeeper that does not know its topics.",
 		WhyNotRepaired: onlyYouKnowWhichSide},
 	{Code: finding.ZooKeeperBrokerID, Scope: ScopeCase, Severities: severities(damage),
