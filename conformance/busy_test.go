@@ -21,6 +21,15 @@ func TestBusyDrillPowerCut(t *testing.T) { onBothReleases(t, "power") }
 
 func TestBusyDrillUncleanElection(t *testing.T) { onBothReleases(t, "unclean") }
 
+// TestBusyDrillWayBack runs every variant of the drills of lab/wayback.py.
+func TestBusyDrillWayBack(t *testing.T) {
+	first := rand.IntN(1_000_000)
+	for kind, variants := range map[string]int{"deleted": 4, "stray": 3, "retention": 1, "metadata": 8, "zookeeper": 2} {
+		seeds := cmp.Or(os.Getenv("KAFSCK_BUSY_SEEDS"), fmt.Sprintf("%d-%d", first, first+variants-1))
+		t.Run(kind, func(t *testing.T) { runBatch(t, kind+":"+seeds, "target/lab") })
+	}
+}
+
 func TestBusyWithZooKeeper(t *testing.T) {
 	first := rand.IntN(1_000_000)
 	seeds := cmp.Or(os.Getenv("KAFSCK_BUSY_SEEDS"), fmt.Sprintf("%d-%d", first, first+2))

@@ -24,6 +24,7 @@ TOPICS = {
 }
 GROUPS = ("billing", "legacy")
 TRANSACTIONAL_ID = "orders-writer"
+PRINCIPAL = "User:billing"
 METADATA = "__cluster_metadata-0"
 
 
@@ -45,10 +46,10 @@ class Clients:
         self.lab.until(f"the topic {topic}", lambda: self.states([topic]), TIMEOUT)
         self.lab.wait_in_sync()
 
-    def send(self, topic: str, rounds: int, transactional_id: str | None = None) -> None:
+    def send(self, topic: str, rounds: int, transactional_id: str | None = None, leave_open: bool = False) -> None:
         props = {"transactional.id": transactional_id} if transactional_id else {}
         request = {"partitions": len(self.states([topic])), "rounds": rounds, "perBatch": 4, "first": 10**7 + len(self.acks), "props": props}
-        self.acks += self.lab.call("send", check=True, topic=topic, **request)["acks"]
+        self.acks += self.lab.call("send", check=True, topic=topic, leaveOpen=leave_open, **request)["acks"]
 
     def move_leaders(self, topics: Iterable[str], to: int | None = None) -> None:
         """Elect the given broker, or else each partition's next replica."""
@@ -95,13 +96,18 @@ class Clients:
         self.lab.call("finish", names=["writer-1", "writer-2", "billing"], abandon=True)
 
 
-def write_history(lab: LoadCluster, clients: Clients) -> None:
-    """Start a cluster. Give orders several segments and leader epochs, with idempotent, committed and aborted records in each."""
+def write_history(lab: LoadCluster, clients: Clients, backup: Path | None = None) -> None:
+    """Start a cluster. Give orders several segments and leader epochs, with idempotent, committed and aborted records in each.
+
+    backup gets a copy of the separate controllers from before the first record.
+    """
     lab.s["config"] |= CONFIG
     lab.up()
     for topic, (partitions, configs) in TOPICS.items():
         clients.create(topic, partitions, configs)
-    lab.retry("allow", topic="orders", principal="User:billing")
+    lab.retry("allow", topic="orders", principal=PRINCIPAL)
+    if backup:
+        lab.snapshot(str(backup), lab.separate_controllers())
     clients.send("state", 12)
     for epoch in range(4):
         if epoch:

@@ -17,15 +17,16 @@ INSTRUCTIONS = {
 LABEL = re.compile(r"^\s*(Or, [^:]*|If that was a mistake): ")
 LOG_DIR = re.compile(r"\s*# (\S*broker-|controller )(?P<node>\d+)(?P<disk>/d\d)?/?( |$)")
 SAY_STOPPED = re.compile(r"run\s+this\s+again\s+with\s+--stopped")
-NEW_COPIES = "new-copies"
+NEW_COPIES, BACKUP = "new-copies", "backup"
 # Each way back is named by a word of its first command.
 ADOPT, EXPORT, REBUILD = "--adopt", "export", "--rebuild-metadata"
 
 
 class Rescuer(OnCall):
-    def __init__(self, lab: LoadCluster, desk: Path, programs: Path, way: str) -> None:
+    def __init__(self, lab: LoadCluster, desk: Path, programs: Path, way: str, in_place: bool) -> None:
         super().__init__(lab, desk, programs)
         self.way = way
+        self.in_place = in_place
         self.exported_before_start: list[Path] = []
 
     def rescue(self, topics: list[str]) -> None:
@@ -97,9 +98,15 @@ class Rescuer(OnCall):
         return steps
 
     def completed(self, text: str, remark: str) -> str:
-        """Fill in what only the operator knows."""
+        """Fill in what only the operator knows, and what the variant adds."""
         if "--adopt for each further topic" in remark:
             text += "".join(f" --adopt {topic}" for topic in self.topics if topic not in shlex.split(text))
         voters = [f"{n}@{address}" if self.lab.shape.dynamic else n for n, address in self.lab.voters().items()]
         text = text.replace("--controller ID", " ".join(f"--controller {voter}" for voter in voters))
+        if REBUILD in text.split() and (self.desk / BACKUP).exists():
+            text += f" --with {BACKUP}"
+        if self.in_place:
+            disks = " ".join(map(self.lab.node_dir, self.lab.brokers))
+            text = text.replace("--out repaired", "--in-place").replace("NEW-COPIES", disks)
+            text = text.replace(" copies", f" {disks}") if REBUILD in text.split() else text
         return text.replace("NEW-COPIES", NEW_COPIES)

@@ -24,7 +24,8 @@ from held import Held, Record, places, served
 from jvm import Jvm
 from kafkalab import HERE
 from loadlab import LoadCluster, Shape, prepared
-from rescuer import ADOPT, EXPORT, REBUILD, Rescuer
+from oncall import WrongAnswer
+from rescuer import ADOPT, BACKUP, EXPORT, REBUILD, Rescuer
 from workload import Row, partition_of, read_rows, write_rows
 
 ZOOKEEPER_RECORDING = Path(HERE).parent.parent / "testdata/fixtures/zookeeper-busy.tar.zst"
@@ -36,7 +37,10 @@ class Variant:
     shape: Shape = SEPARATE
     way: str = REBUILD  # which of the ways back that kafsck offers is taken
     crash_first: bool = False  # after an adoption, a broker crashes and loses a replica before anything is written
-    disk_missing: bool = False  # one broker's disk is gone too
+    in_place: bool = False  # the plan is made and applied on the brokers' own directories
+    open_transaction: bool = False  # its producer died just before the mistake
+    backup: bool = False  # an early copy of the controller is given to --with
+    disk_missing: bool = False  # one broker is not among the copies
     killed: bool = False  # the brokers die one after another, under load
     power_cut: bool = False  # they die at once under load, and each loses another unflushed tail
     stage: str = ""  # of the recording with ZooKeeper
@@ -56,7 +60,7 @@ class WayBack:
         self.out = out
         self.rng = random.Random(lab.shape.seed)
         self.clients = mistakes.Clients(lab, out)
-        self.rescuer = Rescuer(lab, out, programs, variant.way)
+        self.rescuer = Rescuer(lab, out, programs, variant.way, variant.in_place)
         self.objections: list[str] = []
         self.figures: dict[str, int] = {}
 
@@ -67,6 +71,9 @@ class WayBack:
     def run(self) -> None:
         rows = self.cause()
         write_rows(self.out / "disks.jsonl", rows)
+        if self.variant.backup or self.variant.way == ADOPT:  # compaction goes on, so only the last value of each key must stay
+            last = {row["key"]: row["value"] for row in self.clients.acks if row["topic"] == "state"}
+            rows = [row for row in rows if not row["partition"].startswith("state-") or row["value"] == last[row["key"]]]
         self.held = Held(rows)
         self.figures["records"] = len({row["value"] for row in self.held.records()})
         log_starts = {n: len(self.server_log(n)) for n in self.lab.brokers}
@@ -85,6 +92,11 @@ class WayBack:
     def server_log(self, n: int) -> str:
         path = Path(self.lab.log_file(n))
         return path.read_text(errors="replace") if path.exists() else ""
+
+    def write_history(self) -> None:
+        mistakes.write_history(self.lab, self.clients, self.out / BACKUP if self.variant.backup else None)
+        if self.variant.open_transaction:
+            self.clients.send("orders", 1, "dead-writer", leave_open=True)
 
     def list_disks(self, *prefixes: str) -> list[Row]:
         return [row for row in self.lab.list_disks(self.lab.brokers, contents=True) if row["partition"].startswith(prefixes)]
@@ -107,6 +119,8 @@ class WayBack:
         self.wait_stable(self.held.topics)
         reads = [self.read(self.held.topics, isolation) for isolation in ("read_uncommitted", "read_committed")]
         self.object(self.held.check_served(reads[0], reads[1], set(self.exported())))
+        never_committed = served(row for row in self.clients.acks if row["aborted"])
+        self.object(judge.objection("records are readable without a commit", places(never_committed & served(reads[1]))))
         values = {row["value"] for row in reads[1]}
         due = [record for record, state in self.exported().items() if state in ("none", "committed") and not record[0].startswith("state-")]
         self.object(judge.objection("exported records were not sent again", places(record for record in due if record[2] not in values)))
@@ -167,6 +181,8 @@ class WayBack:
             self.object(self.held.check_files(disks, set(self.exported())))
 
     def check_adopted(self) -> None:
+        if fewer := [partition_of(state) for state in self.clients.states(self.held.topics) if len(state["replicas"]) < 3]:
+            raise WrongAnswer(*judge.objection("partitions have fewer replicas than before", fewer))
         checks = [self.check_in_service, self.check_crash_and_new_replica]
         for check in reversed(checks) if self.variant.crash_first else checks:
             check()
@@ -181,8 +197,17 @@ class WayBack:
     def check_rebuilt(self) -> None:
         self.object(judge.objection("directories became -stray", (path.name for path in mistakes.files(self.lab, "*-stray"))))
         self.check_commits()
+        if self.variant.backup:
+            self.check_settings()
         self.check_in_service()
         self.check_files()
+
+    def check_settings(self) -> None:
+        got = self.lab.retry("settings", topic="orders")
+        want = {key: value for key, value in mistakes.TOPICS["orders"][1].items() if key not in mistakes.SMALL_SEGMENTS}
+        self.object(judge.objection("settings are not back", (key for key in want if got["configs"].get(key) != want[key])))
+        if got["principals"] != [mistakes.PRINCIPAL]:
+            self.objections.append(f"the ACLs are for {got['principals']}")
 
     def check_commits(self) -> None:
         """A group that the printed commands have reset must not stand after its old offset."""
@@ -197,20 +222,32 @@ class WayBack:
 
 
 class DeletedTopic(WayBack):
-    variants = (Variant(way=ADOPT), Variant(COMBINED, ADOPT, crash_first=True), Variant(way=EXPORT))
+    variants = (
+        Variant(way=ADOPT),
+        Variant(COMBINED, ADOPT, crash_first=True),
+        Variant(way=EXPORT),
+        Variant(way=ADOPT, open_transaction=True, disk_missing=True),
+    )
 
     def cause(self) -> list[Row]:
-        mistakes.write_history(self.lab, self.clients)
+        self.write_history()
         rows = self.list_disks("orders-")
         mistakes.delete_topic(self.lab, self.out / "copies")
+        if self.variant.disk_missing:
+            shutil.rmtree(self.out / "copies" / self.lab.copy_name(self.rng.choice(self.lab.brokers)))
         return rows
 
 
 class StrayTopic(WayBack):
-    variants = (Variant(way=ADOPT), Variant(COMBINED, ADOPT, crash_first=True), Variant(way=REBUILD))
+    variants = (
+        Variant(way=ADOPT, in_place=True, open_transaction=True),
+        Variant(COMBINED, ADOPT, crash_first=True),
+        Variant(way=REBUILD),
+    )
 
     def cause(self) -> list[Row]:
-        mistakes.write_history(self.lab, self.clients)
+        self.write_history()
+        mistakes.stop_all(self.lab)  # or the cleaner could remove what is listed
         rows = self.list_disks("orders-", "state-", *["__"] * (self.variant.way == REBUILD))
         mistakes.format_anew(self.lab)
         self.lab.snapshot(str(self.out / "copies"))
@@ -221,7 +258,7 @@ class LowRetention(WayBack):
     variants = (Variant(way=EXPORT),)
 
     def cause(self) -> list[Row]:
-        mistakes.write_history(self.lab, self.clients)
+        self.write_history()
         rows = self.list_disks("orders-")
         mistakes.lower_retention(self.lab, self.out / "copies")
         return rows
@@ -235,11 +272,13 @@ class LostMetadata(WayBack):
         Variant(Shape(0, dirs=2), disk_missing=True),
         Variant(Shape(0, controllers=3), killed=True),
         Variant(Shape(0, combined=True, dynamic=True), power_cut=True),
+        Variant(backup=True),
+        Variant(Shape(0, combined=True), in_place=True),
     )
 
     def cause(self) -> list[Row]:
         lab = self.lab
-        mistakes.write_history(lab, self.clients)
+        self.write_history()
         if self.variant.killed or self.variant.power_cut:
             self.kill_under_load()
         mistakes.stop_all(lab)

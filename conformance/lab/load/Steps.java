@@ -7,6 +7,7 @@ import org.apache.kafka.clients.admin.*;
 import org.apache.kafka.clients.producer.*;
 import org.apache.kafka.common.*;
 import org.apache.kafka.common.acl.*;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.resource.*;
 import org.apache.kafka.common.serialization.StringSerializer;
 
@@ -14,12 +15,13 @@ import org.apache.kafka.common.serialization.StringSerializer;
 class Steps {
     /**
      * Sends one batch of "perBatch" records to each partition in each of "rounds" rounds, and returns the acknowledgements.
-     * With a transactional id, each round is a transaction, and the second of every three is aborted.
+     * With a transactional id, each round is a transaction, and the second of every three is aborted. With "leaveOpen",
+     * the producer ends in the middle of its first transaction.
      */
     static ObjectNode send(ObjectNode q) throws Exception {
         Map<String, Object> p = Workload.properties(q);
         p.putAll(Map.of("linger.ms", 1000, "request.timeout.ms", 10000, "delivery.timeout.ms", 60000, "max.block.ms", 60000));
-        boolean transactional = p.containsKey("transactional.id");
+        boolean transactional = p.containsKey("transactional.id"), leaveOpen = q.get("leaveOpen").asBoolean();
         String topic = q.get("topic").asText();
         int partitions = q.get("partitions").asInt();
         long number = q.get("first").asLong();
@@ -29,7 +31,7 @@ class Steps {
         try {
             if (transactional) producer.initTransactions();
             for (int round = 0; round < q.get("rounds").asInt(); round++) {
-                boolean abort = transactional && round % 3 == 1;
+                boolean abort = leaveOpen || transactional && round % 3 == 1;
                 if (transactional) producer.beginTransaction();
                 Map<ProducerRecord<String, String>, Future<RecordMetadata>> sent = new LinkedHashMap<>();
                 for (int i = 0; i < partitions * q.get("perBatch").asInt(); i++) {
@@ -42,6 +44,7 @@ class Steps {
                 for (var e : sent.entrySet())
                     acks.addObject().put("topic", topic).put("partition", e.getKey().partition()).put("offset", e.getValue().get().offset())
                         .put("key", e.getKey().key()).put("value", e.getKey().value()).put("acks", "all").put("aborted", abort);
+                if (leaveOpen) break;
                 if (abort) producer.abortTransaction(); else if (transactional) producer.commitTransaction();
             }
         } finally {
@@ -73,6 +76,19 @@ class Steps {
             admin.alterPartitionReassignments(orders).all().get();
             admin.electLeaders(ElectionType.PREFERRED, orders.keySet()).partitions().get();
             return Workload.object();
+        });
+    }
+
+    /** Returns the principals of all ACLs, and the topic's own settings. */
+    static ObjectNode settings(ObjectNode q) throws Exception {
+        var topic = new ConfigResource(ConfigResource.Type.TOPIC, q.get("topic").asText());
+        return Workload.ask(q, admin -> {
+            ObjectNode reply = Workload.object(), configs = reply.putObject("configs");
+            ArrayNode principals = reply.putArray("principals");
+            admin.describeAcls(AclBindingFilter.ANY).values().get().forEach(acl -> principals.add(acl.entry().principal()));
+            for (ConfigEntry entry : admin.describeConfigs(List.of(topic)).all().get().get(topic).entries())
+                if (entry.source() == ConfigEntry.ConfigSource.DYNAMIC_TOPIC_CONFIG) configs.put(entry.name(), entry.value());
+            return reply;
         });
     }
 

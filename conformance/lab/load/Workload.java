@@ -42,6 +42,7 @@ public class Workload {
             case "send": return Steps.send(q);
             case "commits": return Steps.commits(q);
             case "lead": return Steps.lead(q);
+            case "settings": return Steps.settings(q);
             case "allow": return Steps.allow(q);
             default: return LabClient.run(q);
         }
