@@ -68,7 +68,7 @@ func (j *Finder) ackedWithoutRecord(start int64) ([]model.Loss, error) {
 	if err != nil {
 		return nil, err
 	}
-	missing, truncation := j.withoutLaterAcks(missing, since(acks, firstHeld), lastHeld)
+	missing, truncation := j.withoutLaterAcks(missing, j.withoutEarlierTopics(acks, firstHeld), lastHeld)
 	for a := range reuses(acks) {
 		reused[a.Offset] = reused[a.Offset] || a.Order < truncation
 	}

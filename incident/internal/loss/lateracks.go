@@ -68,9 +68,13 @@ func (j *Finder) laterTruncation(log *model.Copy, all []commitment.Ack, lastHeld
 	return math.MaxInt, ""
 }
 
-// since leaves out the acknowledgements before first, which may be of an earlier topic with the same name.
-func since(acks []commitment.Ack, first *commitment.Ack) []commitment.Ack {
-	return slices.DeleteFunc(slices.Clone(acks), func(a commitment.Ack) bool { return first != nil && a.Order < first.Order })
+// withoutEarlierTopics leaves out the acknowledgements before firstHeld if they may be of an earlier topic with the
+// same name. That topic used the same offsets without any truncation.
+func (j *Finder) withoutEarlierTopics(acks []commitment.Ack, firstHeld *commitment.Ack) []commitment.Ack {
+	if firstHeld == nil || j.earlierTopics() == 0 && len(j.p.Namesakes()) == 0 {
+		return acks
+	}
+	return slices.DeleteFunc(slices.Clone(acks), func(a commitment.Ack) bool { return a.Order < firstHeld.Order })
 }
 
 // reuses yields each acknowledgement whose offset had another value before, with that earlier acknowledgement.
