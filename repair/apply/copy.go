@@ -137,7 +137,7 @@ func (x *run) asOf(t *target) fs.FileInfo {
 	}
 	for dir := parent(t.file); ; dir = parent(dir) {
 		// The newest file beside it tells what the broker gives a new one.
-		if info := newest(t.root, dir); info != nil {
+		if info := x.newestIn(t.root, dir); info != nil {
 			return info
 		}
 		if dir == "." {
@@ -194,6 +194,18 @@ func (l *layout) closed(t *target) bool {
 		}
 	}
 	return false
+}
+
+// newestIn is newest, remembered, because every file of a new partition directory asks about the log directory.
+func (x *run) newestIn(r *root, dir string) fs.FileInfo {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	info, known := r.newest[dir]
+	if !known {
+		info = newest(r, dir)
+		r.newest[dir] = info
+	}
+	return info
 }
 
 // newest is the file of a folder that was written last.

@@ -42,7 +42,8 @@ type root struct {
 	folders []string        // all below it
 	removed map[string]bool // the files and folders of Remove edits
 	infos   map[string]fs.FileInfo
-	base    string // of a root that is a file: its name in the host path
+	newest  map[string]fs.FileInfo // by folder; see newestIn
+	base    string                 // of a root that is a file: its name in the host path
 }
 
 // inside is the name below the host path of a file of the plan: those of a partition
@@ -163,7 +164,7 @@ func newLayout(p *repair.Plan) (*layout, error) {
 	}
 	names := map[string]bool{}
 	for i := range p.Roots {
-		r := &root{Root: p.Roots[i], index: i, inputs: map[string]*repair.PlanInput{}, removed: map[string]bool{}}
+		r := &root{Root: p.Roots[i], index: i, inputs: map[string]*repair.PlanInput{}, removed: map[string]bool{}, newest: map[string]fs.FileInfo{}}
 		top, _, _ := strings.Cut(r.Name, "/")
 		switch {
 		case r.Source:

@@ -44,8 +44,10 @@ type NewTopic struct {
 	Records           int64
 	Partitions        int32
 	ReplicationFactor int
-	// Assignment has the brokers with a copy of each partition. It is nil unless all have the same number of copies.
+	// Assignment has the brokers of each partition. It is nil unless all have the same number of them.
 	Assignment [][]int32
+	// Absent are the brokers of the assignment that are not among the inputs.
+	Absent []int32
 	// Settings are the old topic's own, with retention turned off. Retention has the limits that it had instead.
 	Settings, Retention []plan.Setting
 	// Known is set if cluster metadata shows the old topic. Otherwise its settings and its number of partitions are guesses.
@@ -120,25 +122,44 @@ func (o *oldTopic) compacted() bool {
 	return false
 }
 
-// recreation describes the topic to create. Its replicas go where the old ones are, so that no log has to be
+// brokersOf returns the brokers for a partition of the new topic: those that the metadata gave the old one, or else
+// those with a copy.
+func (o *oldTopic) brokersOf(number int32, cl *incident.Cluster) (brokers []int32) {
+	if t := o.topic(); t != nil {
+		if part := o.cluster.State.Partitions[kraft.PartitionID{Topic: t.ID, Partition: number}]; part != nil {
+			return part.Changes[len(part.Changes)-1].Replicas
+		}
+	}
+	for _, c := range o.copies[number] {
+		if cl.Broker(c.Broker.ID) != nil && !slices.Contains(brokers, c.Broker.ID) {
+			brokers = append(brokers, c.Broker.ID)
+		}
+	}
+	if slices.Sort(brokers); len(brokers) == 0 {
+		return nil
+	}
+	first := int(number) % len(brokers) // the first replica leads, so take turns
+	return slices.Concat(brokers[first:], brokers[:first])
+}
+
+// recreation describes the topic to create. Its replicas go where the old ones were, so that no log has to be
 // copied to another broker.
 func (o *oldTopic) recreation(name string, cl *incident.Cluster) NewTopic {
 	t := NewTopic{Name: name, Partitions: o.partitionCount(), ReplicationFactor: 1}
-	for _, number := range o.numbers() {
-		var brokers []int32
+	for number := range t.Partitions {
 		var records int64
 		for _, c := range o.copies[number] {
-			if records = max(records, c.Log.Records); cl.Broker(c.Broker.ID) != nil && !slices.Contains(brokers, c.Broker.ID) {
-				brokers = append(brokers, c.Broker.ID)
+			records = max(records, c.Log.Records)
+		}
+		brokers := o.brokersOf(number, cl)
+		t.Assignment, t.Records, t.ReplicationFactor = append(t.Assignment, brokers), t.Records+records, max(t.ReplicationFactor, len(brokers))
+		for _, id := range brokers {
+			if cl.Broker(id) == nil && !slices.Contains(t.Absent, id) {
+				t.Absent = append(t.Absent, id)
 			}
 		}
-		if slices.Sort(brokers); len(brokers) > 0 { // the first replica leads, so take turns
-			first := int(number) % len(brokers)
-			brokers = slices.Concat(brokers[first:], brokers[:first])
-		}
-		t.Assignment, t.Records, t.ReplicationFactor = append(t.Assignment, brokers), t.Records+records, max(t.ReplicationFactor, len(brokers))
 	}
-	if len(t.Assignment) != int(t.Partitions) || slices.ContainsFunc(t.Assignment, func(ids []int32) bool { return len(ids) != t.ReplicationFactor }) {
+	if slices.ContainsFunc(t.Assignment, func(ids []int32) bool { return len(ids) != t.ReplicationFactor }) {
 		t.Assignment = nil
 	}
 	values, known := o.settings()

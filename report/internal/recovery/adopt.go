@@ -109,7 +109,9 @@ func creationNotes(topics []repair.NewTopic) []string {
 	}
 	text := "Retention is off so that the old records stay."
 	var former, unknown []string
+	var absent []int32
 	for _, t := range topics {
+		absent = append(absent, t.Absent...)
 		if len(t.Retention) > 0 {
 			former = append(former, t.Name+" had "+words.List(settingWords(t.Retention)))
 		}
@@ -120,8 +122,11 @@ func creationNotes(topics []repair.NewTopic) []string {
 	if len(former) > 0 {
 		text += " Before, " + strings.Join(former, "; ") + "."
 	}
+	if absent = slices.Compact(slices.Sorted(slices.Values(absent))); len(absent) > 0 {
+		text += " The old replicas were also on " + brokerList(absent) + ", which these inputs lack. The next copies must have every broker with a replica, so leave a dead one out of the command."
+	}
 	if len(unknown) > 0 {
-		text += " No metadata among the inputs knows " + words.Few(unknown, examples) + ", so add any other settings, and any partitions that are on none of these disks."
+		text += " No metadata among the inputs knows " + words.Few(unknown, examples) + ", so add any other settings, and any partitions and replicas that are on none of these disks."
 	}
 	return page.Wrap("     ", visible.Escape(text))
 }
@@ -186,9 +191,16 @@ func (t *RepairPlan) adoptionCautions() []string {
 		cautions = append(cautions, "no cluster metadata is among the inputs. Be sure that the new topic has no replica on any other broker, or all adopted records may be truncated")
 	}
 	if n := len(a.Transactions); n > 0 {
-		ended := len(transactionsEndedBy(a.Transactions, repair.ByPlan))
-		cautions = append(cautions, fmt.Sprintf("%s open when the topic was set aside. The plan writes the markers of %d whose outcome is proved; %d must be aborted after the start",
-			words.Count(n, "transaction was", "transactions were"), ended, len(transactionsEndedBy(a.Transactions, repair.ByOperator))))
+		var ends []string
+		for _, end := range []struct {
+			by   repair.EndedBy
+			text string
+		}{{repair.ByPlan, "the plan writes the proved outcome of %d"}, {repair.ByCoordinator, "the coordinator ends %d by itself"}, {repair.ByOperator, "you must abort %d after the start"}} {
+			if count := len(transactionsEndedBy(a.Transactions, end.by)); count > 0 {
+				ends = append(ends, fmt.Sprintf(end.text, count))
+			}
+		}
+		cautions = append(cautions, words.Count(n, "transaction was", "transactions were")+" open when the topic was set aside: "+words.List(ends))
 	}
 	return slices.Concat(t.rows("stays empty", empty), t.rows("left out", leftOut), t.rows("caution", cautions))
 }
