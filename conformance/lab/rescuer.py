@@ -45,8 +45,6 @@ class Rescuer(OnCall):
 
     def first_steps(self) -> list[Step]:
         verdict = self.run(Step("kafsck copies"))
-        if SAY_STOPPED.search(verdict) and not any(map(self.lab.alive, self.lab.all_ids())):
-            verdict = self.run(Step("kafsck copies --stopped"))
         if re.search(f"with all nodes stopped.* {self.way} ", verdict):
             self.note("\n(stop all nodes, and copy them again)\n")
             mistakes.stop_all(self.lab)
@@ -57,6 +55,12 @@ class Rescuer(OnCall):
             raise WrongAnswer(f"the verdict offers no command with {self.way}")
         return [step for step in offered if self.way in step.text.split() or not step.text.startswith("kafsck ")]
 
+    def run(self, step: Step) -> str:
+        output = super().run(step)
+        if SAY_STOPPED.search(output) and self.lab.stopped() == self.lab.brokers and "--stopped" not in step.text:
+            return super().run(Step(step.text + " --stopped"))
+        return output
+
     def exit_codes(self, step: Step) -> range:
         """A plan ends with 4 when it prints what must be done first."""
         return range(5) if step.text.startswith("kafsck repair plan ") else super().exit_codes(step)
@@ -65,6 +69,8 @@ class Rescuer(OnCall):
         self.lab.shut_down(self.lab.brokers)
 
     def copy(self) -> None:
+        if (self.desk / NEW_COPIES).exists():
+            raise WrongAnswer(f"the copies of the stopped brokers were not accepted by: {self.commands[-1]}")
         self.lab.snapshot(str(self.desk / NEW_COPIES))
 
     def start(self) -> None:
