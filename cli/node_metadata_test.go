@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -176,7 +177,7 @@ func TestInputsAreDescribedAsTheyAre(t *testing.T) {
 		for _, id := range []string{"3", "4", "5"} {
 			s.replace("broker-"+id+"/meta.properties", "(?s).+", "version=0\nbroker.id="+id+"\n")
 		}
-		if _, text := prose(s.dir); !strings.Contains(text, "UNDETERMINED") || strings.Contains(text, "controller") || strings.Contains(text, "__cluster_metadata") {
+		if _, text := prose(s.dir); !strings.Contains(text, "UNDETERMINED") || strings.Contains(withoutOffer.ReplaceAllString(text, ""), "controller") || strings.Contains(text, "__cluster_metadata") {
 			s.Error(text)
 		}
 	})
@@ -196,3 +197,6 @@ func TestInputsAreDescribedAsTheyAre(t *testing.T) {
 		both.expect("predict start", 0, "broker 1 starts")
 	})
 }
+
+// withoutOffer matches the offer to move a cluster that has lost ZooKeeper's data to KRaft, which names new controllers.
+var withoutOffer = regexp.MustCompile(`If ZooKeeper's data is lost, .*? --controller ID`)

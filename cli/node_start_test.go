@@ -130,9 +130,8 @@ func TestStartOfAKRaftNode(t *testing.T) {
 	})
 	runScene(t, "no metadata anywhere", threeBrokers, func(s scene) {
 		s.remove("*/" + metadataLog)
-		s.expect("", 0, "kafsck repair plan before you start any node")
-		for _, verb := range []string{"--full", "repair plan"} {
-			s.expect(verb, 0, "do not start any", "kafsck export")
+		for _, verb := range []string{"", "--full", "repair plan"} {
+			s.expect(verb, 0, "start none", "kafsck repair plan --rebuild-metadata --controller ID")
 		}
 	})
 	runScene(t, "one of three voters wiped", "unclean-election/stage-b", func(s scene) {
@@ -236,9 +235,9 @@ func TestStartAfterMetadataDamage(t *testing.T) {
 	})
 	runScene(t, "no metadata directory", plain, func(s scene) {
 		s.remove(metadataLog)
-		s.expect("predict start", 0, "ONLY IF.*do not start.*-stray.*export")
+		s.expect("predict start", 0, "ONLY IF.*do not start.*-stray.*--rebuild-metadata")
 		s.remove("bootstrap.checkpoint") // as on a node that Kafka 4.4 formatted
-		s.expect("predict start", 0, "ONLY IF.*do not start.*-stray.*export")
+		s.expect("predict start", 0, "ONLY IF.*do not start.*-stray.*--rebuild-metadata")
 	})
 }
 

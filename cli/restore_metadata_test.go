@@ -52,6 +52,6 @@ func TestRestoreMetadata(t *testing.T) {
 	})
 	runScene(t, "no copy anywhere", singleNode, func(s scene) {
 		s.remove(metadataLog + "*.log")
-		s.expect("repair plan", 1, "^NO REPAIR", "no intact copy", "before you start any node", "kafsck export")
+		s.expect("repair plan", 1, "^NO REPAIR", "no intact copy", "before you start any node", "--rebuild-metadata")
 	})
 }

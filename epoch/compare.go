@@ -407,7 +407,8 @@ func (c *comparer) missing() {
 	var list []int // positions in rebuilt
 	older := Agrees(c.out)
 	for i, r := range c.rebuilt {
-		if _, ok := search(c.visible, r.Epoch); !ok {
+		// If all records were deleted, the last epoch has no offsets left, and the next leader's entry replaces it.
+		if _, ok := search(c.visible, r.Epoch); !ok && r.StartOffset < in.LogEnd {
 			list = append(list, i)
 			older = older && r.Epoch > c.visible.Latest()
 		}

@@ -23,9 +23,10 @@ type Log struct {
 	//
 	//	"segment"     the base offset of the first segment
 	//	"checkpoint"  log-start-offset-checkpoint
-	//	"epoch-file"  the first entry of leader-epoch-checkpoint, if it lies inside the first batch
+	//	"epoch-file"  the first entry of leader-epoch-checkpoint, if it lies inside the first batch, or if the
+	//	              directory is -delete or -stray
 	//
-	// The last case occurs when a replica was rebuilt and log-start-offset-checkpoint was not updated yet.
+	// The entry lies inside the first batch when a replica was rebuilt and log-start-offset-checkpoint was not updated yet.
 	LogStartOffset int64
 	LogStartSource string
 	// LogEndOffset is the offset after the last batch, or the base offset of the last segment if that segment is
@@ -230,7 +231,11 @@ func (l *Log) findLogStart() {
 	}
 	if len(l.Checkpoint) > 0 && l.LogStartSource == "segment" && len(l.Lineage) > 0 {
 		first := l.Checkpoint[0].StartOffset
-		if b := &l.first; b.Base < first && first <= b.Last {
+		// A broker drops the checkpoint line of a directory that it sets aside, but the epoch file still begins at
+		// the log start (LeaderEpochFileCache.truncateFromStart). Messages of formats 0 and 1 have no entries.
+		setAside := (l.State == Delete || l.State == Stray) && !l.HasLegacy && l.LogStartOffset < first &&
+			(first == l.LogEndOffset || first < l.LogEndOffset && l.Lineage.At(first) == l.Checkpoint[0].Epoch)
+		if b := &l.first; setAside || b.Base < first && first <= b.Last {
 			l.LogStartOffset, l.LogStartSource = first, "epoch-file"
 		}
 	}

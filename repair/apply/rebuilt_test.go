@@ -79,7 +79,7 @@ func TestRebuiltMetadataAreTheRealOnes(t *testing.T) {
 			}
 			for id, part := range rebuilt.Partitions {
 				now, was := part.Changes[0], real.Partitions[id].Changes
-				if now.LeaderEpoch <= was[len(was)-1].LeaderEpoch || !slices.Equal(now.ISR, []int32{now.Leader}) {
+				if now.LeaderEpoch <= was[len(was)-1].LeaderEpoch || len(now.ISR) != 1 || now.Leader != -1 {
 					t.Errorf("%v has leader epoch %d and ISR %v", id, now.LeaderEpoch, now.ISR)
 				}
 			}

@@ -57,6 +57,7 @@ var clientsGroups = []group{
 	}},
 	{"evidence that a transaction hangs", "txns.HangingBasis", []entry{
 		{"coordinator", "__transaction_state shows that the transaction is over, or does not know it."},
+		{"lost-marker", "Another copy has its marker, which an election removed from this log."},
 		{"producer-epoch", "The producer has continued with a newer epoch."},
 		{"broker-clocks", "According to the brokers' clocks, it has been open for longer than any timeout."},
 		{"file-times", "According to the file times, it has been open for more than a week."},

@@ -27,6 +27,8 @@ var repairGroups = []group{
 		{"move-aside", "Moves an entire directory to lost+found."},
 		{"salvage", "Assembles a partition's log from several copies."},
 		{"restore-metadata", "Restores a voter's metadata log from another node's copy."},
+		{"adopt", "Makes the log of a deleted or -stray topic a replica of the new topic with its name."},
+		{"rebuild-metadata", "Writes new cluster metadata for a controller, or makes a broker's directory fit them."},
 		{"write-directory", "Writes meta.properties and the other top-level files of a new log directory."},
 	}},
 	{"edit in a plan", "plan.Op", []entry{
@@ -37,10 +39,25 @@ var repairGroups = []group{
 		{"rename", "Gives the file a new name."},
 		{"line", "Sets or removes one line of an offset checkpoint."},
 		{"generate", "Writes a .log with new transaction markers or tombstones."},
+		{"metadata", "Writes the snapshot or the segment of the rebuilt cluster metadata."},
 		{"keep", "Saves a byte range of a source in lost+found."},
 	}},
 	{"why a plan leaves a file out", "", []entry{
 		{"not-copied", "It is not a regular file, so a repair does not copy it. Check it by hand."},
+	}},
+	{"what rebuilt metadata lack", "plan.Unrebuilt", []entry{
+		{"acls", "The ACLs."},
+		{"credentials", "SCRAM users, delegation tokens, and passwords in dynamic settings."},
+		{"quotas", "The quotas of clients and users."},
+		{"broker-settings", "The dynamic settings of brokers and groups."},
+		{"topic-settings", "The settings of the topics that no older metadata know."},
+		{"later-changes", "Changes to settings and ACLs after the older metadata."},
+	}},
+	{"why Kafka removed records whose files remain", "model.Removal", []entry{
+		{"topic-deleted", "Their topic was deleted."},
+		{"deleted-or-moved", "Only -delete directories are among the inputs, and no metadata say whether other brokers have the partition."},
+		{"stray", "A broker renamed their directory to -stray."},
+		{"retention", "Retention or kafka-delete-records.sh removed them."},
 	}},
 	{"why a replica is not extended", "plan.Reason tails.Obstacle", []entry{
 		{"absent", "It is not among the inputs."},

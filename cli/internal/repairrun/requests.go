@@ -1,7 +1,6 @@
 package repairrun
 
 import (
-	"net"
 	"slices"
 	"strconv"
 	"strings"
@@ -66,8 +65,8 @@ func parseController(value string) (c repair.Controller, ok bool) {
 	if listener, rest, named := strings.Cut(address, "://"); named {
 		c.Listener, address = strings.ToUpper(listener), rest // Kafka normalises listener names to upper case
 	}
-	host, portText, err := net.SplitHostPort(address)
-	port, portErr := strconv.ParseUint(portText, 10, 16)
-	c.Host, c.Port = host, uint16(port)
-	return c, err == nil && portErr == nil && port > 0 && host != "" && c.Listener != "" && !strings.ContainsAny(address, " \t")
+	colon := strings.LastIndexByte(address, ':')
+	port, err := strconv.ParseUint(address[colon+1:], 10, 16)
+	c.Host, c.Port = strings.Trim(address[:max(colon, 0)], "[]"), uint16(port) // an IPv6 address is in brackets
+	return c, err == nil && port > 0 && c.Host != "" && c.Listener != "" && !strings.ContainsAny(address, " \t")
 }

@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"kafsck/broker"
-	"kafsck/internal/base/words"
 )
 
 // NewAssignedTopic creates a topic with the given replicas for each partition, and with settings that are each
@@ -13,7 +12,7 @@ import (
 func NewAssignedTopic(v broker.Version, topic string, assignment [][]int32, settings ...string) []string {
 	var partitions []string
 	for _, replicas := range assignment {
-		partitions = append(partitions, words.Join(replicas, ":"))
+		partitions = append(partitions, strings.ReplaceAll(strings.Trim(fmt.Sprint(replicas), "[]"), " ", ":"))
 	}
 	args := []string{"--create", "--topic", topic, "--replica-assignment", strings.Join(partitions, ",")}
 	for _, s := range settings {

@@ -75,7 +75,10 @@ func (w WayBack) DeletedSentence() string {
 	if len(list) == 0 {
 		return ""
 	}
-	n := len(list)
+	n := 1 // of names; a topic may have been deleted several times
+	if slices.ContainsFunc(list, func(t verdict.TopicRemains) bool { return t.Topic != list[0].Topic }) {
+		n = len(list)
+	}
 	what := words.Plural(n, "topic ", "topics ") + topicNames(list) + words.Plural(n, " was", " were") + " deleted"
 	switch sum := verdict.SumRemains(list); {
 	case slices.ContainsFunc(list, func(t verdict.TopicRemains) bool { return t.Why == incident.RemovedOrMoved }):

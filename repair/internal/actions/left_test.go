@@ -9,7 +9,7 @@ import (
 	"kafsck/finding"
 )
 
-// What a plan leaves has a reason and advice. The advice is never to make a plan, and it keeps the
+// What a plan leaves has a reason and advice. The advice is never to make the same plan again, and it keeps the
 // warnings that check gives for the same finding.
 func TestAdviceForUnrepairedFindings(t *testing.T) {
 	for _, c := range check.Codes() {
@@ -17,7 +17,8 @@ func TestAdviceForUnrepairedFindings(t *testing.T) {
 			continue // a plan does not list notes
 		}
 		why, next := whyLeft(&locatedFinding{Finding: finding.Finding{Code: c.Code, Next: c.Do}})
-		if why == "" || next == "" || strings.Contains(next, "kafsck repair plan") {
+		otherPlans := strings.NewReplacer("repair plan --adopt", "", "repair plan --rebuild-metadata", "")
+		if why == "" || next == "" || strings.Contains(otherPlans.Replace(next), "kafsck repair plan") {
 			t.Errorf("%s: %q, then %q", c.Code, why, next)
 		}
 		for _, warning := range []string{"do not start", "do not stop", "do not empty", "do not move", "do not let"} {

@@ -64,7 +64,7 @@ func Plan(ctx context.Context, inc *incident.Incident, requests []Request, opt r
 			return nil, err
 		}
 		if waiting.noteOld(t.old, cl); !exists {
-			waiting.Create = append(waiting.Create, t.old.recreation(r.Topic, cl))
+			waiting.Create = append(waiting.Create, t.old.recreation(b.Reader, r.Topic, cl))
 		}
 		topics = append(topics, t)
 	}
@@ -162,8 +162,8 @@ func (b *planner) planTopic(t *topic) error {
 				"or build an intact directory with kafsck salvage and give that with --with", t.Topic, number, copies[0].Dir)
 		}
 		equal := reinstate.Equals(intact, reinstate.Best(intact))
-		best := slices.MinFunc(equal, func(a, b *incident.Copy) int { return cmp.Compare(reinstate.Start(a.Log), reinstate.Start(b.Log)) })
-		equal = slices.DeleteFunc(equal, func(c *incident.Copy) bool { return reinstate.Start(c.Log) != reinstate.Start(best.Log) })
+		best := slices.MinFunc(equal, func(a, b *incident.Copy) int { return cmp.Compare(a.Log.LogStartOffset, b.Log.LogStartOffset) })
+		equal = slices.DeleteFunc(equal, func(c *incident.Copy) bool { return c.Log.LogStartOffset != best.Log.LogStartOffset })
 		result.LeftOut = append(result.LeftOut, reinstate.Surpluses(b.Reader, t.old.found[best], best, copies)...)
 		result.Expiry = reinstate.AddExpiry(b.Reader, result.Expiry, best, config.OnBroker(target.replicas[number][0].dir.Broker.ID), b.opt.Now)
 		result.Records += b.planPartition(t, target.replicas[number], best, equal)

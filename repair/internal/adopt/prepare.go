@@ -9,6 +9,7 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/base/words"
+	"kafsck/internal/logs/logread"
 	"kafsck/kraft"
 	"kafsck/repair/internal/plan"
 	"kafsck/repair/internal/reinstate"
@@ -144,12 +145,12 @@ func (o *oldTopic) brokersOf(number int32, cl *incident.Cluster) (brokers []int3
 
 // recreation describes the topic to create. Its replicas go where the old ones were, so that no log has to be
 // copied to another broker.
-func (o *oldTopic) recreation(name string, cl *incident.Cluster) NewTopic {
+func (o *oldTopic) recreation(r *logread.Reader, name string, cl *incident.Cluster) NewTopic {
 	t := NewTopic{Name: name, Partitions: o.partitionCount(), ReplicationFactor: 1}
 	for number := range t.Partitions {
 		var records int64
 		for _, c := range o.copies[number] {
-			records = max(records, c.Log.Records)
+			records = max(records, reinstate.Records(r, c.Log))
 		}
 		brokers := o.brokersOf(number, cl)
 		t.Assignment, t.Records, t.ReplicationFactor = append(t.Assignment, brokers), t.Records+records, max(t.ReplicationFactor, len(brokers))

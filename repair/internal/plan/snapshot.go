@@ -103,7 +103,10 @@ func (p *RebuiltPartition) record(topic wire.UUID, number int32, withDirectories
 		m = metadataRecord(partitionRecord, 1)
 	}
 	m = m.int32(number).uuid(topic).int32s(p.Replicas...).int32s(p.Leader).int32s().int32s() // no reassignment is under way
-	m = m.int32(p.Leader).int32(p.LeaderEpoch).int32(p.LeaderEpoch)                          // the partition epoch is never the lower one
+	// The controller elects the in-sync replica when its broker has registered. If it were named as the leader here, a
+	// follower of Kafka 3 that starts earlier would find no address for it, and never fetch.
+	const noLeader = -1
+	m = m.int32(noLeader).int32(p.LeaderEpoch).int32(p.LeaderEpoch) // the partition epoch is never the lower one
 	if withDirectories {
 		m = m.length(len(p.Directories))
 		for _, id := range p.Directories {

@@ -4,7 +4,7 @@
 // The metadata become a snapshot that every controller gets. It has no broker registrations; the brokers register
 // when they start. Three choices keep that start from deleting anything:
 //
-//   - The best copy of a partition is its leader and its only in-sync replica, and unclean elections are off where
+//   - The best copy of a partition is its only in-sync replica and so its next leader, and unclean elections are off where
 //     the replicas differ. The start order then does not matter, and shorter replicas catch up by themselves.
 //   - Eligible leader replicas (KIP-966) are off. With them, a broker's first registration counts as an unclean
 //     shutdown and empties the ISR.

@@ -36,7 +36,7 @@ func AddExpiry(r *logread.Reader, total *plan.Expiry, c *incident.Copy, config c
 	if !r.Check(err) {
 		return total
 	}
-	files.LogStart, files.LogEnd = Start(c.Log), c.Log.LogEndOffset
+	files.LogStart, files.LogEnd = c.Log.LogStartOffset, c.Log.LogEndOffset
 	log := files.Committed()
 	due := broker.Retention(&log, &settings.LogConfig, now.Add(horizon).UnixMilli())
 	if due.ByTime+due.BySize == 0 {

@@ -31,7 +31,7 @@ type Log struct {
 func Read(r *logread.Reader, source *assemble.Target, p *incident.Partition, c *incident.Copy) *Log {
 	from := c.Log
 	l := &Log{Exact: !from.HasLegacy, lineage: from.Lineage,
-		NewLog: assemble.NewLog{Topic: p.Topic, Partition: p.Number, Start: Start(from), End: from.LogEndOffset, Epochs: history(from), Snapshots: true}}
+		NewLog: assemble.NewLog{Topic: p.Topic, Partition: p.Number, Start: from.LogStartOffset, End: from.LogEndOffset, Epochs: history(from), Snapshots: true}}
 	for _, s := range from.Segments {
 		l.Segments = append(l.Segments, assemble.NewSegment{Base: s.BaseOffset})
 	}
@@ -41,10 +41,8 @@ func Read(r *logread.Reader, source *assemble.Target, p *incident.Partition, c *
 		}
 		s := &l.Segments[b.Segment]
 		s.Size, s.Markers = b.Position+b.Length, s.Markers || b.Control()
-		if !b.Control() && b.Next() > l.Start {
-			l.Records += min(int64(max(b.Records, 0)), b.Next()-l.Start)
-			l.Exact = l.Exact && b.Base >= l.Start
-		}
+		l.Records += recordsFrom(&b, l.Start)
+		l.Exact = l.Exact && (b.Base >= l.Start || b.Next() <= l.Start)
 	}
 	for i := range l.Segments {
 		if s := &l.Segments[i]; s.Size > 0 {
@@ -58,18 +56,20 @@ func Read(r *logread.Reader, source *assemble.Target, p *incident.Partition, c *
 	return l
 }
 
-// Start returns the log start offset of a copy. A broker drops the checkpoint line of a directory that it sets
-// aside, but the epoch file still begins at the log start (LeaderEpochFileCache.truncateFromStart). Without
-// that, records that were deleted on purpose would be served again.
-func Start(l *replica.Log) int64 {
-	if len(l.Loaded) == 0 || l.HasLegacy || len(l.Lineage) == 0 {
-		return l.LogStartOffset
+// Records counts the data records of a log from its log start on.
+func Records(r *logread.Reader, l *replica.Log) (n int64) {
+	for b := range r.Blocks(l, l.LogStartOffset, l.LogEndOffset) {
+		n += recordsFrom(&b, l.LogStartOffset)
 	}
-	first := l.Loaded[0]
-	if first.StartOffset < l.LogEndOffset && l.Lineage.At(first.StartOffset) != first.Epoch {
-		return l.LogStartOffset
+	l.Release()
+	return n
+}
+
+func recordsFrom(b *replica.Block, start int64) int64 {
+	if b.Control() || !b.Whole() {
+		return 0
 	}
-	return max(l.LogStartOffset, min(first.StartOffset, l.LogEndOffset))
+	return max(min(int64(b.Records), b.Next()-start), 0)
 }
 
 // Stamp changes the headers of all batches.

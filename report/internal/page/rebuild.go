@@ -1,5 +1,7 @@
 package page
 
+import "path/filepath"
+
 // RebuildLines offers to rebuild the cluster metadata if the inputs look like the brokers of a cluster that has lost
 // them. Usually they were only left out of the copy, so the lines are conditional. The command is spelled out only
 // for several brokers, because a rebuild from a part of a cluster sets the rest aside.
@@ -14,5 +16,5 @@ func RebuildLines(p *Paths, s *Scope) []string {
 	case m.ZooKeeper:
 		text = "If ZooKeeper's data is lost, stop all brokers and move them to KRaft, with --controller for each new controller's node.id:"
 	}
-	return append(Wrap("", text), "  "+p.Again("repair", "plan", "--rebuild-metadata", "--controller", "ID", "--out", "plan.json"))
+	return append(Wrap("", text), "  "+p.Again("repair", "plan", "--rebuild-metadata", "--controller", "ID", "--out", filepath.Join(p.OutDir, "plan.json")))
 }

@@ -3,6 +3,7 @@ package recovery
 import (
 	"fmt"
 	"io"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -34,6 +35,8 @@ type Replan struct {
 	With []string
 }
 
+// command has --stopped, because the last of several combined nodes cannot shut down cleanly without its quorum, and
+// then looks as if it were running.
 func (r *Replan) command(with []string, out string) string {
 	parts := []string{"kafsck", "repair", "plan"}
 	for _, topic := range r.Adopt {
@@ -42,7 +45,7 @@ func (r *Replan) command(with []string, out string) string {
 	for _, path := range with {
 		parts = append(parts, "--with", path)
 	}
-	return visible.Command(append(parts, "--out", out, newCopies)...)
+	return visible.Command(append(parts, "--stopped", "--out", out, newCopies)...)
 }
 
 // stopAndCopy is the last step before an adoption is planned.
@@ -225,7 +228,7 @@ func (t *RepairPlan) keepRecordsSteps() []string {
 // applyNext leads from a plan whose actions belong together to its application.
 func (t *RepairPlan) applyNext() []string {
 	if t.Out == "" {
-		return []string{"Next: " + t.Paths.Again("repair", append([]string{"plan", "--out", "plan.json"}, t.Asked...)...)}
+		return []string{"Next: " + t.Paths.Again("repair", append([]string{"plan", "--out", filepath.Join(t.Paths.OutDir, "plan.json")}, t.Asked...)...)}
 	}
 	return []string{"Written: " + visible.Escape(t.Out) + ". No log was changed.", "Next: " + t.apply(t.Out)}
 }

@@ -218,6 +218,9 @@ func (t *Applied) installSteps() *page.Steps {
 	} else {
 		s.Step("Put the result in place. Run this on each stopped broker, and %s", installNotes)
 		s.Run(t.installCommands(maxInstalls)...)
+		if t.Done.Plan.Rebuilt != nil && slices.ContainsFunc(t.Done.Plan.Roots, func(r repair.Root) bool { return r.Source }) {
+			s.Out = append(s.Out, page.Wrap("     ", "All other log directories stay as they are.")...)
+		}
 	}
 	return s
 }

@@ -27,6 +27,9 @@ var unrebuilt = map[repair.Unrebuilt]string{
 	repair.NoLaterChanges:   "any change to settings or ACLs after the older metadata",
 }
 
+// uncleanedWarning is needed because only the cleaner's work shows on disk that a topic is compacted.
+const uncleanedWarning = "A compacted topic that was never cleaned gets cleanup.policy=delete. Correct that before you give it any retention"
+
 // aclWarning comes before everything else, because a cluster without its ACLs may be open to everyone.
 func aclWarning(r *repair.Rebuilt) []string {
 	switch {
@@ -42,11 +45,12 @@ func aclWarning(r *repair.Rebuilt) []string {
 // rebuilding is the text of a plan that rebuilds the metadata, down to its next command.
 func (t *RepairPlan) rebuilding() (body, next []string) {
 	r := t.Plan.Rebuilt
-	partitions, byReplicas := 0, map[int]int{}
+	partitions, byReplicas, uneven := 0, map[int]int{}, false
 	for _, topic := range r.Topics {
 		partitions += len(topic.Partitions)
 		for _, p := range topic.Partitions {
 			byReplicas[len(p.Replicas)]++
+			uneven = uneven || len(p.Replicas) != len(topic.Partitions[0].Replicas)
 		}
 	}
 	var counts []string
@@ -65,6 +69,9 @@ func (t *RepairPlan) rebuilding() (body, next []string) {
 			brokerList(r.AbsentBrokers), words.Plural(len(r.AbsentBrokers), "keeps", "keep"))
 	}
 	row("replicas", "%s. The most complete copy leads, and the others catch up", words.List(counts))
+	if uneven {
+		row("CHECK", "the partitions of one topic have different numbers of replicas. Unless a reassignment was under way, a disk is missing from the inputs")
+	}
 	if len(r.Empty) > 0 {
 		row("NO COPY", "of %s, which %s created empty. Is a disk missing from the inputs?", words.Few(r.Empty, examples), words.Plural(len(r.Empty), "is", "are"))
 	}
@@ -157,6 +164,9 @@ func (t *RepairPlan) settingRows() (out []string) {
 	for _, key := range order {
 		chosen = append(chosen, words.If(t.Paths.Full, words.List(topics[key]), words.Few(topics[key], examples))+": "+key)
 	}
+	if len(chosen) > 0 {
+		chosen = append(chosen, uncleanedWarning)
+	}
 	return append(out, t.rows("chosen", chosen)...)
 }
 
@@ -184,7 +194,7 @@ func (t *Applied) afterRebuild() []string {
 		s.Run(visible.Command("kafsck-restore", lostFile, "--bootstrap-server", kafkacmd.Broker))
 	}
 	s.Step("Create again what could not be rebuilt: %susers, quotas and settings. Then restart the clients.%s", words.If(slices.Contains(r.NotRebuilt, repair.NoACLs), "ACLs, ", ""),
-		words.If(slices.Contains(r.NotRebuilt, repair.NoTopicSettings), " Until you set their retention, the topics with chosen settings delete nothing, so watch the disk space.", ""))
+		words.If(slices.Contains(r.NotRebuilt, repair.NoTopicSettings), " Until you set their retention, the topics with chosen settings delete nothing, so watch the disk space. "+uncleanedWarning+".", ""))
 	if len(r.StaleIDs) > 0 {
 		s.Step("%s", staleIDAdvice(r.StaleIDs))
 	}
