@@ -1,7 +1,6 @@
 package reinstate
 
 import (
-	"cmp"
 	"slices"
 
 	"kafsck/epoch"
@@ -15,16 +14,14 @@ import (
 // Best returns the copy that followed the latest leader or, if other copies continue it, the longest of those.
 // A leader that was elected uncleanly and wrote nothing thus costs no records. copies must not be empty.
 func Best(copies []*incident.Copy) *incident.Copy {
-	ranked := slices.SortedStableFunc(slices.Values(copies), func(a, b *incident.Copy) int {
-		return cmp.Or(cmp.Compare(b.Log.LatestEpoch(), a.Log.LatestEpoch()), cmp.Compare(b.Log.LogEndOffset, a.Log.LogEndOffset))
-	})
-	best := ranked[0]
-	for _, c := range ranked[1:] {
-		if c.Log.LogEndOffset > best.Log.LogEndOffset && Covers(c, best) {
-			best = c
+	best := incident.Fullest(copies)
+	for {
+		continuing := slices.DeleteFunc(slices.Clone(copies), func(c *incident.Copy) bool { return c.Log.LogEndOffset <= best.Log.LogEndOffset || !Covers(c, best) })
+		if len(continuing) == 0 {
+			return best
 		}
+		best = incident.Fullest(continuing)
 	}
-	return best
 }
 
 // Equals returns the copies that have the same history and end as one of them, itself included.
