@@ -78,6 +78,9 @@ func planQuick(ctx context.Context, sources []Source, opt Options, plan probe.Op
 		l := newLog(src, opt)
 		d := &probe.Log{Segments: l.Segments, Live: l.State == Live, Epochs: epoch.Load(l.Checkpoint), NeedsEpochs: l.ownsDirectory(),
 			LogStart: l.watchedLog().CheckpointedStart}
+		if l.RecoveryPoint != nil {
+			d.Flushed = *l.RecoveryPoint
+		}
 		for _, offset := range []*int64{l.HighWatermark, l.RecoveryPoint} {
 			if offset != nil {
 				d.Checkpoints = append(d.Checkpoints, *offset)

@@ -7,7 +7,8 @@
 //
 //   - The index entries that were used match the headers that they point at.
 //   - The headers have the leader epoch that leader-epoch-checkpoint gives for the range.
-//   - Each segment has its index files, and ends where the next one begins.
+//   - Each segment has its index files, and ends where the next one begins. For a flushed segment it is enough
+//     that another replica has one with the same offsets and size, of which this was confirmed.
 //   - The replicas have the same batches at both ends and at a few offsets in between.
 //   - The range has the same size in bytes in every replica.
 //
@@ -51,6 +52,7 @@ type Log struct {
 	Epochs      epoch.Cache
 	NeedsEpochs bool
 	LogStart    int64   // from log-start-offset-checkpoint; leader-epoch-checkpoint has no entries below it
+	Flushed     int64   // the recovery point, or 0
 	Checkpoints []int64 // other offsets around which to read, such as the high watermark
 }
 
@@ -192,7 +194,7 @@ func (p *planner) skipEqual(from, to int64) {
 	ranges := make([][]logdir.UnreadRange, len(holders))
 	for i, l := range holders {
 		var ok bool
-		if ranges[i], ok = l.between(&samples[i].first, &samples[i].last, false); !ok {
+		if ranges[i], ok = l.between(&samples[i].first, &samples[i].last, false, holders[:i]); !ok {
 			return
 		}
 	}
@@ -218,7 +220,7 @@ func (p *planner) skipCleaned(landmark, from, to int64) bool {
 		first, foundFirst := l.AtOrAfter(from)
 		last, foundLast := l.AtOrBefore(to)
 		if foundFirst && foundLast {
-			ranges, _ := l.between(&first, &last, true)
+			ranges, _ := l.between(&first, &last, true, nil)
 			l.skip = append(l.skip, ranges...)
 		}
 	}
@@ -255,8 +257,9 @@ func (l *probedLog) sample(from, to int64, withInner bool) (s sample, ok bool) {
 }
 
 // between returns the bytes between two batches as one range for each segment. It returns false if the leader
-// epochs, the files or the ends of the segments suggest that something there needs to be read.
-func (l *probedLog) between(first, last *Batch, gapsAllowed bool) (ranges []logdir.UnreadRange, ok bool) {
+// epochs, the files or the ends of the segments suggest that something there needs to be read. It has
+// already succeeded for the same batches in the logs of confirmed.
+func (l *probedLog) between(first, last *Batch, gapsAllowed bool, confirmed []*probedLog) (ranges []logdir.UnreadRange, ok bool) {
 	leaderEpoch := first.PartitionLeaderEpoch
 	inEpochFile := l.Epochs.EpochFor(first.BaseOffset) == leaderEpoch && l.Epochs.EpochFor(last.LastOffset()) == leaderEpoch
 	epochConfirmed := inEpochFile || !l.NeedsEpochs || last.LastOffset() < l.LogStart
@@ -276,7 +279,7 @@ func (l *probedLog) between(first, last *Batch, gapsAllowed bool) (ranges []logd
 			u.Length, u.To = last.Position-u.Position, last.BaseOffset
 		} else {
 			u.Length, u.To = s.Log.Size-u.Position, l.Segments[seg+1].BaseOffset
-			if !l.fillsItsRange(seg, leaderEpoch, gapsAllowed) {
+			if !l.hasTwin(seg, confirmed) && !l.fillsItsRange(seg, leaderEpoch, gapsAllowed) {
 				return nil, false
 			}
 		}
@@ -288,6 +291,17 @@ func (l *probedLog) between(first, last *Batch, gapsAllowed bool) (ranges []logd
 		}
 	}
 	return ranges, true
+}
+
+// hasTwin reports whether a sealed segment has the same offsets and size in one of some other logs. Replicas usually
+// roll their segments at the same batches, and probing the ends of each is most of the work on a long log. An
+// unflushed segment never counts, because a power cut can leave it at its full size and filled with zeros.
+func (l *probedLog) hasTwin(seg int, others []*probedLog) bool {
+	s, nextBase := l.Segments[seg], l.Segments[seg+1].BaseOffset
+	return nextBase <= l.Flushed && slices.ContainsFunc(others, func(o *probedLog) bool {
+		i := o.segmentOf(s.BaseOffset)
+		return i+1 < len(o.Segments) && o.Segments[i].BaseOffset == s.BaseOffset && o.Segments[i+1].BaseOffset == nextBase && o.Segments[i].Log.Size == s.Log.Size
+	})
 }
 
 // fillsItsRange reports whether a sealed segment starts at its base offset, and ends with a batch of the given

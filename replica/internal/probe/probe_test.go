@@ -38,6 +38,11 @@ func where(from, to int, options string) func(int) string {
 	}
 }
 
+func flushed(l *Log) *Log {
+	l.Flushed = 300
+	return l
+}
+
 func TestPlan(t *testing.T) {
 	plain, elected := where(0, 0, ""), where(150, 300, "epoch=1")
 	election := epoch.Entry{Epoch: 1, StartOffset: 150}
@@ -54,6 +59,9 @@ func TestPlan(t *testing.T) {
 		"one batch is larger":       {a: testLog(t, plain), b: testLog(t, where(33, 34, "size=50")), read: []int64{33}, skipped: []int64{10, 200}},
 		"one batch is missing":      {a: testLog(t, plain), b: testLog(t, where(33, 34, "-")), read: []int64{33}},
 		"both lack a segment's end": {a: testLog(t, where(90, 100, "-")), b: testLog(t, where(90, 100, "-")), read: []int64{89, 100}},
+		"unflushed twin segment":    {a: testLog(t, plain), b: testLog(t, where(99, 100, "epoch=1")), read: []int64{99}},
+		"flushed twin segment":      {a: testLog(t, plain), b: flushed(testLog(t, where(99, 100, "epoch=1"))), skipped: []int64{99}},
+		"flushed shorter segments":  {a: flushed(testLog(t, where(90, 100, "-"))), b: flushed(testLog(t, where(90, 100, "-"))), read: []int64{89, 100}},
 		"epoch file is behind":      {a: testLog(t, elected), b: testLog(t, elected), read: []int64{100, 149, 200}},
 		"epoch file is ahead":       {a: testLog(t, plain, election), b: testLog(t, plain), read: []int64{200}, skipped: []int64{100}},
 		"small compacted part":      {a: testLog(t, plain), b: testLog(t, where(20, 60, "-")), opt: Options{CleanedTo: 100, SkipCleaned: true}, read: []int64{10, 40}, skipped: []int64{200}},
