@@ -11,7 +11,7 @@ import sys
 import tempfile
 import time
 import traceback
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -281,14 +281,20 @@ class UncleanElection(Drill):
 DRILLS: dict[str, type[Drill]] = {"power": PowerCut, "unclean": UncleanElection}
 
 
-def main() -> int:
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("drill", choices=DRILLS)
+def drill_parser(description: str | None, drills: Iterable[str], jars: str) -> argparse.ArgumentParser:
+    """The arguments that batch.py gives to every drill."""
+    parser = argparse.ArgumentParser(description=description)
+    parser.add_argument("drill", choices=list(drills))
     parser.add_argument("out", type=Path, help="a new directory")
     parser.add_argument("seed", type=int)
-    parser.add_argument("--libs", type=Path, required=True, help="the directory with Kafka's jars")
+    parser.add_argument("--libs", type=Path, required=True, help=f"the directory with {jars}")
     parser.add_argument("--bin", type=Path, required=True, help="the directory with kafsck and kafsck-restore")
     parser.add_argument("--port", type=int, default=20000, help="the first of 20 loopback ports")
+    return parser
+
+
+def main() -> int:
+    parser = drill_parser(__doc__, DRILLS, "Kafka's jars")
     parser.add_argument("--zookeeper", action="store_true", help="run with ZooKeeper, which needs the jars of Kafka 3.9")
     args = parser.parse_args()
     kind = DRILLS[args.drill]

@@ -4,7 +4,6 @@
 The last line, the exit code and the files in OUT are those of drill.py.
 """
 
-import argparse
 import base64
 import json
 import random
@@ -19,7 +18,7 @@ from pathlib import Path
 import faults
 import judge
 import mistakes
-from drill import LAB_FAILED, PASSED, WRONG
+from drill import LAB_FAILED, PASSED, WRONG, drill_parser
 from held import Held, Record, places, served
 from jvm import Jvm
 from kafkalab import HERE
@@ -338,14 +337,7 @@ DRILLS: dict[str, type[WayBack]] = {
 
 
 def main() -> int:
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("drill", choices=DRILLS)
-    parser.add_argument("out", type=Path, help="a new directory")
-    parser.add_argument("seed", type=int)
-    parser.add_argument("--libs", type=Path, required=True, help="the directory with the jars of Kafka 4")
-    parser.add_argument("--bin", type=Path, required=True, help="the directory with kafsck and kafsck-restore")
-    parser.add_argument("--port", type=int, default=20000, help="the first of 20 loopback ports")
-    args = parser.parse_args()
+    args = drill_parser(__doc__, DRILLS, "the jars of Kafka 4").parse_args()
     kind = DRILLS[args.drill]
     variant = kind.variants[args.seed % len(kind.variants)]
     try:

@@ -116,6 +116,24 @@ func (s *State) TopicByName(name string) []*Topic {
 	return s.byName[name]
 }
 
+// Last returns the newest state of a partition, or nil if the partition is not known.
+func (s *State) Last(topic TopicID, partition int32) *Change {
+	p := s.Partitions[PartitionID{Topic: topic, Partition: partition}]
+	if p == nil {
+		return nil
+	}
+	return &p.Changes[len(p.Changes)-1]
+}
+
+// PartitionCount returns how many partitions a topic has or had, given that it has at least some.
+func (s *State) PartitionCount(topic TopicID, atLeast int32) int32 {
+	n := atLeast
+	for s.Last(topic, n) != nil {
+		n++
+	}
+	return n
+}
+
 // Config returns the value that one topic or broker had stored under a key, after the change at the
 // given offset. It applies no defaults; use [TopicConfig] to learn which value was in force.
 func (s *State) Config(at int64, resourceType int8, resource, key string) (value string, ok bool) {

@@ -2,6 +2,7 @@ package kafkacmd
 
 import (
 	"fmt"
+	"strings"
 
 	"kafsck/broker"
 )
@@ -14,10 +15,24 @@ func DelayDeletes(v broker.Version, ms int64) []string {
 
 // NewTopic creates a topic with some settings, each written as NAME=VALUE. With replicas 0, the cluster chooses.
 func NewTopic(v broker.Version, topic string, partitions, replicas int, settings ...string) []string {
-	args := []string{"--create", "--topic", topic, "--partitions", fmt.Sprint(partitions)}
+	layout := []string{"--partitions", fmt.Sprint(partitions)}
 	if replicas > 0 {
-		args = append(args, "--replication-factor", fmt.Sprint(replicas))
+		layout = append(layout, "--replication-factor", fmt.Sprint(replicas))
 	}
+	return createTopic(v, topic, layout, settings)
+}
+
+// NewAssignedTopic is NewTopic with the given replicas for each partition.
+func NewAssignedTopic(v broker.Version, topic string, assignment [][]int32, settings ...string) []string {
+	var partitions []string
+	for _, replicas := range assignment {
+		partitions = append(partitions, strings.ReplaceAll(strings.Trim(fmt.Sprint(replicas), "[]"), " ", ":"))
+	}
+	return createTopic(v, topic, []string{"--replica-assignment", strings.Join(partitions, ",")}, settings)
+}
+
+func createTopic(v broker.Version, topic string, layout, settings []string) []string {
+	args := append([]string{"--create", "--topic", topic}, layout...)
 	for _, s := range settings {
 		args = append(args, "--config", s)
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"kafsck/incident"
+	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/base/words"
 	"kafsck/repair/internal/reinstate"
 	"kafsck/replica"
@@ -18,8 +19,9 @@ type oldTopic struct {
 	// copies has the logs of each partition, and found the partition that each of them was read with.
 	copies map[int32][]*incident.Copy
 	found  map[*incident.Copy]*incident.Partition
-	// cluster is the one whose state knows the topic, or nil.
-	cluster  *incident.Cluster
+	// known is the topic's entry in state. Both are nil if no cluster state knows the topic.
+	known    *clusterstate.Topic
+	state    *clusterstate.State
 	newestMs int64
 	bytes    int64
 }
@@ -45,7 +47,7 @@ func oldTopics(into map[string]*oldTopic, partitions []*incident.Partition, newI
 			o.copies[p.Number], o.found[c] = append(o.copies[p.Number], c), p
 			o.newestMs, o.bytes = max(o.newestMs, c.Log.MaxTimestamp), o.bytes+c.Log.Bytes
 			if p.Metadata.Topic != nil {
-				o.cluster = p.Cluster
+				o.known, o.state = p.Metadata.Topic, p.Cluster.State
 			}
 		}
 	}

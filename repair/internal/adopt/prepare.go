@@ -61,22 +61,10 @@ const maxPartitions = 100_000
 // partitionCount returns how many partitions the old topic had, as far as the inputs show.
 func (o *oldTopic) partitionCount() int32 {
 	n := min(slices.Max(o.numbers()), maxPartitions) + 1
-	if t := o.topic(); t != nil {
-		for o.cluster.State.Partitions[kraft.PartitionID{Topic: t.ID, Partition: n}] != nil {
-			n++
-		}
+	if o.known == nil {
+		return n
 	}
-	return n
-}
-
-// topic returns the old topic's entry in the cluster state, or nil.
-func (o *oldTopic) topic() *kraft.Topic {
-	for _, p := range o.found {
-		if p.Cluster == o.cluster && p.Metadata.Topic != nil {
-			return p.Metadata.Topic
-		}
-	}
-	return nil
+	return o.state.PartitionCount(o.known.ID, n)
 }
 
 // mayPredate reports whether the old topic may be from before a cluster's present metadata, which then hand out
@@ -93,7 +81,7 @@ func (o *oldTopic) mayPredate(cl *incident.Cluster) bool {
 // settings returns the old topic's own settings, and whether any cluster state knows them.
 func (o *oldTopic) settings() (values map[string]string, known bool) {
 	values = map[string]string{}
-	t := o.topic()
+	t := o.known
 	if t == nil {
 		return values, false
 	}
@@ -101,7 +89,7 @@ func (o *oldTopic) settings() (values map[string]string, known bool) {
 	if t.RemovedAt >= 0 {
 		at = t.RemovedAt - 1
 	}
-	for _, c := range o.cluster.State.SettingsAt(at) {
+	for _, c := range o.state.SettingsAt(at) {
 		if c.ResourceType == kraft.ResourceTopic && c.ResourceName == t.Name {
 			values[c.Name] = *c.Value
 		}
@@ -126,9 +114,9 @@ func (o *oldTopic) compacted() bool {
 // brokersOf returns the brokers for a partition of the new topic: those that the metadata gave the old one, or else
 // those with a copy.
 func (o *oldTopic) brokersOf(number int32, cl *incident.Cluster) (brokers []int32) {
-	if t := o.topic(); t != nil {
-		if part := o.cluster.State.Partitions[kraft.PartitionID{Topic: t.ID, Partition: number}]; part != nil {
-			return part.Changes[len(part.Changes)-1].Replicas
+	if o.known != nil {
+		if last := o.state.Last(o.known.ID, number); last != nil {
+			return last.Replicas
 		}
 	}
 	for _, c := range o.copies[number] {

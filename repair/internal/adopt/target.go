@@ -73,12 +73,12 @@ func findNew(r *logread.Reader, cl *incident.Cluster, name, id string, partition
 	}
 	t := currentTopic(cl, name)
 	for number := int32(0); t != nil; number++ {
-		part := cl.State.Partitions[kraft.PartitionID{Topic: t.ID, Partition: number}]
-		if part == nil {
+		last := cl.State.Last(t.ID, number)
+		if last == nil {
 			break
 		}
 		n.assigned = true
-		if err := n.assign(cl, name, number, part.Changes[len(part.Changes)-1].Members); err != nil {
+		if err := n.assign(cl, name, number, last.Members); err != nil {
 			return nil, err
 		}
 	}

@@ -78,8 +78,7 @@ func outdated(s *clusterstate.State, topics []*diskTopic) bool {
 			continue
 		}
 		for number, d := range t.partitions {
-			part := s.Partitions[kraft.PartitionID{Topic: known.ID, Partition: number}]
-			if known.RemovedAt < 0 && (part == nil || part.Changes[len(part.Changes)-1].LeaderEpoch < d.epoch) {
+			if last := s.Last(known.ID, number); known.RemovedAt < 0 && (last == nil || last.LeaderEpoch < d.epoch) {
 				return true
 			}
 		}

@@ -116,10 +116,7 @@ func (b *planner) olderState(t *kraft.Topic, number int32) *kraft.Change {
 	if t == nil {
 		return nil
 	}
-	if part := b.older.Partitions[kraft.PartitionID{Topic: t.ID, Partition: number}]; part != nil {
-		return &part.Changes[len(part.Changes)-1]
-	}
-	return nil
+	return b.older.Last(t.ID, number)
 }
 
 // assign makes the copies of a partition its replicas. Brokers that are not among the inputs keep the replicas that the

@@ -83,10 +83,7 @@ func newRemovedTopic(p *incident.Partition, why incident.Removal) removedTopic {
 		return t
 	}
 	t.known, t.replicas = true, len(p.Changes[len(p.Changes)-1].Replicas)
-	for p.Cluster.State.Partitions[clusterstate.PartitionID{Topic: old.ID, Partition: int32(t.partitions)}] != nil {
-		t.partitions++
-	}
-	t.partitions = max(t.partitions, int(p.Number)+1)
+	t.partitions = max(int(p.Cluster.State.PartitionCount(old.ID, 0)), int(p.Number)+1)
 	for _, name := range keptSettings {
 		if s := p.Config().Get(name); s.Origin == clusterstate.TopicLevel {
 			t.settings = append(t.settings, name+"="+s.Value)
