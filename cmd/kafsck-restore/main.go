@@ -5,7 +5,7 @@ package main
 import (
 	"os"
 
-	"kafsck/internal/restore/command"
+	"kafsck/cmd/kafsck-restore/internal/command"
 )
 
 func main() {

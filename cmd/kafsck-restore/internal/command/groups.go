@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"slices"
 
+	"kafsck/cmd/kafsck-restore/internal/restore"
 	"kafsck/internal/admin/groupreset"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
-	"kafsck/internal/restore"
 )
 
 const resetFlag = "--reset-groups"

@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
+	"kafsck/cmd/kafsck-restore/internal/lostfile"
 	"kafsck/export"
 	"kafsck/internal/formats/receipt"
-	"kafsck/internal/restore/lostfile"
 )
 
 const (

@@ -16,9 +16,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"kafsck/batch"
+	"kafsck/cmd/kafsck-restore/internal/restore"
 	"kafsck/export"
 	"kafsck/internal/formats/receipt"
-	"kafsck/internal/restore"
 )
 
 const clusterID = "theClusterOfTheExport0"

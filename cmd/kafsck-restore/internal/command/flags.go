@@ -15,12 +15,12 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"kafsck/cmd/kafsck-restore/internal/lostfile"
+	"kafsck/cmd/kafsck-restore/internal/restore"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/parse"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
-	"kafsck/internal/restore"
-	"kafsck/internal/restore/lostfile"
 )
 
 // options are the command line.

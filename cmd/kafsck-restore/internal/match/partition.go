@@ -14,9 +14,9 @@ import (
 
 	"github.com/zeebo/xxh3"
 
+	"kafsck/cmd/kafsck-restore/internal/lostfile"
 	"kafsck/export"
 	"kafsck/internal/formats/receipt"
-	"kafsck/internal/restore/lostfile"
 )
 
 // Options describe the topic that the records go to.

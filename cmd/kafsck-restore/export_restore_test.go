@@ -1,4 +1,4 @@
-package cli
+package main
 
 import (
 	"context"
@@ -10,10 +10,10 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"kafsck/batch"
+	"kafsck/cmd/kafsck-restore/internal/lostfile"
+	"kafsck/cmd/kafsck-restore/internal/match"
 	"kafsck/export"
 	"kafsck/internal/formats/receipt"
-	"kafsck/internal/restore/lostfile"
-	"kafsck/internal/restore/match"
 	"kafsck/internal/testing/fixture"
 	"kafsck/internal/testing/logtest"
 )

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"kafsck/batch"
+	"kafsck/cmd/kafsck-restore/internal/cluster"
 	"kafsck/internal/base/words"
 	"kafsck/internal/formats/receipt"
-	"kafsck/internal/restore/cluster"
 )
 
 // maxBatchBytes is the size up to which records share a batch, before compression.

@@ -19,10 +19,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"kafsck/batch"
+	"kafsck/cmd/kafsck-restore/internal/restore"
 	"kafsck/export"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/formats/receipt"
-	"kafsck/internal/restore"
 )
 
 // Topics with this setting get one record in each batch.

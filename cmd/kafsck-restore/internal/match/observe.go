@@ -5,7 +5,7 @@ import (
 
 	"github.com/zeebo/xxh3"
 
-	"kafsck/internal/restore/lostfile"
+	"kafsck/cmd/kafsck-restore/internal/lostfile"
 )
 
 // Live is a data record of the live log.

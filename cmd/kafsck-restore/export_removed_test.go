@@ -1,4 +1,4 @@
-package cli
+package main
 
 import (
 	"encoding/json"
@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/restore/lostfile"
+	"kafsck/cmd/kafsck-restore/internal/lostfile"
 	"kafsck/internal/testing/fixture"
 )
 

@@ -7,8 +7,8 @@ import (
 	"fmt"
 	"slices"
 
+	"kafsck/cmd/kafsck-restore/internal/cluster"
 	"kafsck/internal/admin/groupreset"
-	"kafsck/internal/restore/cluster"
 )
 
 // Group is a group of the export, judged by its positions on the live cluster.

@@ -12,10 +12,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"kafsck/batch"
+	"kafsck/cmd/kafsck-restore/internal/cluster"
+	"kafsck/cmd/kafsck-restore/internal/lostfile"
 	"kafsck/internal/base/words"
 	"kafsck/internal/formats/receipt"
-	"kafsck/internal/restore/cluster"
-	"kafsck/internal/restore/lostfile"
 )
 
 // Problem is the result of a check that failed.

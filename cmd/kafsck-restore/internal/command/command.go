@@ -16,16 +16,16 @@ import (
 	"syscall"
 	"time"
 
+	"kafsck/cmd/kafsck-restore/internal/clientconfig"
+	"kafsck/cmd/kafsck-restore/internal/cluster"
+	"kafsck/cmd/kafsck-restore/internal/lostfile"
+	"kafsck/cmd/kafsck-restore/internal/restore"
 	"kafsck/internal/base/buildinfo"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/internal/files/outfile"
 	"kafsck/internal/formats/receipt"
-	"kafsck/internal/restore"
-	"kafsck/internal/restore/clientconfig"
-	"kafsck/internal/restore/cluster"
-	"kafsck/internal/restore/lostfile"
 )
 
 const program = "kafsck-restore"

@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"kafsck/batch"
-	"kafsck/internal/restore/cluster"
-	"kafsck/internal/restore/lostfile"
-	"kafsck/internal/restore/match"
+	"kafsck/cmd/kafsck-restore/internal/cluster"
+	"kafsck/cmd/kafsck-restore/internal/lostfile"
+	"kafsck/cmd/kafsck-restore/internal/match"
 )
 
 // reader shows a live log to package match, each record once.

@@ -20,9 +20,9 @@ import (
 
 	"github.com/zeebo/xxh3"
 
+	"kafsck/cmd/kafsck-restore/internal/cluster"
+	"kafsck/cmd/kafsck-restore/internal/lostfile"
 	"kafsck/internal/formats/receipt"
-	"kafsck/internal/restore/cluster"
-	"kafsck/internal/restore/lostfile"
 )
 
 // Options select and direct a restore.

@@ -7,11 +7,11 @@ import (
 	"iter"
 	"time"
 
+	"kafsck/cmd/kafsck-restore/internal/cluster"
+	"kafsck/cmd/kafsck-restore/internal/lostfile"
+	"kafsck/cmd/kafsck-restore/internal/match"
 	"kafsck/internal/admin/groupreset"
 	"kafsck/internal/formats/receipt"
-	"kafsck/internal/restore/cluster"
-	"kafsck/internal/restore/lostfile"
-	"kafsck/internal/restore/match"
 )
 
 // Partition is a partition of the export and its state in this run.

@@ -8,11 +8,11 @@ import (
 	"strconv"
 	"strings"
 
+	"kafsck/cmd/kafsck-restore/internal/restore"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/internal/formats/receipt"
-	"kafsck/internal/restore"
 )
 
 // maxRows is how many topics, partitions or problems are listed.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"kafsck/internal/restore/cluster"
+	"kafsck/cmd/kafsck-restore/internal/cluster"
 )
 
 // openAtFork returns the producers whose open transaction began before the fork and has had no

@@ -10,8 +10,8 @@ import (
 
 	"golang.org/x/term"
 
+	"kafsck/cmd/kafsck-restore/internal/restore"
 	"kafsck/internal/base/words"
-	"kafsck/internal/restore"
 )
 
 // The phases of a run.
