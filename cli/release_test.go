@@ -23,7 +23,7 @@ type release struct {
 	schema          lazySchema
 }
 
-var releases = []release{pinned("be76247", "release"), pinned("970dd7e", "release-970dd7e")}
+var releases = []release{pinned("be76247", "release"), pinned("970dd7e", "release-970dd7e"), pinned("ffbeac85", "release-ffbeac85")}
 
 func pinned(commit, fixture string) release {
 	return release{commit, fixture, compileSchema(filepath.Join(releaseDir, commit, "schema.json"), false)}
@@ -118,16 +118,22 @@ func decodeFile(t *testing.T, path string, into any) {
 // enterReleasedFiles changes to a fresh copy of the files that the release wrote.
 func enterReleasedFiles(t *testing.T, r release) {
 	t.Helper()
-	dir, err := filepath.EvalSymlinks(fixture.Unpack(t, r.fixture))
+	t.Chdir(unpackReleased(t, r.fixture))
+}
+
+// unpackReleased unpacks files that a release wrote, and puts their new directory into their absolute paths.
+func unpackReleased(t *testing.T, name string) string {
+	t.Helper()
+	dir, err := filepath.EvalSymlinks(fixture.Unpack(t, name))
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Chdir(dir)
 	for _, name := range namesBelow(t, dir) {
-		if filepath.Ext(name) == ".json" {
-			write(t, name, strings.ReplaceAll(fileText(t, name), "@ROOT@", dir))
+		if path := filepath.Join(dir, name); filepath.Ext(name) == ".json" {
+			write(t, path, strings.ReplaceAll(fileText(t, path), "@ROOT@", dir))
 		}
 	}
+	return dir
 }
 
 func requireExit(t *testing.T, want int, command string) string {
@@ -164,20 +170,25 @@ func ignoreAddedFields(old, now any) any {
 	return now
 }
 
+// requireNoFieldLost decodes a file into document, which must then encode to the same values.
+func requireNoFieldLost(t *testing.T, path string, document any) {
+	t.Helper()
+	var old, now any
+	decodeFile(t, path, &old)
+	decodeFile(t, path, document)
+	again, err := json.Marshal(document)
+	if err == nil {
+		err = json.Unmarshal(again, &now)
+	}
+	if diff := cmp.Diff(old, ignoreAddedFields(old, now)); err != nil || diff != "" {
+		t.Errorf("%s: %v\n%s", path, err, diff)
+	}
+}
+
 func TestReleasedDocumentsOpenWhole(t *testing.T) {
 	withReleasedFiles(t, releases, func(t *testing.T) {
-		for path, document := range map[string]any{"plan.json": &repair.Plan{}, "repaired/repair.json": &repair.Done{}} {
-			var old, now any
-			decodeFile(t, path, &old)
-			decodeFile(t, path, document)
-			again, err := json.Marshal(document)
-			if err == nil {
-				err = json.Unmarshal(again, &now)
-			}
-			if diff := cmp.Diff(old, ignoreAddedFields(old, now)); err != nil || diff != "" {
-				t.Errorf("%s: %v\n%s", path, err, diff)
-			}
-		}
+		requireNoFieldLost(t, "plan.json", &repair.Plan{})
+		requireNoFieldLost(t, "repaired/repair.json", &repair.Done{})
 		if out := requireExit(t, 0, "check --json repaired/broker-1"); !strings.Contains(out, `"kind":"repaired"`) {
 			t.Errorf("no note from repair.json:\n%s", out)
 		}
@@ -277,6 +288,18 @@ func TestReleasedBundlesOpen(t *testing.T) {
 			return a.Offset == b.Offset && bytes.Equal(a.Key, b.Key) && bytes.Equal(a.Value, b.Value)
 		}) {
 			t.Errorf("the bundles give %d records, which differ from the %d of the directories", len(now), len(old))
+		}
+	})
+}
+
+func TestReleasedBundlesOfLaterVersionsOpen(t *testing.T) {
+	withReleasedFiles(t, releases[2:], func(t *testing.T) {
+		for _, dir := range []string{"bundles-quick", "bundles-zookeeper"} {
+			old := fileText(t, dir+".jsonl")
+			want, now := lostRanges(t, old), requireExit(t, mergedCounts(t, old).ExitCode, "loss --json "+dir)
+			if diff := cmp.Diff(want, lostRanges(t, now)); len(want) == 0 || diff != "" {
+				t.Errorf("%s: %d losses\n%s", dir, len(want), diff)
+			}
 		}
 	})
 }

@@ -48,6 +48,19 @@ for broker in broker-{1,2,3}; do
 	kafsck collect "incident/$broker" --with-records --out "bundles-with-records/$broker.kafsck"
 done
 
+# A bundle has the lowest format version that can describe it: 1 above, 2 if it is quick, and 3 with ZooKeeper's data.
+tar -C "$work" -xf "$here/../fixtures/zookeeper-clusters.tar.zst"
+mkdir bundles-quick bundles-zookeeper
+for broker in broker-{1,2,3}; do
+	kafsck collect "incident/$broker" --quick --out "bundles-quick/$broker.kafsck"
+done
+for node in ../zookeeper-clusters/2.8.2/incident/*; do
+	kafsck collect "$node" --out "bundles-zookeeper/${node##*/}.kafsck"
+done
+for bundles in bundles-quick bundles-zookeeper; do
+	"$binary" loss --json $bundles >$bundles.jsonl || (($? <= 3))
+done
+
 # Shards, and what the release merged them into. The inputs are not kept, since a merge needs none.
 # shards NAME ARG... records one command; it may exit with any of the codes that are results.
 shards() {
