@@ -71,7 +71,7 @@ func (j judge) afterOutage(outage int, elected *kraft.Change) {
 		members = []int32{elected.Leader} // its log is the one that counts from now on
 	}
 	if !elected.FromSnapshot && j.allCrashed(members, began.Offset) {
-		c := j.describe(outage, began.TimeMs)
+		c := j.describe(outage, began.Offset, began.TimeMs)
 		c.Resumed = resumed
 		j.addPast(c, elected)
 	}
@@ -82,7 +82,7 @@ func (j judge) afterOutage(outage int, elected *kraft.Change) {
 func (j judge) afterHandover(i int) {
 	before, elected := &j.p.Changes[i-1], &j.p.Changes[i]
 	if !elected.FromSnapshot && !before.Uncertain && j.restartedBefore(elected, elected.Offset) && j.allCrashed(before.ISR, elected.Offset) {
-		c := j.describe(i, elected.TimeMs)
+		c := j.describe(i, elected.Offset, elected.TimeMs)
 		c.Resumed = true
 		j.addPast(c, elected)
 	}
@@ -99,7 +99,7 @@ func (j judge) restartsOfLeader(i int) {
 		return // records in between are missing
 	}
 	if j.allCrashed(state.ISR, state.Offset) {
-		c := j.describe(i, run.Replaced.TimeMs)
+		c := j.describe(i, state.Offset, run.Replaced.TimeMs)
 		c.Resumed, c.InPlace = true, true
 		j.addPast(c, state)
 	}
@@ -158,7 +158,7 @@ func (j judge) pending(outage int) {
 		}
 		return
 	}
-	c := j.describe(at, ms)
+	c := j.describe(at, offset, ms)
 	c.Pending, c.Recorded, c.Leader, c.LeaderEpoch = true, outage >= 0, -1, -1
 	outlook := Outlook(j.p, unclean)
 	c.MayLead, c.Awaited = outlook.MayLead, outlook.Awaited
@@ -242,8 +242,9 @@ func (j judge) allCrashed(brokers []int32, offset int64) bool {
 }
 
 // describe lists the crashed processes of the replicas that were in sync at change i, and of those
-// that the controller had just removed because they died at the same time.
-func (j judge) describe(i int, ms int64) model.Crash {
+// that the controller had just removed because they died at the same time. judgedAt is the metadata
+// offset at which allCrashed found them.
+func (j judge) describe(i int, judgedAt, ms int64) model.Crash {
 	changes := j.p.Changes
 	c := model.Crash{TimeMs: ms, Single: len(changes[i].Replicas) == 1}
 	add := func(brokers []int32, offset int64) {
@@ -255,6 +256,7 @@ func (j judge) describe(i int, ms int64) model.Crash {
 		}
 	}
 	add(j.inSync(i), changes[i].Offset)
+	add(j.inSync(i), judgedAt) // the source may know a broker's process only from after the change
 	for ; i > 0 && changes[i].TimeMs >= ms-togetherMs; i-- {
 		add(changes[i-1].ISR, changes[i].Offset)
 	}

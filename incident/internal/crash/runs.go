@@ -39,6 +39,9 @@ func runsOf(b *kraft.Broker) (runs []model.Run) {
 					old.Down = at
 				}
 			}
+			if e.BrokerEpoch < 0 {
+				e.BrokerEpoch = e.Offset // the registration is purged, and --known must not match the next such crash
+			}
 			runs = append(runs, model.Run{Process: model.Process{Broker: b.ID, BrokerEpoch: e.BrokerEpoch},
 				Registered: at, Stopping: model.Never, Down: model.Never, Replaced: model.Never})
 		}
