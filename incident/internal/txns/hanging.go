@@ -2,6 +2,7 @@ package txns
 
 import (
 	"fmt"
+	"slices"
 
 	"kafsck/incident/internal/model"
 	"kafsck/incident/internal/topics"
@@ -172,6 +173,26 @@ func (j *hanging) uncertain(c *model.Copy, x *OpenTransaction) string {
 	return ""
 }
 
+// inSyncSince reports whether a replica was in sync at some moment from ms to the end of its copy. Only such a
+// replica must have a marker that was written before ms, because the coordinator waits for the ISR alone. A
+// replica counts as in sync if the cluster state does not say otherwise.
+func (j *hanging) inSyncSince(c *model.Copy, ms int64) bool {
+	changes, copied := j.p.Changes, copiedMs(c)
+	if len(changes) == 0 || !c.Broker.Known || j.p.Stale {
+		return true
+	}
+	for _, change := range slices.Backward(changes) {
+		later := copied >= 0 && change.TimeMs > copied+model.CopySlack.Milliseconds()
+		if change.Uncertain || !later && (slices.Contains(change.ISR, c.Broker.ID) || slices.Contains(change.ELR, c.Broker.ID)) {
+			return true
+		}
+		if change.TimeMs <= ms {
+			return false
+		}
+	}
+	return true
+}
+
 // byCoordinator judges by __transaction_state, and reports whether that settles it.
 func (j *hanging) byCoordinator(c *model.Copy, x *OpenTransaction) bool {
 	w := j.coordinator
@@ -187,6 +208,10 @@ func (j *hanging) byCoordinator(c *model.Copy, x *OpenTransaction) bool {
 	if copied := copiedMs(c); copied >= 0 && s.UpdateMs > copied+model.CopySlack.Milliseconds() {
 		x.Why = fmt.Sprintf("this copy ends at %s, and the transaction's state changed after that, at %s", words.Time(copied), words.Time(s.UpdateMs))
 		return true
+	}
+	if !j.inSyncSince(c, s.UpdateMs) {
+		x.Why = "this replica was out of sync when the transaction's state last changed, so it may not have fetched the marker yet"
+		return false
 	}
 	if d, ok := w.Decided(&x.Transaction, j.p); ok {
 		x.Decision = "abort"
