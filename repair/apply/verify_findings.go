@@ -1,0 +1,127 @@
+package apply
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"path"
+	"slices"
+
+	"kafsck/finding"
+	"kafsck/incident"
+	"kafsck/repair"
+	"kafsck/replica"
+)
+
+// verifyFindings checks the partitions that were repaired, at level batches, or records where an action
+// asks for it.
+func (x *run) verifyFindings(ctx context.Context, r *root) error {
+	partitions := map[string]bool{}
+	for _, a := range x.l.todo {
+		if x.l.roots[a.Root] == r && a.Partition != "" {
+			partitions[a.Partition] = true
+		}
+	}
+	for i := range x.l.plan.Promises {
+		if p := &x.l.plan.Promises[i]; x.l.roots[p.Root] == r && !x.waits(p) {
+			partitions[p.Partition] = true
+		}
+	}
+	c, err := x.result(r)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	if len(c.Errors) > 0 {
+		return c.Errors[0]
+	}
+	inc := incident.Open(c, x.judging(r, partitions))
+	if len(inc.Errors) > 0 {
+		return inc.Errors[0]
+	}
+	whole, all := x.mended(r, ""), slices.Clone(inc.Findings())
+	for _, f := range all {
+		if id := whole[string(f.Code)]; id != "" && f.At.Partition == "" {
+			return x.fail(cmp.Or(f.At.File, r.Name), "%s remains after action %s: %s", f.Code, id, f.Summary)
+		}
+	}
+	for p := range inc.Partitions(ctx) {
+		if len(p.Errors) > 0 {
+			return p.Errors[0]
+		}
+		codes := x.mended(r, p.Name)
+		all = append(all, p.Findings...)
+		for _, f := range p.Findings {
+			if id := codes[string(f.Code)]; id != "" && !x.leftTo(r, p.Name, f.At.File) && !x.ofGap(r, &f) {
+				return x.fail(cmp.Or(f.At.File, p.Name), "%s remains after action %s: %s", f.Code, id, f.Summary)
+			}
+		}
+		for _, c := range p.Copies {
+			if c.Log == nil || slices.Contains([]replica.State{replica.Deleted, replica.Replaced, replica.Swap, replica.Cleaned}, c.State) {
+				continue // files that a start does not read as the log
+			}
+			if err := x.verifyRecords(r, c.Log); err != nil {
+				return err
+			}
+		}
+	}
+	if ctx.Err() != nil {
+		return ctx.Err()
+	}
+	return x.verifyNothingNew(ctx, r, all, partitions)
+}
+
+// judging is how partitions of a root are looked at.
+func (x *run) judging(r *root, partitions map[string]bool) incident.Options {
+	return incident.Options{Files: true, Tell: true, Compare: true, Transactions: true, Records: x.readsRecords(r),
+		Match: func(topic string, number int32) bool { return partitions[fmt.Sprintf("%s-%d", topic, number)] }}
+}
+
+// readsRecords reports whether an action on a root claims to mend what only shows inside of batches.
+func (x *run) readsRecords(r *root) bool {
+	return slices.ContainsFunc(x.l.todo, func(a *repair.Action) bool {
+		return x.l.roots[a.Root] == r && slices.Contains(a.Findings, string(finding.InnerRecordInvalid))
+	})
+}
+
+// mended are the codes of findings that the actions on a place claim to mend: of a partition,
+// or of the log directory where it is "". What an action that was not done, or a finding that
+// is left, is about may be there.
+func (x *run) mended(r *root, partition string) map[string]string {
+	codes := map[string]string{}
+	for _, a := range x.l.todo {
+		if x.l.roots[a.Root] == r && a.Partition == partition {
+			for _, c := range a.Findings {
+				codes[c] = a.ID
+			}
+		}
+	}
+	for i := range x.l.plan.Actions {
+		a := &x.l.plan.Actions[i]
+		if x.l.isLeft(a.ID) && x.l.roots[a.Root] == r && a.Partition == partition {
+			for _, c := range a.Findings {
+				delete(codes, c)
+			}
+		}
+	}
+	// Of an action that is not in the plan any more it is not known which findings it was about.
+	for i := range x.l.plan.Promises {
+		if p := &x.l.plan.Promises[i]; x.l.roots[p.Root] == r && (p.Partition == partition || partition == "") && x.l.isCut(p) {
+			clear(codes)
+		}
+	}
+	for _, left := range x.l.plan.Left {
+		if (left.Root == nil || *left.Root == r.index) && left.Partition == partition {
+			delete(codes, left.Code)
+		}
+	}
+	return codes
+}
+
+// leftTo reports whether an action that is not done would have edited a file of a partition.
+func (x *run) leftTo(r *root, partition, file string) bool {
+	return slices.ContainsFunc(x.l.plan.Actions, func(a repair.Action) bool {
+		return x.l.roots[a.Root] == r && a.Partition == partition && x.l.isLeft(a.ID) &&
+			slices.ContainsFunc(a.Edits, func(e repair.Edit) bool { return path.Base(e.File) == path.Base(file) })
+	})
+}

@@ -1,0 +1,221 @@
+package apply
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+
+	"kafsck/broker"
+	"kafsck/logdir"
+	"kafsck/repair"
+)
+
+// verifyStarts predicts the start of every broker that has a root in the result, with its
+// other disks as they are.
+func (x *run) verifyStarts(ctx context.Context) error {
+	version, err := broker.ParseVersion(x.l.plan.Kafka)
+	if err != nil {
+		return nonsense("kafka %q: %v", x.l.plan.Kafka, err)
+	}
+	seen := map[*root]bool{}
+	for _, r := range x.l.roots {
+		if !r.written || seen[r] {
+			continue
+		}
+		group := []*root{r}
+		for _, o := range x.l.roots {
+			if !r.New && !o.New && o != r && r.Broker != nil && o.Broker != nil && *o.Broker == *r.Broker && !o.Source && !r.Partition && !o.Partition {
+				group = append(group, o)
+			}
+		}
+		for _, o := range group {
+			seen[o] = true
+		}
+		if err := x.verifyStart(ctx, group, version); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (x *run) verifyStart(ctx context.Context, group []*root, version broker.Version) error {
+	b := &logdir.Broker{}
+	of := map[*logdir.LogDir]*root{}
+	told := repair.DoneStart{Broker: group[0].Broker, OK: true, Partitions: []repair.DonePartition{}}
+	for _, r := range group {
+		if r.written {
+			told.Roots = append(told.Roots, r.Name)
+		}
+		c, err := x.resultOrInput(r)
+		if err != nil {
+			return err
+		}
+		defer c.Close()
+		for _, found := range c.Brokers {
+			if b.Name == "" {
+				b.ID, b.IDKnown, b.IDSource, b.Name, b.ClusterID = found.ID, found.IDKnown, found.IDSource, found.Name, found.ClusterID
+			}
+			for _, d := range found.Dirs {
+				b.Dirs = append(b.Dirs, d)
+				of[d] = r
+			}
+		}
+	}
+	// Without a clock no producer is forgotten: what a start does does not depend on the day.
+	only := x.touches(of)
+	if len(x.l.left) > 0 {
+		only = nil // what is left may end the start of the whole directory
+	}
+	started, err := broker.Start(ctx, b, broker.StartOptions{Version: version, Only: only})
+	if err != nil {
+		return err
+	}
+	if len(started.Errors) > 0 {
+		return started.Errors[0]
+	}
+	if started.Outcome != broker.OK {
+		told.OK, told.Why = false, strings.TrimSpace(started.Where+": "+started.Why)
+	}
+	for _, d := range started.Dirs {
+		if d.Outcome != broker.OK && told.OK {
+			told.OK, told.Why = false, strings.TrimSpace(d.Where+": "+d.Why)
+		}
+	}
+	if !told.OK && len(x.l.left) == 0 && len(x.l.plan.Left) == 0 {
+		return x.fail(group[0].Name, "the broker would not start on it: %s", told.Why)
+	}
+	if err := x.verifyOthers(ctx, group, of, started); err != nil {
+		return err
+	}
+	for _, d := range started.Dirs {
+		for _, p := range d.Partitions {
+			if err := x.verifyPartition(of[d.LogDir], p, &told); err != nil {
+				return err
+			}
+		}
+	}
+	for i := range x.l.plan.Promises {
+		p := &x.l.plan.Promises[i]
+		r := x.l.roots[p.Root]
+		if !slices.Contains(group, r) || !r.written || x.waits(p) {
+			continue
+		}
+		if !slices.ContainsFunc(told.Partitions, func(s repair.DonePartition) bool { return s.Dir == path.Join(r.Name, p.Dir) }) {
+			return x.fail(path.Join(r.Name, p.Dir), "the plan expects a log here, but a broker would find none")
+		}
+	}
+	x.done.Starts = append(x.done.Starts, told)
+	return nil
+}
+
+// touches tells the partitions of which a start has to be predicted: those with an action, and all of
+// a root where an action changes for all of them what a broker goes by. Of the others the plan was
+// made from the bytes that are there.
+func (x *run) touches(of map[*logdir.LogDir]*root) func(*logdir.Partition) bool {
+	dirs, lines, all := map[*root]map[string]bool{}, map[*root]map[string]bool{}, map[*root]bool{}
+	for _, a := range x.l.todo {
+		r := x.l.roots[a.Root]
+		if dirs[r] == nil {
+			dirs[r], lines[r] = map[string]bool{}, map[string]bool{}
+		}
+		for i := range a.Edits {
+			e := &a.Edits[i]
+			top, _, deep := strings.Cut(e.File, "/")
+			switch {
+			case deep:
+				dirs[r][top] = true
+				to, _, _ := strings.Cut(e.To, "/")
+				dirs[r][to] = true
+			case e.Op == repair.Line && e.Line != nil:
+				lines[r][fmt.Sprintf("%s-%d", e.Line.Topic, e.Line.Partition)] = true
+			case x.l.anyAt(r, e.File) && r.inputs[e.File] == nil: // a folder
+				dirs[r][top] = true
+			default: // the marker of a clean shutdown, a whole checkpoint file, meta.properties
+				all[r] = true
+			}
+		}
+	}
+	return func(p *logdir.Partition) bool {
+		r := of[p.LogDir]
+		return r != nil && r.written && (r.New || all[r] || dirs[r][dirOf(r, p)] || lines[r][p.Name()])
+	}
+}
+
+// verifyPartition holds what a start makes of one directory against the promise.
+func (x *run) verifyPartition(r *root, p *broker.StartedPartition, told *repair.DoneStart) error {
+	if !r.written {
+		return nil
+	}
+	dir := dirOf(r, p.Partition)
+	name := path.Join(r.Name, dir)
+	var promise *repair.Promise
+	for i := range x.l.plan.Promises {
+		q := &x.l.plan.Promises[i]
+		if x.l.roots[q.Root] == r && q.Dir == dir {
+			promise = q
+		}
+	}
+	if p.Err != nil {
+		return fmt.Errorf("%s: %w", name, p.Err)
+	}
+	if p.Skipped {
+		return nil
+	}
+	l := p.Loaded
+	cut := cuts(l)
+	if promise == nil || x.waits(promise) {
+		switch {
+		case l.Outcome != broker.OK:
+			if told.OK {
+				x.note("%s was not repaired, and a broker would fail to load it (%s)", name, l.Why)
+			}
+			return nil
+		case cut != "":
+			x.note("%s was not repaired, and a broker would change it at startup (%s)", name, cut)
+			return nil
+		case promise == nil:
+			return nil
+		}
+	}
+	got := repair.DonePartition{Partition: p.Partition.Name(), Dir: name, LogStartOffset: l.LogStartOffset, LogEndOffset: l.LogEndOffset, Epochs: [][2]int64{}}
+	for _, e := range l.Epochs {
+		got.Epochs = append(got.Epochs, [2]int64{int64(e.Epoch), e.StartOffset})
+	}
+	switch {
+	case l.Outcome != broker.OK:
+		return x.fail(name, "a broker would fail to load it: %s", cmp.Or(l.Why, string(l.Outcome)))
+	case cut != "":
+		return x.fail(name, "a broker would change it at startup: %s", cut)
+	case x.waits(promise): // what it finds is told, whatever the whole plan promises
+	case l.LogStartOffset != promise.LogStartOffset || l.LogEndOffset != promise.LogEndOffset:
+		return x.fail(name, "a broker would load offsets %d to %d (exclusive), but the plan expects %d to %d", l.LogStartOffset, l.LogEndOffset, promise.LogStartOffset, promise.LogEndOffset)
+	case !slices.Equal(got.Epochs, promise.Epochs) && len(got.Epochs)+len(promise.Epochs) > 0:
+		return x.fail(name, "a broker would load the epochs %v, but the plan expects %v", got.Epochs, promise.Epochs)
+	}
+	told.Partitions = append(told.Partitions, got)
+	return nil
+}
+
+// cuts says what a start takes out of a log, "" nothing.
+func cuts(l *broker.Loaded) string {
+	for i := range l.Actions {
+		a := &l.Actions[i]
+		switch a.Action {
+		case broker.ActTruncate:
+			if a.Bytes == 0 {
+				continue
+			}
+		case broker.ActDelete, broker.ActMarkDeleted:
+			if !strings.HasSuffix(a.File, ".log") || a.Replaced || a.Bytes == 0 {
+				continue
+			}
+		default:
+			continue
+		}
+		return fmt.Sprintf("%s of %s, %d bytes: %s", a.Action, a.File, a.Bytes, a.Why)
+	}
+	return ""
+}
