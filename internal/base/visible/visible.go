@@ -71,7 +71,7 @@ func isPrintable(s string) bool {
 
 // Word quotes s so that a shell passes it on unchanged. It returns s itself if that is safe, and
 // otherwise uses single quotes. If s has unprintable characters, it uses $'…', which bash, zsh and
-// ksh understand.
+// ksh understand. A quote inside is written in octal, because dash would end the word there and run the rest.
 func Word(s string) string {
 	const safe = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_@%+=:,./-"
 	if s != "" && strings.Trim(s, safe) == "" {
@@ -85,10 +85,9 @@ func Word(s string) string {
 	for i := 0; i < len(s); {
 		r, size := utf8.DecodeRuneInString(s[i:])
 		switch {
-		case r == '\'' || r == '\\':
-			b.WriteByte('\\')
-			b.WriteRune(r)
-		case r != utf8.RuneError && strconv.IsPrint(r):
+		case r == '\\':
+			b.WriteString(`\\`)
+		case r != '\'' && r != utf8.RuneError && strconv.IsPrint(r):
 			b.WriteRune(r)
 		default: // octal bytes, which all of these shells understand
 			for _, c := range []byte(s[i : i+size]) {

@@ -57,7 +57,7 @@ func TestWord(t *testing.T) {
 		{"it's", `'it'\''s'`},
 		{"$(rm -rf ~)", "'$(rm -rf ~)'"},
 		{"a*", "'a*'"},
-		{"a\nb'\\\x1b", `$'a\012b\'\\\033'`},
+		{"a\nb'\\\x1b", `$'a\012b\047\\\033'`},
 		{"\xff\u202e", `$'\377\342\200\256'`},
 	} {
 		if got := Word(c.in); got != c.want {
