@@ -189,27 +189,46 @@ func SoundRuns(ctx context.Context, r io.ReaderAt, size int64, each func(run *Ru
 // The error is an *Unsound, a failed read or write, ctx's, or says that Kafka's recovery
 // would refuse an entry.
 func WriteIndexes(ctx context.Context, r io.ReaderAt, size, base, interval int64, index, timeIndex io.Writer) error {
-	b := IndexBuilder{Base: base, Interval: interval, to: &indexWriters{bufio.NewWriterSize(index, entryBuffer), bufio.NewWriterSize(timeIndex, entryBuffer)}}
+	w := NewIndexWriter(base, interval, index, timeIndex)
 	err := SoundRuns(ctx, r, size, func(run *Run) error {
-		for i := range run.Sound {
-			x := &run.Sound[i]
-			b.Add(x.Pos, x.Header.LastOffset(), x.Header.MaxTimestamp)
-		}
-		switch f := run.Odd; {
-		case f == nil:
-		case f.Kind == Legacy:
-			b.Add(f.Pos, f.Legacy.Offset, f.Legacy.Timestamp)
-		default:
-			b.Add(f.Pos, f.Batch.LastOffset(), f.Batch.MaxTimestamp)
-		}
+		w.Add(run)
 		return nil
 	})
 	if err != nil {
 		return err
 	}
+	return w.Finish()
+}
+
+// IndexWriter is [WriteIndexes] for a caller that reads the log itself, with [SoundRuns].
+type IndexWriter struct{ b IndexBuilder }
+
+// NewIndexWriter begins the indexes of the segment at base.
+func NewIndexWriter(base, interval int64, index, timeIndex io.Writer) *IndexWriter {
+	return &IndexWriter{IndexBuilder{Base: base, Interval: interval, to: &indexWriters{bufio.NewWriterSize(index, entryBuffer), bufio.NewWriterSize(timeIndex, entryBuffer)}}}
+}
+
+// Add takes the next batches of the log.
+func (w *IndexWriter) Add(run *Run) {
+	for i := range run.Sound {
+		x := &run.Sound[i]
+		w.b.Add(x.Pos, x.Header.LastOffset(), x.Header.MaxTimestamp)
+	}
+	switch f := run.Odd; {
+	case f == nil:
+	case f.Kind == Legacy:
+		w.b.Add(f.Pos, f.Legacy.Offset, f.Legacy.Timestamp)
+	default:
+		w.b.Add(f.Pos, f.Batch.LastOffset(), f.Batch.MaxTimestamp)
+	}
+}
+
+// Finish writes the last entries. The error is a failed write, or wraps [ErrUnindexable].
+func (w *IndexWriter) Finish() error {
+	b := &w.b
 	b.Finish()
 	if b.Refused > 0 {
-		return fmt.Errorf("%d index entries are out of order or too far from base offset %d: %w", b.Refused, base, ErrUnindexable)
+		return fmt.Errorf("%d index entries are out of order or too far from base offset %d: %w", b.Refused, b.Base, ErrUnindexable)
 	}
 	if err := b.to.offsets.Flush(); err != nil {
 		return err

@@ -2,6 +2,7 @@ package producers
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -65,66 +66,60 @@ func tooManyProducers() error {
 //
 // It returns a *segment.Unsound, the error of a failed read or write, or ctx's error.
 func (b *Rebuilder) Read(ctx context.Context, log io.ReaderAt, size int64, aborted io.Writer) error {
-	var out *bufio.Writer
-	if aborted != nil {
-		out = bufio.NewWriter(aborted)
-	}
-	done := fmt.Errorf("the end was reached") // stops the scan; never returned to the caller
-	var entry []byte
-	one := func(h *batch.Header, position int64, raw func() []byte) error {
-		if h.BaseOffset >= b.To {
-			return done
-		}
-		if h.ProducerID < 0 || h.LastOffset() < b.from {
-			return nil
-		}
-		p := b.state.producer(h.ProducerID)
-		if p == nil {
-			return tooManyProducers()
-		}
-		if !h.Attributes.Control() {
-			b.state.applyData(p, h)
-			return nil
-		}
-		if h.RecordCount == 0 {
-			return nil // the cleaner removed the record of this marker
-		}
-		c, timestamp, ok := watch.Marker(h, raw())
-		if !ok {
-			return &segment.Unsound{Kind: segment.Batch, Position: position, Err: fmt.Errorf("a control batch of producer %d that is not a transaction marker", h.ProducerID)}
-		}
-		t := b.state.applyMarker(p, h, &c, timestamp)
-		if !t.aborted || t.first < 0 || out == nil {
-			return nil
-		}
-		entry = segment.AppendAbortedTxn(entry[:0], &segment.AbortedTxn{ProducerID: h.ProducerID, FirstOffset: t.first, LastOffset: h.LastOffset(), LastStableOffset: t.lastStable})
-		_, err := out.Write(entry)
+	out := bufio.NewWriter(cmp.Or(aborted, io.Discard))
+	err := segment.SoundRuns(ctx, log, size, func(run *segment.Run) error { return b.Add(run, out) })
+	if err != nil && err != io.EOF {
 		return err
 	}
-	err := segment.SoundRuns(ctx, log, size, func(run *segment.Run) error {
-		for i := range run.Sound {
-			if err := one(&run.Sound[i].Header, run.Sound[i].Pos, func() []byte { return run.Raw(i) }); err != nil {
-				return err
-			}
+	return out.Flush()
+}
+
+// Add is Read for the next batches of a log that the caller reads with segment.SoundRuns. It returns io.EOF at the
+// first batch from the offset To on.
+func (b *Rebuilder) Add(run *segment.Run, aborted io.Writer) error {
+	for i := range run.Sound {
+		if err := b.addBatch(&run.Sound[i].Header, run.Sound[i].Pos, run.Raw(i), aborted); err != nil {
+			return err
 		}
-		switch f := run.Odd; {
-		case f == nil:
-		case f.Kind == segment.Legacy:
-			if f.Legacy.Offset >= b.To {
-				return done
-			}
-		default:
-			return one(&f.Batch.Header, f.Pos, func() []byte { return f.Raw })
-		}
-		return nil
-	})
-	if err != nil && err != done {
-		return err
 	}
-	if out != nil {
-		return out.Flush()
+	switch f := run.Odd; {
+	case f == nil:
+	case f.Kind != segment.Legacy:
+		return b.addBatch(&f.Batch.Header, f.Pos, f.Raw, aborted)
+	case f.Legacy.Offset >= b.To:
+		return io.EOF
 	}
 	return nil
+}
+
+func (b *Rebuilder) addBatch(h *batch.Header, position int64, raw []byte, aborted io.Writer) error {
+	if h.BaseOffset >= b.To {
+		return io.EOF
+	}
+	if h.ProducerID < 0 || h.LastOffset() < b.from {
+		return nil
+	}
+	p := b.state.producer(h.ProducerID)
+	if p == nil {
+		return tooManyProducers()
+	}
+	if !h.Attributes.Control() {
+		b.state.applyData(p, h)
+		return nil
+	}
+	if h.RecordCount == 0 {
+		return nil // the cleaner removed the record of this marker
+	}
+	c, timestamp, ok := watch.Marker(h, raw)
+	if !ok {
+		return &segment.Unsound{Kind: segment.Batch, Position: position, Err: fmt.Errorf("a control batch of producer %d that is not a transaction marker", h.ProducerID)}
+	}
+	t := b.state.applyMarker(p, h, &c, timestamp)
+	if !t.aborted || t.first < 0 {
+		return nil
+	}
+	_, err := aborted.Write(segment.AppendAbortedTxn(nil, &segment.AbortedTxn{ProducerID: h.ProducerID, FirstOffset: t.first, LastOffset: h.LastOffset(), LastStableOffset: t.lastStable}))
+	return err
 }
 
 // Snapshot encodes the current state as a .snapshot file.
