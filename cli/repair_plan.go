@@ -69,8 +69,9 @@ it prints those steps. --rebuild-metadata writes new controllers' directories fr
 the partitions on disk, if no usable metadata or ZooKeeper data is left. Both need
 the entire log directories of all brokers, and plan no other repair.
 
---out saves the plan for review and editing. It records the SHA-256 of every file in
-the directories to be repaired, and repair apply refuses if one has changed.
+--out saves the plan for review and editing. It records the size of every file in
+the directories to be repaired, and a hash of those that it uses. repair apply
+refuses if one has changed.
 
 A PATH is a log directory, a partition directory, or a folder of several (one per
 broker). Unpack archives first. Inputs are opened read-only.` + exitHelp(
@@ -169,9 +170,8 @@ func runRepairPlan(ctx context.Context, a *console.App, cmd *cobra.Command, args
 				}
 			}
 		},
-		OnlyShown: isQuick(cmd) && o.out == "",
-		Hash:      work.hash,
-		Progress:  work.hashed,
+		Hash:     work.hash,
+		Progress: work.hashed,
 	})
 	if err := work.end(ctx, err); err != nil {
 		return err

@@ -8,6 +8,7 @@ import (
 	"path"
 	"path/filepath"
 	"regexp"
+	"strings"
 	"syscall"
 
 	"kafsck/internal/files/archive"
@@ -104,6 +105,9 @@ func readFolder(in *input, name, shown string, info fs.FileInfo, behindLink bool
 	}
 	f.entries = make([]entry, 0, len(entries))
 	for _, de := range entries {
+		if !de.IsDir() && IsRepairFile(de.Name()) {
+			continue
+		}
 		e := entry{name: de.Name(), mode: de.Type(), link: de.Type()&fs.ModeSymlink != 0}
 		if e.link {
 			e.info, e.err = rofs.Stat(in.fsys, joinName(name, e.name))
@@ -418,3 +422,13 @@ func (d *discovery) bareLogDir(f *folder) *LogDir {
 
 // repairFolder matches the backup of a repair in place, and the stage of one that was stopped.
 var repairFolder = regexp.MustCompile(`\.kafsck-[0-9a-f]{16}$`)
+
+// UnfinishedRepair is the name, before the plan's id, of a folder that lies in a log directory while a repair changes
+// it. Kafka refuses to start with a folder that is no partition.
+const UnfinishedRepair = "unfinished-repair.kafsck-"
+
+// IsRepairFile reports whether a repair in place has put a name into a log directory: the folder UnfinishedRepair, or a
+// file of a backup for which there was no room beside the directory. Kafka ignores such files.
+func IsRepairFile(name string) bool {
+	return strings.HasPrefix(name, UnfinishedRepair) || strings.HasPrefix(name, ".originals") && strings.Contains(name, ".kafsck-")
+}

@@ -27,6 +27,8 @@ type (
 	Carving           = carve.Carving
 	Change            = epochfile.Change
 	Contradicted      = plan.Contradicted
+	Cost              = plan.Cost
+	Patch             = plan.Patch
 	CrashTxn          = plan.CrashTxn
 	Done              = plan.Done
 	DoneFiles         = plan.DoneFiles
@@ -39,6 +41,7 @@ type (
 	EpochOptions      = epochfile.EpochOptions
 	EpochPlan         = epochfile.EpochPlan
 	Extended          = plan.Extended
+	Footprint         = plan.Footprint
 	Gap               = plan.Gap
 	GapHas            = plan.GapHas
 	GapWhy            = plan.GapWhy
@@ -189,5 +192,8 @@ func Salvage(ctx context.Context, inc *incident.Incident, opt SalvageOptions) (*
 // StartCuts returns what a broker start removes from the .log files of a partition.
 func StartCuts(l *broker.Loaded) []StartCut { return actions.StartCuts(l) }
 
-// NotHashed is the SHA-256 of every input of a plan that was built with BuildOptions.OnlyShown.
+// NotHashed is the SHA-256 of an input that was not read in full.
 const NotHashed = plan.NotHashed
+
+// TailBytes is how much is hashed at the end of an input.
+const TailBytes = plan.TailBytes

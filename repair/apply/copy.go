@@ -4,179 +4,171 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
-	"io/fs"
-	"maps"
 	"os"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"strings"
-	"sync"
+	"time"
 
 	"kafsck/repair"
 )
 
-// span is a run of bytes of an input that goes to a place in a file.
-type span struct {
-	from, to int64 // bytes of the input, [from, to)
-	out      *outFile
-	at       int64 // position in the file
+// stays reports whether a repair in place leaves the file as it is.
+func (x *run) stays(t *target) bool { return x.inPlace && t.edit == nil }
+
+// isCopied reports whether all bytes of a file come from inputs.
+func (t *target) isCopied() bool { return t.from != "" || t.edit.Op == repair.Compose }
+
+// pieces returns the bytes of the inputs that a copied file consists of.
+func (t *target) pieces() []repair.Piece {
+	if t.from != "" {
+		return []repair.Piece{{Root: t.root.index, File: t.from, Length: t.size}}
+	}
+	return t.edit.Pieces
 }
 
-// outFile is a file under way: the spans of one input or of several go into it.
-type outFile struct {
-	path    string // of the operating system
-	size    int64
-	target  *target // of the result, nil in lost+found
-	drop    *drop
-	as      fs.FileInfo
-	stamper *stamper // nil unless its batches get other headers
-
-	mu     sync.Mutex
-	f      writer
-	missed int64 // bytes that are still to come
-	kept   bool  // it was complete before
-	done   bool
-	how    how
-}
-
-// how a file of the result came to be.
-type how uint8
-
-const (
-	copied how = iota
-	cloned
-	linked
-	resumed
-)
-
-// job is one input with all that is wanted of it. It is read once: its SHA-256 is that of
-// the bytes that were copied.
-//
-//	input    0                 4096        9000              size
-//	         +------------------+-----------+------------------+
-//	SHA-256  |<------------------------------------------------>|
-//	spans    |---> t-0/0.log    |           |---> t-0/0.log     |
-//	                            |---> lost+found/…/0.log.4096-9000
-type job struct {
-	root  *root
-	file  string
-	in    *repair.PlanInput
-	spans []span
-}
-
-// whole is the one file that is a copy of the input, nil if there is more to it.
-func (j *job) whole() *outFile {
-	if len(j.spans) == 1 && j.spans[0].from == 0 && j.spans[0].to == j.in.Size && j.spans[0].out.size == j.in.Size {
-		return j.spans[0].out
+// copyOf returns the input of which a file is an unchanged and complete copy, or nil.
+func (l *layout) copyOf(t *target) *repair.PlanInput {
+	if !t.isCopied() || len(t.pieces()) != 1 || t.edit != nil && t.edit.Stamp != nil {
+		return nil
+	}
+	p := t.pieces()[0]
+	if in := l.roots[p.Root].inputs[p.File]; p.Length == in.Size {
+		return in
 	}
 	return nil
 }
 
-// jobs are all inputs with the files that they go into. Of in-place repairs only the edited
-// files are made.
-func (x *run) jobs() (jobs []*job, outs []*outFile) {
-	byInput := map[*root]map[string]*job{}
-	for _, r := range x.l.roots {
-		if !x.needed(r) {
-			continue
-		}
-		byInput[r] = map[string]*job{}
-		for _, name := range slices.Sorted(maps.Keys(r.inputs)) {
-			j := &job{root: r, file: name, in: r.inputs[name]}
-			byInput[r][name] = j
-			jobs = append(jobs, j)
-		}
-	}
-	to := func(r *root, file string, s span) {
-		j := byInput[r][file]
-		j.spans = append(j.spans, s)
-		s.out.missed += s.to - s.from
+// copyAll makes the files whose bytes come from inputs, and those of lost+found, on all cores.
+func (x *run) copyAll(ctx context.Context) error {
+	var tasks []func() error
+	add := func(at string, size int64, task func() error) error {
+		tasks, x.total = append(tasks, task), x.total+size
+		return makeParents(x.sys, at)
 	}
 	for _, t := range x.l.files {
-		if x.stays(t) || t.edit != nil && (t.edit.Op != repair.Compose && t.edit.Op != repair.Rename) {
+		if x.stays(t) || !t.isCopied() {
 			continue
 		}
-		o := &outFile{path: x.staged(t), size: t.size, target: t, as: x.asOf(t), stamper: newStamper(t.edit)}
-		outs = append(outs, o)
-		if t.from != "" {
-			to(t.root, t.from, span{0, t.size, o, 0})
-			continue
-		}
-		at := int64(0)
-		for _, p := range t.edit.Pieces {
-			to(x.l.roots[p.Root], p.File, span{p.Position, p.Position + p.Length, o, at})
-			at += p.Length
+		if err := add(x.staged(t), t.size, func() error { return x.copyTarget(ctx, t) }); err != nil {
+			return err
 		}
 	}
-	if x.lost != "" {
-		for _, d := range x.l.drops {
-			o := &outFile{path: filepath.Join(x.lost, filepath.FromSlash(d.kept())), size: d.to - d.from, drop: d, as: d.root.infos[d.file]}
-			outs = append(outs, o)
-			to(d.root, d.file, span{d.from, d.to, o, 0})
+	for _, d := range x.l.drops {
+		if x.inPlace {
+			break // the originals themselves are kept
 		}
-	}
-	return jobs, outs
-}
-
-// stays: an in-place repair leaves the file where it is.
-func (x *run) stays(t *target) bool { return x.inPlace && t.edit == nil }
-
-// asOf is the file whose mode, owner and time a file of the result gets: its own, or, for one
-// that is new, those of its folder, without a time.
-func (x *run) asOf(t *target) fs.FileInfo {
-	if t.from != "" {
-		return t.root.infos[t.from]
-	}
-	if info := t.root.infos[t.file]; info != nil && !info.IsDir() {
-		return info
-	}
-	if t.root.New {
-		return x.asNew(t)
-	}
-	for dir := parent(t.file); ; dir = parent(dir) {
-		// The newest file beside it tells what the broker gives a new one.
-		if info := x.newestIn(t.root, dir); info != nil {
-			return info
-		}
-		if dir == "." {
-			return nil
-		}
-	}
-}
-
-// asNew is the newest of the files that a file of a new root is made of, or that the logs beside it
-// are.
-func (x *run) asNew(t *target) fs.FileInfo {
-	var best fs.FileInfo
-	of := func(e *repair.Edit) {
-		for _, p := range e.Pieces {
-			if info := x.l.roots[p.Root].infos[p.File]; info != nil && (best == nil || info.ModTime().After(best.ModTime())) {
-				best = info
+		at := filepath.Join(x.stage, lostFound, filepath.FromSlash(d.kept()))
+		err := add(at, d.to-d.from, func() (err error) {
+			if d.whole && x.clone(d.root, d.file, at) == nil {
+				d.sum, err = sumOf(ctx, at)
+				return err
 			}
+			d.sum, _, err = x.writePieces(ctx, at, []repair.Piece{{Root: d.root.index, File: d.file, Position: d.from, Length: d.to - d.from}}, nil, d.root.infos[d.file])
+			return err
+		})
+		if err != nil {
+			return err
 		}
 	}
-	if t.edit.Op == repair.Compose && len(t.edit.Pieces) > 0 {
-		of(t.edit)
-		return best
-	}
-	key := fmt.Sprint(t.root.index, "/", parent(t.file))
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	if info, ok := x.asNewIn[key]; ok {
-		return info
-	}
-	for _, o := range x.l.files {
-		if o.root == t.root && o.edit.Op == repair.Compose && (parent(o.file) == parent(t.file) || parent(t.file) == ".") {
-			of(o.edit)
+	x.progress(0)
+	return parallel(tasks)
+}
+
+// copyTarget makes one file of the result, in the cheapest way that is safe.
+func (x *run) copyTarget(ctx context.Context, t *target) error {
+	if x.inPlace {
+		if done, err := x.stageSplice(ctx, t); done || err != nil {
+			return err
 		}
 	}
-	if x.asNewIn == nil {
-		x.asNewIn = map[string]fs.FileInfo{}
+	in, at := x.l.copyOf(t), x.staged(t)
+	var counter *int
+	var err error
+	if in != nil {
+		if counter, err = x.share(ctx, t, in); err != nil {
+			return err
+		}
 	}
-	x.asNewIn[key] = best
-	return best
+	switch files := &x.done.Files; {
+	case counter == nil:
+		var stamp *repair.Stamp
+		if counter = &files.Composed; in != nil {
+			counter = &files.Copied
+		} else {
+			stamp = t.edit.Stamp
+		}
+		t.sum, _, err = x.writePieces(ctx, at, t.pieces(), stamp, x.asOf(t))
+	case x.inPlace && counter == &files.Linked: // it only moves
+	case counter != &files.Resumed:
+		t.sum, err = sumOf(ctx, at)
+		x.progress(t.size)
+	}
+	if err != nil {
+		return err
+	}
+	if in != nil && t.sum != "" && in.SHA256 != repair.NotHashed && t.sum != in.SHA256 {
+		return changed(x.l.roots[in.Root], in.File, "its SHA-256 differs")
+	}
+	x.count(counter)
+	return nil
+}
+
+// share makes a copy of an input without writing its bytes. It returns the counter for the way in which it did so,
+// or nil if the bytes must be written.
+func (x *run) share(ctx context.Context, t *target, in *repair.PlanInput) (counter *int, err error) {
+	from, at, files := x.l.roots[in.Root], x.staged(t), &x.done.Files
+	if complete, err := x.resume(ctx, t, in); complete || err != nil {
+		return &files.Resumed, err
+	}
+	if !from.isDirectory() {
+		return nil, nil
+	}
+	if x.inPlace && x.l.onlyMoves(t) || x.opt.Link && linkable(from, in.File) && (t.edit == nil || x.l.closed(t)) {
+		if err := x.sys.Link(from.hostOf(in.File), at); !crossDevice(err) {
+			return &files.Linked, err
+		}
+	}
+	if err := x.clone(from, in.File, at); !errors.Is(err, errNoClone) {
+		return &files.Cloned, err
+	}
+	return nil, nil
+}
+
+// onlyMoves reports whether a large file merely gets another name in its root. A hard link then stands for the copy.
+func (l *layout) onlyMoves(t *target) bool {
+	in := l.copyOf(t)
+	return in != nil && in.Root == t.root.index && in.Size > chunk && l.target(t.root, in.File) == nil
+}
+
+// resume reports whether an interrupted run has left a complete copy of an input, and removes any other.
+func (x *run) resume(ctx context.Context, t *target, in *repair.PlanInput) (complete bool, err error) {
+	at := x.staged(t)
+	if there, err := exists(at); err != nil || !there {
+		return false, err
+	}
+	if t.sum, err = x.sumOfInput(ctx, in, 0); err != nil {
+		return false, err
+	}
+	if wrong, err := differs(ctx, at, in.Size, t.sum, time.Time{}); wrong == "" || err != nil {
+		return err == nil, err
+	}
+	return false, x.sys.Remove(at)
+}
+
+// clone makes a copy that shares the blocks of an input. The error is errNoClone if the file system cannot.
+func (x *run) clone(r *root, file, to string) error {
+	if x.noClone.Load() || !r.isDirectory() || r.inputs[file].Size == 0 {
+		return errNoClone
+	}
+	err := x.sys.Clone(r.hostOf(file), to)
+	if errors.Is(err, errNoClone) {
+		x.noClone.Store(true)
+	}
+	if err != nil {
+		return err
+	}
+	return x.sys.Dress(to, r.infos[file])
 }
 
 // closed reports whether a .log of the result is not the last one of its folder, so that a broker never
@@ -194,173 +186,6 @@ func (l *layout) closed(t *target) bool {
 		}
 	}
 	return false
-}
-
-// newestIn is newest, remembered, because every file of a new partition directory asks about the log directory.
-func (x *run) newestIn(r *root, dir string) fs.FileInfo {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	info, known := r.newest[dir]
-	if !known {
-		info = newest(r, dir)
-		r.newest[dir] = info
-	}
-	return info
-}
-
-// newest is the file of a folder that was written last.
-func newest(r *root, dir string) fs.FileInfo {
-	var best fs.FileInfo
-	names := r.names
-	if dir != "." {
-		names = r.inputsBelow(dir)
-	}
-	for _, name := range names {
-		if info := r.infos[name]; parent(name) == dir && info != nil && (best == nil || info.ModTime().After(best.ModTime())) {
-			best = info
-		}
-	}
-	return best
-}
-
-// copyAll reads every input once and writes what is wanted of it, on all cores.
-func (x *run) copyAll(ctx context.Context, jobs []*job, outs []*outFile) error {
-	for _, o := range outs {
-		if err := x.begin(ctx, o); err != nil {
-			return err
-		}
-	}
-	for _, j := range jobs {
-		x.total += j.in.Size
-	}
-	x.progress(0)
-	// Large ones first, so that no core ends with one alone.
-	slices.SortStableFunc(jobs, func(a, b *job) int { return int(min(max(b.in.Size-a.in.Size, -1), 1)) })
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	next := make(chan *job)
-	var wg sync.WaitGroup
-	var once sync.Once
-	var first error
-	for range max(1, min(runtime.GOMAXPROCS(0), 4, len(jobs))) {
-		wg.Go(func() {
-			buf := &buffers{}
-			for j := range next {
-				if ctx.Err() != nil {
-					continue
-				}
-				if err := x.copyOne(ctx, j, buf); err != nil {
-					once.Do(func() { first = err })
-					cancel()
-				}
-			}
-		})
-	}
-	for _, j := range jobs {
-		next <- j
-	}
-	close(next)
-	wg.Wait()
-	for _, o := range outs {
-		if first == nil && ctx.Err() == nil && !o.done { // a file without any byte
-			first = x.close(o)
-		}
-		if o.f != nil {
-			o.f.Close()
-		}
-	}
-	if first != nil {
-		return first
-	}
-	return ctx.Err()
-}
-
-// begin makes the folders of a file, and looks for what a stopped run left of it.
-func (x *run) begin(ctx context.Context, o *outFile) error {
-	if err := makeParents(x.sys, o.path); err != nil {
-		return err
-	}
-	there, err := exists(o.path)
-	if err != nil || !there {
-		return err
-	}
-	if t := o.target; t != nil && (t.from != "" || x.l.copyOf(t) != nil) {
-		size, sum := t.size, t.sum
-		if in := x.l.copyOf(t); in != nil {
-			size, sum = in.Size, in.SHA256
-		}
-		same, err := sameFile(ctx, o.path, size, sum)
-		if err != nil {
-			return err
-		}
-		if same {
-			o.kept, o.how = true, resumed
-			return nil
-		}
-	}
-	return x.sys.Remove(o.path)
-}
-
-// buffers are those of one worker.
-type buffers struct{ two [2][]byte }
-
-// copyOne reads an input, and writes its spans unless the file system can share its blocks.
-func (x *run) copyOne(ctx context.Context, j *job, buf *buffers) error {
-	spans := j.spans
-	if o := j.whole(); o != nil && !o.kept && !j.root.Bundle && o.stamper == nil {
-		done, err := x.share(j, o)
-		if err != nil {
-			return err
-		}
-		if done {
-			spans = nil
-			o.missed = 0
-		}
-	}
-	sum, err := x.stream(ctx, j, spans, buf)
-	if err != nil {
-		return err
-	}
-	if sum != j.in.SHA256 {
-		return changed(j.root, j.file, "its SHA-256 differs")
-	}
-	for _, s := range j.spans {
-		if s.out.drop != nil && s.out.drop.whole {
-			s.out.drop.sum = sum
-		}
-		if err := x.end(s.out, s.to-s.from, spans == nil); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// share makes a whole copy without writing its bytes.
-func (x *run) share(j *job, o *outFile) (bool, error) {
-	from := j.root.hostOf(j.file)
-	if x.opt.Link && linkable(j.root, j.file) && o.target != nil && (o.target.edit == nil || x.l.copyOf(o.target) != nil && x.l.closed(o.target)) {
-		if err := x.sys.Link(from, o.path); err == nil {
-			o.how = linked
-			return true, nil
-		} else if !crossDevice(err) {
-			return false, err
-		}
-	}
-	x.mu.Lock()
-	try := !x.noClone && j.in.Size > 0
-	x.mu.Unlock()
-	if !try {
-		return false, nil
-	}
-	err := x.sys.Clone(from, o.path)
-	if errors.Is(err, errNoClone) {
-		x.mu.Lock()
-		x.noClone = true
-		x.mu.Unlock()
-		return false, nil
-	}
-	o.how = cloned
-	return err == nil, err
 }
 
 // linkable: a broker appends to the last segment, writes its index files when it starts, and

@@ -65,6 +65,21 @@ func (d *dying) Create(p string) (writer, error) {
 	return &dyingFile{w, d}, nil
 }
 
+func (d *dying) OpenExisting(p string) (writer, error) {
+	w, err := d.system.OpenExisting(p)
+	if err != nil {
+		return nil, err
+	}
+	return &dyingFile{w, d}, nil
+}
+
+func (f *dyingFile) Truncate(size int64) error {
+	if err := f.d.op(); err != nil {
+		return err
+	}
+	return f.writer.Truncate(size)
+}
+
 func (d *dying) Clone(from, to string) error { return errNoClone }
 
 func (d *dying) Link(from, to string) error {
@@ -292,9 +307,6 @@ func TestInPlaceStoppedAfterEveryOperation(t *testing.T) {
 			}
 			if way == "rerun" {
 				_, err := Run(t.Context(), p, Options{InPlace: true, sys: quick{}})
-				if r, ok := errors.AsType[*Refused](err); ok && strings.Contains(r.Reason, "was already applied") {
-					err = nil // it was only the last flush
-				}
 				if err != nil {
 					t.Fatalf("rerun after %d operations: %v", n, err)
 				}
@@ -353,14 +365,17 @@ func TestInPlaceRefusals(t *testing.T) {
 	_, err := Run(t.Context(), p, Options{InPlace: true, sys: quick{}})
 	must(t, err)
 	sameTree(t, "in place", sumTree(t, root), c.new)
-	if _, err := Run(t.Context(), p, Options{InPlace: true, sys: quick{}}); err == nil || !strings.Contains(err.Error(), "was already applied") {
-		t.Error(err)
-	}
+	_, err = Run(t.Context(), p, Options{InPlace: true, sys: quick{}})
+	must(t, err)
+	sameTree(t, "applied twice", sumTree(t, root), c.new)
 	name := filepath.Join(root, "tx-orders-0", "00000000000000000017.log")
 	b, err := os.ReadFile(name)
 	must(t, err)
 	appendTo(t, name, "a broker wrote this")
 	if _, err := undo(t.Context(), quick{}, root); err == nil || !strings.Contains(err.Error(), "has 292 bytes instead of 273") {
+		t.Error(err)
+	}
+	if _, err := Run(t.Context(), p, Options{InPlace: true, sys: quick{}}); !refusedBy(err, "already applied") {
 		t.Error(err)
 	}
 	must(t, os.WriteFile(name, b, 0o644))
@@ -501,7 +516,7 @@ func TestReallyKilled(t *testing.T) {
 			continue
 		}
 		if i%3 == 1 {
-			if _, err := Run(t.Context(), p, Options{InPlace: true, sys: quick{}}); err != nil && !strings.Contains(err.Error(), "was already applied") {
+			if _, err := Run(t.Context(), p, Options{InPlace: true, sys: quick{}}); err != nil {
 				t.Error(err)
 			}
 		}

@@ -1,20 +1,17 @@
-// Package apply carries out plans of package repair: the only writer of log data
-// in kafsck.
+// Package apply carries out plans of package repair. It is the only writer of log data in kafsck.
 //
-//	layout.go   the plan as files: where each byte of the result comes from, what no file holds
-//	inputs.go   refuse?   names, sizes, locks
-//	copy.go     one pass over each input: SHA-256, unchanged and composed files, lost+found
-//	rebuild.go  texts; indexes and snapshots from the logs of the result
-//	verify.go   composed files, findings that must be gone, a start as promised
-//	run.go      a new directory, by one rename
-//	hold.go     one run at a time: the stage, or the directories themselves
-//	inplace.go  the directories themselves: journal, originals aside, new files in
-//	undo.go     and back
-//	unchanged.go  refuse?   originals that are missing, a broker that ran since
-//	system.go   every operation that changes the file system
-//	epochs.go   [Epochs]: leader-epoch-checkpoint files alone, for "repair epochs"
+//	layout.go                        the plan as files: where each byte of the result comes from
+//	inputs.go, guard.go              refusals: names, sizes, hashes, a running broker, changed ids
+//	copy.go, texts.go, rebuild.go    the new files; splice.go for a segment that is changed itself
+//	verify*.go, losses*.go           the result against the plan
+//	run.go                           a result in a new directory, which appears by one rename
+//	inplace.go, prepare.go           a repair of the directories themselves
+//	backup.go, journal.go, moves.go  its originals, and the way there and back
+//	hold.go, lock.go                 keeping other runs and brokers out
+//	undo.go, unchanged.go            reverting it, unless a broker has run since
+//	system.go                        every operation that changes the file system
+//	epochs.go                        [Epochs]: leader-epoch-checkpoint files alone
 //
-// It decides nothing, touches no path that is not in a plan, and overwrites nothing. Only
-// an in-place repair changes an input, by moving it aside. What is not complete and
-// verified never appears under the name that was asked for.
+// It decides nothing, touches no path that is not in a plan, and reads only the files that the actions use. What is not
+// complete and verified never appears under the name that was asked for.
 package apply

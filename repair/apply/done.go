@@ -1,8 +1,6 @@
 package apply
 
 import (
-	"crypto/sha256"
-	"encoding/hex"
 	"fmt"
 
 	"kafsck/repair"
@@ -33,54 +31,24 @@ func (d *drop) told() repair.Dropped {
 	return t
 }
 
-// count adds a file of the result.
-func (x *run) count(o *outFile) {
-	t := o.target
-	if t == nil {
-		return
-	}
-	if t.edit != nil && t.edit.Op == repair.Compose && x.l.copyOf(t) == nil {
-		return
-	}
-	f := &x.done.Files
-	switch o.how {
-	case copied:
-		f.Copied++
-	case cloned:
-		f.Cloned++
-	case linked:
-		f.Linked++
-	case resumed:
-		f.Resumed++
-	}
-}
-
-// countEdits adds the files that edits make.
-func (x *run) countEdits() {
-	f := &x.done.Files
-	for _, t := range x.l.files {
-		if !x.stays(t) {
-			f.Bytes += t.size
-		}
-		if t.edit == nil || x.l.copyOf(t) != nil {
-			continue
-		}
-		switch t.edit.Op {
-		case repair.Compose:
-			f.Composed++
-		case repair.Write, repair.Line, repair.Generate, repair.WriteMetadata:
-			f.Written++
-		case repair.Rebuild:
-			f.Rebuilt++
-		}
-	}
+// count adds a file to one of the counters of the record.
+func (x *run) count(counter *int) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	*counter++
 }
 
 func (x *run) note(format string, args ...any) {
 	x.done.Notes = append(x.done.Notes, fmt.Sprintf(format, args...))
 }
 
-func sumOfBytes(b []byte) string {
-	sum := sha256.Sum256(b)
-	return hex.EncodeToString(sum[:])
+// countBytes adds up the files that were made. Of a segment that is changed in place, only the new bytes count.
+func (x *run) countBytes() {
+	for _, t := range x.l.files {
+		if t.splice != nil {
+			x.done.Files.Bytes += t.splice.New
+		} else if !x.stays(t) {
+			x.done.Files.Bytes += t.size
+		}
+	}
 }

@@ -1,8 +1,6 @@
 package apply
 
 import (
-	"slices"
-
 	"kafsck/repair"
 )
 
@@ -14,11 +12,7 @@ func Fits(p *repair.Plan) (action string, err error) {
 		return "", nil
 	}
 	try := func(ids ...string) error {
-		q := new(*p) // selecting and laying out change the lists of actions and promises
-		q.Actions, q.Promises = slices.Clone(p.Actions), slices.Clone(p.Promises)
-		for i := range q.Promises {
-			q.Promises[i].Actions = slices.Clone(q.Promises[i].Actions)
-		}
+		q := editable(p)
 		if len(ids) > 0 {
 			if err := q.Select(ids, nil); err != nil {
 				return err

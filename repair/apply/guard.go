@@ -7,53 +7,10 @@ import (
 
 	"kafsck/checkpoint"
 	"kafsck/finding"
+	"kafsck/internal/files/rofs"
 	"kafsck/logdir"
 	"kafsck/repair"
 )
-
-// quickLook ends a run at the first file below a written root that the plan does not list, before
-// anything else walks there: a root can be edited to a path as wide as "/".
-func (x *run) quickLook(r *root) error {
-	prefix := ""
-	folders := map[string]bool{}
-	for name := range r.inputs {
-		if r.Partition {
-			prefix, _, _ = strings.Cut(name, "/")
-		}
-		for dir := path.Dir(name); dir != "."; dir = path.Dir(dir) {
-			folders[dir] = true
-		}
-	}
-	// Folders of which the plan lists nothing may be there, empty; as many as fit a look.
-	unlisted := 1000
-	var walk func(dir string) error
-	walk = func(dir string) error {
-		entries, err := r.fsys.ReadDir(dir)
-		if err != nil {
-			return err
-		}
-		for _, e := range entries {
-			at := path.Join(dir, e.Name())
-			name := path.Join(prefix, at)
-			switch {
-			case !e.IsDir():
-				if r.inputs[name] == nil && name != lockName && e.Type().IsRegular() { // what is odd, listed tells
-					return changed(r, name, "it is new")
-				}
-				continue
-			case !folders[name]:
-				if unlisted--; unlisted < 0 {
-					return changed(r, name, "it is new, and has too many subfolders to check")
-				}
-			}
-			if err := walk(at); err != nil {
-				return err
-			}
-		}
-		return nil
-	}
-	return walk(".")
-}
 
 // sameIdentity refuses a plan that changes what a directory belongs to: the topic id of a partition
 // that has one, by which a cluster keeps or deletes it, the node and the cluster of a log directory. A file
@@ -179,19 +136,14 @@ func (x *run) verifyWatermarks(r *root) error {
 }
 
 // offsetFiles are the checkpoints with a line a partition.
-var offsetFiles = []string{watermarkFile, "recovery-point-offset-checkpoint", logStartFile, "cleaner-offset-checkpoint"}
+var offsetFiles = []string{watermarkFile, "recovery-point-offset-checkpoint", logStartFile, cleanerFile}
 
-const watermarkFile = "replication-offset-checkpoint"
+const watermarkFile, cleanerFile = "replication-offset-checkpoint", "cleaner-offset-checkpoint"
 
 // maxIdentity bounds the files that are looked at, in bytes.
 const maxIdentity = 16 << 20
 
+// small reads a text file among the inputs.
 func (x *run) small(r *root, in *repair.PlanInput) ([]byte, error) {
-	f, err := r.fsys.Open(r.inside(in.File))
-	if err != nil {
-		return nil, err
-	}
-	defer f.Close()
-	b := make([]byte, in.Size)
-	return b, readFull(f, b, 0)
+	return rofs.ReadFile(r.fsys, r.inside(in.File), maxIdentity)
 }

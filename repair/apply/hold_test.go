@@ -176,7 +176,9 @@ func TestTwoRunsAtOnce(t *testing.T) {
 		}
 		one("out", pair(into(true), into(round%2 == 0)), atWork, "exists", "an interrupted run left")
 		checkSums(t, out)
-		one("in place", pair(inPlace, inPlace), atWork, "was already applied")
+		if errs := pair(inPlace, inPlace); errs != [2]error{} { // a run that comes late confirms the result
+			one("in place", errs, atWork)
+		}
 		sameTree(t, "in place", sumTree(t, root), c.new)
 		everyOriginal(t, root, c.old)
 		one("undo", pair(back, back), atWork, "has already undone", "not repaired in place")

@@ -7,149 +7,175 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"maps"
 	"os"
-	"path"
 	"path/filepath"
 	"slices"
+	"syscall"
 
-	"kafsck/repair"
+	"kafsck/internal/base/words"
 )
-
-// Names in a backup folder.
-const (
-	newFolder   = "new" // files that wait for their place
-	oldFolder   = "old" // originals
-	journalName = "journal.json"
-)
-
-// lockName is the file on which a broker holds a lock of its log directory.
-const lockName = ".lock"
-
-// lockMark fills a lock file that a repair created; a broker's is empty. It is recognised by its
-// size, since opening and closing the file would release the lock.
-const lockMark = "kafsck repair in place\n"
-
-func ownLock(name string) bool {
-	info, err := os.Lstat(name)
-	return err == nil && info.Size() == int64(len(lockMark))
-}
-
-// backup is the folder with the originals of a root: beside it, since in a log directory a
-// foreign folder stops a broker; of a partition directory beside its log directory.
-//
-//	/kafka/data                        /kafka/data/t-0 (a root of its own)
-//	/kafka/data.kafsck-ID/journal.json /kafka/data.t-0.kafsck-ID/journal.json
-//	                     /old/t-0/…                             /old/t-0/…
-//	                     /new/t-0/…                             /new/t-0/…
-func (x *run) backup(r *root) string {
-	dir, base := filepath.Dir(r.host), filepath.Base(r.host)
-	if r.Partition {
-		dir, base = filepath.Dir(dir), filepath.Base(dir)+"."+base
-	}
-	return filepath.Join(dir, base+".kafsck-"+x.l.plan.ID)
-}
 
 // runInPlace changes the roots themselves.
 //
 //	hold     the log directory of each root, for the whole run
-//	stage    new/ in the backup folders; verified as the tree that it would become
-//	journal  one a root, flushed; nothing is moved before the last one is there
-//	move     originals to old/, flushed; then new files to their places, flushed
-//	done     the journals say so
+//	prepare  the new files in the backups, verified as the tree that they would make; the reserves; the journals
+//	move     originals into the backups, new files to their places, and splices of segments
 //
-// A run that is killed before the last journal is there has changed nothing and begins anew;
-// killed later it is finished by the same command, or reversed by Undo.
+// A run that is killed before the last journal is complete has changed nothing and begins anew.
+// Killed later, it is finished by the same command, or reverted by Undo.
 func (x *run) runInPlace(ctx context.Context) (*Done, error) {
-	var written []*root
+	defer x.removeUnusedRoots()
+	written, err := x.locateRoots()
+	if err != nil {
+		return nil, err
+	}
 	var dirs []string
-	for _, r := range x.l.roots {
-		if !r.written {
-			continue
-		}
-		host, err := filepath.Abs(r.Path)
-		if err == nil {
-			host, err = filepath.EvalSymlinks(host)
-		}
-		if errors.Is(err, fs.ErrNotExist) {
-			// The run that is to be finished may have moved it aside.
-			if host, err = filepath.Abs(r.Path); err == nil {
-				var dir string
-				if dir, err = filepath.EvalSymlinks(filepath.Dir(host)); err == nil {
-					host = filepath.Join(dir, filepath.Base(host))
-				}
-			}
-		}
-		if errors.Is(err, fs.ErrNotExist) {
-			return nil, refused("%s does not exist. If you moved it, update its path under \"roots\" in the plan; nothing was written", r.Path)
-		}
-		if err != nil {
-			return nil, err
-		}
-		r.host = host
-		written = append(written, r)
-		dirs = append(dirs, logDirOf(host, r.Partition))
+	for _, r := range written {
+		dirs, x.done.Backups = append(dirs, logDirOf(r.host, r.Partition)), append(x.done.Backups, string(r.backup))
 	}
 	release, err := holdDirs(dirs)
 	if err != nil {
 		return nil, err
 	}
 	defer release()
-	journals, err := x.journals(written)
+	list, err := x.journals(written)
 	if err != nil {
 		return nil, err
 	}
-	if journals != nil {
-		began, err := x.finishMoves(ctx, journals, func() error { return unchanged(ctx, journals, goOn) })
-		if _, no := errors.AsType[*Refused](err); err != nil && !began && !no {
-			err = halfwayOf(err, journals) // where the earlier run was stopped
+	if list != nil {
+		return x.finishEarlierRun(ctx, list)
+	}
+	for _, dir := range dirs {
+		if other := unfinishedIn(dir); other != nil {
+			return nil, refused("%s has an unfinished repair, of plan %s. Finish it, or revert it with kafsck repair undo; nothing was changed", dir, other.Plan)
 		}
-		if err != nil {
+	}
+	began := false
+	if list, err = x.prepare(ctx, written); err == nil {
+		began, err = forward.follow(x.sys, list, func() error { return cmp.Or(x.stillListed(), ctx.Err()) })
+	}
+	switch {
+	case err == nil:
+		return &x.done, nil
+	case began:
+		return nil, &halfway{err, list[0].dir}
+	case errors.Is(err, syscall.ENOSPC):
+		err = fmt.Errorf("%w; the repair needs about %s of free space, and nothing was changed", err, words.Bytes(x.l.cost().FreeBytes))
+	}
+	return nil, x.dropBackups(written, err)
+}
+
+// locateRoots finds the roots that change on this machine, and their backups. It creates each new root at its Place,
+// which is then repaired like any other.
+func (x *run) locateRoots() (written []*root, err error) {
+	for _, r := range x.l.roots {
+		if !r.written {
+			continue
+		}
+		isNew := r.New
+		if isNew {
+			if r.Path, r.New = filepath.FromSlash(r.Place), false; r.Place == "" {
+				return nil, refused("this plan creates a new directory, so it cannot be applied in place; use --out; nothing was written")
+			}
+		}
+		if r.host, err = realPath(r.Path); errors.Is(err, fs.ErrNotExist) { // an interrupted run may have moved it aside
+			r.host, err = realPath(filepath.Dir(filepath.Clean(r.Path)))
+			if r.host = filepath.Join(r.host, filepath.Base(r.Path)); isNew && err == nil {
+				x.created, err = append(x.created, r.host), makeInherited(x.sys, r.host)
+			}
+		}
+		switch {
+		case errors.Is(err, fs.ErrNotExist) && isNew:
+			return nil, refused("%s cannot be created, because its folder does not exist. Create that folder, or update the \"place\" under \"roots\" in the plan; nothing was written", r.Place)
+		case errors.Is(err, fs.ErrNotExist):
+			return nil, absent(r)
+		case err != nil:
 			return nil, err
 		}
-		for _, j := range journals {
-			x.done.Backups = append(x.done.Backups, j.dir)
+		r.backup, written = backupOf(r, x.l.plan.ID), append(written, r)
+	}
+	return written, nil
+}
+
+// removeUnusedRoots removes the roots that this run has created, unless a journal needs them.
+func (x *run) removeUnusedRoots() {
+	for _, dir := range x.created {
+		if len(backupsAround(dir)) == 0 {
+			_ = x.sys.Remove(dir) // an empty directory that stays does no harm, and the next run uses it
 		}
-		x.note("an interrupted earlier run has now been completed. Check the result before you start the broker")
-		return &x.done, nil
 	}
-	var made []string
-	journals, err = x.prepare(ctx, written, &made)
-	began := false
-	if err == nil {
-		began, err = x.finishMoves(ctx, journals, x.stillListed)
+}
+
+// journals returns those of an earlier run, or nil if none got as far as to complete them all.
+func (x *run) journals(written []*root) (list []*journal, err error) {
+	var incomplete backup
+	for _, r := range written {
+		j, err := readJournal(r.backup)
+		switch {
+		case errors.Is(err, fs.ErrNotExist):
+			incomplete = r.backup
+			continue
+		case err != nil:
+			return nil, err
+		case j.State == stateUndo || j.State == stateGone:
+			return nil, refused("an undo of this plan is incomplete; finish it with kafsck repair undo %s; nothing was changed", j.dir)
+		case j.State == stateStage:
+			incomplete = r.backup
+		}
+		list = append(list, j)
 	}
-	if err != nil && !began {
-		return nil, x.dropBackups(written, made, err)
+	if incomplete == "" {
+		return list, nil
 	}
-	if err != nil {
+	for _, r := range written {
+		if held, err := r.backup.holdsOriginals(); err != nil {
+			return nil, err
+		} else if held {
+			return nil, refused("an earlier run of this plan left originals in %s, but the journal of %s is missing. Move that folder back to where it was; nothing was changed", r.backup, incomplete)
+		}
+	}
+	for _, j := range list {
+		if j.changedRoot() {
+			return nil, refused("this plan was already applied to %s, but the journal of %s is missing. Move that folder back to where it was; nothing was changed", j.Root, incomplete)
+		}
+		x.created = slices.Compact(slices.Sorted(slices.Values(append(x.created, j.CreatedRoots...))))
+	}
+	return nil, nil
+}
+
+// finishEarlierRun completes a run that was interrupted. After one that was not, it only confirms the result.
+func (x *run) finishEarlierRun(ctx context.Context, list []*journal) (*Done, error) {
+	complete := !slices.ContainsFunc(list, func(j *journal) bool { return j.State != stateDone })
+	began, err := forward.follow(x.sys, list, func() error { return cmp.Or(unchanged(ctx, list, words.If(complete, notAgain, goOn)), ctx.Err()) })
+	if _, refusal := errors.AsType[*Refused](err); err != nil && (began || !refusal) {
+		return nil, &halfway{err, list[0].dir}
+	} else if err != nil {
 		return nil, err
 	}
+	if complete && list[0].Version == 1 {
+		return nil, refused("an earlier release has already applied this plan to %s; nothing was changed", list[0].Root)
+	}
+	var earlier Done
+	if b, err := os.ReadFile(list[0].dir.file(reportName)); err == nil && json.Unmarshal(b, &earlier) == nil {
+		x.done.Carried, x.done.NotDone, x.done.Files, x.done.Dropped, x.done.Starts = earlier.Carried, earlier.NotDone, earlier.Files, earlier.Dropped, earlier.Starts
+	}
+	x.note("%s", words.If(complete, "this repair was already applied, and nothing has changed since", "an interrupted earlier run has now been completed"))
 	return &x.done, nil
 }
 
-// dropBackups removes the backup folders that this run made and in which no original lies yet; those
-// of an earlier run stay.
-func (x *run) dropBackups(written []*root, made []string, err error) error {
+// dropBackups removes the backups of a run that ended before it changed a root.
+func (x *run) dropBackups(written []*root, err error) error {
 	for _, r := range written { // all journals first: with one missing nothing is ever moved
-		if removeErr := removeAll(x.sys, filepath.Join(x.backup(r), journalName)); removeErr != nil {
-			return &leftover{err, fmt.Sprintf("and %s could not be removed: %v", filepath.Join(x.backup(r), journalName), removeErr)}
+		if removeErr := removeIfPresent(x.sys, r.backup.file(journalName)); removeErr != nil {
+			return &leftover{err, fmt.Sprintf("and %s could not be removed: %v", r.backup.file(journalName), removeErr)}
 		}
 	}
 	for _, r := range written {
-		dir := x.backup(r)
-		there, lookErr := exists(dir)
-		if lookErr == nil && !there {
+		if !r.backup.exists() {
 			continue
 		}
-		old, lookErr := exists(filepath.Join(dir, oldFolder))
-		switch {
-		case !slices.Contains(made, dir) || old || lookErr != nil:
-			err = &leftover{err, fmt.Sprintf("the files of an earlier run remain in %s", dir)}
-		default:
-			if removeErr := removeAll(x.sys, dir); removeErr != nil {
-				err = &leftover{err, fmt.Sprintf("and %s could not be removed: %v", dir, removeErr)}
-			}
+		if removeErr := r.backup.remove(x.sys); removeErr != nil {
+			err = &leftover{err, fmt.Sprintf("files remain in %s: %v", r.backup, removeErr)}
 		}
 	}
 	return err
@@ -157,8 +183,8 @@ func (x *run) dropBackups(written []*root, made []string, err error) error {
 
 // halfway is a failure after the journals were written.
 type halfway struct {
-	err     error
-	backups []string
+	err    error
+	backup backup
 }
 
 func (h *halfway) Error() string {
@@ -166,7 +192,7 @@ func (h *halfway) Error() string {
 }
 
 func (h *halfway) ways() string {
-	return fmt.Sprintf("so do not start the broker. Run the same command again to finish it, or kafsck repair undo %s to revert it", h.backups[0])
+	return fmt.Sprintf("so do not start the broker. Run the same command again to finish it, or kafsck repair undo %s to revert it", h.backup)
 }
 
 // Left says what is left where a signal ended the run.
@@ -175,14 +201,6 @@ func (h *halfway) Left() string {
 }
 
 func (h *halfway) Unwrap() error { return h.err }
-
-func halfwayOf(err error, list []*journal) *halfway {
-	h := &halfway{err: err}
-	for _, j := range list {
-		h.backups = append(h.backups, j.dir)
-	}
-	return h
-}
 
 // leftover is what ended a run before it moved anything, with what could not be removed, or was not
 // its own to remove.
@@ -200,240 +218,4 @@ func (l *leftover) Left() string {
 		return more.Left() + "; " + l.what
 	}
 	return "nothing was changed; " + l.what
-}
-
-// journals reads those of a run that was stopped. nil: none was, or it was stopped before it
-// moved anything.
-func (x *run) journals(written []*root) ([]*journal, error) {
-	var list []*journal
-	var over *journal // one that is done
-	var gone string   // a folder without a journal
-	open := false
-	for _, r := range written {
-		j, err := readJournal(x.backup(r))
-		switch {
-		case errors.Is(err, fs.ErrNotExist):
-			gone = x.backup(r)
-			continue
-		case err != nil:
-			return nil, err
-		case j.State == stateUndo || j.State == stateGone:
-			return nil, refused("an undo of this plan is incomplete; finish it with kafsck repair undo %s; nothing was changed", j.dir)
-		case j.State == stateDone:
-			over = j
-		default:
-			open = true
-		}
-		list = append(list, j)
-	}
-	switch {
-	case over != nil && (!open || gone != ""):
-		return nil, refused("this plan was already applied to %s. The originals are in %s, and kafsck repair undo restores them; nothing was changed", over.Root, over.dir)
-	case gone == "":
-		return list, nil
-	}
-	for _, r := range written {
-		old := filepath.Join(x.backup(r), oldFolder)
-		if there, err := exists(old); err != nil {
-			return nil, err
-		} else if there {
-			return nil, refused("an interrupted run of this plan left originals in %s, but the journal of %s is missing. Move that folder back to where it was; nothing was changed", old, gone)
-		}
-	}
-	for _, j := range list { // nothing was moved yet
-		if err := x.sys.Remove(filepath.Join(j.dir, journalName)); err != nil {
-			return nil, err
-		}
-	}
-	return nil, nil
-}
-
-// prepare makes and verifies the new files, and writes the journals. made gets the backup folders that
-// were not there.
-func (x *run) prepare(ctx context.Context, written []*root, made *[]string) ([]*journal, error) {
-	if err := x.openRoots(); err != nil {
-		return nil, err
-	}
-	for _, r := range written {
-		dir := x.backup(r)
-		if same, err := sameDevice(filepath.Dir(dir), r.host); err != nil {
-			return nil, err
-		} else if !same {
-			return nil, refused("%s is the root of a file system, so the backup cannot go next to it. Repair into a new directory with --out instead; nothing was changed", r.Path)
-		}
-		if there, err := exists(dir); err != nil {
-			return nil, err
-		} else if !there {
-			if err := x.sys.Mkdir(dir); err != nil {
-				return nil, err
-			}
-			*made = append(*made, dir)
-		}
-		if err := makeParents(x.sys, filepath.Join(dir, newFolder, "x")); err != nil {
-			return nil, err
-		}
-		x.done.Backups = append(x.done.Backups, dir)
-	}
-	if err := x.makeFiles(ctx); err != nil {
-		return nil, err
-	}
-	if err := x.stillListed(); err != nil {
-		return nil, err
-	}
-	if err := x.verify(ctx); err != nil {
-		return nil, err
-	}
-	for _, d := range x.l.drops {
-		t := d.told()
-		t.Kept = path.Join(oldFolder, d.file)
-		x.done.Dropped = append(x.done.Dropped, t)
-	}
-	for _, r := range written {
-		dir := x.backup(r)
-		b, err := json.MarshalIndent(&x.done, "", "  ")
-		if err != nil {
-			return nil, err
-		}
-		at := filepath.Join(dir, reportName)
-		if there, err := exists(at); err != nil {
-			return nil, err
-		} else if there {
-			if err := x.sys.Remove(at); err != nil {
-				return nil, err
-			}
-		}
-		if err := writeFile(x.sys, at, append(b, '\n')); err != nil {
-			return nil, err
-		}
-		if err := syncTree(x.sys, dir); err != nil {
-			return nil, err
-		}
-		if err := x.sys.SyncDir(filepath.Dir(dir)); err != nil {
-			return nil, err
-		}
-	}
-	if err := ctx.Err(); err != nil {
-		return nil, err
-	}
-	var list []*journal
-	for _, r := range written {
-		list = append(list, x.journalOf(r, x.done.Backups))
-	}
-	for _, j := range list {
-		if err := j.write(x.sys, stateMove); err != nil {
-			return nil, err // without the last one nothing is ever moved
-		}
-	}
-	return list, nil
-}
-
-// journalOf lists what is to be moved in a root.
-func (x *run) journalOf(r *root, all []string) *journal {
-	j := &journal{dir: x.backup(r), Type: "repair-journal", Version: repair.DoneVersion, Plan: x.l.plan.ID, Root: r.host, Partition: r.Partition, Created: r.Place != "", All: all}
-	moves := map[string]*move{}
-	at := func(file string) *move {
-		if moves[file] == nil {
-			moves[file] = &move{File: file}
-		}
-		return moves[file]
-	}
-	kept := map[string]bool{}
-	folders := map[string]bool{}
-	for _, t := range x.l.files {
-		if t.root != r {
-			continue
-		}
-		for dir := parent(t.file); dir != "."; dir = parent(dir) {
-			folders[dir] = true
-		}
-		if x.stays(t) {
-			kept[t.file] = true
-			j.Stays = append(j.Stays, stay{t.file, r.inputs[t.file].Size, r.inputs[t.file].SHA256, r.infos[t.file].ModTime()})
-			continue
-		}
-		m := at(t.file)
-		m.New, m.Size, m.SHA256 = true, t.size, t.sum
-	}
-	for name, in := range r.inputs {
-		if !kept[name] {
-			m := at(name)
-			m.Old, m.OldSize, m.OldSHA256 = true, in.Size, in.SHA256
-		}
-	}
-	for _, name := range slices.Sorted(maps.Keys(moves)) {
-		j.Moves = append(j.Moves, *moves[name])
-	}
-	was := map[string]bool{}
-	for _, dir := range r.folders {
-		was[dir] = true
-		if x.l.removes(r, dir) && !folders[dir] {
-			j.Removed = append(j.Removed, dir)
-		} else {
-			j.Folders = append(j.Folders, dir)
-		}
-	}
-	for _, dir := range slices.Sorted(maps.Keys(folders)) {
-		if !was[dir] {
-			j.Made = append(j.Made, dir)
-		}
-	}
-	return j
-}
-
-// finishMoves moves what the journals say, from wherever an earlier run was stopped, if look has
-// nothing against it. began: something may have been moved.
-func (x *run) finishMoves(ctx context.Context, list []*journal, look func() error) (began bool, err error) {
-	err = withLocks(x.sys, list, func() error {
-		if err := cmp.Or(look(), ctx.Err()); err != nil {
-			return err
-		}
-		began = true
-		for _, j := range list {
-			if err := j.forward(x.sys); err != nil {
-				return err
-			}
-		}
-		for _, j := range list {
-			if err := j.write(x.sys, stateDone); err != nil {
-				return err
-			}
-		}
-		return nil
-	})
-	if _, ok := errors.AsType[*Refused](err); ok || err == nil || !began {
-		return began, err
-	}
-	return began, halfwayOf(err, list)
-}
-
-// withLocks holds the locks of the log directories meanwhile, so that no broker starts in the
-// middle.
-func withLocks(sys system, list []*journal, f func() error) error {
-	var held []string
-	for _, j := range list {
-		at := filepath.Join(logDirOf(j.Root, j.Partition), lockName)
-		// Since 3.8 a clean stop removes the lock file. The folder around a lone partition gets one
-		// only if it is a log directory.
-		lockable, err := exists(at)
-		if err == nil && !lockable {
-			sign := filepath.Dir(at)
-			if j.Partition {
-				sign = filepath.Join(sign, "meta.properties")
-			}
-			lockable, err = exists(sign)
-		}
-		if err != nil {
-			return err
-		}
-		if !lockable || slices.Contains(held, at) {
-			continue
-		}
-		release, err := sys.Lock(at)
-		if err != nil {
-			return err
-		}
-		held = append(held, at)
-		defer release()
-	}
-	return f()
 }

@@ -1,10 +1,10 @@
 package apply
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
-	"maps"
 	"os"
 	"path"
 	"path/filepath"
@@ -13,58 +13,101 @@ import (
 
 	"kafsck/internal/files/rofs"
 	"kafsck/logdir"
-	"kafsck/manifest"
+	"kafsck/repair"
 )
 
-// openRoots opens the directories that the plan rests on, refuses if a broker runs on one,
-// and looks whether names and sizes of the files are those of the plan. What is in them is
-// held against the plan while they are read.
-func (x *run) openRoots() error {
+// openRoots opens the directories that the plan rests on. It refuses if a broker runs on one, or if a file is not
+// what the plan was made from.
+func (x *run) openRoots(ctx context.Context) error {
 	for _, r := range x.l.roots {
 		if !x.needed(r) || r.New {
 			continue
 		}
-		host, err := filepath.Abs(r.Path)
-		if err == nil {
-			host, err = filepath.EvalSymlinks(host)
-		}
-		if errors.Is(err, fs.ErrNotExist) {
-			return refused("%s does not exist. If you moved it, update its path under \"roots\" in the plan; nothing was written", r.Path)
-		}
-		if err != nil {
+		if err := x.openRoot(r); err != nil {
 			return err
-		}
-		if r.File {
-			host, r.base = filepath.Split(host)
-			host = filepath.Clean(host)
-		}
-		r.host = host
-		open := x.open
-		if r.Bundle {
-			open = openBundle
-		}
-		if r.fsys, err = open(host); err != nil {
-			return err
-		}
-		x.closers = append(x.closers, r.fsys)
-		if r.written && !r.New {
-			if err := x.quickLook(r); err != nil {
-				return err
-			}
-		}
-		if !r.File && !r.Bundle && r.Place == "" {
-			if err := x.refuseLive(r); err != nil {
-				return err
-			}
 		}
 		if err := x.listed(r); err != nil {
 			return err
 		}
+	}
+	if err := x.checkHashes(ctx); err != nil {
+		return err
+	}
+	for _, r := range x.l.roots {
 		if err := x.sameIdentity(r); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+func (x *run) openRoot(r *root) error {
+	if r.fsys != nil {
+		return nil // the data of a patch
+	}
+	host, err := realPath(r.Path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return absent(r)
+	}
+	if err != nil {
+		return err
+	}
+	if r.File {
+		host, r.base = filepath.Dir(host), filepath.Base(host)
+	}
+	open := x.open
+	if r.host = host; r.Bundle {
+		open = openBundle
+	}
+	if r.fsys, err = open(host); err != nil {
+		return err
+	}
+	if x.closers = append(x.closers, r.fsys); r.File || r.Bundle {
+		return nil
+	}
+	return refuseLive(r)
+}
+
+// realPath returns the absolute path without symbolic links.
+func realPath(name string) (string, error) {
+	abs, err := filepath.Abs(name)
+	if err != nil {
+		return "", err
+	}
+	return filepath.EvalSymlinks(abs)
+}
+
+func absent(r *root) error {
+	return refused("%s does not exist. If you moved it, update its path under \"roots\" in the plan; nothing was written", r.Path)
+}
+
+// checkHashes compares the inputs with the hashes that the plan has. A file that is copied in full is compared then.
+func (x *run) checkHashes(ctx context.Context) error {
+	copied := map[*repair.PlanInput]bool{}
+	for _, t := range x.l.files {
+		if !x.inPlace && x.opt.Out != "" {
+			copied[x.l.copyOf(t)] = true
+		}
+	}
+	var tasks []func() error
+	for i := range x.l.plan.Inputs {
+		in := &x.l.plan.Inputs[i]
+		r, want, from := x.l.roots[in.Root], in.SHA256, int64(0)
+		if in.TailSHA256 != "" {
+			want, from = in.TailSHA256, in.Size-repair.TailBytes
+		}
+		if r.fsys == nil || want == repair.NotHashed || from == 0 && copied[in] {
+			continue
+		}
+		tasks = append(tasks, func() error {
+			got, err := x.sumOfInput(ctx, in, from)
+			if err == nil && got != want {
+				return changed(r, in.File, "its SHA-256 differs")
+			}
+			return err
+		})
+	}
+	return parallel(tasks)
 }
 
 // needed reports whether the inputs of a root must be what they were: those of a root that
@@ -73,139 +116,106 @@ func (x *run) openRoots() error {
 func (x *run) needed(r *root) bool { return r.used || r.Source && len(r.inputs) > 0 }
 
 // refuseLive refuses if a broker holds the lock of the log directory.
-func (x *run) refuseLive(r *root) error {
-	c, err := logdir.Discover([]string{r.host}, logdir.Options{})
-	if c != nil {
-		defer c.Close()
-	}
+func refuseLive(r *root) error {
+	dir, err := rofs.Dir(logDirOf(r.host, r.Partition))
 	if err != nil {
 		return err
 	}
-	for _, b := range c.Brokers {
-		for _, d := range b.Dirs {
-			if d.Live {
-				return refused("a running broker has locked the log directory of %s; stop the broker, or work on a copy; nothing was written", r.Path)
-			}
-		}
+	defer rofs.Close(dir)
+	if _, held := (&logdir.LogDir{FS: dir, Root: "."}).LockHolder(); held {
+		return refused("a running broker has locked the log directory of %s; stop the broker, or work on a copy; nothing was written", r.Path)
 	}
 	return nil
 }
 
-// listed holds names and sizes of a root against the plan.
+// listed compares the names, sizes and times in a root with the plan, and with what an earlier call saw.
 func (x *run) listed(r *root) error {
-	r.infos = map[string]fs.FileInfo{}
-	if !r.written {
-		for _, name := range slices.Sorted(maps.Keys(r.inputs)) {
-			info, err := r.fsys.Lstat(r.inside(name))
-			if errors.Is(err, fs.ErrNotExist) {
-				return changed(r, name, "it is gone")
-			}
-			if err != nil {
-				return err
-			}
-			if err := x.sameSize(r, name, info); err != nil {
-				return err
-			}
-		}
-		return nil
-	}
-	var failed error
-	prefix := ""
-	for name := range r.inputs {
-		if r.Partition {
-			prefix, _, _ = strings.Cut(name, "/")
-			break
-		}
-	}
-	seen := map[string]bool{}
-	for _, f := range manifest.Files(r.fsys, ".", func(name string, err error) {
-		if failed == nil {
-			failed = fmt.Errorf("%s: %w", path.Join(r.Path, name), err)
-		}
-	}) {
-		name := path.Join(prefix, f.Path)
-		if f.Odd != "" {
-			return refused("%s is %s, which a repair cannot copy. Copy the directory so that it has only regular files (cp -aL follows links), and plan again; nothing was written", path.Join(r.Path, f.Path), f.Odd)
-		}
-		if r.inputs[name] == nil {
-			if name == lockName && ownLock(filepath.Join(r.host, lockName)) {
-				continue // a repair in place creates it
-			}
-			return changed(r, name, "it is new")
-		}
-		seen[name] = true
-		info, err := r.fsys.Lstat(f.Path)
-		if err != nil {
+	before := r.infos
+	r.infos, r.folders, r.others = map[string]fs.FileInfo{}, nil, map[string]bool{}
+	if r.written {
+		w := &walk{x, r, maxUnlisted}
+		if err := w.folder(".", r.prefix()); err != nil {
 			return err
 		}
-		if err := x.sameSize(r, name, info); err != nil {
-			return err
-		}
+		slices.Sort(r.folders)
 	}
-	if failed != nil {
-		return failed
-	}
-	for _, name := range slices.Sorted(maps.Keys(r.inputs)) {
-		if !seen[name] {
+	for _, name := range r.names {
+		in := r.inputs[name]
+		info, err := r.fsys.Lstat(r.inside(name))
+		switch {
+		case errors.Is(err, fs.ErrNotExist):
 			return changed(r, name, "it is gone")
-		}
-	}
-	return x.listFolders(r, prefix)
-}
-
-// listFolders notes the folders of a root, empty ones too: a broker knows a partition by its
-// folder.
-func (x *run) listFolders(r *root, prefix string) error {
-	r.folders = nil
-	var walk func(string) error
-	walk = func(dir string) error {
-		name := path.Join(prefix, dir)
-		if dir == "." {
-			name = cmpOr(prefix, ".")
-		}
-		info, err := r.fsys.Lstat(dir)
-		if err != nil {
+		case err != nil:
 			return err
+		case !info.Mode().IsRegular():
+			return changed(r, name, "it is not a regular file")
+		case info.Size() != in.Size:
+			return changed(r, name, fmt.Sprintf("it has %d bytes instead of %d", info.Size(), in.Size))
+		case in.ModifiedUs != 0 && info.ModTime().UnixMicro() != in.ModifiedUs, before != nil && !info.ModTime().Equal(before[name].ModTime()):
+			return changed(r, name, "it has another modification time")
 		}
 		r.infos[name] = info
-		if name != "." {
-			r.folders = append(r.folders, name)
-		}
-		entries, err := r.fsys.ReadDir(dir)
-		if err != nil {
-			return err
-		}
-		for _, e := range entries {
-			if e.IsDir() {
-				if err := walk(path.Join(dir, e.Name())); err != nil {
-					return err
-				}
-			}
-		}
-		return nil
 	}
-	if err := walk("."); err != nil {
-		return err
-	}
-	slices.Sort(r.folders)
 	return nil
 }
 
-func cmpOr(a, b string) string {
-	if a != "" {
-		return a
+// prefix returns the name in the plan of the root itself: that of a partition directory, or ".".
+func (r *root) prefix() string {
+	if !r.Partition || len(r.names) == 0 {
+		return "."
 	}
-	return b
+	dir, _, _ := strings.Cut(r.names[0], "/")
+	return dir
 }
 
-func (x *run) sameSize(r *root, name string, info fs.FileInfo) error {
-	if !info.Mode().IsRegular() {
-		return changed(r, name, "it is not a regular file")
+// maxUnlisted bounds the folders without any input, because a root can be edited to a path as wide as "/".
+const maxUnlisted = 1000
+
+// walk looks for files that the plan does not list, and notes the folders. A broker knows a partition by its folder, so
+// empty ones count too.
+type walk struct {
+	*run
+	root     *root
+	unlisted int // how many more folders without inputs are accepted
+}
+
+// folder walks dir, whose name in the plan is name.
+func (w *walk) folder(dir, name string) (err error) {
+	r := w.root
+	if r.infos[name], err = r.fsys.Lstat(dir); err != nil {
+		return err
 	}
-	if in := r.inputs[name]; info.Size() != in.Size {
-		return changed(r, name, fmt.Sprintf("it has %d bytes instead of %d", info.Size(), in.Size))
+	if name != "." {
+		r.folders = append(r.folders, name)
 	}
-	r.infos[name] = info
+	entries, err := r.fsys.ReadDir(dir)
+	if err != nil {
+		return err
+	}
+	for _, e := range entries {
+		child := path.Join(name, e.Name())
+		listed := w.l.anyAt(r, child)
+		switch {
+		case listed && !e.IsDir(), logdir.IsRepairFile(child):
+		case !listed && name == "." && w.l.plan.Patch != nil && !w.l.used.Touches(r.index, child):
+			r.others[child] = true
+		case e.IsDir():
+			if !listed {
+				w.unlisted--
+			}
+			if w.unlisted < 0 {
+				return changed(r, child, "it is new, and has too many subfolders to check")
+			}
+			if err := w.folder(path.Join(dir, e.Name()), child); err != nil {
+				return err
+			}
+		case !e.Type().IsRegular():
+			return refused("%s is a symbolic link or a special file, which a repair cannot copy. Copy the directory so that it has only regular files (cp -aL follows links), "+
+				"and plan again; nothing was written", path.Join(r.Path, dir, e.Name()))
+		case child != lockName || !hasLockMark(r.hostOf(child)):
+			return changed(r, child, "it is new")
+		}
+	}
 	return nil
 }
 

@@ -2,27 +2,33 @@ package apply
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"time"
-
-	"kafsck/repair"
 )
 
 // state of a journal.
 type state string
 
 const (
-	stateMove state = "move" // files are on their way to the new state
-	stateDone state = "done"
-	stateUndo state = "undo" // on their way back
-	stateGone state = "undone"
+	stateStage state = "stage" // the new files are being made
+	stateReady state = "ready" // they are complete and verified, and nothing has changed yet
+	stateMove  state = "move"  // files are on their way to the new state
+	stateDone  state = "done"
+	stateUndo  state = "undo" // on their way back
+	stateGone  state = "undone"
 )
+
+// journalVersion is the version that is written. In version 1 the journal was written again for each state, and had a
+// hash of every file.
+const journalVersion = 2
 
 // journal says what an in-place repair moves in one root. Where a move stands is told by the
 // files that are there, so that any of them can be repeated:
@@ -32,19 +38,28 @@ const (
 //	-        before  after    the original is aside
 //	after    before  -        done
 type journal struct {
-	dir string // the backup folder
+	dir backup
+	// ownsLock: the .lock of the log directory was created by a repair, not by a broker.
+	ownsLock bool
 
-	Type      string   `json:"type"` // "repair-journal"
-	Version   int      `json:"version"`
-	Plan      string   `json:"plan"` // id
-	State     state    `json:"state"`
-	Root      string   `json:"root"`
-	Partition bool     `json:"partition,omitempty"`
-	Created   bool     `json:"created,omitempty"` // the repair created the root, so an undo removes it
-	All       []string `json:"all"`               // the backup folders of the whole run
-	Moves     []move   `json:"moves"`
-	Removed   []string `json:"removedFolders,omitempty"`
-	Made      []string `json:"madeFolders,omitempty"`
+	Type      string `json:"type"` // "repair-journal"
+	Version   int    `json:"version"`
+	Plan      string `json:"plan"`  // id
+	State     state  `json:"state"` // a state file of the backup takes precedence
+	Root      string `json:"root"`
+	Partition bool   `json:"partition,omitempty"`
+	Created   bool   `json:"created,omitempty"` // version 1: the root is one of CreatedRoots
+	// CreatedRoots are the roots that the whole run created, and that an undo removes.
+	CreatedRoots []string `json:"createdRoots,omitempty"`
+	Command      []string `json:"command,omitempty"` // see Options.Command
+	// Partial: names directly below the root that the journal does not have are not looked at.
+	Partial bool             `json:"partial,omitempty"`
+	HadLock bool             `json:"hadLock,omitempty"`
+	Splices []splicedSegment `json:"splices,omitempty"`
+	All     []backup         `json:"all"` // the backup folders of the whole run
+	Moves   []move           `json:"moves"`
+	Removed []string         `json:"removedFolders,omitempty"`
+	Made    []string         `json:"madeFolders,omitempty"`
 	// Stays and Folders are what the repair leaves as it is, to tell later whether something
 	// else has written: files, and folders.
 	Stays   []stay   `json:"stays"`
@@ -55,27 +70,40 @@ type journal struct {
 type stay struct {
 	File    string    `json:"file"` // as in the plan
 	Size    int64     `json:"size"`
-	SHA256  string    `json:"sha256"`
+	SHA256  string    `json:"sha256,omitempty"`
 	ModTime time.Time `json:"modTime"`
 }
 
-// move is a file that changes.
+// move is a file that is replaced, added or removed. A version of it that was never read has a time instead of a hash.
 type move struct {
-	File   string `json:"file"` // as in the plan
-	Old    bool   `json:"old"`  // there is an original
-	New    bool   `json:"new"`  // there is a new one
-	Size   int64  `json:"size"` // of the new one
-	SHA256 string `json:"sha256,omitempty"`
+	File    string    `json:"file"` // as in the plan
+	Old     bool      `json:"old"`  // there is an original
+	New     bool      `json:"new"`  // there is a new one
+	Size    int64     `json:"size"` // of the new one
+	SHA256  string    `json:"sha256,omitempty"`
+	ModTime time.Time `json:"modTime,omitzero"`
 	// Of the original.
-	OldSize   int64  `json:"oldSize"`
-	OldSHA256 string `json:"oldSHA256,omitempty"`
+	OldSize    int64     `json:"oldSize"`
+	OldSHA256  string    `json:"oldSHA256,omitempty"`
+	OldModTime time.Time `json:"oldModTime,omitzero"`
 }
+
+// splicedSegment is a file that is changed itself. The hashes are those of the added and the removed bytes.
+type splicedSegment struct {
+	File string `json:"file"`
+	splice
+	OldSize   int64  `json:"oldSize"`
+	SHA256    string `json:"sha256"`
+	OldSHA256 string `json:"oldSHA256"`
+}
+
+func (s *splicedSegment) newSize() int64 { return s.OldSize - s.Old + s.New }
 
 // maxJournal bounds what is read of a journal.
 const maxJournal = 1 << 30
 
-func readJournal(dir string) (*journal, error) {
-	at := filepath.Join(dir, journalName)
+func readJournal(dir backup) (*journal, error) {
+	at := dir.file(journalName)
 	info, err := os.Stat(at)
 	if err != nil {
 		return nil, err
@@ -93,50 +121,88 @@ func readJournal(dir string) (*journal, error) {
 	if err := d.Decode(j); err != nil {
 		return nil, refused("%s cannot be read as a journal: %v; nothing was changed", at, err)
 	}
-	if j.Type != "repair-journal" || j.Version != repair.DoneVersion || !goodID(j.Plan) || !filepath.IsAbs(j.Root) || !strings.HasSuffix(dir, ".kafsck-"+j.Plan) {
-		return nil, refused("%s is not a journal of version %d; nothing was changed", at, repair.DoneVersion)
+	if why := j.problem(); why != "" {
+		return nil, refused("%s %s; nothing was changed", at, why)
 	}
-	for _, list := range [][]string{j.Removed, j.Made, j.Folders} {
-		for _, name := range list {
-			if !fs.ValidPath(name) || name == "." {
-				return nil, refused("%s contains the invalid folder name %q; nothing was changed", at, name)
-			}
+	if j.Version == 1 {
+		j.HadLock = j.Partition || slices.ContainsFunc(j.Stays, func(s stay) bool { return s.File == lockName })
+		if j.Created {
+			j.CreatedRoots = []string{j.Root}
 		}
 	}
-	for _, m := range j.Moves {
-		switch {
-		case !fs.ValidPath(m.File) || m.File == ".":
-			return nil, refused("%s contains the invalid file name %q; nothing was changed", at, m.File)
-		case m.Old && m.OldSHA256 == "" || m.New && m.SHA256 == "":
-			return nil, refused("%s has no SHA-256 for %q; nothing was changed", at, m.File)
-		}
-	}
-	return j, nil
+	s, err := dir.state()
+	j.State = cmp.Or(s, j.State)
+	return j, err
 }
 
-// write puts the journal in place with another state, by one rename.
-func (j *journal) write(sys system, s state) error {
-	j.State = s
+// problem returns why a journal must not be followed, or "".
+func (j *journal) problem() string {
+	if j.Type != "repair-journal" || j.Version < 1 || j.Version > journalVersion || !goodID(j.Plan) || !filepath.IsAbs(j.Root) || !strings.HasSuffix(string(j.dir), beforeID+j.Plan) {
+		return fmt.Sprintf("is not a journal of version 1 to %d", journalVersion)
+	}
+	names := slices.Concat(j.Removed, j.Made, j.Folders)
+	for _, m := range j.Moves {
+		if names = append(names, m.File); m.Old && m.OldSHA256 == "" && m.OldModTime.IsZero() || m.New && m.SHA256 == "" && m.ModTime.IsZero() {
+			return fmt.Sprintf("has no SHA-256 for %q", m.File)
+		}
+	}
+	for _, s := range j.Splices {
+		if names = append(names, s.File); min(s.At, s.Old, s.New) < 0 || s.Old > s.OldSize-s.At {
+			return fmt.Sprintf("has an invalid range of %q", s.File)
+		}
+	}
+	for _, name := range names {
+		if !fs.ValidPath(name) || name == "." {
+			return fmt.Sprintf("contains the invalid name %q", name)
+		}
+	}
+	return ""
+}
+
+// write puts the journal in place, by one rename.
+func (j *journal) write(sys system) error {
 	b, err := json.MarshalIndent(j, "", " ")
 	if err != nil {
 		return err
 	}
-	at, tmp := filepath.Join(j.dir, journalName), filepath.Join(j.dir, journalName+".tmp")
-	if there, err := exists(tmp); err != nil {
-		return err
-	} else if there {
-		if err := sys.Remove(tmp); err != nil {
-			return err
-		}
-	}
+	tmp := j.dir.file(journalName + ".tmp")
 	if err := writeFile(sys, tmp, append(b, '\n')); err != nil {
 		return err
 	}
-	if err := sys.Rename(tmp, at); err != nil {
+	if err := sys.Rename(tmp, j.dir.file(journalName)); err != nil {
 		return err
 	}
-	return sys.SyncDir(j.dir)
+	return sys.SyncDir(j.dir.folder())
 }
+
+// enter records another state. That needs no free space.
+func (j *journal) enter(sys system, s state) error {
+	was, err := j.dir.state()
+	switch to := j.dir.file(statePrefix + string(s)); {
+	case err != nil || was == s:
+	case was == "":
+		err = createEmpty(sys, to)
+	default:
+		err = sys.Rename(j.dir.file(statePrefix+string(was)), to)
+	}
+	if err != nil {
+		return err
+	}
+	j.State = s
+	return sys.SyncDir(j.dir.folder())
+}
+
+// changedRoot reports whether the root may differ from what it was before the repair.
+func (j *journal) changedRoot() bool {
+	if j.Version == 1 && j.State == stateMove { // it entered that state before all roots had a journal
+		_, err := os.Lstat(j.dir.file(oldFolder))
+		return !errors.Is(err, fs.ErrNotExist)
+	}
+	return j.State == stateMove || j.State == stateDone || j.State == stateUndo
+}
+
+// logDir returns the log directory of the root.
+func (j *journal) logDir() string { return logDirOf(j.Root, j.Partition) }
 
 func (j *journal) inRoot(file string) string {
 	if j.Partition {
@@ -144,113 +210,4 @@ func (j *journal) inRoot(file string) string {
 		file = rest
 	}
 	return filepath.Join(j.Root, filepath.FromSlash(file))
-}
-
-func (j *journal) aside(folder, file string) string {
-	return filepath.Join(j.dir, folder, filepath.FromSlash(file))
-}
-
-// forward moves the originals aside, makes that durable, and moves the new files in.
-func (j *journal) forward(sys system) error {
-	for i := range j.Moves {
-		m := &j.Moves[i]
-		if !m.Old {
-			continue
-		}
-		at, old := j.inRoot(m.File), j.aside(oldFolder, m.File)
-		if moved, err := exists(old); err != nil {
-			return err
-		} else if moved {
-			continue
-		}
-		if err := makeParents(sys, old); err != nil {
-			return err
-		}
-		if err := sys.Rename(at, old); err != nil {
-			return err
-		}
-	}
-	if err := j.syncFolders(sys); err != nil {
-		return err
-	}
-	for _, dir := range j.Removed {
-		if err := j.keepLooks(sys, dir); err != nil {
-			return err
-		}
-	}
-	for _, dir := range slices.Backward(j.Removed) { // deepest first: they are sorted
-		if err := removeEmpty(sys, j.inRoot(dir)); err != nil {
-			return err
-		}
-	}
-	for i := range j.Moves {
-		m := &j.Moves[i]
-		if !m.New {
-			continue
-		}
-		at, fresh := j.inRoot(m.File), j.aside(newFolder, m.File)
-		if waits, err := exists(fresh); err != nil {
-			return err
-		} else if !waits {
-			continue
-		}
-		if taken, err := exists(at); err != nil {
-			return err
-		} else if taken {
-			return refused("%s has reappeared after it was moved away, so another process is writing to this directory", at)
-		}
-		if err := makeParents(sys, at); err != nil {
-			return err
-		}
-		if err := sys.Rename(fresh, at); err != nil {
-			return err
-		}
-	}
-	return j.syncFolders(sys)
-}
-
-// keepLooks gives the folder among the originals the mode and owner of one that is removed.
-func (j *journal) keepLooks(sys system, dir string) error {
-	info, err := os.Lstat(j.inRoot(dir))
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-	old := j.aside(oldFolder, dir)
-	if err := makeParents(sys, filepath.Join(old, "x")); err != nil {
-		return err
-	}
-	return sys.Dress(old, info)
-}
-
-func removeEmpty(sys system, dir string) error {
-	if there, err := exists(dir); err != nil || !there {
-		return err
-	}
-	return sys.Remove(dir)
-}
-
-// syncFolders makes the names of all moves durable.
-func (j *journal) syncFolders(sys system) error {
-	seen := map[string]bool{}
-	for i := range j.Moves {
-		for _, p := range []string{j.inRoot(j.Moves[i].File), j.aside(oldFolder, j.Moves[i].File), j.aside(newFolder, j.Moves[i].File)} {
-			dir := filepath.Dir(p)
-			if seen[dir] {
-				continue
-			}
-			seen[dir] = true
-			if there, err := exists(dir); err != nil {
-				return err
-			} else if !there {
-				continue
-			}
-			if err := sys.SyncDir(dir); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
 }

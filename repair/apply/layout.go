@@ -27,6 +27,7 @@ type layout struct {
 
 	files []*target // of the result, by root and name
 	drops []*drop
+	used  repair.Footprint // of the actions that are carried out
 }
 
 // root is a directory of the inputs.
@@ -44,6 +45,9 @@ type root struct {
 	infos   map[string]fs.FileInfo
 	newest  map[string]fs.FileInfo // by folder; see newestIn
 	base    string                 // of a root that is a file: its name in the host path
+	// others are the names directly below the root that a patch neither lists nor touches. They stay as they are.
+	others map[string]bool
+	backup backup // of a repair in place
 }
 
 // inside is the name below the host path of a file of the plan: those of a partition
@@ -59,6 +63,12 @@ func (r *root) inside(file string) string {
 	return file
 }
 
+// open opens an input.
+func (r *root) open(file string) (rofs.File, error) { return r.fsys.Open(r.inside(file)) }
+
+// isDirectory reports whether the inputs are files of their own on this machine.
+func (r *root) isDirectory() bool { return !r.Bundle && r.host != "" }
+
 // target is a file of the result.
 type target struct {
 	root   *root
@@ -68,11 +78,23 @@ type target struct {
 	action *repair.Action
 	lines  []repair.OffsetLine // of an offset checkpoint
 	size   int64               // of a copy or a composed file; else set once it is written
-	sum    string              // SHA-256 in hexadecimal, likewise
+	sum    string              // SHA-256 in hexadecimal, once it is written; "" if its bytes were not read
+	splice *splice             // set if a repair in place changes the original itself
 }
 
 // name is its slash path below OUT.
 func (t *target) name() string { return path.Join(t.root.Name, t.file) }
+
+// target returns a file of the result, or nil.
+func (l *layout) target(r *root, file string) *target {
+	i, ok := slices.BinarySearchFunc(l.files, file, func(t *target, file string) int {
+		return cmp.Or(cmp.Compare(t.root.index, r.index), cmp.Compare(t.file, file))
+	})
+	if !ok {
+		return nil
+	}
+	return l.files[i]
+}
 
 // drop is a run of bytes of an input that no file of the result holds.
 type drop struct {
@@ -91,8 +113,11 @@ func (d *drop) kept() string {
 	if d.whole {
 		return name
 	}
-	return fmt.Sprintf("%s.%d-%d", name, d.from, d.to)
+	return rangeName(name, d.from, d.to)
 }
+
+// rangeName names a file that has the bytes [from, to) of another one.
+func rangeName(file string, from, to int64) string { return fmt.Sprintf("%s.%d-%d", file, from, to) }
 
 // choose sorts the actions into those that are carried out and the others.
 func choose(p *repair.Plan) (todo []*repair.Action, left []NotDone, cut map[string]bool, err error) {
@@ -143,7 +168,7 @@ func nonsense(format string, args ...any) error {
 	return refused("the plan cannot be applied: "+format+"; nothing was written", args...)
 }
 
-// newLayout makes sense of the plan without looking at any file.
+// newLayout makes sense of the plan without looking at any file. It relies on Plan.Validate for names and ranges.
 func newLayout(p *repair.Plan) (*layout, error) {
 	if p.Type != "repair-plan" || p.Version != repair.PlanVersion {
 		return nil, nonsense("it has type %q and version %d, but this kafsck applies only repair-plan version %d", p.Type, p.Version, repair.PlanVersion)
@@ -162,40 +187,12 @@ func newLayout(p *repair.Plan) (*layout, error) {
 	if err := l.checkInseparable(); err != nil {
 		return nil, err
 	}
-	names := map[string]bool{}
 	for i := range p.Roots {
-		r := &root{Root: p.Roots[i], index: i, inputs: map[string]*repair.PlanInput{}, removed: map[string]bool{}, newest: map[string]fs.FileInfo{}}
-		top, _, _ := strings.Cut(r.Name, "/")
-		switch {
-		case r.Source:
-		case !fs.ValidPath(r.Name), top == lostFound || top == sumsName || top == reportName || top == gapsName:
-			return nil, nonsense("%q is not a valid name for a root of the result", r.Name)
-		case names[r.Name]:
-			return nil, nonsense("two roots are called %q", r.Name)
-		}
-		if !r.Source {
-			for other := range names {
-				if nested(other, r.Name) || nested(r.Name, other) {
-					return nil, nonsense("the root %q would be inside the root %q", r.Name, other)
-				}
-			}
-			names[r.Name] = true
-		}
-		l.roots = append(l.roots, r)
+		l.roots = append(l.roots, &root{Root: p.Roots[i], index: i, inputs: map[string]*repair.PlanInput{}, removed: map[string]bool{}, newest: map[string]fs.FileInfo{}})
 	}
 	for i := range p.Inputs {
 		in := &p.Inputs[i]
-		r, err := l.root(in.Root)
-		if err != nil {
-			return nil, err
-		}
-		if !validFile(r, in.File) || in.Size < 0 || len(in.SHA256) != 64 {
-			return nil, nonsense("the input %q of %s needs a valid file name, size and SHA-256", in.File, r.Path)
-		}
-		if r.inputs[in.File] != nil {
-			return nil, nonsense("the input %s of %s is listed twice", in.File, r.Path)
-		}
-		r.inputs[in.File] = in
+		l.roots[in.Root].inputs[in.File] = in
 	}
 	for _, r := range l.roots {
 		r.names = slices.Sorted(maps.Keys(r.inputs))
@@ -217,46 +214,23 @@ func (l *layout) checkInseparable() error {
 	return nil
 }
 
-func nested(outer, inner string) bool {
-	return outer != "." && strings.HasPrefix(inner, outer+"/")
-}
-
 func goodID(id string) bool {
 	return len(id) == 16 && strings.Trim(id, "0123456789abcdef") == ""
-}
-
-func validFile(r *root, name string) bool {
-	return fs.ValidPath(name) && name != "." && (!r.Partition || strings.Contains(name, "/"))
-}
-
-func (l *layout) root(i int) (*root, error) {
-	if i < 0 || i >= len(l.roots) {
-		return nil, nonsense("it refers to root %d, but the number of roots is %d", i, len(l.roots))
-	}
-	return l.roots[i], nil
 }
 
 // place puts every file of the result in its place.
 func (l *layout) place() error {
 	for _, a := range l.todo {
-		r, err := l.root(a.Root)
-		if err != nil {
-			return err
-		}
-		if r.Source {
-			return nonsense("action %s would change %s, which is a read-only source", a.ID, r.Path)
-		}
-		for i := range a.Edits {
-			e := &a.Edits[i]
-			if e.Op == repair.Keep {
-				if err := l.keep(a, e); err != nil {
-					return err
+		l.used.Add(a)
+		for _, e := range a.Edits {
+			for _, p := range e.Pieces {
+				from := l.roots[p.Root]
+				if from.used = true; e.Op == repair.Keep {
+					l.drops = append(l.drops, &drop{root: from, file: p.File, from: p.Position, to: p.Position + p.Length, whole: p.Length == from.inputs[p.File].Size, action: a, said: e.Kept})
 				}
-				continue
 			}
-			r.written, r.used = true, true
-			if !validFile(r, e.File) || e.Op == repair.Rename && !validFile(r, e.To) {
-				return nonsense("action %s has the invalid file name %q", a.ID, e.File)
+			if r := l.roots[a.Root]; e.Op != repair.Keep {
+				r.written, r.used = true, true
 			}
 		}
 	}
@@ -267,7 +241,7 @@ func (l *layout) place() error {
 		}
 		files[i] = map[string]*target{}
 		for name, in := range r.inputs {
-			files[i][name] = &target{root: r, file: name, from: name, size: in.Size, sum: in.SHA256}
+			files[i][name] = &target{root: r, file: name, from: name, size: in.Size}
 		}
 	}
 	// Names become free before they are taken.
@@ -318,38 +292,6 @@ func (l *layout) place() error {
 
 func parent(name string) string { return path.Dir(name) }
 
-// keep has the bytes of an input that an edit names go to lost+found.
-func (l *layout) keep(a *repair.Action, e *repair.Edit) error {
-	if len(e.Pieces) != 1 || e.Kept == nil {
-		return nonsense("action %s does not say which bytes to keep as %q", a.ID, e.File)
-	}
-	p := e.Pieces[0]
-	from, err := l.root(p.Root)
-	if err != nil {
-		return err
-	}
-	in := from.inputs[p.File]
-	if in == nil || !from.Source || p.Position < 0 || p.Length <= 0 || p.Position > in.Size-p.Length {
-		return nonsense("action %s keeps bytes %d to %d of %s, but that file is too short or is not a source input", a.ID, p.Position, p.Position+p.Length, p.File)
-	}
-	from.used = true
-	l.drops = append(l.drops, &drop{root: from, file: p.File, from: p.Position, to: p.Position + p.Length, whole: p.Length == in.Size, action: a, said: e.Kept})
-	return nil
-}
-
-// copyOf is the input of which a file of a new root is a copy: an edit composes it of that one alone,
-// whole. nil: of none.
-func (l *layout) copyOf(t *target) *repair.PlanInput {
-	if t.edit == nil || t.edit.Op != repair.Compose || len(t.edit.Pieces) != 1 || !t.root.New || t.edit.Stamp != nil {
-		return nil
-	}
-	p := t.edit.Pieces[0]
-	if in := l.roots[p.Root].inputs[p.File]; p.Position == 0 && in != nil && p.Length == in.Size {
-		return in
-	}
-	return nil
-}
-
 // edit takes away what one edit takes away, and returns what it makes.
 func (l *layout) edit(files map[string]*target, r *root, a *repair.Action, e *repair.Edit) (*target, error) {
 	made := &target{root: r, file: e.File, edit: e, action: a, size: -1}
@@ -370,15 +312,8 @@ func (l *layout) edit(files map[string]*target, r *root, a *repair.Action, e *re
 			return nil, nonsense("action %s renames %s, which does not exist", a.ID, e.File)
 		}
 		delete(files, e.File)
-		made.file, made.from, made.size, made.sum = e.To, e.File, in.Size, in.SHA256
-	case repair.Write:
-		if e.Text == nil {
-			return nil, nonsense("action %s writes %s but has no \"text\" field", a.ID, e.File)
-		}
+		made.file, made.from, made.size = e.To, e.File, in.Size
 	case repair.Line:
-		if e.Line == nil {
-			return nil, nonsense("action %s edits a line of %s but has no \"line\" field", a.ID, e.File)
-		}
 		// Lines of one file are one file.
 		if t := files[e.File]; t != nil && len(t.lines) > 0 {
 			if !slices.ContainsFunc(t.lines, func(o repair.OffsetLine) bool {
@@ -393,24 +328,12 @@ func (l *layout) edit(files map[string]*target, r *root, a *repair.Action, e *re
 	case repair.Compose:
 		made.size = 0
 		for _, p := range e.Pieces {
-			from, err := l.root(p.Root)
-			if err != nil {
-				return nil, err
-			}
-			in := from.inputs[p.File]
-			if in == nil || p.Position < 0 || p.Length <= 0 || p.Position > in.Size-p.Length {
-				return nil, nonsense("action %s takes bytes %d to %d of %s, but that file is too short or is not an input", a.ID, p.Position, p.Position+p.Length, p.File)
-			}
-			from.used = true
 			made.size += p.Length
 		}
-	case repair.Generate, repair.WriteMetadata:
 	case repair.Rebuild:
 		if _, ok := rebuilder(e); !ok {
 			return nil, nonsense("action %s rebuilds %s, but only an index or a snapshot can be rebuilt, and it needs logs to build from", a.ID, e.File)
 		}
-	default:
-		return nil, nonsense("action %s has the unknown edit %q", a.ID, e.Op)
 	}
 	return made, nil
 }

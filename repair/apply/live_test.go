@@ -16,7 +16,7 @@ import (
 // TestBrokerRuns: another process holds the lock that a broker takes.
 func TestBrokerRuns(t *testing.T) {
 	if lock := os.Getenv("KAFSCK_TEST_LOCK"); lock != "" {
-		release, err := disk{}.Lock(lock)
+		release, err := lockFile(lock)
 		must(t, err)
 		defer release()
 		fmt.Println("locked")

@@ -12,7 +12,8 @@ import (
 func TestLockAfterCleanStop(t *testing.T) {
 	dir := t.TempDir()
 	name := filepath.Join(dir, lockName)
-	err := withLocks(disk{}, []*journal{{Root: dir}}, func() error {
+	d := forward
+	d.step = func(*journal, system) error {
 		f, err := os.OpenFile(name, os.O_RDWR, 0)
 		if err != nil {
 			return err
@@ -23,7 +24,8 @@ func TestLockAfterCleanStop(t *testing.T) {
 			t.Error("a broker could have taken the lock")
 		}
 		return nil
-	})
+	}
+	_, err := d.follow(disk{}, []*journal{{Root: dir, dir: backup(t.TempDir())}}, func() error { return nil })
 	if left, _ := exists(name); err != nil || left {
 		t.Errorf("error %v; lock file left: %v", err, left)
 	}

@@ -13,7 +13,7 @@ import (
 
 // walkInput walks an input from a frame on; f may end it with io.EOF.
 func (x *run) walkInput(ctx context.Context, r *root, in *repair.PlanInput, from int64, f func(*segment.Frame) error) error {
-	src, err := r.fsys.Open(r.inside(in.File))
+	src, err := r.open(in.File)
 	if err != nil {
 		return err
 	}
@@ -23,12 +23,12 @@ func (x *run) walkInput(ctx context.Context, r *root, in *repair.PlanInput, from
 
 // walkOutput walks a .log of the result.
 func (x *run) walkOutput(ctx context.Context, t *target, f func(*segment.Frame) error) error {
-	file, size, err := x.resultFile(t.root, t.file)
+	file, err := x.openResult(t)
 	if err != nil {
 		return err
 	}
 	defer file.Close()
-	return walkFrames(ctx, file, 0, size, f)
+	return walkFrames(ctx, file, 0, t.size, f)
 }
 
 func walkFrames(ctx context.Context, r io.ReaderAt, from, size int64, each func(*segment.Frame) error) error {

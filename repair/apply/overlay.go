@@ -1,10 +1,12 @@
 package apply
 
 import (
+	"errors"
 	"io/fs"
 	"os"
 	"path"
 	"slices"
+	"strings"
 
 	"kafsck/internal/files/rofs"
 )
@@ -41,28 +43,41 @@ func (x *run) overlay(r *root) rofs.FS {
 			add(t.file)
 		}
 	}
+	for name := range r.others {
+		add(name)
+	}
+	for _, names := range o.folders {
+		slices.Sort(names)
+	}
 	return o
 }
 
 func missing(op, name string) error { return &fs.PathError{Op: op, Path: name, Err: fs.ErrNotExist} }
 
+// passesThrough reports whether a name lies outside what the plan lists.
+func (o *overlay) passesThrough(name string) bool {
+	top, _, _ := strings.Cut(name, "/")
+	return o.r.others[top]
+}
+
 func (o *overlay) Open(name string) (rofs.File, error) {
-	t := o.files[name]
-	if t == nil {
-		return nil, missing("open", name)
+	if t := o.files[name]; t != nil {
+		return o.x.openResult(t)
 	}
-	if o.x.stays(t) {
-		return o.r.fsys.Open(o.r.inside(name))
+	if o.passesThrough(name) {
+		return o.r.open(name)
 	}
-	return openStaged(o.x.staged(t))
+	return nil, missing("open", name)
 }
 
 func (o *overlay) ReadDir(name string) ([]fs.DirEntry, error) {
+	if o.passesThrough(name) {
+		return o.r.fsys.ReadDir(name)
+	}
 	names, ok := o.folders[name]
 	if !ok {
 		return nil, missing("readdir", name)
 	}
-	slices.Sort(names)
 	var out []fs.DirEntry
 	for _, n := range names {
 		info, err := o.Lstat(path.Join(name, n))
@@ -75,29 +90,54 @@ func (o *overlay) ReadDir(name string) ([]fs.DirEntry, error) {
 }
 
 func (o *overlay) Lstat(name string) (fs.FileInfo, error) {
-	if t := o.files[name]; t != nil {
-		if o.x.stays(t) {
-			return o.r.fsys.Lstat(o.r.inside(name))
-		}
-		return os.Lstat(o.x.staged(t))
+	switch t := o.files[name]; {
+	case o.passesThrough(name):
+		return o.r.fsys.Lstat(name)
+	case t == nil:
+	case o.x.stays(t):
+		return o.r.infos[name], nil
+	case t.splice != nil:
+		return t.splicedInfo(), nil
+	default:
+		info, err := os.Lstat(o.x.staged(t))
+		return renamed{info, path.Base(name)}, err
 	}
 	if _, ok := o.folders[name]; !ok {
 		return nil, missing("lstat", name)
 	}
 	if info := o.r.infos[name]; info != nil && info.IsDir() {
-		return folderInfo{info, path.Base(name)}, nil
+		return renamed{info, path.Base(name)}, nil
 	}
 	info, err := os.Lstat(o.r.host)
 	if err != nil {
 		return nil, err
 	}
-	return folderInfo{info, path.Base(name)}, nil
+	return renamed{info, path.Base(name)}, nil
 }
 
-// folderInfo is a folder under the name that it has in the overlay.
-type folderInfo struct {
+// renamed is a file or folder under the name that it has in the overlay.
+type renamed struct {
 	fs.FileInfo
 	name string
 }
 
-func (f folderInfo) Name() string { return f.name }
+func (f renamed) Name() string { return f.name }
+
+// openResult opens a file of the result, wherever its bytes lie.
+func (x *run) openResult(t *target) (rofs.File, error) {
+	if x.stays(t) {
+		return t.root.open(t.file)
+	}
+	staged, err := os.Open(x.staged(t))
+	if err != nil {
+		return nil, err
+	}
+	if t.splice == nil {
+		return staged, nil
+	}
+	original, err := t.root.open(t.file)
+	if err != nil {
+		return nil, errors.Join(err, staged.Close())
+	}
+	return splicedFile{original, staged, t}, nil
+}

@@ -1,20 +1,17 @@
 package apply
 
 import (
+	"bufio"
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"math"
-	"os"
 	"path"
-	"runtime"
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 
 	"kafsck/internal/files/rofs"
 	"kafsck/repair"
@@ -49,102 +46,14 @@ func baseOf(file string) (int64, error) {
 	return strconv.ParseInt(number, 10, 64)
 }
 
-// resultFile opens a file of the result where it lies: among those that were made, or, of an
-// in-place repair, among the originals.
+// resultFile opens a file of the result that another one is built from.
 func (x *run) resultFile(r *root, file string) (rofs.File, int64, error) {
-	i, ok := slices.BinarySearchFunc(x.l.files, file, func(t *target, file string) int {
-		return cmp.Or(cmp.Compare(t.root.index, r.index), cmp.Compare(t.file, file))
-	})
-	if !ok {
+	t := x.l.target(r, file)
+	if t == nil {
 		return nil, 0, nonsense("%s is needed to rebuild another file, but is not in the result", file)
 	}
-	t := x.l.files[i]
-	var f rofs.File
-	var err error
-	if x.stays(t) {
-		f, err = r.fsys.Open(r.inside(file))
-	} else {
-		f, err = openStaged(x.staged(t))
-	}
-	if err != nil {
-		return nil, 0, err
-	}
-	info, err := f.Stat()
-	if err != nil {
-		f.Close()
-		return nil, 0, err
-	}
-	return f, info.Size(), nil
-}
-
-// openStaged opens a file that this package has made.
-func openStaged(path string) (*os.File, error) { return os.Open(path) }
-
-// rebuildAll builds index files and snapshots from the logs of the result. Both indexes of a
-// log come of one pass; snapshots in order of their offsets, since one may begin with
-// another.
-func (x *run) rebuildAll(ctx context.Context) error {
-	indexes := map[string][]*target{} // by root and log
-	var states []*target
-	for _, t := range x.l.files {
-		if t.edit == nil || t.edit.Op != repair.Rebuild {
-			continue
-		}
-		switch ext, _ := rebuilder(t.edit); ext {
-		case ".index", ".timeindex":
-			key := fmt.Sprint(t.root.index, "/", t.edit.Logs[0], "/", t.edit.Interval)
-			indexes[key] = append(indexes[key], t)
-		default:
-			states = append(states, t)
-		}
-	}
-	tasks := x.composed(ctx)
-	for _, key := range slices.Sorted(maps.Keys(indexes)) {
-		tasks = append(tasks, func() error { return x.rebuildIndexes(ctx, indexes[key]) })
-	}
-	if err := parallel(tasks); err != nil {
-		return err
-	}
-	// Snapshots first: the state in front of a .txnindex may be one of them.
-	slices.SortStableFunc(states, func(a, b *target) int {
-		x, _ := baseOf(a.file)
-		y, _ := baseOf(b.file)
-		return cmp.Or(cmp.Compare(path.Ext(a.file), path.Ext(b.file)), cmp.Compare(x, y))
-	})
-	for _, t := range states {
-		if err := x.rebuildState(ctx, t); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// parallel runs tasks on all cores until one fails. Of several that do, it returns the error of the first
-// in their order.
-func parallel(tasks []func() error) error {
-	next := make(chan int, len(tasks))
-	for i := range tasks {
-		next <- i
-	}
-	close(next)
-	errs := make([]error, len(tasks))
-	var wg sync.WaitGroup
-	for range min(runtime.GOMAXPROCS(0), len(tasks)) {
-		wg.Go(func() {
-			for i := range next {
-				if errs[i] = tasks[i](); errs[i] != nil {
-					return
-				}
-			}
-		})
-	}
-	wg.Wait()
-	for _, err := range errs {
-		if err != nil {
-			return err
-		}
-	}
-	return nil
+	f, err := x.openResult(t)
+	return f, t.size, err
 }
 
 // unbuilt explains why a file could not be built.
@@ -155,209 +64,207 @@ func unbuilt(t *target, log string, err error) error {
 	return err
 }
 
-// rebuildIndexes builds the .index, the .timeindex or both of one log.
-func (x *run) rebuildIndexes(ctx context.Context, list []*target) error {
-	t := list[0]
-	log, size, err := x.resultFile(t.root, t.edit.Logs[0])
+// rebuildAll builds indexes and snapshots from the logs of the result, one partition on each core.
+func (x *run) rebuildAll(ctx context.Context) error {
+	var tasks []func() error
+	byDir := map[at][]*target{}
+	for _, t := range x.l.files {
+		if t.edit == nil || t.edit.Op != repair.Rebuild {
+			continue
+		}
+		dir := at{t.root, parent(t.file)}
+		if byDir[dir] = append(byDir[dir], t); len(byDir[dir]) == 1 {
+			tasks = append(tasks, func() error { return x.rebuildDir(ctx, byDir[dir]) })
+		}
+	}
+	return parallel(tasks)
+}
+
+// derived is an index or a snapshot that is being built.
+type derived struct {
+	*target
+	logs   []string // those that it has not seen yet
+	handle writer
+	out    *bufio.Writer
+	index  *segment.IndexWriter
+	state  *replica.RebuildProducers
+}
+
+// rebuildDir builds files of one partition directory. It goes through the segments in order and gives each to all files
+// that need it, so that a segment is read once.
+func (x *run) rebuildDir(ctx context.Context, list []*target) error {
+	var waiting []*derived
+	for _, t := range list {
+		waiting = append(waiting, &derived{target: t, logs: t.edit.Logs})
+	}
+	defer func() {
+		for _, d := range waiting {
+			if d.handle != nil {
+				d.handle.Close()
+			}
+		}
+	}()
+	for len(waiting) > 0 {
+		group := nextPass(waiting)
+		if len(group) == 0 {
+			return nonsense("%s is built from a snapshot that is built from it", waiting[0].name())
+		}
+		for _, d := range group {
+			if err := x.begin(d); err != nil {
+				return err
+			}
+		}
+		if err := x.feed(ctx, group); err != nil {
+			return err
+		}
+		for _, d := range group {
+			if d.logs = d.logs[min(1, len(d.logs)):]; len(d.logs) > 0 {
+				continue
+			}
+			if err := x.end(ctx, d); err != nil {
+				return err
+			}
+			waiting = slices.DeleteFunc(waiting, func(o *derived) bool { return o == d })
+		}
+	}
+	return nil
+}
+
+func (d *derived) nextLog() string {
+	if len(d.logs) == 0 {
+		return ""
+	}
+	return d.logs[0]
+}
+
+// nextPass returns the files that need the lowest segment next, among those whose initial snapshot is complete.
+func nextPass(waiting []*derived) (group []*derived) {
+	for _, d := range waiting {
+		if len(group) > 0 && d.nextLog() > group[0].nextLog() || slices.ContainsFunc(waiting, func(o *derived) bool { return o.file == d.edit.Snapshot }) {
+			continue
+		}
+		if len(group) > 0 && d.nextLog() < group[0].nextLog() {
+			group = nil
+		}
+		group = append(group, d)
+	}
+	return group
+}
+
+// begin creates the file, unless it is open already.
+func (x *run) begin(d *derived) (err error) {
+	if d.handle != nil {
+		return nil
+	}
+	base, err := baseOf(d.file)
+	if err != nil {
+		return err
+	}
+	if d.handle, err = x.create(d.target); err != nil {
+		return err
+	}
+	d.out = bufio.NewWriter(d.handle)
+	switch interval := cmp.Or(d.edit.Interval, segment.DefaultIndexInterval); path.Ext(d.file) {
+	case ".index":
+		d.index = segment.NewIndexWriter(base, interval, d.out, io.Discard)
+	case ".timeindex":
+		d.index = segment.NewIndexWriter(base, interval, io.Discard, d.out)
+	case ".txnindex":
+		d.state, err = x.initialState(d.target)
+	default:
+		if d.state, err = x.initialState(d.target); err == nil {
+			d.state.To = base
+		}
+	}
+	return err
+}
+
+// initialState loads the snapshot that a .snapshot or .txnindex starts from.
+func (x *run) initialState(t *target) (*replica.RebuildProducers, error) {
+	if t.edit.Snapshot == "" {
+		return replica.NewRebuild(nil, 0)
+	}
+	from, err := baseOf(t.edit.Snapshot)
+	if err != nil {
+		return nil, nonsense("%v", err)
+	}
+	f, size, err := x.resultFile(t.root, t.edit.Snapshot)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	snapshot, err := segment.ReadSnapshot(f, size)
+	if err != nil {
+		return nil, err
+	}
+	state, err := replica.NewRebuild(snapshot, from)
+	if err != nil {
+		return nil, x.fail(t.name(), "it cannot be built: %v", err)
+	}
+	return state, nil
+}
+
+// feed reads the segment that some files need next. It checks every CRC, and the order of a composed segment, so the
+// verification of the result need not read it again.
+func (x *run) feed(ctx context.Context, group []*derived) error {
+	first, name := group[0], group[0].nextLog()
+	if name == "" {
+		return nil
+	}
+	log, size, err := x.resultFile(first.root, name)
 	if err != nil {
 		return err
 	}
 	defer log.Close()
-	base, err := baseOf(t.file)
-	if err != nil {
+	hungry, source, last := slices.Clone(group), x.l.target(first.root, name), int64(math.MinInt64)
+	err = segment.SoundRuns(ctx, log, size, func(run *segment.Run) (failed error) {
+		for i := 0; i < len(run.Sound) && source.edit != nil; i++ {
+			b := &run.Sound[i]
+			if b.Header.BaseOffset <= last {
+				return x.fail(source.name(), "the batch at position %d begins at offset %d, but the one before it ends at %d", b.Pos, b.Header.BaseOffset, last)
+			}
+			last = b.Header.LastOffset()
+		}
+		hungry = slices.DeleteFunc(hungry, func(d *derived) bool {
+			err := d.add(run)
+			if err != io.EOF {
+				failed = cmp.Or(failed, err)
+			}
+			return err == io.EOF
+		})
+		if len(hungry) == 0 {
+			return io.EOF
+		}
+		return failed
+	})
+	if err == io.EOF {
+		return nil
+	}
+	return unbuilt(first.target, name, err)
+}
+
+// add returns io.EOF once the file needs no further batch.
+func (d *derived) add(run *segment.Run) error {
+	switch {
+	case d.index != nil:
+		d.index.Add(run)
+		return nil
+	case path.Ext(d.file) == ".txnindex" && len(d.logs) == 1: // the earlier segments only supply the state
+		return d.state.Add(run, d.out)
+	}
+	return d.state.Add(run, io.Discard)
+}
+
+// end completes and closes the file.
+func (x *run) end(ctx context.Context, d *derived) (err error) {
+	if d.index != nil {
+		err = unbuilt(d.target, d.edit.Logs[0], d.index.Finish())
+	} else if path.Ext(d.file) == ".snapshot" {
+		_, err = d.out.Write(d.state.Snapshot())
+	}
+	if err := cmp.Or(err, d.out.Flush(), d.handle.Close()); err != nil {
 		return err
 	}
-	to := map[string]io.Writer{".index": io.Discard, ".timeindex": io.Discard}
-	var made []writer
-	defer func() {
-		for _, f := range made {
-			f.Close()
-		}
-	}()
-	for _, t := range list {
-		f, err := x.create(t)
-		if err != nil {
-			return err
-		}
-		made = append(made, f)
-		to[path.Ext(t.file)] = f
-	}
-	interval := t.edit.Interval
-	if interval == 0 {
-		interval = segment.DefaultIndexInterval
-	}
-	if err := segment.WriteIndexes(ctx, log, size, base, interval, to[".index"], to[".timeindex"]); err != nil {
-		return unbuilt(t, t.edit.Logs[0], err)
-	}
-	for i, f := range made {
-		if err := f.Close(); err != nil {
-			return err
-		}
-		if err := x.finish(ctx, list[i]); err != nil {
-			return err
-		}
-	}
-	made = nil
-	return nil
-}
-
-// rebuildState builds a .snapshot or .txnindex.
-func (x *run) rebuildState(ctx context.Context, t *target) error {
-	e := t.edit
-	var snap *segment.ProducerSnapshot
-	from := int64(0)
-	if e.Snapshot != "" {
-		f, size, err := x.resultFile(t.root, e.Snapshot)
-		if err != nil {
-			return err
-		}
-		snap, err = segment.ReadSnapshot(f, size)
-		f.Close()
-		if err != nil {
-			return err
-		}
-		if from, err = baseOf(e.Snapshot); err != nil {
-			return nonsense("%v", err)
-		}
-	}
-	b, err := replica.NewRebuild(snap, from)
-	if err != nil {
-		return &Failed{Where: t.name(), What: fmt.Sprintf("it cannot be built: %v", err)}
-	}
-	state := strings.HasSuffix(t.file, ".snapshot")
-	b.To = math.MaxInt64
-	if state {
-		if b.To, err = baseOf(t.file); err != nil {
-			return err
-		}
-	}
-	out, err := x.create(t)
-	if err != nil {
-		return err
-	}
-	defer out.Close()
-	for i, name := range e.Logs {
-		var aborted io.Writer
-		if !state && i == len(e.Logs)-1 {
-			aborted = out
-		}
-		log, size, err := x.resultFile(t.root, name)
-		if err != nil {
-			return err
-		}
-		err = b.Read(ctx, log, size, aborted)
-		log.Close()
-		if err != nil {
-			return unbuilt(t, name, err)
-		}
-	}
-	if state {
-		if _, err := out.Write(b.Snapshot()); err != nil {
-			return err
-		}
-	}
-	if err := out.Close(); err != nil {
-		return err
-	}
-	return x.finish(ctx, t)
-}
-
-// writeTexts writes the files that the plan holds whole.
-func (x *run) writeTexts(ctx context.Context) error {
-	for _, t := range x.l.files {
-		if t.edit == nil || !slices.Contains([]repair.Op{repair.Write, repair.Line, repair.Generate, repair.WriteMetadata}, t.edit.Op) {
-			continue
-		}
-		text, err := x.text(t)
-		if err != nil {
-			return err
-		}
-		f, err := x.create(t)
-		if err != nil {
-			return err
-		}
-		_, err = f.Write(text)
-		if closeErr := f.Close(); err == nil {
-			err = closeErr
-		}
-		if err != nil {
-			return err
-		}
-		if err := x.finish(ctx, t); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// text is the content of a file that the plan holds whole, or of which it changes lines.
-func (x *run) text(t *target) ([]byte, error) {
-	if t.edit.Op == repair.Write {
-		return []byte(*t.edit.Text), nil
-	}
-	if rebuilt := x.l.plan.Rebuilt; t.edit.Op == repair.WriteMetadata {
-		if path.Base(t.file) == rebuilt.LogName() {
-			return rebuilt.Log(), nil
-		}
-		return rebuilt.Snapshot(), nil
-	}
-	if t.edit.Op == repair.Generate {
-		var log []byte
-		for i := range t.edit.Batches {
-			log = t.edit.Batches[i].Append(log)
-		}
-		return log, nil
-	}
-	var old []byte
-	if in := t.root.inputs[t.file]; in != nil {
-		b, err := rofs.ReadFile(t.root.fsys, t.root.inside(t.file), maxText)
-		if err != nil {
-			return nil, err
-		}
-		if sumOfBytes(b) != in.SHA256 {
-			return nil, changed(t.root, t.file, "its SHA-256 differs")
-		}
-		old = b
-	}
-	text, err := repair.EditLines(old, t.lines)
-	if err != nil {
-		return nil, nonsense("%s: %v", t.name(), err)
-	}
-	return text, nil
-}
-
-// maxText bounds the checkpoint files that are edited: discovery reads no larger ones.
-const maxText = 16 << 20
-
-// create begins a file of the result that is not copied.
-func (x *run) create(t *target) (writer, error) {
-	at := x.staged(t)
-	if err := makeParents(x.sys, at); err != nil {
-		return nil, err
-	}
-	if there, err := exists(at); err != nil {
-		return nil, err
-	} else if there { // of a run that was stopped
-		if err := x.sys.Remove(at); err != nil {
-			return nil, err
-		}
-	}
-	return x.sys.Create(at)
-}
-
-// finish gives a file its looks, and notes its size and SHA-256.
-func (x *run) finish(ctx context.Context, t *target) error {
-	at := x.staged(t)
-	if as := x.asOf(t); as != nil {
-		if err := x.sys.Dress(at, as); err != nil {
-			return err
-		}
-	}
-	info, err := os.Lstat(at)
-	if err != nil {
-		return err
-	}
-	t.size = info.Size()
-	t.sum, err = sumOf(ctx, at)
-	return err
+	x.count(&x.done.Files.Rebuilt)
+	return x.finish(ctx, d.target)
 }

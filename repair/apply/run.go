@@ -11,11 +11,14 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"kafsck/internal/files/rofs"
+	"kafsck/logdir"
 	"kafsck/manifest"
 	"kafsck/repair"
 )
@@ -42,6 +45,8 @@ type Options struct {
 	// InPlace changes the roots themselves, with a backup and a journal beside each; Out is
 	// empty then.
 	InPlace bool
+	// Command is how this run can be repeated. The journal of a repair in place keeps it.
+	Command []string
 	// KeepOut are further paths below which nothing may be made.
 	KeepOut []string
 	// Kafsck is the version that repairs.
@@ -94,14 +99,15 @@ type run struct {
 	sys     system
 	l       *layout
 	stage   string // folder in which everything is made
-	lost    string // folder of what is dropped, "" for none
 	inPlace bool
+	created []string // new roots of a repair in place
 	closers []rofs.FS
 	done    Done
+	noClone atomic.Bool
 
 	mu      sync.Mutex
-	noClone bool
-	asNewIn map[string]fs.FileInfo // of files of new roots, by folder
+	unread  map[at][]logdir.UnreadRange // what the check of the result has skipped
+	asNewIn map[string]fs.FileInfo      // of files of new roots, by folder
 	read    int64
 	total   int64
 }
@@ -109,11 +115,10 @@ type run struct {
 // Run carries out the actions of a plan that are confirmed where they must be, into a new
 // directory, and verifies the result before it appears.
 //
-//	refuse?   OUT exists or lies in an input; a broker runs; a file came, went or has another size
-//	copy      .OUT.kafsck-ID/  every input read once: SHA-256, unchanged files, composed files, lost+found
-//	refuse?   a SHA-256 is another
+//	refuse?   OUT exists or lies in an input; a broker runs; a file came, went, or has another size or hash
+//	copy      .OUT.kafsck-ID/  unchanged files, composed files, lost+found
 //	write     texts; indexes and snapshots from the logs as they are in the result
-//	verify    composed files against their sources, findings gone, a start of it as promised
+//	verify    losses, findings gone, a start of it as promised
 //	appear    everything flushed, one rename
 //
 // The error is a *Refused (nothing was written), a *Failed, a *Stopped, or a failed read or
@@ -140,11 +145,6 @@ func Run(ctx context.Context, plan *repair.Plan, opt Options) (*Done, error) {
 		return &x.done, nothingToDo(x.l)
 	}
 	if opt.InPlace {
-		removeUnused, err := x.placeNewRoots()
-		defer removeUnused()
-		if err != nil {
-			return nil, err
-		}
 		return x.runInPlace(ctx)
 	}
 	return x.runOut(ctx)
@@ -166,7 +166,7 @@ func (x *run) closeRoots() {
 
 func (x *run) runOut(ctx context.Context) (*Done, error) {
 	out := filepath.Clean(x.opt.Out)
-	if err := x.openRoots(); err != nil {
+	if err := x.openRoots(ctx); err != nil {
 		return nil, err
 	}
 	keepOut := slices.Clone(x.opt.KeepOut)
@@ -180,7 +180,6 @@ func (x *run) runOut(ctx context.Context) (*Done, error) {
 		}
 	}
 	x.stage = filepath.Join(filepath.Dir(out), "."+filepath.Base(out)+".kafsck-"+x.l.plan.ID)
-	x.lost = filepath.Join(x.stage, lostFound)
 	x.done.Out = filepath.ToSlash(x.opt.Out)
 	release, found, err := x.holdStage(out, keepOut)
 	if err != nil {
@@ -261,7 +260,7 @@ func (x *run) fill(ctx context.Context, out string) error {
 	if err != nil {
 		return err
 	}
-	if err := x.writeLists(ctx); err != nil {
+	if err := x.writeLists(); err != nil {
 		return err
 	}
 	if err := x.dressFolders(); err != nil {
@@ -286,12 +285,11 @@ func (x *run) fill(ctx context.Context, out string) error {
 
 // makeFiles makes every file that is not left where it is.
 func (x *run) makeFiles(ctx context.Context) error {
-	jobs, outs := x.jobs()
-	if err := x.copyAll(ctx, jobs, outs); err != nil {
+	if err := x.verifyPieces(ctx); err != nil {
 		return err
 	}
-	for _, o := range outs {
-		x.count(o)
+	if err := x.copyAll(ctx); err != nil {
+		return err
 	}
 	if err := x.writeTexts(ctx); err != nil {
 		return err
@@ -358,7 +356,7 @@ func (x *run) dressFolders() error {
 func (x *run) prune() error {
 	wanted := map[string]bool{}
 	for _, t := range x.l.files {
-		wanted[x.staged(t)] = t.from != "" || x.l.copyOf(t) != nil
+		wanted[x.staged(t)] = x.l.copyOf(t) != nil
 	}
 	var extra []string
 	err := filepath.WalkDir(x.stage, func(p string, d fs.DirEntry, err error) error {
@@ -381,9 +379,16 @@ func (x *run) prune() error {
 // staged is where a file of the result is made.
 func (x *run) staged(t *target) string {
 	if x.inPlace {
-		return filepath.Join(x.backup(t.root), newFolder, filepath.FromSlash(t.file))
+		return t.root.backup.path(newFolder, t.file)
 	}
 	return filepath.Join(x.stage, filepath.FromSlash(t.name()))
+}
+
+// makeParents makes the folders for a file. Several goroutines may call it.
+func (x *run) makeParents(file string) error {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	return makeParents(x.sys, file)
 }
 
 // progress tells of bytes of the inputs that were read.
@@ -399,21 +404,12 @@ func (x *run) progress(n int64) {
 
 // writeLists writes what lies beside the roots: what was dropped, what was done, and the
 // SHA-256 of everything.
-func (x *run) writeLists(ctx context.Context) error {
+func (x *run) writeLists() error {
 	entries := []manifest.Entry{}
 	for _, t := range x.l.files {
-		if t.sum == "" {
-			return fmt.Errorf("%s: no SHA-256 was computed", t.name()) // never: verify takes those that are composed
-		}
 		entries = append(entries, manifest.Entry{Path: t.name(), SHA256: t.sum})
 	}
 	for _, d := range x.l.drops {
-		if d.sum == "" {
-			var err error
-			if d.sum, err = sumOf(ctx, filepath.Join(x.lost, filepath.FromSlash(d.kept()))); err != nil {
-				return err
-			}
-		}
 		x.done.Dropped = append(x.done.Dropped, d.told())
 		entries = append(entries, manifest.Entry{Path: path.Join(lostFound, d.kept()), SHA256: d.sum})
 	}
@@ -452,5 +448,34 @@ func (x *run) writeJSON(name string, v any, entries *[]manifest.Entry) error {
 		return err
 	}
 	*entries = append(*entries, manifest.Entry{Path: name, SHA256: sumOfBytes(b)})
+	return nil
+}
+
+// parallel runs tasks on all cores until one fails. Of several that do, it returns the error of the first
+// in their order.
+func parallel(tasks []func() error) error {
+	next := make(chan int, len(tasks))
+	for i := range tasks {
+		next <- i
+	}
+	close(next)
+	errs := make([]error, len(tasks))
+	var wg sync.WaitGroup
+	for range min(runtime.GOMAXPROCS(0), len(tasks)) {
+		wg.Go(func() {
+			for i := range next {
+				if errs[i] = tasks[i](); errs[i] != nil {
+					for range next { // no further task begins
+					}
+				}
+			}
+		})
+	}
+	wg.Wait()
+	for _, err := range errs {
+		if err != nil {
+			return err
+		}
+	}
 	return nil
 }

@@ -25,13 +25,12 @@ type stamper struct {
 	next, end int64 // positions in the input: of the next batch, and of the end of the piece
 }
 
-// newStamper returns nil for an edit that copies its batches unchanged.
-func newStamper(e *repair.Edit) *stamper {
-	if e == nil || e.Stamp == nil {
+// newStamper returns nil if there is no stamp.
+func newStamper(stamp *repair.Stamp, p repair.Piece) *stamper {
+	if stamp == nil {
 		return nil
 	}
-	p := e.Pieces[0]
-	return &stamper{*e.Stamp, p.Position, p.Position + p.Length}
+	return &stamper{*stamp, p.Position, p.Position + p.Length}
 }
 
 // stamp changes the headers in b, which holds the bytes of input from position at on. A header that does not

@@ -46,7 +46,7 @@ func TestStampInAnyChunks(t *testing.T) {
 	stamp := repair.Stamp{LeaderEpoch: 0x01020304, AddToProducerID: 1<<40 + 255}
 	want := stamped(log, stamp)
 	for size := 1; size < 100; size++ {
-		s := newStamper(&repair.Edit{Stamp: &stamp, Pieces: []repair.Piece{{Length: int64(len(log))}}})
+		s := newStamper(&stamp, repair.Piece{Length: int64(len(log))})
 		got := slices.Clone(log)
 		for at := 0; at < len(got); at += size {
 			must(t, s.stamp(bytes.NewReader(log), got[at:min(at+size, len(got))], int64(at)))

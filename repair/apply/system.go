@@ -18,6 +18,8 @@ type system interface {
 	Mkdir(path string) error
 	// Create makes a file that must not exist.
 	Create(path string) (writer, error)
+	// OpenExisting opens a file for writing, and keeps its content.
+	OpenExisting(path string) (writer, error)
 	// Clone makes to a copy of from that shares its blocks. errNoClone: this file system cannot.
 	Clone(from, to string) error
 	Link(from, to string) error
@@ -31,15 +33,14 @@ type system interface {
 	SyncFile(path string) error
 	SyncDir(path string) error
 	SyncAll(path string) error
-	// Lock takes the lock of a log directory's .lock, as a broker does. release gives it back.
-	Lock(path string) (release func(), err error)
 }
 
-// writer is a new file.
+// writer is a file that is open for writing.
 type writer interface {
 	io.Writer
 	io.WriterAt
 	io.Closer
+	Truncate(size int64) error
 }
 
 // errNoClone: the copy must be made byte by byte.
@@ -50,8 +51,11 @@ type disk struct{}
 
 func (disk) Mkdir(path string) error { return os.Mkdir(path, 0o755) }
 
-func (disk) Create(path string) (writer, error) {
-	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
+func (disk) Create(path string) (writer, error)       { return openForWriting(path, os.O_CREATE|os.O_EXCL) }
+func (disk) OpenExisting(path string) (writer, error) { return openForWriting(path, 0) }
+
+func openForWriting(path string, flags int) (writer, error) {
+	f, err := os.OpenFile(path, os.O_WRONLY|flags, 0o644)
 	if err != nil {
 		return nil, err
 	}
@@ -63,13 +67,13 @@ func (disk) Rename(from, to string) error { return os.Rename(from, to) }
 func (disk) Remove(path string) error     { return os.Remove(path) }
 
 // Dress keeps what a broker needs of a file: that its user may open it, and its time, which
-// is what retention goes by where records have no timestamps. The owner can only be given
-// by root; otherwise it is the user who repairs.
+// is what retention goes by where records have no timestamps. Only root can give
+// a file away; otherwise its owner is the user who repairs.
 func (disk) Dress(path string, as fs.FileInfo) error {
 	if err := chown(path, as); err != nil {
 		return err
 	}
-	if err := os.Chmod(path, as.Mode().Perm()); err != nil {
+	if err := os.Chmod(path, as.Mode()&(fs.ModePerm|fs.ModeSetgid)); err != nil {
 		return err
 	}
 	if as.IsDir() {
@@ -185,4 +189,20 @@ func syncTree(sys system, path string) error {
 		}
 		return sys.SyncFile(p)
 	})
+}
+
+func createEmpty(sys system, path string) error {
+	f, err := sys.Create(path)
+	if err != nil {
+		return err
+	}
+	return f.Close()
+}
+
+// removeIfPresent removes a file or an empty folder.
+func removeIfPresent(sys system, path string) error {
+	if there, err := exists(path); err != nil || !there {
+		return err
+	}
+	return sys.Remove(path)
 }

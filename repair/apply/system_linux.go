@@ -44,3 +44,9 @@ func (disk) SyncAll(path string) error {
 	}
 	return nil
 }
+
+// isMountPoint also finds a bind mount, which has the device of its parent but allows no rename across it.
+func isMountPoint(dir string) bool {
+	var st unix.Statx_t
+	return unix.Statx(unix.AT_FDCWD, dir, 0, 0, &st) == nil && st.Attributes&unix.STATX_ATTR_MOUNT_ROOT != 0
+}

@@ -6,7 +6,9 @@ import "io/fs"
 
 func chown(path string, as fs.FileInfo) error { return nil }
 
-// Lock is not known here: a broker that runs was looked for before.
-func (disk) Lock(path string) (func(), error) { return func() {}, nil }
+// lockFile takes no lock here. A broker that runs was looked for before.
+func lockFile(path string) (release func(), err error) { return func() {}, nil }
 
-func sameDevice(a, b string) (bool, error) { return true, nil }
+func hasRoomBeside(around, dir string) bool { return true }
+
+func mayOverwrite(info fs.FileInfo) (allocated int64, ok bool) { return 0, false }

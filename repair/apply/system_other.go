@@ -7,3 +7,6 @@ func (disk) Clone(from, to string) error { return errNoClone }
 
 // SyncAll leaves the work to SyncFile and SyncDir.
 func (disk) SyncAll(path string) error { return nil }
+
+// isMountPoint leaves it to the comparison of devices.
+func isMountPoint(dir string) bool { return false }

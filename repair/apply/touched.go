@@ -1,7 +1,6 @@
 package apply
 
 import (
-	"fmt"
 	"path"
 	"slices"
 	"strings"
@@ -29,7 +28,7 @@ func (l *layout) touched(r *root) map[string]*repair.Action {
 			case repair.Keep:
 			case repair.Line:
 				if e.Line != nil {
-					note(a, fmt.Sprintf("%s-%d", e.Line.Topic, e.Line.Partition))
+					note(a, e.Line.Dir())
 				}
 			default:
 				for _, name := range []string{e.File, e.To} {

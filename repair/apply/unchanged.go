@@ -1,6 +1,7 @@
 package apply
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -8,20 +9,27 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
+	"time"
+
+	"kafsck/internal/base/words"
+	"kafsck/logdir"
 )
 
 // What unchanged is asked for.
 const (
-	goBack = "an undo would lose newer data, or mix old and new files"
-	goOn   = "continuing would mix old and new files"
+	goBack   = "an undo would lose newer data, or mix old and new files"
+	goOn     = "continuing would mix old and new files"
+	notAgain = "the repair was already applied, and cannot be applied again"
 )
 
 // unchanged refuses if an original is not where the journals say, or if something has written to
 // the directories since the repair: a broker that ran. Nothing may be moved before it was asked.
 //
-//	moved, or to be     by size and SHA-256, originals and new files
-//	left as it was      by size and time; by SHA-256 where the time is another
+//	moved, or to be     by size and SHA-256, or by size and time if the file was never read
+//	spliced             by the size and the changed bytes
+//	left as it was      by size and time; by SHA-256, if that is known, where the time is another
 //	whatever else       has come since
 func unchanged(ctx context.Context, list []*journal, what string) error {
 	for _, j := range list {
@@ -29,17 +37,14 @@ func unchanged(ctx context.Context, list []*journal, what string) error {
 			continue
 		}
 		d := &differences{j: j, what: what}
-		if err := d.moves(ctx); err != nil {
-			return err
-		}
-		if err := d.rest(ctx); err != nil {
+		if err := cmp.Or(d.moves(ctx), d.splices(ctx), d.rest(ctx)); err != nil {
 			return err
 		}
 		if len(d.lost) > 0 {
-			return refused("%s lacks some of the original files that the repair moved there: %s. Restore them from another copy of the directory if you have one; nothing was changed", filepath.Join(j.dir, oldFolder), some(d.lost))
+			return refused("%s lacks some of the original files that the repair moved there: %s. Restore them from another copy of the directory if you have one; nothing was changed", j.dir.file(oldFolder), some(d.lost))
 		}
 		if len(d.since) > 0 {
-			return refused("%s has changed since the repair, perhaps because a broker ran: %s. So %s. The originals are in %s; nothing was changed", j.Root, some(d.since), what, filepath.Join(j.dir, oldFolder))
+			return refused("%s has changed since the repair, perhaps because a broker ran: %s. So %s. The originals are in %s; nothing was changed", j.Root, some(d.since), what, j.dir.file(oldFolder))
 		}
 	}
 	return nil
@@ -67,19 +72,19 @@ func (d *differences) moves(ctx context.Context) error {
 	j := d.j
 	for i := range j.Moves {
 		m := &j.Moves[i]
-		at, old := j.inRoot(m.File), j.aside(oldFolder, m.File)
+		at, old := j.inRoot(m.File), j.dir.path(oldFolder, m.File)
 		var there, aside, waits bool
 		for _, x := range []struct {
 			path string
 			is   *bool
-		}{{at, &there}, {old, &aside}, {j.aside(newFolder, m.File), &waits}} {
+		}{{at, &there}, {old, &aside}, {j.dir.path(newFolder, m.File), &waits}} {
 			var err error
 			if *x.is, err = exists(x.path); err != nil {
 				return err
 			}
 		}
 		if m.Old && aside {
-			if err := d.hold(ctx, &d.lost, m.File, old, m.OldSize, m.OldSHA256); err != nil {
+			if err := d.hold(ctx, &d.lost, m.File, old, m.OldSize, m.OldSHA256, m.OldModTime); err != nil {
 				return err
 			}
 		}
@@ -88,18 +93,18 @@ func (d *differences) moves(ctx context.Context) error {
 		case m.Old && !aside && (!there || m.New && !waits):
 			d.lost = append(d.lost, m.File+" is missing")
 		case m.Old && !aside && j.State == stateDone:
-			err = d.hold(ctx, &d.lost, m.File, at, m.OldSize, m.OldSHA256)
+			err = d.hold(ctx, &d.lost, m.File, at, m.OldSize, m.OldSHA256, m.OldModTime)
 		case m.Old && !aside: // it was not moved yet, or is back
-			err = d.hold(ctx, &d.since, m.File, at, m.OldSize, m.OldSHA256)
+			err = d.hold(ctx, &d.since, m.File, at, m.OldSize, m.OldSHA256, m.OldModTime)
 		case m.New && !waits && !there:
 			d.since = append(d.since, m.File+" is gone")
 		case m.New && !waits:
-			err = d.hold(ctx, &d.since, m.File, at, m.Size, m.SHA256)
+			err = d.hold(ctx, &d.since, m.File, at, m.Size, m.SHA256, m.ModTime)
 		case there:
 			d.since = append(d.since, m.File+" is new")
 		}
 		if err == nil && m.New && waits && d.what == goOn {
-			err = d.hold(ctx, &d.since, path.Join(filepath.Base(j.dir), newFolder, m.File), j.aside(newFolder, m.File), m.Size, m.SHA256)
+			err = d.hold(ctx, &d.since, path.Join(filepath.Base(string(j.dir)), newFolder, m.File), j.dir.path(newFolder, m.File), m.Size, m.SHA256, m.ModTime)
 		}
 		if err != nil {
 			return err
@@ -108,9 +113,59 @@ func (d *differences) moves(ctx context.Context) error {
 	return nil
 }
 
-// hold adds to a list how a file is not one of that size and SHA-256.
-func (d *differences) hold(ctx context.Context, list *[]string, name, file string, size int64, sum string) error {
-	wrong, err := differs(ctx, file, size, sum)
+// splices looks at the segments that the repair changes itself. While they change, only their saved bytes are certain.
+func (d *differences) splices(ctx context.Context) error {
+	j := d.j
+	for _, s := range j.Splices {
+		if err := d.hold(ctx, &d.lost, s.savedName(s.File), j.dir.path(cutFolder, s.savedName(s.File)), s.Old, s.OldSHA256, time.Time{}); err != nil {
+			return err
+		}
+		if d.what == goOn {
+			if err := d.hold(ctx, &d.since, path.Join(newFolder, s.File), j.dir.path(newFolder, s.File), s.New, s.SHA256, time.Time{}); err != nil {
+				return err
+			}
+		}
+		wrong, err := s.differs(ctx, j.inRoot(s.File), j.State)
+		if err != nil {
+			return err
+		}
+		if wrong != "" {
+			d.since = append(d.since, s.File+" "+wrong)
+		}
+	}
+	return nil
+}
+
+// differs says how a segment cannot be in some state of the repair, or returns "".
+func (s *splicedSegment) differs(ctx context.Context, file string, now state) (string, error) {
+	f, err := os.Open(file)
+	if errors.Is(err, fs.ErrNotExist) {
+		return "is gone", nil
+	} else if err != nil {
+		return "", err
+	}
+	defer f.Close()
+	info, err := f.Stat()
+	if err != nil {
+		return "", err
+	}
+	size, length, sum := s.newSize(), s.New, s.SHA256
+	if now == stateReady {
+		size, length, sum = s.OldSize, s.Old, s.OldSHA256
+	}
+	if (now == stateMove || now == stateUndo) && s.At <= info.Size() && info.Size() <= max(size, s.OldSize) {
+		return "", nil
+	}
+	if info.Size() != size {
+		return fmt.Sprintf("has %d bytes instead of %d", info.Size(), size), nil
+	}
+	got, err := sumOfRange(ctx, f, s.At, length)
+	return words.If(got != sum, "has different contents", ""), err
+}
+
+// hold adds to a list how a file is not one of that size and SHA-256. Without a hash, the time counts.
+func (d *differences) hold(ctx context.Context, list *[]string, name, file string, size int64, sum string, modified time.Time) error {
+	wrong, err := differs(ctx, file, size, sum, modified)
 	if wrong != "" {
 		*list = append(*list, name+" "+wrong)
 	}
@@ -118,15 +173,19 @@ func (d *differences) hold(ctx context.Context, list *[]string, name, file strin
 }
 
 // differs says how a file is not one of that size and SHA-256, "" it is.
-func differs(ctx context.Context, file string, size int64, sum string) (string, error) {
+func differs(ctx context.Context, file string, size int64, sum string, modified time.Time) (string, error) {
 	info, err := os.Lstat(file)
 	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return "is missing", nil
 	case err != nil:
 		return "", err
 	case !info.Mode().IsRegular():
 		return "is not a regular file", nil
 	case info.Size() != size:
 		return fmt.Sprintf("has %d bytes instead of %d", info.Size(), size), nil
+	case sum == "":
+		return words.If(info.ModTime().Equal(modified), "", "has another modification time"), nil
 	}
 	got, err := sumOf(ctx, file)
 	if err != nil || got == sum {
@@ -141,6 +200,9 @@ func (d *differences) rest(ctx context.Context) error {
 	moves, stays := map[string]bool{}, map[string]*stay{}
 	for i := range j.Moves {
 		moves[j.Moves[i].File] = true
+	}
+	for _, s := range j.Splices {
+		moves[s.File] = true
 	}
 	for i := range j.Stays {
 		stays[j.Stays[i].File] = &j.Stays[i]
@@ -167,13 +229,20 @@ func (d *differences) rest(ctx context.Context) error {
 			return err
 		}
 		name := path.Join(j.prefix(), filepath.ToSlash(rel))
+		_, isFolder := folders[name]
+		outside := j.Partial && filepath.Dir(p) == j.Root && !isFolder && !moves[name] && stays[name] == nil
 		switch {
+		case outside || logdir.IsRepairFile(name):
+			if e.IsDir() {
+				return fs.SkipDir
+			}
+			return nil
 		case p == j.Root && !e.IsDir():
 			d.since = append(d.since, "it is no longer a folder")
 			return nil
 		case e.IsDir():
 			seen[name] = true
-			if _, ok := folders[name]; !ok && p != j.Root {
+			if !isFolder && p != j.Root {
 				d.since = append(d.since, name+" is new")
 				return fs.SkipDir
 			}
@@ -181,7 +250,7 @@ func (d *differences) rest(ctx context.Context) error {
 		}
 		s := stays[name]
 		switch {
-		case s == nil && name == lockName && ownLock(p):
+		case s == nil && name == lockName && j.ownsLock:
 		case s == nil && !moves[name]:
 			d.since = append(d.since, name+" is new")
 		case s != nil:
@@ -226,7 +295,7 @@ func (s *stay) differs(ctx context.Context, file string) (string, error) {
 	if same && info.Mode().IsRegular() && info.Size() == s.Size {
 		return "", nil
 	}
-	return differs(ctx, file, s.Size, s.SHA256)
+	return differs(ctx, file, s.Size, s.SHA256, s.ModTime)
 }
 
 // prefix is what the names of the plan have before those in the root: of a partition directory its
@@ -239,7 +308,7 @@ func (j *journal) prefix() string {
 		first, _, _ := strings.Cut(j.Moves[i].File, "/")
 		return first
 	}
-	for _, dir := range append(j.Removed, j.Folders...) {
+	for _, dir := range slices.Concat(j.Removed, j.Folders) {
 		first, _, _ := strings.Cut(dir, "/")
 		return first
 	}

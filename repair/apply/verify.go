@@ -14,17 +14,22 @@ import (
 	"kafsck/repair"
 )
 
-// verify holds the result against the plan: composed files against their sources, findings
-// that must be gone, and what a broker makes of it when it starts.
+// verify compares the result with the plan: what leaves the logs, the findings that must be gone, and what a broker
+// makes of it when it starts. It reads the changed logs as a quick run does.
 func (x *run) verify(ctx context.Context) error {
-	x.countEdits()
-	tasks := []func() error{func() error { return x.verifyLosses(ctx) }, func() error { return x.verifyStarts(ctx) }, x.verifyRebuilt}
+	x.countBytes()
+	x.unread = map[at][]logdir.UnreadRange{}
+	var findings []func() error
 	for _, r := range x.l.roots {
 		if r.written {
-			tasks = append(tasks, func() error { return x.verifyFindings(ctx, r) })
+			findings = append(findings, func() error { return x.verifyFindings(ctx, r) })
 		}
 	}
-	return parallel(tasks)
+	if err := x.verifyLosses(ctx); err != nil {
+		return err
+	}
+	remaining := parallel(findings) // what a start makes of the result is the better explanation
+	return cmp.Or(x.verifyStarts(ctx), x.verifyRebuilt(), remaining)
 }
 
 func (x *run) fail(where, format string, args ...any) error {

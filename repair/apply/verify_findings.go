@@ -60,6 +60,9 @@ func (x *run) verifyFindings(ctx context.Context, r *root) error {
 			if c.Log == nil || slices.Contains([]replica.State{replica.Deleted, replica.Replaced, replica.Swap, replica.Cleaned}, c.State) {
 				continue // files that a start does not read as the log
 			}
+			x.mu.Lock()
+			x.unread[at{r, dirOf(r, c.Log.Partition)}] = c.Log.Unread
+			x.mu.Unlock()
 			if err := x.verifyRecords(r, c.Log); err != nil {
 				return err
 			}
@@ -73,7 +76,7 @@ func (x *run) verifyFindings(ctx context.Context, r *root) error {
 
 // judging is how partitions of a root are looked at.
 func (x *run) judging(r *root, partitions map[string]bool) incident.Options {
-	return incident.Options{Files: true, Tell: true, Compare: true, Transactions: true, Records: x.readsRecords(r),
+	return incident.Options{Files: true, Tell: true, Compare: true, Transactions: true, Records: x.readsRecords(r), Quick: !x.readsRecords(r),
 		Match: func(topic string, number int32) bool { return partitions[fmt.Sprintf("%s-%d", topic, number)] }}
 }
 

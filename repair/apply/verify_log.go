@@ -83,13 +83,7 @@ func firstEpochStart(r *root, dir string) int64 {
 func (x *run) logStarts(r *root, i int) (before, after *checkpoint.OffsetFile, err error) {
 	var old, now []byte
 	if in := r.inputs[logStartFile]; in != nil {
-		src, err := r.fsys.Open(r.inside(logStartFile))
-		if err != nil {
-			return nil, nil, err
-		}
-		defer src.Close()
-		old = make([]byte, in.Size)
-		if err := readFull(src, old, 0); err != nil {
+		if old, err = x.small(r, in); err != nil {
 			return nil, nil, err
 		}
 	}
@@ -107,7 +101,7 @@ func (x *run) verifyRecords(r *root, log *replica.Log) error {
 	i := slices.IndexFunc(x.l.plan.Promises, func(p repair.Promise) bool {
 		return x.l.roots[p.Root] == r && p.Dir == dirOf(r, log.Partition)
 	})
-	if i < 0 || log.HasLegacy || len(log.Segments) == 0 {
+	if i < 0 || log.HasLegacy || len(log.Unread) > 0 || len(log.Segments) == 0 {
 		return nil
 	}
 	p, got := &x.l.plan.Promises[i], log.Records

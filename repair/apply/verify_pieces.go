@@ -1,148 +1,108 @@
 package apply
 
 import (
-	"bytes"
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
+	"encoding/binary"
 	"io"
+	"maps"
+	"slices"
 	"strings"
 
+	"kafsck/batch"
 	"kafsck/repair"
 	"kafsck/segment"
 )
 
-// composed are the checks of the files that were put together.
-func (x *run) composed(ctx context.Context) (tasks []func() error) {
+// verifyPieces fails for a piece of a .log that begins or ends inside a batch of its source, because the value of a
+// record may look like a batch. A source that is one file of any kind, such as a disk image, has no batches of its own.
+// Its pieces must only consist of complete batches.
+func (x *run) verifyPieces(ctx context.Context) error {
+	var tasks []func() error
+	bounds := map[*repair.PlanInput]map[int64]*target{}
 	for _, t := range x.l.files {
-		if t.edit != nil && t.edit.Op == repair.Compose {
-			tasks = append(tasks, func() error { return x.verifyComposed(ctx, t) })
+		if t.edit == nil || t.edit.Op != repair.Compose || !strings.HasSuffix(t.file, ".log") {
+			continue
+		}
+		for i, p := range t.edit.Pieces {
+			r := x.l.roots[p.Root]
+			in, positions := r.inputs[p.File], []int64{p.Position, p.Position + p.Length}
+			if i == len(t.edit.Pieces)-1 {
+				positions = positions[:1] // the check of the result finds a torn end
+			}
+			if r.File {
+				tasks = append(tasks, func() error {
+					return x.verifyBounds(ctx, in, p.Position, map[int64]*target{positions[len(positions)-1]: t})
+				})
+				continue
+			}
+			if bounds[in] == nil {
+				wanted := map[int64]*target{}
+				bounds[in], tasks = wanted, append(tasks, func() error { return x.verifyBounds(ctx, in, 0, wanted) })
+			}
+			for _, at := range positions {
+				if at < in.Size {
+					bounds[in][at] = t
+				}
+			}
 		}
 	}
-	return tasks
+	return parallel(tasks)
 }
 
-// verifyComposed reads a composed file back: its pieces are the bytes of their sources, and
-// where it is a log they begin and end where its batches do.
-func (x *run) verifyComposed(ctx context.Context, t *target) error {
-	f, err := openStaged(x.staged(t))
+// verifyBounds fails unless the frames of an input, from one at the position from on, begin or end at all wanted positions.
+func (x *run) verifyBounds(ctx context.Context, in *repair.PlanInput, from int64, wanted map[int64]*target) error {
+	if delete(wanted, from); len(wanted) == 0 {
+		return nil
+	}
+	f, err := x.l.roots[in.Root].open(in.File)
 	if err != nil {
 		return err
 	}
 	defer f.Close()
-	hash := sha256.New()
-	known := t.sum != "" // from the bytes as they were copied
-	a, b := make([]byte, chunk), make([]byte, chunk)
-	at := int64(0)
-	bounds, stamper := map[int64]bool{}, newStamper(t.edit)
-	if strings.HasSuffix(t.file, ".log") {
-		if err := x.wholePieces(ctx, t); err != nil {
-			return err
-		}
+	positions := slices.Sorted(maps.Keys(wanted))
+	for len(positions) > 0 && lengthsLead(f, from, positions[0]) {
+		delete(wanted, positions[0])
+		from, positions = positions[0], positions[1:]
 	}
-	for _, p := range t.edit.Pieces {
-		bounds[at] = true
-		r := x.l.roots[p.Root]
-		src, err := r.fsys.Open(r.inside(p.File))
-		if err != nil {
-			return err
-		}
-		for done := int64(0); done < p.Length; {
-			n := min(p.Length-done, chunk)
-			err := readFull(f, a[:n], at)
-			if err == nil {
-				err = readFull(src, b[:n], p.Position+done)
-			}
-			if err == nil && stamper != nil {
-				err = stamper.stamp(src, b[:n], p.Position+done)
-			}
-			if err == nil {
-				err = ctx.Err()
-			}
-			if err != nil {
-				src.Close()
-				return err
-			}
-			if !bytes.Equal(a[:n], b[:n]) {
-				src.Close()
-				return x.fail(t.name(), "bytes %d to %d differ from the source, %s", at, at+n, p.File)
-			}
-			if !known {
-				hash.Write(a[:n])
-			}
-			at += n
-			done += n
-		}
-		src.Close()
+	if len(positions) == 0 {
+		return nil
 	}
-	info, err := f.Stat()
-	if err != nil {
+	err = walkFrames(ctx, f, from, in.Size, func(f *segment.Frame) error {
+		if f.Kind == segment.Embedded {
+			return nil
+		}
+		delete(wanted, f.Pos)
+		if delete(wanted, f.End()); f.End() >= positions[len(positions)-1] {
+			return io.EOF
+		}
+		return nil
+	})
+	if err != nil || len(wanted) == 0 {
 		return err
 	}
-	if info.Size() != at {
-		return x.fail(t.name(), "%d bytes instead of %d", info.Size(), at)
-	}
-	if t.size = at; !known {
-		t.sum = hex.EncodeToString(hash.Sum(nil))
-	}
-	delete(bounds, 0)
-	if !strings.HasSuffix(t.file, ".log") || len(bounds) == 0 {
-		return nil // whether the last batch is whole, the check of the result tells
-	}
-	n := 0
-	for f, err := range segment.Walk(f, at, segment.ScanOptions{}) {
-		if err != nil {
-			return err
-		}
-		if n++; n%1024 == 0 && ctx.Err() != nil {
-			return ctx.Err()
-		}
-		delete(bounds, f.Pos)
-	}
-	for pos := range bounds {
-		return x.fail(t.name(), "a copied byte range begins at position %d, in the middle of a batch", pos)
-	}
-	return nil
+	at := slices.Min(slices.Collect(maps.Keys(wanted)))
+	return x.fail(wanted[at].name(), "a byte range copied from %s begins or ends at position %d, in the middle of a batch", in.File, at)
 }
 
-// wholePieces fails for a piece that begins or ends inside a batch of the file that it is taken from: what
-// lies in a record's value may look like a batch, and is none. Of a source that is one file of any kind
-// (a disk image) there are no such bounds.
-func (x *run) wholePieces(ctx context.Context, t *target) error {
-	bounds := map[*repair.PlanInput]map[int64]bool{}
-	for _, p := range t.edit.Pieces {
-		r := x.l.roots[p.Root]
-		in := r.inputs[p.File]
-		if r.File || in == nil || p.Position == 0 && p.Length == in.Size {
-			continue
-		}
-		if bounds[in] == nil {
-			bounds[in] = map[int64]bool{}
-		}
-		bounds[in][p.Position], bounds[in][p.Position+p.Length] = true, true
-	}
-	for in, open := range bounds {
-		last := int64(0)
-		for at := range open {
-			last = max(last, at)
-		}
-		err := x.walkInput(ctx, x.l.roots[in.Root], in, 0, func(f *segment.Frame) error {
-			if f.Kind == segment.Embedded {
-				return nil
+// lengthsLead reports whether the length fields lead from one batch exactly to a position. It skips the content of
+// large batches.
+func lengthsLead(r io.ReaderAt, from, to int64) bool {
+	var window []byte
+	buffer, ahead := make([]byte, chunk), int64(batch.LogOverhead)
+	for from < to {
+		if len(window) < batch.LogOverhead {
+			if window = buffer[:min(ahead, to-from)]; len(window) < batch.LogOverhead || readFull(r, window, from) != nil {
+				return false
 			}
-			delete(open, f.Pos)
-			delete(open, f.End())
-			if f.End() >= last {
-				return io.EOF
-			}
-			return nil
-		})
-		if err != nil {
-			return err
 		}
-		for pos := range open {
-			return x.fail(t.name(), "a byte range copied from %s begins or ends at position %d, in the middle of a batch", in.File, pos)
+		size := batch.LogOverhead + int64(binary.BigEndian.Uint32(window[lengthAt:]))
+		if size == batch.LogOverhead {
+			return false // zeros
 		}
+		if ahead = batch.LogOverhead; size < block {
+			ahead = chunk
+		}
+		from, window = from+size, window[min(size, int64(len(window))):]
 	}
-	return nil
+	return from == to
 }

@@ -69,7 +69,10 @@ func (x *run) verifyStart(ctx context.Context, group []*root, version broker.Ver
 	if len(x.l.left) > 0 {
 		only = nil // what is left may end the start of the whole directory
 	}
-	started, err := broker.Start(ctx, b, broker.StartOptions{Version: version, Only: only})
+	unread := func(p *logdir.Partition) []logdir.UnreadRange {
+		return x.unread[at{of[p.LogDir], dirOf(of[p.LogDir], p)}]
+	}
+	started, err := broker.Start(ctx, b, broker.StartOptions{Version: version, Only: only, Unread: unread})
 	if err != nil {
 		return err
 	}
@@ -130,9 +133,10 @@ func (x *run) touches(of map[*logdir.LogDir]*root) func(*logdir.Partition) bool 
 				to, _, _ := strings.Cut(e.To, "/")
 				dirs[r][to] = true
 			case e.Op == repair.Line && e.Line != nil:
-				lines[r][fmt.Sprintf("%s-%d", e.Line.Topic, e.Line.Partition)] = true
+				lines[r][e.Line.Dir()] = true
 			case x.l.anyAt(r, e.File) && r.inputs[e.File] == nil: // a folder
 				dirs[r][top] = true
+			case e.File == watermarkFile || e.File == cleanerFile: // no load depends on them
 			default: // the marker of a clean shutdown, a whole checkpoint file, meta.properties
 				all[r] = true
 			}

@@ -29,9 +29,9 @@ func NewPlanFile(name string, inputs []string) (*PlanFile, error) {
 	return &PlanFile{name, file}, err
 }
 
-// Write writes the plan.
+// Write adds the cost to the plan, and writes it.
 func (f *PlanFile) Write(plan *repair.Plan) error {
-	if f == nil {
+	if plan.Cost = apply.Estimate(plan); f == nil {
 		return nil
 	}
 	b, err := plan.Encode()

@@ -71,7 +71,7 @@ func (w *dirPlanner) planDirectory() {
 		w.noteChangedTxns(before)
 		w.noteCommittedLoss(before)
 		p := w.promise()
-		if !w.opt.OnlyShown || len(w.log.Unread) == 0 { // counting reads the entire log, and only apply needs the number
+		if w.readInFull() { // counting reads the entire log
 			p.Records = w.countRecords(&p)
 		}
 		w.Plan.Promises = append(w.Plan.Promises, p)
@@ -81,6 +81,9 @@ func (w *dirPlanner) planDirectory() {
 		w.Unchanged = append(w.Unchanged, w.promise())
 	}
 }
+
+// readInFull reports whether all batches of the log are at hand and have been read.
+func (w *dirPlanner) readInFull() bool { return len(w.log.Unread) == 0 && !w.log.FromBundle() }
 
 func (w *dirPlanner) recordFacts() {
 	f := &dirFacts{dir: w.dir, start: w.log.LogStartOffset, end: w.log.LogEndOffset, epoch: w.log.Lineage.Latest(), partlyRead: len(w.log.Unread) > 0}

@@ -63,7 +63,6 @@ func (w *dirPlanner) repairLog() {
 	}); i >= 0 {
 		in.TornTail = &list[i].Finding
 	}
-	in.TrustUnread = w.opt.OnlyShown
 	r := logedit.Repair(in)
 	if r.TooDamaged && asked != nil {
 		w.Check(&Uncut{askedWhy, fmt.Sprintf("%s is damaged in more than %d places; use kafsck salvage", w.copy.Dir, logedit.MaxHoles)})

@@ -33,6 +33,9 @@ func (w *dirPlanner) noteChangedTxns(before int) {
 	if a == nil || w.extended && len(w.lacking) == 0 || w.log.Txns == nil || !w.log.Txns.Any() && len(w.log.Txns.Open) == 0 {
 		return
 	}
+	if t := w.log.Txns; !w.readInFull() && (len(w.lacking) == 0 || a.Kind == plan.CutTail) && t.AbortedByIndex+t.Doubtful == 0 {
+		return // no marker is dropped, so the rest of the log need not be read
+	}
 	after := assemble.FollowTxns(w.Reader, w.plannedLog(), w.end)
 	if after == nil {
 		return

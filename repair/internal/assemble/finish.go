@@ -1,23 +1,15 @@
 package assemble
 
 import (
-	"cmp"
-	"context"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
-	"fmt"
-	"path"
 	"slices"
-	"strings"
-	"sync"
-	"sync/atomic"
 
-	"kafsck/manifest"
 	"kafsck/repair/internal/plan"
 )
 
-// Finish drops unused roots, renumbers the others and hashes the inputs. It fails if any read has failed.
+// Finish drops unused roots, renumbers the others and lists the inputs. It fails if any read has failed.
 func (b *Planner) Finish(begin, progress func(bytes int64)) error {
 	if err := b.Err(); err != nil {
 		return err
@@ -68,7 +60,7 @@ func (b *Planner) Finish(begin, progress func(bytes int64)) error {
 			}
 		}
 	}
-	return b.hashInputs(begin, progress)
+	return b.listInputs(begin, progress)
 }
 
 // prunePromises keeps one promise for each directory whose files or checkpoint lines an action
@@ -84,7 +76,7 @@ func (b *Planner) prunePromises() {
 			if e.Op != plan.Line {
 				continue
 			}
-			if dir := fmt.Sprintf("%s-%d", e.Line.Topic, e.Line.Partition); dir != a.Dir {
+			if dir := e.Line.Dir(); dir != a.Dir {
 				changed[plan.At(a.Root, dir)] = true
 			}
 		}
@@ -118,80 +110,6 @@ func LinkPromises(p *plan.Plan) {
 			x.Actions = append(x.Actions, p.Actions[j].ID)
 		}
 	}
-}
-
-// hashJob is a file to hash.
-type hashJob struct {
-	t    *Target
-	file manifest.File
-	name string // below the root
-}
-
-// hashInputs hashes all files of the repaired roots, and the Inputs of the others.
-func (b *Planner) hashInputs(begin, progress func(bytes int64)) error {
-	var todo []hashJob
-	var total int64
-	var members []plan.PlanInput
-	for _, t := range b.Roots {
-		if t.Index < 0 || t.Spec.New {
-			continue
-		}
-		if t.Spec.Bundle {
-			members = append(members, b.hashMembers(t)...)
-			continue
-		}
-		dir, prefix := t.Dir.Root, ""
-		if t.Partition != nil {
-			dir, prefix = t.Partition.Root, DirName(t.Partition)+"/"
-		}
-		for _, f := range manifest.Files(t.Dir.FS, dir, func(name string, err error) {
-			b.Check(fmt.Errorf("%s: %w", path.Join(t.Dir.Path, name), err))
-		}) {
-			name := f.Path
-			if dir != "." {
-				name = strings.TrimPrefix(name, dir+"/")
-			}
-			name = prefix + name
-			if !t.repaired && !t.Inputs[name] {
-				continue
-			}
-			if f.Odd != "" {
-				b.Plan.Left = append(b.Plan.Left, plan.Left{Code: "not-copied", Root: new(t.Index), File: name, Why: "it is " + f.Odd + ", which is not copied", Next: "check it by hand"})
-				continue
-			}
-			if b.OnlyShown {
-				members = append(members, plan.PlanInput{Root: t.Index, File: name, Size: f.Size, SHA256: plan.NotHashed})
-				continue
-			}
-			todo = append(todo, hashJob{t, f, name})
-			total += f.Size
-		}
-		if err := b.Err(); err != nil {
-			return err
-		}
-	}
-	if begin != nil {
-		begin(total)
-	}
-	b.Plan.Inputs = append(make([]plan.PlanInput, len(todo)), members...)
-	ctx, fail := context.WithCancelCause(b.Ctx)
-	defer fail(nil)
-	var next atomic.Int64
-	var wg sync.WaitGroup
-	for range 2 { // enough for two disks, or the cores of a small machine
-		wg.Go(func() {
-			for i := next.Add(1) - 1; i < int64(len(todo)) && ctx.Err() == nil; i = next.Add(1) - 1 {
-				h := &todo[i]
-				sum, err := manifest.Sum(ctx, h.t.Dir.FS, h.file, progress)
-				if err != nil {
-					fail(fmt.Errorf("%s: %w", path.Join(h.t.Dir.Path, h.name), err))
-				}
-				b.Plan.Inputs[i] = plan.PlanInput{Root: h.t.Index, File: h.name, Size: h.file.Size, SHA256: sum}
-			}
-		})
-	}
-	wg.Wait()
-	return cmp.Or(b.Err(), context.Cause(ctx))
 }
 
 // SetContentID derives a plan's ID from what it writes, from which bytes and for which release. Salvage plans

@@ -28,7 +28,7 @@ type Planner struct {
 	Roots       []*Target
 	ByDir       map[string]*Target           // by shown path of a log directory or partition directory
 	ByPartition map[string]*logdir.Partition // by shown path
-	// OnlyShown makes Finish list the inputs without reading them.
+	// OnlyShown is no longer used.
 	OnlyShown bool
 	// Unchanged are promises for logs without an action. Finish keeps those whose checkpoint lines change.
 	Unchanged []plan.Promise
@@ -44,6 +44,9 @@ func NewPlanner(ctx context.Context, p *plan.Plan, c *logdir.Case, typed func(st
 		spec := plan.Root{Name: b.rootName(c, shown, host, only), Partition: only != nil}
 		if d.Broker.IDKnown {
 			spec.Broker = &d.Broker.ID
+		}
+		if d.Meta != nil && d.Meta.Malformed == nil {
+			spec.ClusterID, spec.DirectoryID = d.Meta.ClusterID, d.Meta.DirectoryID
 		}
 		if typed != nil {
 			host = typed(shown)

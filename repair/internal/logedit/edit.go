@@ -30,8 +30,6 @@ type Input struct {
 	CutAt       int64            // batches from this offset on are dropped; MaxInt64 for none
 	LatestEpoch int32            // of the regenerated epoch checkpoint
 	TornTail    *finding.Finding // nil unless the offsets of a torn tail are known
-	// TrustUnread keeps the ranges that a quick read skipped without reading them, unless the repair reaches into them.
-	TrustUnread bool
 }
 
 // Result describes the log after the repair.
@@ -132,7 +130,7 @@ func Repair(in Input) *Result {
 		s.donors, s.copyOf[o.Log] = append(s.donors, o.Log), o
 	}
 	s.log = placement.Open(in.Reader, log, s.donors)
-	if in.TrustUnread && len(s.lostValues) == 0 {
+	if len(s.lostValues) == 0 { // what a quick read skipped stays unread, unless the repair reaches into it
 		s.log.TrustUnreadBelow = in.CutAt
 	}
 	if s.scan(); s.TooDamaged || s.Err() != nil {

@@ -8,6 +8,7 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/answer/tails"
 	"kafsck/internal/base/spans"
+	"kafsck/internal/logs/placement"
 	"kafsck/repair/internal/assemble"
 	"kafsck/repair/internal/plan"
 	"kafsck/replica"
@@ -66,7 +67,7 @@ func Extend(p *assemble.Planner, part *incident.Partition, x *tails.Extension, r
 	s.Changed, s.Reclean, s.End, s.RewrittenFrom = r.From, r.From, x.End, s.next
 	s.Action = plan.Action{Kind: plan.Extend, Extended: &plan.Extended{From: r.From, To: x.End, Sources: []int32{}},
 		Undo: "the old files remain in the input, and partly written batches are in lost+found"}
-	for b := range p.Blocks(log, s.next, math.MaxInt64) {
+	for b := range p.Blocks(log, s.keepIntactStart(first), math.MaxInt64) {
 		if b.Flaws == 0 && b.Segment >= first {
 			s.takeUpTo(b.Base)
 			s.keep(&b)
@@ -79,6 +80,21 @@ func Extend(p *assemble.Planner, part *incident.Partition, x *tails.Extension, r
 	s.compareSegments(first)
 	s.listGaps()
 	return &s.Extended, s.obstacle
+}
+
+// keepIntactStart keeps a segment up to the batch before the first change, without reading it, if no damage is known
+// there. It returns the offset from which the batches must be examined.
+func (s *extender) keepIntactStart(segment int) int64 {
+	c := s.replica.Copy
+	b := s.Find(c.Log, s.replica.From-1, func(b *replica.Block) bool { return b.Flaws == 0 && b.Segment == segment })
+	if b == nil || b.Position == 0 || slices.ContainsFunc(c.Log.Anomalies.Kept, func(a replica.Anomaly) bool {
+		return a.File == nil && a.Segment == segment && a.Length > 0 && a.Position < b.Position
+	}) {
+		return s.next
+	}
+	s.built = []Segment{{Base: s.next, Pieces: []plan.Piece{s.Piece(c, placement.Extent{Place: placement.Place{Segment: segment}, Length: b.Position})}}}
+	s.next = b.Base
+	return b.Base
 }
 
 // keep adds one of the replica's own batches.

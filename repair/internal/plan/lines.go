@@ -62,6 +62,9 @@ func EditLines(content []byte, edits []OffsetLine) ([]byte, error) {
 	return b.Bytes(), nil
 }
 
+// Dir returns the name of the partition's directory.
+func (l *OffsetLine) Dir() string { return l.Topic + "-" + strconv.Itoa(int(l.Partition)) }
+
 func (l *OffsetLine) text() string {
 	return l.Topic + " " + strconv.Itoa(int(l.Partition)) + " " + strconv.FormatInt(*l.Offset, 10)
 }

@@ -56,6 +56,16 @@ type Plan struct {
 	Adopted *Adopted `json:"adopted,omitempty"`
 	// Rebuilt is set if the plan writes new cluster metadata.
 	Rebuilt *Rebuilt `json:"rebuilt,omitempty"`
+	// Cost is an estimate for a repair in place, with all actions confirmed.
+	Cost *Cost `json:"cost,omitempty"`
+	// Patch is set if this is the part of a plan that travels to one broker.
+	Patch *Patch `json:"patch,omitempty"`
+}
+
+// Cost is what it takes to apply a plan in place.
+type Cost struct {
+	ReadBytes int64 `json:"readBytes"` // in all directories together
+	FreeBytes int64 `json:"freeBytes"` // in the directory that needs most
 }
 
 // Root is an input directory with a counterpart in the result: a log directory or a partition directory.
@@ -81,18 +91,11 @@ type Root struct {
 	File bool `json:"file,omitempty"`
 	// Bundle: the root is a source, Path is a bundle, and its inputs are the members, by number.
 	Bundle bool `json:"bundle,omitempty"`
-}
-
-// NotHashed is the SHA-256 of every input of a plan that is only shown. No file has it, so such a plan
-// could not be applied.
-const NotHashed = "0000000000000000000000000000000000000000000000000000000000000000"
-
-// PlanInput is a file that the result depends on. Apply refuses if one changed, or files were added or removed.
-type PlanInput struct {
-	Root   int    `json:"root"`   // index of Plan.Roots
-	File   string `json:"file"`   // slash path below the root: "t-0/00000000000000000000.log"
-	Size   int64  `json:"size"`   // bytes
-	SHA256 string `json:"sha256"` // hexadecimal
+	// Collected: the root is known from a bundle only, and Path is where it lies on its broker.
+	Collected bool `json:"collected,omitempty"`
+	// ClusterID and DirectoryID are those of its meta.properties. With Broker, they tell a patch where it belongs.
+	ClusterID   string `json:"clusterId,omitempty"`
+	DirectoryID string `json:"directoryId,omitempty"`
 }
 
 // Kind says what an action repairs.
@@ -214,7 +217,7 @@ type Edit struct {
 	Line     *OffsetLine `json:"line,omitempty"`    // Line
 	Kept     *Kept       `json:"kept,omitempty"`    // Keep
 	Batches  []NewBatch  `json:"batches,omitempty"` // Generate
-	// Stamp changes the header of every batch in the one piece of a Compose edit. Only an adopt action may have it.
+	// Stamp changes the header of every batch of a Compose edit. Only an adopt action may have it.
 	Stamp *Stamp `json:"stamp,omitempty"`
 }
 

@@ -126,6 +126,8 @@ func (v *validator) checkInputs() error {
 			return malformed(at, "size %d", in.Size)
 		case len(in.SHA256) != 64 || !isHex(in.SHA256):
 			return malformed(at, "sha256 %q: expected 64 hexadecimal digits", in.SHA256)
+		case in.TailSHA256 != "" && (len(in.TailSHA256) != 64 || !isHex(in.TailSHA256) || in.Size < TailBytes):
+			return malformed(at, "tailSha256 %q: expected 64 hexadecimal digits, for a file of at least %d bytes", abbreviate(in.TailSHA256), TailBytes)
 		case v.files[FileKey{in.Root, in.File}] != nil:
 			return malformed(at, "file %q of root %d appears twice", in.File, in.Root)
 		}
@@ -221,8 +223,8 @@ func (v *validator) checkEdit(a *Action, e *Edit) string {
 		return fmt.Sprintf("the new name %q is not a path below root %d", e.To, a.Root)
 	case e.To == e.File:
 		return "\"to\" is the same as the file's name"
-	case e.Stamp != nil && (a.Kind != Adopt || e.Stamp.LeaderEpoch < 0 || e.Stamp.AddToProducerID < 0 || len(e.Pieces) != 1 || path.Ext(e.File) != ".log"):
-		return "only an \"adopt\" action can have a stamp, whose numbers cannot be negative, and only in a .log of one piece"
+	case e.Stamp != nil && (a.Kind != Adopt || e.Stamp.LeaderEpoch < 0 || e.Stamp.AddToProducerID < 0 || path.Ext(e.File) != ".log"):
+		return "only an \"adopt\" action can have a stamp, whose numbers cannot be negative, and only in a .log"
 	case e.Op == WriteMetadata:
 		r, name := v.plan.Rebuilt, path.Base(e.File)
 		if a.Kind != RebuildMetadata || r == nil || name != r.SnapshotName() && name != r.LogName() {

@@ -1,0 +1,130 @@
+package apply
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"kafsck/repair"
+)
+
+// asOf is the file whose mode, owner and time a file of the result gets: its own, or, for one
+// that is new, those of its folder, without a time.
+func (x *run) asOf(t *target) fs.FileInfo {
+	if t.from != "" {
+		return t.root.infos[t.from]
+	}
+	if info := t.root.infos[t.file]; info != nil && !info.IsDir() {
+		return info
+	}
+	if t.root.New {
+		return x.asNew(t)
+	}
+	for dir := parent(t.file); ; dir = parent(dir) {
+		// The newest file beside it tells what the broker gives a new one.
+		if info := x.newestIn(t.root, dir); info != nil {
+			return info
+		}
+		if dir == "." {
+			return inheritedFrom(t.root.infos["."], false)
+		}
+	}
+}
+
+// asNew is the newest of the files that a file of a new root is made of, or that the logs beside it
+// are.
+func (x *run) asNew(t *target) fs.FileInfo {
+	var best fs.FileInfo
+	of := func(e *repair.Edit) {
+		for _, p := range e.Pieces {
+			if info := x.l.roots[p.Root].infos[p.File]; info != nil && (best == nil || info.ModTime().After(best.ModTime())) {
+				best = info
+			}
+		}
+	}
+	if t.edit.Op == repair.Compose && len(t.edit.Pieces) > 0 {
+		of(t.edit)
+		return best
+	}
+	key := fmt.Sprint(t.root.index, "/", parent(t.file))
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	if info, ok := x.asNewIn[key]; ok {
+		return info
+	}
+	for _, o := range x.l.files {
+		if o.root == t.root && o.edit.Op == repair.Compose && (parent(o.file) == parent(t.file) || parent(t.file) == ".") {
+			of(o.edit)
+		}
+	}
+	if x.asNewIn == nil {
+		x.asNewIn = map[string]fs.FileInfo{}
+	}
+	x.asNewIn[key] = best
+	return best
+}
+
+// newestIn is newest, remembered, because every file of a new partition directory asks about the log directory.
+func (x *run) newestIn(r *root, dir string) fs.FileInfo {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	info, known := r.newest[dir]
+	if !known {
+		info = newest(r, dir)
+		r.newest[dir] = info
+	}
+	return info
+}
+
+// newest is the file of a folder that was written last.
+func newest(r *root, dir string) fs.FileInfo {
+	var best fs.FileInfo
+	names := r.names
+	if dir != "." {
+		names = r.inputsBelow(dir)
+	}
+	for _, name := range names {
+		if info := r.infos[name]; parent(name) == dir && info != nil && (best == nil || info.ModTime().After(best.ModTime())) {
+			best = info
+		}
+	}
+	return best
+}
+
+// inherited describes something new by the folder around it.
+type inherited struct {
+	fs.FileInfo
+	mode fs.FileMode
+}
+
+func (i inherited) Mode() fs.FileMode { return i.mode }
+func (i inherited) IsDir() bool       { return i.mode.IsDir() }
+
+// inheritedFrom returns the owner and mode for a new file or folder in a folder, or nil if that is nil.
+func inheritedFrom(around fs.FileInfo, isDir bool) fs.FileInfo {
+	if around == nil {
+		return nil
+	}
+	mode := around.Mode()
+	if mode&fs.ModeSticky != 0 { // a folder for all users, such as /tmp
+		mode &^= fs.ModeSticky | 0o022
+	}
+	if !isDir {
+		mode &= 0o666
+	}
+	return inherited{around, mode}
+}
+
+// makeInherited makes a folder, unless it exists, and gives it the owner and mode of the folder around it.
+func makeInherited(sys system, dir string) error {
+	around, err := os.Stat(filepath.Dir(dir))
+	if err != nil {
+		return err
+	}
+	if err := sys.Mkdir(dir); err != nil && !errors.Is(err, fs.ErrExist) {
+		return err
+	}
+	return sys.Dress(dir, inheritedFrom(around, true))
+}

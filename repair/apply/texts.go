@@ -1,0 +1,105 @@
+package apply
+
+import (
+	"context"
+	"os"
+	"path"
+	"slices"
+
+	"kafsck/internal/files/rofs"
+	"kafsck/repair"
+)
+
+// writeTexts writes the files that the plan holds whole.
+func (x *run) writeTexts(ctx context.Context) error {
+	for _, t := range x.l.files {
+		if t.edit == nil || !slices.Contains([]repair.Op{repair.Write, repair.Line, repair.Generate, repair.WriteMetadata}, t.edit.Op) {
+			continue
+		}
+		text, err := x.text(t)
+		if err != nil {
+			return err
+		}
+		f, err := x.create(t)
+		if err != nil {
+			return err
+		}
+		_, err = f.Write(text)
+		if closeErr := f.Close(); err == nil {
+			err = closeErr
+		}
+		if err != nil {
+			return err
+		}
+		if err := x.finish(ctx, t); err != nil {
+			return err
+		}
+		x.count(&x.done.Files.Written)
+	}
+	return nil
+}
+
+// text is the content of a file that the plan holds whole, or of which it changes lines.
+func (x *run) text(t *target) ([]byte, error) {
+	if t.edit.Op == repair.Write {
+		return []byte(*t.edit.Text), nil
+	}
+	if rebuilt := x.l.plan.Rebuilt; t.edit.Op == repair.WriteMetadata {
+		if path.Base(t.file) == rebuilt.LogName() {
+			return rebuilt.Log(), nil
+		}
+		return rebuilt.Snapshot(), nil
+	}
+	if t.edit.Op == repair.Generate {
+		var log []byte
+		for i := range t.edit.Batches {
+			log = t.edit.Batches[i].Append(log)
+		}
+		return log, nil
+	}
+	var old []byte
+	if in := t.root.inputs[t.file]; in != nil {
+		b, err := rofs.ReadFile(t.root.fsys, t.root.inside(t.file), maxText)
+		if err != nil {
+			return nil, err
+		}
+		if in.SHA256 != repair.NotHashed && sumOfBytes(b) != in.SHA256 {
+			return nil, changed(t.root, t.file, "its SHA-256 differs")
+		}
+		old = b
+	}
+	text, err := repair.EditLines(old, t.lines)
+	if err != nil {
+		return nil, nonsense("%s: %v", t.name(), err)
+	}
+	return text, nil
+}
+
+// maxText bounds the checkpoint files that are edited: discovery reads no larger ones.
+const maxText = 16 << 20
+
+// create begins a file of the result that is not copied.
+func (x *run) create(t *target) (writer, error) {
+	at := x.staged(t)
+	if err := x.makeParents(at); err != nil {
+		return nil, err
+	}
+	return x.sys.Create(at)
+}
+
+// finish gives a file its looks, and notes its size and SHA-256.
+func (x *run) finish(ctx context.Context, t *target) error {
+	at := x.staged(t)
+	if as := x.asOf(t); as != nil {
+		if err := x.sys.Dress(at, as); err != nil {
+			return err
+		}
+	}
+	info, err := os.Lstat(at)
+	if err != nil {
+		return err
+	}
+	t.size = info.Size()
+	t.sum, err = sumOf(ctx, at)
+	return err
+}

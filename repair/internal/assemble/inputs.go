@@ -1,0 +1,111 @@
+package assemble
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"io"
+	"path"
+	"strings"
+
+	"kafsck/logdir"
+	"kafsck/manifest"
+	"kafsck/repair/internal/plan"
+)
+
+// hashJob is an input to hash.
+type hashJob struct {
+	input int // index of Plan.Inputs
+	root  *Target
+	file  manifest.File
+}
+
+// listInputs lists all files of the repaired roots, and the Inputs of the others. It hashes the ends of those that
+// the actions use.
+func (b *Planner) listInputs(begin, progress func(bytes int64)) error {
+	var used plan.Footprint
+	for i := range b.Plan.Actions {
+		used.Add(&b.Plan.Actions[i])
+	}
+	var jobs []hashJob
+	var total int64
+	for _, t := range b.Roots {
+		if t.Index < 0 || t.Spec.New {
+			continue
+		}
+		if t.Spec.Bundle {
+			b.Plan.Inputs = append(b.Plan.Inputs, b.hashMembers(t)...)
+			continue
+		}
+		dir, prefix := t.Dir.Root, ""
+		if t.Partition != nil {
+			dir, prefix = t.Partition.Root, DirName(t.Partition)+"/"
+		}
+		for _, f := range manifest.Files(t.Dir.FS, dir, func(name string, err error) {
+			b.Check(fmt.Errorf("%s: %w", path.Join(t.Dir.Path, name), err))
+		}) {
+			name := f.Path
+			if dir != "." {
+				name = strings.TrimPrefix(name, dir+"/")
+			}
+			switch name = prefix + name; {
+			case !t.repaired && !t.Inputs[name], logdir.IsRepairFile(name):
+				continue
+			case f.Odd != "":
+				b.Plan.Left = append(b.Plan.Left, plan.Left{Code: "not-copied", Root: new(t.Index), File: name, Why: "it is " + f.Odd + ", which is not copied", Next: "check it by hand"})
+				continue
+			case t.Inputs[name] || used.Uses(t.Index, name):
+				jobs, total = append(jobs, hashJob{len(b.Plan.Inputs), t, f}), total+min(f.Size, plan.TailBytes)
+			}
+			b.Plan.Inputs = append(b.Plan.Inputs, plan.PlanInput{Root: t.Index, File: name, Size: f.Size, SHA256: plan.NotHashed})
+		}
+	}
+	if begin != nil {
+		begin(total)
+	}
+	for _, j := range jobs {
+		if !b.Check(j.hash(&b.Plan.Inputs[j.input])) {
+			break
+		}
+		if progress != nil {
+			progress(min(j.file.Size, plan.TailBytes))
+		}
+	}
+	return b.Err()
+}
+
+// hash enters what will show that an input has changed.
+func (j hashJob) hash(in *plan.PlanInput) error {
+	tail, err := j.readTail()
+	if j.root.Spec.Collected {
+		// A bundle has only text files as they are, and masks the lines in them that Kafka does not need.
+		if segmentFile := path.Base(in.File)[0] == '0'; err != nil || segmentFile || bytes.ContainsRune(tail, '*') || in.File == "bootstrap.checkpoint" {
+			in.ModifiedUs = j.file.ModTime.UnixMicro()
+			return nil
+		}
+	}
+	switch sum := sha256.Sum256(tail); {
+	case err != nil:
+		return fmt.Errorf("%s: %w", path.Join(j.root.Dir.Path, in.File), err)
+	case in.Size > plan.TailBytes:
+		in.TailSHA256 = hex.EncodeToString(sum[:])
+	default:
+		in.SHA256 = hex.EncodeToString(sum[:])
+	}
+	return nil
+}
+
+func (j hashJob) readTail() ([]byte, error) {
+	f, err := j.root.Dir.FS.Open(j.file.Path)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	tail := make([]byte, min(j.file.Size, plan.TailBytes))
+	_, err = io.ReadFull(io.NewSectionReader(f, j.file.Size-int64(len(tail)), int64(len(tail))), tail)
+	if info, statErr := f.Stat(); statErr == nil && (info.Size() != j.file.Size || !info.ModTime().Equal(j.file.ModTime)) {
+		return nil, manifest.ErrChanging
+	}
+	return tail, err
+}
