@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -11,12 +12,14 @@ import (
 	"kafsck/cli/internal/console"
 	"kafsck/cli/internal/repairrun"
 	"kafsck/internal/base/exit"
+	"kafsck/internal/base/visible"
+	"kafsck/repair"
 	"kafsck/repair/apply"
 	"kafsck/report"
 )
 
 type repairApplyOptions struct {
-	out                 string
+	out, patches        string
 	link, resume        bool
 	inPlace             bool
 	only, skip, confirm []string
@@ -25,58 +28,76 @@ type repairApplyOptions struct {
 func newRepairApplyCommand(a *console.App) *cobra.Command {
 	o := &repairApplyOptions{}
 	cmd := &cobra.Command{
-		Use:   "apply PLAN --out DIR",
-		Short: "Apply a plan to a new directory, and verify the result",
-		Long: `Apply a plan made by repair plan. Every input is read once and checked against its
-SHA-256 in the plan. Each log directory with an action is written out completely:
-unchanged files are cloned if the file system can share blocks, otherwise copied.
-Bytes that an action removes are kept in DIR/lost+found, with a manifest.
-DIR/repair.json records what was done, and DIR/SHA256SUMS lists the result.
+		Use:   "apply {PLAN --in-place | PLAN --patches DIR | PATCH LOGDIR... | PLAN --out DIR}",
+		Short: "Apply a plan or a patch, and verify the result",
+		Long: `Apply a plan made by repair plan. Only the files that its actions use are read.
 
-Before DIR appears, the result is checked and its start predicted. If it differs
-from what the plan promises, or a start would truncate it, the repair fails and the
-result is left in DIR.failed for inspection.
+--in-place changes the directories that the plan was made from.
+
+--patches is for a plan made from copies or bundles. It writes a small file for
+each broker. Copy it to that broker, stop the broker, and give the patch with all
+its log directories. It is then applied in place. A patch refuses another broker's
+directories, a running broker, and files that have changed.
+
+--out writes each log directory with an action completely into the new DIR, for
+inspection or a trial start. Removed bytes are kept in DIR/lost+found.
+
+Before anything changes or DIR appears, the result is checked and its start
+predicted. If it differs from what the plan promises, the repair fails.
 
 An action that drops records, or whose correctness cannot be proved, must be
 confirmed: with --only or --confirm, or in the plan.
 
-DIR must not exist or be inside an input. Inputs are never changed, except with
---in-place: that moves the originals, with a journal, into a folder beside each log
-directory, which must be on the same file system. repair undo reverts it. If a run
-is killed, repeat the command to finish it or use repair undo; nothing has changed
-until the first file is moved. After SIGINT, SIGTERM or SIGHUP, kafsck says what
-state it left.` + exitHelp(
-			"0  done: the result matches the plan",
+A repair in place reserves its space first, and keeps the originals and a journal
+beside or inside each log directory. repair undo reverts it. If it is killed, repeat
+the command or undo it; until then, Kafka refuses to start on that directory.` + exitHelp(
+			"0  done: the result matches the plan, or the patches were written",
 			"1  the result does not match the plan, or part of the plan was not applied",
-			"2  something could not be read or written: continue with --resume",
-			"4  refused: an input changed, DIR exists or is inside an input, a broker is running, the plan is invalid; nothing was written"),
-		Example: `  kafsck repair apply plan.json --out repaired
-  kafsck repair apply plan.json --out repaired --confirm a3
-  kafsck repair apply plan.json --in-place`,
-		Args: needArgs(1, "one PLAN, which kafsck repair plan --out writes"),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			return runRepairApply(cmd.Context(), a, cmd, args[0], o)
+			"2  something could not be read or written: repeat the command, with --resume after --out",
+			"4  refused: an input changed, DIR exists or is inside an input, a broker is running, the plan is invalid or the patch is another broker's; nothing was written"),
+		Example: `  kafsck repair apply plan.json --in-place
+  kafsck repair apply plan.json --patches patches --confirm a3
+  kafsck repair apply patches/broker-1.patch /var/lib/kafka/data
+  kafsck repair apply plan.json --out repaired`,
+		Args: func(cmd *cobra.Command, args []string) error {
+			return needArgs(max(len(args), 1), "a PLAN, which kafsck repair plan --out writes, or a PATCH and its log directories")(cmd, args)
 		},
+		RunE: func(cmd *cobra.Command, args []string) error { return runRepairApply(cmd.Context(), a, cmd, args, o) },
 	}
 	f := cmd.Flags()
 	f.StringVar(&o.out, "out", "", "the new directory `DIR` to write to; it must not exist")
+	f.StringVar(&o.patches, "patches", "", "write a patch for each broker into the new directory `DIR`, and change nothing")
 	f.BoolVar(&o.link, "link", false, "hard-link closed .log files if they cannot be cloned; a change to the result then also changes the input")
 	f.BoolVar(&o.resume, "resume", false, "continue an interrupted run")
-	f.BoolVar(&o.inPlace, "in-place", false, "change the input directories themselves, keeping a backup and a journal next to each")
+	f.BoolVar(&o.inPlace, "in-place", false, "change the input directories themselves, keeping the originals and a journal")
 	f.StringSliceVar(&o.only, "only", nil, "apply only these actions, by `ID` or kind; this also confirms them")
 	f.StringSliceVar(&o.skip, "skip", nil, "leave these actions out, by `ID` or kind")
 	f.StringSliceVar(&o.confirm, "confirm", nil, "confirm these actions, by `ID` or kind")
 	return cmd
 }
 
-func runRepairApply(ctx context.Context, a *console.App, cmd *cobra.Command, name string, o *repairApplyOptions) error {
+func runRepairApply(ctx context.Context, a *console.App, cmd *cobra.Command, args []string, o *repairApplyOptions) error {
 	switch {
 	case o.inPlace && (o.out != "" || o.link || o.resume):
 		return exit.Usagef("--in-place cannot be combined with --out, --link or --resume (an interrupted run resumes automatically)")
-	case !o.inPlace && o.out == "":
-		return exit.Usagef("repair apply needs --out DIR, a directory that does not exist").Hint("%s", cmd.UseLine())
+	case o.patches != "" && (o.inPlace || o.out != "" || o.link || o.resume):
+		return exit.Usagef("--patches cannot be combined with --in-place, --out, --link or --resume")
 	}
-	plan, err := repairrun.ReadPlan(name)
+	patch, err := apply.OpenPatch(args[0])
+	if _, damaged := errors.AsType[*apply.Refused](err); damaged {
+		return applyFailure(ctx, err)
+	}
+	if patch != nil {
+		defer patch.Close()
+		return applyPatch(ctx, a, cmd, patch, args, o)
+	}
+	switch {
+	case len(args) > 1 && err == nil:
+		return exit.Usagef("%s is no patch, and a plan names its own directories", args[0]).Hint("%s", visible.Command("kafsck", "repair", "apply", args[0], "--patches", "patches"))
+	case len(args) == 1 && !o.inPlace && o.out == "" && o.patches == "":
+		return exit.Usagef("repair apply needs --in-place, --patches DIR or --out DIR").Hint("%s", cmd.UseLine())
+	}
+	plan, err := repairrun.ReadPlan(args[0])
 	if err != nil {
 		return err
 	}
@@ -88,29 +109,50 @@ func runRepairApply(ctx context.Context, a *console.App, cmd *cobra.Command, nam
 			return exit.Usagef("%v", err)
 		}
 	}
-	a.Aftermath = console.NothingWritten
+	opt := apply.Options{Out: o.out, KeepOut: repairrun.ExistingPaths(plan.Paths), Link: o.link, Resume: o.resume, InPlace: o.inPlace, Command: o.command(args)}
+	if a.Aftermath = console.NothingWritten; o.patches != "" {
+		opt.Out = o.patches
+		return writePatches(ctx, a, plan, opt)
+	}
 	if o.inPlace {
 		a.Aftermath = console.NothingChanged
 	}
 	began := time.Now()
-	done, err := applyPlan(ctx, a, plan, apply.Options{Out: o.out, KeepOut: repairrun.ExistingPaths(plan.Paths), Link: o.link, Resume: o.resume, InPlace: o.inPlace})
+	done, err := applyPlan(ctx, a, plan, opt)
 	if _, failed := errors.AsType[*apply.Failed](err); failed && plan.Salvaged == nil && plan.Inseparable() == nil {
 		err = fmt.Errorf("%w. The inputs are unchanged. If you did not edit the plan, --skip this partition's actions and use kafsck salvage for it", err)
 	}
 	if err != nil {
 		return err
 	}
+	return printApplied(ctx, a, done, time.Since(began))
+}
+
+// command returns the words that repeat a repair in place.
+func (o *repairApplyOptions) command(args []string) []string {
+	line := append([]string{"kafsck", "repair", "apply"}, args...)
+	if o.inPlace {
+		line = append(line, "--in-place")
+	}
+	for i, names := range [][]string{o.only, o.skip, o.confirm} {
+		if len(names) > 0 {
+			line = append(line, [...]string{"--only", "--skip", "--confirm"}[i], strings.Join(names, ","))
+		}
+	}
+	return line
+}
+
+func printApplied(ctx context.Context, a *console.App, done *repair.Done, lasted time.Duration) error {
 	a.Committed(ctx)
 	switch {
 	case a.JSON:
 		j := a.JSONWriter("repair apply")
 		j.Applied(done)
-		j.Summary(&report.Scope{Bytes: done.Files.Bytes, Manifest: plan.Manifest}, a.Bits, false)
+		j.Summary(&report.Scope{Bytes: done.Files.Bytes, Manifest: done.Plan.Manifest}, a.Bits, false)
 		return j.Err()
 	case a.Quiet:
 		return nil
 	}
-	lasted := time.Since(began)
 	t := &report.Applied{Done: done}
 	if lasted >= 10*time.Second {
 		t.Lasted = lasted.Round(time.Second).String()

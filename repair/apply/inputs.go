@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"kafsck/internal/base/words"
 	"kafsck/internal/files/rofs"
 	"kafsck/logdir"
 	"kafsck/repair"
@@ -133,7 +134,7 @@ func (x *run) listed(r *root) error {
 	before := r.infos
 	r.infos, r.folders, r.others = map[string]fs.FileInfo{}, nil, map[string]bool{}
 	if r.written {
-		w := &walk{x, r, maxUnlisted}
+		w := &walk{x, r, maxUnlisted, dependsOnAllPartitions(x.l.plan, r.index)}
 		if err := w.folder(".", r.prefix()); err != nil {
 			return err
 		}
@@ -176,7 +177,8 @@ const maxUnlisted = 1000
 type walk struct {
 	*run
 	root     *root
-	unlisted int // how many more folders without inputs are accepted
+	unlisted int  // how many more folders without inputs are accepted
+	complete bool // even a patch must list every partition
 }
 
 // folder walks dir, whose name in the plan is name.
@@ -197,7 +199,7 @@ func (w *walk) folder(dir, name string) (err error) {
 		listed := w.l.anyAt(r, child)
 		switch {
 		case listed && !e.IsDir(), logdir.IsRepairFile(child):
-		case !listed && name == "." && w.l.plan.Patch != nil && !w.l.used.Touches(r.index, child):
+		case !listed && name == "." && w.l.plan.Patch != nil && w.isBesidePatch(e):
 			r.others[child] = true
 		case e.IsDir():
 			if !listed {
@@ -213,7 +215,7 @@ func (w *walk) folder(dir, name string) (err error) {
 			return refused("%s is a symbolic link or a special file, which a repair cannot copy. Copy the directory so that it has only regular files (cp -aL follows links), "+
 				"and plan again; nothing was written", path.Join(r.Path, dir, e.Name()))
 		case child != lockName || !hasLockMark(r.hostOf(child)):
-			return changed(r, child, "it is new")
+			return changed(r, child, "it is new"+words.If(w.l.plan.Patch != nil, ", or the copy lacked it", ""))
 		}
 	}
 	return nil
@@ -254,4 +256,15 @@ func exists(path string) (bool, error) {
 		return false, nil
 	}
 	return err == nil, err
+}
+
+// isBesidePatch reports whether a patch is right whatever an unlisted entry of the log directory holds.
+func (w *walk) isBesidePatch(e fs.DirEntry) bool {
+	switch {
+	case w.l.used.Touches(w.root.index, e.Name()):
+		return false
+	case e.Name() == cleanMarker: // the planner removes or empties it if a log changes
+		return !slices.ContainsFunc(w.l.logs(w.root), (*logOf).changed)
+	}
+	return !e.IsDir() || !w.complete
 }

@@ -52,6 +52,8 @@ type journal struct {
 	// CreatedRoots are the roots that the whole run created, and that an undo removes.
 	CreatedRoots []string `json:"createdRoots,omitempty"`
 	Command      []string `json:"command,omitempty"` // see Options.Command
+	WorkDir      string   `json:"workDir,omitempty"` // where Command ran
+	Name         string   `json:"name,omitempty"`    // of the root in the plan
 	// Partial: names directly below the root that the journal does not have are not looked at.
 	Partial bool             `json:"partial,omitempty"`
 	HadLock bool             `json:"hadLock,omitempty"`

@@ -55,8 +55,9 @@ type Options struct {
 	// Several goroutines call it.
 	Progress func(done, total int64)
 
-	open func(host string) (rofs.FS, error) // tests: how inputs are opened
-	sys  system                             // tests: in place of disk
+	patchData rofs.FS                            // the last root of a patch
+	open      func(host string) (rofs.FS, error) // tests: how inputs are opened
+	sys       system                             // tests: in place of disk
 }
 
 // Failed is a repair whose result is not what the plan promises. Nothing has appeared under
@@ -132,6 +133,14 @@ func Run(ctx context.Context, plan *repair.Plan, opt Options) (*Done, error) {
 	var err error
 	if x.l, err = newLayout(plan); err != nil {
 		return nil, err
+	}
+	switch {
+	case plan.FromBundles():
+		return nil, refused("this plan was made from bundles, so its directories are not on this machine. Write a patch for each broker with --patches DIR; nothing was written")
+	case plan.Patch != nil && opt.patchData == nil:
+		return nil, refused("this plan was taken out of %s. Give that file instead; nothing was written", plan.Patch.Name)
+	case plan.Patch != nil:
+		x.l.roots[len(x.l.roots)-1].fsys = opt.patchData
 	}
 	x.done.Type, x.done.Version, x.done.Plan, x.done.Kafsck = "repair", repair.DoneVersion, plan, opt.Kafsck
 	x.done.NotDone = append([]NotDone{}, x.l.left...)

@@ -25,6 +25,9 @@ func (x *run) verifyPieces(ctx context.Context) error {
 		}
 		for i, p := range t.edit.Pieces {
 			r := x.l.roots[p.Root]
+			if r.fsys == nil {
+				continue // it is checked on the node that applies the patch
+			}
 			in, positions := r.inputs[p.File], []int64{p.Position, p.Position + p.Length}
 			if i == len(t.edit.Pieces)-1 {
 				positions = positions[:1] // the check of the result finds a torn end

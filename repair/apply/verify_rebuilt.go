@@ -1,6 +1,7 @@
 package apply
 
 import (
+	"bytes"
 	"fmt"
 	"path"
 	"slices"
@@ -23,7 +24,7 @@ func (x *run) verifyRebuilt() error {
 	var metadata []*kraft.Log
 	names := map[*logdir.LogDir]string{}
 	for _, r := range x.l.roots {
-		if r.Earlier {
+		if r.Earlier || r.File {
 			continue
 		}
 		c, err := x.resultOrInput(r)
@@ -44,7 +45,15 @@ func (x *run) verifyRebuilt() error {
 			metadata = append(metadata, log)
 		}
 	}
-	if len(metadata) != len(rebuilt.Controllers) {
+	if x.l.plan.Patch != nil && len(metadata) == 0 { // the controllers are other nodes
+		snapshot := rebuilt.Snapshot()
+		log, err := kraft.Read(kraft.Input{Snapshots: []kraft.File{{Name: rebuilt.SnapshotName(), R: bytes.NewReader(snapshot), Size: int64(len(snapshot))}}})
+		if err != nil {
+			return err
+		}
+		metadata = append(metadata, log)
+	}
+	if x.l.plan.Patch == nil && len(metadata) != len(rebuilt.Controllers) {
 		return nonsense("it names %d controllers, but writes the metadata of %d", len(rebuilt.Controllers), len(metadata))
 	}
 	for _, log := range metadata {

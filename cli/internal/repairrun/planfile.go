@@ -50,9 +50,6 @@ func (f *PlanFile) Close() {
 	}
 }
 
-// maxPlan bounds what is read of a plan.
-const maxPlan = 1 << 30
-
 // ReadPlan loads a saved plan.
 func ReadPlan(name string) (*repair.Plan, error) {
 	f, err := os.Open(name)
@@ -60,11 +57,11 @@ func ReadPlan(name string) (*repair.Plan, error) {
 		return nil, err
 	}
 	defer f.Close()
-	b, err := io.ReadAll(io.LimitReader(f, maxPlan+1))
+	b, err := io.ReadAll(io.LimitReader(f, apply.MaxPlanBytes+1))
 	if err != nil {
 		return nil, err
 	}
-	if len(b) > maxPlan {
+	if len(b) > apply.MaxPlanBytes {
 		return nil, exit.Usagef("%s is too large to be a plan", name)
 	}
 	p, err := repair.Decode(b)

@@ -1,0 +1,90 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"kafsck/cli/internal/console"
+	"kafsck/internal/base/exit"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
+	"kafsck/repair"
+	"kafsck/repair/apply"
+	"kafsck/report"
+)
+
+type patchLine struct {
+	Type     string   `json:"type"` // "repair-patch"
+	Plan     string   `json:"plan"`
+	Path     string   `json:"path"`
+	Broker   *int32   `json:"broker"`
+	Dirs     []string `json:"dirs"`
+	Actions  int      `json:"actions"`
+	NewBytes int64    `json:"newBytes"`
+}
+
+// writePatches is repair apply --patches.
+func writePatches(ctx context.Context, a *console.App, plan *repair.Plan, opt apply.Options) error {
+	written, err := apply.WritePatches(ctx, plan, opt)
+	if err != nil {
+		return applyFailure(ctx, err)
+	}
+	if a.Committed(ctx); len(written.NotDone) > 0 {
+		a.Fail(exit.Findings)
+	}
+	switch {
+	case a.JSON:
+		j := a.JSONWriter("repair apply")
+		for _, f := range written.Files {
+			j.Line(patchLine{"repair-patch", plan.ID, f.Path, f.Broker, append([]string{}, f.Dirs...), f.Actions, f.NewBytes})
+		}
+		j.Summary(&report.Scope{Manifest: plan.Manifest}, a.Bits, false)
+		return j.Err()
+	case a.Quiet:
+		return nil
+	}
+	fmt.Fprintf(a.Stdout, "WRITTEN  %s in %s. No log was changed\n", words.Count(len(written.Files), "patch", "patches"), visible.Escape(opt.Out))
+	for _, x := range written.NotDone {
+		fmt.Fprintf(a.Stdout, "  left out      %s: %s\n", visible.Escape(x.ID), visible.Escape(x.Why))
+	}
+	fmt.Fprintln(a.Stdout, "\nCopy each patch to its node, and run this there while the node is stopped:")
+	for _, f := range written.Files {
+		if len(f.Dirs) == 0 {
+			f.Dirs = []string{"LOGDIR..."}
+		}
+		fmt.Fprintf(a.Stdout, "  %s\n", visible.Command(append([]string{"kafsck", "repair", "apply", f.Path}, f.Dirs...)...))
+	}
+	return nil
+}
+
+// applyPatch is repair apply PATCH LOGDIR...
+func applyPatch(ctx context.Context, a *console.App, cmd *cobra.Command, patch *apply.Patch, args []string, o *repairApplyOptions) error {
+	switch dirs := patch.Plan.Patch.Dirs; {
+	case slices.ContainsFunc([]string{"out", "patches", "link", "resume", "only", "skip", "confirm"}, cmd.Flags().Changed):
+		return exit.Usagef("%s is a patch, which is applied in place and as it is. Choose and confirm actions when you write it with --patches", args[0])
+	case len(args) == 1:
+		if len(dirs) == 0 {
+			dirs = []string{"LOGDIR..."}
+		}
+		return exit.Usagef("%s is a patch; give the log directories of its node too", args[0]).Hint("%s", visible.Command(append(o.command(args), dirs...)...))
+	}
+	a.Aftermath = console.NothingChanged
+	began, bar := time.Now(), &console.ApplyProgress{App: a}
+	done, err := patch.Apply(ctx, args[1:], apply.Options{Kafsck: version(), Progress: bar.Update, Command: o.command(args)})
+	bar.Finish()
+	if _, failed := errors.AsType[*apply.Failed](err); failed {
+		err = fmt.Errorf("%w. Nothing was changed. Collect or copy this node again, without --quick, and make a new plan", err)
+	}
+	if err != nil {
+		return applyFailure(ctx, err)
+	}
+	if !done.Complete() {
+		a.Fail(exit.Findings)
+	}
+	return printApplied(ctx, a, done, time.Since(began))
+}

@@ -1,0 +1,212 @@
+package apply
+
+import (
+	"archive/zip"
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"io"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"kafsck/internal/files/outfile"
+	"kafsck/repair"
+)
+
+// A patch is a zip file with two members. patchPlan is a plan for the directories of one node. patchData has the
+// bytes that the node lacks, and is the only input of the plan's last root.
+const patchPlan, patchData = "plan.json", "data"
+
+// Patched is what WritePatches wrote.
+type Patched struct {
+	Files   []PatchFile
+	NotDone []NotDone // the actions that are in no patch
+}
+
+// PatchFile is a patch that was written.
+type PatchFile struct {
+	repair.Patch
+	Path     string
+	Actions  int
+	NewBytes int64
+}
+
+// WritePatches writes a patch for each node that has an action to carry out, into the new directory opt.Out. It reads
+// only the bytes that go into them. Each result is verified where its patch is applied.
+func WritePatches(ctx context.Context, p *repair.Plan, opt Options) (*Patched, error) {
+	l, err := newLayout(p)
+	if err != nil {
+		return nil, err
+	}
+	if len(l.todo) == 0 {
+		return nil, nothingToDo(l)
+	}
+	x := &run{opt: opt, l: l, inPlace: true}
+	defer x.closeRoots()
+	if err := MayCreate(opt.Out, opt.KeepOut); err != nil {
+		return nil, err
+	}
+	if err := x.openDonors(ctx); err != nil {
+		return nil, err
+	}
+	dir, err := outfile.NewDir(opt.Out)
+	if err != nil {
+		return nil, err
+	}
+	defer dir.Discard()
+	carried, written := editable(p), &Patched{NotDone: l.left}
+	carried.Actions = slices.DeleteFunc(carried.Actions, func(a repair.Action) bool { return !a.Carried() })
+	for _, patch := range carried.Patches() {
+		part, pieces := partOf(carried, patch)
+		r, w := io.Pipe()
+		go func() { w.CloseWithError(x.writePatch(ctx, w, part, pieces)) }()
+		if err := errors.Join(dir.WriteFile(patch.Name, r, time.Time{}), r.Close()); err != nil {
+			return nil, err
+		}
+		written.Files = append(written.Files, PatchFile{patch, filepath.Join(opt.Out, patch.Name), len(part.Actions), lengthOf(pieces)})
+	}
+	return written, dir.Commit()
+}
+
+// openDonors opens and checks the roots whose bytes go to another node.
+func (x *run) openDonors(ctx context.Context) error {
+	for _, a := range x.l.todo {
+		to := x.l.roots[a.Root]
+		if to.New && to.Place == "" {
+			return refused("this plan creates a new directory, so it cannot become a patch; use --out; nothing was written")
+		}
+		for _, e := range a.Edits {
+			for _, piece := range e.Pieces {
+				from := x.l.roots[piece.Root]
+				if from == to || from.BesideOnNode(&to.Root) || from.fsys != nil {
+					continue
+				}
+				if from.Collected {
+					return nonsense("action %s takes bytes from %s of another node, which is not on this machine", a.ID, piece.File)
+				}
+				if err := x.openRoot(from); err != nil {
+					return err
+				}
+				if err := x.listed(from); err != nil {
+					return err
+				}
+			}
+		}
+	}
+	if err := x.checkHashes(ctx); err != nil {
+		return err
+	}
+	return x.verifyPieces(ctx)
+}
+
+// partOf returns the plan of one patch, and the pieces that its data consist of.
+func partOf(p *repair.Plan, patch repair.Patch) (part *repair.Plan, data []repair.Piece) {
+	part = new(*p)
+	part.Patch, part.Unused, part.Cost = &patch, nil, nil
+	part.Roots, part.Inputs, part.Actions, part.Left, part.Promises = nil, []repair.PlanInput{}, nil, []repair.Left{}, []repair.Promise{}
+	renumbered := func(root int) int { return slices.Index(patch.Roots, root) }
+	var used repair.Footprint
+	var ids []string
+	var size int64
+	for _, a := range p.Actions {
+		if a.Root = renumbered(a.Root); a.Root < 0 {
+			continue
+		}
+		a.Edits = slices.Clone(a.Edits)
+		for i, e := range a.Edits {
+			a.Edits[i].Pieces = nil
+			for _, piece := range e.Pieces {
+				pieces, moved := &a.Edits[i].Pieces, piece
+				if moved.Root = renumbered(piece.Root); moved.Root < 0 {
+					moved = repair.Piece{Root: len(patch.Roots), File: patchData, Position: size, Length: piece.Length}
+					data, size = append(data, piece), size+piece.Length
+				}
+				if n := len(*pieces); n > 0 && moved.Root == len(patch.Roots) && (*pieces)[n-1].Root == moved.Root {
+					(*pieces)[n-1].Length += moved.Length
+				} else {
+					*pieces = append(*pieces, moved)
+				}
+			}
+		}
+		used.Add(&a)
+		part.Actions, ids = append(part.Actions, a), append(ids, a.ID)
+	}
+	complete := map[int]bool{}
+	for i, root := range patch.Roots {
+		r := p.Roots[root]
+		r.Source = !slices.ContainsFunc(part.Actions, func(a repair.Action) bool { return a.Root == i })
+		part.Roots, complete[i] = append(part.Roots, r), dependsOnAllPartitions(part, i)
+	}
+	for _, in := range p.Inputs {
+		in.Root = renumbered(in.Root)
+		nested := strings.Contains(in.File, "/")
+		if in.Root >= 0 && (used.Uses(in.Root, in.File) || used.Touches(in.Root, in.File) || nested && complete[in.Root]) {
+			part.Inputs = append(part.Inputs, in)
+		}
+	}
+	for _, promise := range p.Promises {
+		if promise.Root = renumbered(promise.Root); promise.Root >= 0 {
+			part.Promises = append(part.Promises, promise)
+		}
+	}
+	for _, left := range p.Left {
+		if left.Root != nil {
+			left.Root = new(renumbered(*left.Root))
+		}
+		if left.Root == nil || *left.Root >= 0 {
+			part.Left = append(part.Left, left)
+		}
+	}
+	if p.Adopted != nil {
+		part.Adopted = new(*p.Adopted)
+		part.Adopted.Actions = ids
+	}
+	if p.Rebuilt != nil {
+		part.Rebuilt = new(*p.Rebuilt)
+		part.Rebuilt.Actions = ids
+	}
+	return part, data
+}
+
+// dependsOnAllPartitions reports whether a plan writes something that must have every partition of a root in it. Such
+// a plan is wrong if it was made from a copy that lacks some.
+func dependsOnAllPartitions(p *repair.Plan, root int) bool {
+	return p.Rebuilt != nil || slices.ContainsFunc(p.Actions, func(a repair.Action) bool {
+		return a.Root == root && slices.ContainsFunc(a.Edits, func(e repair.Edit) bool { return e.Op == repair.Write && slices.Contains(offsetFiles, e.File) })
+	})
+}
+
+func lengthOf(pieces []repair.Piece) (length int64) {
+	for _, p := range pieces {
+		length += p.Length
+	}
+	return length
+}
+
+// writePatch writes the data first, because the plan has their hash. They are not compressed, so that they can be read
+// at any position.
+func (x *run) writePatch(ctx context.Context, w io.Writer, part *repair.Plan, pieces []repair.Piece) error {
+	z, hash := zip.NewWriter(w), sha256.New()
+	data, err := z.CreateHeader(&zip.FileHeader{Name: patchData, Method: zip.Store})
+	if err != nil {
+		return err
+	}
+	if err := x.readPieces(ctx, io.MultiWriter(data, hash), pieces, nil); err != nil {
+		return err
+	}
+	part.Inputs = append(part.Inputs, repair.PlanInput{Root: len(part.Roots), File: patchData, Size: lengthOf(pieces), SHA256: hex.EncodeToString(hash.Sum(nil))})
+	part.Roots = append(part.Roots, repair.Root{Name: part.Patch.Name, Path: part.Patch.Name, Source: true, File: true})
+	part.Cost = Estimate(part)
+	text, err := part.Encode()
+	if err != nil {
+		return err
+	}
+	member, err := z.Create(patchPlan)
+	if err == nil {
+		_, err = member.Write(text)
+	}
+	return errors.Join(err, z.Close())
+}
