@@ -304,6 +304,14 @@ func TestReleasedBundlesOfLaterVersionsOpen(t *testing.T) {
 	})
 }
 
+func TestReleasedReceiptClosesItsIncident(t *testing.T) {
+	forEachRelease(t, releases[2:], func(t *testing.T, r release) {
+		t.Chdir(unpackReleased(t, r.fixture+"-receipt"))
+		requireExit(t, 1, "copies")
+		requireExit(t, 0, "--known lost.jsonl.receipt copies")
+	})
+}
+
 // A failure here means that a type which shards carry has lost or changed a field; see cli/internal/shard.
 func TestReleasedShardsMerge(t *testing.T) {
 	withReleasedFiles(t, releasesWithBundles, func(t *testing.T) {
