@@ -176,7 +176,11 @@ func (d *discovery) fileInput(in *input) {
 		}
 	}
 	isLog := fn.kind == KindLog && fn.suffix == NoSuffix
-	if !isLog && fn.why == "" {
+	switch {
+	case isLog:
+	case fn.kind != KindOther:
+		fn.why = "this file cannot be judged alone; give its directory"
+	case fn.why == "":
 		fn.why = "a single file that is not a .log"
 	}
 	file := d.newFile(parent, e, fn)
@@ -187,7 +191,11 @@ func (d *discovery) fileInput(in *input) {
 			d.emptyPaths = append(d.emptyPaths, PathError{in.given, errors.New("a single file of ZooKeeper; give its version-2 directory instead")})
 			return
 		}
-		d.emptyPaths = append(d.emptyPaths, PathError{in.given, errors.New("not a directory, an archive or a segment; a broker's text log needs --server-log, and kafsck dump shows Kafka's other files")})
+		why := "not a directory, an archive or a segment; a broker's text log needs --server-log, and kafsck dump shows Kafka's other files"
+		if fn.kind != KindOther {
+			why = fn.why + ", " + filepath.Dir(in.given)
+		}
+		d.emptyPaths = append(d.emptyPaths, PathError{in.given, errors.New(why)})
 		return
 	}
 	dirInfo, err := d.opt.Opener.Stat(dir)

@@ -52,6 +52,10 @@ func Discover(a *console.App, paths []string, brokers []logdir.BrokerID) (*logdi
 	if err != nil {
 		return nil, err
 	}
+	if len(c.Brokers) == 0 && len(c.Unknown) == len(paths) && len(paths) > 0 && c.Unknown[0].Kind != logdir.KindOther {
+		c.Close() // Kafka's exceptions name a checkpoint file, and people paste that path
+		return nil, fmt.Errorf("%s: %s, %s", paths[0], c.Unknown[0].Why, filepath.Dir(paths[0]))
+	}
 	if err := RefuseBundlesForVerb(a, c); err != nil {
 		c.Close()
 		return nil, err

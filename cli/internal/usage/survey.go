@@ -125,12 +125,11 @@ func Survey(ctx context.Context, inc *incident.Incident, opt Options) (*Report, 
 func (r *Report) addCluster(cl *incident.Cluster) {
 	topics, first := map[string]*Topic{}, len(r.Replicas)
 	for _, b := range cl.Brokers {
-		node := &Node{Ref: cl.BrokerRefs[b], Cluster: cl}
+		node := &Node{Ref: cl.BrokerRefs[b], Cluster: cl, RanUntilMs: max(0, cl.Disks[b].Newest.UnixMilli())}
 		r.Nodes = append(r.Nodes, node)
 		for _, d := range b.Dirs {
 			disk := newDisk(node, d)
 			r.Disks = append(r.Disks, disk)
-			node.RanUntilMs = max(node.RanUntilMs, d.NewestModTime.UnixMilli())
 			for _, p := range d.Partitions {
 				node.Indexes += mappedIndexes(p)
 				if !r.Selects(p.Topic, p.Partition) || disk.addUnusedDirectory(p) {

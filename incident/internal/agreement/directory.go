@@ -24,7 +24,8 @@ func Of(p *model.Partition, c *model.Copy) (kind model.Disagreement, certain boo
 	}
 	// ZooKeeper records a change before a broker writes it to disk.
 	afterZooKeeper := func(f *logdir.File) bool {
-		return c.Hot() && (f == nil || f.ModTime.Add(clockSkew).UnixMilli() >= cl.State.EndTimeMs)
+		written := c.Disk.Window.Times.Of(f)
+		return c.Hot() && (written.IsZero() || written.Add(clockSkew).UnixMilli() >= cl.State.EndTimeMs)
 	}
 	_, deleting := cl.ZooKeeper.PendingDeletes[p.Topic]
 	current, last := currentTopic(cl.State, p.Topic), p.Metadata.Last()

@@ -79,7 +79,7 @@ func copiedAt(p *model.Partition) int64 {
 		if !slices.ContainsFunc(p.ReadableLive(), func(c *model.Copy) bool { return c.Disk == d }) {
 			continue
 		}
-		if d.Newest.IsZero() || model.WhyTimesLost(b, d) != "" {
+		if d.Newest.IsZero() || d.Window.Times.WhyNone != "" {
 			return -1
 		}
 		at = max(at, d.Newest.UnixMilli()+model.CopySlack.Milliseconds())

@@ -20,7 +20,7 @@ func dropStaleWatermarks(p *model.Partition) {
 // if the copy kept it: then it is no later than the newest record and the end of the disk's
 // metadata.
 func olderThanTopic(p *model.Partition, c *model.Copy) bool {
-	file := c.Log.HighWatermarkFile.ModTime
+	file := c.Disk.Window.Times.Of(c.Log.HighWatermarkFile)
 	if file.IsZero() {
 		return false
 	}
@@ -28,11 +28,11 @@ func olderThanTopic(p *model.Partition, c *model.Copy) bool {
 	if k := p.Metadata.Part; k != nil && len(k.Changes) > 0 && !k.Changes[0].FromSnapshot && !k.Changes[0].Uncertain && written < k.Changes[0].TimeMs-model.ClockMargin.Milliseconds() {
 		return true
 	}
-	meta := c.Log.Partition.MetaFile
-	if meta == nil || meta.ModTime.IsZero() || !file.Before(meta.ModTime) {
+	meta := c.Disk.Window.Times.Of(c.Log.Partition.MetaFile)
+	if !file.Before(meta) {
 		return false
 	}
-	made := meta.ModTime.UnixMilli()
+	made := meta.UnixMilli()
 	m := c.Disk.Metadata
 	return c.Log.MaxTimestamp >= made && (m == nil || made <= m.EndTimeMs)
 }

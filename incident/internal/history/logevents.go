@@ -158,7 +158,7 @@ func (t *Timeline) holes(p *model.Partition, c *model.Copy) error {
 // files adds the times of a copy's own files.
 func (t *Timeline) files(p *model.Partition, c *model.Copy) {
 	row := func(kind string, f *logdir.File, says string) {
-		if f == nil || f.ModTime.IsZero() || t.dirs[c.Disk] {
+		if c.Disk.Window.Times.Of(f).IsZero() {
 			return
 		}
 		e := event(p.Cluster, kind)
@@ -249,14 +249,13 @@ func (t *Timeline) logDirs() {
 	for _, cl := range t.inc.Clusters {
 		for _, b := range cl.Brokers {
 			d, ref := cl.Disks[b], cl.BrokerRefs[b]
-			if why := model.WhyTimesLost(b, d); why != "" {
-				t.dirs[d] = true
+			if why := d.Window.Times.WhyNone; why != "" {
 				t.note("file times of broker %s are left out: %s", ref.Name, why)
 				continue
 			}
 			for _, ld := range b.Dirs {
 				for f := range ld.AllFiles() {
-					if f.Kind != logdir.KindCleanShutdown || f.ModTime.IsZero() {
+					if f.Kind != logdir.KindCleanShutdown || d.Window.Times.Of(f).IsZero() {
 						continue
 					}
 					e := event(cl, TimeFile)

@@ -88,14 +88,13 @@ type Timeline struct {
 	inc    *model.Inputs
 	events []TimelineEvent
 	names  map[model.ClusterPartition]string // partitions that were added, with their topic id
-	dirs   map[*model.Disk]bool
 	ids    map[*model.Cluster]*History
 }
 
 // NewTimeline starts a timeline with the events of the histories.
 func NewTimeline(inc *model.Inputs, histories []*History, opt TimelineOptions) *Timeline {
 	opt.ToMs = cmp.Or(opt.ToMs, math.MaxInt64)
-	t := &Timeline{opt: opt, inc: inc, names: map[model.ClusterPartition]string{}, dirs: map[*model.Disk]bool{}, ids: map[*model.Cluster]*History{}}
+	t := &Timeline{opt: opt, inc: inc, names: map[model.ClusterPartition]string{}, ids: map[*model.Cluster]*History{}}
 	for _, h := range histories {
 		t.ids[h.Cluster] = h
 		if h.State != nil {

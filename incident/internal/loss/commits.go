@@ -2,6 +2,7 @@ package loss
 
 import (
 	"fmt"
+	"math"
 	"slices"
 
 	"kafsck/commitment"
@@ -308,6 +309,8 @@ func copyTime(c *model.Copy) int64 {
 		return d.Metadata.EndTimeMs
 	} else if !d.Newest.IsZero() {
 		return d.Newest.UnixMilli()
+	} else if d.Window.Times.WhyNone != "" {
+		return math.MaxInt64 // like a copy that got the times of its making, which follow all its records
 	}
 	return -1
 }

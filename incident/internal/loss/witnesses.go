@@ -132,8 +132,8 @@ func datedWatermark(p *model.Partition, c *model.Copy) *commitment.HighWatermark
 	w := &commitment.HighWatermark{Copy: c.Index, Broker: c.Broker.ID, Value: *c.Log.HighWatermark, FileTime: commitment.FileTime{Began: map[int32]int64{}}}
 	if f := c.Log.HighWatermarkFile; f != nil {
 		w.Source = f.Path
-		if !f.ModTime.IsZero() {
-			w.WrittenMs, w.Dated = f.ModTime.UnixMilli(), true
+		if written := c.Disk.Window.Times.Of(f); !written.IsZero() {
+			w.WrittenMs, w.Dated = written.UnixMilli(), true
 		}
 	}
 	if m := c.Disk.Metadata; m != nil && m.EndTimeMs > 0 && (!w.Dated || w.WrittenMs > m.EndTimeMs) {

@@ -77,9 +77,6 @@ func listCopies(cl *model.Cluster) (copies []*pendingCopy) {
 		}
 		cl.Disks[b], cl.BrokerRefs[b] = disk, ref
 		for _, d := range b.Dirs {
-			if d.NewestModTime.After(disk.Newest) {
-				disk.Newest = d.NewestModTime
-			}
 			if d.Metadata != nil {
 				copies = append(copies, &pendingCopy{MetadataDir: model.MetadataDir{Broker: ref, Dir: d.Metadata}, disk: disk})
 			}

@@ -2,6 +2,7 @@ package reader
 
 import (
 	"slices"
+	"time"
 
 	"kafsck/incident/internal/agreement"
 	"kafsck/incident/internal/ensemble"
@@ -53,14 +54,17 @@ func Open(inc *model.Inputs) {
 func findWindows(inc *model.Inputs, cl *model.Cluster) {
 	var nodes []copywindow.Node
 	for _, b := range cl.Brokers {
-		nodes = append(nodes, copywindow.Node{Broker: b, Metadata: cl.Disks[b].Metadata})
+		n := copywindow.Node{Broker: b, Metadata: cl.Disks[b].Metadata}
+		n.Times = copywindow.JudgeFileTimes(n, time.Now())
+		nodes = append(nodes, n)
 	}
 	for i, w := range copywindow.Find(nodes, cl.State) {
 		b := cl.Brokers[i]
 		if inc.Options.Stopped && w.State != copywindow.Running && !copywindow.SeenRunning(b) {
 			w = copywindow.Window{State: copywindow.Stopped, LostPower: true}
 		}
-		cl.Disks[b].Window = w
+		w.Times = nodes[i].Times
+		cl.Disks[b].Window, cl.Disks[b].Newest = w, w.Times.Newest
 		if w.Hot() {
 			inc.HotCopies = append(inc.HotCopies, model.HotCopy{Broker: cl.BrokerRefs[b], FromMs: w.FromMs, ToMs: w.ToMs, Why: w.Why, Proved: w.State == copywindow.Running})
 		}

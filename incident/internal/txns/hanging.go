@@ -91,7 +91,10 @@ func copiedMs(c *model.Copy) int64 {
 		return max(ms, m.EndTimeMs)
 	}
 	if !c.Disk.Newest.IsZero() {
-		ms = max(ms, c.Disk.Newest.UnixMilli())
+		return max(ms, c.Disk.Newest.UnixMilli())
+	}
+	if c.Disk.Window.Times.WhyNone != "" {
+		return -1
 	}
 	return ms
 }

@@ -14,6 +14,7 @@
 //   - Running: metadata copied more than 9 seconds later (the session timeout) shows that it never went down. Or it
 //     was serving, and was copied within an hour of such a broker.
 //
-// File times are optional. If they were kept, a log that was modified after its checkpoint and still lacks the
+// File times are optional, and [FileTimes] rejects those that cannot be true.
+// If they were kept, a log that was modified after its checkpoint and still lacks the
 // checkpointed offsets has lost them, whatever the broker was doing.
 package copywindow

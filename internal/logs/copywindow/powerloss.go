@@ -67,7 +67,7 @@ func lostPower(samples []sample, history *clusterstate.State) []bool {
 			short++
 			partitions[t.dir.Name()], uneven = true, uneven || t.longest.End > t.End
 			// Rounding preserves the order of two file times, so no slack is needed here.
-			if below && w.fileTimes && t.segment.Log.ModTime.After(checkpoint.File.ModTime) {
+			if below && w.fileTimes && s.Times.after(t.segment.Log, checkpoint.File, 0) {
 				certain++
 			} else if t.TimeMs < moment-longBefore || t.Torn { // a copy rarely catches half an append
 				old++

@@ -161,20 +161,20 @@ func (s sample) window() Window {
 	if len(s.tails) == 0 {
 		return Window{}
 	}
-	w := Window{State: Consistent, fileTimes: s.keptFileTimes()}
+	w := Window{State: Consistent, Times: s.Times, fileTimes: s.keptFileTimes()}
 	metadataMs := s.metadataEndMs()
 	var written, short []int64
 	checkpointMs := int64(0)
 	for _, t := range s.tails {
 		ms := t.TimeMs
-		if w.fileTimes {
-			ms = min(ms, t.segment.Log.ModTime.UnixMilli()) // a producer's clock may be ahead
+		if modified := s.Times.Of(t.segment.Log); w.fileTimes && !modified.IsZero() {
+			ms = min(ms, modified.UnixMilli()) // a producer's clock may be ahead
 		}
 		written = append(written, ms)
 		checkpoint := t.dir.LogDir.HighWatermarks
 		watermark, ok := checkpoint.Line(t.dir)
 		if ok && w.fileTimes {
-			checkpointMs = max(checkpointMs, checkpoint.File.ModTime.UnixMilli())
+			checkpointMs = max(checkpointMs, s.Times.Of(checkpoint.File).UnixMilli())
 		}
 		if t.Torn {
 			continue // a torn tail suggests a full disk or a crash; a copy rarely catches half an append
@@ -223,7 +223,7 @@ func (s sample) window() Window {
 // or most of the sampled logs, were last modified at the time of their last batch.
 func (s sample) keptFileTimes() bool {
 	agrees := func(segment *logdir.Segment, ms int64) bool {
-		apart := segment.Log.ModTime.UnixMilli() - ms
+		apart := s.Times.Of(segment.Log).UnixMilli() - ms
 		return -slack <= apart && apart <= slack
 	}
 	for _, d := range s.Broker.Dirs {

@@ -3,6 +3,7 @@ package copywindow
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"kafsck/internal/admin/clusterstate"
 	"kafsck/kraft"
@@ -46,6 +47,7 @@ type Window struct {
 	// LostPower marks a Stopped broker that went down together with the others and lost
 	// unflushed writes, whether or not the metadata recorded it.
 	LostPower bool
+	Times     FileTimes
 
 	fileTimes bool // the copy kept modification times
 	busy      bool // many logs were still being written at the end of the window
@@ -72,7 +74,7 @@ func (w Window) MayBeLater(ms int64) bool {
 
 // WrittenAfter reports whether file times prove that a was modified after b.
 func (w Window) WrittenAfter(a, b *logdir.File) bool {
-	return w.fileTimes && a.ModTime.UnixMilli() > b.ModTime.UnixMilli()+slack
+	return w.fileTimes && w.Times.after(a, b, slack*time.Millisecond)
 }
 
 func (w *Window) include(ms int64) {
@@ -89,6 +91,7 @@ func (w *Window) include(ms int64) {
 type Node struct {
 	Broker   *logdir.Broker
 	Metadata *kraft.Log // its own copy of the metadata log, nil without one
+	Times    FileTimes
 }
 
 // Find returns the window of each node of a cluster. history is the newest cluster metadata, or nil.

@@ -198,14 +198,15 @@ func (c *snapshotComparison) finish() {
 }
 
 // expired reports whether the broker may have forgotten a producer before it wrote the snapshot f. If the file has
-// no modification time, the answer is yes.
+// no modification time, or one long before the producer's last batch, which cannot be true, the answer is yes.
 func (w *Watcher) expired(f *logdir.File, p *Producer) bool {
 	if p.open() {
 		// A producer with an open transaction never expires. But in an incomplete log, the transaction may only
 		// appear open because its marker is gone.
 		return !w.state.Complete
 	}
-	return f.ModTime.IsZero() || f.ModTime.Sub(time.UnixMilli(p.Timestamp)) >= producerExpiry
+	idle := f.ModTime.Sub(time.UnixMilli(p.Timestamp))
+	return idle <= -producerExpiry || idle >= producerExpiry
 }
 
 // contradiction compares a snapshot entry with p, the state rebuilt from the batches. p is nil if the log has no
