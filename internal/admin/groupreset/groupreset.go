@@ -59,6 +59,20 @@ func (r Reader) ID() string {
 // AtRisk reports whether the group may turn out to need a reset.
 func (r Reader) AtRisk() bool { return r.Risk != Safe }
 
+// WithFork returns the reader for a log that has the lost records up to fork in their place again.
+// reused says that lost offsets remain after that.
+func (r Reader) WithFork(fork int64, reused bool) Reader {
+	if fork <= r.Fork || r.Position < 0 {
+		return r
+	}
+	if r.Fork = fork; r.Position <= fork && r.Risk != Safe {
+		if r.Risk = Safe; reused {
+			r.Risk = Open
+		}
+	}
+	return r
+}
+
 // Position is a group's current position on the running cluster.
 type Position struct {
 	Offset int64 // -1 if the group has no position

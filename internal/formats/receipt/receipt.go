@@ -42,6 +42,8 @@ type Partition struct {
 	Crashes []Crash `json:"crashes,omitempty"`
 	// Resets are the groups that --reset-groups has dealt with.
 	Resets []groupreset.Done `json:"resets,omitempty"`
+	// Twice are the offsets at which a restore has added a second copy of a record.
+	Twice []int64 `json:"twice,omitempty"`
 }
 
 // Crash is identified by the broker processes that ended, such as "3@247".
@@ -119,7 +121,7 @@ const (
 	Internal    Outcome = "internal"    // it belongs to one of Kafka's own topics
 	Marker      Outcome = "marker"      // it is a transaction marker
 	Aborted     Outcome = "aborted"     // its transaction was aborted
-	Uncommitted Outcome = "uncommitted" // its transaction was never committed
+	Uncommitted Outcome = "uncommitted" // no commit of its transaction was found
 	Undecided   Outcome = "undecided"   // it depends on a transaction whose outcome is not known
 	Missing     Outcome = "missing"     // it has yet to be sent
 )

@@ -15,6 +15,7 @@ type rules struct {
 	Writers     []string
 	TestSupport []string
 	Forbidden   map[string]string
+	Networked   []string
 	Libraries   map[string][]string
 }
 
@@ -99,7 +100,7 @@ func (r *rules) checkImports(t *tree, p *pkg, f *file) []string {
 			continue
 		}
 		for forbidden, remedy := range r.Forbidden {
-			if below(path, forbidden) && !support {
+			if below(path, forbidden) && !support && !(below(path, "net") && slices.Contains(r.Networked, p.name)) {
 				bad = append(bad, fmt.Sprintf("%s: imports %s: %s", f.name, path, remedy))
 			}
 		}

@@ -96,6 +96,9 @@ var product = rules{
 		"net":       "kafsck talks to no network",
 	},
 
+	// Networked packages may use the standard library's network code all the same.
+	Networked: []string{"cmd/kafsck-restore/internal/clientconfig"},
+
 	// Libraries names each module outside the standard library with the
 	// packages that may use it, so that a library can be replaced in one
 	// place. Both paths cover everything below them.
@@ -104,6 +107,7 @@ var product = rules{
 		"github.com/pierrec/lz4/v4":                  {"batch", "internal/testing/logtest"},
 		"github.com/fxamacker/cbor/v2":               {"cli/internal/shard"},
 		"github.com/twmb/franz-go":                   {"cmd/kafsck-restore/internal/restore", "cmd/kafsck-restore/internal/cluster", "cmd/kafsck-restore/internal/clientconfig"},
+		"github.com/jcmturner/gokrb5/v8":             {"cmd/kafsck-restore/internal/clientconfig"},
 		"github.com/magiconair/properties":           {"cmd/kafsck-restore/internal/clientconfig"},
 		"github.com/pavlo-v-chernykh/keystore-go/v4": {"cmd/kafsck-restore/internal/clientconfig"},
 		"github.com/youmark/pkcs8":                   {"cmd/kafsck-restore/internal/clientconfig"},

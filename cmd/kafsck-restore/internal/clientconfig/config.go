@@ -1,17 +1,15 @@
 // Package clientconfig reads the client properties that Kafka's tools take with --command-config.
 //
-// It supports TLS, mutual TLS, and SASL with PLAIN or SCRAM, and refuses any other property by its
-// name. No error contains a value from the file that could be a secret.
+// It supports TLS, mutual TLS, and SASL with PLAIN, SCRAM, OAUTHBEARER or Kerberos. It ignores the
+// properties that cannot matter, and refuses the other security properties by name. No error
+// contains a value from the file that could be a secret.
 package clientconfig
 
 import (
 	"bytes"
 	"errors"
-	"fmt"
 	"io"
-	"maps"
 	"os"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -20,7 +18,6 @@ import (
 	"github.com/magiconair/properties"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"kafsck/internal/base/words"
 	"kafsck/internal/files/textfile"
 )
 
@@ -29,15 +26,14 @@ type Config struct {
 	Options []kgo.Opt
 	// Protocol is the value of security.protocol.
 	Protocol string
-	// Unused are the properties that Protocol has no use for.
-	Unused []string
+	// Ignored names what the file has that is not used.
+	Ignored []string
 }
 
-// supported are the properties besides those of TLS and SASL.
-var supported = []string{"security.protocol", "bootstrap.servers", "client.id", "request.timeout.ms"}
+// LoginError is a failure to get a token or a ticket, before a broker has seen it.
+type LoginError struct{ Cause, Advice string }
 
-// implied are properties with the values that describe what a restore does anyway.
-var implied = map[string][]string{"acks": {"all", "-1"}, "enable.idempotence": {"true"}, "client.dns.lookup": {"use_all_dns_ips"}}
+func (e *LoginError) Error() string { return e.Cause }
 
 // maxFile bounds a properties file or a key store, in bytes.
 const maxFile = 16 << 20
@@ -51,11 +47,11 @@ func Load(path string) (*Config, error) {
 	if err != nil {
 		return nil, err
 	}
-	s, err := parse(data)
+	s, err := parse(data, properties.ISO_8859_1)
 	if err != nil {
 		return nil, err
 	}
-	if err := s.refuseUnsupported(); err != nil {
+	if err := s.resolve(slices.Concat(general, tlsProperties, saslProperties, oauthProperties, []string{serviceKey})); err != nil {
 		return nil, err
 	}
 	c := &Config{Protocol: strings.ToUpper(s.get("security.protocol", "PLAINTEXT"))}
@@ -80,26 +76,27 @@ func Load(path string) (*Config, error) {
 }
 
 // secure adds the options for TLS and SASL that the protocol asks for.
-func (c *Config) secure(s settings) error {
-	for _, layer := range []struct {
-		used   bool
-		names  []string
-		option func() (kgo.Opt, error)
-	}{
-		{strings.HasSuffix(c.Protocol, "SSL"), tlsProperties, s.tlsOption},
-		{strings.HasPrefix(c.Protocol, "SASL"), saslProperties, s.saslOption},
-	} {
-		if !layer.used {
-			c.Unused = append(c.Unused, slices.DeleteFunc(slices.Clone(layer.names), func(name string) bool { return s[name] == "" })...)
-			continue
-		}
-		option, err := layer.option()
+func (c *Config) secure(s settings) (err error) {
+	used, layers := general, []string{"security"}
+	if strings.HasSuffix(c.Protocol, "SSL") {
+		dialer, err := s.tlsDialer()
 		if err != nil {
 			return err
 		}
-		c.Options = append(c.Options, option)
+		c.Options, used, layers = append(c.Options, kgo.Dialer(dialer.dial)), slices.Concat(used, tlsProperties), append(layers, "ssl")
 	}
-	return nil
+	if strings.HasPrefix(c.Protocol, "SASL") {
+		mechanism, err := s.mechanism()
+		if err != nil {
+			return err
+		}
+		used = slices.Concat(used, saslProperties, []string{serviceKey}, slices.DeleteFunc(slices.Clone(oauthProperties), func(name string) bool {
+			return name == handlerKey && mechanism.Name() != "OAUTHBEARER" // it would supply other credentials
+		}))
+		c.Options, layers = append(c.Options, kgo.SASL(mechanism)), append(layers, "sasl")
+	}
+	c.Ignored, err = s.sortOut(used, layers)
+	return err
 }
 
 func readFile(path string) ([]byte, error) {
@@ -119,7 +116,7 @@ func readFile(path string) ([]byte, error) {
 	return nil, err
 }
 
-func parse(data []byte) (settings, error) {
+func parse(data []byte, encoding properties.Encoding) (settings, error) {
 	text, err := textfile.NewReader(bytes.NewReader(data))
 	if err != nil {
 		return nil, err
@@ -128,8 +125,8 @@ func parse(data []byte) (settings, error) {
 	if err != nil {
 		return nil, err
 	}
-	// Kafka reads ISO 8859-1. A file with a byte order mark says that it is something else.
-	loader := properties.Loader{Encoding: properties.ISO_8859_1, DisableExpansion: true}
+	// A byte order mark overrides the encoding in which Kafka would read the file.
+	loader := properties.Loader{Encoding: encoding, DisableExpansion: true}
 	if !bytes.Equal(decoded, data) {
 		loader.Encoding = properties.UTF8
 	}
@@ -151,28 +148,4 @@ func (s settings) get(name, otherwise string) string {
 		return otherwise
 	}
 	return s[name]
-}
-
-// propertyName matches what is safe to print. A line that was meant to continue the one before it
-// is read as a property, and its "name" may be a password.
-var propertyName = regexp.MustCompile(`^[a-z]+(\.[a-z][a-z0-9-]*)+$|^(acks|retries)$`)
-
-func (s settings) refuseUnsupported() error {
-	var names []string
-	for _, name := range slices.Sorted(maps.Keys(s)) {
-		switch {
-		case slices.Contains(slices.Concat(supported, tlsProperties, saslProperties), name), slices.Contains(implied[name], s[name]):
-		case propertyName.MatchString(name) && (s[name] != "" || strings.HasPrefix(name, "ssl.") || strings.HasPrefix(name, "sasl.")):
-			names = append(names, name)
-		default:
-			return errors.New("a line is not a Kafka property. To continue a value on the next line, end the line with a backslash")
-		}
-	}
-	if len(names) == 0 {
-		return nil
-	}
-	if err := s.checkMechanism(); err != nil && s["sasl.mechanism"] != "" {
-		return err // the cause of most of the others
-	}
-	return fmt.Errorf("%s %s not supported. Use a copy of the file without %s", words.Some(names, 20), words.Plural(len(names), "is", "are"), words.Plural(len(names), "it", "them"))
 }

@@ -46,7 +46,7 @@ func selfSigned() (*ecdsa.PrivateKey, *x509.Certificate) {
 }
 
 // handshake connects, in memory, to a server that has and demands the given certificate.
-func handshake(client *tls.Config, host string, key *ecdsa.PrivateKey, c *x509.Certificate) error {
+func handshake(client *tls.Config, key *ecdsa.PrivateKey, c *x509.Certificate) error {
 	a, b := net.Pipe()
 	defer a.Close()
 	served := make(chan error, 1)
@@ -55,7 +55,6 @@ func handshake(client *tls.Config, host string, key *ecdsa.PrivateKey, c *x509.C
 		served <- tls.Server(b, &tls.Config{Certificates: []tls.Certificate{{Certificate: [][]byte{c.Raw}, PrivateKey: key}},
 			ClientAuth: tls.RequireAndVerifyClientCert, ClientCAs: poolOf([]*x509.Certificate{c}), MaxVersion: tls.VersionTLS12}).Handshake()
 	}()
-	client.ServerName = host
 	a.SetDeadline(time.Now().Add(time.Minute))
 	if err := tls.Client(&draining{a}, client).Handshake(); err != nil {
 		return err
@@ -99,11 +98,11 @@ func TestEveryKindOfStoreGivesMutualTLS(t *testing.T) {
 			write(t, must(pkcs12.Modern.Encode(key, certificate, nil, secret)))) + "ssl.truststore.password=" + secret + "\nssl.keystore.password=" + secret,
 	} {
 		connect := func(text, host string, key *ecdsa.PrivateKey, c *x509.Certificate) error {
-			config, err := must(parse([]byte(text))).tlsConfig()
+			dialer, err := parsed(text).tlsDialer()
 			if err != nil {
 				return err
 			}
-			return handshake(config, host, key, c)
+			return handshake(dialer.configFor(host), key, c)
 		}
 		anyHost := text + "\nssl.endpoint.identification.algorithm=\n"
 		if err := errors.Join(connect(text, "broker", key, certificate), connect(anyHost, "other", key, certificate)); err != nil {
@@ -130,8 +129,8 @@ func TestJAAS(t *testing.T) {
 		`password="a\\"b\\\\${c}" username=u;`:            `a"b\${c}`,
 		`username="u" password="\u00fc";`:                 "ü",
 	} {
-		s := must(parse([]byte("sasl.jaas.config : org.apache.kafka.common.security.plain.PlainLoginModule required " + text)))
-		if options, err := parseJAAS(s["sasl.jaas.config"]); err != nil || options["username"] != "u" || options["password"] != want {
+		s := parsed("sasl.jaas.config : org.apache.kafka.common.security.plain.PlainLoginModule required " + text)
+		if _, options, err := parseJAAS(s["sasl.jaas.config"]); err != nil || options["username"] != "u" || options["password"] != want {
 			t.Errorf("%s: %v, %v", text, options, err)
 		}
 	}
@@ -140,17 +139,18 @@ func TestJAAS(t *testing.T) {
 func TestTheRestIsRefusedByName(t *testing.T) {
 	const sasl = "security.protocol=SASL_SSL\nsasl.mechanism=PLAIN\nsasl.jaas.config=a.PlainLoginModule required username=\"u\""
 	for text, want := range map[string]string{
-		"security.protocol=SASL_SSL": "GSSAPI",
-		"sasl.mechanism=OAUTHBEARER\nsasl.login.callback.handler.class=" + secret: "OAUTHBEARER",
-		"ssl.cipher.suites=" + secret + "\nacks=1":                                "acks and ssl.cipher.suites",
-		"security.protocol=" + secret:                                             "security.protocol",
-		"security.protocol=SSL\nssl.keystore.type=PKCS11":                         "ssl.keystore.type",
-		"security.protocol=SSL\nssl.truststore.location=/no/such/file":            "/no/such/file",
-		sasl + "\n  password=\"" + secret + "\";":                                 "backslash",
-		sasl + " password=\\\n\n" + secret:                                        "backslash",
-		sasl + " password=\"" + secret + "\"":                                     "semicolon",
-		sasl + " password=\"" + secret + "\\uZZ\";":                               `\u`,
-		strings.Replace(sasl, "Plain", "Krb5", 1) + ";":                           "Krb5LoginModule",
+		"security.protocol=SASL_SSL\nsasl.mechanism=AWS_MSK_IAM":                        "AWS_MSK_IAM",
+		"security.protocol=SSL\nssl.cipher.suites=" + secret + "\nsecurity.providers=a": "security.providers and ssl.cipher.suites",
+		sasl + " password=p;\nsasl.login.callback.handler.class=" + secret:              "sasl.login.callback.handler.class",
+		secret:                        "no Kafka property",
+		"security.protocol=" + secret: "security.protocol",
+		"security.protocol=SSL\nssl.keystore.type=PKCS11":              "ssl.keystore.type",
+		"security.protocol=SSL\nssl.truststore.location=/no/such/file": "/no/such/file",
+		sasl + "\n  password=\"" + secret + "\";":                      "backslash",
+		sasl + " password=\\\n\n" + secret:                             "backslash",
+		sasl + " password=\"" + secret + "\"":                          "semicolon",
+		sasl + " password=\"" + secret + "\\uZZ\";":                    `\u`,
+		strings.Replace(sasl, "Plain", "Krb5", 1) + ";":                "Krb5LoginModule",
 	} {
 		if _, err := Load(write(t, []byte(text))); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), secret) {
 			t.Errorf("%q: %v", text, err)

@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"github.com/pavlo-v-chernykh/keystore-go/v4"
-	"github.com/youmark/pkcs8"
 	"software.sslmate.com/src/go-pkcs12"
 )
 
@@ -128,8 +127,8 @@ func readPEM(data []byte, keyPassword *string) (key any, certificates []*x509.Ce
 			certificates = append(certificates, certificate)
 		case keyPassword == nil || !strings.HasSuffix(kind, "PRIVATE KEY"):
 		case kind == "ENCRYPTED PRIVATE KEY":
-			if key, err = pkcs8.ParsePKCS8PrivateKey(der, []byte(*keyPassword)); err != nil {
-				return nil, nil, errors.New(errKeyPassword.Error() + "; only PBES2 encryption is supported")
+			if key, err = decryptKey(der, *keyPassword); err != nil {
+				return nil, nil, err
 			}
 		default:
 			if key, err = parseKey(der); err != nil {

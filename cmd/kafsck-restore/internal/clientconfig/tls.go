@@ -1,14 +1,15 @@
 package clientconfig
 
 import (
+	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"net"
 	"slices"
 	"strings"
-
-	"github.com/twmb/franz-go/pkg/kgo"
+	"time"
 )
 
 var tlsProperties = []string{
@@ -17,13 +18,14 @@ var tlsProperties = []string{
 	"ssl.endpoint.identification.algorithm", "ssl.protocol", "ssl.enabled.protocols",
 }
 
-func (s settings) tlsOption() (kgo.Opt, error) {
-	config, err := s.tlsConfig()
-	return kgo.DialTLSConfig(config), err
+// tlsDialer opens connections that are verified by Java's rules.
+type tlsDialer struct {
+	config  *tls.Config
+	anyHost bool // ssl.endpoint.identification.algorithm is empty
 }
 
-func (s settings) tlsConfig() (config *tls.Config, err error) {
-	config = &tls.Config{}
+func (s settings) tlsDialer() (d *tlsDialer, err error) {
+	config := &tls.Config{}
 	if config.MinVersion, config.MaxVersion, err = s.versions(); err != nil {
 		return nil, err
 	}
@@ -42,25 +44,53 @@ func (s settings) tlsConfig() (config *tls.Config, err error) {
 	if identity != nil {
 		config.Certificates = []tls.Certificate{*identity}
 	}
-	switch algorithm, set := s["ssl.endpoint.identification.algorithm"]; {
-	case set && algorithm == "":
-		// Only the host name goes unchecked: the chain is verified here instead.
-		config.InsecureSkipVerify = true
-		config.VerifyConnection = func(state tls.ConnectionState) error { return verifyChain(state.PeerCertificates, config.RootCAs) }
-	case set && !strings.EqualFold(algorithm, "https"):
+	algorithm, set := s["ssl.endpoint.identification.algorithm"]
+	if algorithm != "" && !strings.EqualFold(algorithm, "https") {
 		return nil, errors.New("ssl.endpoint.identification.algorithm must be https or empty")
 	}
-	return config, nil
+	return &tlsDialer{config, set && algorithm == ""}, nil
 }
 
-func verifyChain(chain []*x509.Certificate, roots *x509.CertPool) error {
+func (d *tlsDialer) dial(ctx context.Context, network, address string) (net.Conn, error) {
+	host, _, err := net.SplitHostPort(address)
+	if err != nil {
+		return nil, err
+	}
+	dialer := tls.Dialer{NetDialer: &net.Dialer{Timeout: 10 * time.Second}, Config: d.configFor(host)}
+	return dialer.DialContext(ctx, network, address)
+}
+
+// configFor replaces Go's verification with verify, since Go has no setting for a name in the CN.
+func (d *tlsDialer) configFor(host string) *tls.Config {
+	config := d.config.Clone()
+	config.ServerName, config.InsecureSkipVerify = host, true
+	config.VerifyConnection = func(state tls.ConnectionState) error {
+		if err := d.verify(state.PeerCertificates, host); err != nil {
+			return &tls.CertificateVerificationError{UnverifiedCertificates: state.PeerCertificates, Err: err}
+		}
+		return nil
+	}
+	return config
+}
+
+// verify checks the chain as Go does, and the name as Java's HostnameChecker does: the CN stands
+// for a host name, never for an address, and only if the certificate has no DNS name.
+func (d *tlsDialer) verify(chain []*x509.Certificate, host string) error {
 	if len(chain) == 0 {
-		return errors.New("the broker sent no certificate")
+		return errors.New("the server sent no certificate")
 	}
-	if _, err := chain[0].Verify(x509.VerifyOptions{Roots: roots, Intermediates: poolOf(chain[1:])}); err != nil {
-		return &tls.CertificateVerificationError{UnverifiedCertificates: chain, Err: err}
+	leaf := *chain[0]
+	paths, err := leaf.Verify(x509.VerifyOptions{Roots: d.config.RootCAs, Intermediates: poolOf(chain[1:])})
+	if err != nil || d.anyHost {
+		return err
 	}
-	return nil
+	// Verify has not held the CN against the names to which a CA is limited.
+	limited := func(c *x509.Certificate) bool { return len(c.PermittedDNSDomains)+len(c.ExcludedDNSDomains) > 0 }
+	unlimited := slices.ContainsFunc(paths, func(path []*x509.Certificate) bool { return !slices.ContainsFunc(path, limited) })
+	if len(leaf.DNSNames) == 0 && unlimited {
+		leaf.DNSNames = []string{leaf.Subject.CommonName}
+	}
+	return leaf.VerifyHostname(host)
 }
 
 func poolOf(certificates []*x509.Certificate) *x509.CertPool {

@@ -7,8 +7,10 @@
 package cluster
 
 import (
+	"bytes"
 	"context"
 	"crypto/tls"
+	"crypto/x509"
 	"encoding/base64"
 	"errors"
 	"fmt"
@@ -20,6 +22,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"kafsck/cmd/kafsck-restore/internal/clientconfig"
 )
 
 // Client is a connection to a cluster.
@@ -54,8 +58,10 @@ type Topic struct {
 	Err        error
 	id         [16]byte
 	Partitions map[int32]Partition
-	operations int32
-	configs    map[string]string
+	// NotIdempotent means that the brokers are older than Kafka 2.8, and deny this user IdempotentWrite.
+	NotIdempotent bool
+	operations    int32
+	configs       map[string]string
 }
 
 // Partition is the state of a partition when its topic was described.
@@ -74,14 +80,24 @@ func (t *Topic) ID() string {
 
 // Denied returns those of the operations Read and Write that the broker says are not allowed.
 func (t *Topic) Denied() (names []string) {
-	const notReported = -1 << 31
 	for name, op := range map[string]kmsg.ACLOperation{"Read": kmsg.ACLOperationRead, "Write": kmsg.ACLOperationWrite} {
-		if t.operations != notReported && t.operations&(1<<op) == 0 {
+		if denies(t.operations, op) {
 			names = append(names, name)
 		}
 	}
 	slices.Sort(names)
 	return names
+}
+
+func denies(operations int32, op kmsg.ACLOperation) bool {
+	const notReported = -1 << 31
+	return operations != notReported && operations&(1<<op) == 0
+}
+
+// lacks reports whether a broker is too old for a kind of request.
+func lacks(ctx context.Context, broker kmsg.Requestor, key kmsg.Key) bool {
+	versions, err := kmsg.NewPtrApiVersionsRequest().RequestWith(ctx, broker)
+	return err == nil && !slices.ContainsFunc(versions.ApiKeys, func(k kmsg.ApiVersionsResponseApiKey) bool { return k.ApiKey == key.Int16() })
 }
 
 // Config returns the value of a setting, or "".
@@ -107,9 +123,11 @@ func (c *Client) Describe(ctx context.Context, names []string) (clusterID string
 	if metadata.ClusterID != nil {
 		clusterID = *metadata.ClusterID
 	}
+	// Only Kafka 2.3 to 2.7 answer with the operations on the cluster, and only to a user who may describe it.
+	notIdempotent := metadata.Version >= 8 && metadata.Version <= 10 && metadata.AuthorizedOperations != 0 && denies(metadata.AuthorizedOperations, kmsg.ACLOperationIdempotentWrite)
 	topics = map[string]*Topic{}
 	for _, name := range names {
-		topics[name] = &Topic{Name: name, Err: kerr.UnknownTopicOrPartition}
+		topics[name] = &Topic{Name: name, Err: kerr.UnknownTopicOrPartition, NotIdempotent: notIdempotent}
 	}
 	configs := kmsg.NewPtrDescribeConfigsRequest()
 	for _, m := range metadata.Topics {
@@ -150,7 +168,7 @@ func (c *Client) Describe(ctx context.Context, names []string) (clusterID string
 
 func (c *Client) metadata(ctx context.Context, names ...string) (*kmsg.MetadataResponse, error) {
 	request := kmsg.NewPtrMetadataRequest()
-	request.Topics, request.IncludeTopicAuthorizedOperations = []kmsg.MetadataRequestTopic{}, true
+	request.Topics, request.IncludeTopicAuthorizedOperations, request.IncludeClusterAuthorizedOperations = []kmsg.MetadataRequestTopic{}, true, true
 	for _, name := range names {
 		request.Topics = append(request.Topics, kmsg.MetadataRequestTopic{Topic: &name})
 	}
@@ -178,12 +196,20 @@ func Pause(ctx context.Context, d time.Duration) error {
 
 // Advice says what to check after the first request to a cluster has failed.
 func Advice(err error) string {
-	_, certificate := errors.AsType[*tls.CertificateVerificationError](err)
+	certificate, _ := errors.AsType[*tls.CertificateVerificationError](err)
+	login, _ := errors.AsType[*clientconfig.LoginError](err)
+	weak := func(c *x509.Certificate) bool {
+		return (c.SignatureAlgorithm == x509.SHA1WithRSA || c.SignatureAlgorithm == x509.ECDSAWithSHA1) && !bytes.Equal(c.RawIssuer, c.RawSubject)
+	}
 	switch {
-	case certificate:
+	case login != nil:
+		return login.Advice
+	case certificate != nil && slices.ContainsFunc(certificate.UnverifiedCertificates, weak):
+		return "The broker's certificate is signed with SHA-1, which this program does not accept. " + clientconfig.UsePutBack
+	case certificate != nil:
 		return "Check the trust store in --command-config, and that the broker's certificate names this host"
 	case errors.Is(err, kerr.SaslAuthenticationFailed):
-		return "Check the user name and the password in --command-config"
+		return "Check the credentials in --command-config"
 	case errors.Is(err, kerr.UnsupportedSaslMechanism):
 		return "Set sasl.mechanism in --command-config to one that this listener has"
 	case strings.Contains(err.Error(), "dial tcp"):

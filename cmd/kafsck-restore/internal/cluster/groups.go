@@ -30,6 +30,9 @@ type Group struct {
 // ErrActive is the coordinator's refusal to move a group that has members.
 var ErrActive = errors.New("the group has members")
 
+// IsGroupDenied reports whether an error is the lack of a permission on a group.
+func IsGroupDenied(err error) bool { return errors.Is(err, kerr.GroupAuthorizationFailed) }
+
 // ActiveGroups returns the ids of the groups that have members. Groups that the user may not list, or whose
 // coordinator does not answer, are missing; their coordinator still refuses a reset.
 func (c *Client) ActiveGroups(ctx context.Context) map[string]bool {

@@ -66,6 +66,19 @@ func (l *Log) Bounds(ctx context.Context, unreplicated bool) (start, end int64, 
 	return start, end, err
 }
 
+// FirstSince returns the offset of the first record with a timestamp of at least ms, or the high watermark.
+func (l *Log) FirstSince(ctx context.Context, ms int64) (int64, error) {
+	start, end, err := l.Bounds(ctx, false)
+	if err != nil || ms < 0 {
+		return start, err
+	}
+	offset, err := l.listOffset(ctx, ms, false)
+	if offset < 0 {
+		offset = end
+	}
+	return offset, err
+}
+
 func (l *Log) listOffset(ctx context.Context, which int64, unreplicated bool) (offset int64, err error) {
 	partition := kmsg.NewListOffsetsRequestTopicPartition()
 	partition.Partition, partition.Timestamp = l.number, which
@@ -88,9 +101,9 @@ func (l *Log) listOffset(ctx context.Context, which int64, unreplicated bool) (o
 	return offset, err
 }
 
-// EndOfEpoch returns the offset at which the first leader epoch after the given one begins, or -1
-// if the leader does not know.
-func (l *Log) EndOfEpoch(ctx context.Context, epoch int32) (offset int64, err error) {
+// EndOfEpoch returns the offset at which the first leader epoch after the given one begins, and the
+// epoch that ends there. Both are -1 if the leader does not know.
+func (l *Log) EndOfEpoch(ctx context.Context, epoch int32) (offset int64, ended int32, err error) {
 	partition := kmsg.NewOffsetForLeaderEpochRequestTopicPartition()
 	partition.Partition, partition.LeaderEpoch = l.number, epoch
 	request := kmsg.NewPtrOffsetForLeaderEpochRequest()
@@ -104,10 +117,11 @@ func (l *Log) EndOfEpoch(ctx context.Context, epoch int32) (offset int64, err er
 		if len(response.Topics) != 1 || len(response.Topics[0].Partitions) != 1 {
 			return errNoAnswer
 		}
-		offset = response.Topics[0].Partitions[0].EndOffset
-		return kerr.ErrorForCode(response.Topics[0].Partitions[0].ErrorCode)
+		p := &response.Topics[0].Partitions[0]
+		offset, ended = p.EndOffset, p.LeaderEpoch
+		return kerr.ErrorForCode(p.ErrorCode)
 	})
-	return offset, err
+	return offset, ended, err
 }
 
 // Producer is what the leader remembers of a producer.
@@ -126,8 +140,7 @@ func (l *Log) Producers(ctx context.Context) (list []Producer, err error) {
 	err = l.atLeader(ctx, func(leader *kgo.Broker) error {
 		response, err := request.RequestWith(ctx, leader)
 		if err != nil {
-			if versions, e := kmsg.NewPtrApiVersionsRequest().RequestWith(ctx, leader); e == nil &&
-				!slices.ContainsFunc(versions.ApiKeys, func(k kmsg.ApiVersionsResponseApiKey) bool { return k.ApiKey == request.Key() }) {
+			if lacks(ctx, leader, kmsg.DescribeProducers) {
 				return nil
 			}
 			return err
@@ -144,13 +157,16 @@ func (l *Log) Producers(ctx context.Context) (list []Producer, err error) {
 }
 
 // TransactionRuns reports whether a coordinator still has a transaction of a producer session open
-// in this partition. It is false if that may not be asked.
+// in this partition, or may have because one is away. It is false if that may not be asked.
 func (l *Log) TransactionRuns(ctx context.Context, producerID int64, epoch int16) bool {
 	list := kmsg.NewPtrListTransactionsRequest()
 	list.ProducerIDFilters, list.StateFilters = []int64{producerID}, []string{"Ongoing", "PrepareCommit"}
-	listed, _ := list.RequestWith(ctx, l.client.Kafka)
+	listed, err := list.RequestWith(ctx, l.client.Kafka)
 	if listed == nil || len(listed.TransactionStates) == 0 {
-		return false
+		if err != nil && lacks(ctx, l.client.Kafka, kmsg.ListTransactions) {
+			return false
+		}
+		return err != nil || listed.ErrorCode != 0 || l.client.coordinatorIsOffline(ctx)
 	}
 	describe := kmsg.NewPtrDescribeTransactionsRequest()
 	describe.TransactionalIDs = []string{listed.TransactionStates[0].TransactionalID}
@@ -164,6 +180,19 @@ func (l *Log) TransactionRuns(ctx context.Context, producerID int64, epoch int16
 		return x.Topic == l.topic.Name && slices.Contains(x.Partitions, l.number)
 	})
 }
+
+// coordinatorIsOffline reports whether a partition of __transaction_state has no leader. No broker lists its transactions.
+func (c *Client) coordinatorIsOffline(ctx context.Context) bool {
+	metadata, err := c.metadata(ctx, "__transaction_state")
+	return err != nil || len(metadata.Topics) == 1 &&
+		slices.ContainsFunc(metadata.Topics[0].Partitions, func(p kmsg.MetadataResponseTopicPartition) bool { return p.Leader < 0 })
+}
+
+// fetchByName is a Fetch request in the last version that names its topics. Brokers offer later ones
+// even if inter.broker.protocol.version leaves their topics without ids.
+type fetchByName struct{ *kmsg.FetchRequest }
+
+func (fetchByName) MaxVersion() int16 { return 12 }
 
 // Fetched is a part of a log, including aborted and open transactions.
 type Fetched struct {
@@ -187,13 +216,18 @@ func (l *Log) Fetch(ctx context.Context, offset int64) (Fetched, error) {
 	request := kmsg.NewPtrFetchRequest()
 	request.MaxBytes = fetchBytes
 	request.Topics = []kmsg.FetchRequestTopic{{Topic: l.topic.Name, TopicID: l.topic.id, Partitions: []kmsg.FetchRequestTopicPartition{partition}}}
+	var versioned kmsg.Request = request
+	if l.topic.ID() == "" {
+		versioned = fetchByName{request}
+	}
 	got := Fetched{From: offset}
 	err := l.atLeader(ctx, func(leader *kgo.Broker) error {
-		response, err := request.RequestWith(ctx, leader)
-		if err == nil {
-			err = kerr.ErrorForCode(response.ErrorCode)
-		}
+		answer, err := leader.Request(ctx, versioned)
 		if err != nil {
+			return err
+		}
+		response := answer.(*kmsg.FetchResponse)
+		if err := kerr.ErrorForCode(response.ErrorCode); err != nil {
 			return err
 		}
 		if len(response.Topics) == 0 && response.ThrottleMillis > 0 {
@@ -228,22 +262,25 @@ type UncertainError struct{ Err error }
 func (e *UncertainError) Error() string { return e.Err.Error() }
 func (e *UncertainError) Unwrap() error { return e.Err }
 
-// Append writes one batch and returns its first offset, once all in-sync replicas have it. The
-// batch's sequence numbers make repeating the request harmless. A request that is under way is
-// not abandoned when ctx ends, so that its result is known.
+// MayPass reports whether the cause can go away by itself.
+func (e *UncertainError) MayPass() bool { return mayPass(e.Err) }
+
+// Append writes one batch and returns its first offset, once all in-sync replicas have it. It repeats
+// the request only after a refusal which shows that nothing was written. A request that is under way
+// is not abandoned when ctx ends, so that its result is known.
 func (l *Log) Append(ctx context.Context, batch []byte) (offset int64, err error) {
 	request := kmsg.NewPtrProduceRequest()
 	request.Topics = []kmsg.ProduceRequestTopic{{Topic: l.topic.Name, TopicID: l.topic.id,
 		Partitions: []kmsg.ProduceRequestTopicPartition{{Partition: l.number, Records: batch}}}}
-	uncertain := false
+	var uncertain error
 	err = l.atLeader(ctx, func(leader *kgo.Broker) error {
 		response, err := request.RequestWith(context.WithoutCancel(ctx), leader)
 		if err == nil && (len(response.Topics) != 1 || len(response.Topics[0].Partitions) != 1) {
 			err = errNoAnswer
 		}
 		if err != nil {
-			uncertain = true
-			return err
+			uncertain = err
+			return nil
 		}
 		p := &response.Topics[0].Partitions[0]
 		offset, err = p.BaseOffset, kerr.ErrorForCode(p.ErrorCode)
@@ -251,15 +288,18 @@ func (l *Log) Append(ctx context.Context, batch []byte) (offset int64, err error
 		case kerr.OutOfOrderSequenceNumber, kerr.DuplicateSequenceNumber:
 			return ErrOutOfSequence
 		case kerr.RequestTimedOut, kerr.NotEnoughReplicasAfterAppend, kerr.NotLeaderForPartition, kerr.KafkaStorageError, kerr.UnknownServerError:
-			uncertain = true
+			uncertain = err
+			return nil
+		case kerr.ClusterAuthorizationFailed:
+			return fmt.Errorf("%w Brokers before Kafka 2.8 ask for IdempotentWrite on the cluster", err)
 		}
 		if err != nil && p.ErrorMessage != nil && *p.ErrorMessage != "" {
 			return fmt.Errorf("%w (%s)", err, *p.ErrorMessage)
 		}
 		return err
 	})
-	if err != nil && uncertain && !errors.Is(err, ErrOutOfSequence) {
-		err = &UncertainError{err}
+	if uncertain != nil {
+		err = &UncertainError{uncertain}
 	}
 	return offset, err
 }

@@ -98,8 +98,8 @@ func (s *session) run(ctx context.Context) (code int, err error) {
 		if config, err = clientconfig.Load(s.commandConfig); err != nil {
 			return 0, &exit.Failure{Bits: exit.Usage, Err: fmt.Errorf("--command-config %s: %w", s.commandConfig, err)}
 		}
-		if len(config.Unused) > 0 {
-			s.note("security.protocol is %s, so these are not used: %s", config.Protocol, strings.Join(config.Unused, ", "))
+		if len(config.Ignored) > 0 {
+			s.note("%s: ignored, because a restore over %s has no use for them: %s", s.commandConfig, config.Protocol, words.Some(config.Ignored, maxRows))
 		}
 	}
 	earlier, err := s.readReceipt()

@@ -222,6 +222,7 @@ func TestAFailedCheckSendsNothing(t *testing.T) {
 		"topic":     {change: func(r *export.Record) { r.Partition = "gone-0" }, mention: "gone"},
 		"partition": {change: func(r *export.Record) { r.Partition = "t-4" }, mention: "partition 4"},
 		"size":      {setting: "max.message.bytes=1000", change: func(r *export.Record) { r.Value, r.Codec = noise, batch.Zstd }, mention: "--add-config max.message.bytes="},
+		"format":    {setting: "message.format.version=0.10.2-IV0", mention: "message.format.version"},
 		"key":       {setting: "cleanup.policy=compact", change: func(r *export.Record) { r.Key = nil }, mention: "without a key"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -79,7 +79,7 @@ Flags:
 Exit codes:
   0   the checks passed; with --execute, nothing is left to do
   1   some records were held back, because the outcome of a transaction is not known;
-      or a group could not be reset
+      a group could not be reset; or a record is in the log twice
   2   an input or the cluster failed; the output says what was written
   4   a check failed, and nothing was written
   64  the command line is wrong
@@ -92,7 +92,7 @@ func newFlags(o *options) *pflag.FlagSet {
 	f.StringSliceVar(&o.bootstrap, "bootstrap-server", nil, "`HOST:PORT` of one or more brokers, separated by commas; required")
 	f.BoolVar(&o.execute, "execute", false, "send the records")
 	f.BoolVar(&o.resetGroups, "reset-groups", false, "with --execute, also rewind the stopped groups that have skipped records or would skip them")
-	f.StringVar(&o.commandConfig, "command-config", "", "`FILE` with Kafka's client properties for TLS, mutual TLS, PLAIN and SCRAM")
+	f.StringVar(&o.commandConfig, "command-config", "", "`FILE` with Kafka's client properties for TLS and SASL")
 	f.StringSliceVar(&o.topics, "topic", nil, "restore only topics that match `GLOB`; may be repeated")
 	f.StringVar(&o.toTopic, "to-topic", "", "send the records of one topic to the existing `TOPIC` instead")
 	f.Func("rate", "send at most `N` records a second", func(s string) error {

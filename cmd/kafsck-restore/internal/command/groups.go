@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"kafsck/cmd/kafsck-restore/internal/cluster"
 	"kafsck/cmd/kafsck-restore/internal/restore"
 	"kafsck/internal/admin/groupreset"
 	"kafsck/internal/base/visible"
@@ -78,7 +79,7 @@ func groupState(g *restore.Group) string {
 	}
 	switch {
 	case g.Err != nil:
-		return "not reset; " + g.Err.Error()
+		return "not reset; " + g.Err.Error() + words.If(cluster.IsGroupDenied(g.Err), " A reset needs Read on the group.", "")
 	case g.Moved:
 		return "moved back in " + words.Some(moves, 3)
 	case len(moves) > 0:

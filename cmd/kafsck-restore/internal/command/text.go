@@ -102,7 +102,10 @@ func (s *session) result(written *receipt.Receipt) (out []string, code int) {
 	if sent == 0 {
 		headline = "no record needed to be sent"
 	}
-	if open > 0 {
+	twice, where := s.twice()
+	if twice > 0 {
+		headline, code = "DUPLICATES  "+words.Count(twice, "record is", "records are")+" in the log twice; "+headline+words.If(open > 0, ", and "+words.Comma(open)+" held back", ""), exit.Findings
+	} else if open > 0 {
 		headline, code = "INCOMPLETE  "+words.If(sent > 0, headline+"; ", "")+words.Count(open, "record was", "records were")+" held back", exit.Findings
 	} else if left := s.groupsLeft(); left > 0 {
 		headline, code = "INCOMPLETE  "+headline+"; "+words.Count(left, "group was", "groups were")+" not reset", exit.Findings
@@ -110,6 +113,10 @@ func (s *session) result(written *receipt.Receipt) (out []string, code int) {
 		headline = "RESTORED  " + headline
 	}
 	out = slices.Concat([]string{headline}, s.table(), s.warnings(), s.groupLines(), []string{""})
+	if twice > 0 {
+		out = append(out, paragraph("", "The second copies are at "+words.Some(where, 5)+"; the receipt lists all. A request arrived late, or another program sent the same records. "+
+			"Kafka cannot remove them, so tell the owners of the data.")...)
+	}
 	var rewritten int64
 	for p := range s.restore.All() {
 		rewritten += p.Rewritten
@@ -135,6 +142,16 @@ func (s *session) result(written *receipt.Receipt) (out []string, code int) {
 		return append(out, "Next: "+s.sameCommand()), code
 	}
 	return append(out, s.confirmation()...), code
+}
+
+// twice counts the second copies, and says where they are.
+func (s *session) twice() (n int, where []string) {
+	for p := range s.restore.All() {
+		if offsets := p.Twice(); len(offsets) > 0 {
+			n, where = n+len(offsets), append(where, p.Lost.Name()+" "+words.Offsets(offsets[0], offsets[len(offsets)-1]+1))
+		}
+	}
+	return n, where
 }
 
 func partlySaved(r *receipt.Receipt) (partitions int) {
@@ -238,7 +255,7 @@ var notSent = []struct {
 	{receipt.Undecided, "undecided", "undecided"},
 	{receipt.Superseded, "key overwritten since", "keys overwritten since"},
 	{receipt.Replaced, "older value", "older values"},
-	{receipt.Uncommitted, "never committed", "never committed"},
+	{receipt.Uncommitted, "with no commit found", "with no commit found"},
 	{receipt.Aborted, "aborted", "aborted"},
 	{receipt.Marker, "marker", "markers"},
 	{receipt.Internal, "internal record", "internal records"},

@@ -110,20 +110,20 @@ func (p *Partition) keyedOutcome(i int32) (receipt.Outcome, int64) {
 		return receipt.Restored, e.now
 	case i != k.last:
 		return receipt.Replaced, none
-	case p.superseded(k):
+	case p.superseded(k), p.newerElsewhere(e.key):
 		return receipt.Superseded, none
 	case k.copy != none && stands:
 		return receipt.Present, p.entries[k.copy].now
-	case k.inOpen:
+	case k.inOpen, p.elsewhere[e.key].open > 0:
 		return receipt.Undecided, none
 	}
 	return receipt.Missing, none
 }
 
-// Overtaken returns the offsets of other producers' values that one of our records has replaced.
+// Overtaken returns the places of other producers' values that one of our records has replaced.
 // That happens if someone writes a key between our last look at the log and our append. Their
 // value is the right one, and has to be written again.
-func (p *Partition) Overtaken() (offsets []int64, undecided bool) {
+func (p *Partition) Overtaken() (places []Place, undecided bool) {
 	for i := range p.keys {
 		k := &p.keys[i]
 		if k.last == none || k.copy == none || p.entries[k.copy].found != restored {
@@ -133,14 +133,20 @@ func (p *Partition) Overtaken() (offsets []int64, undecided bool) {
 		if r, ok := p.rewritten[int32(i)]; ok && r.offset > ours {
 			ours, body = r.offset, r.body
 		}
-		switch {
+		switch x := p.elsewhere[int32(i)]; {
 		case k.other > ours:
 		case k.inOpen && p.openBefore(int32(i), ours):
 			undecided = true
-		case k.other != none && p.superseded(k) && body != k.otherBody:
-			offsets = append(offsets, k.other)
+		case k.other != none && p.superseded(k):
+			if body != k.otherBody {
+				places = append(places, Place{Here, k.other})
+			}
+		case x.open > 0:
+			undecided = true
+		case body != x.body && p.overtakenElsewhere(int32(i), ours):
+			places = append(places, x.Place)
 		}
 	}
-	slices.Sort(offsets)
-	return offsets, undecided
+	slices.SortFunc(places, func(a, b Place) int { return cmp.Compare(a.Offset, b.Offset) })
+	return places, undecided
 }

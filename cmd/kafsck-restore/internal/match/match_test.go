@@ -142,13 +142,13 @@ func TestOvertaken(t *testing.T) {
 	theirs := func(text string) rec { return rec{text: text, by: stranger} }
 	for name, c := range map[string]struct {
 		live []rec
-		want []int64
+		want []Place
 	}{
 		"theirs came after ours":   {live: []rec{ours, theirs("a=2")}},
-		"theirs came first":        {live: []rec{theirs("a=2"), ours}, want: []int64{fork}},
+		"theirs came first":        {live: []rec{theirs("a=2"), ours}, want: []Place{{Here, fork}}},
 		"it was written again":     {live: []rec{theirs("a=2"), ours, {text: "a=2", by: rewriter}}},
-		"that was overtaken too":   {live: []rec{theirs("a=2"), ours, theirs("a=3"), {text: "a=2", by: rewriter}}, want: []int64{fork + 2}},
-		"theirs committed later":   {live: []rec{{text: "a=2", by: stranger, state: export.Open}, ours, {by: stranger, marker: export.Committed}}, want: []int64{fork}},
+		"that was overtaken too":   {live: []rec{theirs("a=2"), ours, theirs("a=3"), {text: "a=2", by: rewriter}}, want: []Place{{Here, fork + 2}}},
+		"theirs committed later":   {live: []rec{{text: "a=2", by: stranger, state: export.Open}, ours, {by: stranger, marker: export.Committed}}, want: []Place{{Here, fork}}},
 		"they have written it now": {live: []rec{theirs("a=2"), ours, theirs("a=3")}},
 	} {
 		if got, _ := replayLog(t, lost, c.live, true, false).Overtaken(); !slices.Equal(got, c.want) {

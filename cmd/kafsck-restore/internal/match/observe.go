@@ -76,10 +76,27 @@ func (p *Partition) observeOwn(s *seen) {
 		p.noteOther(s.key, s.position(), s.body)
 		return
 	}
+	if p.isSecondCopy(i, s) {
+		p.Twice = append(p.Twice, s.offset)
+	}
+	p.ownSequence = max(p.ownSequence, s.sequence)
 	if p.firstOwn == none && !p.Compacted {
 		p.firstOwn, p.ownBefore = i, s.sequence
 	}
 	p.noteCopy(i, s.offset, restored)
+}
+
+// isSecondCopy reports whether the log had entry i before the Writer's record s. A sender that has not
+// seen its first copy repeats a sequence number; without that, s is an equal record of another export.
+func (p *Partition) isSecondCopy(i int32, s *seen) bool {
+	switch e := &p.entries[i]; {
+	case e.key != none && p.keys[e.key].copy != i:
+		return false // an older value came in between
+	case e.found == present:
+		return !s.appendTime
+	default:
+		return e.found == restored && s.sequence <= p.ownSequence
+	}
 }
 
 // expected returns the entry that the Writer sends next, if s equals it. That is the usual case,

@@ -42,8 +42,10 @@ type Partition struct {
 	byBody, byContent, bySequence, byPosition *index
 	next                                      int // the first entry that the Writer may not have sent yet
 
-	keys      []key                    // sorted by sum; only if Compacted
-	rewritten map[int32]rewrite        // by key
+	keys      []key               // sorted by sum; only if Compacted
+	rewritten map[int32]rewrite   // by key
+	elsewhere map[int32]elsewhere // by key; see Topic
+	written   []written
 	marks     []mark                   // only if not Redirected
 	open      map[int64][]*transaction // lost records without a marker, by producer id
 	pending   map[int64]*liveTransaction
@@ -55,6 +57,10 @@ type Partition struct {
 	firstOwn   int32 // the entry of the Writer's first record in the log, or none
 	ownBefore  int32 // how many records the Writer had sent before that one
 	Unexpected int   // records of the Writer that equal no lost record
+	// ownSequence is the highest sequence number of the Writer so far.
+	ownSequence int32
+	// Twice are the offsets at which the Writer has added a second copy of a lost record.
+	Twice []int64
 }
 
 type sum = xxh3.Uint128
@@ -128,7 +134,8 @@ type mark struct {
 // Load takes in the count lost records of a partition.
 func Load(records iter.Seq2[*lostfile.Record, error], count int, o Options) (*Partition, error) {
 	p := &Partition{Options: o, entries: make([]entry, 0, count), firstOwn: none, lowest: math.MaxInt64,
-		rewritten: map[int32]rewrite{}, open: map[int64][]*transaction{}, pending: map[int64]*liveTransaction{}, producers: map[int64]*producer{}}
+		rewritten: map[int32]rewrite{}, elsewhere: map[int32]elsewhere{}, ownSequence: none,
+		open: map[int64][]*transaction{}, pending: map[int64]*liveTransaction{}, producers: map[int64]*producer{}}
 	if o.Compacted {
 		p.keys = make([]key, 0, count)
 	}

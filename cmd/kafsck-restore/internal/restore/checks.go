@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -42,7 +43,11 @@ const (
 	CheckKey        Check = "key"
 	CheckRetention  Check = "retention"
 	CheckReplicas   Check = "replicas"
+	CheckFormat     Check = "format"
 )
+
+// formatBefore2 matches the values of message.format.version that stand for the message formats 0 and 1.
+var formatBefore2 = regexp.MustCompile(`^0\.(8|9|10)\b`)
 
 func hasPolicy(t *cluster.Topic, policy string) bool {
 	return strings.Contains(t.Config("cleanup.policy"), policy)
@@ -52,7 +57,7 @@ func isCompacted(t *cluster.Topic) bool { return hasPolicy(t, "compact") }
 
 // sizeLimit is the largest batch that a topic accepts. A batch must fit in one segment.
 func sizeLimit(t *cluster.Topic) int64 {
-	return min(t.Number("max.message.bytes", maxBatchBytes), t.Number("segment.bytes", math.MaxInt32), t.Number("internal.segment.bytes", math.MaxInt32))
+	return min(t.Number("max.message.bytes", 1<<20), t.Number("segment.bytes", math.MaxInt32), t.Number("internal.segment.bytes", math.MaxInt32))
 }
 
 // checkIdentity makes sure that these are the cluster and the topics of the export, and that they may be used.
@@ -100,6 +105,8 @@ func (r *Restore) identityProblem(t *Topic) (Check, string) {
 		return CheckPermission, "This user may not read the topic's settings. " + needed
 	case live.Err != nil:
 		return CheckTopic, "The cluster cannot describe it: " + live.Err.Error()
+	case live.NotIdempotent:
+		return CheckPermission, "This user lacks IdempotentWrite on the cluster, which brokers before Kafka 2.8 ask for."
 	case len(live.Denied()) > 0:
 		return CheckPermission, "This user lacks " + words.List(live.Denied()) + " on the topic. " + needed
 	}
@@ -141,6 +148,9 @@ func (a *planned) add(b planned) {
 
 // measure fills in p.planned.
 func (p *Partition) measure() error {
+	if p.log == nil {
+		return nil
+	}
 	limit := sizeLimit(p.topic.Live)
 	i := -1
 	for r, err := range p.Lost.Records() {
@@ -197,6 +207,10 @@ func (r *Restore) checkLimits(t *Topic) {
 		if limit := live.Number(setting, math.MaxInt64); all.largest > limit {
 			note(&r.Problems, CheckSize, setting, all.largest+all.largest/10, "A record needs %s bytes, and %s is %s.", words.Comma(all.largest), setting, words.Comma(limit))
 		}
+	}
+	if format := live.Config("message.format.version"); formatBefore2.MatchString(format) {
+		note(&r.Problems, CheckFormat, "", 0, "message.format.version is %s, which has no producer ids, so the records could not be written exactly once. "+
+			"Send them to a topic of format 0.11 or later with --to-topic, or use PutBack.java.", format)
 	}
 	if t.Compacted && all.keyless > 0 {
 		note(&r.Problems, CheckKey, "", 0, "The topic is compacted, so it rejects the %s without a key. Send them to another topic with --to-topic.", words.Count(all.keyless, "record", "records"))

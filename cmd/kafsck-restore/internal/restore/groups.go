@@ -9,6 +9,7 @@ import (
 
 	"kafsck/cmd/kafsck-restore/internal/cluster"
 	"kafsck/internal/admin/groupreset"
+	"kafsck/internal/formats/receipt"
 )
 
 // Group is a group of the export, judged by its positions on the live cluster.
@@ -114,6 +115,9 @@ func (r *Restore) judge(ctx context.Context, g *Group) error {
 	for i := range g.readers {
 		x := &g.readers[i]
 		x.live = live[x.place]
+		if x.Reader, err = x.partition.narrowed(ctx, x.Reader, r.client.Log(x.place.Topic, x.place.Number)); err != nil {
+			return &PartitionError{x.partition.Lost.Name(), err}
+		}
 		to, ok := x.Target(x.live)
 		if !ok {
 			continue
@@ -128,6 +132,32 @@ func (r *Restore) judge(ctx context.Context, g *Group) error {
 		}
 	}
 	return nil
+}
+
+// narrowed corrects a reader of the export for the lost records that are back at their own offsets,
+// after a repair or another election. Their offsets were not reused.
+func (p *Partition) narrowed(ctx context.Context, x groupreset.Reader, log *cluster.Log) (groupreset.Reader, error) {
+	fork, err := p.liveFork(ctx, log, x.Fork)
+	reused := slices.ContainsFunc(p.Lost.Described.Ranges, func(l receipt.Loss) bool { return l.To == nil || *l.To > fork })
+	return x.WithFork(fork, reused), err
+}
+
+// liveFork returns the offset up to which the live log has the lost records from a fork on in their place.
+// A leader epoch has one writer, so the log has them as far as it has their epoch.
+func (p *Partition) liveFork(ctx context.Context, log *cluster.Log, fork int64) (int64, error) {
+	for _, l := range p.Lost.Described.Ranges {
+		if l.From == nil || *l.From > fork || l.To != nil && *l.To <= fork || len(l.Epochs) == 0 || slices.Max(l.Epochs) < 0 {
+			continue
+		}
+		end, epoch, err := log.EndOfEpoch(ctx, slices.Max(l.Epochs))
+		if err != nil {
+			return fork, err
+		}
+		if slices.Contains(l.Epochs, epoch) {
+			fork = max(fork, end)
+		}
+	}
+	return fork, nil
 }
 
 func (x *groupReader) done(to int64, moved bool) groupreset.Done {

@@ -21,7 +21,7 @@ type Partition struct {
 	// the offsets of the last of them.
 	Sent             int64
 	LastOld, LastNew int64
-	// InDoubt counts the records of a request whose result could not be learned.
+	// InDoubt counts the records of a request that was not answered, and may still arrive.
 	InDoubt int64
 	// Rewritten counts the values of other producers that were written again, because they arrived
 	// just before a lost value of the same key.
@@ -77,7 +77,7 @@ func (p *Partition) plan(ctx context.Context, unreplicated bool) (err error) {
 	}
 	if !options.Redirected && epoch >= 0 {
 		// The fork is below the first lost offset if the export lacks the first part of the loss.
-		epochEnd, err := p.log.EndOfEpoch(ctx, epoch)
+		epochEnd, _, err := p.log.EndOfEpoch(ctx, epoch)
 		if err != nil {
 			return err
 		}
@@ -93,7 +93,7 @@ func (p *Partition) plan(ctx context.Context, unreplicated bool) (err error) {
 		p.records.Deleted(start, func(offset int64, epoch int32) int64 { return earlierOffset(earlier, offset, epoch) })
 	}
 	p.open = p.openAtFork(producers)
-	return p.measure()
+	return nil
 }
 
 // redirected reports whether the records go to another topic than they came from.
@@ -118,17 +118,22 @@ func (p *Partition) readToEnd(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	unexpected := p.records.Unexpected
+	unexpected, restored := p.records.Unexpected, p.Outcomes()[receipt.Restored]
 	if err := p.reader.readTo(ctx, end, p.run.client.Patience); err != nil {
 		return err
 	}
 	if p.Sent > 0 && p.records.Unexpected > unexpected {
 		return fmt.Errorf("%d records were read back with different content; is a proxy changing them, or is another export being restored?", p.records.Unexpected-unexpected)
 	}
+	p.topic.siblings.written(p, p.reader.position-1)
 	p.records.ReadBack(max(start, p.reader.deletedBelow))
-	p.InDoubt = 0
 	p.decide(ctx)
-	return nil
+	if arrived := min(p.Outcomes()[receipt.Restored]-restored, p.InDoubt); arrived > 0 {
+		p.Sent, p.InDoubt = p.Sent+arrived, 0
+		p.LastOld, p.LastNew = p.lastRestored()
+		p.run.Progress.Sent.Add(arrived)
+	}
+	return p.topic.siblings.inform(ctx, p, true)
 }
 
 // waits reports whether the partition cannot be finished before a transaction ends.
@@ -153,11 +158,11 @@ func (p *Partition) restore(ctx context.Context) error {
 	if p.log == nil {
 		return nil
 	}
-	fewest := int64(p.records.Len()) + 1
+	fewest, progressed := int64(p.records.Len())+1, time.Now()
 	for round := 0; round < maxRounds; round++ {
 		missing := p.Outcomes()[receipt.Missing]
 		if missing < fewest {
-			fewest, round = missing, 0
+			fewest, round, progressed = missing, 0, time.Now()
 		}
 		overtaken, _ := p.records.Overtaken()
 		var err error
@@ -169,13 +174,20 @@ func (p *Partition) restore(ctx context.Context) error {
 		default:
 			err = p.send(ctx)
 		}
-		if err != nil && !errors.Is(err, cluster.ErrOutOfSequence) {
+		forgotten, _ := errors.AsType[*forgottenError](err)
+		if uncertain, ok := errors.AsType[*cluster.UncertainError](err); ok && uncertain.MayPass() && time.Since(progressed) < p.run.client.Patience {
+			// The pause lets a request that the broker has queued reach the log.
+			err, round = cluster.Pause(ctx, min(p.run.client.Patience/1000+time.Since(progressed)/10, time.Second)), round-1
+		}
+		if err == nil || forgotten != nil || errors.Is(err, cluster.ErrOutOfSequence) {
+			err = p.readToEnd(ctx)
+		}
+		if err != nil {
 			p.settle(ctx)
 			return err
 		}
-		if err := p.readToEnd(ctx); err != nil {
-			p.settle(ctx)
-			return err
+		if forgotten != nil {
+			p.reader.sequences[forgotten.producerID] = 0
 		}
 	}
 	return errors.New("the sent records do not appear in the log, or other producers keep writing faster")
@@ -192,19 +204,20 @@ func (p *Partition) settle(ctx context.Context) {
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), min(settleTime, p.run.client.Patience))
 	defer cancel()
-	before, inDoubt := p.Outcomes()[receipt.Restored], p.InDoubt
 	if p.readToEnd(ctx) != nil {
 		return
-	}
-	if inDoubt > 0 && p.Outcomes()[receipt.Restored] == before {
-		p.InDoubt = inDoubt // the request may still arrive
-	} else if inDoubt > 0 {
-		p.Sent += inDoubt
-		p.LastOld, p.LastNew = p.lastRestored()
 	}
 	if overtaken, _ := p.records.Overtaken(); len(overtaken) > 0 {
 		_ = p.rewrite(ctx, overtaken)
 	}
+}
+
+// Twice returns the offsets at which a restore has added a second copy of a record.
+func (p *Partition) Twice() []int64 {
+	if p.records == nil {
+		return nil
+	}
+	return p.records.Twice
 }
 
 func (p *Partition) lastRestored() (old, now int64) {

@@ -15,10 +15,16 @@ import (
 	"kafsck/cmd/kafsck-restore/internal/match"
 )
 
+// observer takes in a live log.
+type observer interface {
+	Observe(*match.Live)
+	ObserveMarker(producerID int64, producerEpoch int16, offset int64, leaderEpoch int32, commit bool)
+}
+
 // reader shows a live log to package match, each record once.
 type reader struct {
 	log      *cluster.Log
-	records  *match.Partition
+	observer observer
 	progress *Progress
 	position int64 // the next offset to read
 	// deletedBelow is the log start offset, if retention overtook the reader.
@@ -28,7 +34,7 @@ type reader struct {
 }
 
 func newReader(log *cluster.Log, records *match.Partition, from int64, producers []cluster.Producer, progress *Progress) reader {
-	r := reader{log: log, records: records, progress: progress, position: from, sequences: map[int64]int32{records.Writer: 0, records.Rewriter: 0}}
+	r := reader{log: log, observer: records, progress: progress, position: from, sequences: map[int64]int32{records.Writer: 0, records.Rewriter: 0}}
 	// The leader remembers batches that are below the fork, or deleted.
 	for _, p := range producers {
 		r.advance(p.ID, p.LastSequence)
@@ -107,11 +113,11 @@ func (r *reader) readOnce(ctx context.Context) (highWatermark int64, err error) 
 
 func (r *reader) observe(b *liveBatch, record *liveRecord) {
 	if !b.Attributes.Control() {
-		r.records.Observe(&record.Live)
+		r.observer.Observe(&record.Live)
 		return
 	}
 	if c, err := batch.ParseControl(record.key, record.value); err == nil && (c.Type == batch.ControlCommit || c.Type == batch.ControlAbort) {
-		r.records.ObserveMarker(b.ProducerID, b.ProducerEpoch, record.Offset, b.PartitionLeaderEpoch, c.Type == batch.ControlCommit)
+		r.observer.ObserveMarker(b.ProducerID, b.ProducerEpoch, record.Offset, b.PartitionLeaderEpoch, c.Type == batch.ControlCommit)
 	}
 }
 

@@ -40,7 +40,7 @@ func (r *Restore) Receipt(header receipt.Header) (*receipt.Receipt, error) {
 	ours := map[receiptKey]bool{}
 	for p := range r.All() {
 		line := p.receiptLine()
-		line.Resets = p.resetsMade()
+		line.Resets, line.Twice = p.resetsMade(), p.Twice()
 		var err error
 		if line.Ranges, err = p.ranges(); err != nil {
 			return nil, err

@@ -9,11 +9,16 @@
 // one batch is appended; the other is refused or dropped as a duplicate, and its sender reads on
 // and decides again. Transactions could fence the old run too, but consumers with the default
 // isolation level would see the aborted records.
+//
+// A broker forgets the sequence numbers of a producer whose last timestamp is a day old, and ours
+// are the original ones. A request whose result is unknown is therefore never repeated: the run reads
+// to the leader's log end, and decides again.
 package restore
 
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -68,6 +73,8 @@ type Topic struct {
 	Live      *cluster.Topic
 	Compacted bool
 	Internal  bool
+
+	siblings *siblings
 }
 
 // internalTopics are written by Kafka itself. Brokers refuse the first three, and old records in
@@ -99,6 +106,14 @@ func Plan(ctx context.Context, client *cluster.Client, exportedFrom string, o Op
 		return r, nil
 	}
 	if err := r.eachPartition(ctx, func(ctx context.Context, p *Partition) error { return p.plan(ctx, execute) }); err != nil {
+		return nil, err
+	}
+	for _, t := range r.Topics {
+		if err := r.watchSiblings(ctx, t); err != nil {
+			return nil, fmt.Errorf("%s: %w", t.Name, err)
+		}
+	}
+	if err := r.eachPartition(ctx, func(_ context.Context, p *Partition) error { return p.measure() }); err != nil {
 		return nil, err
 	}
 	for _, t := range r.Topics {

@@ -8,14 +8,18 @@ import (
 	"sync"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
+
 	"kafsck/batch"
 	"kafsck/cmd/kafsck-restore/internal/cluster"
+	"kafsck/cmd/kafsck-restore/internal/match"
 	"kafsck/internal/base/words"
 	"kafsck/internal/formats/receipt"
 )
 
-// maxBatchBytes is the size up to which records share a batch, before compression.
-const maxBatchBytes = 1 << 20
+// maxBatchBytes is the size up to which records share a batch, before compression. A consumer never
+// gets past a batch that is larger than its quota allows in about ten seconds.
+const maxBatchBytes = 64 << 10
 
 // queue is the records of the next batch.
 type queue struct {
@@ -74,7 +78,7 @@ func (p *Partition) flush(ctx context.Context, q *queue) error {
 	}
 	if p.topic.Compacted {
 		// A last look leaves other producers one round trip in which to write a key unnoticed.
-		if err := p.reader.catchUp(ctx, p.run.client.Patience); err != nil {
+		if err := p.catchUp(ctx); err != nil {
 			return err
 		}
 	}
@@ -100,12 +104,28 @@ func (p *Partition) flush(ctx context.Context, q *queue) error {
 	} else if err != nil {
 		return fmt.Errorf("the batch with the original %s was rejected: %w", words.Offsets(first, last+1), err)
 	}
+	p.InDoubt = 0 // a request with the same sequence numbers is now refused
 	for n, i := range indexes {
 		p.records.Acknowledged(i, offset+int64(n))
 	}
 	p.Sent, p.LastOld, p.LastNew = p.Sent+int64(len(indexes)), last, offset+int64(len(indexes))-1
 	p.run.Progress.Sent.Add(int64(len(indexes)))
 	return nil
+}
+
+// catchUp reads what other producers have written to a compacted topic.
+func (p *Partition) catchUp(ctx context.Context) error {
+	if err := p.topic.siblings.inform(ctx, p, false); err != nil {
+		return err
+	}
+	return p.reader.catchUp(ctx, p.run.client.Patience)
+}
+
+// forgottenError is the answer of a broker before Kafka 2.5 that has forgotten a producer id. It then
+// accepts only the sequence number 0.
+type forgottenError struct {
+	error
+	producerID int64
 }
 
 // append sends a batch of count records with the next sequence numbers of a producer id.
@@ -117,6 +137,9 @@ func (p *Partition) append(ctx context.Context, b *cluster.Builder, codec batch.
 	offset, err := p.log.Append(ctx, encodeFor(p.topic.Live, b, codec, producerID, sequence))
 	if err == nil {
 		p.reader.advance(producerID, batch.IncrementSequence(sequence, int32(count-1)))
+		p.topic.siblings.written(p, offset+int64(count-1))
+	} else if errors.Is(err, kerr.UnknownProducerID) && sequence > 0 {
+		err = &forgottenError{err, producerID}
 	}
 	return offset, err
 }
@@ -136,30 +159,35 @@ func encodeFor(t *cluster.Topic, b *cluster.Builder, codec batch.Codec, producer
 	return encoded
 }
 
-// rewrite appends the records at the given offsets once more, so that they are their keys' latest values again.
-func (p *Partition) rewrite(ctx context.Context, offsets []int64) error {
-	for _, offset := range offsets {
+// rewrite appends the records at the given places once more, so that they are their keys' latest values again.
+// A value from another partition is appended here too, because consumers see no order between partitions.
+func (p *Partition) rewrite(ctx context.Context, places []match.Place) error {
+	for _, at := range places {
+		log := p.log
+		if at.Partition != match.Here {
+			log = p.run.client.Log(p.topic.Live, at.Partition)
+		}
 		var b cluster.Builder
-		codec, err := p.copyRecord(ctx, offset, &b)
+		codec, err := copyRecord(ctx, log, at.Offset, &b)
 		if err != nil {
 			return err
 		}
-		if err := p.reader.catchUp(ctx, p.run.client.Patience); err != nil {
+		if err := p.catchUp(ctx); err != nil {
 			return err
 		}
-		if still, _ := p.records.Overtaken(); !slices.Contains(still, offset) {
+		if still, _ := p.records.Overtaken(); !slices.Contains(still, at) {
 			continue
 		}
 		if _, err := p.append(ctx, &b, codec, p.records.Rewriter, 1); err != nil {
-			return fmt.Errorf("writing the newer value at offset %d again: %w", offset, err)
+			return fmt.Errorf("writing the newer value at offset %d again: %w", at.Offset, err)
 		}
 		p.Rewritten++
 	}
 	return nil
 }
 
-func (p *Partition) copyRecord(ctx context.Context, offset int64, to *cluster.Builder) (batch.Codec, error) {
-	got, err := p.log.Fetch(ctx, offset)
+func copyRecord(ctx context.Context, log *cluster.Log, offset int64, to *cluster.Builder) (batch.Codec, error) {
+	got, err := log.Fetch(ctx, offset)
 	if err != nil {
 		return 0, err
 	}

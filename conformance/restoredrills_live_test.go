@@ -1,0 +1,31 @@
+//go:build broker
+
+package conformance
+
+import (
+	"os/exec"
+	"strings"
+	"testing"
+)
+
+// TestLiveRestoreDrills runs the drills of lab/restoredrills.py.
+func TestLiveRestoreDrills(t *testing.T) {
+	binaries := t.TempDir()
+	build := exec.Command("go", "build", "-o", binaries, ".", "./cmd/kafsck-restore")
+	build.Dir = ".."
+	if out, err := build.CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	for name, line := range map[string]string{
+		"login":       "lab/restoredrills.py login 1 --libs target/lab",
+		"once":        "lab/restoredrills.py once 1 2 3 --libs target/lab",
+		"once on 2.8": "lab/restoredrills.py once 4 5 6 --libs target/lab-2.8.2 --client-libs target/lab --zookeeper",
+	} {
+		t.Run(name, func(t *testing.T) {
+			out, err := exec.Command("python3", append(strings.Fields("-B "+line), "--bin", binaries)...).CombinedOutput()
+			if t.Logf("%s", out); err != nil {
+				t.Fatal(err)
+			}
+		})
+	}
+}
