@@ -12,6 +12,7 @@ import (
 	"kafsck/internal/base/spans"
 	"kafsck/internal/files/bundle"
 	"kafsck/internal/logs/logseek"
+	"kafsck/replica/internal/probe"
 	"kafsck/replica/internal/producers"
 	"kafsck/replica/internal/walk"
 )
@@ -111,17 +112,11 @@ func (c *Collector) SaveRange(ctx context.Context, src Source, r bundle.Range, p
 	w := newStretchWriter(ctx, c, l, wanted)
 	w.end = r.From
 	// Header corrections depend on the previous batch, so start reading one offset earlier.
-	around, err := logseek.Log{Segments: src.Segments}.Seek(ctx, logseek.Offset.At(max(r.From-1, 0)), nil)
+	start, err := startAt(ctx, src, max(r.From-1, 0))
 	if err != nil {
 		return nil, err
 	}
-	position := int64(0)
-	if len(around.Frames) > 0 {
-		position = around.Frames[0].Pos
-	}
 	var failed error
-	start := walk.SegmentStart(around.Segment)
-	start.Position = position
 	err = l.newWalker().Run(start, func(b *Block) bool {
 		if b.Last >= r.From {
 			failed = w.addBlock(b)
@@ -129,6 +124,27 @@ func (c *Collector) SaveRange(ctx context.Context, src Source, r bundle.Range, p
 		return failed == nil && b.Next() < r.To
 	})
 	return &bundle.Log{State: string(src.State), Fingerprint: bundle.EncodeTable(w.finish())}, cmp.Or(err, failed)
+}
+
+// startAt finds where to begin a walk that is to reach an offset. It follows the batch headers if it can, because after
+// a crash the index may be empty, and a seek would then read the entire segment.
+func startAt(ctx context.Context, src Source, offset int64) (walk.Start, error) {
+	finder := probe.NewFinder(src.Segments)
+	defer finder.Close()
+	finder.Flushed = 0
+	b, found := finder.AtOrBefore(offset)
+	if !found {
+		around, err := logseek.Log{Segments: src.Segments}.Seek(ctx, logseek.Offset.At(offset), nil)
+		if err != nil {
+			return walk.Start{}, err
+		}
+		if b.Segment = around.Segment; len(around.Frames) > 0 {
+			b.Position = around.Frames[0].Pos
+		}
+	}
+	start := walk.SegmentStart(b.Segment)
+	start.Position = b.Position
+	return start, nil
 }
 
 var everything = Span{math.MinInt64, math.MaxInt64}

@@ -14,12 +14,13 @@ import (
 const (
 	// indexPage is how many bytes of a .index are read at once.
 	indexPage = 32 * segment.IndexEntrySize
-	// Once singleHeaders headers in a row have been read one at a time, the batches are evidently small. The
-	// finder then reads hopWindow bytes at once.
-	singleHeaders, hopWindow = 8, 8 << 10
+	// After singleHeaders batches in a row that are smaller than smallBatch, the finder reads hopWindow bytes at once.
+	singleHeaders, smallBatch, hopWindow = 8, 2 << 10, 8 << 10
 	// maxHop is how many bytes a search may advance from an index entry by following batch headers.
 	// No append writes more than that without adding an entry.
 	maxHop = 16 << 20
+	// waypointBytes is how far apart the batches are that a long hop remembers.
+	waypointBytes = 256 << 10
 )
 
 // Batch is the header of a batch, with its place in the log. Its CRC has not been verified.
@@ -41,6 +42,11 @@ func (b *Batch) End() int64 { return b.Position + b.Size() }
 // Its methods return false where an entry is wrong, a header is invalid, or a read fails. The caller then
 // reads that part of the log normally, which reports the cause.
 type Finder struct {
+	// Flushed is the recovery point. A crash may have lost the index entries of the segments from there on, so
+	// any number of headers is followed in those.
+	Flushed int64
+
+	waypoints  map[int][]indexEntry // by segment, ascending; they stand in for missing index entries
 	segments   []*logdir.Segment
 	index, log openFile
 	pages      map[pageKey][]byte
@@ -80,7 +86,7 @@ func (o *openFile) close() {
 
 // NewFinder returns a finder for the segments of one log. The caller must close it.
 func NewFinder(segments []*logdir.Segment) *Finder {
-	return &Finder{segments: segments, pages: map[pageKey][]byte{}}
+	return &Finder{Flushed: math.MaxInt64, waypoints: map[int][]indexEntry{}, segments: segments, pages: map[pageKey][]byte{}}
 }
 
 // Close closes the files that the finder keeps open.
@@ -111,8 +117,28 @@ func (f *Finder) entry(seg int, i int64) (indexEntry, bool) {
 	return e, e.offset >= s.BaseOffset && e.position > 0 && e.position < s.Log.Size
 }
 
-// floor returns the last entry at or below an offset, and how many entries there are up to and including it.
+// floor returns the last entry or waypoint at or below an offset, and how many entries there are up to there.
 func (f *Finder) floor(seg int, offset int64) (indexEntry, int64) {
+	e, n := f.indexFloor(seg, offset)
+	passed := f.waypoints[seg]
+	if i := sort.Search(len(passed), func(i int) bool { return passed[i].offset > offset }); i > 0 && passed[i-1].position > e.position {
+		e = passed[i-1]
+	}
+	return e, n
+}
+
+// remember notes a batch that a hop from e has reached, if it lies far from e and beyond the last waypoint.
+func (f *Finder) remember(b *Batch, e indexEntry) {
+	last := e.position
+	if passed := f.waypoints[b.Segment]; len(passed) > 0 {
+		last = max(last, passed[len(passed)-1].position)
+	}
+	if b.Position-last >= waypointBytes {
+		f.waypoints[b.Segment] = append(f.waypoints[b.Segment], indexEntry{b.BaseOffset, b.Position})
+	}
+}
+
+func (f *Finder) indexFloor(seg int, offset int64) (indexEntry, int64) {
 	index := f.segments[seg].Index
 	if index == nil || index.Size < segment.IndexEntrySize || offset <= f.segments[seg].BaseOffset {
 		return segmentStart, 0
@@ -139,10 +165,11 @@ func (f *Finder) hop(seg int, e indexEntry, visit func(Batch) bool) bool {
 	s := f.segments[seg]
 	var window []byte
 	next := s.BaseOffset
-	for position, count := e.position, 0; position < s.Log.Size; count++ {
+	unflushed := seg >= f.segmentOf(f.Flushed) && f.Flushed < math.MaxInt64
+	for position, small := e.position, 0; position < s.Log.Size; small++ {
 		if len(window) < batch.HeaderSize {
 			length, ok := int64(batch.HeaderSize), false
-			if count >= singleHeaders {
+			if small >= singleHeaders {
 				length = hopWindow
 			}
 			if window, ok = f.log.read(s.Log, position, length); !ok {
@@ -156,8 +183,14 @@ func (f *Finder) hop(seg int, e indexEntry, visit func(Batch) bool) bool {
 		// several batches, so the entry's offset need not be in the first one.
 		reachesEntry := e.offset >= next && e.offset <= b.LastOffset()
 		contradictsEntry := reachesEntry && e.offset != b.LastOffset() && e.offset != b.BaseOffset
-		if !valid || contradictsEntry || position-e.position > maxHop {
+		if !valid || contradictsEntry || !unflushed && position-e.position > maxHop {
 			return false
+		}
+		if unflushed {
+			f.remember(&b, e)
+		}
+		if b.Size() >= smallBatch {
+			small = 0
 		}
 		if !visit(b) {
 			return true

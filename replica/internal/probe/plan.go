@@ -88,6 +88,7 @@ func Plan(ctx context.Context, logs []*Log, opt Options) [][]logdir.UnreadRange 
 	var largest *probedLog
 	for _, l := range logs {
 		x := &probedLog{Log: l, Finder: NewFinder(l.Segments), before: []int64{0}}
+		x.Finder.Flushed = l.Flushed
 		defer x.Close()
 		for i, s := range l.Segments {
 			x.before = append(x.before, x.before[i]+s.Log.Size)
@@ -298,7 +299,7 @@ func (l *probedLog) between(first, last *Batch, gapsAllowed bool, confirmed []*p
 // unflushed segment never counts, because a power cut can leave it at its full size and filled with zeros.
 func (l *probedLog) hasTwin(seg int, others []*probedLog) bool {
 	s, nextBase := l.Segments[seg], l.Segments[seg+1].BaseOffset
-	return nextBase <= l.Flushed && slices.ContainsFunc(others, func(o *probedLog) bool {
+	return nextBase <= l.Log.Flushed && slices.ContainsFunc(others, func(o *probedLog) bool {
 		i := o.segmentOf(s.BaseOffset)
 		return i+1 < len(o.Segments) && o.Segments[i].BaseOffset == s.BaseOffset && o.Segments[i+1].BaseOffset == nextBase && o.Segments[i].Log.Size == s.Log.Size
 	})
