@@ -51,7 +51,7 @@ func (o *reinstateOptions) check(cmd *cobra.Command) error {
 		return exit.Usagef("--rebuild-metadata needs --controller with the node.id of each controller. A broker that is a controller too has one id for both").
 			Hint("kafsck repair plan --rebuild-metadata --controller 1,2,3 --out plan.json PATH...")
 	}
-	for _, name := range []string{"only", "skip", "truncate", "truncate-epoch", "rescan", "all", "level", "topic", "partition", quickFlag} {
+	for _, name := range []string{"only", "skip", "truncate", "truncate-epoch", "rescan", "all", "level", "topic", "partition"} {
 		if cmd.Flags().Changed(name) {
 			return exit.Usagef("--%s cannot be combined with --adopt or --rebuild-metadata, which read and plan all that they need, and nothing else", name)
 		}
@@ -114,7 +114,7 @@ func runReinstatePlan(ctx context.Context, a *console.App, cmd *cobra.Command, a
 		if len(earlier.Errors) > 0 {
 			return &exit.Failure{Bits: exit.Incomplete, Err: earlier.Errors[0]}
 		}
-		opt.Earlier, opt.EarlierTyped = incident.Open(earlier, incident.Options{Transactions: true}), input.Locate(earlier)
+		opt.Earlier, opt.EarlierTyped = incident.Open(earlier, incident.Options{Transactions: true, Quick: isQuick(cmd)}), input.Locate(earlier)
 	}
 	var plan *repair.Plan
 	if r.rebuild {

@@ -51,6 +51,8 @@ type (
 	Left              = plan.Left
 	Malformed         = plan.Malformed
 	MissingTail       = plan.MissingTail
+	Collection        = assemble.Collection
+	NeedDetail        = assemble.NeedDetail
 	NeedRelease       = actions.NeedRelease
 	NeedTails         = actions.NeedTails
 	NewBatch          = plan.NewBatch

@@ -11,7 +11,7 @@ import (
 )
 
 // needFiles are the verbs that read more than a bundle holds.
-var needFiles = []string{"repair", "salvage", "dump", "txns", "predict start", "predict catchup"}
+var needFiles = []string{"repair epochs", "salvage", "dump", "txns", "predict start", "predict catchup"}
 
 // NeedsFiles reports whether a command line, from its verb on, cannot work on a bundle.
 func NeedsFiles(command string) bool {
@@ -21,14 +21,10 @@ func NeedsFiles(command string) bool {
 // RefuseBundlesForVerb returns an error if the running verb cannot work on a bundle among the inputs.
 func RefuseBundlesForVerb(a *console.App, c *logdir.Case) error {
 	verb := strings.Join(a.Verb, " ")
-	if NeedsFiles(verb) && !(verb == "repair plan" && hasDirectory(c)) { // repair plan accepts bundles for the other brokers
+	if NeedsFiles(verb) {
 		return RefuseBundles(c, "kafsck "+verb)
 	}
 	return nil
-}
-
-func hasDirectory(c *logdir.Case) bool {
-	return slices.ContainsFunc(c.Brokers, func(b *logdir.Broker) bool { return b.Dirs[0].Collected == nil })
 }
 
 // RefuseBundles returns an error if there is a bundle among the inputs. The argument what names the

@@ -71,7 +71,9 @@ func (b *builder) noteCrash(p *incident.Partition) (wait bool) {
 func (b *builder) afterCrash() *plan.AfterCrash {
 	if c := &b.crash; b.Plan.AfterCrash == nil {
 		b.Plan.AfterCrash = new(plan.AfterCrash)
-		b.Plan.AfterCrash.OtherBrokers, b.Plan.AfterCrash.BundleFolder = b.bundledBrokers()
+		if !b.HasBundles() {
+			b.Plan.AfterCrash.OtherBrokers, b.Plan.AfterCrash.BundleFolder = b.bundledBrokers()
+		}
 		c.extensions, c.groups, c.lacking = map[*incident.Partition]*tails.Extension{}, map[string]bool{}, map[string]bool{}
 	}
 	return b.Plan.AfterCrash

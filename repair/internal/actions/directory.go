@@ -40,7 +40,7 @@ type dirPlanner struct {
 	takesMarkers      bool        // an extension adds transaction markers
 }
 
-func (w *dirPlanner) planDirectory() {
+func (w *dirPlanner) planActions() {
 	w.rebuilt, w.end, w.start = map[int64]bool{}, w.log.LogEndOffset, w.log.LogStartOffset
 	if w.log.LogStartSource == "epoch-file" { // a broker start ignores that source
 		w.start = w.log.Segments[0].BaseOffset

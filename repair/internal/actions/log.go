@@ -51,7 +51,7 @@ func (w *dirPlanner) repairLog() {
 	if w.copy.Hot() && cut == nil && !slices.ContainsFunc(list, func(x *locatedFinding) bool { return x.Severity > finding.Note }) {
 		return // what differs was being written or cleaned during the copy
 	}
-	if len(list)+len(values) == 0 && cut == nil || len(w.log.Segments) == 0 || w.log.Swapped || w.swapping() {
+	if len(list)+len(values) == 0 && cut == nil || len(w.log.Segments) == 0 || w.log.Swapped || w.swapping() || w.log.FromBundle() && w.lacksDetail(cut != nil) {
 		return
 	}
 	in := logedit.Input{Planner: w.Planner, Partition: w.p, Copy: w.copy, Others: w.others(), Holders: w.holders, CutAt: math.MaxInt64, LatestEpoch: w.lineage.Latest()}

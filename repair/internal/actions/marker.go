@@ -107,6 +107,9 @@ func describeCuts(list []extraCuts) string {
 
 // cutsWithoutMarker returns the extraCuts of the selected logs of a directory.
 func (b *builder) cutsWithoutMarker(t *assemble.Target, asked func(*logdir.Partition) bool) ([]extraCuts, error) {
+	if t.Spec.Collected {
+		return b.damagedLogs(t, asked), nil
+	}
 	without, err := b.predictCuts(t, new(false), asked)
 	if err != nil || len(without) == 0 {
 		return nil, err
@@ -122,6 +125,17 @@ func (b *builder) cutsWithoutMarker(t *assemble.Target, asked func(*logdir.Parti
 		}
 	}
 	return out, nil
+}
+
+// damagedLogs stands in for a prediction, for which a bundle lacks the bytes. It takes each log with damaged batches to
+// be cut. The patch predicts the start on the broker.
+func (b *builder) damagedLogs(t *assemble.Target, asked func(*logdir.Partition) bool) (out []extraCuts) {
+	for _, p := range t.Dir.Partitions {
+		if p.State != logdir.Delete && asked(p) && len(b.findingsIn(p, slices.Concat(logCodes, tailCodes)...)) > 0 {
+			out = append(out, extraCuts{p, []StartCut{{File: "it is damaged", Bytes: 1}}})
+		}
+	}
+	return out
 }
 
 // predictCuts predicts what a start of the plan's release removes from the unrepaired logs.

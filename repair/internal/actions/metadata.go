@@ -68,10 +68,7 @@ func (b *builder) metadataEdits(r *incident.MetadataRestore) (edits []plan.Edit)
 			keep[f.Name] = true
 			continue
 		}
-		e := plan.Edit{Op: plan.Compose, File: path.Join(MetadataDir, f.Name)}
-		if f.Size > 0 {
-			e.Pieces = []plan.Piece{{Root: b.ByDir[r.Source.Dir].Index, File: assemble.FilePath(r.Source, f.Name), Length: f.Size}}
-		}
+		e := plan.Edit{Op: plan.Compose, File: path.Join(MetadataDir, f.Name), Pieces: b.MetadataFile(r.Source, f)}
 		edits, keep[f.Name] = append(edits, e), true
 	}
 	if r.Target.Metadata != nil {

@@ -6,6 +6,7 @@ import (
 
 	"kafsck/finding"
 	"kafsck/internal/base/words"
+	"kafsck/internal/files/bundle"
 	"kafsck/logdir"
 	"kafsck/repair/internal/assemble"
 	"kafsck/repair/internal/plan"
@@ -41,6 +42,8 @@ func (w *dirPlanner) resolveCleaning() {
 	switch {
 	case len(cleaned) > 0 || x.Severity >= finding.Loss:
 		w.undoCleaning(list, append(cleaned, swaps...), deleted)
+	case len(swaps) > 0 && w.log.FromBundle():
+		w.Check(bundle.ErrNoContent) // only the records show whether the cleaner's output is complete
 	case len(swaps) > 0:
 		w.finishCleaning(list, swaps, deleted)
 	case len(deleted) > 0:

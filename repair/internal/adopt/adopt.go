@@ -53,6 +53,7 @@ func Plan(ctx context.Context, inc *incident.Incident, requests []Request, opt r
 	}
 	release, hint := cl.ReleaseFor(opt.Kafka, opt.KafkaNamed)
 	b := &planner{assemble.NewPlanner(ctx, assemble.NewPlan(opt.Kafsck, release, opt.Now), inc.Case, opt.Typed), inc, cl, opt}
+	b.AddBundles(inc.Case)
 	if b.Plan.Adopted = new(plan.Adopted); hint != nil {
 		b.Plan.KafkaWhy = hint.Why
 	}
@@ -73,7 +74,7 @@ func Plan(ctx context.Context, inc *incident.Incident, requests []Request, opt r
 	}
 	for _, t := range topics {
 		if err := b.planTopic(t); err != nil {
-			return nil, cmp.Or(b.Err(), err)
+			return nil, cmp.Or(b.Failure(), err)
 		}
 	}
 	if waiting.Running { // only now, so that nobody stops a cluster for a plan that is then refused
@@ -93,7 +94,7 @@ func Plan(ctx context.Context, inc *incident.Incident, requests []Request, opt r
 func (b *planner) brokersRun() bool {
 	return slices.ContainsFunc(b.cluster.Brokers, func(node *logdir.Broker) bool {
 		hot := slices.ContainsFunc(b.inc.HotCopies, func(h incident.HotCopy) bool { return h.Broker == b.cluster.BrokerRefs[node] })
-		return reinstate.HasPartitions(node) && (hot || slices.ContainsFunc(node.Dirs, func(d *logdir.LogDir) bool { return d.Live }))
+		return reinstate.HasPartitions(node) && (hot || slices.ContainsFunc(node.Dirs, assemble.InUse))
 	})
 }
 
@@ -192,11 +193,11 @@ func (b *planner) planPartition(t *topic, places []place, best *incident.Copy, e
 		if i := slices.IndexFunc(equal, func(c *incident.Copy) bool { return c.Broker.ID == at.dir.Broker.ID }); i >= 0 {
 			source = equal[i]
 		}
-		log := reinstate.Read(b.Reader, b.rootOf(t.old.found[source], source), t.old.found[source], source)
+		root := b.ByDir[at.dir.Path]
+		log := reinstate.Read(b.Planner, b.rootOf(t.old.found[source], source), root, t.old.found[source], source)
 		log.Stamp(t.stamp)
 		log.Append(markers)
 		log.TopicID, log.HighWatermark, log.Compacted = t.newID, &log.End, t.compacted
-		root := b.ByDir[at.dir.Path]
 		a, promise := log.Action(plan.Adopt, root)
 		a.Does = fmt.Sprintf("%s (%s) from %s replace the empty log, with the new topic id and leader epoch %d", words.Offsets(log.Start, log.End), words.Count(log.Records, "record", "records"), source.Dir, adoptedEpoch)
 		a.Why = "the topic was created again, and this is the most complete intact copy of the old partition"
@@ -233,7 +234,7 @@ func (b *planner) endTransactions(t *topic, c *incident.Copy) []plan.NewBatch {
 		current.Cluster = nil // what the present coordinators know of these ids may concern other producers
 	}
 	end := c.Log.LogEndOffset
-	var resolver opentxn.Resolver
+	resolver := opentxn.Resolver{FromBundles: b.HasBundles()}
 	resolver.Add(&current, &tails.Extension{End: end, Longest: c, Replicas: []tails.Replica{{Copy: c, From: end}}})
 	result := resolver.Resolve(b.Reader, b.inc)
 	markers := result.Batches[&current]

@@ -36,7 +36,7 @@ func oldTopics(into map[string]*oldTopic, partitions []*incident.Partition, newI
 		for _, c := range p.Copies {
 			setAside := c.State == replica.Delete || c.State == replica.Stray || c.State == replica.Live && p.Metadata.Removed // its broker was down
 			backup := earlier && c.State == replica.Live && (p.TopicID != newID || newID == "")
-			if !c.Readable() || c.Log.FromBundle() || !setAside && !backup {
+			if !c.Readable() || !setAside && !backup {
 				continue
 			}
 			o := into[p.TopicID]

@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 	"io"
 	"maps"
+	"math"
 	"slices"
 
 	"kafsck/incident"
@@ -36,8 +37,52 @@ func (b *Planner) BatchPiece(c *incident.Copy, block *replica.Block) plan.Piece 
 	if !b.Check(err) {
 		return plan.Piece{}
 	}
+	return b.memberPiece(in, ref, c.Broker.ID, position, block.Length)
+}
+
+// Take names the bytes of the intact batches that a copy has in the offsets [from, to), for another node. They come
+// from the records in its bundle; if those must still be collected, it notes that and returns nothing.
+func (b *Planner) Take(c *incident.Copy, from, to int64) (pieces []plan.Piece) {
+	if b.Lacks(c.Log, from, to, bundle.Records) {
+		return nil
+	}
+	for block := range b.Blocks(c.Log, from, to) {
+		if block.Flaws == 0 {
+			pieces = AppendPiece(pieces, b.BatchPiece(c, &block))
+		}
+	}
+	return pieces
+}
+
+// MetadataFile names the bytes of a file of a metadata log, for another node. The first bundle of a node masks
+// credentials in it, so they come from a second one that was asked for its records. If there is none, MetadataFile
+// notes that and returns nothing.
+func (b *Planner) MetadataFile(dir *logdir.Partition, f *logdir.File) (pieces []plan.Piece) {
+	if f.Size <= 0 {
+		return nil
+	}
+	if dir.Collected == nil {
+		return []plan.Piece{{Root: b.ByDir[dir.Dir].Index, File: FilePath(dir, f.Name), Length: f.Size}}
+	}
+	for _, l := range dir.Collected.Supplements() {
+		i := slices.IndexFunc(l.Files, func(o bundle.File) bool {
+			return o.Name == f.Name && o.Size == f.Size && o.ModifiedUs == f.ModTime.UnixMicro()
+		})
+		if i < 0 || int64(len(l.Files[i].Chunks)) != (f.Size-1)/bundle.ChunkSize+1 {
+			continue
+		}
+		for n, ref := range l.Files[i].Chunks {
+			pieces = append(pieces, b.memberPiece(l.LogDir.Bundle, ref, dir.LogDir.Broker.ID, 0, min(bundle.ChunkSize, f.Size-int64(n)*bundle.ChunkSize)))
+		}
+		return pieces
+	}
+	b.missing = append(b.missing, &bundle.Missing{Range: bundle.Range{Partition: DirName(dir), To: math.MaxInt64, Detail: bundle.Records}, In: dir.Collected})
+	return nil
+}
+
+func (b *Planner) memberPiece(in *bundle.Bundle, ref bundle.Ref, broker int32, position, length int64) plan.Piece {
 	if b.bundles[in] == nil {
-		spec := plan.Root{Name: b.UniqueName("bundle"), Path: in.Path, Broker: &c.Broker.ID, Bundle: true}
+		spec := plan.Root{Name: b.UniqueName("bundle"), Path: in.Path, Broker: &broker, Bundle: true}
 		b.bundles[in] = b.AddRoot(spec, new(logdir.LogDir)) // it has none of the files of a log directory
 		b.bundles[in].members = map[string]*Member{}
 	}
@@ -45,7 +90,7 @@ func (b *Planner) BatchPiece(c *incident.Copy, block *replica.Block) plan.Piece 
 	if t.members[name] == nil {
 		t.members[name] = &Member{in, ref}
 	}
-	return plan.Piece{Root: t.Index, File: name, Position: position, Length: block.Length}
+	return plan.Piece{Root: t.Index, File: name, Position: position, Length: length}
 }
 
 // hashMembers returns the inputs of a root that is a bundle.

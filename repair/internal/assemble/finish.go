@@ -11,7 +11,7 @@ import (
 
 // Finish drops unused roots, renumbers the others and lists the inputs. It fails if any read has failed.
 func (b *Planner) Finish(begin, progress func(bytes int64)) error {
-	if err := b.Err(); err != nil {
+	if err := b.Failure(); err != nil {
 		return err
 	}
 	for i := range b.Plan.Actions {
@@ -26,12 +26,12 @@ func (b *Planner) Finish(begin, progress func(bytes int64)) error {
 	b.prunePromises()
 	for _, t := range b.Roots {
 		if !t.repaired && len(t.Inputs) == 0 {
-			if t.Index = -1; b.Plan.Salvaged == nil && !t.Spec.Bundle {
+			if t.Index = -1; b.Plan.Salvaged == nil && !t.Spec.Bundle && !t.Spec.Collected {
 				b.Plan.Unused = append(b.Plan.Unused, t.Spec.Path)
 			}
 			continue
 		}
-		if (t.repaired || b.Plan.Salvaged != nil) && t.Dir.Live && !t.Spec.New {
+		if (t.repaired || b.Plan.Salvaged != nil) && InUse(t.Dir) && !t.Spec.New {
 			return &Running{Dir: t.Dir.Path}
 		}
 		t.Index, t.Spec.Source = len(b.Plan.Roots), !t.repaired && !t.Spec.New

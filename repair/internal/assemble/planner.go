@@ -34,52 +34,87 @@ type Planner struct {
 	Unchanged []plan.Promise
 	files     map[plan.FileKey]*logdir.File // the files that Piece has named
 	bundles   map[*bundle.Bundle]*Target    // those that BatchPiece has named
+	missing   []*bundle.Missing             // see Lacks
 }
 
 // NewPlanner makes a root of every log directory, and of every partition directory that was given
 // alone. typed, unless nil, turns a shown path into the one that the user would type.
+//
+// Bundles beside the directories of a broker are only evidence, because each broker then makes its own plan. Otherwise
+// their directories are roots too.
 func NewPlanner(ctx context.Context, p *plan.Plan, c *logdir.Case, typed func(string) string) *Planner {
 	b := &Planner{Reader: &logread.Reader{Ctx: ctx}, Plan: p, files: map[plan.FileKey]*logdir.File{}, bundles: map[*bundle.Bundle]*Target{}, ByDir: map[string]*Target{}, ByPartition: map[string]*logdir.Partition{}}
-	add := func(d *logdir.LogDir, shown, host string, only *logdir.Partition) *Target {
-		spec := plan.Root{Name: b.rootName(c, shown, host, only), Partition: only != nil}
-		if d.Broker.IDKnown {
-			spec.Broker = &d.Broker.ID
+	onBroker := false
+	for _, br := range c.Brokers {
+		for _, d := range br.Dirs {
+			if d.Collected == nil {
+				b.addLogDir(c, d, typed)
+				onBroker = onBroker || len(d.Partitions) > 0
+			}
 		}
-		if d.Meta != nil && d.Meta.Malformed == nil {
-			spec.ClusterID, spec.DirectoryID = d.Meta.ClusterID, d.Meta.DirectoryID
+	}
+	if !onBroker {
+		b.AddBundles(c)
+	}
+	return b
+}
+
+// AddBundles makes a root of every log directory in a bundle.
+func (b *Planner) AddBundles(c *logdir.Case) {
+	for _, br := range c.Brokers {
+		for _, d := range br.Dirs {
+			if d.Collected != nil && b.ByDir[d.Path] == nil {
+				b.addLogDir(c, d, nil)
+			}
 		}
+	}
+}
+
+// HasBundles reports whether some root is known only from a bundle.
+func (b *Planner) HasBundles() bool {
+	return slices.ContainsFunc(b.Roots, func(t *Target) bool { return t.Spec.Collected })
+}
+
+func (b *Planner) addLogDir(c *logdir.Case, d *logdir.LogDir, typed func(string) string) {
+	add := func(shown, host string, only *logdir.Partition) *Target {
+		spec := plan.Root{Name: b.rootName(c, shown, host, only), Path: cmp.Or(host, shown), Partition: only != nil}
 		if typed != nil {
-			host = typed(shown)
+			spec.Path = cmp.Or(typed(shown), shown)
 		}
-		spec.Path = cmp.Or(host, shown)
-		t := b.AddRoot(spec, d)
+		t := b.AddRoot(identified(spec, d), d)
 		t.Partition, b.ByDir[shown] = only, t
 		return t
 	}
-	for _, br := range c.Brokers {
-		for _, d := range br.Dirs {
-			if d.Collected != nil {
-				continue // a bundle is only evidence, and a source for BatchPiece
-			}
-			parts := slices.Clone(d.Partitions)
-			if d.Metadata != nil {
-				parts = append(parts, d.Metadata)
-			}
-			var t *Target
-			if !d.Partial {
-				t = add(d, d.Path, d.HostPath, nil)
-			}
-			for _, part := range parts {
-				if d.Partial {
-					t = add(d, part.Dir, part.HostPath, part)
-				} else if part.State == logdir.Live && part != d.Metadata {
-					t.Live[part.Name()] = part
-				}
-				b.ByDir[part.Dir], b.ByPartition[part.Dir] = t, part
-			}
-		}
+	parts := slices.Clone(d.Partitions)
+	if d.Metadata != nil {
+		parts = append(parts, d.Metadata)
 	}
-	return b
+	var t *Target
+	if !d.Partial {
+		t = add(d.Path, d.HostPath, nil)
+	}
+	for _, part := range parts {
+		if d.Partial {
+			t = add(part.Dir, part.HostPath, part)
+		} else if part.State == logdir.Live && part != d.Metadata {
+			t.Live[part.Name()] = part
+		}
+		b.ByDir[part.Dir], b.ByPartition[part.Dir] = t, part
+	}
+}
+
+// identified adds to a root what tells a patch where it belongs.
+func identified(spec plan.Root, d *logdir.LogDir) plan.Root {
+	if d.Broker.IDKnown {
+		spec.Broker = &d.Broker.ID
+	}
+	if d.Meta != nil && d.Meta.Malformed == nil {
+		spec.ClusterID, spec.DirectoryID = d.Meta.ClusterID, d.Meta.DirectoryID
+	}
+	if d.Collected != nil {
+		spec.Path, spec.Collected = d.Collected.LogDir.Source, true
+	}
+	return spec
 }
 
 // Target is a root of the plan: a log directory, or a partition directory that was given alone.
@@ -113,7 +148,7 @@ func (b *Planner) EarlierRoot(dir *logdir.Partition, typed func(string) string) 
 	if i := slices.IndexFunc(b.Roots, func(t *Target) bool { return t.Dir == d && t.Partition == only }); i >= 0 {
 		return b.Roots[i]
 	}
-	t := b.AddRoot(plan.Root{Name: b.UniqueName("earlier"), Path: typed(shown), Partition: only != nil, Earlier: true}, d)
+	t := b.AddRoot(identified(plan.Root{Name: b.UniqueName("earlier"), Path: typed(shown), Partition: only != nil, Earlier: true}, d), d)
 	t.Partition = only
 	return t
 }
@@ -166,6 +201,9 @@ func AddAction(p *plan.Plan, a plan.Action) {
 // Running says that a process holds the lock of a log directory that the plan would repair.
 type Running struct{ Dir string }
 
+// InUse reports whether a broker is running on a directory, or was while its bundle was collected.
+func InUse(d *logdir.LogDir) bool { return d.Live || d.Collected != nil && d.Collected.LogDir.Running }
+
 // DirName returns the name of a partition directory, even if it was given without its log directory.
 func DirName(p *logdir.Partition) string {
 	if p.Root != "." {
@@ -201,7 +239,7 @@ func (b *Planner) Ranges(pieces []plan.Piece) (out []FileRange) {
 }
 
 func (r *Running) Error() string {
-	return r.Dir + ": a running broker has locked this directory; stop the broker, or plan on a copy"
+	return r.Dir + ": a running broker has locked this directory; stop the broker, and plan again on its directories, a new copy or a new bundle"
 }
 
 // Piece names bytes of a copy's log.

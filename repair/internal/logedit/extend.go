@@ -152,7 +152,11 @@ func (s *extender) add(from *incident.Copy, b *replica.Block) {
 		s.built = append(s.built, Segment{Base: s.next})
 	}
 	segment := &s.built[len(s.built)-1]
-	segment.Pieces = assemble.AppendPiece(segment.Pieces, s.BatchPiece(from, b))
+	if from == s.replica.Copy {
+		segment.Pieces = assemble.AppendPiece(segment.Pieces, s.Piece(from, placement.ExtentOf(b)))
+	} else {
+		segment.Pieces = assemble.AppendPiece(segment.Pieces, s.BatchPiece(from, b))
+	}
 	if s.last, s.next = b, b.Next(); b.Next() > s.Changed {
 		s.lineage = s.lineage.Add(b.Epoch, b.Base, b.Next())
 	}

@@ -7,6 +7,7 @@ import (
 
 	"kafsck/incident"
 	"kafsck/internal/logs/placement"
+	"kafsck/internal/logs/splice"
 	"kafsck/repair/internal/assemble"
 	"kafsck/repair/internal/plan"
 	"kafsck/replica"
@@ -43,7 +44,6 @@ func (s *editor) buildSegments() []Segment {
 	for k, h := range s.holes {
 		fresh := -1 // index in out of the segment that was begun last
 		for i, r := range h.patch.Runs {
-			piece := s.Piece(s.copyOf[r.Donor], placement.ExtentOf(&r.Block))
 			seg, base := s.segmentFor(h, i)
 			switch {
 			case base >= 0:
@@ -52,15 +52,17 @@ func (s *editor) buildSegments() []Segment {
 			case fresh >= 0 && s.log.Segments[seg].BaseOffset > out[fresh].Base:
 				fresh = -1
 			}
-			switch {
-			case fresh >= 0:
-				out[fresh].Pieces = assemble.AppendPiece(out[fresh].Pieces, piece)
-			case seg < h.Segment:
-				items[seg] = append(items[seg], item{s.size[seg], k - len(s.holes), piece})
-			case seg > h.Segment:
-				items[seg] = append(items[seg], item{-1, k - len(s.holes), piece})
-			default:
-				items[seg] = append(items[seg], item{h.Position, k - len(s.holes), piece})
+			for _, piece := range s.piecesOf(&r) {
+				switch {
+				case fresh >= 0:
+					out[fresh].Pieces = assemble.AppendPiece(out[fresh].Pieces, piece)
+				case seg < h.Segment:
+					items[seg] = append(items[seg], item{s.size[seg], k - len(s.holes), piece})
+				case seg > h.Segment:
+					items[seg] = append(items[seg], item{-1, k - len(s.holes), piece})
+				default:
+					items[seg] = append(items[seg], item{h.Position, k - len(s.holes), piece})
+				}
 			}
 		}
 	}
@@ -91,6 +93,14 @@ func (s *editor) buildSegments() []Segment {
 	}
 	slices.SortStableFunc(out, func(a, b Segment) int { return cmp.Compare(a.Base, b.Base) })
 	return out
+}
+
+// piecesOf names the bytes of some batches of a donor.
+func (s *editor) piecesOf(r *splice.Run) []plan.Piece {
+	if r.Donor.FromBundle() {
+		return s.Take(s.copyOf[r.Donor], r.Base, r.Next())
+	}
+	return []plan.Piece{s.Piece(s.copyOf[r.Donor], placement.ExtentOf(&r.Block))}
 }
 
 // liesAboveEnd reports whether an empty segment lies above the new log end. It would move the end up and hide

@@ -1,6 +1,7 @@
 package rebuild
 
 import (
+	"errors"
 	"maps"
 	"path"
 	"slices"
@@ -23,13 +24,16 @@ func (b *planner) prepareDirs(t *diskTopic, d *diskPartition) {
 		var a plan.Action
 		var promise plan.Promise
 		if c.State == replica.Stray || c.Log.HasFlaws() && reinstate.Intact(b.Reader, c.Log) { // the second has a torn end
-			log := reinstate.Read(b.Reader, root, d.Partition, c)
+			log := reinstate.Read(b.Planner, root, root, d.Partition, c)
 			log.TopicID, log.Compacted = t.id.String(), t.compacted
 			a, promise = log.Action(plan.RebuildMetadata, root)
 			b.replaced[root.Live[d.Name]] = true
 		} else {
 			a = plan.Action{Root: root.Index, Partition: d.Name, Dir: d.Name, Edits: []plan.Edit{assemble.WriteTopicID(d.Name, t.id.String())}}
-			loaded, err := broker.LoadReplica(b.Ctx, dir, b.release)
+			loaded, err := broker.LoadReplicaWithout(b.Ctx, dir, b.release, c.Log.Unread)
+			if l := c.Log; errors.Is(err, broker.ErrRoutineStart) {
+				loaded, err = &broker.Loaded{LogStartOffset: l.LogStartOffset, LogEndOffset: l.LogEndOffset, Epochs: l.Loaded}, nil
+			}
 			if !b.Check(err) {
 				return
 			}

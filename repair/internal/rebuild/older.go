@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"strings"
 
 	"kafsck/incident"
 	"kafsck/internal/admin/clusterstate"
@@ -143,4 +144,9 @@ func (b *planner) takeOverOlder() {
 			r.Settings = append(r.Settings, plan.OtherSetting{ResourceType: c.ResourceType, Resource: c.ResourceName, Name: c.Name, Value: *c.Value})
 		}
 	}
+}
+
+// isMasked reports whether a bundle has overwritten the value of a setting.
+func isMasked(c kraft.ConfigChange) bool {
+	return c.Value != nil && *c.Value != "" && strings.Trim(*c.Value, "*") == "" && !strings.HasSuffix(c.Name, ".throttled.replicas")
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"kafsck/internal/answer/tails"
+	"kafsck/internal/files/bundle"
 	"kafsck/logdir"
 	"kafsck/repair/internal/plan"
 	"kafsck/repair/internal/reinstate"
@@ -19,15 +20,22 @@ func (b *planner) noteProducers(l *replica.Log) {
 			b.producerID = max(b.producerID, p.ProducerID)
 		}
 	}
-	if l.Producers == nil || l.Producers.Overflow {
-		for block := range b.Blocks(l, 0, l.LogEndOffset) {
+	from := l.ReadToEndFrom()
+	if l.Lacks(from, l.LogEndOffset, bundle.Batches) != nil {
+		from = max(l.LogEndOffset-1, 0)
+	}
+	if from > 0 || l.FromBundle() { // a bundle has no snapshots
+		b.producerMargin = unseenProducerMargin
+	}
+	if (l.Producers == nil || l.Producers.Overflow) && l.Lacks(from, l.LogEndOffset, bundle.Batches) == nil {
+		for block := range b.Blocks(l, from, l.LogEndOffset) {
 			if block.Whole() {
 				b.producerID = max(b.producerID, block.ProducerID)
 			}
 		}
 	}
 	for _, s := range slices.Backward(l.Partition.Segments) {
-		if s.Snapshot != nil {
+		if s.Snapshot != nil && !l.FromBundle() {
 			b.Check(b.noteSnapshot(s.Snapshot))
 			return
 		}

@@ -30,12 +30,13 @@ type planner struct {
 	olderSettings      []kraft.ConfigChange
 	olderTopicSettings map[string][]kraft.ConfigChange
 
-	clusterID    string
-	transactions opentxn.Resolver
-	producerID   int64                        // the highest on disk
-	leads        map[int32]int                // how many partitions each broker leads
-	directoryIDs map[*logdir.LogDir]wire.UUID // zero for a directory without one
-	replaced     map[*logdir.Partition]bool   // live directories whose files an action replaces
+	clusterID      string
+	transactions   opentxn.Resolver
+	producerID     int64                        // the highest on disk
+	producerMargin int64                        // how far the next one lies above it
+	leads          map[int32]int                // how many partitions each broker leads
+	directoryIDs   map[*logdir.LogDir]wire.UUID // zero for a directory without one
+	replaced       map[*logdir.Partition]bool   // live directories whose files an action replaces
 }
 
 // Plan plans new metadata for some controllers. The incident must have been opened with Options.Files,
@@ -47,9 +48,11 @@ func Plan(ctx context.Context, inc *incident.Incident, controllers []plan.Contro
 	}
 	b := &planner{Planner: assemble.NewPlanner(ctx, assemble.NewPlan(opt.Kafsck, broker.Latest, opt.Now), inc.Case, opt.Typed), inc: inc, cluster: cl, opt: opt,
 		result: &plan.Rebuilt{TimeMs: opt.Now.UnixMilli(), Controllers: slices.Clone(controllers)}, olderTopicSettings: map[string][]kraft.ConfigChange{},
-		leads: map[int32]int{}, directoryIDs: map[*logdir.LogDir]wire.UUID{}, replaced: map[*logdir.Partition]bool{}, transactions: opentxn.Resolver{ReadOnly: true}}
+		producerMargin: producerMargin, leads: map[int32]int{}, directoryIDs: map[*logdir.LogDir]wire.UUID{}, replaced: map[*logdir.Partition]bool{}, transactions: opentxn.Resolver{ReadOnly: true}}
+	b.AddBundles(inc.Case)
+	b.transactions.FromBundles = b.HasBundles()
 	if err := b.plan(); err != nil {
-		return nil, cmp.Or(b.Err(), err)
+		return nil, cmp.Or(b.Failure(), err)
 	}
 	b.Plan.Rebuilt = b.result
 	if err := b.Finish(opt.Hash, opt.Progress); err != nil {
@@ -77,7 +80,7 @@ func (b *planner) plan() error {
 		return err
 	}
 	if b.older = chooseOlder(remnants, topics); b.older != nil {
-		b.olderSettings = b.older.SettingsAt(clusterstate.Now)
+		b.olderSettings = slices.DeleteFunc(b.older.SettingsAt(clusterstate.Now), isMasked)
 	}
 	for _, c := range b.olderSettings {
 		if c.ResourceType == kraft.ResourceTopic {
@@ -101,7 +104,7 @@ func (b *planner) plan() error {
 		}
 	}
 	b.result.AbsentBrokers = slices.Compact(slices.Sorted(slices.Values(b.result.AbsentBrokers)))
-	b.result.NextProducerID = b.producerID + producerMargin
+	b.result.NextProducerID = b.producerID + b.producerMargin
 	return nil
 }
 
@@ -110,7 +113,7 @@ func (b *planner) plan() error {
 func (b *planner) refuseRunning() error {
 	for _, node := range b.cluster.Brokers {
 		for _, d := range node.Dirs {
-			if d.Live {
+			if assemble.InUse(d) {
 				return &assemble.Running{Dir: d.Path}
 			}
 		}

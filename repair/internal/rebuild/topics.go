@@ -20,6 +20,8 @@ import (
 const (
 	epochMargin    = 1000
 	producerMargin = 1_000_000
+	// unseenProducerMargin applies if parts of a log were not read. No cluster has handed out that many ids.
+	unseenProducerMargin = 1 << 32
 )
 
 // maxEmpty bounds the partitions of a topic that are created without a copy, since a folder name can claim any number.

@@ -1,6 +1,7 @@
 package reinstate
 
 import (
+	"iter"
 	"slices"
 
 	"kafsck/epoch"
@@ -83,11 +84,19 @@ func Intact(r *logread.Reader, l *replica.Log) bool {
 		return l.Ascending
 	}
 	flawed := false
-	for b := range r.Blocks(l, 0, endless) {
+	for b := range outline(r, l) {
 		if flawed && b.Flaws == 0 || b.Flaws&^replica.Unreadable != 0 {
 			return false
 		}
 		flawed = flawed || b.Flaws != 0
 	}
 	return l.Ascending
+}
+
+// outline yields the blocks of a log. For what a quick read has skipped, or a bundle only sums up, it yields summaries.
+func outline(r *logread.Reader, l *replica.Log) iter.Seq[replica.Block] {
+	if l.FromBundle() {
+		return logread.Each(r, l.Outline(0, endless))
+	}
+	return logread.Each(r, l.BlocksAroundUnread(endless))
 }

@@ -9,6 +9,7 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/base/words"
 	"kafsck/logdir"
+	"kafsck/repair/internal/assemble"
 )
 
 // Options are common to both planners.
@@ -29,12 +30,10 @@ type Options struct {
 }
 
 // Refused says why no safe plan exists for these inputs, and what to do.
-type Refused struct{ Why string }
-
-func (r *Refused) Error() string { return r.Why }
+type Refused = assemble.Refused
 
 // Refuse returns a *Refused.
-func Refuse(format string, args ...any) error { return &Refused{fmt.Sprintf(format, args...)} }
+func Refuse(format string, args ...any) error { return &Refused{Why: fmt.Sprintf(format, args...)} }
 
 // Cluster returns the only cluster that has partitions among the inputs. It refuses inputs that are not the
 // entire log directories of its nodes, each given once.
@@ -54,8 +53,8 @@ func Cluster(inc *incident.Incident) (*incident.Cluster, error) {
 	for _, b := range clusters[0].Brokers {
 		for _, d := range b.Dirs {
 			switch {
-			case d.Collected != nil:
-				return nil, Refuse("%s is a bundle, which lacks the records. Give the log directories of all brokers, or copies of them", d.Path)
+			case d.Collected != nil && d.Collected.LogDir.Bundle.SinceMs != 0:
+				return nil, Refuse("%s was collected with --since, so it lacks the older segments. Collect it again with --quick instead", d.Path)
 			case d.Partial:
 				return nil, Refuse("only some partitions of %s were given. Give the entire log directory, because its checkpoint files change too", d.Path)
 			case !b.IDKnown:

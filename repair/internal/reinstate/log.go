@@ -6,6 +6,7 @@ import (
 
 	"kafsck/epoch"
 	"kafsck/incident"
+	"kafsck/internal/files/bundle"
 	"kafsck/internal/logs/logread"
 	"kafsck/logdir"
 	"kafsck/repair/internal/assemble"
@@ -27,26 +28,38 @@ type Log struct {
 	stamp   *plan.Stamp
 }
 
-// Read lays out the log of a copy whose files are in the root source.
-func Read(r *logread.Reader, source *assemble.Target, p *incident.Partition, c *incident.Copy) *Log {
+// Read lays out, for the root target, the log of a copy whose files are in the root source.
+func Read(r *assemble.Planner, source, target *assemble.Target, p *incident.Partition, c *incident.Copy) *Log {
 	from := c.Log
 	l := &Log{Exact: !from.HasLegacy, lineage: from.Lineage,
 		NewLog: assemble.NewLog{Topic: p.Topic, Partition: p.Number, Start: from.LogStartOffset, End: from.LogEndOffset, Epochs: history(from), Snapshots: true}}
 	for _, s := range from.Segments {
 		l.Segments = append(l.Segments, assemble.NewSegment{Base: s.BaseOffset})
 	}
-	for b := range r.Blocks(from, 0, endless) {
+	summarized := false
+	for b := range outline(r.Reader, from) {
 		if b.Flaws != 0 {
 			break // the torn end
 		}
 		s := &l.Segments[b.Segment]
 		s.Size, s.Markers = b.Position+b.Length, s.Markers || b.Control()
+		for i := b.Segment; b.Summary && i < len(l.Segments) && l.Segments[i].Base < b.Next(); i++ {
+			l.Segments[i].Size, summarized = from.Segments[i].Log.Size, true // unless a torn end follows, after some real blocks
+			l.Segments[i].Markers = l.Segments[i].Markers || from.Segments[i].TxnIndex != nil
+		}
 		l.Records += recordsFrom(&b, l.Start)
-		l.Exact = l.Exact && (b.Base >= l.Start || b.Next() <= l.Start)
+		l.Exact = l.Exact && !summarized && (b.Base >= l.Start || b.Next() <= l.Start)
 	}
 	for i := range l.Segments {
-		if s := &l.Segments[i]; s.Size > 0 {
+		switch s := &l.Segments[i]; {
+		case s.Size == 0:
+		case !source.Spec.Collected || source.Spec.BesideOnNode(&target.Spec):
 			s.Pieces = []plan.Piece{{Root: source.Index, File: assemble.FilePath(from.Partition, from.Segments[i].Log.Name), Length: s.Size}}
+		case r.Lacks(from, l.Segments[0].Base, l.End, bundle.Records): // in one range, not one for each segment
+		case i+1 < len(l.Segments):
+			s.Pieces = r.Take(c, s.Base, l.Segments[i+1].Base)
+		default:
+			s.Pieces = r.Take(c, s.Base, l.End)
 		}
 	}
 	if len(l.Segments) == 0 {
@@ -58,14 +71,18 @@ func Read(r *logread.Reader, source *assemble.Target, p *incident.Partition, c *
 
 // Records counts the data records of a log from its log start on.
 func Records(r *logread.Reader, l *replica.Log) (n int64) {
-	for b := range r.Blocks(l, l.LogStartOffset, l.LogEndOffset) {
+	for b := range outline(r, l) {
 		n += recordsFrom(&b, l.LogStartOffset)
 	}
 	l.Release()
 	return n
 }
 
+// recordsFrom counts each offset of a summary as a record.
 func recordsFrom(b *replica.Block, start int64) int64 {
+	if b.Summary {
+		return max(b.Next()-max(b.Base, start), 0)
+	}
 	if b.Control() || !b.Whole() {
 		return 0
 	}

@@ -1,0 +1,237 @@
+package cli
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"kafsck/internal/base/exit"
+	"kafsck/internal/testing/fixture"
+	"kafsck/repair"
+)
+
+// copyOf returns a copy of a folder, with the times and holes of its files.
+func copyOf(t *testing.T, dir string) string {
+	t.Helper()
+	to := filepath.Join(t.TempDir(), filepath.Base(dir))
+	if out, err := exec.Command("cp", "-a", dir, to).CombinedOutput(); err != nil {
+		t.Fatal(err, string(out))
+	}
+	return to
+}
+
+// contentsOf returns a hash of each file below a folder, except for those of backups. Indexes count up to their
+// preallocated part.
+func contentsOf(t *testing.T, dir string) map[string]string {
+	t.Helper()
+	files := map[string]string{}
+	err := filepath.WalkDir(dir, func(name string, e fs.DirEntry, err error) error {
+		if err != nil || e.IsDir() || strings.Contains(name[len(dir):], ".kafsck-") {
+			return err
+		}
+		f := sure(os.Open(name))
+		defer f.Close()
+		head := make([]byte, 1<<20)
+		n, _ := f.Read(head)
+		files[name[len(dir):]] = fmt.Sprintf("%d %x", sure(f.Stat()).Size(), sha256.Sum256(head[:n]))
+		return nil
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return files
+}
+
+func requireSameContents(t *testing.T, what string, got, want map[string]string) {
+	t.Helper()
+	for _, name := range slices.Compact(slices.Sorted(slices.Values(slices.Concat(slices.Collect(maps.Keys(got)), slices.Collect(maps.Keys(want)))))) {
+		if got[name] != want[name] {
+			t.Errorf("%s: %s is %.30q, want %.30q", what, name, got[name], want[name])
+		}
+	}
+}
+
+// nodesOf returns the log directories below a folder, by node id.
+func nodesOf(t *testing.T, cluster string) map[string][]string {
+	nodes, nodeID := map[string][]string{}, regexp.MustCompile(`(?:node|broker)\.id=(\d+)`)
+	for _, pattern := range []string{"", "*", "*/*"} {
+		for _, meta := range glob(t, cluster, pattern, "meta.properties") {
+			if m := nodeID.FindStringSubmatch(contentOf(meta)); m != nil {
+				nodes[m[1]] = append(nodes[m[1]], filepath.Dir(meta))
+			}
+		}
+	}
+	return nodes
+}
+
+// collectNodes writes a bundle of each node into a new folder.
+func collectNodes(t *testing.T, cluster string, flags ...string) string {
+	t.Helper()
+	bundles := t.TempDir()
+	for id, dirs := range nodesOf(t, cluster) {
+		runWith(t, []int{0, 2}, slices.Concat([]string{"collect", "--out", filepath.Join(bundles, id+".kafsck")}, flags, dirs)...)
+	}
+	return bundles
+}
+
+// planOn saves a plan with all actions confirmed. It runs the collect commands that a plan from bundles asks for, and
+// returns nil if there is no plan.
+func planOn(t *testing.T, folders []string, args ...string) (plan *repair.Plan, file string) {
+	t.Helper()
+	file = filepath.Join(t.TempDir(), "plan.json")
+	for round := 0; ; round++ {
+		code, _, errs := kafsck(slices.Concat([]string{"repair", "plan", "--out", file}, args, folders)...)
+		commands := regexp.MustCompile(`kafsck (collect .* --out) (\S+)`).FindAllStringSubmatch(errs, -1)
+		if strings.Contains(errs, "the plan, action") {
+			t.Fatal("the plan is invalid:", errs)
+		}
+		if code&int(exit.Refused) == 0 || len(commands) == 0 {
+			break
+		}
+		if round == 2 {
+			t.Fatalf("the plan still asks for more: %s", errs)
+		}
+		for _, m := range commands {
+			runWith(t, succeeds, append(strings.Fields(m[1]), filepath.Join(filepath.Dir(folders[0]), m[2]))...)
+		}
+	}
+	if !exists(file) {
+		return nil, ""
+	}
+	plan = sure(repair.Decode([]byte(contentOf(file))))
+	for i := range plan.Actions {
+		plan.Actions[i].Confirmed = plan.Actions[i].Confirm
+	}
+	return plan, put(file, string(sure(plan.Encode())))
+}
+
+// applyPatches writes the patches of a plan, and applies each to the directories of its node.
+func applyPatches(t *testing.T, plan, cluster string) {
+	t.Helper()
+	nodes := nodesOf(t, cluster)
+	for _, l := range lines(t, runWith(t, succeeds, "repair", "apply", "--json", plan, "--patches", filepath.Join(t.TempDir(), "patches"))) {
+		if l["type"] != "repair-patch" {
+			continue
+		}
+		dirs := nodes[fmt.Sprint(l["broker"])]
+		if dirs == nil {
+			dirs = []string{filepath.Join(cluster, fmt.Sprint("controller-", l["broker"]))}
+		}
+		runWith(t, []int{0, 1}, append([]string{"repair", "apply", l["path"].(string)}, dirs...)...)
+	}
+}
+
+func undoAll(t *testing.T, cluster string) {
+	t.Helper()
+	for _, pattern := range []string{"..", "", "*"} {
+		for _, backup := range glob(t, cluster, pattern, "*.kafsck-*") {
+			if exists(backup) {
+				runWith(t, succeeds, "repair", "undo", backup)
+			}
+		}
+	}
+}
+
+// requirePatchesEqualInPlace repairs a cluster by patches from a copy and from bundles. Both must give the files of a
+// repair in place, and an undo the old ones. It reports whether the bundles were enough for the same actions.
+func requirePatchesEqualInPlace(t *testing.T, cluster string, collect func(cluster string) string, flags ...string) (fromBundles bool) {
+	t.Helper()
+	copied, before := copyOf(t, cluster), contentsOf(t, cluster)
+	plan, file := planOn(t, []string{copied}, flags...)
+	if plan == nil || len(plan.Actions) == 0 {
+		return true
+	}
+	applyPatches(t, file, cluster)
+	runWith(t, []int{0, 1}, "repair", "apply", file, "--in-place")
+	want := contentsOf(t, copied)
+	requireSameContents(t, "from a copy", contentsOf(t, cluster), want)
+	undoAll(t, cluster)
+	requireSameContents(t, "undone", contentsOf(t, cluster), before)
+
+	other, file := planOn(t, []string{collect(cluster)}, flags...)
+	if other == nil || len(other.Actions) == 0 {
+		return false
+	}
+	applyPatches(t, file, cluster)
+	if len(other.Actions) != len(plan.Actions) {
+		return false
+	}
+	requireSameContents(t, "from bundles", contentsOf(t, cluster), want)
+	return true
+}
+
+func TestPatchesOfDamagedCases(t *testing.T) {
+	t.Parallel()
+	dir := fixture.Unpack(t, "cases")
+	// These repairs depend on files or records that no bundle has.
+	needFiles := []string{"BR-51", "BR-56g", "BR-64a", "BR-69a", "BR-69b", "BR-69c", "BR-69d", "BR-83", "BR-91"}
+	for i, c := range damagedCases(t, dir) {
+		if !fixture.Exhaustive() && i%16 != 0 {
+			continue
+		}
+		t.Run(c.ID, func(t *testing.T) {
+			cluster := copyOf(t, filepath.Join(dir, c.ID))
+			if len(nodesOf(t, cluster)) == 0 {
+				t.Skip("no meta.properties names a node")
+			}
+			collect := func(cluster string) string { return collectNodes(t, cluster, "--quick", "--detail", "1KiB") }
+			if same := requirePatchesEqualInPlace(t, cluster, collect, "--kafka", "4.3"); !same && !slices.Contains(needFiles, c.ID) {
+				t.Error("the plan from bundles has other actions")
+			}
+		})
+	}
+}
+
+func TestPatchesAfterPowerCut(t *testing.T) {
+	t.Parallel()
+	power := filepath.Join(fixture.Unpack(t, "recovery-power-loss"), "power")
+	withTails := func(cluster string) string {
+		bundles := collectNodes(t, cluster, "--quick", "--detail", "1KiB")
+		for id, dirs := range nodesOf(t, cluster) {
+			runWith(t, succeeds, append([]string{"collect", "--tails", bundles, "--out", filepath.Join(bundles, id+".tails.kafsck")}, dirs...)...)
+		}
+		return bundles
+	}
+	if !requirePatchesEqualInPlace(t, power, withTails) {
+		t.Error("the plan from bundles has other actions")
+	}
+}
+
+func TestPatchesAdoptAndRebuild(t *testing.T) {
+	t.Parallel()
+	recording := fixture.Unpack(t, "way-back")
+	old, cluster := filepath.Join(recording, "deleted", "deleted"), filepath.Join(recording, "deleted", "recreated")
+	copied := copyOf(t, cluster)
+	_, file := planOn(t, []string{copied}, "--adopt", "orders", "--with", old)
+	runWith(t, succeeds, "repair", "apply", file, "--in-place")
+	// Without broker 2's old directories, its records must come from another broker.
+	if err := os.RemoveAll(filepath.Join(old, "broker-2")); err != nil {
+		t.Fatal(err)
+	}
+	_, file = planOn(t, []string{collectNodes(t, cluster, "--quick")}, "--adopt", "orders", "--with", collectNodes(t, old, "--quick", "--detail", "1KiB"))
+	applyPatches(t, file, cluster)
+	requireSameContents(t, "adopted", contentsOf(t, cluster), contentsOf(t, copied))
+
+	cluster = filepath.Join(recording, "separate", "stopped")
+	for _, dir := range append(glob(t, cluster, "*", repair.MetadataDir), filepath.Join(cluster, "broker-9")) {
+		if err := os.RemoveAll(dir); err != nil {
+			t.Fatal(err)
+		}
+	}
+	flags := []string{"--rebuild-metadata", "--controller", "1,9", "--kafka", "4.4"}
+	want, _ := planOn(t, []string{cluster}, flags...)
+	got, file := planOn(t, []string{collectNodes(t, cluster, "--quick")}, flags...)
+	if a, b := fmt.Sprint(got.Rebuilt.Topics), fmt.Sprint(want.Rebuilt.Topics); a != b || got.Rebuilt.NextProducerID < want.Rebuilt.NextProducerID {
+		t.Errorf("from bundles: %s, next producer %d\nwant %s, at least %d", a, got.Rebuilt.NextProducerID, b, want.Rebuilt.NextProducerID)
+	}
+	applyPatches(t, file, cluster)
+	runWith(t, succeeds, "predict", "start", cluster)
+}

@@ -1,0 +1,101 @@
+package assemble
+
+import (
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"math"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
+	"kafsck/internal/files/bundle"
+	"kafsck/internal/logs/logread"
+	"kafsck/replica"
+)
+
+// Refused says why no safe plan exists for these inputs, and what to do.
+type Refused struct{ Why string }
+
+func (r *Refused) Error() string { return r.Why }
+
+// NeedDetail says that the bundles lack batches which the plan needs. It wraps a *Refused.
+type NeedDetail struct{ Collections []Collection }
+
+// Collection is a command to run on a node. The bundle that it writes belongs beside the others.
+type Collection struct {
+	Bundle  string // the name of the node's first bundle
+	Command []string
+}
+
+func (n *NeedDetail) Error() string {
+	text := "the bundles lack batches that this repair needs. Run " + words.Plural(len(n.Collections), "this command on the node", "each command on the node") +
+		" that it names, put the new bundle beside the first one, and plan again:"
+	for _, c := range n.Collections {
+		text += "\n  " + visible.Command(c.Command...)
+	}
+	return text
+}
+
+func (n *NeedDetail) Unwrap() error { return &Refused{n.Error()} }
+
+// Lacks reports whether some detail of the offsets [from, to) must still be collected, and notes that for Failure.
+// Planning goes on, so that one more collection is enough for all partitions.
+func (b *Planner) Lacks(l *replica.Log, from, to int64, level bundle.Detail) bool {
+	m := l.Lacks(from, to, level)
+	if m == nil || m.Anew { // it was asked for already; a read will show whether the rest is needed
+		return false
+	}
+	b.missing = append(b.missing, m)
+	return true
+}
+
+// Recover lets planning go on after a read has failed because a bundle lacks something. It reports whether that is
+// something which no further collection can supply.
+func (b *Planner) Recover() (needsFiles bool) {
+	m, missing := errors.AsType[*bundle.Missing](b.Err())
+	if !missing && !errors.Is(b.Err(), bundle.ErrNoContent) {
+		return false
+	}
+	b.Reader = &logread.Reader{Ctx: b.Ctx}
+	if missing && !m.Anew {
+		b.missing = append(b.missing, m)
+	}
+	return !missing || m.Anew
+}
+
+// Failure returns a *NeedDetail if bundles lack something, or else the first failed read.
+func (b *Planner) Failure() error {
+	missing := b.missing
+	if m, ok := errors.AsType[*bundle.Missing](b.Err()); ok && !m.Anew {
+		missing = append(missing, m)
+	} else if b.Err() != nil || len(missing) == 0 {
+		return b.Err()
+	}
+	var bundles []*bundle.Bundle
+	flags := map[*bundle.Bundle][]string{}
+	for _, m := range missing {
+		in, last := m.In.LogDir.Bundle, ""
+		if m.To < math.MaxInt64 {
+			last = fmt.Sprint(m.To - 1)
+		}
+		if flags[in] == nil {
+			bundles = append(bundles, in)
+		}
+		flags[in] = append(flags[in], fmt.Sprintf("--%s=%s:%d..%s", m.Detail, m.Partition, m.From, last))
+	}
+	need := new(NeedDetail)
+	for _, in := range bundles {
+		command := []string{"kafsck", "collect"}
+		for _, d := range in.LogDirs {
+			command = append(command, d.Source)
+		}
+		command = append(command, slices.Compact(slices.Sorted(slices.Values(flags[in])))...)
+		// The name differs from that of any earlier round.
+		out := fmt.Sprintf("%s.%08x%s", strings.TrimSuffix(in.Name, bundle.Extension), crc32.ChecksumIEEE([]byte(strings.Join(command, " "))), bundle.Extension)
+		need.Collections = append(need.Collections, Collection{in.Name, append(command, "--out", filepath.Join(filepath.Base(filepath.Dir(in.Path)), out))})
+	}
+	return need
+}
