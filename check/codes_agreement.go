@@ -7,7 +7,7 @@ const onlyYouKnowWhichSide = "the files do not show whether ZooKeeper or the dis
 // agreementCodes are about differences between ZooKeeper and the brokers' disks.
 var agreementCodes = []Code{
 	{Code: finding.ZooKeeperClusterID, Scope: ScopeCase, Severities: severities(damage),
-		Meaning: "The cluster id in ZooKeeper differs from the one in the brokers' meta.properties.",
+		Meaning: "The cluster id in ZooKeeper differs from the one in the brokers' meta.properties, or ZooKeeper has none of Kafka's nodes.",
 		How:     "ZooKeeper lost its data, zookeeper.connect names the wrong ensemble or chroot, or the inputs are from two clusters.",
 		Kafka:   "The broker exits at its start, before it loads any log.",
 		Do: "Check zookeeper.connect and its chroot, and look for ZooKeeper's old version-2 directory or a backup of it. " +
@@ -41,6 +41,12 @@ var agreementCodes = []Code{
 		Kafka:          "The controller makes the broker delete the directories as soon as it is back.",
 		Do:             "If the topic was deleted by mistake, copy its directories before you start the broker. Otherwise no action is needed.",
 		WhyNotRepaired: "nothing is damaged"},
+	{Code: finding.ZooKeeperMigrationLeft, Scope: ScopeCase, Severities: severities(warning, damage), When: "damage if a KRaft controller is among the inputs",
+		Meaning:        "ZooKeeper is in charge of the cluster, but its node /migration says that the metadata have been copied to KRaft.",
+		How:            "A migration to KRaft was rolled back, and the node was not deleted.",
+		Kafka:          "A controller with zookeeper.metadata.migration.enable skips the copy, and overwrites ZooKeeper with its own empty or outdated metadata.",
+		Do:             "Before any KRaft controller starts, delete /migration with zookeeper-shell.sh. Begin the next migration with newly formatted controllers.",
+		WhyNotRepaired: zooKeeperNotRepaired},
 	{Code: finding.ZooKeeperOlder, Scope: ScopeCase, Severities: severities(warning),
 		Meaning: "A log has a higher leader epoch than ZooKeeper has for its partition, or ZooKeeper lacks the partition.",
 		How:     "ZooKeeper was restored from an older backup, or it was copied before the brokers were.",

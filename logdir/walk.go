@@ -184,6 +184,9 @@ func (f *folder) kind() folderKind {
 			kind = partitionFolder
 		}
 	}
+	if kind == partitionFolder && f.holdsZooKeeper() {
+		return plainFolder
+	}
 	return kind
 }
 

@@ -16,7 +16,7 @@ const zooKeeperFolder = "version-2"
 type ZooKeeperDir struct {
 	Path     string  // shown path
 	HostPath string  // as in LogDir
-	Files    []*File // the snapshots and transaction logs, by name
+	Files    []*File // the snapshots, transaction logs and epoch files, by name
 }
 
 // ZooKeeperMembers groups the ZooKeeper directories of the case by server.
@@ -32,18 +32,30 @@ func (c *Case) ZooKeeperMembers() []zookeeper.Member {
 	return zookeeper.Members(dirs)
 }
 
-// zooKeeperDir takes in ZooKeeper's files in a folder, and returns their names.
-func (d *discovery) zooKeeperDir(f *folder) (claimed map[string]bool) {
-	claimed = map[string]bool{}
-	var own []*entry
+// holdsZooKeeper reports whether a folder is ZooKeeper's. Its name is also that of partition 2 of a topic "version",
+// and a broker that shares its directory with ZooKeeper even adds an empty segment to it.
+func (f *folder) holdsZooKeeper() bool {
+	return path.Base(f.in.fullName(f.name)) == zooKeeperFolder && len(f.zooKeeperFiles()) > 0
+}
+
+func (f *folder) zooKeeperFiles() (own []*entry) {
 	for i := range f.entries {
-		if kind, _ := zookeeper.ParseName(f.entries[i].name); kind != zookeeper.OtherFile && f.entries[i].mayBeFile() {
-			own = append(own, &f.entries[i])
+		e := &f.entries[i]
+		if kind, _ := zookeeper.ParseName(e.name); (kind != zookeeper.OtherFile || zookeeper.IsEpochFile(e.name)) && e.mayBeFile() {
+			own = append(own, e)
 		}
 	}
+	return own
+}
+
+// zooKeeperDir takes in ZooKeeper's files in a folder, and returns their names. An empty version-2 counts too,
+// because ZooKeeper starts on it without any data.
+func (d *discovery) zooKeeperDir(f *folder) (claimed map[string]bool) {
+	claimed = map[string]bool{}
+	own, name := f.zooKeeperFiles(), path.Base(f.in.fullName(f.name))
+	emptied := name == zooKeeperFolder && len(f.entries) == 0 && f.err == nil
 	// A rotated text log is called log.1 too, so in a folder of another name the content decides.
-	name := path.Base(f.in.fullName(f.name))
-	if len(own) == 0 || name != zooKeeperFolder && !slices.ContainsFunc(own, f.startsLikeZooKeeper) {
+	if !emptied && !f.holdsZooKeeper() && !slices.ContainsFunc(own, f.startsLikeZooKeeper) {
 		return claimed
 	}
 	if f.name != "." && name != zooKeeperFolder && strings.HasPrefix(name, zooKeeperFolder) {
@@ -54,6 +66,7 @@ func (d *discovery) zooKeeperDir(f *folder) (claimed map[string]bool) {
 	if dir.Path == "." {
 		dir.Path = name
 	}
+	claimed["."] = true
 	for _, e := range own {
 		dir.Files, claimed[e.name] = append(dir.Files, d.newFile(f, e, fileName{base: -1, epoch: -1})), true
 	}

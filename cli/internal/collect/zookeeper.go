@@ -23,7 +23,7 @@ func (x *collection) saveZooKeeper(index *bundle.Index) {
 	failed := map[string]error{}
 	for _, member := range x.zooKeeperMembers {
 		store := zkstate.Open(member, nil)
-		if !store.Usable && len(member.Snapshots) == 0 {
+		if !store.Usable && len(member.Snapshots) == 0 && len(member.Logs) > 0 {
 			failed[member.Logs[0].Path] = errNoSnapshots
 			continue
 		}
@@ -35,6 +35,9 @@ func (x *collection) saveZooKeeper(index *bundle.Index) {
 		}
 		for _, log := range store.Logs {
 			rewrite[log.File.Path] = func(w io.Writer) error { return zookeeper.RewriteLog(w, log, filter) }
+		}
+		for _, f := range member.Epochs {
+			rewrite[f.Path] = func(w io.Writer) error { return zookeeper.RewriteEpoch(w, f) }
 		}
 		for _, e := range store.Errors {
 			failed[e.Path] = e.Err
@@ -68,6 +71,9 @@ var errNoSnapshots = errors.New("ZooKeeper's snapshots are missing; give its dat
 // keepKafkaState returns a filter that keeps only the nodes from which the state of a cluster is built.
 func keepKafkaState(chroots []*zkstate.Chroot) zookeeper.Filter {
 	return func(path, data []byte) ([]byte, bool) {
+		if string(path) == zkstate.ConfigNode {
+			return data, true
+		}
 		for _, chroot := range chroots {
 			if string(path) == chroot.Path+"/brokers/ids" { // a cluster is recognized by this node
 				return nil, true

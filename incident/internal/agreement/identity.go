@@ -16,12 +16,13 @@ import (
 // OtherClusterID returns the meta.properties for which a broker refuses to start with the cluster's
 // ZooKeeper, and a clause that says why. The path is empty if the cluster ids agree.
 func OtherClusterID(cl *model.Cluster, b *logdir.Broker) (path, why string) {
-	zk := cl.ZooKeeper
-	if zk == nil || zk.ID == "" || !cl.UsesZooKeeper() {
-		return "", ""
-	}
 	for _, d := range b.Dirs {
-		if d.Meta != nil && d.Meta.Malformed == nil && d.Meta.ClusterID != "" && d.Meta.ClusterID != zk.ID {
+		switch zk := cl.ZooKeeper; {
+		case !cl.UsesZooKeeper() || d.Meta == nil || d.Meta.Malformed != nil || d.Meta.ClusterID == "":
+		case cl.EmptyZooKeeper != nil:
+			return d.MetaFile.Path, fmt.Sprintf("its cluster.id is %q, but if %s is its ZooKeeper, the broker finds none there and makes another",
+				d.Meta.ClusterID, cl.EmptyZooKeeper.Name())
+		case zk != nil && zk.ID != "" && d.Meta.ClusterID != zk.ID:
 			return d.MetaFile.Path, fmt.Sprintf("its cluster.id is %q, but ZooKeeper has %q", d.Meta.ClusterID, zk.ID)
 		}
 	}
@@ -71,7 +72,7 @@ func assignments(s *clusterstate.State, b *logdir.Broker) (own int, foreign [][]
 	return own, foreign
 }
 
-// Findings reports the cluster id and the broker ids that differ from those in ZooKeeper.
+// Findings reports the cluster id and the broker ids that differ from those in ZooKeeper, and what a migration left there.
 func Findings(cl *model.Cluster) (out []finding.Finding) {
 	refused := newFinding(finding.ZooKeeperClusterID, "")
 	for _, b := range cl.Brokers {
@@ -82,7 +83,14 @@ func Findings(cl *model.Cluster) (out []finding.Finding) {
 			out = append(out, changedBrokerID(cl, b, former))
 		}
 	}
-	if zk := cl.ZooKeeper; len(refused.Evidence) > 0 {
+	if f, found := leftoverMigration(cl); found {
+		out = append(out, f)
+	}
+	if empty := cl.EmptyZooKeeper; empty != nil && cl.UsesZooKeeper() {
+		refused.At.File = empty.Member.Dirs[0]
+		refused.Summary = "ZooKeeper has none of Kafka's nodes, so " + words.If(len(refused.Evidence) > 0, "no broker starts with it", "the brokers would start without their topics")
+		out = append(out, refused)
+	} else if zk := cl.ZooKeeper; len(refused.Evidence) > 0 {
 		refused.Summary = fmt.Sprintf("ZooKeeper has cluster id %q and the brokers have %q, so no broker starts with this ZooKeeper", zk.ID, cl.ID)
 		created := finding.About(zk.State.Source.FileOf(zk.IDCreated.Zxid), ", %s: creates %s/cluster/id", zkstate.Numbering.Position(zk.IDCreated.Zxid), zk.Chroot)
 		refused.Evidence = slices.Insert(refused.Evidence, 0, created)

@@ -1,5 +1,5 @@
 // Package ensemble matches the ZooKeeper directories among the inputs with the clusters, reads the
-// state of a cluster from the newest server, and judges ZooKeeper's files.
+// state of a cluster from the newest server, and judges the files and the next start of each server.
 package ensemble
 
 import (
@@ -38,6 +38,15 @@ func Open(inc *model.Inputs) {
 			}
 			cl.ZooKeeper = zk
 			break
+		}
+	}
+	all := ensemblesOf(inc.ZooKeeper)
+	for _, cl := range inc.Clusters {
+		if e := ensembleFor(all, cl); e != nil {
+			cl.ZooKeeperDown = e.down()
+			if cl.ZooKeeper == nil && cl.ZooKeeperDown == nil {
+				cl.EmptyZooKeeper = e.withoutKafka()
+			}
 		}
 	}
 	for _, s := range inc.ZooKeeper {
@@ -124,7 +133,8 @@ func byTopics(all []candidate, topics map[string]bool) []candidate {
 // whyUnused explains why no cluster takes anything from a server. It returns "" for a further member of an
 // ensemble that is used, and for a server whose files have a finding that says why.
 func whyUnused(inc *model.Inputs, s *zkstate.Server) string {
-	if !s.Usable || len(s.Logs) == 0 || len(inc.Clusters) == 0 {
+	if !s.Usable || len(s.Logs) == 0 || len(inc.Clusters) == 0 || s.Empty && len(inc.ZooKeeper) > 1 ||
+		slices.ContainsFunc(inc.Clusters, func(cl *model.Cluster) bool { return cl.EmptyZooKeeper == s }) {
 		return ""
 	}
 	var ids []string

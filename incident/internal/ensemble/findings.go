@@ -2,6 +2,7 @@ package ensemble
 
 import (
 	"fmt"
+	"slices"
 
 	"kafsck/finding"
 	"kafsck/incident/internal/model"
@@ -13,26 +14,16 @@ import (
 // maxEvidence bounds the examples in one finding.
 const maxEvidence = 5
 
-const (
-	addMember = "Add the version-2 directory of another member of the ensemble."
-	rebuild   = "Keep a copy of these files. If a majority of the ensemble is intact and running, stop this server, move its version-2 directories away and start it. " +
-		"It then fetches the data from the leader. Never do that on a single server, or on several members at once."
-)
+const addMember = "Add the version-2 directory of another member of the ensemble."
 
-// Findings judges the files of each ZooKeeper server, and the nodes of each cluster that was read from one.
+// Findings judges the files of each ZooKeeper server, the servers of an ensemble against each other, and the nodes
+// of each cluster that was read from one.
 func Findings(inc *model.Inputs) (out []finding.Finding) {
-	for _, s := range inc.ZooKeeper {
-		for i := range s.Rejected {
-			out = append(out, rejectedSnapshot(s, &s.Rejected[i]))
+	for _, e := range ensemblesOf(inc.ZooKeeper) {
+		for _, s := range e {
+			out = slices.Concat(out, e.obstacles(s), e.otherFaults(s))
 		}
-		for i := range s.Logs {
-			if len(s.Logs[i].Damage) > 0 {
-				out = append(out, damagedLog(s, i))
-			}
-		}
-		if f, ok := incomplete(s); ok {
-			out = append(out, f)
-		}
+		out = slices.Concat(out, e.emptyMembers(), e.divergences(inc))
 	}
 	for _, cl := range inc.Clusters {
 		if zk := cl.ZooKeeper; zk != nil && len(zk.Invalid) > 0 {
@@ -42,13 +33,35 @@ func Findings(inc *model.Inputs) (out []finding.Finding) {
 	return out
 }
 
+// otherFaults reports the damaged and missing files that do not stop a server.
+func (e ensemble) otherFaults(s *zkstate.Server) (out []finding.Finding) {
+	stops := func(path string) bool {
+		return slices.ContainsFunc(s.NextStart.Obstacles, func(o zookeeper.Obstacle) bool { return o.Path == path })
+	}
+	for i := range s.Logs {
+		if log := &s.Logs[i]; len(log.Damage) > 0 && !stops(log.File.Path) {
+			out = append(out, e.damagedLog(s, log))
+		}
+	}
+	if stops(s.Member.Dirs[0]) {
+		return out // the finding about the missing snapshot covers the rest
+	}
+	for i := range s.Rejected {
+		out = append(out, e.rejectedSnapshot(s, &s.Rejected[i]))
+	}
+	if f, ok := incomplete(s); ok {
+		out = append(out, f)
+	}
+	return out
+}
+
 func newFinding(code finding.Code, severity finding.Severity, file string, position int64, summary, next string) finding.Finding {
 	return finding.Finding{Code: code, Severity: severity, Count: 1, Summary: summary, Next: next, Unrepairable: true,
 		At: finding.Location{File: file, Position: position, Length: -1, From: -1, To: -1, Epoch: -1}}
 }
 
-func rejectedSnapshot(s *zkstate.Server, snap *zookeeper.Snapshot) finding.Finding {
-	f := newFinding(finding.ZooKeeperDamaged, finding.Damage, snap.File.Path, snap.Damage.Pos, "ZooKeeper's snapshot cannot be used: "+snap.Damage.Why, rebuild)
+func (e ensemble) rejectedSnapshot(s *zkstate.Server, snap *zookeeper.Snapshot) finding.Finding {
+	f := newFinding(finding.ZooKeeperDamaged, finding.Damage, snap.File.Path, snap.Damage.Pos, "ZooKeeper's snapshot cannot be used: "+snap.Damage.Why, e.advice(s, restoreBackup))
 	f.Evidence = []finding.Evidence{finding.About(snap.File.Path, ": %s were read before position %d", words.Count(snap.Nodes, "node", "nodes"), snap.Damage.Pos)}
 	f.Kafka = "ZooKeeper skips this snapshot and loads an older one. If no snapshot is intact, ZooKeeper does not start."
 	if s.Complete() {
@@ -60,18 +73,21 @@ func rejectedSnapshot(s *zkstate.Server, snap *zookeeper.Snapshot) finding.Findi
 	return f
 }
 
-func damagedLog(s *zkstate.Server, i int) finding.Finding {
-	log := &s.Logs[i]
+func (e ensemble) damagedLog(s *zkstate.Server, log *zookeeper.Log) finding.Finding {
 	first := log.Damage[0]
-	f := newFinding(finding.ZooKeeperDamaged, finding.Damage, first.Path, first.Pos, "ZooKeeper's transaction log is damaged: "+first.Why, rebuild)
+	f := newFinding(finding.ZooKeeperDamaged, finding.Damage, first.Path, first.Pos, "ZooKeeper's transaction log is damaged: "+first.Why, e.advice(s, cutOutDamage(s, log)))
 	f.Count = len(log.Damage)
 	for _, d := range log.Damage[:min(len(log.Damage), maxEvidence)] {
 		f.Evidence = append(f.Evidence, finding.About(d.Path, ", position %d: %s", d.Pos, d.Why))
 	}
-	f.Kafka = "ZooKeeper does not start if a checksum is wrong. After other damage it may silently skip the rest of the file."
-	// ZooKeeper starts reading at the last log that begins at or before the snapshot.
-	if i+1 < len(s.Logs) && s.Logs[i+1].File.Zxid() <= s.SnapshotZxid() {
-		f.Severity, f.Kafka = finding.Warning, "ZooKeeper does not read this file, because a later snapshot covers it."
+	switch {
+	case s.Needs(log) && first.Fatal:
+		f.Summary = fmt.Sprintf("%s%s is damaged at position %d: %s", doesNotStart, log.File.Name, first.Pos, first.Why)
+		f.Kafka = "ZooKeeper exits while it loads its database."
+	case s.Needs(log) && (log.Last > s.SnapshotZxid() || !s.Complete()):
+		f.Kafka = "ZooKeeper starts, but silently skips the rest of this file, so it lacks those changes."
+	default:
+		f.Severity, f.Kafka = finding.Warning, "ZooKeeper does not need the damaged part, because a later snapshot covers it."
 		f.Next = "No action is needed. The history of leaders and in-sync replicas may have a gap there."
 	}
 	return f
@@ -85,21 +101,15 @@ func incomplete(s *zkstate.Server) (f finding.Finding, found bool) {
 	switch {
 	case len(s.Errors) > 0:
 		return f, false // the failed read is the cause, and is reported as an error
-	case len(s.Member.Snapshots) == 0 && !s.Usable:
-		summary, next = "ZooKeeper's transaction logs were not used, because its snapshots are missing", "Add the version-2 directory from ZooKeeper's dataDir."
+	case len(s.Member.Snapshots) == 0:
+		return f, false // a server without any files is judged as an empty one
 	case !s.Usable:
 		summary, next = "ZooKeeper's data was not used, because no snapshot is intact", addMember
 	case len(s.Member.Logs) == 0:
 		summary = "ZooKeeper's transaction logs are missing, so changes after its snapshot at " + zkstate.Numbering.Position(s.SnapshotZxid()) + " are not known"
 		next = "Add the version-2 directory from ZooKeeper's dataLogDir."
 	case !s.Complete():
-		var missing []string
-		for _, gap := range s.Gaps {
-			if gap.To > s.SnapshotZxid()+1 {
-				missing = append(missing, zkstate.Numbering.Positions(max(gap.From, s.SnapshotZxid()+1), gap.To))
-			}
-		}
-		summary = "ZooKeeper's logs lack " + words.Some(missing, 3) + ", so some leaders and in-sync replicas may be out of date"
+		summary = "ZooKeeper's logs lack " + missing(s) + ", so some leaders and in-sync replicas may be out of date"
 		next = addMember + " If ZooKeeper was copied while it ran, copy it again."
 	default:
 		return f, false
@@ -107,6 +117,17 @@ func incomplete(s *zkstate.Server) (f finding.Finding, found bool) {
 	f = newFinding(finding.ZooKeeperIncomplete, finding.Warning, s.Member.Dirs[0], -1, summary, next)
 	f.Evidence = []finding.Evidence{evidence}
 	return f, true
+}
+
+// missing names the transactions that neither the newest intact snapshot nor a log holds.
+func missing(s *zkstate.Server) string {
+	var ranges []string
+	for _, gap := range s.Gaps {
+		if gap.To > s.SnapshotZxid()+1 {
+			ranges = append(ranges, zkstate.Numbering.Positions(max(gap.From, s.SnapshotZxid()+1), gap.To))
+		}
+	}
+	return words.Some(ranges, 3)
 }
 
 func invalidNodes(zk *zkstate.Cluster) finding.Finding {

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"kafsck/check"
+	"kafsck/finding"
 	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/admin/zkstate"
 	"kafsck/internal/formats/serverprops"
@@ -32,6 +33,10 @@ type Cluster struct {
 	// even if State comes from elsewhere, which happens if ZooKeeper has another cluster id or if KRaft was in
 	// charge.
 	ZooKeeper *zkstate.Cluster
+	// EmptyZooKeeper is a server without any node of Kafka. It is set only if no server has the cluster.
+	EmptyZooKeeper *zkstate.Server
+	// ZooKeeperDown holds the findings for which no majority of the cluster's ZooKeeper servers starts.
+	ZooKeeperDown []finding.Finding
 	// FormerIDs maps the id on a broker's disks to the ids that ZooKeeper suggests it had before.
 	FormerIDs map[int32][]int32
 

@@ -6,6 +6,7 @@ import (
 	"kafsck/broker"
 	"kafsck/commitment"
 	"kafsck/diff"
+	"kafsck/finding"
 	"kafsck/internal/base/spans"
 	"kafsck/logdir"
 	"kafsck/replica"
@@ -46,8 +47,10 @@ type BrokerStart struct {
 	// Doubt, if not empty, explains why DoubtFile may make the start fail. It is used where kafsck cannot predict
 	// whether Kafka accepts the file.
 	Doubt, DoubtFile string
-	// Blocked is set if the node cannot start because too few voters of the metadata quorum can.
-	Blocked bool
+	// Blocked is set if the node cannot start because too few voters of the metadata quorum can, or too few
+	// servers of ZooKeeper. BlockedBy holds the findings about those servers.
+	Blocked   bool
+	BlockedBy []finding.Finding
 	// Advice, if not empty, says how to fix a failure or a Doubt that kafsck repair cannot fix.
 	Advice string
 	// OldestRelease is set if the start fails because the Kafka release is too old. It is the oldest release that

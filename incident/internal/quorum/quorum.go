@@ -115,7 +115,7 @@ func Lost(inc *model.Inputs, cl *model.Cluster) *Loss {
 	q := &Loss{voters: model.VoterIDs(cl), Nodes: map[*logdir.Broker]metadataState{}}
 	ids, certain := map[int32]bool{}, true
 	for _, b := range cl.Brokers {
-		if !b.IDKnown || !slices.Contains(q.voters, b.ID) {
+		if !b.IDKnown || !slices.Contains(q.voters, b.ID) || beginsMigration(cl, b) {
 			continue
 		}
 		if s, ok := metadataAfterStart(inc, cl, b); ok && (s.lost() || s.unusable.why != "") {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"kafsck/broker"
 	"kafsck/check"
@@ -61,6 +62,10 @@ func (st *Starter) Start(ctx context.Context, ref model.BrokerRef, node *logdir.
 			s.MetadataLoss = lost.Describe(node)
 		}
 	}
+	if agreement.OverwritesZooKeeper(cl, node) {
+		s.MetadataLoss = fmt.Sprintf("ZooKeeper still has /migration from an earlier attempt, so controller %s would skip the copy and overwrite ZooKeeper with its own metadata", ref.Name)
+		s.Advice = check.Next(finding.ZooKeeperMigrationLeft)
+	}
 	var err error
 	if s.Started, err = broker.Start(ctx, node, opt); err != nil {
 		return nil, err
@@ -99,9 +104,10 @@ func (st *Starter) worstObstacle(node *logdir.Broker, v broker.Version, unread *
 	if file, why := agreement.OtherClusterID(st.cl, node); file != "" {
 		all = append(all, obstacle{file: file, why: why, certain: true, advice: check.Next(finding.ZooKeeperClusterID)})
 	}
+	all = append(all, zooKeeperObstacle(st.cl, node))
 	state, ok := metadataAfterStart(st.inc, st.cl, node)
 	all = append(all, state.unusable)
-	if ok && state.dir != nil && state.end == 0 && len(model.VoterIDs(st.cl)) == 0 && !neverStarted(st.cl) {
+	if ok && state.dir != nil && state.end == 0 && len(model.VoterIDs(st.cl)) == 0 && !neverStarted(st.cl) && !beginsMigration(st.cl, node) {
 		all = append(all, obstacle{file: state.dir.Dir, why: "the metadata log is empty. If this node is the only voter, the node either fails to start or renames every partition to -stray"})
 	}
 	if f, file := settingsOf(st.cl, node); metadataAbsent(st.cl, node) && f.HasRole(serverprops.Controller) && len(f.Voters()) == 0 && allDirsGiven(st.cl, node) {
@@ -119,7 +125,27 @@ func (st *Starter) worstObstacle(node *logdir.Broker, v broker.Version, unread *
 	return worst
 }
 
-// MarkBlocked marks the cluster's nodes that would start, but have no sound quorum to join.
+// zooKeeperObstacle finds a start that may do harm because of what ZooKeeper lacks, or what is not known of it.
+func zooKeeperObstacle(cl *model.Cluster, node *logdir.Broker) obstacle {
+	switch {
+	case cl.EmptyZooKeeper != nil && cl.UsesZooKeeper():
+		return obstacle{file: cl.EmptyZooKeeper.Member.Dirs[0], advice: check.Next(finding.ZooKeeperClusterID),
+			why: "it has none of Kafka's nodes, so a node that starts with this ZooKeeper knows no topics"}
+	case cl.ZooKeeper == nil && beginsMigration(cl, node):
+		_, file := settingsOf(cl, node)
+		return obstacle{file: file, advice: "Add ZooKeeper's version-2 directory, or check with zookeeper-shell.sh that there is no node /migration.",
+			why: "it begins a migration, which erases the topics in ZooKeeper if an earlier attempt has left /migration there"}
+	}
+	return obstacle{}
+}
+
+// beginsMigration reports whether a node is a controller that is to copy the metadata from ZooKeeper.
+func beginsMigration(cl *model.Cluster, node *logdir.Broker) bool {
+	f, _ := settingsOf(cl, node)
+	return cl.UsesZooKeeper() && f.HasRole(serverprops.Controller) && strings.EqualFold(f.Get("zookeeper.metadata.migration.enable"), "true")
+}
+
+// MarkBlocked marks the cluster's nodes that would start, but have no intact quorum or ZooKeeper to join.
 func (st *Starter) MarkBlocked(starts []*model.BrokerStart) {
 	var down []*logdir.Broker
 	var sound []*model.BrokerStart
@@ -134,7 +160,10 @@ func (st *Starter) MarkBlocked(starts []*model.BrokerStart) {
 	}
 	blocked := !keepsMajority(model.VoterIDs(st.cl), down)
 	for _, s := range sound {
-		s.Blocked = blocked && !s.ZooKeeper
+		if s.ZooKeeper || model.FormattedForZooKeeper(s.Started.Broker) || beginsMigration(st.cl, s.Started.Broker) {
+			s.BlockedBy = st.cl.ZooKeeperDown
+		}
+		s.Blocked = blocked && !s.ZooKeeper || len(s.BlockedBy) > 0
 	}
 }
 

@@ -15,8 +15,9 @@ const startupRequests = 10
 
 // register applies a node under /brokers/ids. A broker is active for as long as that node exists.
 func (r *replayer) register(id int32, w *write) {
+	r.noteFormat(w.data)
 	if w.created == (Moment{}) {
-		return // the broker has changed its listeners
+		return // a broker sets the data after it has created the node, and when it changes its listeners
 	}
 	if last := r.lastEvent(id); last != nil && last.BrokerEpoch >= w.created.Zxid {
 		return
@@ -36,9 +37,12 @@ func (r *replayer) register(id int32, w *write) {
 	r.addEvent(id, e)
 	r.registered[id] = w.session
 	r.sessionMs = max(r.sessionMs, int64(r.timeouts[w.session]))
+}
 
+// noteFormat records what the data of a broker's node show about its release.
+func (r *replayer) noteFormat(data []byte) {
 	var node struct{ Version int }
-	if json.Unmarshal(w.data, &node) != nil {
+	if json.Unmarshal(data, &node) != nil {
 		return
 	}
 	// Version 5 is written if the inter-broker protocol is 2.7 or later.

@@ -27,12 +27,24 @@ type Cluster struct {
 	// KRaftInCharge is set if a KRaft controller took over during a migration, and no broker has become
 	// the controller since.
 	KRaftInCharge bool
+	// Migration is the content of /migration.
+	Migration Migration
 	// Oldest and Newest are the oldest and the newest Kafka release that the cluster may run,
 	// judging by the format of its nodes.
 	Oldest, Newest broker.Version
 	// Invalid lists the nodes whose newest data Kafka could not parse, by path. They are ignored.
 	Invalid []InvalidNode
 }
+
+// Migration is how far a KRaft controller has got with the cluster. It is zero if the node does not exist.
+type Migration struct {
+	Moment
+	Offset int64 `json:"kraft_metadata_offset"`
+}
+
+// Copied reports whether a controller takes the copy of ZooKeeper's metadata for finished
+// (ZkMigrationLeadershipState.initialZkMigrationComplete).
+func (m Migration) Copied() bool { return m.Offset > 0 }
 
 // Moment is the zxid and the time of a transaction.
 type Moment struct{ Zxid, TimeMs int64 }

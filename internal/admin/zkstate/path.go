@@ -19,6 +19,7 @@ const (
 	TopicConfigNode           // /config/topics/TOPIC
 	BrokerConfigNode          // /config/brokers/ID or /config/brokers/<default>
 	DeleteTopicNode           // /admin/delete_topics/TOPIC
+	MigrationNode             // /migration
 )
 
 // Path is the meaning of a node's path.
@@ -46,6 +47,8 @@ func Classify(chroot string, path []byte) Path {
 		return Path{Kind: ClusterIDNode}
 	case string(path) == "/controller":
 		return Path{Kind: ControllerNode}
+	case string(path) == "/migration":
+		return Path{Kind: MigrationNode}
 	}
 	for _, parent := range parents {
 		rest, ok := cutPrefix(path, parent.prefix)

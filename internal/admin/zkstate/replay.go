@@ -1,6 +1,8 @@
 package zkstate
 
 import (
+	"encoding/json"
+
 	"kafsck/broker"
 	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/formats/zookeeper"
@@ -116,6 +118,7 @@ func (r *replayer) EndSnapshot(s *zookeeper.Snapshot) {
 }
 
 func (r *replayer) knownNodes() (keys []nodeKey) {
+	keys = append(keys, nodeKey{kind: MigrationNode})
 	for name := range r.topics {
 		keys = append(keys, nodeKey{kind: TopicNode, name: name})
 	}
@@ -195,6 +198,10 @@ func (r *replayer) set(path []byte, p Path, w *write) {
 		valid = r.setPartition(p, w)
 	case TopicConfigNode, BrokerConfigNode:
 		r.setConfig(p.key(), w)
+	case MigrationNode:
+		r.Migration = Migration{}
+		valid = json.Unmarshal(w.data, &r.Migration) == nil
+		r.Migration.Moment = w.Moment
 	case DeleteTopicNode:
 		r.PendingDeletes[string(p.Name)] = w.Moment
 	}
@@ -219,6 +226,8 @@ func (r *replayer) remove(key nodeKey, w *write, byOwner bool) {
 		if len(r.configs[key].values) == 0 {
 			delete(r.configs, key)
 		}
+	case MigrationNode:
+		r.Migration = Migration{}
 	case DeleteTopicNode:
 		delete(r.PendingDeletes, key.name)
 	}

@@ -18,6 +18,23 @@ const maxChroots = 1000
 type Server struct {
 	*zookeeper.Store
 	Chroots []*Chroot // by path
+	// Empty is set if the files show no node apart from ZooKeeper's own.
+	Empty bool
+	// Config is the list of the ensemble's members, which ZooKeeper 3.5 and later keep in ConfigNode.
+	Config string
+}
+
+// ConfigNode is the path of ZooKeeper's own configuration.
+const ConfigNode = "/zookeeper/config"
+
+// Voters counts the voting members in Config.
+func (s *Server) Voters() (n int) {
+	for line := range strings.Lines(s.Config) {
+		if strings.HasPrefix(line, "server.") && !strings.Contains(line, ":observer") {
+			n++
+		}
+	}
+	return n
 }
 
 // Chroot is a place in the tree where a Kafka cluster keeps its nodes, or once kept them.
@@ -45,7 +62,12 @@ func Open(m zookeeper.Member, wanted map[string]bool) *Server {
 		}
 		return c
 	}
-	s := &Server{Store: zookeeper.Open(m, func(path, data []byte) {
+	s := &Server{Empty: true}
+	s.Store = zookeeper.Open(m, func(path, data []byte) {
+		s.Empty = s.Empty && (len(path) == 1 || bytes.HasPrefix(path, []byte("/zookeeper")))
+		if s.Config == "" && string(path) == ConfigNode { // the newest snapshot comes first
+			s.Config = string(data)
+		}
 		slash := bytes.LastIndexByte(path, '/')
 		parent, name := path[:slash], path[slash+1:]
 		if root, ok := bytes.CutSuffix(parent, []byte("/brokers/topics")); ok && wanted[string(name)] {
@@ -59,13 +81,20 @@ func Open(m zookeeper.Member, wanted map[string]bool) *Server {
 				}
 			}
 		}
-	})}
+	})
 	for _, path := range slices.Sorted(maps.Keys(chroots)) {
-		if s.Usable && chroots[path].hasBrokers {
+		if s.Usable && chroots[path].hasBrokers && (len(s.Rejected) == 0 || s.loads(path+"/brokers/ids")) {
 			s.Chroots = append(s.Chroots, chroots[path])
 		}
 	}
 	return s
+}
+
+// loads reports whether the server has a node after its start. Open may have seen it only in a damaged snapshot.
+// A failed read counts as a yes, because reading the cluster then reports it.
+func (s *Server) loads(path string) bool {
+	tree, err := s.Tree(func(p []byte) bool { return string(p) == path })
+	return err != nil || tree[path] != nil
 }
 
 // parseClusterID returns "" unless the data is that of a /cluster/id node.

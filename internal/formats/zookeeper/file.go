@@ -31,17 +31,30 @@ const (
 	LogFile
 )
 
+// The files in which a member of an ensemble keeps its epochs, as decimal numbers.
+const (
+	CurrentEpoch  = "currentEpoch"
+	AcceptedEpoch = "acceptedEpoch"
+	pendingEpoch  = "currentEpoch.tmp"
+)
+
+// IsEpochFile reports whether a name is that of an epoch file.
+func IsEpochFile(name string) bool {
+	return name == CurrentEpoch || name == AcceptedEpoch || name == pendingEpoch
+}
+
 // ParseName returns the kind of a file and the zxid in its name. A log is named after its first
 // transaction. A snapshot is named after the last transaction before ZooKeeper began to write it.
+// Like ZooKeeper 3.6 and later, it ignores any suffix, so log.1.bak is a log too.
 func ParseName(name string) (Kind, int64) {
 	prefix, number, _ := strings.Cut(name, ".")
-	number, suffix, hasSuffix := strings.Cut(number, ".")
+	number, _, _ = strings.Cut(number, ".")
 	zxid, err := strconv.ParseUint(number, 16, 62)
 	switch {
 	case err != nil:
-	case prefix == "log" && !hasSuffix:
+	case prefix == "log":
 		return LogFile, int64(zxid)
-	case prefix == "snapshot" && (!hasSuffix || suffix == "gz" || suffix == "snappy"):
+	case prefix == "snapshot":
 		return SnapshotFile, int64(zxid)
 	}
 	return OtherFile, 0
@@ -59,16 +72,22 @@ type Damage struct {
 	Kind Kind
 	Pos  int64  // in a compressed snapshot, the position after decompression
 	Why  string // a clause for people, such as "the checksum is wrong"
+	// Next is the position of the next intact transaction of a log, or 0 if there is none.
+	Next int64
+	// Fatal is set if ZooKeeper exits when it reads this part of a log. Otherwise it silently takes the
+	// damage for the end of the file.
+	Fatal bool
 }
 
-// A zxid holds the epoch of ZooKeeper's leader in its upper half, and a counter in its lower half.
-// The first transaction of an epoch has the counter 1.
-func epochOf(zxid int64) int64   { return zxid >> 32 }
+// EpochOf returns the epoch of ZooKeeper's leader, which is the upper half of a zxid.
+func EpochOf(zxid int64) int64 { return zxid >> 32 }
+
+// counterOf returns the lower half of a zxid. The first transaction of an epoch has the counter 1.
 func counterOf(zxid int64) int64 { return zxid & 0xffffffff }
 
 // follows reports whether next can be the transaction directly after last.
 func follows(last, next int64) bool {
-	return next == last+1 || epochOf(next) > epochOf(last) && counterOf(next) == 1
+	return next == last+1 || EpochOf(next) > EpochOf(last) && counterOf(next) == 1
 }
 
 // validZxid reports whether a zxid is in the accepted range. The range leaves room to add to a zxid

@@ -13,6 +13,10 @@ type Log struct {
 	File File
 	Txns int
 	End  int64 // the position after the last intact transaction
+	// BeforeDamage is the highest zxid before the first damage, and Last is the highest of all.
+	BeforeDamage, Last int64
+	// Blank is set if the file ends within its header or holds only zeros. A full disk or a crash leaves that.
+	Blank bool
 	// Torn is set if the last transaction was only partly written. A crash or a hot copy leaves that,
 	// and ZooKeeper ignores it.
 	Torn   bool
@@ -32,6 +36,8 @@ const (
 	// bytes may be checksummed for candidates that turn out to be invalid.
 	searchBudget = 8 * MaxEntryBytes
 	windowBytes  = 256 << 10
+	// maxLength is the longest transaction that ZooKeeper reads with the default jute.maxbuffer.
+	maxLength = 2 * 0xfffff
 )
 
 // ReadLog passes each intact transaction to visit, until visit returns false. Unlike ZooKeeper, it
@@ -44,21 +50,32 @@ func ReadLog(f File, visit func(*Txn) bool) (Log, error) {
 	}
 	defer file.Close()
 	r := logReader{file: file, size: f.Size, budget: searchBudget}
-	damaged := func(pos int64, why string) {
-		log.Damage, log.DamagedEnd = append(log.Damage, Damage{Path: f.Path, Kind: LogFile, Pos: pos, Why: why}), true
+	damaged := func(pos int64, fatal bool, why string) {
+		log.Damage, log.DamagedEnd = append(log.Damage, Damage{Path: f.Path, Kind: LogFile, Pos: pos, Why: why, Fatal: fatal}), true
 	}
 
-	// A crash can leave a new log empty, or with nothing but its preallocated zeros.
-	if !bytes.HasPrefix(r.at(0, headerBytes), []byte(logMagic)) && r.skipZeros(0) < r.size && r.err == nil {
-		damaged(0, "the file does not start with the header of a transaction log")
+	header := r.at(0, headerBytes)
+	hasHeader := len(header) == headerBytes && bytes.HasPrefix(header, []byte(logMagic))
+	switch {
+	case hasHeader:
+	case r.size < headerBytes || r.skipZeros(0) >= r.size:
+		log.Blank = r.err == nil
+	default:
+		damaged(0, true, "the file does not start with the header of a transaction log")
 	}
 	var txn Txn
 	for pos := int64(headerBytes); pos < r.size && r.err == nil && len(log.Damage) < maxDamage; {
 		if raw := r.intactAt(pos); raw != nil {
 			next := pos + frameBytes + int64(len(raw)) + 1
 			if why := txn.decode(raw); why != "" {
-				damaged(pos, why)
+				damaged(pos, true, why)
 			} else {
+				for i := len(log.Damage) - 1; i >= 0 && log.Damage[i].Next == 0; i-- {
+					log.Damage[i].Next = pos
+				}
+				if log.Last = max(log.Last, txn.Zxid); len(log.Damage) == 0 {
+					log.BeforeDamage = log.Last
+				}
 				txn.Pos, log.End, log.DamagedEnd = pos, next, false
 				log.Txns++
 				if !visit(&txn) {
@@ -71,15 +88,16 @@ func ReadLog(f File, visit func(*Txn) bool) (Log, error) {
 		if r.skipZeros(pos) >= r.size {
 			break // the preallocated rest of the file
 		}
+		fatal := r.fatalAt(pos)
 		next, marker := r.search(pos+1), r.markerPos(pos)
 		switch {
 		case r.err != nil:
-		case next >= r.size && r.skipZeros(max(marker, pos+frameBytes)) >= r.size:
+		case !fatal && next >= r.size && r.skipZeros(max(marker, pos+frameBytes)) >= r.size:
 			log.Torn = true
 		case marker >= 0 && r.isMarker(marker):
-			damaged(pos, "the checksum of the transaction is wrong")
+			damaged(pos, fatal, "the checksum of the transaction is wrong")
 		default:
-			damaged(pos, "the bytes are not a transaction")
+			damaged(pos, fatal, "the bytes are not a transaction")
 		}
 		pos = next
 	}
@@ -131,6 +149,17 @@ func (r *logReader) markerPos(pos int64) int64 {
 		return -1
 	}
 	return pos + frameBytes + int64(n)
+}
+
+// fatalAt reports whether ZooKeeper exits at bytes that are not an intact transaction. It does so for a length
+// that it refuses, and for a wrong checksum if the end marker is in place (FileTxnIterator.next).
+func (r *logReader) fatalAt(pos int64) bool {
+	frame := r.at(pos, frameBytes)
+	if len(frame) < frameBytes {
+		return false
+	}
+	n := int64(binary.BigEndian.Uint32(frame[8:]))
+	return n > maxLength || n > 0 && r.isMarker(pos+frameBytes+n)
 }
 
 // isMarker reports whether the end marker of a transaction is at a position. It does not move the

@@ -4,6 +4,8 @@ import (
 	"bufio"
 	"bytes"
 	"encoding/binary"
+	"errors"
+	"fmt"
 	"hash/adler32"
 	"io"
 )
@@ -38,7 +40,7 @@ func RewriteSnapshot(w io.Writer, snap Snapshot, filter Filter) error {
 		}
 		e = e[:0]
 	}
-	if !snap.Unfinished {
+	if !snap.Unfinished || snap.Plausible {
 		e = append(e, endOfTree...)
 	}
 	_, _ = summed.Write(e)
@@ -47,6 +49,9 @@ func RewriteSnapshot(w io.Writer, snap Snapshot, filter Filter) error {
 		_, _ = out.Write(append(encoder{}.int64(int64(sum.Sum32())), endOfTree...))
 	case !snap.Unfinished:
 		_, _ = out.Write(append(encoder{}.int64(-1), endOfTree...))
+		if !snap.Plausible {
+			_ = out.WriteByte('*')
+		}
 	}
 	return out.Flush()
 }
@@ -54,8 +59,11 @@ func RewriteSnapshot(w io.Writer, snap Snapshot, filter Filter) error {
 // RewriteLog writes a transaction log with only the operations that filter keeps, and without access
 // control lists. Every transaction keeps its zxid, time and session, so that the log has no new gaps.
 // Each transaction also keeps its byte position in the file, unless filter returns longer data than it
-// was given. Damaged bytes are replaced by asterisks.
+// was given. Damaged bytes are replaced by asterisks, in such a way that ZooKeeper would treat them as before.
 func RewriteLog(w io.Writer, log Log, filter Filter) error {
+	if log.Blank {
+		return nil
+	}
 	out := bufio.NewWriter(w) // keeps the first error until Flush
 	header := fileHeader(logMagic)
 	if len(log.Damage) > 0 && log.Damage[0].Pos == 0 {
@@ -64,11 +72,22 @@ func RewriteLog(w io.Writer, log Log, filter Filter) error {
 	_, _ = out.Write(header)
 	file, end := log.File, int64(headerBytes)
 	file.Size = log.End
+	fill := func(to int64) {
+		zerosTo := int64(0)
+		if len(log.Damage) > 0 && !log.Damage[0].Fatal {
+			zerosTo = log.Damage[0].Pos + frameBytes // the length 0 ends the file for ZooKeeper
+		}
+		for ; end < to; end++ {
+			if end < zerosTo {
+				_ = out.WriteByte(0)
+			} else {
+				_ = out.WriteByte('*')
+			}
+		}
+	}
 	var body encoder
 	_, err := ReadLog(file, func(t *Txn) bool {
-		for ; end < t.Pos; end++ {
-			_ = out.WriteByte('*')
-		}
+		fill(t.Pos)
 		body = body[:0].txn(t, filter)
 		// Pad the transaction to its original length. Readers ignore any bytes after the fields of a
 		// transaction, since ZooKeeper puts its digest there.
@@ -82,11 +101,23 @@ func RewriteLog(w io.Writer, log Log, filter Filter) error {
 		return err
 	}
 	if log.DamagedEnd {
-		_, _ = out.Write(bytes.Repeat([]byte{'*'}, 2*frameBytes))
+		fill(end + 2*frameBytes)
 	} else if log.Torn {
 		_, _ = out.Write(encoder{}.int64(1))
 	}
 	return out.Flush()
+}
+
+// RewriteEpoch writes the number in an epoch file, or nothing if it holds something else.
+func RewriteEpoch(w io.Writer, f File) error {
+	epoch, err := ReadEpoch(f)
+	if errors.Is(err, ErrNoEpoch) {
+		return nil
+	}
+	if err == nil {
+		_, err = fmt.Fprint(w, epoch)
+	}
+	return err
 }
 
 // encoder writes Jute, ZooKeeper's serialization.

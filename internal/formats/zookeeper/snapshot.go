@@ -45,6 +45,8 @@ type Snapshot struct {
 	Damage *Damage
 	// Unfinished is set if the only damage is that the file ends early. A crash or a hot copy leaves that.
 	Unfinished bool
+	// Plausible is set if a damaged snapshot passes the quick check after which ZooKeeper tries to load it.
+	Plausible bool
 }
 
 const (
@@ -85,14 +87,21 @@ func ReadSnapshot(f File, visit func(*Node) bool) (Snapshot, error) {
 	default:
 		why, snap.Unfinished = "the file ends before its checksum", true
 	}
+	snap.Plausible = snap.Compression != "" || bytes.HasSuffix(lastBytes(file, f.Size), []byte(endOfTree))
 	snap.Damage = &Damage{Path: f.Path, Kind: SnapshotFile, Pos: s.base + int64(s.pos), Why: why}
 	return snap, nil
 }
 
 func endsWithSeal(file io.ReaderAt, size int64) bool {
-	var tail [sealBytes]byte
-	n, _ := file.ReadAt(tail[:], max(size-int64(sealBytes), 0)) // a failed read only changes the wording
-	return n == sealBytes && binary.BigEndian.Uint32(tail[:]) == 0 && string(tail[8:]) == endOfTree
+	tail := lastBytes(file, size)
+	return len(tail) == sealBytes && binary.BigEndian.Uint32(tail) == 0 && string(tail[8:]) == endOfTree
+}
+
+// lastBytes returns the bytes at which a damaged snapshot should have its checksum, as far as they can be read.
+func lastBytes(file io.ReaderAt, size int64) []byte {
+	tail := make([]byte, sealBytes)
+	n, _ := file.ReadAt(tail, max(size-int64(sealBytes), 0))
+	return tail[:n]
 }
 
 // readSnapshot returns a clause that describes the damage, or "". If the data ends early, it sets s.short instead.

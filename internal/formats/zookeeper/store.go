@@ -48,6 +48,8 @@ type Store struct {
 	// interrupt the history. The last gap can lie after End.
 	Gaps []Gap
 
+	NextStart Start
+
 	runs []run
 	peek func(path, data []byte)
 	read map[string]bool // the snapshots that were tried, by name
@@ -68,6 +70,12 @@ func (s *Store) SnapshotZxid() int64 {
 // those missing transactions for which the files hold evidence.
 func (s *Store) Complete() bool {
 	return s.Usable && (len(s.Gaps) == 0 || s.Gaps[len(s.Gaps)-1].To <= s.SnapshotZxid()+1)
+}
+
+// FromBeginning reports whether the logs hold every transaction that a new server or ensemble has had, so that
+// the state needs no snapshot.
+func (s *Store) FromBeginning() bool {
+	return len(s.runs) > 0 && counterOf(s.runs[0].first) == 1 && EpochOf(s.runs[0].first) <= 1 && len(s.Gaps) == 0
 }
 
 // Open checks the files of a server and chooses those to replay. peek may be nil. It is given, in no
@@ -96,6 +104,7 @@ func Open(m Member, peek func(path, data []byte)) *Store {
 		}
 	}
 	s.peek = nil
+	s.predictStart()
 	return s
 }
 
@@ -130,12 +139,12 @@ func (s *Store) useOldestSnapshot(from, before int64) {
 	}
 }
 
-// firstLog returns the index of the oldest log to read. The log that continues the snapshot is always read. Older logs
+// firstLog returns the index of the oldest log to read. The logs that ZooKeeper needs are always read. Older logs
 // are read only up to a total size of HistoryBytes.
 func firstLog(logs []File, snapshot int64) int {
 	first := 0
 	for i, f := range logs {
-		if f.Zxid() <= snapshot+1 {
+		if f.Zxid() <= snapshot {
 			first = i
 		}
 	}
@@ -191,7 +200,7 @@ func (s *Store) chooseStart(newest int64, hasSnapshot bool) {
 	switch {
 	case before != nil && follows(before.Zxid(), first) && s.useSnapshot(*before):
 		s.Start = before.Zxid()
-	case first == 1, counterOf(first) == 1 && (len(s.Member.Snapshots) == 0 || before == nil && epochOf(first) == 1):
+	case first == 1, counterOf(first) == 1 && (len(s.Member.Snapshots) == 0 || before == nil && EpochOf(first) == 1):
 		s.Usable, s.Start = true, 0
 	case hasSnapshot:
 		s.useOldestSnapshot(first, newest)
