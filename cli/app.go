@@ -35,6 +35,7 @@ func Main(args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 	a.Stdout, a.Stderr = out, stderr
 	ctx, end := stopBySignal()
 	defer end()
+	ctx = stopAtFailingDisk(ctx)
 
 	code := guard(a, func() int {
 		err := execute(ctx, a, args)
@@ -51,6 +52,9 @@ func Main(args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 		}
 		return a.Bits
 	})
+	if bits := reportBadSectors(a, context.Cause(ctx) == errFailingDisk); code < exit.Usage {
+		code |= bits
+	}
 	return a.EndMetrics(code)
 }
 
@@ -90,7 +94,9 @@ func execute(ctx context.Context, a *console.App, args []string) error {
 	root.SetOut(a.Stdout)
 	root.SetErr(a.Stderr)
 	cmd, err := root.ExecuteContextC(ctx)
-	if err != nil && ctx.Err() == nil {
+	if context.Cause(ctx) == errFailingDisk {
+		failedJSON(a, cmd, errFailingDisk)
+	} else if err != nil && ctx.Err() == nil {
 		failedJSON(a, cmd, err)
 	}
 	return err

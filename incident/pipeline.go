@@ -118,7 +118,7 @@ func succeeded(p *Partition, err error) bool {
 	if err != nil {
 		p.Errors = append(p.Errors, model.FailedRead(p.Name, err))
 		p.Ruling.Judged, p.Ruling.Reason = false, "a copy could not be read: "+err.Error()
-		p.Losses, p.Candidates = nil, nil
+		p.Losses, p.Unreadable, p.Candidates = nil, nil, nil
 		if _, lacksDetail := errors.AsType[*bundle.Missing](err); !lacksDetail {
 			p.Divergences = nil
 		}
@@ -137,6 +137,9 @@ func (inc *Incident) finish(p *Partition) {
 		}
 	}
 	p.Work.Expect(0)
+	for _, d := range p.Dirs {
+		p.Errors = append(p.Errors, logdir.BadSectors(d.Dir.AllFiles())...)
+	}
 	p.Errors = unreported(p.Errors, inc.Case.Errors)
 }
 

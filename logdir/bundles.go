@@ -30,6 +30,7 @@ func (d *discovery) reportBundles() {
 	for _, b := range d.bundles {
 		for _, e := range b.Errors {
 			d.fail(path.Join(b.shown, e.Path), errors.New("when it was collected: "+e.Why))
+			d.bad.add(path.Join(b.shown, e.Path), e.Unreadable...)
 		}
 		if b.Supplement && !slices.ContainsFunc(d.dirs, func(fd *found) bool {
 			return slices.ContainsFunc(b.LogDirs, func(x *bundle.LogDir) bool { return d.hasNode(fd.ld, x.Node) })

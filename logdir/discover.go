@@ -50,6 +50,7 @@ type input struct {
 type discovery struct {
 	c          *Case
 	opt        Options
+	bad        *badSectors
 	dirs       []*found
 	visited    []visit  // directories that were listed, to notice links to them
 	links      []func() // links to directories, looked through at the end
@@ -150,7 +151,7 @@ func (d *discovery) oneTree(fsys rofs.FS, name string) (*Case, error) {
 }
 
 func newDiscovery(opt Options) *discovery {
-	return &discovery{c: &Case{}, opt: opt, used: make([]bool, len(opt.BrokerIDs)), maxFolders: maxFolders}
+	return &discovery{c: &Case{}, opt: opt, bad: new(badSectors), used: make([]bool, len(opt.BrokerIDs)), maxFolders: maxFolders}
 }
 
 func (d *discovery) finish() (*Case, error) {

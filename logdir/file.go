@@ -72,6 +72,7 @@ type File struct {
 
 	fsys rofs.FS
 	name string // path inside fsys
+	bad  *badSectors
 }
 
 // Owner is the user and the group that a file belongs to. Trees that are not on disk, and Windows,
@@ -94,14 +95,16 @@ func (f *File) ReadableBy(o Owner) bool {
 	return perm&0o004 != 0
 }
 
-// Open opens the file, which must be a regular one, for reading at positions.
+// Open opens the file, which must be a regular one, for reading at positions. Reads go on after a bad sector,
+// which reads as zeros: ask [File.Unreadable] afterwards.
 func (f *File) Open() (rofs.File, error) { return f.tree().Open(f.name) }
 
 func (f *File) tree() rofs.FS {
+	fsys := f.fsys
 	if f.Mode.IsRegular() && f.Size >= 0 && !f.Link {
-		return rofs.Listed(f.fsys)
+		fsys = rofs.Listed(fsys)
 	}
-	return f.fsys
+	return rofs.ZeroFilled(fsys, func(_ string, r ByteRange) { f.bad.add(f.Path, r) })
 }
 
 // ReadAll returns the content if it is at most limit bytes, else rofs.ErrTooLarge.

@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"kafsck/checkpoint"
@@ -27,7 +28,7 @@ func (d *discovery) newFile(f *folder, e *entry, fn fileName) *File {
 	file := &File{
 		Name: endOf(shown, e.name), Path: shown, Size: -1, Mode: e.mode, Link: e.link,
 		Kind: fn.kind, Suffix: fn.suffix, BaseOffset: fn.base, Epoch: fn.epoch, Why: fn.why,
-		fsys: f.in.fsys, name: endOf(shown, joinName(f.name, e.name)),
+		fsys: f.in.fsys, name: endOf(shown, joinName(f.name, e.name)), bad: d.bad,
 	}
 	if e.info != nil {
 		file.Size, file.ModTime, file.Mode, file.Owner = e.info.Size(), e.info.ModTime(), e.info.Mode(), ownerOf(e.info)
@@ -103,6 +104,7 @@ func (d *discovery) read(f *File, limit int64) ([]byte, bool) {
 		f.Err = plainError(err)
 		return nil, false
 	}
+	d.c.Errors = append(d.c.Errors, BadSectors(slices.Values([]*File{f}))...)
 	return b, true
 }
 

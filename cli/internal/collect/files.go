@@ -10,6 +10,7 @@ import (
 
 	"kafsck/checkpoint"
 	"kafsck/internal/files/bundle"
+	"kafsck/internal/files/rofs"
 	"kafsck/internal/formats/schema"
 	"kafsck/kraft"
 	"kafsck/logdir"
@@ -45,7 +46,22 @@ func listFiles(l *bundle.Listing, files iter.Seq[*logdir.File]) {
 }
 
 func fail(l *bundle.Listing, path string, err error) {
-	l.Errors = append(l.Errors, bundle.Failure{Path: path, Why: segment.PlainCause(err).Error()})
+	l.Errors = append(l.Errors, failure(logdir.PathError{Path: path, Err: segment.PlainCause(err)}))
+}
+
+func failure(e logdir.PathError) bundle.Failure {
+	f := bundle.Failure{Path: e.Path, Why: e.Err.Error()}
+	if bad, ok := e.Err.(*rofs.BadSectors); ok {
+		f.Unreadable = bad.Ranges
+	}
+	return f
+}
+
+// addBadSectors adds the bad sectors that were met in the files.
+func addBadSectors(l *bundle.Listing, files iter.Seq[*logdir.File]) {
+	for _, e := range logdir.BadSectors(files) {
+		l.Errors = append(l.Errors, failure(e))
+	}
 }
 
 // textCleaners has, for each kind of text file, a function that masks what must not be stored in a

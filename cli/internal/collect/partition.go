@@ -29,7 +29,10 @@ const (
 func (x *collection) describe(j *job, s snapshot, progress replica.Progress) (l *bundle.Listing, clean bool) {
 	l = &s.listing
 	l.State = stateOf(s.AllFiles())
-	defer func() { l.ReadToMs = now() }()
+	defer func() {
+		addBadSectors(l, s.AllFiles())
+		l.ReadToMs = now()
+	}()
 	if !x.Supplement {
 		listFiles(l, s.AllFiles())
 	}

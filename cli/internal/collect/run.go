@@ -155,7 +155,7 @@ func (x *collection) failuresOutsidePartitions(c *logdir.Case) (list []bundle.Fa
 	}
 	for _, e := range c.Errors {
 		if !x.Supplement && !relisted[e.Path] && !relisted[path.Dir(e.Path)] {
-			list = append(list, bundle.Failure{Path: e.Path, Why: e.Err.Error()})
+			list = append(list, failure(e))
 		}
 	}
 	return list

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"kafsck/internal/files/bundle"
+	"kafsck/internal/files/rofs"
 	"kafsck/internaltopic"
 	"kafsck/logdir"
 )
@@ -37,7 +38,9 @@ func (x *collection) list(p *logdir.Partition) snapshot {
 	s.Partition, failed = p.Relist(tree)
 	for _, e := range failed {
 		s.gone = s.gone || e.Path == p.Dir && errors.Is(e.Err, fs.ErrNotExist)
-		s.listing.Errors = append(s.listing.Errors, bundle.Failure{Path: e.Path, Why: e.Err.Error()})
+		if _, zeroFilled := e.Err.(*rofs.BadSectors); !zeroFilled { // those are added once the directory is read
+			s.listing.Errors = append(s.listing.Errors, failure(e))
+		}
 	}
 	s.listing.OlderSegments = tree.older
 	return s

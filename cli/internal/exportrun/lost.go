@@ -59,9 +59,6 @@ func (x *Exporter) isAgainst(p *logdir.Partition) bool {
 // leaderLog returns the log that lost records are compared with, and a description of it. If there
 // is no such log, it returns nil and the reason.
 func (x *Exporter) leaderLog(p *incident.Partition) (c *incident.Copy, why string) {
-	if len(p.Errors) > 0 {
-		return nil, "a copy could not be read"
-	}
 	if crash := p.PendingCrash(); crash != nil && crash.Shortest != nil && p.LossBaseline() != nil {
 		return p.LossBaseline(), "the shortest log that Kafka may elect after the crash"
 	}
@@ -125,7 +122,7 @@ func (x *Exporter) exportLost(ctx context.Context, p *incident.Partition, out *r
 			sources, described.Ranges = append(sources, s), append(described.Ranges, r)
 		}
 	}
-	for l := range incident.Pieces(p.Losses) {
+	for l := range incident.Pieces(slices.Concat(p.Losses, p.Unreadable)) {
 		if len(x.o.Grades) > 0 && !slices.Contains(x.o.Grades, l.Committed) {
 			x.text.OtherGrades.Add(l)
 			if l.Counts() {

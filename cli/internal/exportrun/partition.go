@@ -23,11 +23,7 @@ func (x *Exporter) partition(ctx context.Context, p *incident.Partition) error {
 	if len(p.Errors) > 0 {
 		x.app.Fail(exit.Incomplete)
 		x.text.Unread += len(p.Errors)
-		if x.o.Lost {
-			x.app.ComplainAll(p.Errors)
-		} else if !p.Ruling.Judged && !x.o.FromSet {
-			return fmt.Errorf("%s: a copy could not be read", p.Name)
-		}
+		x.app.ComplainAll(p.Errors)
 	}
 	out := &report.ExportedPartition{Partition: p.Name, TopicID: p.TopicID, Redacted: x.o.Redact, States: map[string]int64{}}
 	defer func() {

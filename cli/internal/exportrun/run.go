@@ -89,7 +89,6 @@ func (x *Exporter) Run(ctx context.Context, s Source) error {
 			if ctx.Err() != nil {
 				return exit.ErrInterrupted
 			}
-			a.ComplainAll(p.Errors)
 			return x.abort(err)
 		}
 	}

@@ -19,6 +19,13 @@ import (
 // Find finds what the leader's log lacks, or, where there is no leader, what each live replica would lack
 // if it led, and what acknowledged records no copy has.
 func (j *Finder) Find() error {
+	if err := j.find(); err != nil {
+		return err
+	}
+	return withdrawUnreadable(j.p)
+}
+
+func (j *Finder) find() error {
 	p := j.p
 	if p.Ruling.Removed || p.Metadata.Foreign || p.Removal != "" && len(p.Live()) == 0 || !p.Ruling.Judged {
 		return nil

@@ -30,6 +30,8 @@ type Undetermined struct {
 	Broker   BrokerRef
 	From, To int64 // [From, To)
 	Why      string
+	// Unreadable is set if the cause is a failed read, rather than a hot copy or a bundle.
+	Unreadable bool
 	// Replace is the part of the Collect command that writes a new bundle. It is the same for all partitions of
 	// that bundle.
 	Replace string

@@ -99,6 +99,9 @@ type Partition struct {
 	Divergences []Divergence
 	Losses      []Loss
 	Candidates  []Candidate
+	// Unreadable lists records that another copy has, at offsets where the leader's disk has bad sectors. They can be
+	// exported like Losses, but do not count, because the leader may have them too.
+	Unreadable []Loss
 	// Undetermined lists the ranges for which the inputs cannot show whether records were lost.
 	Undetermined []Undetermined
 	// Crashes lists the occasions on which all in-sync replicas crashed, oldest first.

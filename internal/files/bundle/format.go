@@ -1,6 +1,10 @@
 package bundle
 
-import "strings"
+import (
+	"strings"
+
+	"kafsck/internal/files/rofs"
+)
 
 // Version is the newest version of the format.
 const Version = 3
@@ -52,6 +56,8 @@ type Index struct {
 type Failure struct {
 	Path string `json:"path"`
 	Why  string `json:"why"`
+	// Unreadable lists the bad sectors of a file. The bundle describes the file with zeros there.
+	Unreadable []rofs.Range `json:"unreadable,omitempty"`
 }
 
 // LogDir is one log directory, or one version-2 directory of ZooKeeper.

@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"sync"
 	"syscall"
 )
 
@@ -46,19 +47,19 @@ func (l listedFS) Open(name string) (File, error) { return l.open(name, true) }
 
 func (d *dirFS) open(name string, listed bool) (File, error) {
 	if dir, base := handles.parentOf(d.root, name); dir != nil {
-		if f, err := openRegular(dir, base, name, listed); err == nil {
+		if f, err := d.openRegular(dir, base, name, listed); err == nil {
 			return f, nil
 		}
 	}
 	// Fall back to the root, because only it can follow a link that leaves the file's own
 	// directory.
-	return openRegular(d.root, filepath.FromSlash(name), name, false)
+	return d.openRegular(d.root, filepath.FromSlash(name), name, false)
 }
 
 // openRegular opens a file only if it is regular. The stat call before the open avoids touching
 // pipes and devices (see the package comment). The stat call on the open descriptor decides,
 // because the file may have been replaced in between.
-func openRegular(root *os.Root, relative, name string, listed bool) (File, error) {
+func (d *dirFS) openRegular(root *os.Root, relative, name string, listed bool) (File, error) {
 	if !listed {
 		info, err := root.Stat(relative)
 		if err != nil {
@@ -80,7 +81,7 @@ func openRegular(root *os.Root, relative, name string, listed bool) (File, error
 		f.Close()
 		return nil, pathError("open", name, err)
 	}
-	return &osFile{f: f, name: name}, nil
+	return &osFile{f: f, name: name, root: d.root.Name()}, nil
 }
 
 // ReadDir needs one open, the directory reads, and one stat call per entry. Inside an os.Root,
@@ -142,12 +143,15 @@ func (d *dirFS) Readlink(name string) (string, error) {
 
 // osFile hides the writing methods of os.File, although its descriptor could not write anyway.
 type osFile struct {
-	f    *os.File
-	name string
+	f          *os.File
+	root, name string
+	// uncachedFrom is the size from which reads bypass the page cache, or 0.
+	uncachedFrom int
+	direct       sync.RWMutex // O_DIRECT is set on the descriptor, so such a read must not overlap another
 }
 
-func (o *osFile) ReadAt(p []byte, pos int64) (int, error) { return o.f.ReadAt(p, pos) }
-func (o *osFile) Close() error                            { return o.f.Close() }
+func (o *osFile) path() string { return filepath.Join(o.root, filepath.FromSlash(o.name)) }
+func (o *osFile) Close() error { return o.f.Close() }
 
 func (o *osFile) Stat() (fs.FileInfo, error) {
 	info, err := o.f.Stat()

@@ -1,7 +1,11 @@
 package rofs
 
 import (
+	"errors"
+	"fmt"
 	"io"
+	"os"
+	"path/filepath"
 	"sync"
 
 	"golang.org/x/sys/unix"
@@ -16,7 +20,7 @@ const (
 // directBuffers are aligned, since Go gives an allocation of this size whole pages.
 var directBuffers = sync.Pool{New: func() any { return new([directBytes]byte) }}
 
-// Uncached returns a file whose reads add nothing to the page cache, and so evict nothing from it.
+// Uncached makes the reads of a file add nothing to the page cache, and so evict nothing from it.
 // Data that is already cached is read from the cache, and the rest with O_DIRECT. On a file system
 // without O_DIRECT it reads as usual.
 func Uncached(f File) File { return UncachedFrom(f, 0) }
@@ -33,48 +37,38 @@ func UncachedFrom(f File, minBytes int) File {
 	// of pages that are read.
 	_ = unix.Fadvise(int(fd), 0, 0, unix.FADV_RANDOM)
 	_ = unix.Fadvise(int(fd), 0, 0, unix.FADV_NOREUSE)
-	return &uncachedFile{osFile: disk, fd: fd, minBytes: max(minBytes, 1)}
-}
-
-type uncachedFile struct {
-	*osFile
-	fd       uintptr
-	minBytes int
-	mu       sync.Mutex // O_DIRECT is set on the descriptor, so reads must not overlap
-}
-
-func (u *uncachedFile) ReadAt(p []byte, pos int64) (int, error) {
-	u.mu.Lock()
-	defer u.mu.Unlock()
-	if len(p) >= u.minBytes && !u.cached(pos, int64(len(p))) {
-		if n, err := u.readDirect(p, pos); err == nil || err == io.EOF {
-			return n, err
-		}
-	}
-	return u.osFile.ReadAt(p, pos)
+	disk.uncachedFrom = max(minBytes, 1)
+	return disk
 }
 
 // cached reports whether a range is entirely in the page cache. It returns false if the kernel does
 // not say, as before Linux 6.5 or for another user's file.
-func (u *uncachedFile) cached(pos, length int64) bool {
+func cached(fd uintptr, pos, length int64) bool {
 	var stat unix.Cachestat_t
 	page := int64(unix.Getpagesize())
-	return unix.Cachestat(uint(u.fd), &unix.CachestatRange{Off: uint64(pos), Len: uint64(length)}, &stat, 0) == nil &&
+	return unix.Cachestat(uint(fd), &unix.CachestatRange{Off: uint64(pos), Len: uint64(length)}, &stat, 0) == nil &&
 		int64(stat.Cache) > (pos+length-1)/page-pos/page
 }
 
-func (u *uncachedFile) readDirect(p []byte, pos int64) (done int, err error) {
+// readDirect reads with O_DIRECT. It fails if the file system cannot do that, or the bytes are cached anyway.
+func (o *osFile) readDirect(p []byte, pos int64) (done int, err error) {
+	o.direct.Lock()
+	defer o.direct.Unlock()
+	fd := o.f.Fd()
+	if cached(fd, pos, int64(len(p))) {
+		return 0, errors.ErrUnsupported
+	}
 	buf := directBuffers.Get().(*[directBytes]byte)
 	defer directBuffers.Put(buf)
-	if _, err := unix.FcntlInt(u.fd, unix.F_SETFL, unix.O_DIRECT); err != nil {
+	if _, err := unix.FcntlInt(fd, unix.F_SETFL, unix.O_DIRECT); err != nil {
 		return 0, err
 	}
-	defer unix.FcntlInt(u.fd, unix.F_SETFL, 0)
+	defer unix.FcntlInt(fd, unix.F_SETFL, 0)
 	for done < len(p) {
 		at := pos + int64(done)
 		skip := int(at % directAlignment)
 		want := min((skip+len(p)-done+directAlignment-1)&^(directAlignment-1), len(buf))
-		n, err := unix.Pread(int(u.fd), buf[:want], at-int64(skip))
+		n, err := unix.Pread(int(fd), buf[:want], at-int64(skip))
 		if err != nil {
 			return done, err
 		}
@@ -84,4 +78,21 @@ func (u *uncachedFile) readDirect(p []byte, pos int64) (done int, err error) {
 		done += copy(p[done:], buf[skip:n])
 	}
 	return done, nil
+}
+
+// isMediaError reports whether a read failed because of the sectors that it asked for. Reads with O_DIRECT get
+// the more exact errors of the block layer.
+func isMediaError(err error) bool {
+	return errors.Is(err, unix.EIO) || errors.Is(err, unix.ENODATA) || errors.Is(err, unix.EILSEQ)
+}
+
+// Device returns the block device that a file is on, or the placeholder DEVICE.
+func Device(path string) string {
+	var stat unix.Stat_t
+	if unix.Stat(path, &stat) == nil {
+		if to, err := os.Readlink(fmt.Sprintf("/sys/dev/block/%d:%d", unix.Major(uint64(stat.Dev)), unix.Minor(uint64(stat.Dev)))); err == nil {
+			return "/dev/" + filepath.Base(to)
+		}
+	}
+	return "DEVICE"
 }

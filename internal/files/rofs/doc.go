@@ -14,7 +14,8 @@
 // do anything, so both are refused with [ErrNotRegular].
 //
 // A failed operation is an error, always an *fs.PathError that names the operation and the file; it
-// is never turned into "no bytes there".
+// is never turned into "no bytes there". A read that meets a bad sector fails with [BadSectors], and the
+// disk is not asked for that sector again. [ZeroFilled] reads on after it.
 //
 // Names are slash-separated and relative, "." is the root. They are otherwise raw bytes: control
 // characters and invalid UTF-8 pass through, escaping is the printer's job.

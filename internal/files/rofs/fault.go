@@ -4,6 +4,7 @@ import (
 	"errors"
 	"io/fs"
 	"path"
+	"sync/atomic"
 	"syscall"
 )
 
@@ -21,6 +22,18 @@ import (
 // run as root), files that vanish.
 func Fault(fsys FS, f func(op, name string, pos, length int64) error) FS {
 	return &faultFS{fsys, f}
+}
+
+var diskFault atomic.Pointer[func(path string, pos, length int64) error]
+
+// FaultOnDisk calls f before every attempt to read a file on disk, until undo is called. If f returns an error,
+// the attempt fails with it. Unlike Fault it acts below the handling of bad sectors, and in every tree.
+func FaultOnDisk(f func(path string, pos, length int64) error) (undo func()) {
+	diskFault.Store(&f)
+	return func() {
+		diskFault.Store(nil)
+		WatchDisks(nil)
+	}
 }
 
 type faultFS struct {

@@ -95,6 +95,7 @@ func Build(ctx context.Context, inc *incident.Incident, opt BuildOptions) (*plan
 	if err := b.checkStrayRisk(); err != nil {
 		return nil, err
 	}
+	b.confirmUnreadable()
 	if err := b.Plan.Select(opt.Only, opt.Skip); err != nil {
 		return nil, err
 	}
