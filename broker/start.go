@@ -37,6 +37,8 @@ type StartOptions struct {
 	// Unread returns the bytes of a directory that a quick read skipped. They are assumed to be intact, and
 	// are not read. If Unread is nil, everything is read that Kafka would read.
 	Unread func(p *logdir.Partition) []logdir.UnreadRange
+	// Access also considers the disks: permissions, free space and bad sectors. Without it only the content of the files counts.
+	Access bool
 	// Progress is told how many bytes of .log files have been dealt with; may be nil.
 	Progress func(bytes int64)
 }
@@ -134,6 +136,11 @@ func Start(ctx context.Context, b *logdir.Broker, opt StartOptions) (*Started, e
 	}
 	s.out.ZooKeeper = s.zooKeeper()
 	s.identity()
+	for _, d := range s.out.Dirs {
+		if opt.Access {
+			s.access(d)
+		}
+	}
 	if err := s.metadata(ctx); err != nil {
 		return nil, err
 	}
@@ -270,6 +277,9 @@ func (s *starter) load(ctx context.Context, d *StartedDir, sp *StartedPartition)
 			unread = s.opt.Unread(p)
 		}
 		sp.Loaded, sp.Err = loadWithout(ctx, p, in, unread)
+	}
+	if bad := logdir.BadSectors(p.AllFiles()); s.opt.Access && bad != nil {
+		sp.Loaded, sp.Err = nil, bad[0] // Kafka gets an error where the model saw zeros
 	}
 	if s.opt.Progress != nil {
 		var n int64

@@ -5,12 +5,18 @@ import "kafsck/finding"
 // dirCodes are about files, identities and the metadata of nodes, wherever more than one log is
 // concerned.
 var dirCodes = []Code{
-	{Code: finding.FileUnreadable, Scope: ScopeLogDir, Severities: severities(damage), Meaning: "Some files have a different owner or mode, so the user who owns the rest of the log directory cannot read them.",
+	{Code: finding.FileUnreadable, Scope: ScopeLogDir, Severities: severities(damage), Meaning: "The owner of the log directory may not read some files or directories, or may not write those that Kafka opens for writing.",
 		How:   "A restore, an upgrade or a tool ran as another user, or someone ran chmod. The contents may be intact.",
-		Kafka: "Reading fails with an IOException: the log directory goes offline, and with one log directory the broker stops. A .log is opened when its partition is loaded.",
-		Do: "In the copy that you will start, give the file the same owner and mode as its neighbours (chown, chmod). " +
+		Kafka: "Opening fails with an IOException: the log directory goes offline, and with one log directory the broker stops. A .log is opened when its partition is loaded.",
+		Do: "In the copy that you will start, give everything to the broker's user: chown -R USER:GROUP LOGDIR, then chmod -R u+rwX LOGDIR. " +
 			"Files that kafsck itself could not read are reported separately as errors.",
 		WhyNotRepaired: "a repair does not change permissions"},
+	{Code: finding.DiskFull, Scope: ScopeLogDir, Severities: severities(warning, damage), When: "a warning if the broker still runs, if space has been freed, or if the disk holds several brokers",
+		Meaning:        "The file system of a log directory has less than 1% and less than 1 GiB free, or no free inodes, or the server log shows that a write found no space.",
+		How:            "A topic grew faster than its retention allows for, partitions were moved here, or other files share the disk.",
+		Kafka:          "Takes the log directory offline at the first failed write, and stops if it was the last one or holds the metadata log. A start fails in the same way, before retention frees anything.",
+		Do:             "Enlarge the volume, or run kafsck usage on the broker: it shows what to move away and which setting keeps the disk from filling again. Do not delete files by hand.",
+		WhyNotRepaired: "a repair frees no space"},
 	{Code: finding.RecoveryWillScan, Normal: true, Scope: ScopeLogDir, Severities: severities(note), Meaning: "The next start is unclean, and the broker must scan older segments as well as the active ones before it serves clients.",
 		How: "The broker was killed while its recovery points were out of date. Kafka writes them once a minute, at a clean shutdown, and after loading all logs. " +
 			"If a start is killed before that, the next one repeats the scan.",

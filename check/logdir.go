@@ -31,7 +31,7 @@ func LogDir(d *logdir.LogDir, name string, match Match) []finding.Finding {
 	out = append(out, orphanLines(d, s, match)...)
 	out = append(out, foreign(d, s)...)
 	out = append(out, leftoverFiles(d, s, match)...)
-	out = append(out, unreadable(d, s, match)...)
+	out = append(out, denied(d, s, match)...)
 	out = append(out, recoveryScan(d, s, match)...)
 	if !d.Partial {
 		out = append(out, oddNames(d.Unknown, s)...)

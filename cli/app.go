@@ -35,7 +35,7 @@ func Main(args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 	a.Stdout, a.Stderr = out, stderr
 	ctx, end := stopBySignal()
 	defer end()
-	ctx = stopAtFailingDisk(ctx)
+	ctx = watchDisks(ctx)
 
 	code := guard(a, func() int {
 		err := execute(ctx, a, args)
@@ -94,8 +94,8 @@ func execute(ctx context.Context, a *console.App, args []string) error {
 	root.SetOut(a.Stdout)
 	root.SetErr(a.Stderr)
 	cmd, err := root.ExecuteContextC(ctx)
-	if context.Cause(ctx) == errFailingDisk {
-		failedJSON(a, cmd, errFailingDisk)
+	if cause := context.Cause(ctx); cause == errFailingDisk || cause == errOpenFiles {
+		failedJSON(a, cmd, cause)
 	} else if err != nil && ctx.Err() == nil {
 		failedJSON(a, cmd, err)
 	}

@@ -14,13 +14,22 @@ import (
 // maxBadFiles bounds how many files with bad sectors get a command of their own.
 const maxBadFiles = 3
 
-// errFailingDisk stops a run that has met too many bad sectors.
-var errFailingDisk = &stopSignal{word: fmt.Sprintf("stopped after more than %d unreadable sectors, because reading on would damage the disk further", rofs.MaxBadSectors), code: exit.Incomplete}
+// These end a run that cannot go on reading.
+var (
+	errFailingDisk = &stopSignal{word: fmt.Sprintf("stopped after more than %d unreadable sectors, because reading on would damage the disk further", rofs.MaxBadSectors), code: exit.Incomplete}
+	errOpenFiles   = &stopSignal{word: "stopped, because no more files can be opened (raise ulimit -n, or use --jobs 1)", code: exit.Incomplete}
+)
 
-// stopAtFailingDisk returns a context that ends with errFailingDisk.
-func stopAtFailingDisk(ctx context.Context) context.Context {
+// watchDisks returns a context that ends with errFailingDisk or errOpenFiles.
+func watchDisks(ctx context.Context) context.Context {
 	ctx, cancel := context.WithCancelCause(ctx)
-	rofs.WatchDisks(func() { cancel(errFailingDisk) })
+	rofs.WatchDisks(func(cause error) {
+		if cause == rofs.ErrFailingDisk {
+			cancel(errFailingDisk)
+		} else {
+			cancel(errOpenFiles)
+		}
+	})
 	return ctx
 }
 

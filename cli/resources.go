@@ -62,7 +62,7 @@ func allowForReplicas(c *logdir.Case) {
 			need += bytesPerReplica
 		}
 	}
-	debug.SetMemoryLimit(max(need, debug.SetMemoryLimit(-1)))
+	debug.SetMemoryLimit(min(max(need, debug.SetMemoryLimit(-1)), budget.MaxHeap()))
 }
 
 // memoryFlag is --memory.

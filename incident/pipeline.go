@@ -140,6 +140,7 @@ func (inc *Incident) finish(p *Partition) {
 	for _, d := range p.Dirs {
 		p.Errors = append(p.Errors, logdir.BadSectors(d.Dir.AllFiles())...)
 	}
+	findings.BlameBadSectors(p.Findings, p.Errors)
 	p.Errors = unreported(p.Errors, inc.Case.Errors)
 }
 

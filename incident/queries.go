@@ -2,7 +2,9 @@ package incident
 
 import (
 	"context"
+	"slices"
 
+	"kafsck/check"
 	"kafsck/finding"
 	"kafsck/incident/internal/findings"
 	"kafsck/incident/internal/history"
@@ -44,6 +46,7 @@ func (inc *Incident) NewTimeline(histories []*History, opt TimelineOptions) *Tim
 
 // Start predicts the next start of every broker. The error is ctx's; failed reads are in Started.Errors.
 func (inc *Incident) Start(ctx context.Context, opt StartOptions) (*Starts, error) {
+	opt.Access = true
 	return predict.StartBrokers(inc.inputs(), ctx, opt)
 }
 
@@ -94,10 +97,18 @@ func (inc *Incident) TransactionJudge(opt TransactionOptions) *TransactionJudge 
 // Findings checks what belongs to no single partition: log directories, brokers and the metadata.
 func (inc *Incident) Findings() []finding.Finding {
 	in := inc.inputs()
-	out := findings.CheckInputs(in)
+	var out []finding.Finding
+	for _, x := range inc.FullDisks() {
+		out = append(out, x.Finding())
+	}
+	out = append(out, findings.CheckInputs(in)...)
 	inc.Errors = append(inc.Errors, in.Errors...)
+	findings.BlameBadSectors(out, slices.Concat(inc.Case.Errors, inc.Errors))
 	return out
 }
+
+// FullDisks lists the log directories that have run out of space.
+func (inc *Incident) FullDisks() []check.FullDisk { return findings.FullDisks(inc.inputs()) }
 
 // VerifyAcks moves acks files that do not describe these logs to Errors. Call it before Partitions.
 func (inc *Incident) VerifyAcks(ctx context.Context) {

@@ -56,7 +56,7 @@ func (p *Partition) Relist(fsys rofs.FS) (*Partition, []PathError) {
 	f := d.list(&input{fsys: fsys}, p.Root, p.Dir, nil, false)
 	d.report(f)
 	again := d.partition(f, DirName{Topic: p.Topic, Partition: p.Partition, State: p.State, TopicCut: p.TopicCut})
-	again.LogDir, again.HostPath = p.LogDir, p.HostPath
+	again.LogDir, again.HostPath, again.Self = p.LogDir, p.HostPath, p.Self
 	d.reportUnused()
 	return again, d.c.Errors
 }

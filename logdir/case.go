@@ -176,6 +176,9 @@ type LogDir struct {
 	Collected *bundle.Listing
 	// BesideBundles marks a real directory in a Case that also has bundles.
 	BesideBundles bool
+	// Self has the mode and owner of the directory itself, and Space describes its file system. Either is nil if unknown.
+	Self  *File
+	Space *Space
 
 	// A file that is there but could not be read, or that is no regular file, leaves its value nil;
 	// then it is in Unknown with its Err, and in Case.Errors.

@@ -159,6 +159,7 @@ func (d *discovery) finish() (*Case, error) {
 		d.preferUnpacked()
 	}
 	d.assignBrokers()
+	d.c.markSharedSpace()
 	d.nameCutTopics()
 	d.noteLimits()
 	d.reportUnused()

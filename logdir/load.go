@@ -31,10 +31,7 @@ func (d *discovery) newFile(f *folder, e *entry, fn fileName) *File {
 		fsys: f.in.fsys, name: endOf(shown, joinName(f.name, e.name)), bad: d.bad,
 	}
 	if e.info != nil {
-		file.Size, file.ModTime, file.Mode, file.Owner = e.info.Size(), e.info.ModTime(), e.info.Mode(), ownerOf(e.info)
-		if uid, gid, known := archive.Owner(e.info); known {
-			file.Owner = Owner{uid, gid, true}
-		}
+		file.Size, file.ModTime, file.Mode, file.Owner = e.info.Size(), e.info.ModTime(), e.info.Mode(), recordedOwner(e.info)
 	}
 	if e.expanded != nil {
 		file.fsys, file.name = e.expanded, e.name
@@ -112,8 +109,9 @@ func (d *discovery) read(f *File, limit int64) ([]byte, bool) {
 func (d *discovery) logDir(f *folder, listed map[string]*folder) *LogDir {
 	ld := &LogDir{
 		FS: f.in.fsys, Path: f.shown, Root: f.name, HostPath: f.in.hostPath(f.name),
-		Bare: f.kind() != logDirFolder, Incomplete: f.incomplete, Collected: archive.ListingOf(f.in.fsys, f.name),
+		Bare: f.kind() != logDirFolder, Incomplete: f.incomplete, Collected: archive.ListingOf(f.in.fsys, f.name), Self: directoryFile(f),
 	}
+	ld.Space = ld.findSpace()
 	fd := &found{ld: ld, in: f.in, info: f.info, name: f.in.fullName(f.name), whole: f.name == "." || ld.Archived()}
 	fd.paths = []string{fd.name, filepath.ToSlash(ld.HostPath)}
 	if d.knownLogDir(fd) {
@@ -321,7 +319,7 @@ func (p *Partition) isMetadata() bool {
 func (d *discovery) partition(f *folder, dn DirName) *Partition {
 	p := &Partition{
 		Topic: dn.Topic, Partition: dn.Partition, State: dn.State, TopicCut: dn.TopicCut,
-		Dir: f.shown, HostPath: f.in.hostPath(f.name), Incomplete: f.err != nil, Root: f.name, Collected: archive.ListingOf(f.in.fsys, f.name),
+		Dir: f.shown, HostPath: f.in.hostPath(f.name), Incomplete: f.err != nil, Root: f.name, Collected: archive.ListingOf(f.in.fsys, f.name), Self: directoryFile(f),
 	}
 	d.saw(f, p)
 	for i := range f.entries {

@@ -52,6 +52,8 @@ type Partition struct {
 	HostPath string // see LogDir.HostPath
 	// Collected is set if the directory is described by a bundle.
 	Collected *bundle.Listing
+	// Self has the mode and owner of the directory itself. It is nil if they are unknown.
+	Self *File
 
 	Segments []*Segment // ascending base offset, then suffix
 

@@ -56,13 +56,15 @@ const (
 	// CleanStart and UncleanStart: the clean shutdown file of Dir was found or not.
 	CleanStart   Kind = "clean-start"
 	UncleanStart Kind = "unclean-start"
+	// DiskFull: a write found no space. Dir is the log directory, if the message names it.
+	DiskFull Kind = "disk-full"
 )
 
 // rare tells kinds that are evidence: they are kept when there is no room for the
 // others.
 func (k Kind) rare() bool {
 	switch k {
-	case Truncated, TruncatedBelow, TruncatedFully, FetchReset, UncleanElection, LeaderStarts, FollowerStarts, DirRenamed:
+	case Truncated, TruncatedBelow, TruncatedFully, FetchReset, UncleanElection, LeaderStarts, FollowerStarts, DirRenamed, DiskFull:
 		return true
 	}
 	return false

@@ -91,7 +91,7 @@ func Read(ctx context.Context, name string, r io.Reader, opt Options) (*File, er
 		f.Err = err
 		return f, fmt.Errorf("%s: %w", name, err)
 	}
-	last := int64(-1)
+	last, newest := int64(-1), head{timeMs: -1}
 	for {
 		l, err := in.next()
 		f.Long = in.long
@@ -113,6 +113,12 @@ func Read(ctx context.Context, name string, r io.Reader, opt Options) (*File, er
 			f.Understood++
 		} else if bytes.Contains(l.bytes, []byte("Log partition=")) || bytes.Contains(l.bytes, []byte("[Partition ")) {
 			f.Garbled++
+		}
+		if ok {
+			newest = h
+		}
+		if isNoSpace(l.bytes) {
+			f.takeDiskFull(&newest, l.n, &opt)
 		}
 		if !ok {
 			continue

@@ -86,9 +86,9 @@ func plan(ctx context.Context, c *logdir.Case, opt Options) *collection {
 	}
 	for _, b := range c.Brokers {
 		for _, d := range b.Dirs {
-			dir := &logDir{LogDir: d, listing: &bundle.Listing{Path: d.Path, ReadFromMs: now(), State: stateOfLogDir(d)}}
+			dir := &logDir{LogDir: d, listing: &bundle.Listing{Path: d.Path, ReadFromMs: now(), State: stateOfLogDir(d), Space: d.Space}}
 			if !x.Supplement {
-				listFiles(dir.listing, d.AllFiles())
+				listFiles(dir.listing, d.Self, d.AllFiles())
 			}
 			dir.listing.ReadToMs = now()
 			x.dirs = append(x.dirs, dir)
@@ -130,6 +130,7 @@ func (x *collection) write() (*bundle.Index, error) {
 		done, resumed := x.done[d.Path]
 		if !resumed {
 			x.saveContents(d.listing, d.AllFiles(), func(f *logdir.File) bool { return f == d.Bootstrap })
+			addBadSectors(d.listing, slices.Values([]*logdir.File{d.Bootstrap}))
 			done.Ref = x.out.AddListing(d.listing)
 		}
 		entries[d] = &bundle.LogDir{Source: d.HostPath, Node: d.Broker.ClusterID + "/" + d.Broker.String(), Listings: []bundle.Ref{done.Ref}}

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"kafsck/checkpoint"
+	"kafsck/internal/base/words"
 	"kafsck/internal/files/bundle"
 	"kafsck/internal/files/rofs"
 	"kafsck/internal/formats/schema"
@@ -20,18 +21,27 @@ import (
 // maxText is the size of the largest checkpoint file that discovery reads.
 const maxText = 32 << 20
 
-// listFiles adds the files to a listing. For Kafka's small text files it also stores the content.
-func listFiles(l *bundle.Listing, files iter.Seq[*logdir.File]) {
+// entryOf describes a file, without its content.
+func entryOf(f *logdir.File) bundle.File {
+	entry := bundle.File{Name: f.Name, Size: f.Size, ModifiedUs: f.ModTime.UnixMicro(), Perm: uint32(f.Mode.Perm())}
+	if f.Owner.Known {
+		entry.Owner = &[2]uint32{f.Owner.UID, f.Owner.GID}
+	}
+	if !f.Mode.IsRegular() {
+		entry.Type = words.If(f.Mode.IsDir(), "dir", "other")
+	}
+	return entry
+}
+
+// listFiles adds a directory and its files to a listing. For Kafka's small text files it also stores the content.
+func listFiles(l *bundle.Listing, self *logdir.File, files iter.Seq[*logdir.File]) {
+	if self != nil {
+		l.Self = new(entryOf(self))
+	}
 	for f := range files {
-		entry := bundle.File{Name: f.Name, Size: f.Size, ModifiedUs: f.ModTime.UnixMicro(), Perm: uint32(f.Mode.Perm())}
-		if f.Owner.Known {
-			entry.Owner = &[2]uint32{f.Owner.UID, f.Owner.GID}
-		}
+		entry := entryOf(f)
 		switch clean := textCleaners[f.Kind]; {
-		case f.Mode.IsDir():
-			entry.Type = "dir"
-		case !f.Mode.IsRegular():
-			entry.Type = "other"
+		case entry.Type != "":
 		case clean != nil && f.Err == nil:
 			text, err := f.ReadAll(maxText)
 			if err != nil {

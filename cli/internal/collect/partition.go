@@ -34,7 +34,7 @@ func (x *collection) describe(j *job, s snapshot, progress replica.Progress) (l 
 		l.ReadToMs = now()
 	}()
 	if !x.Supplement {
-		listFiles(l, s.AllFiles())
+		listFiles(l, s.Self, s.AllFiles())
 	}
 	if s.isMetadata() {
 		x.saveContents(l, s.AllFiles(), func(f *logdir.File) bool { return f.BaseOffset >= 0 })

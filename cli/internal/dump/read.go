@@ -2,10 +2,12 @@ package dump
 
 import (
 	"context"
+	"slices"
 
 	"kafsck/checkpoint"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/formats/zookeeper"
+	"kafsck/logdir"
 	"kafsck/query"
 	"kafsck/report"
 	"kafsck/segment"
@@ -16,6 +18,11 @@ const maxTextFile = 32 << 20
 
 // dumpFile decodes one file.
 func (d *Dumper) dumpFile(ctx context.Context, t *target) {
+	defer func() {
+		for _, e := range logdir.BadSectors(slices.Values([]*logdir.File{t.file})) {
+			d.failed(t.path, e.Err)
+		}
+	}()
 	if t.kind.isZooKeeper() {
 		d.dumpZooKeeper(ctx, t, zookeeper.File{Name: t.file.Name, Path: t.path, Size: max(t.file.Size, 0), Open: t.file.Open})
 		return

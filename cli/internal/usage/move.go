@@ -44,6 +44,8 @@ func (x *Replica) movableBytes() int64 {
 	return 0
 }
 
+func (d *Disk) hasPartitions() bool { return len(d.Dir.Partitions) > 0 }
+
 func (d *Disk) movableLeftovers() int64 {
 	return sum(d.Leftovers, func(l *Leftover) int64 {
 		if l.Movable() {
@@ -62,7 +64,7 @@ func (r *Report) MoveScript(target string) (string, error) {
 	s, warning := &script{}, ""
 	for i, d := range r.Disks {
 		s.disk = fmt.Sprintf("%d-%s", i+1, filepath.Base(d.Dir.HostPath))
-		if sameFileSystem(d.Dir.HostPath, target) {
+		if d.hasPartitions() && sameFileSystem(d.Dir.HostPath, target) {
 			warning += "echo " + shellWord("kafsck: "+visible.Escape(target)+" is on the same file system as "+visible.Escape(d.Dir.HostPath)+", so moving files there frees no space.") + " >&2\n"
 		}
 		for _, l := range d.Leftovers {
@@ -105,12 +107,13 @@ func (r *Report) refuseMove(target string) error {
 		dir := d.Dir
 		below, err := filepath.Rel(dir.HostPath, target)
 		switch {
+		case err == nil && filepath.IsLocal(below):
+			return exit.Usagef("--move-to: the directory is inside the log directory %s", dir.HostPath).Hint("choose a directory on another disk")
+		case !d.hasPartitions(): // it only supplies the cluster metadata
 		case dir.Collected != nil || dir.Archived() || dir.HostPath == "":
 			return exit.Usagef("--move-to needs the broker's own log directories, not a bundle or an archive")
 		case dir.Partial || dir.Bare:
 			return exit.Usagef("--move-to needs entire log directories, to see all segments and whether the broker runs").Hint("select partitions with --topic or --partition")
-		case err == nil && filepath.IsLocal(below):
-			return exit.Usagef("--move-to: the directory is inside the log directory %s", dir.HostPath).Hint("choose a directory on another disk")
 		case dir.Live:
 			return &exit.Failure{Bits: exit.Refused, Err: fmt.Errorf("--move-to: a broker is running on %s; stop it first", dir.HostPath)}
 		}

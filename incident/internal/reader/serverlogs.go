@@ -44,6 +44,7 @@ func indexServerLogs(inc *model.Inputs) {
 			}
 			if l.Topic == "" {
 				inc.Lines.Others[cl] = append(inc.Lines.Others[cl], l)
+				about += model.BoolToInt(l.Kind == serverlog.DiskFull)
 				continue
 			}
 			k := model.ClusterPartition{Cluster: cl, Name: fmt.Sprintf("%s-%d", l.Topic, l.Partition)}

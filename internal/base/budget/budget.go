@@ -22,6 +22,8 @@ var (
 	current atomic.Pointer[Limits]
 	// cores is read once, because the browser changes GOMAXPROCS.
 	cores = runtime.GOMAXPROCS(0)
+
+	maxFiles, maxData = systemLimits()
 )
 
 // Set replaces the budget and returns the previous one.
@@ -39,10 +41,23 @@ func get() Limits {
 }
 
 // Memory returns the budget in bytes.
-func Memory() int64 { return cmp.Or(get().Memory, DefaultMemory) }
+func Memory() int64 { return cmp.Or(get().Memory, min(DefaultMemory, MaxHeap())) }
+
+// MaxHeap returns how large the heap may become under the system's limit on data size. That limit counts all
+// mapped memory, and exceeding it crashes the process.
+func MaxHeap() int64 { return maxData / 2 }
+
+// Files returns how many files the process may have open.
+func Files() int64 { return max(maxFiles, filesPerJob) }
+
+// filesPerJob is how many descriptors are set aside for the work on one partition, and for the rest of the process.
+const filesPerJob = 16
+
+// withinFiles limits a number of jobs to those for which there are descriptors.
+func withinFiles(jobs int) int { return int(min(int64(jobs), max(Files()/filesPerJob-2, 1))) }
 
 // Jobs returns how many logs may be processed at once.
-func Jobs() int { return cmp.Or(get().Jobs, cores) }
+func Jobs() int { return cmp.Or(get().Jobs, withinFiles(cores)) }
 
 // defaultRequests is enough to hide a latency of a few milliseconds, and needs little memory and few
 // file descriptors.
@@ -52,7 +67,7 @@ const defaultRequests = 32
 // default the limit is higher than the number of cores. If the user has set the number of jobs,
 // that is the limit.
 func Requests() int {
-	return cmp.Or(get().Jobs, max(min(Scale(defaultRequests), defaultRequests), cores))
+	return cmp.Or(get().Jobs, withinFiles(max(min(Scale(defaultRequests), defaultRequests), cores)))
 }
 
 // TmpDir returns the directory for what does not fit in memory.

@@ -40,7 +40,10 @@ func (o *Opener) scanBundle(a *Archive, file *io.SectionReader) (err error) {
 // the bundle until it is needed, because a cluster has millions of files.
 func (a *Archive) addListing(l *bundle.Listing, ref bundle.Ref) error {
 	dir, files := newDir(""), l.Files
-	a.listings[l.Path], l.Files, l.State = l, nil, ""
+	if l.Self != nil && l.Self.Type == "dir" {
+		dir = a.memberOf(l.Self)
+	}
+	a.listings[l.Path], l.Files, l.State, l.Self = l, nil, "", nil
 	if l.Facts != 0 {
 		dir.listing = &listingRef{l.LogDir, ref}
 	}

@@ -85,6 +85,9 @@ type Listing struct {
 	Facts Ref    `json:"facts,omitempty"`
 	// OlderSegments counts the segments that --since left out.
 	OlderSegments int `json:"olderSegments,omitempty"`
+	// Self has the mode and owner of the directory itself. Space is set for a log directory.
+	Self  *File       `json:"self,omitempty"`
+	Space *rofs.Space `json:"space,omitempty"`
 	// Replayed marks a metadata log in which collect found no damage and no snapshot that contradicts it.
 	Replayed bool `json:"replayed,omitempty"`
 	// Digest covers all batches of a replayed metadata log, in the form in which the bundle stores

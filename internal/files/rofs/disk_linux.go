@@ -96,3 +96,19 @@ func Device(path string) string {
 	}
 	return "DEVICE"
 }
+
+// SpaceOf describes the file system that a path is on. It returns nil if the system does not say, and for
+// the images of read-only media, which never have free space.
+func SpaceOf(path string) *Space {
+	var fsys unix.Statfs_t
+	var file unix.Stat_t
+	if unix.Statfs(path, &fsys) != nil || unix.Stat(path, &file) != nil || fsys.Blocks == 0 {
+		return nil
+	}
+	switch uint32(fsys.Type) {
+	case unix.SQUASHFS_MAGIC, unix.ISOFS_SUPER_MAGIC, unix.EROFS_SUPER_MAGIC_V1, unix.UDF_SUPER_MAGIC, unix.CRAMFS_MAGIC:
+		return nil
+	}
+	block := int64(fsys.Frsize)
+	return &Space{Size: int64(fsys.Blocks) * block, Free: int64(fsys.Bavail) * block, NoInodes: fsys.Files > 0 && fsys.Ffree == 0, Device: uint64(file.Dev)}
+}

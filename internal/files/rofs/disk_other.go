@@ -19,3 +19,6 @@ func isMediaError(err error) bool { return errors.Is(err, syscall.EIO) }
 
 // Device returns a placeholder for the block device that a file is on.
 func Device(string) string { return "DEVICE" }
+
+// SpaceOf returns nil: only on Linux is the file system asked.
+func SpaceOf(string) *Space { return nil }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"syscall"
 
 	"kafsck/internal/base/spans"
 )
@@ -29,14 +30,14 @@ type badDisks struct {
 	sectors atomic.Int32 // lets a run without any skip the lock
 	mu      sync.Mutex
 	files   map[string][]Range // by path; a stored slice is never changed
-	stop    func()
+	stop    func(cause error)
 }
 
 var disks badDisks
 
-// WatchDisks begins a run, and forgets the bad sectors of earlier ones. stop is called when the run has met more
-// than MaxBadSectors.
-func WatchDisks(stop func()) {
+// WatchDisks begins a run, and forgets the bad sectors of earlier ones. stop is called when going on would do harm:
+// with ErrFailingDisk, or with syscall.EMFILE, after which intact files would be taken for unreadable.
+func WatchDisks(stop func(cause error)) {
 	disks.mu.Lock()
 	defer disks.mu.Unlock()
 	disks.sectors.Store(0)
@@ -84,7 +85,19 @@ func (d *badDisks) markBad(o *osFile, pos int64) bool {
 	}
 	d.files[o.path()] = spans.Merge(append(slices.Clone(known), sector))
 	if d.sectors.Add(1) > MaxBadSectors && d.stop != nil {
-		d.stop()
+		d.stop(ErrFailingDisk)
 	}
 	return true
+}
+
+// checkOpen stops the run if an operation failed for lack of file descriptors.
+func (d *badDisks) checkOpen(err error) {
+	if !errors.Is(err, syscall.EMFILE) {
+		return
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.stop != nil {
+		d.stop(syscall.EMFILE)
+	}
 }

@@ -5,6 +5,8 @@ import (
 	"path"
 	"path/filepath"
 	"sync"
+
+	"kafsck/internal/base/budget"
 )
 
 // dirHandles keeps the most recently opened directories open. Without it, os.Root would open every
@@ -68,7 +70,7 @@ func (h *dirHandles) add(key dirKey, dir *os.Root) (use, unused *os.Root) {
 	unused = h.dirs[oldest]
 	delete(h.dirs, oldest)
 	h.dirs[key], h.order[h.next] = dir, key
-	h.next = (h.next + 1) % maxHandles
+	h.next = (h.next + 1) % int(min(maxHandles, budget.Files()/4))
 	return dir, unused
 }
 

@@ -112,6 +112,7 @@ func tooLarge(name string, size, limit int64) error {
 
 // pathError makes sure that an error names its operation and file.
 func pathError(op, name string, err error) error {
+	disks.checkOpen(err)
 	if pe, ok := errors.AsType[*fs.PathError](err); ok {
 		return &fs.PathError{Op: op, Path: name, Err: pe.Err}
 	}

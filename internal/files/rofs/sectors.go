@@ -25,6 +25,12 @@ func (e *BadSectors) Error() string { return "cannot read " + e.Bytes() + ": " +
 
 func (e *BadSectors) Unwrap() error { return syscall.EIO }
 
+// IsBadSectors reports whether err is or wraps a *BadSectors.
+func IsBadSectors(err error) bool {
+	_, ok := errors.AsType[*BadSectors](err)
+	return ok
+}
+
 // Bytes names the first few ranges.
 func (e *BadSectors) Bytes() string {
 	var list []string

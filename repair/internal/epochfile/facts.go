@@ -37,6 +37,11 @@ type facts struct {
 	fromFile    epoch.Cache           // useFile: as Kafka loads it, cut at line (below the end), not at the end
 }
 
+// FileUnread reports whether a readable copy has a leader-epoch-checkpoint that could not be opened.
+func FileUnread(c *incident.Copy) bool {
+	return c.Log.Partition.Epochs == nil && c.Log.Partition.EpochsFile != nil
+}
+
 func newFacts(read *logread.Reader, p *incident.Partition, c *incident.Copy, useFile bool) *facts {
 	if c.Err != nil {
 		read.Check(fmt.Errorf("%s: %w", c.Dir, c.Err))
@@ -44,7 +49,7 @@ func newFacts(read *logread.Reader, p *incident.Partition, c *incident.Copy, use
 	}
 	l := c.Log
 	f := &facts{Reader: read, copy: c, log: l, lineage: l.Lineage, end: l.LogEndOffset, file: l.Partition.Epochs, mayUse: useFile, startSource: "base offset of the first segment"}
-	if f.file == nil && l.Partition.EpochsFile != nil {
+	if FileUnread(c) {
 		read.Check(fmt.Errorf("%s: %w", l.Partition.EpochsFile.Path, l.Partition.EpochsFile.Err))
 		return nil
 	}

@@ -33,6 +33,9 @@ func (d *draft) addFromSiblings(p *incident.Partition, copies []*incident.Copy) 
 	}
 	var offers []offer
 	for _, c := range copies {
+		if c.Readable() && FileUnread(c) {
+			continue
+		}
 		s := &sibling{facts: newFacts(d.Reader, p, c, true)}
 		if s.facts == nil {
 			return

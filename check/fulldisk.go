@@ -1,0 +1,53 @@
+package check
+
+import (
+	"kafsck/finding"
+	"kafsck/internal/base/words"
+	"kafsck/logdir"
+)
+
+// FullDisk is a log directory that has run out of space.
+type FullDisk struct {
+	Broker string
+	Dir    *logdir.LogDir
+	// Line names the line of a server log that says so. It is empty if only the file system does.
+	Line string
+	// Freed is set if the directory has room again, and the broker has not been started since.
+	Freed bool
+}
+
+// Stops reports whether the broker cannot run until space is freed.
+func (x FullDisk) Stops() bool {
+	return !x.Freed && (x.Line != "" || !x.Dir.Live && !x.Dir.Space.Shared)
+}
+
+// Summary describes the state of the disk.
+func (x FullDisk) Summary() string {
+	switch s := x.Dir.Space; {
+	case x.Freed:
+		return "the disk was full, and has " + words.Bytes(s.Free) + " free now"
+	case !s.Full():
+		return "the disk is full: a write failed with \"No space left on device\""
+	case s.NoInodes:
+		return "the disk is full: it has no free inodes"
+	default:
+		return "the disk is full: " + words.Bytes(s.Free) + " of " + words.Bytes(s.Size) + " are free"
+	}
+}
+
+// Finding returns the finding about the disk.
+func (x FullDisk) Finding() finding.Finding {
+	f := raise(finding.DiskFull, warning, Subject{Broker: x.Broker}.At(x.Dir.Path), x.Summary())
+	switch {
+	case x.Stops():
+		f.Severity = damage
+	case x.Freed:
+		f.Next = "Start the broker."
+	case x.Dir.Space.Shared:
+		f.Summary += "; it holds several brokers, so ignore this if they are copies"
+	}
+	if x.Line != "" {
+		f.Evidence = []finding.Evidence{{Claim: x.Line + ": No space left on device"}}
+	}
+	return f
+}

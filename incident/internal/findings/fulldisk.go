@@ -1,0 +1,66 @@
+package findings
+
+import (
+	"path"
+	"slices"
+
+	"kafsck/check"
+	"kafsck/incident/internal/model"
+	"kafsck/logdir"
+	"kafsck/serverlog"
+)
+
+// FullDisks returns the log directories that are full, or that their server log shows to have stopped the broker
+// because they were.
+func FullDisks(inc *model.Inputs) (list []check.FullDisk) {
+	for _, cl := range inc.Clusters {
+		for _, b := range cl.Brokers {
+			failed, line := lastFailure(inc.Lines.Others[cl], b)
+			for _, d := range b.Dirs {
+				x := check.FullDisk{Broker: cl.BrokerRefs[b].Name, Dir: d}
+				if d == failed {
+					// Free space elsewhere, such as on the disk of a copy, says nothing.
+					x.Line, x.Freed = line.Source(), d.Space != nil && !d.Space.Full() && line.Dir == originOf(d)
+				}
+				if d == failed || d.Space.Full() {
+					list = append(list, x)
+				}
+			}
+		}
+	}
+	return list
+}
+
+// lastFailure returns the log directory and the line of a broker's last write that found no space. It returns nil
+// if the broker has run on that directory since.
+func lastFailure(lines []model.LogLine, b *logdir.Broker) (*logdir.LogDir, *model.LogLine) {
+	var restart *model.LogLine
+	for i := range slices.Backward(lines) {
+		l := &lines[i]
+		switch {
+		case !b.IDKnown || l.Broker != b.ID:
+		case l.Kind == serverlog.Started:
+			restart = l
+		case l.Kind == serverlog.DiskFull:
+			at := slices.IndexFunc(b.Dirs, func(d *logdir.LogDir) bool { return originOf(d) == l.Dir })
+			if at < 0 {
+				at = slices.IndexFunc(b.Dirs, func(d *logdir.LogDir) bool { return path.Base(originOf(d)) == path.Base(l.Dir) })
+			}
+			// A copy may be older than the end of the server log.
+			d := b.Dirs[max(at, 0)]
+			if restart != nil && (d.Live || d.CleanShutdown || d.NewestModTime.UnixMilli() >= restart.TimeMs) {
+				return nil, nil
+			}
+			return d, l
+		}
+	}
+	return nil, nil
+}
+
+// originOf returns the path of a log directory on the machine where it was read.
+func originOf(d *logdir.LogDir) string {
+	if d.Collected != nil {
+		return d.Collected.LogDir.Source
+	}
+	return d.HostPath
+}

@@ -1,0 +1,130 @@
+package logdir
+
+import (
+	"cmp"
+	"io/fs"
+	"iter"
+	"maps"
+	"slices"
+
+	"kafsck/internal/files/archive"
+)
+
+// The permission bits that a broker needs.
+const (
+	mayRead   fs.FileMode = 4
+	mayWrite  fs.FileMode = 2
+	maySearch fs.FileMode = 1
+)
+
+// Denied is a file or directory that the broker's user may not use in the way that Kafka does.
+type Denied struct {
+	*File
+	Partition *Partition // nil for the log directory and its own files
+	// OnlyWriting is set if the user may read it.
+	OnlyWriting bool
+}
+
+// directoryFile describes a listed directory. It returns nil if nothing is known of it.
+func directoryFile(f *folder) *File {
+	if f.info == nil {
+		return nil
+	}
+	return &File{Name: f.info.Name(), Path: f.shown, ModTime: f.info.ModTime(), Mode: f.info.Mode(), Owner: recordedOwner(f.info)}
+}
+
+// recordedOwner returns the owner of a file on disk, in an archive or in a bundle.
+func recordedOwner(info fs.FileInfo) Owner {
+	if uid, gid, known := archive.Owner(info); known {
+		return Owner{uid, gid, true}
+	}
+	return ownerOf(info)
+}
+
+// opened yields the directories and files that a broker opens, each with its partition.
+func (d *LogDir) opened() iter.Seq2[*File, *Partition] {
+	return func(yield func(*File, *Partition) bool) {
+		each := func(p *Partition, self *File, files []*File) bool {
+			if self != nil && !yield(self, p) {
+				return false
+			}
+			return !slices.ContainsFunc(files, func(f *File) bool {
+				return f.Size >= 0 && f.Mode.IsRegular() && f.Kind != KindOther && f.Suffix != Deleted && !yield(f, p)
+			})
+		}
+		if !d.Partial && !each(nil, d.Self, d.files) || d.Metadata != nil && !each(d.Metadata, d.Metadata.Self, d.Metadata.files) {
+			return
+		}
+		for _, p := range d.Partitions {
+			if !each(p, p.Self, p.files) {
+				return
+			}
+		}
+	}
+}
+
+// User returns the user that a broker on this directory runs as: its owner. If that is root, as with a
+// mount point or the folder of a copy, it is the owner of most files.
+func (d *LogDir) User() Owner {
+	if d.Self != nil && !d.Bare && d.Self.Owner.UID != 0 {
+		return d.Self.Owner
+	}
+	counts := map[Owner]int{{}: 0}
+	for f := range d.opened() {
+		if !f.Mode.IsDir() {
+			counts[f.Owner]++
+		}
+	}
+	return slices.MaxFunc(slices.Collect(maps.Keys(counts)), func(a, b Owner) int {
+		return cmp.Or(cmp.Compare(counts[a], counts[b]), cmp.Compare(b.UID, a.UID), cmp.Compare(b.GID, a.GID))
+	})
+}
+
+// Denied lists what User may not read, or may not write although Kafka opens it for writing. Modes that
+// most of the user's own files share are left out, because they are those of a read-only copy.
+func (d *LogDir) Denied() (list []Denied) {
+	user := d.User()
+	owns := func(f *File) bool { return !user.Known || !f.Owner.Known || f.Owner.UID == user.UID }
+	own, ownDenied := 0, 0
+	for f, p := range d.opened() {
+		granted := f.Mode.Perm()
+		switch {
+		case owns(f):
+			granted >>= 6
+			own++
+		case user.UID == 0 || f == d.Self:
+			continue
+		case f.Owner.GID == user.GID || d.Self != nil && d.Self.Owner.GID != 0 && f.Owner.GID == d.Self.Owner.GID:
+			granted >>= 3
+		}
+		lacks := f.needs() &^ granted
+		if !f.Owner.Known { // such an input may have made up the modes, except that of a file which cannot be read
+			lacks &= mayRead
+		}
+		if lacks == 0 {
+			continue
+		}
+		if list = append(list, Denied{f, p, lacks == mayWrite}); owns(f) {
+			ownDenied++
+		}
+	}
+	if 2*ownDenied >= own {
+		list = slices.DeleteFunc(list, func(x Denied) bool { return owns(x.File) })
+	}
+	return list
+}
+
+// needs returns the permissions that Kafka needs for a file. It replaces checkpoints and snapshots by renaming, so
+// it only reads those.
+//
+// Sources: FileRecords.openChannel, AbstractIndex.createAndAssignMmap, TransactionIndex.openChannel, FileLock.
+func (f *File) needs() fs.FileMode {
+	if f.Mode.IsDir() {
+		return mayRead | mayWrite | maySearch
+	}
+	switch f.Kind {
+	case KindLog, KindIndex, KindTimeIndex, KindTxnIndex, KindLock:
+		return mayRead | mayWrite
+	}
+	return mayRead
+}
