@@ -16,6 +16,7 @@ import (
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/files/archive"
+	"kafsck/internal/files/rofs"
 	"kafsck/logdir"
 	"kafsck/repair"
 	"kafsck/repair/apply"
@@ -154,19 +155,25 @@ func repairEpochsCase(ctx context.Context, a *console.App, cmd *cobra.Command, c
 	defer s.close()
 	opt := repair.EpochOptions{HeadersOnly: o.source == "headers", KeepEmptyTail: o.keepTail}
 	var files []report.RepairedFile
-	var aside []logdir.PathError // reported, but no checkpoint depends on it
+	var aside []logdir.PathError // reported, but the checkpoints can be written all the same
 	unread := slices.DeleteFunc(s.errors(), func(e logdir.PathError) bool {
 		if repairrun.IsUnselected(c, &in, e.Path) {
 			return true
 		}
-		beside := repairrun.IsUnrelatedLink(c, e.Path)
+		beside := repairrun.IsUnrelatedLink(c, e.Path) || rofs.IsBadSectors(e)
 		if beside {
 			aside = append(aside, e)
 		}
 		return beside
 	})
 	for p := range s.partitions(ctx, func(*incident.Partition) verdict.Status { return 0 }) {
-		unread = append(unread, p.Errors...)
+		for _, e := range p.Errors {
+			if rofs.IsBadSectors(e) {
+				aside = append(aside, e)
+			} else {
+				unread = append(unread, e)
+			}
+		}
 		if len(unread) > 0 {
 			continue
 		}

@@ -106,7 +106,7 @@ func TestDirectoriesAndNodes(t *testing.T) {
 		do   change
 		says string // part of the evidence or of the summary
 	}{
-		{"mode 000", "file-unreadable", finding.Damage, healthy, mode("orders-0/00000000000000000100.log", 0), "mode 0644"},
+		{"mode 000", "file-unreadable", finding.Damage, healthy, mode("orders-0/00000000000000000100.log", 0), "mode 0000"},
 		{"a snapshot that nobody may read", "file-unreadable", finding.Damage, node, mode(newerSnapshot, 0o200), "mode 0200"},
 		{"recovery points 0", "recovery-will-scan", finding.Note, healthy, all(gone(".kafka_cleanshutdown"), replace("recovery-point-offset-checkpoint", "orders 0 300", "orders 0 0")), "3 segments of 1 partition"},
 		{"no recovery points", "recovery-will-scan", finding.Note, healthy, gone(".kafka_cleanshutdown", "recovery-point-offset-checkpoint"), "every recovery point counts as 0"},

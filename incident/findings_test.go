@@ -238,6 +238,7 @@ func TestEveryCode(t *testing.T) {
 // raisedElsewhere are codes that other tests raise: those that need a log that only a
 // generator writes (packages replica and check), or a metadata log of a certain age (pairs).
 var raisedElsewhere = []finding.Code{
+	"disk-full",             // cli.TestFullDiskInTheServerLog
 	"retention-empties-log", // cli.TestStartPredictsExpiry
 	"replicas-missing",      // TestMissingReplicas
 	"timestamp-in-seconds",  // check.TestTimestampsInSeconds

@@ -63,7 +63,6 @@ func TestWhatCanBeReadIsJudged(t *testing.T) {
 		isLog    bool
 	}{
 		{"open", "00000000000000000083.log", true},
-		{"read", "00000000000000000083.log", true},
 		{"lstat", "00000000000000000180.log", true},
 		{"open", "00000000000000000083.index", false},
 		{"read", "00000000000000000083.timeindex", false},
@@ -111,19 +110,17 @@ func TestWhatCanBeReadIsJudged(t *testing.T) {
 func TestManyUnreadable(t *testing.T) {
 	tree := below(fixture.Tree(t, "epoch-history"), "stage-b")
 	for _, ext := range []string{"index", ".log"} { // of five segments
-		for _, op := range []string{"open", "read"} {
-			p := checkedCopies(t, rofs.Fault(rofs.FromFS(tree), func(o, name string, _, _ int64) error {
-				if o == op && strings.HasPrefix(name, "broker-1/epochs-0/") && strings.HasSuffix(name, ext) {
-					return syscall.EACCES
-				}
-				return nil
-			}), "epochs-0")
-			if len(p.Errors) < 5 {
-				t.Errorf("%s %s: errors %v", op, ext, p.Errors)
+		p := checkedCopies(t, rofs.Fault(rofs.FromFS(tree), func(op, name string, _, _ int64) error {
+			if op == "open" && strings.HasPrefix(name, "broker-1/epochs-0/") && strings.HasSuffix(name, ext) {
+				return syscall.EACCES
 			}
-			if strings.Contains(codesFrom(p), "missing") {
-				t.Errorf("%s %s: findings %s", op, ext, codesFrom(p))
-			}
+			return nil
+		}), "epochs-0")
+		if len(p.Errors) < 5 {
+			t.Errorf("%s: errors %v", ext, p.Errors)
+		}
+		if strings.Contains(codesFrom(p), "missing") {
+			t.Errorf("%s: findings %s", ext, codesFrom(p))
 		}
 	}
 }

@@ -80,38 +80,44 @@ func (d *LogDir) User() Owner {
 	})
 }
 
-// Denied lists what User may not read, or may not write although Kafka opens it for writing. Modes that
-// most of the user's own files share are left out, because they are those of a read-only copy.
+// Denied lists what User may not read, or may not write although Kafka opens it for writing. A permission that
+// most of the user's own files lack is left out, because that is the mode of a copy.
 func (d *LogDir) Denied() (list []Denied) {
 	user := d.User()
 	owns := func(f *File) bool { return !user.Known || !f.Owner.Known || f.Owner.UID == user.UID }
-	own, ownDenied := 0, 0
+	usuallyLacks := map[bool]int{} // by OnlyWriting: the own files that lack the permission, less those that have it
 	for f, p := range d.opened() {
 		granted := f.Mode.Perm()
 		switch {
 		case owns(f):
 			granted >>= 6
-			own++
 		case user.UID == 0 || f == d.Self:
 			continue
 		case f.Owner.GID == user.GID || d.Self != nil && d.Self.Owner.GID != 0 && f.Owner.GID == d.Self.Owner.GID:
 			granted >>= 3
 		}
 		lacks := f.needs() &^ granted
-		if !f.Owner.Known { // such an input may have made up the modes, except that of a file which cannot be read
+		if !f.Owner.Known || user.UID == 0 { // of such a copy, only a file that nobody may read says anything
 			lacks &= mayRead
 		}
-		if lacks == 0 {
-			continue
+		if owns(f) && !f.Mode.IsDir() {
+			usuallyLacks[false] += vote(lacks&mayRead != 0)
+			if f.needs()&mayWrite != 0 {
+				usuallyLacks[true] += vote(lacks&mayWrite != 0)
+			}
 		}
-		if list = append(list, Denied{f, p, lacks == mayWrite}); owns(f) {
-			ownDenied++
+		if lacks != 0 {
+			list = append(list, Denied{f, p, lacks == mayWrite})
 		}
 	}
-	if 2*ownDenied >= own {
-		list = slices.DeleteFunc(list, func(x Denied) bool { return owns(x.File) })
+	return slices.DeleteFunc(list, func(x Denied) bool { return owns(x.File) && usuallyLacks[x.OnlyWriting] >= 0 })
+}
+
+func vote(yes bool) int {
+	if yes {
+		return 1
 	}
-	return list
+	return -1
 }
 
 // needs returns the permissions that Kafka needs for a file. It replaces checkpoints and snapshots by renaming, so

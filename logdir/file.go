@@ -104,7 +104,10 @@ func (f *File) tree() rofs.FS {
 	if f.Mode.IsRegular() && f.Size >= 0 && !f.Link {
 		fsys = rofs.Listed(fsys)
 	}
-	return rofs.ZeroFilled(fsys, func(_ string, r ByteRange) { f.bad.add(f.Path, r) })
+	return rofs.ZeroFilled(fsys, func(_ string, r ByteRange) bool {
+		f.bad.add(f.Path, r)
+		return true
+	})
 }
 
 // ReadAll returns the content if it is at most limit bytes, else rofs.ErrTooLarge.

@@ -121,7 +121,7 @@ func (x *run) share(ctx context.Context, t *target, in *repair.PlanInput) (count
 	if complete, err := x.resume(ctx, t, in); complete || err != nil {
 		return &files.Resumed, err
 	}
-	if !from.isDirectory() {
+	if !from.isDirectory() || in.Unreadable != nil {
 		return nil, nil
 	}
 	if x.inPlace && x.l.onlyMoves(t) || x.opt.Link && linkable(from, in.File) && (t.edit == nil || x.l.closed(t)) {
@@ -158,7 +158,7 @@ func (x *run) resume(ctx context.Context, t *target, in *repair.PlanInput) (comp
 
 // clone makes a copy that shares the blocks of an input. The error is errNoClone if the file system cannot.
 func (x *run) clone(r *root, file, to string) error {
-	if x.noClone.Load() || !r.isDirectory() || r.inputs[file].Size == 0 {
+	if x.noClone.Load() || !r.isDirectory() || r.inputs[file].Size == 0 || r.inputs[file].Unreadable != nil {
 		return errNoClone
 	}
 	err := x.sys.Clone(r.hostOf(file), to)

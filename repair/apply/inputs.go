@@ -63,6 +63,9 @@ func (x *run) openRoot(r *root) error {
 	if r.fsys, err = open(host); err != nil {
 		return err
 	}
+	if !r.Bundle {
+		r.fsys = rofs.ZeroFilled(r.fsys, r.readsAsZeros)
+	}
 	if x.closers = append(x.closers, r.fsys); r.File || r.Bundle {
 		return nil
 	}

@@ -66,6 +66,16 @@ func (r *root) inside(file string) string {
 // open opens an input.
 func (r *root) open(file string) (rofs.File, error) { return r.fsys.Open(r.inside(file)) }
 
+// readsAsZeros reports whether zeros may stand for a bad sector. name is the file's in r.fsys.
+func (r *root) readsAsZeros(name string, bad rofs.Range) bool {
+	for file, in := range r.inputs {
+		if r.inside(file) == name {
+			return in.ReadsAsZeros(bad)
+		}
+	}
+	return false
+}
+
 // isDirectory reports whether the inputs are files of their own on this machine.
 func (r *root) isDirectory() bool { return !r.Bundle && r.host != "" }
 

@@ -48,7 +48,7 @@ func spliceOf(t *target) (*splice, []repair.Piece) {
 // replaced instead: because that takes less space, or because the original must not or cannot be written.
 func (x *run) stageSplice(ctx context.Context, t *target) (bool, error) {
 	s, pieces := spliceOf(t)
-	if s == nil {
+	if s == nil || t.root.inputs[t.file].Unreadable != nil { // a new file avoids the bad sectors
 		return false, nil
 	}
 	info := t.root.infos[t.file]

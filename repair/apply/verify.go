@@ -3,13 +3,16 @@ package apply
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"path"
 	"path/filepath"
 	"slices"
 	"strings"
 
+	"kafsck/internal/files/rofs"
 	"kafsck/logdir"
 	"kafsck/repair"
 )
@@ -73,13 +76,26 @@ func (x *run) resultOrInput(r *root) (c *logdir.Case, err error) {
 	} else {
 		c, err = logdir.Discover([]string{r.Path}, logdir.Options{})
 	}
-	if err == nil && len(c.Errors) > 0 {
-		err = c.Errors[0]
+	if err == nil {
+		err = firstObstacle(c.Errors)
 	}
 	if err != nil && c != nil {
 		c.Close()
 	}
 	return c, err
+}
+
+// firstObstacle returns the first failed read that prevents a verification. Bad sectors do not, because zeros in
+// their place are judged like any damage. Nor does a partition's text file without read permission, because no plan
+// changes that partition.
+func firstObstacle(failed []logdir.PathError) error {
+	for _, e := range failed {
+		ofPartition := path.Base(e.Path) == "leader-epoch-checkpoint" || path.Base(e.Path) == "partition.metadata"
+		if !rofs.IsBadSectors(e) && !(ofPartition && errors.Is(e, fs.ErrPermission)) {
+			return e
+		}
+	}
+	return nil
 }
 
 // isCut reports whether an action that a promise rests on was taken out of the plan.

@@ -32,8 +32,8 @@ func (x *run) verifyFindings(ctx context.Context, r *root) error {
 		return err
 	}
 	defer c.Close()
-	if len(c.Errors) > 0 {
-		return c.Errors[0]
+	if err := firstObstacle(c.Errors); err != nil {
+		return err
 	}
 	inc := incident.Open(c, x.judging(r, partitions))
 	if len(inc.Errors) > 0 {

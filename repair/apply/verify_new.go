@@ -23,7 +23,8 @@ type newFinding struct {
 // result has such findings at all.
 func (x *run) verifyNothingNew(ctx context.Context, r *root, list []finding.Finding, partitions map[string]bool) error {
 	list = slices.DeleteFunc(list, func(f finding.Finding) bool {
-		return f.Severity < finding.Damage || f.At.Partition != "" && !partitions[f.At.Partition] || x.toldOf(r, &f)
+		ofMachine := f.Code == finding.FileUnreadable || f.Code == finding.DiskFull // and not of the result's content
+		return ofMachine || f.Severity < finding.Damage || f.At.Partition != "" && !partitions[f.At.Partition] || x.toldOf(r, &f)
 	})
 	if len(list) == 0 || r.New {
 		return nil
@@ -79,15 +80,15 @@ func (x *run) findingsBefore(ctx context.Context, r *root, partitions map[string
 	if c != nil {
 		defer c.Close()
 	}
-	if err == nil && len(c.Errors) > 0 {
-		err = c.Errors[0]
+	if err == nil {
+		err = firstObstacle(c.Errors)
 	}
 	if err != nil {
 		return nil, err
 	}
 	inc := incident.Open(c, x.judging(r, partitions))
-	if len(inc.Errors) > 0 {
-		return nil, inc.Errors[0]
+	if err := firstObstacle(inc.Errors); err != nil {
+		return nil, err
 	}
 	had := map[newFinding]int{}
 	count := func(list []finding.Finding) {
@@ -97,8 +98,8 @@ func (x *run) findingsBefore(ctx context.Context, r *root, partitions map[string
 	}
 	count(inc.Findings())
 	for p := range inc.Partitions(ctx) {
-		if len(p.Errors) > 0 {
-			return nil, p.Errors[0]
+		if err := firstObstacle(p.Errors); err != nil {
+			return nil, err
 		}
 		count(p.Findings)
 	}

@@ -59,6 +59,9 @@ func (x *Exporter) isAgainst(p *logdir.Partition) bool {
 // leaderLog returns the log that lost records are compared with, and a description of it. If there
 // is no such log, it returns nil and the reason.
 func (x *Exporter) leaderLog(p *incident.Partition) (c *incident.Copy, why string) {
+	if len(p.Losses)+len(p.Unreadable) == 0 && slices.ContainsFunc(p.Copies, func(c *incident.Copy) bool { return !c.Readable() }) {
+		return nil, "a copy could not be read"
+	}
 	if crash := p.PendingCrash(); crash != nil && crash.Shortest != nil && p.LossBaseline() != nil {
 		return p.LossBaseline(), "the shortest log that Kafka may elect after the crash"
 	}
@@ -108,7 +111,7 @@ func (x *Exporter) exportLost(ctx context.Context, p *incident.Partition, out *r
 	}
 	defer func() {
 		described.Records = out.Records
-		x.addPartition(described, x.lacking > lacking || x.filtered > filtered || out.TooLarge > 0)
+		x.addPartition(described, len(p.Errors) > 0 || x.lacking > lacking || x.filtered > filtered || out.TooLarge > 0)
 	}()
 	splits, err := splitTransactions(ctx, p, log)
 	if err != nil {

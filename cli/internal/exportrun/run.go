@@ -111,6 +111,9 @@ func (x *Exporter) Run(ctx context.Context, s Source) error {
 		if o.Lost {
 			how = "name their leaders with --leader, or export again once each partition has a leader"
 		}
+		if x.text.Unread > 0 {
+			how = "make the files above readable" + words.If(o.Lost, "", ", or name a readable replica with --from BROKER")
+		}
 		if x.lacking > 0 && (o.Lost || x.lacking == n) {
 			how = bundleHint
 		}

@@ -2,7 +2,6 @@ package findings
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 
@@ -12,10 +11,9 @@ import (
 	"kafsck/incident/internal/reader"
 	"kafsck/logdir"
 	"kafsck/replica"
-	"kafsck/segment"
 )
 
-// CheckUnreadable checks the readable segments of every log that could not be read whole.
+// CheckUnreadable checks the readable segments of every log in which some cannot be opened.
 func CheckUnreadable(ctx context.Context, inc *model.Inputs, p *model.Partition) {
 	var done []*logdir.Partition
 	for _, c := range p.Copies {
@@ -45,25 +43,12 @@ func checkFragments(inc *model.Inputs, ctx context.Context, p *model.Partition, 
 	if dir.State == logdir.Live || dir.State == logdir.Future {
 		p.Findings = append(p.Findings, check.Names(dir, s, kraftBroker(dir.LogDir))...)
 	}
-	reported := map[string]bool{}
-	if failed, ok := errors.AsType[*segment.ReadError](c.Err); ok {
-		reported[failed.Path] = true
+	runs, failed := fragments(dir)
+	p.Errors = append(p.Errors, failed[:min(len(failed), maxUnopened)]...)
+	if more := len(failed) - maxUnopened; more > 0 {
+		p.Errors = append(p.Errors, logdir.PathError{Path: c.Dir, Err: fmt.Errorf("%d more files could not be read", more)})
 	}
-	more := 0
-	tell := func(e logdir.PathError) {
-		switch {
-		case reported[e.Path]:
-		case len(reported) >= reader.MaxFragmentErrors:
-			more++
-		default:
-			reported[e.Path] = true
-			p.Errors = append(p.Errors, e)
-		}
-	}
-	queue := fragments(dir)
-	for len(queue) > 0 && ctx.Err() == nil {
-		segs := queue[0]
-		queue = queue[1:]
+	for _, segs := range runs {
 		part := *dir
 		part.Segments = nil
 		for _, x := range dir.Segments {
@@ -72,25 +57,8 @@ func checkFragments(inc *model.Inputs, ctx context.Context, p *model.Partition, 
 			}
 		}
 		l, unread, err := reader.ReadLog(inc, ctx, replica.Source{Partition: &part, State: replica.State(dir.State.String()), Segments: segs}, nil)
-		for _, e := range unread {
-			tell(e)
-		}
-		if err != nil {
-			failed, ok := errors.AsType[*segment.ReadError](err)
-			at := -1
-			if ok {
-				at = slices.IndexFunc(segs, func(x *logdir.Segment) bool { return x.Log.Path == failed.Path })
-			}
-			if at < 0 {
-				continue // interrupted
-			}
-			tell(model.UnreadFile(failed))
-			for _, rest := range [][]*logdir.Segment{segs[at+1:], segs[:at]} {
-				if len(rest) > 0 {
-					queue = slices.Insert(queue, 0, rest)
-				}
-			}
-			continue
+		if p.Errors = append(p.Errors, unread...); err != nil {
+			continue // the copy is already reported as unread
 		}
 		c.Fragments.Segments += len(l.Segments)
 		c.Fragments.Batches += l.Batches
@@ -107,18 +75,21 @@ func checkFragments(inc *model.Inputs, ctx context.Context, p *model.Partition, 
 			}
 		}
 	}
-	if more > 0 {
-		p.Errors = append(p.Errors, logdir.PathError{Path: c.Dir, Err: fmt.Errorf("%d more files could not be read", more)})
-	}
 }
 
+// maxUnopened bounds how many files of one directory are named because they cannot be opened.
+const maxUnopened = 16
+
 // fragments are the runs of plain segments between those that cannot be opened.
-func fragments(p *logdir.Partition) [][]*logdir.Segment {
+func fragments(p *logdir.Partition) (out [][]*logdir.Segment, failed []logdir.PathError) {
 	odd := p.OddLogs()
-	var out [][]*logdir.Segment
 	last := int64(-1)
 	for _, s := range p.Segments {
 		if s.Log == nil || s.Suffix != logdir.NoSuffix {
+			continue
+		}
+		if err := reader.TryOpen(s.Log); err != nil {
+			odd, failed = append(odd, s.Log), append(failed, logdir.PathError{Path: s.Log.Path, Err: err})
 			continue
 		}
 		apart := slices.ContainsFunc(odd, func(f *logdir.File) bool { return f.BaseOffset > last && f.BaseOffset < s.BaseOffset })
@@ -129,5 +100,5 @@ func fragments(p *logdir.Partition) [][]*logdir.Segment {
 		}
 		last = s.BaseOffset
 	}
-	return out
+	return out, failed
 }

@@ -3,22 +3,12 @@ package reader
 import (
 	"context"
 	"errors"
-	"fmt"
-	"io/fs"
 	"slices"
 
 	"kafsck/incident/internal/model"
 	"kafsck/logdir"
 	"kafsck/replica"
 	"kafsck/segment"
-)
-
-const (
-	// maxRereads bounds the passes over a log whose index files fail one after the
-	// other in the middle; after that none of them is compared.
-	maxRereads = 4
-	// MaxFragmentErrors bounds the files named that could not be read in one directory.
-	MaxFragmentErrors = 16
 )
 
 // ReadLog reads a source. Unreadable indexes and snapshots are returned and skipped. The error is an
@@ -31,44 +21,23 @@ func ReadLog(inc *model.Inputs, ctx context.Context, src replica.Source, progres
 func readLog(ctx context.Context, inc *model.Inputs, src replica.Source, opt replica.Options) (*replica.Log, []logdir.PathError, error) {
 	var unread []logdir.PathError
 	left := map[*logdir.File]bool{} // not compared
-	passes := 0
-	for {
-		l, err := readOnePass(ctx, inc.Options, src, opt)
+	l, err := readOnePass(ctx, inc.Options, src, opt)
+	if failed, ok := errors.AsType[*segment.ReadError](err); ok && auxiliaryFile(src.Partition, failed.Path) != nil {
+		for f := range auxiliaryFiles(src.Partition) { // files tend to fail together
+			if f.Path == failed.Path {
+				left[f], unread = true, append(unread, model.UnreadFile(failed))
+			} else if err := TryOpen(f); err != nil {
+				left[f], unread = true, append(unread, logdir.PathError{Path: f.Path, Err: err})
+			}
+		}
 		opt.Progress, opt.Frames = nil, nil // only for the first pass
-		failed, isRead := errors.AsType[*segment.ReadError](err)
-		var f *logdir.File
-		if isRead {
-			f = auxiliaryFile(src.Partition, failed.Path)
-		}
-		if f == nil || left[f] {
-			if err == nil {
-				unread = append(unread, limitsReached(l)...)
-				dropMissingFileAnomalies(l, left)
-			}
-			return l, unread, err
-		}
-		left[f] = true
-		unread = append(unread, model.UnreadFile(failed))
-		passes++
-		given := 0
-		for other := range auxiliaryFiles(src.Partition) {
-			switch {
-			case left[other]:
-			case passes > maxRereads:
-				left[other] = true
-				given++
-			case passes == 1: // files of one kind tend to fail together
-				if err := tryOpen(other); err != nil {
-					left[other] = true
-					unread = append(unread, logdir.PathError{Path: other.Path, Err: err})
-				}
-			}
-		}
-		if given > 0 {
-			unread = append(unread, logdir.PathError{Path: src.Partition.Dir, Err: fmt.Errorf("%d more index or snapshot files were skipped after these errors", given)})
-		}
-		src = withoutFiles(src, left)
+		l, err = readOnePass(ctx, inc.Options, withoutFiles(src, left), opt)
 	}
+	if err == nil {
+		unread = append(unread, limitsReached(l)...)
+		dropMissingFileAnomalies(l, left)
+	}
+	return l, unread, err
 }
 
 func readOnePass(ctx context.Context, o *model.Options, src replica.Source, opt replica.Options) (*replica.Log, error) {
@@ -85,13 +54,11 @@ func withChecks(o *model.Options, opt replica.Options) replica.Options {
 	return opt
 }
 
-func tryOpen(f *logdir.File) error {
+// TryOpen returns the error, without a path, with which a file cannot be opened.
+func TryOpen(f *logdir.File) error {
 	r, err := f.Open()
 	if err != nil {
-		if pe, ok := errors.AsType[*fs.PathError](err); ok {
-			return fmt.Errorf("%s: %w", pe.Op, pe.Err)
-		}
-		return err
+		return segment.PlainCause(err)
 	}
 	return r.Close()
 }

@@ -269,10 +269,10 @@ func TestSnapshot(t *testing.T) {
 	}
 }
 
-// TestNothingWrites holds the package's own sources to its promise: of package os only these names
-// occur, and os.Root is used through Lstat, Open, OpenRoot, Stat and Close alone.
+// TestNothingWrites holds the package's own sources to its promise: of package os and of os.Root, only these
+// names occur.
 func TestNothingWrites(t *testing.T) {
-	allowed := []string{"os.OpenRoot", "os.Root", "os.File", "root.Lstat", "root.Readlink", "root.Open", "root.OpenRoot", "root.Stat", "root.Close"}
+	allowed := []string{"os.OpenRoot", "os.Root", "os.File", "os.Readlink", "root.Name", "root.Lstat", "root.Readlink", "root.Open", "root.OpenRoot", "root.Stat", "root.Close"}
 	sources, err := filepath.Glob("*.go")
 	must(t, err)
 	seen := 0

@@ -1,6 +1,7 @@
 package rofs
 
 import (
+	"encoding/json"
 	"errors"
 	"io"
 	"io/fs"
@@ -15,6 +16,17 @@ const sectorBytes = 4 << 10
 
 // Range is the bytes [From, To) of a file.
 type Range struct{ From, To int64 }
+
+// MarshalJSON writes the range as a pair of numbers.
+func (r Range) MarshalJSON() ([]byte, error) { return json.Marshal([2]int64{r.From, r.To}) }
+
+// UnmarshalJSON reads a pair of numbers.
+func (r *Range) UnmarshalJSON(text []byte) error {
+	var pair [2]int64
+	err := json.Unmarshal(text, &pair)
+	*r = Range{pair[0], pair[1]}
+	return err
+}
 
 // BadSectors is the error for bytes of a file that its disk cannot read. It matches syscall.EIO.
 type BadSectors struct {
@@ -57,6 +69,8 @@ func (o *osFile) ReadAt(p []byte, pos int64) (done int, err error) {
 				end = min(end, r.From)
 			case at < r.To:
 				return done, &BadSectors{[]Range{r}}
+			case at-at%sectorBytes < r.To: // the file ends inside the bad sector
+				return done, io.EOF
 			}
 		}
 		// Bad sectors tend to be adjacent, so the one after a bad range is tried alone.
@@ -98,14 +112,14 @@ func (o *osFile) read(p []byte, pos int64, bypassCache bool) (int, error) {
 	return o.f.ReadAt(p, pos)
 }
 
-// ZeroFilled returns a view of fsys in which reads go on after bad sectors, which read as zeros. It passes
-// each such range to filled, possibly many times and from several goroutines. The caller must report them,
-// and must not conclude anything from the zeros.
-func ZeroFilled(fsys FS, filled func(name string, r Range)) FS { return zeroFilledFS{fsys, filled} }
+// ZeroFilled returns a view of fsys in which reads go on after bad sectors, which read as zeros. It passes each
+// such range to fill, possibly many times and from several goroutines. If fill returns false, the read fails.
+// The caller must not conclude anything from the zeros.
+func ZeroFilled(fsys FS, fill func(name string, r Range) bool) FS { return zeroFilledFS{fsys, fill} }
 
 type zeroFilledFS struct {
 	FS
-	filled func(name string, r Range)
+	fill func(name string, r Range) bool
 }
 
 func (z zeroFilledFS) Close() error                          { return Close(z.FS) }
@@ -117,13 +131,13 @@ func (z zeroFilledFS) Open(name string) (File, error) {
 	if _, onDisk := f.(syscall.Conn); err != nil || !onDisk {
 		return f, err
 	}
-	return &zeroFilledFile{f, name, z.filled}, nil
+	return &zeroFilledFile{f, name, z.fill}, nil
 }
 
 type zeroFilledFile struct {
 	File
-	name   string
-	filled func(name string, r Range)
+	name string
+	fill func(name string, r Range) bool
 }
 
 func (z *zeroFilledFile) ReadAt(p []byte, pos int64) (done int, err error) {
@@ -131,10 +145,9 @@ func (z *zeroFilledFile) ReadAt(p []byte, pos int64) (done int, err error) {
 		n, err := z.File.ReadAt(p[done:], pos+int64(done))
 		done += n
 		bad, ok := errors.AsType[*BadSectors](err)
-		if !ok {
+		if !ok || !z.fill(z.name, bad.Ranges[0]) {
 			return done, err
 		}
-		z.filled(z.name, bad.Ranges[0])
 		end := int(min(bad.Ranges[0].To-pos, int64(len(p))))
 		clear(p[done:end])
 		done = end

@@ -95,7 +95,7 @@ func Build(ctx context.Context, inc *incident.Incident, opt BuildOptions) (*plan
 	if err := b.checkStrayRisk(); err != nil {
 		return nil, err
 	}
-	b.confirmUnreadable()
+	b.ConfirmUnreadable()
 	if err := b.Plan.Select(opt.Only, opt.Skip); err != nil {
 		return nil, err
 	}
@@ -211,7 +211,7 @@ func (b *builder) planPartition(p *incident.Partition) {
 	defer b.refuseSkippedDamage(p)
 	first := len(b.Plan.Actions)
 	for _, c := range p.Copies {
-		if c.Err != nil || c.Log == nil || !epochfile.Regenerates(c) || epochfile.FileUnread(c) {
+		if c.Err != nil || c.Log == nil || !epochfile.Regenerates(c) || epochfile.FileDenied(c) {
 			continue
 		}
 		dir := c.Log.Partition

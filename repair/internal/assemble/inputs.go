@@ -9,6 +9,7 @@ import (
 	"path"
 	"strings"
 
+	"kafsck/internal/files/rofs"
 	"kafsck/logdir"
 	"kafsck/manifest"
 	"kafsck/repair/internal/plan"
@@ -38,7 +39,7 @@ func (b *Planner) listInputs(begin, progress func(bytes int64)) error {
 			b.Plan.Inputs = append(b.Plan.Inputs, b.hashMembers(t)...)
 			continue
 		}
-		dir, prefix := t.Dir.Root, ""
+		dir, prefix, bad := t.Dir.Root, "", t.unreadable()
 		if t.Partition != nil {
 			dir, prefix = t.Partition.Root, DirName(t.Partition)+"/"
 		}
@@ -58,7 +59,7 @@ func (b *Planner) listInputs(begin, progress func(bytes int64)) error {
 			case t.Inputs[name] || used.Uses(t.Index, name):
 				jobs, total = append(jobs, hashJob{len(b.Plan.Inputs), t, f}), total+min(f.Size, plan.TailBytes)
 			}
-			b.Plan.Inputs = append(b.Plan.Inputs, plan.PlanInput{Root: t.Index, File: name, Size: f.Size, SHA256: plan.NotHashed})
+			b.Plan.Inputs = append(b.Plan.Inputs, plan.PlanInput{Root: t.Index, File: name, Size: f.Size, SHA256: plan.NotHashed, Unreadable: bad[name]})
 		}
 	}
 	if begin != nil {
@@ -77,7 +78,7 @@ func (b *Planner) listInputs(begin, progress func(bytes int64)) error {
 
 // hash enters what will show that an input has changed.
 func (j hashJob) hash(in *plan.PlanInput) error {
-	tail, err := j.readTail()
+	tail, err := j.readTail(in)
 	if j.root.Spec.Collected {
 		// A bundle has only text files as they are, and masks the lines in them that Kafka does not need.
 		if segmentFile := path.Base(in.File)[0] == '0'; err != nil || segmentFile || bytes.ContainsRune(tail, '*') || in.File == "bootstrap.checkpoint" {
@@ -96,8 +97,8 @@ func (j hashJob) hash(in *plan.PlanInput) error {
 	return nil
 }
 
-func (j hashJob) readTail() ([]byte, error) {
-	f, err := j.root.Dir.FS.Open(j.file.Path)
+func (j hashJob) readTail(in *plan.PlanInput) ([]byte, error) {
+	f, err := rofs.ZeroFilled(j.root.Dir.FS, func(_ string, bad rofs.Range) bool { return in.ReadsAsZeros(bad) }).Open(j.file.Path)
 	if err != nil {
 		return nil, err
 	}

@@ -1,7 +1,9 @@
 package epochfile
 
 import (
+	"errors"
 	"fmt"
+	"io/fs"
 	"math"
 	"slices"
 
@@ -37,9 +39,10 @@ type facts struct {
 	fromFile    epoch.Cache           // useFile: as Kafka loads it, cut at line (below the end), not at the end
 }
 
-// FileUnread reports whether a readable copy has a leader-epoch-checkpoint that could not be opened.
-func FileUnread(c *incident.Copy) bool {
-	return c.Log.Partition.Epochs == nil && c.Log.Partition.EpochsFile != nil
+// FileDenied reports whether a readable copy has a leader-epoch-checkpoint that kafsck has no permission to read.
+func FileDenied(c *incident.Copy) bool {
+	f := c.Log.Partition.EpochsFile
+	return f != nil && errors.Is(f.Err, fs.ErrPermission)
 }
 
 func newFacts(read *logread.Reader, p *incident.Partition, c *incident.Copy, useFile bool) *facts {
@@ -49,7 +52,7 @@ func newFacts(read *logread.Reader, p *incident.Partition, c *incident.Copy, use
 	}
 	l := c.Log
 	f := &facts{Reader: read, copy: c, log: l, lineage: l.Lineage, end: l.LogEndOffset, file: l.Partition.Epochs, mayUse: useFile, startSource: "base offset of the first segment"}
-	if FileUnread(c) {
+	if f.file == nil && l.Partition.EpochsFile != nil {
 		read.Check(fmt.Errorf("%s: %w", l.Partition.EpochsFile.Path, l.Partition.EpochsFile.Err))
 		return nil
 	}

@@ -3,6 +3,9 @@ package plan
 import (
 	"path"
 	"strings"
+
+	"kafsck/internal/base/spans"
+	"kafsck/internal/files/rofs"
 )
 
 // NotHashed is the SHA-256 of an input that was not read in full.
@@ -23,6 +26,15 @@ type PlanInput struct {
 	TailSHA256 string `json:"tailSha256,omitempty"`
 	// ModifiedUs takes the place of a hash if the file is known only from a bundle that lacks its content.
 	ModifiedUs int64 `json:"modifiedUs,omitempty"`
+	// Unreadable lists the bad sectors that the planner met, and read as zeros.
+	Unreadable []rofs.Range `json:"unreadable,omitempty"`
+}
+
+// ReadsAsZeros reports whether zeros may stand for a bad sector of the input. In a file with records, that needs a
+// plan which was made with those zeros.
+func (in *PlanInput) ReadsAsZeros(bad rofs.Range) bool {
+	ext := path.Ext(in.File)
+	return spans.Contains(in.Unreadable, bad.From, bad.To) || ext != ".log" && ext != ".swap" && ext != ".checkpoint"
 }
 
 // Footprint is what some actions read or change.

@@ -1,0 +1,264 @@
+package cli
+
+import (
+	"encoding/json"
+	"fmt"
+	"io/fs"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"sync/atomic"
+	"syscall"
+	"testing"
+
+	"kafsck/internal/base/exit"
+	"kafsck/internal/files/rofs"
+	"kafsck/internal/testing/fixture"
+)
+
+const sectorBytes = 4096
+
+// sectorIncidents are the recordings on which a sector fails. The small ones come first.
+var sectorIncidents = []string{
+	"unclean-election/stage-b", "busy-elections/two-forks", "busy-elections/own-tail-cleaned", "crashes/separate-4.4/power",
+	"busy-elections/older-tail-elected", "crashes/combined-3.9/power", "crashes/separate-4.4/restarted", "zookeeper-busy/incident",
+	"recovery-power-loss/power", "recovery-unclean-election/incident", "recovery-compacted/incident", "busy/incident",
+}
+
+// TestABadSectorCostsNoMoreThanZeros makes a random sector of a random file unreadable. Each verb must save and
+// repair at least what it does with zeros there, and no lower bound may exceed that of the readable input.
+// It cannot run in parallel, because a process has one record of bad sectors.
+func TestABadSectorCostsNoMoreThanZeros(t *testing.T) {
+	incidents, first, last := sectorIncidents[:2], 1, 2
+	if fixture.Exhaustive() {
+		incidents, last = sectorIncidents, 3
+	}
+	if seeds := os.Getenv("KAFSCK_SECTOR_SEEDS"); seeds != "" {
+		if _, err := fmt.Sscanf(seeds, "%d-%d", &first, &last); err != nil {
+			t.Fatalf("KAFSCK_SECTOR_SEEDS: %v", err)
+		}
+		incidents = sectorIncidents
+	}
+	for i, name := range incidents {
+		t.Run(name, func(t *testing.T) {
+			recording, stage, _ := strings.Cut(name, "/")
+			dir, err := filepath.EvalSymlinks(filepath.Join(fixture.Unpack(t, recording), stage))
+			if err != nil {
+				t.Fatal(err)
+			}
+			readable := lowerBounds(t, dir)
+			for seed := first; seed <= last; seed++ {
+				t.Run(strconv.Itoa(seed), func(t *testing.T) {
+					file, pos := randomSector(t, dir, rand.New(rand.NewPCG(uint64(seed), uint64(i))))
+					t.Logf("%s at %d", file, pos)
+					compareWithZeros(t, dir, file, pos, readable)
+				})
+			}
+		})
+	}
+}
+
+func compareWithZeros(t *testing.T, dir, file string, pos int64, readable map[string]int64) {
+	restore := zeroSector(t, file, pos)
+	withZeros := savedRecords(t, dir, func([]string, int, string) {})
+	restore()
+
+	var failures atomic.Int32
+	defer rofs.FaultOnDisk(func(path string, at, length int64) error {
+		if path != file || at >= pos+sectorBytes || at+length <= pos {
+			return nil
+		}
+		failures.Add(1)
+		return syscall.EIO
+	})()
+	saved := savedRecords(t, dir, func(args []string, code int, output string) {
+		if n := failures.Swap(0); n > 0 && (code&exit.Incomplete == 0 || !strings.Contains(output, filepath.Base(file))) {
+			t.Errorf("%q: exit code %d, or the file is not named:\n%s", args, code, output)
+		}
+	})
+	for verb, want := range withZeros {
+		if saved[verb] < want {
+			t.Errorf("%s: %d, but %d with zeros", verb, saved[verb], want)
+		}
+	}
+	for how, inputs := range map[string]string{"directories": dir, "bundles": collectEach(t, dir)} {
+		for name, n := range lowerBounds(t, inputs) {
+			if n > readable[name] {
+				t.Errorf("%s of the %s: %d, but %d if all is readable", name, how, n, readable[name])
+			}
+		}
+	}
+}
+
+// randomSector picks a .log every other time, because the other files are far more numerous.
+func randomSector(t *testing.T, dir string, random *rand.Rand) (file string, pos int64) {
+	onlyLogs, sizes := random.IntN(2) == 0, []int64{}
+	var files []string
+	err := filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error {
+		if err != nil || e.IsDir() || onlyLogs && filepath.Ext(path) != ".log" {
+			return err
+		}
+		info, err := e.Info()
+		if err == nil && info.Size() > 0 {
+			files, sizes = append(files, path), append(sizes, info.Size())
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	i := random.IntN(len(files))
+	return files[i], random.Int64N(sizes[i]) / sectorBytes * sectorBytes
+}
+
+// zeroSector overwrites a sector and keeps the file's size and time.
+func zeroSector(t *testing.T, file string, pos int64) (restore func()) {
+	info, err := os.Stat(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	data, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	put := func(content []byte) {
+		write(t, file, string(content))
+		if err := os.Chtimes(file, info.ModTime(), info.ModTime()); err != nil {
+			t.Fatal(err)
+		}
+	}
+	zeroed := slices.Clone(data)
+	clear(zeroed[pos:min(pos+sectorBytes, info.Size())])
+	put(zeroed)
+	return func() { put(data) }
+}
+
+// savedRecords runs the verbs that save or repair records, and measures each result. It passes the outcome
+// of each command to ran.
+func savedRecords(t *testing.T, dir string, ran func(args []string, code int, output string)) map[string]int64 {
+	out := t.TempDir() + "/"
+	run := func(args ...string) string {
+		code, stdout, stderr := kafsck(args...)
+		if code >= exit.Usage {
+			t.Fatalf("%q: exit code %d: %s", args, code, stderr)
+		}
+		ran(args, code, stdout+stderr)
+		return stdout
+	}
+	count := func(field string, args ...string) (n int64) {
+		for _, l := range lines(t, run(args...)) {
+			if number, ok := l[field].(json.Number); ok && l["type"] == "summary" {
+				n, _ = number.Int64()
+			}
+		}
+		return n
+	}
+	// A result is not on the failing disk.
+	intact := func(result string) (n int64) {
+		_, stdout, _ := kafsck("check", "--json", result)
+		for _, l := range lines(t, stdout) {
+			if number, ok := l["bytesVerified"].(json.Number); ok && l["type"] == "summary" {
+				n, _ = number.Int64()
+			}
+		}
+		return n
+	}
+	run("salvage", "--out", out+"salvaged", dir)
+	run("repair", "plan", "--out", out+"plan.json", dir)
+	var plan struct{ Actions []struct{ ID string } }
+	if text, err := os.ReadFile(out + "plan.json"); err == nil && json.Unmarshal(text, &plan) == nil && len(plan.Actions) > 0 {
+		apply := []string{"repair", "apply", out + "plan.json", "--out", out + "repaired"}
+		for _, a := range plan.Actions {
+			apply = append(apply, "--confirm", a.ID)
+		}
+		run(apply...)
+	}
+	return map[string]int64{
+		"records exported":      count("records", "export", "--json", "--out", out+"all.jsonl", dir),
+		"lost records exported": count("records", "export", "--json", "--lost", "--out", out+"lost.jsonl", dir),
+		"actions planned":       int64(len(plan.Actions)),
+		"bytes salvaged":        intact(out + "salvaged"),
+		"bytes repaired":        intact(out + "repaired"),
+	}
+}
+
+// collectEach makes a bundle of each folder of dir.
+func collectEach(t *testing.T, dir string) (bundles string) {
+	bundles = t.TempDir()
+	entries, err := os.ReadDir(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, e := range entries {
+		if out := filepath.Join(bundles, e.Name()+".kafsck"); e.IsDir() {
+			_, _, stderr := kafsck("collect", "--out", out, filepath.Join(dir, e.Name()))
+			if _, err := os.Stat(out); err != nil {
+				t.Errorf("no bundle of %s: %s", e.Name(), stderr)
+			}
+		}
+	}
+	return bundles
+}
+
+// lowerBounds returns the committed records that the verdict counts as lost, and as lost or at risk.
+func lowerBounds(t *testing.T, dir string) map[string]int64 {
+	_, stdout, stderr := kafsck("--json", dir)
+	for line := range strings.Lines(stdout) {
+		var v struct {
+			Type         string
+			Lost, AtRisk struct{ Committed struct{ UserRecords int64 } }
+		}
+		if json.Unmarshal([]byte(line), &v) == nil && v.Type == "verdict" {
+			lost := v.Lost.Committed.UserRecords
+			return map[string]int64{"lost": lost, "lost or at risk": lost + v.AtRisk.Committed.UserRecords}
+		}
+	}
+	t.Fatalf("no verdict: %s", stderr)
+	return nil
+}
+
+func TestManyBadSectorsStopWithTheRescueCommand(t *testing.T) {
+	dir := filepath.Join(fixture.Unpack(t, "unclean-election"), "stage-b")
+	defer rofs.FaultOnDisk(func(string, int64, int64) error { return syscall.EIO })()
+	plan := filepath.Join(t.TempDir(), "plan.json")
+	code, _, stderr := kafsck("repair", "plan", "--out", plan, dir)
+	if _, err := os.Stat(plan); err == nil || code != exit.Incomplete || !strings.Contains(stderr, "ddrescue -d ") {
+		t.Errorf("exit code %d, plan: %v\n%s", code, err, stderr)
+	}
+}
+
+func TestUnreadableBytesAreDroppedOnlyIfConfirmed(t *testing.T) {
+	dir, err := filepath.EvalSymlinks(filepath.Join(fixture.Unpack(t, "base"), "R3"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	// Zeros at the end of a log are otherwise cut without a question.
+	file := filepath.Join(dir, "b2/orders-0/00000000000000000200.log")
+	info, err := os.Stat(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	end := (info.Size()/sectorBytes + 2) * sectorBytes
+	if err := os.Truncate(file, end); err != nil {
+		t.Fatal(err)
+	}
+	defer rofs.FaultOnDisk(func(path string, pos, length int64) error {
+		if info, _ := os.Stat(path); path == file && info.Size() == end && pos+length > end-sectorBytes {
+			return syscall.EIO
+		}
+		return nil
+	})()
+	plan := filepath.Join(t.TempDir(), "plan.json")
+	kafsck("repair", "plan", "--out", plan, dir)
+	kafsck("repair", "apply", plan, "--in-place")
+	if now, _ := os.Stat(file); now.Size() != end {
+		t.Fatal("the unreadable end was cut without --confirm")
+	}
+	code, stdout, stderr := kafsck("repair", "apply", plan, "--in-place", "--confirm", "a1")
+	if now, _ := os.Stat(file); now.Size() != info.Size() {
+		t.Errorf("with --confirm: exit code %d\n%s%s", code, stdout, stderr)
+	}
+}
