@@ -235,3 +235,12 @@ func TestPatchesAdoptAndRebuild(t *testing.T) {
 	applyPatches(t, file, cluster)
 	runWith(t, succeeds, "predict", "start", cluster)
 }
+func TestPatchRestoresMetadataFromBundles(t *testing.T) {
+	t.Parallel()
+	runScene(t, "only voter wiped", threeBrokers, func(s scene) {
+		s.remove("broker-9/" + metadataLog)
+		if !requirePatchesEqualInPlace(s.T, s.dir, func(cluster string) string { return collectNodes(s.T, cluster, "--quick") }) {
+			s.Error("the plan from bundles has other actions")
+		}
+	})
+}

@@ -21,8 +21,8 @@ func TestSuggestedCommandsFitBundles(t *testing.T) {
 
 	write(t, stage+"/broker-2/unclean-demo-0/leader-epoch-checkpoint", make([]byte, 20))
 	bundles = collectAll(t, stage)
-	kafsck(t, bundles).want(t, 1, "kafsck repair plan --out plan.json LOGDIR... # on the stopped broker")
-	kafsck(t, "--topic", "unclean-demo", bundles).want(t, 1, "kafsck repair plan --out plan.json --topic unclean-demo LOGDIR... #")
+	kafsck(t, bundles).want(t, 1, "kafsck repair plan --out plan.json "+bundles)
+	kafsck(t, "--topic", "unclean-demo", bundles).want(t, 1, "kafsck repair plan --out plan.json --topic unclean-demo "+bundles)
 }
 
 func TestMissingDetailIsNoAgreement(t *testing.T) {

@@ -195,7 +195,11 @@ func (x *collection) run(j *job) {
 		s = later
 	}
 	for attempt := 1; !s.gone; attempt++ {
-		listing, clean := x.describe(j, s, progress)
+		describe := x.describe
+		if x.Supplement && j.isMetadata() {
+			describe = x.saveUnmasked
+		}
+		listing, clean := describe(j, s, progress)
 		later := relist()
 		if x.ctx.Err() != nil {
 			return

@@ -110,7 +110,7 @@ func maskUnless(intact bool, text []byte) string {
 		if kafkasLine.MatchString(line) {
 			return line
 		}
-		return maskable.ReplaceAllString(line, "*")
+		return maskable.ReplaceAllStringFunc(line, func(char string) string { return strings.Repeat("*", len(char)) }) // a patch compares sizes
 	})
 }
 

@@ -124,7 +124,7 @@ func TestResume(t *testing.T) {
 }
 
 func TestVerbs(t *testing.T) {
-	for _, verb := range []string{"repair plan", "salvage", "txns", "predict start", "predict catchup", "check --level records"} {
+	for _, verb := range []string{"salvage", "txns", "predict start", "predict catchup", "check --level records"} {
 		for _, path := range []string{version1, version1 + "/broker-1.kafsck"} {
 			kafsck(t, append(strings.Fields(verb), path)...).want(t, 64, "broker-1.kafsck is a bundle", "needs the real files")
 		}

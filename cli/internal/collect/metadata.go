@@ -6,6 +6,7 @@ import (
 	"kafsck/internal/files/bundle"
 	"kafsck/kraft"
 	"kafsck/logdir"
+	"kafsck/replica"
 )
 
 // maxReplayedBytes limits the memory of a replay. Larger metadata are checked only later, when the
@@ -47,4 +48,39 @@ func replayMetadata(p *logdir.Partition) (intact bool, digest *bundle.Digest) {
 		digest = new(bundle.Digest(d))
 	}
 	return true, digest
+}
+
+// saveUnmasked stores the segments and snapshots of a metadata log as they are, credentials included, so that a patch can
+// restore a controller from them. Only --records asks for that.
+func (x *collection) saveUnmasked(_ *job, s snapshot, _ replica.Progress) (l *bundle.Listing, clean bool) {
+	l = &s.listing
+	for f := range s.AllFiles() {
+		if f.Suffix != logdir.NoSuffix || f.Kind != logdir.KindLog && f.Kind != logdir.KindMetadataSnapshot {
+			continue
+		}
+		entry := bundle.File{Name: f.Name, Size: f.Size, ModifiedUs: f.ModTime.UnixMicro()}
+		if err := x.saveChunks(&entry, f); err != nil {
+			fail(l, f.Path, err)
+			continue
+		}
+		l.Files = append(l.Files, entry)
+	}
+	return l, len(l.Errors) == 0
+}
+
+// saveChunks gives each chunk a member, even one of zeros, because a plan refers to members.
+func (x *collection) saveChunks(entry *bundle.File, f *logdir.File) error {
+	file, err := f.Open()
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	for at := int64(0); at < f.Size; at += bundle.ChunkSize {
+		chunk := make([]byte, min(bundle.ChunkSize, f.Size-at))
+		if n, err := file.ReadAt(chunk, at); n < len(chunk) {
+			return err
+		}
+		entry.Chunks = append(entry.Chunks, x.out.Add("chunk", chunk))
+	}
+	return nil
 }

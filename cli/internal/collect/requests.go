@@ -78,7 +78,7 @@ func (r Request) isFor(b *logdir.Broker) bool {
 func (x *collection) rangesOf(p *logdir.Partition) (list []bundle.Range) {
 	name := p.Name()
 	for _, r := range x.Ranges {
-		if r.Partition == name && p != p.LogDir.Metadata && r.isFor(p.LogDir.Broker) && !slices.Contains(list, r.Range) {
+		if r.Partition == name && (p != p.LogDir.Metadata || r.Detail == bundle.Records) && r.isFor(p.LogDir.Broker) && !slices.Contains(list, r.Range) {
 			list = append(list, r.Range)
 		}
 	}
@@ -91,6 +91,9 @@ func (x *collection) unmatched(c *logdir.Case) []logdir.PathError {
 	here := map[string]bool{}
 	for p := range c.AllPartitions() {
 		names, here[p.Name()] = append(names, input.MatchName(p.Name()), input.MatchName(p.Topic)), true
+	}
+	for _, j := range x.jobs {
+		here[j.Name()] = true // the metadata log too
 	}
 	errs := x.Whole.Unmatched("--whole", names)
 	for _, r := range x.Ranges {

@@ -41,7 +41,7 @@ type BuildOptions struct {
 	// Hash is called with the total size of the inputs before hashing, Progress with the bytes hashed.
 	Hash     func(total int64)
 	Progress func(bytes int64)
-	// OnlyShown says that the plan will not be saved or applied, so its inputs need not be hashed.
+	// OnlyShown has no effect.
 	OnlyShown bool
 }
 
@@ -79,7 +79,7 @@ func Build(ctx context.Context, inc *incident.Incident, opt BuildOptions) (*plan
 		}
 	}
 	if err := cmp.Or(b.Err(), b.finishCrash()); err != nil {
-		return nil, err
+		return nil, cmp.Or(b.Failure(), err)
 	}
 	if err := b.checkRequestsPlanned(); err != nil {
 		return nil, err
@@ -99,7 +99,6 @@ func Build(ctx context.Context, inc *incident.Incident, opt BuildOptions) (*plan
 	if err := b.Plan.Select(opt.Only, opt.Skip); err != nil {
 		return nil, err
 	}
-	b.OnlyShown = opt.OnlyShown
 	if err := b.Finish(opt.Hash, opt.Progress); err != nil {
 		return nil, err
 	}
@@ -158,7 +157,7 @@ func (b *builder) addFindings(list []finding.Finding) {
 		if x.target != nil && x.dir == nil && f.At.Partition != "" {
 			x.dir = x.target.Live[f.At.Partition]
 		}
-		x.answered = x.target == nil && b.crash.resolver.FromBundles // the plan of that broker has it
+		x.answered = x.target == nil && b.crash.resolver.FromBundles && !b.HasBundles() // the plan of that broker has it
 		b.findings = append(b.findings, x)
 		b.findingsByDir[x.dir] = append(b.findingsByDir[x.dir], x)
 		b.findingsByName[f.At.Partition] = append(b.findingsByName[f.At.Partition], x)

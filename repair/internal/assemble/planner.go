@@ -28,8 +28,6 @@ type Planner struct {
 	Roots       []*Target
 	ByDir       map[string]*Target           // by shown path of a log directory or partition directory
 	ByPartition map[string]*logdir.Partition // by shown path
-	// OnlyShown is no longer used.
-	OnlyShown bool
 	// Unchanged are promises for logs without an action. Finish keeps those whose checkpoint lines change.
 	Unchanged []plan.Promise
 	files     map[plan.FileKey]*logdir.File // the files that Piece has named
