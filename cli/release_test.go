@@ -204,7 +204,7 @@ func TestReleasedPlanApplies(t *testing.T) {
 
 func TestReleasedJournalIsUndone(t *testing.T) {
 	withReleasedFiles(t, releases, func(t *testing.T) {
-		requireExit(t, 4, "repair apply disk.json --in-place")
+		requireExit(t, 0, "repair apply disk.json --in-place")
 		requireExit(t, 0, "repair undo disk/broker-1")
 		requireSameFiles(t, "copies/broker-1", "disk/broker-1")
 	})

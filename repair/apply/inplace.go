@@ -152,9 +152,6 @@ func (x *run) finishEarlierRun(ctx context.Context, list []*journal) (*Done, err
 	} else if err != nil {
 		return nil, err
 	}
-	if complete && list[0].Version == 1 {
-		return nil, refused("an earlier release has already applied this plan to %s; nothing was changed", list[0].Root)
-	}
 	var earlier Done
 	if b, err := os.ReadFile(list[0].dir.file(reportName)); err == nil && json.Unmarshal(b, &earlier) == nil {
 		x.done.Carried, x.done.NotDone, x.done.Files, x.done.Dropped, x.done.Starts = earlier.Carried, earlier.NotDone, earlier.Files, earlier.Dropped, earlier.Starts
