@@ -112,6 +112,7 @@ func (b *builder) rewriteCheckpoints(t *assemble.Target) {
 			continue
 		}
 		var lines []checkpoint.OffsetEntry
+		leftOut := 0
 		for _, f := range b.dirs[t] {
 			if f.dir.State != logdir.Live {
 				continue
@@ -125,13 +126,19 @@ func (b *builder) rewriteCheckpoints(t *assemble.Target) {
 			case c.name == plan.LogStarts && f.start > f.first:
 				e.Offset = f.start
 			default:
+				leftOut++
 				continue
 			}
 			e.Offset = min(e.Offset, f.repairedEnd)
 			lines = append(lines, e)
 		}
 		text := string(checkpoint.FormatOffsets(lines))
-		b.addAction(t, nil, plan.Action{Kind: plan.RewriteOffsets, Does: fmt.Sprintf("%s with %s", c.name, words.Count(len(lines), "line", "lines")), Why: worstSummary(list) + "; " + c.how,
+		does := fmt.Sprintf("%s with %s", c.name, words.Count(len(lines), "line", "lines"))
+		if c.name == plan.HighWatermarks && leftOut > 0 {
+			does += fmt.Sprintf(". The high watermark is lost for %s of %s; where this broker leads, consumers get no records until its in-sync followers have fetched",
+				words.Comma(leftOut), words.Count(leftOut+len(lines), "partition", "partitions"))
+		}
+		b.addAction(t, nil, plan.Action{Kind: plan.RewriteOffsets, Does: does, Why: worstSummary(list) + "; " + c.how,
 			Undo: "the old file is in lost+found", Edits: []plan.Edit{{Op: plan.Write, File: c.name, Text: &text}}}, list)
 	}
 }
