@@ -65,8 +65,7 @@ for data in segments partitions; do
 	done
 done
 
-# In place only the two new files are made; the time is that of the whole repair all the same: the log
-# hashed against the plan, read for the indexes, checked, and its start predicted.
+# In place, only the two new files are made. The time includes reading the log for them and verifying the result.
 echo "timing both indexes of one segment of $bytes bytes, on one core"
 for ((i = 0; i < runs; i++)); do
 	rm -f "$work/index.json"
