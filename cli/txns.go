@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -69,14 +70,15 @@ func newTxnsCommand(a *console.App) *cobra.Command {
 		Long: `Show the open and hanging transactions of each replica, its last stable offset, and
 markers that one replica has and another lacks. A transaction hangs if nothing will
 ever end it; read_committed consumers then stop at its first offset.
-Finished transactions are counted; --all lists them.
+Finished transactions are counted; --all lists them. After a loss, committed transactions
+that are visible only in part are listed with their records.
 
 Include the brokers that hold __transaction_state among the PATHs: the coordinator's
 state distinguishes a hanging transaction from an open one, and gives its
 transactional id. Without it, a transaction counts as hanging only once it has been
 open for longer than transaction.max.timeout.ms.` + pathHelp + exitHelp(
 			"0  no transaction hangs; open transactions are normal",
-			"1  a transaction hangs, or a replica lacks a marker that another has",
+			"1  a transaction hangs or is visible only in part, or a replica lacks a marker that another has",
 			"2  something could not be read (3: both)"),
 		Example: `  kafsck txns copies/
   kafsck txns --topic orders --all copies/
@@ -122,6 +124,10 @@ func txnsCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir
 		return err
 	}
 	defer s.close()
+	// Set after opening, where it would make an error of every partition that was not copied.
+	s.inc = s.inc.With(func(opt *incident.Options) { opt.Compare = true })
+	tracer := s.inc.Tracer(false)
+	var partial []incident.PartialTransaction
 	judge := s.inc.TransactionJudge(incident.TransactionOptions{})
 	var tx *incident.Transactions // of the partition at hand
 	told := 0                     // failed reads of __transaction_state
@@ -141,7 +147,16 @@ func txnsCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir
 		if o.filtered() {
 			tx.Keep(o.keeps)
 		}
+		tracer.Add(ctx, p)
 		return verdict.StatusOf(tx.Counts(), false)
+	}
+	later := func() {
+		trace := tracer.Finish(ctx)
+		partial = slices.DeleteFunc(trace.Partial, func(t incident.PartialTransaction) bool {
+			return !o.keeps("committed", &replica.Transaction{ProducerID: t.ProducerID}, t.TransactionalID)
+		})
+		a.ComplainAll(trace.Errors)
+		a.Fail(verdict.StatusOf(len(partial) > 0, len(trace.Errors) > 0))
 	}
 	// each calls f for every finished transaction of a copy that is asked for, until f is done.
 	each := func(p *incident.Partition, c *incident.Copy, f func(x *replica.Transaction, id string) bool) {
@@ -163,7 +178,8 @@ func txnsCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir
 		}
 	}
 	return s.writeOutput(ctx, verbOutput{
-		verb: "txns", bits: bits,
+		verb: "txns", bits: bits, later: later,
+		end: func(j *report.JSON) { j.PartialTransactions(partial) },
 		lines: func(j *report.JSON, p *incident.Partition) {
 			if o.finished() {
 				for i := range tx.Copies {
@@ -185,7 +201,10 @@ func txnsCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir
 				}
 				t.Add(p, tx, finished)
 			}
-			return add, func() error { s.explainErrors(); return t.Print(a.Stdout) }
+			return add, func() error {
+				s.explainErrors()
+				return cmp.Or(report.PrintPartialTransactions(a.Stdout, s.paths, partial), t.Print(a.Stdout))
+			}
 		},
 	})
 }

@@ -3,6 +3,7 @@ package incident
 import (
 	"context"
 	"iter"
+	"slices"
 
 	"kafsck/incident/internal/topics"
 	"kafsck/internal/admin/groupreset"
@@ -37,17 +38,28 @@ const (
 )
 
 // MeetGroups judges the partitions that hold the groups' commits and those that their positions lie in, as
-// Partitions does, and fills in what the positions meet. It needs Options.Compare to see losses, and
+// Partitions does, and fills in what the positions meet. It includes the outputs of pipelines. It needs Options.Compare to see losses, and
 // Options.Transactions to see hanging transactions.
 func (inc *Incident) MeetGroups(ctx context.Context, views GroupViews) iter.Seq[*Partition] {
 	refs, wanted := inc.Refs(), views.Wants()
-	keep := func(i int) bool { return topics.KeepsPositions(refs[i].Topic) || wanted(refs[i].Topic, refs[i].Number) }
+	pipelines := slices.DeleteFunc(inc.Pipelines(ctx), func(p *Pipeline) bool {
+		return !slices.ContainsFunc(views, func(v *GroupView) bool { return v.Cluster == p.Cluster && v.Group == p.ID() })
+	})
+	keep := func(i int) bool {
+		output := func(p *Pipeline) bool { return slices.Contains(p.Outputs, refs[i].Topic) }
+		return topics.KeepsPositions(refs[i].Topic) || wanted(refs[i].Topic, refs[i].Number) || slices.ContainsFunc(pipelines, output)
+	}
 	return func(yield func(*Partition) bool) {
+		tracer := inc.Tracer(false)
 		for p := range inc.SomePartitions(ctx, keep) {
 			if views.Meet(p); !yield(p) {
 				return
 			}
+			if len(pipelines) > 0 {
+				tracer.Add(ctx, p)
+			}
 		}
+		views.Follow(append(pipelines, tracer.Finish(ctx).Pipelines...))
 	}
 }
 

@@ -160,7 +160,11 @@ func (j *JSON) Groups(t *Groups) {
 		j.Line(commitGapLine{"commit-gap", text(g.Cluster.ID), clients.PartitionName(g.Topic.String(), g.Partition), string(g.Cause), g.Held})
 	}
 	for _, v := range t.Views {
-		j.group(v)
+		if j.group(v); v.Pipeline != nil {
+			p := *v.Pipeline
+			p.Transactions = nil
+			j.Pipeline(p)
+		}
 		for p := range v.Positions() {
 			j.Line(positionOf(v, &p))
 		}

@@ -63,6 +63,12 @@ func (x *Exporter) writeIncident(j *report.JSON) {
 	for _, d := range x.removed {
 		j.RemovedPartition(d)
 	}
+	for _, t := range x.committed {
+		j.CommittedTransaction(t)
+	}
+	for _, p := range x.pipelines {
+		j.Pipeline(p.Pipeline)
+	}
 	if x.o.Lost {
 		j.Confirmation(x.ConfirmWith)
 	}

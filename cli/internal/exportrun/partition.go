@@ -188,6 +188,7 @@ func (x *Exporter) chooseCopy(p *incident.Partition) (c *incident.Copy, why stri
 // transaction of a producer at a first offset is hanging.
 func (x *Exporter) hanging(ctx context.Context, p *incident.Partition) func(c *incident.Copy) func(producer, first int64) bool {
 	tx := x.judge.Judge(ctx, p)
+	x.noteCommitted(p, tx)
 	return func(c *incident.Copy) func(producer, first int64) bool {
 		for i := range tx.Copies {
 			if tx.Copies[i].Copy != c {

@@ -85,6 +85,7 @@ func (x *Exporter) noteRemoved(p *incident.Partition, c *incident.Copy, out *rep
 	why := removalOf(p, c, out)
 	x.text.AddExported(p, why)
 	if why != "" {
+		x.removedTopics[p.Topic] = true
 		x.removed = append(x.removed, &receipt.RemovedPartition{Partition: p.Name, TopicID: nullable(out.TopicID), ClusterID: nullable(p.Cluster.ID),
 			Reason: string(why), TopicGone: why != incident.RemovedByRetention})
 	}

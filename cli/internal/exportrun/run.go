@@ -28,11 +28,15 @@ type Exporter struct {
 	against string // the real path of the --against directory
 	lacking int    // partitions that are left out, in full or in part, because a bundle lacks detail
 	// filtered counts the restorable records that a filter dropped from an export with --lost.
-	filtered int64
-	lost     []*receipt.ExportedPartition
-	removed  []*receipt.RemovedPartition
-	text     report.Export
-	lines    *report.JSON // the --json output when the export goes to --out; otherwise nil
+	filtered      int64
+	lost          []*receipt.ExportedPartition
+	removed       []*receipt.RemovedPartition
+	removedTopics map[string]bool
+	committed     []receipt.CommittedTransaction
+	tracer        *incident.Tracer
+	pipelines     []*incident.Pipeline
+	text          report.Export
+	lines         *report.JSON // the --json output when the export goes to --out; otherwise nil
 }
 
 // Source holds the opened inputs of an export.
@@ -49,7 +53,7 @@ type Source struct {
 // New validates --where and --against, and sets the options in opt that the export needs for
 // opening the incident.
 func New(c *logdir.Case, o *Options, opt *incident.Options, t *Target) (x *Exporter, err error) {
-	x = &Exporter{app: t.App, o: o, target: t}
+	x = &Exporter{app: t.App, o: o, target: t, removedTopics: map[string]bool{}}
 	if o.Format == FormatCSV && o.Out == "" && t.App.JSON {
 		return nil, exit.Usagef("--format csv and --json both write to standard output").Hint("give --out FILE for the CSV")
 	}
@@ -79,6 +83,7 @@ func (x *Exporter) Run(ctx context.Context, s Source) error {
 		return x.abort(err)
 	}
 	t.begin(x)
+	x.tracer = s.Inc.Tracer(true)
 	partitions := 0
 	for p := range s.Inc.SomePartitions(ctx, func(i int) bool { return keep[i] }) {
 		partitions++
@@ -91,7 +96,11 @@ func (x *Exporter) Run(ctx context.Context, s Source) error {
 			}
 			return x.abort(err)
 		}
+		if o.Lost {
+			x.tracer.Add(ctx, p)
+		}
 	}
+	x.findPipelines(ctx)
 	s.Progress.Finish()
 	if ctx.Err() != nil {
 		return exit.ErrInterrupted

@@ -168,7 +168,7 @@ func (t *Target) noteLeftOut(x *Exporter) error {
 
 // noteIncident records in the output what kafsck-restore needs besides the records.
 func (t *Target) noteIncident(x *Exporter) error {
-	if len(x.lost)+len(x.removed) == 0 || t.Format == FormatCSV {
+	if len(x.lost)+len(x.removed)+len(x.committed) == 0 || t.Format == FormatCSV {
 		return nil
 	}
 	return t.note(IncidentFile, (*export.Parquet).SetIncident, x.writeIncident)

@@ -1,6 +1,7 @@
 package topics
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -84,6 +85,10 @@ type Meeting struct {
 	BeyondShortest bool
 	ShortestEnd    int64
 
+	// OutputLost: the group is a pipeline, and what it wrote for the records from OutputLostFrom on is lost.
+	OutputLost     bool
+	OutputLostFrom int64
+
 	// sharedTo, if Harmful: up to here the group has certainly read the same records as the log has.
 	sharedTo int64
 }
@@ -99,12 +104,12 @@ func (m *Meeting) ReadLost() bool { return m.LostFrom < m.LostTo }
 
 // Affected reports whether something is known to be wrong with the position, or with what the group has read.
 func (m *Meeting) Affected() bool {
-	return m.Harmful() || m.ReadLost() || m.Skip != NoSkip || m.AgainTo > 0 || m.Stop.Cause != "" || m.BeyondShortest
+	return m.Harmful() || m.ReadLost() || m.Skip != NoSkip || m.AgainTo > 0 || m.Stop.Cause != "" || m.BeyondShortest || m.OutputLost
 }
 
 // Alerts is Affected, but for what a known loss has already done to the group. What is still to come can be prevented.
 func (m *Meeting) Alerts() bool {
-	return m.Affected() && (!m.Known || m.Harmful() || m.Skip == WillSkip || m.Stop.Cause != "" || m.BeyondShortest)
+	return m.Affected() && (!m.Known || m.Harmful() || m.Skip == WillSkip || m.Stop.Cause != "" || m.BeyondShortest || m.OutputLost)
 }
 
 // Settled reports whether the log is the one that will lead, so that no choice of a leader changes the answer.
@@ -181,6 +186,9 @@ func (c *Commit) Meet(p *model.Partition) Meeting {
 	}
 	return best
 }
+
+// SurvivingLog is the log that leads, or that will after a repair; nil if that is not known.
+func SurvivingLog(p *model.Partition) *model.Copy { return cmp.Or(extendedLog(p), p.Ruling.LeaderCopy) }
 
 // extendedLog is the log that every replica has once a repair has extended them. It is nil unless all in-sync
 // replicas have crashed and none has led since.

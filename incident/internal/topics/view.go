@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"kafsck/incident/internal/model"
+	"kafsck/internal/admin/groupreset"
 	"kafsck/internaltopic"
 )
 
@@ -27,6 +28,8 @@ type GroupPosition struct {
 func (p *GroupPosition) Reset() (offset int64, ok bool) {
 	switch m := &p.Meeting; {
 	case p.Deleted || p.Pending:
+	case m.OutputLost && (m.Skip == NoSkip || m.OutputLostFrom < m.SkipFrom):
+		return min(max(m.OutputLostFrom, m.LogStart), p.Offset), true
 	case m.Skip != NoSkip:
 		return min(max(m.SkipFrom, m.LogStart), p.Offset), true
 	case m.Stop.Cause == StopDamage && m.Stop.IntactOn.Name == "" && !m.Stop.MoreReplicas && m.Stop.From <= p.Offset:
@@ -42,6 +45,8 @@ type GroupView struct {
 	State   *GroupState // nil: the log holds only committed offsets of it
 	// Partition of __consumer_offsets, which copy of it was read is in InternalTopic.
 	Partition int32
+	// Pipeline is set if the group commits inside transactions.
+	Pipeline *groupreset.Pipeline
 
 	list                       *viewList
 	from, to                   uint32 // its positions in list

@@ -46,6 +46,8 @@ type Reader struct {
 	// Position is the group's position in the files; -1 if its commits were lost.
 	Position int64 `json:"position"`
 	Risk     Risk  `json:"risk"`
+	// Rewind is set by the reader of an export, from the group's Pipeline.
+	Rewind *Rewind `json:"-"`
 }
 
 // ID is the group's id as Kafka knows it.
@@ -82,6 +84,13 @@ type Position struct {
 // Target returns the offset to which the group must be reset, given its current position. ok is
 // false if no reset is needed. It never moves a group forwards.
 func (r Reader) Target(live Position) (offset int64, ok bool) {
+	if offset, ok = r.skipTarget(live); r.Rewind.Applies(live.Offset) && (!ok || r.Rewind.To < offset) {
+		return r.Rewind.To, true
+	}
+	return offset, ok
+}
+
+func (r Reader) skipTarget(live Position) (offset int64, ok bool) {
 	switch {
 	case live.Offset < 0:
 		// The group has no position now. If it had one in the files, somebody has deleted it since,

@@ -24,7 +24,7 @@ type GroupHeadline struct{ Word, Text string }
 
 // Headlines says what is wrong with the groups, the worst first, or else that nothing is.
 func (t *GroupResult) Headlines() []GroupHeadline {
-	list := slices.Concat(t.problems(), t.doubts())
+	list := slices.Concat(t.problems(), t.pipelines(), t.doubts())
 	if len(list) == 0 || !t.anyRead() {
 		return []GroupHeadline{t.allClear()}
 	}

@@ -50,6 +50,9 @@ func positionEffects(p *incident.GroupPosition) (notes []string) {
 	if m.Skip != incident.NoSkip && m.Kind != incident.CommitLost {
 		notes = append(notes, skipVerbs[m.Skip]+" "+words.Offsets(m.SkipFrom, m.SkipTo))
 	}
+	if m.OutputLost {
+		notes = append(notes, fmt.Sprintf("its output from offset %d on is lost", m.OutputLostFrom))
+	}
 	if m.AgainTo > 0 {
 		notes = append(notes, "reads "+words.Offsets(p.Offset, m.AgainTo)+" again")
 	}

@@ -5,9 +5,11 @@ import "kafsck/internal/admin/groupreset"
 // An export of lost records ends with lines that describe the incident, so that kafsck-restore
 // needs no other input. These are their types.
 const (
-	ExportedPartitionType = "lost-partition"
-	RemovedPartitionType  = "removed-partition"
-	ConfirmationType      = "confirmation"
+	ExportedPartitionType    = "lost-partition"
+	RemovedPartitionType     = "removed-partition"
+	PipelineType             = "pipeline" // a groupreset.Pipeline
+	CommittedTransactionType = "committed-transaction"
+	ConfirmationType         = "confirmation"
 )
 
 // ExportedPartition is what an export says about a partition that lost records, or may have.
@@ -35,6 +37,16 @@ type RemovedPartition struct {
 	Reason    string  `json:"reason"`
 	// TopicGone means that any topic with this name in the cluster is another one.
 	TopicGone bool `json:"topicGone"`
+}
+
+// CommittedTransaction is a transaction that has no marker in a partition, although its coordinator has committed
+// it. Its records are among the offsets [From, To).
+type CommittedTransaction struct {
+	Partition     string `json:"partition"`
+	ProducerID    int64  `json:"producerId"`
+	ProducerEpoch int16  `json:"producerEpoch"`
+	From          int64  `json:"from"`
+	To            int64  `json:"to"`
 }
 
 // Confirmation holds the flags and paths that follow "kafsck --known RECEIPT".

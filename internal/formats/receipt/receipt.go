@@ -112,7 +112,7 @@ func (r *Range) InLog() int64 { return r.Outcomes[Restored] + r.Outcomes[Present
 // Outcome is what became of one exported record.
 type Outcome string
 
-// The outcomes. Only the last two leave a range incomplete.
+// The outcomes. Only the last three leave a range incomplete.
 const (
 	Restored    Outcome = "restored"    // kafsck-restore wrote it, in this run or an earlier one
 	Present     Outcome = "present"     // it was there already
@@ -122,6 +122,9 @@ const (
 	Marker      Outcome = "marker"      // it is a transaction marker
 	Aborted     Outcome = "aborted"     // its transaction was aborted
 	Uncommitted Outcome = "uncommitted" // no commit of its transaction was found
+	Reproduced  Outcome = "reproduced"  // a pipeline writes it again from its input
+	Declined    Outcome = "declined"    // the user chose to leave it out, because a pipeline would write duplicates
+	Held        Outcome = "held"        // it waits for that choice
 	Undecided   Outcome = "undecided"   // it depends on a transaction whose outcome is not known
 	Missing     Outcome = "missing"     // it has yet to be sent
 )

@@ -168,6 +168,7 @@ func (b *planner) planTopic(t *topic) error {
 		result.LeftOut = append(result.LeftOut, reinstate.Surpluses(b.Reader, t.old.found[best], best, copies)...)
 		result.Expiry = reinstate.AddExpiry(b.Reader, result.Expiry, best, config.OnBroker(target.replicas[number][0].dir.Broker.ID), b.opt.Now)
 		result.Records += b.planPartition(t, target.replicas[number], best, equal)
+		result.Positions = append(result.Positions, b.positions(t, number, best.Log.LogEndOffset)...)
 		result.Partitions++
 		for _, p := range target.replicas[number] {
 			result.Brokers = append(result.Brokers, p.dir.Broker.ID)

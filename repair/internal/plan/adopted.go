@@ -26,6 +26,8 @@ type AdoptedTopic struct {
 	Empty []int32 `json:"empty,omitempty"`
 	// LeftOut are the records of old replicas that the adopted logs lack.
 	LeftOut []Surplus `json:"leftOut,omitempty"`
+	// Positions are where the groups stood in the old topic.
+	Positions []Position `json:"positions,omitempty"`
 	// RetentionUnknown is set if the new topic takes its retention from server.properties files that were not given.
 	RetentionUnknown bool `json:"retentionUnknown,omitempty"`
 	// Expiry is set if the settings of the new topic would delete adopted records.
@@ -50,4 +52,12 @@ type Expiry struct {
 	Assumed bool `json:"assumed,omitempty"`
 	// Offsets counts the offsets that are due within a day. It is 0 for cleanup.policy.
 	Offsets int64 `json:"offsets"`
+}
+
+// Position is a group's last committed offset in a partition.
+type Position struct {
+	Group      string `json:"group"`
+	GroupBytes []byte `json:"groupBytes,omitempty"` // if the id is not valid UTF-8
+	Partition  int32  `json:"partition"`
+	Offset     int64  `json:"offset"`
 }

@@ -127,6 +127,9 @@ func affected(v *incident.GroupView) int { return v.Count((*incident.Meeting).Af
 func (t *Groups) block(v *incident.GroupView, allAbsent bool) []string {
 	lines := page.Wrap("", t.head(v))
 	lines = append(lines, t.members(v)...)
+	if s := narrate.PipelineSentence(v); s != "" {
+		lines = append(lines, page.Wrap("  ", visible.Escape(s))...)
+	}
 	positions := t.chosen(v)
 	shown := positions
 	if !t.All && len(shown) > shownPositions {

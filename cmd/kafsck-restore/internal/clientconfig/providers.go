@@ -18,6 +18,9 @@ const providersKey = "config.providers"
 // variable matches ${provider:path:key} and ${provider:key}, as Kafka's ConfigTransformer does.
 var variable = regexp.MustCompile(`\$\{([^}]*?):(?:([^}]*?):)?([^}]*?)\}`)
 
+// usualProviders are names that show a variable to be meant as one, even if no provider has been declared.
+var usualProviders = []string{"file", "directory", "dir", "env"}
+
 // resolve replaces the variables in the named properties. Kafka keeps a variable that it cannot
 // resolve, and then sends it as the password; here that is an error.
 func (s settings) resolve(names []string) error {
@@ -27,11 +30,11 @@ func (s settings) resolve(names []string) error {
 			continue
 		}
 		var failure error
-		s[name] = variable.ReplaceAllStringFunc(s[name], func(text string) string {
+		replace := func(text string) string {
 			parts := variable.FindStringSubmatch(text)
 			provider, path, key := parts[1], parts[2], parts[3]
 			if provider == "" || !slices.Contains(declared, provider) {
-				if slices.Contains([]string{"file", "directory", "dir", "env"}, provider) {
+				if slices.Contains(usualProviders, provider) {
 					failure = fmt.Errorf("it uses the provider %s, which %s does not list", provider, providersKey)
 				}
 				return text
@@ -39,8 +42,8 @@ func (s settings) resolve(names []string) error {
 			value, err := s.provide(providersKey+"."+provider, path, key)
 			failure = cmp.Or(failure, err)
 			return strings.TrimSpace(value)
-		})
-		if failure != nil {
+		}
+		if s[name] = variable.ReplaceAllStringFunc(s[name], replace); failure != nil {
 			return fmt.Errorf("%s: %w", name, failure)
 		}
 	}

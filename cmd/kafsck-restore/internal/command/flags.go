@@ -30,6 +30,7 @@ type options struct {
 	commandConfig string
 	execute       bool
 	resetGroups   bool
+	duplicates    restore.Choice
 	topics        []string
 	toTopic       string
 	rate          float64
@@ -64,6 +65,10 @@ timestamps and partitions are kept; offsets are new.
 Groups that had read lost records would skip the records that took their offsets. They
 are listed with their current offsets, and --reset-groups moves them back, each only once.
 
+A group that commits inside transactions is a pipeline. Lost output that it will write
+again from its input is not sent. If that cannot be decided, its topics are held back
+until you choose with --duplicates.
+
 You can stop or kill it at any moment. Run the same command again to continue; no record
 is written twice. It reads back what it sent and writes a receipt. Give the receipt to
 "kafsck --known RECEIPT" to close the incident.
@@ -78,7 +83,7 @@ Flags:
 %s
 Exit codes:
   0   the checks passed; with --execute, nothing is left to do
-  1   some records were held back, because the outcome of a transaction is not known;
+  1   some records were held back for a transaction or a pipeline;
       a group could not be reset; or a record is in the log twice
   2   an input or the cluster failed; the output says what was written
   4   a check failed, and nothing was written
@@ -92,6 +97,12 @@ func newFlags(o *options) *pflag.FlagSet {
 	f.StringSliceVar(&o.bootstrap, "bootstrap-server", nil, "`HOST:PORT` of one or more brokers, separated by commas; required")
 	f.BoolVar(&o.execute, "execute", false, "send the records")
 	f.BoolVar(&o.resetGroups, "reset-groups", false, "with --execute, also rewind the stopped groups that have skipped records or would skip them")
+	f.Func("duplicates", "`allow` or avoid duplicates in the output of an exactly-once pipeline, where the restore cannot decide", func(s string) error {
+		if o.duplicates = restore.Choice(parse.Word(s)); o.duplicates != restore.AllowDuplicates && o.duplicates != restore.AvoidDuplicates {
+			return errors.New("want allow or avoid")
+		}
+		return nil
+	})
 	f.StringVar(&o.commandConfig, "command-config", "", "`FILE` with Kafka's client properties for TLS and SASL")
 	f.StringSliceVar(&o.topics, "topic", nil, "restore only topics that match `GLOB`; may be repeated")
 	f.StringVar(&o.toTopic, "to-topic", "", "send the records of one topic to the existing `TOPIC` instead")

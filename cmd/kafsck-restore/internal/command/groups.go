@@ -38,12 +38,9 @@ func (s *session) groupNames(is func(*restore.Group) bool) (names []string) {
 	return names
 }
 
-// groupsLeft counts the groups that were to be reset and were not.
+// groupsLeft counts the groups that were to be reset and were not. A pipeline that lacks output always is.
 func (s *session) groupsLeft() int {
-	if !s.resetGroups {
-		return 0
-	}
-	return len(s.groupNames((*restore.Group).Open))
+	return len(s.groupNames(func(g *restore.Group) bool { return g.Open() && (s.resetGroups || g.Rewinds) }))
 }
 
 // executeFlags are those that the command after a dry run needs.
@@ -87,7 +84,7 @@ func groupState(g *restore.Group) string {
 	case g.Earlier > 0:
 		return "was moved back by an earlier run"
 	}
-	return "skips nothing"
+	return "needs no reset"
 }
 
 func (s *session) groupAdvice() []string {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -87,7 +88,7 @@ func (m *mock) write(topic string, texts ...string) {
 // read returns the records of a topic from an offset on.
 func (m *mock) read(topic string, partition int32, from int64) (records []*kgo.Record) {
 	end := m.PartitionInfo(topic, partition).HighWatermark
-	client := m.connect(kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{topic: {partition: kgo.NewOffset().At(from)}}))
+	client := m.connect(kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{topic: {partition: kgo.NewOffset().At(from)}}), kgo.KeepControlRecords())
 	defer client.Close()
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
@@ -97,7 +98,7 @@ func (m *mock) read(topic string, partition int32, from int64) (records []*kgo.R
 		records = append(records, fetches.Records()...)
 		from = records[len(records)-1].Offset + 1
 	}
-	return records
+	return slices.DeleteFunc(records, func(r *kgo.Record) bool { return r.Attrs.IsControl() })
 }
 
 // texts returns what a topic has after the fork, as "key=value".

@@ -74,7 +74,7 @@ func (s *session) sameCommand() string {
 func (s *session) dryRun() []string {
 	total := s.totals()
 	out := []string{"DRY RUN  " + records(total[receipt.Missing]) + " would be sent; the checks passed, and nothing was changed"}
-	if total[receipt.Missing]+total[receipt.Undecided] == 0 {
+	if total[receipt.Missing]+total[receipt.Undecided]+total[receipt.Held] == 0 {
 		out[0] = "DRY RUN  no record needs to be sent; --execute writes the receipt"
 	}
 	out = append(out, s.table()...)
@@ -83,7 +83,11 @@ func (s *session) dryRun() []string {
 		out = append(append(out, ""), paragraph("", fmt.Sprintf("%s on transactions that are still open. The restore waits up to %s for them to end.",
 			words.Count(n, "record depends", "records depend"), words.Duration(s.timeout.Seconds())))...)
 	}
-	return append(append(out, s.groupLines()...), "", "Next: "+s.again(s.executeFlags()...))
+	out = slices.Concat(out, s.pipelineLines(), s.groupLines(), []string{""})
+	if total[receipt.Held] > 0 {
+		return append(out, s.choice()...)
+	}
+	return append(out, "Next: "+s.again(s.executeFlags()...))
 }
 
 // unknown counts the records whose transaction marker the export could not read.
@@ -97,7 +101,7 @@ func (s *session) unknown() (n int64) {
 // result is the text and the exit code after a restore that ran to its end.
 func (s *session) result(written *receipt.Receipt) (out []string, code int) {
 	total, sent := countsOf(slices.Collect(s.restore.All())...)
-	open := total[receipt.Missing] + total[receipt.Undecided]
+	open := total[receipt.Missing] + total[receipt.Undecided] + total[receipt.Held]
 	headline := words.Count(sent, "record was", "records were") + " sent and read back"
 	if sent == 0 {
 		headline = "no record needed to be sent"
@@ -112,7 +116,7 @@ func (s *session) result(written *receipt.Receipt) (out []string, code int) {
 	} else {
 		headline = "RESTORED  " + headline
 	}
-	out = slices.Concat([]string{headline}, s.table(), s.warnings(), s.groupLines(), []string{""})
+	out = slices.Concat([]string{headline}, s.table(), s.warnings(), s.pipelineLines(), s.groupLines(), []string{""})
 	if twice > 0 {
 		out = append(out, paragraph("", "The second copies are at "+words.Some(where, 5)+"; the receipt lists all. A request arrived late, or another program sent the same records. "+
 			"Kafka cannot remove them, so tell the owners of the data.")...)
@@ -132,6 +136,9 @@ func (s *session) result(written *receipt.Receipt) (out []string, code int) {
 	}
 	blocking := s.blocking(open > s.unknown())
 	out = append(append(out, blocking...), "Receipt: "+visible.Escape(s.receipt))
+	if total[receipt.Held] > 0 {
+		return append(out, s.choice()...), code
+	}
 	if open > s.unknown() {
 		if len(blocking) == 0 {
 			out = append(out, "A transaction that these records depend on is still open. Run the command again once it has ended.")
@@ -139,7 +146,7 @@ func (s *session) result(written *receipt.Receipt) (out []string, code int) {
 		return append(out, "Next: "+s.sameCommand()), code
 	}
 	if s.groupsLeft() > 0 {
-		return append(out, "Next: "+s.sameCommand()), code
+		return append(out, "Next: "+s.again(s.executeFlags()...)), code
 	}
 	return append(out, s.confirmation()...), code
 }
@@ -253,6 +260,9 @@ var notSent = []struct {
 	one, many string
 }{
 	{receipt.Undecided, "undecided", "undecided"},
+	{receipt.Held, "held back", "held back"},
+	{receipt.Reproduced, "left to a pipeline", "left to a pipeline"},
+	{receipt.Declined, "would cause a duplicate", "would cause duplicates"},
 	{receipt.Superseded, "key overwritten since", "keys overwritten since"},
 	{receipt.Replaced, "older value", "older values"},
 	{receipt.Uncommitted, "with no commit found", "with no commit found"},

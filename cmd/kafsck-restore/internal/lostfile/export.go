@@ -6,6 +6,7 @@ package lostfile
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,10 +14,12 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 
 	"kafsck/export"
+	"kafsck/internal/admin/groupreset"
 	"kafsck/internal/files/textfile"
 	"kafsck/internal/formats/receipt"
 )
@@ -27,6 +30,7 @@ type Export struct {
 	// ClusterID is "" in exports of earlier releases, and ConfirmWith is then nil.
 	ClusterID   string
 	ConfirmWith []string
+	Pipelines   []*groupreset.Pipeline
 
 	byName map[partitionName]*Partition
 	summed int64 // the records that the summary lines count
@@ -49,8 +53,9 @@ type Partition struct {
 	// Removed is set if Kafka had removed the records, with their topic or by retention.
 	Removed *receipt.RemovedPartition
 
-	spool   *spool
-	extents []extent
+	committed []receipt.CommittedTransaction
+	spool     *spool
+	extents   []extent
 }
 
 // Name returns the partition's name, such as "orders-0".
@@ -79,7 +84,11 @@ func Open(ctx context.Context, path string, onRead func()) (*Export, error) {
 			return nil, fmt.Errorf("%s: %w", file, err)
 		}
 	}
-	if err := spool.flush(); err != nil {
+	err = spool.flush()
+	for _, x := range e.Pipelines {
+		err = cmp.Or(err, e.addRewinds(x))
+	}
+	if err != nil {
 		e.Close()
 		return nil, err
 	}
@@ -93,6 +102,30 @@ func (e *Export) Removed() int64 {
 		n -= int64(p.Count)
 	}
 	return max(n, 0)
+}
+
+// named returns a partition by its name alone, or nil.
+func (e *Export) named(name string) *Partition {
+	for _, p := range slices.Backward(e.Partitions) {
+		if strings.HasPrefix(name, p.Topic) && p.Name() == name {
+			return p
+		}
+	}
+	return nil
+}
+
+// SavedUpTo returns the end of the lost offsets from an offset on that the export has without a gap.
+func (e *Export) SavedUpTo(topic string, number int32, offset int64) int64 {
+	p := e.named(topic + "-" + strconv.Itoa(int(number)))
+	for more := p != nil && p.Described != nil; more; {
+		more = false
+		for _, l := range p.Described.Ranges {
+			if l.Saved == receipt.SavedAll && l.From != nil && l.To != nil && *l.From <= offset && offset < *l.To {
+				offset, more = *l.To, true
+			}
+		}
+	}
+	return offset
 }
 
 // Close removes the temporary file.

@@ -3,12 +3,16 @@ package lostfile
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
+	"math"
+	"slices"
 
 	"kafsck/export"
+	"kafsck/internal/admin/groupreset"
 	"kafsck/internal/files/textfile"
 	"kafsck/internal/formats/receipt"
 )
@@ -93,6 +97,16 @@ func (e *Export) note(kind string, line []byte) error {
 		return e.describe(line)
 	case receipt.RemovedPartitionType:
 		return e.describeRemoved(line)
+	case receipt.PipelineType:
+		e.Pipelines = append(e.Pipelines, new(groupreset.Pipeline))
+		return json.Unmarshal(line, e.Pipelines[len(e.Pipelines)-1])
+	case receipt.CommittedTransactionType:
+		var t receipt.CommittedTransaction
+		err := json.Unmarshal(line, &t)
+		if p := e.named(t.Partition); p != nil {
+			p.committed = append(p.committed, t)
+		}
+		return err
 	case receipt.ConfirmationType:
 		var c receipt.Confirmation
 		err := json.Unmarshal(line, &c)
@@ -143,6 +157,28 @@ func (e *Export) describeRemoved(line []byte) error {
 		p.Removed = &d
 	}
 	return err
+}
+
+// addRewinds lists each rewind of a pipeline among the groups of its partition, which may have lost nothing.
+func (e *Export) addRewinds(x *groupreset.Pipeline) (err error) {
+	for i := range x.Rewinds {
+		r := &x.Rewinds[i]
+		name := fmt.Sprintf("%s-%d", r.Topic, r.Partition)
+		p := e.named(name)
+		if p == nil {
+			if p, err = e.partition(name, ""); err != nil {
+				return err
+			}
+		}
+		d := cmp.Or(p.Described, &receipt.ExportedPartition{})
+		k := slices.IndexFunc(d.Groups, func(g groupreset.Reader) bool { return g.ID() == x.ID() })
+		if k < 0 {
+			k, d.Groups = len(d.Groups), append(d.Groups, groupreset.Reader{Group: x.Group, GroupBytes: x.GroupBytes, Kind: groupreset.Consumer,
+				Topic: r.Topic, Partition: r.Partition, Fork: math.MaxInt64, Epoch: -1, Position: r.Position, Risk: groupreset.Safe})
+		}
+		p.Described, d.Groups[k].Rewind = d, r
+	}
+	return nil
 }
 
 // identify returns the partition that a line describes, and notes its cluster.

@@ -12,6 +12,7 @@ import (
 	"kafsck/batch"
 	"kafsck/export"
 	"kafsck/internal/files/outfile"
+	"kafsck/internal/formats/receipt"
 )
 
 // Record is a record of an export, reduced to what a restore needs.
@@ -145,11 +146,18 @@ func (p *Partition) Records() iter.Seq2[*Record, error] {
 				yield(nil, spoolError(err))
 				return
 			}
+			if (r.State == export.Open || r.State == export.Hanging) && slices.ContainsFunc(p.committed, r.isIn) {
+				r.State = export.Committed
+			}
 			if !yield(&r, nil) {
 				return
 			}
 		}
 	}
+}
+
+func (r *Record) isIn(t receipt.CommittedTransaction) bool {
+	return r.ProducerID == t.ProducerID && r.ProducerEpoch == t.ProducerEpoch && t.From <= r.Offset && r.Offset < t.To
 }
 
 func (r *Record) read(in io.Reader, head []byte) error {

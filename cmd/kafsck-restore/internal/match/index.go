@@ -33,18 +33,23 @@ func (p *Partition) buildIndexes() {
 	})
 }
 
-// equal returns the entries that equal e in the fields of the index.
-func (x *index) equal(e *entry) []int32 {
+func (x *index) sorted() []int32 {
 	if x.order == nil {
 		x.order = make([]int32, 0, len(x.entries))
 		for i := range x.entries {
-			if x.entries[i].kind <= uncommitted {
+			if x.entries[i].kind < aborted {
 				x.order = append(x.order, int32(i))
 			}
 		}
 		slices.SortFunc(x.order, func(a, b int32) int { return cmp.Or(x.compare(&x.entries[a], &x.entries[b]), cmp.Compare(a, b)) })
 	}
-	rest := x.order[sort.Search(len(x.order), func(i int) bool { return x.compare(&x.entries[x.order[i]], e) >= 0 }):]
+	return x.order
+}
+
+// equal returns the entries that equal e in the fields of the index.
+func (x *index) equal(e *entry) []int32 {
+	order := x.sorted()
+	rest := order[sort.Search(len(order), func(i int) bool { return x.compare(&x.entries[order[i]], e) >= 0 }):]
 	// Most groups have one entry or none, so look there before searching for the end.
 	for n := range min(len(rest), 2) {
 		if x.compare(&x.entries[rest[n]], e) != 0 {

@@ -25,6 +25,8 @@ type Options struct {
 	// Redirected is set if it is not the topic that they came from, so that their offsets, epochs,
 	// marks and producers say nothing about its log.
 	Redirected bool
+	// Output is set if a pipeline writes to it.
+	Output bool
 	// Writer is the producer id with which lost records are sent. Rewriter is the one with which
 	// someone else's value is written again after a lost record overtook it.
 	Writer, Rewriter int64
@@ -45,6 +47,7 @@ type Partition struct {
 	keys      []key               // sorted by sum; only if Compacted
 	rewritten map[int32]rewrite   // by key
 	elsewhere map[int32]elsewhere // by key; see Topic
+	repeated  map[int32]bool      // by entry; see Repeated
 	written   []written
 	marks     []mark                   // only if not Redirected
 	open      map[int64][]*transaction // lost records without a marker, by producer id
@@ -109,6 +112,9 @@ const (
 	sendable    kind = iota
 	unfinished       // no marker has ended its transaction yet
 	uncommitted      // a marker has come, but not the COMMIT of its transaction
+	reproduced       // this and the next two are set by LeaveOut
+	declined
+	held
 	aborted
 	unknown // the export could not read its marker
 	marker
@@ -134,7 +140,7 @@ type mark struct {
 // Load takes in the count lost records of a partition.
 func Load(records iter.Seq2[*lostfile.Record, error], count int, o Options) (*Partition, error) {
 	p := &Partition{Options: o, entries: make([]entry, 0, count), firstOwn: none, lowest: math.MaxInt64,
-		rewritten: map[int32]rewrite{}, elsewhere: map[int32]elsewhere{}, ownSequence: none,
+		rewritten: map[int32]rewrite{}, elsewhere: map[int32]elsewhere{}, repeated: map[int32]bool{}, ownSequence: none,
 		open: map[int64][]*transaction{}, pending: map[int64]*liveTransaction{}, producers: map[int64]*producer{}}
 	if o.Compacted {
 		p.keys = make([]key, 0, count)
@@ -280,6 +286,12 @@ func (p *Partition) Outcome(i int) (receipt.Outcome, int64) {
 		return receipt.Present, e.now
 	case e.found == restored || e.found == acknowledged:
 		return receipt.Restored, e.now
+	case e.kind == reproduced:
+		return receipt.Reproduced, none
+	case e.kind == declined:
+		return receipt.Declined, none
+	case e.kind == held:
+		return receipt.Held, none
 	case e.kind == aborted:
 		return receipt.Aborted, none
 	case e.kind == unknown, e.kind == unfinished && p.undecided(e), e.kind == sendable && e.found == inOpen:

@@ -53,7 +53,9 @@ func (p *Partition) end(producerID int64, epoch int16, at position, commit bool)
 			result = aborted
 		}
 		for _, i := range t.entries {
-			p.entries[i].kind = result
+			if p.entries[i].kind == unfinished {
+				p.entries[i].kind = result
+			}
 			p.next = min(p.next, int(i))
 		}
 		return true
@@ -72,7 +74,7 @@ func (p *Partition) observeTransactional(s *seen) {
 		p.pending[s.producerID] = t
 	}
 	t.last = s.position()
-	if i := p.copyOf(s); i != none || s.key != none {
+	if i := p.copyOf(s); i != none || s.key != none || len(p.sameOutput(s)) > 0 {
 		t.records = append(t.records, *s)
 		p.hold(s, i, true)
 	}
@@ -106,6 +108,9 @@ func (p *Partition) ObserveMarker(producerID int64, producerEpoch int16, offset 
 		s := &t.records[i]
 		if p.hold(s, p.copyOf(s), false); commit {
 			p.observeOther(s, true)
+			for _, same := range p.sameOutput(s) {
+				p.repeated[same] = p.repeated[same] || s.epoch > p.entries[same].epoch
+			}
 		}
 	}
 	for _, other := range p.pending { // they may hold the same keys

@@ -20,6 +20,8 @@ type Group struct {
 	// Moves are the resets that it needs, and Moved says that this run has made them.
 	Moves []groupreset.Done
 	Moved bool
+	// Rewinds means that it is a pipeline which has to write lost output again.
+	Rewinds bool
 	// Earlier counts the positions that an earlier run has moved.
 	Earlier int
 	// Err says why it could not be judged or moved.
@@ -128,7 +130,7 @@ func (r *Restore) judge(ctx context.Context, g *Group) error {
 			return &PartitionError{x.partition.Lost.Name(), err}
 		}
 		if to = max(to, start); x.live.Offset < 0 || to <= x.live.Offset {
-			g.Moves = append(g.Moves, x.done(to, true))
+			g.Moves, g.Rewinds = append(g.Moves, x.done(to, true)), g.Rewinds || x.Rewind.Applies(x.live.Offset)
 		}
 	}
 	return nil

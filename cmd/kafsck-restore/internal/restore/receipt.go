@@ -150,7 +150,7 @@ func (p *Partition) ranges() ([]receipt.Range, error) {
 	// A range is only as good as the rest of its partition: the records of one transaction, or
 	// the values of one key, can be in several.
 	counts := p.Outcomes()
-	done := counts[receipt.Missing]+counts[receipt.Undecided] == 0
+	done := counts[receipt.Missing]+counts[receipt.Undecided]+counts[receipt.Held] == 0
 	for i := range ranges {
 		r := &ranges[i]
 		if !intact && r.Saved == receipt.SavedAll {

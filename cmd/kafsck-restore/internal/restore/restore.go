@@ -32,12 +32,16 @@ import (
 
 // Options select and direct a restore.
 type Options struct {
+	Export *lostfile.Export
 	// Partitions are those of the export that were selected.
 	Partitions []*lostfile.Partition
 	// ToTopic, if set, receives the records in place of their own topic.
 	ToTopic string
 	// Schemas allows records of Schema Registry's topic to be sent.
-	Schemas bool
+	Schemas    bool
+	Duplicates Choice
+	// ResetsGroups means that the groups which need it are going to be moved back.
+	ResetsGroups bool
 	// Rate limits the records sent in a second; 0 is no limit.
 	Rate float64
 	// Earlier is the receipt of an earlier run, or nil. It matters only for records that retention
@@ -58,6 +62,7 @@ type Restore struct {
 	Options
 	ClusterID string
 	Topics    []*Topic
+	Pipelines []*Pipeline
 	// Problems are the reasons why nothing may be sent. Warnings do not stop the restore.
 	Problems, Warnings []Problem
 
@@ -97,15 +102,18 @@ func WriterID(topic string) int64 { return 1<<52 | int64(xxh3.HashString(topic)>
 
 // Plan checks the cluster and decides what is to be sent. It writes nothing. If a check fails, the
 // result has Problems. With execute, it waits for records that are not replicated yet.
-func Plan(ctx context.Context, client *cluster.Client, exportedFrom string, o Options, execute bool) (*Restore, error) {
+func Plan(ctx context.Context, client *cluster.Client, o Options, execute bool) (*Restore, error) {
 	r := &Restore{Options: o, client: client, limiter: limiter{rate: o.Rate}}
 	if err := r.describe(ctx); err != nil {
 		return nil, err
 	}
-	if r.checkIdentity(exportedFrom); len(r.Problems) > 0 {
+	if r.checkIdentity(o.Export.ClusterID); len(r.Problems) > 0 {
 		return r, nil
 	}
 	if err := r.eachPartition(ctx, func(ctx context.Context, p *Partition) error { return p.plan(ctx, execute) }); err != nil {
+		return nil, err
+	}
+	if err := r.planPipelines(ctx); err != nil {
 		return nil, err
 	}
 	for _, t := range r.Topics {

@@ -1,0 +1,106 @@
+package cli
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"kafsck/internal/admin/groupreset"
+	"kafsck/internal/testing/fixture"
+)
+
+// typedLines decodes the JSON lines of one type.
+func typedLines[T any](t *testing.T, text, kind string) (list []T) {
+	t.Helper()
+	for line := range strings.Lines(text) {
+		if strings.HasPrefix(line, `{"type":"`+kind+`"`) {
+			list = append(list, *new(T))
+			if err := json.Unmarshal([]byte(line), &list[len(list)-1]); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	return list
+}
+
+// The clients of these recordings saw the duplicates, the uncopied records and the partial transactions that are listed here.
+func TestPowerCutsAgainstWhatTheClientsSaw(t *testing.T) {
+	t.Parallel()
+	root := fixture.Unpack(t, "pipelines")
+	for name, saw := range map[string]struct {
+		twice, uncopied int64
+		partial         []string // where the visible records of ledger's transactions begin
+		provable        int      // of those, by __transaction_state
+	}{
+		"dead-disk":    {0, 91, strings.Fields("0@210 0@213 0@217"), 2},
+		"self-restart": {94, 0, strings.Fields("0@53 0@57"), 2},
+		"zero-pages":   {199, 0, strings.Fields("1@167 1@169 1@173 1@176 1@179 1@180 1@188 1@192 1@197 1@200"), 5},
+	} {
+		_, out, _ := kafsck("groups", "--json", filepath.Join(root, name))
+		requireDocumented(t, out)
+		p := typedLines[groupreset.Pipeline](t, out, "pipeline")[0]
+		var again int64
+		for _, r := range p.Rewinds {
+			again += r.Position - r.To
+		}
+		if p.Duplicates < saw.twice || again < saw.uncopied || (again > 0) != (saw.uncopied > 0) || again+p.Duplicates > 4*(saw.twice+saw.uncopied) || fmt.Sprint(p.Inputs, p.Outputs) != "[orders] [mirror]" {
+			t.Errorf("%s: %+v", name, p)
+		}
+		_, out, _ = kafsck("txns", "--json", "--topic", "ledger", filepath.Join(root, name))
+		requireDocumented(t, out)
+		type part struct {
+			Partition     string
+			From, Visible int64
+		}
+		found := typedLines[struct{ Parts []part }](t, out, "partial-transaction")
+		for _, x := range found {
+			if !slices.ContainsFunc(x.Parts, func(p part) bool {
+				return p.Visible > 0 && slices.Contains(saw.partial, fmt.Sprintf("%s@%d", strings.TrimPrefix(p.Partition, "ledger-"), p.From))
+			}) {
+				t.Errorf("%s: no client saw a part of %+v", name, x)
+			}
+		}
+		if len(found) < saw.provable {
+			t.Errorf("%s: %d partial transactions", name, len(found))
+		}
+	}
+}
+
+func TestAnExportSaysWhatAPipelineMadeOfWhichInput(t *testing.T) {
+	t.Parallel()
+	root := fixture.Unpack(t, "pipelines")
+	export := func(args ...string) string {
+		path := filepath.Join(t.TempDir(), "out.jsonl")
+		kafsck(append([]string{"export", "--out", path}, args...)...)
+		text, err := os.ReadFile(path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return string(text)
+	}
+	// The copier writes one record for each that it reads.
+	list := typedLines[groupreset.Pipeline](t, export("--lost", filepath.Join(root, "two-elections")), "pipeline")[0].Transactions
+	for _, x := range list {
+		var read, written int64
+		for _, r := range x.Reads {
+			read += r.To - r.From
+		}
+		for _, w := range x.Writes {
+			written += w.To - w.From
+		}
+		if read != written || read == 0 {
+			t.Errorf("%+v", x)
+		}
+	}
+	if len(list) == 0 {
+		t.Error("no transaction is listed")
+	}
+	text := export("--partition", "ledger-1", "--from", "1", "--offsets", "174..175", filepath.Join(root, "dead-disk"))
+	if got := typedLines[struct{ ProducerID, From, To int64 }](t, text, "committed-transaction"); !strings.Contains(fmt.Sprint(got), "{1 174 176}") {
+		t.Errorf("the hanging transaction is not marked as committed: %v", got)
+	}
+}

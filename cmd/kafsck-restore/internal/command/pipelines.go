@@ -1,0 +1,69 @@
+package command
+
+import (
+	"fmt"
+	"slices"
+
+	"kafsck/cmd/kafsck-restore/internal/restore"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
+)
+
+const duplicatesFlag = "--duplicates"
+
+// pipelineLines names each pipeline, and says what is left to it and what it writes twice.
+func (s *session) pipelineLines() (out []string) {
+	list := s.restore.Pipelines
+	if len(list) == 0 {
+		return nil
+	}
+	out = []string{"", "Pipelines, which commit their offsets inside transactions:"}
+	for _, p := range list[:min(len(list), maxRows)] {
+		text := visible.Clip(p.Group, 120) + " reads " + words.Some(p.Inputs, 5) + words.Prefixed(" and writes ", words.Some(p.Outputs, 5)) + "." + s.pipelineState(p)
+		out = append(out, visible.Wrap(indent, indent+indent, visible.Escape(text), words.Width())...)
+	}
+	if n := len(list) - maxRows; n > 0 {
+		out = append(out, indent+"and "+words.Count(n, "more pipeline", "more pipelines"))
+	}
+	return out
+}
+
+func (s *session) pipelineState(p *restore.Pipeline) (text string) {
+	twice := p.Twice
+	switch {
+	case len(p.Held) > 0 && p.Undecided:
+		return " The files do not show which records it has processed, so " + words.Some(p.Held, 5) + words.Plural(len(p.Held), " is", " are") + " held back."
+	case len(p.Held) > 0:
+		text = fmt.Sprintf(" %s held back: either up to %s of its output are written twice, or %s stay out.",
+			words.Some(p.Held, 5)+words.Plural(len(p.Held), " is", " are"), records(p.AtStake+p.Twice), records(p.Declined))
+		return text + words.If(p.Running, " If it has only just resumed, a later run may see that it writes the lost output again, and need no choice.", "")
+	case p.Undecided:
+		return " It processes every restored input record, also those that it had processed before."
+	case s.duplicates == restore.AllowDuplicates:
+		twice += p.AtStake
+	case p.Declined > 0:
+		text = " " + words.Count(p.Declined, "record is", "records are") + " left out to avoid duplicates; only the export has them."
+	}
+	if p.Reproduced > 0 {
+		text += " " + words.Count(p.Reproduced, "record", "records") + " of its output " + words.Plural(p.Reproduced, "is", "are") + " not sent, because it writes them again from its input."
+	}
+	if twice > 0 {
+		text += " Up to " + records(twice) + " of its output will exist twice."
+	}
+	if p.ReadOn {
+		text += " Some of its output is on no disk, but it has read on since the export, so it is not moved back. Run kafsck groups on new copies to see whether it must be."
+	}
+	return text
+}
+
+// choice offers the ways to finish the topics that are held back.
+func (s *session) choice() (out []string) {
+	with := func(c restore.Choice) string {
+		return indent + s.again(append(s.executeFlags(), duplicatesFlag, string(c))...)
+	}
+	out = []string{"Choose with the owners of the data. To restore every record, and accept the duplicates:", with(restore.AllowDuplicates)}
+	if slices.ContainsFunc(s.restore.Pipelines, func(p *restore.Pipeline) bool { return len(p.Held) > 0 && p.Undecided }) {
+		return append(out, "To keep the records away from the pipeline, send each topic elsewhere with --topic and --to-topic.")
+	}
+	return append(out, "To leave out the records that would cause duplicates:", with(restore.AvoidDuplicates))
+}

@@ -1,0 +1,126 @@
+package command
+
+import (
+	"context"
+	"encoding/json"
+	"slices"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"kafsck/export"
+	"kafsck/internal/admin/groupreset"
+	"kafsck/internal/base/exit"
+)
+
+const copierID = 77
+
+// copies is a transaction of the copier that read the orders [from, to) and wrote one record at an offset of mirror.
+func copies(from, to, output int64) groupreset.Transaction {
+	return groupreset.Transaction{ProducerID: copierID,
+		Reads:  []groupreset.Read{{Topic: "orders", From: from, To: to, LostFrom: min(max(from, fork), to), LeaderEpoch: -1}},
+		Writes: []groupreset.Write{{Topic: "mirror", From: output, To: output + 1}}}
+}
+
+func commitLost(t groupreset.Transaction) groupreset.Transaction {
+	t.CommitLost = true
+	return t
+}
+
+// savePipeline writes an export with two lost orders, the given lost output, and the copier.
+func (m *mock) savePipeline(p groupreset.Pipeline, output ...string) {
+	m.topic("orders")
+	m.topic("mirror")
+	orders, mirror := m.lose("orders", "a=1", "b=1"), m.lose("mirror", output...)
+	for _, r := range mirror {
+		r.ProducerID, r.ProducerEpoch, r.State = copierID, 0, export.Committed
+	}
+	p.Group, p.Inputs, p.Outputs = "copier", []string{"orders"}, []string{"mirror"}
+	line, err := json.Marshal(p)
+	m.must(err)
+	m.save(append(orders, mirror...), `{"type":"pipeline",`+string(line[1:]),
+		`{"type":"lost-partition","partition":"orders-0","topicId":"`+orders[0].TopicID+`","records":2,"ranges":[{"from":2,"to":4,"saved":"all"}]}`)
+}
+
+func TestAPipelineGetsOnlyWhatItDoesNotWriteAgain(t *testing.T) {
+	survived := copies(2, 3, 0)
+	survived.Writes[0].Visible = 1
+	type result struct{ orders, mirror string }
+	for name, c := range map[string]struct {
+		list      []groupreset.Transaction
+		undecided bool
+		position  int64
+		repeats   bool
+		// held says that it takes a choice. avoid is the result otherwise.
+		held         bool
+		allow, avoid result
+	}{
+		"the input survived":           {list: []groupreset.Transaction{copies(1, 2, 2)}, position: 2, avoid: result{"a=1 b=1", "x=1"}},
+		"the input is restored":        {list: []groupreset.Transaction{copies(2, 4, 2)}, position: 4, avoid: result{"a=1 b=1", ""}},
+		"the input is on no disk":      {list: []groupreset.Transaction{copies(4, 5, 2)}, position: 5, avoid: result{"a=1 b=1", "x=1"}},
+		"it will resume earlier":       {list: []groupreset.Transaction{commitLost(copies(1, 4, 2))}, position: 1, avoid: result{"a=1 b=1", ""}},
+		"it has resumed earlier":       {list: []groupreset.Transaction{commitLost(copies(1, 4, 2))}, position: 2, repeats: true, avoid: result{"a=1 b=1", "x=1"}},
+		"it may have resumed earlier":  {list: []groupreset.Transaction{commitLost(copies(1, 4, 2))}, position: 2, held: true, allow: result{"a=1 b=1", "x=1"}, avoid: result{"a=1 b=1", ""}},
+		"a part of the input survived": {list: []groupreset.Transaction{copies(1, 3, 2)}, position: 3, held: true, allow: result{"a=1 b=1", "x=1"}, avoid: result{"b=1", "x=1"}},
+		"the output survived":          {list: []groupreset.Transaction{survived, copies(3, 4, 2)}, position: 4, held: true, allow: result{"a=1 b=1", ""}, avoid: result{"b=1", ""}},
+		"the files do not say":         {undecided: true, held: true, allow: result{"a=1 b=1", "x=1"}},
+	} {
+		for _, choice := range slices.Compact([]string{"", map[bool]string{true: "allow"}[c.held], map[bool]string{true: "avoid"}[c.held]}) {
+			t.Run(name+" "+choice, func(t *testing.T) {
+				m := newMock(t)
+				m.savePipeline(groupreset.Pipeline{Transactions: c.list, Undecided: c.undecided}, "x=1")
+				m.commit("copier", c.position)
+				if producer, ctx := m.connect(kgo.TransactionalID("copier")), context.Background(); c.repeats {
+					m.must(producer.BeginTransaction())
+					m.must(producer.ProduceSync(ctx, &kgo.Record{Topic: "mirror", Key: []byte("x"), Value: []byte("1")}).FirstErr())
+					m.must(producer.EndTransaction(ctx, kgo.TryCommit))
+				}
+				want, code, flags := c.avoid, 0, []string{"--execute", "--duplicates", choice}
+				if choice == "" {
+					flags = flags[:1]
+				} else if choice == "allow" {
+					want = c.allow
+				}
+				if c.held && (choice == "" || c.undecided && choice == "avoid") {
+					want, code = result{}, exit.Findings
+				}
+				for range 2 {
+					output := m.run(code, flags...)
+					if got := (result{m.texts("orders"), m.texts("mirror")}); got != want || m.receipt().Partitions[0].Ranges[0].Complete != (code == 0) {
+						t.Fatalf("got %q, want %q:\n%s", got, want, output)
+					}
+				}
+			})
+		}
+	}
+}
+
+func TestAPipelineGoesBackForOutputThatIsOnNoDisk(t *testing.T) {
+	for position, want := range map[int64]int64{2: 0, 3: 3} { // at 3 it has read on, perhaps after a reset by hand
+		t.Run("", func(t *testing.T) {
+			m := newMock(t)
+			m.savePipeline(groupreset.Pipeline{Rewinds: []groupreset.Rewind{{Topic: "orders", To: 0, Position: 2}}})
+			m.commit("copier", position)
+			m.run(map[bool]int{true: exit.Findings}[want != position], "--execute")
+			m.run(0, "--execute", "--reset-groups")
+			m.requirePosition("copier", want)
+		})
+	}
+}
+
+func TestACommittedTransactionThatWasAbortedIsSentAgain(t *testing.T) {
+	m := newMock(t)
+	m.topic("t")
+	lost := m.lose("t", "a=1")
+	producer, ctx := m.connect(kgo.TransactionalID("x")), context.Background()
+	first := &kgo.Record{Topic: "t", Key: lost[0].Key, Value: lost[0].Value}
+	m.must(producer.BeginTransaction())
+	m.must(producer.ProduceSync(ctx, first).FirstErr())
+	m.must(producer.EndTransaction(ctx, kgo.TryAbort))
+	id, _ := json.Marshal(first.ProducerID)
+	lost[0].State, lost[0].ProducerID, lost[0].ProducerEpoch, lost[0].LeaderEpoch = export.Hanging, first.ProducerID, 0, m.PartitionInfo("t", 0).Epoch
+	m.save(lost, `{"type":"committed-transaction","partition":"t-0","producerId":`+string(id)+`,"producerEpoch":0,"from":2,"to":3}`)
+	if m.run(0, "--execute"); m.texts("t") != "a=1 a=1" { // the first is aborted
+		t.Error(m.texts("t"))
+	}
+}

@@ -1,0 +1,156 @@
+package txns
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"kafsck/incident/internal/topics"
+	"kafsck/internaltopic"
+)
+
+// skewMs is how far the clocks of two brokers may differ, and how long the markers of one transaction may take.
+const skewMs = 500
+
+// anyEpoch is the producer epoch of a transaction of which only the commit is known.
+const anyEpoch = -1
+
+// transaction is what all partitions have of one transaction.
+type transaction struct {
+	producer       int64
+	epoch          int16
+	startMs, endMs int64
+	logged         *topics.LoggedTransaction // nil if __transaction_state lacks it
+	reads          []read                    // its offset commits
+	parts          []*part
+	// missing are the partitions that it wrote to, by __transaction_state, and that have nothing of it.
+	missing []*tracedLog
+}
+
+func (t *transaction) part(l *tracedLog) *part {
+	if i := slices.IndexFunc(t.parts, func(p *part) bool { return p.log == l }); i >= 0 {
+		return t.parts[i]
+	}
+	return nil
+}
+
+// decided reports whether __transaction_state has all its partitions.
+func (t *transaction) decided() bool {
+	return t.logged != nil && t.logged.Status != internaltopic.TransactionOngoing
+}
+
+func (t *transaction) committed() bool {
+	return t.logged != nil && t.logged.Committed() || len(t.reads) > 0 && !t.reads[0].Pending ||
+		slices.ContainsFunc(t.parts, func(p *part) bool { return p.committed })
+}
+
+// mayHaveLost reports whether a cut of the log fell into the time of the transaction, or just before it.
+func (t *transaction) mayHaveLost(l *tracedLog) bool {
+	return slices.ContainsFunc(l.cuts, func(c cut) bool { return t.endMs+skewMs >= c.beforeMs && t.startMs < c.afterMs })
+}
+
+// event is a part with a marker, or the commits of one transaction.
+type event struct {
+	atMs  int64
+	part  *part
+	reads []read
+}
+
+// takes reports whether an event can belong to the transaction.
+func (t *transaction) takes(e *event) bool {
+	if e.part == nil {
+		return t.reads == nil && (!t.decided() || t.logged.Has(internaltopic.ConsumerOffsets.String(), e.reads[0].OffsetsPartition))
+	}
+	// A partition without records has only the epoch of the marker, which may be the next one.
+	p := e.part
+	return (t.epoch == anyEpoch || t.epoch == p.epoch || p.from == p.to && t.epoch+1 == p.epoch) && t.part(p.log) == nil &&
+		(!t.decided() || t.logged.Has(p.log.topic, p.log.number))
+}
+
+func (t *transaction) take(e *event) {
+	if t.logged == nil || t.endMs < e.atMs && !t.logged.Completed() {
+		t.endMs = max(t.endMs, e.atMs)
+	}
+	if e.part == nil {
+		t.reads = e.reads
+		return
+	}
+	if t.parts = append(t.parts, e.part); t.epoch == anyEpoch {
+		t.epoch = e.part.epoch
+	}
+}
+
+// producerLog is all that is known of one producer id.
+type producerLog struct {
+	logged   []*topics.LoggedTransaction
+	events   []event
+	unmarked []*part
+}
+
+// assemble puts the transactions of a producer together. They follow each other in time: the coordinator
+// begins one, its offsets are committed, and then its markers are written.
+func (p *producerLog) assemble(producer int64) []*transaction {
+	list := p.fromCoordinator()
+	logged := len(list)
+	slices.SortStableFunc(p.events, func(a, b event) int { return cmp.Compare(a.atMs, b.atMs) })
+	var current *transaction // the newest one that the coordinator's log lacks
+	for i := range p.events {
+		e := &p.events[i]
+		t := nearest(list[:logged], e)
+		if t == nil || current != nil && t.startMs < current.startMs {
+			// A commit comes before the markers, so it begins a transaction.
+			if current == nil || e.part == nil || !current.takes(e) || current.parts != nil && e.atMs > current.endMs+skewMs {
+				current = &transaction{producer: producer, epoch: anyEpoch, startMs: e.atMs}
+				list = append(list, current)
+			}
+			t = current
+		}
+		t.take(e)
+	}
+	slices.SortStableFunc(list, func(a, b *transaction) int { return cmp.Compare(a.startMs, b.startMs) })
+	for _, x := range p.unmarked {
+		// It belongs to the first transaction after the producer's previous marker in its partition.
+		e := &event{atMs: x.beforeMs, part: x}
+		i := slices.IndexFunc(list, func(t *transaction) bool {
+			return t.startMs >= x.beforeMs && t.takes(e) && (!x.cutShort || t.mayHaveLost(x.log))
+		})
+		if i < 0 {
+			i, list = len(list), append(list, &transaction{producer: producer, epoch: anyEpoch, startMs: math.MaxInt64 - 1})
+		}
+		list[i].take(e)
+	}
+	return list
+}
+
+// fromCoordinator has one transaction for each that any copy of __transaction_state has. If the copies differ,
+// a commit is the truth, because its producer may have been told of it.
+func (p *producerLog) fromCoordinator() (list []*transaction) {
+	slices.SortStableFunc(p.logged, func(a, b *topics.LoggedTransaction) int { return cmp.Compare(a.StartMs, b.StartMs) })
+	for _, l := range p.logged {
+		t := &transaction{producer: l.ProducerID, epoch: l.FirstEpoch, startMs: l.StartMs, endMs: l.Last.TimeMs, logged: l}
+		switch n := len(list); {
+		case n == 0 || list[n-1].startMs != l.StartMs:
+			list = append(list, t)
+		case !list[n-1].decided() || l.Committed() && (!list[n-1].logged.Committed() || l.Completed()):
+			list[n-1] = t
+		}
+	}
+	return list
+}
+
+// nearest returns the logged transaction during which an event happened, or nil.
+func nearest(list []*transaction, e *event) (best *transaction) {
+	i, _ := slices.BinarySearchFunc(list, e.atMs, func(t *transaction, ms int64) int { return cmp.Compare(t.startMs, ms+1) })
+	least := int64(skewMs)
+	for k := max(i-2, 0); k < min(i+1, len(list)); k++ {
+		t := list[k]
+		distance := max(t.startMs-e.atMs, e.atMs-t.endMs, 0)
+		if k == i-1 && !t.logged.Completed() {
+			distance = 0 // its end is not in the log
+		}
+		if distance < least && t.takes(e) {
+			best, least = t, distance
+		}
+	}
+	return best
+}

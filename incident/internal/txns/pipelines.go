@@ -1,0 +1,119 @@
+package txns
+
+import (
+	"cmp"
+	"slices"
+
+	"kafsck/incident/internal/topics"
+	"kafsck/internal/admin/groupreset"
+	"kafsck/internaltopic"
+)
+
+// home returns a partition of __consumer_offsets, or nil.
+func (c *clusterTrace) home(number int32) *tracedLog {
+	for _, l := range c.logs {
+		if l.number == number && l.topic == internaltopic.ConsumerOffsets.String() {
+			return l
+		}
+	}
+	return nil
+}
+
+// follow fills in what the loss means for a pipeline, given the transactions of its producers.
+func (c *clusterTrace) follow(p *topics.Pipeline, list []*transaction) {
+	home := c.home(p.Home)
+	homeCut := home != nil && len(home.cuts) > 0
+	written := map[int64][]*tracedLog{} // by producer
+	for _, t := range list {
+		for _, x := range t.parts {
+			if p.AddOutput(x.log.topic); !slices.Contains(written[t.producer], x.log) {
+				written[t.producer] = append(written[t.producer], x.log)
+			}
+		}
+	}
+	touched := func(names []string) bool {
+		return slices.ContainsFunc(c.logs, func(l *tracedLog) bool { return len(l.cuts) > 0 && slices.Contains(names, l.topic) })
+	}
+	if c.incomplete || p.CompleteSinceMs > 0 && p.CompleteSinceMs > c.sinceMs {
+		p.Undecided = homeCut || touched(p.Inputs) || touched(p.Outputs)
+		return
+	}
+	// A transaction that is still open with its coordinator will be aborted, and its input read again.
+	list = slices.DeleteFunc(list, func(t *transaction) bool {
+		return t.endMs+skewMs < c.sinceMs && t.startMs < c.sinceMs || len(t.reads) > 0 && t.reads[0].Group != p.ID() ||
+			!t.committed() && (t.logged != nil || len(t.reads) == 0 && !slices.ContainsFunc(t.parts, func(x *part) bool { return x.open > 0 }))
+	})
+	markRepaired(list, written)
+	for _, t := range list {
+		if t.lacksOutput(written[t.producer]) {
+			addRewinds(p, t)
+		}
+	}
+	slices.SortFunc(p.Rewinds, func(a, b groupreset.Rewind) int {
+		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
+	})
+	for _, t := range list {
+		x := groupreset.Transaction{ProducerID: t.producer, Reads: []groupreset.Read{}, Writes: []groupreset.Write{}}
+		x.CommitLost = len(t.reads) == 0 && homeCut && (!t.decided() || t.logged.Has(home.topic, home.number))
+		var again, affected bool
+		for _, r := range t.reads {
+			x.CommitLost = x.CommitLost || r.Lost || homeCut && (r.Pending || r.MarkerOffset >= home.end)
+			x.Reads = append(x.Reads, groupreset.Read{Topic: r.Topic, Partition: r.Partition, From: r.From, To: r.Offset, LostFrom: max(r.lostFrom, r.From), LeaderEpoch: r.LeaderEpoch})
+			rewind := rewindIn(p, &r)
+			again, affected = again || rewind != nil && rewind.To < r.Offset, affected || r.lostFrom < r.Offset
+		}
+		for _, w := range t.parts {
+			x.Writes = append(x.Writes, groupreset.Write{Topic: w.log.topic, Partition: w.log.number, From: w.from, To: w.to, ProducerEpoch: w.epoch, Visible: w.visible})
+			if affected = affected || w.saved+w.open > 0; again || x.CommitLost {
+				p.Duplicates += w.visible + w.open
+			}
+		}
+		if affected || again || x.CommitLost {
+			p.Transactions = append(p.Transactions, x)
+		}
+	}
+}
+
+// lacksOutput reports whether some of the transaction's output is on no disk, or may be. written are the
+// partitions that its producer uses.
+func (t *transaction) lacksOutput(written []*tracedLog) bool {
+	return len(t.missing) > 0 || slices.ContainsFunc(t.parts, func(p *part) bool { return p.cutShort }) ||
+		!t.decided() && slices.ContainsFunc(written, func(l *tracedLog) bool { return t.part(l) == nil && t.mayHaveLost(l) })
+}
+
+// markRepaired finds the parts that a repair may have committed although they had lost their last records. Such a part
+// is the last one before output is missing, and its marker has the time of the decision.
+func markRepaired(list []*transaction, written map[int64][]*tracedLog) {
+	previous := map[int64]*transaction{}
+	for _, t := range list {
+		if before := previous[t.producer]; before != nil && t.lacksOutput(written[t.producer]) {
+			for _, p := range before.parts {
+				dated := !before.decided() || p.markerMs == before.logged.UpdateMs
+				p.cutShort = p.cutShort || dated && p.saved == 0 && t.part(p.log) == nil && t.mayHaveLost(p.log)
+			}
+		}
+		previous[t.producer] = t
+	}
+}
+
+func rewindIn(p *topics.Pipeline, r *read) *groupreset.Rewind {
+	if i := slices.IndexFunc(p.Rewinds, func(x groupreset.Rewind) bool { return x.Topic == r.Topic && x.Partition == r.Partition }); i >= 0 {
+		return &p.Rewinds[i]
+	}
+	return nil
+}
+
+// addRewinds makes the pipeline read the input of a transaction again, unless it does so by itself, has been moved
+// back since, or has lost that input too.
+func addRewinds(p *topics.Pipeline, t *transaction) {
+	for _, r := range t.reads {
+		if r.Lost || r.LowestSince <= r.From || r.lostFrom <= r.From || r.Offset <= r.From {
+			continue
+		}
+		if known := rewindIn(p, &r); known != nil {
+			known.To = min(known.To, r.From)
+		} else {
+			p.Rewinds = append(p.Rewinds, groupreset.Rewind{Topic: r.Topic, Partition: r.Partition, To: r.From, Position: r.Newest})
+		}
+	}
+}

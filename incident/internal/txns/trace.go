@@ -1,0 +1,231 @@
+package txns
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+
+	"kafsck/incident/internal/model"
+	"kafsck/incident/internal/topics"
+	"kafsck/internal/base/budget"
+	"kafsck/logdir"
+)
+
+// Trace is what a loss has done to the transactions that span partitions.
+type Trace struct {
+	// Partial are the committed transactions that are visible only in part, oldest first. There may be more
+	// if __transaction_state has lost its end too.
+	Partial   []PartialTransaction
+	Pipelines []*topics.Pipeline
+	Errors    []logdir.PathError
+}
+
+// PartialTransaction is a committed transaction of which read_committed consumers get only some records.
+type PartialTransaction struct {
+	Cluster         *model.Cluster
+	TransactionalID string // raw; "" if unknown
+	ProducerID      int64
+	ProducerEpoch   int16
+	TimeMs          int64 // of the commit
+	Parts           []TransactionPart
+}
+
+// TransactionPart is the records of a transaction in one partition, among the offsets [From, To).
+type TransactionPart struct {
+	Partition string
+	From, To  int64
+	// Visible records are committed in the log, and Open ones wait for a marker there. Aborted ones are hidden by
+	// a later marker. Saved ones were lost, but another copy has them.
+	Visible, Open, Aborted, Saved int64
+	// Missing means that no copy has anything of it. The offsets are then -1.
+	Missing bool
+}
+
+func (l *tracedLog) name() string { return fmt.Sprintf("%s-%d", l.topic, l.number) }
+
+// marginMs is how long before a loss the transactions are followed, so that those near it are complete.
+const marginMs = 60_000
+
+// Finish returns the trace of the partitions that were added.
+func (t *Tracer) Finish(ctx context.Context) *Trace {
+	out := &Trace{}
+	for _, cl := range t.source.Inputs.Clusters {
+		c := &clusterTrace{Tracer: t, out: out, cluster: cl, producers: map[int64]*producerLog{}}
+		c.logs = slices.DeleteFunc(slices.Clone(t.logs), func(l *tracedLog) bool { return l.cluster != cl })
+		if slices.ContainsFunc(c.logs, func(l *tracedLog) bool { return len(l.cuts) > 0 }) {
+			c.trace(ctx)
+		}
+	}
+	return out
+}
+
+// clusterTrace is the work on one cluster.
+type clusterTrace struct {
+	*Tracer
+	out       *Trace
+	cluster   *model.Cluster
+	logs      []*tracedLog
+	producers map[int64]*producerLog
+	// sinceMs is the earliest time at which a transaction may be affected.
+	sinceMs    int64
+	incomplete bool
+}
+
+func (c *clusterTrace) producer(id int64) *producerLog {
+	if c.producers[id] == nil {
+		c.producers[id] = &producerLog{}
+	}
+	return c.producers[id]
+}
+
+func (c *clusterTrace) fail(l *tracedLog, err error) {
+	if err != nil {
+		c.out.Errors, c.incomplete = append(c.out.Errors, model.FailedRead(l.name(), err)), true
+	}
+}
+
+func (c *clusterTrace) trace(ctx context.Context) {
+	if !slices.ContainsFunc(c.logs, func(l *tracedLog) bool { return l.kept != nil }) {
+		return
+	}
+	c.sinceMs = math.MaxInt64
+	var reads []read
+	for _, l := range c.logs {
+		if l.kept != nil && len(l.cuts) > 0 {
+			c.fail(l, l.dateCuts(ctx))
+			for _, x := range l.cuts {
+				c.sinceMs = min(c.sinceMs, x.beforeMs)
+			}
+		}
+		if l.reads != nil {
+			reads = append(reads, l.reads(ctx)...)
+		}
+	}
+	c.sinceMs = min(c.sinceMs, c.firstAffected(reads))
+	var all []*transaction
+	if c.sinceMs < math.MaxInt64 {
+		c.gather(ctx, reads)
+		all = c.transactions()
+	}
+	for _, t := range all {
+		if partial, ok := c.partial(t); ok && !c.incomplete {
+			c.out.Partial = append(c.out.Partial, partial)
+		}
+	}
+	for _, p := range c.source.Pipelines(ctx) {
+		if p.Cluster == c.cluster {
+			c.follow(p, slices.DeleteFunc(slices.Clone(all), func(t *transaction) bool { return !p.Producers[t.producer] }))
+			c.out.Pipelines = append(c.out.Pipelines, p)
+		}
+	}
+}
+
+// firstAffected returns the time of the first commit that is lost or has read lost records, or of the last one before
+// a partition of __consumer_offsets was cut.
+func (c *clusterTrace) firstAffected(reads []read) int64 {
+	type homeCut struct {
+		number int32
+		offset int64
+	}
+	homes, lastBefore, ms := map[int32]*tracedLog{}, map[homeCut]int64{}, int64(math.MaxInt64)
+	for i := range reads {
+		r := &reads[i]
+		if r.Lost || r.lostFrom < r.Offset {
+			ms = min(ms, r.AtMs)
+		}
+		home, known := homes[r.OffsetsPartition]
+		if !known {
+			home = c.home(r.OffsetsPartition)
+			homes[r.OffsetsPartition] = home
+		}
+		for k := 0; home != nil && k < len(home.cuts); k++ {
+			if at := (homeCut{home.number, home.cuts[k].offset}); !r.Lost && !r.Pending && r.MarkerOffset < at.offset {
+				lastBefore[at] = max(lastBefore[at], r.AtMs)
+			}
+		}
+	}
+	for _, at := range lastBefore {
+		ms = min(ms, at)
+	}
+	return ms
+}
+
+// gather sorts the parts, the commits and the coordinators' states by producer.
+func (c *clusterTrace) gather(ctx context.Context, reads []read) {
+	since, count := c.sinceMs-marginMs, 0
+	for _, l := range c.logs {
+		if l.kept == nil || c.incomplete {
+			continue
+		}
+		parts, err := l.parts(ctx, since)
+		count += len(parts)
+		c.incomplete = count > budget.Scale(maxParts) || l.kept.TransactionsFrom() > 0 && len(parts) > 0 && parts[0].markerMs > c.sinceMs
+		c.fail(l, err)
+		for _, x := range parts {
+			if p := c.producer(x.producer); x.markerMs < 0 {
+				p.unmarked = append(p.unmarked, x)
+			} else {
+				p.events = append(p.events, event{atMs: x.markerMs, part: x})
+			}
+		}
+	}
+	type commit struct {
+		producer, marker int64
+		home, epoch      int32
+	}
+	index := map[commit]int{}
+	for _, r := range reads {
+		if r.AtMs < since {
+			continue
+		}
+		p, key := c.producer(r.ProducerID), commit{r.ProducerID, r.MarkerOffset, r.OffsetsPartition, r.RecordEpoch}
+		if _, ok := index[key]; !ok {
+			index[key], p.events = len(p.events), append(p.events, event{atMs: r.AtMs})
+		}
+		p.events[index[key]].reads = append(p.events[index[key]].reads, r)
+	}
+	logged := c.source.TransactionLog(ctx).Transactions
+	for i := range logged {
+		if l := &logged[i]; l.Last.Cluster == c.cluster && len(l.Partitions) > 0 && l.StartMs >= 0 && l.Last.TimeMs >= since {
+			p := c.producer(l.ProducerID)
+			p.logged = append(p.logged, l)
+		}
+	}
+}
+
+// transactions returns those of all producers, oldest first.
+func (c *clusterTrace) transactions() (all []*transaction) {
+	for _, id := range slices.Sorted(maps.Keys(c.producers)) {
+		all = append(all, c.producers[id].assemble(id)...)
+	}
+	cutLogs := slices.DeleteFunc(slices.Clone(c.logs), func(l *tracedLog) bool { return l.kept == nil || len(l.cuts) == 0 })
+	for _, t := range all {
+		for _, l := range cutLogs {
+			if t.logged != nil && t.mayHaveLost(l) && t.logged.Has(l.topic, l.number) && t.part(l) == nil {
+				t.missing = append(t.missing, l)
+			}
+		}
+	}
+	slices.SortStableFunc(all, func(a, b *transaction) int { return cmp.Compare(a.startMs, b.startMs) })
+	return all
+}
+
+func (c *clusterTrace) partial(t *transaction) (out PartialTransaction, ok bool) {
+	out = PartialTransaction{Cluster: c.cluster, ProducerID: t.producer, ProducerEpoch: t.epoch, TimeMs: t.endMs}
+	if t.logged != nil {
+		out.TransactionalID = t.logged.TransactionalID
+	}
+	var there, gone int64
+	for _, p := range t.parts {
+		there, gone = there+p.visible+p.open, gone+p.aborted+p.saved
+		out.Parts = append(out.Parts, TransactionPart{Partition: p.log.name(), From: p.from, To: p.to, Visible: p.visible, Open: p.open, Aborted: p.aborted, Saved: p.saved})
+	}
+	for _, l := range t.missing {
+		out.Parts = append(out.Parts, TransactionPart{Partition: l.name(), From: -1, To: -1, Missing: true})
+	}
+	slices.SortFunc(out.Parts, func(a, b TransactionPart) int { return cmp.Compare(a.Partition, b.Partition) })
+	return out, t.committed() && there > 0 && (gone > 0 || len(t.missing) > 0)
+}

@@ -1,0 +1,261 @@
+package txns
+
+import (
+	"cmp"
+	"context"
+	"math"
+	"slices"
+
+	"kafsck/incident/internal/model"
+	"kafsck/incident/internal/topics"
+	"kafsck/internal/base/budget"
+	"kafsck/replica"
+)
+
+// Tracer follows transactions across partitions, to find what a loss has done to them. It reads nothing
+// unless a log was cut. Its partitions need Options.Compare and Options.Transactions.
+type Tracer struct {
+	source *topics.Source
+	// shortest means that a pending crash leaves the shortest log, and not the one that a repair would make.
+	shortest bool
+	logs     []*tracedLog
+}
+
+// NewTracer returns a tracer. With shortest, it assumes that no replica is extended after a crash.
+func NewTracer(source *topics.Source, shortest bool) *Tracer {
+	return &Tracer{source: source, shortest: shortest}
+}
+
+// tracedLog is what the tracer keeps of a partition.
+type tracedLog struct {
+	cluster *model.Cluster
+	topic   string
+	number  int32
+	kept    *replica.Log // the log that leads or will; nil if it has no transactions
+	end     int64        // of that log
+	cuts    []cut
+	lost    []lostRange
+	// reads finds the commits of pipelines for the partition.
+	reads func(ctx context.Context) []read
+}
+
+// cut is an offset at which a log lost its end. beforeMs and afterMs are the times of the markers around it.
+type cut struct{ offset, beforeMs, afterMs int64 }
+
+// lostRange is lost offsets that another copy has.
+type lostRange struct {
+	from, to int64
+	holder   *replica.Log
+}
+
+// read is a commit of a pipeline. The records from lostFrom up to its offset were lost.
+type read struct {
+	topics.Step
+	lostFrom int64
+}
+
+// Add takes in a partition that has been judged. Comparing its logs takes longer afterwards.
+func (t *Tracer) Add(ctx context.Context, p *model.Partition) {
+	kept := topics.SurvivingLog(p)
+	if t.shortest {
+		kept = cmp.Or(p.LossBaseline(), kept)
+	}
+	if kept == nil || !kept.Readable() || p.Ruling.Removed || p.Removal != "" {
+		return
+	}
+	l := &tracedLog{cluster: p.Cluster, topic: p.Topic, number: p.Number, end: kept.Log.LogEndOffset}
+	t.logs = append(t.logs, l)
+	l.findCuts(p, kept)
+	if slices.Contains(model.InternalTopics, p.Topic) {
+		l.lost = nil
+		return
+	}
+	if hasTransactions(kept.Log) || len(l.lost) > 0 {
+		l.kept = kept.Log
+		l.kept.Fingerprint.Coarsen()
+	}
+	if len(l.cuts) > 0 {
+		reads := t.readsOf(ctx, p, kept)
+		l.reads = func(context.Context) []read { return reads }
+		return
+	}
+	name := &model.Partition{Topic: p.Topic, Number: p.Number, TopicID: p.TopicID, Cluster: p.Cluster, Metadata: p.Metadata}
+	l.reads = func(ctx context.Context) []read { return t.readsOf(ctx, name, nil) }
+}
+
+func hasTransactions(l *replica.Log) bool { return l.Txns != nil && l.Txns.Any() }
+
+func (t *Tracer) readsOf(ctx context.Context, p *model.Partition, cutLog *model.Copy) (out []read) {
+	for _, s := range t.source.Groups(ctx).Steps(p) {
+		r := read{s, s.Offset}
+		if cutLog != nil {
+			if m := topics.MeetUnder(&s.Commit, p, cutLog); m.Harmful() {
+				r.lostFrom = m.From
+			}
+		}
+		out = append(out, r)
+	}
+	return out
+}
+
+func (l *tracedLog) findCuts(p *model.Partition, kept *model.Copy) {
+	add := func(offset int64) {
+		if !slices.ContainsFunc(l.cuts, func(c cut) bool { return c.offset == offset }) {
+			l.cuts = append(l.cuts, cut{offset, -1, math.MaxInt64})
+		}
+	}
+	for _, c := range p.Crashes {
+		if c.Pending {
+			add(l.end)
+		} else if c.End != nil {
+			add(*c.End)
+		}
+	}
+	for x := range model.Pieces(p.Losses) {
+		if x.From == nil || x.Cause == model.CauseDamage || len(x.Epochs) == 0 && (*x.From >= l.end || p.CrashBefore(x) != nil) && len(l.cuts) > 0 {
+			continue
+		}
+		at := min(*x.From, l.end)
+		if len(x.Epochs) > 0 {
+			var ok bool
+			if at, ok = model.StartAtOrAfter(kept, slices.Max(x.Epochs)+1); !ok {
+				at = l.end
+			}
+		}
+		if at > *x.From {
+			continue // a hole, or records that the extension brings back
+		}
+		add(at)
+		i := slices.IndexFunc(p.Copies, func(c *model.Copy) bool {
+			return c.Readable() && hasTransactions(c.Log) && slices.ContainsFunc(x.Copies, func(r model.CopyRef) bool { return r.Broker == c.Broker && r.State == c.State })
+		})
+		if i >= 0 && x.To != nil {
+			p.Copies[i].Log.Fingerprint.Coarsen()
+			l.lost = append(l.lost, lostRange{*x.From, *x.To, p.Copies[i].Log})
+		}
+	}
+}
+
+// dateCuts finds the markers around each cut.
+func (l *tracedLog) dateCuts(ctx context.Context) error {
+	from := slices.MinFunc(l.cuts, func(a, b cut) int { return cmp.Compare(a.offset, b.offset) }).offset
+	if from >= l.end {
+		if l.kept.Txns != nil {
+			l.cuts[0].beforeMs = l.kept.Txns.NewestMarkerMs
+		}
+		return nil
+	}
+	for x, err := range l.kept.TransactionsSince(ctx, from-1) {
+		if err != nil {
+			return err
+		}
+		for i := range l.cuts {
+			if c := &l.cuts[i]; x.EndsWithin(c.offset) {
+				c.beforeMs = max(c.beforeMs, x.MarkerMs)
+			} else if x.Marker >= 0 {
+				c.afterMs = min(c.afterMs, x.MarkerMs)
+			}
+		}
+	}
+	return nil
+}
+
+// part is the records of one transaction in one partition.
+type part struct {
+	log      *tracedLog
+	producer int64
+	epoch    int16
+	from, to int64
+	// markerMs is when its own marker was written; -1 if no copy has that. beforeMs is the time of the producer's marker before it.
+	markerMs, beforeMs int64
+	committed          bool // by its own marker
+	// The records by what became of them. saved ones are in another copy only.
+	visible, open, aborted, saved int64
+	// cutShort means that it may have had more records, which no copy has.
+	cutShort bool
+}
+
+// maxParts bounds the parts that are followed.
+const maxParts = 500_000
+
+// parts returns the transactions of the log and of its lost ranges that ended at sinceMs or later.
+func (l *tracedLog) parts(ctx context.Context, sinceMs int64) (out []*part, err error) {
+	from := int64(0)
+	for i, s := range l.kept.Segments {
+		if ms := l.kept.SegmentTime(i); ms >= sinceMs {
+			break
+		} else if ms >= 0 {
+			from = s.BaseOffset
+		}
+	}
+	type start struct{ producer, first int64 }
+	heads := map[start]*part{}
+	for x, err := range l.kept.TransactionsSince(ctx, from) {
+		if err != nil || len(out) > budget.Scale(maxParts) {
+			return out, err
+		}
+		if x.Marker >= 0 && x.MarkerMs < sinceMs {
+			continue
+		}
+		p := l.partOf(&x)
+		if i := slices.IndexFunc(l.cuts, func(c cut) bool { return x.Across(c.offset) }); i >= 0 {
+			// Its own marker was cut off. A later one has decided on these records, together with any after the cut.
+			at, head := l.cuts[i].offset, *p
+			head.epoch, head.to, head.markerMs, head.committed, head.cutShort = x.FirstEpoch, min(p.to, at), -1, false, true
+			head.count(x.State, min(x.Records, at-x.First))
+			out, heads[start{x.ProducerID, x.First}] = append(out, &head), &head
+			if x.Last < at {
+				continue
+			}
+			p.from, x.Records = at, min(x.Records, x.Last-at+1)
+		}
+		p.count(x.State, x.Records)
+		out = append(out, p)
+	}
+	for i, r := range l.lost {
+		if slices.ContainsFunc(l.lost[:i], func(other lostRange) bool { return other.holder == r.holder }) {
+			continue
+		}
+		ranges := slices.DeleteFunc(slices.Clone(l.lost), func(other lostRange) bool { return other.holder != r.holder })
+		for x, err := range r.holder.TransactionsSince(ctx, slices.MinFunc(ranges, func(a, b lostRange) int { return cmp.Compare(a.from, b.from) }).from) {
+			if err != nil || len(out) > budget.Scale(maxParts) {
+				return out, err
+			}
+			p := l.partOf(&x)
+			if !slices.ContainsFunc(ranges, func(r lostRange) bool { return p.from < r.to && max(x.Last, x.Marker) >= r.from }) {
+				continue
+			}
+			p.saved, p.cutShort = x.Records, x.Marker < 0
+			known := heads[start{x.ProducerID, p.from}]
+			switch {
+			case known == nil || known.epoch != x.FirstEpoch:
+				out, heads[start{x.ProducerID, p.from}] = append(out, p), p
+			case known.cutShort: // this copy has more of it
+				p.visible, p.open = min(known.visible, x.Records), min(known.open, x.Records)
+				p.saved -= p.visible + p.open
+				*known = *p
+			}
+		}
+	}
+	return out, nil
+}
+
+func (l *tracedLog) partOf(x *replica.Transaction) *part {
+	p := &part{log: l, producer: x.ProducerID, epoch: x.ProducerEpoch, from: x.First, to: x.Last + 1, markerMs: x.MarkerMs, beforeMs: x.BeforeMs,
+		committed: x.State == replica.TransactionCommitted}
+	if x.First < 0 {
+		p.from, p.to = x.Marker, x.Marker
+	}
+	return p
+}
+
+func (p *part) count(state replica.TransactionState, records int64) {
+	switch state {
+	case replica.TransactionCommitted:
+		p.visible = records
+	case replica.TransactionOpen:
+		p.open = records
+	default:
+		p.aborted = records
+	}
+}

@@ -1,0 +1,63 @@
+package narrate
+
+import (
+	"fmt"
+
+	"kafsck/incident"
+	"kafsck/internal/base/words"
+)
+
+// PipelineSentence names the topics of a group that commits inside transactions. It is "" for other groups, and not escaped.
+func PipelineSentence(v *incident.GroupView) string {
+	if p := v.Pipeline; p != nil {
+		return "It commits inside transactions: it reads " + words.Some(p.Inputs, 5) + words.Prefixed(" and writes ", words.Some(p.Outputs, 5)) + "."
+	}
+	return ""
+}
+
+// pipelines says what a loss does to the output of the pipelines.
+func (t *GroupResult) pipelines() (out []GroupHeadline) {
+	for _, v := range t.Views {
+		p := v.Pipeline
+		if p == nil {
+			continue
+		}
+		outputs, twice := words.Some(p.Outputs, 3), "up to "+words.Count(p.Duplicates, "record", "records")+" twice"
+		switch {
+		case p.Undecided:
+			out = append(out, GroupHeadline{"UNDETERMINED", "whether the output of " + v.Group + " still matches its offsets, because the files lack its transactions from the time of the loss"})
+		case len(p.Rewinds) > 0:
+			out = append(out, GroupHeadline{"SKIPS", fmt.Sprintf("%s has committed offsets whose output in %s is lost. After its reset it writes that output again, and %s",
+				v.Group, outputs, words.If(p.Duplicates > 0, twice, "no record twice"))})
+		case p.Duplicates > 0:
+			out = append(out, GroupHeadline{"REPEATS", fmt.Sprintf("%s has lost commits whose output in %s survived, so it writes %s", v.Group, outputs, twice)})
+		}
+	}
+	return out
+}
+
+// PartialHeadline counts the committed transactions that are visible only in part.
+func PartialHeadline(list []incident.PartialTransaction) string {
+	return words.Count(len(list), "committed transaction is", "committed transactions are") + " visible only in part, unless the lost records have been restored since"
+}
+
+// PartialTransaction says which records of a transaction consumers get, and which they do not. It is not escaped.
+func PartialTransaction(t *incident.PartialTransaction) string {
+	var there, gone []string
+	for _, p := range t.Parts {
+		add := func(list *[]string, n int64, state string) {
+			if n > 0 {
+				*list = append(*list, fmt.Sprintf("%s of %s at %s%s", words.Count(n, "record", "records"), p.Partition, words.Offsets(p.From, p.To), state))
+			}
+		}
+		add(&there, p.Visible, "")
+		add(&there, p.Open, " (still without a marker)")
+		add(&gone, p.Aborted, " (aborted later)")
+		add(&gone, p.Saved, " (in another copy)")
+		if p.Missing {
+			gone = append(gone, "its records in "+p.Partition+" (on no disk)")
+		}
+	}
+	return fmt.Sprintf("%sproducer %d, epoch %d, committed at %s: the log has %s, but lacks %s",
+		words.If(t.TransactionalID == "", "", t.TransactionalID+", "), t.ProducerID, t.ProducerEpoch, words.Time(t.TimeMs), words.Some(there, 5), words.Some(gone, 5))
+}
