@@ -87,7 +87,8 @@ func TestAdviceOnABusyCluster(t *testing.T) {
 	}
 
 	out := filepath.Join(t.TempDir(), "elections")
-	expectProse(t, "predict leader --out "+out, broken, 1, "Option A, without an outage.*export --lost.*Option B")
+	expectProse(t, "predict leader", broken, 1, `A \(recommended\).*no outage B elect.*export --lost`)
+	expectProse(t, "predict leader --out "+out, broken, 1, "Stop broker")
 	files, _ := filepath.Glob(filepath.Join(out, "elect-*.json"))
 	if len(files) != 1 {
 		t.Fatalf("election files %v", files)
@@ -120,7 +121,7 @@ func TestTotalsWithSeveralFaultsInOneLog(t *testing.T) {
 // partition, and holds the last copy of records in six others that need no election.
 func TestLostRecordsAreSavedBeforeAnyStart(t *testing.T) {
 	t.Parallel()
-	expectProse(t, "predict leader --kafka 3.7", "testdata/stopped-holder.tar.zst", 1, `1\. Save the lost records before you start broker 1.*export --lost.*2\. Start broker 1`)
+	expectProse(t, "predict leader --kafka 3.7", "testdata/stopped-holder.tar.zst", 1, `1\. Keep broker 1 stopped.*export --lost.*Then: start broker 1`)
 }
 
 // Broker 1 is the best leader of one partition and cannot start because of another.
@@ -128,8 +129,9 @@ func TestRepairsComeBeforeElections(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(fixture.Unpack(t, "divergence"), "stage-b")
 	rewrite(t, dir+"/broker-1/div-unclean-shorter-0/leader-epoch-checkpoint", func([]byte) []byte { return []byte("x\n") })
-	expectProse(t, "predict leader --full", dir, 1, "Option A.*Repair broker 1 .*repair plan.*Start broker 1.*Option B.*Repair broker 1 .*Stop broker 3.*Start broker 1")
-	expectProse(t, "predict leader --partition div-multi-0", dir, 1, "Repair broker 1 .*div-unclean-shorter-0")
+	expectProse(t, "predict leader --full", dir, 1, "Keep brokers 1 and 2 stopped.*repair plan", "!Start broker 1.*repair plan")
+	expectProse(t, "predict leader --out "+filepath.Join(t.TempDir(), "elections"), dir, 1, "repair plan", "![Ss]tart broker 1.*repair plan")
+	expectProse(t, "predict leader --partition div-multi-0", dir, 1, "Then: check all partitions", "![Ss]tart broker 1")
 	plan := filepath.Join(t.TempDir(), "plan.json")
 	expectProse(t, "repair plan --out "+plan, dir, 1, "rewrite-epochs", "truncate")
 	out := filepath.Join(t.TempDir(), "repaired")
@@ -147,15 +149,15 @@ func TestStaticUncleanSetting(t *testing.T) {
 	root := fixture.Unpack(t, "static-unclean")
 	dir, given := root+"/copies", "predict leader --server-properties "+root+"/controller.properties"
 	expectProse(t, "check", dir, 0, "!snapshot-conflict") // its snapshots follow a ClearElrRecord
-	safely := "enable=false.*Keep broker 2 stopped.*Start broker 1.*Start broker 2.*--delete-config"
-	expectProse(t, given, dir, 0, safely, "!value is unknown")
+	const inOrder = "Start broker 1, and wait until every partition has a leader.*Only then start broker 2"
+	expectProse(t, given, dir, 0, inOrder, "unclean.leader.election.enable is true")
 	expectProse(t, given+" --json", dir, 0, `"uncleanLeaderElection":true`)
-	expectProse(t, "predict leader", dir, 0, safely, "value is unknown")
-	expectProse(t, given+" --kafka 3.7", dir, 0, "!enable=false") // KRaft ignores the setting before 3.9
+	expectProse(t, "predict leader", dir, 0, inOrder)
+	expectProse(t, given+" --kafka 3.7", dir, 0, "!enable is true") // KRaft ignores the setting before 3.9
 	for content, want := range map[string]string{
-		"process.roles=controller\n": "!enable=false",
-		"process.roles=broker\n":     "value is unknown",
-		"process.roles=controller\r\nunclean.leader.election.enable = True \r\n": safely,
+		"process.roles=controller\n": "!enable is true",
+		"process.roles=broker\n":     inOrder,
+		"process.roles=controller\r\nunclean.leader.election.enable = True \r\n": "enable is true.*" + inOrder,
 	} {
 		rewrite(t, root+"/controller.properties", func([]byte) []byte { return []byte(content) })
 		expectProse(t, given, dir, 0, want)

@@ -10,6 +10,7 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/exit"
+	"kafsck/internal/base/steps"
 	"kafsck/logdir"
 	"kafsck/report"
 )
@@ -32,6 +33,8 @@ type verbOutput struct {
 	later func()
 	// end writes JSON lines about all partitions together, before the summary; may be nil.
 	end func(*report.JSON)
+	// steps returns the runbook, for JSON; may be nil.
+	steps func() steps.List
 	// text begins the text: add is called with each partition, print once at the end.
 	text func() (add func(*incident.Partition), print func() error)
 }
@@ -93,6 +96,8 @@ func (s *session) writeOutput(ctx context.Context, x verbOutput) error {
 		}
 		if s.shardWriter != nil && ctx.Err() == nil {
 			s.shardWriter.End(changes, s.late)
+		} else if x.steps != nil && ctx.Err() == nil {
+			j.Steps(x.steps())
 		}
 		return s.endJSON(ctx, j, x.judged)
 	case s.app.Quiet:
@@ -110,6 +115,11 @@ func (s *session) writeOutput(ctx context.Context, x verbOutput) error {
 	}
 	x.judgeLater(ctx)
 	return finishError(ctx, print())
+}
+
+// stepsOf returns verbOutput.steps for a verb that adds none of its own.
+func (s *session) stepsOf(verb string) func() steps.List {
+	return func() steps.List { return report.Steps(s.paths, &s.scope, verb) }
 }
 
 func (s *session) beginJSON(verb string) *report.JSON {

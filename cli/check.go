@@ -106,13 +106,14 @@ func checkOutput(s *session, q shard.Question) verbOutput {
 	s.app.Fail(question.FindingStatus(s.findings))
 	var later []finding.Finding
 	return verbOutput{
-		verb: "check", judged: true,
+		verb: "check", judged: true, steps: s.stepsOf("check"),
 		bits:  question.CheckStatus,
 		whole: func(j *report.JSON) { j.CaseFindings(s.c, s.findings) },
 		lines: (*report.JSON).Findings,
 		later: func() {
 			later = s.inc.LaterFindings()
 			s.scope.AddFindings(later)
+			s.addNodeFaults(later)
 			s.app.Fail(question.FindingStatus(later))
 		},
 		end: func(j *report.JSON) { j.CaseFindings(s.c, later) },

@@ -15,8 +15,8 @@ func TestReceiptClosesAnIncidentWithoutATransactionCoordinator(t *testing.T) {
 	for _, release := range []string{"kafka-4.4", "kafka-3.9"} {
 		copies := filepath.Join(root, release, "copies")
 		_, text, _ := kafsck(copies)
-		if lines := strings.Split(strings.TrimSpace(text), "\n"); !strings.HasPrefix(lines[len(lines)-1], "Next: kafsck export --lost") {
-			t.Errorf("%s: the verdict does not end with the export:\n%s", release, text)
+		if !strings.Contains(text, "\nNext: kafsck export --lost") {
+			t.Errorf("%s: the verdict does not lead to the export:\n%s", release, text)
 		}
 		if code, text, _ := kafsck("--known", filepath.Join(root, release, "lost.jsonl.receipt"), copies); code != 0 {
 			t.Errorf("%s: exit code %d with the receipt:\n%s", release, code, text)

@@ -77,7 +77,6 @@ Then, with broker 1 still down, the three disks were copied. These are kafsck's 
 const (
 	demoSaysTriage = "The verdict: acknowledged records are missing from the leader's log. Broker 1's disk still holds them."
 	demoSaysDiff   = "Why: from offset 100 on, the two logs were written under different leaders and hold different records."
-	demoSaysLoss   = "The producers' own log of acknowledgements confirms the loss."
 )
 
 // demoStep is a command of the demo.
@@ -98,7 +97,7 @@ func runDemo(ctx context.Context, a *console.App) error {
 	}
 	d := &report.Demo{}
 	d.Story(demoStory)
-	for _, step := range demoSteps(acks) {
+	for _, step := range demoSteps() {
 		c, err := demoCase()
 		if err != nil {
 			return err
@@ -139,7 +138,7 @@ func demoCase() (*logdir.Case, error) {
 
 // demoSteps are the commands of the demo, as newXCommand would run them on the
 // directories on disk.
-func demoSteps(acks *commitment.AckLog) []demoStep {
+func demoSteps() []demoStep {
 	in := []string{demoName}
 	return []demoStep{
 		{demoSaysTriage, visible.Command("kafsck", demoName), func(ctx context.Context, sub *console.App, c *logdir.Case) error {
@@ -148,14 +147,6 @@ func demoSteps(acks *commitment.AckLog) []demoStep {
 		}},
 		{demoSaysDiff, visible.Command("kafsck", "diff", demoName), func(ctx context.Context, sub *console.App, c *logdir.Case) error {
 			return diffCase(ctx, sub, newDiffCommand(sub), c, in, &diffOptions{}, incident.Options{})
-		}},
-		{demoSaysLoss, visible.Command("kafsck", "loss", "--acks", acks.Name, demoName), func(ctx context.Context, sub *console.App, c *logdir.Case) error {
-			cmd := newLossCommand(sub)
-			cmd.SetContext(ctx)
-			if err := cmd.ParseFlags([]string{"--acks", acks.Name}); err != nil {
-				return err
-			}
-			return lossCase(ctx, sub, cmd, c, in, &lossOptions{}, incident.Options{Acks: acks})
 		}},
 	}
 }

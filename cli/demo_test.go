@@ -30,7 +30,7 @@ func TestDemoIsReal(t *testing.T) {
 		}
 	}
 	last := len(commands) - 1
-	if last != 3 || commands[last] != "demo --extract unclean-election" {
+	if last != 2 || commands[last] != "demo --extract unclean-election" {
 		t.Fatalf("commands %q", commands)
 	}
 	if _, errs, code := typed(t, strings.Fields(commands[last])...); code != 0 {

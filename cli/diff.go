@@ -48,9 +48,7 @@ compared with the leader's, or with all others if there is no leader.` + pathHel
 // diffCase runs the verb on discovered inputs.
 func diffCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir.Case, args []string, o *diffOptions, opt incident.Options) error {
 	opt.Compare = true
-	// Only the JSON summary and the folded text mention losses.
-	full, _ := cmd.Flags().GetBool("full")
-	opt.DivergencesOnly = opt.Known == nil && !a.JSON && (a.Quiet || full || len(o.input.Partitions) > 0)
+	opt.DivergencesOnly = opt.Known == nil && !a.JSON && a.Quiet // the steps need the losses
 	s, err := openCase(a, cmd, c, args, &o.input, opt)
 	if err != nil {
 		return err
@@ -61,7 +59,7 @@ func diffCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir
 
 func diffOutput(s *session, _ shard.Question) verbOutput {
 	return verbOutput{
-		verb: "diff", judged: true,
+		verb: "diff", judged: true, steps: s.stepsOf("diff"),
 		bits: verdict.DiffStatus,
 		lines: func(j *report.JSON, p *incident.Partition) {
 			j.Ruling(p)

@@ -172,6 +172,7 @@ func exportCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logd
 	if err != nil {
 		return err
 	}
+	s.scope.HotCopies = s.inc.HotCopies
 	confirmWith := carriedFlags(cmd, cmd.Root(), nil)
 	for _, path := range args {
 		confirmWith = append(confirmWith, input.NotFlag(path))
@@ -179,5 +180,5 @@ func exportCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logd
 	if o.Against != "" && !slices.ContainsFunc(args, func(p string) bool { return o.Against == p || console.Within(o.Against, p) }) {
 		confirmWith = append(confirmWith, input.NotFlag(o.Against))
 	}
-	return x.Run(ctx, exportrun.Source{Inc: s.inc, From: from, Paths: s.paths, Progress: s.progress, Errors: s.errors, ConfirmWith: confirmWith})
+	return x.Run(ctx, exportrun.Source{Inc: s.inc, From: from, Paths: s.paths, Scope: s.scope, Progress: s.progress, Errors: s.errors, ConfirmWith: confirmWith})
 }

@@ -114,7 +114,7 @@ func TestExtendAfterPowerCut(t *testing.T) {
 	if got := missingAcks(t, recording, result); got != 368 {
 		t.Errorf("%d acknowledged records are missing, want the 368 that no disk has", got)
 	}
-	if last := text[strings.LastIndex(strings.TrimSpace(text), "\n")+1:]; !strings.HasPrefix(last, "Next: kafsck --known ") {
+	if last := text[strings.LastIndex(strings.TrimSpace(text), "\n")+1:]; !strings.Contains(last, " kafsck --known ") {
 		t.Errorf("the last line is %q", last)
 	}
 	if again, _ := planAndApply(t, []string{result}, "--in-place"); len(again.Actions) > 0 {
@@ -154,8 +154,6 @@ func sameLogs(t *testing.T, got, want string) {
 	}
 }
 
-var brokerCommand = regexp.MustCompile(`(?m)on broker \d+: kafsck (.*)$`)
-
 // extendFromBundles collects bundles, and runs the commands that the verdict prints for each broker.
 func extendFromBundles(t *testing.T, cluster string, collectFlags ...string) (plans []*repair.Plan) {
 	t.Helper()
@@ -167,8 +165,10 @@ func extendFromBundles(t *testing.T, cluster string, collectFlags ...string) (pl
 		runWith(t, succeeds, slices.Concat([]string{"collect", "--out", filepath.Join(bundles, filepath.Base(node)+".kafsck")}, collectFlags, []string{node})...)
 	}
 	printed := func() (commands [][]string) {
-		for _, m := range brokerCommand.FindAllStringSubmatch(runWith(t, anyVerdict, bundles), -1) {
-			commands = append(commands, strings.Fields(strings.ReplaceAll(m[1], " bundles", " "+bundles)))
+		for _, step := range ofType(t, runWith(t, anyVerdict, "--json", bundles), "step") {
+			if step["onBroker"] == true {
+				commands = append(commands, strings.Fields(strings.ReplaceAll(step["command"].(string), " bundles", " "+bundles))[1:])
+			}
 		}
 		return commands
 	}
@@ -229,7 +229,7 @@ func TestPlanAfterUncleanElection(t *testing.T) {
 	}
 	result := filepath.Join(t.TempDir(), "repaired")
 	_, text = planAndApply(t, paths, "--out", result, "--confirm", "truncate")
-	if check := regexp.MustCompile(`kafsck predict start .*`).FindString(text); !strings.Contains(check, result) || !strings.Contains(check, filepath.Join(incident, "broker-5")) {
+	if check := regexp.MustCompile(`(?m)^ +kafsck /.*`).FindString(text); !strings.Contains(check, result) || !strings.Contains(check, filepath.Join(incident, "broker-5")) {
 		t.Errorf("the check %q lacks the result or the leader", check)
 	}
 }

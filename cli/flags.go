@@ -17,6 +17,7 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/parse"
+	"kafsck/internal/base/words"
 	"kafsck/serverlog"
 )
 
@@ -40,6 +41,23 @@ func (f *leaderFlag) add(s string) error {
 	}
 	(*f)[name] = int32(id)
 	return nil
+}
+
+// brokerIDsFlag is a repeatable list of broker ids.
+type brokerIDsFlag []int32
+
+func (f *brokerIDsFlag) String() string { return words.Join(*f, ",") }
+func (f *brokerIDsFlag) Type() string   { return "ID" }
+
+func (f *brokerIDsFlag) Set(s string) error {
+	return eachItem(s, func(item string) error {
+		id, err := strconv.ParseInt(item, 10, 32)
+		if err != nil || id < 0 {
+			return fmt.Errorf("want a broker's id, such as 3")
+		}
+		*f = slices.Compact(slices.Sorted(slices.Values(append(*f, int32(id)))))
+		return nil
+	})
 }
 
 // eachItem adds every item of a list to a repeatable flag.
@@ -98,6 +116,7 @@ type judgeOptions struct {
 	acks             input.FileList
 	acksComplete     bool
 	stopped          bool
+	dead             brokerIDsFlag
 	known            input.FileList
 	serverLogs       input.ServerLogFlag
 	serverLogZone    string
@@ -108,6 +127,7 @@ type judgeOptions struct {
 
 func (o *judgeOptions) addFlags(f *pflag.FlagSet) {
 	f.Var(&o.leaders, "leader", "treat this broker as the leader regardless of the metadata, such as orders-0=2 (repeatable)")
+	f.Var(&o.dead, "dead", "this broker's disks are gone for good, so the steps go on without them (repeatable)")
 }
 
 const serverPropertiesHelp = "a node's server.properties `FILE`, for its id, directories, roles, voters and topic defaults (repeatable)"
@@ -147,7 +167,7 @@ func (o *judgeOptions) addFailOnFlag(f *pflag.FlagSet) {
 // options reads the files that the flags name. A file that the user named and
 // that cannot be used is bad usage: the answer would not be the one asked for.
 func (o *judgeOptions) options(cmd *cobra.Command) (incident.Options, error) {
-	opt := incident.Options{Leaders: o.leaders, All: o.all, Stopped: o.stopped}
+	opt := incident.Options{Leaders: o.leaders, All: o.all, Stopped: o.stopped, Dead: o.dead}
 	if cmd.Flags().Changed("min-isr") {
 		if o.minISR < 1 {
 			return opt, exit.Usagef("--min-isr %d: want a number above 0", o.minISR)

@@ -190,6 +190,7 @@ func groupsCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logd
 		j.Errors(s.errors())
 		j.Groups(x)
 		j.Errors(failed)
+		j.Steps(x.Steps())
 		return s.endJSON(ctx, j, false)
 	case a.Quiet:
 	default:

@@ -62,7 +62,7 @@ func lossOutput(s *session, _ shard.Question) verbOutput {
 	v := &verdict.Case{Question: verdict.Question{LossOnly: true}}
 	var unserved []finding.Finding
 	return verbOutput{
-		verb: "loss", judged: true, verdict: v,
+		verb: "loss", judged: true, verdict: v, steps: s.stepsOf("loss"),
 		later: func() {
 			unserved = s.inc.LaterFindings() // the other later findings need Options.Files
 			s.scope.AddFindings(unserved)

@@ -195,12 +195,12 @@ func TestManyPartitions(t *testing.T) {
 	if code != exit.Findings || strings.Count(out, "\n") > 20 {
 		t.Errorf("exit code %d, %d lines:\n%s", code, strings.Count(out, "\n"), out)
 	}
-	if !strings.HasPrefix(out, "LOST?  6,000 records that may have been committed, in 60 partitions\n") || !strings.Contains(out, "Next: kafsck export --lost") {
+	if !strings.HasPrefix(out, "DO NOT START broker 1 yet.\nLOST?  6,000 records that may have been committed, in 60 partitions\n") || !strings.Contains(out, " kafsck export --lost") {
 		t.Errorf("got\n%s", out)
 	}
 	_, out, _ = kafsck("loss", "--full", dir)
 	for i := range n {
-		if !strings.Contains(out, fmt.Sprintf("\norders-%d\n", i)) {
+		if !strings.Contains(out, fmt.Sprintf(" orders-%d: offsets 100–199", i)) {
 			t.Errorf("loss does not tell of orders-%d", i)
 		}
 	}

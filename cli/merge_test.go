@@ -192,7 +192,7 @@ func TestShardFlagIsChecked(t *testing.T) {
 
 func TestShardTextStatesItsScope(t *testing.T) {
 	stage := filepath.Join(fixture.Unpack(t, "unclean-election"), "stage-b")
-	if code, out, _ := kafsck("--shard", "1/2", stage); code != 1 || !strings.HasPrefix(out, "Shard 1/2 covers 1 of 1 partition.\nLOST") {
+	if code, out, _ := kafsck("--shard", "1/2", stage); code != 1 || !strings.HasPrefix(out, "Shard 1/2 covers 1 of 1 partition.\nDO NOT START broker 1") {
 		t.Errorf("exit %d\n%s", code, out)
 	}
 	if code, out, _ := kafsck("--shard", "2/2", stage); code != 0 || out != "Shard 2/2 covers 0 of 1 partition.\n" {

@@ -2,6 +2,8 @@ package cli
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -54,10 +56,10 @@ func verbOf(root *cobra.Command, words []string) *cobra.Command {
 }
 
 // carriedValues are the flags with one value that another verb needs for the same answer.
-var carriedValues = []string{"min-isr", "server-properties", "acks", "known", "server-log-zone", maxTimeoutFlag, "kafka", "prefer", "manifest"}
+var carriedValues = []string{"dead", "min-isr", "server-properties", "acks", "known", "server-log-zone", maxTimeoutFlag, "kafka", "prefer", "manifest"}
 
 // portableFlags are the carried flags that name no path, and so hold on another host too.
-var portableFlags = []string{"--topic", "--partition", "--leader", "--min-isr", "--kafka"}
+var portableFlags = []string{"--topic", "--partition", "--leader", "--dead", "--min-isr", "--kafka"}
 
 // carriedFlags returns the flags of this call that verb needs too. A --partition in extra
 // replaces the filters, and a --topic replaces that filter.
@@ -158,4 +160,36 @@ func followUpOnDisk(cmd *cobra.Command, args []string, u *input.Unpacked, bundle
 		}
 		return strings.Join(u.Steps, " && ") + " && " + visible.Command(append(words, u.Paths...)...)
 	}
+}
+
+// unusedPaths returns a function that places the files of printed commands in dir. It adds a number to a name that
+// is taken, because kafsck never overwrites a file.
+func unusedPaths(dir string) func(name string) string {
+	return func(name string) string {
+		ext := filepath.Ext(name)
+		path := filepath.Join(dir, name)
+		for n := 2; ; n++ {
+			if _, err := os.Lstat(path); err != nil {
+				return path
+			}
+			path = filepath.Join(dir, fmt.Sprintf("%s-%d%s", strings.TrimSuffix(name, ext), n, ext))
+		}
+	}
+}
+
+// unfilteredCommand returns the verdict on all partitions if this run judges only some of them, and otherwise "".
+func unfilteredCommand(cmd *cobra.Command, args []string, in *input.Options) string {
+	if len(in.Topics)+len(in.Partitions) == 0 && (shardOf(cmd).Count == 0 || appOf(cmd).JSON) {
+		return ""
+	}
+	words := followUpWords(cmd, "", nil)
+	for i := len(words) - 2; i > 0; i-- {
+		if words[i] == "--topic" || words[i] == "--partition" {
+			words = slices.Delete(words, i, i+2)
+		}
+	}
+	for _, a := range args {
+		words = append(words, input.NotFlag(a))
+	}
+	return visible.Command(words...)
 }

@@ -28,6 +28,7 @@ func (s *session) planning() *planning { return &planning{s: s, hashing: &consol
 
 // seen takes a partition that was judged.
 func (p *planning) seen(x *incident.Partition) {
+	x.Facts = verdict.FactsOf(x)
 	p.s.scope.Add(x, verdict.AbsentBrokers(x))
 	if p.unread = append(p.unread, x.Errors...); len(x.Errors) > 0 {
 		p.s.app.Fail(exit.Incomplete)
@@ -70,6 +71,14 @@ func (p *planning) print(ctx context.Context, verb string, lines func(*report.JS
 		return nil
 	}
 	return finishError(ctx, text(a.Stdout))
+}
+
+// printPlan writes a repair plan and its steps.
+func (p *planning) printPlan(ctx context.Context, t *report.RepairPlan) error {
+	return p.print(ctx, "repair plan", func(j *report.JSON) {
+		j.RepairPlan(t.Plan)
+		j.Steps(t.Steps())
+	}, t.Print)
 }
 
 // planFailed gives a plan that could not be made its exit code.

@@ -125,7 +125,7 @@ func predictLeaderCase(ctx context.Context, a *console.App, cmd *cobra.Command, 
 	t := &report.Leaders{Paths: s.paths, Scope: &s.scope, All: o.all, Out: o.out, Part: len(o.input.Partitions)+len(o.input.Topics) > 0}
 	var failed error
 	err = s.writeOutput(ctx, verbOutput{
-		verb: "predict leader", judged: true,
+		verb: "predict leader", judged: true, steps: t.Steps,
 		bits: func(p *incident.Partition) verdict.Status {
 			t.Add(p)
 			return verdict.LeadershipStatus(p)

@@ -14,6 +14,7 @@ import (
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/exit"
+	"kafsck/internal/base/steps"
 	"kafsck/logdir"
 	"kafsck/report"
 )
@@ -107,6 +108,8 @@ func runPredictStart(ctx context.Context, a *console.App, cmd *cobra.Command, ar
 	}
 	starts.RetentionAtMs = retentionClock().UnixMilli()
 	s.inc.ExpectStarts(starts)
+	s.findNodeFaults()
+	var tally verdict.StartTally
 	s.scope.DirsCondition = narrate.DirsCondition(starts.Brokers)
 	if missing := s.inc.MissingPartitions(); len(missing) > 0 {
 		s.inc.Errors = append(s.inc.Errors, missing...)
@@ -114,7 +117,7 @@ func runPredictStart(ctx context.Context, a *console.App, cmd *cobra.Command, ar
 		a.Fail(exit.Incomplete)
 	}
 	for _, b := range starts.Brokers {
-		a.Fail(verdict.StartStatus(verdict.NodeEffects(b)))
+		a.Fail(verdict.StartStatus(tally.AddNode(b)))
 		for _, failed := range b.Errors {
 			if !slices.ContainsFunc(s.errors(), func(x logdir.PathError) bool { return x.Error() == failed.Error() }) {
 				s.inc.Errors = append(s.inc.Errors, failed)
@@ -123,8 +126,9 @@ func runPredictStart(ctx context.Context, a *console.App, cmd *cobra.Command, ar
 		}
 	}
 	return s.writeOutput(ctx, verbOutput{
-		verb: "predict start",
-		bits: func(p *incident.Partition) verdict.Status { return verdict.StartStatus(new(verdict.StartTally).Add(p)) },
+		verb:  "predict start",
+		bits:  func(p *incident.Partition) verdict.Status { return verdict.StartStatus(tally.Add(p)) },
+		steps: func() steps.List { return report.PredictedSteps(s.paths, &s.scope, starts.Brokers, tally.Effects) },
 		whole: func(j *report.JSON) {
 			for _, b := range starts.Brokers {
 				j.BrokerStart(b)

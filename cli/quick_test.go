@@ -81,7 +81,7 @@ func TestQuickAllClear(t *testing.T) {
 	}
 	metrics := filepath.Join(t.TempDir(), "m.prom")
 	code, text, _ := kafsck("--quick", "--metrics", metrics, dir)
-	if code != 0 || !strings.HasPrefix(text, "QUICK OK") || !strings.HasSuffix(text, "Next: kafsck "+dir+"\n") {
+	if code != 0 || !strings.HasPrefix(text, "NOT COMPARED in the parts that were read") || !strings.Contains(text, "would go unseen") {
 		t.Errorf("exit code %d:\n%s", code, text)
 	}
 	if m := contentOf(metrics); !strings.Contains(m, "\nkafsck_quick 1\n") || !strings.Contains(m, "\nkafsck_run_complete 0\n") {
@@ -93,7 +93,7 @@ func TestQuickAllClear(t *testing.T) {
 		}
 	}
 	report := filepath.Join(t.TempDir(), "r.md")
-	if kafsck("report", "--quick", "--out", report, dir); !strings.Contains(contentOf(report), "**QUICK OK**") || !strings.Contains(contentOf(report), "would go unseen") {
+	if kafsck("report", "--quick", "--out", report, dir); !strings.Contains(contentOf(report), "** in the parts that were read") || !strings.Contains(contentOf(report), "would go unseen") {
 		t.Error(contentOf(report))
 	}
 }

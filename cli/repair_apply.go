@@ -11,6 +11,7 @@ import (
 
 	"kafsck/cli/internal/console"
 	"kafsck/cli/internal/repairrun"
+	"kafsck/internal/answer/runbook"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/visible"
 	"kafsck/repair"
@@ -148,6 +149,7 @@ func printApplied(ctx context.Context, a *console.App, done *repair.Done, lasted
 	case a.JSON:
 		j := a.JSONWriter("repair apply")
 		j.Applied(done)
+		j.Steps(runbook.AfterApply(done))
 		j.Summary(&report.Scope{Bytes: done.Files.Bytes, Manifest: done.Plan.Manifest}, a.Bits, false)
 		return j.Err()
 	case a.Quiet:

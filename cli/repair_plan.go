@@ -16,6 +16,7 @@ import (
 	"kafsck/cli/internal/repairrun"
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/exit"
 	"kafsck/logdir"
@@ -103,6 +104,7 @@ broker). Unpack archives first. Inputs are opened read-only.` + exitHelp(
 	_ = f.MarkHidden("confirm") // only so that whoever types it here is told where it belongs
 	f.Var(&o.level, "level", "how deeply to check: batches or records")
 	f.StringVar(&o.out, "out", "", "write the plan to the new `FILE`")
+	f.String("saved", "", "the export `FILE` that already has the lost records; the steps then restore it instead of asking for one")
 	f.BoolVar(&o.all, "all", false, "also plan what a broker would fix at its next start, and remove harmless leftovers")
 	o.reinstate.addFlags(f)
 	addFullFlag(cmd)
@@ -180,6 +182,8 @@ func runRepairPlan(ctx context.Context, a *console.App, cmd *cobra.Command, args
 	if err := repairrun.DropInvalidActions(plan); err != nil {
 		return err
 	}
+	t.Plan, t.Notes = plan, notes
+	plan.Steps = runbook.AfterRepair(t.Steps())
 	if err := file.Write(plan); err != nil {
 		return err
 	}
@@ -189,8 +193,7 @@ func runRepairPlan(ctx context.Context, a *console.App, cmd *cobra.Command, args
 	if o.out != "" {
 		ctx = a.Committed(ctx)
 	}
-	t.Plan, t.Notes = plan, notes
-	return work.print(ctx, "repair plan", func(j *report.JSON) { j.RepairPlan(plan) }, t.Print)
+	return work.printPlan(ctx, t)
 }
 
 // asked are the flags that choose what is planned.

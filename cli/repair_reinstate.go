@@ -123,10 +123,14 @@ func runReinstatePlan(ctx context.Context, a *console.App, cmd *cobra.Command, a
 		plan, err = repair.PlanAdoption(ctx, s.inc, topics, opt)
 	}
 	replan := report.Replan{Adopt: r.adopt, With: slices.Concat(r.with, args)}
-	if waiting, ok := errors.AsType[*repair.NotReady](err); ok && !a.JSON && !a.Quiet {
+	if waiting, ok := errors.AsType[*repair.NotReady](err); ok && !a.Quiet {
 		s.progress.Finish()
-		a.Fail(exit.Refused)
-		return finishError(ctx, (&report.AdoptionSteps{NotReady: waiting, Replan: replan}).Print(a.Stdout))
+		t := &report.AdoptionSteps{NotReady: waiting, Replan: replan}
+		if !a.JSON {
+			a.Fail(exit.Refused)
+			return finishError(ctx, t.Print(a.Stdout))
+		}
+		a.JSONWriter("repair plan").Steps(t.Steps())
 	}
 	if err := work.end(ctx, err); err != nil {
 		return err
@@ -142,5 +146,5 @@ func runReinstatePlan(ctx context.Context, a *console.App, cmd *cobra.Command, a
 		ctx = a.Committed(ctx)
 	}
 	t := &report.RepairPlan{Plan: plan, Paths: s.paths, Scope: &s.scope, Out: o.out, Asked: r.asked(), Replan: replan}
-	return work.print(ctx, "repair plan", func(j *report.JSON) { j.RepairPlan(plan) }, t.Print)
+	return work.printPlan(ctx, t)
 }

@@ -131,6 +131,7 @@ func collectReport(a *console.App, cmd *cobra.Command, args []string, o *reportO
 		return nil, exit.ErrInterrupted
 	}
 	later := s.inc.LaterFindings()
+	s.addNodeFaults(later)
 	v.AddFindings(later)
 	a.Fail(v.Status())
 	t.Findings(slices.Concat(s.findings, later))

@@ -60,6 +60,8 @@ func TestScripts(t *testing.T) {
 	params := testscript.Params{
 		Dir:           "testdata/script",
 		UpdateScripts: *update,
+		// An update should not stop at the first pattern that is out of date.
+		ContinueOnError: *update,
 		Condition: func(name string) (bool, error) {
 			if name != "exhaustive" {
 				return false, fmt.Errorf("unknown condition %q", name)

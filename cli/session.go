@@ -93,6 +93,10 @@ func openCase(a *console.App, cmd *cobra.Command, c *logdir.Case, args []string,
 			return nil, err
 		}
 	}
+	if err := s.checkDead(opt.Dead); err != nil {
+		s.close()
+		return nil, err
+	}
 	c.Notes = slices.Concat(c.Notes, s.inc.Notes, newerReleaseNote(cmd))
 	s.checkDirectories()
 	s.countInputs()
@@ -121,6 +125,7 @@ func (s *session) checkDirectories() {
 	}
 	if s.opt.Compare || s.opt.Files {
 		s.inc.Errors = append(s.inc.Errors, s.inc.MissingPartitions()...)
+		s.findNodeFaults()
 	}
 }
 
@@ -175,6 +180,33 @@ func (s *session) checkLeaders(leaders map[string]int32) error {
 		}
 	}
 	return nil
+}
+
+// checkDead refuses a --dead that is mistyped, since its steps format the broker's disks.
+func (s *session) checkDead(ids []int32) error {
+	for _, id := range ids {
+		if slices.ContainsFunc(s.c.Brokers, func(b *logdir.Broker) bool { return b.IDKnown && b.ID == id }) {
+			return exit.Usagef("--dead %d: the directories of broker %[1]d are among the inputs. Leave them out if they are a new, empty disk", id)
+		}
+		if !s.hasBroker(id) {
+			return exit.Usagef("--dead %d: the cluster metadata among these inputs know no such broker", id).Hint("check the id, or add a controller's __cluster_metadata-0 or ZooKeeper's version-2 directory")
+		}
+	}
+	return nil
+}
+
+// findNodeFaults gives the runbook the findings about whole nodes. They decide whether a broker may start, so it needs
+// them from every verb.
+func (s *session) findNodeFaults() {
+	list := s.findings
+	if !s.opt.Files {
+		list = s.inc.With(func(o *incident.Options) { o.Files = true }).Findings()
+	}
+	s.addNodeFaults(list)
+}
+
+func (s *session) addNodeFaults(list []finding.Finding) {
+	s.scope.NodeFindings = append(s.scope.NodeFindings, slices.DeleteFunc(slices.Clone(list), func(f finding.Finding) bool { return f.Severity == finding.Note })...)
 }
 
 func (s *session) hasBroker(id int32) bool {
@@ -274,7 +306,7 @@ func (s *session) partitions(ctx context.Context, bits func(*incident.Partition)
 			source = s.merged.Partitions(ctx)
 		}
 		for p := range source {
-			if s.shardWriter != nil {
+			if p.Facts = verdict.FactsOf(p); s.shardWriter != nil {
 				s.shardWriter.Add(p)
 			}
 			if s.results != nil {
@@ -362,7 +394,9 @@ func (s *session) predictStarts(ctx context.Context, opt incident.StartOptions) 
 func (s *session) newPaths(cmd *cobra.Command, args []string, in *input.Options, serverLogs bool) *report.Paths {
 	full, _ := cmd.Flags().GetBool("full") // false for a verb without the flag
 	stopped, _ := cmd.Flags().GetBool("stopped")
+	saved, _ := cmd.Flags().GetString("saved")
 	return &report.Paths{
+		Unused: unusedPaths(console.OutsideOf(args)), Unfiltered: unfilteredCommand(cmd, args, in), Saved: saved,
 		Typed: input.Locate(s.c), Again: followUpOnDisk(cmd, args, input.UnpackedInputs(s.c, args, brokersOf(cmd)), s.scope.Bundles != ""),
 		Ambiguous: input.AmbiguousNames(s.c, in), Mixed: report.MixedClusters(s.c.Brokers),
 		ServerLogs: serverLogs, Stopped: stopped, Full: full, Proof: len(in.Partitions) > 0, OutDir: console.OutsideOf(args),

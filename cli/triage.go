@@ -47,11 +47,12 @@ func triageOutput(s *session, q shard.Question) verbOutput {
 	v := q.Coverage.Begin(s.findings, q.FailOn)
 	var later []finding.Finding
 	return verbOutput{
-		verb: "triage", judged: true, verdict: v,
+		verb: "triage", judged: true, verdict: v, steps: s.stepsOf(""),
 		whole: func(j *report.JSON) { j.CaseFindings(s.c, s.findings) },
 		later: func() {
 			later = s.inc.LaterFindings()
 			s.scope.AddFindings(later)
+			s.addNodeFaults(later)
 			v.AddFindings(later)
 			s.app.Fail(v.Status())
 		},

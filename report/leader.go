@@ -4,9 +4,8 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/answer/jsonline"
 	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/verdict"
-	"kafsck/report/internal/election"
-	"kafsck/report/internal/page"
 )
 
 type recommendationLine struct {
@@ -47,7 +46,7 @@ func (j *JSON) Leadership(p *incident.Partition) {
 		j.Line(jsonline.PredictedLeaderOf(p, l, i))
 	}
 	r := recommendationLine{Type: "leader-recommendation", Partition: p.Name, TopicID: text(p.TopicID), Verdict: string(verdict.LeaderClassOf(l)), Why: narrate.RecommendationReason(l), Ties: []brokerID{},
-		Election: text(string(l.Election())), Commands: page.ElectionCommands(p), UncleanEnabled: l.Unclean.Enabled, UncleanSource: text(l.Unclean.Source), UncleanKnown: l.Known && !l.Unclean.Unknown, EraMatters: l.EraMatters, Absent: []absentLine{}, CurrentKnown: l.Known}
+		Election: text(string(l.Election())), Commands: runbook.ElectionCommands(p), UncleanEnabled: l.Unclean.Enabled, UncleanSource: text(l.Unclean.Source), UncleanKnown: l.Known && !l.Unclean.Unknown, EraMatters: l.EraMatters, Absent: []absentLine{}, CurrentKnown: l.Known}
 	if best := l.Recommended(); best != nil {
 		r.Leader = brokerOf(best.Copy.Broker)
 		for i := range l.Candidates[1:l.Best] {
@@ -96,16 +95,24 @@ func (j *JSON) LeaderPlans(plans incident.Plans) {
 			continue
 		}
 		out := leaderPlanLine{Type: "leader-plan", Cluster: text(p.Cluster.ID), SetFalse: []string{}, Stop: orEmpty(c.Stop), Hold: orEmpty(c.Hold), Starts: []planStartLine{},
-			Preferred: election.PartitionNames(c.Preferred), Conflicts: []planConflictLine{}, Voters: orEmpty(c.Voters), HeldVoters: orEmpty(c.HeldVoters)}
+			Preferred: partitionNames(c.Preferred), Conflicts: []planConflictLine{}, Voters: orEmpty(c.Voters), HeldVoters: orEmpty(c.HeldVoters)}
 		for _, u := range c.Unset {
 			out.SetFalse = append(out.SetFalse, u.Topic)
 		}
 		for _, s := range c.Starts {
-			out.Starts = append(out.Starts, planStartLine{s.Broker, election.PartitionNames(s.Automatic), election.PartitionNames(s.Unclean), election.PartitionNames(s.Resumed)})
+			out.Starts = append(out.Starts, planStartLine{s.Broker, partitionNames(s.Automatic), partitionNames(s.Unclean), partitionNames(s.Resumed)})
 		}
 		for _, x := range c.Conflicts {
 			out.Conflicts = append(out.Conflicts, planConflictLine{x.Name, x.Wanted, x.First, x.More.Committed, x.More.Maybe})
 		}
 		j.Line(out)
 	}
+}
+
+func partitionNames(list []incident.ElectedPartition) []string {
+	names := []string{}
+	for _, p := range list {
+		names = append(names, p.Name)
+	}
+	return names
 }

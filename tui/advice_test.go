@@ -1,38 +1,36 @@
 package tui_test
 
 import (
+	"encoding/json"
+	"fmt"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
 	"kafsck/internal/testing/fixture"
 	"kafsck/tui"
-	"kafsck/tui/internal/state"
 )
 
-var keepStopped = regexp.MustCompile(`(?:[Kk]eep|keep stopped) brokers? ((?:\d+(?:, | and )?)+)`)
-
-// checkAdvice fails unless the first screen advises what the text verdict advises.
+// checkAdvice fails unless the browser has the steps of the verdict.
 func checkAdvice(t *testing.T, inputs ...string) {
 	t.Helper()
-	_, text := run(inputs...)
-	step, stopped := tui.Advice(t, inputs...)
-	for _, m := range keepStopped.FindAllStringSubmatch(strings.Join(strings.Fields(text), " "), -1) {
-		for _, broker := range regexp.MustCompile(`\d+`).FindAllString(m[1], -1) {
-			if !slices.Contains(stopped, broker) {
-				t.Errorf("%v: the browser keeps %v stopped, but the text says:\n%s", inputs, stopped, text)
-			}
+	_, text := run(append([]string{"--json"}, inputs...)...)
+	var want, got []string
+	for line := range strings.Lines(text) {
+		var s struct {
+			Type, Kind string
+			Brokers    []int32
+		}
+		if err := json.Unmarshal([]byte(line), &s); err == nil && s.Type == "step" {
+			want = append(want, fmt.Sprint(s.Kind, s.Brokers))
 		}
 	}
-	_, next, _ := strings.Cut(text, "\nNext: ")
-	for command, want := range map[string]state.Step{"kafsck export --lost": state.SaveLost, "kafsck repair plan": state.PlanRepair, "kafsck predict leader": state.ChooseLeaders} {
-		// Without a disk, the browser asks for that disk before any plan.
-		awaitsDisk := step == state.AddDisks && want == state.PlanRepair
-		if inText := strings.HasPrefix(next, command); inText != (step == want) && !awaitsDisk && (inText || want != state.ChooseLeaders) {
-			t.Errorf("%v: the browser's step is %d, but the text says:\n%s", inputs, step, text)
-		}
+	for _, s := range tui.Steps(t, inputs...) {
+		got = append(got, fmt.Sprint(s.Kind, s.Brokers))
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("%v: the browser's steps are %v, but the verdict's are %v", inputs, got, want)
 	}
 }
 

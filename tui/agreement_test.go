@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -40,6 +41,9 @@ var outcomes = map[string]struct {
 	"lost":               {"LOST", []int{1, 3}},
 }
 
+// warning matches the lines before the verdict, which name the brokers that must not start.
+var warning = regexp.MustCompile(`^DO NOT START .*\n( .*\n)*`)
+
 // agreedHeadline fails unless text, JSON, browser and exit code give one verdict on dir.
 func agreedHeadline(t *testing.T, dir string) string {
 	t.Helper()
@@ -61,7 +65,7 @@ func agreedHeadline(t *testing.T, dir string) string {
 	if count, _, ok := strings.Cut(v.Headline, " committed record"); ok {
 		prefix = count + " committed record"
 	}
-	if !strings.HasPrefix(strings.Join(strings.Fields(text), " "), prefix) {
+	if !strings.HasPrefix(strings.Join(strings.Fields(warning.ReplaceAllString(text, "")), " "), prefix) {
 		t.Errorf("JSON says %q, the text:\n%s", v.Headline, text)
 	}
 	browser, _ := tui.Headline(t, dir)
@@ -139,7 +143,7 @@ func TestOneVerdictOnRepairableDamage(t *testing.T) {
 	flipBit(t, filepath.Join(dir, "broker-1", "tail-acks1-0"), 2)
 	const want = "DAMAGED 9 committed records"
 	_, loss := run("loss", dir)
-	if got := agreedHeadline(t, dir); !strings.HasPrefix(got, want) || !strings.HasPrefix(loss, want) {
+	if got := agreedHeadline(t, dir); !strings.HasPrefix(got, want) || !strings.HasPrefix(warning.ReplaceAllString(loss, ""), want) {
 		t.Errorf("want %q, got %q and\n%s", want, got, loss)
 	}
 }

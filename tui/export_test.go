@@ -6,8 +6,7 @@ import (
 	"testing"
 
 	"kafsck/incident"
-	"kafsck/internal/answer/narrate"
-	"kafsck/tui/internal/state"
+	"kafsck/internal/base/steps"
 	"kafsck/tui/internal/ui"
 )
 
@@ -22,16 +21,14 @@ func opened(t *testing.T, w, h int, dirs ...string) *sim {
 	}).settle()
 }
 
-// Advice returns the first step that the browser advises, and the brokers that it keeps stopped.
-func Advice(t *testing.T, dirs ...string) (step state.Step, stopped []string) {
+// Steps returns the runbook of the browser, and checks that the first screen names the brokers to keep stopped.
+func Steps(t *testing.T, dirs ...string) steps.List {
 	s := opened(t, 80, 24, dirs...)
-	if keep := s.app.session.KeepStopped(); len(keep) > 0 {
-		s.sees("Keep " + narrate.Brokers(keep) + " stopped")
-		for _, b := range keep {
-			stopped = append(stopped, b.Name)
-		}
+	list := s.app.session.Steps()
+	if len(list) > 0 && list[0].Kind == steps.KeepStopped {
+		s.sees(list[0].Text)
 	}
-	return s.app.session.FirstStep(), stopped
+	return list
 }
 
 // Headline opens the browser on dir and returns its headline and the partition under the cursor.

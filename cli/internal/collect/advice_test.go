@@ -12,8 +12,8 @@ import (
 
 func TestSuggestedCommandsFitBundles(t *testing.T) {
 	stage := filepath.Join(fixture.Unpack(t, "unclean-election"), "stage-b")
-	kafsck(t, collectAll(t, stage)).want(t, 1, "Next: kafsck collect LOGDIR... --with-records --out NEW.kafsck # on broker 1;")
-	kafsck(t, collectAll(t, stage, "--quick")).want(t, 1, "Next: kafsck collect LOGDIR... --quick --with-records --out NEW.kafsck # on broker 1;")
+	kafsck(t, collectAll(t, stage)).want(t, 1, "On broker 1, collect", "Next: kafsck collect LOGDIR... --with-records --out NEW.kafsck")
+	kafsck(t, collectAll(t, stage, "--quick")).want(t, 1, "Next: kafsck collect LOGDIR... --quick --with-records --out NEW.kafsck")
 	kafsck(t, collectAll(t, stage, "--quick", "--with-records")).want(t, 1, "Next: kafsck export --lost")
 	bundles := collectAll(t, stage, "--with-records")
 	kafsck(t, bundles).want(t, 1, "Next: kafsck export --lost")
@@ -21,14 +21,14 @@ func TestSuggestedCommandsFitBundles(t *testing.T) {
 
 	write(t, stage+"/broker-2/unclean-demo-0/leader-epoch-checkpoint", make([]byte, 20))
 	bundles = collectAll(t, stage)
-	kafsck(t, bundles).want(t, 1, "kafsck repair plan --out plan.json "+bundles)
-	kafsck(t, "--topic", "unclean-demo", bundles).want(t, 1, "kafsck repair plan --out plan.json --topic unclean-demo "+bundles)
+	kafsck(t, "--partition", "unclean-demo-0", bundles).want(t, 1, "Next: kafsck collect LOGDIR... --with-records")
+	kafsck(t, collectAll(t, stage, "--with-records")).want(t, 1, "Then: plan the repair")
 }
 
 func TestMissingDetailIsNoAgreement(t *testing.T) {
 	bundles := collectAll(t, writeCluster(t, longLog{to: 3000}, longLog{to: 3000, rewritten: 1777}), littleDetail...)
 	for _, verb := range []string{"diff", "predict leader"} {
-		r := kafsck(t, append(strings.Fields(verb), bundles)...).want(t, 2, "lack the detail", "on broker 2: kafsck collect")
+		r := kafsck(t, append(strings.Fields(verb), bundles)...).want(t, 2, "lack the detail", "On broker 2: Collect the missing detail")
 		if strings.Contains(r.out, "agree") || strings.Contains(r.out, "leader's log is missing") {
 			t.Errorf("%s:\n%s", verb, r.out)
 		}
@@ -41,8 +41,8 @@ func TestOneNewBundleForEachBroker(t *testing.T) {
 	bundles := collectAll(t, root+"/healthy-frozen", "--detail", "1KiB")
 	// The logs are cleaned between the two rounds.
 	secondRound(t, root+"/healthy-hot", bundles, kafsck(t, "--json", bundles))
-	out := kafsck(t, bundles).want(t, 2, "replace all earlier bundles").out
-	commands := regexp.MustCompile(`(?m)^  on broker (\d): kafsck (.*--whole.*--whole.*)$`).FindAllStringSubmatch(out, -1)
+	out := kafsck(t, bundles).want(t, 2, "all earlier bundles").out
+	commands := regexp.MustCompile(`On broker (\d):(?s:.*?) kafsck (collect .*--whole.*--whole.*)`).FindAllStringSubmatch(out, -1)
 	if len(commands) != 3 {
 		t.Fatalf("want one command for each of three brokers:\n%s", out)
 	}

@@ -62,11 +62,11 @@ func TestBundlesGiveTheAnswersOfDirectories(t *testing.T) {
 	})
 }
 
-// comparable leaves out the lines about the inputs, and the wording of findings, which may quote masked bytes.
+// comparable leaves out the lines that name the inputs, and the wording of findings, which may quote masked bytes.
 func comparable(r result) (out []line) {
 	for text := range strings.Lines(strings.ReplaceAll(r.out, ".kafsck", "")) {
 		switch kind := strings.Split(text, `"`)[3]; kind {
-		case "note", "error", "summary":
+		case "note", "error", "step", "summary":
 		case "finding":
 			text, _, _ = strings.Cut(text, `"summary"`)
 			fallthrough

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"kafsck/cli/internal/console"
+	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/visible"
@@ -197,12 +198,8 @@ func (x *collection) report(a *console.App, c *logdir.Case, out string, size int
 		tell(a, "collected %s into %s", what, words.Bytes(size))
 		return nil
 	}
-	next := "Next: put the bundles of all brokers in one folder, and run kafsck on it."
-	if !x.Supplement && len(x.zooKeeper) == 0 && slices.ContainsFunc(x.dirs, (*logDir).usesZooKeeper) {
-		next = "Next: on a ZooKeeper server, run kafsck collect on its dataDir and dataLogDir.\n" +
-			"Then: put the bundles of ZooKeeper and of all brokers in one folder, and run kafsck on it."
-	}
-	_, err := fmt.Fprintf(a.Stdout, "Collected %s into %s (%s). %s\n%s\n", what, visible.Escape(out), words.Bytes(size), holds, next)
+	next := runbook.AfterCollect(!x.Supplement && len(x.zooKeeper) == 0 && slices.ContainsFunc(x.dirs, (*logDir).usesZooKeeper))
+	_, err := fmt.Fprintf(a.Stdout, "Collected %s into %s (%s). %s\n%s\n", what, visible.Escape(out), words.Bytes(size), holds, strings.Join(next.Lines(true), "\n"))
 	return err
 }
 

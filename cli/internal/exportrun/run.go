@@ -41,9 +41,11 @@ type Exporter struct {
 
 // Source holds the opened inputs of an export.
 type Source struct {
-	Inc      *incident.Incident
-	From     []*logdir.Broker // named by --from, else nil
-	Paths    *report.Paths
+	Inc   *incident.Incident
+	From  []*logdir.Broker // named by --from, else nil
+	Paths *report.Paths
+	// Scope has the counts of the inputs, before any partition is added.
+	Scope    report.Scope
 	Progress *console.Progress
 	Errors   func() []logdir.PathError // failed reads that belong to no partition
 	// ConfirmWith holds the flags and paths that make kafsck give its verdict on the same inputs.
@@ -76,7 +78,7 @@ func (x *Exporter) Run(ctx context.Context, s Source) error {
 		Next: func(p string) string { return s.Paths.Again("check", "--partition", p) }}
 	x.text.Paths, x.text.CSV = s.Paths, o.Format == FormatCSV
 	x.text.Selected = len(o.Input.Topics)+len(o.Input.Partitions)+len(o.TopicIDs) > 0
-	x.text.Scope.CountNodes(s.Inc)
+	x.text.Scope = s.Scope
 	x.text.PendingDeletes = pendingDeletes(s.Inc)
 	keep, err := x.selectPartitions()
 	if err != nil {
@@ -109,9 +111,7 @@ func (x *Exporter) Run(ctx context.Context, s Source) error {
 	x.schemas.Report(a)
 	x.text.Unsearched = x.schemas.Unsearched()
 
-	if n := len(x.text.Untold); n > 0 && x.text.SavedAll() && !a.Quiet && !a.JSON {
-		a.Fail(exit.Incomplete) // the summary names the partitions without a leader
-	} else if n > 0 {
+	if n := len(x.text.Untold); n > 0 && !x.text.SavedAll() { // partitions without a leader have lost nothing yet
 		a.Fail(exit.Incomplete)
 		for _, line := range x.text.LeftOutLines() {
 			a.Complain("left out: %s", line)
@@ -183,6 +183,7 @@ func (x *Exporter) finish() error {
 		return x.text.Print(a.Stderr)
 	case x.lines != nil:
 		x.lines.LeftOut(&x.text)
+		x.lines.Steps(x.text.Steps())
 		x.lines.ScopedExportSummary(a.Bits, x.text.List, x.text.Unread, x.o.Redact, &x.text.Scope)
 		return x.lines.Err()
 	}

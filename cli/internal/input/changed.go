@@ -109,6 +109,6 @@ func (x *Changes) Notes() []logdir.Note {
 			text += fmt.Sprintf(" and %s more", words.Comma(more))
 		}
 	}
-	text += ". A process is writing here, so the results for the ends of these logs may be out of date. To be certain, stop the broker or use a copy."
+	text += ". A process is writing here, so the results for the ends of these logs may be out of date. A copy, or the files of a stopped broker, would be certain."
 	return []logdir.Note{{Kind: logdir.NoteChanged, Paths: x.paths, Text: text}}
 }

@@ -1,11 +1,13 @@
 package shard
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/internal/answer/verdict"
 	"kafsck/kraft"
 	"kafsck/logdir"
 	"kafsck/replica"
@@ -39,6 +41,7 @@ type savedSegment struct {
 func savePartition(p *incident.Partition, clusters []*incident.Cluster, typed func(string) string) *partition {
 	saved := &partition{Results: *p, Cluster: slices.Index(clusters, p.Cluster), Leader: slices.Index(p.Copies, p.Ruling.LeaderCopy), Errors: saveErrors(p.Errors)}
 	r := &saved.Results
+	r.Facts = verdict.FactsOf(p)
 	r.Cluster, r.Copies, r.Ruling.LeaderCopy, r.Errors, r.Dirs, r.ServerLines = nil, nil, nil, nil, nil, nil
 	r.Metadata.Topic, r.Metadata.Part, r.Work = nil, nil, nil
 	r.Divergences = slices.Clone(p.Divergences)
@@ -92,6 +95,7 @@ func (s *partition) consistent(clusters int) bool {
 func (s *partition) restore(clusters []*incident.Cluster, typed map[string]string) *incident.Partition {
 	p := &s.Results
 	p.Cluster, p.Errors = clusters[s.Cluster], restoreErrors(s.Errors)
+	p.Facts = cmp.Or(p.Facts, &incident.Facts{Missing: true})
 	for _, x := range s.Copies {
 		c := &x.Copy
 		p.Copies = append(p.Copies, c)

@@ -68,6 +68,7 @@ type cluster struct {
 	Brokers     []clusterBroker
 	Relabelled  map[int32]int32
 	ZooKeeper   *zooKeeper
+	Dead        []int32
 }
 
 // zooKeeper holds what the answer needs of Cluster.ZooKeeper.
@@ -83,7 +84,7 @@ type clusterBroker struct {
 }
 
 func saveCluster(cl *incident.Cluster) cluster {
-	saved := cluster{ID: cl.ID, Relabelled: cl.Relabelled}
+	saved := cluster{ID: cl.ID, Relabelled: cl.Relabelled, Dead: cl.Dead}
 	if cl.State != nil {
 		saved.HasMetadata, saved.Source, saved.Features = cl.Metadata != nil, &incident.StateSource{Numbering: cl.Numbering()}, cl.State.Features
 	}
@@ -104,7 +105,7 @@ func saveCluster(cl *incident.Cluster) cluster {
 }
 
 func (c *cluster) restore() *incident.Cluster {
-	cl := &incident.Cluster{ID: c.ID, Relabelled: c.Relabelled, BrokerRefs: map[*logdir.Broker]incident.BrokerRef{}}
+	cl := &incident.Cluster{ID: c.ID, Relabelled: c.Relabelled, Dead: c.Dead, BrokerRefs: map[*logdir.Broker]incident.BrokerRef{}}
 	if c.HasMetadata {
 		cl.Metadata = &kraft.Log{Features: c.Features}
 	}

@@ -102,12 +102,31 @@ func FindLeader(inc *model.Inputs, p *model.Partition) error {
 		r.Why = "the cluster metadata has no leader " + r.Grounds
 		return nil
 	}
+	if next := successorOfDead(p, last); next != nil {
+		r.Why = fmt.Sprintf("the disk of the leader, broker %d, is dead, and it has the longest log of the other in-sync replicas", last.Leader)
+		setLeader(p, next.Broker.ID)
+		return nil
+	}
 	r.Why = fmt.Sprintf("the cluster metadata names it as leader in epoch %d, with ISR %s", last.LeaderEpoch, model.IdList(last.ISR))
 	setLeader(p, last.Leader)
 	if r.LeaderCopy != nil {
 		copiedBeforeElection(p, last)
 	}
 	return nil
+}
+
+// successorOfDead returns the in-sync replica that stands in for a leader whose disk is dead, or nil. A replica
+// that was out of sync cannot, because comparing with it would hide what the dead disk alone had.
+func successorOfDead(p *model.Partition, last *kraft.Change) (longest *model.Copy) {
+	if !slices.Contains(p.Cluster.Dead, last.Leader) {
+		return nil
+	}
+	for _, c := range p.ReadableLive() {
+		if c.Broker.Known && slices.Contains(last.ISR, c.Broker.ID) && (longest == nil || c.Log.LogEndOffset > longest.Log.LogEndOffset) {
+			longest = c
+		}
+	}
+	return longest
 }
 
 // setLeader sets the leader and finds its live replica among the inputs.

@@ -65,7 +65,7 @@ func (j judge) blame(l *model.Loss) {
 // absentMembers returns the crashed brokers whose disks are not among the inputs.
 func (j judge) absentMembers(c *model.Crash) (ids []int32) {
 	for _, p := range c.Processes {
-		if j.cluster.Broker(p.Broker) == nil {
+		if j.cluster.Broker(p.Broker) == nil && !slices.Contains(j.cluster.Dead, p.Broker) {
 			ids = append(ids, p.Broker)
 		}
 	}

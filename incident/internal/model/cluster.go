@@ -25,6 +25,8 @@ type Cluster struct {
 	// Relabelled lists brokers whose disks now carry another node.id. It maps the registered id to the id on the
 	// disk.
 	Relabelled map[int32]int32
+	// Dead are the brokers whose disks are gone for good; see Options.Dead.
+	Dead []int32
 	// Refetching lists the nodes whose own metadata log is missing, or is contradicted by a newer copy. When they
 	// start, they must fetch the metadata from the controllers.
 	Refetching []BrokerRef

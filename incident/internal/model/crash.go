@@ -142,12 +142,27 @@ func (p *Partition) AwaitsStart(l *Loss) bool {
 	if crash != nil && l.Cause == CauseCrash && len(l.AskFor) > 0 {
 		return true
 	}
-	if crash == nil || crash.Shortest == nil || short == nil || l.From == nil || *l.From < short.Log.LogEndOffset {
+	if crash == nil || short == nil || !short.Readable() || l.From == nil {
+		return false
+	}
+	// A power cut can keep the length of a file and lose its last pages. The batches there are damaged, not absent.
+	torn := l.Cause == CauseDamage && *l.From >= unflushedFrom(short.Log)
+	if !torn && (crash.Shortest == nil || *l.From < short.Log.LogEndOffset) {
 		return false
 	}
 	return slices.ContainsFunc(p.ReadableLive(), func(c *Copy) bool {
-		return Continues(c, short) && slices.ContainsFunc(l.Copies, func(r CopyRef) bool { return r.Broker == c.Broker && r.State == replica.Live })
+		return (torn || Continues(c, short)) && slices.ContainsFunc(l.Copies, func(r CopyRef) bool { return r.Broker == c.Broker && r.State == replica.Live })
 	})
+}
+
+// unflushedFrom returns the base offset of the first segment that a start after a crash reads again.
+func unflushedFrom(l *replica.Log) (base int64) {
+	for _, s := range l.Segments {
+		if l.RecoveryPoint != nil && s.BaseOffset <= *l.RecoveryPoint {
+			base = s.BaseOffset
+		}
+	}
+	return base
 }
 
 // LostSoFar returns the losses that have already happened. It leaves out those that will happen

@@ -182,7 +182,7 @@ func AbsentHolders(p *Partition, elected *kraft.Change) []int32 {
 		return nil
 	}
 	ask := func(id int32) {
-		here := p.Cluster.Broker(id) != nil
+		here := p.Cluster.Broker(id) != nil || slices.Contains(p.Cluster.Dead, id)
 		followed := slices.ContainsFunc(p.Changes[i:], func(c kraft.Change) bool { return slices.Contains(c.ISR, id) })
 		if id >= 0 && !here && !followed && !slices.Contains(out, id) {
 			out = append(out, id)

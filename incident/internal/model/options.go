@@ -34,6 +34,8 @@ type Options struct {
 	Acks                  *commitment.AckLog
 	// Stopped says that all brokers were down when they were copied, which their files cannot always show.
 	Stopped bool
+	// Dead are the brokers whose disks are gone for good.
+	Dead []int32
 	// Known lists losses and undetermined partitions that the user has already dealt with. They are not reported
 	// again. It may be nil.
 	Known *knownfile.List

@@ -126,6 +126,9 @@ type Partition struct {
 	Findings []finding.Finding
 	Errors   []logdir.PathError
 
+	// Facts is set by a caller that keeps the partition after its logs are gone, as a shard does. It may be nil.
+	Facts *Facts
+
 	// Dirs lists the partition's directories among the inputs.
 	Dirs []ReplicaDir
 	// Metadata is the partition's entry in the cluster state.

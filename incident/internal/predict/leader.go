@@ -151,7 +151,7 @@ func (w *leaderPrediction) absent(l *model.Leadership) {
 	asked := map[int32]bool{}
 	for _, id := range slices.Concat(l.Replicas, holders, []int32{l.Leader}) {
 		tried := slices.ContainsFunc(w.starts, func(s loadedCopy) bool { return s.copy.Broker.Known && s.copy.Broker.ID == id })
-		if asked[id] || tried || id < 0 {
+		if asked[id] || tried || id < 0 || slices.Contains(w.p.Cluster.Dead, id) {
 			continue
 		}
 		asked[id] = true

@@ -6,20 +6,10 @@ import (
 	"slices"
 
 	"kafsck/incident"
-	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
 	"kafsck/logdir"
 	"kafsck/replica"
 )
-
-// KeepStopped says which brokers must not be started, and why.
-func KeepStopped(a verdict.Advice) string {
-	n := len(a.KeepStopped)
-	truncate := words.If(a.Uncertain, "may truncate", words.Plural(n, "truncates", "truncate"))
-	return fmt.Sprintf("Keep %s stopped%s: %s %s the records that %s %s.", Brokers(a.KeepStopped), words.If(a.Guess, " until the leader is known", ""),
-		words.Plural(n, "if it starts, it", "if they start, they"), truncate, Brokers(a.Leaders), words.Plural(len(a.Leaders), "lacks", "lack"))
-}
 
 // DumpCommand returns the command that prints the first lost records of a partition that a copy still has,
 // together with the others that were lost in the same event. It returns "" if no copy has any.

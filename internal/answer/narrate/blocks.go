@@ -65,7 +65,7 @@ func (b *Blocks) Row(indent int, label, format string, args ...any) {
 	*b = append(*b, Block{Kind: RowBlock, Indent: indent, Label: label, Text: fmt.Sprintf(format, args...)})
 }
 
-// Command appends a command, or other text that must stay on one line, after a label such as "Next: ".
+// Command appends a command, or other text that must stay on one line, after a label.
 func (b *Blocks) Command(indent int, label, command string) {
 	*b = append(*b, Block{Kind: CommandBlock, Indent: indent, Label: label, Text: command})
 }

@@ -160,7 +160,7 @@ func onlyInDeletedFiles(l *incident.Loss) string {
 		}
 		files = append(files, c.File+" of broker "+c.Broker.Name)
 	}
-	return "the lost records are only in " + words.Few(files, 4) + ", which a start deletes. Copy each file first. To restore a file, stop the broker and rename it to .log, unless another segment has the same offsets"
+	return "the lost records are only in " + words.Few(files, 4) + ", which a start deletes. kafsck export --lost saves them"
 }
 
 var (

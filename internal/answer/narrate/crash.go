@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"kafsck/incident"
 	"kafsck/internal/answer/verdict"
@@ -11,7 +12,7 @@ import (
 )
 
 // CrashRisk says why a crash of all in-sync replicas leaves a partition undetermined.
-const CrashRisk = "If a machine went down, its unflushed records are gone. Kafka's files do not show that."
+const CrashRisk = "If a machine went down, its unflushed records are gone, which the files do not show."
 
 // CrashHappened says which brokers crashed, and when.
 func CrashHappened(e *verdict.CrashEvent) string {
@@ -31,21 +32,43 @@ func CrashOfPartition(c *incident.Crash) string {
 // CrashEvidence says which further inputs would show whether the crashes lost records.
 func CrashEvidence(events []verdict.CrashEvent, serverLogs bool) string {
 	var list []string
-	advice := ""
 	if slices.ContainsFunc(events, func(e verdict.CrashEvent) bool { return e.AcksComplete }) {
-		advice = "The acknowledgements are not enough here: they never cover internal topics, and compaction or retention may have removed a record. "
+		return "Acknowledgements never cover internal topics, and compaction or retention may have removed a record."
 	} else if slices.ContainsFunc(events, func(e verdict.CrashEvent) bool { return e.AcksGiven }) {
-		list = append(list, "--acks-complete if the --acks files list every acknowledged record (internal topics stay undetermined)")
+		list = append(list, "--acks-complete (if the --acks files list every acknowledged record)")
 	} else {
-		list = append(list, "--acks FILE with the producers' acknowledgements")
+		list = append(list, "--acks FILE")
 	}
 	if !serverLogs && slices.ContainsFunc(events, func(e verdict.CrashEvent) bool { return e.Open > 0 && !e.Pending }) {
-		list = append(list, "--server-log FILE with the brokers' logs of the restart")
+		list = append(list, "--server-log FILE")
 	}
-	if len(list) > 0 {
-		advice += "Add " + words.Join(list, ", or ") + ". "
+	return words.Join(list, " or ") + " can decide it, and so can the machines' uptime."
+}
+
+// WhatHappened says in a sentence or two what led to the present state. It returns the events that it has named.
+func WhatHappened(c *verdict.Case) (text string, told []verdict.Event) {
+	var sentences []string
+	events := c.Events()
+	if crashes := c.Crashes.List(); len(crashes) > 0 && crashes[0].Pending {
+		e := &crashes[0]
+		who := words.Capital(brokerIDs(e.Brokers()))
+		sentences = append(sentences, who+" crashed"+words.Prefixed(" at ", words.Period(e.FromMs, e.ToMs))+words.If(c.Extension.Needed, ", and their logs differ in length.", "."))
+		told = slices.DeleteFunc(slices.Clone(events), func(e verdict.Event) bool { return e.Cause != incident.CauseCrash })
 	}
-	return advice + "If uptime shows that the machines stayed up, the crash lost nothing."
+	if i := slices.IndexFunc(events, func(e verdict.Event) bool { return e.Cause == incident.CauseUnclean && e.Leader >= 0 }); i >= 0 {
+		told = append(told, events[i])
+		sentences = append(sentences, electedUncleanly(&events[i]))
+		if len(sentences) > 1 && events[i].ToMs < c.Crashes.List()[0].FromMs {
+			slices.Reverse(sentences)
+		}
+	} else if open := c.PassedOver.List(); len(open) > 0 {
+		sentences = append(sentences, electedUncleanly(&open[0]))
+	}
+	return strings.Join(sentences, " "), told
+}
+
+func electedUncleanly(e *verdict.Event) string {
+	return fmt.Sprintf("Broker %d was elected uncleanly in %s%s.", e.Leader, words.Count(e.Partitions, "partition", "partitions"), words.Prefixed(" at ", words.Period(e.FromMs, e.ToMs)))
 }
 
 var settledBy = map[string]string{
@@ -80,12 +103,6 @@ func CrashRemarks(events []verdict.CrashEvent) (out []string) {
 		}
 	}
 	return out
-}
-
-// ExtendFirst says why no broker may start before the replicas have been extended.
-func ExtendFirst(brokers []incident.BrokerRef) string {
-	return "Keep " + Brokers(brokers) + " stopped. Kafka may elect the shortest log, and the others then truncate theirs to match it. " +
-		"First extend every replica to the longest copy with kafsck repair plan. After that, the brokers can start in any order."
 }
 
 func brokerIDs(ids []int32) string {

@@ -87,7 +87,7 @@ func CandidateLoses(topic string, list []incident.Loss) string {
 // ClassSentence returns the headline for one class of the verdict, including its status word but
 // without a full stop.
 func ClassSentence(v *verdict.Case, k verdict.Class) string {
-	text := k.Word() + ": " + v.Headline(k)
+	text := v.Word(k) + ": " + v.Headline(k)
 	if k >= verdict.Repairable {
 		text += heldAndApart(*v.Totals(k))
 	}

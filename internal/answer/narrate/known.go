@@ -1,8 +1,6 @@
 package narrate
 
 import (
-	"strings"
-
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/words"
 )
@@ -14,7 +12,7 @@ func Known(k *verdict.Known) (out Lines) {
 		out.Add("restored", words.Count(k.Restored, "lost record", "lost records")+" in "+partitions(k.RestoredPartitions)+", according to "+words.Some(k.Receipts, 3))
 	}
 	if k.AtRisk.Partitions > 0 {
-		out.Add("at risk", k.AtRisk.Phrase()+" in "+partitions(k.AtRisk.Partitions)+", listed by --known but not gone yet. "+strings.TrimSuffix(ExtendFirst(k.ExtendFirst), "."))
+		out.Add("at risk", k.AtRisk.Phrase()+" in "+partitions(k.AtRisk.Partitions)+", listed by --known but not gone yet")
 	}
 	var facts []string
 	if k.Lost.Partitions > 0 {

@@ -173,7 +173,7 @@ func forkProse(x *incident.Partition, best *incident.Candidacy, f *incident.Foll
 	if f.Otherwise != nil {
 		return s + ", but first try kafsck repair epochs"
 	}
-	return s + fmt.Sprintf(". If the leader is right, stop broker %s, move its directory %s out of the log directory, and start it again. Keep the moved directory: it has the only copy of those records", me, dir)
+	return s + fmt.Sprintf(". If the leader is right, broker %s needs a repair of %s, or has to fetch that partition again. Keep its directory: it has the only copy of those records", me, dir)
 }
 
 // keptRepairable reports whether a repair can restore every range in which a follower differs.

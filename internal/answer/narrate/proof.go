@@ -35,7 +35,7 @@ func LossProof(l *incident.Loss, brief bool) (out Lines) {
 	}
 	switch {
 	case len(l.Copies) == 0 && len(l.AskFor) > 0:
-		out.At(LevelWarning, "still on", "no copy among these inputs. The disk of "+brokerIDs(l.AskFor)+" may have these records: copy it before that broker starts")
+		out.At(LevelWarning, "still on", "no copy among these inputs. The disk of "+brokerIDs(l.AskFor)+" may have these records")
 	case len(l.Copies) == 0:
 		out.Add("still on", "no copy among these inputs")
 	}

@@ -121,7 +121,7 @@ func BelowWatermark(ps *incident.PartitionStart) string {
 	case len(ps.WatermarkHeldBy) > 0:
 	case len(ps.WatermarkCutBy) > 0:
 		return prose + words.Capital(Brokers(ps.WatermarkCutBy)) + " " + words.Plural(len(ps.WatermarkCutBy), "does", "do") +
-			" not keep all of them either. Repair the logs before you start any of these brokers"
+			" not keep all of them either, so the logs need a repair first"
 	default:
 		return prose + "No other replica among these inputs has them"
 	}
@@ -308,7 +308,7 @@ func DirectoryStart(ps *incident.PartitionStart) (out Lines) {
 // none.
 func StartCondition(brokers []*incident.BrokerStart) string {
 	if slices.ContainsFunc(brokers, func(b *incident.BrokerStart) bool { return b.MetadataAbsent }) {
-		return "the controllers still have __cluster_metadata-0, which these inputs lack. If the only controller has lost it, do not start: every partition would be renamed to -stray. kafsck repair plan --rebuild-metadata writes new metadata."
+		return "the controllers still have __cluster_metadata-0, which these inputs lack. If the only controller has lost it, a start renames every partition to -stray. kafsck repair plan --rebuild-metadata writes new metadata."
 	}
 	var refetching []incident.BrokerRef
 	for _, b := range brokers {

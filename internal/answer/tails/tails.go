@@ -203,7 +203,8 @@ func unfenced(cl *incident.Cluster, id int32) bool {
 func absent(p *incident.Partition) (ids []int32) {
 	if last := p.Metadata.Last(); last != nil {
 		for _, id := range last.Replicas {
-			if !slices.ContainsFunc(p.Live(), func(c *incident.Copy) bool { return c.Broker.Known && c.Broker.ID == id }) {
+			given := slices.ContainsFunc(p.Live(), func(c *incident.Copy) bool { return c.Broker.Known && c.Broker.ID == id })
+			if !given && !slices.Contains(p.Cluster.Dead, id) {
 				ids = append(ids, id)
 			}
 		}

@@ -35,9 +35,6 @@ func renderBlock(b *narrate.Block) []string {
 	indent, label := strings.Repeat(" ", b.Indent), visible.Escape(b.Label)
 	switch b.Kind {
 	case narrate.HeadlineBlock:
-		if strings.HasSuffix(label, ":") { // such as "Next:", which is not aligned like a status word
-			return Wrap(label+" ", b.Text)
-		}
 		return Headline(label, b.Text)
 	case narrate.TextBlock:
 		return Wrap(indent, b.Text)

@@ -50,6 +50,8 @@ func SharedWhyUndetermined(p *incident.Partition) string {
 	switch {
 	case leader == nil || p.Ruling.Judged || len(p.Errors) > 0 || slices.ContainsFunc(p.Live(), func(c *incident.Copy) bool { return c.Broker == *leader }):
 		return WhyUndetermined(p)
+	case slices.Contains(p.Cluster.Dead, leader.ID):
+		return "broker " + leader.Name + " was the only in-sync replica, and its disk is dead"
 	case p.Cluster.Broker(leader.ID) != nil:
 		return whyUndetermined(p, "broker "+leader.Name+" is the leader, but its disk has no usable directory of this partition")
 	}
@@ -63,21 +65,22 @@ func whyUndetermined(p *incident.Partition, reason string) string {
 		}
 	}
 	if p.Ruling.Judged && noEligibleCandidate(p) {
-		return fmt.Sprintf("the partition has no leader, and no replica among the inputs is eligible. Electing one may lose records, so add the disk of broker %d", p.Ruling.Eligible[0])
+		return fmt.Sprintf("the partition has no leader, and only broker %d is known to have all committed records", p.Ruling.Eligible[0])
 	}
 	if passed := PassedOver(p); len(passed) > 0 {
-		return reason + ". There was an unclean election, so keep broker " + passed[0].Name + " stopped: it may hold the last copy of records"
+		return reason + ". There was an unclean election, so broker " + passed[0].Name + " may hold the last copy of records"
 	}
 	return reason
 }
 
 // AbsentBrokers returns the brokers that have a replica of p according to the metadata, but are not among the inputs.
+// It leaves out those whose disks are dead, since nobody can add them.
 func AbsentBrokers(p *incident.Partition) []int32 {
 	if p.TopicID == "" || len(p.Changes) == 0 {
 		return nil
 	}
 	return slices.DeleteFunc(slices.Clone(p.Changes[len(p.Changes)-1].Replicas), func(id int32) bool {
 		_, relabelled := p.Cluster.Relabelled[id]
-		return relabelled || p.Cluster.Broker(id) != nil
+		return relabelled || p.Cluster.Broker(id) != nil || slices.Contains(p.Cluster.Dead, id)
 	})
 }

@@ -48,7 +48,7 @@ func Advise(p *incident.Partition) Advice {
 	})}
 	// After a crash, replicas of different lengths are extended even if nothing proves that the extra records
 	// were committed. If --known lists those records, Known.ExtendFirst gives this advice instead.
-	if isExtensible(p) && len(p.Known.Losses) == 0 {
+	if f := FactsOf(p); f.Extend && len(f.Running) == 0 && len(p.Known.Losses) == 0 {
 		for _, c := range p.Live() {
 			a.ExtendFirst = Union(a.ExtendFirst, c.Broker)
 		}

@@ -7,7 +7,6 @@ import (
 
 	"kafsck/finding"
 	"kafsck/incident"
-	"kafsck/internal/base/words"
 	"kafsck/logdir"
 )
 
@@ -23,6 +22,16 @@ type Case struct {
 	Known                    Known
 	Quick                    QuickScope
 	Remains                  Remains
+	Restart                  Restart
+	Seen                     Seen
+	// Written is when the records of Gone were written, as far as that is known.
+	Written incident.Period
+	// PassedOver has the unclean elections whose new leader is not among the inputs.
+	PassedOver Events
+	// UnknownEnd is set if no copy has the records of some loss, and nothing shows where it ends.
+	UnknownEnd bool
+	// History is set if the inputs hold cluster metadata, but no partition.
+	History *History
 	// Crashed is the number of partitions that are undetermined only because of a crash.
 	Crashed int
 	// Unread is the number of paths that could not be read, those of partitions included.
@@ -37,8 +46,7 @@ type Case struct {
 	Requests                 []incident.Undetermined
 
 	replacements []replacement
-	diverges     bool // some replicas have diverged, or may have after an unclean election
-	leaderless   int  // partitions without a leader, except those of class LosesAnyway, which has its own headline
+	headings     headings
 
 	status Status
 	counts [classes]int // the number of findings for Damaged and Warning; of partitions for the other classes
@@ -57,6 +65,7 @@ func Begin(inc *incident.Incident, findings []finding.Finding, failOn finding.Se
 type Coverage struct {
 	OneBroker, Empty bool
 	Quick            QuickScope
+	History          *History
 }
 
 // CoverageOf determines the coverage from the directory listing, without reading any log.
@@ -74,13 +83,13 @@ func CoverageOf(inc *incident.Incident) Coverage {
 	metadata := slices.ContainsFunc(inc.Case.Brokers, func(b *logdir.Broker) bool {
 		return slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return d.Metadata != nil })
 	})
-	return Coverage{OneBroker: len(withData) <= 1, Empty: len(withData) == 0 && !metadata, Quick: QuickScopeOf(inc)}
+	return Coverage{OneBroker: len(withData) <= 1, Empty: len(withData) == 0 && !metadata, Quick: QuickScopeOf(inc), History: HistoryOf(inc)}
 }
 
 // Begin creates a Case that has no partitions yet. It copies the fields of v into the Case, and
 // counts the findings that belong to no partition.
 func (v Coverage) Begin(findings []finding.Finding, failOn finding.Severity) *Case {
-	c := &Case{Question: Question{OneBroker: v.OneBroker, FailOn: failOn}, Empty: v.Empty, Quick: v.Quick}
+	c := &Case{Question: Question{OneBroker: v.OneBroker, FailOn: failOn}, Empty: v.Empty, Quick: v.Quick, History: v.History}
 	c.AddFindings(findings)
 	return c
 }
@@ -91,9 +100,6 @@ func (c *Case) Add(p *incident.Partition) Partition {
 	c.status |= v.Status
 	c.Unread += len(p.Errors)
 	c.counts[v.Leader]++
-	if v.Leader == NoLeader || v.Leader != LosesAnyway && OutageOf(p).Partitions > 0 {
-		c.leaderless++
-	}
 	if len(p.Undetermined) > 0 {
 		c.TornCopies++
 		c.addRequests(p)
@@ -102,13 +108,19 @@ func (c *Case) Add(p *incident.Partition) Partition {
 		}
 	}
 	c.Crashes.Add(p.Cluster, p.Topic, p.Crashes)
-	c.Extension.add(p)
+	facts, advice := FactsOf(p), Advise(p)
+	c.Advice.Add(advice)
+	c.Extension.add(facts)
+	c.Written = c.Written.With(facts.Written)
+	c.Restart.add(p, facts, &advice)
+	c.Seen.add(p)
+	c.PassedOver.addUnjudged(p)
+	c.headings.add(c.Question, p, v)
 	c.Quick.Add(p)
 	if p.OpenCrash() != nil && v.Leader != Undetermined && len(p.Undetermined) == 0 {
 		c.Crashed++
 		c.counts[Undetermined]++
 	}
-	c.diverges = c.diverges || Diverges(p) || len(PassedOver(p)) > 0
 	c.addLosses(p)
 	c.Known.Add(p)
 	c.Remains.Add(p)
@@ -128,7 +140,6 @@ func (c *Case) Add(p *incident.Partition) Partition {
 
 func (c *Case) addLosses(p *incident.Partition) {
 	c.Uncommitted.Add(Total(p.Topic, p.Losses).Uncommitted)
-	c.Advice.Add(Advise(p))
 	for _, part := range Parts(p) {
 		c.counts[part.Class]++
 		c.Totals(part.Class).Add(part.Totals)
@@ -141,6 +152,7 @@ func (c *Case) addLosses(p *incident.Partition) {
 		part.Totals.Add(c.topics[p.Topic])
 		c.topics[p.Topic] = part.Totals
 		for _, l := range part.Losses {
+			c.UnknownEnd = c.UnknownEnd || l.Basis == "trace" && l.To == nil && l.Cause != incident.CauseDamage
 			c.events.Add(p.Cluster, p.Topic, p.Name, l.Cause, l.Election, l)
 		}
 	}
@@ -152,13 +164,15 @@ func (c *Case) AddFindings(list []finding.Finding) {
 	for i := range list {
 		c.counts[c.FindingClass(&list[i])]++
 	}
+	c.headings.addNodeFindings(c.Question, list)
+	c.Restart.addNodeFindings(list)
 }
 
 // Snapshot returns a copy, without events and topics, that another goroutine may read while c
 // keeps growing.
 func (c *Case) Snapshot() Case {
 	s := *c
-	s.events, s.topics = Events{}, nil
+	s.events, s.PassedOver, s.topics = Events{}, Events{}, nil
 	s.Remains.topics = maps.Clone(c.Remains.topics)
 	return s
 }
@@ -228,54 +242,4 @@ func (c *Case) Topics() []Topic {
 	}
 	slices.SortFunc(out, func(a, b Topic) int { return cmp.Or(Compare(b.Totals, a.Totals), cmp.Compare(a.Name, b.Name)) })
 	return out
-}
-
-// Headline returns the sentence that follows the status word, such as "LOST", in the headline of a
-// class.
-func (c *Case) Headline(k Class) string {
-	n, t := c.counts[k], c.Totals(k)
-	records := t.Phrase()
-	if t.Committed.Ranges == 0 {
-		records += ","
-	}
-	if maybe := c.counts[MaybeLost]; k == Lost && maybe > 0 && t.Unproven.Records == 0 {
-		return records + " in " + words.Count(n, "partition", "partitions") + "; " + words.Count(maybe, "more partition", "more partitions") + " may have lost records"
-	}
-	records += " in " + words.Count(t.Partitions, "partition", "partitions")
-	have := words.Count(n, "partition has", "partitions have")
-	switch k {
-	case Lost, MaybeLost:
-		return records
-	case AtRisk:
-		if len(c.Advice.ExtendFirst) > 0 {
-			return records + ": not gone yet, but starting the brokers now can truncate them"
-		}
-		return records + ": not gone yet, but the leader's next start deletes them from its log"
-	case Repairable:
-		return records + ": the leader lacks them, but a repair can restore them from other replicas"
-	case LosesAnyway:
-		return have + " no leader, and electing any of these replicas loses records"
-	case Damaged:
-		return words.Count(n, "finding", "findings")
-	case Differs:
-		return have + " replicas that differ"
-	case NotRead:
-		return words.Count(c.Unread, "path", "paths") + " could not be read, so this answer is incomplete"
-	case Undetermined:
-		if c.Empty {
-			return "these inputs contain no partition directory (such as orders-0) and no cluster metadata"
-		}
-		return "whether anything is lost in " + words.Count(n, "partition", "partitions") + words.If(n == c.Crashed, " whose in-sync replicas all crashed", "")
-	case NoLeader:
-		if c.leaderless > n {
-			return words.Comma(c.leaderless) + " partitions have no leader; in " + words.Comma(n) + " of them, electing the wrong replica would lose records"
-		}
-		return have + " no leader; electing the wrong replica would lose records"
-	case Warning:
-		return words.Count(n, "warning", "warnings") + "; " + c.Quick.Limit(c.Known.NothingLost()+" or damaged")
-	}
-	if c.LossOnly {
-		return c.Quick.Limit(c.Known.NothingLost())
-	}
-	return c.Quick.Limit(c.Known.NothingLost() + ", nothing is damaged")
 }

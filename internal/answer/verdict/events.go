@@ -48,6 +48,22 @@ func (e *Events) Add(cluster *incident.Cluster, topic, partition, cause string, 
 	e.entries = append(e.entries, eventEntry{x, partition})
 }
 
+// addUnjudged records the latest unclean election of a partition, if it passed over a replica among the inputs and
+// the new leader's log is missing.
+func (e *Events) addUnjudged(p *incident.Partition) {
+	for _, c := range slices.Backward(p.Changes) {
+		if c.Unclean && len(PassedOver(p)) > 0 {
+			e.Add(p.Cluster, p.Topic, p.Name, incident.CauseUnclean, &incident.Election{Leader: c.Leader, TimeMs: c.TimeMs, FromSnapshot: c.FromSnapshot})
+			return
+		}
+	}
+}
+
+// Same reports whether two events of one list are the same.
+func (e Event) Same(o Event) bool {
+	return e.Cluster == o.Cluster && e.Cause == o.Cause && e.Leader == o.Leader && e.FromMs == o.FromMs
+}
+
 // AddForks records, for each pair of replicas that diverged, the first unclean election after
 // their last common epoch.
 func (e *Events) AddForks(p *incident.Partition, epochs *incident.Epochs) {

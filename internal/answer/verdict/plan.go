@@ -13,6 +13,8 @@ import (
 type RepairCost struct {
 	// Reported is what kafsck loss reports for the same partitions.
 	Reported Totals
+	// AtRisk is the part of Reported that an extension saves.
+	AtRisk Totals
 	// Dropped is the part of Reported that the plan removes from a replica. A record that is removed
 	// from several replicas counts once.
 	Dropped Totals
@@ -40,6 +42,7 @@ func PlanNeedsAttention(p *repair.Plan) bool { return len(p.Actions) > 0 || p.Fi
 // Add adds the losses of a partition.
 func (c *RepairCost) Add(p *incident.Partition) {
 	c.Reported.Add(Total(p.Topic, p.Losses))
+	c.AtRisk.Add(Total(p.Topic, slices.DeleteFunc(slices.Clone(p.Losses), func(l incident.Loss) bool { return LossClass(p, &l) != AtRisk })))
 	for l := range incident.Pieces(p.Losses) {
 		if !l.Counts() || l.From == nil || l.To == nil || l.Records == nil {
 			continue

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"kafsck/incident"
+	"kafsck/internal/base/words"
 	"kafsck/internal/files/bundle"
 )
 
@@ -51,7 +52,7 @@ func (c *Case) addReplacement(p *incident.Partition, u incident.Undetermined) {
 }
 
 func (r replacement) String() string {
-	line, whole := "on broker "+r.broker+": "+r.command, r.partitions
+	line, whole := r.command, r.partitions
 	if len(whole) > maxRequests {
 		whole = r.topics
 	}
@@ -69,30 +70,35 @@ func (c *Case) CopyAdvice() string {
 	return c.Advice.Wait.BetterCopy()
 }
 
-// CollectAdvice says how to collect what the bundles lack, or returns nothing if they lack nothing. Bundles that
+// Collection is a command that collects what a bundle lacks. Broker is empty if it has to run on every broker.
+type Collection struct{ Broker, Command string }
+
+// Collections says how to collect what the bundles lack, or returns nothing if they lack nothing. Bundles that
 // must be replaced come first, because added detail fits only the bundle that it was requested for.
-func (c *Case) CollectAdvice() (advice string, commands []string) {
+func (c *Case) Collections() (advice string, list []Collection) {
 	switch {
 	case len(c.replacements) > 0:
-		advice = "To find out, collect again, and replace all earlier bundles of these brokers with the new ones."
 		for _, r := range c.replacements {
-			commands = append(commands, r.String())
+			list = append(list, Collection{r.broker, r.String()})
 		}
-	case c.Extension.LacksTails():
-		return "", nil // collect --tails fetches that detail too
-	case c.RequestCount > len(c.Requests):
-		advice = "To find out, run this again with --json > verdict.jsonl and copy that file to the brokers. Run the command below there, and put the new bundles next to the first ones."
-		commands = []string{"on each broker: kafsck collect LOGDIR... --missing verdict.jsonl --out $(hostname).detail.kafsck"}
-	case c.RequestCount > 0:
-		advice = "To find out, run the commands below and put the new bundles next to the first ones."
-		for _, u := range c.Requests {
-			commands = append(commands, "on broker "+u.Broker.Name+": "+u.Collect)
-		}
-	default:
+		return "Collect again, and replace all earlier bundles of the broker with the new one.", list
+	case c.Extension.LacksTails(), c.RequestCount == 0: // collect --tails fetches that detail too
 		return "", nil
+	case c.RequestCount > len(c.Requests):
+		return "Run this again with --json > verdict.jsonl and copy that file to the brokers. Collect there what it lists, and put the new bundles next to the first ones.",
+			[]Collection{{Command: "kafsck collect LOGDIR... --missing verdict.jsonl --out $(hostname).detail.kafsck"}}
 	}
-	if c.diverges {
-		advice += " Until then, do not start any stopped broker: it may hold the last copy of some records."
+	for _, u := range c.Requests {
+		list = append(list, Collection{u.Broker.Name, u.Collect})
+	}
+	return "Collect the missing detail, and put the new bundle next to the first ones.", list
+}
+
+// CollectAdvice is Collections with each command as a line of text.
+func (c *Case) CollectAdvice() (advice string, commands []string) {
+	advice, list := c.Collections()
+	for _, x := range list {
+		commands = append(commands, words.If(x.Broker == "", "on each broker", "on broker "+x.Broker)+": "+x.Command)
 	}
 	return advice, commands
 }

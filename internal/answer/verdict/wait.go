@@ -2,7 +2,6 @@ package verdict
 
 import (
 	"slices"
-	"strconv"
 
 	"kafsck/incident"
 )
@@ -111,21 +110,6 @@ func (w Wait) Given(copies []incident.HotCopy, controller bool) Wait {
 	return w
 }
 
-// WaitBeforeSteps returns a stricter Wait, for a procedure that starts brokers because of other partitions. Such a
-// procedure must not start a broker whose replica cannot be judged, or a missing broker that may hold lost
-// records.
-func WaitBeforeSteps(p *incident.Partition) (w Wait) {
-	absent := AbsentBrokers(p)
-	if leader := p.Ruling.Leader; !p.Ruling.Judged && leader != nil && slices.Contains(absent, leader.ID) {
-		for _, c := range p.Live() {
-			w.Add(Wait{Disks: among(absent, leader.ID), KeepStopped: []incident.BrokerRef{c.Broker}})
-		}
-	}
-	holders := absentHolders(p, absent)
-	w.Add(Wait{Disks: holders, KeepStopped: holders})
-	return w
-}
-
 func absentHolders(p *incident.Partition, absent []int32) (out []incident.BrokerRef) {
 	for i := range p.Losses {
 		if l := &p.Losses[i]; l.Counts() {
@@ -139,7 +123,7 @@ func absentHolders(p *incident.Partition, absent []int32) (out []incident.Broker
 func among(absent []int32, ids ...int32) (out []incident.BrokerRef) {
 	for _, id := range ids {
 		if slices.Contains(absent, id) {
-			out = Union(out, incident.BrokerRef{ID: id, Known: true, Name: strconv.Itoa(int(id))})
+			out = Union(out, BrokerRefs(id)...)
 		}
 	}
 	return out

@@ -19,6 +19,13 @@ func TestLayout(t *testing.T) {
 	for _, line := range product.check(tree) {
 		t.Error(line)
 	}
+	for _, p := range tree.packages {
+		for _, f := range p.files {
+			for _, line := range adviceIn(tree, f) {
+				t.Error(line + ": only the runbook says what to do next, or to start or stop a broker")
+			}
+		}
+	}
 }
 
 // TestViolationsAreFound runs the same check over a small module in which

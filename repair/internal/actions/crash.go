@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"kafsck/incident"
+	"kafsck/internal/admin/kafkacmd"
 	"kafsck/internal/answer/tails"
 	"kafsck/internal/base/words"
 	"kafsck/repair/internal/opentxn"
@@ -60,7 +61,7 @@ func (b *builder) noteCrash(p *incident.Partition) (wait bool) {
 			}
 		}
 	}
-	b.noteSkippingGroups(p)
+	b.noteSkippingGroups(p, x.End)
 	if wait {
 		c.waiting = append(c.waiting, p)
 	}
@@ -93,13 +94,19 @@ func (b *builder) noteRunning(p *incident.Partition) {
 }
 
 // noteSkippingGroups records the groups that would skip records of the extended log.
-func (b *builder) noteSkippingGroups(p *incident.Partition) {
+func (b *builder) noteSkippingGroups(p *incident.Partition, end int64) {
 	groups := b.inc.Groups(b.Ctx)
 	readers := groups.ReadersOf(p, nil, nil)
 	for _, c := range groups.PositionsIn(p) {
 		at := incident.GroupPosition{Commit: c, Meeting: readers.Meet(&c)}
 		if offset, needed := at.Reset(); needed && offset <= c.Offset {
 			b.crash.groups[c.Group] = true
+			// A damaged batch at the end of the longest log is not in the result.
+			reset := plan.GroupReset{Group: c.Group, Share: c.Share, Topic: p.Topic, Partition: p.Number, Offset: min(offset, end)}
+			if c.Share && !p.Cluster.Has(kafkacmd.ShareResetToOffset) {
+				reset.ToTimeMs = &at.Meeting.ResetMs
+			}
+			b.Plan.AfterCrash.Resets = append(b.Plan.AfterCrash.Resets, reset)
 		}
 	}
 }

@@ -17,6 +17,19 @@ type AfterCrash struct {
 	StaleIDs     []StaleID    `json:"staleIds,omitempty"`
 	// Groups would skip records, because they had read beyond the end of an extended log.
 	Groups []string `json:"groups,omitempty"`
+	// Resets are the positions that those groups have to be moved back to.
+	Resets []GroupReset `json:"resets,omitempty"`
+}
+
+// GroupReset is the new position of a group in one partition.
+type GroupReset struct {
+	Group     string `json:"group"`
+	Share     bool   `json:"share,omitempty"`
+	Topic     string `json:"topic"`
+	Partition int32  `json:"partition"`
+	Offset    int64  `json:"offset"`
+	// ToTimeMs replaces Offset for a share group before Kafka 4.4, which can only be reset to a time.
+	ToTimeMs *int64 `json:"toTimeMs,omitempty"`
 }
 
 // MissingTail is the offsets [From, To) at the end of a partition.

@@ -5,6 +5,7 @@ import (
 	"path"
 	"time"
 
+	"kafsck/internal/base/steps"
 	"kafsck/manifest"
 )
 
@@ -56,6 +57,8 @@ type Plan struct {
 	Adopted *Adopted `json:"adopted,omitempty"`
 	// Rebuilt is set if the plan writes new cluster metadata.
 	Rebuilt *Rebuilt `json:"rebuilt,omitempty"`
+	// Steps are what remains to be done once all actions have been applied.
+	Steps steps.List `json:"steps,omitempty"`
 	// Cost is an estimate for a repair in place, with all actions confirmed.
 	Cost *Cost `json:"cost,omitempty"`
 	// Patch is set if this is the part of a plan that travels to one broker.

@@ -8,6 +8,8 @@ import (
 
 	"kafsck/incident"
 	"kafsck/internal/admin/kafkacmd"
+	"kafsck/internal/answer/runbook"
+	"kafsck/internal/base/steps"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/report/internal/page"
@@ -111,56 +113,45 @@ func (t *Groups) Files() map[string]string {
 	return files
 }
 
-// next returns the resets and the command to go on with.
-func (t *Groups) next() []string {
-	resets := t.resets()
-	var out []string
-	last := t.nextCommand()
-	if len(resets) > 0 {
-		out = append([]string{""}, page.Wrap("", t.resetAdvice(resets))...)
-		commands := printedResets(resets)
-		switch {
-		case t.Out != "":
-			last = visible.Command("bash", filepath.Join(t.Out, resetScript), kafkacmd.Broker)
-		case commands == nil:
-			out = append(out, "There are too many resets to print. The next command writes them to a script.")
-			last = t.Paths.Again("groups", "--out", filepath.Join(t.Paths.OutDir, "resets"))
-		case last == "":
-			last, commands = commands[len(commands)-1], commands[:len(commands)-1]
-			fallthrough
-		default:
-			for _, c := range commands {
-				out = append(out, "  "+c)
-			}
-		}
-	}
-	return append(out, page.NextSteps(last)...)
-}
-
-// printedResets are the shell commands of all resets; nil if they are too many to print.
-func printedResets(resets []groupReset) (out []string) {
+// Steps returns the resets, within the runbook of the partitions that the groups read.
+func (t *Groups) Steps() steps.List {
+	state, resets := page.State(t.Paths, t.Scope, "groups"), t.resets()
 	positions := 0
 	for i, r := range resets {
-		if positions += len(r.positions); i >= shownResetGroups || positions > shownResetLines {
-			return nil
-		}
-		commands, lines := r.commands(resetFile(i))
+		positions += len(r.positions)
+		var line []string
+		commands, lines := r.commands(state.Out(resetFile(i)))
 		if len(lines) > 0 {
-			out = append(out, `printf '%s\n' `+visible.Command(lines...)+" > "+resetFile(i))
+			line = append(line, `printf '%s\n' `+visible.Command(lines...)+" > "+visible.Word(state.Out(resetFile(i))))
 		}
 		for _, c := range commands {
-			out = append(out, visible.Command(c...))
+			line = append(line, visible.Command(c...))
 		}
+		state.Resets = append(state.Resets, runbook.ResetStep("group "+r.group.ID, line, i == 0))
 	}
-	return out
+	switch {
+	case len(resets) == 0:
+	case t.Out != "":
+		state.Resets = steps.List{runbook.ResetStep("the groups", []string{visible.Command("bash", filepath.Join(t.Out, resetScript), kafkacmd.Broker)}, true)}
+	case len(resets) > shownResetGroups || positions > shownResetLines:
+		state.Resets = steps.List{runbook.Inspect("There are too many resets to print. Write them to a script.", state.Again("groups", "--out", state.Out("resets")))}
+		state.Resets[0].Continues = true
+	}
+	return runbook.ForGroups(state, t.blocked())
 }
 
-// resetAdvice says when to reset, and what it costs.
+// next returns what the resets cost, and the steps.
+func (t *Groups) next() (out []string) {
+	if resets := t.resets(); len(resets) > 0 {
+		out = append([]string{""}, page.Wrap("", t.resetAdvice(resets))...)
+	}
+	return append(out, t.Steps().Lines(page.ShowsAll(t.Paths))...)
+}
+
+// resetAdvice says what the resets cost.
 func (t *Groups) resetAdvice(resets []groupReset) string {
-	var names []string
 	var back, twice, dropped int64
 	for _, r := range resets {
-		names = append(names, visible.Escape(r.group.ID))
 		for _, p := range r.positions {
 			offset, _ := p.Reset()
 			if dropped += max(offset-p.Offset, 0); offset <= p.Offset {
@@ -171,8 +162,7 @@ func (t *Groups) resetAdvice(resets []groupReset) string {
 			}
 		}
 	}
-	s := fmt.Sprintf("Reset %s %s while the brokers are running and all %s consumers are stopped, and start the consumers only afterwards. Kafka refuses to reset an active group.",
-		words.Plural(len(names), "group", "groups"), words.Some(names, 3), words.Plural(len(names), "its", "their"))
+	s := "Kafka resets a group only while the brokers are running and its consumers are stopped."
 	if _, n := t.result().Where(func(m *incident.Meeting) bool { return m.BeyondShortest }); n > 0 {
 		s += " These offsets are valid only after the replicas have been extended. If the brokers start without that, copy their disks again and repeat this command."
 	}
@@ -194,41 +184,11 @@ func (t *Groups) resetAdvice(resets []groupReset) string {
 	return s
 }
 
-// nextCommand is the kafsck command that deals with the worst cause; "" if there is none.
-func (t *Groups) nextCommand() string {
-	var leader, damage, hanging string
-	lost, extend := len(t.Gaps) > 0, false
-	for _, v := range t.Views {
-		lost = lost || v.Count(func(m *incident.Meeting) bool { return m.ReadLost() || m.HistoryGone }) > 0
-		if v.Count((*incident.Meeting).Affected) == 0 {
-			continue
-		}
-		for p := range v.Positions() {
-			switch m, name := &p.Meeting, PartitionName(p.Topic, p.Partition); {
-			case m.BeyondShortest:
-				extend = true
-			case m.Harmful() && !m.Settled():
-				leader = name
-			case m.Stop.Cause == incident.StopTransaction:
-				hanging = name
-			case m.Stop.Cause == incident.StopDamage:
-				if _, reset := p.Reset(); !reset {
-					damage = name
-				}
-			}
-		}
-	}
-	switch {
-	case extend:
-		return t.Paths.Again("repair", "plan", "--out", filepath.Join(t.Paths.OutDir, "plan.json"))
-	case leader != "":
-		return t.Paths.Again("predict", "leader", "--partition", leader)
-	case hanging != "":
-		return t.Paths.Again("txns", "--partition", hanging)
-	case damage != "":
-		return t.Paths.Again("", "--partition", damage)
-	case lost:
-		return t.Paths.Again("loss")
-	}
-	return ""
+// blocked reports whether a group is harmed by something that no reset cures.
+func (t *Groups) blocked() bool {
+	return len(t.Gaps) > 0 || slices.ContainsFunc(t.Views, func(v *incident.GroupView) bool {
+		return v.Count(func(m *incident.Meeting) bool {
+			return m.ReadLost() || m.HistoryGone || m.BeyondShortest || m.Harmful() && !m.Settled() || m.Stop.Cause != ""
+		}) > 0
+	})
 }

@@ -10,6 +10,7 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/admin/kafkacmd"
 	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/runbook"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/replica"
@@ -411,7 +412,7 @@ func (t *Txns) Print(w io.Writer) error {
 	}
 	out = append(append(out, page.CheckedLine(t.Scope)), hint...)
 	if t.missing+t.contrary > 0 {
-		out = append(out, "Next: "+t.Paths.Again("diff"))
+		out = append(out, runbook.ToVerdict(page.Commands(t.Paths)).Lines(false)...)
 	}
 	return page.Write(w, out)
 }

@@ -27,7 +27,6 @@ type Check struct {
 
 	groups   []*checkGroup
 	index    map[checkKey]*checkGroup
-	plan     verdict.PlanHint
 	errors   []string
 	losses   verdict.Case
 	topics   page.TopicTable
@@ -107,7 +106,6 @@ func (t *Check) Findings(label string, list []finding.Finding) {
 			t.groups = append(t.groups, g)
 		}
 		g.n++
-		t.plan.Add(&f)
 		t.counts[f.Severity]++
 		if len(g.shown) < maxShown(f.Severity) || page.ShowsAll(t.Paths) || page.ShowsDetail(t.Paths) && f.Severity > finding.Note {
 			g.shown = append(g.shown, checkItem{cmp.Or(label, visible.Escape(f.At.Partition)), f})
@@ -135,14 +133,9 @@ func (t *Check) Print(w io.Writer) error {
 	}
 	lines = append(lines, t.foldedNotes()...)
 	bottom := slices.Concat(page.FirstSentences(t.Paths, "note     ", t.notes), []string{""}, t.footer())
-	step, alternative := planCommand(&t.plan, t.Paths)
-	if step == "" && t.counts[finding.Loss] == 0 && t.losses.Class() >= verdict.MaybeLost {
-		step = t.Paths.Again("loss")
-	}
-	next := append(page.NextSteps(step), alternative...)
+	next := page.StepLines(t.Paths, t.Scope, "check")
 	lines = slices.Concat(top, lines, bottom, next)
 	if page.ShouldFold(t.Paths, t.affected, lines) {
-		next = append(page.NextSteps(page.ExportCommand(t.Paths, t.losses.Gone), step), alternative...)
 		lines = slices.Concat(top, t.summary(), bottom, page.UnfoldHint(t.Paths, t.topics.Example(), "check"), next)
 	}
 	return page.Write(w, lines)
@@ -173,7 +166,7 @@ func (t *Check) summary() []string {
 			out = append(out, page.Wrap(fmt.Sprintf("%-*s", checkIndent, severityWords[severity]), words.Some(codes, page.FoldedRows))...)
 		}
 	}
-	return slices.Concat(out, t.foldedNotes(), page.LossPointer(&t.losses), page.AdviceLines("", t.losses.Advice, false))
+	return slices.Concat(out, t.foldedNotes(), page.LossPointer(&t.losses))
 }
 
 // maxListedNotes is the most notes that are listed with their places. A healthy cluster has hundreds.
@@ -464,27 +457,4 @@ func (t *Check) has(code finding.Code) bool {
 // large.
 func (t *Check) undecoded() bool {
 	return slices.ContainsFunc(t.groups, func(g *checkGroup) bool { return check.Has(g.key.code, check.Undecoded) })
-}
-
-const salvageInstead = "or, to combine several damaged replicas into one log: "
-
-// planCommand returns the command that plans a repair, or "" if a plan would be empty. alternative offers a salvage
-// salvage where that may do better.
-func planCommand(h *verdict.PlanHint, p *page.Paths) (command string, alternative []string) {
-	switch {
-	case p.Again == nil:
-		return "", nil
-	case !h.Planned && h.Listed:
-		return p.Again("predict", "start") + " (no plan can fill the gaps in gaps.json)", nil
-	case !h.Planned:
-		return "", nil
-	}
-	verb := []string{"plan"}
-	if h.Records {
-		verb = append(verb, "--level", "records")
-	}
-	if h.Salvage {
-		alternative = []string{"      " + salvageInstead + p.Again("salvage")}
-	}
-	return p.Again("repair", append(verb, "--out", "plan.json")...), alternative
 }

@@ -79,7 +79,7 @@ func TestCheckOrder(t *testing.T) {
 }
 
 // One finding about many places shows some of each log, says how many more there are and how to see
-// them, and who has them whole; what a plan mends leads to it.
+// them, and who has them intact.
 func TestCheckPlaces(t *testing.T) {
 	c := &Check{Level: page.LevelBatches}
 	for i := range 2 {
@@ -94,14 +94,10 @@ func TestCheckPlaces(t *testing.T) {
 	}
 	got := checkText(t, c)
 	for _, want := range []string{"x.log position 3\n           … and 16 more: kafsck check x lists 16 of the 20\n           offsets 0–159: intact on broker 3\n",
-		"x.log position 1\n           … and 18 more: kafsck check x lists 16 of the 20\n           offsets 0–159: intact on broker 4\n",
-		"\nNext: kafsck repair x\n      or, to combine several damaged replicas into one log: kafsck salvage x\n"} {
+		"x.log position 1\n           … and 18 more: kafsck check x lists 16 of the 20\n           offsets 0–159: intact on broker 4\n"} {
 		if !strings.Contains(got, want) {
 			t.Errorf("%q is missing:\n%s", want, got)
 		}
-	}
-	if !strings.HasSuffix(got, "kafsck salvage x\n") {
-		t.Errorf("the next command is not the last line:\n%s", got)
 	}
 }
 

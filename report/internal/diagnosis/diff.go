@@ -274,7 +274,7 @@ func (t *Diff) Print(w io.Writer) error {
 		out = append(out, page.AllClear(t.Scope, "OK     ", "the replicas agree")...)
 	}
 	if t.uneven > 0 {
-		say("UNEVEN ", "a crash has left replicas of different lengths in %s. Run kafsck loss before you start any broker", words.Count(t.uneven, "partition", "partitions"))
+		say("UNEVEN ", "a crash has left replicas of different lengths in %s", words.Count(t.uneven, "partition", "partitions"))
 	}
 	if t.unknown > 0 {
 		say("UNDETERMINED ", "%s cannot be compared, because the leader's log is missing", words.Count(t.unknown, "partition", "partitions"))
@@ -284,15 +284,9 @@ func (t *Diff) Print(w io.Writer) error {
 	}
 	out = append(out, page.TornHeadline(&t.verdict)...)
 	bottom := slices.Concat([]string{""}, page.LimitLines(t.Scope), []string{page.CheckedLine(t.Scope)})
-	var next []string
-	if t.differ+t.uneven > 0 {
-		next = page.NextSteps(t.Paths.Again("loss"))
-	}
+	next := page.StepLines(t.Paths, t.Scope, "diff")
 	text := slices.Concat(out, t.details(), bottom, next)
 	if page.ShouldFold(t.Paths, len(t.blocks)+len(t.normal), text) {
-		if export := page.ExportCommand(t.Paths, t.verdict.Missing()); export != "" && t.uneven == 0 {
-			next = page.NextSteps(export)
-		}
 		text = slices.Concat(out, t.summary(), bottom, page.UnfoldHint(t.Paths, t.topics.Example(), "diff"), next)
 	}
 	return page.Write(w, text)

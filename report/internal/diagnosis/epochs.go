@@ -9,7 +9,9 @@ import (
 
 	"kafsck/epoch"
 	"kafsck/incident"
+	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/steps"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/replica"
@@ -376,22 +378,13 @@ func (t *Epochs) Print(w io.Writer) error {
 		say("", "%s messages of format 0 or 1. Those have no leader epoch, so they cannot be checked.", words.Count(t.legacy, "partition holds", "partitions hold"))
 	}
 	out = append(out, page.CheckedLine(t.Scope))
-	var next []string
-	switch {
-	case t.repair:
-		next = []string{t.Paths.Again("repair", "epochs", "--out", "DIR")}
-	case t.defects+t.parted+t.suspect > 0:
-		next = []string{t.Paths.Again("diff")}
+	var next steps.List
+	if t.defects+t.parted+t.suspect > 0 || t.repair {
+		next = runbook.ToVerdict(page.Commands(t.Paths))
 	}
-	if !t.All && page.ShouldFold(t.Paths, len(t.blocks), slices.Concat(out, next)) {
+	if !t.All && page.ShouldFold(t.Paths, len(t.blocks), slices.Concat(out, next.Lines(false))) {
 		out = slices.Concat(out[:headlines], page.EventRows(t.Paths, t.events.List()), t.topics.Lines("PROBLEM"), out[bottom:], page.UnfoldHint(t.Paths, t.topics.Example(), "epochs"))
-		if t.parted > 0 {
-			next = slices.Insert(next, 0, t.Paths.Again("loss"))
-			if !t.repair {
-				next = next[:1]
-			}
-		}
 	}
-	out = append(out, page.NextSteps(next...)...)
+	out = append(out, next.Lines(false)...)
 	return page.Write(w, out)
 }

@@ -83,8 +83,8 @@ func TestHotCopyIsSaidOnce(t *testing.T) {
 	}
 	for _, text := range printAll(t, &page.Scope{HotCopies: []incident.HotCopy{{Broker: brokerOne, FromMs: 1000, ToMs: 9000, Proved: true}}}, partitions) {
 		flat := strings.Join(strings.Fields(text), " ")
-		if !strings.HasPrefix(flat, "UNDETERMINED whether anything is lost in 50 partitions") || strings.Count(flat, "snapshot of its volume") != 1 ||
-			strings.Count(flat, "copied while running (1970-01-01 00:00:01–00:00:09Z)") != 1 {
+		if !strings.HasPrefix(flat, "UNDETERMINED whether anything is lost in 50 partitions") || strings.Count(flat, "from snapshots of their volumes") != 1 ||
+			strings.Count(strings.ToLower(flat), "records written during the copy were not judged") != 1 {
 			t.Error(text)
 		}
 	}

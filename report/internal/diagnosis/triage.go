@@ -5,133 +5,155 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 
-	"kafsck/commitment"
+	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/terminal"
 	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/visible"
+	"kafsck/internal/base/steps"
 	"kafsck/internal/base/words"
 	"kafsck/report/internal/page"
 )
 
-// maxLines is what fits on a small terminal. A loss in several partitions and a hot copy get more.
-const maxLines = 20
+// verdictLines is the height of the screen that a verdict must fit.
+const verdictLines = 24
 
 // Print writes the verdict. bits is its exit code.
 func (t *Triage) Print(w io.Writer, bits int) error {
-	v := &t.verdict
+	return page.Write(w, t.sheet(verdictLines, bits).lines())
+}
+
+// headlines returns the classes that get a headline. Warnings that do not affect the exit code follow an OK.
+func (t *Triage) headlines(bits int) []verdict.Class {
+	if t.verdict.Class() == verdict.Warning && bits == 0 {
+		return []verdict.Class{verdict.OK, verdict.Warning}
+	}
+	return t.verdict.Headlines()
+}
+
+// sheet arranges the results, after the last partition.
+func (t *Triage) sheet(room, bits int) *sheet {
 	t.finish()
-	var top, bottom []string
-	switch class := v.Class(); {
-	case v.Known.AtRisk.Partitions > 0: // no all-clear while a start can still lose records
-	case class <= verdict.Warning && bits == 0:
-		top = append(page.Headline(t.Scope.Quick.Word(verdict.OK.Word()), t.allClear()), t.conditionLines()...)
-	case class <= verdict.NoLeader && t.Scope.Divergences == 0:
-		bottom = append(page.Headline("", "Apart from that: "+t.allClear()), t.conditionLines()...)
+	v, verb := &t.verdict, words.If(t.verdict.LossOnly, "loss", "")
+	s := &sheet{paths: t.Paths, room: room, steps: page.Steps(t.Paths, t.Scope, verb), bottom: t.footer()}
+	var told []verdict.Event
+	if word, brokers := runbook.Warning(s.steps); word != "" {
+		story, events := narrate.WhatHappened(v)
+		s.top, told = steps.Wrap(word+" ", brokers+"."+words.Prefixed(" ", story)), events
 	}
-	summary, items := t.summary()
-	summary, items = t.atRiskSummary(summary, items)
-	if advice := page.AdviceLines("", v.Advice, page.ShowsAll(t.Paths)); len(summary) > 0 && !page.ShowsDetail(t.Paths) && len(v.Advice.ExtendFirst) == 0 {
-		summary = append(summary, advice...) // keep the advice next to the loss
-	} else {
-		bottom = append(bottom, advice...)
+	for _, k := range t.headlines(bits) {
+		switch items := t.itemsOf(k); {
+		case k == verdict.OK && len(v.Remains.Deleted()) > 0 && !v.NotCompared(): // the next section says what is gone
+		case k == verdict.OK:
+			s.top = append(append(s.top, headline(v.Word(k), v.Headline(k))...), t.conditionLines()...)
+		case k == verdict.Damaged || k == verdict.Warning:
+			s.sections = append(s.sections, grouped(items)...)
+		case len(items) == 1 && !items[0].crashOnly:
+			s.sections = append(s.sections, section{items: items})
+		default:
+			s.sections = append(s.sections, section{word: v.Word(k), headline: v.Headline(k), summary: t.summary(k, items, told, s.top != nil), items: items})
+		}
 	}
-	crashes := page.CrashLines(t.Paths, &v.Crashes)
-	if v.Class() == verdict.Undetermined && v.OnlyCrashed() { // nothing is worse, so they come first
-		top, crashes = append(top, crashes...), nil
+	if v.Class() == verdict.Warning && bits != 0 {
+		s.bottom = slices.Concat(headline(words.If(v.NotCompared(), v.Word(verdict.OK), ""), "Apart from that: "+v.Headline(verdict.OK)), t.conditionLines(), s.bottom)
 	}
-	advised := len(bottom)
-	bottom = slices.Concat(bottom, page.BetterCopy(v), t.footer(), terminal.Render(t.next()))
-	// On a narrow terminal the same text takes more lines.
-	budget := max(maxLines, maxLines*words.DefaultWidth/words.Width())
-	if len(summary) > 0 || len(t.Scope.HotCopies) > 0 || v.Crashes.Open() {
-		budget += maxLines / 2 // their advice must not crowd out other headlines
+	s.sections = slices.Concat(s.sections, t.removedTopics(), grouped(t.itemsOf(verdict.OK)))
+	if len(t.items) > 0 && t.Paths.Again != nil {
+		s.details = []string{"Details: add --full, or --partition " + cmp.Or(t.items[0].partition, "NAME")}
 	}
-	lines := slices.Concat(top, summary, t.fit(items, budget-len(top)-page.LineCount(bottom)), crashes, bottom[:advised], terminal.Render(t.wayBack().TopicBlocks()), bottom[advised:])
-	return page.Write(w, lines)
+	return s
 }
 
 // finish completes the verdict after the last partition, and sorts the items worst first.
 func (t *Triage) finish() {
 	v := &t.verdict
-	if empty := t.Scope.Partitions == 0 && t.Scope.MetadataLogs == 0; empty && !v.Empty {
-		v.Empty = true
-		t.items = append(t.items, item{class: verdict.Undetermined, prose: v.Headline(verdict.Undetermined), next: t.Paths.Again("check")})
-	}
+	v.Empty = v.Empty || t.Scope.Partitions == 0 && t.Scope.MetadataLogs == 0 && len(t.items) == 0
+	v.History, v.Quick = t.Scope.History, t.Scope.Quick
 	slices.SortStableFunc(t.items, func(a, b item) int {
 		return cmp.Or(cmp.Compare(b.class, a.class), verdict.Compare(b.totals, a.totals))
 	})
+	if !v.ListsPlanned() && !page.ShowsDetail(t.Paths) {
+		t.items = slices.DeleteFunc(t.items, func(it item) bool { return t.planned[it.group] })
+	}
 }
 
-// summary reports a loss in several partitions by event, and returns the items left to show.
-func (t *Triage) summary() (lines []string, rest []item) {
-	n := t.verdict.Gone.Partitions // their items come first
-	if n < 2 {
-		return nil, t.items
-	}
-	lines = page.LossSummary(t.Paths, &t.verdict)
-	switch {
-	case page.ShowsDetail(t.Paths):
-		return append(lines, page.LossTable(t.Paths, &t.verdict)...), t.items
-	case n > page.FewPartitions:
-		return append(lines, page.LossTable(t.Paths, &t.verdict)...), t.items[n:]
-	}
-	for i := range t.items[:n] {
-		lines = append(lines, page.Wrap(page.BodyPad, t.items[i].short)...)
-	}
-	return lines, t.items[n:]
+// itemsOf returns the items below the headline of a class. Lost and MaybeLost share one.
+func (t *Triage) itemsOf(k verdict.Class) []item {
+	return slices.DeleteFunc(slices.Clone(t.items), func(it item) bool { return min(it.class, verdict.MaybeLost) != min(k, verdict.MaybeLost) })
 }
 
-// atRiskSummary replaces the items of several partitions at risk after a crash with one summary.
-func (t *Triage) atRiskSummary(lines []string, items []item) ([]string, []item) {
+// summary returns the rows that hold for all partitions of a class. It leaves out what the first line has said.
+func (t *Triage) summary(k verdict.Class, items []item, told []verdict.Event, opened bool) (rows [][]string) {
 	v := &t.verdict
-	if len(v.Advice.ExtendFirst) == 0 || v.AtRisk.Partitions < 2 || page.ShowsDetail(t.Paths) {
-		return lines, items
-	}
-	var topics page.Tallies
-	items = slices.DeleteFunc(slices.Clone(items), func(it item) bool {
-		if it.class == verdict.AtRisk {
-			topics.Add(it.topic)
+	add := func(label, text string) {
+		if text != "" {
+			rows = append(rows, labelRow(label, text))
 		}
-		return it.class == verdict.AtRisk
-	})
-	return slices.Concat(lines, page.CaseHeadline(v, verdict.AtRisk), page.LabelRow(page.BodyIndent, "topics", topics.String()),
-		page.LabelRow(page.BodyIndent, "recoverable", page.RecoverableProse(v.AtRisk))), items
-}
-
-// allClear returns the sentence of an OK, with its limits.
-func (t *Triage) allClear() string {
-	said := t.Scope.Known.NothingLost() + ", nothing is damaged"
-	if len(t.Scope.Absent) > 0 {
-		said = t.Scope.Known.NothingLost() + " as far as these inputs show, nothing is damaged"
+	}
+	crashes := slices.DeleteFunc(v.Crashes.List(), func(e verdict.CrashEvent) bool { return e.Open == 0 })
+	if i := slices.IndexFunc(items, func(it item) bool { return it.class == verdict.Undetermined && !it.crashOnly }); i >= 0 && len(items) > page.FewPartitions {
+		add("for example", items[i].short)
 	}
 	switch {
-	case t.Scope.Partitions == 0:
-		return "cluster metadata only (" + words.Count(t.Scope.MetadataLogs, "metadata log", "metadata logs") + "): it is intact. No partition is among these inputs, so no records were checked"
-	case t.Scope.Known.Any():
-	case t.Scope.Removed == t.Scope.Partitions:
-	case t.Scope.Compared == 0:
-		said = "nothing is damaged; these inputs have only one replica of each partition, so nothing was compared"
-	case t.Scope.Compared < t.Scope.Partitions-t.Scope.Removed:
-		said += fmt.Sprintf(", and the replicas agree (%s had only one replica among these inputs)", words.Count(t.Scope.Partitions-t.Scope.Removed-t.Scope.Compared, "partition", "partitions"))
-	default:
-		said += ", and the replicas agree"
+	case k == verdict.Undetermined && len(crashes) > 0:
+		if !opened || !crashes[0].Pending {
+			add("crash", narrate.CrashHappened(&crashes[0])+words.If(len(crashes) > 1, "; "+words.Count(len(crashes)-1, "earlier crash", "earlier crashes")+" too", ""))
+		}
+		add("why", narrate.CrashRisk+" "+narrate.CrashEvidence(crashes, t.Paths.ServerLogs))
+	case k >= verdict.MaybeLost:
+		for _, e := range v.Events() {
+			if len(rows) < page.FewPartitions || page.ShowsAll(t.Paths) {
+				add("cause", words.If(slices.ContainsFunc(told, e.Same), "", page.EventProse(&e)))
+			}
+		}
+		add("recoverable", page.RecoverableProse(v.Gone)+words.If(v.Crashes.Open() && !v.LostByUncleanElection(), "; the crash may have lost more", ""))
+		add("written", words.If(v.Written.FromMs > 0, words.Period(v.Written.FromMs, v.Written.ToMs), "")+
+			words.If(v.Written.FromMs > 0 && len(v.Advice.AskFor) == 0 && v.Gone.Recoverable.Ranges < v.Gone.Lost().Ranges, ": replay that span from upstream", ""))
+		add("topics", lossesByTopic(v))
+		add("read by", words.Prefixed(words.Plural(len(v.Restart.Readers), "consumer group ", "consumer groups "), words.Some(v.Restart.Readers, page.ShownNames)))
+		add("plus", v.Gone.Apart())
+	case k >= verdict.Repairable:
+		add("recoverable", page.RecoverableProse(*v.Totals(k)))
+		add("plus", words.If(page.ShowsDetail(t.Paths) || v.LossOnly, v.Totals(k).Apart(), ""))
 	}
-	if t.Scope.Behind > 0 {
-		said += words.If(t.Scope.Known.Any(), "", ", apart from normal follower lag")
+	if k >= verdict.MaybeLost && (v.LossOnly || page.ShowsDetail(t.Paths)) {
+		rows = append(rows, page.LossTable(t.Paths, v))
 	}
-	if n := t.Scope.Losses[commitment.No]; n > 0 {
-		said += "; see the note on records that were never committed"
+	return rows
+}
+
+// lossesByTopic names the topics that lost most: "orders (4,336), ledger (at least 20) and 3 more".
+func lossesByTopic(v *verdict.Case) string {
+	var names []string
+	for _, t := range v.Topics() {
+		lost := t.Lost()
+		names = append(names, page.ShortName(t.Name)+words.If(lost.Records > 0, " ("+words.Comma(lost.Records)+words.If(lost.AtLeast, "+)", ")"), ""))
 	}
-	return t.Scope.Quick.Limit(said)
+	return words.Some(names, 4)
+}
+
+// removedTopics reports the records that Kafka has removed and that can still be saved.
+func (t *Triage) removedTopics() (sections []section) {
+	back := narrate.WayBack{Remains: &t.verdict.Remains, All: page.ShowsAll(t.Paths)}
+	if text := back.DeletedSentence(); text != "" {
+		s := section{word: "DELETED", headline: text, summary: [][]string{labelRow(plain, back.Lifetime())}}
+		if len(back.Deleted()) > 1 && page.ShowsDetail(t.Paths) {
+			s.summary = append(s.summary, terminal.Render(back.Table(page.BodyIndent)))
+		}
+		sections = append(sections, s)
+	}
+	if text := back.StraySentence(); text != "" {
+		sections = append(sections, section{word: "note", headline: text})
+	}
+	return sections
 }
 
 // conditions returns what must be true for an OK to hold. There is none if the verdict is worse than a warning.
 func (t *Triage) conditions() (out []string) {
 	for _, c := range page.Conditions(t.Scope) {
-		// After a known unclean election, a caution replaces the doubt about a later one.
-		if t.verdict.Class() <= verdict.Warning && (t.unclean == 0 || c.Text != page.LaterElection(t.Scope)) {
+		if t.verdict.Class() <= verdict.Warning && !t.verdict.NotCompared() {
 			out = append(out, c.Text)
 		}
 	}
@@ -139,275 +161,58 @@ func (t *Triage) conditions() (out []string) {
 }
 
 func (t *Triage) conditionLines() (out []string) {
-	if t.verdict.Class() <= verdict.Warning && t.unclean > 0 {
-		out = page.Headline("CAUTION", words.Count(t.unclean, "partition", "partitions")+" had an unclean election and may have lost records. Add the leaders' disks to find out.")
+	if n := t.verdict.Seen.Unclean; n > 0 {
+		out = headline("CAUTION", words.Count(n, "partition", "partitions")+" had an unclean election and may have lost records.")
 	}
 	for _, text := range t.conditions() {
-		out = append(out, page.Headline("ONLY IF", visible.Escape(text))...)
+		out = append(out, headline("ONLY IF", text)...)
 	}
 	return out
-}
-
-// fit lays out the items in at most room lines. Every group of items gets a headline, and the remaining room goes
-// to their details, worst first. Whatever is left out is counted.
-func (t *Triage) fit(items []item, room int) []string {
-	var all []string
-	for i := range items {
-		all = append(append(all, items[i].head()...), items[i].body...)
-	}
-	// If many partitions lost records, details of single partitions would distract from the summary.
-	groups := groupItems(items)
-	repeats := slices.ContainsFunc(groups, func(g []item) bool { return g[0].class == verdict.Undetermined && len(g) > page.ShownNames })
-	if len(all) <= room && t.verdict.Gone.Partitions <= page.FewPartitions && !repeats || page.ShowsDetail(t.Paths) {
-		return all
-	}
-	heads := make([][]string, len(groups))
-	used := 0
-	for i, g := range groups {
-		heads[i] = g[0].head()
-		if len(g) > 1 {
-			word, prose := t.groupHead(g)
-			heads[i] = page.Wrap(word, prose+":")
-		}
-		if i > 0 && used+len(heads[i]) >= room {
-			rest := 0
-			for _, g := range groups[i:] {
-				rest += len(g)
-			}
-			return append(slices.Concat(heads[:i]...), fmt.Sprintf("… and %s: %s", words.Count(rest, "more result", "more results"), t.moreOf(groups[i][0].class)))
-		}
-		used += len(heads[i])
-	}
-	left := room - used
-	var lines []string
-	for i, g := range groups {
-		later := 0 // groups that should get some room as well
-		for _, o := range groups[i+1:] {
-			if len(o) > 1 || len(o[0].body) > 0 {
-				later++
-			}
-		}
-		inner := t.groupBody(g, left-2*min(later, 2))
-		if len(g) > 1 && len(inner) == 0 { // nothing follows its colon
-			word, prose := t.groupHead(g)
-			head := page.Wrap(word, prose+":"+placesOf(g))
-			if len(head) > len(heads[i])+max(left, 0) || placesOf(g) == "" {
-				head = page.Wrap(word, prose)
-			}
-			left -= len(head) - len(heads[i])
-			heads[i] = head
-		}
-		lines = append(append(lines, heads[i]...), inner...)
-		left -= len(inner)
-	}
-	return lines
-}
-
-// groupBody returns what follows the headline of a group, in at most room lines.
-func (t *Triage) groupBody(g []item, room int) []string {
-	more := fmt.Sprintf("%*s… more: %s", page.BodyIndent, "", t.moreOf(g[0].class))
-	if len(g) == 1 {
-		switch body := g[0].body; {
-		case len(body) <= room:
-			return body
-		case room < 2:
-			return nil // the headline stands alone, and Next says where the rest is
-		default:
-			n := room - 1
-			for n > 0 && g[0].breaks != nil && !slices.Contains(g[0].breaks, n) {
-				n--
-			}
-			return append(slices.Clone(body[:n]), more)
-		}
-	}
-	if len(g) > page.ShownNames && g[0].topic != "" {
-		return topicRows(g, room)
-	}
-	var lines []string
-	for i := range g {
-		row := page.Wrap(fmt.Sprintf("%*s", page.BodyIndent, ""), cmp.Or(g[i].short, g[i].prose))
-		last := i+1 == len(g)
-		if len(lines)+len(row) > room || !last && len(lines)+len(row) == room {
-			if i == 0 {
-				return nil
-			}
-			return append(lines, fmt.Sprintf("%*s… and %s: %s", page.BodyIndent, "", words.Comma(len(g)-i)+" more", t.moreOf(g[0].class)))
-		}
-		lines = append(lines, row...)
-	}
-	return lines
-}
-
-// topicRows sums up many items by topic, with one example, in at most room lines.
-func topicRows(g []item, room int) []string {
-	var topics page.Tallies
-	for i := range g {
-		topics.Add(cmp.Or(g[i].topic, "log directories"))
-	}
-	lines := page.LabelRow(page.BodyIndent, "topics", topics.String())
-	if len(lines) > room {
-		return nil
-	}
-	example := page.LabelRow(page.BodyIndent, "for example", cmp.Or(g[0].short, g[0].prose))
-	if g[0].class == verdict.NoLeader || len(lines)+len(example) > room {
-		return lines
-	}
-	return append(lines, example...)
-}
-
-func (t *Triage) moreOf(c verdict.Class) string {
-	if verb := detailVerbs[c]; verb != "" {
-		return t.Paths.Again(verb)
-	}
-	return t.Paths.Again("", "--full")
-}
-
-// groupItems groups the items by class and group, in the order of their first occurrence.
-func groupItems(items []item) [][]item {
-	var out [][]item
-	index := map[string]int{}
-	for _, it := range items {
-		key := fmt.Sprint(it.class, it.group)
-		i, ok := index[key]
-		if !ok {
-			i = len(out)
-			index[key] = i
-			out = append(out, nil)
-		}
-		out[i] = append(out[i], it)
-	}
-	return out
-}
-
-// groupHead sums up several items on one line.
-func (t *Triage) groupHead(g []item) (word, prose string) {
-	switch first := &g[0]; first.class {
-	case verdict.OK:
-		prose = words.Count(len(g), "note", "notes") + " of one kind"
-	case verdict.Damaged, verdict.Warning:
-		prose = fmt.Sprintf("%s (%s)", words.Count(len(g), "finding", "findings"), first.group)
-	default:
-		prose = t.verdict.Headline(first.class)
-	}
-	return fmt.Sprintf("%-6s ", g[0].word()), prose
-}
-
-// placesOf names the partitions or brokers that a group of findings is about.
-func placesOf(g []item) string {
-	const most = 3
-	var where []string
-	for i := range g {
-		if w := g[i].where; w != "" && !slices.Contains(where, w) {
-			where = append(where, w)
-		}
-	}
-	return words.Prefixed(" ", words.Some(where, most))
 }
 
 // footer returns the remarks on the verdict, its limits, and what was checked.
 func (t *Triage) footer() (out []string) {
-	for _, sentence := range slices.Concat(t.limits(), t.remarks(page.ShowsDetail(t.Paths))) {
-		out = append(out, page.Wrap("", sentence)...)
+	sentences := t.remarks(page.ShowsDetail(t.Paths))
+	if page.ShowsDetail(t.Paths) || t.verdict.LossOnly {
+		sentences = append(t.limits(), sentences...)
 	}
-	out = append(out, page.RebuildLines(t.Paths, t.Scope)...)
-	if t.verdict.Class() <= verdict.Warning || page.ShowsDetail(t.Paths) { // during an incident it would only distract
-		out = append(out, terminal.Render(t.wayBack().RetentionBlocks())...)
+	for _, sentence := range slices.DeleteFunc(sentences, func(s string) bool { return s == "" }) {
+		out = append(out, steps.Wrap("", sentence)...)
 	}
-	return append(out, page.ScopeLine(t.Scope, t.checked()))
+	if page.ShowsDetail(t.Paths) {
+		return append(out, strings.Split(page.CheckedLine(t.Scope), "\n")...)
+	}
+	return append(out, page.BriefScope(t.Scope)...)
 }
-
-func (t *Triage) wayBack() narrate.WayBack { return page.WayBack(t.Paths, &t.verdict) }
 
 // limits says what cannot be seen because an input is missing.
-func (t *Triage) limits() (out []string) {
-	if t.elsewhere > 0 {
-		out = append(out, "These inputs are one broker's data. "+words.Count(t.elsewhere, "partition is", "partitions are")+" led by other brokers, so a loss there cannot be seen.")
+func (t *Triage) limits() []string {
+	out := page.Limits(t.Scope)
+	for _, why := range t.groupsUnknown {
+		out = append(out, "It is not known which consumer groups had read lost records: "+why+".")
 	}
-	out = append(out, page.Limits(t.Scope)...)
-	if hint := page.QuorumHint(t.Paths, t.Scope); hint != "" && !t.Scope.Metadata.Absent {
-		out = append(out, hint)
-	}
-	return out
+	return append(out, words.If(page.ShowsAll(t.Paths), t.Scope.Quorum, ""))
 }
 
-// remarks returns the facts that are no problem in themselves. Without all, it leaves out those that ask nothing of the reader.
+// remarks returns the facts that are no problem in themselves. Without all, it leaves out those that change nothing
+// for the reader.
 func (t *Triage) remarks(all bool) (out []string) {
 	say := func(format string, args ...any) { out = append(out, fmt.Sprintf(format, args...)) }
-	if t.unjudged > 0 {
-		say("%s no leader. Some replicas are not among these inputs, so an unclean election may lose records.", words.Count(t.unjudged, "partition has", "partitions have"))
-	}
-	if t.leaderless > 0 && all {
-		say("%s no leader, but would lose nothing in an election.", words.Count(t.leaderless, "partition has", "partitions have"))
-	}
-	out = append(out, narrate.CrashRemarks(t.verdict.Crashes.List())...)
-	if t.removed > 0 && len(t.verdict.Remains.Deleted()) == 0 {
-		say("%s to a deleted topic, so missing records there are not counted as lost.", words.Count(t.removed, "partition belongs", "partitions belong"))
+	out = narrate.CrashRemarks(t.verdict.Crashes.List())
+	if n := t.verdict.Seen.Removed; n > 0 && len(t.verdict.Remains.Topics(incident.RemovedWithTopic, incident.RemovedOrMoved, incident.RemovedAsStray)) == 0 {
+		say("%s to a deleted topic, so missing records there are not counted as lost.", words.Count(n, "partition belongs", "partitions belong"))
 	}
 	if t.retried > 0 {
 		say("%s not lost but written again at another offset, by an idempotent retry.", words.Count(t.retried, "record was", "records were"))
 	}
-	if all {
-		for _, code := range t.noteOrder {
-			say("Harmless: %s × %s, such as: %s.", words.Comma(t.notes[code].n), code, t.notes[code].example)
-		}
+	if !all {
+		return out
+	}
+	if s := (narrate.WayBack{Remains: &t.verdict.Remains}).RetentionSentence(); s != "" && t.Paths.Again != nil {
+		say("%s kafsck export --below-log-start saves them.", s)
+	}
+	for _, code := range t.noteOrder {
+		say("Harmless: %s × %s, such as: %s.", words.Comma(t.notes[code].n), code, t.notes[code].example)
 	}
 	return out
-}
-
-// checked says what was checked.
-func (t *Triage) checked() string {
-	if t.Scope.Batches > 0 && t.verdict.Class() <= verdict.Warning {
-		return page.ScopeProse(t.Scope) + "; records inside batches were not decoded (kafsck check --level records)"
-	}
-	return page.ScopeProse(t.Scope)
-}
-
-// next returns the commands to run now. Saving lost records comes before anything that changes a log.
-func (t *Triage) next() narrate.Blocks {
-	if len(t.items) == 0 && t.Scope.Partitions == 0 {
-		return page.NextBlocks(t.Paths.Again("history"))
-	}
-	if extend := page.ExtendBlocks(t.Paths, &t.verdict); len(extend) > 0 {
-		return extend
-	}
-	classes := t.verdict.Classes()
-	plan, _ := planCommand(&t.plan, t.Paths)
-	if w := t.Scope.Wait(); w.Any() {
-		return page.WaitBlocks(w, nil, page.ExportCommand(t.Paths, t.verdict.Missing()), plan)
-	}
-	if len(classes) == 0 && t.verdict.Known.Any() {
-		plan = "" // notes alone do not reopen a closed incident
-	}
-	worse := slices.ContainsFunc(classes, func(c verdict.Class) bool { return c > verdict.Damaged && c != verdict.Repairable })
-	if plan != "" && !worse {
-		next := page.NextBlocks(plan)
-		if t.plan.Salvage {
-			next.Command(6, salvageInstead, t.Paths.Again("salvage"))
-		}
-		return next
-	}
-	first := page.ExportCommand(t.Paths, t.verdict.Missing())
-	for i := 0; first == "" && i < len(t.items); i++ {
-		first = t.items[i].next
-		if verb := detailVerbs[t.items[i].class]; first == "" && verb != "" {
-			first = t.Paths.Again(verb)
-		}
-	}
-	if first == "" && t.unclean > 0 {
-		first = t.Paths.Again("history")
-	}
-	if first == "" && t.verdict.OnlyCrashed() && !slices.ContainsFunc(t.verdict.Crashes.List(), func(e verdict.CrashEvent) bool { return e.Pending }) {
-		return page.AcceptSteps(t.Paths)
-	}
-	if first == "" && plan == "" && len(classes) == 0 && !t.Scope.Preliminary {
-		first = t.Paths.InFull
-	}
-	next := page.NextBlocks(first, page.ElectCommand(t.Paths, &t.verdict), plan)
-	if first == t.wayBack().ExportStrays() {
-		next = slices.Insert(next, 1, t.wayBack().AdoptStrays()...)
-	}
-	if m := t.Scope.Metadata; len(next) == 0 && t.Scope.WithoutMetadata > 0 && m.ZooKeeper && !m.Unusable {
-		next.Text(0, "Next: add a copy of ZooKeeper's version-2 directory (from dataDir and dataLogDir), or its bundle, and run kafsck again.")
-	}
-	return next
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"kafsck/check"
+	"kafsck/commitment"
 	"kafsck/diff"
 	"kafsck/finding"
 	"kafsck/incident"
@@ -18,37 +19,6 @@ import (
 	"kafsck/report/internal/page"
 )
 
-// detailVerbs are the verbs that show a class in detail.
-var detailVerbs = map[verdict.Class]string{
-	verdict.Lost: "loss", verdict.MaybeLost: "loss", verdict.AtRisk: "loss", verdict.Repairable: "loss",
-	verdict.LosesAnyway: "loss", verdict.NoLeader: "loss", verdict.Undetermined: "loss",
-	verdict.Differs: "diff", verdict.Damaged: "check", verdict.Warning: "check",
-}
-
-// item is one statement of the verdict. It holds only text, so that its partition can be freed.
-type item struct {
-	class  verdict.Class // OK for a note
-	group  string        // items of one class and group are summed up together
-	prose  string
-	topic  string
-	where  string   // what a finding is about: "t-0 on broker 1"
-	short  string   // replaces prose below the headline of a group
-	gist   string   // the main fact of body, for a layout without it
-	body   []string // the lines of detail
-	breaks []int    // the lengths to which body may be shortened; nil allows any
-	next   string
-	totals verdict.Totals
-}
-
-func (it *item) word() string {
-	if it.class == verdict.OK {
-		return "note"
-	}
-	return it.class.Word()
-}
-
-func (it *item) head() []string { return page.Headline(it.word(), it.prose) }
-
 // Triage gathers the verdict over all partitions.
 type Triage struct {
 	Paths *page.Paths
@@ -56,15 +26,12 @@ type Triage struct {
 	// OneBroker is set if the inputs are a single broker's disk. Leaders on other brokers are then expected.
 	OneBroker bool
 
-	verdict    verdict.Case
-	items      []item
-	plan       verdict.PlanHint
-	leaderless int // without a leader, and no candidate would lose anything
-	unjudged   int // without a leader, and some replicas are not among the inputs
-	elsewhere  int // partitions led by brokers that are not among the inputs
-	unclean    int // those of elsewhere that had an unclean election
-	removed    int // of topics that were deleted
-	retried    int64
+	verdict verdict.Case
+	items   []item
+	planned map[string]bool // the codes of findings about whole nodes that a plan repairs
+	retried int64
+	// groupsUnknown has the reasons why it is not known which groups had read lost records.
+	groupsUnknown []string
 	// unavoidable is what the best elections lose where every candidate loses something.
 	unavoidable verdict.Totals
 	notes       map[finding.Code]*noteCount
@@ -96,86 +63,146 @@ func (t *Triage) unread(list []logdir.PathError) {
 	}
 }
 
+// proves reports whether items show all their evidence.
+func (t *Triage) proves() bool { return t.verdict.LossOnly || page.ShowsDetail(t.Paths) }
+
 // Add adds one partition. Only its text is kept.
 func (t *Triage) Add(x *incident.Partition) {
 	t.verdict.OneBroker = t.OneBroker
 	v := t.verdict.Add(x)
-	first := len(t.items)
+	first, name := len(t.items), page.PartitionLabel(t.Paths, x)
 	t.unread(x.Errors)
-	if x.Ruling.Removed {
-		t.removed++
+	t.losses(name, x)
+	if len(verdict.Parts(x)) == 0 {
+		t.heading(name, x, v)
+	} else if t.proves() { // whatever else is wrong with the partition is a detail of its loss
+		it := &t.items[len(t.items)-1]
+		if !t.verdict.LossOnly {
+			differences(it, x)
+		}
+		t.leadership(it, x, v.Leader)
 	}
-	t.losses(x)
-	t.differences(x)
-	t.leadership(x, v.Leader)
 	for i := range x.Findings {
-		t.plan.Add(&x.Findings[i])
-		if f := &x.Findings[i]; !verdict.Repeats(x, f) && !verdict.RepeatsKnown(x, f) {
-			t.finding(page.PartitionLabel(t.Paths, x), f.Summary, f)
+		if f := &x.Findings[i]; t.verdict.Listed(x, f) {
+			t.finding(name, f)
 		}
 	}
 	t.retried += x.Retried
 	for i := first; i < len(t.items); i++ {
-		t.items[i].topic = x.Topic
+		t.items[i].topic, t.items[i].partition = x.Topic, visible.Word(x.Name)
 	}
 }
 
-func (t *Triage) losses(x *incident.Partition) {
+func (t *Triage) losses(name string, x *incident.Partition) {
 	parts := verdict.Parts(x)
-	if prose := narrate.UncommittedProse(page.PartitionLabel(t.Paths, x), x); prose != "" && len(parts) == 0 {
-		t.items = append(t.items, item{group: "uncommitted", prose: prose})
-	}
-	for _, part := range parts {
-		it := item{class: part.Class, prose: page.PartHeadline(t.Paths, x, part), totals: part.Totals, body: page.ApartRow(part.Totals)}
-		all := narrate.RangesOf(part.Losses, narrate.LossGrades...)
-		it.short = page.PartitionLabel(t.Paths, x) + ": " + part.Totals.Lost().Phrase("") + ", " + all.Where() + ", " + narrate.HeldBy(part.Losses)
-		switch {
-		case page.ShowsDetail(t.Paths):
-			for i := range part.Losses {
-				l := &part.Losses[i]
-				if len(part.Losses) > 1 {
-					it.body = append(it.body, page.LabelRow(page.BodyIndent, "range", narrate.LossLine(x.Topic, l))...)
-				}
-				it.body = append(it.body, page.Narration(page.BodyIndent, narrate.LossProof(l, false))...)
-			}
-		case len(part.Losses) == 1:
-			it.body = append(it.body, page.Narration(page.BodyIndent, narrate.LossProof(&part.Losses[0], true))...)
-		default:
-			rows := page.Table{Header: []string{"", ">", "", "", ""}, Wrap: true}
-			for i := range part.Losses {
-				rows.Add(narrate.LossCells(x.Topic, &part.Losses[i])...)
-			}
-			it.body = append(it.body, rows.Lines(page.BodyPad)...)
+	if prose := narrate.UncommittedProse(name, x); prose != "" && len(parts) == 0 {
+		it := item{group: "uncommitted", prose: prose}
+		for i := 0; t.verdict.LossOnly && i < len(x.Losses); i++ {
+			it.rows(narrate.LossProof(&x.Losses[i], false))
 		}
-		it.body = append(it.body, page.LabelRow(page.BodyIndent, "leader", narrate.RulingProse(x))...)
 		t.items = append(t.items, it)
 	}
+	for _, part := range parts {
+		it := item{class: part.Class, prose: narrate.LossHeadline(name, x, part), totals: part.Totals}
+		all := narrate.RangesOf(part.Losses, narrate.LossGrades...)
+		it.short = name + ": " + part.Totals.Lost().Phrase("") + ", " + all.Where() + ", " + narrate.HeldBy(part.Losses)
+		if apart := part.Totals.Apart(); apart != "" {
+			it.row("plus", apart)
+		}
+		for i := range part.Losses {
+			t.loss(&it, x, &part.Losses[i], len(part.Losses) > 1)
+		}
+		it.row("leader", narrate.RulingProse(x))
+		t.items = append(t.items, it)
+	}
+	if len(parts) == 0 || !t.proves() {
+		return
+	}
+	it := &t.items[len(t.items)-1]
+	for i := range x.Losses {
+		if l := &x.Losses[i]; l.Committed == commitment.No {
+			it.row("no loss", narrate.LossLine(x.Topic, l)+", never committed: "+narrate.NeverCommitted)
+		}
+	}
+	if command := narrate.DumpCommand(t.Paths.Typed, x); command != "" {
+		it.body = append(it.body, []string{page.BodyPad + "To see the records: " + command})
+	}
 }
 
-// differences reports the differences between replicas that no loss already reports.
-func (t *Triage) differences(x *incident.Partition) {
-	var body, short, details []string
+// loss adds one range of a partition's losses to its item.
+func (t *Triage) loss(it *item, x *incident.Partition, l *incident.Loss, several bool) {
+	if why := l.GroupsUnknown; why != "" && t.verdict.LossOnly && !slices.Contains(t.groupsUnknown, why) {
+		t.groupsUnknown = append(t.groupsUnknown, why)
+	}
+	switch {
+	case !several:
+		it.rows(narrate.LossProof(l, !t.proves()))
+	case t.proves():
+		it.row("range", narrate.LossLine(x.Topic, l))
+		it.rows(narrate.LossProof(l, false))
+	default:
+		it.row(plain, strings.Join(slices.DeleteFunc(narrate.LossCells(x.Topic, l), func(cell string) bool { return cell == "" }), "; "))
+	}
+}
+
+// heading adds the one item of a partition that has no losses, if anything is wrong with it.
+func (t *Triage) heading(name string, x *incident.Partition, v verdict.Partition) {
+	it := item{class: t.verdict.Heading(x, v)}
+	switch it.class {
+	case verdict.OK:
+		return
+	case verdict.Differs:
+		it.prose = "the replicas of " + name + " differ"
+		differences(&it, x)
+		it.short = name + ": " + it.short
+		it.row("leader", narrate.RulingProse(x))
+	case verdict.Undetermined:
+		why := whyUndetermined(x, v.Leader)
+		it.prose, it.short = "whether "+name+" has lost records: "+why, name+": "+why
+		if it.crashOnly = v.Leader != verdict.Undetermined && len(x.Undetermined) == 0; it.crashOnly {
+			it.short = name // the section describes the crash
+		}
+	default:
+		it.prose, it.short = noLeader(name, x), name+": nothing is lost if the right replica leads"
+	}
+	if it.class == verdict.LosesAnyway {
+		best := leastLoss(x)
+		lost := verdict.Total(x.Topic, best.Losses)
+		it.short = name + ": at best " + narrate.CandidateLoses(x.Topic, best.Losses) + " (broker " + best.Leader.Name + " leads)"
+		it.gist = "the best choice loses " + lost.Phrase()
+		t.unavoidable.Add(lost)
+	}
+	t.leadership(&it, x, v.Leader)
+	t.items = append(t.items, it)
+}
+
+func whyUndetermined(x *incident.Partition, leader verdict.Class) string {
+	switch {
+	case leader == verdict.Undetermined:
+		return verdict.SharedWhyUndetermined(x)
+	case len(x.Undetermined) > 0:
+		return narrate.UndeterminedProse(x.Undetermined[0])
+	}
+	return narrate.CrashOfPartition(x.OpenCrash())
+}
+
+// differences adds the differences between replicas that no loss already reports.
+func differences(it *item, x *incident.Partition) {
+	var short, details []string
 	for _, d := range verdict.Differences(x) {
 		said := string(d.Kind) + " at " + words.Offsets(d.From, d.To)
 		if d.Kind == diff.RecordLoss {
 			said = missingKeys(d) + " missing on " + narrate.Brokers(brokersLacking(x, d))
 		}
-		if len(short) < 3 && !slices.Contains(short, said) {
+		if !slices.Contains(short, said) {
 			short = append(short, said)
-		} else if len(short) == 3 && !slices.Contains(short, said) {
-			short = append(short, "…")
 		}
-		detail := words.Offsets(d.From, d.To) + ": " + meaning(d)
-		body, details = append(body, page.LabelRow(page.BodyIndent, string(d.Kind), detail)...), append(details, detail)
+		details = append(details, words.Offsets(d.From, d.To)+": "+meaning(d))
+		it.row(string(d.Kind), details[len(details)-1])
 	}
-	if len(body) == 0 {
-		return
+	if it.class == verdict.Differs {
+		it.gist, it.short = strings.Join(words.First(details, 2), "; "), strings.Join(words.First(short, 3), ", ")
 	}
-	it := item{class: verdict.Differs, prose: "the replicas of " + page.PartitionLabel(t.Paths, x) + " differ", body: body}
-	it.gist = strings.Join(words.First(details, 2), "; ")
-	it.short = page.PartitionLabel(t.Paths, x) + ": " + strings.Join(short, ", ")
-	it.body = append(it.body, page.LabelRow(page.BodyIndent, "leader", narrate.RulingProse(x))...)
-	t.items = append(t.items, it)
 }
 
 // brokersLacking returns the brokers that lack the same records as one side of a divergence.
@@ -188,43 +215,6 @@ func brokersLacking(x *incident.Partition, d *incident.Divergence) (brokers []in
 	return brokers
 }
 
-// leadership reports a partition without a leader, or one that cannot be judged.
-func (t *Triage) leadership(x *incident.Partition, class verdict.Class) {
-	name := page.PartitionLabel(t.Paths, x)
-	undetermined := func(why string) {
-		t.items = append(t.items, item{class: verdict.Undetermined, prose: "whether " + name + " has lost records: " + why, short: name + ": " + why})
-	}
-	switch {
-	case class == verdict.Undetermined:
-		undetermined(visible.Escape(verdict.WhyUndetermined(x)))
-		return
-	case class != verdict.OK:
-		it := item{class: class, next: t.Paths.Again("predict", "leader"), short: name + ": nothing is lost if the right replica leads"}
-		it.prose, it.body = candidateRows(t.Paths, x, page.BodyIndent)
-		if class == verdict.LosesAnyway {
-			best := leastLoss(x)
-			it.short = name + ": at best " + narrate.CandidateLoses(x.Topic, best.Losses) + " (broker " + visible.Escape(best.Leader.Name) + " leads)"
-			lost := verdict.Total(x.Topic, best.Losses)
-			it.gist = "the best choice loses " + lost.Phrase()
-			t.unavoidable.Add(lost)
-		}
-		t.items = append(t.items, it)
-	case !x.Ruling.Judged:
-		t.elsewhere++
-		if verdict.HadUncleanElection(x) {
-			t.unclean++
-		}
-	case len(x.Candidates) == 0 || len(x.Losses) > 0 || x.PendingCrash() != nil:
-	case len(verdict.AbsentBrokers(x)) > 0:
-		t.unjudged++
-	default:
-		t.leaderless++
-	}
-	if len(x.Undetermined) > 0 {
-		undetermined(narrate.UndeterminedProse(x.Undetermined[0]))
-	}
-}
-
 // leastLoss returns the candidate that loses least: the fewest committed records, then the fewest of all.
 func leastLoss(x *incident.Partition) incident.Candidate {
 	return slices.MinFunc(x.Candidates, func(a, b incident.Candidate) int {
@@ -233,107 +223,103 @@ func leastLoss(x *incident.Partition) incident.Candidate {
 	})
 }
 
-// candidateRows says what would be lost under each possible leader.
-func candidateRows(p *page.Paths, x *incident.Partition, indent int) (prose string, body []string) {
-	if len(x.Ruling.Eligible) > 0 {
-		prose = page.PartitionLabel(p, x) + " has no leader"
-	} else {
-		prose = page.PartitionLabel(p, x) + " has no known leader"
-	}
+// noLeader is the headline of a partition in which an election can lose records.
+func noLeader(name string, x *incident.Partition) string {
+	text := name + words.If(len(x.Ruling.Eligible) > 0, " has no leader", " has no known leader")
 	switch absent := verdict.EligibleElsewhere(x); {
 	case verdict.AllLose(x) && len(absent) > 0:
-		prose += "; each replica among these inputs would lose records, and " + page.BrokerIDs(absent) + ", which can be elected cleanly, is not among them"
+		return text + "; every replica here would lose records, and " + page.BrokerIDs(absent) + ", which Kafka can elect cleanly, is not among the inputs"
 	case verdict.AllLose(x):
-		prose += ", and every replica would lose records as leader"
-	default:
-		prose += "; nothing is lost yet, but a wrong election would lose records"
+		return text + ", and every replica would lose records as leader"
 	}
-	body = append(body, page.LabelRow(indent, "why", visible.Escape(x.Ruling.Why))...)
-	safe := []incident.BrokerRef{}
-	eligible := 0
+	return text + "; nothing is lost yet, but a wrong election would lose records"
+}
+
+// leadership adds what leaves a partition undetermined, and what each possible leader would lose.
+func (t *Triage) leadership(it *item, x *incident.Partition, class verdict.Class) {
+	if it.class > verdict.Undetermined && t.proves() {
+		for _, u := range x.Undetermined {
+			it.row("undetermined", narrate.UndeterminedProse(u))
+		}
+		if c := x.OpenCrash(); c != nil {
+			it.row("undetermined", narrate.CrashOfPartition(c))
+		}
+	}
+	if class != verdict.NoLeader && class != verdict.LosesAnyway {
+		return
+	}
+	it.row(words.If(it.class == class, "why", "no leader"), x.Ruling.Why)
 	for i := range x.Candidates {
-		c := &x.Candidates[i]
-		role := ""
-		if len(x.Ruling.Eligible) > 0 {
+		c, role := &x.Candidates[i], ""
+		switch {
+		case len(x.Ruling.Eligible) == 0:
+		case !c.Eligible:
 			role = " (needs an unclean election)"
-			if c.Eligible {
-				role = " (eligible)"
-				eligible++
-			}
-			if c.Eligible && x.Ruling.MayLead != nil && !slices.Contains(x.Ruling.MayLead, c.Leader.ID) {
-				role = " (crashed, so it leaves the ELR when it starts)"
-			}
+		case x.Ruling.MayLead != nil && !slices.Contains(x.Ruling.MayLead, c.Leader.ID):
+			role = " (crashed, so it leaves the ELR when it starts)"
+		default:
+			role = " (eligible)"
 		}
-		s := narrate.RangesOf(c.Losses, narrate.LossGrades...)
 		loss := "nothing is lost"
-		if s.Losses > 0 {
+		if s := narrate.RangesOf(c.Losses, narrate.LossGrades...); s.Losses > 0 {
 			loss = narrate.CandidateLoses(x.Topic, c.Losses) + ": " + s.Where()
-		} else if slices.Contains(x.Ruling.MayLead, c.Leader.ID) || len(x.Ruling.Eligible)+len(x.Ruling.MayLead) == 0 {
-			safe = append(safe, c.Leader)
 		}
-		body = append(body, page.LabelRow(indent, "if "+visible.Escape(c.Leader.Name)+" leads", loss+role)...)
+		it.row("if "+visible.Escape(c.Leader.Name)+" leads", loss+role)
+		for k := 0; t.proves() && k < len(c.Losses); k++ {
+			if c.Losses[k].Counts() {
+				it.rows(narrate.LossProof(&c.Losses[k], false))
+			}
+		}
 	}
-	switch {
-	case len(x.Ruling.Eligible) == 0 && len(x.Ruling.MayLead) == 0:
-		body = append(body, page.LabelRow(indent, "decide", "name the leader with --leader "+visible.Escape(x.Name)+"=ID, or add the newest cluster metadata")...)
-	case eligible == 0 && len(x.Ruling.Eligible) > 0:
-		body = append(body, page.LabelRow(indent, "do", fmt.Sprintf("no eligible replica (%s) is among these inputs: add its disk", page.BrokerIDs(x.Ruling.Eligible)))...)
-	case len(safe) > 0 && x.PendingCrash() != nil:
-		body = append(body, page.LabelRow(indent, "do", narrate.MayLead(x.PendingCrash())+". Do not elect another")...)
-	case len(safe) > 0:
-		body = append(body, page.LabelRow(indent, "do", "nothing is lost if "+words.Plural(len(safe), "", "one of ")+page.Brokers(safe)+" leads. Start it first, and do not elect another")...)
-	default:
-		body = append(body, page.LabelRow(indent, "do", "save all of these disks first: every replica that Kafka may elect would lose records")...)
+	if len(x.Ruling.Eligible)+len(x.Ruling.MayLead) == 0 {
+		it.row("if you know it", fmt.Sprintf("name the leader with --leader %s=ID", x.Name))
 	}
-	return prose, body
 }
 
 // Findings adds the findings that belong to no partition.
 func (t *Triage) Findings(list []finding.Finding) {
 	t.verdict.AddFindings(list)
 	for i := range list {
-		t.plan.Add(&list[i])
-		t.finding(visible.Escape(list[i].At.Partition), list[i].Summary, &list[i])
+		f := &list[i]
+		if t.finding(visible.Escape(f.At.Partition), f); check.Planned(f) {
+			if t.planned == nil {
+				t.planned = map[string]bool{}
+			}
+			t.planned[string(f.Code)] = true
+		}
 	}
 }
 
 // finding adds one finding. label names its partition, if it has one.
-func (t *Triage) finding(label, summary string, f *finding.Finding) {
-	if f.Severity == finding.Note {
-		if c, _ := check.Lookup(f.Code); c.Normal {
-			return
-		}
-		if f.Code == incident.HangingTransaction { // only a note, but it may block consumers
-			t.items = append(t.items, item{group: string(f.Code), prose: label + " on broker " + visible.Escape(f.At.Broker) + ": " + visible.Escape(summary), next: t.Paths.Again("txns")})
-			return
-		}
-		if t.notes == nil {
-			t.notes = map[finding.Code]*noteCount{}
-		}
-		if t.notes[f.Code] == nil {
-			t.notes[f.Code] = &noteCount{example: f.Summary}
-			t.noteOrder = append(t.noteOrder, f.Code)
-		}
-		t.notes[f.Code].n += f.Count
+func (t *Triage) finding(label string, f *finding.Finding) {
+	it := item{class: t.verdict.FindingClass(f), group: string(f.Code), prose: findingPlace(label, f)}
+	it.prose += words.If(it.prose == "", "", ": ") + visible.Escape(f.Summary)
+	if f.Severity == finding.Note && f.Code != incident.HangingTransaction { // that one is only a note, but it may block consumers
+		t.harmless(f)
 		return
 	}
-	it := item{class: t.verdict.FindingClass(f), group: string(f.Code), where: findingPlace(label, f)}
-	if f.Code == finding.TopicsSetAside {
-		it.next = t.wayBack().ExportStrays()
+	if f.Kafka != "" || f.Severity >= finding.Damage {
+		it.row("Kafka", narrate.KafkaDoes(f))
 	}
-	it.prose = words.If(it.where == "", "", it.where+": ") + visible.Escape(summary)
-	for i, e := range f.Evidence {
-		if i == 3 && !page.ShowsAll(t.Paths) {
-			it.body = append(it.body, fmt.Sprintf("%*s… and more: %s", page.BodyIndent, "", t.Paths.Again("check")))
-			break
+	for i := range f.Evidence {
+		if i < page.FewPartitions || page.ShowsAll(t.Paths) {
+			it.row(plain, evidenceProse(&f.Evidence[i]))
 		}
-		it.breaks = append(it.breaks, len(it.body))
-		claim := visible.Escape(e.Claim + words.Prefixed(", expected ", e.Want) + words.Prefixed(words.If(e.Want == "", ": ", ", found "), e.Got))
-		it.body = append(it.body, page.Wrap(fmt.Sprintf("%*s", page.BodyIndent, ""), claim)...)
-	}
-	it.breaks = append(it.breaks, len(it.body))
-	if f.Next != "" {
-		it.body = append(it.body, page.LabelRow(page.BodyIndent, "do", visible.Escape(f.Next))...)
 	}
 	t.items = append(t.items, it)
+}
+
+// harmless counts a note, unless every healthy cluster has such notes.
+func (t *Triage) harmless(f *finding.Finding) {
+	if c, _ := check.Lookup(f.Code); c.Normal {
+		return
+	}
+	if t.notes == nil {
+		t.notes = map[finding.Code]*noteCount{}
+	}
+	if t.notes[f.Code] == nil {
+		t.notes[f.Code] = &noteCount{example: f.Summary}
+		t.noteOrder = append(t.noteOrder, f.Code)
+	}
+	t.notes[f.Code].n += f.Count
 }

@@ -7,7 +7,7 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/visible"
+	"kafsck/internal/base/steps"
 	"kafsck/internal/base/words"
 	"kafsck/report/internal/page"
 )
@@ -16,7 +16,7 @@ import (
 type answer struct {
 	Question string
 	Text     []string // the first is the short answer
-	Commands []string
+	Steps    steps.List
 }
 
 const shownCauses = 3
@@ -30,24 +30,7 @@ func (d *Document) answers() []answer {
 		list = append(list, answer{Question: "What is unavailable", Text: d.unavailable()})
 	}
 	list = append(list, answer{Question: "What can be recovered", Text: d.recoverable()})
-	if advice := d.advice(); len(advice) > 0 {
-		list = append(list, answer{"What to do", advice, d.view.Commands})
-	}
-	return append(list, d.wayBack()...)
-}
-
-// wayBack gives each step for deleted topics and -stray directories as an answer of its own, because they are
-// alternatives and not a sequence.
-func (d *Document) wayBack() (list []answer) {
-	for _, b := range d.view.WayBack {
-		if b.Kind == narrate.CommandBlock {
-			last := &list[len(list)-1]
-			last.Commands = append(last.Commands, visible.Escape(b.Text))
-		} else {
-			list = append(list, answer{Question: b.Label, Text: []string{visible.Escape(b.Text)}})
-		}
-	}
-	return list
+	return append(list, answer{"What to do", d.advice(), d.view.Steps})
 }
 
 func sentence(s string) string { return words.Capital(s) + "." }
@@ -103,7 +86,9 @@ func (d *Document) happened() (text []string) {
 	if !explained && (d.others.partitions > 0 || v.Verdict.LostByUncleanElection()) {
 		text = append(text, "In an unclean election, a broker with outdated data takes over, and newer records disappear.")
 	}
-	if text = append(text, v.Removed...); len(text) == 0 {
+	if text = append(text, v.Removed...); len(text) == 0 && v.Verdict.NotCompared() {
+		return []string{"Not known.", "These inputs lack the other replicas, so they cannot show a loss."}
+	} else if len(text) == 0 {
 		return []string{words.If(v.Selection == "", "These inputs", "The selected partitions") + " show no incident.",
 			"The report covers " + words.Count(d.Triage.Scope.Partitions, "partition", "partitions") + "."}
 	}
@@ -149,7 +134,7 @@ func (d *Document) lost() []string {
 		return []string{"Nothing yet, but " + unavoidable + "."}
 	case d.others.partitions > 0:
 		return []string{"Not known.", "An unclean election may have lost records in " + words.Count(d.others.partitions, "partition", "partitions") + "."}
-	case v.Status()&verdict.Incomplete != 0:
+	case v.Status()&verdict.Incomplete != 0 || v.NotCompared():
 		return []string{"Not known.", "No loss was found, but the answer is incomplete: see what could not be determined."}
 	case v.Class() > verdict.Warning:
 		return []string{"Nothing is known to be gone yet.", "That can change unless the problems above are resolved."}
@@ -233,7 +218,7 @@ func (d *Document) recoverable() []string {
 	case missing.Partitions > 0:
 	case d.view.Unavoidable.Partitions > 0:
 		return []string{"Records that an election drops can be exported from a copy that was saved before the election."}
-	case d.others.partitions > 0 || v.Crashes.Open():
+	case d.others.partitions > 0 || v.Crashes.Open() || v.NotCompared():
 		return []string{"Not known."}
 	case len(v.Remains.Deleted())+len(v.Remains.Topics(incident.RemovedAsStray)) > 0:
 		return []string{"The records of the deleted or -stray topics, for as long as their files or a copy of them exist."}
@@ -259,20 +244,11 @@ func (d *Document) recoverable() []string {
 	return text
 }
 
-func (d *Document) advice() []string {
+// advice says what to do beside the operator's steps.
+func (d *Document) advice() (text []string) {
 	v := &d.view
-	text := slices.Clone(v.Advice)
-	if v.Unavoidable.Partitions > 0 {
-		text = append(text, "Save every copy of the partitions without a leader before any election.")
-	}
-	if ids := v.Verdict.Advice.AskFor; len(ids) > 0 {
-		text = append(text, "Copy the disks of "+page.BrokerIDs(ids)+" before any restart, and write the report again with them: they may hold the records.")
-	}
-	if ids := d.others.askFor; len(ids) > 0 && !slices.Equal(ids, v.Verdict.Advice.AskFor) {
+	if ids := d.others.askFor; len(ids) > 0 && !v.Steps.Has(steps.AddInput) {
 		text = append(text, "To find out what the unclean election lost, add the disks of "+page.BrokerIDs(ids)+" and write the report again.")
-	}
-	if advice := d.outageAdvice(); advice != "" {
-		text = append(text, advice)
 	}
 	if groups := readers(v.Verdict); groups != "" {
 		text = append(text, "Tell the owners of "+groups+" that they processed records which Kafka has lost"+
@@ -282,12 +258,10 @@ func (d *Document) advice() []string {
 		text = append(text, "For a better count, write the report again with "+evidence+".")
 	}
 	switch {
+	case len(v.Steps) > 0:
+		return append(text, "The cluster's operator takes these steps, in this order:")
 	case len(text) > 0:
 		return text
-	case len(v.Commands) > 0:
-		return []string{"Have the cluster's operator run:"}
-	case v.Verdict.Class() == verdict.OK && d.others.partitions == 0 && len(v.WayBack) > 0:
-		return nil
 	case v.Verdict.Class() == verdict.OK && d.others.partitions == 0:
 		return []string{"Nothing."}
 	}

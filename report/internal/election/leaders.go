@@ -10,6 +10,7 @@ import (
 	"kafsck/broker"
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
@@ -50,17 +51,11 @@ type Leaders struct {
 	hints                []*incident.ReleaseHint
 	eras                 int // partitions in which an older release would cut elsewhere
 	outdated             int // partitions in which ZooKeeper is older than the logs
-	plans                incident.Plans
-	prefer               []page.PreferredElection
-	unknown              unknownElections
-	beforeSteps          verdict.Wait
+	elections            runbook.Elections
 	// extend covers the partitions whose replicas are to be extended before any start.
 	extend verdict.Case
 	// holes describes the partitions in which a failover would lose committed records.
 	holes []string
-	// elected has the leader that the steps elect for each partition, where that drops records.
-	elected map[*incident.Cluster]*givenUp
-	save    []incident.BrokerRef // the brokers with the only copies of records that the elections truncate
 }
 
 // ledPartition is the text and the sort keys of one partition.
@@ -83,7 +78,6 @@ func (t *Leaders) Add(x *incident.Partition) {
 	if len(x.Undetermined) > 0 {
 		t.undetermined.Add(x)
 	}
-	t.beforeSteps.Add(verdict.WaitBeforeSteps(x))
 	var lines []string
 	for _, e := range x.Errors {
 		lines = append(lines, page.LabelRow(2, "not read", visible.Escape(e.Path)+": "+visible.Escape(e.Err.Error()))...)
@@ -163,31 +157,8 @@ func (t *Leaders) sum(x *incident.Partition, choice verdict.LeaderChoice, part *
 		if best.RepairFirst {
 			t.repair++
 		}
-		if !unremarkable(l, choice) && l.Election() != "" && l.Election() != incident.NoElection && !l.Extend {
-			t.holders(best)
-			t.giveUp(x, best)
-		}
 	}
-	t.plans.Add(x)
-	if l.Known && l.Election() == incident.Preferred && !l.LeaderAbsent() {
-		t.prefer = append(t.prefer, page.PreferredOf(x))
-	}
-	if !unremarkable(l, choice) {
-		t.unknown.add(x)
-	}
-}
-
-// holders records the brokers that have the records which the election of best truncates.
-func (t *Leaders) holders(best *incident.Candidacy) {
-	for i := range best.Losses {
-		if best.Losses[i].Counts() {
-			for _, b := range best.Losses[i].HeldBy {
-				if !slices.Contains(t.save, b) {
-					t.save = append(t.save, b)
-				}
-			}
-		}
-	}
+	t.elections.Add(x, !unremarkable(l, choice))
 }
 
 // unremarkable reports whether the choice of leader does not matter: the current leader, or else every replica,
@@ -225,11 +196,11 @@ func (t *Leaders) Print(w io.Writer) error {
 	slices.SortStableFunc(t.parts, func(a, b ledPartition) int {
 		return cmp.Or(cmp.Compare(a.rank, b.rank), cmp.Compare(b.yes, a.yes), cmp.Compare(b.maybe, a.maybe))
 	})
-	detailed := page.Paragraphs(append(page.UnreadHeadline(t.Scope, "prediction"), out...), t.table(), t.procedure(false).Out)
+	detailed := page.Paragraphs(append(page.UnreadHeadline(t.Scope, "prediction"), out...), t.table())
 	for _, p := range t.parts {
 		detailed = append(detailed, "", p.block)
 	}
-	detailed = page.Paragraphs(detailed, append(t.foot(), t.next()...))
+	detailed = page.Paragraphs(detailed, t.foot(), t.next())
 	// Without any step to take, the details of several partitions are not worth two screens.
 	needless := len(t.parts) > 1 && !t.HasSteps() && !page.ShowsDetail(t.Paths) && page.LineCount(detailed) > 2*page.ScreenLines
 	if !t.All && !t.Full && (needless || page.ShouldFold(t.Paths, len(t.parts), detailed)) {
@@ -245,7 +216,7 @@ func (t *Leaders) verdict() (out []string) {
 	}
 	partitions := func(n int) string { return words.Count(n, "partition", "partitions") }
 	if t.outdated > 0 {
-		say("DO NOT START ", "in %s, %s", partitions(t.outdated), narrate.ZooKeeperOlder)
+		say("OUTDATED ", "in %s, %s", partitions(t.outdated), narrate.ZooKeeperOlder)
 	}
 	if t.eras > 0 {
 		t.release(say)
@@ -253,13 +224,14 @@ func (t *Leaders) verdict() (out []string) {
 	if n := t.extend.AtRisk.Partitions; n > 0 {
 		say("EXTEND FIRST ", "in %s, %s. At risk: %s.", partitions(n), narrate.ShortestMayLead, t.extend.AtRisk.Phrase())
 	}
-	for _, class := range verdictRank {
-		if n := t.verdicts[class]; n > 0 && class != verdict.LeaderSafe { // that one comes last
-			say(fmt.Sprintf("%-6s ", class.Word()), "in %s, %s", partitions(n), narrate.LeaderOutcome(class, t.lost[class]))
-		}
-	}
 	if t.reported.Partitions > 0 {
 		say("LOST SO FAR ", "%s", t.lostNowPhrase())
+	}
+	for _, class := range verdictRank {
+		// The safe ones come last. Where there is a choice, it says what the best leaders lose.
+		if n := t.verdicts[class]; n > 0 && class != verdict.LeaderSafe && (class != verdict.LeaderUnsafe || t.choice() == nil) {
+			say(fmt.Sprintf("%-6s ", class.Word()), "in %s, %s", partitions(n), narrate.LeaderOutcome(class, t.lost[class]))
+		}
 	}
 	if n := len(t.holes); n > 0 {
 		say("FAILOVER ", "in %s, an in-sync follower lacks committed records. %s%s", partitions(n), words.If(n > 1, "For example ", ""), t.holes[0])
@@ -307,8 +279,8 @@ func (t *Leaders) release(say func(word, format string, args ...any)) {
 
 // lostNowPhrase relates the prediction to the total of kafsck loss.
 func (t *Leaders) lostNowPhrase() string {
-	s := t.reported.Phrase() + "."
-	switch w := t.wait(); {
+	s := t.reported.Phrase() + " in " + words.Count(t.reported.Partitions, "partition", "partitions") + "."
+	switch w := t.Scope.Wait(); {
 	case t.anyway.Partitions > 0 && len(w.Disks) > 0:
 		s += " The records that these inputs lack may still be on " + page.Brokers(w.Disks) + "."
 	case t.anyway.Lost() == t.reported.Lost():
@@ -410,9 +382,9 @@ func (t *Leaders) foot() (out []string) {
 		if len(t.parts) > 0 {
 			other = "other "
 		}
-		if len(t.parts) > 0 || t.led < t.quiet || len(t.wait().MayBeDown) > 0 {
+		if len(t.parts) > 0 || t.led < t.quiet || len(t.Scope.Wait().MayBeDown) > 0 {
 			say("%s %s%s %s%s (--all shows them).", words.Comma(t.quiet), other, words.Plural(t.quiet, "partition needs", "partitions need"),
-				words.If(t.led == t.quiet, "no election", "no particular leader"), words.If(len(t.wait().MayBeDown) > 0, ", but only if the brokers are running", ""))
+				words.If(t.led == t.quiet, "no election", "no particular leader"), words.If(len(t.Scope.Wait().MayBeDown) > 0, ", but only if the brokers are running", ""))
 		}
 	}
 	if t.asked {
@@ -430,38 +402,14 @@ func (t *Leaders) foot() (out []string) {
 		say("Assumes Kafka %s%s%s.", strings.Join(versions, " and "), why, files)
 	}
 	out = append(out, page.LimitLines(t.Scope)...)
-	if hint := page.QuorumHint(t.Paths, t.Scope); hint != "" {
-		say("%s", hint)
-	}
 	return append(out, page.CheckedLine(t.Scope))
 }
 
-// next is the next command.
+// next returns the choice between the current and the best leaders, if there is one, and the steps.
 func (t *Leaders) next() []string {
-	if t.Paths.Again == nil {
-		return nil
+	out := t.choice()
+	if t.Out != "" && !t.elections.Needed() {
+		out = append(out, "No election is advised, so nothing was written.")
 	}
-	switch w := t.wait(); {
-	case t.outdated > 0:
-		return page.NextSteps(t.Paths.Again("predict", "start"))
-	case w.Any():
-		extend := words.If(t.extend.AtRisk.Partitions > 0, page.ExtendCommand(t.Paths, t.Scope), "")
-		return page.WaitSteps(w, page.Indented(extend), page.ExportCommand(t.Paths, t.reported))
-	case t.extend.AtRisk.Partitions > 0:
-		return page.NextSteps(page.ExportCommand(t.Paths, t.reported), page.ExtendCommand(t.Paths, t.Scope))
-	case t.reported.Recoverable.Ranges > 0 && t.repairable == 0 && t.HasSteps():
-		return []string{"Next: " + t.exportLost()}
-	case (t.repair > 0 || t.differ > 0) && !t.repaired:
-		return []string{"Next: " + t.Paths.Again("repair", "epochs", "--out", "DIR"), "      " + t.Paths.Again("predict", "leader", "--with-repair", "epochs")}
-	case t.repairable+t.unforked > 0:
-		return []string{"Next: " + t.Paths.Again("repair", "plan", "--out", "plan.json")}
-	case len(t.holes) > 0 && t.reported.Partitions == 0:
-		return page.NextSteps(t.Paths.Again("diff"))
-	case t.verdicts[verdict.LeaderUnsafe]+t.verdicts[verdict.LeaderUnproven]+t.reported.Partitions > 0:
-		if len(t.parts) == 1 && t.quiet == 0 {
-			return []string{"Next: " + t.Paths.Again("loss", "--partition", t.parts[0].plain)}
-		}
-		return []string{"Next: " + t.Paths.Again("loss")}
-	}
-	return nil
+	return append(out, t.Steps().Lines(page.ShowsAll(t.Paths) || t.Out != "")...)
 }

@@ -14,11 +14,11 @@ import (
 
 // leaderTopic adds up the partitions of a topic in which the choice of leader matters.
 type leaderTopic struct {
-	name                            string
-	partitions, leaderless, unclean int
-	best                            []incident.BrokerRef
-	now, then                       verdict.Count
-	unknown                         bool // a missing disk leaves the loss open
+	name                   string
+	partitions, leaderless int
+	best                   []incident.BrokerRef
+	now, then              verdict.Count
+	unknown                bool // a missing disk leaves the loss open
 }
 
 func (t *Leaders) addToTopic(x *incident.Partition, choice verdict.LeaderChoice) {
@@ -29,14 +29,9 @@ func (t *Leaders) addToTopic(x *incident.Partition, choice verdict.LeaderChoice)
 	}
 	l := x.Leadership
 	sum.partitions++
-	if l.Known && l.Leader < 0 {
-		sum.leaderless++
-	}
+	sum.leaderless += verdict.OutageOf(x).Partitions
 	sum.unknown = sum.unknown || verdict.LossUnknown(l)
 	best := l.Recommended()
-	if l.Known && !l.Extend && (l.Election() == incident.Unclean || best != nil && l.Election() == "") {
-		sum.unclean++
-	}
 	if best != nil {
 		sum.best = verdict.Union(sum.best, best.Copy.Broker)
 	}
@@ -46,7 +41,7 @@ func (t *Leaders) addToTopic(x *incident.Partition, choice verdict.LeaderChoice)
 
 // summary is the text for many partitions: the verdict in head, a table by topic and the steps.
 func (t *Leaders) summary(head []string) []string {
-	tab := page.Table{Header: []string{"TOPIC", ">PARTITIONS", ">NO LEADER", ">LOST NOW", ">LOST AT BEST", ">NEED UNCLEAN", "BEST LEADER"}}
+	tab := page.Table{Header: []string{"TOPIC", ">PARTITIONS", ">WITHOUT LEADER", ">RECORDS LOST NOW", "BEST LEADER", ">RECORDS IT LACKS"}}
 	for _, x := range slices.SortedFunc(maps.Values(t.topics), func(a, b *leaderTopic) int {
 		return cmp.Or(cmp.Compare(b.now.Records, a.now.Records), cmp.Compare(b.then.Records, a.then.Records), cmp.Compare(b.leaderless, a.leaderless), cmp.Compare(a.name, b.name))
 	}) {
@@ -58,7 +53,7 @@ func (t *Leaders) summary(head []string) []string {
 		if x.unknown {
 			now, then, best = "?", "?", electNobody
 		}
-		tab.Add(page.ShortName(visible.Escape(x.name)), words.Comma(x.partitions), words.Comma(x.leaderless), now, then, words.Comma(x.unclean), best)
+		tab.Add(page.ShortName(visible.Escape(x.name)), words.Comma(x.partitions), words.Comma(x.leaderless), now, best, then)
 	}
 	example := ""
 	if len(t.parts) > 0 {
@@ -68,10 +63,5 @@ func (t *Leaders) summary(head []string) []string {
 		head = append(head, page.Wrap("NOT READ ", words.Count(t.Scope.Errors, "path", "paths")+" could not be read (--full names them), which may change this prediction")...)
 	}
 	head = page.Paragraphs(head, tab.Top("", "topic", "topics"))
-	foot := slices.Concat(t.foot(), page.UnfoldHint(t.Paths, example, "predict", "leader"), t.next())
-	steps := t.procedure(t.Out == "").Out
-	if t.HasSteps() && len(head)+len(steps)+len(foot)+page.ScopeHeight > page.LongestText { // half a procedure is worse than none
-		steps = t.stepsPointer("Read the steps before you start or stop any broker.")
-	}
-	return page.Paragraphs(head, steps, foot)
+	return page.Paragraphs(head, append(t.foot(), page.UnfoldHint(t.Paths, example, "predict", "leader")...), t.next())
 }

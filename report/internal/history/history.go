@@ -5,12 +5,13 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"strings"
 
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/spans"
+	"kafsck/internal/base/steps"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/logdir"
@@ -40,7 +41,11 @@ type History struct {
 func (t *History) Add(p *incident.Partition) { t.losses.Add(p) }
 
 // Notes adds the notes about the evidence, such as those on server logs.
-func (t *History) Notes(notes []logdir.Note) { t.notes = append(t.notes, page.EvidenceNotes(notes)...) }
+func (t *History) Notes(notes []logdir.Note) {
+	for _, n := range page.EvidenceNotes(notes) {
+		t.notes = append(t.notes, visible.Escape(n.Text))
+	}
+}
 
 // Partitions that are shown in full without being asked for.
 const (
@@ -107,15 +112,10 @@ func (t *History) lines(folded bool) []string {
 		}
 		say(page.CheckedLine(t.Scope))
 	}
-	next := t.next()
 	if folded {
 		say(page.UnfoldHint(t.Paths, example, "history")...)
-		next = cmp.Or(page.ExportCommand(t.Paths, t.losses.Gone), next)
 	}
-	if extend := page.ExtendSteps(t.Paths, &t.losses); len(extend) > 0 {
-		return append(out, extend...)
-	}
-	return append(out, page.NextSteps(next)...)
+	return append(out, t.steps().Lines(false)...)
 }
 
 // isQuiet reports whether nothing has happened to any partition of a cluster, and the user has not asked for details.
@@ -381,20 +381,13 @@ func copiesTable(h *incident.History) *page.Table {
 	return tab
 }
 
-// next is the command to run after this one.
-func (t *History) next() string {
+// steps leads to the verdict if the history shows something that needs attention.
+func (t *History) steps() steps.List {
 	n := narrate.CountElections(t.Histories)
-	switch {
-	case n.Yes+n.Maybe > 0 && n.Partitions == 1 && !strings.ContainsAny(n.Single.Topic.Name, "*?[\\"):
-		return t.Paths.Again("loss", "--partition", n.Single.Name)
-	case n.Yes+n.Maybe > 0 || len(t.Others) > 0:
-		return t.Paths.Again("loss")
-	case n.Leaderless > 0 && n.Unknown == 0 && t.Scope.Partitions+t.dirs() > 0:
-		return t.Paths.Again("predict", "leader")
-	case n.Unknown > 0 && t.Scope.Partitions > 0:
-		return t.Paths.Again("loss")
+	if n.Yes+n.Maybe+len(t.Others) > 0 || n.Leaderless+n.Unknown > 0 && t.Scope.Partitions+t.dirs() > 0 || t.losses.Extension.Needed {
+		return runbook.ToVerdict(page.Commands(t.Paths))
 	}
-	return ""
+	return nil
 }
 
 // dirs counts the partition directories of these clusters that are live.

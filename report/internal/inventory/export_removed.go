@@ -8,7 +8,9 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/admin/kafkacmd"
+	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/steps"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/report/internal/page"
@@ -113,14 +115,14 @@ func createCommands(topics []removedTopic) (commands []string) {
 }
 
 // removedSteps ends the summary of an export of records that Kafka had removed.
-func (e *Export) removedSteps() []string {
+func (e *Export) removedSteps() steps.List {
 	if len(e.removed) == 0 || e.served && !e.Selected {
 		return nil
 	}
-	out := []string{""}
 	if e.CSV {
-		return append(out, page.Wrap("", "Records cannot be restored from a CSV file. To restore them, export them without --format csv too.")...)
+		return steps.List{runbook.Inspect("Records cannot be restored from a CSV file. To restore them, export them without --format csv too.", "")}
 	}
+	var notes []string
 	var create []removedTopic
 	var taken, pending, guessed, moved, retained []string
 	for _, t := range e.removed {
@@ -148,7 +150,7 @@ func (e *Export) removedSteps() []string {
 	}
 	say := func(names []string, before, after string) {
 		if len(names) > 0 {
-			out = append(out, page.Wrap("", before+words.Some(names, page.ShownNames)+after)...)
+			notes = append(notes, before+words.Some(names, page.ShownNames)+after)
 		}
 	}
 	say(pending, "The deletion of ", " is still pending in ZooKeeper. It runs when the brokers start, and only then can the topic be created again.")
@@ -156,8 +158,5 @@ func (e *Export) removedSteps() []string {
 	say(taken, "The name ", " belongs to a new topic, where these records will follow its own. To keep them apart, create another topic and add --to-topic NAME.")
 	say(moved, "If the cluster still has ", " with the same topic id, these replicas were only moved, and nothing needs to be restored.")
 	say(guessed, "For ", ", the numbers of partitions and replicas are those among these inputs; raise them if the topic had more.")
-	if len(create) > 0 {
-		out = append(out, page.Wrap("", "Retention is off in the new "+words.Plural(len(create), "topic", "topics")+", so that the old records stay. Set it, and any other settings, afterwards.")...)
-	}
-	return append(out, page.NextSteps(append(createCommands(create), e.restoreCommand())...)...)
+	return runbook.AfterExport(e.Out, notes, createCommands(create))
 }

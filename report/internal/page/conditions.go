@@ -5,9 +5,9 @@ import (
 
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/words"
-	"kafsck/logdir"
 )
 
 // MetadataScope says what the inputs lack of the cluster metadata.
@@ -28,27 +28,16 @@ type MetadataScope struct {
 }
 
 func metadataScopeOf(clusters []*incident.Cluster) (m MetadataScope) {
-	kraft := false
+	lack := runbook.MetadataOf(clusters)
+	m.ZooKeeper, m.Unusable, m.Absent, m.Rebuildable = lack.ZooKeeper, lack.Unusable, lack.Absent, lack.Rebuildable
 	for _, cl := range clusters {
 		m.Refetching = verdict.Union(m.Refetching, cl.Refetching...)
 		m.FromZooKeeper = m.FromZooKeeper || cl.StateFromZooKeeper()
-		if cl.State != nil {
-			continue
-		}
-		m.ZooKeeper, kraft = m.ZooKeeper || cl.UsesZooKeeper(), kraft || !cl.UsesZooKeeper()
-		m.Unusable = m.Unusable || cl.ZooKeeper != nil
-		m.Absent = m.Absent || len(cl.MetadataCopies) == 0 && cl.AbsentQuorum != ""
-		m.Rebuildable = m.Rebuildable || len(cl.MetadataCopies) == 0 && cl.ZooKeeper == nil && len(cl.Brokers) > 1 && !slices.ContainsFunc(cl.Brokers, isIncomplete)
 		for _, c := range cl.MetadataCopies {
-			m.SnapshotOnly = m.SnapshotOnly || c.Log.EndOffset > 0
+			m.SnapshotOnly = m.SnapshotOnly || cl.State == nil && c.Log.EndOffset > 0
 		}
 	}
-	m.ZooKeeper = m.ZooKeeper && !kraft
 	return m
-}
-
-func isIncomplete(b *logdir.Broker) bool {
-	return slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return d.Partial || d.Bare })
 }
 
 // UsesZooKeeper reports whether advice should be that for a cluster with ZooKeeper.

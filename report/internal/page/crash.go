@@ -58,15 +58,6 @@ func CrashRemarks(crashes *verdict.Crashes) (out []string) {
 	return out
 }
 
-// ExtendCommand returns the first command of extending the replicas. With bundles several commands are needed, so
-// it returns the verdict command, which prints them.
-func ExtendCommand(p *Paths, s *Scope) string {
-	if s.Bundles != "" {
-		return p.Again("")
-	}
-	return p.Again("repair", "plan", "--out", "plan.json")
-}
-
 // CrashSummary is CrashLines without the advice. It is for verbs whose main subject is not lost
 // records.
 func CrashSummary(p *Paths, crashes *verdict.Crashes) []string {

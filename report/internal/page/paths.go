@@ -32,6 +32,12 @@ type Paths struct {
 	Full, Proof bool
 	// OutDir is where suggested commands write: outside the inputs. "" is the working directory.
 	OutDir string
+	// Unused returns a path in OutDir for a new file, with a number added if the name is taken.
+	Unused func(name string) string `json:"-"`
+	// Unfiltered is the command for the verdict on all partitions, if this run judges only some of them.
+	Unfiltered string
+	// Saved is the value of --saved.
+	Saved string
 	// WithoutRecords names the brokers whose bundles hold no records.
 	WithoutRecords []string
 	// QuickBundles is set if a bundle was collected with --quick, so that new ones should be too.

@@ -11,7 +11,9 @@ import (
 	"kafsck/diff"
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/steps"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/logdir"
@@ -60,7 +62,12 @@ type Scope struct {
 	Removed         int            // partitions of topics that are out of service, which are not compared
 	Absent          map[int32]bool // brokers that have replicas according to the metadata, but no disk among the inputs
 
-	wait verdict.Wait
+	// NodeFindings are the findings about whole nodes that the runbook needs, whether the verb reports them or not.
+	NodeFindings []finding.Finding
+	// History is set if the inputs hold cluster metadata, but no partition.
+	History *verdict.History
+
+	all verdict.Case // the state from which the runbook follows
 }
 
 // Add counts a partition. absent are the brokers whose replica of it is not among the inputs.
@@ -68,7 +75,8 @@ func (s *Scope) Add(p *incident.Partition, absent []int32) {
 	s.Partitions++
 	s.Known.Add(p)
 	s.Quick.Add(p)
-	s.wait.Add(verdict.WaitOf(p))
+	s.all.OneBroker = s.Brokers-s.Controllers-s.ExtraCopies <= 1
+	s.all.Add(p)
 	live := 0
 	for _, c := range p.Copies {
 		if !IsSetAside(c.State) {
@@ -156,6 +164,30 @@ func ScopeLine(s *Scope, prose string) string {
 	return strings.Join(append(KnownLines(&s.Known), lines...), "\n")
 }
 
+// BriefScope is CheckedLine for an answer that must fit a screen. It leaves out the evidence for a hot copy, and
+// mentions a quick run only if that skipped something.
+func BriefScope(s *Scope) []string {
+	var hot []incident.BrokerRef
+	proved := true
+	for _, h := range s.HotCopies {
+		hot, proved = verdict.Union(hot, h.Broker), proved && h.Proved
+	}
+	running := words.If(proved, words.Plural(len(hot), " was", " were"), " may have been") + " running"
+	lines, checked := KnownLines(&s.Known), *s
+	if s.Quick.SkippedBytes == 0 {
+		checked.BytesVerified = s.Bytes // the findings report the bytes that are in no batch
+	}
+	for _, text := range []string{
+		words.If(len(hot) > 0, words.Capital(narrate.Brokers(hot))+running+"; records written during the copy were not judged.", ""),
+		s.Bundles, words.If(s.Quick.SkippedLogs > 0, s.Quick.Sentence(), ""), ScopeProse(&checked),
+	} {
+		if text != "" {
+			lines = append(lines, steps.Wrap("", text)...)
+		}
+	}
+	return lines
+}
+
 // ScopeProse counts what was checked and cites the manifest.
 func ScopeProse(s *Scope) string { return "Checked: " + s.counted() + ManifestClause(s) }
 
@@ -173,7 +205,7 @@ func ManifestClause(s *Scope) string {
 // CountNodes counts the nodes among the inputs, and notes the period that bundles cover.
 func (s *Scope) CountNodes(inc *incident.Incident) {
 	s.Brokers, s.Controllers, s.Bundles = len(inc.Case.Brokers), 0, verdict.BundleScope(inc.Case)
-	s.Quick = verdict.QuickScopeOf(inc)
+	s.Quick, s.History = verdict.QuickScopeOf(inc), verdict.HistoryOf(inc)
 	s.Metadata, s.ExtraCopies = metadataScopeOf(inc.Clusters), 0
 	for _, cl := range inc.Clusters {
 		s.ExtraCopies += len(cl.Brokers) - len(slices.Compact(cl.Refs()))
@@ -181,6 +213,8 @@ func (s *Scope) CountNodes(inc *incident.Incident) {
 		for _, b := range cl.Brokers {
 			if cl.IsDedicatedController(b) {
 				s.Controllers++
+			} else if !b.IDKnown && len(cl.Brokers) > 1 && !slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return d.Metadata == nil || len(d.Partitions) > 0 }) {
+				s.ExtraCopies++ // a metadata log by itself is a copy from some node
 			}
 		}
 	}
@@ -270,15 +304,15 @@ func LaterElection(s *Scope) string {
 	if len(s.Absent) == 0 || s.Controllers > 0 || s.Metadata.FromZooKeeper {
 		return ""
 	}
-	return "no election has happened that these brokers do not know about. Before you start a stopped broker, add the disks of " +
-		BrokerIDs(slices.Sorted(maps.Keys(s.Absent))) + words.If(s.Metadata.ZooKeeper, " or ZooKeeper's current version-2 directory.", " or a controller's current metadata.")
+	return "no election has happened that these brokers do not know about. The disks of " + BrokerIDs(slices.Sorted(maps.Keys(s.Absent))) +
+		words.If(s.Metadata.ZooKeeper, ", or ZooKeeper's current version-2 directory,", ", or a controller's current metadata,") + " would show that."
 }
 
 // QuorumLines says what to do in case the controllers have lost their metadata. The inputs cannot show
 // whether they have. Verbs whose advice leads to starting a broker print these lines.
-func QuorumLines(p *Paths, s *Scope) []string {
-	if s.Quorum == "" || s.Metadata.Absent {
-		return RebuildLines(p, s)
+func QuorumLines(s *Scope) []string {
+	if s.Quorum == "" || s.Metadata.Absent { // the steps cover that
+		return nil
 	}
 	return Wrap("", s.Quorum)
 }
@@ -300,14 +334,10 @@ func Citation(c *manifest.Citation) string {
 const ScopeHeight = 4
 
 // EvidenceNotes returns the notes that affect the evidence for a loss, such as those on server logs.
-func EvidenceNotes(notes []logdir.Note) []string {
-	var out []string
-	for _, n := range notes {
-		if n.Kind == logdir.NoteServerLog || n.Kind == logdir.NoteGroupCommit || n.Kind == logdir.NoteRepaired {
-			out = append(out, visible.Escape(n.Text))
-		}
-	}
-	return out
+func EvidenceNotes(notes []logdir.Note) []logdir.Note {
+	return slices.DeleteFunc(slices.Clone(notes), func(n logdir.Note) bool {
+		return n.Kind != logdir.NoteServerLog && n.Kind != logdir.NoteGroupCommit && n.Kind != logdir.NoteRepaired
+	})
 }
 
 // IsSetAside reports whether a copy consists of renamed files inside a partition directory, such as .deleted
@@ -318,17 +348,4 @@ func IsSetAside(s replica.State) bool {
 		return true
 	}
 	return false
-}
-
-// QuorumHint is the short form of QuorumLines that a verdict prints. It is short because the controllers'
-// metadata is usually not lost, but only left out of the copy. It returns "" if there is nothing to say.
-func QuorumHint(p *Paths, s *Scope) string {
-	if s.Quorum == "" || ShowsAll(p) {
-		return s.Quorum
-	}
-	const check = "run kafsck repair plan before you start any node."
-	if s.WithoutMetadata > 0 { // Limits has just said what is missing
-		return "If the controllers lack it too, " + check
-	}
-	return "No controller is among these inputs. If the controllers have lost their metadata, " + check
 }

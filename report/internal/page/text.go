@@ -34,25 +34,6 @@ func Headline(word, prose string) []string { return terminal.Headline(word, pros
 // ShortName shortens a name in a table.
 func ShortName(name string) string { return visible.Clip(name, 44) }
 
-// Steps builds a numbered list of instructions, each with its commands below it.
-type Steps struct {
-	Out []string
-	N   int
-}
-
-// Step adds an instruction.
-func (s *Steps) Step(format string, args ...any) {
-	s.N++
-	s.Out = append(s.Out, Wrap(fmt.Sprintf("  %d. ", s.N), fmt.Sprintf(format, args...))...)
-}
-
-// Run adds commands to the last instruction.
-func (s *Steps) Run(commands ...string) {
-	for _, c := range commands {
-		s.Out = append(s.Out, "       "+c)
-	}
-}
-
 // Paragraphs joins blocks of lines with an empty line, leaving out empty blocks.
 func Paragraphs(blocks ...[]string) (out []string) {
 	for _, b := range blocks {

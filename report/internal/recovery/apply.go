@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"kafsck/internal/answer/runbook"
+	"kafsck/internal/base/steps"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/repair"
@@ -79,7 +81,7 @@ func (t *Applied) verdict() []string {
 	head := words.Count(len(d.Carried), "action", "actions") + " carried out"
 	switch {
 	case !d.Complete():
-		return page.Wrap("REPAIRED IN PART  ", head+", but part of the plan was not. Review the rest before you start a broker")
+		return page.Wrap("REPAIRED IN PART  ", head+", but part of the plan was not")
 	case d.Out == "":
 		return page.Wrap("REPAIRED  ", head+" in place and verified against the plan")
 	}
@@ -172,122 +174,15 @@ func bytesOf(x *repair.Dropped) string {
 	return fmt.Sprintf("%s bytes from position %d", words.Comma(x.To-x.From), x.From)
 }
 
-// next says how to check the result and put it in place.
-func (t *Applied) next() []string {
-	d := t.Done
-	switch {
-	case d.Plan.AfterCrash != nil && d.OK() && t.extendedAll():
-		return restartSteps(t.installSteps(), d.Plan, t.resultPaths())
-	case d.Plan.Adopted != nil:
-		return t.afterAdoption()
-	case d.Plan.Rebuilt != nil:
-		return t.afterRebuild()
-	}
-	check := "  " + onPaths(t.resultPaths(), "predict", "start")
-	if d.Out == "" {
-		return append([]string{"Check the result before you start the broker:", check}, t.undo()...)
-	}
-	if slices.ContainsFunc(d.Plan.Roots, func(r repair.Root) bool { return r.New }) {
-		return append([]string{"Check the result:", "  " + onPaths([]string{d.Out}, "predict", "start")}, installSalvage(d.Plan, d.Out)...)
-	}
-	out := []string{"Check the result:", check}
-	if !d.OK() {
-		return append(out, page.Wrap("", "A broker would not start on this result. Fix the problems above, or keep using the old directory.")...)
-	}
-	out = append(out, page.Wrap("", "Run this on the stopped broker, and "+installNotes)...)
-	for _, line := range t.installCommands(maxCommands) {
-		out = append(out, "  "+line)
-	}
-	return out
-}
+// Steps returns what remains to be done.
+func (t *Applied) Steps() steps.List { return runbook.AfterApply(t.Done) }
 
-// extendedAll reports whether no extend action was left out. Otherwise the start order still matters.
-func (t *Applied) extendedAll() bool {
-	actions := t.Done.Plan.Actions
-	return !slices.ContainsFunc(t.Done.NotDone, func(n repair.NotDone) bool {
-		i := slices.IndexFunc(actions, func(a repair.Action) bool { return a.ID == n.ID })
-		return i < 0 || actions[i].Kind == repair.Extend
-	})
-}
-
-// installSteps begins the steps of a repair that all brokers need before any of them starts.
-func (t *Applied) installSteps() *page.Steps {
-	s := new(page.Steps)
+// next says how to revert the repair, and gives the steps.
+func (t *Applied) next() (out []string) {
 	if backups := t.Done.Backups; len(backups) > 0 { // not on a line of its own, where it would pass for a step
-		s.Out = []string{"Until a broker starts, this can be reverted with " + visible.Command("kafsck", "repair", "undo", backups[0]), ""}
-	} else {
-		s.Step("Put the result in place. Run this on each stopped broker, and %s", installNotes)
-		s.Run(t.installCommands(maxInstalls)...)
-		if t.Done.Plan.Rebuilt != nil && slices.ContainsFunc(t.Done.Plan.Roots, func(r repair.Root) bool { return r.Source }) {
-			s.Out = append(s.Out, page.Wrap("     ", "All other log directories stay as they are.")...)
-		}
+		out = []string{"Until a broker starts, this can be reverted with " + visible.Command("kafsck", "repair", "undo", backups[0])}
 	}
-	return s
-}
-
-func (t *Applied) undo() []string {
-	if len(t.Done.Backups) == 0 {
-		return nil
-	}
-	return []string{"To undo it, as long as no broker has run on it:", "  " + visible.Command("kafsck", "repair", "undo", t.Done.Backups[0])}
-}
-
-// resultPaths returns the repaired directories and the inputs that needed no repair. Without the latter, kafsck
-// could take the wrong broker for the leader.
-func (t *Applied) resultPaths() (paths []string) {
-	d := t.Done
-	if d.Out != "" {
-		paths = append(paths, d.Out)
-	}
-	for i := range d.Plan.Roots {
-		switch r := &d.Plan.Roots[i]; {
-		case r.New && d.Out == "":
-			paths = append(paths, r.Place)
-		case !r.Bundle && !r.File && !r.New && !r.Earlier && (d.Out == "" || !isRepaired(d, i)):
-			paths = append(paths, r.Path)
-		}
-	}
-	return append(paths, d.Plan.Unused...)
-}
-
-const installNotes = "make the broker's user the owner of the new files. LOGDIR is its log directory. If LOGDIR is a mount point, do not run the mv command; move the contents of LOGDIR to a folder outside LOGDIR instead:"
-
-// maxInstalls is for how many log directories the steps after a crash have commands.
-const maxInstalls = 12
-
-// installCommands puts the repaired directories on their brokers. The plan's paths are those of copies, so the
-// commands use a placeholder.
-func (t *Applied) installCommands(limit int) (out []string) {
-	d, n := t.Done, 0
-	for i := range d.Plan.Roots {
-		r := &d.Plan.Roots[i]
-		if !isRepaired(d, i) {
-			continue
-		}
-		if n++; n > limit {
-			return append(out, "… and so on for all directories of the result")
-		}
-		from, to, aside := path.Join(d.Out, r.Name), "LOGDIR", "LOGDIR.before-repair"
-		if r.Partition { // an unknown folder inside a log directory would stop the broker
-			dir := path.Base(strings.TrimSuffix(r.Path, "/"))
-			from, to, aside = path.Join(d.Out, dir), "LOGDIR/"+dir, "LOGDIR.before-repair-"+dir
-		}
-		who := visible.Escape(r.Path)
-		if r.Broker != nil {
-			who += fmt.Sprintf(" (broker %d)", *r.Broker)
-		}
-		if out = append(out, "# "+who); r.New { // the controller's directory may be gone, or formatted again
-			out[len(out)-1] = fmt.Sprintf("# controller %d", *r.Broker)
-			out = append(out, visible.Command("mkdir", "-p", to))
-		}
-		out = append(out, visible.Command("mv", to, aside), visible.Command("cp", "-a", from+"/.", to))
-	}
-	return out
-}
-
-// isRepaired reports whether any action was applied to a root.
-func isRepaired(d *repair.Done, root int) bool {
-	return slices.ContainsFunc(d.Plan.Actions, func(a repair.Action) bool { return a.Root == root && slices.Contains(d.Carried, a.ID) })
+	return append(out, t.Steps().Lines(true)...)
 }
 
 func escapeAll(items []string) (escaped []string) {

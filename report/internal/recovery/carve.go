@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"kafsck/internal/answer/runbook"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/repair"
@@ -239,14 +240,12 @@ func (t *Carving) next() []string {
 	case t.NotWritten != "":
 		return page.Wrap("Not written: ", visible.Escape(t.NotWritten))
 	case len(t.Logs) == 0:
-		if t.Stats.Unread > 0 {
-			return page.Wrap("Next: ", "copy what can be read with GNU ddrescue, and scan the copy.")
-		}
-		return page.Wrap("Next: ", "a scan cannot find records in compressed or encrypted data. If the file system compresses or encrypts, mount it and scan its files instead.")
+		return page.Wrap("", words.If(t.Stats.Unread > 0, "Copy what can be read with GNU ddrescue, and scan the copy.",
+			"A scan cannot find records in compressed or encrypted data. If the file system compresses or encrypts, mount it and scan its files instead."))
 	case t.PlanFile != "":
-		return []string{"Written: " + visible.Escape(t.PlanFile) + ". No log was changed.", "Next: " + visible.Command("kafsck", "repair", "apply", t.PlanFile, "--out", "carved")}
+		return append([]string{page.Written(t.PlanFile)}, runbook.Write("Apply the plan.", visible.Command("kafsck", "repair", "apply", t.PlanFile, "--out", "carved")).Lines(true)...)
 	case t.Done == nil:
-		return append(t.identifyHint(), "Nothing was written. Next: "+t.WithOut)
+		return append(t.identifyHint(), runbook.Write("Nothing was written yet. Write the logs.", t.WithOut).Lines(true)...)
 	}
 	at := path.Join(t.Done.Out, "salvaged")
 	places := t.places("")

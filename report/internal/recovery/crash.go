@@ -57,7 +57,7 @@ func crashRows(p *repair.Plan) (out []string) {
 			offsets += m.To - m.From
 		}
 		label := "on no disk"
-		if len(absentBrokers(after)) > 0 {
+		if slices.ContainsFunc(after.Unextended, func(u repair.Unextended) bool { return u.Reason == "absent" }) {
 			label = "not here"
 		}
 		row(label, "at least %s at the end of %s, such as %s of %s. This count includes markers and internal topics", words.Count(offsets, "committed offset", "committed offsets"),
@@ -66,13 +66,13 @@ func crashRows(p *repair.Plan) (out []string) {
 	return append(out, unextendedRows(after)...)
 }
 
-// unextendedAdvice gives, by reason, what is wrong with such replicas and what to do.
-var unextendedAdvice = map[string]string{
-	"absent":     "not among the inputs. If Kafka elects it, the other replicas are truncated to its length. Add its directories or its bundle, and plan again",
-	"running":    "the broker is running, so no replica is extended. Do not start another broker; stop this one and plan again",
-	"forked":     "it has diverged from the other replicas. Before the start, save its records with kafsck export --lost",
-	"unreadable": "it could not be read. If Kafka elects it, the other replicas are truncated to its length. Make it readable, and plan again",
-	"disordered": "it needs another repair first, or a start may truncate the other replicas to its length. Apply this plan, then plan again with --all",
+// unextendedWhy says, by reason, what is wrong with such replicas.
+var unextendedWhy = map[string]string{
+	"absent":     "not among the inputs. If Kafka elects it, the other replicas are truncated to its length",
+	"running":    "the broker is running, so no replica is extended",
+	"forked":     "it has diverged from the other replicas",
+	"unreadable": "it could not be read. If Kafka elects it, the other replicas are truncated to its length",
+	"disordered": "it needs another repair first, or a start may truncate the other replicas to its length",
 }
 
 func unextendedRows(after *repair.AfterCrash) (out []string) {
@@ -86,7 +86,7 @@ func unextendedRows(after *repair.AfterCrash) (out []string) {
 	}
 	var rows []string
 	for _, k := range slices.SortedFunc(maps.Keys(groups), func(a, b key) int { return cmp.Or(cmp.Compare(a.broker, b.broker), cmp.Compare(a.reason, b.reason)) }) {
-		rows = append(rows, visible.Escape(fmt.Sprintf("broker %d in %s: %s", k.broker, words.Few(groups[k], examples), cmp.Or(unextendedAdvice[k.reason], k.reason))))
+		rows = append(rows, visible.Escape(fmt.Sprintf("broker %d in %s: %s", k.broker, words.Few(groups[k], examples), cmp.Or(unextendedWhy[k.reason], k.reason))))
 	}
 	return page.LabelRows("NOT EXTENDED", rows, maxCautions, "--json")
 }
@@ -108,10 +108,10 @@ func staleIDs(after *repair.AfterCrash, expired bool) (ids []string) {
 func (t *RepairPlan) crashVerdict(cost *verdict.RepairCost) []string {
 	p := t.Plan
 	head := words.Count(len(p.Actions), "action", "actions") + words.If(len(p.AfterCrash.OtherBrokers) > 0, " on this broker", "")
-	out := page.Wrap("PLAN  ", fmt.Sprintf("%s; no record is dropped. All in-sync replicas of %s crashed, and Kafka may elect the shortest one. Keep the brokers stopped until this plan is applied.",
+	out := page.Wrap("PLAN  ", fmt.Sprintf("%s; no record is dropped. All in-sync replicas of %s crashed, and Kafka may elect the shortest one.",
 		head, words.Count(p.AfterCrash.Partitions, "partition", "partitions")))
-	if cost.Reported.Partitions > 0 {
-		out = append(out, page.Wrap("      ", "Without this plan, "+cost.Reported.Phrase()+" are lost or at risk.")...)
+	if cost.AtRisk.Partitions > 0 {
+		out = append(out, page.Wrap("      ", "It saves "+cost.AtRisk.Phrase()+" that are at risk.")...)
 	}
 	return out
 }

@@ -10,7 +10,9 @@ import (
 	"kafsck/check"
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/steps"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/repair"
@@ -60,14 +62,14 @@ func (t *RepairPlan) Print(w io.Writer) error {
 		return t.printInseparable(w)
 	}
 	cost := t.cost.Weigh(p)
-	out := slices.Concat(page.ReleaseDoubts(p.Kafka, p.KafkaDoubts), page.NewerHeadline(t.Paths), page.UnreadHeadline(t.Scope, "plan"), t.verdict(&cost), page.QuorumLines(t.Paths, t.Scope))
+	out := slices.Concat(page.ReleaseDoubts(p.Kafka, p.KafkaDoubts), page.NewerHeadline(t.Paths), page.UnreadHeadline(t.Scope, "plan"), t.provisional(), t.verdict(&cost), page.QuorumLines(t.Scope))
 	if p.AfterCrash == nil || t.repairsHotCopy() { // a controller that survived the crash is no reason to warn
-		out = append(out, page.HotCopyLines(t.Scope, "This copy was taken from a running broker and lacks everything written since. Never put a repaired version of it back. Stop the broker and plan on its own files.")...)
+		out = append(out, page.HotCopyLines(t.Scope, "This copy was taken from a running broker and lacks everything written since. Never put a repaired version of it back.")...)
 	}
 	if t.undetermined > 0 {
-		out = append(out, page.Wrap("UNDETERMINED ", "in "+words.Count(t.undetermined, "partition", "partitions")+". "+t.Scope.Wait().BetterCopy())...)
+		out = append(out, page.Wrap("UNDETERMINED ", "in "+words.Count(t.undetermined, "partition", "partitions")+", because a copy of a running broker can lack records that were never lost")...)
 	}
-	body, next := t.actions(), t.next(&cost)
+	body, next := t.actions(), t.next()
 	if len(p.Left) > 0 {
 		body = append(append(body, "", "Not repaired:"), leftLines(p, t.Paths.Full || t.Paths.Proof)...)
 	}
@@ -84,7 +86,7 @@ func (t *RepairPlan) Print(w io.Writer) error {
 		body = slices.Concat([]string{""}, crashRows(p), body)
 	}
 	out = append(append(out, body...), "")
-	decoded := "; records inside batches were not decoded (--level records)"
+	decoded := words.If(len(p.Actions) == 0, "; records inside batches were not decoded (--level records)", "")
 	switch {
 	case t.Undecoded:
 		decoded = "; records decoded except those of batches that are too large"
@@ -108,7 +110,7 @@ func (t *RepairPlan) printInseparable(w io.Writer) error {
 	if t.Plan.Rebuilt != nil {
 		text = t.rebuilding
 	}
-	body, next := text()
+	body, next := text(), t.next()
 	if t.Paths.Full {
 		body = append(body, t.actions()...)
 	}
@@ -171,7 +173,7 @@ func (t *RepairPlan) verdict(cost *verdict.RepairCost) []string {
 		return out
 	}
 	if t.needless() {
-		return t.needlessVerdict(cost)
+		return t.needlessVerdict()
 	}
 	if p.Extends() && len(p.Unconfirmed()) == 0 {
 		return t.crashVerdict(cost)
@@ -209,13 +211,17 @@ func (t *RepairPlan) needless() bool {
 	return len(t.Asked) == 0 && t.followers.Covers(t.Plan) && !slices.ContainsFunc(t.Plan.Left, func(l repair.Left) bool { return !verdict.OfElection(l) })
 }
 
-func (t *RepairPlan) needlessVerdict(cost *verdict.RepairCost) []string {
-	out := page.Wrap("NO REPAIR NEEDED  ", t.Scope.Quick.Limit("nothing is damaged; followers truncate by themselves when they start"))
-	text := fmt.Sprintf("Do not apply this plan: Kafka makes its %s anyway (--full shows the plan)", words.Count(len(t.Plan.Actions), "truncation", "truncations"))
-	if cost.Reported.Partitions > 0 {
-		text += ". Before those brokers start, save what is lost: " + cost.Reported.Phrase()
+func (t *RepairPlan) needlessVerdict() []string {
+	return append(page.Wrap("NO REPAIR NEEDED  ", t.Scope.Quick.Limit("nothing is damaged; followers truncate by themselves when they start")),
+		page.Wrap("  ", "Do not apply this plan: Kafka makes its "+words.Count(len(t.Plan.Actions), "truncation", "truncations")+" anyway (--full shows the plan).")...)
+}
+
+// provisional warns that a missing disk may change a plan that extends replicas.
+func (t *RepairPlan) provisional() []string {
+	if disks := t.Scope.Wait().Disks; len(disks) > 0 && t.Plan.AfterCrash != nil {
+		return page.Headline("PROVISIONAL", "the disk of "+page.Brokers(disks)+" is missing, and may change this plan")
 	}
-	return append(out, page.Wrap("  ", text+".")...)
+	return nil
 }
 
 // droppedPhrase says how many records a plan drops and who else holds them.
@@ -250,100 +256,25 @@ func planRoot(p *repair.Plan, i *int) string {
 	return p.Roots[*i].Name
 }
 
-// waitSteps replaces the next command while a missing disk may change the plan. It is empty otherwise.
-func (t *RepairPlan) waitSteps() (out []string) {
-	w, planned := t.Scope.Wait(), len(t.Plan.Actions) > 0
-	if !w.Doubts() || t.needless() {
-		return nil
+// Steps returns what remains to be done, beginning with the plan.
+func (t *RepairPlan) Steps() steps.List {
+	state := page.State(t.Paths, t.Scope, "repair plan")
+	state.Planned = &runbook.Planned{Plan: t.Plan, File: t.Out, Flags: t.flags(), Needless: t.needless(), Forks: verdict.OpenForks(t.Forks.list, t.Plan)}
+	if t.Plan.Inseparable() != nil {
+		return runbook.AfterReinstatePlan(state.Planned, &state.Commands, runbook.Replan(t.Replan))
 	}
-	command := t.Paths.Again("repair", append([]string{"plan", "--out", "plan.json"}, t.flags()...)...)
+	return runbook.Steps(state)
+}
+
+// next says what the plan was checked for and where it is, and gives the steps.
+func (t *RepairPlan) next() (out []string) {
+	if p := t.Plan; p.KafkaWhy != "" && len(p.Actions) > 0 && p.Inseparable() == nil {
+		out = page.Wrap("", fmt.Sprintf("The result is checked for a start of Kafka %s: %s (--kafka names another release).", p.Kafka, visible.Escape(p.KafkaWhy)))
+	}
 	if t.Out != "" {
-		out, command = []string{"Written: " + visible.Escape(t.Out) + words.If(planned, "", ", a plan without actions") + ". No log was changed."}, t.apply(t.Out)
+		out = append(out, page.Written(t.Out))
 	}
-	switch {
-	case !planned:
-		return append(out, page.WaitSteps(w, nil)...)
-	case t.Plan.AfterCrash != nil && w.Forbids():
-		return append(out, page.WaitSteps(w, page.Indented(command))...)
-	}
-	return nil // other repairs start no broker, and may be applied at once
-}
-
-func (t *RepairPlan) next(cost *verdict.RepairCost) []string {
-	if wait := t.waitSteps(); len(wait) > 0 {
-		return wait
-	}
-	if t.needless() {
-		return t.afterNeedless(cost)
-	}
-	out := t.forks()
-	if len(out) == 0 && cost.Dropped.Partitions > 0 {
-		out = page.WithCommand("", "Before you confirm, save the lost records:", t.Paths.Again("export", "--lost", "--out", "lost.jsonl"))
-	}
-	if len(t.Plan.Actions) == 0 {
-		if t.Out != "" {
-			out = append(out, "Written: "+visible.Escape(t.Out)+", a plan without actions.")
-		}
-		if after := t.Plan.AfterCrash; after != nil && len(t.Plan.Left)+len(after.Unextended) == 0 {
-			out = append(out, restartSteps(new(page.Steps), t.Plan, t.Plan.Paths)...)
-		}
-		return out
-	}
-	if t.Plan.KafkaWhy != "" {
-		out = append(out, page.Wrap("", fmt.Sprintf("The result is checked for a start of Kafka %s: %s (--kafka names another release).", t.Plan.Kafka, visible.Escape(t.Plan.KafkaWhy)))...)
-	}
-	if t.Out == "" {
-		again := append([]string{"plan", "--out", "plan.json"}, t.flags()...)
-		if t.Plan.AfterCrash != nil {
-			return append(out, "Next: "+t.Paths.Again("repair", again...))
-		}
-		return append(out, "Next: "+t.Paths.Again("repair", again...), "      then review plan.json, and run: "+t.apply("plan.json"))
-	}
-	out = append(out, "Written: "+visible.Escape(t.Out)+". No log was changed. Review the plan; you may edit it.", "Next: "+t.apply(t.Out))
-	if list := t.Plan.Unconfirmed(); len(list) > 0 && len(t.confirmed()) == 0 {
-		out = append(out, "      this skips "+actionIDs(list)+" unless you add --confirm with their ids or kinds")
-	}
-	return out
-}
-
-// afterNeedless leads to the export of the lost records. It never suggests applying the plan.
-func (t *RepairPlan) afterNeedless(cost *verdict.RepairCost) (out []string) {
-	if t.Out != "" {
-		out = append(out, "Written: "+visible.Escape(t.Out)+". No log was changed.")
-	}
-	if cost.Reported.Partitions > 0 {
-		out = append(out, "Next: "+t.Paths.Again("export", "--lost", "--out", "lost.jsonl"))
-	}
-	return out
-}
-
-// confirmed returns the actions that the printed command confirms. If every action needs confirmation, that is all
-// of them. Otherwise it is only the extensions, because Kafka could elect a replica that was left short.
-func (t *RepairPlan) confirmed() []*repair.Action {
-	list := t.Plan.Unconfirmed()
-	if len(list) == len(t.Plan.Actions) {
-		return list
-	}
-	return slices.DeleteFunc(list, func(a *repair.Action) bool { return a.Kind != repair.Extend })
-}
-
-// apply is the command that carries the plan out. A broker that plans beside bundles repairs its own disks.
-func (t *RepairPlan) apply(plan string) string {
-	parts := []string{"kafsck", "repair", "apply", plan, "--out", "repaired"}
-	if after := t.Plan.AfterCrash; after != nil && len(after.OtherBrokers) > 0 {
-		parts = append(parts[:4], "--in-place")
-	}
-	list := t.confirmed()
-	for _, a := range list {
-		name := a.ID
-		if len(list) > page.FewPartitions || t.Plan.Inseparable() != nil {
-			name = string(a.Kind)
-		}
-		if !slices.Contains(parts, name) {
-			parts = append(parts, "--confirm", name)
-		}
-	}
-	return visible.Command(parts...)
+	return append(out, t.Steps().Lines(page.ShowsAll(t.Paths))...)
 }
 
 // flags are those of this run that chose what is planned.

@@ -3,20 +3,17 @@ package recovery
 import (
 	"fmt"
 	"maps"
-	"path"
 	"slices"
 	"strings"
 
 	"kafsck/internal/admin/clusterstate"
-	"kafsck/internal/admin/kafkacmd"
+	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/runbook"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/repair"
 	"kafsck/report/internal/page"
 )
-
-// lostFile takes the records that diverged replicas truncate.
-const lostFile = "lost.jsonl"
 
 // unrebuilt words the parts of the metadata that are missing, except for the ACLs, which come first.
 var unrebuilt = map[repair.Unrebuilt]string{
@@ -26,9 +23,6 @@ var unrebuilt = map[repair.Unrebuilt]string{
 	repair.NoBrokerSettings: "dynamic settings of brokers and groups",
 	repair.NoLaterChanges:   "any change to settings or ACLs after the older metadata",
 }
-
-// uncleanedWarning is needed because only the cleaner's work shows on disk that a topic is compacted.
-const uncleanedWarning = "A compacted topic that was never cleaned gets cleanup.policy=delete. Correct that before you give it any retention"
 
 // aclWarning comes before everything else, because a cluster without its ACLs may be open to everyone.
 func aclWarning(r *repair.Rebuilt) []string {
@@ -43,7 +37,7 @@ func aclWarning(r *repair.Rebuilt) []string {
 }
 
 // rebuilding is the text of a plan that rebuilds the metadata, down to its next command.
-func (t *RepairPlan) rebuilding() (body, next []string) {
+func (t *RepairPlan) rebuilding() (body []string) {
 	r := t.Plan.Rebuilt
 	partitions, byReplicas, uneven := 0, map[int]int{}, false
 	for _, topic := range r.Topics {
@@ -62,7 +56,7 @@ func (t *RepairPlan) rebuilding() (body, next []string) {
 	}
 	body = slices.Concat(aclWarning(r), page.Wrap("PLAN  ", fmt.Sprintf("new cluster metadata with %s and %s, for %s", words.Count(len(r.Topics), "topic", "topics"),
 		words.Count(partitions, "partition", "partitions"), controllerNames(r))),
-		page.HotCopyLines(t.Scope, "A broker was running when it was copied. If it still is, stop it and plan on new copies; the result would lack everything written since."), []string{""})
+		page.HotCopyLines(t.Scope, "A broker was running when it was copied. If it still is, the result would lack everything written since, so plan on copies of the stopped brokers."), []string{""})
 	row("brokers", "%s. These must be all brokers, with all their disks: any other would rename its partitions to -stray", words.Few(words.Each(r.Brokers), maxIDs))
 	if len(r.AbsentBrokers) > 0 {
 		row("", "%s, though not among the inputs, %s the replicas that the older metadata name. Records that only those replicas have are truncated when they return",
@@ -98,7 +92,7 @@ func (t *RepairPlan) rebuilding() (body, next []string) {
 		}
 	}
 	row("not rebuilt", "%s", strings.Join(missing, "; "))
-	return body, t.applyNext()
+	return body
 }
 
 func controllerNames(r *repair.Rebuilt) string {
@@ -146,7 +140,7 @@ func (t *RepairPlan) settingRows() (out []string) {
 			}
 			continue
 		}
-		key := strings.Join(settingWords(topic.Settings), ", ")
+		key := strings.Join(runbook.SettingWords(topic.Settings), ", ")
 		if topics[key] == nil {
 			order = append(order, key)
 		}
@@ -165,64 +159,7 @@ func (t *RepairPlan) settingRows() (out []string) {
 		chosen = append(chosen, words.If(t.Paths.Full, words.List(topics[key]), words.Few(topics[key], examples))+": "+key)
 	}
 	if len(chosen) > 0 {
-		chosen = append(chosen, uncleanedWarning)
+		chosen = append(chosen, narrate.UncleanedWarning)
 	}
 	return append(out, t.rows("chosen", chosen)...)
-}
-
-// afterRebuild lists the steps from new metadata to a cluster in service.
-func (t *Applied) afterRebuild() []string {
-	r, v := t.Done.Plan.Rebuilt, releaseOf(t.Done.Plan)
-	s := t.installSteps()
-	for i := range t.Done.Plan.Roots {
-		if root := &t.Done.Plan.Roots[i]; root.New && t.Done.Out == "" {
-			s.Step("%s is the log directory of controller %d. Copy it to that node in place of the old one, and make Kafka's user its owner.", visible.Escape(root.Place), *root.Broker)
-		}
-	}
-	t.configurationStep(s)
-	exports := slices.ContainsFunc(r.Truncated, func(x repair.Surplus) bool {
-		return clusterstate.InternalTopicSettings(x.Topic) == nil && x.Records > 0
-	})
-	if exports {
-		s.Step("Before any start, save the diverged records, because %s:", truncatedPhrase(r))
-		s.Run(onPaths(t.resultPaths(), "export", "--lost", "--out", lostFile))
-	}
-	s.Step("Keep all clients stopped. Start %s, then the brokers, and wait until no partition is under-replicated.", controllerNames(r))
-	abortSteps(s, r.Transactions)
-	if exports {
-		s.Step("Send the saved records again:")
-		s.Run(visible.Command("kafsck-restore", lostFile, "--bootstrap-server", kafkacmd.Broker))
-	}
-	s.Step("Create again what could not be rebuilt: %susers, quotas and settings. Then restart the clients.%s", words.If(slices.Contains(r.NotRebuilt, repair.NoACLs), "ACLs, ", ""),
-		words.If(slices.Contains(r.NotRebuilt, repair.NoTopicSettings), " Until you set their retention, the topics with chosen settings delete nothing, so watch the disk space. "+uncleanedWarning+".", ""))
-	if len(r.StaleIDs) > 0 {
-		s.Step("%s", staleIDAdvice(r.StaleIDs))
-	}
-	if kafkacmd.EligibleLeaders.In(v) {
-		s.Step("Eligible leader replicas had to be off for the first start. If the cluster used them, which is the default, turn them on:")
-		s.Run(visible.Command(kafkacmd.UpgradeFeature("eligible.leader.replicas.version", 1)...))
-	}
-	return s.Out
-}
-
-// configurationStep says what the new metadata need in server.properties.
-func (t *Applied) configurationStep(s *page.Steps) {
-	r, roots := t.Done.Plan.Rebuilt, t.Done.Plan.Roots
-	var voters, homes []string
-	for _, c := range r.Controllers {
-		voters = append(voters, words.If(r.Dynamic(), fmt.Sprintf("%s:%d", c.Host, c.Port), fmt.Sprint(c.ID, "@", kafkacmd.Controller)))
-		disks := slices.DeleteFunc(slices.Clone(roots), func(root repair.Root) bool { return root.Earlier || root.Broker == nil || *root.Broker != c.ID })
-		if len(disks) > 1 || slices.Contains(r.Brokers, c.ID) {
-			homes = append(homes, words.If(len(disks) > 1, c.Root, path.Base(c.Root)))
-		}
-	}
-	text := "Check that the server.properties of every node has " + words.If(r.Dynamic(), "controller.quorum.bootstrap.servers=", "controller.quorum.voters=") + strings.Join(voters, ",") + "."
-	if r.FromZooKeeper {
-		text = "Move the brokers from ZooKeeper to KRaft: replace broker.id by node.id, remove zookeeper.connect and inter.broker.protocol.version, and add process.roles and " +
-			"controller.listener.names. Do not run kafka-storage.sh format. " + text
-	}
-	if len(homes) > 0 {
-		text += " The metadata log is in " + words.List(homes) + ", so metadata.log.dir, or else the first of log.dirs, must be that directory."
-	}
-	s.Step("%s", visible.Escape(text))
 }

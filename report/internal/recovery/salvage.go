@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
@@ -436,29 +437,25 @@ func (t *Salvage) next() []string {
 		return page.Wrap("", "Add other copies of these partitions, such as other brokers' replicas or older disk snapshots. Files without any batch may be encrypted or may not be Kafka's. kafsck salvage --scan FILE searches any file for batches.")
 	case len(t.Plan.Actions) == 0:
 		return nil
-	case t.Done == nil && t.Plan.Salvaged.OffLine() && t.File == "":
-		out := []string{"Nothing was written. The records that are left out may have been acknowledged. To list and save them:", "  " + t.Paths.Again("loss"), "  " + t.Paths.Again("export", "--lost", "--out", "lost.jsonl")}
-		return append(out, "Next (add --prefer BROKER to keep that broker's records instead):", "  "+t.Paths.Again("salvage", "--out", "salvaged"))
-	case t.File != "":
-		return []string{"Written: " + visible.Escape(t.File) + ". No log was changed.", "Next: " + visible.Command("kafsck", "repair", "apply", t.File, "--out", "salvaged")}
-	case t.Done == nil && t.contradicted():
-		return []string{"Nothing was written. To see where the batches with conflicting offsets are:", "  " + t.Paths.Again("check"), "Next:", "  " + t.Paths.Again("salvage", "--out", "salvaged")}
-	case t.Done == nil:
-		return []string{"Nothing was written. Next: " + t.Paths.Again("salvage", "--out", "salvaged")}
 	}
 	var out []string
+	commands := page.Commands(t.Paths)
 	if t.Plan.Salvaged.OffLine() {
-		out = append(out, "The records that are left out may have been acknowledged. To list and save them:", "  "+t.Paths.Again("loss"), "  "+t.Paths.Again("export", "--lost", "--out", "lost.jsonl"))
+		out = append(out, "The records that are left out may have been acknowledged. To list and save them:", "  "+commands.Again("loss"), "  "+commands.Again("export", "--lost", "--out", commands.Out("lost.jsonl")))
 	}
-	if t.contradicted() {
+	switch {
+	case t.File != "":
+		return slices.Concat(out, []string{page.Written(t.File)}, runbook.Write("Apply the plan.", visible.Command("kafsck", "repair", "apply", t.File, "--out", commands.Out("salvaged"))).Lines(true))
+	case t.Done == nil:
+		if t.contradicted() {
+			out = append(out, "To see where the batches with conflicting offsets are:", "  "+commands.Again("check"))
+		}
+		text := "Nothing was written yet. Write the salvaged logs." + words.If(t.Plan.Salvaged.OffLine(), " Add --prefer BROKER to keep that broker's records instead.", "")
+		return append(out, runbook.Write(text, commands.Again("salvage", "--out", commands.Out("salvaged"))).Lines(true)...)
+	case t.contradicted():
 		out = append(out, page.Wrap("", "The batches with conflicting offsets are listed in "+visible.Escape(path.Join(t.Done.Out, "lost+found", "manifest.json")))...)
 	}
-	out = append(out, "Check the result:")
-	for _, name := range t.results() {
-		at := path.Join(t.Done.Out, name)
-		out = append(out, "  "+visible.Command("kafsck", "check", at), "  "+visible.Command("kafsck", "predict", "start", at))
-	}
-	return append(out, installSalvage(t.Plan, t.Done.Out)...)
+	return append(out, runbook.AfterSalvage(t.Plan, t.Done.Out).Lines(true)...)
 }
 
 // results returns the log directories of the result. Topics of the same name, or of different clusters, need

@@ -14,6 +14,7 @@ import (
 	"kafsck/commitment"
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/terminal"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/words"
@@ -74,10 +75,8 @@ func (t *Catchups) Print(w io.Writer) error {
 	t.inForce(&out)
 	t.throttles(&out)
 	lines := page.Paragraphs(terminal.Render(out), append([]string{page.CheckedLine(t.Scope)}, hint...))
-	if extend {
-		lines = append(lines, page.NextSteps(page.ExtendCommand(t.Paths, t.Scope))...)
-	} else if t.drops() {
-		lines = append(lines, page.NextSteps(t.Paths.Again("loss"))...)
+	if extend || t.drops() {
+		lines = append(lines, runbook.ToVerdict(page.Commands(t.Paths)).Lines(false)...)
 	}
 	return page.Write(w, lines)
 }
@@ -173,7 +172,7 @@ func (t *Catchups) lossHeadline(out *narrate.Blocks, b *incident.BrokerCatchup) 
 		who += " (guessed to be leading)"
 	}
 	out.Headline("TRUNCATES ", "broker %s truncates what %s %s: %s (%s)%s", b.Follower.Name, who, lack, what, strings.Join(where, "; "),
-		words.If(counts, ". Keep it stopped until the records are saved", ""))
+		words.If(counts, ". They have to be saved first", ""))
 }
 
 func (t *Catchups) label(b *incident.BrokerCatchup) string {

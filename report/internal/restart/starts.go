@@ -86,7 +86,7 @@ func (t *Starts) Print(w io.Writer) error {
 		context.Headline("ONLY IF", "%s", condition)
 	}
 	t.comparedWithLoss(&context)
-	context.Verbatim(page.HotCopyLines(t.Scope, "Half-copied files are not counted as damage. For an exact prediction, stop the broker first.")...)
+	context.Verbatim(page.HotCopyLines(t.Scope, "Half-copied files are not counted as damage. An exact prediction needs the files of a stopped broker.")...)
 	t.expiresByDefault(&context)
 	body := append(t.verdicts(), context...)
 	for _, b := range t.Brokers {
@@ -95,8 +95,9 @@ func (t *Starts) Print(w io.Writer) error {
 		}
 	}
 	foot := append(terminal.Render(t.limits()), page.CheckedLine(t.Scope))
+	next := page.PredictedSteps(t.Paths, t.Scope, t.Brokers, t.tally.Effects).Lines(page.ShowsAll(t.Paths))
 	lines := func() []string {
-		return slices.Concat(terminal.Render(head), page.Paragraphs(terminal.Render(body), foot), t.next())
+		return slices.Concat(terminal.Render(head), page.Paragraphs(terminal.Render(body), foot), next)
 	}
 	if affected, example := t.affected(); !t.All && page.ShouldFold(t.Paths, affected, lines()) {
 		body = append(t.summary(), context...)

@@ -8,7 +8,6 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/answer/jsonline"
 	"kafsck/internal/answer/narrate"
-	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/tui/internal/state"
@@ -190,14 +189,11 @@ func lossJSON(p *incident.Partition, x listedLoss) any {
 	return jsonline.LossOf(p, x.loss, leader)
 }
 
-// lossDetails returns the evidence for a loss, and what to do about it.
+// lossDetails returns the evidence for a loss, and the command that shows its records.
 func lossDetails(w *state.Session, p *incident.Partition, l *incident.Loss) (d narrate.Lines) {
 	d.Add("records", narrate.LossLine(p.Topic, l)+words.If(l.Counts(), "", ": "+narrate.NeverCommitted))
 	d = append(d, narrate.LossProof(l, false)...)
 	d.Add("groups", l.GroupsUnknown)
-	if advice := verdict.Advise(p); l.Counts() && len(l.Copies) > 0 && len(advice.KeepStopped) > 0 {
-		d.At(narrate.LevelWarning, "to do", narrate.KeepStopped(advice))
-	}
 	d.Add("next", narrate.DumpLoss(w.Typed, p, l))
 	return d
 }

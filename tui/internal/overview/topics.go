@@ -111,10 +111,10 @@ func (s *topicsScreen) Handle(in ui.Intent, ctl ui.Control) ui.Task {
 	switch t := s.selected(); {
 	case in == fullVerdict:
 		var lines []string
-		for _, l := range slices.Concat(s.w.Statements(), s.w.Advice(), s.w.ScopeNote()) {
+		for _, l := range slices.Concat(s.w.Statements(), s.w.Advice(true), s.w.ScopeNote()) {
 			lines = append(lines, l.Text, "")
 		}
-		ctl.Show("Verdict", append(lines, "For the reasons and every step, run: "+s.Command()))
+		ctl.Show("Verdict", append(lines, "For the reasons, run: "+s.Command()))
 	case s.w.Source == nil:
 	case in == openMetadata:
 		ctl.Open(state.ScreenRoute{Screen: state.ToMetadata, Partition: -1})
@@ -140,7 +140,7 @@ func (s *topicsScreen) Handle(in ui.Intent, ctl ui.Control) ui.Task {
 func (s *topicsScreen) View(w, h int, st *ui.Theme) string {
 	// The advice and the scope are never shortened for the sake of the other lines.
 	var advice []string
-	for i, l := range s.w.Advice() {
+	for i, l := range s.w.Advice(false) {
 		for k, line := range ui.Wrap(visible.Escape(l.Text), w-len(doNow)) {
 			label := words.If(i+k == 0, doNow, strings.Repeat(" ", len(doNow)))
 			advice = append(advice, st.Strong.Render(label)+st.Level(l.Level).Bold(true).Render(line))

@@ -24,7 +24,6 @@ const NotKept = "This finding is not kept in memory. Press enter to analyse its 
 
 // addFinding records a finding. It is copied, so that its slice can be freed.
 func (w *Session) addFinding(r *results, part, nth int, f *finding.Finding) {
-	r.plan.Add(f)
 	found := &FindingRef{
 		Code: f.Code, Broker: w.internBroker(f.At.Broker), From: f.At.From, Position: f.At.Position,
 		Part: int32(part), nth: int32(nth), Count: int32(min(max(f.Count, 1), 1<<30)), Severity: f.Severity,

@@ -16,7 +16,6 @@ type results struct {
 	Summaries []*Summary
 	analysed  int
 	overall   verdict.Case
-	plan      verdict.PlanHint
 	Findings  []*FindingRef // in the order of analysis
 	keptBytes int           // taken by the findings that are kept in full
 	unread    []string      // failed reads, each once, at most maxUnread
@@ -90,7 +89,7 @@ func analyseAll(src *Source, kind pass) ui.Task {
 		}
 		later := inc.LaterFindings()
 		v.AddFindings(later)
-		return analysisDone{inc.Errors, later, v.Snapshot()}
+		return analysisDone{inc.Errors, later, *v}
 	})
 }
 

@@ -7,9 +7,10 @@ import (
 
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/steps"
 	"kafsck/internal/base/words"
-	"kafsck/logdir"
 	"kafsck/tui/internal/ui"
 )
 
@@ -36,23 +37,22 @@ func (w *Session) Statements() (lines narrate.Lines) {
 	if done := words.Comma(w.analysed) + " of " + words.Count(len(w.Refs), "partition", "partitions") + " analysed"; !w.Complete {
 		progress = words.If(w.stopped, " (stopped: "+done+")", " so far ("+done+")")
 	}
-	switch {
-	case class == verdict.OK && !w.Complete:
+	if class == verdict.OK && !w.Complete {
 		return narrate.Lines{{Text: "Nothing found" + progress + "."}}
-	case class == verdict.OK && len(w.Refs) == 0:
-		return narrate.Lines{{Level: narrate.LevelOK, Text: "OK: nothing is damaged. The inputs hold no partition of a topic." + w.metadataHint()}}
-	case class == verdict.OK && (w.preliminary || w.unreadBytes > 0):
-		lines.Add("", "QUICK OK: no loss and no damage were found in what was read"+progress+"."+narrate.KnownSentences(&v.Known))
-	default:
-		lines.At(narrate.ClassLevel(class), "", narrate.ClassSentence(&v, class)+progress+"."+narrate.KnownSentences(&v.Known))
+	}
+	v.Quick.Used = w.preliminary || w.unreadBytes > 0
+	for i, k := range v.Headlines() {
+		level := narrate.ClassLevel(k)
+		if k == verdict.OK && (v.Quick.Used || v.NotCompared()) {
+			level = narrate.LevelWarning.When(v.NotCompared())
+		}
+		lines.At(level, "", narrate.ClassSentence(&v, k)+words.If(i == 0, progress+"."+narrate.KnownSentences(&v.Known)+w.metadataHint(), "."))
 	}
 	if v.Unread > 0 {
-		lines.At(narrate.LevelUnread, "", "NOT READ: "+words.Some(w.unread, 1)+".")
+		lines.At(narrate.LevelUnread, "", "Not read: "+words.Some(w.unread, 1)+".")
 	}
-	for _, k := range v.Classes() {
-		if k != class && k > verdict.Warning && k != verdict.NotRead {
-			lines.At(narrate.ClassLevel(k), "", narrate.ClassSentence(&v, k)+".")
-		}
+	if story, _ := narrate.WhatHappened(&v); story != "" {
+		lines.Add("", story)
 	}
 	if w.verifying != nil {
 		full := w.verifying.verdict()
@@ -69,13 +69,8 @@ func (w *Session) Statements() (lines narrate.Lines) {
 	if s := back.StraySentence(); s != "" {
 		lines.Add("", "The "+s+".")
 	}
-	if class <= verdict.Warning {
-		lines.Add("", back.RetentionSentence())
-	}
-	advice, commands := v.CollectAdvice()
-	for _, text := range append([]string{verdict.HotCopy(w.Source.Incident.HotCopies), verdict.BundleScope(w.Source.Incident.Case), v.CopyAdvice(), advice}, commands...) {
-		lines.Add("", text)
-	}
+	lines.Add("", verdict.HotCopy(w.Source.Incident.HotCopies))
+	lines.Add("", verdict.BundleScope(w.Source.Incident.Case))
 	return lines
 }
 
@@ -87,12 +82,7 @@ func (r *results) verdict() verdict.Case {
 
 // metadataHint says where to look when only cluster metadata was given.
 func (w *Session) metadataHint() string {
-	for _, b := range w.Source.Incident.Case.Brokers {
-		if slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return d.Metadata != nil }) {
-			return " Press M for the partitions in the cluster metadata."
-		}
-	}
-	return ""
+	return words.If(w.overall.History != nil, " Press M for the partitions in the cluster metadata.", "")
 }
 
 // ScopeNote says what the verdict has not read. It is empty once everything is verified.
@@ -128,123 +118,31 @@ func onDisk(t verdict.Totals) bool {
 	return slices.ContainsFunc(t.Holders, func(b incident.BrokerRef) bool { return !b.IsRemoteTier() })
 }
 
-// Step is the first thing to do about a verdict.
-type Step uint8
-
-// The steps. They follow the order of the "Next:" lines of the text verdict.
-const (
-	NoStep Step = iota
-	SaveLost
-	PlanRepair
-	AddDisks
-	ChooseLeaders
-	ReadFindings
-	LookAtWorst
-)
-
-// wait returns the missing disks that may decide what is lost.
-func (w *Session) wait() verdict.Wait {
-	inc := w.Source.Incident
-	controller := slices.ContainsFunc(inc.Clusters, func(cl *incident.Cluster) bool { return slices.ContainsFunc(cl.Brokers, cl.IsDedicatedController) })
-	return w.overall.Advice.Wait.Given(inc.HotCopies, controller)
+// Steps returns the runbook for the partitions that have been analysed so far.
+func (w *Session) Steps() steps.List {
+	v := w.verdict()
+	return runbook.Steps(runbook.StateOf(w.Source.Incident, &v, runbook.Commands{Again: w.Command}))
 }
 
-// KeepStopped returns the brokers whose start can delete the last copy of records, whether their
-// disks are among the inputs or not.
-func (w *Session) KeepStopped() []incident.BrokerRef {
-	advice, wait := &w.overall.Advice, w.wait()
-	brokers := verdict.Union(nil, slices.Concat(advice.KeepStopped, advice.ExtendFirst, w.overall.Known.ExtendFirst, wait.KeepStopped, wait.Holders)...)
-	for _, file := range advice.Save {
-		brokers = verdict.Union(brokers, file.Broker)
-	}
-	for _, id := range advice.AskFor {
-		brokers = verdict.Union(brokers, incident.BrokerRef{ID: id, Known: true, Name: ui.Itoa(id)})
-	}
-	return brokers
-}
-
-// FirstStep returns the first thing to do. Saving lost records comes before anything that changes a log.
-func (w *Session) FirstStep() Step {
-	v, wait := w.verdict(), w.wait()
-	class, extend := v.Class(), v.Extension.Needed || len(v.Advice.ExtendFirst) > 0
-	worseThanDamage := slices.ContainsFunc(v.Classes(), func(c verdict.Class) bool { return c > verdict.Damaged && c != verdict.Repairable })
-	switch {
-	case onDisk(v.Gone):
-		return SaveLost
-	case extend && wait.Forbids():
-		return AddDisks
-	case extend:
-		return PlanRepair
-	case onDisk(v.Missing()) && (wait.Any() || worseThanDamage || !w.plan.Planned):
-		return SaveLost
-	case wait.Any():
-		return AddDisks
-	case w.plan.Planned && !worseThanDamage && class > verdict.OK:
-		return PlanRepair
-	case class == verdict.NoLeader || class == verdict.LosesAnyway || class == verdict.Undetermined && v.OnlyCrashed() && slices.Contains(v.Classes(), verdict.NoLeader):
-		return ChooseLeaders
-	case class == verdict.Damaged || class == verdict.Warning:
-		return ReadFindings
-	case class > verdict.OK && len(w.Refs) > 0:
-		return LookAtWorst
-	}
-	return NoStep
-}
-
-// Advice says which brokers to keep stopped and, once all partitions are analysed, what to do first.
-func (w *Session) Advice() (lines narrate.Lines) {
+// Advice returns the brokers to keep stopped and, once all partitions are analysed, the next step. With all, it has
+// every step.
+func (w *Session) Advice(all bool) (lines narrate.Lines) {
 	if w.Source == nil {
 		return nil
 	}
-	wait := w.wait()
-	if keep := w.KeepStopped(); len(keep) > 0 {
-		lines.At(narrate.LevelWarning, "", "Keep "+narrate.Brokers(keep)+" stopped: a start can delete records for good.")
-	}
-	if n := len(wait.MayBeDown); n > 0 {
-		lines.At(narrate.LevelWarning, "", "If "+narrate.Brokers(wait.MayBeDown)+words.Plural(n, " is down, keep it", " are down, keep them")+" stopped.")
-	}
-	if !w.Complete {
-		return lines
-	}
-	switch w.FirstStep() {
-	case SaveLost:
-		lines.Add("", "Press e to save the "+words.If(onDisk(w.overall.Gone), "lost records.", "records that are at risk."))
-	case PlanRepair:
-		lines.Add("", w.planAdvice())
-	case ChooseLeaders:
-		lines.Add("", "Choose the leaders with: "+w.Command("predict", w.ReleaseFlag("leader")...))
-	case ReadFindings:
-		lines.Add("", "Press F to read the findings.")
-	case LookAtWorst:
-		lines.Add("", "Open the first topic to see why.")
-	}
-	if wait.Any() {
-		lines.Add("", missingDisks(wait))
-	}
-	if r := &w.overall.Remains; len(r.Deleted())+len(r.Topics(incident.RemovedAsStray)) > 0 {
-		lines.Add("", "If the removed records are needed, this shows how to keep the files and get them back: "+w.Command(""))
+	list := w.Steps()
+	for i, s := range list {
+		switch {
+		case s.Kind == steps.KeepStopped:
+			lines.At(narrate.LevelWarning, "", s.Text)
+		case !w.Complete:
+		case all:
+			lines.Add("", s.Sentence()+words.Prefixed(" ", s.Command))
+		case i == list.Next() && s.Kind == steps.Save && w.Recoverable():
+			lines.Add("", "Press e to save the lost records.")
+		case i == list.Next():
+			lines.Add("", s.Text+words.Prefixed(" ", s.Command))
+		}
 	}
 	return lines
-}
-
-func (w *Session) planAdvice() string {
-	if len(w.overall.Extension.Brokers) > 0 { // with bundles, each broker makes its own plan
-		return "Extend the replicas. This command lists the steps: " + w.Command("")
-	}
-	flags := []string{"plan"}
-	if w.plan.Records {
-		flags = append(flags, "--level", "records")
-	}
-	return "Plan a repair with: " + w.Command("repair", append(flags, "--out", "plan.json")...)
-}
-
-func missingDisks(wait verdict.Wait) string {
-	var add []string
-	if disks := verdict.Union(wait.Disks, wait.Holders...); len(disks) > 0 {
-		add = append(add, "the log directories of "+narrate.Brokers(disks))
-	}
-	if len(wait.MayBeDown) > 0 {
-		add = append(add, wait.Evidence())
-	}
-	return words.If(wait.Leaderless, "Elect no leader yet. ", "") + "Add " + words.List(add) + " to the inputs."
 }

@@ -1,0 +1,16 @@
+package incident
+
+import "kafsck/incident/internal/model"
+
+// Facts is what the verdict needs to know about a partition beyond its results. See Partition.Facts.
+type Facts = model.Facts
+
+// Period is a span of time.
+type Period = model.Period
+
+// BundledBroker is a broker whose input is a bundle.
+type BundledBroker = model.BundledBroker
+
+// IsRunning reports whether the cluster state shows a broker as registered and not fenced, and its disk does not
+// contradict that.
+func IsRunning(cl *Cluster, id int32) bool { return model.IsRunning(cl, id) }

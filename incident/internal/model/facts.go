@@ -1,0 +1,60 @@
+package model
+
+// Facts is what the verdict needs to know about a partition beyond its results, and what only its open logs and the
+// full cluster state can show. It is plain data, so that a shard can carry it.
+type Facts struct {
+	// Missing is set if the shard is from a release that did not carry these facts.
+	Missing bool
+	// Stopped are the replicas whose brokers have to be started, whether their disks are among the inputs or not.
+	Stopped []BrokerRef
+	// Extend is set if a crash has left replicas of different lengths. Running are the replicas whose brokers have
+	// started since, which prevents an extension, and Unextended are those that a plan has to leave as they are.
+	Extend              bool
+	Running, Unextended []BrokerRef
+	// Bundles are the replicas of a crashed partition that were given as bundles, and BundleFolder is their folder.
+	Bundles      []BundledBroker
+	BundleFolder string
+
+	// MayLead are the brokers that the controller may elect once the stopped brokers start. It is empty if the
+	// partition keeps its leader. An election is certain only after all of Awaited have started.
+	MayLead, Awaited []int32
+	// NeedsElection is set if the controller may wait for a dead broker, so that an election has to be forced.
+	NeedsElection bool
+	// Harmful are the replicas under whose leadership another one would truncate records that are neither repaired
+	// nor exported before the start.
+	Harmful []int32
+	// Unchecked are the brokers that are not among the inputs, and whose logs decide what a start truncates.
+	Unchecked []int32
+	// Forked are the followers that keep their diverged records although they follow the leader.
+	Forked []BrokerRef
+
+	// Written is when the records that are lost for good were written.
+	Written Period
+
+	// Voters are the controllers, and DynamicQuorum is set if they can be added and removed while the cluster runs.
+	Voters        []int32
+	DynamicQuorum bool
+}
+
+// Period is a span of time in milliseconds since 1970. The zero value is unknown.
+type Period struct{ FromMs, ToMs int64 }
+
+// With returns the period that covers p and o. It ignores o if its beginning is unknown.
+func (p Period) With(o Period) Period {
+	switch {
+	case o.FromMs <= 0:
+		return p
+	case p.FromMs <= 0:
+		return Period{o.FromMs, max(o.FromMs, o.ToMs)}
+	}
+	return Period{min(p.FromMs, o.FromMs), max(p.ToMs, o.FromMs, o.ToMs)}
+}
+
+// BundledBroker is a broker whose input is a bundle.
+type BundledBroker struct {
+	Name   string
+	Bundle string   // the name of its file, without the extension
+	Dirs   []string // its log directories on the broker
+	// LacksTails means that its bundle lacks the last records of some log, which collect --tails can add.
+	LacksTails bool
+}

@@ -1,0 +1,283 @@
+package runbook
+
+import (
+	"fmt"
+	"hash/crc32"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"kafsck/broker"
+	"kafsck/incident"
+	"kafsck/internal/admin/kafkacmd"
+	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/steps"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
+)
+
+const (
+	electionsDir = "elections"
+	// maxInline is the longest list that is written out in a command. Longer ones go into a file.
+	maxInline = 4
+)
+
+// Elections gathers the predictions of all partitions, for the steps that make the best replicas the leaders. Those
+// steps replace the ordinary start when the operator asks for them, or when the ordinary start is not safe.
+type Elections struct {
+	// Dir is the folder that the commands' files are written to. If it is empty, the steps only say how to get it.
+	Dir string
+	// Dropped adds up the records that the elections truncate.
+	Dropped verdict.Totals
+	// Epochs is set if regenerated epoch files change who can lead or where followers truncate.
+	Epochs bool
+	// Failing are the brokers whose predicted start fails.
+	Failing []*incident.BrokerStart
+
+	plans   incident.Plans
+	prefer  []preferredElection
+	release broker.Version
+	// leaders has the new leader of each partition that gets one.
+	leaders map[string]int32
+	// unknown lists, by their best leader, the partitions whose ISR no input shows.
+	unknown map[incident.BrokerRef][]incident.ElectedPartition
+	files   map[string]string
+}
+
+// Add adds a partition that has a prediction. matters is false if every leader is as good as any other.
+func (e *Elections) Add(x *incident.Partition, matters bool) {
+	l := x.Leadership
+	if e.leaders == nil {
+		e.release, e.leaders, e.unknown = l.Version, map[string]int32{}, map[incident.BrokerRef][]incident.ElectedPartition{}
+	}
+	e.plans.Add(x)
+	best, kind := l.Recommended(), l.Election()
+	if l.Known && kind == incident.Preferred && !l.LeaderAbsent() {
+		e.prefer = append(e.prefer, preferredOf(x))
+	}
+	switch {
+	case !matters || kind == "" || kind == incident.NoElection || l.Extend:
+	case l.Known && best.Copy.Broker.Known:
+		e.Dropped.Add(verdict.Total(x.Topic, best.Losses))
+		e.leaders[x.Name] = best.Copy.Broker.ID
+	case !l.Known && kind == incident.Unclean && l.Best < len(l.Candidates):
+		e.unknown[best.Copy.Broker] = append(e.unknown[best.Copy.Broker], incident.ElectedPartition{Name: x.Name, Topic: x.Topic, Number: x.Number})
+	}
+}
+
+// Needed reports whether any election is advised.
+func (e *Elections) Needed() bool {
+	return len(e.unknown) > 0 || slices.ContainsFunc(e.plans, func(p *incident.ElectionPlan) bool { return p.Course().Needed() })
+}
+
+// Stops returns the running brokers that the elections have to stop.
+func (e *Elections) Stops() (ids []int32) {
+	for _, p := range e.plans {
+		ids = append(ids, p.Course().Stop...)
+	}
+	return ids
+}
+
+// Files returns, by name, the files that the commands of the latest list read.
+func (e *Elections) Files() map[string]string { return e.files }
+
+// file implements fileFor.
+func (e *Elections) file(name, content string, _ int) (string, []string) {
+	base, ext, _ := strings.Cut(name, ".")
+	name = fmt.Sprintf("%s-%08x.%s", base, crc32.ChecksumIEEE([]byte(content)), ext)
+	e.files[name] = content + "\n"
+	return filepath.Join(e.Dir, name), nil
+}
+
+// ElectionsCommand returns the command that writes the steps of the elections, and their files.
+func ElectionsCommand(c *Commands, flags ...string) string {
+	return c.Again("predict", slices.Concat([]string{"leader"}, flags, []string{"--out", c.Out(electionsDir)})...)
+}
+
+// ToElections returns the step that leads to the steps of the elections.
+func ToElections(c *Commands, flags ...string) steps.Step {
+	return steps.Step{Kind: steps.Elect, Brokers: []int32{}, Title: "choose the leaders", Text: "Get the steps that elect the best replicas.", Command: ElectionsCommand(c, flags...), Continues: true}
+}
+
+// electsBest reports whether the operator has asked for the steps that elect the best replicas.
+func (r *runbook) electsBest() bool {
+	return r.Elections != nil && r.Elections.Dir != "" && r.Elections.Needed()
+}
+
+// electBest takes the place of the ordinary start.
+func (r *runbook) electBest() {
+	e := r.Elections
+	e.files = map[string]string{}
+	if len(e.Failing) > 0 {
+		r.add(steps.Manual, "repair the start", []incident.BrokerRef{e.Failing[0].Broker}, "Broker %s would not start: %s. Correct that first.", e.Failing[0].Broker.Name, verdict.StartFault(e.Failing[0]))
+		r.runAgain()
+		return
+	}
+	if e.Epochs {
+		r.add(steps.Repair, "regenerate the epoch files", r.toStart, "Regenerate the epoch files and put them in place: they decide where followers truncate.").
+			Command = r.Again("repair", "epochs", "--out", r.Out("epochs"))
+	}
+	for _, p := range e.plans {
+		if c := p.Course(); c.Needed() {
+			r.followCourse(c)
+		}
+	}
+	for _, b := range verdict.Union(nil, slices.Collect(maps.Keys(e.unknown))...) {
+		r.electWithoutMetadata(b, e.unknown[b])
+	}
+	started := r.list.Brokers(steps.Start)
+	if rest := slices.DeleteFunc(slices.Clone(r.toStart), func(b incident.BrokerRef) bool { return slices.Contains(started, b.ID) }); len(rest) > 0 {
+		r.add(steps.Start, "start "+narrate.Brokers(rest), rest, "Only then start %s. Followers truncate their logs to match the leader.", narrate.Brokers(rest))
+	}
+}
+
+// followCourse adds the settings, stops, starts and elections of one cluster.
+func (r *runbook) followCourse(c *incident.Course) {
+	e := r.Elections
+	var own, inherited []string
+	for _, u := range c.Unset {
+		if u.Source == "topic config" {
+			own = append(own, u.Topic)
+		} else {
+			inherited = append(inherited, u.Topic)
+		}
+	}
+	if len(c.Unset) > 0 {
+		r.add(steps.Setting, "turn off unclean elections", nil, "Turn off %s, or the controller may elect whichever replica is up first.%s", uncleanEnable, r.withoutBroker()).
+			Command = e.alterTopics(slices.Concat(own, inherited), "--add-config", uncleanEnable+"=false")
+	}
+	r.stopFor(c)
+	r.saveDropped(c)
+	var followers []int32
+	for _, x := range c.Starts {
+		if followers = append(followers, x.Broker); x.Elects() {
+			r.startAndElect(verdict.BrokerRefs(followers...), x)
+			followers = nil
+		}
+	}
+	if brokers := verdict.BrokerRefs(followers...); len(brokers) > 0 {
+		r.add(steps.Start, "start "+narrate.Brokers(brokers), brokers, "Start %s. Followers truncate their logs to match the leader.", narrate.Brokers(brokers))
+	}
+	if len(c.Preferred) > 0 {
+		var moves []string
+		for _, p := range e.prefer {
+			moves = append(moves, fmt.Sprintf("%s from broker %d to broker %d", p.Name, p.leader, p.wanted))
+		}
+		r.add(steps.Elect, "move the leadership", verdict.BrokerRefs(c.Leaders...), "Move the leadership of %s. Both brokers must be up and in the ISR. No data moves.", words.Few(moves, maxInline)).
+			Command = inOrder(preferredCommands(e.prefer, e.file))
+	}
+	if len(c.Unset) > 0 {
+		undo := slices.DeleteFunc([]string{e.alterTopics(own, "--add-config", uncleanEnable+"=true"), e.alterTopics(inherited, "--delete-config", uncleanEnable)}, func(s string) bool { return s == "" })
+		addTo(&r.undo, steps.UndoSetting, "undo the setting", nil, "When all replicas are back in the ISR, set %s back.", uncleanEnable).Command = inOrder(undo)
+	}
+}
+
+// withoutBroker says how to change a topic's setting while no broker is up.
+func (r *runbook) withoutBroker() string {
+	switch v := r.Elections.release; {
+	case r.restart.ZooKeeper && kafkacmd.ConfigsViaBroker.In(v):
+		return " If no broker is up, set it to false in every server.properties, and in each topic's node under /config/topics with zookeeper-shell.sh."
+	case !r.restart.ZooKeeper && kafkacmd.BootstrapController.In(v):
+		return " If no broker is up, use --bootstrap-controller " + kafkacmd.Controller + " instead of --bootstrap-server."
+	}
+	return ""
+}
+
+func (e *Elections) alterTopics(topics []string, change ...string) string {
+	alter := func(topic string) string {
+		return visible.Command(kafkacmd.Alter(e.release, "topics", topic, change...)...)
+	}
+	if len(topics) > maxInline {
+		file, _ := e.file("topics.txt", lines(topics), len(topics))
+		return "xargs -I TOPIC " + alter("TOPIC") + " < " + visible.Word(file)
+	}
+	var commands []string
+	for _, topic := range topics {
+		commands = append(commands, alter(topic))
+	}
+	return inOrder(commands)
+}
+
+// lines escapes names for a file with one on each line.
+func lines(names []string) string {
+	var escaped []string
+	for _, name := range names {
+		escaped = append(escaped, visible.Escape(name))
+	}
+	return strings.Join(escaped, "\n")
+}
+
+// stopFor says which brokers must be down, and how to keep the controller quorum meanwhile.
+func (r *runbook) stopFor(c *incident.Course) {
+	if stop := verdict.BrokerRefs(c.Stop...); len(stop) > 0 {
+		r.add(steps.Stop, "stop "+narrate.Brokers(stop), stop, "Stop %s. This affects all %s partitions, but an unclean election works only on a partition without a leader.",
+			narrate.Brokers(stop), words.Plural(len(stop), "its", "their"))
+		r.add(steps.Copy, "copy again", stop, "Replace the copy of %s with a new one, which has what was written since.", narrate.Brokers(stop))
+	}
+	if short := c.Majority() - len(c.Voters) + len(c.HeldVoters); len(c.HeldVoters) > 0 && short > 0 {
+		held := verdict.BrokerRefs(c.HeldVoters...)
+		r.add(steps.Manual, "keep the quorum", held, "At least %d of controllers %s must be up, so run %d of %s as a controller only: %s. Set that back before you start the node as a broker.",
+			c.Majority(), words.List(words.Each(c.Voters)), short, narrate.Brokers(held), kafkacmd.ControllerOnly(r.Elections.release))
+	}
+}
+
+// saveDropped exports what the new leaders lack, before any start truncates it.
+func (r *runbook) saveDropped(c *incident.Course) {
+	e := r.Elections
+	if e.Dropped.Partitions+len(c.Stop)+len(c.Conflicts)+len(r.restart.Unsaved) == 0 {
+		return
+	}
+	leaders, conflicts := maps.Clone(e.leaders), ""
+	for _, x := range c.Conflicts {
+		leaders[x.Name] = x.First
+	}
+	if n := len(c.Conflicts); n > 0 {
+		x := c.Conflicts[0]
+		conflicts = fmt.Sprintf(" No order gives every partition its best leader: %s gets broker %d instead of broker %d%s.", x.Name, x.First, x.Wanted, words.If(n > 1, ", and "+words.Comma(n-1)+" more are like it", ""))
+	}
+	var flags []string
+	for _, name := range slices.Sorted(maps.Keys(leaders)) {
+		flags = append(flags, fmt.Sprintf("--leader=%s=%d", name, leaders[name]))
+	}
+	r.export = r.Out("dropped.jsonl")
+	s := r.add(steps.Save, "save the dropped records", e.Dropped.Holders, "Save the records that the new leaders lack, and then go on with this list.%s", conflicts)
+	if s.Command = r.Again("export", "--lost", "--quiet", "--out", r.export) + words.Prefixed(" ", visible.Command(flags...)); len(flags) > maxInline {
+		file, _ := e.file("leaders.txt", lines(flags), len(flags))
+		s.Command = r.Again("export", "--lost", "--quiet", "--out", r.export) + " $(cat " + visible.Word(file) + ")"
+	}
+}
+
+// startAndElect starts some brokers, and waits for the elections that the last of them is needed for.
+func (r *runbook) startAndElect(brokers []incident.BrokerRef, x incident.BrokerElections) {
+	e, text := r.Elections, ""
+	if len(x.Resumed) > 0 {
+		text += " All in-sync replicas of " + namesOf(x.Resumed) + " had crashed, so the controller now elects the last known leader."
+	}
+	if len(x.Automatic) > 0 {
+		text += fmt.Sprintf(" The controller elects broker %d for %s.", x.Broker, namesOf(x.Automatic))
+	}
+	r.add(steps.Start, "start "+narrate.Brokers(brokers), brokers, "Start %s.%s", narrate.Brokers(brokers), text)
+	if len(x.Unclean) > 0 {
+		r.list = append(r.list, forceElections(x.Unclean, e.release, false, e.file, fmt.Sprintf("Elect broker %d for %s.", x.Broker, namesOf(x.Unclean)))...)
+	}
+	r.list = append(r.list, Inspect("Continue only when each of these partitions has that leader.", describeCommand(slices.Concat(x.Automatic, x.Resumed, x.Unclean), e.release)))
+}
+
+// electWithoutMetadata makes a broker the leader of partitions whose ISR is not known.
+func (r *runbook) electWithoutMetadata(b incident.BrokerRef, partitions []incident.ElectedPartition) {
+	v, who := r.Elections.release, []incident.BrokerRef{b}
+	r.list = append(r.list, Inspect(fmt.Sprintf("Check the current leaders. The best one for %s is broker %s. Where it already leads, skip its steps.", namesOf(partitions), b.Name), describeCommand(partitions, v)))
+	r.add(steps.Copy, "keep copies", nil, "Keep a copy of the log directories of the other replicas. The last steps truncate records that may exist only there.")
+	if kafkacmd.ElectionTool.In(v) {
+		r.add(steps.Setting, "turn off unclean elections", nil, "If %s is true for one of these topics, set it to false. Otherwise the controller elects the first replica that comes up.", uncleanEnable)
+	}
+	elect := forceElections(partitions, v, false, r.Elections.file, "If broker "+b.Name+" is not in the ISR, elect it.")
+	if !kafkacmd.DynamicUnclean.In(v) { // a change of the topic alone has no effect before the next election of a controller
+		elect[0].Text = "If broker " + b.Name + " is not in the ISR, set this before you start it. Releases before 2.1 read the setting only when a controller is elected."
+		r.list, elect = append(r.list, elect[0]), elect[1:]
+	}
+	r.add(steps.Start, "start broker "+b.Name, who, "With every other replica of these partitions stopped, start broker %s alone. If it is in the ISR, it leads at once.", b.Name)
+	r.list = append(append(r.list, elect...), Inspect("Continue only when this says Leader: "+b.Name+".", describeCommand(partitions, v)))
+}

@@ -1,0 +1,193 @@
+package runbook
+
+import (
+	"path"
+	"slices"
+
+	"kafsck/incident"
+	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/steps"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
+	"kafsck/logdir"
+)
+
+// maxBrokerSteps is the largest number of brokers that each get a step of their own for the same command.
+const maxBrokerSteps = 12
+
+// addEvidence asks for the inputs that decide what is lost.
+func (r *runbook) addEvidence() {
+	if r.Case.Empty {
+		r.add(steps.AddInput, "add inputs", nil, "Give kafsck the brokers' log directories, or a folder that contains them.")
+		return
+	}
+	if disks := r.decisiveDisks(); len(disks) > 0 {
+		r.addDisks(verdict.Union(disks, verdict.BrokerRefs(r.restart.Unchecked...)...), "may change what is lost")
+	}
+	if r.addNewerCopies(); r.restart.Guessed && !r.waitsForEvidence() {
+		r.addMetadata()
+	}
+	if text, list := r.Case.Collections(); text != "" {
+		for _, x := range list {
+			s := r.add(steps.AddInput, "collect more", verdict.BrokerNamed(x.Broker), "On %s: %s", words.If(x.Broker == "", "each broker", "broker "+x.Broker), text)
+			s.Command, s.OnBroker = x.Command, true
+		}
+		r.runAgain()
+	}
+}
+
+// decisiveDisks returns the missing brokers that may hold the last copy of records.
+func (r *runbook) decisiveDisks() []incident.BrokerRef {
+	w := &r.Wait
+	return verdict.Union(w.Disks, slices.Concat(w.Holders, verdict.BrokerRefs(r.Case.Advice.AskFor...))...)
+}
+
+// addDisks asks for the disks of some brokers. It has no command, because a reader who pastes one with --dead would
+// give up a disk that may be intact.
+func (r *runbook) addDisks(disks []incident.BrokerRef, why string) {
+	n, who := len(disks), narrate.Brokers(disks)
+	if unnamed := r.Wait.Unidentified; len(unnamed) > 0 {
+		r.add(steps.AddInput, "name the brokers", disks, "No meta.properties gives the id of %s, which may be the missing %s. Run this again with --broker ID=PATH.", narrate.Brokers(unnamed), who)
+		return
+	}
+	r.add(steps.AddInput, "add "+who, disks, "Add the log directories or %s of %s, which %s, and run this again. If %s gone for good, run this again with --dead %s.",
+		words.Plural(n, "the bundle", "the bundles"), who, why, words.Plural(n, "that disk is", "one of those disks is"), words.Plural(n, disks[0].Name, "ID"))
+}
+
+// Metadata says what the inputs lack of the cluster metadata.
+type Metadata struct {
+	// ZooKeeper is set if every cluster without metadata uses ZooKeeper. Unusable is set if ZooKeeper's data is among
+	// the inputs, but has another cluster id.
+	ZooKeeper, Unusable bool
+	// Absent is set if stopped KRaft nodes are among the inputs, and none has a metadata log.
+	Absent bool
+	// Rebuildable is set if a cluster without any metadata has several brokers whose entire log directories are there.
+	Rebuildable bool
+}
+
+// MetadataOf returns what some clusters lack.
+func MetadataOf(clusters []*incident.Cluster) (m Metadata) {
+	kraft := false
+	incomplete := func(b *logdir.Broker) bool {
+		return slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return d.Partial || d.Bare })
+	}
+	for _, cl := range clusters {
+		if cl.State != nil {
+			continue
+		}
+		m.ZooKeeper, kraft = m.ZooKeeper || cl.UsesZooKeeper(), kraft || !cl.UsesZooKeeper()
+		m.Unusable = m.Unusable || cl.ZooKeeper != nil
+		m.Absent = m.Absent || len(cl.MetadataCopies) == 0 && cl.AbsentQuorum != ""
+		m.Rebuildable = m.Rebuildable || len(cl.MetadataCopies) == 0 && cl.ZooKeeper == nil && len(cl.Brokers) > 1 && !slices.ContainsFunc(cl.Brokers, incomplete)
+	}
+	m.ZooKeeper = m.ZooKeeper && !kraft
+	return m
+}
+
+const kraft, zooKeeper = "a controller's __cluster_metadata-0", "ZooKeeper's version-2 directory"
+
+// addNewerCopies asks for what distinguishes a crash from a copy of a running broker.
+func (r *runbook) addNewerCopies() {
+	switch w := &r.Wait; {
+	case len(w.MayBeDown) > 0:
+		what := words.If(w.HasZooKeeper, "new copies of the stopped brokers", words.If(w.ZooKeeper, zooKeeper, kraft)+", copied a minute after the logs,")
+		s := r.add(steps.AddInput, "add newer metadata", w.MayBeDown, "Add %s and run this again. The logs of %s were either cut by a crash or copied while running.", what, narrate.Brokers(w.MayBeDown))
+		if !r.Stopped {
+			s.Instead = []steps.Alternative{{Text: "Only if all brokers were down when they were copied:", Command: r.Again("", "--stopped")}}
+		}
+	case r.Case.TornCopies > r.Case.NeedDetail:
+		r.add(steps.AddInput, "copy again", nil, "A copy of a running broker can lack records that were never lost. Take new copies, from stopped brokers or from snapshots of their volumes, and run this again.")
+	}
+}
+
+// addMetadata asks for the cluster metadata if the inputs lack them, or have outdated ones. It reports whether it did.
+func (r *runbook) addMetadata() bool {
+	switch m := r.Metadata; {
+	case r.restart.Stale:
+		r.add(steps.AddInput, "add newer metadata", nil, "The cluster metadata are older than the logs, so the leaders are guesses. Add %s as it is now, and run this again. If it is that already, kafsck predict start shows what a start does with it.",
+			words.If(r.restart.ZooKeeper, zooKeeper, kraft))
+	case m.ZooKeeper && !m.Unusable && r.Case.Seen.WithoutMetadata:
+		s := r.add(steps.AddInput, "add ZooKeeper's data", nil, "Add %s (from dataDir and dataLogDir) or its bundle, and run this again. Without it the leaders are guesses.", zooKeeper)
+		if m.Rebuildable && r.Verb == "repair plan" {
+			s.Instead = r.rebuild("Only if ZooKeeper's data is lost, stop all brokers and move them to KRaft. ID is each new controller's node.id:")
+		}
+	case !m.ZooKeeper && r.Case.Seen.WithoutMetadata:
+		s := r.add(steps.AddInput, "add the metadata", nil, "Add %s, and run this again. If no node has it any more, start none, or all partitions are renamed to -stray.", kraft)
+		if m.Rebuildable {
+			s.Instead = r.rebuild("In that case, rebuild it from all brokers. ID is each controller's node.id:")
+		}
+	default:
+		return false
+	}
+	return true
+}
+
+func (r *runbook) rebuild(text string) []steps.Alternative {
+	return []steps.Alternative{{Text: text, Command: r.Again("repair", "plan", "--rebuild-metadata", "--controller", "ID", "--out", r.Out(planFile))}}
+}
+
+// waitsForEvidence reports whether an earlier step has asked for an input that may change what a start loses.
+func (r *runbook) waitsForEvidence() bool { return r.list.Has(steps.AddInput) }
+
+// runAgain ends the list with the verdict, for when an earlier step has changed the inputs.
+func (r *runbook) runAgain() {
+	s := r.add(steps.Inspect, "run kafsck again", nil, "Run this again for the remaining steps.")
+	s.Command, s.Continues, r.ended = r.Again(""), true, true
+}
+
+// collectTails fetches the records that extend the replicas, which bundles do not have by default.
+func (r *runbook) collectTails() {
+	x := &r.Case.Extension
+	sources := slices.DeleteFunc(slices.Clone(x.Brokers), func(b verdict.BundledBroker) bool { return !b.LacksTails })
+	r.onBrokers(steps.AddInput, "collect the ends of the logs", sources, "with a copy of the folder "+x.Folder+": collect the records that the other replicas lack, and copy the new bundle back",
+		func(b verdict.BundledBroker) []string {
+			return slices.Concat([]string{"kafsck", "collect"}, b.Dirs, []string{"--tails", x.Folder, "--out", path.Join(x.Folder, b.Bundle+".tails.kafsck")})
+		})
+	r.runAgain()
+}
+
+// onBrokers adds a step for each broker. If there are many brokers, it adds one step with placeholders instead.
+func (r *runbook) onBrokers(kind steps.Kind, title string, brokers []verdict.BundledBroker, text string, command func(verdict.BundledBroker) []string) {
+	var all []incident.BrokerRef
+	for i, b := range brokers {
+		if all = verdict.Union(all, verdict.BrokerNamed(b.Name)...); len(brokers) <= maxBrokerSteps {
+			s := r.add(kind, title, verdict.BrokerNamed(b.Name), "On broker %s, %s.", b.Name, words.If(i == 0, text, "do the same"))
+			s.Command, s.OnBroker = visible.Command(command(b)...), true
+		}
+	}
+	if len(brokers) > maxBrokerSteps {
+		s := r.add(kind, title, all, "On each broker, %s.", text)
+		s.Command, s.OnBroker = visible.Command(command(verdict.BundledBroker{Bundle: "broker-N", Dirs: []string{"LOGDIR..."}})...), true
+	}
+}
+
+// addLateEvidence asks for what can refine the answer when no broker waits for its start. It comes before the step
+// that records the losses as known, because after that step nobody looks again.
+func (r *runbook) addLateEvidence() {
+	c := r.Case
+	if slices.ContainsFunc(r.list, func(s steps.Step) bool { return s.Continues }) {
+		return
+	}
+	asked := r.waitsForEvidence() || !c.NotCompared() && c.Seen.WithoutMetadata && r.addMetadata()
+	inexact := slices.ContainsFunc(c.Crashes.List(), func(e verdict.CrashEvent) bool { return e.Open > 0 && !e.Pending }) || c.UnknownEnd
+	switch {
+	case !asked && len(c.Seen.Absent) > 0 && (c.NotCompared() || c.Class() > verdict.Warning && c.Status()&verdict.Incomplete != 0):
+		r.addDisks(verdict.BrokerRefs(c.Seen.Absent...), words.Plural(len(c.Seen.Absent), "has", "have")+" the other replicas")
+		r.ended = true
+	case !asked && c.NotCompared():
+		r.add(steps.AddInput, "add the other brokers", nil, "Add the log directories or the bundles of %s, and run this again.", words.If(c.History != nil, "the brokers", "the other brokers and of the controllers or ZooKeeper"))
+	case inexact && !r.ServerLogs:
+		r.add(steps.AddInput, "add the server logs", nil, "Add the brokers' server logs, which show what was truncated. LOGS is a folder with each server.log and its rotated files. --acks FILE can show more.").
+			Command = r.Again("", "--server-log", "LOGS")
+	}
+}
+
+// AfterCollect returns what follows the bundle of one node. needsZooKeeper is set if the cluster keeps its state there.
+func AfterCollect(needsZooKeeper bool) (list steps.List) {
+	if needsZooKeeper {
+		addTo(&list, steps.AddInput, "collect ZooKeeper's data", nil, "On a ZooKeeper server, run kafsck collect on its dataDir and dataLogDir.")
+	}
+	addTo(&list, steps.AddInput, "run kafsck on the bundles", nil, "Put the bundles of all nodes in one folder, and run kafsck on it.")
+	return list
+}

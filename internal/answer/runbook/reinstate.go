@@ -1,0 +1,177 @@
+package runbook
+
+import (
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+
+	"kafsck/incident"
+	"kafsck/internal/admin/clusterstate"
+	"kafsck/internal/admin/kafkacmd"
+	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/steps"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
+	"kafsck/repair"
+)
+
+const (
+	// oldCopies stands for the folder that keeps the directories of deleted topics.
+	oldCopies = "OLD-COPIES"
+	// maxAssigned is the largest number of partitions for which a command names the replicas.
+	maxAssigned = 100
+)
+
+// Replan says how to plan an adoption again, on new copies of the log directories.
+type Replan struct {
+	Adopt []string // the values of --adopt
+	// With are the paths that hold the old directories: those of --with, and the PATHs of this run.
+	With []string
+}
+
+// steps stops the brokers and plans again. The command has --stopped, because the last of several combined nodes
+// cannot shut down cleanly without its quorum, and then looks as if it were running.
+func (r Replan) steps(out string) (list steps.List) {
+	parts := []string{"kafsck", "repair", "plan"}
+	for _, topic := range r.Adopt {
+		parts = append(parts, "--adopt", topic)
+	}
+	for _, path := range r.With {
+		parts = append(parts, "--with", path)
+	}
+	addTo(&list, steps.Stop, "stop the brokers", nil, "Stop all brokers. Dedicated controllers and ZooKeeper may keep running.")
+	addTo(&list, steps.Copy, "copy the log directories", nil, "Copy the log directories of every broker into a new folder, %s.", newCopies)
+	s := addTo(&list, steps.Plan, "plan the adoption", nil, "Plan the adoption.")
+	s.Command, s.Continues = visible.Command(append(parts, "--stopped", "--out", out, newCopies)...), true
+	return list
+}
+
+// BeforeAdoption returns what must happen on the cluster before an adoption can be planned.
+func BeforeAdoption(x *repair.NotReady, replan Replan) (list steps.List) {
+	if x.InUse {
+		list = append(list, delayDeletes(kafkacmd.DelayDeletes(x.Kafka, deleteDelayMs), "A running broker is about to remove the -delete directories. Delay that now."))
+		addTo(&list, steps.Copy, "copy the log directories", nil, "Copy the log directories of every broker into a new folder, %s.", oldCopies)
+		replan.With = []string{oldCopies}
+	}
+	for i, t := range x.Create {
+		command := kafkacmd.NewTopic(x.Kafka, t.Name, int(t.Partitions), t.ReplicationFactor, SettingWords(t.Settings)...)
+		if t.Assignment != nil && len(t.Assignment) <= maxAssigned {
+			command = kafkacmd.NewAssignedTopic(x.Kafka, t.Name, t.Assignment, SettingWords(t.Settings)...)
+		}
+		addTo(&list, steps.CreateTopic, "create the topics", nil, "%sCreate topic %s again.",
+			words.If(i == 0, "Stop the topics' producers and consumers, because nothing may be written before the adoption. ", ""), t.Name).Command = visible.Command(command...)
+	}
+	return append(list, replan.steps(planFile)...)
+}
+
+// SettingWords writes settings as NAME=VALUE.
+func SettingWords(list []repair.Setting) (out []string) {
+	for _, s := range list {
+		out = append(out, s.Name+"="+s.Value)
+	}
+	return out
+}
+
+// AfterReinstatePlan leads from a plan that adopts topics or rebuilds the metadata to its application. If the
+// topics' settings would delete the adopted records, it changes those first, for which the brokers must run.
+func AfterReinstatePlan(p *Planned, c *Commands, replan Replan) (list steps.List) {
+	if a := p.Plan.Adopted; a != nil && slices.ContainsFunc(a.Topics, func(t repair.AdoptedTopic) bool { return t.Expiry != nil }) {
+		addTo(&list, steps.Start, "start the brokers", changedBy(p.Plan), "To accept the warning, apply the plan with --confirm adopt. To keep the records, do not apply it, and start the brokers but no clients.")
+		for _, t := range a.Topics {
+			if settings := []string{"retention.ms=-1", "retention.bytes=-1"}; t.Expiry != nil {
+				if t.Expiry.Offsets == 0 {
+					settings = append(settings, "cleanup.policy=delete")
+				}
+				addTo(&list, steps.Setting, "change the settings", nil, "Change the settings of %s.", t.Name).Command = visible.Command(kafkacmd.SetTopic(releaseOf(p.Plan), t.Name, settings...)...)
+			}
+		}
+		return append(list, replan.steps(c.Out(planFile))...)
+	}
+	if p.File != "" {
+		return steps.List{applyStep(p.Plan, p.File, c.Out)}
+	}
+	s := addTo(&list, steps.Plan, "plan the repair", changedBy(p.Plan), "Write this plan to a file.")
+	s.Command, s.Continues = c.Again("repair", append([]string{"plan", "--out", c.Out(planFile)}, p.Flags...)...), true
+	return list
+}
+
+// nodesOf returns the nodes whose directories a plan has read as part of the cluster.
+func nodesOf(p *repair.Plan) (nodes []incident.BrokerRef) {
+	for _, r := range p.Roots {
+		if r.Broker != nil && !r.Earlier {
+			nodes = verdict.Union(nodes, verdict.BrokerRefs(*r.Broker)...)
+		}
+	}
+	return nodes
+}
+
+// afterAdoption lists the steps from an applied adoption to a topic in service.
+func afterAdoption(p *repair.Plan) (list steps.List) {
+	addTo(&list, steps.Start, "start the brokers", nodesOf(p), "Start all brokers, in any order, and wait until no partition is under-replicated.")
+	list = append(list, abortSteps(p.Adopted.Transactions)...)
+	addTo(&list, steps.Clients, "start the clients", nil, "Restart the clients. A consumer group has lost its positions in the old topic, so set them with kafka-consumer-groups.sh --reset-offsets, or auto.offset.reset decides where it reads.")
+	addTo(&list, steps.UndoSetting, "undo the settings", nil, "Turn retention on again once it would delete nothing that you need.")
+	return append(list, undoDeleteDelay(releaseOf(p)))
+}
+
+// afterRebuild lists the steps from new metadata to a cluster in service.
+func afterRebuild(d *repair.Done) (list steps.List) {
+	r := d.Plan.Rebuilt
+	for _, root := range d.Plan.Roots {
+		if root.New && d.Out == "" {
+			addTo(&list, steps.Manual, "install the controller's directory", verdict.BrokerRefs(*root.Broker),
+				"%s is the log directory of controller %d. Copy it to that node in place of the old one, and make Kafka's user its owner.", root.Place, *root.Broker)
+		}
+	}
+	addTo(&list, steps.Setting, "check server.properties", nil, "%s", configurationAfterRebuild(d.Plan))
+	exports := slices.ContainsFunc(r.Truncated, func(x repair.Surplus) bool {
+		return clusterstate.InternalTopicSettings(x.Topic) == nil && x.Records > 0
+	})
+	if exports {
+		addTo(&list, steps.Save, "save the diverged records", nil, "Save the diverged records, which the followers truncate when they start, and then go on with this list.").
+			Command = OnPaths(resultPaths(d)...)("export", "--lost", "--quiet", "--out", lostFile)
+	}
+	var controllers []incident.BrokerRef
+	for _, c := range r.Controllers {
+		controllers = verdict.Union(controllers, verdict.BrokerRefs(c.ID)...)
+	}
+	nodes := verdict.Union(controllers, verdict.BrokerRefs(r.Brokers...)...)
+	addTo(&list, steps.Start, "start the nodes", nodes, "Keep all clients stopped. Start %s, then the brokers, and wait until no partition is under-replicated.",
+		strings.Replace(narrate.Brokers(controllers), "broker", "controller", 1))
+	if list = append(list, abortSteps(r.Transactions)...); exports {
+		list = append(list, restoreSteps(lostFile, nil)...)
+	}
+	addTo(&list, steps.Clients, "start the clients", nil, "Create again what could not be rebuilt: %susers, quotas and settings. Then restart the clients.%s%s",
+		words.If(slices.Contains(r.NotRebuilt, repair.NoACLs), "ACLs, ", ""),
+		words.If(slices.Contains(r.NotRebuilt, repair.NoTopicSettings), " Topics whose settings were lost keep all records until you set their retention, so watch the disk space. "+narrate.UncleanedWarning+".", ""),
+		staleIDAdvice(r.StaleIDs))
+	if kafkacmd.EligibleLeaders.In(releaseOf(d.Plan)) {
+		addTo(&list, steps.UndoSetting, "turn on eligible leader replicas", nil, "Eligible leader replicas had to be off for the first start. If the cluster used them, which is the default, turn them on.").
+			Command = visible.Command(kafkacmd.UpgradeFeature("eligible.leader.replicas.version", 1)...)
+	}
+	return list
+}
+
+// configurationAfterRebuild says what the new metadata need in server.properties.
+func configurationAfterRebuild(p *repair.Plan) string {
+	r := p.Rebuilt
+	var voters, homes []string
+	for _, c := range r.Controllers {
+		voters = append(voters, words.If(r.Dynamic(), fmt.Sprintf("%s:%d", c.Host, c.Port), fmt.Sprint(c.ID, "@", kafkacmd.Controller)))
+		disks := slices.DeleteFunc(slices.Clone(p.Roots), func(root repair.Root) bool { return root.Earlier || root.Broker == nil || *root.Broker != c.ID })
+		if len(disks) > 1 || slices.Contains(r.Brokers, c.ID) {
+			homes = append(homes, words.If(len(disks) > 1, c.Root, path.Base(c.Root)))
+		}
+	}
+	text := "Check that the server.properties of every node has " + words.If(r.Dynamic(), "controller.quorum.bootstrap.servers=", "controller.quorum.voters=") + strings.Join(voters, ",") + "."
+	if r.FromZooKeeper {
+		text = "Move the brokers from ZooKeeper to KRaft: replace broker.id by node.id, remove zookeeper.connect and inter.broker.protocol.version, and add process.roles and " +
+			"controller.listener.names. Do not run kafka-storage.sh format. " + text
+	}
+	if len(homes) > 0 {
+		text += " The metadata log is in " + words.List(homes) + ", so metadata.log.dir, or else the first of log.dirs, must be that directory."
+	}
+	return text
+}

@@ -1,0 +1,104 @@
+package runbook
+
+import (
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"kafsck/broker"
+	"kafsck/incident"
+	"kafsck/internal/admin/kafkacmd"
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/steps"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
+)
+
+const (
+	// namedTopics is the largest number of topics that a command names.
+	namedTopics = 3
+	// deleteDelayMs gives the operator time to copy the files of a deleted topic.
+	deleteDelayMs = 24 * 60 * 60 * 1000
+)
+
+// recoverDeleted brings back deleted topics. A deletion is usually deliberate, so these steps are left out during
+// another incident.
+func (r *runbook) recoverDeleted() {
+	deleted := r.Case.Remains.Deleted()
+	if len(deleted) == 0 || r.isIncident() {
+		return
+	}
+	verb := "If the deletion was a mistake, save"
+	if sum := verdict.SumRemains(deleted); sum.Queued && sum.DelayMs < deleteDelayMs {
+		r.list = append(r.list, delayDeletes(kafkacmd.DelayDeletes(r.Case.Remains.Release, deleteDelayMs),
+			"If the deletion was a mistake, make the running brokers keep the files now, and copy them before you start a stopped one."))
+		verb = "Save"
+	}
+	r.saveRemoved(deleted, verb, "deleted", "--deleted")
+}
+
+// recoverStrays brings back the topics in -stray directories. Brokers never remove those, so this is not urgent.
+func (r *runbook) recoverStrays() {
+	remains := &r.Case.Remains
+	strays := remains.Topics(incident.RemovedAsStray)
+	if len(strays) == 0 || r.list.Has(steps.Save, steps.Restore) {
+		return
+	}
+	s := r.saveRemoved(strays, "If they are needed, save", "stray", "--stray")
+	if len(remains.Controllers) > 0 {
+		s.Instead = append(s.Instead, steps.Alternative{Text: "Or, with all nodes stopped, get back all topics and the groups' offsets too:",
+			Command: r.Again("repair", "plan", "--rebuild-metadata", "--controller", words.Join(remains.Controllers, ","), "--out", r.Out(planFile))})
+	}
+}
+
+// delayDeletes keeps the brokers from removing -delete directories.
+func delayDeletes(command []string, text string) steps.Step {
+	return steps.Step{Kind: steps.Setting, Brokers: []int32{}, Title: "keep the files", Text: text, Command: visible.Command(command...)}
+}
+
+// saveRemoved exports the records of some topics, and offers to adopt them instead.
+func (r *runbook) saveRemoved(topics []verdict.TopicRemains, verb, folder, flag string) *steps.Step {
+	sum := verdict.SumRemains(topics)
+	s := r.add(steps.Save, "save the records", sum.Brokers, "%s the records, to send them again at new offsets.", verb)
+	s.Command, s.Continues = r.Again("export", flag, "--out", r.Out(folder)+string(filepath.Separator)), true
+	if sum.InBundle {
+		s.Text += " Run this on the brokers, because the bundles lack the records."
+		s.Command, s.OnBroker = visible.Command("kafsck", "export", flag, "--out", folder+string(filepath.Separator))+" LOGDIR...", true
+	}
+	flags := []string{"plan"}
+	users := slices.DeleteFunc(slices.Clone(topics), func(t verdict.TopicRemains) bool { return verdict.IsInternal(t.Topic) })
+	for _, t := range users[:min(len(users), namedTopics)] {
+		// Only the id distinguishes two topics that had the same name.
+		twice := t.TopicID != "" && slices.ContainsFunc(r.Case.Remains.Topics(), func(o verdict.TopicRemains) bool {
+			return o.Topic == t.Topic && o.TopicID != t.TopicID && o.Why != incident.RemovedByRetention
+		})
+		if !twice || !slices.ContainsFunc(flags, func(f string) bool { return len(f) > len(t.Topic) && f[:len(t.Topic)+1] == t.Topic+"@" }) {
+			flags = append(flags, "--adopt", t.Topic+words.If(twice, "@"+t.TopicID, ""))
+		}
+	}
+	if len(users) > 0 {
+		s.Instead = []steps.Alternative{{Text: "Or put the directories back, which keeps the offsets but needs an outage" + words.If(len(users) > namedTopics, "; add --adopt for each further topic:", ":"),
+			Command: r.Again("repair", append(flags, "--out", r.Out(planFile))...)}}
+	}
+	return s
+}
+
+// AfterExport returns the steps that send an export of removed records again. notes say what to know
+// beforehand, and create has the commands that create the topics.
+func AfterExport(file string, notes, create []string) (list steps.List) {
+	for i, command := range create {
+		addTo(&list, steps.CreateTopic, "create the topics", nil, "%s",
+			words.If(i == 0, "Create the topic again. Its retention is off so that the old records stay; set it and any other settings afterwards.", "Create the next topic.")).Command = command
+	}
+	list = append(list, restoreSteps(file, nil)...)
+	list[0].Text = strings.Join(append(notes, list[0].Text), " ")
+	return list
+}
+
+// undoDeleteDelay removes the setting of delayDeletes. Removing a setting that does not exist is harmless.
+func undoDeleteDelay(v broker.Version) steps.Step {
+	command := kafkacmd.DelayDeletes(v, 0)
+	command = append(command[:len(command)-2], "--delete-config", "log.segment.delete.delay.ms")
+	return steps.Step{Kind: steps.UndoSetting, Brokers: []int32{}, Title: "undo the settings", Command: visible.Command(command...),
+		Text: "If you raised log.segment.delete.delay.ms, remove that setting."}
+}

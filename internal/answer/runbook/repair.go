@@ -1,0 +1,211 @@
+package runbook
+
+import (
+	"fmt"
+	"slices"
+
+	"kafsck/incident"
+	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/steps"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
+	"kafsck/repair"
+)
+
+// The files that steps write.
+const (
+	lostFile  = "lost.jsonl"
+	planFile  = "plan.json"
+	knownFile = "known.jsonl"
+	resultDir = "repaired"
+)
+
+// namedActions is the largest number of actions that a command confirms by their ids rather than by their kinds.
+const namedActions = 3
+
+// Planned is a repair plan that has been made.
+type Planned struct {
+	Plan *repair.Plan
+	// File is where the plan was written, or "" if it was only shown.
+	File string
+	// Flags are those that chose what is planned.
+	Flags []string
+	// Needless is set if the plan only truncates what the followers truncate by themselves.
+	Needless bool
+	// Forks are the divergences that the plan leaves.
+	Forks []verdict.Fork
+}
+
+func (p *Planned) hasWork() bool { return p != nil && len(p.Plan.Actions) > 0 && !p.Needless }
+
+// save exports the records that a start deletes and no repair puts back.
+func (r *runbook) save() {
+	holders := r.restart.Unsaved
+	if r.SavedInPart {
+		r.add(steps.Manual, "keep copies", holders, "The export lacks some lost records, which a start deletes. Keep copies of the log directories of %s.", narrate.Brokers(holders))
+	}
+	if r.export = r.Saved; r.Saved != "" || len(holders) == 0 || r.electsBest() { // other leaders lack other records
+		return
+	}
+	if lacking := slices.DeleteFunc(slices.Clone(holders), func(b incident.BrokerRef) bool { return !slices.Contains(r.WithoutRecords, b.Name) }); len(lacking) > 0 {
+		s := r.add(steps.AddInput, "collect the lost records", lacking, "On %s, collect the lost records, which the bundles lack. Replace the old bundles with the new ones.", narrate.Brokers(lacking))
+		s.Command, s.OnBroker = "kafsck collect LOGDIR... "+words.If(r.QuickBundles, "--quick ", "")+"--with-records --out NEW.kafsck", true
+		r.runAgain()
+		return
+	}
+	r.export = r.Out(lostFile)
+	s := r.add(steps.Save, "save the lost records", holders, "Save the lost records from %s.", narrate.Brokers(holders))
+	s.Command, s.Continues = r.Again("export", "--lost", "--out", r.export), true
+}
+
+// needsPlan reports whether files have to be changed before the brokers start.
+func (r *runbook) needsPlan() bool {
+	if p := r.Planned; p != nil {
+		return p.hasWork() || len(p.Forks) > 0
+	}
+	return r.Case.Extension.Needed || r.restart.Plan.Planned && (len(r.restart.Damaged) == 0 || len(r.repaired()) > 0)
+}
+
+// repaired returns the stopped brokers whose files a plan changes, apart from extensions.
+func (r *runbook) repaired() []incident.BrokerRef {
+	brokers := r.restart.Damaged
+	if r.Planned.hasWork() && !r.Case.Extension.Needed {
+		brokers = changedBy(r.Planned.Plan)
+	} else if r.Planned != nil {
+		brokers = nil
+	}
+	return slices.DeleteFunc(slices.Clone(brokers), r.isRunning)
+}
+
+// changedBy returns the brokers on which a plan has actions.
+func changedBy(p *repair.Plan) (brokers []incident.BrokerRef) {
+	for i := range p.Actions {
+		if id := p.Roots[p.Actions[i].Root].Broker; id != nil {
+			brokers = verdict.Union(brokers, verdict.BrokerRefs(*id)...)
+		}
+	}
+	return brokers
+}
+
+// repair plans and applies the changes to the files.
+func (r *runbook) repair() {
+	x := &r.Case.Extension
+	switch {
+	case len(x.Running) > 0:
+		r.add(steps.Stop, "stop "+narrate.Brokers(x.Running), x.Running, "Stop %s, and copy %s log directories again. The replicas can be extended only while all of them are down.",
+			narrate.Brokers(x.Running), words.Plural(len(x.Running), "its", "their"))
+		r.runAgain()
+	case !r.needsPlan():
+	case x.Needed && r.waitsForEvidence():
+		r.ended = true // a missing disk may have the longest logs
+	case r.Planned != nil:
+		r.applyPlanned()
+	case x.LacksTails():
+		r.collectTails()
+	case x.Needed && len(x.Brokers) > 0:
+		r.onBrokers(steps.Plan, "plan and apply the repair on each broker", x.Brokers, "with a copy of the folder "+x.Folder+": plan the repair, and apply it as the plan says",
+			func(b verdict.BundledBroker) []string {
+				return slices.Concat([]string{"kafsck", "repair", "plan", "--out", planFile}, r.stateFlags(), b.Dirs, []string{x.Folder})
+			})
+		r.list[len(r.list)-1].Continues = true
+	default:
+		r.plan(nil)
+	}
+}
+
+// stateFlags returns the flags that describe the cluster, for a command that runs on other paths.
+func (r *runbook) stateFlags() (flags []string) {
+	if r.Stopped {
+		flags = append(flags, "--stopped")
+	}
+	for _, id := range r.restart.Dead {
+		flags = append(flags, "--dead", fmt.Sprint(id))
+	}
+	return flags
+}
+
+// plan adds the making of a plan and its application, which the plan spells out.
+func (r *runbook) plan(flags []string) {
+	hint, brokers, file := &r.restart.Plan, r.repaired(), r.Out(planFile)
+	if hint.Records && !slices.Contains(flags, "--level") {
+		flags = append(flags, "--level", "records")
+	}
+	if r.export != "" {
+		flags = append(flags, "--saved", r.export)
+	}
+	text := "Plan the repair. This changes nothing yet."
+	if r.Case.Extension.Needed {
+		text, brokers = "Plan the repair that extends every replica to the longest copy. This changes nothing yet.", r.toStart
+	}
+	s := r.add(steps.Plan, "plan the repair", brokers, "%s", text)
+	s.Command, s.Continues = r.Again("repair", slices.Concat([]string{"plan"}, flags, []string{"--out", file})...), true
+	if hint.Salvage && r.Planned == nil {
+		s.Instead = []steps.Alternative{{Text: "Or combine several damaged replicas into one log:", Command: r.Again("salvage")}}
+	}
+	r.add(steps.Repair, "apply the plan", brokers, "Apply the plan with the command that it prints.")
+}
+
+func (r *runbook) applyPlanned() {
+	switch p := r.Planned; {
+	case len(p.Forks) > 0 && !p.hasWork():
+		r.chooseHistory()
+	case p.File == "":
+		r.plan(p.Flags)
+	default:
+		r.list = append(r.list, applyStep(p.Plan, p.File, r.Out))
+		if len(p.Forks) > 0 || p.Plan.AfterCrash != nil && slices.ContainsFunc(p.Plan.AfterCrash.Unextended, func(u repair.Unextended) bool { return u.Reason == "disordered" }) {
+			r.runAgain() // a second plan is needed, which can only be made from the result
+		}
+	}
+}
+
+// chooseHistory truncates the followers that Kafka would leave diverged. A plan never chooses between two histories
+// by itself.
+func (r *runbook) chooseHistory() {
+	forks := r.Planned.Forks
+	var flags []string
+	var followers []int32
+	for _, f := range forks {
+		flags, followers = append(flags, "--truncate", fmt.Sprintf("%d:%s@%d", f.Follower, f.Partition, f.Offset)), append(followers, f.Follower)
+	}
+	r.plan(flags)
+	s, guess := &r.list[len(r.list)-2], slices.ContainsFunc(forks, func(f verdict.Fork) bool { return f.Guess })
+	s.Brokers = ids(verdict.BrokerRefs(followers...))
+	s.Text = fmt.Sprintf("The replicas have diverged. To keep the records of the %sleader, broker %s in %s%s, plan the truncation of %s.", words.If(guess, "guessed ", ""),
+		forks[0].Leader, forks[0].Partition, words.If(len(forks) > 1, " for example", ""), narrate.Brokers(verdict.BrokerRefs(followers...)))
+}
+
+// applyStep carries out a plan that has been written to a file.
+func applyStep(p *repair.Plan, file string, out func(string) string) steps.Step {
+	parts := []string{"kafsck", "repair", "apply", file, "--out", out(resultDir)}
+	if after := p.AfterCrash; after != nil && len(after.OtherBrokers) > 0 { // a broker that plans beside bundles repairs its own disks
+		parts = append(parts[:4], "--in-place")
+	}
+	// If some actions are safe, the command confirms only the extensions, because Kafka could elect a replica that
+	// was left short.
+	confirmed := p.Unconfirmed()
+	skipped := 0
+	if n := len(confirmed); n < len(p.Actions) {
+		confirmed = slices.DeleteFunc(confirmed, func(a *repair.Action) bool { return a.Kind != repair.Extend })
+		skipped = n - len(confirmed)
+	}
+	for _, a := range confirmed {
+		if name := words.If(len(confirmed) > namedActions || p.Inseparable() != nil, string(a.Kind), a.ID); !slices.Contains(parts, name) {
+			parts = append(parts, "--confirm", name)
+		}
+	}
+	text := "Review the plan, and apply it."
+	if skipped > 0 {
+		text += " This skips the " + words.Count(skipped, "action that needs", "actions that need") + " confirmation, unless you add --confirm with an id or a kind."
+	}
+	return steps.Step{Kind: steps.Repair, Brokers: ids(changedBy(p)), Title: "apply the plan", Text: text, Command: visible.Command(parts...), Continues: true}
+}
+
+// AfterRepair returns the steps of a list that follow the application of its plan. The plan stores them.
+func AfterRepair(list steps.List) steps.List {
+	if i := slices.IndexFunc(list, func(s steps.Step) bool { return s.Kind == steps.Repair }); i >= 0 {
+		return list[i+1:]
+	}
+	return nil
+}

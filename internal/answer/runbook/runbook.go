@@ -1,0 +1,185 @@
+// Package runbook says what to do next. It turns the state of a cluster into one ordered list of steps, from now to
+// the closed incident. Every verb, the report and the browser show what remains of that list, and no other package
+// tells the reader to start or stop a broker.
+//
+// A start is only listed once the models of the controller and of truncation show that it loses no record that an
+// input holds. Otherwise the list ends with the step that removes the doubt.
+package runbook
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"kafsck/incident"
+	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/steps"
+	"kafsck/internal/base/words"
+)
+
+// Commands writes the command lines of steps.
+type Commands struct {
+	// Again returns the command that runs a verb on the same inputs. The extra words go before the PATHs.
+	Again func(verb string, extra ...string) string
+	// Out returns a path for a new file, outside the inputs.
+	Out func(name string) string
+	// Unfiltered is the verdict on all partitions. It is set if this run judged only some of them.
+	Unfiltered string
+	// These say which flags were given.
+	Stopped, ServerLogs bool
+	// WithoutRecords names the brokers whose bundles hold no records. QuickBundles is set if one was made with --quick.
+	WithoutRecords []string
+	QuickBundles   bool
+}
+
+// State is what is known of the cluster, and how far the operator has come.
+type State struct {
+	Case *verdict.Case
+	Commands
+	Metadata Metadata
+	// Wait is the Case's, without the brokers that are proved to have been running.
+	Wait      verdict.Wait
+	HotCopies []incident.HotCopy
+	// Verb is the one that ran. The list does not send the reader back to it for details.
+	Verb string
+
+	// Saved is the export that has the lost records, if it has been made.
+	// SavedInPart is set if some of them could not be written.
+	Saved       string
+	SavedInPart bool
+	// Planned is the repair plan, if this run has made one.
+	Planned *Planned
+	// Elections are the predictions for each possible leader, if this run has made them.
+	Elections *Elections
+	// Resets are the resets of consumer groups; see ForGroups.
+	Resets steps.List
+}
+
+// StateOf returns the state of open inputs, given the verdict on them.
+func StateOf(inc *incident.Incident, c *verdict.Case, commands Commands) State {
+	controller := slices.ContainsFunc(inc.Clusters, func(cl *incident.Cluster) bool { return slices.ContainsFunc(cl.Brokers, cl.IsDedicatedController) })
+	if commands.Out == nil {
+		commands.Out = func(name string) string { return name }
+	}
+	return State{Case: c, Commands: commands, Metadata: MetadataOf(inc.Clusters), Wait: c.Advice.Wait.Given(inc.HotCopies, controller), HotCopies: inc.HotCopies}
+}
+
+// isRunning reports whether a broker was copied while it ran.
+func (s *State) isRunning(b incident.BrokerRef) bool {
+	return slices.ContainsFunc(s.HotCopies, func(h incident.HotCopy) bool { return h.Broker == b })
+}
+
+// runbook is a list of steps in the making.
+type runbook struct {
+	State
+	restart *verdict.Restart
+	list    steps.List
+	// ended is set once a step has to be taken before anything further can be said.
+	ended bool
+	// export is the file whose records a later step restores, or "".
+	export string
+	// undo are the steps that remove the temporary settings of earlier ones.
+	undo steps.List
+	// toStart are the brokers that are down or have to be.
+	toStart []incident.BrokerRef
+}
+
+// order is the course of every incident. Each entry adds the steps that the state calls for, if any.
+var order = []func(*runbook){
+	(*runbook).addEvidence,
+	(*runbook).save,
+	(*runbook).recoverDeleted,
+	(*runbook).repair,
+	(*runbook).checkStart,
+	(*runbook).start,
+	(*runbook).correctByHand,
+	(*runbook).restore,
+	(*runbook).resetGroups,
+	func(r *runbook) { r.list = append(r.list, r.undo...) },
+	(*runbook).recoverStrays,
+	(*runbook).close,
+}
+
+// Steps returns what remains to be done.
+func Steps(s State) steps.List {
+	r := &runbook{State: s, restart: &s.Case.Restart}
+	if r.isIncident() {
+		r.toStart = verdict.Union(r.restart.Stopped, r.repaired()...)
+	} else if s.Case.Class() == verdict.OK && slices.Contains([]string{"check", "diff", "export", "predict leader"}, s.Verb) {
+		return nil // these verbs claim no all-clear for the cluster, so they need not ask for more evidence
+	}
+	for _, stage := range order {
+		if !r.ended {
+			stage(r)
+		}
+	}
+	return append(r.keepStopped(), r.list...)
+}
+
+// isIncident reports whether anything is wrong. Brokers that are merely stopped need no steps.
+func (r *runbook) isIncident() bool {
+	c := r.Case
+	return c.Class() > verdict.Warning || c.Extension.Needed || len(r.restart.Dead) > 0 || r.needsPlan() || r.electsBest()
+}
+
+// keepStopped returns the first steps. They name the brokers that must wait for an earlier step.
+func (r *runbook) keepStopped() (list steps.List) {
+	brokers := verdict.Union(r.toStart, slices.Concat(r.Wait.KeepStopped, r.Wait.Holders)...)
+	if first := slices.IndexFunc(r.list, func(s steps.Step) bool { return s.Kind == steps.Start }); first == 0 || first < 0 && !r.ended && !r.list.Has(steps.Plan, steps.Save) {
+		brokers = nil
+	}
+	unsure := r.Wait.MayBeDown
+	if r.Case.NotCompared() {
+		unsure = slices.DeleteFunc(slices.Clone(r.Case.Seen.Brokers), r.isRunning)
+	}
+	unsure = slices.DeleteFunc(slices.Clone(unsure), func(b incident.BrokerRef) bool { return slices.Contains(brokers, b) })
+	if len(brokers) > 0 {
+		addTo(&list, steps.KeepStopped, "keep stopped", brokers, "Keep %s stopped %s.", narrate.Brokers(brokers), words.If(r.list.Has(steps.Start), "until a step says otherwise", "for now"))
+	}
+	if n := len(unsure); n > 0 {
+		addTo(&list, steps.KeepStopped, "keep stopped", unsure, "If %s stopped.", narrate.Brokers(unsure)+words.Plural(n, " is down, keep it", " are down, keep them")).IfDown = true
+	}
+	return list
+}
+
+// Warning returns what must not be done, for the first line of a verdict. word is empty if there is nothing.
+func Warning(list steps.List) (word, brokers string) {
+	if len(list) == 0 || list[0].Kind != steps.KeepStopped || len(list[0].Brokers) == 0 || list[0].IfDown {
+		return "", ""
+	}
+	return "DO NOT START", narrate.Brokers(verdict.BrokerRefs(list[0].Brokers...)) + " yet"
+}
+
+// add appends a step, and returns it so that the caller can complete it.
+func (r *runbook) add(kind steps.Kind, title string, brokers []incident.BrokerRef, format string, args ...any) *steps.Step {
+	return addTo(&r.list, kind, title, brokers, format, args...)
+}
+
+func addTo(list *steps.List, kind steps.Kind, title string, brokers []incident.BrokerRef, format string, args ...any) *steps.Step {
+	*list = append(*list, steps.Step{Kind: kind, Title: title, Brokers: ids(brokers), Text: fmt.Sprintf(format, args...)})
+	return &(*list)[len(*list)-1]
+}
+
+// ids returns the ids of the brokers that have one.
+func ids(brokers []incident.BrokerRef) []int32 {
+	list := []int32{}
+	for _, b := range brokers {
+		if b.Known && !slices.Contains(list, b.ID) {
+			list = append(list, b.ID)
+		}
+	}
+	return list
+}
+
+// ToVerdict is the list of a verb that has found something, but has not looked at enough to say what to do.
+func ToVerdict(c Commands) steps.List {
+	s := Inspect("Get the verdict, which ends with the steps.", cmp.Or(c.Unfiltered, c.Again("")))
+	s.Continues = true
+	return steps.List{s}
+}
+
+// Inspect returns a step that only shows something. A verb uses it for a step of its own.
+func Inspect(text, command string) steps.Step {
+	return steps.Step{Kind: steps.Inspect, Brokers: []int32{}, Title: "look at the details", Text: text, Command: command}
+}

@@ -1,0 +1,144 @@
+package runbook
+
+import (
+	"slices"
+
+	"kafsck/incident"
+	"kafsck/internal/admin/kafkacmd"
+	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/steps"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
+)
+
+// checkStart ends the list if the inputs cannot show that a start keeps every record that they hold.
+func (r *runbook) checkStart() {
+	x := r.restart
+	if len(x.Blocking) > 0 { // one fault often causes the others
+		r.byHand(&x.Blocking[0])
+		r.runAgain()
+		return
+	}
+	if len(r.toStart)+len(x.Dead) == 0 && !r.electsBest() {
+		// Without a start, missing evidence only matters to the restore, which needs the leaders to be certain.
+		r.ended = r.waitsForEvidence() && (r.export != "" || r.Wait.Forbids() || len(r.decisiveDisks()) > 0)
+		if !r.ended && r.export == "" {
+			r.addLateEvidence()
+		}
+		return
+	}
+	r.ended = true
+	switch _, _, ordered := x.StartOrder(); {
+	case r.electsBest() && len(r.decisiveDisks())+len(x.Unchecked)+r.Case.Unread == 0:
+		r.ended = false // its steps are checked by the prediction for each leader
+	case r.waitsForEvidence():
+	case r.Unfiltered != "":
+		s := r.add(steps.Inspect, "check all partitions", r.toStart, "Only some partitions were judged, so the start is not checked. Get the remaining steps from all of them.")
+		s.Command, s.Continues = r.Unfiltered, true
+	case x.Unverified:
+		r.add(steps.Inspect, "run the shards again", r.toStart, "These shards are from an earlier release, and do not show what a start loses. Run them again with this one.")
+	case r.Case.Unread > 0:
+		r.add(steps.Manual, "make the inputs readable", r.toStart, "Some inputs could not be read, so the start is not checked. Correct that, and run this again.")
+	case len(x.Unchecked) > 0:
+		r.addDisks(verdict.BrokerRefs(x.Unchecked...), words.Plural(len(x.Unchecked), "decides", "decide")+" what the start truncates")
+	case r.Case.NotCompared() && r.Case.Seen.WithoutMetadata:
+		r.add(steps.AddInput, "add the other nodes", nil, "Before the start, add the log directories or bundles of the other brokers, and those of the controllers or ZooKeeper, and run this again. They decide what the start truncates.")
+	case r.addMetadata():
+	case !x.HasQuorumWithout(func(int32) bool { return false }):
+		s := r.add(steps.Plan, "rebuild the metadata", verdict.BrokerRefs(x.Voters...), "Most of the controllers are dead, so the others cannot elect a leader. Plan new metadata for them.")
+		s.Command, s.Continues = r.Again("repair", "plan", "--rebuild-metadata", "--controller", words.Join(slices.DeleteFunc(slices.Clone(x.Voters), r.isDead), ","), "--out", r.Out(planFile)), true
+	case !ordered:
+		s := ToElections(&r.Commands)
+		s.Text = "In every order of starts, Kafka may elect a replica that lacks records. " + s.Text
+		if r.Elections != nil && !r.Elections.Needed() { // the prediction has no advice either
+			s = steps.Step{Kind: steps.Manual, Title: s.Title, Text: "Kafka may elect a replica that lacks records, and these inputs do not show how to prevent that. Name the leaders with --leader PARTITION=ID, and run kafsck again."}
+		}
+		s.Brokers = ids(r.toStart)
+		r.list = append(r.list, s)
+	default:
+		r.ended = false
+	}
+}
+
+func (r *runbook) isDead(id int32) bool { return slices.Contains(r.restart.Dead, id) }
+
+const inSync = "wait until no partition is under-replicated"
+
+// start brings the stopped brokers up, and then those with new disks.
+func (r *runbook) start() {
+	if r.electsBest() {
+		r.electBest()
+	} else {
+		r.startInOrder()
+	}
+	if !r.ended {
+		r.replaceDead()
+	}
+}
+
+func (r *runbook) startInOrder() {
+	x := r.restart
+	_, later, _ := x.StartOrder()
+	first := slices.DeleteFunc(slices.Clone(r.toStart), func(b incident.BrokerRef) bool { return slices.Contains(later, b) })
+	if len(first) > 0 {
+		// After a crash, clients that reconnect early would write at offsets that groups have already read.
+		clients := words.If(r.Case.Extension.Needed, "Keep producers and consumers stopped. ", "")
+		wait := words.If(len(later)+len(x.Dead) == 0, inSync, words.If(len(x.Elections) > 0, "wait until "+words.Plural(len(first), "it has", "they have")+" started", "wait until every partition has a leader"))
+		r.add(steps.Start, "start "+narrate.Brokers(first), first, "%sStart %s, and %s.", clients, narrate.Brokers(first)+words.If(len(first) > 1, " in any order", ""), wait)
+	}
+	if len(x.Elections) > 0 {
+		// The short command also reaches partitions that were not checked, or that have to wait for a later broker.
+		all := len(later)+len(r.Case.Seen.Absent) == 0
+		r.list = append(r.list, forceElections(x.Elections, x.Release, all, r.files(), "Elect leaders for the partitions that still have none. Repeat this until every partition has one.")...)
+	}
+	if len(later) > 0 {
+		r.add(steps.Start, "start "+narrate.Brokers(later), later, "Only then start %s%s.", narrate.Brokers(later), words.If(len(x.Dead) == 0, ", and "+inSync, ""))
+	}
+}
+
+// replaceDead comes last, because Kafka could elect a broker with an empty disk as the last known leader. All other
+// replicas would then be truncated.
+func (r *runbook) replaceDead() {
+	x := r.restart
+	dead := verdict.BrokerRefs(x.Dead...)
+	for _, b := range dead {
+		s := r.add(steps.Format, "replace the dead disk", []incident.BrokerRef{b}, "Give broker %s empty log directories%s.", b.Name, words.If(x.ZooKeeper, "", ", and format them there"))
+		if !x.ZooKeeper {
+			s.Command, s.OnBroker = visible.Command(kafkacmd.Format(x.ClusterID, x.DynamicQuorum && slices.Contains(x.Voters, b.ID))...), true
+		}
+	}
+	if len(dead) > 0 {
+		rejoin := x.DynamicQuorum && slices.ContainsFunc(x.Dead, func(id int32) bool { return slices.Contains(x.Voters, id) })
+		r.add(steps.Start, "start "+narrate.Brokers(dead), dead, "Start %s last, and %s.%s", narrate.Brokers(dead), inSync,
+			words.If(rejoin, " A controller with a new disk is no voter until kafka-metadata-quorum.sh has removed and added it.", ""))
+	}
+}
+
+// files provides the input files of commands inline, outside the inputs.
+func (r *runbook) files() fileFor {
+	return func(name, content string, entries int) (string, []string) {
+		return inlineFile(r.Out(name), content, entries)
+	}
+}
+
+// AfterPrediction returns the steps for someone who has predicted the starts. A start that fails for the release or
+// the configuration that the prediction was asked about must be corrected first.
+func AfterPrediction(s State, starts []*incident.BrokerStart, effects verdict.StartEffects) (list steps.List) {
+	if i := slices.IndexFunc(starts, func(b *incident.BrokerStart) bool { return b.Advice != "" }); i >= 0 {
+		b, flags := starts[i], []string{"start"}
+		if b.OldestRelease.Major > 0 {
+			flags = append(flags, "--kafka", b.OldestRelease.String())
+		}
+		addTo(&list, steps.KeepStopped, "keep stopped", []incident.BrokerRef{b.Broker}, "Keep broker %s stopped for now.", b.Broker.Name)
+		return append(list, Inspect("After the correction above, predict the start again.", s.Again("predict", flags...)))
+	}
+	switch list = Steps(s); {
+	case list.Next() >= 0:
+	case effects&verdict.StartEmpties != 0:
+		list = append(list, Inspect("See what retention deletes, and how to keep it.", s.Again("usage")))
+	case effects.Findings():
+		list = append(list, Inspect("See what causes this, and what to do about it.", s.Again("check")))
+	}
+	return list
+}

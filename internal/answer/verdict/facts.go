@@ -1,0 +1,253 @@
+package verdict
+
+import (
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	"kafsck/broker"
+	"kafsck/diff"
+	"kafsck/incident"
+	"kafsck/internal/answer/tails"
+	"kafsck/internal/files/bundle"
+	"kafsck/internal/logs/copywindow"
+)
+
+// FactsOf returns the facts of a partition. It is the only function of this package that needs open logs, so a
+// partition from a shard must bring the result with it.
+func FactsOf(p *incident.Partition) *incident.Facts {
+	if p.Facts != nil {
+		return p.Facts
+	}
+	f := new(incident.Facts)
+	if p.Ruling.Removed || p.Metadata.Foreign || p.Cluster == nil {
+		return f
+	}
+	findExtension(p, f)
+	findStopped(p, f)
+	findLeaders(p, f)
+	findUnchecked(p, f)
+	findPeriod(p, f)
+	if len(f.Harmful)+len(p.Cluster.Dead) > 0 {
+		f.Voters = incident.VoterIDs(p.Cluster)
+		f.DynamicQuorum = p.Cluster.Metadata != nil && p.Cluster.Metadata.KRaftVersion > 0
+	}
+	return f
+}
+
+func findExtension(p *incident.Partition, f *incident.Facts) {
+	crash := p.PendingCrash()
+	if crash == nil {
+		return
+	}
+	x := tails.Of(p)
+	if x == nil {
+		f.Extend = crash.Shortest != nil
+		for _, c := range tails.Running(p) {
+			f.Running = Union(f.Running, c.Broker)
+		}
+		return
+	}
+	f.Extend = crash.Shortest != nil || p.NeedsExtension()
+	requests := x.Requests()
+	for _, r := range x.Replicas {
+		c := r.Copy
+		if r.Obstacle != "" {
+			f.Unextended = Union(f.Unextended, c.Broker)
+		}
+		if !c.Readable() || !c.Log.FromBundle() {
+			continue
+		}
+		in := c.Log.Partition.Collected.LogDir.Bundle
+		b := incident.BundledBroker{Name: c.Broker.Name, Bundle: strings.TrimSuffix(in.Name, bundle.Extension)}
+		for _, d := range in.LogDirs {
+			b.Dirs = append(b.Dirs, d.Source)
+		}
+		b.LacksTails = slices.ContainsFunc(requests, func(r tails.Request) bool { return r.Source.Broker == c.Broker }) ||
+			len(requests) > 0 && slices.ContainsFunc(p.Undetermined, func(u incident.Undetermined) bool { return u.Broker == c.Broker && u.Detail != "" })
+		f.Bundles, f.BundleFolder = append(f.Bundles, b), filepath.Base(filepath.Dir(in.Path))
+	}
+}
+
+// findStopped finds the replicas that are down, and the followers that a start leaves diverged. The metadata may be
+// too old to show that a follower is down, but one that still has what its leader replaced cannot be running.
+func findStopped(p *incident.Partition, f *incident.Facts) {
+	crashed := func(id int32) bool {
+		crash := p.PendingCrash()
+		return crash != nil && slices.ContainsFunc(crash.Processes, func(x incident.Process) bool { return x.Broker == id })
+	}
+	for _, c := range p.Live() {
+		down := c.Disk != nil && c.Disk.Window.State == copywindow.Stopped || crashed(c.Broker.ID)
+		for i := range p.Divergences {
+			d := &p.Divergences[i]
+			if d.Ruled && d.B == c && Matters(d) && (d.Kind == diff.EpochFork || d.Kind == diff.ContentFork) && p.PendingCrash() == nil {
+				down = down || !c.Hot()
+				if to := truncatedTo(p, d.A, c); to > d.From || splitsBatch(c, to) {
+					f.Forked = Union(f.Forked, c.Broker)
+				}
+			}
+		}
+		if down && !slices.Contains(f.Running, c.Broker) {
+			f.Stopped = Union(f.Stopped, c.Broker)
+		}
+	}
+	for _, id := range AbsentBrokers(p) {
+		if !incident.IsRunning(p.Cluster, id) || crashed(id) {
+			f.Stopped = Union(f.Stopped, BrokerRefs(id)...)
+		}
+	}
+}
+
+// splitsBatch reports whether an offset is inside one of a copy's batches. A follower that truncates there drops the
+// entire batch but fetches only from that offset, which leaves a gap that Kafka never fills.
+func splitsBatch(c *incident.Copy, offset int64) bool {
+	defer c.Log.Release()
+	for b, err := range c.Log.Blocks(offset, offset+1) {
+		return err == nil && b.Base < offset
+	}
+	return false
+}
+
+// findLeaders applies the model of the controller to find who may be elected, and the model of truncation to find
+// what that would lose.
+func findLeaders(p *incident.Partition, f *incident.Facts) {
+	crash, dead := p.PendingCrash(), func(id int32) bool { return slices.Contains(p.Cluster.Dead, id) }
+	var last struct{ replicas, isr []int32 }
+	ledByDead := false
+	if n := len(p.Changes); n > 0 && !p.Stale {
+		c := &p.Changes[n-1]
+		last.replicas, last.isr, ledByDead = c.Replicas, c.ISR, dead(c.Leader)
+	}
+	switch {
+	case crash != nil:
+		f.MayLead, f.Awaited = crash.MayLead, crash.Awaited
+	case ledByDead:
+		f.MayLead = last.isr
+	case p.Ruling.Leader != nil:
+		return
+	case len(last.replicas) == 0: // without the ISR, any replica may be elected
+		for _, c := range p.Live() {
+			f.MayLead = append(f.MayLead, c.Broker.ID)
+		}
+	default:
+		f.MayLead = p.Ruling.MayLead
+	}
+	waitsForDead := slices.ContainsFunc(slices.Concat(f.MayLead, f.Awaited), dead)
+	f.MayLead = slices.DeleteFunc(slices.Clone(f.MayLead), dead)
+	if first := slices.IndexFunc(last.replicas, func(id int32) bool { return !dead(id) }); first >= 0 && (len(f.MayLead) == 0 || waitsForDead && crash != nil) {
+		// An unclean election chooses the first running replica of the assignment.
+		f.NeedsElection, f.Awaited, f.MayLead = true, nil, sortedIDs(f.MayLead, last.replicas[first])
+	}
+	for _, c := range p.Live() {
+		if isHarmful(p, f, c) {
+			f.Harmful = append(f.Harmful, c.Broker.ID)
+		}
+	}
+}
+
+// isHarmful reports whether another replica would truncate records under a leader, beyond those that the plan or
+// the export keeps.
+func isHarmful(p *incident.Partition, f *incident.Facts, leader *incident.Copy) bool {
+	if !leader.Readable() {
+		return true
+	}
+	if f.Extend && !slices.Contains(f.Unextended, leader.Broker) {
+		return false // it will have the longest log
+	}
+	if i := slices.IndexFunc(p.Candidates, func(c incident.Candidate) bool { return c.Leader == leader.Broker }); i >= 0 && !f.Extend {
+		return Loses(p.Candidates[i])
+	}
+	baseline := p.LossBaseline()
+	return slices.ContainsFunc(p.ReadableLive(), func(follower *incident.Copy) bool {
+		kept := follower.Log.LogEndOffset
+		if baseline != nil && baseline != follower && !f.Extend {
+			kept = truncatedTo(p, baseline, follower) // the export has everything after that
+		}
+		return follower != leader && truncatedTo(p, leader, follower) < kept
+	})
+}
+
+// truncatedTo returns where a follower's log ends once it has truncated to match a leader.
+func truncatedTo(p *incident.Partition, leader, follower *incident.Copy) int64 {
+	release, _ := p.Cluster.ReleaseFor(broker.Version{}, false)
+	lead, follow := leader.BrokerState(release), follower.BrokerState(release)
+	next := max(lead.Epochs.Latest(), follow.Epochs.Latest()) + 1
+	return broker.Truncate(release.Era(), broker.BecomeLeader(lead, next), follow).To
+}
+
+// findUnchecked finds the missing disks that a start depends on. A stopped broker's metadata ends when it stopped,
+// so without newer metadata any missing broker may have been elected since.
+func findUnchecked(p *incident.Partition, f *incident.Facts) {
+	absent := AbsentBrokers(p)
+	if len(absent) == 0 {
+		return
+	}
+	current := p.Cluster.StateFromZooKeeper() || slices.ContainsFunc(p.Cluster.Brokers, p.Cluster.IsDedicatedController)
+	for _, id := range absent {
+		leads := p.Ruling.Leader != nil && p.Ruling.Leader.ID == id || slices.Contains(f.MayLead, id)
+		if leads || !current {
+			f.Unchecked = append(f.Unchecked, id)
+		}
+	}
+}
+
+// findPeriod finds when the lost records were written. Those that no copy has were written after the last record
+// that is left before them, and before the crash or the election that lost them.
+func findPeriod(p *incident.Partition, f *incident.Facts) {
+	for i := range p.Losses {
+		l := &p.Losses[i]
+		switch crash := p.CrashBefore(l); {
+		case LossClass(p, l) < MaybeLost || IsInternal(p.Topic):
+		case l.FirstMs > 0:
+			f.Written = f.Written.With(incident.Period{FromMs: l.FirstMs, ToMs: l.LastMs})
+		case l.From != nil && crash != nil:
+			f.Written = f.Written.With(incident.Period{FromMs: timeBefore(p, *l.From), ToMs: crash.TimeMs})
+		case l.From != nil && l.Election != nil && !l.Election.FromSnapshot:
+			f.Written = f.Written.With(incident.Period{FromMs: timeBefore(p, *l.From), ToMs: l.Election.TimeMs})
+		}
+	}
+}
+
+// timeBefore returns a time at or before the newest timestamp below an offset, or -1.
+func timeBefore(p *incident.Partition, offset int64) int64 {
+	ms := int64(-1)
+	for _, c := range p.ReadableLive() {
+		atLeast, _ := c.Log.TimesAround(offset)
+		ms = max(ms, atLeast)
+		for b, err := range c.Log.Blocks(offset-1, offset) {
+			if err == nil && b.Whole() && b.Last < offset {
+				ms = max(ms, b.MaxTimestamp)
+			}
+		}
+		c.Log.Release()
+	}
+	return ms
+}
+
+// BrokerRefs names brokers by their ids.
+func BrokerRefs(ids ...int32) (refs []incident.BrokerRef) {
+	for _, id := range ids {
+		refs = Union(refs, incident.BrokerRef{ID: id, Known: true, Name: strconv.Itoa(int(id))})
+	}
+	return refs
+}
+
+// sortedIDs returns the ids of list and more, each once. It does not modify list.
+func sortedIDs(list []int32, more ...int32) []int32 {
+	if !slices.ContainsFunc(more, func(id int32) bool { return !slices.Contains(list, id) }) {
+		return list
+	}
+	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(list, more))))
+}
+
+// BrokerNamed returns the broker that a finding names by its id or its folder. It returns nothing for an empty name.
+func BrokerNamed(name string) []incident.BrokerRef {
+	if id, err := strconv.ParseInt(name, 10, 32); err == nil {
+		return BrokerRefs(int32(id))
+	}
+	if name == "" {
+		return nil
+	}
+	return []incident.BrokerRef{{ID: -1, Name: name}}
+}

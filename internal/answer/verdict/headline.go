@@ -1,0 +1,252 @@
+package verdict
+
+import (
+	"slices"
+
+	"kafsck/check"
+	"kafsck/diff"
+	"kafsck/finding"
+	"kafsck/incident"
+	"kafsck/internal/base/words"
+	"kafsck/replica"
+)
+
+// Seen counts how much of the cluster a verdict could compare.
+type Seen struct {
+	Partitions int
+	// Compared have at least two replicas that were read. Removed belong to topics that are out of service.
+	Compared, Removed int
+	// Brokers have the live replicas.
+	Brokers []incident.BrokerRef
+	// Absent are the brokers that have replicas, but no disk among the inputs.
+	Absent []int32
+	// WithoutMetadata is set if nothing says which replicas a partition has. Lagging is set if a follower is behind.
+	WithoutMetadata, Lagging bool
+	// Unclean counts the partitions that had an unclean election, and whose leader's log is missing.
+	Unclean int
+}
+
+func (s *Seen) add(p *incident.Partition) {
+	s.Partitions++
+	read := slices.DeleteFunc(slices.Clone(p.Copies), func(c *incident.Copy) bool { return c.State != replica.Live || c.Err != nil })
+	for _, c := range read {
+		s.Brokers = Union(s.Brokers, c.Broker)
+	}
+	if p.Removal != "" {
+		s.Removed++
+	} else if len(read) > 1 {
+		s.Compared++
+	}
+	if !p.Ruling.Judged && HadUncleanElection(p) {
+		s.Unclean++
+	}
+	s.Absent = sortedIDs(s.Absent, AbsentBrokers(p)...)
+	s.WithoutMetadata = s.WithoutMetadata || p.Cluster == nil || p.Cluster.State == nil
+	s.Lagging = s.Lagging || slices.ContainsFunc(p.Divergences, func(d incident.Divergence) bool { return d.Kind == diff.Behind && d.A.Broker != d.B.Broker })
+}
+
+// History counts what cluster metadata show without any partition's log.
+type History struct{ UncleanElections, Leaderless int }
+
+// HistoryOf returns the History of inputs that hold cluster metadata and no partition. Otherwise it returns nil.
+func HistoryOf(inc *incident.Incident) (sum *History) {
+	for range inc.Case.AllPartitions() {
+		return nil
+	}
+	for _, h := range inc.Histories(incident.HistoryOptions{}) {
+		if sum == nil && h.State != nil {
+			sum = new(History)
+		}
+		for _, p := range h.Partitions {
+			if sum.UncleanElections += len(p.Unclean); p.Topic.RemovedAt < 0 && p.Last().Leader < 0 {
+				sum.Leaderless++
+			}
+		}
+	}
+	return sum
+}
+
+// headings counts each partition under one class. For Damaged and Warning it counts findings.
+type headings struct {
+	counts     [classes]int
+	leaderless [classes]int // those of counts that have no leader
+	// planned counts the findings about whole nodes that a plan repairs.
+	planned   [classes]int
+	extending bool
+}
+
+// Heading returns the class under which a partition is counted. Findings and failed reads are counted apart.
+func (q Question) Heading(p *incident.Partition, v Partition) Class {
+	switch parts := Parts(p); {
+	case len(parts) > 0:
+		return parts[0].Class
+	case v.Leader == LosesAnyway:
+		return LosesAnyway
+	case !q.LossOnly && !AwaitsExtension(p) && len(Differences(p)) > 0:
+		return Differs
+	case len(p.Undetermined) > 0 || p.OpenCrash() != nil:
+		return Undetermined
+	}
+	return v.Leader
+}
+
+// Listed reports whether the verdict shows a finding of a partition.
+func (q Question) Listed(p *incident.Partition, f *finding.Finding) bool {
+	return !q.LossOnly && !AwaitsExtension(p) && !Repeats(p, f) && !RepeatsKnown(p, f)
+}
+
+func (h *headings) add(q Question, p *incident.Partition, v Partition) {
+	k := q.Heading(p, v)
+	if k == Lost {
+		k = MaybeLost // they share a headline
+	}
+	h.counts[k]++
+	h.leaderless[k] += OutageOf(p).Partitions
+	h.extending = h.extending || AwaitsExtension(p)
+	for i := range p.Findings {
+		if f := &p.Findings[i]; q.Listed(p, f) {
+			h.counts[q.FindingClass(f)]++
+		}
+	}
+}
+
+func (h *headings) addNodeFindings(q Question, list []finding.Finding) {
+	for i := range list {
+		if f := &list[i]; check.Planned(f) {
+			h.planned[q.FindingClass(f)]++
+		} else {
+			h.counts[q.FindingClass(f)]++
+		}
+	}
+}
+
+// ListsPlanned reports whether the verdict shows the findings that a plan repairs. After a crash it does not, since
+// a plan is needed anyway.
+func (c *Case) ListsPlanned() bool { return !c.headings.extending }
+
+func (c *Case) headed(k Class) int {
+	if c.ListsPlanned() {
+		return c.headings.counts[min(k, MaybeLost)] + c.headings.planned[k]
+	}
+	return c.headings.counts[min(k, MaybeLost)]
+}
+
+// Headlines returns the classes that get a headline, worst first. It is never empty.
+func (c *Case) Headlines() []Class {
+	list := slices.DeleteFunc(c.Classes(), func(k Class) bool { return k < Repairable && k != NotRead && c.headed(k) == 0 && !c.Empty })
+	if i := slices.Index(list, AtRisk); i > 0 && c.Extension.Needed {
+		list[0], list[i] = list[i], list[0] // what can still be saved matters most
+	}
+	if len(list) == 0 {
+		return []Class{c.Class()}
+	}
+	return list
+}
+
+// NotCompared reports whether the inputs lack the other replicas, so that a loss would go unseen.
+func (c *Case) NotCompared() bool {
+	s := &c.Seen
+	return c.History != nil || s.Compared == 0 && s.Partitions > s.Removed && (len(s.Absent) > 0 || s.WithoutMetadata)
+}
+
+// Word returns the status word of a headline.
+func (c *Case) Word(k Class) string {
+	switch {
+	case k != OK:
+		return k.Word()
+	case c.NotCompared():
+		return "NOT COMPARED"
+	case c.Known.AtRisk.Partitions > 0:
+		return AtRisk.Word()
+	}
+	return c.Quick.Word(k.Word())
+}
+
+// Headline returns the sentence that follows the status word, such as "LOST", in the headline of a class.
+func (c *Case) Headline(k Class) string {
+	n := c.headed(k)
+	if n == 0 && k < Repairable {
+		n = c.counts[k]
+	}
+	have := words.Count(n, "partition has", "partitions have")
+	switch k {
+	case Lost, MaybeLost:
+		return c.records(k) + words.If(k == Lost && c.counts[MaybeLost] > 0 && c.Gone.Unproven.Records == 0, "; in "+words.Comma(c.counts[MaybeLost])+" of them the loss is not proved", "")
+	case AtRisk:
+		return c.records(k) + ": not gone yet, but " + words.If(len(c.Advice.ExtendFirst) > 0, "a start can truncate them", "the leader's next start deletes them")
+	case Repairable:
+		return c.records(k) + ": the leader lacks them, but a repair can restore them from other replicas"
+	case LosesAnyway:
+		return have + " no leader, and electing any of these replicas loses records"
+	case Damaged:
+		return words.Count(n, "finding", "findings")
+	case Warning:
+		return words.Count(n, "warning", "warnings") + words.If(c.Class() == Warning, "; "+c.allClear(), "")
+	case Differs:
+		return have + " replicas that differ"
+	case NotRead:
+		return words.Count(c.Unread, "path", "paths") + " could not be read, so this answer is incomplete"
+	case Undetermined:
+		return c.undetermined(n)
+	case NoLeader:
+		return have + " no leader; electing the wrong replica would lose records"
+	}
+	return c.allClear()
+}
+
+// records counts the records of a class and their partitions. A partition with records of several classes is
+// counted as new only once.
+func (c *Case) records(k Class) string {
+	t := c.Totals(k)
+	text := t.Phrase() + words.If(t.Committed.Ranges == 0, ",", "") + " in "
+	var shared int
+	switch riskFirst := c.Extension.Needed && c.AtRisk.Partitions > 0; {
+	case k >= MaybeLost && riskFirst:
+		shared = c.AtRisk.Partitions - c.headed(AtRisk)
+	case k == Repairable, k == AtRisk && !riskFirst:
+		shared = t.Partitions - c.headed(k)
+	}
+	if more := t.Partitions - shared; shared > 0 {
+		return text + words.Comma(shared) + " of those partitions" + words.If(more > 0, " and "+words.Comma(more)+" more", "")
+	}
+	return text + words.Count(t.Partitions, "partition", "partitions")
+}
+
+func (c *Case) undetermined(n int) string {
+	if c.Empty {
+		return "these inputs contain no partition directory (such as orders-0) and no cluster metadata"
+	}
+	other := words.If(c.Missing().Partitions > 0, "other ", "")
+	text := "whether anything is lost in " + words.Count(n, other+"partition", other+"partitions")
+	switch down := c.headings.leaderless[Undetermined]; {
+	case down == 0:
+		return text
+	case down == n:
+		return text + " without a leader"
+	default:
+		return text + "; " + words.Comma(down) + words.Plural(down, " has", " have") + " no leader"
+	}
+}
+
+// allClear returns the sentence of an OK, with its limits.
+func (c *Case) allClear() string {
+	s, intact := &c.Seen, words.If(c.LossOnly, "no sign of a loss", "nothing is damaged")
+	text := c.Known.NothingLost() + words.If(len(s.Absent) > 0, " as far as these inputs show", "") + words.If(c.LossOnly, "", ", nothing is damaged")
+	switch alone := s.Partitions - s.Removed - s.Compared; {
+	case c.History != nil:
+		return "cluster metadata only: " + words.Count(c.History.UncleanElections, "unclean election", "unclean elections") + ", " +
+			words.Count(c.History.Leaderless, "partition", "partitions") + " without a leader. No records were checked"
+	case c.NotCompared() && len(s.Absent) > 0:
+		text = "one broker of " + words.Comma(len(s.Absent)+1) + ": " + intact + " on it, but a loss shows only beside the other replicas"
+	case c.NotCompared():
+		text = "one replica of each partition: " + intact + ", but a loss shows only beside other replicas"
+	case c.Known.AtRisk.Partitions > 0:
+		return "records that --known lists can still be saved"
+	case c.LossOnly || c.Known.Any() || s.Compared == 0:
+	case alone > 0:
+		text += ", and the replicas agree (" + words.Count(alone, "partition", "partitions") + " had only one replica among these inputs)"
+	default:
+		text += ", and the replicas agree" + words.If(s.Lagging, ", apart from normal follower lag", "")
+	}
+	return c.Quick.Limit(text)
+}

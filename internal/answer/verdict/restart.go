@@ -1,0 +1,174 @@
+package verdict
+
+import (
+	"slices"
+
+	"kafsck/broker"
+	"kafsck/check"
+	"kafsck/finding"
+	"kafsck/incident"
+	"kafsck/replica"
+)
+
+// Restart adds up what must be done before and after the stopped brokers start, and checks the order of the starts.
+type Restart struct {
+	// Stopped are the brokers that have to be started. Dead are those whose disks are gone for good.
+	Stopped []incident.BrokerRef
+	Dead    []int32
+	// Unsaved are the brokers with lost records that no repair puts back, so that they have to be exported.
+	Unsaved []incident.BrokerRef
+	// Damaged are the brokers whose files a repair plan changes, apart from extensions.
+	Damaged []incident.BrokerRef
+	Plan    PlanHint
+	// Unrepaired has the first finding of each code that no plan repairs, and UnrepairedCount counts them all.
+	Unrepaired      []finding.Finding
+	UnrepairedCount int
+	// Blocking are the findings about whole nodes that no plan repairs, and that make a start unsafe.
+	Blocking []finding.Finding
+	// Unchecked are the missing disks without which the start cannot be checked.
+	Unchecked []int32
+	// Elections are the partitions that may wait for a dead broker.
+	Elections []incident.ElectedPartition
+	// Readers are the consumer groups that had read lost records.
+	Readers []string
+	// Guessed is set if the leader of a partition that needs attention is only a guess.
+	Guessed bool
+	// Stale is set if the cluster metadata are older than some log.
+	Stale bool
+	// Unverified is set for a partition from a shard of an earlier release, which lacks the facts for a start.
+	Unverified bool
+
+	// These describe the cluster, for the commands of Kafka's tools.
+	Release       broker.Version
+	ClusterID     string
+	ZooKeeper     bool
+	Voters        []int32
+	DynamicQuorum bool
+
+	contested []contest
+}
+
+// contest is a partition in which some replicas must not become the leader.
+type contest struct{ mayLead, awaited, harmful []int32 }
+
+func (r *Restart) add(p *incident.Partition, f *incident.Facts, advice *Advice) {
+	if cl := p.Cluster; cl != nil && r.ClusterID == "" {
+		r.Release, _ = cl.ReleaseFor(broker.Latest, false)
+		r.ClusterID, r.ZooKeeper, r.Dead = cl.ID, cl.UsesZooKeeper(), cl.Dead
+	}
+	if len(f.Voters) > 0 {
+		r.Voters, r.DynamicQuorum = f.Voters, f.DynamicQuorum
+	}
+	r.Stopped = Union(r.Stopped, slices.Concat(f.Stopped, advice.KeepStopped)...)
+	r.Unverified, r.Stale = r.Unverified || f.Missing, r.Stale || p.Stale && len(p.Live()) > 0
+	r.Unchecked = sortedIDs(r.Unchecked, f.Unchecked...)
+	r.Guessed = r.Guessed || p.Ruling.Guess && len(Parts(p)) > 0
+	if f.NeedsElection {
+		r.Elections = append(r.Elections, incident.ElectedPartition{Name: p.Name, Topic: p.Topic, Number: p.Number})
+	}
+	x := contest{f.MayLead, f.Awaited, f.Harmful}
+	if len(x.harmful) > 0 && !slices.ContainsFunc(r.contested, x.equal) {
+		r.contested = append(slices.Clip(r.contested), x)
+	}
+	if len(f.Forked) > 0 {
+		r.Plan.Planned, r.Damaged = true, Union(r.Damaged, f.Forked...)
+	}
+	for i := range p.Losses {
+		r.addLoss(p, f, &p.Losses[i])
+	}
+	if !AwaitsExtension(p) {
+		r.addFindings(slices.DeleteFunc(slices.Clone(p.Findings), func(x finding.Finding) bool { return Repeats(p, &x) && !check.Planned(&x) }))
+	}
+}
+
+func (c contest) equal(o contest) bool {
+	return slices.Equal(c.mayLead, o.mayLead) && slices.Equal(c.awaited, o.awaited) && slices.Equal(c.harmful, o.harmful)
+}
+
+func (r *Restart) addLoss(p *incident.Partition, f *incident.Facts, l *incident.Loss) {
+	extended := f.Extend && len(f.Running) == 0 && p.AwaitsStart(l) &&
+		slices.ContainsFunc(l.Copies, func(c incident.CopyRef) bool {
+			return c.State == replica.Live && !slices.Contains(f.Unextended, c.Broker)
+		})
+	for _, g := range l.Groups {
+		if at, found := slices.BinarySearch(r.Readers, g.Group); !found && l.Counts() && !extended {
+			r.Readers = slices.Insert(slices.Clone(r.Readers), at, g.Group)
+		}
+	}
+	switch {
+	case !l.Counts() || extended:
+	case LossClass(p, l) == Repairable:
+		r.Plan.Planned, r.Damaged = true, Union(r.Damaged, p.LossBaseline().Broker)
+	default:
+		r.Unsaved = Union(r.Unsaved, slices.DeleteFunc(slices.Clone(l.HeldBy), incident.BrokerRef.IsRemoteTier)...)
+	}
+}
+
+func (r *Restart) addFindings(list []finding.Finding) {
+	for i := range list {
+		f := &list[i]
+		switch r.Plan.Add(f); {
+		case f.Listed:
+		case check.Planned(f):
+			r.Damaged = Union(r.Damaged, BrokerNamed(f.At.Broker)...)
+		case f.Severity > finding.Note:
+			if r.UnrepairedCount++; !slices.ContainsFunc(r.Unrepaired, func(old finding.Finding) bool { return old.Code == f.Code }) {
+				r.Unrepaired = append(slices.Clip(r.Unrepaired), *f)
+			}
+		}
+	}
+}
+
+// addNodeFindings adds findings that belong to no partition. Topics that are set aside do not hinder a start.
+func (r *Restart) addNodeFindings(list []finding.Finding) {
+	for i := range list {
+		if f := &list[i]; f.Severity >= finding.Damage && !check.Planned(f) && f.Code != finding.TopicsSetAside {
+			r.Blocking = append(slices.Clip(r.Blocking), *f)
+		} else if f.Code != finding.TopicsSetAside {
+			r.addFindings(list[i : i+1])
+		}
+	}
+}
+
+// StartOrder splits the stopped brokers into those that start first, and those that must wait until every partition
+// has a leader. ok is false if no such order keeps a harmful replica from being elected.
+func (r *Restart) StartOrder() (first, later []incident.BrokerRef, ok bool) {
+	// A controller's own server.properties may allow unclean elections, so it is best if all harmful replicas wait.
+	for _, onlyElectable := range []bool{false, true} {
+		first, later = nil, nil
+		for _, b := range r.Stopped {
+			if slices.ContainsFunc(r.contested, func(c contest) bool {
+				return slices.Contains(c.harmful, b.ID) && (!onlyElectable || slices.Contains(c.mayLead, b.ID))
+			}) {
+				later = append(later, b)
+			} else {
+				first = append(first, b)
+			}
+		}
+		if r.electsSafelyWithout(later) {
+			return first, later, true
+		}
+	}
+	return nil, nil, false
+}
+
+// electsSafelyWithout reports whether every contested partition gets a harmless leader while some brokers wait.
+func (r *Restart) electsSafelyWithout(waiting []incident.BrokerRef) bool {
+	waits := func(id int32) bool {
+		return slices.ContainsFunc(waiting, func(b incident.BrokerRef) bool { return b.ID == id })
+	}
+	for _, c := range r.contested {
+		electable := slices.DeleteFunc(slices.Clone(c.mayLead), waits)
+		harmful := slices.ContainsFunc(electable, func(id int32) bool { return slices.Contains(c.harmful, id) })
+		if len(electable) == 0 || harmful || slices.ContainsFunc(c.awaited, waits) {
+			return false
+		}
+	}
+	return len(waiting) == 0 || r.HasQuorumWithout(waits)
+}
+
+// HasQuorumWithout reports whether a majority of the controllers is up without the dead ones and some others.
+func (r *Restart) HasQuorumWithout(down func(id int32) bool) bool {
+	up := slices.DeleteFunc(slices.Clone(r.Voters), func(id int32) bool { return down(id) || slices.Contains(r.Dead, id) })
+	return len(r.Voters) == 0 || 2*len(up) > len(r.Voters)
+}

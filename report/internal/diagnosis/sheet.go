@@ -1,0 +1,178 @@
+package diagnosis
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/steps"
+	"kafsck/internal/base/words"
+	"kafsck/report/internal/page"
+)
+
+// item is one statement about a partition or an input. It holds only text, so that its partition can be freed.
+type item struct {
+	class     verdict.Class // OK for a note
+	group     string        // findings and notes of one class and group share a section
+	topic     string
+	partition string
+	prose     string
+	short     string     // replaces prose in a list below the headline of a section
+	gist      string     // the main fact of body, for a layout without it
+	body      [][]string // the rows of detail, each laid out in one or more lines
+	totals    verdict.Totals
+	crashOnly bool // the partition is undetermined only because of a crash
+}
+
+func (it *item) word() string { return words.If(it.class == verdict.OK, "note", it.class.Word()) }
+
+// row adds a labelled row to the body.
+func (it *item) row(label, text string) { it.body = append(it.body, labelRow(label, text)) }
+
+func (it *item) rows(lines narrate.Lines) {
+	for _, l := range lines {
+		it.row(l.Label, l.Text)
+	}
+}
+
+func headline(word, text string) []string { return steps.Wrap(fmt.Sprintf("%-6s ", word), text) }
+
+func labelRow(label, text string) []string {
+	if label == plain {
+		return steps.Wrap(page.BodyPad, text)
+	}
+	return steps.Wrap(fmt.Sprintf("%s%-*s ", page.BodyPad, page.LabelWidth-1, label), text)
+}
+
+// plain is the label of a row that needs no column for one.
+const plain = "-"
+
+// section is the items that share a headline. One without a headline has a single item, which supplies it.
+type section struct {
+	word, headline string
+	// summary are the rows that hold for all items, the most important first.
+	summary [][]string
+	items   []item
+}
+
+func (s *section) head() []string {
+	if s.headline == "" {
+		return headline(s.items[0].word(), s.items[0].prose)
+	}
+	return headline(s.word, s.headline)
+}
+
+// inFull shows every item with its details.
+func (s *section) inFull() []string {
+	if s.headline == "" {
+		return slices.Concat(s.head(), slices.Concat(s.items[0].body...))
+	}
+	lines := append(s.head(), slices.Concat(s.summary...)...)
+	for i := range s.items {
+		if it := &s.items[i]; it.crashOnly {
+			lines = slices.Concat(lines, labelRow("partition", it.short), slices.Concat(it.body...))
+		} else {
+			lines = slices.Concat(lines, headline(it.word(), it.prose), slices.Concat(it.body...))
+		}
+	}
+	return lines
+}
+
+// folded returns the rows below the headline of a short answer, the most important first. It lists a few items,
+// and counts many by topic.
+func (s *section) folded() [][]string {
+	if s.headline == "" {
+		return s.items[0].body
+	}
+	rows := slices.Clone(s.summary)
+	if len(s.items) == 0 {
+		return rows
+	}
+	var topics page.Tallies
+	for _, it := range s.items {
+		topics.Add(cmp.Or(it.topic, "log directories"))
+	}
+	if len(s.items) <= page.FewPartitions && !s.items[0].crashOnly {
+		for _, it := range s.items {
+			rows = append(rows, labelRow(plain, cmp.Or(it.short, it.prose)))
+		}
+		return rows
+	}
+	first := &s.items[0]
+	example := labelRow("for example", cmp.Or(first.short, first.prose))
+	switch {
+	case first.class >= verdict.Repairable: // the summary counts their records by topic
+		return rows
+	case first.class == verdict.Undetermined: // the summary has the example
+		return append(rows, labelRow("topics", topics.String()))
+	case first.class == verdict.Damaged || first.class <= verdict.Warning || first.class == verdict.NotRead:
+		return append(rows, example, labelRow("topics", topics.String()))
+	}
+	return append(rows, labelRow("topics", topics.String()), example)
+}
+
+// sheet is the answer of a verb: what was found, what limits it, and the steps.
+type sheet struct {
+	paths    *page.Paths
+	top      []string
+	sections []section
+	bottom   []string
+	steps    steps.List
+	// room is the number of lines that the answer may take unless details were asked for.
+	room int
+	// details is the line that says how to see what was left out.
+	details []string
+}
+
+// lines lays out the sheet. If the details do not fit, every section keeps its headline, and the remaining room goes
+// to their rows in turn.
+func (s *sheet) lines() []string {
+	end := append(slices.Clone(s.bottom), s.steps.Lines(page.ShowsAll(s.paths))...)
+	all := slices.Clone(s.top)
+	for i := range s.sections {
+		all = append(all, s.sections[i].inFull()...)
+	}
+	few := !slices.ContainsFunc(s.sections, func(x section) bool { return len(x.items) > page.FewPartitions })
+	if all = append(all, end...); page.ShowsDetail(s.paths) || few && steps.Height(all) <= s.room {
+		return all
+	}
+	left := s.room - steps.Height(slices.Concat(s.top, s.details, end))
+	var shown [][]string
+	var rows [][][]string
+	for i := range s.sections {
+		head := s.sections[i].head()
+		if rest := len(s.sections) - i; i > 0 && len(head)+min(rest-1, 1) > left {
+			shown, rows, left = append(shown, []string{"… and " + words.Count(rest, "more kind of result", "more kinds of results")}), append(rows, nil), left-1
+			break
+		}
+		shown, rows, left = append(shown, head), append(rows, s.sections[i].folded()), left-len(head)
+	}
+	for more := true; more; {
+		more = false
+		for i := range shown {
+			if len(rows[i]) > 0 && steps.Height(rows[i][0]) <= left {
+				shown[i], left, more = append(shown[i], rows[i][0]...), left-steps.Height(rows[i][0]), true
+				rows[i] = rows[i][1:]
+			}
+		}
+	}
+	return slices.Concat(s.top, slices.Concat(shown...), s.details, end)
+}
+
+// grouped returns a section for each group of findings or notes, in the order of their first items.
+func grouped(items []item) (sections []section) {
+	index := map[string]int{}
+	for _, it := range items {
+		key := fmt.Sprint(it.class, it.group)
+		if _, ok := index[key]; !ok {
+			index[key], sections = len(sections), append(sections, section{word: it.word()})
+		}
+		s := &sections[index[key]]
+		if s.items = append(s.items, it); len(s.items) > 1 {
+			s.headline = words.Comma(len(s.items)) + words.If(it.class == verdict.OK, " notes of one kind", " findings ("+it.group+")")
+		}
+	}
+	return sections
+}

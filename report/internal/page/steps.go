@@ -1,0 +1,63 @@
+package page
+
+import (
+	"path/filepath"
+
+	"kafsck/incident"
+	"kafsck/internal/answer/runbook"
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/steps"
+	"kafsck/internal/base/visible"
+)
+
+// Wait returns the missing disks that may decide what is lost.
+func (s *Scope) Wait() verdict.Wait { return s.all.Advice.Wait.Given(s.HotCopies, s.Controllers > 0) }
+
+// Commands returns what the runbook needs to write commands. p may be nil.
+func Commands(p *Paths) runbook.Commands {
+	if p == nil {
+		p = new(Paths)
+	}
+	c := runbook.Commands{Again: p.Again, Out: p.Unused, Unfiltered: p.Unfiltered, Stopped: p.Stopped, ServerLogs: p.ServerLogs, WithoutRecords: p.WithoutRecords, QuickBundles: p.QuickBundles}
+	if c.Again == nil {
+		c.Again = runbook.OnPaths("PATH...")
+	}
+	if c.Out == nil {
+		c.Out = func(name string) string { return filepath.Join(p.OutDir, name) }
+	}
+	return c
+}
+
+// State returns the state of the cluster as far as a verb has seen it.
+func State(p *Paths, s *Scope, verb string) runbook.State {
+	c := s.all
+	c.AddFindings(s.NodeFindings)
+	c.Unread, c.History, c.Empty = s.Errors, s.History, s.Partitions+s.MetadataLogs+len(s.NodeFindings) == 0
+	m := s.Metadata
+	state := runbook.State{Case: &c, Commands: Commands(p), Wait: s.Wait(), HotCopies: s.HotCopies, Verb: verb,
+		Metadata: runbook.Metadata{ZooKeeper: m.ZooKeeper, Unusable: m.Unusable, Absent: m.Absent, Rebuildable: m.Rebuildable}}
+	if p != nil {
+		state.Saved = p.Saved
+	}
+	return state
+}
+
+// Steps returns what remains to be done after a verb that has only looked at the inputs.
+func Steps(p *Paths, s *Scope, verb string) steps.List { return runbook.Steps(State(p, s, verb)) }
+
+// PredictedSteps is Steps for predict start, which knows more about the starts than the other verbs.
+func PredictedSteps(p *Paths, s *Scope, starts []*incident.BrokerStart, effects verdict.StartEffects) steps.List {
+	return runbook.AfterPrediction(State(p, s, "predict start"), starts, effects)
+}
+
+// StepLines lays out Steps. own are the verb's own steps, which it shows only if the incident needs none.
+func StepLines(p *Paths, s *Scope, verb string, own ...steps.Step) []string {
+	list := Steps(p, s, verb)
+	if list.Next() < 0 {
+		list = append(list, own...)
+	}
+	return list.Lines(ShowsAll(p))
+}
+
+// Written says where a plan was saved.
+func Written(file string) string { return "Written: " + visible.Escape(file) + ". No log was changed." }

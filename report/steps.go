@@ -1,0 +1,36 @@
+package report
+
+import (
+	"kafsck/incident"
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/steps"
+	"kafsck/report/internal/page"
+)
+
+// Steps returns what remains to be done after a verb that has judged the inputs without changing anything.
+func Steps(p *Paths, s *Scope, verb string) steps.List { return page.Steps(p, s, verb) }
+
+// PredictedSteps is Steps after the starts have been predicted.
+func PredictedSteps(p *Paths, s *Scope, starts []*incident.BrokerStart, effects verdict.StartEffects) steps.List {
+	return page.PredictedSteps(p, s, starts, effects)
+}
+
+type stepLine struct {
+	Type      string              `json:"type"`
+	Number    int                 `json:"number"`
+	Kind      steps.Kind          `json:"kind"`
+	Brokers   []int32             `json:"brokers"`
+	Command   *string             `json:"command"`
+	OnBroker  bool                `json:"onBroker"`
+	IfDown    bool                `json:"ifDown"`
+	Continues bool                `json:"continues"`
+	Text      string              `json:"text"`
+	Instead   []steps.Alternative `json:"instead"`
+}
+
+// Steps writes a line for each step of a runbook.
+func (j *JSON) Steps(list steps.List) {
+	for i, s := range list {
+		j.Line(stepLine{"step", i + 1, s.Kind, append([]int32{}, s.Brokers...), text(s.Command), s.OnBroker, s.IfDown, s.Continues, s.Text, append([]steps.Alternative{}, s.Instead...)})
+	}
+}
