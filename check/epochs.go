@@ -58,7 +58,7 @@ func Epochs(l *replica.Log, s Subject, ds []epoch.Difference) []finding.Finding 
 	for _, d := range differences {
 		var list []epoch.Difference
 		for _, x := range ds {
-			if x.Kind == d.kind && !explainedElsewhere(l, x) && (!x.Legitimate || d.kind == epoch.AtEnd || d.kind == epoch.EpochFallsBack) {
+			if x.Kind == d.kind && !explainedElsewhere(l, x) && (!x.Legitimate || d.kind == epoch.AtEnd || d.kind == epoch.EpochFallsBack || awaitsRebuild(x)) {
 				list = append(list, x)
 			}
 		}
@@ -118,7 +118,7 @@ func epochFinding(l *replica.Log, s Subject, d difference, list []epoch.Differen
 		severity = damage
 	case epoch.FileAbsent, epoch.FileEmpty:
 		severity = warning
-		if rebuilds(l) || l.Partition.EpochsFile == nil && l.Partition.MetaFile == nil && l.Partition.LogDir.Bare {
+		if RebuildsEpochs(l) || l.Partition.EpochsFile == nil && l.Partition.MetaFile == nil && l.Partition.LogDir.Bare {
 			severity = note // where both files are missing only some were copied
 		}
 	}
@@ -129,6 +129,9 @@ func epochFinding(l *replica.Log, s Subject, d difference, list []epoch.Differen
 	first := list[0]
 	at.Epoch, at.From = first.Epoch, first.StartOffset
 	f := raise(d.code, severity, at, d.summary)
+	if awaitsRebuild(first) {
+		f.Kafka, f.Next = "Writes the file again at its next start.", "No action is needed."
+	}
 	for _, x := range list {
 		if x.Kind == d.kind {
 			f.Count++
@@ -151,9 +154,14 @@ func epochFinding(l *replica.Log, s Subject, d difference, list []epoch.Differen
 	return f
 }
 
-// rebuilds reports whether the next start scans the log from its first segment, and
+// awaitsRebuild reports whether a file lacks entries that the next start restores.
+func awaitsRebuild(x epoch.Difference) bool {
+	return (x.Kind == epoch.FileAbsent || x.Kind == epoch.FileEmpty) && x.Legitimate && x.Want != ""
+}
+
+// RebuildsEpochs reports whether the next start scans the log from its first segment, and
 // so writes the whole file again (LogLoader.recoverLog).
-func rebuilds(l *replica.Log) bool {
+func RebuildsEpochs(l *replica.Log) bool {
 	p, ok := l.Partition.LogDir.RecoveryPoints.Line(l.Partition)
 	if !ok {
 		p = 0 // no line, or a file that Kafka resets

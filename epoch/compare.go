@@ -76,6 +76,7 @@ type Comparison struct {
 	// in no range of Batches.
 	Damaged []Range
 
+	Rebuilt   bool // the next start reads the log from its first segment, and so writes the file again
 	Compacted bool // the cleaner may have removed batches
 	Live      bool // a broker loads this directory as a replica of its own (also -future)
 }
@@ -142,6 +143,8 @@ func (c *comparer) say(k DifferenceKind, e int32, start int64, want string, legi
 // emptyCache says what an empty cache leads to (LeaderEpochFileCache.endOffsetFor).
 const emptyCache = "As a follower, the replica truncates its log to the high watermark. As a leader, it cannot tell followers where older epochs end"
 
+const rebuiltAtStart = "the next start recovers the entire log and writes the file again"
+
 // wholeFile judges what concerns the file as a whole, and reports whether its
 // entries need no closer look.
 func (c *comparer) wholeFile() bool {
@@ -160,6 +163,9 @@ func (c *comparer) wholeFile() bool {
 	case in.FileAbsent && !in.Live:
 		c.fine(FileAbsent, -1, -1, "", "there is no file; no broker loads this directory as a replica")
 		return true
+	case in.FileAbsent && in.Rebuilt:
+		c.fine(FileAbsent, -1, -1, pairs(c.rebuilt), "the file is missing, but %s", rebuiltAtStart)
+		return true
 	case in.FileAbsent:
 		c.bad(FileAbsent, -1, -1, pairs(c.rebuilt), "the file is missing, which Kafka accepts silently. %s", emptyCache)
 		return true
@@ -167,6 +173,9 @@ func (c *comparer) wholeFile() bool {
 		return true
 	case len(in.File) == 0 && !in.Live:
 		c.fine(FileEmpty, -1, -1, "", "Kafka empties the file of a directory that it is about to delete")
+		return true
+	case len(in.File) == 0 && in.Rebuilt:
+		c.fine(FileEmpty, -1, -1, pairs(c.rebuilt), "the file is empty, but %s", rebuiltAtStart)
 		return true
 	case len(in.File) == 0:
 		c.bad(FileEmpty, -1, -1, pairs(c.rebuilt), "the file is empty although the batches have epochs, so it was lost or emptied by hand. Kafka accepts this silently. %s", emptyCache)
@@ -314,7 +323,8 @@ func (c *comparer) startsLate(i int, start, first int64, want string) {
 	}
 	_, atSegment := slices.BinarySearch(in.SegmentStarts, e.StartOffset)
 	switch {
-	case i == 0 && len(c.rebuilt) > 0 && c.rebuilt[0].Epoch == e.Epoch && !atSegment && e.StartOffset < in.LogEnd:
+	case i == 0 && !atSegment && e.StartOffset < in.LogEnd:
+		c.rebuilt = c.rebuilt.TruncateFromStart(e.StartOffset) // the earlier epochs went with the log start
 		c.fine(InsideFirstEpoch, e.Epoch, start, want, "the batches of the first epoch start at %d, but the log start has moved to %d; log-start-offset-checkpoint is written once a minute and does not show that yet", first, e.StartOffset)
 	case atSegment:
 		c.bad(WrongStart, e.Epoch, start, want, "the batches have epoch %d from offset %d on, but the entry starts at a segment boundary, %d; Kafka rebuilt the file from that segment and skipped the earlier ones", e.Epoch, first, e.StartOffset)

@@ -139,8 +139,8 @@ func (p *Partition) epochsOf(c *Copy, changes []kraft.Change) (CopyEpochs, error
 	in := epoch.Comparison{
 		Batches: l.Lineage, HasLegacy: l.HasLegacy, File: l.Checkpoint, FileAbsent: l.Partition.EpochsFile == nil, Loaded: l.Loaded,
 		LogStart: l.LogStartOffset, LogEnd: l.LogEndOffset, FirstBatch: -1, FirstBatchLast: -1,
-		Compacted: p.Compacted() || l.Sparse,
-		Live:      c.State == replica.Live || c.State == replica.Future,
+		Compacted: p.Compacted() || l.Sparse, Rebuilt: check.RebuildsEpochs(l),
+		Live: c.State == replica.Live || c.State == replica.Future,
 	}
 	switch f, parsed := l.Partition.EpochsFile, l.Partition.Epochs; {
 	case f != nil && parsed == nil:
