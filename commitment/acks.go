@@ -10,10 +10,11 @@ type Acked string
 
 // The answers of an acknowledgement log.
 const (
-	AckedAll     Acked = "all"    // an acks=all producer was told "ok"
-	AckedLeader  Acked = "leader" // an acks=1 producer was told "ok"
-	AckedNo      Acked = "no"     // listed nowhere in a complete log, or refused
-	AckedUnknown Acked = "unknown"
+	AckedAll      Acked = "all"      // an acks=all producer was told "ok"
+	AckedLeader   Acked = "leader"   // an acks=1 producer was told "ok"
+	AckedUnstated Acked = "unstated" // acknowledged, but the log does not give the producer's acks
+	AckedNo       Acked = "no"       // listed nowhere in a complete log, or refused
+	AckedUnknown  Acked = "unknown"
 )
 
 // Ack is one acknowledged record of an acknowledgement log.
@@ -21,8 +22,21 @@ type Ack struct {
 	Offset int64
 	Value  string
 	All    bool
+	// Unstated is set if the line does not give the producer's acks.
+	Unstated bool
 	// Order is its position among all acknowledgements of the log.
 	Order int
+}
+
+// Answer says to which kind of producer the record was acknowledged.
+func (a Ack) Answer() Acked {
+	switch {
+	case a.All:
+		return AckedAll
+	case a.Unstated:
+		return AckedUnstated
+	}
+	return AckedLeader
 }
 
 // AckLog is an acknowledgement log in JSON Lines: one object a record with
@@ -81,10 +95,9 @@ func (l *AckLog) Answer(partition string, offset int64, value []byte) Acked {
 		if a.Value != string(value) {
 			continue
 		}
-		if a.All {
-			return AckedAll
+		if answer = a.Answer(); a.All {
+			break
 		}
-		answer = AckedLeader
 	}
 	return answer
 }

@@ -62,6 +62,9 @@ func (l *AckLog) addLine(line []byte) error {
 	if line[0] == '[' {
 		return errors.New("expected one JSON object per line; jq -c '.[]' converts an array")
 	}
+	if line[0] != '{' && bytes.ContainsAny(line, ",;\t") {
+		return errors.New("this looks like CSV, but each line must be a JSON object with topic, partition, offset, value and acks")
+	}
 	if err := json.Unmarshal(line, &x); err != nil {
 		return err
 	}
@@ -76,7 +79,7 @@ func (l *AckLog) addLine(line []byte) error {
 	}
 	offset, offsetErr := wholeNumber(x.Offset)
 	partition, partitionErr := wholeNumber(cmp.Or(x.Partition, "0"))
-	ack := Ack{Offset: offset, All: setting == "all" || setting == "-1"}
+	ack := Ack{Offset: offset, All: setting == "all" || setting == "-1", Unstated: x.Acks == nil}
 	switch {
 	case offsetErr != nil || partitionErr != nil:
 		return fmt.Errorf("partition %s, offset %s: want whole numbers", x.Partition, x.Offset)

@@ -79,10 +79,10 @@ func (j *Finder) ackedWithoutRecord(start int64) ([]model.Loss, error) {
 			continue
 		}
 		delete(wanted, k)
-		grade, acked := commitment.Unknown, commitment.AckedLeader
+		grade, acked := commitment.Unknown, a.Answer()
 		var proof []commitment.Evidence
 		if a.All {
-			grade, acked = commitment.Yes, commitment.AckedAll
+			grade = commitment.Yes
 			proof = []commitment.Evidence{{Kind: commitment.AcksKind, Says: commitment.Yes, Source: log.Name, Claim: "these records were acknowledged to an acks=all producer, but no copy has them"}}
 		}
 		if n := len(out); n > 0 && *out[n-1].To == a.Offset && out[n-1].Acknowledged == acked {
