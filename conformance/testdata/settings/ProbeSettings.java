@@ -1,18 +1,18 @@
 import java.lang.reflect.Field;
 import java.util.Map;
-import java.util.TreeMap;
+import java.util.TreeSet;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigException;
 
 /** Prints each topic setting of the Kafka on the class path, with + or - for each argument that it accepts or refuses as a value. */
 public class ProbeSettings {
     public static void main(String[] values) throws Exception {
-        for (ConfigDef.ConfigKey key : new TreeMap<>(definitions()).values()) {
-            StringBuilder line = new StringBuilder("setting " + key.name + " ");
+        ConfigDef definitions = definitions();
+        for (String name : new TreeSet<>(definitions.names())) {
+            StringBuilder line = new StringBuilder("setting " + name + " ");
             for (String value : values) {
                 try {
-                    Object parsed = ConfigDef.parseType(key.name, value, key.type);
-                    if (key.validator != null) key.validator.ensureValid(key.name, parsed);
+                    definitions.parse(Map.of(name, value));
                     line.append('+');
                 } catch (ConfigException e) {
                     line.append('-');
@@ -22,7 +22,7 @@ public class ProbeSettings {
         }
     }
 
-    static Map<String, ConfigDef.ConfigKey> definitions() throws Exception {
+    static ConfigDef definitions() throws Exception {
         Class<?> config;
         try {
             config = Class.forName("org.apache.kafka.storage.internals.log.LogConfig");
@@ -33,7 +33,7 @@ public class ProbeSettings {
             if (field.getName().equals("CONFIG") || field.getName().endsWith("configDef")) {
                 field.setAccessible(true);
                 Object owner = config.getName().endsWith("$") ? config.getField("MODULE$").get(null) : null;
-                return ((ConfigDef) field.get(owner)).configKeys();
+                return (ConfigDef) field.get(owner);
             }
         }
         throw new IllegalStateException("no definitions in " + config);

@@ -56,6 +56,20 @@ func Open(inc *model.Inputs) {
 	}
 }
 
+// StateOf reads a cluster whose brokers are among other inputs. The state is nil unless a server is in charge of it.
+func StateOf(inc *model.Inputs, cl *model.Cluster) (*clusterstate.State, error) {
+	for _, c := range candidates(inc, cl) {
+		zk, err := c.server.Read(c.chroot.Path)
+		if err != nil {
+			return nil, err
+		}
+		if !zk.KRaftInCharge && (zk.ID == cl.ID || zk.ID == "" || cl.ID == "") {
+			return zk.State, nil
+		}
+	}
+	return nil, nil
+}
+
 func topicNames(brokers []*logdir.Broker) map[string]bool {
 	names := map[string]bool{}
 	for _, b := range brokers {

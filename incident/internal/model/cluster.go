@@ -3,6 +3,7 @@ package model
 import (
 	"slices"
 
+	"kafsck/broker"
 	"kafsck/check"
 	"kafsck/finding"
 	"kafsck/internal/admin/clusterstate"
@@ -20,6 +21,8 @@ type Cluster struct {
 	State *clusterstate.State
 	// Properties are the server.properties files that the user gave.
 	Properties []clusterstate.Properties
+	// NamedRelease is the Kafka release that the user named for the whole run, or zero.
+	NamedRelease broker.Version
 	// OwnProperties maps a node to its own server.properties, if that file was given and could be identified.
 	OwnProperties map[*logdir.Broker]clusterstate.Properties
 	// Relabelled lists brokers whose disks now carry another node.id. It maps the registered id to the id on the

@@ -94,12 +94,24 @@ func (cl *Cluster) metadataRelease() (level int16, release broker.Version, ok bo
 	return 0, release, false
 }
 
+// OldestRelease returns the oldest Kafka release that the cluster may run, judging by its state.
+func (cl *Cluster) OldestRelease() broker.Version {
+	if cl.StateFromZooKeeper() {
+		return cl.ZooKeeper.Oldest
+	}
+	level, _, _ := cl.metadataRelease()
+	return FirstRelease(level)
+}
+
 // ReleaseFor returns the Kafka release to use for predictions. It prefers a release that the user named, then one
 // that the inputs show, then the default. hint is set if the release was derived from the inputs.
 func (cl *Cluster) ReleaseFor(asked broker.Version, named bool) (v broker.Version, hint *ReleaseHint) {
 	v = cmp.Or(asked, broker.Latest)
 	if named {
 		return v, nil
+	}
+	if cl.NamedRelease != (broker.Version{}) {
+		return cl.NamedRelease, nil
 	}
 	if hint = cl.OtherRelease(v); hint != nil {
 		v = hint.Release

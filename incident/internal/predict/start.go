@@ -55,6 +55,7 @@ func StartBrokers(inc *model.Inputs, ctx context.Context, opt StartOptions) (*mo
 	for _, cl := range inc.Clusters {
 		starters[cl] = quorum.NewStarter(inc, cl)
 		starters[cl].AnyRelease = opt.AnyRelease
+		starters[cl].ReleaseNamed = starters[cl].ReleaseNamed || opt.VersionGiven
 	}
 	opt.Unread = reader.UnreadRanges(ctx, inc)
 	for i, node := range out.Brokers {

@@ -2,6 +2,7 @@ package clusterstate
 
 import (
 	"math"
+	"regexp"
 	"strconv"
 	"strings"
 )
@@ -21,6 +22,8 @@ const (
 	MinCleanableRatio    = "min.cleanable.dirty.ratio"
 	RemoteStorageEnable  = "remote.storage.enable"
 	RemoteLogCopyDisable = "remote.log.copy.disable"
+	RemoteCopyLagMs      = "remote.copy.lag.ms"
+	RemoteCopyLagBytes   = "remote.copy.lag.bytes"
 	FileDeleteDelayMs    = "file.delete.delay.ms"
 	MinISR               = "min.insync.replicas"
 	UncleanElection      = "unclean.leader.election.enable"
@@ -36,7 +39,12 @@ const (
 	ratio             // a number from 0 to 1
 	boolean
 	policies // a list of "delete" and "compact", which may be empty
+	replicas // "*", or a list of PARTITION:BROKER
 )
+
+// syntax describes the values of each type.
+var syntax = map[valueType]string{integer: "a whole number", limit: "a whole number, or -1 for no limit",
+	ratio: "a number from 0 to 1", boolean: "true or false", policies: "delete, compact or both", replicas: "* or a list of PARTITION:BROKER"}
 
 // definition describes one setting.
 type definition struct {
@@ -47,6 +55,7 @@ type definition struct {
 	brokerKeys []string
 	// brokerOnly marks a setting that a topic cannot have. Its name is its only broker key.
 	brokerOnly bool
+	rule
 }
 
 const (
@@ -58,36 +67,37 @@ const (
 )
 
 func topicSetting(t valueType, defaultValue string, brokerKeys ...string) definition {
-	return definition{valueType: t, defaultValue: defaultValue, brokerKeys: brokerKeys}
+	return definition{valueType: t, defaultValue: defaultValue, brokerKeys: brokerKeys}.atLeast(math.MinInt64)
 }
 
 func brokerSetting(t valueType, defaultValue string) definition {
 	return definition{valueType: t, defaultValue: defaultValue, brokerOnly: true}
 }
 
-// definitions follows Kafka's ServerTopicConfigSynonyms, LogConfig, ServerLogConfigs and CleanerConfig.
+// definitions follows Kafka's ServerTopicConfigSynonyms, LogConfig, ServerLogConfigs and CleanerConfig. It has every
+// topic setting of Kafka 2.4 and later.
 var definitions = map[string]definition{
 	// Retention.
 	CleanupPolicy:                     topicSetting(policies, "delete", "log.cleanup.policy"),
-	RetentionMs:                       topicSetting(limit, oneWeekMs, "log.retention.ms", "log.retention.minutes", "log.retention.hours"),
+	RetentionMs:                       topicSetting(limit, oneWeekMs, "log.retention.ms", "log.retention.minutes", "log.retention.hours").atLeast(-1),
 	RetentionBytes:                    topicSetting(limit, "-1", "log.retention.bytes"),
-	FileDeleteDelayMs:                 topicSetting(integer, "60000", "log.segment.delete.delay.ms"),
-	"message.timestamp.type":          topicSetting(text, "CreateTime", "log.message.timestamp.type"),
+	FileDeleteDelayMs:                 topicSetting(integer, "60000", "log.segment.delete.delay.ms").atLeast(0),
+	"message.timestamp.type":          topicSetting(text, "CreateTime", "log.message.timestamp.type").oneOf("CreateTime", "LogAppendTime"),
 	"log.retention.check.interval.ms": brokerSetting(integer, "300000"),
 	"log.initial.task.delay.ms":       brokerSetting(integer, "30000"),
 
 	// Rolling of segments.
-	SegmentMs:              topicSetting(integer, oneWeekMs, "log.roll.ms", "log.roll.hours"),
-	SegmentBytes:           topicSetting(integer, "1073741824", "log.segment.bytes"),
-	"segment.jitter.ms":    topicSetting(integer, "0", "log.roll.jitter.ms", "log.roll.jitter.hours"),
-	"segment.index.bytes":  topicSetting(integer, "10485760", "log.index.size.max.bytes"),
-	"index.interval.bytes": topicSetting(integer, "4096", "log.index.interval.bytes"),
+	SegmentMs:              topicSetting(integer, oneWeekMs, "log.roll.ms", "log.roll.hours").atLeast(1),
+	SegmentBytes:           topicSetting(integer, "1073741824", "log.segment.bytes").intAtLeast(14).raised(4, 1, 1<<20),
+	"segment.jitter.ms":    topicSetting(integer, "0", "log.roll.jitter.ms", "log.roll.jitter.hours").atLeast(0),
+	"segment.index.bytes":  topicSetting(integer, "10485760", "log.index.size.max.bytes").intAtLeast(0).raised(3, 3, 4),
+	"index.interval.bytes": topicSetting(integer, "4096", "log.index.interval.bytes").intAtLeast(0),
 	"preallocate":          topicSetting(boolean, "false", "log.preallocate"),
 
 	// The log cleaner.
-	DeleteRetentionMs:                topicSetting(integer, oneDayMs, "log.cleaner.delete.retention.ms"),
-	MinCompactionLagMs:               topicSetting(integer, "0", "log.cleaner.min.compaction.lag.ms"),
-	MaxCompactionLagMs:               topicSetting(integer, maxLong, "log.cleaner.max.compaction.lag.ms"),
+	DeleteRetentionMs:                topicSetting(integer, oneDayMs, "log.cleaner.delete.retention.ms").atLeast(0),
+	MinCompactionLagMs:               topicSetting(integer, "0", "log.cleaner.min.compaction.lag.ms").atLeast(0),
+	MaxCompactionLagMs:               topicSetting(integer, maxLong, "log.cleaner.max.compaction.lag.ms").atLeast(1),
 	MinCleanableRatio:                topicSetting(ratio, "0.5", "log.cleaner.min.cleanable.ratio"),
 	"log.cleaner.enable":             brokerSetting(boolean, "true"),
 	"log.cleaner.threads":            brokerSetting(integer, "1"),
@@ -95,21 +105,38 @@ var definitions = map[string]definition{
 	"log.cleaner.dedupe.buffer.size": brokerSetting(integer, "134217728"),
 
 	// Tiered storage.
-	RemoteStorageEnable:                topicSetting(boolean, "false"),
-	RemoteLogCopyDisable:               topicSetting(boolean, "false"),
-	"remote.log.delete.on.disable":     topicSetting(boolean, "false"),
-	LocalRetentionMs:                   topicSetting(integer, sameAsRetention, "log.local.retention.ms"),
-	LocalRetentionBytes:                topicSetting(integer, sameAsRetention, "log.local.retention.bytes"),
+	RemoteStorageEnable:                topicSetting(boolean, "false").added(3, 0),
+	RemoteLogCopyDisable:               topicSetting(boolean, "false").added(3, 9),
+	"remote.log.delete.on.disable":     topicSetting(boolean, "false").added(3, 9),
+	LocalRetentionMs:                   topicSetting(integer, sameAsRetention, "log.local.retention.ms").atLeast(-2).added(3, 0),
+	LocalRetentionBytes:                topicSetting(integer, sameAsRetention, "log.local.retention.bytes").atLeast(-2).added(3, 0),
+	RemoteCopyLagMs:                    topicSetting(integer, "0", "log.remote.copy.lag.ms").atLeast(-1).added(4, 4),
+	RemoteCopyLagBytes:                 topicSetting(integer, "-1", "log.remote.copy.lag.bytes").atLeast(-1).added(4, 4),
 	"remote.log.storage.system.enable": brokerSetting(boolean, "false"),
 
 	// Replication and writes.
-	MinISR:                       topicSetting(integer, "1", MinISR),
+	MinISR:                       topicSetting(integer, "1", MinISR).intAtLeast(1),
 	UncleanElection:              topicSetting(boolean, "false", UncleanElection),
-	"max.message.bytes":          topicSetting(integer, "1048588", "message.max.bytes"),
-	"compression.type":           topicSetting(text, "producer", "compression.type"),
-	"flush.messages":             topicSetting(integer, maxLong, "log.flush.interval.messages"),
-	"flush.ms":                   topicSetting(integer, maxLong, "log.flush.interval.ms", "log.flush.scheduler.interval.ms"),
+	"max.message.bytes":          topicSetting(integer, "1048588", "message.max.bytes").intAtLeast(0),
+	"compression.type":           topicSetting(text, "producer", "compression.type").oneOf("uncompressed", "zstd", "lz4", "snappy", "gzip", "producer"),
+	"flush.messages":             topicSetting(integer, maxLong, "log.flush.interval.messages").atLeast(0).raised(3, 3, 1),
+	"flush.ms":                   topicSetting(integer, maxLong, "log.flush.interval.ms", "log.flush.scheduler.interval.ms").atLeast(0),
 	"transaction.max.timeout.ms": brokerSetting(integer, "900000"),
+
+	// These are only validated, so they need neither a default nor their broker keys.
+	"compression.gzip.level":                  topicSetting(integer, "").between(-1, 9).butNotZero().added(3, 8),
+	"compression.lz4.level":                   topicSetting(integer, "").between(1, 17).added(3, 8),
+	"compression.zstd.level":                  topicSetting(integer, "").between(-131072, 22).added(3, 8),
+	"errors.deadletterqueue.group.enable":     topicSetting(boolean, "").added(4, 4),
+	"follower.replication.throttled.replicas": topicSetting(replicas, ""),
+	"leader.replication.throttled.replicas":   topicSetting(replicas, ""),
+	"internal.segment.bytes":                  topicSetting(integer, "").intAtLeast(math.MinInt32).added(4, 1),
+	"max.decompressed.message.bytes":          topicSetting(integer, "").between(1, math.MaxInt32-8).added(4, 4),
+	"message.downconversion.enable":           topicSetting(boolean, "").removed(4, 0),
+	"message.format.version":                  topicSetting(text, "").removed(4, 0),
+	"message.timestamp.after.max.ms":          topicSetting(integer, "").atLeast(0).added(3, 6),
+	"message.timestamp.before.max.ms":         topicSetting(integer, "").atLeast(0).added(3, 6),
+	"message.timestamp.difference.max.ms":     topicSetting(integer, "").atLeast(0).removed(4, 0),
 }
 
 // totalLimits maps each local retention limit to the limit that replaces it when it is sameAsRetention.
@@ -133,6 +160,8 @@ func definitionOf(name string) definition {
 	return def
 }
 
+var replicaList = regexp.MustCompile(`^(\*|(\d+:\d+)?(\s*,\s*(\d+:\d+)?)*)$`)
+
 // parse checks the value that was set under a key, and converts it to the unit of the setting.
 func (d definition) parse(key, raw string) (value string, ok bool) {
 	value = strings.TrimSpace(raw)
@@ -149,6 +178,8 @@ func (d definition) parse(key, raw string) (value string, ok bool) {
 	case boolean:
 		value = strings.ToLower(value)
 		return value, value == "true" || value == "false"
+	case replicas:
+		return value, replicaList.MatchString(value)
 	case policies:
 		for policy := range strings.SplitSeq(value, ",") {
 			if policy = strings.TrimSpace(policy); value != "" && policy != "delete" && policy != "compact" {

@@ -65,9 +65,7 @@ func Validate(name, value string) error {
 		return fmt.Errorf("%q is not a topic setting that kafsck knows", name)
 	}
 	if _, ok := def.parse(name, value); !ok {
-		want := map[valueType]string{integer: "a whole number", limit: "a whole number, or -1 for no limit",
-			ratio: "a number from 0 to 1", boolean: "true or false", policies: "delete, compact or both"}
-		return fmt.Errorf("%s must be %s, not %q", name, want[def.valueType], value)
+		return fmt.Errorf("%s must be %s, not %q", name, syntax[def.valueType], value)
 	}
 	return nil
 }

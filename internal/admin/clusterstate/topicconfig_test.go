@@ -85,7 +85,7 @@ func TestInvalidValueIsSkippedAndNamed(t *testing.T) {
 
 func TestDefaultsAreValid(t *testing.T) {
 	for name, def := range definitions {
-		if value, ok := def.parse(name, def.defaultValue); !ok || value != def.defaultValue {
+		if value, ok := def.parse(name, def.defaultValue); def.defaultValue != "" && (!ok || value != def.defaultValue) {
 			t.Errorf("%s: the default %q parses as %q, %v", name, def.defaultValue, value, ok)
 		}
 	}

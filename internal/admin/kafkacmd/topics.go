@@ -8,9 +8,10 @@ import (
 )
 
 // DelayDeletes sets how long all brokers keep -delete directories. It also holds for those that are already
-// queued, because LogManager.deleteLogs reads the setting each time it runs.
-func DelayDeletes(v broker.Version, ms int64) []string {
-	return Alter(v, "brokers", "", "--add-config", fmt.Sprint("log.segment.delete.delay.ms=", ms))
+// queued, because LogManager.deleteLogs reads the setting each time it runs. No release accepts it through
+// ZooKeeper while a broker runs.
+func DelayDeletes(_ broker.Version, ms int64) []string {
+	return Alter(broker.Latest, "brokers", "", "--add-config", fmt.Sprint("log.segment.delete.delay.ms=", ms))
 }
 
 // NewTopic creates a topic with some settings, each written as NAME=VALUE. With replicas 0, the cluster chooses.

@@ -163,9 +163,11 @@ func (o *oldTopic) recreation(r *logread.Reader, name string, cl *incident.Clust
 		values[limit] = "-1"
 	}
 	for _, key := range slices.Sorted(maps.Keys(values)) {
+		// The metadata do not show whether the brokers were upgraded, so the command must suit the newest release too.
+		value, accepted := clusterstate.Fit(broker.Latest, key, values[key])
 		// Throttles name the old replicas, and the old topic's remote segments are deleted with it.
-		if !strings.HasSuffix(key, ".throttled.replicas") && !strings.HasPrefix(key, "remote.") && !strings.HasPrefix(key, "local.retention.") {
-			t.Settings = append(t.Settings, plan.Setting{Name: key, Value: values[key]})
+		if accepted && !strings.HasSuffix(key, ".throttled.replicas") && !strings.HasPrefix(key, "remote.") && !strings.HasPrefix(key, "local.retention.") {
+			t.Settings = append(t.Settings, plan.Setting{Name: key, Value: value})
 		}
 	}
 	return t

@@ -69,6 +69,9 @@ type RebuiltTopic struct {
 	Name     string    `json:"name"`
 	ID       wire.UUID `json:"id"`
 	Settings []Setting `json:"settings"`
+	// Adjusted holds the old value of each setting that was raised or left out, because the plan's release or a
+	// later one refuses it.
+	Adjusted []Setting `json:"adjusted,omitempty"`
 	// Chosen is set if kafsck chose the settings, because no older metadata knows the topic.
 	Chosen bool `json:"chosen,omitempty"`
 	// Expiry is set if settings from the older metadata delete records soon after the start.

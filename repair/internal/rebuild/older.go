@@ -22,7 +22,7 @@ type remnant struct {
 }
 
 // remnants lists the state of the cluster among the PATHs, and among the earlier copies.
-func (b *planner) remnants() (out []remnant) {
+func (b *planner) remnants() (out []remnant, err error) {
 	for _, inc := range []*incident.Incident{b.inc, b.opt.Earlier} {
 		if inc == nil {
 			continue
@@ -50,7 +50,17 @@ func (b *planner) remnants() (out []remnant) {
 			}
 		}
 	}
-	return out
+	// Among the earlier copies, ZooKeeper's data can come without any broker.
+	if earlier := b.opt.Earlier; earlier != nil && !slices.ContainsFunc(earlier.Clusters, (*incident.Cluster).StateFromZooKeeper) {
+		state, err := earlier.StateInZooKeeper(b.cluster)
+		if state == nil {
+			return out, err
+		}
+		if out = append(out, remnant{State: state}); len(state.Gaps) == 0 {
+			out[len(out)-1].intact = state
+		}
+	}
+	return out, nil
 }
 
 // lookUp returns a state's entry for a topic on disk, or nil. Without ids, the name decides.

@@ -66,7 +66,10 @@ func (b *planner) plan() error {
 	if err := b.identifyDirs(); err != nil {
 		return err
 	}
-	remnants := b.remnants()
+	remnants, err := b.remnants()
+	if err != nil {
+		return err
+	}
 	b.result.Offset, b.result.Epoch = b.result.Offset+1, b.result.Epoch+1
 	onDisk, err := b.survey()
 	if err != nil {

@@ -192,7 +192,13 @@ func (b *planner) settings(t *diskTopic, topic *plan.RebuiltTopic, replicasDiffe
 	switch internal := clusterstate.InternalTopicSettings(t.name); {
 	case !topic.Chosen:
 		for _, c := range b.olderTopicSettings[t.name] {
-			values[c.Name] = *c.Value
+			value, keep := clusterstate.Fit(b.release, c.Name, *c.Value)
+			if keep {
+				values[c.Name] = value
+			}
+			if !keep || value != *c.Value {
+				topic.Adjusted = append(topic.Adjusted, plan.Setting{Name: c.Name, Value: *c.Value})
+			}
 		}
 	case internal != nil:
 		if values = internal; t.name != "__consumer_offsets" { // the others are created with a minimum ISR of their own

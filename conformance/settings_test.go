@@ -1,0 +1,36 @@
+//go:build broker
+
+package conformance
+
+import (
+	"os"
+	"os/exec"
+	"strings"
+	"testing"
+)
+
+// TestTopicSettingsOfEachRelease checks the record of Kafka's definitions, against which package clusterstate tests
+// its table. The releases are those whose jars run.sh has fetched.
+func TestTopicSettingsOfEachRelease(t *testing.T) {
+	record, err := os.ReadFile("../internal/admin/clusterstate/testdata/settings.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	values, _, _ := strings.Cut(string(record), "\n")
+	for release, libs := range map[string]string{"2.8.2": "lab-2.8.2", "3.5.2": "lab-3.5.2", "3.7.2": "lab-3.7.2", "3.9.1": "lab-3.9.1", "4.3.1": "lab-4.3.1", "4.4.0": "lab"} {
+		args := append([]string{"-cp", "target/" + libs + "/*", "testdata/settings/ProbeSettings.java"}, strings.Split(values, "|")...)
+		out, err := exec.Command("java", args...).Output()
+		if err != nil {
+			t.Fatalf("%s: %v", release, err)
+		}
+		want := "release " + release + "\n"
+		for line := range strings.Lines(string(out)) {
+			if setting, ok := strings.CutPrefix(line, "setting "); ok {
+				want += setting
+			}
+		}
+		if !strings.Contains(string(record), want+"\n") {
+			t.Errorf("the record lacks this paragraph:\n%s", want)
+		}
+	}
+}

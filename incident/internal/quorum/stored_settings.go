@@ -1,0 +1,46 @@
+package quorum
+
+import (
+	"fmt"
+	"slices"
+
+	"kafsck/broker"
+	"kafsck/incident/internal/model"
+	"kafsck/internal/admin/clusterstate"
+	"kafsck/internal/admin/kafkacmd"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
+	"kafsck/kraft"
+)
+
+// refusedSettings finds the settings of topics that a release refuses. A starting broker parses those of every
+// topic in the cluster, also if it has no replica of it (LogManager.fetchTopicConfigOverrides).
+//
+// Unless the release was named, it is a guess. A value then counts only if the oldest possible release refuses it too.
+func refusedSettings(cl *model.Cluster, v broker.Version, named bool) obstacle {
+	if cl.State == nil {
+		return obstacle{}
+	}
+	oldest := cl.OldestRelease()
+	refused := slices.DeleteFunc(cl.State.SettingsAt(clusterstate.Now), func(c clusterstate.ConfigChange) bool {
+		// A bundle has an asterisk in place of a value that could be a secret.
+		return c.ResourceType != kraft.ResourceTopic || *c.Value == "*" || clusterstate.Refusal(v, c.Name, *c.Value) == "" ||
+			!named && clusterstate.Refusal(oldest, c.Name, *c.Value) == "" ||
+			!slices.ContainsFunc(cl.State.TopicByName(c.ResourceName), func(t *clusterstate.Topic) bool { return t.RemovedAt < 0 })
+	})
+	if len(refused) == 0 {
+		return obstacle{}
+	}
+	first, others := refused[0], []string{}
+	for _, c := range refused[1:] {
+		others = append(others, c.Name+" of "+c.ResourceName)
+	}
+	command := kafkacmd.Alter(oldest, "topics", first.ResourceName, "--delete-config", first.Name)
+	if value, keep := clusterstate.Fit(v, first.Name, *first.Value); keep {
+		command = kafkacmd.SetTopic(oldest, first.ResourceName, first.Name+"="+value)
+	}
+	return obstacle{file: cl.State.Source.FileOf(first.Offset), certain: true,
+		why: fmt.Sprintf("topic %s has %s=%s, but every broker of Kafka %s exits unless that is %s%s", first.ResourceName, first.Name, *first.Value, v,
+			clusterstate.Refusal(v, first.Name, *first.Value), words.Prefixed("; likewise ", words.Some(others, 3))),
+		advice: "Start the release that the cluster ran before, and change " + words.Plural(len(refused), "the setting", "each setting") + " there before you upgrade: " + visible.Command(command...)}
+}

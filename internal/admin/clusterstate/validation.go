@@ -1,0 +1,123 @@
+package clusterstate
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	"kafsck/broker"
+)
+
+// rule says which releases know a topic setting, and which of its values they accept.
+type rule struct {
+	// since is the first release that knows the setting, and removedIn the first that no longer does. Either
+	// may be zero.
+	since, removedIn broker.Version
+	min, max         int64 // of a whole number
+	// From the release raisedIn on, the lowest value is raisedMin.
+	raisedIn  broker.Version
+	raisedMin int64
+	notZero   bool
+	choices   []string // of a text; nil allows any
+}
+
+func (d definition) between(lowest, highest int64) definition {
+	d.min, d.max = lowest, highest
+	return d
+}
+
+func (d definition) atLeast(lowest int64) definition { return d.between(lowest, math.MaxInt64) }
+
+// intAtLeast is atLeast for a setting that has 32 bits.
+func (d definition) intAtLeast(lowest int64) definition { return d.between(lowest, math.MaxInt32) }
+
+func (d definition) raised(major, minor int, lowest int64) definition {
+	d.raisedIn, d.raisedMin = broker.Version{Major: major, Minor: minor}, lowest
+	return d
+}
+
+func (d definition) butNotZero() definition {
+	d.notZero = true
+	return d
+}
+
+func (d definition) oneOf(choices ...string) definition {
+	d.choices = choices
+	return d
+}
+
+func (d definition) added(major, minor int) definition {
+	d.since = broker.Version{Major: major, Minor: minor}
+	return d
+}
+
+func (d definition) removed(major, minor int) definition {
+	d.removedIn = broker.Version{Major: major, Minor: minor}
+	return d
+}
+
+func reached(v, release broker.Version) bool {
+	return release != broker.Version{} && !v.Before(release.Major, release.Minor)
+}
+
+func (d definition) knownTo(v broker.Version) bool {
+	return !d.brokerOnly && !v.Before(d.since.Major, d.since.Minor) && !reached(v, d.removedIn)
+}
+
+func (d definition) lowest(v broker.Version) int64 {
+	if reached(v, d.raisedIn) {
+		return d.raisedMin
+	}
+	return d.min
+}
+
+// Knows reports whether a release has a topic setting. Its tools refuse any other name.
+func Knows(v broker.Version, name string) bool { return definitionOf(name).knownTo(v) }
+
+// Refusal returns what a release requires of a topic setting, such as "at least 1048576", if it refuses the value.
+// Otherwise it returns "". Like a starting broker, it ignores a setting that the release does not know.
+func Refusal(v broker.Version, name, raw string) (want string) {
+	d := definitionOf(name)
+	if !d.knownTo(v) {
+		return ""
+	}
+	value, ok := d.parse(name, raw)
+	n, _ := strconv.ParseInt(strings.TrimSpace(raw), 10, 64) // parse has checked a whole number
+	switch {
+	case !ok:
+		return syntax[d.valueType]
+	case d.choices != nil && !slices.Contains(d.choices, value):
+		return "one of " + strings.Join(d.choices, ", ")
+	case d.valueType != integer && d.valueType != limit:
+	case n < d.lowest(v):
+		return fmt.Sprint("at least ", d.lowest(v))
+	case n > d.max:
+		return fmt.Sprint("at most ", d.max)
+	case n == 0 && d.notZero:
+		return "other than 0"
+	}
+	return ""
+}
+
+// Fit returns the value nearest to a stored one that every release from v on accepts. keep is false if the setting
+// has to be left out. A name that no release of Apache Kafka has is kept, because another distribution may know it.
+func Fit(v broker.Version, name, value string) (fitted string, keep bool) {
+	d := definitionOf(name)
+	switch {
+	case d.brokerOnly:
+		return value, true
+	case !d.knownTo(v) || !d.knownTo(broker.Latest):
+		return "", false
+	case cmp.Or(Refusal(v, name, value), Refusal(broker.Latest, name, value)) == "":
+		return value, true
+	}
+	// A value that was never valid has no meaning to preserve.
+	n, err := strconv.ParseInt(strings.TrimSpace(value), 10, 64)
+	if err != nil || n < d.min || n >= d.raisedMin || d.raisedIn == (broker.Version{}) {
+		return "", false
+	}
+	return strconv.FormatInt(d.raisedMin, 10), true
+}
