@@ -398,6 +398,22 @@ type ForkSide struct {
 	Content  int    // equal for copies with the same batch
 	Snapshot int64  // end of the newest whole snapshot of this copy, -1 none
 	Doubt    string // "" or what in this copy itself speaks against it
+	// SoleVoter is the only voter according to this copy, or -1. Committed is set if the copy is that voter's own.
+	SoleVoter int32
+	Committed bool
+}
+
+// Overruled returns the copy of an only voter that another quorum, or a later epoch, contradicts. It returns nil if
+// there is none.
+func (k *MetadataFork) Overruled() *ForkSide {
+	for i, own := range k.Sides {
+		if own.Committed && slices.ContainsFunc(k.Sides, func(x ForkSide) bool {
+			return x.Content != own.Content && (x.SoleVoter != own.SoleVoter || x.Epoch > own.Epoch)
+		}) {
+			return &k.Sides[i]
+		}
+	}
+	return nil
 }
 
 // MetadataForks judges copies of the metadata log that hold different batches at one offset. In one
@@ -423,7 +439,13 @@ func MetadataForks(forks []MetadataFork) []finding.Finding {
 			where = fmt.Sprintf("the batch at offset %d", k.Offset)
 		}
 		f := raise(finding.MetadataLogDiverges, severity, at, fmt.Sprintf("%s of the metadata log differ from %s on", words.Count(len(k.Sides), "copy", "copies"), where))
-		if severity == warning {
+		if own := k.Overruled(); own != nil {
+			f.Severity = damage
+			f.Summary += fmt.Sprintf(": node %s committed its records as the only voter, and other nodes contradict them", own.Broker)
+			f.Kafka = "If the others elect a leader, this node truncates its log to theirs. Brokers then rename the partitions of the forgotten topics to -stray."
+			f.Next = fmt.Sprintf("Keep every node stopped, and save each __cluster_metadata-0. If node %s has the cluster's topics, start it as the only voter again, "+
+				"and empty the metadata directories of the nodes that differ from it. Voters cannot be added by formatting new controllers and listing them.", own.Broker)
+		} else if severity == warning {
 			f.Summary += fmt.Sprintf(": the last records of raft epoch %d on node %s were not committed", odd.Epoch, odd.Broker)
 			f.Kafka = "The node truncates those records when it fetches from the leader."
 			f.Next = "No action is needed if the quorum is intact. The copy with the newer epoch is correct."

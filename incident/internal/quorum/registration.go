@@ -85,7 +85,29 @@ func foreignDisk(cl *model.Cluster, b *logdir.Broker) obstacle {
 		return obstacle{}
 	}
 	return obstacle{file: d.MetaFile.Path, why: fmt.Sprintf("it has node.id=%d, but its directory.id is registered to broker %d", b.ID, owner), certain: true, late: true,
-		advice: fmt.Sprintf("Do not try to start it as node %d: the attempt takes broker %d's partitions out of service. Put node.id=%[2]d back in meta.properties, and configure the node with that id. Then the partitions stay in service.", b.ID, owner)}
+		advice: fmt.Sprintf("Do not try to start it as node %d: the attempt takes broker %d's partitions on this disk out of service. ", b.ID, owner) + returnDisk(cl, b, d, owner)}
+}
+
+// returnDisk says what to do with a disk that is registered to another broker. It never gives two nodes one id.
+func returnDisk(cl *model.Cluster, b *logdir.Broker, d *logdir.LogDir, owner int32) string {
+	rival := rivalFor(cl, b, owner)
+	switch {
+	case rival == nil:
+		return fmt.Sprintf("Put node.id=%d back in meta.properties, and configure the node with that id. Then the partitions stay in service.", owner)
+	case slices.ContainsFunc(rival.Dirs, func(o *logdir.LogDir) bool { return o.Meta != nil && o.Meta.DirectoryID == d.Meta.DirectoryID }):
+		return fmt.Sprintf("This disk and %s are copies of one disk, and only one of them can be broker %d. To add a broker, give it an empty, newly formatted directory.", rival.Dirs[0].Path, owner)
+	}
+	return fmt.Sprintf("The disk belongs with %s. Move it back to that broker with node.id=%d in its meta.properties, and do not configure a second node with that id.", rival.Dirs[0].Path, owner)
+}
+
+// rivalFor returns another node among the inputs that has an id, or whose disk is registered to it too. It may be nil.
+func rivalFor(cl *model.Cluster, b *logdir.Broker, id int32) *logdir.Broker {
+	for _, other := range cl.Brokers {
+		if d, owner := registeredOwner(cl, other); other.ID != b.ID && other.IDKnown && (other.ID == id || d != nil && owner == id) {
+			return other
+		}
+	}
+	return nil
 }
 
 // relabelledDisk finds a registered disk of b that was taken for another node's, because its

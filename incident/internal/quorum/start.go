@@ -1,6 +1,7 @@
 package quorum
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -25,11 +26,17 @@ type Starter struct {
 	lost *Loss
 	// AnyRelease skips the check that the release can run the directories.
 	AnyRelease bool
+	// ReleaseNamed is set if the user has named the release.
+	ReleaseNamed bool
+
+	overruled string // see overruledVoter
+	refused   map[broker.Version]obstacle
 }
 
 // NewStarter examines the quorum of a cluster.
 func NewStarter(inc *model.Inputs, cl *model.Cluster) *Starter {
-	return &Starter{inc: inc, cl: cl, lost: Lost(inc, cl)}
+	return &Starter{inc: inc, cl: cl, lost: Lost(inc, cl), ReleaseNamed: cl.NamedRelease != broker.Version{},
+		overruled: overruledVoter(inc, cl), refused: map[broker.Version]obstacle{}}
 }
 
 // Start predicts the start of a node. Failed reads are in its Errors; the error is that of the context.
@@ -44,7 +51,7 @@ func (st *Starter) Start(ctx context.Context, ref model.BrokerRef, node *logdir.
 	assigned := cl.Metadata != nil && ref.Known
 	if s.Asked = assigned || lost != nil && lost.ForgetsFrom >= 0; s.Asked {
 		id, belongs := ref.ID, NewMembership(st.inc, cl)
-		if d, owner := registeredOwner(cl, node); d != nil && !worst.late {
+		if d, owner := registeredOwner(cl, node); d != nil && !worst.late && rivalFor(cl, node, owner) == nil {
 			id = owner // the prediction is for the start after the id is corrected
 		}
 		opt.Membership = func(p *logdir.Partition) broker.Membership {
@@ -61,6 +68,9 @@ func (st *Starter) Start(ctx context.Context, ref model.BrokerRef, node *logdir.
 		if state, ok := lost.Nodes[node]; ok && state.lost() {
 			s.MetadataLoss = lost.Describe(node)
 		}
+	}
+	if slices.ContainsFunc(node.Dirs, func(d *logdir.LogDir) bool { return d.Metadata != nil }) {
+		s.MetadataLoss = cmp.Or(st.overruled, s.MetadataLoss)
 	}
 	if agreement.OverwritesZooKeeper(cl, node) {
 		s.MetadataLoss = fmt.Sprintf("ZooKeeper still has /migration from an earlier attempt, so controller %s would skip the copy and overwrite ZooKeeper with its own metadata", ref.Name)
@@ -94,7 +104,7 @@ func (st *Starter) Suspects(node *logdir.Broker, v broker.Version) bool {
 func (st *Starter) worstObstacle(node *logdir.Broker, v broker.Version, unread *[]logdir.PathError) (worst obstacle) {
 	all := settingsObstacles(st.cl, node, v)
 	if !st.AnyRelease {
-		all = append(all, releaseObstacle(st.cl, node, v))
+		all = append(all, releaseObstacle(st.cl, node, v), st.refusedSettings(node, v))
 	}
 	for _, d := range node.Dirs {
 		if len(checkBootstrap(d, "", unread)) > 0 && d.Metadata != nil {
@@ -123,6 +133,17 @@ func (st *Starter) worstObstacle(node *logdir.Broker, v broker.Version, unread *
 		}
 	}
 	return worst
+}
+
+// refusedSettings judges the stored settings once for all brokers. A controller does not read them.
+func (st *Starter) refusedSettings(node *logdir.Broker, v broker.Version) obstacle {
+	if !hasPartitions(node) && (st.cl.State == nil || st.cl.State.Brokers[node.ID] == nil) {
+		return obstacle{}
+	}
+	if _, judged := st.refused[v]; !judged {
+		st.refused[v] = refusedSettings(st.cl, v, st.ReleaseNamed)
+	}
+	return st.refused[v]
 }
 
 // zooKeeperObstacle finds a start that may do harm because of what ZooKeeper lacks, or what is not known of it.
