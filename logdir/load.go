@@ -136,7 +136,11 @@ func (d *discovery) logDir(f *folder, listed map[string]*folder) *LogDir {
 			file := d.newFile(f, e, fileName{kind: KindRemoteIndexCache, base: -1, epoch: -1, why: "cached indexes of remote segments; holds no partition"})
 			ld.files, ld.Unknown = append(ld.files, file), append(ld.Unknown, file)
 		case e.link:
-			d.later(f, e, func(child *folder) { d.partitionEntry(ld, child) })
+			d.later(f, e, func(child *folder) {
+				if !d.zooKeeperInLogDir(child) {
+					d.partitionEntry(ld, child)
+				}
+			})
 		default:
 			child := listed[e.name]
 			if _, err := ParseDirName(e.name); err != nil {
@@ -145,6 +149,7 @@ func (d *discovery) logDir(f *folder, listed map[string]*folder) *LogDir {
 					d.checkUnused(f, e)
 				}
 				if taken || child == nil {
+					d.zooKeeperBelow(f, e, zooKeeperDepth)
 					d.foreignDir(ld, f, e, notPartition(err))
 					continue
 				}
@@ -160,7 +165,9 @@ func (d *discovery) logDir(f *folder, listed map[string]*folder) *LogDir {
 				d.foreignDir(ld, f, e, "contains no partition files")
 				continue
 			}
-			d.partitionEntry(ld, child)
+			if !d.zooKeeperInLogDir(child) {
+				d.partitionEntry(ld, child)
+			}
 		}
 	}
 	return ld

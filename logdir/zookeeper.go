@@ -74,6 +74,38 @@ func (d *discovery) zooKeeperDir(f *folder) (claimed map[string]bool) {
 	return claimed
 }
 
+// zooKeeperDepth is how many levels of folders in a log directory are searched for version-2.
+const zooKeeperDepth = 3
+
+// zooKeeperInLogDir takes in ZooKeeper's data at or below a folder that is named like a partition. It reports
+// whether the folder itself is ZooKeeper's.
+func (d *discovery) zooKeeperInLogDir(f *folder) bool {
+	if !f.holdsZooKeeper() {
+		for i := range f.entries {
+			d.zooKeeperBelow(f, &f.entries[i], zooKeeperDepth-1)
+		}
+		return false
+	}
+	d.zooKeeperDir(f)
+	d.note(NoteZooKeeper, []string{f.shown}, fmt.Sprintf("%q is ZooKeeper's, but the broker takes it for a partition and may rename or delete it; give ZooKeeper a dataDir outside log.dirs", f.shown))
+	return true
+}
+
+// zooKeeperBelow looks for version-2 in an entry that holds nothing of Kafka.
+func (d *discovery) zooKeeperBelow(parent *folder, e *entry, depth int) {
+	if depth == 0 || !e.isDir() || e.link || isSetAside(e.name) {
+		return
+	}
+	f := readFolder(parent.in, joinName(parent.name, e.name), joinShown(parent.shown, e.name), e.info, parent.behindLink)
+	d.report(f)
+	if f.holdsZooKeeper() {
+		d.zooKeeperDir(f)
+	}
+	for i := range f.entries {
+		d.zooKeeperBelow(f, &f.entries[i], depth-1)
+	}
+}
+
 func (f *folder) startsLikeZooKeeper(e *entry) bool {
 	file, err := f.in.fsys.Open(joinName(f.name, e.name))
 	if err != nil {
