@@ -43,9 +43,8 @@ func (r *Report) deleteMisdated(list []*Replica) []Remedy {
 			starts = append(starts, kafkacmd.LogStart{Topic: t.Name, Partition: x.Dir.Partition, Offset: offset})
 		}
 	}
-	command, input := kafkacmd.DeleteRecords(starts)
 	ms, _ := s.Limits()
-	m := Remedy{Deletes: true, Commands: []string{"echo " + visible.Word(input) + " | " + visible.Command(command...)},
+	m := Remedy{Deletes: true, Commands: []string{kafkacmd.DeleteRecords(r.Release(t.Cluster), starts)},
 		What: fmt.Sprintf("Delete the segments that were written more than %s ago from %s of %s, and correct the producer's timestamps.", duration(ms), words.Count(len(starts), "partition", "partitions"), t.Name),
 		Cost: "Their records are deleted permanently, including those dated in the future."}
 	for _, x := range t.Replicas {

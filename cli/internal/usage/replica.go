@@ -72,6 +72,7 @@ func (x *Replica) judge(ctx context.Context, opt *Options, remote *uploads) (err
 	}
 	if c.Uploads() {
 		l.UploadedTo, x.uploadsUnknown = remote.of(x)
+		l.UploadedTo = copyLagOf(x.settings.config).uploadedTo(&l.StoredLog, ranUntil-hourMs, opt.AtMs)
 	}
 	if active := len(l.Segments) - 1; broker.Retention(&l.StoredLog, c, opt.AtMs).Segments() == active {
 		if err := l.ReadFirstTimestamps(ctx, active); err != nil {
@@ -162,7 +163,8 @@ func (x *Replica) isFault(atMs int64) bool {
 	case broker.OpenTransaction:
 		return ranUntil-x.log.TransactionMs > x.settings.config.Get("transaction.max.timeout.ms").Int()
 	case broker.PendingUpload:
-		return !x.uploadsUnknown && len(x.Rest.Segments) > 1 && ranUntil-x.Rest.Segments[1].ModifiedMs > hourMs
+		return !x.uploadsUnknown && len(x.Rest.Segments) > 1 && ranUntil-x.Rest.Segments[1].ModifiedMs > hourMs &&
+			!copyLagOf(x.settings.config).delays(&x.Rest, 0, ranUntil-hourMs)
 	}
 	return false
 }

@@ -5,12 +5,15 @@ import (
 	"strings"
 
 	"kafsck/broker"
+	"kafsck/internal/base/visible"
 )
 
 // These are the Kafka features that the commands for freeing disk space depend on.
 var (
 	TransactionsTool = Feature{Major: 3, Minor: 0} // kafka-transactions.sh (KIP-664)
 	TieredOffsets    = Feature{Major: 3, Minor: 9} // kafka-get-offsets.sh --time latest-tiered (KIP-1005)
+	// ReadsPipes holds since 2.5, but ZooKeeper's nodes do not distinguish 2.6 from earlier releases.
+	ReadsPipes = Feature{Major: 2, Minor: 7}
 )
 
 // SetTopic gives a topic some settings, each written as NAME=VALUE.
@@ -31,11 +34,15 @@ type LogStart struct {
 	Offset    int64  `json:"offset"`
 }
 
-// DeleteRecords returns a kafka-delete-records.sh command and the text for its standard input. It
-// avoids a JSON file, because the disk may be full.
-func DeleteRecords(starts []LogStart) (command []string, input string) {
+// DeleteRecords returns a line for the shell that runs kafka-delete-records.sh. It avoids a JSON file where it
+// can, because the disk may be full.
+func DeleteRecords(v broker.Version, starts []LogStart) string {
 	list, _ := json.Marshal(starts) // strings and numbers always encode
-	return tool("kafka-delete-records.sh", true, "--offset-json-file", "/dev/stdin"), `{"version":1,"partitions":` + string(list) + "}"
+	file, connect := "/dev/stdin", " | "
+	if !ReadsPipes.In(v) {
+		file, connect = "delete-records.json", " > delete-records.json && "
+	}
+	return "echo " + visible.Word(`{"version":1,"partitions":`+string(list)+"}") + connect + visible.Command(tool("kafka-delete-records.sh", true, "--offset-json-file", file)...)
 }
 
 // LatestTiered shows the last offset in remote storage of each partition. It needs TieredOffsets.
