@@ -22,7 +22,7 @@ const frozenMs = 1798250524396 // the time of the last transaction in zookeeper-
 type treeEdit func(fstest.MapFS)
 
 func writing(name string, data []byte) treeEdit {
-	return func(tree fstest.MapFS) { tree[name] = &fstest.MapFile{Data: data} }
+	return func(tree fstest.MapFS) { tree[name] = &fstest.MapFile{Data: data, Mode: 0o644} }
 }
 
 func removing(prefixes ...string) treeEdit {
