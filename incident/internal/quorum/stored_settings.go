@@ -1,6 +1,7 @@
 package quorum
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -39,7 +40,11 @@ func refusedSettings(cl *model.Cluster, v broker.Version, named bool) obstacle {
 	if value, keep := clusterstate.Fit(v, first.Name, *first.Value); keep {
 		command = kafkacmd.SetTopic(oldest, first.ResourceName, first.Name+"="+value)
 	}
-	return obstacle{file: cl.State.Source.FileOf(first.Offset), certain: true,
+	file := cl.State.Source.FileOf(first.Offset)
+	if !cl.StateFromZooKeeper() && len(cl.MetadataCopies) > 0 {
+		file = slices.MaxFunc(cl.MetadataCopies, func(a, b model.MetadataDir) int { return cmp.Compare(a.Log.EndOffset, b.Log.EndOffset) }).Dir.Dir
+	}
+	return obstacle{file: file, certain: true,
 		why: fmt.Sprintf("topic %s has %s=%s, but every broker of Kafka %s exits unless that is %s%s", first.ResourceName, first.Name, *first.Value, v,
 			clusterstate.Refusal(v, first.Name, *first.Value), words.Prefixed("; likewise ", words.Some(others, 3))),
 		advice: "Start the release that the cluster ran before, and change " + words.Plural(len(refused), "the setting", "each setting") + " there before you upgrade: " + visible.Command(command...)}
