@@ -145,10 +145,10 @@ func setLeader(p *model.Partition, id int32) {
 	}
 	r.Judged = false
 	if p.Cluster.Broker(id) != nil {
-		r.Reason = fmt.Sprintf("broker %d leads %s, but its directories have no current replica of it", id, p.Name)
+		r.Reason = fmt.Sprintf("the directories of the leader, broker %d, have no current replica of this partition", id)
 		return
 	}
-	r.Reason = fmt.Sprintf("broker %d leads %s, but its disk is not among the inputs", id, p.Name)
+	r.Reason = fmt.Sprintf("the disk of the leader, broker %d, is not among the inputs", id)
 }
 
 // copiedBeforeElection withdraws judgement when the leader's disk was copied

@@ -99,7 +99,9 @@ func (t *GroupResult) problems() (out []GroupHeadline) {
 // them.
 func (t *GroupResult) doubts() (out []GroupHeadline) {
 	if names := t.gapNames(true); names != "" {
-		out = append(out, GroupHeadline{"LOST", "commits were lost from " + names + ". They were read from other replicas instead"})
+		_, repeats := t.Where(func(m *incident.Meeting) bool { return m.AgainTo > 0 })
+		out = append(out, GroupHeadline{"LOST", "commits were lost from " + names + ". Other replicas have them, and show that " +
+			words.If(repeats > 0, "the groups under REPEATS go back to older offsets", "no checked group reads a record twice because of that")})
 	}
 	if names := t.gapNames(false); names != "" {
 		out = append(out, GroupHeadline{"UNDETERMINED", "commits may be gone from " + names + ". Groups may have read further than shown, and may then read records twice. " +

@@ -62,6 +62,8 @@ type Metadata struct {
 	ZooKeeper, Unusable bool
 	// Absent is set if stopped KRaft nodes are among the inputs, and none has a metadata log.
 	Absent bool
+	// Complete is set if a cluster without any metadata has a broker whose entire log directories are there.
+	Complete bool
 	// Rebuildable is set if a cluster without any metadata has several brokers whose entire log directories are there.
 	Rebuildable bool
 }
@@ -79,6 +81,7 @@ func MetadataOf(clusters []*incident.Cluster) (m Metadata) {
 		m.ZooKeeper, kraft = m.ZooKeeper || cl.UsesZooKeeper(), kraft || !cl.UsesZooKeeper()
 		m.Unusable = m.Unusable || cl.ZooKeeper != nil
 		m.Absent = m.Absent || len(cl.MetadataCopies) == 0 && cl.AbsentQuorum != ""
+		m.Complete = m.Complete || len(cl.MetadataCopies) == 0 && slices.ContainsFunc(cl.Brokers, func(b *logdir.Broker) bool { return !incomplete(b) })
 		m.Rebuildable = m.Rebuildable || len(cl.MetadataCopies) == 0 && cl.ZooKeeper == nil && len(cl.Brokers) > 1 && !slices.ContainsFunc(cl.Brokers, incomplete)
 	}
 	m.ZooKeeper = m.ZooKeeper && !kraft
@@ -113,7 +116,8 @@ func (r *runbook) addMetadata() bool {
 			s.Instead = r.rebuild("Only if ZooKeeper's data is lost, stop all brokers and move them to KRaft. ID is each new controller's node.id:")
 		}
 	case !m.ZooKeeper && r.Case.Seen.WithoutMetadata:
-		s := r.add(steps.AddInput, "add the metadata", nil, "Add %s, and run this again. If no node has it any more, start none, or all partitions are renamed to -stray.", kraft)
+		s := r.add(steps.AddInput, "add the metadata", nil, "Add %s, and run this again.%s", kraft,
+			words.If(m.Complete, " If no node has it any more, start none, or all partitions are renamed to -stray.", ""))
 		if m.Rebuildable {
 			s.Instead = r.rebuild("In that case, rebuild it from all brokers. ID is each controller's node.id:")
 		}

@@ -67,7 +67,7 @@ var startWords = map[StartEffects][2]string{
 	StartForgets:       {"DO NOT START", "the cluster would forget topics and rename their partition directories to -stray, or before Kafka 3.6.1 delete them. First save every __cluster_metadata-0: the copies on the brokers may be the last ones"},
 	StartTruncates:     {"KEEP STOPPED", "starting truncates records that the leader lacks"},
 	StartDeletesStrays: {"DELETES", "the start deletes directories that the cluster metadata does not assign to the broker. Copy them first"},
-	StartDeletes:       {"COPY", "starting deletes records that the leader lacks. Copy their files first"},
+	StartDeletes:       {"DELETES", "starting deletes segments with records that the leader lacks"},
 	StartCuts:          {"CUTS", "starting truncates a log"},
 	StartHides:         {"HIDES", "after the start, records beyond the new log end are no longer served"},
 	StartExpires:       {"EXPIRES", "a .timeindex ends in zeros, so Kafka dates its segment to 1970 and retention can delete it. Repair it first"},

@@ -21,6 +21,7 @@ type exportTotals struct {
 	leaderless    int // of leftOut: those that lose nothing if the right replica is elected
 	// written are the lost records in the export, found those that kafsck loss counts.
 	written verdict.Totals
+	byTopic map[string]*verdict.Totals // written, for each topic
 	found   verdict.Case
 }
 
@@ -56,7 +57,15 @@ func (e *Export) AddLosses(p *incident.Partition) {
 
 // AddLostRecord counts a lost record that was written.
 func (e *Export) AddLostRecord(topic string, committed commitment.Grade, control, aborted bool) {
-	e.totals.written.AddRecord(topic, committed, control, aborted)
+	t := &e.totals
+	if t.byTopic == nil {
+		t.byTopic = map[string]*verdict.Totals{}
+	}
+	if t.byTopic[topic] == nil {
+		t.byTopic[topic] = &verdict.Totals{}
+	}
+	t.written.AddRecord(topic, committed, control, aborted)
+	t.byTopic[topic].AddRecord(topic, committed, control, aborted)
 }
 
 // lostRows explains every difference between the records written and the totals of kafsck loss.
@@ -100,7 +109,10 @@ func (e *Export) lostRows(records int64) []string {
 
 // summary is the export by topic.
 func (e *Export) summary() []string {
-	type topic struct{ partitions, records, incomplete int64 }
+	type topic struct {
+		partitions, records, incomplete int64
+		apart                           string
+	}
 	topics := map[string]topic{}
 	for _, p := range e.List {
 		name := p.Partition[:max(strings.LastIndexByte(p.Partition, '-'), 0)]
@@ -112,11 +124,18 @@ func (e *Export) summary() []string {
 		}
 		topics[name] = t
 	}
-	tab := page.Table{Header: []string{"TOPIC", ">PARTITIONS", ">RECORDS WRITTEN", ""}}
+	for name, written := range e.totals.byTopic { // count as the verdict does
+		if t, lost := topics[name], written.Lost(); lost.Records > 0 {
+			t.records, t.apart = lost.Records, lost.Apart()
+			topics[name] = t
+		}
+	}
+	tab := page.Table{Header: []string{"TOPIC", ">PARTITIONS", ">RECORDS", ""}}
 	for _, name := range slices.SortedFunc(maps.Keys(topics), func(a, b string) int {
 		return cmp.Or(cmp.Compare(topics[b].incomplete, topics[a].incomplete), cmp.Compare(topics[b].records, topics[a].records), cmp.Compare(a, b))
 	}) {
-		t, remark := topics[name], ""
+		t := topics[name]
+		remark := words.Prefixed("plus ", t.apart)
 		if t.incomplete > 0 {
 			remark = "incomplete in " + words.Count(t.incomplete, "partition", "partitions")
 		}
