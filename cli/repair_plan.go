@@ -16,6 +16,7 @@ import (
 	"kafsck/cli/internal/repairrun"
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/internal/answer/planverdict"
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/exit"
@@ -187,7 +188,7 @@ func runRepairPlan(ctx context.Context, a *console.App, cmd *cobra.Command, args
 	if err := file.Write(plan); err != nil {
 		return err
 	}
-	if verdict.PlanNeedsAttention(plan) {
+	if planverdict.PlanNeedsAttention(plan) {
 		a.Fail(exit.Findings)
 	}
 	if o.out != "" {

@@ -11,6 +11,7 @@ import (
 	"kafsck/cli/internal/input"
 	"kafsck/cli/internal/repairrun"
 	"kafsck/incident"
+	"kafsck/internal/answer/planverdict"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/exit"
 	"kafsck/repair"
@@ -135,7 +136,7 @@ func runSalvage(ctx context.Context, a *console.App, cmd *cobra.Command, args []
 		s.explainErrors()
 		return s.nothingFound(args)
 	}
-	a.Fail(verdict.SalvageStatus(plan.Salvaged))
+	a.Fail(planverdict.SalvageStatus(plan.Salvaged))
 	plan.Paths, plan.Manifest = args, s.scope.Manifest
 	if err := file.Write(plan); err != nil {
 		return err

@@ -13,7 +13,7 @@ import (
 	"kafsck/cli/internal/console"
 	"kafsck/cli/internal/input"
 	"kafsck/cli/internal/repairrun"
-	"kafsck/internal/answer/verdict"
+	"kafsck/internal/answer/planverdict"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/files/archive"
@@ -79,7 +79,7 @@ func runSalvageScan(ctx context.Context, a *console.App, cmd *cobra.Command, arg
 	if err != nil {
 		return &exit.Failure{Bits: exit.Incomplete, Err: err}
 	}
-	a.Fail(verdict.CarvingStatus(found))
+	a.Fail(planverdict.CarvingStatus(found))
 	if opt.Known != nil && !a.JSON {
 		a.ComplainAll(opt.Known.Errors)
 	}

@@ -4,9 +4,7 @@ import (
 	"slices"
 
 	"kafsck/diff"
-	"kafsck/finding"
 	"kafsck/incident"
-	"kafsck/repair"
 	"kafsck/replica"
 )
 
@@ -33,22 +31,4 @@ func Forks(p *incident.Partition) (forks []Fork) {
 		}
 	}
 	return forks
-}
-
-// OpenForks returns the divergences that would remain after a repair plan has been applied.
-func OpenForks(forks []Fork, plan *repair.Plan) []Fork {
-	open := map[string]bool{}
-	for _, l := range plan.Left {
-		open[l.Partition] = open[l.Partition] || l.Code == string(finding.Divergence)
-	}
-	promises := map[string][]repair.Promise{}
-	for _, x := range plan.Promises {
-		promises[x.Partition] = append(promises[x.Partition], x)
-	}
-	return slices.DeleteFunc(slices.Clone(forks), func(f Fork) bool {
-		return !open[f.Partition] || slices.ContainsFunc(promises[f.Partition], func(x repair.Promise) bool {
-			id := plan.Roots[x.Root].Broker
-			return id != nil && *id == f.Follower && x.LogEndOffset <= f.Offset
-		})
-	})
 }

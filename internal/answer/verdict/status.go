@@ -6,7 +6,6 @@ import (
 	"kafsck/broker"
 	"kafsck/finding"
 	"kafsck/incident"
-	"kafsck/repair"
 )
 
 // StatusOf combines the two bits of a Status.
@@ -61,19 +60,4 @@ func CatchupStatus(p *incident.CatchupPlan) Status {
 	return StatusOf(slices.ContainsFunc(p.Followers, func(t incident.TimedCatchup) bool {
 		return t.Way == broker.Rebuild || t.Truncates() && !t.Known || t.Never()
 	}), false)
-}
-
-// SalvageStatus is Problem if the result lacks batches, revives deleted keys or changes the outcome of a transaction.
-func SalvageStatus(s *repair.Salvaged) Status {
-	gaps, _ := s.Gaps()
-	return StatusOf(gaps > 0 || s.Apart() ||
-		slices.ContainsFunc(s.Partitions, func(p repair.SalvagedPartition) bool { return p.Root < 0 || p.Revives || p.TransactionCount > 0 }), false)
-}
-
-// CarvingStatus is Problem if a scan found no log, or anything missing, damaged or doubtful. It is
-// Incomplete if part of the file was not searched.
-func CarvingStatus(c *repair.Carving) Status {
-	doubtful := slices.ContainsFunc(c.Logs, func(l repair.CarvedLog) bool { return len(l.Holes)+len(l.Doubts) > 0 })
-	return StatusOf(len(c.Logs) == 0 || c.Embedded+c.Lone+c.Loose+c.Amid+c.Damaged > 0 || doubtful,
-		c.Stats.Unread+c.Stats.Untested+c.Unsorted > 0 || len(c.KnownErrors) > 0)
 }

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"kafsck/incident"
-	"kafsck/internal/answer/verdict"
+	"kafsck/internal/answer/planverdict"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/repair"
@@ -105,7 +105,7 @@ func staleIDs(after *repair.AfterCrash, expired bool) (ids []string) {
 }
 
 // crashVerdict heads a plan that extends replicas.
-func (t *RepairPlan) crashVerdict(cost *verdict.RepairCost) []string {
+func (t *RepairPlan) crashVerdict(cost *planverdict.RepairCost) []string {
 	p := t.Plan
 	head := words.Count(len(p.Actions), "action", "actions") + words.If(len(p.AfterCrash.OtherBrokers) > 0, " on this broker", "")
 	out := page.Wrap("PLAN  ", fmt.Sprintf("%s; no record is dropped. All in-sync replicas of %s crashed, and Kafka may elect the shortest one.",

@@ -10,8 +10,8 @@ import (
 	"kafsck/check"
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/internal/answer/planverdict"
 	"kafsck/internal/answer/runbook"
-	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
@@ -40,8 +40,8 @@ type RepairPlan struct {
 	// Replan is needed for a plan that adopts topics.
 	Replan Replan
 
-	cost         verdict.RepairCost
-	followers    verdict.SelfTruncating
+	cost         planverdict.RepairCost
+	followers    planverdict.SelfTruncating
 	undetermined int // partitions
 }
 
@@ -152,7 +152,7 @@ func leftLines(p *repair.Plan, all bool) (out []string) {
 	return out
 }
 
-func (t *RepairPlan) verdict(cost *verdict.RepairCost) []string {
+func (t *RepairPlan) verdict(cost *planverdict.RepairCost) []string {
 	p := t.Plan
 	if len(p.Actions) == 0 {
 		head := t.Scope.Quick.Limit("nothing needs a repair")
@@ -208,7 +208,7 @@ func (t *RepairPlan) verdict(cost *verdict.RepairCost) []string {
 // needless reports whether the plan only truncates followers that Kafka would truncate anyway, and the user did
 // not ask for that.
 func (t *RepairPlan) needless() bool {
-	return len(t.Asked) == 0 && t.followers.Covers(t.Plan) && !slices.ContainsFunc(t.Plan.Left, func(l repair.Left) bool { return !verdict.OfElection(l) })
+	return len(t.Asked) == 0 && t.followers.Covers(t.Plan) && !slices.ContainsFunc(t.Plan.Left, func(l repair.Left) bool { return !planverdict.OfElection(l) })
 }
 
 func (t *RepairPlan) needlessVerdict() []string {
@@ -225,7 +225,7 @@ func (t *RepairPlan) provisional() []string {
 }
 
 // droppedPhrase says how many records a plan drops and who else holds them.
-func droppedPhrase(cost *verdict.RepairCost) string {
+func droppedPhrase(cost *planverdict.RepairCost) string {
 	s, other := "", ""
 	if cost.Dropped.Partitions > 0 {
 		s, other = cost.Dropped.Phrase()+" that the leader lacks", "other "
@@ -259,7 +259,7 @@ func planRoot(p *repair.Plan, i *int) string {
 // Steps returns what remains to be done, beginning with the plan.
 func (t *RepairPlan) Steps() steps.List {
 	state := page.State(t.Paths, t.Scope, "repair plan")
-	state.Planned = &runbook.Planned{Plan: t.Plan, File: t.Out, Flags: t.flags(), Needless: t.needless(), Forks: verdict.OpenForks(t.Forks.list, t.Plan)}
+	state.Planned = &runbook.Planned{Plan: t.Plan, File: t.Out, Flags: t.flags(), Needless: t.needless(), Forks: planverdict.OpenForks(t.Forks.list, t.Plan)}
 	if t.Plan.Inseparable() != nil {
 		return runbook.AfterReinstatePlan(state.Planned, &state.Commands, runbook.Replan(t.Replan))
 	}

@@ -1,9 +1,10 @@
-package verdict
+package planverdict
 
 import (
 	"slices"
 
 	"kafsck/incident"
+	"kafsck/internal/answer/verdict"
 	"kafsck/repair"
 	"kafsck/replica"
 )
@@ -12,12 +13,12 @@ import (
 // records that are lost already. Add every partition, then call Weigh.
 type RepairCost struct {
 	// Reported is what kafsck loss reports for the same partitions.
-	Reported Totals
+	Reported verdict.Totals
 	// AtRisk is the part of Reported that an extension saves.
-	AtRisk Totals
+	AtRisk verdict.Totals
 	// Dropped is the part of Reported that the plan removes from a replica. A record that is removed
 	// from several replicas counts once.
-	Dropped Totals
+	Dropped verdict.Totals
 	// Other counts the remaining records that the plan drops. UpTo marks it as an upper bound.
 	Other int64
 	UpTo  bool
@@ -32,7 +33,7 @@ type RepairCost struct {
 // heldLoss is a loss reduced to what Weigh needs.
 type heldLoss struct {
 	from, to, records int64
-	totals            Totals
+	totals            verdict.Totals
 	brokers           []int32 // whose current log still has these records
 }
 
@@ -41,13 +42,13 @@ func PlanNeedsAttention(p *repair.Plan) bool { return len(p.Actions) > 0 || p.Fi
 
 // Add adds the losses of a partition.
 func (c *RepairCost) Add(p *incident.Partition) {
-	c.Reported.Add(Total(p.Topic, p.Losses))
-	c.AtRisk.Add(Total(p.Topic, slices.DeleteFunc(slices.Clone(p.Losses), func(l incident.Loss) bool { return LossClass(p, &l) != AtRisk })))
+	c.Reported.Add(verdict.Total(p.Topic, p.Losses))
+	c.AtRisk.Add(verdict.Total(p.Topic, slices.DeleteFunc(slices.Clone(p.Losses), func(l incident.Loss) bool { return verdict.LossClass(p, &l) != verdict.AtRisk })))
 	for l := range incident.Pieces(p.Losses) {
 		if !l.Counts() || l.From == nil || l.To == nil || l.Records == nil {
 			continue
 		}
-		held := heldLoss{from: *l.From, to: *l.To, records: *l.Records, totals: Total(p.Topic, []incident.Loss{*l})}
+		held := heldLoss{from: *l.From, to: *l.To, records: *l.Records, totals: verdict.Total(p.Topic, []incident.Loss{*l})}
 		for _, ref := range l.Copies {
 			if ref.State == replica.Live {
 				held.brokers = append(held.brokers, ref.Broker.ID)
@@ -89,7 +90,7 @@ func (c RepairCost) Weigh(p *repair.Plan) RepairCost {
 			}
 			at, before := replica.Span{From: l.From, To: l.To}, others[a.Partition]
 			if rest > 0 && !slices.Contains(before, at) {
-				c.Other = Sum(c.Other, rest)
+				c.Other = verdict.Sum(c.Other, rest)
 				c.UpTo = c.UpTo || l.Records == nil || slices.ContainsFunc(before, func(s replica.Span) bool { return s.From < at.To && at.From < s.To })
 				others[a.Partition] = append(before, at)
 			}

@@ -1,4 +1,4 @@
-package verdict
+package planverdict
 
 import (
 	"slices"
@@ -6,6 +6,7 @@ import (
 	"kafsck/broker"
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/internal/answer/verdict"
 	"kafsck/repair"
 )
 
@@ -25,7 +26,7 @@ func (s *SelfTruncating) Add(p *incident.Partition) {
 	}
 	release, _ := p.Cluster.ReleaseFor(broker.Version{}, false)
 	for _, c := range p.ReadableLive() {
-		if c == leader || !slices.ContainsFunc(Forks(p), func(f Fork) bool { return f.Follower == c.Broker.ID }) {
+		if c == leader || !slices.ContainsFunc(verdict.Forks(p), func(f verdict.Fork) bool { return f.Follower == c.Broker.ID }) {
 			continue
 		}
 		lead, follow := leader.BrokerState(release), c.BrokerState(release)
@@ -54,4 +55,22 @@ func (s *SelfTruncating) Covers(p *repair.Plan) bool {
 func OfElection(l repair.Left) bool {
 	return slices.Contains([]finding.Code{finding.Divergence, finding.AckedRecordsOnlyOn, finding.ReplicaAheadOfLeader, finding.UncleanElectionEstimate,
 		finding.EpochSkipsCommittedRange, finding.MetadataStale, finding.LeaderNotAmongInputs}, finding.Code(l.Code))
+}
+
+// OpenForks returns the divergences that would remain after a repair plan has been applied.
+func OpenForks(forks []verdict.Fork, plan *repair.Plan) []verdict.Fork {
+	open := map[string]bool{}
+	for _, l := range plan.Left {
+		open[l.Partition] = open[l.Partition] || l.Code == string(finding.Divergence)
+	}
+	promises := map[string][]repair.Promise{}
+	for _, x := range plan.Promises {
+		promises[x.Partition] = append(promises[x.Partition], x)
+	}
+	return slices.DeleteFunc(slices.Clone(forks), func(f verdict.Fork) bool {
+		return !open[f.Partition] || slices.ContainsFunc(promises[f.Partition], func(x repair.Promise) bool {
+			id := plan.Roots[x.Root].Broker
+			return id != nil && *id == f.Follower && x.LogEndOffset <= f.Offset
+		})
+	})
 }
