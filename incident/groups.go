@@ -33,8 +33,10 @@ const (
 	HasSkipped     = topics.HasSkipped
 	MayHaveSkipped = topics.MayHaveSkipped
 
-	StopDamage      = topics.StopDamage
-	StopTransaction = topics.StopTransaction
+	StopDamage        = topics.StopDamage
+	StopTransaction   = topics.StopTransaction
+	StopCoordinator   = topics.StopCoordinator
+	StopPendingCommit = topics.StopPendingCommit
 )
 
 // MeetGroups judges the partitions that hold the groups' commits and those that their positions lie in, as

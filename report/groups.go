@@ -129,14 +129,15 @@ type groupOffsetLine struct {
 	Broker           brokerID `json:"broker"`
 	File             string   `json:"file"`
 
-	Share          bool      `json:"share,omitempty"`
-	Skip           *skipLine `json:"skip,omitempty"`
-	ReadAgainTo    int64     `json:"readAgainTo,omitempty"`
-	Stop           *stopLine `json:"stop,omitempty"`
-	ResetTo        *int64    `json:"resetTo,omitempty"`
-	OnlyMarkers    bool      `json:"onlyMarkers,omitempty"`
-	HistoryGone    bool      `json:"historyGone,omitempty"`
-	ShortestLogEnd *int64    `json:"shortestLogEnd,omitempty"`
+	Share             bool      `json:"share,omitempty"`
+	Skip              *skipLine `json:"skip,omitempty"`
+	ReadAgainTo       int64     `json:"readAgainTo,omitempty"`
+	Stop              *stopLine `json:"stop,omitempty"`
+	ResetTo           *int64    `json:"resetTo,omitempty"`
+	OnlyMarkers       bool      `json:"onlyMarkers,omitempty"`
+	AtOpenTransaction bool      `json:"atOpenTransaction,omitempty"`
+	HistoryGone       bool      `json:"historyGone,omitempty"`
+	ShortestLogEnd    *int64    `json:"shortestLogEnd,omitempty"`
 }
 
 // Groups writes where the answer was read, what could not be decoded, and each group with
@@ -233,6 +234,7 @@ func positionOf(v *incident.GroupView, p *incident.GroupPosition) groupOffsetLin
 		l.From, l.To = &m.From, new(p.Reach())
 	}
 	l.ReadAgainTo, l.OnlyMarkers, l.HistoryGone = m.AgainTo, m.OnlyMarkers, m.HistoryGone
+	l.AtOpenTransaction = m.AtOpenTransaction
 	if m.BeyondShortest {
 		l.ShortestLogEnd = &m.ShortestEnd
 	}

@@ -8,7 +8,7 @@ var clientsGroups = []group{
 		{"below-log-start", "The position is below the log start offset, so auto.offset.reset applies."},
 		{"replaced", "The records before the position were truncated and replaced by new ones, which the group may skip."},
 		{"lost-epoch", "The position was committed in a leader epoch that the log no longer has. No client notices this."},
-		{"commit-lost", "All of the group's offset commits for the partition were lost. The position shown comes from another copy."},
+		{"commit-lost", "All of the group's offset commits for the partition were lost. The position shown comes from another copy, or from a partition of __consumer_offsets that no longer owns the group."},
 		{"other-topic", "The position belongs to an earlier topic of the same name."},
 		{"unknown", "The inputs do not show whether the position still fits the log."},
 	}},
@@ -40,6 +40,8 @@ var clientsGroups = []group{
 	{"what blocks a group", "topics.StopCause", []entry{
 		{"damaged-batch", "A batch cannot be read, so the consumer fails there until the group's offset is reset past the batch."},
 		{"hanging-transaction", "A transaction hangs, so a read_committed consumer waits at its first record."},
+		{"coordinator-load", "The group's partition of __consumer_offsets has a batch or record that its coordinator may fail to load."},
+		{"pending-commit", "A later commit of the group is in a transaction that hangs in __consumer_offsets, so the coordinator gives out no position."},
 	}},
 	{"type of group", "internaltopic.GroupKind groupreset.Kind", []entry{
 		{"classic", "A consumer group that uses the classic rebalance protocol."},

@@ -19,7 +19,8 @@ func (t *Source) GroupsAsOf(ctx context.Context, asOf AsOf) *Groups {
 	r := internalReader{Source: t, topic: internaltopic.ConsumerOffsets, begin: b.begin, done: b.done, duringPass: true}
 	b.g.InternalTopic = r.read(ctx)
 	g := b.g
-	g.store.settleAll()
+	g.findOwners()
+	g.store.settleAll(g.misplaced)
 	names := g.topicNames(t.Inputs)
 	g.nameAssignedTopics(names)
 	g.readShares(ctx, t, names)

@@ -255,7 +255,7 @@ func (s *commitStore) drop(parts []rowList, t thinning) rowList {
 }
 
 // settleAll finds the positions when all is read, and lets go of what is not needed then.
-func (s *commitStore) settleAll() {
+func (s *commitStore) settleAll(misplaced func(*commitRow) bool) {
 	s.keyIndex, s.names.index, s.metaOf, s.idOf, s.fileOf = hashIndex{}, hashIndex{}, nil, nil, nil
 	at := make([]int32, len(s.keys)) // index into positions + 1
 	place := func(r *commitRow) {
@@ -263,6 +263,10 @@ func (s *commitStore) settleAll() {
 		case i == 0:
 			s.positions = append(s.positions, r)
 			at[r.key] = int32(len(s.positions))
+		case misplaced(r) != misplaced(s.positions[i-1]):
+			if !misplaced(r) {
+				s.positions[i-1] = r
+			}
 		case cmp.Or(cmp.Compare(r.atMs, s.positions[i-1].atMs), cmp.Compare(s.files[r.file].partition, s.files[s.positions[i-1].file].partition)) > 0:
 			// The group is in two partitions of __consumer_offsets: their number was changed.
 			s.positions[i-1] = r

@@ -94,7 +94,7 @@ func TestThinKeepsPositions(t *testing.T) {
 			t.Fatalf("row %d", i)
 		}
 	}
-	s.settleAll()
+	s.settleAll(func(*commitRow) bool { return false })
 	if len(s.positions) != 1 || s.positions[0].offset != rowChunk+1 {
 		t.Errorf("%d positions", len(s.positions))
 	}

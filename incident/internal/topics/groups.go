@@ -119,6 +119,8 @@ type Groups struct {
 	shares     map[nameAndNumber][]Commit // oldest first
 	others     map[nameAndNumber][]Commit // see otherPositions
 	othersOnce sync.Once
+	totals     map[*model.Cluster]int32 // see findOwners; 0 if unknown
+	unloadable map[coordinatorShard]Stop
 }
 
 // Cache holds what is read of internal topics, once for each Incident.

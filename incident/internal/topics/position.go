@@ -57,7 +57,7 @@ type Meeting struct {
 	// no leader and all copies that may lead agree on Kind, or "extended": see extendedLog.
 	Broker model.BrokerRef
 	Basis  string
-	Why    string // Unknown: why
+	Why    string // Unknown: why. CommitLost: why, if the commit is only in the wrong partition.
 	// LostFrom and LostTo: an earlier commit shows that the group had read these offsets before they
 	// were lost, and it has resumed since. Both are 0 otherwise.
 	LostFrom, LostTo int64
@@ -73,6 +73,8 @@ type Meeting struct {
 	AgainTo int64
 	// Stop is the first obstacle that the group runs into.
 	Stop Stop
+	// AtOpenTransaction: the position is the last stable offset, so a read_committed consumer waits there.
+	AtOpenTransaction bool
 	// OnlyMarkers: the lag consists of transaction markers, so nothing is unread.
 	OnlyMarkers bool
 	// HistoryGone: the partition lost records, and the group's commits from that time have been cleaned up.

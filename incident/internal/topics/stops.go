@@ -16,6 +16,11 @@ const (
 	StopDamage StopCause = "damaged-batch"
 	// StopTransaction: a transaction hangs, so a read_committed consumer waits at its first record.
 	StopTransaction StopCause = "hanging-transaction"
+	// StopCoordinator: the group's partition of __consumer_offsets may fail to load. The offsets are of that partition.
+	StopCoordinator StopCause = "coordinator-load"
+	// StopPendingCommit: a later commit is in a transaction that hangs in that partition, so the coordinator gives
+	// out no position. The offsets are of that partition too.
+	StopPendingCommit StopCause = "pending-commit"
 )
 
 // Stop is an obstacle at or after a group's position. The zero value is none.
@@ -93,6 +98,10 @@ func (o *obstacles) add(m *Meeting, c *Commit) {
 	// The commit does not name the isolation level, so only a group that waits there is known to be stopped.
 	if o.hanging.Cause != "" && o.onlyMarkers(c.Offset, o.hanging.From) {
 		m.Stop = o.hanging
+	}
+	// Nothing proves that this transaction hangs. In a copy of a running broker, it is probably just in progress.
+	if stable := o.leader.Log.FirstUnstableOffset(); m.Stop.Cause == "" && stable < m.LogEnd && !o.leader.Hot() {
+		m.AtOpenTransaction = o.onlyMarkers(c.Offset, stable)
 	}
 	m.OnlyMarkers = m.Stop.Cause == "" && o.onlyMarkers(c.Offset, m.LogEnd)
 }

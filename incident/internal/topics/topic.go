@@ -71,7 +71,10 @@ type InternalCopy struct {
 	// batch, records that cannot be decoded. SkippedAt names the first: file and position.
 	Skipped   int64
 	SkippedAt string
-	Err       error // a failed read; then nothing is concluded from the copy
+	// Undecodable is the offset of the first record that a coordinator fails on, or nil. It skips records of
+	// unknown types and versions.
+	Undecodable *int64
+	Err         error // a failed read; then nothing is concluded from the copy
 }
 
 // RecordRef is the place of a record in an internal topic.
@@ -197,6 +200,7 @@ func (r *internalReader) partition(ctx context.Context, g *reader.PartitionDirs)
 		}
 		if c == from && early != nil {
 			ic.Skipped, ic.SkippedAt, ic.CompleteSinceMs = early.ic.Skipped, early.ic.SkippedAt, early.ic.CompleteSinceMs
+			ic.Undecodable = early.ic.Undecodable
 			*early.ic, ic = *ic, early.ic
 		}
 		p.Copies = append(p.Copies, ic)
@@ -278,6 +282,9 @@ func (p *InternalPartition) choose(judged *model.Partition) *model.Copy {
 
 // note counts a record that is not decoded.
 func (s *internalScan) note(rec *internalRecord) {
+	if s.ic.Undecodable == nil && !errors.Is(rec.Err, internaltopic.ErrUnknownType) && !errors.Is(rec.Err, internaltopic.ErrVersion) {
+		s.ic.Undecodable = new(rec.offset)
+	}
 	// Positions differ from record to record; the kind of reason does not.
 	reason := rec.Err.Error()
 	for _, known := range []error{internaltopic.ErrNoKey, internaltopic.ErrNoValue} {

@@ -73,6 +73,7 @@ type viewList struct {
 	meetings  []Meeting
 	meetingOf map[Meeting]uint32
 	byLog     map[nameAndNumber][]uint32 // made when first asked for
+	unstable  map[uint32]Stop            // by key; see findUnstable
 }
 
 // placedRow is a row with the number of what it meets.
@@ -193,7 +194,7 @@ type GroupViews []*GroupView
 // partitions, groups without a position left are not among them.
 func (g *Groups) Views(f GroupFilter) GroupViews {
 	s := g.store
-	l := &viewList{groups: g, store: s, others: map[nameAndNumber][]*GroupPosition{}, meetingOf: map[Meeting]uint32{}}
+	l := &viewList{groups: g, store: s, others: map[nameAndNumber][]*GroupPosition{}, meetingOf: map[Meeting]uint32{}, unstable: map[uint32]Stop{}}
 	intern((&Commit{}).Meet(nil), l.meetingOf, &l.meetings)
 	wanted := func(group string, partition int32) bool {
 		return (f.Group == nil || f.Group(group)) && (f.OffsetsPartition < 0 || partition == f.OffsetsPartition)
@@ -207,6 +208,7 @@ func (g *Groups) Views(f GroupFilter) GroupViews {
 		return GroupView{Cluster: s.clusters[k.cluster], Group: s.names.text(k.group), Partition: s.files[r.file].partition, list: l}
 	}
 	groups := l.place(s, wants)
+	l.meetCoordinators()
 	views := make([]GroupView, 0, groups)
 	out := make(GroupViews, 0, groups)
 	positions := uint32(len(l.placed))
@@ -377,6 +379,9 @@ func (vs GroupViews) Meet(p *model.Partition) {
 		return
 	}
 	l, log := vs[0].list, nameAndNumber{p.Topic, p.Number}
+	if p.Topic == internaltopic.ConsumerOffsets.String() {
+		l.findUnstable(p)
+	}
 	readers, obstacles := l.groups.ReadersOf(p, nil, p.AllLosses()), obstaclesIn(p)
 	meet := func(c *Commit) Meeting {
 		m := readers.Meet(c)
@@ -391,7 +396,7 @@ func (vs GroupViews) Meet(p *model.Partition) {
 		}
 		if c := l.store.commit(x.row); !x.met || c.BelongsTo(p) {
 			c.Pending = c.Pending || x.pending
-			l.meet(x, meet(&c))
+			l.meet(x, l.withCoordinator(x, meet(&c)))
 			x.met = true
 		}
 	}

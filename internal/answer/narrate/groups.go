@@ -148,10 +148,18 @@ func (t *GroupResult) positions() int {
 	return n
 }
 
+func (t *GroupResult) waiting() int {
+	_, n := t.Where(func(m *incident.Meeting) bool { return m.AtOpenTransaction })
+	return n
+}
+
 // remarks counts the positions that are unusual without being an error.
 func (t *GroupResult) remarks() (s string) {
 	if n := t.finds(incident.MeetingUnknown); n > 0 {
 		s += "; " + words.Comma(n) + " could not be checked"
+	}
+	if n := t.waiting(); n > 0 {
+		s += "; " + words.Count(n, "is", "are") + " at an open transaction, where a read_committed consumer waits"
 	}
 	if n := t.finds(incident.BelowStart); n > 0 {
 		s += "; " + words.Count(n, "is", "are") + " below the log start"
@@ -182,7 +190,7 @@ func (t *GroupResult) allClear() GroupHeadline {
 		return GroupHeadline{"POSITIONS", what + "; they could not be checked"}
 	case t.Unread:
 		return GroupHeadline{"OK?", what + fits + ", but not everything could be read" + t.remarks()}
-	case unknown > 0:
+	case unknown+t.waiting() > 0:
 		return GroupHeadline{"OK?", what + fits + t.remarks()}
 	case ahead > 0:
 		return GroupHeadline{"OK", what + ": no group is stranded; " + words.Count(ahead, "is", "are") + " ahead of the copied logs, as expected in a copy of running brokers" + t.remarks()}

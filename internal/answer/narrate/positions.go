@@ -27,7 +27,7 @@ func PositionNotes(p *incident.GroupPosition, allAbsent bool) []string {
 	case incident.LostEpoch:
 		notes = append(notes, "in a lost epoch")
 	case incident.CommitLost:
-		notes = append(notes, "this commit was lost")
+		notes = append(notes, words.If(m.Why == "", "this commit was lost", "the coordinator does not find it"))
 	case incident.OtherTopic:
 		notes = append(notes, "of a topic that was deleted")
 	}
@@ -61,6 +61,13 @@ func positionEffects(p *incident.GroupPosition) (notes []string) {
 		notes = append(notes, "stops at damaged "+words.Offsets(m.Stop.From, m.Stop.To))
 	case incident.StopTransaction:
 		notes = append(notes, fmt.Sprintf("waits at the hanging transaction at %d", m.Stop.From))
+	case incident.StopCoordinator:
+		notes = append(notes, "its coordinator may not load")
+	case incident.StopPendingCommit:
+		notes = append(notes, "a later commit hangs")
+	}
+	if m.AtOpenTransaction {
+		notes = append(notes, "at an open transaction")
 	}
 	if m.BeyondShortest {
 		notes = append(notes, fmt.Sprintf("the shortest replica ends at %d", m.ShortestEnd))
@@ -78,11 +85,22 @@ var skipVerbs = map[incident.Skip]string{
 // ExplainPosition explains the notes on a group's committed offset, in sentences that are not escaped.
 func ExplainPosition(v *incident.GroupView, p *incident.GroupPosition) (out []string) {
 	m := &p.Meeting
-	if p.Deleted || m.Absent {
+	switch {
+	case p.Deleted:
 		return nil
+	case m.Stop.Cause == incident.StopCoordinator:
+		out = append(out, fmt.Sprintf("The group's partition of __consumer_offsets cannot be read at %s. If the coordinator fails there, none of its groups can join or commit. Repair that partition first.",
+			words.Offsets(m.Stop.From, m.Stop.To)))
+	case m.Stop.Cause == incident.StopPendingCommit:
+		out = append(out, "A later commit is in a transaction that hangs in __consumer_offsets, so a consumer waits for its position. kafsck txns shows how to end the transaction.")
+	case m.AtOpenTransaction:
+		out = append(out, "A read_committed consumer gets nothing more until the transaction ends. kafsck txns shows what is known of it.")
+	}
+	if m.Absent {
+		return out
 	}
 	if m.Kind == incident.MeetingUnknown {
-		return []string{"Not checked: " + m.Why + "."}
+		return append(out, "Not checked: "+m.Why+".")
 	}
 	if s := strings.TrimSpace(positionCause(p) + " " + skipOutcome(p)); s != "" {
 		out = append(out, s)
@@ -116,6 +134,8 @@ func positionCause(p *incident.GroupPosition) string {
 		log += " (the longest one; the next leader is not known yet)"
 	}
 	switch {
+	case m.Kind == incident.CommitLost && m.Why != "":
+		return words.Capital(m.Why) + ". So auto.offset.reset decides where the group starts, unless you commit the position again."
 	case m.Kind == incident.CommitLost:
 		return "The group's committed offset is gone, so auto.offset.reset decides where it starts. With latest, it skips all unread records."
 	case m.Kind == incident.LostEpoch:
