@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"kafsck/broker"
 	"kafsck/cli/internal/input"
 	"kafsck/finding"
 	"kafsck/incident"
@@ -123,6 +124,7 @@ type judgeOptions struct {
 	unfilteredLogs   bool // --topic and --partition do not select the lines of server logs
 	all              bool
 	failOn           severityFlag
+	release          versionFlag
 }
 
 func (o *judgeOptions) addFlags(f *pflag.FlagSet) {
@@ -164,10 +166,15 @@ func (o *judgeOptions) addFailOnFlag(f *pflag.FlagSet) {
 	f.Var(&o.failOn, "fail-on", "lowest severity that gives exit code 1: note, warning, damage or loss")
 }
 
+func (o *judgeOptions) addReleaseFlag(f *pflag.FlagSet) {
+	f.Var(&o.release, "kafka", "the `RELEASE` of Kafka that will start, such as 4.4 before an upgrade (default: what the inputs show)")
+	f.Lookup("kafka").DefValue = ""
+}
+
 // options reads the files that the flags name. A file that the user named and
 // that cannot be used is bad usage: the answer would not be the one asked for.
 func (o *judgeOptions) options(cmd *cobra.Command) (incident.Options, error) {
-	opt := incident.Options{Leaders: o.leaders, All: o.all, Stopped: o.stopped, Dead: o.dead}
+	opt := incident.Options{Leaders: o.leaders, All: o.all, Stopped: o.stopped, Dead: o.dead, Release: broker.Version(o.release)}
 	if cmd.Flags().Changed("min-isr") {
 		if o.minISR < 1 {
 			return opt, exit.Usagef("--min-isr %d: want a number above 0", o.minISR)

@@ -10,6 +10,7 @@ import (
 	"kafsck/broker"
 	"kafsck/cli/internal/console"
 	"kafsck/cli/internal/input"
+	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
@@ -92,6 +93,9 @@ func runPredictStart(ctx context.Context, a *console.App, cmd *cobra.Command, ar
 	c, opt, err := loadInputs(a, cmd, args, &o.input, &o.judge)
 	if err != nil {
 		return err
+	}
+	if onlyZooKeeper(c) { // the verdict says whether its servers start
+		return triageCase(ctx, a, cmd, c, args, &triageOptions{o.input, judgeOptions{failOn: severityFlag(finding.Warning)}}, opt)
 	}
 	s, err := openCase(a, cmd, c, args, &o.input, opt)
 	if err != nil {

@@ -85,6 +85,7 @@ on one screen.` + pathHelp + exitHelp(
 	o.judge.addGradeFlags(cmd.Flags())
 	o.judge.addAllFlag(cmd.Flags())
 	o.judge.addFailOnFlag(cmd.Flags())
+	o.judge.addReleaseFlag(cmd.Flags())
 	addMaxTimeoutFlag(cmd, &o.judge)
 	addFullFlag(cmd)
 	addShardFlag(cmd)

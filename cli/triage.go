@@ -77,3 +77,6 @@ func triageOutput(s *session, q shard.Question) verbOutput {
 		},
 	}
 }
+
+// onlyZooKeeper reports whether the inputs are ZooKeeper's files without any broker.
+func onlyZooKeeper(c *logdir.Case) bool { return len(c.Brokers) == 0 && len(c.ZooKeeper) > 0 }

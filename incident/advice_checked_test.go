@@ -32,8 +32,7 @@ func TestStoredSettingsAreValidatedAsTheReleaseDoes(t *testing.T) {
 		tree := frozenBroker(t)
 		tree["broker-1/safe-0/00000000000000000000.log"] = &fstest.MapFile{}
 		writing(busyZooKeeper+"log.c6", logtest.ZooKeeperLog(0xc6, frozenMs, "/config/topics/orders", `{"version":1,"config":{"flush.messages":"`+c.value+`"}}`))(tree)
-		inc := openWith(t, tree, incident.Options{Files: true})
-		inc.AssumeRelease(c.release)
+		inc := openWith(t, tree, incident.Options{Files: true, Release: c.release})
 		starts, err := inc.Start(t.Context(), incident.StartOptions{})
 		if err != nil {
 			t.Fatal(err)

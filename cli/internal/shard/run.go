@@ -67,6 +67,7 @@ type cluster struct {
 	Features    map[string][]kraft.FeatureChange
 	Brokers     []clusterBroker
 	Relabelled  map[int32]int32
+	Release     broker.Version // named by the user, or zero
 	ZooKeeper   *zooKeeper
 	Dead        []int32
 }
@@ -84,7 +85,7 @@ type clusterBroker struct {
 }
 
 func saveCluster(cl *incident.Cluster) cluster {
-	saved := cluster{ID: cl.ID, Relabelled: cl.Relabelled, Dead: cl.Dead}
+	saved := cluster{ID: cl.ID, Release: cl.NamedRelease, Relabelled: cl.Relabelled, Dead: cl.Dead}
 	if cl.State != nil {
 		saved.HasMetadata, saved.Source, saved.Features = cl.Metadata != nil, &incident.StateSource{Numbering: cl.Numbering()}, cl.State.Features
 	}
@@ -105,7 +106,7 @@ func saveCluster(cl *incident.Cluster) cluster {
 }
 
 func (c *cluster) restore() *incident.Cluster {
-	cl := &incident.Cluster{ID: c.ID, Relabelled: c.Relabelled, Dead: c.Dead, BrokerRefs: map[*logdir.Broker]incident.BrokerRef{}}
+	cl := &incident.Cluster{ID: c.ID, NamedRelease: c.Release, Relabelled: c.Relabelled, Dead: c.Dead, BrokerRefs: map[*logdir.Broker]incident.BrokerRef{}}
 	if c.HasMetadata {
 		cl.Metadata = &kraft.Log{Features: c.Features}
 	}

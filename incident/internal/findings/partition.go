@@ -53,6 +53,7 @@ func CheckCopies(ctx context.Context, inc *model.Inputs, p *model.Partition) {
 		p.Findings = append(p.Findings, own...)
 	}
 	markSalvageGaps(inc, p)
+	blameOlderZooKeeper(p)
 }
 
 // epochDifferences compares leader-epoch-checkpoint with the batches of each copy. Without batches only

@@ -2,6 +2,7 @@ package findings
 
 import (
 	"fmt"
+	"slices"
 
 	"kafsck/finding"
 	"kafsck/incident/internal/agreement"
@@ -34,7 +35,25 @@ func checkAgainstZooKeeper(p *model.Partition) bool {
 	p.Findings[len(p.Findings)-1].Unrepairable = true
 	addEvidence(p, model.Evidencef("%s", p.Cluster.State.Source.Cite(zxid)))
 	addEvidence(p, evidence...)
+	if kind == model.ZooKeeperOlder {
+		p.Findings[len(p.Findings)-1].Summary += ". If it was restored from a backup, the expiry of the old sessions also looks like a crash of the brokers"
+	}
 	return true
+}
+
+// blameOlderZooKeeper corrects the findings about epoch files that a broker has itself shortened, when it led or
+// followed with ZooKeeper's lower epoch.
+func blameOlderZooKeeper(p *model.Partition) {
+	last := p.Metadata.Last()
+	if !slices.ContainsFunc(p.Findings, func(f finding.Finding) bool { return f.Code == finding.ZooKeeperOlder }) {
+		return
+	}
+	for i := range p.Findings {
+		if f := &p.Findings[i]; last != nil && f.Code == finding.EpochRangeMissing && f.At.Epoch > last.LeaderEpoch {
+			f.Evidence = []finding.Evidence{model.Evidencef("the broker dropped the entry of epoch %d when ZooKeeper gave it the lower epoch %d", f.At.Epoch, last.LeaderEpoch)}
+			f.Next, f.Unrepairable = "Correct the leader epoch in ZooKeeper first, or the broker drops the entry again.", true
+		}
+	}
 }
 
 // describeDisagreement also returns the zxid of the transaction that shows ZooKeeper's side.

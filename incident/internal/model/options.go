@@ -21,6 +21,8 @@ import (
 type Options struct {
 	// Leaders maps a partition name, such as "t-0", to the id of its leader. It overrides the cluster state.
 	Leaders map[string]int32
+	// Release is the Kafka release that the user named for the findings and commands of a run, or zero.
+	Release broker.Version
 	// MinISR is the min.insync.replicas in the brokers' static configuration, or 0 if unknown. MinISRSource names
 	// the flag or file that gave it.
 	MinISR       int

@@ -17,7 +17,7 @@ var stateSources = []func(*model.Inputs, *model.Cluster) *clusterstate.State{
 // readState sets the state of a cluster from the last source that has one. A later source can see
 // what the earlier ones found, and so decide which store was in charge during a migration.
 func readState(inc *model.Inputs, cl *model.Cluster) {
-	cl.Properties = model.StaticProperties(inc.Options)
+	cl.Properties, cl.NamedRelease = model.StaticProperties(inc.Options), inc.Options.Release
 	for _, read := range stateSources {
 		if state := read(inc, cl); state != nil {
 			cl.State = state

@@ -24,6 +24,7 @@ type BrokerStart struct {
 	MetadataLoss   string         `json:"metadataLoss,omitempty"`
 	Advice         string         `json:"advice,omitempty"`
 	OldestKafka    string         `json:"oldestKafka,omitempty"`
+	NotChecked     []string       `json:"notChecked"`
 	Settings       *settingsPart  `json:"settings,omitempty"`
 	Dirs           []startDirPart `json:"dirs"`
 }
@@ -142,7 +143,7 @@ func FollowerLostOf(list []incident.GoneRecords) []FollowerLost {
 // BrokerStartOf returns the outcome of the next start of a broker.
 func BrokerStartOf(s *incident.BrokerStart) BrokerStart {
 	l := BrokerStart{Type: "predicted-broker-start", Broker: BrokerOf(s.Broker), Kafka: s.Version.String(), KafkaDoubts: append([]string{}, s.Cluster.Contradicts(s.Version)...), Outcome: string(s.Outcome), Why: Text(s.Why), File: Text(s.Where), Order: Text(s.Order),
-		BeforeLogs: s.BeforeLogs, Stops: s.Stops(), MetadataAbsent: s.MetadataAbsent, AskedStrays: s.Asked, MetadataLoss: s.MetadataLoss, Advice: s.Advice, Dirs: []startDirPart{}}
+		BeforeLogs: s.BeforeLogs, Stops: s.Stops(), MetadataAbsent: s.MetadataAbsent, AskedStrays: s.Asked, MetadataLoss: s.MetadataLoss, Advice: s.Advice, NotChecked: verdict.NotChecked, Dirs: []startDirPart{}}
 	if s.OldestRelease != (broker.Version{}) {
 		l.OldestKafka = s.OldestRelease.String()
 	}
@@ -154,7 +155,7 @@ func BrokerStartOf(s *incident.BrokerStart) BrokerStart {
 	case s.Doubt != "":
 		l.Outcome, l.Why, l.File = "unknown", Text(s.Doubt), Text(s.DoubtFile)
 	case s.Blocked:
-		l.Outcome, l.Why = "unknown", Text(verdict.StartBlocked.Meaning())
+		l.Outcome, l.Why = "unknown", Text(verdict.BlockedReason(s))
 	case len(s.Errors) > 0:
 		l.Outcome = "unknown" // something that decides about it could not be read
 	}

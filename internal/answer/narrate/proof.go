@@ -58,6 +58,8 @@ func LossProof(l *incident.Loss, brief bool) (out Lines) {
 		out.Add("acknowledged", "yes, to an acks=all producer")
 	case commitment.AckedLeader:
 		out.Add("acknowledged", "yes, but only to an acks=1 producer")
+	case commitment.AckedUnstated:
+		out.Add("acknowledged", `yes, but the file does not give the producer's acks; if that was all, add "acks":"all" to its lines`)
 	case commitment.AckedNo:
 		out.Add("acknowledged", "no")
 	}

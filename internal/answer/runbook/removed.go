@@ -18,7 +18,7 @@ const (
 	// namedTopics is the largest number of topics that a command names.
 	namedTopics = 3
 	// deleteDelayMs gives the operator time to copy the files of a deleted topic.
-	deleteDelayMs = 24 * 60 * 60 * 1000
+	deleteDelayMs = 60 * 60 * 1000
 )
 
 // recoverDeleted brings back deleted topics. A deletion is usually deliberate, so these steps are left out during
@@ -53,7 +53,8 @@ func (r *runbook) recoverStrays() {
 
 // delayDeletes keeps the brokers from removing -delete directories.
 func delayDeletes(command []string, text string) steps.Step {
-	return steps.Step{Kind: steps.Setting, Brokers: []int32{}, Title: "keep the files", Text: text, Command: visible.Command(command...)}
+	return steps.Step{Kind: steps.Setting, Brokers: []int32{}, Title: "keep the files",
+		Text: text + " For an hour, no topic then frees any disk space, and only a restart ends that early.", Command: visible.Command(command...)}
 }
 
 // saveRemoved exports the records of some topics, and offers to adopt them instead.

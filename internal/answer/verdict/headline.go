@@ -46,12 +46,19 @@ func (s *Seen) add(p *incident.Partition) {
 }
 
 // History counts what cluster metadata show without any partition's log.
-type History struct{ UncleanElections, Leaderless int }
+type History struct {
+	UncleanElections, Leaderless int
+	// ZooKeeperOnly is set if the inputs are ZooKeeper's files without any broker. Nothing is counted then.
+	ZooKeeperOnly bool
+}
 
 // HistoryOf returns the History of inputs that hold cluster metadata and no partition. Otherwise it returns nil.
 func HistoryOf(inc *incident.Incident) (sum *History) {
 	for range inc.Case.AllPartitions() {
 		return nil
+	}
+	if len(inc.Case.Brokers) == 0 && len(inc.Case.ZooKeeper) > 0 {
+		return &History{ZooKeeperOnly: true}
 	}
 	for _, h := range inc.Histories(incident.HistoryOptions{}) {
 		if sum == nil && h.State != nil {
@@ -233,6 +240,8 @@ func (c *Case) allClear() string {
 	s, intact := &c.Seen, words.If(c.LossOnly, "no sign of a loss", "nothing is damaged")
 	text := c.Known.NothingLost() + words.If(len(s.Absent) > 0, " as far as these inputs show", "") + words.If(c.LossOnly, "", ", nothing is damaged")
 	switch alone := s.Partitions - s.Removed - s.Compared; {
+	case c.History != nil && c.History.ZooKeeperOnly:
+		return "ZooKeeper's data only: its files are intact, and it starts. No broker was checked"
 	case c.History != nil:
 		return "cluster metadata only: " + words.Count(c.History.UncleanElections, "unclean election", "unclean elections") + ", " +
 			words.Count(c.History.Leaderless, "partition", "partitions") + " without a leader. No records were checked"

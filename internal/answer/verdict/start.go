@@ -62,7 +62,7 @@ var startWords = map[StartEffects][2]string{
 	0:                  {"OK", "the start loses no record"},
 	StartFails:         {"FAILS", "the start fails, or a log directory goes offline"},
 	StartMayFail:       {"MAY FAIL", "the node may stop, hang or come up with wrong metadata. Repair it before you start it"},
-	StartBlocked:       {"BLOCKED", "the start needs a majority of the controllers, and too few of them can start"},
+	StartBlocked:       {"BLOCKED", "the start needs a majority of the controllers, or of ZooKeeper's servers, and too few of them can start"},
 	StartStale:         {"WARNING", "the cluster metadata is incomplete or older than these logs, so the leaders are guesses. Add a controller's metadata directory, or the current version-2 directory if the cluster uses ZooKeeper"},
 	StartForgets:       {"DO NOT START", "the cluster would forget topics and rename their partition directories to -stray, or before Kafka 3.6.1 delete them. First save every __cluster_metadata-0: the copies on the brokers may be the last ones"},
 	StartTruncates:     {"KEEP STOPPED", "starting truncates records that the leader lacks"},
@@ -94,6 +94,17 @@ func (e StartEffects) when(applies bool) StartEffects {
 		return e
 	}
 	return 0
+}
+
+// NotChecked names what can stop a node, but is not part of any prediction.
+var NotChecked = []string{"listeners", "security", "other lines of server.properties", "plugins", "memory", "the network"}
+
+// BlockedReason says why a node whose start is blocked cannot join its cluster.
+func BlockedReason(b *incident.BrokerStart) string {
+	if len(b.BlockedBy) == 0 {
+		return StartBlocked.Meaning()
+	}
+	return b.BlockedBy[0].At.File + ": " + b.BlockedBy[0].Summary
 }
 
 // NodeEffects judges the part of a start that belongs to no partition.

@@ -69,7 +69,7 @@ func (t *Triage) sheet(room, bits int) *sheet {
 // finish completes the verdict after the last partition, and sorts the items worst first.
 func (t *Triage) finish() {
 	v := &t.verdict
-	v.Empty = v.Empty || t.Scope.Partitions == 0 && t.Scope.MetadataLogs == 0 && len(t.items) == 0
+	v.Empty = v.Empty || t.Scope.Partitions == 0 && t.Scope.MetadataLogs == 0 && t.Scope.History == nil && len(t.items) == 0
 	v.History, v.Quick = t.Scope.History, t.Scope.Quick
 	slices.SortStableFunc(t.items, func(a, b item) int {
 		return cmp.Or(cmp.Compare(b.class, a.class), verdict.Compare(b.totals, a.totals))

@@ -131,9 +131,16 @@ func truncatedPhrase(r *repair.Rebuilt) string {
 // settingRows says where the settings come from, and lists those that kafsck chose, once for all topics that share them.
 func (t *RepairPlan) settingRows() (out []string) {
 	r := t.Plan.Rebuilt
-	var order, expiring []string
+	var order, expiring, adjusted []string
 	topics, older := map[string][]string{}, 0
 	for _, topic := range r.Topics {
+		for _, old := range topic.Adjusted {
+			now := "is left out"
+			if i := slices.IndexFunc(topic.Settings, func(s repair.Setting) bool { return s.Name == old.Name }); i >= 0 {
+				now = "is raised to " + topic.Settings[i].Value
+			}
+			adjusted = append(adjusted, fmt.Sprintf("%s=%s of %s %s, because Kafka %s or a later release refuses it", old.Name, old.Value, topic.Name, now, t.Plan.Kafka))
+		}
 		if !topic.Chosen {
 			if older++; topic.Expiry != nil {
 				expiring = append(expiring, expiryProse(topic.Name, topic.Expiry))
@@ -150,6 +157,7 @@ func (t *RepairPlan) settingRows() (out []string) {
 		out = page.LabelRow(2, "settings", visible.Escape(fmt.Sprintf("of %s and %s from %s, as of %s. Unclean elections are off where replicas differ",
 			words.Count(older, "topic", "topics"), words.Count(len(r.ACLs), "ACL", "ACLs"), r.Older.Source, words.Time(r.Older.TimeMs))))
 	}
+	out = append(out, t.rows("ADJUSTED", adjusted)...)
 	if len(expiring) > 0 {
 		out = append(out, t.rows("RETENTION", expiring)...)
 		out = append(out, page.LabelRow(2, "", "If that setting was changed later, correct it under \"rebuilt\" in the plan before you apply it")...)

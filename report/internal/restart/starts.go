@@ -205,6 +205,7 @@ func (t *Starts) dir(out *narrate.Blocks, b *incident.BrokerStart, d *broker.Sta
 
 // limits says what cannot be predicted from these inputs.
 func (t *Starts) limits() (out narrate.Blocks) {
+	out.Text(0, "Not checked: %s.", words.List(verdict.NotChecked))
 	if slices.ContainsFunc(t.Brokers, func(b *incident.BrokerStart) bool {
 		return !b.Asked && !b.MetadataAbsent && !b.ZooKeeper && !b.Version.Before(3, 7) && t.total(b).Dirs > 0
 	}) {

@@ -88,7 +88,11 @@ func (t *Starts) effect(out *narrate.Blocks, e verdict.StartEffects) {
 	if e == verdict.StartDeletesStrays {
 		where += ", " + words.Count(t.tally.StrayRecords, "record", "records")
 	}
-	out.Headline(e.Word(), "%s: %s", where, e.Meaning())
+	meaning := e.Meaning()
+	if i := slices.IndexFunc(t.Brokers, func(b *incident.BrokerStart) bool { return b.Blocked }); e == verdict.StartBlocked && i >= 0 {
+		meaning = verdict.BlockedReason(t.Brokers[i])
+	}
+	out.Headline(e.Word(), "%s: %s", where, meaning)
 	if e == verdict.StartFails || e == verdict.StartMayFail {
 		failing := slices.DeleteFunc(t.failing(), func(b *incident.BrokerStart) bool { return !slices.Contains(t.tally.Brokers[e], b.Broker) })
 		for _, b := range failing[:min(len(failing), page.FewPartitions)] {

@@ -103,11 +103,11 @@ func (t *Starts) who(b *incident.BrokerStart) string {
 func (t *Starts) verdict(b *incident.BrokerStart) (out narrate.Blocks, ok safeStart) {
 	sum, who := t.total(b), t.who(b)
 	say := out.Headline
+	if b.MetadataLoss != "" {
+		say(verdict.StartForgets.Word(), "%s", b.MetadataLoss+words.If(b.Cluster.UsesZooKeeper() && b.Advice != "", "", ": "+verdict.StartForgets.Meaning()))
+	}
 	for _, l := range narrate.StartFailure(b, who) {
 		say(l.Label, "%s", l.Text)
-	}
-	if b.MetadataLoss != "" {
-		say(verdict.StartForgets.Word(), "%s: %s", b.MetadataLoss, verdict.StartForgets.Meaning())
 	}
 	after := "starting " + who
 	if b.BeforeLogs {
