@@ -151,11 +151,13 @@ func checkRandomCuts(t *testing.T, cluster string, seed uint64, partitions ...st
 	if seed%2 == 0 {
 		plan, _ = planAndApply(t, []string{cluster}, "--in-place")
 	} else {
-		plan = extendFromBundles(t, cluster)[0]
+		var file string
+		plan, file = planOn(t, []string{collectWithTails(t, cluster)})
+		applyPatches(t, file, cluster)
 	}
 	after := plan.AfterCrash
 	t.Logf("transactions %+v, stale ids %+v", after.Transactions, after.StaleIDs)
-	if len(after.Unextended) > 0 || len(plan.Unconfirmed()) > 0 || len(plan.Left) > 0 {
+	if len(after.Unextended) > 0 || slices.ContainsFunc(plan.Actions, func(a repair.Action) bool { return a.Confirm }) || len(plan.Left) > 0 {
 		t.Errorf("unextended %+v, unconfirmed %+v, left %+v", after.Unextended, plan.Unconfirmed(), plan.Left)
 	}
 	for _, name := range partitions {

@@ -107,22 +107,22 @@ func TestExtendAfterPowerCut(t *testing.T) {
 	t.Parallel()
 	recording := fixture.Unpack(t, "recovery-power-loss")
 	power, result := filepath.Join(recording, "power"), filepath.Join(t.TempDir(), "repaired")
-	plan, text := planAndApply(t, []string{power}, "--out", result)
+	plan, _ := planAndApply(t, []string{power}, "--out", result)
 	if len(plan.Unconfirmed()) > 0 || len(plan.Left) > 0 || len(plan.AfterCrash.Unextended) > 0 {
 		t.Errorf("unconfirmed %v, left %v, unextended %v", plan.Unconfirmed(), plan.Left, plan.AfterCrash.Unextended)
 	}
 	if got := missingAcks(t, recording, result); got != 368 {
 		t.Errorf("%d acknowledged records are missing, want the 368 that no disk has", got)
 	}
-	if last := text[strings.LastIndex(strings.TrimSpace(text), "\n")+1:]; !strings.Contains(last, " kafsck --known ") {
-		t.Errorf("the last line is %q", last)
-	}
 	if again, _ := planAndApply(t, []string{result}, "--in-place"); len(again.Actions) > 0 {
 		t.Errorf("a second plan has %d actions", len(again.Actions))
 	}
 
 	before := snapshotOf(t, power)
-	planAndApply(t, []string{power}, "--in-place")
+	_, text := planAndApply(t, []string{power}, "--in-place")
+	if last := text[strings.LastIndex(strings.TrimSpace(text), "\n")+1:]; !strings.Contains(last, " kafsck --known ") {
+		t.Errorf("the last line is %q", last)
+	}
 	sameLogs(t, power, result)
 	runWith(t, succeeds, "repair", "undo", glob(t, power, "broker-1", "d0.kafsck-*")[0])
 	if after := snapshotOf(t, power); !maps.Equal(filesIn(after), filesIn(before)) {
@@ -154,8 +154,8 @@ func sameLogs(t *testing.T, got, want string) {
 	}
 }
 
-// extendFromBundles collects bundles, and runs the commands that the verdict prints for each broker.
-func extendFromBundles(t *testing.T, cluster string, collectFlags ...string) (plans []*repair.Plan) {
+// collectWithTails collects bundles, and runs the commands that the verdict prints for each broker.
+func collectWithTails(t *testing.T, cluster string, collectFlags ...string) string {
 	t.Helper()
 	bundles := filepath.Join(t.TempDir(), "bundles")
 	if err := os.Mkdir(bundles, 0o755); err != nil {
@@ -180,26 +180,20 @@ func extendFromBundles(t *testing.T, cluster string, collectFlags ...string) (pl
 		t.Error("every broker made a plan without the tails")
 	}
 	for _, args := range printed() {
-		if args[0] == "collect" {
-			runWith(t, succeeds, args...)
-		}
+		runWith(t, succeeds, args...)
 	}
-	for _, args := range printed() {
-		if args[0] == "repair" {
-			plan, _ := planAndApply(t, args[4:], "--in-place")
-			plans = append(plans, plan)
-		}
-	}
-	return plans
+	return bundles
 }
 
+// TestExtendFromBundles has each broker plan for itself, which needs no patch.
 func TestExtendFromBundles(t *testing.T) {
 	t.Parallel()
 	recording := fixture.Unpack(t, "recovery-power-loss")
 	power := filepath.Join(recording, "power")
 	// So little detail leaves most of each log as fingerprints, as it is for large ones.
-	if plans := extendFromBundles(t, power, "--detail", "1KiB"); len(plans) != 3 {
-		t.Fatalf("%d brokers made a plan", len(plans))
+	bundles := collectWithTails(t, power, "--detail", "1KiB")
+	for _, node := range glob(t, power, "broker-?") {
+		planAndApply(t, []string{node, bundles}, "--in-place")
 	}
 	if got := missingAcks(t, recording, power); got != 368 {
 		t.Errorf("%d acknowledged records are missing, want the 368 that no disk has", got)

@@ -6,11 +6,14 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 
 	"kafsck/cli/internal/console"
 	"kafsck/incident"
+	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/exit"
+	"kafsck/internal/base/steps"
 	"kafsck/logdir"
 	"kafsck/manifest"
 	"kafsck/repair"
@@ -79,6 +82,24 @@ func (p *planning) printPlan(ctx context.Context, t *report.RepairPlan) error {
 		j.RepairPlan(t.Plan)
 		j.Steps(t.Steps())
 	}, t.Print)
+}
+
+// printSteps writes why there is no plan yet, and what leads to one.
+func (p *planning) printSteps(ctx context.Context, why string, list steps.List) error {
+	p.s.progress.Finish()
+	return p.print(ctx, "repair plan", func(j *report.JSON) { j.Steps(list) }, func(w io.Writer) error {
+		_, err := fmt.Fprintf(w, "%s\n\n%s\n", why, strings.Join(list.Lines(true), "\n"))
+		return err
+	})
+}
+
+// askFor prints the collections that a plan needs. out and flags are those of this run.
+func (p *planning) askFor(ctx context.Context, need *repair.NeedDetail, out string, flags []string) error {
+	if p.s.app.Fail(exit.Refused); out != "" {
+		flags = append(flags, "--out", out)
+	}
+	again := p.s.paths.Again("repair", append([]string{"plan"}, flags...)...)
+	return p.printSteps(ctx, "NOT YET  the bundles lack batches that this repair needs", runbook.BeforePlan(need, again))
 }
 
 // planFailed gives a plan that could not be made its exit code.

@@ -11,7 +11,6 @@ import (
 
 	"kafsck/cli/internal/console"
 	"kafsck/cli/internal/repairrun"
-	"kafsck/internal/answer/runbook"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/visible"
 	"kafsck/repair"
@@ -126,7 +125,7 @@ func runRepairApply(ctx context.Context, a *console.App, cmd *cobra.Command, arg
 	if err != nil {
 		return err
 	}
-	return printApplied(ctx, a, done, time.Since(began))
+	return printApplied(ctx, a, done, time.Since(began), append(o.command(args), "--patches", "patches"))
 }
 
 // command returns the words that repeat a repair in place.
@@ -143,19 +142,19 @@ func (o *repairApplyOptions) command(args []string) []string {
 	return line
 }
 
-func printApplied(ctx context.Context, a *console.App, done *repair.Done, lasted time.Duration) error {
+func printApplied(ctx context.Context, a *console.App, done *repair.Done, lasted time.Duration, patches []string) error {
 	a.Committed(ctx)
+	t := &report.Applied{Done: done, Patches: patches}
 	switch {
 	case a.JSON:
 		j := a.JSONWriter("repair apply")
 		j.Applied(done)
-		j.Steps(runbook.AfterApply(done))
+		j.Steps(t.Steps())
 		j.Summary(&report.Scope{Bytes: done.Files.Bytes, Manifest: done.Plan.Manifest}, a.Bits, false)
 		return j.Err()
 	case a.Quiet:
 		return nil
 	}
-	t := &report.Applied{Done: done}
 	if lasted >= 10*time.Second {
 		t.Lasted = lasted.Round(time.Second).String()
 	}

@@ -5,11 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"kafsck/cli/internal/console"
+	"kafsck/internal/answer/runbook"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
@@ -37,12 +39,18 @@ func writePatches(ctx context.Context, a *console.App, plan *repair.Plan, opt ap
 	if a.Committed(ctx); len(written.NotDone) > 0 {
 		a.Fail(exit.Findings)
 	}
+	var patches []repair.Patch
+	for _, f := range written.Files {
+		patches = append(patches, f.Patch)
+	}
+	list := runbook.AfterPatches(&repair.Done{Plan: plan, NotDone: written.NotDone}, opt.Out, patches)
 	switch {
 	case a.JSON:
 		j := a.JSONWriter("repair apply")
 		for _, f := range written.Files {
 			j.Line(patchLine{"repair-patch", plan.ID, f.Path, f.Broker, append([]string{}, f.Dirs...), f.Actions, f.NewBytes})
 		}
+		j.Steps(list)
 		j.Summary(&report.Scope{Manifest: plan.Manifest}, a.Bits, false)
 		return j.Err()
 	case a.Quiet:
@@ -52,14 +60,8 @@ func writePatches(ctx context.Context, a *console.App, plan *repair.Plan, opt ap
 	for _, x := range written.NotDone {
 		fmt.Fprintf(a.Stdout, "  left out      %s: %s\n", visible.Escape(x.ID), visible.Escape(x.Why))
 	}
-	fmt.Fprintln(a.Stdout, "\nCopy each patch to its node, and run this there while the node is stopped:")
-	for _, f := range written.Files {
-		if len(f.Dirs) == 0 {
-			f.Dirs = []string{"LOGDIR..."}
-		}
-		fmt.Fprintf(a.Stdout, "  %s\n", visible.Command(append([]string{"kafsck", "repair", "apply", f.Path}, f.Dirs...)...))
-	}
-	return nil
+	_, err = fmt.Fprintf(a.Stdout, "\n%s\n", strings.Join(list.Lines(true), "\n"))
+	return err
 }
 
 // applyPatch is repair apply PATCH LOGDIR...
@@ -86,5 +88,5 @@ func applyPatch(ctx context.Context, a *console.App, cmd *cobra.Command, patch *
 	if !done.Complete() {
 		a.Fail(exit.Findings)
 	}
-	return printApplied(ctx, a, done, time.Since(began))
+	return printApplied(ctx, a, done, time.Since(began), nil)
 }

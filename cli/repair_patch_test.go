@@ -88,8 +88,8 @@ func planOn(t *testing.T, folders []string, args ...string) (plan *repair.Plan, 
 	t.Helper()
 	file = filepath.Join(t.TempDir(), "plan.json")
 	for round := 0; ; round++ {
-		code, _, errs := kafsck(slices.Concat([]string{"repair", "plan", "--out", file}, args, folders)...)
-		commands := regexp.MustCompile(`kafsck (collect .* --out) (\S+)`).FindAllStringSubmatch(errs, -1)
+		code, out, errs := kafsck(slices.Concat([]string{"repair", "plan", "--out", file}, args, folders)...)
+		commands := regexp.MustCompile(`kafsck (collect .* --out) (\S+)`).FindAllStringSubmatch(out, -1)
 		if strings.Contains(errs, "the plan, action") {
 			t.Fatal("the plan is invalid:", errs)
 		}
@@ -97,7 +97,7 @@ func planOn(t *testing.T, folders []string, args ...string) (plan *repair.Plan, 
 			break
 		}
 		if round == 2 {
-			t.Fatalf("the plan still asks for more: %s", errs)
+			t.Fatalf("the plan still asks for more: %s", out)
 		}
 		for _, m := range commands {
 			runWith(t, succeeds, append(strings.Fields(m[1]), filepath.Join(filepath.Dir(folders[0]), m[2]))...)
@@ -193,13 +193,7 @@ func TestPatchesOfDamagedCases(t *testing.T) {
 func TestPatchesAfterPowerCut(t *testing.T) {
 	t.Parallel()
 	power := filepath.Join(fixture.Unpack(t, "recovery-power-loss"), "power")
-	withTails := func(cluster string) string {
-		bundles := collectNodes(t, cluster, "--quick", "--detail", "1KiB")
-		for id, dirs := range nodesOf(t, cluster) {
-			runWith(t, succeeds, append([]string{"collect", "--tails", bundles, "--out", filepath.Join(bundles, id+".tails.kafsck")}, dirs...)...)
-		}
-		return bundles
-	}
+	withTails := func(cluster string) string { return collectWithTails(t, cluster, "--quick", "--detail", "1KiB") }
 	if !requirePatchesEqualInPlace(t, power, withTails) {
 		t.Error("the plan from bundles has other actions")
 	}

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -69,14 +70,14 @@ These actions must be confirmed too.
 their offsets, once the topic exists again and the brokers are stopped. Before that,
 it prints those steps. --rebuild-metadata writes new controllers' directories from
 the partitions on disk, if no usable metadata or ZooKeeper data is left. Both need
-the entire log directories of all brokers, and plan no other repair.
+the log directories or bundles of all brokers, and plan no other repair.
 
 --out saves the plan for review and editing. It records the size of every file in
 the directories to be repaired, and a hash of those that it uses. repair apply
 refuses if one has changed.
 
-A PATH is a log directory, a partition directory, or a folder of several (one per
-broker). Unpack archives first. Inputs are opened read-only.` + exitHelp(
+A PATH is a log directory, a partition directory, a bundle, or a folder of several
+(one per broker). Unpack archives first. Inputs are opened read-only.` + exitHelp(
 			"0  nothing to do, and nothing is wrong",
 			"1  the plan has actions, or there are findings that kafsck cannot repair",
 			"2  something could not be read (3: both)",
@@ -116,7 +117,7 @@ broker). Unpack archives first. Inputs are opened read-only.` + exitHelp(
 func runRepairPlan(ctx context.Context, a *console.App, cmd *cobra.Command, args []string, o *repairPlanOptions) error {
 	if cmd.Flags().Changed("confirm") {
 		return exit.Usagef("--confirm is an option of kafsck repair apply. To confirm an action that drops records, use --confirm ID there, use --only ID here, or set \"confirmed\": true in the plan").
-			Hint("kafsck repair apply PLAN --out DIR --confirm ID")
+			Hint("kafsck repair apply PLAN --patches DIR --confirm ID")
 	}
 	if o.reinstate.used(cmd) {
 		return runReinstatePlan(ctx, a, cmd, args, o)
@@ -152,6 +153,9 @@ func runRepairPlan(ctx context.Context, a *console.App, cmd *cobra.Command, args
 		return err
 	}
 	defer s.close()
+	if len(s.paths.Unfinished) > 0 {
+		return s.planning().printSteps(ctx, "NO PLAN  a directory is half changed", runbook.AfterInterruption(runbook.Commands{Again: s.paths.Again, Unfinished: s.paths.Unfinished}))
+	}
 	notes := len(slices.DeleteFunc(slices.Clone(s.findings), func(f finding.Finding) bool { return f.Severity > finding.Note }))
 	t := &report.RepairPlan{Paths: s.paths, Scope: &s.scope, Out: o.out, All: o.all, Level: report.Level(o.level), Skipped: len(o.skip) > 0, Asked: o.asked()}
 	s.scope.HotCopies = s.inc.HotCopies
@@ -176,6 +180,9 @@ func runRepairPlan(ctx context.Context, a *console.App, cmd *cobra.Command, args
 		Hash:     work.hash,
 		Progress: work.hashed,
 	})
+	if need, ok := errors.AsType[*repair.NeedDetail](err); ok && !a.Quiet {
+		return work.askFor(ctx, need, o.out, o.asked())
+	}
 	if err := work.end(ctx, err); err != nil {
 		return err
 	}

@@ -15,6 +15,7 @@ import (
 	"kafsck/cli/internal/input"
 	"kafsck/cli/internal/repairrun"
 	"kafsck/incident"
+	"kafsck/internal/answer/runbook"
 	"kafsck/internal/base/exit"
 	"kafsck/repair"
 	"kafsck/report"
@@ -101,6 +102,9 @@ func runReinstatePlan(ctx context.Context, a *console.App, cmd *cobra.Command, a
 		return err
 	}
 	defer s.close()
+	if len(s.paths.Unfinished) > 0 {
+		return s.planning().printSteps(ctx, "NO PLAN  a directory is half changed", runbook.AfterInterruption(runbook.Commands{Again: s.paths.Again, Unfinished: s.paths.Unfinished}))
+	}
 	s.scope.HotCopies = s.inc.HotCopies
 	work := s.planning()
 	opt := repair.ReinstateOptions{Kafsck: version(), Kafka: broker.Version(o.kafka), KafkaNamed: cmd.Flags().Changed("kafka"), Now: time.Now(),
@@ -122,7 +126,7 @@ func runReinstatePlan(ctx context.Context, a *console.App, cmd *cobra.Command, a
 	} else {
 		plan, err = repair.PlanAdoption(ctx, s.inc, topics, opt)
 	}
-	replan := report.Replan{Adopt: r.adopt, With: slices.Concat(r.with, args)}
+	replan := report.Replan{Adopt: r.adopt, With: slices.Concat(r.with, args), Bundles: s.scope.Bundles != ""}
 	if waiting, ok := errors.AsType[*repair.NotReady](err); ok && !a.Quiet {
 		s.progress.Finish()
 		t := &report.AdoptionSteps{NotReady: waiting, Replan: replan}
@@ -131,6 +135,9 @@ func runReinstatePlan(ctx context.Context, a *console.App, cmd *cobra.Command, a
 			return finishError(ctx, t.Print(a.Stdout))
 		}
 		a.JSONWriter("repair plan").Steps(t.Steps())
+	}
+	if need, ok := errors.AsType[*repair.NeedDetail](err); ok && !a.Quiet {
+		return work.askFor(ctx, need, o.out, r.asked())
 	}
 	if err := work.end(ctx, err); err != nil {
 		return err

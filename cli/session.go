@@ -401,6 +401,6 @@ func (s *session) newPaths(cmd *cobra.Command, args []string, in *input.Options,
 		Ambiguous: input.AmbiguousNames(s.c, in), Mixed: report.MixedClusters(s.c.Brokers),
 		ServerLogs: serverLogs, Stopped: stopped, Full: full, Proof: len(in.Partitions) > 0, OutDir: console.OutsideOf(args),
 		InFull:         fullRunCommand(cmd, args),
-		WithoutRecords: input.WithoutRecords(s.c), QuickBundles: input.HasQuickBundle(s.c), Newer: newerKafka(s.c.Notes),
+		WithoutRecords: input.WithoutRecords(s.c), QuickBundles: input.HasQuickBundle(s.c), Unfinished: input.UnfinishedRepairs(s.c), Newer: newerKafka(s.c.Notes),
 	}
 }

@@ -174,7 +174,7 @@ func (b browse) open(ctx context.Context) (*tui.Source, error) {
 	}
 	schemas := b.schemas.orFound(ctx, c)
 	return &tui.Source{
-		Quick: true, Selects: b.input.Selects,
+		Quick: true, Selects: b.input.Selects, Unfinished: s.paths.Unfinished,
 		Incident: s.inc, Findings: s.findings, Bytes: input.LogBytes(c, b.input.Selects),
 		Typed: s.paths.Typed, Close: s.close, Schemas: schemas.registry, SchemaFlags: schemas.dumpFlags,
 	}, nil

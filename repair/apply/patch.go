@@ -111,9 +111,6 @@ func (p *Patch) Apply(ctx context.Context, logDirs []string, opt Options) (*Done
 	if err == nil && len(unused) > 0 {
 		done.Notes, done.Plan.Unused = append(done.Notes, "the patch changes nothing in "+strings.Join(unused, ", ")), unused
 	}
-	if others := p.Plan.Patch.Others; err == nil && len(others) > 0 {
-		done.Notes = append(done.Notes, "start no broker before the other patches are applied too: "+strings.Join(others, ", "))
-	}
 	return done, err
 }
 

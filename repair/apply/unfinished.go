@@ -13,9 +13,9 @@ type Unfinished struct {
 	LogDir *logdir.LogDir
 	Plan   string // id
 	// Undoing and Command are known only on the machine with the journal. Command finishes the repair, and may be empty.
-	Undoing bool
-	Command []string
-	WorkDir string // where to run it
+	HasJournal, Undoing bool
+	Command             []string
+	WorkDir             string // where to run it
 }
 
 // FindUnfinished returns the unfinished repairs of the inputs. Copies and bundles show them too.
@@ -48,7 +48,7 @@ func unfinishedIn(logDir string) *Unfinished {
 			continue // without reading its journal
 		}
 		if j, err := readJournal(b); err == nil && j.logDir() == logDir && (marked || j.State == stateMove || j.State == stateUndo) {
-			return &Unfinished{Plan: j.Plan, Undoing: j.State == stateUndo || j.State == stateGone, Command: j.Command, WorkDir: j.WorkDir}
+			return &Unfinished{Plan: j.Plan, HasJournal: true, Undoing: j.State == stateUndo || j.State == stateGone, Command: j.Command, WorkDir: j.WorkDir}
 		}
 	}
 	return nil

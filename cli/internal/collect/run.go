@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"kafsck/cli/internal/console"
+	"kafsck/cli/internal/input"
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/exit"
@@ -95,6 +96,9 @@ func discover(a *console.App, paths []string) (*logdir.Case, error) {
 	if err != nil {
 		c.Close()
 		return nil, err
+	}
+	for _, u := range input.UnfinishedRepairs(c) { // the bundle is still complete, so the exit code stays
+		fmt.Fprintln(a.Stderr, strings.Join(u.Warning(), "\n"))
 	}
 	return c, nil
 }

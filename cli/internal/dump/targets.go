@@ -87,6 +87,7 @@ func (d *Dumper) args(ctx context.Context, args []string) {
 		d.failed(strings.Join(dirs, " "), err)
 		return
 	}
+	input.WarnOfUnfinishedRepairs(d.a, c)
 	c.Errors = append(c.Errors, d.opt.Input.Unmatched(c)...)
 	d.DumpCase(ctx, c)
 }

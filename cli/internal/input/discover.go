@@ -65,6 +65,7 @@ func Discover(a *console.App, paths []string, brokers []logdir.BrokerID) (*logdi
 		c.Close()
 		return nil, unpackFirst(packed, TypedPaths(c.Inputs))
 	}
+	WarnOfUnfinishedRepairs(a, c)
 	if a.Unread = c.Errors; len(a.Unread) > 0 {
 		a.Fail(exit.Incomplete)
 	}

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"path"
 	"slices"
-	"strings"
 
 	"kafsck/broker"
+	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/steps"
@@ -15,31 +15,76 @@ import (
 	"kafsck/repair"
 )
 
-// AfterApply returns what remains once a plan has been applied. That is the list which the plan carries, unless the
-// result is not the one that the list was checked for.
-func AfterApply(d *repair.Done) (list steps.List) {
+// AfterApply returns what remains once a plan has been applied. patches is the command that writes the same actions as
+// patches, because a result in a new directory changes no broker.
+func AfterApply(d *repair.Done, patches []string) (list steps.List) {
 	p := d.Plan
-	if p.Salvaged != nil {
-		return AfterSalvage(p, d.Out)
-	}
-	if !d.OK() {
-		addTo(&list, steps.KeepStopped, "keep stopped", changedBy(p), "A broker would not start on this result. Keep it stopped, and do not put the result in place.")
-		return append(list, verdictOn(d))
-	}
-	list = install(d)
 	switch {
-	case p.Adopted != nil:
-		return append(list, afterAdoption(p)...)
-	case p.Rebuilt != nil:
-		return append(list, afterRebuild(d)...)
-	case !d.Complete() || len(p.Steps) == 0: // plans of earlier releases carry no steps
+	case p.Salvaged != nil:
+		return AfterSalvage(p, d.Out)
+	case !d.OK():
+		addTo(&list, steps.KeepStopped, "keep stopped", changedBy(p), "A broker would not start on this result. Keep it stopped.")
 		return append(list, verdictOn(d))
-	}
-	if after := p.AfterCrash; after != nil && len(after.OtherBrokers) > 0 {
-		others := verdict.BrokerRefs(after.OtherBrokers...)
+	case d.Out != "":
+		s := addTo(&list, steps.Repair, "write the patches", changedBy(p), "No broker is repaired yet. Write a patch for each one.")
+		s.Command, s.Continues = visible.Command(patches...), true
+		return list
+	case p.Patch != nil && len(p.Patch.Others) > 0:
+		addTo(&list, steps.Manual, "apply the other patches", nil, "Apply the other patches too, if you have not yet: %s. Take the remaining steps only once, where you made the plan.", words.List(p.Patch.Others))
+	case p.Patch == nil && p.AfterCrash != nil && len(p.AfterCrash.OtherBrokers) > 0:
+		others := verdict.BrokerRefs(p.AfterCrash.OtherBrokers...)
 		addTo(&list, steps.Manual, "repair the other brokers", others, "Plan and apply in the same way on %s, if you have not yet. The other steps are needed only once.", narrate.Brokers(others))
 	}
-	return append(list, p.Steps...)
+	return append(list, afterRepair(d, p.Patch != nil)...)
+}
+
+// AfterPatches returns the steps that apply the patches of a plan, which are in folder, and those that follow.
+func AfterPatches(d *repair.Done, folder string, patches []repair.Patch) (list steps.List) {
+	var all []incident.BrokerRef
+	add := func(brokers []incident.BrokerRef, text, name string, dirs []string) {
+		if len(dirs) == 0 {
+			text, dirs = text+" LOGDIR... are all its log directories.", []string{"LOGDIR..."}
+		}
+		s := addTo(&list, steps.Repair, "apply the patches", brokers, "%s", text)
+		s.Command, s.OnBroker = visible.Command(append([]string{"kafsck", "repair", "apply", path.Join(folder, name)}, dirs...)...), true
+	}
+	for _, x := range patches {
+		var brokers []incident.BrokerRef
+		who := "its broker"
+		if x.Broker != nil {
+			brokers, who = verdict.BrokerRefs(*x.Broker), fmt.Sprint("node ", *x.Broker)
+		}
+		if all = verdict.Union(all, brokers...); len(patches) <= maxBrokerSteps {
+			add(brokers, "Copy "+x.Name+" to "+who+", which must be stopped, and apply it there.", x.Name, x.Dirs)
+		}
+	}
+	if len(patches) > maxBrokerSteps {
+		add(all, "Copy each patch to its node, which must be stopped, and apply it there.", "broker-N.patch", nil)
+	}
+	return append(list, afterRepair(d, true)...)
+}
+
+// afterRepair returns the list that a plan carries, unless the result is not the one that the list was checked for.
+// patched is set if the inputs do not show the result.
+func afterRepair(d *repair.Done, patched bool) steps.List {
+	switch p := d.Plan; {
+	case p.Adopted != nil:
+		return afterAdoption(p)
+	case p.Rebuilt != nil:
+		return afterRebuild(d, patched)
+	case d.Complete() && len(p.Steps) > 0: // plans of earlier releases carry no steps
+		return p.Steps
+	case patched:
+		return verdictOnNewInputs()
+	}
+	return steps.List{verdictOn(d)}
+}
+
+func verdictOnNewInputs() (list steps.List) {
+	addTo(&list, steps.Copy, "copy the log directories", nil, "Put new copies or bundles of all nodes into a folder, %s.", newCopies)
+	s := Inspect("Check them before any broker starts. This prints the remaining steps.", OnPaths(newCopies)(""))
+	s.Continues = true
+	return append(list, s)
 }
 
 func verdictOn(d *repair.Done) steps.Step {
@@ -68,35 +113,6 @@ func resultPaths(d *repair.Done) (paths []string) {
 // isRepaired reports whether any action was applied to a root.
 func isRepaired(d *repair.Done, root int) bool {
 	return slices.ContainsFunc(d.Plan.Actions, func(a repair.Action) bool { return a.Root == root && slices.Contains(d.Carried, a.ID) })
-}
-
-const installNotes = " LOGDIR is that directory on the broker. Make the broker's user the owner of the new files. If LOGDIR is a mount point, move its contents elsewhere instead of running mv."
-
-// install puts the directories that apply wrote on their brokers. The plan's paths are those of copies, so the
-// commands use a placeholder.
-func install(d *repair.Done) (list steps.List) {
-	for i := range d.Plan.Roots {
-		r := &d.Plan.Roots[i]
-		if d.Out == "" || !isRepaired(d, i) {
-			continue
-		}
-		from, to, aside := path.Join(d.Out, r.Name), "LOGDIR", "LOGDIR.before-repair"
-		if r.Partition { // an unknown folder inside a log directory would stop the broker
-			dir := path.Base(strings.TrimSuffix(r.Path, "/"))
-			from, to, aside = path.Join(d.Out, dir), "LOGDIR/"+dir, "LOGDIR.before-repair-"+dir
-		}
-		commands, who := []string{visible.Command("mv", to, aside), visible.Command("cp", "-a", from+"/.", to)}, "the stopped broker"
-		if r.New { // the controller's directory may be gone, or formatted again
-			commands = slices.Insert(commands, 0, visible.Command("mkdir", "-p", to))
-		}
-		s := addTo(&list, steps.Repair, "put the result in place", nil, "")
-		if r.Broker != nil {
-			s.Brokers, who = []int32{*r.Broker}, fmt.Sprint(words.If(r.New, "controller ", "stopped broker "), *r.Broker)
-		}
-		s.Text = "On " + who + ", put the result in place" + words.Prefixed(" of ", r.Path) + "." + words.If(len(list) == 1, installNotes, "")
-		s.Command, s.OnBroker = inOrder(commands), true
-	}
-	return list
 }
 
 // releaseOf returns the release that a plan was made for.

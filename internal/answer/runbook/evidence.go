@@ -11,6 +11,7 @@ import (
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/logdir"
+	"kafsck/repair"
 )
 
 // maxBrokerSteps is the largest number of brokers that each get a step of their own for the same command.
@@ -193,5 +194,16 @@ func AfterCollect(needsZooKeeper bool) (list steps.List) {
 		addTo(&list, steps.AddInput, "collect ZooKeeper's data", nil, "On a ZooKeeper server, run kafsck collect on its dataDir and dataLogDir.")
 	}
 	addTo(&list, steps.AddInput, "run kafsck on the bundles", nil, "Put the bundles of all nodes in one folder, and run kafsck on it.")
+	return list
+}
+
+// BeforePlan fetches the batches that a plan needs and the bundles lack. again is the command that plans.
+func BeforePlan(need *repair.NeedDetail, again string) (list steps.List) {
+	for _, c := range need.Collections {
+		s := addTo(&list, steps.AddInput, "collect more", verdict.BrokerRefs(c.Node...), "On the node of %s, collect what the plan needs, and put the new bundle beside that one.", c.Bundle)
+		s.Command, s.OnBroker = visible.Command(c.Command...), true
+	}
+	s := addTo(&list, steps.Plan, "plan the repair", nil, "Plan again.")
+	s.Command, s.Continues = again, true
 	return list
 }

@@ -29,6 +29,8 @@ type Replan struct {
 	Adopt []string // the values of --adopt
 	// With are the paths that hold the old directories: those of --with, and the PATHs of this run.
 	With []string
+	// Bundles is set if the inputs are bundles, so that the old directories have to stay on their brokers.
+	Bundles bool
 }
 
 // steps stops the brokers and plans again. The command has --stopped, because the last of several combined nodes
@@ -42,7 +44,7 @@ func (r Replan) steps(out string) (list steps.List) {
 		parts = append(parts, "--with", path)
 	}
 	addTo(&list, steps.Stop, "stop the brokers", nil, "Stop all brokers. Dedicated controllers and ZooKeeper may keep running.")
-	addTo(&list, steps.Copy, "copy the log directories", nil, "Copy the log directories of every broker into a new folder, %s.", newCopies)
+	addTo(&list, steps.Copy, "copy the log directories", nil, "%s of every broker into a new folder, %s.", words.If(r.Bundles, "Collect a bundle", "Copy the log directories"), newCopies)
 	s := addTo(&list, steps.Plan, "plan the adoption", nil, "Plan the adoption.")
 	s.Command, s.Continues = visible.Command(append(parts, "--stopped", "--out", out, newCopies)...), true
 	return list
@@ -52,7 +54,13 @@ func (r Replan) steps(out string) (list steps.List) {
 func BeforeAdoption(x *repair.NotReady, replan Replan) (list steps.List) {
 	if x.InUse {
 		list = append(list, delayDeletes(kafkacmd.DelayDeletes(x.Kafka, deleteDelayMs), "A running broker is about to remove the -delete directories. Delay that now."))
-		addTo(&list, steps.Copy, "copy the log directories", nil, "Copy the log directories of every broker into a new folder, %s.", oldCopies)
+		if replan.Bundles {
+			s := addTo(&list, steps.Copy, "save the old directories", nil, "On each broker, save those directories in a new folder, SAVED, outside its log directory. "+
+				"Keep it there, and put its bundle into a new folder, %s. Do so for each log directory.", oldCopies)
+			s.Command, s.OnBroker = "mkdir SAVED && cp -a LOGDIR/meta.properties LOGDIR/*-delete SAVED && kafsck collect --quick SAVED --out NEW.kafsck", true
+		} else {
+			addTo(&list, steps.Copy, "copy the log directories", nil, "Copy the log directories of every broker into a new folder, %s.", oldCopies)
+		}
 		replan.With = []string{oldCopies}
 	}
 	for i, t := range x.Create {
@@ -116,11 +124,11 @@ func afterAdoption(p *repair.Plan) (list steps.List) {
 	return append(list, undoDeleteDelay(releaseOf(p)))
 }
 
-// afterRebuild lists the steps from new metadata to a cluster in service.
-func afterRebuild(d *repair.Done) (list steps.List) {
+// afterRebuild lists the steps from new metadata to a cluster in service. patched is set if the inputs do not show the result.
+func afterRebuild(d *repair.Done, patched bool) (list steps.List) {
 	r := d.Plan.Rebuilt
 	for _, root := range d.Plan.Roots {
-		if root.New && d.Out == "" {
+		if root.New && !patched {
 			addTo(&list, steps.Manual, "install the controller's directory", verdict.BrokerRefs(*root.Broker),
 				"%s is the log directory of controller %d. Copy it to that node in place of the old one, and make Kafka's user its owner.", root.Place, *root.Broker)
 		}
@@ -130,8 +138,13 @@ func afterRebuild(d *repair.Done) (list steps.List) {
 		return clusterstate.InternalTopicSettings(x.Topic) == nil && x.Records > 0
 	})
 	if exports {
+		paths := resultPaths(d)
+		if patched {
+			paths = []string{newCopies}
+			addTo(&list, steps.Copy, "copy the log directories", nil, "Put new copies of all nodes, or bundles made with --with-records, into a folder, %s.", newCopies)
+		}
 		addTo(&list, steps.Save, "save the diverged records", nil, "Save the diverged records, which the followers truncate when they start, and then go on with this list.").
-			Command = OnPaths(resultPaths(d)...)("export", "--lost", "--quiet", "--out", lostFile)
+			Command = OnPaths(paths...)("export", "--lost", "--quiet", "--out", lostFile)
 	}
 	var controllers []incident.BrokerRef
 	for _, c := range r.Controllers {

@@ -18,7 +18,7 @@ const (
 	lostFile  = "lost.jsonl"
 	planFile  = "plan.json"
 	knownFile = "known.jsonl"
-	resultDir = "repaired"
+	patchDir  = "patches"
 )
 
 // namedActions is the largest number of actions that a command confirms by their ids rather than by their kinds.
@@ -103,26 +103,9 @@ func (r *runbook) repair() {
 		r.applyPlanned()
 	case x.LacksTails():
 		r.collectTails()
-	case x.Needed && len(x.Brokers) > 0:
-		r.onBrokers(steps.Plan, "plan and apply the repair on each broker", x.Brokers, "with a copy of the folder "+x.Folder+": plan the repair, and apply it as the plan says",
-			func(b verdict.BundledBroker) []string {
-				return slices.Concat([]string{"kafsck", "repair", "plan", "--out", planFile}, r.stateFlags(), b.Dirs, []string{x.Folder})
-			})
-		r.list[len(r.list)-1].Continues = true
 	default:
 		r.plan(nil)
 	}
-}
-
-// stateFlags returns the flags that describe the cluster, for a command that runs on other paths.
-func (r *runbook) stateFlags() (flags []string) {
-	if r.Stopped {
-		flags = append(flags, "--stopped")
-	}
-	for _, id := range r.restart.Dead {
-		flags = append(flags, "--dead", fmt.Sprint(id))
-	}
-	return flags
 }
 
 // plan adds the making of a plan and its application, which the plan spells out.
@@ -155,7 +138,7 @@ func (r *runbook) applyPlanned() {
 	default:
 		r.list = append(r.list, applyStep(p.Plan, p.File, r.Out))
 		if len(p.Forks) > 0 || p.Plan.AfterCrash != nil && slices.ContainsFunc(p.Plan.AfterCrash.Unextended, func(u repair.Unextended) bool { return u.Reason == "disordered" }) {
-			r.runAgain() // a second plan is needed, which can only be made from the result
+			r.list, r.ended = append(r.list, verdictOnNewInputs()...), true // a second plan is needed, which can only be made from the result
 		}
 	}
 }
@@ -178,8 +161,8 @@ func (r *runbook) chooseHistory() {
 
 // applyStep carries out a plan that has been written to a file.
 func applyStep(p *repair.Plan, file string, out func(string) string) steps.Step {
-	parts := []string{"kafsck", "repair", "apply", file, "--out", out(resultDir)}
-	if after := p.AfterCrash; after != nil && len(after.OtherBrokers) > 0 { // a broker that plans beside bundles repairs its own disks
+	parts := []string{"kafsck", "repair", "apply", file, "--patches", out(patchDir)}
+	if after := p.AfterCrash; after != nil && len(after.OtherBrokers) > 0 && !p.FromBundles() { // a broker that plans beside bundles repairs its own disks
 		parts = append(parts[:4], "--in-place")
 	}
 	// If some actions are safe, the command confirms only the extensions, because Kafka could elect a replica that
@@ -195,11 +178,16 @@ func applyStep(p *repair.Plan, file string, out func(string) string) steps.Step 
 			parts = append(parts, "--confirm", name)
 		}
 	}
-	text := "Review the plan, and apply it."
+	patches := parts[4] == "--patches"
+	text := words.If(patches, "Review the plan, and write a patch for each broker.", "Review the plan, and apply it.")
 	if skipped > 0 {
 		text += " This skips the " + words.Count(skipped, "action that needs", "actions that need") + " confirmation, unless you add --confirm with an id or a kind."
 	}
-	return steps.Step{Kind: steps.Repair, Brokers: ids(changedBy(p)), Title: "apply the plan", Text: text, Command: visible.Command(parts...), Continues: true}
+	s := steps.Step{Kind: steps.Repair, Brokers: ids(changedBy(p)), Title: "apply the plan", Text: text, Command: visible.Command(parts...), Continues: true}
+	if patches && !p.FromBundles() {
+		s.Instead = []steps.Alternative{{Text: "Or, if these are the brokers' own directories and not copies:", Command: visible.Command(slices.Replace(parts, 4, 6, "--in-place")...)}}
+	}
+	return s
 }
 
 // AfterRepair returns the steps of a list that follow the application of its plan. The plan stores them.

@@ -31,6 +31,8 @@ type Commands struct {
 	// WithoutRecords names the brokers whose bundles hold no records. QuickBundles is set if one was made with --quick.
 	WithoutRecords []string
 	QuickBundles   bool
+	// Unfinished are the interrupted repairs among the inputs.
+	Unfinished []Unfinished
 }
 
 // State is what is known of the cluster, and how far the operator has come.
@@ -87,6 +89,7 @@ type runbook struct {
 
 // order is the course of every incident. Each entry adds the steps that the state calls for, if any.
 var order = []func(*runbook){
+	(*runbook).finishRepairs,
 	(*runbook).addEvidence,
 	(*runbook).save,
 	(*runbook).recoverDeleted,

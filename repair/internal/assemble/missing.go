@@ -26,7 +26,8 @@ type NeedDetail struct{ Collections []Collection }
 
 // Collection is a command to run on a node. The bundle that it writes belongs beside the others.
 type Collection struct {
-	Bundle  string // the name of the node's first bundle
+	Bundle  string  // the name of the node's first bundle
+	Node    []int32 // its id, if that is known
 	Command []string
 }
 
@@ -95,7 +96,16 @@ func (b *Planner) Failure() error {
 		command = append(command, slices.Compact(slices.Sorted(slices.Values(flags[in])))...)
 		// The name differs from that of any earlier round.
 		out := fmt.Sprintf("%s.%08x%s", strings.TrimSuffix(in.Name, bundle.Extension), crc32.ChecksumIEEE([]byte(strings.Join(command, " "))), bundle.Extension)
-		need.Collections = append(need.Collections, Collection{in.Name, append(command, "--out", filepath.Join(filepath.Base(filepath.Dir(in.Path)), out))})
+		need.Collections = append(need.Collections, Collection{in.Name, b.nodeOf(in), append(command, "--out", filepath.Join(filepath.Base(filepath.Dir(in.Path)), out))})
 	}
 	return need
+}
+
+func (b *Planner) nodeOf(in *bundle.Bundle) []int32 {
+	for _, t := range b.Roots {
+		if t.Dir != nil && t.Dir.Collected != nil && t.Dir.Collected.LogDir.Bundle == in && t.Spec.Broker != nil {
+			return []int32{*t.Spec.Broker}
+		}
+	}
+	return nil
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"kafsck/incident"
+	"kafsck/internal/answer/runbook"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/repair"
@@ -42,6 +43,8 @@ type Paths struct {
 	WithoutRecords []string
 	// QuickBundles is set if a bundle was collected with --quick, so that new ones should be too.
 	QuickBundles bool
+	// Unfinished are the interrupted repairs among the inputs.
+	Unfinished []runbook.Unfinished `json:"-"`
 }
 
 // PartitionLabel names a partition. It adds the topic id or cluster if several partitions have that name.

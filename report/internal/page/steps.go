@@ -18,7 +18,8 @@ func Commands(p *Paths) runbook.Commands {
 	if p == nil {
 		p = new(Paths)
 	}
-	c := runbook.Commands{Again: p.Again, Out: p.Unused, Unfiltered: p.Unfiltered, Stopped: p.Stopped, ServerLogs: p.ServerLogs, WithoutRecords: p.WithoutRecords, QuickBundles: p.QuickBundles}
+	c := runbook.Commands{Again: p.Again, Out: p.Unused, Unfiltered: p.Unfiltered, Stopped: p.Stopped, ServerLogs: p.ServerLogs, WithoutRecords: p.WithoutRecords, QuickBundles: p.QuickBundles,
+		Unfinished: p.Unfinished}
 	if c.Again == nil {
 		c.Again = runbook.OnPaths("PATH...")
 	}

@@ -22,6 +22,8 @@ type Replan struct {
 	Adopt []string // the values of --adopt
 	// With are the paths that hold the old directories: those of --with, and the PATHs of this run.
 	With []string
+	// Bundles is set if the inputs are bundles.
+	Bundles bool
 }
 
 // AdoptionSteps prints what must happen on the cluster before an adoption can be planned.

@@ -20,6 +20,8 @@ type Applied struct {
 	Done *repair.Done
 	// Lasted is how long it took, in words.
 	Lasted string
+	// Patches is the command that writes the same actions as patches.
+	Patches []string
 }
 
 // maxApplied is how many partitions, and runs of dropped bytes, are printed.
@@ -175,7 +177,7 @@ func bytesOf(x *repair.Dropped) string {
 }
 
 // Steps returns what remains to be done.
-func (t *Applied) Steps() steps.List { return runbook.AfterApply(t.Done) }
+func (t *Applied) Steps() steps.List { return runbook.AfterApply(t.Done, t.Patches) }
 
 // next says how to revert the repair, and gives the steps.
 func (t *Applied) next() (out []string) {

@@ -106,15 +106,16 @@ func (t *RepairPlan) Print(w io.Writer) error {
 // printInseparable writes a plan that adopts topics or rebuilds the metadata. Its actions are listed only on request,
 // because none can be left out.
 func (t *RepairPlan) printInseparable(w io.Writer) error {
-	text := t.adoption
+	// The scope counts the new topic, which is empty.
+	text, checked := t.adoption, "Checked: the old directories, and that the new topic has no records"+page.ManifestClause(t.Scope)
 	if t.Plan.Rebuilt != nil {
-		text = t.rebuilding
+		text, checked = t.rebuilding, page.ScopeProse(t.Scope)
 	}
 	body, next := text(), t.next()
 	if t.Paths.Full {
 		body = append(body, t.actions()...)
 	}
-	return page.Write(w, slices.Concat(body, []string{"", page.ScopeLine(t.Scope, page.ScopeProse(t.Scope))}, next))
+	return page.Write(w, slices.Concat(body, []string{"", page.ScopeLine(t.Scope, checked)}, next))
 }
 
 // maxLeft is how many kinds of unrepaired findings are printed without --full.
@@ -270,6 +271,9 @@ func (t *RepairPlan) Steps() steps.List {
 func (t *RepairPlan) next() (out []string) {
 	if p := t.Plan; p.KafkaWhy != "" && len(p.Actions) > 0 && p.Inseparable() == nil {
 		out = page.Wrap("", fmt.Sprintf("The result is checked for a start of Kafka %s: %s (--kafka names another release).", p.Kafka, visible.Escape(p.KafkaWhy)))
+	}
+	if c := t.Plan.Cost; c != nil && !t.needless() {
+		out = append(out, fmt.Sprintf("Applying it reads about %s and the ends of the changed logs. It needs up to %s of free space.", words.Bytes(c.ReadBytes), words.Bytes(c.FreeBytes)))
 	}
 	if t.Out != "" {
 		out = append(out, page.Written(t.Out))

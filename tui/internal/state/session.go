@@ -8,6 +8,7 @@ import (
 	"kafsck/broker"
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/internal/answer/runbook"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/formats/registry"
 	"kafsck/logdir"
@@ -239,6 +240,8 @@ type Source struct {
 	SchemaFlags []string
 	// Quick shows the verdict of a quick reading first, and verifies it in the background.
 	Quick bool
+	// Unfinished are the interrupted repairs among the inputs.
+	Unfinished []runbook.Unfinished
 	// Selects is the filter of --topic and --partition; nil selects all.
 	Selects func(topic string, partition int32) bool
 }

@@ -121,7 +121,7 @@ func onDisk(t verdict.Totals) bool {
 // Steps returns the runbook for the partitions that have been analysed so far.
 func (w *Session) Steps() steps.List {
 	v := w.verdict()
-	return runbook.Steps(runbook.StateOf(w.Source.Incident, &v, runbook.Commands{Again: w.Command}))
+	return runbook.Steps(runbook.StateOf(w.Source.Incident, &v, runbook.Commands{Again: w.Command, Unfinished: w.Source.Unfinished}))
 }
 
 // Advice returns the brokers to keep stopped and, once all partitions are analysed, the next step. With all, it has

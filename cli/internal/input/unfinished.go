@@ -1,0 +1,50 @@
+package input
+
+import (
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+
+	"kafsck/cli/internal/console"
+	"kafsck/internal/answer/runbook"
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/exit"
+	"kafsck/internal/base/visible"
+	"kafsck/logdir"
+	"kafsck/repair/apply"
+)
+
+// writesData lists the verbs whose standard output may be read by a program even without --json.
+var writesData = []string{"export", "dump", "report"}
+
+// WarnOfUnfinishedRepairs comes before anything else that a verb prints, because that describes a half-changed directory.
+func WarnOfUnfinishedRepairs(a *console.App, c *logdir.Case) {
+	out := a.Stdout
+	if a.JSON || a.Quiet || len(a.Verb) > 0 && slices.Contains(writesData, a.Verb[0]) {
+		out = a.Stderr
+	}
+	for _, u := range UnfinishedRepairs(c) {
+		a.Fail(exit.Findings)
+		fmt.Fprintln(out, strings.Join(u.Warning(), "\n"))
+	}
+}
+
+// UnfinishedRepairs returns the interrupted repairs of the inputs. One command ends a repair in all its directories, so
+// each broker is listed once for it.
+func UnfinishedRepairs(c *logdir.Case) (list []runbook.Unfinished) {
+	here, _ := os.Getwd() // without it, the command changes to its directory
+	for _, found := range slices.CompactFunc(apply.FindUnfinished(c), func(a, b apply.Unfinished) bool { return a.Plan == b.Plan && a.LogDir.Broker == b.LogDir.Broker }) {
+		u := runbook.Unfinished{Dir: Locate(c)(found.LogDir.Path), Here: found.HasJournal}
+		if b := found.LogDir.Broker; b.IDKnown {
+			u.Brokers = verdict.BrokerRefs(b.ID)
+		}
+		if !found.Undoing && len(found.Command) > 0 {
+			if u.Repeat = visible.Command(found.Command...); found.WorkDir != here {
+				u.Repeat = "(" + visible.Command("cd", found.WorkDir) + " && " + u.Repeat + ")"
+			}
+		}
+		list = append(list, u)
+	}
+	return list
+}
