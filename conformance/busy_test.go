@@ -19,6 +19,8 @@ func TestBusyCluster(t *testing.T) { onBothReleases(t, "busy") }
 
 func TestBusyDrillPowerCut(t *testing.T) { onBothReleases(t, "power") }
 
+func TestBusyDrillDeadDisk(t *testing.T) { onBothReleases(t, "dead-disk") }
+
 func TestBusyDrillUncleanElection(t *testing.T) { onBothReleases(t, "unclean") }
 
 // TestBusyDrillWayBack runs every variant of the drills of lab/wayback.py.

@@ -24,7 +24,7 @@ from kafkalab import HERE
 
 ROOT = Path(HERE).parent.parent
 RESULTS = {"PASSED": 0, "WRONG": 1, "LAB FAILED": 2}
-KINDS = ("busy", "power", "unclean", *wayback.DRILLS)
+KINDS = ("busy", "power", "dead-disk", "unclean", *wayback.DRILLS)
 Run = tuple[str, int]
 
 

@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
-"""Cause an incident on a real cluster under load, run the commands that kafsck prints, and judge the outcome by the clients.
+"""Cause an incident on a real cluster under load, take the steps that kafsck prints, and judge the outcome by the clients.
 
 The last line is the result. The exit code is 0 if the drill passed, 1 if the product gave a wrong result, and 2 if the
-lab failed. OUT keeps the copies, the clients' logs, the brokers' logs and transcript.txt.
+lab failed. OUT keeps the copies, the clients' logs, the brokers' logs, verdict.txt and transcript.txt.
 """
 
 import argparse
@@ -11,7 +11,7 @@ import sys
 import tempfile
 import time
 import traceback
-from collections.abc import Callable, Iterable
+from collections.abc import Iterable
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -20,7 +20,7 @@ import judge
 from hotcopy import copy_hot
 from jvm import Jvm
 from loadlab import LoadCluster, NodeExited, Shape, running
-from oncall import OnCall, Step, WrongAnswer
+from oncall import OnCall, Step, WrongAnswer, verdict
 from workload import TOPICS, Row, Workload, partition_of
 
 PASSED, WRONG, LAB_FAILED = range(3)
@@ -38,6 +38,8 @@ class Variant:
     share_group_runs: bool = False  # it reads on after the election
     hot_copy: bool = False  # the running brokers are copied file by file, not from a snapshot
     commits_lost: bool = False  # the internal topics lose their tails too
+    zero_pages: bool = False  # the logs keep their lengths, and the unflushed part is zeros
+    dead_disk: bool = False  # one broker's disks do not survive the power cut
 
     def __str__(self) -> str:
         return " ".join(name.replace("_", "-") for name, on in vars(self).items() if on is True and name not in ("combined", "secure"))
@@ -55,20 +57,30 @@ class Drill:
         self.rng = random.Random(lab.shape.seed)
         self.load = Workload(lab, out, self.topics, "read_committed", tombstones=True)
         self.oncall = OnCall(lab, out, programs)
+        self.oncall.start_nodes, self.oncall.before_step = self.start_brokers, self.before_step
         self.objections: list[str] = []
         self.figures: dict[str, int] = {}
 
     def run(self) -> None:
         raise NotImplementedError
 
-    def follow(self, first: list[Step], start_brokers: Callable[[], None]) -> None:
-        """After a failed command the drill goes on, to show what the failure costs."""
+    def start_brokers(self, nodes: list[int]) -> None:
+        raise NotImplementedError
+
+    def before_step(self, step: Step) -> None:
+        raise NotImplementedError
+
+    def follow(self, path: str) -> None:
+        """After a failed step the drill goes on if it can, to show what the failure costs."""
         try:
-            self.oncall.follow(first, start_brokers)
+            self.oncall.follow(verdict(path))
+            if self.oncall.done[-1].kind != "close":
+                raise WrongAnswer(f"the steps end without a confirmation, at: {self.oncall.commands[-1]}")
         except WrongAnswer as wrong:
             self.objections.append(str(wrong))
-            if self.lab.stopped():
-                start_brokers()
+            if stopped := self.lab.stopped():
+                self.start_brokers(stopped)
+                self.lab.wait_in_sync()
         self.figures["commands"] = len(self.oncall.commands)
 
     def check_transactions_end(self) -> None:
@@ -93,7 +105,7 @@ class Drill:
 
 
 class PowerCut(Drill):
-    variants = (
+    variants: tuple[Variant, ...] = (
         Variant(combined=True, dirs=2, producers_survive=True),
         Variant(combined=True),
         Variant(bundles=True, dirs=2),
@@ -106,13 +118,13 @@ class PowerCut(Drill):
         self.load.start()
         self.load.wait_acks(self.topics, self.rng.randint(18, 26))
         self.lab.wait_in_sync()
-        disks = faults.cut_power(self.lab, self.rng, self.out)
+        self.oncall.dead = self.rng.sample(self.lab.brokers, self.variant.dead_disk)
+        disks = faults.cut_power(self.lab, self.rng, self.out, self.variant.zero_pages, self.oncall.dead)
         # The transactional producer always dies, because its next transaction could end a hanging one.
         dead = ["ledger"] if self.variant.producers_survive else list(self.topics)
         self.load.stop([*dead, *self.load.groups], abandon=True)
         acks = list(self.load.acks.rows())
-        self.lab.snapshot(str(self.out / ("at-the-cut" if self.variant.bundles else "copies")))
-        self.follow(self.first_steps(), self.start_brokers)
+        self.follow(self.gather([n for n in self.lab.all_ids() if n not in self.oncall.dead]))
         self.check_transactions_end()
         self.load.start_writers(dead)
         self.load.write_past_old_ends(topic for topic in self.topics if topic != "ledger" or not self.objections)
@@ -123,18 +135,22 @@ class PowerCut(Drill):
         self.check_groups(final)
         self.check_replicas()
 
-    def first_steps(self) -> list[Step]:
+    def gather(self, nodes: list[int]) -> str:
+        """Copy the disks or collect their bundles, and return the folder."""
+        self.lab.snapshot(str(self.out / ("at-the-cut" if self.variant.bundles else "copies")), nodes)
         if not self.variant.bundles:
-            return [Step("kafsck copies")]
-        collect = [Step(f"kafsck collect LOGDIR... --out bundles/{self.lab.copy_name(n)}.kafsck", n) for n in self.lab.all_ids()]
-        for step in collect:
-            self.oncall.run(step)
-        return [Step("kafsck bundles")]
+            return "copies"
+        (self.out / "bundles").mkdir()
+        for n in nodes:
+            self.oncall.take(Step("add-input", "kafsck collect LOGDIR... --out bundles/broker-N.kafsck", host=n))
+        return "bundles"
 
-    def start_brokers(self) -> None:
-        self.lab.start_in_turn(self.rng.sample(self.lab.stopped(), len(self.lab.stopped())))
-        self.lab.wait_in_sync()
-        self.load.wait_groups_empty()
+    def start_brokers(self, nodes: list[int]) -> None:
+        self.lab.start_in_turn(self.rng.sample(nodes, len(nodes)))
+
+    def before_step(self, step: Step) -> None:
+        if step.kind in ("reset-groups", "restart-clients"):
+            self.load.wait_groups_empty()
 
     def check_records(self, acks: list[Row], disks: list[Row], final: list[Row]) -> None:
         """A transaction of which no disk held any commit marker may end either way, but its records keep their offsets."""
@@ -170,6 +186,14 @@ class PowerCut(Drill):
         self.objections += judge.replicas_agree(self.lab.list_disks(self.lab.brokers), ends)
 
 
+class DeadDisk(PowerCut):
+    variants = (
+        Variant(combined=True, zero_pages=True, dead_disk=True),
+        Variant(dirs=2, zero_pages=True, dead_disk=True),
+        Variant(combined=True, dirs=2, bundles=True, zero_pages=True, dead_disk=True),
+    )
+
+
 class UncleanElection(Drill):
     variants = (
         Variant(combined=True, dirs=2, secure=True, restore_killed=True, share_group_runs=True),
@@ -199,10 +223,9 @@ class UncleanElection(Drill):
         acknowledged = {row["id"] for row in self.load.acks.rows()}
         before = self.load.read("read-before.jsonl", "read_uncommitted", without="safe")  # it loses nothing, but may have no leader
         self.lost = self.find_lost(acknowledged, before)
-        self.oncall.before_command = self.before_command
-        self.follow([Step("kafsck copies")], self.start_brokers)
-        if len(self.oncall.commands) > 5:
-            self.objections.append(f"the recovery took {len(self.oncall.commands)} commands")
+        self.follow("copies")
+        if (commands := sum(bool(step.command) and step.kind != "reset-groups" for step in self.oncall.done)) > 5:
+            self.objections.append(f"the recovery took {commands} commands, apart from resets")
         if self.variant.restore_killed and not self.objections and self.figures.get("kills") != 3:
             raise RuntimeError("the restore was not killed three times")
         self.load.write_past_old_ends(topic for topic in self.topics if topic != "ledger")
@@ -226,20 +249,20 @@ class UncleanElection(Drill):
             raise RuntimeError(f"the election lost {len(lost)} records under {len(leaders)} leaders")
         return lost
 
-    def start_brokers(self) -> None:
+    def start_brokers(self, nodes: list[int]) -> None:
         """The export exists by now, so the keys that are written here make it stale."""
         self.write_keys(30, 10)
-        self.lab.start_all(self.lab.stopped())
+        self.lab.start_all(nodes)
         self.lab.wait_in_sync()
         self.load.wait_acks(["state"], 2)
         self.write_keys(40, 30)
 
-    def before_command(self, step: Step) -> None:
-        if "--reset-" in step.text and "--execute" in step.text:  # Kafka resets only groups without members
+    def before_step(self, step: Step) -> None:
+        if step.kind == "reset-groups":  # Kafka resets only groups without members
             self.load.stop(self.load.groups)
             self.idle = self.load.groups
             self.load.wait_groups_empty()
-        if self.variant.restore_killed and step.text.startswith("kafsck-restore") and "--execute" in step.text:
+        if self.variant.restore_killed and step.command.startswith("kafsck-restore") and "--execute" in step.command and "kills" not in self.figures:
             for kills in (1, 2, 3):
                 self.kill_restore(step)
                 self.figures["kills"] = kills
@@ -278,7 +301,7 @@ class UncleanElection(Drill):
         self.figures["committed-by-mistake"] = sum(row["id"] in aborted for row in final) - len(sent)
 
 
-DRILLS: dict[str, type[Drill]] = {"power": PowerCut, "unclean": UncleanElection}
+DRILLS: dict[str, type[Drill]] = {"power": PowerCut, "dead-disk": DeadDisk, "unclean": UncleanElection}
 
 
 def drill_parser(description: str | None, drills: Iterable[str], jars: str) -> argparse.ArgumentParser:

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Take records out of service by a mistake, run the commands that kafsck prints, and ask the clients whether they are back.
+"""Take records out of service by a mistake, take the steps that kafsck prints, and ask the clients whether they are back.
 
 The last line, the exit code and the files in OUT are those of drill.py.
 """
