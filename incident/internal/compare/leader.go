@@ -173,6 +173,8 @@ func copiedBeforeElection(p *model.Partition, last *kraft.Change) {
 		}
 	case d.Newest.IsZero() || d.Newest.UnixMilli() >= elected.TimeMs:
 		return
+	case d.Window.Times.WhyNone != "" && r.LeaderCopy.Log.LatestEpoch() >= last.LeaderEpoch: // its files disprove the time of the copy
+		return
 	}
 	r.Judged = false
 	r.Reason = fmt.Sprintf("broker %d's disk was copied before its election in epoch %d, so its current log is unknown", r.Leader.ID, last.LeaderEpoch)

@@ -1,7 +1,6 @@
 package model
 
 import (
-	"fmt"
 	"math"
 	"slices"
 	"time"
@@ -9,7 +8,6 @@ import (
 	"kafsck/epoch"
 	"kafsck/internal/logs/copywindow"
 	"kafsck/kraft"
-	"kafsck/logdir"
 )
 
 // HotCopy describes a broker whose files were copied while it ran, so that each file shows a different moment.
@@ -58,7 +56,7 @@ const (
 // Disk holds the evidence of when a broker's directories were copied.
 type Disk struct {
 	Metadata *kraft.Log // the node's own copy of the metadata log, or nil
-	Newest   time.Time  // the latest modification time of its files
+	Newest   time.Time  // the latest modification time of its files that can be true, or zero
 	Window   copywindow.Window
 }
 
@@ -89,45 +87,6 @@ const (
 	EndUncertain               // the offsets were either written after the copy was made, or are lost
 	EndGrowing                 // the offsets were written after the copy was made
 )
-
-// If all modification times on a disk lie within copyTimes of each other, they must have been set by the program
-// that copied the files. A broker does not write all its files in so short a time.
-const copyTimes = 3 * time.Second
-
-// WhyTimesLost returns the evidence that copying has replaced the modification times of a broker's files, or "" if
-// there is none.
-func WhyTimesLost(b *logdir.Broker, d *Disk) string {
-	var oldest, newest time.Time
-	n := 0
-	see := func(f *logdir.File) {
-		if f == nil || f.ModTime.IsZero() || f.Mode.IsDir() {
-			return
-		}
-		if n++; n == 1 || f.ModTime.Before(oldest) {
-			oldest = f.ModTime
-		}
-		if f.ModTime.After(newest) {
-			newest = f.ModTime
-		}
-	}
-	for _, ld := range b.Dirs {
-		for f := range ld.AllFiles() {
-			see(f)
-		}
-		for _, p := range ld.Partitions {
-			for f := range p.AllFiles() {
-				see(f)
-			}
-		}
-	}
-	switch {
-	case n >= 4 && newest.Sub(oldest) < copyTimes:
-		return fmt.Sprintf("all %d are within %s of each other, so copying reset them (cp -p, rsync -t and tar preserve file times)", n, newest.Sub(oldest).Round(time.Millisecond))
-	case n > 0 && d.Metadata != nil && d.Metadata.EndTimeMs >= 0 && oldest.UnixMilli() > d.Metadata.EndTimeMs+time.Minute.Milliseconds():
-		return "all are later than the last record of its metadata log, so copying reset them (cp -p, rsync -t and tar preserve file times)"
-	}
-	return ""
-}
 
 // ExcuseEpochSkew marks as legitimate those differences between leader-epoch-checkpoint and the log that arise
 // because a running broker updates the two files at different moments.
