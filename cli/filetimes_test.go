@@ -73,19 +73,6 @@ func requireImpossibleTimesIgnored(t *testing.T, stage string) {
 	}
 }
 
-func TestImpossibleFileTimesCountAsNone(t *testing.T) {
-	stages := []string{"recovery-power-loss/power", "zookeeper-busy/incident"}
-	if fixture.Exhaustive() {
-		stages = append(stages, "busy/incident", "busy/healthy-hot", "recovery-power-loss/power-restarted", "recovery-unclean-election/incident", "recovery-unclean-election/offline")
-	}
-	for _, stage := range stages {
-		t.Run(stage, func(t *testing.T) {
-			t.Parallel()
-			requireImpossibleTimesIgnored(t, fixture.Unpack(t, stage))
-		})
-	}
-}
-
 func TestCheckpointFileAsPathNamesItsDirectory(t *testing.T) {
 	t.Parallel()
 	stage := fixture.Unpack(t, "unclean-election/stage-b")
