@@ -54,7 +54,7 @@ type session struct {
 // could not be read.
 func openCase(a *console.App, cmd *cobra.Command, c *logdir.Case, args []string, in *input.Options, opt incident.Options) (*session, error) {
 	s := &session{app: a, c: c, shard: shardOf(cmd)}
-	if err := s.selectPartitions(args, in, opt.Leaders, !opt.Compare || opt.Files); err != nil {
+	if err := s.selectPartitions(args, in, opt.Leaders, !opt.Compare || opt.Files, opt.Files); err != nil {
 		c.Close()
 		return nil, err
 	}
@@ -143,7 +143,7 @@ func (s *session) close() {
 }
 
 // selectPartitions checks that some partition is selected, and that --leader names only selected ones.
-func (s *session) selectPartitions(args []string, in *input.Options, leaders map[string]int32, mayBeEmpty bool) error {
+func (s *session) selectPartitions(args []string, in *input.Options, leaders map[string]int32, mayBeEmpty, judgesFiles bool) error {
 	all, names := 0, map[string]bool{}
 	for p := range s.c.AllPartitions() {
 		all++
@@ -151,7 +151,7 @@ func (s *session) selectPartitions(args []string, in *input.Options, leaders map
 			names[p.Name()] = true
 		}
 	}
-	if all == 0 && !(mayBeEmpty && s.anyLogDir()) {
+	if all == 0 && !(mayBeEmpty && s.anyLogDir()) && !(judgesFiles && onlyZooKeeper(s.c)) {
 		s.explainErrors()
 		return s.nothingFound(args)
 	}
@@ -290,7 +290,7 @@ func (s *session) nothingFound(args []string) error {
 	case s.metadataLogs() > 0:
 		return fmt.Errorf("%s has only cluster metadata and %s, so there is nothing to compare; kafsck history and kafsck check read the metadata", strings.Join(args, ", "), what)
 	case len(s.c.ZooKeeper) > 0 && !s.anyLogDir():
-		return fmt.Errorf("%s has only ZooKeeper's data; add the log directory of at least one broker, or use kafsck dump to see ZooKeeper's files", strings.Join(args, ", "))
+		return fmt.Errorf("%s has only ZooKeeper's data; add the log directory of at least one broker. kafsck check says whether ZooKeeper starts, and kafsck dump shows its files", strings.Join(args, ", "))
 	case s.anyLogDir():
 		return fmt.Errorf("no replica in %s: %s; kafsck check can still check the log directories themselves", strings.Join(args, ", "), what)
 	}

@@ -40,7 +40,9 @@ func withTriageChecks(opt incident.Options) incident.Options {
 }
 
 func triageQuestion(s *session, failOn finding.Severity) shard.Question {
-	return shard.Question{Verb: "triage", FailOn: failOn, Coverage: verdict.CoverageOf(s.inc)}
+	coverage := verdict.CoverageOf(s.inc)
+	coverage.Empty = coverage.Empty && !onlyZooKeeper(s.c)
+	return shard.Question{Verb: "triage", FailOn: failOn, Coverage: coverage}
 }
 
 func triageOutput(s *session, q shard.Question) verbOutput {

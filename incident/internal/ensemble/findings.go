@@ -24,6 +24,10 @@ func Findings(inc *model.Inputs) (out []finding.Finding) {
 			out = slices.Concat(out, e.obstacles(s), e.otherFaults(s))
 		}
 		out = slices.Concat(out, e.emptyMembers(), e.divergences(inc))
+		if s := e.withoutKafka(); s != nil && len(inc.Clusters) == 0 { // beside brokers, the cluster id is compared
+			out = append(out, newFinding(finding.ZooKeeperIncomplete, finding.Warning, s.Member.Dirs[0], -1, "ZooKeeper starts, but has none of Kafka's nodes",
+				"If a Kafka cluster has used this ZooKeeper, look for its old version-2 directories or a backup, and add the brokers' log directories to the inputs."))
+		}
 	}
 	for _, cl := range inc.Clusters {
 		if zk := cl.ZooKeeper; zk != nil && len(zk.Invalid) > 0 {
