@@ -3,10 +3,12 @@
 - name: Extend the replicas of stopped brokers
   hosts: "{{ kafsck_hosts | default('kafka') }}"
   gather_facts: false
-  any_errors_fatal: true # no broker is changed unless all have a plan
+  any_errors_fatal: true # no broker is changed unless all have their patch
   vars:
     start_dir: "{{ lookup('ansible.builtin.env', 'PWD') }}"
     local_binary: "{{ [start_dir, kafsck_binary | default('kafsck')] | path_join }}"
+    planner: "{{ [start_dir, kafsck_local_binary | default(local_binary)] | path_join }}"
+    local_patch: "{{ local.path }}/patches/broker-{{ node.stdout }}.patch"
     local_bundles: "{{ [start_dir, kafsck_out | default('bundles')] | path_join }}"
     local_tails: "{{ [local_bundles, inventory_hostname ~ '.tails.kafsck'] | path_join }}"
     log_dirs: "{{ kafsck_log_dirs.split(',') | map('trim') | list if kafsck_log_dirs is string else kafsck_log_dirs }}"
@@ -25,7 +27,7 @@
         prefix: kafsck-
       register: work
 
-    - name: Exchange the tails and plan
+    - name: Collect the tails, plan, and hand out the patches
       block:
         - name: Copy kafsck
           ansible.builtin.copy:
@@ -34,7 +36,7 @@
             mode: "0700"
 
         - name: Copy the bundles
-          ansible.builtin.copy: &bundles
+          ansible.builtin.copy:
             src: "{{ local_bundles }}/"
             dest: "{{ work.path }}/bundles/"
             mode: "0600"
@@ -55,31 +57,61 @@
             fetch_required: true
           when: tails is not skipped
 
-        - name: Copy the tails of all brokers
-          ansible.builtin.copy: *bundles
+        - name: Create a local folder for the plan
+          ansible.builtin.tempfile:
+            state: directory
+            path: "{{ start_dir }}"
+            prefix: repair-
+          register: local
+          delegate_to: localhost
+          run_once: true
+          vars:
+            ansible_become: false
 
         - name: Plan
           ansible.builtin.command:
-            cmd: "./kafsck repair plan --out plan.json {{ quoted_log_dirs }} bundles"
-            chdir: "{{ work.path }}"
+            argv: ["{{ planner }}", repair, plan, --out, "{{ local.path }}/plan.json", "{{ local_bundles }}"]
           register: planned
           changed_when: false
           failed_when: planned.rc not in [0, 1]
-
-        - name: Read the plan
-          ansible.builtin.slurp:
-            src: "{{ work.path }}/plan.json"
-          register: saved
+          delegate_to: localhost
+          run_once: true
+          vars:
+            ansible_become: false
 
         - name: Refuse a plan that needs a decision
           vars:
-            plan: "{{ saved.content | b64decode | from_json }}"
+            plan: "{{ lookup('ansible.builtin.file', local.path ~ '/plan.json') | from_json }}"
           ansible.builtin.assert:
             that:
               - plan.afterCrash is defined
               - plan.actions | selectattr('confirm', 'defined') | list | length == 0
-            fail_msg: "No crash of all in-sync replicas awaits a start, or an action needs --confirm. Run kafsck repair plan on this host and read it."
+            fail_msg: "No crash of all in-sync replicas awaits a start, or an action needs --confirm. Run kafsck repair plan on the bundles and read it."
             quiet: true
+          run_once: true
+
+        - name: Write a patch for each broker
+          ansible.builtin.command:
+            argv: ["{{ planner }}", repair, apply, "{{ local.path }}/plan.json", --patches, "{{ local.path }}/patches"]
+          changed_when: false
+          when: (lookup('ansible.builtin.file', local.path ~ '/plan.json') | from_json).actions | length > 0
+          delegate_to: localhost
+          run_once: true
+          vars:
+            ansible_become: false
+
+        - name: Read the broker's id
+          ansible.builtin.command:
+            argv: [sed, -nE, 's/^(node|broker)\.id=//p', "{{ log_dirs | first }}/meta.properties"]
+          register: node
+          changed_when: false
+
+        - name: Copy the patch
+          ansible.builtin.copy:
+            src: "{{ local_patch }}"
+            dest: "{{ work.path }}/broker.patch"
+            mode: "0600"
+          when: local_patch is exists
       rescue:
         - name: Remove the work directory after a failure
           ansible.builtin.file:
@@ -91,13 +123,13 @@
             msg: "{{ ansible_failed_result.stderr | default('') or ansible_failed_result.msg }}"
 
     # If this fails, the work directory stays: the same command there finishes an interrupted repair.
-    - name: Apply in place
+    - name: Apply the patch
       ansible.builtin.command:
-        cmd: ./kafsck repair apply plan.json --in-place
+        cmd: "./kafsck repair apply broker.patch {{ quoted_log_dirs }}"
         chdir: "{{ work.path }}"
       register: applied
       changed_when: true
-      when: (saved.content | b64decode | from_json).actions | length > 0
+      when: local_patch is exists
 
     - name: Remove the work directory
       ansible.builtin.file:

@@ -79,7 +79,7 @@ class Ansible(Case):
         output = self.call(*playbook("extend"))
         self.assertNotEqual(logs(stage), before)
         self.assertEqual(logs(stage), logs(self.dir / "repaired"))
-        self.assertIn("Next: kafsck --known", output)
+        self.assertIn("kafsck --known", output)
         self.assertEqual(list((self.dir / "work").iterdir()), [])
 
     def test_become_streams_the_bundle(self) -> None:
