@@ -142,7 +142,7 @@ class PowerCut(Drill):
             return "copies"
         (self.out / "bundles").mkdir()
         for n in nodes:
-            self.oncall.take(Step("add-input", "kafsck collect LOGDIR... --out bundles/broker-N.kafsck", host=n))
+            self.oncall.take(Step("add-input", "kafsck collect --quick LOGDIR... --out bundles/broker-N.kafsck", host=n))
         return "bundles"
 
     def start_brokers(self, nodes: list[int]) -> None:

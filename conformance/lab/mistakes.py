@@ -147,10 +147,17 @@ def copy_before_removal(lab: LoadCluster, copies: Path, pattern: str, ready: Cal
     lab.until(f"the removal of {pattern}", lambda: not files(lab, pattern), TIMEOUT)
 
 
-def delete_topic(lab: LoadCluster, copies: Path) -> None:
+def delete_topic(lab: LoadCluster, copies: Path | None) -> None:
     lab.call("deleteTopic", topic="orders")
     pattern = "orders-*-delete"
-    copy_before_removal(lab, copies, pattern, lambda: len(files(lab, pattern)) == 3 * TOPICS["orders"][0])
+
+    def renamed() -> bool:
+        return len(files(lab, pattern)) == 3 * TOPICS["orders"][0]
+
+    if copies:
+        copy_before_removal(lab, copies, pattern, renamed)
+    else:
+        lab.until(f"the renaming to {pattern}", renamed, TIMEOUT)
 
 
 def lower_retention(lab: LoadCluster, copies: Path) -> None:

@@ -53,6 +53,7 @@ class OnCall:
         self.lab = lab
         self.desk = desk
         self.dead: list[int] = []  # the brokers whose disks are gone
+        self.bundles = False  # only bundles and patches leave the nodes
         self.todo: list[Step] = []
         self.done: list[Step] = []
         self.before_step: Callable[[Step], None] = lambda step: None
@@ -133,9 +134,13 @@ class OnCall:
         folder = self.desk / name
         if folder.exists():
             folder.rename(f"{folder}-before-step-{len(self.done)}")
-        self.lab.snapshot(str(folder))
-        for set_aside in list(folder.glob("*/*.before-repair*")):  # no longer log directories
-            shutil.rmtree(set_aside)
+        if not self.bundles:
+            self.lab.snapshot(str(folder))
+            return
+        folder.mkdir()
+        for n in self.lab.all_ids():
+            if os.path.exists(self.lab.node_dir(n)):
+                self.take(Step("add-input", f"kafsck collect --quick LOGDIR... --out {name}/broker-N.kafsck", host=n))
 
     def run(self, step: Step) -> None:
         prints_steps = step.command.startswith("kafsck ") and (step.continues or step.kind in ADDS)
@@ -159,9 +164,7 @@ class OnCall:
         """Replace the placeholders. On a secured cluster, add the client properties."""
         text = step.command
         if step.host is not None:
-            disk = re.search(r"\b(d\d)/\. ", text)
-            log_dirs = [f"{self.lab.node_dir(step.host)}/{disk[1]}"] if disk else self.lab.log_dirs(step.host)
-            text = re.sub(r"LOGDIR(\.\.\.)?", " ".join(log_dirs), text).replace("broker-N", self.lab.copy_name(step.host))
+            text = re.sub(r"LOGDIR(\.\.\.)?", " ".join(self.lab.log_dirs(step.host)), text).replace("broker-N", self.lab.copy_name(step.host))
             text = text.replace(" server.properties", " " + self.lab.write_config(step.host))
         if " LOGS" in text:
             (self.desk / "LOGS").mkdir(exist_ok=True)

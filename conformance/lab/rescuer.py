@@ -27,6 +27,8 @@ class Rescuer(OnCall):
 
     def rescue(self, topics: list[str]) -> None:
         self.topics = topics
+        if self.bundles:
+            self.copy("copies")
         self.follow(verdict("copies"))
         if not self.chosen:
             raise WrongAnswer(f"no step offers a command with {self.way}")
@@ -39,7 +41,16 @@ class Rescuer(OnCall):
         if self.way == REBUILD and any(map(self.lab.alive, self.lab.all_ids())):  # the condition under which it is offered
             mistakes.stop_all(self.lab)
             self.copy("copies")
-        return replace(step, command=offered[0], continues=True)
+        return replace(step, command=offered[0], continues=True, host=step.host if offered[0] == step.command else None)
+
+    def take(self, step: Step) -> None:
+        """The step that saves the old directories names no brokers, because all have to do it."""
+        if "SAVED" not in step.command:
+            super().take(step)
+            return
+        (self.desk / "OLD-COPIES").mkdir()
+        for n in self.lab.brokers:
+            super().take(replace(step, host=n, command=step.command.replace("NEW.kafsck", "OLD-COPIES/broker-N.kafsck")))
 
     def exit_codes(self, step: Step) -> range:
         """A plan ends with 4 when it prints what must be done first."""
@@ -62,6 +73,6 @@ class Rescuer(OnCall):
             text += f" --with {BACKUP}"
         if self.in_place:
             disks = " ".join(map(self.lab.node_dir, self.lab.brokers))
-            text = text.replace("--out repaired", "--in-place").replace("NEW-COPIES", disks)
+            text = text.replace("--patches patches", "--in-place").replace("NEW-COPIES", disks)
             text = text.replace(" copies", f" {disks}") if REBUILD in words else text
         return text

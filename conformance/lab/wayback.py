@@ -37,6 +37,7 @@ class Variant:
     way: str = REBUILD  # which of the ways back that kafsck offers is taken
     crash_first: bool = False  # after an adoption, a broker crashes and loses a replica before anything is written
     in_place: bool = False  # the plan is made and applied on the brokers' own directories
+    bundles: bool = False  # only bundles and patches leave the nodes
     open_transaction: bool = False  # its producer died just before the mistake
     backup: bool = False  # an early copy of the controller is given to --with
     disk_missing: bool = False  # one broker is not among the copies
@@ -60,6 +61,7 @@ class WayBack:
         self.rng = random.Random(lab.shape.seed)
         self.clients = mistakes.Clients(lab, out)
         self.rescuer = Rescuer(lab, out, programs, variant.way, variant.in_place)
+        self.rescuer.bundles = variant.bundles
         self.objections: list[str] = []
         self.figures: dict[str, int] = {}
 
@@ -226,12 +228,15 @@ class DeletedTopic(WayBack):
         Variant(COMBINED, ADOPT, crash_first=True),
         Variant(way=EXPORT),
         Variant(way=ADOPT, open_transaction=True, disk_missing=True),
+        Variant(way=ADOPT, bundles=True),
     )
 
     def cause(self) -> list[Row]:
         self.write_history()
         rows = self.list_disks("orders-")
-        mistakes.delete_topic(self.lab, self.out / "copies")
+        if self.variant.bundles:  # the drills' brokers would remove the files sooner than anyone can act
+            self.lab.retry("alterBroker", broker="", configs={"log.segment.delete.delay.ms": "600000"})
+        mistakes.delete_topic(self.lab, None if self.variant.bundles else self.out / "copies")
         if self.variant.disk_missing:
             shutil.rmtree(self.out / "copies" / self.lab.copy_name(self.rng.choice(self.lab.brokers)))
         return rows
@@ -273,6 +278,7 @@ class LostMetadata(WayBack):
         Variant(Shape(0, combined=True, dynamic=True), power_cut=True),
         Variant(backup=True),
         Variant(Shape(0, combined=True), in_place=True),
+        Variant(bundles=True),
     )
 
     def cause(self) -> list[Row]:
