@@ -11,6 +11,7 @@ import (
 
 	"kafsck/internal/admin/groupreset"
 	"kafsck/internal/testing/fixture"
+	"kafsck/repair"
 )
 
 // typedLines decodes the JSON lines of one type.
@@ -67,6 +68,25 @@ func TestPowerCutsAgainstWhatTheClientsSaw(t *testing.T) {
 		if len(found) < saw.provable {
 			t.Errorf("%s: %d partial transactions", name, len(found))
 		}
+	}
+}
+
+func TestThePlanAndTheReportKnowOfPipelines(t *testing.T) {
+	t.Parallel()
+	copies, out := filepath.Join(fixture.Unpack(t, "pipelines"), "dead-disk"), t.TempDir()
+	kafsck("repair", "plan", "--out", out+"/plan.json", copies)
+	kafsck("report", "--out", out+"/report.md", copies)
+	var plan repair.Plan
+	text, _ := os.ReadFile(out + "/plan.json")
+	if err := json.Unmarshal(text, &plan); err != nil {
+		t.Fatal(err)
+	}
+	// The copier's position in orders-1 is inside the log. Only its lost output takes it back.
+	if want := (repair.GroupReset{Group: "copier", Topic: "orders", Partition: 1, Offset: 401}); !slices.Contains(plan.AfterCrash.Resets, want) {
+		t.Errorf("%+v", plan.AfterCrash.Resets)
+	}
+	if text, _ = os.ReadFile(out + "/report.md"); !strings.Contains(string(text), "213–214") {
+		t.Error("the report lacks the records of a partial transaction")
 	}
 }
 

@@ -121,12 +121,17 @@ func collectReport(a *console.App, cmd *cobra.Command, args []string, o *reportO
 	t := &report.Triage{Paths: s.paths, Scope: &s.scope, OneBroker: v.OneBroker}
 	doc := &report.Document{Triage: t, Version: a.Version, Topics: o.input.Topics, Partitions: o.input.Partitions, Acks: opt.Acks != nil}
 	doc.Begin(s.inc)
+	tracer := s.inc.Tracer(false)
 	for p := range s.partitions(ctx, func(p *incident.Partition) verdict.Status { return v.Add(p).Status }) {
 		doc.Add(p)
 		records, err := exportrun.SampleLost(ctx, p, o.records, format, schemas)
 		doc.AddRecords(p, records, err)
 		a.Fail(verdict.StatusOf(false, err != nil))
+		tracer.Add(ctx, p)
 	}
+	doc.Trace = tracer.Finish(ctx)
+	a.ComplainAll(doc.Trace.Errors)
+	a.Fail(verdict.StatusOf(false, len(doc.Trace.Errors) > 0))
 	if ctx.Err() != nil {
 		return nil, exit.ErrInterrupted
 	}

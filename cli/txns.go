@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -203,7 +202,8 @@ func txnsCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir
 			}
 			return add, func() error {
 				s.explainErrors()
-				return cmp.Or(report.PrintPartialTransactions(a.Stdout, s.paths, partial), t.Print(a.Stdout))
+				t.Partial = partial
+				return t.Print(a.Stdout)
 			}
 		},
 	})

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// TestLiveRestoreDrills runs the drills of lab/restoredrills.py.
+// TestLiveRestoreDrills runs the drills of lab/restoredrills.py and lab/pipelinedrills.py.
 func TestLiveRestoreDrills(t *testing.T) {
 	binaries := t.TempDir()
 	build := exec.Command("go", "build", "-o", binaries, ".", "./cmd/kafsck-restore")
@@ -16,10 +16,14 @@ func TestLiveRestoreDrills(t *testing.T) {
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
+	pipeline := " 1 2 3 --libs target/lab --work " + t.TempDir()
 	for name, line := range map[string]string{
-		"login":       "lab/restoredrills.py login 1 --libs target/lab",
-		"once":        "lab/restoredrills.py once 1 2 3 --libs target/lab",
-		"once on 2.8": "lab/restoredrills.py once 4 5 6 --libs target/lab-2.8.2 --client-libs target/lab --zookeeper",
+		"login":             "lab/restoredrills.py login 1 --libs target/lab",
+		"once":              "lab/restoredrills.py once 1 2 3 --libs target/lab",
+		"once on 2.8":       "lab/restoredrills.py once 4 5 6 --libs target/lab-2.8.2 --client-libs target/lab --zookeeper",
+		"pipeline, unclean": "lab/pipelinedrills.py unclean" + pipeline,
+		"pipeline, power":   "lab/pipelinedrills.py power" + pipeline,
+		"pipeline, adopt":   "lab/pipelinedrills.py adopt" + pipeline,
 	} {
 		t.Run(name, func(t *testing.T) {
 			out, err := exec.Command("python3", append(strings.Fields("-B "+line), "--bin", binaries)...).CombinedOutput()

@@ -15,6 +15,7 @@ type (
 	ACL              = plan.ACL
 	AdoptRequest     = adopt.Request
 	Adopted          = plan.Adopted
+	GroupReset       = plan.GroupReset
 	AdoptedTopic     = plan.AdoptedTopic
 	Controller       = plan.Controller
 	Expiry           = plan.Expiry

@@ -1,13 +1,9 @@
 package report
 
 import (
-	"io"
-
 	"kafsck/incident"
 	"kafsck/internal/admin/groupreset"
 	"kafsck/internal/formats/receipt"
-	"kafsck/report/internal/clients"
-	"kafsck/report/internal/page"
 )
 
 type pipelineLine struct {
@@ -60,12 +56,4 @@ func (j *JSON) PartialTransactions(list []incident.PartialTransaction) {
 		}
 		j.Line(l)
 	}
-}
-
-// PrintPartialTransactions writes them as text.
-func PrintPartialTransactions(w io.Writer, paths *Paths, list []incident.PartialTransaction) error {
-	if len(list) == 0 {
-		return nil
-	}
-	return page.Write(w, clients.PartialLines(paths, list))
 }

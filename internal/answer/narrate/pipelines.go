@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"kafsck/incident"
+	"kafsck/internal/admin/groupreset"
 	"kafsck/internal/base/words"
 )
 
@@ -18,22 +19,27 @@ func PipelineSentence(v *incident.GroupView) string {
 // pipelines says what a loss does to the output of the pipelines.
 func (t *GroupResult) pipelines() (out []GroupHeadline) {
 	for _, v := range t.Views {
-		p := v.Pipeline
-		if p == nil {
-			continue
-		}
-		outputs, twice := words.Some(p.Outputs, 3), "up to "+words.Count(p.Duplicates, "record", "records")+" twice"
-		switch {
-		case p.Undecided:
-			out = append(out, GroupHeadline{"UNDETERMINED", "whether the output of " + v.Group + " still matches its offsets, because the files lack its transactions from the time of the loss"})
-		case len(p.Rewinds) > 0:
-			out = append(out, GroupHeadline{"SKIPS", fmt.Sprintf("%s has committed offsets whose output in %s is lost. After its reset it writes that output again, and %s",
-				v.Group, outputs, words.If(p.Duplicates > 0, twice, "no record twice"))})
-		case p.Duplicates > 0:
-			out = append(out, GroupHeadline{"REPEATS", fmt.Sprintf("%s has lost commits whose output in %s survived, so it writes %s", v.Group, outputs, twice)})
+		if h, ok := PipelineHeadline(v.Pipeline); ok {
+			out = append(out, h)
 		}
 	}
 	return out
+}
+
+// PipelineHeadline says what a loss does to the output of a pipeline, if anything. p may be nil.
+func PipelineHeadline(p *groupreset.Pipeline) (h GroupHeadline, ok bool) {
+	if p == nil {
+		return h, false
+	}
+	outputs, twice := words.Some(p.Outputs, 3), "up to "+words.Count(p.Duplicates, "record", "records")+" twice"
+	switch {
+	case p.Undecided:
+		return GroupHeadline{"UNDETERMINED", "whether the output of " + p.Group + " still matches its offsets, because the files lack its transactions from the time of the loss"}, true
+	case len(p.Rewinds) > 0:
+		return GroupHeadline{"SKIPS", fmt.Sprintf("%s has committed offsets whose output in %s is lost. After its reset it writes that output again, and %s",
+			p.Group, outputs, words.If(p.Duplicates > 0, twice, "no record twice"))}, true
+	}
+	return GroupHeadline{"REPEATS", fmt.Sprintf("%s has lost commits whose output in %s survived, so it writes %s", p.Group, outputs, twice)}, p.Duplicates > 0
 }
 
 // PartialHeadline counts the committed transactions that are visible only in part.

@@ -8,12 +8,15 @@ import (
 	"kafsck/internal/admin/kafkacmd"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
 	"kafsck/repair"
 )
 
-// resetAdvice is needed because Kafka's tool prints an error for an active group and still exits with 0. The members
-// of a crashed consumer count as active until their sessions end.
-const resetAdvice = " If it says that the group is active or Stable, nothing was reset: wait for the members' sessions to end, and repeat it."
+// resetAdvice is needed because the members of a crashed consumer count as active until their sessions end.
+const resetAdvice = " If it fails because the group is active or Stable, nothing was reset: wait for the members' sessions to end, and repeat it."
+
+// failOnError follows Kafka's reset tools, which print an error for an active group and still exit with 0.
+const failOnError = " 2>&1 | awk '1; /^Error|not found/ {e=1} END {exit e}'"
 
 // ForGroups is the list of kafsck groups, which judges only the partitions that groups read. The resets come after
 // whatever has to be saved or repaired, and only the verdict lists that. blocked is set if a group is harmed by
@@ -30,6 +33,12 @@ func ForGroups(s State, blocked bool) steps.List {
 
 // ResetStep moves the positions of some groups. first is set for the first of several, which explains them all.
 func ResetStep(group string, commands []string, first bool) steps.Step {
+	commands = slices.Clone(commands)
+	for i, c := range commands {
+		if strings.HasPrefix(c, "kafka-") {
+			commands[i] += failOnError
+		}
+	}
 	s := steps.Step{Kind: steps.ResetGroups, Brokers: []int32{}, Title: "reset the groups", Command: strings.Join(commands, " && "),
 		Text: "Stop the consumers of " + group + ", and reset the positions."}
 	if first {
@@ -38,11 +47,32 @@ func ResetStep(group string, commands []string, first bool) steps.Step {
 	return s
 }
 
-// crashResets moves back the groups that had read beyond the end of an extended log.
-func crashResets(after *repair.AfterCrash, provide fileFor) (list steps.List) {
+// crashResets moves back the groups that had read beyond the end of an extended log, and the pipelines that lack output.
+func crashResets(after *repair.AfterCrash, provide fileFor) steps.List {
+	notes := map[string]string{}
+	for _, p := range after.Pipelines {
+		notes[p.Group] = fmt.Sprintf(" It commits inside transactions, and %s up to %s of %s twice.",
+			words.If(len(p.Rewinds) > 0, "then writes its lost output again, and", "writes"), words.Count(p.Duplicates, "record", "records"), words.Some(p.Outputs, examples))
+	}
+	return resetSteps(after.Resets, notes, provide)
+}
+
+// adoptionResets puts the groups where they stood in the old topics.
+func adoptionResets(adopted *repair.Adopted) steps.List {
+	var all []repair.GroupReset
+	for _, t := range adopted.Topics {
+		for _, p := range t.Positions {
+			all = append(all, repair.GroupReset{Group: p.Group, Topic: t.Name, Partition: p.Partition, Offset: p.Offset})
+		}
+	}
+	return resetSteps(all, nil, inlineFile)
+}
+
+// resetSteps has one step for each group. notes are added to the text, by group.
+func resetSteps(all []repair.GroupReset, notes map[string]string, provide fileFor) (list steps.List) {
 	var groups []kafkacmd.Group
-	resets := map[kafkacmd.Group][]int{} // indexes into after.Resets
-	for k, x := range after.Resets {
+	resets := map[kafkacmd.Group][]int{} // indexes into all
+	for k, x := range all {
 		g := kafkacmd.Group{ID: x.Group, Share: x.Share}
 		if resets[g] == nil {
 			groups = append(groups, g)
@@ -52,7 +82,7 @@ func crashResets(after *repair.AfterCrash, provide fileFor) (list steps.List) {
 	for i, g := range groups {
 		var commands, lines []string
 		for _, k := range resets[g] {
-			if x := after.Resets[k]; x.ToTimeMs != nil {
+			if x := all[k]; x.ToTimeMs != nil {
 				commands = append(commands, visible.Command(g.ResetToTime(x.Topic, x.Partition, *x.ToTimeMs)...))
 			} else if len(resets[g]) == 1 {
 				commands = append(commands, visible.Command(g.ResetTo(x.Topic, x.Partition, x.Offset)...))
@@ -65,6 +95,7 @@ func crashResets(after *repair.AfterCrash, provide fileFor) (list steps.List) {
 			commands = append(create, visible.Command(g.ResetFromFile(file)...))
 		}
 		list = append(list, ResetStep("group "+g.ID, commands, i == 0))
+		list[i].Text += notes[g.ID]
 	}
 	return list
 }

@@ -119,7 +119,10 @@ func nodesOf(p *repair.Plan) (nodes []incident.BrokerRef) {
 func afterAdoption(p *repair.Plan) (list steps.List) {
 	addTo(&list, steps.Start, "start the brokers", nodesOf(p), "Start all brokers, in any order, and wait until no partition is under-replicated.")
 	list = append(list, abortSteps(p.Adopted.Transactions)...)
-	addTo(&list, steps.Clients, "start the clients", nil, "Restart the clients. A consumer group has lost its positions in the old topic, so set them with kafka-consumer-groups.sh --reset-offsets, or auto.offset.reset decides where it reads.")
+	resets := adoptionResets(p.Adopted)
+	list = append(list, resets...)
+	addTo(&list, steps.Clients, "start the clients", nil, "Restart the clients. The files show no position %s in the old topic; auto.offset.reset decides where such a group reads.",
+		words.If(len(resets) > 0, "of any other group", "of a group"))
 	addTo(&list, steps.UndoSetting, "undo the settings", nil, "Turn retention on again once it would delete nothing that you need.")
 	return append(list, undoDeleteDelay(releaseOf(p)))
 }

@@ -13,6 +13,11 @@ func GroupsStatus(g *incident.Groups, views incident.GroupViews, gaps []incident
 		return slices.ContainsFunc(views, func(v *incident.GroupView) bool { return v.Count(is) > 0 })
 	}
 	s := StatusOf(some((*incident.Meeting).Alerts), some(func(m *incident.Meeting) bool { return m.HistoryGone && !m.Known }))
+	for _, v := range views {
+		if p := v.Pipeline; p != nil {
+			s |= StatusOf(p.Duplicates > 0, p.Undecided)
+		}
+	}
 	for _, gap := range gaps {
 		s |= StatusOf(gap.Held, !gap.Held)
 	}

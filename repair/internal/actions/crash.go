@@ -111,6 +111,27 @@ func (b *builder) noteSkippingGroups(p *incident.Partition, end int64) {
 	}
 }
 
+// rewindPipelines moves the pipelines back to the last commit whose output survived, and reports whether any needs that.
+func (b *builder) rewindPipelines(after *plan.AfterCrash) (needed bool) {
+	for _, p := range b.inc.TracePipelines(b.Ctx) {
+		if len(p.Rewinds) > 0 || p.Duplicates > 0 {
+			after.Pipelines = append(after.Pipelines, p)
+		}
+		for _, r := range p.Rewinds {
+			needed, b.crash.groups[p.ID()] = true, true
+			i := slices.IndexFunc(after.Resets, func(x plan.GroupReset) bool {
+				return x.Group == p.ID() && x.Topic == r.Topic && x.Partition == r.Partition
+			})
+			if i < 0 {
+				after.Resets = append(after.Resets, plan.GroupReset{Group: p.ID(), Topic: r.Topic, Partition: r.Partition, Offset: r.To})
+			} else {
+				after.Resets[i].Offset = min(after.Resets[i].Offset, r.To)
+			}
+		}
+	}
+	return needed
+}
+
 // finishCrash decides on open transactions, and plans the partitions that waited for that.
 func (b *builder) finishCrash() error {
 	after, c := b.Plan.AfterCrash, &b.crash
@@ -122,6 +143,7 @@ func (b *builder) finishCrash() error {
 	}
 	result := c.resolver.Resolve(b.Reader, b.inc)
 	c.batches, after.Transactions, after.StaleIDs = result.Batches, result.Transactions, result.StaleIDs
+	rewinds := b.rewindPipelines(after)
 	after.Groups = slices.Sorted(maps.Keys(c.groups))
 	for _, p := range c.waiting {
 		b.planPartition(p)
@@ -132,7 +154,7 @@ func (b *builder) finishCrash() error {
 		}
 	}
 	forgotten := slices.ContainsFunc(after.Transactions, func(t plan.CrashTxn) bool { return t.EndedBy == plan.ByOperator })
-	if !c.cutShort && !forgotten && len(after.StaleIDs) == 0 && !b.Plan.Extends() {
+	if !c.cutShort && !rewinds && !forgotten && len(after.StaleIDs) == 0 && !b.Plan.Extends() {
 		b.Plan.AfterCrash = nil // as after killed processes, which lose nothing
 	}
 	return b.Err()

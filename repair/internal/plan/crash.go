@@ -1,6 +1,10 @@
 package plan
 
-import "slices"
+import (
+	"slices"
+
+	"kafsck/internal/admin/groupreset"
+)
 
 // AfterCrash is what a plan found in the partitions whose in-sync replicas all crashed, and what remains to be
 // done for them once the brokers run.
@@ -19,6 +23,8 @@ type AfterCrash struct {
 	Groups []string `json:"groups,omitempty"`
 	// Resets are the positions that those groups have to be moved back to.
 	Resets []GroupReset `json:"resets,omitempty"`
+	// Pipelines are the groups that commit inside transactions, and write some output again.
+	Pipelines []groupreset.Pipeline `json:"pipelines,omitempty"`
 }
 
 // GroupReset is the new position of a group in one partition.

@@ -36,6 +36,7 @@ type Txns struct {
 	Scope    *page.Scope
 	All      bool // partitions without anything open, too
 	Filtered bool // only some transactions were asked for
+	Partial  []incident.PartialTransaction
 
 	blocks   []txnBlock      // the partitions that are shown in detail
 	topics   page.TopicTable // the partitions of blocks that are not urgent
@@ -306,14 +307,15 @@ func (t *Txns) commands(x *incident.Partition, rows []openRow) []string {
 		case committed:
 			lines = append(lines, page.WideLabelRow(2, "do not abort", narrate.DoNotAbort(r.x))...)
 			if !r.x.MarkerOnReplica {
-				lines = append(lines, "    "+t.exportCommand(x, r.x), "  Only after that export:", "    "+visible.Command(incident.AbortCommand(x, r.x)...))
+				lines = append(lines, "    "+t.exportCommand(x, r), "  Only after that export:", "    "+visible.Command(incident.AbortCommand(x, r.x)...),
+					"  Then send its records again:", "    "+visible.Command("kafsck-restore", t.exportFile(x, r.x), "--bootstrap-server", kafkacmd.Broker, "--execute"))
 			}
 		case n >= commandsMax:
 			left++
 		default:
 			n++
 			if r.x.LostIn != "" {
-				lines = append(append(lines, page.WideLabelRow(2, "check first", narrate.MayBeCommitted(r.x))...), "    "+t.exportCommand(x, r.x))
+				lines = append(append(lines, page.WideLabelRow(2, "check first", narrate.MayBeCommitted(r.x))...), "    "+t.exportCommand(x, r))
 			}
 			aborts = append(aborts, "    "+visible.Command(incident.AbortCommand(x, r.x)...), "    "+visible.Command(incident.AbortCommandBefore30(x, r.x)...))
 		}
@@ -329,10 +331,18 @@ func (t *Txns) commands(x *incident.Partition, rows []openRow) []string {
 	return lines
 }
 
-// exportCommand saves the records of an open transaction.
-func (t *Txns) exportCommand(p *incident.Partition, x *incident.OpenTransaction) string {
-	return t.Paths.Again("export", "--partition", p.Name, "--offsets", fmt.Sprintf("%d..%d", x.First, max(x.Last, x.First)),
-		"--where", fmt.Sprintf("producerId == %d", x.ProducerID), "--out", filepath.Join(t.Paths.OutDir, fmt.Sprintf("%s-transaction-%d.jsonl", p.Name, x.First)))
+// exportCommand saves the records of an open transaction. Without a leader, it has to name a replica.
+func (t *Txns) exportCommand(p *incident.Partition, r openRow) string {
+	x := r.x
+	args := []string{"--partition", p.Name, "--offsets", fmt.Sprintf("%d..%d", x.First, max(x.Last, x.First)), "--where", fmt.Sprintf("producerId == %d", x.ProducerID)}
+	if broker := r.copies[0].Copy.Broker; p.Ruling.LeaderCopy == nil && broker.Known {
+		args = append(args, "--from", broker.Name)
+	}
+	return t.Paths.Again("export", append(args, "--out", t.exportFile(p, x))...)
+}
+
+func (t *Txns) exportFile(p *incident.Partition, x *incident.OpenTransaction) string {
+	return filepath.Join(t.Paths.OutDir, fmt.Sprintf("%s-transaction-%d.jsonl", p.Name, x.First))
 }
 
 // Print writes the verdict, the partitions to look at, the others, the scope and the next
@@ -356,6 +366,9 @@ func (t *Txns) Print(w io.Writer) error {
 	if t.likely > 0 {
 		say("MAY HANG ", "%s in %s: open for over a week, judging only by file times", words.Count(t.likely, "transaction", "transactions"), of(t.hangs))
 	}
+	if len(t.Partial) > 0 {
+		say("PARTIAL ", "%s", narrate.PartialHeadline(t.Partial))
+	}
 	if t.missing > 0 {
 		say("MISSING ", "%s missing from one replica but present in another", words.Count(t.missing, "marker", "markers"))
 	}
@@ -372,7 +385,7 @@ func (t *Txns) Print(w io.Writer) error {
 		say("UNKNOWN ", "the outcome of %s: a marker cannot be read, and no .txnindex records it", words.Count(t.doubtful, "finished transaction", "finished transactions"))
 	}
 	switch {
-	case t.sure+t.likely+t.missing+t.contrary+t.open+t.Scope.Errors > 0 || t.doubtful > 0:
+	case t.sure+t.likely+t.missing+t.contrary+t.open+len(t.Partial)+t.Scope.Errors > 0 || t.doubtful > 0:
 	case t.behind > 0:
 		say("OK      ", "in the leaders' logs every transaction has ended")
 	case t.Filtered && t.ended > 0:
@@ -391,7 +404,7 @@ func (t *Txns) Print(w io.Writer) error {
 			words.If(t.behind == 1, "it has", "they have"))
 	}
 	details, hint := t.details()
-	out = append(out, details...)
+	out = slices.Concat(out, t.partialLines(), details)
 	if len(t.quiet) > 0 {
 		out = append(out, "")
 		if n := len(t.quiet); n > page.MaxListed {

@@ -26,6 +26,9 @@ func (d *Document) answers() []answer {
 		{Question: "What happened", Text: d.happened()},
 		{Question: "What was lost", Text: d.lostAndKnown()},
 	}
+	if text := d.transactions(); len(text) > 0 {
+		list = append(list, answer{Question: "What became of transactions", Text: text})
+	}
 	if d.topics.Outage.Partitions > 0 {
 		list = append(list, answer{Question: "What is unavailable", Text: d.unavailable()})
 	}

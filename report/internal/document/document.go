@@ -24,6 +24,8 @@ type Document struct {
 	Topics, Partitions []string
 	// Acks says that the producers' acknowledgements were given.
 	Acks bool
+	// Trace is what the loss has done to transactions; it may be nil.
+	Trace *incident.Trace
 
 	histories []*incident.History
 	elections *verdict.Elections

@@ -58,6 +58,7 @@ type Topic struct {
 	Err        error
 	id         [16]byte
 	Partitions map[int32]Partition
+	Brokers    int // of the cluster
 	// NotIdempotent means that the brokers are older than Kafka 2.8, and deny this user IdempotentWrite.
 	NotIdempotent bool
 	operations    int32
@@ -127,7 +128,7 @@ func (c *Client) Describe(ctx context.Context, names []string) (clusterID string
 	notIdempotent := metadata.Version >= 8 && metadata.Version <= 10 && metadata.AuthorizedOperations != 0 && denies(metadata.AuthorizedOperations, kmsg.ACLOperationIdempotentWrite)
 	topics = map[string]*Topic{}
 	for _, name := range names {
-		topics[name] = &Topic{Name: name, Err: kerr.UnknownTopicOrPartition, NotIdempotent: notIdempotent}
+		topics[name] = &Topic{Name: name, Err: kerr.UnknownTopicOrPartition, Brokers: len(metadata.Brokers), NotIdempotent: notIdempotent}
 	}
 	configs := kmsg.NewPtrDescribeConfigsRequest()
 	for _, m := range metadata.Topics {

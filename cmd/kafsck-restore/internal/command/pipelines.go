@@ -2,7 +2,6 @@ package command
 
 import (
 	"fmt"
-	"slices"
 
 	"kafsck/cmd/kafsck-restore/internal/restore"
 	"kafsck/internal/base/visible"
@@ -54,16 +53,4 @@ func (s *session) pipelineState(p *restore.Pipeline) (text string) {
 		text += " Some of its output is on no disk, but it has read on since the export, so it is not moved back. Run kafsck groups on new copies to see whether it must be."
 	}
 	return text
-}
-
-// choice offers the ways to finish the topics that are held back.
-func (s *session) choice() (out []string) {
-	with := func(c restore.Choice) string {
-		return indent + s.again(append(s.executeFlags(), duplicatesFlag, string(c))...)
-	}
-	out = []string{"Choose with the owners of the data. To restore every record, and accept the duplicates:", with(restore.AllowDuplicates)}
-	if slices.ContainsFunc(s.restore.Pipelines, func(p *restore.Pipeline) bool { return len(p.Held) > 0 && p.Undecided }) {
-		return append(out, "To keep the records away from the pipeline, send each topic elsewhere with --topic and --to-topic.")
-	}
-	return append(out, "To leave out the records that would cause duplicates:", with(restore.AvoidDuplicates))
 }

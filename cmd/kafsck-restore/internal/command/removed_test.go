@@ -1,9 +1,13 @@
 package command
 
 import (
+	"context"
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/twmb/franz-go/pkg/kfake"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"kafsck/export"
 	"kafsck/internal/base/exit"
@@ -68,6 +72,22 @@ func TestRemovedRecordsAreRefusedIfRetentionWouldDeleteThemAgain(t *testing.T) {
 		name, _, _ := strings.Cut(setting, "=")
 		if out := m.run(exit.Refused, "--execute"); !strings.Contains(out, "--add-config "+name+"=") || strings.Contains(out, "set it back") {
 			t.Error(out)
+		}
+	}
+}
+
+func TestATopicThatWasCreatedAgainWithTheDefaults(t *testing.T) {
+	m := newMock(t, kfake.NumBrokers(2))
+	create := kmsg.NewPtrCreateTopicsRequest()
+	create.Topics = []kmsg.CreateTopicsRequestTopic{{Topic: "t", NumPartitions: 1, ReplicationFactor: 1}}
+	_, err := create.RequestWith(context.Background(), m.client)
+	m.must(err)
+	for partition, want := range []string{"only one replica", "Next: kafka-topics.sh --bootstrap-server " + m.ListenAddrs()[0] + " --alter --topic t --partitions 2\n"} {
+		lost := m.lose("gone", "a=1")
+		lost[0].Partition = fmt.Sprint("t-", partition)
+		m.save(lost, fmt.Sprintf(`{"type":"removed-partition","partition":"t-%d","topicGone":true}`, partition))
+		if output := m.run(partition*exit.Refused, "--execute"); !strings.Contains(output, want) || strings.Contains(output, "Nothing else") {
+			t.Error(output)
 		}
 	}
 }

@@ -5,11 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
 	"kafsck/cmd/kafsck-restore/internal/restore"
 	"kafsck/internal/base/exit"
+	"kafsck/internal/base/steps"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/internal/formats/receipt"
@@ -49,25 +49,18 @@ func (s *session) refusal() []string {
 	out := []string{"REFUSED  " + words.Count(len(problems), "check", "checks") + " failed; nothing was sent", ""}
 	for _, p := range problems[:min(len(problems), maxRows)] {
 		out = append(out, paragraph("", words.If(p.Topic == "", "", p.Topic+": ")+p.Text)...)
-		if p.Setting != "" {
-			out = append(out, words.If(p.Lasting, "Raise the setting, and keep it for as long as the records are needed:", "Change the setting for the restore, and set it back to "+visible.Escape(p.Was)+" afterwards:"),
-				indent+s.kafkaTool("kafka-configs.sh", "--alter", "--entity-type", "topics", "--entity-name", p.Topic, "--add-config", p.Setting))
-		}
 	}
 	if len(problems) > maxRows {
 		out = append(out, fmt.Sprintf("%d more are shown once these are resolved.", len(problems)-maxRows))
 	}
-	if problems[0].Check == restore.CheckCluster {
-		return out
-	}
-	return append(out, "", "Next: "+s.sameCommand())
+	return withSteps(out, s.remedies(problems[:min(len(problems), maxRows)]))
 }
 
-func (s *session) sameCommand() string {
-	if s.execute {
-		return s.again("--execute")
+func withSteps(text []string, list steps.List) []string {
+	if len(list) == 0 {
+		return text
 	}
-	return s.again()
+	return slices.Concat(text, []string{""}, list.Lines(true))
 }
 
 // dryRun is the text without --execute.
@@ -83,11 +76,7 @@ func (s *session) dryRun() []string {
 		out = append(append(out, ""), paragraph("", fmt.Sprintf("%s on transactions that are still open. The restore waits up to %s for them to end.",
 			words.Count(n, "record depends", "records depend"), words.Duration(s.timeout.Seconds())))...)
 	}
-	out = slices.Concat(out, s.pipelineLines(), s.groupLines(), []string{""})
-	if total[receipt.Held] > 0 {
-		return append(out, s.choice()...)
-	}
-	return append(out, "Next: "+s.again(s.executeFlags()...))
+	return withSteps(slices.Concat(out, s.pipelineLines(), s.groupLines()), s.afterDryRun())
 }
 
 // unknown counts the records whose transaction marker the export could not read.
@@ -134,21 +123,12 @@ func (s *session) result(written *receipt.Receipt) (out []string, code int) {
 	if n := partlySaved(written); n > 0 {
 		out = append(out, paragraph("", "The export has only a part of the lost records of "+words.Count(n, "partition", "partitions")+", so kafsck will keep reporting them. Export without filters to restore the rest.")...)
 	}
-	blocking := s.blocking(open > s.unknown())
-	out = append(append(out, blocking...), "Receipt: "+visible.Escape(s.receipt))
-	if total[receipt.Held] > 0 {
-		return append(out, s.choice()...), code
+	out = append(out, "Receipt: "+visible.Escape(s.receipt))
+	list := s.afterRestore(open > s.unknown()+total[receipt.Held])
+	if len(list) == 0 {
+		out = append(out, "The records have new offsets, which the receipt lists."+words.If(len(s.warnings()) == 0, " Nothing else is left to do.", ""))
 	}
-	if open > s.unknown() {
-		if len(blocking) == 0 {
-			out = append(out, "A transaction that these records depend on is still open. Run the command again once it has ended.")
-		}
-		return append(out, "Next: "+s.sameCommand()), code
-	}
-	if s.groupsLeft() > 0 {
-		return append(out, "Next: "+s.again(s.executeFlags()...)), code
-	}
-	return append(out, s.confirmation()...), code
+	return withSteps(out, list), code
 }
 
 // twice counts the second copies, and says where they are.
@@ -168,33 +148,6 @@ func partlySaved(r *receipt.Receipt) (partitions int) {
 		}
 	}
 	return partitions
-}
-
-func (s *session) confirmation() []string {
-	if s.restore.OfRemovedRecords() { // kafsck reports no loss for them, so there is no incident to close
-		return []string{"The records have new offsets, which the receipt lists. Nothing else is left to do."}
-	}
-	command := visible.Command(slices.Concat([]string{"kafsck", "--known", notFlag(s.receipt)}, s.lost.ConfirmWith)...)
-	if s.lost.ConfirmWith == nil {
-		return []string{"For PATH, give the directories that the export was made from.", "Next: " + command + " PATH..."}
-	}
-	return []string{"Next: " + command}
-}
-
-// blocking says how to end the transactions that the election left open.
-func (s *session) blocking(holdsRecords bool) (out []string) {
-	for p := range s.restore.All() {
-		for _, t := range p.Blocking {
-			out = append(out, indent+s.kafkaTool("kafka-transactions.sh", "abort", "--topic", p.Lost.Topic,
-				"--partition", strconv.Itoa(int(p.Lost.Number)), "--start-offset", strconv.FormatInt(t.OpenSince, 10)))
-		}
-	}
-	if len(out) == 0 {
-		return nil
-	}
-	return append(paragraph("", words.Count(len(out), "transaction has", "transactions have")+" been open since before the loss, and no coordinator is ending "+words.Plural(len(out), "it", "them")+
-		". Consumers with read_committed are blocked until you abort "+words.Plural(len(out), "it", "them")+"."+
-		words.If(holdsRecords, " If the abort hides committed records, the next run sends them again.", "")), out...)
 }
 
 // stopped is the text after a failure in the middle of a restore.
@@ -232,10 +185,10 @@ func (s *session) stopped(failure, receiptError error) []string {
 	if len(rows) > 0 {
 		out = append(append(out, "", "Written:"), rows...)
 	}
-	if out = append(out, ""); receiptError == nil {
-		out = append(out, "The receipt "+visible.Escape(s.receipt)+" lists every offset.")
+	if receiptError == nil {
+		out = append(out, "", "The receipt "+visible.Escape(s.receipt)+" lists every offset.")
 	}
-	return append(out, "The same command continues where this one stopped, and writes nothing twice.", "Next: "+s.sameCommand())
+	return withSteps(out, steps.List{s.rerun("Continue where this run stopped. What it has written is not sent again.", s.sameFlags()...)})
 }
 
 func (s *session) warnings() (out []string) {

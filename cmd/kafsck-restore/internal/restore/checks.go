@@ -28,6 +28,9 @@ type Problem struct {
 	Setting, Was string
 	// Lasting means that the setting must stay after the restore.
 	Lasting bool
+	// Partitions is how many the topic needs, if it has too few. Create means that it does not exist.
+	Partitions int32
+	Create     bool
 }
 
 // Check names what was checked.
@@ -37,6 +40,7 @@ type Check string
 const (
 	CheckCluster    Check = "cluster"
 	CheckTopic      Check = "topic"
+	CheckPartitions Check = "partitions"
 	CheckPermission Check = "permission"
 	CheckSize       Check = "size"
 	CheckTimestamp  Check = "timestamp"
@@ -80,11 +84,24 @@ func (r *Restore) checkIdentity(exportedFrom string) {
 			continue
 		}
 		if check, text := r.identityProblem(t); text != "" {
-			r.Problems = append(r.Problems, Problem{Check: check, Topic: t.Live.Name, Text: text})
+			p := Problem{Check: check, Topic: t.Live.Name, Text: text}
+			if check == CheckPartitions {
+				p.Partitions, p.Create = t.partitionsNeeded(), t.Live.Missing()
+			}
+			r.Problems = append(r.Problems, p)
 		} else if exportedFrom == "" && r.ToTopic == "" && (t.Live.ID() == "" || t.Partitions[0].Lost.TopicID == "") {
 			r.Warnings = append(r.Warnings, Problem{Check: CheckCluster, Topic: t.Name, Text: "No cluster id or topic id could be compared. Make sure that this is the right cluster."})
 		}
 	}
+}
+
+func (t *Topic) partitionsNeeded() (n int32) {
+	for _, p := range t.Partitions {
+		if p.Lost.Count > 0 {
+			n = max(n, p.Lost.Number+1)
+		}
+	}
+	return n
 }
 
 // OfRemovedRecords reports whether the export is of records that Kafka had removed, and not of lost ones.
@@ -96,7 +113,7 @@ func (r *Restore) identityProblem(t *Topic) (Check, string) {
 	const needed = "The restore needs Describe, DescribeConfigs, Read and Write on the topic."
 	switch live := t.Live; {
 	case errors.Is(live.Err, kerr.UnknownTopicOrPartition) && (r.ToTopic != "" || t.Partitions[0].Lost.TopicGone()):
-		return CheckTopic, "The cluster has no such topic. Create it first."
+		return CheckPartitions, "The cluster has no such topic. Create it first."
 	case errors.Is(live.Err, kerr.UnknownTopicOrPartition):
 		return CheckTopic, "The cluster has no such topic. Select the other topics with --topic, or send these records elsewhere with --to-topic."
 	case errors.Is(live.Err, kerr.TopicAuthorizationFailed):
@@ -120,8 +137,8 @@ func (r *Restore) identityProblem(t *Topic) (Check, string) {
 			return CheckTopic, fmt.Sprintf("Its id is %s, but the records are from a topic with the id %s. Either this is another cluster, or the topic was deleted "+
 				"and created again. To send them to it anyway, use --topic %[3]s --to-topic %[3]s.", t.Live.ID(), p.Lost.TopicID, t.Name)
 		case !exists:
-			return CheckTopic, fmt.Sprintf("It has %s, but the export has records of partition %d. Records keep their partition, so add partitions first.",
-				words.Count(len(t.Live.Partitions), "partition", "partitions"), p.Lost.Number)
+			return CheckPartitions, fmt.Sprintf("It has %s, but the export has records of partition %d. Records keep their partition, so add partitions first.",
+				words.Count(len(t.Live.Partitions), "partition", "partitions"), t.partitionsNeeded()-1)
 		case taken[p.Lost.Number]:
 			return CheckTopic, "The export has records of two topics with the name " + t.Name + ". Export each topic separately, with --topic-id."
 		}
@@ -191,6 +208,11 @@ func (r *Restore) checkLimits(t *Topic) {
 		if p.planned.records > 0 && int64(t.Live.Partitions[p.Lost.Number].InSync) < min(t.Live.Number("min.insync.replicas", 1), int64(t.Live.Partitions[p.Lost.Number].Replicas)) {
 			shortOfReplicas++
 		}
+	}
+	// A topic that a client has created again by accident has the brokers' defaults.
+	if t.Live != nil && t.Partitions[0].redirected() && t.Live.Brokers > 1 && t.Live.Partitions[0].Replicas == 1 {
+		r.Warnings = append(r.Warnings, Problem{Check: CheckTopic, Topic: t.Live.Name,
+			Text: "It has only one replica, so one failed disk loses the records again. Add replicas with kafka-reassign-partitions.sh, check its other settings, and keep the export until then."})
 	}
 	if all.records == 0 {
 		return

@@ -1,0 +1,113 @@
+package command
+
+import (
+	"slices"
+	"strconv"
+
+	"kafsck/cmd/kafsck-restore/internal/restore"
+	"kafsck/internal/base/steps"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
+	"kafsck/internal/formats/receipt"
+)
+
+// rerun is the step that runs this command again, with more flags.
+func (s *session) rerun(text string, flags ...string) steps.Step {
+	return steps.Step{Kind: steps.Restore, Title: "restore", Text: text, Command: s.again(flags...)}
+}
+
+// sameFlags are those that make rerun repeat this run.
+func (s *session) sameFlags() []string {
+	if s.execute {
+		return []string{"--execute"}
+	}
+	return nil
+}
+
+// remedies are the steps after a refusal. Each problem is removed before the command is repeated.
+func (s *session) remedies(problems []restore.Problem) (list steps.List) {
+	byHand := false
+	for _, p := range problems {
+		set := func(setting string) string {
+			return s.kafkaTool("kafka-configs.sh", "--alter", "--entity-type", "topics", "--entity-name", p.Topic, "--add-config", setting)
+		}
+		switch partitions := strconv.Itoa(int(p.Partitions)); {
+		case p.Check == restore.CheckCluster:
+			return nil // the command itself is wrong
+		case p.Create:
+			list = append(list, steps.Step{Kind: steps.CreateTopic, Title: "create the topic", Text: "Create " + p.Topic + ". Add the replication factor and the settings that it needs.",
+				Command: s.kafkaTool("kafka-topics.sh", "--create", "--topic", p.Topic, "--partitions", partitions)})
+		case p.Partitions > 0:
+			list = append(list, steps.Step{Kind: steps.Setting, Title: "add partitions", Text: "Add partitions to " + p.Topic + ".",
+				Command: s.kafkaTool("kafka-topics.sh", "--alter", "--topic", p.Topic, "--partitions", partitions)})
+		case p.Setting == "":
+			byHand = true
+		default:
+			list = append(list, steps.Step{Kind: steps.Setting, Title: "raise the setting", Command: set(p.Setting),
+				Text: "Raise the setting of " + p.Topic + words.If(p.Lasting, ", and keep it for as long as the records are needed.", " for the restore, and set it back to "+p.Was+" afterwards.")})
+		}
+	}
+	if byHand {
+		list = append(list, steps.Step{Kind: steps.Manual, Title: "resolve", Text: "Do what the failed checks above say."})
+	}
+	return append(list, s.rerun("Run the command again.", s.sameFlags()...))
+}
+
+// afterDryRun is the step that sends the records.
+func (s *session) afterDryRun() steps.List {
+	if s.totals()[receipt.Held] > 0 {
+		return steps.List{s.choice()}
+	}
+	return steps.List{s.rerun("Send the records.", s.executeFlags()...)}
+}
+
+// afterRestore is what remains after a run that came to its end. waits means that records depend on an open transaction.
+func (s *session) afterRestore(waits bool) steps.List {
+	list := s.aborts()
+	switch {
+	case s.totals()[receipt.Held] > 0:
+		return append(list, s.choice())
+	case waits && len(list) > 0:
+		return append(list, s.rerun("Send the committed records that the abort has hidden.", s.sameFlags()...))
+	case waits:
+		return append(list, s.rerun("These records depend on a transaction that is still open. Send them once it has ended.", s.sameFlags()...))
+	case s.groupsLeft() > 0:
+		return append(list, s.rerun("Reset the remaining groups once their consumers have stopped.", s.executeFlags()...))
+	case s.restore.OfRemovedRecords(): // kafsck reports no loss for them, so there is no incident to close
+		return list
+	}
+	closing := steps.Step{Kind: steps.Close, Title: "close the incident", Text: "Confirm that nothing is left to do.",
+		Command: visible.Command(slices.Concat([]string{"kafsck", "--known", notFlag(s.receipt)}, s.lost.ConfirmWith)...)}
+	if s.lost.ConfirmWith == nil {
+		closing.Text, closing.Command = closing.Text+" For PATH, give the directories that the export was made from.", closing.Command+" PATH..."
+	}
+	return append(list, closing)
+}
+
+// aborts end the transactions that the loss left open.
+func (s *session) aborts() (list steps.List) {
+	for p := range s.restore.All() {
+		for _, t := range p.Blocking {
+			list = append(list, steps.Step{Kind: steps.Abort, Title: "abort",
+				Text: "Abort the transaction that blocks read_committed consumers of " + p.Lost.Name() + ". No coordinator is going to end it.",
+				Command: s.kafkaTool("kafka-transactions.sh", "abort", "--topic", p.Lost.Topic,
+					"--partition", strconv.Itoa(int(p.Lost.Number)), "--start-offset", strconv.FormatInt(t.OpenSince, 10))})
+		}
+	}
+	return list
+}
+
+// choice offers the ways to finish the topics that are held back. It has no command of its own, because neither is safe to run unread.
+func (s *session) choice() steps.Step {
+	with := func(text string, c restore.Choice) steps.Alternative {
+		return steps.Alternative{Text: text, Command: s.again(append(s.executeFlags(), duplicatesFlag, string(c))...)}
+	}
+	step := steps.Step{Kind: steps.Manual, Title: "choose", Text: "Choose one of these with the owners of the data.",
+		Instead: []steps.Alternative{with("To restore every record, and accept the duplicates:", restore.AllowDuplicates)}}
+	if slices.ContainsFunc(s.restore.Pipelines, func(p *restore.Pipeline) bool { return len(p.Held) > 0 && p.Undecided }) {
+		step.Text = "Decide with the owners of the data. To keep the records away from the pipeline, send each topic elsewhere with --topic and --to-topic."
+	} else {
+		step.Instead = append(step.Instead, with("To leave out the records that would cause duplicates:", restore.AvoidDuplicates))
+	}
+	return step
+}

@@ -1,0 +1,220 @@
+#!/usr/bin/env python3
+"""Drills with an exactly-once copier from orders to mirror, judged by what the clients acknowledged and read.
+
+  unclean   an unclean election, after which a compacted topic gets more partitions; then the restore
+  power     a power cut that takes other seconds from each replica; then the repair and its resets
+  adopt     topics are deleted and adopted; then the resets
+"""
+
+import argparse
+import json
+import os
+import random
+import re
+import shlex
+import struct
+import subprocess
+import time
+from collections import Counter
+from functools import partial
+from pathlib import Path
+
+from kafkalab import HERE, Cluster
+
+CLIENTS = ("orders", "state", "table", "copier")
+PARTITIONS = {"orders": 3, "mirror": 2, "state": 2}
+TOOLS = {"kafka-consumer-groups.sh": "consumer.group.ConsumerGroupCommand", "kafka-topics.sh": "TopicCommand", "kafka-transactions.sh": "TransactionsCommand"}
+
+
+class Drill:
+    def __init__(self, args: argparse.Namespace, seed: int) -> None:
+        self.seed, self.chance, self.root = seed, random.Random(seed), Path(args.work, f"{args.drill}-{seed}").resolve()
+        self.brokers = [1] if args.drill == "adopt" else [1, 2]
+        config: dict[str, object] = {f"{name}.replication.factor": len(self.brokers) for name in ("offsets.topic", "transaction.state.log")}
+        config |= {"transaction.state.log.num.partitions": 1, "transaction.state.log.min.isr": 1, "group.initial.rebalance.delay.ms": 0}
+        config |= {"unclean.leader.election.enable": args.drill == "unclean", "log.segment.delete.delay.ms": 3_600_000}
+        self.lab = Cluster(str(self.root), args.libs, self.brokers, args.port, config=config, controller=None if args.drill == "adopt" else 9)
+        (self.root / "bin").mkdir()
+        for name, main in TOOLS.items():
+            (self.root / "bin" / name).write_text(f'#!/bin/sh\nexec {shlex.join(self.lab.java())} org.apache.kafka.tools.{main} "$@"\n')
+            (self.root / "bin" / name).chmod(0o755)
+        self.env = os.environ | {"PATH": os.pathsep.join([args.bin, str(self.root / "bin"), os.environ["PATH"]])}
+        self.load: subprocess.Popen[bytes] | None = None
+        self.nodes = " ".join(f"node{n}" for n in self.lab.all_ids())
+
+    def sh(self, command: str, codes: range = range(1)) -> str:
+        command = command.replace("HOST:9092", self.lab.bootstrap())
+        done = subprocess.run(command, shell=True, cwd=self.root, env=self.env, text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
+        with open(self.root / "transcript.txt", "a") as transcript:
+            transcript.write(f"\n$ {command}\n{done.stdout}[exit {done.returncode}]\n")
+        assert done.returncode in codes, f"exit code {done.returncode} from {command}:\n{done.stdout[-2000:]}"
+        return done.stdout
+
+    def succeeds(self, command: str) -> bool:
+        return self.sh(f"{command} && echo done", range(2)).endswith("done\n")
+
+    def create(self, topic: str) -> None:
+        self.lab.create(topic, dict.fromkeys(range(PARTITIONS[topic]), self.brokers), retention_ms=-1, cleanup_policy="compact" if topic == "state" else "delete")
+
+    def run_clients(self, *names: str) -> None:
+        """Leaves exactly these clients running."""
+        for name in CLIENTS:
+            (self.root / f"run-{name}").touch() if name in names else (self.root / f"run-{name}").unlink(missing_ok=True)
+            (self.root / f"idle-{name}").unlink(missing_ok=True)
+        if self.load is None:
+            command = [*self.lab.java(), "-Xmx256m", f"{HERE}/PipelineLoad.java", self.lab.bootstrap(), str(self.root), str(self.seed)]
+            with open(self.root / "load.log", "a") as log:
+                self.load = subprocess.Popen(command, stdout=log, stderr=log)
+        self.lab.until("the clients to stop", lambda: all((self.root / f"idle-{name}").exists() for name in CLIENTS if name not in names), 120)
+
+    def kill_clients(self) -> None:
+        if self.load is not None:
+            self.load.kill()
+            self.load.wait()
+        self.load = None
+
+    def said(self, what: str, topic: str) -> list[tuple[str, str]]:
+        file = self.root / "clients.txt"
+        lines = [line.split() for line in file.read_text().splitlines()] if file.exists() else []
+        return [(line[2], line[3]) for line in lines if line[:2] == [what, topic] and len(line) == 4]
+
+    def wait_for_copies(self, transactions: int) -> None:
+        want = len(self.said("copied", "mirror")) + transactions
+        self.lab.until("the copier", lambda: len(self.said("copied", "mirror")) >= want, 150)
+
+    def read(self, topic: str, partitions: int = 0) -> list[str]:
+        values = []
+        for partition in range(partitions or PARTITIONS[topic]):
+            self.lab.consume(topic, partition=partition, out=str(self.root / "read.jsonl"), isolation="read_committed", timeoutMs=60000)
+            values += [json.loads(line)["value"] for line in (self.root / "read.jsonl").read_text().splitlines()]
+        return values
+
+    def start_brokers(self) -> None:
+        for n in self.lab.all_ids():
+            if not self.lab.alive(n):
+                self.lab.start(n)
+        self.lab.ready(timeout=200)
+
+    def run_resets(self, printed: str) -> None:
+        """Runs the printed aborts and resets. A reset fails until the sessions of the killed consumers have ended."""
+        for line in printed.splitlines():
+            if command := re.fullmatch(r"(?:Next:)?\s+((?:printf|kafka-consumer-groups\.sh|kafka-transactions\.sh) [-'].*)", line):
+                self.lab.until(command[1], partial(self.succeeds, command[1]), 90, step=3)
+
+    def apply(self, *flags: str) -> tuple[str, dict[str, object]]:
+        self.sh(f"kafsck repair plan --out plan.json {' '.join(flags)} {self.nodes}", range(4))
+        plan = json.loads((self.root / "plan.json").read_text())
+        kinds = sorted({action["kind"] for action in plan["actions"] if action.get("confirm")})
+        return self.sh("kafsck repair apply plan.json --in-place" + "".join(f" --confirm {kind}" for kind in kinds), range(2)), plan
+
+    def judge_copier(self, allowed: int) -> str:
+        """Lets the copier catch up, and compares its output with its input."""
+        self.run_clients("copier", "table")
+        orders = Counter(self.read("orders"))
+        deadline = time.time() + 45
+        while (missing := orders - (mirror := Counter(self.read("mirror")))) and time.time() < deadline:
+            time.sleep(2)
+        twice = sum(n - 1 for n in mirror.values())
+        figures = f"{len(orders)} input records, {len(missing)} not copied, {twice} copied twice, {allowed} allowed"
+        assert not missing and twice <= allowed, figures
+        return figures
+
+    def unclean(self) -> str:
+        self.lab.kill(2)
+        self.wait_for_copies(self.chance.randint(5, 12))
+        self.lab.kill(1)
+        self.lab.start(2)
+        self.lab.wait_leader("orders", 2, timeout=200)
+        self.lab.call("elect", topic="__transaction_state", type="unclean")  # Kafka turns unclean elections off for it
+        self.sh("kafka-topics.sh --bootstrap-server HOST:9092 --alter --topic state --partitions 3")
+        self.wait_for_copies(self.chance.randint(3, 8))
+        if self.seed % 3 == 0:
+            self.run_clients("orders", "state", "table")
+        self.lab.snapshot(str(self.root / "copies"))
+        self.sh("kafsck export --lost --out lost.jsonl copies", range(4))
+        restore = "kafsck-restore lost.jsonl --bootstrap-server HOST:9092"
+        self.sh(restore)
+        self.sh(restore + " --execute")
+        self.sh(restore + " --execute")
+        figures = self.judge_copier(0)
+        assert not {value for _, value in self.said("acked", "orders")} - set(self.read("orders")), "acknowledged orders are missing"
+        want = dict(self.said("acked", "state"))
+        stale = [key for key, value in dict(self.said("received", "state")).items() if value < want[key]]
+        gone = set(want.values()) - set(self.read("state", 3))
+        figures += f"; {len(want)} keys, {len(stale)} stale in the table, {len(gone)} without their last value in the log"
+        assert not stale and not gone, figures
+        return figures
+
+    def power(self) -> str:
+        for n in self.brokers:
+            os.kill(self.lab.s["pids"][str(n)], 9)
+        now = time.time()
+        self.kill_clients()
+        self.lab.down()
+        for name in sorted(path.name for path in (self.root / "node1").glob("*-[0-9]") if not path.name.startswith("__cluster")):
+            seconds = self.chance.uniform(0, 4)
+            for n in self.brokers:
+                cut(max((self.root / f"node{n}" / name).glob("*.log")), now - seconds - self.chance.uniform(0, 2))
+        lines = [json.loads(line) for line in self.sh(f"kafsck groups --json --group copier {self.nodes} 2>/dev/null", range(4)).splitlines()]
+        stated = next(line["duplicates"] for line in lines if line["type"] == "pipeline")
+        printed, _ = self.apply()
+        self.start_brokers()
+        self.run_resets(printed)
+        self.run_clients("orders", "copier")
+        self.wait_for_copies(3)
+        return self.judge_copier(stated)
+
+    def adopt(self) -> str:
+        topics = ["orders", "mirror"][: 1 + (self.seed % 3 > 0)]
+        for topic in topics:
+            self.lab.call("deleteTopic", topic=topic)
+        time.sleep(3)
+        self.kill_clients()
+        for topic in topics:
+            self.create(topic)
+        self.lab.stop(1)
+        printed, _ = self.apply(*(f"--adopt {topic}" for topic in topics))
+        self.start_brokers()
+        self.run_resets(printed)
+        self.run_clients("orders", "copier")
+        self.wait_for_copies(3)
+        return self.judge_copier(0)
+
+    def run(self, drill: str) -> str:
+        try:
+            self.lab.format()
+            self.start_brokers()
+            for topic in PARTITIONS:
+                self.create(topic)
+            self.run_clients(*CLIENTS)
+            self.wait_for_copies(self.chance.randint(12, 18))
+            time.sleep(self.chance.random())
+            return {"unclean": self.unclean, "power": self.power, "adopt": self.adopt}[drill]()
+        finally:
+            self.kill_clients()
+            self.lab.down()
+
+
+def cut(segment: Path, seconds: float) -> None:
+    """Drops the batches that were written after a time."""
+    data, at = segment.read_bytes(), 0
+    while at + 61 <= len(data) and struct.unpack_from(">q", data, at + 35)[0] <= seconds * 1000:
+        at += 12 + struct.unpack_from(">i", data, at + 8)[0]
+    os.truncate(segment, min(at, len(data)))
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("drill", choices=["unclean", "power", "adopt"])
+    parser.add_argument("seeds", type=int, nargs="+")
+    parser.add_argument("--work", required=True, help="the directory in which each run leaves its disks and its transcript")
+    parser.add_argument("--bin", type=os.path.abspath, required=True, help="the directory with kafsck and kafsck-restore")
+    parser.add_argument("--libs", required=True, help="the directory with Kafka's jars")
+    parser.add_argument("--port", type=int, default=19780)
+    args = parser.parse_args()
+    for seed in args.seeds:
+        print(f"{args.drill} {seed}: {Drill(args, seed).run(args.drill)}", flush=True)
+
+
+if __name__ == "__main__":
+    main()
