@@ -172,7 +172,7 @@ func TestPatchesOfDamagedCases(t *testing.T) {
 	t.Parallel()
 	dir := fixture.Unpack(t, "cases")
 	// These repairs depend on files or records that no bundle has.
-	needFiles := []string{"BR-51", "BR-56g", "BR-64a", "BR-69a", "BR-69b", "BR-69c", "BR-69d", "BR-83", "BR-91"}
+	needFiles := []string{"BR-51", "BR-56c", "BR-56d", "BR-56g", "BR-64a", "BR-69a", "BR-69b", "BR-69c", "BR-69d", "BR-83", "BR-91"}
 	for i, c := range damagedCases(t, dir) {
 		if !fixture.Exhaustive() && i%16 != 0 {
 			continue

@@ -49,7 +49,7 @@ func (w *dirPlanner) divergenceCut() (*truncation, string) {
 		}
 		to = max(to, side.To)
 	}
-	if from < 0 {
+	if from < 0 || w.log.FromBundle() && w.lacksDetail(true) {
 		return nil, ""
 	}
 	t := &truncation{Span: replica.Span{From: from, To: to}}
