@@ -184,7 +184,8 @@ func configurationAfterRebuild(p *repair.Plan) string {
 	text := "Check that the server.properties of every node has " + words.If(r.Dynamic(), "controller.quorum.bootstrap.servers=", "controller.quorum.voters=") + strings.Join(voters, ",") + "."
 	if r.FromZooKeeper {
 		text = "Move the brokers from ZooKeeper to KRaft: replace broker.id by node.id, remove zookeeper.connect and inter.broker.protocol.version, and add process.roles and " +
-			"controller.listener.names. Do not run kafka-storage.sh format. " + text
+			"controller.listener.names. Add the controller's listener to listener.security.protocol.map, and remove control.plane.listener.name. With ACLs, set " +
+			"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer, and list the nodes' own principals in super.users. Do not run kafka-storage.sh format. " + text
 	}
 	if len(homes) > 0 {
 		text += " The metadata log is in " + words.List(homes) + ", so metadata.log.dir, or else the first of log.dirs, must be that directory."
