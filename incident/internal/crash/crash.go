@@ -184,9 +184,6 @@ func Outlook(p *model.Partition, unclean bool) controller.Outlook {
 // partition without a leader show.
 func (j judge) shortest(crash *model.Crash, inSync []int32) *model.BrokerRef {
 	live := j.p.ReadableLive()
-	if len(live) < len(j.p.Live()) {
-		return nil
-	}
 	among := func(brokers []int32) []*model.Copy {
 		return slices.DeleteFunc(slices.Clone(live), func(c *model.Copy) bool { return !c.Broker.Known || !slices.Contains(brokers, c.Broker.ID) })
 	}

@@ -90,7 +90,15 @@ func (j judge) crashed(run *model.Run) bool {
 	case shutDownCleanly(b), copywindow.SeenRunning(b):
 		return false
 	}
-	return run.Down.Recorded() || j.cluster.Disks[b].Window.LostPower
+	return run.Down.Recorded() || j.cluster.Disks[b].Window.LostPower || j.metadataUnread(b) && j.allLostPower()
+}
+
+// metadataUnread reports whether a broker has a metadata log that could not be read. That log would show when the
+// broker went down.
+func (j judge) metadataUnread(b *logdir.Broker) bool {
+	return slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool {
+		return d.Metadata != nil && !slices.ContainsFunc(j.cluster.MetadataCopies, func(m model.MetadataDir) bool { return m.Dir == d.Metadata })
+	})
 }
 
 // byELR reads the controller's own finding. A broker reports at its registration whether it had shut

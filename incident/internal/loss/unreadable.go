@@ -39,7 +39,7 @@ func withdrawUnreadable(p *model.Partition) error {
 				p.Unreadable = append(p.Unreadable, l)
 			}
 			if l.Counts() && l.To != nil {
-				p.Undetermined = append(p.Undetermined, model.Undetermined{Broker: c.Broker, From: from, To: to, Unreadable: true, Why: "that part of its disk could not be read"})
+				p.Undetermined = append(p.Undetermined, model.Undetermined{Broker: c.Broker, From: from, To: to, Unreadable: true, Why: "they may be in bytes that could not be read"})
 			}
 		}
 		p.Losses = kept

@@ -39,8 +39,11 @@ type facts struct {
 	fromFile    epoch.Cache           // useFile: as Kafka loads it, cut at line (below the end), not at the end
 }
 
-// FileDenied reports whether a readable copy has a leader-epoch-checkpoint that kafsck has no permission to read.
+// FileDenied reports whether kafsck has no permission to read a copy or its leader-epoch-checkpoint.
 func FileDenied(c *incident.Copy) bool {
+	if c.Err != nil {
+		return errors.Is(c.Err, fs.ErrPermission)
+	}
 	f := c.Log.Partition.EpochsFile
 	return f != nil && errors.Is(f.Err, fs.ErrPermission)
 }

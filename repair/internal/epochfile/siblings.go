@@ -33,7 +33,7 @@ func (d *draft) addFromSiblings(p *incident.Partition, copies []*incident.Copy) 
 	}
 	var offers []offer
 	for _, c := range copies {
-		if c.Readable() && FileDenied(c) {
+		if FileDenied(c) {
 			continue
 		}
 		s := &sibling{facts: newFacts(d.Reader, p, c, true)}
