@@ -42,7 +42,7 @@ func (x FullDisk) Finding() finding.Finding {
 	case x.Stops():
 		f.Severity = damage
 	case x.Freed:
-		f.Next = "Start the broker."
+		f.Next = ""
 	case x.Dir.Space.Shared:
 		f.Summary += "; it holds several brokers, so ignore this if they are copies"
 	}

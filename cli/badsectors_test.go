@@ -55,6 +55,7 @@ func TestABadSectorCostsNoMoreThanZeros(t *testing.T) {
 					file, pos := randomSector(t, dir, rand.New(rand.NewPCG(uint64(seed), uint64(i))))
 					t.Logf("%s at %d", file, pos)
 					compareWithZeros(t, dir, file, pos, readable)
+					denyFile(t, dir, file, readable)
 				})
 			}
 		})
@@ -84,11 +85,30 @@ func compareWithZeros(t *testing.T, dir, file string, pos int64, readable map[st
 			t.Errorf("%s: %d, but %d with zeros", verb, saved[verb], want)
 		}
 	}
-	for how, inputs := range map[string]string{"directories": dir, "bundles": collectEach(t, dir)} {
-		for name, n := range lowerBounds(t, inputs) {
-			if n > readable[name] {
-				t.Errorf("%s of the %s: %d, but %d if all is readable", name, how, n, readable[name])
-			}
+	checkBounds(t, "with a bad sector", dir, readable)
+	checkBounds(t, "in bundles", collectEach(t, dir), readable)
+}
+
+// denyFile takes away the permission to read a file. That must not prevent a plan either.
+func denyFile(t *testing.T, dir, file string, readable map[string]int64) {
+	defer rofs.FaultOnDisk(func(path string, _, _ int64) error {
+		if path == file {
+			return syscall.EACCES
+		}
+		return nil
+	})()
+	checkBounds(t, "without permission", dir, readable)
+	plan := filepath.Join(t.TempDir(), "plan.json")
+	_, _, stderr := kafsck("repair", "plan", "--out", plan, dir)
+	if _, err := os.Stat(plan); err != nil && filepath.Ext(file) == ".log" {
+		t.Errorf("no plan without permission: %s", stderr)
+	}
+}
+
+func checkBounds(t *testing.T, how, inputs string, readable map[string]int64) {
+	for name, n := range lowerBounds(t, inputs) {
+		if n > readable[name] {
+			t.Errorf("%s %s: %d, but %d if all is readable", name, how, n, readable[name])
 		}
 	}
 }
@@ -251,6 +271,9 @@ func TestUnreadableBytesAreDroppedOnlyIfConfirmed(t *testing.T) {
 		}
 		return nil
 	})()
+	if _, stdout, _ := kafsck("--json", dir); !hasStep(t, stdout, "ddrescue -d -r3 "+file) {
+		t.Errorf("no step rescues the file: %s", stdout)
+	}
 	plan := filepath.Join(t.TempDir(), "plan.json")
 	kafsck("repair", "plan", "--out", plan, dir)
 	kafsck("repair", "apply", plan, "--in-place")

@@ -52,7 +52,7 @@ func reportBadSectors(a *console.App, stopped bool) (bits int) {
 	}
 	if stopped {
 		device := visible.Word(rofs.Device(files[len(files)-1].Path))
-		a.Complain("hint: stop the broker, unmount the disk, and copy it to another one: ddrescue -d %s disk.img disk.map", device)
+		a.Complain("hint: unmount the disk, and copy it to another one: ddrescue -d %s disk.img disk.map", device)
 		a.Complain("hint: then mount the copy (mount -o loop disk.img DIR), and run this command on DIR")
 	}
 	return exit.Incomplete

@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -48,6 +49,9 @@ func TestFullDiskInTheServerLog(t *testing.T) {
 		write(t, log, c.log)
 		if got := severityFound(t, "disk-full", dir, "--server-log", log); got != c.want {
 			t.Errorf("%s: severity %q, want %q", name, got, c.want)
+		}
+		if _, stdout, _ := kafsck("--json", dir, "--server-log", log); hasStep(t, stdout, "kafsck usage ") != (c.want != "") {
+			t.Errorf("%s: wrong steps: %s", name, stdout)
 		}
 	}
 }
@@ -117,4 +121,21 @@ func TestOwnersInAnArchive(t *testing.T) {
 			t.Errorf("%s: predict start exits with %d", name, code)
 		}
 	}
+}
+
+func TestMoveToAcceptsTheMetadata(t *testing.T) {
+	t.Parallel()
+	stage := filepath.Join(fixture.Unpack(t, "unclean-election"), "stage-b")
+	metadata := filepath.Join(stage, "broker-3", "__cluster_metadata-0")
+	if code, _, stderr := kafsck("usage", "--move-to", t.TempDir(), filepath.Join(stage, "broker-1"), metadata); code != 0 {
+		t.Errorf("exit code %d: %s", code, stderr)
+	}
+}
+
+// hasStep reports whether JSON output has a step whose command contains some text.
+func hasStep(t *testing.T, output, command string) bool {
+	return slices.ContainsFunc(lines(t, output), func(l map[string]any) bool {
+		text, _ := l["command"].(string)
+		return l["type"] == "step" && strings.Contains(text, command)
+	})
 }

@@ -124,10 +124,11 @@ Only file sizes, small files and the ends of indexes are read, so it is quick, a
 works on a running broker and on bundles. Settings come from the cluster metadata
 and from --server-properties. Any other setting is named as assumed.
 
---move-to is for a broker that is too full to start. It prints a shell script that
-moves leftovers and due segments to another disk. Pipe it to sh to run it.` + pathHelp + exitHelp(
+If a full disk has stopped the broker, it ends with the steps to get it started.
+They use --move-to, which prints a shell script that moves leftovers and due
+segments to another disk. Pipe it to sh to run it.` + pathHelp + exitHelp(
 			"0  retention and compaction work as configured, whether or not segments are due",
-			"1  a fault blocks retention or dates segments to 1970, or a broker is close to vm.max_map_count",
+			"1  a disk is full, a fault blocks retention or dates segments to 1970, or a broker is close to vm.max_map_count",
 			"2  something could not be read or evaluated (3: both)",
 			"4  --move-to was refused because the broker is running"),
 		Example: `  kafsck usage --server-properties server.properties /var/lib/kafka/data

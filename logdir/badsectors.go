@@ -2,7 +2,9 @@ package logdir
 
 import (
 	"iter"
+	"maps"
 	"slices"
+	"strings"
 	"sync"
 
 	"kafsck/internal/base/spans"
@@ -20,6 +22,9 @@ type badSectors struct {
 }
 
 func (b *badSectors) add(path string, ranges ...ByteRange) {
+	if len(ranges) == 0 {
+		return
+	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.byPath == nil {
@@ -44,6 +49,36 @@ func BadSectors(files iter.Seq[*File]) (list []PathError) {
 	for f := range files {
 		if ranges := f.Unreadable(); ranges != nil {
 			list = append(list, PathError{f.Path, &rofs.BadSectors{Ranges: ranges}})
+		}
+	}
+	return list
+}
+
+// FailingDir is a log directory in which reads have met bad sectors.
+type FailingDir struct {
+	Dir   *LogDir
+	Files []string // slash paths below it
+}
+
+// FailingDirs lists the log directories in which reads have met bad sectors so far.
+func (c *Case) FailingDirs() (list []FailingDir) {
+	if c.bad == nil {
+		return nil
+	}
+	c.bad.mu.RLock()
+	paths := slices.Sorted(maps.Keys(c.bad.byPath))
+	c.bad.mu.RUnlock()
+	for _, b := range c.Brokers {
+		for _, d := range b.Dirs {
+			x := FailingDir{Dir: d}
+			for _, path := range paths {
+				if name, below := strings.CutPrefix(path, joinShown(d.Path, "")); below {
+					x.Files = append(x.Files, name)
+				}
+			}
+			if x.Files != nil && d.Origin() != "" {
+				list = append(list, x)
+			}
 		}
 	}
 	return list

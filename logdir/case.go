@@ -23,6 +23,7 @@ type Case struct {
 	ZooKeeper []*ZooKeeperDir
 
 	trees []rofs.FS
+	bad   *badSectors
 }
 
 // AllPartitions yields every partition directory: by broker, log directory, then name. The metadata

@@ -151,7 +151,8 @@ func (d *discovery) oneTree(fsys rofs.FS, name string) (*Case, error) {
 }
 
 func newDiscovery(opt Options) *discovery {
-	return &discovery{c: &Case{}, opt: opt, bad: new(badSectors), used: make([]bool, len(opt.BrokerIDs)), maxFolders: maxFolders}
+	bad := new(badSectors)
+	return &discovery{c: &Case{bad: bad}, opt: opt, bad: bad, used: make([]bool, len(opt.BrokerIDs)), maxFolders: maxFolders}
 }
 
 func (d *discovery) finish() (*Case, error) {

@@ -5,6 +5,14 @@ import "kafsck/internal/files/rofs"
 // Space describes the file system of a log directory.
 type Space = rofs.Space
 
+// Origin returns the path of the log directory on the machine where it was read or collected.
+func (d *LogDir) Origin() string {
+	if d.Collected != nil {
+		return d.Collected.LogDir.Source
+	}
+	return d.HostPath
+}
+
 // findSpace returns the space of the directory's file system, now or when it was collected.
 func (d *LogDir) findSpace() *Space {
 	switch {

@@ -88,6 +88,7 @@ func (r *Report) WriteJSON(j *report.JSON) {
 	for _, m := range r.Remedies {
 		j.Line(remedyLine{"usage-remedy", jsonline.Text(m.Topic), jsonline.Text(string(m.Reason)), m.Bytes, m.AtMost, m.Deletes, m.What, m.Cost, m.Commands})
 	}
+	j.Steps(r.Steps)
 }
 
 func (x *Replica) line() replicaLine {

@@ -166,3 +166,34 @@ func shellWord(word string) string {
 	}
 	return `"$(printf '` + octal.String() + `')"`
 }
+
+// moveCommand returns the --move-to command to suggest, with some more flags.
+func (r *Report) moveCommand(flags ...string) string {
+	flags = append([]string{"--move-to", "OTHER_DISK"}, flags...)
+	for _, change := range r.changes() {
+		flags = append(flags, "--set", change)
+	}
+	return r.onBroker("usage", flags...)
+}
+
+// onBroker returns a command for the broker's own machine. It names the current inputs only if they could be that
+// broker's directories, with or without cluster metadata.
+func (r *Report) onBroker(verb string, flags ...string) string {
+	brokers := slices.DeleteFunc(slices.Clone(r.Disks), func(d *Disk) bool { return !d.hasPartitions() })
+	if !slices.ContainsFunc(brokers, func(d *Disk) bool {
+		return d.Node != brokers[0].Node || d.Dir.Collected != nil || d.Dir.Archived() || d.Dir.Partial || d.Dir.Bare
+	}) {
+		return r.Again(verb, flags...)
+	}
+	// Repeat the filters in the command, because without them --set would apply to every topic.
+	for _, topic := range r.Named {
+		flags = append(flags, "--topic", topic)
+	}
+	for _, partition := range r.NamedPartitions {
+		flags = append(flags, "--partition", partition)
+	}
+	if !slices.Contains(flags, "--server-properties") {
+		flags = append(flags, "--server-properties", "server.properties")
+	}
+	return visible.Command(slices.Concat([]string{"kafsck", verb}, flags, []string{"LOGDIR"})...)
+}

@@ -13,9 +13,11 @@ import (
 	"sync/atomic"
 
 	"kafsck/broker"
+	"kafsck/check"
 	"kafsck/incident"
 	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/base/budget"
+	"kafsck/internal/base/steps"
 	"kafsck/internal/logs/stored"
 	"kafsck/logdir"
 )
@@ -43,12 +45,15 @@ type Options struct {
 // Report is the answer for all inputs.
 type Report struct {
 	Options
-	Nodes    []*Node
-	Disks    []*Disk    // in the order of the inputs
-	Replicas []*Replica // in the order of the inputs
-	Topics   []*Topic   // largest first
-	Remedies []Remedy   // largest gain first
-	Errors   []logdir.PathError
+	Nodes     []*Node
+	Disks     []*Disk    // in the order of the inputs
+	Replicas  []*Replica // in the order of the inputs
+	Topics    []*Topic   // largest first
+	Remedies  []Remedy   // largest gain first
+	Errors    []logdir.PathError
+	FullDisks []check.FullDisk
+	// Steps get a broker started that a full disk has stopped. They take the place of Remedies in the text.
+	Steps steps.List
 }
 
 // Node is one broker or controller.
@@ -119,6 +124,8 @@ func Survey(ctx context.Context, inc *incident.Incident, opt Options) (*Report, 
 	r.addUp()
 	r.listErrors()
 	r.findRemedies()
+	r.FullDisks = inc.FullDisks()
+	r.Steps = r.findSteps()
 	return r, nil
 }
 
@@ -210,10 +217,10 @@ func (r *Report) listErrors() {
 	}
 }
 
-// NeedsAttention reports whether something other than the settings keeps or deletes records, or a node
-// nears the limit of memory maps.
+// NeedsAttention reports whether something other than the settings keeps or deletes records, a disk is
+// full, or a node nears the limit of memory maps.
 func (r *Report) NeedsAttention() bool {
-	return slices.ContainsFunc(r.Nodes, (*Node).NearMapLimit) ||
+	return len(r.FullDisks) > 0 || slices.ContainsFunc(r.Nodes, (*Node).NearMapLimit) ||
 		slices.ContainsFunc(r.Replicas, func(x *Replica) bool { return x.Held || x.Misdated > 0 })
 }
 

@@ -9,7 +9,6 @@ import (
 	"kafsck/broker"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/terminal"
-	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/logdir"
 )
@@ -40,6 +39,10 @@ func (r *Report) Text(v View) []string {
 	faults := slices.DeleteFunc(slices.Clone(p.reasons), normal)
 	p.reasons = append(faults, slices.DeleteFunc(p.reasons, func(g []*Replica) bool { return !normal(g) })...)
 	head, foot := p.headlines(), p.tooFull()
+	var closing []string
+	if r.Steps != nil {
+		closing = append([]string{""}, r.Steps.Lines(true)...)
+	}
 	tries := []limits{{6, 10, 6, 5}, {4, 6, 4, 4}, {3, 5, 3, 3}, {3, 3, 3, 2}, {2, 3, 2, 2}, {1, 2, 2, 1}, {1, 1, 1, 1}}
 	if v.Full {
 		tries = []limits{{}}
@@ -50,8 +53,11 @@ func (r *Report) Text(v View) []string {
 		p.disks(&b, l.disks)
 		p.logs(&b, l.rows)
 		p.whyKept(&b, l.reasons)
-		p.ways(&b, l.remedies)
-		if lines = terminal.Render(append(b, foot...)); len(lines) <= maxLines {
+		if r.Steps == nil {
+			p.ways(&b, l.remedies)
+			b = append(b, foot...)
+		}
+		if lines = append(terminal.Render(b), closing...); len(lines) <= maxLines {
 			break
 		}
 	}
@@ -87,6 +93,9 @@ func (p *printer) name(x *Replica) string {
 func replicas(list []*Replica) string { return words.Count(len(list), "replica", "replicas") }
 
 func (p *printer) headlines() (b narrate.Blocks) {
+	for _, x := range p.FullDisks {
+		b.Headline("FULL", "%s on broker %s: %s.", p.Typed(x.Dir.Path), x.Broker, x.Summary())
+	}
 	if p.Unread > 0 {
 		b.Headline("INCOMPLETE", "The figures may be too low. See the %s.", words.Count(p.Unread, "error message", "error messages"))
 	}
@@ -98,7 +107,7 @@ func (p *printer) headlines() (b narrate.Blocks) {
 		}
 		b.Headline("HELD", "A fault keeps Kafka from shrinking %s with %s of records: %s.", replicas(held), words.Bytes(sum(held, (*Replica).keptBytes)), words.List(causes))
 	}
-	p.due(&b, len(p.where(func(x *Replica) bool { return x.Held || x.Reason == broker.HighWatermark })) > 0)
+	p.due(&b, len(p.FullDisks)+len(p.where(func(x *Replica) bool { return x.Held || x.Reason == broker.HighWatermark })) > 0)
 	if list := p.where(func(x *Replica) bool { return x.Misdated > 0 }); len(list) > 0 {
 		b.Headline("WARNING", "%s due for deletion only because Kafka dates %s to 1970, as in %s. kafsck check shows the cause.",
 			words.Count(sum(list, func(x *Replica) int64 { return int64(x.Misdated) }), "segment is", "segments are"), words.If(len(list) == 1 && list[0].Misdated == 1, "it", "them"), p.name(list[0]))
@@ -355,24 +364,4 @@ func (p *printer) tooFull() (b narrate.Blocks) {
 	b.Text(0, "If a broker is too full to start, you can move %s to another disk.%s %s%s %s", words.List(parts), why, p.howLongToKeep(), unproved, keep)
 	b.Command(4, "", p.moveCommand()+" | sh  # on the stopped broker")
 	return b
-}
-
-// moveCommand returns the --move-to command to suggest. It names the current inputs only if they
-// could be a broker's own directories.
-func (p *printer) moveCommand() string {
-	extra := []string{"--move-to", "OTHER_DISK"}
-	for _, change := range p.changes() {
-		extra = append(extra, "--set", change)
-	}
-	if len(p.Nodes) == 1 && !slices.ContainsFunc(p.Disks, func(d *Disk) bool { return d.Dir.Collected != nil || d.Dir.Archived() || d.Dir.Partial || d.Dir.Bare }) {
-		return p.Again("usage", extra...)
-	}
-	// Repeat the filters in the command, because without them --set would apply to every topic.
-	for _, topic := range p.Named {
-		extra = append(extra, "--topic", topic)
-	}
-	for _, partition := range p.NamedPartitions {
-		extra = append(extra, "--partition", partition)
-	}
-	return visible.Command(slices.Concat([]string{"kafsck", "usage"}, extra, []string{"--server-properties", "server.properties", "LOGDIR"})...)
 }

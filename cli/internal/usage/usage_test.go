@@ -10,6 +10,9 @@ import (
 
 	"kafsck/batch"
 	"kafsck/broker"
+	"kafsck/internal/answer/runbook"
+	"kafsck/internal/logs/stored"
+	"kafsck/logdir"
 )
 
 func TestWarningOfMemoryMaps(t *testing.T) {
@@ -19,6 +22,25 @@ func TestWarningOfMemoryMaps(t *testing.T) {
 		if r.NeedsAttention() != want || printed != want {
 			t.Errorf("%d indexes: attention %t, command %t; want %t", indexes, r.NeedsAttention(), printed, want)
 		}
+	}
+}
+
+// A broker that has been down for a week has only expired segments, but would fetch as much again.
+func TestAFullDiskGetsALimitEvenIfItsRecordsHaveExpired(t *testing.T) {
+	const segments, size, stoppedMs = 20, 1 << 20, 20_000 * dayMs
+	dir := &logdir.LogDir{Space: &logdir.Space{Size: segments * size}}
+	disk := &Disk{Node: &Node{RanUntilMs: stoppedMs}, Dir: dir, Sizes: Sizes{Records: segments * size}}
+	x := &Replica{Dir: &logdir.Partition{LogDir: dir}, Disk: disk, Topic: &Topic{Name: "bulk"}, Sizes: disk.Sizes, settings: &settings{}, log: &stored.Log{}}
+	x.settings.LogConfig = broker.LogConfig{Delete: true, RetentionMs: 7 * dayMs, RetentionBytes: -1}
+	x.log.LogEnd, x.log.HighWatermark, x.Topic.Replicas = segments, segments, []*Replica{x}
+	for i := range int64(segments) {
+		x.log.Segments = append(x.log.Segments, broker.StoredSegment{Base: i, Size: size, MaxTimestamp: stoppedMs, ModifiedMs: stoppedMs})
+	}
+	r := &Report{Disks: []*Disk{disk}, Replicas: []*Replica{x}, Topics: []*Topic{x.Topic}}
+	r.AtMs, r.Again = stoppedMs+8*dayMs, func(string, ...string) string { return "" }
+	var room runbook.Room
+	if r.makeRoom(disk, &room); len(room.Limits) != 1 || room.Short || 2*(room.Limits[0].Bytes+size) > segments*size {
+		t.Errorf("%+v", room)
 	}
 }
 

@@ -20,7 +20,7 @@ func FullDisks(inc *model.Inputs) (list []check.FullDisk) {
 				x := check.FullDisk{Broker: cl.BrokerRefs[b].Name, Dir: d}
 				if d == failed {
 					// Free space elsewhere, such as on the disk of a copy, says nothing.
-					x.Line, x.Freed = line.Source(), d.Space != nil && !d.Space.Full() && line.Dir == originOf(d)
+					x.Line, x.Freed = line.Source(), d.Space != nil && !d.Space.Full() && line.Dir == d.Origin()
 				}
 				if d == failed || d.Space.Full() {
 					list = append(list, x)
@@ -42,9 +42,9 @@ func lastFailure(lines []model.LogLine, b *logdir.Broker) (*logdir.LogDir, *mode
 		case l.Kind == serverlog.Started:
 			restart = l
 		case l.Kind == serverlog.DiskFull:
-			at := slices.IndexFunc(b.Dirs, func(d *logdir.LogDir) bool { return originOf(d) == l.Dir })
+			at := slices.IndexFunc(b.Dirs, func(d *logdir.LogDir) bool { return d.Origin() == l.Dir })
 			if at < 0 {
-				at = slices.IndexFunc(b.Dirs, func(d *logdir.LogDir) bool { return path.Base(originOf(d)) == path.Base(l.Dir) })
+				at = slices.IndexFunc(b.Dirs, func(d *logdir.LogDir) bool { return path.Base(d.Origin()) == path.Base(l.Dir) })
 			}
 			// A copy may be older than the end of the server log.
 			d := b.Dirs[max(at, 0)]
@@ -55,12 +55,4 @@ func lastFailure(lines []model.LogLine, b *logdir.Broker) (*logdir.LogDir, *mode
 		}
 	}
 	return nil, nil
-}
-
-// originOf returns the path of a log directory on the machine where it was read.
-func originOf(d *logdir.LogDir) string {
-	if d.Collected != nil {
-		return d.Collected.LogDir.Source
-	}
-	return d.HostPath
 }

@@ -23,6 +23,9 @@ func (r *runbook) addEvidence() {
 		r.add(steps.AddInput, "add inputs", nil, "Give kafsck the brokers' log directories, or a folder that contains them.")
 		return
 	}
+	if r.mendDisks(); r.ended {
+		return
+	}
 	if disks := r.decisiveDisks(); len(disks) > 0 {
 		r.addDisks(verdict.Union(disks, verdict.BrokerRefs(r.restart.Unchecked...)...), "may change what is lost")
 	}

@@ -15,6 +15,9 @@ import (
 // checkStart ends the list if the inputs cannot show that a start keeps every record that they hold.
 func (r *runbook) checkStart() {
 	x := r.restart
+	if r.ended = len(r.Case.Disks.Failing()) > 0; r.ended {
+		return // a repair was planned on a failing disk, and the start has to be judged on its result
+	}
 	if len(x.Blocking) > 0 { // one fault often causes the others
 		r.byHand(&x.Blocking[0])
 		r.runAgain()

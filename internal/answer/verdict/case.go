@@ -32,6 +32,7 @@ type Case struct {
 	UnknownEnd bool
 	// History is set if the inputs hold cluster metadata, but no partition.
 	History *History
+	Disks   Disks
 	// Crashed is the number of partitions that are undetermined only because of a crash.
 	Crashed int
 	// Unread is the number of paths that could not be read, those of partitions included.
@@ -57,7 +58,9 @@ type Case struct {
 // Begin creates the Case for all inputs, and counts the findings that belong to no partition. The
 // caller then adds each partition with Add.
 func Begin(inc *incident.Incident, findings []finding.Finding, failOn finding.Severity) *Case {
-	return CoverageOf(inc).Begin(findings, failOn)
+	c := CoverageOf(inc).Begin(findings, failOn)
+	c.Disks = DisksOf(inc)
+	return c
 }
 
 // Coverage says how much of a cluster the inputs hold. OneBroker is described in Question, and
@@ -101,8 +104,10 @@ func (c *Case) Add(p *incident.Partition) Partition {
 	c.Unread += len(p.Errors)
 	c.counts[v.Leader]++
 	if len(p.Undetermined) > 0 {
-		c.TornCopies++
-		c.addRequests(p)
+		if slices.ContainsFunc(p.Undetermined, func(u incident.Undetermined) bool { return !u.Unreadable }) {
+			c.TornCopies++
+			c.addRequests(p)
+		}
 		if v.Leader != Undetermined {
 			c.counts[Undetermined]++
 		}

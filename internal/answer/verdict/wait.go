@@ -62,7 +62,7 @@ func (w Wait) Doubts() bool { return w.Forbids() || len(w.MayBeDown) > 0 }
 // been down; call Given to remove those that were not.
 func WaitOf(p *incident.Partition) (w Wait) {
 	for _, u := range p.Undetermined {
-		if u.Collect == "" {
+		if u.Collect == "" && !u.Unreadable {
 			w.MayBeDown, w.ZooKeeper = Union(w.MayBeDown, u.Broker), p.Cluster.UsesZooKeeper()
 			w.HasZooKeeper = p.Cluster.StateFromZooKeeper()
 		}

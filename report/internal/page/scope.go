@@ -206,7 +206,7 @@ func ManifestClause(s *Scope) string {
 func (s *Scope) CountNodes(inc *incident.Incident) {
 	s.Brokers, s.Controllers, s.Bundles = len(inc.Case.Brokers), 0, verdict.BundleScope(inc.Case)
 	s.Quick, s.History = verdict.QuickScopeOf(inc), verdict.HistoryOf(inc)
-	s.Metadata, s.ExtraCopies = metadataScopeOf(inc.Clusters), 0
+	s.Metadata, s.ExtraCopies, s.all.Disks = metadataScopeOf(inc.Clusters), 0, verdict.DisksOf(inc)
 	for _, cl := range inc.Clusters {
 		s.ExtraCopies += len(cl.Brokers) - len(slices.Compact(cl.Refs()))
 		s.Quorum = cmp.Or(s.Quorum, cl.AbsentQuorum)

@@ -1,0 +1,117 @@
+package usage
+
+import (
+	"fmt"
+	"slices"
+
+	"kafsck/broker"
+	"kafsck/check"
+	"kafsck/internal/answer/runbook"
+	"kafsck/internal/base/steps"
+	"kafsck/logdir"
+)
+
+// maxLimited bounds the topics whose retention is lowered to get a broker started.
+const maxLimited = 5
+
+// findSteps works out how to get the first broker started that has stopped because of a full disk. It leaves that
+// to the user if they have chosen topics or settings.
+func (r *Report) findSteps() steps.List {
+	first := slices.IndexFunc(r.FullDisks, check.FullDisk.Stops)
+	if first < 0 || len(r.Set)+len(r.Named)+len(r.NamedPartitions) > 0 {
+		return nil
+	}
+	node := r.diskOf(r.FullDisks[first].Dir).Node
+	room := runbook.Room{Broker: node.Ref, Release: r.Release(node.Cluster)}
+	for _, x := range r.FullDisks {
+		if d := r.diskOf(x.Dir); d.Node == node && x.Stops() {
+			r.makeRoom(d, &room)
+		}
+	}
+	if room.Unneeded > 0 {
+		room.Move = r.moveCommand()
+	}
+	if room.Assumed {
+		room.Again = r.onBroker("usage", "--server-properties", "server.properties")
+	}
+	return runbook.ForFullDisk(room)
+}
+
+func (r *Report) diskOf(dir *logdir.LogDir) *Disk {
+	return r.Disks[slices.IndexFunc(r.Disks, func(d *Disk) bool { return d.Dir == dir })]
+}
+
+// makeRoom adds what frees a quarter of a disk: first the files that nobody needs, and then a size limit for the
+// largest topics. Only a size limit holds if the clients write faster than before.
+func (r *Report) makeRoom(d *Disk, room *runbook.Room) {
+	space, ours := d.Dir.Space, int64(0)
+	for _, other := range r.Disks {
+		if other == d || other.Dir.Collected == nil && other.Dir.Space != nil && other.Dir.Space.Device == space.Device {
+			ours += other.Sizes.Used() - other.Sizes.Other
+		}
+	}
+	here := func(x *Replica) bool { return x.Disk == d }
+	room.Unneeded += d.movableLeftovers() + sum(keep(r.Replicas, here), (*Replica).movableBytes)
+	// What has expired since the broker stopped makes no lasting room, because it will fetch as much again.
+	freed := d.movableLeftovers() + sum(keep(r.Replicas, here), func(x *Replica) int64 {
+		if x.movableBytes() == 0 {
+			return 0
+		}
+		return min(x.movableBytes(), x.dueAtStop(x.settings.LogConfig))
+	})
+	if foreign := space.Size - space.Free - ours; foreign > ours && !space.NoInodes {
+		room.Foreign += foreign // records are not deleted to make room for other files
+		return
+	}
+	topics := slices.Clone(r.Topics)
+	largestFirst(topics, func(t *Topic) int64 {
+		return sum(keep(t.Replicas, here), func(x *Replica) int64 { return x.Sizes.Records })
+	})
+	for _, t := range topics {
+		list := keep(t.Replicas, func(x *Replica) bool { return here(x) && x.Err == nil && x.Misdated == 0 })
+		if freed >= ours/4 || len(room.Limits) == maxLimited {
+			break
+		}
+		if len(list) == 0 || ownedBySystem(t) || !list[0].settings.Delete || list[0].settings.Compact || list[0].settings.Uploads() ||
+			slices.ContainsFunc(room.Limits, func(l runbook.Limit) bool { return l.Topic == t.Name }) {
+			continue
+		}
+		if list[0].settings.Policy.Assumed {
+			room.Assumed = true
+			return
+		}
+		// A small topic is not worth its records.
+		if l := r.sizeLimitFor(list); l.Frees >= ours/50 && l.Frees > 0 {
+			room.Limits, freed = append(room.Limits, l), freed+l.Frees
+		}
+	}
+	room.Short = room.Short || freed < ours/10
+}
+
+// sizeLimitFor chooses retention.bytes for the replicas of a topic on one disk, the largest first. Retention keeps
+// up to a segment more than the limit. A follower may have to fetch all of that before it deletes its own old
+// segments, so twice as much must fit.
+func (r *Report) sizeLimitFor(list []*Replica) runbook.Limit {
+	kept, segment := list[0].Sizes.Records, int64(0)
+	for _, s := range list[0].log.Segments {
+		segment = max(segment, s.Size)
+	}
+	t := list[0].Topic
+	l := runbook.Limit{Topic: t.Name, Bytes: roundSize(max(kept/2-segment, kept/4))}
+	for _, x := range list {
+		config := x.settings.LogConfig
+		config.RetentionBytes = l.Bytes
+		l.Frees += x.dueAtStop(config) - x.dueAtStop(x.settings.LogConfig)
+	}
+	l.Move = r.moveCommand("--topic", t.Name, "--set", fmt.Sprint("retention.bytes=", l.Bytes))
+	return l
+}
+
+// dueAtStop returns what retention would have deleted with some settings when the broker last ran.
+func (x *Replica) dueAtStop(config broker.LogConfig) int64 {
+	return dueBytes(&x.log.StoredLog, &config, x.Disk.Node.RanUntilMs)
+}
+
+func keep(list []*Replica, wanted func(*Replica) bool) []*Replica {
+	return slices.DeleteFunc(slices.Clone(list), func(x *Replica) bool { return !wanted(x) })
+}

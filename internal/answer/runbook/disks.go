@@ -1,0 +1,154 @@
+package runbook
+
+import (
+	"fmt"
+	"path"
+	"slices"
+
+	"kafsck/broker"
+	"kafsck/check"
+	"kafsck/incident"
+	"kafsck/internal/admin/kafkacmd"
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/steps"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
+	"kafsck/logdir"
+)
+
+// maxRescued is the largest number of files that are rescued one by one. More than that are a sign that the whole
+// disk is about to fail.
+const maxRescued = 3
+
+// mendDisks comes before all else, unless a plan is ready to be applied. Its steps change the inputs.
+func (r *runbook) mendDisks() {
+	if r.Planned.hasWork() {
+		return
+	}
+	// Freeing space moves leftovers away, so lost records are saved from them first.
+	if r.rescue(); !r.ended && (len(r.restart.Unsaved) == 0 || r.Saved != "") {
+		r.freeSpace()
+	}
+}
+
+// rescue moves the log directories with bad sectors to another disk. A broker must not start on them, and ddrescue
+// may recover what a repair would have to drop.
+func (r *runbook) rescue() {
+	failing := r.Case.Disks.Failing()
+	if len(failing) == 0 {
+		return
+	}
+	for _, x := range failing[:min(len(failing), maxBrokerSteps)] {
+		from, name := x.Dir.Origin(), x.Dir.Broker.String()
+		s := r.add(steps.Copy, "rescue the disk", verdict.BrokerNamed(name), "The disk with this log directory of broker %s is failing. With the broker stopped, ", name)
+		if s.OnBroker = x.Dir.Collected != nil; len(x.Files) > maxRescued {
+			s.Text += "unmount it, copy it to a healthy disk, and mount the image. DEVICE is what findmnt -T shows for the directory."
+			s.Command = "ddrescue -d DEVICE disk.img disk.map"
+			continue
+		}
+		s.Text += "copy the directory to NEW-DIR, a new directory on a healthy disk. cp fails on the bad sectors, and ddrescue then retries them."
+		s.Command = visible.Command("cp", "-a", from+"/.", "NEW-DIR")
+		for i, file := range x.Files {
+			old, rescued := path.Join(from, file), path.Join("NEW-DIR", file)
+			s.Command += "; " + visible.Command("ddrescue", "-d", "-r3", old, rescued, fmt.Sprintf("rescue-%s-%s-%d.map", name, path.Base(from), i+1)) +
+				" && " + visible.Command("cp", "-a", "--attributes-only", old, rescued)
+		}
+	}
+	s := r.add(steps.AddInput, "use the rescued copy", nil, "Run this again with the copy in place of that directory. The broker will start on the copy too.")
+	switch r.ended = true; {
+	case len(r.restart.Unsaved) > 0 && r.Saved == "":
+		s.Instead = []steps.Alternative{{Text: "Or first save the lost records that can be read:", Command: r.Again("export", "--lost", "--out", r.Out(lostFile))}}
+	case r.Planned == nil && r.needsPlan():
+		s.Instead = []steps.Alternative{{Text: "Or give up the unreadable bytes, and plan the repair from here:", Command: r.Again("repair", "plan", "--out", r.Out(planFile))}}
+	}
+}
+
+// freeSpace leads to the steps of kafsck usage for each broker that a full disk has stopped. They end with the start,
+// unless something else has to be done first.
+func (r *runbook) freeSpace() {
+	var brokers []*logdir.Broker
+	full := slices.DeleteFunc(slices.Clone(r.Case.Disks.Full), func(x check.FullDisk) bool { return !x.Stops() })
+	for _, x := range full {
+		if !slices.Contains(brokers, x.Dir.Broker) {
+			brokers = append(brokers, x.Dir.Broker)
+		}
+	}
+	if len(brokers) == 0 {
+		return
+	}
+	onlyFault := len(brokers) == 1 && len(r.restart.Blocking) == len(full) && r.Saved == "" && !r.Case.Extension.Needed && !r.Wait.Forbids() && len(r.restart.Damaged) == 0
+	for _, b := range brokers[:min(len(brokers), maxBrokerSteps)] {
+		command := []string{"kafsck", "usage", "--server-properties", "server.properties"}
+		for _, d := range b.Dirs {
+			command = append(command, words.If(d.Space.Full(), d.Origin(), "LOGDIR"))
+		}
+		s := r.add(steps.Inspect, "free space", verdict.BrokerNamed(b.String()), "On broker %s, with its own server.properties, get the steps that free space.%s",
+			b, words.If(onlyFault, "", " Take them, but do not start the broker yet."))
+		s.Command, s.OnBroker, s.Continues = visible.Command(slices.Compact(command)...), true, onlyFault
+	}
+	if r.ended = true; !onlyFault {
+		r.runAgain()
+	}
+}
+
+// Room says how space can be freed on a broker that a full disk has stopped.
+type Room struct {
+	Broker  incident.BrokerRef
+	Release broker.Version
+	// Unneeded is the size of the files that the current settings would delete. Move prints a script that moves them.
+	Unneeded int64
+	Move     string
+	Limits   []Limit
+	// Short is set if those together free too little.
+	Short bool
+	// Foreign is the size of the files that are not Kafka's, if they take most of a disk.
+	Foreign int64
+	// Assumed is set if it takes the broker's settings to say more. Again is the command that has them.
+	Assumed bool
+	Again   string
+}
+
+// Limit is a value for retention.bytes of a topic. Move prints a script that moves away what exceeds it.
+type Limit struct {
+	Topic        string
+	Bytes, Frees int64
+	Move         string
+}
+
+// ForFullDisk returns the steps from a full disk to a broker that is back in sync.
+func ForFullDisk(room Room) (list steps.List) {
+	who := []incident.BrokerRef{room.Broker}
+	move := func(command, what string) {
+		s := addTo(&list, steps.Manual, "move files away", who, "Move %s to OTHER_DISK, a directory on another disk.", what)
+		s.Command, s.OnBroker = command+" | sh", true
+	}
+	addTo(&list, steps.KeepStopped, "keep stopped", who, "Keep broker %s stopped: a start fails again, and retention frees nothing while it is down.%s",
+		room.Broker.Name, words.If(len(room.Limits) > 0, " If you can enlarge its volume, do that instead of the steps before the start.", ""))
+	if room.Unneeded > 0 {
+		move(room.Move, words.Bytes(room.Unneeded)+" of leftovers and expired segments")
+	}
+	for _, l := range room.Limits {
+		addTo(&list, steps.Setting, "limit "+l.Topic, nil, "Limit %s to %s a partition, which frees %s here and keeps the disk from filling again. Its oldest records are then deleted from all replicas, read or not. If no broker is up, do this right after the start.",
+			l.Topic, words.Bytes(l.Bytes), words.Bytes(l.Frees)).Command = visible.Command(kafkacmd.SetTopic(room.Release, l.Topic, fmt.Sprint("retention.bytes=", l.Bytes))...)
+		move(l.Move, "the segments of "+l.Topic+" that exceed this limit")
+	}
+	switch {
+	case room.Assumed:
+		s := addTo(&list, steps.AddInput, "add the settings", who, "Whether records may be deleted depends on settings that these inputs lack. Give the broker's server.properties, and add a controller's __cluster_metadata-0 or ZooKeeper's data.")
+		s.Command, s.OnBroker, s.Continues = room.Again, true, true
+		return list
+	case room.Foreign > 0:
+		addTo(&list, steps.Manual, "free space", who, "Files that are not Kafka's take %s of the disk. Remove some of them, or enlarge the volume.", words.Bytes(room.Foreign))
+	case room.Short:
+		addTo(&list, steps.Manual, "enlarge the volume", who, "Enlarge the volume: too little can be moved away safely.")
+	}
+	// This broker's files cannot show what has happened to the others. Without an unclean election or a crash, it
+	// follows leaders that have all of its committed records.
+	addTo(&list, steps.Start, "start broker "+room.Broker.Name, who, "Start broker %s.", room.Broker.Name).Instead = []steps.Alternative{{
+		Text:    "If other brokers have crashed too, or an unclean election has happened since, get the verdict on all brokers first:",
+		Command: "kafsck LOGDIR-OR-BUNDLE...",
+	}}
+	addTo(&list, steps.Close, "finish", who, "Wait until this prints no partition. Then the moved files may be deleted, except -stray directories.").
+		Command = visible.Command(kafkacmd.Describe(room.Release, "--under-replicated-partitions")...)
+	return list
+}
