@@ -67,6 +67,17 @@ func (r *runbook) needsPlan() bool {
 	return r.Case.Extension.Needed || r.restart.Plan.Planned && (len(r.restart.Damaged) == 0 || len(r.repaired()) > 0)
 }
 
+// planIsOptional reports whether a plan that was only displayed offers nothing but changes that need confirmation and
+// that the verdict does not call for, on brokers that are not known to be down. That is no reason to stop or start one.
+func (r *runbook) planIsOptional() bool {
+	p := r.Planned
+	if !p.hasWork() || p.File != "" || len(p.Flags)+len(p.Forks) > 0 || r.Case.Extension.Needed || r.restart.Plan.Planned {
+		return false
+	}
+	isDown := func(b incident.BrokerRef) bool { return slices.Contains(r.restart.Stopped, b) }
+	return len(p.Plan.Unconfirmed()) == len(p.Plan.Actions) && !slices.ContainsFunc(changedBy(p.Plan), isDown)
+}
+
 // repaired returns the stopped brokers whose files a plan changes, apart from extensions.
 func (r *runbook) repaired() []incident.BrokerRef {
 	brokers := r.restart.Damaged

@@ -107,6 +107,9 @@ var order = []func(*runbook){
 // Steps returns what remains to be done.
 func Steps(s State) steps.List {
 	r := &runbook{State: s, restart: &s.Case.Restart}
+	if r.planIsOptional() {
+		r.Planned = nil
+	}
 	if r.isIncident() {
 		r.toStart = verdict.Union(r.restart.Stopped, r.repaired()...)
 	} else if s.Case.Class() == verdict.OK && slices.Contains([]string{"check", "diff", "export", "predict leader"}, s.Verb) {
