@@ -211,7 +211,7 @@ func StartFailure(b *incident.BrokerStart, who string) (out Lines) {
 		say("FAILS", "%s starts without a log directory: %s", who, reason)
 	}
 	if b.Doubt != "" {
-		say(verdict.StartMayFail.Word(), "do not start %s yet: %s", who, b.DoubtFile+": "+b.Doubt)
+		say(verdict.StartMayFail.Word(), "%s may not come up: %s", who, b.DoubtFile+": "+b.Doubt)
 	}
 	if b.Advice != "" {
 		say("", "%s", b.Advice)
