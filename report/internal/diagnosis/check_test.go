@@ -35,9 +35,9 @@ func TestCheckGroups(t *testing.T) {
 		c.Findings(p, []finding.Finding{noteOn(p)})
 	}
 	got := checkText(t, c)
-	want := `OK       nothing is damaged; 12 notes on harmless details
-note     12 × index-not-trimmed: orders-0 on broker 1, orders-1 on broker 1, orders-2 on broker 1 and 9 more
-
+	want := `OK     nothing is damaged; 12 notes on harmless details
+note   12 × index-not-trimmed: orders-0 on broker 1, orders-1 on broker 1, orders-2 on broker 1 and
+       9 more
 For details on a code, run: kafsck explain index-not-trimmed
 Checked: 1 broker, 12 partitions, 12 replicas, 3 batches, 100 B (every CRC checked); records inside batches
 were not decoded (--level records)
@@ -61,12 +61,12 @@ func TestCheckOrder(t *testing.T) {
 	c.Findings("", []finding.Finding{{Code: "log-start-beyond-end", Severity: finding.Loss, Count: 1, Summary: "deletes all", Next: "Lower it.",
 		At: finding.Location{Partition: "t-0", Broker: "2", Position: -1, Length: -1, From: 0, To: 300, Epoch: -1}}})
 	got := checkText(t, c)
-	if !strings.HasPrefix(got, "FOUND    1 finding about lost records and 9 findings about damage\n") {
+	if !strings.HasPrefix(got, "FOUND  1 finding about lost records and 9 findings about damage\n") {
 		t.Errorf("verdict:\n%s", got)
 	}
 	at := -1
-	for _, s := range []string{"LOSS     log-start-beyond-end\n", "t-0 on broker 2: deletes all\n", "DAMAGE   epoch-file-malformed, 9 findings\n", "t-4 on broker 1: cannot be parsed\n",
-		"… and 4 more: kafsck check x\n", "Kafka  Stops.\n", "do     Repair it.\n", "note     index-not-trimmed", "kafsck explain log-start-beyond-end", "every record decoded"} {
+	for _, s := range []string{"LOSS   log-start-beyond-end: t-0 on broker 2: deletes all\n", "DAMAGE epoch-file-malformed, 9 findings\n", "Kafka         Stops.\n",
+		"do            Repair it.\n", "t-0 on broker 1: cannot be parsed\n", "note   index-not-trimmed", "Details: kafsck check x", "kafsck explain log-start-beyond-end", "every record decoded"} {
 		i := strings.Index(got, s)
 		if i <= at {
 			t.Errorf("%q is not where it should be:\n%s", s, got)
@@ -93,8 +93,7 @@ func TestCheckPlaces(t *testing.T) {
 		c.Findings("t-0", []finding.Finding{f})
 	}
 	got := checkText(t, c)
-	for _, want := range []string{"x.log position 3\n           … and 16 more: kafsck check x lists 16 of the 20\n           offsets 0–159: intact on broker 3\n",
-		"x.log position 1\n           … and 18 more: kafsck check x lists 16 of the 20\n           offsets 0–159: intact on broker 4\n"} {
+	for _, want := range []string{"x.log position 3\n       … 20 in all; --json lists more of them\n       offsets 0–159: intact on broker 3\n", "offsets 0–159: intact on broker 4\n"} {
 		if !strings.Contains(got, want) {
 			t.Errorf("%q is missing:\n%s", want, got)
 		}
@@ -110,7 +109,7 @@ func TestCheckAdvice(t *testing.T) {
 			At: finding.Location{Partition: p, Position: -1, Length: -1, From: -1, To: -1, Epoch: -1}}})
 	}
 	got := checkText(t, c)
-	for _, want := range []string{"t-0: 1 batch is bad\n           do     Copy it.\n", "t-1: 1 batch is bad\n           do     Nothing can repair it.\n"} {
+	for _, want := range []string{"t-0: 1 batch is bad\n       do            Copy it.\n", "t-1: 1 batch is bad\n       do            Nothing can repair it.\n"} {
 		if !strings.Contains(got, want) {
 			t.Errorf("%q is missing:\n%s", want, got)
 		}

@@ -92,15 +92,12 @@ type Diff struct {
 	Paths *page.Paths
 	Scope *page.Scope
 
-	blocks  []string
-	differ  int
-	uneven  int      // partitions whose replicas differ only in how much a crash has left of them
+	// items are the partitions that differ, have uneven replicas or cannot be compared.
+	items   []item
 	normal  []string // differences that healthy replicas have
 	alone   []string
 	agree   []string
-	unknown int
 	verdict verdict.Case
-	topics  page.TopicTable
 	healthy page.Tallies // the reasons for the differences in normal
 }
 
@@ -108,36 +105,29 @@ type Diff struct {
 func (t *Diff) Add(x *incident.Partition) {
 	name := page.PartitionLabel(t.Paths, x)
 	t.verdict.Add(x)
-	var live []*incident.Copy
-	for _, c := range x.Copies {
-		if c.State == replica.Live && c.Err == nil {
-			live = append(live, c)
-		}
-	}
+	live := slices.DeleteFunc(slices.Clone(x.Copies), func(c *incident.Copy) bool { return c.State != replica.Live || c.Err != nil })
 	lacksDetail := slices.ContainsFunc(x.Undetermined, func(u incident.Undetermined) bool { return u.Collect != "" })
-	if !x.Ruling.Judged && !lacksDetail {
-		t.unknown++
-	}
-	settled := x.Ruling.Judged && len(x.Errors) == 0 && !lacksDetail
-	if len(x.Divergences) == 0 && settled {
-		switch {
-		case len(live) < 2:
-			t.alone = append(t.alone, name+oneReplica)
-		default:
-			t.agree = append(t.agree, fmt.Sprintf("%s: %s agree, %s", name, words.Count(len(live), "replica", "replicas"), extent(live)))
-		}
+	it := item{topic: x.Topic, partition: x.Name}
+	switch {
+	case verdict.Diverges(x):
+		it.class, it.prose = verdict.Differs, "the replicas of "+name+" differ"
+		it.short = name + ": " + strings.Join(differenceKinds(x), ", ")
+	case len(x.Errors) > 0:
+		it.class, it.prose = verdict.NotRead, name+" could not be read entirely"
+	case !x.Ruling.Judged || lacksDetail:
+		it.class, it.prose = verdict.Undetermined, name+" cannot be compared"
+		it.short = name + ": " + whyUncompared(x)
+	case slices.ContainsFunc(x.Divergences, func(d incident.Divergence) bool { return verdict.Matters(&d) }): // after a crash
+		it.class, it.label, it.prose = verdict.Warning, "UNEVEN", name+": "+logEnds(live)
+		t.items = append(t.items, it)
 		return
-	}
-	var lines []string
-	say := func(more ...string) { lines = append(lines, more...) }
-	matters := verdict.Diverges(x)
-	if !matters && settled && slices.ContainsFunc(x.Divergences, func(d incident.Divergence) bool { return verdict.Matters(&d) }) {
-		t.uneven++ // after a crash of all in-sync replicas
-		t.topics.Add(x.Topic, x.Name, "different lengths")
-		t.blocks = append(t.blocks, strings.Join(page.Wrap("", name+": "+logEnds(live)), "\n"))
+	case len(x.Divergences) == 0 && len(live) < 2:
+		t.alone = append(t.alone, name+oneReplica)
 		return
-	}
-	if !matters && settled {
+	case len(x.Divergences) == 0:
+		t.agree = append(t.agree, fmt.Sprintf("%s: %s agree, %s", name, words.Count(len(live), "replica", "replicas"), extent(live)))
+		return
+	default:
 		for i := range x.Divergences {
 			d := &x.Divergences[i]
 			t.healthy.Add(normalReason(d))
@@ -145,48 +135,45 @@ func (t *Diff) Add(x *incident.Partition) {
 		}
 		return
 	}
-	t.topics.Add(x.Topic, x.Name, differenceKinds(x)...)
-	if matters {
-		t.differ++
-		say(name + " differs")
-	} else {
-		say(name)
+	it.row("leader", narrate.RulingProse(x))
+	if !x.Ruling.Judged || lacksDetail {
+		it.row("undetermined", whyUncompared(x))
 	}
-	say(page.LabelRow(2, "leader", narrate.RulingProse(x))...)
+	for _, e := range unreadItems(x.Errors) {
+		it.row("not read", e.prose)
+	}
+	t.compare(&it, x)
+	t.items = append(t.items, it)
+}
+
+func whyUncompared(x *incident.Partition) string {
 	if !x.Ruling.Judged {
-		say(page.LabelRow(2, "undetermined", visible.Escape(x.Ruling.Reason))...)
-	} else if lacksDetail {
-		say(page.LabelRow(2, "undetermined", visible.Escape(x.Undetermined[0].Why))...)
+		return x.Ruling.Reason
 	}
-	for _, e := range x.Errors {
-		say(page.LabelRow(2, "not read", visible.Escape(e.Path)+": "+visible.Escape(e.Err.Error()))...)
-	}
+	return x.Undetermined[0].Why
+}
+
+// compare adds each divergence of a partition to its item, with what either side holds.
+func (t *Diff) compare(it *item, x *incident.Partition) {
 	var pair [2]*incident.Copy
 	for i := range x.Divergences {
 		d := &x.Divergences[i]
 		copies, sides := OrderSides(d)
 		if copies != pair {
 			pair = copies
-			say(page.LabelRow(2, "compared", sideName(copies, 0)+" with "+sideName(copies, 1)+": "+prefix(d))...)
+			it.row("compared", sideName(copies, 0)+" with "+sideName(copies, 1)+": "+prefix(d))
 		}
-		say(page.LabelRow(2, string(d.Kind), words.Offsets(d.From, d.To)+": "+meaning(d))...)
+		it.row(string(d.Kind), words.Offsets(d.From, d.To)+": "+meaning(d))
 		if d.Kind == diff.RecordLoss && !page.ShowsDetail(t.Paths) {
 			continue // the row above says it all
 		}
 		rows := page.Table{Header: []string{"", "", "", ""}}
 		for i, c := range copies {
-			what := words.Span(sides[i].From, sides[i].To)
-			if sides[i].From >= sides[i].To {
-				what = "nothing"
-			}
-			rows.Add("broker "+visible.Escape(c.Broker.Name), what, held(sides[i]), visible.Escape(c.Dir))
-			if sides[i].From >= sides[i].To {
-				rows.Rows[i][2] = ""
-			}
+			has := sides[i].From < sides[i].To
+			rows.Add("broker "+visible.Escape(c.Broker.Name), words.If(has, words.Span(sides[i].From, sides[i].To), "nothing"), words.If(has, held(sides[i]), ""), visible.Escape(c.Dir))
 		}
-		say(rows.Lines(strings.Repeat(" ", 2+page.LabelWidth))...)
+		it.body = append(it.body, rows.Lines(page.BodyPad+strings.Repeat(" ", page.LabelWidth)))
 	}
-	t.blocks = append(t.blocks, strings.Join(lines, "\n"))
 }
 
 // differenceNames are the kinds of divergence in plain words.
@@ -216,20 +203,14 @@ func logEnds(replicas []*incident.Copy) string {
 }
 
 // differenceKinds names what is wrong with the replicas of a partition.
-func differenceKinds(x *incident.Partition) []string {
-	var kinds []string
+func differenceKinds(x *incident.Partition) (kinds []string) {
 	for i := range x.Divergences {
 		if d := &x.Divergences[i]; verdict.Matters(d) {
 			kinds = append(kinds, cmp.Or(differenceNames[d.Kind], string(d.Kind)))
 		}
 	}
-	if len(x.Errors) > 0 {
-		return append(kinds, "not read")
-	}
-	if !x.Ruling.Judged {
-		return append(kinds, "leader's log missing")
-	}
-	return kinds
+	slices.Sort(kinds)
+	return slices.Compact(kinds)
 }
 
 // prefix says up to which offset two replicas are identical.
@@ -253,64 +234,57 @@ func extent(live []*incident.Copy) string {
 	return "offsets " + words.Span(from, to)
 }
 
-// Print writes the comparison: the verdict, the partitions that differ, those
-// that do not, the scope.
+// Print writes the comparison: the partitions that differ, those that do not, the scope and the steps.
 func (t *Diff) Print(w io.Writer) error {
-	var out []string
-	say := func(word, format string, args ...any) {
-		out = append(out, page.Wrap(word, fmt.Sprintf(format, args...))...)
+	s := &sheet{paths: t.Paths, room: roomFor(len(t.items)), steps: page.Steps(t.Paths, t.Scope, "diff")}
+	for _, k := range []verdict.Class{verdict.Differs, verdict.Warning, verdict.Undetermined, verdict.NotRead} {
+		items := slices.DeleteFunc(slices.Clone(t.items), func(it item) bool { return it.class != k })
+		if len(items) == 1 && k != verdict.Warning && k != verdict.NotRead {
+			s.sections = append(s.sections, section{items: items})
+		} else if len(items) > 0 || k == verdict.NotRead && t.Scope.Errors > 0 {
+			s.sections = append(s.sections, t.section(k, items))
+		}
 	}
-	switch n := t.Scope.Partitions; {
-	case t.differ > 0:
-		say("DIFFER ", "the replicas differ in %s of %s", words.Comma(t.differ), words.Count(n, "partition", "partitions"))
-	case t.uneven+t.unknown+t.Scope.Errors+t.verdict.TornCopies > 0:
-	case t.Scope.Known.Any():
-		out = append(out, page.AllClear(t.Scope, "OK     ", "the replicas agree, apart from what --known lists")...)
-	case t.Scope.Compared == 0:
-		say("", "Nothing to compare: these inputs have only one replica of each partition.")
-	case len(t.normal) > 0:
-		out = append(out, page.AllClear(t.Scope, "OK     ", "the replicas agree, apart from normal differences")...)
-	default:
-		out = append(out, page.AllClear(t.Scope, "OK     ", "the replicas agree")...)
-	}
-	if t.uneven > 0 {
-		say("UNEVEN ", "a crash has left replicas of different lengths in %s", words.Count(t.uneven, "partition", "partitions"))
-	}
-	if t.unknown > 0 {
-		say("UNDETERMINED ", "%s cannot be compared, because the leader's log is missing", words.Count(t.unknown, "partition", "partitions"))
-	}
-	if t.Scope.Errors > 0 {
-		say("NOT READ ", "%s could not be read, so this answer is incomplete", words.Count(t.Scope.Errors, "path", "paths"))
-	}
-	out = append(out, page.TornHeadline(&t.verdict)...)
-	bottom := slices.Concat([]string{""}, page.LimitLines(t.Scope), []string{page.CheckedLine(t.Scope)})
-	next := page.StepLines(t.Paths, t.Scope, "diff")
-	text := slices.Concat(out, t.details(), bottom, next)
-	if page.ShouldFold(t.Paths, len(t.blocks)+len(t.normal), text) {
-		text = slices.Concat(out, t.summary(), bottom, page.UnfoldHint(t.Paths, t.topics.Example(), "diff"), next)
-	}
-	return page.Write(w, text)
-}
-
-// details shows every partition that differs, then one line for each of the others.
-func (t *Diff) details() []string {
-	var out []string
-	for _, b := range t.blocks {
-		out = append(out, "", b)
-	}
-	if len(t.agree)+len(t.alone)+len(t.normal) > 0 {
-		out = append(out, "")
+	if s.bottom = page.TornHeadline(&t.verdict); len(s.sections)+len(s.bottom) == 0 {
+		s.top = t.allClear()
 	}
 	limit := page.MaxListed
 	if page.ShowsDetail(t.Paths) {
 		limit = math.MaxInt
+	} else if len(t.items) > page.FewPartitions {
+		limit = 0
 	}
-	return append(out, t.others(limit)...)
+	s.bottom = slices.Concat(s.bottom, t.others(limit), page.LimitLines(t.Scope), strings.Split(page.CheckedLine(t.Scope), "\n"))
+	if len(t.items) > 0 {
+		s.details = append(page.LossPointer(&t.verdict), page.UnfoldHint(t.Paths, t.items[0].partition, "diff")...)
+	}
+	return page.Write(w, s.lines())
 }
 
-func (t *Diff) summary() []string {
-	out := t.topics.Lines("DIFFERENCE")
-	return page.Paragraphs(out, append(t.others(0), page.LossPointer(&t.verdict)...))
+// section gives the items of a class their headline.
+func (t *Diff) section(k verdict.Class, items []item) section {
+	s, partitions := section{word: k.Word(), items: items}, words.Count(len(items), "partition", "partitions")
+	switch k {
+	case verdict.Differs:
+		s.headline = fmt.Sprintf("the replicas differ in %s of %s", words.Comma(len(items)), words.Count(t.Scope.Partitions, "partition", "partitions"))
+	case verdict.Warning:
+		s.word, s.headline = "UNEVEN", "a crash has left replicas of different lengths in "+partitions
+	case verdict.Undetermined:
+		s.headline, s.summary = partitions+" cannot be compared", [][]string{labelRow("for example", items[0].short)}
+	default:
+		s.headline = words.Count(t.Scope.Errors, "path", "paths") + " could not be read, so this answer is incomplete"
+	}
+	return s
+}
+
+func (t *Diff) allClear() []string {
+	switch {
+	case t.Scope.Known.Any():
+		return page.AllClear(t.Scope, "OK     ", "the replicas agree, apart from what --known lists")
+	case t.Scope.Compared == 0:
+		return page.Wrap("", "Nothing to compare: these inputs have only one replica of each partition.")
+	}
+	return page.AllClear(t.Scope, "OK     ", "the replicas agree"+words.If(len(t.normal) > 0, ", apart from normal differences", ""))
 }
 
 // others lists the partitions without a problem, or counts them where there are more than limit.

@@ -9,12 +9,14 @@ import (
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/words"
+	"kafsck/logdir"
 	"kafsck/report/internal/page"
 )
 
 // item is one statement about a partition or an input. It holds only text, so that its partition can be freed.
 type item struct {
 	class     verdict.Class // OK for a note
+	label     string        // replaces the word of the class
 	group     string        // findings and notes of one class and group share a section
 	topic     string
 	partition string
@@ -26,7 +28,9 @@ type item struct {
 	crashOnly bool // the partition is undetermined only because of a crash
 }
 
-func (it *item) word() string { return words.If(it.class == verdict.OK, "note", it.class.Word()) }
+func (it *item) word() string {
+	return cmp.Or(it.label, words.If(it.class == verdict.OK, "note", it.class.Word()))
+}
 
 // row adds a labelled row to the body.
 func (it *item) row(label, text string) { it.body = append(it.body, labelRow(label, text)) }
@@ -161,6 +165,8 @@ func (s *sheet) lines() []string {
 	return slices.Concat(s.top, slices.Concat(shown...), s.details, end)
 }
 
+var plurals = map[verdict.Class]string{verdict.OK: " notes of one kind", verdict.NotRead: " paths"}
+
 // grouped returns a section for each group of findings or notes, in the order of their first items.
 func grouped(items []item) (sections []section) {
 	index := map[string]int{}
@@ -171,8 +177,32 @@ func grouped(items []item) (sections []section) {
 		}
 		s := &sections[index[key]]
 		if s.items = append(s.items, it); len(s.items) > 1 {
-			s.headline = words.Comma(len(s.items)) + words.If(it.class == verdict.OK, " notes of one kind", " findings ("+it.group+")")
+			s.headline = words.Comma(len(s.items)) + cmp.Or(plurals[it.class], " findings ("+it.group+")")
 		}
 	}
 	return sections
+}
+
+// roomFor returns the room of a verb that has details about some partitions. A few of them may take more than a screen.
+func roomFor(partitions int) int {
+	if partitions > page.FewPartitions {
+		return page.ScreenLines
+	}
+	return page.LongestText
+}
+
+// unreadItems returns an item for each path that could not be read.
+func unreadItems(list []logdir.PathError) (items []item) {
+	for _, e := range list {
+		items = append(items, item{class: verdict.NotRead, prose: e.Path + ": " + e.Err.Error()})
+	}
+	return items
+}
+
+// noteItems returns an item for each note about the inputs.
+func noteItems(notes []logdir.Note) (items []item) {
+	for _, n := range notes {
+		items = append(items, item{group: "input " + n.Kind.String(), prose: n.Text})
+	}
+	return items
 }

@@ -45,22 +45,12 @@ type noteCount struct {
 }
 
 // Notes adds the notes about the inputs.
-func (t *Triage) Notes(notes []logdir.Note) {
-	for _, n := range notes {
-		t.items = append(t.items, item{group: "input " + n.Kind.String(), prose: visible.Escape(n.Text)})
-	}
-}
+func (t *Triage) Notes(notes []logdir.Note) { t.items = append(t.items, noteItems(notes)...) }
 
 // Errors adds the paths that could not be read.
 func (t *Triage) Errors(list []logdir.PathError) {
 	t.verdict.Unread += len(list)
-	t.unread(list)
-}
-
-func (t *Triage) unread(list []logdir.PathError) {
-	for _, e := range list {
-		t.items = append(t.items, item{class: verdict.NotRead, prose: visible.Escape(e.Path) + ": " + visible.Escape(e.Err.Error())})
-	}
+	t.items = append(t.items, unreadItems(list)...)
 }
 
 // proves reports whether items show all their evidence.
@@ -71,7 +61,7 @@ func (t *Triage) Add(x *incident.Partition) {
 	t.verdict.OneBroker = t.OneBroker
 	v := t.verdict.Add(x)
 	first, name := len(t.items), page.PartitionLabel(t.Paths, x)
-	t.unread(x.Errors)
+	t.items = append(t.items, unreadItems(x.Errors)...)
 	t.losses(name, x)
 	if len(verdict.Parts(x)) == 0 {
 		t.heading(name, x, v)
