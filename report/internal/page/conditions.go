@@ -22,6 +22,8 @@ type MetadataScope struct {
 	SnapshotOnly bool
 	// Absent is set if stopped KRaft nodes are among the inputs, and none has a metadata log.
 	Absent bool
+	// Complete is set if a cluster without any metadata has a broker whose entire log directories are there.
+	Complete bool
 	// Rebuildable is set if a cluster without any metadata has several brokers whose entire log directories are there.
 	Rebuildable bool
 	Refetching  []incident.BrokerRef
@@ -29,7 +31,7 @@ type MetadataScope struct {
 
 func metadataScopeOf(clusters []*incident.Cluster) (m MetadataScope) {
 	lack := runbook.MetadataOf(clusters)
-	m.ZooKeeper, m.Unusable, m.Absent, m.Rebuildable = lack.ZooKeeper, lack.Unusable, lack.Absent, lack.Rebuildable
+	m.ZooKeeper, m.Unusable, m.Absent, m.Complete, m.Rebuildable = lack.ZooKeeper, lack.Unusable, lack.Absent, lack.Complete, lack.Rebuildable
 	for _, cl := range clusters {
 		m.Refetching = verdict.Union(m.Refetching, cl.Refetching...)
 		m.FromZooKeeper = m.FromZooKeeper || cl.StateFromZooKeeper()
