@@ -13,7 +13,6 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/steps"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/logdir"
@@ -28,7 +27,7 @@ type Check struct {
 	Level page.Level
 
 	groups   map[checkKey]*checkGroup
-	unread   []item
+	unread   []string
 	notes    []item
 	losses   verdict.Case
 	affected []string              // the partitions with more than notes
@@ -52,7 +51,11 @@ type checkGroup struct {
 func (t *Check) Notes(notes []logdir.Note) { t.notes = append(t.notes, noteItems(notes)...) }
 
 // Errors adds the paths that could not be read.
-func (t *Check) Errors(list []logdir.PathError) { t.unread = append(t.unread, unreadItems(list)...) }
+func (t *Check) Errors(list []logdir.PathError) {
+	for _, it := range unreadItems(list) {
+		t.unread = append(t.unread, visible.Escape(it.prose))
+	}
+}
 
 // Add adds one partition. Only the text of its findings is kept.
 func (t *Check) Add(p *incident.Partition) {
@@ -100,9 +103,9 @@ func (t *Check) sorted() []*checkGroup {
 // Print writes the headline, the findings, what was checked, and the steps.
 func (t *Check) Print(w io.Writer) error {
 	s := &sheet{paths: t.Paths, room: roomFor(len(t.affected)), steps: page.Steps(t.Paths, t.Scope, "check"), bottom: t.footer(),
-		top: append(t.verdict(), page.TornHeadline(&t.losses)...), sections: grouped(t.unread)}
-	// A remedy considers one finding alone. If records are at stake, it could lead past the steps that save them.
-	remedies := t.losses.Class() < verdict.AtRisk || !s.steps.Has(steps.Save, steps.Plan)
+		top: slices.Concat(t.verdict(), page.TornHeadline(&t.losses), page.FirstSentences(t.Paths, "NOT READ ", t.unread))}
+	// A remedy considers one finding alone. After a crash of all replicas it would lead past their extension.
+	remedies := !t.losses.Extension.Needed
 	var notes []string
 	for _, g := range t.sorted() {
 		switch {

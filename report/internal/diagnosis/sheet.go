@@ -165,8 +165,6 @@ func (s *sheet) lines() []string {
 	return slices.Concat(s.top, slices.Concat(shown...), s.details, end)
 }
 
-var plurals = map[verdict.Class]string{verdict.OK: " notes of one kind", verdict.NotRead: " paths"}
-
 // grouped returns a section for each group of findings or notes, in the order of their first items.
 func grouped(items []item) (sections []section) {
 	index := map[string]int{}
@@ -177,7 +175,7 @@ func grouped(items []item) (sections []section) {
 		}
 		s := &sections[index[key]]
 		if s.items = append(s.items, it); len(s.items) > 1 {
-			s.headline = words.Comma(len(s.items)) + cmp.Or(plurals[it.class], " findings ("+it.group+")")
+			s.headline = words.Comma(len(s.items)) + words.If(it.class == verdict.OK, " notes of one kind", " findings ("+it.group+")")
 		}
 	}
 	return sections
