@@ -255,3 +255,27 @@ func TestAdviceOnHealthyHotCopies(t *testing.T) {
 		}
 	}
 }
+
+// The metadata name a leader, but the repair stops all three replicas, and one of them is short.
+func TestAnEntireISRIsJudgedAsStopped(t *testing.T) {
+	fixture.SkipUnlessExhaustive(t, "unpacks the busy recording")
+	t.Parallel()
+	dir := filepath.Join(fixture.Unpack(t, "busy"), "healthy-frozen")
+	const segment = "/safe-1/00000000000000000000.log"
+	rewrite(t, dir+"/broker-1"+segment, corruptBatch(3))
+	rewrite(t, dir+"/broker-3"+segment, corruptBatch(9))
+	rewrite(t, dir+"/broker-5"+segment, func(b []byte) []byte { return b[:9000] })
+	expectProse(t, "", dir, 1, "Next: kafsck --stopped", "![Ss]tart brokers")
+	expectProse(t, "--stopped", dir, 3, "extends every replica")
+}
+
+// Broker 3 would start with an empty log of orders-9, and Kafka may elect it.
+func TestAReplicaWithoutItsDirectoryIsNotStarted(t *testing.T) {
+	fixture.SkipUnlessExhaustive(t, "unpacks the busy recording")
+	t.Parallel()
+	dir := filepath.Join(fixture.Unpack(t, "busy"), "healthy-frozen")
+	if err := os.RemoveAll(dir + "/broker-3/orders-9"); err != nil {
+		t.Fatal(err)
+	}
+	expectProse(t, "--stopped", dir, 3, "Next: Broker 3 has no directory of orders-9", "![Ss]tart brokers")
+}

@@ -23,6 +23,11 @@ type Facts struct {
 	// Harmful are the replicas under whose leadership another one would truncate records that are neither repaired
 	// nor exported before the start.
 	Harmful []int32
+	// NoDirectory are those of Harmful whose disks have no directory of the partition.
+	NoDirectory []int32
+	// ShortISR is the ISR of a partition that has a leader, if one of its members lacks committed records. Kafka can
+	// elect that member once all of them have been stopped.
+	ShortISR []int32
 	// Unchecked are the brokers that are not among the inputs, and whose logs decide what a start truncates.
 	Unchecked []int32
 	// Forked are the followers that keep their diverged records although they follow the leader.

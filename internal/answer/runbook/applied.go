@@ -74,15 +74,17 @@ func afterRepair(d *repair.Done, patched bool) steps.List {
 		return afterRebuild(d, patched)
 	case d.Complete() && len(p.Steps) > 0: // plans of earlier releases carry no steps
 		return p.Steps
+	case patched && p.AfterCrash != nil: // extended replicas can look like those of running brokers
+		return verdictOnNewInputs("--stopped")
 	case patched:
 		return verdictOnNewInputs()
 	}
 	return steps.List{verdictOn(d)}
 }
 
-func verdictOnNewInputs() (list steps.List) {
+func verdictOnNewInputs(flags ...string) (list steps.List) {
 	addTo(&list, steps.Copy, "copy the log directories", nil, "Put new copies or bundles of all nodes into a folder, %s.", newCopies)
-	s := Inspect("Check them before any broker starts. This prints the remaining steps.", OnPaths(newCopies)(""))
+	s := Inspect("Check them before any broker starts. This prints the remaining steps.", OnPaths(newCopies)("", flags...))
 	s.Continues = true
 	return append(list, s)
 }

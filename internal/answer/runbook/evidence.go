@@ -41,6 +41,17 @@ func (r *runbook) addEvidence() {
 	}
 }
 
+// stopEntireISR has the brokers judged as stopped, if the steps would otherwise stop an entire ISR and start it again
+// without a check of who is elected.
+func (r *runbook) stopEntireISR() {
+	if r.Stopped || r.waitsForEvidence() || !r.restart.RisksElection(r.toStart) {
+		return
+	}
+	s := r.add(steps.AddInput, "judge the brokers as stopped", r.toStart,
+		"All in-sync replicas of a partition have to be down at once, and one lacks committed records. Stop any of %s that still runs, and copy it again. Then get the remaining steps.", narrate.Brokers(r.toStart))
+	s.Command, s.Continues, r.ended = r.Again("", "--stopped"), true, true
+}
+
 // decisiveDisks returns the missing brokers that may hold the last copy of records.
 func (r *runbook) decisiveDisks() []incident.BrokerRef {
 	w := &r.Wait

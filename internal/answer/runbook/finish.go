@@ -116,7 +116,7 @@ func (r *runbook) resetGroups() {
 	case after != nil:
 		r.list = append(r.list, crashResets(after, r.files())...)
 	case r.Case.Extension.Needed && r.Planned == nil:
-		r.add(steps.ResetGroups, "reset the groups", nil, "Reset the consumer groups that the plan names, if any.")
+		r.add(steps.ResetGroups, "reset any group that the plan names", nil, "Reset the consumer groups that the plan names, if any.")
 	case len(readers) > 0 && r.export == "":
 		r.add(steps.ResetGroups, "reset the groups", nil, "%s had read lost records, and may skip new ones. Run the resets that this prints, and then go on with this list.",
 			words.Plural(len(readers), "Group ", "Groups ")+words.Few(readers, examples)).Command = r.Again("groups")
@@ -156,7 +156,8 @@ func (r *runbook) close() {
 	}
 	again := r.Again
 	if r.list.Has(steps.Start, steps.Restore) {
-		r.add(steps.Copy, "close the incident", nil, "Copy the log directories of every node into a new folder, %s, or collect their bundles there.", newCopies)
+		r.add(steps.Copy, "close the incident", nil, "Copy the log directories of every node into a new folder, %s, or collect their bundles there.%s", newCopies,
+			words.If(r.Case.Extension.Needed && r.Case.Class() >= verdict.MaybeLost, " Keep the first copies, because only they show which records are lost.", ""))
 		again = OnPaths(newCopies)
 	}
 	r.list = append(r.list, closeSteps(again, words.If(r.export == "", "", r.export+".receipt"), words.If(unrestored, r.Out(knownFile), ""))...)

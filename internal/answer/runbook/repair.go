@@ -149,7 +149,7 @@ func (r *runbook) applyPlanned() {
 	default:
 		r.list = append(r.list, applyStep(p.Plan, p.File, r.Out))
 		if len(p.Forks) > 0 || p.Plan.AfterCrash != nil && slices.ContainsFunc(p.Plan.AfterCrash.Unextended, func(u repair.Unextended) bool { return u.Reason == "disordered" }) {
-			r.list, r.ended = append(r.list, verdictOnNewInputs()...), true // a second plan is needed, which can only be made from the result
+			r.list, r.ended = append(r.list, verdictOnNewInputs(r.stateFlags()...)...), true // a second plan is needed, which can only be made from the result
 		}
 	}
 }
@@ -207,4 +207,15 @@ func AfterRepair(list steps.List) steps.List {
 		return list[i+1:]
 	}
 	return nil
+}
+
+// stateFlags returns the flags that describe the cluster, for a command that runs on other paths.
+func (r *runbook) stateFlags() (flags []string) {
+	if r.Stopped {
+		flags = append(flags, "--stopped")
+	}
+	for _, id := range r.restart.Dead {
+		flags = append(flags, "--dead", fmt.Sprint(id))
+	}
+	return flags
 }

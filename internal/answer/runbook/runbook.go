@@ -91,6 +91,7 @@ type runbook struct {
 var order = []func(*runbook){
 	(*runbook).finishRepairs,
 	(*runbook).addEvidence,
+	(*runbook).stopEntireISR,
 	(*runbook).save,
 	(*runbook).recoverDeleted,
 	(*runbook).repair,

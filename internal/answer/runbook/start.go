@@ -51,6 +51,14 @@ func (r *runbook) checkStart() {
 	case !x.HasQuorumWithout(func(int32) bool { return false }):
 		s := r.add(steps.Plan, "rebuild the metadata", verdict.BrokerRefs(x.Voters...), "Most of the controllers are dead, so the others cannot elect a leader. Plan new metadata for them.")
 		s.Command, s.Continues = r.Again("repair", "plan", "--rebuild-metadata", "--controller", words.Join(slices.DeleteFunc(slices.Clone(x.Voters), r.isDead), ","), "--out", r.Out(planFile)), true
+	case !ordered && len(x.NoDirectory) > 0:
+		first := x.NoDirectory[0]
+		r.add(steps.Manual, "give each replica its directory", verdict.BrokerRefs(first.Broker),
+			"Broker %d has no directory of %s%s. If Kafka elects it, the other replicas are emptied. If one of its disks was left out, add that. Otherwise copy the directory to it from the longest replica, and take new copies.",
+			first.Broker, first.Partition, words.If(len(x.NoDirectory) > 1, ", and "+words.Count(len(x.NoDirectory)-1, "other replica lacks its", "other replicas lack their")+" own", ""))
+		r.runAgain()
+	case !ordered && r.list.Has(steps.Repair): // these inputs do not show the logs that would be elected
+		r.list = append(r.list, verdictOnNewInputs(r.stateFlags()...)...)
 	case !ordered:
 		s := ToElections(&r.Commands)
 		s.Text = "In every order of starts, Kafka may elect a replica that lacks records. " + s.Text

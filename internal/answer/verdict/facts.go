@@ -12,6 +12,7 @@ import (
 	"kafsck/internal/answer/tails"
 	"kafsck/internal/files/bundle"
 	"kafsck/internal/logs/copywindow"
+	"kafsck/logdir"
 )
 
 // FactsOf returns the facts of a partition. It is the only function of this package that needs open logs, so a
@@ -125,6 +126,9 @@ func findLeaders(p *incident.Partition, f *incident.Facts) {
 	case ledByDead:
 		f.MayLead = last.isr
 	case p.Ruling.Leader != nil:
+		if isr := p.Ruling.Eligible; len(isr) > 1 && slices.ContainsFunc(isr, func(id int32) bool { return lacksCommitted(p, id) }) {
+			f.ShortISR = slices.Sorted(slices.Values(isr))
+		}
 		return
 	case len(last.replicas) == 0: // without the ISR, any replica may be elected
 		for _, c := range p.Live() {
@@ -144,6 +148,28 @@ func findLeaders(p *incident.Partition, f *incident.Facts) {
 			f.Harmful = append(f.Harmful, c.Broker.ID)
 		}
 	}
+	for _, id := range f.MayLead {
+		if lacksDirectory(p, id) {
+			f.Harmful, f.NoDirectory = append(f.Harmful, id), append(f.NoDirectory, id)
+		}
+	}
+}
+
+// lacksDirectory reports whether a broker among the inputs has no replica of a partition that has records. Its start
+// creates an empty one.
+func lacksDirectory(p *incident.Partition, id int32) bool {
+	return slices.ContainsFunc(p.Cluster.Brokers, func(b *logdir.Broker) bool { return b.IDKnown && b.ID == id }) &&
+		!slices.ContainsFunc(p.Live(), func(c *incident.Copy) bool { return c.Broker.ID == id }) &&
+		slices.ContainsFunc(p.ReadableLive(), func(c *incident.Copy) bool { return !c.Log.Empty() })
+}
+
+// lacksCommitted reports whether a broker's replica ends below the high watermark of any replica.
+func lacksCommitted(p *incident.Partition, id int32) bool {
+	live := p.ReadableLive()
+	i := slices.IndexFunc(live, func(c *incident.Copy) bool { return c.Broker.ID == id })
+	return lacksDirectory(p, id) || i >= 0 && slices.ContainsFunc(live, func(c *incident.Copy) bool {
+		return c.Log.HighWatermark != nil && *c.Log.HighWatermark > live[i].Log.LogEndOffset
+	})
 }
 
 // isHarmful reports whether another replica would truncate records under a leader, beyond those that the plan or

@@ -29,6 +29,8 @@ type Restart struct {
 	Unchecked []int32
 	// Elections are the partitions that may wait for a dead broker.
 	Elections []incident.ElectedPartition
+	// NoDirectory are the replicas that Kafka may elect although they would start empty.
+	NoDirectory []Replica
 	// Readers are the consumer groups that had read lost records.
 	Readers []string
 	// Guessed is set if the leader of a partition that needs attention is only a guess.
@@ -46,6 +48,13 @@ type Restart struct {
 	DynamicQuorum bool
 
 	contested []contest
+	shortISRs [][]int32
+}
+
+// Replica names one replica of a partition.
+type Replica struct {
+	Partition string
+	Broker    int32
 }
 
 // contest is a partition in which some replicas must not become the leader.
@@ -70,6 +79,12 @@ func (r *Restart) add(p *incident.Partition, f *incident.Facts, advice *Advice) 
 	if len(x.harmful) > 0 && !slices.ContainsFunc(r.contested, x.equal) {
 		r.contested = append(slices.Clip(r.contested), x)
 	}
+	for _, id := range f.NoDirectory {
+		r.NoDirectory = append(r.NoDirectory, Replica{p.Name, id})
+	}
+	if len(f.ShortISR) > 0 && !slices.ContainsFunc(r.shortISRs, func(isr []int32) bool { return slices.Equal(isr, f.ShortISR) }) {
+		r.shortISRs = append(slices.Clip(r.shortISRs), f.ShortISR)
+	}
 	if len(f.Forked) > 0 {
 		r.Plan.Planned, r.Damaged = true, Union(r.Damaged, f.Forked...)
 	}
@@ -91,7 +106,7 @@ func (r *Restart) addLoss(p *incident.Partition, f *incident.Facts, l *incident.
 			return c.State == replica.Live && !slices.Contains(f.Unextended, c.Broker)
 		})
 	for _, g := range l.Groups {
-		if at, found := slices.BinarySearch(r.Readers, g.Group); !found && l.Counts() && !extended {
+		if at, found := slices.BinarySearch(r.Readers, g.Group); !found && l.Counts() && !extended && LossClass(p, l) != Repairable {
 			r.Readers = slices.Insert(slices.Clone(r.Readers), at, g.Group)
 		}
 	}
@@ -128,6 +143,15 @@ func (r *Restart) addNodeFindings(list []finding.Finding) {
 			r.addFindings(list[i : i+1])
 		}
 	}
+}
+
+// RisksElection reports whether stopping some brokers stops the entire ISR of a partition in which one of them lacks
+// committed records. The facts assume that such a partition keeps its leader, so they cannot check that start.
+func (r *Restart) RisksElection(stopped []incident.BrokerRef) bool {
+	runs := func(id int32) bool {
+		return !slices.Contains(stopped, BrokerRefs(id)[0]) && !slices.Contains(r.Dead, id)
+	}
+	return slices.ContainsFunc(r.shortISRs, func(isr []int32) bool { return !slices.ContainsFunc(isr, runs) })
 }
 
 // StartOrder splits the stopped brokers into those that start first, and those that must wait until every partition

@@ -213,7 +213,7 @@ func (t *RepairPlan) needless() bool {
 }
 
 func (t *RepairPlan) needlessVerdict() []string {
-	return append(page.Wrap("NO REPAIR NEEDED  ", t.Scope.Quick.Limit("nothing is damaged; followers truncate by themselves when they start")),
+	return append(page.Wrap("NO REPAIR NEEDED  ", t.Scope.Quick.Limit("followers truncate by themselves when they start")),
 		page.Wrap("  ", "Do not apply this plan: Kafka makes its "+words.Count(len(t.Plan.Actions), "truncation", "truncations")+" anyway (--full shows the plan).")...)
 }
 
