@@ -34,9 +34,6 @@ var mayMentionStarts = map[string]string{
 // adviceIn returns the strings of a file that do the runbook's job.
 func adviceIn(t *tree, f *file) (bad []string) {
 	mayMention := false
-	if below(f.name, "cmd/kafsck-restore") { // TEMP
-		return nil
-	}
 	for _, folder := range runbookFolders {
 		if below(f.name, folder) {
 			return nil

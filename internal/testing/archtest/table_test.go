@@ -34,7 +34,7 @@ var product = rules{
 		{"internal/answer/tails", with(judges, "incident")},
 		{"incident", judges},
 
-		{"internal/admin", []string{"broker"}},
+		{"internal/admin", []string{"broker", "internal/base"}},
 		{"internal/admin/zkstate", with(decoders, "broker", "internal/admin/clusterstate")},
 		{"internal/logs/splice", with(readers, "diff")},
 		{"internal/logs/stored", with(readers, "broker")},
