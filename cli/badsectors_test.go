@@ -32,10 +32,7 @@ var sectorIncidents = []string{
 // repair at least what it does with zeros there, and no lower bound may exceed that of the readable input.
 // It cannot run in parallel, because a process has one record of bad sectors.
 func TestABadSectorCostsNoMoreThanZeros(t *testing.T) {
-	incidents, first, last := sectorIncidents[:2], 1, 2
-	if fixture.Exhaustive() {
-		incidents, last = sectorIncidents, 3
-	}
+	incidents, first, last := sectorIncidents[:fixture.Size(2, 4, len(sectorIncidents))], 1, fixture.Size(2, 2, 3)
 	if seeds := os.Getenv("KAFSCK_SECTOR_SEEDS"); seeds != "" {
 		if _, err := fmt.Sscanf(seeds, "%d-%d", &first, &last); err != nil {
 			t.Fatalf("KAFSCK_SECTOR_SEEDS: %v", err)

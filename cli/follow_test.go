@@ -20,11 +20,7 @@ import (
 // may be left that takes a log directory offline.
 func TestStepsLeadToTheRepair(t *testing.T) {
 	t.Parallel()
-	count := uint64(2)
-	if fixture.Exhaustive() {
-		count = 40
-	}
-	for _, seed := range seedsOf(t, count) {
+	for _, seed := range seedsOf(t, uint64(fixture.Size(2, 6, 40))) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
 			stages := []string{"recovery-power-loss/power", "copier-power-cut/stopped"}

@@ -61,7 +61,7 @@ func seedsOf(t *testing.T, count uint64) (seeds []uint64) {
 	return seeds
 }
 
-// TestLaws checks each law on one stage and one set of its nodes, which the seed chooses. The exhaustive run checks all.
+// TestLaws checks each law on one stage and one set of its nodes, which the seed chooses. With KAFSCK_EVERY it checks all.
 func TestLaws(t *testing.T) {
 	t.Parallel()
 	for name, law := range laws {
@@ -71,13 +71,13 @@ func TestLaws(t *testing.T) {
 				law(lawStage{t, fixture.Unpack(t, stage), random})
 			})
 		}
-		if fixture.Exhaustive() {
+		if os.Getenv("KAFSCK_EVERY") != "" {
 			for _, stage := range slices.Concat(incidentStages, otherStages) {
 				check(stage, nil)
 			}
 			continue
 		}
-		for _, seed := range seedsOf(t, 1) {
+		for _, seed := range seedsOf(t, uint64(fixture.Size(1, 3, 0))) {
 			random := rand.New(rand.NewPCG(seed, uint64(name[1])))
 			check(incidentStages[random.IntN(len(incidentStages))], random)
 		}
@@ -88,7 +88,7 @@ func TestLaws(t *testing.T) {
 type lawStage struct {
 	*testing.T
 	dir    string
-	random *rand.Rand // nil in the exhaustive run
+	random *rand.Rand // nil if every set of nodes is checked
 }
 
 // some returns one item of a list, or all of them in the exhaustive run.

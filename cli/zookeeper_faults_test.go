@@ -17,10 +17,7 @@ import (
 // After any fault in ZooKeeper's files, no verb has an internal error, and a bundle of these files predicts the same starts.
 func TestEveryVerbAfterFaultsInZooKeeper(t *testing.T) {
 	t.Parallel()
-	seeds := 4
-	if fixture.Exhaustive() {
-		seeds = 120
-	}
+	seeds := fixture.Size(4, 16, 120)
 	stages := []struct{ fixture, stage string }{
 		{"zookeeper-clusters", "2.8.2/incident"}, {"zookeeper-clusters", "3.9.1/healed"}, {"zookeeper-migration", "waiting"}, {"zookeeper-clusters", "2.8.2/deleting"},
 		{"zookeeper-clusters", "3.9.1/restored"}, {"zookeeper-migration", "reverted"}, {"zookeeper-busy", "incident"}, {"zookeeper-ensemble", ""},
