@@ -266,7 +266,7 @@ func TestAdviceForASingleNode(t *testing.T) {
 		unnamed := scene{s.T, filepath.Join(s.TempDir(), "kafka-b")}
 		s.must(os.CopyFS(unnamed.dir, os.DirFS(s.dir)))
 		unnamed.remove("meta.properties")
-		unnamed.expect("", exit.Findings|exit.Incomplete, "add --broker ID=PATH", "!empty disk")
+		unnamed.expect("", exit.Findings|exit.Incomplete, "Next: No meta.properties .* Run this again with --broker ID=PATH", "!--dead", "!empty disk")
 		numbered := scene{s.T, filepath.Join(s.TempDir(), "volume-2")}
 		s.must(os.Rename(unnamed.dir, numbered.dir))
 		numbered.expect("check", exit.Findings, "node.id is only a guess")
@@ -312,7 +312,7 @@ func TestTopicsSetAside(t *testing.T) {
 		setAside(s, "broker-1", "")
 		expect(s, 4, 507)
 		expectExport(s, 507)
-		s.expect("", exit.Findings, "zk-failover.*zk-unclean", "kafsck repair plan --adopt zk-unclean", "Next: kafsck export --stray")
+		s.expect("", exit.Findings, "zk-failover.*zk-unclean", "kafsck repair plan --adopt zk-unclean", `save the records, [^.]*\. (Next: )?kafsck export --stray`)
 		s.expect("loss", exit.Findings, "507 records", "!every record")
 		s.expect("repair plan --all", exit.Findings, "NO REPAIR")
 
@@ -332,7 +332,7 @@ func TestTopicsSetAside(t *testing.T) {
 	})
 	runScene(t, "the next command of a quick run works", singleNode, func(s scene) {
 		setAside(s, "broker-1", "")
-		s.expect("--quick", exit.Findings, "Next: kafsck export --stray", "!export --stray .*--quick")
+		s.expect("--quick", exit.Findings, `save the records, [^.]*\. (Next: )?kafsck export --stray`, "!export --stray .*--quick")
 	})
 	runScene(t, "the metadata still assign the partition", singleNode, func(s scene) {
 		dir := filepath.Join(s.dir, "compact-swap-0")
@@ -340,7 +340,7 @@ func TestTopicsSetAside(t *testing.T) {
 		if f := s.ask("check").first("leftover-directory"); f.Severity != "loss" {
 			s.Errorf("%+v", f)
 		}
-		s.expect("predict start", exit.Findings, "STRAY", "!loses no record", "Next: kafsck check")
+		s.expect("predict start", exit.Findings, "STRAY", "!loses no record", "Next: .*rename each -stray directory .* before you start", "!Start broker")
 		s.expect("", exit.Findings, "rename each -stray directory")
 		if _, plan, _ := kafsck("repair", "plan", s.dir); strings.Contains(plan, "move-aside") {
 			s.Errorf("the plan moves the only copy away:\n%s", plan)

@@ -121,7 +121,7 @@ func TestStartOfAKRaftNode(t *testing.T) {
 	})
 	runScene(t, "only controller left out", threeBrokers, func(s scene) {
 		s.remove("broker-9")
-		s.expect("", 0, "kafsck repair plan before you start any node")
+		s.expect("", 0, "No controller is among these inputs.*last copies, and a start is not safe; see kafsck repair plan")
 		for _, verb := range []string{"--full", "repair plan"} {
 			s.expect(verb, 0, `No controller \(node 9\)`, "last copies")
 		}
@@ -235,9 +235,9 @@ func TestStartAfterMetadataDamage(t *testing.T) {
 	})
 	runScene(t, "no metadata directory", plain, func(s scene) {
 		s.remove(metadataLog)
-		s.expect("predict start", 0, "ONLY IF.*do not start.*-stray.*--rebuild-metadata")
+		s.expect("predict start", 0, "ONLY IF.*-stray.*--rebuild-metadata", "If broker 1 is down, keep it stopped", "!Start broker")
 		s.remove("bootstrap.checkpoint") // as on a node that Kafka 4.4 formatted
-		s.expect("predict start", 0, "ONLY IF.*do not start.*-stray.*--rebuild-metadata")
+		s.expect("predict start", 0, "ONLY IF.*-stray.*--rebuild-metadata", "If broker 1 is down, keep it stopped", "!Start broker")
 	})
 }
 

@@ -142,7 +142,7 @@ func stoppedBySignals(t *testing.T, program string) {
 	}
 }
 
-// forgeInput adds an unchanged file to the inputs of a plan, so that apply reads it.
+// forgeInput adds an unchanged file to the inputs of a plan, so that apply reads it. A hash of zeros would mean "not hashed".
 func forgeInput(t *testing.T, plan, file string, size int64) string {
 	t.Helper()
 	b, err := os.ReadFile(plan)
@@ -153,7 +153,7 @@ func forgeInput(t *testing.T, plan, file string, size int64) string {
 	if err := json.Unmarshal(b, &doc); err != nil {
 		t.Fatal(err)
 	}
-	doc["inputs"] = append(doc["inputs"].([]any), map[string]any{"root": 0, "file": file, "size": size, "sha256": strings.Repeat("0", 64)})
+	doc["inputs"] = append(doc["inputs"].([]any), map[string]any{"root": 0, "file": file, "size": size, "sha256": strings.Repeat("1", 64)})
 	if b, err = json.Marshal(doc); err != nil {
 		t.Fatal(err)
 	}

@@ -150,6 +150,9 @@ func AfterPrediction(s State, starts []*incident.BrokerStart, effects verdict.St
 		return append(r.list, Inspect("After the correction above, predict the start again.", s.Again("predict", "start")))
 	}
 	switch list = Steps(s); {
+	case effects&verdict.StartExpires != 0 && list.Next() >= 0 && !list.Has(steps.Plan, steps.Repair):
+		// No further input prevents this loss, so its repair comes first.
+		list = slices.Insert(list, list.Next(), Inspect("See how to repair the time index before the start.", s.Again("check")))
 	case list.Next() >= 0:
 	case effects&verdict.StartEmpties != 0:
 		list = append(list, Inspect("See what retention deletes, and how to keep it.", s.Again("usage")))

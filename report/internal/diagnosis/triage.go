@@ -151,10 +151,17 @@ func (t *Triage) removedTopics() (sections []section) {
 }
 
 // conditions returns what must be true for an OK to hold. There is none if the verdict is worse than a warning.
+// NOT COMPARED already says that other brokers are missing, so it keeps only the conditions on the metadata.
 func (t *Triage) conditions() (out []string) {
+	if t.verdict.Class() > verdict.Warning {
+		return nil
+	}
 	for _, c := range page.Conditions(t.Scope) {
-		if t.verdict.Class() <= verdict.Warning && !t.verdict.NotCompared() {
+		switch {
+		case !t.verdict.NotCompared(), c.Name == "controllers-have-metadata":
 			out = append(out, c.Text)
+		case c.Name == "metadata-exist-elsewhere":
+			out = append(out, c.Text+" If no node has it, a start renames all partitions to -stray.")
 		}
 	}
 	return out
@@ -175,6 +182,9 @@ func (t *Triage) footer() (out []string) {
 	sentences := t.remarks(page.ShowsDetail(t.Paths))
 	if page.ShowsDetail(t.Paths) || t.verdict.LossOnly {
 		sentences = append(t.limits(), sentences...)
+	}
+	if t.Scope.Quorum != "" && !t.Scope.Metadata.Absent && !page.ShowsAll(t.Paths) { // --full has the long form
+		sentences = append(sentences, "No controller is among these inputs. If the controllers have lost their metadata, these brokers have the last copies, and a start is not safe; see kafsck repair plan.")
 	}
 	for _, sentence := range slices.DeleteFunc(sentences, func(s string) bool { return s == "" }) {
 		out = append(out, steps.Wrap("", sentence)...)
