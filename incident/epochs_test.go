@@ -211,8 +211,11 @@ func TestBrokenCheckpoints(t *testing.T) {
 			[]epoch.Entry{{Epoch: 2, StartOffset: 80}, {Epoch: 3, StartOffset: 150}, {Epoch: 5, StartOffset: 240}}},
 		{"BR-10 a rewrite failed", p1("epochs 0:0 2:80 3:150"), []string{"! epoch-missing 5 240"},
 			[]epoch.Entry{{Epoch: 0}, {Epoch: 2, StartOffset: 80}, {Epoch: 3, StartOffset: 150}}},
-		{"emptied", p1("epochs"), []string{"! file-empty -1 -1"}, []epoch.Entry{}},
-		{"gone", p1(""), []string{"! file-absent -1 -1"}, nil},
+		{"emptied", p1("epochs ; recovery 300"), []string{"! file-empty -1 -1"}, []epoch.Entry{}},
+		{"gone", p1("recovery 300"), []string{"! file-absent -1 -1"}, nil},
+		// After a crash, Kafka scans a log without a recovery point from its start and writes the file again.
+		{"emptied, but rebuilt", p1("epochs"), []string{"file-empty -1 -1"}, []epoch.Entry{}},
+		{"gone, but rebuilt", p1(""), []string{"file-absent -1 -1"}, nil},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			e := stories(t, incident.Options{}, logtest.FS(t, tc.spec))["orders-0"].Epochs()

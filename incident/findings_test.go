@@ -242,6 +242,8 @@ var raisedElsewhere = []finding.Code{
 	"retention-empties-log", // cli.TestStartPredictsExpiry
 	"replicas-missing",      // TestMissingReplicas
 	"timestamp-in-seconds",  // check.TestTimestampsInSeconds
+	// TestStartOfZooKeeper and TestControllerThatBeginsAMigration
+	"zookeeper-epoch", "zookeeper-members-differ", "zookeeper-migration-left",
 	// TestZooKeeperAgreement
 	"zookeeper-damaged", "zookeeper-incomplete", // TestZooKeeperLayoutsGiveTheSameLeadersAndLosses
 	"zookeeper-broker-id", "zookeeper-cluster-id", "zookeeper-older", "zookeeper-topic-deleting", "zookeeper-topic-id", "zookeeper-topic-missing",

@@ -2,6 +2,7 @@ package incident_test
 
 import (
 	"context"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -119,12 +120,10 @@ func TestSkew(t *testing.T) {
 
 // File times count where a copy has kept them, and are left out where it has not.
 func TestFileTimes(t *testing.T) {
-	base := time.UnixMilli(1_796_003_500_000).UTC()
-	tree := fstest.MapFS{}
-	n := 0
-	for name, f := range below(fixture.Tree(t, "unclean-election"), "stage-b") {
-		own := *f
-		n++
+	base := time.UnixMilli(1_796_003_595_000).UTC() // just after the last record
+	tree := maps.Clone(below(fixture.Tree(t, "unclean-election"), "stage-b"))
+	for n, name := range slices.Sorted(maps.Keys(tree)) {
+		own := *tree[name]
 		own.ModTime = base.Add(time.Duration(n) * time.Second)
 		tree[name] = &own
 	}

@@ -49,7 +49,10 @@ func agreedHeadline(t *testing.T, dir string) string {
 	t.Helper()
 	code, text := run(dir)
 	jsonCode, lines := run("--json", dir)
-	var v struct{ Class, Headline string }
+	var v struct {
+		Class, Headline string
+		Remains         []struct{ Reason string }
+	}
 	for line := range strings.Lines(lines) {
 		if strings.HasPrefix(line, `{"type":"verdict"`) {
 			if err := json.Unmarshal([]byte(line), &v); err != nil {
@@ -65,7 +68,17 @@ func agreedHeadline(t *testing.T, dir string) string {
 	if count, _, ok := strings.Cut(v.Headline, " committed record"); ok {
 		prefix = count + " committed record"
 	}
-	if !strings.HasPrefix(strings.Join(strings.Fields(warning.ReplaceAllString(text, "")), " "), prefix) {
+	// The class "ok" has two other words: NOT COMPARED, and in the text DELETED.
+	if v.Class == "ok" && strings.HasPrefix(v.Headline, "OK one replica of each partition:") {
+		prefix = "NOT COMPARED one replica of each partition"
+	}
+	textPrefix := prefix
+	for _, r := range v.Remains {
+		if prefix == "OK " && (r.Reason == "topic-deleted" || r.Reason == "deleted-or-moved") {
+			textPrefix = "DELETED "
+		}
+	}
+	if !strings.HasPrefix(strings.Join(strings.Fields(warning.ReplaceAllString(text, "")), " "), textPrefix) {
 		t.Errorf("JSON says %q, the text:\n%s", v.Headline, text)
 	}
 	browser, _ := tui.Headline(t, dir)

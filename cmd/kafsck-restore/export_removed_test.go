@@ -77,7 +77,7 @@ func TestRetentionIsExportedFromWhicheverReplicaHasTheFiles(t *testing.T) {
 	stage := filepath.Join(fixture.Unpack(t, "deleted"), "recreated-and-retention")
 	out := func() string { return filepath.Join(t.TempDir(), "audit.jsonl") }
 	removeAll(t, stage+"/broker-[12]/d1/audit-0/*.deleted")
-	mustPrint(t, 0, "Retention removed 180 records of audit", "--topic", "audit", stage)
+	mustPrint(t, 0, "Retention removed 180 records of audit", "--full", "--topic", "audit", stage)
 	path := out()
 	mustPrint(t, 0, "offsets 0–179 taken from what retention left in broker-3/d1/audit-0", "export", "--below-log-start", "--out", path, stage)
 	if p := openExport(t, path).Partitions; len(p) != 1 || p[0].Count != 180 || p[0].Removed == nil || p[0].TopicGone() {
@@ -100,10 +100,12 @@ func TestAcknowledgementsOfAnEarlierTopic(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, filesGone := range []bool{false, true} {
+		want := "DELETED topic again was deleted; 200 records can still be saved"
 		if filesGone {
 			removeAll(t, stage+"/*/*/again-0.*-delete")
+			want = "nothing is lost"
 		}
-		mustPrint(t, 0, "nothing is lost", "--topic", "again", "--acks", acks, stage)
+		mustPrint(t, 0, want, "--topic", "again", "--acks", acks, stage)
 		// One of the new topic is still reported. The brokers were running, so it may be newer than the copies.
 		mustPrint(t, 2, "broker 1 lacks offset 7:", "--topic", "again", "--acks", more, stage)
 	}
