@@ -67,6 +67,7 @@ var historyGroups = []group{
 		{"broker-stopped", "The broker finished shutting down."},
 		{"clean-start", "The broker found the clean shutdown marker when it started."},
 		{"unclean-start", "The broker found no clean shutdown marker when it started."},
+		{"disk-full", "A write failed because the disk had no space left."},
 	}},
 	{"difference between leader-epoch-checkpoint and the batches", "epoch.DifferenceKind model.DifferenceKind", []entry{
 		{"file-malformed", "Kafka cannot parse the file."},
