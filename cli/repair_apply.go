@@ -144,7 +144,7 @@ func (o *repairApplyOptions) command(args []string) []string {
 
 func printApplied(ctx context.Context, a *console.App, done *repair.Done, lasted time.Duration, patches []string) error {
 	a.Committed(ctx)
-	t := &report.Applied{Done: done, Patches: patches}
+	t := &report.Applied{Done: done, Patches: &patches}
 	switch {
 	case a.JSON:
 		j := a.JSONWriter("repair apply")

@@ -48,9 +48,9 @@ type BrokerStart struct {
 	// whether Kafka accepts the file.
 	Doubt, DoubtFile string
 	// Blocked is set if the node cannot start because too few voters of the metadata quorum can, or too few
-	// servers of ZooKeeper. BlockedBy holds the findings about those servers.
+	// servers of ZooKeeper. BlockedBy is the first finding about those servers, or nil.
 	Blocked   bool
-	BlockedBy []finding.Finding
+	BlockedBy *finding.Finding
 	// Advice, if not empty, says how to fix a failure or a Doubt that kafsck repair cannot fix.
 	Advice string
 	// OldestRelease is set if the start fails because the Kafka release is too old. It is the oldest release that

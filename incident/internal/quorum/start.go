@@ -181,10 +181,10 @@ func (st *Starter) MarkBlocked(starts []*model.BrokerStart) {
 	}
 	blocked := !keepsMajority(model.VoterIDs(st.cl), down)
 	for _, s := range sound {
-		if s.ZooKeeper || model.FormattedForZooKeeper(s.Started.Broker) || beginsMigration(st.cl, s.Started.Broker) {
-			s.BlockedBy = st.cl.ZooKeeperDown
+		if len(st.cl.ZooKeeperDown) > 0 && (s.ZooKeeper || model.FormattedForZooKeeper(s.Started.Broker) || beginsMigration(st.cl, s.Started.Broker)) {
+			s.BlockedBy = &st.cl.ZooKeeperDown[0]
 		}
-		s.Blocked = blocked && !s.ZooKeeper || len(s.BlockedBy) > 0
+		s.Blocked = blocked && !s.ZooKeeper || s.BlockedBy != nil
 	}
 }
 

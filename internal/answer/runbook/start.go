@@ -144,9 +144,9 @@ func AfterPrediction(s State, starts []*incident.BrokerStart, effects verdict.St
 		addTo(&list, steps.KeepStopped, "keep stopped", []incident.BrokerRef{b.Broker}, "Keep broker %s stopped for now.", b.Broker.Name)
 		return append(list, Inspect("After the correction above, predict the start again.", s.Again("predict", flags...)))
 	}
-	if i := slices.IndexFunc(starts, func(b *incident.BrokerStart) bool { return len(b.BlockedBy) > 0 }); i >= 0 {
+	if i := slices.IndexFunc(starts, func(b *incident.BrokerStart) bool { return b.BlockedBy != nil }); i >= 0 {
 		r := &runbook{State: s, restart: &s.Case.Restart}
-		r.byHand(&starts[i].BlockedBy[0])
+		r.byHand(starts[i].BlockedBy)
 		return append(r.list, Inspect("After the correction above, predict the start again.", s.Again("predict", "start")))
 	}
 	switch list = Steps(s); {

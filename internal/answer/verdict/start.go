@@ -101,10 +101,10 @@ var NotChecked = []string{"listeners", "security", "other lines of server.proper
 
 // BlockedReason says why a node whose start is blocked cannot join its cluster.
 func BlockedReason(b *incident.BrokerStart) string {
-	if len(b.BlockedBy) == 0 {
+	if b.BlockedBy == nil {
 		return StartBlocked.Meaning()
 	}
-	return b.BlockedBy[0].At.File + ": " + b.BlockedBy[0].Summary
+	return b.BlockedBy.At.File + ": " + b.BlockedBy.Summary
 }
 
 // NodeEffects judges the part of a start that belongs to no partition.

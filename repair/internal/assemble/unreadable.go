@@ -12,12 +12,12 @@ import (
 )
 
 // unreadable returns the bad sectors that have been met in a root, by the plan's name for their file.
-func (t *Target) unreadable() map[string][]rofs.Range {
-	bad := map[string][]rofs.Range{}
+func (t *Target) unreadable() map[string]*[]rofs.Range {
+	bad := map[string]*[]rofs.Range{}
 	add := func(dir string, files iter.Seq[*logdir.File]) {
 		for f := range files {
 			if ranges := f.Unreadable(); ranges != nil {
-				bad[path.Join(dir, f.Name)] = ranges
+				bad[path.Join(dir, f.Name)] = &ranges
 			}
 		}
 	}
@@ -45,7 +45,7 @@ func (b *Planner) ConfirmUnreadable() {
 			changes := func(e plan.Edit) bool { return e.File == name || e.To == name || e.File == path.Dir(name) }
 			for i := range b.Plan.Actions {
 				if a := &b.Plan.Actions[i]; a.Root == t.Index && slices.ContainsFunc(a.Edits, changes) {
-					sectors := rofs.BadSectors{Ranges: bad[name]}
+					sectors := rofs.BadSectors{Ranges: *bad[name]}
 					a.Confirm = true
 					a.Why += ". The disk cannot read " + sectors.Bytes() + " of " + path.Base(name) + ", so what they hold is unknown, and they count as zeros"
 				}

@@ -26,15 +26,16 @@ type PlanInput struct {
 	TailSHA256 string `json:"tailSha256,omitempty"`
 	// ModifiedUs takes the place of a hash if the file is known only from a bundle that lacks its content.
 	ModifiedUs int64 `json:"modifiedUs,omitempty"`
-	// Unreadable lists the bad sectors that the planner met, and read as zeros.
-	Unreadable []rofs.Range `json:"unreadable,omitempty"`
+	// Unreadable lists the bad sectors that the planner met, and read as zeros. It is nil if there were none, and a
+	// pointer so that PlanInput stays comparable.
+	Unreadable *[]rofs.Range `json:"unreadable,omitempty"`
 }
 
 // ReadsAsZeros reports whether zeros may stand for a bad sector of the input. In a file with records, that needs a
 // plan which was made with those zeros.
 func (in *PlanInput) ReadsAsZeros(bad rofs.Range) bool {
 	ext := path.Ext(in.File)
-	return spans.Contains(in.Unreadable, bad.From, bad.To) || ext != ".log" && ext != ".swap" && ext != ".checkpoint"
+	return in.Unreadable != nil && spans.Contains(*in.Unreadable, bad.From, bad.To) || ext != ".log" && ext != ".swap" && ext != ".checkpoint"
 }
 
 // Footprint is what some actions read or change.

@@ -20,8 +20,8 @@ type Applied struct {
 	Done *repair.Done
 	// Lasted is how long it took, in words.
 	Lasted string
-	// Patches is the command that writes the same actions as patches.
-	Patches []string
+	// Patches is the command that writes the same actions as patches. It is a pointer so that Applied stays comparable.
+	Patches *[]string
 }
 
 // maxApplied is how many partitions, and runs of dropped bytes, are printed.
@@ -177,7 +177,13 @@ func bytesOf(x *repair.Dropped) string {
 }
 
 // Steps returns what remains to be done.
-func (t *Applied) Steps() steps.List { return runbook.AfterApply(t.Done, t.Patches) }
+func (t *Applied) Steps() steps.List {
+	var patches []string
+	if t.Patches != nil {
+		patches = *t.Patches
+	}
+	return runbook.AfterApply(t.Done, patches)
+}
 
 // next says how to revert the repair, and gives the steps.
 func (t *Applied) next() (out []string) {
