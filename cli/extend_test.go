@@ -7,7 +7,6 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -223,8 +222,8 @@ func TestPlanAfterUncleanElection(t *testing.T) {
 	}
 	result := filepath.Join(t.TempDir(), "repaired")
 	_, text = planAndApply(t, paths, "--out", result, "--confirm", "truncate")
-	if check := regexp.MustCompile(`(?m)^ +kafsck /.*`).FindString(text); !strings.Contains(check, result) || !strings.Contains(check, filepath.Join(incident, "broker-5")) {
-		t.Errorf("the check %q lacks the result or the leader", check)
+	if strings.Contains(text, "Start broker") || !strings.Contains(text, "--patches") {
+		t.Errorf("a result that is on no broker leads to:\n%s", text)
 	}
 }
 

@@ -200,7 +200,7 @@ func TestManyPartitions(t *testing.T) {
 	}
 	_, out, _ = kafsck("loss", "--full", dir)
 	for i := range n {
-		if !strings.Contains(out, fmt.Sprintf(" orders-%d: offsets 100–199", i)) {
+		if !strings.Contains(strings.Join(strings.Fields(out), " "), fmt.Sprintf(" of orders-%d that may have been committed", i)) {
 			t.Errorf("loss does not tell of orders-%d", i)
 		}
 	}

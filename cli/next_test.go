@@ -13,8 +13,9 @@ import (
 )
 
 var (
-	advisedCommand = regexp.MustCompile(`(?m)(?:^ +|: )kafsck (.*?)(?: +\(.*)?$`)
-	emptyAnswer    = regexp.MustCompile(`^(NOTHING|NO REPAIR|no replica)`)
+	advisedCommand  = regexp.MustCompile(`(?m)(?:^ +|: )kafsck (.*?)(?: +\(.*)?$`)
+	placeholderWord = regexp.MustCompile(`^(FILE|ID|LOGS|NEW-COPIES|LOGDIR\.\.\.)$`)
+	emptyAnswer     = regexp.MustCompile(`^(NOTHING|NO REPAIR|no replica)`)
 )
 
 // adviceFollower runs the commands that kafsck prints after "Next:", and those that they print.
@@ -33,12 +34,12 @@ func (f adviceFollower) follow(from, text string) {
 	for _, m := range advisedCommand.FindAllStringSubmatch(advice, -1) {
 		command := m[1]
 		args := strings.Fields(strings.ReplaceAll(command, "'", ""))
-		// FILE is a placeholder. A plan is applied by the Next of the command that writes it.
-		if f.seen[command] || slices.Contains(args, "FILE") || args[0] == "tui" || strings.HasPrefix(command, "repair apply plan.json") {
+		// A plan is applied by the Next of the command that writes it.
+		if f.seen[command] || slices.ContainsFunc(args, placeholderWord.MatchString) || args[0] == "tui" || strings.HasPrefix(command, "repair apply plan.json") {
 			continue
 		}
 		f.seen[command] = true
-		if i := slices.Index(args, "--out"); i >= 0 {
+		if i := slices.IndexFunc(args, func(arg string) bool { return arg == "--out" || arg == "--patches" }); i >= 0 {
 			args[i+1] = filepath.Join(f.TempDir(), filepath.Base(args[i+1]))
 		}
 		if i := slices.Index(args, "--known"); i >= 0 && f.saved[args[i+1]] != "" {
@@ -56,6 +57,9 @@ func (f adviceFollower) follow(from, text string) {
 			}
 		}
 		emptyPlan := strings.HasPrefix(command, "repair plan") && !strings.Contains(out, "kafsck repair apply")
+		if strings.HasPrefix(out, "NOT YET") { // an adoption waits for a step on the cluster
+			continue
+		}
 		if code >= int(exit.Refused) || emptyPlan || emptyAnswer.MatchString(out) {
 			f.Errorf("%q advises %q, which ends with exit code %d:\n%.600s", from, command, code, errs+out)
 		} else if !strings.HasPrefix(command, "repair apply") {

@@ -200,7 +200,10 @@ func (s *session) checkDead(ids []int32) error {
 func (s *session) findNodeFaults() {
 	list := s.findings
 	if !s.opt.Files {
-		list = s.inc.With(func(o *incident.Options) { o.Files = true }).Findings()
+		withFiles := s.inc.With(func(o *incident.Options) { o.Files = true })
+		known := len(withFiles.Errors)
+		list = withFiles.Findings()
+		s.inc.Errors = slices.Concat(s.inc.Errors, withFiles.Errors[known:])
 	}
 	s.addNodeFaults(list)
 }

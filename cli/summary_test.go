@@ -43,7 +43,7 @@ func TestBusyClusterIsSummarised(t *testing.T) {
 
 	file := filepath.Join(t.TempDir(), "lost.jsonl")
 	code, out, errs := kafsck("export", "--lost", "--out", file, dir)
-	if code&exit.Incomplete == 0 || !strings.Contains(out, "safe (12)") || strings.Count(out+errs, "\n") > 40 {
+	if code != 0 || !strings.Contains(out, "safe (12)") || strings.Count(out+errs, "\n") > 40 {
 		t.Errorf("export: exit code %d\n%s%s", code, out, errs)
 	}
 	data, err := os.ReadFile(file)
@@ -74,10 +74,11 @@ func TestBusyClusterIsSummarised(t *testing.T) {
 		t.Errorf("the file has %s user records and names %d partitions as left out:\n%s", total, leftOut, out)
 	}
 	for _, verb := range []string{"", "loss", "diff", "check", "history"} {
-		if answersLoss := verb == "" || verb == "loss"; strings.HasPrefix(texts[verb], "LOST") != answersLoss || strings.Contains(texts[verb], "recoverable") != answersLoss {
+		if answersLoss := verb == "" || verb == "loss"; strings.Contains(texts[verb], "Z.\nLOST ") != answersLoss || strings.Contains(texts[verb], "recoverable") != answersLoss {
 			t.Errorf("kafsck %s does not answer its own question:\n%s", verb, texts[verb])
 		}
-		for _, want := range []string{" " + words.Comma(committed) + " committed records", "Next: kafsck export --lost"} {
+		next := words.If(verb == "history", "Next: kafsck "+dir, "Next: kafsck export --lost") // history reads too little for the steps
+		for _, want := range []string{" " + words.Comma(committed) + " committed records", next} {
 			if !strings.Contains(texts[verb], want) {
 				t.Errorf("kafsck %s lacks %q:\n%s", verb, want, texts[verb])
 			}

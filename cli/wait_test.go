@@ -13,7 +13,7 @@ import (
 
 var startAdvice = regexp.MustCompile(`\d\. Start |in any order|No records are at risk|NOTHING TO DO`)
 
-// While a disk that decides the loss is missing, no verb advises a start, and each ends by asking for that disk.
+// While a disk that decides the loss is missing, no verb advises a start, and the next step of each asks for that disk.
 func TestMissingDiskComesFirst(t *testing.T) {
 	t.Parallel()
 	all := []string{"", "loss", "predict leader", "predict start", "repair plan"}
@@ -40,8 +40,9 @@ func TestMissingDiskComesFirst(t *testing.T) {
 			for _, verb := range c.verbs {
 				code, out, errs := kafsck(append(strings.Fields(verb), dirs...)...)
 				_, next, _ := strings.Cut(out, "\nNext: ")
+				next, _, _ = strings.Cut(next, "command.)")
 				if code == 0 || code > 3 || !strings.Contains(next, c.add) || strings.Contains(next, "kafsck") || startAdvice.MatchString(out) {
-					t.Errorf("kafsck %s: exit %d, want no start and a last line that asks for %s\n%s%s", verb, code, c.add, out, errs)
+					t.Errorf("kafsck %s: exit %d, want no start and a next step that asks for %s\n%s%s", verb, code, c.add, out, errs)
 				}
 			}
 			_, out, _ := kafsck(append([]string{"--json"}, dirs...)...)

@@ -97,7 +97,14 @@ func (st *Starter) Start(ctx context.Context, ref model.BrokerRef, node *logdir.
 
 // Suspects reports whether the metadata or the configuration speak against the start of a node.
 func (st *Starter) Suspects(node *logdir.Broker, v broker.Version) bool {
-	return st.worstObstacle(node, v, new([]logdir.PathError)).why != ""
+	var unread []logdir.PathError
+	worst := st.worstObstacle(node, v, &unread)
+	for _, e := range unread {
+		if !slices.ContainsFunc(st.inc.Errors, func(known logdir.PathError) bool { return known.Path == e.Path }) {
+			st.inc.Errors = append(st.inc.Errors, e)
+		}
+	}
+	return worst.why != ""
 }
 
 // worstObstacle returns the first certain obstacle, or else the first of any kind.

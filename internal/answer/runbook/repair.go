@@ -48,6 +48,9 @@ func (r *runbook) save() {
 	if r.export = r.Saved; r.Saved != "" || len(holders) == 0 || r.electsBest() { // other leaders lack other records
 		return
 	}
+	if r.Case.Extension.LacksTails() { // the ends of the logs show what the extension leaves to be saved
+		return
+	}
 	if lacking := slices.DeleteFunc(slices.Clone(holders), func(b incident.BrokerRef) bool { return !slices.Contains(r.WithoutRecords, b.Name) }); len(lacking) > 0 {
 		s := r.add(steps.AddInput, "collect the lost records", lacking, "On %s, collect the lost records, which the bundles lack. Replace the old bundles with the new ones.", narrate.Brokers(lacking))
 		s.Command, s.OnBroker = "kafsck collect LOGDIR... "+words.If(r.QuickBundles, "--quick ", "")+"--with-records --out NEW.kafsck", true

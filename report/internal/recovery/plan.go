@@ -174,7 +174,7 @@ func (t *RepairPlan) verdict(cost *planverdict.RepairCost) []string {
 		return out
 	}
 	if t.needless() {
-		return t.needlessVerdict()
+		return t.needlessVerdict(cost)
 	}
 	if p.Extends() && len(p.Unconfirmed()) == 0 {
 		return t.crashVerdict(cost)
@@ -212,9 +212,10 @@ func (t *RepairPlan) needless() bool {
 	return len(t.Asked) == 0 && t.followers.Covers(t.Plan) && !slices.ContainsFunc(t.Plan.Left, func(l repair.Left) bool { return !planverdict.OfElection(l) })
 }
 
-func (t *RepairPlan) needlessVerdict() []string {
+func (t *RepairPlan) needlessVerdict(cost *planverdict.RepairCost) []string {
+	lost := words.If(cost.Reported.Partitions > 0, " Lost: "+cost.Reported.Phrase()+".", "")
 	return append(page.Wrap("NO REPAIR NEEDED  ", t.Scope.Quick.Limit("followers truncate by themselves when they start")),
-		page.Wrap("  ", "Do not apply this plan: Kafka makes its "+words.Count(len(t.Plan.Actions), "truncation", "truncations")+" anyway (--full shows the plan).")...)
+		page.Wrap("  ", "Do not apply this plan: Kafka makes its "+words.Count(len(t.Plan.Actions), "truncation", "truncations")+" anyway (--full shows the plan)."+lost)...)
 }
 
 // provisional warns that a missing disk may change a plan that extends replicas.
