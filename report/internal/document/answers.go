@@ -262,7 +262,7 @@ func (d *Document) advice() (text []string) {
 	}
 	switch {
 	case len(v.Steps) > 0:
-		return append(text, "The cluster's operator takes these steps, in this order:")
+		return append(text, words.If(v.Steps[0].Kind == steps.KeepStopped, v.Steps[0].Text+" ", "")+"The cluster's operator takes the steps below.")
 	case len(text) > 0:
 		return text
 	case v.Verdict.Class() == verdict.OK && d.others.partitions == 0:
