@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"syscall"
 
 	"github.com/spf13/cobra"
 
@@ -203,7 +204,12 @@ func (s *session) findNodeFaults() {
 		withFiles := s.inc.With(func(o *incident.Options) { o.Files = true })
 		known := len(withFiles.Errors)
 		list = withFiles.Findings()
-		s.inc.Errors = slices.Concat(s.inc.Errors, withFiles.Errors[known:])
+		for _, e := range withFiles.Errors[known:] {
+			// A setting that cannot be used matters only to the verbs that judge files, but a failed read matters to all.
+			if _, failed := errors.AsType[syscall.Errno](e.Err); failed {
+				s.inc.Errors = append(slices.Clip(s.inc.Errors), e)
+			}
+		}
 	}
 	s.addNodeFaults(list)
 }
