@@ -240,7 +240,7 @@ func (lab *browserLab) walkToISRChange(t *testing.T, x *terminal) {
 
 func (lab *browserLab) walkToAborted(t *testing.T, x *terminal) {
 	const truth, part = "transactions/truth.json", "tx-orders-0"
-	x.judged("OK: nothing is lost")
+	x.judged("NOT COMPARED: one replica")
 	x.press("p").sees("1/5")
 	x.press("j").sees("2/5")
 	x.press("j").sees("3/5")
@@ -343,7 +343,7 @@ func (lab *browserLab) walkToCleaned(t *testing.T, x *terminal) {
 func (lab *browserLab) walkToLeaderChange(t *testing.T, x *terminal) {
 	const expected = "metadata/expected.json"
 	node := []any{"runs", "kafka-4.3.1", "stage2-clean", "node-1"}
-	x.sees("The inputs hold no partition of a topic")
+	x.sees("cluster metadata only")
 	s := x.press("M").sees("leader changes", "1/29")
 	x.wants(s, `metadata offsets 0–(\d+)\.`, fmt.Sprint(asInt(t, lab.fact(t, expected, append(node, "end")...))-1))
 	partitions := lab.fact(t, expected, append(node, "partitions")...).(map[string]any)
