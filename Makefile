@@ -36,19 +36,22 @@ notices: ## the licence notices of the dependencies, in .build/share
 	packaging/notices.sh >.build/share/THIRD-PARTY-NOTICES
 
 .PHONY: install
-install: manual ## binaries, man pages and completions, below PREFIX
+install: manual ## binaries, man pages, completions and the manual, below PREFIX
 	mkdir -p "$(dest)"/{bin,share/{man/man1,bash-completion/completions,zsh/site-functions,fish/vendor_completions.d}}
 	install -m 755 .build/kafsck .build/kafsck-restore "$(dest)/bin"
 	install -m 644 .build/share/man/* "$(dest)/share/man/man1"
 	install -m 644 .build/share/completions/kafsck.bash "$(dest)/share/bash-completion/completions/kafsck"
 	install -m 644 .build/share/completions/_kafsck "$(dest)/share/zsh/site-functions"
 	install -m 644 .build/share/completions/kafsck.fish "$(dest)/share/fish/vendor_completions.d"
+	mkdir -p "$(dest)/share/doc/kafsck"
+	tar -cf - README.md docs deploy conformance/java/PutBack.java | tar -xf - --no-same-owner -C "$(dest)/share/doc/kafsck"
 	@[[ :$$PATH: == *":$(PREFIX)/bin:"* ]] || echo "Installed. Add $(PREFIX)/bin to your PATH."
 
 .PHONY: uninstall
 uninstall:
 	rm -f "$(dest)"/bin/kafsck{,-restore} "$(dest)"/share/man/man1/kafsck{,-*}.1.gz \
 		"$(dest)"/share/{bash-completion/completions/kafsck,zsh/site-functions/_kafsck,fish/vendor_completions.d/kafsck.fish}
+	rm -rf "$(dest)/share/doc/kafsck"
 
 .PHONY: release
 release: ## archives, packages and checksums, in .build/dist (needs GoReleaser 2)

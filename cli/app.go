@@ -109,7 +109,7 @@ func failedJSON(a *console.App, cmd *cobra.Command, err error) {
 		return
 	}
 	name := "triage"
-	if cmd.HasParent() {
+	if cmd.HasParent() && cmd.Name() != verdictVerb {
 		name = strings.TrimPrefix(cmd.CommandPath(), cmd.Root().Name()+" ")
 	}
 	j := a.JSONWriter(name)

@@ -70,7 +70,7 @@ a crash that the next start repairs are only notes.
 	o.judge.addFailOnFlag(cmd.Flags())
 	o.judge.addReleaseFlag(cmd.Flags())
 	addMaxTimeoutFlag(cmd, &o.judge)
-	cmd.Flags().Var(&o.remote, "remote-segments", "list of a partition's remote segments, such as orders-0=remote.json, for when __remote_log_metadata is not among the inputs (see docs/json.md; repeatable)")
+	cmd.Flags().Var(&o.remote, "remote-segments", "list of a partition's remote segments, such as orders-0=remote.json, for when __remote_log_metadata is not among the inputs (a JSON list with startOffset, endOffset and epochs; repeatable)")
 	cmd.Flags().Var(&o.level, "level", "how deeply to check: files, batches or records")
 	addFullFlag(cmd)
 	addShardFlag(cmd)

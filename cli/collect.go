@@ -80,7 +80,7 @@ records that repair plan needs to extend the shorter replicas.` + exitHelp(
 	}
 	f := cmd.Flags()
 	f.StringVar(&out, "out", "", "write the bundle to the new `FILE`; \"-\" means standard output")
-	f.BoolVar(&o.Quick, quickFlag, false, "read only the end of each log and its leader changes; damage elsewhere goes unseen (docs/quick.md)")
+	f.BoolVar(&o.Quick, quickFlag, false, "read only the end of each log and its leader changes; damage elsewhere goes unseen")
 	f.Func("since", "read only segments written since `TIME`: a date, or a duration such as 2h", func(s string) (err error) {
 		o.SinceMs, err = parseSince(s, time.Now())
 		return err

@@ -18,11 +18,9 @@ func newDumpCommand(a *console.App) *cobra.Command {
 		Short: "Show what is in log segments, index files and checkpoint files",
 		Long: `Show the contents of a broker's files: one line for each batch of a log segment
 (with --records, also for each record), one for each entry of an index or
-producer snapshot, and text files as tables.
-
-A FILE is shown on its own; - is standard input. A PATH is a partition or log
-directory: its .log files and text files are shown, and with --indexes also its
-index files and producer snapshots.
+producer snapshot, and text files as tables. A FILE is shown on its own; - is
+standard input. Of a partition or log directory, the .log files and text files are
+shown, and with --indexes also the index files and producer snapshots.
 
 Bytes outside the batches of a log are labelled: zeros, a partly written batch, junk,
 or an intact batch that is not part of the log. The unused part of a preallocated index
@@ -62,7 +60,7 @@ Kafka's credentials are hidden. --offsets selects zxids there, as decimal number
 	flags.Var(&opt.Positions, "positions", "only batches and .index entries that overlap the byte range `A..B` of the .log")
 	flags.Var(&opt.Times, "times", "only batches, records and entries with timestamps `A..B`: dates, times, or seconds or milliseconds since 1970")
 	flags.Var(&opt.Epochs, "epochs", "only batches and records with leader epochs `A..B` (inclusive); also A.., ..B or N")
-	flags.Var(&opt.Where, "where", "only lines that match `EXPR`: 'codec == \"zstd\" && offset >= 1000'; see above")
+	flags.Var(&opt.Where, "where", "only lines that match `EXPR`: 'codec == \"zstd\" && offset >= 1000'")
 	flags.Var(&opt.Values, "value-format", "how keys and values are shown: "+words.Join(report.ValueFormats, ", ")+"; JSON output uses base64")
 	addSchemasFlag(flags, &opt.Schemas)
 	flags.BoolVar(&opt.Full, "full", false, "do not shorten long keys, values and lists")

@@ -24,7 +24,11 @@ func newExportCommand(a *console.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "export PATH... [--out FILE|DIR]",
 		Short: "Export records, or only the lost ones, as JSON Lines, Parquet or CSV",
-		Long: `Export records with everything that the log stores about them: offset, leader
+		Long: `Write records to a file, or without --out to standard output. After an incident, use
+--lost, and give the file to kafsck-restore to send the records to the cluster again.
+Records cannot be restored from CSV.
+
+Each record has everything that the log stores about it: offset, leader
 epoch, timestamp and its type, key, value, headers, producer id, epoch and
 sequence, and the outcome of their transaction. Null stays distinct from empty,
 header keys keep their order and bytes, and control records are marked as such.
@@ -63,12 +67,12 @@ an error or an interrupt leaves no file.
 			"2  something could not be read, or a partition has no known leader; --lost then exports the other",
 			"   partitions, but without --lost nothing is written (3: both)",
 			"4  the output exists, or is inside a PATH"),
-		Example: `  kafsck export copies/broker-2/orders-0 > orders-0.jsonl
+		Example: `  kafsck export --lost --out lost.jsonl copies/
+  kafsck export copies/broker-2/orders-0 > orders-0.jsonl
   kafsck export --topic orders --committed --out orders/ copies/
   kafsck export --partition orders-3 --from 2 --out orders-3.parquet copies/
   kafsck export --deleted --topic orders --out orders.jsonl copies/
   kafsck export --below-log-start --topic audit --out removed.jsonl copies/
-  kafsck export --lost --out lost.jsonl copies/
   kafsck export --lost --grade yes,unknown --against fresh/broker-2 --out lost.jsonl copies/
   kafsck export --lost --value-format schema --out lost.jsonl copies/
   kafsck export --lost --topic orders --format csv --out orders.csv copies/

@@ -13,9 +13,22 @@ import (
 // helpWidth is the number of columns that every help text fits.
 const helpWidth = 100
 
-// helpText is a command's --help: summary and examples first, details after.
+const (
+	helpAllFlag    = "help-all"
+	exitCodesTitle = "Exit codes:"
+)
+
+// addHelpAllFlags gives every command a flag that acts as --help, and makes helpText show everything.
+func addHelpAllFlags(cmd *cobra.Command) {
+	cmd.Flags().BoolFunc(helpAllFlag, "the full description and all flags", func(string) error { return cmd.Flags().Set("help", "true") })
+	for _, sub := range cmd.Commands() {
+		addHelpAllFlags(sub)
+	}
+}
+
+// helpText is a command's --help, or with all its --help-all: summary and examples first, details after.
 // packaging/manual.sh makes the man pages from this layout.
-func helpText(cmd *cobra.Command, verbs []helpSection) string {
+func helpText(cmd *cobra.Command, verbs []helpSection, all bool) string {
 	cmd.InitDefaultHelpFlag()
 	cmd.InitDefaultVersionFlag()
 	parts := []string{wrapHelp(cmd.Short, "", "")}
@@ -24,42 +37,42 @@ func helpText(cmd *cobra.Command, verbs []helpSection) string {
 			parts = append(parts, title+":\n"+body)
 		}
 	}
-	section("Examples", examples(cmd))
+	examples, description, flags := cmd.Example, cmd.Long, cmd.LocalFlags()
+	if !all {
+		examples, description, flags = everydayExamples(cmd), everydayDescription(cmd), everydayFlagSet(cmd)
+	}
+	section("Examples", examples)
 	usage := wrapHelp(cmd.UseLine(), "  ", "      ")
 	if cmd.HasSubCommands() {
 		usage += "\n  " + cmd.CommandPath() + " COMMAND --help"
 	}
 	section("Usage", usage)
 	if cmd.HasParent() {
-		section("Commands", commandList(cmd.Commands()))
-	} else {
-		for _, group := range verbs {
-			section(group.title, commandList(group.commands))
-		}
+		verbs = []helpSection{{"Commands", cmd.Commands()}}
 	}
-	section("Description", fitDescription(cmd.Long))
-	section("Flags", cmd.LocalFlags().FlagUsagesWrapped(helpWidth))
-	section("Global flags", cmd.InheritedFlags().FlagUsagesWrapped(helpWidth))
+	for _, group := range verbs {
+		section(group.title, commandList(group.commands, all))
+	}
+	description, exitCodes, _ := strings.Cut(fitDescription(description), exitCodesTitle+"\n")
+	section("Description", description)
+	section("Flags", flags.FlagUsagesWrapped(helpWidth))
+	if all {
+		section("Global flags", cmd.InheritedFlags().FlagUsagesWrapped(helpWidth))
+	}
+	section("Exit codes", exitCodes)
+	if !all {
+		parts = append(parts, cmd.CommandPath()+" --help-all shows the full description and all flags.")
+	}
 	return strings.Join(parts, "\n\n") + "\n"
 }
 
-// examples returns a command's own examples, or else the first of each subcommand.
-func examples(cmd *cobra.Command) string {
-	if cmd.Example != "" {
-		return cmd.Example
-	}
-	var lines []string
-	for _, sub := range cmd.Commands() {
-		first, _, _ := strings.Cut(strings.TrimSpace(sub.Example), "\n")
-		command, _, _ := strings.Cut(first, "  ")
-		lines = append(lines, "  "+command)
-	}
-	return strings.Join(lines, "\n")
-}
-
-func commandList(commands []*cobra.Command) string {
+// commandList lists commands with their summaries. Hidden ones still work, but are no longer taught.
+func commandList(commands []*cobra.Command, all bool) string {
 	var b strings.Builder
 	for _, c := range commands {
+		if c.Hidden && !all {
+			continue
+		}
 		name := fmt.Sprintf("  %-12s", c.Name())
 		fmt.Fprintln(&b, wrapHelp(c.Short, name, strings.Repeat(" ", len(name))))
 	}
@@ -72,8 +85,8 @@ func wrapHelp(text, first, indent string) string {
 
 // fitDescription wraps only the lines that are too long, so that tables keep their layout.
 func fitDescription(text string) string {
-	if before, codes, ok := strings.Cut(text, "Exit codes:"); ok {
-		text = before + "Exit codes:" + strings.ReplaceAll(codes, "\n     ", " ") // one line a code, wrapped below
+	if before, codes, ok := strings.Cut(text, exitCodesTitle); ok {
+		text = before + exitCodesTitle + strings.ReplaceAll(codes, "\n     ", " ") // one line a code, wrapped below
 	}
 	lines := strings.Split(text, "\n")
 	for i, line := range lines {

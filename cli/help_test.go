@@ -3,6 +3,7 @@ package cli
 import (
 	"flag"
 	"fmt"
+	"maps"
 	"os"
 	"runtime/debug"
 	"strings"
@@ -11,9 +12,12 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"kafsck/cli/internal/console"
 	"kafsck/internal/base/buildinfo"
+	"kafsck/internal/base/exit"
+	"kafsck/internal/testing/fixture"
 )
 
 func commandTree() *cobra.Command {
@@ -35,22 +39,56 @@ func allCommands(cmd *cobra.Command) []*cobra.Command {
 }
 
 func TestHelpLayout(t *testing.T) {
+	const maxLines = 60
+	unused := maps.Clone(everydayFlags)
 	for _, cmd := range allCommands(commandTree()) {
 		name := cmd.CommandPath()
-		_, help, _ := kafsck(append(strings.Fields(name)[1:], "--help")...)
-		if _, rest, _ := strings.Cut(help, "\n\n"); !strings.HasPrefix(rest, "Examples:\n") {
-			t.Errorf("%s: no examples after the summary", name)
+		delete(unused, name)
+		_, short, _ := kafsck(append(strings.Fields(name)[1:], "--help")...)
+		_, full, _ := kafsck(append(strings.Fields(name)[1:], "--help-all")...)
+		if n := strings.Count(short, "\n"); n > maxLines {
+			t.Errorf("%s --help has %d lines; list only its everyday flags in everydayFlags", name, n)
 		}
-		for line := range strings.SplitSeq(help, "\n") {
-			if utf8.RuneCountInString(line) > 100 {
-				t.Errorf("%s: wider than 100 columns: %s", name, line)
+		for _, help := range []string{short, full} {
+			if _, rest, _ := strings.Cut(help, "\n\n"); !strings.HasPrefix(rest, "Examples:\n") {
+				t.Errorf("%s: no examples after the summary", name)
+			}
+			for line := range strings.SplitSeq(help, "\n") {
+				if utf8.RuneCountInString(line) > helpWidth {
+					t.Errorf("%s: wider than %d columns: %s", name, helpWidth, line)
+				}
 			}
 		}
 		for _, sub := range cmd.Commands() {
-			if !strings.Contains(help, "\n  "+sub.Name()+"  ") {
-				t.Errorf("%s does not list %s", name, sub.Name())
+			if row := "\n  " + sub.Name() + "  "; !strings.Contains(full, row) || strings.Contains(short, row) == sub.Hidden {
+				t.Errorf("%s: --help-all must list %s, and --help too unless it is hidden", name, sub.Name())
 			}
 		}
+		cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {
+			if !f.Hidden && !strings.Contains(full, " --"+f.Name+" ") {
+				t.Errorf("%s --help-all lacks --%s", name, f.Name)
+			}
+		})
+	}
+	if len(unused) > 0 {
+		t.Errorf("everydayFlags lists commands that do not exist: %v", unused)
+	}
+}
+
+func TestVerdictVerbIsTheDefaultCommand(t *testing.T) {
+	t.Chdir(fixture.Unpack(t, "unclean-election"))
+	for _, args := range [][]string{{"stage-b"}, {"--json", "--quick", "--min-isr", "2", "stage-b"}, {"--json", t.TempDir()}} {
+		wantCode, want, _ := kafsck(args...)
+		code, got, _ := kafsck(append([]string{"verdict"}, args...)...)
+		if diff := cmp.Diff(want, got); diff != "" || code != wantCode || want == "" {
+			t.Errorf("%q: exit code %d, want %d\n%s", args, code, wantCode, diff)
+		}
+	}
+	if err := os.Rename("stage-b", "verdict"); err != nil {
+		t.Fatal(err)
+	}
+	if code, _, errs := kafsck("verdict"); code != exit.Findings {
+		t.Errorf("a folder named verdict: exit code %d, %s", code, errs)
 	}
 }
 
@@ -62,6 +100,9 @@ func TestDocsCommandReference(t *testing.T) {
 		index += fmt.Sprintf("| [%s](#%s) | %s |\n", name, strings.ReplaceAll(name, " ", "-"), cmd.Short)
 		var help strings.Builder
 		cmd.SetOut(&help)
+		if err := cmd.Flags().Set(helpAllFlag, "true"); err != nil {
+			t.Fatal(err)
+		}
 		cmd.HelpFunc()(cmd, nil)
 		sections += fmt.Sprintf("\n## %s\n\n```text\n%s```\n", name, &help)
 	}

@@ -12,7 +12,7 @@ import (
 )
 
 func addMetricsFlag(cmd *cobra.Command) {
-	cmd.Flags().String("metrics", "", "also write Prometheus metrics to `FILE`, replacing it atomically (docs/monitoring.md)")
+	cmd.Flags().String("metrics", "", "also write Prometheus metrics to `FILE`, replacing it atomically")
 }
 
 // beginMetrics finds --metrics before the command line is validated, so that a mistake in another
@@ -32,7 +32,7 @@ func beginMetrics(a *console.App, root *cobra.Command, args []string) error {
 		lenient.Lookup(f.Name).NoOptDefVal = f.NoOptDefVal
 	})
 	_ = lenient.Parse(args) // cobra reports mistakes
-	if !lenient.Changed("metrics") || lenient.Changed("help") || lenient.Changed("version") {
+	if !lenient.Changed("metrics") || lenient.Changed("help") || lenient.Changed(helpAllFlag) || lenient.Changed("version") {
 		return nil
 	}
 	name, _ := lenient.GetString("metrics")

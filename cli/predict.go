@@ -13,6 +13,9 @@ func newPredictCommand(a *console.App) *cobra.Command {
 		Long: `Predict what Kafka would do with these files: what a broker deletes and truncates
 at its next start, what is lost under each leader, and how long a follower takes
 to catch up. Nothing is changed.`,
+		Example: `  kafsck predict start copies/broker-1
+  kafsck predict leader copies/
+  kafsck predict catchup --throttle 50MiB/s copies/`,
 		Args: noCommand,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}

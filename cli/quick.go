@@ -20,14 +20,14 @@ import (
 
 const quickFlag = "quick"
 
-// quickVerbs are the commands that take --quick; the first is the verdict.
-var quickVerbs = []string{"", "ls", "loss", "diff", "epochs", "history", "predict start", "predict leader", "predict catchup", "export", "repair plan", "report"}
+// quickVerbs are the commands that take --quick; the first is kafsck PATH.
+var quickVerbs = []string{"", verdictVerb, "ls", "loss", "diff", "epochs", "history", "predict start", "predict leader", "predict catchup", "export", "repair plan", "report"}
 
 // addQuickFlags gives --quick to all of them. The collect command has a flag of its own with that name.
 func addQuickFlags(root *cobra.Command) {
 	for _, verb := range quickVerbs {
 		verbOf(root, strings.Fields(verb)).Flags().Bool(quickFlag, false,
-			"read only the ends of each log, its leader changes and the ranges where replicas differ; damage elsewhere goes unseen (docs/quick.md)")
+			"read only the ends of each log, its leader changes and the ranges where replicas differ; damage elsewhere goes unseen")
 	}
 }
 

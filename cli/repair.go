@@ -27,11 +27,14 @@ func newRepairCommand(a *console.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "repair",
 		Short: "Plan, apply or undo a repair of damaged files",
-		Long: `Write corrected versions of damaged files to a new directory. Only apply --in-place
-and undo change the inputs. A repair needs directories, so unpack archives first.`,
+		Long: `A repair has two steps: plan shows what would change, and apply changes it. A plan made
+from bundles or copies is applied as one small patch for each broker. Unpack archives first.`,
+		Example: `  kafsck repair plan bundles/ --out plan.json
+  kafsck repair apply plan.json --patches patches
+  kafsck repair apply patches/broker-1.patch /var/lib/kafka/data`,
 		Args: noCommand,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return exit.Usagef("repair needs a subcommand").Hint("kafsck repair plan PATH... --out plan.json").Hint("kafsck repair epochs PATH --out DIR")
+			return exit.Usagef("repair needs a subcommand").Hint("kafsck repair plan PATH... --out plan.json")
 		},
 	}
 	cmd.AddCommand(newRepairEpochsCommand(a))
@@ -54,8 +57,9 @@ type repairEpochsOptions struct {
 func newRepairEpochsCommand(a *console.App) *cobra.Command {
 	o := &repairEpochsOptions{}
 	cmd := &cobra.Command{
-		Use:   "epochs PATH --out DIR [--with PATH...]",
-		Short: "Regenerate leader-epoch-checkpoint from the batches",
+		Use:    "epochs PATH --out DIR [--with PATH...]",
+		Short:  "Write only leader-epoch-checkpoint files; repair plan covers these too",
+		Hidden: true,
 		Long: `Regenerate leader-epoch-checkpoint from the batch headers of all segments. For
 offsets whose batches were compacted, expired or moved to remote storage, entries
 are merged in from the old file and from other replicas. Another replica's entry is

@@ -30,13 +30,12 @@ func newRepairApplyCommand(a *console.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "apply {PLAN --in-place | PLAN --patches DIR | PATCH LOGDIR... | PLAN --out DIR}",
 		Short: "Apply a plan or a patch, and verify the result",
-		Long: `Apply a plan made by repair plan. Only the files that its actions use are read.
+		Long: `For a plan made from bundles or copies, --patches writes a small file for each
+broker. Copy it to that broker, stop the broker, and apply the patch to all its log
+directories. For a plan made on the broker itself, use --in-place. Both ways keep the
+originals for repair undo.
 
---in-place changes the directories that the plan was made from.
-
---patches is for a plan made from copies or bundles. It writes a small file for
-each broker. Copy it to that broker, stop the broker, and give the patch with all
-its log directories. It is then applied in place. A patch refuses another broker's
+Only the files that the actions use are read. A patch refuses another broker's
 directories, a running broker, and files that have changed.
 
 --out writes each log directory with an action completely into the new DIR, for
@@ -55,9 +54,9 @@ the command or undo it; until then, Kafka refuses to start on that directory.` +
 			"1  the result does not match the plan, or part of the plan was not applied",
 			"2  something could not be read or written: repeat the command, with --resume after --out",
 			"4  refused: an input changed, DIR exists or is inside an input, a broker is running, the plan is invalid or the patch is another broker's; nothing was written"),
-		Example: `  kafsck repair apply plan.json --in-place
-  kafsck repair apply plan.json --patches patches --confirm a3
+		Example: `  kafsck repair apply plan.json --patches patches --confirm a3
   kafsck repair apply patches/broker-1.patch /var/lib/kafka/data
+  kafsck repair apply plan.json --in-place
   kafsck repair apply plan.json --out repaired`,
 		Args: func(cmd *cobra.Command, args []string) error {
 			return needArgs(max(len(args), 1), "a PLAN, which kafsck repair plan --out writes, or a PATCH and its log directories")(cmd, args)

@@ -48,9 +48,9 @@ func newRepairPlanCommand(a *console.App) *cobra.Command {
 		Short: "Plan a repair and show what it would drop, without changing anything",
 		Long: `Plan an action for each finding of kafsck check, and show what it writes, the
 evidence for it, which offsets it drops, which other copy holds them, and how to
-undo it. Only the plan itself is written.
+undo it. Only the plan itself is written. Give the bundles or copies of all brokers.
 
-Give all replicas. A damaged batch is replaced from a replica that has the same
+A damaged batch is replaced from a replica that has the same
 batches before and after it.
 
 An action that drops records, or whose correctness cannot be proved, must be

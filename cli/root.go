@@ -27,41 +27,24 @@ reads its inputs.`
 
 // exitHelp ends a command's help with its exit codes.
 func exitHelp(lines ...string) string {
-	return "\n\nExit codes:\n  " + strings.Join(lines, "\n  ") + "\n  64 bad usage, 70 internal error, 130 interrupted (143 by SIGTERM, 129 by SIGHUP)"
+	return "\n\n" + exitCodesTitle + "\n  " + strings.Join(lines, "\n  ") + "\n  64 bad usage, 70 internal error, 130 interrupted (143 by SIGTERM, 129 by SIGHUP)"
 }
 
 func newRootCommand(a *console.App) *cobra.Command {
-	o := &triageOptions{}
 	cmd := &cobra.Command{
 		Use:   "kafsck PATH...",
-		Short: "Read copied Kafka log directories and report what happened to the data",
-		Long: `kafsck reads copied Kafka log directories and reports what happened to the data:
-what is damaged, how replicas differ, which records are lost, whether they were
-committed, and who still has them. No cluster and no JVM are needed. Only
-"repair apply --in-place" and "repair undo" change their inputs.
-
-With PATHs and no command, kafsck checks all of this and gives a verdict that fits
-on one screen.` + pathHelp + exitHelp(
-			"0  nothing at or above --fail-on; the replicas agree, or a follower only lags",
-			"1  findings, differences, loss",
-			"2  incomplete: something could not be read or determined (3: both)",
-			"4  refused for safety: the output exists, a broker is running, or an input changed"),
-		Example: `  kafsck demo                                    try it on a recorded incident
-  kafsck copies/                                 the verdict on a folder with a copy of each broker
-  kafsck export --lost --out lost.jsonl copies/  save the lost records
-  kafsck predict start copies/                   what each broker will do when it starts
-  kafsck tui copies/                             browse the copies`,
+		Short: "Find out what happened to the data in Kafka log directories, and repair them",
+		Long: `kafsck works on files and needs no cluster. A PATH is a bundle from kafsck collect, a log
+or partition directory, a segment, or a folder or archive of those. Only "repair apply" and
+"repair undo" change log directories.` + verdictExitHelp,
+		Example: `  kafsck demo      try it on a recorded incident
+  kafsck bundles/  give the verdict on a folder with a bundle or a copy of each broker`,
 		Version:       thisBuild().String(),
 		Args:          cobra.ArbitraryArgs,
 		SilenceErrors: true,
 		SilenceUsage:  true,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := pathsOrHint(cmd, args); err != nil {
-				return err
-			}
-			return judging(a, &o.input, &o.judge, o, triageCase)(cmd, args)
-		},
 	}
+	giveVerdict(a, cmd, pathsOrHint)
 	cmd.SetVersionTemplate("kafsck {{.Version}}\n")
 	cmd.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
 		e := exit.Usagef("%s", describeFlagError(err))
@@ -76,24 +59,16 @@ on one screen.` + pathHelp + exitHelp(
 	cmd.CompletionOptions.DisableDefaultCmd = true
 	cmd.SuggestionsMinimumDistance = 2
 
-	cmd.PersistentFlags().BoolVar(&a.JSON, "json", false, "JSON Lines instead of text (docs/json.md)")
+	cmd.PersistentFlags().BoolVar(&a.JSON, "json", false, "print JSON Lines instead of text")
 	cmd.PersistentFlags().BoolVarP(&a.Quiet, "quiet", "q", false, "print only errors; the exit code gives the result")
 	addOpener(a, cmd)
-	addInputFlags(&o.input, cmd.Flags())
-	addManifestFlag(&o.input, cmd.Flags())
-	o.judge.addFlags(cmd.Flags())
-	o.judge.addGradeFlags(cmd.Flags())
-	o.judge.addAllFlag(cmd.Flags())
-	o.judge.addFailOnFlag(cmd.Flags())
-	o.judge.addReleaseFlag(cmd.Flags())
-	addMaxTimeoutFlag(cmd, &o.judge)
-	addFullFlag(cmd)
-	addShardFlag(cmd)
-	addMetricsFlag(cmd)
 
 	sections := addVerbs(a, cmd)
 	addQuickFlags(cmd)
-	cmd.SetHelpFunc(func(cmd *cobra.Command, _ []string) { fmt.Fprint(cmd.OutOrStdout(), helpText(cmd, sections)) })
+	addHelpAllFlags(cmd)
+	cmd.SetHelpFunc(func(cmd *cobra.Command, _ []string) {
+		fmt.Fprint(cmd.OutOrStdout(), helpText(cmd, sections, cmd.Flags().Changed(helpAllFlag)))
+	})
 	wrapArgErrors(cmd)
 	hideStatedDefaults(cmd)
 	return cmd
@@ -137,8 +112,8 @@ func flagOfOthers(cmd *cobra.Command, err error) (name string, others []string) 
 	name = unknown.GetSpecifiedName()
 	var visit func(*cobra.Command)
 	visit = func(c *cobra.Command) {
-		if f := c.Flags().Lookup(name); f != nil && !f.Hidden && !c.Hidden {
-			others = append(others, c.CommandPath()+words.If(c.HasParent(), "", " PATH"))
+		if f := c.Flags().Lookup(name); f != nil && !f.Hidden && c.HasParent() {
+			others = append(others, c.CommandPath())
 		}
 		for _, sub := range c.Commands() {
 			visit(sub)
@@ -204,12 +179,12 @@ func newHelpCommand() *cobra.Command {
 		Use:     "help [COMMAND]",
 		Short:   "Help about a command",
 		Example: "  kafsck help repair plan",
+		Hidden:  true,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			of, rest, err := cmd.Root().Find(args)
 			if err != nil || len(rest) > 0 {
 				return exit.Usagef("help: there is no command %q", strings.Join(args, " ")).Hint("kafsck --help lists the commands")
 			}
-			of.InitDefaultHelpFlag()
 			return of.Help()
 		},
 	}

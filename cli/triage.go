@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"os"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -20,6 +21,62 @@ import (
 type triageOptions struct {
 	input input.Options
 	judge judgeOptions
+}
+
+const verdictVerb = "verdict"
+
+var verdictExitHelp = exitHelp(
+	"0  nothing is wrong",
+	"1  something is lost, damaged or different between replicas",
+	"2  incomplete: something could not be read or determined (3: both)",
+	"4  refused for safety: the output exists, a broker is running, or an input changed")
+
+func newVerdictCommand(a *console.App) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   verdictVerb + " PATH...",
+		Short: "Say what is lost or damaged, and which steps to take (short form: kafsck PATH)",
+		Long: `Check what is damaged, how the replicas differ, which records are lost, whether they
+were committed, and who still has them. The output ends with numbered steps and the
+next command to run. Give a copy of every broker and of a controller, or their
+bundles from kafsck collect.
+
+A follower that only lags is not a fault, and neither is a finding below --fail-on.
+The JSON output calls this command "triage".` + pathHelp + verdictExitHelp,
+		Example: `  kafsck verdict bundles/
+  kafsck verdict --quick copies/broker-1 copies/broker-2 copies/broker-3
+  kafsck verdict --server-log logs/ --dead 3 bundles/`,
+	}
+	giveVerdict(a, cmd, needPaths)
+	run := cmd.RunE
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if _, err := os.Stat(verdictVerb); err == nil && len(args) == 0 {
+			args = []string{verdictVerb} // a script may have a folder of this name
+		}
+		return run(cmd, args)
+	}
+	return cmd
+}
+
+// giveVerdict adds the flags and the work that "kafsck PATH" and "kafsck verdict PATH" share.
+func giveVerdict(a *console.App, cmd *cobra.Command, checkArgs cobra.PositionalArgs) {
+	o := &triageOptions{}
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if err := checkArgs(cmd, args); err != nil {
+			return err
+		}
+		return judging(a, &o.input, &o.judge, o, triageCase)(cmd, args)
+	}
+	addInputFlags(&o.input, cmd.Flags())
+	addManifestFlag(&o.input, cmd.Flags())
+	o.judge.addFlags(cmd.Flags())
+	o.judge.addGradeFlags(cmd.Flags())
+	o.judge.addAllFlag(cmd.Flags())
+	o.judge.addFailOnFlag(cmd.Flags())
+	o.judge.addReleaseFlag(cmd.Flags())
+	addMaxTimeoutFlag(cmd, &o.judge)
+	addFullFlag(cmd)
+	addShardFlag(cmd)
+	addMetricsFlag(cmd)
 }
 
 // triageCase runs the verb on discovered inputs.

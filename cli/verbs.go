@@ -19,13 +19,14 @@ type verbGroup struct {
 // merge builds a second root command, which a variable could not refer to.
 func verbGroups() []verbGroup {
 	return []verbGroup{
-		{"Incident commands", []newCommand{
-			newLossCommand, newDiffCommand, newCheckCommand, newEpochsCommand, newHistoryCommand, newGroupsCommand, newTxnsCommand,
-			newUsageCommand, newPredictCommand, newReportCommand, newCollectCommand, newMergeCommand,
+		{"Everyday commands", []newCommand{
+			newVerdictCommand, newCollectCommand, newExportCommand, newRepairCommand, newTUICommand, newDumpCommand,
 		}},
-		{"Browsing commands", []newCommand{newTUICommand, newLsCommand, newDumpCommand}},
-		{"Recovery commands", []newCommand{newExportCommand, newRepairCommand, newSalvageCommand, newManifestCommand}},
-		{"Other commands", []newCommand{newDemoCommand, newExplainCommand, newCompletionCommand}},
+		{"Other commands", []newCommand{
+			newReportCommand, newLossCommand, newGroupsCommand, newTxnsCommand, newHistoryCommand, newPredictCommand,
+			newCheckCommand, newDiffCommand, newEpochsCommand, newLsCommand, newUsageCommand, newSalvageCommand,
+			newManifestCommand, newMergeCommand, newExplainCommand, newDemoCommand, newCompletionCommand,
+		}},
 	}
 }
 
@@ -46,6 +47,7 @@ func addVerbs(a *console.App, root *cobra.Command) (sections []helpSection) {
 		sections = append(sections, section)
 	}
 	help, last := newHelpCommand(), &sections[len(sections)-1]
+	addHelpAllFlags(help)
 	root.SetHelpCommand(help)
 	last.commands = append(last.commands, help)
 	return sections

@@ -32,7 +32,7 @@ roff() {
 pages() {
 	local name=$1 help sub
 	shift
-	help=$("$kafsck" "$@" --help)
+	help=$("$kafsck" "$@" --help-all)
 	roff "$name" <<<"$help" | gzip -9n >"$out/man/$name.1.gz"
 	for sub in $(sed -nE '/[Cc]ommands:$/,/^$/ s/^  ([a-z]+) .*/\1/p' <<<"$help"); do
 		pages "$name-$sub" "$@" "$sub"

@@ -34,7 +34,7 @@ source)
 		commit=unknown # a source archive
 	fi
 	make -s -C "$repo" install PREFIX="$work/prefix"
-	try prefix/bin/kafsck prefix/share/man/man1/kafsck-{repair-plan,restore}.1.gz prefix/share/bash-completion/completions/kafsck
+	try prefix/bin/kafsck prefix/share/man/man1/kafsck-{repair-plan,restore}.1.gz prefix/share/{bash-completion/completions/kafsck,doc/kafsck/conformance/java/PutBack.java}
 	make -s -C "$repo" uninstall PREFIX="$work/prefix"
 	test -z "$(find prefix -type f)"
 	;;

@@ -164,8 +164,8 @@ var recordFields = slicesOf(decodedFields, []Field{
 		}
 		return int64(l.Control.CoordinatorEpoch), true
 	}),
-	document("metadata", "for __cluster_metadata: metadata.type, metadata.version, metadata.data.…; see docs/json.md", func(l *Line) json.Marshaler { return l.Metadata }),
-	document("decoded", "for internal topics: decoded.…; see docs/json.md", func(l *Line) json.Marshaler { return l.Decoded }),
+	document("metadata", "for __cluster_metadata: metadata.type, metadata.version, metadata.data.…", func(l *Line) json.Marshaler { return l.Metadata }),
+	document("decoded", "for internal topics: decoded.…", func(l *Line) json.Marshaler { return l.Decoded }),
 	strMaybe("undecoded", "why the field \"metadata\", \"decoded\" or \"controlType\" is missing", func(l *Line) string { return l.Why }),
 })
 

@@ -15,8 +15,8 @@ kafsck() { "$binary" "$@" || (($? == 1)); }
 # flags VERB... prints "VERB: FLAG" for a command and those below it; "=" marks a flag with a value.
 flags() {
 	local help sub
-	help=$(kafsck "$@" --help)
-	sed -nE '/Flags:$/,$ s/^  (-., |    )(--[a-z-]+)( [^ ])?.*/\1\2\3/p' <<<"$help" |
+	help=$(kafsck "$@" --help-all)
+	sed -nE '/Flags:$/,/^Exit codes:$/ s/^  (-., |    )(--[a-z-]+)( [^ ])?.*/\1\2\3/p' <<<"$help" |
 		sed -E "s/^ +//; s/,//; s/ .\$/=/; s/^/$*: /"
 	for sub in $(sed -nE '/[Cc]ommands:$/,/^$/ s/^  ([a-z]+) .*/\1/p' <<<"$help"); do
 		flags "$@" "$sub"

@@ -86,7 +86,7 @@ func whereUsageError(err error) error {
 	if len(e.Names) > 0 {
 		u.Hint("known names: %s", words.Some(e.Names, shownNames))
 	}
-	return u.Hint("kafsck dump --help lists all fields, with examples")
+	return u.Hint("kafsck dump --help-all lists all fields, with examples")
 }
 
 // WhereHelp returns the summary of the --where language for --help.
@@ -107,7 +107,7 @@ func WhereHelp() string {
 It applies to batches, or with --records to records, and to index entries and files. A line
 does not match if it lacks a field that the condition uses. Fields of a batch:
 ` + nameList(query.Batch) + `Fields of a record (--records), in addition to those of its batch:
-` + nameList(query.Record, query.Batch.Names()...) + `For other lines see docs/reference/where.md, or the output of --json.
+` + nameList(query.Record, query.Batch.Names()...) + `The output of --json shows the fields of the other lines.
 
 `
 }
@@ -265,7 +265,7 @@ func NewRecordFilter(expr Expression) (*RecordFilter, error) {
 		return nil, err
 	}
 	if !f.cond.Asks(query.Record) && !f.cond.Asks(query.LegacyRecord) {
-		return nil, exit.Usagef("--where uses a field that records do not have: %s", f.cond.Lacks(query.Record)).Hint("kafsck export --help lists all fields, with examples")
+		return nil, exit.Usagef("--where uses a field that records do not have: %s", f.cond.Lacks(query.Record)).Hint("kafsck export --help-all lists all fields, with examples")
 	}
 	return &RecordFilter{f}, nil
 }

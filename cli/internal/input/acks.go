@@ -35,7 +35,7 @@ func ReadAcks(a *console.App, values []string, complete bool) (*commitment.AckLo
 		log, err := commitment.ReadAcks(f, file.name, complete)
 		f.Close()
 		if err != nil {
-			return nil, exit.Usagef("--acks: %v", err).Hint("the format is described in docs/json.md")
+			return nil, exit.Usagef("--acks: %v", err).Hint(`write one line for each record: {"topic":"orders","partition":0,"offset":17,"value":"order-17","acks":"all"}`)
 		}
 		logs = append(logs, log)
 	}

@@ -53,7 +53,7 @@ func (f RemoteListFlag) Read(a *console.App, c *logdir.Case) (map[string][]check
 			}
 			list, err := parseRemoteList(data, file.name)
 			if err != nil {
-				return nil, exit.Usagef("--remote-segments: %s: %v", file.name, err).Hint("the format is described in docs/json.md")
+				return nil, exit.Usagef("--remote-segments: %s: %v", file.name, err).Hint(`write a list such as [{"id":"Q2Fz","startOffset":0,"endOffset":40,"epochs":{"5":0,"7":15}}]`)
 			}
 			out[name] = append(out[name], list...)
 		}

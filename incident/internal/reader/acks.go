@@ -47,7 +47,7 @@ func VerifyAcks(inc *model.Inputs, ctx context.Context) {
 		var err error
 		switch partitions := s.file.Partitions(); {
 		case len(partitions) == 0:
-			err = errors.New(`this acks file has no acknowledgement with an "offset"; docs/json.md describes the format`)
+			err = errors.New(`this acks file has no acknowledgement with an "offset"; each line needs topic, partition, offset, value and acks`)
 		case !slices.ContainsFunc(partitions, func(name string) bool { return known[name] }):
 			err = fmt.Errorf("this acks file covers only partitions that are not among the inputs, such as %s", partitions[0])
 		case s.unexplained > s.same || s.different > 0 && !anyMatch:

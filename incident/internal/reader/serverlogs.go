@@ -26,7 +26,7 @@ func indexServerLogs(inc *model.Inputs) {
 		}
 		garbled := f.Garbled > f.Understood
 		if garbled {
-			inc.Errors = append(inc.Errors, logdir.PathError{Path: f.Name, Err: fmt.Errorf("server log: the layout of %d lines is not understood; docs/inputs.md lists the layouts", f.Garbled)})
+			inc.Errors = append(inc.Errors, logdir.PathError{Path: f.Name, Err: fmt.Errorf("server log: the layout of %d lines is not understood; kafsck reads JSON and the default layouts of Apache Kafka, Bitnami, Strimzi and Confluent", f.Garbled)})
 		}
 		cl, why := clusterOf(inc, f)
 		if cl == nil {

@@ -24,6 +24,9 @@ func TestLayout(t *testing.T) {
 			for _, line := range adviceIn(tree, f) {
 				t.Error(line + ": only the runbook says what to do next, or to start or stop a broker")
 			}
+			for _, line := range referencesIn(tree, f) {
+				t.Error(line + ": an installed kafsck lacks this; give the fact in place")
+			}
 		}
 	}
 }

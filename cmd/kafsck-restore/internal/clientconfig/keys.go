@@ -61,4 +61,4 @@ func (s settings) sortOut(used, layers []string) (ignored []string, err error) {
 }
 
 // UsePutBack is the way out for a set-up that only Kafka's own client supports.
-const UsePutBack = "PutBack.java takes the same file and uses Kafka's own client; see docs/export.md"
+const UsePutBack = "PutBack.java, which is installed below share/doc/kafsck, takes the same file and uses Kafka's own client"

@@ -1,0 +1,83 @@
+package cli
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+)
+
+// everydayFlags are the flags that --help shows for each command, the most useful first. A command
+// that is not listed shows all of its own. --help-all shows everything.
+var everydayFlags = map[string]string{
+	"kafsck":                 "quick topic json version",
+	"kafsck verdict":         "quick topic partition server-log acks dead known full json",
+	"kafsck check":           "level topic partition fail-on full json",
+	"kafsck collect":         "out quick since rate with-records",
+	"kafsck diff":            "topic partition quick full json",
+	"kafsck dump":            "records topic partition offsets times where value-format indexes full json",
+	"kafsck epochs":          "topic partition all json",
+	"kafsck export":          "out lost deleted committed topic partition offsets times format",
+	"kafsck groups":          "group topic server-log out members json",
+	"kafsck history":         "topic partition from to all server-log json",
+	"kafsck loss":            "topic partition quick server-log acks known full json",
+	"kafsck ls":              "topic partition quick full json",
+	"kafsck predict catchup": "follower throttle write-rate json",
+	"kafsck predict leader":  "topic partition out full json",
+	"kafsck predict start":   "kafka server-properties topic full json",
+	"kafsck repair apply":    "patches in-place confirm",
+	"kafsck repair plan":     "out topic partition quick dead adopt full",
+	"kafsck report":          "out topic server-log acks known records",
+	"kafsck salvage":         "out topic partition prefer scan",
+	"kafsck tui":             "topic partition schemas theme",
+	"kafsck txns":            "topic partition state all json",
+	"kafsck usage":           "server-properties topic set move-to full json",
+}
+
+// maxEverydayExamples keeps a command's flags on the first screen of its --help.
+const maxEverydayExamples = 4
+
+var exampleFlag = regexp.MustCompile(` --([a-z-]+)`)
+
+// everydayFlagSet returns the flags that --help shows.
+func everydayFlagSet(cmd *cobra.Command) *pflag.FlagSet {
+	shown := pflag.NewFlagSet("", pflag.ContinueOnError)
+	shown.SortFlags = false
+	if names, listed := everydayFlags[cmd.CommandPath()]; listed {
+		for name := range strings.FieldsSeq(names) {
+			shown.AddFlag(cmd.Flag(name))
+		}
+		return shown
+	}
+	cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {
+		if f.Name != "help" && f.Name != helpAllFlag {
+			shown.AddFlag(f)
+		}
+	})
+	return shown
+}
+
+// everydayExamples returns the first examples that need no flag that --help leaves out.
+func everydayExamples(cmd *cobra.Command) string {
+	if _, listed := everydayFlags[cmd.CommandPath()]; !listed || !cmd.HasParent() {
+		return cmd.Example
+	}
+	shown := everydayFlagSet(cmd)
+	commands, _, _ := strings.Cut(cmd.Example, "\n\n") // remarks may follow
+	lines := slices.DeleteFunc(strings.Split(commands, "\n"), func(line string) bool {
+		isRare := func(flag []string) bool { return shown.Lookup(flag[1]) == nil }
+		return slices.ContainsFunc(exampleFlag.FindAllStringSubmatch(line, -1), isRare)
+	})
+	return strings.Join(lines[:min(len(lines), maxEverydayExamples)], "\n")
+}
+
+// everydayDescription returns the first paragraph of a description, what a PATH is, and the exit codes.
+func everydayDescription(cmd *cobra.Command) string {
+	paragraphs := strings.Split(cmd.Long, "\n\n")
+	rest := slices.DeleteFunc(paragraphs[1:], func(p string) bool {
+		return p != strings.TrimSpace(pathHelp) && !strings.HasPrefix(p, exitCodesTitle)
+	})
+	return strings.Join(append(paragraphs[:1], rest...), "\n\n")
+}
