@@ -168,7 +168,7 @@ func (x *run) clone(r *root, file, to string) error {
 	if err != nil {
 		return err
 	}
-	return x.sys.Dress(to, r.infos[file])
+	return x.sys.CopyAttributes(to, r.infos[file])
 }
 
 // closed reports whether a .log of the result is not the last one of its folder, so that a broker never

@@ -106,11 +106,11 @@ func (d *dying) Remove(p string) error {
 	return d.system.Remove(p)
 }
 
-func (d *dying) Dress(p string, as fs.FileInfo) error {
+func (d *dying) CopyAttributes(p string, as fs.FileInfo) error {
 	if err := d.op(); err != nil {
 		return err
 	}
-	return d.system.Dress(p, as)
+	return d.system.CopyAttributes(p, as)
 }
 
 func (d *dying) SyncFile(p string) error { return d.op() }

@@ -88,7 +88,7 @@ func (g *gate) shut() error {
 			return err
 		}
 		j.ownsLock = true
-		if err := errors.Join(g.sys.Dress(j.lockPath(), inheritedFrom(around, false)), g.lock(j)); err != nil {
+		if err := errors.Join(g.sys.CopyAttributes(j.lockPath(), inheritedFrom(around, false)), g.lock(j)); err != nil {
 			return err
 		}
 	}

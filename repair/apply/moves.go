@@ -11,7 +11,7 @@ import (
 // forward moves the originals aside, makes that durable, moves the new files in, and splices segments.
 func (j *journal) forward(sys system) error {
 	for _, dir := range j.Removed {
-		if err := j.keepLooks(sys, dir); err != nil {
+		if err := j.saveAttributes(sys, dir); err != nil {
 			return err
 		}
 	}
@@ -74,8 +74,8 @@ func (j *journal) forward(sys system) error {
 	return j.syncFolders(sys)
 }
 
-// keepLooks records the mode and owner of a folder that is removed.
-func (j *journal) keepLooks(sys system, dir string) error {
+// saveAttributes records the mode and owner of a folder that is removed.
+func (j *journal) saveAttributes(sys system, dir string) error {
 	info, err := os.Lstat(j.inRoot(dir))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -83,7 +83,7 @@ func (j *journal) keepLooks(sys system, dir string) error {
 	if err != nil {
 		return err
 	}
-	if at := j.looks(dir); j.dir.flat() {
+	if at := j.savedAttributes(dir); j.dir.flat() {
 		err = createEmpty(sys, at)
 	} else {
 		err = makeParents(sys, filepath.Join(at, "x"))
@@ -91,11 +91,11 @@ func (j *journal) keepLooks(sys system, dir string) error {
 	if err != nil && !errors.Is(err, fs.ErrExist) {
 		return err
 	}
-	return sys.Dress(j.looks(dir), info)
+	return sys.CopyAttributes(j.savedAttributes(dir), info)
 }
 
-// looks returns what has the mode and owner of a removed folder.
-func (j *journal) looks(dir string) string {
+// savedAttributes returns the path in the backup that has the mode and owner of a removed folder.
+func (j *journal) savedAttributes(dir string) string {
 	if j.dir.flat() {
 		return j.dir.path(dirsFolder, dir)
 	}
@@ -162,8 +162,8 @@ func (j *journal) backward(sys system) error {
 		if err := makeParents(sys, filepath.Join(at, "x")); err != nil {
 			return err
 		}
-		if info, err := os.Lstat(j.looks(dir)); err == nil {
-			if err := sys.Dress(at, info); err != nil {
+		if info, err := os.Lstat(j.savedAttributes(dir)); err == nil {
+			if err := sys.CopyAttributes(at, info); err != nil {
 				return err
 			}
 		}

@@ -126,5 +126,5 @@ func makeInherited(sys system, dir string) error {
 	if err := sys.Mkdir(dir); err != nil && !errors.Is(err, fs.ErrExist) {
 		return err
 	}
-	return sys.Dress(dir, inheritedFrom(around, true))
+	return sys.CopyAttributes(dir, inheritedFrom(around, true))
 }

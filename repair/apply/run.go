@@ -272,7 +272,7 @@ func (x *run) fill(ctx context.Context, out string) error {
 	if err := x.writeLists(); err != nil {
 		return err
 	}
-	if err := x.dressFolders(); err != nil {
+	if err := x.copyFolderAttributes(); err != nil {
 		return err
 	}
 	if err := syncTree(x.sys, x.stage); err != nil {
@@ -338,7 +338,7 @@ func (l *layout) removes(r *root, dir string) bool {
 	return false
 }
 
-func (x *run) dressFolders() error {
+func (x *run) copyFolderAttributes() error {
 	for _, r := range x.l.roots {
 		if !r.written {
 			continue
@@ -352,7 +352,7 @@ func (x *run) dressFolders() error {
 				}
 				continue
 			}
-			if err := x.sys.Dress(at, info); err != nil {
+			if err := x.sys.CopyAttributes(at, info); err != nil {
 				return err
 			}
 		}

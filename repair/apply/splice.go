@@ -102,7 +102,7 @@ func overwrite(sys system, segment, source string, at, size int64) error {
 	if err := errors.Join(err, f.Close()); err != nil {
 		return err
 	}
-	if err := sys.Dress(segment, info); err != nil {
+	if err := sys.CopyAttributes(segment, info); err != nil {
 		return err
 	}
 	return sys.SyncFile(segment)

@@ -77,7 +77,7 @@ func (x *run) writePieces(ctx context.Context, at string, pieces []repair.Piece,
 		err = out.finish()
 	}
 	if err = errors.Join(err, f.Close()); err == nil && as != nil {
-		err = x.sys.Dress(at, as)
+		err = x.sys.CopyAttributes(at, as)
 	}
 	return hex.EncodeToString(hash.Sum(nil)), out.stored, err
 }

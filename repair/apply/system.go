@@ -26,8 +26,8 @@ type system interface {
 	// Rename must not be asked to replace anything: callers look before.
 	Rename(from, to string) error
 	Remove(path string) error
-	// Dress gives a file or folder the mode, owner and time of another one.
-	Dress(path string, as fs.FileInfo) error
+	// CopyAttributes gives a file or folder the mode, owner and time of another one.
+	CopyAttributes(path string, as fs.FileInfo) error
 	// SyncFile and SyncDir make content and names durable. SyncAll may do so for everything of
 	// the file system on which path lies, so that the single calls find nothing left to do.
 	SyncFile(path string) error
@@ -66,10 +66,9 @@ func (disk) Link(from, to string) error   { return os.Link(from, to) }
 func (disk) Rename(from, to string) error { return os.Rename(from, to) }
 func (disk) Remove(path string) error     { return os.Remove(path) }
 
-// Dress keeps what a broker needs of a file: that its user may open it, and its time, which
-// is what retention goes by where records have no timestamps. Only root can give
-// a file away; otherwise its owner is the user who repairs.
-func (disk) Dress(path string, as fs.FileInfo) error {
+// CopyAttributes keeps the mode and owner, so that the broker may open the file, and the time, which retention uses if
+// records have no timestamps. Only root can change an owner; otherwise it is the user who repairs.
+func (disk) CopyAttributes(path string, as fs.FileInfo) error {
 	if err := chown(path, as); err != nil {
 		return err
 	}

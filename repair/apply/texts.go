@@ -87,11 +87,11 @@ func (x *run) create(t *target) (writer, error) {
 	return x.sys.Create(at)
 }
 
-// finish gives a file its looks, and notes its size and SHA-256.
+// finish gives a file its mode, owner and time, and notes its size and SHA-256.
 func (x *run) finish(ctx context.Context, t *target) error {
 	at := x.staged(t)
 	if as := x.asOf(t); as != nil {
-		if err := x.sys.Dress(at, as); err != nil {
+		if err := x.sys.CopyAttributes(at, as); err != nil {
 			return err
 		}
 	}
