@@ -52,6 +52,17 @@ func sumOfBytes(b []byte) string {
 	return hex.EncodeToString(sum[:])
 }
 
+func readFull(r io.ReaderAt, b []byte, at int64) error {
+	n, err := r.ReadAt(b, at)
+	if n == len(b) {
+		return nil
+	}
+	if err == nil || err == io.EOF {
+		err = io.ErrUnexpectedEOF
+	}
+	return err
+}
+
 type stoppable struct {
 	ctx context.Context
 	r   io.Reader

@@ -1,0 +1,70 @@
+package apply
+
+import (
+	"cmp"
+	"errors"
+	"io/fs"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"kafsck/internal/files/rofs"
+	"kafsck/logdir"
+)
+
+// result opens the result of one root as a case of its own.
+func (x *run) result(r *root) (*logdir.Case, error) {
+	if x.inPlace {
+		return logdir.DiscoverFS(x.overlay(r), filepath.Base(r.host), logdir.Options{})
+	}
+	at := filepath.Join(x.stage, filepath.FromSlash(r.Name))
+	if !r.Partition {
+		return logdir.Discover([]string{at}, logdir.Options{})
+	}
+	var dirs []string
+	for _, t := range x.l.files {
+		dir, _, _ := strings.Cut(t.file, "/")
+		if dir = filepath.Join(at, dir); t.root == r && !slices.Contains(dirs, dir) {
+			dirs = append(dirs, dir)
+		}
+	}
+	return logdir.Discover(dirs, logdir.Options{})
+}
+
+// resultOrInput opens a root as a broker will find it. It fails if any part cannot be listed.
+func (x *run) resultOrInput(r *root) (c *logdir.Case, err error) {
+	if r.written {
+		c, err = x.result(r)
+	} else {
+		c, err = logdir.Discover([]string{r.Path}, logdir.Options{})
+	}
+	if err == nil {
+		err = firstObstacle(c.Errors)
+	}
+	if err != nil && c != nil {
+		c.Close()
+	}
+	return c, err
+}
+
+// firstObstacle returns the first failed read that prevents a verification. Bad sectors do not, because zeros in
+// their place are judged like any damage. Nor does a partition's text file without read permission, because no plan
+// changes that partition.
+func firstObstacle(failed []logdir.PathError) error {
+	for _, e := range failed {
+		ofPartition := path.Base(e.Path) == "leader-epoch-checkpoint" || path.Base(e.Path) == "partition.metadata"
+		if !rofs.IsBadSectors(e) && !(ofPartition && errors.Is(e, fs.ErrPermission)) {
+			return e
+		}
+	}
+	return nil
+}
+
+// dirOf is the slash path of a partition directory below its root.
+func dirOf(r *root, p *logdir.Partition) string {
+	if r.Partition {
+		return path.Base(cmp.Or(filepath.ToSlash(p.HostPath), p.Root))
+	}
+	return path.Base(p.Root)
+}
