@@ -25,10 +25,18 @@ func (u Unfinished) undo() string {
 	return visible.Command("kafsck", "repair", "undo", words.If(u.Here, u.Dir, "LOGDIR"))
 }
 
-// Warning returns the lines with which every verb begins.
-func (u Unfinished) Warning() []string {
+// UnfinishedWord is the label before Unfinished.Sentence.
+const UnfinishedWord = "UNFINISHED REPAIR"
+
+// Sentence is what every verb, the report and the browser say first.
+func (u Unfinished) Sentence() string {
 	who := words.If(len(u.Brokers) > 0, narrate.Brokers(u.Brokers), "its broker")
-	lines := steps.Wrap("UNFINISHED REPAIR  ", fmt.Sprintf("Do not start %s. A repair of %s was interrupted.", who, u.Dir))
+	return fmt.Sprintf("Do not start %s. A repair of %s was interrupted.", who, u.Dir)
+}
+
+// Warning returns the lines with which a verb begins in a terminal.
+func (u Unfinished) Warning() []string {
+	lines := steps.Wrap(UnfinishedWord+"  ", u.Sentence())
 	return append(lines, "  Repeat that command, or revert it with "+visible.Escape(u.undo()))
 }
 
