@@ -19,6 +19,7 @@ var product = rules{
 	// a deeper folder that has a rule of its own. They may import each other and the folders that it names.
 	Folders: []folder{
 		{".", []string{"cli"}},
+		{"internal/testing/scenario", with(judges, "incident", "internal/testing")},
 		{"cmd/kafsck-restore", with(helpers, "batch", "export", "internal/admin/groupreset", "internal/files/outfile")},
 
 		{"cli", with(answers, "tui", "report", "export", "query", "repair/apply", "internal/logs/framing", "internal/files/outfile")},
@@ -83,7 +84,7 @@ var product = rules{
 
 	// TestSupport packages are imported by tests only. They may import
 	// "testing" and write: no product code reaches them.
-	TestSupport: []string{"internal/testing/logtest", "internal/testing/fixture", "internal/testing/busytest"},
+	TestSupport: []string{"internal/testing/logtest", "internal/testing/fixture", "internal/testing/busytest", "internal/testing/scenario"},
 
 	// Forbidden packages of the standard library, each with the remedy.
 	Forbidden: map[string]string{
@@ -128,7 +129,7 @@ var product = rules{
 		"golang.org/x/text":                          {"internal/files/textfile"},
 		"golang.org/x/term":                          {"cmd/kafsck-restore/internal/command", "cli/internal/console", "tui"},
 		"golang.org/x/sys":                           {"cli", "logdir", "repair/apply", "internal/files/rofs", "internal/files/outfile"},
-		"github.com/google/go-cmp":                   {"internal/testing/logtest"},
+		"github.com/google/go-cmp":                   {"internal/testing"},
 		"github.com/rogpeppe/go-internal":            {"internal/testing/logtest"},
 	},
 }
