@@ -147,6 +147,9 @@ func (j judge) pending(outage int) {
 	last := len(j.p.Changes) - 1
 	at, offset, ms := outage, j.cluster.State.EndOffset, j.cluster.State.EndTimeMs
 	if outage < 0 {
+		if j.serves(j.p.Changes[last].Leader) {
+			return
+		}
 		at = last
 	} else {
 		offset, ms = j.p.Changes[outage].Offset, j.p.Changes[outage].TimeMs
@@ -167,6 +170,13 @@ func (j judge) pending(outage int) {
 		c.Shortest = j.shortest(&c, j.inSync(at))
 	}
 	j.p.Crashes = append(j.p.Crashes, c)
+}
+
+// serves reports whether the newest process of a broker is unfenced and has not crashed. A leader that restarted
+// without losing its place serves again as soon as it is unfenced, although the partition's state never changes.
+func (j judge) serves(broker int32) bool {
+	run := runAt(j.cluster, broker, j.cluster.State.EndOffset)
+	return run != nil && !run.Down.Recorded() && !j.crashed(run)
 }
 
 // Outlook says who becomes leader of a partition whose metadata name no leader, or a crashed one.
