@@ -177,8 +177,6 @@ func (p *pairWalk) classify(c *chunk) (kind Kind, bad int) {
 		return Damaged, atFault(c.flaws[0]&rotten != 0, c.flaws[1]&rotten != 0)
 	case (c.flaws[0]|c.flaws[1])&outOfLine != 0 && x.SameRecords(y):
 		return Damaged, atFault(c.flaws[0]&outOfLine != 0, c.flaws[1]&outOfLine != 0)
-	case x.Epoch < 0 && y.Epoch < 0:
-		return ContentFork, -1
 	case x.Epoch < 0 || y.Epoch < 0:
 		return ContentFork, -1
 	case x.Epoch != y.Epoch:
@@ -300,14 +298,14 @@ func withoutOverlap(a, b Content, opt Options) []Divergence {
 	}
 	contents := [2]Content{a, b}
 	low := 0
-	if endB < endA || endA == endB && startB < startA {
+	if endB < endA {
 		low = 1
 	}
 	ends, starts := [2]int64{endA, endB}, [2]int64{startA, startB}
 	high := 1 - low
 	lineage := contents[high].Lineage()
-	common, forked := commonEnd(contents[low], contents[high])
-	if forked {
+	if relation := epoch.Relate(leaderEpochs(contents[low]), leaderEpochs(contents[high])); relation.Kind == epoch.Diverged {
+		common := max(relation.SharedEnd, starts[low])
 		r := newRegion(EpochFork, -1, max(starts[0], starts[1]))
 		d := r.divergence()
 		d.CommonEnd = common
@@ -329,43 +327,11 @@ func withoutOverlap(a, b Content, opt Options) []Divergence {
 	return tailOf(d, low, contents[low], opt.Ruler)
 }
 
-func epochsOf(c Content, from, to int64) []int32 {
-	return c.Lineage().In(from, to)
+func leaderEpochs(c Content) epoch.Log {
+	_, end := c.Bounds()
+	return epoch.Log{Batches: c.Lineage(), Checkpoint: c.Cache(), End: end}
 }
 
-// commonEnd asks the way a follower does: where does the low log's newest epoch
-// end in the high log? forked is true when that is below the low log's end.
-func commonEnd(low, high Content) (common int64, forked bool) {
-	_, lowEnd := low.Bounds()
-	_, highEnd := high.Bounds()
-	e := low.Lineage().Latest()
-	if e < 0 {
-		e = low.Cache().EpochFor(lowEnd - 1)
-	}
-	if e < 0 {
-		return lowEnd, false // an empty log is a prefix of every log
-	}
-	// The high log may start above the low log's end; its checkpoint still knows the
-	// epochs before, rewritten to its log start.
-	cache := high.Cache()
-	if len(cache) == 0 {
-		cache = high.Lineage().Rebuild()
-	}
-	// Its first segment may still hold batches far below its log start. Those say nothing about the low log's end.
-	l := high.Lineage()
-	for len(l) > 0 && l[0].To < lowEnd {
-		l = l[1:]
-	}
-	if len(l) > 0 && l[0].Epoch >= 0 && l[0].Epoch < e {
-		// The high log goes on in an older epoch than the low log has reached: the low
-		// one left the line where its first newer epoch starts.
-		if start, ok := epoch.StartAtOrAfter(low.Lineage(), low.Cache(), l[0].Epoch+1); ok {
-			return start, true
-		}
-	}
-	known, end := cache.EndOffsetFor(e, highEnd)
-	if known < 0 || end >= lowEnd {
-		return lowEnd, false
-	}
-	return end, true
+func epochsOf(c Content, from, to int64) []int32 {
+	return c.Lineage().In(from, to)
 }

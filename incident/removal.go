@@ -19,5 +19,8 @@ const (
 // Fullest returns the longest of some readable copies with the latest leader epoch.
 func Fullest(copies []*Copy) *Copy { return model.Fullest(copies) }
 
+// MostRecent returns the longest of some readable copies that followed the latest leader, even if it is empty.
+func MostRecent(copies []*Copy) *Copy { return model.MostRecent(copies) }
+
 // VoterIDs returns the node ids of a cluster's controllers, or nothing if no input names them.
 func VoterIDs(cl *Cluster) []int32 { return model.VoterIDs(cl) }

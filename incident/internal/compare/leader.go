@@ -1,7 +1,6 @@
 package compare
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -232,9 +231,7 @@ func guessLeader(p *model.Partition) error {
 			}
 		}
 	}
-	best := slices.MinFunc(tied, func(a, b *model.Copy) int {
-		return cmp.Or(cmp.Compare(b.Log.LogEndOffset, a.Log.LogEndOffset), cmp.Compare(a.Broker.ID, b.Broker.ID), strings.Compare(a.Broker.Name, b.Broker.Name))
-	})
+	best := model.MostRecent(tied)
 	ref := best.Broker
 	r.Leader, r.LeaderCopy, r.Guess = &ref, best, true
 	r.Basis, r.Grounds = model.LeaderByGuess, fmt.Sprintf("(%s): it has the highest leader epoch (%d)", because, newest)

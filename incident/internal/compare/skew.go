@@ -103,8 +103,7 @@ func continuesLog(p *model.Partition, log, holder *model.Copy, from int64) bool 
 	if len(epochs) == 0 {
 		return true
 	}
-	last := log.Log.LogEndOffset - 1
-	if a, b := log.Log.Lineage.At(last), holder.Log.Lineage.At(last); a >= 0 && b >= 0 && a != b {
+	if log.Log.DivergesFrom(holder.Log) {
 		return false
 	}
 	if left, ok := model.StartAtOrAfter(log, epochs[0]+1); ok && left <= from {

@@ -9,6 +9,7 @@ import (
 	"kafsck/incident/internal/model"
 	"kafsck/internal/base/words"
 	"kafsck/logdir"
+	"kafsck/replica"
 	"kafsck/segment"
 )
 
@@ -222,17 +223,14 @@ func adviseOnDuplicates(p *model.Partition, a, b *model.Copy, filesOnly bool) {
 	}
 	f.Evidence = append(f.Evidence, model.Evidencef("%s", text))
 	keep, other, why := a, b, ""
-	switch ea, eb := a.Log.LatestEpoch(), b.Log.LatestEpoch(); {
-	case ea != eb:
-		if eb > ea {
-			keep, other = b, a
-		}
-		why = fmt.Sprintf("its latest epoch is %d, while the other directory's is %d", keep.Log.LatestEpoch(), other.Log.LatestEpoch())
-	case a.Log.LogEndOffset != b.Log.LogEndOffset:
-		if b.Log.LogEndOffset > a.Log.LogEndOffset {
-			keep, other = b, a
-		}
-		why = fmt.Sprintf("both have epoch %d, and it ends at offset %d while the other directory ends at %d", ea, keep.Log.LogEndOffset, other.Log.LogEndOffset)
+	if replica.CompareRecency(a.Log, b.Log) < 0 {
+		keep, other = b, a
+	}
+	switch epoch := keep.Log.LatestEpoch(); {
+	case epoch != other.Log.LatestEpoch():
+		why = fmt.Sprintf("its latest epoch is %d, while the other directory's is %d", epoch, other.Log.LatestEpoch())
+	case keep.Log.LogEndOffset != other.Log.LogEndOffset:
+		why = fmt.Sprintf("both have epoch %d, and it ends at offset %d while the other directory ends at %d", epoch, keep.Log.LogEndOffset, other.Log.LogEndOffset)
 	default:
 		f.Next = fmt.Sprintf("Both have the same epoch and end offset: keep either %s or %s, and move the other out of the log directory.", a.Dir, b.Dir)
 		return

@@ -176,14 +176,3 @@ func (p *Partition) LostSoFar() []Loss {
 func (p *Partition) NeedsExtension() bool {
 	return slices.ContainsFunc(p.Losses, func(l Loss) bool { return l.Counts() && p.AwaitsStart(&l) })
 }
-
-// Continues reports whether long is a continuation of short: it is longer, and their leader epochs do not differ at
-// the last offset of short.
-func Continues(long, short *Copy) bool {
-	end := short.Log.LogEndOffset
-	if long.Log.LogEndOffset <= end {
-		return false
-	}
-	mine, theirs := short.EpochAt(end-1), long.EpochAt(end-1)
-	return mine < 0 || theirs < 0 || mine == theirs
-}

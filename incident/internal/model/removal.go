@@ -1,7 +1,6 @@
 package model
 
 import (
-	"cmp"
 	"slices"
 
 	"kafsck/internal/admin/clusterstate"
@@ -49,20 +48,6 @@ type Remains struct {
 func (p *Partition) Directories() []*Copy {
 	return slices.DeleteFunc(slices.Clone(p.Copies), func(c *Copy) bool {
 		return !c.Readable() || c.State != replica.Live && c.State != replica.Delete && c.State != replica.Stray && c.State != replica.Future
-	})
-}
-
-// Fullest returns the longest copy with the latest leader epoch. It has every committed record that the others
-// have, unless retention or an unclean election removed it. copies must be readable, and not empty.
-func Fullest(copies []*Copy) *Copy {
-	epoch := func(c *Copy) int32 {
-		if c.Log.Empty() { // a replica that lost its records can still have led
-			return -2
-		}
-		return c.Log.LatestEpoch()
-	}
-	return slices.MaxFunc(copies, func(a, b *Copy) int {
-		return cmp.Or(cmp.Compare(epoch(a), epoch(b)), cmp.Compare(a.Log.LogEndOffset, b.Log.LogEndOffset), cmp.Compare(a.Log.Records, b.Log.Records))
 	})
 }
 

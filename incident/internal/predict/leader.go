@@ -111,9 +111,8 @@ func electionEpoch(l *model.Leadership, c *model.Candidacy) int32 {
 	return l.Epoch + min(more, math.MaxInt32-l.Epoch)
 }
 
-// cutShort finds replicas that end below their own high watermark, and for each candidate
-// those whose missing records it does not have. That it has them is taken from its being as
-// long and of the same epoch where they part.
+// cutShort finds the replicas that end below their own high watermark, and lists each for the candidates that lack
+// its missing records too.
 func (w *leaderPrediction) cutShort(l *model.Leadership) {
 	for i := range w.starts {
 		c, state := w.starts[i].copy, &w.starts[i].asIs
@@ -127,8 +126,7 @@ func (w *leaderPrediction) cutShort(l *model.Leadership) {
 		}
 		for k := range l.Candidates {
 			x := &l.Candidates[k]
-			at := state.LogEnd - 1
-			if x.Copy != c && x.State.LogEnd >= *hw && x.Copy.Log.Lineage.At(at) == c.Log.Lineage.At(at) {
+			if x.State.LogEnd >= *hw && model.Continues(x.Copy, c) {
 				continue
 			}
 			x.CutShort = append(x.CutShort, short)

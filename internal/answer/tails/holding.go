@@ -1,9 +1,6 @@
 package tails
 
 import (
-	"slices"
-
-	"kafsck/epoch"
 	"kafsck/incident"
 	"kafsck/internal/base/spans"
 	"kafsck/replica"
@@ -25,45 +22,7 @@ type holding struct {
 	disordered bool // after unflushed it has faults that a crash cannot cause
 }
 
-// newestHistory returns the epochs of the replica that has followed the latest leader. Kafka flushes the epoch
-// checkpoint, so the file still names the epochs whose batches were lost.
-func newestHistory(p *incident.Partition) (history epoch.Cache) {
-	var best *replica.Log
-	for _, c := range p.ReadableLive() {
-		if l := c.Log; best == nil || l.LatestEpoch() > best.LatestEpoch() || l.LatestEpoch() == best.LatestEpoch() && l.LogEndOffset > best.LogEndOffset {
-			best = l
-		}
-	}
-	if best == nil {
-		return nil
-	}
-	history = best.Lineage.Rebuild()
-	for _, e := range best.Checkpoint {
-		if e.Epoch > history.Latest() {
-			history = history.Assign(e.Epoch, e.StartOffset)
-		}
-	}
-	return history
-}
-
-// SharedEnd returns the offset at which a log diverges from a history. It uses the rule by which a follower
-// truncates.
-func SharedEnd(l *replica.Log, history epoch.Cache) int64 {
-	for _, r := range slices.Backward(l.Lineage) {
-		next, end := slices.IndexFunc(history, func(e epoch.Entry) bool { return e.Epoch > r.Epoch }), int64(never)
-		if next >= 0 {
-			end = history[next].StartOffset
-		}
-		// A sequence of epochs does not show where the epochs before its first entry ended. It shows only
-		// that they ended before that entry begins.
-		if r.From < end && (history.Has(r.Epoch) || next == 0) {
-			return min(r.To, end)
-		}
-	}
-	return l.Segments[0].BaseOffset
-}
-
-func holdingOf(p *incident.Partition, c *incident.Copy, history epoch.Cache) holding {
+func holdingOf(p *incident.Partition, c *incident.Copy, newest *incident.Copy) holding {
 	l, h := c.Log, holding{copy: c, damaged: never}
 	if len(l.Segments) == 0 {
 		return h
@@ -72,7 +31,7 @@ func holdingOf(p *incident.Partition, c *incident.Copy, history epoch.Cache) hol
 	if l.RecoveryPoint != nil {
 		flushed = *l.RecoveryPoint
 	}
-	h.end = SharedEnd(l, history)
+	h.end = l.SharedEnd(newest.Log)
 	h.forked = len(l.Lineage) > 0 && h.end < l.Lineage[len(l.Lineage)-1].To
 	cleaned, _ := l.Partition.LogDir.CleanerOffsets.Line(l.Partition)
 	if !h.forked && l.LogEndOffset <= cleaned {

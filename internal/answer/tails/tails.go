@@ -67,11 +67,11 @@ func Of(p *incident.Partition) *Extension {
 		return nil
 	}
 	x := &Extension{Absent: absent(p)}
-	newest := newestHistory(p)
+	newest := incident.MostRecent(p.ReadableLive())
 	var sources []holding
 	for _, c := range p.Copies {
 		// A segment that retention has renamed to .deleted is still a valid source. One that compaction has replaced is not.
-		if c.Readable() && c.Log.Ascending && !c.Extra && (c.State == replica.Live || c.State == replica.Deleted && !p.Compacted()) {
+		if newest != nil && c.Readable() && c.Log.Ascending && !c.Extra && (c.State == replica.Live || c.State == replica.Deleted && !p.Compacted()) {
 			sources = append(sources, holdingOf(p, c, newest))
 		}
 	}

@@ -4,9 +4,7 @@ import (
 	"iter"
 	"slices"
 
-	"kafsck/epoch"
 	"kafsck/incident"
-	"kafsck/internal/answer/tails"
 	"kafsck/internal/logs/logread"
 	"kafsck/repair/internal/plan"
 	"kafsck/replica"
@@ -45,20 +43,12 @@ func keptEnd(leader, follower *replica.Log) int64 {
 	}
 	shared := leader.LogEndOffset
 	if len(follower.Lineage) > 0 { // messages of formats 0 and 1 have no epochs
-		shared = min(shared, tails.SharedEnd(follower, history(leader)))
+		shared = min(shared, follower.SharedEnd(leader))
 		if last := follower.Lineage[len(follower.Lineage)-1]; shared >= last.To { // the cleaner may have removed the last batches
 			shared = leader.LogEndOffset
 		}
 	}
 	return max(shared, leader.LogStartOffset, follower.LogStartOffset)
-}
-
-// history returns the epochs of a log. The checkpoint file also knows those whose batches were compacted away.
-func history(l *replica.Log) epoch.Cache {
-	if loaded := l.Loaded.TruncateFromEnd(l.LogEndOffset); len(loaded) > 0 && loaded.Latest() >= l.Lineage.Latest() {
-		return loaded
-	}
-	return l.Lineage.Rebuild()
 }
 
 // Surpluses lists what each copy has beyond the chosen one.

@@ -32,7 +32,7 @@ type Log struct {
 func Read(r *assemble.Planner, source, target *assemble.Target, p *incident.Partition, c *incident.Copy) *Log {
 	from := c.Log
 	l := &Log{Exact: !from.HasLegacy, lineage: from.Lineage,
-		NewLog: assemble.NewLog{Topic: p.Topic, Partition: p.Number, Start: from.LogStartOffset, End: from.LogEndOffset, Epochs: history(from), Snapshots: true}}
+		NewLog: assemble.NewLog{Topic: p.Topic, Partition: p.Number, Start: from.LogStartOffset, End: from.LogEndOffset, Epochs: epochsToWrite(from), Snapshots: true}}
 	for _, s := range from.Segments {
 		l.Segments = append(l.Segments, assemble.NewSegment{Base: s.BaseOffset})
 	}
@@ -146,4 +146,13 @@ func Remove(dir *logdir.Partition) []plan.Edit {
 		}
 	}
 	return nil
+}
+
+// epochsToWrite returns the entries of the new leader-epoch-checkpoint. It prefers the old file, which also has the
+// epochs whose batches were compacted away, unless that file is older than the batches.
+func epochsToWrite(l *replica.Log) epoch.Cache {
+	if loaded := l.Loaded.TruncateFromEnd(l.LogEndOffset); len(loaded) > 0 && loaded.Latest() >= l.Lineage.Latest() {
+		return loaded
+	}
+	return l.Lineage.Rebuild()
 }

@@ -1,0 +1,35 @@
+package model
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"kafsck/replica"
+)
+
+// Continues reports whether long is longer than short, and no leader epoch shows that they diverge.
+func Continues(long, short *Copy) bool {
+	return long.Log.LogEndOffset > short.Log.LogEndOffset && !short.Log.DivergesFrom(long.Log)
+}
+
+// MostRecent returns the longest of the copies that followed the latest leader, or nil if there are no copies. A tie
+// goes to the lowest broker id, so that the order of the inputs decides nothing. The copies must be readable.
+func MostRecent(copies []*Copy) *Copy {
+	if len(copies) == 0 {
+		return nil
+	}
+	return slices.MaxFunc(copies, func(a, b *Copy) int {
+		return cmp.Or(replica.CompareRecency(a.Log, b.Log), cmp.Compare(b.Broker.ID, a.Broker.ID), strings.Compare(b.Broker.Name, a.Broker.Name))
+	})
+}
+
+// Fullest returns the most recent copy that has records. It has every committed record that the others have, unless
+// retention or an unclean election removed it. An empty log comes last even if its broker led last, because it may
+// have lost its records. copies must be readable, and not empty.
+func Fullest(copies []*Copy) *Copy {
+	return slices.MaxFunc(copies, func(a, b *Copy) int {
+		hasRecords := cmp.Compare(BoolToInt(!a.Log.Empty()), BoolToInt(!b.Log.Empty()))
+		return cmp.Or(hasRecords, replica.CompareRecency(a.Log, b.Log), cmp.Compare(a.Log.Records, b.Log.Records))
+	})
+}
