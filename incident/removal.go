@@ -1,6 +1,9 @@
 package incident
 
-import "kafsck/incident/internal/model"
+import (
+	"kafsck/incident/internal/model"
+	"kafsck/replica"
+)
 
 // These types describe records that Kafka has removed, and whose files are still on disk.
 type (
@@ -21,6 +24,11 @@ func Fullest(copies []*Copy) *Copy { return model.Fullest(copies) }
 
 // MostRecent returns the longest of some readable copies that followed the latest leader, even if it is empty.
 func MostRecent(copies []*Copy) *Copy { return model.MostRecent(copies) }
+
+// EstimateRecords counts a copy's data records in a range of offsets. Offsets that were not read count as records.
+func EstimateRecords(c *Copy, from, to int64) (n int64, exact bool, err error) {
+	return model.EstimateRecords(c, replica.Span{From: from, To: to})
+}
 
 // VoterIDs returns the node ids of a cluster's controllers, or nothing if no input names them.
 func VoterIDs(cl *Cluster) []int32 { return model.VoterIDs(cl) }

@@ -95,17 +95,7 @@ func addDelay(r *model.Remains, config clusterstate.TopicConfig) {
 
 // addRecords counts the records of a copy in [from, to), or their offsets if that would need more reading.
 func addRecords(p *model.Partition, r *model.Remains, c *model.Copy, from, to int64) {
-	l := c.Log
-	if len(l.Unread) == 0 {
-		if !l.HasLegacy && from <= l.Segments[0].BaseOffset && l.LogEndOffset <= to {
-			r.Records += l.Records
-			return
-		}
-		n, err := model.CountRecords(c, replica.Span{From: from, To: to})
-		if failedRead(p, c.Dir, err); err == nil {
-			r.Records += n
-			return
-		}
-	}
-	r.Records, r.Estimated = r.Records+max(to-from, 0), true
+	n, exact, err := model.EstimateRecords(c, replica.Span{From: from, To: to})
+	failedRead(p, c.Dir, err)
+	r.Records, r.Estimated = r.Records+n, r.Estimated || !exact
 }

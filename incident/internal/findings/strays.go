@@ -67,15 +67,13 @@ func replicaAbsent(p *model.Partition) bool {
 
 // recordsOf counts the records of a copy. It returns 0 if they are not read in this run.
 func recordsOf(inc *model.Inputs, p *model.Partition, c *model.Copy) int64 {
-	l := c.Log
-	switch {
-	case inc.Options.FilesOnly || len(l.Unread) > 0:
+	if inc.Options.FilesOnly {
 		return 0
-	case !l.HasLegacy && len(l.Segments) > 0 && l.LogStartOffset <= l.Segments[0].BaseOffset:
-		return l.Records
 	}
-	n, err := model.CountRecords(c, replica.Span{From: l.LogStartOffset, To: l.LogEndOffset})
-	failedRead(p, c.Dir, err)
+	n, exact, err := model.EstimateRecords(c, replica.Span{From: c.Log.LogStartOffset, To: c.Log.LogEndOffset})
+	if failedRead(p, c.Dir, err); !exact {
+		return 0
+	}
 	return n
 }
 

@@ -5,7 +5,6 @@ import (
 
 	"kafsck/broker"
 	"kafsck/commitment"
-	"kafsck/diff"
 	"kafsck/finding"
 	"kafsck/internal/base/spans"
 	"kafsck/logdir"
@@ -200,25 +199,6 @@ func LossesWith(losses []Loss, c *Copy, ranges []replica.Span) ([]GoneRecords, e
 		return nil, nil
 	}
 	return out, nil
-}
-
-// CountRecords counts a copy's data records in a range of offsets. It skips control batches and damaged batches.
-func CountRecords(c *Copy, s replica.Span) (int64, error) {
-	var n int64
-	for b, err := range c.Content().Blocks(s.From, s.To) {
-		if err != nil {
-			return 0, err
-		}
-		if !b.Whole() || b.Control() {
-			continue
-		}
-		k, err := diff.CountRecords(c.Content(), &b, max(b.Base, s.From), min(b.Next(), s.To))
-		if err != nil {
-			return 0, err
-		}
-		n += k
-	}
-	return n, nil
 }
 
 // DroppedOffsets returns the offsets that a follower removes. A truncation removes everything from the start of the

@@ -126,18 +126,8 @@ func afterLoad(ctx context.Context, ps *model.PartitionStart) (broker.StoredLog,
 	return log, nil
 }
 
-// recordsAfterLoad counts the records of a started log. It reads batches only where the pass over the log
-// has not counted them. After a quick reading, each offset counts as a record.
+// recordsAfterLoad counts the records that a log has once its broker has started.
 func recordsAfterLoad(c *model.Copy, ps *model.PartitionStart) (int64, error) {
-	switch l := c.Log; {
-	case len(l.Unread) > 0:
-		return ps.LogEndOffset - ps.LogStartOffset, nil
-	case l.HasLegacy || ps.LogEndOffset != l.LogEndOffset || len(l.Segments) == 0:
-		return model.CountRecords(c, replica.Span{From: ps.LogStartOffset, To: ps.LogEndOffset})
-	case ps.LogStartOffset <= l.Segments[0].BaseOffset:
-		return l.Records, nil
-	default:
-		deleted, err := model.CountRecords(c, replica.Span{From: l.Segments[0].BaseOffset, To: ps.LogStartOffset})
-		return l.Records - deleted, err
-	}
+	n, _, err := model.EstimateRecords(c, replica.Span{From: ps.LogStartOffset, To: ps.LogEndOffset})
+	return n, err
 }

@@ -139,7 +139,7 @@ func (o *oldTopic) recreation(r *logread.Reader, name string, cl *incident.Clust
 	for number := range t.Partitions {
 		var records int64
 		for _, c := range o.copies[number] {
-			records = max(records, reinstate.Records(r, c.Log))
+			records = max(records, reinstate.Records(r, c, c.Log.LogStartOffset))
 		}
 		brokers := o.brokersOf(number, cl)
 		t.Assignment, t.Records, t.ReplicationFactor = append(t.Assignment, brokers), t.Records+records, max(t.ReplicationFactor, len(brokers))

@@ -58,11 +58,7 @@ func Surpluses(r *logread.Reader, p *incident.Partition, chosen *incident.Copy, 
 			continue
 		}
 		s := plan.Surplus{Topic: p.Topic, Partition: p.Number, Broker: c.Broker.ID, From: keptEnd(chosen.Log, c.Log), To: c.Log.LogEndOffset}
-		for b := range r.Blocks(c.Log, s.From, s.To) {
-			if b.Whole() && !b.Control() {
-				s.Records += int64(max(b.Records, 0))
-			}
-		}
+		s.Records = Records(r, c, s.From)
 		out = append(out, s)
 	}
 	return out

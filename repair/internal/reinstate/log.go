@@ -36,6 +36,7 @@ func Read(r *assemble.Planner, source, target *assemble.Target, p *incident.Part
 	for _, s := range from.Segments {
 		l.Segments = append(l.Segments, assemble.NewSegment{Base: s.BaseOffset})
 	}
+	l.Records = Records(r.Reader, c, l.Start)
 	summarized := false
 	for b := range outline(r.Reader, from) {
 		if b.Flaws != 0 {
@@ -47,7 +48,6 @@ func Read(r *assemble.Planner, source, target *assemble.Target, p *incident.Part
 			l.Segments[i].Size, summarized = from.Segments[i].Log.Size, true // unless a torn end follows, after some real blocks
 			l.Segments[i].Markers = l.Segments[i].Markers || from.Segments[i].TxnIndex != nil
 		}
-		l.Records += recordsFrom(&b, l.Start)
 		l.Exact = l.Exact && !summarized && (b.Base >= l.Start || b.Next() <= l.Start)
 	}
 	for i := range l.Segments {
@@ -67,26 +67,6 @@ func Read(r *assemble.Planner, source, target *assemble.Target, p *incident.Part
 	}
 	l.Line = &l.Start
 	return l
-}
-
-// Records counts the data records of a log from its log start on.
-func Records(r *logread.Reader, l *replica.Log) (n int64) {
-	for b := range outline(r, l) {
-		n += recordsFrom(&b, l.LogStartOffset)
-	}
-	l.Release()
-	return n
-}
-
-// recordsFrom counts each offset of a summary as a record.
-func recordsFrom(b *replica.Block, start int64) int64 {
-	if b.Summary {
-		return max(b.Next()-max(b.Base, start), 0)
-	}
-	if b.Control() || !b.Whole() {
-		return 0
-	}
-	return max(min(int64(b.Records), b.Next()-start), 0)
 }
 
 // Stamp changes the headers of all batches.
@@ -146,6 +126,14 @@ func Remove(dir *logdir.Partition) []plan.Edit {
 		}
 	}
 	return nil
+}
+
+// Records counts the data records of a copy from an offset on. A failed read is recorded in r.
+func Records(r *logread.Reader, c *incident.Copy, from int64) int64 {
+	defer c.Log.Release()
+	n, _, err := incident.EstimateRecords(c, from, c.Log.LogEndOffset)
+	r.Check(err)
+	return n
 }
 
 // epochsToWrite returns the entries of the new leader-epoch-checkpoint. It prefers the old file, which also has the
