@@ -117,7 +117,7 @@ func cleanerPosition(l *replica.Log, s Subject) *finding.Finding {
 	switch {
 	case v > l.LogEndOffset:
 		where = fmt.Sprintf("above the log end, %d", l.LogEndOffset)
-	case v < first && (l.Partition.Collected == nil || l.Partition.Collected.OlderSegments == 0):
+	case v < first && l.Partition.OmittedSegments() == 0:
 		where = fmt.Sprintf("below the first segment, %d", first)
 	case v > active:
 		where = fmt.Sprintf("inside the active segment, which begins at %d", active)

@@ -14,11 +14,8 @@ import (
 // below the first local segment, have such a line.
 func (v *view) oldestRemoved() []finding.Finding {
 	l := v.log
-	if l.State != replica.Live || len(l.Segments) == 0 || len(l.Checkpoint) == 0 || l.Partition.EpochsFile == nil {
+	if l.State != replica.Live || len(l.Segments) == 0 || len(l.Checkpoint) == 0 || l.Partition.EpochsFile == nil || l.Partition.OmittedSegments() > 0 {
 		return nil
-	}
-	if in := l.Partition.Collected; in != nil && in.OlderSegments > 0 {
-		return nil // collect --since left them out
 	}
 	first, entry := l.Segments[0].BaseOffset, l.Checkpoint[0]
 	if _, known := l.Partition.LogDir.LogStarts.Line(l.Partition); known || l.Partition.LogDir.LogStarts == nil || entry.StartOffset >= first {

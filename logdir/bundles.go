@@ -72,3 +72,14 @@ func (d *LogDir) LockHolder() (pid int, held bool) {
 	held, pid, _ = lockHeld(f) // the discovery has reported a failure
 	return pid, held
 }
+
+// InUse reports whether a broker held the lock of the directory when it was read, here or by collect.
+func (d *LogDir) InUse() bool { return d.Live || d.Collected != nil && d.Collected.LogDir.Running }
+
+// OmittedSegments counts the oldest segments that the directory has on its broker, but that collect --since left out.
+func (p *Partition) OmittedSegments() int {
+	if p.Collected == nil {
+		return 0
+	}
+	return p.Collected.OlderSegments
+}

@@ -127,24 +127,19 @@ func probeEnd(ctx context.Context, s *logdir.Segment) (end int64, legacy bool, e
 	if err != nil {
 		return 0, false, err
 	}
-	r, err := s.Log.Open()
-	if err != nil {
-		return 0, false, &segment.ReadError{Path: s.Log.Path, Op: "open", Err: err}
-	}
-	defer r.Close()
 	for {
 		startsAtBatch := true
 		end, legacy = s.BaseOffset, false
-		for f, err := range segment.Scan(r, s.Log.Size, segment.ScanOptions{From: from, NextOffset: -1}) {
+		for f, err := range s.Log.Frames(segment.ScanOptions{From: from, NextOffset: -1}) {
 			if err != nil {
-				return 0, false, readfile.WithPath(err, s.Log.Path)
+				return 0, false, err
 			}
 			legacy = legacy || f.Kind == segment.Legacy
 			if f.Pos == from && f.Kind != segment.Batch && f.Kind != segment.Legacy {
 				startsAtBatch = false
 				break
 			}
-			if next, ok := nextOf(&f); ok {
+			if next, ok := nextOf(f); ok {
 				end = max(end, next)
 			}
 		}

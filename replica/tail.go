@@ -2,7 +2,6 @@ package replica
 
 import (
 	"kafsck/logdir"
-	"kafsck/replica/internal/readfile"
 	"kafsck/segment"
 )
 
@@ -21,17 +20,12 @@ const usualTailBytes = 20 << 10
 // index, which may have been copied at a different time than the segment. It returns an error only if the
 // segment cannot be read.
 func ReadTail(s *logdir.Segment, limit int64) (tail Tail, ok bool, err error) {
-	r, err := s.Log.Open()
-	if err != nil {
-		return tail, false, &segment.ReadError{Path: s.Log.Path, Op: "open", Err: err}
-	}
-	defer r.Close()
 	for _, size := range []int64{min(usualTailBytes, limit), limit} {
-		for f, err := range segment.Scan(r, s.Log.Size, segment.ScanOptions{From: max(s.Log.Size-size, 0), NextOffset: -1, Reuse: true}) {
+		for f, err := range s.Log.Frames(segment.ScanOptions{From: max(s.Log.Size-size, 0), NextOffset: -1, Reuse: true}) {
 			if err != nil {
-				return tail, false, readfile.WithPath(err, s.Log.Path)
+				return tail, false, err
 			}
-			if end, intact := nextOf(&f); intact && f.Kind == segment.Batch {
+			if end, intact := nextOf(f); intact && f.Kind == segment.Batch {
 				tail, ok = Tail{End: end, Epoch: f.Batch.PartitionLeaderEpoch, TimeMs: f.Batch.MaxTimestamp}, true
 			} else if f.Kind != segment.Zeros {
 				tail.Torn = true

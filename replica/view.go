@@ -224,26 +224,14 @@ func nextOffset(s *logdir.Segment) (int64, error) { return endFrom(s, 0) }
 
 // endFrom is like nextOffset, but reads only from a position on.
 func endFrom(s *logdir.Segment, position int64) (int64, error) {
-	f, err := s.Log.Open()
-	if err != nil {
-		return 0, &segment.ReadError{Path: s.Log.Path, Op: "open", Err: err}
-	}
-	defer f.Close()
-	next := s.BaseOffset
-	for frame, err := range segment.Scan(f, s.Log.Size, segment.ScanOptions{From: position, NextOffset: -1}) {
+	end := s.BaseOffset
+	for frame, err := range s.Log.Frames(segment.ScanOptions{From: position, NextOffset: -1}) {
 		if err != nil {
-			return 0, readfile.WithPath(err, s.Log.Path)
+			return 0, err
 		}
-		switch frame.Kind {
-		case segment.Batch:
-			if frame.Damage == nil {
-				next = max(next, frame.Batch.NextOffset())
-			}
-		case segment.Legacy:
-			if frame.Damage == nil && frame.Legacy.Offset < math.MaxInt64 {
-				next = max(next, frame.Legacy.Offset+1)
-			}
+		if next, intact := nextOf(frame); intact {
+			end = max(end, next)
 		}
 	}
-	return next, nil
+	return end, nil
 }

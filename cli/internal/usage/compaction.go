@@ -115,21 +115,15 @@ func (c *compactor) readLog(ctx context.Context, f logdir.OpenFile, size int64) 
 			return err
 		}
 		c.records = c.records[:0]
-		switch h := &frame.Batch.Header; {
-		case frame.Damage != nil || frame.Raw == nil:
-		case frame.Kind == segment.Legacy:
-			for r, err := range batch.LegacyRecords(frame.Raw, c.codecs) {
-				if err == nil {
-					c.note(&r.Record, false)
-				}
-			}
-		case frame.Kind != segment.Batch || h.Attributes.Control():
-		case c.isAborted(h):
+		switch h, isBatch := &frame.Batch.Header, frame.Kind == segment.Batch; {
+		case frame.Damage != nil, isBatch && h.Attributes.Control():
+		case isBatch && c.isAborted(h):
 			c.freed += float64(frame.Len)
 		default:
-			for r, err := range frame.Batch.Records(c.codecs) {
+			tombstonesExpired := isBatch && h.Attributes.DeleteHorizon() && h.BaseTimestamp <= c.atMs
+			for r, err := range frame.Records(c.codecs) {
 				if err == nil {
-					c.note(&r, h.Attributes.DeleteHorizon() && h.BaseTimestamp <= c.atMs)
+					c.note(&r, tombstonesExpired)
 				}
 			}
 		}

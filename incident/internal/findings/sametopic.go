@@ -42,13 +42,7 @@ func soundBatches(p *logdir.Partition, from int64) iter.Seq2[batchIdentity, erro
 }
 
 func yieldSoundBatches(f *logdir.File, from int64, yield func(batchIdentity, error) bool) bool {
-	r, err := f.Open()
-	if err != nil {
-		yield(batchIdentity{}, err)
-		return false
-	}
-	defer r.Close() // nothing was written: a failed close loses nothing
-	for frame, err := range segment.Scan(r, f.Size, segment.ScanOptions{NextOffset: f.BaseOffset}) {
+	for frame, err := range f.Frames(segment.ScanOptions{NextOffset: f.BaseOffset}) {
 		if err != nil {
 			yield(batchIdentity{}, err)
 			return false

@@ -26,7 +26,7 @@ func (w *leaderPrediction) findHoles(l *model.Leadership, c *model.Candidacy) er
 			holes = append(holes, replica.Span{From: *piece.From, To: *piece.To})
 		}
 	}
-	if len(holes) == 0 || !w.p.Compacted() || leader.Log.FromBundle() {
+	if len(holes) == 0 || !w.p.Compacted() || leader.Log.RecordsHashed() {
 		return nil
 	}
 	for r, err := range diff.Records(leader.Content(), holes[:min(len(holes), maxHoleKeys)]) {

@@ -76,13 +76,8 @@ func isReplayed(dir *logdir.Partition, d kraft.Damage, kept []broker.LoadedSegme
 // Its readers stop silently at a torn batch and do not miss the footer. A failed read proves nothing.
 func surelyUnusable(f *logdir.File, checksCRC bool) bool {
 	const ignoredTail = 17 // bytes, too few for FileLogInputStream to look at
-	r, err := f.Open()
-	if err != nil {
-		return false
-	}
-	defer r.Close()
 	hasRecords := false
-	for frame, err := range segment.Scan(r, f.Size, segment.ScanOptions{}) {
+	for frame, err := range f.Frames(segment.ScanOptions{}) {
 		switch {
 		case err != nil:
 			return false

@@ -65,13 +65,8 @@ func (s *internalScan) finish() {
 }
 
 func (s *internalScan) segment(ctx context.Context, file *logdir.File, base int64) error {
-	f, err := file.Open()
-	if err != nil {
-		return &segment.ReadError{Path: file.Path, Op: "open", Err: err}
-	}
-	defer f.Close()
 	s.file = file
-	for frame, err := range segment.Walk(f, file.Size, segment.ScanOptions{NextOffset: base}) {
+	for frame, err := range file.Frames(segment.ScanOptions{NextOffset: base}) {
 		if err == nil {
 			err = ctx.Err()
 		}

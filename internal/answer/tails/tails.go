@@ -189,9 +189,8 @@ func (r *Replica) Requests() (list []Request) {
 func Running(p *incident.Partition) []*incident.Copy {
 	crash := p.PendingCrash()
 	return slices.DeleteFunc(p.ReadableLive(), func(c *incident.Copy) bool {
-		d := c.Log.Partition.LogDir
 		registered := crash != nil && crash.Recorded && c.Broker.Known && unfenced(p.Cluster, c.Broker.ID)
-		return !registered && !d.Live && (d.Collected == nil || !d.Collected.LogDir.Running)
+		return !registered && !c.Log.Partition.LogDir.InUse()
 	})
 }
 

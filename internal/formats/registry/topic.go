@@ -17,13 +17,8 @@ const Topic = "_schemas"
 // AddSegment adds the schemas in a .log file of the registry's topic. It reads on past damage,
 // and returns the first problem.
 func (r *Registry) AddSegment(ctx context.Context, file *logdir.File) (problem error) {
-	f, err := file.Open()
-	if err != nil {
-		return err
-	}
-	defer f.Close()
 	d := batch.NewDecompressor(batch.DefaultLimit)
-	for frame, err := range segment.Walk(f, file.Size, segment.ScanOptions{NextOffset: file.BaseOffset}) {
+	for frame, err := range file.Frames(segment.ScanOptions{NextOffset: file.BaseOffset}) {
 		if err = cmp.Or(err, ctx.Err()); err != nil {
 			return err
 		}
@@ -35,26 +30,14 @@ func (r *Registry) AddSegment(ctx context.Context, file *logdir.File) (problem e
 }
 
 func (r *Registry) addFrame(f *segment.Frame, d *batch.Decompressor) error {
-	switch {
-	case f.Damage != nil:
+	if f.Damage != nil {
 		return f.Damage
-	case f.Kind != segment.Batch && f.Kind != segment.Legacy:
-	case f.Raw == nil:
-		return batch.ErrTooLarge
-	case f.Kind == segment.Legacy:
-		for rec, err := range batch.LegacyRecords(f.Raw, d) {
-			if err != nil {
-				return err
-			}
-			r.addRecord(rec.Value)
+	}
+	for rec, err := range f.Records(d) {
+		if err != nil {
+			return err
 		}
-	default:
-		for rec, err := range f.Batch.Records(d) {
-			if err != nil {
-				return err
-			}
-			r.addRecord(rec.Value)
-		}
+		r.addRecord(rec.Value)
 	}
 	return nil
 }

@@ -122,7 +122,5 @@ func (s sample) metadataEndMs() int64 {
 
 // SeenRunning reports whether a broker held the lock on a log directory when that was read.
 func SeenRunning(b *logdir.Broker) bool {
-	return slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool {
-		return d.Live || d.Collected != nil && d.Collected.LogDir.Running
-	})
+	return slices.ContainsFunc(b.Dirs, (*logdir.LogDir).InUse)
 }

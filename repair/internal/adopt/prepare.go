@@ -11,7 +11,6 @@ import (
 	"kafsck/internal/base/words"
 	"kafsck/internal/logs/logread"
 	"kafsck/kraft"
-	"kafsck/repair/internal/assemble"
 	"kafsck/repair/internal/plan"
 	"kafsck/repair/internal/reinstate"
 	"kafsck/replica"
@@ -177,7 +176,7 @@ func (o *oldTopic) recreation(r *logread.Reader, name string, cl *incident.Clust
 func (n *NotReady) noteOld(o *oldTopic, cl *incident.Cluster) {
 	for c, p := range o.found {
 		if p.Cluster == cl && c.State != replica.Stray {
-			n.Perishable, n.InUse = true, n.InUse || assemble.InUse(c.Log.Partition.LogDir)
+			n.Perishable, n.InUse = true, n.InUse || c.Log.Partition.LogDir.InUse()
 		}
 	}
 }

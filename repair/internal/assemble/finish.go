@@ -31,7 +31,7 @@ func (b *Planner) Finish(begin, progress func(bytes int64)) error {
 			}
 			continue
 		}
-		if (t.repaired || b.Plan.Salvaged != nil) && InUse(t.Dir) && !t.Spec.New {
+		if (t.repaired || b.Plan.Salvaged != nil) && t.Dir.InUse() && !t.Spec.New {
 			return &Running{Dir: t.Dir.Path}
 		}
 		t.Index, t.Spec.Source = len(b.Plan.Roots), !t.repaired && !t.Spec.New

@@ -199,9 +199,6 @@ func AddAction(p *plan.Plan, a plan.Action) {
 // Running says that a process holds the lock of a log directory that the plan would repair.
 type Running struct{ Dir string }
 
-// InUse reports whether a broker is running on a directory, or was while its bundle was collected.
-func InUse(d *logdir.LogDir) bool { return d.Live || d.Collected != nil && d.Collected.LogDir.Running }
-
 // DirName returns the name of a partition directory, even if it was given without its log directory.
 func DirName(p *logdir.Partition) string {
 	if p.Root != "." {

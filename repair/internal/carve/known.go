@@ -115,12 +115,7 @@ func (c *imageScan) readKnown(p *logdir.Partition) error {
 		if live && next < 0 {
 			next = seg.BaseOffset
 		}
-		h, err := f.Open()
-		if err != nil {
-			c.result.KnownErrors = append(c.result.KnownErrors, logdir.PathError{Path: f.Path, Err: err})
-			continue
-		}
-		for fr, err := range segment.Walk(h, f.Size, segment.ScanOptions{NextOffset: seg.BaseOffset}) {
+		for fr, err := range f.Frames(segment.ScanOptions{NextOffset: seg.BaseOffset}) {
 			if err != nil {
 				c.result.KnownErrors = append(c.result.KnownErrors, logdir.PathError{Path: f.Path, Err: segment.PlainCause(err)})
 				break
@@ -146,7 +141,6 @@ func (c *imageScan) readKnown(p *logdir.Partition) error {
 			}
 			next, last = max(next, it.to), it.epoch
 		}
-		h.Close()
 		if c.ctx.Err() != nil {
 			return c.ctx.Err()
 		}

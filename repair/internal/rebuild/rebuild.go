@@ -116,7 +116,7 @@ func (b *planner) plan() error {
 func (b *planner) refuseRunning() error {
 	for _, node := range b.cluster.Brokers {
 		for _, d := range node.Dirs {
-			if assemble.InUse(d) {
+			if d.InUse() {
 				return &assemble.Running{Dir: d.Path}
 			}
 		}
