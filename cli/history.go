@@ -204,21 +204,14 @@ func (r *historyRun) reads(topic string, partition int32) bool {
 
 // open reads the metadata. It does not require partition directories, since a controller has none.
 func (r *historyRun) open(cmd *cobra.Command, c *logdir.Case, args []string, opt incident.Options) (*session, error) {
-	s := &session{app: r.app, c: c}
+	s := &session{app: r.app, c: c, metadataFirst: true}
 	if !s.anyLogDir() {
 		s.explainErrors()
 		c.Close()
 		return nil, s.nothingFound(args)
 	}
-	opt.Compare, opt.Quick, opt.QuickProbeBytes = true, isQuick(cmd), quickProbeBytes()
-	opt.Match = r.reads
-	s.progress = r.app.NewProgress(0) // historyCase adds the logs that it needs
-	opt.Progress, opt.ExtraProgress = s.progress.Add, s.progress.Adjust
-	s.openIncident(cmd.Context(), opt)
-	c.Notes = append(c.Notes, s.inc.Notes...)
-	s.countInputs()
-	s.paths = s.newPaths(cmd, args, &r.o.input, len(opt.ServerLogs) > 0)
-	return s, nil
+	opt.Compare, opt.Match = true, r.reads
+	return s, s.open(cmd, args, &r.o.input, opt, 0) // historyCase adds the bytes of the logs that it needs
 }
 
 // checkSelection makes sure that --topic and --partition name something.

@@ -92,9 +92,9 @@ func (s *session) quickVerdict(ctx context.Context, cmd *cobra.Command) (string,
 	paths := *s.paths
 	paths.Full, paths.Again = false, withQuick(cmd.Root(), s.paths.Again)
 	quick := &session{app: app, c: s.c, paths: &paths, progress: new(console.Progress), read: s.read}
-	quick.openIncident(ctx, opt)
-	quick.checkDirectories()
-	quick.countInputs()
+	if err := quick.readCluster(ctx, opt); err != nil {
+		return "", err
+	}
 	quick.scope.MetadataLogs, quick.scope.Preliminary = s.scope.MetadataLogs, true
 	err := quick.writeOutput(ctx, triageOutput(quick, triageQuestion(quick, finding.Warning)))
 	return out.String(), err

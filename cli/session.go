@@ -39,6 +39,8 @@ type session struct {
 	progress *console.Progress
 	// read selects the partitions whose .log files are read; nil selects none.
 	read func(topic string, partition int32) bool
+	// metadataFirst is set for a verb that answers from the metadata, so that it needs no partition directory.
+	metadataFirst bool
 	// findings are those that belong to no partition; empty where the command does
 	// not ask for the files of log directories.
 	findings []finding.Finding
@@ -51,8 +53,7 @@ type session struct {
 	results     *metrics.Results // nil without --metrics
 }
 
-// openCase reads the metadata of inputs that are discovered, and counts what
-// could not be read.
+// openCase opens a session for a verb that judges the selected partitions.
 func openCase(a *console.App, cmd *cobra.Command, c *logdir.Case, args []string, in *input.Options, opt incident.Options) (*session, error) {
 	s := &session{app: a, c: c, shard: shardOf(cmd)}
 	if err := s.selectPartitions(args, in, opt.Leaders, !opt.Compare || opt.Files, opt.Files); err != nil {
@@ -69,53 +70,66 @@ func openCase(a *console.App, cmd *cobra.Command, c *logdir.Case, args []string,
 		return nil, err
 	}
 	c.Errors = append(c.Errors, in.Unmatched(c)...)
-	if len(c.Errors) > 0 {
-		a.Fail(exit.Incomplete)
-	}
 	opt.Match = in.Selects
-	opt.Quick, opt.QuickProbeBytes = opt.Quick || isQuick(cmd), quickProbeBytes()
 	if !opt.FilesOnly {
 		s.read = in.Selects
 	}
-	logBytes := input.LogBytes(c, in.Selects)
-	s.progress = a.NewProgress(logBytes / int64(max(s.shard.Count, 1)))
-	opt.Progress, opt.ExtraProgress = s.progress.Add, s.progress.Adjust
-	allowForReplicas(c)
 	if opt.Files || opt.Tell {
 		opt.Salvaged = input.SalvageGaps(c)
 	}
 	if opt.Compare {
 		c.Notes = append(c.Notes, input.RepairNotes(c, in)...)
 	}
-	s.openIncident(cmd.Context(), opt)
-	if opt.Leadership == nil { // a prediction may assume a leader that is not among the inputs
-		if err := s.checkLeaders(opt.Leaders); err != nil {
-			s.close()
-			return nil, err
-		}
-	}
-	if err := s.checkDead(opt.Dead); err != nil {
-		s.close()
+	logBytes := input.LogBytes(c, in.Selects)
+	if err := s.open(cmd, args, in, opt, logBytes/int64(max(s.shard.Count, 1))); err != nil {
 		return nil, err
 	}
-	c.Notes = slices.Concat(c.Notes, s.inc.Notes, newerReleaseNote(cmd))
-	s.checkDirectories()
-	s.countInputs()
 	if s.scope.Bundles != "" && a.JSON {
 		c.Notes = append(c.Notes, logdir.Note{Kind: logdir.NoteBundles, Paths: args, Text: s.scope.Bundles})
 	}
 	s.scope.MetadataLogs = s.metadataLogs()
-	s.paths = s.newPaths(cmd, args, in, len(opt.ServerLogs) > 0)
 	if s.wantsPreliminary(cmd, logBytes) {
 		s.showPreliminary(cmd)
 	}
 	return s, nil
 }
 
-// openIncident reads the cluster's state.
-func (s *session) openIncident(ctx context.Context, opt incident.Options) {
+// open applies the flags that all verbs share, and reads the cluster's state. logBytes is how much the progress bar
+// expects. After an error the session is closed.
+func (s *session) open(cmd *cobra.Command, args []string, in *input.Options, opt incident.Options, logBytes int64) error {
+	opt.Quick, opt.QuickProbeBytes = opt.Quick || isQuick(cmd), quickProbeBytes()
+	s.progress = s.app.NewProgress(logBytes)
+	opt.Progress, opt.ExtraProgress = s.progress.Add, s.progress.Adjust
+	allowForReplicas(s.c)
+	if err := s.readCluster(cmd.Context(), opt); err != nil {
+		s.close()
+		return err
+	}
+	s.c.Notes = slices.Concat(s.c.Notes, s.inc.Notes, newerReleaseNote(cmd))
+	s.paths = s.newPaths(cmd, args, in, len(opt.ServerLogs) > 0)
+	return nil
+}
+
+// readCluster reads the cluster's state, checks the brokers that flags name against it, and counts the inputs.
+func (s *session) readCluster(ctx context.Context, opt incident.Options) error {
 	s.inc, s.opt = incident.Open(s.c, opt), opt
 	s.inc.VerifyAcks(ctx)
+	if opt.Leadership == nil { // a prediction may assume a leader that is not among the inputs
+		if err := s.checkLeaders(opt.Leaders); err != nil {
+			return err
+		}
+	}
+	if err := s.checkDead(opt.Dead); err != nil {
+		return err
+	}
+	if !s.metadataFirst {
+		s.checkDirectories()
+	}
+	s.scope.CountNodes(s.inc)
+	if s.scope.Errors = len(s.errors()); s.scope.Errors > 0 {
+		s.app.Fail(exit.Incomplete)
+	}
+	return nil
 }
 
 // checkDirectories collects the findings that belong to no partition, and the partitions that the inputs lack.
@@ -127,14 +141,6 @@ func (s *session) checkDirectories() {
 	if s.opt.Compare || s.opt.Files {
 		s.inc.Errors = append(s.inc.Errors, s.inc.MissingPartitions()...)
 		s.findNodeFaults()
-	}
-}
-
-// countInputs enters the nodes and the failed reads so far in the scope. A failed read makes the answer incomplete.
-func (s *session) countInputs() {
-	s.scope.CountNodes(s.inc)
-	if s.scope.Errors = len(s.errors()); s.scope.Errors > 0 {
-		s.app.Fail(exit.Incomplete)
 	}
 }
 
@@ -186,7 +192,7 @@ func (s *session) checkLeaders(leaders map[string]int32) error {
 // checkDead refuses a --dead that is mistyped, since its steps format the broker's disks.
 func (s *session) checkDead(ids []int32) error {
 	for _, id := range ids {
-		if slices.ContainsFunc(s.c.Brokers, func(b *logdir.Broker) bool { return b.IDKnown && b.ID == id }) {
+		if s.hasDisksOf(id) {
 			return exit.Usagef("--dead %d: the directories of broker %[1]d are among the inputs. Leave them out if they are a new, empty disk", id)
 		}
 		if !s.hasBroker(id) {
@@ -218,11 +224,12 @@ func (s *session) addNodeFaults(list []finding.Finding) {
 	s.scope.NodeFindings = append(s.scope.NodeFindings, slices.DeleteFunc(slices.Clone(list), func(f finding.Finding) bool { return f.Severity == finding.Note })...)
 }
 
+func (s *session) hasDisksOf(id int32) bool {
+	return slices.ContainsFunc(s.c.Brokers, func(b *logdir.Broker) bool { return b.IDKnown && b.ID == id })
+}
+
 func (s *session) hasBroker(id int32) bool {
-	if slices.ContainsFunc(s.c.Brokers, func(b *logdir.Broker) bool { return b.IDKnown && b.ID == id }) {
-		return true
-	}
-	return slices.ContainsFunc(s.inc.Clusters, func(cl *incident.Cluster) bool {
+	return s.hasDisksOf(id) || slices.ContainsFunc(s.inc.Clusters, func(cl *incident.Cluster) bool {
 		return cl.State != nil && cl.State.Brokers[id] != nil
 	})
 }
