@@ -3,7 +3,6 @@ package planverdict
 import (
 	"slices"
 
-	"kafsck/broker"
 	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/internal/answer/verdict"
@@ -24,17 +23,15 @@ func (s *SelfTruncating) Add(p *incident.Partition) {
 	if leader == nil || p.Ruling.Guess || !p.Cluster.TruncatesOnFetch() {
 		return
 	}
-	release, _ := p.Cluster.ReleaseFor(broker.Version{}, false)
+	forks := verdict.Forks(p)
 	for _, c := range p.ReadableLive() {
-		if c == leader || !slices.ContainsFunc(verdict.Forks(p), func(f verdict.Fork) bool { return f.Follower == c.Broker.ID }) {
+		if c == leader || !slices.ContainsFunc(forks, func(f verdict.Fork) bool { return f.Follower == c.Broker.ID }) {
 			continue
 		}
-		lead, follow := leader.BrokerState(release), c.BrokerState(release)
-		next := max(lead.Epochs.Latest(), follow.Epochs.Latest()) + 1
 		if s.offsets == nil {
 			s.offsets = map[follower]int64{}
 		}
-		s.offsets[follower{p.Name, c.Broker.ID}] = broker.Truncate(release.Era(), broker.BecomeLeader(lead, next), follow).To
+		s.offsets[follower{p.Name, c.Broker.ID}] = verdict.TruncatedTo(p, leader, c)
 	}
 }
 

@@ -84,7 +84,7 @@ func findStopped(p *incident.Partition, f *incident.Facts) {
 			d := &p.Divergences[i]
 			if d.Ruled && d.B == c && Matters(d) && (d.Kind == diff.EpochFork || d.Kind == diff.ContentFork) && p.PendingCrash() == nil {
 				down = down || !c.Hot()
-				if to := truncatedTo(p, d.A, c); to > d.From || splitsBatch(c, to) {
+				if to := TruncatedTo(p, d.A, c); to > d.From || splitsBatch(c, to) {
 					f.Forked = Union(f.Forked, c.Broker)
 				}
 			}
@@ -188,14 +188,14 @@ func isHarmful(p *incident.Partition, f *incident.Facts, leader *incident.Copy) 
 	return slices.ContainsFunc(p.ReadableLive(), func(follower *incident.Copy) bool {
 		kept := follower.Log.LogEndOffset
 		if baseline != nil && baseline != follower && !f.Extend {
-			kept = truncatedTo(p, baseline, follower) // the export has everything after that
+			kept = TruncatedTo(p, baseline, follower) // the export has everything after that
 		}
-		return follower != leader && truncatedTo(p, leader, follower) < kept
+		return follower != leader && TruncatedTo(p, leader, follower) < kept
 	})
 }
 
-// truncatedTo returns where a follower's log ends once it has truncated to match a leader.
-func truncatedTo(p *incident.Partition, leader, follower *incident.Copy) int64 {
+// TruncatedTo returns where a follower's log ends once it has truncated to match a leader.
+func TruncatedTo(p *incident.Partition, leader, follower *incident.Copy) int64 {
 	release, _ := p.Cluster.ReleaseFor(broker.Version{}, false)
 	lead, follow := leader.BrokerState(release), follower.BrokerState(release)
 	next := max(lead.Epochs.Latest(), follow.Epochs.Latest()) + 1
