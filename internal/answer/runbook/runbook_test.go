@@ -1,0 +1,81 @@
+package runbook_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"kafsck/finding"
+	"kafsck/incident"
+	"kafsck/internal/answer/runbook"
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/steps"
+	"kafsck/internal/testing/scenario"
+)
+
+// stepsOf returns the kinds of the steps whose order decides whether records survive. Those that hold back or start
+// brokers also name them.
+func stepsOf(t *testing.T, inc *incident.Incident) (list []string) {
+	c := verdict.Begin(inc, nil, finding.Warning)
+	c.Add(scenario.Partition(t, inc))
+	again := func(verb string, extra ...string) string { return "kafsck " + verb + " " + strings.Join(extra, " ") }
+	for _, s := range runbook.Steps(runbook.StateOf(inc, c, runbook.Commands{Again: again})) {
+		switch s.Kind {
+		case steps.KeepStopped, steps.Start:
+			if !s.IfDown {
+				list = append(list, fmt.Sprint(s.Kind, " ", s.Brokers))
+			}
+		case steps.AddInput, steps.Save, steps.Plan, steps.Repair, steps.Format, steps.Elect, steps.Restore:
+			list = append(list, string(s.Kind))
+		}
+	}
+	return slices.Compact(list)
+}
+
+func TestWhichStepsFollow(t *testing.T) {
+	const unclean = `
+		create 1,2
+		change isr=1
+		stop 1 ; leader 2 isr=2
+	`
+	const leaderless = `
+		create 1,2
+		stop 2 ; change isr=1
+		stop 1 ; leader none
+	`
+	scenario.Rules[[]string]{
+		{"A healthy cluster needs no step", "create 1,2 ; replica 1 e0:0..10 ; replica 2 e0:0..10",
+			nil},
+		{"Lost records are saved before their last holder starts, and restored afterwards", unclean + `
+			replica 1 e0:0..10 ; hw 10 ; clean
+			replica 2 e0:0..5 e1:5..7`,
+			[]string{"keep-stopped [1]", "save", "start [1]", "restore"}},
+		{"Nothing starts while the disk that may hold lost records is missing", unclean + "replica 2 e0:0..5 e1:5..7",
+			[]string{"keep-stopped [1]", "add-input"}},
+		{"Nothing starts while the leader's disk is missing", unclean + "replica 1 e0:0..10 ; hw 10 ; clean",
+			[]string{"keep-stopped [1]", "add-input"}},
+		{"After a crash the replicas are extended before any broker starts", `
+			create 1,2
+			fence 2 ; change isr=1 ; fence 1 ; leader none
+			replica 1 e0:0..6
+			replica 2 e0:0..10 ; hw 10`,
+			[]string{"keep-stopped [1 2]", "plan", "repair", "start [1 2]"}},
+		{"A damaged follower is repaired before it starts", `
+			create 1,2
+			stop 2 ; change isr=1
+			replica 1 e0:0..10
+			replica 2 e0:0..10 ; damage batch=4 field=crc ; clean`,
+			[]string{"keep-stopped [2]", "plan", "repair", "start [2]"}},
+		{"The replica that loses nothing starts first", leaderless + `
+			replica 1 e0:0..10 ; hw 10 ; clean
+			replica 2 e0:0..6 ; clean`,
+			[]string{"start [1]", "start [2]"}},
+		{"No start is listed if Kafka would elect a replica that lacks records", leaderless + `
+			replica 1 e0:0..6 ; clean
+			replica 2 e0:0..10 ; hw 10 ; clean`,
+			[]string{"keep-stopped [1 2]", "elect"}},
+		{"A broker with a new disk starts last", leaderless + "replica 1 e0:0..10 ; clean ; --dead 2",
+			[]string{"start [1]", "format", "start [2]"}},
+	}.CheckIncident(t, incident.Options{}, stepsOf)
+}
