@@ -43,6 +43,10 @@ func (m prepared) Run() int {
 //	fixture NAME ...  puts the recording testdata/fixtures/NAME.tar.zst, or a part NAME/SUB of it, at that path, read-only
 //	exits N PROG ...  runs a program that must end with exit code N
 //	inputs DIR ...    takes directories of the script itself as inputs
+//	json TYPE F=V ... asserts fields of the JSON lines that the last program printed; see assertJSON
+//
+// Assert facts with json. Each verb has one golden text, which shows its layout. Match other text only where the
+// text itself is under test: usage errors, help, hints, escaping, and what has no JSON field.
 //
 // The condition [exhaustive] is fixture.Exhaustive. After every script all inputs must be as they were:
 // names, modes, sizes, times and contents.
@@ -77,6 +81,7 @@ func TestScripts(t *testing.T) {
 					take(ts, dir)
 				}
 			},
+			"json": assertJSON,
 			"inputs": func(ts *testscript.TestScript, neg bool, args []string) {
 				for _, name := range args {
 					take(ts, ts.MkAbs(name))
