@@ -123,6 +123,11 @@ func TestExtendAfterPowerCut(t *testing.T) {
 		t.Errorf("the last line is %q", last)
 	}
 	sameLogs(t, power, result)
+	for _, repaired := range []string{power, result} {
+		if code, _, _ := kafsck("--json", repaired); code != 2 {
+			t.Errorf("exit code %d for %s, want 2: equal logs do not show that the crash lost nothing", code, repaired)
+		}
+	}
 	runWith(t, succeeds, "repair", "undo", glob(t, power, "broker-1", "d0.kafsck-*")[0])
 	if after := snapshotOf(t, power); !maps.Equal(filesIn(after), filesIn(before)) {
 		t.Errorf("undo leaves changes: %v", rofs.Changes(before, after))

@@ -98,6 +98,7 @@ func openCase(a *console.App, cmd *cobra.Command, c *logdir.Case, args []string,
 // expects. After an error the session is closed.
 func (s *session) open(cmd *cobra.Command, args []string, in *input.Options, opt incident.Options, logBytes int64) error {
 	opt.Quick, opt.QuickProbeBytes = opt.Quick || isQuick(cmd), quickProbeBytes()
+	opt.Stopped = opt.Stopped || input.RepairedAfterCrash(s.c)
 	s.progress = s.app.NewProgress(logBytes)
 	opt.Progress, opt.ExtraProgress = s.progress.Add, s.progress.Adjust
 	allowForReplicas(s.c)

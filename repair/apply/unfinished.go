@@ -53,3 +53,13 @@ func unfinishedIn(logDir string) *Unfinished {
 	}
 	return nil
 }
+
+// Reports returns the paths of the repair.json files that finished repairs in place have left for a log directory.
+func Reports(logDir string) (paths []string) {
+	for _, b := range backupsAround(filepath.Clean(logDir)) {
+		if s, _ := b.state(); s == stateDone {
+			paths = append(paths, b.file(reportName))
+		}
+	}
+	return paths
+}

@@ -11,6 +11,7 @@ import (
 	"kafsck/incident"
 	"kafsck/logdir"
 	"kafsck/repair"
+	"kafsck/repair/apply"
 )
 
 // maxDocument bounds a gaps.json or repair.json that is read, in bytes.
@@ -88,6 +89,58 @@ func readDocument(name string, into any) bool {
 // as in OUT/broker-1/disk2.
 const maxRootDepth = 3
 
+// RepairedAfterCrash reports whether the inputs were repaired after a crash, and no node has started since. If the
+// controllers crashed too, only the uneven logs showed that crash. The repair has made them equal, so without its
+// report they would look like a snapshot of a healthy cluster.
+func RepairedAfterCrash(c *logdir.Case) bool {
+	var state []*logdir.File // every start writes to the cluster's state
+	for _, z := range c.ZooKeeper {
+		state = append(state, z.Files...)
+	}
+	reports := map[string]bool{}
+	for _, b := range c.Brokers {
+		for _, d := range b.Dirs {
+			if d.Metadata != nil {
+				state = slices.AppendSeq(state, d.Metadata.AllFiles())
+			}
+			if d.HostPath == "" || d.Archived() {
+				continue
+			}
+			for _, name := range slices.Concat(apply.Reports(d.HostPath), reportsAbove(d.HostPath)) {
+				reports[name] = true
+			}
+		}
+	}
+	for name := range reports {
+		info, err := os.Lstat(name)
+		if err != nil || slices.ContainsFunc(state, func(f *logdir.File) bool { return f.ModTime.After(info.ModTime()) }) {
+			continue
+		}
+		if d := readDone(name); d.Plan != nil && d.Plan.AfterCrash != nil {
+			return true
+		}
+	}
+	return false
+}
+
+// reportsAbove returns the paths at which a repair with --out may have left its report for a log directory.
+func reportsAbove(logDir string) (paths []string) {
+	for range maxRootDepth {
+		logDir = filepath.Dir(logDir)
+		paths = append(paths, filepath.Join(logDir, "repair.json"))
+	}
+	return paths
+}
+
+// readDone reads a repair.json. The result has no Plan if the file is missing or invalid.
+func readDone(name string) *repair.Done {
+	d := &repair.Done{}
+	if !readDocument(name, d) || d.Version != repair.DoneVersion {
+		d.Plan = nil
+	}
+	return d
+}
+
 // RepairNotes reports logs that a repair truncated below their high watermark. The repair lowered the
 // checkpoint too, so only the repair.json above them still shows the loss.
 func RepairNotes(c *logdir.Case, in *Options) (notes []logdir.Note) {
@@ -96,18 +149,11 @@ func RepairNotes(c *logdir.Case, in *Options) (notes []logdir.Note) {
 		if p.HostPath == "" || !in.Selects(p.Topic, p.Partition) {
 			continue
 		}
-		out := filepath.Dir(p.HostPath)
-		for range maxRootDepth {
-			out = filepath.Dir(out)
-			d := read[out]
-			if d == nil {
-				d = &repair.Done{}
-				if !readDocument(filepath.Join(out, "repair.json"), d) || d.Version != repair.DoneVersion {
-					d.Plan = nil
-				}
-				read[out] = d
+		for _, name := range reportsAbove(filepath.Dir(p.HostPath)) {
+			if read[name] == nil {
+				read[name] = readDone(name)
 			}
-			if gone := droppedCommitted(d, out, p); gone != nil {
+			if gone := droppedCommitted(read[name], filepath.Dir(name), p); gone != nil {
 				notes = append(notes, logdir.Note{Kind: logdir.NoteRepaired, Paths: []string{p.Dir}, Text: fmt.Sprintf(
 					"%s was repaired and now ends at offset %d, but repair.json shows that offsets up to %d were committed. To see this loss, run kafsck loss on the original copies",
 					p.Dir, gone.From, gone.To-1)})
