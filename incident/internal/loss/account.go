@@ -22,6 +22,8 @@ type account struct {
 	held []model.Loss
 	// retried are the offsets whose records the leader has at other offsets.
 	retried []replica.Span
+	// explained are the parts of traces that need no entry; see explainedOffsets.
+	explained []model.Loss
 	// traces are the ranges that no copy has. Those of one history do not overlap.
 	traces []model.Loss
 	end    int64 // no trace reaches beyond it
@@ -76,12 +78,14 @@ func (a *account) addAcknowledged(traces ...model.Loss) {
 	}
 }
 
-// covered returns the offsets of a trace's history that are accounted for by copies.
+// covered returns the offsets of a trace's history that are in copies, or are known not to be lost.
 func (a *account) covered(t *model.Loss) []replica.Span {
 	list := slices.Clone(a.retried)
-	for i := range a.held {
-		if l := &a.held[i]; a.sameHistory(l, t) {
-			list = append(list, replica.Span{From: *l.From, To: *l.To})
+	for _, losses := range [][]model.Loss{a.held, a.explained} {
+		for i := range losses {
+			if l := &losses[i]; a.sameHistory(l, t) {
+				list = append(list, replica.Span{From: *l.From, To: *l.To})
+			}
 		}
 	}
 	return spans.Merge(list)

@@ -69,6 +69,9 @@ func (j *Finder) ackedWithoutRecord(start int64) ([]model.Loss, error) {
 		return nil, err
 	}
 	missing, truncation := j.withoutLaterAcks(missing, j.withoutEarlierTopics(acks, firstHeld), lastHeld)
+	if missing, err = j.withoutResentAcks(leader, missing); err != nil {
+		return nil, err
+	}
 	for a := range reuses(acks) {
 		reused[a.Offset] = reused[a.Offset] || a.Order < truncation
 	}

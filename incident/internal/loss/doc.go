@@ -23,6 +23,8 @@
 //   - A truncation in a server log is not a loss if the leader has those offsets in the same leader epoch, or if
 //     sequence numbers show that idempotent producers sent the records again. If they may have sent some of them
 //     again, the records are not counted.
+//   - Neither is the part of it that every truncating broker had deleted before, nor as many records as the leader
+//     has from a first attempt that was never replicated. A copy from before the truncation overrules the server log.
 //   - Damaged batches on the lost side of a divergence are a trace, unless another copy has them intact. Their
 //     leader epoch must be confirmed by two of three sources: their header, the epoch checkpoint and the adjacent
 //     batches. They are not counted in message formats without epochs, nor in what a candidate for leader would

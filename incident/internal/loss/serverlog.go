@@ -14,14 +14,11 @@ import (
 	"kafsck/serverlog"
 )
 
-// truncationTraces finds truncations in the server logs whose records the leader does not have again.
-func (j *Finder) truncationTraces(leader *model.Copy) ([]model.Loss, error) {
-	lines := j.p.ServerLines
-	if len(lines) == 0 {
-		return nil, nil
-	}
-	var out []model.Loss
-	for _, t := range truncationsOf(lines) {
+// truncationTraces finds truncations in the server logs whose records the leader does not have again. It
+// enters their explained offsets in the account.
+func (j *Finder) truncationTraces(a *account) (out []model.Loss, err error) {
+	leader, all := a.leader, truncationsOf(j.p.ServerLines)
+	for _, t := range all {
 		if afterTheCopies(j.p, leader, &t) {
 			j.ignored.add(&t)
 			continue
@@ -31,6 +28,16 @@ func (j *Finder) truncationTraces(leader *model.Copy) ([]model.Loss, error) {
 		lost, err := lostOf(leader, &t, epochs, j.p.Compacted())
 		if err != nil {
 			return nil, err
+		}
+		if len(lost) == 0 {
+			continue
+		}
+		explained, err := explainedOffsets(j.p, leader, &t, epochs, all)
+		if err != nil {
+			return nil, err
+		}
+		for _, s := range explained {
+			a.explained = append(a.explained, truncationTrace(j.p, leader, &t, s, epochs))
 		}
 		for _, s := range lost {
 			for _, piece := range t.pieces(s) {

@@ -26,7 +26,7 @@ func (j *Finder) addTraces(a *account) error {
 	if err != nil {
 		return err
 	}
-	cut, err := j.truncationTraces(leader)
+	cut, err := j.truncationTraces(a)
 	if err != nil {
 		return err
 	}

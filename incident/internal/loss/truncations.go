@@ -16,6 +16,8 @@ type truncation struct {
 	broker int32
 	// [to, end) are the truncated offsets; end is -1 if it was not logged.
 	to, end int64
+	// logStart is the broker's log start offset before the truncation, or 0 if no line gives it.
+	logStart int64
 	// watermark is the broker's high watermark before the cut, -1 unknown: below it the
 	// records had been committed.
 	watermark int64
@@ -39,6 +41,7 @@ type follower struct {
 	below     *model.LogLine
 	reset     *model.LogLine
 	end       int64
+	logStart  int64
 	watermark int64
 	// truncatedTo is the high watermark that it truncated to on becoming a follower
 	// (0.8 to 0.10, later for logs without epochs), -1 none.
@@ -65,12 +68,12 @@ func newFollower() *follower {
 
 // forget forgets what a new term or process makes void.
 func (f *follower) forget() {
-	led, newest := f.led, f.newest
+	led, newest, logStart := f.led, f.newest, f.logStart
 	if f.leader != -1 { // in a term without a leader nothing is written
 		newest = max(newest, f.epoch)
 	}
 	*f = *newFollower()
-	f.led, f.newest = led, newest
+	f.led, f.newest, f.logStart = led, newest, logStart
 }
 
 // truncationsOf finds what brokers cut off because their leader's log had gone
@@ -116,7 +119,7 @@ func (f *follower) endsAnnouncement(l *model.LogLine) bool {
 
 // announced makes a truncation of "Truncating … to offset N below high watermark H".
 func (f *follower) announced() truncation {
-	t := truncation{broker: f.below.Broker, to: f.below.Offset, end: f.end, watermark: f.below.HighWatermark, epoch: f.epoch, leader: f.leader, oldest: -1, newest: f.newest, split: true}
+	t := truncation{broker: f.below.Broker, to: f.below.Offset, end: f.end, logStart: f.logStart, watermark: f.below.HighWatermark, epoch: f.epoch, leader: f.leader, oldest: -1, newest: f.newest, split: true}
 	for _, x := range []*model.LogLine{f.start, f.answer, f.below} {
 		if x != nil {
 			t.lines = append(t.lines, *x)
@@ -131,6 +134,13 @@ func (f *follower) take(l *model.LogLine) (t truncation, ok bool) {
 	switch l.Kind {
 	case serverlog.LogLoaded:
 		f.forget()
+		if l.From >= 0 {
+			f.logStart = l.From
+		}
+	case serverlog.LogStartMoved:
+		f.logStart = l.Offset
+	case serverlog.DirRenamed: // the next replica of this name starts anew
+		f.logStart = 0
 	case serverlog.LeaderStarts:
 		f.forget()
 		f.epoch, f.leader = l.Epoch, l.Leader
@@ -156,13 +166,14 @@ func (f *follower) take(l *model.LogLine) (t truncation, ok bool) {
 		f.setLeader(l.Leader)
 		f.reset = l
 	case serverlog.TruncatedFully:
-		f.end = l.Offset
+		f.end, f.logStart = l.Offset, l.Offset
 	case serverlog.Truncated:
 		t, ok = f.cut(l)
 		for len(f.led) > 0 && f.led[len(f.led)-1].start >= l.Offset {
 			f.led = f.led[:len(f.led)-1]
 		}
 		f.answer, f.below, f.reset, f.end = nil, nil, nil, l.Offset
+		f.logStart = min(f.logStart, l.Offset)
 	}
 	return t, ok
 }
@@ -175,7 +186,7 @@ func (f *follower) setLeader(leader int32) {
 
 // cut makes a truncation of "Truncating to offset N" and the lines before it.
 func (f *follower) cut(l *model.LogLine) (truncation, bool) {
-	t := truncation{broker: l.Broker, to: l.Offset, end: f.end, watermark: -1, epoch: f.epoch, leader: f.leader, oldest: -1, newest: f.newest}
+	t := truncation{broker: l.Broker, to: l.Offset, end: f.end, logStart: f.logStart, watermark: -1, epoch: f.epoch, leader: f.leader, oldest: -1, newest: f.newest}
 	say := func(lines ...*model.LogLine) {
 		for _, x := range lines {
 			if x != nil {

@@ -1,0 +1,130 @@
+package loss
+
+import (
+	"slices"
+
+	"kafsck/batch"
+	"kafsck/commitment"
+	"kafsck/diff"
+	"kafsck/incident/internal/model"
+	"kafsck/internal/base/spans"
+	"kafsck/replica"
+)
+
+// explainedOffsets returns the offsets of a truncation that are no loss, or that need no trace. A server log says which
+// offsets a broker removed, but not what was in them. epochs are those that the removed records can be of, and all are
+// the partition's truncations.
+func explainedOffsets(p *model.Partition, leader *model.Copy, t *truncation, epochs []int32, all []truncation) ([]replica.Span, error) {
+	// Retention or a client had deleted the records below the broker's log start offset. They are lost only if
+	// another broker still had them.
+	out := []replica.Span{{From: t.to, To: t.firstKept(p)}}
+	for i := range all {
+		if other := &all[i]; other.epoch == t.epoch && other.firstKept(p) < other.end {
+			out = spans.Remove(out, other.firstKept(p), other.end)
+		}
+	}
+	if c := t.copyBefore(p); c != nil { // its intact records have been compared with the leader's
+		for b, err := range diff.Outline(c.Content(), t.to, t.end) {
+			if err != nil {
+				return nil, err
+			}
+			if b.Whole() {
+				out = append(out, replica.Span{From: max(b.Base, t.to), To: b.Next()})
+			}
+		}
+	}
+	if len(epochs) > 0 {
+		// The leader may have records of an even earlier epoch after the fork, because it once went down before they
+		// were replicated. Their producers then sent them to the next leader, so they are among the removed records.
+		end, _ := model.StartAtOrAfter(leader, slices.Min(epochs))
+		batches, short, err := inFlight(leader, t.to, end)
+		if err != nil {
+			return nil, err
+		}
+		resent := replica.Span{From: t.to, To: t.to}
+		for _, b := range batches {
+			resent.To += b.To - b.From
+		}
+		if short { // a longer tail was acknowledged, so nobody had to send it again
+			out = append(out, resent)
+		}
+	}
+	return spans.Merge(slices.DeleteFunc(out, func(s replica.Span) bool { return s.From >= s.To })), nil
+}
+
+// copyBefore returns the broker's replica if it was copied before the truncation, or nil.
+func (t *truncation) copyBefore(p *model.Partition) *model.Copy {
+	for _, c := range p.ReadableLive() {
+		if c.Broker.Known && c.Broker.ID == t.broker && c.Log.LogEndOffset == t.end && c.Log.LatestEpoch() < t.epoch {
+			return c
+		}
+	}
+	return nil
+}
+
+// firstKept returns the first offset of the truncation that the broker had not deleted before.
+func (t *truncation) firstKept(p *model.Partition) int64 {
+	if c := t.copyBefore(p); c != nil {
+		return max(t.to, c.Log.LogStartOffset)
+	}
+	return max(t.to, t.logStart)
+}
+
+// inFlight returns the batches of a range that may have been unacknowledged at its end: the last few of each idempotent
+// producer. all is false if one of these producers has more batches in the range.
+func inFlight(c *model.Copy, from, to int64) (batches []replica.Span, all bool, err error) {
+	if from >= to {
+		return nil, true, nil
+	}
+	all = true
+	last := map[int64][]replica.Span{}
+	for b, err := range c.Content().Blocks(from, to) {
+		if err != nil {
+			return nil, false, err
+		}
+		if !b.Whole() || b.Legacy || b.ProducerID < 0 || b.Control() {
+			continue
+		}
+		own := append(last[b.ProducerID], replica.Span{From: b.Base, To: b.Next()})
+		if len(own) > batch.MaxInFlight {
+			own, all = own[1:], false
+		}
+		last[b.ProducerID] = own
+	}
+	for _, own := range last {
+		batches = append(batches, own...)
+	}
+	return batches, all, nil
+}
+
+// withoutResentAcks leaves out the acknowledgements of records that the leader has from an earlier attempt. That attempt
+// is at the end of one of its epochs, and was never acknowledged itself.
+func (j *Finder) withoutResentAcks(leader *model.Copy, missing []commitment.Ack) ([]commitment.Ack, error) {
+	if leader == nil || len(missing) == 0 {
+		return missing, nil
+	}
+	attempts := map[string]int{} // by value
+	for _, r := range leader.Log.Lineage {
+		if !slices.ContainsFunc(missing, func(a commitment.Ack) bool { return r.To-nearFork < a.Offset && a.Offset < r.To+nearFork }) {
+			continue
+		}
+		batches, _, err := inFlight(leader, max(r.From, r.To-nearFork), r.To)
+		if err != nil {
+			return nil, err
+		}
+		for record, err := range diff.Records(leader.Content(), spans.Merge(batches)) {
+			if err != nil {
+				return nil, err
+			}
+			value := string(record.Value)
+			if !slices.ContainsFunc(j.inc.Options.Acks.Of(j.p.Name, record.Offset, record.Offset+1), func(a commitment.Ack) bool { return j.comparable(a.Value) == value }) {
+				attempts[value]++
+			}
+		}
+	}
+	return slices.DeleteFunc(missing, func(a commitment.Ack) bool {
+		value := j.comparable(a.Value)
+		attempts[value]--
+		return attempts[value] >= 0
+	}), nil
+}
