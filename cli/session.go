@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"syscall"
 
 	"github.com/spf13/cobra"
 
@@ -208,15 +207,7 @@ func (s *session) checkDead(ids []int32) error {
 func (s *session) findNodeFaults() {
 	list := s.findings
 	if !s.opt.Files {
-		withFiles := s.inc.With(func(o *incident.Options) { o.Files = true })
-		known := len(withFiles.Errors)
-		list = withFiles.Findings()
-		for _, e := range withFiles.Errors[known:] {
-			// A setting that cannot be used matters only to the verbs that judge files, but a failed read matters to all.
-			if _, failed := errors.AsType[syscall.Errno](e.Err); failed {
-				s.inc.Errors = append(slices.Clip(s.inc.Errors), e)
-			}
-		}
+		list = s.inc.Findings()
 	}
 	s.addNodeFaults(list)
 }

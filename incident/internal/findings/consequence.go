@@ -87,7 +87,9 @@ func gradeByStart(inc *model.Inputs, cl *model.Cluster, list []finding.Finding) 
 	starter := quorum.NewStarter(inc, cl)
 	for _, b := range cl.Brokers {
 		ref := cl.BrokerRefs[b]
-		inc.Errors = append(inc.Errors, quorum.UnusedSettings(cl, b)...)
+		if inc.Options.Files { // the other verbs need these findings only for their steps
+			inc.Errors = append(inc.Errors, quorum.UnusedSettings(cl, b)...)
+		}
 		has := func(test func(finding.Finding) bool) bool {
 			return slices.ContainsFunc(list, func(f finding.Finding) bool { return f.At.Broker == ref.Name && test(f) })
 		}

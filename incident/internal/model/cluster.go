@@ -51,6 +51,8 @@ type Cluster struct {
 	Metadata       *kraft.Log
 	MetadataFrom   string // names the copies that Metadata was read from, for people
 	MetadataCopies []MetadataDir
+	// Bootstraps has the bootstrap.checkpoint of each log directory that has one.
+	Bootstraps map[*logdir.LogDir]Bootstrap
 	// Joined merges all copies, including their .deleted files. Only its first call reads them.
 	Joined func() JoinedMetadata
 	// JoinReported is set if the failed reads of Joined are already in Incident.Errors.
@@ -63,6 +65,12 @@ type Cluster struct {
 	BrokerRefs map[*logdir.Broker]BrokerRef
 	// Runs lists the processes of each broker, oldest first.
 	Runs map[int32][]Run
+}
+
+// Bootstrap is what a bootstrap.checkpoint holds. It is zero if the file could not be read.
+type Bootstrap struct {
+	Damage []kraft.Damage
+	Level  int16 // the metadata.version with which the directory was formatted, or 0
 }
 
 // MetadataDir is one copy of the metadata log that could be read.

@@ -41,7 +41,7 @@ func MetadataFindings(inc *model.Inputs, cl *model.Cluster) []finding.Finding {
 	}
 	for _, b := range cl.Brokers {
 		for _, d := range b.Dirs {
-			out = append(out, checkBootstrap(d, cl.BrokerRefs[b].Name, &inc.Errors)...)
+			out = append(out, check.BootstrapCheckpoint(d, cl.BrokerRefs[b].Name, cl.Bootstraps[d].Damage)...)
 		}
 	}
 	newest := cl.Metadata
@@ -73,26 +73,6 @@ func compareSnapshots(c *model.MetadataDir) ([]kraft.SnapshotDifference, error) 
 		return nil, err
 	}
 	return kraft.CompareSnapshots(in)
-}
-
-// checkBootstrap reads bootstrap.checkpoint. A failed read is added to unread.
-func checkBootstrap(d *logdir.LogDir, name string, unread *[]logdir.PathError) []finding.Finding {
-	f := d.Bootstrap
-	if f == nil || f.Err != nil {
-		return nil
-	}
-	r, err := f.Open()
-	if err != nil {
-		*unread = append(*unread, logdir.PathError{Path: f.Path, Err: err})
-		return nil
-	}
-	defer r.Close() // nothing was written: a failed close loses nothing
-	bad, err := kraft.VerifySnapshot(kraft.File{Name: f.Name, R: r, Size: f.Size})
-	if err != nil {
-		*unread = append(*unread, logdir.PathError{Path: f.Path, Err: err})
-		return nil
-	}
-	return check.BootstrapCheckpoint(d, name, bad)
 }
 
 // metadataForks finds where copies of the metadata log part.

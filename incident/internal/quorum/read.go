@@ -17,6 +17,7 @@ import (
 // ReadMetadata reads the copies of the metadata log, and makes the newest one Cluster.Metadata.
 func ReadMetadata(inc *model.Inputs, cl *model.Cluster) {
 	copies := listCopies(cl)
+	readBootstraps(inc, cl)
 	work := model.NewWork(inc.Options)
 	defer work.Expect(0)
 	bytes := int64(0)

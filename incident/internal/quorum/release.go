@@ -6,7 +6,6 @@ import (
 
 	"kafsck/broker"
 	"kafsck/incident/internal/model"
-	"kafsck/kraft"
 	"kafsck/logdir"
 )
 
@@ -74,27 +73,8 @@ func neededLevel(cl *model.Cluster, b *logdir.Broker) (level int16, file string)
 	}
 	for _, d := range b.Dirs {
 		if level == 0 && d.Bootstrap != nil {
-			level, file = bootstrapLevel(d.Bootstrap), d.Bootstrap.Path
+			level, file = cl.Bootstraps[d].Level, d.Bootstrap.Path
 		}
 	}
 	return level, file
-}
-
-// bootstrapLevel returns the metadata.version with which a directory was formatted, or 0. checkBootstrap
-// reports a file that cannot be read.
-func bootstrapLevel(f *logdir.File) int16 {
-	if f.Err != nil {
-		return 0
-	}
-	r, err := f.Open()
-	if err != nil {
-		return 0
-	}
-	defer r.Close()
-	log, err := kraft.Read(kraft.Input{Snapshots: []kraft.File{{Name: fmt.Sprintf("%020d-%010d.checkpoint", 1, 0), R: r, Size: f.Size}}})
-	if err != nil {
-		return 0
-	}
-	level, _ := log.MetadataVersion()
-	return level
 }

@@ -43,8 +43,7 @@ func NewStarter(inc *model.Inputs, cl *model.Cluster) *Starter {
 func (st *Starter) Start(ctx context.Context, ref model.BrokerRef, node *logdir.Broker, opt broker.StartOptions) (*model.BrokerStart, error) {
 	cl, lost := st.cl, st.lost
 	s := &model.BrokerStart{Broker: ref, Cluster: cl, MetadataAbsent: metadataAbsent(cl, node)}
-	var unread []logdir.PathError
-	worst := st.worstObstacle(node, opt.Version, &unread)
+	worst := st.worstObstacle(node, opt.Version)
 	if worst.certain {
 		opt.RefusedFile, opt.Refusal, opt.RefusedLate = worst.file, worst.why, worst.late
 	}
@@ -80,7 +79,7 @@ func (st *Starter) Start(ctx context.Context, ref model.BrokerRef, node *logdir.
 	if s.Started, err = broker.Start(ctx, node, opt); err != nil {
 		return nil, err
 	}
-	s.Errors = slices.Concat(s.Errors, unread, UnusedSettings(cl, node))
+	s.Errors = append(s.Errors, UnusedSettings(cl, node)...)
 	s.Settings = checkedSettings(cl, node)
 	st.addCautions(s)
 	if !s.Stops() {
@@ -97,24 +96,17 @@ func (st *Starter) Start(ctx context.Context, ref model.BrokerRef, node *logdir.
 
 // Suspects reports whether the metadata or the configuration speak against the start of a node.
 func (st *Starter) Suspects(node *logdir.Broker, v broker.Version) bool {
-	var unread []logdir.PathError
-	worst := st.worstObstacle(node, v, &unread)
-	for _, e := range unread {
-		if !slices.ContainsFunc(st.inc.Errors, func(known logdir.PathError) bool { return known.Path == e.Path }) {
-			st.inc.Errors = append(st.inc.Errors, e)
-		}
-	}
-	return worst.why != ""
+	return st.worstObstacle(node, v).why != ""
 }
 
 // worstObstacle returns the first certain obstacle, or else the first of any kind.
-func (st *Starter) worstObstacle(node *logdir.Broker, v broker.Version, unread *[]logdir.PathError) (worst obstacle) {
+func (st *Starter) worstObstacle(node *logdir.Broker, v broker.Version) (worst obstacle) {
 	all := settingsObstacles(st.cl, node, v)
 	if !st.AnyRelease {
 		all = append(all, releaseObstacle(st.cl, node, v), st.refusedSettings(node, v))
 	}
 	for _, d := range node.Dirs {
-		if len(checkBootstrap(d, "", unread)) > 0 && d.Metadata != nil {
+		if len(st.cl.Bootstraps[d].Damage) > 0 && d.Metadata != nil {
 			all = append(all, obstacle{file: d.Bootstrap.Path, why: "it is damaged, and Kafka reads it at every start, even if the metadata log is intact", certain: surelyUnusable(d.Bootstrap, false)})
 		}
 	}
