@@ -5,7 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -111,6 +113,21 @@ func (f *settingsFlag) Set(s string) error {
 	return nil
 }
 
+// check refuses a setting that the cluster would not take. A release that the user has not named is a guess, so the
+// oldest possible one must then refuse it too.
+func (f settingsFlag) check(cl *incident.Cluster, v broker.Version, named bool) error {
+	for _, name := range slices.Sorted(maps.Keys(f)) {
+		want, oldest := clusterstate.Refusal(v, name, f[name]), cl.OldestRelease()
+		switch {
+		case named && !clusterstate.Knows(v, name):
+			return exit.Usagef("--set: Kafka %s has no topic setting %s", v, name)
+		case want != "" && (named || !clusterstate.Knows(oldest, name) || clusterstate.Refusal(oldest, name, f[name]) != ""):
+			return exit.Usagef("--set: Kafka %s requires %s to be %s, not %q", v, name, want, f[name])
+		}
+	}
+	return nil
+}
+
 func newUsageCommand(a *console.App) *cobra.Command {
 	o := &usageOptions{kafka: versionFlag(broker.Latest), level: levelFlag(report.LevelFiles)}
 	cmd := &cobra.Command{
@@ -172,6 +189,11 @@ func runUsage(ctx context.Context, a *console.App, cmd *cobra.Command, args []st
 		return err
 	}
 	defer s.close()
+	for _, cl := range s.inc.Clusters {
+		if err := o.set.check(cl, opt.Release(cl), cmd.Flags().Changed("kafka")); err != nil {
+			return err
+		}
+	}
 	opt.Again, opt.Progress = s.paths.Again, s.progress.Add
 	r, err := usage.Survey(ctx, s.inc, opt)
 	if s.progress.Finish(); err != nil {

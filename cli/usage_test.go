@@ -96,6 +96,7 @@ func TestUsageTriesSettings(t *testing.T) {
 		{"--at 2023-11-15", "0", "within-retention", "--add-config retention.bytes=32768"},
 		{"--at -2240d", "0", "within-retention", ""},
 		{"--set retention.ms=-1", "0", "no-limit", ""},
+		{"--set retention.ms=-1,segment.bytes=4096", "0", "no-limit", ""}, // the release may be older than 4.1
 		{"--at 2023-11-15 --set retention.bytes=46020", "1", "within-retention", "--bootstrap-server HOST:9092 --alter --entity-type topics --entity-name orders --add-config retention.bytes=46020"},
 		{"--at 2023-11-15 --kafka 2.1 --set cleanup.policy=compact,delete,retention.ms=1", "3", "nothing-stays", "--zookeeper HOST:2181 --alter --entity-type topics --entity-name orders --add-config 'cleanup.policy=[compact,delete],retention.ms=1'"},
 	} {
@@ -110,7 +111,8 @@ func TestUsageTriesSettings(t *testing.T) {
 			t.Errorf("explain does not know %s", tc.reason)
 		}
 	}
-	for _, args := range []string{"--set retention.ms", "--set retention.ms=1d", "--set log.retention.hours=1", "--set retention.ms=1,retention.ms=2", "--at soon", "--move-to /no/such/place", "--move-to " + dir} {
+	for _, args := range []string{"--set retention.ms", "--set retention.ms=1d", "--set retention.ms=-2", "--kafka 4.1 --set segment.bytes=4096", "--kafka 2.8 --set local.retention.ms=1",
+		"--set log.retention.hours=1", "--set retention.ms=1,retention.ms=2", "--at soon", "--move-to /no/such/place", "--move-to " + dir} {
 		if code, stdout, _ := kafsck(append(append([]string{"usage"}, strings.Fields(args)...), dir)...); code != 64 || stdout != "" {
 			t.Errorf("%s: exit code %d, output %q", args, code, stdout)
 		}

@@ -34,3 +34,30 @@ func TestTopicSettingsOfEachRelease(t *testing.T) {
 		}
 	}
 }
+
+// TestBrokerKeysOfEachRelease does the same for the keys of server.properties.
+func TestBrokerKeysOfEachRelease(t *testing.T) {
+	record, err := os.ReadFile("../internal/admin/clusterstate/testdata/broker-keys.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	values, _, _ := strings.Cut(string(record), "\n")
+	for release, libs := range map[string]string{"3.9.1": "lab-3.9.1", "4.4.0": "lab"} {
+		_, rest, found := strings.Cut(string(record), "release "+release+"\n")
+		paragraph, _, _ := strings.Cut(rest, "\n\n")
+		var keys []string
+		for line := range strings.Lines(paragraph) {
+			keys = append(keys, strings.Fields(line)[0])
+		}
+		args := append([]string{"-cp", "target/" + libs + "/*", "testdata/settings/ProbeBroker.java", strings.Join(keys, ",")}, strings.Split(values, "|")...)
+		out, err := exec.Command("java", args...).Output()
+		if err != nil || !found {
+			t.Fatalf("%s: in the record %v, %v", release, found, err)
+		}
+		for line := range strings.SplitSeq(paragraph, "\n") {
+			if !strings.Contains(string(out), "broker "+line+"\n") {
+				t.Errorf("Kafka %s does not confirm %s", release, line)
+			}
+		}
+	}
+}

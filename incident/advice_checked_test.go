@@ -44,6 +44,24 @@ func TestStoredSettingsAreValidatedAsTheReleaseDoes(t *testing.T) {
 	}
 }
 
+func TestServerPropertiesAreValidatedAsTheReleaseDoes(t *testing.T) {
+	for _, c := range []struct {
+		segmentBytes string
+		release      broker.Version
+		fails        bool
+	}{
+		{"100000", broker.Version{Major: 3, Minor: 9}, false}, {"100000", broker.Version{Major: 4}, true}, {"1048576", broker.Version{Major: 4}, false},
+		{"100000", broker.Version{}, false}, // the cluster may still run 3.9
+		{"${env:BYTES}", broker.Version{Major: 4}, false},
+	} {
+		tree := nodeFiles(below(fixture.Tree(t, "kraft39-unclean-election"), "stage-c"))
+		found, effects, _ := nodeStarts(t, tree, incident.Options{Release: c.release, ServerProperties: map[string]string{"node.id": "1", "log.segment.bytes": c.segmentBytes}})
+		if fails := effects[1]&verdict.StartFails != 0; fails != c.fails || slices.Contains(found, "start-unsafe damage") != c.fails || effects[2]&verdict.StartFails != 0 {
+			t.Errorf("%+v: findings %q, effects %v", c, found, effects)
+		}
+	}
+}
+
 // nodeFiles keeps only meta.properties and the metadata log of each node.
 func nodeFiles(tree fstest.MapFS) fstest.MapFS {
 	maps.DeleteFunc(tree, func(name string, _ *fstest.MapFile) bool {

@@ -11,6 +11,7 @@ import (
 
 	"kafsck/cli/internal/console"
 	"kafsck/incident"
+	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/parse"
 	"kafsck/internal/formats/serverprops"
@@ -88,7 +89,7 @@ func readSettings(a *console.App, name string) (serverprops.Settings, error) {
 	if err != nil {
 		return nil, err
 	}
-	settings, err := serverprops.Parse(data)
+	settings, err := serverprops.Parse(data, clusterstate.NeverStarts)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", name, err)
 	}

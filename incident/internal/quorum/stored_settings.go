@@ -3,6 +3,7 @@ package quorum
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 
 	"kafsck/broker"
@@ -12,7 +13,22 @@ import (
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/kraft"
+	"kafsck/logdir"
 )
+
+// refusedProperties finds a value in a node's server.properties that a release refuses. As for topics, a guessed
+// release counts only together with the oldest possible one.
+func refusedProperties(cl *model.Cluster, b *logdir.Broker, v broker.Version, named bool) obstacle {
+	f, file := settingsOf(cl, b)
+	for _, key := range slices.Sorted(maps.Keys(f)) {
+		want := clusterstate.BrokerRefusal(v, f, key)
+		if want != "" && !f.IsVariable(key) && (named || clusterstate.BrokerRefusal(cl.OldestRelease(), f, key) != "") {
+			return obstacle{file: file, certain: true, why: fmt.Sprintf("it has %s=%s, but Kafka %s exits unless that is %s", key, f[key], v, want),
+				advice: "Correct " + key + " in the configuration, and leave the log directories as they are."}
+		}
+	}
+	return obstacle{}
+}
 
 // refusedSettings finds the settings of topics that a release refuses. A starting broker parses those of every
 // topic in the cluster, also if it has no replica of it (LogManager.fetchTopicConfigOverrides).

@@ -40,11 +40,13 @@ const (
 	boolean
 	policies // a list of "delete" and "compact", which may be empty
 	replicas // "*", or a list of PARTITION:BROKER
+	release  // a Kafka release, with or without a suffix such as -IV1
 )
 
 // syntax describes the values of each type.
 var syntax = map[valueType]string{integer: "a whole number", limit: "a whole number, or -1 for no limit",
-	ratio: "a number from 0 to 1", boolean: "true or false", policies: "delete, compact or both", replicas: "* or a list of PARTITION:BROKER"}
+	ratio: "a number from 0 to 1", boolean: "true or false", policies: "delete, compact or both", replicas: "* or a list of PARTITION:BROKER",
+	release: "a Kafka release"}
 
 // definition describes one setting.
 type definition struct {
@@ -71,7 +73,7 @@ func topicSetting(t valueType, defaultValue string, brokerKeys ...string) defini
 }
 
 func brokerSetting(t valueType, defaultValue string) definition {
-	return definition{valueType: t, defaultValue: defaultValue, brokerOnly: true}
+	return definition{valueType: t, defaultValue: defaultValue, brokerOnly: true}.atLeast(math.MinInt64)
 }
 
 // definitions follows Kafka's ServerTopicConfigSynonyms, LogConfig, ServerLogConfigs and CleanerConfig. It has every
@@ -83,14 +85,14 @@ var definitions = map[string]definition{
 	RetentionBytes:                    topicSetting(limit, "-1", "log.retention.bytes"),
 	FileDeleteDelayMs:                 topicSetting(integer, "60000", "log.segment.delete.delay.ms").atLeast(0),
 	"message.timestamp.type":          topicSetting(text, "CreateTime", "log.message.timestamp.type").oneOf("CreateTime", "LogAppendTime"),
-	"log.retention.check.interval.ms": brokerSetting(integer, "300000"),
-	"log.initial.task.delay.ms":       brokerSetting(integer, "30000"),
+	"log.retention.check.interval.ms": brokerSetting(integer, "300000").atLeast(1),
+	"log.initial.task.delay.ms":       brokerSetting(integer, "30000").atLeast(0),
 
 	// Rolling of segments.
 	SegmentMs:              topicSetting(integer, oneWeekMs, "log.roll.ms", "log.roll.hours").atLeast(1),
-	SegmentBytes:           topicSetting(integer, "1073741824", "log.segment.bytes").intAtLeast(14).raised(4, 1, 1<<20),
+	SegmentBytes:           topicSetting(integer, "1073741824", "log.segment.bytes").intAtLeast(14).raised(4, 1, 1<<20).raisedForBrokers(4, 0),
 	"segment.jitter.ms":    topicSetting(integer, "0", "log.roll.jitter.ms", "log.roll.jitter.hours").atLeast(0),
-	"segment.index.bytes":  topicSetting(integer, "10485760", "log.index.size.max.bytes").intAtLeast(0).raised(3, 3, 4),
+	"segment.index.bytes":  topicSetting(integer, "10485760", "log.index.size.max.bytes").intAtLeast(0).raised(3, 3, 4).raisedForBrokers(0, 8),
 	"index.interval.bytes": topicSetting(integer, "4096", "log.index.interval.bytes").intAtLeast(0),
 	"preallocate":          topicSetting(boolean, "false", "log.preallocate"),
 
@@ -100,8 +102,8 @@ var definitions = map[string]definition{
 	MaxCompactionLagMs:               topicSetting(integer, maxLong, "log.cleaner.max.compaction.lag.ms").atLeast(1),
 	MinCleanableRatio:                topicSetting(ratio, "0.5", "log.cleaner.min.cleanable.ratio"),
 	"log.cleaner.enable":             brokerSetting(boolean, "true"),
-	"log.cleaner.threads":            brokerSetting(integer, "1"),
-	"log.cleaner.backoff.ms":         brokerSetting(integer, "15000"),
+	"log.cleaner.threads":            brokerSetting(integer, "1").intAtLeast(0),
+	"log.cleaner.backoff.ms":         brokerSetting(integer, "15000").atLeast(0),
 	"log.cleaner.dedupe.buffer.size": brokerSetting(integer, "134217728"),
 
 	// Tiered storage.
@@ -119,9 +121,9 @@ var definitions = map[string]definition{
 	UncleanElection:              topicSetting(boolean, "false", UncleanElection),
 	"max.message.bytes":          topicSetting(integer, "1048588", "message.max.bytes").intAtLeast(0),
 	"compression.type":           topicSetting(text, "producer", "compression.type").oneOf("uncompressed", "zstd", "lz4", "snappy", "gzip", "producer"),
-	"flush.messages":             topicSetting(integer, maxLong, "log.flush.interval.messages").atLeast(0).raised(3, 3, 1),
+	"flush.messages":             topicSetting(integer, maxLong, "log.flush.interval.messages").atLeast(0).raised(3, 3, 1).raisedForBrokers(0, 8),
 	"flush.ms":                   topicSetting(integer, maxLong, "log.flush.interval.ms", "log.flush.scheduler.interval.ms").atLeast(0),
-	"transaction.max.timeout.ms": brokerSetting(integer, "900000"),
+	"transaction.max.timeout.ms": brokerSetting(integer, "900000").intAtLeast(1),
 
 	// These are only validated, so they need neither a default nor their broker keys.
 	"compression.gzip.level":                  topicSetting(integer, "").between(-1, 9).butNotZero().added(3, 8),
@@ -133,7 +135,7 @@ var definitions = map[string]definition{
 	"internal.segment.bytes":                  topicSetting(integer, "").intAtLeast(math.MinInt32).added(4, 1),
 	"max.decompressed.message.bytes":          topicSetting(integer, "").between(1, math.MaxInt32-8).added(4, 4),
 	"message.downconversion.enable":           topicSetting(boolean, "").removed(4, 0),
-	"message.format.version":                  topicSetting(text, "").removed(4, 0),
+	"message.format.version":                  topicSetting(release, "").removed(4, 0),
 	"message.timestamp.after.max.ms":          topicSetting(integer, "").atLeast(0).added(3, 6),
 	"message.timestamp.before.max.ms":         topicSetting(integer, "").atLeast(0).added(3, 6),
 	"message.timestamp.difference.max.ms":     topicSetting(integer, "").atLeast(0).removed(4, 0),
@@ -162,6 +164,10 @@ func definitionOf(name string) definition {
 
 var replicaList = regexp.MustCompile(`^(\*|(\d+:\d+)?(\s*,\s*(\d+:\d+)?)*)$`)
 
+// releaseName matches what ApiVersion and MetadataVersion accept. They ignore all after the first two numbers, or three
+// before 1.0.
+var releaseName = regexp.MustCompile(`^(0\.\d+\.\d+|[1-9]\.\d+)(-IV\d)?(\..*)?$`)
+
 // parse checks the value that was set under a key, and converts it to the unit of the setting.
 func (d definition) parse(key, raw string) (value string, ok bool) {
 	value = strings.TrimSpace(raw)
@@ -173,6 +179,7 @@ func (d definition) parse(key, raw string) (value string, ok bool) {
 		}
 		return strconv.FormatInt(toMilliseconds(key, n), 10), err == nil
 	case ratio:
+		value = strings.TrimRight(value, "dDfF") // Java allows the suffix of a literal
 		f, err := strconv.ParseFloat(value, 64)
 		return value, err == nil && f >= 0 && f <= 1
 	case boolean:
@@ -180,6 +187,8 @@ func (d definition) parse(key, raw string) (value string, ok bool) {
 		return value, value == "true" || value == "false"
 	case replicas:
 		return value, replicaList.MatchString(value)
+	case release:
+		return releaseName.ReplaceAllString(value, "$1"), releaseName.MatchString(value)
 	case policies:
 		for policy := range strings.SplitSeq(value, ",") {
 			if policy = strings.TrimSpace(policy); value != "" && policy != "delete" && policy != "compact" {

@@ -2,7 +2,6 @@ package clusterstate
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strconv"
 
@@ -57,10 +56,8 @@ func (c TopicConfig) With(overrides map[string]string) TopicConfig {
 func Validate(name, value string) error {
 	def := definitionOf(name)
 	if def.brokerOnly {
-		for _, topicName := range slices.Sorted(maps.Keys(definitions)) {
-			if slices.Contains(definitions[topicName].brokerKeys, name) {
-				return fmt.Errorf("%s is a broker setting; the topic setting is %s", name, topicName)
-			}
+		if topicName := settingOfBrokerKey(name); topicName != "" && topicName != name {
+			return fmt.Errorf("%s is a broker setting; the topic setting is %s", name, topicName)
 		}
 		return fmt.Errorf("%q is not a topic setting that kafsck knows", name)
 	}

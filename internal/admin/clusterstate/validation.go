@@ -17,11 +17,12 @@ type rule struct {
 	// may be zero.
 	since, removedIn broker.Version
 	min, max         int64 // of a whole number
-	// From the release raisedIn on, the lowest value is raisedMin.
-	raisedIn  broker.Version
-	raisedMin int64
-	notZero   bool
-	choices   []string // of a text; nil allows any
+	// From the release raisedIn on, the lowest value is raisedMin. For the broker keys, that holds from
+	// brokerRaisedIn on.
+	raisedIn, brokerRaisedIn broker.Version
+	raisedMin                int64
+	notZero                  bool
+	choices                  []string // of a text; nil allows any
 }
 
 func (d definition) between(lowest, highest int64) definition {
@@ -36,6 +37,11 @@ func (d definition) intAtLeast(lowest int64) definition { return d.between(lowes
 
 func (d definition) raised(major, minor int, lowest int64) definition {
 	d.raisedIn, d.raisedMin = broker.Version{Major: major, Minor: minor}, lowest
+	return d
+}
+
+func (d definition) raisedForBrokers(major, minor int) definition {
+	d.brokerRaisedIn = broker.Version{Major: major, Minor: minor}
 	return d
 }
 
@@ -84,13 +90,64 @@ func Refusal(v broker.Version, name, raw string) (want string) {
 	if !d.knownTo(v) {
 		return ""
 	}
-	value, ok := d.parse(name, raw)
+	return d.refusal(v, name, raw)
+}
+
+// BrokerRefusal is Refusal for a key of a server.properties file.
+func BrokerRefusal(v broker.Version, file map[string]string, key string) (want string) {
+	name := settingOfBrokerKey(key)
+	if name == "" {
+		return ""
+	}
+	d := definitionOf(name)
+	if v.Before(d.since.Major, d.since.Minor) {
+		return ""
+	}
+	d.raisedIn = d.brokerRaisedIn
+	if name == RetentionMs { // a broker takes any negative time for no limit
+		d.min, d.notZero = math.MinInt64, true
+	}
+	// Kafka only parses a key that another one overrides.
+	if slices.ContainsFunc(d.brokerKeys[:slices.Index(d.brokerKeys, key)], func(first string) bool { return file[first] != "" }) {
+		d.min, d.notZero = math.MinInt64, false
+	}
+	if toMilliseconds(key, 1) > 1 { // minutes and hours have 32 bits
+		d.min, d.max = max(d.min, math.MinInt32), math.MaxInt32
+	}
+	return d.refusal(v, key, file[key])
+}
+
+// settingOfBrokerKey returns the setting to which a key of server.properties supplies a value, or "".
+func settingOfBrokerKey(key string) string {
+	for name := range definitions {
+		if slices.Contains(definitionOf(name).brokerKeys, key) {
+			return name
+		}
+	}
+	return ""
+}
+
+// NeverStarts is BrokerRefusal for a value that both the oldest and the latest release refuse.
+func NeverStarts(file map[string]string, key string) (want string) {
+	if BrokerRefusal(broker.Latest, file, key) == "" {
+		return ""
+	}
+	since := definitionOf(settingOfBrokerKey(key)).since
+	return BrokerRefusal(cmp.Or(since, broker.Version{Major: 2, Minor: 4}), file, key)
+}
+
+func (d definition) refusal(v broker.Version, key, raw string) (want string) {
+	value, ok := d.parse(key, raw)
 	n, _ := strconv.ParseInt(strings.TrimSpace(raw), 10, 64) // parse has checked a whole number
 	switch {
 	case !ok:
 		return syntax[d.valueType]
 	case d.choices != nil && !slices.Contains(d.choices, value):
 		return "one of " + strings.Join(d.choices, ", ")
+	case d.valueType == release:
+		if named, err := broker.ParseVersion(value); err != nil || v.Before(named.Major, named.Minor) {
+			return fmt.Sprintf("a Kafka release up to %s", v)
+		}
 	case d.valueType != integer && d.valueType != limit:
 	case n < d.lowest(v):
 		return fmt.Sprint("at least ", d.lowest(v))

@@ -8,25 +8,68 @@ import (
 	"kafsck/broker"
 )
 
-// The first line of settings.txt lists values. A paragraph for each release says which of them Kafka's own
-// definition of each setting accepts; see conformance/testdata/settings.
-func TestTableAgreesWithEachRelease(t *testing.T) {
-	record, err := os.ReadFile("testdata/settings.txt")
+// readRecord reads what Kafka's own classes accept; see conformance/testdata/settings. The first line lists values.
+// A paragraph for each release then has a line for each setting, with + or - for each value.
+func readRecord(t *testing.T, name string) (values []string, releases map[broker.Version]map[string]string) {
+	record, err := os.ReadFile("testdata/" + name)
 	if err != nil {
 		t.Fatal(err)
 	}
 	paragraphs := strings.Split(strings.TrimSpace(string(record)), "\n\n")
-	values := strings.Split(paragraphs[0], "|")
+	releases = map[broker.Version]map[string]string{}
 	for _, paragraph := range paragraphs[1:] {
 		lines := strings.Split(paragraph, "\n")
 		v, err := broker.ParseVersion(strings.TrimPrefix(lines[0], "release "))
 		if err != nil {
 			t.Fatal(err)
 		}
-		accepts := map[string]string{}
+		releases[v] = map[string]string{}
 		for _, line := range lines[1:] {
 			name, marks, _ := strings.Cut(line, " ")
-			if accepts[name] = marks; !Knows(v, name) {
+			releases[v][name] = marks
+		}
+	}
+	return strings.Split(paragraphs[0], "|"), releases
+}
+
+func TestBrokerKeysAgreeWithEachRelease(t *testing.T) {
+	values, releases := readRecord(t, "broker-keys.txt")
+	for v, accepts := range releases {
+		for key, marks := range accepts {
+			for i, value := range values {
+				if refusal := BrokerRefusal(v, map[string]string{key: value}, key); (refusal == "") != (marks[i] == '+') {
+					t.Errorf("Kafka %s, %s=%q: Kafka says %c, the table %q", v, key, value, marks[i], refusal)
+				}
+			}
+		}
+	}
+}
+
+func TestValuesWithWhichNoReleaseStarts(t *testing.T) {
+	for line, refused := range map[string]bool{
+		"log.retention.hours=7d": true, "log.retention.hours=9999999999": true, "log.retention.ms=0": true, "log.segment.bytes=1g": true,
+		"log.cleanup.policy=compact;delete": true, "log.cleaner.min.cleanable.ratio=0,5": true, "log.local.retention.ms=x": true,
+		"log.segment.bytes=4096":                   false, // releases before 4.0 start
+		"log.roll.hours=1":                         false,
+		"unclean.leader.election.enable=TRUE # dr": true,
+		"log.retention.minutes=0":                  true,
+		"log.retention.hours=0":                    false, // log.retention.minutes overrides it
+		"vendor.setting=x":                         false,
+	} {
+		key, value, _ := strings.Cut(line, "=")
+		file := map[string]string{"log.retention.minutes": "5"}
+		file[key] = value
+		if want := NeverStarts(file, key); (want != "") != refused {
+			t.Errorf("%s: %q", line, want)
+		}
+	}
+}
+
+func TestTableAgreesWithEachRelease(t *testing.T) {
+	values, releases := readRecord(t, "settings.txt")
+	for v, accepts := range releases {
+		for name := range accepts {
+			if !Knows(v, name) {
 				t.Errorf("Kafka %s has %s", v, name)
 			}
 		}
@@ -35,7 +78,7 @@ func TestTableAgreesWithEachRelease(t *testing.T) {
 			if !known && Knows(v, name) {
 				t.Errorf("Kafka %s does not have %s", v, name)
 			}
-			if !known || name == "message.format.version" { // the table does not list its values
+			if !known {
 				continue
 			}
 			for i, value := range values {

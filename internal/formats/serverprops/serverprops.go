@@ -37,28 +37,31 @@ var (
 )
 
 // Parse reads a server.properties file. It refuses a file with which Kafka would not start, or in
-// which Kafka would silently ignore a setting and use the default.
-func Parse(data []byte) (Settings, error) {
-	last := map[string]entry{} // a repeated key has its last value
+// which Kafka would silently ignore a setting and use the default. check says what Kafka requires of a
+// key that does not describe the node, or "" if it accepts the value.
+func Parse(data []byte, check func(file map[string]string, key string) (want string)) (Settings, error) {
+	f, last := Settings{}, map[string]entry{} // a repeated key has its last value
 	var malformed error
 	ofBroker := false
 	for _, p := range properties.Parse(data) {
 		if p.Err != nil && malformed == nil {
 			malformed = fmt.Errorf(`line %d: %w. Kafka does not start with it: write a backslash as \\`, p.Line, p.Err)
 		}
-		last[p.Key] = entry{p.Key, trim(p.Value), p.Line}
-		ofBroker = ofBroker || used[p.Key] != nil || brokerKey.MatchString(p.Key)
+		f[p.Key], last[p.Key] = trim(p.Value), entry{p.Key, trim(p.Value), p.Line}
+		ofBroker = ofBroker || isUsed(p.Key) || brokerKey.MatchString(p.Key)
 	}
-	f := Settings{}
 	for _, s := range slices.SortedFunc(maps.Values(last), func(a, b entry) int { return cmp.Compare(a.Line, b.Line) }) {
 		meant := intendedKey(s.Key)
-		if _, set := last[meant]; !set && used[meant] != nil {
+		if _, set := last[meant]; !set && isUsed(meant) {
 			return nil, fmt.Errorf("line %d: Kafka ignores %s in a properties file; if the setting was in force, spell it %s", s.Line, s.Key, meant)
 		}
-		if check := used[s.Key]; check != nil && !variable.MatchString(s.Value) && check(s.Value) != "" {
-			return nil, refusal(s, check(s.Value))
+		want := check(f, s.Key)
+		if DescribesNode(s.Key) {
+			want = ofNode[s.Key](s.Value)
 		}
-		f[s.Key] = s.Value
+		if want != "" && !f.IsVariable(s.Key) {
+			return nil, refusal(s, want)
+		}
 	}
 	if !ofBroker {
 		return nil, ErrOtherFile
@@ -106,7 +109,7 @@ func (f Settings) IsVariable(keys ...string) bool {
 
 // Variables returns the keys that kafsck uses and whose value is a variable, in ascending order.
 func (f Settings) Variables() []string {
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(f)), func(key string) bool { return used[key] == nil || !f.IsVariable(key) })
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(f)), func(key string) bool { return !isUsed(key) || !f.IsVariable(key) })
 }
 
 // Get returns the value of a key, or "" if it is not set or is a variable.

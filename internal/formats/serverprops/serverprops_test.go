@@ -7,9 +7,13 @@ import (
 	"testing"
 )
 
+func positiveISR(file map[string]string, key string) (want string) {
+	return unless(key != "min.insync.replicas" || file[key] != "0", "at least 1")
+}
+
 func TestSyntaxOfJava(t *testing.T) {
-	f, err := Parse([]byte("! a comment\r\nnode.id=7\nnode.id : +2 \t\nprocess.roles broker , controller\n" +
-		"controller.quorum.voters=3@c:9093,\\\n    2@[::1]:9093\nlog.dir=/unused\nlog.dirs=/data/b/, C:\\\\data\nunclean.leader.election.enable = TRUE\n"))
+	f, err := Parse([]byte("! a comment\r\nnode.id=7\nnode.id : +2 \t\nprocess.roles broker , controller\n"+
+		"controller.quorum.voters=3@c:9093,\\\n    2@[::1]:9093\nlog.dir=/unused\nlog.dirs=/data/b/, C:\\\\data\nunclean.leader.election.enable = TRUE\n"), positiveISR)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -23,26 +27,25 @@ func TestSyntaxOfJava(t *testing.T) {
 
 func TestRefusalsNameTheLine(t *testing.T) {
 	for _, line := range []string{
-		"unclean.leader.election.enable=TRUE # dr", "node.id=1 # first", `broker.id="1"`, "node.id=", "process.roles=Broker", "log.dirs=",
-		"controller.quorum.voters=host:9093", "log.retention.hours=7d", "log.retention.hours=9999999999", "min.insync.replicas=0",
-		"log.cleanup.policy=compact;delete", "log.cleaner.min.cleanable.ratio=0,5",
+		"node.id=1 # first", `broker.id="1"`, "node.id=", "process.roles=Broker", "log.dirs=",
+		"controller.quorum.voters=host:9093", "min.insync.replicas=0",
 	} {
-		if _, err := Parse([]byte("listeners=x\n" + line)); err == nil || !strings.Contains(err.Error(), "line 2: "+line) {
+		if _, err := Parse([]byte("listeners=x\n"+line), positiveISR); err == nil || !strings.Contains(err.Error(), "line 2: "+line) {
 			t.Errorf("%s: %v", line, err)
 		}
 	}
 	for _, line := range []string{`ssl.key.password=secret\u12`, "KAFKA_CFG_NODE_ID=secret"} {
-		if _, err := Parse([]byte("listeners=x\n" + line)); err == nil || !strings.Contains(err.Error(), "line 2") || strings.Contains(err.Error(), "secret") {
+		if _, err := Parse([]byte("listeners=x\n"+line), positiveISR); err == nil || !strings.Contains(err.Error(), "line 2") || strings.Contains(err.Error(), "secret") {
 			t.Errorf("%s: %v", line, err)
 		}
 	}
-	if _, err := Parse([]byte("log4j.rootLogger=INFO\n")); !errors.Is(err, ErrOtherFile) {
+	if _, err := Parse([]byte("log4j.rootLogger=INFO\n"), positiveISR); !errors.Is(err, ErrOtherFile) {
 		t.Errorf("a log4j.properties: %v", err)
 	}
 }
 
 func TestVariablesAreNotValues(t *testing.T) {
-	f, err := Parse([]byte("node.id=${env:ID}\nlog.dir=/a\nlog.dirs={{ dirs }}\nssl.key.password=${env:KEY}\nbroker.id=-1\n"))
+	f, err := Parse([]byte("node.id=${env:ID}\nlog.dir=/a\nlog.dirs={{ dirs }}\nssl.key.password=${env:KEY}\nbroker.id=-1\n"), positiveISR)
 	if err != nil {
 		t.Fatal(err)
 	}

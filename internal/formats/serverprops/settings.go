@@ -26,36 +26,26 @@ const (
 	Controller = "controller"
 )
 
-// DescribesNode reports whether a key matters only to the start of the node.
-func DescribesNode(key string) bool {
-	return slices.Contains([]string{NodeID, BrokerID, Roles, LogDirs, LogDir, MetadataDir, Voters, BootstrapServers, ZooKeeper}, key)
-}
-
-// used maps every setting that kafsck uses to a function that checks its value. The function
+// ofNode maps each key that matters only to the start of the node to a function that checks its value. The function
 // returns "" for a valid value, and otherwise describes what Kafka expects.
-var used = map[string]func(value string) (want string){
-	NodeID: integer(32), BrokerID: integer(32), Roles: someOf(Broker, Controller), Voters: voters,
+var ofNode = map[string]func(value string) (want string){
+	NodeID: id, BrokerID: id, Roles: roles, Voters: voters,
 	LogDirs: directories, LogDir: directories, MetadataDir: anything, BootstrapServers: anything, ZooKeeper: anything,
-
-	"min.insync.replicas":            positive,
-	"transaction.max.timeout.ms":     positive,
-	"unclean.leader.election.enable": boolean,
-
-	"log.cleanup.policy":                someOf("compact", "delete"),
-	"log.retention.ms":                  integer(64),
-	"log.retention.minutes":             integer(32),
-	"log.retention.hours":               integer(32),
-	"log.retention.bytes":               integer(64),
-	"log.local.retention.ms":            integer(64),
-	"log.local.retention.bytes":         integer(64),
-	"log.roll.ms":                       integer(64),
-	"log.roll.hours":                    integer(32),
-	"log.cleaner.enable":                boolean,
-	"log.cleaner.delete.retention.ms":   integer(64),
-	"log.cleaner.min.compaction.lag.ms": integer(64),
-	"log.cleaner.max.compaction.lag.ms": integer(64),
-	"log.cleaner.min.cleanable.ratio":   fraction,
 }
+
+// defaults are the other keys that kafsck cannot do without. Their values are checked by the caller of Parse.
+var defaults = []string{
+	"min.insync.replicas", "transaction.max.timeout.ms", "unclean.leader.election.enable",
+	"log.cleanup.policy", "log.retention.ms", "log.retention.minutes", "log.retention.hours", "log.retention.bytes",
+	"log.local.retention.ms", "log.local.retention.bytes", "log.roll.ms", "log.roll.hours",
+	"log.cleaner.enable", "log.cleaner.delete.retention.ms", "log.cleaner.min.cleanable.ratio",
+	"log.cleaner.min.compaction.lag.ms", "log.cleaner.max.compaction.lag.ms",
+}
+
+// DescribesNode reports whether a key matters only to the start of the node.
+func DescribesNode(key string) bool { return ofNode[key] != nil }
+
+func isUsed(key string) bool { return DescribesNode(key) || slices.Contains(defaults, key) }
 
 func unless(ok bool, want string) string {
 	if ok {
@@ -70,32 +60,14 @@ func directories(value string) string {
 	return unless(strings.Trim(value, ", ") != "", "a list of directories")
 }
 
-func boolean(value string) string {
-	return unless(strings.EqualFold(value, "true") || strings.EqualFold(value, "false"), "true or false")
+func id(value string) string {
+	_, err := strconv.ParseInt(value, 10, 32)
+	return unless(err == nil, "a 32-bit integer")
 }
 
-func integer(bits int) func(string) string {
-	return func(value string) string {
-		_, err := strconv.ParseInt(value, 10, bits)
-		return unless(err == nil, "a "+strconv.Itoa(bits)+"-bit integer")
-	}
-}
-
-func positive(value string) string {
-	n, err := strconv.ParseInt(value, 10, 32)
-	return unless(err == nil && n > 0, "a number above 0")
-}
-
-func fraction(value string) string {
-	x, err := strconv.ParseFloat(strings.TrimRight(value, "dDfF"), 64) // Java allows the suffix of a literal
-	return unless(err == nil && x >= 0 && x <= 1, "a number from 0 to 1")
-}
-
-func someOf(a, b string) func(string) string {
-	return func(value string) string {
-		other := slices.ContainsFunc(list(value), func(item string) bool { return item != a && item != b })
-		return unless(!other, a+", "+b+" or both")
-	}
+func roles(value string) string {
+	other := slices.ContainsFunc(list(value), func(role string) bool { return role != Broker && role != Controller })
+	return unless(!other, "broker, controller or both")
 }
 
 var voterEntry = regexp.MustCompile(`^([+-]?\d+)@\S*:\d+$`)
