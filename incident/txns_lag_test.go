@@ -1,7 +1,10 @@
 package incident_test
 
 import (
+	"maps"
 	"testing"
+	"testing/fstest"
+	"time"
 
 	"kafsck/incident"
 	"kafsck/internal/testing/fixture"
@@ -20,5 +23,27 @@ func TestTransactionOnALaggingFollowerDoesNotHang(t *testing.T) {
 	}
 	if x := judge.Judge(t.Context(), p).Copies[0].Open[0]; !x.Hanging {
 		t.Errorf("in sync: %+v", x)
+	}
+}
+
+// Broker 3 went down with a transaction open, which then ended without it. Broker 1 leads, and has lost a marker.
+func TestReplacedFileTimesMakeNoTransactionHang(t *testing.T) {
+	for _, copied := range []time.Duration{0, time.Hour} {
+		tree := below(fixture.Tree(t, "zookeeper-busy"), "incident")
+		for name, f := range tree {
+			if copied > 0 {
+				tree[name] = &fstest.MapFile{Data: f.Data, Mode: f.Mode, ModTime: time.UnixMilli(frozenMs).Add(copied)}
+			}
+		}
+		inc := openWith(t, tree, incident.Options{Transactions: true, Match: func(topic string, partition int32) bool { return topic == "ledger" && partition == 0 }})
+		hanging := map[int32]bool{}
+		for _, c := range inc.TransactionJudge(incident.TransactionOptions{}).Judge(t.Context(), inc.One(t.Context(), inc.Refs()[0])).Copies {
+			for _, x := range c.Open {
+				hanging[c.Copy.Broker.ID] = x.Hanging
+			}
+		}
+		if !maps.Equal(hanging, map[int32]bool{1: true, 3: false}) {
+			t.Errorf("copied after %v: %v", copied, hanging)
+		}
 	}
 }

@@ -36,3 +36,41 @@ func TestTarget(t *testing.T) {
 		}
 	}
 }
+
+// The log was truncated at 100, and the pipeline's output for offsets 60 to 150 is lost.
+func TestRewindOfAPipeline(t *testing.T) {
+	for _, x := range []struct {
+		name       string
+		live, want int64
+		moves      bool
+	}{
+		{"it is after the fork, and the rewind is earlier", 150, 60, true},
+		{"it is before the fork", 90, 60, true},
+		{"it is at the target already", 60, 0, false},
+		{"it has read on, so only the fork counts", 400, 100, true},
+	} {
+		r := Reader{Kind: Consumer, Risk: Skips, Position: 150, Fork: 100, Epoch: 2, Rewind: &Rewind{To: 60, Position: 150}}
+		if got, moves := r.Target(Position{x.live, -1}); got != x.want || moves != x.moves {
+			t.Errorf("%s: %d, %v", x.name, got, moves)
+		}
+	}
+}
+
+// The log was truncated at 100, and some lost records are back at their offsets.
+func TestRiskAfterRecordsAreBack(t *testing.T) {
+	for _, x := range []struct {
+		name           string
+		position, back int64
+		moreLost       bool
+		want           Risk
+	}{
+		{"all that the group had read is back", 150, 150, false, Safe},
+		{"the same, but a running consumer may be further", 150, 150, true, Open},
+		{"it had read more than is back", 150, 149, true, Skips},
+		{"its commits were lost", -1, 150, false, Skips},
+	} {
+		if got := (Reader{Risk: Skips, Position: x.position, Fork: 100}).WithFork(x.back, x.moreLost); got.Risk != x.want {
+			t.Errorf("%s: %s", x.name, got.Risk)
+		}
+	}
+}

@@ -27,3 +27,26 @@ func TestCommandsByRelease(t *testing.T) {
 		}
 	}
 }
+
+// While a broker runs, Kafka 2.x changes only throttle rates through ZooKeeper.
+func TestDelayOfDeletesGoesThroughABroker(t *testing.T) {
+	old := broker.Version{Major: 2, Minor: 4}
+	if delay, topic := DelayDeletes(old, 1), SetTopic(old, "t", "retention.ms=1"); delay[1] != "--bootstrap-server" || topic[1] != "--zookeeper" {
+		t.Errorf("%q and %q", delay, topic)
+	}
+}
+
+// kafka-delete-records.sh of 2.4 reads nothing from a pipe.
+func TestDeleteRecordsUsesAFileOnOldReleases(t *testing.T) {
+	const list = `echo '{"version":1,"partitions":[{"topic":"t","partition":3,"offset":7}]}'`
+	const tool = "kafka-delete-records.sh --bootstrap-server HOST:9092 --offset-json-file "
+	for minor, want := range map[int]string{
+		4: list + " > delete-records.json && " + tool + "delete-records.json",
+		6: list + " > delete-records.json && " + tool + "delete-records.json", // what a cluster of 2.4 is taken for
+		7: list + " | " + tool + "/dev/stdin",
+	} {
+		if got := DeleteRecords(broker.Version{Major: 2, Minor: minor}, []LogStart{{"t", 3, 7}}); got != want {
+			t.Errorf("Kafka 2.%d: %s", minor, got)
+		}
+	}
+}

@@ -198,6 +198,26 @@ func TestSettingsWithoutCredentials(t *testing.T) {
 	}
 }
 
+// A broker creates its node empty, and then sets the data.
+func TestFormatOfTheNodesShowsTheRelease(t *testing.T) {
+	for _, c := range []struct {
+		registration, controller int
+		oldest, newest           string
+	}{
+		{4, 1, "", "2.6"},
+		{5, 1, "2.7", "3.3"},
+		{5, 2, "2.7", "3.9"},
+		{4, 2, "", "3.9"}, // a new broker with an old inter.broker.protocol.version
+	} {
+		got := read(t, zookeeper.Member{Logs: []zookeeper.File{logOf(1,
+			create("/brokers/ids/1", ""), set("/brokers/ids/1", fmt.Sprintf(`{"version":%d}`, c.registration), 1),
+			create("/controller", fmt.Sprintf(`{"version":%d,"brokerid":1}`, c.controller)))}}, "")
+		if got.Newest.String() != c.newest || got.Oldest.Before(2, 7) != (c.oldest == "") {
+			t.Errorf("%+v: from %s to %s", c, got.Oldest, got.Newest)
+		}
+	}
+}
+
 func TestInvalidStateIsNotTrusted(t *testing.T) {
 	c := read(t, zookeeper.Member{Logs: []zookeeper.File{logOf(1,
 		create(topicPath, assigned), create(statePath, stateOf(1, 0, "1,2")), set(statePath, `{"leader":2`, 1))}}, "")
