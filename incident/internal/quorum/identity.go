@@ -99,11 +99,7 @@ func otherCluster(inc *model.Inputs, d *logdir.LogDir) (id, from string) {
 			}
 		}
 	}
-	const most = 3
-	if n := len(names); n > most {
-		names = append(names[:most], fmt.Sprintf("%d more", n-most))
-	}
-	return id, "meta.properties of " + model.BrokerList(names)
+	return id, "meta.properties of " + model.BrokerList(words.First(names, 3))
 }
 
 // directoryOf is the directory.id that is left of those with which the metadata know the broker, when

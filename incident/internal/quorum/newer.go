@@ -19,7 +19,7 @@ func NoteNewer(inc *model.Inputs, cl *model.Cluster) {
 	if cl.Metadata == nil {
 		return
 	}
-	path := slices.MaxFunc(cl.MetadataCopies, func(a, b model.MetadataDir) int { return cmp.Compare(a.Log.EndOffset, b.Log.EndOffset) }).Dir.Dir
+	path := longestCopy(cl)
 	var facts []string
 	if level, _ := cl.Metadata.MetadataVersion(); level > kraft.NewestMetadataVersion {
 		facts = append(facts, fmt.Sprintf("metadata.version is %d, and kafsck knows only versions up to %d", level, kraft.NewestMetadataVersion))
@@ -41,4 +41,9 @@ func NoteNewer(inc *model.Inputs, cl *model.Cluster) {
 		inc.Notes = append(inc.Notes, logdir.Note{Kind: logdir.NoteNewerKafka, Paths: []string{path}, Text: fmt.Sprintf(
 			"the metadata is from a newer Kafka release, so kafsck assumed Kafka %s: %s", broker.Latest, strings.Join(words.First(facts, 6), "; "))})
 	}
+}
+
+// longestCopy returns the directory of the copy of the metadata log that reaches furthest. The cluster must have one.
+func longestCopy(cl *model.Cluster) string {
+	return slices.MaxFunc(cl.MetadataCopies, func(a, b model.MetadataDir) int { return cmp.Compare(a.Log.EndOffset, b.Log.EndOffset) }).Dir.Dir
 }

@@ -68,7 +68,7 @@ func (st *Starter) Start(ctx context.Context, ref model.BrokerRef, node *logdir.
 			s.MetadataLoss = lost.Describe(node)
 		}
 	}
-	if slices.ContainsFunc(node.Dirs, func(d *logdir.LogDir) bool { return d.Metadata != nil }) {
+	if hasMetadataLog(node) {
 		s.MetadataLoss = cmp.Or(st.overruled, s.MetadataLoss)
 	}
 	if agreement.OverwritesZooKeeper(cl, node) {
@@ -86,8 +86,7 @@ func (st *Starter) Start(ctx context.Context, ref model.BrokerRef, node *logdir.
 		s.DoubtFile, s.Doubt = worst.file, worst.why
 	}
 	s.Refetches = slices.Contains(cl.Refetching, ref)
-	s.QuorumUnknown = s.Refetches && lost == nil && worst.why == "" && !s.Stops() && !hasIntactMajority(cl) &&
-		slices.ContainsFunc(node.Dirs, func(d *logdir.LogDir) bool { return d.Metadata != nil })
+	s.QuorumUnknown = s.Refetches && lost == nil && worst.why == "" && !s.Stops() && !hasIntactMajority(cl) && hasMetadataLog(node)
 	if s.Doubt != "" || worst.certain && s.Why == worst.why {
 		s.Advice, s.OldestRelease = worst.advice, worst.oldest
 	}
@@ -187,11 +186,15 @@ func (st *Starter) MarkBlocked(starts []*model.BrokerStart) {
 	}
 }
 
+func hasMetadataLog(node *logdir.Broker) bool {
+	return slices.ContainsFunc(node.Dirs, func(d *logdir.LogDir) bool { return d.Metadata != nil })
+}
+
 // metadataAbsent reports whether a KRaft node with partitions is given without any metadata log.
 func metadataAbsent(cl *model.Cluster, node *logdir.Broker) bool {
 	return len(cl.MetadataCopies) == 0 && slices.ContainsFunc(node.Dirs, func(d *logdir.LogDir) bool {
 		// Since 4.4 no bootstrap.checkpoint is written, so only meta.properties shows KRaft.
-		usesKRaft := d.Bootstrap != nil || d.Meta != nil && d.Meta.Malformed == nil && d.Meta.Version == 1
+		usesKRaft := d.Bootstrap != nil || formattedForKRaft(d)
 		return usesKRaft && d.Metadata == nil && !d.Partial && len(d.Partitions) > 0
 	})
 }

@@ -1,7 +1,6 @@
 package quorum
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -58,7 +57,7 @@ func refusedSettings(cl *model.Cluster, v broker.Version, named bool) obstacle {
 	}
 	file := cl.State.Source.FileOf(first.Offset)
 	if !cl.StateFromZooKeeper() && len(cl.MetadataCopies) > 0 {
-		file = slices.MaxFunc(cl.MetadataCopies, func(a, b model.MetadataDir) int { return cmp.Compare(a.Log.EndOffset, b.Log.EndOffset) }).Dir.Dir
+		file = longestCopy(cl)
 	}
 	return obstacle{file: file, certain: true,
 		why: fmt.Sprintf("topic %s has %s=%s, but every broker of Kafka %s exits unless that is %s%s", first.ResourceName, first.Name, *first.Value, v,

@@ -213,17 +213,9 @@ func (c *stateCollector) end()                             {}
 
 // IncludesPartition reports whether a state names the partition.
 func IncludesPartition(s *internaltopic.Transaction, p *model.Partition) bool {
-	for _, tp := range s.Partitions {
-		if tp.Topic != p.Topic {
-			continue
-		}
-		for _, n := range tp.Partitions {
-			if n == p.Number {
-				return true
-			}
-		}
-	}
-	return false
+	return slices.ContainsFunc(s.Partitions, func(tp internaltopic.TopicPartitions) bool {
+		return tp.Topic == p.Topic && slices.Contains(tp.Partitions, p.Number)
+	})
 }
 
 func (c *stateCollector) awaitsMarker() bool { return false }

@@ -3,7 +3,6 @@ package topics
 import (
 	"fmt"
 
-	"kafsck/finding"
 	"kafsck/incident/internal/model"
 	"kafsck/internaltopic"
 )
@@ -96,7 +95,7 @@ func (l *viewList) meetCoordinators() {
 func (l *viewList) findUnstable(p *model.Partition) {
 	leader, before := SurvivingLog(p), len(l.unstable)
 	for _, f := range p.Findings {
-		if leader == nil || f.Code != finding.HangingTransaction || f.Severity < finding.Warning || f.At.Broker != leader.Broker.Name {
+		if leader == nil || !hangsIn(&f, leader) {
 			continue
 		}
 		for i := range l.store.pending {

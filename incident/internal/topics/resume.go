@@ -50,7 +50,7 @@ type Readers struct {
 // current one.
 func (g *Groups) ReadersOf(p *model.Partition, leader *model.Copy, losses []model.Loss) *Readers {
 	r := &Readers{g: g, p: p, leader: leader, history: map[string][]Commit{}}
-	if l := cmp.Or(leader, extendedLog(p), p.Ruling.LeaderCopy); l != nil {
+	if l := cmp.Or(leader, SurvivingLog(p)); l != nil {
 		r.Forks = forksOf(p, l, losses)
 	}
 	if p.LatestEpoch() <= 0 && len(r.Forks) == 0 && !g.hasLostCommits() {

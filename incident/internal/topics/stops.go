@@ -1,7 +1,6 @@
 package topics
 
 import (
-	"cmp"
 	"slices"
 
 	"kafsck/finding"
@@ -46,7 +45,7 @@ type obstacles struct {
 }
 
 func obstaclesIn(p *model.Partition) *obstacles {
-	o := &obstacles{leader: cmp.Or(extendedLog(p), p.Ruling.LeaderCopy), markersBefore: map[int64]int64{}}
+	o := &obstacles{leader: SurvivingLog(p), markersBefore: map[int64]int64{}}
 	if o.leader == nil || !p.Ruling.Judged {
 		return o
 	}
@@ -59,11 +58,16 @@ func obstaclesIn(p *model.Partition) *obstacles {
 	}
 	for i := range p.Findings {
 		f := &p.Findings[i]
-		if f.Code == finding.HangingTransaction && f.Severity >= finding.Warning && f.At.Broker == o.leader.Broker.Name && (o.hanging.Cause == "" || f.At.From < o.hanging.From) {
+		if hangsIn(f, o.leader) && (o.hanging.Cause == "" || f.At.From < o.hanging.From) {
 			o.hanging = Stop{Cause: StopTransaction, From: f.At.From, To: f.At.To}
 		}
 	}
 	return o
+}
+
+// hangsIn reports whether a finding is about a transaction that hangs in a copy. A note is no proof of that.
+func hangsIn(f *finding.Finding, c *model.Copy) bool {
+	return f.Code == finding.HangingTransaction && f.Severity >= finding.Warning && f.At.Broker == c.Broker.Name
 }
 
 // addDamage joins adjacent damaged batches, so that one reset gets past all of them.

@@ -1,9 +1,9 @@
 package clusterstate
 
 import (
-	"cmp"
-	"strconv"
 	"strings"
+
+	"kafsck/internal/formats/serverprops"
 )
 
 // Properties are the static settings of one node, from its server.properties.
@@ -14,11 +14,10 @@ type Properties struct {
 
 // NodeID returns the node.id or broker.id that the file sets, or NoBroker.
 func (p Properties) NodeID() int32 {
-	id, err := strconv.ParseInt(strings.TrimSpace(cmp.Or(p.Values["node.id"], p.Values["broker.id"])), 10, 32)
-	if err != nil || id < 0 {
-		return NoBroker
+	if id, key := serverprops.Settings(p.Values).ID(); key != "" {
+		return id
 	}
-	return int32(id)
+	return NoBroker
 }
 
 // IsBroker reports whether the file configures a broker. The file of a broker that uses ZooKeeper
