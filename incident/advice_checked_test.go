@@ -41,6 +41,10 @@ func TestStoredSettingsAreValidatedAsTheReleaseDoes(t *testing.T) {
 		if aborts := starts.Brokers[0].Outcome == broker.BrokerAborts; aborts != c.fails || reported != c.fails {
 			t.Errorf("%+v: aborts %v, reported %v", c, aborts, reported)
 		}
+		// The cluster runs 3.9, which changes no topic through ZooKeeper.
+		if advice := starts.Brokers[0].Advice; strings.Contains(advice, "kafka-configs.sh --bootstrap-server") != c.fails {
+			t.Errorf("%+v: %q", c, advice)
+		}
 	}
 }
 

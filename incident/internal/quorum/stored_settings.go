@@ -51,9 +51,13 @@ func refusedSettings(cl *model.Cluster, v broker.Version, named bool) obstacle {
 	for _, c := range refused[1:] {
 		others = append(others, c.Name+" of "+c.ResourceName)
 	}
-	command := kafkacmd.Alter(oldest, "topics", first.ResourceName, "--delete-config", first.Name)
+	running := oldest
+	if cl.StateFromZooKeeper() { // its nodes show a range of releases, of which the later ones have no --zookeeper
+		running = cl.ZooKeeper.Newest
+	}
+	command := kafkacmd.Alter(running, "topics", first.ResourceName, "--delete-config", first.Name)
 	if value, keep := clusterstate.Fit(v, first.Name, *first.Value); keep {
-		command = kafkacmd.SetTopic(oldest, first.ResourceName, first.Name+"="+value)
+		command = kafkacmd.SetTopic(running, first.ResourceName, first.Name+"="+value)
 	}
 	file := cl.State.Source.FileOf(first.Offset)
 	if !cl.StateFromZooKeeper() && len(cl.MetadataCopies) > 0 {
@@ -62,5 +66,5 @@ func refusedSettings(cl *model.Cluster, v broker.Version, named bool) obstacle {
 	return obstacle{file: file, certain: true,
 		why: fmt.Sprintf("topic %s has %s=%s, but every broker of Kafka %s exits unless that is %s%s", first.ResourceName, first.Name, *first.Value, v,
 			clusterstate.Refusal(v, first.Name, *first.Value), words.Prefixed("; likewise ", words.Some(others, 3))),
-		advice: "Start the release that the cluster ran before, and change " + words.Plural(len(refused), "the setting", "each setting") + " there before you upgrade: " + visible.Command(command...)}
+		advice: "Start the release that the cluster ran before, and change " + words.Plural(len(refused), "the setting", "each setting") + " there with `" + visible.Command(command...) + "` before you upgrade."}
 }
