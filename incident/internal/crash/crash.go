@@ -253,7 +253,7 @@ func (j judge) allCrashed(brokers []int32, offset int64) bool {
 // offset at which allCrashed found them.
 func (j judge) describe(i int, judgedAt, ms int64) model.Crash {
 	changes := j.p.Changes
-	c := model.Crash{TimeMs: ms, Single: len(changes[i].Replicas) == 1}
+	c := model.Crash{TimeMs: ms, Single: len(changes[i].Replicas) == 1, MaybeRestored: j.p.Stale && j.cluster.StateFromZooKeeper()}
 	add := func(brokers []int32, offset int64) {
 		for _, b := range brokers {
 			run := j.syncedRun(b, offset)

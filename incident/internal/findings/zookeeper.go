@@ -35,9 +35,6 @@ func checkAgainstZooKeeper(p *model.Partition) bool {
 	p.Findings[len(p.Findings)-1].Unrepairable = true
 	addEvidence(p, model.Evidencef("%s", p.Cluster.State.Source.Cite(zxid)))
 	addEvidence(p, evidence...)
-	if kind == model.ZooKeeperOlder {
-		p.Findings[len(p.Findings)-1].Summary += ". If it was restored from a backup, the expiry of the old sessions also looks like a crash of the brokers"
-	}
 	return true
 }
 

@@ -52,6 +52,9 @@ type Crash struct {
 	TimeMs int64
 	// Recorded is false if the controllers went down too and the metadata still name a leader.
 	Recorded bool
+	// MaybeRestored is set if ZooKeeper's data is older than the partition's logs. A ZooKeeper that was restored from a
+	// backup expires the sessions in that backup, which looks the same as a crash.
+	MaybeRestored bool
 	// Pending is set if no leader has been elected since the crash, so that no replica has truncated its log yet.
 	Pending bool
 	// MayLead lists the brokers that Kafka may elect while the crash is Pending. An election is certain only after

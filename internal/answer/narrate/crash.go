@@ -16,6 +16,10 @@ const CrashRisk = "If a machine went down, its unflushed records are gone, which
 
 // CrashHappened says which brokers crashed, and when.
 func CrashHappened(e *verdict.CrashEvent) string {
+	if e.MaybeRestored {
+		return "ZooKeeper's data is older than the disks, and it expired the sessions of " + brokerIDs(e.Brokers()) +
+			". That follows a restore of ZooKeeper from a backup, and also a crash of the brokers"
+	}
 	who := brokerIDs(e.Brokers()) + " went down without a clean shutdown"
 	if !e.Recorded {
 		return who + words.Prefixed(" at ", words.Period(e.FromMs, e.ToMs)) + ", before a controller noticed (a snapshot of running nodes can look the same)"
@@ -25,7 +29,10 @@ func CrashHappened(e *verdict.CrashEvent) string {
 
 // CrashOfPartition describes one crash of a partition.
 func CrashOfPartition(c *incident.Crash) string {
-	e := verdict.CrashEvent{Processes: c.Processes, FromMs: c.TimeMs, ToMs: c.TimeMs, Recorded: c.Recorded}
+	e := verdict.CrashEvent{Processes: c.Processes, FromMs: c.TimeMs, ToMs: c.TimeMs, Recorded: c.Recorded, MaybeRestored: c.MaybeRestored}
+	if e.MaybeRestored {
+		return CrashHappened(&e)
+	}
 	return "all in-sync replicas crashed (" + CrashHappened(&e) + "), so records that they had not flushed may be gone"
 }
 
@@ -49,7 +56,9 @@ func CrashEvidence(events []verdict.CrashEvent, serverLogs bool) string {
 func WhatHappened(c *verdict.Case) (text string, told []verdict.Event) {
 	var sentences []string
 	events := c.Events()
-	if crashes := c.Crashes.List(); len(crashes) > 0 && crashes[0].Pending {
+	if crashes := c.Crashes.List(); len(crashes) > 0 && crashes[0].MaybeRestored && !c.Extension.Needed {
+		sentences = append(sentences, "ZooKeeper's data is older than the disks. It was restored from a backup, or copied before the brokers.")
+	} else if len(crashes) > 0 && crashes[0].Pending {
 		e := &crashes[0]
 		who := words.Capital(brokerIDs(e.Brokers()))
 		sentences = append(sentences, who+" crashed"+words.Prefixed(" at ", words.Period(e.FromMs, e.ToMs))+words.If(c.Extension.Needed, ", and their logs differ in length.", "."))
