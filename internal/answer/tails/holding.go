@@ -1,6 +1,8 @@
 package tails
 
 import (
+	"slices"
+
 	"kafsck/incident"
 	"kafsck/internal/base/spans"
 	"kafsck/replica"
@@ -45,7 +47,7 @@ func holdingOf(p *incident.Partition, c *incident.Copy, newest *incident.Copy) h
 	}
 	h.unflushed = l.Segments[first].BaseOffset
 	h.spans = []replica.Span{{From: l.Segments[0].BaseOffset, To: h.end}}
-	for _, a := range l.Anomalies.Kept {
+	for _, a := range slices.Concat(leadingGap(l), l.Anomalies.Kept) {
 		if a.File != nil {
 			continue
 		}
@@ -71,6 +73,23 @@ func holdingOf(p *incident.Partition, c *incident.Copy, newest *incident.Copy) h
 		}
 	}
 	return h
+}
+
+// leadingGap returns the gap that the first segments leave if a crash has emptied them. The log itself reports only
+// gaps between two batches.
+func leadingGap(l *replica.Log) []replica.Anomaly {
+	for i, s := range l.Segments {
+		emptied := s.Log.Size == 0 || slices.ContainsFunc(l.Anomalies.Kept, func(a replica.Anomaly) bool {
+			return a.File == nil && a.Segment == i && a.Position == 0 && (a.Kind == replica.ZeroTail || a.Kind == replica.TornTail)
+		})
+		if !emptied && i == 0 {
+			break
+		}
+		if !emptied {
+			return []replica.Anomaly{{Kind: replica.SegmentGap, From: l.Segments[0].BaseOffset, To: s.BaseOffset}}
+		}
+	}
+	return nil
 }
 
 // damagedFrom returns the first offset that some damage affects. Damaged bytes between two consecutive offsets

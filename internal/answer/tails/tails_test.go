@@ -74,6 +74,20 @@ func TestWhatEachReplicaTakes(t *testing.T) {
 			replica 1 e0:0..3 ; segment 5 ; records e0:5..10
 			replica 2 e0:0..10`,
 			&extension{End: 10, Takes: []take{{1, 3, 5, 2}}}},
+		{"A segment that was lost entirely is filled, and is no source", powerCut + `
+			replica 1 ; segment 0 ; segment 5 ; records e0:5..10
+			replica 2 e0:0..8
+			replica 3 e0:0..3`,
+			&extension{End: 10, Takes: []take{{1, 0, 5, 2}, {2, 8, 10, 1}, {3, 3, 5, 2}, {3, 5, 10, 1}}}},
+		{"So is a first segment of which only zeros are left", powerCut + `
+			replica 1 ; segment 0 ; raw zeros=400 ; segment 5 ; records e0:5..10
+			replica 2 e0:0..10`,
+			&extension{End: 10, Takes: []take{{1, 0, 5, 2}}}},
+		{"A first segment that the cleaner has emptied lacks nothing", `
+			create 1,2 cleanup.policy=compact ; --stopped
+			replica 1 ; segment 0 ; segment 5 ; records e0:5..10 key=a ; cleaner 5
+			replica 2 ; segment 0 ; records e0:0..10 key=a`,
+			&extension{End: 10}},
 		{"What compaction has removed is not put back", `
 			create 1,2 cleanup.policy=compact ; --stopped
 			replica 1 e0:0..3 ; records e0:4..5 key=a
