@@ -11,6 +11,11 @@ import (
 
 const nobody = -1
 
+func leadsInEpoch(broker, epoch string) string {
+	return "\nlog 1 INFO [Controller id=1 epoch=1] Changed partition t-0 from OnlinePartition to OnlinePartition with state " +
+		"LeaderAndIsr(leader=" + broker + ", leaderEpoch=" + epoch + ", isr=List(1, 2), zkVersion=4)"
+}
+
 func TestWhoLeads(t *testing.T) {
 	type ruling struct {
 		Leader        int32
@@ -90,6 +95,14 @@ func TestWhoLeads(t *testing.T) {
 		{"No leader is guessed if replicas of the newest epoch have diverged", `
 			replica 1 e0:0..8 e2:8..12
 			replica 2 e0:0..5 e1:5..8 e2:8..12`,
+			ruling{Leader: nobody, Judged: true}},
+		{"A server log that names one leader then decides", `
+			replica 1 e0:0..8 e2:8..12
+			replica 2 e0:0..5 e1:5..8 e2:8..12` + leadsInEpoch("2", "2"),
+			ruling{Leader: 2, Basis: model.LeaderByGuess, Judged: true}},
+		{"It does not if it names two, and nothing dates the copies", `
+			replica 1 e0:0..8 e2:8..12
+			replica 2 e0:0..5 e1:5..8 e2:8..12` + leadsInEpoch("2", "2") + leadsInEpoch("1", "3"),
 			ruling{Leader: nobody, Judged: true}},
 	}.Check(t, incident.Options{}, func(p *incident.Partition) ruling {
 		r := ruling{nobody, p.Ruling.Basis, p.Ruling.Judged, p.Stale}
@@ -228,6 +241,9 @@ func TestFlippedEpochs(t *testing.T) {
 		{"Without another copy such an epoch is taken as written", `
 			replica 1 e0:0..4 e2:4..9 ; damage batch=3 field=epoch set=1`,
 			[]int32{0, 1, 2}},
+		{"One batch that falls back between two of a later epoch is a flipped bit", `
+			replica 1 e0:0..3 e2:3..8 ; damage batch=4 field=epoch set=0`,
+			[]int32{0, 2}},
 		{"A last batch that falls back to an earlier epoch is a flipped bit", `
 			replica 1 e0:0..4 e2:4..9 ; damage batch=8 field=epoch set=0`,
 			[]int32{0, 2}},
@@ -239,7 +255,7 @@ func TestFlippedEpochs(t *testing.T) {
 	})
 }
 
-// Each row is about broker 1, which is shorter than broker 2.
+// Each row is about broker 1, which lacks records that broker 2 has.
 func TestCopiesOfRunningBrokers(t *testing.T) {
 	type skew struct {
 		End          model.LogEnd
@@ -265,6 +281,24 @@ func TestCopiesOfRunningBrokers(t *testing.T) {
 			wait
 			replica 2 e0:0..10`,
 			skew{End: model.EndGrowing, CopiedLater: true}},
+		{"A running log that reaches its high watermark is growing, however old its records are", `
+			create 1,2
+			wait ; replica 1 e0:0..5 ; hw 5 ; metadata
+			wait
+			replica 2 e0:0..10`,
+			skew{End: model.EndGrowing, CopiedLater: true}},
+		{"Retention may delete a segment during the copy, which is undetermined unless a log start has passed it", `
+			create 1,2
+			wait ; replica 1 e0:0..3 ; segment 6 ; records e0:6..10 ; metadata
+			wait
+			replica 2 e0:0..10 ; logstart 4`,
+			skew{End: model.EndGrowing, CopiedLater: true, Undetermined: true}},
+		{"Without any log start, the missing segment is not explained", `
+			create 1,2
+			wait ; replica 1 e0:0..3 ; segment 6 ; records e0:6..10 ; metadata
+			wait
+			replica 2 e0:0..10`,
+			skew{End: model.EndGrowing}},
 		{"It is undetermined if the missing records were written well before the copy", `
 			create 1,2
 			wait ; replica 1 e0:0..5 ; hw 8 ; metadata

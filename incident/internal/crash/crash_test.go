@@ -67,6 +67,12 @@ func TestWhenAllInSyncReplicasCrashed(t *testing.T) {
 			nil},
 		{"A crash stays on record after the brokers have started again", bothRestarted + equalLogs,
 			[]crash{{Brokers: brokers(1, 2), Resumed: true}}},
+		{"The election of broker 0 ends a crash like any other", `
+			create 0,1
+			fence 1 ; change isr=0 ; fence 0 ; leader none
+			start 0 ; leader 0
+			replica 0 e0:0..10`,
+			[]crash{{Brokers: brokers(0, 1), Resumed: true}}},
 		{"A restart after a controlled shutdown is no crash", `
 			create 1,2
 			stop 2 ; change isr=1 ; stop 1 ; leader none
@@ -244,6 +250,13 @@ func TestWhatSettlesACrash(t *testing.T) {
 			fence 2 ; change isr=1 ; fence 1 ; leader none
 			start 1 ; leader 1` + grown + "acked e0:0..10",
 			settled{}},
+		{"An election among brokers that were dead already is not the cause either", `
+			create 1,2
+			fence 1 ; leader 2 isr=2 ; fence 2 ; leader none
+			start 2 ; leader 2
+			replica 1 e0:0..12 ; hw 12
+			replica 2 e0:0..10 e3:10..11`,
+			settled{Causes: []string{model.CauseCrash}}},
 		{"A follower's truncation to the surviving log shows what was lost", bothRestarted +
 			"log 2 WARN [UnifiedLog partition=t-0, dir=/d] Truncating t-0 to offset 10 below high watermark 12" + grown,
 			settled{model.SettledByTruncation, []string{model.CauseCrash}}},

@@ -87,6 +87,11 @@ func TestWasItCommitted(t *testing.T) {
 			leader 2 isr=2` + forked + `
 			replica 3 e0:0..8`,
 			[]graded{{5, 8, yes, by("isr-history")}, {8, 10, unknown, nil}}},
+		{"An ISR is in force from the very moment of its change", `
+			create 1,2 min.insync.replicas=1
+			change isr=1
+			leader 2 isr=2` + forked + "batch ts=1700000060000",
+			[]graded{{5, 11, yes, by("isr-history")}}},
 		{"A smaller ISR proves nothing about earlier records unless the leader wrote under it", `
 			create 1,2 min.insync.replicas=1
 			change isr=1
@@ -101,6 +106,12 @@ func TestWasItCommitted(t *testing.T) {
 		{"What a leader from the ISR lacks was never committed", `
 			create 1,2
 			leader 2 isr=2` + forked,
+			[]graded{{5, 10, no, by("clean-election")}}},
+		{"That holds for an old leader with broker id 0 as well", `
+			create 0,2
+			leader 2 isr=2
+			replica 0 e0:0..10
+			replica 2 e0:0..5 e1:5..7`,
 			[]graded{{5, 10, no, by("clean-election")}}},
 		{"What a leader from the ELR lacks was never committed", `
 			create 1,2 elr min.insync.replicas=2
@@ -135,6 +146,12 @@ func TestWasItCommitted(t *testing.T) {
 			replica 2 e0:0..5 e1:5..7 e2:7..12`,
 			[]graded{{5, 10, unknown, nil}}},
 
+		{"One replica's truncation below its high watermark proves the same records on another", `
+			create 1,2,3
+			change isr=1,3
+			leader 2 isr=2
+			log 3 WARN [UnifiedLog partition=t-0, dir=/d] Truncating t-0 to offset 5 below high watermark 8` + forked,
+			[]graded{{5, 8, yes, by("server-log")}, {8, 10, unknown, nil}}},
 		{"An acknowledgement with acks=all proves a record", forked + "acked e0:5..8",
 			[]graded{{5, 8, yes, by("acks")}, {8, 10, unknown, nil}}},
 		{"An acknowledgement with acks=1 proves nothing", forked + "acked e0:5..10 acks=1",
@@ -146,6 +163,11 @@ func TestWasItCommitted(t *testing.T) {
 
 		{"Consumers read only committed records, so a commit proves those below it", forked + "commit g 8 0",
 			[]graded{{5, 8, yes, by("group-commit")}, {8, 10, unknown, nil}}},
+		{"A commit in a later epoch of the same log proves its earlier records too", `
+			replica 1 e0:0..8 e1:8..10
+			replica 2 e0:0..5 e2:5..7
+			commit g 10 1`,
+			[]graded{{5, 10, yes, by("group-commit")}}},
 		{"A commit in the new leader's epoch proves nothing about the old records", forked + "commit g 7 1",
 			[]graded{{5, 10, unknown, nil}}},
 		{"A commit without an epoch counts for the epoch of its time", `
@@ -216,6 +238,20 @@ func TestWhatNoCopyHas(t *testing.T) {
 			nil},
 		{"A server log shows what was truncated below the high watermark", truncated + truncatedBelow9,
 			[]graded{{5, 9, yes, by("server-log")}}},
+		{"What a follower truncated after a clean election was never committed", `
+			create 1,2
+			leader 2 isr=2
+			log 1 INFO [Broker id=1] Follower t-0 starts at leader epoch 1 from offset 9 with partition epoch 1 and high watermark 5. Current leader is 2. Previous leader Some(1) and previous leader epoch was 0.
+			log 1 INFO [UnifiedLog partition=t-0, dir=/d] Truncating to offset 5
+			replica 2 e0:0..5 e1:5..7`,
+			[]graded{{5, 9, no, by("clean-election")}}},
+		{"A truncation of records that the leader has in the same epoch is no loss", `
+			create 1,2
+			leader 2 isr=2
+			log 1 INFO [Broker id=1] Follower t-0 starts at leader epoch 1 from offset 9 with partition epoch 1 and high watermark 5. Current leader is 2. Previous leader Some(1) and previous leader epoch was 0.
+			log 1 INFO [UnifiedLog partition=t-0, dir=/d] Truncating to offset 5
+			replica 2 e0:0..9 e1:9..12`,
+			nil},
 		{"A commit in the old epoch shows how far the old log reached", truncated + "commit g 9 0",
 			[]graded{{5, 9, yes, by("group-commit")}}},
 		{"A commit at the divergence adds nothing", truncated + "commit g 5 0",

@@ -1,6 +1,7 @@
 package loss_test
 
 import (
+	"cmp"
 	"testing"
 
 	"kafsck/incident"
@@ -158,6 +159,11 @@ func TestWhatACopyShowsToBeLost(t *testing.T) {
 			replica 1 e0:0..10
 			replica 2 e0:0..5 e1:5..10 ; damage batch=7 field=crc`,
 			[]lost{{5, 10, model.CauseUnclean, brokers(1)}, {7, 8, model.CauseDamage, nil}}},
+		{"A batch that is damaged on the abandoned side counts once if another copy has it intact", `
+			replica 1 e0:0..10 ; damage batch=7 field=crc
+			replica 2 e0:0..10
+			replica 3 e0:0..5 e1:5..12`,
+			[]lost{{5, 7, model.CauseUnknown, brokers(1, 2)}, {7, 8, model.CauseUnknown, brokers(2)}, {8, 10, model.CauseUnknown, brokers(1, 2)}}},
 		{"A batch that an idempotent producer sent again is not lost", `
 			replica 1 e0:0..5 ; batch pid=7 seq=0 key=a value=x ts=1
 			replica 2 e0:0..5 e1:5..7 ; batch pid=7 seq=0 key=a value=x ts=1`,
@@ -181,6 +187,41 @@ func TestWhatACopyShowsToBeLost(t *testing.T) {
 			replica 3 e0:0..5 e1:5..6`,
 			[]lost{{5, 10, model.CauseUnclean, brokers(1, 2)}}},
 	}.Check(t, incident.Options{}, each(lostOf))
+}
+
+func TestWhichElectionIsBlamedWhereNoCopyIsLeft(t *testing.T) {
+	type blamed struct {
+		From, To  int64
+		WrittenIn []int32
+		Election  int32 // its leader epoch
+	}
+	const twice = `
+		create 0,1,2
+		change isr=0
+		leader 1 isr=1
+		leader 2 isr=2
+		change isr=2,0,1
+	`
+	scenario.Rules[[]blamed]{
+		{"An unclean election discards records of the epoch before it", truncated,
+			[]blamed{{5, notKnown, []int32{0}, 1}}},
+		{"Each of two unclean elections may have discarded records", twice + "replica 2 e0:0..5 e1:5..8 e2:8..9",
+			[]blamed{{5, notKnown, []int32{0}, 1}, {8, notKnown, []int32{1}, 2}}},
+		{"A commit in the old epoch belongs to the election that ended it", truncated + "commit g 9 0",
+			[]blamed{{5, 9, []int32{0}, 1}}},
+		{"A high watermark beyond every log shows how far the discarded records reached", truncated + "hw 9",
+			[]blamed{{5, 7, []int32{0}, 1}, {7, 9, []int32{0}, 1}}},
+		{"Acknowledged records are lost to the election whose epoch took their offsets", `
+			create 1,2
+			change isr=1
+			leader 2 isr=2
+			replica 1 e0:0..5
+			replica 2 e0:0..5 e1:5..9
+			acked e0:0..7 e1:5..9`,
+			[]blamed{{5, 7, nil, 1}}},
+	}.Check(t, incident.Options{}, each(func(l model.Loss) blamed {
+		return blamed{orNotKnown(l.From), orNotKnown(l.To), l.Epochs, cmp.Or(l.Election, &model.Election{Epoch: notKnown}).Epoch}
+	}))
 }
 
 func TestWhatEachCandidateWouldLose(t *testing.T) {
@@ -240,6 +281,10 @@ func TestWhatIsCounted(t *testing.T) {
 			leader 2 isr=2
 			replica 1 e0:0..5 ; batch deltas=0,4,9
 			replica 2 e0:0..5 e1:5..6`,
+			[]counts{{Records: 3, Data: 3}}},
+		{"The header of a damaged batch says how many records compaction had left in it", `
+			create 1 cleanup.policy=compact
+			replica 1 e0:0..5 ; batch deltas=0,4,9 ; batch ; damage batch=5 field=crc`,
 			[]counts{{Records: 3, Data: 3}}},
 		{"Where no copy is left, each offset counts as a record", `
 			replica 1 e0:0..5 ; hw 9`,

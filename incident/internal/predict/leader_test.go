@@ -133,6 +133,8 @@ func TestWhatElectingBroker2Costs(t *testing.T) {
 			cost{Maybe: 2}},
 		{"A group is stranded if it has read records that the replica lacks", diverged + "commit old 6 0",
 			cost{Committed: 1, Maybe: 4, Stranded: []string{"old"}}},
+		{"A group without leader epochs is stranded only above the divergence", diverged + "commit at 5 -1 ; commit above 6 -1",
+			cost{Maybe: 5, Stranded: []string{"above"}}},
 		{"Groups that stopped at the divergence or read this replica's records are not", diverged + "commit early 5 0 ; commit new 9 1",
 			cost{Maybe: 5}},
 	}.Check(t, leaderOptions, func(p *incident.Partition) cost {
@@ -199,6 +201,26 @@ func TestWhatBroker1DoesUnderBroker2(t *testing.T) {
 			f.StaysDifferent = append(f.StaysDifferent, span{k.From, k.To})
 		}
 		return f
+	})
+}
+
+func TestTheEpochAndTheBytesAfterAnElection(t *testing.T) {
+	type election struct {
+		Epoch          int32
+		BatchesFetched int64
+	}
+	const shortFollower = "replica 1 e0:0..2 ; replica 2 e0:0..4 ; segment 4 ; records e0:4..6 ; segment 6 ; records e0:6..9"
+	scenario.Rules[election]{
+		{"The leader keeps its epoch, and a follower fetches all segments after its own end", "create 2,1 ; " + shortFollower,
+			election{0, 7}},
+		{"A clean election adds one epoch", "create 0,1,2 ; " + shortFollower,
+			election{1, 7}},
+		{"An unclean one adds two, because the leader has to be stopped first", "create 0,1,2 ; change isr=0 ; " + shortFollower,
+			election{2, 7}},
+	}.Check(t, leaderOptions, func(p *incident.Partition) election {
+		c := candidate(p, 2)
+		batchBytes := c.Copy.Log.Bytes / c.Copy.Log.LogEndOffset
+		return election{c.Epoch, c.FetchBytes() / batchBytes}
 	})
 }
 

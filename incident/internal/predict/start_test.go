@@ -23,7 +23,11 @@ func firstStart(t *testing.T, inc *incident.Incident) *model.PartitionStart {
 	}
 	starts.RetentionAtMs = logtest.T0 + 24*3_600_000
 	inc.ExpectStarts(starts)
-	return scenario.Partition(t, inc).Starts[0]
+	p := scenario.Partition(t, inc)
+	if len(p.Starts) != len(p.Dirs) {
+		t.Fatalf("%d starts for %d directories", len(p.Starts), len(p.Dirs))
+	}
+	return p.Starts[0]
 }
 
 func TestWhatAStartRemoves(t *testing.T) {
@@ -49,6 +53,8 @@ func TestWhatAStartRemoves(t *testing.T) {
 			start{LogEnd: 6, Cut: 3, Committed: 2, HeldBy: brokers(2)}},
 		{"Of the leader's own records, those that no follower has are gone", "create 1,2 ; " + damagedAt6 + " ; hw 8 ; replica 2 e0:0..8",
 			start{LogEnd: 6, Cut: 3, OnlyHere: 2, Committed: 2, HeldBy: brokers(2)}},
+		{"A replica that has exactly the committed range holds it", "create 2,1 ; " + damagedAt6 + " ; hw 10 ; replica 2 e0:6..10",
+			start{LogEnd: 6, Cut: 3, Committed: 4, HeldBy: brokers(2)}},
 		{"A replica that ends below the high watermark does not hold the committed range", "create 1,2 ; " + damagedAt6 + " ; hw 10 ; replica 2 e0:0..9",
 			start{LogEnd: 6, Cut: 3, OnlyHere: 1, Committed: 4}},
 		{"Nor does a replica that its own start truncates", "create 2,1 ; " + damagedAt6 + " ; hw 10 ; replica 2 e0:0..10 ; damage batch=2 field=crc",
@@ -84,6 +90,11 @@ func TestWhatABrokerTruncatesAfterItsStart(t *testing.T) {
 			replica 1 e0:0..10
 			replica 2 e0:0..5 e1:5..7`,
 			following{Follows: true, TruncatesTo: 5, Loses: 5}},
+		{"It follows the log that the leader's own start leaves", `
+			create 2,1
+			replica 1 e0:0..10
+			replica 2 e0:0..10 ; damage batch=9 field=crc`,
+			following{Follows: true, TruncatesTo: 9, Loses: 1}},
 		{"After a crash it is taken to follow the shortest log", `
 			create 1,2 ; --stopped
 			replica 1 e0:0..10
