@@ -54,7 +54,7 @@ type judgedSummaryLine struct {
 func (j *JSON) Summary(s *Scope, exitCode int, judged bool) {
 	j.hotCopies(s.HotCopies)
 	l := judgedSummaryLine{summaryLine: summaryLine{"summary", exitCode, s.Brokers, s.Partitions, s.Replicas, s.Segments, s.Batches, s.Bytes, s.BytesVerified, s.Errors, s.Manifest, knownTotalsOf(&s.Known), quickLineOf(s.Quick), nil}}
-	for _, c := range page.Conditions(s) {
+	for _, c := range page.Premises(s).Conditions() {
 		l.Conditions = append(l.Conditions, c.Name)
 	}
 	if !judged {

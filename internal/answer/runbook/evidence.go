@@ -10,7 +10,6 @@ import (
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
-	"kafsck/logdir"
 	"kafsck/repair"
 )
 
@@ -68,39 +67,6 @@ func (r *runbook) addDisks(disks []incident.BrokerRef, why string) {
 	}
 	r.add(steps.AddInput, "add "+who, disks, "Add the log directories or %s of %s, which %s, and run this again. If %s gone for good, run this again with --dead %s.",
 		words.Plural(n, "the bundle", "the bundles"), who, why, words.Plural(n, "that disk is", "one of those disks is"), words.Plural(n, disks[0].Name, "ID"))
-}
-
-// Metadata says what the inputs lack of the cluster metadata.
-type Metadata struct {
-	// ZooKeeper is set if every cluster without metadata uses ZooKeeper. Unusable is set if ZooKeeper's data is among
-	// the inputs, but has another cluster id.
-	ZooKeeper, Unusable bool
-	// Absent is set if stopped KRaft nodes are among the inputs, and none has a metadata log.
-	Absent bool
-	// Complete is set if a cluster without any metadata has a broker whose entire log directories are there.
-	Complete bool
-	// Rebuildable is set if a cluster without any metadata has several brokers whose entire log directories are there.
-	Rebuildable bool
-}
-
-// MetadataOf returns what some clusters lack.
-func MetadataOf(clusters []*incident.Cluster) (m Metadata) {
-	kraft := false
-	incomplete := func(b *logdir.Broker) bool {
-		return slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return d.Partial || d.Bare })
-	}
-	for _, cl := range clusters {
-		if cl.State != nil {
-			continue
-		}
-		m.ZooKeeper, kraft = m.ZooKeeper || cl.UsesZooKeeper(), kraft || !cl.UsesZooKeeper()
-		m.Unusable = m.Unusable || cl.ZooKeeper != nil
-		m.Absent = m.Absent || len(cl.MetadataCopies) == 0 && cl.AbsentQuorum != ""
-		m.Complete = m.Complete || len(cl.MetadataCopies) == 0 && slices.ContainsFunc(cl.Brokers, func(b *logdir.Broker) bool { return !incomplete(b) })
-		m.Rebuildable = m.Rebuildable || len(cl.MetadataCopies) == 0 && cl.ZooKeeper == nil && len(cl.Brokers) > 1 && !slices.ContainsFunc(cl.Brokers, incomplete)
-	}
-	m.ZooKeeper = m.ZooKeeper && !kraft
-	return m
 }
 
 const kraft, zooKeeper = "a controller's __cluster_metadata-0", "ZooKeeper's version-2 directory"

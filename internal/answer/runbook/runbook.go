@@ -39,7 +39,7 @@ type Commands struct {
 type State struct {
 	Case *verdict.Case
 	Commands
-	Metadata Metadata
+	Metadata verdict.Metadata
 	// Wait is the Case's, without the brokers that are proved to have been running.
 	Wait      verdict.Wait
 	HotCopies []incident.HotCopy
@@ -64,7 +64,7 @@ func StateOf(inc *incident.Incident, c *verdict.Case, commands Commands) State {
 	if commands.Out == nil {
 		commands.Out = func(name string) string { return name }
 	}
-	return State{Case: c, Commands: commands, Metadata: MetadataOf(inc.Clusters), Wait: c.Advice.Wait.Given(inc.HotCopies, controller), HotCopies: inc.HotCopies}
+	return State{Case: c, Commands: commands, Metadata: verdict.MetadataOf(inc.Clusters), Wait: c.Advice.Wait.Given(inc.HotCopies, controller), HotCopies: inc.HotCopies}
 }
 
 // isRunning reports whether a broker was copied while it ran.

@@ -45,7 +45,7 @@ func DigestOf(t *Triage, bits int) Digest {
 		d.Statements = append(d.Statements, Statement{it.class, it.word(), it.prose, strings.Join(slices.Concat(it.body...), "\n"), it.gist})
 	}
 	d.Limits = []string{t.Scope.Quick.Sentence()}
-	for _, text := range t.conditions() {
+	for _, text := range page.Premises(t.Scope).OnlyIf(v) {
 		d.Limits = append(d.Limits, "This holds only if "+text)
 	}
 	d.Limits = append(append(d.Limits, t.limits()...), verdict.HotCopy(t.Scope.HotCopies))

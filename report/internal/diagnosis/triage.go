@@ -150,29 +150,9 @@ func (t *Triage) removedTopics() (sections []section) {
 	return sections
 }
 
-// conditions returns what must be true for an OK to hold. There is none if the verdict is worse than a warning.
-// NOT COMPARED already says that other brokers are missing, so it keeps only the conditions on the metadata.
-func (t *Triage) conditions() (out []string) {
-	if t.verdict.Class() > verdict.Warning {
-		return nil
-	}
-	for _, c := range page.Conditions(t.Scope) {
-		switch {
-		case !t.verdict.NotCompared(), c.Name == "controllers-have-metadata":
-			out = append(out, c.Text)
-		case c.Name == "metadata-exist-elsewhere":
-			out = append(out, c.Text+" If no node has it, a start renames all partitions to -stray.")
-		}
-	}
-	return out
-}
-
 func (t *Triage) conditionLines() (out []string) {
-	if n := t.verdict.Seen.Unclean; n > 0 {
-		out = headline("CAUTION", words.Count(n, "partition", "partitions")+" had an unclean election and may have lost records.")
-	}
-	for _, text := range t.conditions() {
-		out = append(out, headline("ONLY IF", text)...)
+	for _, l := range page.Premises(t.Scope).Reservations(&t.verdict) {
+		out = append(out, headline(l.Label, l.Text)...)
 	}
 	return out
 }

@@ -30,7 +30,7 @@ type Scope struct {
 	Controllers int // how many of Brokers are dedicated controllers
 	// Quorum says what to do if the controllers have lost their metadata. It is set only if the inputs lack that metadata.
 	Quorum   string
-	Metadata MetadataScope
+	Metadata verdict.Metadata
 	// DirsCondition is set by predict start if a configured directory is not among the inputs.
 	DirsCondition string
 	// ExtraCopies is the number of entries in Brokers that are additional copies of a node that is
@@ -206,7 +206,7 @@ func ManifestClause(s *Scope) string {
 func (s *Scope) CountNodes(inc *incident.Incident) {
 	s.Brokers, s.Controllers, s.Bundles = len(inc.Case.Brokers), 0, verdict.BundleScope(inc.Case)
 	s.Quick, s.History = verdict.QuickScopeOf(inc), verdict.HistoryOf(inc)
-	s.Metadata, s.ExtraCopies, s.all.Disks = metadataScopeOf(inc.Clusters), 0, verdict.DisksOf(inc)
+	s.Metadata, s.ExtraCopies, s.all.Disks = verdict.MetadataOf(inc.Clusters), 0, verdict.DisksOf(inc)
 	for _, cl := range inc.Clusters {
 		s.ExtraCopies += len(cl.Brokers) - len(slices.Compact(cl.Refs()))
 		s.Quorum = cmp.Or(s.Quorum, cl.AbsentQuorum)
@@ -300,12 +300,11 @@ func LaterElectionLines(s *Scope) []string {
 }
 
 // LaterElection returns the condition of LaterElectionLines, or "" if there is none.
-func LaterElection(s *Scope) string {
-	if len(s.Absent) == 0 || s.Controllers > 0 || s.Metadata.FromZooKeeper {
-		return ""
-	}
-	return "no election has happened that these brokers do not know about. The disks of " + BrokerIDs(slices.Sorted(maps.Keys(s.Absent))) +
-		words.If(s.Metadata.ZooKeeper, ", or ZooKeeper's current version-2 directory,", ", or a controller's current metadata,") + " would show that."
+func LaterElection(s *Scope) string { return Premises(s).LaterElection() }
+
+// Premises returns what the conditions of an OK depend on.
+func Premises(s *Scope) narrate.Premises {
+	return narrate.Premises{Metadata: s.Metadata, Absent: slices.Sorted(maps.Keys(s.Absent)), Controller: s.Controllers > 0, Directories: s.DirsCondition}
 }
 
 // QuorumLines says what to do in case the controllers have lost their metadata. The inputs cannot show

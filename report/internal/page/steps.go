@@ -34,9 +34,7 @@ func State(p *Paths, s *Scope, verb string) runbook.State {
 	c := s.all
 	c.AddFindings(s.NodeFindings)
 	c.Unread, c.History, c.Empty = s.Errors, s.History, s.Partitions+s.MetadataLogs+len(s.NodeFindings) == 0
-	m := s.Metadata
-	state := runbook.State{Case: &c, Commands: Commands(p), Wait: s.Wait(), HotCopies: s.HotCopies, Verb: verb,
-		Metadata: runbook.Metadata{ZooKeeper: m.ZooKeeper, Unusable: m.Unusable, Absent: m.Absent, Complete: m.Complete, Rebuildable: m.Rebuildable}}
+	state := runbook.State{Case: &c, Commands: Commands(p), Wait: s.Wait(), HotCopies: s.HotCopies, Verb: verb, Metadata: s.Metadata}
 	if p != nil {
 		state.Saved = p.Saved
 	}

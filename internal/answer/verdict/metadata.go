@@ -1,0 +1,66 @@
+package verdict
+
+import (
+	"slices"
+
+	"kafsck/incident"
+	"kafsck/logdir"
+)
+
+// Metadata says what the inputs lack of the cluster metadata.
+type Metadata struct {
+	// ZooKeeper is set if every cluster without metadata uses ZooKeeper.
+	ZooKeeper bool
+	// FromZooKeeper is set if the state of a cluster was read from ZooKeeper.
+	FromZooKeeper bool
+	// Unusable is set if ZooKeeper's data is among the inputs, but has another cluster id.
+	Unusable bool
+	// SnapshotOnly is set if a cluster has snapshots of its metadata log, but no segment with a record.
+	SnapshotOnly bool
+	// Absent is set if stopped KRaft nodes are among the inputs, and none has a metadata log.
+	Absent bool
+	// Complete is set if a cluster without any metadata has a broker whose entire log directories are there.
+	Complete bool
+	// Rebuildable is set if a cluster without any metadata has several brokers whose entire log directories are there.
+	Rebuildable bool
+	// Refetching are the nodes that must fetch their metadata log from the controllers again.
+	Refetching []incident.BrokerRef
+}
+
+// MetadataOf returns what some clusters lack.
+func MetadataOf(clusters []*incident.Cluster) (m Metadata) {
+	kraft := false
+	incomplete := func(b *logdir.Broker) bool {
+		return slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return d.Partial || d.Bare })
+	}
+	for _, cl := range clusters {
+		m.Refetching = Union(m.Refetching, cl.Refetching...)
+		m.FromZooKeeper = m.FromZooKeeper || cl.StateFromZooKeeper()
+		if cl.State != nil {
+			continue
+		}
+		for _, c := range cl.MetadataCopies {
+			m.SnapshotOnly = m.SnapshotOnly || c.Log.EndOffset > 0
+		}
+		m.ZooKeeper, kraft = m.ZooKeeper || cl.UsesZooKeeper(), kraft || !cl.UsesZooKeeper()
+		m.Unusable = m.Unusable || cl.ZooKeeper != nil
+		m.Absent = m.Absent || len(cl.MetadataCopies) == 0 && cl.AbsentQuorum != ""
+		m.Complete = m.Complete || len(cl.MetadataCopies) == 0 && slices.ContainsFunc(cl.Brokers, func(b *logdir.Broker) bool { return !incomplete(b) })
+		m.Rebuildable = m.Rebuildable || len(cl.MetadataCopies) == 0 && cl.ZooKeeper == nil && len(cl.Brokers) > 1 && !slices.ContainsFunc(cl.Brokers, incomplete)
+	}
+	m.ZooKeeper = m.ZooKeeper && !kraft
+	return m
+}
+
+// Lack is the first half of a sentence on why the current leaders are not known.
+func (m Metadata) Lack() string {
+	switch {
+	case m.ZooKeeper && m.Unusable:
+		return "The ZooKeeper data among these inputs has another cluster id"
+	case m.ZooKeeper:
+		return "These inputs lack the cluster metadata (ZooKeeper's version-2 directory)"
+	case m.SnapshotOnly:
+		return "These inputs have a snapshot of the cluster metadata (see kafsck history) but none of the changes after it"
+	}
+	return "These inputs lack the cluster metadata (__cluster_metadata-0)"
+}
