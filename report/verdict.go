@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"kafsck/incident"
+	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
 )
 
@@ -67,12 +68,8 @@ type undeterminedLine struct {
 
 // Verdict writes the verdict on all inputs.
 func (j *JSON) Verdict(c *verdict.Case) {
-	class := c.Class()
-	word := class.Word()
-	if class == verdict.OK {
-		word = c.Quick.Word(word)
-	}
-	l := verdictLine{"verdict", class.String(), word + " " + c.Headline(class), totalsLineOf(c.Gone), totalsLineOf(c.AtRisk), totalsLineOf(c.Repairable),
+	first := narrate.Headlines(c)[0]
+	l := verdictLine{"verdict", c.Class().String(), first.Word + " " + first.Text, totalsLineOf(c.Gone), totalsLineOf(c.AtRisk), totalsLineOf(c.Repairable),
 		c.Uncommitted, brokerIDsOf(verdict.Union(c.Advice.KeepStopped, slices.Concat(c.Advice.ExtendFirst, c.Advice.Wait.KeepStopped)...)), []lossEventLine{}, crashEventLines(&c.Crashes), quickLineOf(c.Quick), remainsLines(&c.Remains)}
 	for _, e := range c.Events() {
 		l.Events = append(l.Events, lossEventLine{e.Cause, atLeast0(e.Leader), periodOf(e.FromMs, e.ToMs), totalsLineOf(e.Totals), append([]string{}, e.Groups...)})

@@ -22,23 +22,23 @@ func run(args ...string) (code int, stdout string) {
 	return code, out.String()
 }
 
-// outcomes gives, for each class in JSON, the first word of a headline and the possible exit codes.
+// outcomes gives, for each class in JSON, the words that a headline may begin with and the possible exit codes.
 var outcomes = map[string]struct {
-	word  string
+	words []string
 	codes []int
 }{
-	"ok":                 {"OK", []int{0}},
-	"warning":            {"WARNING", []int{1}},
-	"no-leader":          {"NO LEADER", []int{0, 1}},
-	"undetermined":       {"UNDETERMINED", []int{2, 3}},
-	"not-read":           {"NOT READ", []int{2, 3}},
-	"differs":            {"DIFFER", []int{1, 3}},
-	"damaged":            {"DAMAGED", []int{1, 3}},
-	"every-leader-loses": {"NO LEADER", []int{1, 2, 3}},
-	"repairable":         {"DAMAGED", []int{1, 3}},
-	"at-risk":            {"AT RISK", []int{1, 3}},
-	"maybe-lost":         {"LOST?", []int{1, 3}},
-	"lost":               {"LOST", []int{1, 3}},
+	"ok":                 {[]string{"OK", "NOT COMPARED", "DELETED"}, []int{0}},
+	"warning":            {[]string{"WARNING"}, []int{1}},
+	"no-leader":          {[]string{"NO LEADER"}, []int{0, 1}},
+	"undetermined":       {[]string{"UNDETERMINED"}, []int{2, 3}},
+	"not-read":           {[]string{"NOT READ"}, []int{2, 3}},
+	"differs":            {[]string{"DIFFER"}, []int{1, 3}},
+	"damaged":            {[]string{"DAMAGED"}, []int{1, 3}},
+	"every-leader-loses": {[]string{"NO LEADER"}, []int{1, 2, 3}},
+	"repairable":         {[]string{"DAMAGED"}, []int{1, 3}},
+	"at-risk":            {[]string{"AT RISK"}, []int{1, 3}},
+	"maybe-lost":         {[]string{"LOST?"}, []int{1, 3}},
+	"lost":               {[]string{"LOST"}, []int{1, 3}},
 }
 
 // warning matches the lines before the verdict, which name the brokers that must not start.
@@ -49,10 +49,7 @@ func agreedHeadline(t *testing.T, dir string) string {
 	t.Helper()
 	code, text := run(dir)
 	jsonCode, lines := run("--json", dir)
-	var v struct {
-		Class, Headline string
-		Remains         []struct{ Reason string }
-	}
+	var v struct{ Class, Headline string }
 	for line := range strings.Lines(lines) {
 		if strings.HasPrefix(line, `{"type":"verdict"`) {
 			if err := json.Unmarshal([]byte(line), &v); err != nil {
@@ -64,28 +61,15 @@ func agreedHeadline(t *testing.T, dir string) string {
 	if code != jsonCode || !slices.Contains(want.codes, code) {
 		t.Errorf("class %q: exit code %d, with --json %d", v.Class, code, jsonCode)
 	}
-	prefix := want.word + " "
-	if count, _, ok := strings.Cut(v.Headline, " committed record"); ok {
-		prefix = count + " committed record"
-	}
-	// The class "ok" has two other words: NOT COMPARED, and in the text DELETED.
-	if v.Class == "ok" && strings.HasPrefix(v.Headline, "OK one replica of each partition:") {
-		prefix = "NOT COMPARED one replica of each partition"
-	}
-	textPrefix := prefix
-	for _, r := range v.Remains {
-		if prefix == "OK " && (r.Reason == "topic-deleted" || r.Reason == "deleted-or-moved") {
-			textPrefix = "DELETED "
-		}
-	}
-	if !strings.HasPrefix(strings.Join(strings.Fields(warning.ReplaceAllString(text, "")), " "), textPrefix) {
+	// A sheet with a single partition names it in place of the count, so the text shares only the start.
+	prefix := regexp.MustCompile(`^[A-Z? ]+ (.*? committed record)?`).FindString(v.Headline)
+	if prefix == "" || !strings.HasPrefix(strings.Join(strings.Fields(warning.ReplaceAllString(text, "")), " "), prefix) {
 		t.Errorf("JSON says %q, the text:\n%s", v.Headline, text)
 	}
-	browser, _ := tui.Headline(t, dir)
-	if v.Class != "ok" {
-		prefix = v.Headline
+	if !slices.ContainsFunc(want.words, func(word string) bool { return strings.HasPrefix(v.Headline, word+" ") }) {
+		t.Errorf("class %q has the headline %q", v.Class, v.Headline)
 	}
-	if !strings.HasPrefix(strings.Replace(browser, ":", "", 1), prefix) {
+	if browser, _ := tui.Headline(t, dir); !strings.HasPrefix(strings.Replace(browser, ":", "", 1), v.Headline) {
 		t.Errorf("JSON says %q, the browser %q", v.Headline, browser)
 	}
 	return v.Headline
@@ -148,6 +132,18 @@ func flipBit(t *testing.T, dir string, nth int) {
 	data[end-1] ^= 1
 	if err := os.WriteFile(file, data, 0o644); err != nil {
 		t.Fatal(err)
+	}
+}
+
+// Where the text says NOT COMPARED or DELETED, nothing else may say OK.
+func TestOneVerdictWithoutAnAllClear(t *testing.T) {
+	for dir, want := range map[string]string{
+		filepath.Join(fixture.Unpack(t, "unclean-election"), "stage-b", "broker-1"): "NOT COMPARED ",
+		filepath.Join(fixture.Unpack(t, "deleted"), "deleted"):                      "DELETED ",
+	} {
+		if got := agreedHeadline(t, dir); !strings.HasPrefix(got, want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
 	}
 }
 

@@ -34,7 +34,7 @@ func Steps(t *testing.T, dirs ...string) steps.List {
 // Headline opens the browser on dir and returns its headline and the partition under the cursor.
 func Headline(t *testing.T, dir string) (headline, selected string) {
 	s := opened(t, 200, 50, dir)
-	_, headline = s.app.session.Headline()
+	headline = s.app.session.Statements()[0].Text
 	s.sees(strings.Fields(headline)[0])
 	if row := s.app.stack[0].screen.(ui.Partitioned).Partition(); row >= 0 {
 		selected = s.app.session.Refs[row].Name

@@ -84,14 +84,47 @@ func CandidateLoses(topic string, list []incident.Loss) string {
 	return t.Phrase() + " lost"
 }
 
-// ClassSentence returns the headline for one class of the verdict, including its status word but
-// without a full stop.
-func ClassSentence(v *verdict.Case, k verdict.Class) string {
-	text := v.Word(k) + ": " + v.Headline(k)
-	if k >= verdict.Repairable {
-		text += heldAndApart(*v.Totals(k))
+// Headline is one result of a verdict. The text, JSON, the report and the browser all begin with the first one.
+type Headline struct {
+	Class      verdict.Class
+	Level      Level
+	Word, Text string
+	// Deleted marks the headline about deleted topics. Its class is OK, because a deletion is no fault.
+	Deleted bool
+}
+
+// HeadlineOf returns the headline of one class.
+func HeadlineOf(v *verdict.Case, k verdict.Class) Headline {
+	h := Headline{Class: k, Level: ClassLevel(k), Word: v.Word(k), Text: v.Headline(k)}
+	if k == verdict.OK && (v.NotCompared() || v.Known.AtRisk.Partitions > 0) {
+		h.Level = LevelWarning
+	} else if k == verdict.OK && v.Quick.Used {
+		h.Level = LevelNone
 	}
-	return text
+	return h
+}
+
+// Headlines returns the headlines of a verdict, the most urgent first. There is at least one.
+func Headlines(v *verdict.Case) (list []Headline) {
+	deleted := WayBack{Remains: &v.Remains}.DeletedSentence()
+	for _, k := range v.Headlines() {
+		// "Nothing is lost" must not stand above records that Kafka is about to remove.
+		if k != verdict.OK || deleted == "" || v.NotCompared() {
+			list = append(list, HeadlineOf(v, k))
+		}
+	}
+	if deleted != "" {
+		list = append(list, Headline{Level: LevelWarning, Word: "DELETED", Text: deleted, Deleted: true})
+	}
+	return list
+}
+
+// Sentence returns the headline with its status word and the brokers that hold the records, without a full stop.
+func (h Headline) Sentence(v *verdict.Case) string {
+	if h.Class >= verdict.Repairable {
+		return h.Word + ": " + h.Text + heldAndApart(*v.Totals(h.Class))
+	}
+	return h.Word + ": " + h.Text
 }
 
 // heldAndApart says which brokers still have the lost records, and what else was lost that the headline does not

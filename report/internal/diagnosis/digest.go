@@ -15,10 +15,10 @@ import (
 // Digest is the content of a Triage as sentences and steps, for the report and other layouts.
 type Digest struct {
 	Verdict    *verdict.Case
-	Headlines  []Statement // worst first, never empty
-	Statements []Statement // about single partitions and inputs, worst first
-	Steps      steps.List  // not escaped
-	Limits     []string    // what the inputs cannot show
+	Headlines  []narrate.Headline // worst first, never empty
+	Statements []Statement        // about single partitions and inputs, worst first
+	Steps      steps.List         // not escaped
+	Limits     []string           // what the inputs cannot show
 	Remarks    []string
 	// Removed has a sentence for each kind of records that Kafka has removed and that can still be saved.
 	Removed []string
@@ -37,10 +37,7 @@ type Statement struct {
 func DigestOf(t *Triage, bits int) Digest {
 	t.finish()
 	v := &t.verdict
-	d := Digest{Verdict: v, Unavoidable: t.unavoidable, Steps: page.Steps(t.Paths, t.Scope, "report"), Remarks: t.remarks(true)}
-	for _, k := range t.headlines(bits) {
-		d.Headlines = append(d.Headlines, Statement{Class: k, Word: v.Word(k), Text: v.Headline(k)})
-	}
+	d := Digest{Verdict: v, Headlines: t.headlines(bits), Unavoidable: t.unavoidable, Steps: page.Steps(t.Paths, t.Scope, "report"), Remarks: t.remarks(true)}
 	for _, it := range t.items {
 		d.Statements = append(d.Statements, Statement{it.class, it.word(), it.prose, strings.Join(slices.Concat(it.body...), "\n"), it.gist})
 	}

@@ -25,12 +25,13 @@ func (t *Triage) Print(w io.Writer, bits int) error {
 	return page.Write(w, t.sheet(verdictLines, bits).lines())
 }
 
-// headlines returns the classes that get a headline. Warnings that do not affect the exit code follow an OK.
-func (t *Triage) headlines(bits int) []verdict.Class {
-	if t.verdict.Class() == verdict.Warning && bits == 0 {
-		return []verdict.Class{verdict.OK, verdict.Warning}
+// headlines returns the headlines of the verdict. Warnings that do not affect the exit code follow an OK.
+func (t *Triage) headlines(bits int) []narrate.Headline {
+	list := narrate.Headlines(&t.verdict)
+	if t.verdict.Class() == verdict.Warning && bits == 0 && (!list[len(list)-1].Deleted || t.verdict.NotCompared()) {
+		return slices.Insert(list, 0, narrate.HeadlineOf(&t.verdict, verdict.OK))
 	}
-	return t.verdict.Headlines()
+	return list
 }
 
 // sheet arranges the results, after the last partition.
@@ -43,23 +44,32 @@ func (t *Triage) sheet(room, bits int) *sheet {
 		story, events := narrate.WhatHappened(v)
 		s.top, told = steps.Wrap(word+" ", brokers+"."+words.Prefixed(" ", story)), events
 	}
-	for _, k := range t.headlines(bits) {
-		switch items := t.itemsOf(k); {
-		case k == verdict.OK && len(v.Remains.Deleted()) > 0 && !v.NotCompared(): // the next section says what is gone
+	back := narrate.WayBack{Remains: &v.Remains, All: page.ShowsAll(t.Paths)}
+	for _, h := range t.headlines(bits) {
+		switch k, items := h.Class, t.itemsOf(h.Class); {
+		case h.Deleted:
+			rows := [][]string{labelRow(plain, back.Lifetime())}
+			if len(back.Deleted()) > 1 && page.ShowsDetail(t.Paths) {
+				rows = append(rows, terminal.Render(back.Table(page.BodyIndent)))
+			}
+			s.sections = append(s.sections, section{word: h.Word, headline: h.Text, summary: rows})
 		case k == verdict.OK:
-			s.top = append(append(s.top, headline(v.Word(k), v.Headline(k))...), t.conditionLines()...)
+			s.top = append(append(s.top, headline(h.Word, h.Text)...), t.conditionLines()...)
 		case k == verdict.Damaged || k == verdict.Warning:
 			s.sections = append(s.sections, grouped(items)...)
 		case len(items) == 1 && !items[0].crashOnly:
 			s.sections = append(s.sections, section{items: items})
 		default:
-			s.sections = append(s.sections, section{word: v.Word(k), headline: v.Headline(k), summary: t.summary(k, items, told, s.top != nil), items: items})
+			s.sections = append(s.sections, section{word: h.Word, headline: h.Text, summary: t.summary(k, items, told, s.top != nil), items: items})
 		}
 	}
 	if v.Class() == verdict.Warning && bits != 0 {
 		s.bottom = slices.Concat(headline(words.If(v.NotCompared(), v.Word(verdict.OK), ""), "Apart from that: "+v.Headline(verdict.OK)), t.conditionLines(), s.bottom)
 	}
-	s.sections = slices.Concat(s.sections, t.removedTopics(), grouped(t.itemsOf(verdict.OK)))
+	if text := back.StraySentence(); text != "" {
+		s.sections = append(s.sections, section{word: "note", headline: text})
+	}
+	s.sections = append(s.sections, grouped(t.itemsOf(verdict.OK))...)
 	if len(t.items) > 0 && t.Paths.Again != nil {
 		s.details = []string{"Details: add --full, or --partition " + cmp.Or(t.items[0].partition, "NAME")}
 	}
@@ -132,22 +142,6 @@ func lossesByTopic(v *verdict.Case) string {
 		names = append(names, page.ShortName(t.Name)+words.If(lost.Records > 0, " ("+words.Comma(lost.Records)+words.If(lost.AtLeast, "+)", ")"), ""))
 	}
 	return words.Some(names, 4)
-}
-
-// removedTopics reports the records that Kafka has removed and that can still be saved.
-func (t *Triage) removedTopics() (sections []section) {
-	back := narrate.WayBack{Remains: &t.verdict.Remains, All: page.ShowsAll(t.Paths)}
-	if text := back.DeletedSentence(); text != "" {
-		s := section{word: "DELETED", headline: text, summary: [][]string{labelRow(plain, back.Lifetime())}}
-		if len(back.Deleted()) > 1 && page.ShowsDetail(t.Paths) {
-			s.summary = append(s.summary, terminal.Render(back.Table(page.BodyIndent)))
-		}
-		sections = append(sections, s)
-	}
-	if text := back.StraySentence(); text != "" {
-		sections = append(sections, section{word: "note", headline: text})
-	}
-	return sections
 }
 
 func (t *Triage) conditionLines() (out []string) {

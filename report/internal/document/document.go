@@ -135,7 +135,7 @@ func (d *Document) Finish(inc *incident.Incident, bits int) {
 	d.others = otherElectionsOf(d.histories)
 	d.addLimits(inc)
 	if d.topics.Outage.Partitions > 0 { // the answer about what is unavailable replaces this lesser headline
-		v.Headlines = append(v.Headlines[:1], slices.DeleteFunc(v.Headlines[1:], func(s diagnosis.Statement) bool { return s.Class == verdict.NoLeader })...)
+		v.Headlines = append(v.Headlines[:1], slices.DeleteFunc(v.Headlines[1:], func(h narrate.Headline) bool { return h.Class == verdict.NoLeader })...)
 	}
 	v.Answers, v.Notices, v.Restored = d.answers(), d.notices(), d.restoredTable()
 	d.fillTables(inc)
@@ -172,7 +172,7 @@ func (d *Document) addLimits(inc *incident.Incident) {
 		v.Limits = append(v.Limits, d.Triage.Scope.Bundles)
 	}
 	if n := d.others.partitions; n > 0 {
-		open := diagnosis.Statement{Class: verdict.Undetermined, Word: verdict.Undetermined.Word(),
+		open := narrate.Headline{Class: verdict.Undetermined, Level: narrate.LevelWarning, Word: verdict.Undetermined.Word(),
 			Text: "whether unclean elections lost records in " + words.Count(n, "partition", "partitions")}
 		v.Limits = append(v.Limits, sentence(open.Text))
 		if v.Verdict.Class() <= verdict.Warning {

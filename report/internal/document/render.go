@@ -11,6 +11,7 @@ import (
 	"strings"
 	texttemplate "text/template"
 
+	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
@@ -46,8 +47,8 @@ func (d *Document) HTML(w io.Writer) error {
 	hash := sha256.Sum256([]byte(script))
 	t := template.Must(template.New("").Funcs(template.FuncMap{
 		"text": visible.Escape, "capital": words.Capital, "comma": words.Comma[int],
-		"tone": func(c verdict.Class) string {
-			return words.If(c == verdict.OK, "good", words.If(c >= verdict.Damaged, "bad", "warn"))
+		"tone": func(h narrate.Headline) string {
+			return words.If(h.Level <= narrate.LevelOK, "good", words.If(h.Class >= verdict.Damaged, "bad", "warn"))
 		},
 		"style":      func() template.CSS { return template.CSS(style) },
 		"script":     func() template.JS { return template.JS(script) },

@@ -180,16 +180,7 @@ func shortened(lines []string, n, w int, st *ui.Theme) []string {
 
 // extent says how much the inputs hold. If there is room, it explains the letter of a note, which stands beside an OK.
 func (s *topicsScreen) extent(w int) string {
-	brokers, controllers := 0, 0
-	for _, cl := range s.w.Source.Incident.Clusters {
-		for _, b := range cl.Brokers {
-			if cl.IsDedicatedController(b) {
-				controllers++
-			} else {
-				brokers++
-			}
-		}
-	}
+	brokers, controllers := s.w.Nodes()
 	parts := []string{words.Count(brokers, "broker", "brokers")}
 	if controllers > 0 {
 		parts = append(parts, words.Count(controllers, "controller", "controllers"))

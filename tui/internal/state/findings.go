@@ -38,6 +38,9 @@ func (w *Session) addFinding(r *results, part, nth int, f *finding.Finding) {
 		found.Full = &own
 		r.keptBytes += size
 	}
+	if found.Full != nil && f.Severity < finding.Loss && (r.worst == nil || f.Severity > r.worst.Severity) {
+		r.worst = found.Full
+	}
 	r.Findings = append(r.Findings, found)
 }
 

@@ -16,9 +16,10 @@ type results struct {
 	Summaries []*Summary
 	analysed  int
 	overall   verdict.Case
-	Findings  []*FindingRef // in the order of analysis
-	keptBytes int           // taken by the findings that are kept in full
-	unread    []string      // failed reads, each once, at most maxUnread
+	Findings  []*FindingRef    // in the order of analysis
+	worst     *finding.Finding // the first of the worst damage or warning, as the verdict's example
+	keptBytes int              // taken by the findings that are kept in full
+	unread    []string         // failed reads, each once, at most maxUnread
 
 	logBytes, unreadBytes int64 // sums over Summaries
 }

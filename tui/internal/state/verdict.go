@@ -3,7 +3,6 @@ package state
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
@@ -13,16 +12,6 @@ import (
 	"kafsck/internal/base/words"
 	"kafsck/tui/internal/ui"
 )
-
-// Headline returns the verdict so far as one paragraph of raw text.
-func (w *Session) Headline() (narrate.Level, string) {
-	statements := w.Statements()
-	var sentences []string
-	for _, s := range statements {
-		sentences = append(sentences, s.Text)
-	}
-	return statements[0].Level, strings.Join(sentences, " ")
-}
 
 // Statements returns the verdict so far, the worst first. It is never empty.
 func (w *Session) Statements() (lines narrate.Lines) {
@@ -41,12 +30,22 @@ func (w *Session) Statements() (lines narrate.Lines) {
 		return narrate.Lines{{Text: "Nothing found" + progress + "."}}
 	}
 	v.Quick.Used = w.preliminary || w.unreadBytes > 0
-	for i, k := range v.Headlines() {
-		level := narrate.ClassLevel(k)
-		if k == verdict.OK && (v.Quick.Used || v.NotCompared()) {
-			level = narrate.LevelWarning.When(v.NotCompared())
+	back := narrate.WayBack{Remains: &v.Remains}
+	for i, h := range narrate.Headlines(&v) {
+		text := h.Sentence(&v) + words.If(i == 0, progress+"."+narrate.KnownSentences(&v.Known), ".")
+		if f := w.worst; f != nil && v.FindingClass(f) == h.Class && h.Class != verdict.OK {
+			text += " " + words.Capital(f.Summary) + words.If(f.At.File == "", ".", " ("+f.At.File+").")
+		} else if h.Deleted {
+			text += " " + back.Lifetime()
 		}
-		lines.At(level, "", narrate.ClassSentence(&v, k)+words.If(i == 0, progress+"."+narrate.KnownSentences(&v.Known)+w.metadataHint(), "."))
+		lines.At(h.Level, "", text)
+	}
+	if class <= verdict.Warning {
+		clusters := w.Source.Incident.Clusters
+		_, controllers := w.Nodes()
+		for _, l := range (narrate.Premises{Metadata: verdict.MetadataOf(clusters), Absent: v.Seen.Absent, Controller: controllers > 0}).Reservations(&v) {
+			lines.At(l.Level, "", l.Label+": "+l.Text)
+		}
 	}
 	if v.Unread > 0 {
 		lines.At(narrate.LevelUnread, "", "Not read: "+words.Some(w.unread, 1)+".")
@@ -58,13 +57,9 @@ func (w *Session) Statements() (lines narrate.Lines) {
 		full := w.verifying.verdict()
 		for _, k := range full.Classes() {
 			if k > verdict.Warning && !slices.Contains(v.Classes(), k) {
-				lines.At(narrate.ClassLevel(k), "", narrate.ClassSentence(&full, k)+" so far.")
+				lines.At(narrate.ClassLevel(k), "", narrate.HeadlineOf(&full, k).Sentence(&full)+" so far.")
 			}
 		}
-	}
-	back := narrate.WayBack{Remains: &v.Remains}
-	if s := back.DeletedSentence(); s != "" {
-		lines.Add("", words.Capital(s)+". "+back.Lifetime())
 	}
 	if s := back.StraySentence(); s != "" {
 		lines.Add("", "The "+s+".")
@@ -78,11 +73,6 @@ func (r *results) verdict() verdict.Case {
 	v := r.overall
 	v.Unread = len(r.unread)
 	return v
-}
-
-// metadataHint says where to look when only cluster metadata was given.
-func (w *Session) metadataHint() string {
-	return words.If(w.overall.History != nil, " Press M for the partitions in the cluster metadata.", "")
 }
 
 // ScopeNote says what the verdict has not read. It is empty once everything is verified.
@@ -145,4 +135,18 @@ func (w *Session) Advice(all bool) (lines narrate.Lines) {
 		}
 	}
 	return lines
+}
+
+// Nodes counts the brokers and the dedicated controllers among the inputs.
+func (w *Session) Nodes() (brokers, controllers int) {
+	for _, cl := range w.Source.Incident.Clusters {
+		for _, b := range cl.Brokers {
+			if cl.IsDedicatedController(b) {
+				controllers++
+			} else {
+				brokers++
+			}
+		}
+	}
+	return brokers, controllers
 }
