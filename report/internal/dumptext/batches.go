@@ -6,11 +6,10 @@ import (
 	"fmt"
 	"io"
 	"strconv"
-	"strings"
-	"time"
 
 	"kafsck/batch"
 	"kafsck/incident"
+	"kafsck/internal/answer/recordtext"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/logdir"
@@ -97,7 +96,7 @@ func (t *dumpText) File(f *DumpFile) {
 		t.widths[i] = len(name)
 	}
 	t.widths[colPosition] = max(t.widths[colPosition], len(strconv.FormatInt(f.Size, 10)))
-	t.widths[colTime] = len(dumpTime(0))
+	t.widths[colTime] = len(recordtext.Time(0))
 	t.widths[colCodec] = len("snappy")
 }
 
@@ -166,8 +165,8 @@ func (t *dumpText) batch(f *segment.Frame) {
 	}
 	t.row([columns]string{
 		strconv.FormatInt(f.Pos, 10), strconv.FormatInt(f.Len, 10), words.Inclusive(h.BaseOffset, h.LastOffset()),
-		strconv.Itoa(int(h.PartitionLeaderEpoch)), strconv.Itoa(int(h.RecordCount)), h.Attributes.Codec().String(), dumpTime(h.MaxTimestamp), crc,
-	}, producerAndFlags(h))
+		strconv.Itoa(int(h.PartitionLeaderEpoch)), strconv.Itoa(int(h.RecordCount)), h.Attributes.Codec().String(), recordtext.Time(h.MaxTimestamp), crc,
+	}, recordtext.Flags(h))
 	if remark != "" {
 		t.line("      " + remark)
 	}
@@ -180,31 +179,6 @@ func badCRC(f *segment.Frame) string {
 	return fmt.Sprintf("CRC mismatch: stored 0x%08x, computed 0x%08x", f.Batch.CRC, f.Batch.ComputedCRC())
 }
 
-func producerAndFlags(h *batch.Header) string {
-	var parts []string
-	if h.HasProducer() {
-		producer := fmt.Sprintf("producer %d epoch %d", h.ProducerID, h.ProducerEpoch)
-		if h.BaseSequence != -1 {
-			producer += " sequence " + words.Inclusive(int64(h.BaseSequence), int64(h.LastSequence()))
-		}
-		parts = append(parts, producer)
-	}
-	a := h.Attributes
-	if a.Transactional() {
-		parts = append(parts, "transactional")
-	}
-	if a.Control() {
-		parts = append(parts, "control")
-	}
-	if a.TimestampType() == batch.LogAppendTime {
-		parts = append(parts, "LogAppendTime")
-	}
-	if a.DeleteHorizon() {
-		parts = append(parts, "delete horizon "+dumpTime(h.BaseTimestamp))
-	}
-	return strings.Join(parts, ", ")
-}
-
 func (t *dumpText) legacy(f *segment.Frame) {
 	h := &f.Legacy
 	crc := words.If(f.Damage != nil, "BAD", "ok")
@@ -213,27 +187,11 @@ func (t *dumpText) legacy(f *segment.Frame) {
 		rest += ", compressed wrapper (shown with its last offset)"
 	}
 	t.row([columns]string{
-		strconv.FormatInt(f.Pos, 10), strconv.FormatInt(f.Len, 10), strconv.FormatInt(h.Offset, 10), "-", "-", h.Codec().String(), dumpTime(h.Timestamp), crc,
+		strconv.FormatInt(f.Pos, 10), strconv.FormatInt(f.Len, 10), strconv.FormatInt(h.Offset, 10), "-", "-", h.Codec().String(), recordtext.Time(h.Timestamp), crc,
 	}, rest)
 	if f.Damage != nil {
 		t.line("      " + visible.Escape(f.Damage.Error()))
 	}
-}
-
-// dumpTime formats milliseconds since 1970 in UTC. It returns "-" for -1, which means no timestamp.
-func dumpTime(ms int64) string { return string(appendTime(nil, ms)) }
-
-// endOfYear9999 is the last millisecond that has a four-digit year.
-const endOfYear9999 = 253402300799999
-
-func appendTime(dst []byte, ms int64) []byte {
-	switch {
-	case ms == -1:
-		return append(dst, '-')
-	case ms < 0 || ms > endOfYear9999:
-		return append(strconv.AppendInt(dst, ms, 10), " ms"...)
-	}
-	return time.UnixMilli(ms).UTC().AppendFormat(dst, "2006-01-02T15:04:05.000Z")
 }
 
 // limit returns n, or 0 for no limit if Full is set.
@@ -247,14 +205,14 @@ func (t *dumpText) limit(n int) int {
 func (t *dumpText) Record(r *DumpRecord) {
 	b := append(t.buf[:0], "      offset "...)
 	b = strconv.AppendInt(b, r.Offset, 10)
-	b = append(appendTime(append(b, "  "...), r.Timestamp), "  "...)
+	b = append(recordtext.AppendTime(append(b, "  "...), r.Timestamp), "  "...)
 	decoded := r.Decoded
 	if t.opt.Values == ValueRedacted {
 		decoded = Redact(decoded)
 	}
 	switch {
 	case r.Control != nil && r.Why == "" && r.Control.Type != batch.ControlKRaftVoters:
-		b = append(b, visible.Escape(controlText(r.Control))...)
+		b = append(b, visible.Escape(recordtext.Control(r.Control))...)
 	case decoded != nil && r.Why == "":
 		b = t.decoded(b, decoded)
 	default:
@@ -296,36 +254,6 @@ func (t *dumpText) writeBuffer(b []byte) {
 	if t.err == nil {
 		_, t.err = t.w.Write(t.buf)
 	}
-}
-
-func controlText(c *batch.Control) string {
-	switch c.Type {
-	case batch.ControlAbort, batch.ControlCommit:
-		return fmt.Sprintf("%s, coordinator epoch %d", c.Type, c.CoordinatorEpoch)
-	case batch.ControlLeaderChange:
-		return fmt.Sprintf("%s: leader %d, voters %s, granted by %s", c.Type, c.LeaderID, voters(c.Voters), voters(c.GrantingVoters))
-	case batch.ControlSnapshotHeader:
-		return fmt.Sprintf("%s, last contained log timestamp %s", c.Type, dumpTime(c.LastContainedLogTimestamp))
-	case batch.ControlKRaftVersion:
-		return fmt.Sprintf("%s %d", c.Type, c.KRaftVersion)
-	}
-	return c.Type.String()
-}
-
-func voters(list []batch.Voter) string {
-	ids := make([]int32, len(list))
-	for i, v := range list {
-		ids[i] = v.ID
-	}
-	return idList(ids, 20)
-}
-
-// idList formats at most limit ids in brackets; 0 means all.
-func idList(ids []int32, limit int) string {
-	if limit > 0 && len(ids) > limit {
-		return fmt.Sprintf("[%s, … (%d)]", words.Join(ids[:limit], ", "), len(ids))
-	}
-	return "[" + words.Join(ids, ", ") + "]"
 }
 
 func (t *dumpText) Undecoded(why string, limit bool) {

@@ -8,6 +8,7 @@ import (
 	"strconv"
 
 	"kafsck/checkpoint"
+	"kafsck/internal/answer/recordtext"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/report/internal/page"
@@ -138,7 +139,7 @@ func (t *dumpText) QuorumState(f *checkpoint.QuorumState) {
 		list = append(list, [2]string{"applied offset", strconv.FormatInt(f.AppliedOffset, 10)})
 	}
 	if f.Known["currentVoters"] {
-		list = append(list, [2]string{"voters", idList(f.Voters, t.limit(100))})
+		list = append(list, [2]string{"voters", recordtext.IDs(f.Voters, t.limit(100))})
 	}
 	t.pairs(list...)
 	t.refused("quorum-state", f.Malformed)

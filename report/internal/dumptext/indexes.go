@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"unicode/utf8"
 
+	"kafsck/internal/answer/recordtext"
 	"kafsck/internal/base/words"
 	"kafsck/internal/logs/indexrows"
 	"kafsck/segment"
@@ -28,7 +29,7 @@ type rowColumn struct {
 
 // timeColumn returns a column that is wide enough for a timestamp from the start.
 func timeColumn(heading string) rowColumn {
-	return rowColumn{heading: heading, alignLeft: true, width: len(dumpTime(0))}
+	return rowColumn{heading: heading, alignLeft: true, width: len(recordtext.Time(0))}
 }
 
 // newIndexTable returns a table of the fields that have a heading in package indexrows.
@@ -52,7 +53,7 @@ func (t *dumpText) indexRow(line any) {
 	for i := range t.rows.fields {
 		f := &t.rows.fields[i]
 		if n, _ := f.Number(line); f.Type == indexrows.Time {
-			cells = append(cells, dumpTime(n))
+			cells = append(cells, recordtext.Time(n))
 		} else {
 			cells = append(cells, decimal(n))
 		}
@@ -178,5 +179,5 @@ func (t *dumpText) Producer(_ int, e *segment.ProducerEntry) {
 	if e.CurrentTxnFirstOffset != -1 {
 		open = "from offset " + decimal(e.CurrentTxnFirstOffset)
 	}
-	t.tableRow(decimal(e.ProducerID), strconv.Itoa(int(e.ProducerEpoch)), batch, sequences, dumpTime(e.Timestamp), idOr(e.CoordinatorEpoch, "-"), open)
+	t.tableRow(decimal(e.ProducerID), strconv.Itoa(int(e.ProducerEpoch)), batch, sequences, recordtext.Time(e.Timestamp), idOr(e.CoordinatorEpoch, "-"), open)
 }

@@ -3,6 +3,7 @@ package dumptext
 import (
 	"fmt"
 
+	"kafsck/internal/answer/recordtext"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/internal/formats/zookeeper"
@@ -39,7 +40,7 @@ func (t *dumpText) ZooKeeperTxn(txn *zookeeper.Txn, data []NodeData) {
 		t.linef(txnColumns, width, "position", "zxid", "time", "session", "operation")
 	}
 	row := func(what string) {
-		t.linef(txnColumns, width, txn.Pos, hexID(txn.Zxid), dumpTime(txn.TimeMs), hexID(txn.Session), what)
+		t.linef(txnColumns, width, txn.Pos, hexID(txn.Zxid), recordtext.Time(txn.TimeMs), hexID(txn.Session), what)
 	}
 	switch {
 	case txn.Type == zookeeper.CreateSession:
@@ -91,7 +92,7 @@ func (t *dumpText) ZooKeeperNode(n *zookeeper.Node, data NodeData) {
 		t.header = true
 		t.linef(nodeColumns, "zxid", "modified", "version", "node")
 	}
-	t.linef(nodeColumns, hexID(max(n.Mzxid, 0)), dumpTime(n.MtimeMs), n.Version,
+	t.linef(nodeColumns, hexID(max(n.Mzxid, 0)), recordtext.Time(n.MtimeMs), n.Version,
 		visible.Escape(string(n.Path))+words.If(n.Owner != 0, ", owner "+hexID(n.Owner), "")+t.nodeData(data))
 }
 
