@@ -224,6 +224,7 @@ func (x *terminal) checkHelp() []string {
 	lines := strings.Split(before, "\n")
 	hints, _, _ := strings.Cut(lines[len(lines)-1], "q quit")
 	hints = regexp.MustCompile(` +offset \d+$`).ReplaceAllString(hints, "") // the position, where the keys fill the line
+	x.press("?").sees("press ? again")
 	help := x.press("?").sees("Everywhere", ":quit", "Letters")
 	if strings.Contains(help, "lines, j k scroll") {
 		x.t.Fatalf("the help does not fit:\n%s", help)

@@ -18,7 +18,7 @@ func (a *app) globalCommands() []ui.Command {
 	}
 	list := []ui.Command{
 		simple("quit", "quit the browser", func() { a.quit() }),
-		simple("help", "keys and commands", func() { a.openHelp() }),
+		simple("help", "all keys and commands", a.openFullHelp),
 		simple("back", "previous screen", func() { a.move(-1) }),
 		simple("forward", "next screen", func() { a.move(1) }),
 		{Name: "theme", Args: "dark|light|plain", Help: "colours for a dark or a light background, or none",
@@ -123,7 +123,7 @@ func (a *app) runCommand(text string) error {
 		list, i = near, len(near)-1
 	}
 	if i < 0 {
-		return fmt.Errorf("there is no command %s here; ? lists them", name)
+		return fmt.Errorf("there is no command %s here; :help lists them", name)
 	}
 	w, err := list[i].Run(strings.TrimSpace(arg), e)
 	if err != nil {

@@ -18,9 +18,48 @@ var filterHelp = [][2]string{
 	{`=codec == "lz4" || offset in 10..19`, "a condition in the language of dump --where"},
 }
 
-// openHelp lays the help over the screen: made from the key table, the screen's own
-// bindings and the commands, so that it cannot miss one.
+// mainIntents are the global keys that the short help lists, apart from those that move the cursor.
+var mainIntents = []ui.Intent{
+	ui.Open, goBack, ui.NextPane, openCase, openFilter, ui.SortBy, ui.Next, ui.Faults,
+	ui.Mark, openFindings, openCopy, openSave, showCommand, reload, openCommand, quit,
+}
+
+// openHelp shows the keys of the current screen and the main global ones. It fits a window of 80×24.
 func (a *app) openHelp() {
+	s := a.top().screen
+	global := slices.DeleteFunc(globalKeysOf(s), func(b ui.Binding) bool { return !slices.Contains(mainIntents, b.Intent) })
+	lines := slices.Concat(
+		keyColumns("This view", s.Bindings(), a.w),
+		keyColumns("Everywhere", global, a.w),
+		[]string{"  Move with the arrows or h j k l, pgup, pgdown, g (first row) and G (last)."},
+	)
+	letters := "Rows:"
+	for l := narrate.LevelOK; l < narrate.Levels; l++ {
+		letters += "  " + l.Symbol() + " " + l.Word()
+	}
+	a.overlay = &overlay{title: "Help: press ? again for all keys, the commands and the filters", lines: append(lines, letters), headed: true, brief: true}
+	a.overlay.copyText = strings.Join(a.overlay.lines, "\n")
+}
+
+// keyColumns lists keys below a heading, in two columns if the window has room for them.
+func keyColumns(heading string, keys []ui.Binding, width int) []string {
+	const keyWidth, helpWidth = 6, 31
+	if len(keys) == 0 {
+		return nil
+	}
+	rows := len(keys)
+	if width >= 80 {
+		rows = (rows + 1) / 2
+	}
+	lines := append([]string{heading}, slices.Repeat([]string{"  "}, rows)...)
+	for i, b := range keys {
+		lines[1+i%rows] += ui.Fit(keyName(b.Keys[0]), keyWidth) + ui.Fit(short(b.Help), helpWidth) + words.If(i < rows, " ", "")
+	}
+	return lines
+}
+
+// openFullHelp lists every key and command. It is made from the tables that dispatch them, so it cannot miss one.
+func (a *app) openFullHelp() {
 	s := a.top().screen
 	var lines []string
 	head := func(text string) {

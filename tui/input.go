@@ -41,6 +41,10 @@ func (a *app) key(m tea.KeyMsg) {
 		if a.overlay.key(key) {
 			return
 		}
+		if a.overlay.brief && key == "?" {
+			a.openFullHelp()
+			return
+		}
 		if b, ok := findBinding(key, nil); ok && (b.Intent == quit || b.Intent == stopTasks || b.Intent == openCopy) {
 			if b.Intent == openCopy {
 				a.setClipboard(a.overlay.copyText, "text")

@@ -16,6 +16,8 @@ type overlay struct {
 	copyText string // what y copies
 	// headed: lines that are not indented are heads.
 	headed bool
+	// brief marks the short help, in which ? opens the full one.
+	brief bool
 	// wrapped: the lines were laid out for the full width of the terminal.
 	wrapped bool
 	// retry, if set, runs when a key other than esc closes the overlay.

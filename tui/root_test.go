@@ -243,8 +243,13 @@ func TestHelpIsComplete(t *testing.T) {
 func checkHelp(t *testing.T, s *sim, name string) {
 	t.Helper()
 	sc := s.app.top().screen
-	s.app.openHelp()
-	help := s.view()
+	w, h := s.app.w, s.app.h
+	s.app.w, s.app.h = 80, 24
+	if brief := s.keys("?").view(); strings.Contains(brief, "…") || strings.Contains(brief, "lines, j k scroll") {
+		t.Errorf("%s: the help does not fit 80×24:\n%s", name, brief)
+	}
+	s.app.w, s.app.h = w, h
+	help := s.keys("?").view()
 	s.app.overlay = nil
 	taken := map[string]string{}
 	for _, b := range slices.Concat(globalKeys, sc.Bindings()) {

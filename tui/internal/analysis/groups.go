@@ -43,7 +43,7 @@ func NewGroups(w *state.Session, r state.ScreenRoute) ui.Screen {
 func (s *groupsScreen) Title() string   { return "groups" + words.Prefixed(" in ", s.w.NameOf(s.index)) }
 func (s *groupsScreen) Command() string { return s.w.PartitionCommand(s.w.NameOf(s.index), "groups") }
 func (s *groupsScreen) Bindings() []ui.Binding {
-	return []ui.Binding{{Keys: []string{"v"}, Intent: "verdict", Help: "the verdict on the groups in full", Hint: "verdict"}}
+	return []ui.Binding{{Keys: []string{"v"}, Intent: "verdict", Help: "the full verdict on the groups", Hint: "verdict"}}
 }
 
 func (s *groupsScreen) Hints() []ui.KeyHint {

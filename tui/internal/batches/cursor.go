@@ -52,9 +52,7 @@ func (c *batchCursor) accept(v any, ctl ui.Control) bool {
 	d, ok := v.(*batchData)
 	if ok {
 		c.data, c.log, c.target = d, d.log, logseek.Position.At(d.frame.Pos)
-		if c.w != nil && c.w.Source != nil {
-			d.decoder = d.log.Decoder(c.w.Source.Schemas)
-		}
+		d.decoder = c.w.Decoders.For(d.log.part.Topic)
 		if d.note != "" {
 			ctl.Warn("%s", d.note)
 		}

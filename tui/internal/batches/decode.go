@@ -69,7 +69,7 @@ func readData(ctx context.Context, l *Log, fr logseek.Frame) (*batchData, error)
 		return nil, err
 	}
 	defer f.Close()
-	d := &batchData{log: l, decoder: l.Decoder(nil), frame: fr, fileSize: f.Size, file: l.File().Path, selected: -1}
+	d := &batchData{log: l, frame: fr, fileSize: f.Size, file: l.File().Path, selected: -1}
 	if d.start, err = f.Bytes(fr.Pos, min(fr.Len, batch.HeaderSize)); err != nil || !fr.HasHeader() {
 		return d, err
 	}

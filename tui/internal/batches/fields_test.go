@@ -13,6 +13,7 @@ import (
 	"kafsck/internal/testing/logtest"
 	"kafsck/logdir"
 	"kafsck/segment"
+	"kafsck/tui/internal/state"
 	"kafsck/tui/internal/ui"
 )
 
@@ -96,7 +97,7 @@ func TestSelectionGoesBothWays(t *testing.T) {
 			t.Fatal(err)
 		}
 		p := slices.Collect(c.AllPartitions())[0]
-		x := NewBatch(nil, LogContaining(p, p.Segments[0].Log), logseek.Target{}, nil).(*batchScreen)
+		x := NewBatch(&state.Session{}, LogContaining(p, p.Segments[0].Log), logseek.Target{}, nil).(*batchScreen)
 		x.Deliver(x.Start()(t.Context()), nil)
 		for i := range 3 {
 			x.expand(i, false)

@@ -7,6 +7,7 @@ import (
 
 	"kafsck/batch"
 	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/recordtext"
 	"kafsck/internal/base/words"
 	"kafsck/internal/logs/logseek"
 	"kafsck/query"
@@ -91,25 +92,9 @@ func frameText(f *logseek.Frame) string {
 		parts = append(parts, "message format "+ui.Itoa(int32(f.Legacy.Magic)),
 			words.If(f.Legacy.Codec() != batch.None, "wrapper: its offset is that of the last message in it", ""))
 	} else {
-		a := f.Batch.Attributes
-		parts = append(parts, producerText(&f.Batch.Header), words.If(a.Transactional(), "transactional", ""),
-			words.If(a.Control(), "control", ""), words.If(a.TimestampType() == batch.LogAppendTime, "LogAppendTime", ""))
-		if a.DeleteHorizon() {
-			parts = append(parts, "delete horizon "+ui.Timestamp(f.Batch.BaseTimestamp))
-		}
+		parts = append(parts, recordtext.Flags(&f.Batch.Header))
 	}
 	return strings.Join(slices.DeleteFunc(parts, func(s string) bool { return s == "" }), ", ")
-}
-
-func producerText(h *batch.Header) string {
-	if !h.HasProducer() {
-		return ""
-	}
-	text := "producer " + ui.Itoa(h.ProducerID) + " epoch " + ui.Itoa(int32(h.ProducerEpoch))
-	if last := h.LastSequence(); h.BaseSequence != -1 {
-		text += " seq " + ui.Itoa(h.BaseSequence) + words.If(last != h.BaseSequence, "–"+ui.Itoa(last), "")
-	}
-	return text
 }
 
 // describeFrame describes a frame as dump's line does.

@@ -83,7 +83,7 @@ func (s *batchesScreen) Bindings() []ui.Binding {
 		{Keys: []string{"r"}, Intent: "records", Help: "list the records, starting at this batch", Hint: "records"},
 		{Keys: []string{">"}, Intent: "next-segment", Help: "next segment of the log", Hint: "next segment"},
 		{Keys: []string{"<"}, Intent: "previous-segment", Help: "previous segment", Hint: "previous"},
-		{Keys: []string{"c"}, Intent: "count", Help: "count and check all batches of the segment", Hint: "count and check"},
+		{Keys: []string{"c"}, Intent: "count", Help: "count and check the batches, in the entire segment", Hint: "count and check"},
 	}
 }
 

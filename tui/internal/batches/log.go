@@ -9,11 +9,9 @@ import (
 
 	"kafsck/incident"
 	"kafsck/internal/base/words"
-	"kafsck/internal/formats/registry"
 	"kafsck/internal/logs/logseek"
 	"kafsck/logdir"
 	"kafsck/replica"
-	"kafsck/tui/internal/record"
 	"kafsck/tui/internal/ui"
 )
 
@@ -24,8 +22,6 @@ func hex32(n uint32) string { return fmt.Sprintf("0x%08x", n) }
 type Log struct {
 	logseek.Log
 	part *logdir.Partition
-	// metadata: the records are those of __cluster_metadata.
-	metadata bool
 	// Gaps: offsets may be missing, as in a compacted log.
 	Gaps  bool
 	copy  *incident.Copy // nil: not analysed
@@ -45,7 +41,6 @@ func LogOf(p *incident.Partition, c *incident.Copy) *Log {
 		return nil
 	}
 	l := &Log{part: c.Log.Partition, Log: logseek.Log{Segments: c.Log.Segments}, copy: c, state: c.State, Gaps: p == nil || p.Ruling.Policy != "delete"}
-	l.metadata = l.part == l.part.LogDir.Metadata
 	if len(l.Segments) == 0 {
 		return nil
 	}
@@ -55,7 +50,7 @@ func LogOf(p *incident.Partition, c *incident.Copy) *Log {
 // LogContaining is the log that a .log file belongs to: those of its directory with the same
 // suffix.
 func LogContaining(part *logdir.Partition, file *logdir.File) *Log {
-	l := &Log{part: part, Gaps: true, metadata: part == part.LogDir.Metadata}
+	l := &Log{part: part, Gaps: true}
 	at := -1
 	for _, s := range part.Segments {
 		if s.Log == nil || s.Log.Suffix != file.Suffix {
@@ -100,14 +95,6 @@ func (l *Log) OffsetsText() string {
 	return ", " + words.Offsets(l.copy.Log.LogStartOffset, l.copy.Log.LogEndOffset)
 }
 
-// Decoder returns the decoder for the log's records. schemas may be nil.
-func (l *Log) Decoder(schemas *registry.Registry) record.Decoder {
-	if l.metadata {
-		return record.MetadataDecoder()
-	}
-	return record.NewDecoder(l.part.Topic, schemas)
-}
-
 // RecordsRoute leads to the list of a log's records.
 type RecordsRoute struct {
 	Log    *Log
@@ -139,7 +126,7 @@ func (l *Log) withoutIndex() *Log {
 
 // SnapshotLog presents a metadata snapshot or a bootstrap file as a log of one segment.
 func SnapshotLog(part *logdir.Partition, f *logdir.File) *Log {
-	return &Log{Log: logseek.Log{Segments: []*logdir.Segment{{Log: f}}}, part: part, metadata: true, Gaps: true}
+	return &Log{Log: logseek.Log{Segments: []*logdir.Segment{{Log: f}}}, part: part, Gaps: true}
 }
 
 // LogOfFile is the log that a .log file is a part of: that of the copy, if it is one of
@@ -156,4 +143,26 @@ func LogOfFile(p *incident.Partition, c *incident.Copy, part *logdir.Partition, 
 		}
 	}
 	return LogContaining(part, f)
+}
+
+// OpenRecords opens the records of a directory at their start, without waiting for any analysis. A directory without
+// a segment gives those of its newest metadata snapshot. It reports whether there was anything to open; dir may be nil.
+func OpenRecords(dir *logdir.Partition, ctl ui.Control) bool {
+	if dir == nil {
+		return false
+	}
+	live := slices.IndexFunc(dir.Segments, func(s *logdir.Segment) bool { return s.Log != nil && s.Log.Suffix == logdir.NoSuffix })
+	var l *Log
+	switch n := len(dir.Snapshots); {
+	case live >= 0:
+		l = LogContaining(dir, dir.Segments[live].Log)
+	case n > 0:
+		l = SnapshotLog(dir, dir.Snapshots[n-1])
+	case len(dir.Segments) > 0 && dir.Segments[0].Log != nil: // a .deleted file, for example
+		l = LogContaining(dir, dir.Segments[0].Log)
+	}
+	if l != nil {
+		ctl.Open(RecordsRoute{Log: l, Offset: -1})
+	}
+	return l != nil
 }

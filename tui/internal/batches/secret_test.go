@@ -33,7 +33,7 @@ func TestSecretsAreNotShown(t *testing.T) {
 			if f.Kind != segment.Batch || f.Damage != nil || f.Batch.Attributes.Control() {
 				continue
 			}
-			d := &batchData{frame: logseek.FrameOf(&f), raw: f.Raw, start: f.Raw[:batch.HeaderSize], selected: -1, decoder: record.MetadataDecoder()}
+			d := &batchData{frame: logseek.FrameOf(&f), raw: f.Raw, start: f.Raw[:batch.HeaderSize], selected: -1, decoder: record.Decoders{}.For("__cluster_metadata")}
 			d.decode(t.Context(), &f)
 			for i := range d.records {
 				r, _ := d.record(i)

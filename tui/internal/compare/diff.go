@@ -65,11 +65,11 @@ func (s *diffScreen) Bindings() []ui.Binding {
 		keys = append(keys, state.SaveLostBinding)
 	}
 	return append(keys, []ui.Binding{
-		{Keys: []string{"r"}, Intent: "records", Help: "switch between records and batches", Hint: words.If(s.batches, "records", "batches")},
+		{Keys: []string{"r"}, Intent: "records", Help: "show records or batches", Hint: words.If(s.batches, "records", "batches")},
 		{Keys: []string{"b"}, Intent: "batch", Help: "the batch of this row, with its fields and bytes", Hint: "bytes"},
 		{Keys: []string{"p"}, Intent: "next-pair", Help: "compare the next two replicas", Hint: "next pair"},
-		{Keys: []string{"+", "="}, Intent: "more-context", Help: "show more equal rows around a difference", Hint: "more context"},
-		{Keys: []string{"-"}, Intent: "less-context", Help: "show fewer equal rows around a difference", Hint: "less context"},
+		{Keys: []string{"+", "="}, Intent: "more-context", Help: "show more equal rows, around each difference", Hint: "more context"},
+		{Keys: []string{"-"}, Intent: "less-context", Help: "show fewer equal rows, around each difference", Hint: "less context"},
 	}...)
 }
 

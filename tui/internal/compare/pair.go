@@ -10,7 +10,6 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
 	"kafsck/replica"
-	"kafsck/tui/internal/record"
 	"kafsck/tui/internal/state"
 	"kafsck/tui/internal/ui"
 )
@@ -119,7 +118,7 @@ func (s *diffScreen) compare() ui.Task {
 		return nil
 	}
 	a, b := s.Result.Copies[s.pair[0]], s.Result.Copies[s.pair[1]]
-	src := &diffSource{logs: [2]*replica.Log{a.Log, b.Log}, context: 3, records: !s.batches, decoder: record.NewDecoder(s.Result.Topic, s.Session.Source.Schemas),
+	src := &diffSource{logs: [2]*replica.Log{a.Log, b.Log}, context: 3, records: !s.batches, decoder: s.Session.Decoders.For(s.Result.Topic),
 		from: min(a.Log.LogStartOffset, b.Log.LogStartOffset), to: max(a.Log.LogEndOffset, b.Log.LogEndOffset)}
 	judged := false
 	for i := range s.Result.Divergences {

@@ -87,7 +87,7 @@ func (s *epochFile) Command() string {
 func (s *epochFile) Bindings() []ui.Binding {
 	return []ui.Binding{
 		{Keys: []string{"b"}, Intent: "bytes", Help: "bytes of the file", Hint: "bytes"},
-		{Keys: []string{"P"}, Intent: "plan", Help: "the file that kafsck would write", Hint: "what kafsck would write"},
+		{Keys: []string{"P"}, Intent: "plan", Help: "what kafsck would write", Hint: "what kafsck would write"},
 	}
 }
 

@@ -133,8 +133,8 @@ func (s *segmentsScreen) Command() string {
 
 func (s *segmentsScreen) Bindings() []ui.Binding {
 	return []ui.Binding{
-		{Keys: []string{"c"}, Intent: "count", Help: "count and check all batches of the segment", Hint: "count and check"},
-		{Keys: []string{"E"}, Intent: "epochs", Help: "leader-epoch-checkpoint as written, loaded and regenerated", Hint: "epochs"},
+		{Keys: []string{"c"}, Intent: "count", Help: "count and check the batches, in the entire segment", Hint: "count and check"},
+		{Keys: []string{"E"}, Intent: "epochs", Help: "leader-epoch-checkpoint: as written, loaded and regenerated", Hint: "epochs"},
 	}
 }
 

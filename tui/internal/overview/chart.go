@@ -11,8 +11,8 @@ import (
 	"kafsck/tui/internal/ui"
 )
 
-// legendText breaks between the signs only.
-const legendText = "═\u00a0differs  x\u00a0lost  ·\u00a0no\u00a0batch  S\u00a0log\u00a0start  H\u00a0high\u00a0watermark  F\u00a0first\u00a0diverging\u00a0offset  L\u00a0first\u00a0lost\u00a0offset  D\u00a0other\u00a0difference  B\u00a0lags"
+// legendText breaks between the signs only. No sign is a letter, because letters are the states of rows, and keys.
+var legendText = strings.ReplaceAll("x_lost_records  ═_differs  ·_no_batch  [_log_start  ^_high_watermark  ≠_diverges_here  ~_other_difference  <_lags", "_", "\u00a0")
 
 func (s *partitionScreen) View(w, h int, st *ui.Theme) string {
 	if s.Result == nil {

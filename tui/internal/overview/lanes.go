@@ -20,6 +20,7 @@ func lanesOf(p *incident.Partition) []lane {
 	for i, c := range p.Copies {
 		l := &lanes[i]
 		l.label, l.status = state.CopyLabel(p, c), state.StatusOf(p, class, c)
+		l.label += words.Prefixed(" ", l.status.Holding.String())
 		l.level, l.sentence = l.status.Level, replicaSentence(p, c, &l.status)
 		switch {
 		case c.Err != nil:
@@ -34,9 +35,9 @@ func lanesOf(p *incident.Partition) []lane {
 		if l.from >= l.to {
 			l.empty = fmt.Sprintf("no records; the log end offset is %d", l.to)
 		}
-		l.marks = append(l.marks, barMark{l.from, 'S', narrate.LevelNone, fmt.Sprintf("log start offset %d (from the %s)", l.from, g.LogStartSource)})
+		l.marks = append(l.marks, barMark{l.from, '[', narrate.LevelNone, fmt.Sprintf("log start offset %d (from the %s)", l.from, g.LogStartSource)})
 		if g.HighWatermark != nil {
-			m := barMark{*g.HighWatermark, 'H', narrate.LevelNote, fmt.Sprintf("high watermark %d", *g.HighWatermark)}
+			m := barMark{*g.HighWatermark, '^', narrate.LevelNote, fmt.Sprintf("high watermark %d", *g.HighWatermark)}
 			if m.at > l.to {
 				m.level, m.text = narrate.LevelDamage, m.text+fmt.Sprintf(", beyond the log end %d", l.to)
 			}
@@ -93,14 +94,14 @@ func markDivergences(p *incident.Partition, lanes []lane) {
 			if side == 1 {
 				other = d.A
 			}
-			m := barMark{d.From, 'D', narrate.LevelWarning, fmt.Sprintf("differs from broker %s at %s (%s)", other.Broker.Name, words.Offsets(d.From, d.To), d.Kind)}
+			m := barMark{d.From, '~', narrate.LevelWarning, fmt.Sprintf("differs from broker %s at %s (%s)", other.Broker.Name, words.Offsets(d.From, d.To), d.Kind)}
 			x := laneSpan{d.Sides[side].From, d.Sides[side].To, fillDiffer, narrate.LevelWarning}
 			switch {
 			case fork:
-				m.sign = 'F'
+				m.sign = '≠'
 				m.text = "diverges from broker " + other.Broker.Name
 			case d.Kind == diff.Behind || d.Kind == diff.LeaderBehind:
-				m.sign, m.level = 'B', narrate.LevelNote
+				m.sign, m.level = '<', narrate.LevelNote
 				x.level = narrate.LevelNone
 			case d.Kind == diff.Damaged:
 				m.level, x.level = narrate.LevelDamage, narrate.LevelDamage
@@ -127,7 +128,7 @@ func markLosses(p *incident.Partition, lanes []lane) {
 		if l.To != nil {
 			to = *l.To
 		}
-		m := barMark{*l.From, 'L', narrate.LevelLoss, "lost offsets " + narrate.LossRange(l)}
+		m := barMark{*l.From, fillLost, narrate.LevelLoss, "lost offsets " + narrate.LossRange(l)}
 		if len(losses) > 1 {
 			m.text = fmt.Sprintf("loss %d of %d: %s", i+1, len(losses), narrate.LossRange(l))
 		}

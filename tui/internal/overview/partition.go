@@ -50,7 +50,7 @@ func (s *partitionScreen) Bindings() []ui.Binding {
 		keys = append(keys, state.SaveLostBinding)
 	}
 	if !s.inTable { // there, / filters the table
-		keys = append(keys, ui.Binding{Keys: []string{"/"}, Intent: ui.Search, Help: "search the keys and values of all replicas", Hint: "search"})
+		keys = append(keys, ui.Binding{Keys: []string{"/"}, Intent: ui.Search, Help: "search keys and values, in all replicas", Hint: "search"})
 	}
 	return slices.Concat(keys, []ui.Binding{
 		{Keys: []string{"b"}, Intent: "batch", Help: "the batch at the cursor, with its fields and bytes", Hint: "batch"},

@@ -9,6 +9,7 @@ import (
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
+	"kafsck/tui/internal/batches"
 	"kafsck/tui/internal/state"
 	"kafsck/tui/internal/ui"
 )
@@ -67,14 +68,16 @@ const (
 
 func (s *topicsScreen) Bindings() []ui.Binding {
 	var keys []ui.Binding
-	if t := s.selected(); len(s.topics) > 0 {
+	if t := s.selected(); len(s.topics) == 0 {
+		keys = []ui.Binding{{Keys: []string{"r"}, Intent: openRecords, Help: "records of the metadata log", Hint: "records"}}
+	} else {
 		keys = append(recordKeys(t != nil && t.Recoverable, s.w.Recoverable()),
 			ui.Binding{Keys: []string{"p"}, Intent: allPartitions, Help: "the partitions of all topics", Hint: "all partitions"})
 	}
 	return slices.Concat(keys, []ui.Binding{
-		{Keys: []string{"v"}, Intent: fullVerdict, Help: "the verdict and the advice in full", Hint: "verdict"},
-		{Keys: []string{"U"}, Intent: openGroups, Help: "consumer groups and their positions", Hint: "groups"},
-		{Keys: []string{"M"}, Intent: openMetadata, Help: "metadata: who led each partition"},
+		{Keys: []string{"v"}, Intent: fullVerdict, Help: "the verdict and all steps", Hint: "verdict"},
+		{Keys: []string{"U"}, Intent: openGroups, Help: "consumer groups, with their positions", Hint: "groups"},
+		{Keys: []string{"M"}, Intent: openMetadata, Help: "who led each partition, from the metadata", Hint: "metadata"},
 	})
 }
 
@@ -102,6 +105,9 @@ func (s *topicsScreen) Start() ui.Task {
 
 func (s *topicsScreen) Deliver(v any, ctl ui.Control) ui.Task {
 	ctl.Run(s.w.Apply(v))
+	if _, opened := v.(*state.OpenedCase); opened {
+		batches.OpenRecords(s.w.SingleDirectory(), ctl)
+	}
 	ctl.Changed()
 	s.topics = s.w.Topics()
 	return s.SetRows(topicRows(s.topics))
@@ -116,7 +122,11 @@ func (s *topicsScreen) Handle(in ui.Intent, ctl ui.Control) ui.Task {
 		}
 		ctl.Show("Verdict", append(lines, "For the reasons, run: "+s.Command()))
 	case s.w.Source == nil:
-	case in == openMetadata:
+	case in == openRecords && len(s.topics) == 0:
+		if !batches.OpenRecords(s.w.MetadataDirectory(), ctl) {
+			ctl.Notify("these inputs have no records")
+		}
+	case in == openMetadata, in == ui.Open && len(s.topics) == 0:
 		ctl.Open(state.ScreenRoute{Screen: state.ToMetadata, Partition: -1})
 	case in == openGroups:
 		ctl.Open(state.ScreenRoute{Screen: state.ToGroups, Partition: -1})
@@ -161,7 +171,9 @@ func (s *topicsScreen) View(w, h int, st *ui.Theme) string {
 	if h >= 16 && len(advice) > 0 {
 		lines = append(lines, "")
 	}
-	if lines = append(lines, advice...); h < 16 {
+	if lines = append(lines, advice...); len(s.topics) == 0 {
+		return ui.Stack(lines, "", st.Dim.Render(ui.Cut("No topic is among the inputs. r lists the metadata log, and M its partitions.", w)))
+	} else if h < 16 {
 		return ui.Stack(lines, s.ViewTable(w, max(h-len(lines), 1), st))
 	}
 	return ui.Stack(lines, "", s.ViewTable(w, h-len(lines)-2, st), st.Dim.Render(ui.Cut(s.extent(w), w)))

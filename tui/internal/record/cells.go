@@ -5,9 +5,9 @@ import (
 	"encoding/hex"
 
 	"kafsck/batch"
+	"kafsck/internal/answer/recordtext"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
-	"kafsck/tui/internal/ui"
 )
 
 // How many bytes a cell shows of text, and of binary data.
@@ -41,8 +41,11 @@ func (d *Decoder) ValueCell(r *Record) string {
 	return Cell(r.Value)
 }
 
-// Line returns key and value on one line, as raw text.
+// Line returns the start of the entire record on one line, as raw text.
 func (d *Decoder) Line(r *Record) string {
+	if own := d.Own(r); own != nil {
+		return visible.Clip(own.String(), 2*maxCellText)
+	}
 	if r.IsControl() || d.metadata {
 		return d.ValueCell(r)
 	}
@@ -88,11 +91,5 @@ func controlLine(r *batch.Record) string {
 	if err != nil {
 		return err.Error()
 	}
-	switch c.Type {
-	case batch.ControlAbort, batch.ControlCommit:
-		return c.Type.String() + ", coordinator epoch " + ui.Itoa(c.CoordinatorEpoch)
-	case batch.ControlLeaderChange:
-		return c.Type.String() + ", leader " + ui.Itoa(c.LeaderID)
-	}
-	return c.Type.String()
+	return recordtext.Control(&c)
 }

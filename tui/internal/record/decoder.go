@@ -19,23 +19,29 @@ type Decoder struct {
 	internal bool // the topic is one of Kafka's own
 	own      internaltopic.Topic
 	schemas  *registry.Registry
+	// topicNames gives the name for a topic id.
+	topicNames map[string]string
 }
 
-// NewDecoder returns the decoder for a topic. schemas may be nil.
-func NewDecoder(topic string, schemas *registry.Registry) Decoder {
-	d := Decoder{topic: topic}
+// Decoders is what the decoders of all logs share. The zero value knows no schemas and no topics.
+type Decoders struct {
+	Schemas *registry.Registry
+	// TopicNames gives the name for a topic id.
+	TopicNames map[string]string
+}
+
+// For returns the decoder for the logs of a topic.
+func (all Decoders) For(topic string) Decoder {
+	d := Decoder{topic: topic, metadata: topic == "__cluster_metadata", topicNames: all.TopicNames}
 	// Kafka's own records start with a version number, which only looks like a schema's framing.
-	if d.own, d.internal = internaltopic.TopicOf(topic); !d.internal {
-		d.schemas = schemas
+	if d.own, d.internal = internaltopic.TopicOf(topic); !d.IsOwn() {
+		d.schemas = all.Schemas
 	}
 	return d
 }
 
-// MetadataDecoder returns the decoder for the cluster metadata.
-func MetadataDecoder() Decoder { return Decoder{metadata: true} }
-
 // Decodes reports whether a record may be shown as other text than its bytes.
-func (d *Decoder) Decodes() bool { return d.metadata || d.internal || d.schemas != nil }
+func (d *Decoder) Decodes() bool { return d.IsOwn() || d.schemas != nil }
 
 // WithoutSchemas returns a decoder that saves the work of applying schemas.
 func (d Decoder) WithoutSchemas() Decoder {

@@ -9,6 +9,7 @@ import (
 
 	"kafsck/batch"
 	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/recordtext"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/internal/formats/registry"
@@ -20,6 +21,7 @@ import (
 const (
 	maxShownBytes   = 64 << 10
 	maxShownHeaders = 1000
+	maxOwnLines     = 4
 )
 
 // layout collects the styled lines of a record.
@@ -32,6 +34,9 @@ type layout struct {
 // Detail lays out a record in full, in styled lines of at most width cells.
 func (d *Decoder) Detail(r *Record, width int, theme *ui.Theme) []string {
 	t := &layout{width: max(width, 10), theme: theme}
+	if own := d.Own(r); own != nil { // a small window has no room for the JSON below
+		t.lines = ui.WrapTo(visible.Escape(visible.Clip(own.String(), maxOwnLines*t.width)), t.width, maxOwnLines)
+	}
 	if r.IsControl() {
 		t.control(&r.Record, r.Header())
 	} else {
@@ -204,7 +209,7 @@ func (t *layout) control(r *batch.Record, h *batch.Header) {
 	case batch.ControlCommit:
 		say("This marker commits the transaction of producer %d. Consumers with isolation.level=read_committed get the records of that transaction.", h.ProducerID)
 	case batch.ControlLeaderChange:
-		say("Node %d became leader of the metadata quorum in epoch %d. The voters were %s, and %s voted for it.", c.LeaderID, h.PartitionLeaderEpoch, voterIDs(c.Voters), voterIDs(c.GrantingVoters))
+		say("Node %d became leader of the metadata quorum in epoch %d. The voters were %s, and %s voted for it.", c.LeaderID, h.PartitionLeaderEpoch, recordtext.Voters(c.Voters), recordtext.Voters(c.GrantingVoters))
 	case batch.ControlSnapshotHeader:
 		say("This record starts a metadata snapshot. The snapshot covers the metadata up to %s.", ui.Timestamp(c.LastContainedLogTimestamp))
 	case batch.ControlSnapshotFooter:
@@ -212,16 +217,8 @@ func (t *layout) control(r *batch.Record, h *batch.Header) {
 	case batch.ControlKRaftVersion:
 		say("kraft.version is %d from here on.", c.KRaftVersion)
 	case batch.ControlKRaftVoters:
-		say("The voters of the metadata quorum are %s from here on.", voterIDs(c.Voters))
+		say("The voters of the metadata quorum are %s from here on.", recordtext.Voters(c.Voters))
 	default:
 		say("Kafka skips control records of types that it does not know.")
 	}
-}
-
-func voterIDs(voters []batch.Voter) string {
-	var ids []string
-	for _, v := range voters {
-		ids = append(ids, ui.Itoa(v.ID))
-	}
-	return "[" + strings.Join(words.First(ids, 20), ", ") + "]"
 }

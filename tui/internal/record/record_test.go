@@ -53,7 +53,7 @@ func TestCloneOwnsItsBytes(t *testing.T) {
 
 func TestDetailIndentsJSONAndFits(t *testing.T) {
 	values := [][]byte{[]byte(`{"id":17,"items":[1]}`), bytes.Repeat([]byte("long --text "), 40), bytes.Repeat([]byte{0xff, 0}, 40)}
-	decoder := NewDecoder("orders", nil)
+	decoder := Decoders{}.For("orders")
 	for i, value := range values {
 		r := recordsOf(t, logtest.Batch{Records: []logtest.Record{{Value: value}}})[0]
 		for width := 17; width <= 80; width++ {

@@ -11,7 +11,6 @@ import (
 	"kafsck/internal/base/parse"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
-	"kafsck/internal/formats/registry"
 	"kafsck/internal/logs/logseek"
 	"kafsck/tui/internal/batches"
 	"kafsck/tui/internal/state"
@@ -38,15 +37,11 @@ type listScreen struct {
 func NewReplica(w *state.Session, r batches.RecordsRoute) ui.Screen {
 	scope, log := state.Everything, r.Log
 	var p *partition
-	var schemas *registry.Registry
-	if w.Source != nil {
-		schemas = w.Source.Schemas
-		if index := w.IndexOfDir(log.Dir()); index >= 0 {
-			scope, p = w.ScopeOf(index), newPartition(w, index)
-		}
+	if index := w.IndexOfDir(log.Dir()); index >= 0 {
+		scope, p = w.ScopeOf(index), newPartition(w, index)
 	}
 	s := newList(w, scope, columns{})
-	s.sources, s.first = sources{newSource(p, log, log.State(), schemas)}, target{r.Target, log.At, r.Offset}
+	s.sources, s.first = sources{newSource(p, log, log.State(), w.Decoders)}, target{r.Target, log.At, r.Offset}
 	return s
 }
 
@@ -378,6 +373,10 @@ func (s *listScreen) View(w, h int, st *ui.Theme) string {
 		}
 	} else {
 		text += s.sources[0].log.OffsetsText()
+	}
+	if s.first == listStart && s.session.Source != nil && s.session.SingleDirectory() != nil { // the verdict was skipped
+		top := s.session.Statements()[0]
+		level, text = top.Level, text+". Press esc for the verdict"+words.Prefixed(": ", top.Label)+"."
 	}
 	head := st.Headline(level, text, w, min(h/6, 2))
 	if !s.opened {

@@ -41,7 +41,8 @@ func TextQuery(text string) (Query, error) {
 	return Query{text: text}, nil
 }
 
-// KeyQuery finds the records with a key, typed as the list shows it: text, JSON, or 0x and hex.
+// KeyQuery finds the records with a key, typed as the list shows it: text, JSON, or 0x and hex. In Kafka's own logs it
+// also finds the records about a group, a topic or a partition of that name.
 func KeyQuery(text string) (Query, error) {
 	if text == "" {
 		return Query{}, errEmptyQuery
@@ -160,9 +161,15 @@ func (m *matcher) matches(r *record.Record) bool {
 		return m.where.Match(&m.line)
 	case r.IsControl():
 		return false
+	case m.isKey() && m.hasKey(r):
+		return true
+	case m.isText() && (m.contains(r.Key) || !m.decoder.IsSecret(&r.Record) && m.contains(r.Value)):
+		return true
+	}
+	switch own := m.decoder.Own(r); {
 	case m.isKey():
-		return m.hasKey(r)
-	case m.contains(r.Key), !m.decoder.IsSecret(&r.Record) && m.contains(r.Value):
+		return own != nil && own.IsAbout(m.text)
+	case own != nil && m.contains([]byte(own.String())):
 		return true
 	}
 	return m.decoder.Decodes() && (m.contains(m.decoder.DecodedKey(r)) || m.contains(m.decoder.DecodedValue(r)))
@@ -199,7 +206,7 @@ func (m *matcher) index(b []byte) int {
 // shows the text.
 func (m *matcher) excerpt(r *record.Record) string {
 	const lead = 12
-	if !m.isText() || m.decoder.IsSecret(&r.Record) {
+	if !m.isText() || m.decoder.IsOwn() {
 		return ""
 	}
 	value := m.decoder.DecodedValue(r)

@@ -17,11 +17,11 @@ type row struct {
 	source *source
 	at     place
 	// record is nil in a gap. Unless complete is set, it lacks key, value and headers.
-	record     *record.Record
-	complete   bool
-	key, value string // as cells
-	level      narrate.Level
-	lost       bool
+	record          *record.Record
+	complete        bool
+	key, value      string // as cells; for one of Kafka's own records, value has both
+	level           narrate.Level
+	lost, tombstone bool
 
 	// holders are all logs in which a search found this record, source being the first.
 	holders []*source
@@ -39,7 +39,12 @@ func (r *row) id() rowID { return rowID{r.source, r.at} }
 
 // recordRow makes a row, which holds the record if that has at most keep bytes.
 func recordRow(s *source, at place, rec *record.Record, keep int64) *row {
-	r := &row{source: s, at: at, complete: rec.Len <= keep, key: s.decoder.KeyCell(rec), value: s.decoder.ValueCell(rec), lost: s.isLost(rec.Offset)}
+	r := &row{source: s, at: at, complete: rec.Len <= keep, lost: s.isLost(rec.Offset), tombstone: rec.Value == nil}
+	if s.decoder.IsOwn() {
+		r.value = s.decoder.Line(rec)
+	} else {
+		r.key, r.value = s.decoder.KeyCell(rec), s.decoder.ValueCell(rec)
+	}
 	if r.complete {
 		r.record = rec.Clone()
 	} else {
@@ -92,11 +97,16 @@ func tableRows(rows []*row, with columns, typed func(path string) string) *ui.Ro
 	list = append(list, ui.NumberColumn("offset", ui.Itoa, func(i int) int64 { return rows[i].record.Offset }).Unless(isGap, ""))
 	when := ui.TimeColumn("time", shortTime, func(i int) int64 { return rows[i].record.Timestamp }).Unless(isGap, "")
 	when.Min = 0
-	list = append(list, when, ui.TextColumn("key", 24, func(i int) string { return rows[i].key }))
+	list = append(list, when)
+	own := len(rows) > 0 && !slices.ContainsFunc(rows, func(r *row) bool { return !r.source.decoder.IsOwn() })
+	if !own {
+		list = append(list, ui.TextColumn("key", 24, func(i int) string { return rows[i].key }))
+	}
 	if with.brokers {
 		list = append(list, ui.TextColumn("brokers", 14, func(i int) string { return strings.Join(brokersOf(rows[i].holders), ", ") }))
 	}
-	if slices.ContainsFunc(rows, func(r *row) bool { return r.record != nil && r.record.Header().Attributes.Transactional() }) {
+	// The preview has the outcome too, and the row of an offset commit needs the room.
+	if !own && slices.ContainsFunc(rows, func(r *row) bool { return r.record != nil && r.record.Header().Attributes.Transactional() }) {
 		list = append(list, ui.TextColumn("transaction", 0, func(i int) string { return transactionCell(rows[i]) }))
 	}
 	value := ui.TextColumn("value", 200, func(i int) string { return rows[i].value }).Growing()

@@ -216,7 +216,7 @@ func newestOnEachReplica(hits []*row, copies sources) string {
 		what := "none"
 		if r != nil {
 			what = fmt.Sprintf("offset %d", r.record.Offset)
-			if r.value == "null" {
+			if r.tombstone {
 				what += " (tombstone)"
 			}
 		}

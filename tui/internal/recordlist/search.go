@@ -79,7 +79,11 @@ func (s *searchScreen) OpenSearch(q Query) ui.Screen {
 }
 
 func (s *searchScreen) Command() string {
-	flags := slices.Concat([]string{"--records", "--full"}, s.schemaFlags(), []string{"--where", s.query.expression()})
+	q := s.query
+	if r := s.selected(); r != nil && r.source.decoder.IsOwn() && q.isKey() && string(q.keys[0]) == q.text {
+		q.keys = nil // a group or a topic is only a part of such a key
+	}
+	flags := slices.Concat([]string{"--records", "--full"}, s.schemaFlags(), []string{"--where", q.expression()})
 	if s.area == nil {
 		return s.session.Command("dump", append(flags, s.session.Flags(s.scope)...)...)
 	}
@@ -101,9 +105,9 @@ func (s *searchScreen) Bindings() []ui.Binding {
 	list := recordBindings()
 	if wider, ok := s.wider(); ok {
 		hint := words.If(wider.Partition >= 0, "all replicas", words.If(wider.Topic != "", "whole topic", "all topics"))
-		list = slices.Insert(list, 0, ui.Binding{Keys: []string{"a"}, Intent: widen, Help: "search " + s.session.Describe(wider) + " for the same", Hint: hint})
+		list = slices.Insert(list, 0, ui.Binding{Keys: []string{"a"}, Intent: widen, Help: "search more widely: " + s.session.Describe(wider), Hint: hint})
 	}
-	return append(list, ui.Binding{Keys: []string{"r"}, Intent: inLog, Help: "the records before and after this one", Hint: "in its log"})
+	return append(list, ui.Binding{Keys: []string{"r"}, Intent: inLog, Help: "show this record in its log", Hint: "in its log"})
 }
 
 // wider returns the next larger scope: from a list to its partition, to the topic, to all topics.

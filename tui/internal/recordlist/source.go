@@ -10,7 +10,6 @@ import (
 
 	"kafsck/export"
 	"kafsck/incident"
-	"kafsck/internal/formats/registry"
 	"kafsck/logdir"
 	"kafsck/query"
 	"kafsck/replica"
@@ -41,11 +40,11 @@ type source struct {
 
 // partition is what a task needs to know of one of Session.Refs.
 type partition struct {
-	index   int
-	ref     incident.Ref
-	lost    []state.LostRange
-	inc     *incident.Incident
-	schemas *registry.Registry
+	index    int
+	ref      incident.Ref
+	lost     []state.LostRange
+	inc      *incident.Incident
+	decoders record.Decoders
 
 	lock     sync.Mutex
 	analysed *incident.Partition
@@ -54,7 +53,7 @@ type partition struct {
 
 func newPartition(w *state.Session, index int) *partition {
 	p := &partition{
-		index: index, ref: w.Refs[index], inc: w.Source.Incident, schemas: w.Source.Schemas,
+		index: index, ref: w.Refs[index], inc: w.Source.Incident, decoders: w.Decoders,
 		analyse: w.Analyse(index, state.InFull), // a quick reading may not see all transactions
 	}
 	if cached := w.Cached(index); cached != nil && state.UnreadBytes(cached) == 0 {
@@ -98,7 +97,7 @@ func (p *partition) sources(dirs []*logdir.Partition) (sources []*source, err er
 		err = cmp.Or(err, failed)
 		for _, view := range views {
 			if len(view.Segments) > 0 {
-				sources = append(sources, newSource(p, batches.LogOfSource(view), view.State, p.schemas))
+				sources = append(sources, newSource(p, batches.LogOfSource(view), view.State, p.decoders))
 			}
 		}
 	}
@@ -111,7 +110,7 @@ func (p *partition) lostSources(dirs []*logdir.Partition) (sources []*source, er
 	for _, lost := range p.lost {
 		for _, ref := range lost.Copies {
 			if i := slices.IndexFunc(logs, func(s *source) bool { return s.is(ref) }); i >= 0 {
-				s := newSource(p, logs[i].log, logs[i].state, p.schemas)
+				s := newSource(p, logs[i].log, logs[i].state, p.decoders)
 				s.from, s.to = lost.From, lost.To
 				sources = append(sources, s)
 				break
@@ -123,11 +122,11 @@ func (p *partition) lostSources(dirs []*logdir.Partition) (sources []*source, er
 }
 
 // newSource returns the source for all of a log. p may be nil.
-func newSource(p *partition, log *batches.Log, logState replica.State, schemas *registry.Registry) *source {
+func newSource(p *partition, log *batches.Log, logState replica.State, decoders record.Decoders) *source {
 	dir := log.Dir()
 	broker := dir.LogDir.Broker
 	s := &source{
-		partition: p, log: log, state: logState, broker: broker.String(), decoder: log.Decoder(schemas),
+		partition: p, log: log, state: logState, broker: broker.String(), decoder: decoders.For(dir.Topic),
 		at:   query.Place{Partition: dir.Name(), Broker: broker.ID, BrokerKnown: broker.IDKnown},
 		from: math.MinInt64, to: math.MaxInt64, bounds: map[int][]int64{},
 	}

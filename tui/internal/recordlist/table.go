@@ -136,12 +136,12 @@ const (
 // recordBindings returns the keys that every list of records has.
 func recordBindings() []ui.Binding {
 	return []ui.Binding{
-		{Keys: []string{"/"}, Intent: ui.Search, Help: "search keys and values for a text, or for =condition", Hint: "search"},
+		{Keys: []string{"/"}, Intent: ui.Search, Help: "search keys and values, for a text or for =condition", Hint: "search"},
 		state.FindKeyBinding,
-		{Keys: []string{"d"}, Intent: compare, Help: "compare with the leader's record at this offset", Hint: "compare"},
-		{Keys: []string{"e", "w"}, Intent: ui.SaveRecords, Help: "save the marked records, or else the list, to a new file", Hint: "save"},
+		{Keys: []string{"d"}, Intent: compare, Help: "compare with the leader, at this offset", Hint: "compare"},
+		{Keys: []string{"e", "w"}, Intent: ui.SaveRecords, Help: "save records: the marked ones, or else the list", Hint: "save"},
 		{Keys: []string{"b"}, Intent: openBatch, Help: "the record's batch, with its fields and bytes", Hint: "batch"},
-		{Keys: []string{"K"}, Intent: keyHistory, Help: "all records with this record's key, on every replica", Hint: "same key"},
+		{Keys: []string{"K"}, Intent: keyHistory, Help: "records with the same key, on every replica", Hint: "same key"},
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/answer/verdict"
 	"kafsck/logdir"
+	"kafsck/tui/internal/record"
 	"kafsck/tui/internal/ui"
 )
 
@@ -125,6 +126,7 @@ func (w *Session) Apply(result any) ui.Task {
 		}
 	case *OpenedCase:
 		w.Source, w.Refs, w.Brokers = v.Source, v.Refs, v.Brokers
+		w.Decoders = record.Decoders{Schemas: v.Source.Schemas, TopicNames: w.topicNames()}
 		return w.Load()
 	case AnalysedChunk:
 		for _, p := range v {
@@ -194,4 +196,20 @@ func (r *results) setSummary(index int, s *Summary) {
 // isVerified reports whether the pass over all partitions has read every byte of this one.
 func (w *Session) isVerified(index int) bool {
 	return !w.preliminary || w.verifying != nil && w.verifying.Summaries[index] != nil
+}
+
+// topicNames maps topic ids to names. The metadata also know the topics that have no directory among the inputs.
+func (w *Session) topicNames() map[string]string {
+	names := map[string]string{}
+	for _, ref := range w.Refs {
+		names[ref.TopicID] = ref.Topic
+	}
+	for _, cl := range w.Source.Incident.Clusters {
+		if cl.State != nil {
+			for id, topic := range cl.State.Topics {
+				names[id.String()] = topic.Name
+			}
+		}
+	}
+	return names
 }

@@ -70,16 +70,16 @@ func (FindingRoute) IsRoute()  {}
 // The keys about records are the same on every screen that has them.
 var (
 	FindKeyBinding  = ui.Binding{Keys: []string{"f"}, Intent: ui.FindKey, Help: "find the records with a key", Hint: "find key"}
-	SaveLostBinding = ui.Binding{Keys: []string{"e"}, Intent: ui.SaveRecords, Help: "save the lost records to a new file", Hint: "save lost"}
+	SaveLostBinding = ui.Binding{Keys: []string{"e"}, Intent: ui.SaveRecords, Help: "save the lost records, to a new file", Hint: "save lost"}
 )
 
 // linkKeys gives each screen of a partition the same key everywhere.
 var linkKeys = map[ScreenName]ui.Binding{
-	ToDiff:     {Keys: []string{"d"}, Help: "differences: two replicas side by side", Hint: "diff"},
+	ToDiff:     {Keys: []string{"d"}, Help: "two replicas side by side", Hint: "diff"},
 	ToLoss:     {Keys: []string{"L"}, Help: "loss and its evidence", Hint: "loss"},
 	ToLeader:   {Keys: []string{"C"}, Help: "candidate leaders", Hint: "leaders"},
 	ToStart:    {Keys: []string{"S"}, Help: "next start of its brokers", Hint: "next start"},
-	ToHistory:  {Keys: []string{"H"}, Help: "history: leaders and ISR"},
+	ToHistory:  {Keys: []string{"H"}, Help: "history of leaders and ISR", Hint: "history"},
 	ToTxns:     {Keys: []string{"T"}, Help: "transactions"},
 	ToFindings: {Keys: []string{"i"}, Help: "findings of this partition", Hint: "findings"},
 }

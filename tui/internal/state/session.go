@@ -12,6 +12,7 @@ import (
 	"kafsck/internal/base/visible"
 	"kafsck/internal/formats/registry"
 	"kafsck/logdir"
+	"kafsck/tui/internal/record"
 	"kafsck/tui/internal/ui"
 )
 
@@ -23,8 +24,9 @@ type Session struct {
 	Source      *Source // nil until opened
 	Err         error   // why the inputs could not be opened
 
-	Brokers []incident.BrokerRef
-	Refs    []incident.Ref // all selected partitions, in order
+	Decoders record.Decoders
+	Brokers  []incident.BrokerRef
+	Refs     []incident.Ref // all selected partitions, in order
 	results
 	// verifying collects the full results while those of the quick reading are shown; else nil.
 	verifying *results
@@ -244,4 +246,35 @@ type Source struct {
 	Unfinished []runbook.Unfinished
 	// Selects is the filter of --topic and --partition; nil selects all.
 	Selects func(topic string, partition int32) bool
+}
+
+// SingleDirectory returns the directory if the user named just one partition, metadata log or segment, and else nil.
+func (w *Session) SingleDirectory() *logdir.Partition {
+	var dirs []*logdir.Partition
+	for _, b := range w.Source.Incident.Case.Brokers {
+		for _, d := range b.Dirs {
+			if !d.Bare && !d.Partial || d.Collected != nil {
+				return nil
+			}
+			if dirs = append(dirs, d.Partitions...); d.Metadata != nil {
+				dirs = append(dirs, d.Metadata)
+			}
+		}
+	}
+	if len(dirs) != 1 {
+		return nil
+	}
+	return dirs[0]
+}
+
+// MetadataDirectory returns the largest copy of the metadata log, or nil.
+func (w *Session) MetadataDirectory() (dir *logdir.Partition) {
+	for _, b := range w.Source.Incident.Case.Brokers {
+		for _, d := range b.Dirs {
+			if d.Metadata != nil && (dir == nil || d.Metadata.LogBytes() > dir.LogBytes()) {
+				dir = d.Metadata
+			}
+		}
+	}
+	return dir
 }

@@ -13,7 +13,7 @@ import (
 	"kafsck/tui/internal/ui"
 )
 
-// Statements returns the verdict so far, the worst first. It is never empty.
+// Statements returns the verdict so far, the worst first. It is never empty. A headline has its status word as the label too.
 func (w *Session) Statements() (lines narrate.Lines) {
 	switch {
 	case w.Err != nil:
@@ -38,7 +38,7 @@ func (w *Session) Statements() (lines narrate.Lines) {
 		} else if h.Deleted {
 			text += " " + back.Lifetime()
 		}
-		lines.At(h.Level, "", text)
+		lines.At(h.Level, h.Word, text)
 	}
 	if class <= verdict.Warning {
 		clusters := w.Source.Incident.Clusters
