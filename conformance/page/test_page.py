@@ -129,6 +129,11 @@ class ReportPage(unittest.TestCase):
                 page.set_viewport_size({"width": 1120, "height": 1040})
                 page.screenshot(path=picture)
 
+    def test_only_the_page_scrolls(self) -> None:
+        page = self.open("incident")
+        boxes = page.locator("#notices, #replicas, .table:visible")
+        self.assertTrue(boxes.evaluate_all("all => all.every(e => e.scrollHeight <= e.clientHeight + 1)"))
+
     def test_tables_fit_a_phone(self) -> None:
         page = self.open("incident")
         page.set_viewport_size(PHONE)

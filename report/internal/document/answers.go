@@ -234,7 +234,7 @@ func (d *Document) recoverable() []string {
 	if v.AtRisk.Partitions > 0 && v.Gone.Partitions > 0 { // the headline counts them apart from the lost records
 		missing = v.Gone
 		missing.Add(v.Repairable)
-		text = []string{"All records that are at risk can still be saved.", "Of the lost records: " + page.RecoverableProse(missing) + "."}
+		text = []string{"All that is at risk can still be saved: " + v.AtRisk.Phrase() + ".", "Of the lost records: " + page.RecoverableProse(missing) + "."}
 	} else {
 		text = []string{sentence(page.RecoverableProse(missing))}
 	}

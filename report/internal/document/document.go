@@ -125,10 +125,10 @@ func (d *Document) Finish(inc *incident.Incident, bits int) {
 	v.Digest = diagnosis.DigestOf(d.Triage, bits)
 	v.DetailCommand = d.Triage.Paths.Again("", "--partition", "NAME")
 	slices.SortStableFunc(v.Partitions, func(a, b *partition) int {
-		return cmp.Or(cmp.Compare(b.Class, a.Class), verdict.Compare(b.gone, a.gone))
+		return cmp.Or(cmp.Compare(b.Class, a.Class), verdict.Compare(b.gone, a.gone), verdict.Compare(b.atRisk, a.atRisk))
 	})
 	for _, h := range d.histories {
-		if t, ok := newTimeline(h, d.written[h.Cluster], v.Verdict.Events()); ok {
+		if t, ok := newTimeline(h, d.written[h.Cluster], v.Verdict); ok {
 			v.Timelines = append(v.Timelines, t)
 		}
 	}

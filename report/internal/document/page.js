@@ -19,6 +19,8 @@ function addFilter(table) {
   const count = create("output", { className: "hint", value: `${table.tBodies[0].rows.length} rows` });
   table.parentNode.before(input, count);
   input.addEventListener("input", () => {
+    showAll(table.tBodies[0]);
+    showAll(document.getElementById("replicas"));
     const terms = input.value.toLowerCase().split(/\s+/);
     const rows = [...table.tBodies[0].rows];
     for (const row of rows) {
@@ -37,7 +39,28 @@ function linked(link) {
 
 function unfold(link) {
   const target = linked(link);
-  if (target) target.open = true;
+  if (!target) return;
+  showAll(target.parentNode);
+  target.open = true;
+}
+
+// A long list starts with its first 50 entries, so that the sections below it stay within reach.
+const buttons = new Map();
+
+function shorten(list) {
+  const button = create("button", { className: "more", textContent: `Show all ${list.children.length}`, onclick: () => showAll(list) });
+  (list.closest(".table") ?? list).after(button);
+  list.classList.add("short");
+  buttons.set(list, button);
+}
+
+function showAll(list) {
+  list?.classList.remove("short");
+  buttons.get(list)?.remove();
+}
+
+for (const list of document.querySelectorAll("tbody, #notices, #replicas")) {
+  if (list.children.length > 50) shorten(list);
 }
 
 for (const table of document.querySelectorAll("table")) {

@@ -20,17 +20,21 @@ type partition struct {
 	Chart              *chart
 	Evidence           narrate.Lines
 
-	gone       verdict.Totals
-	written    span
-	incomplete bool
+	topic        string
+	gone, atRisk verdict.Totals
+	written      span
+	incomplete   bool
 }
 
 const shownRanges = 20
 
 func newPartition(name string, class verdict.Class, p *incident.Partition) *partition {
-	out := &partition{Name: name, Class: class, Chart: replicaChart(p), incomplete: verdict.Question{}.Of(p).Status&verdict.Incomplete != 0}
+	out := &partition{Name: name, topic: p.Topic, Class: class, Chart: replicaChart(p), incomplete: verdict.Question{}.Of(p).Status&verdict.Incomplete != 0}
 	_, out.Headline = narrate.PartitionHeadline(p)
 	for _, part := range verdict.Parts(p) {
+		if part.Class == verdict.AtRisk {
+			out.atRisk = part.Totals
+		}
 		if part.Class < verdict.MaybeLost {
 			continue
 		}

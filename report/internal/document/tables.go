@@ -52,13 +52,6 @@ func (t table) First(n int) table {
 	return t
 }
 
-func holders(t verdict.Totals) string {
-	if len(t.Holders) == 0 {
-		return "–"
-	}
-	return page.Brokers(t.Holders)
-}
-
 // groupRows has one row for each consumer group that had read missing records of a partition.
 func groupRows(name string, p *incident.Partition) (rows [][]cell) {
 	read, effects := map[string][]incident.Loss{}, map[string]string{}
@@ -80,22 +73,50 @@ func groupRows(name string, p *incident.Partition) (rows [][]cell) {
 	return rows
 }
 
+// fillLossTables counts the records that are lost or at risk, by topic and by partition.
+func (d *Document) fillLossTables() {
+	v := &d.view
+	v.Topics = newTable("topics", nil, "Topic", "Lost", "Recoverable", "At risk", "Partitions", "Still held by")
+	v.Affected = newTable("partitions", nil, "Partition", "Lost", "Recoverable", "At risk", "Verdict", "Still held by")
+	counted := map[string]int{}
+	for i, p := range v.Partitions {
+		p.ID = fmt.Sprint("p", i)
+		counted[p.topic] += max(p.gone.Partitions, p.atRisk.Partitions)
+		lost := words.If(p.incomplete && p.gone.Partitions == 0, "?", p.gone.Lost().Cell())
+		v.Affected.add(p.Name, lost, p.gone.Recoverable.Cell(), p.atRisk.Lost().Cell(), p.Class.Word(), holders(p.gone, p.atRisk))[0].Link = p.ID
+	}
+	for _, t := range d.topics.List() {
+		if n := counted[t.Name]; n > 0 {
+			v.Topics.add(t.Name, t.Gone.Lost().Cell(), t.Gone.Recoverable.Cell(), t.AtRisk.Lost().Cell(), words.Comma(n), holders(t.Gone, t.AtRisk))
+		}
+	}
+	if v.Verdict.AtRisk.Partitions == 0 {
+		v.Topics.deleteColumn("At risk")
+		v.Affected.deleteColumn("At risk")
+	}
+}
+
+func (t *table) deleteColumn(name string) {
+	i := slices.Index(t.Columns, name)
+	t.Columns = slices.Delete(t.Columns, i, i+1)
+	for k, row := range t.Rows {
+		t.Rows[k] = slices.Delete(row, i, i+1)
+	}
+}
+
+func holders(gone, atRisk verdict.Totals) string {
+	if list := verdict.Union(gone.Holders, atRisk.Holders...); len(list) > 0 {
+		return page.Brokers(list)
+	}
+	return "–"
+}
+
 func (d *Document) fillTables(inc *incident.Incident) {
 	v := &d.view
 	v.Groups = newTable("groups", d.groups, "Group", "Partition", "Had read", "What happens to it")
 	v.Records = newTable("records", d.records, "Partition", "Offset", "Time", "Key", "Value")
 
-	v.Topics = newTable("topics", nil, "Topic", "Lost", "Recoverable", "Partitions", "Still held by")
-	for _, t := range v.Verdict.Topics() {
-		v.Topics.add(t.Name, t.Lost().Cell(), t.Recoverable.Cell(), words.Comma(t.Partitions), holders(t.Totals))
-	}
-
-	v.Affected = newTable("partitions", nil, "Partition", "Lost", "Recoverable", "Verdict", "Still held by")
-	for i, p := range v.Partitions {
-		p.ID = fmt.Sprint("p", i)
-		lost := words.If(p.incomplete && p.gone.Partitions == 0, "?", p.gone.Lost().Cell())
-		v.Affected.add(p.Name, lost, p.gone.Recoverable.Cell(), p.Class.Word(), holders(p.gone))[0].Link = p.ID
-	}
+	d.fillLossTables()
 
 	v.Findings = newTable("findings", nil, "Verdict", "Finding")
 	v.Unknown = newTable("unknown", nil, "Open question or limit")

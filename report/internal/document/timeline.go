@@ -33,22 +33,23 @@ type occurrence struct {
 const (
 	elected        = "was elected leader"
 	electedUnclean = "was elected leader uncleanly"
+	crashed        = "crashed (went down without a clean shutdown)"
 	leftISR        = "left the in-sync replicas"
 	joinedISR      = "joined the in-sync replicas"
 	leftNoLeader   = "had no in-sync replica to hand over to, so partitions lost their leader"
 )
 
 // effectOrder sorts what the controller wrote at one time. It writes the effects on partitions before
-// the broker's event that caused them, which therefore has the lowest rank here.
-var effectOrder = map[string]int{leftISR: 1, leftNoLeader: 2, elected: 3, electedUnclean: 3, joinedISR: 4}
+// the broker's event that caused them, which therefore has a lower rank here.
+var effectOrder = map[string]int{crashed: -1, leftISR: 1, leftNoLeader: 2, elected: 3, electedUnclean: 3, joinedISR: 4}
 
 var brokerEvents = map[kraft.EventKind]string{
 	kraft.Registered: "started", kraft.Unregistered: "was removed", kraft.Fenced: "went offline (fenced)",
 	kraft.Unfenced: "came online", kraft.ControlledShutdown: "began to shut down",
 }
 
-// newTimeline draws the time around the losses, or all that the metadata cover if there are none.
-func newTimeline(h *incident.History, written span, causes []verdict.Event) (timeline, bool) {
+// newTimeline draws the time around the losses and crashes, or all that the metadata cover if there are none.
+func newTimeline(h *incident.History, written span, v *verdict.Case) (timeline, bool) {
 	if h.State == nil {
 		return timeline{}, false
 	}
@@ -58,21 +59,36 @@ func newTimeline(h *incident.History, written span, causes []verdict.Event) (tim
 			whole = whole.with(b.Events[0].TimeMs)
 		}
 	}
-	for _, e := range causes {
+	for _, e := range v.Events() {
 		if e.Cluster == h.Cluster {
 			focus = focus.with(e.FromMs, e.ToMs)
+		}
+	}
+	crashes := crashesOf(h, v)
+	for _, x := range crashes {
+		if x.open || !focus.known {
+			focus = focus.with(x.timeMs)
 		}
 	}
 	if whole.from >= whole.to {
 		return timeline{}, false
 	}
 	c := &chart{Title: "Brokers, in-sync replicas and elections over time", window: whole.around(focus, 60_000)}
+	if slices.ContainsFunc(crashes, func(x crash) bool { return x.unrecorded }) { // it would lie on the right edge
+		c.window.to += (c.window.to - c.window.from) / 6
+	}
 	t := timeline{h.Cluster.ID, c, newTable("", nil, "Time", "Event", "Partitions")}
 	lanes := map[int32]int{}
 	for _, id := range slices.Sorted(maps.Keys(h.State.Brokers)) {
-		lanes[id] = c.brokerLane(id, h.State.Brokers[id].Events)
+		events := slices.Clip(h.State.Brokers[id].Events)
+		for _, x := range crashes {
+			if x.broker == id && x.unrecorded {
+				events = append(events, kraft.BrokerEvent{TimeMs: x.timeMs, Fenced: true})
+			}
+		}
+		lanes[id] = c.brokerLane(id, events)
 	}
-	all := moments(h, c)
+	all := moments(h, crashes, c)
 	firstOffset := map[int64]int64{} // by time; offsets decide the order, since a controller's clock can step back
 	for _, o := range all {
 		if first, ok := firstOffset[o.timeMs]; !ok || o.offset < first {
@@ -89,6 +105,8 @@ func newTimeline(h *incident.History, written span, causes []verdict.Event) (tim
 			c.label("mid", o.timeMs, y+barHeight+9, "○")
 		} else if ok && m.what == electedUnclean {
 			c.label("mid unclean", o.timeMs, y+barHeight-1, "◆")
+		} else if ok && m.what == crashed {
+			c.label("mid crash", o.timeMs, y+barHeight-1, "✕")
 		}
 	}
 	c.countLane("Partitions with a replica out of sync", h, func(x *kraft.Change) bool { return len(x.ISR) < len(x.Replicas) })
@@ -104,13 +122,46 @@ func newTimeline(h *incident.History, written span, causes []verdict.Event) (tim
 	return t, true
 }
 
-func moments(h *incident.History, c *chart) map[moment]occurrence {
+// crash is the end of one broker's process in a crash of all in-sync replicas.
+type crash struct {
+	broker         int32
+	offset, timeMs int64
+	// open means that records may be lost. unrecorded means that the metadata end with the crash.
+	open, unrecorded bool
+}
+
+// crashesOf returns the crashes of a cluster's brokers, each at the time at which the controller noticed it.
+func crashesOf(h *incident.History, v *verdict.Case) (list []crash) {
+	for _, e := range v.Crashes.List() {
+		for _, p := range e.Processes {
+			b := h.State.Brokers[p.Broker]
+			if e.Cluster != h.Cluster || b == nil {
+				continue
+			}
+			x := crash{p.Broker, h.State.EndOffset, e.ToMs, e.Open > 0, e.Pending}
+			// The process ended with the first event after the last one in which it was online.
+			for _, event := range slices.Backward(b.Events) {
+				if event.BrokerEpoch <= p.BrokerEpoch && !isOffline(event) {
+					break
+				}
+				x.offset, x.timeMs, x.unrecorded = event.Offset, event.TimeMs, false
+			}
+			list = append(list, x)
+		}
+	}
+	return list
+}
+
+func moments(h *incident.History, crashes []crash, c *chart) map[moment]occurrence {
 	all := map[moment]occurrence{}
 	add := func(offset, timeMs int64, broker int32, what string, partitions int) {
 		if m := (moment{timeMs / 1000, broker, what}); c.shows(timeMs) {
 			o := cmp.Or(all[m], occurrence{offset: offset, timeMs: timeMs})
 			all[m] = occurrence{min(o.offset, offset), min(o.timeMs, timeMs), o.partitions + partitions}
 		}
+	}
+	for _, x := range crashes {
+		add(x.offset, x.timeMs, x.broker, crashed, 0)
 	}
 	for id, b := range h.State.Brokers {
 		for _, e := range b.Events {
@@ -166,9 +217,14 @@ func (c *chart) brokerLane(id int32, events []kraft.BrokerEvent) int {
 func (c *chart) countLane(title string, h *incident.History, in func(*kraft.Change) bool) {
 	steps := map[int64]int{c.window.to + 1: 0}
 	for _, p := range h.Partitions {
-		was := false
-		for i := range p.Changes {
-			x := &p.Changes[i]
+		was, changes := false, p.Changes
+		if i := slices.IndexFunc(p.Crashes, func(x incident.Crash) bool { return x.Pending && !x.Recorded }); i >= 0 {
+			down := *p.Last() // no controller was left to record that the leader is gone
+			down.TimeMs, down.Leader = p.Crashes[i].TimeMs, -1
+			changes = append(slices.Clip(changes), down)
+		}
+		for i := range changes {
+			x := &changes[i]
 			if p.Topic.RemovedAt >= 0 || x.TimeMs > c.window.to || in(x) == was {
 				continue
 			}
