@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/visible"
@@ -38,6 +39,9 @@ func DigestOf(t *Triage, bits int) Digest {
 	t.finish()
 	v := &t.verdict
 	d := Digest{Verdict: v, Headlines: t.headlines(bits), Unavoidable: t.unavoidable, Steps: page.Steps(t.Paths, t.Scope, "report"), Remarks: t.remarks(true)}
+	for _, u := range slices.Backward(page.Commands(t.Paths).Unfinished) {
+		d.Headlines = slices.Insert(d.Headlines, 0, narrate.Headline{Class: verdict.Damaged, Level: narrate.LevelDamage, Word: runbook.UnfinishedWord, Text: strings.TrimSuffix(u.Sentence(), ".")})
+	}
 	for _, it := range t.items {
 		d.Statements = append(d.Statements, Statement{it.class, it.word(), it.prose, strings.Join(slices.Concat(it.body...), "\n"), it.gist})
 	}

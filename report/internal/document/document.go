@@ -175,7 +175,7 @@ func (d *Document) addLimits(inc *incident.Incident) {
 		open := narrate.Headline{Class: verdict.Undetermined, Level: narrate.LevelWarning, Word: verdict.Undetermined.Word(),
 			Text: "whether unclean elections lost records in " + words.Count(n, "partition", "partitions")}
 		v.Limits = append(v.Limits, sentence(open.Text))
-		if v.Verdict.Class() <= verdict.Warning {
+		if v.Headlines[0].Class <= verdict.Warning {
 			v.Headlines = slices.Insert(v.Headlines, 0, open)
 		}
 	}

@@ -21,13 +21,16 @@ func (w *Session) Statements() (lines narrate.Lines) {
 	case w.Source == nil:
 		return narrate.Lines{{Text: "Looking for Kafka's directories …"}}
 	}
+	for _, u := range w.Source.Unfinished {
+		lines.At(narrate.LevelDamage, runbook.UnfinishedWord, runbook.UnfinishedWord+": "+u.Sentence())
+	}
 	v := w.verdict()
 	class, progress := v.Class(), ""
 	if done := words.Comma(w.analysed) + " of " + words.Count(len(w.Refs), "partition", "partitions") + " analysed"; !w.Complete {
 		progress = words.If(w.stopped, " (stopped: "+done+")", " so far ("+done+")")
 	}
 	if class == verdict.OK && !w.Complete {
-		return narrate.Lines{{Text: "Nothing found" + progress + "."}}
+		return append(lines, narrate.Line{Text: "Nothing found" + progress + "."})
 	}
 	v.Quick.Used = w.preliminary || w.unreadBytes > 0
 	back := narrate.WayBack{Remains: &v.Remains}
