@@ -33,7 +33,7 @@ type occurrence struct {
 const (
 	elected        = "was elected leader"
 	electedUnclean = "was elected leader uncleanly"
-	crashed        = "crashed (went down without a clean shutdown)"
+	crashed        = "crashed (at or before this time)"
 	leftISR        = "left the in-sync replicas"
 	joinedISR      = "joined the in-sync replicas"
 	leftNoLeader   = "had no in-sync replica to hand over to, so partitions lost their leader"

@@ -129,12 +129,16 @@ type standing struct {
 	class   verdict.Class
 	missing state.Part
 	unread  int64 // bytes that a quick reading left out
+	deleted bool
 }
 
 // worstColumn shows the word of a class. It sorts by class, and then by the records lost.
 func worstColumn(of func(row int) standing, level func(row int) narrate.Level, pending func(row int) bool) ui.Column {
 	column := ui.TextColumn("worst", 0, func(i int) string {
 		s := of(i)
+		if s.class == verdict.OK && s.deleted {
+			return "DELETED"
+		}
 		return words.If(s.class == verdict.OK && s.unread > 0, "QUICK ", "") + s.class.Word()
 	}).Valued(func(i int) any { return level(i) }).Coloured(level).Unless(pending, "…")
 	column.SortKey = func(i int) any {
@@ -187,7 +191,9 @@ func partitionRows(w *state.Session, indexes []int) *ui.Rows {
 	}
 	columns := []ui.Column{
 		ui.TextColumn("partition", 60, func(i int) string { return ref(i).Name }),
-		worstColumn(func(i int) standing { return standing{parts[i].Class, parts[i].Missing(), parts[i].Unread} }, severity, pending),
+		worstColumn(func(i int) standing {
+			return standing{parts[i].Class, parts[i].Missing(), parts[i].Unread, parts[i].Deleted}
+		}, severity, pending),
 		lostColumn(func(i int) state.Part { return parts[i].Missing() }).Unless(func(i int) bool { return parts[i].Missing().Class == verdict.OK }, ""),
 	}
 	for _, b := range w.Brokers {

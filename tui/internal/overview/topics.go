@@ -220,7 +220,9 @@ func topicRows(topics []*state.Topic) *ui.Rows {
 	pending := func(i int) bool { return topics[i].Analysed == 0 }
 	nothingLost := func(i int) bool { return topics[i].Missing.Class == verdict.OK }
 	severity := func(i int) narrate.Level { return topics[i].Level }
-	worst := worstColumn(func(i int) standing { return standing{topics[i].Class, topics[i].Missing, topics[i].Unread} }, severity, pending)
+	worst := worstColumn(func(i int) standing {
+		return standing{topics[i].Class, topics[i].Missing, topics[i].Unread, topics[i].Deleted}
+	}, severity, pending)
 	columns := slices.Concat([]ui.Column{ui.TextColumn("topic", 40, func(i int) string { return topics[i].Name }), worst},
 		ui.AllUnless(nothingLost, "",
 			lostColumn(func(i int) state.Part { return topics[i].Missing }),

@@ -12,14 +12,15 @@ import (
 // Summary is what is kept of every analysed partition. It is small, since there may be 100,000 of
 // them, and it never changes.
 type Summary struct {
-	Worst  narrate.Level
-	Class  verdict.Class
-	Cells  []BrokerCell // one for each broker with a copy
-	Leader string       // raw; "" without a leader
-	Guess  bool
-	Judged bool
-	To     int64 // the leader's log end offset, or else the largest; -1 if unknown
-	Bytes  int64 // of all copies
+	Worst   narrate.Level
+	Class   verdict.Class
+	Cells   []BrokerCell // one for each broker with a copy
+	Leader  string       // raw; "" without a leader
+	Guess   bool
+	Judged  bool
+	Deleted bool  // its topic was deleted
+	To      int64 // the leader's log end offset, or else the largest; -1 if unknown
+	Bytes   int64 // of all copies
 	// Unread is how many of Bytes a quick reading left out.
 	Unread int64
 	// Parts count the records that the leader lacks, worst first; see verdict.Parts.
@@ -55,7 +56,7 @@ type AnalysedPartition struct {
 
 func summarize(p *incident.Partition, class verdict.Class) *Summary {
 	s := &Summary{
-		Class: class, Worst: narrate.ClassLevel(class), Judged: p.Ruling.Judged, Guess: p.Ruling.Guess, To: -1,
+		Class: class, Worst: narrate.ClassLevel(class), Judged: p.Ruling.Judged, Guess: p.Ruling.Guess, Deleted: p.Ruling.Removed, To: -1,
 		Findings: len(p.Findings), LostRanges: lostRanges(p), Unread: UnreadBytes(p),
 	}
 	if s.Findings > 0 {
@@ -144,6 +145,8 @@ type Topic struct {
 	// Lacking are the brokers whose replicas have none of them.
 	Lacking     []incident.BrokerRef
 	Recoverable bool
+	// Deleted is set if every partition belongs to a deleted topic of this name.
+	Deleted bool
 }
 
 // Topics returns all topics, in the order of their first partitions.
@@ -167,6 +170,7 @@ func (w *Session) Topics() (topics []*Topic) {
 }
 
 func (t *Topic) add(s *Summary) {
+	t.Deleted = s.Deleted && (t.Deleted || t.Analysed == 0)
 	t.Analysed++
 	t.Bytes, t.Unread = t.Bytes+s.Bytes, t.Unread+s.Unread
 	if t.Recoverable = t.Recoverable || len(s.LostRanges) > 0; s.Class >= t.Class {

@@ -50,9 +50,11 @@ func CutPath(text, path string, w int) string {
 // Wrap breaks prose into lines of at most w cells, between words where it can.
 func Wrap(s string, w int) []string {
 	w = max(w, 1)
+	// ansi.Wrap also breaks after a hyphen, which would split flags, dates and the names of partitions.
+	const hyphen = "\ue000"
 	var lines []string
-	for line := range strings.SplitSeq(ansi.Wrap(s, w, ""), "\n") {
-		if Width(line) > w { // ansi.Wrap lets a space before a hyphen stand out
+	for line := range strings.SplitSeq(strings.ReplaceAll(ansi.Wrap(strings.ReplaceAll(s, "-", hyphen), w, ""), hyphen, "-"), "\n") {
+		if Width(line) > w { // ansi.Wrap can leave a space beyond the edge
 			line = ansi.Hardwrap(strings.TrimRight(line, " "), w, true)
 		}
 		lines = append(lines, strings.Split(line, "\n")...)
