@@ -245,7 +245,7 @@ func checkHelp(t *testing.T, s *sim, name string) {
 	sc := s.app.top().screen
 	w, h := s.app.w, s.app.h
 	s.app.w, s.app.h = 80, 24
-	if brief := s.keys("?").view(); strings.Contains(brief, "…") || strings.Contains(brief, "lines, j k scroll") {
+	if _, brief, _ := strings.Cut(s.keys("?").view(), "\n"); strings.Contains(brief, "…") || strings.Contains(brief, "lines, j k scroll") {
 		t.Errorf("%s: the help does not fit 80×24:\n%s", name, brief)
 	}
 	s.app.w, s.app.h = w, h

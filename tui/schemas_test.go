@@ -16,6 +16,7 @@ func TestSchemaValues(t *testing.T) {
 		logs[p.Topic] = batches.LogContaining(p, p.Segments[0].Log)
 	}
 	source.Schemas = registry.New()
+	s.app.session.Decoders.Schemas = source.Schemas
 	if err := source.Schemas.AddSegment(t.Context(), logs[registry.Topic].File()); err != nil {
 		t.Fatal(err)
 	}
