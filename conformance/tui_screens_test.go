@@ -15,7 +15,7 @@ import (
 	"time"
 )
 
-var updateScreens = flag.Bool("update-screens", false, "write the layouts in testdata/tui and the captures in ../docs/tui.md anew (screens.sh does)")
+var updateScreens = flag.Bool("update-screens", false, "write the layouts in testdata/tui anew (screens.sh does)")
 
 // browserScreen is one kind of screen, how it is reached, and what belongs to it.
 type browserScreen struct {
@@ -25,8 +25,6 @@ type browserScreen struct {
 	keys [][2]string
 	// facts are parts of the screen that the command of x must say too, with --json.
 	facts string
-	// asks is the question that the screen answers, for docs/tui.md; "" leaves it out there.
-	asks string
 }
 
 var (
@@ -37,48 +35,38 @@ var (
 )
 
 var browserScreens = []browserScreen{
-	{"topics", "busy/incident", nil, `^›L \S+ +LOST .* brokers (\d+), (\d+) +broker (\d+)`,
-		"The first screen: what is lost in which topic, and what to do now."},
-	{"partitions", "busy/incident", [][2]string{toOrders, {"Enter", "holds some"}}, `^›L (\S+) +LOST .* (\d+) +(\d+)(?: +[\d.]+ KiB|$)`, ""},
-	{"lost-records", "busy/incident", [][2]string{toOrders, toLostRecords}, `^›L (\S+) +(\d+) `,
-		"Lost records: one list across batches, segments and partitions."},
-	{"search", "busy/incident", [][2]string{toOrders, {"f", "find key"}, {"k52", ": k52"}, {"Enter", "in topic orders."}}, `^›  (\S+) +(\d+) `,
-		"A key: its records, and the brokers that have each."},
-	{"groups", "busy/incident", [][2]string{{"U", "log end"}}, `^›! (\S+) +\S+ +(\d+) +(\d+) `, ""},
-	{"partition", "unclean-election/stage-b", [][2]string{toPartition}, `offsets (\d+)–\d+; still on broker (\d+)`,
-		"A partition: where its replicas diverge, and which one holds the lost records."},
-	{"loss", "unclean-election/stage-b", [][2]string{toPartition, {"L", "still on"}}, `^›L (\d+)–\d+ +(\d+) (yes)`, ""},
-	{"leaders", "unclean-election/stage-b", [][2]string{toPartition, {"C", "followers truncate"}}, `^›L (\d+) .* (\d+) +\d+ +\d+ +\d+ +\d+: to`, ""},
-	{"leader-loss", "unclean-election/stage-b", [][2]string{toPartition, {"C", "followers truncate"}, {"Enter", "If broker 1 leads"}}, `^›! (\d+)–\d+ +(\d+) (yes)`, ""},
-	{"starts", "unclean-election/stage-b", [][2]string{toPartition, {"S", "afterwards"}}, `^›L (\d+) +(\S+) replica`, ""},
-	{"history", "unclean-election/stage-b", [][2]string{toPartition, {"H", "what happened"}}, `^›L +(\d+) `, ""},
-	{"diff", "unclean-election/stage-b", [][2]string{toPartition, {"d", "difference 1/1"}}, `Broker (\d+) has offsets (\d+)`,
-		"The diff: the records of two replicas, side by side."},
-	{"diff-batches", "unclean-election/stage-b", [][2]string{toPartition, {"d", "difference 1/1"}, {"r", "CRC"}}, `Broker (\d+) has offsets (\d+)`, ""},
-	{"findings", "divergence/stage-b", [][2]string{{"F", "what it means"}}, `^›L (loss) +(\S+)`, ""},
-	{"findings-of-code", "divergence/stage-b", [][2]string{{"F", "what it means"}, {"Enter", "proof"}}, `^›L (loss) +(\S+) `, ""},
-	{"segments", "unclean-election/stage-b", [][2]string{toPartition, toSegments}, `  offsets (\d+)–\d+  high watermark (\d+) `, ""},
-	{"files", "unclean-election/stage-b", [][2]string{toPartition, toSegments, {"Tab", "offset index"}}, "", ""},
-	{"batches", "unclean-election/stage-b", [][2]string{toPartition, toSegments, {"Enter", "codec"}}, `^› +(\d+) +(\d+) +(\d+) `, ""},
-	{"batch", "unclean-election/stage-b", [][2]string{toPartition, {"b", "valueLength"}}, `^offsets (\d+)–(\d+)  epoch (\d+) `, ""},
-	{"records", "unclean-election/stage-b", [][2]string{toPartition, {"Enter", "value: onlyleader-1"}}, `^›L +(\d+) `, ""},
-	{"transactions", "transactions/stage1-killed", [][2]string{{"p", "1/5"}, {"G", "5/5"}, {"Enter", "high watermark"}, {"T", "transactional id"}}, `^›[n·] +(aborted|committed) +(\d+) +(\d+) +(\d+) +(\d+) `, ""},
-	{"epochs", "divergence/stage-b", [][2]string{toPartition, toSegments, {"E", "as written"}}, `^›. +(\d+) `, ""},
-	{"index", "compaction/stage1-clean", [][2]string{toPartition, {"j", "on broker 2:"}, toSegments, {"Tab", "offset index"}, {"Enter", "position"}}, `^› +(\d+) +(\d+)`, ""},
-	{"bytes", "compaction/stage1-clean", [][2]string{toPartition, {"j", "on broker 2:"}, toSegments, {"Tab", "offset index"}, {"Enter", "position"}, {"b", "byte 0 of"}}, "", ""},
-	{"metadata", "metadata/kafka-4.3.1/stage2-clean", [][2]string{{"M", "leader changes"}}, `^›n (\S+) `, ""},
-	{"metadata-history", "metadata/kafka-4.3.1/stage2-clean", [][2]string{{"M", "leader changes"}, {"Enter", "what happened"}}, `^› +(\d+) `, ""},
+	{"topics", "busy/incident", nil, `^›L \S+ +LOST .* brokers (\d+), (\d+) +broker (\d+)`},
+	{"partitions", "busy/incident", [][2]string{toOrders, {"Enter", "holds some"}}, `^›L (\S+) +LOST .* (\d+) +(\d+)(?: +[\d.]+ KiB|$)`},
+	{"lost-records", "busy/incident", [][2]string{toOrders, toLostRecords}, `^›L (\S+) +(\d+) `},
+	{"search", "busy/incident", [][2]string{toOrders, {"f", "find key"}, {"k52", ": k52"}, {"Enter", "in topic orders."}}, `^›  (\S+) +(\d+) `},
+	{"groups", "busy/incident", [][2]string{{"U", "log end"}}, `^›! (\S+) +\S+ +(\d+) +(\d+) `},
+	{"partition", "unclean-election/stage-b", [][2]string{toPartition}, `offsets (\d+)–\d+; still on broker (\d+)`},
+	{"loss", "unclean-election/stage-b", [][2]string{toPartition, {"L", "still on"}}, `^›L (\d+)–\d+ +(\d+) (yes)`},
+	{"leaders", "unclean-election/stage-b", [][2]string{toPartition, {"C", "followers truncate"}}, `^›L (\d+) .* (\d+) +\d+ +\d+ +\d+ +\d+: to`},
+	{"leader-loss", "unclean-election/stage-b", [][2]string{toPartition, {"C", "followers truncate"}, {"Enter", "If broker 1 leads"}}, `^›! (\d+)–\d+ +(\d+) (yes)`},
+	{"starts", "unclean-election/stage-b", [][2]string{toPartition, {"S", "afterwards"}}, `^›L (\d+) +(\S+) replica`},
+	{"history", "unclean-election/stage-b", [][2]string{toPartition, {"H", "what happened"}}, `^›L +(\d+) `},
+	{"diff", "unclean-election/stage-b", [][2]string{toPartition, {"d", "difference 1/1"}}, `Broker (\d+) has offsets (\d+)`},
+	{"diff-batches", "unclean-election/stage-b", [][2]string{toPartition, {"d", "difference 1/1"}, {"r", "CRC"}}, `Broker (\d+) has offsets (\d+)`},
+	{"findings", "divergence/stage-b", [][2]string{{"F", "what it means"}}, `^›L (loss) +(\S+)`},
+	{"findings-of-code", "divergence/stage-b", [][2]string{{"F", "what it means"}, {"Enter", "proof"}}, `^›L (loss) +(\S+) `},
+	{"segments", "unclean-election/stage-b", [][2]string{toPartition, toSegments}, `  offsets (\d+)–\d+  high watermark (\d+) `},
+	{"files", "unclean-election/stage-b", [][2]string{toPartition, toSegments, {"Tab", "offset index"}}, ""},
+	{"batches", "unclean-election/stage-b", [][2]string{toPartition, toSegments, {"Enter", "codec"}}, `^› +(\d+) +(\d+) +(\d+) `},
+	{"batch", "unclean-election/stage-b", [][2]string{toPartition, {"b", "valueLength"}}, `^offsets (\d+)–(\d+)  epoch (\d+) `},
+	{"records", "unclean-election/stage-b", [][2]string{toPartition, {"Enter", "value: onlyleader-1"}}, `^›L +(\d+) `},
+	{"transactions", "transactions/stage1-killed", [][2]string{{"p", "1/5"}, {"G", "5/5"}, {"Enter", "high watermark"}, {"T", "transactional id"}}, `^›[n·] +(aborted|committed) +(\d+) +(\d+) +(\d+) +(\d+) `},
+	{"epochs", "divergence/stage-b", [][2]string{toPartition, toSegments, {"E", "as written"}}, `^›. +(\d+) `},
+	{"index", "compaction/stage1-clean", [][2]string{toPartition, {"j", "on broker 2:"}, toSegments, {"Tab", "offset index"}, {"Enter", "position"}}, `^› +(\d+) +(\d+)`},
+	{"bytes", "compaction/stage1-clean", [][2]string{toPartition, {"j", "on broker 2:"}, toSegments, {"Tab", "offset index"}, {"Enter", "position"}, {"b", "byte 0 of"}}, ""},
+	{"metadata", "metadata/kafka-4.3.1/stage2-clean", [][2]string{{"M", "leader changes"}}, `^›n (\S+) `},
+	{"metadata-history", "metadata/kafka-4.3.1/stage2-clean", [][2]string{{"M", "leader changes"}, {"Enter", "what happened"}}, `^› +(\d+) `},
 }
 
 // The sizes of the layouts; a window can shrink to 40×10.
 var layoutSizes = [][2]int{{120, 40}, {80, 24}, {40, 10}}
 
-// docsSize is that of the captures in docs/tui.md.
-var docsSize = [2]int{80, 24}
-
 func (lab *browserLab) testScreens(t *testing.T) {
-	docs := &docsFile{name: "../docs/tui.md"}
-	t.Cleanup(func() { docs.finish(t) })
 	seen := map[string]bool{}
 	for i := range browserScreens {
 		s := &browserScreens[i]
@@ -88,7 +76,7 @@ func (lab *browserLab) testScreens(t *testing.T) {
 		seen[s.name] = true
 		t.Run(s.name, func(t *testing.T) {
 			t.Parallel()
-			lab.testScreen(t, s, docs)
+			lab.testScreen(t, s)
 		})
 	}
 	t.Run("all", func(t *testing.T) {
@@ -105,16 +93,13 @@ func (lab *browserLab) testScreens(t *testing.T) {
 	})
 }
 
-func (lab *browserLab) testScreen(t *testing.T, s *browserScreen, docs *docsFile) {
+func (lab *browserLab) testScreen(t *testing.T, s *browserScreen) {
 	x := lab.open(t, layoutSizes[0][0], layoutSizes[0][1], s.on)
 	x.judged("kafsck › topics")
 	for _, k := range s.keys {
 		x.press(k[0]).sees(k[1])
 	}
 	lab.checkLayout(t, x, s)
-	if s.asks != "" {
-		docs.check(t, x, s)
-	}
 	// A window in which help and command fit.
 	x.resize(200, 140)
 	x.checkKeys(x.checkHelp())
