@@ -65,7 +65,7 @@ export PYTHONDONTWRITEBYTECODE=1
 flags=()
 if [[ ${1:-} == --brokers ]]; then
 	shift
-	for version in 4.3.1 3.9.1 3.7.2 3.5.2 2.8.2; do
+	for version in 4.3.1 3.9.1 3.7.2 3.5.2 2.8.2 2.4.1; do
 		if newer_than "target/.lab-$version" "$lab"; then
 			mvn -q -B -Dstyle.color=never -f "$lab" -Dkafka.version="$version" dependency:copy-dependencies -DoutputDirectory="$PWD/target/lab-$version"
 			touch "target/.lab-$version"

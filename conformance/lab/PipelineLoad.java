@@ -46,15 +46,22 @@ public class PipelineLoad {
         }).start();
     }
 
+    /** Before Kafka 4.0, a client whose only known broker dies does not go back to the bootstrap servers unless it is told to. */
+    static Map<String, Object> settings(Map<String, Object> own) {
+        Map<String, Object> p = new HashMap<>(Map.of("bootstrap.servers", bootstrap, "metadata.max.age.ms", 1000, "metadata.recovery.strategy", "rebootstrap"));
+        p.putAll(own);
+        return p;
+    }
+
     static KafkaProducer<String, String> producer(Map<String, Object> more) {
-        Map<String, Object> p = new HashMap<>(Map.of("bootstrap.servers", bootstrap, "linger.ms", 20, "request.timeout.ms", 8000, "max.block.ms", 15000, "metadata.max.age.ms", 1000));
+        Map<String, Object> p = settings(Map.of("linger.ms", 20, "request.timeout.ms", 8000, "max.block.ms", 15000));
         p.putAll(more);
         return new KafkaProducer<>(p, new StringSerializer(), new StringSerializer());
     }
 
     static KafkaConsumer<String, String> consumer(String group, boolean autoCommit) {
-        return new KafkaConsumer<>(Map.of("bootstrap.servers", bootstrap, "group.id", group, "auto.offset.reset", "earliest", "enable.auto.commit", autoCommit,
-            "metadata.max.age.ms", 1000, "isolation.level", "read_committed", "session.timeout.ms", 6000, "heartbeat.interval.ms", 1000), new StringDeserializer(), new StringDeserializer());
+        return new KafkaConsumer<>(settings(Map.of("group.id", group, "auto.offset.reset", "earliest", "enable.auto.commit", autoCommit,
+            "isolation.level", "read_committed", "session.timeout.ms", 6000, "heartbeat.interval.ms", 1000)), new StringDeserializer(), new StringDeserializer());
     }
 
     static void produce(String topic, int count) throws Exception {

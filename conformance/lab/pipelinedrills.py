@@ -3,6 +3,8 @@
 
   unclean   an unclean election, after which a compacted topic gets more partitions; then the restore
   power     a power cut that takes other seconds from each replica; then the repair and its resets
+  restore   a power cut without a repair; then the restore with --duplicates (allow for odd seeds, else avoid) and
+            its resets, and the printed steps for a committed transaction that has lost its marker
   adopt     topics are deleted and adopted; then the resets
 """
 
@@ -22,7 +24,8 @@ from pathlib import Path
 from kafkalab import HERE, Cluster
 
 CLIENTS = ("orders", "state", "table", "copier")
-PARTITIONS = {"orders": 3, "mirror": 2, "state": 2}
+PARTITIONS = {"orders": 3, "mirror": 2, "state": 2, "ledger": 1}
+MARKER_BYTES = 78
 TOOLS = {"kafka-consumer-groups.sh": "consumer.group.ConsumerGroupCommand", "kafka-topics.sh": "TopicCommand", "kafka-transactions.sh": "TransactionsCommand"}
 
 
@@ -145,16 +148,24 @@ class Drill:
         assert not stale and not gone, figures
         return figures
 
-    def power(self) -> str:
+    def cut_power(self) -> float:
+        """Kills everything, and returns the time."""
         for n in self.brokers:
             os.kill(self.lab.s["pids"][str(n)], 9)
         now = time.time()
         self.kill_clients()
         self.lab.down()
+        return now
+
+    def last_segment(self, broker: int, partition: str) -> Path:
+        return max((self.root / f"node{broker}" / partition).glob("*.log"))
+
+    def power(self) -> str:
+        now = self.cut_power()
         for name in sorted(path.name for path in (self.root / "node1").glob("*-[0-9]") if not path.name.startswith("__cluster")):
             seconds = self.chance.uniform(0, 4)
             for n in self.brokers:
-                cut(max((self.root / f"node{n}" / name).glob("*.log")), now - seconds - self.chance.uniform(0, 2))
+                cut(self.last_segment(n, name), now - seconds - self.chance.uniform(0, 2))
         lines = [json.loads(line) for line in self.sh(f"kafsck groups --json --group copier {self.nodes} 2>/dev/null", range(4)).splitlines()]
         stated = next(line["duplicates"] for line in lines if line["type"] == "pipeline")
         printed, _ = self.apply()
@@ -163,6 +174,54 @@ class Drill:
         self.run_clients("orders", "copier")
         self.wait_for_copies(3)
         return self.judge_copier(stated)
+
+    def restore(self) -> str:
+        commit = [*self.lab.java(), f"{HERE}/../java/HoldTransaction.java", self.lab.bootstrap(), "ledger"]
+        subprocess.run(commit, input=b"commit", capture_output=True, check=True)
+        self.wait_for_copies(3)
+        now = self.cut_power()
+        for n in self.brokers:
+            # Whichever broker is elected, it lacks input whose output has survived, and output that no disk has.
+            cut(self.last_segment(n, f"orders-{n}"), now - self.chance.uniform(3, 5))
+            cut(self.last_segment(n, "mirror-0"), now - self.chance.uniform(2, 3))
+            os.truncate(ledger := self.last_segment(n, "ledger-0"), ledger.stat().st_size - MARKER_BYTES)
+        self.lab.snapshot(str(self.root / "copies"))
+        self.sh("kafsck export --lost --out lost.jsonl copies", range(4))
+        self.start_brokers()
+        self.restore_ledger()
+        choice = "allow" if self.seed % 2 else "avoid"
+        restore = "kafsck-restore lost.jsonl --bootstrap-server HOST:9092"
+        assert "--duplicates" in self.sh(restore + " --execute", range(1, 2)), "nothing was held back"
+        restore += f" --duplicates {choice} --reset-groups"
+        self.lab.until("the end of the copier's session", lambda: "is running" not in self.sh(restore), 90, step=3)
+        printed = " ".join(self.sh(restore + " --execute").split())
+        assert "copier: moved back" in printed, printed
+        self.sh(restore + " --execute")
+        if choice == "allow":
+            held = {value for n in self.brokers for value in self.values_in(f"copies/broker-{n}")}
+            assert held and not held - set(self.read("orders")), "orders that a disk had are missing"
+        self.run_clients("orders", "copier")
+        self.wait_for_copies(3)
+        stated = re.search(r"Up to (\d+) records? of its output will exist twice", printed)
+        return f"--duplicates {choice}: {self.judge_copier(int(stated[1]) if stated else 0)}"
+
+    def values_in(self, directory: str) -> set[str]:
+        """Returns the acknowledged orders that the segments in a directory contain."""
+        data = b"".join(path.read_bytes() for path in (self.root / directory).glob("orders-*/*.log"))
+        return {value for _, value in self.said("acked", "orders") if value.encode() in data}
+
+    def restore_ledger(self) -> None:
+        """Runs the export, the abort and the restore that kafsck txns prints."""
+        printed = self.sh("kafsck txns --topic ledger copies", range(1, 2))
+        commands = re.findall(r"^ +((?:kafsck export|kafka-transactions\.sh .* abort|kafsck-restore) .*)", printed, re.MULTILINE)
+        assert len(commands) == 3, printed
+        self.lab.until("a leader of ledger", lambda: self.lab.part("ledger")["leader"] >= 0)
+        self.sh(commands[0], range(2))
+        self.sh(commands[1])
+        assert self.read("ledger") == []
+        for _ in range(2):
+            self.sh(commands[2])
+            assert self.read("ledger") == ["first", "second"]
 
     def adopt(self) -> str:
         topics = ["orders", "mirror"][: 1 + (self.seed % 3 > 0)]
@@ -189,7 +248,7 @@ class Drill:
             self.run_clients(*CLIENTS)
             self.wait_for_copies(self.chance.randint(12, 18))
             time.sleep(self.chance.random())
-            return {"unclean": self.unclean, "power": self.power, "adopt": self.adopt}[drill]()
+            return {"unclean": self.unclean, "power": self.power, "restore": self.restore, "adopt": self.adopt}[drill]()
         finally:
             self.kill_clients()
             self.lab.down()
@@ -205,7 +264,7 @@ def cut(segment: Path, seconds: float) -> None:
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("drill", choices=["unclean", "power", "adopt"])
+    parser.add_argument("drill", choices=["unclean", "power", "restore", "adopt"])
     parser.add_argument("seeds", type=int, nargs="+")
     parser.add_argument("--work", required=True, help="the directory in which each run leaves its disks and its transcript")
     parser.add_argument("--bin", type=os.path.abspath, required=True, help="the directory with kafsck and kafsck-restore")

@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 """Drills for kafsck-restore on one real broker, with exports that are made up.
 
-  once    records that are ten days old; a proxy drops answers, and the broker restarts each time
+  once    records that are ten days old; an earlier run has sent the first few, a proxy drops answers, and
+          the broker restarts after each of these
   login   restores over OAUTHBEARER, Kerberos and TLS, with files that Kafka's own tool accepts too
 
 The proxy, the token server and the KDC listen on 127.0.0.1 only.
@@ -77,6 +78,7 @@ class Connection(socketserver.StreamRequestHandler):
 def once(args: argparse.Namespace, root: str) -> None:
     proxy_port = args.port + 4
     config = {"advertised.listeners": f"PLAINTEXT://{HOST}:{proxy_port}", "controlled.shutdown.enable": "false"}
+    config |= dict(setting.split("=", 1) for setting in args.config)
     kind, controller = (ZooKeeperCluster, 9) if args.zookeeper else (Cluster, None)
     lab = kind(root, args.libs, [1], args.port, config=config, controller=controller, quiet=True, client_libs=args.client_libs)
     proxy, cases = Proxy(lab, proxy_port), Cases(lab, args.bin, 0)
@@ -88,7 +90,15 @@ def once(args: argparse.Namespace, root: str) -> None:
             chance, topic = random.Random(seed), f"old-{seed}"
             want = [f"{i:04} {chance.randbytes(17).hex()}" for i in range(chance.randint(4000, 8000))]
             lab.create(topic, {0: [1]}, retention_ms=-1)
-            cases.save(lost(topic, want, timestampMs=int(time.time() * 1000) - 10 * DAY_MS))
+            records = lost(topic, want, timestampMs=int(time.time() * 1000) - 10 * DAY_MS)
+            proxy.drops = set()
+            cases.save(records[:14])
+            cases.run(cases.command())
+            lab.stop(1)
+            lab.start(1)
+            lab.ready(timeout=300)
+            Path(f"{cases.export}.receipt").unlink()
+            cases.save(records)
             proxy.produced, proxy.drops = 0, set(chance.sample(range(1, 4), 2))
             cases.run(cases.command("--timeout", "5m"))
             assert proxy.produced >= min(proxy.drops), "no answer was dropped"
@@ -227,6 +237,7 @@ def main() -> None:
     parser.add_argument("--libs", required=True, help="the directory with Kafka's jars")
     parser.add_argument("--client-libs", help="jars of Kafka 3.9 or later, if those of --libs are older")
     parser.add_argument("--zookeeper", action="store_true")
+    parser.add_argument("--config", action="append", default=[], metavar="NAME=VALUE", help="a setting of the broker, for the drill once")
     parser.add_argument("--port", type=int, default=19760)
     args = parser.parse_args()
     with tempfile.TemporaryDirectory() as root:
