@@ -4,13 +4,13 @@ import (
 	"errors"
 	"maps"
 	"math"
-	"slices"
 
 	"github.com/zeebo/xxh3"
 
 	"kafsck/batch"
 	"kafsck/internal/base/spans"
 	"kafsck/internal/files/bundle"
+	"kafsck/internal/logs/resend"
 	"kafsck/replica"
 )
 
@@ -44,7 +44,7 @@ func Retried(log, holder Content, gone []Gone) ([]replica.Span, error) {
 		if err != nil {
 			return nil, err
 		}
-		if b.Legacy || !b.Whole() || b.ProducerID < 0 || b.BaseSequence < 0 || b.Control() {
+		if !resend.Numbered(&b) {
 			continue
 		}
 		r, ok := producers[producerKey{b.ProducerID, b.ProducerEpoch}]
@@ -85,7 +85,7 @@ func producersOf(holder Content, gone []Gone) (map[producerKey]seqRange, int64, 
 			if err != nil {
 				return nil, 0, err
 			}
-			if b.Legacy || !b.Whole() || b.ProducerID < 0 || b.BaseSequence < 0 || b.Control() {
+			if !resend.Numbered(&b) {
 				continue
 			}
 			from = min(from, b.Base)
@@ -148,7 +148,7 @@ func (m *retryMatch) settle() error {
 			if err != nil {
 				return err
 			}
-			if b.Legacy || !b.Whole() || b.ProducerID < 0 || b.BaseSequence < 0 || b.Control() {
+			if !resend.Numbered(&b) {
 				continue
 			}
 			block := b
@@ -178,7 +178,7 @@ func (m *retryMatch) settle() error {
 // compacted that tail there is nothing to match them with; they count as cleaned, not as lost, if
 // the log has a later record of the same key.
 type resentTail struct {
-	batches map[int64][]int64 // base offsets by producer id
+	window  resend.Window
 	records []resentRecord
 }
 
@@ -188,21 +188,18 @@ type resentRecord struct {
 	producer int64 // -1 outside a transaction
 }
 
-// add takes a record that log lacks if log is still in an older epoch there, and the record is in
-// one of its producer's first batches.
+// add takes a record that log lacks if log is still in an older epoch there, and its batch can be a
+// resent one.
 func (t *resentTail) add(log Content, e *entry) bool {
 	b := e.block
-	if own := log.Cache().EpochFor(e.offset); own < 0 || own >= b.Epoch || b.ProducerID < 0 || explained(e) {
+	if own := log.Cache().EpochFor(e.offset); own < 0 || own >= b.Epoch || explained(e) {
 		return false
 	}
-	if seen := t.batches[b.ProducerID]; !slices.Contains(seen, b.Base) {
-		if len(seen) == batch.MaxInFlight {
-			return false
-		}
-		if t.batches == nil {
-			t.batches = map[int64][]int64{}
-		}
-		t.batches[b.ProducerID] = append(seen, b.Base)
+	if t.window == nil {
+		t.window = resend.Window{}
+	}
+	if !t.window.Add(b) {
+		return false
 	}
 	r := resentRecord{e.key, e.offset, -1}
 	if b.Attributes.Transactional() {

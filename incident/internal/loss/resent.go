@@ -4,6 +4,7 @@ import (
 	"kafsck/batch"
 	"kafsck/commitment"
 	"kafsck/incident/internal/model"
+	"kafsck/internal/logs/resend"
 	"kafsck/replica"
 )
 
@@ -39,30 +40,29 @@ type resumption struct {
 func readResumption(leader *model.Copy, fork int64) (resumption, error) {
 	r := resumption{unbroken: true}
 	last := map[int64]replica.Block{} // of each producer, before the fork
-	after := map[int64]int{}          // batches of each producer
+	after := resend.Window{}
 	for b, err := range leader.Content().Blocks(fork-nearFork, fork+nearFork) {
 		switch {
 		case err != nil:
 			return resumption{}, err
-		case !b.Whole() || b.Legacy || b.ProducerID < 0 || b.Control():
+		case !resend.Numbered(&b):
 			r.unbroken = false
 		case b.Base < fork:
 			last[b.ProducerID] = b
-		case after[b.ProducerID] < batch.MaxInFlight:
+		case after.Add(&b):
 			before, wrote := last[b.ProducerID]
 			if wrote {
 				r.retries += int64(b.Records)
 			}
 			isNew := !wrote && b.ProducerEpoch == 0 && b.BaseSequence == 0
 			continues := wrote && b.ProducerEpoch == before.ProducerEpoch && b.BaseSequence == batch.IncrementSequence(before.LastSequence(), 1)
-			if after[b.ProducerID] == 0 && !isNew && !continues {
+			if len(after[b.ProducerID]) == 1 && !isNew && !continues {
 				r.unbroken = false
 			}
-			after[b.ProducerID]++
 		}
 	}
 	for id := range last {
-		r.unbroken = r.unbroken && after[id] > 0
+		r.unbroken = r.unbroken && len(after[id]) > 0
 	}
 	return r, nil
 }
