@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"kafsck/broker"
 	"kafsck/incident"
 	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/admin/kafkacmd"
@@ -64,14 +65,18 @@ func BeforeAdoption(x *repair.NotReady, replan Replan) (list steps.List) {
 		replan.With = []string{oldCopies}
 	}
 	for i, t := range x.Create {
-		command := kafkacmd.NewTopic(x.Kafka, t.Name, int(t.Partitions), t.ReplicationFactor, SettingWords(t.Settings)...)
-		if t.Assignment != nil && len(t.Assignment) <= maxAssigned {
-			command = kafkacmd.NewAssignedTopic(x.Kafka, t.Name, t.Assignment, SettingWords(t.Settings)...)
-		}
 		addTo(&list, steps.CreateTopic, "create the topics", nil, "%sCreate topic %s again.",
-			words.If(i == 0, "Stop the topics' producers and consumers, because nothing may be written before the adoption. ", ""), t.Name).Command = visible.Command(command...)
+			words.If(i == 0, "Stop the topics' producers and consumers, because nothing may be written before the adoption. ", ""), t.Name).Command = CreateCommand(x.Kafka, t)
 	}
 	return append(list, replan.steps(planFile)...)
+}
+
+// CreateCommand returns the command that creates a topic.
+func CreateCommand(release broker.Version, t repair.NewTopic) string {
+	if t.Assignment != nil && len(t.Assignment) <= maxAssigned {
+		return visible.Command(kafkacmd.NewAssignedTopic(release, t.Name, t.Assignment, SettingWords(t.Settings)...)...)
+	}
+	return visible.Command(kafkacmd.NewTopic(release, t.Name, int(t.Partitions), t.ReplicationFactor, SettingWords(t.Settings)...)...)
 }
 
 // SettingWords writes settings as NAME=VALUE.

@@ -1,17 +1,16 @@
 package adopt
 
 import (
-	"maps"
+	"math"
 	"slices"
 	"strings"
 
 	"kafsck/broker"
 	"kafsck/incident"
 	"kafsck/internal/admin/clusterstate"
+	"kafsck/internal/admin/clusterstate/successor"
 	"kafsck/internal/base/words"
 	"kafsck/internal/logs/logread"
-	"kafsck/kraft"
-	"kafsck/repair/internal/plan"
 	"kafsck/repair/internal/reinstate"
 	"kafsck/replica"
 )
@@ -40,32 +39,18 @@ func (n *NotReady) Error() string {
 }
 
 // NewTopic describes the topic that an old one needs.
-type NewTopic struct {
-	Name              string
-	Records           int64
-	Partitions        int32
-	ReplicationFactor int
-	// Assignment has the brokers of each partition. It is nil unless all have the same number of them.
-	Assignment [][]int32
-	// Absent are the brokers of the assignment that are not among the inputs.
-	Absent []int32
-	// Settings are the old topic's own, with retention turned off. Retention has the limits that it had instead.
-	Settings, Retention []plan.Setting
-	// Known is set if cluster metadata shows the old topic. Otherwise its settings and its number of partitions are guesses.
-	Known bool
-}
+type NewTopic = successor.Topic
 
-// maxPartitions bounds the partition numbers that are believed.
-const maxPartitions = 100_000
-
-// partitionCount returns how many partitions the old topic had, as far as the inputs show.
-func (o *oldTopic) partitionCount() int32 {
-	n := min(slices.Max(o.numbers()), maxPartitions) + 1
-	if o.known == nil {
-		return n
+// describe returns what the inputs show of the old topic, apart from its replicas.
+func (o *oldTopic) describe() *successor.Old {
+	old := &successor.Old{Topic: o.known, State: o.state, Partitions: min(slices.Max(o.numbers()), math.MaxInt32-1) + 1}
+	for c, p := range o.found {
+		old.LooksCompacted = old.LooksCompacted || reinstate.Compacted(p, c)
 	}
-	return o.state.PartitionCount(o.known.ID, n)
+	return old
 }
+
+func (o *oldTopic) partitionCount() int32 { return o.describe().PartitionCount() }
 
 // mayPredate reports whether the old topic may be from before a cluster's present metadata, which then hand out
 // its producer ids again. A broker makes a -delete directory only for a topic that it knew.
@@ -78,37 +63,13 @@ func (o *oldTopic) mayPredate(cl *incident.Cluster) bool {
 	return true
 }
 
-// settings returns the old topic's own settings, and whether any cluster state knows them.
-func (o *oldTopic) settings() (values map[string]string, known bool) {
-	values = map[string]string{}
-	t := o.known
-	if t == nil {
-		return values, false
-	}
-	at := int64(clusterstate.Now)
-	if t.RemovedAt >= 0 {
-		at = t.RemovedAt - 1
-	}
-	for _, c := range o.state.SettingsAt(at) {
-		if c.ResourceType == kraft.ResourceTopic && c.ResourceName == t.Name {
-			values[c.Name] = *c.Value
-		}
-	}
-	return values, true
-}
-
 // compacted reports whether the old topic's cleanup policy included compact, or its logs show compaction.
 func (o *oldTopic) compacted() bool {
-	values, _ := o.settings()
-	if policy, set := values[clusterstate.CleanupPolicy]; set {
+	old := o.describe()
+	if policy, set := old.Settings()[clusterstate.CleanupPolicy]; set {
 		return strings.Contains(policy, "compact")
 	}
-	for c, p := range o.found {
-		if reinstate.Compacted(p, c) {
-			return true
-		}
-	}
-	return false
+	return old.LooksCompacted
 }
 
 // brokersOf returns the brokers for a partition of the new topic: those that the metadata gave the old one, or else
@@ -134,7 +95,7 @@ func (o *oldTopic) brokersOf(number int32, cl *incident.Cluster) (brokers []int3
 // recreation describes the topic to create. Its replicas go where the old ones were, so that no log has to be
 // copied to another broker.
 func (o *oldTopic) recreation(r *logread.Reader, name string, cl *incident.Cluster) NewTopic {
-	t := NewTopic{Name: name, Partitions: o.partitionCount(), ReplicationFactor: 1}
+	t := o.describe().Successor(name)
 	for number := range t.Partitions {
 		var records int64
 		for _, c := range o.copies[number] {
@@ -150,24 +111,6 @@ func (o *oldTopic) recreation(r *logread.Reader, name string, cl *incident.Clust
 	}
 	if slices.ContainsFunc(t.Assignment, func(ids []int32) bool { return len(ids) != t.ReplicationFactor }) {
 		t.Assignment = nil
-	}
-	values, known := o.settings()
-	if t.Known = known; !known && o.compacted() {
-		values[clusterstate.CleanupPolicy] = "compact"
-	}
-	for _, limit := range []string{clusterstate.RetentionMs, clusterstate.RetentionBytes} {
-		if value, set := values[limit]; set && value != "-1" {
-			t.Retention = append(t.Retention, plan.Setting{Name: limit, Value: value})
-		}
-		values[limit] = "-1"
-	}
-	for _, key := range slices.Sorted(maps.Keys(values)) {
-		// The metadata do not show whether the brokers were upgraded, so the command must suit the newest release too.
-		value, accepted := clusterstate.Fit(broker.Latest, key, values[key])
-		// Throttles name the old replicas, and the old topic's remote segments are deleted with it.
-		if accepted && !strings.HasSuffix(key, ".throttled.replicas") && !strings.HasPrefix(key, "remote.") && !strings.HasPrefix(key, "local.retention.") {
-			t.Settings = append(t.Settings, plan.Setting{Name: key, Value: value})
-		}
 	}
 	return t
 }

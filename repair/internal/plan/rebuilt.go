@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 
+	"kafsck/internal/admin/clusterstate/successor"
 	"kafsck/internal/formats/wire"
 )
 
@@ -91,10 +92,7 @@ type RebuiltPartition struct {
 }
 
 // Setting is one key of a configuration.
-type Setting struct {
-	Name  string `json:"name"`
-	Value string `json:"value"`
-}
+type Setting = successor.Setting
 
 // OtherSetting is a dynamic setting of something other than a topic, such as a broker or a group.
 type OtherSetting struct {

@@ -6,13 +6,13 @@ import (
 
 	"kafsck/broker"
 	"kafsck/incident"
-	"kafsck/internal/admin/clusterstate"
-	"kafsck/internal/admin/kafkacmd"
+	"kafsck/internal/admin/clusterstate/successor"
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
+	"kafsck/repair"
 	"kafsck/report/internal/page"
 )
 
@@ -45,15 +45,9 @@ type removedTopic struct {
 	why       incident.Removal
 	nameTaken bool
 	pending   bool
-	// partitions and replicas are as many as the topic had if known is set, and else as many as the inputs show.
-	partitions, replicas int
-	known                bool
-	settings             []string
-	release              broker.Version
+	old       successor.Old
+	release   broker.Version
 }
-
-// keptSettings are the settings of a deleted topic that its successor needs to hold the same records safely.
-var keptSettings = []string{clusterstate.CleanupPolicy, "max.message.bytes", clusterstate.MinISR}
 
 // AddExported records a partition of an export without --lost. why says how Kafka had removed its records, if it had.
 func (e *Export) AddExported(p *incident.Partition, why incident.Removal) {
@@ -68,47 +62,40 @@ func (e *Export) AddExported(p *incident.Partition, why incident.Removal) {
 	if at < 0 || e.removed[at].name != p.Topic {
 		at, e.removed = len(e.removed), append(e.removed, newRemovedTopic(p, why))
 	}
-	if t := &e.removed[at]; !t.known {
-		t.partitions, t.replicas = max(t.partitions, int(p.Number)+1), max(t.replicas, len(p.Directories()))
+	old, replicas := &e.removed[at].old, len(p.Directories())
+	if last := p.Metadata.Last(); last != nil {
+		replicas = len(last.Replicas)
 	}
+	old.Partitions, old.Replicas = max(old.Partitions, p.Number+1), max(old.Replicas, replicas)
+	old.LooksCompacted = old.LooksCompacted || p.Compacted()
 }
 
 func newRemovedTopic(p *incident.Partition, why incident.Removal) removedTopic {
 	t := removedTopic{name: p.Topic, id: p.TopicID, why: why, nameTaken: p.NameTaken || p.Removal == "" && p.Metadata.Topic != nil, pending: p.Cluster.DeletionPending(p.Topic)}
 	t.release, _ = p.Cluster.ReleaseFor(broker.Latest, false)
-	t.settings = []string{clusterstate.RetentionMs + "=-1", clusterstate.RetentionBytes + "=-1"}
-	old := p.Metadata.Topic
-	if old == nil || len(p.Changes) == 0 {
-		if p.Compacted() {
-			t.settings = append(t.settings, clusterstate.CleanupPolicy+"=compact")
-		}
-		return t
-	}
-	t.known, t.replicas = true, len(p.Changes[len(p.Changes)-1].Replicas)
-	t.partitions = max(int(p.Cluster.State.PartitionCount(old.ID, 0)), int(p.Number)+1)
-	for _, name := range keptSettings {
-		if s := p.Config().Get(name); s.Origin == clusterstate.TopicLevel {
-			t.settings = append(t.settings, name+"="+s.Value)
-		}
-	}
+	t.old = successor.Old{Topic: p.Metadata.Topic, State: p.Cluster.State}
 	return t
 }
 
 // createCommands returns a command for each topic. If they are many, those that are alike share one.
 func createCommands(topics []removedTopic) (commands []string) {
-	command := func(t removedTopic, name string) string {
-		return visible.Command(kafkacmd.NewTopic(t.release, name, t.partitions, t.replicas, t.settings...)...)
+	command := func(t removedTopic, create repair.NewTopic, name string) string {
+		create.Name = name
+		return runbook.CreateCommand(t.release, create)
 	}
+	create := make([]repair.NewTopic, len(topics))
 	alike := map[string][]string{} // topic names by the command without one
-	for _, t := range topics {
-		alike[command(t, "")] = append(alike[command(t, "")], t.name)
+	for i, t := range topics {
+		create[i] = t.old.Successor(t.name)
+		unnamed := command(t, create[i], "")
+		alike[unnamed] = append(alike[unnamed], t.name)
 	}
-	for _, t := range topics {
-		switch names := alike[command(t, "")]; {
+	for i, t := range topics {
+		switch names := alike[command(t, create[i], "")]; {
 		case len(names) <= page.ShownNames:
-			commands = append(commands, command(t, t.name))
+			commands = append(commands, command(t, create[i], t.name))
 		case names[0] == t.name:
-			commands = append(commands, "printf '%s\\n' "+visible.Command(names...)+" | xargs -I TOPIC "+command(t, "TOPIC"))
+			commands = append(commands, "printf '%s\\n' "+visible.Command(names...)+" | xargs -I TOPIC "+command(t, create[i], "TOPIC"))
 		}
 	}
 	return commands
@@ -134,7 +121,7 @@ func (e *Export) removedSteps() steps.List {
 			taken = append(taken, t.name)
 		default:
 			create = append(create, t)
-			if !t.known {
+			if t.old.Topic == nil {
 				guessed = append(guessed, t.name)
 			}
 			if t.why == incident.RemovedOrMoved {

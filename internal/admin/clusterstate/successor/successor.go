@@ -1,0 +1,101 @@
+// Package successor describes the topic that has to be created to take the records of a deleted one.
+package successor
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"kafsck/broker"
+	"kafsck/internal/admin/clusterstate"
+	"kafsck/kraft"
+)
+
+// Setting is a setting of a topic.
+type Setting struct {
+	Name  string `json:"name"`
+	Value string `json:"value"`
+}
+
+// Topic describes the topic that an old one needs.
+type Topic struct {
+	Name              string
+	Records           int64
+	Partitions        int32
+	ReplicationFactor int
+	// Assignment has the brokers of each partition. It is nil unless all have the same number of them.
+	Assignment [][]int32
+	// Absent are the brokers of the assignment that are not among the inputs.
+	Absent []int32
+	// Settings are the old topic's own, with retention turned off. Retention has the limits that it had instead.
+	Settings, Retention []Setting
+	// Known is set if cluster metadata shows the old topic. Otherwise its settings and its number of partitions are guesses.
+	Known bool
+}
+
+// Old is what is known of the deleted topic.
+type Old struct {
+	// Topic is the topic in State, or nil if no cluster state has it.
+	Topic *clusterstate.Topic
+	State *clusterstate.State
+	// Partitions and Replicas are the most that the inputs show.
+	Partitions int32
+	Replicas   int
+	// LooksCompacted means that its logs show compaction. It matters only without a Topic.
+	LooksCompacted bool
+}
+
+// maxPartitions bounds the partition numbers that are believed.
+const maxPartitions = 100_000
+
+// PartitionCount returns how many partitions the old topic had, as far as the inputs show.
+func (o *Old) PartitionCount() int32 {
+	n := min(o.Partitions, maxPartitions+1)
+	if o.Topic == nil {
+		return n
+	}
+	return o.State.PartitionCount(o.Topic.ID, n)
+}
+
+// Settings returns the old topic's own settings, as they were when it was deleted.
+func (o *Old) Settings() map[string]string {
+	values := map[string]string{}
+	if o.Topic == nil {
+		if o.LooksCompacted {
+			values[clusterstate.CleanupPolicy] = "compact"
+		}
+		return values
+	}
+	at := int64(clusterstate.Now)
+	if o.Topic.RemovedAt >= 0 {
+		at = o.Topic.RemovedAt - 1
+	}
+	for _, c := range o.State.SettingsAt(at) {
+		if c.ResourceType == kraft.ResourceTopic && c.ResourceName == o.Topic.Name {
+			values[c.Name] = *c.Value
+		}
+	}
+	return values
+}
+
+// Successor describes the topic to create. It leaves Records, Assignment and Absent to a caller that has the logs.
+func (o *Old) Successor(name string) Topic {
+	t := Topic{Name: name, Partitions: o.PartitionCount(), ReplicationFactor: max(o.Replicas, 1), Known: o.Topic != nil}
+	values := o.Settings()
+	// The records keep their timestamps, so retention would delete them again.
+	for _, limit := range []string{clusterstate.RetentionMs, clusterstate.RetentionBytes} {
+		if value, set := values[limit]; set && value != "-1" {
+			t.Retention = append(t.Retention, Setting{limit, value})
+		}
+		values[limit] = "-1"
+	}
+	for _, key := range slices.Sorted(maps.Keys(values)) {
+		// The metadata do not show whether the brokers were upgraded, so the command must suit the newest release too.
+		value, accepted := clusterstate.Fit(broker.Latest, key, values[key])
+		// Throttles name the old replicas, and the old topic's remote segments are deleted with it.
+		if accepted && !strings.HasSuffix(key, ".throttled.replicas") && !strings.HasPrefix(key, "remote.") && !strings.HasPrefix(key, "local.retention.") {
+			t.Settings = append(t.Settings, Setting{key, value})
+		}
+	}
+	return t
+}
