@@ -47,8 +47,8 @@ func (l *Log) Transactions(ctx context.Context) iter.Seq2[Transaction, error] {
 	return l.TransactionsSince(ctx, 0)
 }
 
-// TransactionsSince is like Transactions, but after a quick read it may omit or shorten the transactions whose
-// marker is below offset. It then starts at a producer snapshot instead of at the start of the log.
+// TransactionsSince is like Transactions, but reads only from shortly before an offset. It may omit or shorten the
+// transactions whose marker is below it. A finished transaction may lack the facts of its producer's previous marker.
 func (l *Log) TransactionsSince(ctx context.Context, offset int64) iter.Seq2[Transaction, error] {
 	if l.collected != nil {
 		return l.collectedTransactions
@@ -66,10 +66,15 @@ func (l *Log) TransactionsSince(ctx context.Context, offset int64) iter.Seq2[Tra
 		w := l.newWalker()
 		w.Watchers, w.ReadAhead = []watch.Watcher{watcher}, l.opt.readsAhead()
 		n := 0
-		start := walk.SegmentStart(0)
+		start, open := walk.SegmentStart(0), &sum.Open
 		if len(l.Unread) > 0 {
 			if s, ok := l.newestSnapshot(min(offset, l.LogEndOffset)); ok {
 				start.Segment = l.segmentOf(s.oldestOpen)
+			}
+		} else if l.hasRestarts() {
+			if r, ok := transactions.RestartBefore(l.Txns, offset); ok {
+				start, open = walk.Start{Segment: r.Segment, Position: r.Position, Offset: r.Offset, Epoch: -1}, &l.Txns.Open
+				watcher.StartAt(r)
 			}
 		}
 		err := w.Run(start, l.checkingUnread(-1, func(*Block) bool {
@@ -86,12 +91,34 @@ func (l *Log) TransactionsSince(ctx context.Context, offset int64) iter.Seq2[Tra
 			yield(Transaction{}, err)
 			return
 		}
-		for i := range sum.Open {
-			if !yield(sum.Open[i], nil) {
+		for _, t := range *open {
+			if !yield(t, nil) {
 				return
 			}
 		}
 	}
+}
+
+// hasRestarts reports whether the first pass saw every transaction, so that it knows where a later one can begin.
+func (l *Log) hasRestarts() bool {
+	return l.Txns != nil && !l.Txns.Overflow && l.Ascending && len(l.Unread) == 0
+}
+
+// TransactionsBefore returns an offset below which every transaction had ended before a time, for TransactionsSince.
+func (l *Log) TransactionsBefore(ms int64) (offset int64) {
+	for i, s := range l.Segments {
+		if newest := l.SegmentTime(i); newest >= ms {
+			break
+		} else if newest >= 0 {
+			offset = s.BaseOffset
+		}
+	}
+	if l.hasRestarts() {
+		if r, ok := transactions.RestartOlderThan(l.Txns, ms); ok {
+			offset = max(offset, r.Marker+1)
+		}
+	}
+	return offset
 }
 
 // TransactionsAcross returns the transactions that would be left open if the log were truncated at the offset cut.

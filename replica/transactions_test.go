@@ -43,7 +43,40 @@ func transactionsOf(t *testing.T, where string, src Source) (*Log, []Transaction
 	if s := l.Txns; s.Committed != committed || s.Aborted != aborted || s.MarkerOnly != markers || !slices.Equal(s.Open, open) {
 		t.Errorf("%s: the pass counts %+v, the iterator yields %d committed, %d aborted, %d markers, open %+v", where, s, committed, aborted, markers, open)
 	}
+	for _, x := range all[:min(len(all), 400)] {
+		if x.Marker >= 0 && l.Ascending && (x.Position == 0 || x.Marker%64 == 0) {
+			requireSameSince(t, where, l, all, x.Marker)
+		}
+	}
 	return l, all
+}
+
+// requireSameSince checks that a read from an offset on finds what the entire log has there, apart from the facts
+// of each producer's previous marker.
+func requireSameSince(t *testing.T, where string, l *Log, all []Transaction, offset int64) {
+	t.Helper()
+	since := func(list []Transaction) (out []string) {
+		for _, x := range list {
+			if x.Marker >= offset {
+				x.BeforeMs, x.CoordinatorBefore = 0, 0
+			}
+			if !x.EndsWithin(offset) {
+				text, _ := json.Marshal(x) // without the counters of the walk
+				out = append(out, string(text))
+			}
+		}
+		return out
+	}
+	var got []Transaction
+	for x, err := range l.TransactionsSince(t.Context(), offset) {
+		if err != nil {
+			t.Fatalf("%s: %v", where, err)
+		}
+		got = append(got, x)
+	}
+	if !slices.Equal(since(got), since(all)) {
+		t.Errorf("%s from offset %d: got %v, want %v", where, offset, since(got), since(all))
+	}
 }
 
 type sent struct {

@@ -4,8 +4,10 @@ import (
 	"context"
 	"iter"
 	"math"
+	"slices"
 
 	"kafsck/incident/internal/model"
+	"kafsck/internal/base/spans"
 	"kafsck/replica"
 )
 
@@ -30,10 +32,40 @@ func (t *Transactions) compareMarkers(ctx context.Context) {
 	for _, s := range sides {
 		from = max(from, s.c.Log.TransactionsFrom(), s.c.Log.ReadToEndFrom())
 	}
+	for _, span := range whereMarkersMayDiffer(sides) {
+		if from < span.To {
+			from = t.compareSpan(ctx, sides, max(from, span.From), span.To)
+		}
+	}
+	for _, s := range sides {
+		t.reportOpen(ctx, s)
+	}
+}
+
+// whereMarkersMayDiffer returns the offsets to compare. Replicas differ at their start whenever retention has run on
+// only one of them, so the equal part after the first difference is left out. Later ones are not, because each
+// span costs a new read.
+func whereMarkersMayDiffer(sides []*markerSide) []replica.Span {
+	var differing []replica.Span
+	for _, s := range sides {
+		if l := s.c.Log; l.FromBundle() || len(l.Unread) > 0 || !l.Ascending {
+			return []replica.Span{{From: 0, To: math.MaxInt64}}
+		}
+		differing = append(differing, s.c.Log.Fingerprint.Differing(&sides[0].c.Log.Fingerprint)...)
+	}
+	if differing = spans.Merge(differing); len(differing) > 2 {
+		return []replica.Span{differing[0], {From: differing[1].From, To: math.MaxInt64}}
+	}
+	return differing
+}
+
+// compareSpan compares the markers in [from, to), and goes on while a replica lacks a marker whose effect is not known
+// yet. It returns the offset at which it stopped.
+func (t *Transactions) compareSpan(ctx context.Context, sides []*markerSide, from, to int64) int64 {
 	for _, s := range sides {
 		next, stop := iter.Pull2(s.c.Log.TransactionsSince(ctx, from))
 		defer stop()
-		s.pull = next
+		s.pull, s.last = next, 0
 		for s.next(); s.have && s.cur.Marker < from; {
 			s.next()
 		}
@@ -45,8 +77,8 @@ func (t *Transactions) compareMarkers(ctx context.Context) {
 				at = min(at, s.cur.Marker)
 			}
 		}
-		if at == math.MaxInt64 {
-			break
+		if at == math.MaxInt64 || at >= to && !slices.ContainsFunc(sides, func(s *markerSide) bool { return len(s.lacks) > 0 }) {
+			return at
 		}
 		var first *markerSide
 		for _, s := range sides {
@@ -73,17 +105,19 @@ func (t *Transactions) compareMarkers(ctx context.Context) {
 			}
 		}
 	}
-	for _, s := range sides {
-		if s.err != nil {
-			if ctx.Err() == nil {
-				t.Errors = append(t.Errors, model.FailedRead(s.c.Dir, s.err))
-			}
-			continue
+}
+
+// reportOpen records a side's failed read, or else the transactions that are open there because it lacks their marker.
+func (t *Transactions) reportOpen(ctx context.Context, s *markerSide) {
+	if s.err != nil {
+		if ctx.Err() == nil {
+			t.Errors = append(t.Errors, model.FailedRead(s.c.Dir, s.err))
 		}
-		for _, x := range s.c.Log.Txns.Open {
-			if l, ok := s.lacks[x.ProducerID]; ok && l.sameAs(&x) {
-				t.missing(MissingMarker{Transaction: l.Transaction, Has: l.has, Lacks: s.c, Open: true, EndedAt: -1})
-			}
+		return
+	}
+	for _, x := range s.c.Log.Txns.Open {
+		if l, ok := s.lacks[x.ProducerID]; ok && l.sameAs(&x) {
+			t.missing(MissingMarker{Transaction: l.Transaction, Has: l.has, Lacks: s.c, Open: true, EndedAt: -1})
 		}
 	}
 }

@@ -122,6 +122,8 @@ type Tally struct {
 	// FirstUnreplicated is the lowest first offset of any finished transaction whose marker is at or above the
 	// high watermark, or -1.
 	FirstUnreplicated int64
+
+	restarts []Restart
 }
 
 // Any reports whether the log shows any sign of a transaction.

@@ -42,6 +42,10 @@ type Watcher struct {
 	holes   int64 // number of unreadable ranges so far
 	gaps    int64 // number of gaps in the offsets so far
 	stopped bool
+
+	firstPosition   int64 // at which the walk begins in its first segment
+	restartSeg      int   // of the last marker that noteRestart considered
+	restartPosition int64
 }
 
 type lastMarker struct {
@@ -58,9 +62,9 @@ func NewWatcher(l *watch.Log, sum *Tally, each func(*Transaction) bool) *Watcher
 
 // Begin implements watch.Watcher.
 func (w *Watcher) Begin(seg int) error {
-	w.seg, w.prevEnd = seg, 0
+	w.seg, w.prevEnd, w.firstPosition = seg, w.firstPosition, 0
 	w.lost.begin(w.log.Segments[seg])
-	if seg == 0 {
+	if seg == 0 && w.prevEnd == 0 {
 		return w.loadEarlierTransactions()
 	}
 	return nil
@@ -219,6 +223,7 @@ func (w *Watcher) awaitMarker(t *Transaction) {
 
 // applyMarker ends a producer's transaction. It follows Kafka's ProducerAppendInfo.appendEndTxnMarker.
 func (w *Watcher) applyMarker(position int64, h *batch.Header, c *batch.Control, timestamp int64) error {
+	w.noteRestart(position, h.BaseOffset, timestamp)
 	t := w.open[h.ProducerID]
 	if t == nil {
 		t = &Transaction{ProducerID: h.ProducerID, ProducerEpoch: h.ProducerEpoch, FirstEpoch: h.ProducerEpoch, First: -1, Last: -1,
