@@ -35,7 +35,7 @@ func TestPowerCutsAgainstWhatTheClientsSaw(t *testing.T) {
 	for name, saw := range map[string]struct {
 		twice, uncopied int64
 		partial         []string // where the visible records of ledger's transactions begin
-		provable        int      // of those, by __transaction_state
+		provable        int      // of those, by __transaction_state; the others must be listed as possible
 	}{
 		"dead-disk":    {0, 91, strings.Fields("0@210 0@213 0@217"), 2},
 		"self-restart": {94, 0, strings.Fields("0@53 0@57"), 2},
@@ -57,16 +57,26 @@ func TestPowerCutsAgainstWhatTheClientsSaw(t *testing.T) {
 			Partition     string
 			From, Visible int64
 		}
-		found := typedLines[struct{ Parts []part }](t, out, "partial-transaction")
-		for _, x := range found {
-			if !slices.ContainsFunc(x.Parts, func(p part) bool {
-				return p.Visible > 0 && slices.Contains(saw.partial, fmt.Sprintf("%s@%d", strings.TrimPrefix(p.Partition, "ledger-"), p.From))
-			}) {
+		var listed []string
+		proven := 0
+		for _, x := range typedLines[struct {
+			Proven bool
+			Parts  []part
+		}](t, out, "partial-transaction") {
+			i := slices.IndexFunc(x.Parts, func(p part) bool { return p.Visible > 0 })
+			if i < 0 {
+				continue
+			}
+			begins := fmt.Sprintf("%s@%d", strings.TrimPrefix(x.Parts[i].Partition, "ledger-"), x.Parts[i].From)
+			if listed = append(listed, begins); x.Proven {
+				proven++
+			}
+			if x.Proven && !slices.Contains(saw.partial, begins) {
 				t.Errorf("%s: no client saw a part of %+v", name, x)
 			}
 		}
-		if len(found) < saw.provable {
-			t.Errorf("%s: %d partial transactions", name, len(found))
+		if proven != saw.provable || slices.ContainsFunc(saw.partial, func(begins string) bool { return !slices.Contains(listed, begins) }) {
+			t.Errorf("%s: %d are proven of %v", name, proven, listed)
 		}
 	}
 }

@@ -127,6 +127,7 @@ func txnsCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir
 	s.inc = s.inc.With(func(opt *incident.Options) { opt.Compare = true })
 	tracer := s.inc.Tracer(false)
 	var partial []incident.PartialTransaction
+	var untraced bool
 	judge := s.inc.TransactionJudge(incident.TransactionOptions{})
 	var tx *incident.Transactions // of the partition at hand
 	told := 0                     // failed reads of __transaction_state
@@ -155,7 +156,8 @@ func txnsCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir
 			return !o.keeps("committed", &replica.Transaction{ProducerID: t.ProducerID}, t.TransactionalID)
 		})
 		a.ComplainAll(trace.Errors)
-		a.Fail(verdict.StatusOf(len(partial) > 0, len(trace.Errors) > 0))
+		untraced = trace.Untraced && len(trace.Errors) == 0
+		a.Fail(verdict.StatusOf(len(partial) > 0 && partial[0].Proven, len(trace.Errors) > 0))
 	}
 	// each calls f for every finished transaction of a copy that is asked for, until f is done.
 	each := func(p *incident.Partition, c *incident.Copy, f func(x *replica.Transaction, id string) bool) {
@@ -202,7 +204,7 @@ func txnsCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir
 			}
 			return add, func() error {
 				s.explainErrors()
-				t.Partial = partial
+				t.Partial, t.Untraced = partial, untraced
 				return t.Print(a.Stdout)
 			}
 		},

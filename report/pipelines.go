@@ -24,6 +24,7 @@ type partialTransactionLine struct {
 	ProducerEpoch   int16                 `json:"producerEpoch"`
 	Time            *string               `json:"time"`
 	TimeMs          *int64                `json:"timeMs"`
+	Proven          bool                  `json:"proven"`
 	Parts           []transactionPartLine `json:"parts"`
 }
 
@@ -36,6 +37,7 @@ type transactionPartLine struct {
 	Aborted   int64  `json:"aborted"`
 	Saved     int64  `json:"saved"`
 	Missing   bool   `json:"missing"`
+	MayLack   bool   `json:"mayLack"`
 }
 
 // Pipeline writes a group that commits its offsets inside transactions.
@@ -49,10 +51,11 @@ func (j *JSON) CommittedTransaction(t receipt.CommittedTransaction) {
 // PartialTransactions writes the committed transactions that are visible only in part.
 func (j *JSON) PartialTransactions(list []incident.PartialTransaction) {
 	for _, t := range list {
-		l := partialTransactionLine{Type: "partial-transaction", Cluster: text(t.Cluster.ID), TransactionalID: text(t.TransactionalID), ProducerID: t.ProducerID, ProducerEpoch: t.ProducerEpoch}
+		l := partialTransactionLine{Type: "partial-transaction", Cluster: text(t.Cluster.ID), TransactionalID: text(t.TransactionalID), ProducerID: t.ProducerID, ProducerEpoch: t.ProducerEpoch,
+			Proven: t.Proven}
 		l.Time, l.TimeMs = timestamp(t.TimeMs)
 		for _, p := range t.Parts {
-			l.Parts = append(l.Parts, transactionPartLine{p.Partition, atLeast0(p.From), atLeast0(p.To), p.Visible, p.Open, p.Aborted, p.Saved, p.Missing})
+			l.Parts = append(l.Parts, transactionPartLine{p.Partition, atLeast0(p.From), atLeast0(p.To), p.Visible, p.Open, p.Aborted, p.Saved, p.Missing, p.MayLack})
 		}
 		j.Line(l)
 	}

@@ -25,6 +25,9 @@ type transaction struct {
 	parts          []*part
 	// missing are the partitions that it wrote to, by __transaction_state, and that have nothing of it.
 	missing []*tracedLog
+	// doubtful are the partitions that it may have written to, and that have nothing of it. There are none if
+	// __transaction_state has all its partitions.
+	doubtful []*tracedLog
 }
 
 func (t *transaction) part(l *tracedLog) *part {
@@ -47,6 +50,25 @@ func (t *transaction) committed() bool {
 // mayHaveLost reports whether a cut of the log fell into the time of the transaction, or just before it.
 func (t *transaction) mayHaveLost(l *tracedLog) bool {
 	return slices.ContainsFunc(l.cuts, func(c cut) bool { return t.endMs+skewMs >= c.beforeMs && t.startMs < c.afterMs })
+}
+
+// findLacking sorts the logs that have nothing of the transaction, although they lost their end at its time. topics
+// are those that its producer writes to.
+func (t *transaction) findLacking(cutLogs []*tracedLog, topics map[string]bool) {
+	for _, l := range cutLogs {
+		switch {
+		case !topics[l.topic] || !t.mayHaveLost(l) || t.part(l) != nil:
+		case t.logged != nil && t.logged.Has(l.topic, l.number):
+			t.missing = append(t.missing, l)
+		case !t.decided():
+			t.doubtful = append(t.doubtful, l)
+		}
+	}
+}
+
+// mayLackRecords reports whether some of the transaction's records are on no disk, or may be.
+func (t *transaction) mayLackRecords() bool {
+	return len(t.missing)+len(t.doubtful) > 0 || slices.ContainsFunc(t.parts, func(p *part) bool { return p.cutShort })
 }
 
 // event is a part with a marker, or the commits of one transaction.
@@ -85,6 +107,25 @@ type producerLog struct {
 	logged   []*topics.LoggedTransaction
 	events   []event
 	unmarked []*part
+}
+
+// topics returns the topics that the producer has written to.
+func (p *producerLog) topics() map[string]bool {
+	names := map[string]bool{}
+	for _, l := range p.logged {
+		for _, x := range l.Partitions {
+			names[x.Topic] = true
+		}
+	}
+	for _, e := range p.events {
+		if e.part != nil {
+			names[e.part.log.topic] = true
+		}
+	}
+	for _, x := range p.unmarked {
+		names[x.log.topic] = true
+	}
+	return names
 }
 
 // assemble puts the transactions of a producer together. They follow each other in time: the coordinator

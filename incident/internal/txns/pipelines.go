@@ -23,12 +23,9 @@ func (c *clusterTrace) home(number int32) *tracedLog {
 func (c *clusterTrace) follow(p *topics.Pipeline, list []*transaction) {
 	home := c.home(p.Home)
 	homeCut := home != nil && len(home.cuts) > 0
-	written := map[int64][]*tracedLog{} // by producer
 	for _, t := range list {
 		for _, x := range t.parts {
-			if p.AddOutput(x.log.topic); !slices.Contains(written[t.producer], x.log) {
-				written[t.producer] = append(written[t.producer], x.log)
-			}
+			p.AddOutput(x.log.topic)
 		}
 	}
 	touched := func(names []string) bool {
@@ -43,9 +40,9 @@ func (c *clusterTrace) follow(p *topics.Pipeline, list []*transaction) {
 		return t.endMs+skewMs < c.sinceMs && t.startMs < c.sinceMs || len(t.reads) > 0 && t.reads[0].Group != p.ID() ||
 			!t.committed() && (t.logged != nil || len(t.reads) == 0 && !slices.ContainsFunc(t.parts, func(x *part) bool { return x.open > 0 }))
 	})
-	markRepaired(list, written)
+	markRepaired(list)
 	for _, t := range list {
-		if t.lacksOutput(written[t.producer]) {
+		if t.mayLackRecords() {
 			addRewinds(p, t)
 		}
 	}
@@ -74,19 +71,12 @@ func (c *clusterTrace) follow(p *topics.Pipeline, list []*transaction) {
 	}
 }
 
-// lacksOutput reports whether some of the transaction's output is on no disk, or may be. written are the
-// partitions that its producer uses.
-func (t *transaction) lacksOutput(written []*tracedLog) bool {
-	return len(t.missing) > 0 || slices.ContainsFunc(t.parts, func(p *part) bool { return p.cutShort }) ||
-		!t.decided() && slices.ContainsFunc(written, func(l *tracedLog) bool { return t.part(l) == nil && t.mayHaveLost(l) })
-}
-
 // markRepaired finds the parts that a repair may have committed although they had lost their last records. Such a part
 // is the last one before output is missing, and its marker has the time of the decision.
-func markRepaired(list []*transaction, written map[int64][]*tracedLog) {
+func markRepaired(list []*transaction) {
 	previous := map[int64]*transaction{}
 	for _, t := range list {
-		if before := previous[t.producer]; before != nil && t.lacksOutput(written[t.producer]) {
+		if before := previous[t.producer]; before != nil && t.mayLackRecords() {
 			for _, p := range before.parts {
 				dated := !before.decided() || p.markerMs == before.logged.UpdateMs
 				p.cutShort = p.cutShort || dated && p.saved == 0 && t.part(p.log) == nil && t.mayHaveLost(p.log)

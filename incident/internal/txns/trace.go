@@ -16,9 +16,10 @@ import (
 
 // Trace is what a loss has done to the transactions that span partitions.
 type Trace struct {
-	// Partial are the committed transactions that are visible only in part, oldest first. There may be more
-	// if __transaction_state has lost its end too.
-	Partial   []PartialTransaction
+	// Partial are the committed transactions that are visible only in part, oldest first, and then those that may be.
+	Partial []PartialTransaction
+	// Untraced means that Partial lacks a cluster, because it has too many transactions or bundles lack some.
+	Untraced  bool
 	Pipelines []*topics.Pipeline
 	Errors    []logdir.PathError
 }
@@ -31,6 +32,9 @@ type PartialTransaction struct {
 	ProducerEpoch   int16
 	TimeMs          int64 // of the commit
 	Parts           []TransactionPart
+	// Proven is false if the files show only that it may have had more records. Some of its parts then have
+	// MayLack set.
+	Proven bool
 }
 
 // TransactionPart is the records of a transaction in one partition, among the offsets [From, To).
@@ -42,6 +46,9 @@ type TransactionPart struct {
 	Visible, Open, Aborted, Saved int64
 	// Missing means that no copy has anything of it. The offsets are then -1.
 	Missing bool
+	// MayLack means that the log lost its end before the transaction's marker, and so may have lost records of it.
+	// The offsets are -1 if the log has none, and __transaction_state no longer says whether there were any.
+	MayLack bool
 }
 
 func (l *tracedLog) name() string { return fmt.Sprintf("%s-%d", l.topic, l.number) }
@@ -57,8 +64,12 @@ func (t *Tracer) Finish(ctx context.Context) *Trace {
 		c.logs = slices.DeleteFunc(slices.Clone(t.logs), func(l *tracedLog) bool { return l.cluster != cl })
 		if slices.ContainsFunc(c.logs, func(l *tracedLog) bool { return len(l.cuts) > 0 }) {
 			c.trace(ctx)
+			out.Untraced = out.Untraced || c.incomplete
 		}
 	}
+	proven, possible := slices.Clone(out.Partial), out.Partial
+	out.Partial = append(slices.DeleteFunc(proven, func(t PartialTransaction) bool { return !t.Proven }),
+		slices.DeleteFunc(possible, func(t PartialTransaction) bool { return t.Proven })...)
 	return out
 }
 
@@ -72,6 +83,12 @@ type clusterTrace struct {
 	// sinceMs is the earliest time at which a transaction may be affected.
 	sinceMs    int64
 	incomplete bool
+	starts     map[place][]int64 // see firstLogged
+}
+
+type place struct {
+	topic  string
+	number int32
 }
 
 func (c *clusterTrace) producer(id int64) *producerLog {
@@ -96,8 +113,9 @@ func (c *clusterTrace) trace(ctx context.Context) {
 	for _, l := range c.logs {
 		if l.kept != nil && len(l.cuts) > 0 {
 			c.fail(l, l.dateCuts(ctx))
-			for _, x := range l.cuts {
-				c.sinceMs = min(c.sinceMs, x.beforeMs)
+			for i := range l.cuts {
+				c.narrow(ctx, l, &l.cuts[i])
+				c.sinceMs = min(c.sinceMs, l.cuts[i].beforeMs)
 			}
 		}
 		if l.reads != nil {
@@ -121,6 +139,41 @@ func (c *clusterTrace) trace(ctx context.Context) {
 			c.out.Pipelines = append(c.out.Pipelines, p)
 		}
 	}
+}
+
+// unflushedMs is how long before a crash a record can have been written and still not be on the disk. Linux writes
+// a page back after about 35 s, and tuning for Kafka rarely raises that beyond two minutes.
+const unflushedMs = 15 * 60_000
+
+// narrow moves the beginning of a cut close to its crash, unless __transaction_state shows an earlier transaction that
+// the log lacks. Otherwise one idle partition would make every transaction since its last marker a suspect.
+func (c *clusterTrace) narrow(ctx context.Context, l *tracedLog, x *cut) {
+	if earliest := x.crashMs - unflushedMs; x.crashMs > 0 && x.beforeMs < earliest {
+		x.beforeMs = min(earliest, c.firstLogged(ctx, l, x.beforeMs))
+	}
+}
+
+// firstLogged returns the start of the first transaction after a time that wrote to a log, by __transaction_state.
+func (c *clusterTrace) firstLogged(ctx context.Context, l *tracedLog, afterMs int64) int64 {
+	if c.starts == nil {
+		c.starts = map[place][]int64{}
+		for _, t := range c.source.TransactionLog(ctx).Transactions {
+			for _, x := range t.Partitions {
+				for _, number := range x.Partitions {
+					if at := (place{x.Topic, number}); t.Last.Cluster == c.cluster {
+						c.starts[at] = append(c.starts[at], t.StartMs)
+					}
+				}
+			}
+		}
+	}
+	first := int64(math.MaxInt64)
+	for _, ms := range c.starts[place{l.topic, l.number}] {
+		if ms > afterMs {
+			first = min(first, ms)
+		}
+	}
+	return first
 }
 
 // firstAffected returns the time of the first commit that is lost or has read lost records, or of the last one before
@@ -198,21 +251,19 @@ func (c *clusterTrace) gather(ctx context.Context, reads []read) {
 
 // transactions returns those of all producers, oldest first.
 func (c *clusterTrace) transactions() (all []*transaction) {
-	for _, id := range slices.Sorted(maps.Keys(c.producers)) {
-		all = append(all, c.producers[id].assemble(id)...)
-	}
 	cutLogs := slices.DeleteFunc(slices.Clone(c.logs), func(l *tracedLog) bool { return l.kept == nil || len(l.cuts) == 0 })
-	for _, t := range all {
-		for _, l := range cutLogs {
-			if t.logged != nil && t.mayHaveLost(l) && t.logged.Has(l.topic, l.number) && t.part(l) == nil {
-				t.missing = append(t.missing, l)
-			}
+	for _, id := range slices.Sorted(maps.Keys(c.producers)) {
+		names := c.producers[id].topics()
+		for _, t := range c.producers[id].assemble(id) {
+			t.findLacking(cutLogs, names)
+			all = append(all, t)
 		}
 	}
 	slices.SortStableFunc(all, func(a, b *transaction) int { return cmp.Compare(a.startMs, b.startMs) })
 	return all
 }
 
+// partial describes a transaction if it was committed, the log has some of its records, and it lacks others or may.
 func (c *clusterTrace) partial(t *transaction) (out PartialTransaction, ok bool) {
 	out = PartialTransaction{Cluster: c.cluster, ProducerID: t.producer, ProducerEpoch: t.epoch, TimeMs: t.endMs}
 	if t.logged != nil {
@@ -221,11 +272,16 @@ func (c *clusterTrace) partial(t *transaction) (out PartialTransaction, ok bool)
 	var there, gone int64
 	for _, p := range t.parts {
 		there, gone = there+p.visible+p.open, gone+p.aborted+p.saved
-		out.Parts = append(out.Parts, TransactionPart{Partition: p.log.name(), From: p.from, To: p.to, Visible: p.visible, Open: p.open, Aborted: p.aborted, Saved: p.saved})
+		out.Parts = append(out.Parts, TransactionPart{Partition: p.log.name(), From: p.from, To: p.to, Visible: p.visible, Open: p.open, Aborted: p.aborted, Saved: p.saved,
+			MayLack: p.cutShort})
 	}
 	for _, l := range t.missing {
 		out.Parts = append(out.Parts, TransactionPart{Partition: l.name(), From: -1, To: -1, Missing: true})
 	}
+	for _, l := range t.doubtful {
+		out.Parts = append(out.Parts, TransactionPart{Partition: l.name(), From: -1, To: -1, MayLack: true})
+	}
 	slices.SortFunc(out.Parts, func(a, b TransactionPart) int { return cmp.Compare(a.Partition, b.Partition) })
-	return out, t.committed() && there > 0 && (gone > 0 || len(t.missing) > 0)
+	out.Proven = gone > 0 || len(t.missing) > 0
+	return out, t.committed() && there > 0 && (out.Proven || t.mayLackRecords())
 }

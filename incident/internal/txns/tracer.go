@@ -39,8 +39,14 @@ type tracedLog struct {
 	reads func(ctx context.Context) []read
 }
 
-// cut is an offset at which a log lost its end. beforeMs and afterMs are the times of the markers around it.
-type cut struct{ offset, beforeMs, afterMs int64 }
+// cut is an offset at which a log lost its end, or may have.
+type cut struct {
+	offset int64
+	// beforeMs and afterMs are the times between which the lost records were written: those of the markers around it.
+	beforeMs, afterMs int64
+	// crashMs is the time of a crash if nothing else suggests a loss here, and otherwise 0.
+	crashMs int64
+}
 
 // lostRange is lost offsets that another copy has.
 type lostRange struct {
@@ -99,16 +105,18 @@ func (t *Tracer) readsOf(ctx context.Context, p *model.Partition, cutLog *model.
 }
 
 func (l *tracedLog) findCuts(p *model.Partition, kept *model.Copy) {
-	add := func(offset int64) {
-		if !slices.ContainsFunc(l.cuts, func(c cut) bool { return c.offset == offset }) {
-			l.cuts = append(l.cuts, cut{offset, -1, math.MaxInt64})
+	add := func(offset, crashMs int64) {
+		if i := slices.IndexFunc(l.cuts, func(c cut) bool { return c.offset == offset }); i >= 0 {
+			l.cuts[i].crashMs = min(l.cuts[i].crashMs, crashMs)
+		} else {
+			l.cuts = append(l.cuts, cut{offset, -1, math.MaxInt64, crashMs})
 		}
 	}
 	for _, c := range p.Crashes {
 		if c.Pending {
-			add(l.end)
+			add(l.end, c.TimeMs)
 		} else if c.End != nil {
-			add(*c.End)
+			add(*c.End, c.TimeMs)
 		}
 	}
 	for x := range model.Pieces(p.Losses) {
@@ -125,7 +133,7 @@ func (l *tracedLog) findCuts(p *model.Partition, kept *model.Copy) {
 		if at > *x.From {
 			continue // a hole, or records that the extension brings back
 		}
-		add(at)
+		add(at, 0)
 		i := slices.IndexFunc(p.Copies, func(c *model.Copy) bool {
 			return c.Readable() && hasTransactions(c.Log) && slices.ContainsFunc(x.Copies, func(r model.CopyRef) bool { return r.Broker == c.Broker && r.State == c.State })
 		})
@@ -180,17 +188,9 @@ const maxParts = 500_000
 
 // parts returns the transactions of the log and of its lost ranges that ended at sinceMs or later.
 func (l *tracedLog) parts(ctx context.Context, sinceMs int64) (out []*part, err error) {
-	from := int64(0)
-	for i, s := range l.kept.Segments {
-		if ms := l.kept.SegmentTime(i); ms >= sinceMs {
-			break
-		} else if ms >= 0 {
-			from = s.BaseOffset
-		}
-	}
 	type start struct{ producer, first int64 }
 	heads := map[start]*part{}
-	for x, err := range l.kept.TransactionsSince(ctx, from) {
+	for x, err := range l.kept.TransactionsSince(ctx, l.kept.TransactionsBefore(sinceMs)) {
 		if err != nil || len(out) > budget.Scale(maxParts) {
 			return out, err
 		}
@@ -201,13 +201,22 @@ func (l *tracedLog) parts(ctx context.Context, sinceMs int64) (out []*part, err 
 		if i := slices.IndexFunc(l.cuts, func(c cut) bool { return x.Across(c.offset) }); i >= 0 {
 			// Its own marker was cut off. A later one has decided on these records, together with any after the cut.
 			at, head := l.cuts[i].offset, *p
-			head.epoch, head.to, head.markerMs, head.committed, head.cutShort = x.FirstEpoch, min(p.to, at), -1, false, true
-			head.count(x.State, min(x.Records, at-x.First))
+			head.epoch, head.markerMs, head.committed, head.cutShort = x.FirstEpoch, -1, false, true
+			records := x.Records
+			if x.Last >= at {
+				if records, head.to, err = l.recordsBelow(&x, at); err != nil {
+					return out, err
+				}
+			}
+			head.count(x.State, records)
 			out, heads[start{x.ProducerID, x.First}] = append(out, &head), &head
 			if x.Last < at {
 				continue
 			}
-			p.from, x.Records = at, min(x.Records, x.Last-at+1)
+			if l.kept.FromBundle() {
+				records = max(x.Records-(x.Last-at+1), 0) // keeps the rest an upper bound too
+			}
+			p.from, x.Records = at, x.Records-records
 		}
 		p.count(x.State, x.Records)
 		out = append(out, p)
@@ -217,7 +226,9 @@ func (l *tracedLog) parts(ctx context.Context, sinceMs int64) (out []*part, err 
 			continue
 		}
 		ranges := slices.DeleteFunc(slices.Clone(l.lost), func(other lostRange) bool { return other.holder != r.holder })
-		for x, err := range r.holder.TransactionsSince(ctx, slices.MinFunc(ranges, func(a, b lostRange) int { return cmp.Compare(a.from, b.from) }).from) {
+		from := slices.MinFunc(ranges, func(a, b lostRange) int { return cmp.Compare(a.from, b.from) }).from
+		// The earlier markers show to which transaction a part belongs that has none of its own.
+		for x, err := range r.holder.TransactionsSince(ctx, min(from, r.holder.TransactionsBefore(sinceMs))) {
 			if err != nil || len(out) > budget.Scale(maxParts) {
 				return out, err
 			}
@@ -238,6 +249,25 @@ func (l *tracedLog) parts(ctx context.Context, sinceMs int64) (out []*part, err 
 		}
 	}
 	return out, nil
+}
+
+// recordsBelow counts the records of a transaction below an offset, and returns the offset after the last of them.
+// A bundle may lack those batches, and the result is then an upper bound.
+func (l *tracedLog) recordsBelow(x *replica.Transaction, offset int64) (records, end int64, err error) {
+	if l.kept.FromBundle() {
+		return min(x.Records, offset-x.First), offset, nil
+	}
+	defer l.kept.Release()
+	end = x.First
+	for b, err := range l.kept.Blocks(x.First, offset) {
+		if err != nil {
+			return 0, 0, err
+		}
+		if b.Whole() && !b.Legacy && b.ProducerID == x.ProducerID && !b.Control() {
+			records, end = records+int64(b.Records), b.Next()
+		}
+	}
+	return records, end, nil
 }
 
 func (l *tracedLog) partOf(x *replica.Transaction) *part {

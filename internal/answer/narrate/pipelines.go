@@ -42,14 +42,26 @@ func PipelineHeadline(p *groupreset.Pipeline) (h GroupHeadline, ok bool) {
 	return GroupHeadline{"REPEATS", fmt.Sprintf("%s has lost commits whose output in %s survived, so it writes %s", p.Group, outputs, twice)}, p.Duplicates > 0
 }
 
-// PartialHeadline counts the committed transactions that are visible only in part.
+// PartialHeadline counts the committed transactions that are visible only in part, and those that may be.
 func PartialHeadline(list []incident.PartialTransaction) string {
-	return words.Count(len(list), "committed transaction is", "committed transactions are") + " visible only in part, unless the lost records have been restored since"
+	proven := 0
+	for _, t := range list {
+		if t.Proven {
+			proven++
+		}
+	}
+	const unless = " visible only in part, unless the lost records have been restored since"
+	const why = ": logs lost their end at that time, and no file shows what was there"
+	if proven == 0 {
+		return words.Count(len(list), "committed transaction", "committed transactions") + " may be visible only in part" + why
+	}
+	return "at least " + words.Count(proven, "committed transaction is", "committed transactions are") + unless +
+		words.If(proven < len(list), ". "+words.Comma(len(list)-proven)+" more may be"+why, "")
 }
 
 // PartialTransaction says which records of a transaction consumers get, and which they do not. It is not escaped.
 func PartialTransaction(t *incident.PartialTransaction) string {
-	var there, gone []string
+	var there, gone, perhaps []string
 	for _, p := range t.Parts {
 		add := func(list *[]string, n int64, state string) {
 			if n > 0 {
@@ -63,7 +75,14 @@ func PartialTransaction(t *incident.PartialTransaction) string {
 		if p.Missing {
 			gone = append(gone, "its records in "+p.Partition+" (on no disk)")
 		}
+		if p.MayLack {
+			perhaps = append(perhaps, p.Partition)
+		}
 	}
-	return fmt.Sprintf("%sproducer %d, epoch %d, committed at %s: the log has %s, but lacks %s",
-		words.If(t.TransactionalID == "", "", t.TransactionalID+", "), t.ProducerID, t.ProducerEpoch, words.Time(t.TimeMs), words.Some(there, 5), words.Some(gone, 5))
+	lacks := "lacks " + words.Some(gone, 5)
+	if !t.Proven {
+		lacks = "it may have had more in the lost end of " + words.Some(perhaps, 5)
+	}
+	return fmt.Sprintf("%sproducer %d, epoch %d, committed at %s: the log has %s, but %s",
+		words.If(t.TransactionalID == "", "", t.TransactionalID+", "), t.ProducerID, t.ProducerEpoch, words.Time(t.TimeMs), words.Some(there, 5), lacks)
 }

@@ -37,6 +37,7 @@ type Txns struct {
 	All      bool // partitions without anything open, too
 	Filtered bool // only some transactions were asked for
 	Partial  []incident.PartialTransaction
+	Untraced bool // see incident.Trace
 
 	blocks   []txnBlock      // the partitions that are shown in detail
 	topics   page.TopicTable // the partitions of blocks that are not urgent
@@ -366,9 +367,6 @@ func (t *Txns) Print(w io.Writer) error {
 	if t.likely > 0 {
 		say("MAY HANG ", "%s in %s: open for over a week, judging only by file times", words.Count(t.likely, "transaction", "transactions"), of(t.hangs))
 	}
-	if len(t.Partial) > 0 {
-		say("PARTIAL ", "%s", narrate.PartialHeadline(t.Partial))
-	}
 	if t.missing > 0 {
 		say("MISSING ", "%s missing from one replica but present in another", words.Count(t.missing, "marker", "markers"))
 	}
@@ -381,11 +379,17 @@ func (t *Txns) Print(w io.Writer) error {
 	if t.open+t.sure+t.likely > 0 && len(t.stops) == 1 && t.stops[0] != "" {
 		say("        ", "Consumers with read_committed stop at %s.", t.stops[0])
 	}
+	if len(t.Partial) > 0 {
+		say(words.If(t.Partial[0].Proven, "PARTIAL ", "UNKNOWN "), "%s", narrate.PartialHeadline(t.Partial))
+	}
+	if t.Untraced {
+		say("UNKNOWN ", "whether committed transactions are visible only in part: there are too many since the loss, or the bundles list only newer ones")
+	}
 	if t.doubtful > 0 {
 		say("UNKNOWN ", "the outcome of %s: a marker cannot be read, and no .txnindex records it", words.Count(t.doubtful, "finished transaction", "finished transactions"))
 	}
 	switch {
-	case t.sure+t.likely+t.missing+t.contrary+t.open+len(t.Partial)+t.Scope.Errors > 0 || t.doubtful > 0:
+	case t.sure+t.likely+t.missing+t.contrary+t.open+len(t.Partial)+t.Scope.Errors > 0 || t.doubtful > 0 || t.Untraced:
 	case t.behind > 0:
 		say("OK      ", "in the leaders' logs every transaction has ended")
 	case t.Filtered && t.ended > 0:
