@@ -218,37 +218,43 @@ func findUnchecked(p *incident.Partition, f *incident.Facts) {
 	}
 }
 
-// findPeriod finds when the lost records were written. Those that no copy has were written after the last record
-// that is left before them, and before the crash or the election that lost them.
+// findPeriod finds when the lost records that no copy has were written: after the last record that is left before
+// them, and before the crash or the election that lost them. A replay of the others would write them twice.
 func findPeriod(p *incident.Partition, f *incident.Facts) {
 	for i := range p.Losses {
 		l := &p.Losses[i]
 		switch crash := p.CrashBefore(l); {
-		case LossClass(p, l) < MaybeLost || IsInternal(p.Topic):
+		case LossClass(p, l) < MaybeLost || IsInternal(p.Topic) || len(l.HeldBy) > 0:
 		case l.FirstMs > 0:
 			f.Written = f.Written.With(incident.Period{FromMs: l.FirstMs, ToMs: l.LastMs})
 		case l.From != nil && crash != nil:
-			f.Written = f.Written.With(incident.Period{FromMs: timeBefore(p, *l.From), ToMs: crash.TimeMs})
+			f.Written = f.Written.With(periodFrom(p, *l.From, crash.TimeMs))
 		case l.From != nil && l.Election != nil && !l.Election.FromSnapshot:
-			f.Written = f.Written.With(incident.Period{FromMs: timeBefore(p, *l.From), ToMs: l.Election.TimeMs})
+			f.Written = f.Written.With(periodFrom(p, *l.From, l.Election.TimeMs))
 		}
 	}
 }
 
-// timeBefore returns a time at or before the newest timestamp below an offset, or -1.
-func timeBefore(p *incident.Partition, offset int64) int64 {
-	ms := int64(-1)
-	for _, c := range p.ReadableLive() {
+// periodFrom returns the time from the newest record below an offset until a loss. It begins at -1 if there is no
+// such record. Records that have reused the offsets since the loss do not count.
+func periodFrom(p *incident.Partition, offset, lostMs int64) incident.Period {
+	period := incident.Period{FromMs: -1, ToMs: lostMs}
+	beginAt := func(ms int64) {
+		if ms <= lostMs {
+			period.FromMs = max(period.FromMs, ms)
+		}
+	}
+	for _, c := range p.Directories() {
 		atLeast, _ := c.Log.TimesAround(offset)
-		ms = max(ms, atLeast)
+		beginAt(atLeast)
 		for b, err := range c.Log.Blocks(offset-1, offset) {
 			if err == nil && b.Whole() && b.Last < offset {
-				ms = max(ms, b.MaxTimestamp)
+				beginAt(b.MaxTimestamp)
 			}
 		}
 		c.Log.Release()
 	}
-	return ms
+	return period
 }
 
 // BrokerRefs names brokers by their ids.
