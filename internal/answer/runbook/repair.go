@@ -42,7 +42,7 @@ func (p *Planned) hasWork() bool { return p != nil && len(p.Plan.Actions) > 0 &&
 // save exports the records that a start deletes and no repair puts back.
 func (r *runbook) save() {
 	holders := r.restart.Unsaved
-	if r.SavedInPart {
+	if r.SavedInPart && len(holders) > 0 {
 		r.add(steps.Manual, "keep copies", holders, "The export lacks some lost records, which a start deletes. Keep copies of the log directories of %s.", narrate.Brokers(holders))
 	}
 	if r.export = r.Saved; r.Saved != "" || len(holders) == 0 || r.electsBest() { // other leaders lack other records
