@@ -87,7 +87,8 @@ func (p pbeParameters) decrypt(scheme, password string, data []byte) error {
 		block, _ = des.NewCipher(sum[:8])
 		iv = sum[8:]
 	default:
-		return errors.New("the private key is encrypted with RC2 or another cipher that is not supported. Convert a copy with openssl pkcs8 -topk8 -v1 PBE-SHA1-3DES")
+		return errors.New("the private key is encrypted with RC2 or another cipher that is not supported. Convert a copy, and add the certificates to it: " +
+			"openssl pkcs8 -topk8 -v1 PBE-SHA1-3DES -provider legacy -provider default -in KEY.pem -out COPY.pem (before OpenSSL 3, without -provider)")
 	}
 	if len(data)%des.BlockSize != 0 {
 		return errKey
