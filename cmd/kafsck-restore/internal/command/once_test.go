@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/twmb/franz-go/pkg/kversion"
 
 	"kafsck/batch"
 	"kafsck/export"
@@ -91,6 +92,71 @@ func TestAForgottenProducerBeginsAgain(t *testing.T) {
 	if m.run(0, "--execute"); m.texts("t") != "a=1 b=1 c=1" {
 		t.Error(m.texts("t"))
 	}
+}
+
+// Brokers offer Fetch by topic id even if inter.broker.protocol.version leaves their topics without ids.
+func TestATopicWithoutAnIDIsFetchedByName(t *testing.T) {
+	m := newMock(t, withoutTopicIDs())
+	m.must(m.CreateTopic("t", 1, nil))
+	m.save(m.loseFromTheStart("t", "a=1"))
+	m.run(0, "--execute")
+	if got := m.receipt().Partitions[0].Ranges[0].Outcomes; got[receipt.Restored] != 1 {
+		t.Error(got)
+	}
+}
+
+// withoutTopicIDs makes a broker use the last versions of Metadata and Produce that have no topic ids.
+func withoutTopicIDs() kfake.Opt {
+	v := kversion.Stable()
+	v.SetMaxKeyVersion(kmsg.Metadata.Int16(), 9)
+	v.SetMaxKeyVersion(kmsg.Produce.Int16(), 12)
+	return kfake.MaxVersions(v)
+}
+
+// Before Kafka 2.8, a producer id needs IdempotentWrite on the cluster.
+func TestTheClusterPermissionIsCheckedInTheDryRun(t *testing.T) {
+	const describe, idempotentWrite = 1 << kmsg.ACLOperationDescribe, 1 << kmsg.ACLOperationIdempotentWrite
+	for operations, want := range map[int32]int{describe: exit.Refused, describe | idempotentWrite: 0, 0: 0} {
+		t.Run(fmt.Sprint(operations), func(t *testing.T) {
+			m := newMock(t, withoutTopicIDs())
+			m.must(m.CreateTopic("t", 1, nil))
+			m.save(m.loseFromTheStart("t", "a=1"))
+			ask := kmsg.NewPtrMetadataRequest()
+			ask.IncludeTopicAuthorizedOperations = true
+			metadata, err := ask.RequestWith(context.Background(), m.client)
+			m.must(err)
+			metadata.AuthorizedOperations = operations
+			m.ControlKey(kmsg.Metadata.Int16(), func(kmsg.Request) (kmsg.Response, error, bool) {
+				m.KeepControl()
+				return metadata, nil, true
+			})
+			if output := m.run(want); strings.Contains(output, "IdempotentWrite") != (want != 0) {
+				t.Error(output)
+			}
+		})
+	}
+}
+
+// A user who may not describe the cluster learns of a missing IdempotentWrite only from the first request.
+func TestARefusedProducerIDNamesThePermission(t *testing.T) {
+	m := newMock(t)
+	m.topic("t")
+	m.save(m.lose("t", "a=1"))
+	m.onProduce("t", func(r *kmsg.ProduceRequest, _ *batch.Header) (kmsg.Response, error, bool) {
+		return answer(r, kerr.ClusterAuthorizationFailed.Code)
+	})
+	if code, output := m.runUntil(context.Background(), "--execute"); code == 0 || !strings.Contains(output, "IdempotentWrite") {
+		t.Errorf("exit code %d:\n%s", code, output)
+	}
+}
+
+// loseFromTheStart is lose for an empty topic without an id.
+func (m *mock) loseFromTheStart(topic string, texts ...string) []*export.Record {
+	records := m.lose(topic, texts...)
+	for _, r := range records {
+		r.TopicID, r.Offset = "", r.Offset-fork
+	}
+	return records
 }
 
 func TestBatchesFitASmallQuota(t *testing.T) {
