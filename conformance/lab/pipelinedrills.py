@@ -148,12 +148,13 @@ class Drill:
         assert not stale and not gone, figures
         return figures
 
-    def cut_power(self) -> float:
-        """Kills everything, and returns the time."""
+    def cut_power(self, controller_seconds: float = 0) -> float:
+        """Kills the brokers and the clients, and the controller some seconds later. Returns the time of the first."""
         for n in self.brokers:
             os.kill(self.lab.s["pids"][str(n)], 9)
         now = time.time()
         self.kill_clients()
+        time.sleep(controller_seconds)
         self.lab.down()
         return now
 
@@ -179,7 +180,7 @@ class Drill:
         commit = [*self.lab.java(), f"{HERE}/../java/HoldTransaction.java", self.lab.bootstrap(), "ledger"]
         subprocess.run(commit, input=b"commit", capture_output=True, check=True)
         self.wait_for_copies(3)
-        now = self.cut_power()
+        now = self.cut_power(controller_seconds=9)  # it fences the brokers
         for n in self.brokers:
             # Whichever broker is elected, it lacks input whose output has survived, and output that no disk has.
             cut(self.last_segment(n, f"orders-{n}"), now - self.chance.uniform(3, 5))
