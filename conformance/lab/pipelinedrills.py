@@ -187,12 +187,16 @@ class Drill:
             cut(self.last_segment(n, "mirror-0"), now - self.chance.uniform(2, 3))
             os.truncate(ledger := self.last_segment(n, "ledger-0"), ledger.stat().st_size - MARKER_BYTES)
         self.lab.snapshot(str(self.root / "copies"))
+        return self.restore_after_cut("allow" if self.seed % 2 else "avoid")
+
+    def restore_after_cut(self, choice: str) -> str:
         self.sh("kafsck export --lost --out lost.jsonl copies", range(4))
         self.start_brokers()
         self.restore_ledger()
-        choice = "allow" if self.seed % 2 else "avoid"
-        restore = "kafsck-restore lost.jsonl --bootstrap-server HOST:9092"
-        assert "--duplicates" in self.sh(restore + " --execute", range(1, 2)), "nothing was held back"
+        restore = "kafsck-restore lost.jsonl --bootstrap-server HOST:9092 --timeout 5s"
+        printed = self.sh(restore + " --execute", range(1, 2))
+        assert "--duplicates" in printed, "nothing was held back"
+        self.run_resets(printed)  # the cut may have left a transaction without its marker
         restore += f" --duplicates {choice} --reset-groups"
         self.lab.until("the end of the copier's session", lambda: "is running" not in self.sh(restore), 90, step=3)
         printed = " ".join(self.sh(restore + " --execute").split())

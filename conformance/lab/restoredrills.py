@@ -96,7 +96,7 @@ def once(args: argparse.Namespace, root: str) -> None:
             cases.run(cases.command())
             lab.stop(1)
             lab.start(1)
-            lab.ready(timeout=300)
+            lab.wait_leader(topic, 1, timeout=300)
             Path(f"{cases.export}.receipt").unlink()
             cases.save(records)
             proxy.produced, proxy.drops = 0, set(chance.sample(range(1, 4), 2))
