@@ -183,7 +183,7 @@ class Drill:
         now = self.cut_power(controller_seconds=9)  # it fences the brokers
         for n in self.brokers:
             # Whichever broker is elected, it lacks input whose output has survived, and output that no disk has.
-            cut(self.last_segment(n, f"orders-{n}"), now - self.chance.uniform(3, 5))
+            cut(self.last_segment(n, f"orders-{n}"), now - self.chance.uniform(5, 7))
             cut(self.last_segment(n, "mirror-0"), now - self.chance.uniform(2, 3))
             os.truncate(ledger := self.last_segment(n, "ledger-0"), ledger.stat().st_size - MARKER_BYTES)
         self.lab.snapshot(str(self.root / "copies"))
