@@ -134,3 +134,13 @@ func TestAnExportSaysWhatAPipelineMadeOfWhichInput(t *testing.T) {
 		t.Errorf("the hanging transaction is not marked as committed: %v", got)
 	}
 }
+
+// Broker 5 was elected uncleanly, so no other replica can stand in for it.
+func TestAnExportDoesNotAskForADeadDisk(t *testing.T) {
+	t.Parallel()
+	others, _ := filepath.Glob(filepath.Join(fixture.Unpack(t, "busy"), "incident", "broker-[^5]"))
+	_, _, said := kafsck(append([]string{"export", "--lost", "--dead", "5", "--topic", "ledger", "--out", filepath.Join(t.TempDir(), "lost.jsonl")}, others...)...)
+	if !strings.Contains(said, "is dead") || strings.Contains(said, "not among the inputs") {
+		t.Error(said)
+	}
+}

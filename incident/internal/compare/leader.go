@@ -143,11 +143,14 @@ func setLeader(p *model.Partition, id int32) {
 		}
 	}
 	r.Judged = false
-	if p.Cluster.Broker(id) != nil {
+	switch {
+	case p.Cluster.Broker(id) != nil:
 		r.Reason = fmt.Sprintf("the directories of the leader, broker %d, have no current replica of this partition", id)
-		return
+	case slices.Contains(p.Cluster.Dead, id):
+		r.Reason = fmt.Sprintf("the disk of the leader, broker %d, is dead, and no other replica here was in sync", id)
+	default:
+		r.Reason = fmt.Sprintf("the disk of the leader, broker %d, is not among the inputs", id)
 	}
-	r.Reason = fmt.Sprintf("the disk of the leader, broker %d, is not among the inputs", id)
 }
 
 // copiedBeforeElection withdraws judgement when the leader's disk was copied

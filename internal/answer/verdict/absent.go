@@ -51,7 +51,7 @@ func SharedWhyUndetermined(p *incident.Partition) string {
 	case leader == nil || p.Ruling.Judged || len(p.Errors) > 0 || slices.ContainsFunc(p.Live(), func(c *incident.Copy) bool { return c.Broker == *leader }):
 		return WhyUndetermined(p)
 	case slices.Contains(p.Cluster.Dead, leader.ID):
-		return "broker " + leader.Name + " was the only in-sync replica, and its disk is dead"
+		return p.Ruling.Reason
 	case p.Cluster.Broker(leader.ID) != nil:
 		return whyUndetermined(p, "broker "+leader.Name+" is the leader, but its disk has no usable directory of this partition")
 	}
