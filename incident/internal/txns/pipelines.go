@@ -94,16 +94,18 @@ func rewindIn(p *topics.Pipeline, r *read) *groupreset.Rewind {
 }
 
 // addRewinds makes the pipeline read the input of a transaction again, unless it does so by itself, has been moved
-// back since, or has lost that input too.
+// back since, or has lost that input for certain.
 func addRewinds(p *topics.Pipeline, t *transaction) {
 	for _, r := range t.reads {
-		if r.Lost || r.LowestSince <= r.From || r.lostFrom <= r.From || r.Offset <= r.From {
+		inputLost := r.lostFrom <= r.From
+		if r.Lost || r.LowestSince <= r.From || inputLost && !r.mayReturn || r.Offset <= r.From {
 			continue
 		}
-		if known := rewindIn(p, &r); known != nil {
-			known.To = min(known.To, r.From)
-		} else {
-			p.Rewinds = append(p.Rewinds, groupreset.Rewind{Topic: r.Topic, Partition: r.Partition, To: r.From, Position: r.Newest})
+		rewind := groupreset.Rewind{Topic: r.Topic, Partition: r.Partition, To: r.From, Position: r.Newest, InputLost: inputLost}
+		if known := rewindIn(p, &r); known == nil {
+			p.Rewinds = append(p.Rewinds, rewind)
+		} else if rewind.To < known.To {
+			*known = rewind
 		}
 	}
 }

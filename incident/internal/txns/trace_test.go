@@ -110,6 +110,7 @@ func TestWhenAPipelineGoesBack(t *testing.T) {
 		"the commit is lost":                  {change: func(r *read) { r.Lost = true }, duplicates: 4},
 		"both are, so it goes back by itself": {outputLost: true, change: func(r *read) { r.Lost = true }, duplicates: 2},
 		"the input is lost too":               {outputLost: true, change: func(r *read) { r.lostFrom = from }},
+		"a longer replica has that input":     {outputLost: true, change: func(r *read) { r.lostFrom, r.mayReturn = from, true }, back: true, duplicates: 2},
 		"it has been moved back since":        {outputLost: true, change: func(r *read) { r.LowestSince = from }},
 	} {
 		s := newScene()
@@ -117,7 +118,7 @@ func TestWhenAPipelineGoesBack(t *testing.T) {
 		if s.committedIn(s.intact); !c.outputLost {
 			s.committedIn(s.shortened)
 		}
-		r := read{topics.Step{From: from, LowestSince: math.MaxInt64, Newest: to}, to}
+		r := read{Step: topics.Step{From: from, LowestSince: math.MaxInt64, Newest: to}, lostFrom: to}
 		if r.Group, r.Topic, r.Offset = "copier", "in", to; c.change != nil {
 			c.change(&r)
 		}
@@ -127,7 +128,7 @@ func TestWhenAPipelineGoesBack(t *testing.T) {
 		trace.follow(p, all)
 		var want []groupreset.Rewind
 		if c.back {
-			want = []groupreset.Rewind{{Topic: "in", To: from, Position: to}}
+			want = []groupreset.Rewind{{Topic: "in", To: from, Position: to, InputLost: r.mayReturn}}
 		}
 		if !slices.Equal(p.Rewinds, want) || p.Duplicates != c.duplicates {
 			t.Errorf("%s: rewinds %+v and %d duplicates, want %+v and %d", name, p.Rewinds, p.Duplicates, want, c.duplicates)

@@ -58,6 +58,8 @@ type lostRange struct {
 type read struct {
 	topics.Step
 	lostFrom int64
+	// mayReturn means that they count as lost only because the shortest replica is assumed to be elected.
+	mayReturn bool
 }
 
 // Add takes in a partition that has been judged. Comparing its logs takes longer afterwards.
@@ -93,10 +95,10 @@ func hasTransactions(l *replica.Log) bool { return l.Txns != nil && l.Txns.Any()
 
 func (t *Tracer) readsOf(ctx context.Context, p *model.Partition, cutLog *model.Copy) (out []read) {
 	for _, s := range t.source.Groups(ctx).Steps(p) {
-		r := read{s, s.Offset}
+		r := read{Step: s, lostFrom: s.Offset}
 		if cutLog != nil {
 			if m := topics.MeetUnder(&s.Commit, p, cutLog); m.Harmful() {
-				r.lostFrom = m.From
+				r.lostFrom, r.mayReturn = m.From, t.shortest && p.PendingCrash() != nil
 			}
 		}
 		out = append(out, r)

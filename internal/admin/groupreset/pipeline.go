@@ -27,6 +27,9 @@ type Rewind struct {
 	To        int64  `json:"to"`
 	// Position is the group's newest commit in the files, even if its transaction is still open.
 	Position int64 `json:"position"`
+	// InputLost means that the shortest replica lacks the input at To as well. The rewind is needed only if the
+	// cluster has that input in its place, because a longer replica was elected or a repair has extended them.
+	InputLost bool `json:"inputLost,omitempty"`
 }
 
 // Applies reports whether a group at an offset still needs the rewind. A group that has read on may have

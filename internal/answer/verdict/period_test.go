@@ -10,31 +10,27 @@ import (
 	"kafsck/logdir"
 )
 
-func judged(t *testing.T, opt incident.Options, paths ...string) []*incident.Partition {
-	t.Helper()
-	c, err := logdir.Discover(paths, logdir.Options{})
+func TestTheSpanToReplayHasOnlyRecordsThatNoCopyHas(t *testing.T) {
+	c, err := logdir.Discover([]string{filepath.Join(fixture.Unpack(t, "pipelines"), "two-elections")}, logdir.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	opt.Compare = true
-	return slices.Collect(incident.Open(c, opt).Partitions(t.Context()))
-}
-
-func TestTheSpanToReplayHasOnlyRecordsThatNoCopyHas(t *testing.T) {
-	var recoverable, gone int
-	for _, p := range judged(t, incident.Options{}, filepath.Join(fixture.Unpack(t, "pipelines"), "two-elections")) {
-		written := FactsOf(p).Written
-		if !slices.ContainsFunc(p.Losses, func(l incident.Loss) bool { return len(l.HeldBy) == 0 }) {
-			if recoverable += len(p.Losses); written.FromMs > 0 {
-				t.Errorf("%s can be restored, but has the span %v", p.Name, written)
-			}
-		} else if written.FromMs > 0 {
-			if gone++; written.ToMs > p.Changes[len(p.Changes)-1].TimeMs {
-				t.Errorf("%s: the span %v has records that reused the offsets", p.Name, written)
-			}
+	spans := 0
+	for p := range incident.Open(c, incident.Options{Compare: true, Match: func(topic string, _ int32) bool { return topic == "orders" }}).Partitions(t.Context()) {
+		var all, recoverable incident.Facts
+		findPeriod(p, &all)
+		if all.Written.FromMs > 0 {
+			spans++
+		}
+		if all.Written.ToMs > p.Changes[len(p.Changes)-1].TimeMs {
+			t.Errorf("%s: the span %v has records that reused the offsets", p.Name, all.Written)
+		}
+		p.Losses = slices.DeleteFunc(p.Losses, func(l incident.Loss) bool { return len(l.HeldBy) == 0 })
+		if findPeriod(p, &recoverable); len(p.Losses) == 0 || recoverable.Written.FromMs > 0 {
+			t.Errorf("%s: %d losses can be restored, and they have the span %v", p.Name, len(p.Losses), recoverable.Written)
 		}
 	}
-	if recoverable == 0 || gone == 0 {
-		t.Errorf("%d losses are recoverable, and %d partitions have a span", recoverable, gone)
+	if spans == 0 {
+		t.Error("no partition has a span")
 	}
 }

@@ -3,6 +3,7 @@ package command
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 	"slices"
 	"testing"
 
@@ -104,6 +105,25 @@ func TestAPipelineGoesBackForOutputThatIsOnNoDisk(t *testing.T) {
 			m.run(map[bool]int{true: exit.Findings}[want != position], "--execute")
 			m.run(0, "--execute", "--reset-groups")
 			m.requirePosition("copier", want)
+		})
+	}
+}
+
+// An export assumes that the shortest replica is elected. If a longer one is, the input is back, but not the output.
+func TestAPipelineGoesBackForInputThatIsInItsPlace(t *testing.T) {
+	for name, c := range map[string]struct{ survived, want int64 }{"the input is back": {6, 4}, "a part of it is": {5, 4}, "its offsets were reused": {2, 6}} {
+		t.Run(name, func(t *testing.T) {
+			m := newMock(t)
+			m.must(m.CreateTopic("orders", 1, nil))
+			m.write("orders", slices.Repeat([]string{"old=1"}, int(c.survived))...)
+			epoch := m.PartitionInfo("orders", 0).Epoch
+			m.must(m.MoveTopicPartition("orders", 0, 0))
+			m.write("orders", slices.Repeat([]string{"new=1"}, int(7-c.survived))...)
+			m.commit("copier", 6)
+			m.save(nil, `{"type":"pipeline","group":"copier","inputs":["orders"],"rewinds":[{"topic":"orders","partition":0,"to":4,"position":6,"inputLost":true}]}`,
+				fmt.Sprintf(`{"type":"lost-partition","partition":"orders-0","ranges":[{"from":2,"to":6,"epochs":[%d],"saved":"all"}]}`, epoch))
+			m.run(0, "--execute", "--reset-groups")
+			m.requirePosition("copier", c.want)
 		})
 	}
 }

@@ -139,9 +139,25 @@ func (r *Restore) judge(ctx context.Context, g *Group) error {
 // narrowed corrects a reader of the export for the lost records that are back at their own offsets,
 // after a repair or another election. Their offsets were not reused.
 func (p *Partition) narrowed(ctx context.Context, x groupreset.Reader, log *cluster.Log) (groupreset.Reader, error) {
+	needed, err := p.needsRewind(ctx, log, x.Rewind)
+	if err != nil {
+		return x, err
+	} else if !needed {
+		x.Rewind = nil
+	}
 	fork, err := p.liveFork(ctx, log, x.Fork)
 	reused := slices.ContainsFunc(p.Lost.Described.Ranges, func(l receipt.Loss) bool { return l.To == nil || *l.To > fork })
 	return x.WithFork(fork, reused), err
+}
+
+// needsRewind reports whether a rewind holds on the live cluster. If the input is lost as well, its offsets have
+// been reused, and the restore sends it again. r may be nil.
+func (p *Partition) needsRewind(ctx context.Context, log *cluster.Log, r *groupreset.Rewind) (bool, error) {
+	if r == nil || !r.InputLost {
+		return r != nil, nil
+	}
+	fork, err := p.liveFork(ctx, log, r.To)
+	return fork > r.To, err
 }
 
 // liveFork returns the offset up to which the live log has the lost records from a fork on in their place.

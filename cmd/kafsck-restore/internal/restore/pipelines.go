@@ -34,6 +34,7 @@ type Pipeline struct {
 	run        *Restore
 	partitions map[place]*Partition // of the whole export; nil for those that were not selected
 	positions  map[place]int64
+	rewinds    []groupreset.Rewind // those of Rewinds that hold on the live cluster
 	// wentBack are the producers that have written lost output again.
 	wentBack map[int64]bool
 	// settled means that an earlier run has left output to the pipeline.
@@ -194,7 +195,10 @@ func (x *Pipeline) observe(ctx context.Context) error {
 		}
 	}
 	x.Running = client.ActiveGroups(ctx)[x.ID()]
-	for _, r := range x.Rewinds {
+	if err := x.findRewinds(ctx, topics); err != nil {
+		return err
+	}
+	for _, r := range x.rewinds {
 		x.ReadOn = x.ReadOn || x.positions[place{r.Topic, r.Partition}] > r.Position && !x.movedBack(place{r.Topic, r.Partition}, r.To)
 	}
 	for i := range x.Transactions {
@@ -210,6 +214,23 @@ func (x *Pipeline) observe(ctx context.Context) error {
 		})
 	}
 	return ctx.Err()
+}
+
+// findRewinds fills in x.rewinds, given the live input topics.
+func (x *Pipeline) findRewinds(ctx context.Context, topics map[string]*cluster.Topic) (err error) {
+	for _, r := range x.Rewinds {
+		// A partition that was not selected cannot be checked. It counts as a part of the loss.
+		needed, p, t := !r.InputLost, x.partitions[place{r.Topic, r.Partition}], topics[r.Topic]
+		if p != nil && t != nil && t.Partitions != nil {
+			if needed, err = p.needsRewind(ctx, x.run.client.Log(t, r.Partition), &r); err != nil {
+				return &PartitionError{p.Lost.Name(), err}
+			}
+		}
+		if needed {
+			x.rewinds = append(x.rewinds, r)
+		}
+	}
+	return nil
 }
 
 // movedBack reports whether an earlier run has moved the group to an offset or below.
@@ -254,11 +275,11 @@ func (x *Pipeline) judge(ctx context.Context, t *groupreset.Transaction) (s step
 		if r.From >= r.LostFrom {
 			continue
 		}
-		i := slices.IndexFunc(x.Rewinds, func(w groupreset.Rewind) bool { return at == place{w.Topic, w.Partition} && w.To <= r.From })
+		i := slices.IndexFunc(x.rewinds, func(w groupreset.Rewind) bool { return at == place{w.Topic, w.Partition} && w.To <= r.From })
 		position, known := x.positions[at]
 		stopped := known && !x.Running
 		switch mayGoBack := t.CommitLost || i >= 0; {
-		case stopped && position <= r.From, mayGoBack && wentBack, x.movedBack(at, r.From), stopped && i >= 0 && x.run.ResetsGroups && x.Rewinds[i].Applies(position):
+		case stopped && position <= r.From, mayGoBack && wentBack, x.movedBack(at, r.From), stopped && i >= 0 && x.run.ResetsGroups && x.rewinds[i].Applies(position):
 			s.reread = true
 		case mayGoBack:
 			s.unsure = true
