@@ -30,7 +30,6 @@ archives:
       - {goos: windows, formats: [zip]}
     files:
       - README.md
-      - CONTRIBUTING.md
       - docs
       - deploy
       - conformance/java/PutBack.java
@@ -51,7 +50,6 @@ nfpms:
       - {src: .build/share/completions/_kafsck, dst: /usr/share/zsh/site-functions/_kafsck, packager: rpm}
       - {src: .build/share/THIRD-PARTY-NOTICES, dst: /usr/share/doc/kafsck/THIRD-PARTY-NOTICES}
       - {src: README.md, dst: /usr/share/doc/kafsck/README.md}
-      - {src: CONTRIBUTING.md, dst: /usr/share/doc/kafsck/CONTRIBUTING.md}
       - {src: docs, dst: /usr/share/doc/kafsck/docs, type: tree}
       - {src: deploy, dst: /usr/share/doc/kafsck/deploy, type: tree}
       - {src: conformance/java/PutBack.java, dst: /usr/share/doc/kafsck/conformance/java/PutBack.java}

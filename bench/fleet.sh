@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Measures collect and the verdict on bundles, and fails where a promise of docs/fleet.md is broken.
+# Measures collect and the verdict on bundles, and fails where they miss their goals.
 #
 #   bench/fleet.sh [large] [many]    default both
 #

@@ -424,7 +424,7 @@ func compareWithDump(t *testing.T, file, dump string) int {
 		}
 		for field := range d.Value {
 			if _, twin := d.Value[strings.TrimSuffix(field, "Text")]; twin && strings.HasSuffix(field, "Text") {
-				delete(d.Value, field) // the same number as text: see docs/json.md
+				delete(d.Value, field) // the same number as text: see docs/reference/outputs.md
 			}
 		}
 		if d.Value != nil {

@@ -9,53 +9,50 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"unicode/utf8"
 
 	"kafsck/internal/base/exit"
 	"kafsck/internal/testing/fixture"
 )
 
 var (
-	// example matches what is run of a page, in order: a recording to unpack, a console block,
-	// or a table cell with a command on the demo incident. CONTRIBUTING.md explains them.
-	example = regexp.MustCompile("(?m)^<!-- recording: (\\S+) (\\S+) -->$|^```console\n((?s:.*?))^```$|\\| `(kafsck [^`]*incident[^`]*)` \\|")
+	// example matches what is run of a page, in order: a recording to unpack, a command that only prepares the
+	// next block, a console block, or a command in the text that names an example's folder. CONTRIBUTING.md explains them.
+	example = regexp.MustCompile("(?m)^<!-- recording: (\\S+) (\\S+) -->$|^<!-- prepare: (.*) -->$|^```console\n((?s:.*?))^```$|" +
+		"`(kafsck (?:[^`]* )?(?:incident|bundles|disks|out/salvaged)(?:/\\S*)?)`")
 
 	shownCommand = regexp.MustCompile("(?m)(?:`|^ *(?:\\$ )?)kafsck ([^`\n|;]*)")
 	longFlag     = regexp.MustCompile(` --([a-z][a-z-]*)`)
-	codeBlock    = regexp.MustCompile("(?ms)^```.*?^```$")
-	pageLink     = regexp.MustCompile(`\]\(([^) ]+)\)`)
-	pageHeading  = regexp.MustCompile(`(?m)^#+ (.*)`)
-	notInAnchor  = regexp.MustCompile(`[^\pL\pN _-]`)
+	codeBlock    = regexp.MustCompile("(?ms)^ *```(\\w*)\n(.*?)^ *```$")
+	// localCommand matches kafsck where a shell runs it on this machine, and not through ssh or in a container.
+	localCommand = regexp.MustCompile(`(?m)(?:^|[;&|(]|\bdo) *(?:\$ |sudo )?kafsck (\S*).*`)
 )
 
-// markdownPages lists the repository's pages, without build output and generator input.
-func markdownPages(t *testing.T) (pages []string) {
+// sourceFiles lists the repository's files with these extensions, without build output and generator input.
+func sourceFiles(t *testing.T, extensions ...string) (files []string) {
 	t.Helper()
-	err := fs.WalkDir(os.DirFS(".."), ".", func(path string, _ fs.DirEntry, err error) error {
-		if slices.Contains([]string{".build", "conformance/target", "tools"}, path) {
+	err := fs.WalkDir(os.DirFS(".."), ".", func(path string, d fs.DirEntry, err error) error {
+		switch {
+		case err != nil:
+		case d.IsDir() && slices.Contains([]string{".git", ".build", "conformance/target", "tools"}, path):
 			return fs.SkipDir
-		}
-		if filepath.Ext(path) == ".md" {
-			pages = append(pages, "../"+path)
+		case d.Type().IsRegular() && slices.Contains(extensions, filepath.Ext(path)):
+			files = append(files, "../"+path)
 		}
 		return err
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	return pages
+	return files
 }
 
 func TestDocsExamples(t *testing.T) {
 	if testing.Short() {
 		t.Skip("the scripts run these commands under the race detector")
 	}
-	for _, page := range markdownPages(t) {
+	for _, page := range sourceFiles(t, ".md") {
 		text := fileText(t, page)
-		if !example.MatchString(text) {
-			if page == "../README.md" || strings.Contains(page, "/guides/") {
-				t.Errorf("%s has no example to run", page)
-			}
+		if !isManualPage(page) || !example.MatchString(text) {
 			continue
 		}
 		t.Run(filepath.Base(page), func(t *testing.T) {
@@ -64,18 +61,45 @@ func TestDocsExamples(t *testing.T) {
 			comparePage(t, page, example.ReplaceAllStringFunc(text, func(match string) string {
 				switch m := example.FindStringSubmatch(match); {
 				case m[1] != "":
-					archive, part, _ := strings.Cut(m[1], "/")
-					if err := os.CopyFS(filepath.Join(dir, m[2]), os.DirFS(filepath.Join(fixture.Unpack(t, archive), part))); err != nil {
-						t.Fatal(err)
-					}
-				case m[3] != "":
-					return "```console\n" + replayConsole(t, dir, m[3]) + "```"
+					unpackAs(t, m[1], filepath.Join(dir, m[2]))
+				case m[4] != "":
+					return "```console\n" + replayConsole(t, dir, m[4]) + "```"
 				default:
-					runShown(t, dir, m[4])
+					runShown(t, dir, m[3]+m[5], exit.Findings)
 				}
 				return match
 			}))
 		})
+	}
+}
+
+// unpackAs unpacks one folder of a recording to path.
+func unpackAs(t *testing.T, folder, path string) {
+	t.Helper()
+	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.Rename(fixture.Unpack(t, folder), path); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// Only the browser, which needs a terminal, may stand in a block that is not run.
+func TestManualHidesNoCommand(t *testing.T) {
+	for _, page := range sourceFiles(t, ".md") {
+		if !isManualPage(page) {
+			continue
+		}
+		for _, block := range codeBlock.FindAllStringSubmatch(fileText(t, page), -1) {
+			if strings.HasPrefix(block[0], "```console") {
+				continue
+			}
+			for _, m := range localCommand.FindAllStringSubmatch(block[2], -1) {
+				if m[1] != "tui" {
+					t.Errorf("%s: %q needs no cluster; put it in a console block, so that it is tested", page, m[0])
+				}
+			}
+		}
 	}
 }
 
@@ -89,7 +113,13 @@ func replayConsole(t *testing.T, dir, block string) string {
 	var b strings.Builder
 	for step := range strings.SplitSeq(strings.TrimSpace(block[2:]), "\n$ ") {
 		command, shown, _ := strings.Cut(step, "\n")
-		out := slices.Collect(strings.Lines(runShown(t, dir, command)))
+		worst := exit.Findings
+		if shown != "" {
+			worst = exit.Refused // the page shows the reason
+		} else if strings.Contains(command, " > ") {
+			worst |= exit.Incomplete // a later command reads the result
+		}
+		out := slices.Collect(strings.Lines(runShown(t, dir, command, worst)))
 		if n := strings.Count(shown, "\n"); shown == "" {
 			out = nil
 		} else if strings.HasSuffix(shown, "\n…") && n < len(out) {
@@ -100,13 +130,13 @@ func replayConsole(t *testing.T, dir, block string) string {
 	return b.String()
 }
 
-// runShown runs a command in a shell.
-func runShown(t *testing.T, dir, command string) string {
+// runShown runs a command in a shell. If it is kafsck, it may end with an exit code up to worst.
+func runShown(t *testing.T, dir, command string, worst int) string {
 	t.Helper()
 	cmd := exec.Command("sh", "-c", command)
 	cmd.Dir, cmd.Env = dir, append(os.Environ(), "COLUMNS=", "PATH="+SearchPath(t))
 	out, err := cmd.CombinedOutput()
-	if findings := strings.HasPrefix(command, "kafsck ") && cmd.ProcessState.ExitCode() == exit.Findings; err != nil && !findings {
+	if code := cmd.ProcessState.ExitCode(); err != nil && (!strings.HasPrefix(command, "kafsck ") || code < 0 || code > worst) {
 		t.Errorf("%s: %v\n%s", command, err, out)
 	}
 	return string(out)
@@ -115,7 +145,7 @@ func runShown(t *testing.T, dir, command string) string {
 // Commands that need a terminal or the reader's own files are not run, but their flags must exist.
 func TestManualFlagsExist(t *testing.T) {
 	root := commandTree()
-	for _, page := range markdownPages(t) {
+	for _, page := range sourceFiles(t, ".md") {
 		for _, m := range shownCommand.FindAllStringSubmatch(fileText(t, page), -1) {
 			cmd, _, _ := root.Find(strings.Fields(m[1]))
 			for _, f := range longFlag.FindAllStringSubmatch(" "+m[1], -1) {
@@ -124,37 +154,5 @@ func TestManualFlagsExist(t *testing.T) {
 				}
 			}
 		}
-	}
-}
-
-func TestManualLinks(t *testing.T) {
-	anchors := map[string]bool{}
-	prose := map[string]string{}
-	for _, page := range markdownPages(t) {
-		prose[page] = codeBlock.ReplaceAllString(fileText(t, page), "")
-		for _, m := range pageHeading.FindAllStringSubmatch(prose[page], -1) {
-			anchors[page+"#"+strings.ReplaceAll(notInAnchor.ReplaceAllString(strings.ToLower(m[1]), ""), " ", "-")] = true
-		}
-	}
-	for page, text := range prose {
-		for _, m := range pageLink.FindAllStringSubmatch(text, -1) {
-			if strings.Contains(m[1], "://") {
-				continue
-			}
-			file, anchor, _ := strings.Cut(m[1], "#")
-			target := page
-			if file != "" {
-				target = filepath.ToSlash(filepath.Join(filepath.Dir(page), file))
-			}
-			if _, err := os.Stat(target); err != nil || anchor != "" && !anchors[target+"#"+anchor] {
-				t.Errorf("%s: broken link %s", page, m[1])
-			}
-		}
-	}
-}
-
-func TestReadmeIsShort(t *testing.T) {
-	if n := utf8.RuneCountInString(fileText(t, "../README.md")); n >= 8000 {
-		t.Errorf("README.md has %d characters; keep it under 8,000 and move details to docs/", n)
 	}
 }

@@ -15,7 +15,7 @@ import (
 )
 
 // TestLivePutBack loses 100 acknowledged records by an unclean election, exports them from the
-// old leader's copy, puts them back with a Java producer as docs/export.md says, and reads them:
+// old leader's copy, puts them back with a Java producer as docs/unclean-election.md says, and reads them:
 // by a client, and in a copy of the disks.
 func TestLivePutBack(t *testing.T) {
 	t.Parallel()

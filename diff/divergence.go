@@ -5,7 +5,7 @@ import "slices"
 // Kind names how two copies differ.
 type Kind string
 
-// The kinds of divergence; see docs/json.md for what each means to a user.
+// The kinds of divergence; see docs/reference/json.md for what each means to a user.
 const (
 	Behind            Kind = "behind"              // the shorter side is no ruling leader: normal
 	LeaderBehind      Kind = "leader-behind"       // the ruling leader is the shorter side

@@ -1,6 +1,6 @@
 // Package export carries the records of a log out of it, losing nothing: as JSON Lines,
-// which are the record lines of docs/json.md with more fields, and as Parquet
-// (docs/export.md). CSV is a third form, for people to read.
+// which are the record lines of docs/reference/json.md with more fields, and as Parquet
+// (docs/reference/outputs.md). CSV is a third form, for people to read.
 //
 //	replica.Log --Walk--> Record, Record, …  --> JSONL    --> file or standard output
 //	                |                        \-> Parquet  --> file

@@ -11,7 +11,7 @@ import (
 	"kafsck/batch"
 )
 
-// JSONL writes records as JSON Lines: the record lines of docs/json.md, with more fields.
+// JSONL writes records as JSON Lines: the record lines of docs/reference/json.md, with more fields.
 // The lines before and after them are the caller's.
 type JSONL struct {
 	// Redact leaves keys, values and header values out: their sizes and SHA-256 stay.

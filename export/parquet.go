@@ -8,7 +8,7 @@ import (
 	"github.com/parquet-go/parquet-go"
 )
 
-// A Parquet file has one row for each record; docs/export.md describes the columns. The
+// A Parquet file has one row for each record; docs/reference/outputs.md describes the columns. The
 // names are those of the JSON lines.
 //
 //	record: partition, topicId, broker, …, offset, …, key?, value?

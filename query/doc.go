@@ -3,7 +3,7 @@
 //
 //	epoch == 7 && codec == "zstd" && offset >= 1000
 //
-// The names are those of the lines of dump --json (docs/json.md), and some short ones beside them.
+// The names are those of the lines of dump --json (docs/reference/json.md), and some short ones beside them.
 // Names and types are checked before anything is read, and what the condition does not name is
 // not decoded for it.
 //

@@ -12,7 +12,7 @@ import (
 	"kafsck/segment"
 )
 
-// The kinds of lines of a log that dump prints. See docs/json.md for their fields.
+// The kinds of lines of a log that dump prints. See docs/reference/json.md for their fields.
 var (
 	Batch = newKind("batch", "a record batch of format 2", place("batch"), extent, batchFields,
 		[]Field{

@@ -79,7 +79,7 @@ func malformed(of func(l *Line) *checkpoint.Malformed) Field {
 	})
 }
 
-// DumpKinds are all kinds of lines that dump prints, in the order of docs/json.md.
+// DumpKinds are all kinds of lines that dump prints, in the order of docs/reference/json.md.
 var DumpKinds = []*Kind{
 	Batch, Record, LegacyRecord, Message, Embedded, Stretch,
 	IndexFile, IndexEntry, TimeEntry, ZeroEntries, AbortedTxn, Snapshot, Producer,

@@ -1,5 +1,5 @@
 // Package report prints kafsck's results, as text for people and as JSON Lines for programs
-// (docs/json.md). It reads no files and makes no judgements.
+// (docs/reference/json.md). It reads no files and makes no judgements.
 //
 // The package itself holds [JSON] and the line types. The text printers, such as [Triage], are
 // aliases of types in internal packages, one for each family of verbs.

@@ -11,7 +11,7 @@ import (
 	"unicode/utf8"
 )
 
-// Schema is the version of the JSON Lines contract in docs/json.md. Fields are
+// Schema is the version of the JSON Lines contract in docs/reference/json.md. Fields are
 // only ever added within one.
 const Schema = 1
 

@@ -8,7 +8,7 @@ import (
 	"kafsck/report/internal/page"
 )
 
-// The types below are the lines of docs/json.md, fields in the order in which
+// The types below are the lines of docs/reference/json.md, fields in the order in which
 // they are written. A pointer is null where the value is not known.
 
 type rulingLine struct {

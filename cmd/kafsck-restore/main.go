@@ -1,5 +1,5 @@
 // Command kafsck-restore writes the records that "kafsck export --lost" saved to the running
-// cluster. It is a program of its own so that kafsck needs no network code. See docs/restore.md.
+// cluster. It is a program of its own so that kafsck needs no network code. See docs/unclean-election.md.
 package main
 
 import (

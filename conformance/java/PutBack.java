@@ -40,7 +40,7 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
 
 /**
  * Produces the records of "kafsck export --lost --out FILE" into their topic again, and reads them back:
- * key, value, headers and timestamp must be the same to the byte. See docs/export.md.
+ * key, value, headers and timestamp must be the same to the byte. See docs/unclean-election.md.
  *
  * Prefer kafsck-restore. This program trusts the marks in the file and does not look at the live log, so
  * running it twice sends everything twice.

@@ -151,7 +151,7 @@ class Kubernetes(Case):
 
     def test_guide_stops_one_broker(self) -> None:
         """Strimzi recreates a pod while its pod set exists, and a pod set unless the cluster is paused."""
-        guide = (DEPLOY.parent / "docs/guides/copies.md").read_text()
+        guide = (DEPLOY.parent / "docs/collecting.md").read_text()
         stop = next(block for block in re.findall(r"```sh\n(.*?)```", guide, re.DOTALL) if "strimzipodset" in block)
         self.create(custom_resource("kafka.strimzi.io", "Kafka"), custom_resource("core.strimzi.io", "StrimziPodSet"))
         self.kubectl("wait", "crd", "--all", "--for=condition=Established")

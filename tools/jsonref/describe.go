@@ -98,7 +98,7 @@ func lookup(s *schema, path, declared string) *schema {
 	return s.Properties[name]
 }
 
-// commonFields mean the same in every line, and docs/json.md explains them once.
+// commonFields mean the same in every line, and docs/reference/outputs.md explains them once.
 var commonFields = []string{"type", "partition", "topicId", "broker", "file"}
 
 // requireMentions reports undocumented fields. A line's own fields must be named in its

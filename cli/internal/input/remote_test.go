@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// TestRemoteList: a list as docs/json.md describes it, and lists that say nothing of use.
+// TestRemoteList: a list as docs/reference/inputs.md describes it, and lists that say nothing of use.
 func TestRemoteList(t *testing.T) {
 	list, err := parseRemoteList([]byte(`[{"id":"r","startOffset":0,"endOffset":40,"epochs":{"5":14}}]`), "list")
 	if err != nil || len(list) != 1 || list[0].From != 0 || list[0].To != 41 || len(list[0].Epochs) != 1 || list[0].Epochs[0].Epoch != 5 || list[0].Epochs[0].Start != 14 {

@@ -7,7 +7,7 @@ import (
 	"github.com/dustin/go-humanize"
 )
 
-// These are the limits that docs/inputs.md states. Sizes are checked in a member's header, before
+// These are the limits that docs/reference/inputs.md states. Sizes are checked in a member's header, before
 // the member is decompressed.
 const (
 	maxMembers = 500_000

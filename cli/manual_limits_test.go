@@ -1,0 +1,106 @@
+package cli
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"unicode/utf8"
+)
+
+// The manual has to stay short enough to be read. Details belong in docs/reference.
+const (
+	maxManualPages, maxManualWords     = 14, 15000
+	maxReadmeLength, maxReadmeCommands = 8000, 8
+)
+
+var (
+	// contributorPages are in docs, but not part of the manual.
+	contributorPages = []string{"docs/ARCHITECTURE.md", "docs/adr", "docs/formats"}
+	// installedFiles is what make install and the release packages have of the source tree.
+	installedFiles = []string{"README.md", "docs", "deploy", "conformance/java/PutBack.java"}
+
+	pageLink    = regexp.MustCompile(`\]\(([^) ]+)\)`)
+	pageHeading = regexp.MustCompile(`(?m)^#+ (.*)`)
+	notInAnchor = regexp.MustCompile(`[^\pL\pN _-]`)
+)
+
+// isAmong reports whether a path from sourceFiles is one of the names, or below one.
+func isAmong(path string, names ...string) bool {
+	return slices.ContainsFunc(names, func(name string) bool { return strings.HasPrefix(path+"/", "../"+name+"/") })
+}
+
+func isManualPage(page string) bool {
+	return isAmong(page, installedFiles...) && !isAmong(page, "docs/reference") && !isAmong(page, contributorPages...)
+}
+
+func TestManualIsShort(t *testing.T) {
+	pages, words := 0, 0
+	for _, page := range sourceFiles(t, ".md") {
+		if isManualPage(page) {
+			pages++
+			words += len(strings.Fields(fileText(t, page)))
+		}
+	}
+	if pages == 0 || pages > maxManualPages || words > maxManualWords {
+		t.Errorf("the manual has %d pages and %d words; the limits are %d and %d", pages, words, maxManualPages, maxManualWords)
+	}
+}
+
+func TestReadmeIsShort(t *testing.T) {
+	text, root := fileText(t, "../README.md"), commandTree()
+	if n := utf8.RuneCountInString(text); n >= maxReadmeLength {
+		t.Errorf("README.md has %d characters; keep it under %d and move details to docs/", n, maxReadmeLength)
+	}
+	named := map[string]bool{"kafsck-restore": true}
+	for _, m := range shownCommand.FindAllStringSubmatch(text, -1) {
+		words := strings.Fields(m[1])
+		named[verbOf(root, words[:min(len(words), 1)]).Name()] = true
+	}
+	if len(named) > maxReadmeCommands {
+		t.Errorf("README.md names more than %d commands: %v", maxReadmeCommands, named)
+	}
+}
+
+// A link must work in the source tree, and in an installation if its page is installed.
+func TestManualLinks(t *testing.T) {
+	anchors := map[string]bool{}
+	prose := map[string]string{}
+	for _, page := range sourceFiles(t, ".md") {
+		prose[page] = codeBlock.ReplaceAllString(fileText(t, page), "")
+		for _, m := range pageHeading.FindAllStringSubmatch(prose[page], -1) {
+			anchors[page+"#"+strings.ReplaceAll(notInAnchor.ReplaceAllString(strings.ToLower(m[1]), ""), " ", "-")] = true
+		}
+	}
+	for page, text := range prose {
+		for _, m := range pageLink.FindAllStringSubmatch(text, -1) {
+			if strings.Contains(m[1], "://") {
+				continue
+			}
+			file, anchor, _ := strings.Cut(m[1], "#")
+			target := page
+			if file != "" {
+				target = filepath.ToSlash(filepath.Join(filepath.Dir(page), file))
+			}
+			if _, err := os.Stat(target); err != nil || anchor != "" && !anchors[target+"#"+anchor] {
+				t.Errorf("%s: broken link %s", page, m[1])
+			} else if isAmong(page, installedFiles...) && !isAmong(target, installedFiles...) {
+				t.Errorf("%s: %s is not installed with this page; name it without a link", page, m[1])
+			}
+		}
+	}
+}
+
+func TestManualIsInstalled(t *testing.T) {
+	if !strings.Contains(fileText(t, "../Makefile"), "tar -cf - "+strings.Join(installedFiles, " ")+" |") {
+		t.Errorf("make install does not copy exactly %v", installedFiles)
+	}
+	release := fileText(t, "../.goreleaser.yaml")
+	for _, name := range installedFiles {
+		if !strings.Contains(release, "- "+name+"\n") || !strings.Contains(release, "{src: "+name+", dst: /usr/share/doc/kafsck/"+name) {
+			t.Errorf("the release archives or packages lack %s", name)
+		}
+	}
+}
