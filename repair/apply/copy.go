@@ -135,10 +135,11 @@ func (x *run) share(ctx context.Context, t *target, in *repair.PlanInput) (count
 	return nil, nil
 }
 
-// onlyMoves reports whether a large file merely gets another name in its root. A hard link then stands for the copy.
+// onlyMoves reports whether a file merely gets another name in its root. A hard link then stands for the copy. A small
+// file is copied instead, so that its hash is checked and an undo does not depend on its time.
 func (l *layout) onlyMoves(t *target) bool {
 	in := l.copyOf(t)
-	return in != nil && in.Root == t.root.index && in.Size > chunk && l.target(t.root, in.File) == nil
+	return in != nil && in.Root == t.root.index && in.Size > block && l.target(t.root, in.File) == nil
 }
 
 // resume reports whether an interrupted run has left a complete copy of an input, and removes any other.

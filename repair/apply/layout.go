@@ -312,9 +312,6 @@ func (l *layout) edit(files map[string]*target, r *root, a *repair.Action, e *re
 		for _, name := range r.inputsBelow(e.File) {
 			delete(files, name)
 		}
-		if !l.anyAt(r, e.File) {
-			return nil, nonsense("action %s removes %s, which does not exist", a.ID, e.File)
-		}
 		return nil, nil
 	case repair.Rename:
 		in := r.inputs[e.File]

@@ -130,6 +130,9 @@ func (u *Undone) count(j *journal) error {
 	if j.State != stateReady {
 		u.Files += len(j.Splices)
 	}
+	if j.State != stateReady && len(j.Moves) == 0 { // the repair has only removed empty folders
+		u.Files += len(j.Removed)
+	}
 	for i := range j.Moves {
 		m := &j.Moves[i]
 		aside, err := exists(j.dir.path(oldFolder, m.File))

@@ -134,7 +134,7 @@ func (x *run) touches(of map[*logdir.LogDir]*root) func(*logdir.Partition) bool 
 				dirs[r][to] = true
 			case e.Op == repair.Line && e.Line != nil:
 				lines[r][e.Line.Dir()] = true
-			case x.l.anyAt(r, e.File) && r.inputs[e.File] == nil: // a folder
+			case e.Op == repair.Remove && r.inputs[e.File] == nil: // a folder
 				dirs[r][top] = true
 			case e.File == watermarkFile || e.File == cleanerFile: // no load depends on them
 			default: // the marker of a clean shutdown, a whole checkpoint file, meta.properties

@@ -130,10 +130,6 @@ func (b *builder) moveDirsAside(t *assemble.Target) {
 		if len(edits) == 0 {
 			continue
 		}
-		if t.Dir.Collected != nil { // a bundle does not list what such a directory holds
-			x.refusal = needsFiles
-			continue
-		}
 		b.addAction(t, nil, plan.Action{Kind: plan.MoveAside, Does: words.List(fileNames(edits)) + " is moved out of the log directory, with its contents", Why: worstSummary([]*locatedFinding{x}) + "; a broker refuses to start while it is there",
 			Undo: "its contents are in lost+found", Edits: edits}, []*locatedFinding{x})
 	}

@@ -299,3 +299,7 @@ type Promise struct {
 	// Actions are the IDs of the actions that it depends on. It is void if one of them is not carried out.
 	Actions []string `json:"actions"`
 }
+
+// MovesForeignFolders reports whether the action takes folders out of a log directory that are not Kafka's. Such a
+// folder may have no input, because it is empty or because a bundle does not list what it holds.
+func (a *Action) MovesForeignFolders() bool { return a.Kind == MoveAside && a.Dir == "" }

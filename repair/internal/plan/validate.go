@@ -217,7 +217,7 @@ func (v *validator) checkEdit(a *Action, e *Edit) string {
 		return fmt.Sprintf("%s needs the field %q", e.Op, opFields[e.Op][0])
 	case e.Op == Write && len(*e.Text) > MaxTextFile:
 		return "the text is too long"
-	case !known && (e.Op == Rename || e.Op == Remove && !v.anyBelow(a.Root, e.File)):
+	case !known && (e.Op == Rename || e.Op == Remove && !v.anyBelow(a.Root, e.File) && !a.MovesForeignFolders()):
 		return "there is no such input file to " + string(e.Op)
 	case e.Op == Rename && !v.inside(a.Root, e.To):
 		return fmt.Sprintf("the new name %q is not a path below root %d", e.To, a.Root)
