@@ -171,10 +171,11 @@ func requirePatchesEqualInPlace(t *testing.T, cluster string, collect func(clust
 func TestPatchesOfDamagedCases(t *testing.T) {
 	t.Parallel()
 	dir := fixture.Unpack(t, "cases")
-	// These repairs depend on files or records that no bundle has.
-	needFiles := []string{"BR-51", "BR-56c", "BR-56d", "BR-56g", "BR-64a", "BR-69a", "BR-69b", "BR-69c", "BR-69d", "BR-83", "BR-91"}
+	const indexCache = "BR-83" // a bundle has nothing of remote-log-index-cache
+	// Each of these needs something of a bundle that the others do not.
+	always := []string{"BR-51", "BR-56c", "BR-56g", "BR-64a", "BR-69b", "BR-91"}
 	for i, c := range damagedCases(t, dir) {
-		if !fixture.Exhaustive() && i%16 != 0 {
+		if !fixture.Exhaustive() && i%24 != 0 && !slices.Contains(always, c.ID) {
 			continue
 		}
 		t.Run(c.ID, func(t *testing.T) {
@@ -183,7 +184,7 @@ func TestPatchesOfDamagedCases(t *testing.T) {
 				t.Skip("no meta.properties names a node")
 			}
 			collect := func(cluster string) string { return collectNodes(t, cluster, "--quick", "--detail", "1KiB") }
-			if same := requirePatchesEqualInPlace(t, cluster, collect, "--kafka", "4.3"); !same && !slices.Contains(needFiles, c.ID) {
+			if same := requirePatchesEqualInPlace(t, cluster, collect, "--kafka", "4.3"); !same && c.ID != indexCache {
 				t.Error("the plan from bundles has other actions")
 			}
 		})

@@ -22,6 +22,9 @@ const (
 	unlimited = 1 << 56
 	// maxAlternatives bounds how often a log with overlapping segments is read again.
 	maxAlternatives = 16
+	// swapDetail multiplies the detail of a directory with .swap files. Only the hashes of their records and of the
+	// originals show whether the next start loses some.
+	swapDetail = 256
 )
 
 // describe reads a partition directory. clean is true if all of it could be read and it looks like
@@ -87,6 +90,9 @@ func (x *collection) saveLogs(j *job, l *bundle.Listing, facts *bundle.Facts, so
 	for i, listed := 0, len(sources); i < len(sources); i++ {
 		src := sources[i]
 		c := x.collector(src)
+		if sources[0].Swapped {
+			c.Budget = swapDetail * min(c.Budget, unlimited/swapDetail)
+		}
 		log, err := x.readLog(l, c, src, progress)
 		if err != nil {
 			return false, err
@@ -164,6 +170,11 @@ func startIsRoutine(l *replica.Log) bool {
 	}
 	if p.LogDir.CleanShutdown && l.Anomalies.Counts[replica.IndexNotTrimmed]+l.Anomalies.Counts[replica.IndexStale] > 0 {
 		return false // after a clean shutdown, Kafka trusts these indexes
+	}
+	if slices.ContainsFunc(l.Anomalies.Kept, func(a replica.Anomaly) bool {
+		return a.Kind == replica.IndexNotTrimmed && a.Segment < len(l.Segments)-1
+	}) {
+		return false // retention deletes a closed segment with such a time index, unless the start rebuilds it
 	}
 	for _, r := range l.Lineage {
 		if from := max(r.From, l.LogStartOffset); from < r.To && (l.Loaded.EpochFor(from) != r.Epoch || l.Loaded.EpochFor(r.To-1) != r.Epoch) {

@@ -3,6 +3,7 @@ package findings
 import (
 	"context"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 
@@ -12,6 +13,7 @@ import (
 	"kafsck/finding"
 	"kafsck/incident/internal/model"
 	"kafsck/internal/base/words"
+	"kafsck/internal/files/bundle"
 	"kafsck/logdir"
 	"kafsck/replica"
 )
@@ -185,19 +187,20 @@ func swapCovers(p *model.Partition, c *model.Copy, f *finding.Finding) {
 		}
 	}
 	var lost []string
-	n := 0
+	n, uncompared := 0, false
 	for _, o := range p.Copies {
 		if o.Log == nil || !o.Readable() || o.Dir != c.Dir || o.Broker != c.Broker || o.State != replica.Replaced && o.State != replica.Deleted {
+			continue
+		}
+		if o.State == replica.Deleted && !swapReplaces(c, o) {
 			continue
 		}
 		gone, err := diff.Missing(c.Content(), o.Content(), c.Log.LogStartOffset, p.Compacted())
 		if err != nil {
 			p.Errors = append(p.Errors, model.FailedRead(o.Dir, err))
-			return
 		}
-		if o.State == replica.Deleted && !swapReplaces(c, o) {
-			continue
-		}
+		lacksHashes := func(l *replica.Log) bool { return l.Lacks(f.At.From, math.MaxInt64, bundle.Hashes) != nil }
+		uncompared = uncompared || err != nil || lacksHashes(c.Log) || lacksHashes(o.Log)
 		for _, g := range gone {
 			if n++; n == 1 {
 				f.At.From, f.At.To = g.From, g.To
@@ -208,6 +211,10 @@ func swapCovers(p *model.Partition, c *model.Copy, f *finding.Finding) {
 		}
 	}
 	if n == 0 {
+		if uncompared && f.Severity < finding.Loss {
+			f.Severity = finding.Warning
+			f.Summary += "; they were not compared with the originals, so that start may lose records"
+		}
 		return
 	}
 	more := ""

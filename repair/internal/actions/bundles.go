@@ -7,7 +7,8 @@ import (
 	"kafsck/replica"
 )
 
-const needsFiles = "its bundle lacks what this repair needs; run kafsck repair plan on the broker, or on copies of the directories"
+const needsFiles = "this repair depends on more of the log than a bundle holds. On that broker, run kafsck repair plan on its log directories " +
+	"together with the other nodes' bundles, and apply that plan with --in-place"
 
 // lacksDetail reports whether the bundles lack something that editing the log needs. It asks for all of that at once:
 // the log's own batch headers, the other replicas' batches where it is damaged, and their headers if it is truncated.
@@ -18,13 +19,43 @@ func (w *dirPlanner) lacksDetail(truncates bool) (lacks bool) {
 			lacks = w.lacksHeaders(o.Log) || lacks
 		}
 	}
+	for _, a := range w.damage() {
+		if a.From < 0 || a.To <= a.From || a.Kind == replica.TornTail || a.Kind == replica.ZeroTail {
+			continue
+		}
+		for _, o := range w.others() {
+			lacks = w.Lacks(o.Log, max(a.From-1, 0), a.To+1, bundle.Records) || lacks
+		}
+	}
+	return lacks
+}
+
+// damage returns the anomalies at which the log's batches are damaged or missing.
+func (w *dirPlanner) damage() (list []replica.Anomaly) {
 	for _, a := range w.log.Anomalies.Kept {
 		switch {
-		case a.File != nil || a.From < 0 || a.To <= a.From || a.Kind == replica.TornTail || a.Kind == replica.ZeroTail || a.Kind == replica.FutureTimestamp:
+		case a.Kind == replica.TxnDataWithoutMarker:
+			a.From = a.To - 1 // the offset of the marker
+			list = append(list, a)
+		case a.File != nil || a.Kind == replica.FutureTimestamp:
 		case (a.Kind == replica.Gap || a.Kind == replica.SegmentGap) && (w.p.Compacted() || w.log.Sparse):
 		default:
-			for _, o := range w.others() {
-				lacks = w.Lacks(o.Log, max(a.From-1, 0), a.To+1, bundle.Records) || lacks
+			list = append(list, a)
+		}
+	}
+	return list
+}
+
+// lacksHashes reports whether a bundle lacks record hashes of the directory from an offset on, also of the segments that
+// its log leaves out. It asks for them.
+func (w *dirPlanner) lacksHashes(from int64) (lacks bool) {
+	for _, c := range w.p.Copies {
+		if !c.Readable() || c.Log.Partition != w.dir {
+			continue
+		}
+		if m := c.Log.Lacks(from, math.MaxInt64, bundle.Hashes); m != nil {
+			if lacks = true; !w.Lacks(c.Log, from, math.MaxInt64, bundle.Hashes) {
+				w.Check(m) // they were collected, and do not fit the first bundle
 			}
 		}
 	}

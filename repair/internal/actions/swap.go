@@ -6,7 +6,6 @@ import (
 
 	"kafsck/finding"
 	"kafsck/internal/base/words"
-	"kafsck/internal/files/bundle"
 	"kafsck/logdir"
 	"kafsck/repair/internal/assemble"
 	"kafsck/repair/internal/plan"
@@ -42,8 +41,7 @@ func (w *dirPlanner) resolveCleaning() {
 	switch {
 	case len(cleaned) > 0 || x.Severity >= finding.Loss:
 		w.undoCleaning(list, append(cleaned, swaps...), deleted)
-	case len(swaps) > 0 && w.log.FromBundle():
-		w.Check(bundle.ErrNoContent) // only the records show whether the cleaner's output is complete
+	case len(swaps) > 0 && w.lacksHashes(swaps[0].BaseOffset): // only they show whether the cleaner's output is complete
 	case len(swaps) > 0:
 		w.finishCleaning(list, swaps, deleted)
 	case len(deleted) > 0:

@@ -4,6 +4,7 @@ import (
 	"path"
 	"slices"
 
+	"kafsck/internal/base/spans"
 	"kafsck/internal/logs/logread"
 	"kafsck/repair/internal/assemble"
 	"kafsck/repair/internal/plan"
@@ -33,8 +34,9 @@ func (w *dirPlanner) noteChangedTxns(before int) {
 	if a == nil || w.extended && len(w.lacking) == 0 || w.log.Txns == nil || !w.log.Txns.Any() && len(w.log.Txns.Open) == 0 {
 		return
 	}
-	if t := w.log.Txns; !w.readInFull() && (len(w.lacking) == 0 || a.Kind == plan.CutTail) && t.AbortedByIndex+t.Doubtful == 0 {
-		return // no marker is dropped, so the rest of the log need not be read
+	dropsNoMarker := len(w.lacking) == 0 || a.Kind == plan.CutTail
+	if t := w.log.Txns; !w.readInFull() && dropsNoMarker && (t.AbortedByIndex+t.Doubtful == 0 || w.restoresAllDamage()) {
+		return // every transaction ends as it was written, so the rest of the log need not be read
 	}
 	after := assemble.FollowTxns(w.Reader, w.plannedLog(), w.end)
 	if after == nil {
@@ -54,6 +56,12 @@ func (w *dirPlanner) noteChangedTxns(before int) {
 			a.Transactions = append(a.Transactions, *x)
 		}
 	}
+}
+
+// restoresAllDamage reports whether every damaged or missing batch is back, and so every marker among them.
+func (w *dirPlanner) restoresAllDamage() bool {
+	damage := w.damage()
+	return len(damage) > 0 && !slices.ContainsFunc(damage, func(a replica.Anomaly) bool { return a.To <= a.From || !spans.Contains(w.restored, a.From, a.To) })
 }
 
 // restores reports whether all damage within a transaction is repaired, so that it ends as it was written.

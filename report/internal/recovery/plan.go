@@ -43,6 +43,8 @@ type RepairPlan struct {
 	cost         planverdict.RepairCost
 	followers    planverdict.SelfTruncating
 	undetermined int // partitions
+	// undeterminedWhy names the first of them, with its cause.
+	undeterminedWhy string
 }
 
 // Add takes in a judged partition, so that the plan can be related to its forks and losses.
@@ -52,6 +54,7 @@ func (t *RepairPlan) Add(p *incident.Partition) {
 	t.followers.Add(p)
 	if len(p.Undetermined) > 0 {
 		t.undetermined++
+		t.undeterminedWhy = cmp.Or(t.undeterminedWhy, p.Name+": "+p.Undetermined[0].Why)
 	}
 }
 
@@ -67,7 +70,7 @@ func (t *RepairPlan) Print(w io.Writer) error {
 		out = append(out, page.HotCopyLines(t.Scope, "This copy was taken from a running broker and lacks everything written since. Never put a repaired version of it back.")...)
 	}
 	if t.undetermined > 0 {
-		out = append(out, page.Wrap("UNDETERMINED ", "in "+words.Count(t.undetermined, "partition", "partitions")+", because a copy of a running broker can lack records that were never lost")...)
+		out = append(out, page.Wrap("UNDETERMINED ", "in "+words.Count(t.undetermined, "partition", "partitions")+words.Plural(t.undetermined, ", ", ", such as ")+visible.Escape(t.undeterminedWhy))...)
 	}
 	body, next := t.actions(), t.next()
 	if len(p.Left) > 0 {
