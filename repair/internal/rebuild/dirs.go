@@ -26,6 +26,9 @@ func (b *planner) prepareDirs(t *diskTopic, d *diskPartition) {
 		if c.State == replica.Stray || c.Log.HasFlaws() && reinstate.Intact(b.Reader, c.Log) { // the second has a torn end
 			log := reinstate.Read(b.Planner, root, root, d.Partition, c)
 			log.TopicID, log.Compacted = t.id.String(), t.compacted
+			if c.State == replica.Stray {
+				log.KeepClosedSegments(root.Index, c.Log)
+			}
 			a, promise = log.Action(plan.RebuildMetadata, root)
 			b.replaced[root.Live[d.Name]] = true
 		} else {

@@ -17,7 +17,7 @@ import (
 const endless = math.MaxInt64
 
 // Log is an intact copy that is to become a live partition directory. Its indexes are built again, because a broker
-// does not close the files of a directory that it sets aside.
+// does not close the active segment of a directory that it sets aside.
 type Log struct {
 	assemble.NewLog
 	// Records counts the data records from the log start on. Exact is false if some headers do not show their number.
@@ -26,6 +26,9 @@ type Log struct {
 
 	lineage epoch.Lineage
 	stamp   *plan.Stamp
+	// kept moves the indexes and snapshots of the segments below the offset rebuildsFrom.
+	kept         []plan.Edit
+	rebuildsFrom int64
 }
 
 // Read lays out, for the root target, the log of a copy whose files are in the root source.
@@ -96,7 +99,7 @@ func (l *Log) Action(kind plan.Kind, t *assemble.Target) (plan.Action, plan.Prom
 	if l.Exact {
 		promise.Records = new(l.Records)
 	}
-	a := plan.Action{Kind: kind, Root: t.Index, Partition: promise.Partition, Dir: promise.Dir, Edits: l.Edits(false)}
+	a := plan.Action{Kind: kind, Root: t.Index, Partition: promise.Partition, Dir: promise.Dir, Edits: l.withKeptFiles(promise.Dir, l.Edits(false))}
 	written := map[string]bool{}
 	for i := range a.Edits {
 		e := &a.Edits[i]
