@@ -282,3 +282,79 @@ func TestUnreadableBytesAreDroppedOnlyIfConfirmed(t *testing.T) {
 		t.Errorf("with --confirm: exit code %d\n%s%s", code, stdout, stderr)
 	}
 }
+
+// failSector makes one sector of a file unreadable until the test ends.
+func failSector(t *testing.T, file string, sector int64) {
+	t.Cleanup(rofs.FaultOnDisk(func(path string, pos, length int64) error {
+		if path == file && pos < (sector+1)*sectorBytes && pos+length > sector*sectorBytes {
+			return syscall.EIO
+		}
+		return nil
+	}))
+}
+
+func TestRebuildGoesOnUnlessABadSectorMayHideTheNewestRecords(t *testing.T) {
+	const active = "orders-0/00000000000000000200.log"
+	for name, c := range map[string]struct {
+		file          string
+		sector        int64
+		othersShorter bool
+		planned       bool
+	}{
+		"in a closed segment":           {"orders-0/00000000000000000100.log", 2, false, true},
+		"in an index":                   {"orders-0/00000000000000000100.index", 0, false, true},
+		"at the end of an equal copy":   {active, 5, false, true},
+		"at the end of the longest one": {active, 5, true, false},
+		"in the epochs":                 {"orders-0/leader-epoch-checkpoint", 0, false, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			cluster := threeReplicas(t)
+			for _, log := range glob(t, cluster, "b[23]", active) {
+				if c.othersShorter {
+					write(t, log, contentOf(log)[:8*2301]) // two batches less
+				}
+			}
+			failSector(t, filepath.Join(cluster, "b1", c.file), c.sector)
+			for _, inputs := range []string{cluster, collectEach(t, cluster)} {
+				plan, _ := planOn(t, []string{inputs}, "--rebuild-metadata", "--controller", "9", "--kafka", "4.4")
+				if (plan != nil) != c.planned {
+					t.Fatalf("%s: planned is %v", inputs, plan != nil)
+				}
+				if plan != nil && filepath.Ext(c.file) == ".log" && plan.Rebuilt.Topics[0].Partitions[0].Leader == 1 {
+					t.Errorf("%s: the copy with the bad sector leads", inputs)
+				}
+			}
+		})
+	}
+}
+
+func TestAdoptionTakesAnotherCopyThanOneWithABadSector(t *testing.T) {
+	recording := sure(filepath.EvalSymlinks(fixture.Unpack(t, "way-back")))
+	old, cluster := filepath.Join(recording, "deleted", "deleted"), filepath.Join(recording, "deleted", "recreated")
+	readable := copyOf(t, cluster)
+	_, file := planOn(t, []string{readable}, "--adopt", "orders", "--with", old)
+	runWith(t, succeeds, "repair", "apply", file, "--in-place")
+
+	failSector(t, glob(t, old, "broker-1", "orders-0.*-delete", "*18.log")[0], 0)
+	_, file = planOn(t, []string{cluster}, "--adopt", "orders", "--with", old)
+	runWith(t, succeeds, "repair", "apply", file, "--in-place")
+	requireSameContents(t, "adopted", contentsOf(t, cluster), contentsOf(t, readable))
+}
+
+func TestManifestCountsBadSectorsAsZeros(t *testing.T) {
+	cluster, lists := threeReplicas(t), t.TempDir()
+	file, before, after := filepath.Join(cluster, "b1/orders-0/00000000000000000100.log"), filepath.Join(lists, "before"), filepath.Join(lists, "after")
+	rescued, incomplete := copyOf(t, cluster), []int{exit.Incomplete}
+	zeroSector(t, filepath.Join(rescued, file[len(cluster):]), 2*sectorBytes)
+	runWith(t, succeeds, "manifest", cluster, "--out", before)
+
+	failSector(t, file, 2)
+	runWith(t, incomplete, "manifest", cluster, "--out", after)
+	runWith(t, succeeds, "manifest", rescued, "--verify", after)
+	runWith(t, incomplete, "manifest", cluster, "--verify", before) // not "changed", which nobody knows
+	for list, goesOn := range map[string]bool{after: true, before: false} {
+		if _, stdout, _ := kafsck("--json", "--manifest", list, cluster); strings.Contains(stdout, `"type":"verdict"`) != goesOn {
+			t.Errorf("--manifest %s: %s", list, stdout)
+		}
+	}
+}

@@ -115,9 +115,6 @@ func runReinstatePlan(ctx context.Context, a *console.App, cmd *cobra.Command, a
 			return err
 		}
 		defer earlier.Close()
-		if len(earlier.Errors) > 0 {
-			return &exit.Failure{Bits: exit.Incomplete, Err: earlier.Errors[0]}
-		}
 		opt.Earlier, opt.EarlierTyped = incident.Open(earlier, incident.Options{Transactions: true, Quick: isQuick(cmd)}), input.Locate(earlier)
 	}
 	var plan *repair.Plan

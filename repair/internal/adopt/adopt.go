@@ -47,7 +47,7 @@ type topic struct {
 // Plan plans the adoption of some topics. The error is a *NotReady, a *reinstate.Refused, or one of those that
 // building any plan can have.
 func Plan(ctx context.Context, inc *incident.Incident, requests []Request, opt reinstate.Options) (*plan.Plan, error) {
-	cl, err := reinstate.Cluster(inc)
+	cl, err := reinstate.Cluster(inc, opt.Earlier)
 	if err != nil {
 		return nil, err
 	}
@@ -126,8 +126,8 @@ func (b *planner) find(r Request) (t *topic, exists bool, err error) {
 
 func (b *planner) read(inc *incident.Incident, name string, seen func(*incident.Partition)) (list []*incident.Partition, err error) {
 	for p := range inc.Logs(b.Ctx, func(topic string, _ int32) bool { return topic == name }) {
-		if len(p.Errors) > 0 {
-			return nil, reinstate.Unreadable(p.Errors[0])
+		if err := reinstate.Readable(b.Reader, p); err != nil {
+			return nil, err
 		}
 		if list = append(list, p); seen != nil {
 			seen(p)
@@ -157,7 +157,7 @@ func (b *planner) planTopic(t *topic) error {
 			result.Empty = append(result.Empty, number)
 			continue
 		}
-		intact := slices.DeleteFunc(slices.Clone(copies), func(c *incident.Copy) bool { return !reinstate.Intact(b.Reader, c.Log) })
+		intact := slices.DeleteFunc(slices.Clone(copies), func(c *incident.Copy) bool { return !reinstate.Usable(b.Reader, c.Log) })
 		if len(intact) == 0 {
 			return reinstate.Refuse("every old directory of %s-%d is damaged, such as %s. Save its records with kafsck export --deleted, "+
 				"or build an intact directory with kafsck salvage and give that with --with", t.Topic, number, copies[0].Dir)

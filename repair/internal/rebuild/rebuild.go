@@ -42,7 +42,7 @@ type planner struct {
 // Plan plans new metadata for some controllers. The incident must have been opened with Options.Files,
 // Options.Compare and Options.Transactions. The error is a *reinstate.Refused, or one of those that building any plan can have.
 func Plan(ctx context.Context, inc *incident.Incident, controllers []plan.Controller, opt reinstate.Options) (*plan.Plan, error) {
-	cl, err := reinstate.Cluster(inc)
+	cl, err := reinstate.Cluster(inc, opt.Earlier)
 	if err != nil {
 		return nil, err
 	}

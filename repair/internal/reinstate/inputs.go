@@ -1,6 +1,7 @@
 package reinstate
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -36,14 +37,14 @@ type Refused = assemble.Refused
 func Refuse(format string, args ...any) error { return &Refused{Why: fmt.Sprintf(format, args...)} }
 
 // Cluster returns the only cluster that has partitions among the inputs. It refuses inputs that are not the
-// entire log directories of its nodes, each given once.
-func Cluster(inc *incident.Incident) (*incident.Cluster, error) {
+// entire log directories of its nodes, each given once. earlier may be nil.
+func Cluster(inc, earlier *incident.Incident) (*incident.Cluster, error) {
 	clusters := slices.DeleteFunc(slices.Clone(inc.Clusters), func(cl *incident.Cluster) bool {
 		return !slices.ContainsFunc(cl.Brokers, HasPartitions)
 	})
-	switch failed := slices.Concat(inc.Case.Errors, inc.Errors); {
-	case len(failed) > 0:
-		return nil, Unreadable(failed[0])
+	switch err := cmp.Or(failedRead(inc), failedRead(earlier)); {
+	case err != nil:
+		return nil, err
 	case len(clusters) == 0:
 		return nil, Refuse("there is no partition directory among the inputs. Give the log directories of all brokers")
 	case len(clusters) > 1:
@@ -78,7 +79,3 @@ func HasPartitions(b *logdir.Broker) bool {
 	return slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return len(d.Partitions) > 0 })
 }
 
-// Unreadable wraps a failed read. No plan is made without that input, because it may be the best copy.
-func Unreadable(err error) error {
-	return fmt.Errorf("%w; no plan was made, because this input may have the newest records. Make it readable, or leave it out", err)
-}

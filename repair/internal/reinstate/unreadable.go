@@ -1,0 +1,102 @@
+package reinstate
+
+import (
+	"fmt"
+	"path"
+	"slices"
+
+	"kafsck/incident"
+	"kafsck/internal/files/rofs"
+	"kafsck/internal/logs/logread"
+	"kafsck/logdir"
+	"kafsck/replica"
+)
+
+// unreadable wraps a failed read. No plan is made without that input, because it may be the best copy.
+func unreadable(err error) error {
+	return fmt.Errorf("%w; no plan was made, because this input may have the newest records. Make it readable, or leave it out", err)
+}
+
+// failedRead returns the first failed read of the inputs, which may be nil. It leaves bad sectors in the directory of a
+// partition to Readable, because they matter only if that partition is needed.
+func failedRead(inc *incident.Incident) error {
+	if inc == nil {
+		return nil
+	}
+	inPartition := map[string]bool{}
+	for _, d := range inc.Case.FailingDirs() {
+		for _, file := range d.Files {
+			// Without its topic id, it is unknown which partition a directory belongs to.
+			inPartition[path.Join(d.Dir.Path, file)] = path.Dir(file) != "." && path.Dir(file) != "__cluster_metadata-0" && path.Base(file) != "partition.metadata"
+		}
+	}
+	for _, e := range slices.Concat(inc.Case.Errors, inc.Errors) {
+		if !inPartition[e.Path] {
+			return unreadable(e)
+		}
+	}
+	return nil
+}
+
+// Readable fails if a read of a partition has failed, unless that was of bad sectors which cannot hide the newest
+// records. Usable keeps a copy with bad sectors from being chosen.
+func Readable(r *logread.Reader, p *incident.Partition) error {
+	for _, e := range p.Errors {
+		if !rofs.IsBadSectors(e) {
+			return unreadable(e)
+		}
+	}
+	for _, c := range p.Copies {
+		if !c.Readable() {
+			continue
+		}
+		if f := c.Log.Partition.EpochsFile; f.Unreadable() != nil { // the epochs decide which copy is the newest
+			return badSectorsOf(f)
+		}
+		if f := unreadableEnd(r, c.Log); f != nil && !slices.ContainsFunc(p.Copies, func(o *incident.Copy) bool { return reachesEndOf(o, c) }) {
+			return badSectorsOf(f)
+		}
+	}
+	return nil
+}
+
+func badSectorsOf(f *logdir.File) error {
+	return unreadable(logdir.PathError{Path: f.Path, Err: &rofs.BadSectors{Ranges: f.Unreadable()}})
+}
+
+// Usable reports whether a log may lead, or be the source of another replica.
+func Usable(r *logread.Reader, l *replica.Log) bool { return !hasBadSectors(l) && Intact(r, l) }
+
+func hasBadSectors(l *replica.Log) bool {
+	return slices.ContainsFunc(l.Segments, func(s *logdir.Segment) bool { return s.Log.Unreadable() != nil })
+}
+
+// unreadableEnd returns a segment with bad sectors that no intact batch follows, or nil. Those sectors were read as
+// zeros, so the log looks shorter than it is.
+func unreadableEnd(r *logread.Reader, l *replica.Log) *logdir.File {
+	if !hasBadSectors(l) {
+		return nil
+	}
+	var last replica.Block
+	for b := range outline(r, l) {
+		if b.Flaws == 0 {
+			last = b
+		}
+	}
+	for i, s := range l.Segments[last.Segment:] {
+		if bad := s.Log.Unreadable(); bad != nil && (i > 0 || bad[len(bad)-1].To > last.Position+last.Length) {
+			return s.Log
+		}
+	}
+	return nil
+}
+
+// reachesEndOf reports whether the copy o has the history of c, and a readable last segment that is at least as long.
+// Replicas store the same bytes, so o then has whatever c cannot read at its end.
+func reachesEndOf(o, c *incident.Copy) bool {
+	if !o.Readable() || len(o.Log.Segments) == 0 || hasBadSectors(o.Log) {
+		return false
+	}
+	theirs, own := o.Log.Segments[len(o.Log.Segments)-1], c.Log.Segments[len(c.Log.Segments)-1]
+	return theirs.BaseOffset == own.BaseOffset && theirs.Log.Size >= own.Log.Size && o.Log.Loaded.Latest() >= c.Log.Loaded.Latest() && Covers(o, c)
+}
