@@ -23,7 +23,7 @@ Names are relative to PATH, and begin with its base name when there are several:
 are never followed; give their targets as separate PATHs. Links, special files and
 empty folders are listed in comments, without a checksum, and --verify reports
 changes to them. A file that changes while it is read gets no checksum: stop its
-broker, or copy it first.` + exitHelp(
+broker, or copy it first. Bad sectors are named, and count as zeros.` + exitHelp(
 			"0  done; with --verify every file is as listed",
 			"1  with --verify: a file is changed, missing, or not in the list",
 			"2  something could not be read, changed while it was read, or is not a regular file (3: both)",

@@ -2,19 +2,24 @@ package manifestrun
 
 import (
 	"context"
+	"fmt"
 	"runtime"
 	"sync"
 
 	"kafsck/cli/internal/console"
 	"kafsck/internal/base/exit"
+	"kafsck/internal/files/rofs"
 	"kafsck/manifest"
 )
+
+const zerosNote = "the checksum counts them as zeros"
 
 // total counts what was hashed.
 type total struct{ files, bytes int64 }
 
 // hashFiles hashes files in parallel, and calls the function each for every file in the original
-// order. It reports and skips the files that it cannot read.
+// order. It reports and skips the files that it cannot read. Bad sectors count as zeros, as they do in a copy that
+// ddrescue makes, and are entered in the treeFile.
 func hashFiles(ctx context.Context, a *console.App, files []treeFile, each func(l *treeFile, sum string) error) (total, error) {
 	var all total
 	var bytes int64
@@ -38,7 +43,8 @@ func hashFiles(ctx context.Context, a *console.App, files []treeFile, each func(
 	for range min(runtime.GOMAXPROCS(0), 8) {
 		workers.Go(func() {
 			for i := range next {
-				sum, err := manifest.Sum(ctx, files[i].tree.fsys, files[i].file, bar.Add)
+				fsys := rofs.ZeroFilled(files[i].tree.fsys, files[i].addBadSector)
+				sum, err := manifest.Sum(ctx, fsys, files[i].file, bar.Add)
 				results[i] <- result{sum, err}
 			}
 		})
@@ -63,6 +69,9 @@ func hashFiles(ctx context.Context, a *console.App, files []treeFile, each func(
 				continue
 			}
 			if r.err == nil {
+				if bad := files[i].bad; bad != nil {
+					cannotRead(a, files[i].name, fmt.Errorf("%v; %s", bad, zerosNote))
+				}
 				all.files++
 				all.bytes += files[i].file.Size
 				if err := each(&files[i], r.sum); err != nil {

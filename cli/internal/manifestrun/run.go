@@ -13,6 +13,7 @@ import (
 
 	"kafsck/cli/internal/console"
 	"kafsck/internal/base/exit"
+	"kafsck/internal/base/spans"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/internal/files/rofs"
@@ -38,6 +39,15 @@ type treeFile struct {
 	tree *tree
 	name string // the file's name in the manifest
 	file manifest.File
+	bad  *rofs.BadSectors // those that hashing has met, or nil
+}
+
+func (f *treeFile) addBadSector(_ string, r rofs.Range) bool {
+	if f.bad == nil {
+		f.bad = new(rofs.BadSectors)
+	}
+	f.bad.Ranges = spans.Append(f.bad.Ranges, r)
+	return true
 }
 
 // Run prints, writes or verifies the manifest of args.
@@ -143,7 +153,7 @@ func openTrees(a *console.App, args []string, entries []manifest.Entry) (files, 
 			})
 		}
 		for _, f := range found {
-			l := treeFile{t, t.prefix + f.Path, f}
+			l := treeFile{tree: t, name: t.prefix + f.Path, file: f}
 			if f.Other != "" {
 				others = append(others, l)
 				if !f.Other.EmptyFolder() {
@@ -200,6 +210,9 @@ func printManifest(ctx context.Context, a *console.App, files, others []treeFile
 func writeList(ctx context.Context, a *console.App, w io.Writer, escape bool, files, others []treeFile) (total, error) {
 	write := func(l *treeFile, sum string) error {
 		line := manifest.Entry{Path: l.name, SHA256: sum, Other: l.file.Other}.Line()
+		if l.bad != nil {
+			fmt.Fprintf(w, "# %s of the next file could not be read; %s\n", l.bad.Bytes(), zerosNote)
+		}
 		_, err := fmt.Fprintln(w, words.If(escape, visible.Escape(line), line))
 		return err
 	}

@@ -16,6 +16,7 @@ import (
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/files/archive"
+	"kafsck/logdir"
 	"kafsck/manifest"
 	"kafsck/report"
 )
@@ -77,13 +78,19 @@ func compareWithList(ctx context.Context, a *console.App, files, others []treeFi
 		a.Complain("%s appears in %s more than once; the last line is used", visible.Word(t), visible.Word(name))
 	}
 	var read []treeFile
+	listed := map[string]string{}
 	for _, p := range pairs {
 		if p.File != nil && p.Listed != "" && p.File.Other == "" {
-			read = append(read, *byName[p.Path])
+			read, listed[p.Path] = append(read, *byName[p.Path]), p.Listed
 		}
 	}
 	sums := make(map[string]string, len(read))
-	n, err := hashFiles(ctx, a, read, func(l *treeFile, sum string) error { sums[l.name] = sum; return nil })
+	n, err := hashFiles(ctx, a, read, func(l *treeFile, sum string) error {
+		if l.bad == nil || sum == listed[l.name] { // otherwise the bad sectors may have held what was listed
+			sums[l.name] = sum
+		}
+		return nil
+	})
 	if err != nil {
 		return nil, n, err
 	}
@@ -147,7 +154,10 @@ func Cite(ctx context.Context, a *console.App, name string, args []string) (*man
 	if err != nil {
 		return nil, err
 	}
-	if len(a.Unread) > unread {
+	verified := func(e logdir.PathError) bool {
+		return slices.ContainsFunc(compared, func(f report.InputFile) bool { return f.Path == e.Path && f.State == manifest.Same })
+	}
+	if len(slices.DeleteFunc(slices.Clone(a.Unread[unread:]), verified)) > 0 {
 		return nil, &exit.Failure{Bits: exit.Incomplete, Err: fmt.Errorf("not all inputs could be verified against %s; omit --manifest to continue without verification", visible.Word(name))}
 	}
 	if i := slices.IndexFunc(compared, func(f report.InputFile) bool { return f.State != manifest.Same }); i >= 0 {
