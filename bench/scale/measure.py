@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Measure kafsck on production-shaped directories of size N and 10N (Linux; needs go). See docs/performance.md."""
+"""Measure kafsck on production-shaped directories of size N and 10N (Linux; needs go). See bench/README.md."""
 import argparse
 import os
 import select

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Measure how soon kafsck gives its first answer (Linux; needs go). See docs/performance.md."""
+"""Measure how soon kafsck gives its first answer (Linux; needs go). See bench/README.md."""
 import argparse
 import json
 import os
@@ -61,7 +61,7 @@ def losses(result: Run) -> list[list[Any]]:
 
 
 class Bench:
-    """Each public method measures one row of the table in docs/performance.md."""
+    """Each public method measures one row of the table in bench/README.md."""
 
     def __init__(self, args: argparse.Namespace, work: Path) -> None:
         self.args, self.work, self.kafsck = args, work, args.binary

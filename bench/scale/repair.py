@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Measure what a repair by bundles and patches reads, writes and keeps (Linux; needs go). See docs/performance.md."""
+"""Measure what a repair by bundles and patches reads, writes and keeps (Linux; needs go). See bench/README.md."""
 import argparse
 import json
 import os
@@ -8,6 +8,7 @@ import struct
 import subprocess
 import sys
 import tempfile
+import uuid
 from collections.abc import Callable, Iterable
 from functools import partial
 from pathlib import Path
@@ -19,32 +20,40 @@ MIB = 1 << 20
 class Budget(NamedTuple):
     read: int
     disk: int
+    moves_history: bool = False  # then no log is another one, and the journal names each file that moves
 
 
 def size(files: Iterable[Path]) -> int:
     return sum(f.stat().st_size for f in files)
 
 
-def allocated(folder: Path) -> int:
-    return sum(f.lstat().st_blocks * 512 for f in folder.rglob("*"))
+def allocated(files: Iterable[Path]) -> int:
+    return sum({s.st_ino: s.st_blocks * 512 for s in map(Path.lstat, files)}.values())  # a hard link takes no space
 
 
 def last_segment(partition: Path) -> Path:
     return max(partition.glob("*.log"))
 
 
+def generate(work: Path, out: Path, *flags: object) -> list[Path]:
+    subprocess.run([work / "gen", "-shape", "h", *map(str, flags), "-out", out], check=True)
+    return sorted(out.iterdir())
+
+
+def link_or_copy(source: str, target: str) -> None:
+    """Share the closed segments, which no row changes, so that the history is generated only once."""
+    closed = source.endswith(".log") and Path(source) != last_segment(Path(source).parent)
+    (os.link if closed else shutil.copy2)(source, target)
+
+
 class Cluster:
-    """Three generated brokers, and the bytes that all commands on them have read and written."""
+    """A copy of three generated brokers, and the bytes that all commands on them have read and written."""
 
-    def __init__(self, args: argparse.Namespace, work: Path, history: int) -> None:
-        self.args, self.work, self.history = args, work, history
-        self.data = work / "data"
+    def __init__(self, args: argparse.Namespace, work: Path, generated: Path) -> None:
+        self.args, self.work, self.data = args, work, work / "data"
+        shutil.copytree(generated, self.data, copy_function=link_or_copy)
+        self.brokers = sorted(self.data.iterdir())
         self.read = self.written = self.disk = 0
-
-    def generate(self, name: str = "data", oops: str = "") -> list[Path]:
-        subprocess.run([self.work.parent / "gen", "-shape", "h", "-n", str(self.args.megabytes), "-history", str(self.history),
-                        "-oops", oops, "-out", self.work / name], check=True)
-        return sorted((self.work / name).iterdir())
 
     def kafsck(self, *argv: object) -> str:
         with tempfile.TemporaryFile("w+") as out:
@@ -64,19 +73,18 @@ class Cluster:
 
     def repair(self, *flags: str, confirm: tuple[str, ...] = ()) -> None:
         """Plan from the bundles, and apply every patch. The extra disk is that of the brokers."""
-        before = allocated(self.data)
+        before = allocated(self.data.rglob("*"))
         self.kafsck("repair", "plan", *flags, "--out", "plan.json", "bundles")
         lines = [json.loads(line) for line in self.kafsck("repair", "apply", "--json", "plan.json", "--patches", "patches", *confirm).splitlines()]
         for patch in (line for line in lines if line["type"] == "repair-patch"):
             self.kafsck("repair", "apply", patch["path"], self.data / f"broker-{patch['broker']}")
-        self.disk = allocated(self.data) - before
+        self.disk = allocated(self.data.rglob("*")) - before
 
 
 def checkpoint(c: Cluster) -> Budget:
-    brokers = c.generate()
-    damaged = brokers[0] / "orders.t000-0"
+    damaged = c.brokers[0] / "orders.t000-0"
     (damaged / "leader-epoch-checkpoint").write_bytes(bytes(8))
-    c.collect(brokers, "--quick")
+    c.collect(c.brokers, "--quick")
     c.repair()
     return Budget(16 * MIB + size(damaged.glob("*.log")), MIB)
 
@@ -107,47 +115,62 @@ def cut_power(broker: Path, batches: int, torn: bool) -> int:
 
 
 def extend(c: Cluster, torn: bool = False) -> Budget:
-    brokers = c.generate()
-    changed = sum(cut_power(broker, batches, torn) for broker, batches in zip(brokers, (5, 2, 0), strict=True))
+    changed = sum(cut_power(broker, batches, torn) for broker, batches in zip(c.brokers, (5, 2, 0), strict=True))
     unflushed = size(last_segment(p) for p in c.data.glob("*/o*-[0-9]"))
-    c.collect(brokers, "--quick")
-    c.collect(brokers, "--tails", "bundles", suffix=".tails")
+    c.collect(c.brokers, "--quick")
+    c.collect(c.brokers, "--tails", "bundles", suffix=".tails")
     c.repair("--stopped")
     return Budget(16 * MIB + 2 * unflushed, MIB + 2 * changed)
 
 
-def adopt(c: Cluster) -> Budget:
-    c.collect(c.generate("old", "deleted"), "--quick", folder="earlier")
-    topic = size(c.work.glob("old/*/oops-*/*"))
-    c.collect(c.generate(oops="again"), "--quick")
+def adopt(c: Cluster, megabytes: int = 0) -> Budget:
+    c.collect(generate(c.work.parent, c.work / "old", "-n", 1, "-oops", "deleted", "-oops-mb", megabytes), "--quick", folder="earlier")
+    for broker, again in zip(c.brokers, generate(c.work.parent, c.work / "again", "-n", 1, "-oops", "again"), strict=True):
+        for name in "oops-0", "__cluster_metadata-0":
+            shutil.rmtree(broker / name)
+            (again / name).rename(broker / name)
+        for offsets in broker.glob("re*-offset-checkpoint"):
+            offsets.write_text(offsets.read_text().replace("oops 0 600", "oops 0 0"))
+    c.collect(c.brokers, "--quick")
     c.repair("--adopt", "oops", "--with", "earlier", "--stopped")
-    return Budget(16 * MIB + 3 * topic, topic + MIB)  # the MiB is for journals and partly used blocks
+    topic = list(c.work.glob("old/*/oops-*/*"))
+    return Budget(16 * MIB + 3 * size(topic), allocated(topic))
 
 
-def rebuild(c: Cluster) -> Budget:
-    brokers = c.generate()
-    for broker in brokers:
+def rebuild(c: Cluster, stray: bool = False) -> Budget:
+    unflushed = 0
+    for broker in c.brokers:
         shutil.rmtree(broker / "__cluster_metadata-0")
-    c.collect(brokers, "--quick")
+        if not stray:
+            continue
+        for partition in list(broker.glob("o*-[0-9]")):  # as after a start with empty metadata
+            unflushed += size([last_segment(partition)])
+            partition.rename(f"{partition}.{uuid.uuid4().hex}-stray")
+        for offsets in broker.glob("re*-offset-checkpoint"):
+            offsets.write_text("0\n0\n")
+    c.collect(c.brokers, "--quick")
     c.repair("--rebuild-metadata", "--controller", "1,2,3", confirm=("--confirm", "rebuild-metadata"))
-    return Budget(16 * MIB, 16 * MIB)
+    return Budget(16 * MIB + 2 * unflushed, 16 * MIB, moves_history=stray)
 
 
-ROWS: dict[str, Callable[[Cluster], Budget]] = {"checkpoint": checkpoint, "extend": extend, "torn": partial(extend, torn=True), "adopt": adopt, "rebuild": rebuild}
+ROWS: dict[str, Callable[[Cluster], Budget]] = {
+    "checkpoint": checkpoint, "extend": extend, "torn": partial(extend, torn=True), "adopt": adopt, "adopt-large": partial(adopt, megabytes=100),
+    "rebuild": rebuild, "stray": partial(rebuild, stray=True),
+}
 
 
 def measure(args: argparse.Namespace, work: Path, row: str) -> bool:
     runs = []
-    for history in args.history, 10 * args.history:
+    for generated in "short", "long":
         with tempfile.TemporaryDirectory(dir=work) as folder:
-            runs.append(Cluster(args, Path(folder), history))
+            runs.append(Cluster(args, Path(folder), work / generated))
             budget = ROWS[row](runs[-1])
     short, long = runs
-    growth = max(long.read / short.read, long.written / short.written)
+    growth = max(long.read / short.read, 1 if budget.moves_history else long.written / short.written)
     met = max(short.read, long.read) <= budget.read and max(short.disk, long.disk) <= budget.disk and growth <= 1.1
-    print(f"{'ok  ' if met else 'MISS'} {row}: read {long.read / MIB:.1f} MiB of {budget.read / MIB:.1f}, written {long.written / MIB:.2f} MiB, "
-          f"extra disk {long.disk / MIB:.2f} MiB of {budget.disk / MIB:.2f}; with ten times the history, {long.read / short.read:.2f} times "
-          f"the reads and {long.written / short.written:.2f} times the writes", flush=True)
+    print(f"{'ok  ' if met else 'MISS'} {row}: read {short.read / MIB:.1f} MiB of {budget.read / MIB:.1f}, written {short.written / MIB:.2f} MiB, "
+          f"extra disk {short.disk / MIB:.2f} MiB of {budget.disk / MIB:.2f}; with ten times the history, {long.read / short.read:.2f} times "
+          f"the reads, {long.written / short.written:.2f} times the writes and {long.disk / MIB:.2f} MiB of extra disk", flush=True)
     return met
 
 
@@ -155,12 +178,15 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("binary", metavar="KAFSCK_BINARY", type=os.path.abspath)
     parser.add_argument("--row", action="append", choices=ROWS, help="only this row (repeatable)")
-    parser.add_argument("--megabytes", type=int, default=10, help="size of each last segment (default: 10)")
-    parser.add_argument("--history", type=int, default=3, help="MB of flushed segments in nine replicas; the second run has ten times that (default: 3)")
+    parser.add_argument("--megabytes", type=int, default=235, help="size of each large replica (default: 235, which needs 23 GB below TMPDIR)")
     args = parser.parse_args()
-    with tempfile.TemporaryDirectory(prefix="kafsck-scale-") as work:
-        subprocess.run(["go", "build", "-o", Path(work, "gen"), "./scale"], cwd=Path(__file__).resolve().parents[1], check=True)
-        results = [measure(args, Path(work), row) for row in args.row or ROWS]
+    with tempfile.TemporaryDirectory(prefix="kafsck-scale-") as folder:
+        work = Path(folder)
+        subprocess.run(["go", "build", "-o", work / "gen", "./scale"], cwd=Path(__file__).resolve().parents[1], check=True)
+        logs = sorted(generate(work, work / "short", "-n", args.megabytes)[0].glob("orders.t000-1/*.log"))
+        flushed = size(logs[:-1] or logs) // 1_000_000
+        generate(work, work / "long", "-n", args.megabytes, "-history", 9 * flushed)
+        results = [measure(args, work, row) for row in args.row or ROWS]
     return int(not all(results))
 
 
