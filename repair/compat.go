@@ -26,6 +26,7 @@ type (
 	CarvedPiece       = carve.CarvedPiece
 	Carving           = carve.Carving
 	Change            = epochfile.Change
+	ClosedSegments    = plan.ClosedSegments
 	Contradicted      = plan.Contradicted
 	Cost              = plan.Cost
 	Patch             = plan.Patch

@@ -12,6 +12,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"kafsck/repair"
 )
 
 // state of a journal.
@@ -66,6 +68,8 @@ type journal struct {
 	// else has written: files, and folders.
 	Stays   []stay   `json:"stays"`
 	Folders []string `json:"folders"`
+	// Closed sums up the further files that stay. Unlike the plan's, its hashes cover their times.
+	Closed []repair.ClosedSegments `json:"closed,omitempty"`
 }
 
 // stay is a file that the repair does not touch.
@@ -152,6 +156,9 @@ func (j *journal) problem() string {
 		if names = append(names, s.File); min(s.At, s.Old, s.New) < 0 || s.Old > s.OldSize-s.At {
 			return fmt.Sprintf("has an invalid range of %q", s.File)
 		}
+	}
+	for _, c := range j.Closed {
+		names = append(names, c.Before)
 	}
 	for _, name := range names {
 		if !fs.ValidPath(name) || name == "." {

@@ -106,7 +106,7 @@ func (p *Patch) Apply(ctx context.Context, logDirs []string, opt Options) (*Done
 	if err != nil {
 		return nil, err
 	}
-	if err := p.listForeignFolders(); err != nil {
+	if opt.unlisted, err = p.unlistedInputs(); err != nil {
 		return nil, err
 	}
 	opt.InPlace, opt.patchData = true, p.data
@@ -115,32 +115,6 @@ func (p *Patch) Apply(ctx context.Context, logDirs []string, opt Options) (*Done
 		done.Notes, done.Plan.Unused = append(done.Notes, "the patch changes nothing in "+strings.Join(unused, ", ")), unused
 	}
 	return done, err
-}
-
-// listForeignFolders adds the files of the foreign folders that the patch moves aside to its inputs, unless the plan has
-// them. The backup keeps them all, whatever they hold.
-func (p *Patch) listForeignFolders() error {
-	for _, a := range p.Plan.Actions {
-		for _, e := range a.Edits {
-			if !a.MovesForeignFolders() || slices.Contains(p.folders(a.Root), e.File) {
-				continue
-			}
-			err := fs.WalkDir(os.DirFS(p.Plan.Roots[a.Root].Path), e.File, func(name string, entry fs.DirEntry, err error) error {
-				if err != nil || !entry.Type().IsRegular() || name == e.File {
-					return err
-				}
-				info, err := entry.Info()
-				if err == nil {
-					p.Plan.Inputs = append(p.Plan.Inputs, repair.PlanInput{Root: a.Root, File: name, Size: info.Size(), SHA256: repair.NotHashed})
-				}
-				return err
-			})
-			if err != nil && !errors.Is(err, fs.ErrNotExist) { // an interrupted run may have moved it
-				return fmt.Errorf("%s: %w", p.Plan.Roots[a.Root].Path, err)
-			}
-		}
-	}
-	return nil
 }
 
 // match is a directory that may be a root. A higher score is better evidence.

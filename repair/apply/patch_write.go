@@ -105,7 +105,7 @@ func (x *run) openDonors(ctx context.Context) error {
 // partOf returns the plan of one patch, and the pieces that its data consist of.
 func partOf(p *repair.Plan, patch repair.Patch) (part *repair.Plan, data []repair.Piece) {
 	part = new(*p)
-	part.Patch, part.Unused, part.Cost = &patch, nil, nil
+	part.Patch, part.Unused, part.Cost, part.Closed = &patch, nil, nil, nil
 	part.Roots, part.Inputs, part.Actions, part.Left, part.Promises = nil, []repair.PlanInput{}, nil, []repair.Left{}, []repair.Promise{}
 	renumbered := func(root int) int { return slices.Index(patch.Roots, root) }
 	var used repair.Footprint
@@ -145,6 +145,11 @@ func partOf(p *repair.Plan, patch repair.Patch) (part *repair.Plan, data []repai
 		nested := strings.Contains(in.File, "/")
 		if in.Root >= 0 && (used.Uses(in.Root, in.File) || used.Touches(in.Root, in.File) || nested && complete[in.Root]) {
 			part.Inputs = append(part.Inputs, in)
+		}
+	}
+	for _, c := range p.Closed {
+		if c.Root = renumbered(c.Root); c.Root >= 0 && (used.Touches(c.Root, c.Before) || complete[c.Root]) {
+			part.Closed = append(part.Closed, c)
 		}
 	}
 	for _, promise := range p.Promises {

@@ -137,6 +137,19 @@ func (x *run) listChanges(r *root, j *journal) error {
 		return moves[file]
 	}
 	kept := map[string]bool{}
+	for _, c := range x.l.plan.Closed {
+		if c.Root != r.index {
+			continue
+		}
+		files, err := closedFiles(r.host, c)
+		if err != nil {
+			return err
+		}
+		for _, in := range files {
+			kept[in.File] = true
+		}
+		j.Closed = append(j.Closed, c.Describe(files))
+	}
 	folders := map[string]bool{}
 	for _, t := range x.l.files {
 		if t.root != r {
@@ -144,6 +157,9 @@ func (x *run) listChanges(r *root, j *journal) error {
 		}
 		for dir := parent(t.file); dir != "."; dir = parent(dir) {
 			folders[dir] = true
+		}
+		if x.stays(t) && kept[t.file] {
+			continue
 		}
 		if x.stays(t) {
 			kept[t.file] = true

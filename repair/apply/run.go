@@ -56,6 +56,7 @@ type Options struct {
 	Progress func(done, total int64)
 
 	patchData rofs.FS                            // the last root of a patch
+	unlisted  []repair.PlanInput                 // further inputs of a patch; the record of the run leaves them out
 	open      func(host string) (rofs.FS, error) // tests: how inputs are opened
 	sys       system                             // tests: in place of disk
 }
@@ -131,7 +132,12 @@ func Run(ctx context.Context, plan *repair.Plan, opt Options) (*Done, error) {
 	}
 	defer x.closeRoots()
 	var err error
-	if x.l, err = newLayout(plan); err != nil {
+	complete := plan
+	if opt.unlisted != nil {
+		complete = editable(plan)
+		complete.Inputs = slices.Concat(plan.Inputs, opt.unlisted)
+	}
+	if x.l, err = newLayout(complete); err != nil {
 		return nil, err
 	}
 	switch {

@@ -197,12 +197,24 @@ func differs(ctx context.Context, file string, size int64, sum string, modified 
 // rest looks at all else that is in the root.
 func (d *differences) rest(ctx context.Context) error {
 	j := d.j
-	moves, stays := map[string]bool{}, map[string]*stay{}
+	checked, stays := map[string]bool{}, map[string]*stay{}
 	for i := range j.Moves {
-		moves[j.Moves[i].File] = true
+		checked[j.Moves[i].File] = true
 	}
 	for _, s := range j.Splices {
-		moves[s.File] = true
+		checked[s.File] = true
+	}
+	for _, c := range j.Closed {
+		files, err := closedFiles(j.Root, c)
+		if err != nil {
+			return err
+		}
+		for _, in := range files {
+			checked[in.File] = true
+		}
+		if c.Describe(files) != c {
+			d.since = append(d.since, "the files before "+c.Before+" differ")
+		}
 	}
 	for i := range j.Stays {
 		stays[j.Stays[i].File] = &j.Stays[i]
@@ -230,7 +242,7 @@ func (d *differences) rest(ctx context.Context) error {
 		}
 		name := path.Join(j.prefix(), filepath.ToSlash(rel))
 		_, isFolder := folders[name]
-		outside := j.Partial && filepath.Dir(p) == j.Root && !isFolder && !moves[name] && stays[name] == nil
+		outside := j.Partial && filepath.Dir(p) == j.Root && !isFolder && !checked[name] && stays[name] == nil
 		switch {
 		case outside || logdir.IsRepairFile(name):
 			if e.IsDir() {
@@ -251,7 +263,7 @@ func (d *differences) rest(ctx context.Context) error {
 		s := stays[name]
 		switch {
 		case s == nil && name == lockName && j.ownsLock:
-		case s == nil && !moves[name]:
+		case s == nil && !checked[name]:
 			d.since = append(d.since, name+" is new")
 		case s != nil:
 			seen[name] = true

@@ -29,8 +29,9 @@ func NewPlanFile(name string, inputs []string) (*PlanFile, error) {
 	return &PlanFile{name, file}, err
 }
 
-// Write adds the cost to the plan, and writes it.
+// Write shortens the plan's list of inputs, adds its cost, and writes it.
 func (f *PlanFile) Write(plan *repair.Plan) error {
+	plan.FoldClosedSegments()
 	if plan.Cost = apply.Estimate(plan); f == nil {
 		return nil
 	}

@@ -43,7 +43,9 @@ type Plan struct {
 	Manifest *manifest.Citation `json:"manifest,omitempty"`
 	Roots    []Root             `json:"roots"`
 	Inputs   []PlanInput        `json:"inputs"`
-	Actions  []Action           `json:"actions"`
+	// Closed sums up further inputs. A patch lists them on its broker.
+	Closed  []ClosedSegments `json:"closed,omitempty"`
+	Actions []Action         `json:"actions"`
 	// Left are the findings at or above warning that no action repairs.
 	Left []Left `json:"left"`
 	// Promises is what a broker of release Kafka finds when it starts on the result: one for

@@ -113,6 +113,11 @@ const maxName = 255
 func IsBelow(name, dir string) bool { return dir == "." || strings.HasPrefix(name, dir+"/") }
 
 func (v *validator) checkInputs() error {
+	for i, c := range v.plan.Closed {
+		if c.Root < 0 || c.Root >= len(v.plan.Roots) || !IsRelative(c.Before) || strings.Count(c.Before, "/") != 1 {
+			return malformed(fmt.Sprint("closed ", i), "%q is not a name in a partition directory of root %d", abbreviate(c.Before), c.Root)
+		}
+	}
 	for i := range v.plan.Inputs {
 		in, at := &v.plan.Inputs[i], fmt.Sprintf("input %d", i)
 		switch {
