@@ -98,9 +98,10 @@ func (b backup) file(name string) string {
 	return filepath.Join(string(b), name)
 }
 
-// path returns where a file of the root lies in one of the backup's folders.
+// path returns where a file of the root lies in one of the backup's parts. Only the originals, which people look for,
+// get folders, because those take a block for each partition.
 func (b backup) path(folder, file string) string {
-	if !b.flat() {
+	if !b.flat() && folder == oldFolder {
 		return filepath.Join(string(b), folder, filepath.FromSlash(file))
 	}
 	const longest = 200 // with the prefix, a name has at most 255 bytes
@@ -200,13 +201,11 @@ func (b backup) empty(sys system) error {
 		return &fs.PathError{Op: "remove", Path: originals[0], Err: errors.New("an original file was not restored")}
 	}
 	for _, part := range []string{newFolder, cutFolder, dirsFolder, oldFolder, forwardReserve, undoReserve, reportName, journalName + ".tmp", journalName, statePrefix + string(stateGone)} {
-		list := []string{b.file(part)}
-		if b.flat() {
-			if list, err = b.files(part); err != nil {
-				return err
-			}
+		list, err := b.files(part)
+		if err != nil {
+			return err
 		}
-		for _, file := range list {
+		for _, file := range append(list, b.file(part)) {
 			if err := removeAll(sys, file); err != nil {
 				return err
 			}

@@ -170,7 +170,7 @@ func (j *journal) problem() string {
 
 // write puts the journal in place, by one rename.
 func (j *journal) write(sys system) error {
-	b, err := json.MarshalIndent(j, "", " ")
+	b, err := json.Marshal(j)
 	if err != nil {
 		return err
 	}
@@ -208,6 +208,14 @@ func (j *journal) changedRoot() bool {
 		return !errors.Is(err, fs.ErrNotExist)
 	}
 	return j.State == stateMove || j.State == stateDone || j.State == stateUndo
+}
+
+// waiting returns where a new file lies until it has its place, and where the bytes lie that a splice adds.
+func (j *journal) waiting(file string) string {
+	if j.Version == 1 {
+		return filepath.Join(j.dir.file(newFolder), filepath.FromSlash(file))
+	}
+	return j.dir.path(newFolder, file)
 }
 
 // logDir returns the log directory of the root.

@@ -320,6 +320,11 @@ func (l *layout) edit(files map[string]*target, r *root, a *repair.Action, e *re
 		}
 		delete(files, e.File)
 		made.file, made.from, made.size = e.To, e.File, in.Size
+	case repair.Write:
+		// A patch leaves a file that has this text already. Other runs list it as replaced, which programs may rely on.
+		if t := files[e.File]; l.plan.Patch != nil && t != nil && t.edit == nil && r.inputs[e.File].SHA256 == sumOfBytes([]byte(*e.Text)) {
+			return nil, nil
+		}
 	case repair.Line:
 		// Lines of one file are one file.
 		if t := files[e.File]; t != nil && len(t.lines) > 0 {

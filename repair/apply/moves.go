@@ -51,7 +51,7 @@ func (j *journal) forward(sys system) error {
 		if !m.New {
 			continue
 		}
-		at, fresh := j.inRoot(m.File), j.dir.path(newFolder, m.File)
+		at, fresh := j.inRoot(m.File), j.waiting(m.File)
 		if waits, err := exists(fresh); err != nil {
 			return err
 		} else if !waits {
@@ -67,7 +67,7 @@ func (j *journal) forward(sys system) error {
 		}
 	}
 	for _, s := range j.Splices {
-		if err := overwrite(sys, j.inRoot(s.File), j.dir.path(newFolder, s.File), s.At, s.newSize()); err != nil {
+		if err := overwrite(sys, j.inRoot(s.File), j.waiting(s.File), s.At, s.newSize()); err != nil {
 			return err
 		}
 	}
@@ -106,7 +106,7 @@ func (j *journal) savedAttributes(dir string) string {
 func (j *journal) syncFolders(sys system) error {
 	seen := map[string]bool{}
 	for i := range j.Moves {
-		for _, p := range []string{filepath.Join(j.Root, "x"), j.inRoot(j.Moves[i].File), j.dir.path(oldFolder, j.Moves[i].File), j.dir.path(newFolder, j.Moves[i].File)} {
+		for _, p := range []string{filepath.Join(j.Root, "x"), j.inRoot(j.Moves[i].File), j.dir.path(oldFolder, j.Moves[i].File), j.waiting(j.Moves[i].File)} {
 			dir := filepath.Dir(p)
 			if seen[dir] {
 				continue
@@ -137,7 +137,7 @@ func (j *journal) backward(sys system) error {
 		if !m.New {
 			continue
 		}
-		at, fresh := j.inRoot(m.File), j.dir.path(newFolder, m.File)
+		at, fresh := j.inRoot(m.File), j.waiting(m.File)
 		waits, err := exists(fresh)
 		if err != nil {
 			return err

@@ -3,6 +3,7 @@ package apply
 import (
 	"errors"
 	"fmt"
+	"math"
 	"os"
 	"path/filepath"
 	"testing"
@@ -24,7 +25,10 @@ func TestPatchStoppedAfterEveryOperation(t *testing.T) {
 		_, err = patch.Apply(t.Context(), []string{root}, Options{sys: sys})
 		return err
 	}
-	for n := 0; n < c.operations; n += steps() {
+	counted := &dying{system: quick{}, left: math.MaxInt32}
+	root, _ := c.fresh(t)
+	must(t, apply(root, counted))
+	for n := 0; n < counted.n; n += steps() {
 		root, _ := c.fresh(t)
 		if err := apply(root, &dying{system: quick{}, left: n, fail: errKilled}); !errors.Is(err, errKilled) {
 			t.Fatalf("after %d operations: %v", n, err)

@@ -37,7 +37,7 @@ func (x *run) prepare(ctx context.Context, written []*root) (list []*journal, er
 	for _, d := range x.l.drops {
 		x.done.Dropped = append(x.done.Dropped, x.droppedInPlace(d))
 	}
-	record, err := json.MarshalIndent(&x.done, "", "  ")
+	record, err := json.MarshalIndent(&x.done, "", "\t")
 	if err != nil {
 		return nil, err
 	}

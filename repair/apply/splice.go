@@ -56,9 +56,6 @@ func (x *run) stageSplice(ctx context.Context, t *target) (bool, error) {
 		return false, nil
 	}
 	saved := t.root.backup.path(cutFolder, s.savedName(t.file))
-	if err := x.makeParents(saved); err != nil {
-		return false, err
-	}
 	var err error
 	s.oldSum, s.oldStored, err = x.writePieces(ctx, saved, []repair.Piece{{Root: t.root.index, File: t.file, Position: s.At, Length: s.Old}}, nil, info)
 	if failed, ok := errors.AsType[*fs.PathError](err); ok && failed.Op == "read" {

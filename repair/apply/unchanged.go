@@ -77,7 +77,7 @@ func (d *differences) moves(ctx context.Context) error {
 		for _, x := range []struct {
 			path string
 			is   *bool
-		}{{at, &there}, {old, &aside}, {j.dir.path(newFolder, m.File), &waits}} {
+		}{{at, &there}, {old, &aside}, {j.waiting(m.File), &waits}} {
 			var err error
 			if *x.is, err = exists(x.path); err != nil {
 				return err
@@ -104,7 +104,7 @@ func (d *differences) moves(ctx context.Context) error {
 			d.since = append(d.since, m.File+" is new")
 		}
 		if err == nil && m.New && waits && d.what == goOn {
-			err = d.hold(ctx, &d.since, path.Join(filepath.Base(string(j.dir)), newFolder, m.File), j.dir.path(newFolder, m.File), m.Size, m.SHA256, m.ModTime)
+			err = d.hold(ctx, &d.since, j.waiting(m.File), j.waiting(m.File), m.Size, m.SHA256, m.ModTime)
 		}
 		if err != nil {
 			return err
@@ -121,7 +121,7 @@ func (d *differences) splices(ctx context.Context) error {
 			return err
 		}
 		if d.what == goOn {
-			if err := d.hold(ctx, &d.since, path.Join(newFolder, s.File), j.dir.path(newFolder, s.File), s.New, s.SHA256, time.Time{}); err != nil {
+			if err := d.hold(ctx, &d.since, j.waiting(s.File), j.waiting(s.File), s.New, s.SHA256, time.Time{}); err != nil {
 				return err
 			}
 		}

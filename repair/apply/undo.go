@@ -139,7 +139,7 @@ func (u *Undone) count(j *journal) error {
 		if err != nil {
 			return err
 		}
-		waits, err := exists(j.dir.path(newFolder, m.File))
+		waits, err := exists(j.waiting(m.File))
 		if err != nil {
 			return err
 		}
