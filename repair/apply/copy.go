@@ -1,12 +1,10 @@
 package apply
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 
@@ -175,9 +173,7 @@ func (x *run) clone(r *root, file, to string) error {
 // closed reports whether a .log of the result is not the last one of its folder, so that a broker never
 // writes to it.
 func (l *layout) closed(t *target) bool {
-	i, _ := slices.BinarySearchFunc(l.files, t, func(a, b *target) int {
-		return cmp.Or(cmp.Compare(a.root.index, b.root.index), cmp.Compare(a.file, b.file))
-	})
+	i, _ := l.search(t.root, t.file)
 	for _, o := range l.files[i+1:] {
 		if o.root != t.root || parent(o.file) != parent(t.file) {
 			return false

@@ -7,6 +7,7 @@
 //	run.go                           a result in a new directory, which appears by one rename
 //	inplace.go, prepare.go           a repair of the directories themselves
 //	patch_write.go, patch.go         the part of a plan for one node, as a file that is applied there
+//	unlisted.go                      the inputs that a patch finds only on its node
 //	backup.go, journal.go, moves.go  its originals, and the way there and back
 //	hold.go, lock.go                 keeping other runs and brokers out
 //	undo.go, unchanged.go            reverting it, unless a broker has run since

@@ -1,6 +1,7 @@
 package apply
 
 import (
+	"os"
 	"path"
 	"slices"
 	"strings"
@@ -20,25 +21,10 @@ func (x *run) sameIdentity(r *root) error {
 	if !r.written || r.New {
 		return nil
 	}
-	after, folders := map[string]*target{}, map[string]bool{}
-	for _, t := range x.l.files {
-		if t.root == r {
-			after[t.file] = t
-			for dir := parent(t.file); dir != "."; dir = parent(dir) {
-				folders[dir+"/"] = true
-			}
-		}
-	}
 	for name, in := range r.inputs {
 		dir, file := path.Split(name)
-		t := after[name]
-		if t != nil && t.edit == nil {
-			continue
-		}
-		if dir != "" && !folders[dir] {
-			continue // all of it goes
-		}
-		if in.Size > maxIdentity {
+		t := x.l.target(r, name)
+		if t != nil && t.edit == nil || in.Size > maxText || dir != "" && !x.l.keepsFolder(r, parent(name)) {
 			continue
 		}
 		switch {
@@ -93,46 +79,41 @@ func (x *run) sameIdentity(r *root) error {
 // verifyWatermarks fails where a high watermark of the result is lower than that of the input and than
 // the end that the plan promises.
 func (x *run) verifyWatermarks(r *root) error {
-	i := slices.IndexFunc(x.l.files, func(t *target) bool { return t.root == r && t.file == watermarkFile })
-	in := r.inputs[watermarkFile]
-	if in == nil || i < 0 || x.l.files[i].edit == nil {
+	t := x.l.target(r, watermarkFile)
+	if t == nil || t.edit == nil {
 		return nil
 	}
-	b, err := x.small(r, in)
-	if err != nil {
+	before, after, err := x.offsetsBeforeAndAfter(t)
+	if err != nil || before.Malformed != nil {
 		return err
-	}
-	old, t := checkpoint.ParseOffsets(b), x.l.files[i]
-	if old.Malformed != nil || len(t.lines) == 0 && t.edit.Text == nil {
-		return nil
 	}
 	for _, g := range x.l.logs(r) {
 		d, err := logdir.ParseDirName(g.dir)
-		was, ok := old.Lookup(d.Topic, d.Partition)
+		was, ok := before.Lookup(d.Topic, d.Partition)
 		if err != nil || !ok || len(g.out) == 0 {
 			continue
 		}
-		now := int64(0)
-		if len(t.lines) == 0 {
-			now, _ = checkpoint.ParseOffsets([]byte(*t.edit.Text)).Lookup(d.Topic, d.Partition)
-		} else {
-			i := slices.IndexFunc(t.lines, func(l repair.OffsetLine) bool { return l.Topic == d.Topic && l.Partition == d.Partition })
-			switch {
-			case i < 0:
-				continue
-			case t.lines[i].Offset != nil:
-				now = *t.lines[i].Offset
-			}
-		}
 		least := was
-		if i := slices.IndexFunc(x.l.plan.Promises, func(p repair.Promise) bool { return p.Root == r.index && p.Dir == g.dir }); i >= 0 {
-			least = min(was, x.l.plan.Promises[i].LogEndOffset)
+		if p := x.l.promiseOf(r, g.dir); p != nil {
+			least = min(was, p.LogEndOffset)
 		}
-		if now < least {
+		if now, _ := after.Lookup(d.Topic, d.Partition); now < least {
 			return x.fail(path.Join(r.Name, g.dir), "the plan lowers its high watermark from %d to %d, although the repaired log should reach offset %d", was, now, least)
 		}
 	}
 	return nil
+}
+
+// offsetsBeforeAndAfter reads an offset checkpoint that an edit makes, as it is in the input and in the result.
+func (x *run) offsetsBeforeAndAfter(t *target) (before, after *checkpoint.OffsetFile, err error) {
+	var old []byte
+	if in := t.root.inputs[t.file]; in != nil {
+		if old, err = x.small(t.root, in); err != nil {
+			return nil, nil, err
+		}
+	}
+	now, err := os.ReadFile(x.staged(t))
+	return checkpoint.ParseOffsets(old), checkpoint.ParseOffsets(now), err
 }
 
 // offsetFiles are the checkpoints with a line a partition.
@@ -140,10 +121,7 @@ var offsetFiles = []string{watermarkFile, "recovery-point-offset-checkpoint", lo
 
 const watermarkFile, cleanerFile = "replication-offset-checkpoint", "cleaner-offset-checkpoint"
 
-// maxIdentity bounds the files that are looked at, in bytes.
-const maxIdentity = 16 << 20
-
 // small reads a text file among the inputs.
 func (x *run) small(r *root, in *repair.PlanInput) ([]byte, error) {
-	return rofs.ReadFile(r.fsys, r.inside(in.File), maxIdentity)
+	return rofs.ReadFile(r.fsys, r.inside(in.File), maxText)
 }

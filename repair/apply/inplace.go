@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"syscall"
 
 	"kafsck/internal/base/words"
@@ -58,7 +59,7 @@ func (x *run) runInPlace(ctx context.Context) (*Done, error) {
 	case err == nil:
 		return &x.done, nil
 	case began:
-		return nil, &halfway{err, list[0].dir}
+		return nil, halfway(err, list[0].dir)
 	case errors.Is(err, syscall.ENOSPC):
 		err = fmt.Errorf("%w; the repair needs about %s of free space, and nothing was changed", err, words.Bytes(x.l.cost().FreeBytes))
 	}
@@ -148,7 +149,7 @@ func (x *run) finishEarlierRun(ctx context.Context, list []*journal) (*Done, err
 	complete := !slices.ContainsFunc(list, func(j *journal) bool { return j.State != stateDone })
 	began, err := forward.follow(x.sys, list, func() error { return cmp.Or(unchanged(ctx, list, words.If(complete, notAgain, goOn)), ctx.Err()) })
 	if _, refusal := errors.AsType[*Refused](err); err != nil && (began || !refusal) {
-		return nil, &halfway{err, list[0].dir}
+		return nil, halfway(err, list[0].dir)
 	} else if err != nil {
 		return nil, err
 	}
@@ -162,57 +163,34 @@ func (x *run) finishEarlierRun(ctx context.Context, list []*journal) (*Done, err
 
 // dropBackups removes the backups of a run that ended before it changed a root.
 func (x *run) dropBackups(written []*root, err error) error {
+	var failed error
 	for _, r := range written { // all journals first: with one missing nothing is ever moved
-		if removeErr := removeIfPresent(x.sys, r.backup.file(journalName)); removeErr != nil {
-			return &leftover{err, fmt.Sprintf("and %s could not be removed: %v", r.backup.file(journalName), removeErr)}
-		}
+		failed = cmp.Or(failed, removeIfPresent(x.sys, r.backup.file(journalName)))
 	}
 	for _, r := range written {
-		if !r.backup.exists() {
-			continue
+		if failed == nil && r.backup.exists() {
+			failed = r.backup.remove(x.sys)
 		}
-		if removeErr := r.backup.remove(x.sys); removeErr != nil {
-			err = &leftover{err, fmt.Sprintf("files remain in %s: %v", r.backup, removeErr)}
-		}
+	}
+	if failed != nil {
+		return &incomplete{err, fmt.Sprintf("nothing was changed, but files remain in %s: %v", strings.Join(x.done.Backups, ", "), failed)}
 	}
 	return err
 }
 
-// halfway is a failure after the journals were written.
-type halfway struct {
-	err    error
-	backup backup
-}
-
-func (h *halfway) Error() string {
-	return fmt.Sprintf("%v; the repair is incomplete, %s", h.err, h.ways())
-}
-
-func (h *halfway) ways() string {
-	return fmt.Sprintf("so do not start the broker. Run the same command again to finish it, or kafsck repair undo %s to revert it", h.backup)
-}
-
-// Left says what is left where a signal ended the run.
-func (h *halfway) Left() string {
-	return "the repair is incomplete, " + h.ways()
-}
-
-func (h *halfway) Unwrap() error { return h.err }
-
-// leftover is what ended a run before it moved anything, with what could not be removed, or was not
-// its own to remove.
-type leftover struct {
+// incomplete is a failure with what it leaves behind.
+type incomplete struct {
 	err  error
-	what string
+	left string
 }
 
-func (l *leftover) Error() string { return fmt.Sprintf("%v (%s)", l.err, l.what) }
-func (l *leftover) Unwrap() error { return l.err }
+func (e *incomplete) Error() string { return e.err.Error() + "; " + e.left }
+func (e *incomplete) Unwrap() error { return e.err }
 
 // Left says what is left where a signal ended the run.
-func (l *leftover) Left() string {
-	if more, ok := l.err.(*leftover); ok {
-		return more.Left() + "; " + l.what
-	}
-	return "nothing was changed; " + l.what
+func (e *incomplete) Left() string { return e.left }
+
+// halfway is a failure after the journals were written.
+func halfway(err error, b backup) error {
+	return &incomplete{err, fmt.Sprintf("the repair is incomplete, so do not start the broker. Run the same command again to finish it, or kafsck repair undo %s to revert it", b)}
 }

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"kafsck/internal/base/spans"
 	"kafsck/internal/files/rofs"
 	"kafsck/repair"
 )
@@ -95,15 +96,25 @@ type target struct {
 // name is its slash path below OUT.
 func (t *target) name() string { return path.Join(t.root.Name, t.file) }
 
-// target returns a file of the result, or nil.
-func (l *layout) target(r *root, file string) *target {
-	i, ok := slices.BinarySearchFunc(l.files, file, func(t *target, file string) int {
+// search returns where a name is, or would be, among the files of the result.
+func (l *layout) search(r *root, file string) (int, bool) {
+	return slices.BinarySearchFunc(l.files, file, func(t *target, file string) int {
 		return cmp.Or(cmp.Compare(t.root.index, r.index), cmp.Compare(t.file, file))
 	})
-	if !ok {
-		return nil
+}
+
+// target returns a file of the result, or nil.
+func (l *layout) target(r *root, file string) *target {
+	if i, ok := l.search(r, file); ok {
+		return l.files[i]
 	}
-	return l.files[i]
+	return nil
+}
+
+// keepsFolder reports whether the result has a file below a folder.
+func (l *layout) keepsFolder(r *root, dir string) bool {
+	i, _ := l.search(r, dir+"/")
+	return i < len(l.files) && l.files[i].root == r && strings.HasPrefix(l.files[i].file, dir+"/")
 }
 
 // drop is a run of bytes of an input that no file of the result holds.
@@ -292,11 +303,13 @@ func (l *layout) place() error {
 			}
 			l.files = append(l.files, t)
 		}
+		if l.roots[i].written {
+			l.findDrops(l.roots[i], files[i])
+		}
 	}
 	slices.SortFunc(l.files, func(a, b *target) int {
 		return cmp.Or(cmp.Compare(a.root.index, b.root.index), cmp.Compare(a.file, b.file))
 	})
-	l.findDrops(files)
 	return l.promised()
 }
 
@@ -362,55 +375,47 @@ func (r *root) inputsBelow(dir string) []string {
 	return r.names[from:to]
 }
 
-// findDrops finds the bytes of the inputs that are in no file of the result.
-func (l *layout) findDrops(files []map[string]*target) {
-	type span struct{ from, to int64 }
-	taken := map[*root]map[string][]span{}
-	for _, t := range l.files {
-		if taken[t.root] == nil {
-			taken[t.root] = map[string][]span{}
-		}
-		if t.from != "" {
-			taken[t.root][t.from] = append(taken[t.root][t.from], span{0, t.size})
-		}
-		if t.edit == nil || t.edit.Op != repair.Compose {
+// heldBytes returns, for each input of their own root, the bytes that some files of the result have of it.
+func heldBytes(files []*target) map[string][]extent {
+	held := map[string][]extent{}
+	for _, t := range files {
+		if !t.isCopied() {
 			continue
 		}
-		for _, p := range t.edit.Pieces {
+		for _, p := range t.pieces() {
 			if p.Root == t.root.index {
-				taken[t.root][p.File] = append(taken[t.root][p.File], span{p.Position, p.Position + p.Length})
+				held[p.File] = append(held[p.File], extent{From: p.Position, To: p.Position + p.Length})
 			}
 		}
 	}
-	for _, r := range l.roots {
-		if !r.written {
-			continue
+	return held
+}
+
+// findDrops finds the bytes of a root's inputs that are in none of the files of its result.
+func (l *layout) findDrops(r *root, files map[string]*target) {
+	held, editors := heldBytes(slices.Collect(maps.Values(files))), l.editors(r)
+	for _, name := range r.names {
+		size, by := r.inputs[name].Size, editors[name]
+		if t := files[name]; t != nil && t.action != nil {
+			by = t.action
 		}
-		editors := l.editors(r)
-		for _, name := range r.names {
-			in := r.inputs[name]
-			held := taken[r][name]
-			slices.SortFunc(held, func(a, b span) int { return cmp.Compare(a.from, b.from) })
-			by := editors[name]
-			if t := files[r.index][name]; t != nil && t.action != nil {
-				by = t.action
-			}
-			at := int64(0)
-			lose := func(to int64) {
-				if to > at {
-					l.drops = append(l.drops, &drop{root: r, file: name, from: at, to: to, whole: to-at == in.Size, action: by})
-				}
-			}
-			for _, s := range held {
-				lose(s.from)
-				at = max(at, s.to)
-			}
-			lose(in.Size)
-			if in.Size == 0 && len(held) == 0 { // its name goes, and nothing else
-				l.drops = append(l.drops, &drop{root: r, file: name, whole: true, action: by})
-			}
+		for _, s := range spans.Gaps(spans.Merge(held[name]), 0, size) {
+			l.drops = append(l.drops, &drop{root: r, file: name, from: s.From, to: s.To, whole: s.To-s.From == size, action: by})
+		}
+		if size == 0 && held[name] == nil { // its name goes, and nothing else
+			l.drops = append(l.drops, &drop{root: r, file: name, whole: true, action: by})
 		}
 	}
+}
+
+// promiseOf returns what the plan promises of a partition directory, or nil.
+func (l *layout) promiseOf(r *root, dir string) *repair.Promise {
+	for i := range l.plan.Promises {
+		if p := &l.plan.Promises[i]; p.Root == r.index && p.Dir == dir {
+			return p
+		}
+	}
+	return nil
 }
 
 // editors maps each file of a root to the first action that edits it or removes its directory.

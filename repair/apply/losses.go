@@ -10,8 +10,10 @@ import (
 	"slices"
 	"strings"
 
+	"kafsck/internal/base/spans"
 	"kafsck/logdir"
 	"kafsck/repair"
+	"kafsck/replica"
 	"kafsck/segment"
 )
 
@@ -45,6 +47,7 @@ type logOf struct {
 	dir  string
 	in   []*repair.PlanInput // by name
 	out  []*target           // by name
+	held map[string][]extent // heldBytes of out, once it is needed
 }
 
 // isLog reports whether a file is a .log that a broker reads as part of a partition's live log.
@@ -95,20 +98,12 @@ func (g *logOf) changed() bool {
 	return len(g.in) != len(g.out) || slices.ContainsFunc(g.out, func(t *target) bool { return t.edit != nil })
 }
 
-// extent is a run of bytes, or of offsets, [from, to).
-type extent struct{ from, to int64 }
+// extent is a run of bytes, or of offsets.
+type extent = replica.Span
 
-// covers reports whether all of [from, to) lies in some of the spans.
-func covers(list []extent, from, to int64) bool {
-	for again := true; again && from < to; {
-		again = false
-		for _, s := range list {
-			if s.from <= from && s.to > from {
-				from, again = s.to, true
-			}
-		}
-	}
-	return from >= to
+// covers reports whether all of [from, to) lies in some merged extents.
+func covers(merged []extent, from, to int64) bool {
+	return from >= to || spans.Contains(merged, from, to)
 }
 
 // loses are the offsets that the actions on a partition directory say they take out of it.
@@ -119,38 +114,18 @@ func (l *layout) loses(r *root, dir string) []extent {
 			continue
 		}
 		for _, s := range a.Loses {
-			out = append(out, extent{s.From, s.To})
+			out = append(out, extent{From: s.From, To: s.To})
 		}
 	}
-	slices.SortFunc(out, func(a, b extent) int { return cmp.Compare(a.from, b.from) })
-	return out
+	return spans.Merge(out)
 }
 
 // goneOf are the bytes of an input .log that are in no .log of the same directory of the result.
 func (g *logOf) goneOf(in *repair.PlanInput) []extent {
-	var held, gone []extent
-	for _, t := range g.out {
-		if t.from == in.File {
-			return nil
-		}
-		if t.edit == nil || t.edit.Op != repair.Compose {
-			continue
-		}
-		for _, p := range t.edit.Pieces {
-			if p.Root == g.root.index && p.File == in.File {
-				held = append(held, extent{p.Position, p.Position + p.Length})
-			}
-		}
+	if g.held == nil {
+		g.held = heldBytes(g.out)
 	}
-	slices.SortFunc(held, func(a, b extent) int { return cmp.Compare(a.from, b.from) })
-	at := int64(0)
-	for _, s := range append(held, extent{in.Size, in.Size}) {
-		if s.from > at {
-			gone = append(gone, extent{at, s.from})
-		}
-		at = max(at, s.to)
-	}
-	return gone
+	return spans.Gaps(spans.Merge(g.held[in.File]), 0, in.Size)
 }
 
 // verifyLosses holds what leaves the logs of the written roots against what the plan says it loses.
@@ -189,13 +164,13 @@ func (x *run) verifyGone(ctx context.Context, g *logOf) error {
 	}
 	var list []*goneBatch
 	for _, in := range g.in {
-		spans := g.goneOf(in)
-		if base, err := baseOf(in.File); err == nil && len(spans) == 1 && spans[0] == (extent{0, in.Size}) && covers(swaps, base, base+1) {
+		gone := g.goneOf(in)
+		if base, err := baseOf(in.File); err == nil && spans.Contains(gone, 0, in.Size) && covers(swaps, base, base+1) {
 			continue // the cleaner's output, which a start would put in its place too
 		}
-		for _, s := range spans {
-			err := x.walkInput(ctx, g.root, in, s.from, func(f *segment.Frame) error {
-				if f.Pos >= s.to {
+		for _, s := range gone {
+			err := x.walkInput(ctx, g.root, in, s.From, func(f *segment.Frame) error {
+				if f.Pos >= s.To {
 					return io.EOF
 				}
 				b := wholeBatch(f, in.File)
@@ -240,9 +215,9 @@ func (x *run) swapped(ctx context.Context, g *logOf) ([]extent, error) {
 		if err != nil {
 			return nil, err
 		}
-		out = append(out, extent{base, end})
+		out = append(out, extent{From: base, To: end})
 	}
-	return out, nil
+	return spans.Merge(out), nil
 }
 
 // settle finds in the result what goes and is in no loss, and fails for what is not there.
@@ -390,7 +365,7 @@ func (x *run) placed(ctx context.Context, g *logOf, b *goneBatch, loses []extent
 	err := x.walkInput(ctx, g.root, g.in[i], 0, func(f *segment.Frame) error {
 		base, next, ok := frameOffsets(f)
 		follows = follows || ok && f.End() == b.pos && next == b.base
-		if !ok || slices.ContainsFunc(gone, func(s extent) bool { return f.Pos >= s.from && f.Pos < s.to }) {
+		if !ok || spans.Contains(gone, f.Pos, f.Pos+1) {
 			return nil
 		}
 		if f.Pos > b.pos {

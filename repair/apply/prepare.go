@@ -190,7 +190,7 @@ func (x *run) listChanges(r *root, j *journal) error {
 	was := map[string]bool{}
 	for _, dir := range r.folders {
 		was[dir] = true
-		if x.l.removes(r, dir) && !folders[dir] {
+		if x.l.removes(r, dir) && !x.l.keepsFolder(r, dir) {
 			j.Removed = append(j.Removed, dir)
 		} else {
 			j.Folders = append(j.Folders, dir)

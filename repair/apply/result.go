@@ -68,3 +68,42 @@ func dirOf(r *root, p *logdir.Partition) string {
 	}
 	return path.Base(p.Root)
 }
+
+// openInput opens a root as it is before the repair.
+func openInput(r *root) (*logdir.Case, error) {
+	return logdir.Discover([]string{r.host}, logdir.Options{})
+}
+
+// node is some roots, opened as the log directories of one broker.
+type node struct {
+	logdir.Broker
+	roots map[*logdir.LogDir]*root
+	cases []*logdir.Case
+}
+
+// openNode opens each root with open. The caller must close the node, even after an error.
+func openNode(group []*root, open func(*root) (*logdir.Case, error)) (*node, error) {
+	n := &node{roots: map[*logdir.LogDir]*root{}}
+	for _, r := range group {
+		c, err := open(r)
+		if err != nil {
+			return n, err
+		}
+		n.cases = append(n.cases, c)
+		for _, b := range c.Brokers {
+			if n.Name == "" {
+				n.ID, n.IDKnown, n.IDSource, n.Name, n.ClusterID = b.ID, b.IDKnown, b.IDSource, b.Name, b.ClusterID
+			}
+			for _, d := range b.Dirs {
+				n.Dirs, n.roots[d] = append(n.Dirs, d), r
+			}
+		}
+	}
+	return n, nil
+}
+
+func (n *node) close() {
+	for _, c := range n.cases {
+		c.Close()
+	}
+}

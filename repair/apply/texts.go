@@ -1,6 +1,7 @@
 package apply
 
 import (
+	"cmp"
 	"context"
 	"os"
 	"path"
@@ -25,10 +26,7 @@ func (x *run) writeTexts(ctx context.Context) error {
 			return err
 		}
 		_, err = f.Write(text)
-		if closeErr := f.Close(); err == nil {
-			err = closeErr
-		}
-		if err != nil {
+		if err := cmp.Or(err, f.Close()); err != nil {
 			return err
 		}
 		if err := x.finish(ctx, t); err != nil {

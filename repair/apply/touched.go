@@ -67,12 +67,7 @@ func (l *layout) promised() error {
 				touched[g.dir] = nil // a log in a folder that is no partition's
 			}
 		}
-		stays, promised := map[string]bool{}, map[string]bool{}
-		for _, t := range l.files {
-			for dir := parent(t.file); t.root == r && dir != "."; dir = parent(dir) {
-				stays[dir] = true
-			}
-		}
+		promised := map[string]bool{}
 		for _, p := range l.plan.Promises {
 			if p.Root == r.index {
 				promised[p.Dir] = true
@@ -80,7 +75,7 @@ func (l *layout) promised() error {
 		}
 		for dir, a := range touched {
 			d, err := logdir.ParseDirName(dir)
-			if !stays[dir] || err == nil && d.State != logdir.Live || promised[dir] {
+			if !l.keepsFolder(r, dir) || err == nil && d.State != logdir.Live || promised[dir] {
 				continue
 			}
 			by := "it"

@@ -41,22 +41,13 @@ func unchanged(ctx context.Context, list []*journal, what string) error {
 			return err
 		}
 		if len(d.lost) > 0 {
-			return refused("%s lacks some of the original files that the repair moved there: %s. Restore them from another copy of the directory if you have one; nothing was changed", j.dir.file(oldFolder), some(d.lost))
+			return refused("%s lacks some of the original files that the repair moved there: %s. Restore them from another copy of the directory if you have one; nothing was changed", j.dir.file(oldFolder), words.Some(d.lost, 5))
 		}
 		if len(d.since) > 0 {
-			return refused("%s has changed since the repair, perhaps because a broker ran: %s. So %s. The originals are in %s; nothing was changed", j.Root, some(d.since), what, j.dir.file(oldFolder))
+			return refused("%s has changed since the repair, perhaps because a broker ran: %s. So %s. The originals are in %s; nothing was changed", j.Root, words.Some(d.since, 5), what, j.dir.file(oldFolder))
 		}
 	}
 	return nil
-}
-
-// some is a list of at most five.
-func some(list []string) string {
-	const most = 5
-	if n := len(list) - most; n > 0 {
-		return strings.Join(list[:most], "; ") + fmt.Sprintf("; and %d more", n)
-	}
-	return strings.Join(list, "; ")
 }
 
 // differences are those between a root with its backup folder, and a journal.

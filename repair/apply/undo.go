@@ -71,7 +71,7 @@ func undo(ctx context.Context, sys system, path string) (*Undone, error) {
 	// The backup that was named goes last, so that the same command finishes an interrupted undo.
 	for _, b := range append(slices.DeleteFunc(slices.Clone(first.All), func(b backup) bool { return b == first.dir || !b.exists() }), first.dir) {
 		if err := b.remove(sys); err != nil {
-			return nil, &undoHalfway{err, first.dir}
+			return nil, undoHalfway(err, first.dir)
 		}
 	}
 	for _, dir := range created { // only now, because an interrupted undo must be able to lock the directory again
@@ -102,7 +102,7 @@ func (u *Undone) revert(ctx context.Context, sys system, list []*journal) error 
 	if _, refusal := errors.AsType[*Refused](err); err == nil || !began && (refusal || complete) {
 		return err
 	}
-	return &undoHalfway{err, list[0].dir}
+	return undoHalfway(err, list[0].dir)
 }
 
 // dropUnjournalled removes a backup that has no journal, because a run was stopped at its first or last step.
@@ -190,19 +190,10 @@ func readJournals(named backup) (first *journal, list []*journal, err error) {
 	return first, list, nil
 }
 
-type undoHalfway struct {
-	err error
-	dir backup
+// undoHalfway is a failure after an undo has begun.
+func undoHalfway(err error, b backup) error {
+	return &incomplete{err, fmt.Sprintf("the undo is incomplete, so do not start the broker. Run kafsck repair undo %s to finish it", b)}
 }
-
-func (u *undoHalfway) Error() string { return u.err.Error() + "; " + u.Left() }
-
-// Left says what is left where a signal ended the run.
-func (u *undoHalfway) Left() string {
-	return "the undo is incomplete, so do not start the broker. Run kafsck repair undo " + string(u.dir) + " to finish it"
-}
-
-func (u *undoHalfway) Unwrap() error { return u.err }
 
 // findBackup returns a backup of the repair that a path of the user means.
 func findBackup(path string) (backup, error) {

@@ -27,14 +27,11 @@ func (x *run) verifyFindings(ctx context.Context, r *root) error {
 			partitions[p.Partition] = true
 		}
 	}
-	c, err := x.result(r)
+	c, err := x.resultOrInput(r)
 	if err != nil {
 		return err
 	}
 	defer c.Close()
-	if err := firstObstacle(c.Errors); err != nil {
-		return err
-	}
 	inc := incident.Open(c, x.judging(r, partitions))
 	if len(inc.Errors) > 0 {
 		return inc.Errors[0]

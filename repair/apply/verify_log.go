@@ -2,9 +2,7 @@ package apply
 
 import (
 	"context"
-	"os"
 	"path"
-	"slices"
 
 	"kafsck/checkpoint"
 	"kafsck/internal/files/rofs"
@@ -18,11 +16,11 @@ const logStartFile = "log-start-offset-checkpoint"
 
 // verifyLogStarts looks at the lines that say where the logs of a root begin: what lies below is deleted.
 func (x *run) verifyLogStarts(ctx context.Context, r *root) error {
-	i := slices.IndexFunc(x.l.files, func(t *target) bool { return t.root == r && t.file == logStartFile })
-	if i < 0 && r.inputs[logStartFile] == nil || i >= 0 && x.l.files[i].edit == nil {
+	file := x.l.target(r, logStartFile)
+	if file == nil || file.edit == nil { // without the file, no log begins later
 		return nil
 	}
-	before, after, err := x.logStarts(r, i)
+	before, after, err := x.offsetsBeforeAndAfter(file)
 	if err != nil {
 		return err
 	}
@@ -79,33 +77,11 @@ func firstEpochStart(r *root, dir string) int64 {
 	return 0
 }
 
-// logStarts reads the file as it is in the input and in the result. i is its target, -1 none.
-func (x *run) logStarts(r *root, i int) (before, after *checkpoint.OffsetFile, err error) {
-	var old, now []byte
-	if in := r.inputs[logStartFile]; in != nil {
-		if old, err = x.small(r, in); err != nil {
-			return nil, nil, err
-		}
-	}
-	if i >= 0 {
-		if now, err = os.ReadFile(x.staged(x.l.files[i])); err != nil {
-			return nil, nil, err
-		}
-	}
-	return checkpoint.ParseOffsets(old), checkpoint.ParseOffsets(now), nil
-}
-
 // verifyRecords holds the records of a log that was repaired against the promise, counted as the plan
 // counts them: by the headers that the check of the result has read, of what lies above the log start.
 func (x *run) verifyRecords(r *root, log *replica.Log) error {
-	i := slices.IndexFunc(x.l.plan.Promises, func(p repair.Promise) bool {
-		return x.l.roots[p.Root] == r && p.Dir == dirOf(r, log.Partition)
-	})
-	if i < 0 || log.HasLegacy || len(log.Unread) > 0 || len(log.Segments) == 0 {
-		return nil
-	}
-	p, got := &x.l.plan.Promises[i], log.Records
-	if p.Records == nil || x.waits(p) {
+	p, got := x.l.promiseOf(r, dirOf(r, log.Partition)), log.Records
+	if p == nil || p.Records == nil || x.waits(p) || log.HasLegacy || len(log.Unread) > 0 || len(log.Segments) == 0 {
 		return nil
 	}
 	if first := log.Segments[0].BaseOffset; first < p.LogStartOffset {

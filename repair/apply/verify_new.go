@@ -7,7 +7,6 @@ import (
 	"kafsck/check"
 	"kafsck/finding"
 	"kafsck/incident"
-	"kafsck/logdir"
 	"kafsck/repair"
 )
 
@@ -76,7 +75,7 @@ func (x *run) ofGap(r *root, f *finding.Finding) bool {
 
 // findingsBefore counts the findings of damage and loss on the input of a root.
 func (x *run) findingsBefore(ctx context.Context, r *root, partitions map[string]bool) (map[newFinding]int, error) {
-	c, err := logdir.Discover([]string{r.host}, logdir.Options{})
+	c, err := openInput(r)
 	if c != nil {
 		defer c.Close()
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"path"
+	"slices"
 
 	"kafsck/broker"
 	"kafsck/logdir"
@@ -96,30 +97,13 @@ const cleanMarker = ".kafka_cleanshutdown"
 
 // inputStart predicts a start on the inputs, for the partitions that are asked for.
 func (x *run) inputStart(ctx context.Context, group []*root, version broker.Version, asked map[at]*broker.StartedPartition) (map[at]*broker.StartedPartition, error) {
-	b := &logdir.Broker{}
-	of := map[*logdir.LogDir]*root{}
-	for _, r := range group {
-		if r.New || !r.written {
-			continue
-		}
-		c, err := logdir.Discover([]string{r.host}, logdir.Options{})
-		if c != nil {
-			defer c.Close()
-		}
-		if err != nil {
-			return nil, err
-		}
-		for _, found := range c.Brokers {
-			if b.Name == "" {
-				b.ID, b.IDKnown, b.IDSource, b.Name, b.ClusterID = found.ID, found.IDKnown, found.IDSource, found.Name, found.ClusterID
-			}
-			for _, d := range found.Dirs {
-				b.Dirs = append(b.Dirs, d)
-				of[d] = r
-			}
-		}
+	n, err := openNode(slices.DeleteFunc(slices.Clone(group), func(r *root) bool { return r.New || !r.written }), openInput)
+	defer n.close()
+	if err != nil {
+		return nil, err
 	}
-	started, err := broker.Start(ctx, b, broker.StartOptions{Version: version, Only: func(p *logdir.Partition) bool {
+	of := n.roots
+	started, err := broker.Start(ctx, &n.Broker, broker.StartOptions{Version: version, Only: func(p *logdir.Partition) bool {
 		return of[p.LogDir] != nil && asked[at{of[p.LogDir], dirOf(of[p.LogDir], p)}] != nil
 	}})
 	if err != nil {

@@ -42,28 +42,18 @@ func (x *run) verifyStarts(ctx context.Context) error {
 }
 
 func (x *run) verifyStart(ctx context.Context, group []*root, version broker.Version) error {
-	b := &logdir.Broker{}
-	of := map[*logdir.LogDir]*root{}
 	told := repair.DoneStart{Broker: group[0].Broker, OK: true, Partitions: []repair.DonePartition{}}
 	for _, r := range group {
 		if r.written {
 			told.Roots = append(told.Roots, r.Name)
 		}
-		c, err := x.resultOrInput(r)
-		if err != nil {
-			return err
-		}
-		defer c.Close()
-		for _, found := range c.Brokers {
-			if b.Name == "" {
-				b.ID, b.IDKnown, b.IDSource, b.Name, b.ClusterID = found.ID, found.IDKnown, found.IDSource, found.Name, found.ClusterID
-			}
-			for _, d := range found.Dirs {
-				b.Dirs = append(b.Dirs, d)
-				of[d] = r
-			}
-		}
 	}
+	n, err := openNode(group, x.resultOrInput)
+	defer n.close()
+	if err != nil {
+		return err
+	}
+	of := n.roots
 	// Without a clock no producer is forgotten: what a start does does not depend on the day.
 	only := x.touches(of)
 	if len(x.l.left) > 0 {
@@ -72,7 +62,7 @@ func (x *run) verifyStart(ctx context.Context, group []*root, version broker.Ver
 	unread := func(p *logdir.Partition) []logdir.UnreadRange {
 		return x.unread[at{of[p.LogDir], dirOf(of[p.LogDir], p)}]
 	}
-	started, err := broker.Start(ctx, b, broker.StartOptions{Version: version, Only: only, Unread: unread})
+	started, err := broker.Start(ctx, &n.Broker, broker.StartOptions{Version: version, Only: only, Unread: unread})
 	if err != nil {
 		return err
 	}
@@ -118,33 +108,26 @@ func (x *run) verifyStart(ctx context.Context, group []*root, version broker.Ver
 // a root where an action changes for all of them what a broker goes by. Of the others the plan was
 // made from the bytes that are there.
 func (x *run) touches(of map[*logdir.LogDir]*root) func(*logdir.Partition) bool {
-	dirs, lines, all := map[*root]map[string]bool{}, map[*root]map[string]bool{}, map[*root]bool{}
+	edited, all := map[at]bool{}, map[*root]bool{}
 	for _, a := range x.l.todo {
 		r := x.l.roots[a.Root]
-		if dirs[r] == nil {
-			dirs[r], lines[r] = map[string]bool{}, map[string]bool{}
-		}
-		for i := range a.Edits {
-			e := &a.Edits[i]
-			top, _, deep := strings.Cut(e.File, "/")
+		for _, e := range a.Edits {
+			top, _, nested := strings.Cut(e.File, "/")
+			to, _, _ := strings.Cut(e.To, "/")
 			switch {
-			case deep:
-				dirs[r][top] = true
-				to, _, _ := strings.Cut(e.To, "/")
-				dirs[r][to] = true
-			case e.Op == repair.Line && e.Line != nil:
-				lines[r][e.Line.Dir()] = true
-			case e.Op == repair.Remove && r.inputs[e.File] == nil: // a folder
-				dirs[r][top] = true
+			case e.Op == repair.Line:
+				edited[at{r, e.Line.Dir()}] = true
+			case nested, e.Op == repair.Remove && r.inputs[e.File] == nil: // a file in a folder, or a folder
+				edited[at{r, top}], edited[at{r, to}] = true, true
 			case e.File == watermarkFile || e.File == cleanerFile: // no load depends on them
-			default: // the marker of a clean shutdown, a whole checkpoint file, meta.properties
+			default: // the marker of a clean shutdown, an entire checkpoint file, meta.properties
 				all[r] = true
 			}
 		}
 	}
 	return func(p *logdir.Partition) bool {
 		r := of[p.LogDir]
-		return r != nil && r.written && (r.New || all[r] || dirs[r][dirOf(r, p)] || lines[r][p.Name()])
+		return r != nil && r.written && (r.New || all[r] || edited[at{r, dirOf(r, p)}] || edited[at{r, p.Name()}])
 	}
 }
 
@@ -155,13 +138,7 @@ func (x *run) verifyPartition(r *root, p *broker.StartedPartition, told *repair.
 	}
 	dir := dirOf(r, p.Partition)
 	name := path.Join(r.Name, dir)
-	var promise *repair.Promise
-	for i := range x.l.plan.Promises {
-		q := &x.l.plan.Promises[i]
-		if x.l.roots[q.Root] == r && q.Dir == dir {
-			promise = q
-		}
-	}
+	promise := x.l.promiseOf(r, dir)
 	if p.Err != nil {
 		return fmt.Errorf("%s: %w", name, p.Err)
 	}
@@ -169,7 +146,10 @@ func (x *run) verifyPartition(r *root, p *broker.StartedPartition, told *repair.
 		return nil
 	}
 	l := p.Loaded
-	cut := cuts(l)
+	cut := ""
+	if cuts := repair.StartCuts(l); len(cuts) > 0 {
+		cut = cutSaid(&cuts[0]) + ": " + cuts[0].Why
+	}
 	if promise == nil || x.waits(promise) {
 		switch {
 		case l.Outcome != broker.OK:
@@ -201,25 +181,4 @@ func (x *run) verifyPartition(r *root, p *broker.StartedPartition, told *repair.
 	}
 	told.Partitions = append(told.Partitions, got)
 	return nil
-}
-
-// cuts says what a start takes out of a log, "" nothing.
-func cuts(l *broker.Loaded) string {
-	for i := range l.Actions {
-		a := &l.Actions[i]
-		switch a.Action {
-		case broker.ActTruncate:
-			if a.Bytes == 0 {
-				continue
-			}
-		case broker.ActDelete, broker.ActMarkDeleted:
-			if !strings.HasSuffix(a.File, ".log") || a.Replaced || a.Bytes == 0 {
-				continue
-			}
-		default:
-			continue
-		}
-		return fmt.Sprintf("%s of %s, %d bytes: %s", a.Action, a.File, a.Bytes, a.Why)
-	}
-	return ""
 }

@@ -27,8 +27,7 @@ type Applied struct {
 // maxApplied is how many partitions, and runs of dropped bytes, are printed.
 const maxApplied = 12
 
-// Print writes the verdict, what a start finds, what was dropped and where it lies, how to put
-// the result in place, and the next command.
+// Print writes the verdict, what a start finds, what was dropped and where it lies, and the steps.
 func (t *Applied) Print(w io.Writer) error {
 	d := t.Done
 	out := t.verdict()
