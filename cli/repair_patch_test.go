@@ -239,3 +239,19 @@ func TestPatchRestoresMetadataFromBundles(t *testing.T) {
 		}
 	})
 }
+
+func TestAPartOfAPlanKeepsTheExport(t *testing.T) {
+	t.Parallel()
+	cluster := threeReplicas(t)
+	for _, broker := range []string{"b1", "b2"} {
+		write(t, filepath.Join(cluster, broker, "orders-0/leader-epoch-checkpoint"), "\x00\x00")
+	}
+	_, file := planOn(t, []string{cluster}, "--saved", "first.jsonl")
+	next := runWith(t, []int{0, 1}, "repair", "apply", "--json", file, "--in-place", "--only", "a1")
+	if !hasStep(t, next, "kafsck --saved first.jsonl ") {
+		t.Fatalf("the next verdict is not told of the export: %s", next)
+	}
+	if next = runWith(t, []int{1}, "--json", "--saved", "first.jsonl", cluster); !hasStep(t, next, "repair plan --saved first.jsonl") {
+		t.Errorf("the next plan is not told of the export: %s", next)
+	}
+}

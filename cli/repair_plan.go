@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"kafsck/broker"
 	"kafsck/cli/internal/console"
@@ -106,12 +107,16 @@ A PATH is a log directory, a partition directory, a bundle, or a folder of sever
 	_ = f.MarkHidden("confirm") // only so that whoever types it here is told where it belongs
 	f.Var(&o.level, "level", "how deeply to check: batches or records")
 	f.StringVar(&o.out, "out", "", "write the plan to the new `FILE`")
-	f.String("saved", "", "the export `FILE` that already has the lost records; the steps then restore it instead of asking for one")
+	addSavedFlag(f)
 	f.BoolVar(&o.all, "all", false, "also plan what a broker would fix at its next start, and remove harmless leftovers")
 	o.reinstate.addFlags(f)
 	addFullFlag(cmd)
 	addMaxTimeoutFlag(cmd, &o.judge)
 	return cmd
+}
+
+func addSavedFlag(f *pflag.FlagSet) {
+	f.String("saved", "", "the export `FILE` that already has the lost records; the steps then restore it instead of asking for one")
 }
 
 func runRepairPlan(ctx context.Context, a *console.App, cmd *cobra.Command, args []string, o *repairPlanOptions) error {
@@ -186,7 +191,7 @@ func runRepairPlan(ctx context.Context, a *console.App, cmd *cobra.Command, args
 	if err := work.end(ctx, err); err != nil {
 		return err
 	}
-	plan.Paths, plan.Manifest = args, s.scope.Manifest
+	plan.Paths, plan.Manifest, plan.Saved = args, s.scope.Manifest, s.paths.Saved
 	if err := repairrun.DropInvalidActions(plan); err != nil {
 		return err
 	}

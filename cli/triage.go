@@ -74,6 +74,7 @@ func giveVerdict(a *console.App, cmd *cobra.Command, checkArgs cobra.PositionalA
 	o.judge.addFailOnFlag(cmd.Flags())
 	o.judge.addReleaseFlag(cmd.Flags())
 	addMaxTimeoutFlag(cmd, &o.judge)
+	addSavedFlag(cmd.Flags())
 	addFullFlag(cmd)
 	addShardFlag(cmd)
 	addMetricsFlag(cmd)

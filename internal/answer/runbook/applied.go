@@ -75,11 +75,19 @@ func afterRepair(d *repair.Done, patched bool) steps.List {
 	case d.Complete() && len(p.Steps) > 0: // plans of earlier releases carry no steps
 		return p.Steps
 	case patched && p.AfterCrash != nil: // extended replicas can look like those of running brokers
-		return verdictOnNewInputs("--stopped")
+		return verdictOnNewInputs(append(savedFlag(p.Saved), "--stopped")...)
 	case patched:
-		return verdictOnNewInputs()
+		return verdictOnNewInputs(savedFlag(p.Saved)...)
 	}
 	return steps.List{verdictOn(d)}
+}
+
+// savedFlag passes on the export that has the lost records, so that a later verdict restores it and asks for no other.
+func savedFlag(export string) []string {
+	if export == "" {
+		return nil
+	}
+	return []string{"--saved", export}
 }
 
 func verdictOnNewInputs(flags ...string) (list steps.List) {
@@ -90,7 +98,7 @@ func verdictOnNewInputs(flags ...string) (list steps.List) {
 }
 
 func verdictOn(d *repair.Done) steps.Step {
-	s := Inspect("Check the result before any broker starts. This prints the remaining steps.", OnPaths(resultPaths(d)...)(""))
+	s := Inspect("Check the result before any broker starts. This prints the remaining steps.", OnPaths(resultPaths(d)...)("", savedFlag(d.Plan.Saved)...))
 	s.Continues = true
 	return s
 }

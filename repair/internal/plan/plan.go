@@ -61,6 +61,8 @@ type Plan struct {
 	Rebuilt *Rebuilt `json:"rebuilt,omitempty"`
 	// Steps are what remains to be done once all actions have been applied.
 	Steps steps.List `json:"steps,omitempty"`
+	// Saved is the export that has the lost records, if the plan was told of one.
+	Saved string `json:"saved,omitempty"`
 	// Cost is an estimate for a repair in place, with all actions confirmed.
 	Cost *Cost `json:"cost,omitempty"`
 	// Patch is set if this is the part of a plan that travels to one broker.

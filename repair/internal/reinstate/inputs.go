@@ -78,4 +78,3 @@ func describe(cl *incident.Cluster) string {
 func HasPartitions(b *logdir.Broker) bool {
 	return slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return len(d.Partitions) > 0 })
 }
-
