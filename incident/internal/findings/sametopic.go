@@ -1,13 +1,18 @@
 package findings
 
 import (
+	"cmp"
+	"context"
+	"errors"
 	"fmt"
 	"hash/crc32"
 	"iter"
+	"math"
 
 	"kafsck/finding"
 	"kafsck/incident/internal/model"
 	"kafsck/internal/base/words"
+	"kafsck/internal/files/bundle"
 	"kafsck/logdir"
 	"kafsck/replica"
 	"kafsck/segment"
@@ -27,6 +32,10 @@ type batchIdentity struct {
 // soundBatches yields the sound batches of a live log from an offset on. The error is a failed read.
 func soundBatches(p *logdir.Partition, from int64) iter.Seq2[batchIdentity, error] {
 	return func(yield func(batchIdentity, error) bool) {
+		if p.Collected != nil {
+			yieldCollectedBatches(p, from, yield)
+			return
+		}
 		for i, s := range p.Segments {
 			if s.Log == nil || s.Suffix != logdir.NoSuffix || s.Log.Size <= 0 {
 				continue
@@ -69,6 +78,26 @@ func yieldSoundBatches(f *logdir.File, from int64, yield func(batchIdentity, err
 	return true
 }
 
+func yieldCollectedBatches(p *logdir.Partition, from int64, yield func(batchIdentity, error) bool) {
+	var log *replica.Log
+	sources, err := replica.View(p)
+	if err == nil {
+		log, err = replica.Read(context.Background(), sources[0], replica.Options{}) // this only unpacks what the bundle has
+	}
+	if err == nil && log.HasLegacy { // the bundle has another checksum of such messages
+		err = bundle.ErrNoContent
+	}
+	if err != nil {
+		yield(batchIdentity{}, err)
+		return
+	}
+	for b, err := range log.Blocks(from, math.MaxInt64) {
+		if (err != nil || b.Whole()) && !yield(batchIdentity{b.Base, b.Next(), b.WrittenEpoch, b.CRC, int64(b.Records)}, err) {
+			return
+		}
+	}
+}
+
 // firstOffset is the base offset of the first segment of a live log, -1 without one.
 func firstOffset(p *logdir.Partition) int64 {
 	for _, s := range p.Segments {
@@ -83,9 +112,6 @@ func firstOffset(p *logdir.Partition) int64 {
 // fact says how far they agree, and means what follows for their topics.
 func compareHistories(a, b *logdir.Partition) (fact, means string, err error) {
 	const unknown = "no record shows whether they are the same topic"
-	if a.Collected != nil || b.Collected != nil {
-		return "their batches were not compared", "to see whether they are the same topic, run kafsck on the directories instead of a bundle", nil
-	}
 	from := max(firstOffset(a), firstOffset(b))
 	if from < 0 || firstOffset(a) < 0 || firstOffset(b) < 0 {
 		return "one of them has no log", unknown, nil
@@ -96,12 +122,14 @@ func compareHistories(a, b *logdir.Partition) (fact, means string, err error) {
 	defer stopB()
 	var first, last, records int64 = -1, -1, 0
 	for range maxComparedBatches {
-		x, err, okA := nextA()
-		if err != nil {
-			return "", "", err
-		}
-		y, err, okB := nextB()
-		if err != nil {
+		x, errA, okA := nextA()
+		y, errB, okB := nextB()
+		if err := cmp.Or(errA, errB); err != nil {
+			if m, missing := errors.AsType[*bundle.Missing](err); missing && !m.Anew {
+				return "a bundle lacks some of their batch headers", needsHeaders, nil
+			} else if missing || errors.Is(err, bundle.ErrNoContent) {
+				return "their batches were not compared", "to see whether they are the same topic, run kafsck on the directories instead of a bundle", nil
+			}
 			return "", "", err
 		}
 		if !okA || !okB {
@@ -135,6 +163,9 @@ func OneTopic(a, b *logdir.Partition) (bool, error) {
 
 // oneTopic is the conclusion for logs that agree wherever they overlap.
 const oneTopic = "the same topic"
+
+// needsHeaders takes the place of a conclusion until a further bundle has been collected.
+const needsHeaders = "kafsck repair plan names the collect commands that show whether they are the same topic"
 
 // sameTopic compares a live directory with one of the same name under another topic id, nil where
 // there is none.
@@ -190,7 +221,7 @@ func outvotedByTwins(inc *model.Inputs, own *logdir.Partition) bool {
 		case inc.Options.FilesOnly:
 			lead++
 		default:
-			if same, err := OneTopic(own, p); err != nil || !same {
+			if _, means, _ := compareHistories(own, p); means != oneTopic && means != needsHeaders {
 				return false
 			}
 			lead++

@@ -4,6 +4,7 @@ import (
 	"math"
 
 	"kafsck/internal/files/bundle"
+	"kafsck/logdir"
 	"kafsck/replica"
 )
 
@@ -69,6 +70,19 @@ func (w *dirPlanner) lacksHeaders(l *replica.Log) (lacks bool) {
 		lacks, from = w.Lacks(l, from, u.From, bundle.Batches) || lacks, u.To
 	}
 	return w.Lacks(l, from, math.MaxInt64, bundle.Batches) || lacks
+}
+
+// lacksHeadersOf reports whether bundles lack batch headers of any live directory with the name of dir, and asks for them.
+func (b *builder) lacksHeadersOf(dir *logdir.Partition) (lacks bool) {
+	if !b.crash.resolver.FromBundles {
+		return false
+	}
+	for p := range b.inc.Logs(b.Ctx, func(topic string, number int32) bool { return topic == dir.Topic && number == dir.Partition }) {
+		for _, c := range p.ReadableLive() {
+			lacks = b.Lacks(c.Log, 0, math.MaxInt64, bundle.Batches) || lacks
+		}
+	}
+	return lacks
 }
 
 // planDirectory plans the actions, and takes them back if they need more than a bundle can have. The other

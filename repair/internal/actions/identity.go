@@ -58,7 +58,7 @@ func (b *builder) fixTopicIDs(t *assemble.Target) {
 				like = append(like, p)
 			}
 		}
-		if len(count) != 2 || len(like) <= count[own.TopicID.String()] {
+		if len(count) != 2 || len(like) <= count[own.TopicID.String()] || b.lacksHeadersOf(own) {
 			continue
 		}
 		same := true
