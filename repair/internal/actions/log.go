@@ -11,7 +11,6 @@ import (
 	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/internal/base/spans"
-	"kafsck/internal/base/words"
 	"kafsck/repair/internal/logedit"
 	"kafsck/repair/internal/plan"
 	"kafsck/replica"
@@ -100,10 +99,10 @@ func (w *dirPlanner) splitSegments() {
 	if len(list) == 0 || w.changesLogs() || w.swapping() {
 		return
 	}
-	if r, n := logedit.Split(w.Planner, w.copy); n > 0 {
-		r.Action = plan.Action{Kind: plan.SplitSegment, Does: words.Count(n, "segment is", "segments are") + " split so that every offset fits in the index; indexes and checkpoints are updated to match",
+	if r := logedit.Split(w.Planner, w.copy); r != nil {
+		r.Action = plan.Action{Kind: plan.SplitSegment, Does: "segments are split so that every offset fits in the index; indexes and checkpoints are updated to match",
 			Why: worstSummary(list) + "; all batches are kept unchanged", Undo: "the old files are in lost+found"}
-		w.addDerivedEdits(&r)
+		w.addDerivedEdits(r)
 		w.addAction(w.t, w.dir, r.Action, list)
 	}
 }

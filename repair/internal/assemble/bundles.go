@@ -104,3 +104,12 @@ func (b *Planner) hashMembers(t *Target) (inputs []plan.PlanInput) {
 	}
 	return inputs
 }
+
+// RunPieces names the bytes of adjacent batches of a copy, which one block describes. A bundle may have them in
+// several members.
+func (b *Planner) RunPieces(c *incident.Copy, run *replica.Block) []plan.Piece {
+	if c.Log.FromBundle() {
+		return b.Take(c, run.Base, run.Next())
+	}
+	return []plan.Piece{b.Piece(c, placement.ExtentOf(run))}
+}

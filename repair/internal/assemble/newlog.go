@@ -16,7 +16,7 @@ type NewLog struct {
 	Topic     string
 	Partition int32
 	TopicID   string // "" if unknown: no partition.metadata is written
-	Segments  []NewSegment
+	Segments  Layout
 	Epochs    epoch.Cache // the lines of leader-epoch-checkpoint
 	// Start and End are the log's bounds. Line is its value in log-start-offset-checkpoint, or nil.
 	Start, End    int64
@@ -28,22 +28,12 @@ type NewLog struct {
 	Compacted bool
 }
 
-// NewSegment is a .log of a new root.
-type NewSegment struct {
-	Base    int64
-	Pieces  []plan.Piece // none: an empty file
-	Size    int64        // of the pieces, bytes
-	Markers bool         // it has transaction markers
-	// Generated are its batches if no input has them. It then has no pieces.
-	Generated []plan.NewBatch
-}
-
 func (l *NewLog) dir() string { return fmt.Sprintf("%s-%d", l.Topic, l.Partition) }
 
 // Edits returns the edits for all files of the partition and, unless bare, for its checkpoint lines.
 func (l *NewLog) Edits(bare bool) []plan.Edit {
 	dir := l.dir()
-	name := func(base int64, ext string) string { return fmt.Sprintf("%s/%020d%s", dir, base, ext) }
+	name := func(base int64, ext string) string { return dir + "/" + SegmentFile(base, ext) }
 	var edits []plan.Edit
 	snapshot := ""
 	for i := range l.Segments {
@@ -56,9 +46,7 @@ func (l *NewLog) Edits(bare bool) []plan.Edit {
 		if edits = append(edits, content); len(s.Pieces)+len(s.Generated) == 0 {
 			continue // a broker makes the other files of an empty segment when it needs them
 		}
-		for _, ext := range []string{".index", ".timeindex"} {
-			edits = append(edits, plan.Edit{Op: plan.Rebuild, File: name(s.Base, ext), Logs: []string{log}, Interval: IndexInterval})
-		}
+		edits = append(edits, RebuildIndex(dir, s.Base, ".index"), RebuildIndex(dir, s.Base, ".timeindex"))
 		if s.Markers && l.Snapshots {
 			edits = append(edits, plan.Edit{Op: plan.Rebuild, File: name(s.Base, ".txnindex"), Logs: []string{log}, Snapshot: snapshot})
 		}
@@ -141,9 +129,3 @@ func EpochPairs(c epoch.Cache) [][2]int64 {
 
 // IndexInterval is the interval of rebuilt indexes, the same as in Kafka's recovery.
 const IndexInterval = segment.DefaultIndexInterval
-
-// MaxSegmentBytes limits a new segment. It is the default of segment.bytes.
-const MaxSegmentBytes = 1 << 30
-
-// LogName is the name of the segment that begins at an offset.
-func LogName(base int64) string { return fmt.Sprintf("%020d.log", base) }

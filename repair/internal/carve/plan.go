@@ -4,7 +4,6 @@ import (
 	"crypto/sha256"
 	"encoding/base64"
 	"fmt"
-	"math"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -124,15 +123,12 @@ func (l *CarvedLog) newLog(file, sum string, ids map[string]string) assemble.New
 	for _, p := range l.Pieces {
 		r := p.run
 		n.Snapshots = n.Snapshots || r.producers
-		k := len(n.Segments)
-		if k == 0 || n.Segments[k-1].Size+p.Len > assemble.MaxSegmentBytes || p.To-n.Segments[k-1].Base > math.MaxInt32 {
-			n.Segments = append(n.Segments, assemble.NewSegment{Base: p.From})
-			k++
+		if len(n.Segments) == 0 || n.Segments.Last().Size+p.Len > assemble.MaxSegmentBytes || !assemble.Indexable(n.Segments.Last().Base, p.To) {
+			n.Segments.At(p.From)
 		}
-		s := &n.Segments[k-1]
-		s.Size += p.Len
+		s := n.Segments.Last()
 		s.Markers = s.Markers || r.markers
-		s.Pieces = assemble.AppendPiece(s.Pieces, plan.Piece{Root: 1, File: file, Position: p.Pos, Length: p.Len})
+		s.Add(plan.Piece{Root: 1, File: file, Position: p.Pos, Length: p.Len})
 	}
 	return n
 }

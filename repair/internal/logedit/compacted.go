@@ -32,7 +32,7 @@ func (s *editor) filesShowMissing(from, to int64) bool {
 // preallocated reports whether the zeros of a hole in a compacted log fill its segment up to a round size, as
 // log.preallocate leaves it, and nothing says that batches are missing there.
 func (s *editor) preallocated(h *hole) bool {
-	size := s.size[h.Segment]
+	size := s.size(h.Segment)
 	return s.target.Compacted && h.Bytes > 0 && h.Position+h.Bytes == size && (size%1024 == 0 || size%1000 == 0) && !s.isMissing(h.From, h.To)
 }
 

@@ -18,9 +18,6 @@ func (s *editor) dropBadEpochBatches() {
 		if h.kind != suspectEpoch || h.filled() || h.epoch <= s.LatestEpoch {
 			continue
 		}
-		for i := h.Segment; i < len(s.keep) && s.log.Segments[i].BaseOffset < h.To; i++ {
-			s.keep[i] = slices.DeleteFunc(s.keep[i], func(x stretch) bool { return x.suspect == h })
-		}
 		h.kind, h.lost = excessiveEpoch, true
 		if s.last != nil && s.last.Next() == h.To {
 			s.last = h.Prev

@@ -60,10 +60,9 @@ type editor struct {
 	donors []*replica.Log // the logs of Others
 	copyOf map[*replica.Log]*incident.Copy
 
-	keep       [][]stretch // by segment, in file order
-	size       []int64     // of each .log
-	tail       []int64     // by segment: where a torn or zero tail begins, else its size
-	scanned    []int64     // by segment: how far the scan has come
+	keep       []stretch // in file order
+	tail       []int64   // by segment: where a torn or zero tail begins, else its size
+	scanned    []int64   // by segment: how far the scan has come
 	holes      []*hole
 	last       *replica.Block // the last batch that stays
 	pending    *hole          // the bytes since last
@@ -140,7 +139,7 @@ func Repair(in Input) *Result {
 		s.findPatch(h)
 	}
 	s.dropBadEpochBatches()
-	if list := s.buildSegments(); slices.ContainsFunc(list, func(x Segment) bool { return x.Changed || x.Dropped }) {
+	if list := compare(in.Planner, in.Copy, s.layOut()); slices.ContainsFunc(list, Segment.differs) {
 		s.Segments, s.Action = list, s.describe()
 		s.summarize()
 	}

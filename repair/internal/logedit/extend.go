@@ -43,7 +43,7 @@ type extender struct {
 	compacted bool
 	obstacle  tails.Obstacle
 
-	built    []Segment
+	layout   assemble.Layout
 	next     int64          // the offset after the batches so far
 	last     *replica.Block // the last of them
 	borrowed bool           // that batch is from another copy
@@ -74,10 +74,18 @@ func Extend(p *assemble.Planner, part *incident.Partition, x *tails.Extension, r
 		}
 	}
 	s.takeUpTo(x.End)
-	if s.next < x.End || len(s.built) == 0 { // the longest log ends with an empty segment, after retention or cleaning
-		s.built = append(s.built, Segment{Base: x.End})
+	if s.next < x.End || len(s.layout) == 0 { // the longest log ends with an empty segment, after retention or cleaning
+		s.layout.At(x.End)
 	}
-	s.compareSegments(first)
+	for i, old := range log.Segments {
+		switch {
+		case i < first:
+			s.layout.At(old.BaseOffset).Add(entireFile(p, r.Copy, i)...)
+		case old.BaseOffset == x.End, i == first && old.Log.Size == 0 && old.BaseOffset < r.From: // it stays, even if it is empty
+			s.layout.At(old.BaseOffset)
+		}
+	}
+	s.Segments = compare(p, r.Copy, s.layout)
 	s.listGaps()
 	return &s.Extended, s.obstacle
 }
@@ -92,7 +100,7 @@ func (s *extender) keepIntactStart(segment int) int64 {
 	}) {
 		return s.next
 	}
-	s.built = []Segment{{Base: s.next, Pieces: []plan.Piece{s.Piece(c, placement.Extent{Place: placement.Place{Segment: segment}, Length: b.Position})}}}
+	s.layout.At(s.next).Add(s.Piece(c, placement.Extent{Place: placement.Place{Segment: segment}, Length: b.Position}))
 	s.next = b.Base
 	return b.Base
 }
@@ -101,10 +109,10 @@ func (s *extender) keepIntactStart(segment int) int64 {
 func (s *extender) keep(b *replica.Block) {
 	base := s.replica.Copy.Log.Segments[b.Segment].BaseOffset
 	if base >= s.next && (s.last == nil || s.borrowed || s.last.Segment != b.Segment) {
-		s.built = append(s.built, Segment{Base: base})
+		s.layout.At(base)
 	}
 	s.borrowed = false
-	s.add(s.replica.Copy, b)
+	s.add(b, s.Piece(s.replica.Copy, placement.ExtentOf(b)))
 }
 
 // takeUpTo adds the batches of other copies that lie below an offset.
@@ -121,10 +129,10 @@ func (s *extender) takeUpTo(limit int64) {
 				return
 			}
 			if !s.borrowed || b.Position == 0 {
-				s.built = append(s.built, Segment{Base: max(s.next, b.Last-math.MaxInt32)})
+				s.layout.At(max(s.next, b.Last-math.MaxInt32))
 			}
 			s.borrowed = true
-			s.add(t.Source, &b)
+			s.add(&b, s.BatchPiece(t.Source, &b))
 			s.count(t.Source, &b)
 		}
 		s.Restored = spans.Append(s.Restored, replica.Span{From: from, To: to})
@@ -144,19 +152,14 @@ func (s *extender) checkJunction(source *replica.Log) {
 	}
 }
 
-func (s *extender) add(from *incident.Copy, b *replica.Block) {
+func (s *extender) add(b *replica.Block, piece plan.Piece) {
 	if s.last != nil && b.Epoch < s.last.Epoch {
 		s.obstacle = tails.Forked
 	}
-	if len(s.built) == 0 {
-		s.built = append(s.built, Segment{Base: s.next})
+	if len(s.layout) == 0 {
+		s.layout.At(s.next)
 	}
-	segment := &s.built[len(s.built)-1]
-	if from == s.replica.Copy {
-		segment.Pieces = assemble.AppendPiece(segment.Pieces, s.Piece(from, placement.ExtentOf(b)))
-	} else {
-		segment.Pieces = assemble.AppendPiece(segment.Pieces, s.BatchPiece(from, b))
-	}
+	s.layout.Last().Add(piece)
 	if s.last, s.next = b, b.Next(); b.Next() > s.Changed {
 		s.lineage = s.lineage.Add(b.Epoch, b.Base, b.Next())
 	}
@@ -172,33 +175,6 @@ func (s *extender) count(from *incident.Copy, b *replica.Block) {
 	if !slices.Contains(x.Sources, from.Broker.ID) {
 		x.Sources = append(x.Sources, from.Broker.ID)
 	}
-}
-
-// compareSegments sets Segments from the built ones and from the replica's, of which those before first stay.
-func (s *extender) compareSegments(first int) {
-	own, root := s.replica.Copy.Log.Segments, s.ByDir[s.replica.Copy.Dir].Index
-	for i, old := range own {
-		at := slices.IndexFunc(s.built, func(b Segment) bool { return b.Base == old.BaseOffset })
-		whole := plan.Piece{Root: root, File: assemble.FilePath(s.replica.Copy.Log.Partition, old.Log.Name), Length: old.Log.Size}
-		result := Segment{Base: old.BaseOffset, Name: old.Log.Name}
-		switch {
-		case at >= 0:
-			result.Pieces = s.built[at].Pieces
-			result.Changed = !slices.Equal(result.Pieces, []plan.Piece{whole}) && len(result.Pieces)+int(old.Log.Size) > 0
-			s.built = slices.Delete(s.built, at, at+1)
-		case old.BaseOffset == s.End: // it stays the active segment, without its torn bytes
-			result.Changed = old.Log.Size > 0
-		case i < first || old.Log.Size == 0 && i == first && old.BaseOffset < s.Changed:
-		default:
-			result.Dropped = true
-		}
-		s.Segments = append(s.Segments, result)
-	}
-	for _, b := range s.built {
-		b.Name, b.Changed = assemble.LogName(b.Base), true
-		s.Segments = append(s.Segments, b)
-	}
-	slices.SortFunc(s.Segments, func(a, b Segment) int { return int(min(max(a.Base-b.Base, -1), 1)) })
 }
 
 // listGaps asks for confirmation if the result skips offsets. The batches after them are kept, which a start

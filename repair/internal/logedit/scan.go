@@ -10,10 +10,9 @@ import (
 // scan reads the log once and sorts its bytes into what stays and what does not.
 func (s *editor) scan() {
 	n := len(s.log.Segments)
-	s.keep, s.size, s.tail, s.scanned = make([][]stretch, n), make([]int64, n), make([]int64, n), make([]int64, n)
-	for i, seg := range s.log.Segments {
-		s.size[i] = max(seg.Log.Size, 0)
-		s.tail[i] = s.size[i]
+	s.tail, s.scanned = make([]int64, n), make([]int64, n)
+	for i := range n {
+		s.tail[i] = s.size(i)
 	}
 	for _, a := range s.log.Anomalies.Kept {
 		if a.Kind == replica.ZeroTail || a.Kind == replica.TornTail {
@@ -31,6 +30,8 @@ func (s *editor) scan() {
 	}
 	s.closeHole(n, nil)
 }
+
+func (s *editor) size(segment int) int64 { return max(s.log.Segments[segment].Log.Size, 0) }
 
 // addBatch sorts the next block into what is cut, what is damaged and what stays.
 func (s *editor) addBatch(b *placement.Batch) {
@@ -83,11 +84,11 @@ func (s *editor) lastHole() *hole {
 
 // keepBatch adds a batch to the bytes that stay. A stretch ends at every hole, so that a patch can go between.
 func (s *editor) keepBatch(b *replica.Block, suspect *hole) {
-	list, h, e := s.keep[b.Segment], s.lastHole(), placement.ExtentOf(b)
-	if k := len(list) - 1; k >= 0 && list[k].suspect == suspect && list[k].End() == e.Place && (h == nil || h.Place != e.Place) {
-		list[k].Length += b.Length
+	h, e := s.lastHole(), placement.ExtentOf(b)
+	if k := len(s.keep) - 1; k >= 0 && s.keep[k].suspect == suspect && s.keep[k].End() == e.Place && (h == nil || h.Place != e.Place) {
+		s.keep[k].Length += b.Length
 	} else {
-		s.keep[b.Segment] = append(list, stretch{e, suspect})
+		s.keep = append(s.keep, stretch{e, suspect})
 	}
 	if s.last, s.scanned[b.Segment] = b, e.End().Position; suspect == nil {
 		s.Kept = s.Kept.Add(b.Epoch, b.Base, b.Next())
@@ -150,8 +151,8 @@ func (s *editor) closeHole(seg int, next *replica.Block) {
 	if s.last != nil {
 		from = s.last.Segment
 	}
-	for i := from; i <= seg && i < len(s.size); i++ {
-		end := s.size[i]
+	for i := from; i <= seg && i < len(s.scanned); i++ {
+		end := s.size(i)
 		if next != nil && i == seg {
 			end = next.Position
 		}
@@ -176,7 +177,7 @@ func (s *editor) closeHole(seg int, next *replica.Block) {
 		return
 	}
 	s.pending = nil
-	if next == nil && h.blocks == 1 && !h.intact && len(h.Undecodable) == 0 && s.tail[len(s.tail)-1] < s.size[len(s.size)-1] {
+	if next == nil && h.blocks == 1 && !h.intact && len(h.Undecodable) == 0 && s.tail[len(s.tail)-1] < s.size(len(s.tail)-1) {
 		h.lost = false // the batch whose end never reached the disk: zeros, or nothing, follow where it breaks off
 	}
 	if next != nil {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"sort"
 
 	"kafsck/epoch"
 	"kafsck/internal/base/words"
@@ -16,7 +17,7 @@ import (
 
 // output is the log of the result.
 type output struct {
-	segments      []assemble.NewSegment
+	segments      assemble.Layout
 	holes         []outHole
 	lineage       epoch.Lineage
 	start         int64
@@ -27,14 +28,13 @@ type output struct {
 	bytes         int64
 	legacy        bool
 	lastBlock     *replica.Block // nil if it is empty
+	lastSource    *source        // the copy that lastBlock comes from
 	suspectEpochs int64          // batches with a suspect epoch
-	lastSuspect   bool           // the last batch is one
 
-	producers        bool // some batch has a producer id
-	tooManyProducers bool // too many for a snapshot
-	txns             bool // some batch is transactional
-	open             map[int64]plan.OpenTxn
-	ended            int
+	seen  map[int64]struct{} // the producer ids
+	txns  bool               // some batch is transactional
+	open  map[int64]plan.OpenTxn
+	ended int
 }
 
 // outHole is a hole between two batches of the result.
@@ -46,98 +46,67 @@ type outHole struct {
 // maxProducers bounds the tracked producers. Package replica builds no larger snapshots.
 const maxProducers = 500_000
 
-// buildSegments distributes the line over the reference's segments, and beyond its ends over those of the other
-// copies.
-func (w *partitionBuilder) buildSegments() {
+// layOut distributes the line over segments, and notes its holes.
+func (w *partitionBuilder) layOut() {
 	o := &w.result
-	o.open = map[int64]plan.OpenTxn{}
-	seen := map[int64]struct{}{}
-	ref := w.ref.log
-	next := 0 // of ref's segments
+	o.open, o.seen = map[int64]plan.OpenTxn{}, map[int64]struct{}{}
 	limit := int64(assemble.MaxSegmentBytes)
-	for _, s := range ref.Segments {
+	for _, s := range w.ref.log.Segments {
 		limit = min(max(limit, s.Log.Size), math.MaxInt32-(1<<20))
 	}
-	var prev *replica.Block
-	var from *source
-	rollAfter := false
 	lastGap := int64(math.MinInt64)
 	l := w.walkLine()
 	defer l.stop()
 	for ; l.ok; l.advance() {
-		b, x := &l.block, w.line[l.at].src
-		end := int64(math.MinInt64)
-		if prev != nil {
-			end = prev.Next()
-			if b.Base > end {
-				o.holes = append(o.holes, outHole{end, b.Base, prev.Epoch, b.Epoch})
-				if !w.compacted || w.isMissing(&replica.Block{Base: end, Last: b.Base - 1}) {
-					lastGap = b.Base
-				}
+		b, x := l.block, w.line[l.at].src
+		if prev := o.lastBlock; prev != nil && b.Base > prev.Next() {
+			o.holes = append(o.holes, outHole{prev.Next(), b.Base, prev.Epoch, b.Epoch})
+			if !w.compacted || w.isMissing(&replica.Block{Base: prev.Next(), Last: b.Base - 1}) {
+				lastGap = b.Base
 			}
 		}
-		base, roll := b.Base, len(o.segments) == 0
-		own := x.log.Segments[b.Segment].BaseOffset
-		if roll {
-			if own <= b.Base && x == w.ref { // keep the log start even if the first segments have no usable batch
-				base = min(own, ref.Segments[0].BaseOffset)
-			} else if own <= b.Base && (len(ref.Segments) == 0 || own <= ref.Segments[0].BaseOffset) {
-				base = own
-			} else if len(ref.Segments) > 0 && ref.Segments[0].BaseOffset <= b.Base {
-				base = ref.Segments[0].BaseOffset
-			}
-			if base = max(base, min(w.logStart, b.Base)); b.Last-base > math.MaxInt32 {
-				base = b.Base
-			}
-		}
-		for next < len(ref.Segments) && ref.Segments[next].BaseOffset <= b.Base {
-			if at := ref.Segments[next].BaseOffset; len(o.segments) > 0 && at >= end && at > o.last().Base && b.Last-at <= math.MaxInt32 {
-				base, roll = at, true
-			}
-			next++
-		}
-		if k := len(o.segments); k > 0 && !roll {
-			s := o.last()
-			outside := len(ref.Segments) == 0 || b.Base < ref.Segments[0].BaseOffset || b.Base >= w.ref.log.Usable.To
-			switch {
-			case x != w.ref && outside && own >= end && own <= b.Base && own > s.Base && (from != x || prev.Segment != b.Segment):
-				base, roll = own, true
-			case b.Last-s.Base > math.MaxInt32, s.Size+b.Length > limit, rollAfter:
-				roll = true
-			}
-		}
-		if roll {
-			o.segments = append(o.segments, assemble.NewSegment{Base: base})
-		}
-		s := o.last()
-		s.Pieces = assemble.AppendPiece(s.Pieces, w.Piece(x.copy, x.log.Stored(placement.ExtentOf(b))[0]))
-		s.Size, o.bytes = s.Size+b.Length, o.bytes+b.Length
-		rollAfter = b.Flaws&replica.SuspectEpoch != 0
-		if rollAfter {
-			o.suspectEpochs++
-		}
-		o.lastSuspect = rollAfter
-		o.count(b, lastGap, seen)
-		y := *b
-		prev, from = &y, x
+		o.segments.At(w.segmentFor(x, &b, limit)).Add(w.Piece(x.copy, x.log.Stored(placement.ExtentOf(&b))[0]))
+		o.count(&b, lastGap)
+		o.lastBlock, o.lastSource = &b, x
 	}
-	if w.Err() != nil {
-		return
-	}
-	for i, s := range ref.Segments {
-		if i == len(ref.Segments)-1 && (prev == nil || s.BaseOffset == prev.Next()) && (len(o.segments) == 0 || s.BaseOffset > o.last().Base) {
-			o.segments = append(o.segments, assemble.NewSegment{Base: max(s.BaseOffset, min(w.logStart, math.MaxInt64-1))})
-		}
-	}
-	o.end = o.last().Base
-	if prev != nil {
-		o.end = prev.Next()
-	}
-	o.lastBlock = prev
-	if o.lastSuspect && o.last().Base < o.end { // so that a recovery does not read it
-		o.segments = append(o.segments, assemble.NewSegment{Base: o.end})
+	active := assemble.ActiveBase(w.ref.copy.Log)
+	if o.lastBlock == nil {
+		o.end = max(active, min(w.logStart, math.MaxInt64-1))
+		o.segments.At(o.end)
+	} else if o.end = o.lastBlock.Next(); active == o.end || hasSuspectEpoch(o.lastBlock) {
+		o.segments.At(o.end)
 	}
 }
+
+// segmentFor returns the base offset of the segment for the next batch of the line, which comes from x. The result has
+// the segments of the reference, and beyond its ends those of the other copies. limit is the largest size of a file.
+func (w *partitionBuilder) segmentFor(x *source, b *replica.Block, limit int64) int64 {
+	o, ref := &w.result, w.ref.log.Segments
+	prev, own := o.lastBlock, x.log.Segments[b.Segment].BaseOffset
+	if prev == nil { // the log start stays where it was, even if the first batches are lost
+		if base := max(min(b.Base, own, ref[0].BaseOffset), min(w.logStart, b.Base)); assemble.Indexable(base, b.Last) {
+			return base
+		}
+		return b.Base
+	}
+	current := o.segments.Last()
+	between := func(base int64) bool { return prev.Next() <= base && base <= b.Base }
+	i := sort.Search(len(ref), func(i int) bool { return ref[i].BaseOffset > b.Base }) - 1
+	outside := i < 0 || b.Base >= w.ref.log.Usable.To
+	switch {
+	case i >= 0 && between(ref[i].BaseOffset) && assemble.Indexable(ref[i].BaseOffset, b.Last):
+		return ref[i].BaseOffset
+	case outside && x != w.ref && between(own) && (o.lastSource != x || prev.Segment != b.Segment):
+		return own
+	case !assemble.Indexable(current.Base, b.Last), current.Size+b.Length > limit, hasSuspectEpoch(prev):
+		return b.Base
+	}
+	return current.Base
+}
+
+// hasSuspectEpoch reports whether the header of a batch probably has a wrong leader epoch. Such a batch ends its
+// segment, because a recovery reads the last segment and would adopt that epoch.
+func hasSuspectEpoch(b *replica.Block) bool { return b.Flaws&replica.SuspectEpoch != 0 }
 
 func epochOrNil(e int32) *int32 {
 	if e < 0 {
@@ -146,11 +115,12 @@ func epochOrNil(e int32) *int32 {
 	return &e
 }
 
-func (o *output) last() *assemble.NewSegment { return &o.segments[len(o.segments)-1] }
-
 // count follows epochs, records and transactions.
-func (o *output) count(b *replica.Block, lastGap int64, seen map[int64]struct{}) {
-	o.batches++
+func (o *output) count(b *replica.Block, lastGap int64) {
+	o.batches, o.bytes = o.batches+1, o.bytes+b.Length
+	if hasSuspectEpoch(b) {
+		o.suspectEpochs++
+	}
 	o.lineage = o.lineage.Add(b.Epoch, b.Base, b.Next())
 	if b.Legacy {
 		o.legacy = true
@@ -160,17 +130,14 @@ func (o *output) count(b *replica.Block, lastGap int64, seen map[int64]struct{})
 	if b.ProducerID < 0 {
 		return
 	}
-	o.producers = true
-	if len(seen) < maxProducers {
-		seen[b.ProducerID] = struct{}{}
-	} else if _, ok := seen[b.ProducerID]; !ok {
-		o.tooManyProducers = true
+	if len(o.seen) <= maxProducers {
+		o.seen[b.ProducerID] = struct{}{}
 	}
 	o.txns = o.txns || b.Attributes.Transactional()
 	open, is := o.open[b.ProducerID]
 	switch {
 	case b.Control() && b.Records > 0:
-		o.last().Markers = true
+		o.segments.Last().Markers = true
 		if is {
 			delete(o.open, b.ProducerID)
 			if open.From < lastGap {
@@ -185,7 +152,7 @@ func (o *output) count(b *replica.Block, lastGap int64, seen map[int64]struct{})
 
 // planFiles plans the files of the new partition directory.
 func (w *partitionBuilder) planFiles() {
-	if w.buildSegments(); w.Err() != nil {
+	if w.layOut(); w.Err() != nil {
 		return
 	}
 	o := &w.result
@@ -193,9 +160,9 @@ func (w *partitionBuilder) planFiles() {
 	cache := epochfile.ForNewLog(w.Reader, w.p, w.ref.copy, o.lineage, o.start, o.end, o.startLine != nil)
 	r := w.rootFor(w.p, w.ref)
 	r.dirs[w.p.Name] = true
-	n := assemble.NewLog{Topic: w.p.Topic, Partition: w.p.Number, TopicID: w.p.TopicID, Segments: o.segments, Epochs: cache, Start: o.start, End: o.end, Line: o.startLine, Compacted: w.compacted, Snapshots: o.producers && !o.tooManyProducers}
-	if o.tooManyProducers {
-		r.unclean = true
+	n := assemble.NewLog{Topic: w.p.Topic, Partition: w.p.Number, TopicID: w.p.TopicID, Segments: o.segments, Epochs: cache, Start: o.start, End: o.end, Line: o.startLine, Compacted: w.compacted, Snapshots: len(o.seen) > 0}
+	if len(o.seen) > maxProducers {
+		n.Snapshots, r.unclean = false, true
 		w.note("the log has more than %d producers, so no producer snapshot is written; the broker scans the log once when it starts", maxProducers)
 	}
 	if w.p.TopicID == "" {
@@ -218,7 +185,7 @@ func (w *partitionBuilder) planFiles() {
 	}
 	promise := n.Promise(r.Index)
 	w.report.Epochs = promise.Epochs
-	if v := w.opt.Kafka; w.p.TopicID != "" || v.Major < 3 || v.Major == 3 && v.Minor < 8 {
+	if w.p.TopicID != "" || w.opt.Kafka.Before(3, 8) { // a later release sets the directory aside instead of loading it
 		w.Plan.Promises = append(w.Plan.Promises, promise)
 	}
 	w.edits, w.into = n.Edits(r.Spec.Partition), r
