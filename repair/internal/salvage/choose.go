@@ -5,93 +5,77 @@ import (
 	"fmt"
 	"slices"
 
+	"kafsck/internal/base/words"
 	"kafsck/internal/logs/placement"
 	"kafsck/repair/internal/epochfile"
 	"kafsck/replica"
 )
 
-// chooseReference picks the copy whose line the result follows.
+// chooseReference picks the copy whose history the result follows.
 func (w *partitionBuilder) chooseReference() {
-	var with []*source
-	for _, x := range w.sources {
-		if x.log.Usable.From < x.log.Usable.To {
-			with = append(with, x)
-		}
-	}
-	if len(with) == 0 {
+	usable := where(w.sources, func(x *source) bool { return x.log.Usable.From < x.log.Usable.To })
+	preferred := where(usable, func(x *source) bool { return slices.Contains(w.opt.Prefer, x.log.Partition.LogDir.Broker) })
+	switch {
+	case len(usable) == 0:
 		w.chooseEmpty()
-		return
-	}
-	tie := func(a, b *source) int {
-		return cmp.Or(cmp.Compare(a.rank, b.rank), cmp.Compare(w.latestCredibleEpoch(b), w.latestCredibleEpoch(a)), cmp.Compare(b.log.Usable.To, a.log.Usable.To))
-	}
-	better := func(a, b *source) int {
-		sounder, _ := w.compareSoundness(a, b)
-		return cmp.Or(tie(a, b), sounder, cmp.Compare(a.log.Usable.From, b.log.Usable.From), cmp.Compare(a.copy.Index, b.copy.Index))
-	}
-	if len(w.opt.Prefer) > 0 {
-		mine := slices.DeleteFunc(slices.Clone(with), func(x *source) bool {
-			return !slices.Contains(w.opt.Prefer, x.log.Partition.LogDir.Broker)
-		})
-		if len(mine) > 0 {
-			w.ref = slices.MinFunc(mine, better)
-			w.report.Why = fmt.Sprintf("chosen with --prefer: %s", w.ref.name())
-			return
-		}
-		defer func() {
+	case len(preferred) > 0:
+		w.ref = slices.MinFunc(preferred, w.compareCopies)
+		w.report.Why = "chosen with --prefer: " + w.ref.name()
+	default:
+		w.ref, w.report.Why = w.leaderOrNewest(usable)
+		if len(w.opt.Prefer) > 0 {
 			w.report.Why = fmt.Sprintf("the preferred broker %s has no intact batch of this partition; %s", w.opt.Prefer[0], w.report.Why)
-		}()
-	}
-	implausibleEpoch := slices.ContainsFunc(with, func(x *source) bool { return w.latestCredibleEpoch(x) != x.log.Lineage.Latest() })
-	if r := &w.p.Ruling; r.Leader != nil && !(r.Guess && implausibleEpoch) {
-		for _, x := range with {
-			if c := x.copy; c.State == replica.Live && !c.Extra && c.Broker == *r.Leader {
-				w.ref = x
-				if w.report.Why = fmt.Sprintf("%s leads (%s)", x.name(), r.Why); r.Guess {
-					why := r.Why
-					for _, o := range with {
-						c := o.copy
-						if n, _ := w.compareSoundness(o, w.ref); n < 0 && tie(o, x) == 0 && c.State == replica.Live && !c.Extra {
-							_, by := w.compareSoundness(o, x)
-							w.ref, why = o, "guess "+r.Grounds+", then "+by
-						}
-					}
-					w.report.Why = fmt.Sprintf("%s: %s", w.ref.name(), why)
-				}
-				if !r.Judged {
-					w.report.Why += "; " + r.Reason
-				}
-				return
-			}
 		}
-	}
-	w.ref = slices.MinFunc(with, better)
-	why := w.p.Ruling.Why
-	if implausibleEpoch {
-		why = "a leader epoch was ignored, because it occurs in only one batch and nothing confirms it"
-	} else if w.p.Ruling.Leader != nil {
-		why = fmt.Sprintf("%s, but no intact batch of broker %s is among the inputs", why, w.p.Ruling.Leader.Name)
-	}
-	if e := w.latestCredibleEpoch(w.ref); e >= 0 {
-		w.report.Why = fmt.Sprintf("%s has the newest epoch, %d, at offset %d; the leader is unknown (%s)", w.ref.name(), e, w.ref.log.Usable.To-1, why)
-	} else {
-		w.report.Why = fmt.Sprintf("%s has the longest log; the leader is unknown (%s)", w.ref.name(), why)
 	}
 }
 
-// compareSoundness ranks two copies that end at the same offset, and names the criterion. Offsets and records do
-// not count in a compacted log, where the cleaner decides them.
-func (w *partitionBuilder) compareSoundness(a, b *source) (int, string) {
-	if c := cmp.Compare(b.log.Usable.Offsets, a.log.Usable.Offsets); c != 0 && !w.compacted {
-		return c, "fewest offsets missing"
+// leaderOrNewest returns the leader's copy, or else the best one, and the reason.
+func (w *partitionBuilder) leaderOrNewest(usable []*source) (*source, string) {
+	r := &w.p.Ruling
+	live := where(usable, func(x *source) bool { return x.copy.State == replica.Live && !x.copy.Extra })
+	leader := slices.IndexFunc(live, func(x *source) bool { return r.Leader != nil && x.copy.Broker == *r.Leader })
+	// A guess rests on the latest epochs, so one flipped bit in a header can have decided it.
+	flipped := slices.ContainsFunc(usable, func(x *source) bool { return w.latestCredibleEpoch(x) != x.log.Lineage.Latest() })
+	why, doubt := r.Why, words.If(r.Judged, "", "; "+r.Reason)
+	switch {
+	case leader >= 0 && !r.Guess:
+		return live[leader], fmt.Sprintf("%s leads (%s)%s", live[leader].name(), why, doubt)
+	case leader >= 0 && !flipped:
+		equal := where(live, func(x *source) bool { return w.compareHistories(x, live[leader]) == 0 })
+		best := slices.MinFunc(slices.Insert(equal, 0, live[leader]), w.compareDamage)
+		return best, best.name() + ": " + words.If(best == live[leader], why, "guess "+r.Grounds+", then the least damaged one") + doubt
+	case flipped:
+		why = "a leader epoch was ignored, because it occurs in only one batch and nothing confirms it"
+	case r.Leader != nil:
+		why += ", but no intact batch of broker " + r.Leader.Name + " is among the inputs"
 	}
-	if c := cmp.Compare(a.log.Usable.Rejected, b.log.Usable.Rejected); c != 0 {
-		return c, "fewest conflicting batches"
+	best := slices.MinFunc(usable, w.compareCopies)
+	return best, fmt.Sprintf("%s has the longest log of those with the newest epoch; the leader is unknown (%s)", best.name(), why)
+}
+
+func where(list []*source, keep func(*source) bool) []*source {
+	return slices.DeleteFunc(slices.Clone(list), func(x *source) bool { return !keep(x) })
+}
+
+// compareCopies orders copies from the best to the worst.
+func (w *partitionBuilder) compareCopies(a, b *source) int {
+	return cmp.Or(w.compareHistories(a, b), w.compareDamage(a, b), cmp.Compare(a.log.Usable.From, b.log.Usable.From), cmp.Compare(a.copy.Index, b.copy.Index))
+}
+
+// compareHistories puts live copies first, then later epochs, then longer logs. Only usable batches count, because
+// the epoch and the offset in a damaged header can have any value.
+func (w *partitionBuilder) compareHistories(a, b *source) int {
+	return cmp.Or(cmp.Compare(a.rank, b.rank), cmp.Compare(w.latestCredibleEpoch(b), w.latestCredibleEpoch(a)), cmp.Compare(b.log.Usable.To, a.log.Usable.To))
+}
+
+// compareDamage puts the less damaged of two equally long copies first. Offsets and records do not count in a
+// compacted log, because they depend on when the cleaner ran.
+func (w *partitionBuilder) compareDamage(a, b *source) int {
+	x, y := a.log.Usable, b.log.Usable
+	if w.compacted {
+		return cmp.Compare(x.Rejected, y.Rejected)
 	}
-	if c := cmp.Compare(b.log.Usable.Records, a.log.Usable.Records); c != 0 && !w.compacted {
-		return c, "most records"
-	}
-	return 0, ""
+	return cmp.Or(cmp.Compare(y.Offsets, x.Offsets), cmp.Compare(x.Rejected, y.Rejected), cmp.Compare(y.Records, x.Records))
 }
 
 // latestCredibleEpoch returns a copy's latest epoch, ignoring a likely bit flip: an epoch of a single batch that

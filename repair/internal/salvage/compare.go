@@ -126,38 +126,32 @@ func (w *partitionBuilder) compare(x *source) []lineRun {
 		meets := l.ok && l.block.Base < b.Next()
 		switch {
 		case at.Class != placement.Usable:
-			why := zoneOf[at.Class]
 			if at.Relocated {
 				b.Flaws &^= replica.SuspectBase // the offsets are known
 			}
-			if x.exclude(b, why); meets && b.Flaws == replica.BadCRC && splice.Twins(&l.block, b) {
+			if x.exclude(b, zoneOf[at.Class]); meets && b.Flaws == replica.BadCRC && splice.Twins(&l.block, b) {
 				c.markShared(&l.block)
 			}
 		case !meets && w.hasDamagedTwin(b) && b.Next() > w.logStart:
 			if w.final {
 				x.exclude(b, zoneUnproven)
-				break
+			} else {
+				c.markShared(b)
+				c.take(b, false)
 			}
-			c.markShared(b)
-			c.taken = appendRun(c.taken, x, b, false)
-			x.keepSame(b)
 		case !meets:
 			c.addOffer(l, b)
 		case identical(&l.block, b):
 			x.keepSame(b)
 			c.markShared(&l.block)
-		case !w.final && l.block.Flaws&replica.SuspectEpoch != 0 && b.Flaws == 0 && l.block.SameRecords(b) && l.block.Epoch == b.Epoch:
-			c.taken = appendRun(c.taken, x, b, false) // the same records with the right epoch
-			x.keepSame(b)
+		case !w.final && hasSuspectEpoch(&l.block) && b.Flaws == 0 && l.block.SameRecords(b) && l.block.Epoch == b.Epoch:
+			c.take(b, false) // b has the same records with the right epoch
 			c.markShared(&l.block)
 		case l.block.SameRecords(b) && (l.block.Epoch == b.Epoch || x.log.EpochMatches(&l.block) && !x.log.EpochMatches(b)):
 			x.exclude(b, zoneEpoch)
 			c.markShared(&l.block)
 		case !w.final && b.Flaws == 0 && l.block.SameRecords(b) && w.line[l.at].src.log.EpochMatches(b) && !w.line[l.at].src.log.EpochMatches(&l.block):
-			run := appendRun(nil, x, b, false)[0] // the epoch file beside the line's batch says so
-			run.replaces = true
-			c.taken = append(c.taken, run)
-			x.keepSame(b)
+			c.take(b, true) // the epoch checkpoint of the line's own copy agrees with b, and not with its own batch
 			c.markShared(b)
 		case w.compacted && (l.block.Base == b.Base && l.block.Last == b.Last && l.block.Epoch == b.Epoch || b.Legacy && l.block.Legacy):
 			x.exclude(b, zoneCleaned)
@@ -170,19 +164,24 @@ func (w *partitionBuilder) compare(x *source) []lineRun {
 	}
 	c.decideOffers(false)
 	slices.SortFunc(x.same, func(a, b placement.Extent) int { return a.Compare(b.Place) })
-	slices.SortFunc(x.zones, func(a, b zone) int { return a.Compare(b.Place) })
+	sortZones(x.zones)
 	return c.taken
+}
+
+// take puts a batch of the copy into the line. If it replaces a batch, it forms a run of its own.
+func (c *comparison) take(b *replica.Block, replaces bool) {
+	if replaces {
+		c.taken = append(c.taken, appendRun(nil, c.x, b, false)...)
+		c.taken[len(c.taken)-1].replaces = true
+	} else {
+		c.taken = appendRun(c.taken, c.x, b, false)
+	}
+	c.x.keepSame(b)
 }
 
 // identical reports whether two batches are the same bytes at the same offsets.
 func identical(a, b *replica.Block) bool {
 	return a.SameRecords(b) && a.WrittenBase == b.WrittenBase && a.WrittenEpoch == b.WrittenEpoch && a.Epoch == b.Epoch
-}
-
-// zoneOf maps the class of an unusable batch to its zone.
-var zoneOf = map[placement.Class]zoneKind{
-	placement.Damaged: zoneDamaged, placement.WrongOffset: zoneOffset, placement.Impossible: zoneImpossible, placement.TooWide: zoneWide,
-	placement.Shadowed: zoneShadow, placement.Duplicate: zoneDuplicate, placement.Unconfirmed: zoneUnconfirmed,
 }
 
 // keepSame notes bytes that the result has as well.
@@ -192,35 +191,6 @@ func (x *source) keepSame(b *replica.Block) {
 		return
 	}
 	x.same = append(x.same, placement.ExtentOf(b))
-}
-
-// exclude notes what a copy has that is not in the result.
-func (x *source) exclude(b *replica.Block, why zoneKind) {
-	from, to, e := b.Base, b.Next(), b.WrittenEpoch // whether it is right or not
-	if b.Flaws&replica.SuspectBase != 0 {
-		from, to, e = 0, -1, -1
-	}
-	if why == zoneImpossible && b.Base >= 0 && b.Base < math.MaxInt64-math.MaxInt32 {
-		to = b.Base + int64(max(b.Records, 0)) // its last offset is nonsense
-	}
-	x.addZone(zone{Extent: placement.ExtentOf(b), from: from, to: to, epoch: e, why: why, blocks: 1, records: placement.Records(b)})
-}
-
-func (x *source) addZone(z zone) { x.zones = appendZone(x.zones, z) }
-
-// appendZone adds a zone to the last one, or begins one.
-func appendZone(list []zone, z zone) []zone {
-	if k := len(list) - 1; k >= 0 {
-		if o := &list[k]; o.End() == z.Place && o.why == z.why && z.from <= z.to && z.from >= o.to {
-			o.Length += z.Length
-			o.to, o.blocks, o.records = z.to, o.blocks+z.blocks, o.records+z.records
-			if o.epoch != z.epoch {
-				o.epoch = -1
-			}
-			return list
-		}
-	}
-	return append(list, z)
 }
 
 // addOffer handles a batch that lies in a hole of the line.
@@ -240,7 +210,7 @@ func (c *comparison) addOffer(l *lineCursor, b *replica.Block) {
 	c.trackTxn(b)
 	o := offer{hole: c.hole(l)}
 	if k := len(c.offers) - 1; k >= 0 && c.offers[k].hole == o.hole {
-		list := appendRun([]lineRun{c.offers[k].lineRun}, c.x, b, w.compacted && (len(w.sources) == 2 || k >= maxLineRuns)) // see push
+		list := appendRun([]lineRun{c.offers[k].lineRun}, c.x, b, w.compacted && (len(w.sources) == 2 || k >= maxLineRuns)) // a run spans holes only if no third copy could fill them
 		if c.offers[k].lineRun = list[0]; len(list) == 1 {
 			return
 		}
@@ -302,7 +272,7 @@ func (w *partitionBuilder) hasDamagedTwin(b *replica.Block) bool {
 // isMissing reports whether the compacted reference lacks b's offsets for another reason than cleaning: it is
 // damaged there, does not reach them, or has lost data.
 func (w *partitionBuilder) isMissing(b *replica.Block) bool {
-	if len(w.line) == 0 || b.Base >= min(w.end(), w.ref.log.Usable.To) || len(w.ref.log.Segments) > 0 && b.Next() <= w.ref.log.Segments[0].BaseOffset {
+	if len(w.line) == 0 || b.Base >= min(w.end(), w.ref.log.Usable.To) || b.Next() <= w.ref.log.Segments[0].BaseOffset {
 		return true
 	}
 	return spans.OverlapsSorted(w.losses, b.Base, b.Next()) || spans.OverlapsSorted(w.holes, b.Base, b.Next())
@@ -335,7 +305,7 @@ func (c *comparison) decideOffers(sharedAfter bool) {
 				why = zoneOther
 			}
 			c.x.needsRecheck = c.x.needsRecheck || why == zoneUnproven
-			c.x.addZone(zone{Extent: o.Extent, from: o.from, to: o.to, epoch: o.epoch, why: why, blocks: o.blocks, records: o.records})
+			c.x.zones = appendZone(c.x.zones, zone{Extent: o.Extent, from: o.from, to: o.to, epoch: o.epoch, why: why, blocks: o.blocks, records: o.records})
 			continue
 		}
 		last = o.epoch

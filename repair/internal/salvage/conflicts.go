@@ -17,32 +17,11 @@ import (
 // maxConflicts bounds the batches compared with the line at a time, and those remembered to count each once.
 const maxConflicts = 1 << 18
 
-func addContradicted(c *plan.Contradicted, z *zone) *plan.Contradicted {
-	if c == nil {
-		c = &plan.Contradicted{}
-	}
-	c.Batches += z.blocks
-	c.Records += z.records
-	if z.from < z.to {
-		from, to := z.from, z.to
-		if c.From != nil {
-			from, to = min(from, *c.From), max(to, *c.To)
-		}
-		c.From, c.To = &from, &to
-	}
-	return c
-}
-
-// contradicts reports whether a zone holds contradicted batches that the result lacks.
-func (w zoneKind) contradicts() bool {
-	return w == zoneDuplicate || w == zoneShadow || w == zoneWide || w == zoneRefuted
-}
-
 // conflict is an intact batch that others contradict.
 type conflict struct {
 	block replica.Block
 	zone  int // of the copy
-	why   zoneKind
+	why   *zoneKind
 	known bool // its offsets are those that it claims
 	held  bool // the result has its records
 }
@@ -70,7 +49,7 @@ func (w *partitionBuilder) resolveConflicts() {
 func (w *partitionBuilder) resolveConflictsOf(x *source, once map[conflictKey]struct{}) {
 	var rest, zones []zone
 	for _, z := range x.zones {
-		if z.why == zoneOffset || z.why.contradicts() {
+		if z.why == zoneOffset || z.why.counts == asContradicted {
 			zones = append(zones, z)
 		} else {
 			rest = append(rest, z)
@@ -94,7 +73,7 @@ func (w *partitionBuilder) resolveConflictsOf(x *source, once map[conflictKey]st
 			p := parts[c.zone]
 			mixed[c.zone] = mixed[c.zone] || len(p) > 0 && p[0].why != c.why
 			parts[c.zone] = appendZone(p, one)
-			if !c.why.contradicts() {
+			if c.why.counts != asContradicted {
 				continue
 			}
 			if _, again := once[key]; again {
@@ -132,7 +111,7 @@ func (w *partitionBuilder) resolveConflictsOf(x *source, once map[conflictKey]st
 			x.zones = append(x.zones, zones[i])
 		}
 	}
-	slices.SortFunc(x.zones, func(a, b zone) int { return a.Compare(b.Place) })
+	sortZones(x.zones)
 }
 
 // matchConflicts compares batches with the line.
@@ -202,14 +181,14 @@ func (c *conflict) matchContent(l *replica.Block) {
 	}
 }
 
-// countDistinct counts the batches in zones of these kinds once each, by merging the copies in constant memory.
+// countDistinct counts the batches in the zones of one tally once each, by merging the copies in constant memory.
 //
 //	broker 1   |100|110|120|
 //	broker 2       |110|120|       3 batches
-func (w *partitionBuilder) countDistinct(kinds ...zoneKind) (sum *plan.Apart) {
+func (w *partitionBuilder) countDistinct(counts tally) (sum *plan.Apart) {
 	var heads []*replica.Cursor
 	for _, x := range w.sources {
-		zones := slices.DeleteFunc(slices.Clone(x.zones), func(z zone) bool { return !slices.Contains(kinds, z.why) })
+		zones := slices.DeleteFunc(slices.Clone(x.zones), func(z zone) bool { return z.why.counts != counts })
 		for _, z := range zones {
 			sum = addApart(sum, &zone{from: z.from, to: z.to})
 		}

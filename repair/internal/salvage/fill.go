@@ -9,7 +9,7 @@ import (
 // fillHoles takes what the line lacks from the other copies: twins of damaged headers first, live copies first.
 // It repeats, because one copy's batches may prove another's.
 func (w *partitionBuilder) fillHoles() {
-	order := slices.DeleteFunc(slices.Clone(w.sources), func(x *source) bool { return x == w.ref })
+	order := where(w.sources, func(x *source) bool { return x != w.ref })
 	slices.SortStableFunc(order, func(a, b *source) int {
 		return cmp.Or(cmp.Compare(a.rank, b.rank), cmp.Compare(b.log.Lineage.Latest(), a.log.Lineage.Latest()), cmp.Compare(b.log.Usable.To, a.log.Usable.To))
 	})
@@ -31,6 +31,13 @@ func (w *partitionBuilder) fillHoles() {
 		}
 		if !progress {
 			break
+		}
+	}
+	// The last comparison takes nothing. It only sorts the remaining batches against the finished line.
+	w.final = true
+	for _, x := range w.sources {
+		if x == w.ref || x.needsRecheck {
+			w.compare(x)
 		}
 	}
 }
@@ -63,16 +70,5 @@ func (w *partitionBuilder) insert(taken []lineRun) {
 	})
 	for _, x := range w.sources { // a removed run may have been one that they shared
 		x.needsRecheck = x.needsRecheck || gone
-	}
-}
-
-// classify compares the reference, and the copies that need a recheck, with the finished line. It takes nothing.
-func (w *partitionBuilder) classify() {
-	w.final = true
-	for _, x := range w.sources {
-		if x != w.ref && !x.needsRecheck {
-			continue
-		}
-		w.compare(x)
 	}
 }

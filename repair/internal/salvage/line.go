@@ -66,35 +66,6 @@ type source struct {
 	cleanedFurther bool               // it is sound, but lacks a latest value that the reference has before its damage
 }
 
-// zone is a run of a copy's bytes that the result lacks.
-type zone struct {
-	placement.Extent
-	from, to int64 // offsets [from, to); from > to if unknown
-	epoch    int32 // -1 several or unknown
-	why      zoneKind
-	blocks   int64
-	records  int64 // that the headers claim
-}
-
-type zoneKind uint8
-
-const (
-	zoneDamaged   zoneKind = iota
-	zoneDuplicate          // offsets that another batch of the same copy has
-	zoneShadow             // a later segment has other batches at its offsets
-	zoneSame               // a repeat of a batch in the result
-	zoneOther              // another line
-	zoneUnproven
-	zoneCleaned     // the same offsets, cleaned at another time
-	zoneDeleted     // below the log start: deleted on purpose
-	zoneEpoch       // the same records with another leader epoch in the header
-	zoneImpossible  // intact, with impossible offsets
-	zoneWide        // see placement.TooWide
-	zoneOffset      // intact, with a wrong offset; the result has it at the right one
-	zoneRefuted     // the same, but the result lacks it
-	zoneUnconfirmed // intact, with an unconfirmed offset
-)
-
 // lineRun is a run of adjacent batches of one copy in the line.
 type lineRun struct {
 	src *source
@@ -156,13 +127,13 @@ func (w *partitionBuilder) run() {
 	}
 	w.startFromReference()
 	w.fillHoles()
-	w.classify()
 	w.resolveConflicts()
 	if w.planFiles(); w.Err() != nil {
 		return
 	}
 	w.listGaps()
 	w.noteRevivedKeys()
+	w.listOpenTxns()
 	w.listChangedTxns()
 	w.addAction()
 }
@@ -214,18 +185,14 @@ func (w *partitionBuilder) startFromReference() {
 	if start, known := assemble.RecoverLogStart(w.p, x.copy); known {
 		w.logStart = start
 	}
-	at, damaged := int64(math.MinInt64), false
-	if len(x.log.Segments) > 0 {
-		at = x.log.Segments[0].BaseOffset
-	}
+	at, damaged := x.log.Segments[0].BaseOffset, false
 	ends := make([]int64, len(x.log.Segments)) // how far each segment is covered
 	var prev *replica.Block
 	var named []replica.Span // damaged batches since prev with readable offsets
 	var namedBytes int64
 	for b := range x.log.Confirmed() {
 		if b.Class != placement.Usable {
-			why := zoneOf[b.Class]
-			damaged = damaged || why != zoneDuplicate || b.Next() > at
+			damaged = damaged || b.Class != placement.Duplicate || b.Next() > at
 			if b.Flaws == replica.BadCRC && !b.Legacy && len(named) < maxDamagedHeaders {
 				named, namedBytes = append(named, replica.Span{From: b.Base, To: b.Next()}), namedBytes+b.Length
 			}
@@ -252,7 +219,8 @@ func (w *partitionBuilder) startFromReference() {
 		named, namedBytes = named[:0], 0
 		ends[b.Segment] = b.Position + b.Length
 		at, damaged = b.Next(), false
-		w.push(x, &b.Block)
+		// A run cannot be split later, so it spans holes only if no other copy could fill them.
+		w.line = appendRun(w.line, x, &b.Block, w.compacted && (len(w.sources) == 1 || len(w.line) >= maxLineRuns))
 		prev = &b.Block
 	}
 	slices.SortFunc(w.damagedHeaders, func(a, b replica.Block) int { return cmp.Compare(a.WrittenBase, b.WrittenBase) })
@@ -263,25 +231,38 @@ func (w *partitionBuilder) startFromReference() {
 		w.logStart = math.MinInt64
 	}
 	w.findLaterEpochs()
-	for _, o := range w.sources {
-		if !w.compacted || o == x || o.rank > 0 || x.rank > 0 {
-			continue
-		}
-		ds, err := diff.Pair(x.copy.Content(), o.copy.Content(), diff.Options{Ruler: 0, Compacted: true})
-		w.Check(err)
-		for _, d := range ds {
-			if n := len(w.holes); d.Kind == diff.RecordLoss && d.Bad == 1 && n > 0 && d.From < w.holes[n-1].From && !epochfile.IsDamaged(o.copy.Log) {
-				o.cleanedFurther = true
-			}
-			if d.Kind == diff.RecordLoss && d.Bad == 0 {
-				w.losses = append(w.losses, replica.Span{From: d.From, To: d.To})
-			}
-		}
-	}
-	if x.rank == 0 {
+	if w.compacted && x.rank == 0 {
+		w.compareValues()
 		w.losses = append(w.losses, x.vanished...)
 	}
 	w.losses = spans.Merge(w.losses)
+}
+
+// compareValues finds the latest values of keys that the reference or another live copy lacks. The cleaner never
+// removes such a value, so the gap there is a loss.
+func (w *partitionBuilder) compareValues() {
+	for _, o := range w.sources {
+		if o == w.ref || o.rank > 0 {
+			continue
+		}
+		differences, err := diff.Pair(w.ref.copy.Content(), o.copy.Content(), diff.Options{Ruler: 0, Compacted: true})
+		w.Check(err)
+		for _, d := range differences {
+			switch n := len(w.holes); {
+			case d.Kind != diff.RecordLoss:
+			case d.Bad == 0:
+				w.losses = append(w.losses, replica.Span{From: d.From, To: d.To})
+			case d.Bad == 1 && n > 0 && d.From < w.holes[n-1].From && !epochfile.IsDamaged(o.copy.Log):
+				o.cleanedFurther = true // the tombstone that it has applied may be in the damaged bytes
+			}
+		}
+	}
+}
+
+// lostItsEnd reports whether the reference once had more than its usable batches.
+func (w *partitionBuilder) lostItsEnd() bool {
+	l := w.ref.log
+	return w.torn || slices.ContainsFunc([]*int64{l.HighWatermark, l.RecoveryPoint}, func(offset *int64) bool { return offset != nil && *offset > l.Usable.To })
 }
 
 // findLaterEpochs finds epochs that began after the reference's last batch. Batches of earlier epochs beyond
@@ -297,20 +278,11 @@ func (w *partitionBuilder) findLaterEpochs() {
 			}
 		}
 	}
-	short := w.torn
-	for _, line := range []*int64{x.log.HighWatermark, x.log.RecoveryPoint} {
-		short = short || line != nil && *line > w.end()
-	}
+	// A leader that has written nothing began its epoch at its log end, provided that this end is still there.
 	c := epochfile.NewestLeadership(w.p)
-	if c != nil && !w.p.Stale && !c.Uncertain && !short && len(w.target.Later) == 0 && x.copy.State == replica.Live && x.copy.Broker.Known && c.Leader == x.copy.Broker.ID && c.LeaderEpoch > newest {
+	if c != nil && !w.p.Stale && !c.Uncertain && !w.lostItsEnd() && len(w.target.Later) == 0 && x.copy.State == replica.Live && x.copy.Broker.Known && c.Leader == x.copy.Broker.ID && c.LeaderEpoch > newest {
 		w.target.Later = append(w.target.Later, epoch.Entry{Epoch: c.LeaderEpoch, StartOffset: w.end()})
 	}
-}
-
-// push adds a batch to the end of the line.
-func (w *partitionBuilder) push(x *source, b *replica.Block) {
-	// A run cannot be split, so it spans holes only if no other copy could fill them.
-	w.line = appendRun(w.line, x, b, w.compacted && (len(w.sources) == 1 || len(w.line) >= maxLineRuns))
 }
 
 // maxLineRuns bounds memory: beyond it, runs span the holes of a compacted log in any case.

@@ -14,6 +14,18 @@ import (
 // txnKey identifies a transaction across copies.
 type txnKey struct{ producer, from int64 }
 
+// listOpenTxns lists the transactions without a marker in the result, and whether a later gap may have held it.
+func (w *partitionBuilder) listOpenTxns() {
+	r := &w.report
+	for _, t := range w.result.open {
+		t.Gap = len(r.Gaps) > 0 && t.From < r.Gaps[len(r.Gaps)-1].To
+		r.Open = append(r.Open, t)
+	}
+	slices.SortFunc(r.Open, func(a, b plan.OpenTxn) int { return cmp.Compare(a.From, b.From) })
+	r.OpenCount, r.Ended = len(r.Open), w.result.ended
+	r.Open = r.Open[:min(len(r.Open), maxListedTxns)]
+}
+
 // listChangedTxns lists the transactions whose outcome differs from the copies. If no copy has a marker intact,
 // the producer's next one decides.
 //

@@ -1,7 +1,6 @@
 package salvage
 
 import (
-	"fmt"
 	"math"
 	"slices"
 	"sort"
@@ -194,8 +193,8 @@ func (w *partitionBuilder) planFiles() {
 // noteUncomparedTail warns if other copies continue the log where the reference lost its tail, which may have
 // differed.
 func (w *partitionBuilder) noteUncomparedTail() {
-	short := slices.ContainsFunc([]*int64{w.ref.log.HighWatermark, w.ref.log.RecoveryPoint, &w.ref.log.LogEndOffset}, func(at *int64) bool { return at != nil && *at > w.ref.log.Usable.To })
-	if i := slices.IndexFunc(w.line, func(r lineRun) bool { return r.from >= w.ref.log.Usable.To }); i >= 0 && (w.torn || short) && w.ref.rank == 0 {
+	short := w.lostItsEnd() || w.ref.log.LogEndOffset > w.ref.log.Usable.To
+	if i := slices.IndexFunc(w.line, func(r lineRun) bool { return r.from >= w.ref.log.Usable.To }); i >= 0 && short && w.ref.rank == 0 {
 		w.note("after offset %d, %s has no intact batch, so the result continues with batches of %s, although the two could not be compared", w.ref.log.Usable.To-1, w.ref.name(), w.line[i].src.name())
 	}
 }
@@ -220,11 +219,8 @@ func (w *partitionBuilder) chooseLogStart() {
 	if start, known := assemble.RecoverLogStart(w.p, w.ref.copy); known {
 		v, ok = start, true
 	}
-	if w.ref.rank > 1 {
-		ok = false
-	}
 	switch {
-	case !ok || v < 0:
+	case !ok || v < 0 || w.ref.rank > 1: // the line of a checkpoint is not about a directory that was set aside
 	case v > o.end:
 		w.note("log-start-offset-checkpoint says %d, which is above the log end, %d. A broker would delete the entire log, so the result omits that line", v, o.end)
 	default:
@@ -235,8 +231,8 @@ func (w *partitionBuilder) chooseLogStart() {
 
 // chooseHighWatermark takes the highest one among the copies that share the result's history.
 func (w *partitionBuilder) chooseHighWatermark() {
-	o := &w.result
-	best, by, lowered := int64(-1), "", false
+	r := &w.report
+	r.HighWatermarkWhy = "no matching copy has one"
 	for _, x := range w.sources {
 		h := x.log.HighWatermark
 		if h == nil || x.rank > 1 || x.log.Usable.From >= x.log.Usable.To || *h <= x.log.Usable.From {
@@ -246,18 +242,9 @@ func (w *partitionBuilder) chooseHighWatermark() {
 			continue
 		}
 		w.noteFormerEnd(*h, "the high watermark of "+x.name())
-		if v := min(*h, o.end); v > best {
-			best, by, lowered = v, x.name(), *h > o.end
+		if v := min(*h, w.result.end); r.HighWatermark == nil || v > *r.HighWatermark {
+			r.HighWatermark, r.HighWatermarkWhy = &v, words.If(v == *h, "from "+x.name(), "the log end offset; the high watermark of "+x.name()+" is higher")
 		}
-	}
-	if best < 0 {
-		w.report.HighWatermarkWhy = "no matching copy has one"
-		return
-	}
-	w.report.HighWatermark = &best
-	w.report.HighWatermarkWhy = fmt.Sprintf("from %s", by)
-	if lowered {
-		w.report.HighWatermarkWhy = fmt.Sprintf("the log end offset; the high watermark of %s is higher", by)
 	}
 }
 
@@ -265,11 +252,4 @@ func (w *partitionBuilder) chooseHighWatermark() {
 func (x *source) holds(b *replica.Block) bool {
 	_, inside := placement.Search(x.same, placement.PlaceOf(b))
 	return inside
-}
-
-// noteFormerEnd records evidence that the log once reached an offset.
-func (w *partitionBuilder) noteFormerEnd(to int64, by string) {
-	if to > w.result.end && to > w.formerEnd && to-w.result.end < math.MaxInt32 {
-		w.formerEnd, w.formerEndSource = to, by
-	}
 }
