@@ -62,7 +62,7 @@ func TestPlanOfRecords(t *testing.T) {
 	// Another replica has it.
 	plan, out := filepath.Join(work, "plan.json"), filepath.Join(work, "repaired")
 	says(run(1, "repair", "plan", "--level", "records", "--out", plan, three), "PLAN 1 action, no record is lost", "take-from-sibling b1/orders-0", "offsets 240–249 (1 batch) from broker 2",
-		"match in offsets and leader epoch, and are readable", "every record decoded except those of batches named above")
+		"every record decoded except those of batches named above")
 	says(run(0, "repair", "apply", plan, "--out", out), "REPAIRED 1 action")
 	run(0, "check", "--level", "records", out)
 	log := "00000000000000000200.log"
@@ -79,7 +79,7 @@ func TestPlanOfRecords(t *testing.T) {
 	run(1, "export", "--out", filepath.Join(work, "read.jsonl"), alone)
 	plan = filepath.Join(work, "alone.json")
 	says(run(1, "repair", "plan", "--level", "records", "--out", plan, alone), "quarantine-segment alone/orders-0 (needs --confirm a1)",
-		"1 batch with unreadable records, at offsets 240–249, goes to lost+found (2184 bytes)", "First save its readable records with kafsck export")
+		"unreadable records at offsets 240–249", "save its readable records first")
 	run(4, "repair", "apply", plan, "--out", out)
 	says(run(0, "repair", "apply", plan, "--out", out, "--confirm", "a1"), "REPAIRED 1 action", "offsets 0–299, nothing truncated")
 	kept, err := os.ReadFile(filepath.Join(out, "lost+found", "alone", "orders-0", log+".9204-11388"))

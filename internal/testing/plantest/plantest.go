@@ -106,10 +106,9 @@ func (r *replica) add(word string) {
 	case word[0] == '|':
 		r.segment(word[1:])
 	case word[0] == '[':
-		if strings.HasPrefix(word, "[topic ") {
+		if strings.HasPrefix(word, "[topic") {
 			r.endPartition()
 		}
-		r.next = r.next && !strings.HasPrefix(word, "[segment ")
 		r.say("%s", word[1:len(word)-1])
 	case word == "zeros":
 		r.say("raw zeros=300")

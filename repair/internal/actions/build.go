@@ -166,19 +166,53 @@ func (b *builder) addFindings(list []finding.Finding) {
 
 // findingsIn returns a partition directory's findings with one of the codes. Notes count only with All.
 func (b *builder) findingsIn(p *logdir.Partition, codes ...finding.Code) []*locatedFinding {
-	return b.filterFindings(b.findingsByDir[p], nil, codes)
+	return where(b.findingsByDir[p], func(x *locatedFinding) bool { return b.wants(x, codes...) })
 }
 
 // findingsOfRoot is findingsIn for a whole root.
 func (b *builder) findingsOfRoot(t *assemble.Target, codes ...finding.Code) []*locatedFinding {
-	return b.filterFindings(b.findings, func(x *locatedFinding) bool { return x.target == t }, codes)
+	return where(b.findings, func(x *locatedFinding) bool { return x.target == t && b.wants(x, codes...) })
 }
 
-// filterFindings filters findings by code and, unless match is nil, by match.
-func (b *builder) filterFindings(list []*locatedFinding, match func(*locatedFinding) bool, codes []finding.Code) []*locatedFinding {
-	var out []*locatedFinding
+func (b *builder) wants(x *locatedFinding, codes ...finding.Code) bool {
+	return slices.Contains(codes, x.Code) && (b.opt.All || x.Severity > finding.Note)
+}
+
+// addTo describes an action and appends it. The most severe of the findings that it repairs is its first evidence.
+// p is nil for an action on the log directory itself. See assemble.Describe for the subject.
+func (b *builder) addTo(t *assemble.Target, p *logdir.Partition, a plan.Action, repairs []*locatedFinding, subject string, evidence ...string) {
+	a.Root = t.Index
+	if p != nil {
+		a.Partition, a.Dir = p.Name(), assemble.DirName(p)
+	}
+	answer(&a, repairs...)
+	assemble.Describe(&a, subject, slices.Insert(evidence, 0, worstSummary(repairs))...)
+	assemble.AddAction(b.Plan, a)
+}
+
+// hasAction reports whether an action concerns a partition directory.
+func (b *builder) hasAction(t *assemble.Target, p *logdir.Partition) bool {
+	return slices.ContainsFunc(b.Plan.Actions, func(a plan.Action) bool { return a.Root == t.Index && a.Dir == assemble.DirName(p) })
+}
+
+// dismiss keeps findings out of Plan.Left, although no action claims to repair them. Apply checks only the claims.
+func dismiss(list []*locatedFinding) {
 	for _, x := range list {
-		if slices.Contains(codes, x.Code) && (b.opt.All || x.Severity > finding.Note) && (match == nil || match(x)) {
+		x.answered = true
+	}
+}
+
+// refuse records why findings are not repaired.
+func refuse(list []*locatedFinding, why string) {
+	for _, x := range list {
+		x.refusal = why
+	}
+}
+
+// where returns the findings that satisfy a condition.
+func where(list []*locatedFinding, match func(*locatedFinding) bool) (out []*locatedFinding) {
+	for _, x := range list {
+		if match(x) {
 			out = append(out, x)
 		}
 	}

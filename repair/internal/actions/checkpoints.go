@@ -22,33 +22,55 @@ func (w *dirPlanner) fixCheckpointLines() {
 		first = w.log.Segments[0].BaseOffset
 	}
 	for _, l := range []struct {
-		code    finding.Code
-		name    string
-		offset  int64
-		what    string
-		because string
+		code   finding.Code
+		name   string
+		offset int64
+		why    string
 	}{
-		{finding.LogStartBeyondEnd, plan.LogStarts, first, "the base offset of the first segment", "with the current value, the next start would delete every record"},
-		{finding.LogStartNegative, plan.LogStarts, first, "the base offset of the first segment", "a log start offset cannot be negative"},
-		{finding.RecoveryPointBeyondEnd, plan.RecoveryPoints, w.end, "the log end", "a recovery point cannot be above the log end"},
-		{finding.CleanerPositionOutOfRange, plan.CleanerOffsets, w.log.LogStartOffset, "the log start", "the log cleaner starts again from there, which only costs time"},
+		{finding.LogStartBeyondEnd, plan.LogStarts, first, "the log starts at its first segment"},
+		{finding.LogStartNegative, plan.LogStarts, first, "the log starts at its first segment"},
+		{finding.RecoveryPointBeyondEnd, plan.RecoveryPoints, w.end, "a recovery point cannot be above the log end"},
+		{finding.CleanerPositionOutOfRange, plan.CleanerOffsets, w.log.LogStartOffset, "the log cleaner begins again at the log start, which only costs time"},
 	} {
 		list := w.findingsIn(w.dir, l.code)
-		if len(list) == 0 || w.lines[lineKey{w.t, l.name, w.dir.Topic, w.dir.Partition}] {
-			for _, x := range list {
-				x.answered = true // the action on the log sets the line
-			}
+		if len(list) == 0 || w.setsLine(l.name) {
+			dismiss(list)
 			continue
 		}
-		a := plan.Action{Kind: plan.FixLine, Does: fmt.Sprintf("%s: sets %s to %d, %s; other lines are unchanged", l.name, w.p.Name, l.offset, l.what), Why: worstSummary(list) + "; " + l.because,
-			Undo: "the old file is in lost+found"}
-		w.setLine(&a, l.name, l.offset)
 		if l.name == plan.LogStarts {
 			w.start = l.offset
 		}
-		w.addAction(w.t, w.dir, a, list)
+		a := plan.Action{Kind: plan.FixLine}
+		w.setLine(&a, l.name, l.offset)
+		w.add(a, list, fmt.Sprintf("%s: sets %s to %d", l.name, w.p.Name, l.offset), l.why)
 	}
 }
+
+// lineKey identifies a line of an offset checkpoint.
+type lineKey struct {
+	root        *assemble.Target
+	file, topic string
+	partition   int32
+}
+
+// editLine makes an action set a line, or remove it if offset is nil.
+func (b *builder) editLine(a *plan.Action, key lineKey, offset *int64) {
+	a.Edits = append(a.Edits, plan.Edit{Op: plan.Line, File: key.file, Line: &plan.OffsetLine{Topic: key.topic, Partition: key.partition, Offset: offset}})
+	b.lines[key] = true
+}
+
+// setLine makes an action set the partition's line of a checkpoint.
+func (w *dirPlanner) setLine(a *plan.Action, name string, offset int64) {
+	w.editLine(a, lineKey{w.t, name, w.dir.Topic, w.dir.Partition}, &offset)
+}
+
+// setsLine reports whether an action sets the partition's line of a checkpoint already.
+func (w *dirPlanner) setsLine(name string) bool {
+	return w.lines[lineKey{w.t, name, w.dir.Topic, w.dir.Partition}]
+}
+
+// line returns the partition's line of a checkpoint, if there is one that the plan can edit.
+func (w *dirPlanner) line(name string) (int64, bool) { return w.t.Checkpoint(name).Line(w.dir) }
 
 // planLogDirs plans for the files of log directories, when all partitions are known.
 func (b *builder) planLogDirs() {
@@ -73,73 +95,53 @@ func (b *builder) raiseRecoveryPoints(t *assemble.Target) {
 	if len(list) == 0 || t.Dir.CleanShutdown || t.Dir.RecoveryPoints == nil || t.Dir.RecoveryPoints.Malformed != nil || b.writes(t, plan.RecoveryPoints) {
 		return
 	}
-	a := plan.Action{Kind: plan.FixLine, Undo: "the old file is in lost+found"}
+	a := plan.Action{Kind: plan.FixLine}
 	for _, f := range b.dirs[t] {
 		key := lineKey{t, plan.RecoveryPoints, f.dir.Topic, f.dir.Partition}
-		told := slices.ContainsFunc(b.findingsByDir[f.dir], func(x *locatedFinding) bool { return x.Severity > finding.Note })
-		at, _ := t.Dir.RecoveryPoints.Line(f.dir)
-		if f.dir.State != logdir.Live || f.partlyRead || told || b.lines[key] || at >= f.end || slices.ContainsFunc(b.Plan.Actions, func(a plan.Action) bool { return a.Root == t.Index && a.Dir == assemble.DirName(f.dir) }) {
-			continue
+		verified := !f.partlyRead && !slices.ContainsFunc(b.findingsByDir[f.dir], func(x *locatedFinding) bool { return x.Severity > finding.Note })
+		if at, _ := t.Dir.RecoveryPoints.Line(f.dir); f.dir.State == logdir.Live && verified && at < f.end && !b.lines[key] && !b.hasAction(t, f.dir) {
+			b.editLine(&a, key, new(f.end))
 		}
-		b.lines[key] = true
-		end := f.end
-		a.Edits = append(a.Edits, plan.Edit{Op: plan.Line, File: plan.RecoveryPoints, Line: &plan.OffsetLine{Topic: f.dir.Topic, Partition: f.dir.Partition, Offset: &end}})
 	}
-	if len(a.Edits) == 0 {
-		return
+	if len(a.Edits) > 0 {
+		b.addTo(t, nil, a, list, plan.RecoveryPoints+": raises "+words.Count(len(a.Edits), "line", "lines")+" to the log end",
+			"every CRC, index and snapshot of these logs was verified, so scanning their last segments is enough")
 	}
-	a.Does = fmt.Sprintf("%s: %s to the log end; other lines are unchanged", plan.RecoveryPoints, words.Count(len(a.Edits), "line is raised", "lines are raised"))
-	a.Why = worstSummary(list) + "; every CRC, index and snapshot of these logs was verified, so scanning their last segments is enough"
-	b.addAction(t, nil, a, list)
 }
 
 // rewriteCheckpoints replaces malformed offset checkpoints, from their plausible lines and from the logs.
 func (b *builder) rewriteCheckpoints(t *assemble.Target) {
 	for _, c := range []struct {
-		code finding.Code
-		name string
-		file *logdir.CheckpointFile
-		how  string
+		code    finding.Code
+		name    string
+		without string // what happens to a partition without a usable line
 	}{
-		{finding.RecoveryPointFileMalformed, plan.RecoveryPoints, t.Dir.RecoveryPoints, "a partition without a usable line is recovered from its last segment"},
-		{finding.WatermarkFileMalformed, plan.HighWatermarks, t.Dir.HighWatermarks, "a partition without a usable line is left out, and replication restores its high watermark"},
-		{finding.LogStartFileMalformed, plan.LogStarts, t.Dir.LogStarts, "a partition without a usable line gets the start offset on which its epoch file and another replica agree. " +
-			"Otherwise it starts at its first segment, and deleted records in that segment reappear"},
-		{finding.CleanerFileMalformed, plan.CleanerOffsets, t.Dir.CleanerOffsets, "a partition without a line is compacted again from its start"},
+		{finding.RecoveryPointFileMalformed, plan.RecoveryPoints, "is recovered from its last segment"},
+		{finding.WatermarkFileMalformed, plan.HighWatermarks, "loses its high watermark, so where this broker leads, consumers get no records until its in-sync followers have fetched"},
+		{finding.LogStartFileMalformed, plan.LogStarts, "gets the start offset on which its epoch file and another replica agree. Otherwise deleted records in its first segment reappear"},
+		{finding.CleanerFileMalformed, plan.CleanerOffsets, "is compacted again from its start"},
 	} {
-		list := b.findingsOfRoot(t, c.code)
-		if len(list) == 0 || c.file == nil {
+		list, file := b.findingsOfRoot(t, c.code), t.Checkpoint(c.name)
+		if len(list) == 0 || file == nil {
 			continue
 		}
 		var lines []checkpoint.OffsetEntry
-		leftOut := 0
 		for _, f := range b.dirs[t] {
-			if f.dir.State != logdir.Live {
-				continue
-			}
-			lowest, stands := f.plausibleLine(c.file)
-			e := checkpoint.OffsetEntry{Topic: f.dir.Topic, Partition: f.dir.Partition, Offset: lowest}
+			offset, known := f.plausibleLine(file)
 			switch {
-			case stands:
+			case known:
 			case c.name == plan.RecoveryPoints:
-				e.Offset = f.last
-			case c.name == plan.LogStarts && f.start > f.first:
-				e.Offset = f.start
-			default:
-				leftOut++
-				continue
+				offset, known = f.last, true
+			case c.name == plan.LogStarts:
+				offset, known = f.start, f.start > f.first
 			}
-			e.Offset = min(e.Offset, f.repairedEnd)
-			lines = append(lines, e)
+			if known && f.dir.State == logdir.Live {
+				lines = append(lines, checkpoint.OffsetEntry{Topic: f.dir.Topic, Partition: f.dir.Partition, Offset: min(offset, f.repairedEnd)})
+			}
 		}
-		text := string(checkpoint.FormatOffsets(lines))
-		does := fmt.Sprintf("%s with %s", c.name, words.Count(len(lines), "line", "lines"))
-		if c.name == plan.HighWatermarks && leftOut > 0 {
-			does += fmt.Sprintf(". The high watermark is lost for %s of %s; where this broker leads, consumers get no records until its in-sync followers have fetched",
-				words.Comma(leftOut), words.Count(leftOut+len(lines), "partition", "partitions"))
-		}
-		b.addAction(t, nil, plan.Action{Kind: plan.RewriteOffsets, Does: does, Why: worstSummary(list) + "; " + c.how,
-			Undo: "the old file is in lost+found", Edits: []plan.Edit{{Op: plan.Write, File: c.name, Text: &text}}}, list)
+		a := plan.Action{Kind: plan.RewriteOffsets, Edits: []plan.Edit{assemble.Write(c.name, string(checkpoint.FormatOffsets(lines)))}}
+		b.addTo(t, nil, a, list, fmt.Sprintf("%s with lines for %s of %s", c.name, words.Comma(len(lines)), words.Count(len(t.Live), "partition", "partitions")),
+			"a partition without a usable line "+c.without)
 	}
 }
 
@@ -160,40 +162,30 @@ func (f *dirFacts) plausibleLine(c *logdir.CheckpointFile) (int64, bool) {
 
 // removeStaleLines removes the lines of partitions that have no directory here.
 func (b *builder) removeStaleLines(t *assemble.Target) {
-	for _, c := range []struct {
-		name string
-		file *logdir.CheckpointFile
-	}{{plan.HighWatermarks, t.Dir.HighWatermarks}, {plan.RecoveryPoints, t.Dir.RecoveryPoints}, {plan.LogStarts, t.Dir.LogStarts}, {plan.CleanerOffsets, t.Dir.CleanerOffsets}} {
-		if c.file == nil || c.file.Malformed != nil || t.Dir.Incomplete {
+	for _, name := range []string{plan.HighWatermarks, plan.RecoveryPoints, plan.LogStarts, plan.CleanerOffsets} {
+		file := t.Checkpoint(name)
+		if file == nil || file.Malformed != nil || t.Dir.Incomplete {
 			continue
 		}
-		list := b.findingsOfRoot(t, finding.CheckpointEntryOrphan)
-		if c.name == plan.CleanerOffsets {
-			list = append(list, b.findingsOfRoot(t, finding.CleanerCheckpointForForeignPartition)...)
-		}
-		list = slices.DeleteFunc(list, func(x *locatedFinding) bool { return !x.Concerns(c.file.File.Path) })
+		list := where(b.findingsOfRoot(t, finding.CheckpointEntryOrphan, finding.CleanerCheckpointForForeignPartition), func(x *locatedFinding) bool {
+			return x.Concerns(file.File.Path)
+		})
 		if len(list) == 0 {
 			continue
 		}
-		a := plan.Action{Kind: plan.FixLine, Why: worstSummary(list) + "; that partition has no directory here", Undo: "the old file is in lost+found"}
+		a := plan.Action{Kind: plan.FixLine}
 		var gone []string
-		for _, e := range c.file.Entries {
+		for _, e := range file.Entries {
 			here := slices.ContainsFunc(t.Dir.Partitions, func(p *logdir.Partition) bool {
 				return p.Topic == e.Topic && p.Partition == e.Partition && (p.State == logdir.Live || p.State == logdir.Future)
 			})
-			key := lineKey{t, c.name, e.Topic, e.Partition}
-			if here || b.lines[key] {
-				continue
+			if key := (lineKey{t, name, e.Topic, e.Partition}); !here && !b.lines[key] {
+				b.editLine(&a, key, nil)
+				gone = append(gone, fmt.Sprintf("%s-%d", e.Topic, e.Partition))
 			}
-			b.lines[key] = true
-			gone = append(gone, fmt.Sprintf("%s-%d", e.Topic, e.Partition))
-			a.Edits = append(a.Edits, plan.Edit{Op: plan.Line, File: c.name, Line: &plan.OffsetLine{Topic: e.Topic, Partition: e.Partition}})
 		}
-		if len(a.Edits) == 0 {
-			continue
+		if len(gone) > 0 {
+			b.addTo(t, nil, a, list, name+": removes the lines of "+words.Few(gone, 3))
 		}
-
-		a.Does = fmt.Sprintf("%s: removes the lines of %s; other lines are unchanged", c.name, words.Few(gone, 3))
-		b.addAction(t, nil, a, list)
 	}
 }

@@ -13,10 +13,7 @@ import (
 
 // noteCommittedLoss sets Committed if the actions from index before on end the log below its high watermark.
 func (w *dirPlanner) noteCommittedLoss(before int) {
-	if w.t.Partition != nil || w.t.Dir.HighWatermarks == nil || w.t.Dir.HighWatermarks.Malformed != nil {
-		return
-	}
-	hw, ok := w.t.Dir.HighWatermarks.Line(w.dir)
+	hw, ok := w.line(plan.HighWatermarks)
 	if !ok || hw <= w.end {
 		return
 	}

@@ -8,7 +8,7 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/admin/kafkacmd"
 	"kafsck/internal/answer/tails"
-	"kafsck/internal/base/words"
+	"kafsck/repair/internal/assemble"
 	"kafsck/repair/internal/opentxn"
 	"kafsck/repair/internal/plan"
 )
@@ -17,7 +17,7 @@ import (
 type NeedTails struct{ Brokers []string }
 
 func (n *NeedTails) Error() string {
-	return "the bundles lack the latest records of " + words.Plural(len(n.Brokers), "broker ", "brokers ") + words.List(n.Brokers) + ""
+	return "the bundles lack the latest records of " + assemble.Brokers(n.Brokers)
 }
 
 // crashState is what a builder knows of the partitions whose in-sync replicas all crashed.

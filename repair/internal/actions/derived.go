@@ -1,9 +1,7 @@
 package actions
 
 import (
-	"fmt"
 	"math"
-	"path"
 	"slices"
 
 	"kafsck/epoch"
@@ -18,29 +16,26 @@ import (
 // addDerivedEdits adds what a change of the .log files entails: indexes, later producer snapshots, the epoch
 // file, and the checkpoint lines and marker that would make a broker trust removed data.
 func (w *dirPlanner) addDerivedEdits(edit *logedit.Result) {
-	a, results, changed := &edit.Action, edit.Segments, edit.Changed
-	lastBase, firstChanged := int64(0), int64(math.MaxInt64)
-	bases := map[int64]bool{}
-	for _, r := range results {
-		name := assemble.FilePath(w.dir, r.Name)
+	a, firstChanged := &edit.Action, int64(math.MaxInt64)
+	var kept []int64 // the base offsets of the segments of the result
+	for _, s := range edit.Segments {
+		name := assemble.FilePath(w.dir, s.Name)
 		switch {
-		case r.Dropped:
+		case s.Dropped:
 			a.Edits = append(a.Edits, plan.Edit{Op: plan.Remove, File: name})
-			a.Edits = append(a.Edits, w.dropIndexes(r.Base)...)
-			w.rebuilt[r.Base] = true
-			firstChanged = min(firstChanged, r.Base)
-			continue
-		case r.Changed:
-			a.Edits = append(a.Edits, plan.Edit{Op: plan.Compose, File: name, Pieces: r.Pieces})
-			a.Edits = append(a.Edits, w.rebuiltIndexes(r.Base, len(r.Pieces) == 0)...)
-			w.rebuilt[r.Base] = true
-			firstChanged = min(firstChanged, r.Base)
-		case changed >= 0 && r.Base > changed && w.transactional(r.Base) && !w.emptySegment(r.Base):
+		case s.Changed:
+			a.Edits = append(a.Edits, plan.Edit{Op: plan.Compose, File: name, Pieces: s.Pieces})
+		case edit.Changed >= 0 && s.Base > edit.Changed && w.transactional(s.Base) && !w.emptySegment(s.Base):
 			// A transaction that is aborted here may have begun, or stayed open, in what was changed.
-			a.Edits = append(a.Edits, w.rebuild(fmt.Sprintf("%020d.txnindex", r.Base), r.Base))
+			a.Edits = append(a.Edits, w.rebuild(s.Base, ".txnindex"))
 		}
-		bases[r.Base] = true
-		lastBase = r.Base
+		if s.Dropped || s.Changed {
+			a.Edits = append(a.Edits, w.rebuiltIndexes(s.Base, len(s.Pieces) == 0)...)
+			w.rebuilt[s.Base], firstChanged = true, min(firstChanged, s.Base)
+		}
+		if !s.Dropped {
+			kept = append(kept, s.Base)
+		}
 	}
 	for _, base := range logedit.Orphans(w.dir) {
 		if spans.Contains(edit.Filled, base, base+1) && !w.rebuilt[base] { // its offsets are back, in another segment
@@ -49,26 +44,23 @@ func (w *dirPlanner) addDerivedEdits(edit *logedit.Result) {
 		}
 	}
 
-	w.end = max(edit.End, lastBase)
-	if changed >= 0 {
-		w.derivedSnapshots(a, results, bases, changed, w.end)
+	lastBase := kept[len(kept)-1] // a layout always keeps a segment
+	if w.end = max(edit.End, lastBase); edit.Changed >= 0 {
+		w.deriveSnapshots(a, kept, edit.Changed)
 	}
 	w.deriveEpochs(edit)
 	cleanFrom := max(firstChanged, w.start)
-	if i := slices.IndexFunc(results, func(r logedit.Segment) bool { return !r.Dropped }); i >= 0 {
-		w.start = max(w.start, results[i].Base)
-	}
+	w.start = max(w.start, kept[0])
 	if w.t.Partition != nil {
-		a.Why += "; the result lacks this partition's checkpoint entries and .kafka_cleanshutdown, so make a plan for the entire log directory before you start a broker on the result"
+		edit.Evidence = append(edit.Evidence, "the result lacks this partition's checkpoint entries and .kafka_cleanshutdown, so make a plan for the entire log directory before you start a broker on the result")
 		return
 	}
 	// Below its checkpoint the cleaner takes each key to be unique, so an old value from a replica that was
 	// cleaned less would outlive its tombstone.
-	f := w.t.Dir.CleanerOffsets
-	if at, ok := f.Line(w.dir); ok && f.Malformed == nil && at > max(cleanFrom, edit.Reclean) && w.copy.State == replica.Live {
+	if at, ok := w.line(plan.CleanerOffsets); ok && at > max(cleanFrom, edit.Reclean) && w.copy.State == replica.Live {
 		w.setLine(a, plan.CleanerOffsets, cleanFrom)
 	}
-	w.lowerCheckpoints(a, firstChanged, w.end, lastBase)
+	w.lowerCheckpoints(a, firstChanged, lastBase)
 }
 
 // deriveEpochs updates leader-epoch-checkpoint for the edited log.
@@ -89,9 +81,7 @@ func (w *dirPlanner) deriveEpochs(edit *logedit.Result) {
 	fits := len(placed) > 0 && w.epochFileFits(edit.Kept, placed)
 	if fits {
 		lineage = w.epochs.Old.Loaded.TruncateFromEnd(end)
-		for _, x := range w.findingsIn(w.dir, epochCodes...) {
-			x.answered = true // it was the log that was wrong
-		}
+		dismiss(w.findingsIn(w.dir, epochCodes...)) // the log was wrong, not the file
 	}
 	w.lineage = lineage
 	if w.epochs.Changed && !fits || !slices.Equal(w.epochs.Old.Loaded.TruncateFromEnd(end), lineage.TruncateFromEnd(end)) ||
@@ -121,14 +111,9 @@ func (w *dirPlanner) rebuiltIndexes(base int64, empty bool) []plan.Edit {
 	if empty {
 		return w.dropIndexes(base)
 	}
-	stem := fmt.Sprintf("%020d", base)
-	exts := []string{".index", ".timeindex"}
+	out := []plan.Edit{w.rebuild(base, ".index"), w.rebuild(base, ".timeindex")}
 	if w.transactional(base) {
-		exts = append(exts, ".txnindex")
-	}
-	var out []plan.Edit
-	for _, ext := range exts {
-		out = append(out, w.rebuild(stem+ext, base))
+		out = append(out, w.rebuild(base, ".txnindex"))
 	}
 	return out
 }
@@ -140,52 +125,33 @@ func (w *dirPlanner) transactional(base int64) bool {
 	return slices.ContainsFunc(w.indexFiles(base), func(f *logdir.File) bool { return f.Kind == logdir.KindTxnIndex })
 }
 
-// rebuild returns the edit that rebuilds one index file.
-func (w *dirPlanner) rebuild(name string, base int64) plan.Edit {
-	e := plan.Edit{Op: plan.Rebuild, File: assemble.FilePath(w.dir, name), Logs: []string{assemble.FilePath(w.dir, fmt.Sprintf("%020d.log", base))}}
-	if path.Ext(name) != ".txnindex" { // setRebuildSources completes that one
-		e.Interval = assemble.IndexInterval
+// rebuild returns the edit that rebuilds one index file of a segment.
+func (w *dirPlanner) rebuild(base int64, ext string) plan.Edit {
+	e := assemble.RebuildIndex(assemble.DirName(w.dir), base, ext)
+	if ext == ".txnindex" { // it has an entry for every abort; setRebuildSources adds its other inputs
+		e.Interval = 0
 	}
 	return e
 }
 
 // lowerCheckpoints lowers the partition's checkpoint lines to what the log holds, and removes the clean shutdown
 // marker so that the broker reads the changed part.
-func (w *dirPlanner) lowerCheckpoints(a *plan.Action, changed, end, lastBase int64) {
-	d := w.t.Dir
-	if d.CleanShutdown {
+func (w *dirPlanner) lowerCheckpoints(a *plan.Action, changed, lastBase int64) {
+	if w.t.Dir.CleanShutdown {
 		a.Edits = append(a.Edits, plan.Edit{Op: plan.Remove, File: plan.CleanMarker})
 	}
-	for _, l := range []struct {
-		name string
-		file *logdir.CheckpointFile
-		most int64 // the highest valid value
-	}{
-		{plan.RecoveryPoints, d.RecoveryPoints, max(min(changed, end), 0)},
-		{plan.HighWatermarks, d.HighWatermarks, end},
-		{plan.LogStarts, d.LogStarts, end},
-		{plan.CleanerOffsets, d.CleanerOffsets, lastBase},
-	} {
-		if l.file == nil || l.file.Malformed != nil || w.dir.State != logdir.Live || l.name == plan.CleanerOffsets && w.lines[lineKey{w.t, l.name, w.dir.Topic, w.dir.Partition}] {
-			continue
-		}
-		if v, ok := l.file.Line(w.dir); ok && v > l.most && (l.name != plan.CleanerOffsets || v > end) {
-			w.setLine(a, l.name, l.most)
+	lower := func(name string, ifAbove, to int64) {
+		if at, ok := w.line(name); ok && at > ifAbove && w.dir.State == logdir.Live {
+			w.setLine(a, name, to)
 		}
 	}
-}
-
-// setLine edits the partition's line of a checkpoint.
-func (w *dirPlanner) setLine(a *plan.Action, name string, offset int64) {
-	a.Edits = append(a.Edits, plan.Edit{Op: plan.Line, File: name, Line: &plan.OffsetLine{Topic: w.dir.Topic, Partition: w.dir.Partition, Offset: &offset}})
-	w.lines[lineKey{w.t, name, w.dir.Topic, w.dir.Partition}] = true
-}
-
-// lineKey identifies a line of an offset checkpoint.
-type lineKey struct {
-	root        *assemble.Target
-	file, topic string
-	partition   int32
+	unchanged := max(min(changed, w.end), 0)
+	lower(plan.RecoveryPoints, unchanged, unchanged)
+	lower(plan.HighWatermarks, w.end, w.end)
+	lower(plan.LogStarts, w.end, w.end)
+	if !w.setsLine(plan.CleanerOffsets) {
+		lower(plan.CleanerOffsets, w.end, lastBase) // the cleaner never goes beyond the base of the last segment
+	}
 }
 
 // epochFileFits reports whether the existing epoch file is right for every batch of the result from the log

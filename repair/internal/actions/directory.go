@@ -51,9 +51,9 @@ func (w *dirPlanner) planActions() {
 		return
 	}
 	w.lineage = w.epochs.Cache()
-	w.recordFacts()
+	facts := w.recordFacts()
 	if start, known := assemble.RecoverLogStart(w.p, w.copy); known && w.t.Partition == nil {
-		w.start, w.dirs[w.t][len(w.dirs[w.t])-1].start = start, start
+		w.start, facts.start = start, start
 	}
 	steps := []func(){w.resolveCleaning, w.resolveRenames, w.extendOrRepairLog, w.splitSegments, w.rewriteEpochs, w.rebuildIndexes, w.repairSnapshots, w.removeTempFiles, w.writePartitionMeta, w.fixCheckpointLines, w.rescan}
 	if w.copy.State == replica.Stray {
@@ -62,7 +62,7 @@ func (w *dirPlanner) planActions() {
 	for _, step := range steps {
 		step()
 	}
-	w.dirs[w.t][len(w.dirs[w.t])-1].repairedEnd = w.end
+	facts.repairedEnd = w.end
 	if len(w.Plan.Actions) > before {
 		if w.changesLogs() {
 			w.sizes[w.dir] = sizesOf(w.plannedLog())
@@ -82,16 +82,29 @@ func (w *dirPlanner) planActions() {
 	}
 }
 
+// add is addTo for this directory.
+func (w *dirPlanner) add(a plan.Action, repairs []*locatedFinding, subject string, evidence ...string) {
+	w.addTo(w.t, w.dir, a, repairs, subject, evidence...)
+}
+
+// addEdits adds an action that only lists the files it changes, unless there are none.
+func (w *dirPlanner) addEdits(kind plan.Kind, edits []plan.Edit, repairs []*locatedFinding, evidence ...string) {
+	if len(edits) > 0 {
+		w.add(plan.Action{Kind: kind, Edits: edits}, repairs, "", evidence...)
+	}
+}
+
 // readInFull reports whether all batches of the log are at hand and have been read.
 func (w *dirPlanner) readInFull() bool { return len(w.log.Unread) == 0 && !w.log.FromBundle() }
 
-func (w *dirPlanner) recordFacts() {
+func (w *dirPlanner) recordFacts() *dirFacts {
 	f := &dirFacts{dir: w.dir, start: w.log.LogStartOffset, end: w.log.LogEndOffset, epoch: w.log.Lineage.Latest(), partlyRead: len(w.log.Unread) > 0}
 	if n := len(w.log.Segments); n > 0 {
 		f.first, f.last = w.log.Segments[0].BaseOffset, w.log.Segments[n-1].BaseOffset
 	}
 	w.dirs[w.t] = append(w.dirs[w.t], f)
 	w.compareWithSurvivor(f)
+	return f
 }
 
 // edited reports whether an action of this directory edits a file already.
@@ -151,18 +164,12 @@ func undoWrite(old *logdir.File) string {
 	return words.If(old == nil, "remove the file, which did not exist before", "the old file is in lost+found")
 }
 
-// worstSummary returns the summary of the most severe finding, without its full stop.
+// worstSummary returns the summary of the most severe finding, or "" if there are none.
 func worstSummary(list []*locatedFinding) string {
-	worst := slices.MaxFunc(list, func(a, b *locatedFinding) int { return cmp.Compare(a.Severity, b.Severity) })
-	return worst.Summary
-}
-
-// summaryOr is worstSummary, or fallback if there are no findings.
-func summaryOr(list []*locatedFinding, fallback string) string {
 	if len(list) == 0 {
-		return fallback
+		return ""
 	}
-	return worstSummary(list)
+	return slices.MaxFunc(list, func(a, b *locatedFinding) int { return cmp.Compare(a.Severity, b.Severity) }).Summary
 }
 
 // listFiles names the first few files of edits.

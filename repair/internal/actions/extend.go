@@ -51,8 +51,12 @@ func (w *dirPlanner) extend(x *tails.Extension, r *tails.Replica) bool {
 	w.lineage = edit.Epochs(w.epochs.Cache())
 	a.Edits = firstEditOfEachFile(slices.Insert(a.Edits, 0, assemble.WriteEpochs(assemble.DirName(w.dir), w.lineage)))
 	w.raiseHighWatermark(a, min(x.HighWatermark, x.End))
-	w.describeExtension(a, added)
-	w.addAction(w.t, w.dir, *a, w.repairedByExtension(edit, r))
+	answer(a, w.repairedByExtension(edit, r)...) // they are effects of the crash, so none is named as the cause
+	subject := describeExtension(a.Extended, added)
+	if subject == "" {
+		a.Kind, a.Extended, subject = plan.CutTail, nil, "removes the bytes after the last intact batch"
+	}
+	w.add(*a, nil, fmt.Sprintf("%s; the log ends at offset %d", subject, w.end), edit.Evidence...)
 	return true
 }
 
@@ -101,29 +105,25 @@ func (w *dirPlanner) closeSegments(edit *logedit.Extended) {
 
 // raiseHighWatermark lets consumers read what was committed at once, even if this replica leads alone.
 func (w *dirPlanner) raiseHighWatermark(a *plan.Action, committed int64) {
-	if f := w.t.Dir.HighWatermarks; w.t.Partition == nil && f != nil && f.Malformed == nil {
+	if f := w.t.Checkpoint(plan.HighWatermarks); f != nil && f.Malformed == nil {
 		if at, _ := f.Line(w.dir); at < committed {
 			w.setLine(a, plan.HighWatermarks, committed)
 		}
 	}
 }
 
-func (w *dirPlanner) describeExtension(a *plan.Action, added []plan.NewBatch) {
-	var does []string
-	if x := a.Extended; len(x.Sources) > 0 {
-		does = append(does, fmt.Sprintf("adds %s (%s) from %s %s", words.Offsets(x.From, x.To-int64(len(added))), words.Count(x.Records, "record", "records"),
-			words.Plural(len(x.Sources), "broker", "brokers"), words.List(words.Each(x.Sources))))
+// describeExtension says what an extension adds, or returns "" if it adds nothing.
+func describeExtension(x *plan.Extended, added []plan.NewBatch) string {
+	var parts []string
+	if len(x.Sources) > 0 {
+		parts = append(parts, fmt.Sprintf("%s (%s) from %s", words.Offsets(x.From, x.To-int64(len(added))), words.Count(x.Records, "record", "records"),
+			assemble.Brokers(words.Each(x.Sources))))
 	}
 	if len(added) > 0 {
-		does = append(does, "adds "+words.If(added[0].Marker != nil, words.Count(len(added), "transaction marker", "transaction markers"),
+		parts = append(parts, words.If(added[0].Marker != nil, words.Count(len(added), "transaction marker", "transaction markers"),
 			words.Count(len(added), "tombstone for a transactional id", "tombstones for transactional ids")))
 	}
-	if len(does) == 0 {
-		a.Kind, a.Extended, does = plan.CutTail, nil, []string{"removes the bytes after the last intact batch"}
-	}
-	does = append(does, fmt.Sprintf("the log ends at offset %d; indexes, epochs, producer state and checkpoints are updated to match", w.end))
-	a.Does = strings.Join(does, "; ")
-	a.Why = "all in-sync replicas crashed, and Kafka may elect any of them, so all must have the same records"
+	return words.Prefixed("adds ", strings.Join(parts, ", and "))
 }
 
 // repairedByExtension returns the findings of the directory that an extension repairs. Damage in older segments
@@ -133,8 +133,8 @@ func (w *dirPlanner) repairedByExtension(edit *logedit.Extended, r *tails.Replic
 		switch {
 		case slices.Contains(tailCodes, x.Code) || slices.Contains(epochCodes, x.Code):
 			list = append(list, x)
-		case indexFindings[x.Code].kind != "":
-			// Those of other segments have their own action, which does not go by this mark.
+		case indexAnomalies[x.Code] != "":
+			// rebuildIndexes plans the indexes of the other segments, whether their findings are answered or not.
 			x.answered = w.rebuilt[offsetOf(x.At.File)]
 		case !slices.Contains(logCodes, x.Code):
 		case x.At.From >= 0 && x.At.From < edit.RewrittenFrom:

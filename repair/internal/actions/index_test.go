@@ -39,13 +39,13 @@ func TestIndexes(t *testing.T) {
 		{"preallocated", "BR-34", "orders-0", nil, []string{third + ".index", third + ".timeindex"}, nil, nil, ""},
 		{"full of zeros", "BR-36", "orders-0", nil, []string{third + ".timeindex"}, nil, nil, ""},
 		{"of an empty segment", "BR-37a", "orders-0", nil, nil, nil, []string{fourth + ".index"}, ""},
-		{"of an empty segment and another one", "BR-37a", "orders-0", gone(second + ".index"), []string{second + ".index"}, nil, []string{fourth + ".index"}, "the broker creates the indexes of empty segments"},
+		{"of an empty segment and another one", "BR-37a", "orders-0", gone(second + ".index"), []string{second + ".index"}, nil, []string{fourth + ".index"}, ""},
 		{"of an empty segment, and another one that is cut off", "BR-37a", "orders-0", func(t *testing.T, dir string) {
 			change(t, filepath.Join(dir, second+".index"), func(b []byte) []byte { return b[:len(b)-3] })
-		}, []string{second + ".index"}, nil, []string{fourth + ".index"}, "the broker creates the indexes of empty segments"},
+		}, []string{second + ".index"}, nil, []string{fourth + ".index"}, ""},
 		// The .log was the only copy: what is left of it tells where to look, until somebody has it.
 		{"of a log that is gone", "BR-88c", "orders-0", nil, nil, nil, nil, ""},
-		{"without a log", "BR-37b", "orders-0", nil, nil, []string{"00000000000000000500.index", "00000000000000000500.timeindex"}, nil, "there is no .log|without a .log"},
+		{"without a log", "BR-37b", "orders-0", nil, nil, []string{"00000000000000000500.index", "00000000000000000500.timeindex"}, nil, "has no .log"},
 		{"a missing time index", "BR-37c", "orders-0", nil, []string{second + ".timeindex"}, nil, nil, ""},
 		{"missing ones of both kinds", "BR-37c", "orders-0", gone(first + ".index"), []string{first + ".index", second + ".timeindex"}, nil, nil, ""},
 		{"without room", "BR-39", "orders-0", nil, nil, []string{fourth + ".index", fourth + ".timeindex"}, nil, "a harmless ERROR"},
@@ -123,7 +123,7 @@ func TestManyIndexes(t *testing.T) {
 	built := map[plan.Kind]int{}
 	for _, a := range p.Actions {
 		built[a.Kind] += len(a.Edits)
-		if a.Kind == plan.RebuildIndex && !strings.Contains(a.Does, "300 .index files") {
+		if a.Kind == plan.RebuildIndex && !strings.Contains(a.Does, "300 files") {
 			t.Error(a.Does)
 		}
 	}

@@ -23,25 +23,21 @@ var (
 )
 
 func (w *dirPlanner) repairLog() {
-	tails := w.findingsIn(w.dir, tailCodes...)
-	for _, x := range w.findingsByDir[w.dir] {
-		// In the copy of a running broker a harmless tail is a write that was under way.
-		if !w.copy.Hot() && slices.Contains(tailCodes, x.Code) && !slices.Contains(tails, x) {
-			tails = append(tails, x)
-		}
-	}
+	// In the copy of a running broker, a harmless tail is a write that was under way.
+	tails := where(w.findingsByDir[w.dir], func(x *locatedFinding) bool {
+		return slices.Contains(tailCodes, x.Code) && (!w.copy.Hot() || w.wants(x, x.Code))
+	})
 	list := append(tails, w.findingsIn(w.dir, logCodes...)...)
 	list = slices.DeleteFunc(list, func(x *locatedFinding) bool { return x.Code == finding.IndexOrphan && x.Severity < finding.Loss })
-	cut, why := w.divergenceCut()
-	asked, askedWhy, err := w.requestedCut()
-	if !w.Check(err) {
+	cut, asked := w.divergenceCut(), w.requestedCut()
+	if w.Err() != nil {
 		return
 	}
-	if asked != nil && (cut == nil || asked.From <= cut.From) {
+	if asked != nil && (cut == nil || asked.from <= cut.from) {
 		if cut != nil {
 			asked.answers = cut.answers
 		}
-		cut, why = asked, askedWhy
+		cut = asked
 	}
 	if len(list) == 0 { // an index may be the only trace of missing batches
 		list = w.findingsIn(w.dir, finding.IndexPointsNowhere, finding.IndexWrongOffset)
@@ -50,12 +46,12 @@ func (w *dirPlanner) repairLog() {
 	if w.copy.Hot() && cut == nil && !slices.ContainsFunc(list, func(x *locatedFinding) bool { return x.Severity > finding.Note }) {
 		return // what differs was being written or cleaned during the copy
 	}
-	if len(list)+len(values) == 0 && cut == nil || len(w.log.Segments) == 0 || w.log.Swapped || w.swapping() || w.log.FromBundle() && w.lacksDetail(cut != nil) {
+	if len(list)+len(values) == 0 && cut == nil || len(w.log.Segments) == 0 || w.swapping() || w.lacksDetail(cut != nil) {
 		return
 	}
 	in := logedit.Input{Planner: w.Planner, Partition: w.p, Copy: w.copy, Others: w.others(), Holders: w.holders, CutAt: math.MaxInt64, LatestEpoch: w.lineage.Latest()}
 	if cut != nil {
-		in.CutAt = cut.From
+		in.CutAt = cut.from
 	}
 	if i := slices.IndexFunc(list, func(x *locatedFinding) bool {
 		return x.Code == finding.TornTail && x.At.From >= 0 && x.At.To > x.At.From
@@ -64,23 +60,22 @@ func (w *dirPlanner) repairLog() {
 	}
 	r := logedit.Repair(in)
 	if r.TooDamaged && asked != nil {
-		w.Check(&Uncut{askedWhy, fmt.Sprintf("%s is damaged in more than %d places; use kafsck salvage", w.copy.Dir, logedit.MaxHoles)})
+		w.Check(&Uncut{asked.why, fmt.Sprintf("%s is damaged in more than %d places, so it must be salvaged instead", w.copy.Dir, logedit.MaxHoles)})
 	}
 	if r.Segments == nil {
 		return
 	}
 	w.restored, w.lacking = r.Restored, r.Lacking
-	resolved := func() []*locatedFinding {
-		r.Unresolved[finding.IndexOrphan] = slices.ContainsFunc(logedit.Orphans(w.dir), func(base int64) bool { return !w.rebuilt[base] })
-		return slices.DeleteFunc(slices.Clone(list), func(x *locatedFinding) bool { return r.Unresolved[x.Code] })
-	}
-	r.Action.Why = cmp.Or(why, summaryOr(resolved(), summaryOr(list, "another replica has the latest values of some keys, and this one lacks them"))) + r.Action.Why
 	w.addDerivedEdits(r)
-	answers := append(resolved(), w.resolvedDivergences(values)...)
+	r.Unresolved[finding.IndexOrphan] = slices.ContainsFunc(logedit.Orphans(w.dir), func(base int64) bool { return !w.rebuilt[base] })
+	resolved := where(list, func(x *locatedFinding) bool { return !r.Unresolved[x.Code] })
+	cause := cmp.Or(worstSummary(resolved), worstSummary(list), "another replica has the latest values of some keys, and this one lacks them")
+	answer(&r.Action, append(resolved, w.resolvedDivergences(values)...)...)
 	if cut != nil && r.Truncated {
-		answers = append(answers, cut.answers...)
+		answer(&r.Action, cut.answers...)
+		cause = cut.why
 	}
-	w.addAction(w.t, w.dir, r.Action, answers)
+	w.add(r.Action, nil, r.Subject, slices.Insert(r.Evidence, 0, cause)...)
 }
 
 // resolvedDivergences returns the findings about differences between replicas, if the only differences
@@ -90,7 +85,9 @@ func (w *dirPlanner) resolvedDivergences(values []replica.Span) []*locatedFindin
 	if len(values) == 0 || len(differences) != len(values) || slices.ContainsFunc(values, func(v replica.Span) bool { return !spans.Contains(w.restored, v.From, v.To) }) {
 		return nil
 	}
-	return w.filterFindings(w.findingsByName[w.p.Name], func(x *locatedFinding) bool { return x.At.TopicID == w.p.TopicID }, []finding.Code{finding.Divergence, finding.AckedRecordsOnlyOn})
+	return where(w.findingsByName[w.p.Name], func(x *locatedFinding) bool {
+		return x.At.TopicID == w.p.TopicID && w.wants(x, finding.Divergence, finding.AckedRecordsOnlyOn)
+	})
 }
 
 // splitSegments plans the division of segments whose offsets do not fit their index.
@@ -100,10 +97,9 @@ func (w *dirPlanner) splitSegments() {
 		return
 	}
 	if r := logedit.Split(w.Planner, w.copy); r != nil {
-		r.Action = plan.Action{Kind: plan.SplitSegment, Does: "segments are split so that every offset fits in the index; indexes and checkpoints are updated to match",
-			Why: worstSummary(list) + "; all batches are kept unchanged", Undo: "the old files are in lost+found"}
+		r.Action.Kind = plan.SplitSegment
 		w.addDerivedEdits(r)
-		w.addAction(w.t, w.dir, r.Action, list)
+		w.add(r.Action, list, "splits segments so that every offset fits its index", r.Evidence...)
 	}
 }
 

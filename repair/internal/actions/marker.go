@@ -3,6 +3,7 @@ package actions
 import (
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 
 	"kafsck/broker"
@@ -32,32 +33,29 @@ func (b *builder) protectOtherLogs() error {
 			continue
 		}
 		var removers []*plan.Action
-		dirs := map[string]bool{}
 		for i := range b.Plan.Actions {
 			if a := &b.Plan.Actions[i]; a.Root == t.Index && slices.ContainsFunc(a.Edits, removes(plan.CleanMarker)) {
 				removers = append(removers, a)
-				dirs[a.Dir] = true
 			}
 		}
 		if len(removers) == 0 {
 			continue
 		}
-		harmed, err := b.cutsWithoutMarker(t, func(p *logdir.Partition) bool { return len(dirs) > 1 || !dirs[assemble.DirName(p)] })
+		// The operator can leave out any action, so a log is safe only if no action but its own removes the marker.
+		harmed, err := b.cutsWithoutMarker(t, func(p *logdir.Partition) bool {
+			return slices.ContainsFunc(removers, func(a *plan.Action) bool { return a.Dir != assemble.DirName(p) })
+		})
 		if err != nil {
 			return err
 		}
-		if !slices.ContainsFunc(removers, func(a *plan.Action) bool { return len(exceptDir(harmed, a.Dir)) > 0 }) {
-			continue
-		}
 		for _, a := range removers {
-			others := exceptDir(harmed, a.Dir)
-			if a.Kind == plan.LowerRecovery { // a rescan cannot work with the marker
-				if len(others) == 0 {
-					others = harmed
-				}
-				return b.refuseRescan(a, others)
+			switch {
+			case len(harmed) == 0:
+			case a.Kind == plan.LowerRecovery: // a start that finds the marker scans nothing
+				return b.refuseRescan(a, words.Few(harmed, 3))
+			default:
+				b.keepMarker(t, a, words.Few(harmed, 3))
 			}
-			b.keepMarker(t, a, others)
 		}
 	}
 	return nil
@@ -67,84 +65,43 @@ func removes(file string) func(plan.Edit) bool {
 	return func(e plan.Edit) bool { return e.Op == plan.Remove && e.File == file }
 }
 
-// extraCuts is what a start removes from a log only if the marker is missing.
-type extraCuts struct {
-	dir  *logdir.Partition
-	cuts []StartCut
-}
-
-func (h *extraCuts) describe() string {
-	from, to := int64(-1), int64(-1)
-	for _, c := range h.cuts {
-		if c.From < c.To {
-			if from < 0 || c.From < from {
-				from = c.From
+// cutsWithoutMarker names what a start removes from the selected logs of a directory only if the marker is missing.
+func (b *builder) cutsWithoutMarker(t *assemble.Target, asked func(*logdir.Partition) bool) (harmed []string, err error) {
+	if t.Spec.Collected { // a prediction needs the bytes, so each damaged log counts; the patch predicts the start on the broker
+		for _, p := range t.Dir.Partitions {
+			if p.State != logdir.Delete && asked(p) && len(b.findingsIn(p, slices.Concat(logCodes, tailCodes)...)) > 0 {
+				harmed = append(harmed, p.Name())
 			}
-			to = max(to, c.To)
 		}
-	}
-	if from < 0 {
-		return fmt.Sprintf("%s (%s)", h.dir.Name(), h.cuts[0].File)
-	}
-	return fmt.Sprintf("offsets %d–%d of %s", from, to-1, h.dir.Name())
-}
-
-func exceptDir(list []extraCuts, dir string) []extraCuts {
-	return slices.DeleteFunc(slices.Clone(list), func(h extraCuts) bool { return assemble.DirName(h.dir) == dir })
-}
-
-func describeCuts(list []extraCuts) string {
-	var out []string
-	for i := range list {
-		if i == 3 && len(list) > 4 {
-			out = append(out, fmt.Sprintf("of %d more partitions", len(list)-3))
-			break
-		}
-		out = append(out, list[i].describe())
-	}
-	return words.List(out)
-}
-
-// cutsWithoutMarker returns the extraCuts of the selected logs of a directory.
-func (b *builder) cutsWithoutMarker(t *assemble.Target, asked func(*logdir.Partition) bool) ([]extraCuts, error) {
-	if t.Spec.Collected {
-		return b.damagedLogs(t, asked), nil
+		return harmed, nil
 	}
 	without, err := b.predictCuts(t, new(false), asked)
 	if err != nil || len(without) == 0 {
 		return nil, err
 	}
 	with, err := b.predictCuts(t, nil, func(p *logdir.Partition) bool { return without[p] != nil })
-	if err != nil {
-		return nil, err
-	}
-	var out []extraCuts
 	for _, p := range t.Dir.Partitions {
 		if cuts := Beyond(without[p], with[p]); len(cuts) > 0 {
-			out = append(out, extraCuts{p, cuts})
+			harmed = append(harmed, offsetsOf(cuts)+p.Name())
 		}
 	}
-	return out, nil
+	return harmed, err
 }
 
-// damagedLogs stands in for a prediction, for which a bundle lacks the bytes. It takes each log with damaged batches to
-// be cut. The patch predicts the start on the broker.
-func (b *builder) damagedLogs(t *assemble.Target, asked func(*logdir.Partition) bool) (out []extraCuts) {
-	for _, p := range t.Dir.Partitions {
-		if p.State != logdir.Delete && asked(p) && len(b.findingsIn(p, slices.Concat(logCodes, tailCodes)...)) > 0 {
-			out = append(out, extraCuts{p, []StartCut{{File: "it is damaged", Bytes: 1}}})
+// offsetsOf returns "offsets 10–29 of " for some cuts, or "" if their offsets are unknown.
+func offsetsOf(cuts []StartCut) string {
+	from, to := int64(math.MaxInt64), int64(0)
+	for _, c := range cuts {
+		if c.From < c.To {
+			from, to = min(from, c.From), max(to, c.To)
 		}
 	}
-	return out
+	return words.If(from < to, words.Offsets(from, to)+" of ", "")
 }
 
 // predictCuts predicts what a start of the plan's release removes from the unrepaired logs.
 func (b *builder) predictCuts(t *assemble.Target, clean *bool, asked func(*logdir.Partition) bool) (map[*logdir.Partition][]StartCut, error) {
-	version, err := broker.ParseVersion(b.Plan.Kafka)
-	if err != nil {
-		return nil, err
-	}
-	started, err := broker.Start(b.Ctx, t.Dir.Broker, broker.StartOptions{Version: version, Clean: clean, Only: func(p *logdir.Partition) bool {
+	started, err := broker.Start(b.Ctx, t.Dir.Broker, broker.StartOptions{Version: b.opt.Kafka, Clean: clean, Only: func(p *logdir.Partition) bool {
 		return p.LogDir == t.Dir && p.State != logdir.Delete && asked(p)
 	}})
 	if err != nil {
@@ -173,20 +130,13 @@ func (b *builder) predictCuts(t *assemble.Target, clean *bool, asked func(*logdi
 	return out, nil
 }
 
-// keepMarker changes an action so that the marker stays. others is what removing it would cost.
-func (b *builder) keepMarker(t *assemble.Target, a *plan.Action, others []extraCuts) {
+// keepMarker changes an action so that the marker stays. harmed names what a start without it would remove.
+func (b *builder) keepMarker(t *assemble.Target, a *plan.Action, harmed string) {
 	a.Edits = slices.DeleteFunc(a.Edits, removes(plan.CleanMarker))
-	told := "; the clean shutdown marker is kept"
 	if as := t.Dir.CleanShutdownAs; as != nil && as.HasBrokerEpoch {
 		a.Edits = append(a.Edits, assemble.Write(plan.CleanMarker, ""))
-		told += ", but its broker epoch is removed"
 	}
-	a.Does += told
-	if len(others) > 0 {
-		a.Why += fmt.Sprintf("; the clean shutdown marker is kept, because without it a start would truncate %s. The plan rebuilds the files that recovery would rebuild", describeCuts(others))
-	} else {
-		a.Why += "; the clean shutdown marker is kept, because without it a start would truncate another log in this directory"
-	}
+	a.Why += "; the clean shutdown marker is kept, without its broker epoch, because otherwise a start could truncate " + harmed
 	b.ensureSnapshot(t, a)
 }
 
@@ -212,8 +162,8 @@ func (b *builder) ensureSnapshot(t *assemble.Target, a *plan.Action) {
 }
 
 // refuseRescan returns the error for a rescan that would make the next start truncate other logs.
-func (b *builder) refuseRescan(a *plan.Action, others []extraCuts) error {
-	why := fmt.Sprintf("this would remove the clean shutdown marker, and the next start would then truncate %s. Repair that log or move it away first", describeCuts(others))
+func (b *builder) refuseRescan(a *plan.Action, harmed string) error {
+	why := fmt.Sprintf("this would remove the clean shutdown marker, and the next start would then truncate %s. Repair that log or move it away first", harmed)
 	for i := range b.opt.Rescan {
 		if t := &b.opt.Rescan[i]; fmt.Sprintf("%s-%d", t.Topic, t.Partition) == a.Partition {
 			return &Uncut{t.Typed, why}

@@ -8,6 +8,7 @@ import (
 
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/internal/base/words"
 	"kafsck/kraft"
 	"kafsck/repair/internal/assemble"
 	"kafsck/repair/internal/plan"
@@ -26,30 +27,23 @@ func (b *builder) restoreMetadata() {
 		answers := b.findingsOfRoot(t, finding.MetadataLogDamaged, finding.MetadataSnapshotMissing, finding.MetadataSnapshotUnusable, finding.MetadataSnapshotConflict, finding.VoterDirectoryMismatch)
 		forgotten := b.findingsOfRoot(t, finding.VoterLostState)
 		if r.Refusal != "" {
-			for _, x := range slices.Concat(answers, forgotten) {
-				x.refusal = r.Refusal
-			}
+			refuse(slices.Concat(answers, forgotten), r.Refusal)
 			continue
 		}
-		a := plan.Action{Kind: plan.RestoreMetadata, Confirm: true, Edits: b.metadataEdits(&r),
-			Does: fmt.Sprintf("%s is rebuilt from %s, up to %s (%s). Stop every node, put all restored directories in place, start the controllers, then the brokers", MetadataDir, r.Source.Dir, incident.StateNumbering{}.Position(r.Log.EndOffset-1), time.UnixMilli(r.Log.EndTimeMs).UTC().Format(time.RFC3339)),
-			Why: r.Why + ". This is the newest intact copy among the inputs. Be sure to include the disks of all brokers, copied after they stopped. " +
-				"Later changes to topics, configurations and leaders are missing"}
+		a, numbers := plan.Action{Kind: plan.RestoreMetadata, Confirm: true, Edits: b.metadataEdits(&r)}, incident.StateNumbering{}
+		subject := fmt.Sprintf("%s is rebuilt from %s, up to %s (%s). Stop every node, put all restored directories in place, start the controllers, then the brokers",
+			MetadataDir, r.Source.Dir, numbers.Position(r.Log.EndOffset-1), time.UnixMilli(r.Log.EndTimeMs).UTC().Format(time.RFC3339))
+		missing := "later changes to topics, configurations and leaders are missing, so be sure to include the disks of all brokers, copied after they stopped"
 		if r.Source == r.Target.Metadata {
-			a.Does = fmt.Sprintf("the damaged snapshots are removed from %s. Its other files have the complete metadata, up to offset %d", MetadataDir, r.Log.EndOffset-1)
-			a.Why = r.Why + ". No intact copy among the inputs is newer"
-		}
-		if r.Reached > r.Log.EndOffset {
-			a.Why += ": at least " + incident.StateNumbering{}.Positions(r.Log.EndOffset, r.Reached)
+			subject, missing = fmt.Sprintf("the damaged snapshots are removed from %s. Its other files have the complete metadata, up to offset %d", MetadataDir, r.Log.EndOffset-1), ""
 		}
 		if m := r.Target.Meta; !r.DirectoryID.IsZero() && m.DirectoryID != r.DirectoryID.String() {
 			a.Edits = append(a.Edits, assemble.WriteKRaftMeta(m.NodeID, m.ClusterID, r.DirectoryID))
-			a.Does += ". meta.properties gets the directory.id that the quorum has for this voter"
+			subject += ". meta.properties gets the directory.id that the quorum has for this voter"
 		}
-		b.addAction(t, nil, a, answers)
-		for _, x := range forgotten { // not claimed as repaired: a lost vote stays lost
-			x.answered = true
-		}
+		answer(&a, answers...)
+		dismiss(forgotten) // a lost vote stays lost
+		b.addTo(t, nil, a, nil, subject, r.Why, missing, words.If(r.Reached > r.Log.EndOffset, "the result lacks at least "+numbers.Positions(r.Log.EndOffset, r.Reached), ""))
 	}
 }
 

@@ -38,68 +38,59 @@ func (t *Truncation) matchesCopy(c *incident.Copy) bool {
 	return t.Broker == nil || c.Broker.Known && c.Broker.ID == *t.Broker
 }
 
-// requestedCut returns the lowest cut that the user requested for this log and its reason, or nil.
-func (w *dirPlanner) requestedCut() (*truncation, string, error) {
-	if w.copy.State != replica.Live || w.copy.Extra {
-		return nil, "", nil
-	}
-	var out *truncation
-	var why string
+// requestedCut returns the lowest cut that the user requested for this log, or nil. A request that cannot be planned
+// fails the plan.
+func (w *dirPlanner) requestedCut() (lowest *truncation) {
 	for i := range w.opt.Truncate {
 		t := &w.opt.Truncate[i]
-		if !t.matchesPartition(w.p) || !t.matchesCopy(w.copy) {
+		if !w.isNamedBy(t) {
 			continue
 		}
-		refuse := func(format string, args ...any) error { return &Uncut{t.Typed, fmt.Sprintf(format, args...)} }
-		var others []string
-		for _, c := range w.p.Live() {
-			if t.matchesCopy(c) && w.ByDir[c.Dir] != nil {
-				others = append(others, c.Broker.Name)
-			}
+		at, refusal := w.cutOffset(t)
+		if refusal != "" {
+			w.Check(&Uncut{t.Typed, refusal})
+			return nil
 		}
-		if len(others) > 1 {
-			return nil, "", refuse("brokers %s have %s; name the replica to truncate, as in %s:%s", words.List(others), w.p.Name, others[0], w.p.Name)
-		}
-		if w.log.Swapped || w.swapping() {
-			return nil, "", refuse("%s has an unfinished compaction or rename; plan and apply its repair first", w.copy.Dir)
-		}
-		at, err := w.cutOffset(t, refuse)
-		if err != nil {
-			return nil, "", err
-		}
-		w.cuts[i] = true
-		if out != nil && out.From <= at {
-			continue
-		}
-		out = &truncation{Span: replica.Span{From: at, To: w.log.LogEndOffset}}
-		why = "requested with " + t.Typed
-		if hw, ok := w.t.Dir.HighWatermarks.Line(w.dir); ok && w.t.Partition == nil && hw > at {
-			why += fmt.Sprintf("; this replica's high watermark is %d, so %s committed and may have been read", hw, words.Offsets(at, hw)+words.Plural(hw-at, " was", " were"))
+		if w.cuts[i] = true; lowest == nil || at < lowest.from {
+			lowest = &truncation{from: at, why: "requested with " + t.Typed}
 		}
 	}
-	return out, why, nil
+	return lowest
 }
 
-// cutOffset resolves a truncation to an offset between two batches.
-func (w *dirPlanner) cutOffset(t *Truncation, refuse func(string, ...any) error) (int64, error) {
-	start, end := w.log.LogStartOffset, w.log.LogEndOffset
-	at := t.Offset
-	if t.Epoch != nil {
+// isNamedBy reports whether a request means this directory. It never means one that its broker does not serve.
+func (w *dirPlanner) isNamedBy(t *Truncation) bool {
+	return w.copy.State == replica.Live && !w.copy.Extra && t.matchesPartition(w.p) && t.matchesCopy(w.copy)
+}
+
+// cutOffset resolves a truncation to an offset between two batches, or says why that is impossible.
+func (w *dirPlanner) cutOffset(t *Truncation) (at int64, refusal string) {
+	var named []string
+	for _, c := range w.p.Live() {
+		if t.matchesCopy(c) && w.ByDir[c.Dir] != nil {
+			named = append(named, c.Broker.Name)
+		}
+	}
+	if len(named) > 1 {
+		return 0, fmt.Sprintf("brokers %s have %s; name the replica to truncate, as in %s:%s", words.List(named), w.p.Name, named[0], w.p.Name)
+	}
+	if w.swapping() {
+		return 0, w.copy.Dir + " has an unfinished compaction or rename; plan and apply its repair first"
+	}
+	if at = t.Offset; t.Epoch != nil {
 		i := slices.IndexFunc(w.log.Lineage, func(r epoch.Range) bool { return r.Epoch > *t.Epoch })
 		if i < 0 {
-			return 0, refuse("no batch of %s has an epoch above %d (the latest is %d)", w.copy.Dir, *t.Epoch, w.log.Lineage.Latest())
+			return 0, fmt.Sprintf("no batch of %s has an epoch above %d (the latest is %d)", w.copy.Dir, *t.Epoch, w.log.Lineage.Latest())
 		}
 		at = w.log.Lineage[i].From
 	}
-	if at < start || at >= end {
-		return 0, refuse("%s starts at offset %d and ends at %d, so it cannot be truncated at %d", w.copy.Dir, start, end, at)
+	if start, end := w.log.LogStartOffset, w.log.LogEndOffset; at < start || at >= end {
+		return 0, fmt.Sprintf("%s starts at offset %d and ends at %d, so it cannot be truncated at %d", w.copy.Dir, start, end, at)
 	}
-	for b := range w.Blocks(w.log, at, at+1) {
-		if b.Whole() && b.Base < at {
-			return 0, refuse("offset %d is inside the batch of offsets %d–%d, which cannot be split; use %d or %d", at, b.Base, b.Last, b.Base, b.Next())
-		}
+	if b := w.Find(w.log, at, func(b *replica.Block) bool { return b.Whole() && b.Base < at }); b != nil {
+		return 0, fmt.Sprintf("offset %d is inside the batch of offsets %d–%d, which cannot be split; use %d or %d", at, b.Base, b.Last, b.Base, b.Next())
 	}
-	return at, nil
+	return at, ""
 }
 
 // checkRequestsPlanned returns an error for the first truncation or rescan that matched no directory.
@@ -126,28 +117,19 @@ func (b *builder) checkRequestsPlanned() error {
 // rescan makes the next start read the whole log, on request: it removes the clean shutdown marker and lowers
 // the recovery point to the first segment. That costs only time.
 func (w *dirPlanner) rescan() {
-	if w.copy.State != replica.Live || w.copy.Extra || w.t.Partition != nil || len(w.log.Segments) == 0 {
+	i := slices.IndexFunc(w.opt.Rescan, func(t Truncation) bool { return w.isNamedBy(&t) })
+	if i < 0 || w.t.Partition != nil || len(w.log.Segments) == 0 {
 		return
 	}
-	for i := range w.opt.Rescan {
-		t := &w.opt.Rescan[i]
-		if !t.matchesPartition(w.p) || !t.matchesCopy(w.copy) {
-			continue
-		}
-		w.scans[i] = true
-		first := w.log.Segments[0].BaseOffset
-		a := plan.Action{Kind: plan.LowerRecovery, Undo: "the old files are in lost+found",
-			Does: fmt.Sprintf("%s: sets %s to %d, the base offset of its first segment. The clean shutdown marker is removed, so the next start scans this entire log", plan.RecoveryPoints, w.p.Name, first),
-			Why:  "requested with " + t.Typed + "; without the clean shutdown marker, the start also scans the last segment of every other log in the directory"}
-		if at, ok := w.t.Dir.RecoveryPoints.Line(w.dir); ok && at > first && !w.lines[lineKey{w.t, plan.RecoveryPoints, w.dir.Topic, w.dir.Partition}] {
-			w.setLine(&a, plan.RecoveryPoints, first)
-		}
-		if w.t.Dir.CleanShutdown {
-			a.Edits = append(a.Edits, plan.Edit{Op: plan.Remove, File: plan.CleanMarker})
-		}
-		if len(a.Edits) > 0 {
-			w.addAction(w.t, w.dir, a, nil)
-		}
-		return
+	w.scans[i] = true
+	a, first := plan.Action{Kind: plan.LowerRecovery}, w.log.Segments[0].BaseOffset
+	if at, ok := w.line(plan.RecoveryPoints); ok && at > first && !w.setsLine(plan.RecoveryPoints) {
+		w.setLine(&a, plan.RecoveryPoints, first)
+	}
+	if w.t.Dir.CleanShutdown {
+		a.Edits = append(a.Edits, plan.Edit{Op: plan.Remove, File: plan.CleanMarker})
+	}
+	if len(a.Edits) > 0 {
+		w.add(a, nil, w.p.Name, "requested with "+w.opt.Rescan[i].Typed)
 	}
 }

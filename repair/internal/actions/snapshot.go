@@ -1,16 +1,13 @@
 package actions
 
 import (
-	"fmt"
 	"maps"
 	"path"
 	"slices"
 
 	"kafsck/finding"
-	"kafsck/internal/base/words"
 	"kafsck/logdir"
 	"kafsck/repair/internal/assemble"
-	"kafsck/repair/internal/logedit"
 	"kafsck/repair/internal/plan"
 	"kafsck/replica"
 )
@@ -31,45 +28,27 @@ func (w *dirPlanner) repairSnapshots() {
 	if w.swapping() {
 		return
 	}
-	list := w.findingsIn(w.dir, finding.ProducerSnapshotCorrupt, finding.ProducerSnapshotContent)
-	if len(list) > 0 {
-		var edits []plan.Edit
-		bad := w.badSnapshots()
-		for _, f := range snapshotsOf(w.dir) {
-			if slices.Contains(bad, f.Name) && !w.edited(f.Name) && f.BaseOffset <= w.end {
-				edits = append(edits, plan.Edit{Op: plan.Rebuild, File: assemble.FilePath(w.dir, f.Name)})
-			}
-		}
-		if len(edits) > 0 {
-			w.addAction(w.t, w.dir, plan.Action{Kind: plan.RebuildSnapshot, Does: words.Count(len(edits), "producer snapshot", "producer snapshots") + " rebuilt from the batches: " + listFiles(edits),
-				Why: worstSummary(list) + "; the batches contain the producers and their sequence numbers", Undo: "the old files are in lost+found", Edits: edits}, list)
-		} else if w.changesLogs() {
-			for _, x := range list {
-				x.answered = true
-			}
-		}
-	}
-	list = w.findingsIn(w.dir, finding.ProducerSnapshotStray, finding.ProducerSnapshotBeyondEnd)
-	if len(list) == 0 {
-		return
-	}
-	bases := map[int64]bool{w.end: true}
-	for _, seg := range w.log.Segments {
-		bases[seg.BaseOffset] = true
-	}
-	beyond := slices.ContainsFunc(list, func(x *locatedFinding) bool { return x.Code == finding.ProducerSnapshotBeyondEnd })
-	stray := slices.ContainsFunc(list, func(x *locatedFinding) bool { return x.Code == finding.ProducerSnapshotStray })
 	var edits []plan.Edit
+	list, bad := w.findingsIn(w.dir, finding.ProducerSnapshotCorrupt, finding.ProducerSnapshotContent), w.badSnapshots()
 	for _, f := range snapshotsOf(w.dir) {
-		if bases[f.BaseOffset] || w.edited(f.Name) || f.BaseOffset > w.end && !beyond || f.BaseOffset < w.end && !stray {
-			continue
+		if len(list) > 0 && slices.Contains(bad, f.Name) && !w.edited(f.Name) && f.BaseOffset <= w.end {
+			edits = append(edits, plan.Edit{Op: plan.Rebuild, File: assemble.FilePath(w.dir, f.Name)})
 		}
-		edits = append(edits, w.remove(f)...)
 	}
-	if len(edits) > 0 {
-		w.addAction(w.t, w.dir, plan.Action{Kind: plan.RemoveFile, Does: words.Count(len(edits), "producer snapshot", "producer snapshots") + " not at the base offset of any segment: " + listFiles(edits),
-			Why: worstSummary(list) + "; Kafka loads only snapshots at a segment's base offset or at the log end", Undo: "the files are in lost+found", Edits: edits}, list)
+	if w.addEdits(plan.RebuildSnapshot, edits, list); w.changesLogs() {
+		dismiss(list) // the action on the log has rebuilt or removed the others
 	}
+
+	// Kafka loads only snapshots at the base offset of a segment or at the log end.
+	edits = nil
+	stray, beyond := w.findingsIn(w.dir, finding.ProducerSnapshotStray), w.findingsIn(w.dir, finding.ProducerSnapshotBeyondEnd)
+	for _, f := range snapshotsOf(w.dir) {
+		reported := f.BaseOffset < w.end && len(stray) > 0 || f.BaseOffset > w.end && len(beyond) > 0
+		if reported && !w.edited(f.Name) && !slices.ContainsFunc(w.log.Segments, func(s *logdir.Segment) bool { return s.BaseOffset == f.BaseOffset }) {
+			edits = append(edits, w.remove(f)...)
+		}
+	}
+	w.addEdits(plan.RemoveFile, edits, append(stray, beyond...))
 }
 
 // snapshotsOf returns the producer snapshots of a directory, ascending.
@@ -154,26 +133,23 @@ func logsBetween(logs []string, from, to int64) (out []string) {
 }
 
 func snapshotName(p *logdir.Partition, offset int64) string {
-	return assemble.FilePath(p, fmt.Sprintf("%020d.snapshot", offset))
+	return assemble.FilePath(p, assemble.SegmentFile(offset, ".snapshot"))
 }
 
-// derivedSnapshots rebuilds the producer snapshots above a change that a load would use, and removes the others.
-func (w *dirPlanner) derivedSnapshots(a *plan.Action, results []logedit.Segment, bases map[int64]bool, changed, end int64) {
+// deriveSnapshots rebuilds the producer snapshots above a change that Kafka would load, and removes the others. kept
+// has the base offsets of the segments of the result, in ascending order.
+func (w *dirPlanner) deriveSnapshots(a *plan.Action, kept []int64, changed int64) {
 	for _, f := range snapshotsOf(w.dir) {
-		if f.BaseOffset <= changed || slices.ContainsFunc(a.Edits, func(e plan.Edit) bool { return e.File == assemble.FilePath(w.dir, f.Name) }) {
-			continue
-		}
-		if f.BaseOffset > end || !bases[f.BaseOffset] && f.BaseOffset != end {
+		name := assemble.FilePath(w.dir, f.Name)
+		earlier, atSegment := slices.BinarySearch(kept, f.BaseOffset)
+		switch {
+		case f.BaseOffset <= changed || slices.ContainsFunc(a.Edits, func(e plan.Edit) bool { return e.File == name }):
+		case !atSegment && f.BaseOffset != w.end:
 			a.Edits = append(a.Edits, w.remove(f)...)
-			continue
+		case earlier > 0:
+			a.Edits = append(a.Edits, plan.Edit{Op: plan.Rebuild, File: name})
+		case slices.Contains(w.badSnapshots(), f.Name): // an intact one stays, as the only record of the producers before the log start
+			a.Edits = append(a.Edits, w.remove(f)...)
 		}
-		if !slices.ContainsFunc(results, func(r logedit.Segment) bool { return !r.Dropped && r.Base < f.BaseOffset }) {
-			// The log now begins here. As after retention, the snapshot is the only record of earlier producers.
-			if slices.Contains(w.badSnapshots(), f.Name) {
-				a.Edits = append(a.Edits, w.remove(f)...)
-			}
-			continue
-		}
-		a.Edits = append(a.Edits, plan.Edit{Op: plan.Rebuild, File: assemble.FilePath(w.dir, f.Name)})
 	}
 }

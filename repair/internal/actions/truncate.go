@@ -10,10 +10,11 @@ import (
 	"kafsck/replica"
 )
 
-// truncation is a planned cut, with the findings that it repairs.
+// truncation is a planned cut.
 type truncation struct {
-	replica.Span // the dropped offsets
-	answers      []*locatedFinding
+	from    int64 // the first dropped offset
+	why     string
+	answers []*locatedFinding // the findings that it repairs
 }
 
 // divergenceCut returns where this replica must be cut to follow the others, or nil. It always needs
@@ -21,12 +22,12 @@ type truncation struct {
 //
 // The replica follows the leader that the metadata or the user name. Without one it follows two or more replicas
 // that agree, unless only it has committed records.
-func (w *dirPlanner) divergenceCut() (*truncation, string) {
+func (w *dirPlanner) divergenceCut() *truncation {
 	if w.copy.State != replica.Live || w.copy.Extra || w.copy.Hot() { // a running follower truncates by itself
-		return nil, ""
+		return nil
 	}
 	ruled := w.p.Ruling.Leader != nil && w.p.Ruling.Judged && !w.p.Ruling.Guess
-	from, to := int64(-1), int64(-1)
+	from := int64(-1)
 	for i := range w.p.Divergences {
 		d := &w.p.Divergences[i]
 		mine := 0
@@ -40,23 +41,18 @@ func (w *dirPlanner) divergenceCut() (*truncation, string) {
 		if d.Kind != diff.EpochFork || d.EqualFrom != nil || ruled && !(d.Ruled && mine == 1) {
 			continue
 		}
-		side := d.Sides[mine]
-		if side.To <= side.From {
-			continue
-		}
-		if from < 0 || d.CommonEnd < from {
+		if side := d.Sides[mine]; side.From < side.To && (from < 0 || d.CommonEnd < from) {
 			from = d.CommonEnd
 		}
-		to = max(to, side.To)
 	}
-	if from < 0 || w.log.FromBundle() && w.lacksDetail(true) {
-		return nil, ""
+	if from < 0 || w.lacksDetail(true) {
+		return nil
 	}
-	t := &truncation{Span: replica.Span{From: from, To: to}}
+	t := &truncation{from: from}
 	for _, x := range w.findingsByName[w.p.Name] {
 		if x.Code == finding.Divergence && x.At.From >= from {
 			if x.Severity == finding.Loss && !ruled {
-				return nil, ""
+				return nil
 			}
 			if x.dir == w.dir || ruled {
 				t.answers = append(t.answers, x)
@@ -64,13 +60,15 @@ func (w *dirPlanner) divergenceCut() (*truncation, string) {
 		}
 	}
 	if ruled {
-		return t, fmt.Sprintf("broker %s is the leader (%s), and this log diverges from it at offset %d, so this log must be truncated there before it can follow the leader; export the records first", w.p.Ruling.Leader.Name, w.p.Ruling.Why, from)
+		t.why = fmt.Sprintf("broker %s is the leader (%s), and this log cannot follow it beyond offset %d, where they diverge", w.p.Ruling.Leader.Name, w.p.Ruling.Why, from)
+		return t
 	}
 	others := w.agreeingBrokers(from)
 	if len(others) < 2 {
-		return nil, ""
+		return nil
 	}
-	return t, fmt.Sprintf("the leader is unknown, and brokers %s agree on the batch at offset %d, while this log has a different one; export the records first", words.List(others), from)
+	t.why = fmt.Sprintf("the leader is unknown, and brokers %s agree on the batch at offset %d, while this log has a different one", words.List(others), from)
+	return t
 }
 
 // agreeingBrokers names the other live replicas that reach beyond an offset, if all of them have the same batch

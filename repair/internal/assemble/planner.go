@@ -129,6 +129,16 @@ type Target struct {
 	members  map[string]*Member // of a bundle
 }
 
+// Checkpoint returns an offset checkpoint of the root by its name. It returns nil if there is none, or if the root is
+// only a partition directory, because the plan cannot edit that file then.
+func (t *Target) Checkpoint(name string) *logdir.CheckpointFile {
+	if t.Partition != nil {
+		return nil
+	}
+	d := t.Dir
+	return map[string]*logdir.CheckpointFile{plan.HighWatermarks: d.HighWatermarks, plan.RecoveryPoints: d.RecoveryPoints, plan.LogStarts: d.LogStarts, plan.CleanerOffsets: d.CleanerOffsets}[name]
+}
+
 // AddRoot registers a root.
 func (b *Planner) AddRoot(spec plan.Root, d *logdir.LogDir) *Target {
 	t := &Target{Spec: spec, Index: len(b.Roots), Dir: d, Inputs: map[string]bool{}, Live: map[string]*logdir.Partition{}}
@@ -192,7 +202,7 @@ func NewPlan(kafsck string, kafka broker.Version, now time.Time) *plan.Plan {
 func AddAction(p *plan.Plan, a plan.Action) {
 	a.ID = fmt.Sprintf("a%d", len(p.Actions)+1)
 	a.Findings, a.Loses = append([]string{}, a.Findings...), append([]plan.PlanLoss{}, a.Loses...)
-	a.Undo = cmp.Or(a.Undo, "the input is unchanged, and everything left out of the result is in lost+found")
+	a.Undo = undo(a.Kind)
 	p.Actions = append(p.Actions, a)
 }
 

@@ -1,7 +1,6 @@
 package logedit
 
 import (
-	"fmt"
 	"slices"
 
 	"kafsck/diff"
@@ -56,8 +55,7 @@ func (s *editor) forks(o *incident.Copy, below int64) bool {
 }
 
 // checkCleaning requires confirmation if a differently cleaned donor may not restore exactly what the log had.
-func (a *logAction) checkCleaning() {
-	s := a.s
+func (s *editor) checkCleaning() {
 	if !s.target.Compacted {
 		return
 	}
@@ -71,7 +69,7 @@ func (a *logAction) checkCleaning() {
 			other, fewer = other || !h.same && h.kind != missingMarker, fewer || h.fewer
 			donorOnly = donorOnly || h.kind == missingOffsets && !s.filesShowMissing(h.From, h.To)
 			if h.fewer {
-				a.Loses = append(a.Loses, plan.PlanLoss{From: h.From, To: h.To, HeldBy: []int32{}, Note: "only the records that the other replica no longer has"})
+				s.Action.Loses = append(s.Action.Loses, plan.PlanLoss{From: h.From, To: h.To, HeldBy: []int32{}, Note: "only the records that the other replica no longer has"})
 			}
 			for _, b := range h.patch.Runs {
 				taken = append(taken, replica.Span{From: b.Base, To: b.Next()})
@@ -81,15 +79,20 @@ func (a *logAction) checkCleaning() {
 			continue
 		}
 		r, err := diff.Revived(s.Copy.Content(), o.Content(), taken, assemble.ActiveBase(s.Copy.Log))
-		if !a.s.Check(err) {
+		if !s.Check(err) {
 			return
 		}
-		if text := assemble.DescribeRevival(r, "broker "+o.Broker.Name); text != "" {
-			a.Confirm, a.Why = true, a.Why+"; "+text+". It is safer to let the broker fetch this replica again"
-		} else if fewer {
-			a.Confirm, a.Why = true, a.Why+fmt.Sprintf("; broker %s has less data at these offsets than this log had, or its log is more compacted. So records may still be missing, including tombstones and markers", o.Broker.Name)
-		} else if donorOnly {
-			a.Confirm, a.Why = true, a.Why+fmt.Sprintf("; this may bring back deleted keys, because the fault may instead be that broker %s lost their tombstones", o.Broker.Name)
+		name := "broker " + o.Broker.Name
+		switch risk := assemble.DescribeRevival(r, name); {
+		case risk != "":
+			s.warn(risk + ". It is safer to let the broker fetch this replica again")
+		case fewer:
+			s.warn(name + " has less data at these offsets than this log had, so records may still be missing, including tombstones and markers")
+		case donorOnly:
+			s.warn("this may bring back deleted keys, because the fault may instead be that " + name + " lost their tombstones")
 		}
 	}
 }
+
+// warn makes the action need confirmation, for a reason.
+func (s *editor) warn(why string) { s.Action.Confirm, s.Evidence = true, append(s.Evidence, why) }

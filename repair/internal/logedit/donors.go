@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"kafsck/internal/base/spans"
-	"kafsck/internal/base/words"
 	"kafsck/internal/logs/splice"
+	"kafsck/repair/internal/assemble"
 	"kafsck/repair/internal/epochfile"
 )
 
@@ -78,5 +78,5 @@ func (s *editor) donorNames(h *hole) string {
 			names = append(names, name)
 		}
 	}
-	return words.Plural(len(names), "broker ", "brokers ") + words.List(names)
+	return assemble.Brokers(names)
 }

@@ -14,21 +14,20 @@ import (
 // maxDuplicates bounds the duplicates of a hole that are examined one by one, each with its own lookups.
 const maxDuplicates = 64
 
-// addDuplicates drops the batches of a hole whose offsets earlier batches have.
-func (a *logAction) addDuplicates(h *hole) {
+// describeDuplicates drops the batches of a hole whose offsets earlier batches have.
+func (s *editor) describeDuplicates(h *hole) {
 	for i := range h.duplicates {
-		d := &h.duplicates[i]
-		from, to := d.WrittenBase, d.WrittenBase+max(d.WrittenSpan(), 1)
-		a.Kind, a.choice = stronger(a.Kind, plan.Quarantine), a.choice || !a.s.firstIsRight(d)
-		a.Loses = append(a.Loses, a.s.duplicateLoss(d, from, to)...)
-		if a.changedAt(d.Base); i < 3 {
-			a.addClause("moves the second batch at %s to lost+found and keeps the first", words.Offsets(from, to))
+		d, r := &h.duplicates[i], dropRival
+		if s.firstIsRight(d) {
+			r = dropRepeat
 		}
+		from, to := d.WrittenBase, d.WrittenBase+max(d.WrittenSpan(), 1)
+		s.use(r, words.Offsets(from, to), s.duplicateLoss(d, from, to)...)
+		s.changedAt(d.Base)
 	}
-	if l := a.s.remainingDuplicatesLoss(h); l != nil {
-		a.Loses, a.choice = append(a.Loses, *l), true
+	if l := s.remainingDuplicatesLoss(h); l != nil {
+		s.use(dropRival, words.Offsets(l.From, l.To), *l)
 	}
-	a.Confirm = a.Confirm || a.choice || len(a.Loses) > 0
 }
 
 func repeats(d, b *replica.Block) bool {

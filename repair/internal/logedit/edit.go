@@ -34,8 +34,10 @@ type Input struct {
 
 // Result describes the log after the repair.
 type Result struct {
-	Action   plan.Action // without edits; Why lacks its first clause, the cause
-	Segments []Segment   // nil if nothing changes
+	Action   plan.Action // without edits and wording
+	Subject  string      // see assemble.Describe
+	Evidence []string
+	Segments []Segment // nil if nothing changes
 
 	End       int64           // the offset after the last batch
 	Changed   int64           // the first offset that has another record than before, or -1
@@ -69,6 +71,7 @@ type editor struct {
 	gapsLeft   bool           // not all gaps fitted into holes
 	cut        replica.Span   // the offsets that CutAt drops
 	cutRecords int64
+	clauses    []string // what the action does, one for each place
 
 	lostValues  []replica.Span           // see LostValues
 	orphaned    []int64                  // see Orphans
@@ -140,7 +143,8 @@ func Repair(in Input) *Result {
 	}
 	s.dropBadEpochBatches()
 	if list := compare(in.Planner, in.Copy, s.layOut()); slices.ContainsFunc(list, Segment.differs) {
-		s.Segments, s.Action = list, s.describe()
+		s.Segments = list
+		s.describe()
 		s.summarize()
 	}
 	return &s.Result

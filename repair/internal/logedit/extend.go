@@ -65,8 +65,7 @@ func Extend(p *assemble.Planner, part *incident.Partition, x *tails.Extension, r
 	}
 	s := &extender{Planner: p, replica: r, compacted: part.Compacted() || log.Sparse, next: log.Segments[first].BaseOffset}
 	s.Changed, s.Reclean, s.End, s.RewrittenFrom = r.From, r.From, x.End, s.next
-	s.Action = plan.Action{Kind: plan.Extend, Extended: &plan.Extended{From: r.From, To: x.End, Sources: []int32{}},
-		Undo: "the old files remain in the input, and partly written batches are in lost+found"}
+	s.Action = plan.Action{Kind: plan.Extend, Extended: &plan.Extended{From: r.From, To: x.End, Sources: []int32{}}}
 	for b := range p.Blocks(log, s.keepIntactStart(first), math.MaxInt64) {
 		if b.Flaws == 0 && b.Segment >= first {
 			s.takeUpTo(b.Base)

@@ -8,6 +8,7 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/base/words"
 	"kafsck/internal/logs/splice"
+	"kafsck/repair/internal/assemble"
 	"kafsck/repair/internal/plan"
 	"kafsck/replica"
 )
@@ -18,34 +19,16 @@ func (s *editor) junkLoss(h *hole) []plan.PlanLoss {
 	if !ok || hw <= h.From {
 		return nil
 	}
-	held := brokersWith(s.Others, func(o *replica.Log) bool { return s.holds(o, h.From, hw) })
-	return []plan.PlanLoss{{From: h.From, To: hw, HeldBy: held, Note: "the batches are missing, but the high watermark shows that committed records existed"}}
+	return []plan.PlanLoss{{From: h.From, To: hw, HeldBy: s.holders(s.Others, h.From, hw), Note: "the batches are missing, but the high watermark shows that committed records existed"}}
 }
 
-// describeTornTail says which offsets a torn batch held, whether they were committed, and who has them.
-func (s *editor) describeTornTail(x *finding.Finding) string {
-	text := ""
-	if len(x.Ranges) > 0 { // from the header; At may extend to the high watermark
-		text = "; according to its header, the partly written batch had " + words.Offsets(x.Ranges[0].From, x.Ranges[0].To)
+// describeTornTail says which offsets are missing with a partly written batch, and who has them.
+func (s *editor) describeTornTail(at finding.Location) string {
+	text := "this replica lacks " + words.Offsets(at.From, at.To)
+	if held := s.holders(s.Others, at.From, at.To); len(held) > 0 {
+		return text + ", so the leader must be a replica that has them: " + assemble.Brokers(words.Each(held))
 	}
-	if hw, ok := s.log.Partition.LogDir.HighWatermarks.Line(s.log.Partition); ok && hw > x.At.From {
-		text += fmt.Sprintf("; %s committed (high watermark %d) but missing from this replica", words.Offsets(x.At.From, hw)+words.Plural(hw-x.At.From, " is", " are"), hw)
-	} else {
-		text += fmt.Sprintf("; %s missing from this replica", words.Offsets(x.At.From, x.At.To)+words.Plural(x.At.To-x.At.From, " is", " are"))
-	}
-	var whole []string
-	for _, o := range s.Others {
-		if s.holds(o.Log, x.At.From, x.At.To) {
-			whole = append(whole, o.Broker.Name)
-		}
-	}
-	if len(whole) == 0 {
-		return text + ". No other replica among the inputs has them intact. If you find a replica that has them, make it the leader"
-	}
-	if len(whole) > 1 {
-		return text + fmt.Sprintf(". Brokers %s have them intact, so one of those brokers must be the leader", words.List(whole))
-	}
-	return text + fmt.Sprintf(". Broker %s has them intact, so that broker must be the leader", whole[0])
+	return text + ", and no other replica among the inputs has them intact"
 }
 
 // brokersWith returns the ids of the brokers whose logs satisfy has.
@@ -59,14 +42,13 @@ func brokersWith(copies []*incident.Copy, has func(*replica.Log) bool) []int32 {
 	return ids
 }
 
-// holds reports whether another log has the records that this one has, or had, in [from, to).
-func (s *editor) holds(other *replica.Log, from, to int64) bool {
-	holdings, err := splice.Holders(s.Copy.Log, replica.Span{From: from, To: to}, other)
-	return s.Check(err) && holdings[0].Answer() == splice.Same
+// holders returns the brokers whose copies have the records that this log has, or had, in [from, to).
+func (s *editor) holders(copies []*incident.Copy, from, to int64) []int32 {
+	return brokersWith(copies, func(other *replica.Log) bool {
+		holdings, err := splice.Holders(s.Copy.Log, replica.Span{From: from, To: to}, other)
+		return s.Check(err) && holdings[0].Answer() == splice.Same
+	})
 }
-
-// hasCut reports whether another log has the records that CutAt drops.
-func (s *editor) hasCut(other *replica.Log) bool { return s.holds(other, s.cut.From, s.cut.To) }
 
 // lostParts splits the loss of a hole by the brokers that have sound batches in it. The plan does not
 // take those, because they do not lead across the hole.

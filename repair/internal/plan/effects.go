@@ -83,35 +83,21 @@ type PlanOther struct {
 
 // Said describes the consequences.
 func (c *PlanCommitted) Said() string {
-	at, it, were, are, records := words.Offsets(c.From, c.To), "them", "were", "are", "records"
-	if c.To == c.From+1 {
-		it, were, are, records = "it", "was", "is", "record"
+	s := fmt.Sprintf("the result lacks committed %s. The repair lowers this replica's high watermark from %d to %d, so only the original input shows that loss. ",
+		words.Offsets(c.From, c.To), c.To, c.From)
+	on := func(ids ...int32) string {
+		return words.Plural(len(ids), "broker ", "brokers ") + words.List(words.Each(ids))
 	}
-	s := fmt.Sprintf("%s %s committed (this replica's high watermark is %d) but %s not in the result. "+
-		"The repair lowers the high watermark to %d, so kafsck loss and kafsck check will report %s only on the original input. ", at, were, c.To, are, c.From, it)
-	if n := len(c.HeldBy); n == 1 {
-		s += fmt.Sprintf("Broker %d has the same %s and must be the leader. ", c.HeldBy[0], records)
-	} else if n > 1 {
-		s += fmt.Sprintf("Brokers %s have the same %s, so one of those brokers must be the leader. ", words.List(words.Each(c.HeldBy)), records)
-	}
-	if n := len(c.Uncompared); n == 1 {
-		s += fmt.Sprintf("Broker %d has intact batches at these offsets and should be the leader, but this replica is too damaged to compare them all. ", c.Uncompared[0])
-	} else if n > 1 {
-		s += fmt.Sprintf("Brokers %s have intact batches at these offsets, and one of them should be the leader, but this replica is too damaged to compare them all. ", words.List(words.Each(c.Uncompared)))
+	switch {
+	case len(c.HeldBy) > 0:
+		s += "The leader must be a replica with the same records: " + on(c.HeldBy...) + ". "
+	case len(c.Uncompared) > 0:
+		s += "The leader should be a replica with intact batches there: " + on(c.Uncompared...) + ". This replica is too damaged to compare them all. "
+	default:
+		s += "No other replica among the inputs has " + words.If(c.Part, "all of ", "") + "these records. "
 	}
 	for _, o := range c.Others {
 		s += fmt.Sprintf("Broker %d has different records at %s. ", o.Broker, words.Offsets(o.From, o.To))
 	}
-	switch {
-	case len(c.HeldBy)+len(c.Uncompared) > 0:
-	case c.Part:
-		s += "No other replica among the inputs has all of these records. "
-	default:
-		s += "No other replica among the inputs has these records. "
-	}
-	s += fmt.Sprintf("If this replica becomes leader, it reuses %s for new records, and consumers that are already past that point miss the new records", at)
-	if c.WasEnd != nil {
-		s += fmt.Sprintf(" (without the repair, the log end stays at %d, so as a follower it would never fetch the missing records)", *c.WasEnd)
-	}
-	return s
+	return s + "If this replica becomes leader, it reuses those offsets for new records, and consumers that are already past them miss the new records"
 }

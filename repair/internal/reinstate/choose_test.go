@@ -62,9 +62,9 @@ func TestIntactCopyAndItsRecords(t *testing.T) {
 		{"A compacted batch counts with the records that it still has", "0-9(deltas=0+9) 10-19", true, 12},
 	} {
 		t.Run(r.name, func(t *testing.T) {
-			log := plantest.Partition(t, plantest.Draw(t, r.replica).Open(t), "t-0").Copies[0].Log
+			c := plantest.Partition(t, plantest.Draw(t, r.replica).Open(t), "t-0").Copies[0]
 			read := &logread.Reader{Ctx: t.Context()}
-			if intact, records := reinstate.Intact(read, log), reinstate.Records(read, log); intact != r.intact || records != r.records {
+			if intact, records := reinstate.Intact(read, c.Log), reinstate.Records(read, c, c.Log.LogStartOffset); intact != r.intact || records != r.records {
 				t.Errorf("intact: %v, with %d records", intact, records)
 			}
 		})

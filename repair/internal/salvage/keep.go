@@ -50,7 +50,7 @@ func (w *partitionBuilder) addAction() {
 	} else if r == nil {
 		r = w.rootFor(w.p, w.sources[0])
 	}
-	a := plan.Action{Kind: plan.SalvageLog, Root: r.Index, Partition: w.p.Name, Dir: w.p.Name, Does: w.describe(), Why: w.report.Why, Undo: "the inputs are unchanged", Edits: w.edits}
+	a := plan.Action{Kind: plan.SalvageLog, Root: r.Index, Partition: w.p.Name, Dir: w.p.Name, Does: w.describe(), Why: w.report.Why, Edits: w.edits}
 	assemble.AddAction(w.Plan, a)
 }
 

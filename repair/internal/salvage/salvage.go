@@ -153,7 +153,7 @@ func (s *builder) writeLogDirs() {
 		}
 		m := r.meta.Meta
 		a := plan.Action{Kind: plan.WriteDirectory, Root: r.Index, Does: fmt.Sprintf("meta.properties with node %d and cluster %s, without a directory.id", m.NodeID, m.ClusterID),
-			Why: fmt.Sprintf("taken from %s; the broker assigns a new directory.id", r.meta.Path), Undo: "the inputs are unchanged",
+			Why:   fmt.Sprintf("taken from %s; the broker assigns a new directory.id", r.meta.Path),
 			Edits: []plan.Edit{assemble.WriteMeta(r.meta)}}
 		if !r.unclean {
 			a.Edits = append(a.Edits, assemble.Write(plan.CleanMarker, ""))

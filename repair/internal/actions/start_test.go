@@ -7,6 +7,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
+
+	"kafsck/finding"
 	"kafsck/repair/internal/actions"
 	"kafsck/repair/internal/plan"
 )
@@ -17,8 +20,8 @@ const (
 	lastSegment   = "00000000000000000200"
 )
 
-// TestIndexWhy: the why of an action counts its own files, and names every finding that it answers.
-func TestIndexWhy(t *testing.T) {
+// Each action on indexes names the findings about its own kind of file.
+func TestFindingsOfIndexActions(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(caseDir(t, "BR-37c"), "orders-0")
 	cut := func(n int) func([]byte) []byte { return func(b []byte) []byte { return b[:len(b)-n] } }
@@ -27,23 +30,16 @@ func TestIndexWhy(t *testing.T) {
 	change(t, filepath.Join(dir, firstSegment+".timeindex"), cut(5))
 	change(t, filepath.Join(dir, lastSegment+".timeindex"), func(b []byte) []byte { b[15]++; return b })
 	p := planOf(t, filepath.Dir(dir))
-	want := map[plan.Kind][]string{
-		plan.RebuildIndex:     {"the sizes of 2 .index files are not multiples of the entry size"},
-		plan.RebuildTimeIndex: {"the size of 1 .timeindex is not a multiple of the entry size", "1 segment has no .timeindex", "entries of 2 .timeindex files do not match the batches", "never fill it"},
-	}
+	got := map[plan.Kind][]string{}
 	for _, a := range p.Actions {
-		for _, s := range want[a.Kind] {
-			if !strings.Contains(a.Why, s) {
-				t.Errorf("%s: no %q in: %s", a.Kind, s, a.Why)
-			}
-		}
-		delete(want, a.Kind)
-		if n := strings.Count(a.Why, "; ") + 1; n < len(a.Findings) {
-			t.Errorf("%s: %d sentences for %v: %s", a.Kind, n, a.Findings, a.Why)
-		}
+		got[a.Kind] = a.Findings
 	}
-	if len(want) > 0 {
-		t.Errorf("no action of %v", want)
+	want := map[plan.Kind][]string{
+		plan.RebuildIndex:     {string(finding.IndexMisaligned)},
+		plan.RebuildTimeIndex: {string(finding.IndexMisaligned), string(finding.TimeIndexMissing), string(finding.TimeIndexWrong)},
+	}
+	if d := cmp.Diff(want, got); d != "" {
+		t.Errorf("findings (-want +got):\n%s", d)
 	}
 }
 
