@@ -78,6 +78,16 @@ func (d *draft) admitTail(e EpochEntry) bool {
 	return d.admit(e)
 }
 
+// addOwn adds the entries that the copy's own batches and its old file give.
+func (d *draft) addOwn(keepTail bool) {
+	d.addFromHeaders()
+	if d.useFile {
+		d.addFromFile(keepTail)
+	} else if d.mayUse && d.file != nil {
+		d.refuseMalformed()
+	}
+}
+
 // addFromHeaders applies LogSegment.recover to every batch, then cuts as the load and
 // the log start do.
 //
@@ -142,7 +152,7 @@ func (d *draft) addFromFile(keepTail bool) {
 			d.fileEntry(e)
 		}
 	}
-	for _, e := range d.facts.file.Entries {
+	for _, e := range d.file.Entries {
 		if !d.has(e) && !slices.Contains(d.fromFile, e) && (e.StartOffset > d.line || d.line >= d.end) {
 			d.refuse(e, File, nil, "Kafka drops this line when it loads the file, because another line contradicts it")
 		}
@@ -151,9 +161,9 @@ func (d *draft) addFromFile(keepTail bool) {
 
 // refuseMalformed refuses the lines of a malformed file that no batch confirms: a number may have lost digits.
 func (d *draft) refuseMalformed() {
-	for _, e := range d.facts.file.Entries {
+	for _, e := range d.file.Entries {
 		if !d.has(e) {
-			d.refuse(e, File, nil, "the file is malformed (%s), so lines that no batch confirms are ignored", d.facts.file.Malformed)
+			d.refuse(e, File, nil, "the file is malformed (%s), so lines that no batch confirms are ignored", d.file.Malformed)
 		}
 	}
 }
@@ -163,22 +173,11 @@ func (d *draft) fileEntry(e epoch.Entry) {
 		d.refuse(e, File, nil, "no batch of this log has an epoch, and an entry would make followers truncate at the wrong offset")
 		return
 	}
-	if ok, why := d.fits(e); !ok {
-		if h := d.entryOf(e.Epoch); h != nil {
-			why = fmt.Sprintf("epoch %d begins at offset %d in this log's batches", e.Epoch, h.StartOffset)
-		}
+	if why := d.contradiction(e); why != "" {
 		d.refuse(e, File, nil, "%s", why)
 		return
 	}
-	stretch, _, _ := d.gapAt(e.StartOffset)
-	text := fmt.Sprintf("old file; these batches no longer exist (the next one is at offset %d), and the entry fits the remaining ones", stretch.to)
-	switch {
-	case len(d.lineage) == 0:
-		text = "old file; this log has no batches to check it against"
-	case e.StartOffset < d.firstBatch():
-		text = fmt.Sprintf("old file; the entry is before the first batch, offset %d", d.firstBatch())
-	}
-	if !d.admit(EpochEntry{Entry: e, Source: File, Said: text}) {
+	if !d.admit(EpochEntry{Entry: e, Source: File, Said: "old file; this log has no batch at that offset, and none that contradicts the entry"}) {
 		d.refuse(e, File, nil, "contradicts the entries around it")
 	}
 }

@@ -176,13 +176,7 @@ func PlanEpochs(ctx context.Context, p *incident.Partition, c *incident.Copy, op
 	if own.invalidStart != "" {
 		d.note("%s", own.invalidStart)
 	}
-	d.addFromHeaders()
-	switch {
-	case own.useFile:
-		d.addFromFile(opt.KeepEmptyTail)
-	case own.mayUse && own.file != nil:
-		d.refuseMalformed()
-	}
+	d.addOwn(opt.KeepEmptyTail)
 	if !opt.HeadersOnly {
 		d.addFromSiblings(p, siblings(p, c))
 		for _, s := range d.siblings {
@@ -236,10 +230,7 @@ func ForNewLog(read *logread.Reader, p *incident.Partition, chosen *incident.Cop
 		own.line = 0
 	}
 	d := &draft{facts: own, cut: own.cutOffset()}
-	d.addFromHeaders()
-	if own.useFile {
-		d.addFromFile(false)
-	}
+	d.addOwn(false)
 	d.addFromSiblings(p, slices.DeleteFunc(siblings(p, chosen), func(c *incident.Copy) bool { return c.Err != nil || c.Log == nil }))
 	d.extendEpochZero()
 	return (&EpochPlan{Entries: d.entries}).Cache()

@@ -172,59 +172,48 @@ func (f *facts) contains(e epoch.Entry) bool {
 	return f.file != nil && slices.Contains(f.file.Entries, e)
 }
 
-// batchGap is a stretch of offsets [from, to) for which a log has no batch, between
-// batches of different epochs or before the first one: where entries of the
-// checkpoint may know more than the headers.
+// batchGap is a range of offsets [from, to) in which a log has no batch. Only there can a checkpoint know more than
+// the headers.
 type batchGap struct {
 	from, to int64
 	below    int32 // highest epoch of the batches before it, -1 without any
 	above    int32 // epoch of the next batch; MaxInt32 at the end of the log
 }
 
-// gapAt returns the gap at offset s. If batches cover s or leave no room for another epoch, why says so.
-func (f *facts) gapAt(s int64) (d batchGap, ok bool, why string) {
-	d = batchGap{from: math.MinInt64, to: f.end, below: -1, above: math.MaxInt32}
+// gapAt returns the gap at an offset. If a batch has that offset, the gap is empty and below is that batch's epoch.
+func (f *facts) gapAt(offset int64) batchGap {
+	g := batchGap{from: math.MinInt64, to: f.end, below: -1, above: math.MaxInt32}
 	for _, r := range f.lineage {
-		if s >= r.To {
-			d.from, d.below = r.To, max(d.below, r.Epoch)
-			continue
+		switch {
+		case offset >= r.To:
+			g.from, g.below = r.To, max(g.below, r.Epoch)
+		case offset >= r.From:
+			return batchGap{offset, offset, r.Epoch, r.Epoch}
+		default:
+			return batchGap{g.from, r.From, g.below, r.Epoch}
 		}
-		if s >= r.From {
-			if r.Epoch < 0 {
-				return d, false, fmt.Sprintf("the batches at offset %d have an old format without epochs", s)
-			}
-			return d, false, fmt.Sprintf("the batch at offset %d has epoch %d", s, r.Epoch)
-		}
-		d.to, d.above = r.From, r.Epoch
-		break
 	}
-	switch {
-	case d.above < 0:
-		return d, false, fmt.Sprintf("the later batches, from offset %d on, have an old format without epochs", d.to)
-	case d.above <= d.below:
-		return d, false, fmt.Sprintf("the batches before and after it have epochs %d and %d", d.below, d.above)
-	}
-	return d, true, ""
+	return g
 }
 
-// fits reports whether the batches allow an entry that none of them confirms.
-func (f *facts) fits(e epoch.Entry) (ok bool, why string) {
-	d, ok, why := f.gapAt(e.StartOffset)
-	switch {
-	case !ok:
-		return false, why
-	case e.Epoch <= d.below:
-		return false, fmt.Sprintf("the batches before offset %d already have epoch %d", e.StartOffset, d.below)
-	case e.Epoch > d.above:
-		return false, fmt.Sprintf("the next batch, at offset %d, has epoch %d", d.to, d.above)
+// contradiction says why the batches rule out an entry that none of them confirms. It returns "" if they allow it.
+func (f *facts) contradiction(e epoch.Entry) string {
+	switch g := f.gapAt(e.StartOffset); {
+	case g.above < 0:
+		return fmt.Sprintf("the batches from offset %d on have an old format without epochs", g.to)
+	case g.from == g.to && g.above == g.below:
+		return fmt.Sprintf("the batch at offset %d has epoch %d", e.StartOffset, g.below)
+	case e.Epoch <= g.below:
+		return fmt.Sprintf("the batches before offset %d already have epoch %d", e.StartOffset, g.below)
+	case e.Epoch > g.above:
+		return fmt.Sprintf("the next batch, at offset %d, has epoch %d", g.to, g.above)
 	}
-	return true, ""
+	return ""
 }
 
 // findUnconfirmedEpochs notes the epochs that only one header field supports. Package incident has already
 // corrected those that are contradicted; the rest are used.
 func findUnconfirmedEpochs(p *incident.Partition, f *facts) {
-	f.lineage = f.log.Lineage
 	for i := range f.log.ShortRuns {
 		r := &f.log.ShortRuns[i]
 		if r.Batches > 1 || f.fromFile.Has(r.Epoch) || confirmed(p, f, r) {

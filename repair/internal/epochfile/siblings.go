@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"kafsck/epoch"
 	"kafsck/incident"
 	"kafsck/internal/logs/logread"
 	"kafsck/replica"
@@ -23,9 +24,9 @@ type sibling struct {
 
 func (s *sibling) name() string { return "broker " + s.copy.Broker.Name }
 
-// addFromSiblings admits what other replicas know of stretches without a batch, the
-// earliest start first: a later one comes from a replica that caught up after
-// the first batches of the epoch had been cleaned.
+// addFromSiblings adds what other replicas know about offsets for which this log has no batch. The earliest start of
+// an epoch is tried first, because a later one comes from a replica that caught up after the cleaner had removed the
+// first batches of that epoch.
 func (d *draft) addFromSiblings(p *incident.Partition, copies []*incident.Copy) {
 	type offer struct {
 		EpochEntry
@@ -42,10 +43,7 @@ func (d *draft) addFromSiblings(p *incident.Partition, copies []*incident.Copy) 
 		}
 		d.siblings = append(d.siblings, s)
 		own := &draft{facts: s.facts, cut: s.cutOffset()}
-		own.addFromHeaders()
-		if s.useFile {
-			own.addFromFile(false)
-		}
+		own.addOwn(false)
 		s.known = cutAt(own.entries, d.cut)
 		for _, e := range s.known {
 			offers = append(offers, offer{e, s})
@@ -58,7 +56,7 @@ func (d *draft) addFromSiblings(p *incident.Partition, copies []*incident.Copy) 
 	}
 }
 
-// cutAt is truncateFromStart on entries that know their source.
+// cutAt cuts entries at a log start, as epoch.Cache.TruncateFromStart does.
 func cutAt(entries []EpochEntry, start int64) []EpochEntry {
 	drop := 0
 	for drop < len(entries) && entries[drop].StartOffset <= start {
@@ -80,64 +78,50 @@ func (d *draft) refuseUnproved(s *sibling) {
 	for _, e := range s.file.Entries {
 		switch {
 		case e.StartOffset <= d.cut || d.has(e) || slices.ContainsFunc(s.known, func(k EpochEntry) bool { return k.Entry == e }):
-		case s.file.Malformed != nil:
-			d.refuse(e, Sibling, new(s.copy.Broker), "%s's file is malformed, so lines that its batches do not confirm are ignored", s.name())
-		case e.StartOffset == s.end:
+		case e.StartOffset == s.end && s.file.Malformed == nil:
 			d.refuseTail(e, Sibling, new(s.copy.Broker), "starts at the end of %s's log, so that broker was the leader and wrote nothing", s.name())
-		case e.StartOffset > s.end:
-			d.refuse(e, Sibling, new(s.copy.Broker), "starts beyond the end of %s's own log, offset %d", s.name(), s.end)
 		default:
-			d.refuse(e, Sibling, new(s.copy.Broker), "does not fit %s's own batches", s.name())
+			d.refuse(e, Sibling, new(s.copy.Broker), "%s's own batches do not support this line of its file", s.name())
 		}
 	}
 }
 
 // considerEntry decides on one entry of a sibling.
 func (d *draft) considerEntry(e EpochEntry, s *sibling) {
-	broker := new(s.copy.Broker)
 	own := d.entryOf(e.Epoch)
-	switch {
-	case d.has(e.Entry):
-		return
-	case own != nil && own.StartOffset < e.StartOffset:
-		// The earlier start wins. If the logs had forked there, the batches would show it.
-		if own.Source == Sibling {
-			d.refuse(e.Entry, Sibling, broker, "%s has an earlier start for epoch %d, offset %d", "broker "+own.Broker.Name, e.Epoch, own.StartOffset)
+	if d.has(e.Entry) || own != nil && own.StartOffset < e.StartOffset && own.Source != Sibling {
+		return // the earlier start wins; if the logs had diverged there, the batches would show it
+	}
+	why := d.objection(e.Entry, own, s)
+	if why == "" {
+		said := fmt.Sprintf("%s, which matches this log up to offset %d (this log's own batches are gone there)", s.name(), s.common-1)
+		if d.admit(EpochEntry{Entry: e.Entry, Source: Sibling, Broker: new(s.copy.Broker), Said: said}) {
+			return
 		}
-		return
+		why = "contradicts the entries around it"
+	}
+	d.refuse(e.Entry, Sibling, new(s.copy.Broker), "%s", why)
+}
+
+// objection says why a sibling's entry cannot be used, or returns "". own is the draft's entry for that epoch, or nil.
+func (d *draft) objection(e epoch.Entry, own *EpochEntry, s *sibling) string {
+	switch {
+	case own != nil && own.StartOffset < e.StartOffset:
+		return fmt.Sprintf("broker %s has an earlier start for epoch %d, offset %d", own.Broker.Name, e.Epoch, own.StartOffset)
 	case own != nil && own.Source == File:
-		d.refuse(e.Entry, Sibling, broker, "this log's own file starts epoch %d at offset %d; the difference is normal if the epoch's first batches were compacted before a replica caught up", e.Epoch, own.StartOffset)
-		return
+		return fmt.Sprintf("this log's own file starts epoch %d at offset %d; the difference is normal if the epoch's first batches were compacted before a replica caught up", e.Epoch, own.StartOffset)
 	case e.StartOffset >= d.end:
-		d.refuse(e.Entry, Sibling, broker, "this log ends at offset %d, before epoch %d starts", d.end, e.Epoch)
-		return
+		return fmt.Sprintf("this log ends at offset %d, before epoch %d starts", d.end, e.Epoch)
 	}
 	d.compare(s)
-	divergence := ""
-	if s.divergesAt <= e.StartOffset {
-		divergence = fmt.Sprintf("; the two logs diverge at offset %d", s.divergesAt)
+	why := d.contradiction(e)
+	if why == "" && e.StartOffset >= s.common {
+		why = fmt.Sprintf("this log has no batch in common with %s from that offset on", s.name())
 	}
-	if ok, why := d.fits(e.Entry); !ok {
-		d.refuse(e.Entry, Sibling, broker, "%s%s", why, divergence)
-		return
+	if why != "" && s.divergesAt <= e.StartOffset {
+		why += fmt.Sprintf("; the two logs diverge at offset %d", s.divergesAt)
 	}
-	if e.StartOffset >= s.common {
-		if s.common == math.MinInt64 {
-			d.refuse(e.Entry, Sibling, broker, "this log has no batch in common with %s, so they may have diverged%s", s.name(), divergence)
-		} else {
-			d.refuse(e.Entry, Sibling, broker, "the last batch that this log shares with %s ends at offset %d%s", s.name(), s.common-1, divergence)
-		}
-		return
-	}
-	how := "batches"
-	if e.Source == File {
-		how = "file"
-	}
-	e.Said = fmt.Sprintf("%s of %s, which matches this log up to offset %d (this log's own batches are gone there)", how, s.name(), s.common-1)
-	e.Source, e.Broker = Sibling, broker
-	if !d.admit(e) {
-		d.refuse(e.Entry, Sibling, broker, "contradicts the entries around it")
-	}
+	return why
 }
 
 // compare finds the last batch that both logs hold (offset, epoch, CRC) before their epochs first differ.
@@ -198,10 +182,8 @@ func (d *draft) noteCopiedFile(old *OldFile) {
 	if !misfit || len(old.Written) == 0 || old.Malformed != nil {
 		return
 	}
-
 	for _, s := range d.siblings {
 		if s.file != nil && s.file.Malformed == nil && slices.Equal(s.file.Entries, old.Written) {
-
 			d.note("the old file is identical to that of broker %s and does not match this log's batches, so it was copied from there", s.copy.Broker.Name)
 		}
 	}

@@ -34,7 +34,7 @@ func (d *draft) listUnknowns(p *incident.Partition) {
 		n += d.log.Anomalies.Counts[k]
 	}
 	if n > 0 {
-		d.addUnknown("this log is unreadable in %d place(s) (see kafsck check); if all batches of an epoch were in those places, that epoch has no entry", n)
+		d.addUnknown("this log is unreadable in %d place(s); if all batches of an epoch were in those places, that epoch has no entry", n)
 	}
 	c := NewestLeadership(p)
 	if c != nil && !p.Stale && d.copy.Broker.Known && c.Leader == d.copy.Broker.ID && c.LeaderEpoch > d.latest() && d.entryOf(c.LeaderEpoch) == nil {
@@ -43,15 +43,15 @@ func (d *draft) listUnknowns(p *incident.Partition) {
 	}
 }
 
-// unknownStarts looks at each entry with no batch right before its first one: the
-// epoch may have begun there, and others may have been written there.
+// unknownStarts reports each epoch whose first batch follows a gap. The epoch may have begun inside the gap, and other
+// epochs may have had records there.
 func (d *draft) unknownStarts() {
 	for i, e := range d.entries {
 		if e.Source != Headers {
 			continue
 		}
-		stretch, ok, _ := d.gapAt(e.StartOffset - 1)
-		if !ok || stretch.to != e.StartOffset {
+		stretch := d.gapAt(e.StartOffset - 1)
+		if stretch.to != e.StartOffset || stretch.above <= stretch.below {
 			continue
 		}
 		from := max(stretch.from, d.cut)
