@@ -163,29 +163,6 @@ func (t *Target) Within(h *Hole, donor *replica.Log, accepted Proof) (p Patch) {
 	return p
 }
 
-// Fragments returns a donor's intact batches inside a hole, without requiring any proof. It returns
-// nil if the donor's epochs, or its batches around the hole, show that the two logs diverge.
-func (t *Target) Fragments(h *Hole, donor *replica.Log) (out []replica.Block) {
-	from, to := h.From, h.To
-	if h.Prev != nil {
-		from = h.Prev.Base
-	}
-	if h.Next != nil {
-		to = h.Next.Next()
-	}
-	for b := range t.Blocks(donor, from, to) {
-		differs := func(own *replica.Block) bool { return own != nil && b.Base == own.Base && !b.Same(own) }
-		switch {
-		case !b.Whole():
-		case b.Flaws == 0 && t.contradicts(h.offer(&Patch{}, &b)), differs(h.Prev), differs(h.Next):
-			return nil
-		case b.Base >= h.From && b.Next() <= h.To && len(out) < maxRuns:
-			out = append(out, b)
-		}
-	}
-	return out
-}
-
 // nextStepsBack reports whether the donor's batch after b steps back to an offset below from, the start
 // of the hole. That puts b's own offset in doubt.
 func nextStepsBack(donor *replica.Log, b *replica.Block, from int64) bool {

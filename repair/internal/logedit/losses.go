@@ -1,11 +1,11 @@
 package logedit
 
 import (
-	"fmt"
 	"slices"
 
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/internal/base/spans"
 	"kafsck/internal/base/words"
 	"kafsck/internal/logs/splice"
 	"kafsck/repair/internal/assemble"
@@ -39,54 +39,47 @@ func brokersWith(copies []*incident.Copy, has func(*replica.Log) bool) []int32 {
 			ids = append(ids, o.Broker.ID)
 		}
 	}
+	slices.Sort(ids)
 	return ids
 }
 
-// holders returns the brokers whose copies have the records that this log has, or had, in [from, to).
-func (s *editor) holders(copies []*incident.Copy, from, to int64) []int32 {
-	return brokersWith(copies, func(other *replica.Log) bool {
-		holdings, err := splice.Holders(s.Copy.Log, replica.Span{From: from, To: to}, other)
-		return s.Check(err) && holdings[0].Answer() == splice.Same
-	})
+// holding returns what another log has of the records that this log has, or had, in [from, to).
+func (s *editor) holding(other *replica.Log, from, to int64) splice.Holding {
+	holdings, err := splice.Holders(s.Copy.Log, replica.Span{From: from, To: to}, other)
+	if !s.Check(err) {
+		return splice.Holding{} // the plan fails, so the answer is not used
+	}
+	return holdings[0]
 }
 
-// lostParts splits the loss of a hole by the brokers that have sound batches in it. The plan does not
-// take those, because they do not lead across the hole.
+// holders returns the brokers whose copies have all of those records.
+func (s *editor) holders(copies []*incident.Copy, from, to int64) []int32 {
+	return brokersWith(copies, func(other *replica.Log) bool { return s.holding(other, from, to).Answer() == splice.Same })
+}
+
+// lostParts splits the loss of a hole by the brokers that still have its records. The plan does not take those
+// batches, because they do not connect the two sides of the hole.
 func (s *editor) lostParts(h *hole, whole plan.PlanLoss) (out []plan.PlanLoss) {
-	var held []splice.Run
+	copies, held := s.Holders(h.To), map[*replica.Log][]replica.Span{}
 	bounds := []int64{h.From, h.To}
-	for _, o := range s.Holders(h.To) {
-		for _, b := range s.target.Fragments(&h.Hole, o.Log) {
-			held, bounds = append(held, splice.Run{Block: b, Donor: o.Log}), append(bounds, b.Base, b.Next())
+	for _, o := range copies {
+		held[o.Log] = s.holding(o.Log, h.From, h.To).Offsets(splice.Same)
+		for _, part := range held[o.Log] {
+			bounds = append(bounds, part.From, part.To)
 		}
 	}
 	slices.Sort(bounds)
 	bounds = slices.Compact(bounds)
 	for i, to := range bounds[1:] {
-		l := plan.PlanLoss{From: bounds[i], To: to, HeldBy: []int32{}}
-		for _, b := range held {
-			if b.Base > l.From || b.Next() < l.To || slices.Contains(l.HeldBy, s.copyOf[b.Donor].Broker.ID) {
-				continue
-			}
-			id := s.copyOf[b.Donor].Broker.ID
-			if l.HeldBy = append(l.HeldBy, id); b.Flaws != 0 {
-				l.Note = fmt.Sprintf("broker %d has the records, but with a damaged batch header that kafsck does not edit; export them from that broker", id)
-			}
-			if n := int64(b.Records); b.Base == l.From && b.Next() == l.To && n >= 0 && n <= l.To-l.From {
+		has := func(o *replica.Log) bool { return spans.OverlapsSorted(held[o], bounds[i], to) }
+		l := plan.PlanLoss{From: bounds[i], To: to, HeldBy: brokersWith(copies, has), Note: whole.Note}
+		if k := slices.IndexFunc(copies, func(o *incident.Copy) bool { return has(o.Log) }); k >= 0 {
+			l.Note = ""
+			if n, exact, err := incident.EstimateRecords(copies[k], l.From, l.To); s.Check(err) && exact {
 				l.Records = &n
 			}
 		}
-		if slices.Sort(l.HeldBy); len(l.HeldBy) == 0 {
-			l.Note = whole.Note
-		}
-		switch k := len(out) - 1; {
-		case k < 0 || !slices.Equal(out[k].HeldBy, l.HeldBy) || out[k].Note != l.Note:
-			out = append(out, l)
-		case out[k].Records != nil && l.Records != nil:
-			out[k].To, out[k].Records = l.To, new(*out[k].Records+*l.Records)
-		default:
-			out[k].To, out[k].Records = l.To, nil
-		}
+		out = append(out, l)
 	}
 	if len(out) == 1 && whole.Records != nil {
 		out[0].Records = whole.Records

@@ -77,6 +77,8 @@ func TestDamageInsideLog(t *testing.T) {
 		{"Without another replica only the damaged batch is dropped", []string{"0-9 10-19! 20-29"}, outcome{plan.Quarantine, "0-9 20-29", "10-19[]", true}},
 		{"A replica that is damaged at the same place cannot help", []string{"0-9 10-19! 20-29", "0-9 10-19! 20-29"}, outcome{plan.Quarantine, "0-9 20-29", "10-19[]", true}},
 		{"A replica that has diverged cannot help", []string{"0-9 10-19! 20-29", "0-9 e1 10-19 20-29"}, outcome{plan.Quarantine, "0-9 20-29", "10-19[]", true}},
+		{"A replica that diverges after the damage is not used, but the loss says that it has the records",
+			[]string{"0-9 10-19! e1 20-29", "0-9 10-19 e2 20-29"}, outcome{plan.Quarantine, "0-9 20-29", "10-19[2]", true}},
 		{"A replica that ends inside the damage is not used, but the loss says what it has",
 			[]string{"0-9 10-19! 20-29! 30-39", "0-9 10-19"}, outcome{plan.Quarantine, "0-9 30-39", "10-19[2] 20-29[]", true}},
 		{"Two damaged replicas fill a hole together if they overlap by a batch",
