@@ -128,7 +128,7 @@ type dirFacts struct {
 	start, end, last int64 // log start, log end, base offset of the last segment
 	repairedEnd      int64 // the log end after the repair
 	epoch            int32 // newest epoch of its batches, -1 none
-	// losses is set, with compared, for a broker's second live directory: its offsets, by who else has them.
+	// For a broker's second live directory, compared is set and losses says who else has each of its offsets.
 	losses   []plan.PlanLoss
 	compared bool
 	// partlyRead means that a quick read skipped parts of the log, which may be damaged.
@@ -157,14 +157,15 @@ func (b *builder) addFindings(list []finding.Finding) {
 		if x.target != nil && x.dir == nil && f.At.Partition != "" {
 			x.dir = x.target.Live[f.At.Partition]
 		}
-		x.answered = x.target == nil && b.crash.resolver.FromBundles && !b.HasBundles() // the plan of that broker has it
+		x.answered = x.target == nil && b.crash.resolver.FromBundles && !b.HasBundles() // a broker that is given as a bundle makes its own plan
 		b.findings = append(b.findings, x)
 		b.findingsByDir[x.dir] = append(b.findingsByDir[x.dir], x)
 		b.findingsByName[f.At.Partition] = append(b.findingsByName[f.At.Partition], x)
 	}
 }
 
-// findingsIn returns a partition directory's findings with one of the codes. Notes count only with All.
+// findingsIn returns the findings of a partition directory that have one of the codes. Notes count only with
+// BuildOptions.All.
 func (b *builder) findingsIn(p *logdir.Partition, codes ...finding.Code) []*locatedFinding {
 	return where(b.findingsByDir[p], func(x *locatedFinding) bool { return b.wants(x, codes...) })
 }

@@ -13,8 +13,9 @@ import (
 	"kafsck/replica"
 )
 
-// addDerivedEdits adds what a change of the .log files entails: indexes, later producer snapshots, the epoch
-// file, and the checkpoint lines and marker that would make a broker trust removed data.
+// addDerivedEdits adds the edits for the .log files, and for everything that Kafka derives from them: indexes,
+// producer snapshots, the epoch checkpoint and the offset checkpoints. A start trusts those files, so none may
+// describe the old log.
 func (w *dirPlanner) addDerivedEdits(edit *logedit.Result) {
 	a, firstChanged := &edit.Action, int64(math.MaxInt64)
 	var kept []int64 // the base offsets of the segments of the result
@@ -38,7 +39,7 @@ func (w *dirPlanner) addDerivedEdits(edit *logedit.Result) {
 		}
 	}
 	for _, base := range logedit.Orphans(w.dir) {
-		if spans.Contains(edit.Filled, base, base+1) && !w.rebuilt[base] { // its offsets are back, in another segment
+		if spans.Contains(edit.Filled, base, base+1) && !w.rebuilt[base] { // the offsets of the lost segment are now in another one
 			a.Edits = append(a.Edits, w.dropIndexes(base)...)
 			w.rebuilt[base] = true
 		}
@@ -68,7 +69,7 @@ func (w *dirPlanner) deriveEpochs(edit *logedit.Result) {
 	a, placed, end := &edit.Action, edit.Placed, w.end
 	lineage := w.lineage.TruncateFromEnd(end)
 	for _, b := range placed {
-		for i, e := range lineage { // a wrong header had started an epoch here
+		for i, e := range lineage { // an epoch that began inside b came from the header that b replaces
 			if e.Epoch > b.Epoch && e.StartOffset >= b.Base && e.StartOffset <= b.Last && b.Epoch >= 0 {
 				lineage = insertEpoch(slices.Delete(lineage, i, i+1), e.Epoch, b.Next())
 				break
@@ -90,7 +91,8 @@ func (w *dirPlanner) deriveEpochs(edit *logedit.Result) {
 	}
 }
 
-// insertEpoch inserts an entry, replacing that of the same epoch, provided that epochs and offsets still ascend.
+// insertEpoch adds an entry, in place of any other for the same epoch. It returns c unchanged if epochs and offsets
+// would no longer ascend.
 func insertEpoch(c epoch.Cache, e int32, start int64) epoch.Cache {
 	out := slices.DeleteFunc(slices.Clone(c), func(x epoch.Entry) bool { return x.Epoch == e || x.Epoch < e && x.StartOffset == start })
 	at := slices.IndexFunc(out, func(x epoch.Entry) bool { return x.Epoch > e })
@@ -105,8 +107,8 @@ func insertEpoch(c epoch.Cache, e int32, start int64) epoch.Cache {
 
 func (w *dirPlanner) dropIndexes(base int64) []plan.Edit { return w.remove(w.indexFiles(base)...) }
 
-// rebuiltIndexes returns the edits for a segment's indexes, with .txnindex if one exists or is needed. The
-// broker creates those of an empty segment itself.
+// rebuiltIndexes returns the edits that rebuild the indexes of a segment. Those of an empty segment are removed
+// instead, because the broker creates them itself.
 func (w *dirPlanner) rebuiltIndexes(base int64, empty bool) []plan.Edit {
 	if empty {
 		return w.dropIndexes(base)

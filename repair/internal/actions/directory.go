@@ -33,7 +33,7 @@ type dirPlanner struct {
 	rebuilt     map[int64]bool       // base offsets of segments whose derived files an action rebuilds
 	end         int64                // the log end after the repair
 	start       int64
-	// restored are the offsets that the repair makes complete; lacking stay missing or are dropped.
+	// restored has the offsets that the repair brings back, and lacking those that it drops or leaves missing.
 	restored, lacking []replica.Span
 	lineage           epoch.Cache // the epochs after the repair
 	extended          bool        // the log is made equal to the other replicas after a crash
@@ -42,7 +42,7 @@ type dirPlanner struct {
 
 func (w *dirPlanner) planActions() {
 	w.rebuilt, w.end, w.start = map[int64]bool{}, w.log.LogEndOffset, w.log.LogStartOffset
-	if w.log.LogStartSource == "epoch-file" { // a broker start ignores that source
+	if w.log.LogStartSource == "epoch-file" { // a start does not take the log start from that file
 		w.start = w.log.Segments[0].BaseOffset
 	}
 	before := len(w.Plan.Actions)
@@ -94,7 +94,8 @@ func (w *dirPlanner) addEdits(kind plan.Kind, edits []plan.Edit, repairs []*loca
 	}
 }
 
-// readInFull reports whether all batches of the log are at hand and have been read.
+// readInFull reports whether the log's batches can be read again at no great cost. They cannot after a quick run, or
+// in a bundle.
 func (w *dirPlanner) readInFull() bool { return len(w.log.Unread) == 0 && !w.log.FromBundle() }
 
 func (w *dirPlanner) recordFacts() *dirFacts {

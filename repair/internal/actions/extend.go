@@ -83,8 +83,9 @@ func (w *dirPlanner) addNewBatches(edit *logedit.Extended, added []plan.NewBatch
 	edit.Generated, a.Extended.To = true, edit.End
 }
 
-// closeSegments gives each segment from the first change on what a roll would have left: complete indexes, and a
-// producer snapshot at the base of the next one. A start trusts both below its recovery point.
+// closeSegments gives each segment from the first change on the files that Kafka writes when it closes one: complete
+// indexes, and a producer snapshot at the base offset of the next. A start does not rebuild them below its recovery
+// point.
 func (w *dirPlanner) closeSegments(edit *logedit.Extended) {
 	a := &edit.Action
 	kept := slices.DeleteFunc(slices.Clone(edit.Segments), func(s logedit.Segment) bool { return s.Dropped })
@@ -148,8 +149,8 @@ func (w *dirPlanner) repairedByExtension(edit *logedit.Extended, r *tails.Replic
 	return list
 }
 
-// endCrashed marks the findings that the extension of a partition settles or that AfterCrash reports, and lets
-// go of the partition.
+// endCrashed keeps those findings out of Plan.Left that only say that the crash shortened a replica, because the
+// extension or Plan.AfterCrash deals with that. They stay if a replica has diverged.
 func (b *builder) endCrashed(p *incident.Partition) {
 	x := b.crash.extensions[p]
 	if x == nil {

@@ -110,7 +110,8 @@ func (w *dirPlanner) others() []*incident.Copy {
 	})
 }
 
-// holders returns the other replicas that have a broker id and that the user does not cut below an offset.
+// holders returns the other replicas that a loss can name as still having the records below an offset. That excludes
+// those without a broker id, and those that the user truncates in the same plan.
 func (w *dirPlanner) holders(offset int64) []*incident.Copy {
 	return slices.DeleteFunc(w.others(), func(o *incident.Copy) bool {
 		return !o.Broker.Known || o.Broker.ID < 0 || slices.ContainsFunc(w.opt.Truncate, func(t Truncation) bool {

@@ -47,8 +47,8 @@ func (b *builder) restoreMetadata() {
 	}
 }
 
-// metadataEdits replace the voter's files by the segments and whole snapshots of the source; a start
-// rebuilds the rest. quorum-state records a node's own vote, so it is neither copied nor removed.
+// metadataEdits returns the edits that replace the voter's files by the segments and complete snapshots of the source.
+// A start rebuilds the other files. quorum-state records the node's own vote, so it is neither copied nor removed.
 func (b *builder) metadataEdits(r *incident.MetadataRestore) (edits []plan.Edit) {
 	keep := map[string]bool{"quorum-state": true, "partition.metadata": true}
 	for f := range r.Source.AllFiles() {

@@ -25,7 +25,7 @@ func (w *dirPlanner) plannedLog() assemble.PlannedLog {
 			logs[name] = []assemble.FileRange{{File: f, To: f.Size}}
 		}
 	}
-	for _, op := range []plan.Op{plan.Remove, plan.Rename, plan.Compose, plan.Generate} { // names become free before they are taken
+	for _, op := range []plan.Op{plan.Remove, plan.Rename, plan.Compose, plan.Generate} { // a name must be free before it is used again
 		for i := w.firstAction; i < len(w.Plan.Actions); i++ {
 			a := &w.Plan.Actions[i]
 			if a.Root != w.t.Index || a.Dir != assemble.DirName(w.dir) {
@@ -107,8 +107,8 @@ func (w *dirPlanner) promise() plan.Promise {
 	return pr
 }
 
-// takeUnchanged removes from a planned log the segments that stay as they are, and returns their
-// data records. The first pass has seen their headers, so they need not be read again.
+// takeUnchanged removes the unchanged segments from a planned log, and returns the number of their data records. The
+// first pass has kept their headers, so counting them reads nothing.
 func (w *dirPlanner) takeUnchanged(planned assemble.PlannedLog, p *plan.Promise) (records int64) {
 	l := w.log
 	if len(l.Segments) < 2 || l.HasFlaws() || l.HasLegacy || l.Bytes != l.BytesVerified {

@@ -59,9 +59,9 @@ func snapshotsOf(p *logdir.Partition) (out []*logdir.File) {
 	return out
 }
 
-// setRebuildSources chooses the inputs of each snapshot and transaction index that the actions from index before
-// on rebuild. It runs last, since one action may remove what another would start from. An action that reads
-// another's output depends on it.
+// setRebuildSources chooses the files from which each snapshot and transaction index is rebuilt, for the actions from
+// index before on. It runs last, because one action may remove the file that another would start from. An action that
+// reads the output of another is made to depend on it.
 func (w *dirPlanner) setRebuildSources(before int) {
 	actions := w.Plan.Actions[before:]
 	logs := slices.Sorted(maps.Keys(w.plannedLog()))
@@ -103,8 +103,8 @@ func (w *dirPlanner) setRebuildSources(before int) {
 	}
 }
 
-// usableSnapshots returns the ascending offsets of the snapshots that are sound and untouched, or that a
-// rebuilds.
+// usableSnapshots returns the offsets of the snapshots that the action a can start from, in ascending order. These are
+// the intact ones that no action touches, and those that a itself rebuilds.
 func (w *dirPlanner) usableSnapshots(a *plan.Action, writer map[string]int) []int64 {
 	var out []int64
 	bad := w.badSnapshots()

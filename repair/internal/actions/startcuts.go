@@ -18,8 +18,8 @@ type StartCut struct {
 	Why      string
 }
 
-// StartCuts returns what a start removes from a partition's .log files. Segments that complete cleaner output
-// replaces do not count.
+// StartCuts returns what a start removes from the .log files of a partition. A segment that the start replaces by the
+// cleaner's complete output does not count.
 func StartCuts(l *broker.Loaded) []StartCut {
 	if l == nil {
 		return nil

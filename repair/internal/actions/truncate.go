@@ -71,8 +71,8 @@ func (w *dirPlanner) divergenceCut() *truncation {
 	return t
 }
 
-// agreeingBrokers names the other live replicas that reach beyond an offset, if all of them have the same batch
-// there.
+// agreeingBrokers names the other live replicas that have a batch at an offset. It returns nil if their batches
+// differ.
 func (w *dirPlanner) agreeingBrokers(from int64) []string {
 	var names []string
 	var first *replica.Block

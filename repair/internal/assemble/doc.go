@@ -1,4 +1,4 @@
-// Package assemble has what the planners share. A [Planner] tracks input directories and hashes the files
-// that a plan depends on, [NewLog] lays out a new partition directory, and [FollowTxns] determines how
-// transactions end in a log that is not written yet.
+// Package assemble has what the planners share. A [Planner] tracks input directories and hashes the files that a plan
+// depends on. A [Layout] has the segments of a log that is not written yet, [NewLog] adds the other files of a new
+// partition directory, and [FollowTxns] determines how transactions end in such a log. [Describe] words an action.
 package assemble

@@ -57,8 +57,8 @@ func (d *draft) latest() int32 {
 	return -1
 }
 
-// admit puts an entry in its place; an earlier start replaces a later one of the
-// same epoch. It reports whether epochs and starts still grow strictly.
+// admit adds an entry, in place of any other for the same epoch. It changes nothing and returns false if epochs and
+// start offsets would no longer ascend.
 func (d *draft) admit(e EpochEntry) bool {
 	next := slices.DeleteFunc(slices.Clone(d.entries), func(x EpochEntry) bool { return x.Epoch == e.Epoch })
 	at, _ := slices.BinarySearchFunc(next, e.StartOffset, func(x EpochEntry, s int64) int { return cmp.Compare(x.StartOffset, s) })

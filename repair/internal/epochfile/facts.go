@@ -94,8 +94,9 @@ func (f *facts) applyLogStart(v int64) {
 	f.line, f.start, f.startSource = v, v, "log-start-offset-checkpoint"
 }
 
-// cutOffset returns the offset at which to cut the first entry, or -1. LogLoader.load cuts at the log end first,
-// so an entry moved to a log start that equals the log end would be lost. The load moves an uncut one itself.
+// cutOffset returns the offset at which the first entry starts, or -1 if it keeps its true start. It does so in an
+// empty log, because LogLoader.load first drops the entries at the log end, and only then moves the first one up to
+// the log start.
 func (f *facts) cutOffset() int64 {
 	if f.start < f.end {
 		return f.start
@@ -103,10 +104,8 @@ func (f *facts) cutOffset() int64 {
 	return -1
 }
 
-// endsAtStart reports whether the old file is that of a running broker whose log
-// start was moved up to the log end: it has one entry, at that offset, of the epoch
-// of the last batch or of a leader elected since. A load drops it, and that is
-// normal.
+// endsAtStart reports whether the old file is what a running broker writes when all records are deleted: one entry at
+// the log end, with the latest epoch. The next load drops that entry, which is normal.
 func (f *facts) endsAtStart() bool {
 	if f.start != f.end || f.file == nil || f.file.Malformed != nil {
 		return false
@@ -126,9 +125,8 @@ func LogStart(p *logdir.Partition) (int64, bool) {
 	return p.LogDir.LogStarts.Line(p)
 }
 
-// startInsideBatch recognizes a log start that no checkpoint records yet: the
-// file's first entry lies inside a batch of its epoch. Nothing else makes such an
-// entry; a partial recovery begins at a batch.
+// startInsideBatch recognizes a log start that no checkpoint records yet. Only moving the log start can put the first
+// entry of the file inside a batch.
 func (f *facts) startInsideBatch() {
 	if len(f.fromFile) == 0 || f.fromFile[0].StartOffset <= f.start {
 		return

@@ -11,8 +11,8 @@ import (
 	"kafsck/replica"
 )
 
-// isMissing reports whether the offsets [from, to) between two batches should exist. In a compacted log that
-// takes evidence: an index, another replica's latest value of a key, or a hole in the newest segment.
+// isMissing reports whether the offsets [from, to) between two batches should exist. Gaps are normal in a compacted
+// log, so there it needs evidence: the replica's own files, or another replica with the latest value of a key.
 func (s *editor) isMissing(from, to int64) bool {
 	if from >= to || !s.target.Compacted {
 		return from < to
@@ -20,7 +20,8 @@ func (s *editor) isMissing(from, to int64) bool {
 	return s.filesShowMissing(from, to) || spans.Overlaps(s.lostValues, from, to)
 }
 
-// filesShowMissing is isMissing with only this replica's files as evidence.
+// filesShowMissing reports whether the replica's own files show that a gap is not the cleaner's work. The cleaner
+// never touches the newest segment, and it replaces a .log together with its indexes.
 func (s *editor) filesShowMissing(from, to int64) bool {
 	return from >= assemble.ActiveBase(s.Copy.Log) || len(s.orphansIn(from, to)) > 0 ||
 		slices.ContainsFunc(s.log.Anomalies.Kept, func(a replica.Anomaly) bool {
@@ -28,8 +29,8 @@ func (s *editor) filesShowMissing(from, to int64) bool {
 		})
 }
 
-// preallocated reports whether the zeros of a hole in a compacted log fill its segment up to a round size, as
-// log.preallocate leaves it, and nothing says that batches are missing there.
+// preallocated reports whether the zeros of a hole are unused space from log.preallocate. In a compacted log the
+// offsets cannot show that, so the zeros must end a file of a round size, and nothing may show missing batches.
 func (s *editor) preallocated(h *hole) bool {
 	size := s.size(h.Segment)
 	return s.target.Compacted && h.Bytes > 0 && h.Position+h.Bytes == size && (size%1024 == 0 || size%1000 == 0) && !s.isMissing(h.From, h.To)
@@ -54,7 +55,8 @@ func (s *editor) forks(o *incident.Copy, below int64) bool {
 	})
 }
 
-// checkCleaning requires confirmation if a differently cleaned donor may not restore exactly what the log had.
+// checkCleaning asks for confirmation if a donor was compacted at another time, and its batches may therefore change
+// what consumers read.
 func (s *editor) checkCleaning() {
 	if !s.target.Compacted {
 		return

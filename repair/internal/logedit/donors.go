@@ -10,9 +10,9 @@ import (
 	"kafsck/repair/internal/epochfile"
 )
 
-// dropBadEpochBatches drops batches whose wrong epoch exceeds all others, unless a donor replaces them. Their
-// records are intact, but recovery adopts the epoch and discards later entries (LogSegment.recover), and a
-// follower of 4.3.1 never fetches past it. Headers are never patched.
+// dropBadEpochBatches drops the batches whose wrong epoch is above all others, unless a donor replaces them. Their
+// records are intact, but a recovery would adopt that epoch (LogSegment.recover), and a follower of Kafka 4.3.1 never
+// fetches past it. The header is not corrected, because a repair copies batches only unchanged.
 func (s *editor) dropBadEpochBatches() {
 	for _, h := range slices.Backward(s.holes) {
 		if h.kind != suspectEpoch || h.filled() || h.epoch <= s.LatestEpoch {
@@ -25,7 +25,8 @@ func (s *editor) dropBadEpochBatches() {
 	}
 }
 
-// findPatch looks for a hole's batches in the other replicas. The end of a log is left to its leader.
+// findPatch looks for the batches of a hole in the other replicas. It does not fill the end of a log, because no later
+// batch can confirm the donor there, and a follower fetches its end anyway.
 func (s *editor) findPatch(h *hole) {
 	switch {
 	case h.kind == suspectEpoch:
@@ -47,9 +48,9 @@ func (s *editor) findPatch(h *hole) {
 	}
 }
 
-// patchCompacted takes exactly the batches that the damaged headers name, else those of the replica that
-// has most. Replicas are cleaned at different times, so the neighbours may differ; it is enough that the
-// logs do not fork. A fork inside the hole is invisible, so the epochs must rule one out.
+// patchCompacted fills a hole of a compacted log. It prefers a donor with exactly the batches that the damaged headers
+// describe, and otherwise takes the donor with the most bytes there. Replicas are cleaned at different times, so the
+// batches around the hole may differ. Only the epochs can therefore show that the donor has not diverged.
 func (s *editor) patchCompacted(h *hole) {
 	accepted := splice.Twin | splice.NextEpoch
 	if s.target.Epochs.Has(h.Next.Epoch) {
@@ -60,11 +61,11 @@ func (s *editor) patchCompacted(h *hole) {
 			continue
 		}
 		if h.kind == missingOffsets && epochfile.IsDamaged(o.Log) && !s.filesShowMissing(h.From, h.To) {
-			continue // its values may be the latest only because it cannot read their tombstones
+			continue // the unreadable bytes of a damaged donor may hold tombstones for these values
 		}
 		p := s.target.Within(&h.Hole, o.Log, accepted)
 		if h.same = h.Described() && p.CRCSum == h.sum && p.Bytes == h.Bytes; h.same || p.Bytes > h.patch.Bytes {
-			// If it lacks an earlier value, it cleaned that away for a tombstone that neither log has now.
+			// A donor that lacks an earlier value has applied a tombstone, which may have been in this hole.
 			h.patch, h.fewer = p, !h.same && (p.Bytes < h.Bytes || spans.Overlaps(LostValues(s.Partition, o), math.MinInt64, h.From))
 		}
 	}

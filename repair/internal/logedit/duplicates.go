@@ -53,7 +53,8 @@ func (s *editor) duplicateLoss(d *replica.Block, from, to int64) []plan.PlanLoss
 	return []plan.PlanLoss{l}
 }
 
-// firstIsRight reports whether the batch that stays instead of d is identical to it, or is in another replica.
+// firstIsRight reports whether the earlier batch at the offsets of d is certainly the right one: d only repeats it, or
+// another replica has it.
 func (s *editor) firstIsRight(d *replica.Block) bool {
 	first := s.Find(s.Copy.Log, d.Base, func(b *replica.Block) bool { return b.Flaws == 0 })
 	return first != nil && (repeats(d, first) && first.Epoch == d.WrittenEpoch ||

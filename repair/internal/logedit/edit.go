@@ -96,7 +96,7 @@ type hole struct {
 	moreDuplicates  int             // the others
 
 	patch splice.Patch
-	// In a compacted log: the patch has exactly the original batches, or may lack some records.
+	// In a compacted log, same means that the patch has exactly the original batches, and fewer that it may lack records.
 	same, fewer bool
 }
 
@@ -107,7 +107,7 @@ const (
 	missingOffsets
 	missingMarker  // the abort marker at From
 	suspectEpoch   // batches that stay unless a donor has them with the right epoch
-	excessiveEpoch // such batches that cannot stay
+	excessiveEpoch // a suspectEpoch hole without a donor, whose epoch is above all others
 )
 
 func newHole(kind holeKind, prev *replica.Block, at placement.Place, from, to int64) *hole {

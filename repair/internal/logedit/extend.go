@@ -89,8 +89,8 @@ func Extend(p *assemble.Planner, part *incident.Partition, x *tails.Extension, r
 	return &s.Extended, s.obstacle
 }
 
-// keepIntactStart keeps a segment up to the batch before the first change, without reading it, if no damage is known
-// there. It returns the offset from which the batches must be examined.
+// keepIntactStart keeps the beginning of a segment without reading it, if no damage is known there. This keeps the
+// work in proportion to what the crash has lost. It returns the offset from which batches must be examined.
 func (s *extender) keepIntactStart(segment int) int64 {
 	c := s.replica.Copy
 	b := s.Find(c.Log, s.replica.From-1, func(b *replica.Block) bool { return b.Flaws == 0 && b.Segment == segment })
@@ -138,7 +138,8 @@ func (s *extender) takeUpTo(limit int64) {
 	}
 }
 
-// checkJunction confirms by content what the epochs say: that a source has the batch that it is to continue.
+// checkJunction refuses a source that has another batch than the one it is to continue. The source was chosen by its
+// epochs alone, and logs can diverge within an epoch.
 func (s *extender) checkJunction(source *replica.Log) {
 	if s.last == nil || !slices.ContainsFunc(s.replica.Takes, func(t tails.Take) bool { return t.From == s.next }) {
 		return

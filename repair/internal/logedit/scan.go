@@ -44,7 +44,7 @@ func (s *editor) addBatch(b *placement.Batch) {
 		s.cutRecords += int64(max(b.Records, 0))
 	case b.Class != placement.Usable:
 		s.addUnusable(b)
-	case s.undecodable[at]: // no consumer gets past it
+	case s.undecodable[at]: // a consumer cannot get past this batch, so it counts as damage
 		h := s.openHole(b.Segment, b.Position)
 		h.lost, h.records, h.blocks = true, -1, h.blocks+1
 		h.To, h.Undecodable = max(h.To, b.Next()), append(h.Undecodable, b.Block)
@@ -54,7 +54,8 @@ func (s *editor) addBatch(b *placement.Batch) {
 	}
 }
 
-// trackEpoch groups consecutive batches with a suspect epoch into a hole, and returns b's, or nil.
+// trackEpoch groups consecutive batches with a suspect epoch into a hole. It returns that hole, or nil if the epoch of
+// b is not suspect.
 func (s *editor) trackEpoch(b *replica.Block) *hole {
 	h := s.lastHole()
 	open := h != nil && h.kind == suspectEpoch && h.Next == nil
@@ -123,7 +124,7 @@ func (s *editor) addUnusable(b *placement.Batch) {
 	h.To = max(h.To, b.Next())
 }
 
-// isZeros reports whether a stretch is nothing but zero bytes.
+// isZeros reports whether a block has only zero bytes.
 func (s *editor) isZeros(b *replica.Block) bool {
 	return slices.ContainsFunc(s.log.Anomalies.Kept, func(a replica.Anomaly) bool {
 		return a.Kind == replica.ZeroHole && a.Segment == b.Segment && a.Position <= b.Position && a.Position+a.Length >= b.Position+b.Length
@@ -145,7 +146,8 @@ func (s *editor) keptEnd() int64 {
 	return s.log.Segments[0].BaseOffset
 }
 
-// closeHole ends the open hole, or finds missing offsets, before next. That is nil at the end of the log.
+// closeHole ends the open hole before the batch next, which is nil at the end of the log. If no hole is open, it adds
+// one for offsets that are missing there.
 func (s *editor) closeHole(seg int, next *replica.Block) {
 	from := 0
 	if s.last != nil {
@@ -178,11 +180,11 @@ func (s *editor) closeHole(seg int, next *replica.Block) {
 	}
 	s.pending = nil
 	if next == nil && h.blocks == 1 && !h.intact && len(h.Undecodable) == 0 && s.tail[len(s.tail)-1] < s.size(len(s.tail)-1) {
-		h.lost = false // the batch whose end never reached the disk: zeros, or nothing, follow where it breaks off
+		h.lost = false // this batch was only partly written, so it was never readable
 	}
 	if next != nil {
 		h.Next, h.To = next, max(next.Base, h.From)
-		if !h.lost && h.Bytes > 0 && len(h.duplicates) == 0 && h.From < h.To && !s.preallocated(h) { // zeros, where records may have been
+		if !h.lost && h.Bytes > 0 && len(h.duplicates) == 0 && h.From < h.To && !s.preallocated(h) { // offsets are missing, so the zeros replaced records
 			h.lost, h.records = true, -1
 		}
 	}
@@ -225,7 +227,7 @@ func (s *editor) missingMarkers(next *replica.Block) {
 }
 
 func (s *editor) addHole(h *hole) {
-	if h.kind == missingOffsets && len(s.holes) >= MaxHoles/2 { // gaps must not crowd out damage
+	if h.kind == missingOffsets && len(s.holes) >= MaxHoles/2 { // half of the limit is reserved for damaged bytes
 		s.gapsLeft = true
 		return
 	}

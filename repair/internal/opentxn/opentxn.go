@@ -47,8 +47,8 @@ type Result struct {
 	StaleIDs     []plan.StaleID
 }
 
-// Add takes in a partition with its extension, which may be nil. It reports whether the Result may have batches
-// for the partition.
+// Add registers a partition. x is its extension, or nil if it did not crash. Add reports whether the Result may have
+// batches for the partition.
 func (r *Resolver) Add(p *incident.Partition, x *tails.Extension) (pending bool) {
 	q := &partition{Partition: p, extension: x, readOnly: r.ReadOnly}
 	if x != nil && x.Longest != nil {
@@ -92,7 +92,7 @@ func (r *Resolver) Resolve(read *logread.Reader, inc *incident.Incident) *Result
 	producers := r.gather(read, inc.TransactionLog(read.Ctx))
 	for _, p := range r.partitions {
 		for _, t := range p.open {
-			// Elsewhere an open transaction is ordinary, unless its coordinator has lost records.
+			// In a partition that did not crash an open transaction is normal, unless its coordinator has lost records.
 			if who := producers.of(p.Cluster, t.ProducerID); p.extension != nil || who.stale() {
 				out.end(p, &t, who)
 			}
@@ -104,7 +104,7 @@ func (r *Resolver) Resolve(read *logread.Reader, inc *incident.Incident) *Result
 		}
 		home := r.coordinators[coordinatorKey{who.state.Last.Cluster, who.state.Last.Partition}]
 		if home == nil || home.extension == nil {
-			continue // it did not crash, and was only copied earlier
+			continue // the coordinator's log did not crash, so it was only copied earlier
 		}
 		if home.writable() {
 			out.append(home, plan.NewBatch{TimeMs: who.state.UpdateMs, Expire: who.state.TransactionalID})
@@ -131,7 +131,7 @@ func (out *Result) end(p *partition, t *replica.Transaction, who *producer) {
 	switch {
 	case d != nil && p.writable():
 		x.EndedBy = plan.ByPlan
-		// The coordinator epoch of the marker before cannot fence any later coordinator.
+		// Reusing the coordinator epoch of the previous marker ensures that no later coordinator is fenced.
 		out.append(p, plan.NewBatch{TimeMs: d.timeMs, Marker: &plan.NewMarker{Commit: d.commit, ProducerID: t.ProducerID,
 			ProducerEpoch: d.producerEpoch, CoordinatorEpoch: max(t.CoordinatorBefore, 0)}})
 	case who.coordinatorEnds(p, t):
@@ -192,8 +192,8 @@ func (r *Resolver) gather(read *logread.Reader, coordinator *incident.Transactio
 	return all
 }
 
-// findOpen lists the transactions that have records but no marker in the result. The log counts one as aborted if
-// its .txnindex has outlived the marker.
+// findOpen lists the transactions that have records but no marker in the result. A .txnindex can survive a crash that
+// its marker does not, so a transaction that the log counts as aborted may be among them.
 func (p *partition) findOpen(read *logread.Reader) {
 	list, end := p.log.Txns.Open, int64(math.MaxInt64)
 	if p.extension != nil {

@@ -106,11 +106,10 @@ func (who *producer) decision(p *partition, t *replica.Transaction) *decision {
 
 func (who *producer) bumps(t *replica.Transaction) bool { return who.bumpsFrom <= int(t.ProducerEpoch) }
 
-// identify finds a transaction of a partition in the coordinator's log, or returns nil.
-//
-// Before protocol 2 many transactions share an epoch. It is then the one after the transaction during which the
-// partition got the producer's previous marker. That compares the clocks of two brokers, so the timestamps of its
-// records must agree as well.
+// identify finds a transaction of a partition in the coordinator's log, or returns nil. With transaction protocol 2
+// the producer epoch identifies it. Before that, many transactions share an epoch. The wanted one then follows the
+// transaction during which the partition got the producer's previous marker. That rule compares the clocks of two
+// brokers, so the timestamps of the records must agree as well.
 func (who *producer) identify(p *partition, t *replica.Transaction) *incident.LoggedTransaction {
 	var before *incident.LoggedTransaction
 	for _, l := range who.logged {

@@ -94,7 +94,8 @@ func (w *partitionBuilder) findVanished(x *source) {
 	slices.SortFunc(x.vanished, func(a, b replica.Span) int { return cmp.Compare(a.From, b.From) })
 }
 
-// atRest reports whether no cleaning can have been under way when the copy was taken.
+// atRest reports whether the cleaner was certainly idle when the copy was taken. Otherwise an index and its .log may
+// be of different moments.
 func (x *source) atRest() bool { return !x.log.Swapped && !x.copy.Hot() }
 
 // lostBatchIn reports whether an index shows that the copy once had a batch in the hole [from, to).

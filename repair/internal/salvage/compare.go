@@ -73,7 +73,7 @@ func (c *lineCursor) advance() {
 	}
 	c.block, c.ok = x.Block, true
 	if c.block.Legacy && c.block.Codec != 0 && c.block.Flaws&replica.Misplaced != 0 && next <= c.block.Last {
-		c.block.Base = next // its first offset is only a guess
+		c.block.Base = next // such a message states only its last offset
 	}
 	c.block.Flaws &^= replica.Misplaced
 	c.in++
@@ -109,8 +109,9 @@ type comparison struct {
 	beforeOf  *source        // its source, or nil
 }
 
-// compare sorts a copy's batches into those that the line has, those that differ, and those that can fill its
-// holes, which it returns. These need a damaged twin in the reference, or a proof and the right size.
+// compare sorts the batches of a copy into those that the line has, those that differ from it, and those that can fill
+// its holes, which it returns. A batch fills a hole if a damaged header of the reference describes it, or if package
+// splice has a proof for it and it fits the size of the hole.
 func (w *partitionBuilder) compare(x *source) []lineRun {
 	x.same, x.zones, x.needsRecheck = nil, nil, false
 	c := &comparison{w: w, x: x, open: map[int64]bool{}}
@@ -284,7 +285,8 @@ func (c *comparison) markShared(b *replica.Block) {
 	c.common, c.commonEnd, c.x.sharesBatch, c.diverged = true, b.Next(), true, false
 }
 
-// decideOffers accepts or refuses the pending offers. sharedAfter says that a shared batch follows them.
+// decideOffers accepts or refuses the batches that wait in holes. sharedAfter says that the copy and the line have the
+// same batch after them.
 func (c *comparison) decideOffers(sharedAfter bool) {
 	w := c.w
 	last := int32(math.MinInt32)

@@ -164,8 +164,9 @@ func (w *partitionBuilder) matchConflicts(list []*conflict) {
 	}
 }
 
-// matchContent handles a batch of the line with the same CRC and length. At another offset it is the same batch
-// only if it has a producer, c's offset is refuted, or one bit differs; others may have been sent twice.
+// matchContent handles a batch of the line with the same CRC and length as the conflicting one. At another offset it
+// may be a second batch that a producer sent with the same records. It counts as the same batch only if it has a
+// producer id, if the offset of c is known to be wrong, or if the two offsets differ in one bit.
 func (c *conflict) matchContent(l *replica.Block) {
 	b := &c.block
 	switch {

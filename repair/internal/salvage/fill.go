@@ -6,8 +6,9 @@ import (
 	"slices"
 )
 
-// fillHoles takes what the line lacks from the other copies: twins of damaged headers first, live copies first.
-// It repeats, because one copy's batches may prove another's.
+// fillHoles takes what the line lacks from the other copies. Batches that a damaged header describes come first,
+// because they are certainly right, and live copies come before the others. It makes several rounds, because a batch
+// from one copy may be the proof for those of another.
 func (w *partitionBuilder) fillHoles() {
 	order := where(w.sources, func(x *source) bool { return x != w.ref })
 	slices.SortStableFunc(order, func(a, b *source) int {
@@ -68,7 +69,7 @@ func (w *partitionBuilder) insert(taken []lineRun) {
 		end = r.to
 		return false
 	})
-	for _, x := range w.sources { // a removed run may have been one that they shared
+	for _, x := range w.sources { // a copy may have counted a removed run as shared
 		x.needsRecheck = x.needsRecheck || gone
 	}
 }

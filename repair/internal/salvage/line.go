@@ -34,7 +34,7 @@ type partitionBuilder struct {
 	line            []lineRun // the result, ascending
 	ref             *source
 	compacted       bool
-	lastWide        bool            // in some copy only the last batch has fewer records than offsets
+	lastWide        bool            // the only sign of compaction is a last batch with fewer records than offsets
 	logStart        int64           // no batch below it is taken: records there were deleted on purpose
 	holes           []replica.Span  // where the reference is damaged
 	damagedHeaders  []replica.Block // its damaged batches whose headers can be read, by written offset
@@ -63,7 +63,7 @@ type source struct {
 	vanished       []replica.Span     // see findVanished
 	needsRecheck   bool               // it has usable batches that the line lacks
 	sharesBatch    bool               // it shares a batch with the line
-	cleanedFurther bool               // it is sound, but lacks a latest value that the reference has before its damage
+	cleanedFurther bool               // it is intact, but lacks a value that the reference has before its damage
 }
 
 // lineRun is a run of adjacent batches of one copy in the line.
@@ -208,7 +208,7 @@ func (w *partitionBuilder) startFromReference() {
 		between := x.bytesBetween(prev, &b.Block)
 		switch {
 		case b.Base <= at:
-		case between > 0 && between == namedBytes: // the holes beside these are the cleaner's
+		case between > 0 && between == namedBytes: // the damaged headers explain all bytes, so the cleaner made the rest of the gap
 			w.holes = append(w.holes, named...)
 		case damaged || between > 0:
 			w.holes = append(w.holes, replica.Span{From: at, To: b.Base})

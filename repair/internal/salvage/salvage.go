@@ -40,7 +40,7 @@ var topicName = regexp.MustCompile(`^[a-zA-Z0-9._-]{1,249}$`)
 
 var errNoTopic = errors.New("skipped, because this is not a valid topic name; copy the directory under its original name (letters, digits, '.', '_', '-') and salvage that")
 
-// Salvage assembles the longest sound log of each partition from all copies: the unchanged batches of one
+// Salvage assembles the longest intact log of each partition from all copies: the unchanged batches of one
 // history, at their offsets. The plan writes them to a new log directory, and the rest to lost+found.
 //
 // The incident needs no comparison. The error is a *Running, a failed read, or ErrChanging or
@@ -101,7 +101,8 @@ type newRoot struct {
 	unclean bool // it must not get a clean shutdown marker
 }
 
-// isReplica reports whether the metadata allow d's broker a replica of p. Another broker renames it to -stray.
+// isReplica reports whether the metadata assign p to the broker of d. Any other broker would rename the directory to
+// -stray.
 func isReplica(p *incident.Partition, d *logdir.LogDir) bool {
 	return d == nil || len(p.Changes) == 0 || slices.Contains(p.Changes[len(p.Changes)-1].Replicas, d.Meta.NodeID)
 }
@@ -109,7 +110,6 @@ func isReplica(p *incident.Partition, d *logdir.LogDir) bool {
 // rootFor returns the output directory for a partition. It needs a new one if the cluster differs, its name is
 // taken, or the directory's broker is not a replica.
 func (s *builder) rootFor(p *incident.Partition, line *source) *newRoot {
-
 	d := line.log.Partition.LogDir
 	meta := s.metaOf(p, line)
 	bare := meta == nil
@@ -133,7 +133,6 @@ func (s *builder) rootFor(p *incident.Partition, line *source) *newRoot {
 
 // metaOf returns the log directory whose identity the result gets: the reference's, else another copy's.
 func (s *builder) metaOf(p *incident.Partition, line *source) *logdir.LogDir {
-
 	if d := line.log.Partition.LogDir; assemble.HasIdentity(d) {
 		return d
 	}
@@ -194,8 +193,8 @@ func (s *builder) salvagePartition(p *incident.Partition) {
 	s.Plan.Salvaged.Partitions = append(s.Plan.Salvaged.Partitions, w.report)
 }
 
-// hasCompactPolicy reports whether the topic is known to be compacted other than from its batches, which may be
-// wrong.
+// hasCompactPolicy reports whether something other than the batches shows that the topic is compacted. A damaged
+// header can make a batch look compacted.
 func (w *partitionBuilder) hasCompactPolicy() bool {
 	return w.p.Ruling.Policy == "compact" && w.p.Ruling.PolicySource != "batches"
 }

@@ -229,7 +229,8 @@ func (w *partitionBuilder) chooseLogStart() {
 	}
 }
 
-// chooseHighWatermark takes the highest one among the copies that share the result's history.
+// chooseHighWatermark takes the highest high watermark among the copies. That of a diverged copy refers to other
+// records, so a copy counts only if the result has its last committed batch.
 func (w *partitionBuilder) chooseHighWatermark() {
 	r := &w.report
 	r.HighWatermarkWhy = "no matching copy has one"
