@@ -29,6 +29,10 @@ func TestWhoLeads(t *testing.T) {
 			replica 1 e0:0..10
 			replica 2 e0:0..5`,
 			ruling{Leader: 2, Basis: model.LeaderByMetadata, Judged: true}},
+		{"Broker 0 can lead like any other", `
+			create 0,1
+			replica 0 e0:0..10`,
+			ruling{Leader: 0, Basis: model.LeaderByMetadata, Judged: true}},
 		{"The flag --leader overrides the metadata", `
 			create 1,2 ; --leader 2
 			replica 1 e0:0..10
@@ -207,51 +211,60 @@ func TestWhetherATopicIsCompacted(t *testing.T) {
 	}.Check(t, incident.Options{}, func(p *incident.Partition) policy { return policy{p.Compacted(), p.Ruling.PolicySource} })
 }
 
-// No CRC covers the leader epoch of a batch. Each row gives the epochs that broker 1 is taken to have.
+// No CRC covers the leader epoch of a batch. Each row gives the offsets at which broker 1's epochs are taken to start.
 func TestFlippedEpochs(t *testing.T) {
-	scenario.Rules[[]int32]{
+	type starts = map[int32]int64
+	scenario.Rules[starts]{
 		{"One batch in an epoch that the checkpoint lists is an election", "replica 1 e0:0..4 e1:4..5 e2:5..9",
-			[]int32{0, 1, 2}},
+			starts{0: 0, 1: 4, 2: 5}},
 		{"An epoch that a lower one follows, and that the checkpoint lacks, is a flipped bit", `
 			replica 1 e0:0..4 e2:4..9 ; damage batch=3 field=epoch set=64`,
-			[]int32{0, 2}},
+			starts{0: 0, 2: 4}},
 		{"Kafka lists an epoch before it writes in it, so an unlisted one in the last batch is a flipped bit", `
 			replica 1 e0:0..9 ; damage batch=8 field=epoch set=4`,
-			[]int32{0}},
+			starts{0: 0}},
 		{"Two last batches in an unlisted epoch are no flipped bit", "replica 1 e0:0..7 e4:7..9 ; epochs 0:0",
-			[]int32{0, 4}},
+			starts{0: 0, 4: 7}},
 		{"An unlisted epoch is real if the metadata have reached it", `
 			create 1
 			leader 1
 			replica 1 e0:0..8 e1:8..9 ; epochs 0:0`,
-			[]int32{0, 1}},
+			starts{0: 0, 1: 8}},
 		{"An epoch that newer metadata have not reached is a flipped bit", `
 			create 1
 			wait
 			replica 1 e0:0..9 ; damage batch=8 field=epoch set=1 ; epochs`,
-			[]int32{0}},
+			starts{0: 0}},
 		{"An unlisted epoch is real if another copy has the batch in it", `
 			replica 1 e0:0..8 e1:8..9 ; epochs 0:0
 			replica 2 e0:0..8 e1:8..9`,
-			[]int32{0, 1}},
+			starts{0: 0, 1: 8}},
 		{"Another copy corrects an epoch that looks like an election", `
 			replica 1 e0:0..4 e2:4..9 ; damage batch=3 field=epoch set=1
 			replica 2 e0:0..4 e2:4..9`,
-			[]int32{0, 2}},
+			starts{0: 0, 2: 4}},
 		{"Without another copy such an epoch is taken as written", `
 			replica 1 e0:0..4 e2:4..9 ; damage batch=3 field=epoch set=1`,
-			[]int32{0, 1, 2}},
+			starts{0: 0, 1: 3, 2: 4}},
 		{"One batch that falls back between two of a later epoch is a flipped bit", `
 			replica 1 e0:0..3 e2:3..8 ; damage batch=4 field=epoch set=0`,
-			[]int32{0, 2}},
+			starts{0: 0, 2: 3}},
+		{"Another copy can show that the batch before it is the wrong one", `
+			replica 1 e0:0..5 e2:5..8 ; damage batch=3 field=epoch set=2
+			replica 2 e0:0..5 e2:5..8`,
+			starts{0: 0, 2: 5}},
+		{"Without a checkpoint, an epoch that would hide all later ones is a flipped bit", `
+			replica 1 e0:0..3 e64:3..5 e2:5..9 ; epochs`,
+			starts{0: 0, 2: 3}},
 		{"A last batch that falls back to an earlier epoch is a flipped bit", `
 			replica 1 e0:0..4 e2:4..9 ; damage batch=8 field=epoch set=0`,
-			[]int32{0, 2}},
-	}.Check(t, incident.Options{}, func(p *incident.Partition) (epochs []int32) {
+			starts{0: 0, 2: 4}},
+	}.Check(t, incident.Options{}, func(p *incident.Partition) starts {
+		all := starts{}
 		for _, r := range p.Copies[0].Log.Lineage {
-			epochs = append(epochs, r.Epoch)
+			all[r.Epoch] = r.From
 		}
-		return epochs
+		return all
 	})
 }
 

@@ -136,6 +136,8 @@ func TestWhenAllInSyncReplicasCrashed(t *testing.T) {
 			[]crash{{Brokers: brokers(1), Pending: true, Single: true}}},
 		{"With --stopped, brokers crashed even if the metadata still name a leader", "create 1,2 ; --stopped" + equalLogs,
 			[]crash{{Brokers: brokers(1, 2), Pending: true}}},
+		{"A broker without a disk among the inputs is taken to have lost power with the others", "create 1,2,3 ; --stopped" + equalLogs,
+			[]crash{{Brokers: brokers(1, 2, 3), Pending: true}}},
 		{"The crash of a deleted topic does not matter", bothDown + "delete" + equalLogs,
 			nil},
 	}.Check(t, incident.Options{}, func(p *incident.Partition) (list []crash) {

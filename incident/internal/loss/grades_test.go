@@ -285,6 +285,20 @@ func TestWhatMayBeNewerThanTheCopies(t *testing.T) {
 			replica 1 e0:0..5
 			acked e0:0..5 e1:3..5`,
 			result{Undetermined: []span{{3, 5}}}},
+		{"Acknowledgements before the first record of a topic that was created again are those of the old topic", `
+			create 1
+			delete
+			create 1
+			replica 1 e0:0..5
+			acked e7:0..3 e0:0..5`,
+			result{}},
+		{"Those after its first record are its own", `
+			create 1
+			delete
+			create 1
+			replica 1 e0:0..5
+			acked e0:0..1 e7:1..2 e0:1..5`,
+			result{Lost: []span{{1, 2}}}},
 		{"A leader that was copied while it ran has not lost what came later", `
 			create 1,2
 			replica 1 e0:0..5 ; hw 8 ; metadata ; write e0:5..10

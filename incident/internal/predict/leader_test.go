@@ -1,10 +1,13 @@
 package predict_test
 
 import (
+	"context"
+	"slices"
 	"testing"
 
 	"kafsck/broker"
 	"kafsck/commitment"
+	"kafsck/epoch"
 	"kafsck/incident"
 	"kafsck/incident/internal/model"
 	"kafsck/incident/internal/predict"
@@ -135,6 +138,13 @@ func TestWhatElectingBroker2Costs(t *testing.T) {
 			cost{Committed: 1, Maybe: 4, Stranded: []string{"old"}}},
 		{"A group without leader epochs is stranded only above the divergence", diverged + "commit at 5 -1 ; commit above 6 -1",
 			cost{Maybe: 5, Stranded: []string{"above"}}},
+		{"The time of such a commit can show that the group read this replica's records", `
+			create 1,2
+			change isr=1
+			leader 2 isr=2
+			wait ; commit new 9 -1
+			wait` + diverged,
+			cost{Maybe: 5}},
 		{"Groups that stopped at the divergence or read this replica's records are not", diverged + "commit early 5 0 ; commit new 9 1",
 			cost{Maybe: 5}},
 	}.Check(t, leaderOptions, func(p *incident.Partition) cost {
@@ -247,6 +257,13 @@ func TestHowTheBestReplicaBecomesLeader(t *testing.T) {
 			replica 1 e0:0..10 ; hw 10
 			replica 2 e0:0..6`,
 			course{Stop: brokers(2), Starts: brokers(1, 2), ElectsUncleanly: brokers(1)}},
+		{"So is every running replica that would take over from it", `
+			create 1,2,3
+			fence 1 ; leader 2 isr=2,3
+			replica 1 e0:0..10 ; hw 10
+			replica 2 e0:0..6
+			replica 3 e0:0..6`,
+			course{Stop: brokers(2, 3), Starts: brokers(1, 2, 3), ElectsUncleanly: brokers(1)}},
 		{"A worse replica that the controller would elect has to wait", leaderless + `
 			replica 1 e0:0..6
 			replica 2 e0:0..10 ; hw 10`,
@@ -279,5 +296,47 @@ func TestHowTheBestReplicaBecomesLeader(t *testing.T) {
 			}
 		}
 		return c
+	})
+}
+
+// Each partition is best led by the broker whose start would get the other one a worse leader.
+func TestConflictingPartitionsLoseTheFewestRecords(t *testing.T) {
+	small := scenario.Partition(t, scenario.Open(t, `
+		create 2,1
+		stop 1 ; change isr=2
+		stop 2 ; leader none
+		replica 1 e0:0..10 ; hw 10
+		replica 2 e0:0..9`, leaderOptions))
+	large := scenario.Partition(t, scenario.Open(t, leaderless+`
+		replica 1 e0:0..6
+		replica 2 e0:0..10 ; hw 10`, leaderOptions))
+	small.Name, large.Name, large.Cluster = "small-0", "large-0", small.Cluster
+	var plans predict.Plans
+	plans.Add(small)
+	plans.Add(large)
+	want := []predict.PlanConflict{{ElectedPartition: predict.ElectedPartition{Name: "small-0", Topic: "t"}, Wanted: 1, First: 2, More: predict.Cost{Committed: 1}}}
+	if got := plans[0].Course().Conflicts; !slices.Equal(got, want) {
+		t.Errorf("conflicts %+v, want %+v", got, want)
+	}
+}
+
+// Each row gives the offset to which broker 1 truncates under broker 2, and then the one after a repair of the epoch
+// checkpoints, if that differs.
+func TestWhenARepairOfTheEpochsMatters(t *testing.T) {
+	rebuild := func(_ context.Context, _ *model.Partition, c *model.Copy) (epoch.Cache, error) {
+		return c.Log.Lineage.Rebuild(), nil
+	}
+	// With a clean shutdown and an index, the start does not rebuild the checkpoint by itself.
+	const follower, trusted = "replica 1 e0:0..10\n", " ; clean ; file 00000000000000000000.index"
+	scenario.Rules[[]int64]{
+		{"A correct checkpoint needs no repair", follower + "replica 2 e0:0..5 e1:5..12" + trusted, []int64{5}},
+		{"A checkpoint that lacks the new epoch hides the divergence", follower + "replica 2 e0:0..5 e1:5..12 ; epochs 0:0" + trusted, []int64{10, 5}},
+		{"A wrong entry that the follower does not ask about changes nothing", follower + "replica 2 e0:0..5 e1:5..8 e2:8..12 ; epochs 0:0 1:5" + trusted, []int64{5}},
+	}.Check(t, incident.Options{Leadership: &model.LeaderOptions{Version: broker.Latest, Regenerate: rebuild}}, func(p *incident.Partition) []int64 {
+		f := candidate(p, 2).Followers[0]
+		if f.Otherwise == nil {
+			return []int64{f.To}
+		}
+		return []int64{f.To, f.Otherwise.To}
 	})
 }

@@ -155,8 +155,12 @@ func TestHowLongACatchupTakes(t *testing.T) {
 		{"The followers of one leader share the leader's throttle", list{fetch("a-0", 1, 2, 1000), fetch("a-0", 3, 2, 1000)}, predict.Rates{LeaderThrottle: 100}, []float64{20, 20}},
 	} {
 		var seconds []float64
-		for _, f := range predict.PlanCatchups(row.fetches, nil, row.rates).Followers {
+		plan := predict.PlanCatchups(row.fetches, nil, row.rates)
+		for _, f := range plan.Followers {
 			seconds = append(seconds, f.Seconds)
+		}
+		if needs := plan.Brokers[0].Needs; (len(needs) > 0) != math.IsInf(row.seconds[0], 1) {
+			t.Errorf("%s: the throttles that are too low are %+v", row.rule, needs)
 		}
 		if !cmp.Equal(seconds, row.seconds, cmpopts.EquateNaNs(), cmpopts.EquateApprox(0, 0.01)) {
 			t.Errorf("%s: %v seconds, want %v", row.rule, seconds, row.seconds)

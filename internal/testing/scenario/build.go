@@ -1,6 +1,7 @@
 package scenario
 
 import (
+	"encoding/base64"
 	"fmt"
 	"strconv"
 	"strings"
@@ -37,6 +38,7 @@ func (r record) value() string { return fmt.Sprintf("e%d-%d", r.epoch, r.offset)
 
 func build(t *testing.T, scenario string, opt *incident.Options) *builder {
 	b := &builder{t: t, opt: opt, nowMs: logtest.T0, written: map[record]int64{}, serverLogs: map[int32]string{}}
+	b.topicID, _ = base64.RawURLEncoding.DecodeString(firstTopicID)
 	for line := range strings.Lines(strings.TrimSpace(scenario)) {
 		for fact := range strings.SplitSeq(line, " ; ") {
 			if words := strings.Fields(fact); len(words) > 0 && !b.controllerFact(words[0], words[1:]) {
@@ -52,7 +54,7 @@ func (b *builder) fact(word string, args []string) {
 	switch word {
 	case "replica":
 		b.broker, b.epochs = args[0], nil
-		b.add("broker %s ; topic t-0 id=%s", b.broker, topicID)
+		b.add("broker %s ; topic t-0 id=%s", b.broker, base64.RawURLEncoding.EncodeToString(b.topicID))
 		if records, _ := b.records(args[1:]); len(records) > 0 {
 			b.add("segment %d", records[0].offset)
 		}

@@ -1,7 +1,6 @@
 package scenario
 
 import (
-	"encoding/base64"
 	"encoding/binary"
 	"fmt"
 	"strings"
@@ -23,16 +22,15 @@ const (
 )
 
 const (
-	topicID       = "hF7bEvJ3TEm5wvFBX5mlPw"
+	firstTopicID  = "hF7bEvJ3TEm5wvFBX5mlPw"
 	kafka40       = int16(25) // metadata.version 4.0-IV3
 	topicResource = int8(2)
 	noTags        = byte(0)
 )
 
-var topicUUID, _ = base64.RawURLEncoding.DecodeString(topicID)
-
 // controller is the metadata log so far. It records what it is given, and decides nothing.
 type controller struct {
+	topicID      []byte
 	metadata     []logtest.Batch
 	brokerEpochs map[int32]int64
 	electedMs    []int64 // by leader epoch
@@ -58,7 +56,7 @@ func (b *builder) controllerFact(word string, args []string) bool {
 	case "start":
 		b.start(b.number(args[0]))
 	case "delete":
-		b.record(removeTopic, 0, topicUUID, noTags)
+		b.record(removeTopic, 0, b.topicID, noTags)
 	case "wait":
 		b.nowMs += 10 * minuteMs
 		b.record(noOp, 0, noTags)
@@ -69,12 +67,15 @@ func (b *builder) controllerFact(word string, args []string) bool {
 }
 
 func (b *builder) create(replicas []int32, settings []string) {
+	if len(b.metadata) > 0 {
+		b.topicID[0]++ // a topic that is created again gets a new id
+	}
 	b.brokerEpochs, b.electedMs = map[int32]int64{}, []int64{b.nowMs}
 	b.record(featureLevel, 0, text("metadata.version"), kafka40, noTags)
 	for _, id := range replicas {
 		b.start(id)
 	}
-	b.record(topicRecord, 0, text("t"), topicUUID, noTags)
+	b.record(topicRecord, 0, text("t"), b.topicID, noTags)
 	for _, setting := range settings {
 		if name, value, ok := strings.Cut(setting, "="); ok {
 			b.record(configRecord, 0, topicResource, text("t"), text(name), text(value), noTags)
@@ -82,7 +83,7 @@ func (b *builder) create(replicas []int32, settings []string) {
 			b.record(featureLevel, 0, text("eligible.leader.replicas.version"), int16(1), noTags)
 		}
 	}
-	b.record(partitionRecord, 0, int32(0), topicUUID, list(replicas), list(replicas), list(nil), list(nil), replicas[0], int32(0), int32(0), noTags)
+	b.record(partitionRecord, 0, int32(0), b.topicID, list(replicas), list(replicas), list(nil), list(nil), replicas[0], int32(0), int32(0), noTags)
 }
 
 func (b *builder) start(id int32) {
@@ -111,7 +112,7 @@ func (b *builder) change(options []string) {
 			}
 		}
 	}
-	b.record(partitionChange, 2, int32(0), topicUUID, byte(len(options)), fields)
+	b.record(partitionChange, 2, int32(0), b.topicID, byte(len(options)), fields)
 }
 
 func (b *builder) record(kind, version byte, fields ...any) {

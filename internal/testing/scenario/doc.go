@@ -17,7 +17,7 @@
 //	change [isr=…] [elr=…] [last=…]        The members change within the epoch. last is the last known leader.
 //	fence N, unfence N                     The broker's session ends, or the same process comes back.
 //	stop N, start N                        The broker shuts down in a controlled way, or a new process starts.
-//	delete                                 The topic is deleted.
+//	delete                                 The topic is deleted. "create" can then create it again, with a new id.
 //	wait                                   Ten minutes pass.
 //
 // These facts describe the disks. Any fact of [logtest.Parse] may follow "replica".
