@@ -6,8 +6,8 @@ import (
 	"kafsck/incident/internal/model"
 )
 
-// nameAbsentHolders names, for each loss by an election that left no copy here, the brokers
-// whose disks may hold it.
+// nameAbsentHolders sets AskFor on each loss that an election caused and that no given copy holds. It names the brokers
+// whose disks may still have the records.
 func nameAbsentHolders(p *model.Partition) {
 	for i := range p.Losses {
 		l := &p.Losses[i]

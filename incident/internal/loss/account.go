@@ -11,9 +11,9 @@ import (
 	"kafsck/replica"
 )
 
-// account is the one list of the records that a partition has lost, by history and offset. Every source of
-// evidence enters what it knows, and the account decides what is new and what is a record that it has
-// already. No source counts for itself, so none can count a record twice.
+// account is the only list of a partition's lost records, keyed by history and offset. Every source of evidence adds
+// what it knows, and the account decides which records are new. Because no source keeps a count of its own, no record
+// is counted twice.
 type account struct {
 	p *model.Partition
 	// leader is the log that lacks the records; nil if the partition has no leader.
@@ -35,8 +35,8 @@ func newAccount(p *model.Partition, leader *model.Copy, held []model.Loss, retri
 	return &account{p: p, leader: leader, held: held, retried: retried, end: math.MinInt64}
 }
 
-// addReported enters offsets that something outside the logs reports as having existed: a group's commit, a
-// server log, the metadata. Where a copy has these records, the report can only grade them.
+// addReported adds offsets that a group's commit, a server log or the metadata show to have existed. If a copy has
+// these records, they are listed already, and the new evidence only grades them.
 func (a *account) addReported(traces ...model.Loss) {
 	for _, t := range traces {
 		if t.From == nil || t.To == nil {
@@ -59,7 +59,7 @@ func (a *account) addReported(traces ...model.Loss) {
 // addUnheld enters records that were looked for in every copy, and that none has.
 func (a *account) addUnheld(traces ...model.Loss) {
 	for _, t := range traces {
-		if *t.From >= a.end { // thousands of damaged batches come in order, and overlap nothing
+		if *t.From >= a.end { // damaged batches come in order, so they need no merging
 			a.traces = append(a.traces, t)
 		} else {
 			a.traces = a.foldIn(t)
@@ -68,8 +68,8 @@ func (a *account) addUnheld(traces ...model.Loss) {
 	}
 }
 
-// addAcknowledged enters acknowledged records that no copy has. In a compacted partition that does not make
-// them new, since a copy of their history may have cleaned them away.
+// addAcknowledged adds acknowledged records that no copy has. In a compacted partition they may belong to a loss that
+// is listed already, because the copy that holds that loss may have compacted them away.
 func (a *account) addAcknowledged(traces ...model.Loss) {
 	if a.p.Compacted() {
 		a.addReported(traces...)
@@ -98,19 +98,19 @@ func (a *account) holdsFork(t *model.Loss) bool {
 	})
 }
 
-// sameHistory reports whether two losses may be the same records where their offsets overlap. At any one
-// time the leading log has one record at an offset, so they differ only if one was removed before the other
-// was written. In doubt they are the same, which keeps every total a lower bound.
+// sameHistory reports whether two losses may be the same records where their offsets overlap. A leader has one record
+// at each offset, so they differ only if one was removed before the other was written. In doubt they count as the same,
+// which keeps every total a lower bound.
 func (a *account) sameHistory(x, y *model.Loss) bool {
 	return !a.excludes(x, y) && !a.excludes(y, x)
 }
 
-// excludes reports whether the records of x were in no leader's log together with those of y.
+// excludes reports whether no leader can ever have had the records of both x and y in its log.
 func (a *account) excludes(x, y *model.Loss) bool {
 	if len(y.Epochs) == 0 {
 		return false
 	}
-	leading := int32(-1) // the epoch of the leader's own record where both have one
+	leading := int32(-1) // the epoch of the leader's record at the first offset that x and y share
 	if a.leader != nil && x.From != nil && y.From != nil {
 		leading = a.leader.EpochAt(max(*x.From, *y.From))
 	}
@@ -128,7 +128,7 @@ func isInLeadingHistory(l *model.Loss) bool {
 	return l.Cause == model.CauseDamage || l.Cause == model.CauseMissingRange
 }
 
-// gradeHeld lets a trace that proves its offsets committed grade the same records in copies.
+// gradeHeld marks records in copies as committed if a trace proves that for the same records.
 func (a *account) gradeHeld(t *model.Loss) {
 	if t.Committed != commitment.Yes {
 		return
@@ -140,7 +140,7 @@ func (a *account) gradeHeld(t *model.Loss) {
 		}
 		if *l.To > *t.To {
 			if !hasDataAtEveryOffset(l) {
-				continue // without reading it again, its records cannot be divided
+				continue // splitting the count would need another read of the log
 			}
 			a.held = slices.Insert(a.held, i+1, splitOff(l, *t.To))
 			l = &a.held[i]
@@ -180,8 +180,8 @@ func (a *account) losses() []model.Loss {
 	return joinLosses(list)
 }
 
-// absorb makes a trace without an end evidence for the traces of its history that say which offsets existed,
-// and reports whether there are any. Otherwise it moves the trace after the records that copies hold.
+// absorb handles a trace whose end is unknown. If other traces of the same history give offsets, it adds its evidence
+// to them and returns true. Otherwise it makes the trace begin after the records that copies hold.
 func (a *account) absorb(open *model.Loss) bool {
 	first := int64(math.MaxInt64)
 	for i := range a.traces {

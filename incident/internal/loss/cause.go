@@ -10,7 +10,8 @@ import (
 	"kafsck/replica"
 )
 
-// causeOf names why the leader's log lacks the records of a part that epoch e wrote from an offset on.
+// causeOf returns why the leader's log lacks the records of g, and the election that removed them, if any. The records
+// begin at the offset from and were written in epoch e.
 func causeOf(p *model.Partition, leader *model.Copy, g part, from int64, e int32) (string, *model.Election) {
 	switch g.Reason {
 	case diff.Rotten:
@@ -26,12 +27,13 @@ func causeOf(p *model.Partition, leader *model.Copy, g part, from int64, e int32
 	case g.Reason == diff.Absent && g.To <= end && g.From < end:
 		return model.CauseMissingRange, nil
 	case g.Reason == diff.Absent && g.From >= end && !g.forked && leader.Log.LatestEpoch() <= e:
-		return model.CauseLeaderBehind, nil // not when the leader went on in a newer epoch
+		return model.CauseLeaderBehind, nil // a leader in a newer epoch may have lost them at its election instead
 	}
 	return model.CauseUnknown, nil
 }
 
-// traceCause is cause for records from an offset on that no copy holds, written in one of epochs.
+// traceCause is causeOf for records that no copy holds. They begin at the offset from, and were written in one of the
+// epochs. The cause is unknown unless all those epochs lead to the same kind of election.
 func traceCause(p *model.Partition, leader *model.Copy, from int64, epochs ...int32) (cause string, election *model.Election) {
 	cause = model.CauseUnknown
 	for i, e := range slices.Sorted(slices.Values(epochs)) {
@@ -65,13 +67,13 @@ func removingElection(p *model.Partition, leader *model.Copy, offset int64, e in
 	if own := leader.EpochAt(offset); offset < left && (own < 0 || own >= e) {
 		return nil // a hole in the leader's own part of epoch e
 	}
-	// A replica that has cleaned the record away had it, too.
+	// A replica that has compacted the record away counts as a holder, because it once had the record.
 	for _, c := range p.ReadableLive() {
 		if c.Index != leader.Index && c.EpochAt(offset) == e && len(holders) > 0 {
 			holders = append(slices.Clip(holders), c)
 		}
 	}
-	// Every leader that a holder went on to follow had the record.
+	// A holder kept the record while it followed later leaders, so those leaders had it too.
 	for _, h := range holders {
 		for _, r := range h.Log.Lineage {
 			if !leader.Log.Lineage.Has(r.Epoch) {
@@ -135,8 +137,9 @@ func electionOf(p *model.Partition, c *kraft.Change) *model.Election {
 		Numbering: p.Cluster.Numbering()}
 }
 
-// successorStart returns where the next leader's epoch starts: in log if that leads, else in any copy that
-// knows the epoch. What an unelected replica lacks proves nothing about that leader.
+// successorStart returns the offset at which the next leader's epoch e starts. It uses log only if that is the current
+// leader's, because what an unelected replica lacks proves nothing about a leader. Otherwise it uses any replica that
+// knows the epoch.
 func successorStart(p *model.Partition, log *model.Copy, leader, e int32) (int64, bool) {
 	if log == p.Ruling.LeaderCopy {
 		if start, ok := epoch.StartAtOrAfter(log.Log.Lineage, log.Log.Loaded, e); ok {
@@ -152,7 +155,7 @@ func successorStart(p *model.Partition, log *model.Copy, leader, e int32) (int64
 			return start, true
 		}
 	}
-	// Who was elected wrote nothing: its end is where its epoch starts.
+	// No replica knows the epoch, so the elected broker wrote nothing, and the epoch starts at its log end.
 	for _, c := range p.ReadableLive() {
 		if c.Broker.Known && c.Broker.ID == leader {
 			return c.Log.LogEndOffset, true

@@ -80,7 +80,7 @@ func epochInForce(p *model.Partition, ms int64) (int32, bool) {
 		if c.TimeMs > ms+model.ClockMargin.Milliseconds() {
 			break
 		}
-		// The first one may have followed an unclean election that the metadata no longer hold.
+		// A state from a snapshot may follow an unclean election that the metadata no longer hold.
 		parts := c.Unclean || c.Uncertain || i == 0 && c.FromSnapshot
 		if parts && c.TimeMs > ms-model.CommitLag.Milliseconds() {
 			return -1, false
@@ -165,8 +165,8 @@ func (j *Finder) consumedTraces(leader *model.Copy) []model.Loss {
 	if j.p.Compacted() || leader.Log.LatestEpoch() < 0 || j.topics.Skips(internaltopic.ConsumerOffsets, j.p) {
 		return nil
 	}
-	highest := map[int32]placed{}       // by epoch, commits that carry it
-	highestByTime := map[int32]placed{} // and those that their time places
+	highest := map[int32]placed{}       // by epoch, for commits that name their epoch
+	highestByTime := map[int32]placed{} // by epoch, for commits whose epoch is inferred from their time
 	for _, c := range j.PlacedCommits() {
 		m := highest
 		if c.byTime {
@@ -211,9 +211,9 @@ func (j *Finder) readAfterFork(leader *model.Copy, c *placed) []model.Loss {
 	return out
 }
 
-// readInUnknownEpoch finds what a group had read in a leader epoch above all that the logs, their
-// checkpoint files and the metadata know: the record below its position is of that epoch, and the leader's
-// is not. If that log was copied before the commit, it may have the record by now.
+// readInUnknownEpoch handles a commit whose leader epoch is newer than all logs, checkpoints and metadata. The last
+// record that the group read is of that epoch, so the leader lacks it. The commit is ignored if the leader's log may
+// have been copied before it, because the leader may have the record by now.
 func (j *Finder) readInUnknownEpoch(leader *model.Copy, c *placed) []model.Loss {
 	if copied := copyTime(leader); copied >= 0 && c.CommitMs >= 0 && !copiedAfter(leader, c.CommitMs) {
 		j.ignored.addCommit(&c.Commit, fmt.Sprintf("its leader epoch %d is newer than all logs and metadata among the inputs, so the commit was made after they were copied", c.Epoch))
@@ -255,9 +255,9 @@ func newestKnownEpoch(p *model.Partition) int32 {
 	return newest
 }
 
-// forkOffset is the offset at which the leader's log leaves a commit's epoch. ok is false where it cannot
-// be determined whether it left it at all: in the epoch that it ends in, only if it was copied after the
-// commit, and it is the leader's for certain or all are shorter.
+// forkOffset returns the offset at which the leader's log leaves a commit's epoch. If the log still ends in that epoch,
+// the answer is its end. That is reliable only if the log was copied after the commit, and if it is certainly the
+// leader's or the longest of several. Otherwise ok is false.
 func forkOffset(p *model.Partition, leader *model.Copy, c *placed) (int64, bool) {
 	if start, ok := epochEnd(leader, c.Epoch); ok {
 		return start, true
@@ -271,8 +271,8 @@ func forkOffset(p *model.Partition, leader *model.Copy, c *placed) (int64, bool)
 	return leader.Log.LogEndOffset, !p.Stale
 }
 
-// guessSuffices reports whether a commit past a guessed leader's end shows a loss. That takes several
-// replicas and no metadata: a single disk is more likely a lagging follower.
+// guessSuffices reports whether a commit past a guessed leader's end shows a loss. It needs several replicas and no
+// metadata, because a single disk is more likely to be a follower that lags.
 func guessSuffices(p *model.Partition) bool {
 	return p.Metadata.Part == nil && len(p.ReadableLive()) > 1
 }
@@ -303,14 +303,14 @@ func highestOffsetSeen(p *model.Partition) int64 {
 	return end
 }
 
-// copyTime is when the disk of a copy was copied, in ms; -1 unknown.
+// copyTime returns when the disk of a copy was copied, in milliseconds, or -1 if that is unknown.
 func copyTime(c *model.Copy) int64 {
 	if d := c.Disk; d.Metadata != nil {
 		return d.Metadata.EndTimeMs
 	} else if !d.Newest.IsZero() {
 		return d.Newest.UnixMilli()
 	} else if d.Window.Times.WhyNone != "" {
-		return math.MaxInt64 // like a copy that got the times of its making, which follow all its records
+		return math.MaxInt64 // the file times are unusable, so assume that the copy is newer than any commit
 	}
 	return -1
 }
@@ -327,8 +327,8 @@ func epochEnd(leader *model.Copy, e int32) (int64, bool) {
 	return min(start, leader.Log.LogEndOffset), ok
 }
 
-// commitsIrrelevant reports whether only divergences are asked for, and no commit can make a range
-// undetermined. That takes a hot copy whose end is uncertain.
+// commitsIrrelevant reports whether the commits need not be read. A run that asks only for divergences needs them only
+// for a hot copy with an uncertain end, where a commit can make a range undetermined.
 func (j *Finder) commitsIrrelevant() bool {
 	return j.inc.Options.DivergencesOnly && !slices.ContainsFunc(j.p.Copies, func(c *model.Copy) bool { return c.Hot() && c.End == model.EndUncertain })
 }

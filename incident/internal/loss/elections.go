@@ -90,7 +90,7 @@ func uncleanElectionTrace(p *model.Partition, leader *model.Copy, changes []kraf
 			from = new(leader.Log.LogEndOffset)
 		}
 	}
-	// So do files that the old leader set aside.
+	// Files that the old leader has set aside may show the loss as well.
 	for i := range p.Losses {
 		x := &p.Losses[i]
 		reported := slices.ContainsFunc(x.HeldBy, func(b model.BrokerRef) bool { return b.Known && b.ID == loser })

@@ -36,7 +36,7 @@ func joinEvidence(list, later []commitment.Evidence) []commitment.Evidence {
 		switch {
 		case i < 0:
 			list = append(list, e)
-		case e.Kind == commitment.LaterRecordKind: // it also proves what the one before it proved
+		case e.Kind == commitment.LaterRecordKind: // a later record proves everything that an earlier one proved
 			e.From = list[i].From
 			list[i] = e
 		default:
@@ -58,7 +58,7 @@ func isSameProof(a, b commitment.Evidence) bool {
 		return false
 	case a.Kind == commitment.LaterRecordKind:
 		return true
-	case a.Kind == commitment.TransactionKind: // its claim for the records before a transaction includes the transaction
+	case a.Kind == commitment.TransactionKind: // the proof of a transaction also covers the records before it
 		return a.Source == b.Source
 	}
 	return a.Source == b.Source && a.Claim == b.Claim

@@ -14,8 +14,8 @@ import (
 	"kafsck/replica"
 )
 
-// damagedForks finds the batches of an abandoned fork that no copy has intact. A comparison of records
-// passes over them, but the leader lacks them all the same.
+// damagedForks finds the batches of an abandoned fork that no copy has intact. The comparison of records skips damaged
+// batches, although the leader lacks their records too.
 func (j *Finder) damagedForks(leader *model.Copy) (out []model.Loss, err error) {
 	read := &logread.Reader{Ctx: j.ctx}
 	for _, c := range j.p.Copies {
@@ -54,8 +54,9 @@ func (j *Finder) damagedForks(leader *model.Copy) (out []model.Loss, err error) 
 	return out, read.Err()
 }
 
-// forkEpoch returns the epoch of a damaged batch, and whether the leader's history excludes it. No single
-// source can be trusted, so two must agree, and none but the preceding batch may name the leader's epoch.
+// forkEpoch returns the epoch of a damaged batch, and whether the batch belongs to another history than the leader's.
+// The sources are its header, the epoch checkpoint and the batches before and after it. Any one may be wrong, so two
+// must agree. Only the batch before it may have the leader's epoch, since the fork may begin here.
 func forkEpoch(p *model.Partition, leader *model.Copy, b *replica.Block, header, listed, before, after int32) (int32, bool) {
 	votes, own := []int32{header, listed, before, after}, leader.EpochAt(max(b.Base, leader.Log.LogStartOffset))
 	for i, e := range votes {
@@ -63,7 +64,7 @@ func forkEpoch(p *model.Partition, leader *model.Copy, b *replica.Block, header,
 		case e < 0 || !slices.Contains(votes[i+1:], e):
 		case b.Base >= leader.Log.LogEndOffset:
 			return e, leader.Log.LatestEpoch() > slices.Max(votes) || !leader.Hot() && removingElection(p, leader, b.Base, e, nil) != nil
-		default: // a leader that caught up from a cleaned log lists later starts, and so lower epochs
+		default: // a leader that fetched from a compacted log lists its epochs too late, so its epoch here may be too low
 			return e, own >= 0 && own != header && own != listed && own != after && leader.EpochAt(b.Last) != e && (own > e || !p.Compacted())
 		}
 	}
@@ -76,7 +77,7 @@ func (j *Finder) forkLosses(read *logread.Reader, leader, c *model.Copy, b *repl
 	for _, o := range j.p.Copies {
 		if o.Readable() {
 			for x := range logread.Each(read, o.Content().Blocks(from, b.Next())) {
-				if x.Whole() && (x.Epoch == e || x.CRC == b.CRC) { // or a producer's retry of it
+				if x.Whole() && (x.Epoch == e || x.CRC == b.CRC) { // an equal CRC means that the producer sent the batch again
 					rest = spans.Remove(rest, x.Base, x.Next())
 				}
 			}

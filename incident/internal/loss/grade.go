@@ -14,7 +14,7 @@ type grader struct {
 	*Finder
 	leader    *model.Copy
 	witnesses commitment.Court
-	// from is the lowest lost offset; aborted is read from there on, when first needed.
+	// from is the lowest lost offset. aborted caches each copy's aborted transactions from that offset on.
 	from    int64
 	aborted map[*model.Copy]diff.Aborted
 }
@@ -99,11 +99,12 @@ func (g *grader) gradePiece(l model.Loss, p *commitment.Piece, unsure bool) mode
 	if p.Epoch >= 0 {
 		l.Epochs = []int32{p.Epoch}
 	}
-	if !unsure { // a superseding record may have lain after the holder's end
+	if !unsure { // if unsure, compaction may explain the absence, so no evidence applies
 		l.Evidence = g.witnesses.Hear(p)
 	}
 	if l.Cause == model.CauseUnclean {
-		// They outlasted the clean elections, if only because a producer sent them again.
+		// These records survived until the unclean election, perhaps because a producer sent them again. An earlier
+		// clean election therefore proves nothing against them.
 		l.Evidence = slices.DeleteFunc(l.Evidence, func(e commitment.Evidence) bool { return e.Kind == commitment.CleanElectionKind })
 	}
 	for i := range l.Evidence {
@@ -119,7 +120,8 @@ func (g *grader) gradePiece(l model.Loss, p *commitment.Piece, unsure bool) mode
 	return l
 }
 
-// isAborted asks every holder, since a shorter one may end before the marker.
+// isAborted reports whether a batch belongs to an aborted transaction. It checks every holder, because a shorter one
+// may end before the marker.
 func (g *grader) isAborted(b *replica.Block, holders []*model.Copy) (bool, error) {
 	if b.Legacy || !b.Attributes.Transactional() {
 		return false, nil
@@ -139,8 +141,8 @@ func (g *grader) isAborted(b *replica.Block, holders []*model.Copy) (bool, error
 	return false, nil
 }
 
-// sameISR reports whether a piece was written under the ISR that was in force at another time. No
-// other witness looks at the time.
+// sameISR reports whether the same ISR was in force when a piece was written and at the time ms. The ISR is the only
+// evidence that depends on the time, so batches under one ISR can share a grade.
 func (g *grader) sameISR(p *commitment.Piece, ms int64) bool {
 	for _, w := range g.witnesses {
 		if history, ok := w.(*commitment.ISRHistory); ok {

@@ -79,8 +79,8 @@ func (j *Finder) addReaders(losses []model.Loss, leader *model.Copy) {
 	}
 }
 
-// unplacedIn describes further groups that may have read into a loss, by commits without an epoch; "" if
-// none.
+// unplacedIn returns a sentence about groups that may have read lost records, but whose commits have no known epoch. It
+// returns "" if there are none.
 func (j *Finder) unplacedIn(l *model.Loss) string {
 	var groups []string
 	for i := range j.unplaced {
@@ -134,8 +134,8 @@ func setOutcome(g *model.GroupLoss, l *model.Loss, c *topics.Commit, m topics.Me
 	}
 }
 
-// groupsUnknown says what is not known of the groups that had read lost records, ""
-// if all that __consumer_offsets could say is there.
+// groupsUnknown says why the list of groups that had read lost records may be incomplete. It returns "" if all of
+// __consumer_offsets was read.
 func (j *Finder) groupsUnknown() string {
 	g := j.topics.Groups(j.ctx)
 	copies, skipped := 0, int64(0)

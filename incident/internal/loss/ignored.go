@@ -36,10 +36,10 @@ type ignoredCommits struct {
 
 type laterTruncations struct {
 	Count   int
-	FirstMs int64 // the writer's clock, -1 none
+	FirstMs int64 // by the clock of the broker that logged it; -1 if unknown
 }
 
-// addCommit remembers a commit that is not taken for what a group had read.
+// addCommit records a commit that is ignored as evidence, so that a note can name it.
 func (n *IgnoredEvidence) addCommit(c *topics.Commit, why string) {
 	k := ignoredCommitKey{fmt.Sprintf("%s-%d", c.Topic, c.Partition), why}
 	n.addCommits(k, ignoredCommits{1, fmt.Sprintf("group %q committed offset %d of %s", c.Group, c.Offset, k.Partition), c.Offset, c.File})

@@ -35,8 +35,8 @@ func (j *Finder) ofThisTopic(missing []commitment.Ack, firstHeld *commitment.Ack
 	if len(live) == 0 {
 		return nil, nil
 	}
-	// In a single file, all that follows a record of this topic is of this topic. The rest could only be if the
-	// log had been emptied, which takes an unclean election or a crash.
+	// Within one file, every line after a record of this topic belongs to this topic. An earlier line can belong to it
+	// only if the log was emptied, which needs an unclean election or a crash.
 	ordered := firstHeld != nil && len(j.inc.Options.Acks.Files()) == 1
 	doubt := len(j.p.Crashes) > 0 || slices.ContainsFunc(j.p.Changes, func(c kraft.Change) bool { return c.Unclean })
 	return slices.DeleteFunc(missing, func(a commitment.Ack) bool {

@@ -18,8 +18,8 @@ const maxMendBytes = 256 << 20
 // maxMends limits the ranges for which a repair source is sought.
 const maxMends = 256
 
-// findRepairSources finds for losses of a log that is damaged, or cut by its start at damage, the replicas that
-// have what it lacks: those from which a repair takes it, so that nothing is lost.
+// findRepairSources sets MendedBy on the losses that a repair can undo. These are the losses of a log that is damaged,
+// or that its start truncates at damage, and whose records another replica can supply.
 func findRepairSources(p *model.Partition, leader *model.Copy, losses []model.Loss) error {
 	cut := leader.Clipped
 	own := leader
@@ -114,7 +114,7 @@ func donorsFor(log *replica.Log, hole replica.Span, others []*replica.Log) (dono
 
 // intactBefore returns the base of the intact batch before an offset, or the log end if none is near.
 func intactBefore(t *splice.Target, at int64) int64 {
-	const most = 64 // damaged batches in between
+	const most = 64 // the most damaged batches to step over
 	for i := 0; i < most && at > t.Log.LogStartOffset; i++ {
 		found := slices.Collect(t.Blocks(t.Log, at-1, at))
 		if len(found) == 0 {

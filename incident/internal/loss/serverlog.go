@@ -14,8 +14,8 @@ import (
 	"kafsck/serverlog"
 )
 
-// truncationTraces finds truncations in the server logs whose records the leader does not have again. It
-// enters their explained offsets in the account.
+// truncationTraces returns the records that brokers truncated according to their server logs, and that the leader does
+// not have. It also tells the account which truncated offsets are no loss.
 func (j *Finder) truncationTraces(a *account) (out []model.Loss, err error) {
 	leader, all := a.leader, truncationsOf(j.p.ServerLines)
 	for _, t := range all {
@@ -53,10 +53,10 @@ func (j *Finder) truncationTraces(a *account) (out []model.Loss, err error) {
 	return out, nil
 }
 
-// afterTheCopies reports whether a truncation happened after these directories were copied: the epoch that
-// the broker followed is newer than all they know or, where no epoch is known, the clock of the line is
-// past the newest file of the leader's disk and of the disk that it was cut on. (The former may have been
-// idle for long.)
+// afterTheCopies reports whether a truncation happened after the directories were copied. That is the case if the
+// broker followed an epoch that is newer than all they know. If no epoch is known, the time of the line must be after
+// the newest files of both the leader's disk and the truncating broker's. The leader's disk alone is not enough,
+// because it may have been idle for a long time.
 func afterTheCopies(p *model.Partition, leader *model.Copy, t *truncation) bool {
 	newest := leader.Log.LatestEpoch()
 	for _, e := range leader.Log.Checkpoint {
@@ -98,8 +98,8 @@ func inferFollowedEpoch(p *model.Partition, leader *model.Copy, t *truncation) {
 // unknownEnd marks a range whose end was not logged.
 const unknownEnd = int64(1)<<62 - 1
 
-// epochsCut are the leader epochs, by the metadata, that the records cut off can be of.
-// Empty without metadata.
+// epochsCut returns the leader epochs in which the truncated records can have been written. It is empty without
+// metadata.
 func epochsCut(p *model.Partition, leader *model.Copy, t *truncation) []int32 {
 	out := []int32{}
 	if p.Metadata.Part == nil || t.epoch < 0 {
@@ -120,9 +120,9 @@ func epochsCut(p *model.Partition, leader *model.Copy, t *truncation) []int32 {
 	return out
 }
 
-// lostOf returns the parts of what was cut off that the leader's log cannot hold: it has records there of
-// another epoch than the ones cut off, or it ends below. Where no epoch is known, only a leader that
-// refused the offsets, and the broker that cut them off, are known not to have had them.
+// lostOf returns the truncated offsets whose records the leader cannot have, because its log ends below them or has
+// another epoch there. Without epochs, the offsets count only if the line shows a fork, or if the leader is the broker
+// that truncated them or the one that it followed.
 func lostOf(leader *model.Copy, t *truncation, epochs []int32, compacted bool) ([]replica.Span, error) {
 	from, to := max(t.to, leader.Log.LogStartOffset), t.end
 	switch {
@@ -169,8 +169,8 @@ func lostOf(leader *model.Copy, t *truncation, epochs []int32, compacted bool) (
 	return whole, nil
 }
 
-// writtenSince removes what the leader's log holds from before the cut, by the records' own times: without
-// epochs these may be the very records.
+// writtenSince removes from list the offsets at which the leader has records from before the truncation. Without
+// epochs, only their timestamps can show that they are not the truncated records.
 func writtenSince(leader *model.Copy, t *truncation, list []replica.Span) ([]replica.Span, error) {
 	at := t.lines[len(t.lines)-1].TimeMs
 	for b, err := range leader.Content().Blocks(list[0].From, list[0].To) {
@@ -237,9 +237,8 @@ func clockOf(l *model.LogLine) string {
 	return " at " + time.UnixMilli(l.TimeMs).UTC().Format("2006-01-02 15:04:05.000Z") + " by the broker's clock"
 }
 
-// neverCommitted is the proof against records that a follower cut off: the leader
-// that it followed, and every one between, was elected cleanly, so it had all that was
-// committed, and its log had diverged from there on.
+// neverCommitted returns proof that the records which a follower truncated were never committed. It needs every
+// election since they were written to be clean, because a cleanly elected leader has all committed records.
 func neverCommitted(p *model.Partition, t *truncation, epochs []int32) (commitment.Evidence, bool) {
 	if len(epochs) == 0 || p.Stale {
 		return commitment.Evidence{}, false

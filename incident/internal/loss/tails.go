@@ -30,7 +30,7 @@ func beyondEnds(p *model.Partition, leader *model.Copy) ([]model.Loss, error) {
 	for _, end := range slices.Sorted(maps.Keys(byEnd)) {
 		for _, l := range namedBeyond(byEnd[end], end) {
 			if end < highestLogEnd(p) {
-				// Another history has records at these offsets, so the epoch must tell the two apart.
+				// Another history has records at these offsets, so only the epoch distinguishes the two.
 				if e := epoch.Cache(byEnd[end][0].Log.Checkpoint).EpochFor(*l.To - 1); e >= 0 {
 					l.Epochs = []int32{e}
 					l.Cause, l.Election = traceCause(p, leader, end, e)
@@ -96,7 +96,7 @@ func namedBeyond(copies []*model.Copy, reached int64) []model.Loss {
 			top = max(top, *hw)
 			claim := fmt.Sprintf("broker %s checkpointed high watermark %d, but no copy goes past offset %d, so these offsets existed and were committed", c.Broker.Name, *hw, reached)
 			if c.Log.HasLegacy {
-				// LogSegment.truncateTo cuts where the message begins that holds the offset.
+				// LogSegment.truncateTo cuts at the start of the message that contains the offset.
 				claim += "; with old message formats, truncating inside a compressed message removes the entire message"
 			}
 			proofs = append(proofs, commitment.Evidence{Kind: commitment.HighWatermarkKind, Says: commitment.Yes, Source: c.Log.HighWatermarkFile.Path, Claim: claim})

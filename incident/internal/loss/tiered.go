@@ -61,7 +61,7 @@ func (j *Finder) tieredWitness() commitment.Witness {
 	return w
 }
 
-// alsoRemote adds the remote tier to the holders of a loss that it holds whole.
+// alsoRemote adds the remote tier to the holders of a loss if one remote segment has all its records.
 func (j *Finder) alsoRemote(l *model.Loss, e int32) {
 	for _, r := range j.remoteRuns() {
 		if r.held && r.Epoch == e && r.From <= *l.From && *l.To <= r.To {
@@ -72,8 +72,8 @@ func (j *Finder) alsoRemote(l *model.Loss, e int32) {
 	}
 }
 
-// onlyRemote finds records that the remote tier holds in an epoch that the leader's log left below them.
-// Brokers do not serve them any more, since their epoch is not in the leader's lineage there.
+// onlyRemote finds records in the remote tier whose epoch ends at a lower offset in the leader's log. Brokers no longer
+// serve them, because a remote segment is used only if its epochs match the leader's.
 func (j *Finder) onlyRemote(leader *model.Copy) []model.Loss {
 	if j.p.Compacted() || leader.Log.LatestEpoch() < 0 || j.topics.Skips(internaltopic.RemoteLogMetadata, j.p) {
 		return nil

@@ -67,7 +67,7 @@ func transactionsNear(c *model.Copy, offset int64) (bool, error) {
 	return false, nil
 }
 
-// intactNowhere finds the offsets that a log shows or its checkpoints name, and that no copy has whole.
+// intactNowhere finds the offsets that a log or its checkpoints show to have existed, and that no copy has intact.
 func intactNowhere(p *model.Partition, c *model.Copy) ([]model.Loss, error) {
 	var out []model.Loss
 	for _, find := range []func(*model.Partition, *model.Copy) ([]model.Loss, error){beyondEnds, damagedEverywhere, missingEverywhere, tornEverywhere} {
@@ -89,7 +89,7 @@ func trace(from, to *int64, grade commitment.Grade, cause string, evidence ...co
 	return l
 }
 
-// damagedEverywhere finds offsets that are damaged in the leader's log and whole in no copy.
+// damagedEverywhere finds offsets that are damaged in the leader's log and intact in no copy.
 func damagedEverywhere(p *model.Partition, leader *model.Copy) ([]model.Loss, error) {
 	compacted := p.Compacted()
 	if !slices.ContainsFunc(model.UnreadableKinds, func(k replica.AnomalyKind) bool { return leader.Log.Anomalies.Counts[k] > 0 }) {
@@ -100,8 +100,8 @@ func damagedEverywhere(p *model.Partition, leader *model.Copy) ([]model.Loss, er
 		if err != nil {
 			return nil, err
 		}
-		// On a compacted topic nobody knows whether anything stood in a hole, or whether
-		// a damaged record was the latest of its key.
+		// In a compacted topic, unreadable bytes prove no loss: their offsets may have been empty, or their records may
+		// have been superseded.
 		if b.Whole() || compacted && b.Flaws&replica.Unreadable != 0 {
 			continue
 		}
@@ -136,8 +136,8 @@ func damagedEverywhere(p *model.Partition, leader *model.Copy) ([]model.Loss, er
 	return out, nil
 }
 
-// missingEverywhere finds gaps in the offsets of the leader's log of a delete-policy topic that no copy
-// fills.
+// missingEverywhere finds the gaps in the leader's offsets that no copy fills. Gaps are normal in a compacted topic, so
+// it skips those.
 func missingEverywhere(p *model.Partition, leader *model.Copy) ([]model.Loss, error) {
 	if p.Compacted() || leader.Log.Sparse {
 		return nil, nil
@@ -151,9 +151,9 @@ func missingEverywhere(p *model.Partition, leader *model.Copy) ([]model.Loss, er
 		if a.Kind != replica.Gap && a.Kind != replica.SegmentGap || a.To <= leader.Log.LogStartOffset {
 			continue
 		}
-		// Kafka rolls before an offset that does not fit the index (LogSegment.
-		// canConvertToRelativeOffset), so nothing was appended between these two and lost: the
-		// offsets come from a cleaner that merged segments (KAFKA-5413), or are wrong.
+		// Kafka starts a new segment before an offset that does not fit the index
+		// (LogSegment.canConvertToRelativeOffset), so no record was appended in such a gap. The offsets come from a
+		// cleaner that merged segments (KAFKA-5413), or are wrong.
 		if base := leader.Log.Segments[a.Segment].BaseOffset; a.Kind == replica.Gap && a.To-base > math.MaxInt32 && a.From-base <= math.MaxInt32 {
 			continue
 		}
@@ -162,7 +162,8 @@ func missingEverywhere(p *model.Partition, leader *model.Copy) ([]model.Loss, er
 			return nil, err
 		}
 		for _, l := range gapLosses(p, rest, model.CauseMissingRange) {
-			// So it is once such a segment was split, too; unless the topic is known not to be compacted.
+			// The same gap remains after such a segment has been split. It proves a loss only if the metadata say that
+			// the topic is not compacted.
 			if a.To-a.From > math.MaxInt32 && p.Ruling.PolicySource != "metadata" {
 				l.Records, l.Committed, l.Evidence = nil, commitment.Unknown, nil
 			}
@@ -172,9 +173,9 @@ func missingEverywhere(p *model.Partition, leader *model.Copy) ([]model.Loss, er
 	return out, nil
 }
 
-// tornEverywhere finds what a segment with later ones lost at its torn end, and no copy has. Unlike a gap
-// this shows on a compacted topic, too: bytes of a batch are there. Where no batch follows, nothing there
-// can have superseded its records; where some do, nobody knows.
+// tornEverywhere finds the records that were lost at the torn end of a closed segment, and that no copy has. Unlike a
+// gap, a torn batch shows a loss in a compacted topic too. There the loss is certain only if no batch follows, because
+// a later record may have superseded the lost ones.
 func tornEverywhere(p *model.Partition, leader *model.Copy) ([]model.Loss, error) {
 	tears, err := leader.Log.TearsIn(leader.Content().Blocks)
 	if err != nil {
@@ -201,8 +202,8 @@ func tornEverywhere(p *model.Partition, leader *model.Copy) ([]model.Loss, error
 	return out, nil
 }
 
-// gapLosses makes losses of offsets that were there and are in no copy. High watermarks prove those below
-// them.
+// gapLosses returns the losses for offsets that existed and that no copy has. It splits them at the high watermarks,
+// because only the part below one is proved committed.
 func gapLosses(p *model.Partition, spans []replica.Span, cause string) []model.Loss {
 	var out []model.Loss
 	for _, s := range spans {
@@ -278,7 +279,7 @@ func withoutSkewedTraces(p *model.Partition, log *model.Copy, forked bool, trace
 			if forked {
 				return false
 			}
-			// Producers go on after a snapshot of a serving leader, and so does their log.
+			// A snapshot of a busy leader looks consistent, although producers went on writing after it was taken.
 			if w := log.Disk.Window; !w.Hot() && w.MayBeLater(w.ToMs) {
 				compare.AddUndetermined(p, log, *l.From, *l.To, acknowledgedLater)
 				return true

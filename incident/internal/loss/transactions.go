@@ -23,7 +23,7 @@ type inTransaction struct {
 	span     replica.Span
 	producer int64
 	epoch    int16
-	firstMs  int64 // timestamps of its batches, ms, the producer's clock; -1 none
+	firstMs  int64 // the timestamps of its first and last batch, by the producer's clock; -1 if unknown
 	lastMs   int64
 	// marker is the offset at which the transaction ends in this copy, or -1.
 	marker, markerMs int64
@@ -64,8 +64,8 @@ func (j *Finder) transactionWitness(holders []*model.Copy, gone map[int][]diff.G
 	return w, nil
 }
 
-// transactionRuns lists the runs of transactional records in the lost ranges of a copy whose producers the
-// coordinators know, each with its end by the marker after it in that copy.
+// transactionRuns lists the runs of transactional records in a copy's lost ranges, with the marker that ends each. It
+// skips producers that __transaction_state does not know.
 func (j *Finder) transactionRuns(h *model.Copy, gone []diff.Gone) ([]inTransaction, error) {
 	var runs []inTransaction
 	for _, g := range gone {
@@ -122,7 +122,7 @@ func findMarkers(c diff.Content, runs []inTransaction) error {
 	return nil
 }
 
-// loggedOf are the transactions of a producer id in __transaction_state.
+// loggedOf returns the transactions of a producer id in __transaction_state.
 func (j *Finder) loggedOf(producer int64) []topics.LoggedTransaction {
 	if j.byProducer == nil {
 		j.byProducer = map[int64][]topics.LoggedTransaction{}

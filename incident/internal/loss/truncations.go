@@ -11,47 +11,47 @@ import (
 	"kafsck/serverlog"
 )
 
-// truncation is what a broker's log says that the broker cut off its copy.
+// truncation is what a server log says about one truncation of a replica.
 type truncation struct {
 	broker int32
 	// [to, end) are the truncated offsets; end is -1 if it was not logged.
 	to, end int64
 	// logStart is the broker's log start offset before the truncation, or 0 if no line gives it.
 	logStart int64
-	// watermark is the broker's high watermark before the cut, -1 unknown: below it the
-	// records had been committed.
+	// watermark is the broker's high watermark before the truncation, or -1 if unknown. The records below it were
+	// committed.
 	watermark int64
-	// epoch is the leader epoch that the broker followed when it cut, leader its leader: -1
-	// and serverlog.NotSaid unknown.
+	// epoch and leader say whom the broker followed when it truncated. They are -1 and serverlog.NotSaid if unknown.
 	epoch  int32
 	leader int32
-	// The records cut off are of epochs [oldest, newest]: oldest by the leader's answer to the
-	// follower or because this broker led that epoch from there on, newest because this broker
-	// took part in no later one. -1 unknown.
+	// The truncated records were written in the epochs from oldest to newest; each is -1 if unknown. oldest comes from
+	// the leader's answer to the follower, or from an epoch that this broker led. newest is the last epoch in which
+	// this broker took part.
 	oldest, newest int32
-	// split: a line says that the logs fork at to. Other truncations may drop records that the leader has.
+	// split is set if a line says that the logs diverge at the offset to. Other truncations may remove records that the
+	// leader has.
 	split bool
-	lines []model.LogLine // what says so, in order
+	lines []model.LogLine // the lines that show the truncation, in order
 }
 
 // follower is the state of one broker's replica according to the lines so far.
 type follower struct {
-	start     *model.LogLine // it became a follower
+	start     *model.LogLine // the line in which it became a follower
 	answer    *model.LogLine
 	below     *model.LogLine
 	reset     *model.LogLine
 	end       int64
 	logStart  int64
 	watermark int64
-	// truncatedTo is the high watermark that it truncated to on becoming a follower
-	// (0.8 to 0.10, later for logs without epochs), -1 none.
+	// truncatedTo is the high watermark to which it truncated when it became a follower, or -1. Kafka 0.8 to 0.10
+	// always does that, and later releases do it for logs without epochs.
 	truncatedTo int64
 	watermarkAt *model.LogLine
 	epoch       int32
 	leader      int32
 
-	// led are the epochs that it led, with the log end at which each began, ascending;
-	// newest is the highest epoch that it led or followed before the one at hand.
+	// led lists the epochs that it led, in ascending order. newest is the highest epoch that it led or followed before
+	// the current one.
 	led    []ledEpoch
 	newest int32
 }
@@ -66,19 +66,19 @@ func newFollower() *follower {
 	return &follower{end: -1, watermark: -1, truncatedTo: -1, epoch: -1, leader: serverlog.NotSaid, newest: -1}
 }
 
-// forget forgets what a new term or process makes void.
+// forget resets the state when a new epoch or a new process begins. Only the history of epochs stays valid.
 func (f *follower) forget() {
 	led, newest, logStart := f.led, f.newest, f.logStart
-	if f.leader != -1 { // in a term without a leader nothing is written
+	if f.leader != -1 { // nothing is written in an epoch without a leader
 		newest = max(newest, f.epoch)
 	}
 	*f = *newFollower()
 	f.led, f.newest, f.logStart = led, newest, logStart
 }
 
-// truncationsOf finds what brokers cut off because their leader's log had gone
-// another way. A cut back to the own high watermark (KIP-101 and before) is not among
-// them: what was cut is fetched again, and nothing says whether it was the same.
+// truncationsOf finds the truncations that brokers made because their log had diverged from the leader's. It leaves out
+// truncations to the broker's own high watermark, which were routine before KIP-101. The broker fetches those offsets
+// again, and no line says whether the records were the same.
 func truncationsOf(lines []model.LogLine) []truncation {
 	brokers := map[int32]*follower{}
 	var out []truncation
@@ -89,8 +89,8 @@ func truncationsOf(lines []model.LogLine) []truncation {
 			f = newFollower()
 			brokers[l.Broker] = f
 		}
-		// "Truncating … below high watermark" alone is proof enough: where lines of an excerpt
-		// are missing, the cut that it announces may not follow.
+		// The line "Truncating … below high watermark" is proof by itself, because an excerpt may lack the line about
+		// the truncation that it announces.
 		if f.below != nil && f.endsAnnouncement(l) {
 			out = append(out, f.announced())
 		}
@@ -117,7 +117,7 @@ func (f *follower) endsAnnouncement(l *model.LogLine) bool {
 	return false
 }
 
-// announced makes a truncation of "Truncating … to offset N below high watermark H".
+// announced returns the truncation that the line "Truncating … to offset N below high watermark H" describes.
 func (f *follower) announced() truncation {
 	t := truncation{broker: f.below.Broker, to: f.below.Offset, end: f.end, logStart: f.logStart, watermark: f.below.HighWatermark, epoch: f.epoch, leader: f.leader, oldest: -1, newest: f.newest, split: true}
 	for _, x := range []*model.LogLine{f.start, f.answer, f.below} {
@@ -184,7 +184,7 @@ func (f *follower) setLeader(leader int32) {
 	}
 }
 
-// cut makes a truncation of "Truncating to offset N" and the lines before it.
+// cut returns the truncation that the line "Truncating to offset N" and the lines before it describe.
 func (f *follower) cut(l *model.LogLine) (truncation, bool) {
 	t := truncation{broker: l.Broker, to: l.Offset, end: f.end, logStart: f.logStart, watermark: -1, epoch: f.epoch, leader: f.leader, oldest: -1, newest: f.newest}
 	say := func(lines ...*model.LogLine) {

@@ -8,8 +8,8 @@ import (
 	"kafsck/replica"
 )
 
-// withdrawUnreadable takes out of the partition's losses those that may be the result of a failed read, so that
-// reading less never makes the loss greater. It records their offsets as undetermined.
+// withdrawUnreadable removes the losses that may be the result of a failed read, and records their offsets as
+// undetermined. Reading less must never make the reported loss greater.
 func withdrawUnreadable(p *model.Partition) error {
 	if len(p.Losses) == 0 {
 		return nil
@@ -51,7 +51,7 @@ func withdrawUnreadable(p *model.Partition) error {
 // are read.
 func mayBeUnread(p *model.Partition, c *model.Copy, l *model.Loss, unknown []replica.Span, from, to int64) bool {
 	switch {
-	case l.Basis == "trace": // it rests on no copy having the records
+	case l.Basis == "trace": // a trace assumes that no copy has the records
 		return spans.Overlaps(unknown, from, to)
 	case c != p.Ruling.LeaderCopy:
 		return false

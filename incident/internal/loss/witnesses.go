@@ -13,7 +13,8 @@ import (
 	"kafsck/replica"
 )
 
-// witnesses calls the witnesses for what leader lacks of the lost records gone, by copy index.
+// witnesses gathers all evidence on whether the records that leader lacks were committed. gone lists those records by
+// the index of the copy that holds them.
 func (j *Finder) witnesses(leader *model.Copy, holders []*model.Copy, gone map[int][]diff.Gone) (commitment.Court, error) {
 	var witnesses commitment.Court
 	for _, c := range holders {
@@ -72,8 +73,8 @@ func anyGone(gone map[int][]diff.Gone) bool {
 	return false
 }
 
-// gapBelowWatermark uses the leader's high watermark as evidence for holes in its own log; nil without
-// any.
+// gapBelowWatermark uses the leader's high watermark as evidence for holes in its own log. It returns nil if there is
+// no such hole.
 func gapBelowWatermark(p *model.Partition, leader *model.Copy, holders []*model.Copy, gone map[int][]diff.Gone) commitment.Witness {
 	l := leader.Log
 	if leader.State != replica.Live || leader.Clipped || l.HighWatermark == nil || len(l.Checkpoint) == 0 {
@@ -82,7 +83,7 @@ func gapBelowWatermark(p *model.Partition, leader *model.Copy, holders []*model.
 	var gaps []commitment.EpochSpan
 	for _, h := range holders {
 		for _, g := range gone[h.Index] {
-			own := h.Log.HighWatermark // that says the same, if it reaches so far
+			own := h.Log.HighWatermark // if the holder's own watermark covers the range, that is proof enough
 			if g.Reason != diff.Absent && g.Reason != diff.Rotten || g.Unsure || own != nil && *own >= g.To {
 				continue
 			}
@@ -127,7 +128,8 @@ func watermarkWitness(p *model.Partition, leader, c *model.Copy, holders []*mode
 	return w, nil
 }
 
-// datedWatermark is the high watermark of a copy, with when it was written and when the epochs began.
+// datedWatermark returns the high watermark of a copy, with the time of its file and the times at which the epochs
+// began. A file that is older than an epoch proves nothing about that epoch.
 func datedWatermark(p *model.Partition, c *model.Copy) *commitment.HighWatermark {
 	w := &commitment.HighWatermark{Copy: c.Index, Broker: c.Broker.ID, Value: *c.Log.HighWatermark, FileTime: commitment.FileTime{Began: map[int32]int64{}}}
 	if f := c.Log.HighWatermarkFile; f != nil {
@@ -209,8 +211,8 @@ func logStartWitnesses(leader *model.Copy, holders []*model.Copy, gone map[int][
 	return witnesses, nil
 }
 
-// isrWitness prepares the ISR windows of every epoch. Stale metadata may still
-// prove a yes.
+// isrWitness prepares the periods in which each ISR was in force. It also uses stale metadata, because later changes
+// cannot undo that a record was committed.
 func (j *Finder) isrWitness(holders []*model.Copy, gone map[int][]diff.Gone) (commitment.Witness, error) {
 	m := j.p.Cluster.State
 	if m == nil || j.p.Metadata.Part == nil || j.p.Metadata.Topic == nil {
@@ -247,7 +249,7 @@ func (j *Finder) isrWitness(holders []*model.Copy, gone map[int][]diff.Gone) (co
 			w.Epochs[c.LeaderEpoch] = append(w.Epochs[c.LeaderEpoch], win)
 		}
 	}
-	// Which windows did the leader write in? Look at what the holders have of it.
+	// The timestamps of the holders' batches show under which ISRs the leader wrote.
 	for _, h := range holders {
 		if len(gone[h.Index]) == 0 {
 			continue
@@ -267,8 +269,8 @@ func (j *Finder) isrWitness(holders []*model.Copy, gone map[int][]diff.Gone) (co
 	return w, nil
 }
 
-// cleanElectionWitness prepares, for each epoch that ended, the proof that every
-// election since was clean. Stale metadata prove no such thing.
+// cleanElectionWitness prepares, for each epoch that has ended, the proof that every election since was clean. Stale
+// metadata cannot prove that, because they may lack an unclean election.
 func cleanElectionWitness(p *model.Partition, leader *model.Copy) commitment.Witness {
 	if p.Stale || p.Metadata.Part == nil {
 		return nil
@@ -313,17 +315,16 @@ func firstElectionIn(p *model.Partition, log *model.Copy, e int32) (*kraft.Chang
 	return &p.Metadata.Part.Changes[k], run.From
 }
 
-// stillFollows reports whether a log continues the epoch of a clean election, and no unclean
-// election since can have brought back what that one dropped: each elected this very replica.
+// stillFollows reports whether a log continues the epoch of a clean election, and lacks what that election dropped. A
+// later unclean election could have brought those records back, unless it elected this same replica.
 func stillFollows(p *model.Partition, log *model.Copy, elected *kraft.Change) bool {
 	return !elected.Unclean && hasEpoch(log, elected.LeaderEpoch) && !slices.ContainsFunc(p.Metadata.Part.Changes, func(c kraft.Change) bool {
 		return c.Offset >= elected.Offset && (c.Uncertain || c.Unclean && c.Leader != log.Broker.ID)
 	})
 }
 
-// nextElection returns the first election of a leader after epoch e, and whether
-// that and all later ones were clean. nil: none since, or e is out of the
-// metadata's reach.
+// nextElection returns the first election of a leader after epoch e, and whether it and all later ones were clean. It
+// returns nil if there was none, or if the metadata do not go back to e.
 func nextElection(p *model.Partition, e int32) (next *kraft.Change, clean bool) {
 	if p.Metadata.Part == nil {
 		return nil, false
@@ -347,10 +348,9 @@ func nextElection(p *model.Partition, e int32) (next *kraft.Change, clean bool) 
 	return next, clean
 }
 
-// uncleanRestart reports whether the next leader registered again, without a
-// controlled shutdown before, between the start of epoch e and its election: it
-// may have lost what it had not flushed. A restart before it last joined the ISR
-// does not count, since it had caught up by then.
+// uncleanRestart reports whether the next leader restarted without a controlled shutdown between the start of epoch e
+// and its election. It may then have lost records that it had not flushed. A restart before it last joined the ISR does
+// not count, because it had caught up by then.
 func uncleanRestart(p *model.Partition, e int32, next *kraft.Change) bool {
 	from := int64(-1)
 	for _, c := range p.Metadata.Part.Changes {
@@ -415,7 +415,7 @@ func (j *Finder) ackWitness(holders []*model.Copy, gone map[int][]diff.Gone) (co
 	return w, nil
 }
 
-// brokersOf lists the distinct brokers of copies, as witnesses count them.
+// brokersOf returns the ids of the brokers that have the copies, each once.
 func brokersOf(copies []*model.Copy) []int32 {
 	var out []int32
 	for _, c := range copies {
@@ -437,7 +437,7 @@ func refsOf(copies []*model.Copy) []model.BrokerRef {
 	return out
 }
 
-// metadataSource names a place in the metadata for a claim.
+// metadataSource returns the text that cites a metadata offset as the source of evidence.
 func metadataSource(p *model.Partition, offset int64) string {
 	return p.Cluster.State.Source.Cite(offset)
 }
