@@ -12,7 +12,7 @@ import (
 	"kafsck/replica"
 )
 
-// addCut counts one segment that is removed at and after a position.
+// addCut adds to the totals what a start removes from one segment, from a byte position on.
 func addCut(t *model.CutTotals, c *model.Copy, segment int, x broker.Action, position int64, spans []replica.Span) error {
 	if x.Bytes == 0 {
 		return nil
@@ -48,8 +48,8 @@ func addCut(t *model.CutTotals, c *model.Copy, segment int, x broker.Action, pos
 	return nil
 }
 
-// predictFollowing predicts what a live replica cuts off after its start, as a follower of the leader.
-// That is no act of the start, but nobody who asks about a start asks for less.
+// predictFollowing predicts what a live replica truncates when it begins to follow the leader. That happens right after
+// the start, so anyone who asks about a start needs to know it too.
 func predictFollowing(inc *model.Inputs, p *model.Partition, dir *logdir.Partition, ps *model.PartitionStart) error {
 	r := &p.Ruling
 	at := slices.IndexFunc(p.Copies, func(c *model.Copy) bool {
@@ -102,7 +102,7 @@ func predictFollowing(inc *model.Inputs, p *model.Partition, dir *logdir.Partiti
 	return nil
 }
 
-// startedState is a replica after its broker's start.
+// startedState returns the state of a replica after its broker's start.
 func startedState(inc *model.Inputs, p *model.Partition, c *model.Copy, v broker.Version) broker.State {
 	if ps := startOf(inc, p, p.DirOf(c)); ps != nil && ps.Loaded != nil && ps.Loaded.Outcome == broker.OK {
 		s := ps.State(c.Broker.ID)
@@ -113,8 +113,8 @@ func startedState(inc *model.Inputs, p *model.Partition, c *model.Copy, v broker
 	return s
 }
 
-// belowWatermark finds what had been committed and is no longer in the log when the start has cut
-// it, and who has it, all of it whole, also after the start of its own broker.
+// belowWatermark finds the committed offsets that a start truncates. It also names the replicas that have all of them
+// intact, and will still have them after their own start.
 func belowWatermark(inc *model.Inputs, p *model.Partition, me *model.Copy, ps *model.PartitionStart) error {
 	if ps.Cut.Bytes == 0 || me.Log.HighWatermark == nil || *me.Log.HighWatermark <= ps.LogEndOffset {
 		return nil
@@ -142,8 +142,7 @@ func belowWatermark(inc *model.Inputs, p *model.Partition, me *model.Copy, ps *m
 	return nil
 }
 
-// intactOver reports whether nothing in a range of a copy's offsets is damaged, or missing though
-// the topic is not compacted.
+// intactOver reports whether a copy has no damage in a range of offsets, and no gap unless the topic is compacted.
 func intactOver(p *model.Partition, c *model.Copy, s replica.Span) (bool, error) {
 	next := s.From
 	for b, err := range c.Content().Blocks(s.From, s.To) {

@@ -12,24 +12,23 @@ import (
 	"kafsck/incident/internal/model"
 )
 
-// Rates are what limits replication, bytes a second; 0 is no limit.
+// Rates are the limits on replication, in bytes per second. 0 means no limit.
 type Rates struct {
-	// Throttle and LeaderThrottle are follower.replication.throttled.rate and
-	// leader.replication.throttled.rate of every broker: one budget each for all
-	// partitions that a broker fetches, and for all that it is asked for. Move is
-	// replica.alter.log.dirs.io.max.bytes.per.second.
+	// Throttle and LeaderThrottle are follower.replication.throttled.rate and leader.replication.throttled.rate on
+	// every broker. All partitions that a broker fetches share the first, and all that it serves share the second. Move
+	// is replica.alter.log.dirs.io.max.bytes.per.second.
 	Throttle, LeaderThrottle, Move float64
-	// Write is how fast producers write to the partitions of a follower that have to
-	// catch up, all together, spread evenly; WriteOf says it of single partitions, by name.
+	// Write is how fast producers write to all lagging partitions of one follower together; it is spread evenly over
+	// them. WriteOf gives that rate for single partitions, by name.
 	Write   float64
 	WriteOf map[string]float64
 	// DeleteDelay is file.delete.delay.ms.
 	DeleteDelay time.Duration
-	// InForce are the throttles that the metadata hold. They count where no rate is given above.
+	// InForce are the throttles in the metadata. They apply where the fields above give no rate.
 	InForce *RatesInForce
 }
 
-// CatchupPlan is how long it takes and how much room it needs, for all followers.
+// CatchupPlan says how long all followers take to catch up, and how much disk space they need.
 type CatchupPlan struct {
 	Rates     Rates
 	Followers []TimedCatchup // by follower, then partition; moves between disks last
@@ -37,15 +36,15 @@ type CatchupPlan struct {
 	Untold    []model.CatchupUntold
 }
 
-// TimedCatchup is one follower's replica with its time.
+// TimedCatchup is the catch-up of one replica, with the time that it takes.
 type TimedCatchup struct {
 	model.FollowerCatchup
-	// Write is the rate at which its leader's log grows, bytes a second.
+	// Write is the rate at which the leader's log grows, in bytes per second.
 	Write float64
-	// Seconds until it has caught up: NaN where no throttle limits it, so that the time
-	// is not known; +Inf never.
+	// Seconds is the time until the replica has caught up. It is +Inf if it never does, and NaN if no throttle limits
+	// it, because the time is then unknown.
 	Seconds float64
-	// early is what it has fetched when the file delete delay is over, bytes.
+	// early is the number of bytes fetched by the time the file delete delay is over.
 	early float64
 }
 
@@ -57,20 +56,20 @@ type BrokerCatchup struct {
 	Follower model.BrokerRef
 	Moves    bool
 	Absent   bool // its disks are not among the inputs
-	// Replicas counts them by way; Truncated are those that cut off what they have.
+	// Replicas counts the replicas by how they catch up. Truncated counts those that truncate their log.
 	Replicas  map[broker.Way]int
 	Truncated int
-	// FetchBytes is to be fetched, CutBytes and DeletedBytes are discarded.
+	// FetchBytes is how much the broker fetches. CutBytes and DeletedBytes are how much it discards.
 	FetchBytes, CutBytes, DeletedBytes int64
 	Write                              float64
-	Seconds                            float64 // of the slowest that is not stuck: NaN not known, +Inf never
-	// Rate and LeaderRate are the budgets that limit it, bytes a second, 0 none: the broker's own, and
-	// the least of its leaders'. InForce: one of them is set already, by the metadata.
+	Seconds                            float64 // the time of the slowest replica that is not stuck; see TimedCatchup.Seconds
+	// Rate and LeaderRate are the throttles of the broker and of its slowest leader, in bytes per second; 0 means none.
+	// InForce is set if one of them comes from the metadata.
 	Rate, LeaderRate float64
 	InForce          bool
-	// Lost is what its replicas discard and their leaders lack: records by grade.
+	// Lost counts the records that the replicas discard and that their leaders lack, by whether they were committed.
 	Lost  map[commitment.Grade]int64
-	Never int // replicas that do not catch up for want of throughput
+	Never int // the number of replicas whose throttle is too low to catch up
 	Needs []Need
 	Dirs  []DirSpace
 }
@@ -84,30 +83,28 @@ func (b *BrokerCatchup) Size() int {
 	return n
 }
 
-// Need is a budget that is too small: it must be above Rate, bytes a second.
+// Need is a throttle that is too low. It must be above Rate, in bytes per second.
 type Need struct {
 	Side   string // "follower", "leader" or "move"
 	Broker model.BrokerRef
 	Rate   float64
-	// AtTwice is how many seconds it takes when every budget that is too small is twice
-	// what it must exceed.
+	// AtTwice is the time in seconds if every throttle that is too low is raised to twice its Rate.
 	AtTwice float64
 }
 
 // DirSpace is the room that the .log files of a log directory take, in bytes.
 type DirSpace struct {
-	Path             string // "" not known
+	Path             string // "" if unknown
 	Now, Peak, After int64
-	// Grows: new data arrive for a time that is not known, and Peak and After are lower
-	// bounds.
+	// Grows is set if new data arrive for an unknown time. Peak and After are then lower bounds.
 	Grows bool
 }
 
-// PlanCatchups puts all followers on their budgets.
+// PlanCatchups predicts the time and the disk space that the followers need at the given rates.
 func PlanCatchups(list []model.FollowerCatchup, untold []model.CatchupUntold, r Rates) *CatchupPlan {
 	p := &CatchupPlan{Rates: r, Untold: untold}
 	slices.SortStableFunc(list, func(a, b model.FollowerCatchup) int { return byFollower(&a, &b) })
-	lagging := map[model.BrokerRef]int{} // without a rate of their own
+	lagging := map[model.BrokerRef]int{} // counts the lagging partitions that have no write rate of their own
 	for i := range list {
 		if _, named := r.WriteOf[list[i].Partition]; !named && needsTime(&list[i]) && list[i].State != model.FollowerFuture {
 			lagging[list[i].Follower]++
@@ -132,7 +129,7 @@ func PlanCatchups(list []model.FollowerCatchup, untold []model.CatchupUntold, r 
 // needsTime reports whether a follower has anything to fetch.
 func needsTime(f *model.FollowerCatchup) bool { return f.FetchBytes > 0 }
 
-// link is a budget.
+// link identifies one throttle: a broker, and the side of replication that it limits.
 type link struct {
 	side   string
 	broker model.BrokerRef
@@ -148,13 +145,13 @@ func (r *Rates) of(l link) float64 {
 	return math.Inf(1)
 }
 
-// given is the rate that was asked for, 0 none.
+// given returns the rate that the user asked for, or 0.
 func (r *Rates) given(side string) float64 {
 	return map[string]float64{"follower": r.Throttle, "leader": r.LeaderThrottle, "move": r.Move}[side]
 }
 
-// links are the budgets that a follower's replica counts in. A throttle that is set already holds for
-// the replicas in its list only.
+// links returns the throttles that limit a replica. A throttle from the metadata applies only to the replicas that its
+// list names.
 func (r *Rates) links(f *model.FollowerCatchup) []link {
 	if f.State == model.FollowerFuture {
 		return []link{{"move", f.Follower}}
@@ -168,7 +165,8 @@ func (r *Rates) links(f *model.FollowerCatchup) []link {
 	return out
 }
 
-// time runs the fluid model; raised are budgets other than the rates say.
+// time computes how long each replica takes while all share the throttles. raised overrides the rates of some
+// throttles.
 func (p *CatchupPlan) time(raised map[link]float64) {
 	index := map[link]int{}
 	var budgets []float64
@@ -214,7 +212,7 @@ func (p *CatchupPlan) time(raised map[link]float64) {
 	p.chainMoves()
 }
 
-// chainMoves: a move is done when the replica that it copies has caught up itself.
+// chainMoves delays each move between disks until the replica that it copies has caught up itself.
 func (p *CatchupPlan) chainMoves() {
 	type key struct {
 		broker    model.BrokerRef
@@ -233,7 +231,7 @@ func (p *CatchupPlan) chainMoves() {
 	}
 }
 
-// total sums up by follower, moves apart.
+// total adds up the replicas of each follower. Moves between disks get a total of their own.
 func (p *CatchupPlan) total() {
 	for i := range p.Followers {
 		t := &p.Followers[i]
@@ -258,7 +256,7 @@ func (p *CatchupPlan) total() {
 		}
 		p.limit(b, t)
 		if t.Way == broker.Stuck {
-			continue // whatever the throughput
+			continue // no throttle would help a stuck replica
 		}
 		b.Seconds = laterOf(b.Seconds, t.Seconds)
 		if t.Never() {
@@ -271,7 +269,7 @@ func (p *CatchupPlan) total() {
 	p.needs()
 }
 
-// limit notes the budgets that a broker's replica counts in.
+// limit adds the throttles of one replica to the total of its broker.
 func (p *CatchupPlan) limit(b *BrokerCatchup, t *TimedCatchup) {
 	if !needsTime(&t.FollowerCatchup) {
 		return
@@ -291,7 +289,7 @@ func (p *CatchupPlan) limit(b *BrokerCatchup, t *TimedCatchup) {
 	}
 }
 
-// laterOf is the greater of two times; never is later than one that is not known.
+// laterOf returns the later of two times. +Inf, which means never, is later than NaN, which means unknown.
 func laterOf(a, b float64) float64 {
 	switch {
 	case math.IsInf(a, 1) || math.IsInf(b, 1):
@@ -366,8 +364,7 @@ func roundBytes(f float64) int64 {
 	return int64(math.Round(f))
 }
 
-// needs names the budgets that new data alone use up, and how long it would take
-// with twice that.
+// needs names the throttles that new writes alone would use up, and computes the time at twice that rate.
 func (p *CatchupPlan) needs() {
 	writes := map[link]float64{}
 	for i := range p.Followers {

@@ -10,14 +10,14 @@ import (
 	"kafsck/replica"
 )
 
-// clipped is a log as its broker's start leaves it: without what lies at or above end.
+// clipped is a log without the offsets from end on, which its broker's start truncates.
 type clipped struct {
 	diff.Content
 	end int64
 }
 
-// clip makes a copy out of c that ends at end, for Finder.Under: c itself then is one of the
-// holders of what was cut off. Its log has the facts alone; blocks come by way of Content.
+// clip returns a copy of c that ends at end. Finder.Under then finds the truncated records as losses, with c as one of
+// their holders. The copy's Log has only offsets and epochs, so batches must be read through Content.
 func clip(c *model.Copy, end int64) *model.Copy {
 	l := c.Log
 	short := &replica.Log{Source: l.Source, LogStartOffset: min(l.LogStartOffset, end), LogStartSource: l.LogStartSource, LogEndOffset: end,
@@ -58,7 +58,7 @@ func (c *clipped) Blocks(from, to int64) iter.Seq2[replica.Block, error] {
 		}
 		for b, err := range c.Content.Blocks(from, min(to, c.end)) {
 			if err == nil && b.Next() > c.end {
-				continue // a batch is cut as a whole
+				continue // Kafka truncates the entire batch
 			}
 			if !yield(b, err) {
 				return

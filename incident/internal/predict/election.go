@@ -7,26 +7,25 @@ import (
 	"kafsck/incident/internal/model"
 )
 
-// planned is a partition as the plan over all of them sees it.
+// planned is what the plan for all partitions needs to know about one of them.
 type planned struct {
 	ElectedPartition
 	kind   model.ElectionKind
 	wanted int32
-	leader int32 // now, -1 none
-	// before are the brokers that must not be up until the wanted one leads, as they would be
-	// elected in its place; byUnclean those of whom that is true only as long as
-	// unclean.leader.election.enable is true.
+	leader int32 // the current leader, or -1
+	// before lists the brokers that must stay down until the wanted one leads, because they would be elected instead.
+	// byUnclean lists those for which that is true only while unclean.leader.election.enable is true.
 	before, byUnclean []int32
 	unclean           model.UncleanSetting
 	// equals are as good as the wanted one, and are elected cleanly if they are up first.
 	equals []int32
 	// awaited must all be up before the controller elects anybody.
 	awaited []int32
-	// more is what is lost under another leader beyond what is lost anyway.
+	// more gives, for each broker, the records that electing it loses in addition to those that are lost anyway.
 	more map[int32]Cost
 }
 
-// ElectedPartition is a partition of an election.
+// ElectedPartition names a partition in which a leader is to be elected.
 type ElectedPartition struct {
 	Name, Topic string
 	Number      int32
@@ -39,8 +38,8 @@ func (c Cost) less(o Cost) bool {
 	return c.Committed < o.Committed || c.Committed == o.Committed && c.Maybe < o.Maybe
 }
 
-// planOf is what a partition asks of the order in which brokers start; ok is false where
-// nothing depends on it.
+// planOf returns the constraints that a partition puts on the order in which brokers start. ok is false if the order
+// does not matter to it.
 func planOf(p *model.Partition) (out planned, ok bool) {
 	l := p.Leadership
 	if l == nil || !l.Known || l.Election() == "" || !l.Recommended().Copy.Broker.Known || l.Extend {

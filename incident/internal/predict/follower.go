@@ -9,7 +9,7 @@ import (
 	"kafsck/replica"
 )
 
-// predictTruncation lets a replica meet a leader in an epoch.
+// predictTruncation predicts what a replica does when it follows a leader that leads in epoch e.
 func (w *leaderPrediction) predictTruncation(leader, follower *loadedCopy, e int32) (model.FollowerFate, error) {
 	f := model.FollowerFate{Copy: follower.copy, State: follower.asIs, Offline: follower.offline, Base: -1}
 	era := w.version.Era()
@@ -49,7 +49,7 @@ func (w *leaderPrediction) predictTruncation(leader, follower *loadedCopy, e int
 	return f, w.measure(leader.copy, leader.asIs.LogEnd, &f)
 }
 
-// otherEras notes whether a follower of another release that it may be would end elsewhere.
+// otherEras sets eraMatters if the follower would truncate differently under another release that the cluster may run.
 func (w *leaderPrediction) otherEras(leader, follower broker.State, t broker.Truncation) {
 	if w.hint == nil || len(w.hint.Brokers) == 0 {
 		return // every release with KRaft does the same
@@ -60,7 +60,8 @@ func (w *leaderPrediction) otherEras(leader, follower broker.State, t broker.Tru
 	}
 }
 
-// remainingDifferences are the ranges below the cut in which the two hold other records.
+// remainingDifferences returns the ranges below the offset to in which the two replicas differ. A truncation at that
+// offset does not remove them.
 func (w *leaderPrediction) remainingDifferences(leader, follower *model.Copy, to int64) ([]model.KeptRange, error) {
 	key := [2]*model.Copy{leader, follower}
 	if follower.Index < leader.Index {
@@ -107,7 +108,7 @@ func (w *leaderPrediction) measure(leader *model.Copy, end int64, f *model.Follo
 		if f.ThrownAway, f.ThrownAwayBytes, err = recordsAndBytes(f.Copy, []replica.Span{gone}); err != nil {
 			return err
 		}
-		left := leader // after its start
+		left := leader // the leader's log as its start leaves it
 		if end < leader.Log.LogEndOffset {
 			left = clip(leader, end)
 		}
@@ -128,9 +129,9 @@ func (w *leaderPrediction) measure(leader *model.Copy, end int64, f *model.Follo
 	return err
 }
 
-// leaveHole: a batch that the cut lies inside of is dropped as a whole, while the log end in memory
-// is the cut. What follows is appended there, and the offsets between stay empty
-// (LogSegment.truncateTo, LocalLog.truncateTo).
+// leaveHole handles a truncation inside a batch. Kafka drops the entire batch, but keeps the truncation offset as its
+// log end in memory. New records are appended from there, so the offsets in between stay empty (LogSegment.truncateTo,
+// LocalLog.truncateTo).
 func leaveHole(f *model.FollowerFate) {
 	kept := f.Kept[:0]
 	for _, k := range f.Kept {
@@ -141,8 +142,7 @@ func leaveHole(f *model.FollowerFate) {
 	f.Kept = append(kept, model.KeptRange{From: f.Base, To: f.To, Kind: diff.MissingRange})
 }
 
-// recordsAndBytes counts the records of whole batches in spans, and the bytes of all
-// batches there.
+// recordsAndBytes counts the records of the intact batches in spans, and the bytes of all batches there.
 func recordsAndBytes(c *model.Copy, spans []replica.Span) (records, bytes int64, err error) {
 	for _, s := range spans {
 		for b, err := range c.Content().Blocks(s.From, s.To) {
@@ -163,8 +163,8 @@ func recordsAndBytes(c *model.Copy, spans []replica.Span) (records, bytes int64,
 	return records, bytes, nil
 }
 
-// bytesBetween is the size of the batches that hold an offset in [from, to). Only the first
-// and the last of their segments are read, the others count with their size.
+// bytesBetween returns the size of the batches that have an offset in [from, to). It reads only the first and the last
+// of their segments, and uses the file sizes of the others.
 func bytesBetween(c *model.Copy, from, to int64) (int64, error) {
 	if from >= to {
 		return 0, nil

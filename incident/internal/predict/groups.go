@@ -33,9 +33,9 @@ func (w *leaderPrediction) findStrandedGroups(ctx context.Context, out *model.Ca
 	})
 }
 
-// readLostRecords reports whether a group has read records that the candidate lacks: some lie below
-// its position, and are of the line on which it committed. That is its own leader epoch, else
-// the one in force at the time of its commit; where neither is known, it is a guess.
+// readLostRecords reports whether a group has read records that the candidate lacks. They must lie below its position,
+// in the history of the epoch in which it committed. That epoch comes from the commit, or else from its time. If
+// neither gives it, guess is set.
 func (w *leaderPrediction) readLostRecords(out *model.Candidacy, c *topics.Commit) (gone, guess bool) {
 	if c.LeaderEpoch >= 0 && out.Copy.Log.Lineage.At(c.Offset-1) == c.LeaderEpoch {
 		return false, false
@@ -56,7 +56,8 @@ type position struct {
 	offset, commitMs int64
 }
 
-// placedAt is the epoch of the line on which a group committed; known false: it cannot be placed.
+// placedAt returns the leader epoch in which a group committed. known is false if neither the commit nor its time shows
+// it.
 func (w *leaderPrediction) placedAt(c *topics.Commit) (epoch int32, known bool) {
 	if w.epochs == nil {
 		w.epochs = map[position]int32{}

@@ -9,7 +9,7 @@ import (
 	"kafsck/replica"
 )
 
-// maxHoleKeys is how many keys are enough to name.
+// maxHoleKeys limits how many keys of missing records are reported.
 const maxHoleKeys = 3
 
 // findHoles finds the committed records that an in-sync follower lacks inside its log. It never

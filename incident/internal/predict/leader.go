@@ -45,7 +45,7 @@ type leaderPrediction struct {
 	hint    *model.ReleaseHint
 	starts  []loadedCopy
 	pairs   map[[2]*model.Copy][]diff.Divergence
-	epochs  map[position]int32 // on which line a group committed; nil until asked for
+	epochs  map[position]int32 // the leader epoch of each commit; nil until it is needed
 
 	eraMatters bool
 }
@@ -236,8 +236,8 @@ func (w *leaderPrediction) candidacy(ctx context.Context, l *model.Leadership, i
 	return out, nil
 }
 
-// lossesIf is what copies hold and c, which ends at end after its start, does not. The judgement knows it
-// already for the leader, or for all where nobody does.
+// lossesIf returns the records that other copies hold and that c lacks after its start, when its log ends at end. It
+// reuses the partition's losses if c is the leader, and those of the candidates if there is no leader.
 func (w *leaderPrediction) lossesIf(c *model.Copy, end int64) (losses []model.Loss, later int64, err error) {
 	if end < c.Log.LogEndOffset {
 		losses, _, err = w.losses.Under(clip(c, end))

@@ -10,16 +10,16 @@ import (
 	"kafsck/incident/internal/model"
 )
 
-// loadedCopy is a replica after its broker's start, with the epochs as they are and as a
-// repair would write them; offline says why it does not come up with them.
+// loadedCopy is a replica after its broker's start. asIs uses the leader epochs on disk. offline, if not empty, says
+// why the broker cannot load the replica with them.
 type loadedCopy struct {
 	copy    *model.Copy
 	asIs    broker.State
 	offline string
-	// repaired has the same log with other epochs; same: they make no difference.
+	// repaired uses the epochs that a repair would write. same is set if they make no difference.
 	repaired broker.State
 	same     bool
-	// repairs: it is the epoch file that keeps it offline, and a regenerated one ends that.
+	// repairs is set if only the epoch checkpoint keeps the replica offline, so that a repair brings it back.
 	repairs bool
 }
 

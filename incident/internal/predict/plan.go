@@ -9,9 +9,8 @@ import (
 	"kafsck/kraft"
 )
 
-// ElectionPlan is one order of stops, settings, starts and elections for all partitions of a
-// cluster together: what makes one partition's best replica its leader must not make
-// another's worst.
+// ElectionPlan is one order of stops, settings, starts and elections for all partitions of a cluster. They are planned
+// together, because starting the best replica of one partition may elect the worst replica of another.
 type ElectionPlan struct {
 	Cluster *model.Cluster
 	list    []planned
@@ -20,7 +19,7 @@ type ElectionPlan struct {
 // Plans gathers partitions, by cluster.
 type Plans []*ElectionPlan
 
-// Add takes in one partition.
+// Add adds a partition to the plan of its cluster.
 func (ps *Plans) Add(p *model.Partition) {
 	x, ok := planOf(p)
 	if !ok {
@@ -36,19 +35,21 @@ func (ps *Plans) Add(p *model.Partition) {
 
 // Course is the plan as steps, in this order.
 type Course struct {
-	// Unset are the topics whose unclean.leader.election.enable is to be false before anything
-	// is started: their controller elects whoever is up first.
+	// Unset lists the topics whose unclean.leader.election.enable must be turned off before any start. Otherwise the
+	// controller elects whichever replica is up first.
 	Unset []UncleanTopic
-	// Stop are brokers that are up now and would lead instead; Hold those that must not be up yet.
+	// Stop lists the running brokers that would lead instead of the best replica. Hold lists the stopped brokers that
+	// must not start yet.
 	Stop, Hold []int32
-	// Starts are in order: the next one only after the elections of the one before.
+	// Starts are in order. Each must wait for the elections of the one before it.
 	Starts []BrokerElections
-	// Preferred are partitions led by another in the ISR; Leaders are the wanted ones.
+	// Preferred lists the partitions whose best replica is in the ISR but does not lead. Leaders has the broker of that
+	// replica for each.
 	Preferred []ElectedPartition
 	Leaders   []int32
 	// Conflicts are partitions that do not get the leader that is best for them.
 	Conflicts []PlanConflict
-	// Voters of the metadata quorum, and those of them that are down during an election.
+	// Voters are the members of the metadata quorum. HeldVoters are those that are down during an election.
 	Voters, HeldVoters []int32
 }
 
@@ -71,8 +72,8 @@ type BrokerElections struct {
 // broker first.
 type PlanConflict struct {
 	ElectedPartition
-	Wanted, First int32 // First is up earlier, and is elected
-	More          Cost  // what that loses beyond what is lost anyway
+	Wanted, First int32 // First starts before Wanted, and is elected instead
+	More          Cost  // what that loses in addition to what is lost anyway
 }
 
 // Needed reports whether there is anything to do.
@@ -142,13 +143,13 @@ func (e *ElectionPlan) Course() *Course {
 	return out
 }
 
-// KeepingLeaders is the plan for the partitions without a leader alone.
+// KeepingLeaders returns the plan for only those partitions that have no leader.
 func (e *ElectionPlan) KeepingLeaders() *ElectionPlan {
 	return &ElectionPlan{e.Cluster, slices.DeleteFunc(slices.Clone(e.list), func(x planned) bool { return x.leader >= 0 })}
 }
 
-// order starts one broker after the other: the one that harms the fewest records of those
-// partitions whose own best leader is not up yet.
+// order chooses the order of the starts. The next broker is always the one whose start loses the fewest records in the
+// partitions that still wait for their best leader.
 func (c *Course) order(open []*planned, nodes map[int32]bool) {
 	for len(nodes) > 0 {
 		next, cost, wanted := int32(-1), Cost{}, 0
@@ -166,7 +167,7 @@ func (c *Course) order(open []*planned, nodes map[int32]bool) {
 				}
 			}
 			if harmed && sum == (Cost{}) {
-				sum.Maybe = 1 // not nothing: a transaction or a fork, or not known how much
+				sum.Maybe = 1 // the harm is an open transaction, a divergence or an unknown loss, and must still count
 			}
 			// A broker that is wanted nowhere gains nothing by going early.
 			if next < 0 || n > 0 && (wanted == 0 || sum.less(cost) || sum == cost && n > wanted) {
@@ -202,7 +203,7 @@ func (c *Course) order(open []*planned, nodes map[int32]bool) {
 
 // voters notes which controllers the plan keeps down.
 func (c *Course) voters(cl *model.Cluster, m *kraft.Log) {
-	var later []BrokerElections // after the first step that waits for an election
+	var later []BrokerElections // the starts after the first one that waits for an election
 	if i := slices.IndexFunc(c.Starts, BrokerElections.Elects); i >= 0 {
 		later = c.Starts[i+1:]
 	}

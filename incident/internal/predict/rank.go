@@ -8,10 +8,9 @@ import (
 	"kafsck/incident/internal/model"
 )
 
-// rankCandidates orders the candidates: who can lead at all, fewest committed records lost, may be
-// elected cleanly, fewest that may be committed, fewest broken transactions, fewest
-// followers that stay different, fewest others; then who leads already, the assignment's
-// order, the lower id. Best counts those that are equal in all that matters.
+// rankCandidates sorts the candidates, best first, and sets Best to the number that compareCandidates finds equal to
+// the first. Among equal ones it prefers the current leader, because that needs no election. Then come the longer log,
+// the order of the assignment and the lower id.
 func rankCandidates(l *model.Leadership) {
 	slices.SortStableFunc(l.Candidates, func(a, b model.Candidacy) int {
 		return cmp.Or(compareCandidates(l, &a, &b), cmp.Compare(model.BoolToInt(b.Leads), model.BoolToInt(a.Leads)), cmp.Compare(b.State.LogEnd, a.State.LogEnd),
@@ -25,7 +24,8 @@ func rankCandidates(l *model.Leadership) {
 	}
 }
 
-// compareCandidates puts the better candidate first; 0: equally good.
+// compareCandidates returns a negative number if a is the better leader, and 0 if both are equally good. Committed
+// records count before a clean election, and a clean election before records without proof of commitment.
 func compareCandidates(l *model.Leadership, a, b *model.Candidacy) int {
 	return cmp.Or(cmp.Compare(model.BoolToInt(!a.CanLead()), model.BoolToInt(!b.CanLead())),
 		cmp.Compare(a.Lost[commitment.Yes], b.Lost[commitment.Yes]), cmp.Compare(len(a.CutShort), len(b.CutShort)), cmp.Compare(model.BoolToInt(b.Eligible), model.BoolToInt(a.Eligible)),

@@ -22,13 +22,12 @@ import (
 // StartOptions say how brokers are started.
 type StartOptions struct {
 	broker.StartOptions
-	// VersionGiven: the user named the release; otherwise Cluster.ReleaseFor decides.
+	// VersionGiven is set if the user named the release. Otherwise Cluster.ReleaseFor chooses it.
 	VersionGiven bool
-	// AnyRelease skips the check that the release can read the metadata. It is for callers to which the
-	// release only says how Kafka behaves and which commands it has.
+	// AnyRelease skips the check that the release can read the metadata. It is for callers that use the release only to
+	// know Kafka's behaviour and commands.
 	AnyRelease bool
-	// OneBroker takes all log directories among the inputs for disks of one broker, whatever their
-	// meta.properties say.
+	// OneBroker treats all log directories among the inputs as disks of one broker, whatever their meta.properties say.
 	OneBroker bool
 }
 
@@ -81,7 +80,7 @@ func StartBrokers(inc *model.Inputs, ctx context.Context, opt StartOptions) (*mo
 	return out, nil
 }
 
-// Starts joins the starts of the partition's directories with what is known of its records.
+// Starts sets p.Starts, which says what the next start does to the records in each of the partition's directories.
 func Starts(inc *model.Inputs, p *model.Partition) error {
 	for _, m := range p.Dirs {
 		ps := startOf(inc, p, m.Dir)
@@ -178,13 +177,14 @@ func droppedAtStart(inc *model.Inputs, p *model.Partition, dir *logdir.Partition
 	return nil
 }
 
-// removalOf finds the action by which a start takes a .log, or all after a position of it.
+// removalOf finds the action by which a start deletes or truncates a .log file, and the byte position from which it
+// does.
 func removalOf(sp *broker.StartedPartition, name string) (action broker.Action, position int64, ok bool) {
 	if sp.DeletesStray() {
 		return broker.Action{Action: broker.ActDelete, File: name, Why: sp.Stray}, 0, true
 	}
 	for _, x := range sp.Actions {
-		if x.File != name || x.Bytes == 0 { // of a split segment the batches stay
+		if x.File != name || x.Bytes == 0 { // splitting a segment removes no bytes
 			continue
 		}
 		switch x.Action {
@@ -200,8 +200,8 @@ func removalOf(sp *broker.StartedPartition, name string) (action broker.Action, 
 	return broker.Action{}, 0, false
 }
 
-// lostWith is the part of ranges of a copy whose records the leader's log lacks, or, where there is no
-// leader or the copy itself does, those that no other live copy holds.
+// lostWith returns the records in some ranges of c that the leader lacks. If there is no leader, or c is the leader, it
+// returns those that no other live replica holds.
 func lostWith(inc *model.Inputs, p *model.Partition, c *model.Copy, ranges []replica.Span) ([]model.GoneRecords, error) {
 	deleted := func(c *model.Copy) bool {
 		at, ok := inc.Options.Starts.ByDir[p.DirOf(c)]
@@ -222,8 +222,8 @@ func lostWith(inc *model.Inputs, p *model.Partition, c *model.Copy, ranges []rep
 		ranges = spans.Intersect(ranges, loss.SpansOf(missing))
 	}
 	if n := len(c.Log.Lineage); c.State == replica.Live && (n == 0 || c.Log.Lineage[n-1].To >= c.Log.LogStartOffset) {
-		// What lies below the log start is expired already; not where all of the log does, since then the
-		// log start offset itself is in doubt.
+		// Records below the log start have expired already, so nobody misses them. If the entire log lies below it, the
+		// log start offset itself is in doubt, and the records count.
 		ranges = spans.Clip(ranges, c.Log.LogStartOffset, max(c.Log.LogEndOffset, c.Log.LogStartOffset))
 	}
 	var out []model.GoneRecords

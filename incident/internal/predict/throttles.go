@@ -16,7 +16,7 @@ import (
 // metadata hold.
 type ThrottleInForce struct {
 	Layer  string // "broker" or "topic"
-	Entity string // broker id, "" for the default of all; or topic
+	Entity string // a topic, a broker id, or "" for the default of all brokers
 	Name   string
 	Value  string
 }
@@ -31,8 +31,8 @@ var throttleConfigs = []struct {
 	{"topic", kraft.ResourceTopic, []string{"follower.replication.throttled.replicas", "leader.replication.throttled.replicas"}},
 }
 
-// Throttles are the throttles that the newest metadata hold for the brokers and
-// topics of a plan: one of them may be left over from an earlier move.
+// Throttles returns the throttles that the newest metadata set for the brokers and topics of a plan. One of them may be
+// left over from an earlier move.
 func Throttles(inc *model.Inputs, p *CatchupPlan) []ThrottleInForce {
 	entities := map[string][]string{"broker": {""}}
 	add := func(layer, name string) {
@@ -68,13 +68,13 @@ func Throttles(inc *model.Inputs, p *CatchupPlan) []ThrottleInForce {
 	return out
 }
 
-// RatesInForce are the replication throttles that the metadata hold, as rates. nil holds none.
+// RatesInForce are the replication throttles in the metadata. A nil value has none.
 type RatesInForce struct {
 	state *clusterstate.State
 }
 
-// ThrottleRates are the throttles of the newest metadata, nil without metadata; also with those of
-// several clusters, whose brokers have the same ids.
+// ThrottleRates returns the throttles in the newest metadata. It returns nil without metadata, and also for several
+// clusters, because their broker ids would be confused.
 func ThrottleRates(inc *model.Inputs) *RatesInForce {
 	if len(inc.Clusters) != 1 || inc.Clusters[0].State == nil {
 		return nil
@@ -82,8 +82,8 @@ func ThrottleRates(inc *model.Inputs) *RatesInForce {
 	return &RatesInForce{inc.Clusters[0].State}
 }
 
-// throttleNames are the configurations of each side of a throttle: of the rate, and of the list of
-// replicas that it holds for. Moves have none.
+// throttleNames gives two settings for each side of replication: the rate, and the list of replicas that it applies to.
+// Moves between disks have no list.
 var throttleNames = map[string]struct{ rate, list string }{
 	"follower": {"follower.replication.throttled.rate", "follower.replication.throttled.replicas"},
 	"leader":   {"leader.replication.throttled.rate", "leader.replication.throttled.replicas"},

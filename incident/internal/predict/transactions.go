@@ -69,7 +69,7 @@ func (w *leaderPrediction) findBrokenTransactions(ctx context.Context, out *mode
 	return nil
 }
 
-// forkOffset is the offset from which on h has something of its own that c lacks.
+// forkOffset returns the first offset at which h has records that c lacks.
 func (w *leaderPrediction) forkOffset(c, h *model.Copy) (int64, error) {
 	if _, err := w.remainingDifferences(c, h, math.MaxInt64); err != nil {
 		return 0, err
