@@ -71,8 +71,8 @@ func (m *missingDetail) add(lack *bundle.Missing) {
 	}
 }
 
-// ask includes the neighbouring batches, by which a repair source is recognised. On a compacted topic any
-// later record may matter.
+// ask requests a range together with its neighbouring batches, which a repair needs to recognise a source. In a
+// compacted topic any later record may matter too.
 func (m *missingDetail) ask(c *model.Copy, s replica.Span, detail bundle.Detail) {
 	if m.p.Compacted() && detail == bundle.Hashes {
 		s.To = math.MaxInt64
@@ -142,7 +142,7 @@ func (m *missingDetail) touchesLoss(s replica.Span) bool {
 	return slices.ContainsFunc(losses, func(l model.Loss) bool { return l.From != nil && *l.From < s.To && (l.To == nil || s.From < *l.To) })
 }
 
-// beforeSince notices that another copy ends, or goes its own way, in the segments of c that --since left out.
+// beforeSince handles another copy that ends or diverges inside the segments of c that --since left out.
 func (m *missingDetail) beforeSince(c, other *model.Copy) {
 	in, start, o := c.Log.Partition.Collected, c.Log.LogStartOffset, other.Log
 	if in == nil || in.OlderSegments == 0 || c.State != replica.Live || c.Log.LogStartSource != "segment" {

@@ -38,7 +38,7 @@ func Replicas(inc *model.Inputs, p *model.Partition) error {
 	return compareDuplicates(inc, p, nil)
 }
 
-// compareDuplicates compares each second live directory of a broker with the one that it is to keep.
+// compareDuplicates compares each second live directory of a broker with the directory that the broker should keep.
 func compareDuplicates(inc *model.Inputs, p *model.Partition, leader *model.Copy) error {
 	for _, c := range p.ReadableLive() {
 		for _, o := range p.Copies {

@@ -22,9 +22,9 @@ import (
 // Unless another copy knows better, a flip is taken to hide the epoch of the batches on one
 // side of it.
 
-// correctEpochs asks the witnesses of every short run: the directory's own epoch file,
-// other copies of the same batch, the metadata. What they deny, or none of those who
-// could know confirms, is suspect, and the log is read again with that in force.
+// correctEpochs checks every short run against the directory's epoch checkpoint, the other copies and the metadata. An
+// epoch is suspect if they contradict it, or if none of those that could know it confirms it. The log is then read
+// again with the corrected epochs.
 func correctEpochs(ctx context.Context, p *model.Partition) {
 	for _, c := range p.Copies {
 		if !c.Readable() || c.State != replica.Live && c.State != replica.Future && c.State != replica.Stray {
@@ -64,8 +64,8 @@ func suspectEpochs(p *model.Partition, c *model.Copy) ([]replica.Doubt, error) {
 	return append(out, real...), err
 }
 
-// flippedAtEdge doubts a first or last batch whose epoch exists elsewhere in the log but runs
-// against its only neighbour, if the epoch file sides with the neighbour and no copy with the batch.
+// flippedAtEdge checks a first or last batch whose epoch occurs elsewhere in the log, but is out of order with its only
+// neighbour. The epoch is suspect if the checkpoint agrees with the neighbour and no other copy agrees with the batch.
 func flippedAtEdge(p *model.Partition, c *model.Copy, r *replica.Run) ([]replica.Doubt, error) {
 	right := neighbour(r, -1)
 	backwards := r.AtStart() && epochFallsAfter(r) || r.AtEnd() && r.Epoch < r.Before
@@ -85,8 +85,8 @@ func flippedAtEdge(p *model.Partition, c *model.Copy, r *replica.Run) ([]replica
 	return []replica.Doubt{{From: r.Base, To: r.End, Written: r.WrittenEpoch, Epoch: right}}, nil
 }
 
-// checkRun asks about each batch of a run. Where a copy confirms one, the others, which
-// have the same epoch, are right as well.
+// checkRun checks each batch of a run. If another copy confirms one batch, the others are right too, because they have
+// the same epoch.
 func checkRun(p *model.Partition, c *model.Copy, r *replica.Run) ([]replica.Doubt, error) {
 	var out []replica.Doubt
 	for b, err := range c.Content().Blocks(r.Base, r.End) {
@@ -185,9 +185,9 @@ func epochExisted(p *model.Partition, e int32) bool {
 // appends only every metadata.max.idle.interval.ms.
 const metadataLagMs = 500
 
-// neverElected reports whether the metadata deny an epoch: they have not come as far. They
-// are no witness if they are older than the log: they end before the batch was written, or
-// the log has other epochs that they do not know.
+// neverElected reports whether the metadata show that an epoch does not exist, because their newest epoch is lower.
+// They prove nothing if they are older than the log. That is the case if they end before the batch was written, or if
+// the log has further epochs that they lack.
 func neverElected(p *model.Partition, l *replica.Log, e int32, writtenMs int64) bool {
 	newest := p.Metadata.Last()
 	if newest == nil || e <= newest.LeaderEpoch || p.Cluster.State.EndTimeMs+metadataLagMs < writtenMs {
@@ -196,10 +196,11 @@ func neverElected(p *model.Partition, l *replica.Log, e int32, writtenMs int64) 
 	return !slices.ContainsFunc(l.Lineage, func(x epoch.Range) bool { return x.Epoch > newest.LeaderEpoch && x.Epoch != e })
 }
 
-// epochFallsAfter reports whether a lower epoch follows the run: none of Kafka since 2.0 writes that.
+// epochFallsAfter reports whether a lower epoch follows the run. No release since Kafka 2.0 writes that.
 func epochFallsAfter(r *replica.Run) bool { return !r.AtEnd() && r.After < r.Epoch }
 
-// neighbour is the epoch e if a neighbour has it, else that of the neighbour there is.
+// neighbour returns e if a neighbour of the run has that epoch. Otherwise it returns the epoch after the run, or the
+// one before it at the end of the log.
 func neighbour(r *replica.Run, e int32) int32 {
 	switch {
 	case e >= 0 && (e == r.After || e == r.Before):
@@ -252,16 +253,15 @@ func confirmsEpoch(l *replica.Log, b *replica.Block, r *replica.Run) bool {
 	return epochFallsAfter(r) && slices.ContainsFunc(l.Checkpoint, func(x epoch.Entry) bool { return x.Epoch == b.Epoch && x.StartOffset <= b.Base })
 }
 
-// epochByCheckpoint asks the directory's own epoch file, which does not know the run's epoch. It can be
-// wrong itself: an entry may be missing from it. So it counts only where a neighbour of the run has the
-// epoch that the file has there, and the run is out of line besides: alone at an end of the log, or with a
-// lower epoch after it.
+// epochByCheckpoint judges a run whose epoch the directory's checkpoint lacks. The checkpoint may itself have lost an
+// entry, so it is trusted only if two things hold. A neighbour of the run has the epoch that the checkpoint gives for
+// these offsets. And the run is odd anyway: it is at an end of the log, or a lower epoch follows it.
 func epochByCheckpoint(l *replica.Log, r *replica.Run, b *replica.Block) (right int32, suspect bool) {
 	f := epoch.Load(l.Checkpoint).EpochFor(b.Base)
 	switch {
 	case r.AtEnd():
-		// Kafka records a new epoch before it writes its first batch. Two batches are no
-		// flip, and a file that does not fit the others is no witness.
+		// Kafka records a new epoch before it writes the first batch, so an unlisted epoch is suspect. But the same bit
+		// does not flip in two batches, and a checkpoint that disagrees with the rest of the log proves nothing.
 		return r.Before, r.Batches == 1 && fitsRest(l, r)
 	case f < 0 || f != r.Before && f != r.After:
 		return 0, false
@@ -280,8 +280,8 @@ func fitsRest(l *replica.Log, r *replica.Run) bool {
 	return slices.Equal(rest.Rebuild().TruncateFromStart(l.LogStartOffset), epoch.Load(l.Checkpoint).TruncateFromStart(l.LogStartOffset))
 }
 
-// hidesLaterEpochs reports whether only lower epochs follow a run. Recovery would take it for the newest
-// epoch and ignore all later ones.
+// hidesLaterEpochs reports whether only lower epochs follow a run. Log recovery would treat the run's epoch as the
+// newest, and ignore all later ones.
 func hidesLaterEpochs(l *replica.Log, r *replica.Run) bool {
 	if !epochFallsAfter(r) {
 		return false
@@ -299,8 +299,8 @@ func hidesLaterEpochs(l *replica.Log, r *replica.Run) bool {
 	return later > 0
 }
 
-// checkpointUsable reports whether the epoch file of a log is a witness at all: one that is
-// gone, empty or damaged knows nothing, of this epoch or any other.
+// checkpointUsable reports whether the epoch checkpoint of a log can serve as evidence. One that is missing, empty or
+// damaged cannot show that an epoch did not exist.
 func checkpointUsable(l *replica.Log) bool {
 	f := l.Partition.Epochs
 	return len(l.Checkpoint) > 0 && f != nil && f.Malformed == nil

@@ -30,7 +30,7 @@ func findPolicy(p *model.Partition) {
 		return
 	}
 	for _, c := range p.Copies {
-		if c.Log == nil || c.State != replica.Live && (p.Removal == "" || p.NameTaken) { // an entry has no topic id
+		if c.Log == nil || c.State != replica.Live && (p.Removal == "" || p.NameTaken) { // the checkpoint has no topic ids, so its entry may be of another topic
 			continue
 		}
 		if f := c.Log.Partition.LogDir.CleanerOffsets; f != nil && f.OffsetFile != nil {
@@ -153,8 +153,8 @@ func setLeader(p *model.Partition, id int32) {
 	}
 }
 
-// copiedBeforeElection withdraws judgement when the leader's disk was copied
-// before the election that made it leader: what its log became is then unknown.
+// copiedBeforeElection marks the partition as not judged if the leader's disk was copied before its election, because
+// the copy does not show what its log has become.
 func copiedBeforeElection(p *model.Partition, last *kraft.Change) {
 	elected := last
 	changes := p.Metadata.Part.Changes
@@ -175,7 +175,7 @@ func copiedBeforeElection(p *model.Partition, last *kraft.Change) {
 		}
 	case d.Newest.IsZero() || d.Newest.UnixMilli() >= elected.TimeMs:
 		return
-	case d.Window.Times.WhyNone != "" && r.LeaderCopy.Log.LatestEpoch() >= last.LeaderEpoch: // its files disprove the time of the copy
+	case d.Window.Times.WhyNone != "" && r.LeaderCopy.Log.LatestEpoch() >= last.LeaderEpoch: // its log has the epoch, so the file times must be wrong
 		return
 	}
 	r.Judged = false
@@ -193,9 +193,8 @@ func WhyStale(p *model.Partition) string {
 	return "the cluster metadata is older than these logs"
 }
 
-// guessLeader names the replica with the newest epoch, then the longest log, then the lowest id. Where
-// replicas of the newest epoch fork, or logs without epochs do, a guess would decide about acknowledged
-// records, so there is no leader.
+// guessLeader chooses the replica with the newest epoch, then the longest log, then the lowest id. It chooses none if
+// replicas with the newest epoch, or without epochs, have diverged, because a wrong guess could hide a loss.
 func guessLeader(p *model.Partition) error {
 	r := &p.Ruling
 	live := p.ReadableLive()

@@ -9,10 +9,10 @@ import (
 	"kafsck/serverlog"
 )
 
-// leaderByLogs makes the leader that the server logs name the leader's, as a guess: no metadata confirm
-// it. Where several led one after the other it depends on when the disks were copied: lines later than
-// every file of these brokers do not count, and where a copy has changed the files' times nobody is taken,
-// but what the logs say is in Ruling.Why, as it is where the leader's log is not among the inputs.
+// leaderByLogs uses the leader that the server logs name. It counts as a guess, because no metadata confirm it. If
+// several brokers led in turn, the file times decide which of them led when the disks were copied. No leader is chosen
+// if those times are unusable or if that broker's log is not among the inputs. Ruling.Why then repeats what the server
+// logs say.
 func leaderByLogs(p *model.Partition, because string) {
 	reported := loggedLeaders(p)
 	if len(reported) == 0 {
@@ -45,8 +45,8 @@ func leaderByLogs(p *model.Partition, because string) {
 	}
 }
 
-// loggedLeaders are the lines of the server logs that name who led when the disks were copied: one, or,
-// where the time of the copy is not known, all that can be, in order.
+// loggedLeaders returns the line of the server logs that names the leader at the time of the copy. If that time is
+// unknown, it returns all lines that may be the right one, in order.
 func loggedLeaders(p *model.Partition) []*model.LogLine {
 	copied := copiedAt(p)
 	var reported []*model.LogLine
@@ -69,8 +69,8 @@ func loggedLeaders(p *model.Partition) []*model.LogLine {
 	return reported
 }
 
-// copiedAt is by when the disks of the live replicas were copied, ms, by the newest of
-// their files' times; -1 where a copy has changed these.
+// copiedAt returns a time, in milliseconds, just after the newest file on the disks of the live replicas. It returns -1
+// if copying has changed the file times.
 func copiedAt(p *model.Partition) int64 {
 	at := int64(-1)
 	cl := p.Cluster

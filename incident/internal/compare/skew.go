@@ -33,7 +33,7 @@ func classifyEnd(inc *model.Inputs, p *model.Partition, c *model.Copy) model.Log
 	case w.State == copywindow.Stopped:
 		return model.EndFinal
 	case short && len(l.Segments) > 0 && w.WrittenAfter(l.Segments[len(l.Segments)-1].Log, l.HighWatermarkFile):
-		return model.EndFinal // the log was read after the checkpoint, and still lacks what that names
+		return model.EndFinal // the log is newer than the checkpoint, and still lacks the checkpointed offsets
 	case w.State == copywindow.Running && (!short || nextWriteMs(inc, p, c) >= w.SettledBeforeMs()):
 		return model.EndGrowing
 	case w.Hot(), c.Disk.Metadata != nil && w.ToMs > 0 && nextWriteMs(inc, p, c) >= w.SettledBeforeMs():
@@ -50,7 +50,7 @@ func nextWriteMs(inc *model.Inputs, p *model.Partition, c *model.Copy) int64 {
 			continue
 		}
 		for b, err := range other.Content().Blocks(end, end+1) {
-			if err == nil && b.Whole() { // after a failed read the earlier time stands, which is the cautious one
+			if err == nil && b.Whole() { // after a failed read the earlier time is kept, which is the cautious choice
 				return max(ms, b.MaxTimestamp)
 			}
 		}
@@ -67,7 +67,7 @@ func BeyondEnd(p *model.Partition, c *model.Copy, to int64) bool {
 	return c.End != model.EndFinal
 }
 
-// AddUndetermined keeps one range for each broker and reason.
+// AddUndetermined records a range as undetermined. It joins ranges that have the same broker and reason.
 func AddUndetermined(p *model.Partition, c *model.Copy, from, to int64, why string) {
 	for i := range p.Undetermined {
 		if u := &p.Undetermined[i]; u.Broker == c.Broker && u.Why == why {
@@ -96,8 +96,8 @@ func CopiedLater(p *model.Partition, log, holder *model.Copy, from, to int64) (b
 	return log != p.Ruling.LeaderCopy || BeyondEnd(p, log, to), nil
 }
 
-// continuesLog reports whether what holder has from an offset on can be the continuation of a log:
-// both agree where that ends, and no election has replaced those records.
+// continuesLog reports whether the records that holder has from an offset on can continue a log. Both must have the
+// same history up to the end of that log, and no election may have replaced those records.
 func continuesLog(p *model.Partition, log, holder *model.Copy, from int64) bool {
 	epochs := holder.Log.Lineage.In(from, math.MaxInt64)
 	if len(epochs) == 0 {
@@ -112,8 +112,9 @@ func continuesLog(p *model.Partition, log, holder *model.Copy, from int64) bool 
 	return !slices.ContainsFunc(p.Changes, func(c kraft.Change) bool { return c.Unclean && c.LeaderEpoch > epochs[0] })
 }
 
-// writtenAfterMetadata compares copies taken at different times: the holder's metadata reach
-// further, and its records are of the log's newest epoch and newer than the log's metadata.
+// writtenAfterMetadata reports whether the holder's records were written after the log was copied. That needs the
+// holder's metadata to reach further than the log's. The records must also be in the log's newest epoch, and newer than
+// the end of its metadata.
 func writtenAfterMetadata(log, holder *model.Copy, from, to int64) (bool, error) {
 	r, h := log.Disk.Metadata, holder.Disk.Metadata
 	if r == nil || h == nil || h.EndOffset <= r.EndOffset || h.EndTimeMs-r.EndTimeMs <= model.CopySlack.Milliseconds() {
@@ -131,8 +132,8 @@ func writtenAfterMetadata(log, holder *model.Copy, from, to int64) (bool, error)
 	return true, nil
 }
 
-// WithoutCopySkew leaves out what a log lacks only because of the moment at which it was copied.
-// A replica that does not lead is taken as it was copied, unless it was running and in sync.
+// WithoutCopySkew leaves out the records that a log lacks only because it was copied earlier than the holder. This
+// applies to the leader and to followers that were running and in sync. Any other replica is judged as it was copied.
 func WithoutCopySkew(p *model.Partition, log, holder *model.Copy, list []diff.Gone) ([]diff.Gone, error) {
 	r := &p.Ruling
 	inSync := log.Hot() && r.Leader != nil && (r.Guess || slices.Contains(r.Eligible, log.Broker.ID))

@@ -2,10 +2,9 @@ package compare
 
 import "kafsck/incident/internal/model"
 
-// dropStaleWatermarks leaves out the high watermark of a live replica that is older than the
-// topic it has now. replication-offset-checkpoint knows topics by name and is written every
-// five seconds: after a topic was deleted and made anew under its name, with another id, the
-// line of the old one can still be there.
+// dropStaleWatermarks ignores a high watermark that is older than the replica's topic. replication-offset-checkpoint
+// identifies topics by name, and is written only every five seconds. After a topic was deleted and created again, it
+// can still have the line of the old topic.
 func dropStaleWatermarks(p *model.Partition) {
 	for _, c := range p.Live() {
 		if c.Readable() && c.Log.HighWatermark != nil && c.Log.HighWatermarkFile != nil && olderThanTopic(p, c) {
@@ -14,11 +13,10 @@ func dropStaleWatermarks(p *model.Partition) {
 	}
 }
 
-// olderThanTopic reports whether the file with the high watermarks was certainly written
-// before the topic of this id was created, by the metadata, or before partition.metadata was
-// written, which a broker does when it makes the directory. That file's own time counts only
-// if the copy kept it: then it is no later than the newest record and the end of the disk's
-// metadata.
+// olderThanTopic reports whether the file of high watermarks was certainly written before the topic was created. The
+// time of the creation comes from the metadata, or from partition.metadata, which a broker writes when it creates the
+// directory. That file's time is trusted only if it is no later than the newest record and the end of the disk's
+// metadata, because copying may have reset it.
 func olderThanTopic(p *model.Partition, c *model.Copy) bool {
 	file := c.Disk.Window.Times.Of(c.Log.HighWatermarkFile)
 	if file.IsZero() {
