@@ -68,7 +68,7 @@ func (j judge) afterOutage(outage int, elected *kraft.Change) {
 		if !j.restartedBefore(elected, began.Offset) {
 			return // the same process came back
 		}
-		members = []int32{elected.Leader} // its log is the one that counts from now on
+		members = []int32{elected.Leader} // only the elected broker's log matters from now on
 	}
 	if !elected.FromSnapshot && j.allCrashed(members, began.Offset) {
 		c := j.describe(outage, began.Offset, began.TimeMs)
@@ -112,9 +112,9 @@ func (j judge) restartedBefore(elected *kraft.Change, offset int64) bool {
 	return run != nil && run.Replaced.Recorded() && run.Replaced.Offset < elected.Offset
 }
 
-// syncedRun returns the process that had earned a broker its place in the ISR or ELR at a metadata
-// offset, or nil. That is the previous one if the broker kept its place through a restart, and the
-// leader was not there to catch up from.
+// syncedRun returns the process that caught up with the leader and so put a broker in the ISR or ELR at a metadata
+// offset, or nil. Usually that is the current process. It is the previous one if the broker kept its place through a
+// restart while the leader was down, because the new process could not catch up then.
 func (j judge) syncedRun(broker int32, offset int64) *model.Run {
 	run := runAt(j.cluster, broker, offset)
 	if run == nil {
@@ -189,9 +189,9 @@ func Outlook(p *model.Partition, unclean bool) controller.Outlook {
 	return controller.At(last, rules, up).Outlook(func(b int32) bool { return !slices.Contains(last.ISR, b) && registersClean(cl, b) })
 }
 
-// shortest returns the possible leader with the shortest log, if an in-sync replica has lost the end
-// of its own. A replica that was out of sync is short for another reason, which the candidates of a
-// partition without a leader show.
+// shortest returns the possible leader with the shortest log, provided that an in-sync replica has lost the end of its
+// log. A replica that was out of sync does not count, because it is short for another reason; Partition.Candidates
+// covers that case.
 func (j judge) shortest(crash *model.Crash, inSync []int32) *model.BrokerRef {
 	live := j.p.ReadableLive()
 	among := func(brokers []int32) []*model.Copy {
@@ -200,8 +200,8 @@ func (j judge) shortest(crash *model.Crash, inSync []int32) *model.BrokerRef {
 	byLength := func(a, b *model.Copy) int {
 		return cmp.Or(cmp.Compare(a.Log.LogEndOffset, b.Log.LogEndOffset), cmp.Compare(a.Broker.ID, b.Broker.ID))
 	}
-	// A member of the ISR or ELR has had all that lies below any high watermark, and every replica
-	// what lies below its own.
+	// A member of the ISR or ELR once had every offset below any replica's high watermark. Any other replica had at
+	// least the offsets below its own.
 	belowWatermark := func(c *model.Copy) bool {
 		return slices.ContainsFunc(live, func(o *model.Copy) bool {
 			watermark := o.Log.HighWatermark
@@ -220,8 +220,8 @@ func (j judge) shortest(crash *model.Crash, inSync []int32) *model.BrokerRef {
 		return belowWatermark(c) || together && slices.ContainsFunc(live, func(o *model.Copy) bool { return model.Continues(o, c) })
 	}
 	if slices.ContainsFunc(among(crashed), cut) {
-		// Any of them can come to lead: the expected one may not start, and a controller's own
-		// properties may allow unclean elections.
+		// Any of them may be elected, because the expected one may fail to start, and the controller's own properties
+		// may allow unclean elections.
 		return &slices.MinFunc(among(slices.Concat(crashed, crash.MayLead)), byLength).Broker
 	}
 	if possible := among(crash.MayLead); len(possible) > 0 {
@@ -263,7 +263,7 @@ func (j judge) describe(i int, judgedAt, ms int64) model.Crash {
 		}
 	}
 	add(j.inSync(i), changes[i].Offset)
-	add(j.inSync(i), judgedAt) // the source may know a broker's process only from after the change
+	add(j.inSync(i), judgedAt) // the metadata may show a broker's process only after the change
 	for ; i > 0 && changes[i].TimeMs >= ms-togetherMs; i-- {
 		add(changes[i-1].ISR, changes[i].Offset)
 	}

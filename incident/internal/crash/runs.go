@@ -40,7 +40,7 @@ func runsOf(b *kraft.Broker) (runs []model.Run) {
 				}
 			}
 			if e.BrokerEpoch < 0 {
-				e.BrokerEpoch = e.Offset // the registration is purged, and --known must not match the next such crash
+				e.BrokerEpoch = e.Offset // the registration was purged; this value keeps the next crash distinct for --known
 			}
 			runs = append(runs, model.Run{Process: model.Process{Broker: b.ID, BrokerEpoch: e.BrokerEpoch},
 				Registered: at, Stopping: model.Never, Down: model.Never, Replaced: model.Never})
@@ -84,7 +84,7 @@ func (j judge) crashed(run *model.Run) bool {
 	b := j.cluster.Broker(run.Broker)
 	switch {
 	case run.Stopping.Recorded():
-		return false // also without .kafka_cleanshutdown, which a copy of "DIR/*" leaves out
+		return false // even without .kafka_cleanshutdown, which a copy of "DIR/*" leaves out
 	case b == nil:
 		return run.Down.Recorded() && j.wouldRecordShutdown(run) || j.allLostPower()
 	case shutDownCleanly(b), copywindow.SeenRunning(b):
@@ -101,8 +101,8 @@ func (j judge) metadataUnread(b *logdir.Broker) bool {
 	})
 }
 
-// byELR reads the controller's own finding. A broker reports at its registration whether it had shut
-// down cleanly, and stays in the ELR only if it had.
+// byELR infers from the ELR whether a process had crashed. A broker reports at its next registration whether it shut
+// down cleanly, and the controller keeps it in the ELR only if it did.
 func (j judge) byELR(run *model.Run) (crashed, known bool) {
 	changes := j.p.Changes
 	i := j.indexAt(run.Replaced.Offset)
@@ -168,8 +168,8 @@ func shutDownCleanly(b *logdir.Broker) bool {
 	return slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return d.CleanShutdown })
 }
 
-// registersClean reports whether the controller will take a broker's next start for one after a
-// clean shutdown. For that, every log directory needs a .kafka_cleanshutdown.
+// registersClean reports whether a broker's next registration will report a clean shutdown. For that, every log
+// directory needs a .kafka_cleanshutdown.
 func registersClean(cl *model.Cluster, broker int32) bool {
 	runs := cl.Runs[broker]
 	if len(runs) == 0 {

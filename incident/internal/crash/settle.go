@@ -39,8 +39,8 @@ func Settle(in *model.Inputs, p *model.Partition) {
 	}
 }
 
-// blame names the crash as the cause of a loss at the end of the log that it left. Kafka calls the
-// election of the last known leader unclean, but that election only continued the same log.
+// blame names the crash as the cause of a loss that begins at or after the end of the surviving log. Kafka calls the
+// election of the last known leader unclean, but that election removed nothing: the crash did.
 func (j judge) blame(l *model.Loss) {
 	if j.p.AwaitsStart(l) && l.Election != nil {
 		l.Cause, l.Election = model.CauseLeaderBehind, nil // the controller had elected a dead broker
@@ -106,8 +106,8 @@ func (j judge) survivingEnd(c *model.Crash) (offset int64, known bool) {
 	return leader.Log.LogEndOffset, true
 }
 
-// acksCover reports whether the producers were logging their acknowledgements for the partition
-// when it crashed. Whatever they list and no log has is then among the losses.
+// acksCover reports whether the producers were logging acknowledgements for the partition when it crashed. If so, every
+// acknowledged record that no log has is among the losses.
 func (j judge) acksCover(end *int64) bool {
 	acks := j.inputs.Options.Acks
 	if acks == nil || slices.Contains(model.InternalTopics, j.p.Topic) || j.p.Topic == model.RemoteLogTopic {
@@ -123,7 +123,8 @@ func (j judge) acksCover(end *int64) bool {
 	return len(acks.Of(j.p.Name, 0, *end+1)) > 0 && len(acks.Of(j.p.Name, *end-2, math.MaxInt64)) > 0
 }
 
-// lossShownBy reports whether a kind of evidence shows a loss that begins at an offset; nil is any.
+// lossShownBy reports whether a kind of evidence shows a loss that begins at the offset from. If from is nil, any loss
+// counts.
 func (j judge) lossShownBy(kind commitment.Kind, from *int64) bool {
 	return slices.ContainsFunc(j.p.Losses, func(l model.Loss) bool {
 		return l.Counts() && (from == nil || l.From != nil && *l.From == *from) &&
