@@ -39,18 +39,17 @@ func (a Ack) Answer() Acked {
 	return AckedLeader
 }
 
-// AckLog is an acknowledgement log in JSON Lines: one object a record with
-// topic, partition, offset, value and acks ("all" or "1"); a record with an
-// error instead of an offset was refused and is skipped.
+// AckLog is the producers' log of acknowledgements, in JSON Lines. Each line has the topic, partition, offset, value
+// and acks ("all" or "1") of one record. A line with an error is skipped, because Kafka refused that record.
 type AckLog struct {
 	Name     string
 	Complete bool // nothing is missing from it
 	acks     map[string][]Ack
 	// Skipped counts lines that are no acknowledgement.
 	Skipped int
-	files   []*AckLog // of a joined log
+	files   []*AckLog // the logs that JoinAcks has joined
 	count   int
-	reuses  []int // the Order of those whose offset another value had before, ascending
+	reuses  []int // the Order of each acknowledgement that reuses an offset, ascending
 }
 
 // Of returns the acknowledgements of a partition, named like "t-0", in [from,
@@ -102,8 +101,8 @@ func (l *AckLog) Answer(partition string, offset int64, value []byte) Acked {
 	return answer
 }
 
-// Acks is the acknowledgement log as a witness on the lost records of one
-// partition. Known holds the answer for each lost offset run.
+// Acks uses the acknowledgement log as evidence on the lost records of one partition. Runs has the answer for each run
+// of lost offsets.
 type Acks struct {
 	Source string
 	Runs   []AckRun

@@ -87,7 +87,7 @@ func (l *AckLog) addLine(line []byte) error {
 		return errors.New(`no "topic"`)
 	case !ack.All && setting != "1":
 		return fmt.Errorf("acks is %q; want all, -1, 1 or 0", setting)
-	case json.Unmarshal(x.Value, &ack.Value) != nil: // null, of a tombstone, leaves it empty
+	case json.Unmarshal(x.Value, &ack.Value) != nil: // the null of a tombstone leaves the value empty
 		return errors.New("the line needs \"value\" as text, because an offset alone does not identify the acknowledged record")
 	}
 	key := fmt.Sprintf("%s-%d", strings.TrimSpace(x.Topic), partition)
@@ -113,7 +113,7 @@ func (l *AckLog) sort() {
 	slices.Sort(l.reuses)
 }
 
-// JoinAcks makes one log of several files; nil of none.
+// JoinAcks joins the logs of several files into one. It returns nil if there are none.
 func JoinAcks(files []*AckLog, complete bool) *AckLog {
 	if len(files) == 0 {
 		return nil

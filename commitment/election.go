@@ -10,16 +10,15 @@ import (
 type CleanSuccession struct {
 	Leader         int32 // the next leader
 	Epoch          int32 // its epoch
-	Start          int64 // offset where that epoch starts in the ruling log
+	Start          int64 // the offset at which that epoch starts in the leader's log
 	MetadataOffset int64
 }
 
-// CleanElection is the cluster metadata as a witness against: a leader taken
-// from the ISR or the ELR has every committed record, so what it lacks from the
-// start of its epoch on had not been committed.
+// CleanElection uses the cluster metadata as evidence that records were not committed. A leader from the ISR or the ELR
+// has every committed record, so what it lacks from the start of its epoch on was never committed.
 type CleanElection struct {
 	Source string
-	// Numbering words the metadata offsets in evidence. The zero value suits a KRaft metadata log.
+	// Numbering formats the metadata offsets in evidence. The zero value suits a KRaft metadata log.
 	Numbering clusterstate.Numbering
 	// Files lets evidence name the file of a change instead of Source. It may be empty.
 	Files []clusterstate.SourceFile

@@ -11,12 +11,12 @@ type EpochSpan struct {
 	Epoch int32
 }
 
-// GapBelowWatermark is the checkpointed high watermark of a live log as a witness for what that
-// log itself lacks now: offsets below the watermark and inside the log, of which it says in
-// leader-epoch-checkpoint by whom they were written. An epoch has one leader, who gives an offset
-// to one record: a record of the same offset and epoch is the one that it had, and was committed.
+// GapBelowWatermark uses the high watermark of a live log as evidence for holes in that same log. Its
+// leader-epoch-checkpoint says in which epoch the missing offsets were written. An epoch has one leader, which gives
+// each offset to one record. A record with the same offset and epoch is therefore the missing one, and it was committed
+// if it lies below the watermark.
 //
-// As for [HighWatermark], the file is silent about epochs that began after it was written.
+// As with [HighWatermark], the file proves nothing about epochs that began after it was written.
 type GapBelowWatermark struct {
 	Broker int32
 	Value  int64

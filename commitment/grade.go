@@ -5,8 +5,8 @@ import "slices"
 // Grade answers "had these records been committed?".
 type Grade string
 
-// The grades. No means: provably not committed; an acks=1 producer may still
-// have been told "ok".
+// The grades. No means that the records are proved not to have been committed. An acks=1 producer may still have
+// received an acknowledgement for them.
 const (
 	Yes     Grade = "yes"
 	No      Grade = "no"
@@ -34,7 +34,7 @@ const (
 	DamagedBatchKind    Kind = "damaged-batch"
 )
 
-// Evidence is one witness's word on one piece.
+// Evidence is what one witness says about one piece.
 type Evidence struct {
 	Kind   Kind
 	Says   Grade
@@ -49,10 +49,10 @@ type Evidence struct {
 // has one answer.
 type Piece struct {
 	From, To     int64 // offsets [From, To)
-	Epoch        int32 // -1 none
-	MaxTimestamp int64 // ms of the batch, -1 none
-	// Copies are the indexes of the copies that hold these very records; Brokers the
-	// ids of the brokers they belong to, set aside or not.
+	Epoch        int32 // -1 if the records have no epoch
+	MaxTimestamp int64 // that of the batch in milliseconds, or -1
+	// Copies are the indexes of the copies that hold these same records. Brokers are the ids of their brokers, whether
+	// the copies are live or set aside.
 	Copies  []int
 	Brokers []int32
 }
@@ -67,7 +67,7 @@ type Witness interface {
 	Testify(p *Piece) (e Evidence, ok bool)
 }
 
-// Court hears all witnesses.
+// Court is a list of witnesses whose evidence is weighed together.
 type Court []Witness
 
 // Hear returns the evidence on a piece, in the order of the witnesses.
@@ -92,8 +92,8 @@ func (c Court) Cuts(from, to int64) []int64 {
 	return slices.Compact(out)
 }
 
-// Weigh makes a grade of evidence: one "yes" suffices, else one "no", else
-// unknown.
+// Weigh returns the grade that the evidence supports. One "yes" is enough. Without one, a "no" decides, and without
+// either the grade is unknown.
 func Weigh(evidence []Evidence) Grade {
 	grade := Unknown
 	for _, e := range evidence {

@@ -5,13 +5,12 @@ import (
 	"slices"
 )
 
-// GroupCommit is the highest offset that a consumer group committed on the line of one
-// leader epoch.
+// GroupCommit is the highest offset that a consumer group committed in one leader epoch.
 type GroupCommit struct {
 	Group  string
 	Offset int64 // the group had read up to Offset - 1
-	// Epoch of the last record that it had read: the commit's own leader epoch or, ByTime,
-	// the epoch in force when it committed.
+	// Epoch is the leader epoch of the last record that the group had read. It comes from the commit or, if ByTime is
+	// set, from the time of the commit.
 	Epoch    int32
 	ByTime   bool
 	CommitMs int64 // coordinator's clock, -1 unknown
@@ -23,7 +22,7 @@ func (g *GroupCommit) Claim() string {
 	return g.words("had read up to") + ", and consumers can read only committed records"
 }
 
-// Told says what the commit tells where it is no proof.
+// Told describes a commit that does not prove the records committed.
 func (g *GroupCommit) Told() string { return g.words("claims to have read up to") }
 
 func (g *GroupCommit) words(verb string) string {
@@ -42,11 +41,10 @@ func (g *GroupCommit) words(verb string) string {
 	return s
 }
 
-// GroupCommits are the group commits of a partition as a witness: a consumer is only
-// given records below the high watermark (KIP-392 and before: the leader's, or a
-// follower's own), so what a group had read was committed. The value is the client's; a
-// commit counts for records of its own epoch, and for older ones of a copy that also
-// holds records of that epoch: then they are of one line.
+// GroupCommits uses the commits of consumer groups as evidence. Kafka gives a consumer only records below the high
+// watermark, also when it reads from a follower (KIP-392), so what a group had read was committed. A commit proves the
+// records of its own epoch. It proves older ones only in a copy that also has records of that epoch, because they then
+// belong to the same history.
 type GroupCommits struct {
 	// Highest holds, by epoch, the highest commit.
 	Highest map[int32]GroupCommit

@@ -17,22 +17,21 @@ type ISRWindow struct {
 	MetadataOffset int64
 	MinISR         int // min.insync.replicas in force, 0 unknown
 	MinISRSource   string
-	// Wrote: the leader demonstrably wrote in this epoch in this window.
+	// Wrote is set if some batch shows that the leader wrote during this window.
 	Wrote bool
 }
 
-// enough reports whether the ISR was large enough for the high watermark to move
-// (Kafka >= 3.7: it stands still below min(min.insync.replicas, replicas); an
-// acks=all producer was refused in all versions).
+// enough reports whether the ISR was large enough to commit records. Below min.insync.replicas, every release refuses
+// acks=all producers, and since 3.7 the high watermark also stands still.
 func (w *ISRWindow) enough() bool {
 	return w.MinISR > 0 && len(w.ISR) > 0 && len(w.ISR) >= min(w.MinISR, max(w.Replicas, 1))
 }
 
-// ISRHistory is the cluster metadata as a witness: a record that every member
-// of the ISR in force holds was committed, or would have been at the next fetch.
+// ISRHistory uses the cluster metadata as evidence. A record that every member of the ISR had was committed, or would
+// have been at the next fetch.
 type ISRHistory struct {
 	Source string
-	// Numbering words the metadata offsets in evidence. The zero value suits a KRaft metadata log.
+	// Numbering formats the metadata offsets in evidence. The zero value suits a KRaft metadata log.
 	Numbering clusterstate.Numbering
 	// Files lets evidence name the file of a change instead of Source. It may be empty.
 	Files []clusterstate.SourceFile
@@ -45,10 +44,9 @@ func (w *ISRHistory) Cuts(int64, int64) []int64 { return nil }
 
 // Testify implements Witness.
 //
-// The ISR in force is the one at the batch's max timestamp, when that lies inside
-// the epoch's own time: CreateTime is a client's clock, and outside it proves
-// nothing. A later ISR of the epoch serves as well when the leader demonstrably
-// wrote under it: the high watermark then passed all earlier records.
+// The batch's largest timestamp selects the ISR. That timestamp comes from a client's clock, so it proves nothing if it
+// lies outside the time of the epoch. A later ISR of the same epoch also counts if the leader wrote under it, because
+// the high watermark then passed all earlier records.
 func (w *ISRHistory) Testify(p *Piece) (Evidence, bool) {
 	windows := w.Epochs[p.Epoch]
 	at := slices.IndexFunc(windows, func(x ISRWindow) bool { return x.FromMs <= p.MaxTimestamp && p.MaxTimestamp < x.ToMs })

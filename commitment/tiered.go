@@ -2,9 +2,8 @@ package commitment
 
 import "fmt"
 
-// Tiered are segments that were copied to the remote tier as a witness: a segment is
-// only copied below the last stable offset (RemoteLogManager), so what it holds was
-// committed.
+// Tiered uses the segments in the remote tier as evidence. Kafka copies a segment only if it lies below the last stable
+// offset (RemoteLogManager), so its records were committed.
 type Tiered struct {
 	Segments []TieredSegment
 }

@@ -36,7 +36,7 @@ func (w *Transactions) Cuts(from, to int64) []int64 {
 	return out
 }
 
-// highest is the last run of a copy.
+// highest returns the last run of a copy.
 func (w *Transactions) highest(c int) TransactionRun {
 	best := TransactionRun{To: -1}
 	for _, r := range w.Runs {

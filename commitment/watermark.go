@@ -9,16 +9,14 @@ import (
 // Span is a range of offsets [From, To).
 type Span struct{ From, To int64 }
 
-// HighWatermark is a line of replication-offset-checkpoint as a witness: below
-// it, what its own replica holds was committed (Partition.scala: the follower's
-// watermark is the leader's, cut to its own log end).
+// HighWatermark uses a line of replication-offset-checkpoint as evidence. The records that this replica holds below it
+// were committed, because a follower adopts the leader's watermark, limited to its own log end (Partition.scala).
 //
-// The file carries no epoch and may predate a truncation or an election, so it
-// is silent about epochs that began after it was written, and about offsets
-// (Silent) where a log on the same later line has other records: the watermark
-// was then learnt on that line.
+// The file has no epoch, and may be older than a truncation or an election. It therefore proves nothing about epochs
+// that began after it was written. Nor does it prove the offsets in Silent. There, another log that shares a later
+// epoch with this replica has different records, and the watermark may refer to those.
 type HighWatermark struct {
-	Copy   int // the copy whose directory owns the line
+	Copy   int // the copy that the checkpoint describes
 	Broker int32
 	Value  int64
 	Source string
@@ -26,18 +24,16 @@ type HighWatermark struct {
 	Silent []Span
 }
 
-// FileTime is when a checkpoint file was written, beside the epochs of its log.
+// FileTime says when a checkpoint file was written, and when the epochs of its log began.
 type FileTime struct {
-	// WrittenMs is when the file was written at the earliest that can be told; Dated
-	// false means that nothing dates it.
+	// WrittenMs is the earliest time at which the file can have been written. It is valid only if Dated is set.
 	WrittenMs int64
 	Dated     bool
-	// Began is when each epoch began, ms: its election in the metadata, else its first
-	// batch.
+	// Began gives the start of each epoch in milliseconds: its election in the metadata, or else its first batch.
 	Began map[int32]int64
 }
 
-// before reports whether the file was written before an epoch began, so that it says nothing of that.
+// before reports whether the file was written before an epoch began. It then proves nothing about that epoch.
 func (t *FileTime) before(e int32) bool {
 	began, ok := t.Began[e]
 	return ok && began >= 0 && t.Dated && began > t.WrittenMs
@@ -73,15 +69,14 @@ func (w *HighWatermark) Testify(p *Piece) (Evidence, bool) {
 	return Evidence{Kind: HighWatermarkKind, Says: Yes, Claim: claim, Source: w.Source}, true
 }
 
-// LogStart is the log start offset of a replica as a witness: retention and
-// DeleteRecords remove only what lies below the high watermark, so everything
-// below the start was committed on that replica's line.
+// LogStart uses the log start offset of a replica as evidence. Retention and DeleteRecords remove only records below
+// the high watermark, so all earlier records of that replica's history were committed.
 type LogStart struct {
 	Broker int32
 	Value  int64
 	Source string
-	// Sharing are the copies that hold a batch at or above Value in common with this
-	// replica: they are on the same line.
+	// Sharing lists the copies that have a batch at or above Value in common with this replica, and so have the same
+	// history.
 	Sharing []int
 }
 
