@@ -5,15 +5,17 @@ import (
 	"testing"
 )
 
-// TestLiveDrill follows the printed commands after an unclean election on a cluster under load.
+// TestLiveDrill runs one short seed of the drill, an unclean election with a restore. It needs neither root nor Kafka 3.9.
 func TestLiveDrill(t *testing.T) {
 	t.Parallel()
-	runBatch(t, "unclean:1", "target/lab")
+	runInLab(t, "-m", "drill", "1607")
 }
 
-// runBatch runs lab/batch.py. A seed does not fix the timing, so what a failed run wrote is kept.
-func runBatch(t *testing.T, runs, libs string, flags ...string) {
-	out, err := exec.Command("python3", append([]string{"-B", "lab/batch.py", runs, "--libs", libs}, flags...)...).CombinedOutput()
+// runInLab runs Python in lab/. A seed does not fix the timing, so what a failed run wrote is kept.
+func runInLab(t *testing.T, args ...string) {
+	cmd := exec.Command("python3", append([]string{"-B"}, args...)...)
+	cmd.Dir = "lab"
+	out, err := cmd.CombinedOutput()
 	if t.Logf("\n%s", out); err != nil {
 		t.Fatal(err)
 	}

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Run the live test under load and the drills for a list of seeds, two clusters at a time, with one result line each.
+"""Run the live test under load for a list of seeds, two clusters at a time, with one result line each.
 
 A run is PASSED, WRONG (the product gave a wrong result) or LAB FAILED (the product was not judged). The exit code has
 bit 1 for a WRONG and bit 2 for a LAB FAILED. The directories of those runs are kept.
@@ -19,27 +19,15 @@ from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-import wayback
+from drill.batch import parse_seeds
 from kafkalab import HERE
 
 ROOT = Path(HERE).parent.parent
 RESULTS = {"PASSED": 0, "WRONG": 1, "LAB FAILED": 2}
-KINDS = ("busy", "power", "dead-disk", "unclean", *wayback.DRILLS)
-Run = tuple[str, int]
 
 
-def parse_runs(text: str) -> list[Run]:
-    if not re.fullmatch(rf"({'|'.join(KINDS)}):\d+(-\d+)?(,\d+(-\d+)?)*", text):
-        raise argparse.ArgumentTypeError(f"{text} is not one of {', '.join(KINDS)} with seeds, such as power:1-5,8")
-    kind, _, seeds = text.partition(":")
-    spans = [[int(seed) for seed in span.split("-")] for span in seeds.split(",")]
-    return [(kind, seed) for span in spans for seed in range(span[0], span[-1] + 1)]
-
-
-def build(programs: Path, scorer: bool) -> None:
-    subprocess.run(["go", "build", "-o", f"{programs}/", ".", "./cmd/..."], cwd=ROOT, check=True)
-    if scorer:
-        subprocess.run(["go", "test", "-c", "-vet=off", "-o", f"{programs}/score", "./cli"], cwd=ROOT, check=True)
+def build(programs: Path) -> None:
+    subprocess.run(["go", "test", "-c", "-vet=off", "-o", f"{programs}/score", "./cli"], cwd=ROOT, check=True)
 
 
 def score(recording: Path, programs: Path) -> str:
@@ -56,23 +44,19 @@ def score(recording: Path, programs: Path) -> str:
     return f"{'WRONG' if done.returncode else 'PASSED'} [{variant}] {figures}"
 
 
-def run_one(run: Run, out: Path, libs: Path, programs: Path, port: int, zookeeper: bool) -> str:
-    kind, seed = run
-    script = ["busy.py"] if kind == "busy" else ["wayback.py" if kind in wayback.DRILLS else "drill.py", "--bin", str(programs), kind]
-    command = [sys.executable, "-B", *script, str(out), str(seed), "--libs", str(libs), "--port", str(port)]
+def run_one(seed: int, out: Path, libs: Path, programs: Path, port: int, zookeeper: bool) -> str:
+    command = [sys.executable, "-B", "busy.py", str(out), str(seed), "--libs", str(libs), "--port", str(port)]
     command += ["--zookeeper"] * zookeeper
     done = subprocess.run(command, cwd=HERE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
     out.mkdir(exist_ok=True)
     (out / "lab.txt").write_text(done.stdout)
     last = (done.stdout.splitlines() or [""])[-1]
-    if kind == "busy" and done.returncode == 0:
-        return score(out, programs)
-    return last if last.startswith(tuple(RESULTS)) else f"LAB FAILED {last}"
+    return score(out, programs) if done.returncode == 0 else f"LAB FAILED {last}"
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("runs", type=parse_runs, nargs="+", metavar="KIND:SEEDS", help="such as busy:1-10 power:1-5 unclean:2,4")
+    parser.add_argument("seeds", type=parse_seeds, help="such as 1-10,17")
     parser.add_argument("--libs", type=Path, default=ROOT / "conformance/target/lab", help="the directory with Kafka's jars")
     parser.add_argument("--out", type=Path, default=ROOT / "conformance/target/runs", help="where each batch gets a directory")
     parser.add_argument("--jobs", type=int, default=2, help="clusters at a time")
@@ -80,17 +64,16 @@ def main() -> int:
     parser.add_argument("--keep", action="store_true", help="keep the directories of passed runs too")
     parser.add_argument("--zookeeper", action="store_true", help="run with ZooKeeper, which needs the jars of Kafka 3.9")
     args = parser.parse_args()
-    runs = list(dict.fromkeys(run for listed in args.runs for run in listed))
     args.out.mkdir(parents=True, exist_ok=True)
     folder = Path(tempfile.mkdtemp(prefix=time.strftime("%m%d-%H%M-"), dir=args.out)).resolve()
     ports: queue.Queue[int] = queue.Queue()
     for job in range(args.jobs):
         ports.put(args.port + 20 * job)
 
-    def run_and_report(run: Run) -> str:
-        out, port, start = folder / f"{run[0]}-{run[1]}", ports.get(), time.time()
+    def run_and_report(seed: int) -> str:
+        out, port, start = folder / f"busy-{seed}", ports.get(), time.time()
         try:
-            line = run_one(run, out, args.libs.resolve(), Path(programs), port, args.zookeeper)
+            line = run_one(seed, out, args.libs.resolve(), Path(programs), port, args.zookeeper)
         finally:
             ports.put(port)
         result = next(result for result in RESULTS if line.startswith(result))
@@ -100,9 +83,9 @@ def main() -> int:
         return result
 
     with tempfile.TemporaryDirectory() as programs:
-        build(Path(programs), scorer=any(kind == "busy" for kind, _ in runs))
+        build(Path(programs))
         with ThreadPoolExecutor(args.jobs) as pool:
-            results = Counter(pool.map(run_and_report, runs))
+            results = Counter(pool.map(run_and_report, args.seeds))
     if not any(folder.iterdir()):
         folder.rmdir()
     print(", ".join(f"{results[result]} {result}" for result in RESULTS))

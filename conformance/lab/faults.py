@@ -1,12 +1,9 @@
-"""The two incidents that the recordings and the drills share: a power cut, and an unclean election of lagging followers."""
+"""The two incidents of the recordings under load: a power cut, and an unclean election of lagging followers."""
 
 import json
-import os
 import random
-import shutil
 import struct
 import time
-from collections.abc import Sequence
 from pathlib import Path
 
 from loadlab import LoadCluster
@@ -14,7 +11,6 @@ from workload import TOPICS, Row, Workload, write_rows
 
 BATCH_HEADER = struct.Struct(">qi15xqq")  # base offset, length, first timestamp, highest timestamp
 LOG_OVERHEAD = 12
-PAGE = 4096
 UNFLUSHED_SECONDS = [(0.0, 0.0), (0.6, 2.0), (2.5, 4.0), (4.5, 7.0)]
 
 
@@ -43,17 +39,16 @@ def cut_tail(replica: Path, since_ms: float, torn: bool) -> int | None:
     return None
 
 
-def cut_power(lab: LoadCluster, rng: random.Random, out: Path, zero_pages: bool = False, dead: Sequence[int] = ()) -> list[Row]:
+def cut_power(lab: LoadCluster, rng: random.Random, out: Path) -> None:
     """Kill all brokers at once and drop a different unflushed tail on each. The metadata log is flushed at every write, and stays.
 
-    With zero_pages, most logs that were cut end in zeros up to the end of a page. The disks of the dead brokers are removed.
-    Write the cuts to power-cuts.json, and return the rows of disks.jsonl.
+    Write power-cuts.json and disks.jsonl.
     """
     now = time.time()
     lab.cut_power()
     before = lab.list_disks(lab.brokers)
     seconds = [rng.uniform(*span) for span in rng.sample(UNFLUSHED_SECONDS, 3)]
-    cuts, cut_segments = [], []
+    cuts = []
     for index, node in enumerate(lab.brokers):
         for replica in lab.replica_dirs(node):
             # Page caches write files back independently, so the longest copy is not on the same node for all partitions.
@@ -62,17 +57,10 @@ def cut_power(lab: LoadCluster, rng: random.Random, out: Path, zero_pages: bool 
             end = cut_tail(replica, (now - own[index]) * 1000, choice.randrange(6) == index) if own[index] else None
             if end is not None:
                 cuts.append({"node": node, "partition": replica.name, "end": end})
-                cut_segments.append(max(replica.glob("*.log")))
     (out / "power-cuts.json").write_text(json.dumps(cuts))
-    disks = write_disks(out, before, lab.list_disks([n for n in lab.brokers if n not in dead]))
-    for segment in cut_segments if zero_pages else []:  # after the listing, because Kafka's reader fails at zeros
-        if rng.random() < 0.8:
-            os.truncate(segment, (segment.stat().st_size // PAGE + rng.randint(1, 2)) * PAGE)
-    for n in dead:
-        shutil.rmtree(lab.node_dir(n))
+    write_disks(out, before, lab.list_disks(lab.brokers))
     lab.say("power cut:", ", ".join(f"{s:.1f} s on {n}" for n, s in zip(lab.brokers, seconds)))
     lab.wait_power_cut_noticed()
-    return disks
 
 
 def write_disks(out: Path, before: list[Row], after: list[Row]) -> list[Row]:

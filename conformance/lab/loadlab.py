@@ -1,11 +1,10 @@
-"""A three-broker cluster that is tuned for short runs under load on a small machine."""
+"""A cluster that is tuned for short runs under load on a small machine."""
 
 import json
 import os
 import random
 import shutil
 import signal
-import subprocess
 import time
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
@@ -14,12 +13,11 @@ from pathlib import Path
 from typing import Any
 
 from jvm import Jvm
-from kafkalab import Client, Cluster, Reply, java_bin
+from kafkalab import Client, Cluster, Reply
 from zookeeper import ZooKeeperCluster
 
 CONTROLLER = 9
 TIMEOUT = 150
-PASSWORD = "lab-only-password"
 CONFIG = {
     "broker.session.timeout.ms": 7000,
     # Shorter than the session, or a follower that is back after its fencing would still hold the high watermark back.
@@ -62,11 +60,8 @@ class Shape:
     combined: bool = False  # every broker is a controller too; otherwise node 9 is the only one
     dirs: int = 1
     share: bool = False
-    secure: bool = False  # a second listener with SASL_SSL
     zookeeper: bool = False  # node 9 is a ZooKeeper server
     shared_power: bool = False  # a power cut stops ZooKeeper too
-    controllers: int = 1  # separate ones, from node 9 on
-    dynamic: bool = False  # the voters are in the metadata log
     brokers: tuple[int, ...] = ()  # their ids, if the seed must not choose them
 
     def with_zookeeper(self) -> "Shape":
@@ -75,10 +70,7 @@ class Shape:
 
     def __str__(self) -> str:
         kind = "zookeeper" if self.zookeeper else "combined" if self.combined else "separate-controller"
-        if self.controllers > 1:
-            kind = f"{self.controllers}-separate-controllers"
-        words = [kind, *["dynamic-quorum"] * self.dynamic, *["shared-power"] * self.shared_power, f"dirs={self.dirs}"]
-        return " ".join(words + ["share"] * self.share + ["SASL_SSL"] * self.secure)
+        return " ".join([kind, *["shared-power"] * self.shared_power, f"dirs={self.dirs}", *["share"] * self.share])
 
 
 class WorkloadClient(Client):
@@ -96,10 +88,7 @@ class LoadCluster(Cluster):
         self.brokers = list(shape.brokers) or random.Random(shape.seed).sample(range(1, CONTROLLER), 3)
         config = CONFIG | ({} if jvm.before_4 else CONFIG_SINCE_4) | {"unclean.leader.election.enable": str(unclean).lower()}
         controller = None if shape.combined else CONTROLLER
-        super().__init__(str(work), str(libs), self.brokers, port, shape.dirs, config, controller=controller, dynamic=shape.dynamic)
-
-    def separate_controllers(self) -> list[int]:
-        return [] if self.shape.combined else list(range(CONTROLLER, CONTROLLER + self.shape.controllers))
+        super().__init__(str(work), str(libs), self.brokers, port, shape.dirs, config, controller=controller)
 
     def java(self) -> list[str]:
         return self.jvm.command()
@@ -112,46 +101,8 @@ class LoadCluster(Cluster):
     def bootstrap(self, only: Sequence[int] | None = None) -> str:
         return super().bootstrap(only) or f"127.0.0.1:{self.ports(self.brokers[0])[0]}"
 
-    def secure_address(self, n: int) -> str:
-        return f"127.0.0.1:{self.ports(n)[0] + 10}"
-
-    def config(self, n: int) -> dict[str, object]:
-        config = super().config(n)
-        if self.shape.secure and n in self.brokers:
-            for key in ("listeners", "advertised.listeners"):
-                config[key] = f"{config[key]},SECURE://{self.secure_address(n)}"
-            config |= {
-                "listener.security.protocol.map": f"{config['listener.security.protocol.map']},SECURE:SASL_SSL",
-                "sasl.enabled.mechanisms": "SCRAM-SHA-512",
-                "listener.name.secure.scram-sha-512.sasl.jaas.config": "org.apache.kafka.common.security.scram.ScramLoginModule required;",
-                "ssl.keystore.location": f"{self.root}/broker.p12",
-                "ssl.keystore.type": "PKCS12",
-                "ssl.keystore.password": PASSWORD,
-            }
-        return config
-
-    def write_credentials(self) -> None:
-        """Write the brokers' key store, and a trust store and client.properties as Kafka's documentation describes them."""
-        for args in (
-            "-genkeypair -keyalg EC -dname CN=lab -ext san=ip:127.0.0.1 -keystore broker.p12",
-            "-exportcert -keystore broker.p12 -file broker.crt",
-            "-importcert -noprompt -file broker.crt -keystore truststore.jks",
-        ):
-            keytool = [java_bin().removesuffix("java") + "keytool", "-J-XX:TieredStopAtLevel=1", "-alias", "lab", "-storepass", PASSWORD]
-            subprocess.run([*keytool, *args.split()], cwd=self.root, check=True, capture_output=True)
-        Path(self.root, "client.properties").write_text(
-            "security.protocol=SASL_SSL\nsasl.mechanism=SCRAM-SHA-512\n"
-            "sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required \\\n"
-            f'    username="operator" password="{PASSWORD}";\n'
-            f"ssl.truststore.location={self.root}/truststore.jks\nssl.truststore.password={PASSWORD}\n"
-        )
-
     def up(self) -> None:
-        user = []
-        if self.shape.secure:
-            self.write_credentials()
-            user = ["--add-scram", f"SCRAM-SHA-512=[name=operator,password={PASSWORD}]"]
-        self.format(*user)
+        self.format()
         self.start_all(self.all_ids())
 
     def start_all(self, nodes: Sequence[int]) -> None:
@@ -260,8 +211,6 @@ class ZooKeeperLoadCluster(ZooKeeperCluster, LoadCluster):
         if self.shape.seed % 3 == 0:
             self.separate_log, self.compression = True, "gz"
         super().up()
-        if self.shape.secure:
-            self.add_scram_user("operator", PASSWORD)
 
     def cut_power(self) -> None:
         super().cut_power()

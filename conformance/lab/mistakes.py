@@ -75,39 +75,14 @@ class Clients:
         self.lab.until(f"the group {group}", lambda: wanted <= {row["value"] for row in received.rows() if row["group"] == group}, TIMEOUT)
         self.lab.call("finish", names=[group], abandon=False)
 
-    def start_load(self) -> None:
-        """Keep an idempotent producer, a transactional one and the group billing busy with orders."""
-        self.load_acks = GrowingLog(self.out / "acks.jsonl")
-        files = {"acks": str(self.load_acks.path), "transactions": str(self.out / "transactions.jsonl")}
-        request = {"topic": "orders", "partitions": 3, "perRound": 6, "firstKey": 0, "keys": 60, "tombstones": False, **files}
-        transactional = {"transactional.id": TRANSACTIONAL_ID, "transaction.timeout.ms": "15000"}
-        for number, props in enumerate([{}, transactional], 1):
-            self.lab.call("writer", check=True, name=f"writer-{number}", first=number * 10**6, seed=self.lab.shape.seed, props=props, **request)
-        received = str(self.out / "received.jsonl")
-        self.lab.call("reader", name="billing", topics=["orders"], bareOffsets=False, received=received)
-        self.wait_load()
 
-    def wait_load(self) -> None:
-        """Wait for about five seconds' worth of acknowledgements."""
-        wanted = len(self.load_acks.rows()) + 160
-        self.lab.until("acknowledgements", lambda: len(self.load_acks.rows()) >= wanted, TIMEOUT)
-
-    def abandon_load(self) -> None:
-        self.lab.call("finish", names=["writer-1", "writer-2", "billing"], abandon=True)
-
-
-def write_history(lab: LoadCluster, clients: Clients, backup: Path | None = None) -> None:
-    """Start a cluster. Give orders several segments and leader epochs, with idempotent, committed and aborted records in each.
-
-    backup gets a copy of the separate controllers from before the first record.
-    """
+def write_history(lab: LoadCluster, clients: Clients) -> None:
+    """Start a cluster. Give orders several segments and leader epochs, with idempotent, committed and aborted records in each."""
     lab.s["config"] |= CONFIG
     lab.up()
     for topic, (partitions, configs) in TOPICS.items():
         clients.create(topic, partitions, configs)
     lab.retry("allow", topic="orders", principal=PRINCIPAL)
-    if backup:
-        lab.snapshot(str(backup), lab.separate_controllers())
     clients.send("state", 12)
     for epoch in range(4):
         if epoch:

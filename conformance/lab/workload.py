@@ -133,13 +133,6 @@ class Workload:
         """Stop the writers of these topics and the members of these groups. abandon does not wait for the brokers."""
         self.lab.call("finish", names=list(names), abandon=abandon)
 
-    def wait_groups_empty(self) -> None:
-        def empty() -> bool:
-            answers = [self.lab.call("members", check=False, group=group, share=group == "workers") for group in self.groups]
-            return all(answer.get("count") == 0 or answer.get("error") == "GroupIdNotFoundException" for answer in answers)
-
-        self.lab.until("groups without members", empty, TIMEOUT, 0.5)
-
     def wait_acks(self, topics: Iterable[str], rounds: int) -> None:
         """Wait until every partition of the topics has acknowledged its share of so many more rounds."""
         wanted = {f"{t}-{p}": rounds * TOPICS[t].per_round // TOPICS[t].partitions for t in topics for p in range(TOPICS[t].partitions)}

@@ -9,7 +9,7 @@ import org.apache.kafka.common.record.internal.*;
 
 /** Lists the records of stopped or frozen replicas with Kafka's own classes, so that the truth does not depend on kafsck. */
 class Disk {
-    /** Writes one line for each record in the partition directories "dirs". A torn last batch is left out. */
+    /** Writes one line for each record in the partition directories "dirs". Damaged bytes and torn batches are left out. */
     static ObjectNode list(ObjectNode q) throws Exception {
         try (var out = new PrintWriter(q.get("out").asText(), StandardCharsets.UTF_8)) {
             for (var replica : q.get("dirs")) {
@@ -17,15 +17,28 @@ class Disk {
                 File[] segments = dir.listFiles((parent, name) -> name.endsWith(".log"));
                 Arrays.sort(segments);
                 for (File segment : segments)
-                    for (RecordBatch batch : MemoryRecords.readableRecords(ByteBuffer.wrap(Files.readAllBytes(segment.toPath()))).batches())
+                    for (RecordBatch batch : intactBatches(ByteBuffer.wrap(Files.readAllBytes(segment.toPath()))))
                         list(batch, replica.get("node").asInt(), dir.getName(), q.path("contents").asBoolean(), out);
             }
         }
         return Workload.object();
     }
 
+    /** Kafka's own reader stops at the first damage, so this one searches for the next batch with a valid CRC. */
+    static List<RecordBatch> intactBatches(ByteBuffer data) {
+        List<RecordBatch> batches = new ArrayList<>();
+        for (int at = 0; at + DefaultRecordBatch.RECORD_BATCH_OVERHEAD <= data.limit(); at++) {
+            int size = Records.LOG_OVERHEAD + data.getInt(at + Records.SIZE_OFFSET);
+            if (data.get(at + Records.MAGIC_OFFSET) != 2 || size < DefaultRecordBatch.RECORD_BATCH_OVERHEAD || size > data.limit() - at) continue;
+            RecordBatch batch = MemoryRecords.readableRecords(data.slice(at, size)).batches().iterator().next();
+            if (!batch.isValid()) continue;
+            batches.add(batch);
+            at += size - 1;
+        }
+        return batches;
+    }
+
     static void list(RecordBatch batch, int node, String partition, boolean contents, PrintWriter out) {
-        batch.ensureValid();
         for (var record : batch) {
             ObjectNode row = Workload.object().put("node", node).put("partition", partition).put("offset", record.offset())
                 .put("epoch", batch.partitionLeaderEpoch()).put("producer", batch.producerId())

@@ -7,7 +7,6 @@ import org.apache.kafka.clients.admin.*;
 import org.apache.kafka.clients.producer.*;
 import org.apache.kafka.common.*;
 import org.apache.kafka.common.acl.*;
-import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.resource.*;
 import org.apache.kafka.common.serialization.StringSerializer;
 
@@ -53,14 +52,12 @@ class Steps {
         return reply;
     }
 
-    /** Returns the committed offsets of the groups, by "GROUP TOPIC-PARTITION". */
-    static ObjectNode commits(ObjectNode q) throws Exception {
+    /** Raises the number of a topic's partitions to "count", with one new partition on "replicas". */
+    static ObjectNode addPartition(ObjectNode q) throws Exception {
+        List<Integer> replicas = Workload.strings(q.get("replicas")).stream().map(Integer::valueOf).toList();
         return Workload.ask(q, admin -> {
-            ObjectNode reply = Workload.object(), offsets = reply.putObject("offsets");
-            for (String group : Workload.strings(q.get("groups")))
-                admin.listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata().get()
-                    .forEach((tp, commit) -> offsets.put(group + " " + tp, commit == null ? null : commit.offset()));
-            return reply;
+            admin.createPartitions(Map.of(q.get("topic").asText(), NewPartitions.increaseTo(q.get("count").asInt(), List.of(replicas)))).all().get();
+            return Workload.object();
         });
     }
 
@@ -76,19 +73,6 @@ class Steps {
             admin.alterPartitionReassignments(orders).all().get();
             admin.electLeaders(ElectionType.PREFERRED, orders.keySet()).partitions().get();
             return Workload.object();
-        });
-    }
-
-    /** Returns the principals of all ACLs, and the topic's own settings. */
-    static ObjectNode settings(ObjectNode q) throws Exception {
-        var topic = new ConfigResource(ConfigResource.Type.TOPIC, q.get("topic").asText());
-        return Workload.ask(q, admin -> {
-            ObjectNode reply = Workload.object(), configs = reply.putObject("configs");
-            ArrayNode principals = reply.putArray("principals");
-            admin.describeAcls(AclBindingFilter.ANY).values().get().forEach(acl -> principals.add(acl.entry().principal()));
-            for (ConfigEntry entry : admin.describeConfigs(List.of(topic)).all().get().get(topic).entries())
-                if (entry.source() == ConfigEntry.ConfigSource.DYNAMIC_TOPIC_CONFIG) configs.put(entry.name(), entry.value());
-            return reply;
         });
     }
 

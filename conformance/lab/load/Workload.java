@@ -32,6 +32,7 @@ public class Workload {
         switch (q.get("op").asText()) {
             case "writer": return launch(q, new Writer(q));
             case "reader": return launch(q, new Reader(q));
+            case "copier": return launch(q, new Copier(q));
             case "shareReader": return launch(q, (App) Class.forName("ShareReader").getDeclaredConstructor(ObjectNode.class).newInstance(q));
             case "tune": ((Writer) apps.get(q.get("name").asText())).tune(q); return object();
             case "finish": return finish(q);
@@ -40,9 +41,8 @@ public class Workload {
             case "states": return states(q);
             case "members": return members(q);
             case "send": return Steps.send(q);
-            case "commits": return Steps.commits(q);
+            case "addPartition": return Steps.addPartition(q);
             case "lead": return Steps.lead(q);
-            case "settings": return Steps.settings(q);
             case "allow": return Steps.allow(q);
             default: return LabClient.run(q);
         }

@@ -8,23 +8,21 @@ import org.apache.kafka.common.serialization.StringSerializer;
 
 /**
  * A producer for one topic that logs every acknowledgement and the outcome of every transaction. Each record has a unique
- * header "id", which is also its value unless it is a tombstone. A key always goes to the same partition.
+ * header "id", which is also its value unless it is a tombstone. A key goes to the same partition until their number changes.
  */
 class Writer extends Workload.App {
     final String topic, prefix;
-    final int partitions;
     final boolean transactional, tombstones;
     final Map<String, Object> properties;
     final PrintStream acks, transactions;
     final Random random;
-    volatile int perRound, firstKey, keys;
+    volatile int partitions, perRound, firstKey, keys;
     long sent;
 
     Writer(ObjectNode q) throws Exception {
         topic = q.get("topic").asText();
         prefix = topic + "-";
         sent = q.get("first").asLong();
-        partitions = q.get("partitions").asInt();
         tombstones = q.get("tombstones").asBoolean();
         random = new Random(q.get("seed").asLong());
         acks = Workload.file(q, "acks");
@@ -36,6 +34,7 @@ class Writer extends Workload.App {
     }
 
     synchronized void tune(ObjectNode q) {
+        partitions = LabClient.i(q, "partitions", partitions);
         perRound = LabClient.i(q, "perRound", perRound);
         firstKey = LabClient.i(q, "firstKey", firstKey);
         keys = LabClient.i(q, "keys", keys);

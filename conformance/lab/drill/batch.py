@@ -1,0 +1,151 @@
+"""Run the drill for some seeds, one after the other, and print the draw and the result of each.
+
+The exit code has bit 1 for a WRONG and bit 2 for a LAB FAILED. The directory of a run that did not pass is kept.
+"""
+
+import argparse
+import contextlib
+import re
+import shutil
+import signal
+import statistics
+import subprocess
+import tempfile
+import time
+import traceback
+from pathlib import Path
+
+from jvm import Jvm
+from kafkalab import HERE
+
+from .cluster import PATIENCE, Cluster, ZooKeeperCluster
+from .drawing import Draw, draw
+from .evidence import Evidence
+from .faults import Faults
+from .judge import Judge
+from .load import Load
+from .operator import Operator, Refusal, Wrong
+
+TARGET = Path(HERE).parent / "target"
+EXIT_BITS = {"PASSED": 0, "REFUSED": 0, "WRONG": 1, "LAB FAILED": 2}
+
+
+class OutOfTime(BaseException):
+    """The run has reached its limit. No wait of the lab catches this."""
+
+
+def recover(operator: Operator, judge: Judge, arguments: str) -> list[str]:
+    """Take the steps and judge them. Return the refusal, if there is one."""
+    try:
+        operator.follow(arguments)
+    except Refusal as refusal:
+        judge.check_recoverable(operator)
+        return [str(refusal)]
+    except Wrong as wrong:
+        judge.objections.append(str(wrong))
+        if operator.lab.stopped():  # otherwise the clients can still show what the failure costs
+            return []
+    judge.check_service(operator)
+    return []
+
+
+def run(lab: Cluster, drawn: Draw, out: Path, programs: Path) -> tuple[str, str]:
+    """Return the result and its details. An exception is a failure of the lab."""
+    load = Load(lab, drawn, out)
+    faults = Faults(lab, load, drawn)
+    faults.prepare()
+    lab.up()
+    load.create_topics()
+    load.warm_up()
+    faults.cause()
+    judge = Judge(lab, load, drawn, out)
+    if drawn.evidence in ("bundles", "directories"):  # whoever copies a failing disk has already rescued it
+        faults.make_unreadable()
+    (out / "desk").mkdir()
+    evidence = Evidence(lab, drawn, out / "desk", programs / "kafsck")
+    arguments = evidence.first()
+    evidence.record(out / "first", out / "recording.tar.zst")
+    operator = Operator(lab, load, evidence, drawn, programs)
+    operator.execute(f"kafsck {arguments}")  # the text, for whoever reads the transcript
+    try:
+        refusals = recover(operator, judge, arguments)
+    except Exception as error:  # noqa: BLE001 (from here on, a cluster that does not serve is the fault of the steps)
+        traceback.print_exc()
+        refusals = []
+        judge.objections.append(str(error))
+    figures = " ".join(f"{name}={value}" for name, value in ({"commands": len(operator.commands)} | judge.figures).items())
+    return "WRONG" if judge.objections else "REFUSED" if refusals else "PASSED", "; ".join([figures, *judge.objections, *refusals])
+
+
+def run_seed(seed: int, args: argparse.Namespace) -> str:
+    drawn, start = draw(seed), time.time()
+    print(f"seed {seed}: {drawn}", flush=True)
+    out = Path(tempfile.mkdtemp(prefix=f"{seed}-", dir=args.out)).resolve()
+    with open(out / "lab.txt", "w", buffering=1) as log, contextlib.redirect_stdout(log), contextlib.redirect_stderr(log):
+        (out / "lab").mkdir()
+        libs = args.libs if drawn.release == "4.4" else args.old_libs
+        jvm = Jvm(libs, out / "lab")
+        lab = (ZooKeeperCluster if drawn.quorum == "zookeeper" else Cluster)(drawn, libs, jvm, args.port)
+        signal.alarm(args.limit)
+        try:
+            result, details = run(lab, drawn, out, args.bin.resolve())
+        except (Exception, OutOfTime) as error:  # noqa: BLE001 (whatever it is, the result line must say that the lab failed)
+            traceback.print_exc()
+            result, details = "LAB FAILED", repr(error)
+        finally:
+            signal.alarm(0)
+            lab.close()
+        if result != "LAB FAILED":
+            jvm.save_archive()
+    if result == "PASSED" and not args.keep:
+        shutil.rmtree(out)
+    kept = f" (kept: {out})" * out.exists()
+    return f"{result} seed={seed} {time.time() - start:.0f}s [{drawn}] {' '.join(details.split())}{kept}"
+
+
+def summary(lines: list[str]) -> str:
+    commands = [int(found[1]) for line in lines if (found := re.search(r"\] commands=(\d+)", line))]
+    counts = ", ".join(f"{sum(line.startswith(result) for line in lines)} {result}" for result in EXIT_BITS)
+    return f"{counts}; median of {statistics.median(commands or [0]):g} commands"
+
+
+def parse_seeds(text: str) -> list[int]:
+    spans = [[int(seed) for seed in span.split("-")] for span in text.split(",")]
+    return [seed for span in spans for seed in range(span[0], span[-1] + 1)]
+
+
+def out_of_time(*_: object) -> None:
+    raise OutOfTime
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(prog="python3 -m drill", description=__doc__)
+    parser.add_argument("seeds", type=parse_seeds, help="such as 1-40,57")
+    parser.add_argument("--draw", action="store_true", help="only print the draws")
+    parser.add_argument("--libs", type=Path, default=TARGET / "lab", help="the directory with the jars of Kafka 4.4")
+    parser.add_argument("--old-libs", type=Path, default=TARGET / "lab-3.9.1", help="the directory with the jars of Kafka 3.9")
+    parser.add_argument("--bin", type=Path, help="the directory with kafsck and kafsck-restore (default: build them)")
+    parser.add_argument("--out", type=Path, default=TARGET / "runs", help="where each run gets a directory")
+    parser.add_argument("--results", type=Path, help="append the result lines to this file, and sum up all of its lines")
+    parser.add_argument("--port", type=int, default=20000, help="the first of 20 loopback ports")
+    parser.add_argument("--limit", type=int, default=8 * PATIENCE, help="seconds for one seed")
+    parser.add_argument("--keep", action="store_true", help="keep the directories of passed runs too")
+    args = parser.parse_args()
+    if args.draw:
+        print("\n".join(f"seed {seed}: {draw(seed)}" for seed in args.seeds))
+        return 0
+    signal.signal(signal.SIGTERM, signal.default_int_handler)
+    signal.signal(signal.SIGALRM, out_of_time)
+    args.out.mkdir(parents=True, exist_ok=True)
+    if args.bin is None:
+        args.bin = TARGET / "bin"
+        subprocess.run(["go", "build", "-o", f"{args.bin}/", ".", "./cmd/..."], cwd=TARGET.parent.parent, check=True)
+    lines = []
+    for seed in args.seeds:
+        lines.append(run_seed(seed, args))
+        print(lines[-1], flush=True)
+        if args.results:
+            with open(args.results, "a") as results:
+                print(lines[-1], file=results)
+    print(summary(args.results.read_text().splitlines() if args.results else lines))
+    return sum(bit for result, bit in EXIT_BITS.items() if any(line.startswith(result) for line in lines))

@@ -1,0 +1,210 @@
+"""Judges a drill by what the clients saw, and by what Kafka's own classes read from the disks."""
+
+import json
+import re
+from collections import Counter, defaultdict
+from collections.abc import Iterable
+from pathlib import Path
+
+from workload import Row, partition_of
+
+from .cluster import BALLAST, Cluster
+from .drawing import Draw
+from .load import COPIER, Load
+from .operator import Operator
+
+COMPACTED = ("state-", "__")
+
+
+def place(row: Row) -> str:
+    return f"{row['id']} ({partition_of(row)}@{row['offset']})"
+
+
+def sequence(row: Row) -> int:
+    return int(row["id"].rpartition("-")[2])
+
+
+def written(disks: list[Row]) -> list[Row]:
+    """Return the records and markers of the writers. The copies in mirror have the ids of their originals."""
+    return [row for row in disks if not row["partition"].startswith(("mirror-", "__"))]
+
+
+def with_commit(disks: list[Row]) -> set[str]:
+    """Return the records that a commit marker follows on some disk."""
+    ids: set[str] = set()
+    pending: dict[tuple[int, str, int], list[str]] = defaultdict(list)
+    for row in written(disks):
+        transaction = (row["node"], row["partition"], row["producer"])
+        if "id" in row:
+            pending[transaction].append(row["id"])
+        elif "marker" in row:
+            ended = pending.pop(transaction, [])
+            ids.update(ended if row["marker"] == "COMMIT" else [])
+    return ids
+
+
+class Judge:
+    def __init__(self, lab: Cluster, load: Load, draw: Draw, out: Path) -> None:
+        """Note what the disks hold just before kafsck first runs."""
+        self.lab, self.load, self.draw, self.out = lab, load, draw, out
+        self.acks_before = len(load.acks.rows())
+        self.disks = lab.freeze(out / "first")
+        self.held = {row["id"] for row in written(self.disks) if "id" in row}
+        self.objections: list[str] = []
+        self.figures: dict[str, int] = {}
+
+    def object(self, what: str, cases: Iterable[str]) -> None:
+        if found := list(cases):
+            self.objections.append(f"{len(found)} {what}, such as {', '.join(found[:3])}")
+
+    def outcomes(self, outcome: str) -> set[str]:
+        return {row["transaction"] for row in self.load.transactions.rows() if row["outcome"] == outcome}
+
+    def promised(self) -> list[Row]:
+        """Return the acknowledged records, without those of transactions whose producer saw no commit."""
+        committed = {None, *self.outcomes("committed")}
+        return [row for row in self.load.acks.rows() if row["transaction"] in committed]
+
+    def due(self) -> list[Row]:
+        """Return the promised records that were written later, or that a disk held together with a commit of their transaction."""
+        acks, committed = self.load.acks.rows(), with_commit(self.disks)
+        later = {row["id"] for row in acks[self.acks_before :]}
+        proved = {None} | {row["transaction"] for row in acks if row["id"] in committed or row["id"] in later}
+        return [row for row in self.promised() if row["transaction"] in proved and (row["id"] in self.held or row["id"] in later)]
+
+    def check_recoverable(self, operator: Operator) -> None:
+        """After a refusal, every record must still be on a disk or in an export."""
+        if self.lab.failing_dir:  # cp could not copy it
+            self.lab.replace_failing_dir(Path(self.lab.root, "before-failing"))
+        left = {row.get("id") for row in written(self.lab.freeze(self.out / "last"))}
+        lines = [json.loads(line) for file in operator.desk.rglob("*.jsonl") for line in file.read_text().splitlines()]
+        saved = {(row["partition"], row["offset"]) for row in lines if row.get("type") == "record"}
+        due = [row for row in self.due() if row["topic"] != "state"] + list(self.last_values().values())
+        gone = [row for row in due if row["id"] not in left and (partition_of(row), row["offset"]) not in saved]
+        self.object("records are gone after the refusal", map(place, gone))
+
+    def check_service(self, operator: Operator) -> None:
+        """Put the cluster back to use. The groups that are stopped start only after the lost offsets have been used again."""
+        load, present = self.load, {state["topic"] for state in self.lab.retry("states")["partitions"]}
+        if absent := sorted(set(self.draw.topics) - present):
+            self.object("topics are not back", absent)
+            return
+        load.write_past_old_ends()
+        load.start(load.reads)
+        self.check_transactions_end(["orders", "ledger"])
+        self.wait_for_groups(load.read())
+        load.stop(load.reads)
+        self.check_transactions_end(["mirror", "__consumer_offsets"])
+        read = load.read()
+        final = [row for row in read if row["topic"] != "mirror"]
+        self.check_events(final)
+        self.check_keys(final)
+        self.check_groups(final, [row for row in read if row["topic"] == "mirror"])
+        self.check_replicas()
+        self.check_reports(operator, final)
+
+    def check_transactions_end(self, topics: list[str]) -> None:
+        """The coordinator ends every transaction that it knows within the producer's timeout."""
+        hanging = ["all partitions"]
+
+        def all_stable() -> bool:
+            states = [state for state in self.lab.states(offsets=True) if state["topic"] in topics]
+            hanging[:] = [f"{partition_of(state)}@{state['stable']}" for state in states if state["stable"] < state["end"]]
+            return not hanging
+
+        self.lab.within(25, all_stable)
+        self.object("transactions hang", hanging)
+
+    def skipped(self, group: str, records: Iterable[Row]) -> list[Row]:
+        got = {row["id"] for row in self.load.received.rows() if row["group"] == group}
+        return [row for row in records if row["topic"] in self.load.reads[group] and row["id"] not in got]
+
+    def wait_for_groups(self, read: list[Row]) -> None:
+        last = {partition_of(row): row for row in read}.values()
+        self.lab.within(40, lambda: not any(self.skipped(group, last) for group in self.load.reads))
+
+    def check_events(self, final: list[Row]) -> None:
+        times = Counter(row["id"] for row in final)
+        # A producer's retry after an election can leave a record twice in one log, before anybody has looked.
+        retried = {key[2] for key, n in Counter((r["node"], r["partition"], r.get("id")) for r in written(self.disks)).items() if n > 1}
+        due, found = [row for row in self.due() if row["topic"] != "state"], {row["id"]: row for row in final}
+        self.object("acknowledged records are not readable", (place(row) for row in due if not times[row["id"]]))
+        self.object("records are readable twice", (place(row) for name, row in found.items() if times[name] > 1 and name not in retried))
+        changed = (row for row in due if any(found.get(row["id"], row)[field] != row[field] for field in ("partition", "key", "value")))
+        self.object("records came back changed", map(place, changed))
+        # When an election loses an abort marker, Kafka itself commits the records with the producer's next marker.
+        aborted = self.outcomes("aborted")
+        visible = [row for row in self.load.acks.rows() if row["transaction"] in aborted and times[row["id"]]]
+        by_kafka = with_commit(self.disks)
+        self.object("aborted records are readable", (place(row) for row in visible if row["id"] not in by_kafka))
+        self.figures |= {"acknowledged": len(self.promised()), "moved": sum(found.get(r["id"], r)["offset"] != r["offset"] for r in due)}
+
+    def last_values(self) -> dict[str, Row]:
+        return {row["key"]: row for row in sorted((row for row in self.due() if row["topic"] == "state"), key=sequence)}
+
+    def check_keys(self, final: list[Row]) -> None:
+        """A key has its last value, or a later one that was not acknowledged. No older one is written to its former partition."""
+        table = {(row["partition"], row["key"]): row for row in final if row["topic"] == "state"}
+        wanted, wrong = self.last_values(), []
+        for key, want in wanted.items():
+            got = table.get((want["partition"], key))
+            if (got["value"] if got else None) != want["value"] and not (got and sequence(got) > sequence(want)):
+                wrong.append(f"{key} ({got and got['value']} for {want['value']})")
+        self.object("keys have a wrong value", wrong)
+        if "deleted" not in self.draw.faults or self.draw.deleted != "state":
+            offsets = {row["id"]: row["offset"] for row in self.load.acks.rows()}
+            sent_again = [row for row in table.values() if offsets.get(row["id"], row["offset"]) != row["offset"] and row["key"] in wanted]
+            stale = [row for row in sent_again if sequence(row) < sequence(wanted[row["key"]]) and wanted[row["key"]]["id"] in self.held]
+            self.object("keys went back in time", map(place, stale))
+
+    def check_groups(self, final: list[Row], mirror: list[Row]) -> None:
+        draw, promised = self.draw, {row["id"] for row in self.promised()}
+        for group in draw.groups:
+            self.object(f"records were skipped by {group}", (place(row) for row in self.skipped(group, final) if row["id"] in promised))
+        if COPIER not in self.load.reads:
+            return
+        copies = Counter(row["id"] for row in mirror)
+        self.object("orders were not copied", (place(row) for row in final if row["topic"] == "orders" and not copies[row["id"]]))
+        twice = [name for name, count in copies.items() if count > 1]
+        self.figures["copied-twice"] = len(twice)
+        # The copier can only be exact if its commits survive, and its input keeps its identity.
+        sent_again = "deleted" in draw.faults and draw.deleted == "orders" and not draw.adopt
+        if "power" not in draw.faults and not sent_again:
+            self.object("orders were copied twice", twice)
+
+    def check_replicas(self) -> None:
+        """Compare the replicas below each high watermark. Compaction runs at another time on each."""
+        self.lab.wait_in_sync()
+        states = [state for state in self.lab.retry("states", offsets=True)["partitions"] if state["topic"] != BALLAST]
+        logs: dict[tuple[str, int], dict[int, int]] = defaultdict(dict)
+        for row in self.lab.freeze(self.out / "last"):
+            logs[row["partition"], row["node"]][row["offset"]] = row["content"]
+        diverged = []
+        for state in states:
+            name = partition_of(state)
+            for offset in range(state["end"]):
+                versions = {logs[name, n].get(offset) for n in state["replicas"]}
+                if len(versions - {None} if name.startswith(COMPACTED) else versions) > 1:
+                    diverged.append(f"{name}@{offset}")
+                    break
+        self.object("partitions have replicas that differ", diverged)
+
+    def check_reports(self, operator: Operator, final: list[Row]) -> None:
+        """What is gone must have been reported. The last verdict must not report a loss or damage that does not exist."""
+        readable = {row["id"] for row in final}
+        gone = [row for row in self.promised() if row["topic"] != "state" and row["id"] not in readable]
+        known = re.findall(r"--known \S+", next((command for command in operator.commands[::-1] if "--known" in command), ""))
+        _, output = operator.execute(" ".join(["kafsck --json ../last", *known]))
+        lines = [json.loads(line) for line in output.splitlines() if line.startswith('{"type":')]
+        reported = {line["partition"] for line in operator.seen if line["type"] in ("loss", "crash", "undetermined")}
+        reported |= {part["partition"] for line in operator.seen if line["type"] == "partial-transaction" for part in line["parts"]}
+        self.object("lost records were never reported", (place(row) for row in gone if partition_of(row) not in reported))
+        without_commit = {row["id"] for row in gone} & self.held - {row["id"] for row in self.due()}
+        self.figures |= {"on-no-disk": sum(row["id"] not in self.held for row in gone), "commit-on-no-disk": len(without_commit)}
+        last = next((line for line in lines if line["type"] == "verdict"), {"class": "missing", "headline": output[-200:]})
+        may_say = ("ok", "warning", "undetermined", *(("lost", "maybe-lost") if gone and not known else ()))
+        if last["class"] not in may_say:
+            self.objections.append(f"the last verdict is {last['class']}: {last['headline']}")
+        if not {"power", "unclean", "unreadable"} & set(self.draw.faults):
+            verdicts = [line for line in operator.seen if line["type"] == "verdict"]
+            self.object("verdicts report a false loss", (line["headline"] for line in verdicts if line["class"] == "lost"))

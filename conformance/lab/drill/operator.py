@@ -1,0 +1,296 @@
+"""The person on call, who carries out the `step` lines of kafsck's JSON output and reads no prose.
+
+The operator knows the hosts and the paths, which disks and metadata are gone, and whether the brokers are down.
+"""
+
+import contextlib
+import itertools
+import json
+import os
+import re
+import shlex
+import signal
+import subprocess
+from dataclasses import dataclass, replace
+from pathlib import Path
+
+from workload import Row
+
+from .cluster import PATIENCE, Cluster
+from .drawing import Draw
+from .evidence import LOGS, Evidence
+from .load import Load
+
+MAX_COMMANDS = 50
+UNDETERMINED, REFUSED = 2, 4  # exit codes
+TOOLS = {
+    "kafka-configs.sh": "org.apache.kafka.tools.ConfigCommand",
+    "kafka-consumer-groups.sh": "org.apache.kafka.tools.consumer.group.ConsumerGroupCommand",
+    "kafka-features.sh": "org.apache.kafka.tools.FeatureCommand",
+    "kafka-leader-election.sh": "org.apache.kafka.tools.LeaderElectionCommand",
+    "kafka-reassign-partitions.sh": "org.apache.kafka.tools.reassign.ReassignPartitionsCommand",
+    "kafka-storage.sh": "kafka.tools.StorageTool",
+    "kafka-topics.sh": "org.apache.kafka.tools.TopicCommand",
+    "kafka-transactions.sh": "org.apache.kafka.tools.TransactionsCommand",
+}
+TOOLS_BEFORE_4 = {"kafka-configs.sh": "kafka.admin.ConfigCommand"}
+# A command that does not replace the list may add steps of these kinds to it. Those of an export come last, and the others next.
+ADDS = {
+    "abort": ("abort",),
+    "reset-groups": ("reset-groups",),
+    "inspect": ("manual", "setting"),
+    "save": ("create-topic", "restore"),
+    "close": (),
+}
+UNFILLED = re.compile(r"\b(HOST|LOGDIR|DEVICE)\b")
+
+
+class Wrong(Exception):
+    """A step cannot be carried out, or it fails."""
+
+
+class Refusal(Exception):
+    """kafsck declines to go on, and says why."""
+
+
+@dataclass(frozen=True)
+class Step:
+    kind: str
+    command: str = ""
+    brokers: tuple[int, ...] = ()
+    continues: bool = False  # the command prints the remaining steps
+    instead: tuple[str, ...] = ()
+    host: int | None = None  # the node on which the command runs; None is the operator's own machine
+    text: str = ""  # only for the result line
+
+    def offer(self, flag: str) -> "Step | None":
+        """Return the alternative that has a flag."""
+        return next((Step("plan", command, continues=True) for command in self.instead if flag in command.split()), None)
+
+
+class Operator:
+    def __init__(self, lab: Cluster, load: Load, evidence: Evidence, draw: Draw, programs: Path) -> None:
+        self.lab, self.load, self.evidence, self.draw = lab, load, evidence, draw
+        self.desk = evidence.desk
+        self.todo: list[Step] = []
+        self.waiting: list[Step] = []  # settings that could not be changed while all brokers were down
+        self.commands: list[str] = []
+        self.seen: list[Row] = []  # all JSON lines that kafsck has printed
+        self.asked = Step("inspect")  # the command that printed the present list
+        self.answered: list[tuple[Step, Step]] = []
+        tools = Path(lab.root, "bin")
+        tools.mkdir()
+        for name, main in (TOOLS | (TOOLS_BEFORE_4 if lab.jvm.before_4 else {})).items():
+            (tools / name).write_text(f'#!/bin/sh\nexec {shlex.join(lab.jvm.command())} {main} "$@"\n')
+            (tools / name).chmod(0o755)
+        self.env = os.environ | {"PATH": os.pathsep.join([str(programs), str(tools), os.environ["PATH"]])}
+
+    def follow(self, arguments: str) -> None:
+        """Get the verdict, and take all steps that it leads to."""
+        self.todo = [Step("inspect", f"kafsck {arguments}", continues=True)]
+        while self.todo:
+            step = self.choose(self.todo.pop(0))
+            if len(self.commands) >= MAX_COMMANDS or self.commands.count(step.command) > 5:
+                raise Wrong(f"the steps do not end: {step.command}")
+            if step.kind == "setting" and step.command and not self.lab.running():  # it has to wait for a broker
+                self.waiting.append(step)
+                continue
+            self.prepare(step)
+            if step.command:
+                self.run(step)
+            else:
+                self.note(f"\n({step.kind} {list(step.brokers)})\n")
+                self.by_hand(step)
+        # Without the metadata, nothing shows that a broker with a dead disk ever existed.
+        if stopped := [n for n in self.lab.stopped() if self.lab.has_disk(n) or "metadata" not in self.draw.faults]:
+            raise Wrong(f"no step starts brokers {stopped}")
+
+    def choose(self, step: Step) -> Step:
+        """Take an alternative whose condition holds, and answer a request for evidence."""
+        if "deleted" in self.draw.faults and self.draw.adopt and (adopt := step.offer("--adopt")):
+            return adopt
+        if not self.evidence.folder and (in_place := step.offer("--in-place")):
+            return in_place
+        return self.answer(step) if step.kind == "add-input" and not step.command else step
+
+    def answer(self, step: Step) -> Step:
+        asked, lab = self.asked, self.lab
+        if dead := [n for n in step.brokers if not lab.has_disk(n) and f"--dead {n}" not in asked.command]:
+            return replace(asked, command=asked.command + "".join(f" --dead {n}" for n in dead))
+        if self.evidence.partial:
+            self.evidence.gather(self.evidence.folder)
+            return asked
+        if "metadata" in self.draw.faults and (rebuild := step.offer("--rebuild-metadata")):
+            return rebuild
+        if not lab.running() and (stopped := step.offer("--stopped")):
+            return stopped
+        if self.answered.count((asked, step)) == 2:
+            raise self.stuck(step)
+        self.answered.append((asked, step))
+        if not self.evidence.folder and self.answered.count((asked, step)) == 2:  # the real directories have not helped
+            asked = replace(asked, command=re.sub(rf" {re.escape(lab.root)}/\S+", "", asked.command) + " copies")
+            self.evidence.folder = "copies"
+        self.evidence.gather(self.evidence.folder, snapshot=True)
+        return asked
+
+    def stuck(self, step: Step) -> Exception:
+        """A list that ends before any start or restore is a refusal. In any other list, every step must be possible."""
+        goes_on = any(later.kind in ("start", "restore") for later in self.todo)
+        return (Wrong if goes_on else Refusal)(f"the step {step.kind} cannot be carried out: {step.text}")
+
+    def prepare(self, step: Step) -> None:
+        if step.kind == "reset-groups":
+            self.load.stop_groups()
+        elif step.kind == "create-topic" or step.kind == "stop" and set(step.brokers or self.lab.brokers) >= set(self.lab.running()):
+            self.load.stop_all()
+        elif step.kind == "format":
+            for log_dir in self.lab.log_dirs(step.brokers[0]):
+                os.makedirs(log_dir, exist_ok=True)
+        if "--rebuild-metadata" in step.command:
+            self.lab.use_kraft()
+
+    def by_hand(self, step: Step) -> None:
+        if step.kind == "start":
+            self.start([n for n in step.brokers or self.lab.brokers if not self.lab.alive(n)])
+            self.todo[:0], self.waiting = self.waiting, []
+        elif step.kind == "stop":
+            self.lab.shut_down(step.brokers or self.lab.brokers)
+        elif step.kind == "copy":
+            if any("OLD-COPIES" in later.command for later in self.todo) and not (self.desk / "OLD-COPIES").exists():
+                self.evidence.gather("OLD-COPIES")
+            else:
+                users = itertools.takewhile(lambda later: later.kind != "copy", self.todo)
+                self.evidence.gather("NEW-COPIES" if any("NEW-COPIES" in later.command for later in users) else self.evidence.folder)
+        # The lab writes server.properties at each start, and the judge starts the clients.
+        elif step.kind not in ("keep-stopped", "format", "setting", "undo-setting", "restart-clients"):
+            raise self.stuck(step)
+
+    def start(self, nodes: list[int]) -> None:
+        """After the last start, wait for full ISRs. After an earlier one, wait for leaders unless a step elects them."""
+        lab, later = self.lab, [step.kind for step in self.todo if step.kind in ("start", "elect")]
+        for n in sorted(nodes, reverse=True):  # a separate controller has the highest id
+            lab.start(n)
+        lab.within(PATIENCE, lab.serves)
+        if not later:
+            lab.wait_in_sync()
+        elif later[0] == "start":
+            lab.within(20, lambda: all(state["leader"] in lab.running() for state in lab.states()))
+
+    def run(self, step: Step) -> None:
+        self.commands.append(step.command)
+        if step.kind == "copy" and step.host is not None and "LOGDIR/" in step.command:
+            self.save_deleted(step, step.host)
+            return
+        prints_steps = step.command.startswith("kafsck ") and (step.continues or step.kind in ADDS)
+        prints_steps = prints_steps and not {"--json", "--quiet"} & set(step.command.split())
+        code, output = self.execute(self.filled_in(step) + " --json" * prints_steps, step.host)
+        for _ in range(3 if step.kind == "elect" and not prints_steps else 0):  # it fails until the brokers have registered
+            code, output = self.execute(self.filled_in(step), step.host) if code else (code, output)
+        printed = [json.loads(line) for line in output.splitlines() if line.startswith('{"type":')]
+        self.seen += printed
+        steps = steps_in(printed, step.host, self.lab.brokers)
+        if code == REFUSED and not (steps and step.continues):
+            causes = [line["message"] for line in printed if line["type"] == "error"]
+            raise Refusal(f"{step.command}: {' '.join(causes) or output[-300:]}")
+        if code == 1 and step.command.startswith("kafsck-restore ") and self.held_back():
+            raise Refusal(f"{step.command}: it holds records back until somebody chooses --duplicates")
+        if step.kind == "close" and code == UNDETERMINED and steps and not self.todo:  # the copies of running brokers left a doubt
+            step = replace(step, continues=True)
+        elif code != REFUSED and code not in self.exit_codes(step):
+            raise Wrong(f"exit code {code} from {step.command}")
+        if step.continues:
+            self.todo, self.asked = steps, step
+        else:
+            added = [s for s in steps if s.kind in ADDS.get(step.kind, ()) and s.command not in ("", step.command)]
+            added = [s for s in added if s.kind != "create-topic" or all(s.command != other.command for other in self.todo)]
+            self.todo = self.todo + added if step.kind == "save" else added + self.todo
+        self.bring_back(step)
+
+    def exit_codes(self, step: Step) -> range:
+        """Findings are no failure, except in the check that closes the incident."""
+        closes = step.kind == "close" and not any(later.kind == "close" for later in self.todo)
+        if not step.command.startswith("kafsck ") or closes or "| sh" in step.command:
+            return range(1)
+        return range(2 if " repair apply " in step.command else 4)  # an apply ends with 1 if it leaves actions out
+
+    def held_back(self) -> bool:
+        lines = [json.loads(line) for receipt in self.desk.rglob("*.receipt") for line in receipt.read_text().splitlines()]
+        return any("held" in span["outcomes"] for line in lines for span in line.get("ranges", []))
+
+    def save_deleted(self, step: Step, host: int) -> None:
+        """Run the command that saves the directories of deleted topics, once for each log directory that has some."""
+        (self.desk / "OLD-COPIES").mkdir(exist_ok=True)
+        for number, log_dir in enumerate(self.lab.log_dirs(host)):
+            command = step.command.replace("LOGDIR", log_dir).replace("SAVED", f"SAVED-{number}")
+            bundle = self.desk / "OLD-COPIES" / f"broker-{host}-{number}.kafsck"
+            if any(Path(log_dir).glob("*-delete")) and self.execute(command.replace("NEW.kafsck", str(bundle)), host)[0]:
+                raise Wrong(f"it failed on broker {host}: {step.command}")
+
+    def bring_back(self, step: Step) -> None:
+        """Put a new bundle beside the others, and a rescued copy in the place of its log directory."""
+        folder = self.folder_on(step.host)
+        for bundle in folder.glob("*.kafsck") if self.evidence.folder else []:
+            name = bundle.name.replace("NEW", self.lab.copy_name(step.host or 0))
+            bundle.replace(self.desk / self.evidence.folder / name)
+        if (folder / "NEW-DIR").exists():
+            self.lab.replace_failing_dir(folder / "NEW-DIR")
+
+    def filled_in(self, step: Step) -> str:
+        lab, text = self.lab, step.command
+        if step.host is not None:
+            others = [log_dir for log_dir in lab.log_dirs(step.host) if log_dir not in text]
+            text = re.sub(r"LOGDIR(\.\.\.)?", " ".join(others), text).replace("broker-N", f"broker-{step.host}")
+            text = text.replace(" server.properties", " " + lab.write_config(step.host))
+        text = text.replace(" METADATA", f" {lab.node_dir(min(lab.voters()))}")
+        if "OTHER_DISK" in text:
+            (self.folder_on(step.host) / "OTHER_DISK").mkdir(exist_ok=True)
+        if LOGS in text.split():
+            self.evidence.copy_logs()
+        if "HOST:9092" in text and not lab.running():
+            raise Wrong(f"no broker is up for {text}")
+        text = text.replace("--controller ID", " ".join(f"--controller {n}" for n in lab.voters())).replace("HOST:9092", lab.bootstrap())
+        if UNFILLED.search(text):
+            raise Wrong(f"the operator cannot fill in {text}")
+        return text
+
+    def folder_on(self, host: int | None) -> Path:
+        """Each node has its own working directory. The links stand for copying folders between the machines."""
+        if host is None:
+            return self.desk
+        folder = self.desk / f"on-{host}"
+        folder.mkdir(exist_ok=True)
+        for shared in self.desk.iterdir():
+            if shared.is_dir() and not shared.name.startswith("on-") and not os.path.lexists(folder / shared.name):
+                (folder / shared.name).symlink_to(f"../{shared.name}")
+        return folder
+
+    def execute(self, text: str, host: int | None = None) -> tuple[int, str]:
+        """Return the exit code and the output. The transcript gets the steps and all that is not JSON."""
+        folder = self.folder_on(host)
+        self.lab.say("$", text[:200])
+        process = subprocess.Popen(text, shell=True, cwd=folder, env=self.env, text=True, errors="replace", start_new_session=True,
+                                   stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE)  # fmt: skip
+        try:
+            output = "".join(process.communicate(timeout=2 * PATIENCE))
+        finally:
+            with contextlib.suppress(ProcessLookupError):
+                os.killpg(process.pid, signal.SIGKILL)
+        shown = [line for line in output.splitlines() if not re.match(r'{"type":"(?!step"|error")', line)]
+        self.note("\n".join([f"\n[{folder.name}] $ {text}", *shown, f"[exit {process.returncode}]\n"]))
+        return process.returncode, output
+
+    def note(self, text: str) -> None:
+        with open(self.desk.parent / "transcript.txt", "a") as transcript:
+            transcript.write(text)
+
+
+def steps_in(printed: list[Row], host: int | None, brokers: list[int]) -> list[Step]:
+    """Return the steps that a command on host has printed. One for several brokers becomes one for each."""
+    steps = []
+    for row in printed:
+        if row["type"] == "step":
+            instead = tuple(alternative["command"] for alternative in row["instead"])
+            step = Step(row["kind"], row["command"] or "", tuple(row["brokers"]), row["continues"], instead, host, row["text"])
+            hosts = (step.brokers or tuple(brokers)) if row["onBroker"] else (host,)
+            steps += [replace(step, host=n, continues=step.continues and len(hosts) == 1) for n in hosts]
+    return steps
