@@ -23,9 +23,11 @@ func (r *Report) findSteps() steps.List {
 	}
 	node := r.diskOf(r.FullDisks[first].Dir).Node
 	room := runbook.Room{Broker: node.Ref, Release: r.Release(node.Cluster)}
+	var done []*Disk
 	for _, x := range r.FullDisks {
-		if d := r.diskOf(x.Dir); d.Node == node && x.Stops() {
+		if d := r.diskOf(x.Dir); d.Node == node && x.Stops() && !slices.ContainsFunc(done, d.sharesSpace) {
 			r.makeRoom(d, &room)
+			done = append(done, d)
 		}
 	}
 	if room.Unneeded > 0 {
@@ -41,19 +43,21 @@ func (r *Report) diskOf(dir *logdir.LogDir) *Disk {
 	return r.Disks[slices.IndexFunc(r.Disks, func(d *Disk) bool { return d.Dir == dir })]
 }
 
+// sharesSpace reports whether two log directories are known to be on the same file system.
+func (d *Disk) sharesSpace(o *Disk) bool {
+	return o == d || o.Dir.Collected == nil && o.Dir.Space != nil && o.Dir.Space.Device == d.Dir.Space.Device
+}
+
 // makeRoom adds what frees a quarter of a disk: first the files that nobody needs, and then a size limit for the
 // largest topics. Only a size limit holds if the clients write faster than before.
 func (r *Report) makeRoom(d *Disk, room *runbook.Room) {
-	space, ours := d.Dir.Space, int64(0)
-	for _, other := range r.Disks {
-		if other == d || other.Dir.Collected == nil && other.Dir.Space != nil && other.Dir.Space.Device == space.Device {
-			ours += other.Sizes.Used() - other.Sizes.Other
-		}
-	}
-	here := func(x *Replica) bool { return x.Disk == d }
-	room.Unneeded += d.movableLeftovers() + sum(keep(r.Replicas, here), (*Replica).movableBytes)
+	space, shared := d.Dir.Space, keep(r.Disks, d.sharesSpace)
+	ours := sum(shared, func(o *Disk) int64 { return o.Sizes.Used() - o.Sizes.Other })
+	own := keep(shared, func(o *Disk) bool { return o.Node == d.Node })
+	here, leftovers := func(x *Replica) bool { return slices.Contains(own, x.Disk) }, sum(own, (*Disk).movableLeftovers)
+	room.Unneeded += leftovers + sum(keep(r.Replicas, here), (*Replica).movableBytes)
 	// What has expired since the broker stopped makes no lasting room, because it will fetch as much again.
-	freed := d.movableLeftovers() + sum(keep(r.Replicas, here), func(x *Replica) int64 {
+	freed := leftovers + sum(keep(r.Replicas, here), func(x *Replica) int64 {
 		if x.movableBytes() == 0 {
 			return 0
 		}
@@ -112,6 +116,6 @@ func (x *Replica) dueAtStop(config broker.LogConfig) int64 {
 	return dueBytes(&x.log.StoredLog, &config, x.Disk.Node.RanUntilMs)
 }
 
-func keep(list []*Replica, wanted func(*Replica) bool) []*Replica {
-	return slices.DeleteFunc(slices.Clone(list), func(x *Replica) bool { return !wanted(x) })
+func keep[T any](list []T, wanted func(T) bool) []T {
+	return slices.DeleteFunc(slices.Clone(list), func(x T) bool { return !wanted(x) })
 }

@@ -36,11 +36,15 @@ func TestAFullDiskGetsALimitEvenIfItsRecordsHaveExpired(t *testing.T) {
 	for i := range int64(segments) {
 		x.log.Segments = append(x.log.Segments, broker.StoredSegment{Base: i, Size: size, MaxTimestamp: stoppedMs, ModifiedMs: stoppedMs})
 	}
-	r := &Report{Disks: []*Disk{disk}, Replicas: []*Replica{x}, Topics: []*Topic{x.Topic}}
+	// The broker's other log directory is on the same file system, so it needs no room of its own.
+	empty := &Disk{Node: disk.Node, Dir: &logdir.LogDir{Space: dir.Space}}
+	r := &Report{Disks: []*Disk{empty, disk}, Replicas: []*Replica{x}, Topics: []*Topic{x.Topic}}
 	r.AtMs, r.Again = stoppedMs+8*dayMs, func(string, ...string) string { return "" }
-	var room runbook.Room
-	if r.makeRoom(disk, &room); len(room.Limits) != 1 || room.Short || 2*(room.Limits[0].Bytes+size) > segments*size {
-		t.Errorf("%+v", room)
+	for _, d := range r.Disks {
+		var room runbook.Room
+		if r.makeRoom(d, &room); len(room.Limits) != 1 || room.Short || 2*(room.Limits[0].Bytes+size) > segments*size {
+			t.Errorf("%+v", room)
+		}
 	}
 }
 
