@@ -82,12 +82,15 @@ func (r *runbook) freeSpace() {
 		for _, d := range b.Dirs {
 			command = append(command, words.If(d.Space.Full(), d.Origin(), "LOGDIR"))
 		}
-		s := r.add(steps.Inspect, "free space", verdict.BrokerNamed(b.String()), "On broker %s, with its own server.properties, get the steps that free space.%s",
-			b, words.If(onlyFault, "", " Take them, but do not start the broker yet."))
+		text := words.If(onlyFault, "", " Take them, but do not start the broker yet.")
+		if r.restart.ZooKeeper { // the broker's own files do not have the topics' settings
+			command, text = append(command, "METADATA"), text+" METADATA is a copy of "+zooKeeper+"."
+		}
+		s := r.add(steps.Inspect, "free space", verdict.BrokerNamed(b.String()), "On broker %s, with its own server.properties, get the steps that free space.%s", b, text)
 		s.Command, s.OnBroker, s.Continues = visible.Command(slices.Compact(command)...), true, onlyFault
 	}
 	if r.ended = true; !onlyFault {
-		r.runAgain()
+		r.copyAndRunAgain()
 	}
 }
 
@@ -134,8 +137,8 @@ func ForFullDisk(room Room) (list steps.List) {
 	}
 	switch {
 	case room.Assumed:
-		s := addTo(&list, steps.AddInput, "add the settings", who, "Whether records may be deleted depends on settings that these inputs lack. Give the broker's server.properties, and add a controller's __cluster_metadata-0 or ZooKeeper's data.")
-		s.Command, s.OnBroker, s.Continues = room.Again, true, true
+		s := addTo(&list, steps.AddInput, "add the settings", who, "Whether records may be deleted depends on settings that these inputs lack. Give the broker's server.properties. METADATA is a copy of %s or of %s.", kraft, zooKeeper)
+		s.Command, s.OnBroker, s.Continues = room.Again+" METADATA", true, true
 		return list
 	case room.Foreign > 0:
 		addTo(&list, steps.Manual, "free space", who, "Files that are not Kafka's take %s of the disk. Remove some of them, or enlarge the volume.", words.Bytes(room.Foreign))

@@ -31,12 +31,29 @@ func (r *runbook) addEvidence() {
 	if r.addNewerCopies(); r.restart.Guessed && !r.waitsForEvidence() {
 		r.addMetadata()
 	}
+	if r.completeForStart(); r.ended {
+		return
+	}
 	if text, list := r.Case.Collections(); text != "" {
 		for _, x := range list {
 			s := r.add(steps.AddInput, "collect more", verdict.BrokerNamed(x.Broker), "On %s: %s", words.If(x.Broker == "", "each broker", "broker "+x.Broker), text)
 			s.Command, s.OnBroker = x.Command, true
 		}
 		r.runAgain()
+	}
+}
+
+// completeForStart asks now for what the start would ask for after a repair. The inputs do not show the repaired logs,
+// so a repair that was planned without a part of the cluster cannot be completed from them.
+func (r *runbook) completeForStart() {
+	if r.Planned != nil || !r.needsPlan() || len(r.toStart) == 0 || r.waitsForEvidence() {
+		return
+	}
+	// Without the metadata, a repair after a crash cuts each replica by itself, and erases the traces of the loss.
+	if r.Metadata.Absent && r.Metadata.Rebuildable && r.Stopped {
+		r.ended = r.addMetadata()
+	} else if r.ended = r.Case.Extension.Needed && r.Case.Unread > 0; r.ended {
+		r.addUnread().Instead = []steps.Alternative{{Text: "If that is impossible, extend the other replicas before any broker starts:", Command: r.Again("repair", "plan", "--out", r.Out(planFile))}}
 	}
 }
 
@@ -109,7 +126,8 @@ func (r *runbook) addMetadata() bool {
 }
 
 func (r *runbook) rebuild(text string) []steps.Alternative {
-	return []steps.Alternative{{Text: text, Command: r.Again("repair", "plan", "--rebuild-metadata", "--controller", "ID", "--out", r.Out(planFile))}}
+	file := words.If(r.Planned.hasWork() && r.Planned.File != "", "rebuild.json", planFile) // the steps of a plan are made before its file
+	return []steps.Alternative{{Text: text, Command: r.Again("repair", "plan", "--rebuild-metadata", "--controller", "ID", "--out", r.Out(file))}}
 }
 
 // waitsForEvidence reports whether an earlier step has asked for an input that may change what a start loses.
@@ -119,6 +137,12 @@ func (r *runbook) waitsForEvidence() bool { return r.list.Has(steps.AddInput) }
 func (r *runbook) runAgain() {
 	s := r.add(steps.Inspect, "run kafsck again", nil, "Run this again for the remaining steps.")
 	s.Command, s.Continues, r.ended = r.Again(""), true, true
+}
+
+// copyAndRunAgain is runAgain after a step that has changed the brokers' own disks, which old copies do not show.
+func (r *runbook) copyAndRunAgain() {
+	r.add(steps.Copy, "copy again", nil, "If the inputs are copies or bundles, replace them with new ones.")
+	r.runAgain()
 }
 
 // collectTails fetches the records that extend the replicas, which bundles do not have by default.

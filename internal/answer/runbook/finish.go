@@ -46,7 +46,8 @@ func (r *runbook) correctByHand() {
 			narrate.Brokers(hot), words.If(len(hot) > 1, " one at a time", ""))
 	}
 	switch {
-	case x.UnrepairedCount == 1 && r.Verb != "check":
+	// A warning may need no action, so it must not stand between a start and the restore as something to be done.
+	case x.UnrepairedCount == 1 && r.Verb != "check" && (x.Unrepaired[0].Severity > finding.Warning || r.export == ""):
 		r.byHand(&x.Unrepaired[0])
 	case len(x.Unrepaired) == 1 && x.Unrepaired[0].Code == incident.HangingTransaction:
 		r.add(steps.Abort, "end hanging transactions", nil, "End the hanging transactions with the commands that this prints, and then go on with this list.").Command = r.Again("txns")

@@ -103,7 +103,7 @@ func AfterReinstatePlan(p *Planned, c *Commands, replan Replan) (list steps.List
 		return append(list, replan.steps(c.Out(planFile))...)
 	}
 	if p.File != "" {
-		return steps.List{applyStep(p.Plan, p.File, c.Out)}
+		return steps.List{applyStep(p.Plan, p.File, c.Out, false)}
 	}
 	s := addTo(&list, steps.Plan, "plan the repair", changedBy(p.Plan), "Write this plan to a file.")
 	s.Command, s.Continues = c.Again("repair", append([]string{"plan", "--out", c.Out(planFile)}, p.Flags...)...), true
@@ -145,14 +145,13 @@ func afterRebuild(d *repair.Done, patched bool) (list steps.List) {
 	exports := slices.ContainsFunc(r.Truncated, func(x repair.Surplus) bool {
 		return clusterstate.InternalTopicSettings(x.Topic) == nil && x.Records > 0
 	})
+	addTo(&list, steps.Copy, "copy the log directories", nil, "Put new copies or bundles of all nodes into a folder, %s.", newCopies)
+	if exports && d.Plan.FromBundles() {
+		collectRecords(&list, verdict.BrokerRefs(r.Brokers...), true)
+	}
 	if exports {
-		paths := resultPaths(d)
-		if patched {
-			paths = []string{newCopies}
-			addTo(&list, steps.Copy, "copy the log directories", nil, "Put new copies of all nodes, or bundles made with --with-records, into a folder, %s.", newCopies)
-		}
 		addTo(&list, steps.Save, "save the diverged records", nil, "Save the diverged records, which the followers truncate when they start, and then go on with this list.").
-			Command = OnPaths(paths...)("export", "--lost", "--quiet", "--out", lostFile)
+			Command = OnPaths(newCopies)("export", "--lost", "--quiet", "--out", lostFile)
 	}
 	var controllers []incident.BrokerRef
 	for _, c := range r.Controllers {
@@ -164,6 +163,8 @@ func afterRebuild(d *repair.Done, patched bool) (list steps.List) {
 	if list = append(list, abortSteps(r.Transactions)...); exports {
 		list = append(list, restoreSteps(lostFile, nil)...)
 	}
+	addTo(&list, steps.ResetGroups, "reset the groups", nil, "A group that had read records which the new leaders lack would skip new ones. Run the resets that this prints, if any, and then go on with this list.").
+		Command = OnPaths(newCopies)("groups", "--stopped")
 	addTo(&list, steps.Clients, "start the clients", nil, "Create again what could not be rebuilt: %susers, quotas and settings. Then restart the clients.%s%s",
 		words.If(slices.Contains(r.NotRebuilt, repair.NoACLs), "ACLs, ", ""),
 		words.If(slices.Contains(r.NotRebuilt, repair.NoTopicSettings), " Topics whose settings were lost keep all records until you set their retention, so watch the disk space. "+narrate.UncleanedWarning+".", ""),

@@ -21,8 +21,7 @@ const (
 	deleteDelayMs = 60 * 60 * 1000
 )
 
-// recoverDeleted brings back deleted topics. A deletion is usually deliberate, so these steps are left out during
-// another incident.
+// recoverDeleted brings back deleted topics. During another incident, saveDeleted takes its place.
 func (r *runbook) recoverDeleted() {
 	deleted := r.Case.Remains.Deleted()
 	if len(deleted) == 0 || r.isIncident() {
@@ -35,6 +34,18 @@ func (r *runbook) recoverDeleted() {
 		verb = "Save"
 	}
 	r.saveRemoved(deleted, verb, "deleted", "--deleted")
+}
+
+// saveDeleted comes just before the starts of an incident, because a broker that starts removes the files of deleted
+// topics. A deletion is usually deliberate, so the list does not wait for their return.
+func (r *runbook) saveDeleted() {
+	deleted := slices.DeleteFunc(r.Case.Remains.Topics(incident.RemovedWithTopic), func(t verdict.TopicRemains) bool { return verdict.IsInternal(t.Topic) })
+	if len(deleted) == 0 || !r.isIncident() {
+		return
+	}
+	s := r.saveRemoved(deleted, "If the deletion of "+words.If(len(deleted) == 1, deleted[0].Topic, "the topics")+" was a mistake, save", "deleted", "--deleted")
+	s.Text += " Go on with this list, and take the steps that the export prints after the last one."
+	s.Continues, s.Instead = false, nil
 }
 
 // recoverStrays brings back the topics in -stray directories. Brokers never remove those, so this is not urgent.

@@ -52,14 +52,18 @@ func (r *runbook) save() {
 		return
 	}
 	if lacking := slices.DeleteFunc(slices.Clone(holders), func(b incident.BrokerRef) bool { return !slices.Contains(r.WithoutRecords, b.Name) }); len(lacking) > 0 {
-		s := r.add(steps.AddInput, "collect the lost records", lacking, "On %s, collect the lost records, which the bundles lack. Replace the old bundles with the new ones.", narrate.Brokers(lacking))
-		s.Command, s.OnBroker = "kafsck collect LOGDIR... "+words.If(r.QuickBundles, "--quick ", "")+"--with-records --out NEW.kafsck", true
+		collectRecords(&r.list, lacking, r.QuickBundles)
 		r.runAgain()
 		return
 	}
 	r.export = r.Out(lostFile)
 	s := r.add(steps.Save, "save the lost records", holders, "Save the lost records from %s.", narrate.Brokers(holders))
 	s.Command, s.Continues = r.Again("export", "--lost", "--out", r.export), true
+}
+
+func collectRecords(list *steps.List, brokers []incident.BrokerRef, quick bool) {
+	s := addTo(list, steps.AddInput, "collect the lost records", brokers, "On %s, collect the lost records, which the bundles lack. Replace the old bundles with the new ones.", narrate.Brokers(brokers))
+	s.Command, s.OnBroker = "kafsck collect LOGDIR... "+words.If(quick, "--quick ", "")+"--with-records --out NEW.kafsck", true
 }
 
 // needsPlan reports whether files have to be changed before the brokers start.
@@ -107,9 +111,8 @@ func (r *runbook) repair() {
 	x := &r.Case.Extension
 	switch {
 	case len(x.Running) > 0:
-		r.add(steps.Stop, "stop "+narrate.Brokers(x.Running), x.Running, "Stop %s, and copy %s log directories again. The replicas can be extended only while all of them are down.",
-			narrate.Brokers(x.Running), words.Plural(len(x.Running), "its", "their"))
-		r.runAgain()
+		r.add(steps.Stop, "stop "+narrate.Brokers(x.Running), x.Running, "Stop %s. The replicas can be extended only while all of them are down.", narrate.Brokers(x.Running))
+		r.copyAndRunAgain()
 	case !r.needsPlan():
 	case x.Needed && r.waitsForEvidence():
 		r.ended = true // a missing disk may have the longest logs
@@ -150,7 +153,7 @@ func (r *runbook) applyPlanned() {
 	case p.File == "":
 		r.plan(p.Flags)
 	default:
-		r.list = append(r.list, applyStep(p.Plan, p.File, r.Out))
+		r.list = append(r.list, applyStep(p.Plan, p.File, r.Out, r.export != ""))
 		if len(p.Forks) > 0 || p.Plan.AfterCrash != nil && slices.ContainsFunc(p.Plan.AfterCrash.Unextended, func(u repair.Unextended) bool { return u.Reason == "disordered" }) {
 			r.list, r.ended = append(r.list, verdictOnNewInputs(r.stateFlags()...)...), true // a second plan is needed, which can only be made from the result
 		}
@@ -173,18 +176,18 @@ func (r *runbook) chooseHistory() {
 		forks[0].Leader, forks[0].Partition, words.If(len(forks) > 1, " for example", ""), narrate.Brokers(verdict.BrokerRefs(followers...)))
 }
 
-// applyStep carries out a plan that has been written to a file.
-func applyStep(p *repair.Plan, file string, out func(string) string) steps.Step {
+// applyStep carries out a plan that has been written to a file. saved is set if the lost records are in an export.
+func applyStep(p *repair.Plan, file string, out func(string) string, saved bool) steps.Step {
 	parts := []string{"kafsck", "repair", "apply", file, "--patches", out(patchDir)}
 	if after := p.AfterCrash; after != nil && len(after.OtherBrokers) > 0 && !p.FromBundles() { // a broker that plans beside bundles repairs its own disks
 		parts = append(parts[:4], "--in-place")
 	}
-	// If some actions are safe, the command confirms only the extensions, because Kafka could elect a replica that
-	// was left short.
+	// If some actions are safe, the command confirms the extensions, because Kafka could elect a replica that was left
+	// short, and the truncations whose records are saved. The steps of a plan hold only if nothing is skipped.
 	confirmed := p.Unconfirmed()
 	skipped := 0
 	if n := len(confirmed); n < len(p.Actions) {
-		confirmed = slices.DeleteFunc(confirmed, func(a *repair.Action) bool { return a.Kind != repair.Extend })
+		confirmed = slices.DeleteFunc(confirmed, func(a *repair.Action) bool { return a.Kind != repair.Extend && (a.Kind != repair.Truncate || !saved) })
 		skipped = n - len(confirmed)
 	}
 	for _, a := range confirmed {

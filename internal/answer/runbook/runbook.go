@@ -96,6 +96,7 @@ var order = []func(*runbook){
 	(*runbook).recoverDeleted,
 	(*runbook).repair,
 	(*runbook).checkStart,
+	(*runbook).saveDeleted,
 	(*runbook).start,
 	(*runbook).correctByHand,
 	(*runbook).restore,

@@ -42,7 +42,7 @@ func (r *runbook) checkStart() {
 	case x.Unverified:
 		r.add(steps.Inspect, "run the shards again", r.toStart, "These shards are from an earlier release, and do not show what a start loses. Run them again with this one.")
 	case r.Case.Unread > 0:
-		r.add(steps.Manual, "make the inputs readable", r.toStart, "Some inputs could not be read, so the start is not checked. Correct that, and run this again.")
+		r.addUnread()
 	case len(x.Unchecked) > 0:
 		r.addDisks(verdict.BrokerRefs(x.Unchecked...), words.Plural(len(x.Unchecked), "decides", "decide")+" what the start truncates")
 	case r.Case.NotCompared() && r.Case.Seen.WithoutMetadata:
@@ -70,6 +70,10 @@ func (r *runbook) checkStart() {
 	default:
 		r.ended = false
 	}
+}
+
+func (r *runbook) addUnread() *steps.Step {
+	return r.add(steps.AddInput, "complete the inputs", nil, "Some inputs are missing or could not be read, so the start is not checked. Correct that, and run this again.")
 }
 
 func (r *runbook) isDead(id int32) bool { return slices.Contains(r.restart.Dead, id) }
