@@ -19,7 +19,6 @@ VERSION ?= $(patsubst v%,%,$(shell git describe --tags --exact-match --match 'v[
 
 staticcheck := .build/staticcheck
 
-# .ci/run empties it: what is compiled without -trimpath serves the tests as well.
 buildflags ?= -trimpath -ldflags=-s
 
 .PHONY: build
