@@ -14,6 +14,8 @@ type holding struct {
 	copy  *incident.Copy
 	spans []replica.Span // the offsets that it has intact, or that its cleaner removed
 	end   int64          // the offset after its last intact batch of the newest history
+	// compacted are the parts of spans in which the cleaner has left no batch.
+	compacted []replica.Span
 	// unflushed is the base offset of the first segment that a start after a crash reads again.
 	unflushed int64
 	// damaged is the offset of the first damaged batch at or after unflushed. It is the constant
@@ -63,6 +65,7 @@ func holdingOf(p *incident.Partition, c *incident.Copy, newest *incident.Copy) h
 		case replica.Gap, replica.SegmentGap:
 			// A segment whose end was not flushed leaves a gap too. Compaction cannot explain that gap, because it has not reached the segment yet.
 			if p.Compacted() && (a.Kind == replica.Gap || a.From < max(flushed, cleaned)) {
+				h.compacted = spans.Append(h.compacted, replica.Span{From: a.From, To: a.To})
 				continue
 			}
 		default:

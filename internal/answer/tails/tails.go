@@ -125,7 +125,10 @@ func (x *Extension) fill(r *Replica, own holding, sources []holding) {
 	lacking := spans.Gaps(own.spans, own.unflushed, x.End)
 	for _, h := range sources {
 		for _, s := range spans.Intersect(lacking, h.spans) {
-			r.Takes, r.From = append(r.Takes, Take{s, h.copy}), min(r.From, s.From)
+			// If the source's cleaner has removed the entire range, no replica needs it, and a plan would add nothing.
+			if len(spans.Gaps(h.compacted, s.From, s.To)) > 0 {
+				r.Takes, r.From = append(r.Takes, Take{s, h.copy}), min(r.From, s.From)
+			}
 			lacking = spans.Remove(lacking, s.From, s.To)
 		}
 	}

@@ -88,6 +88,11 @@ func TestWhatEachReplicaTakes(t *testing.T) {
 			replica 1 ; segment 0 ; segment 5 ; records e0:5..10 key=a ; cleaner 5
 			replica 2 ; segment 0 ; records e0:0..10 key=a`,
 			&extension{End: 10}},
+		{"A gap that the source's cleaner explains needs no extension, even if the replica's own checkpoint is gone", `
+			create 1,2 cleanup.policy=compact ; --stopped
+			replica 1 ; segment 0 ; records e0:0..3 key=a ; segment 6 ; records e0:6..8 key=a
+			replica 2 ; segment 0 ; records e0:0..3 key=a ; segment 6 ; records e0:6..8 key=a ; cleaner 6`,
+			&extension{End: 8}},
 		{"What compaction has removed is not put back", `
 			create 1,2 cleanup.policy=compact ; --stopped
 			replica 1 e0:0..3 ; records e0:4..5 key=a
