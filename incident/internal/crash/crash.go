@@ -193,7 +193,9 @@ func Outlook(p *model.Partition, unclean bool) controller.Outlook {
 // log. A replica that was out of sync does not count, because it is short for another reason; Partition.Candidates
 // covers that case.
 func (j judge) shortest(crash *model.Crash, inSync []int32) *model.BrokerRef {
-	live := j.p.ReadableLive()
+	// A replica that has diverged lacks nothing that it ever had, so its length says nothing about the crash.
+	newest := model.MostRecent(j.p.ReadableLive())
+	live := slices.DeleteFunc(j.p.ReadableLive(), func(c *model.Copy) bool { return c.Log.DivergesFrom(newest.Log) })
 	among := func(brokers []int32) []*model.Copy {
 		return slices.DeleteFunc(slices.Clone(live), func(c *model.Copy) bool { return !c.Broker.Known || !slices.Contains(brokers, c.Broker.ID) })
 	}
@@ -226,7 +228,9 @@ func (j judge) shortest(crash *model.Crash, inSync []int32) *model.BrokerRef {
 	}
 	if possible := among(crash.MayLead); len(possible) > 0 {
 		short := slices.MinFunc(possible, byLength)
-		if slices.Contains(inSync, short.Broker.ID) && slices.ContainsFunc(live, func(o *model.Copy) bool { return model.Continues(o, short) }) {
+		outgrown := slices.Contains(inSync, short.Broker.ID) && slices.ContainsFunc(live, func(o *model.Copy) bool { return model.Continues(o, short) })
+		// The start truncates a diverged replica whichever of the others leads, so its records must be saved first.
+		if outgrown || len(live) < len(j.p.ReadableLive()) {
 			return &short.Broker
 		}
 	}

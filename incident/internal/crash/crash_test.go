@@ -196,6 +196,13 @@ func TestWhatIsAtRiskBeforeTheStart(t *testing.T) {
 			fence 2 ; change isr=1
 			fence 1 ; leader none` + equalLogs,
 			outlook{MayLead: brokers(1, 2), End: 10}},
+		{"A replica that diverged before the crash is compared with the shortest of the others", `
+			create 1,2,3
+			change isr=1 ; fence 1 ; leader 2 isr=2 ; change isr=2,3 ; --stopped
+			replica 1 e0:0..8 ; hw 8
+			replica 2 e0:0..5 e1:5..10
+			replica 3 e0:0..5 e1:5..10`,
+			outlook{MayLead: brokers(2, 3), Shortest: brokers(2), End: 10, Lost: []span{{5, 8}}}},
 		{"With --leader the user has chosen the log that counts", bothDown + `
 			replica 1 e0:0..10
 			replica 2 e0:0..6 ; --leader 1`,
