@@ -124,6 +124,7 @@ func (r *Restart) addFindings(list []finding.Finding) {
 		f := &list[i]
 		switch r.Plan.Add(f); {
 		case f.Listed:
+		case f.Code == finding.MetadataLogDiverges && f.Severity == finding.Warning: // the node truncates its log by itself
 		case check.Planned(f):
 			r.Damaged = Union(r.Damaged, BrokerNamed(f.At.Broker)...)
 		case f.Severity > finding.Note:
