@@ -2,9 +2,12 @@ package incident_test
 
 import (
 	"bytes"
+	"fmt"
 	"maps"
+	"slices"
 	"testing"
 
+	"kafsck/commitment"
 	"kafsck/incident"
 	"kafsck/internal/testing/fixture"
 	"kafsck/serverlog"
@@ -44,6 +47,25 @@ func TestSideInputsCountNoMoreThanTheDisksHeld(t *testing.T) {
 		}
 		if !maps.Equal(got, c.want) {
 			t.Errorf("%s: %v, want %v", c.name, got, c.want)
+		}
+	}
+}
+
+// The leader of plain-0 ends at 27, and the lost records reach to 42. It was serving when it was copied.
+func TestAcknowledgementsThatGoOnAfterAnUncleanElection(t *testing.T) {
+	for _, stage := range []string{"incident", "healed"} {
+		tree := fixture.Tree(t, "resent-tail")
+		acks := bytes.Clone(tree["acks.jsonl"].Data)
+		for offset := 27; offset < 60; offset++ {
+			acks = fmt.Appendf(acks, `{"topic":"plain","partition":0,"offset":%d,"value":"later-%[1]d","acks":"all"}`+"\n", offset)
+		}
+		log, err := commitment.ReadAcks(bytes.NewReader(acks), "acks.jsonl", false)
+		if err != nil {
+			t.Fatal(err)
+		}
+		p := stories(t, incident.Options{Acks: log}, below(tree, stage))["plain-0"]
+		if got := spansAndCauses(p.Losses); !slices.Equal(got, []string{"22-42 20 unclean-election"}) || len(p.Undetermined) == 0 {
+			t.Errorf("%s: losses %q, undetermined %v", stage, got, p.Undetermined)
 		}
 	}
 }

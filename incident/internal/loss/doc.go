@@ -30,7 +30,8 @@
 //     batches. They are not counted in message formats without epochs, nor in what a candidate for leader would
 //     lose. A retry of such a batch at another offset cannot be recognised.
 //   - An --acks file may go on after the copies were taken. Lines after the last one that a copy has are undetermined
-//     once they use offsets a second time, and past the end of a log that shows no sign of having been shortened.
+//     once they use offsets a second time, and past the end of a log that shows no sign of having been shortened
+//     since.
 //
 // # Compacted partitions
 //

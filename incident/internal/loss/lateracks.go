@@ -37,8 +37,28 @@ func (j *Finder) withoutLaterAcks(missing, all []commitment.Ack, lastHeld int) (
 	truncated := slices.ContainsFunc(missing, func(a commitment.Ack) bool { return a.Offset == end-1 || a.Offset >= end && a.Order < lastHeld })
 	if !truncated && !log.Hot() && !mayHaveLostItsEnd(j.p, log) {
 		leaveOut(acknowledgedLater, func(a commitment.Ack) bool { return a.Offset >= end })
+	} else if wentOnAfterTruncation(j.p, log, all, lastHeld) {
+		leaveOut(acknowledgedLater, func(a commitment.Ack) bool { return a.Offset >= end && a.Order > lastHeld })
 	}
 	return missing, truncation
+}
+
+// wentOnAfterTruncation reports whether the acknowledgements passed the end of a log, and then came back to its newest
+// records. That truncation cannot explain those that follow, and nothing shows a later one.
+func wentOnAfterTruncation(p *model.Partition, c *model.Copy, all []commitment.Ack, lastHeld int) bool {
+	l := c.Log
+	crashedSince := slices.ContainsFunc(p.Crashes, func(x model.Crash) bool { return x.Pending || x.InPlace || x.LeaderEpoch > l.Lineage.Latest() })
+	if crashedSince || endIsInDoubt(p, c) {
+		return false
+	}
+	passed := slices.ContainsFunc(all, func(a commitment.Ack) bool { return a.Offset >= l.LogEndOffset && a.Order < lastHeld })
+	returned := slices.ContainsFunc(all, func(a commitment.Ack) bool { return a.Offset < l.LogEndOffset && a.Order == lastHeld })
+	for a := range reuses(all) {
+		if a.Order <= lastHeld && a.Offset < l.LogEndOffset && l.Lineage.At(a.Offset) == l.Lineage.Latest() {
+			return passed && returned
+		}
+	}
+	return false
 }
 
 const acknowledgedLater = "they were acknowledged after the copy was taken, or the end of the log was lost"
@@ -91,10 +111,14 @@ func reuses(acks []commitment.Ack) iter.Seq2[commitment.Ack, commitment.Ack] {
 // mayHaveLostItsEnd reports whether the inputs show anything that can have shortened a log. Without such a sign, the
 // log looks exactly like a copy of one that has grown since.
 func mayHaveLostItsEnd(p *model.Partition, c *model.Copy) bool {
+	return len(p.Losses) > 0 || len(p.Crashes) > 0 || endIsInDoubt(p, c)
+}
+
+// endIsInDoubt reports whether anything can have shortened a log after its last batch was written.
+func endIsInDoubt(p *model.Partition, c *model.Copy) bool {
 	l := c.Log
 	above := func(checkpoint *int64) bool { return checkpoint != nil && *checkpoint > l.LogEndOffset }
 	unexplainedElection := l.LatestEpoch() > l.Lineage.Latest() && (len(p.Changes) == 0 || p.Stale)
-	return l.Empty() || above(l.HighWatermark) || above(l.RecoveryPoint) || len(p.Losses) > 0 ||
-		len(p.Crashes) > 0 || c.Disk.Window.LostPower || unexplainedElection ||
+	return l.Empty() || above(l.HighWatermark) || above(l.RecoveryPoint) || c.Disk.Window.LostPower || unexplainedElection ||
 		slices.ContainsFunc(p.Changes, func(x kraft.Change) bool { return x.Unclean && x.LeaderEpoch > l.Lineage.Latest() })
 }
