@@ -50,7 +50,7 @@ func (d *Document) happened() (text []string) {
 	events, explained := v.Verdict.Events(), false
 	for _, e := range v.Verdict.Crashes.List() {
 		if e.Open > 0 && !v.Verdict.LostByUncleanElection() {
-			text = append(text, sentence(narrate.CrashHappened(&e))+" No in-sync replica of "+words.Count(e.Open, "partition", "partitions")+" stayed up.")
+			text = append(text, sentence(narrate.CrashHappened(&e))+words.If(e.MaybeRestored, "", " No in-sync replica of "+words.Count(e.Open, "partition", "partitions")+" stayed up."))
 		}
 	}
 	for _, e := range events {

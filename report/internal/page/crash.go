@@ -47,7 +47,8 @@ func CrashHeadline(events []verdict.CrashEvent) string {
 	if len(events) > 1 {
 		return "whether anything is lost after " + words.Comma(len(events)) + " crashes that each took down all in-sync replicas of some partitions"
 	}
-	return "whether anything is lost in " + words.Count(events[0].Open, "partition", "partitions") + " whose in-sync replicas all crashed"
+	return "whether anything is lost in " + words.Count(events[0].Open, "partition", "partitions") +
+		words.If(events[0].MaybeRestored, ", for which ZooKeeper may be out of date", " whose in-sync replicas all crashed")
 }
 
 // CrashRemarks lays out narrate.CrashRemarks.
