@@ -98,9 +98,7 @@ func withTriageChecks(opt incident.Options) incident.Options {
 }
 
 func triageQuestion(s *session, failOn finding.Severity) shard.Question {
-	coverage := verdict.CoverageOf(s.inc)
-	coverage.Empty = coverage.Empty && !onlyZooKeeper(s.c)
-	return shard.Question{Verb: "triage", FailOn: failOn, Coverage: coverage}
+	return shard.Question{Verb: "triage", FailOn: failOn, Coverage: verdict.CoverageOf(s.inc)}
 }
 
 func triageOutput(s *session, q shard.Question) verbOutput {

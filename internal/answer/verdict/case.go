@@ -83,10 +83,11 @@ func CoverageOf(inc *incident.Incident) Coverage {
 			withData[node{ref.Cluster, b}] = true
 		}
 	}
-	metadata := slices.ContainsFunc(inc.Case.Brokers, func(b *logdir.Broker) bool {
+	history := HistoryOf(inc)
+	metadata := history != nil && history.ZooKeeperOnly || slices.ContainsFunc(inc.Case.Brokers, func(b *logdir.Broker) bool {
 		return slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return d.Metadata != nil })
 	})
-	return Coverage{OneBroker: len(withData) <= 1, Empty: len(withData) == 0 && !metadata, Quick: QuickScopeOf(inc), History: HistoryOf(inc)}
+	return Coverage{OneBroker: len(withData) <= 1, Empty: len(withData) == 0 && !metadata, Quick: QuickScopeOf(inc), History: history}
 }
 
 // Begin creates a Case that has no partitions yet. It copies the fields of v into the Case, and
