@@ -8,6 +8,7 @@ import (
 	"kafsck/diff"
 	"kafsck/incident/internal/model"
 	"kafsck/internal/base/spans"
+	"kafsck/internal/logs/resend"
 	"kafsck/replica"
 )
 
@@ -82,7 +83,7 @@ func inFlight(c *model.Copy, from, to int64) (batches []replica.Span, all bool, 
 		if err != nil {
 			return nil, false, err
 		}
-		if !b.Whole() || b.Legacy || b.ProducerID < 0 || b.Control() {
+		if !resend.Numbered(&b) {
 			continue
 		}
 		own := append(last[b.ProducerID], replica.Span{From: b.Base, To: b.Next()})
