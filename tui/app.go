@@ -202,8 +202,7 @@ func (a *app) dispatch(b ui.Binding) {
 	case ui.SaveRecords:
 		a.offerToSave()
 	case reload:
-		e.Restart()
-		a.launch(e, e.screen.Start())
+		e.reload()
 	case openCase:
 		a.toCase()
 	case openFindings:
@@ -219,6 +218,6 @@ func (a *app) dispatch(b ui.Binding) {
 	case quit:
 		a.quit()
 	default:
-		e.Run(e.screen.Handle(b.Intent, e))
+		e.handle(b)
 	}
 }

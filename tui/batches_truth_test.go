@@ -195,7 +195,7 @@ func TestJumps(t *testing.T) {
 	}
 	s.keys(":").text("epoch 3").keys("enter").sees("no batch has leader epoch 3; the epochs are 0, 1, 4").keys("esc")
 	s.keys(":").text("goto 999999").keys("enter").sees("is not in this log")
-	s.open(files.OpenOffset(s.app.session, p, c, 200))
+	s.open(batches.NewBatchAtOffset(s.app.session, batches.LogOf(p, c), 200))
 	s.sees("record 200", "offsetDelta", "offset 200")
 	s.keys("r").sees("── offset 200 of epochs-0")
 }
@@ -215,7 +215,7 @@ func TestMarkersAreExplained(t *testing.T) {
 					continue
 				}
 				found++
-				s.open(files.OpenOffset(s.app.session, p, c, x.Marker)).sees("ABORT", "bit 5 control")
+				s.open(batches.NewBatchAtOffset(s.app.session, batches.LogOf(p, c), x.Marker)).sees("ABORT", "bit 5 control")
 				s.keys("r").sees("control record: ABORT", fmt.Sprintf("aborts the transaction of producer %d", x.ProducerID))
 			}
 		}

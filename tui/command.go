@@ -133,7 +133,7 @@ func (a *app) runCommand(text string) error {
 	return nil
 }
 
-// releaseCommand is ":kafka 3.9": screens that predict do it again when they are seen next.
+// releaseCommand is ":kafka 3.9": the screens that predict do it again.
 func (a *app) releaseCommand() ui.Command {
 	return ui.Command{Name: "kafka", Args: "RELEASE", Help: "predict starts and leaders for this release; no argument resets it",
 		Complete: oneOf("4.4", "4.3", "4.2", "4.1", "4.0", "3.9", "3.6", "3.3", "3.0", "2.8", "2.4", "2.0", "1.1", "1.0", "0.11", "0.10", "0.9", "0.8"),
@@ -153,7 +153,11 @@ func (a *app) releaseCommand() ui.Command {
 			} else {
 				a.notify(narrate.LevelOK, "predictions use the release that the files show, or else Kafka "+broker.Latest.String())
 			}
-			a.refresh(a.top())
+			for _, e := range a.stack {
+				if _, predicts := e.screen.(state.Predictor); predicts {
+					e.reload()
+				}
+			}
 			return nil, nil
 		}}
 }

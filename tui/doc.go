@@ -3,7 +3,7 @@
 // This package is the root: it owns the terminal, turns keys into intents, runs the tasks that
 // screens return, and resolves their routes (routes.go). Below internal/ are
 //
-//	ui          the Screen interface, tasks, and the widgets: table, hex pane, themes
+//	ui          the Screen interface, tasks, and the widgets: table, list, window, hex pane, themes
 //	state       what the screens share: the opened case, its results and advice, the routes
 //	overview    topics, partitions, findings, and the replicas of a partition
 //	recordlist  the list of records, for a replica, lost ranges or a search

@@ -17,7 +17,7 @@ type entry struct {
 	screen ui.Screen
 	ctx    context.Context
 	cancel context.CancelFunc
-	failed string // the last failed read
+	failed error // the last failed read
 }
 
 func (e *entry) Open(r ui.Route)  { e.Push(resolve(e.app.session, r)) }
@@ -48,9 +48,34 @@ func (e *entry) Changed() {
 
 func (e *entry) Restart() {
 	e.gen++
-	e.failed = ""
+	e.failed = nil
 	e.app.cancelJobs(e)
 	if r, ok := e.screen.(ui.Restarter); ok {
 		e.Run(r.Restarted())
+	}
+}
+
+// reload reads the screen's content again.
+func (e *entry) reload() {
+	e.Restart()
+	e.Run(e.screen.Start())
+}
+
+// waiting returns what the screen waits for before it can be used, or "".
+func (e *entry) waiting() string {
+	if s, ok := e.screen.(ui.Waiter); ok {
+		return s.Waiting()
+	}
+	return ""
+}
+
+// handle passes a key to the screen.
+func (e *entry) handle(b ui.Binding) {
+	switch {
+	case e.waiting() != "":
+	case b.Do != nil:
+		b.Do(e)
+	default:
+		e.Run(e.screen.Handle(b.Intent, e))
 	}
 }

@@ -46,7 +46,12 @@ func (a *app) runStep(j *job, w ui.Task) {
 
 // deliver hands a result to its screen, unless it is stale.
 func (a *app) deliver(m taskResult) {
-	if c, ok := m.value.(ui.Crash); ok {
+	value := m.value
+	next, goesOn := value.(ui.Partial)
+	if goesOn {
+		value = next.Value
+	}
+	if c, ok := value.(ui.Crash); ok {
 		a.crash(c)
 		return
 	}
@@ -54,11 +59,8 @@ func (a *app) deliver(m taskResult) {
 		m.job.stop()
 		return
 	}
-	value := m.value
-	next, goesOn := value.(ui.Partial)
 	switch _, failed := value.(error); {
 	case goesOn && !m.job.stopped:
-		value = next.Value
 		a.runStep(m.job, next.Next)
 	case m.job.stopped && (goesOn || failed || value == nil): // else it was faster than the key
 		a.finish(m.job)
@@ -66,18 +68,18 @@ func (a *app) deliver(m taskResult) {
 	default:
 		a.finish(m.job)
 	}
+	if err, failed := value.(error); failed {
+		m.to.failed = ui.CauseFirst(err)
+		value = m.to.failed
+	}
 	switch v := value.(type) {
 	case nil:
-	case ui.Crash:
-		a.crash(v)
 	case ui.Callback:
 		m.to.Run(v())
-	case error:
-		v = ui.CauseFirst(v)
-		m.to.failed = v.Error()
-		m.to.Run(m.to.screen.Deliver(v, m.to))
 	default:
-		m.to.Run(m.to.screen.Deliver(v, m.to))
+		if r, ok := m.to.screen.(ui.Receiver); ok {
+			m.to.Run(r.Deliver(v, m.to))
+		}
 	}
 }
 

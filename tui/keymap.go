@@ -24,7 +24,8 @@ const (
 	quit         ui.Intent = "quit"
 )
 
-// globalKeys hold on every screen. A screen's own bindings may take only / and w.
+// globalKeys hold on every screen. A screen may describe one in its own words, but only / and w may
+// mean something else there.
 var globalKeys = []ui.Binding{
 	{Keys: []string{"up", "k"}, Intent: ui.Up, Help: "up"},
 	{Keys: []string{"down", "j"}, Intent: ui.Down, Help: "down"},

@@ -253,10 +253,10 @@ func checkHelp(t *testing.T, s *sim, name string) {
 	s.app.overlay = nil
 	taken := map[string]string{}
 	for _, b := range slices.Concat(globalKeys, sc.Bindings()) {
-		if own, _ := findBinding(b.Keys[0], sc.Bindings()); own.Intent != b.Intent && (b.Intent == openFilter || b.Intent == openSave) {
-			continue // a screen with records takes these two keys for itself
+		if own, _ := findBinding(b.Keys[0], sc.Bindings()); own.Help != b.Help && b.Intent != "" && slices.Contains([]ui.Intent{openFilter, openSave, ui.Open, own.Intent}, b.Intent) {
+			continue // a screen with records takes / and w for itself, and any screen says what enter opens
 		}
-		if b.Help == "" || b.Intent == "" || len(b.Keys) == 0 {
+		if b.Help == "" || b.Intent == "" && b.Do == nil && b.Route == nil || len(b.Keys) == 0 {
 			t.Errorf("%s: binding %+v is incomplete", name, b)
 		}
 		if whyUnavailable(sc, b.Intent) != "" {

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/internal/logs/logseek"
 	"kafsck/tui/internal/analysis"
 	"kafsck/tui/internal/batches"
 	"kafsck/tui/internal/compare"
@@ -45,23 +44,14 @@ func resolve(w *state.Session, r ui.Route) ui.Screen {
 	switch r := r.(type) {
 	case state.ScreenRoute:
 		return namedScreens[slices.IndexFunc(namedScreens, func(s namedScreen) bool { return s.name == r.Screen })].open(w, r)
-	case state.SegmentsRoute:
-		return files.OpenSegments(w, r.Partition, r.Copy)
-	case state.FindingRoute:
-		return files.OpenFinding(w, r.Partition, r.Finding)
 	case batches.RecordsRoute:
 		return recordlist.NewReplica(w, r)
-	case state.LostRoute:
-		return recordlist.NewLost(w, r)
 	case state.OffsetRoute:
+		l := batches.LogOf(r.Partition, r.Copy)
 		if r.Records {
-			list := batches.RecordsRoute{Log: batches.LogOf(r.Partition, r.Copy), Offset: r.Offset}
-			if r.Offset >= 0 {
-				list.Target = logseek.Offset.At(r.Offset)
-			}
-			return recordlist.NewReplica(w, list)
+			return recordlist.NewReplica(w, batches.RecordsAt(l, r.Offset))
 		}
-		return files.OpenOffset(w, r.Partition, r.Copy, r.Offset)
+		return batches.NewBatchAtOffset(w, l, r.Offset)
 	}
 	panic(fmt.Sprintf("no screen for the route %T", r))
 }

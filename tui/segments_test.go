@@ -23,7 +23,11 @@ file 00000000000000000000.index hex=0000000400000049`)
 	p, _ := liveCopy(s, "t-0", "1")
 	for i := range p.Findings {
 		f := &p.Findings[i]
-		s.open(files.OpenFinding(s.app.session, 0, f))
+		screen := files.OpenFinding(s.app.session, 0, f)
+		if screen == nil && f.At.Position < 0 {
+			continue // it is about no file
+		}
+		s.open(screen)
 		checkFrame(t, s)
 		seen[f.Code] = true
 		switch {

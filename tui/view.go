@@ -3,6 +3,7 @@ package tui
 import (
 	"cmp"
 	"runtime/debug"
+	"slices"
 	"strings"
 
 	"kafsck/internal/answer/narrate"
@@ -42,6 +43,8 @@ func (a *app) View() (out string) {
 	var body []string
 	if a.overlay != nil {
 		body = a.overlay.view(a.w, h, a.styles)
+	} else if text := a.top().waiting(); text != "" {
+		body = strings.Split(a.styles.Loading(a.top().failed, text, a.w), "\n")
 	} else {
 		body = strings.Split(a.top().screen.View(a.w, h, a.styles), "\n")
 	}
@@ -188,8 +191,8 @@ func (a *app) status() string {
 	case awaited != nil:
 		s, stoppable := e.screen.(ui.Stoppable)
 		left = visible.Escape(awaited.Describe(a.now())) + a.styles.Dim.Render(words.If(stoppable && s.Running(), "  esc stops", "  ctrl+c stops"))
-	case e.failed != "":
-		left = a.styles.Level(narrate.LevelUnread).Render(ui.CutPath("E ", visible.Escape(e.failed), max(a.w-12, minWidth-12)))
+	case e.failed != nil:
+		left = a.styles.Level(narrate.LevelUnread).Render(ui.CutPath("E ", visible.Escape(e.failed.Error()), max(a.w-12, minWidth-12)))
 	}
 	right := ""
 	if p, ok := e.screen.(ui.Positioned); ok {
@@ -206,44 +209,28 @@ func (a *app) status() string {
 	return ui.Fit(left, room) + " " + right
 }
 
-// hints are the keys to begin with, in at most w cells: whole ones, and help always.
+// hints lists keys in at most w cells: the screen's own in the order of their importance, and always the help.
 func (a *app) hints(e *entry, w int) string {
-	var first, rest []ui.KeyHint
-	if o, ok := e.screen.(ui.Hinter); ok {
-		first = o.Hints()
+	var parts []string
+	add := func(key, text string, reserve int) bool {
+		part := a.styles.Key.Render(keyName(key)) + " " + visible.Escape(text)
+		fits := ui.Width(part)+reserve <= w
+		if fits {
+			parts, w = append(parts, part), w-ui.Width(part)-2
+		}
+		return fits
 	}
 	for _, b := range e.screen.Bindings() {
-		first = append(first, ui.KeyHint{Key: keyName(b.Keys[0]), Text: visible.Escape(cmp.Or(b.Hint, short(b.Help)))})
+		if !add(b.Keys[0], cmp.Or(b.Hint, short(b.Help)), len("  ? help")) {
+			break
+		}
 	}
+	add("?", "help", -a.w)
 	global := globalKeysOf(e.screen)
-	for _, in := range []ui.Intent{openHelp, openFilter, openCommand, goBack, quit, openFindings, showCommand} {
-		if in == goBack && a.at == 0 {
-			continue
+	for _, in := range []ui.Intent{openFilter, openCommand, goBack, quit, openFindings, showCommand} {
+		if i := slices.IndexFunc(global, func(b ui.Binding) bool { return b.Intent == in }); i >= 0 && (in != goBack || a.at > 0) {
+			add(global[i].Keys[0], cmp.Or(global[i].Hint, string(in)), 0)
 		}
-		for _, b := range global {
-			if b.Intent == in {
-				rest = append(rest, ui.KeyHint{Key: keyName(b.Keys[0]), Text: cmp.Or(b.Hint, string(in))})
-			}
-		}
-	}
-	cells := func(h ui.KeyHint) int { return ui.Width(h.Key) + 1 + ui.Width(h.Text) + 2 }
-	help := cells(rest[0])
-	var shown []ui.KeyHint
-	for _, h := range first {
-		if w-cells(h) < help-2 {
-			break // they are in the order of their importance
-		}
-		shown, w = append(shown, h), w-cells(h)
-	}
-	for i, h := range rest {
-		if n := cells(h); i == 0 || w >= n-2 {
-			shown = append(shown, h)
-			w -= n
-		}
-	}
-	var parts []string
-	for _, h := range shown {
-		parts = append(parts, a.styles.Key.Render(h.Key)+" "+h.Text)
 	}
 	return strings.Join(parts, "  ")
 }

@@ -15,31 +15,10 @@ type startRow struct {
 	broker *incident.BrokerStart
 	dir    *broker.StartedDir
 	part   *broker.StartedPartition // nil: the broker itself
-	id     string                   // topic id
 	level  narrate.Level
 	// The cells. For a broker, the numbers are sums over the directories listed below it.
 	name, state, outcome, where string
 	removed, actions, reads     int64
-}
-
-func (x startRow) key() string {
-	if x.part == nil {
-		return ""
-	}
-	return x.part.Partition.Name() + " " + x.id
-}
-
-// start returns this directory's entry in an analysed partition, or nil.
-func (x startRow) start(p *incident.Partition) *incident.PartitionStart {
-	if p == nil {
-		return nil
-	}
-	for _, ps := range p.Starts {
-		if ps.StartedPartition == x.part {
-			return ps
-		}
-	}
-	return nil
 }
 
 func startRowsOf(starts *predictedStarts, only string) (out []startRow) {
@@ -62,9 +41,6 @@ func startRowsOf(starts *predictedStarts, only string) (out []startRow) {
 					x.actions, x.reads = int64(len(p.Actions)), p.ScanBytes
 				}
 				x.outcome = words.If(p.Stray != "" && !p.DeletesStray(), "stray", words.If(p.Err != nil, "not read", string(p.Outcome)))
-				if p.Partition.HasTopicID {
-					x.id = p.Partition.TopicID.String()
-				}
 				x.level, x.removed = startLevel(starts.effects[p]), bytesRemoved(p)
 				if p == d.Metadata || x.fails() {
 					x.level = startLevel(starts.effects[p] | verdict.NodeEffects(b))
@@ -123,7 +99,7 @@ func startRows(w *state.Session, list []startRow) *ui.Rows {
 	return &ui.Rows{
 		Count:    len(list),
 		Severity: func(i int) narrate.Level { return list[i].level },
-		Path:     func(i int) string { return words.If(isBroker(i), "", w.Typed(list[i].where)) },
+		Path:     func(i int) string { return words.If(isBroker(i), "", w.Quoted(list[i].where)) },
 		JSON:     func(i int) any { return startJSON(list[i]) },
 		Columns: []ui.Column{
 			state.BrokerColumn(func(i int) incident.BrokerRef { return list[i].broker.Broker }),
@@ -161,16 +137,18 @@ func startJSON(x startRow) any {
 }
 
 // details describes a row. p is its partition, if that has been analysed with the starts.
-func (x startRow) details(p *incident.Partition, analysing string) narrate.Lines {
+func (x startRow) details(p *incident.Partition) narrate.Lines {
 	if x.part == nil {
 		return narrate.BrokerStart(x.broker)
 	}
-	if ps := x.start(p); ps != nil {
-		return narrate.DirectoryStart(ps)
+	for i := 0; p != nil && i < len(p.Starts); i++ {
+		if p.Starts[i].StartedPartition == x.part {
+			return narrate.DirectoryStart(p.Starts[i])
+		}
 	}
 	d := narrate.DirectoryStart(&incident.PartitionStart{StartedPartition: x.part, Start: x.broker, Dir: x.dir, RemovedAt: -1})
 	if x.part != x.dir.Metadata {
-		d.Add("", words.If(analysing == x.name, "Analysing what the start loses …", "Press enter to see which records this start deletes or truncates."))
+		d.Add("", "Press enter to see which records this start deletes or truncates.")
 	}
 	return d
 }

@@ -1,29 +1,28 @@
 package analysis
 
 import (
+	"cmp"
 	"context"
 	"strings"
 
-	"kafsck/broker"
+	"kafsck/commitment"
 	"kafsck/epoch"
 	"kafsck/incident"
+	"kafsck/internal/answer/jsonline"
 	"kafsck/internal/answer/narrate"
+	"kafsck/internal/base/words"
 	"kafsck/repair"
 	"kafsck/tui/internal/state"
 	"kafsck/tui/internal/ui"
 )
 
-// leadersScreen lists each live replica as leader, best first; below what every follower
-// does then, and what is lost. It only predicts.
-type leadersScreen struct {
-	state.Subject
-	ui.Split
-	release broker.Version // of the prediction shown
-}
+// leadersScreen lists each live replica as leader, best first. The details say what the followers do then, and what
+// is lost. It only predicts.
+type leadersScreen struct{ state.PartitionList }
 
 // NewLeaders predicts what happens with each replica as leader.
 func NewLeaders(w *state.Session, r state.ScreenRoute) ui.Screen {
-	return &leadersScreen{Subject: state.Subject{Session: w, Index: r.Partition}, Split: ui.Split{Table: ui.NewTable(leaderRows(&incident.Partition{}), 1)}}
+	return &leadersScreen{state.NewPartitionList(w, r.Partition)}
 }
 
 // leaderOptions asks for a prediction of each replica as leader, as "predict leader" does.
@@ -50,57 +49,77 @@ func (s *leadersScreen) Command() string {
 }
 
 func (s *leadersScreen) Start() ui.Task {
-	s.release, s.Options = s.Session.Kafka, leaderOptions(s.Session)
-	return s.Load()
-}
-
-// Refresh predicts again for another release.
-func (s *leadersScreen) Refresh(ctl ui.Control) ui.Task {
-	if s.release == s.Session.Kafka {
-		return nil
-	}
-	ctl.Restart()
-	return s.Start()
-}
-
-func (s *leadersScreen) Bindings() []ui.Binding { return s.Links(nil, state.ToHistory, state.ToStart) }
-
-func (s *leadersScreen) Deliver(v any, ctl ui.Control) ui.Task {
-	if s.Accept(v) {
-		return s.SetRows(leaderRows(s.Result))
-	}
-	return nil
-}
-
-func (s *leadersScreen) Handle(in ui.Intent, ctl ui.Control) ui.Task {
-	if in == ui.Open && s.Row() >= 0 && s.Result != nil { // nil while it is predicted again
-		if c := &s.Result.Leadership.Candidates[s.Row()]; len(c.Losses) == 0 {
-			ctl.Notify("with broker %s as leader, no record in the inputs is lost", c.Copy.Broker.Name)
-		} else {
-			ctl.Push(newLossOf(s.Subject, c))
+	s.Options = leaderOptions(s.Session)
+	return s.Load(func(p *incident.Partition) ui.Task {
+		c := s.Headed(narrate.LeaderHeadline(p))
+		c.Rows, c.Open = leaderRows(s.Session, p), s.openLosses
+		c.Details = func(row int) narrate.Lines {
+			common := narrate.Leadership(p)[1:] // the headline has the recommendation
+			return append(narrate.Candidate(p, &p.Leadership.Candidates[row], s.CommandFor), common...)
 		}
-	}
-	return s.Split.Handle(in, ctl)
+		return s.Show(c)
+	})
 }
 
-func (s *leadersScreen) View(w, h int, st *ui.Theme) string {
-	if s.Result == nil {
-		return s.Waiting(w, st)
+func (s *leadersScreen) openLosses(row int, ctl ui.Control) {
+	if c := &s.Result.Leadership.Candidates[row]; len(c.Losses) == 0 {
+		ctl.Notify("with broker %s as leader, no record in the inputs is lost", c.Copy.Broker.Name)
+	} else {
+		ctl.Push(&lossScreen{state.PartitionList{Subject: s.Subject, List: ui.NewList(1)}, c})
 	}
-	l, text := narrate.LeaderHeadline(s.Result)
-	head := s.Subject.Head(l, text, w, h, st)
-	if s.Rows.Count == 0 {
-		return strings.Join(head, "\n")
-	}
-	return s.ViewSplit(head, s.details, w, h, st)
 }
 
-func (s *leadersScreen) Hints() []ui.KeyHint {
-	return []ui.KeyHint{{Key: "enter", Text: "what it loses"}}
+func (s *leadersScreen) Predicts() {}
+
+func (s *leadersScreen) Bindings() []ui.Binding {
+	return append([]ui.Binding{ui.Enter("what it loses", "what this leader would lose")}, s.Links(nil, state.ToHistory, state.ToStart)...)
 }
 
-func (s *leadersScreen) details(row int) narrate.Lines {
-	p := s.Result
-	common := narrate.Leadership(p)[1:] // the headline has the recommendation
-	return append(narrate.Candidate(p, &p.Leadership.Candidates[row], s.CommandFor), common...)
+func candidateLevel(c *incident.Candidacy) narrate.Level {
+	switch {
+	case !c.CanLead():
+		return narrate.LevelDamage
+	case c.Lost[commitment.Yes] > 0 || len(c.CutShort) > 0:
+		return narrate.LevelLoss
+	case !c.Harmless() || c.Forks() > 0 || c.RepairFirst:
+		return narrate.LevelWarning
+	}
+	return narrate.LevelOK
+}
+
+func leaderRows(w *state.Session, p *incident.Partition) *ui.Rows {
+	l := cmp.Or(p.Leadership, &incident.Leadership{})
+	list := l.Candidates
+	offline := func(i int) bool { return !list[i].CanLead() }
+	return &ui.Rows{
+		Count:    len(list),
+		Severity: func(i int) narrate.Level { return candidateLevel(&list[i]) },
+		Path:     func(i int) string { return w.Quoted(list[i].Copy.Dir) },
+		JSON:     func(i int) any { return candidateJSON(p, i) },
+		Columns: []ui.Column{
+			state.BrokerColumn(func(i int) incident.BrokerRef { return list[i].Copy.Broker }),
+			ui.TextColumn("now", 0, func(i int) string {
+				best := words.If(i < l.Best, words.Plural(l.Best, "best", "equal best"), "")
+				return strings.TrimPrefix(best+words.Prefixed(", ", strings.Join(narrate.CandidateStatus(&list[i]), ", ")), ", ")
+			}),
+			ui.NumberColumn("log end", ui.Itoa, func(i int) int64 { return list[i].State.LogEnd }).Unless(offline, ""),
+			ui.NumberColumn("lost", words.Comma, func(i int) int64 { return list[i].Lost[commitment.Yes] }).Unless(offline, ""),
+			ui.NumberColumn("maybe lost", words.Comma, func(i int) int64 { return list[i].Lost[commitment.Unknown] }).Unless(offline, ""),
+			ui.NumberColumn("uncommitted", words.Comma, func(i int) int64 { return list[i].Lost[commitment.No] }).Unless(offline, ""),
+			ui.TextColumn("followers truncate", 40, func(i int) string { return narrate.Truncations(&list[i]) }).Unless(offline, "does not start"),
+			ui.NumberColumn("to fetch", ui.HumanBytes, func(i int) int64 { return list[i].FetchBytes() }).Unless(offline, ""),
+			ui.NumberColumn("diverging", words.Comma, func(i int) int { return list[i].Forks() }).Unless(offline, ""),
+			ui.NumberColumn("broken txns", words.Comma, func(i int) int { return list[i].BrokenCount }).Unless(offline, ""),
+			ui.NumberColumn("epoch", ui.Itoa, func(i int) int32 { return list[i].Epoch }).Unless(offline, ""),
+		},
+	}
+}
+
+// candidateJSON returns the predicted-leader line of --json.
+func candidateJSON(p *incident.Partition, i int) any {
+	var followers []map[string]any
+	for _, f := range p.Leadership.Candidates[i].Followers {
+		followers = append(followers, map[string]any{"rebuild": f.Rebuild, "stuck": f.Stuck})
+	}
+	return ui.Extended(jsonline.PredictedLeaderOf(p, p.Leadership, i), map[string]any{"followers": followers})
 }

@@ -2,14 +2,13 @@ package analysis
 
 import (
 	"cmp"
-	"fmt"
-	"strings"
 
 	"kafsck/incident"
 	"kafsck/internal/answer/jsonline"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
+	"kafsck/tui/internal/recordlist"
 	"kafsck/tui/internal/state"
 	"kafsck/tui/internal/ui"
 )
@@ -17,21 +16,13 @@ import (
 // lossScreen lists the lost ranges with their evidence. Without a leader it lists what each
 // candidate would lose.
 type lossScreen struct {
-	state.Subject
-	ui.Split
-	// of names the candidate whose losses are shown, nil: those of the partition.
-	of   *incident.Candidacy
-	list []listedLoss
+	state.PartitionList
+	of *incident.Candidacy // whose losses are shown; nil means those of the partition
 }
 
 // NewLoss lists what a partition has lost.
 func NewLoss(w *state.Session, r state.ScreenRoute) ui.Screen {
-	return newLossOf(state.Subject{Session: w, Index: r.Partition}, nil)
-}
-
-// newLossOf shows what a candidate leader would lose.
-func newLossOf(a state.Subject, c *incident.Candidacy) ui.Screen {
-	return &lossScreen{Subject: a, Split: ui.Split{Table: ui.NewTable(lossRows(nil, nil), 1)}, of: c}
+	return &lossScreen{PartitionList: state.NewPartitionList(w, r.Partition)}
 }
 
 func (s *lossScreen) Title() string {
@@ -49,52 +40,43 @@ func (s *lossScreen) Command() string {
 }
 
 func (s *lossScreen) Bindings() []ui.Binding {
-	links := s.Links(nil, state.ToDiff, state.ToLeader, state.ToHistory)
-	if s.of == nil && s.Result != nil && s.Session.NoLostRecords(s.Session.ScopeOf(s.Index)) == nil {
-		return append([]ui.Binding{state.SaveLostBinding}, links...)
+	keys := []ui.Binding{ui.Enter("records", "the records of this range")}
+	if s.of == nil {
+		keys = append(keys, s.SaveLost()...)
 	}
-	return links
+	return append(keys, s.Links(nil, state.ToDiff, state.ToLeader, state.ToHistory)...)
 }
 
 func (s *lossScreen) Start() ui.Task {
-	if s.of == nil {
-		if w := s.Load(); w != nil {
-			return w
-		}
+	if s.of != nil { // the prediction has analysed the partition
+		return s.show(s.Result)
 	}
-	return s.show()
+	return s.Load(s.show)
 }
 
 // show lists the losses of the candidate, else of the partition, else of every possible leader.
-func (s *lossScreen) show() ui.Task {
-	s.list = nil
+func (s *lossScreen) show(p *incident.Partition) ui.Task {
+	var list []listedLoss
 	add := func(losses []incident.Loss, leader *incident.BrokerRef) {
 		for i := range losses {
-			s.list = append(s.list, listedLoss{&losses[i], leader})
+			list = append(list, listedLoss{&losses[i], leader})
 		}
 	}
+	level, headline := s.Headline()
 	if s.of != nil {
 		add(s.of.Losses, &s.of.Copy.Broker)
-	} else if add(s.Result.Losses, nil); s.list == nil {
-		for _, c := range s.Result.Candidates {
+		level = max(narrate.LevelOK, narrate.LevelLoss.When(s.of.LostAll() > 0))
+		headline = words.Capital(narrate.IfLeads(p.Leadership, s.of)) + ": " + narrate.CandidateLoses(p.Topic, s.of.Losses) + "."
+	} else if add(p.Losses, nil); list == nil {
+		for _, c := range p.Candidates {
 			add(c.Losses, &c.Leader)
 		}
 	}
-	return s.SetRows(lossRows(s.Result, s.list))
-}
-
-func (s *lossScreen) Deliver(v any, ctl ui.Control) ui.Task {
-	if s.Accept(v) {
-		return s.show()
-	}
-	return nil
-}
-
-func (s *lossScreen) Handle(in ui.Intent, ctl ui.Control) ui.Task {
-	if in == ui.Open && s.Row() >= 0 && s.Result != nil { // nil while it is read again
-		s.openLost(s.list[s.Row()], ctl)
-	}
-	return s.Split.Handle(in, ctl)
+	c := s.Headed(level, headline)
+	c.Rows, c.Empty = lossRows(p, list), "No record is missing from the leader's log."
+	c.Details = func(row int) narrate.Lines { return lossDetails(s.Session, p, list[row].loss) }
+	c.Open = func(row int, ctl ui.Control) { s.openLost(list[row], ctl) }
+	return s.Show(c)
 }
 
 // openLost lists the records of a loss, from a copy that has them.
@@ -107,7 +89,7 @@ func (s *lossScreen) openLost(x listedLoss, ctl ui.Control) {
 	for i := range l.Copies {
 		if c := state.CopyOf(s.Result, &l.Copies[i]); c != nil {
 			if x.leads == nil && l.Counts() {
-				ctl.Open(state.LostRoute{Scope: s.Session.ScopeOf(s.Index), Offset: l.From})
+				ctl.Push(recordlist.NewLost(s.Session, s.Session.ScopeOf(s.Index), *l.From))
 			} else {
 				s.OpenRecords(c, *l.From, ctl)
 			}
@@ -122,24 +104,6 @@ func (s *lossScreen) openLost(x listedLoss, ctl ui.Control) {
 	default:
 		ctl.Warn("no copy among the inputs has these records")
 	}
-}
-
-func (s *lossScreen) View(w, h int, st *ui.Theme) string {
-	if s.Result == nil {
-		return s.Waiting(w, st)
-	}
-	l, text := s.Subject.Headline()
-	if s.of != nil {
-		l, text = narrate.LevelLoss, words.Capital(narrate.IfLeads(s.Result.Leadership, s.of))+": "+narrate.CandidateLoses(s.Result.Topic, s.of.Losses)+"."
-		if s.of.LostAll() == 0 {
-			l = narrate.LevelOK
-		}
-	}
-	head := s.Subject.Head(l, text, w, h, st)
-	if s.Rows.Count == 0 {
-		return ui.Stack(head, "", st.Dim.Render("No record is missing from the leader's log."))
-	}
-	return s.ViewSplit(head, func(i int) narrate.Lines { return lossDetails(s.Session, s.Result, s.list[i].loss) }, w, h, st)
 }
 
 // listedLoss is a loss, and the candidate under whom it would be one.
@@ -167,7 +131,7 @@ func lossRows(p *incident.Partition, list []listedLoss) *ui.Rows {
 			ui.NumberColumn("records", words.Comma, func(i int) int64 { return *list[i].loss.Records }).
 				Unless(func(i int) bool { return list[i].loss.Records == nil }, "?"),
 			ui.TextColumn("committed", 0, func(i int) string { return string(list[i].loss.Committed) }),
-			ui.TextColumn("held by", 20, func(i int) string { return cmp.Or(brokerNames(list[i].loss.HeldBy), "no input") }),
+			ui.TextColumn("held by", 20, func(i int) string { return cmp.Or(state.BrokerNames(list[i].loss.HeldBy), "no input") }),
 			ui.TextColumn("epochs", 16, func(i int) string { return words.Join(list[i].loss.Epochs, " ") }),
 			ui.TextColumn("cause", 24, func(i int) string { return list[i].loss.Cause }),
 			ui.TextColumn("acknowledged", 0, func(i int) string { return string(list[i].loss.Acknowledged) }),
@@ -196,19 +160,4 @@ func lossDetails(w *state.Session, p *incident.Partition, l *incident.Loss) (d n
 	d.Add("groups", l.GroupsUnknown)
 	d.Add("next", narrate.DumpLoss(w.Typed, p, l))
 	return d
-}
-
-func (s *lossScreen) Hints() []ui.KeyHint { return []ui.KeyHint{{Key: "enter", Text: "records"}} }
-
-// brokerNames joins the names of brokers.
-func brokerNames(list []incident.BrokerRef) string {
-	var items []string
-	for i, b := range list {
-		if i == 6 {
-			items = append(items, fmt.Sprintf("%d more", len(list)-i))
-			break
-		}
-		items = append(items, b.Name)
-	}
-	return strings.Join(items, ", ")
 }

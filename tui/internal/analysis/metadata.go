@@ -2,32 +2,23 @@ package analysis
 
 import (
 	"context"
-	"strings"
+	"slices"
 	"time"
 
 	"kafsck/incident"
 	"kafsck/internal/answer/jsonline"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/base/words"
+	"kafsck/tui/internal/batches"
 	"kafsck/tui/internal/state"
 	"kafsck/tui/internal/ui"
 )
 
-// metadataScreen lists the partitions that the cluster metadata know, with how often who
-// led: also those without a directory among the inputs, as where only a controller was
-// copied.
+// metadataScreen lists the partitions in the cluster metadata, with their changes of leader. It includes those
+// without a directory among the inputs, which is all of them if only a controller was copied.
 type metadataScreen struct {
-	*ui.Table
-	w    *state.Session
-	all  *clusterHistories // nil until read
-	none string            // why there is nothing
-}
-
-// clusterHistories is delivered: the histories of all clusters, and their partitions in one
-// list.
-type clusterHistories struct {
-	histories []*incident.History
-	list      []partitionHistory
+	*ui.List
+	w *state.Session
 }
 
 type partitionHistory struct {
@@ -37,86 +28,56 @@ type partitionHistory struct {
 
 // NewMetadata lists the partitions in the cluster metadata.
 func NewMetadata(w *state.Session, _ state.ScreenRoute) ui.Screen {
-	return &metadataScreen{w: w, Table: ui.NewTable(metadataRows(nil), 1)}
+	return &metadataScreen{w: w, List: ui.NewList(1)}
 }
 
 func (s *metadataScreen) Title() string   { return "metadata" }
 func (s *metadataScreen) Command() string { return s.w.Command("history", "--limit", "0") }
 
+func (s *metadataScreen) Bindings() []ui.Binding {
+	return []ui.Binding{ui.Enter("history", "the history of this partition"), batches.MetadataKey(s.w)}
+}
+
+const noMetadata = "No copy of the cluster metadata is among these inputs."
+
 func (s *metadataScreen) Start() ui.Task {
-	s.all, s.none = nil, ""
 	inc := s.w.Source.Incident
-	return func(ctx context.Context) any {
-		all := &clusterHistories{}
-		for _, h := range inc.With(func(*incident.Options) {}).Histories(incident.HistoryOptions{}) {
-			if ctx.Err() != nil {
-				return ctx.Err()
-			}
-			if h.State == nil && len(h.Errors) == 0 {
-				continue
-			}
-			all.histories = append(all.histories, h)
+	return s.Read("Reading the cluster metadata", func(context.Context) (c ui.Content, _ error) {
+		histories := inc.With(func(*incident.Options) {}).Histories(incident.HistoryOptions{})
+		histories = slices.DeleteFunc(slices.Clone(histories), func(h *incident.History) bool { return h.State == nil && len(h.Errors) == 0 })
+		if len(histories) == 0 {
+			return ui.Content{Empty: noMetadata}, nil
+		}
+		level, headline := narrate.HistoryHeadline(histories...)
+		var list []partitionHistory
+		for _, h := range histories {
 			for _, x := range h.Partitions {
-				all.list = append(all.list, partitionHistory{h, x})
+				list = append(list, partitionHistory{h, x})
+			}
+			if c.Unread = append(c.Unread, h.Errors...); h.State != nil {
+				headline += " The inputs have " + h.State.Source.Positions(h.Reach.From, h.Reach.To) + "."
 			}
 		}
-		return all
-	}
+		c.Headlines.At(level, "", headline)
+		c.Rows, c.Open = metadataRows(list), func(row int, ctl ui.Control) { ctl.Push(s.historyOf(list[row])) }
+		return c, nil
+	})
 }
 
-func (s *metadataScreen) Deliver(v any, _ ui.Control) ui.Task {
-	all, ok := v.(*clusterHistories)
-	if !ok {
-		return nil
+// historyOf returns the history of a row. With the partition's logs, that also says what an unclean election lost.
+func (s *metadataScreen) historyOf(t partitionHistory) ui.Screen {
+	if i := slices.IndexFunc(s.w.Refs, func(ref incident.Ref) bool { return t.isOf(ref.Cluster, ref.Name, ref.TopicID) }); i >= 0 {
+		return NewHistory(s.w, state.ScreenRoute{Partition: i})
 	}
-	s.all = all
-	if len(all.histories) == 0 {
-		s.none = "No copy of the cluster metadata is among these inputs."
-	}
-	return s.SetRows(metadataRows(all.list))
+	return &historyScreen{state.NewPartitionList(s.w, -1), &t}
 }
 
-func (s *metadataScreen) Handle(in ui.Intent, ctl ui.Control) ui.Task {
-	if in != ui.Open {
-		return s.Table.Handle(in, ctl)
+// isOf reports whether this is the history of a partition. Without topic ids, a name means the topic that still exists.
+func (t partitionHistory) isOf(cluster *incident.Cluster, name, topicID string) bool {
+	if topicID == "" || t.x.TopicID() == "" {
+		return t.h.Cluster == cluster && t.x.Name == name && t.x.Topic.RemovedAt < 0
 	}
-	r := s.Row()
-	if r < 0 || s.all == nil { // while it is read again, the table still has the old rows
-		return nil
-	}
-	t := s.all.list[r]
-	// With its logs at hand the history also says what an unclean election threw away.
-	for i := range s.w.Refs {
-		if ref := &s.w.Refs[i]; ref.Name == t.x.Name && (ref.TopicID == t.x.TopicID() || (ref.TopicID == "" || t.x.TopicID() == "") && t.x.Topic.RemovedAt < 0) && ref.Cluster == t.h.Cluster {
-			ctl.Push(newHistoryOf(s.w, i, nil))
-			return nil
-		}
-	}
-	ctl.Push(newHistoryOf(s.w, -1, &t))
-	return nil
-}
-
-func (s *metadataScreen) View(w, h int, st *ui.Theme) string {
-	switch {
-	case s.none != "":
-		return strings.Join(ui.Wrap(s.none, w), "\n")
-	case s.all == nil:
-		return st.Dim.Render("Reading the cluster metadata …")
-	}
-	l, text := narrate.HistoryHeadline(s.all.histories...)
-	for _, t := range s.all.histories {
-		if t.State != nil {
-			text += " The inputs have " + t.State.Source.Positions(t.Reach.From, t.Reach.To) + "."
-		}
-	}
-	head := st.Headline(l, text, w, h/3)
-	for _, t := range s.all.histories {
-		head = append(head, st.UnreadPaths(t.Errors, w)...)
-	}
-	if len(head) >= h {
-		return strings.Join(head[:h], "\n")
-	}
-	return strings.Join(head, "\n") + "\n" + s.ViewTable(w, h-len(head), st)
+	return t.h.Cluster == cluster && t.x.Name == name && t.x.TopicID() == topicID
 }
 
 func metadataRows(list []partitionHistory) *ui.Rows {
@@ -152,5 +113,3 @@ func churnJSON(x *incident.PartitionHistory) any {
 		"unclean": x.Churn.Unclean, "shrinks": x.Churn.Shrinks, "expands": x.Churn.Expands,
 	})
 }
-
-func (s *metadataScreen) Hints() []ui.KeyHint { return []ui.KeyHint{{Key: "enter", Text: "history"}} }

@@ -13,6 +13,7 @@ import (
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
 	"kafsck/logdir"
+	"kafsck/tui/internal/files"
 	"kafsck/tui/internal/state"
 	"kafsck/tui/internal/ui"
 )
@@ -21,16 +22,11 @@ import (
 // one for each partition directory; below the actions on the selected one. Nothing is
 // performed.
 type startScreen struct {
-	*ui.Split
+	*ui.List
 	w      *state.Session
-	only   string // partition, "" all
+	only   string // the one partition to list, or ""
 	starts *predictedStarts
 	list   []startRow
-	// analysed holds the partitions that were analysed with the starts, by name and topic id.
-	analysed  map[string]*incident.Partition
-	analysing string // being analysed
-	err       error
-	release   broker.Version // of the prediction shown
 }
 
 // predictedStarts are the starts of all brokers with their verdict.
@@ -39,12 +35,14 @@ type predictedStarts struct {
 	tally   verdict.StartTally
 	effects map[*broker.StartedPartition]verdict.StartEffects
 	unread  []logdir.PathError
+	// analysed has the partitions that the user asked about. All of them would not fit in memory.
+	analysed map[*broker.StartedPartition]*incident.Partition
 }
 
 // analyseStarts compares the replicas of one partition, or of all if only is empty: whether a start
 // is safe depends on what the other replicas hold.
 func analyseStarts(ctx context.Context, inc *incident.Incident, starts *incident.Starts, only string) *predictedStarts {
-	out := &predictedStarts{Starts: starts, effects: map[*broker.StartedPartition]verdict.StartEffects{}}
+	out := &predictedStarts{Starts: starts, effects: map[*broker.StartedPartition]verdict.StartEffects{}, analysed: map[*broker.StartedPartition]*incident.Partition{}}
 	for _, b := range starts.Brokers {
 		out.tally.AddNode(b)
 		out.unread = append(out.unread, b.Errors...)
@@ -58,7 +56,9 @@ func analyseStarts(ctx context.Context, inc *incident.Incident, starts *incident
 		out.tally.Add(p)
 		out.unread = append(out.unread, p.Errors...)
 		for _, ps := range p.Starts {
-			out.effects[ps.StartedPartition] = verdict.DirectoryEffects(ps)
+			if out.effects[ps.StartedPartition] = verdict.DirectoryEffects(ps); only != "" {
+				out.analysed[ps.StartedPartition] = p
+			}
 		}
 	}
 	return out
@@ -66,7 +66,7 @@ func analyseStarts(ctx context.Context, inc *incident.Incident, starts *incident
 
 // NewStarts predicts the next start of every broker, for one partition or for all.
 func NewStarts(w *state.Session, r state.ScreenRoute) ui.Screen {
-	return &startScreen{w: w, only: w.NameOf(r.Partition), Split: &ui.Split{Table: ui.NewTable(startRows(w, nil), 2)}}
+	return &startScreen{w: w, only: w.NameOf(r.Partition), List: ui.NewList(2)}
 }
 
 // Partition is the index of the partition that the screen is about, of the first one
@@ -89,107 +89,57 @@ func (s *startScreen) Command() string {
 	return s.w.PartitionCommand(s.only, "predict", s.w.ReleaseFlag("start", "--all")...)
 }
 
+func (s *startScreen) Predicts() {}
+
 func (s *startScreen) Bindings() []ui.Binding {
-	return []ui.Binding{{Keys: []string{"c"}, Intent: "segments", Help: "segments of this directory", Hint: "segments"}}
+	open := ui.Enter("segments", "segments of this directory")
+	open.Keys = append(open.Keys, "c")
+	return []ui.Binding{open}
 }
 
 func (s *startScreen) Start() ui.Task {
-	s.err = nil
-	s.starts, s.analysed, s.analysing = nil, map[string]*incident.Partition{}, ""
-	s.release = s.w.Kafka
+	s.Wait("Predicting what each broker does at its next start")
 	release, given := s.w.Release()
 	inc, total := s.w.Source.Incident, s.w.Source.Bytes
-	return func(ctx context.Context) any {
-		add := ui.Progress(ctx, "predicting starts", total, true)
-		opt := broker.StartOptions{Version: release, NowMs: time.Now().UnixMilli(), Progress: add}
+	return ui.Then(func(ctx context.Context) (*predictedStarts, error) {
+		opt := broker.StartOptions{Version: release, NowMs: time.Now().UnixMilli(), Progress: ui.Progress(ctx, "predicting starts", total, true)}
 		starts, err := inc.With(func(*incident.Options) {}).Start(ctx, incident.StartOptions{StartOptions: opt, VersionGiven: given})
 		if err != nil {
-			return err
+			return nil, err
 		}
-		judged := analyseStarts(ctx, inc, starts, s.only)
-		if ctx.Err() != nil {
-			return ctx.Err()
-		}
-		return judged
-	}
+		return analyseStarts(ctx, inc, starts, s.only), nil
+	}, s.show)
 }
 
-// Refresh predicts again for another release.
-func (s *startScreen) Refresh(ctl ui.Control) ui.Task {
-	if s.release == s.w.Kafka {
-		return nil
+func (s *startScreen) show(starts *predictedStarts) ui.Task {
+	s.starts, s.list = starts, startRowsOf(starts, s.only)
+	c := ui.Content{Rows: startRows(s.w, s.list), Open: s.openRow}
+	c.Details = func(row int) narrate.Lines { return s.list[row].details(starts.analysed[s.list[row].part]) }
+	level, headline := s.verdict()
+	c.Headlines.At(level, "", headline)
+	task := s.Show(c)
+	if s.only != "" {
+		s.SelectRow(slices.IndexFunc(s.list, func(x startRow) bool { return x.part != nil }))
 	}
-	ctl.Restart()
-	return s.Start()
+	return task
 }
 
-func (s *startScreen) Deliver(v any, ctl ui.Control) ui.Task {
-	switch v := v.(type) {
-	case *predictedStarts:
-		s.starts, s.list = v, startRowsOf(v, s.only)
-		ctl.Run(s.SetRows(startRows(s.w, s.list)))
-		if s.only != "" {
-			s.SelectRow(slices.IndexFunc(s.list, func(x startRow) bool { return x.part != nil }))
-			return s.analysePartition(s.only)
-		}
-	case *incident.Partition:
-		s.analysed[v.Name+" "+v.TopicID] = v
-		s.analysing = ""
-	case error:
-		s.analysing, s.err = "", v
+// openRow adds what the start loses to the details of a directory. If they have it, it opens the segments.
+func (s *startScreen) openRow(row int, ctl ui.Control) {
+	x, starts := s.list[row], s.starts.Starts
+	if x.part == nil {
+		ctl.Notify("this row is a broker; select one of the partitions below it")
+		return
 	}
-	return nil
-}
-
-// analysePartition asks what is lost by the starts of a partition.
-func (s *startScreen) analysePartition(name string) ui.Task {
-	i := s.w.IndexOf(name)
-	if i < 0 || s.analysing != "" {
-		return nil
-	}
-	s.analysing = name
-	starts := s.starts.Starts
-	return s.w.Analyse(i, func(o *incident.Options) { o.Starts, o.Compare = starts, true })
-}
-
-func (s *startScreen) Handle(in ui.Intent, ctl ui.Control) ui.Task {
-	if s.starts == nil {
-		return nil
-	}
-	r := s.Row()
-	switch in {
-	case ui.Open, "segments":
-		if r < 0 {
+	switch p, index := s.starts.analysed[x.part], s.w.IndexOfDir(x.part.Partition); {
+	case p != nil:
+		files.OpenCopy(s.w, p, state.CopyIn(p, x.part.Partition), ctl)
+	case index >= 0:
+		ctl.Run(ui.Then(s.w.Analyse(index, func(o *incident.Options) { o.Starts, o.Compare = starts, true }), func(p *incident.Partition) ui.Task {
+			s.starts.analysed[x.part] = p
 			return nil
-		}
-		x := s.list[r]
-		if x.part == nil {
-			ctl.Notify("this row is a broker; select one of the partitions below it")
-			return nil
-		}
-		p := s.analysed[x.key()]
-		if p == nil {
-			return s.analysePartition(x.part.Partition.Name())
-		}
-		for _, c := range p.Copies {
-			if c.Log != nil && c.Log.Partition == x.part.Partition {
-				ctl.Open(state.SegmentsRoute{Partition: p, Copy: c})
-				return nil
-			}
-		}
-		ctl.Warn("this directory could not be read")
-		return nil
+		}))
 	}
-	return s.Split.Handle(in, ctl)
-}
-
-func (s *startScreen) View(w, h int, st *ui.Theme) string {
-	if s.starts == nil {
-		return st.Loading(s.err, "Predicting what each broker does at its next start", w)
-	}
-	l, text := s.verdict()
-	details := func(i int) narrate.Lines { return s.list[i].details(s.analysed[s.list[i].key()], s.analysing) }
-	return s.ViewSplit(st.Headline(l, text, w, h/3), details, w, h, st)
 }
 
 // verdict is all starts in a sentence or two.
@@ -217,11 +167,5 @@ func (s *startScreen) verdict() (narrate.Level, string) {
 	if len(s.starts.Brokers) > 0 {
 		release = s.starts.Brokers[0].Version
 	}
-	text += fmt.Sprintf(" Predicted for Kafka %s.", release)
-	if s.analysing != "" {
-		text += " Analysing what the start loses …"
-	}
-	return l, text
+	return l, text + fmt.Sprintf(" Predicted for Kafka %s.", release)
 }
-
-func (s *startScreen) Hints() []ui.KeyHint { return []ui.KeyHint{{Key: "enter", Text: "segments"}} }

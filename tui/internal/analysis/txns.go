@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
@@ -16,16 +17,13 @@ import (
 // txnsScreen lists the transactions of one copy: open ones first, with why they hang or
 // do not, then the finished ones.
 type txnsScreen struct {
-	state.Subject
-	ui.Split
-	want      string // directory of the copy that is shown first, "" the leader's
-	copy      int    // index of all.Copies
-	all       *incident.Transactions
-	list      []txn
-	complete  bool // the finished ones of this copy are all there
-	truncated bool // there are more than are kept
-	// failed: reading them ended with an error, which the root shows.
-	failed bool
+	state.PartitionList
+	want string // the directory of the copy to show first; "" means the leader's
+	all  *incident.Transactions
+	copy int // index of all.Copies
+	list []txn
+	// caveat says why the list lacks finished transactions of this copy. It is "" once all are there.
+	caveat string
 }
 
 // txn is what is kept of a transaction: there may be millions.
@@ -41,8 +39,9 @@ const maxTxns = 500_000
 
 // NewTxns lists the transactions of the route's copy, else of the leader's.
 func NewTxns(w *state.Session, r state.ScreenRoute) ui.Screen {
-	s := &txnsScreen{Subject: state.Subject{Session: w, Index: r.Partition, Options: func(o *incident.Options) { o.Transactions, o.Quick = true, false }}}
-	if s.Table = ui.NewTable(txnRows(nil, nil, nil), 1); r.Copy != nil {
+	s := &txnsScreen{PartitionList: state.NewPartitionList(w, r.Partition)}
+	s.Options = func(o *incident.Options) { o.Transactions, o.Quick = true, false }
+	if r.Copy != nil {
 		s.want = r.Copy.Dir
 	}
 	return s
@@ -53,68 +52,77 @@ func (s *txnsScreen) Command() string { return s.CommandFor("txns", "--all") }
 
 func (s *txnsScreen) Bindings() []ui.Binding {
 	return []ui.Binding{
-		{Keys: []string{"a"}, Intent: "next-aborted", Help: "next aborted transaction", Hint: "next aborted"},
-		{Keys: []string{"A"}, Intent: "previous-aborted", Help: "previous aborted transaction", Hint: "previous"},
-		{Keys: []string{"r"}, Intent: "next-replica", Help: "next replica"},
-		{Keys: []string{"e"}, Intent: "marker", Help: "end marker of the transaction, or its last record", Hint: "end marker"},
+		ui.Enter("records", "the first record"),
+		ui.Key("a", "next aborted", "next aborted transaction", func(ctl ui.Control) { s.toAborted(1, ctl) }),
+		ui.Key("A", "previous", "previous aborted transaction", func(ctl ui.Control) { s.toAborted(-1, ctl) }),
+		ui.Key("r", "next replica", "next replica", s.nextReplica),
+		ui.Key("e", "end marker", "end marker of the transaction, or its last record", func(ctl ui.Control) {
+			if row := s.Row(); row >= 0 {
+				s.openAt(max(s.list[row].marker, s.list[row].last), ctl)
+			}
+		}),
 	}
-}
-
-// analysedTxns is a partition with its transactions.
-type analysedTxns struct {
-	p   *incident.Partition
-	all *incident.Transactions
 }
 
 func (s *txnsScreen) Start() ui.Task {
-	s.all, s.list = nil, nil
-	judge, inc := s.Load(), s.Session.Source.Incident
-	return func(ctx context.Context) any {
-		v := judge(ctx)
-		p, ok := v.(*incident.Partition)
-		if !ok {
-			return v
-		}
-		j := inc.TransactionJudge(incident.TransactionOptions{})
-		all := j.Judge(ctx, p)
-		if ctx.Err() != nil {
-			return ctx.Err()
-		}
-		all.Errors = append(all.Errors, j.Errors()...)
-		return analysedTxns{p, all}
+	inc := s.Session.Source.Incident
+	return s.Load(func(p *incident.Partition) ui.Task {
+		return ui.Then(func(ctx context.Context) (*incident.Transactions, error) {
+			judge := inc.TransactionJudge(incident.TransactionOptions{})
+			all := judge.Judge(ctx, p)
+			all.Errors = append(all.Errors, judge.Errors()...)
+			return all, nil
+		}, s.begin)
+	})
+}
+
+// begin shows the copy that was asked for.
+func (s *txnsScreen) begin(all *incident.Transactions) ui.Task {
+	if s.all, s.copy = all, 0; len(all.Copies) == 0 {
+		return s.Show(s.Headed(narrate.LevelUnread, "NOT READ: no copy could be read."))
 	}
+	for i, c := range slices.Backward(all.Copies) {
+		if c.Copy.Dir == s.want || s.want == "" && c.Copy == s.Result.Ruling.LeaderCopy {
+			s.copy = i
+		}
+	}
+	return s.read()
 }
 
-// txnChunk is finished transactions, in the order of their markers.
-type txnChunk struct {
-	list      []txn
-	end       bool
-	truncated bool
-}
-
-func (s *txnsScreen) Deliver(v any, ctl ui.Control) ui.Task {
+// Deliver takes the finished transactions, which come in the order of their markers.
+func (s *txnsScreen) Deliver(v any, _ ui.Control) ui.Task {
 	switch v := v.(type) {
-	case analysedTxns:
-		s.Result, s.all, s.copy = v.p, v.all, 0
-		for i := range s.all.Copies {
-			c := s.all.Copies[i].Copy
-			if c.Dir == s.want || s.want == "" && s.Result.Ruling.Leader != nil && c.Broker == *s.Result.Ruling.Leader && c.State == replica.Live {
-				s.copy = i
-				break
-			}
-		}
-		return s.show(ctl)
-	case error:
-		s.Err, s.failed = v, s.all != nil
 	case txnChunk:
-		s.list = append(s.list, v.list...)
-		s.complete, s.truncated = v.end, v.truncated
-		return s.SetRows(s.newRows())
+		s.list, s.caveat = append(s.list, v.list...), v.caveat
+	case error:
+		if s.caveat = "Some transactions could not be read."; s.Waiting() != "" { // there is no list to add that to
+			return nil
+		}
 	}
-	return nil
+	return s.show()
 }
 
-func (s *txnsScreen) newRows() *ui.Rows { return txnRows(s.Result, s.all.Copies[s.copy].Copy, s.list) }
+type txnChunk struct {
+	list   []txn
+	caveat string
+}
+
+func (s *txnsScreen) show() ui.Task {
+	shown, list := &s.all.Copies[s.copy], s.list
+	level, headline := narrate.TransactionHeadline(s.all, shown)
+	c := s.Headed(level, fmt.Sprintf("%s This is replica %d of %d. %s", headline, s.copy+1, len(s.all.Copies), s.caveat))
+	c.Unread = append(c.Unread, s.all.Errors...)
+	c.Rows, c.Empty = txnRows(s.Result, shown.Copy, list), words.If(s.caveat == "", "No transactions.", "No transactions so far.")
+	c.Details = func(row int) narrate.Lines { return s.details(&list[row]) }
+	c.Open = func(row int, ctl ui.Control) {
+		if t := &list[row]; t.first >= 0 {
+			s.openAt(t.first, ctl)
+		} else {
+			s.openAt(t.marker, ctl)
+		}
+	}
+	return s.Show(c)
+}
 
 func txnRows(p *incident.Partition, c *incident.Copy, list []txn) *ui.Rows {
 	stateOf := func(i int) string {
@@ -147,26 +155,23 @@ func txnRows(p *incident.Partition, c *incident.Copy, list []txn) *ui.Rows {
 	}}
 }
 
-// show begins with the copy that is chosen.
-func (s *txnsScreen) show(ctl ui.Control) ui.Task {
-	s.list, s.complete, s.truncated, s.failed = nil, false, false, false
-	if len(s.all.Copies) == 0 {
-		s.complete = true
-		return nil
-	}
+// read lists the open transactions of the current copy, and returns the task that adds the finished ones.
+func (s *txnsScreen) read() ui.Task {
+	const reading = "Still reading."
 	c := &s.all.Copies[s.copy]
+	s.list, s.caveat = nil, reading
 	for i := range c.Open {
-		x := &c.Open[i]
-		t := txnOf(&x.Transaction)
-		t.open = x
+		t := txnOf(&c.Open[i].Transaction)
+		t.open = &c.Open[i]
 		s.list = append(s.list, t)
 	}
-	s.Reset(s.newRows())
+	s.Reset(&ui.Rows{})
 	s.MoveTo(0)
-	ctl.Run(s.Rearrange())
+	s.Wait("Reading the transactions")
 	log := c.Copy.Log
 	return ui.Stream(func(ctx context.Context, emit func(any) bool) any {
 		add := ui.Progress(ctx, "transactions", log.LogEndOffset-log.LogStartOffset, false)
+		emit(txnChunk{nil, reading})
 		var list []txn
 		n, at, due := 0, log.LogStartOffset, ui.Throttle()
 		for t, err := range log.Transactions(ctx) {
@@ -177,16 +182,16 @@ func (s *txnsScreen) show(ctl ui.Control) ui.Task {
 				continue // already listed
 			}
 			if n == maxTxns {
-				return txnChunk{list, true, true}
+				return txnChunk{list, "Only the first " + words.Comma(maxTxns) + " finished transactions are listed. kafsck txns --all lists every one."}
 			}
 			n++
 			list = append(list, txnOf(&t))
-			if due() && emit(txnChunk{list: list}) {
+			if due() && emit(txnChunk{list, reading}) {
 				add(max(t.Marker-at, 0))
 				list, at = nil, max(at, t.Marker)
 			}
 		}
-		return txnChunk{list, true, false}
+		return txnChunk{list, ""}
 	})
 }
 
@@ -194,90 +199,28 @@ func txnOf(t *replica.Transaction) txn {
 	return txn{producer: t.ProducerID, first: t.First, last: t.Last, marker: t.Marker, firstMs: t.FirstMs, records: t.Records, epoch: t.ProducerEpoch, state: t.State}
 }
 
-func (s *txnsScreen) Handle(in ui.Intent, ctl ui.Control) ui.Task {
-	if s.all == nil {
-		return nil
+func (s *txnsScreen) openAt(offset int64, ctl ui.Control) {
+	if offset < 0 {
+		ctl.Warn("this replica has no record of this transaction")
+	} else {
+		s.OpenRecords(s.all.Copies[s.copy].Copy, offset, ctl)
 	}
-	switch in {
-	case ui.Open, "marker":
-		r := s.Row()
-		if r < 0 {
-			return nil
-		}
-		t := &s.list[r]
-		at := t.first
-		switch {
-		case in == "marker" && t.marker < 0:
-			at = t.last
-		case in == "marker" || at < 0:
-			at = t.marker
-		}
-		if at < 0 {
-			ctl.Warn("this replica has no record of this transaction")
-			return nil
-		}
-		s.OpenRecords(s.all.Copies[s.copy].Copy, at, ctl)
-		return nil
-	case "next-aborted", "previous-aborted":
-		by := 1
-		if in == "previous-aborted" {
-			by = -1
-		}
-		for i := s.Cursor + by; i >= 0 && i < s.Len(); i += by {
-			if s.list[s.At(i)].state == replica.TransactionAborted {
-				s.MoveTo(i)
-				return nil
-			}
-		}
-		if !s.complete {
-			ctl.Notify("no aborted transaction so far; still reading")
-			return nil
-		}
-		ctl.Notify("no further aborted transaction in this direction")
-		return nil
-	case "next-replica":
-		if len(s.all.Copies) < 2 {
-			ctl.Notify("there is only one replica")
-			return nil
-		}
-		s.copy = (s.copy + 1) % len(s.all.Copies)
-		ctl.Restart()
-		return s.show(ctl)
-	}
-	return s.Split.Handle(in, ctl)
 }
 
-func (s *txnsScreen) View(w, h int, st *ui.Theme) string {
-	if s.all == nil {
-		return s.Waiting(w, st)
+func (s *txnsScreen) toAborted(step int, ctl ui.Control) {
+	if !s.Find(step, func(row int) bool { return s.list[row].state == replica.TransactionAborted }) {
+		ctl.Notify("no further aborted transaction in this direction%s", words.If(s.caveat == "", "", " so far"))
 	}
-	l, text := s.verdict()
-	head := append(s.Subject.Head(l, text, w, h, st), st.UnreadPaths(s.all.Errors, w)...)
-	if len(s.list) == 0 {
-		note := "No transactions."
-		if !s.complete {
-			note = "No transactions so far."
-		}
-		return ui.Stack(head, "", st.Dim.Render(note))
-	}
-	return s.ViewSplit(head, func(i int) narrate.Lines { return s.details(&s.list[i]) }, w, h, st)
 }
 
-// verdict is the copy in a sentence.
-func (s *txnsScreen) verdict() (narrate.Level, string) {
-	if len(s.all.Copies) == 0 {
-		return narrate.LevelUnread, "NOT READ: no copy could be read."
+func (s *txnsScreen) nextReplica(ctl ui.Control) {
+	if len(s.all.Copies) < 2 {
+		ctl.Notify("there is only one replica")
+		return
 	}
-	l, text := narrate.TransactionHeadline(s.all, &s.all.Copies[s.copy])
-	tail := fmt.Sprintf(" This is replica %d of %d.", s.copy+1, len(s.all.Copies))
-	if s.truncated {
-		tail += fmt.Sprintf(" Only the first %s finished transactions are listed. kafsck txns --all lists every one.", words.Comma(maxTxns))
-	} else if s.failed {
-		tail += " Some transactions could not be read."
-	} else if !s.complete {
-		tail += " Still reading."
-	}
-	return l, text + tail
+	s.copy = (s.copy + 1) % len(s.all.Copies)
+	ctl.Restart()
+	ctl.Run(s.read())
 }
 
 func (s *txnsScreen) details(t *txn) narrate.Lines {
@@ -288,5 +231,3 @@ func (s *txnsScreen) details(t *txn) narrate.Lines {
 		ProducerID: t.producer, ProducerEpoch: t.epoch, State: t.state, First: t.first, Last: t.last, Marker: t.marker, Records: t.records,
 	})
 }
-
-func (s *txnsScreen) Hints() []ui.KeyHint { return []ui.KeyHint{{Key: "enter", Text: "records"}} }

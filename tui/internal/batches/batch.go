@@ -5,6 +5,7 @@ import (
 
 	"kafsck/finding"
 	"kafsck/internal/answer/narrate"
+	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/internal/logs/logseek"
 	"kafsck/segment"
@@ -15,14 +16,16 @@ import (
 // batchScreen shows the fields of one frame beside its bytes. A selection on one side is
 // highlighted on the other.
 type batchScreen struct {
-	batchCursor
+	w       *state.Session
+	log     *Log
+	target  logseek.Target // where to start; once a batch is shown, its position
+	data    *batchData
+	reading bool
 	finding *finding.Finding // what it was opened for, or nil
 
-	fixed  []field      // of the frame
-	opened []openRecord // records whose fields are shown, ascending
-	cursor int          // line of the tree
-	top    int
-	height int
+	fixed       []field      // of the frame
+	opened      []openRecord // records whose fields are shown, ascending
+	ui.Viewport              // in the lines of the tree
 
 	hex        ui.HexPane
 	in         space // of the bytes at the right
@@ -39,17 +42,23 @@ type openRecord struct {
 	peek   bool // only because the cursor in the bytes is in it
 }
 
+// NewBatch opens the batch at a target. f is the finding to show above it, or nil.
 func NewBatch(w *state.Session, l *Log, t logseek.Target, f *finding.Finding) ui.Screen {
-	s := &batchScreen{batchCursor: batchCursor{w: w, log: l, target: t}, finding: f, wantedByte: -1}
+	s := &batchScreen{w: w, log: l, target: t, finding: f, wantedByte: -1}
 	if t.Kind == logseek.Position && f != nil {
 		s.wantedByte = t.N
 	}
 	return s
 }
 
+// NewBatchAtOffset opens the batch that holds an offset, and selects that record.
+func NewBatchAtOffset(w *state.Session, l *Log, offset int64) ui.Screen {
+	return NewBatch(w, l.AtSegment(l.SegmentOf(offset)), logseek.Offset.At(offset), nil)
+}
+
 // NewBatchAtRecord opens a batch with the fields of its nth record shown.
 func NewBatchAtRecord(w *state.Session, l *Log, t logseek.Target, nth int) ui.Screen {
-	return &batchScreen{batchCursor: batchCursor{w: w, log: l, target: t}, wantedByte: -1, wantedRecord: nth + 1}
+	return &batchScreen{w: w, log: l, target: t, wantedByte: -1, wantedRecord: nth + 1}
 }
 
 func (s *batchScreen) Title() string {
@@ -68,42 +77,76 @@ func (s *batchScreen) Title() string {
 }
 
 func (s *batchScreen) Command() string {
-	if s.data != nil && s.data.frame.Kind != segment.Batch {
-		return s.dumpCommand(nil)
+	command := []string{"kafsck", "dump"}
+	if s.data == nil || s.data.frame.Kind == segment.Batch {
+		command = append(command, "--records")
 	}
-	return s.dumpCommand([]string{"--records"})
+	if s.data != nil {
+		command = append(command, "--positions", ui.Itoa(s.data.frame.Pos)+".."+ui.Itoa(s.data.frame.End()-1))
+	}
+	return visible.Command(append(command, s.w.Typed(s.log.File().Path))...)
 }
 
 func (s *batchScreen) Bindings() []ui.Binding {
 	return []ui.Binding{
-		{Keys: []string{"r"}, Intent: "records", Help: "list the records, with their values in full", Hint: "records"},
-		{Keys: []string{">"}, Intent: "next-batch", Help: "next batch"},
-		{Keys: []string{"<"}, Intent: "previous-batch", Help: "previous batch", Hint: "previous"},
-		{Keys: []string{"b"}, Intent: "batches", Help: "the list of batches around this one", Hint: "batches"},
-		{Keys: []string{"+"}, Intent: "expand", Help: "show the fields of the record, or hide them", Hint: "fields of the record"},
+		ui.Tab(words.If(s.inHex, "fields", "bytes")),
+		ui.Key("r", "records", "list the records, with their values in full", s.openRecords),
+		ui.Key(">", "", "next batch", func(ctl ui.Control) { s.step(true, ctl) }),
+		ui.Key("<", "previous", "previous batch", func(ctl ui.Control) { s.step(false, ctl) }),
+		ui.Key("b", "batches", "the batches around this one", func(ctl ui.Control) { ctl.Push(NewList(s.w, s.log, s.target)) }),
+		ui.Key("+", "fields of the record", "show the fields of the record, or hide them", s.toggleRecord),
 	}
 }
 
-func (s *batchScreen) Start() ui.Task { return s.read(s.log, s.target, nil) }
+func (s *batchScreen) Start() ui.Task  { return s.read(s.log, s.target, nil) }
+func (s *batchScreen) Waiting() string { return words.If(s.data == nil, "Reading", "") }
+
+func (s *batchScreen) read(l *Log, t logseek.Target, bounds []int64) ui.Task {
+	s.reading = true
+	return readBatch(l, t, bounds)
+}
+
+// step reads the next or the previous frame, in a neighbouring segment if need be.
+func (s *batchScreen) step(forward bool, ctl ui.Control) {
+	switch f, l := &s.data.frame, s.log; {
+	case s.reading:
+	case forward && f.End() < s.data.fileSize:
+		ctl.Run(s.read(l, logseek.Position.At(f.End()), []int64{f.Pos}))
+	case forward && l.At+1 < len(l.Segments):
+		ctl.Run(s.read(l.AtSegment(l.At+1), logseek.Target{}, nil))
+	case !forward && f.Pos > 0:
+		ctl.Run(s.read(l, logseek.Position.At(f.Pos-1), nil))
+	case !forward && l.At > 0:
+		ctl.Run(s.read(l.AtSegment(l.At-1), logseek.End.At(0), nil))
+	default:
+		ctl.Notify("this is the %s of the log", words.If(forward, "end", "first batch"))
+	}
+}
 
 func (s *batchScreen) Deliver(v any, ctl ui.Control) ui.Task {
-	switch fault, _ := v.(*seekResult); {
-	case s.accept(v, ctl):
-		s.show(s.data)
+	s.reading = false
+	switch v := v.(type) {
+	case *batchData:
+		s.data, s.log, s.target = v, v.log, logseek.Position.At(v.frame.Pos)
+		if v.decoder = s.w.Decoders.For(v.log.part.Topic); v.note != "" {
+			ctl.Warn("%s", v.note)
+		}
+		s.show(v)
 		return s.hex.Load()
-	case fault == nil:
+	case *seekResult: // of the search for a fault
+		if v.note == "" {
+			return s.read(v.log, logseek.Position.At(v.Frames[v.Selected].Pos), v.Bounds)
+		}
+		ctl.Notify("%s", v.note)
+	case error:
 		s.hex.Failed()
-	case fault.note != "":
-		ctl.Notify("%s", fault.note)
-	default:
-		return s.read(fault.log, logseek.Position.At(fault.Frames[fault.Selected].Pos), fault.Bounds)
 	}
 	return nil
 }
 
 // show displays a newly read frame.
 func (s *batchScreen) show(d *batchData) {
-	s.opened, s.cursor, s.top = nil, 0, 0
+	s.opened, s.Cursor, s.First = nil, 0, 0
 	switch f := &d.frame; {
 	case f.IsMessage():
 		s.fixed = legacyFields(d)
@@ -126,15 +169,10 @@ func (s *batchScreen) show(d *batchData) {
 	case s.wantedByte >= d.frame.Pos && s.wantedByte < d.frame.End():
 		s.hex.MoveTo(s.wantedByte - d.frame.Pos)
 		s.selectFieldAtCursor()
-		s.wantedByte = -1
 	default:
-		s.selectLine(s.firstFault())
+		s.selectLine(slices.IndexFunc(s.fixed, func(f field) bool { return f.level.Fault() }))
 	}
-}
-
-// firstFault is the line to begin with: what is wrong, else the first.
-func (s *batchScreen) firstFault() int {
-	return max(slices.IndexFunc(s.fixed, func(f field) bool { return f.level.Fault() }), 0)
+	s.wantedByte = -1
 }
 
 // showSpace shows the bytes of a space at the right.
@@ -156,80 +194,54 @@ func (s *batchScreen) showSpace(in space) {
 }
 
 func (s *batchScreen) Handle(in ui.Intent, ctl ui.Control) ui.Task {
-	switch in {
-	case "next-batch", "previous-batch":
-		s.wantedByte = -1
-		return s.step(in == "next-batch", ctl)
-	case ui.Next, ui.Previous:
-		if s.data == nil || s.reading {
-			return nil
-		}
-		s.reading, s.wantedByte = true, -1
+	switch {
+	case (in == ui.Next || in == ui.Previous) && !s.reading:
+		s.reading = true
 		return seekFault(s.log, s.data.frame.Pos, in == ui.Next)
-	case "batches":
-		ctl.Push(NewList(s.w, s.log, s.target))
-		return nil
-	case "records":
-		return s.openRecords(ctl)
-	case ui.NextPane, ui.PrevPane:
-		if s.data != nil {
-			s.inHex = !s.inHex
-			if s.inHex {
-				s.selectFieldAtCursor()
-			}
-		}
-		return nil
-	}
-	if s.data == nil {
-		return nil
-	}
-	if s.inHex {
-		if in == ui.Open {
-			s.inHex = false
-			return nil
-		}
-		if s.hex.Handle(in) {
+	case in == ui.NextPane || in == ui.PrevPane || in == ui.Open && s.inHex:
+		if s.inHex = !s.inHex; s.inHex {
 			s.selectFieldAtCursor()
 		}
-		return s.hex.Load()
+	case !s.inHex:
+		s.handleTree(in, ctl)
+	case s.hex.Handle(in):
+		s.selectFieldAtCursor()
 	}
-	return s.handleTree(in, ctl)
+	return s.hex.Load()
+}
+
+func (s *batchScreen) toggleRecord(ui.Control) {
+	if record, _ := s.line(s.Cursor); record >= 0 && s.openedAt(record) == nil {
+		s.expand(record, false)
+	} else if record >= 0 {
+		s.collapse(record)
+	}
 }
 
 // handleTree handles an intent while the tree of fields has the focus.
-func (s *batchScreen) handleTree(in ui.Intent, ctl ui.Control) ui.Task {
-	record, at := s.line(s.cursor)
-	if to := ui.MoveCursor(in, s.cursor, s.height, s.lines()); to != s.cursor {
+func (s *batchScreen) handleTree(in ui.Intent, ctl ui.Control) {
+	record, _ := s.line(s.Cursor)
+	if to := ui.MoveCursor(in, s.Cursor, s.Height, s.lines()); to != s.Cursor {
 		s.selectLine(to)
 	}
 	switch in {
-	case "expand":
-		if record >= 0 {
-			if s.openedAt(record) == nil {
-				s.expand(record, false)
-			} else {
-				s.collapse(record)
-				s.selectLine(s.lineOf(record))
-			}
-		}
 	case ui.Right:
 		if record >= 0 && s.openedAt(record) == nil {
 			s.expand(record, false)
 		} else {
-			s.selectLine(s.cursor + 1)
+			s.selectLine(s.Cursor + 1)
 		}
 	case ui.Left:
 		switch {
-		case record >= 0 && (at >= 0 || s.openedAt(record) != nil):
+		case record >= 0 && s.openedAt(record) != nil:
 			s.collapse(record)
-			s.selectLine(s.lineOf(record))
 		case record > 0:
 			s.selectLine(s.lineOf(record - 1))
 		default:
-			s.selectLine(s.cursor - 1)
+			s.selectLine(s.Cursor - 1)
 		}
 	case ui.Open:
-		f := s.field(s.cursor)
+		f := s.field(s.Cursor)
 		switch {
 		case f.jump >= 0:
 			s.showSpace(inFrame)
@@ -237,49 +249,34 @@ func (s *batchScreen) handleTree(in ui.Intent, ctl ui.Control) ui.Task {
 			s.inHex = true
 			s.selectFieldAtCursor()
 		case record >= 0:
-			return s.openRecords(ctl)
+			s.openRecords(ctl)
 		case (f.name == "records" || f.name == "value") && record < 0 && s.data.inTree() > 0:
 			s.selectLine(s.lineOf(0))
 		default:
 			s.inHex = true
 		}
 	}
-	return s.hex.Load()
 }
 
 // openRecords opens the records at the selected one.
-func (s *batchScreen) openRecords(ctl ui.Control) ui.Task {
-	switch {
-	case s.data == nil:
-		return nil
-	case !s.data.frame.HasHeader():
+func (s *batchScreen) openRecords(ctl ui.Control) {
+	if !s.data.frame.HasHeader() {
 		ctl.Notify("there are no records in these bytes")
-		return nil
+		return
 	}
 	route := RecordsRoute{s.log, s.target, -1}
-	if i, _ := s.line(s.cursor); i >= 0 {
-		if r, ok := s.data.record(i); ok {
-			route.Offset = r.Offset
-		}
+	if i, _ := s.line(s.Cursor); i >= 0 {
+		route.Offset = s.data.records[i].Offset
 	}
 	ctl.Open(route)
-	return nil
 }
 
 func (s *batchScreen) Commands() []ui.Command {
 	return LogCommands(s.log, func(l *Log, t logseek.Target, ctl ui.Control) ui.Task {
 		ctl.Restart()
-		s.reading, s.wantedByte = true, -1
 		if t.Kind == logseek.Position {
 			s.wantedByte = t.N
 		}
-		return readBatch(l, t, nil)
+		return s.read(l, t, nil)
 	})
-}
-
-func (s *batchScreen) Hints() []ui.KeyHint {
-	if s.inHex {
-		return []ui.KeyHint{{Key: "enter", Text: "fields"}}
-	}
-	return []ui.KeyHint{{Key: "tab", Text: "bytes"}}
 }

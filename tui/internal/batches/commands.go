@@ -3,7 +3,6 @@ package batches
 import (
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
 	"kafsck/epoch"
@@ -14,48 +13,35 @@ import (
 
 // LogCommands are the commands that go to a place in a log.
 func LogCommands(l *Log, goTo func(*Log, logseek.Target, ui.Control) ui.Task) []ui.Command {
-	number := func(kind logseek.Kind, what string) func(string, ui.Control) (ui.Task, error) {
-		return func(arg string, ctl ui.Control) (ui.Task, error) {
-			n, err := parse.Number(arg)
-			if err != nil {
-				return nil, fmt.Errorf("expected %s", what)
-			}
-			return goTo(l, kind.At(n), ctl), nil
-		}
+	to := func(kind logseek.Kind) func(int64, ui.Control) (ui.Task, error) {
+		return func(n int64, ctl ui.Control) (ui.Task, error) { return goTo(l, kind.At(n), ctl), nil }
 	}
+	var lineage epoch.Lineage // known only if the copy was analysed
+	if l.copy != nil && l.copy.Err == nil {
+		lineage = l.copy.Log.Lineage
+	}
+	epochs := func(prefix string) (list []string) {
+		for _, r := range lineage {
+			if name := ui.Itoa(r.Epoch); r.Epoch >= 0 && strings.HasPrefix(name, prefix) && len(list) < maxCompletions && !slices.Contains(list, name) {
+				list = append(list, name)
+			}
+		}
+		return list
+	}
+	toEpoch := ui.NumberCommand("epoch", "EPOCH", "go to the first batch of a leader epoch", func(n int64, ctl ui.Control) (ui.Task, error) {
+		if lineage == nil {
+			return goTo(l, logseek.Epoch.At(n), ctl), nil
+		}
+		if i := slices.IndexFunc(lineage, func(r epoch.Range) bool { return int64(r.Epoch) == n }); i >= 0 {
+			return goTo(l, logseek.Offset.At(lineage[i].From), ctl), nil
+		}
+		return nil, fmt.Errorf("no batch has leader epoch %d; the epochs are %s", n, strings.Join(epochs(""), ", "))
+	})
+	toEpoch.Complete = epochs
 	return []ui.Command{
-		{Name: "goto", Args: "OFFSET", Help: "go to an offset", Run: number(logseek.Offset, "an offset")},
-		{Name: "position", Args: "BYTE", Help: "go to a position in this segment", Run: number(logseek.Position, "a position in bytes")},
-		{Name: "epoch", Args: "EPOCH", Help: "go to the first batch of a leader epoch",
-			Complete: func(arg string) []string {
-				var out []string
-				for _, r := range LineageOf(l) {
-					if t := ui.Itoa(r.Epoch); r.Epoch >= 0 && strings.HasPrefix(t, arg) && !slices.Contains(out, t) && len(out) < 50 {
-						out = append(out, t)
-					}
-				}
-				return out
-			},
-			Run: func(arg string, ctl ui.Control) (ui.Task, error) {
-				n, err := strconv.ParseInt(arg, 10, 32)
-				if err != nil || n < 0 {
-					return nil, fmt.Errorf("expected a leader epoch")
-				}
-				lineage := LineageOf(l)
-				if lineage == nil {
-					return goTo(l, logseek.Epoch.At(n), ctl), nil
-				}
-				var known []string
-				for _, r := range lineage {
-					if int64(r.Epoch) == n {
-						return goTo(l, logseek.Offset.At(r.From), ctl), nil
-					}
-					if t := ui.Itoa(r.Epoch); len(known) < 20 && !slices.Contains(known, t) {
-						known = append(known, t)
-					}
-				}
-				return nil, fmt.Errorf("no batch has leader epoch %d; the epochs are %s", n, strings.Join(known, ", "))
-			}},
+		ui.NumberCommand("goto", "OFFSET", "go to an offset", to(logseek.Offset)),
+		ui.NumberCommand("position", "BYTE", "go to a position in this segment", to(logseek.Position)),
+		toEpoch,
 		{Name: "time", Args: "TIME", Help: "go to a time (RFC 3339, or ms since 1970)",
 			Run: func(arg string, ctl ui.Control) (ui.Task, error) {
 				t, err := parse.Time(arg)
@@ -67,10 +53,4 @@ func LogCommands(l *Log, goTo func(*Log, logseek.Target, ui.Control) ui.Task) []
 	}
 }
 
-// LineageOf is the epochs of the batches, if the copy was analysed.
-func LineageOf(l *Log) epoch.Lineage {
-	if l.copy == nil || l.copy.Err != nil || l.copy.Log == nil {
-		return nil
-	}
-	return l.copy.Log.Lineage
-}
+const maxCompletions = 50

@@ -6,13 +6,11 @@ import (
 	"kafsck/batch"
 	"kafsck/internal/base/words"
 	"kafsck/internal/logs/logseek"
-	"kafsck/logdir"
 	"kafsck/tui/internal/ui"
 )
 
 // FrameCount holds the totals of a segment. Records are counted from the headers.
 type FrameCount struct {
-	File                    *logdir.File
 	Batches, records, other int64
 	faults                  int64
 	First, Last             int64 // smallest and largest timestamp, ms; -1 none
@@ -46,16 +44,20 @@ func (c *FrameCount) add(f *logseek.Frame) {
 	c.Batches, c.records, c.Last = c.Batches+1, c.records+records, max(c.Last, f.MaxTimestamp())
 }
 
-// CountFrames counts all frames of a segment; it delivers a frameCount.
-func CountFrames(l *Log) ui.Task {
-	return func(ctx context.Context) any {
-		c := FrameCount{File: l.File(), First: -1, Last: -1}
-		_, err := l.reader(ctx, "scanning").Scan(ctx, false, func(f *logseek.Frame) bool {
+// CountFrames reads an entire segment, shows its totals in the status line, and passes them to done.
+func CountFrames(l *Log, ctl ui.Control, done func(FrameCount)) {
+	ctl.Run(ui.Then(func(ctx context.Context) (FrameCount, error) {
+		c := FrameCount{First: -1, Last: -1}
+		_, err := l.reader(ctx, "checking every CRC").Scan(ctx, false, func(f *logseek.Frame) bool {
 			if c.add(f); frameLevel(f, l.Gaps).Fault() {
 				c.faults++
 			}
 			return true
 		})
-		return ui.Result(c, err)
-	}
+		return c, err
+	}, func(c FrameCount) ui.Task {
+		ctl.Notify("%s", c.Text())
+		done(c)
+		return nil
+	}))
 }

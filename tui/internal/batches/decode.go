@@ -1,12 +1,15 @@
 package batches
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sort"
 
 	"kafsck/batch"
+	"kafsck/internal/base/words"
 	"kafsck/internal/logs/logseek"
 	"kafsck/segment"
 	"kafsck/tui/internal/record"
@@ -21,23 +24,19 @@ type batchData struct {
 	// raw is the whole frame; nil where it is no batch or too large: then its bytes are
 	// read where they are looked at. start is its first bytes, at most 61.
 	raw, start []byte
-	file       string
 	fileSize   int64
-
-	legacy *legacyWrapper // of a message of magic 0 or 1; nil of a batch
 
 	compressed bool
 	// payload are the records, decompressed; nil where they could not be. Of a message that
 	// is not compressed it is raw.
-	payload      []byte
-	records      []int32
-	problem      string // why fewer records than the header claims
-	overLimit    bool   // the problem is a size limit of kafsck
-	computed     uint32
-	flip         *batch.Flip
-	flipSearched bool // flip was looked for
-	note         string
-	selected     int // record that was asked for, -1 none
+	payload   []byte
+	records   []record.Record // they borrow their bytes
+	problem   string          // why fewer records than the header claims
+	overLimit bool            // the problem is a size limit of kafsck
+	computed  uint32
+	flip      *batch.Flip
+	note      string
+	selected  int // record that was asked for, -1 none
 }
 
 // readBatch returns a task that reads and decodes one frame.
@@ -56,7 +55,7 @@ func readBatch(l *Log, t logseek.Target, bounds []int64) ui.Task {
 		}
 		d.note = r.note
 		if t.Kind == logseek.Offset {
-			d.selected = d.recordOf(t.N)
+			d.selected = slices.IndexFunc(d.records, func(r record.Record) bool { return r.Offset >= t.N })
 		}
 		return d
 	}
@@ -69,7 +68,7 @@ func readData(ctx context.Context, l *Log, fr logseek.Frame) (*batchData, error)
 		return nil, err
 	}
 	defer f.Close()
-	d := &batchData{log: l, frame: fr, fileSize: f.Size, file: l.File().Path, selected: -1}
+	d := &batchData{log: l, frame: fr, fileSize: f.Size, selected: -1}
 	if d.start, err = f.Bytes(fr.Pos, min(fr.Len, batch.HeaderSize)); err != nil || !fr.HasHeader() {
 		return d, err
 	}
@@ -80,68 +79,76 @@ func readData(ctx context.Context, l *Log, fr logseek.Frame) (*batchData, error)
 		// Nothing is read after this frame, so its bytes stay valid.
 		if raw.Pos == fr.Pos && raw.Len == fr.Len {
 			d.raw = raw.Raw
-			switch {
-			case fr.IsMessage():
-				d.decodeLegacy(ctx)
-			case fr.Kind == segment.Batch || fr.Kind == segment.Embedded:
-				d.decode(ctx, raw)
-			}
+			d.decode(raw)
 		}
 		break
 	}
 	return d, nil
 }
 
-// decode finds the records of a batch.
-func (d *batchData) decode(ctx context.Context, raw *segment.Frame) {
-	d.compressed = d.frame.Batch.Attributes.Codec() != batch.None
-	if raw.Raw == nil {
-		d.problem, d.overLimit = record.ErrTooLarge.Error(), true
-		return
+// maxRecords bounds the records of one batch in memory. Producers send about 1 MB at most.
+const maxRecords = 200_000
+
+// decode finds the records of a batch, or of a message of magic 0 or 1.
+func (d *batchData) decode(raw *segment.Frame) {
+	err := record.Each(raw, batch.NewDecompressor(batch.DefaultLimit), func(r *record.Record) bool {
+		r.Frame, r.Headers = &d.frame.Frame, slices.Clone(r.Headers)
+		d.records = append(d.records, *r)
+		return len(d.records) < maxRecords
+	})
+	if len(d.records) == maxRecords {
+		err = fmt.Errorf("%w: only the first %s records are shown here; r lists all", batch.ErrTooLarge, words.Comma(maxRecords))
+	}
+	d.compressed = codecOf(&d.frame) != batch.None
+	if raw.Raw != nil {
+		err = cmp.Or(err, d.unpack(raw))
+	}
+	if err != nil {
+		d.problem, d.overLimit = err.Error(), errors.Is(err, batch.ErrTooLarge)
+	}
+}
+
+// unpack sets the payload, and checks the CRC of a batch.
+func (d *batchData) unpack(raw *segment.Frame) (err error) {
+	dec := batch.NewDecompressor(batch.DefaultLimit)
+	if d.frame.IsMessage() {
+		if d.payload = raw.Raw; d.compressed {
+			if _, d.payload, _, err = batch.LegacyFields(raw.Raw); err == nil && d.payload != nil {
+				d.payload, err = dec.DecompressLegacy(d.frame.Legacy.Magic, codecOf(&d.frame), d.payload)
+			}
+		}
+		return err
 	}
 	v := batch.View{Header: raw.Batch.Header, Raw: raw.Raw}
-	d.computed = v.ComputedCRC()
-	if d.computed != v.CRC {
-		d.flipSearched = true
+	if d.computed = v.ComputedCRC(); d.computed != v.CRC {
 		if flip, ok := batch.FindFlip(raw.Raw); ok {
 			d.flip = &flip
 		}
 	}
-	dec := batch.NewDecompressor(batch.DefaultLimit)
-	for r, err := range v.Records(dec) {
-		if err != nil {
-			d.problem, d.overLimit = err.Error(), errors.Is(err, batch.ErrTooLarge)
-			break
-		}
-		if ctx.Err() != nil {
-			return
-		}
-		d.records = append(d.records, int32(r.Pos))
+	if d.payload = v.Payload(); d.compressed {
+		d.payload, err = dec.Decompress(codecOf(&d.frame), d.payload)
 	}
-	d.payload = v.Payload()
-	if d.compressed {
-		// The decompressor is ours alone: what it gives stays.
-		out, err := dec.Decompress(v.Attributes.Codec(), v.Payload())
-		if err != nil && d.problem == "" {
-			d.problem, d.overLimit = err.Error(), errors.Is(err, batch.ErrTooLarge)
-		}
-		d.payload = out
-	}
+	return err
 }
+
+// inTree is the number of records that have a line of their own in the tree of fields. A message that is not
+// compressed is its own only record.
+func (d *batchData) inTree() int {
+	if d.frame.IsMessage() && !d.compressed {
+		return 0
+	}
+	return len(d.records)
+}
+
+func (d *batchData) recordsText() string { return words.Count(len(d.records), "record", "records") }
 
 // offsets are the first and the last one, both inclusive. The header of a wrapper has the
 // last one only.
 func (d *batchData) offsets() (first, last int64) {
-	first, last = d.frame.Offsets()
-	if d.legacy != nil && d.compressed && len(d.records) > 0 {
-		if r, ok := d.legacyRecord(0); ok {
-			first = r.Offset
-		}
-		if r, ok := d.legacyRecord(len(d.records) - 1); ok {
-			last = r.Offset
-		}
+	if n := len(d.records); d.frame.IsMessage() && n > 0 {
+		return d.records[0].Offset, d.records[n-1].Offset
 	}
-	return first, last
+	return d.frame.Offsets()
 }
 
 // recordSpace returns the space that holds the records, and their position in it.
@@ -149,93 +156,31 @@ func (d *batchData) recordSpace() (in space, shift int64) {
 	switch {
 	case d.compressed:
 		return inRecords, 0
-	case d.legacy != nil:
+	case d.frame.IsMessage():
 		return inFrame, 0
 	}
 	return inFrame, batch.HeaderSize
 }
 
-// recordRange is where a record lies in payload.
-func (d *batchData) recordRange(i int) (from, to int64) {
-	from = int64(d.records[i])
-	if i+1 < len(d.records) {
-		return from, int64(d.records[i+1])
-	}
-	// The last one ends by its own length.
-	if d.legacy != nil {
-		h, err := batch.ParseLegacyHeader(d.payload[from:])
-		if err != nil || h.TotalSize() > int64(len(d.payload))-from {
-			return from, int64(len(d.payload))
-		}
-		return from, from + h.TotalSize()
-	}
-	if rec, ok := d.record(i); ok {
-		return from, from + rec.Len
-	}
-	return from, int64(len(d.payload))
-}
-
-// fieldsOf splits a record into fields.
+// fieldsOf splits a record into fields. A secret value is hidden, although the hex panel shows the bytes of the file.
 func (d *batchData) fieldsOf(i int) []field {
-	from, to := d.recordRange(i)
+	r := &d.records[i]
+	if r.Legacy != nil {
+		return innerFields(r, &d.frame.Legacy)
+	}
 	in, shift := d.recordSpace()
-	if d.legacy != nil {
-		return innerFields(d.payload[from:to], from, d.legacy)
+	list := recordFields(d.payload, r.Pos, r.Pos+r.Len, in, &d.frame.Batch.Header, shift)
+	if k := slices.IndexFunc(list, func(f field) bool { return f.name == "value" }); k >= 0 && d.decoder.IsSecret(&r.Record) {
+		list[k].value = record.Hidden(r.Value)
 	}
-	return d.hideSecret(i, recordFields(d.payload, from, to, in, &d.frame.Batch.Header, shift))
+	return list
 }
 
-// record decodes one record. Its key and value are borrowed from payload.
-func (d *batchData) record(i int) (batch.Record, bool) {
-	if d.legacy != nil {
-		r, ok := d.legacyRecord(i)
-		return r.Record, ok
-	}
-	from := int64(d.records[i])
-	to := int64(len(d.payload))
-	if i+1 < len(d.records) {
-		to = int64(d.records[i+1])
-	}
-	return parseRecord(d.payload[from:to], from, &d.frame.Batch.Header)
-}
-
-// recordOf is the record with an offset, or the first one above it; -1 if there is none.
-func (d *batchData) recordOf(offset int64) int {
-	i := sort.Search(len(d.records), func(i int) bool {
-		r, ok := d.record(i)
-		return !ok || r.Offset >= offset
-	})
-	if i < len(d.records) {
-		return i
-	}
-	return -1
-}
-
-// at is the record that holds a byte of payload, -1 none.
+// recordAt returns the record that holds a byte of payload, or -1.
 func (d *batchData) recordAt(pos int64) int {
-	i := sort.Search(len(d.records), func(i int) bool { return int64(d.records[i]) > pos }) - 1
-	if i >= 0 {
-		if _, to := d.recordRange(i); pos >= to {
-			return -1
-		}
+	i := sort.Search(len(d.records), func(i int) bool { return d.records[i].Pos > pos }) - 1
+	if i >= 0 && pos >= d.records[i].Pos+d.records[i].Len {
+		return -1
 	}
 	return i
-}
-
-// parseRecord decodes the record that b begins with, as batch.View.Records does: it is
-// made into a batch of one record, so that there is one decoder of records.
-func parseRecord(b []byte, pos int64, h *batch.Header) (batch.Record, bool) {
-	raw := make([]byte, batch.HeaderSize, batch.HeaderSize+len(b))
-	n, ok := recordLength(b)
-	if !ok {
-		return batch.Record{}, false
-	}
-	v := batch.View{Header: *h, Raw: append(raw, b[:n]...)}
-	v.Attributes &^= 7
-	v.RecordCount = 1
-	for r, err := range v.Records(nil) {
-		r.Pos = pos
-		return r, err == nil
-	}
-	return batch.Record{}, false
 }

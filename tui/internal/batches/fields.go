@@ -76,7 +76,7 @@ func batchFields(d *batchData) []field {
 		if d.flip != nil {
 			f := add("one bit flipped", d.flip.Position, d.flip.Position+1, fmt.Sprintf("bit %d of byte %d (%s) is flipped; enter goes there", d.flip.Bit, d.flip.Position, d.flip.Field))
 			f.depth, f.level, f.jump = 1, narrate.LevelDamage, d.flip.Position
-		} else if d.flipSearched {
+		} else {
 			f := add("more than one bit differs", 21, d.frame.Len, "no single flipped bit makes the CRC match")
 			f.depth, f.level = 1, narrate.LevelDamage
 		}
@@ -121,14 +121,18 @@ func batchFields(d *batchData) []field {
 		}
 		add("records", batch.HeaderSize, d.frame.Len, text)
 	}
-	if d.problem != "" {
-		f := add("records end here", 0, 0, d.problem)
-		f.in, f.level = nowhere, narrate.LevelDamage
-		if d.overLimit {
-			f.name, f.level = "not decoded", narrate.LevelNote
-		}
+	return d.withProblem(out, "records end here")
+}
+
+// withProblem appends a line that says why records are missing, if any are.
+func (d *batchData) withProblem(list []field, name string) []field {
+	switch {
+	case d.problem == "":
+		return list
+	case d.overLimit:
+		return append(list, field{name: "not decoded", value: d.problem, in: nowhere, level: narrate.LevelNote, jump: -1})
 	}
-	return out
+	return append(list, field{name: name, value: d.problem, in: nowhere, level: narrate.LevelDamage, jump: -1})
 }
 
 func yesNo(b bool) string { return words.If(b, "1, yes", "0, no") }
@@ -155,30 +159,20 @@ func legacyFields(d *batchData) []field {
 			f.value = words.Count(f.to-f.from, "byte", "bytes") + " of " + d.frame.Legacy.Codec().String() + ", decompressed " + words.Comma(len(d.payload)) + ", " + d.recordsText()
 		}
 	}
-	if d.problem != "" {
-		f := field{name: "messages end here", value: d.problem, in: nowhere, level: narrate.LevelDamage, jump: -1}
-		if d.overLimit {
-			f.name, f.level = "not decoded", narrate.LevelNote
-		}
-		out = append(out, f)
-	}
-	return out
+	return d.withProblem(out, "messages end here")
 }
 
-// innerFields are the fields of a message inside a wrapper, at byte at of what that holds.
-func innerFields(raw []byte, at int64, old *legacyWrapper) []field {
-	h, err := batch.ParseLegacyHeader(raw)
-	if err != nil {
-		return []field{{name: "malformed", value: err.Error(), from: at, to: at + int64(len(raw)), in: inRecords, depth: 1, level: narrate.LevelDamage, jump: -1}}
-	}
-	out := messageFields(raw, &h)
-	if old.base != 0 {
-		out[0].value += ": offset " + ui.Itoa(h.Offset+old.base)
+// innerFields are the fields of a message inside a wrapper.
+func innerFields(r *record.Record, wrapper *batch.LegacyHeader) []field {
+	h, _ := batch.ParseLegacyHeader(r.Legacy.Raw) // the message has been decoded
+	out := messageFields(r.Legacy.Raw, &h)
+	if h.Offset != r.Offset {
+		out[0].value += ": offset " + ui.Itoa(r.Offset)
 	}
 	for i := range out {
 		f := &out[i]
-		f.from, f.to, f.in, f.depth = f.from+at, f.to+at, inRecords, 1
-		if f.name == "timestamp" && h.Magic == 1 && old.wrapper.TimestampType() == batch.LogAppendTime {
+		f.from, f.to, f.in, f.depth = f.from+r.Pos, f.to+r.Pos, inRecords, 1
+		if f.name == "timestamp" && h.Magic == 1 && wrapper.TimestampType() == batch.LogAppendTime {
 			f.value += ": not used, the wrapper has LogAppendTime"
 		}
 	}
@@ -380,15 +374,4 @@ func recordFields(b []byte, at, end int64, in space, h *batch.Header, shift int6
 		add("left over", "bytes after the last header").level = narrate.LevelDamage
 	}
 	return out
-}
-
-// recordLength is the number of bytes of the record that b begins with, its length field
-// included.
-func recordLength(b []byte) (int64, bool) {
-	r := wire.New(b)
-	n := int64(r.Varint())
-	if r.Err() != nil || n < 0 || n > r.Remaining() {
-		return 0, false
-	}
-	return r.Pos() + n, true
 }

@@ -35,7 +35,7 @@ func TestFieldsTile(t *testing.T) {
 					continue
 				}
 				d := &batchData{frame: logseek.FrameOf(&f), raw: f.Raw, start: f.Raw[:batch.HeaderSize], selected: -1}
-				d.decode(t.Context(), &f)
+				d.decode(&f)
 				at := int64(0)
 				for _, x := range batchFields(d) {
 					if x.depth > 0 || x.in != inFrame {
@@ -54,7 +54,8 @@ func TestFieldsTile(t *testing.T) {
 					if err != nil {
 						t.Fatal(err)
 					}
-					from, to := d.recordRange(i)
+					got := d.records[i]
+					from, to := got.Pos, got.Pos+got.Len
 					_, shift := d.recordSpace()
 					if from != r.Pos || to != r.Pos+r.Len {
 						t.Fatalf("%s at %d: record %d is %d–%d, want %d–%d", path, f.Pos, i, from, to, r.Pos, r.Pos+r.Len)
@@ -69,8 +70,7 @@ func TestFieldsTile(t *testing.T) {
 					if at != to+shift {
 						t.Fatalf("%s at %d, record %d: fields end at %d, want %d", path, f.Pos, i, at, to+shift)
 					}
-					got, ok := d.record(i)
-					if !ok || got.Offset != r.Offset || got.Timestamp != r.Timestamp || !bytes.Equal(got.Key, r.Key) || !bytes.Equal(got.Value, r.Value) || len(got.Headers) != len(r.Headers) || got.Sequence != r.Sequence {
+					if got.Offset != r.Offset || got.Timestamp != r.Timestamp || !bytes.Equal(got.Key, r.Key) || !bytes.Equal(got.Value, r.Value) || len(got.Headers) != len(r.Headers) || got.Sequence != r.Sequence {
 						t.Fatalf("%s at %d, record %d: %+v, want %+v", path, f.Pos, i, got, r)
 					}
 					i++
@@ -120,7 +120,7 @@ func TestSelectionGoesBothWays(t *testing.T) {
 			for pos := range x.hex.Src.Size {
 				x.hex.MoveTo(pos)
 				x.selectFieldAtCursor()
-				if f := x.field(x.cursor); f.in != in || pos < f.from || pos >= f.to {
+				if f := x.field(x.Cursor); f.in != in || pos < f.from || pos >= f.to {
 					t.Fatalf("codec %d, byte %d of space %d selects %s (%d–%d)", codec, pos, in, f.name, f.from, f.to)
 				}
 			}
@@ -147,9 +147,5 @@ func FuzzRecordFields(f *testing.F) {
 			}
 			at = x.to
 		}
-		if n, ok := recordLength(b); ok && (n <= 0 || n > int64(len(b))) {
-			t.Fatalf("length %d of %d", n, len(b))
-		}
-		_, _ = parseRecord(b, 0, h)
 	})
 }

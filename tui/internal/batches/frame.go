@@ -97,36 +97,32 @@ func frameText(f *logseek.Frame) string {
 	return strings.Join(slices.DeleteFunc(parts, func(s string) bool { return s == "" }), ", ")
 }
 
-// describeFrame describes a frame as dump's line does.
-func describeFrame(f *logseek.Frame, file string, l *query.Line) {
-	l.Frame, l.Kind, l.At.File = &f.Frame, query.KindOfFrame(&f.Frame), file
+func codecOf(f *logseek.Frame) batch.Codec {
+	if f.IsMessage() {
+		return f.Legacy.Codec()
+	}
+	return f.Batch.Attributes.Codec()
 }
 
-// frameRows lists n frames of the current segment. at returns nil for one that is not read yet.
-func frameRows(l *Log, typedPath string, n int, at func(row int) *logseek.Frame) *ui.Rows {
+// frameRows lists frames of the current segment.
+func frameRows(l *Log, quotedPath string, frames []logseek.Frame) *ui.Rows {
+	at := func(i int) *logseek.Frame { return &frames[i] }
 	headerless := func(i int) bool { return !at(i).HasHeader() }
 	message := func(i int) bool { return at(i).IsMessage() }
 	first := func(i int) int64 { first, _ := at(i).Offsets(); return first }
-	codec := func(i int) batch.Codec {
-		if message(i) {
-			return at(i).Legacy.Codec()
-		}
-		return at(i).Batch.Attributes.Codec()
-	}
-	severity := func(i int) narrate.Level {
-		if at(i) == nil {
-			return narrate.LevelNone
-		}
-		return frameLevel(at(i), l.Gaps)
-	}
+	codec := func(i int) batch.Codec { return codecOf(at(i)) }
+	severity := func(i int) narrate.Level { return frameLevel(at(i), l.Gaps) }
 	return &ui.Rows{
-		Count:    n,
+		Count:    len(frames),
 		Severity: severity,
-		Path:     func(int) string { return typedPath },
+		Path:     func(int) string { return quotedPath },
 		JSON:     func(i int) any { return frameJSON(at(i), l.File().Path) },
 		Kinds:    []*query.Kind{query.Batch, query.Message, query.Embedded, query.Stretch},
-		Describe: func(i int, line *query.Line) bool { describeFrame(at(i), l.File().Path, line); return true },
-		Columns: ui.AllUnless(func(i int) bool { return at(i) == nil }, "…",
+		Describe: func(i int, line *query.Line) bool {
+			line.Frame, line.Kind, line.At.File = &at(i).Frame, query.KindOfFrame(&at(i).Frame), l.File().Path
+			return true
+		},
+		Columns: []ui.Column{
 			ui.NumberColumn("position", ui.Itoa, func(i int) int64 { return at(i).Pos }),
 			ui.NumberColumn("offset", ui.Itoa, first).ShownAs(func(i int) string { // a wrapper has only its last offset
 				return words.If(message(i) && codec(i) != batch.None, "≤", "") + ui.Itoa(first(i))
@@ -137,9 +133,9 @@ func frameRows(l *Log, typedPath string, n int, at func(row int) *logseek.Frame)
 			ui.NumberColumn("size", ui.Itoa, func(i int) int64 { return at(i).Len }),
 			ui.TextColumn("codec", 0, func(i int) string { return codec(i).String() }).Unless(headerless, ""),
 			ui.TextColumn("crc", 0, func(i int) string { return words.If(at(i).BadCRC(), "BAD", "ok") }).Unless(headerless, "").
-				Coloured(func(i int) narrate.Level { return narrate.LevelDamage.When(at(i) != nil && at(i).BadCRC()) }),
+				Coloured(func(i int) narrate.Level { return narrate.LevelDamage.When(at(i).BadCRC()) }),
 			ui.TimeColumn("time", ui.Timestamp, func(i int) int64 { return at(i).MaxTimestamp() }).Unless(headerless, ""),
 			ui.TextColumn("what", 100, func(i int) string { return frameText(at(i)) }).Coloured(severity).Growing(),
-		),
+		},
 	}
 }

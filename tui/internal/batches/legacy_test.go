@@ -80,22 +80,21 @@ func oldLines(t *testing.T, l *Log, size int64) (out []string, inside int) {
 			continue
 		}
 		if d.problem != "" {
-			t.Errorf("%s at %d: %s", d.file, d.frame.Pos, d.problem)
+			t.Errorf("%s at %d: %s", l.File().Path, d.frame.Pos, d.problem)
 		}
 		for i := range d.records {
-			old, ok := d.legacyRecord(i)
-			r, _ := d.record(i)
-			from, to := d.recordRange(i)
+			r := d.records[i]
+			old, from, to := r.Legacy, r.Pos, r.Pos+r.Len
 			at := from
 			for _, f := range d.fieldsOf(i) {
 				if d.compressed && (f.from != at || f.level == narrate.LevelDamage) {
-					t.Fatalf("%s, offset %d: field %+v begins elsewhere than at %d, or is damaged", d.file, r.Offset, f, at)
+					t.Fatalf("%s, offset %d: field %+v begins elsewhere than at %d, or is damaged", l.File().Path, r.Offset, f, at)
 				}
 				at = f.to
 			}
 			if d.compressed {
 				if inside++; at != to {
-					t.Errorf("%s, offset %d: the fields end at %d, the record at %d", d.file, r.Offset, at, to)
+					t.Errorf("%s, offset %d: the fields end at %d, the record at %d", l.File().Path, r.Offset, at, to)
 				}
 			}
 			line := fmt.Sprintf("offset: %d %v: %d keySize: %d valueSize: %d isValid: %v crc: %d", r.Offset, old.TimestampType, r.Timestamp,
@@ -106,9 +105,7 @@ func oldLines(t *testing.T, l *Log, size int64) (out []string, inside int) {
 			if r.Value != nil {
 				line += " payload: " + string(r.Value)
 			}
-			if out = append(out, strings.TrimSpace(line)); !ok {
-				t.Errorf("%s, offset %d: malformed", d.file, r.Offset)
-			}
+			out = append(out, strings.TrimSpace(line))
 		}
 	}
 	return out, inside

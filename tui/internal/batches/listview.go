@@ -1,6 +1,7 @@
 package batches
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -13,14 +14,10 @@ import (
 )
 
 func (s *batchesScreen) View(w, h int, st *ui.Theme) string {
-	if !s.loaded && s.scan == nil {
-		return st.Loading(s.unread, "reading", w)
-	}
-	if s.scan == nil && len(s.frames) == 0 {
+	if s.Len() == 0 && s.scan != nil {
+		return st.Dim.Render(ui.Cut(visible.Escape(s.scan.emptyText(s.unread)), w))
+	} else if s.Len() == 0 {
 		return st.Dim.Render("The file is empty: no batch was written since this segment was created.")
-	}
-	if s.scan != nil && len(s.scan.hits) == 0 {
-		return st.Dim.Render(ui.Cut(s.scan.emptyText(), w))
 	}
 	lines := []string{}
 	if head := s.headline(); h >= 12 {
@@ -40,7 +37,7 @@ func cutHead(path, text string, w int) string {
 
 // headline returns the sizes that follow the path.
 func (s *batchesScreen) headline() string {
-	text := "  " + ui.HumanBytes(s.size)
+	text := "  " + ui.HumanBytes(s.log.File().Size)
 	if n := len(s.log.Segments); n > 1 {
 		text += "  segment " + words.Comma(s.log.At+1) + " of " + words.Comma(n)
 	}
@@ -50,63 +47,34 @@ func (s *batchesScreen) headline() string {
 	return text
 }
 
-// Position is how far into the file the cursor is, since rows are not counted.
+// Position counts the rows if all are in memory. Otherwise it says how far into the file the cursor is.
 func (s *batchesScreen) Position() string {
-	marks := ""
-	if n := len(s.marked); n > 0 {
-		marks = words.Count(n, "mark", "marks") + "  "
-	}
-	if s.scan != nil {
-		return marks + s.scan.position(s.Cursor)
-	}
-	f := s.selected()
-	if f == nil {
-		return marks
-	}
-	done := int64(100)
-	if s.size > 0 && !(s.atEnd && s.Cursor == len(s.frames)-1) {
-		done = min(f.Pos*100/s.size, 99)
-	}
-	if s.atStart && s.atEnd {
-		return marks + words.Comma(s.Cursor+1) + "/" + words.Comma(len(s.frames))
-	}
-	return marks + ui.Itoa(done) + "% of " + ui.HumanBytes(s.size)
-}
-
-func (s *batchesScreen) CopyText(kind ui.CopyKind) (string, error) {
-	if s.selected() == nil {
-		return "", ui.ErrNothingToCopy
-	}
-	return s.Table.CopyText(kind)
-}
-
-// Save writes all batches of the segment, or all that a scan found: they are read again
-// for it.
-func (s *batchesScreen) Save(format string) (func(io.Writer) error, error) {
-	l, path := s.log, s.path()
-	var keep func(pos int64) bool
+	text, f, size := ui.CountMarks(len(s.marked)), s.frames.Current(), max(s.log.File().Size, 1)
+	row := words.If(f == nil, "none", words.Comma(s.Cursor+1)+"/"+words.Comma(s.Len()))
 	switch {
-	case len(s.marked) > 0:
-		marked := maps.Clone(s.marked)
-		keep = func(pos int64) bool { return marked[place{l.At, pos}] }
-	case s.scan != nil && (!s.scan.done || s.scan.truncated):
-		return nil, errors.New("the filter has not been applied to the whole segment yet")
 	case s.scan != nil:
-		hits, i := s.scan.hits, 0
-		keep = func(pos int64) bool {
-			for i < len(hits) && hits[i].pos < pos {
-				i++
-			}
-			return i < len(hits) && hits[i].pos == pos
-		}
+		return text + words.If(s.scan.faults, "z faults only  ", "") + row + s.scan.status(s.unread)
+	case f == nil || s.frames.AtStart && s.frames.AtEnd:
+		return text + row
+	case s.frames.AtEnd && s.Cursor == s.Len()-1:
+		return text + "100% of " + ui.HumanBytes(size)
+	}
+	return text + ui.Itoa(min(f.Pos*100/size, 99)) + "% of " + ui.HumanBytes(size)
+}
+
+// Save writes the marked batches, or else all of the segment that pass the filter. It reads them again.
+func (s *batchesScreen) Save(format string) (func(io.Writer) error, error) {
+	l, keep := s.log, cmp.Or(s.scan, &scan{}).matcher(s.log)
+	if marked := maps.Clone(s.marked); len(marked) > 0 {
+		keep = func(f *logseek.Frame) bool { return marked[place{l.At, f.Pos}] }
 	}
 	return func(out io.Writer) error {
-		var current *logseek.Frame
+		current := make([]logseek.Frame, 1)
 		var readErr error
-		err := frameRows(l, path, 1, func(int) *logseek.Frame { return current }).Write(out, format, func(yield func(int) bool) {
+		err := frameRows(l, "", current).Write(out, format, func(yield func(int) bool) {
 			_, readErr = l.Scan(context.Background(), false, func(f *logseek.Frame) bool {
-				current = f
-				return keep != nil && !keep(f.Pos) || yield(0)
+				current[0] = *f
+				return !keep(f) || yield(0)
 			})
 		})
 		return errors.Join(ui.CauseFirst(readErr), err)

@@ -1,6 +1,7 @@
 package batches
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"path"
@@ -12,6 +13,7 @@ import (
 	"kafsck/internal/logs/logseek"
 	"kafsck/logdir"
 	"kafsck/replica"
+	"kafsck/tui/internal/state"
 	"kafsck/tui/internal/ui"
 )
 
@@ -35,37 +37,40 @@ func (l *Log) AtSegment(i int) *Log {
 	return &other
 }
 
-// LogOf is the log of a copy.
+// LogOf returns the log of a copy, or nil if it has no segments.
 func LogOf(p *incident.Partition, c *incident.Copy) *Log {
-	if c.Log == nil || c.Log.Partition == nil {
+	if c.Log == nil || c.Log.Partition == nil || len(c.Log.Segments) == 0 {
 		return nil
 	}
-	l := &Log{part: c.Log.Partition, Log: logseek.Log{Segments: c.Log.Segments}, copy: c, state: c.State, Gaps: p == nil || p.Ruling.Policy != "delete"}
-	if len(l.Segments) == 0 {
-		return nil
+	return &Log{part: c.Log.Partition, Log: logseek.Log{Segments: c.Log.Segments}, copy: c, state: c.State, Gaps: p.Ruling.Policy != "delete"}
+}
+
+// LiveLog returns the log that a broker would load from a directory, or nil.
+func LiveLog(dir *logdir.Partition) *Log {
+	for _, s := range dir.Segments {
+		if s.Log != nil && s.Log.Suffix == logdir.NoSuffix {
+			return LogContaining(dir, s.Log)
+		}
 	}
-	return l
+	return nil
 }
 
 // LogContaining is the log that a .log file belongs to: those of its directory with the same
 // suffix.
 func LogContaining(part *logdir.Partition, file *logdir.File) *Log {
 	l := &Log{part: part, Gaps: true}
-	at := -1
-	for _, s := range part.Segments {
-		if s.Log == nil || s.Log.Suffix != file.Suffix {
-			continue
+	l.Segments = slices.DeleteFunc(slices.Clone(part.Segments), func(s *logdir.Segment) bool { return s.Log == nil || s.Log.Suffix != file.Suffix })
+	return l.atFile(file)
+}
+
+// atFile returns the log at one of its segments, or nil if it has no such file. l may be nil.
+func (l *Log) atFile(file *logdir.File) *Log {
+	if l != nil {
+		if i := slices.IndexFunc(l.Segments, func(s *logdir.Segment) bool { return s.Log == file }); i >= 0 {
+			return l.AtSegment(i)
 		}
-		if s.Log == file {
-			at = len(l.Segments)
-		}
-		l.Segments = append(l.Segments, s)
 	}
-	if at < 0 {
-		return nil
-	}
-	l.At = at
-	return l
+	return nil
 }
 
 // LogOfSource is the log that some segment files form, before they are analysed.
@@ -103,6 +108,14 @@ type RecordsRoute struct {
 	Offset int64
 }
 
+// RecordsAt returns the route to the record with an offset. -1 means the start of the log.
+func RecordsAt(l *Log, offset int64) RecordsRoute {
+	if offset < 0 {
+		return RecordsRoute{Log: l, Offset: -1}
+	}
+	return RecordsRoute{l, logseek.Offset.At(offset), offset}
+}
+
 // IsRoute implements ui.Route.
 func (RecordsRoute) IsRoute() {}
 
@@ -132,15 +145,8 @@ func SnapshotLog(part *logdir.Partition, f *logdir.File) *Log {
 // LogOfFile is the log that a .log file is a part of: that of the copy, if it is one of
 // its segments.
 func LogOfFile(p *incident.Partition, c *incident.Copy, part *logdir.Partition, f *logdir.File) *Log {
-	if p != nil && c != nil {
-		if l := LogOf(p, c); l != nil {
-			for i, x := range l.Segments {
-				if x.Log == f {
-					l.At = i
-					return l
-				}
-			}
-		}
+	if c != nil {
+		return cmp.Or(LogOf(p, c).atFile(f), LogContaining(part, f))
 	}
 	return LogContaining(part, f)
 }
@@ -151,18 +157,25 @@ func OpenRecords(dir *logdir.Partition, ctl ui.Control) bool {
 	if dir == nil {
 		return false
 	}
-	live := slices.IndexFunc(dir.Segments, func(s *logdir.Segment) bool { return s.Log != nil && s.Log.Suffix == logdir.NoSuffix })
-	var l *Log
+	l := LiveLog(dir)
 	switch n := len(dir.Snapshots); {
-	case live >= 0:
-		l = LogContaining(dir, dir.Segments[live].Log)
+	case l != nil:
 	case n > 0:
 		l = SnapshotLog(dir, dir.Snapshots[n-1])
 	case len(dir.Segments) > 0 && dir.Segments[0].Log != nil: // a .deleted file, for example
 		l = LogContaining(dir, dir.Segments[0].Log)
 	}
 	if l != nil {
-		ctl.Open(RecordsRoute{Log: l, Offset: -1})
+		ctl.Open(RecordsAt(l, -1))
 	}
 	return l != nil
+}
+
+// MetadataKey binds r to the records of the metadata log.
+func MetadataKey(w *state.Session) ui.Binding {
+	return ui.Key("r", "records", "records of the metadata log", func(ctl ui.Control) {
+		if !OpenRecords(w.MetadataDirectory(), ctl) {
+			ctl.Notify("no metadata log is among these inputs")
+		}
+	})
 }

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"strings"
 
-	"kafsck/batch"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
@@ -16,23 +15,17 @@ import (
 const treeWidth = 34
 
 func (s *batchScreen) View(w, h int, st *ui.Theme) string {
-	if s.data == nil {
-		return st.Loading(s.unread, "reading", w)
-	}
-	d, full := s.data, h
+	d := s.data
 	head, path := visible.Escape(s.headline()), visible.Escape(s.log.File().Path)
 	if l := frameLevel(&d.frame, d.log.Gaps); l.Fault() {
 		head = st.Level(l).Render(ui.CutPath(l.Symbol()+" "+head, path, w))
 	} else {
 		head = st.Strong.Render(ui.CutPath(head, path, w))
 	}
-	lines := append([]string{head}, st.Unread(s.unread, w)...)
+	lines := []string{head}
 	if s.finding != nil && h >= 12 {
-		text := st.Flagged(narrate.LevelOf(s.finding.Severity), s.finding.Summary, w)
-		if len(text) > 2 {
-			text = []string{text[0], ui.Cut(text[1], w-2) + " …"}
-		}
-		lines = append(lines, text...)
+		level := narrate.LevelOf(s.finding.Severity)
+		lines = append(lines, st.Headline(level, level.Symbol()+" "+s.finding.Summary, w, 2)...)
 	}
 	below := s.fieldDetail(w, h-len(lines), st)
 	h -= len(lines) + len(below)
@@ -44,67 +37,36 @@ func (s *batchScreen) View(w, h int, st *ui.Theme) string {
 			break
 		}
 	}
-	s.height = max(h-1, 0)
-	s.scrollToCursor()
-	treeHead, hexHead := "fields", "bytes of the file"
-	if s.in == inRecords {
-		hexHead = "decompressed records"
+	s.Height = max(h-1, 0)
+	s.Select(s.Cursor, s.lines())
+	tree := func(w int, hint string) []string {
+		return append([]string{s.paneHead("fields"+hint, w, !s.inHex, st)}, s.tree(w, s.Height, st)...)
 	}
-	if hexCells == 0 {
-		if s.inHex {
-			lines = append(lines, s.paneHead(hexHead+" (tab: fields)", w, true, st))
-			lines = append(lines, s.hex.View(w, s.height, true, st)...)
-		} else {
-			lines = append(lines, s.paneHead(treeHead+" (tab: bytes)", w, true, st))
-			lines = append(lines, s.tree(w, s.height, st)...)
-		}
-		for len(lines) < full-len(below) {
-			lines = append(lines, "")
-		}
-		return ui.Stack(lines, below...)
+	hex := func(w int, hint string) []string {
+		title := words.If(s.in == inRecords, "decompressed records", "bytes of the file")
+		return append([]string{s.paneHead(title+hint, w, s.inHex, st)}, s.hex.View(w, s.Height, s.inHex, st)...)
 	}
-	treeCells := w - hexCells - 3
-	tree := append([]string{s.paneHead(treeHead, treeCells, !s.inHex, st)}, s.tree(treeCells, s.height, st)...)
-	hex := append([]string{s.paneHead(hexHead, hexCells, s.inHex, st)}, s.hex.View(hexCells, s.height, s.inHex, st)...)
-	bar := st.Dim.Render(" │ ")
-	for i := range h {
-		l, r := "", ""
-		if i < len(tree) {
-			l = tree[i]
-		}
-		if i < len(hex) {
-			r = hex[i]
-		}
-		lines = append(lines, ui.Fit(l, treeCells)+bar+r)
+	switch treeCells := w - hexCells - 3; {
+	case hexCells > 0:
+		lines = append(lines, st.Beside(tree(treeCells, ""), hex(hexCells, ""), treeCells, h)...)
+	case s.inHex:
+		lines = append(lines, ui.Box(hex(w, " (tab: fields)"), w, h)...)
+	default:
+		lines = append(lines, ui.Box(tree(w, " (tab: bytes)"), w, h)...)
 	}
 	return ui.Stack(lines, below...)
 }
 
 // fieldDetail is the selected field with its whole value, which the tree may have cut.
 func (s *batchScreen) fieldDetail(w, h int, st *ui.Theme) []string {
-	room := 0
-	switch {
+	f := s.field(s.Cursor)
+	switch text := visible.Escape(f.name + "  " + f.value); {
 	case h >= 16:
-		room = 3
+		return append([]string{st.Rule(w)}, ui.Box(ui.WrapTo(text, w, 2), w, 2)...)
 	case h >= 7:
-		room = 1
+		return ui.WrapTo(text, w, 1)
 	}
-	if room == 0 || s.lines() == 0 {
-		return nil
-	}
-	f := s.field(s.cursor)
-	lines := ui.Wrap(visible.Escape(f.name+"  "+f.value), w)
-	if len(lines) > room {
-		lines = lines[:room]
-		lines[room-1] = ui.Cut(lines[room-1], w-2) + " …"
-	}
-	for len(lines) < room {
-		lines = append(lines, "")
-	}
-	if room > 1 {
-		lines = append([]string{st.Rule(w)}, lines[:room-1]...)
-	}
-	return lines
+	return nil
 }
 
 // paneHead is the title of a pane; that with the keys has a sign.
@@ -127,21 +89,12 @@ func (s *batchScreen) headline() string {
 	if f.Kind == segment.Embedded {
 		text = "embedded, not part of this log: " + text
 	}
-	if f.IsMessage() {
-		if c := f.Legacy.Codec(); c != batch.None {
-			text += "  " + s.data.recordsText() + "  " + c.String()
-		}
-	} else {
+	if !f.IsMessage() {
 		text += fmt.Sprintf("  epoch %d  %s", f.Batch.PartitionLeaderEpoch, words.Count(f.Batch.RecordCount, "record", "records"))
-		if c := f.Batch.Attributes.Codec(); c != batch.None {
-			text += "  " + c.String()
-		}
+	} else if s.data.compressed {
+		text += "  " + s.data.recordsText()
 	}
-	crc := "CRC ok"
-	if f.BadCRC() {
-		crc = "CRC BAD"
-	}
-	text += "  " + crc + "  " + words.Count(f.Len, "byte", "bytes")
+	text += words.If(s.data.compressed, "  "+codecOf(f).String(), "") + words.If(f.BadCRC(), "  CRC BAD  ", "  CRC ok  ") + words.Count(f.Len, "byte", "bytes")
 	if note := frameText(f); note != "" && !f.BadCRC() {
 		text += "  " + note
 	}
@@ -151,25 +104,18 @@ func (s *batchScreen) headline() string {
 // tree draws the lines of the tree.
 func (s *batchScreen) tree(w, h int, st *ui.Theme) []string {
 	names := 0
-	for i := s.top; i < min(s.top+h, s.lines()); i++ {
+	for i := s.First; i < min(s.First+h, s.lines()); i++ {
 		f := s.field(i)
 		names = max(names, 2*f.depth+2+ui.Width(f.name))
 	}
 	names = min(names, w*3/5)
 	var out []string
-	for i := s.top; i < min(s.top+h, s.lines()); i++ {
+	for i := s.First; i < min(s.First+h, s.lines()); i++ {
 		f := s.field(i)
 		record, at := s.line(i)
-		sign := " "
-		if i == s.cursor {
-			sign = "›"
-		}
-		fold := " "
+		sign, fold := words.If(i == s.Cursor, "›", " "), " "
 		if record >= 0 && at < 0 {
-			fold = "+"
-			if s.openedAt(record) != nil {
-				fold = "-"
-			}
+			fold = words.If(s.openedAt(record) == nil, "+", "-")
 		}
 		if f.level.Fault() {
 			fold = f.level.Symbol()
@@ -177,8 +123,8 @@ func (s *batchScreen) tree(w, h int, st *ui.Theme) []string {
 		name := ui.Fit(sign+fold+strings.Repeat("  ", f.depth)+visible.Escape(f.name), names)
 		value := ui.Cut(visible.Escape(f.value), max(w-names-1, 0))
 		switch {
-		case i == s.cursor:
-			out = append(out, ui.LevelStyle(st, max(f.level, narrate.LevelNone), true).Render(ui.Fit(name+" "+value, w)))
+		case i == s.Cursor:
+			out = append(out, ui.LevelStyle(st, f.level, true).Render(ui.Fit(name+" "+value, w)))
 		case f.level.Fault() || f.level == narrate.LevelNote:
 			out = append(out, st.Level(f.level).Render(name+" "+value))
 		default:
@@ -201,24 +147,20 @@ func (s *batchScreen) Position() string {
 		return ""
 	}
 	base := s.hex.Src.Base
-	what := "bytes "
-	if lit[1]-lit[0] == 1 {
-		what = "byte "
-	}
-	return what + words.Span(base+lit[0], base+lit[1])
+	return words.Plural(lit[1]-lit[0], "byte ", "bytes ") + words.Span(base+lit[0], base+lit[1])
 }
 
 // CopyText copies the value, or the bytes as hex.
 func (s *batchScreen) CopyText(kind ui.CopyKind) (string, error) {
-	if s.data == nil || s.lines() == 0 {
+	if s.data == nil {
 		return "", ui.ErrNothingToCopy
 	}
-	f := s.field(s.cursor)
+	f := s.field(s.Cursor)
 	switch kind {
 	case ui.CopyPath:
-		return visible.Command(s.w.Typed(s.data.file)), nil
+		return s.w.Quoted(s.log.File().Path), nil
 	case ui.CopyJSON:
-		return ui.JSONLine(frameJSON(&s.data.frame, s.data.file)), nil
+		return ui.JSONLine(frameJSON(&s.data.frame, s.log.File().Path)), nil
 	case ui.CopyRow:
 		return visible.Escape(f.name) + "\t" + visible.Escape(f.value), nil
 	}

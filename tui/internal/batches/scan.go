@@ -3,114 +3,115 @@ package batches
 import (
 	"context"
 
+	"kafsck/internal/base/words"
 	"kafsck/internal/logs/logseek"
 	"kafsck/tui/internal/ui"
 )
 
-// scanChunk is what a scan has found since the last time.
-type scanChunk struct {
-	hits      []hit
-	truncated bool
-	done      bool
+// scan is a pass over an entire segment for the frames that a filter or "only faults" lets through.
+type scan struct {
+	filter string
+	faults bool
+	// done means that the pass has ended by itself, and truncated that it ended at maxHits.
+	done, truncated bool
 }
 
-// reloadedFrames is frames that were read again.
-type reloadedFrames []logseek.Frame
+// maxHits bounds the frames that a scan keeps. Saving the list has no such limit.
+const maxHits = 100_000
+
+// matcher returns the scan's test of a frame, for use on one goroutine.
+func (x scan) matcher(l *Log) func(*logseek.Frame) bool {
+	one := make([]logseek.Frame, 1)
+	rows := frameRows(l, "", one)
+	filter, _ := ui.ParseFilter(x.filter, rows) // SetFilter has checked it
+	return func(f *logseek.Frame) bool {
+		one[0] = *f
+		return (!x.faults || rows.LevelOf(0).Fault()) && filter.Matches(rows, 0)
+	}
+}
 
 // SetFilter lists what passes the filter.
 func (s *batchesScreen) SetFilter(text string, ctl ui.Control) (ui.Task, error) {
-	if _, err := ui.ParseFilter(text, s.Rows); err != nil {
+	f, err := ui.ParseFilter(text, s.Rows)
+	if err != nil {
 		return nil, err
 	}
-	return s.changeScan(text, s.scan != nil && s.scan.faults, ctl), nil
+	return s.setScan(words.If(f.Empty(), "", text), s.scan != nil && s.scan.faults, ctl), nil
 }
 
 func (s *batchesScreen) Filter() string {
 	if s.scan == nil {
 		return ""
 	}
-	return s.scan.text
+	return s.scan.filter
 }
 
-// changeScan begins to list what passes a filter, or all again.
-func (s *batchesScreen) changeScan(text string, faults bool, ctl ui.Control) ui.Task {
-	switch f, err := ui.ParseFilter(text, s.Rows); {
-	case err == nil && (faults || !f.Empty()):
+// setScan starts a scan or, if there is nothing to scan for, lists all frames again.
+func (s *batchesScreen) setScan(filter string, faults bool, ctl ui.Control) ui.Task {
+	s.rememberCursor()
+	switch {
+	case filter != "" || faults:
 		ctl.Restart()
-		return s.startScan(text, faults)
-	case err != nil || s.scan == nil:
-		return nil
-	case s.selected() == nil: // nothing was found: back to the frames in memory
-		s.endScan()
+		return s.startScan(&scan{filter: filter, faults: faults})
+	case s.scan != nil:
+		return s.goTo(s.log, s.target, ctl)
 	}
-	t := s.target
-	if f := s.selected(); f != nil {
-		t = logseek.Position.At(f.Pos)
-	}
-	return s.goTo(s.log, t, ctl)
+	return nil
 }
 
-func (s *batchesScreen) endScan() {
-	s.scan = nil
+// startScan returns the task that lists the frames as it finds them.
+func (s *batchesScreen) startScan(x *scan) ui.Task {
+	s.scan, s.loaded, s.unread, x.done = x, true, nil, false
+	s.frames.Reset(nil, true, true, 0)
 	s.show()
-	s.MoveTo(0)
-}
-
-// startScan returns a task that lists what passes a filter.
-func (s *batchesScreen) startScan(text string, faults bool) ui.Task {
-	f, _ := ui.ParseFilter(text, s.Rows)
-	s.scan = &scanResults{text: text, faults: faults, frames: map[int64]*logseek.Frame{}}
-	s.show()
-	s.MoveTo(0)
-	l := s.log
+	l, matches, onlyFaults := s.log, x.matcher(s.log), x.filter == ""
 	return ui.Stream(func(ctx context.Context, emit func(any) bool) any {
-		fresh, seen, total, due := &scanChunk{}, 0, 0, ui.Throttle()
-		var current *logseek.Frame
-		one := frameRows(l, "", 1, func(int) *logseek.Frame { return current })
-		_, err := l.reader(ctx, "scanning").Scan(ctx, faults && f.Empty(), func(fr *logseek.Frame) bool {
-			current = fr
-			if lv := frameLevel(fr, l.Gaps); (!faults || lv.Fault()) && f.Matches(one, 0) {
-				if fresh.truncated = total == maxHits; fresh.truncated {
-					return false
-				}
-				fresh.hits, total = append(fresh.hits, hit{fr.Pos, fr.Expected, fr.Order, lv}), total+1
+		var hits []logseek.Frame
+		publish := func(done bool) {
+			found := hits // later hits lie beyond its length
+			emit(ui.Callback(func() ui.Task {
+				s.frames.Items, x.done, x.truncated = found, done, len(found) == maxHits
+				s.show()
+				return nil
+			}))
+		}
+		seen, due := 0, ui.Throttle()
+		_, err := l.reader(ctx, "scanning").Scan(ctx, onlyFaults, func(f *logseek.Frame) bool {
+			if matches(f) {
+				hits = append(hits, *f)
 			}
-			if seen++; (seen%64 == 0 || !fr.InLog()) && due() && emit(fresh) {
-				fresh = &scanChunk{}
+			if seen++; (seen%64 == 0 || !f.InLog()) && due() {
+				publish(false)
 			}
-			return true
+			return len(hits) < maxHits
 		})
-		fresh.done = err == nil
-		emit(fresh)
+		publish(err == nil)
 		return ui.Result(nil, err)
 	})
 }
 
-// nextFault goes to the next frame with a fault: among those that are there, else by
-// listing the faults.
-func (s *batchesScreen) nextFault(ahead bool, ctl ui.Control) ui.Task {
-	by := 1
-	if !ahead {
-		by = -1
+// emptyText explains why a scan lists nothing.
+func (x *scan) emptyText(failed error) string {
+	switch {
+	case failed != nil:
+		return "Not complete: " + failed.Error()
+	case !x.done:
+		return "scanning the segment; nothing so far …"
+	case x.faults && x.filter == "":
+		return "No fault in this segment: all its batches are intact. z shows them again."
+	case x.faults:
+		return "No fault matches the filter. Press z for all batches."
 	}
-	if s.scan != nil && s.scan.faults {
-		return s.moveBy(by, ctl)
+	return "No batch matches the filter. To search keys and values, press esc, r and /."
+}
+
+// status follows the position in the status line.
+func (x *scan) status(failed error) string {
+	switch {
+	case x.truncated:
+		return " (only the first " + words.Comma(maxHits) + " are listed)"
+	case !x.done && failed != nil:
+		return " (not complete)"
 	}
-	for i := s.Cursor + by; i >= 0 && i < s.Len(); i += by {
-		if s.Rows.LevelOf(s.At(i)).Fault() {
-			s.MoveTo(i)
-			return s.prefetch()
-		}
-	}
-	if s.scan != nil || ahead && s.atEnd || !ahead && s.atStart {
-		ctl.Notify(noFurtherFault)
-		return nil
-	}
-	f := s.selected()
-	if f == nil {
-		return nil
-	}
-	ctl.Restart()
-	s.reading = false
-	return seekFault(s.log, f.Pos, ahead)
+	return words.If(x.done, "", " so far")
 }

@@ -34,9 +34,9 @@ func TestSecretsAreNotShown(t *testing.T) {
 				continue
 			}
 			d := &batchData{frame: logseek.FrameOf(&f), raw: f.Raw, start: f.Raw[:batch.HeaderSize], selected: -1, decoder: record.Decoders{}.For("__cluster_metadata")}
-			d.decode(t.Context(), &f)
+			d.decode(&f)
 			for i := range d.records {
-				r, _ := d.record(i)
+				r := d.records[i].Record
 				m, err := kraft.DecodeRecord(r.Value)
 				if err != nil || m.Type() != "USER_SCRAM_CREDENTIAL_RECORD" {
 					continue

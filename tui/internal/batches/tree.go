@@ -3,17 +3,12 @@ package batches
 import (
 	"slices"
 
-	"kafsck/internal/answer/narrate"
-	"kafsck/tui/internal/record"
 	"kafsck/tui/internal/ui"
 )
 
 // lines is the number of lines of the tree.
 func (s *batchScreen) lines() int {
-	n := len(s.fixed)
-	if s.data != nil {
-		n += s.data.inTree()
-	}
+	n := len(s.fixed) + s.data.inTree()
 	for i := range s.opened {
 		n += len(s.opened[i].fields)
 	}
@@ -75,23 +70,9 @@ func (s *batchScreen) field(i int) field {
 
 // recordLine is a record on one line.
 func (s *batchScreen) recordLine(i int) field {
-	d := s.data
-	from, to := d.recordRange(i)
-	in, shift := d.recordSpace()
-	f := field{name: "record", from: from + shift, to: to + shift, in: in, jump: -1}
-	r, ok := d.record(i)
-	if !ok {
-		f.value, f.level = "malformed", narrate.LevelDamage
-		return f
-	}
-	f.name = "record " + ui.Itoa(r.Offset)
-	shown := &record.Record{Record: r, Frame: &d.frame.Frame}
-	if d.legacy != nil {
-		old, _ := d.legacyRecord(i)
-		shown.Legacy = &old
-	}
-	f.value = d.decoder.Line(shown)
-	return f
+	r := &s.data.records[i]
+	in, shift := s.data.recordSpace()
+	return field{name: "record " + ui.Itoa(r.Offset), value: s.data.decoder.Line(r), from: r.Pos + shift, to: r.Pos + r.Len + shift, in: in, jump: -1}
 }
 
 // expand shows the fields of a record.
@@ -104,19 +85,16 @@ func (s *batchScreen) expand(record int, peek bool) {
 	s.opened = slices.Insert(s.opened, i, openRecord{record, s.data.fieldsOf(record), peek})
 }
 
-// collapse hides the fields of a record.
+// collapse hides the fields of a record, and selects its own line.
 func (s *batchScreen) collapse(record int) {
 	s.opened = slices.DeleteFunc(s.opened, func(o openRecord) bool { return o.record == record })
+	s.selectLine(s.lineOf(record))
 }
 
 // selectLine moves the cursor in the tree and highlights its bytes.
 func (s *batchScreen) selectLine(i int) {
-	s.cursor = max(min(i, s.lines()-1), 0)
-	s.scrollToCursor()
-	if s.lines() == 0 {
-		return
-	}
-	f := s.field(s.cursor)
+	s.Select(i, s.lines())
+	f := s.field(s.Cursor)
 	if f.in == nowhere {
 		s.hex.Highlighted = [2]int64{0, 0}
 		return
@@ -124,8 +102,6 @@ func (s *batchScreen) selectLine(i int) {
 	s.showSpace(f.in)
 	s.hex.Highlight(f.from, f.to)
 }
-
-func (s *batchScreen) scrollToCursor() { s.top = ui.KeepVisible(s.top, s.cursor, s.height, s.lines()) }
 
 // selectFieldAtCursor selects the field that holds the byte under the cursor.
 func (s *batchScreen) selectFieldAtCursor() {
@@ -161,8 +137,7 @@ func (s *batchScreen) selectFieldAtCursor() {
 
 // highlightLine selects a line without moving the cursor in the bytes.
 func (s *batchScreen) highlightLine(i int) {
-	s.cursor = i
-	s.scrollToCursor()
+	s.Select(i, s.lines())
 	f := s.field(i)
 	s.hex.Highlighted = [2]int64{f.from, f.to}
 }

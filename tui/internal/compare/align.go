@@ -32,6 +32,7 @@ type diffItem struct {
 	text       string // raw: a record's key and value, shortened
 	// record is nil for a batch, and for a record that is too large to keep.
 	record *record.Record
+	block  replica.Block // of a batch
 }
 
 // diffRow is what both sides have at an offset, or a range that is left out.
@@ -84,17 +85,22 @@ func (d *diffSource) hunkAt(from, to int64) int {
 	return slices.IndexFunc(d.hunks, func(h diffHunk) bool { return from < max(h.to, h.from+1) && to > h.from })
 }
 
+// worst returns the first of the worst differences. There must be one.
+func (d *diffSource) worst() diffHunk {
+	return slices.MaxFunc(d.hunks, func(a, b diffHunk) int { return cmp.Compare(a.level, b.level) })
+}
+
 // items are the batches or records of a side that hold an offset from from on.
-func (d *diffSource) items(side int, from int64) iter.Seq2[comparedItem, error] {
-	return func(yield func(comparedItem, error) bool) {
+func (d *diffSource) items(side int, from int64) iter.Seq2[diffItem, error] {
+	return func(yield func(diffItem, error) bool) {
 		log := d.logs[side]
 		var unpack batch.Decompressor
 		for b, err := range log.Blocks(max(from, log.LogStartOffset), math.MaxInt64) {
 			if err != nil {
-				yield(comparedItem{}, err)
+				yield(diffItem{}, err)
 				return
 			}
-			whole := comparedItem{diffItem: diffItem{ok: true, base: b.Base, last: b.Last, epoch: b.Epoch, sum: b.CRC, records: b.Records, damaged: b.Flaws != 0, timeMs: b.MaxTimestamp}, block: b}
+			whole := diffItem{ok: true, base: b.Base, last: b.Last, epoch: b.Epoch, sum: b.CRC, records: b.Records, damaged: b.Flaws != 0, timeMs: b.MaxTimestamp, block: b}
 			if b.Control() {
 				whole.text = "control batch"
 			}
@@ -106,13 +112,13 @@ func (d *diffSource) items(side int, from int64) iter.Seq2[comparedItem, error] 
 			}
 			saved, err := d.savedRecords(log, &b, &unpack)
 			if err != nil {
-				yield(comparedItem{}, err)
+				yield(diffItem{}, err)
 				return
 			}
 			none := true
 			for r, err := range (diff.LogContent{Log: log}).Records(&b, &unpack) {
 				if _, readFailed := errors.AsType[*segment.ReadError](err); readFailed {
-					yield(comparedItem{}, err)
+					yield(diffItem{}, err)
 					return
 				}
 				if err != nil {
@@ -164,17 +170,11 @@ func showHash(hash []byte) []byte {
 	return fmt.Appendf(nil, "(hash %x)", hash)
 }
 
-// comparedItem is an item with what comparing it takes.
-type comparedItem struct {
-	diffItem
-	block replica.Block
-}
-
 // keptBytes is the size up to which a row holds its records for the preview.
 const keptBytes = 4 << 10
 
 // recordItem makes the item of a record. saved, if set, is shown in its place.
-func (d *diffSource) recordItem(b *replica.Block, r *batch.Record, saved *record.Record) comparedItem {
+func (d *diffSource) recordItem(b *replica.Block, r *batch.Record, saved *record.Record) diffItem {
 	h := crc32.NewIEEE()
 	put := func(v []byte) {
 		n := int64(len(v))
@@ -196,10 +196,10 @@ func (d *diffSource) recordItem(b *replica.Block, r *batch.Record, saved *record
 	if item.text = d.decoder.Line(shown); max(shown.Len, int64(len(shown.Key)+len(shown.Value))) <= keptBytes {
 		item.record = shown.Clone()
 	}
-	return comparedItem{diffItem: item}
+	return item
 }
 
-func compareItems(a, b *comparedItem) rowMatch {
+func compareItems(a, b *diffItem) rowMatch {
 	switch {
 	case a.isRecord && b.isRecord:
 		if a.sum == b.sum && a.timeMs == b.timeMs {
@@ -220,33 +220,31 @@ func compareItems(a, b *comparedItem) rowMatch {
 // rows yields both sides from a place on, aligned by offset. An error comes last.
 func (d *diffSource) rows(ctx context.Context, at diffPlace) iter.Seq2[diffRow, error] {
 	return func(yield func(diffRow, error) bool) {
-		var pull [2]func() (comparedItem, error, bool)
-		var head [2]comparedItem
+		var pull [2]func() (diffItem, error, bool)
+		var head [2]diffItem
 		for i := range pull {
 			next, stop := iter.Pull2(d.items(i, at[i]))
 			defer stop()
 			pull[i] = next
 		}
-		take := func(i int) error {
-			x, err, ok := pull[i]()
-			if err != nil {
-				return err
+		// take moves on in the sides that the last row has used. A side that has ended gives the zero item.
+		use := [2]bool{true, true}
+		take := func() bool {
+			for i := range head {
+				var err error
+				if use[i] {
+					head[i], err, _ = pull[i]()
+				}
+				if err = cmp.Or(err, ctx.Err()); err != nil {
+					yield(diffRow{}, err)
+					return false
+				}
 			}
-			if !ok {
-				x = comparedItem{}
-			}
-			head[i] = x
-			return nil
+			return head[0].ok || head[1].ok
 		}
-		for i := range head {
-			if err := take(i); err != nil {
-				yield(diffRow{}, err)
-				return
-			}
-		}
-		for (head[0].ok || head[1].ok) && ctx.Err() == nil {
+		for take() {
 			row := diffRow{next: at}
-			var use [2]bool
+			use = [2]bool{}
 			switch {
 			case !head[1].ok || head[0].ok && head[0].base < head[1].base:
 				use[0], row.same = true, leftOnly
@@ -262,7 +260,7 @@ func (d *diffSource) rows(ctx context.Context, at diffPlace) iter.Seq2[diffRow, 
 				if !use[i] {
 					continue
 				}
-				row.side[i] = head[i].diffItem
+				row.side[i] = head[i]
 				row.at, end = min(row.at, head[i].base), max(end, head[i].last+1)
 				row.next[i] = max(row.next[i], head[i].last+1)
 			}
@@ -274,17 +272,6 @@ func (d *diffSource) rows(ctx context.Context, at diffPlace) iter.Seq2[diffRow, 
 			if !yield(row, nil) {
 				return
 			}
-			for i := range head {
-				if use[i] {
-					if err := take(i); err != nil {
-						yield(diffRow{}, err)
-						return
-					}
-				}
-			}
-		}
-		if ctx.Err() != nil {
-			yield(diffRow{}, ctx.Err())
 		}
 	}
 }

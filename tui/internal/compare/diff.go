@@ -1,12 +1,11 @@
 package compare
 
 import (
-	"context"
+	"cmp"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
-	"strconv"
-	"strings"
 
 	"kafsck/incident"
 	"kafsck/internal/base/visible"
@@ -27,17 +26,10 @@ type diffScreen struct {
 	offset  *int64
 	batches bool // rows are batches, not records
 	src     *diffSource
-	window  []diffRow
-	cursor  int // in window
-	first   int
-	height  int
-	side    int // that enter opens
-	atStart bool
-	atEnd   bool
-	loading bool
-	gen     int
-	readErr error  // a failed read of the window
-	none    string // why there is nothing to compare
+	ui.Viewport
+	window ui.Window[diffRow]
+	side   int    // that enter opens
+	none   string // why there is nothing to compare
 }
 
 const (
@@ -47,7 +39,9 @@ const (
 
 // NewDiff compares the brokers that the route names, else the pair with the worst difference.
 func NewDiff(w *state.Session, r state.ScreenRoute) ui.Screen {
-	return &diffScreen{Subject: state.Subject{Session: w, Index: r.Partition}, pair: [2]int{-1, -1}, brokers: r.Brokers, log: r.Log, offset: r.Offset, height: 10}
+	s := &diffScreen{Subject: state.Subject{Session: w, Index: r.Partition}, pair: [2]int{-1, -1}, brokers: r.Brokers, log: r.Log, offset: r.Offset}
+	s.Height, s.window = 10, ui.NewWindow[diffRow](&s.Viewport, diffWindow)
+	return s
 }
 
 func (s *diffScreen) Title() string {
@@ -60,87 +54,49 @@ func (s *diffScreen) Title() string {
 func (s *diffScreen) Command() string { return s.CommandFor("diff") }
 
 func (s *diffScreen) Bindings() []ui.Binding {
-	var keys []ui.Binding
-	if s.Result != nil && s.Session.NoLostRecords(s.Session.ScopeOf(s.Index)) == nil {
-		keys = append(keys, state.SaveLostBinding)
-	}
-	return append(keys, []ui.Binding{
-		{Keys: []string{"r"}, Intent: "records", Help: "show records or batches", Hint: words.If(s.batches, "records", "batches")},
-		{Keys: []string{"b"}, Intent: "batch", Help: "the batch of this row, with its fields and bytes", Hint: "bytes"},
-		{Keys: []string{"p"}, Intent: "next-pair", Help: "compare the next two replicas", Hint: "next pair"},
-		{Keys: []string{"+", "="}, Intent: "more-context", Help: "show more equal rows, around each difference", Hint: "more context"},
-		{Keys: []string{"-"}, Intent: "less-context", Help: "show fewer equal rows, around each difference", Hint: "less context"},
-	}...)
+	return slices.Concat([]ui.Binding{
+		ui.Key("enter", "record", "this record in its log", func(ctl ui.Control) { s.openRow(s.OpenRecords, ctl) }),
+		ui.Tab("other side"),
+		{Keys: []string{"n"}, Intent: ui.Next, Help: "next difference", Hint: "next"},
+	}, s.SaveLost(), []ui.Binding{
+		{Keys: []string{"r"}, Intent: toggleBatches, Help: "show records or batches", Hint: words.If(s.batches, "records", "batches")},
+		ui.Key("b", "bytes", "the batch of this row, with its fields and bytes", func(ctl ui.Control) { s.openRow(s.OpenBatch, ctl) }),
+		ui.Key("p", "next pair", "compare the next two replicas", s.nextPair),
+		{Keys: []string{"+", "="}, Intent: moreContext, Help: "show more equal rows, around each difference", Hint: "more context"},
+		{Keys: []string{"-"}, Intent: lessContext, Help: "show fewer equal rows, around each difference", Hint: "less context"},
+	})
 }
+
+const toggleBatches, moreContext, lessContext ui.Intent = "batches", "more-context", "less-context"
 
 func (s *diffScreen) Start() ui.Task {
-	s.src, s.window, s.readErr = nil, nil, nil
-	w := s.Subject.Load()
-	if s.Result != nil {
-		return s.compare()
-	}
-	return w
+	s.src, s.none = nil, ""
+	return s.Load(func(*incident.Partition) ui.Task { return s.compare() })
 }
 
-func (s *diffScreen) Deliver(v any, ctl ui.Control) ui.Task {
-	switch v := v.(type) {
-	case *incident.Partition:
-		s.Accept(v)
-		return s.compare()
-	case compared:
-		if v.gen != s.gen {
-			return nil
-		}
-		s.src = v.src
-		to := s.src.from
-		if len(s.src.hunks) == 0 {
-			s.src.context = -1
-		}
-		if len(s.src.hunks) > 0 {
-			h := s.worstHunk()
-			to = s.src.hunks[h].from
-		}
-		if s.offset != nil {
-			to, s.offset = *s.offset, nil
-		}
-		return s.load(to)
-	case diffPart:
-		if v.gen != s.gen {
-			return nil
-		}
-		s.loading = false
-		if v.err != nil {
-			s.readErr = v.err
-			return func(context.Context) any { return v.err } // the root shows it
-		}
-		s.join(v)
-		return s.extend()
-	}
-	return nil
+func (s *diffScreen) Waiting() string {
+	return words.If(s.src == nil && s.none == "", "Comparing the replicas of "+s.Name(), "")
 }
 
-func (s *diffScreen) worstHunk() int {
-	worst := 0
-	for i := range s.src.hunks {
-		if s.src.hunks[i].level > s.src.hunks[worst].level {
-			worst = i
-		}
+// begin shows the record that was asked for, or else the worst difference.
+func (s *diffScreen) begin(src *diffSource) ui.Task {
+	s.src = src
+	from := src.from
+	if len(src.hunks) > 0 {
+		from = src.worst().from
+	} else {
+		src.context = -1
 	}
-	return worst
+	if s.offset != nil {
+		from, s.offset = *s.offset, nil
+	}
+	return s.load(from)
 }
 
 func (s *diffScreen) Handle(in ui.Intent, ctl ui.Control) ui.Task {
-	if s.Result == nil {
-		return nil
-	}
-	if in == "next-pair" {
-		return s.nextPair(ctl)
-	}
 	if s.src == nil {
 		return nil
 	}
-	by, _ := ui.Step(in, max(s.height-1, 1))
-	s.to(s.cursor + by)
 	switch in {
 	case ui.Left:
 		s.side = 0
@@ -149,48 +105,33 @@ func (s *diffScreen) Handle(in ui.Intent, ctl ui.Control) ui.Task {
 	case ui.NextPane, ui.PrevPane:
 		s.side = 1 - s.side
 	case ui.Top:
-		return s.load(s.src.from)
+		return s.goTo(s.src.from, ctl)
 	case ui.Bottom:
-		return s.load(max(s.src.to-1, s.src.from))
+		return s.goTo(s.src.to-1, ctl)
 	case ui.Next, ui.Previous:
 		return s.jump(in == ui.Next, ctl)
-	case "more-context", "less-context":
-		return s.changeContext(in == "more-context", ctl)
-	case "records":
-		s.batches = !s.batches
-		s.src.records = !s.batches
-		return s.load(s.cursorOffset())
-	case ui.Open:
-		s.openRow(s.OpenRecords, ctl)
-	case "batch":
-		s.openRow(s.OpenBatch, ctl)
+	case moreContext, lessContext:
+		s.changeContext(in == moreContext, ctl)
+		return s.goTo(s.current().at, ctl)
+	case toggleBatches:
+		s.batches, s.src.records = !s.batches, s.batches
+		return s.goTo(s.current().at, ctl)
 	}
+	by, _ := ui.Step(in, max(s.Height-1, 1))
+	s.window.MoveBy(by)
 	return s.extend()
 }
 
-// cursorOffset is the offset under the cursor.
-func (s *diffScreen) cursorOffset() int64 {
-	if s.cursor < len(s.window) {
-		return s.window[s.cursor].at
-	}
-	return s.src.from
+// current returns the row under the cursor. Without rows, that is an empty fold at the start of the logs.
+func (s *diffScreen) current() *diffRow {
+	return cmp.Or(s.window.Current(), &diffRow{at: s.src.from, to: max(s.src.from, 1), hunk: -1})
 }
 
 // jump goes to the next or the previous difference.
 func (s *diffScreen) jump(forward bool, ctl ui.Control) ui.Task {
-	at, h := s.cursorOffset(), -1
-	inside := -1
-	if s.cursor < len(s.window) {
-		inside = s.window[s.cursor].hunk
-	}
-	for i := range s.src.hunks {
-		x := &s.src.hunks[i]
-		switch {
-		case forward && x.from > at && i != inside:
-			if h < 0 {
-				h = i
-			}
-		case !forward && (x.from < at):
+	here, h := s.current(), -1
+	for i, x := range s.src.hunks {
+		if forward && h < 0 && x.from > here.at && i != here.hunk || !forward && x.from < here.at {
 			h = i
 		}
 	}
@@ -199,18 +140,17 @@ func (s *diffScreen) jump(forward bool, ctl ui.Control) ui.Task {
 		return nil
 	}
 	ctl.Notify("difference %d of %d", h+1, len(s.src.hunks))
-	for i := range s.window {
-		if r := &s.window[i]; r.hunk == h && (i == 0 || s.window[i-1].hunk != h) && (i > 0 || s.atStart) {
-			s.to(i)
-			return s.extend()
-		}
+	// The first row in memory may lie in the middle of the difference.
+	if i := slices.IndexFunc(s.window.Items, func(r diffRow) bool { return r.hunk == h }); i > 0 || i == 0 && s.window.AtStart {
+		s.Select(i, len(s.window.Items))
+		return s.extend()
 	}
-	return s.load(s.src.hunks[h].from)
+	return s.goTo(s.src.hunks[h].from, ctl)
 }
 
 var contextSizes = []int{0, 1, 3, 10, 50, -1}
 
-func (s *diffScreen) changeContext(more bool, ctl ui.Control) ui.Task {
+func (s *diffScreen) changeContext(more bool, ctl ui.Control) {
 	i := max(slices.Index(contextSizes, s.src.context), 0)
 	if more {
 		i = min(i+1, len(contextSizes)-1)
@@ -223,41 +163,34 @@ func (s *diffScreen) changeContext(more bool, ctl ui.Control) ui.Task {
 	} else {
 		ctl.Notify("%d equal rows are shown around each difference", s.src.context)
 	}
-	return s.load(s.cursorOffset())
 }
 
 // nextPair goes through all pairs of copies that could be read.
-func (s *diffScreen) nextPair(ctl ui.Control) ui.Task {
-	var usable []int
-	for i, c := range s.Result.Copies {
-		if c.Err == nil && c.Log != nil {
-			usable = append(usable, i)
-		}
-	}
+func (s *diffScreen) nextPair(ctl ui.Control) {
 	var pairs [][2]int
-	for i := range usable {
-		for k := i + 1; k < len(usable); k++ {
-			pairs = append(pairs, [2]int{usable[i], usable[k]})
+	for i, a := range s.Result.Copies {
+		for k, b := range s.Result.Copies {
+			if i < k && a.Readable() && b.Readable() {
+				pairs = append(pairs, [2]int{i, k})
+			}
 		}
 	}
 	if len(pairs) < 2 {
 		ctl.Notify("there are no other replicas to compare")
-		return nil
+		return
 	}
-	at := slices.IndexFunc(pairs, func(x [2]int) bool {
-		return x == s.pair || x == [2]int{s.pair[1], s.pair[0]}
-	})
+	at := slices.Index(pairs, [2]int{min(s.pair[0], s.pair[1]), max(s.pair[0], s.pair[1])})
 	s.pair, s.brokers, s.log = pairs[(at+1)%len(pairs)], [2]string{}, ""
 	ctl.Restart()
-	return s.compare()
+	ctl.Run(s.compare())
 }
 
 // openRow opens the row's batch or record on the chosen side, else on the other.
 func (s *diffScreen) openRow(open func(*incident.Copy, int64, ui.Control), ctl ui.Control) {
-	if s.cursor >= len(s.window) {
+	r := s.window.Current()
+	if r == nil {
 		return
 	}
-	r := &s.window[s.cursor]
 	if r.fold() {
 		ctl.Notify("equal rows are hidden here; press + to show more of them")
 		return
@@ -270,37 +203,38 @@ func (s *diffScreen) openRow(open func(*incident.Copy, int64, ui.Control), ctl u
 }
 
 func (s *diffScreen) Commands() []ui.Command {
-	return []ui.Command{{Name: "goto", Args: "OFFSET", Help: "go to an offset", Run: func(arg string, _ ui.Control) (ui.Task, error) {
-		n, err := strconv.ParseInt(strings.ReplaceAll(arg, ",", ""), 10, 64)
-		if err != nil || s.src == nil {
-			return nil, fmt.Errorf("%q is not an offset", arg)
+	return []ui.Command{ui.NumberCommand("goto", "OFFSET", "go to an offset", func(n int64, ctl ui.Control) (ui.Task, error) {
+		if s.src == nil {
+			return nil, errNotCompared
 		}
 		if n < s.src.from || n >= s.src.to {
 			return nil, fmt.Errorf("the two logs hold offsets %s", words.Span(s.src.from, s.src.to))
 		}
-		return s.load(n), nil
-	}}}
+		return s.goTo(n, ctl), nil
+	})}
 }
 
+var errNotCompared = errors.New("the replicas are not compared yet")
+
 func (s *diffScreen) Position() string {
-	if s.src == nil || len(s.window) == 0 {
+	if s.src == nil {
 		return ""
 	}
-	if n, h := len(s.src.hunks), s.window[s.cursor].hunk; h >= 0 {
+	if n, h := len(s.src.hunks), s.current().hunk; h >= 0 {
 		return fmt.Sprintf("difference %d/%d", h+1, n)
 	}
-	return fmt.Sprintf("offset %d", s.cursorOffset())
+	return fmt.Sprintf("offset %d", s.current().at)
 }
 
 // CopyText gives the selected row; its JSON is what both sides have.
 func (s *diffScreen) CopyText(kind ui.CopyKind) (string, error) {
-	if s.cursor >= len(s.window) {
+	r := s.window.Current()
+	if r == nil || s.src == nil {
 		return "", ui.ErrNothingToCopy
 	}
-	r := &s.window[s.cursor]
 	switch kind {
 	case ui.CopyPath:
-		return visible.Command(s.Session.Typed(s.Result.Copies[s.pair[s.side]].Dir)), nil
+		return s.Session.Quoted(s.Result.Copies[s.pair[s.side]].Dir), nil
 	case ui.CopyJSON:
 		out := map[string]any{"partition": s.Result.Name, "offset": r.at}
 		for i, x := range r.side {
@@ -318,7 +252,7 @@ func (s *diffScreen) CopyText(kind ui.CopyKind) (string, error) {
 // Save writes the differences of the pair.
 func (s *diffScreen) Save(format string) (func(io.Writer) error, error) {
 	if s.src == nil {
-		return nil, fmt.Errorf("the replicas are not compared yet")
+		return nil, errNotCompared
 	}
 	hunks := slices.Clone(s.src.hunks)
 	r := &ui.Rows{Count: len(hunks), Columns: []ui.Column{
@@ -328,8 +262,4 @@ func (s *diffScreen) Save(format string) (func(io.Writer) error, error) {
 		ui.TextColumn("what", 0, func(i int) string { return hunks[i].text }),
 	}}
 	return r.Saver(format, nil), nil
-}
-
-func (s *diffScreen) Hints() []ui.KeyHint {
-	return []ui.KeyHint{{Key: "enter", Text: "record"}, {Key: "tab", Text: "other side"}, {Key: "n", Text: "next"}}
 }

@@ -1,6 +1,7 @@
 package compare
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -17,12 +18,11 @@ import (
 // choosePair picks the pair: as asked for, else the one with the worst difference, else the
 // first two live ones. It says why there is none.
 func (s *diffScreen) choosePair() string {
-	usable := func(c *incident.Copy) bool { return c.Err == nil && c.Log != nil }
 	if s.brokers[0] != "" {
 		for i, name := range s.brokers {
-			k := slices.IndexFunc(s.Result.Copies, func(c *incident.Copy) bool { return c.Broker.Name == name && usable(c) && c.State == replica.Live })
+			k := slices.IndexFunc(s.Result.Copies, func(c *incident.Copy) bool { return c.Broker.Name == name && c.Readable() && c.State == replica.Live })
 			if k < 0 {
-				k = slices.IndexFunc(s.Result.Copies, func(c *incident.Copy) bool { return c.Broker.Name == name && usable(c) })
+				k = slices.IndexFunc(s.Result.Copies, func(c *incident.Copy) bool { return c.Broker.Name == name && c.Readable() })
 			}
 			if k < 0 {
 				s.pair = [2]int{-1, -1}
@@ -48,12 +48,12 @@ func (s *diffScreen) choosePair() string {
 	}
 	var live []int
 	for i, c := range s.Result.Copies {
-		if usable(c) && c.State == replica.Live && !c.Extra {
+		if c.Readable() && c.State == replica.Live && !c.Extra {
 			live = append(live, i)
 		}
 	}
 	for i, c := range s.Result.Copies {
-		if usable(c) && !slices.Contains(live, i) {
+		if c.Readable() && !slices.Contains(live, i) {
 			live = append(live, i)
 		}
 	}
@@ -103,54 +103,38 @@ func hunkLevel(k diff.Kind) narrate.Level {
 	return narrate.LevelWarning
 }
 
-// compared is delivered: the differences of the pair.
-type compared struct {
-	gen int
-	src *diffSource
-}
-
 // compare takes the pair's differences from the analysis, or compares the two logs.
 func (s *diffScreen) compare() ui.Task {
-	s.gen++
-	s.window, s.src, s.readErr, s.none = nil, nil, nil, ""
-	if why := s.choosePair(); why != "" {
-		s.none = why
+	s.window.Reset(nil, false, false, 0)
+	if s.src, s.none = nil, s.choosePair(); s.none != "" {
 		return nil
 	}
 	a, b := s.Result.Copies[s.pair[0]], s.Result.Copies[s.pair[1]]
 	src := &diffSource{logs: [2]*replica.Log{a.Log, b.Log}, context: 3, records: !s.batches, decoder: s.Session.Decoders.For(s.Result.Topic),
 		from: min(a.Log.LogStartOffset, b.Log.LogStartOffset), to: max(a.Log.LogEndOffset, b.Log.LogEndOffset)}
-	judged := false
 	for i := range s.Result.Divergences {
 		d := &s.Result.Divergences[i]
 		switch {
 		case d.A == a && d.B == b:
 			src.hunks = append(src.hunks, hunkOf(&d.Divergence, a, b))
-			judged = true
 		case d.A == b && d.B == a:
 			x := d.Divergence
 			x.Sides[0], x.Sides[1] = x.Sides[1], x.Sides[0]
 			src.hunks = append(src.hunks, hunkOf(&x, a, b))
-			judged = true
 		}
 	}
-	gen, compacted := s.gen, strings.Contains(s.Result.Ruling.Policy, "compact")
-	return func(ctx context.Context) any {
-		if !judged && !a.Log.SameBlocks(b.Log) {
-			ui.Progress(ctx, "comparing", 0, false)
-			list, err := diff.Pair(a.Content(), b.Content(), diff.Options{Ruler: -1, Compacted: compacted})
-			if err != nil {
-				return err
-			}
+	compacted := strings.Contains(s.Result.Ruling.Policy, "compact")
+	return ui.Then(func(ctx context.Context) (_ *diffSource, err error) {
+		if len(src.hunks) == 0 && !a.Log.SameBlocks(b.Log) { // the analysis compares only some pairs
+			var list []diff.Divergence
+			list, err = diff.Pair(a.Content(), b.Content(), diff.Options{Ruler: -1, Compacted: compacted})
 			for i := range list {
 				src.hunks = append(src.hunks, hunkOf(&list[i], a, b))
 			}
 		}
-		slices.SortStableFunc(src.hunks, func(x, y diffHunk) int {
-			return int(min(max(x.from-y.from, -1), 1))
-		})
-		return compared{gen, src}
-	}
+		slices.SortStableFunc(src.hunks, func(x, y diffHunk) int { return cmp.Compare(x.from, y.from) })
+		return src, err
+	}, s.begin)
 }
 
 func hunkOf(d *diff.Divergence, a, b *incident.Copy) diffHunk {

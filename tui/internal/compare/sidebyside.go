@@ -13,29 +13,20 @@ import (
 )
 
 func (s *diffScreen) View(w, h int, st *ui.Theme) string {
-	switch {
-	case s.Result == nil:
-		return s.Waiting(w, st)
-	case s.none != "":
-		return strings.Join(ui.Wrap(visible.Escape(s.none), w), "\n")
-	case s.readErr != nil:
-		return st.Level(narrate.LevelUnread).Render(strings.Join(ui.Wrap(visible.Escape(s.readErr.Error()), w), "\n"))
-	case s.src == nil:
-		return st.Dim.Render("Comparing …")
+	if s.none != "" {
+		return ui.Stack(s.Headed(narrate.LevelNone, s.none).Head(w, h, st))
 	}
 	lines := s.head(w, h, st)
 	var below []string
 	if h >= 14 {
 		below = s.below(w, (h-len(lines))*3/5, st)
 	}
-	s.height = max(h-len(lines)-len(below), 1)
-	s.to(s.cursor)
-	half := max((w-5)/2, 4)
-	for i := s.first; i < min(s.first+s.height, len(s.window)); i++ {
-		lines = append(lines, s.row(i, half, w, st))
-	}
-	for len(lines) < h-len(below) {
-		lines = append(lines, "")
+	s.Height = max(h-len(lines)-len(below), 1)
+	s.Select(s.Cursor, len(s.window.Items))
+	for i := s.First; i < s.First+s.Height; i++ {
+		if lines = append(lines, ""); i < len(s.window.Items) {
+			lines[len(lines)-1] = s.row(i, max((w-5)/2, 4), w, st)
+		}
 	}
 	return ui.Stack(lines, below...)
 }
@@ -46,14 +37,14 @@ func (s *diffScreen) head(w, h int, st *ui.Theme) []string {
 	switch n := len(s.src.hunks); {
 	case n == 0 && !s.src.logs[0].SameBlocks(s.src.logs[1]):
 		text = "The two logs differ only in how they were compacted or batched."
-	case n > 0 && s.cursor < len(s.window) && s.window[s.cursor].hunk >= 0:
-		k := s.window[s.cursor].hunk
+	case s.current().hunk >= 0:
+		k := s.current().hunk
 		l, text = s.src.hunks[k].level, fmt.Sprintf("%s (%s).", s.src.hunks[k].text, s.src.hunks[k].kind)
 	case n > 0:
-		worst := &s.src.hunks[s.worstHunk()]
+		worst := s.src.worst()
 		l, text = worst.level, fmt.Sprintf("The logs have %s. %s (%s).", words.Count(n, "difference", "differences"), worst.text, worst.kind)
 	}
-	lines := append(st.Headline(l, text, w, h/4), s.Caveats(w, st)...)
+	lines := s.Headed(l, text).Head(w, h, st)
 	half := max((w-5)/2, 4)
 	var names [2]string
 	for i := range names {
@@ -70,27 +61,14 @@ func (s *diffScreen) head(w, h int, st *ui.Theme) []string {
 
 // row draws one row: the left side, a sign, the right side.
 func (s *diffScreen) row(i, half, w int, st *ui.Theme) string {
-	r := &s.window[i]
-	selected := i == s.cursor
-	plain := st.Text
+	r, selected := &s.window.Items[i], i == s.Cursor
+	plain, dim, sign := st.Text, st.Dim, "  "
 	if selected {
-		plain = st.Selected
-	}
-	sign := "  "
-	if selected {
-		sign = "› "
+		plain, dim, sign = st.Selected, st.Selected, "› "
 	}
 	if r.fold() {
-		what := "nothing differs"
-		if strings.Contains(s.Result.Ruling.Policy, "compact") {
-			what = "only compaction differs"
-		}
-		text := fmt.Sprintf("··· offsets %s: %s ···", words.Span(r.at, r.to), what)
-		look := st.Dim
-		if selected {
-			look = st.Selected
-		}
-		return look.Render(sign + ui.Fit(text, w-2))
+		what := words.If(strings.Contains(s.Result.Ruling.Policy, "compact"), "only compaction differs", "nothing differs")
+		return dim.Render(sign + ui.Fit(fmt.Sprintf("··· offsets %s: %s ···", words.Span(r.at, r.to), what), w-2))
 	}
 	l := narrate.LevelNone
 	if r.hunk >= 0 {
@@ -104,8 +82,8 @@ func (s *diffScreen) row(i, half, w int, st *ui.Theme) string {
 		look := plain
 		if l != narrate.LevelNone && x.ok {
 			look = ui.LevelStyle(st, l, selected)
-		} else if r.same == identical && !selected {
-			look = st.Dim
+		} else if r.same == identical {
+			look = dim
 		}
 		if x.damaged {
 			look = ui.LevelStyle(st, narrate.LevelDamage, selected)
@@ -115,7 +93,7 @@ func (s *diffScreen) row(i, half, w int, st *ui.Theme) string {
 		}
 		b.WriteString(look.Render(ui.Fit(visible.Escape(itemText(x)), half)))
 		if k == 0 {
-			b.WriteString(ui.LevelStyle(st, max(l, narrate.LevelNone), selected).Render(mid))
+			b.WriteString(ui.LevelStyle(st, l, selected).Render(mid))
 		} else if selected { // the bar reaches the window's edge
 			b.WriteString(look.Render(strings.Repeat(" ", max(w-5-2*half, 0))))
 		}
@@ -153,21 +131,19 @@ func (s *diffScreen) matchText(m rowMatch) string {
 
 // below shows both sides of the selected row in full, in h lines.
 func (s *diffScreen) below(w, h int, st *ui.Theme) []string {
-	if s.cursor >= len(s.window) || s.window[s.cursor].fold() {
+	r, half := s.current(), max((w-5)/2, 4)
+	if r.fold() {
 		return make([]string, h)
 	}
-	r, half := &s.window[s.cursor], max((w-5)/2, 4)
 	var sides [2][]string
 	for i := range sides {
 		if sides[i] = s.detail(&r.side[i], half, st); len(sides[i]) > h-1 {
 			sides[i] = append(sides[i][:h-2], st.Dim.Render("… enter shows all"))
 		}
-		sides[i] = ui.Box(sides[i], half, h-1)
 	}
-	title := fmt.Sprintf("── offset %d: %s ", r.at, visible.Escape(s.matchText(r.same)))
-	lines := []string{st.Dim.Render(ui.Cut(title+strings.Repeat("─", max(w-ui.Width(title), 0)), w))}
-	for i := range h - 1 {
-		lines = append(lines, "  "+sides[0][i]+st.Dim.Render(" │ ")+sides[1][i])
+	lines := []string{st.TitledRule(fmt.Sprintf("offset %d: %s", r.at, s.matchText(r.same)), "", false, w)}
+	for _, line := range st.Beside(sides[0], sides[1], half, h-1) {
+		lines = append(lines, "  "+line)
 	}
 	return lines
 }

@@ -4,109 +4,70 @@ import (
 	"context"
 	"iter"
 	"slices"
+	"sort"
 
 	"kafsck/tui/internal/ui"
 )
 
-// diffPart is delivered: rows of the window.
+// diffPart is rows that were read. last means that the logs have no more in that direction.
 type diffPart struct {
-	gen       int
-	direction int // 0 a new window, 1 after it, -1 before it
-	rows      []diffRow
-	done      bool
-	focus     int64 // of a new window: where the cursor goes
-	err       error
+	rows []diffRow
+	last bool
+}
+
+// goTo cancels pending reads and shows the rows around an offset.
+func (s *diffScreen) goTo(offset int64, ctl ui.Control) ui.Task {
+	ctl.Restart()
+	return s.load(offset)
 }
 
 // load reads a new window around an offset.
 func (s *diffScreen) load(offset int64) ui.Task {
-	s.gen++
-	s.loading, s.readErr = true, nil
-	d, gen := *s.src, s.gen
-	return func(ctx context.Context) any {
-		offset := min(max(offset, d.from), d.to)
+	d := *s.src
+	s.window.Reading, offset = true, max(min(offset, d.to), d.from)
+	return ui.Then(func(ctx context.Context) (diffPart, error) {
 		margin := d.context
 		if margin < 0 {
 			margin = diffAhead / 2
 		}
 		head, err := d.before(ctx, offset, margin)
 		if err != nil {
-			return diffPart{gen: gen, err: err}
+			return diffPart{}, err
 		}
-		at := diffPlace{offset, offset}
-		since := margin
+		at, since := diffPlace{offset, offset}, margin
 		if len(head) > 0 {
-			at = head[len(head)-1].next
+			at, since = head[len(head)-1].next, noFold
 			for i := range at { // the sides need not be equally far
 				at[i] = max(at[i], head[0].at)
 			}
-			since = noFold
 		}
-		rows, done, err := d.forward(ctx, at, since, diffAhead)
-		if err != nil {
-			return diffPart{gen: gen, err: err}
-		}
-		return diffPart{gen: gen, rows: append(head, rows...), done: done, focus: offset}
-	}
+		rows, last, err := d.forward(ctx, at, since, diffAhead)
+		return diffPart{append(head, rows...), last}, err
+	}, func(p diffPart) ui.Task {
+		s.window.Reset(p.rows, false, p.last, sort.Search(len(p.rows), func(i int) bool { return p.rows[i].at > offset })-1)
+		return s.extend()
+	})
 }
 
-// extend reads on where the cursor comes near the end of the window.
+// extend reads on when the cursor comes near an end of the window.
 func (s *diffScreen) extend() ui.Task {
-	if s.src == nil || s.loading || s.readErr != nil || len(s.window) == 0 {
+	before, after := s.window.Lacks(s.Height + 50)
+	if !before && !after {
 		return nil
 	}
-	d, gen := *s.src, s.gen
-	margin := s.height + 50
-	switch {
-	case !s.atEnd && s.cursor+margin > len(s.window):
-		s.loading = true
-		at, since := s.window[len(s.window)-1].next, equalRun(slices.Backward(s.window))
-		return func(ctx context.Context) any {
-			rows, done, err := d.forward(ctx, at, since, diffAhead)
-			return diffPart{gen: gen, direction: 1, rows: rows, done: done, err: err}
+	s.window.Reading = true
+	d, rows := *s.src, s.window.Items
+	return ui.Then(func(ctx context.Context) (p diffPart, err error) {
+		if after {
+			p.rows, p.last, err = d.forward(ctx, rows[len(rows)-1].next, equalRun(slices.Backward(rows)), diffAhead)
+		} else {
+			p.rows, p.last, err = d.backward(ctx, rows[0].at, equalRun(slices.All(rows)), diffAhead)
 		}
-	case !s.atStart && s.cursor < margin:
-		s.loading = true
-		at, since := s.window[0].at, equalRun(slices.All(s.window))
-		return func(ctx context.Context) any {
-			rows, done, err := d.backward(ctx, at, since, diffAhead)
-			return diffPart{gen: gen, direction: -1, rows: rows, done: done, err: err}
-		}
-	}
-	return nil
-}
-
-// join puts read rows into the window and keeps it within bounds.
-func (s *diffScreen) join(v diffPart) {
-	switch v.direction {
-	case 0:
-		s.window, s.atEnd, s.atStart = v.rows, v.done, false
-		s.cursor = 0
-		for i := range s.window {
-			if r := &s.window[i]; r.at <= v.focus {
-				s.cursor = i
-			}
-		}
-		s.first = max(s.cursor-s.height/3, 0)
-	case 1:
-		s.window, s.atEnd = append(s.window, v.rows...), v.done
-		if over := len(s.window) - diffWindow; over > 0 {
-			s.window = slices.Delete(s.window, 0, over)
-			s.cursor, s.first, s.atStart = s.cursor-over, s.first-over, false
-		}
-	case -1:
-		s.window, s.atStart = append(v.rows, s.window...), v.done
-		s.cursor, s.first = s.cursor+len(v.rows), s.first+len(v.rows)
-		if len(s.window) > diffWindow {
-			s.window, s.atEnd = s.window[:diffWindow], false
-		}
-	}
-	s.to(s.cursor)
-}
-
-func (s *diffScreen) to(i int) {
-	s.cursor = max(min(i, len(s.window)-1), 0)
-	s.first = ui.KeepVisible(s.first, s.cursor, s.height, len(s.window))
+		return p, err
+	}, func(p diffPart) ui.Task {
+		s.window.Extend(p.rows, !after, p.last)
+		return s.extend()
+	})
 }
 
 // equalRun counts the equal rows before the first difference; noFold if a fold comes first.

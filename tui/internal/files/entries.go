@@ -2,34 +2,23 @@ package files
 
 import (
 	"context"
+	"slices"
 
-	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/logs/logseek"
 	"kafsck/logdir"
 	"kafsck/tui/internal/batches"
-	"kafsck/tui/internal/state"
 	"kafsck/tui/internal/ui"
 )
 
 // entriesScreen shows an index file or a producer snapshot as a table. Enter opens the batch that
 // the selected entry points at.
 type entriesScreen struct {
-	*ui.Table
-	w    *state.Session
-	p    *incident.Partition
-	c    *incident.Copy
-	part *logdir.Partition
+	*ui.List
+	directory
 	file *logdir.File
 	at   int64 // the entry at this position is selected after loading; -1 for none
-
-	content *entryList // nil until the file has been read
-	unread  error
-}
-
-func newEntries(w *state.Session, p *incident.Partition, c *incident.Copy, part *logdir.Partition, f *logdir.File, position int64) *entriesScreen {
-	return &entriesScreen{w: w, p: p, c: c, part: part, file: f, at: position, Table: ui.NewTable(entryLayouts[f.Kind].rows(nil), 0)}
 }
 
 func (s *entriesScreen) Title() string { return s.file.Name }
@@ -38,94 +27,56 @@ func (s *entriesScreen) Command() string {
 }
 
 func (s *entriesScreen) Bindings() []ui.Binding {
-	return []ui.Binding{{Keys: []string{"b"}, Intent: "bytes", Help: "bytes of the file", Hint: "bytes"}}
+	return []ui.Binding{
+		ui.Enter("batch", "the batch of this entry"),
+		ui.Key("b", "bytes", "bytes of the file", func(ctl ui.Control) { ctl.Push(NewTextFile(s.w, s.file)) }),
+	}
 }
 
 // segmentLog returns the .log file of the segment that the file belongs to, or nil.
 func (s *entriesScreen) segmentLog() *logdir.File {
 	for _, x := range s.part.Segments {
-		for _, f := range filesOf(x) {
-			if f == s.file {
-				return x.Log
-			}
+		if slices.Contains(filesOf(x), s.file) {
+			return x.Log
 		}
 	}
 	return nil
 }
 
 func (s *entriesScreen) Start() ui.Task {
-	file, log := s.file, s.segmentLog()
-	return func(ctx context.Context) any {
+	s.Wait("Reading")
+	file, logSize := s.file, int64(-1)
+	if log := s.segmentLog(); log != nil {
+		logSize = log.Size
+	}
+	return ui.Then(func(ctx context.Context) (*entryList, error) {
 		f, err := logseek.Open(ctx, file)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		defer f.Close()
 		f.OnRead = ui.Progress(ctx, "reading", max(f.Size, 1), true)
-		logSize := int64(-1)
-		if log != nil {
-			logSize = log.Size
-		}
 		list, err := entryLayouts[file.Kind].read(f, f.Size, file.BaseOffset, logSize)
-		return ui.Result(list, f.Wrap(err))
-	}
+		return list, f.Wrap(err)
+	}, s.show)
 }
 
-func (s *entriesScreen) Deliver(v any, ctl ui.Control) ui.Task {
-	s.unread, _ = v.(error)
-	r, ok := v.(*entryList)
-	if !ok {
-		return nil
+func (s *entriesScreen) show(list *entryList) ui.Task {
+	c := ui.Content{Caption: s.file.Path + "  " + list.summary, Rows: entryLayouts[s.file.Kind].rows(list.entries), Empty: "There are no entries."}
+	c.Notes.At(narrate.LevelWarning, "", list.warning)
+	c.Open = func(row int, ctl ui.Control) {
+		if log := s.segmentLog(); log == nil {
+			ctl.Notify("this segment has no .log file")
+		} else if list.entries[row].batch == noBatch {
+			ctl.Notify("the snapshot has no offset for this producer")
+		} else {
+			ctl.Push(batches.NewBatch(s.w, s.logOf(log), list.entries[row].batch, nil))
+		}
 	}
-	s.content = r
-	w := s.SetRows(entryLayouts[s.file.Kind].rows(r.entries))
-	if s.at >= 0 && r.entrySize > 0 {
-		s.SelectRow(int(min(s.at/r.entrySize, int64(len(r.entries)-1))))
+	task := s.Show(c)
+	if s.at >= 0 && list.entrySize > 0 {
+		s.SelectRow(int(min(s.at/list.entrySize, int64(len(list.entries)-1))))
 		s.at = -1
 	}
-	return w
+	return task
 }
-
-func (s *entriesScreen) Handle(in ui.Intent, ctl ui.Control) ui.Task {
-	r := s.Row()
-	switch in {
-	case "bytes":
-		ctl.Push(NewTextFile(s.w, s.file))
-		return nil
-	case ui.Open:
-		if r < 0 {
-			return nil
-		}
-		log := s.segmentLog()
-		if log == nil {
-			ctl.Notify("this segment has no .log file")
-			return nil
-		}
-		l := batches.LogOfFile(s.p, s.c, s.part, log)
-		if l == nil {
-			return nil
-		}
-		t := s.content.entries[r].batch
-		if t == noBatch {
-			ctl.Notify("the snapshot has no offset for this producer")
-			return nil
-		}
-		ctl.Push(batches.NewBatch(s.w, l, t, nil))
-		return nil
-	}
-	return s.Table.Handle(in, ctl)
-}
-
-func (s *entriesScreen) View(w, h int, st *ui.Theme) string {
-	if s.content == nil {
-		return st.Loading(s.unread, "reading", w)
-	}
-	lines := append([]string{st.Dim.Render(ui.Cut(visible.Escape(s.file.Path+"  "+s.content.summary), w))}, st.Unread(s.unread, w)...)
-	lines = append(lines, st.Flagged(narrate.LevelWarning, s.content.warning, w)...)
-	if s.Rows.Count == 0 {
-		return ui.Stack(lines, st.Dim.Render("There are no entries."))
-	}
-	return ui.Stack(lines, s.ViewTable(w, h-len(lines), st))
-}
-
-func (s *entriesScreen) Hints() []ui.KeyHint { return []ui.KeyHint{{Key: "enter", Text: "batch"}} }

@@ -1,11 +1,14 @@
 package files
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
+	"kafsck/epoch"
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/base/visible"
@@ -20,28 +23,19 @@ import (
 // epochFile is the screen for leader-epoch-checkpoint. It shows three versions side by side: as the
 // file is written, as Kafka loads it, and as kafsck would regenerate it.
 type epochFile struct {
-	*ui.Table
-	w          *state.Session
-	p          *incident.Partition
-	c          *incident.Copy
-	part       *logdir.Partition
-	index      int // the partition's index in Session.Refs
-	comparison *epochComparison
-	unread     error
+	*ui.List
+	directory
+	plan *repair.EpochPlan // nil if the file cannot be regenerated
 }
 
-func newEpochFile(w *state.Session, p *incident.Partition, c *incident.Copy, part *logdir.Partition) *epochFile {
-	return &epochFile{w: w, p: p, c: c, part: part, index: w.IndexOf(part.Name()), Table: ui.NewTable(epochRows(nil), 1)}
-}
+func newEpochFile(d directory) ui.Screen { return &epochFile{List: ui.NewList(1), directory: d} }
 
 // epochComparison is the result of comparing the file with the batches.
 type epochComparison struct {
-	rows   []epochRow
-	absent bool
-	bad    string // the reason why Kafka rejects the file; empty if it is valid
-	plan   *repair.EpochPlan
-	why    string // the reason why the file cannot be regenerated; empty if it can
-	lines  []string
+	rows []epochRow
+	plan *repair.EpochPlan
+	// notes stand above the table. remarks belong to no single epoch, and follow the details of each.
+	notes, remarks narrate.Lines
 }
 
 // epochRow is one leader epoch.
@@ -86,61 +80,106 @@ func (s *epochFile) Command() string {
 
 func (s *epochFile) Bindings() []ui.Binding {
 	return []ui.Binding{
-		{Keys: []string{"b"}, Intent: "bytes", Help: "bytes of the file", Hint: "bytes"},
-		{Keys: []string{"P"}, Intent: "plan", Help: "what kafsck would write", Hint: "what kafsck would write"},
+		ui.Enter("batch", "the first batch of this epoch"),
+		ui.Key("b", "bytes", "bytes of the file", func(ctl ui.Control) {
+			if s.part.EpochsFile == nil {
+				ctl.Notify("this directory has no leader-epoch-checkpoint")
+			} else {
+				ctl.Push(NewTextFile(s.w, s.part.EpochsFile))
+			}
+		}),
+		ui.Key("P", "", "what kafsck would write", s.showPlan),
 	}
+}
+
+func (s *epochFile) showPlan(ctl ui.Control) {
+	if s.plan == nil {
+		ctl.Notify("kafsck cannot regenerate this file")
+		return
+	}
+	lines := append(strings.Split(string(s.plan.Text()), "\n"), "The browser does not write this file. To write it to another directory, run:",
+		visible.Command("kafsck", "repair", "epochs", s.w.Typed(s.c.Dir), "--out", "DIR"))
+	if s.part.LogDir.Archived() {
+		lines = append(lines, "Unpack the archive first, and pass the unpacked directory instead.")
+	}
+	ctl.Show("leader-epoch-checkpoint as regenerated", lines)
 }
 
 func (s *epochFile) Start() ui.Task {
-	if s.p == nil || s.c == nil {
-		if s.index < 0 {
-			return func(context.Context) any {
-				return fmt.Errorf("the leader epochs are unknown because this partition was not analysed")
+	s.Wait("Comparing the file with the batches")
+	p, c, part := s.p, s.c, s.part
+	analyse := func(context.Context) (*incident.Partition, error) {
+		return nil, errors.New("the leader epochs are unknown because this partition was not analysed")
+	}
+	if index := s.w.IndexOfDir(part); index >= 0 {
+		analyse = s.w.Analyse(index, nil)
+	}
+	return ui.Then(func(ctx context.Context) (_ *epochComparison, err error) {
+		if c == nil {
+			if p, err = analyse(ctx); err != nil {
+				return nil, err
+			}
+			if c = state.CopyIn(p, part); c == nil {
+				return nil, fmt.Errorf("%s is no longer among the replicas of %s", part.Dir, p.Name)
 			}
 		}
-		return s.w.Analyse(s.index, nil)
-	}
-	return compareEpochs(s.p, s.c)
+		return compareEpochs(ctx, p, c)
+	}, func(t *epochComparison) ui.Task {
+		s.p, s.c, s.plan = p, c, t.plan
+		return s.Show(ui.Content{
+			Caption: c.Dir + "/leader-epoch-checkpoint  start offset of each epoch: as written, as Kafka loads it, as regenerated",
+			Notes:   t.notes, Rows: epochRows(t.rows), Details: t.details,
+			Open: func(row int, ctl ui.Control) { s.openEpoch(t.rows[row].epoch, ctl) },
+		})
+	})
 }
 
-// compareEpochs returns a task that compares the file with the batches and plans its regeneration.
-func compareEpochs(p *incident.Partition, c *incident.Copy) ui.Task {
-	return func(ctx context.Context) any {
-		ui.Progress(ctx, "comparing epochs", 0, false)
-		if c.Err != nil {
-			return c.Err
-		}
-		all := p.Epochs()
-		i := slices.IndexFunc(all.Copies, func(e incident.CopyEpochs) bool { return e.Copy == c })
-		if i < 0 {
-			for _, e := range all.Errors {
-				if e.Path == c.Dir {
-					return e
-				}
-			}
-			return fmt.Errorf("%s: the broker no longer uses these segments, so no leader-epoch-checkpoint describes them", c.Dir)
-		}
-		out := &epochComparison{absent: c.Log.Partition.EpochsFile == nil}
-		e := &all.Copies[i]
-		if e.Malformed != nil {
-			out.bad = e.Malformed.String()
-		}
-		if repair.Regenerates(c) {
-			plan, err := repair.PlanEpochs(ctx, p, c, repair.EpochOptions{})
-			if ctx.Err() != nil {
-				return ctx.Err()
-			}
-			if err != nil {
-				out.why = err.Error()
-			} else {
-				out.plan = plan
-			}
-		} else {
-			out.why = "no broker loads this directory"
-		}
-		out.buildRows(e)
-		return out
+func (s *epochFile) openEpoch(n int32, ctl ui.Control) {
+	l := batches.LogOf(s.p, s.c)
+	if i := slices.IndexFunc(s.c.Log.Lineage, func(r epoch.Range) bool { return r.Epoch == n }); i >= 0 && l != nil {
+		ctl.Push(batches.NewBatchAtOffset(s.w, l, s.c.Log.Lineage[i].From))
+	} else {
+		ctl.Notify("no batch of this replica has leader epoch %d", n)
 	}
+}
+
+func (t *epochComparison) details(row int) (d narrate.Lines) {
+	d.At(t.rows[row].level, "epoch "+ui.Itoa(t.rows[row].epoch), t.rows[row].why)
+	return append(d, t.remarks...)
+}
+
+// compareEpochs compares the file with the batches and plans its regeneration.
+func compareEpochs(ctx context.Context, p *incident.Partition, c *incident.Copy) (*epochComparison, error) {
+	if c.Err != nil {
+		return nil, c.Err
+	}
+	all := p.Epochs()
+	i := slices.IndexFunc(all.Copies, func(e incident.CopyEpochs) bool { return e.Copy == c })
+	if k := slices.IndexFunc(all.Errors, func(e logdir.PathError) bool { return e.Path == c.Dir }); i < 0 && k >= 0 {
+		return nil, all.Errors[k]
+	} else if i < 0 {
+		return nil, fmt.Errorf("%s: the broker no longer uses these segments, so no leader-epoch-checkpoint describes them", c.Dir)
+	}
+	t, e, why := &epochComparison{}, &all.Copies[i], errors.New("no broker loads this directory")
+	if repair.Regenerates(c) {
+		t.plan, why = repair.PlanEpochs(ctx, p, c, repair.EpochOptions{})
+	}
+	switch {
+	case c.Log.Partition.EpochsFile == nil:
+		t.notes.At(narrate.LevelWarning, "", "This directory has no leader-epoch-checkpoint.")
+	case e.Malformed != nil:
+		t.notes.At(narrate.LevelDamage, "", "Kafka refuses the file: "+e.Malformed.String())
+	case why == nil && !t.plan.Changed:
+		t.notes.At(narrate.LevelOK, "", "The file matches the batches: nothing would change.")
+	case why == nil:
+		t.notes.At(narrate.LevelWarning, "", "Regenerating the file would change the epochs that Kafka loads.")
+	}
+	if why != nil {
+		t.plan = nil
+		t.notes.At(narrate.LevelNote, "", "not regenerated: "+why.Error())
+	}
+	t.buildRows(e)
+	return t, nil
 }
 
 // buildRows creates one row for each epoch that occurs in the batches, the file or the plan.
@@ -156,10 +195,7 @@ func (t *epochComparison) buildRows(e *incident.CopyEpochs) {
 	}
 	for _, r := range e.Ranges {
 		if x := at(r.Epoch); r.InBatches {
-			if x.batches != "" {
-				x.batches += ", "
-			}
-			x.batches += words.Span(r.From, r.To)
+			x.batches += words.If(x.batches == "", "", ", ") + words.Span(r.From, r.To)
 		}
 	}
 	for _, w := range e.Written {
@@ -183,24 +219,20 @@ func (t *epochComparison) buildRows(e *incident.CopyEpochs) {
 		}
 		for _, c := range t.plan.Changes() {
 			if c.Op != ' ' && c.Why != "" {
-				x := at(c.Epoch)
-				x.why = c.Why
+				at(c.Epoch).why = c.Why
 			}
 		}
 		for _, u := range t.plan.Unknown {
-			t.lines = append(t.lines, "unknown: "+u)
+			t.remarks.Add("unknown", u)
 		}
-		t.lines = append(t.lines, t.plan.Notes...)
+		for _, note := range t.plan.Notes {
+			t.remarks.Add("note", note)
+		}
 	}
 	for i := range t.rows {
 		x := &t.rows[i]
-		if x.level != narrate.LevelNone {
-			continue
-		}
-		x.level = narrate.LevelOK
-		if x.loaded != x.written || t.plan != nil && x.regenerated != x.written {
-			x.level = narrate.LevelWarning
-		}
+		differs := x.loaded != x.written || t.plan != nil && x.regenerated != x.written
+		x.level = max(x.level, narrate.LevelOK, narrate.LevelWarning.When(differs))
 	}
 	for _, d := range e.Differences {
 		l := narrate.LevelWarning
@@ -208,7 +240,7 @@ func (t *epochComparison) buildRows(e *incident.CopyEpochs) {
 			l = narrate.LevelNote
 		}
 		if d.Epoch < 0 {
-			t.lines = append(t.lines, d.Reason)
+			t.remarks.Add("note", d.Reason)
 			continue
 		}
 		x := at(d.Epoch)
@@ -219,110 +251,5 @@ func (t *epochComparison) buildRows(e *incident.CopyEpochs) {
 			x.level = l
 		}
 	}
-	slices.SortStableFunc(t.rows, func(a, b epochRow) int {
-		return int(a.epoch) - int(b.epoch)
-	})
+	slices.SortStableFunc(t.rows, func(a, b epochRow) int { return cmp.Compare(a.epoch, b.epoch) })
 }
-
-func (s *epochFile) Deliver(v any, ctl ui.Control) ui.Task {
-	switch v := v.(type) {
-	case *incident.Partition:
-		s.w.Cache(s.index, v)
-		for _, c := range v.Copies {
-			if c.Log != nil && c.Log.Partition == s.part {
-				s.p, s.c = v, c
-				return compareEpochs(v, c)
-			}
-		}
-		ctl.Warn("%s is no longer among the replicas of %s", s.part.Dir, v.Name)
-	case error:
-		s.unread = v
-	case *epochComparison:
-		s.comparison, s.unread = v, nil
-		return s.SetRows(epochRows(v.rows))
-	}
-	return nil
-}
-
-func (s *epochFile) Handle(in ui.Intent, ctl ui.Control) ui.Task {
-	switch in {
-	case "bytes":
-		if s.part.EpochsFile == nil {
-			ctl.Notify("this directory has no leader-epoch-checkpoint")
-			return nil
-		}
-		ctl.Push(NewTextFile(s.w, s.part.EpochsFile))
-		return nil
-	case "plan":
-		if s.comparison == nil || s.comparison.plan == nil {
-			ctl.Notify("kafsck cannot regenerate this file")
-			return nil
-		}
-		lines := strings.Split(strings.TrimSuffix(string(s.comparison.plan.Text()), "\n"), "\n")
-		lines = append(lines, "", "The browser does not write this file. To write it to another directory, run:", visible.Command("kafsck", "repair", "epochs", s.w.Typed(s.c.Dir), "--out", "DIR"))
-		if s.part.LogDir.Archived() {
-			lines = append(lines, "Unpack the archive first, and pass the unpacked directory instead.")
-		}
-		ctl.Show("leader-epoch-checkpoint as regenerated", lines)
-		return nil
-	case ui.Open:
-		r := s.Row()
-		if r < 0 || s.c == nil {
-			return nil
-		}
-		x := s.comparison.rows[r]
-		for _, g := range batches.LineageOf(batches.LogOf(s.p, s.c)) {
-			if g.Epoch == x.epoch {
-				ctl.Push(OpenOffset(s.w, s.p, s.c, g.From))
-				return nil
-			}
-		}
-		ctl.Notify("no batch of this replica has leader epoch %d", x.epoch)
-		return nil
-	}
-	return s.Table.Handle(in, ctl)
-}
-
-func (s *epochFile) View(w, h int, st *ui.Theme) string {
-	if s.comparison == nil {
-		return st.Loading(s.unread, "comparing the file with the batches", w)
-	}
-	t := s.comparison
-	text := func(l narrate.Level, raw string) []string { return st.Flagged(l, raw, w) }
-	lines := []string{st.Dim.Render(ui.Cut(visible.Escape(s.c.Dir+"/leader-epoch-checkpoint  start offset of each epoch: as written, as Kafka loads it, as regenerated"), w))}
-	lines = append(lines, st.Unread(s.unread, w)...)
-	switch {
-	case t.absent:
-		lines = append(lines, text(narrate.LevelWarning, "This directory has no leader-epoch-checkpoint.")...)
-	case t.bad != "":
-		lines = append(lines, text(narrate.LevelDamage, "Kafka refuses the file: "+t.bad)...)
-	case t.plan != nil && !t.plan.Changed:
-		lines = append(lines, text(narrate.LevelOK, "The file matches the batches: nothing would change.")...)
-	case t.plan != nil:
-		lines = append(lines, text(narrate.LevelWarning, "Regenerating the file would change the epochs that Kafka loads.")...)
-	}
-	if t.why != "" {
-		lines = append(lines, text(narrate.LevelNote, "not regenerated: "+t.why)...)
-	}
-	var below []string
-	if r := s.Row(); r >= 0 {
-		if x := s.comparison.rows[r]; x.why != "" {
-			below = append(below, text(x.level, fmt.Sprintf("epoch %d: %s", x.epoch, x.why))...)
-		}
-	}
-	for _, l := range t.lines {
-		below = append(below, text(narrate.LevelNote, l)...)
-	}
-	room := h - len(lines)
-	if most := room - 3; len(below) > most {
-		below = below[:max(most, 0)]
-		if n := len(below); n > 0 {
-			below[n-1] = st.Dim.Render("… enlarge the window to see more")
-		}
-	}
-	table := s.ViewTable(w, min(room-len(below), s.Len()+1), st)
-	lines = append(lines, table)
-	return ui.Stack(lines, below...)
-}
-
-func (s *epochFile) Hints() []ui.KeyHint { return []ui.KeyHint{{Key: "enter", Text: "batch"}} }

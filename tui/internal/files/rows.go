@@ -40,7 +40,7 @@ func fileRows(w *state.Session, list []segmentRow) *ui.Rows {
 	return &ui.Rows{
 		Count:    len(list),
 		Severity: func(i int) narrate.Level { return list[i].level },
-		Path:     func(i int) string { return w.Typed(list[i].file.Path) },
+		Path:     func(i int) string { return w.Quoted(list[i].file.Path) },
 		Columns: []ui.Column{
 			ui.TextColumn("file", 48, func(i int) string { return list[i].name() }),
 			ui.NumberColumn("size", ui.HumanBytes, func(i int) int64 { return list[i].file.Size }),
@@ -66,7 +66,7 @@ func segmentRows(w *state.Session, list []segmentRow, facts []segmentFacts) *ui.
 	return &ui.Rows{
 		Count:    len(list),
 		Severity: func(i int) narrate.Level { return max(list[i].level, narrate.LevelUnread.When(facts[i].problem != "")) },
-		Path:     func(i int) string { return w.Typed(list[i].file.Path) },
+		Path:     func(i int) string { return w.Quoted(list[i].file.Path) },
 		JSON:     func(i int) any { return segmentJSON(&list[i], &facts[i]) },
 		Columns: slices.Concat([]ui.Column{
 			ui.TextColumn("segment", 34, func(i int) string { return list[i].name() }),

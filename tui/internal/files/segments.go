@@ -1,9 +1,10 @@
 package files
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 
-	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
@@ -19,10 +20,7 @@ import (
 // table with one row for each file.
 type segmentsScreen struct {
 	*ui.Table
-	w         *state.Session
-	p         *incident.Partition // nil if the partition has not been analysed
-	c         *incident.Copy
-	part      *logdir.Partition
+	directory
 	segments  *ui.Table
 	files     *ui.Table
 	list, all []segmentRow   // the rows of the segment table and of the file table
@@ -33,8 +31,8 @@ type segmentsScreen struct {
 	firstUnread string
 }
 
-func newSegments(w *state.Session, p *incident.Partition, c *incident.Copy, part *logdir.Partition) *segmentsScreen {
-	s := &segmentsScreen{w: w, p: p, c: c, part: part}
+func newSegments(d directory) *segmentsScreen {
+	s, w, p, part := &segmentsScreen{directory: d}, d.w, d.p, d.part
 	levels := map[string]narrate.Level{}
 	note := map[string]string{}
 	inReplica := map[*logdir.Segment]bool{}
@@ -45,7 +43,7 @@ func newSegments(w *state.Session, p *incident.Partition, c *incident.Copy, part
 				levels[f.At.File], note[f.At.File] = l, string(f.Code)
 			}
 		}
-		for _, x := range c.Log.Segments {
+		for _, x := range d.c.Log.Segments {
 			inReplica[x] = true
 		}
 	}
@@ -91,13 +89,7 @@ func newSegments(w *state.Session, p *incident.Partition, c *incident.Copy, part
 
 // filesOf returns the files that a segment has, starting with the .log.
 func filesOf(x *logdir.Segment) []*logdir.File {
-	var out []*logdir.File
-	for _, f := range []*logdir.File{x.Log, x.Index, x.TimeIndex, x.TxnIndex, x.Snapshot} {
-		if f != nil {
-			out = append(out, f)
-		}
-	}
-	return out
+	return slices.DeleteFunc([]*logdir.File{x.Log, x.Index, x.TimeIndex, x.TxnIndex, x.Snapshot}, func(f *logdir.File) bool { return f == nil })
 }
 
 // stateOf returns the text of a segment's state column. inReplica says whether the segment belongs
@@ -133,14 +125,29 @@ func (s *segmentsScreen) Command() string {
 
 func (s *segmentsScreen) Bindings() []ui.Binding {
 	return []ui.Binding{
-		{Keys: []string{"c"}, Intent: "count", Help: "count and check the batches, in the entire segment", Hint: "count and check"},
-		{Keys: []string{"E"}, Intent: "epochs", Help: "leader-epoch-checkpoint: as written, loaded and regenerated", Hint: "epochs"},
+		ui.Enter("open", "open the file"),
+		ui.Tab(words.If(s.Table == s.segments, "every file", "segments")),
+		ui.Key("c", "count and check", "count and check the batches, in the entire segment", s.count),
+		ui.Key("E", "epochs", "leader-epoch-checkpoint: as written, loaded and regenerated", func(ctl ui.Control) { ctl.Push(newEpochFile(s.directory)) }),
 	}
+}
+
+func (s *segmentsScreen) count(ctl ui.Control) {
+	row := s.Row()
+	if s.Table != s.segments || s.logAt(row) == nil {
+		ctl.Notify("this row has no .log to count; select a segment")
+		return
+	}
+	batches.CountFrames(s.logAt(row), ctl, func(c batches.FrameCount) {
+		f := &s.facts[row]
+		f.Batches, f.FirstMs, f.LastMs, f.known = c.Batches, c.First, c.Last, true
+		ctl.Run(s.Deliver(nil, ctl))
+	})
 }
 
 // Start reads the timestamps and counts of the segments in the background.
 func (s *segmentsScreen) Start() ui.Task {
-	s.unread = 0
+	s.unread, s.firstUnread = 0, ""
 	return readFacts(s.list)
 }
 
@@ -155,51 +162,23 @@ func (s *segmentsScreen) selectedFile() *logdir.File {
 }
 
 func (s *segmentsScreen) Deliver(v any, ctl ui.Control) ui.Task {
-	switch v := v.(type) {
-	case []segmentFacts:
-		for _, f := range v {
-			s.facts[f.row] = f
-			if f.problem != "" {
-				if s.unread++; s.unread == 1 {
-					s.firstUnread = f.problem
-				}
-			}
-		}
-	case batches.FrameCount:
-		ctl.Notify("%s", v.Text())
-		for i := range s.list {
-			if x := s.list[i].seg; x != nil && x.Log == v.File {
-				f := &s.facts[i]
-				f.Batches, f.FirstMs, f.LastMs, f.known = v.Batches, v.First, v.Last, true
-			}
+	fresh, _ := v.([]segmentFacts)
+	for _, f := range fresh {
+		if s.facts[f.row] = f; f.problem != "" {
+			s.unread, s.firstUnread = s.unread+1, cmp.Or(s.firstUnread, f.problem)
 		}
 	}
 	return s.segments.SetRows(segmentRows(s.w, s.list, s.facts))
 }
 
 func (s *segmentsScreen) Handle(in ui.Intent, ctl ui.Control) ui.Task {
-	r := s.Row()
-	switch in {
-	case ui.NextPane, ui.PrevPane:
-		if s.Table == s.segments {
-			s.Table = s.files
-		} else {
-			s.Table = s.segments
-		}
-		return nil
-	case "epochs":
-		ctl.Push(newEpochFile(s.w, s.p, s.c, s.part))
-		return nil
-	case "count":
-		if s.Table == s.segments && s.logAt(r) != nil {
-			return batches.CountFrames(s.logAt(r))
-		}
-		ctl.Notify("this row has no .log to count; select a segment")
-		return nil
-	case ui.Open:
-		if r >= 0 {
-			ctl.Push(openFile(s.w, s.p, s.c, s.part, s.selectedFile(), -1))
-		}
+	switch tab := in == ui.NextPane || in == ui.PrevPane; {
+	case tab && s.Table == s.segments:
+		s.Table = s.files
+	case tab:
+		s.Table = s.segments
+	case in == ui.Open && s.Row() >= 0:
+		ctl.Push(s.open(s.selectedFile(), -1))
 	}
 	return s.Table.Handle(in, ctl)
 }
@@ -209,7 +188,7 @@ func (s *segmentsScreen) logAt(row int) *batches.Log {
 	if row < 0 || s.list[row].seg == nil || s.list[row].seg.Log == nil {
 		return nil
 	}
-	return batches.LogOfFile(s.p, s.c, s.part, s.list[row].seg.Log)
+	return s.logOf(s.list[row].seg.Log)
 }
 
 func (s *segmentsScreen) View(w, h int, st *ui.Theme) string {
@@ -267,11 +246,4 @@ func (s *segmentsScreen) Commands() []ui.Command {
 		ctl.Push(batches.NewList(s.w, l, t))
 		return nil
 	})
-}
-
-func (s *segmentsScreen) Hints() []ui.KeyHint {
-	if s.Table == s.segments {
-		return []ui.KeyHint{{Key: "enter", Text: "open"}, {Key: "tab", Text: "every file"}}
-	}
-	return []ui.KeyHint{{Key: "enter", Text: "open"}, {Key: "tab", Text: "segments"}}
 }

@@ -3,6 +3,7 @@ package files
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -12,37 +13,26 @@ import (
 	"kafsck/internal/base/words"
 	"kafsck/internal/logs/logseek"
 	"kafsck/logdir"
-	"kafsck/segment"
 	"kafsck/tui/internal/state"
 	"kafsck/tui/internal/ui"
 )
 
 // textFile shows a small file, such as a checkpoint, as a table. Tab switches to its bytes.
 type textFile struct {
-	*ui.Table
+	*ui.List
 	w    *state.Session
 	file *logdir.File
 
-	loaded  bool
-	unread  error
-	inHex   bool
-	hex     ui.HexPane
-	bad     *checkpoint.Malformed
-	note    string
-	version string
+	inHex bool
+	hex   ui.HexPane
 }
 
 // NewTextFile returns the screen for a small file. A file of an unknown kind is shown as bytes.
 func NewTextFile(w *state.Session, f *logdir.File) ui.Screen {
-	return &textFile{w: w, file: f, Table: ui.NewTable(pairRows(nil), 0)}
+	return &textFile{w: w, file: f, List: ui.NewList(0)}
 }
 
-func (s *textFile) Title() string {
-	if s.inHex && s.loaded {
-		return s.file.Name + " (bytes)"
-	}
-	return s.file.Name
-}
+func (s *textFile) Title() string { return s.file.Name + words.If(s.inHex, " (bytes)", "") }
 
 func (s *textFile) TableHidden() bool { return s.inHex }
 
@@ -51,55 +41,56 @@ func (s *textFile) Command() string { return visible.Command("kafsck", "dump", s
 // maxText is the size of the largest file that is parsed. Package logdir has the same limit.
 const maxText = 64 << 20
 
-// parsedFile is the result of reading a file in the background.
+// parsedFile is the content of a file. rows is nil if kafsck does not know that kind of file.
 type parsedFile struct {
-	rows    *ui.Rows
-	bad     *checkpoint.Malformed
-	version string
-	note    string
-	bytes   bool // the file cannot be parsed, so only its bytes are shown
-	size    int64
+	rows          *ui.Rows
+	bad           *checkpoint.Malformed
+	version, note string
+	size          int64
 }
 
 func (s *textFile) Start() ui.Task {
+	s.Wait("Reading")
 	file := s.file
-	return func(ctx context.Context) any {
+	return ui.Then(func(ctx context.Context) (*parsedFile, error) {
 		f, err := logseek.Open(ctx, file)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		defer f.Close()
-		p := &parsedFile{size: f.Size, bytes: true}
-		if f.Size > maxText || !parseable(file) {
-			return p
+		p := &parsedFile{size: f.Size}
+		if f.Size >= maxText || file.Kind == logdir.KindLock || file.Kind == logdir.KindRemoteIndexCache {
+			return p, nil
 		}
-		b, err := file.ReadAll(maxText)
-		if err != nil {
-			return fmt.Errorf("%s: %w", file.Path, segment.PlainCause(err))
-		}
-		p.parse(file, b)
-		return p
-	}
+		b, err := f.Bytes(0, f.Size)
+		// Kafka adds a suffix to the name while it writes the file.
+		p.parse(strings.TrimSuffix(strings.TrimSuffix(file.Name, ".tmp"), ".part"), b)
+		return p, err
+	}, s.show)
 }
 
-// parseable reports whether it is worth trying to parse a file.
-func parseable(f *logdir.File) bool {
-	switch f.Kind {
-	case logdir.KindLock, logdir.KindRemoteIndexCache:
-		return false
+func (s *textFile) show(p *parsedFile) ui.Task {
+	c := ui.Content{Caption: s.file.Path + "  " + words.Count(p.size, "byte", "bytes") + words.Prefixed("  version ", p.version), Rows: p.rows}
+	if p.bad != nil {
+		c.Notes.At(narrate.LevelDamage, "", "Kafka refuses the file: line "+ui.Itoa(p.bad.Line)+": "+p.bad.Reason+words.Prefixed(": ", p.bad.Text))
 	}
-	return f.Size < maxText
+	c.Notes.Add("", p.note)
+	s.hex.Src, s.inHex = &ui.HexSource{File: s.file, Size: p.size}, p.rows == nil
+	if task := s.Show(c); task != nil {
+		return task // tab loads the bytes
+	}
+	return s.hex.Load()
 }
 
-// finalName removes the suffix that Kafka adds to a file's name while it writes the file.
-func finalName(f *logdir.File) string {
-	return strings.TrimSuffix(strings.TrimSuffix(f.Name, ".tmp"), ".part")
+// Deliver lets a failed read of the bytes be tried again.
+func (s *textFile) Deliver(any, ui.Control) ui.Task {
+	s.hex.Failed()
+	return nil
 }
 
 // parse builds the table for a file, choosing the parser by the file's name.
-func (p *parsedFile) parse(f *logdir.File, b []byte) {
-	p.bytes = false
-	switch finalName(f) {
+func (p *parsedFile) parse(name string, b []byte) {
+	switch name {
 	case "leader-epoch-checkpoint":
 		e := checkpoint.ParseEpochs(b)
 		p.bad, p.version = e.Malformed, ui.Itoa(e.Version)
@@ -112,7 +103,7 @@ func (p *parsedFile) parse(f *logdir.File, b []byte) {
 		meaning := map[string]string{
 			"replication-offset-checkpoint": "high watermark", "recovery-point-offset-checkpoint": "recovery point",
 			"log-start-offset-checkpoint": "log start offset", "cleaner-offset-checkpoint": "first dirty offset",
-		}[finalName(f)]
+		}[name]
 		p.rows, p.bad, p.version = offsetRows(e.Entries, meaning), e.Malformed, ui.Itoa(e.Version)
 	case "partition.metadata":
 		e := checkpoint.ParsePartitionMetadata(b)
@@ -120,10 +111,9 @@ func (p *parsedFile) parse(f *logdir.File, b []byte) {
 	case "meta.properties":
 		e := checkpoint.ParseMetaProperties(b)
 		var list [][]string
-		for k, v := range e.Properties {
-			list = append(list, []string{k, v})
+		for _, key := range slices.Sorted(maps.Keys(e.Properties)) {
+			list = append(list, []string{key, e.Properties[key]})
 		}
-		slices.SortFunc(list, func(a, b []string) int { return strings.Compare(a[0], b[0]) })
 		p.rows, p.bad = pairRows(list), e.Malformed
 		if e.Malformed == nil && !e.HasNodeID {
 			p.note = "no node.id or broker.id: a broker does not start with this file"
@@ -143,81 +133,36 @@ func (p *parsedFile) parse(f *logdir.File, b []byte) {
 			epoch = ui.Itoa(e.BrokerEpoch)
 		}
 		p.rows, p.note = pairRows([][]string{{"brokerEpoch", epoch}}), "the file marks a clean shutdown, whatever it contains"
-	default:
-		p.bytes = true
 	}
-}
-
-func (s *textFile) Deliver(v any, ctl ui.Control) ui.Task {
-	switch v := v.(type) {
-	case *parsedFile:
-		s.loaded, s.unread = true, nil
-		s.hex.Src = &ui.HexSource{File: s.file, Size: v.size}
-		s.bad, s.version, s.note = v.bad, v.version, v.note
-		s.inHex = v.bytes
-		if !v.bytes {
-			ctl.Run(s.SetRows(v.rows))
-		}
-		return s.hex.Load()
-	case error:
-		s.unread = v
-		s.hex.Failed()
-	}
-	return nil
 }
 
 func (s *textFile) Handle(in ui.Intent, ctl ui.Control) ui.Task {
-	if in == ui.NextPane || in == ui.PrevPane {
-		if s.loaded && s.Table.Rows.Count == 0 && s.bad == nil && s.inHex {
-			ctl.Notify("kafsck does not know this kind of file: only its bytes can be shown")
-			return nil
-		}
+	switch {
+	case (in == ui.NextPane || in == ui.PrevPane) && s.Content.Rows == nil:
+		ctl.Notify("kafsck does not know this kind of file: only its bytes can be shown")
+	case in == ui.NextPane || in == ui.PrevPane:
 		s.inHex = !s.inHex
-		return s.hex.Load()
+	case s.inHex:
+		s.hex.Handle(in)
+	default:
+		return s.List.Handle(in, ctl)
 	}
-	if s.inHex {
-		if s.hex.Src != nil {
-			s.hex.Handle(in)
-		}
-		return s.hex.Load()
-	}
-	return s.Table.Handle(in, ctl)
+	return s.hex.Load()
 }
 
 func (s *textFile) View(w, h int, st *ui.Theme) string {
-	if !s.loaded {
-		return st.Loading(s.unread, "reading", w)
+	if !s.inHex {
+		return s.List.View(w, h, st)
 	}
-	head := s.file.Path + "  " + words.Count(s.file.Size, "byte", "bytes")
-	if s.version != "" {
-		head += "  version " + s.version
+	lines := s.Content.Head(w, h, st)
+	if s.hex.Src.Size == 0 {
+		return ui.Stack(lines, st.Dim.Render("The file is empty."))
 	}
-	lines := append([]string{st.Dim.Render(ui.Cut(visible.Escape(head), w))}, st.Unread(s.unread, w)...)
-	lines = append(lines, s.problem(w, st)...)
-	if s.inHex {
-		if s.hex.Src.Size == 0 {
-			return ui.Stack(lines, st.Dim.Render("The file is empty."))
-		}
-		return ui.Stack(lines, s.hex.View(w, max(h-len(lines), 0), true, st)...)
-	}
-	return ui.Stack(lines, s.ViewTable(w, h-len(lines), st))
-}
-
-// problem returns the lines above the table: why Kafka rejects the file, and any note.
-func (s *textFile) problem(w int, st *ui.Theme) []string {
-	var out []string
-	if s.bad != nil {
-		text := "Kafka refuses the file: line " + ui.Itoa(s.bad.Line) + ": " + s.bad.Reason
-		out = st.Flagged(narrate.LevelDamage, text+words.Prefixed(": ", s.bad.Text), w)
-	}
-	if s.note != "" {
-		out = append(out, ui.Cut(visible.Escape(s.note), w))
-	}
-	return out
+	return ui.Stack(lines, s.hex.View(w, h-len(lines), true, st)...)
 }
 
 func (s *textFile) Position() string {
-	if s.inHex && s.hex.Src != nil && s.hex.Src.Size > 0 {
+	if s.inHex && s.hex.Src.Size > 0 {
 		return "byte " + words.Comma(s.hex.Cursor) + " of " + words.Comma(s.hex.Src.Size)
 	}
 	return s.Table.Position()
@@ -225,22 +170,19 @@ func (s *textFile) Position() string {
 
 func (s *textFile) CopyText(kind ui.CopyKind) (string, error) {
 	if kind == ui.CopyPath {
-		return visible.Command(s.w.Typed(s.file.Path)), nil
+		return s.w.Quoted(s.file.Path), nil
 	}
-	if s.inHex || !s.loaded {
+	if s.inHex {
 		return "", ui.ErrNothingToCopy
 	}
 	return s.Table.CopyText(kind)
 }
 
-func (s *textFile) Hints() []ui.KeyHint {
-	switch {
-	case !s.loaded || s.inHex && s.Table.Rows.Count == 0 && s.bad == nil:
+func (s *textFile) Bindings() []ui.Binding {
+	if s.Content.Rows == nil {
 		return nil
-	case s.inHex:
-		return []ui.KeyHint{{Key: "tab", Text: "content"}}
 	}
-	return []ui.KeyHint{{Key: "tab", Text: "bytes"}}
+	return []ui.Binding{ui.Tab(words.If(s.inHex, "content", "bytes"))}
 }
 
 // pairRows lists names with their values.

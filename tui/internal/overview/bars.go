@@ -3,7 +3,6 @@ package overview
 import (
 	"math/bits"
 	"slices"
-	"strconv"
 
 	"kafsck/epoch"
 	"kafsck/internal/answer/narrate"
@@ -162,15 +161,16 @@ func (s scale) fillBar(l *lane, cells []ui.StyledRune, st *ui.Theme) {
 				cells[c] = ui.StyledRune{Char: fillSame, Style: k}
 			}
 		}
-		name := "none"
-		if r.Epoch >= 0 {
-			name = strconv.Itoa(int(r.Epoch))
+		writeName := func(at int) {
+			if name := epochName(r.Epoch); at+len(name) <= b {
+				for n, c := range name {
+					cells[at+n] = ui.StyledRune{Char: c, Style: k.Bold(true)}
+				}
+			}
 		}
 		if from < s.low { // it begins to the left of what is seen
-			if !taken[a] && a+len(name) <= b {
-				for n, c := range name {
-					cells[a+n] = ui.StyledRune{Char: c, Style: k.Bold(true)}
-				}
+			if !taken[a] {
+				writeName(a)
 			}
 			continue
 		}
@@ -184,11 +184,7 @@ func (s scale) fillBar(l *lane, cells []ui.StyledRune, st *ui.Theme) {
 			cells[a] = ui.StyledRune{Char: barEpoch, Style: k}
 		}
 		taken[a] = true
-		if a+1+len(name) <= b {
-			for n, c := range name {
-				cells[a+1+n] = ui.StyledRune{Char: c, Style: k.Bold(true)}
-			}
-		}
+		writeName(a + 1)
 	}
 	for _, x := range l.spans {
 		a, b, ok := s.columns(max(x.from, l.from), min(x.to, l.to))
@@ -196,7 +192,7 @@ func (s scale) fillBar(l *lane, cells []ui.StyledRune, st *ui.Theme) {
 			continue
 		}
 		for c := a; c < min(b, len(cells)); c++ {
-			if r := cells[c].Char; r == fillSame || r == fillGap || r == fillDiffer || x.fill == fillLost && r == fillLost {
+			if r := cells[c].Char; r == fillSame || r == fillGap || r == fillDiffer {
 				cells[c] = ui.StyledRune{Char: x.fill, Style: st.Level(x.level)}
 			} else {
 				cells[c].Style = st.Level(x.level)

@@ -1,6 +1,7 @@
 package overview
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -15,14 +16,7 @@ import (
 var legendText = strings.ReplaceAll("x_lost_records  ═_differs  ·_no_batch  [_log_start  ^_high_watermark  ≠_diverges_here  ~_other_difference  <_lags", "_", "\u00a0")
 
 func (s *partitionScreen) View(w, h int, st *ui.Theme) string {
-	if s.Result == nil {
-		return s.Waiting(w, st)
-	}
-	l, sentence := s.Subject.Headline()
-	lines := st.Headline(l, sentence, w, h/4)
-	if h >= 10 {
-		lines = append(lines, s.Caveats(w, st)...)
-	}
+	lines := s.Headed(s.Headline()).Head(w, h, st)
 	room := h - len(lines)
 	tableRoom := min(s.Rows.Count, 6) + 1
 	if h >= 18 {
@@ -49,21 +43,13 @@ func (s *partitionScreen) viewChart(w, h int, st *ui.Theme) []string {
 	labels = min(labels, max(w/3, 8))
 	s.chart.room = max(w-labels-5, 8) // the view's width decides what a step is
 	var ticks []int64
-	for l := narrate.LevelLoss; ; l-- { // the worst marks come first
-		for _, x := range s.stops {
-			if x.level == l {
-				ticks = append(ticks, x.at)
-			}
-		}
-		if l == narrate.LevelNone {
-			break
-		}
+	// The axis has room for only some offsets, and those of the worst marks come first.
+	for _, x := range slices.SortedStableFunc(slices.Values(s.stops), func(a, b stop) int { return cmp.Compare(b.level, a.level) }) {
+		ticks = append(ticks, x.at)
 	}
 	for i := range s.lanes {
-		for k, r := range s.lanes[i].ranges {
-			if k < 200 {
-				ticks = append(ticks, r.From)
-			}
+		for _, r := range s.lanes[i].ranges[:min(len(s.lanes[i].ranges), 200)] {
+			ticks = append(ticks, r.From)
 		}
 	}
 	indent := strings.Repeat(" ", labels+4)
@@ -115,30 +101,22 @@ func (s *partitionScreen) viewLane(i int, selected bool, labels, column int, dou
 		}
 	}
 	head := look.Render(sign) + st.Level(l.level).Render(l.level.Symbol()) + " " + look.Render(ui.Fit(visible.Escape(l.label), labels)) + " "
+	if !selected || l.empty != "" {
+		column = -1
+	}
+	signs := strings.Repeat(" ", labels+4) + s.chart.signs(l, column, st)
+	if double { // the cursor is drawn among the signs
+		column = -1
+	}
+	bar := s.chart.bar(l, column, st)
 	if l.empty != "" {
-		empty := narrate.LevelNone
-		if l.level == narrate.LevelUnread {
-			empty = narrate.LevelUnread
-		}
-		out := []string{head + st.Level(empty).Render(ui.CutPath(visible.Escape(l.empty), visible.Escape(l.readError), max(w-labels-4, 1)))}
-		if double {
-			out = append(out, strings.Repeat(" ", labels+4)+s.chart.signs(l, -1, st))
-		}
-		return out
+		look = st.Level(l.level.When(l.level == narrate.LevelUnread))
+		bar = look.Render(ui.CutPath(visible.Escape(l.empty), visible.Escape(l.readError), max(w-labels-4, 1)))
 	}
-	barCursor := -1
-	if selected && !double {
-		barCursor = column
-	}
-	out := []string{head + s.chart.bar(l, barCursor, st)}
 	if double {
-		c := -1
-		if selected {
-			c = column
-		}
-		out = append(out, strings.Repeat(" ", labels+4)+s.chart.signs(l, c, st))
+		return []string{head + bar, signs}
 	}
-	return out
+	return []string{head + bar}
 }
 
 // info says what the selected replica holds and what it has at the cursor, in a line each.

@@ -1,3 +1,3 @@
-// Package overview has the screens that show where to look: all partitions ([NewCase]), their
+// Package overview has the screens that show where to look: all topics ([NewTopics]), their
 // findings ([NewFindings]), and the replicas of one partition ([NewPartition]).
 package overview

@@ -37,7 +37,7 @@ func findingRows(w *state.Session, list []*state.FindingRef) *ui.Rows {
 	return &ui.Rows{
 		Count:    len(list),
 		Severity: func(i int) narrate.Level { return narrate.LevelOf(list[i].Severity) },
-		Path:     func(i int) string { return words.If(full(i).At.File == "", "", w.Typed(full(i).At.File)) },
+		Path:     func(i int) string { return w.Quoted(full(i).At.File) },
 		JSON:     func(i int) any { return findingJSON(list[i], w.PartitionOf(list[i])) },
 		Columns: []ui.Column{
 			severityColumn(func(i int) finding.Severity { return list[i].Severity }),

@@ -4,12 +4,11 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strconv"
-	"strings"
 
+	"kafsck/epoch"
 	"kafsck/incident"
-	"kafsck/internal/answer/narrate"
 	"kafsck/internal/base/words"
+	"kafsck/tui/internal/files"
 	"kafsck/tui/internal/recordlist"
 	"kafsck/tui/internal/state"
 	"kafsck/tui/internal/ui"
@@ -44,36 +43,35 @@ func (s *partitionScreen) Title() string   { return s.Name() }
 func (s *partitionScreen) Command() string { return s.CommandFor("") }
 
 func (s *partitionScreen) Bindings() []ui.Binding {
-	keys := s.Links(s.copy(), state.ToDiff, state.ToLoss)
-	keys = append(keys, state.FindKeyBinding)
-	if s.Result != nil && s.Session.NoLostRecords(s.Session.ScopeOf(s.Index)) == nil {
-		keys = append(keys, state.SaveLostBinding)
-	}
+	records, segments := s.atCursor(s.OpenRecords), func(ctl ui.Control) { files.OpenCopy(s.Session, s.Result, s.copy(), ctl) }
+	first := []ui.Binding{ui.Key("enter", "segments", "segments of this replica", segments), ui.Tab("chart")}
+	var search []ui.Binding
 	if !s.inTable { // there, / filters the table
-		keys = append(keys, ui.Binding{Keys: []string{"/"}, Intent: ui.Search, Help: "search keys and values, in all replicas", Hint: "search"})
+		first = []ui.Binding{ui.Key("enter", "records", "the records at the cursor", records)}
+		search = []ui.Binding{recordlist.SearchKey(s.Session, s.Session.ScopeOf(s.Index))}
 	}
-	return slices.Concat(keys, []ui.Binding{
-		{Keys: []string{"b"}, Intent: "batch", Help: "the batch at the cursor, with its fields and bytes", Hint: "batch"},
-		{Keys: []string{"c"}, Intent: "segments", Help: "segments of this replica", Hint: "segments"},
+	zoom := func(in bool) func(ui.Control) {
+		return func(ui.Control) { s.chart = s.chart.zoom(s.cursor, in, s.whole) }
+	}
+	return slices.Concat(first, s.Links(s.copy(), state.ToDiff, state.ToLoss), []ui.Binding{state.FindKeyBinding}, s.SaveLost(), search, []ui.Binding{
+		ui.Key("b", "batch", "the batch at the cursor, with its fields and bytes", s.atCursor(s.OpenBatch)),
+		ui.Key("c", "segments", "segments of this replica", segments),
 	}, s.Links(s.copy(), state.ToLeader, state.ToStart, state.ToHistory, state.ToTxns, state.ToFindings), []ui.Binding{
-		{Keys: []string{"r"}, Intent: openRecords, Help: "the records at the cursor", Hint: "records"},
-		{Keys: []string{"+", "="}, Intent: "zoom-in", Help: "zoom in, around the cursor"},
-		{Keys: []string{"-"}, Intent: "zoom-out", Help: "zoom out"},
-		{Keys: []string{"0"}, Intent: "zoom-all", Help: "show all offsets"},
+		ui.Key("r", "records", "the records at the cursor", records),
+		{Keys: []string{"+", "="}, Help: "zoom in, around the cursor", Do: zoom(true)},
+		ui.Key("-", "", "zoom out", zoom(false)),
+		ui.Key("0", "", "show all offsets", func(ui.Control) { s.chart.low, s.chart.high = s.whole.low, s.whole.high }),
 	})
 }
 
-func (s *partitionScreen) Start() ui.Task {
-	w := s.Load()
-	if s.Result != nil {
-		return s.show()
-	}
-	return w
+func (s *partitionScreen) Start() ui.Task { return s.Load(s.show) }
+func (s *partitionScreen) Waiting() string {
+	return words.If(s.Result == nil, "Analysing "+s.Name(), "")
 }
 
 // show builds the chart and the table from the analysed partition.
-func (s *partitionScreen) show() ui.Task {
-	s.lanes = lanesOf(s.Result)
+func (s *partitionScreen) show(p *incident.Partition) ui.Task {
+	s.lanes = lanesOf(p)
 	s.whole = scale{low: 0, high: 1}
 	first := true
 	for i := range s.lanes {
@@ -109,15 +107,11 @@ func (s *partitionScreen) show() ui.Task {
 // toWorst moves the cursor to the first lost record, else the worst mark, else the leader's log
 // end.
 func (s *partitionScreen) toWorst() {
-	best := -1
-	for i := range s.stops {
-		if best < 0 || s.stops[i].level > s.stops[best].level {
-			best = i
+	if len(s.stops) > 0 {
+		if worst := slices.MaxFunc(s.stops, func(a, b stop) int { return cmp.Compare(a.level, b.level) }); worst.level.Fault() {
+			s.goTo(worst.at, worst.lane)
+			return
 		}
-	}
-	if best >= 0 && s.stops[best].level >= narrate.LevelWarning {
-		s.goTo(s.stops[best].at, s.stops[best].lane)
-		return
 	}
 	for i, c := range s.Result.Copies {
 		if s.Result.Ruling.Leader == nil || c.Broker == *s.Result.Ruling.Leader {
@@ -137,55 +131,14 @@ func (s *partitionScreen) goTo(offset int64, lane int) {
 	}
 }
 
-func (s *partitionScreen) Deliver(v any, ctl ui.Control) ui.Task {
-	if s.Accept(v) {
-		return s.show()
-	}
-	return nil
-}
-
+// Handle moves in the bars, unless the table has the focus.
 func (s *partitionScreen) Handle(in ui.Intent, ctl ui.Control) ui.Task {
-	if s.Result == nil {
-		return nil
-	}
-	switch in {
-	case ui.NextPane, ui.PrevPane:
+	if in == ui.NextPane || in == ui.PrevPane {
 		s.inTable = !s.inTable
-		return nil
-	case "zoom-in", "zoom-out":
-		s.chart = s.chart.zoom(s.cursor, in == "zoom-in", s.whole)
-		return nil
-	case "zoom-all":
-		s.chart.low, s.chart.high = s.whole.low, s.whole.high
-		return nil
-	case "segments":
-		s.openCopy(ctl)
-		return nil
-	case ui.Open:
-		if s.inTable {
-			s.openCopy(ctl)
-			return nil
-		}
-		s.openCursor(s.OpenRecords, ctl)
-		return nil
-	case openRecords:
-		s.openCursor(s.OpenRecords, ctl)
-		return nil
-	case "batch":
-		s.openCursor(s.OpenBatch, ctl)
-		return nil
-	case ui.Search:
-		recordlist.AskSearch(s.Session, s.Session.ScopeOf(s.Index), ctl)
-		return nil
 	}
 	if s.inTable {
 		return s.Table.Handle(in, ctl)
 	}
-	return s.move(in, ctl)
-}
-
-// move moves in the bars.
-func (s *partitionScreen) move(in ui.Intent, ctl ui.Control) ui.Task {
 	step := s.chart.step()
 	switch in {
 	case ui.Left:
@@ -201,34 +154,26 @@ func (s *partitionScreen) move(in ui.Intent, ctl ui.Control) ui.Task {
 	case ui.Bottom:
 		s.goTo(s.whole.high, -1)
 	case ui.Next, ui.Previous:
-		s.toStop(in == ui.Next, ctl)
+		s.toStop(in.Direction(), ctl)
 	default:
 		return s.Table.Handle(in, ctl)
 	}
 	return nil
 }
 
-// toStop goes to the next mark of any replica; of the marks at one offset that of the
-// selected replica, else the worst.
-func (s *partitionScreen) toStop(forward bool, ctl ui.Control) {
-	best := -1
-	for i := range s.stops {
-		at := s.stops[i].at
-		if forward && at <= s.cursor || !forward && at >= s.cursor {
-			continue
-		}
-		switch {
-		case best < 0, forward && at < s.stops[best].at, !forward && at > s.stops[best].at:
-			best = i
-		case at == s.stops[best].at && (s.stops[i].level > s.stops[best].level || s.stops[i].level == s.stops[best].level && s.stops[i].lane == s.Row()):
-			best = i
-		}
-	}
-	if best < 0 {
+// toStop goes to the next mark of any replica. Of the marks at one offset it takes the worst, and of equal ones that
+// of the selected replica.
+func (s *partitionScreen) toStop(step int, ctl ui.Control) {
+	ahead := slices.DeleteFunc(slices.Clone(s.stops), func(x stop) bool { return cmp.Compare(x.at, s.cursor) != step })
+	if len(ahead) == 0 {
 		ctl.Notify("the chart has no further mark in this direction")
 		return
 	}
-	s.goTo(s.stops[best].at, s.stops[best].lane)
+	distance := func(x stop) int { return min(max(x.lane-s.Row(), s.Row()-x.lane), 1) }
+	next := slices.MinFunc(ahead, func(a, b stop) int {
+		return cmp.Or(step*cmp.Compare(a.at, b.at), cmp.Compare(b.level, a.level), distance(a)-distance(b))
+	})
+	s.goTo(next.at, next.lane)
 }
 
 // copy is the selected replica, nil without one.
@@ -239,79 +184,42 @@ func (s *partitionScreen) copy() *incident.Copy {
 	return nil
 }
 
-func (s *partitionScreen) openCopy(ctl ui.Control) {
-	c := s.copy()
-	switch {
-	case c == nil:
-		ctl.Notify("no replica is selected")
-	case c.Log != nil && c.Log.Partition != nil: // with an error, its files can be seen all the same
-		ctl.Open(state.SegmentsRoute{Partition: s.Result, Copy: c})
-	case c.Err != nil:
-		ctl.Warn("this copy could not be read: %v", c.Err)
-	default:
-		ctl.Warn("this copy was not read")
-	}
-}
-
-// openCursor opens the offset under the cursor in the selected replica.
-func (s *partitionScreen) openCursor(open func(*incident.Copy, int64, ui.Control), ctl ui.Control) {
-	c := s.copy()
-	if c == nil || c.Err != nil || c.Log == nil {
-		s.openCopy(ctl)
-		return
-	}
-	at := s.cursor
-	if at >= c.Log.LogEndOffset && c.Log.LogEndOffset > c.Log.LogStartOffset {
-		at = c.Log.LogEndOffset - 1
-	}
-	if open(c, at, ctl); at < s.cursor {
-		ctl.Notify("the log of broker %s ends before the cursor; this is its last record", c.Broker.Name)
+// atCursor returns the action that opens the offset under the cursor in the selected replica.
+func (s *partitionScreen) atCursor(open func(*incident.Copy, int64, ui.Control)) func(ui.Control) {
+	return func(ctl ui.Control) {
+		c := s.copy()
+		switch {
+		case c == nil || c.Err != nil || c.Log == nil:
+			files.OpenCopy(s.Session, s.Result, c, ctl)
+		case s.cursor >= c.Log.LogEndOffset && c.Log.LogEndOffset > c.Log.LogStartOffset:
+			open(c, c.Log.LogEndOffset-1, ctl)
+			ctl.Notify("the log of broker %s ends before the cursor; this is its last record", c.Broker.Name)
+		default:
+			open(c, s.cursor, ctl)
+		}
 	}
 }
 
 func (s *partitionScreen) Commands() []ui.Command {
 	return []ui.Command{
-		{Name: "goto", Args: "OFFSET", Help: "put the cursor on an offset", Run: func(arg string, _ ui.Control) (ui.Task, error) {
-			n, err := strconv.ParseInt(strings.ReplaceAll(arg, ",", ""), 10, 64)
-			if err != nil {
-				return nil, fmt.Errorf("%q is not an offset", arg)
-			}
+		ui.NumberCommand("goto", "OFFSET", "put the cursor on an offset", func(n int64, _ ui.Control) (ui.Task, error) {
 			if n < s.whole.low || n > s.whole.high {
 				return nil, fmt.Errorf("the logs hold offsets %s", words.Span(s.whole.low, s.whole.high))
 			}
 			s.goTo(n, -1)
 			return nil, nil
-		}},
-		{Name: "epoch", Args: "EPOCH", Help: "go to the first offset of a leader epoch", Run: func(arg string, _ ui.Control) (ui.Task, error) {
-			n, err := strconv.ParseInt(arg, 10, 32)
-			if err != nil {
-				return nil, fmt.Errorf("%q is not a leader epoch", arg)
-			}
-			for _, i := range s.fromSelected() {
-				for _, r := range s.lanes[i].ranges {
-					if r.Epoch == int32(n) {
-						s.goTo(r.From, i)
-						return nil, nil
-					}
+		}),
+		ui.NumberCommand("epoch", "EPOCH", "go to the first offset of a leader epoch", func(n int64, _ ui.Control) (ui.Task, error) {
+			for k := range s.lanes {
+				i := (max(s.Row(), 0) + k) % len(s.lanes) // the selected replica comes first
+				if at := slices.IndexFunc(s.lanes[i].ranges, func(r epoch.Range) bool { return int64(r.Epoch) == n }); at >= 0 {
+					s.goTo(s.lanes[i].ranges[at].From, i)
+					return nil, nil
 				}
 			}
 			return nil, fmt.Errorf("no batch has leader epoch %d", n)
-		}},
+		}),
 	}
-}
-
-// fromSelected are the indexes of all lanes, the selected one first.
-func (s *partitionScreen) fromSelected() []int {
-	var out []int
-	if r := s.Row(); r >= 0 {
-		out = append(out, r)
-	}
-	for i := range s.lanes {
-		if len(out) == 0 || i != out[0] {
-			out = append(out, i)
-		}
-	}
-	return out
 }
 
 // Position says where the cursor is.
@@ -320,11 +228,4 @@ func (s *partitionScreen) Position() string {
 		return s.Table.Position()
 	}
 	return "offset " + ui.Itoa(s.cursor)
-}
-
-func (s *partitionScreen) Hints() []ui.KeyHint {
-	if s.inTable {
-		return []ui.KeyHint{{Key: "enter", Text: "segments"}, {Key: "tab", Text: "chart"}}
-	}
-	return []ui.KeyHint{{Key: "enter", Text: "records"}}
 }

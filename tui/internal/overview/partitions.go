@@ -7,26 +7,25 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/replica"
+	"kafsck/tui/internal/recordlist"
 	"kafsck/tui/internal/state"
 	"kafsck/tui/internal/ui"
 )
 
 // partitionsScreen lists the partitions of a topic, or of all topics, with a column for each broker.
 type partitionsScreen struct {
-	*ui.Table
+	*ui.List
 	w       *state.Session
 	scope   state.Scope
 	indexes []int
 	missing verdict.Totals
-	lacking string // missing, in words
 }
 
 // NewPartitions lists the partitions in a scope, worst first.
 func NewPartitions(w *state.Session, scope state.Scope) ui.Screen {
-	s := &partitionsScreen{w: w, scope: scope, indexes: w.Indexes(scope), Table: ui.NewTable(partitionRows(w, nil), 1)}
+	s := &partitionsScreen{w: w, scope: scope, indexes: w.Indexes(scope), List: ui.NewList(1)}
 	s.SortDescending(1)
 	return s
 }
@@ -37,12 +36,19 @@ func (s *partitionsScreen) Title() string {
 func (s *partitionsScreen) Command() string { return s.w.Command("", s.w.Flags(s.scope)...) }
 func (s *partitionsScreen) Start() ui.Task  { return nil }
 
-func (s *partitionsScreen) Deliver(any, ui.Control) ui.Task { return nil }
-
 // Refresh shows what has been analysed since the last call.
 func (s *partitionsScreen) Refresh(ui.Control) ui.Task {
-	s.missing, s.lacking = s.w.Missing(s.scope), s.w.DescribeMissing(s.scope)
-	return s.SetRows(partitionRows(s.w, s.indexes))
+	c := ui.Content{Rows: partitionRows(s.w, s.indexes), Notes: s.w.ScopeNote()}
+	c.Open = func(row int, ctl ui.Control) {
+		ctl.Open(state.ScreenRoute{Screen: state.ToPartition, Partition: s.indexes[row]})
+	}
+	name, all := words.Capital(s.w.Describe(s.scope)), words.Count(len(s.indexes), "partition", "partitions")
+	if s.missing = s.w.Missing(s.scope); s.missing.Partitions > 0 {
+		c.Headlines.At(narrate.LevelLoss, "", fmt.Sprintf("%s: the leaders lack %s in %s of %s.", name, s.w.DescribeMissing(s.scope), words.Comma(s.missing.Partitions), all))
+	} else {
+		c.Headlines.Add("", name+": "+all+".")
+	}
+	return s.Show(c)
 }
 
 func (s *partitionsScreen) Partition() int {
@@ -69,59 +75,26 @@ func (s *partitionsScreen) selectedIsLost() bool {
 }
 
 func (s *partitionsScreen) Bindings() []ui.Binding {
-	return recordKeys(s.selectedIsLost(), s.missing.Recoverable.Ranges > 0)
+	return recordKeys(s.selectedIsLost(), s.missing.Recoverable.Ranges > 0, s.openRecords)
 }
 
-func (s *partitionsScreen) Hints() []ui.KeyHint { return []ui.KeyHint{{Key: "enter", Text: "open"}} }
-
-func (s *partitionsScreen) Handle(in ui.Intent, ctl ui.Control) ui.Task {
-	switch index := s.Partition(); {
-	case index < 0:
-	case in == ui.Open:
-		ctl.Open(state.ScreenRoute{Screen: state.ToPartition, Partition: index})
-	case in == openRecords && s.selectedIsLost():
-		ctl.Open(state.LostRoute{Scope: s.w.ScopeOf(index)})
-	case in == openRecords:
-		return s.w.OpenLeader(index, -1, ctl)
+func (s *partitionsScreen) openRecords(ctl ui.Control) {
+	if index := s.Partition(); s.selectedIsLost() {
+		ctl.Push(recordlist.NewLost(s.w, s.w.ScopeOf(index), -1))
+	} else if index >= 0 {
+		s.w.OpenLeader(index, -1, ctl)
 	}
-	return s.Table.Handle(in, ctl)
-}
-
-func (s *partitionsScreen) View(w, h int, st *ui.Theme) string {
-	level, text := narrate.LevelNone, words.Capital(s.w.Describe(s.scope))+": "+words.Count(len(s.indexes), "partition", "partitions")+"."
-	if s.missing.Partitions > 0 {
-		level = narrate.LevelLoss
-		text = fmt.Sprintf("%s: the leaders lack %s in %s of %s.", words.Capital(s.w.Describe(s.scope)), s.lacking,
-			words.Comma(s.missing.Partitions), words.Count(len(s.indexes), "partition", "partitions"))
-	}
-	lines := st.Headline(level, text, w, h/4)
-	for _, l := range s.w.ScopeNote() {
-		lines = append(lines, st.Headline(l.Level, l.Text, w, h/6)...)
-	}
-	return ui.Stack(lines, s.ViewTable(w, h-len(lines), st))
-}
-
-// CopyText gives all directories of a partition as its path.
-func (s *partitionsScreen) CopyText(kind ui.CopyKind) (string, error) {
-	if kind != ui.CopyPath || s.Row() < 0 {
-		return s.Table.CopyText(kind)
-	}
-	var partitions []int
-	for _, row := range s.Selection() {
-		partitions = append(partitions, s.indexes[row])
-	}
-	return directoriesOf(s.w, partitions), nil
 }
 
 // directoriesOf returns the directories of some partitions, quoted for a shell.
-func directoriesOf(w *state.Session, partitions []int) string {
+func directoriesOf(w *state.Session, partitions ...int) string {
 	var dirs []string
 	for _, index := range partitions {
 		for _, p := range w.DirsOf(w.Refs[index]) {
-			dirs = append(dirs, w.Typed(p.Dir))
+			dirs = append(dirs, p.Dir)
 		}
 	}
-	return visible.Command(dirs...)
+	return w.Quoted(dirs...)
 }
 
 // standing is what the column "worst" needs of a topic or a partition.
@@ -209,7 +182,11 @@ func partitionRows(w *state.Session, indexes []int) *ui.Rows {
 		ui.NumberColumn("findings", ui.BlankIfZero(words.Comma), func(i int) int { return parts[i].Findings }),
 	)...)
 	columns = append(columns, ui.TextColumn("topic id", 22, func(i int) string { return ref(i).TopicID }))
-	return &ui.Rows{Count: len(indexes), Columns: columns, Severity: severity, JSON: func(i int) any { return summaryJSON(ref(i), parts[i]) }}
+	return &ui.Rows{
+		Count: len(indexes), Columns: columns, Severity: severity,
+		JSON: func(i int) any { return summaryJSON(ref(i), parts[i]) },
+		Path: func(i int) string { return directoriesOf(w, indexes[i]) },
+	}
 }
 
 // replicaColumn shows how each partition stands on one broker.

@@ -33,7 +33,7 @@ func copyRows(w *state.Session, p *incident.Partition, lanes []lane) *ui.Rows {
 	return &ui.Rows{
 		Count:    len(list),
 		Severity: severity,
-		Path:     func(i int) string { return w.Typed(list[i].Dir) },
+		Path:     func(i int) string { return w.Quoted(list[i].Dir) },
 		JSON:     func(i int) any { return jsonline.ReplicaOf(p, list[i]) },
 		Columns: slices.Concat([]ui.Column{
 			state.BrokerColumn(func(i int) incident.BrokerRef { return list[i].Broker }),
@@ -54,21 +54,16 @@ func copyRows(w *state.Session, p *incident.Partition, lanes []lane) *ui.Rows {
 	}
 }
 
-// epochsText lists the epochs of a log, the newest last; of many the first and the last.
+// epochsText lists the epochs of a log, the newest last. Of many, it keeps the first and the last three.
 func epochsText(l epoch.Lineage) string {
-	var items []string
-	for i, r := range l {
-		if len(l) > 7 && i == 3 {
-			items = append(items, "…")
-		}
-		if len(l) > 7 && i >= 3 && i < len(l)-3 {
-			continue
-		}
-		name := "none"
-		if r.Epoch >= 0 {
-			name = ui.Itoa(r.Epoch)
-		}
-		items = append(items, name)
+	if len(l) > 7 {
+		return epochsText(l[:3]) + " … " + epochsText(l[len(l)-3:])
 	}
-	return strings.Join(items, " ")
+	var names []string
+	for _, r := range l {
+		names = append(names, epochName(r.Epoch))
+	}
+	return strings.Join(names, " ")
 }
+
+func epochName(e int32) string { return words.If(e < 0, "none", ui.Itoa(e)) }

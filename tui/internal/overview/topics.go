@@ -1,6 +1,7 @@
 package overview
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -10,6 +11,7 @@ import (
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/tui/internal/batches"
+	"kafsck/tui/internal/recordlist"
 	"kafsck/tui/internal/state"
 	"kafsck/tui/internal/ui"
 )
@@ -24,7 +26,7 @@ type topicsScreen struct {
 
 // NewTopics returns the first screen.
 func NewTopics(w *state.Session) ui.Screen {
-	s := &topicsScreen{w: w, Table: ui.NewTable(topicRows(nil), 1)}
+	s := &topicsScreen{w: w, Table: ui.NewTable(topicRows(w, nil), 1)}
 	s.SortDescending(1) // worst first
 	return s
 }
@@ -58,33 +60,29 @@ func (s *topicsScreen) Scope() state.Scope {
 // SaveOffer covers all topics, since that is what the advice on this screen asks for.
 func (s *topicsScreen) SaveOffer() (state.SaveOffer, error) { return s.w.OfferLost(state.Everything) }
 
-const (
-	openRecords   ui.Intent = "records"
-	allPartitions ui.Intent = "partitions"
-	fullVerdict   ui.Intent = "verdict"
-	openMetadata  ui.Intent = "metadata"
-	openGroups    ui.Intent = "groups"
-)
-
 func (s *topicsScreen) Bindings() []ui.Binding {
-	var keys []ui.Binding
-	if t := s.selected(); len(s.topics) == 0 {
-		keys = []ui.Binding{{Keys: []string{"r"}, Intent: openRecords, Help: "records of the metadata log", Hint: "records"}}
-	} else {
-		keys = append(recordKeys(t != nil && t.Recoverable, s.w.Recoverable()),
-			ui.Binding{Keys: []string{"p"}, Intent: allPartitions, Help: "the partitions of all topics", Hint: "all partitions"})
+	open := func(key, hint, help string, screen state.ScreenName) ui.Binding {
+		return ui.Binding{Keys: []string{key}, Hint: hint, Help: help, Route: state.ScreenRoute{Screen: screen, Partition: -1}}
 	}
-	return slices.Concat(keys, []ui.Binding{
-		{Keys: []string{"v"}, Intent: fullVerdict, Help: "the verdict and all steps", Hint: "verdict"},
-		{Keys: []string{"U"}, Intent: openGroups, Help: "consumer groups, with their positions", Hint: "groups"},
-		{Keys: []string{"M"}, Intent: openMetadata, Help: "who led each partition, from the metadata", Hint: "metadata"},
-	})
+	verdict := ui.Key("v", "verdict", "the verdict and all steps", s.showVerdict)
+	if s.w.Source == nil {
+		return []ui.Binding{verdict}
+	}
+	keys := []ui.Binding{open("enter", "open", "the partitions in the metadata", state.ToMetadata), batches.MetadataKey(s.w)}
+	if t := s.selected(); len(s.topics) > 0 {
+		keys = append(recordKeys(t != nil && t.Recoverable, s.w.Recoverable(), s.openRecords),
+			ui.Key("p", "all partitions", "the partitions of all topics", func(ctl ui.Control) { ctl.Push(NewPartitions(s.w, state.Everything)) }))
+	}
+	return append(keys, verdict,
+		open("U", "groups", "consumer groups, with their positions", state.ToGroups),
+		open("M", "metadata", "who led each partition, from the metadata", state.ToMetadata))
 }
 
 // recordKeys returns the keys that lead from a topic or a partition to records.
-func recordKeys(selectedIsLost, anyIsLost bool) []ui.Binding {
+func recordKeys(selectedIsLost, anyIsLost bool, openRecords func(ui.Control)) []ui.Binding {
 	keys := []ui.Binding{
-		{Keys: []string{"r"}, Intent: openRecords, Help: "the lost records; if there are none, all records", Hint: words.If(selectedIsLost, "lost records", "records")},
+		ui.Enter("open", "open the selected row"),
+		ui.Key("r", words.If(selectedIsLost, "lost records", "records"), "the lost records; if there are none, all records", openRecords),
 		state.FindKeyBinding,
 	}
 	if anyIsLost {
@@ -93,13 +91,11 @@ func recordKeys(selectedIsLost, anyIsLost bool) []ui.Binding {
 	return keys
 }
 
-func (s *topicsScreen) Hints() []ui.KeyHint { return []ui.KeyHint{{Key: "enter", Text: "open"}} }
-
 // Start opens the inputs; later it only analyses them again.
 func (s *topicsScreen) Start() ui.Task {
 	task := s.w.Load()
 	s.topics = s.w.Topics()
-	s.Rows = topicRows(s.topics)
+	s.Rows = topicRows(s.w, s.topics)
 	return task
 }
 
@@ -110,41 +106,39 @@ func (s *topicsScreen) Deliver(v any, ctl ui.Control) ui.Task {
 	}
 	ctl.Changed()
 	s.topics = s.w.Topics()
-	return s.SetRows(topicRows(s.topics))
+	return s.SetRows(topicRows(s.w, s.topics))
 }
 
 func (s *topicsScreen) Handle(in ui.Intent, ctl ui.Control) ui.Task {
 	switch t := s.selected(); {
-	case in == fullVerdict:
-		var lines []string
-		for _, l := range slices.Concat(s.w.Statements(), s.w.Advice(true), s.w.ScopeNote()) {
-			lines = append(lines, l.Text, "")
-		}
-		ctl.Show("Verdict", append(lines, "For the reasons, run: "+s.Command()))
-	case s.w.Source == nil:
-	case in == openRecords && len(s.topics) == 0:
-		if !batches.OpenRecords(s.w.MetadataDirectory(), ctl) {
-			ctl.Notify("these inputs have no records")
-		}
-	case in == openMetadata, in == ui.Open && len(s.topics) == 0:
-		ctl.Open(state.ScreenRoute{Screen: state.ToMetadata, Partition: -1})
-	case in == openGroups:
-		ctl.Open(state.ScreenRoute{Screen: state.ToGroups, Partition: -1})
-	case in == allPartitions:
-		ctl.Push(NewPartitions(s.w, state.Everything))
-	case t == nil:
-	case in == openRecords && t.Recoverable:
-		ctl.Open(state.LostRoute{Scope: s.Scope()})
-	case in == openRecords && len(t.Partitions) == 1:
-		return s.w.OpenLeader(t.Worst, -1, ctl)
-	case in == ui.Open && len(t.Partitions) == 1:
+	case in != ui.Open || t == nil:
+	case len(t.Partitions) == 1:
 		ctl.Open(state.ScreenRoute{Screen: state.ToPartition, Partition: t.Worst})
-	case in == ui.Open || in == openRecords:
-		if ctl.Push(NewPartitions(s.w, s.Scope())); in == openRecords {
-			ctl.Notify("choose a partition, then press r again")
-		}
+	default:
+		ctl.Push(NewPartitions(s.w, s.Scope()))
 	}
 	return s.Table.Handle(in, ctl)
+}
+
+func (s *topicsScreen) openRecords(ctl ui.Control) {
+	switch t := s.selected(); {
+	case t == nil:
+	case t.Recoverable:
+		ctl.Push(recordlist.NewLost(s.w, s.Scope(), -1))
+	case len(t.Partitions) == 1:
+		s.w.OpenLeader(t.Worst, -1, ctl)
+	default:
+		ctl.Push(NewPartitions(s.w, s.Scope()))
+		ctl.Notify("choose a partition, then press r again")
+	}
+}
+
+func (s *topicsScreen) showVerdict(ctl ui.Control) {
+	var lines []string
+	for _, l := range slices.Concat(s.w.Statements(), s.w.Advice(true), s.w.ScopeNote()) {
+		lines = append(lines, l.Text, "")
+	}
+	ctl.Show("Verdict", append(lines, "For the reasons, run: "+s.Command()))
 }
 
 func (s *topicsScreen) View(w, h int, st *ui.Theme) string {
@@ -204,19 +198,7 @@ func (s *topicsScreen) extent(w int) string {
 	return words.If(hasNotes && ui.Width(explained) <= w, explained, text)
 }
 
-// CopyText gives all directories of a topic as its path.
-func (s *topicsScreen) CopyText(kind ui.CopyKind) (string, error) {
-	if kind != ui.CopyPath || s.Row() < 0 {
-		return s.Table.CopyText(kind)
-	}
-	var partitions []int
-	for _, row := range s.Selection() {
-		partitions = append(partitions, s.topics[row].Partitions...)
-	}
-	return directoriesOf(s.w, partitions), nil
-}
-
-func topicRows(topics []*state.Topic) *ui.Rows {
+func topicRows(w *state.Session, topics []*state.Topic) *ui.Rows {
 	pending := func(i int) bool { return topics[i].Analysed == 0 }
 	nothingLost := func(i int) bool { return topics[i].Missing.Class == verdict.OK }
 	severity := func(i int) narrate.Level { return topics[i].Level }
@@ -245,7 +227,8 @@ func topicRows(topics []*state.Topic) *ui.Rows {
 		columns = slices.Insert(columns, 4, ui.NumberColumn("at risk", words.Comma, func(i int) int64 { return topics[i].AtRisk.Records }).
 			ShownAs(func(i int) string { return topics[i].AtRisk.Cell() }).Unless(func(i int) bool { return !alsoAtRisk(topics[i]) }, ""))
 	}
-	return &ui.Rows{Count: len(topics), Columns: columns, Severity: severity, JSON: func(i int) any {
+	path := func(i int) string { return directoriesOf(w, topics[i].Partitions...) }
+	return &ui.Rows{Count: len(topics), Columns: columns, Severity: severity, Path: path, JSON: func(i int) any {
 		t := topics[i]
 		return map[string]any{
 			"topic": t.Name, "partitions": len(t.Partitions), "pending": t.Analysed < len(t.Partitions), "worst": t.Level.Word(), "verdict": t.Class.String(),
@@ -256,12 +239,5 @@ func topicRows(topics []*state.Topic) *ui.Rows {
 
 // brokersCell names brokers briefly: "brokers 1, 3".
 func brokersCell(brokers []incident.BrokerRef) string {
-	var names []string
-	for _, b := range brokers {
-		names = append(names, b.Name)
-	}
-	if len(names) == 0 {
-		return "none"
-	}
-	return words.Plural(len(names), "broker ", "brokers ") + strings.Join(names, ", ")
+	return cmp.Or(words.Prefixed(words.Plural(len(brokers), "broker ", "brokers "), state.BrokerNames(brokers)), "none")
 }

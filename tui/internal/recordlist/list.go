@@ -8,7 +8,6 @@ import (
 	"slices"
 
 	"kafsck/internal/answer/narrate"
-	"kafsck/internal/base/parse"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/internal/logs/logseek"
@@ -28,9 +27,8 @@ type listScreen struct {
 	sources sources // nil until they are found
 	first   target
 
-	opened, atStart, atEnd bool
-	reading                bool
-	pendingMove            int // rows to move once they have been read
+	window ui.Window[*row]
+	opened bool
 }
 
 // NewReplica lists the records of one log, starting at a batch or an offset.
@@ -45,17 +43,19 @@ func NewReplica(w *state.Session, r batches.RecordsRoute) ui.Screen {
 	return s
 }
 
-// NewLost lists the lost records of a scope, from the copies that still have them.
-func NewLost(w *state.Session, r state.LostRoute) ui.Screen {
-	s := newList(w, r.Scope, columns{partition: len(w.Indexes(r.Scope)) > 1})
-	if s.lost = true; r.Offset != nil {
-		s.first = offsetTarget(*r.Offset)
+// NewLost lists the lost records of a scope, from the copies that still have them. In one partition it may start at
+// an offset; -1 means the first record.
+func NewLost(w *state.Session, scope state.Scope, offset int64) ui.Screen {
+	s := newList(w, scope, columns{partition: len(w.Indexes(scope)) > 1})
+	if s.lost = true; offset >= 0 {
+		s.first = offsetTarget(offset)
 	}
 	return s
 }
 
 func newList(w *state.Session, scope state.Scope, with columns) *listScreen {
 	s := &listScreen{table: newTable(w, scope, with), first: listStart}
+	s.window = ui.NewWindow[*row](&s.Viewport, windowRows)
 	s.UnsortableWhy = "this list is read as you scroll, so it cannot be sorted; search it with /"
 	return s
 }
@@ -88,15 +88,14 @@ func (s *listScreen) Command() string {
 // Scope is the partition or the topic of the list.
 func (s *listScreen) Scope() state.Scope { return s.scope }
 
-const (
-	nextBatch     ui.Intent = "next-batch"
-	previousBatch ui.Intent = "previous-batch"
-)
-
 func (s *listScreen) Bindings() []ui.Binding {
-	return append(recordBindings(),
-		ui.Binding{Keys: []string{">"}, Intent: nextBatch, Help: "to the next batch", Hint: "next batch"},
-		ui.Binding{Keys: []string{"<"}, Intent: previousBatch, Help: "to the previous batch", Hint: "previous batch"})
+	toBatch := func(forward bool) func(ui.Control) {
+		return func(ctl ui.Control) {
+			ctl.Run(s.moveBy(s.rowsToBatch(forward)))
+			s.complete(ctl)
+		}
+	}
+	return append(s.recordKeys(s.area()), ui.Key(">", "next batch", "to the next batch", toBatch(true)), ui.Key("<", "previous batch", "to the previous batch", toBatch(false)))
 }
 
 func (s *listScreen) Start() ui.Task {
@@ -114,7 +113,7 @@ func (s *listScreen) Start() ui.Task {
 // open returns the task that reads a new window. An index of -1 takes the source that has the
 // target's offset, or else the first.
 func (s *listScreen) open(index int, t target) ui.Task {
-	s.reading, s.pendingMove, s.unread = true, 0, nil
+	s.window.Reading, s.unread = true, nil
 	list, find := s.sources, s.find
 	return func(ctx context.Context) any {
 		var err error
@@ -145,23 +144,24 @@ type (
 func (s *listScreen) Deliver(v any, ctl ui.Control) ui.Task {
 	switch v := v.(type) {
 	case jumped:
-		s.reading, s.opened, s.unread = false, true, readError(v.err)
-		s.sources, s.atStart, s.atEnd = v.sources, v.atStart, v.atEnd
-		s.show(nil)
-		if s.show(v.rows); v.missed {
-			s.MoveTo(len(v.rows))
+		s.sources, s.opened, s.unread = v.sources, true, readError(v.err)
+		if s.window.Reset(v.rows, v.atStart, v.atEnd, 0); v.missed {
+			s.Select(len(v.rows), len(v.rows))
 		}
+		s.show(v.rows)
 		s.reportMiss(v, ctl)
 	case extended:
-		s.reading, s.unread = false, readError(v.err)
-		s.join(v)
+		s.unread = readError(v.err)
+		s.window.Extend(v.rows, v.backwards, v.last)
+		s.show(s.window.Items)
 	case error:
-		s.reading, s.loading, s.unread = false, false, v
+		s.loading, s.unread = false, v
 	default:
 		s.deliver(v)
 	}
 	s.complete(ctl)
-	return s.extend(false)
+	page, _ := v.(extended)
+	return s.extend(page.backwards)
 }
 
 // readError words a failed read. A cancelled one was stopped by the user.
@@ -183,46 +183,25 @@ func (s *listScreen) reportMiss(j jumped, ctl ui.Control) {
 	}
 }
 
-// join adds a page to the window, and drops rows at the other end to keep it bounded.
-func (s *listScreen) join(e extended) {
-	var rows []*row
-	if e.backwards {
-		rows, s.atStart = slices.Concat(e.rows, s.rows), e.last
-		if keep := max(windowRows, len(e.rows)+s.Cursor+pageRows); len(rows) > keep {
-			rows, s.atEnd = slices.Clone(rows[:keep]), false
-		}
-	} else {
-		rows, s.atEnd = slices.Concat(s.rows, e.rows), e.last
-		if drop := min(len(rows)-windowRows, s.Cursor-pageRows); drop > 0 {
-			rows, s.atStart = slices.Clone(rows[drop:]), false
-		}
-	}
-	s.show(rows)
-	s.moveBy(0)
-}
-
-// moveBy moves the cursor, and remembers what part of the move leaves the window.
-func (s *listScreen) moveBy(n int) {
-	want := s.Cursor + s.pendingMove + n
-	s.MoveTo(want)
-	if s.pendingMove = want - s.Cursor; s.pendingMove > 0 && s.atEnd || s.pendingMove < 0 && s.atStart || s.unread != nil {
-		s.pendingMove = 0
-	}
+func (s *listScreen) moveBy(n int) ui.Task {
+	s.window.MoveBy(n)
+	return s.extend(n < 0)
 }
 
 // extend returns the task that reads more rows if the cursor is near an end of the window. Rows
 // before the window are read only for a move upwards, which keeps opening a list cheap.
 func (s *listScreen) extend(upwards bool) ui.Task {
-	if s.reading || s.unread != nil || len(s.rows) == 0 {
+	before, after := s.window.Lacks(s.Height)
+	if !before && !after || s.unread != nil {
 		return nil
 	}
 	list, first, last := s.sources, s.rows[0], s.rows[len(s.rows)-1]
 	switch {
-	case !s.atStart && (s.pendingMove < 0 || upwards && s.Cursor < s.Height || s.atEnd && len(s.rows) < s.Height):
-		s.reading = true
+	case before && (upwards || s.window.AtEnd && len(s.rows) < s.Height):
+		s.window.Reading = true
 		return func(ctx context.Context) any { return extended{list.before(ctx, first.source.index, first.at), true} }
-	case !s.atEnd && s.Cursor+s.Height >= len(s.rows):
-		s.reading = true
+	case after:
+		s.window.Reading = true
 		return func(ctx context.Context) any {
 			from := last.at.next()
 			if last.at.nth < 0 { // the note on a bundle
@@ -238,26 +217,21 @@ func (s *listScreen) Handle(in ui.Intent, ctl ui.Control) ui.Task {
 	defer s.complete(ctl)
 	by, moves := ui.Step(in, max(s.Height, 1))
 	switch {
-	case in == ui.Search:
-		s.askSearch(ctl)
 	case !s.opened:
-	case in == nextBatch || in == previousBatch:
-		by = s.rowsToBatch(in == nextBatch)
-		s.moveBy(by)
 	case s.preview.focused:
 		return s.handle(in, ctl)
 	case moves:
-		s.moveBy(by)
-	case in == ui.Top && !s.atStart:
+		return s.moveBy(by)
+	case in == ui.Top && !s.window.AtStart:
 		return s.jump(0, listStart, ctl)
-	case in == ui.Bottom && !s.atEnd:
+	case in == ui.Bottom && !s.window.AtEnd:
 		return s.jump(0, target{Target: logseek.End.At(0), offset: -1}, ctl)
 	case in == ui.Next || in == ui.Previous:
-		return s.toFault(in == ui.Next, ctl)
+		return s.toFault(in.Direction(), ctl)
 	default:
 		ctl.Run(s.handle(in, ctl))
 	}
-	return s.extend(by < 0)
+	return s.extend(false)
 }
 
 // rowsToBatch returns the distance to the first record of the next or the previous batch.
@@ -279,19 +253,13 @@ func (s *listScreen) rowsToBatch(forward bool) int {
 }
 
 // toFault goes to the next damaged row of the window, or else to the next lost range.
-func (s *listScreen) toFault(forward bool, ctl ui.Control) ui.Task {
-	here, step := s.selected(), -1
-	if forward {
-		step = 1
+func (s *listScreen) toFault(step int, ctl ui.Control) ui.Task {
+	here := s.selected()
+	startsLoss := func(i int) bool {
+		return s.rows[i].lost && i > 0 && (!s.rows[i-1].lost || s.rows[i-1].source != s.rows[i].source)
 	}
-	if here == nil {
-		return nil
-	}
-	for i := s.Cursor + step; i >= 0 && i < len(s.rows); i += step {
-		if r := s.rows[i]; r.level.Fault() || r.lost && i > 0 && (!s.rows[i-1].lost || s.rows[i-1].source != r.source) {
-			s.MoveTo(i)
-			return s.extend(!forward)
-		}
+	if here == nil || s.Find(step, func(i int) bool { return s.rows[i].level.Fault() || startsLoss(i) }) {
+		return s.extend(step < 0)
 	}
 	if index := here.source.index + step; s.lost && index >= 0 && index < len(s.sources) {
 		return s.jump(index, listStart, ctl)
@@ -303,7 +271,7 @@ func (s *listScreen) toFault(forward bool, ctl ui.Control) ui.Task {
 			return s.jump(0, offsetTarget(r.From), ctl)
 		}
 	}
-	if forward && s.atEnd || !forward && s.atStart {
+	if step > 0 && s.window.AtEnd || step < 0 && s.window.AtStart {
 		ctl.Notify("no further fault in this direction")
 	} else {
 		ctl.Notify("no fault nearby; press b, then n to search the entire segment")
@@ -318,7 +286,7 @@ func (s *listScreen) jump(index int, t target, ctl ui.Control) ui.Task {
 
 func (s *listScreen) Commands() []ui.Command {
 	if s.lost {
-		return []ui.Command{{Name: "goto", Args: "OFFSET", Help: "go to an offset in the selected record's partition", Run: s.goToLost}}
+		return []ui.Command{ui.NumberCommand("goto", "OFFSET", "go to an offset in the selected record's partition", s.goToLost)}
 	}
 	log := s.sources[0].log
 	if r := s.selected(); r != nil {
@@ -332,11 +300,7 @@ func (s *listScreen) Commands() []ui.Command {
 	})
 }
 
-func (s *listScreen) goToLost(arg string, ctl ui.Control) (ui.Task, error) {
-	offset, err := parse.Number(arg)
-	if err != nil {
-		return nil, errors.New("expected an offset")
-	}
+func (s *listScreen) goToLost(offset int64, ctl ui.Control) (ui.Task, error) {
 	index := slices.IndexFunc(s.sources, func(x *source) bool { return x.partition.index == s.Partition() && x.from <= offset && offset < x.to })
 	if index < 0 {
 		return nil, fmt.Errorf("offset %d is not among the lost records of this partition", offset)
@@ -351,8 +315,6 @@ func (s *listScreen) area() *area {
 	}
 	return &area{s.sources[0].label(), s.sources}
 }
-
-func (s *listScreen) askSearch(ctl ui.Control) { askSearch(s.session, s.scope, s.area(), ctl) }
 
 // OpenSearch searches the list's own log if that belongs to no topic, and else its scope.
 func (s *listScreen) OpenSearch(q Query) ui.Screen {
@@ -388,8 +350,8 @@ func (s *listScreen) View(w, h int, st *ui.Theme) string {
 
 // Position counts the rows only if all of them are in memory.
 func (s *listScreen) Position() string {
-	if s.atStart && s.atEnd && len(s.rows) > 0 {
-		return s.marksText() + words.Comma(s.Cursor+1) + "/" + words.Comma(len(s.rows))
+	if s.window.AtStart && s.window.AtEnd && len(s.rows) > 0 {
+		return ui.CountMarks(len(s.marked)) + words.Comma(s.Cursor+1) + "/" + words.Comma(len(s.rows))
 	}
-	return s.marksText()
+	return ui.CountMarks(len(s.marked))
 }

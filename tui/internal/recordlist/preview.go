@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"kafsck/internal/answer/narrate"
-	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/segment"
 	"kafsck/tui/internal/record"
@@ -45,11 +44,7 @@ func (t *table) view(head []string, empty string, w, h int, st *ui.Theme) string
 	}
 	if w >= besideFrom {
 		left := w * 3 / 5
-		list := ui.Box(strings.Split(t.ViewTable(left, room, st), "\n"), left, room)
-		for i, line := range ui.Box(t.viewPreview(r, w-left-3, room, st), w-left-3, room) {
-			list[i] += st.Dim.Render(" │ ") + line
-		}
-		return ui.Stack(head, list...)
+		return ui.Stack(head, st.Beside(strings.Split(t.ViewTable(left, room, st), "\n"), t.viewPreview(r, w-left-3, room, st), left, room)...)
 	}
 	listed := min(t.Len()+1, room/2)
 	switch {
@@ -83,16 +78,8 @@ func (t *table) viewPreview(r *row, w, h int, st *ui.Theme) []string {
 	}
 	lines := append(t.remarks(r, w, st), p.lines...)
 	from, to := p.Window(len(lines), max(h-1, 0))
-	title, style := "── "+visible.Escape(previewTitle(r))+" ", st.Dim
-	scroll := ""
-	if p.focused {
-		scroll, style = " tab: back to the list ──", st.Header
-	} else if to < len(lines) {
-		scroll = fmt.Sprintf(" tab: %s ──", words.Count(len(lines)-to, "more line", "more lines"))
-	}
-	title = ui.Cut(title, w-ui.Width(scroll))
-	title += strings.Repeat("─", max(w-ui.Width(title+scroll), 0)) + scroll
-	return append([]string{style.Render(ui.Cut(title, w))}, lines[from:to]...)
+	hint := words.If(to < len(lines), "tab: "+words.Count(len(lines)-to, "more line", "more lines"), "")
+	return append([]string{st.TitledRule(previewTitle(r), words.If(p.focused, "tab: back to the list", hint), p.focused, w)}, lines[from:to]...)
 }
 
 func previewTitle(r *row) string {

@@ -88,7 +88,7 @@ func brokersText(brokers []string) string {
 type columns struct{ partition, brokers bool }
 
 // tableRows turns rows into the content of a table.
-func tableRows(rows []*row, with columns, typed func(path string) string) *ui.Rows {
+func tableRows(rows []*row, with columns, quoted func(paths ...string) string) *ui.Rows {
 	isGap := func(i int) bool { return rows[i].record == nil }
 	var list []ui.Column
 	if with.partition {
@@ -114,7 +114,7 @@ func tableRows(rows []*row, with columns, typed func(path string) string) *ui.Ro
 		Count:    len(rows),
 		Columns:  append(list, value.Coloured(func(i int) narrate.Level { return rows[i].level })),
 		Severity: func(i int) narrate.Level { return rows[i].severity() },
-		Path:     func(i int) string { return typed(rows[i].file()) },
+		Path:     func(i int) string { return quoted(rows[i].file()) },
 		JSON:     func(i int) any { return rows[i].source.decoder.JSON(rows[i].record, rows[i].file()) },
 	}
 }

@@ -46,21 +46,20 @@ func newSearch(w *state.Session, scope state.Scope, q Query, in *area) *searchSc
 	return s
 }
 
-// AskSearch asks for a text or a condition, and searches a scope for it.
-func AskSearch(w *state.Session, scope state.Scope, ctl ui.Control) { askSearch(w, scope, nil, ctl) }
+// SearchKey binds / to a search of all replicas in a scope.
+func SearchKey(w *state.Session, scope state.Scope) ui.Binding { return searchKey(w, scope, nil) }
 
-func askSearch(w *state.Session, scope state.Scope, in *area, ctl ui.Control) {
-	prompt := "search this list: "
-	if in == nil {
-		prompt = "search " + w.Describe(scope) + ": "
-	}
-	ctl.Ask(ui.Question{Prompt: prompt, Hint: "text in a key or value, or =condition", Answer: func(text string) error {
-		q, err := TextQuery(text)
-		if err == nil {
-			ctl.Push(newSearch(w, scope, q, in))
-		}
-		return err
-	}})
+func searchKey(w *state.Session, scope state.Scope, in *area) ui.Binding {
+	return ui.Key("/", "search", "search keys and values, for a text or for =condition", func(ctl ui.Control) {
+		prompt := "search " + words.If(in == nil, w.Describe(scope), "this list") + ": "
+		ctl.Ask(ui.Question{Prompt: prompt, Hint: "text in a key or value, or =condition", Answer: func(text string) error {
+			q, err := TextQuery(text)
+			if err == nil {
+				ctl.Push(newSearch(w, scope, q, in))
+			}
+			return err
+		}})
+	})
 }
 
 func (s *searchScreen) Title() string {
@@ -96,18 +95,19 @@ func (s *searchScreen) Command() string {
 	return visible.Command(command...)
 }
 
-const (
-	widen ui.Intent = "widen"
-	inLog ui.Intent = "in-log"
-)
-
-func (s *searchScreen) Bindings() []ui.Binding {
-	list := recordBindings()
+func (s *searchScreen) Bindings() (keys []ui.Binding) {
 	if wider, ok := s.wider(); ok {
 		hint := words.If(wider.Partition >= 0, "all replicas", words.If(wider.Topic != "", "whole topic", "all topics"))
-		list = slices.Insert(list, 0, ui.Binding{Keys: []string{"a"}, Intent: widen, Help: "search more widely: " + s.session.Describe(wider), Hint: hint})
+		keys = append(keys, ui.Key("a", hint, "search more widely: "+s.session.Describe(wider), func(ctl ui.Control) {
+			if s.running {
+				s.Stop(ctl)
+			}
+			ctl.Push(newSearch(s.session, wider, s.query, nil))
+		}))
 	}
-	return append(list, ui.Binding{Keys: []string{"r"}, Intent: inLog, Help: "show this record in its log", Hint: "in its log"})
+	return append(append(keys, s.recordKeys(s.area)...), ui.Key("r", "in its log", "show this record in its log", s.onRow(func(r *row, ctl ui.Control) {
+		ctl.Open(batches.RecordsRoute{Log: r.source.log.AtSegment(r.at.segment), Target: logseek.Position.At(r.at.position), Offset: r.record.Offset})
+	})))
 }
 
 // wider returns the next larger scope: from a list to its partition, to the topic, to all topics.
@@ -127,6 +127,7 @@ func (s *searchScreen) Start() ui.Task {
 	s.running, s.noOutcomes, s.found, s.unread = true, false, found{}, nil
 	clear(s.marked)
 	s.show(nil)
+	s.MoveTo(0)
 	if s.area != nil {
 		return searchTask(s.query, s.area.logs, nil)
 	}
@@ -148,12 +149,14 @@ func (s *searchScreen) Deliver(v any, ctl ui.Control) ui.Task {
 	switch v := v.(type) {
 	case found:
 		s.found, s.running, s.unread = v, !v.done, ui.CauseFirst(v.unread)
-		atTop := s.Cursor == 0
-		arrange := s.show(v.rows)
-		if atTop {
-			s.MoveTo(0)
+		selected, height := s.selected(), s.Cursor-s.First
+		if s.show(v.rows); s.Cursor > 0 && selected != nil { // new hits may come before the selected one
+			s.Cursor = max(slices.IndexFunc(v.rows, func(r *row) bool { return r.id() == selected.id() }), 0)
+			s.First = max(s.Cursor-height, 0)
+			return s.Rearrange()
 		}
-		return arrange
+		defer s.MoveTo(0)
+		return s.Rearrange()
 	case error:
 		s.running = false
 	default:
@@ -164,21 +167,7 @@ func (s *searchScreen) Deliver(v any, ctl ui.Control) ui.Task {
 
 func (s *searchScreen) Handle(in ui.Intent, ctl ui.Control) ui.Task {
 	defer s.complete(ctl)
-	switch r := s.selected(); {
-	case in == ui.Search:
-		askSearch(s.session, s.scope, s.area, ctl)
-	case in == widen:
-		wider, _ := s.wider()
-		if s.running {
-			s.Stop(ctl)
-		}
-		ctl.Push(newSearch(s.session, wider, s.query, nil))
-	case in == inLog && r != nil:
-		ctl.Open(batches.RecordsRoute{Log: r.source.log.AtSegment(r.at.segment), Target: logseek.Position.At(r.at.position), Offset: r.record.Offset})
-	default:
-		return s.handle(in, ctl)
-	}
-	return nil
+	return s.handle(in, ctl)
 }
 
 func (s *searchScreen) where() string {

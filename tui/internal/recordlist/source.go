@@ -48,7 +48,7 @@ type partition struct {
 
 	lock     sync.Mutex
 	analysed *incident.Partition
-	analyse  func(context.Context) any
+	analyse  func(context.Context) (*incident.Partition, error)
 }
 
 func newPartition(w *state.Session, index int) *partition {
@@ -175,11 +175,10 @@ func (s *source) analysed(ctx context.Context) (*incident.Partition, *incident.C
 	p.lock.Lock()
 	defer p.lock.Unlock()
 	if p.analysed == nil {
-		result := p.analyse(ctx)
-		if err, failed := result.(error); failed {
+		var err error
+		if p.analysed, err = p.analyse(ctx); err != nil {
 			return nil, nil, err
 		}
-		p.analysed = result.(*incident.Partition)
 	}
 	if c := state.CopyNamed(p.analysed, s.id()); c != nil {
 		return p.analysed, c, nil

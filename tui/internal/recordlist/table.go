@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
 	"kafsck/internal/logs/logseek"
 	"kafsck/segment"
 	"kafsck/tui/internal/batches"
@@ -46,22 +45,16 @@ func (t *table) selected() *row {
 	return nil
 }
 
-// show replaces the rows. The cursor stays on its row, at the same height on the screen.
-func (t *table) show(rows []*row) ui.Task {
-	before, height := t.selected(), t.Cursor-t.First
+// show hands rows to the table and marks them.
+func (t *table) show(rows []*row) {
 	t.rows = rows
-	t.Reset(tableRows(rows, t.with, t.session.Typed))
-	t.Col, t.Cursor = min(t.Col, len(t.Rows.Columns)-1), 0
+	t.Reset(tableRows(rows, t.with, t.session.Quoted))
+	t.Col = min(t.Col, len(t.Rows.Columns)-1)
 	for i, r := range rows {
 		if t.marked[r.id()] != nil {
 			t.Marks[i] = true
 		}
-		if before != nil && r.id() == before.id() {
-			t.Cursor = i
-		}
 	}
-	t.First = max(t.Cursor-height, 0)
-	return t.Rearrange()
 }
 
 // Restarted forgets the tasks that were cancelled.
@@ -126,22 +119,24 @@ func (t *table) recordOf(r *row) *record.Record {
 	return nil
 }
 
-// The intents of a list of records.
-const (
-	openBatch  ui.Intent = "bytes"
-	compare    ui.Intent = "compare"
-	keyHistory ui.Intent = "key-history"
-)
-
-// recordBindings returns the keys that every list of records has.
-func recordBindings() []ui.Binding {
+// recordKeys returns the keys that every list of records has. in is what a search covers; nil means the scope.
+func (t *table) recordKeys(in *area) []ui.Binding {
 	return []ui.Binding{
-		{Keys: []string{"/"}, Intent: ui.Search, Help: "search keys and values, for a text or for =condition", Hint: "search"},
+		searchKey(t.session, t.scope, in),
 		state.FindKeyBinding,
-		{Keys: []string{"d"}, Intent: compare, Help: "compare with the leader, at this offset", Hint: "compare"},
+		ui.Key("d", "compare", "compare with the leader, at this offset", t.onRow(t.compare)),
 		{Keys: []string{"e", "w"}, Intent: ui.SaveRecords, Help: "save records: the marked ones, or else the list", Hint: "save"},
-		{Keys: []string{"b"}, Intent: openBatch, Help: "the record's batch, with its fields and bytes", Hint: "batch"},
-		{Keys: []string{"K"}, Intent: keyHistory, Help: "records with the same key, on every replica", Hint: "same key"},
+		ui.Key("b", "batch", "the record's batch, with its fields and bytes", t.onRow(t.openBatch)),
+		ui.Key("K", "same key", "records with the same key, on every replica", t.onRow(t.openKeyHistory)),
+	}
+}
+
+// onRow returns an action on the selected row, which does nothing in an empty list.
+func (t *table) onRow(do func(*row, ui.Control)) func(ui.Control) {
+	return func(ctl ui.Control) {
+		if r := t.selected(); r != nil {
+			do(r, ctl)
+		}
 	}
 }
 
@@ -157,12 +152,6 @@ func (t *table) handle(in ui.Intent, ctl ui.Control) ui.Task {
 	r := t.selected()
 	switch {
 	case r == nil:
-	case in == openBatch:
-		t.openBatch(r, ctl)
-	case in == compare:
-		t.compare(r, ctl)
-	case in == keyHistory:
-		t.openKeyHistory(r, ctl)
 	case in == ui.Mark && r.record == nil:
 		ctl.Notify("this row is not a record")
 		return nil
@@ -237,7 +226,7 @@ func (t *table) CopyText(kind ui.CopyKind) (string, error) {
 		case kind == ui.CopyCell:
 			return t.cellText(r, whole), nil
 		case kind == ui.CopyPath:
-			lines = append(lines, visible.Command(t.session.Typed(r.file())))
+			lines = append(lines, t.session.Quoted(r.file()))
 		case kind == ui.CopyRow:
 			lines = append(lines, strings.Join(tableRows(rows, t.with, nil).Cells(i), "\t"))
 		case whole == nil:
@@ -288,9 +277,4 @@ func (t *table) schemaFlags() []string {
 		return nil
 	}
 	return t.session.Source.SchemaFlags
-}
-
-// marksText counts the marks for the status line.
-func (t *table) marksText() string {
-	return words.If(len(t.marked) == 0, "", words.Count(len(t.marked), "mark", "marks")+"  ")
 }

@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"math"
-	"slices"
 
 	"kafsck/batch"
 	"kafsck/incident"
@@ -216,7 +215,7 @@ func (s *source) locate(ctx context.Context, inSegment int, t logseek.Target) (p
 	if len(found.Bounds) > 1 { // a single one is where an index pointed
 		s.boundsLock.Lock()
 		defer s.boundsLock.Unlock()
-		s.bounds[found.Segment] = slices.Compact(slices.Sorted(slices.Values(slices.Concat(s.bounds[found.Segment], found.Bounds))))
+		s.bounds[found.Segment] = batches.MergeBounds(s.bounds[found.Segment], found.Bounds)
 	}
 	return place{found.Segment, found.Position, 0}, nil
 }

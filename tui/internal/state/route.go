@@ -1,7 +1,6 @@
 package state
 
 import (
-	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/tui/internal/ui"
 )
@@ -24,7 +23,7 @@ const (
 	ToGroups    ScreenName = "groups"
 )
 
-// The routes between the families of screens. A partition is given by its index, -1 meaning all.
+// The routes between families of screens that cannot import each other. A partition is given by its index, -1 meaning all.
 type (
 	// ScreenRoute leads to a named screen, which may start with a certain copy.
 	ScreenRoute struct {
@@ -36,16 +35,6 @@ type (
 		Log    string
 		Offset *int64
 	}
-	// LostRoute leads to the lost records of a scope. In one partition it may start at an offset.
-	LostRoute struct {
-		Scope  Scope
-		Offset *int64
-	}
-	// SegmentsRoute leads to the files of a copy.
-	SegmentsRoute struct {
-		Partition *incident.Partition
-		Copy      *incident.Copy
-	}
 	// OffsetRoute leads to the batch that holds an offset, or to the list of records there. For the
 	// list, an offset of -1 means the start of the log.
 	OffsetRoute struct {
@@ -54,18 +43,13 @@ type (
 		Offset    int64
 		Records   bool
 	}
-	// FindingRoute leads to the bytes that a finding is about.
-	FindingRoute struct {
-		Partition int
-		Finding   *finding.Finding
-	}
 )
 
-func (ScreenRoute) IsRoute()   {}
-func (LostRoute) IsRoute()     {}
-func (SegmentsRoute) IsRoute() {}
-func (OffsetRoute) IsRoute()   {}
-func (FindingRoute) IsRoute()  {}
+func (ScreenRoute) IsRoute() {}
+func (OffsetRoute) IsRoute() {}
+
+// Predictor is a screen whose content depends on Session.Kafka.
+type Predictor interface{ Predicts() }
 
 // The keys about records are the same on every screen that has them.
 var (
@@ -92,4 +76,12 @@ func (a *Subject) Links(selected *incident.Copy, screens ...ScreenName) (out []u
 		out = append(out, b)
 	}
 	return out
+}
+
+// SaveLost returns the key that saves the partition's lost records, if a copy has some.
+func (a *Subject) SaveLost() []ui.Binding {
+	if a.Result == nil || a.Session.NoLostRecords(a.Session.ScopeOf(a.Index)) != nil {
+		return nil
+	}
+	return []ui.Binding{SaveLostBinding}
 }

@@ -1,6 +1,8 @@
 package state
 
 import (
+	"slices"
+
 	"kafsck/incident"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/words"
@@ -69,12 +71,15 @@ func lostRanges(p *incident.Partition) (ranges []LostRange) {
 	return ranges
 }
 
-// Missing adds up the records that the leaders in a scope lack, as far as it is analysed.
-func (w *Session) Missing(s Scope) (sum verdict.Totals) {
+// Missing adds up the records that the leaders in a scope lack, as far as it is analysed. If classes are given, it
+// counts only those.
+func (w *Session) Missing(s Scope, classes ...verdict.Class) (sum verdict.Totals) {
 	for _, i := range w.Indexes(s) {
 		if summary := w.SummaryOf(i); summary != nil {
 			for _, part := range summary.Parts {
-				sum.Add(part.Totals)
+				if classes == nil || slices.Contains(classes, part.Class) {
+					sum.Add(part.Totals)
+				}
 			}
 		}
 	}
@@ -84,19 +89,7 @@ func (w *Session) Missing(s Scope) (sum verdict.Totals) {
 // DescribeMissing counts the records that the leaders in a scope lack. If some are only at risk, it
 // adds the two figures of the first screen.
 func (w *Session) DescribeMissing(s Scope) string {
-	var lost, atRisk verdict.Totals
-	for _, i := range w.Indexes(s) {
-		if summary := w.SummaryOf(i); summary != nil {
-			for _, part := range summary.Parts {
-				switch part.Class {
-				case verdict.Lost, verdict.MaybeLost:
-					lost.Add(part.Totals)
-				case verdict.AtRisk:
-					atRisk.Add(part.Totals)
-				}
-			}
-		}
-	}
+	lost, atRisk := w.Missing(s, verdict.Lost, verdict.MaybeLost), w.Missing(s, verdict.AtRisk)
 	phrase := w.Missing(s).Phrase()
 	switch {
 	case atRisk.Partitions == 0:

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -89,6 +90,17 @@ func (w *Session) Typed(shown string) string {
 	return w.Source.Typed(shown)
 }
 
+// Quoted returns shown paths as the user would type them in a shell. It leaves out empty ones.
+func (w *Session) Quoted(shown ...string) string {
+	var typed []string
+	for _, path := range shown {
+		if path != "" {
+			typed = append(typed, w.Typed(path))
+		}
+	}
+	return visible.Command(typed...)
+}
+
 // Cache keeps the result of a partition, unless a verified one has made it obsolete.
 func (w *Session) Cache(index int, p *incident.Partition) {
 	if p != nil && (!w.isVerified(index) || w.Summaries[index] == nil || UnreadBytes(p) <= w.Summaries[index].Unread) {
@@ -153,11 +165,11 @@ func LogBytes(dirs ...*logdir.Partition) (n int64) {
 
 var errNoPartition = errors.New("the partition no longer exists")
 
-// Analyse returns a task that analyses one partition and delivers an *incident.Partition. change,
+// Analyse returns a function that analyses one partition, for use in a task. change,
 // if set, adjusts the options. A partition that is not verified yet gets the quick reading.
-func (w *Session) Analyse(index int, change func(*incident.Options)) ui.Task {
+func (w *Session) Analyse(index int, change func(*incident.Options)) func(context.Context) (*incident.Partition, error) {
 	ref, inc, quick := w.Refs[index], w.Source.Incident, !w.isVerified(index)
-	return func(ctx context.Context) any {
+	return func(ctx context.Context) (*incident.Partition, error) {
 		add := ui.Progress(ctx, "analysing "+ref.Name, LogBytes(w.DirsOf(ref)...), true)
 		one := inc.With(func(o *incident.Options) {
 			o.Progress, o.Quick = add, quick
@@ -165,14 +177,10 @@ func (w *Session) Analyse(index int, change func(*incident.Options)) ui.Task {
 				change(o)
 			}
 		})
-		p := one.One(ctx, ref)
-		switch {
-		case ctx.Err() != nil:
-			return ctx.Err()
-		case p == nil:
-			return errNoPartition
+		if p := one.One(ctx, ref); p != nil && ctx.Err() == nil {
+			return p, nil
 		}
-		return p
+		return nil, cmp.Or(ctx.Err(), errNoPartition)
 	}
 }
 

@@ -1,13 +1,14 @@
 package state
 
 import (
-	"context"
 	"slices"
 	"strings"
 
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/base/words"
+	"kafsck/logdir"
+	"kafsck/replica"
 	"kafsck/tui/internal/ui"
 )
 
@@ -19,7 +20,6 @@ type Subject struct {
 	// Options, if set, adjusts the options of the case for this screen.
 	Options func(*incident.Options)
 	started bool
-	Err     error // why there is no result
 
 	// sentence is the verdict on headlineOf, kept because a frame must not add up all findings again.
 	headlineOf *incident.Partition
@@ -44,18 +44,15 @@ func (a *Subject) Partition() int { return a.Index }
 
 func (a *Subject) Name() string { return a.Session.NameOf(a.Index) }
 
-// Load returns the task that analyses the partition, or nil if the first call finds it cached.
-func (a *Subject) Load() ui.Task {
-	again := a.started
-	a.started, a.Result, a.Err = true, nil, nil
-	if !again && a.Options == nil {
-		if p := a.Session.Cached(a.Index); p != nil {
-			a.Result = p
-			return nil
-		}
+// Load analyses the partition and then calls show. The first call takes the session's result if it has one.
+func (a *Subject) Load(show func(*incident.Partition) ui.Task) ui.Task {
+	again, options := a.started, a.Options
+	a.started, a.Result = true, nil
+	if p := a.Session.Cached(a.Index); p != nil && !again && options == nil {
+		a.Result = p
+		return show(p)
 	}
-	options := a.Options
-	return a.Session.Analyse(a.Index, func(o *incident.Options) {
+	analyse := a.Session.Analyse(a.Index, func(o *incident.Options) {
 		if again { // the user asked for it, perhaps to replace a quick reading
 			InFull(o)
 		}
@@ -63,47 +60,44 @@ func (a *Subject) Load() ui.Task {
 			options(o)
 		}
 	})
+	return ui.Then(analyse, func(p *incident.Partition) ui.Task {
+		if a.Result = p; options == nil {
+			a.Session.Cache(a.Index, p)
+		}
+		return show(p)
+	})
 }
 
-// Accept stores a delivered partition or error, and reports whether it was a partition.
-func (a *Subject) Accept(v any) bool {
-	if err, ok := v.(error); ok && a.Result == nil {
-		a.Err = err
+// Headed returns content with a headline, and with what was not read of the partition.
+func (a *Subject) Headed(l narrate.Level, headline string) ui.Content {
+	c := ui.Content{Headlines: narrate.Lines{{Level: l, Text: headline}}, Unread: slices.Clip(a.Result.Errors)}
+	if n := UnreadBytes(a.Result); n > 0 {
+		remedy := words.If(slices.ContainsFunc(a.Result.Copies, fromBundle), "", " Press R to read them.")
+		c.Notes.At(narrate.LevelWarning, "", "Quick read: "+ui.HumanBytes(n)+" are not checked for damage."+remedy)
 	}
-	p, ok := v.(*incident.Partition)
-	if !ok {
-		return false
-	}
-	a.Result = p
-	if a.Options == nil {
-		a.Session.Cache(a.Index, p)
-	}
-	return true
+	return c
+}
+
+// PartitionList is a list about one partition.
+type PartitionList struct {
+	Subject
+	*ui.List
+}
+
+// NewPartitionList returns an empty list about a partition.
+func NewPartitionList(w *Session, index int) PartitionList {
+	return PartitionList{Subject{Session: w, Index: index}, ui.NewList(1)}
+}
+
+// Load is Subject.Load, with the list hidden until it is shown again.
+func (l *PartitionList) Load(show func(*incident.Partition) ui.Task) ui.Task {
+	l.Wait("Analysing " + l.Name())
+	return l.Subject.Load(show)
 }
 
 // CommandFor is the command of a verb, with its second word and flags, for this partition alone.
 func (a *Subject) CommandFor(verb string, extra ...string) string {
 	return a.Session.PartitionCommand(a.Name(), verb, extra...)
-}
-
-// Waiting is the view until the partition has been analysed.
-func (a *Subject) Waiting(w int, st *ui.Theme) string {
-	return st.Loading(a.Err, "Analysing "+a.Name(), w)
-}
-
-// Head returns the lines above a table: a headline and the partition's failed reads.
-func (a *Subject) Head(l narrate.Level, text string, w, h int, st *ui.Theme) []string {
-	return append(st.Headline(l, text, w, h/3), a.Caveats(w, st)...)
-}
-
-// Caveats returns the lines about what was not read of the partition.
-func (a *Subject) Caveats(w int, st *ui.Theme) []string {
-	lines := st.UnreadPaths(a.Result.Errors, w)
-	if n := UnreadBytes(a.Result); n > 0 {
-		remedy := words.If(slices.ContainsFunc(a.Result.Copies, fromBundle), "", " Press R to read them.")
-		lines = append(lines, st.Headline(narrate.LevelWarning, "Quick read: "+ui.HumanBytes(n)+" are not checked for damage."+remedy, w, 1)...)
-	}
-	return lines
 }
 
 func fromBundle(c *incident.Copy) bool { return c.Log != nil && c.Log.FromBundle() }
@@ -158,32 +152,27 @@ func open(r OffsetRoute, ctl ui.Control) {
 	}
 }
 
-// OpenLeader opens the records of a partition's leader, or else of its first copy. It returns the
-// task that has to analyse the partition first, if any.
-func (w *Session) OpenLeader(index int, offset int64, ctl ui.Control) ui.Task {
+// OpenLeader opens the records of a partition's leader, or else of its first copy.
+func (w *Session) OpenLeader(index int, offset int64, ctl ui.Control) {
 	subject := &Subject{Session: w, Index: index}
-	show := func() ui.Task {
-		c := subject.Result.Ruling.LeaderCopy
-		if c == nil && len(subject.Result.Copies) > 0 {
-			c = subject.Result.Copies[0]
+	ctl.Run(subject.Load(func(p *incident.Partition) ui.Task {
+		c := p.Ruling.LeaderCopy
+		if c == nil && len(p.Copies) > 0 {
+			c = p.Copies[0]
 		}
 		subject.OpenRecords(c, offset, ctl)
 		return nil
+	}))
+}
+
+// CopyIn returns the copy of a partition that a directory holds, or nil. The replica comes before renamed files.
+func CopyIn(p *incident.Partition, dir *logdir.Partition) (found *incident.Copy) {
+	for _, c := range p.Copies {
+		if c.Log != nil && c.Log.Partition == dir && (found == nil || c.State == replica.Live) {
+			found = c
+		}
 	}
-	analyse := subject.Load()
-	if analyse == nil {
-		return show()
-	}
-	return func(ctx context.Context) any {
-		result := analyse(ctx)
-		return ui.Callback(func() ui.Task {
-			if !subject.Accept(result) {
-				ctl.Warn("%v", subject.Err)
-				return nil
-			}
-			return show()
-		})
-	}
+	return found
 }
 
 // BrokerColumn returns a column of brokers that sorts by id.
@@ -197,4 +186,13 @@ func BrokerJSON(b incident.BrokerRef) any {
 		return b.ID
 	}
 	return b.Name
+}
+
+// BrokerNames joins the names of brokers for a cell.
+func BrokerNames(list []incident.BrokerRef) string {
+	var names []string
+	for _, b := range list {
+		names = append(names, b.Name)
+	}
+	return strings.Join(names, ", ")
 }

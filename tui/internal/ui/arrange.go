@@ -20,7 +20,7 @@ func (t *Table) Rearrange() Task {
 
 // arrange sorts and filters the rows, in the background if there are many.
 func (t *Table) arrange() Task {
-	if t.activeFilter == nil && !t.onlyFaults && t.sortCol < 0 {
+	if t.Rows.Count == 0 || t.activeFilter == nil && !t.onlyFaults && t.sortCol < 0 {
 		t.setOrder(nil)
 		return nil
 	}

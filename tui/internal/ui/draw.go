@@ -17,7 +17,7 @@ const gutter = 3
 // ViewTable draws the head and the visible rows in h lines of w cells.
 func (t *Table) ViewTable(w, h int, st *Theme) string {
 	t.Height = max(h-1, 0)
-	t.scroll()
+	t.MoveTo(t.Cursor)
 	from, to := t.Visible()
 	t.measure(from, to)
 	shown := t.layout(w)

@@ -26,12 +26,10 @@ const (
 	NextMark Intent = "next-mark"
 )
 
-// The intents about records. A screen offers them by binding a key.
+// The intents about records, which the root carries out. A screen offers them by binding a key.
 const (
-	// FindKey and SaveRecords are carried out by the root.
 	FindKey     Intent = "find-key"
 	SaveRecords Intent = "save-records"
-	Search      Intent = "search"
 )
 
 // Binding is a line of the key table.
@@ -40,9 +38,23 @@ type Binding struct {
 	Intent Intent
 	Help   string
 	Hint   string // for the status line, where help is too long for it; "": help to its first comma
+	// Do, if set, runs in place of the screen's Handle.
+	Do func(Control)
 	// Route, if set, is opened by the root; the screen does not see the key.
 	Route Route
 }
 
-// KeyHint is a key and its meaning in the status line.
-type KeyHint struct{ Key, Text string }
+// Key binds a key to a function. hint is for the status line, and help for the list of keys.
+func Key(key, hint, help string, do func(Control)) Binding {
+	return Binding{Keys: []string{key}, Hint: hint, Help: help, Do: do}
+}
+
+// Enter says what the enter key opens on a screen.
+func Enter(hint, help string) Binding {
+	return Binding{Keys: []string{"enter"}, Intent: Open, Hint: hint, Help: help}
+}
+
+// Tab says which part of a screen the tab key leads to.
+func Tab(part string) Binding {
+	return Binding{Keys: []string{"tab"}, Intent: NextPane, Hint: part, Help: "switch to " + part}
+}

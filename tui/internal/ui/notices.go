@@ -31,19 +31,30 @@ func (s *Theme) Flagged(l narrate.Level, raw string, w int) (lines []string) {
 	return lines
 }
 
-// Labelled wraps raw text beside a label in a column of labelWidth cells.
-func (s *Theme) Labelled(l narrate.Level, label, raw string, labelWidth, w int) (lines []string) {
-	if raw == "" {
-		return nil
+// Rule returns a horizontal line.
+func (s *Theme) Rule(w int) string { return s.Dim.Render(strings.Repeat("─", w)) }
+
+// TitledRule returns a horizontal line with a raw title at its left and a hint at its right.
+func (s *Theme) TitledRule(title, hint string, focused bool, w int) string {
+	hint = words.If(hint == "", "", " "+hint+" ──")
+	title = Cut("── "+visible.Escape(title)+" ", w-Width(hint))
+	look := s.Dim
+	if focused {
+		look = s.Header
 	}
-	for i, part := range Wrap(visible.Escape(raw), max(w-labelWidth-1, 10)) {
-		lines = append(lines, s.Dim.Render(Fit(words.If(i == 0, visible.Escape(label), ""), labelWidth))+" "+s.Level(l).Render(part))
+	return look.Render(Cut(title+strings.Repeat("─", max(w-Width(title+hint), 0))+hint, w))
+}
+
+// Beside joins two panes of h lines with a vertical line, which takes three cells.
+func (s *Theme) Beside(left, right []string, leftWidth, h int) []string {
+	lines := Box(left, leftWidth, h)
+	for i := range lines {
+		if lines[i] += s.Dim.Render(" │ "); i < len(right) {
+			lines[i] += right[i]
+		}
 	}
 	return lines
 }
-
-// Rule returns a horizontal line.
-func (s *Theme) Rule(w int) string { return s.Dim.Render(strings.Repeat("─", w)) }
 
 // Loading is the view of a screen that has no content yet: text, or the error that prevents it.
 func (s *Theme) Loading(err error, text string, w int) string {
@@ -74,3 +85,11 @@ func (s *Theme) UnreadPaths(list []logdir.PathError, w int) (lines []string) {
 
 // Stack joins lines into a view.
 func Stack(lines []string, more ...string) string { return strings.Join(append(lines, more...), "\n") }
+
+// Paragraphs lays out statements for Control.Show, with an empty line after each.
+func Paragraphs(statements narrate.Lines) (lines []string) {
+	for _, l := range statements {
+		lines = append(lines, words.If(l.Label == "", "", l.Label+": ")+l.Text, "")
+	}
+	return lines
+}

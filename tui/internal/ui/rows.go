@@ -17,7 +17,7 @@ type Rows struct {
 	Severity func(row int) narrate.Level
 	// JSON returns the row as --json would print it. The default is an object of the cells.
 	JSON func(row int) any
-	// Path returns the row's file or directory as a user would type it. Optional.
+	// Path returns the row's files or directories, quoted for a shell. Optional.
 	Path func(row int) string
 	// Kinds and describe are set for rows that dump prints too. A condition then uses dump's field
 	// names instead of the column names. describe returns false if the row cannot be decoded.

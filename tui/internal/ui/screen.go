@@ -2,7 +2,10 @@ package ui
 
 import (
 	"errors"
+	"fmt"
 	"io"
+
+	"kafsck/internal/base/parse"
 )
 
 // Screen is one view. All methods but those of the tasks that it returns are called
@@ -17,8 +20,6 @@ type Screen interface {
 	Start() Task
 	// Handle takes an intent: a navigation key or one of bindings().
 	Handle(in Intent, ctl Control) Task
-	// Deliver takes the result of a task, an error like any other.
-	Deliver(v any, ctl Control) Task
 	// View draws the screen in at most h lines of at most w cells. It changes nothing that
 	// can be seen.
 	View(w, h int, st *Theme) string
@@ -50,8 +51,11 @@ type (
 		Unsortable() string
 		SortByName(name string, ctl Control) (Task, error)
 	}
-	// Hinter gives the keys that the status line shows first.
-	Hinter interface{ Hints() []KeyHint }
+	// Waiter names what it is waiting for, or returns "". Meanwhile the root shows that, or why the task failed,
+	// and passes on no key. So the screen's other methods can rely on what the task brings.
+	Waiter interface{ Waiting() string }
+	// Receiver takes the results of its tasks that are no Callback, errors among them.
+	Receiver interface{ Deliver(v any, ctl Control) Task }
 	// TableHider has a table that is not always shown.
 	TableHider interface{ TableHidden() bool }
 	// Positioned gives the position for the status line ("12 of 345").
@@ -126,4 +130,15 @@ type Command struct {
 	Complete func(arg string) []string
 	// Run does it; an error is shown and the line stays open.
 	Run func(arg string, ctl Control) (Task, error)
+}
+
+// NumberCommand returns a command whose argument is a number, such as an offset.
+func NumberCommand(name, args, help string, run func(n int64, ctl Control) (Task, error)) Command {
+	return Command{Name: name, Args: args, Help: help, Run: func(arg string, ctl Control) (Task, error) {
+		n, err := parse.Number(arg)
+		if err != nil {
+			return nil, fmt.Errorf("expected a number, as in :%s 100", name)
+		}
+		return run(n, ctl)
+	}}
 }

@@ -20,6 +20,14 @@ func Step(in Intent, page int) (n int, ok bool) {
 	return 0, false
 }
 
+// Direction returns 1 for Next and -1 for Previous.
+func (in Intent) Direction() int {
+	if in == Previous {
+		return -1
+	}
+	return 1
+}
+
 // MoveCursor returns where an intent moves the cursor in a list of n lines.
 func MoveCursor(in Intent, cursor, page, n int) int {
 	by, _ := Step(in, max(page, 1))
@@ -30,12 +38,6 @@ func MoveCursor(in Intent, cursor, page, n int) int {
 		by = n
 	}
 	return max(min(cursor+by, n-1), 0)
-}
-
-// KeepVisible scrolls a list of n lines just enough to show the cursor, and returns its first line.
-func KeepVisible(first, cursor, height, n int) int {
-	height = max(height, 1)
-	return max(min(first, cursor, n-height), cursor-height+1, 0)
 }
 
 // Scroller is the position in a text that has no cursor.

@@ -4,10 +4,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"sync/atomic"
 
-	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 )
 
@@ -17,14 +17,12 @@ type Table struct {
 	// UnsortableWhy says why rows cannot be sorted or filtered; "" if they can.
 	UnsortableWhy string
 
-	Rows   *Rows
-	order  []int32 // rows shown, in their order; nil: all as they are
-	Cursor int     // in what is shown
-	First  int     // first visible one
-	Col    int     // column under the cursor
-	left   int     // first visible column after the fixed ones
-	widths []int   // widest cell seen
-	Height int     // visible rows at the last view
+	Rows     *Rows
+	order    []int32 // rows shown, in their order; nil: all as they are
+	Viewport         // among the rows that are shown
+	Col      int     // column under the cursor
+	left     int     // first visible column after the fixed ones
+	widths   []int   // widest cell seen
 
 	sortCol int // -1: as read
 	desc    bool
@@ -43,7 +41,7 @@ type Table struct {
 
 // NewTable returns a table whose first fixed columns do not scroll away.
 func NewTable(r *Rows, fixed int) *Table {
-	return &Table{Rows: r, fixed: fixed, sortCol: -1, Marks: map[int]bool{}, Height: 10}
+	return &Table{Rows: r, fixed: fixed, sortCol: -1, Marks: map[int]bool{}, Viewport: Viewport{Height: 10}}
 }
 
 // Len is how many rows are shown.
@@ -72,20 +70,14 @@ func (t *Table) Row() int {
 
 // SelectRow puts the cursor on a row, if it is shown.
 func (t *Table) SelectRow(row int) bool {
-	if t.order == nil {
-		if row < 0 || row >= t.Rows.Count {
-			return false
-		}
-		t.MoveTo(row)
-		return true
+	if t.order != nil {
+		row = slices.Index(t.order, int32(row))
 	}
-	for i, r := range t.order {
-		if int(r) == row {
-			t.MoveTo(i)
-			return true
-		}
+	if row < 0 || row >= t.Len() {
+		return false
 	}
-	return false
+	t.MoveTo(row)
+	return true
 }
 
 // Visible is the part of what is shown that is on the screen: [from, to).
@@ -94,12 +86,7 @@ func (t *Table) Visible() (from, to int) {
 }
 
 // MoveTo moves the cursor and keeps it in sight.
-func (t *Table) MoveTo(i int) {
-	t.Cursor = max(min(i, t.Len()-1), 0)
-	t.scroll()
-}
-
-func (t *Table) scroll() { t.First = KeepVisible(t.First, t.Cursor, t.Height, t.Len()) }
+func (t *Table) MoveTo(i int) { t.Select(i, t.Len()) }
 
 // Reset replaces the content by unrelated rows: it drops the order and the marks.
 func (t *Table) Reset(r *Rows) {
@@ -112,14 +99,11 @@ func (t *Table) SetRows(r *Rows) Task {
 	if r.Count < t.Rows.Count {
 		t.Reset(r)
 	}
-	t.Rows, t.Col = r, min(t.Col, len(r.Columns)-1)
+	t.Rows, t.Col = r, max(min(t.Col, len(r.Columns)-1), 0)
 	w := t.arrange()
 	t.MoveTo(t.Cursor)
 	return w
 }
-
-// Bindings returns no keys: those of a table are global.
-func (t *Table) Bindings() []Binding { return nil }
 
 // marked returns the marked rows among those shown, in their order.
 func (t *Table) marked() (out []int32) {
@@ -131,19 +115,21 @@ func (t *Table) marked() (out []int32) {
 	return out
 }
 
-// Handle takes the intents of tables; false: it is not one of them.
+// Handle takes the intents of tables, and ignores others.
 func (t *Table) Handle(in Intent, ctl Control) Task {
 	t.stickToTop = false
 	t.MoveTo(MoveCursor(in, t.Cursor, t.Height, t.Len()))
+	if t.UnsortableWhy != "" && (in == Faults || in == SortBy) {
+		ctl.Notify("%s", t.UnsortableWhy)
+		return nil
+	}
 	switch in {
 	case Left:
 		t.Col = max(t.Col-1, 0)
 	case Right:
 		t.Col = min(t.Col+1, len(t.Rows.Columns)-1)
-	case Next:
-		t.nextFault(1, ctl)
-	case Previous:
-		t.nextFault(-1, ctl)
+	case Next, Previous:
+		t.nextFault(in.Direction(), ctl)
 	case Mark:
 		if r := t.Row(); r >= 0 {
 			if t.Marks[r] {
@@ -156,37 +142,38 @@ func (t *Table) Handle(in Intent, ctl Control) Task {
 	case NextMark:
 		t.toMark(ctl)
 	case Faults:
-		if t.UnsortableWhy != "" {
-			ctl.Notify("%s", t.UnsortableWhy)
-			return nil
-		}
 		t.onlyFaults = !t.onlyFaults
 		if t.onlyFaults {
 			ctl.Notify("showing only rows with a fault; z shows all rows again")
 		}
 		return t.Rearrange()
 	case SortBy:
-		return t.sort(ctl)
+		return t.sort()
 	}
 	return nil
+}
+
+// Find moves the cursor to the nearest row in the direction of step that matches, if there is one.
+func (t *Table) Find(step int, matches func(row int) bool) bool {
+	for i := t.Cursor + step; i >= 0 && i < t.Len(); i += step {
+		if matches(t.At(i)) {
+			t.MoveTo(i)
+			return true
+		}
+	}
+	return false
 }
 
 // nextFault goes to the next row with a fault. It looks at so many rows that it stays below
 // a frame's time, and says where it gave up.
 func (t *Table) nextFault(by int, ctl Control) {
 	const most = 200_000
-	for i, n := t.Cursor+by, 0; i >= 0 && i < t.Len(); i, n = i+by, n+1 {
-		if n == most {
-			t.MoveTo(i)
-			ctl.Notify("no fault in %s rows; press again to continue", words.Comma(most))
-			return
-		}
-		if t.Rows.LevelOf(t.At(i)).Fault() {
-			t.MoveTo(i)
-			return
-		}
+	n := 0
+	if !t.Find(by, func(row int) bool { n++; return n > most || t.Rows.LevelOf(row).Fault() }) {
+		ctl.Notify("no further fault in this direction")
+	} else if n > most {
+		ctl.Notify("no fault in %s rows; press again to continue", words.Comma(most))
 	}
-	ctl.Notify("no further fault in this direction")
 }
 
 func (t *Table) toMark(ctl Control) {
@@ -234,11 +221,7 @@ func (t *Table) SetFilter(text string, ctl Control) (Task, error) {
 }
 
 // sort goes through ascending, descending and as read for the selected column.
-func (t *Table) sort(ctl Control) Task {
-	if t.UnsortableWhy != "" {
-		ctl.Notify("%s", t.UnsortableWhy)
-		return nil
-	}
+func (t *Table) sort() Task {
 	switch {
 	case t.sortCol != t.Col:
 		t.sortCol, t.desc = t.Col, false
@@ -280,7 +263,7 @@ func (t *Table) SortByName(name string, ctl Control) (Task, error) {
 		t.desc = false
 		return t.Rearrange(), nil
 	}
-	return t.sort(ctl), nil
+	return t.sort(), nil
 }
 
 // Position says where the cursor is.
@@ -296,9 +279,7 @@ func (t *Table) Position() string {
 	if t.onlyFaults {
 		text = "z faults only  " + text
 	}
-	if len(t.Marks) > 0 {
-		text = words.Count(len(t.Marks), "mark", "marks") + "  " + text
-	}
+	text = CountMarks(len(t.Marks)) + text
 	if t.arranging {
 		text = "… " + text
 	}
@@ -307,6 +288,9 @@ func (t *Table) Position() string {
 	}
 	return text
 }
+
+// CountMarks returns the start of a position that counts n marked rows.
+func CountMarks(n int) string { return words.If(n == 0, "", words.Count(n, "mark", "marks")+"  ") }
 
 // CopyText gives what is selected; of rows: all marked ones, else the one under the
 // cursor.
@@ -325,7 +309,7 @@ func (t *Table) CopyText(kind CopyKind) (string, error) {
 		case kind == CopyJSON:
 			lines = append(lines, JSONLine(t.Rows.object(r)))
 		case t.Rows.Path(r) != "":
-			lines = append(lines, visible.Command(t.Rows.Path(r)))
+			lines = append(lines, t.Rows.Path(r))
 		}
 	}
 	return strings.Join(lines, "\n"), nil

@@ -1,6 +1,7 @@
 package ui
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,7 +14,7 @@ import (
 
 // Task is something that takes time: reading, analysis, sorting a long list. A screen
 // returns it, the root runs it in a goroutine of its own and hands the result to the
-// screen's deliver, unless the screen was closed or has restarted meanwhile. An error
+// screen (see Callback and Receiver), unless the screen was closed or has restarted meanwhile. An error
 // is a result like any other; the root shows it as well.
 //
 // It must return soon after ctx ends, and must not touch what the screen changes: what
@@ -29,6 +30,14 @@ type Partial struct {
 // Callback is a result that the root calls on the screens' goroutine instead of delivering it.
 // Widgets use it for tasks that their screen need not know about.
 type Callback func() Task
+
+// Then returns a task that reads in the background, and passes the value to use on the screens' goroutine.
+func Then[T any](read func(context.Context) (T, error), use func(T) Task) Task {
+	return func(ctx context.Context) any {
+		v, err := read(ctx)
+		return Result(Callback(func() Task { return use(v) }), cmp.Or(ctx.Err(), err))
+	}
+}
 
 // ErrStopped is delivered where the user stopped the task.
 var ErrStopped = errors.New("you stopped the reading, so this is not complete; R reads again")
