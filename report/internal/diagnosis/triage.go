@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"math"
 	"slices"
 	"strings"
 
@@ -112,36 +113,20 @@ func (t *Triage) summary(k verdict.Class, items []item, told []verdict.Event, op
 			add("crash", narrate.CrashHappened(&crashes[0])+words.If(len(crashes) > 1, "; "+words.Count(len(crashes)-1, "earlier crash", "earlier crashes")+" too", ""))
 		}
 		add("why", narrate.CrashRisk+" "+narrate.CrashEvidence(crashes, t.Paths.ServerLogs))
-	case k >= verdict.MaybeLost:
-		for _, e := range v.Events() {
-			if len(rows) < page.FewPartitions || page.ShowsAll(t.Paths) {
-				add("cause", words.If(slices.ContainsFunc(told, e.Same), "", page.EventProse(&e)))
-			}
-		}
-		add("recoverable", page.RecoverableProse(v.Gone)+words.If(v.Crashes.Open() && !v.LostByUncleanElection(), "; the crash may have lost more", ""))
-		add("written", words.If(v.Written.FromMs > 0, words.Period(v.Written.FromMs, v.Written.ToMs), "")+
-			words.If(v.Written.FromMs > 0 && len(v.Advice.AskFor) == 0 && v.Gone.Recoverable.Ranges < v.Gone.Lost().Ranges, ": replay that span from upstream", ""))
-		add("topics", lossesByTopic(v))
-		add("read by", words.Prefixed(words.Plural(len(v.Restart.Readers), "consumer group ", "consumer groups "), words.Some(v.Restart.Readers, page.ShownNames)))
-		add("plus", v.Gone.Apart())
 	case k >= verdict.Repairable:
-		add("recoverable", page.RecoverableProse(*v.Totals(k)))
-		add("plus", words.If(page.ShowsDetail(t.Paths) || v.LossOnly, v.Totals(k).Apart(), ""))
+		causes := page.FewPartitions
+		if page.ShowsAll(t.Paths) {
+			causes = math.MaxInt
+		}
+		for _, l := range narrate.LossSummary(v, k, told, causes) {
+			add(l.Label, l.Text)
+		}
+		add("plus", words.If(k < verdict.MaybeLost && (page.ShowsDetail(t.Paths) || v.LossOnly), v.Totals(k).Apart(), ""))
 	}
 	if k >= verdict.MaybeLost && (v.LossOnly || page.ShowsDetail(t.Paths)) {
 		rows = append(rows, page.LossTable(t.Paths, v))
 	}
 	return rows
-}
-
-// lossesByTopic names the topics that lost most: "orders (4,336), ledger (at least 20) and 3 more".
-func lossesByTopic(v *verdict.Case) string {
-	var names []string
-	for _, t := range v.Topics() {
-		lost := t.Lost()
-		names = append(names, page.ShortName(t.Name)+words.If(lost.Records > 0, " ("+words.Comma(lost.Records)+words.If(lost.AtLeast, "+)", ")"), ""))
-	}
-	return words.Some(names, 4)
 }
 
 func (t *Triage) conditionLines() (out []string) {

@@ -67,7 +67,7 @@ func (t *History) summary(h *incident.History, topics *page.TopicTable) []string
 	}
 	var elections []string
 	for _, e := range events.List() {
-		elections = append(elections, words.Capital(page.EventProse(&e)))
+		elections = append(elections, words.Capital(narrate.EventProse(&e)))
 	}
 	brief := History{Limit: page.FoldedRows}
 	return slices.Concat(t.sources(h, true), page.FirstSentences(t.Paths, "", elections), topics.Lines("UNCLEAN ELECTIONS"), brief.brokers(h), brief.events(h))

@@ -1,11 +1,8 @@
 package page
 
 import (
-	"cmp"
-	"fmt"
 	"slices"
 
-	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/visible"
@@ -32,43 +29,19 @@ func EventRows(p *Paths, events []verdict.Event) []string {
 			row("cause", "… and "+words.Count(len(events)-i, "smaller event", "smaller events")+" (--full shows all)")
 			break
 		}
-		prose := EventProse(&e)
+		prose := narrate.EventProse(&e)
 		if len(events) > 1 && e.Totals.Partitions > 0 {
 			prose += ": " + e.Totals.Phrase()
 		}
 		row("cause", prose)
 		if e.Totals.Partitions > 0 {
-			row("recoverable", RecoverableProse(e.Totals))
+			row("recoverable", narrate.RecoverableProse(e.Totals))
 		}
 		if len(e.Groups) > 0 {
 			row("read by", words.Count(len(e.Groups), "consumer group", "consumer groups")+": "+visible.Clip(visible.Escape(words.Some(e.Groups, ShownNames)), 2*MaxCell))
 		}
 	}
 	return out
-}
-
-// EventProse names the cause of an event and counts its partitions.
-func EventProse(e *verdict.Event) string {
-	where := " in " + words.Count(e.Partitions, "partition", "partitions")
-	if e.Leader < 0 {
-		return cmp.Or(narrate.Causes[e.Cause], e.Cause) + "," + where
-	}
-	where += words.Prefixed(", ", words.Period(e.FromMs, e.ToMs))
-	if e.Cause == incident.CauseUnclean {
-		return fmt.Sprintf("unclean election of broker %d%s", e.Leader, where)
-	}
-	return fmt.Sprintf("election of broker %d, which lacked these records,%s", e.Leader, where)
-}
-
-// RecoverableProse says how many of the lost records can be recovered, and from which brokers.
-func RecoverableProse(t verdict.Totals) string {
-	switch t.Recoverable.Ranges {
-	case 0:
-		return "none from these inputs"
-	case t.Lost().Ranges:
-		return words.If(t.Lost().AtLeast, "all that were counted", "all") + ", from " + Brokers(t.Holders)
-	}
-	return t.Recoverable.Phrase("") + ", from " + Brokers(t.Holders) + "; these inputs do not have the rest"
 }
 
 // LossTable returns the lost records by topic. Counts that are not part of the headline's
@@ -125,3 +98,9 @@ func TornHeadline(c *verdict.Case) []string {
 	return Headline(verdict.Undetermined.Word(), "whether anything is lost in "+words.Count(c.TornCopies, "partition", "partitions")+". "+
 		words.If(c.TornCopies > c.NeedDetail, "A copy of a running broker can lack records that were never lost.", "The bundles lack the detail to decide."))
 }
+
+// EventProse is narrate.EventProse.
+func EventProse(e *verdict.Event) string { return narrate.EventProse(e) }
+
+// RecoverableProse is narrate.RecoverableProse.
+func RecoverableProse(t verdict.Totals) string { return narrate.RecoverableProse(t) }

@@ -1,0 +1,69 @@
+package narrate
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"kafsck/incident"
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
+)
+
+// LossSummary returns the rows below the headline of a class of missing records, the most important first. They
+// name at most the given number of causes, and none of the events that were reported already.
+func LossSummary(v *verdict.Case, k verdict.Class, reported []verdict.Event, causes int) (rows Lines) {
+	if k < verdict.MaybeLost {
+		rows.Add("recoverable", RecoverableProse(*v.Totals(k)))
+		return rows
+	}
+	for _, e := range v.Events() {
+		if len(rows) < causes && !slices.ContainsFunc(reported, e.Same) {
+			rows.Add("cause", EventProse(&e))
+		}
+	}
+	rows.Add("recoverable", RecoverableProse(v.Gone)+words.If(v.Crashes.Open() && !v.LostByUncleanElection(), "; the crash may have lost more", ""))
+	if v.Written.FromMs > 0 {
+		replay := len(v.Advice.AskFor) == 0 && v.Gone.Recoverable.Ranges < v.Gone.Lost().Ranges
+		rows.Add("written", words.Period(v.Written.FromMs, v.Written.ToMs)+words.If(replay, ": replay that span from upstream", ""))
+	}
+	rows.Add("topics", lossesByTopic(v))
+	rows.Add("read by", words.Prefixed(words.Plural(len(v.Restart.Readers), "consumer group ", "consumer groups "), words.Some(v.Restart.Readers, 5)))
+	rows.Add("plus", v.Gone.Apart())
+	return rows
+}
+
+// lossesByTopic names the topics that lost most: "orders (4,336), ledger (at least 20) and 3 more".
+func lossesByTopic(v *verdict.Case) string {
+	var names []string
+	for _, t := range v.Topics() {
+		lost := t.Lost()
+		names = append(names, visible.Clip(t.Name, 44)+words.If(lost.Records > 0, " ("+words.Comma(lost.Records)+words.If(lost.AtLeast, "+)", ")"), ""))
+	}
+	return words.Some(names, 4)
+}
+
+// EventProse names the cause of an event and counts its partitions.
+func EventProse(e *verdict.Event) string {
+	where := " in " + words.Count(e.Partitions, "partition", "partitions")
+	if e.Leader < 0 {
+		return cmp.Or(Causes[e.Cause], e.Cause) + "," + where
+	}
+	where += words.Prefixed(", ", words.Period(e.FromMs, e.ToMs))
+	if e.Cause == incident.CauseUnclean {
+		return fmt.Sprintf("unclean election of broker %d%s", e.Leader, where)
+	}
+	return fmt.Sprintf("election of broker %d, which lacked these records,%s", e.Leader, where)
+}
+
+// RecoverableProse says how many of the lost records can be recovered, and from which brokers.
+func RecoverableProse(t verdict.Totals) string {
+	switch t.Recoverable.Ranges {
+	case 0:
+		return "none from these inputs"
+	case t.Lost().Ranges:
+		return words.If(t.Lost().AtLeast, "all that were counted", "all") + ", from " + Brokers(t.Holders)
+	}
+	return t.Recoverable.Phrase("") + ", from " + Brokers(t.Holders) + "; these inputs do not have the rest"
+}
