@@ -18,6 +18,7 @@ import (
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/parse"
 	"kafsck/logdir"
+	"kafsck/report"
 	"kafsck/tui"
 )
 
@@ -174,7 +175,7 @@ func (b browse) open(ctx context.Context) (*tui.Source, error) {
 	}
 	schemas := b.schemas.orFound(ctx, c)
 	return &tui.Source{
-		Quick: true, Selects: b.input.Selects, Unfinished: s.paths.Unfinished,
+		Quick: true, Selects: b.input.Selects, Commands: report.Commands(s.paths),
 		Incident: s.inc, Findings: s.findings, Bytes: input.LogBytes(c, b.input.Selects),
 		Typed: s.paths.Typed, Close: s.close, Schemas: schemas.registry, SchemaFlags: schemas.dumpFlags,
 	}, nil

@@ -2,6 +2,7 @@ package report
 
 import (
 	"kafsck/incident"
+	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/steps"
 	"kafsck/report/internal/page"
@@ -34,3 +35,6 @@ func (j *JSON) Steps(list steps.List) {
 		j.Line(stepLine{"step", i + 1, s.Kind, append([]int32{}, s.Brokers...), text(s.Command), s.OnBroker, s.IfDown, s.Continues, s.Text, append([]steps.Alternative{}, s.Instead...)})
 	}
 }
+
+// Commands returns how the steps write their commands, for a caller that asks the runbook itself.
+func Commands(p *Paths) runbook.Commands { return page.Commands(p) }

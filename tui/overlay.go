@@ -34,7 +34,7 @@ func (o *overlay) key(key string) bool {
 func (o *overlay) wrapLine(l string, w int) []string {
 	text := strings.TrimLeft(l, " ")
 	i := strings.LastIndex(text, "  ")
-	if !o.headed || len(text) == len(l) || i < 0 || ui.Width(l) <= w {
+	if o.wrapped || len(text) == len(l) || i < 0 || ui.Width(l) <= w {
 		return ui.Wrap(l, w)
 	}
 	at := len(l) - len(text) + i + len("  ")

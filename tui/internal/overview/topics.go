@@ -134,17 +134,13 @@ func (s *topicsScreen) openRecords(ctl ui.Control) {
 }
 
 func (s *topicsScreen) showVerdict(ctl ui.Control) {
-	var lines []string
-	for _, l := range slices.Concat(s.w.Statements(), s.w.Advice(true), s.w.ScopeNote()) {
-		lines = append(lines, l.Text, "")
-	}
-	ctl.Show("Verdict", append(lines, "For the reasons, run: "+s.Command()))
+	ctl.Show("Verdict", append(s.w.Details(), "", "For the reasons, run: "+s.Command()))
 }
 
 func (s *topicsScreen) View(w, h int, st *ui.Theme) string {
 	// The advice and the scope are never shortened for the sake of the other lines.
 	var advice []string
-	for i, l := range s.w.Advice(false) {
+	for i, l := range s.w.Advice() {
 		for k, line := range ui.Wrap(visible.Escape(l.Text), w-len(doNow)) {
 			label := words.If(i+k == 0, doNow, strings.Repeat(" ", len(doNow)))
 			advice = append(advice, st.Strong.Render(label)+st.Level(l.Level).Bold(true).Render(line))

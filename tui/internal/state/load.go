@@ -99,7 +99,7 @@ func analyseAll(src *Source, kind pass) ui.Task {
 // results go to Apply.
 func (w *Session) Load() ui.Task {
 	if w.Source != nil {
-		w.results, w.verifying = *w.newResults(), nil
+		w.results, w.verifying, w.steps = *w.newResults(), nil, nil
 		w.Round++
 		w.Complete, w.stopped, w.recent, w.preliminary = false, false, nil, w.Source.Quick
 		if w.preliminary {
@@ -119,6 +119,7 @@ func (w *Session) Load() ui.Task {
 
 // Apply records a result of Load and returns the next task, if any.
 func (w *Session) Apply(result any) ui.Task {
+	w.steps = nil
 	switch v := result.(type) {
 	case error:
 		if w.stopped = w.Source != nil; !w.stopped {

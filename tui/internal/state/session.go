@@ -10,6 +10,7 @@ import (
 	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/internal/answer/runbook"
+	"kafsck/internal/base/steps"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/formats/registry"
 	"kafsck/logdir"
@@ -37,6 +38,8 @@ type Session struct {
 	Round             int            // changes whenever the results are replaced
 	Kafka             broker.Version // release to predict for, zero: not named
 
+	// steps are kept until the results change, since choosing a name for a new file looks at the disk.
+	steps *steps.List
 	// recent are the newest whole results, at most maxRecent: what is not among them is
 	// analysed again when its screen opens.
 	recent []cachedPartition
@@ -250,8 +253,8 @@ type Source struct {
 	SchemaFlags []string
 	// Quick shows the verdict of a quick reading first, and verifies it in the background.
 	Quick bool
-	// Unfinished are the interrupted repairs among the inputs.
-	Unfinished []runbook.Unfinished
+	// Commands makes the steps the same as those of the text verdict. It also lists the interrupted repairs.
+	Commands runbook.Commands
 	// Selects is the filter of --topic and --partition; nil selects all.
 	Selects func(topic string, partition int32) bool
 }

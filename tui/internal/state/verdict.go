@@ -2,6 +2,7 @@ package state
 
 import (
 	"fmt"
+	"math"
 	"slices"
 
 	"kafsck/incident"
@@ -21,7 +22,7 @@ func (w *Session) Statements() (lines narrate.Lines) {
 	case w.Source == nil:
 		return narrate.Lines{{Text: "Looking for Kafka's directories …"}}
 	}
-	for _, u := range w.Source.Unfinished {
+	for _, u := range w.Source.Commands.Unfinished {
 		lines.At(narrate.LevelDamage, runbook.UnfinishedWord, runbook.UnfinishedWord+": "+u.Sentence())
 	}
 	v := w.verdict()
@@ -113,13 +114,45 @@ func onDisk(t verdict.Totals) bool {
 
 // Steps returns the runbook for the partitions that have been analysed so far.
 func (w *Session) Steps() steps.List {
-	v := w.verdict()
-	return runbook.Steps(runbook.StateOf(w.Source.Incident, &v, runbook.Commands{Again: w.Command, Unfinished: w.Source.Unfinished}))
+	if w.steps == nil {
+		v, commands := w.verdict(), w.Source.Commands
+		commands.Again = w.Command
+		w.steps = new(runbook.Steps(runbook.StateOf(w.Source.Incident, &v, commands)))
+	}
+	return *w.steps
 }
 
-// Advice returns the brokers to keep stopped and, once all partitions are analysed, the next step. With all, it has
-// every step.
-func (w *Session) Advice(all bool) (lines narrate.Lines) {
+// Details returns the verdict with the rows that the text has below each headline of losses, and with all steps.
+func (w *Session) Details() (lines []string) {
+	v := w.verdict()
+	_, reported := narrate.WhatHappened(&v)
+	for _, l := range slices.Concat(w.Statements(), w.ScopeNote()) {
+		lines = append(lines, l.Text)
+	}
+	for _, h := range narrate.Headlines(&v) {
+		if h.Class >= verdict.Repairable {
+			lines = append(lines, "", h.Word)
+			for _, l := range narrate.LossSummary(&v, h.Class, reported, math.MaxInt) {
+				lines = append(lines, fmt.Sprintf("  %-11s  %s", l.Label, l.Text))
+			}
+		}
+	}
+	if w.Source == nil {
+		return lines
+	}
+	for i, s := range w.Steps() {
+		if w.Complete || s.Kind == steps.KeepStopped {
+			lines = append(lines, "", fmt.Sprintf("%d. %s", i+1, s.Sentence())+words.Prefixed(" ", s.Command))
+			for _, other := range s.Instead {
+				lines = append(lines, other.Text+" "+other.Command)
+			}
+		}
+	}
+	return lines
+}
+
+// Advice returns the brokers to keep stopped and, once all partitions are analysed, the next step.
+func (w *Session) Advice() (lines narrate.Lines) {
 	if w.Source == nil {
 		return nil
 	}
@@ -128,13 +161,12 @@ func (w *Session) Advice(all bool) (lines narrate.Lines) {
 		switch {
 		case s.Kind == steps.KeepStopped:
 			lines.At(narrate.LevelWarning, "", s.Text)
-		case !w.Complete:
-		case all:
-			lines.Add("", s.Sentence()+words.Prefixed(" ", s.Command))
-		case i == list.Next() && s.Kind == steps.Save && w.Recoverable():
+		case !w.Complete || i != list.Next():
+		case s.Kind == steps.Save && w.Recoverable():
 			lines.Add("", "Press e to save the lost records.")
-		case i == list.Next():
-			lines.Add("", s.Text+words.Prefixed(" ", s.Command))
+		default:
+			lines.Add("", s.Text)
+			lines.Add("", s.Command)
 		}
 	}
 	return lines
