@@ -43,7 +43,7 @@ func (a *app) openHelp() {
 
 // keyColumns lists keys below a heading, in two columns if the window has room for them.
 func keyColumns(heading string, keys []ui.Binding, width int) []string {
-	const keyWidth, helpWidth = 6, 31
+	const keyWidth, helpWidth = 7, 30
 	if len(keys) == 0 {
 		return nil
 	}

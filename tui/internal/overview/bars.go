@@ -103,8 +103,8 @@ type barMark struct {
 const (
 	fillSame   = '─'
 	fillDiffer = '═'
-	fillLost   = 'x'
-	fillGap    = '·'
+	fillLost   = '×'
+	fillGap    = '┄'
 	barBegin   = '├'
 	barEpoch   = '┼'
 	barEnd     = '┤'

@@ -27,9 +27,9 @@ func TestBars(t *testing.T) {
 	plain(ansi.Strip(s.signs(l, -1, st)), "          L         H")
 	plain(s.axis([]int64{100}), "0         100     200")
 	l.spans = []laneSpan{{100, 200, fillLost, narrate.LevelLoss}}
-	plain(ansi.Strip(s.bar(l, -1, st)), "├0────────┼12xxxxxxx┤")
+	plain(ansi.Strip(s.bar(l, -1, st)), "├0────────┼12×××××××┤")
 	l.to, l.ranges, l.spans = 150, epoch.Lineage{{Epoch: 0, From: 0, To: 60}, {Epoch: 3, From: 100, To: 150}}, nil
-	plain(ansi.Strip(s.bar(l, -1, st)), "├0────····┼3───┤     ")
+	plain(ansi.Strip(s.bar(l, -1, st)), "├0────┄┄┄┄┼3───┤     ")
 	// Zoomed: it begins to the left of what is seen.
 	s.low, s.high = 120, 140
 	plain(ansi.Strip(s.bar(l, -1, st)), "3────────────────────"[:len("3────────────────────")-3]+" ")

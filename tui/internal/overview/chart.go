@@ -13,7 +13,7 @@ import (
 )
 
 // legendText breaks between the signs only. No sign is a letter, because letters are the states of rows, and keys.
-var legendText = strings.ReplaceAll("x_lost_records  ═_differs  ·_no_batch  [_log_start  ^_high_watermark  ≠_diverges_here  ~_other_difference  <_lags", "_", "\u00a0")
+var legendText = strings.ReplaceAll("×_lost_records  ═_differs  ┄_no_batch  [_log_start  ^_high_watermark  ≠_diverges_here  ~_other_difference  <_lags", "_", "\u00a0")
 
 func (s *partitionScreen) View(w, h int, st *ui.Theme) string {
 	lines := s.Headed(s.Headline()).Head(w, h, st)

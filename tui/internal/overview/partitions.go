@@ -120,6 +120,9 @@ func worstColumn(of func(row int) standing, level func(row int) narrate.Level, p
 		}
 		const recordBits = 56
 		s := of(i)
+		if s.class == verdict.OK && s.deleted {
+			return int64(1) // above the topics that are intact
+		}
 		return int64(s.class)<<recordBits | min(s.missing.Totals.Lost().Records, 1<<recordBits-1)
 	}
 	return column

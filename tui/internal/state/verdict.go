@@ -38,7 +38,7 @@ func (w *Session) Statements() (lines narrate.Lines) {
 	for i, h := range narrate.Headlines(&v) {
 		text := h.Sentence(&v) + words.If(i == 0, progress+"."+narrate.KnownSentences(&v.Known), ".")
 		if f := w.worst; f != nil && v.FindingClass(f) == h.Class && h.Class != verdict.OK {
-			text += " " + words.Capital(f.Summary) + words.If(f.At.File == "", ".", " ("+f.At.File+").")
+			text += " For example" + words.Prefixed(" in ", f.At.Partition) + words.Prefixed(" on broker ", f.At.Broker) + ": " + f.Summary + "."
 		} else if h.Deleted {
 			text += " " + back.Lifetime()
 		}
