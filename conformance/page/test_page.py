@@ -4,6 +4,7 @@
 import collections
 import json
 import os
+import re
 import shutil
 import subprocess
 import tempfile
@@ -126,13 +127,23 @@ class ReportPage(unittest.TestCase):
                 self.assertLess(box["y"] + box["height"], size["height"])
                 self.assertLessEqual(page.evaluate("document.documentElement.scrollWidth"), size["width"])
             if stage == "incident" and (picture := os.environ.get("KAFSCK_PICTURE")):
-                page.set_viewport_size({"width": 1120, "height": 1040})
+                page.set_viewport_size({"width": 1120, "height": 1340})
                 page.screenshot(path=picture)
 
     def test_only_the_page_scrolls(self) -> None:
         page = self.open("incident")
         boxes = page.locator("#notices, #replicas, .table:visible")
         self.assertTrue(boxes.evaluate_all("all => all.every(e => e.scrollHeight <= e.clientHeight + 1)"))
+
+    def test_long_lists_fold(self) -> None:
+        listed = len(rows(self.open("incident"), "partitions"))
+        html = (self.work / "incident.html").read_text()
+        doubled = re.sub(r'(?s)(id="partitions">.*?<tbody>)(.*?)(</tbody>)', r"\1\2\2\3", html, count=1)
+        (self.work / "long.html").write_text(doubled)
+        page = self.open("long")
+        self.assertEqual(len(rows(page, "partitions")), 50)
+        page.get_by_role("button", name=f"Show all {2 * listed}").click()
+        self.assertEqual(len(rows(page, "partitions")), 2 * listed)
 
     def test_tables_fit_a_phone(self) -> None:
         page = self.open("incident")
