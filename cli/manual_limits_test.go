@@ -25,6 +25,7 @@ var (
 	pageLink    = regexp.MustCompile(`\]\(([^) ]+)\)`)
 	pageHeading = regexp.MustCompile(`(?m)^#+ (.*)`)
 	notInAnchor = regexp.MustCompile(`[^\pL\pN _-]`)
+	namedPage   = regexp.MustCompile(`\b(?:docs|deploy|bench)/[\w/-]+\.md$`)
 )
 
 // isAmong reports whether a path from sourceFiles is one of the names, or below one.
@@ -101,6 +102,21 @@ func TestManualIsInstalled(t *testing.T) {
 	for _, name := range installedFiles {
 		if !strings.Contains(release, "- "+name+"\n") || !strings.Contains(release, "{src: "+name+", dst: /usr/share/doc/kafsck/"+name) {
 			t.Errorf("the release archives or packages lack %s", name)
+		}
+	}
+}
+
+// Comments, scripts and configuration files name pages by their path from the root of the repository.
+func TestManualPagesNamedInCodeExist(t *testing.T) {
+	const maxPagePath = 60
+	for _, path := range sourceFiles(t, ".go", ".py", ".sh", ".java", ".yml", ".yaml", ".service", ".txtar", ".md", "") {
+		// Searching only the text before each ".md" is far quicker than searching the whole file.
+		parts := strings.Split(fileText(t, path), ".md")
+		for _, before := range parts[:len(parts)-1] {
+			page := namedPage.FindString(before[max(0, len(before)-maxPagePath):] + ".md")
+			if _, err := os.Stat("../" + page); err != nil {
+				t.Errorf("%s names %s, which does not exist", path, page)
+			}
 		}
 	}
 }
