@@ -157,7 +157,7 @@ func (b *planner) planTopic(t *topic) error {
 			result.Empty = append(result.Empty, number)
 			continue
 		}
-		intact := slices.DeleteFunc(slices.Clone(copies), func(c *incident.Copy) bool { return !reinstate.Usable(b.Reader, c.Log) })
+		intact := slices.DeleteFunc(slices.Clone(copies), func(c *incident.Copy) bool { return !reinstate.Intact(b.Reader, c.Log) })
 		if len(intact) == 0 {
 			return reinstate.Refuse("every old directory of %s-%d is damaged, such as %s. Save its records with kafsck export --deleted, "+
 				"or build an intact directory with kafsck salvage and give that with --with", t.Topic, number, copies[0].Dir)

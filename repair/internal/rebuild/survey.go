@@ -131,7 +131,7 @@ func (b *planner) chooseLeaders(d *diskPartition) error {
 	if r := &d.Ruling; r.Basis == incident.LeaderByFlag && r.LeaderCopy != nil {
 		best, d.best = r.LeaderCopy, []*incident.Copy{r.LeaderCopy}
 	}
-	d.best = slices.DeleteFunc(d.best, func(c *incident.Copy) bool { return !reinstate.Usable(b.Reader, c.Log) || b.lacksRange(d, c) })
+	d.best = slices.DeleteFunc(d.best, func(c *incident.Copy) bool { return !reinstate.Intact(b.Reader, c.Log) || b.lacksRange(d, c) })
 	if len(d.best) == 0 {
 		return reinstate.Refuse("%s is the longest copy of %s, but it is damaged, or lacks offsets that another copy has. First repair the logs with kafsck repair plan, "+
 			"without --rebuild-metadata, and then plan the rebuild on the result. Or choose another leader with --leader %s=BROKER", best.Dir, d.Name, d.Name)
@@ -143,7 +143,7 @@ func (b *planner) chooseLeaders(d *diskPartition) error {
 		}
 	}
 	for _, c := range d.copies {
-		if c.State == replica.Stray && !reinstate.Usable(b.Reader, c.Log) {
+		if c.State == replica.Stray && !reinstate.Intact(b.Reader, c.Log) {
 			return reinstate.Refuse("%s is damaged. Move it out of its log directory; the other replicas have its records", c.Dir)
 		}
 	}

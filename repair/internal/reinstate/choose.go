@@ -66,6 +66,9 @@ func Surpluses(r *logread.Reader, p *incident.Partition, chosen *incident.Copy, 
 
 // Intact reports whether a log has no damage, apart from a partly written batch or zeros at its end.
 func Intact(r *logread.Reader, l *replica.Log) bool {
+	if hasBadSectors(l) { // their zeros may look like such an end
+		return false
+	}
 	if !l.HasFlaws() {
 		return l.Ascending
 	}

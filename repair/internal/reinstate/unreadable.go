@@ -39,7 +39,7 @@ func failedRead(inc *incident.Incident) error {
 }
 
 // Readable fails if a read of a partition has failed, unless that was of bad sectors which cannot hide the newest
-// records. Usable keeps a copy with bad sectors from being chosen.
+// records. Intact keeps a copy with bad sectors from being chosen.
 func Readable(r *logread.Reader, p *incident.Partition) error {
 	for _, e := range p.Errors {
 		if !rofs.IsBadSectors(e) {
@@ -63,9 +63,6 @@ func Readable(r *logread.Reader, p *incident.Partition) error {
 func badSectorsOf(f *logdir.File) error {
 	return unreadable(logdir.PathError{Path: f.Path, Err: &rofs.BadSectors{Ranges: f.Unreadable()}})
 }
-
-// Usable reports whether a log may lead, or be the source of another replica.
-func Usable(r *logread.Reader, l *replica.Log) bool { return !hasBadSectors(l) && Intact(r, l) }
 
 func hasBadSectors(l *replica.Log) bool {
 	return slices.ContainsFunc(l.Segments, func(s *logdir.Segment) bool { return s.Log.Unreadable() != nil })
