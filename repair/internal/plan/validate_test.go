@@ -81,7 +81,7 @@ func TestDecode(t *testing.T) {
 		"overflow":             {`"position": 50, "length": 150`, `"position": 50, "length": 9223372036854775807`, "action a1, edit 0"},
 		"overlapping":          {`{"root": 1, "file": "t-0/00000000000000000000.log", "position": 50, "length": 150}`, `{"root": 0, "file": "t-0/00000000000000000000.log", "position": 49, "length": 1}`, "action a1, edit 0"},
 		"unknown input":        {`{"root": 1, "file": "t-0/00000000000000000000.log", "position": 50`, `{"root": 1, "file": "t-1/0.log", "position": 50`, "action a1, edit 0"},
-		"remove of nothing":    {`"op": "remove", "file": "old"`, `"op": "remove", "file": "new"`, "action a2, edit 0"},
+		"remove of nothing":    {`"file": ".kafka_cleanshutdown"}]}`, `"file": "new"}]}`, "action a1, edit 4"},
 		"rebuild a log":        {`"op": "rebuild", "file": "t-0/00000000000000000000.index"`, `"op": "rebuild", "file": "t-0/00000000000000000000.log"`, "action a1, edit 1"},
 		"field of another op":  {`"op": "remove", "file": "old"`, `"op": "remove", "file": "old", "to": "new"`, "action a2, edit 0"},
 		"line of another file": {`"op": "line", "file": "recovery-point-offset-checkpoint", "line": {"topic": "t", "partition": 0`, `"op": "line", "file": "meta.properties", "line": {"topic": "t", "partition": 0`, "action a1, edit 3"},
