@@ -220,16 +220,6 @@ func where(list []*locatedFinding, match func(*locatedFinding) bool) (out []*loc
 	return out
 }
 
-// addAction appends an action that repairs the given findings.
-func (b *builder) addAction(t *assemble.Target, p *logdir.Partition, a plan.Action, answers []*locatedFinding) {
-	a.Root = t.Index
-	if p != nil {
-		a.Partition, a.Dir = p.Name(), assemble.DirName(p)
-	}
-	answer(&a, answers...)
-	assemble.AddAction(b.Plan, a)
-}
-
 // answer records that an action repairs these findings.
 func answer(a *plan.Action, list ...*locatedFinding) {
 	for _, x := range list {

@@ -9,7 +9,6 @@ import (
 
 	"kafsck/epoch"
 	"kafsck/incident"
-	"kafsck/internal/base/words"
 	"kafsck/logdir"
 	"kafsck/repair/internal/assemble"
 	"kafsck/repair/internal/epochfile"
@@ -160,25 +159,10 @@ func offsetOf(name string) int64 {
 	return n
 }
 
-// undoWrite says how to undo writing a file. old is the previous one, or nil.
-func undoWrite(old *logdir.File) string {
-	return words.If(old == nil, "remove the file, which did not exist before", "the old file is in lost+found")
-}
-
 // worstSummary returns the summary of the most severe finding, or "" if there are none.
 func worstSummary(list []*locatedFinding) string {
 	if len(list) == 0 {
 		return ""
 	}
 	return slices.MaxFunc(list, func(a, b *locatedFinding) int { return cmp.Compare(a.Severity, b.Severity) }).Summary
-}
-
-// listFiles names the first few files of edits.
-func listFiles(edits []plan.Edit) string { return words.Few(fileNames(edits), 3) }
-
-func fileNames(edits []plan.Edit) (out []string) {
-	for _, e := range edits {
-		out = append(out, e.File)
-	}
-	return out
 }

@@ -16,8 +16,7 @@ import (
 	"kafsck/replica"
 )
 
-// writePartitionMeta writes partition.metadata with the topic id that the other replicas or the metadata
-// know.
+// writePartitionMeta writes partition.metadata with the topic id that the other replicas or the metadata have.
 func (w *dirPlanner) writePartitionMeta() {
 	list := w.findingsIn(w.dir, finding.PartitionMetadataMissing, finding.PartitionMetadataMalformed)
 	if len(list) == 0 || w.p.TopicID == "" {
@@ -32,12 +31,10 @@ func (w *dirPlanner) writePartitionMeta() {
 	if len(w.p.Changes) > 0 {
 		from = append(from, "the cluster metadata")
 	}
-	slices.Sort(from)
-	if from = slices.Compact(from); len(from) == 0 {
-		return
+	if slices.Sort(from); len(from) > 0 {
+		a := plan.Action{Kind: plan.WritePartitionMeta, Edits: []plan.Edit{assemble.WriteTopicID(assemble.DirName(w.dir), w.p.TopicID)}}
+		w.add(a, list, w.p.TopicID, "this is the topic's id according to "+words.List(slices.Compact(from)))
 	}
-	w.addAction(w.t, w.dir, plan.Action{Kind: plan.WritePartitionMeta, Does: "partition.metadata with topic id " + w.p.TopicID, Why: worstSummary(list) + "; " + words.List(from) + " have this id for the topic", Undo: undoWrite(w.dir.MetaFile),
-		Edits: []plan.Edit{assemble.WriteTopicID(assemble.DirName(w.dir), w.p.TopicID)}}, list)
 }
 
 // fixTopicIDs gives a directory the topic id of the majority of its siblings, if all shared records are equal. A
@@ -73,10 +70,10 @@ func (b *builder) fixTopicIDs(t *assemble.Target) {
 			continue
 		}
 		id := like[0].TopicID.String()
-		b.addAction(t, own, plan.Action{Kind: plan.WritePartitionMeta, Confirm: true, Does: "partition.metadata with topic id " + id + ", instead of " + own.TopicID.String(),
-			Why: worstSummary([]*locatedFinding{x}) + fmt.Sprintf("; its records and epochs match those in the %s with the new id, at all offsets that they share. "+
-				"Check the id with kafka-topics.sh --describe, because a wrong id makes the broker rename the directory to -stray", words.Count(len(like), "directory", "directories")),
-			Undo: "the old file is in lost+found", Edits: []plan.Edit{assemble.WriteTopicID(assemble.DirName(own), id)}}, []*locatedFinding{x})
+		a := plan.Action{Kind: plan.WritePartitionMeta, Confirm: true, Edits: []plan.Edit{assemble.WriteTopicID(assemble.DirName(own), id)}}
+		b.addTo(t, own, a, []*locatedFinding{x}, id+", instead of "+own.TopicID.String(),
+			"its records and epochs match those in the "+words.Count(len(like), "directory", "directories")+" with the new id, at all offsets that they share",
+			"check that the cluster has this id, because a wrong one makes the broker rename the directory to -stray")
 	}
 }
 
@@ -98,14 +95,10 @@ func (b *builder) writeMetaProperties(t *assemble.Target) {
 			from = d
 		}
 	}
-	if from == nil {
-		return
+	if from != nil {
+		a := plan.Action{Kind: plan.WriteMetaProperties, Confirm: true, Edits: []plan.Edit{assemble.WriteMeta(from)}}
+		b.addTo(t, nil, a, list, fmt.Sprintf("node %d and cluster %s", from.Meta.NodeID, from.Meta.ClusterID), from.Path+" is another disk of this broker")
 	}
-	m := from.Meta
-
-	b.addAction(t, nil, plan.Action{Kind: plan.WriteMetaProperties, Does: fmt.Sprintf("meta.properties with node %d and cluster %s, without a directory.id", m.NodeID, m.ClusterID),
-		Why: worstSummary(list) + fmt.Sprintf("; %s is another disk of this broker. The broker assigns a new directory.id, and the controller then treats its replicas as moved", from.Path), Undo: undoWrite(t.Dir.MetaFile),
-		Confirm: true, Edits: []plan.Edit{assemble.WriteMeta(from)}}, list)
 }
 
 // sameBroker reports whether two log directories belong to one broker or are disks in one folder.
@@ -130,26 +123,27 @@ func (b *builder) moveDirsAside(t *assemble.Target) {
 		if len(edits) == 0 {
 			continue
 		}
-		b.addAction(t, nil, plan.Action{Kind: plan.MoveAside, Does: words.List(fileNames(edits)) + " is moved out of the log directory, with its contents", Why: worstSummary([]*locatedFinding{x}) + "; a broker refuses to start while it is there",
-			Undo: "its contents are in lost+found", Edits: edits}, []*locatedFinding{x})
+		b.addTo(t, nil, plan.Action{Kind: plan.MoveAside, Edits: edits}, []*locatedFinding{x}, words.List(assemble.FileNames(edits)), "a broker refuses to start while it is there")
 	}
 	for _, x := range b.findingsOfRoot(t, finding.LeftoverDirectory) {
-		if x.Severity >= finding.Loss || x.dir == nil || x.dir.State == logdir.Live {
-			continue
+		if x.Severity < finding.Loss && x.dir != nil && x.dir.State != logdir.Live {
+			b.moveAside(t, x.dir, x, nil, "you must decide whether it is still needed")
 		}
-		b.addAction(t, x.dir, plan.Action{Kind: plan.MoveAside, Confirm: true, Does: assemble.DirName(x.dir) + " is moved out of the log directory", Why: worstSummary([]*locatedFinding{x}) + "; you must decide whether it is still needed",
-			Undo: "its contents are in lost+found", Edits: []plan.Edit{{Op: plan.Remove, File: assemble.DirName(x.dir)}}}, []*locatedFinding{x})
 	}
 	for _, x := range b.findingsOfRoot(t, finding.DuplicatePartitionDirs) {
 		switch {
 		case x.Severity > finding.Note:
 			b.moveDuplicateAside(x)
 		case x.dir != nil && x.dir.State == logdir.Future:
-			b.addAction(t, x.dir, plan.Action{Kind: plan.MoveAside, Confirm: true, Does: assemble.DirName(x.dir) + " is moved out of the log directory, which cancels the move to this disk",
-				Why:  worstSummary([]*locatedFinding{x}) + "; you must decide whether to cancel the move, because the broker would otherwise continue it. The current directory has the original data",
-				Undo: "its contents are in lost+found", Edits: []plan.Edit{{Op: plan.Remove, File: assemble.DirName(x.dir)}}}, []*locatedFinding{x})
+			b.moveAside(t, x.dir, x, nil, "this cancels the move, which the broker would otherwise continue. The current directory has the original data")
 		}
 	}
+}
+
+// moveAside takes a partition directory out of its log directory. It may have records, so this needs confirmation.
+func (b *builder) moveAside(t *assemble.Target, p *logdir.Partition, x *locatedFinding, loses []plan.PlanLoss, why string) {
+	a := plan.Action{Kind: plan.MoveAside, Confirm: true, Loses: loses, Edits: []plan.Edit{{Op: plan.Remove, File: assemble.DirName(p)}}}
+	b.addTo(t, p, a, []*locatedFinding{x}, assemble.DirName(p), why)
 }
 
 // moveDuplicateAside removes one of a broker's two live directories of a partition: the one with the older
@@ -173,8 +167,8 @@ func (b *builder) moveDuplicateAside(x *locatedFinding) {
 		worse, better = better, worse
 	}
 	t := owner[worse]
-	if slices.ContainsFunc(b.Plan.Actions, func(a plan.Action) bool { return a.Root == t.Index && a.Dir == assemble.DirName(worse.dir) }) {
-		return // repair it first, then choose
+	if b.hasAction(t, worse.dir) {
+		return // its repair may change which of the two is better
 	}
 	describe := func(f *dirFacts) string {
 		return fmt.Sprintf("%s ends at offset %d in epoch %d", owner[f].Spec.Name+"/"+assemble.DirName(f.dir), f.end, f.epoch)
@@ -184,9 +178,8 @@ func (b *builder) moveDuplicateAside(x *locatedFinding) {
 			owner[better].Inputs[assemble.FilePath(better.dir, seg.Log.Name)] = true
 		}
 	}
-	b.addAction(t, worse.dir, plan.Action{Kind: plan.MoveAside, Confirm: true, Does: fmt.Sprintf("%s is moved out of %s; the other one stays", assemble.DirName(worse.dir), t.Spec.Name),
-		Why:   worstSummary([]*locatedFinding{x}) + fmt.Sprintf("; %s, %s. The directory with the newer epoch was written last. First export the records that only the other one has (see kafsck diff)", describe(better), describe(worse)),
-		Loses: worse.lossesIfRemoved(), Undo: "its contents are in lost+found", Edits: []plan.Edit{{Op: plan.Remove, File: assemble.DirName(worse.dir)}}}, []*locatedFinding{x})
+	b.moveAside(t, worse.dir, x, worse.lossesIfRemoved(),
+		describe(better)+", "+describe(worse)+". The directory with the newer epoch was written last. First save the records that only the other one has")
 }
 
 // compareWithSurvivor splits the offsets of a broker's second live directory by whether the surviving one has
@@ -259,8 +252,7 @@ func (b *builder) cleanRemoteCache(t *assemble.Target) {
 		}
 	}
 	if len(edits) > 0 {
-		b.addAction(t, nil, plan.Action{Kind: plan.RemoveFile, Does: words.Count(len(edits), "cached index", "cached indexes") + " of a remote segment: " + listFiles(edits), Why: worstSummary(list) + "; the broker downloads cached indexes again",
-			Undo: "the files are in lost+found", Edits: edits}, list)
+		b.addTo(t, nil, plan.Action{Kind: plan.RemoveFile, Edits: edits}, list, "", "the broker downloads cached indexes again")
 	}
 }
 
@@ -268,15 +260,10 @@ func (b *builder) cleanRemoteCache(t *assemble.Target) {
 func (w *dirPlanner) removeTempFiles() {
 	list := w.findingsIn(w.dir, finding.TmpFileLeftover)
 	var edits []plan.Edit
-	if len(list) > 0 {
-		for _, f := range w.dir.Unknown {
-			if f.Kind == logdir.KindTemporary && !f.Mode.IsDir() && f.Err == nil {
-				edits = append(edits, w.remove(f)...)
-			}
+	for _, f := range w.dir.Unknown {
+		if len(list) > 0 && f.Kind == logdir.KindTemporary && !f.Mode.IsDir() && f.Err == nil {
+			edits = append(edits, w.remove(f)...)
 		}
 	}
-	if len(edits) > 0 {
-		w.addAction(w.t, w.dir, plan.Action{Kind: plan.RemoveFile, Does: words.Count(len(edits), "leftover .tmp file", "leftover .tmp files") + ": " + listFiles(edits), Why: worstSummary(list) + "; Kafka never reads it",
-			Undo: "the files are in lost+found", Edits: edits}, list)
-	}
+	w.addEdits(plan.RemoveFile, edits, list)
 }

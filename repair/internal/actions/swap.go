@@ -1,11 +1,11 @@
 package actions
 
 import (
-	"fmt"
+	"path"
 	"slices"
+	"strings"
 
 	"kafsck/finding"
-	"kafsck/internal/base/words"
 	"kafsck/logdir"
 	"kafsck/repair/internal/assemble"
 	"kafsck/repair/internal/plan"
@@ -16,8 +16,8 @@ import (
 // directory's files, because the log is about to change.
 func (w *dirPlanner) swapping() bool { return w.log.Swapped || w.swapPlanned }
 
-// resolveCleaning finishes or undoes an interrupted cleaning (LogLoader.load, passes 1 to 3): any .cleaned file
-// means that the set is incomplete, and so does one with fewer records than the originals.
+// resolveCleaning finishes or undoes an interrupted cleaning. As in LogLoader.load, any .cleaned file means that the
+// output is incomplete. Unlike Kafka, it also undoes a swap whose output has lost records.
 func (w *dirPlanner) resolveCleaning() {
 	list := w.findingsIn(w.dir, finding.InterruptedSwap)
 	if len(list) == 0 {
@@ -44,10 +44,8 @@ func (w *dirPlanner) resolveCleaning() {
 	case len(swaps) > 0 && w.lacksHashes(swaps[0].BaseOffset): // only they show whether the cleaner's output is complete
 	case len(swaps) > 0:
 		w.finishCleaning(list, swaps, deleted)
-	case len(deleted) > 0:
-		edits := w.remove(deleted...)
-		w.addAction(w.t, w.dir, plan.Action{Kind: plan.FinishCleaning, Does: words.Count(len(edits), "file", "files") + " to remove, already replaced by the log cleaner: " + listFiles(edits), Why: worstSummary(list) + "; the next start deletes them",
-			Undo: "the files are in lost+found", Edits: edits}, list)
+	default: // only the replaced files are left
+		w.addEdits(plan.FinishCleaning, w.remove(deleted...), list)
 	}
 }
 
@@ -58,38 +56,30 @@ func segmentKind(k logdir.Kind) bool {
 // undoCleaning removes the cleaner's output. The originals must exist, possibly as .deleted.
 func (w *dirPlanner) undoCleaning(list []*locatedFinding, output, deleted []*logdir.File) {
 	edits := w.remove(output...)
-	originals, earlier := w.originals(), 0
+	originals := w.originals()
 	for _, f := range deleted {
-		name := f.Name[:len(f.Name)-len(".deleted")]
 		if originals[f.BaseOffset] || !slices.ContainsFunc(output, func(o *logdir.File) bool { return o.BaseOffset <= f.BaseOffset }) {
-			// Its name is taken, or it lies below this output: an earlier cleaning replaced it.
+			// An earlier cleaning has replaced this file, because its name is in use or it lies below this output.
 			edits = append(edits, w.remove(f)...)
-			earlier++
 			continue
 		}
-		edits = append(edits, plan.Edit{Op: plan.Rename, File: assemble.FilePath(w.dir, f.Name), To: assemble.FilePath(w.dir, name)})
+		edits = append(edits, w.dropSuffix(f))
 	}
-	a := plan.Action{Kind: plan.UndoCleaning, Does: "removes the cleaner's unfinished output and keeps the originals: " + listFiles(edits),
-		Why:  worstSummary(list) + "; the originals hold every record that the output has",
-		Undo: "the files are in lost+found", Edits: edits}
-	if earlier > 0 {
-		a.Does += fmt.Sprintf("; %s left from an earlier compaction and removed too, as the next start would do", words.Count(earlier, "file is", "files are"))
-	}
-	if w.log.Swapped {
+	w.addEdits(plan.UndoCleaning, edits, list)
+	if w.swapPlanned = w.log.Swapped; w.swapPlanned {
 		w.beforeSwap()
-		a.Why = worstSummary(list) + "; the cleaner's output is incomplete, and the originals are intact"
 	}
-	w.addAction(w.t, w.dir, a, list)
-	w.swapPlanned = w.log.Swapped
-	// The output was checked as if it were the log. Those findings go away with it.
-	for _, x := range w.findingsByDir[w.dir] {
-		if slices.ContainsFunc(output, func(f *logdir.File) bool { return f.Path == x.At.File }) {
-			x.answered = true
-		}
-		if w.swapPlanned && x.dir == w.dir && (x.Code == finding.SegmentOverlap || x.Code == finding.IndexPointsNowhere) {
-			x.answered = true
-		}
-	}
+	// The output was checked as if it were the log, so those findings go away with it.
+	dismiss(where(w.findingsByDir[w.dir], func(x *locatedFinding) bool {
+		return slices.ContainsFunc(output, func(f *logdir.File) bool { return f.Path == x.At.File }) ||
+			w.swapPlanned && (x.Code == finding.SegmentOverlap || x.Code == finding.IndexPointsNowhere)
+	}))
+}
+
+// dropSuffix returns the edit that removes .swap or .deleted from the name of a file.
+func (w *dirPlanner) dropSuffix(f *logdir.File) plan.Edit {
+	name := assemble.FilePath(w.dir, f.Name)
+	return plan.Edit{Op: plan.Rename, File: name, To: strings.TrimSuffix(name, path.Ext(name))}
 }
 
 // originals returns the base offsets that have a .log without a suffix.
@@ -103,7 +93,7 @@ func (w *dirPlanner) originals() map[int64]bool {
 	return out
 }
 
-// beforeSwap takes the log end from the originals too, since the log was read as if the swap were complete.
+// beforeSwap restores the log end of the original segments, because the log was read as if the swap were complete.
 func (w *dirPlanner) beforeSwap() {
 	for _, c := range w.p.Copies {
 		if c.Log != nil && c.Err == nil && c.Log.Partition == w.dir && c.State == replica.Replaced {
@@ -116,13 +106,10 @@ func (w *dirPlanner) beforeSwap() {
 // finishCleaning renames the .swap files and removes the files that they replace.
 func (w *dirPlanner) finishCleaning(list []*locatedFinding, swaps, deleted []*logdir.File) {
 	from, to := swaps[0].BaseOffset, int64(0)
-
 	var edits []plan.Edit
 	for _, f := range swaps {
 		from = min(from, f.BaseOffset)
-		name := f.Name[:len(f.Name)-len(".swap")]
-		edits = append(edits, plan.Edit{Op: plan.Rename, File: assemble.FilePath(w.dir, f.Name), To: assemble.FilePath(w.dir, name)})
-
+		edits = append(edits, w.dropSuffix(f))
 	}
 	live := map[int64]bool{}
 	for _, seg := range w.log.Segments {
@@ -141,16 +128,9 @@ func (w *dirPlanner) finishCleaning(list []*locatedFinding, swaps, deleted []*lo
 			edits = append(edits, w.remove(f)...)
 		}
 	}
-	edits = append(edits, w.remove(deleted...)...)
-	w.addAction(w.t, w.dir, plan.Action{Kind: plan.FinishCleaning, Does: fmt.Sprintf("the cleaner's complete output replaces the originals: %s", listFiles(edits)),
-		Why:  worstSummary(list) + "; the output is complete, and a start would do the same",
-		Undo: "the originals are in lost+found", Edits: edits}, list)
+	w.addEdits(plan.FinishCleaning, append(edits, w.remove(deleted...)...), list)
 	w.swapPlanned = true
-	for _, x := range w.findingsByDir[w.dir] {
-		if x.Code == finding.ProducerSnapshotStray && x.At.From < to {
-			x.answered = true
-		}
-	}
+	dismiss(where(w.findingsByDir[w.dir], func(x *locatedFinding) bool { return x.Code == finding.ProducerSnapshotStray && x.At.From < to }))
 }
 
 // resolveRenames finishes or undoes the renaming of a segment's files.
@@ -169,25 +149,21 @@ func (w *dirPlanner) resolveRenames() {
 		if seg == nil {
 			continue
 		}
-		name := seg.Log.Name[:len(seg.Log.Name)-len(".deleted")]
+		finish := func(subject, why string, edits ...plan.Edit) {
+			w.add(plan.Action{Kind: plan.FinishRename, Edits: edits}, []*locatedFinding{x}, subject, why)
+		}
 		switch {
 		case twin != nil && slices.ContainsFunc(w.log.Anomalies.Kept, func(a replica.Anomaly) bool {
 			return a.Segment >= 0 && a.Segment < len(w.log.Segments) && w.log.Segments[a.Segment].Log == twin.Log && a.File == nil && a.Kind != replica.IndexMissing && a.Kind != replica.TimeIndexMissing
 		}):
 			continue // salvage must choose between the two
 		case twin != nil:
-			edits := w.remove(seg.Log)
-			w.addAction(w.t, w.dir, plan.Action{Kind: plan.FinishRename, Does: fmt.Sprintf("removes %s and keeps %s", seg.Log.Name, name), Why: worstSummary([]*locatedFinding{x}) + "; every batch of the remaining file is intact",
-				Undo: "the file is in lost+found", Edits: edits}, []*locatedFinding{x})
+			finish("removes "+seg.Log.Name+" and keeps "+twin.Log.Name, "every batch of the remaining file is intact", w.remove(seg.Log)...)
 		case x.Severity >= finding.Loss:
-			w.swapPlanned = true
-			w.addAction(w.t, w.dir, plan.Action{Kind: plan.FinishRename, Does: fmt.Sprintf("%s is renamed back to %s", seg.Log.Name, name), Why: worstSummary([]*locatedFinding{x}),
-				Undo: "rename the file back; its contents are unchanged", Edits: []plan.Edit{{Op: plan.Rename, File: assemble.FilePath(w.dir, seg.Log.Name), To: assemble.FilePath(w.dir, name)}}}, []*locatedFinding{x})
-			w.end = max(w.end, w.asideEnd(seg))
+			finish(seg.Log.Name+" is renamed back", "", w.dropSuffix(seg.Log))
+			w.swapPlanned, w.end = true, max(w.end, w.asideEnd(seg))
 		default:
-			edits := w.remove(seg.Log)
-			edits = append(edits, w.dropIndexes(seg.BaseOffset)...)
-			w.addAction(w.t, w.dir, plan.Action{Kind: plan.FinishRename, Does: "removes the files of a deleted segment: " + listFiles(edits), Why: worstSummary([]*locatedFinding{x}), Undo: "the files are in lost+found", Edits: edits}, []*locatedFinding{x})
+			finish("removes "+seg.Log.Name+" and its indexes", "", append(w.remove(seg.Log), w.dropIndexes(seg.BaseOffset)...)...)
 		}
 	}
 }

@@ -162,15 +162,14 @@ func TestSwaps(t *testing.T) {
 		vary       func(t *testing.T, dir string) // the partition directory
 		kinds      []string                       // that concern the swap
 		want       map[int64]int64
-		why        string // in the action
 	}{
-		{"only cleaned files", "BR-56a", nil, []string{"undo-cleaning"}, originals, "the originals hold every record"},
-		{"cleaned and swap files", "BR-56b", nil, []string{"undo-cleaning"}, originals, "the originals hold every record"},
-		{"all swap files", "BR-56c", nil, []string{"finish-cleaning"}, swapped, "a start would do the same"},
-		{"all swap files, originals deleted", "BR-56d", nil, []string{"finish-cleaning"}, swapped, "a start would do the same"},
-		{"swap done, originals left", "BR-56e", nil, []string{"finish-cleaning"}, swapped, "the next start deletes them"},
-		{"swap log cut", "BR-56f", nil, []string{"undo-cleaning"}, originals, "output is incomplete, and the originals are intact"},
-		{"swap set of the first half", "BR-56g", nil, []string{"undo-cleaning"}, originals, "output is incomplete, and the originals are intact"},
+		{"only cleaned files", "BR-56a", nil, []string{"undo-cleaning"}, originals},
+		{"cleaned and swap files", "BR-56b", nil, []string{"undo-cleaning"}, originals},
+		{"all swap files", "BR-56c", nil, []string{"finish-cleaning"}, swapped},
+		{"all swap files, originals deleted", "BR-56d", nil, []string{"finish-cleaning"}, swapped},
+		{"swap done, originals left", "BR-56e", nil, []string{"finish-cleaning"}, swapped},
+		{"swap log cut", "BR-56f", nil, []string{"undo-cleaning"}, originals},
+		{"swap set of the first half", "BR-56g", nil, []string{"undo-cleaning"}, originals},
 		{"an earlier cleaning's original beside its successor", "BR-56a", func(t *testing.T, dir string) {
 			b, err := os.ReadFile(filepath.Join(dir, first+".log"))
 			if err == nil {
@@ -179,31 +178,31 @@ func TestSwaps(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-		}, []string{"undo-cleaning"}, originals, "1 file is left from an earlier compaction"},
+		}, []string{"undo-cleaning"}, originals},
 		{"a deleted segment below the output", "BR-56a", func(t *testing.T, dir string) {
 			for _, ext := range []string{".log", ".index", ".timeindex"} {
 				rename(t, dir, first+ext+".cleaned", second+ext+".cleaned")
 				rename(t, dir, first+ext, first+ext+".deleted")
 			}
-		}, []string{"undo-cleaning"}, map[int64]int64{115: 3538, 230: 5880}, "3 files are left from an earlier compaction"},
+		}, []string{"undo-cleaning"}, map[int64]int64{115: 3538, 230: 5880}},
 		{"swap log cut, originals deleted", "BR-56d", func(t *testing.T, dir string) {
 			change(t, filepath.Join(dir, first+".log.swap"), func(b []byte) []byte { return b[:len(b)/2] })
-		}, []string{"undo-cleaning"}, originals, "output is incomplete, and the originals are intact"},
+		}, []string{"undo-cleaning"}, originals},
 		{"swap files up to the end of the log", "BR-56d", func(t *testing.T, dir string) {
 			for _, ext := range []string{".log", ".index", ".timeindex", ".snapshot"} {
 				if err := os.Remove(filepath.Join(dir, third+ext)); err != nil {
 					t.Fatal(err)
 				}
 			}
-		}, []string{"finish-cleaning"}, map[int64]int64{0: 3931}, "a start would do the same"},
+		}, []string{"finish-cleaning"}, map[int64]int64{0: 3931}},
 		{"an index that was not renamed", "BR-56e", func(t *testing.T, dir string) { rename(t, dir, second+".index.deleted", second+".index") },
-			[]string{"finish-cleaning"}, swapped, "the next start deletes them"},
+			[]string{"finish-cleaning"}, swapped},
 		{"indexes that were not renamed", "BR-56e", func(t *testing.T, dir string) {
 			rename(t, dir, second+".index.deleted", second+".index")
 			rename(t, dir, second+".timeindex.deleted", second+".timeindex")
-		}, []string{"finish-cleaning", "finish-rename"}, swapped, "removes the files of a deleted segment"},
-		{"the only copy was renamed", "BR-70a", nil, []string{"finish-rename"}, orders, "is renamed back"},
-		{"a deleted twin", "BR-70b", nil, []string{"finish-rename"}, orders, "every batch of the remaining file is intact"},
+		}, []string{"finish-cleaning", "finish-rename"}, swapped},
+		{"the only copy was renamed", "BR-70a", nil, []string{"finish-rename"}, orders},
+		{"a deleted twin", "BR-70b", nil, []string{"finish-rename"}, orders},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			dir, part := caseDir(t, c.from), "orders-0"
@@ -215,11 +214,9 @@ func TestSwaps(t *testing.T) {
 			}
 			p := planOf(t, dir)
 			var got []string
-			clauses := ""
 			for _, a := range p.Actions {
 				if k := string(a.Kind); strings.HasSuffix(k, "-cleaning") || k == "finish-rename" {
 					got = append(got, k)
-					clauses += a.Does + "\n" + a.Why + "\n"
 					if len(a.Loses) > 0 || a.Confirm {
 						t.Errorf("%s loses %v, confirm %v", a.Kind, a.Loses, a.Confirm)
 					}
@@ -228,9 +225,6 @@ func TestSwaps(t *testing.T) {
 			slices.Sort(got)
 			if d := cmp.Diff(c.kinds, got); d != "" {
 				t.Errorf("actions (-want +got):\n%s", d)
-			}
-			if !strings.Contains(clauses, c.why) {
-				t.Errorf("said:\n%swant %q", clauses, c.why)
 			}
 			files := segmentFiles(t, p, dir, part)
 			want := whole(c.want)
