@@ -25,7 +25,7 @@ func drawn(t *testing.T, opt actions.BuildOptions, replicas ...string) (*plan.Pl
 
 // editsOf lists the edits of the files that a pattern matches, with short names for segments and checkpoints.
 func editsOf(list []plan.Action, pattern string) string {
-	short := strings.NewReplacer("-offset-checkpoint", "", "\n", " ", "000000000000000000", "")
+	short := strings.NewReplacer("-offset-checkpoint", "", "\n", " ", "000000000000000000", "", "t-0/", "")
 	var out []string
 	for _, a := range list {
 		for _, e := range a.Edits {
@@ -35,6 +35,8 @@ func editsOf(list []plan.Action, pattern string) string {
 				continue
 			case e.Line != nil && e.Line.Offset != nil:
 				text = fmt.Sprintf("%s=%d", e.File, *e.Line.Offset)
+			case e.Op == plan.Rebuild && path.Ext(e.File) == ".snapshot":
+				text += " from " + strings.TrimSpace(e.Snapshot+" "+strings.Join(e.Logs, " "))
 			case e.Text != nil:
 				text += ": " + strings.TrimSpace(*e.Text)
 			}
@@ -80,7 +82,9 @@ func TestFilesBesideLog(t *testing.T) {
 
 		{"Only the changed segment gets new indexes", []string{damaged, intact}, "*index", "rebuild 10.index, rebuild 10.timeindex"},
 		{"A snapshot above the new log end is removed", []string{"0-9 10-19~" + snapshot(20)}, "*.snapshot", "remove 20.snapshot"},
-		{"A snapshot at a later segment is built again", []string{damaged + snapshot(30), intact}, "*.snapshot", "rebuild 30.snapshot"},
+		{"A snapshot at a later segment is built again", []string{damaged + snapshot(30), intact}, "*.snapshot", "rebuild 30.snapshot from 00.log 10.log"},
+		{"A snapshot is built from the one before it and only the segments between them", []string{intact + snapshot(10) + snapshot(30)}, "*.snapshot",
+			"rebuild 10.snapshot from 00.log, rebuild 30.snapshot from 10.snapshot 10.log"},
 		{"A missing topic id is taken from another replica", []string{intact + " [file partition.metadata text=bad]", intact}, "partition.metadata",
 			"write partition.metadata: version: 0 topic_id: " + plantest.TopicID},
 		{"A topic id is never made up", []string{intact + " [file partition.metadata text=bad]"}, "partition.metadata", ""},
@@ -110,6 +114,7 @@ func TestConsequences(t *testing.T) {
 		{"A replica with the same truncated records is named", []string{"0-9 10-19 hw=20", "0-9 e1 10-19 leader", "0-9 10-19"}, 10, 10, "committed 10-19, on [3], perhaps on []"},
 		{"Records below the log start are not promised", []string{"0-9 10-19 zeros logstart=5"}, 20, 15, ""},
 		{"Records of unchanged segments are promised too", []string{"0-9 | 10-19 | 20-29 zeros"}, 30, 30, ""},
+		{"A last segment that is renamed back raises the log end", []string{"0-9 [segment 10 suffix=.deleted] 10-19 [file 00000000000000000010.index zeros=0] hw=20"}, 20, 20, ""},
 		{"Dropping an abort marker commits the transaction", []string{data + "10(abort,pid=7)!" + next}, 21, 19, "10 records in 0-9 were aborted, now committed"},
 		{"Dropping the last marker leaves the transaction open", []string{data + "10(commit,pid=7)! 11-19"}, 20, 19, "10 records in 0-9 were committed, now open"},
 		{"A marker from another replica keeps the outcome", []string{data + "10(abort,pid=7)!" + next, data + "10(abort,pid=7)" + next}, 21, 19, ""},

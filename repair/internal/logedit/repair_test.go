@@ -88,6 +88,8 @@ func TestDamageInsideLog(t *testing.T) {
 			outcome{plan.Quarantine, "0-9 10-19<2 20-29 40-49", "30-39[]", true}},
 		{"Zeros in place of a batch are a loss", []string{"0-9 zeros 20-29"}, outcome{plan.Quarantine, "0-9 20-29", "10-19[]", true}},
 		{"Junk between consecutive offsets is removed without confirmation", []string{"0-9 junk 10-19"}, outcome{kind: plan.Quarantine, log: "0-9 10-19"}},
+		{"So is a damaged repeat, because no offset is missing", []string{"0-9 10-19 10-19! 20-29"}, outcome{kind: plan.Quarantine, log: "0-9 10-19 20-29"}},
+		{"So is a damaged batch from elsewhere", []string{"0-9 50-59! 10-19 20-29"}, outcome{kind: plan.Quarantine, log: "0-9 10-19 20-29"}},
 		{"A segment without any intact batch is removed", []string{"0-9 | 10-19! | 20-29"}, outcome{plan.Quarantine, "0-9 | 20-29", "10-19[]", true}},
 		{"Replaced batches go into the segments that their offsets belong to", []string{"0-9 10-19! | 20-29! 30-39", intact}, outcome{kind: plan.TakeRange, log: "0-9 10-19<2 | 20-29<2 30-39"}},
 	})
@@ -116,6 +118,8 @@ func TestCompactedLog(t *testing.T) {
 		{"A gap that the cleaner can have left is not filled", []string{first + "20-29(key=a) | 30-39 cleaner=30", first + "10-19(key=a) 20-29(key=a) | 30-39"}, outcome{}},
 		{"A gap in the newest segment is filled, because the cleaner never touches that segment",
 			[]string{first + "| 10-19 30-39", first + "| 10-19 20-29 30-39"}, outcome{kind: plan.TakeRange, log: "0-9 | 10-19 20-29<2 30-39"}},
+		{"So is a gap at the very start of that segment",
+			[]string{first + "|10 20-29", first + "| 10-19 20-29"}, outcome{kind: plan.TakeRange, log: "0-9 | 10-19<2 20-29"}},
 		{"Only the batch that a damaged header describes is taken",
 			[]string{first + "20-29(key=a)! 30-39 | 40-49", first + "10-19(key=a) 20-29(key=a) 30-39 | 40-49"}, outcome{kind: plan.TakeRange, log: "0-9 20-29<2 30-39 | 40-49"}},
 		{"A more compacted batch is taken only with confirmation",
