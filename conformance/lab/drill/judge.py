@@ -76,10 +76,11 @@ class Judge:
         """After a refusal, every record must still be on a disk or in an export."""
         if self.lab.failing_dir:  # cp could not copy it
             self.lab.replace_failing_dir(Path(self.lab.root, "before-failing"))
+        self.load.stop_all()  # what they wrote from now on would be due, but not in the copy
+        due = [row for row in self.due() if row["topic"] != "state"] + list(self.last_values().values())
         left = {row.get("id") for row in written(self.lab.freeze(self.out / "last"))}
         lines = [json.loads(line) for file in operator.desk.rglob("*.jsonl") for line in file.read_text().splitlines()]
         saved = {(row["partition"], row["offset"]) for row in lines if row.get("type") == "record"}
-        due = [row for row in self.due() if row["topic"] != "state"] + list(self.last_values().values())
         gone = [row for row in due if row["id"] not in left and (partition_of(row), row["offset"]) not in saved]
         self.object("records are gone after the refusal", map(place, gone))
 
