@@ -223,5 +223,5 @@ func (r *runbook) stateFlags() (flags []string) {
 	for _, id := range r.restart.Dead {
 		flags = append(flags, "--dead", fmt.Sprint(id))
 	}
-	return flags
+	return append(flags, savedFlag(r.export)...)
 }
