@@ -178,10 +178,6 @@ func (r *runbook) chooseHistory() {
 
 // applyStep carries out a plan that has been written to a file. saved is set if the lost records are in an export.
 func applyStep(p *repair.Plan, file string, out func(string) string, saved bool) steps.Step {
-	parts := []string{"kafsck", "repair", "apply", file, "--patches", out(patchDir)}
-	if after := p.AfterCrash; after != nil && len(after.OtherBrokers) > 0 && !p.FromBundles() { // a broker that plans beside bundles repairs its own disks
-		parts = append(parts[:4], "--in-place")
-	}
 	// If some actions are safe, the command confirms the extensions, because Kafka could elect a replica that was left
 	// short, and the truncations whose records are saved. The steps of a plan hold only if nothing is skipped.
 	confirmed := p.Unconfirmed()
@@ -190,19 +186,27 @@ func applyStep(p *repair.Plan, file string, out func(string) string, saved bool)
 		confirmed = slices.DeleteFunc(confirmed, func(a *repair.Action) bool { return a.Kind != repair.Extend && (a.Kind != repair.Truncate || !saved) })
 		skipped = n - len(confirmed)
 	}
+	var confirm []string
 	for _, a := range confirmed {
-		if name := words.If(len(confirmed) > namedActions || p.Inseparable() != nil, string(a.Kind), a.ID); !slices.Contains(parts, name) {
-			parts = append(parts, "--confirm", name)
+		if name := words.If(len(confirmed) > namedActions || p.Inseparable() != nil, string(a.Kind), a.ID); !slices.Contains(confirm, name) {
+			confirm = append(confirm, "--confirm", name)
 		}
 	}
-	patches := parts[4] == "--patches"
+	command := func(target ...string) string {
+		return visible.Command(slices.Concat([]string{"kafsck", "repair", "apply", file}, target, confirm)...)
+	}
+	// A broker that plans beside the bundles of the others repairs its own disks.
+	patches := p.AfterCrash == nil || len(p.AfterCrash.OtherBrokers) == 0 || p.FromBundles()
 	text := words.If(patches, "Review the plan, and write a patch for each broker.", "Review the plan, and apply it.")
 	if skipped > 0 {
 		text += " This skips the " + words.Count(skipped, "action that needs", "actions that need") + " confirmation, unless you add --confirm with an id or a kind."
 	}
-	s := steps.Step{Kind: steps.Repair, Brokers: ids(changedBy(p)), Title: "apply the plan", Text: text, Command: visible.Command(parts...), Continues: true}
+	s := steps.Step{Kind: steps.Repair, Brokers: ids(changedBy(p)), Title: "apply the plan", Text: text, Command: command("--in-place"), Continues: true}
+	if patches {
+		s.Command = command("--patches", out(patchDir))
+	}
 	if patches && !p.FromBundles() {
-		s.Instead = []steps.Alternative{{Text: "Or, if these are the brokers' own directories and not copies:", Command: visible.Command(slices.Replace(parts, 4, 6, "--in-place")...)}}
+		s.Instead = []steps.Alternative{{Text: "Or, if these are the brokers' own directories and not copies:", Command: command("--in-place")}}
 	}
 	return s
 }
