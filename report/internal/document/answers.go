@@ -100,7 +100,7 @@ func (d *Document) happened() (text []string) {
 
 func cause(e *verdict.Event) string {
 	if e.Leader >= 0 {
-		return sentence(page.EventProse(e))
+		return sentence(narrate.EventProse(e))
 	}
 	return "Records are missing in " + words.Count(e.Partitions, "partition", "partitions") + ". " +
 		sentence(words.If(e.Cause == incident.CauseUnknown, "the cause is ", "")+cmp.Or(narrate.Causes[e.Cause], e.Cause))
@@ -234,9 +234,9 @@ func (d *Document) recoverable() []string {
 	if v.AtRisk.Partitions > 0 && v.Gone.Partitions > 0 { // the headline counts them apart from the lost records
 		missing = v.Gone
 		missing.Add(v.Repairable)
-		text = []string{"All that is at risk can still be saved: " + v.AtRisk.Phrase() + ".", "Of the lost records: " + page.RecoverableProse(missing) + "."}
+		text = []string{"All that is at risk can still be saved: " + v.AtRisk.Phrase() + ".", "Of the lost records: " + narrate.RecoverableProse(missing) + "."}
 	} else {
-		text = []string{sentence(page.RecoverableProse(missing))}
+		text = []string{sentence(narrate.RecoverableProse(missing))}
 	}
 	if v.Gone.Recoverable.Ranges > 0 {
 		text = append(text, "Export them, then send them with kafsck-restore.")

@@ -9,11 +9,9 @@ import (
 	"kafsck/internal/base/words"
 )
 
-// CrashLines reports each crash that leaves partitions undetermined, and which further input would show what it
-// lost.
-func CrashLines(p *Paths, crashes *verdict.Crashes) []string { return crashLines(p, crashes, true) }
-
-func crashLines(p *Paths, crashes *verdict.Crashes, withAdvice bool) []string {
+// CrashSummary reports each crash that leaves partitions undetermined. It is for verbs whose main subject is not lost
+// records, so it names the input that would show the loss only in detailed output.
+func CrashSummary(p *Paths, crashes *verdict.Crashes) []string {
 	events := slices.DeleteFunc(crashes.List(), func(e verdict.CrashEvent) bool { return e.Open == 0 })
 	if len(events) == 0 {
 		return nil
@@ -34,7 +32,7 @@ func crashLines(p *Paths, crashes *verdict.Crashes, withAdvice bool) []string {
 			out = append(out, LabelRow(BodyIndent, "crash", "… and "+words.Count(len(events)-i, "earlier one", "earlier ones")+" (--full shows all)")...)
 		}
 	}
-	if !withAdvice {
+	if !ShowsDetail(p) {
 		return append(out, LabelRow(BodyIndent, "to find out", "see kafsck loss")...)
 	}
 	return slices.Concat(out, LabelRow(BodyIndent, "topics", topics.String()), LabelRow(BodyIndent, "why", narrate.CrashRisk),
@@ -57,10 +55,4 @@ func CrashRemarks(crashes *verdict.Crashes) (out []string) {
 		out = append(out, Wrap("", remark)...)
 	}
 	return out
-}
-
-// CrashSummary is CrashLines without the advice. It is for verbs whose main subject is not lost
-// records.
-func CrashSummary(p *Paths, crashes *verdict.Crashes) []string {
-	return crashLines(p, crashes, ShowsDetail(p))
 }

@@ -98,9 +98,3 @@ func TornHeadline(c *verdict.Case) []string {
 	return Headline(verdict.Undetermined.Word(), "whether anything is lost in "+words.Count(c.TornCopies, "partition", "partitions")+". "+
 		words.If(c.TornCopies > c.NeedDetail, "A copy of a running broker can lack records that were never lost.", "The bundles lack the detail to decide."))
 }
-
-// EventProse is narrate.EventProse.
-func EventProse(e *verdict.Event) string { return narrate.EventProse(e) }
-
-// RecoverableProse is narrate.RecoverableProse.
-func RecoverableProse(t verdict.Totals) string { return narrate.RecoverableProse(t) }

@@ -49,14 +49,5 @@ func PredictedSteps(p *Paths, s *Scope, starts []*incident.BrokerStart, effects 
 	return runbook.AfterPrediction(State(p, s, "predict start"), starts, effects)
 }
 
-// StepLines lays out Steps. own are the verb's own steps, which it shows only if the incident needs none.
-func StepLines(p *Paths, s *Scope, verb string, own ...steps.Step) []string {
-	list := Steps(p, s, verb)
-	if list.Next() < 0 {
-		list = append(list, own...)
-	}
-	return list.Lines(ShowsAll(p))
-}
-
 // Written says where a plan was saved.
 func Written(file string) string { return "Written: " + visible.Escape(file) + ". No log was changed." }
