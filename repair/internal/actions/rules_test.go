@@ -51,9 +51,11 @@ func TestFilesBesideLog(t *testing.T) {
 	t.Parallel()
 	const (
 		intact, damaged             = "0-9 | 10-19 20-29 | 30-39", "0-9 | 10-19! 20-29 | 30-39"
+		diverged, elected           = "0-9 10-19 e1 20-29 hw=10", "0-9 e2 10-19 20-29"
 		checkpoints, epochs, marker = "*-offset-checkpoint", "leader-epoch-checkpoint", plan.CleanMarker
 		otherDamagedLog             = " [topic u-0 id=BF7bEvJ3TEm5wvFBX5mlPw] 0-9 junk 10-19 | 20-29 [file 00000000000000000000.index zeros=0]"
 	)
+	watermarks := func(text string) string { return fmt.Sprintf(" [file ../replication-offset-checkpoint hex=%x]", text) }
 	snapshot := func(offset int) string { return fmt.Sprintf(" [file %020d.snapshot text=bad]", offset) }
 	for _, r := range []struct {
 		name        string
@@ -71,6 +73,8 @@ func TestFilesBesideLog(t *testing.T) {
 		{"A malformed recovery point file is written again, with the last segment of each log", []string{"[topic t-0] " + intact + " [file ../recovery-point-offset-checkpoint text=bad]"},
 			checkpoints, "write recovery-point: 0 1 t 0 30"},
 		{"A high watermark that cannot be read is left out, not guessed", []string{intact + " [file ../replication-offset-checkpoint text=bad]"}, checkpoints, "write replication: 0 0"},
+		{"A line of a malformed file stays if it is at the log end", []string{"[topic t-0] " + intact + watermarks("0\n3\nt 0 40\nu 0 1\nbad\n")}, checkpoints, "write replication: 0 1 t 0 40"},
+		{"A line above the log end does not stay", []string{"[topic t-0] " + intact + watermarks("0\n3\nt 0 41\nu 0 1\nbad\n")}, checkpoints, "write replication: 0 0"},
 
 		{"A changed log removes the clean shutdown marker", []string{damaged + " clean", intact}, marker, "remove " + marker},
 		{"The marker stays, without its broker epoch, if a start without it would truncate another log",
@@ -79,6 +83,8 @@ func TestFilesBesideLog(t *testing.T) {
 		{"A malformed epoch checkpoint is built from the batches", []string{"0-9 e2 10-19 epochs=x:y"}, epochs, "write " + epochs + ": 0 2 0 0 2 10"},
 		{"A right epoch checkpoint stays when a batch is replaced", []string{"0-9 e2 10-19! 20-29", "0-9 e2 10-19 20-29"}, epochs, ""},
 		{"An epoch goes when its batches are truncated", []string{"0-9 e1 10-19 e2 20-29", "0-9 e3 10-19 20-29 leader"}, epochs, "write " + epochs + ": 0 1 0 0"},
+		{"Without a known leader, two replicas that agree overrule a third", []string{diverged, elected, elected}, epochs, "write " + epochs + ": 0 1 0 0"},
+		{"One other replica does not overrule it", []string{diverged, elected}, epochs, ""},
 
 		{"Only the changed segment gets new indexes", []string{damaged, intact}, "*index", "rebuild 10.index, rebuild 10.timeindex"},
 		{"A snapshot above the new log end is removed", []string{"0-9 10-19~" + snapshot(20)}, "*.snapshot", "remove 20.snapshot"},

@@ -42,6 +42,8 @@ func TestExtend(t *testing.T) {
 			takes: offsets{{From: 20, To: 30}}, gaps: offsets{{From: 10, To: 20}}, log: "0-9 |10 20-29<2", records: 10},
 		{name: "A source whose batch before the range differs has diverged, whatever its epochs say", own: "0-9", source: "0-9* 10-19",
 			takes: offsets{{From: 10, To: 20}}, obstacle: tails.Forked},
+		{name: "That batch is compared even if an empty segment follows it", own: "0-9 |10", source: "0-9* 10-19",
+			takes: offsets{{From: 10, To: 20}}, obstacle: tails.Forked},
 		{name: "A batch that the source has compacted further is no divergence", own: "0-9(deltas=0+9)", source: "0-9(deltas=9) 10-19",
 			takes: offsets{{From: 10, To: 20}}, log: "0-9 | 10-19<2", records: 10},
 		{name: "A damaged batch is never copied", own: "0-9", source: "0-9 10-19! 20-29", takes: offsets{{From: 10, To: 30}}, obstacle: tails.Disordered},
