@@ -39,8 +39,8 @@ func Broker(b *logdir.Broker, name string, match Match) []finding.Finding {
 	return out
 }
 
-// metadataTwice: KafkaRaftServer finds the metadata log in one directory, metadata.log.dir, and
-// refuses another one (MetaPropertiesEnsemble.verifyNonConflictingMetadataLogDirs).
+// metadataTwice reports a second directory with a metadata log. KafkaRaftServer accepts it only in metadata.log.dir
+// (MetaPropertiesEnsemble.verifyNonConflictingMetadataLogDirs).
 func metadataTwice(b *logdir.Broker, s Subject) []finding.Finding {
 	var list []*logdir.Partition
 	for _, d := range b.Dirs {
@@ -106,9 +106,8 @@ func liveElsewhere(b *logdir.Broker, d *logdir.LogDir, topic string, partition i
 	return nil
 }
 
-// Case judges the inputs as a whole: brokers that should belong together and do
-// not. known reports whether cluster metadata among the inputs know a topic by its
-// name; then they, not a comparison, tell which directory is the wrong one.
+// Case checks whether the brokers among the inputs belong together. known reports whether the cluster metadata has a
+// topic of that name. If it does, the metadata decides which directory is wrong, and no comparison is needed.
 func Case(c *logdir.Case, match Match, known func(topic string) bool) []finding.Finding {
 	var out []finding.Finding
 	out = append(out, clusterIDs(c, match)...)
@@ -118,9 +117,8 @@ func Case(c *logdir.Case, match Match, known func(topic string) bool) []finding.
 	return out
 }
 
-// clusterIDs: the same topic id under two cluster ids means one topic whose
-// brokers disagree. Inputs of two clusters without a common topic are two
-// clusters.
+// clusterIDs reports brokers that have the same topic id but different cluster ids. Brokers without a common topic are
+// taken as separate clusters.
 func clusterIDs(c *logdir.Case, match Match) []finding.Finding {
 	type holder struct {
 		cluster string
@@ -164,7 +162,7 @@ func clusterIDs(c *logdir.Case, match Match) []finding.Finding {
 	for _, h := range all {
 		counts[h.cluster]++
 	}
-	// The fewest are the odd ones.
+	// The cluster id with the fewest brokers is taken to be the wrong one.
 	slices.SortStableFunc(all, func(a, b holder) int { return cmp.Compare(counts[a.cluster], counts[b.cluster]) })
 	at := Subject{Broker: all[0].broker}.At(all[0].meta.Path)
 	f := raise(finding.ClusterIDMismatch, damage, at, fmt.Sprintf("brokers that share %s have %d different cluster ids", words.Count(n, "common topic", "common topics"), len(counts)))

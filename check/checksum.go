@@ -9,8 +9,7 @@ import (
 	"kafsck/replica"
 )
 
-// Looking for the bit that explains a CRC mismatch costs a second reading of the
-// damaged batches, at most these many of each log.
+// Finding the bit that explains a CRC mismatch reads the damaged batches again, so it is limited for each log.
 const (
 	maxExplained      = 64
 	maxExplainedBytes = 64 << 20
@@ -56,7 +55,7 @@ func explainChecksum(l *replica.Log, a *replica.Anomaly, raw []byte) {
 	case len(raw) < batch.HeaderSize:
 		return
 	}
-	v, _ := batch.ParseView(raw) // what it refuses is what is asked for here
+	v, _ := batch.ParseView(raw) // the error is expected, because the magic byte is wrong
 	whole := v.CRC == v.ComputedCRC()
 	switch {
 	case whole && v.Magic > 2:

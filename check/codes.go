@@ -19,18 +19,18 @@ const (
 	ScopeCase    Scope = "case"    // all inputs of one run
 )
 
-// Code is what there is to say about one kind of finding, whatever raised it.
-// The text is for people; `kafsck explain` and docs/reference/findings.md print it.
+// Code describes one kind of finding. Its texts are for people; `kafsck explain` and docs/reference/findings.md print
+// them.
 type Code struct {
 	Code       finding.Code
 	Scope      Scope
-	Severities []finding.Severity // ascending; what decides is in When
+	Severities []finding.Severity // in ascending order; When says which one applies
 	When       string             // "" with a single severity
-	// Normal: as a note it is what any healthy broker leaves behind, so that a verdict
-	// over everything need not mention it.
+	// Normal is set if healthy brokers cause this finding too. The verdict then leaves it out as long as it is only a
+	// note.
 	Normal bool
-	// Plan is the severity from which on `kafsck repair plan` has an action for it, where the inputs
-	// prove one; Note: it has none, or with --all alone.
+	// Plan is the lowest severity for which `kafsck repair plan` has an action, provided that the inputs prove one.
+	// Note means that it has none, or only with --all.
 	Plan    finding.Severity
 	Meaning string // what is the case
 	How     string // how that happens
@@ -102,7 +102,7 @@ func Near(word string) []finding.Code {
 	return out
 }
 
-// sharesWord reports whether two names have a word in common that tells anything.
+// sharesWord reports whether two names have a distinctive word in common.
 func sharesWord(a, b string) bool {
 	for _, w := range strings.Split(a, "-") {
 		if len(w) >= 4 && w != "file" && slices.Contains(strings.Split(b, "-"), w) {
@@ -133,7 +133,7 @@ func Edits(a, b string) int {
 	return row[len(b)]
 }
 
-// severities lists them in the table.
+// severities shortens the rows of the table.
 func severities(s ...finding.Severity) []finding.Severity { return s }
 
 const (

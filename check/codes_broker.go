@@ -2,8 +2,8 @@ package check
 
 import "kafsck/finding"
 
-// rebuildNode is how a node gets its metadata log from the quorum again. Whoever never votes may lose all
-// of it (KIP-595: observers); what a voter loses with it its entry voter-lost-state says.
+// rebuildNode says how a node fetches its metadata log from the quorum again. An observer never votes, so it can safely
+// lose the entire log (KIP-595). The entry for voter-lost-state covers voters.
 const rebuildNode = "If the node is only a broker, stop it and move its __cluster_metadata-0 away. Then start the node, unless kafsck predict start warns of -stray directories. " +
 	"If the node is a voter, read kafsck explain voter-lost-state first, because a voter without that directory forgets its vote. Never do this on two voters at once."
 
@@ -77,8 +77,8 @@ var logDirCodes = []Code{
 		WhyNotRepaired: "the broker has more than two directories for the partition, or one of them must be repaired first"},
 }
 
-// comparisonCodes are about replicas that were compared. What is lost, and
-// whether it had been committed, kafsck loss tells in full.
+// comparisonCodes are about differences between replicas. kafsck loss gives the details of what is lost, and whether it
+// was committed.
 var comparisonCodes = []Code{
 	{Code: finding.Divergence, Traits: Restates, Scope: ScopeCase, Severities: severities(warning, damage, loss), When: "loss if only one replica has records that were or may have been committed; a warning if they were never committed",
 		Meaning: "Two replicas hold different records at the same offsets.",

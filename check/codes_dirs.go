@@ -2,8 +2,7 @@ package check
 
 import "kafsck/finding"
 
-// dirCodes are about files, identities and the metadata of nodes, wherever more than one log is
-// concerned.
+// dirCodes are about the files, identities and metadata of nodes, rather than about a single log.
 var dirCodes = []Code{
 	{Code: finding.FileUnreadable, Scope: ScopeLogDir, Severities: severities(damage), Meaning: "The owner of the log directory may not read some files or directories, or may not write those that Kafka opens for writing.",
 		How:   "A restore, an upgrade or a tool ran as another user, or someone ran chmod. The contents may be intact.",

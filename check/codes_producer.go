@@ -2,7 +2,7 @@ package check
 
 import "kafsck/finding"
 
-// recordCodes are about what batches claim although their CRC is right, and about timestamps.
+// recordCodes are about invalid contents of batches that have a valid CRC, and about timestamps.
 var recordCodes = []Code{
 	{Code: finding.BatchHeaderImpossible, Scope: ScopeSegment, Severities: severities(warning, damage), When: "a warning if the file is no longer in use",
 		Meaning:        "The CRC of a batch is valid, but its header contradicts itself: more records than offsets, or a negative number of either.",

@@ -12,22 +12,20 @@ import (
 	"kafsck/replica"
 )
 
-// half is a segment whose .log is gone or was renamed away while files of the
-// same base offset kept their names.
+// half is a segment whose .log is missing or renamed, while other files with the same base offset kept their names.
 type half struct {
 	base    int64
 	file    *logdir.File // the file that shows it
 	renamed *logdir.File // the .log.deleted, nil when the .log is gone
-	twin    bool         // a .log of that base exists all the same
+	twin    bool         // another .log with that base offset exists
 	gone    bool         // the offsets of the .log are in no segment of the log
 }
 
-// halves finds them. Only directories that a broker would load are looked at.
+// halves finds the partly removed segments of a directory that a broker would load.
 //
-// Renaming goes one file at a time, log first (LogSegment.changeFileSuffixes), and
-// a truncation renames a segment that may never have had index files: a
-// .log.deleted is half renamed only if it holds something and an index of its
-// base offset still has its name.
+// Kafka renames one file at a time, the .log first (LogSegment.changeFileSuffixes). A truncation may also rename a
+// segment that never had index files. So a .log.deleted counts as partly renamed only if it is not empty and one of its
+// indexes still has its original name.
 func halves(l *replica.Log) iter.Seq[half] {
 	type names struct{ log, index, deletedLog, deletedIndex *logdir.File }
 	byBase := map[int64]*names{}
@@ -74,8 +72,8 @@ func halves(l *replica.Log) iter.Seq[half] {
 	}
 }
 
-// missing yields the base offsets of segments that the log lacks though files of
-// them are left: the gap that they leave has its cause told already.
+// missing yields the base offsets of the segments that the log lacks although some of their files remain. The gaps that
+// they leave need no finding of their own.
 func missing(l *replica.Log) iter.Seq[int64] {
 	return func(yield func(int64) bool) {
 		if l.State != replica.Live && l.State != replica.Future {
@@ -100,9 +98,8 @@ func inGap(l *replica.Log, base int64) bool {
 	return base == l.LogEndOffset && lacks(l) != ""
 }
 
-// Directory judges the names in a partition directory and its small files: what a
-// broker meets before it reads any record. kraft says that the broker belongs to a
-// cluster without ZooKeeper.
+// Directory checks the file names and the small files of a partition directory, which a broker handles before it reads
+// any record. kraft is set if the broker's cluster does not use ZooKeeper.
 func Directory(l *replica.Log, s Subject, kraft bool) []finding.Finding {
 	p := l.Partition
 	if l.State != replica.Live && l.State != replica.Future {
@@ -114,8 +111,8 @@ func Directory(l *replica.Log, s Subject, kraft bool) []finding.Finding {
 	return out
 }
 
-// Names judges the small files and the names of a directory by themselves, whatever
-// its log holds. The directory is one that a broker would load.
+// Names checks the small files and the file names of a directory without reading its log. The directory must be one
+// that a broker would load.
 func Names(p *logdir.Partition, s Subject, kraft bool) []finding.Finding {
 	var out []finding.Finding
 	out = append(out, partitionMetadata(p, s, kraft)...)
@@ -125,7 +122,7 @@ func Names(p *logdir.Partition, s Subject, kraft bool) []finding.Finding {
 	return out
 }
 
-// partitionMetadata: PartitionMetadataFile.read, LogManager.isStrayKraftReplica.
+// partitionMetadata checks partition.metadata as PartitionMetadataFile.read and LogManager.isStrayKraftReplica do.
 func partitionMetadata(p *logdir.Partition, s Subject, kraft bool) []finding.Finding {
 	switch {
 	case p.MetaFile == nil && kraft && p.State == logdir.Live && !p.Incomplete:
@@ -139,8 +136,8 @@ func partitionMetadata(p *logdir.Partition, s Subject, kraft bool) []finding.Fin
 	return nil
 }
 
-// startOutcome is what a start does when reading a file of a partition fails:
-// LogManager.loadLogs handles an IOException, and nothing else.
+// startOutcome says what a start does if it cannot read a file of a partition. LogManager.loadLogs handles only an
+// IOException; any other exception aborts the start.
 func startOutcome(unchecked bool) string {
 	if unchecked {
 		return "Fails to start, with an uncaught exception."
@@ -159,7 +156,7 @@ func epochFileText(p *logdir.Partition, s Subject) []finding.Finding {
 	return []finding.Finding{f}
 }
 
-// oddNames judges entries of a directory that no broker gives a meaning to.
+// oddNames checks the directory entries whose names mean nothing to a broker.
 func oddNames(unknown []*logdir.File, s Subject) []finding.Finding {
 	var left, bad []*logdir.File
 	for _, f := range unknown {
@@ -238,7 +235,7 @@ func renames(l *replica.Log, s Subject) []finding.Finding {
 	for h := range halves(l) {
 		if h.renamed == nil {
 			if h.base >= l.LogEndOffset && h.gone {
-				continue // activeSegment tells
+				continue // activeSegment reports it
 			}
 			if h.gone {
 				orphans = append([]half{h}, orphans...)
@@ -252,7 +249,7 @@ func renames(l *replica.Log, s Subject) []finding.Finding {
 		switch {
 		case h.gone:
 			severity, what = loss, "no other file of this replica has its offsets, and the next start deletes it"
-		case !h.twin: // renames go log first, and this one was seen in the middle
+		case !h.twin: // the .log is renamed first, so the renaming was still under way
 			severity, what = note, "other segments hold its offsets"
 		}
 		at := s.At(h.file.Path)
@@ -287,8 +284,7 @@ func renames(l *replica.Log, s Subject) []finding.Finding {
 	return out
 }
 
-// gapEnd is where the gap between segments that begins at an offset ends, -1
-// without one.
+// gapEnd returns the end of the gap between segments that begins at an offset, or -1 if there is no such gap.
 func gapEnd(l *replica.Log, from int64) int64 {
 	for _, a := range l.Anomalies.Kept {
 		if a.Kind == replica.SegmentGap && a.From == from {
@@ -298,15 +294,15 @@ func gapEnd(l *replica.Log, from int64) int64 {
 	return -1
 }
 
-// snapshots judges producer snapshots by their names (ProducerStateManager.
-// removeStraySnapshots): sound ones lie at a segment's base or at the log end.
+// snapshots checks the names of the producer snapshots. A valid one is at a segment's base offset or at the log end
+// (ProducerStateManager.removeStraySnapshots).
 func snapshots(l *replica.Log, s Subject) []finding.Finding {
 	bases := map[int64]bool{l.LogEndOffset: true}
 	for _, seg := range l.Segments {
 		bases[seg.BaseOffset] = true
 	}
 	for h := range halves(l) {
-		bases[h.base] = true // what became of the segment is told by renames
+		bases[h.base] = true // renames reports what happened to the segment
 	}
 	var stray, beyond []*logdir.File
 	for _, seg := range l.Partition.Segments {
@@ -325,8 +321,8 @@ func snapshots(l *replica.Log, s Subject) []finding.Finding {
 		f.Count, f.Evidence, f.Files = len(stray), fileList(stray), paths(stray)
 		out = append(out, f)
 	}
-	// Where the watermark or the recovery point lies above the log end the missing tail
-	// is told of already.
+	// If the high watermark or the recovery point is above the log end, another finding already reports the missing
+	// tail.
 	if len(beyond) > 0 && lacks(l) == "" {
 		severity := note // old versions leave them behind when they truncate
 		if l.Partition.LogDir.CleanShutdown && !l.HasLegacy {

@@ -1,5 +1,5 @@
-// Package check judges facts: which of them are damage, which are what a kill
-// normally leaves, and which are no trouble at all.
+// Package check turns facts into findings. It decides which facts are damage, which are normal after a kill, and which
+// are harmless.
 //
 // There is one table of codes ([Codes]): what each means, how it happens, what
 // Kafka does, what to do. Every finding of any judging package has an entry in it.
@@ -15,14 +15,13 @@
 //	broker     its log directories                 Broker     one partition on two disks, different clusters
 //	case       all inputs                          Case       topic ids, cluster ids
 //
-// What needs replicas to be compared (divergence and the like), or a prediction of the next
-// start (an interrupted swap), is judged in package incident, with codes of the same table.
-// testdata/rules.md lists each fault of one log with the code and the test that tell of it.
+// Package incident raises the findings that need a comparison of replicas, such as divergence, or a prediction of the
+// next start, such as an interrupted swap. It uses codes of the same table. testdata/rules.md lists each fault of a
+// single log with its code and its test.
 //
-// A rule claims one thing and names the Kafka behaviour that it mirrors. Many
-// facts of one cause are one finding with a count and the worst examples: a rule
-// stays silent where another finding tells the cause, such as an epoch entry above
-// a log end that lies below its own high watermark.
+// A rule makes one claim and names the Kafka behaviour that it follows. Many facts with one cause become one finding,
+// with a count and the worst examples. A rule reports nothing if another finding already reports the cause. For
+// example, an epoch entry above the log end is not reported if the high watermark is above the log end too.
 //
 // This package reads nothing itself and prints nothing; a failed read never
 // reaches it.

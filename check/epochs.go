@@ -10,18 +10,16 @@ import (
 	"kafsck/replica"
 )
 
-// difference is what a kind of difference between leader-epoch-checkpoint and the
-// batches becomes. Kinds that are not here are what healthy brokers leave behind
-// and nothing to tell, or told by another rule.
+// difference maps one kind of difference between leader-epoch-checkpoint and the batches to a finding. The kinds
+// without a row are either normal or reported by another rule.
 type difference struct {
 	kind    epoch.DifferenceKind
 	code    finding.Code
 	summary string
 }
 
-// differences in the order in which one that explains the others comes first: a
-// file that Kafka reads otherwise than it is written makes every other difference
-// its consequence.
+// differences lists causes before their consequences. For example, if Kafka loads other entries than the file has,
+// every other difference follows from that.
 var differences = []difference{
 	{epoch.FileAbsent, finding.EpochFileMissing, "leader-epoch-checkpoint is absent, though batches have leader epochs"},
 	{epoch.FileEmpty, finding.EpochFileMissing, "leader-epoch-checkpoint has no entries, though batches have leader epochs"},
@@ -40,7 +38,7 @@ var differences = []difference{
 // siblingFile is a kind that needs more than one replica to be seen.
 const siblingFile epoch.DifferenceKind = "sibling-file"
 
-// sweeping kinds are causes of all differences that follow.
+// sweeping lists the kinds that explain all later differences.
 var sweeping = []epoch.DifferenceKind{epoch.FileAbsent, epoch.FileEmpty, epoch.FileOnOldFormat, epoch.NotMonotonic, siblingFile, epoch.InsideOtherEpoch}
 
 // Epochs judges how leader-epoch-checkpoint differs from the batches of a log.
@@ -81,18 +79,17 @@ func Epochs(l *replica.Log, s Subject, ds []epoch.Difference) []finding.Finding 
 	return out
 }
 
-// contradiction reports whether the batches disprove an entry of the file, by something
-// other than a leader epoch that is wrong itself. Healthy replicas have equal files, so
-// that without one an equal file of another replica accuses nobody.
+// contradiction reports whether the batches disprove an entry of the file, not counting batches whose own epoch is
+// damaged. Healthy replicas have equal files, so without a contradiction an equal file does not suggest that it was
+// copied.
 func contradiction(l *replica.Log, d epoch.Difference) bool {
 	return d.Kind == epoch.InsideOtherEpoch && !slices.ContainsFunc(l.Anomalies.Kept, func(a replica.Anomaly) bool {
 		return a.Kind == replica.EpochOutOfLine && a.From <= d.StartOffset && d.StartOffset < a.To
 	})
 }
 
-// explainedElsewhere: an entry above the log end and a high watermark above it
-// have one cause, and so have an entry whose batches are missing and the gap or the
-// damage in which they lay.
+// explainedElsewhere reports whether another finding has the same cause. An entry above the log end belongs to a high
+// watermark above the log end, and an entry without batches belongs to the gap or the damage at its offsets.
 func explainedElsewhere(l *replica.Log, d epoch.Difference) bool {
 	switch d.Kind {
 	case epoch.BeyondEnd:
@@ -119,7 +116,7 @@ func epochFinding(l *replica.Log, s Subject, d difference, list []epoch.Differen
 	case epoch.FileAbsent, epoch.FileEmpty:
 		severity = warning
 		if RebuildsEpochs(l) || l.Partition.EpochsFile == nil && l.Partition.MetaFile == nil && l.Partition.LogDir.Bare {
-			severity = note // where both files are missing only some were copied
+			severity = note // if both files are missing, the copy is probably incomplete
 		}
 	}
 	at := s.At(l.Partition.Dir)
@@ -169,8 +166,7 @@ func RebuildsEpochs(l *replica.Log) bool {
 	return !l.Partition.LogDir.CleanShutdown && !l.Partition.LogDir.Bare && len(l.Segments) > 0 && (len(l.Segments) == 1 || p < l.Segments[1].BaseOffset)
 }
 
-// columns shows the file three times: as written, as Kafka holds it, and as the
-// batches tell it.
+// columns shows the entries in three forms: as written, as Kafka loads them, and as rebuilt from the batches.
 func columns(l *replica.Log) []finding.Evidence {
 	return []finding.Evidence{
 		{Claim: "in the file", Got: entries(l.Checkpoint)},

@@ -11,18 +11,18 @@ import (
 	"kafsck/replica"
 )
 
-// headerRules judge what the header of a batch claims although its CRC is right.
+// headerRules check the header fields of batches that have a valid CRC.
 var headerRules = []rule{
 	{replica.HeaderImpossible, is(finding.BatchHeaderImpossible, damage), plural("batch has a header that contradicts itself", "batches have headers that contradict themselves")},
 	{replica.AttributesUnknown, is(finding.BatchAttributesUnknown, note), plural("batch has attribute bits that Kafka does not use", "batches have attribute bits that Kafka does not use")},
 	{replica.TimestampNegative, is(finding.TimestampNegative, warning), plural("batch has a negative timestamp", "batches have negative timestamps")},
 }
 
-// defaultRetention is retention.ms where nobody says otherwise: log.retention.hours=168.
+// defaultRetention is Kafka's default for retention.ms, log.retention.hours=168.
 const defaultRetention = 7 * 24 * time.Hour
 
-// future judges stamps that lie ahead of the clock. Deletion by time stops at the first
-// segment that is too young (UnifiedLog.deleteOldSegments), so all behind it are held too.
+// future reports timestamps that are in the future. Deletion by time stops at the first segment that is too young
+// (UnifiedLog.deleteOldSegments), so all later segments are kept too.
 func (v *view) future() []finding.Finding {
 	n := v.log.Anomalies.Counts[replica.FutureTimestamp]
 	if n == 0 {
@@ -30,7 +30,7 @@ func (v *view) future() []finding.Finding {
 	}
 	severity := warning
 	if ms, _ := v.retention().Limits(); ms < 0 {
-		severity = note // nothing waits for its time
+		severity = note // retention by time does not apply
 	}
 	var f finding.Finding
 	examples := 0
@@ -67,7 +67,7 @@ func (v *view) future() []finding.Finding {
 	return []finding.Finding{f}
 }
 
-// heldSince says until when deletion by time waits for a segment, and what waits with it.
+// heldSince says until when a segment blocks deletion by time, and which segments it keeps.
 func (v *view) heldSince(segment int, ms int64, f *finding.Finding) string {
 	retention, from := v.s.RetentionMs, "retention.ms of the topic is %s"
 	if retention == 0 {
@@ -90,7 +90,7 @@ func (v *view) heldSince(segment int, ms int64, f *finding.Finding) string {
 	return fmt.Sprintf("; retention waits until %s, which keeps %s on disk", release, inBytes(waiting))
 }
 
-// span64 shows a duration in ms in days where it is whole days.
+// span64 formats a duration in milliseconds, as days if it is a whole number of them.
 func span64(ms int64) string {
 	const day = 24 * 3600 * 1000
 	if ms%day == 0 {
@@ -108,8 +108,8 @@ func date(ms int64) string {
 	return t.Format("2006-01-02 15:04:05Z")
 }
 
-// recordsMissing: on a topic that the metadata call not compacted, batches have a record for each
-// offset (LogValidator), unless it was compacted once.
+// recordsMissing reports batches with fewer records than offsets, on a topic that the metadata shows as not compacted.
+// Kafka writes no such batch (LogValidator), unless the topic was compacted earlier.
 func (v *view) recordsMissing() []finding.Finding {
 	if !v.log.Sparse || v.s.Compacted || !v.s.PolicyKnown || v.log.State != replica.Live {
 		return nil

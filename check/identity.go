@@ -26,10 +26,9 @@ func identified(c *logdir.Case) []*logdir.LogDir {
 	return out
 }
 
-// nodeIDs finds disks of one broker that name different nodes (MetaPropertiesEnsemble.verify). Two
-// ids mean two brokers, so that something must say that the directories are one broker's: they lie
-// in one folder, their own names only name disks, and the folder is a broker's by its name, or the
-// one has the metadata log that the other, alone, would lack.
+// nodeIDs finds disks of one broker that have different node ids (MetaPropertiesEnsemble.verify). Two ids normally mean
+// two brokers, so this needs evidence that the directories belong together. They must be in one folder and be named
+// like disks. In addition, either the folder is named like a broker, or only one of them has a metadata log.
 func nodeIDs(c *logdir.Case) []finding.Finding {
 	folders := map[string][]*logdir.LogDir{}
 	numbered := map[string]bool{}
@@ -56,7 +55,7 @@ func nodeIDs(c *logdir.Case) []finding.Finding {
 		if len(of) < 2 || !numbered[folder] && !(kraft && lack) {
 			continue
 		}
-		// The odd one is the rarer one, and of equals the one without the metadata log.
+		// The rarer id is taken to be wrong. In a tie, it is the id of the directory without the metadata log.
 		slices.SortStableFunc(list, func(a, b *logdir.LogDir) int {
 			return cmp.Or(cmp.Compare(of[a.Meta.NodeID], of[b.Meta.NodeID]), compareBool(a.Metadata != nil, b.Metadata != nil))
 		})
@@ -80,10 +79,10 @@ func compareBool(a, b bool) int {
 	return 1
 }
 
-// directoryIDs judges directory.id: reserved ones, one id on several directories, and directories
-// without one beside others (MetaPropertiesEnsemble.verify, KafkaRaftServer.initializeLogDirs;
-// between nodes ClusterControlManager.registerBroker). Two directories of one node with one id are
-// most often two copies of one disk; only where they lie side by side as disks do is it said.
+// directoryIDs reports a directory.id that is reserved, that several directories share, or that only some directories
+// lack (MetaPropertiesEnsemble.verify, KafkaRaftServer.initializeLogDirs, and ClusterControlManager.registerBroker
+// between nodes). Two directories of one node with the same id are usually two copies of one disk, so they are reported
+// only if they are in the same folder.
 func directoryIDs(c *logdir.Case) []finding.Finding {
 	var out []finding.Finding
 	byID := map[string][]*logdir.LogDir{}
@@ -147,7 +146,8 @@ func nodesOf(list []*logdir.LogDir) map[int32]bool {
 	return out
 }
 
-// missingDirectoryID: 3.7 and later write one at the start. Without any the release is older.
+// missingDirectoryID reports a directory without an id beside others that have one. Kafka 3.7 and later write it at the
+// start, so if no directory has one, the release is older.
 func missingDirectoryID(b *logdir.Broker) []finding.Finding {
 	var with, without []*logdir.LogDir
 	for _, d := range b.Dirs {
@@ -170,7 +170,8 @@ func missingDirectoryID(b *logdir.Broker) []finding.Finding {
 	return []finding.Finding{f}
 }
 
-// reservedDirectory: DirectoryId.reserved; MIGRATING, UNASSIGNED and LOST are among these.
+// reservedDirectory reports whether Kafka reserves an id, as it does MIGRATING, UNASSIGNED and LOST
+// (DirectoryId.reserved).
 func reservedDirectory(u wire.UUID) bool {
 	for _, b := range u[:15] {
 		if b != 0 {

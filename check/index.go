@@ -8,8 +8,8 @@ import (
 	"kafsck/replica"
 )
 
-// unlessScanned: without a clean shutdown marker the next start rebuilds the indexes
-// of the segments from the recovery point on; all others it takes as they are.
+// unlessScanned lowers a finding to a note if the next start rebuilds the index. Without a clean shutdown marker, it
+// rebuilds those from the recovery point on, and trusts all others.
 func unlessScanned(code finding.Code) func(*view, replica.Anomaly) verdict {
 	return func(v *view, a replica.Anomaly) verdict {
 		flushed := v.log.RecoveryPoint
@@ -21,8 +21,8 @@ func unlessScanned(code finding.Code) func(*view, replica.Anomaly) verdict {
 	}
 }
 
-// untrimmed: Kafka takes a sealed segment's newest timestamp from the last entry of its
-// .timeindex. If that is zeros, retention dates the segment to 1970 (KAFKA-10207).
+// untrimmed judges an index that still ends in zeros. Kafka takes a closed segment's newest timestamp from the last
+// entry of its .timeindex. If that is zero, retention dates the segment to 1970 (KAFKA-10207).
 func untrimmed(v *view, a replica.Anomaly) verdict {
 	if r := v.reading(a.Segment); a.File != nil && a.File.Kind == logdir.KindTimeIndex && !v.last(a.Segment) && v.log.Segments[a.Segment].Log.Size > 0 && (r == readNever || r == readBelow) {
 		return verdict{finding.IndexNotTrimmed, damage}
@@ -30,7 +30,7 @@ func untrimmed(v *view, a replica.Anomaly) verdict {
 	return verdict{finding.IndexNotTrimmed, note}
 }
 
-// zeroCapacity: a clean stop trims the indexes of an empty segment to nothing.
+// zeroCapacity judges index files of 0 bytes. A clean shutdown leaves them for an empty segment.
 func zeroCapacity(v *view, _ replica.Anomaly) verdict {
 	if v.marker() {
 		return verdict{finding.ZeroCapacityIndex, note}
@@ -38,8 +38,8 @@ func zeroCapacity(v *view, _ replica.Anomaly) verdict {
 	return verdict{finding.ZeroCapacityIndex, warning}
 }
 
-// absent: where a directory holds neither index files nor small ones, only the logs
-// were copied.
+// absent judges a missing index. If a directory has neither indexes nor small files, only its logs were copied, and
+// there is nothing to report.
 func absent(code finding.Code) func(*view, replica.Anomaly) verdict {
 	return func(v *view, _ replica.Anomaly) verdict {
 		if onlyLogs(v.log.Partition) {

@@ -13,11 +13,11 @@ import (
 const (
 	// maxExamples bounds the examples in the evidence of one finding.
 	maxExamples = 4
-	// maxPlaces bounds those of a finding about a log: each may be another thing to mend.
+	// maxPlaces bounds the places in a finding about a log. It is higher, because each place may need its own repair.
 	maxPlaces = 16
 )
 
-// verdict is what a rule makes of one anomaly. An empty code is no finding.
+// verdict is a rule's result for one anomaly. An empty code means that there is no finding.
 type verdict struct {
 	code     finding.Code
 	severity finding.Severity
@@ -30,25 +30,25 @@ type rule struct {
 	summary func(n int) string
 }
 
-// view is a log with what several rules ask of it.
+// view holds a log and the facts about it that several rules need.
 type view struct {
 	log     *replica.Log
 	s       Subject
 	load    Loader
 	overlap map[int]bool // segments whose first batch lies below the end of the one before
 	torn    bool         // the log ends in a torn batch or in zeros
-	lacks   string       // why this copy once held more than it does, "" otherwise
+	lacks   string       // the evidence that this copy was once longer, or ""
 	aside   map[int64]bool
 	zeros   *replica.Anomaly // the zero tail of the log, nil without one
-	end     int64            // keptEnd
+	end     int64            // see keptEnd
 }
 
-// a kind that is always the same.
+// is returns a rule that always gives the same code and severity.
 func is(code finding.Code, severity finding.Severity) func(*view, replica.Anomaly) verdict {
 	return func(*view, replica.Anomaly) verdict { return verdict{code, severity} }
 }
 
-// marker reports whether a broker would start on this log without looking at it.
+// marker reports whether the clean shutdown marker lets a broker load this log without checking it.
 func (v *view) marker() bool {
 	return v.log.State == replica.Live && v.log.Partition.LogDir.CleanShutdown
 }
@@ -63,10 +63,9 @@ func tornTail(v *view, a replica.Anomaly) verdict {
 	return verdict{finding.TornTail, note}
 }
 
-// zeroTail: after a kill zeros are what log.preallocate left, which keeps the size
-// of the topic's segment.bytes (people choose it round), or a write whose data were
-// still on their way. Behind an end that had been flushed, in a file of no round
-// size, they are a write that was lost.
+// zeroTail judges zeros at the end of a segment. After a kill they are normal: either log.preallocate left them, or a
+// write had not reached the disk. A preallocated file has the size of segment.bytes, which is usually a round number.
+// So if the log was flushed to its end and the size is not round, a write was lost.
 func zeroTail(v *view, a replica.Anomaly) verdict {
 	size, flushed := a.Position+a.Length, v.log.RecoveryPoint
 	switch {
@@ -85,7 +84,7 @@ func holdsZeros(a, zeros *replica.Anomaly) bool {
 	return a.Kind == replica.BadChecksum && a.Segment == zeros.Segment && a.Position+a.Length == zeros.Position
 }
 
-// checksum: the batch that the zeros of a tail begin in is no other damage.
+// checksum judges a CRC mismatch. If a tail of zeros begins inside the batch, the mismatch is part of that finding.
 func checksum(v *view, a replica.Anomaly) verdict {
 	if v.zeros != nil && holdsZeros(&a, v.zeros) {
 		return zeroTail(v, *v.zeros)
@@ -93,10 +92,10 @@ func checksum(v *view, a replica.Anomaly) verdict {
 	return verdict{finding.BatchCRCMismatch, damage}
 }
 
-// zeroHole: zeros up to the end of a sealed segment with no offset missing behind
-// them are a preallocated file that was not trimmed.
+// zeroHole judges zeros that batches follow. If they reach the end of a closed segment and no offset is missing after
+// them, the file was preallocated and never trimmed.
 func zeroHole(v *view, a replica.Anomaly) verdict {
-	explained := a.From < 0 || v.s.Compacted || v.log.Sparse // no offset is missing, or the cleaner took it
+	explained := a.From < 0 || v.s.Compacted || v.log.Sparse // no offset is missing, or compaction explains the gap
 	if explained && a.Position+a.Length == v.log.Segments[a.Segment].Log.Size && !v.last(a.Segment) {
 		if v.cutsOff(a) {
 			return verdict{finding.ZeroTail, damage}
@@ -106,8 +105,8 @@ func zeroHole(v *view, a replica.Anomaly) verdict {
 	return verdict{finding.LogBytesZeroed, damage}
 }
 
-// belowSegment: the first offset of a compressed message of format 0 or 1 is inside
-// it, so that what stands for it is a guess; its last one is not.
+// belowSegment judges a batch below its segment's base offset. A compressed message of format 0 or 1 has only its last
+// offset in the header, so only that offset is trusted.
 func belowSegment(v *view, a replica.Anomaly) verdict {
 	if v.log.HasLegacy && a.To > v.log.Segments[a.Segment].BaseOffset {
 		return verdict{}
@@ -115,7 +114,8 @@ func belowSegment(v *view, a replica.Anomaly) verdict {
 	return verdict{finding.BatchBelowSegment, damage}
 }
 
-// formatBack: what was set aside may be put together of several logs.
+// formatBack reports an older message format after a newer one. It ignores files that were set aside, because they may
+// come from several logs.
 func formatBack(v *view, _ replica.Anomaly) verdict {
 	if v.log.State != replica.Live && v.log.State != replica.Future {
 		return verdict{}
@@ -137,8 +137,8 @@ func (v *view) overflows(segment int, offset int64) bool {
 	return base >= 0 && offset > base && offset-base > math.MaxInt32
 }
 
-// insideGap: offsets that jump out of what the index of the segment can hold are told
-// as that, not as missing.
+// insideGap judges a gap inside a segment. If the offsets jump beyond what the segment's index can store, it reports an
+// overflow instead.
 func insideGap(v *view, a replica.Anomaly) verdict {
 	d := gap(finding.OffsetGap, damage)(v, a)
 	if d.code != "" && v.overflows(a.Segment, a.To) && !v.overflows(a.Segment, a.From) {
@@ -162,9 +162,8 @@ func (v *view) overflow() []finding.Finding {
 	return []finding.Finding{f}
 }
 
-// gap: the cleaner leaves gaps on compacted topics; elsewhere offsets are dense
-// (markers of transactions occupy offsets too). Files set aside are pieces of a
-// log and may leave gaps between them.
+// gap returns a rule for missing offsets. Compaction leaves gaps, and so can files that were set aside, which are only
+// pieces of a log. Everywhere else offsets are consecutive, because transaction markers have offsets too.
 func gap(code finding.Code, severity finding.Severity) func(*view, replica.Anomaly) verdict {
 	return func(v *view, a replica.Anomaly) verdict {
 		if v.s.Compacted || v.log.Sparse || v.log.State != replica.Live && v.log.State != replica.Future || v.aside[a.From] {
@@ -191,15 +190,15 @@ var rules = []rule{
 	{replica.EmbeddedBatch, is(finding.EmbeddedBatch, note), plural("intact batch is inside damaged bytes; it is not part of the log", "intact batches are inside damaged bytes; they are not part of the log")},
 }
 
-// UnknownMagic is a batch whose magic byte alone is wrong: a special case of
-// replica.BadChecksum that only a look at the bytes tells apart.
+// UnknownMagic is a batch in which only the magic byte is wrong. It is a special case of replica.BadChecksum, which
+// ExplainChecksums recognises by reading the batch again.
 const UnknownMagic replica.AnomalyKind = "magic-unknown"
 
 func plural(one, many string) func(int) string {
 	return func(n int) string { return words.Count(n, one, many) }
 }
 
-// summaries of codes that are not those of the rule: one kind of anomaly may be
+// summaries has the summaries of codes that a rule gives only in some cases, because one kind of anomaly can lead to
 // several findings.
 var summaries = map[finding.Code]func(int) string{
 	finding.SegmentOverlap:        plural("batch repeats offsets of the previous segment", "batches repeat offsets of the previous segment"),
@@ -232,7 +231,7 @@ func LogWith(l *replica.Log, s Subject, load Loader) []finding.Finding {
 		}
 	}
 	for i := range out {
-		if len(out[i].Places) <= maxPlaces { // the evidence tells of all
+		if len(out[i].Places) <= maxPlaces { // the evidence already lists every place
 			out[i].Places = nil
 		}
 	}
@@ -287,8 +286,8 @@ func newView(l *replica.Log, s Subject) *view {
 	return v
 }
 
-// keptEnd is the log end that an unclean start keeps where the log ends in zeros: a batch
-// in which they begin goes with them.
+// keptEnd returns the log end offset after an unclean start. If the log ends in zeros that begin inside a batch, the
+// start removes that batch too.
 func keptEnd(l *replica.Log) int64 {
 	end, last := l.LogEndOffset, len(l.Segments)-1
 	for i := range l.Anomalies.Kept {
@@ -305,8 +304,8 @@ func keptEnd(l *replica.Log) int64 {
 	return end
 }
 
-// lacks says why a log once reached further than it does now: its high watermark
-// or its recovery point lies above its end, which is what a start keeps.
+// lacks returns the evidence that a log was once longer, or "". The evidence is a high watermark or recovery point
+// above the end that a start keeps.
 func lacks(l *replica.Log) string {
 	end := keptEnd(l)
 	switch {
@@ -320,7 +319,7 @@ func lacks(l *replica.Log) string {
 	return ""
 }
 
-// pastEnd is how far a log reached once, by what lacks looks at.
+// pastEnd returns the offset that the log once reached, according to the same checkpoints.
 func pastEnd(l *replica.Log) int64 {
 	end := l.LogEndOffset
 	for _, o := range []*int64{l.HighWatermark, l.RecoveryPoint} {
@@ -349,7 +348,7 @@ func (v *view) judge(r rule) []finding.Finding {
 			continue
 		}
 		if s := v.log.State; s != replica.Live && s != replica.Future && d.severity > finding.Warning {
-			d.severity = finding.Warning // nothing reads these files again but a person
+			d.severity = finding.Warning // no broker reads these files again
 		}
 		if groups[d] == nil {
 			verdicts = append(verdicts, d)
@@ -360,7 +359,7 @@ func (v *view) judge(r rule) []finding.Finding {
 	for i, d := range verdicts {
 		n := len(groups[d])
 		if i == 0 {
-			n += total - kept // those that were counted only: of the first sort
+			n += total - kept // anomalies that were only counted go to the first finding
 		}
 		out = append(out, v.finding(r, d, n, groups[d]))
 	}
@@ -411,8 +410,8 @@ func (v *view) finding(r rule, d verdict, n int, list []replica.Anomaly) finding
 	return f
 }
 
-// weight orders the examples of a finding: first the place at which the next start cuts the log, then
-// those that could be explained.
+// weight orders the examples of a finding. The place where the next start truncates the log comes first, and then the
+// places whose cause is known.
 func weight(a replica.Anomaly, cut bool) int {
 	switch {
 	case cut:

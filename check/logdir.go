@@ -42,8 +42,8 @@ func LogDir(d *logdir.LogDir, name string, match Match) []finding.Finding {
 	return out
 }
 
-// metaProperties: MetaPropertiesEnsemble.Loader.load and verify, KafkaServer.
-// A directory that is known by its partitions alone is a copy of some of them.
+// metaProperties checks meta.properties as MetaPropertiesEnsemble and KafkaServer do. A directory that has nothing but
+// partitions is a partial copy, so it need not have the file.
 func metaProperties(d *logdir.LogDir, s Subject) []finding.Finding {
 	if d.Bare || d.Partial {
 		return nil
@@ -62,7 +62,7 @@ func metaProperties(d *logdir.LogDir, s Subject) []finding.Finding {
 	}
 	m := d.Meta
 	if m == nil {
-		return nil // could not be read: an error, told as such
+		return nil // the failed read is reported as an error
 	}
 	var lacks []string
 	_, node := m.Properties["node.id"]
@@ -95,8 +95,8 @@ func metaProperties(d *logdir.LogDir, s Subject) []finding.Finding {
 	return nil
 }
 
-// missingWatermarks: a broker creates this file when it starts, so a directory with other
-// checkpoints once had it.
+// missingWatermarks reports a missing replication-offset-checkpoint. A broker creates that file when it starts, so a
+// directory with other checkpoints once had it.
 func missingWatermarks(d *logdir.LogDir, s Subject) []finding.Finding {
 	if d.HighWatermarks != nil || d.RecoveryPoints == nil || d.Partial || d.Incomplete || len(d.Partitions) == 0 {
 		return nil
@@ -200,8 +200,8 @@ func directories(d *logdir.LogDir) map[topicPartition]bool {
 	return m
 }
 
-// orphanLines finds lines of checkpoint files without a directory. The cleaner's
-// are told by [Broker] when the partition lies on another disk.
+// orphanLines finds checkpoint entries for partitions without a directory. If the partition is on another disk,
+// [Broker] reports the cleaner's entry.
 func orphanLines(d *logdir.LogDir, s Subject, match Match) []finding.Finding {
 	if d.Partial || d.Incomplete {
 		return nil
@@ -244,7 +244,7 @@ func orphanLines(d *logdir.LogDir, s Subject, match Match) []finding.Finding {
 	return []finding.Finding{f}
 }
 
-// foreign: LogManager.loadLogs parses the name of every directory but
+// foreign reports directories whose names are not those of partitions. LogManager.loadLogs parses every name except
 // remote-log-index-cache.
 func foreign(d *logdir.LogDir, s Subject) []finding.Finding {
 	if d.Bare || d.Partial {
@@ -270,7 +270,7 @@ func foreign(d *logdir.LogDir, s Subject) []finding.Finding {
 	return []finding.Finding{f}
 }
 
-// quorumState: FileQuorumStateStore.readElectionState.
+// quorumState checks the file quorum-state as FileQuorumStateStore.readElectionState does.
 func quorumState(p *logdir.Partition, s Subject) []finding.Finding {
 	q := p.QuorumState
 	if q == nil || q.Malformed == nil {
@@ -282,8 +282,8 @@ func quorumState(p *logdir.Partition, s Subject) []finding.Finding {
 	return []finding.Finding{f}
 }
 
-// StaleQuorumState judges a quorum-state beside the metadata log whose newest
-// batch has raftEpoch: KafkaRaftClient.initialize takes the log's epoch then.
+// StaleQuorumState reports a quorum-state that is older than raftEpoch, the epoch of the metadata log's newest batch.
+// KafkaRaftClient.initialize then uses the log's epoch.
 func StaleQuorumState(p *logdir.Partition, name string, raftEpoch int32) []finding.Finding {
 	q := p.QuorumState
 	if q == nil || q.Malformed != nil || q.LeaderEpoch >= raftEpoch {

@@ -14,9 +14,8 @@ import (
 	"kafsck/logdir"
 )
 
-// MetadataSnapshots judges the snapshots of a metadata log by their names and against the log:
-// whether one reaches the log start, whether they are whole, and whether their epochs are the log's.
-// differences are what a replay found.
+// MetadataSnapshots checks the snapshots of a metadata log: whether one reaches the log start, whether they are intact,
+// and whether their epochs match the log. differences lists where a replay of the log disagreed with them.
 func MetadataSnapshots(p *logdir.Partition, name string, l *kraft.Log, differences []kraft.SnapshotDifference) []finding.Finding {
 	s := Subject{Broker: name}
 	var out []finding.Finding
@@ -26,8 +25,8 @@ func MetadataSnapshots(p *logdir.Partition, name string, l *kraft.Log, differenc
 	return out
 }
 
-// snapshotMissing: KafkaRaftLog refuses to open a log that begins above 0 when no snapshot reaches
-// its start (IllegalStateException: Inconsistent snapshot state). Only names count there.
+// snapshotMissing reports a log that begins above 0 although no snapshot reaches its start. KafkaRaftLog then refuses
+// to open it (IllegalStateException: Inconsistent snapshot state). Kafka looks only at the file names for this.
 func snapshotMissing(p *logdir.Partition, s Subject, l *kraft.Log) []finding.Finding {
 	start, segments := int64(-1), 0
 	for _, seg := range p.Segments {
@@ -58,7 +57,8 @@ func snapshotMissing(p *logdir.Partition, s Subject, l *kraft.Log) []finding.Fin
 	return []finding.Finding{f}
 }
 
-// snapshotUnusable: RecordsSnapshotReader, and the footer that says that all of it was written.
+// snapshotUnusable reports a snapshot that RecordsSnapshotReader cannot read, or that lacks the footer which marks it
+// as complete.
 func snapshotUnusable(p *logdir.Partition, s Subject, l *kraft.Log) []finding.Finding {
 	var bad []kraft.Damage
 	files := map[string]bool{}
@@ -93,17 +93,17 @@ func snapshotUnusable(p *logdir.Partition, s Subject, l *kraft.Log) []finding.Fi
 	return []finding.Finding{f}
 }
 
-// isSnapshot tells the names of snapshots from those of segments.
+// isSnapshot distinguishes the file names of snapshots from those of segments.
 func isSnapshot(name string) bool { return strings.Contains(name, ".checkpoint") }
 
-// setAside tells the names of files that wait to be deleted.
+// setAside reports whether a file name marks the file for deletion.
 func setAside(name string) bool { return strings.HasSuffix(name, ".deleted") }
 
 // metadataTopicID is Uuid.METADATA_TOPIC_ID.
 var metadataTopicID = wire.UUID{15: 1}
 
-// snapshotConflict: a snapshot is the state of the log before its end offset, and its epoch that of
-// the last record before it (Snapshots, SnapshotWriter).
+// snapshotConflict reports a snapshot that contradicts the log. A snapshot is the state of the log before its end
+// offset, and has the epoch of the last record before that offset (Snapshots, SnapshotWriter).
 func snapshotConflict(p *logdir.Partition, s Subject, l *kraft.Log, differences []kraft.SnapshotDifference) []finding.Finding {
 	var out []finding.Finding
 	for _, x := range l.Snapshots {
@@ -130,8 +130,8 @@ func snapshotConflict(p *logdir.Partition, s Subject, l *kraft.Log, differences 
 	return out
 }
 
-// epochBefore is the raft epoch of the record before an offset where the log surely holds it: an
-// election before it is known, and one behind it, or the log goes on.
+// epochBefore returns the raft epoch of the record before an offset, if the log certainly has that record. It does if
+// an earlier election is known, and either a later election is known too or the log reaches that offset.
 func epochBefore(l *kraft.Log, offset int64) (int32, bool) {
 	epoch, found, beyond := int32(-1), false, false
 	for _, e := range l.Leaders {
@@ -174,13 +174,13 @@ type MetadataNode struct {
 	ID        int32
 	Known     bool // ID is known
 	Dir       *logdir.LogDir
-	Log       *kraft.Log // of Dir, nil without a metadata directory or where it could not be read
+	Log       *kraft.Log // the metadata log in Dir; nil if there is none or it could not be read
 	Directory string     // directory.id
 }
 
-// Quorum judges the nodes of one cluster against its newest metadata, nil where no copy tells
-// anything: voters that lost their state, contradicting memories of an election, and voters whose
-// directory is not the one that the quorum knows.
+// Quorum checks the nodes of one cluster against its newest metadata, which is nil if no copy has any. It reports
+// voters that lost their state, nodes that disagree about an election, and voters whose directory is not the one that
+// the quorum knows.
 func Quorum(nodes []MetadataNode, newest *kraft.Log) []finding.Finding {
 	var out []finding.Finding
 	out = append(out, lostState(nodes, newest)...)
@@ -189,10 +189,9 @@ func Quorum(nodes []MetadataNode, newest *kraft.Log) []finding.Finding {
 	return out
 }
 
-// lostState finds nodes whose metadata directory is empty though they were set up, and whose vote
-// is therefore forgotten (FileQuorumStateStore: no file, no vote). Formatting leaves no empty
-// __cluster_metadata-0, so an empty one was emptied. Where there is none at all the disk that holds
-// it may not be among the inputs, or the node was formatted and never started.
+// lostState finds formatted nodes whose metadata directory is empty, so that they have forgotten their vote
+// (FileQuorumStateStore). Formatting never leaves an empty __cluster_metadata-0, so somebody emptied it. If that
+// directory is missing altogether, its disk may not be among the inputs, or the node was never started.
 func lostState(nodes []MetadataNode, newest *kraft.Log) []finding.Finding {
 	var out []finding.Finding
 	voters := Voters(nodes, newest)
@@ -257,8 +256,8 @@ func lostState(nodes []MetadataNode, newest *kraft.Log) []finding.Finding {
 	return out
 }
 
-// holdsState reports whether a metadata directory holds anything that a node wrote while it ran.
-// A snapshot 0-0 is what formatting leaves.
+// holdsState reports whether a metadata directory has anything that a running node wrote. The snapshot 0-0 does not
+// count, because formatting writes it.
 func holdsState(p *logdir.Partition) bool {
 	return hasLog(p) || p.QuorumStateFile != nil ||
 		slices.ContainsFunc(p.Snapshots, func(f *logdir.File) bool { return f.BaseOffset > 0 })
@@ -307,9 +306,9 @@ func listVoters(voters []int32) string {
 	return "the voters in the metadata and quorum-state are " + strings.Join(list, ", ")
 }
 
-// leaderConflict: an epoch has one leader (LeaderState, ElectionState). Two nodes that remember
-// different ones, or one that remembers another than the LEADER_CHANGE record of that epoch names,
-// show that somebody voted twice or that a file is from elsewhere.
+// leaderConflict reports nodes that remember different leaders for one epoch, or another leader than that epoch's
+// LEADER_CHANGE record. An epoch has only one leader (LeaderState, ElectionState), so a node voted twice or a file came
+// from elsewhere.
 func leaderConflict(nodes []MetadataNode, newest *kraft.Log) []finding.Finding {
 	type claim struct {
 		leader int32
@@ -339,7 +338,7 @@ func leaderConflict(nodes []MetadataNode, newest *kraft.Log) []finding.Finding {
 		for _, c := range list {
 			votes[c.leader]++
 			if c.broker == "" {
-				votes[c.leader] += len(list) // the record is the election
+				votes[c.leader] += len(list) // the log's record outweighs all quorum-state files
 			}
 		}
 		if len(votes) < 2 {
@@ -357,8 +356,8 @@ func leaderConflict(nodes []MetadataNode, newest *kraft.Log) []finding.Finding {
 	return out
 }
 
-// voterDirectories: with kraft.version 1 a voter is an id and a directory (ReplicaKey): a node whose
-// metadata directory has another directory.id is not that voter (KIP-853).
+// voterDirectories reports a voter whose metadata directory has another directory.id than the quorum knows. With
+// kraft.version 1, a voter is identified by its id and its directory (ReplicaKey, KIP-853).
 func voterDirectories(nodes []MetadataNode, newest *kraft.Log) []finding.Finding {
 	if newest == nil || newest.KRaftVersion < 1 {
 		return nil
@@ -380,12 +379,12 @@ func voterDirectories(nodes []MetadataNode, newest *kraft.Log) []finding.Finding
 	return out
 }
 
-// MetadataFork is a place at which copies of one metadata log part.
+// MetadataFork is an offset at which copies of one metadata log diverge.
 type MetadataFork struct {
 	Offset int64 // base offset of the first batch that differs
-	// Record is the first record that differs, -1 where that could not be told.
+	// Record is the first record that differs, or -1 if that is unknown.
 	Record int64
-	Sides  []ForkSide // those of one content are neighbours, the rarest content first
+	Sides  []ForkSide // grouped by content, with the rarest content first
 }
 
 // ForkSide is one copy at a fork.
@@ -396,8 +395,8 @@ type ForkSide struct {
 	Epoch    int32  // raft epoch of the batch
 	Says     string // the record, for people
 	Content  int    // equal for copies with the same batch
-	Snapshot int64  // end of the newest whole snapshot of this copy, -1 none
-	Doubt    string // "" or what in this copy itself speaks against it
+	Snapshot int64  // the end offset of this copy's newest intact snapshot, or -1
+	Doubt    string // evidence within this copy that it is wrong, or ""
 	// SoleVoter is the only voter according to this copy, or -1. Committed is set if the copy is that voter's own.
 	SoleVoter int32
 	Committed bool
@@ -416,10 +415,10 @@ func (k *MetadataFork) Overruled() *ForkSide {
 	return nil
 }
 
-// MetadataForks judges copies of the metadata log that hold different batches at one offset. In one
-// raft epoch there is one leader, which writes each offset once; between two epochs the older batch
-// is a tail that never was committed, unless a snapshot of its copy reaches beyond: snapshots hold
-// committed records alone (KafkaRaftClient, KIP-630).
+// MetadataForks judges copies of the metadata log that have different batches at one offset. Within one raft epoch that
+// is damage, because the only leader writes each offset once. If the epochs differ, the older batch is a tail that was
+// never committed. The exception is a copy with a snapshot beyond that offset, because snapshots have only committed
+// records (KafkaRaftClient, KIP-630).
 func MetadataForks(forks []MetadataFork) []finding.Finding {
 	var out []finding.Finding
 	for _, k := range forks {

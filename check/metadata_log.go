@@ -10,8 +10,8 @@ import (
 	"kafsck/logdir"
 )
 
-// MetadataLog judges what a replay of the metadata log of a directory met in its segments; what is
-// wrong with snapshots [MetadataSnapshots] tells.
+// MetadataLog reports the faults that a replay found in the segments of a metadata log. [MetadataSnapshots] reports
+// those of the snapshots.
 func MetadataLog(p *logdir.Partition, name string, l *kraft.Log) []finding.Finding {
 	list := slices.DeleteFunc(slices.Clone(l.Damaged), func(d kraft.Damage) bool { return isSnapshot(d.File) })
 	n := len(list) + l.DamagedDropped
@@ -59,9 +59,9 @@ func MetadataLog(p *logdir.Partition, name string, l *kraft.Log) []finding.Findi
 	return []finding.Finding{f}
 }
 
-// missingMetadata are the offsets that a replay missed between batches of the log itself: a raft log
-// has no gaps. Those before its first segment are retention's, and behind its last batch lies what a
-// snapshot that was fetched goes beyond.
+// missingMetadata returns the offsets that are missing between batches of the log, since a raft log has no gaps.
+// Offsets before its first segment do not count, because retention removes them. Nor do those after its last batch,
+// because a fetched snapshot may be ahead of the log.
 func missingMetadata(l *kraft.Log) []kraft.Gap {
 	return slices.DeleteFunc(slices.Clone(l.Gaps), func(g kraft.Gap) bool {
 		return l.StartOffset < 0 || g.From < l.StartOffset || g.To >= l.EndOffset
@@ -79,10 +79,9 @@ func wholeSnapshot(l *kraft.Log) *kraft.Snapshot {
 	return whole
 }
 
-// MetadataFiles judges the names and the small files in the directory of a metadata log. Whatever
-// fails while the log is opened ends the start of the node (KafkaRaftLog.createLog; each seen in a
-// start of Kafka 4.3.1), and its log is recovered from the first segment at each start, so that
-// index files, producer snapshots and the entries of leader-epoch-checkpoint are made anew.
+// MetadataFiles checks the file names and the small files in the directory of a metadata log. Any failure while the log
+// is opened aborts the node's start (KafkaRaftLog.createLog, observed with Kafka 4.3.1). Every start recovers this log
+// from its first segment, and so rebuilds the indexes, the producer snapshots and leader-epoch-checkpoint.
 func MetadataFiles(p *logdir.Partition, name string) []finding.Finding {
 	s := Subject{Broker: name}
 	out := Names(p, s, false)

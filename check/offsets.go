@@ -8,9 +8,8 @@ import (
 	"kafsck/replica"
 )
 
-// Offsets judges what the checkpoint files of the log directory say of a log:
-// against its ends and against each other. known is false where the log was not
-// read, so that only what needs no record is judged.
+// Offsets compares a log's entries in the checkpoint files with its ends and with each other. If the log was not read,
+// it makes only the checks that need no record.
 func Offsets(l *replica.Log, s Subject) []finding.Finding {
 	if l.State != replica.Live && l.State != replica.Future {
 		return nil
@@ -30,7 +29,7 @@ func Offsets(l *replica.Log, s Subject) []finding.Finding {
 	return out
 }
 
-// logStart: LogLoader.load, where the log end lies below the log start.
+// logStart reports a log start offset above the log end, for which LogLoader.load deletes all segments.
 func logStart(l *replica.Log, s Subject) *finding.Finding {
 	d := l.Partition.LogDir
 	v, ok := d.LogStarts.Line(l.Partition)
@@ -52,8 +51,8 @@ func logStart(l *replica.Log, s Subject) *finding.Finding {
 	return &f
 }
 
-// shortOfOwnPast: the high watermark or the recovery point lies above the log
-// end. Where the log ends in a torn batch or in zeros, that finding tells it.
+// shortOfOwnPast reports a high watermark or recovery point above the log end. If the log ends in a torn batch or in
+// zeros, the finding about that tail reports it instead.
 func shortOfOwnPast(l *replica.Log, s Subject) *finding.Finding {
 	if newView(l, s).torn {
 		return nil
@@ -88,8 +87,7 @@ func shortOfOwnPast(l *replica.Log, s Subject) *finding.Finding {
 	return &f
 }
 
-// leftovers are files of segments above the log end: snapshots taken when they
-// were rolled or closed, and their indexes.
+// leftovers returns the producer snapshots and indexes that remain of segments above the log end.
 func leftovers(l *replica.Log) []*logdir.File {
 	var out []*logdir.File
 	for _, seg := range l.Partition.Segments {
@@ -105,7 +103,7 @@ func leftovers(l *replica.Log) []*logdir.File {
 	return out
 }
 
-// cleanerPosition: the first dirty offset lies in [first segment, active segment].
+// cleanerPosition checks that the first dirty offset is between the first segment and the start of the active one.
 func cleanerPosition(l *replica.Log, s Subject) *finding.Finding {
 	d := l.Partition.LogDir
 	v, ok := d.CleanerOffsets.Line(l.Partition)

@@ -8,7 +8,8 @@ import (
 	"kafsck/replica"
 )
 
-// inDenseLog: cleaning takes batches out, and with them their sequence numbers.
+// inDenseLog applies a rule only to logs that are not compacted, because compaction removes batches and with them their
+// sequence numbers.
 func inDenseLog(code finding.Code, severity finding.Severity) func(*view, replica.Anomaly) verdict {
 	return func(v *view, _ replica.Anomaly) verdict {
 		if v.s.Compacted || v.log.Sparse || v.log.State != replica.Live && v.log.State != replica.Future {
@@ -18,7 +19,7 @@ func inDenseLog(code finding.Code, severity finding.Severity) func(*view, replic
 	}
 }
 
-// producerRules judge what the batches of a producer say about each other.
+// producerRules check that the batches of one producer are consistent with each other.
 var producerRules = []rule{
 	{replica.SequenceGap, inDenseLog(finding.SequenceGap, warning), plural("batch skips producer sequence numbers", "batches skip producer sequence numbers")},
 	{replica.SequenceRepeat, inDenseLog(finding.SequenceRepeat, warning), plural("batch repeats producer sequence numbers", "batches repeat producer sequence numbers")},
@@ -28,9 +29,9 @@ var producerRules = []rule{
 	{replica.ProducersNotCompared, is(finding.ProducersNotCompared, note), func(int) string { return "some producers were not checked" }},
 }
 
-// cleanerStuck: the cleaner reads from its position on, and at bytes that it cannot read gives the
-// partition up until the broker starts again (LogCleaner.CleanerThread.cleanFilthiestLog,
-// LogCleanerManager.markPartitionUncleanable). Its position then never passes them.
+// cleanerStuck reports damage that stops compaction. The cleaner reads from its position on. At bytes that it cannot
+// read, it gives up on the partition until the next start, so its position never passes them
+// (LogCleaner.CleanerThread.cleanFilthiestLog, LogCleanerManager.markPartitionUncleanable).
 func (v *view) cleanerStuck() []finding.Finding {
 	l := v.log
 	n := len(l.Segments)
@@ -48,7 +49,7 @@ func (v *view) cleanerStuck() []finding.Finding {
 	}
 	active := l.Segments[n-1].BaseOffset
 	if position > l.LogEndOffset || position < l.Segments[0].BaseOffset {
-		return nil // told as cleaner-position-out-of-range
+		return nil // reported as cleaner-position-out-of-range
 	}
 	first := -1
 	for i := range l.Anomalies.Kept {
@@ -92,8 +93,8 @@ func (v *view) cleanerStuck() []finding.Finding {
 	return []finding.Finding{f}
 }
 
-// stopsCleaner: Cleaner.buildOffsetMapForSegment and cleanInto check each CRC and decode each
-// record; zeros behind the last batch of a segment stop them as well (KAFKA-5431).
+// stopsCleaner reports whether an anomaly makes the cleaner fail. Cleaner.buildOffsetMapForSegment and cleanInto check
+// each CRC and decode each record. Zeros after the last batch of a segment stop them too (KAFKA-5431).
 func stopsCleaner(a *replica.Anomaly) bool {
 	switch a.Kind {
 	case replica.BadChecksum, UnknownMagic, replica.JunkBytes, replica.ZeroHole, replica.RecordInvalid, replica.CodecUnknown, replica.LZ4HeaderChecksum:

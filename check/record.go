@@ -6,8 +6,8 @@ import (
 	"kafsck/finding"
 )
 
-// recordRules judge what is inside batches whose CRC is right; a pass finds these
-// only when it decodes every record.
+// recordRules check the records of batches that have a valid CRC. They find something only if the run decodes every
+// record.
 var recordRules = []rule{
 	{replica.RecordInvalid, is(finding.InnerRecordInvalid, damage), plural("batch has a valid CRC, but its records cannot be read", "batches have valid CRCs, but their records cannot be read")},
 	{replica.CodecUnknown, is(finding.BatchCodecUnknown, damage), plural("batch has a compression id that Kafka does not know", "batches have compression ids that Kafka does not know")},

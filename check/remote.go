@@ -15,18 +15,18 @@ import (
 	"kafsck/logdir"
 )
 
-// RemoteSegment is a segment in the remote tier, as a list of them names it.
+// RemoteSegment is one entry in a list of the segments in tiered storage.
 type RemoteSegment struct {
 	ID       string
 	From, To int64 // offsets [From, To)
 	Epochs   []internaltopic.EpochStart
-	Source   string // where the list says so, for people
+	Source   string // where the entry was found, for people
 }
 
-// RemoteLineage finds remote segments that the leader's lineage does not lead through, so that the
-// broker neither serves nor deletes them. epochs is the leader-epoch cache of the log that judges,
-// end its log end, -1 where that log is not known to be the leader's. Segments wholly below the
-// lineage are what retention is about to delete: nothing is said of them.
+// RemoteLineage finds remote segments whose epochs are not in the leader's history, so that the broker neither serves
+// nor deletes them. epochs is the epoch cache of the log to compare with. end is that log's end offset, or -1 if it is
+// not known to be the leader's. Segments below the first epoch are not reported, because retention is about to delete
+// them.
 //
 // RemoteLogManager.isRemoteSegmentWithinLeaderEpochs (4.x), which filters both maps with
 // buildFilteredLeaderEpochMap first.
@@ -82,7 +82,7 @@ func starts(list []internaltopic.EpochStart) string {
 	return strings.Join(out, ", ")
 }
 
-// withData leaves epochs out that hold no record: the next one starts at the same offset
+// withData leaves out the epochs without records, after which the next epoch starts at the same offset
 // (RemoteLogManager.buildFilteredLeaderEpochMap).
 func withData(list []internaltopic.EpochStart) []internaltopic.EpochStart {
 	list = slices.Clone(list)
@@ -142,7 +142,7 @@ func outside(r RemoteSegment, lineage []internaltopic.EpochStart, end int64) str
 	return ""
 }
 
-// RemoteNotChecked tells that the remote segments of a partition were not looked at.
+// RemoteNotChecked reports that the remote segments of a partition were not checked.
 func RemoteNotChecked(s Subject, where, why string) []finding.Finding {
 	return []finding.Finding{raise(finding.RemoteSegmentsNotChecked, note, s.At(where), "the partition's segments in the remote tier were not checked, because no input lists them", says("%s", why))}
 }
@@ -150,11 +150,11 @@ func RemoteNotChecked(s Subject, where, why string) []finding.Finding {
 // CachedIndex is a file in remote-log-index-cache and what reading it found.
 type CachedIndex struct {
 	File string // shown path
-	Why  string // "" if it is sound
+	Why  string // "" if it is intact
 }
 
-// CachedName takes the name of a file of remote-log-index-cache apart; why says what is wrong with
-// the name, ok is false for files that Kafka does not use as an index.
+// CachedName parses the name of a file in remote-log-index-cache. why describes what is wrong with the name. ok is
+// false if Kafka does not use the file as an index.
 //
 //	200_Q2FzZXNSZW1vdGVTZWdtMQ.index     start offset, remote segment id, kind
 //	….deleted, ….tmp                      on the way out, unfinished

@@ -7,11 +7,10 @@ import (
 	"kafsck/replica"
 )
 
-// oldestRemoved: a broker that deletes its oldest segments raises the first entry of
-// leader-epoch-checkpoint to the new start at once (UnifiedLog.maybeIncrementLogStartOffset,
-// LeaderEpochFileCache.truncateFromStart). An entry below the first segment, with nothing in
-// log-start-offset-checkpoint, was left by somebody else. Tiered topics, whose epochs go on
-// below the first local segment, have such a line.
+// oldestRemoved reports oldest segments that something other than Kafka removed. A broker that deletes them raises the
+// first entry of leader-epoch-checkpoint at once (UnifiedLog.maybeIncrementLogStartOffset,
+// LeaderEpochFileCache.truncateFromStart), so an entry below the first segment shows a removal. Tiered topics also have
+// such entries, but they have a line in log-start-offset-checkpoint too.
 func (v *view) oldestRemoved() []finding.Finding {
 	l := v.log
 	if l.State != replica.Live || len(l.Segments) == 0 || len(l.Checkpoint) == 0 || l.Partition.EpochsFile == nil || l.Partition.OmittedSegments() > 0 {
@@ -22,7 +21,7 @@ func (v *view) oldestRemoved() []finding.Finding {
 		return nil
 	}
 	if len(l.Lineage) == 0 || l.Lineage[0].Epoch < entry.Epoch || first < 0 || entry.StartOffset < 0 {
-		return nil // the file is another log's, which is told as that
+		return nil // the file belongs to another log, which another finding reports
 	}
 	at := v.s.At(l.Segments[0].Log.Path)
 	at.From, at.To = entry.StartOffset, first

@@ -16,10 +16,9 @@ type toScan struct {
 	bytes    int64
 }
 
-// recoveryScan tells how much the next start reads before it serves anything: without
-// .kafka_cleanshutdown every log is recovered from the segment that holds its recovery point on
-// (LogLoader.recoverLog). The active segments alone are what every unclean start reads, so that
-// nothing is said of them.
+// recoveryScan reports how much the next start reads before it serves anything. Without .kafka_cleanshutdown, it
+// recovers every log from the segment that has its recovery point (LogLoader.recoverLog). Every unclean start reads the
+// active segments, so those alone are not reported.
 func recoveryScan(d *logdir.LogDir, s Subject, match Match) []finding.Finding {
 	if d.CleanShutdown || d.Bare || d.Partial || d.Incomplete {
 		return nil
@@ -64,7 +63,7 @@ func recoveryScan(d *logdir.LogDir, s Subject, match Match) []finding.Finding {
 	return []finding.Finding{f}
 }
 
-// recoveryPoint is the line of a partition as a start takes it: 0 without one.
+// recoveryPoint returns the recovery point that a start uses for a partition. It is 0 if the checkpoint has no entry.
 func recoveryPoint(d *logdir.LogDir, p *logdir.Partition) int64 {
 	v, _ := d.RecoveryPoints.Line(p)
 	return v

@@ -12,7 +12,7 @@ import (
 	"kafsck/replica"
 )
 
-// SpaceSign is what a write leaves that found no space.
+// SpaceSign is a trace of a write that failed because the disk was full.
 type SpaceSign struct {
 	Partition string // name
 	File      string // shown path
@@ -21,8 +21,8 @@ type SpaceSign struct {
 	LogDir    *logdir.LogDir
 }
 
-// The kinds of signs. The first two and the third are written by different code at different
-// moments, so that one crash alone rarely leaves several of them in several partitions.
+// The kinds of signs. Different code writes these files at different moments, so a single crash rarely leaves several
+// kinds in several partitions.
 const (
 	signTorn     = "a partly written batch at the log end"
 	signSnapshot = "an empty producer snapshot"
@@ -64,9 +64,9 @@ func SpaceSigns(l *replica.Log) []SpaceSign {
 	return out
 }
 
-// OutOfSpace groups the signs of the log directories of one broker. It takes several partitions of
-// one disk, a torn batch among the signs, and another kind of sign: a kill alone leaves torn batches
-// too, and an empty segment or an unfinished checkpoint may be of another day.
+// OutOfSpace reports a full disk from the signs in one log directory. It requires signs in several partitions,
+// including a torn batch and one other kind. One kind is not enough: a kill leaves torn batches too, and an empty
+// segment or an unfinished checkpoint may be old.
 func OutOfSpace(d *logdir.LogDir, name string, signs []SpaceSign) []finding.Finding {
 	partitions, kinds := map[string]bool{}, map[string]int{}
 	var first, last time.Time

@@ -17,7 +17,7 @@ type Loader func() *broker.Loaded
 // latestLoader predicts a start of the newest release.
 func latestLoader(l *replica.Log) Loader {
 	return sync.OnceValue(func() *broker.Loaded {
-		loaded, _ := broker.LoadReplicaWithout(context.Background(), l.Partition, broker.Latest, l.Unread) // the findings then do without it
+		loaded, _ := broker.LoadReplicaWithout(context.Background(), l.Partition, broker.Latest, l.Unread) // after an error, the findings are given without a prediction
 		return loaded
 	})
 }
@@ -54,7 +54,7 @@ const (
 	readUnknown   reading = iota // the inputs do not show it, or the start fails before it gets there
 	readNever                    // the clean shutdown marker is there
 	readBelow                    // no marker, and the segment lies below the recovery point
-	readAlone                    // an index is rebuilt: the segment is cut, and the later ones stay
+	readAlone                    // only its index is rebuilt, so the segment is truncated and later ones stay
 	readRecovered                // it is cut, and every later segment is deleted
 	readDropped                  // it is deleted because of an earlier fault
 )

@@ -15,7 +15,8 @@ type Subject struct {
 	TopicID   string
 	Broker    string
 	Compacted bool
-	// PolicyKnown: cluster metadata name the cleanup policy; else Compacted is concluded from the files.
+	// PolicyKnown is set if the cluster metadata gives the cleanup policy. Otherwise Compacted is inferred from the
+	// files.
 	PolicyKnown bool
 	// RetentionMs is the topic's retention.ms, -1 for no limit, 0 if unknown.
 	RetentionMs int64
@@ -23,18 +24,18 @@ type Subject struct {
 	AlsoDeletes bool
 }
 
-// At makes a place of which nothing but the names is known.
+// At returns a location that has only the names filled in, without positions or offsets.
 func (s Subject) At(file string) finding.Location {
 	return finding.Location{Partition: s.Partition, TopicID: s.TopicID, Broker: s.Broker, File: file, Position: -1, Length: -1, From: -1, To: -1, Epoch: -1}
 }
 
-// raise makes a finding of the table's code. The severity must be one that the
-// table gives, so that what is documented is what is raised.
+// raise makes a finding with the advice of its code. The table must list the severity for that code, so that the
+// documentation stays true.
 func raise(code finding.Code, severity finding.Severity, at finding.Location, summary string, evidence ...finding.Evidence) finding.Finding {
 	return finding.Finding{Code: code, Severity: severity, At: at, Count: 1, Summary: summary, Evidence: evidence, Next: Next(code)}
 }
 
-// Next is what to do about a code, as a finding says it.
+// Next returns the standard advice for a code.
 func Next(code finding.Code) string {
 	c, ok := Lookup(code)
 	if !ok {
@@ -43,7 +44,7 @@ func Next(code finding.Code) string {
 	return c.Do
 }
 
-// says is a piece of evidence without a comparison.
+// says returns evidence that has no expected and actual values.
 func says(format string, args ...any) finding.Evidence {
 	return finding.Evidence{Claim: fmt.Sprintf(format, args...)}
 }
@@ -53,7 +54,7 @@ func badLine(path string, m *checkpoint.Malformed) finding.Evidence {
 	return finding.Evidence{Place: finding.InFile(path), Claim: fmt.Sprintf("%s line %d", path, m.Line), Got: cmp.Or(m.Text, "(nothing)")}
 }
 
-// inBytes says how many, "69,030 bytes".
+// inBytes formats a size, such as "69,030 bytes".
 func inBytes(n int64) string {
 	if n == 1 {
 		return "1 byte"
@@ -66,8 +67,8 @@ func span(from, to int64) string {
 	return words.If(to <= from, fmt.Sprint("offset ", from), words.Offsets(from, to))
 }
 
-// ByHand returns what to do about a finding that a plan leaves, where advice to make a plan is useless.
-// It is "" if a plan is the only advice.
+// ByHand returns the advice for a finding that a plan does not repair, where suggesting a plan would be useless. It is
+// "" if making a plan is the only advice.
 func ByHand(f *finding.Finding) string {
 	c := byCode[f.Code]
 	switch {

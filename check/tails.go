@@ -10,7 +10,7 @@ import (
 	"kafsck/replica"
 )
 
-// later counts the segments behind one that hold anything.
+// later counts the non-empty segments after a given one.
 func (v *view) later(segment int) int {
 	n := 0
 	for _, s := range v.log.Segments[segment+1:] {
@@ -21,7 +21,7 @@ func (v *view) later(segment int) int {
 	return n
 }
 
-// cutsOff reports whether the next start deletes good segments behind the zeros at the end of a sealed one.
+// cutsOff reports whether the next start deletes intact segments because an earlier, closed segment ends in zeros.
 func (v *view) cutsOff(a replica.Anomaly) bool {
 	if v.later(a.Segment) == 0 {
 		return false
@@ -39,9 +39,9 @@ func (x *startAdvice) add(sentence string) {
 	x.byHand += " " + sentence
 }
 
-// zeroTailFate says what the next start does with the zeros at the end of a segment, and what that leaves
-// to do: in the newest segment they are cut off or stop the broker, in a sealed one they are passed over
-// or cost all that follows. "" where the copy does not tell.
+// zeroTailFate says what the next start does with zeros at the end of a segment, and what the operator should do. In
+// the newest segment, the start truncates them or fails. In a closed segment, it either ignores them or deletes
+// everything after them. The result is empty if the copy does not show which.
 func (v *view) zeroTailFate(a replica.Anomaly) (x startAdvice) {
 	n := v.later(a.Segment)
 	if n == 0 {
@@ -82,7 +82,7 @@ func (v *view) zeroTailFate(a replica.Anomaly) (x startAdvice) {
 	return x
 }
 
-// zerosAtEnd: behind the zeros there is no batch.
+// zerosAtEnd covers zeros that no batch follows.
 func (v *view) zerosAtEnd(a replica.Anomaly) (x startAdvice) {
 	switch v.reading(a.Segment) {
 	case readNever:
@@ -135,7 +135,7 @@ func (v *view) tornWithMarker() (x startAdvice) {
 	return x
 }
 
-// tailFate puts what the next start does with a torn or zero tail into its finding.
+// tailFate adds to the finding about a torn or zeroed tail what the next start does with it.
 func (v *view) tailFate(f *finding.Finding, a replica.Anomaly) {
 	var x startAdvice
 	switch {

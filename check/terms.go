@@ -2,8 +2,8 @@ package check
 
 import "slices"
 
-// LookupTerm explains a word that results print beside the findings: a kind of difference between
-// replicas, a cause of a loss, or a reason why a segment stays on the disk.
+// LookupTerm explains a term that appears in results but is not a finding: a kind of difference between replicas, a
+// cause of a loss, or a reason why a segment stays on the disk.
 func LookupTerm(name string) (Code, bool) {
 	all := slices.Concat(terms, usageTerms)
 	i := slices.IndexFunc(all, func(c Code) bool { return string(c.Code) == name })

@@ -19,15 +19,15 @@ import (
 // --quiet.
 type verbOutput struct {
 	verb string
-	// judged: the summary counts divergences, losses and findings.
+	// judged is set if the summary counts divergences, losses and findings.
 	judged bool
-	// bits are the exit bits of a partition. It is called once for each, before the others.
+	// bits returns the exit bits of a partition. It is called once for each partition, before the other functions.
 	bits func(*incident.Partition) verdict.Status
-	// verdict, if set, takes the place of bits: it gives the exit code and a line of JSON.
+	// verdict, if set, replaces bits. It gives the exit code and a line of JSON.
 	verdict *verdict.Case
 	// whole writes JSON lines about the inputs as a whole; may be nil.
 	whole func(*report.JSON)
-	// lines writes a partition's JSON lines, but for its errors.
+	// lines writes a partition's JSON lines, except its errors.
 	lines func(*report.JSON, *incident.Partition)
 	// later runs after the last partition and before end and print; may be nil.
 	later func()
@@ -35,7 +35,7 @@ type verbOutput struct {
 	end func(*report.JSON)
 	// steps returns the runbook, for JSON; may be nil.
 	steps func() steps.List
-	// text begins the text: add is called with each partition, print once at the end.
+	// text starts the text output. add is then called for each partition, and print once at the end.
 	text func() (add func(*incident.Partition), print func() error)
 }
 
@@ -49,7 +49,7 @@ func loadInputs(a *console.App, cmd *cobra.Command, args []string, in *input.Opt
 	return c, opt, err
 }
 
-// judging returns the RunE of a verb that needs nothing done before its inputs are loaded.
+// judging returns the RunE of a verb that has nothing to do before its inputs are loaded.
 func judging[O any](a *console.App, in *input.Options, judge *judgeOptions, o O,
 	run func(context.Context, *console.App, *cobra.Command, *logdir.Case, []string, O, incident.Options) error) func(*cobra.Command, []string) error {
 	return func(cmd *cobra.Command, args []string) error {

@@ -46,7 +46,7 @@ func Main(args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 		case ctx.Err() != nil && !a.Finished && !isRepairOutcome(err):
 			return reportSignal(a, context.Cause(ctx), err)
 		case errors.Is(err, syscall.EPIPE):
-			return a.Bits // whoever read the result has seen enough
+			return a.Bits // the reader closed the output early, as head does
 		case err != nil:
 			return reportError(a, err)
 		}
@@ -130,7 +130,7 @@ func exitCodeOf(a *console.App, err error) int {
 	return a.Bits | exit.Incomplete
 }
 
-// reportError prints an error the way people can use it and returns the exit code.
+// reportError prints an error with its hints, and returns the exit code.
 func reportError(a *console.App, err error) int {
 	if usage, ok := errors.AsType[*exit.UsageError](err); ok {
 		a.Complain("%s", usage.Message)

@@ -17,8 +17,8 @@ var (
 	singleFlags = []string{"manifest", "verify", "against", "scan", "offsets", "positions", "times", "epochs", "where", "from", "to", "as-of", "follower"}
 )
 
-// groupArguments turns "--server-log a b" into "--server-log a --server-log b" where b cannot be
-// a PATH, and refuses two values for one of singleFlags.
+// groupArguments turns "--server-log a b" into "--server-log a --server-log b" if b cannot be a PATH. It also refuses
+// two values for one of singleFlags.
 func groupArguments(root *cobra.Command, args []string) ([]string, error) {
 	cmd, _, err := root.Find(args)
 	if err != nil {

@@ -103,7 +103,7 @@ func runDemo(ctx context.Context, a *console.App) error {
 			return err
 		}
 		var out bytes.Buffer
-		// Exit bits and progress of a step are its own.
+		// Each step has its own exit bits and progress.
 		sub := &console.App{Stdin: a.Stdin, Stdout: &out, Stderr: a.Stderr, RawOut: &out, RawErr: io.Discard}
 		if err := step.run(ctx, sub, c); err != nil {
 			return err
@@ -136,8 +136,7 @@ func demoCase() (*logdir.Case, error) {
 	return logdir.DiscoverFS(rofs.FromFS(demodata.Recording()), demoName, logdir.Options{})
 }
 
-// demoSteps are the commands of the demo, as newXCommand would run them on the
-// directories on disk.
+// demoSteps are the commands of the demo. They run the same code as the verbs do on directories on disk.
 func demoSteps() []demoStep {
 	in := []string{demoName}
 	return []demoStep{
@@ -151,7 +150,7 @@ func demoSteps() []demoStep {
 	}
 }
 
-// demoAcked counts the lost records that a producer was told are safe.
+// demoAcked counts the lost records that were acknowledged to a producer.
 func demoAcked(ctx context.Context, acks *commitment.AckLog) (int64, error) {
 	s, err := demoSession(ctx, &console.App{Stdout: io.Discard, Stderr: io.Discard, RawErr: io.Discard, Quiet: true}, acks)
 	if err != nil {
@@ -212,7 +211,7 @@ func runExtract(a *console.App, dir string) error {
 	}
 	dir = input.NotFlag(dir)
 	if dir == "demo" {
-		dir = "./demo" // or it would be read as the command
+		dir = "./demo" // a bare "demo" would be read as the command
 	}
 	in := func(words ...string) string { return visible.Command(append([]string{"kafsck"}, words...)...) }
 	acks := dir + "/" + demodata.Acks

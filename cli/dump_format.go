@@ -74,7 +74,7 @@ func addDumpFormat(a *console.App, cmd *cobra.Command) {
 	}
 }
 
-// ownFlags are the flags that are there by now.
+// ownFlags lists the flags that were defined before this point.
 func ownFlags(flags *pflag.FlagSet) []string {
 	var names []string
 	flags.VisitAll(func(f *pflag.Flag) { names = append(names, f.Name) })

@@ -66,12 +66,12 @@ func epochsCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logd
 		return err
 	}
 	defer s.close()
-	var e *incident.Epochs // of the partition at hand
+	var e *incident.Epochs // of the current partition
 	bits := func(p *incident.Partition) verdict.Status {
 		e = p.Epochs()
 		for _, failed := range e.Errors {
 			same := func(x logdir.PathError) bool { return x.Path == failed.Path }
-			if !slices.ContainsFunc(p.Errors, same) { // the judgement may have met it too
+			if !slices.ContainsFunc(p.Errors, same) { // the partition's own errors may include it already
 				p.Errors = append(p.Errors, failed)
 				if !slices.ContainsFunc(s.c.Errors, same) {
 					s.scope.Errors++
@@ -90,11 +90,10 @@ func epochsCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logd
 	})
 }
 
-// columns is the width of the terminal that out is, else 80.
+// columns returns the width of the terminal, or 80 if out is not a terminal.
 func columns(out io.Writer) int { return cmp.Or(console.TerminalWidth(out), 80) }
 
-// utf8Locale reports whether the locale's characters are UTF-8, as POSIX looks it
-// up: the first of these variables that is set decides.
+// utf8Locale reports whether the locale uses UTF-8. As in POSIX, the first of these variables that is set decides.
 func utf8Locale() bool {
 	for _, name := range []string{"LC_ALL", "LC_CTYPE", "LANG"} {
 		if v := strings.ToLower(os.Getenv(name)); v != "" {

@@ -143,7 +143,7 @@ func runExport(ctx context.Context, a *console.App, cmd *cobra.Command, args []s
 	if err != nil {
 		return err
 	}
-	// A table is for people, so it decodes by itself, as the browser does.
+	// CSV is for people, so it decodes records by default, as the browser does.
 	if o.Format == exportrun.FormatCSV && !o.Redact && !cmd.Flags().Changed("value-format") && (len(o.Schemas) > 0 || hasSchemaTopic(c)) {
 		o.Decode = true
 	}

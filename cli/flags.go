@@ -171,8 +171,8 @@ func (o *judgeOptions) addReleaseFlag(f *pflag.FlagSet) {
 	f.Lookup("kafka").DefValue = ""
 }
 
-// options reads the files that the flags name. A file that the user named and
-// that cannot be used is bad usage: the answer would not be the one asked for.
+// options reads the files that the flags name. A named file that cannot be used is a usage error, because the answer
+// would ignore evidence that the user supplied.
 func (o *judgeOptions) options(cmd *cobra.Command) (incident.Options, error) {
 	opt := incident.Options{Leaders: o.leaders, All: o.all, Stopped: o.stopped, Dead: o.dead, Release: broker.Version(o.release)}
 	if cmd.Flags().Changed("min-isr") {

@@ -49,7 +49,7 @@ func (f *asOfFlag) Set(s string) error {
 			f.partition, offset = int32(n), rest
 		}
 	}
-	const leastTime = 1e12 // no partition has so many commits: it is milliseconds
+	const leastTime = 1e12 // larger numbers are times in milliseconds, not offsets
 	if n, err := parse.Number(offset); err == nil && (f.partition >= 0 || n < leastTime) {
 		if f.partition < 0 && parse.LooksLikeSeconds(n) {
 			return fmt.Errorf("this could be an offset or a time; write %ds for seconds since 1970, or PARTITION:%d for an offset", n, n)
@@ -128,7 +128,8 @@ func groupsCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logd
 		}
 		defer dir.Discard()
 	}
-	// Set after opening, where it would make an error of every partition that was not copied.
+	// Compare is set only after opening, because opening with it reports every partition that was not copied as an
+	// error.
 	s.inc = s.inc.With(func(opt *incident.Options) { opt.Compare, opt.Transactions = true, true })
 	g := o.read(ctx, s.inc)
 	if ctx.Err() != nil {
@@ -202,7 +203,8 @@ func groupsCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logd
 	return finishError(ctx, err)
 }
 
-// read returns the groups at the moment asked for. Those at the end are shared with the search for losses.
+// read returns the groups at the requested moment. If that is the end of the log, the search for losses shares the
+// result.
 func (o *groupsOptions) read(ctx context.Context, inc *incident.Incident) *incident.Groups {
 	if o.asOf.text == "" {
 		return inc.Groups(ctx)
@@ -210,8 +212,7 @@ func (o *groupsOptions) read(ctx context.Context, inc *incident.Incident) *incid
 	return inc.GroupsAsOf(ctx, o.asOf.moment)
 }
 
-// concerns reports whether a gap may hold commits of the groups asked for. Any gap may, unless they are named
-// one by one.
+// concerns reports whether a gap may hold commits of the requested groups. Unless the groups are named, every gap may.
 func (o *groupsOptions) concerns(gap incident.CommitGap, g *incident.Groups, views incident.GroupViews) bool {
 	return len(o.groups) == 0 || slices.ContainsFunc(o.groups, func(name string) bool { return isPattern(name) || g.MayKeep(gap, name, views) })
 }

@@ -18,7 +18,7 @@ const (
 	exitCodesTitle = "Exit codes:"
 )
 
-// addHelpAllFlags gives every command a flag that acts as --help, and makes helpText show everything.
+// addHelpAllFlags gives every command the flag --help-all, which is --help with every flag and detail.
 func addHelpAllFlags(cmd *cobra.Command) {
 	cmd.Flags().BoolFunc(helpAllFlag, "the full description and all flags", func(string) error { return cmd.Flags().Set("help", "true") })
 	for _, sub := range cmd.Commands() {
@@ -26,8 +26,8 @@ func addHelpAllFlags(cmd *cobra.Command) {
 	}
 }
 
-// helpText is a command's --help, or with all its --help-all: summary and examples first, details after.
-// packaging/manual.sh makes the man pages from this layout.
+// helpText returns a command's --help, or its --help-all if all is set. The summary and examples come before the
+// details. packaging/manual.sh makes the man pages from this layout.
 func helpText(cmd *cobra.Command, verbs []helpSection, all bool) string {
 	cmd.InitDefaultHelpFlag()
 	cmd.InitDefaultVersionFlag()

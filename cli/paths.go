@@ -42,7 +42,7 @@ func followUpWords(cmd *cobra.Command, verb string, extra []string) []string {
 	return words
 }
 
-// verbOf is the command that words name; root where they name none.
+// verbOf returns the command that the words name, or root if they name none.
 func verbOf(root *cobra.Command, words []string) *cobra.Command {
 	verb := root
 	for _, w := range words {
@@ -61,8 +61,8 @@ var carriedValues = []string{"dead", "min-isr", "server-properties", "acks", "kn
 // portableFlags are the carried flags that name no path, and so hold on another host too.
 var portableFlags = []string{"--topic", "--partition", "--leader", "--dead", "--min-isr", "--kafka"}
 
-// carriedFlags returns the flags of this call that verb needs too. A --partition in extra
-// replaces the filters, and a --topic replaces that filter.
+// carriedFlags returns the flags of this call that another verb needs too. A --partition in extra replaces all filters,
+// and a --topic replaces the topic filter.
 func carriedFlags(cmd, verb *cobra.Command, extra []string) []string {
 	var flags []string
 	entire := slices.Contains(extra, "--adopt") || slices.Contains(extra, "--rebuild-metadata") // they refuse filters and --quick
@@ -132,8 +132,8 @@ func brokersOf(cmd *cobra.Command) input.BrokerFlag {
 	return nil
 }
 
-// followUpOnDisk is followUpCommand, with the steps that unpack archives in front of a verb that
-// needs directories. u is nil without archives. With bundles, a verb that needs the files is for the broker.
+// followUpOnDisk is like followUpCommand, but unpacks archives before a verb that needs directories. u is nil if there
+// are no archives. With bundles, a verb that needs the files has to run on the broker.
 func followUpOnDisk(cmd *cobra.Command, args []string, u *input.Unpacked, bundles bool) func(verb string, extra ...string) string {
 	plain := followUpCommand(cmd, args)
 	return func(verb string, extra ...string) string {

@@ -29,7 +29,7 @@ type planning struct {
 
 func (s *session) planning() *planning { return &planning{s: s, hashing: &console.Progress{}} }
 
-// seen takes a partition that was judged.
+// seen records a partition that was judged.
 func (p *planning) seen(x *incident.Partition) {
 	x.Facts = verdict.FactsOf(x)
 	p.s.scope.Add(x, verdict.AbsentBrokers(x))
@@ -38,7 +38,7 @@ func (p *planning) seen(x *incident.Partition) {
 	}
 }
 
-// hash begins the second bar: bytes of inputs that are hashed, in all.
+// hash starts the second progress bar, with the total number of bytes to hash.
 func (p *planning) hash(total int64) {
 	p.s.progress.Finish()
 	p.hashing = p.s.app.NewBar("hashing", total)
@@ -46,7 +46,8 @@ func (p *planning) hash(total int64) {
 
 func (p *planning) hashed(n int64) { p.hashing.Add(n) }
 
-// end ends the bars and gives what ended the plan its exit code; err is nil when there is a plan.
+// end finishes the progress bars, and adds the exit code to the error that ended the planning. err is nil if there is a
+// plan.
 func (p *planning) end(ctx context.Context, err error) error {
 	p.s.progress.Finish()
 	p.hashing.Finish()
@@ -102,7 +103,7 @@ func (p *planning) askFor(ctx context.Context, need *repair.NeedDetail, out stri
 	return p.printSteps(ctx, "NOT YET  the bundles lack batches that this repair needs", runbook.BeforePlan(need, again))
 }
 
-// planFailed gives a plan that could not be made its exit code.
+// planFailed adds the exit code to an error that prevented a plan.
 func planFailed(err error) error {
 	if x, ok := errors.AsType[*repair.Unnamed](err); ok {
 		return exit.Usagef("%s", x)

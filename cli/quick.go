@@ -66,8 +66,8 @@ func (s *session) wantsPreliminary(cmd *cobra.Command, logBytes int64) bool {
 	return logBytes >= max(preliminaryMinBytes, logs*preliminaryMinBytesPerLog)
 }
 
-// showPreliminary prepares the quick verdict, and shows it on standard error unless the full read
-// ends first. The size of the inputs cannot tell that, since the speed of disks varies too much.
+// showPreliminary prepares the quick verdict, and shows it on standard error unless the full read ends first. The size
+// of the inputs cannot predict that, because disks vary too much in speed.
 func (s *session) showPreliminary(cmd *cobra.Command) {
 	began := time.Now()
 	text, err := s.quickVerdict(cmd.Context(), cmd)
@@ -100,7 +100,7 @@ func (s *session) quickVerdict(ctx context.Context, cmd *cobra.Command) (string,
 	return out.String(), err
 }
 
-// withQuick makes the commands that again writes quick ones, where their verb has the flag.
+// withQuick wraps again, so that the commands it returns have --quick wherever their verb accepts it.
 func withQuick(root *cobra.Command, again func(verb string, extra ...string) string) func(string, ...string) string {
 	return func(verb string, extra ...string) string {
 		if verbOf(root, append([]string{verb}, extra...)).Flags().Lookup(quickFlag) != nil {

@@ -136,8 +136,8 @@ func refusalOrFailure(err error) error {
 	return &exit.Failure{Bits: exit.Incomplete, Err: err}
 }
 
-// repairEpochsCase runs the verb on discovered inputs. args
-// is the PATH, and keepOut begins with where it lies.
+// repairEpochsCase runs the verb on discovered inputs. args is the PATH, and the first entry of keepOut is its
+// location.
 func repairEpochsCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir.Case, args []string, o *repairEpochsOptions, keepOut []string) error {
 	t := &repairrun.EpochTargets{Root: keepOut[0]}
 	in := o.input

@@ -160,7 +160,7 @@ func printApplied(ctx context.Context, a *console.App, done *repair.Done, lasted
 	return t.Print(a.Stdout)
 }
 
-// applyFailure gives what ended a repair its exit code.
+// applyFailure adds the exit code to the error that ended a repair.
 func applyFailure(ctx context.Context, err error) error {
 	if _, ok := errors.AsType[*apply.Refused](err); ok {
 		return &exit.Failure{Bits: exit.Refused, Err: err}

@@ -104,7 +104,7 @@ A PATH is a log directory, a partition directory, a bundle, or a folder of sever
 	f.StringArrayVar(&o.cutEpoch, "truncate-epoch", nil, "truncate a log where a leader epoch ends: `[BROKER:]TOPIC-PARTITION@EPOCH` (repeatable)")
 	f.StringArrayVar(&o.rescan, "rescan", nil, "make the next start scan an entire log: `[BROKER:]TOPIC-PARTITION` (repeatable)")
 	f.StringSliceVar(&o.confirm, "confirm", nil, "belongs to repair apply")
-	_ = f.MarkHidden("confirm") // only so that whoever types it here is told where it belongs
+	_ = f.MarkHidden("confirm") // it exists only to explain that the flag belongs to repair apply
 	f.Var(&o.level, "level", "how deeply to check: batches or records")
 	f.StringVar(&o.out, "out", "", "write the plan to the new `FILE`")
 	addSavedFlag(f)
@@ -209,7 +209,7 @@ func runRepairPlan(ctx context.Context, a *console.App, cmd *cobra.Command, args
 	return work.printPlan(ctx, t)
 }
 
-// asked are the flags that choose what is planned.
+// asked returns the flags that choose what is planned.
 func (o *repairPlanOptions) asked() []string {
 	var out []string
 	for _, f := range []struct {
@@ -258,7 +258,7 @@ func (o *repairPlanOptions) rescans() ([]repair.Truncation, error) {
 	return out, nil
 }
 
-// parseReplica takes [BROKER:]TOPIC-PARTITION apart, and reports whether it is that.
+// parseReplica parses [BROKER:]TOPIC-PARTITION, and reports whether the text has that form.
 func parseReplica(t *repair.Truncation, name string) bool {
 	if broker, rest, ok := strings.Cut(name, ":"); ok {
 		id, err := strconv.ParseInt(broker, 10, 32)

@@ -60,7 +60,7 @@ func (o *reinstateOptions) check(cmd *cobra.Command) error {
 	return nil
 }
 
-// asked returns the flags as they are typed again.
+// asked returns these flags for a command that repeats this run.
 func (o *reinstateOptions) asked() (out []string) {
 	if o.rebuild {
 		out = append(out, "--rebuild-metadata")

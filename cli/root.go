@@ -25,7 +25,7 @@ A PATH is a log directory, a partition directory, a folder of several (one per
 broker), a tar or zip archive of those, or a single .log file. This command only
 reads its inputs.`
 
-// exitHelp ends a command's help with its exit codes.
+// exitHelp formats the exit codes for the end of a command's help.
 func exitHelp(lines ...string) string {
 	return "\n\n" + exitCodesTitle + "\n  " + strings.Join(lines, "\n  ") + "\n  64 bad usage, 70 internal error, 130 interrupted (143 by SIGTERM, 129 by SIGHUP)"
 }
@@ -172,8 +172,7 @@ func wrapArgErrors(cmd *cobra.Command) {
 	}
 }
 
-// newHelpCommand is cobra's, except that a topic that does not exist is bad
-// usage.
+// newHelpCommand is like cobra's help command, but treats an unknown topic as a usage error.
 func newHelpCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:     "help [COMMAND]",

@@ -145,7 +145,7 @@ func carvedBytes(t *repair.Carving) int64 {
 	return n
 }
 
-// scanAgain is the command line that writes what was found, with the flags of this one that matter for that.
+// scanAgain returns the command that writes what the scan found, with those flags of this run that affect it.
 func scanAgain(cmd *cobra.Command, o *salvageOptions, args []string) string {
 	words := append([]string{"kafsck", "salvage", "--scan", o.scan}, carriedFlags(cmd, cmd, nil)...)
 	for _, p := range args {

@@ -40,8 +40,7 @@ type session struct {
 	read func(topic string, partition int32) bool
 	// metadataFirst is set for a verb that answers from the metadata, so that it needs no partition directory.
 	metadataFirst bool
-	// findings are those that belong to no partition; empty where the command does
-	// not ask for the files of log directories.
+	// findings are those that belong to no partition. It is empty unless the verb checks the files of log directories.
 	findings []finding.Finding
 	// late are reads that failed after the partitions were judged; see changes.
 	late []logdir.PathError
@@ -305,8 +304,8 @@ func (s *session) nothingFound(args []string) error {
 	return fmt.Errorf("no Kafka data in %s: %s, no log directory (meta.properties, replication-offset-checkpoint), and no folder that contains one", strings.Join(args, ", "), what)
 }
 
-// partitions judges all partitions, counts them, and collects the exit bits that
-// bits gives. It ends early when the user interrupts: then the context says so.
+// partitions judges and counts all partitions, and collects their exit bits. It ends early if the user interrupts,
+// which the caller learns from the context.
 func (s *session) partitions(ctx context.Context, bits func(*incident.Partition) verdict.Status) iter.Seq[*incident.Partition] {
 	return func(yield func(*incident.Partition) bool) {
 		source := s.inc.SomePartitions(ctx, s.shard.Has)
@@ -398,7 +397,7 @@ func (s *session) predictStarts(ctx context.Context, opt incident.StartOptions) 
 	return s.inc.Start(ctx, opt)
 }
 
-// newPaths tells the printers how to name things and how much to show.
+// newPaths returns the settings with which the printers name things and decide how much to show.
 func (s *session) newPaths(cmd *cobra.Command, args []string, in *input.Options, serverLogs bool) *report.Paths {
 	full, _ := cmd.Flags().GetBool("full") // false for a verb without the flag
 	stopped, _ := cmd.Flags().GetBool("stopped")

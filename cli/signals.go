@@ -35,9 +35,9 @@ var (
 // the process and its group.
 const signalGrace = 200 * time.Millisecond
 
-// stopBySignal returns a context that ends with the first signal that asks the program to stop; its
-// cause is a *stopped. After that the usual way of dying is restored, so that a second one works
-// whatever we are waiting for. A hangup that was ignored from the start (nohup) stays ignored.
+// stopBySignal returns a context that ends at the first signal that asks the program to stop, with a *stopped as its
+// cause. It then restores the default handling, so that a second signal ends the process at once. A hangup that was
+// ignored from the start, as under nohup, stays ignored.
 func stopBySignal() (ctx context.Context, end func()) {
 	ctx, cancel := context.WithCancelCause(context.Background())
 	arrived := make(chan os.Signal, 1)

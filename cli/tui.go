@@ -82,7 +82,7 @@ func runTUI(ctx context.Context, a *console.App, cmd *cobra.Command, args []stri
 	})
 }
 
-// browse is what the browser is opened on.
+// browse holds the inputs and options of the browser.
 type browse struct {
 	cmd      *cobra.Command
 	args     []string
@@ -146,7 +146,7 @@ func runBrowser(ctx context.Context, a *console.App, b browse) error {
 	return err
 }
 
-// textVerbs names what gives the same without a terminal.
+// textVerbs names the verbs that give the same information without a terminal.
 func textVerbs(b browse) string {
 	if b.tour != nil {
 		return "kafsck demo shows the same as text"
@@ -164,7 +164,7 @@ func (b browse) open(ctx context.Context) (*tui.Source, error) {
 		c.Close()
 		return nil, ctx.Err()
 	}
-	// Exit bits, progress and complaints are not for a browser: it shows them itself.
+	// The browser shows progress and errors itself, and has no exit bits.
 	quiet := &console.App{Stdout: io.Discard, Stderr: io.Discard, RawOut: io.Discard, RawErr: io.Discard, Quiet: true}
 	opt := b.judge
 	opt.Compare, opt.Files, opt.Tell, opt.Transactions, opt.Background = true, true, true, true, true

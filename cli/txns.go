@@ -123,13 +123,14 @@ func txnsCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir
 		return err
 	}
 	defer s.close()
-	// Set after opening, where it would make an error of every partition that was not copied.
+	// Compare is set only after opening, because opening with it reports every partition that was not copied as an
+	// error.
 	s.inc = s.inc.With(func(opt *incident.Options) { opt.Compare = true })
 	tracer := s.inc.Tracer(false)
 	var partial []incident.PartialTransaction
 	var untraced bool
 	judge := s.inc.TransactionJudge(incident.TransactionOptions{})
-	var tx *incident.Transactions // of the partition at hand
+	var tx *incident.Transactions // of the current partition
 	told := 0                     // failed reads of __transaction_state
 	fail := func(p *incident.Partition, list ...logdir.PathError) {
 		for _, e := range list {
@@ -159,7 +160,7 @@ func txnsCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir
 		untraced = trace.Untraced && len(trace.Errors) == 0
 		a.Fail(verdict.StatusOf(len(partial) > 0 && partial[0].Proven, len(trace.Errors) > 0))
 	}
-	// each calls f for every finished transaction of a copy that is asked for, until f is done.
+	// each calls f for every selected finished transaction of a copy, until f returns false.
 	each := func(p *incident.Partition, c *incident.Copy, f func(x *replica.Transaction, id string) bool) {
 		for x, err := range c.Log.Transactions(ctx) {
 			if err != nil {

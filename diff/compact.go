@@ -87,8 +87,8 @@ func (d *Divergence) detach(swap bool) {
 	}
 }
 
-// recordLosses makes divergences of lost latest values; both sides show the
-// range, since on a compacted topic an offset without a record is no hole.
+// recordLosses turns keys that lack their latest value into divergences. Both sides get the same range, because a
+// missing offset is normal on a compacted topic.
 func recordLosses(losses []candidate) []Divergence {
 	var out []Divergence
 	for _, x := range losses {

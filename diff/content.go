@@ -13,14 +13,13 @@ import (
 type Content interface {
 	// Bounds returns the log start offset (inclusive) and log end offset (exclusive).
 	Bounds() (start, end int64)
-	// Differing returns the offset spans in which o may hold other blocks. Outside of
-	// them both hold the same.
+	// Differing returns the offset spans in which o may have other blocks. Everywhere else, both have the same blocks.
 	Differing(o Content) []replica.Span
 	// Blocks yields the blocks that hold an offset in [from, to). An error is a failed
 	// read and ends the iteration.
 	Blocks(from, to int64) iter.Seq2[replica.Block, error]
-	// Records yields the records of one block; the memory is borrowed until the next
-	// step. ErrNoRecords when this content has none.
+	// Records yields the records of one block. Their memory is borrowed until the next step. It yields ErrNoRecords if
+	// this content has only the headers.
 	Records(b *replica.Block, d *batch.Decompressor) iter.Seq2[batch.Record, error]
 	// Lineage returns the epochs of the batches, Cache those of the checkpoint as
 	// loaded.
@@ -30,7 +29,7 @@ type Content interface {
 	HighWatermark() (hw int64, ok bool)
 }
 
-// ErrNoRecords says that a content knows blocks but not their records.
+// ErrNoRecords means that a Content has the header of a block but not its records.
 var ErrNoRecords = errors.New("records are not part of this content")
 
 // LogContent is a log on disk as a Content.
@@ -71,7 +70,7 @@ func (c LogContent) Records(b *replica.Block, d *batch.Decompressor) iter.Seq2[b
 	return c.Log.RecordsOf(b, d)
 }
 
-// logOf returns the log that a content shows unchanged, or nil.
+// logOf returns the log of a Content that shows it without changes, and nil for any other Content.
 func logOf(c Content) *replica.Log {
 	switch c := c.(type) {
 	case LogContent:
@@ -82,7 +81,7 @@ func logOf(c Content) *replica.Log {
 	return nil
 }
 
-// Outline is Content.Blocks for a caller that can do with [replica.Log.Outline].
+// Outline is like Content.Blocks, for a caller that needs only what [replica.Log.Outline] yields.
 func Outline(c Content, from, to int64) iter.Seq2[replica.Block, error] {
 	if l := logOf(c); l != nil {
 		return l.Outline(from, to)

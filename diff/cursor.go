@@ -10,7 +10,7 @@ import (
 	"kafsck/replica"
 )
 
-// recordCursor steps through the records of the whole blocks in a span, in offset order.
+// recordCursor steps through the records of the intact blocks in a span, in offset order.
 type recordCursor struct {
 	head *entry // borrowed until the next step; nil at the end
 	err  error  // the failed read that ended it
@@ -19,10 +19,10 @@ type recordCursor struct {
 	span    replica.Span
 	blocks  *replica.Cursor
 	block   replica.Block
-	entries []entry // of block
+	entries []entry // the records of block
 	next    int
 	d       *batch.Decompressor
-	// twin, if not nil, runs beside this one over another log. A block that both have is decoded once.
+	// twin, if not nil, is the cursor over the other log. A block that both logs have is decoded only once.
 	twin *recordCursor
 }
 
@@ -67,13 +67,13 @@ func (r *recordCursor) decode() {
 	}
 	r.entries, r.err = appendEntries(r.entries, r.content, b, r.d)
 	if errors.Is(r.err, errUndecodable) {
-		// Without its records the batch stands for itself: equal only to the same bytes.
+		// A batch that cannot be decoded becomes a single entry, which equals only a batch with the same bytes.
 		whole := entry{offset: max(b.Base, r.span.From), content: xxh3.Uint128{Hi: uint64(b.Length), Lo: uint64(b.CRC)}, opaque: true, block: b}
 		r.entries, r.err = []entry{whole}, nil
 	}
 }
 
-// stream yields what a recordCursor steps through.
+// stream yields the records of a recordCursor.
 func stream(c Content, from, to int64) iter.Seq2[*entry, error] {
 	return func(yield func(*entry, error) bool) {
 		r := newRecordCursor(c, replica.Span{From: from, To: to}, batch.NewDecompressor(maxBatchBytes))

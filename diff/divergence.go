@@ -7,11 +7,11 @@ type Kind string
 
 // The kinds of divergence; see docs/reference/json.md for what each means to a user.
 const (
-	Behind            Kind = "behind"              // the shorter side is no ruling leader: normal
-	LeaderBehind      Kind = "leader-behind"       // the ruling leader is the shorter side
+	Behind            Kind = "behind"              // the shorter side is a follower, which is normal
+	LeaderBehind      Kind = "leader-behind"       // the shorter side is the leader
 	EpochFork         Kind = "epoch-fork"          // other epochs at the same offsets: an election explains it
-	ContentFork       Kind = "content-fork"        // other records, and no epochs to tell why
-	SameEpochConflict Kind = "same-epoch-conflict" // other bytes in one epoch: must never happen
+	ContentFork       Kind = "content-fork"        // different records, in logs that have no epochs
+	SameEpochConflict Kind = "same-epoch-conflict" // different records in the same epoch, which Kafka never writes
 	MissingRange      Kind = "missing-range"       // one side has a hole
 	Damaged           Kind = "damaged"             // one side's bytes are damaged
 	RecordLoss        Kind = "record-loss"         // compacted topic: the latest value of a key is gone on one side
@@ -22,7 +22,7 @@ const (
 type Side struct {
 	Index  int   // 0 or 1: which of the two copies
 	From   int64 // inclusive
-	To     int64 // exclusive; From when this side holds nothing there
+	To     int64 // exclusive; equal to From if this side has no records there
 	Epochs []int32
 }
 
@@ -30,10 +30,10 @@ type Side struct {
 type Divergence struct {
 	Kind      Kind
 	From, To  int64  // [From, To); To is the greatest end of the sides
-	CommonEnd int64  // up to here both copies hold the same
-	EqualFrom *int64 // from here on they hold the same again
+	CommonEnd int64  // both copies are equal below this offset
+	EqualFrom *int64 // the copies are equal again from this offset on
 	Sides     [2]Side
-	Bad       int // index of the side at fault (damaged, missing-range, record-loss), -1 none or both
+	Bad       int // the index of the side that is damaged or lacks records; -1 for neither or both
 	// CopiedLater marks records that are only in the copy taken later.
 	CopiedLater bool
 }
@@ -43,7 +43,7 @@ type region struct {
 	kind   Kind
 	bad    int
 	from   int64
-	ends   [2]int64 // greatest end per side; from where nothing
+	ends   [2]int64 // the greatest end of each side, or from if that side has no block
 	seen   [2]bool
 	epochs [2][]int32
 }

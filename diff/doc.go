@@ -1,9 +1,8 @@
 // Package diff compares two copies of a partition and says where and how they
 // differ.
 //
-// It works on [Content]: blocks by offset, epoch and CRC, with fingerprints of
-// offset windows in front, so that equal stretches cost nothing. A log is one
-// Content; a catalog of fingerprints can be another.
+// It works on [Content], which describes blocks by offset, epoch and CRC. Fingerprints of offset windows are compared
+// first, so equal ranges need not be read. A Content is a log on disk, or its description in a bundle.
 //
 //	fingerprints      [= = = ≠ ≠ = = ≠]          windows that may differ
 //	blocks                  walk both sides in step   batches that differ
@@ -14,8 +13,7 @@
 // on its own schedule, so comparison is by record: what counts is the latest
 // value of each key.
 //
-// [Pair] names the divergences of two live replicas. [Missing] lists what one
-// copy holds and another does not, block by block, which is what loss is made
-// of. This package never calls a replica right: which of two sides rules is told
-// to it, and only decides the name of a difference.
+// [Pair] lists the divergences of two live replicas. [Missing] lists the records that one copy has and another lacks,
+// from which losses are derived. This package never decides which replica is right. The caller names the leader, and
+// that affects only the kind of a difference.
 package diff

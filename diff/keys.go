@@ -9,7 +9,7 @@ import (
 	"kafsck/internal/files/spill"
 )
 
-// Under the default budget, for all jobs together.
+// These limits hold for all jobs together, under the default memory budget.
 const (
 	// maxKeys is how many candidates are kept in hash tables.
 	maxKeys = 1 << 18
@@ -22,7 +22,7 @@ const (
 	bucketPage = 16 << 10
 )
 
-// candidate is a record that only one side of a compacted topic holds, inside the other's range.
+// candidate is a record of a compacted topic that only one side has, although the other side covers its offset.
 type candidate struct {
 	offset int64
 	epoch  int32
@@ -39,11 +39,12 @@ type latestKeys struct {
 	limit   int
 	store   *spill.Store
 	buckets []bucket // nil until the table is full
-	shift   uint     // bits of the key that have chosen outer buckets
+	shift   uint     // the number of key bits that the outer buckets have used
 	err     error
 }
 
-// bucket is a sequence of: key, distance from the previous offset, flags, and a candidate's epoch.
+// bucket is an encoded list of records. Each has a key, the distance from the previous offset and flags, and a
+// candidate also has its epoch.
 type bucket struct {
 	pages  []spill.Page
 	open   []byte
@@ -63,7 +64,7 @@ func newLatestKeys() *latestKeys {
 // waiting reports whether further records can change the result.
 func (k *latestKeys) waiting() bool { return len(k.pending) > 0 || k.buckets != nil }
 
-// supersede takes a record that is no candidate.
+// supersede drops the pending candidate for a key, because this record is newer.
 func (k *latestKeys) supersede(key xxh3.Uint128, offset int64) {
 	if k.buckets != nil {
 		k.write(key, candidate{offset: offset}, 0)
@@ -72,7 +73,7 @@ func (k *latestKeys) supersede(key xxh3.Uint128, offset int64) {
 	}
 }
 
-// add takes a candidate, which supersedes earlier ones like any record.
+// add stores a candidate. Like any other record, it supersedes an earlier candidate with the same key.
 func (k *latestKeys) add(key xxh3.Uint128, c candidate) {
 	if k.buckets != nil {
 		k.write(key, c, flagCandidate)
@@ -108,7 +109,7 @@ func (k *latestKeys) write(key xxh3.Uint128, c candidate, flags byte) {
 	b.open, b.offset = p, c.offset
 }
 
-// replay takes a page of a bucket. It is given the offset that the page before it returned.
+// replay processes one page of a bucket. It needs the offset that the call for the previous page returned.
 func (k *latestKeys) replay(p []byte, offset int64) int64 {
 	for len(p) > 0 {
 		key := xxh3.Uint128{Hi: binary.LittleEndian.Uint64(p), Lo: binary.LittleEndian.Uint64(p[8:])}

@@ -11,11 +11,10 @@ import (
 // maxChunkBlocks bounds how many blocks of a chunk are kept to compare their records.
 const maxChunkBlocks = 1 << 16
 
-// keep notes a block of a chunk that holds messages of format 0 or 1.
+// keep stores a block of a chunk that has messages of format 0 or 1.
 //
-// Brokers of old formats did not copy batches byte for byte as those of format 2 do: one may
-// hold a message where another holds it in a wrapper, or in the format before. So these are
-// compared by record.
+// With the old formats, brokers did not copy batches byte for byte. One replica may have a plain message where another
+// has it inside a compressed one, or in an older format. Such blocks are therefore compared by record.
 func (c *chunk) keep(side int, b *replica.Block) {
 	if b.Legacy && !c.legacy {
 		c.legacy = true
@@ -34,12 +33,11 @@ func (c *chunk) keep(side int, b *replica.Block) {
 	}
 }
 
-// alone reports whether b is all that the chunk has of a side.
+// alone reports whether b is the chunk's only block on one side.
 func (c *chunk) alone(b *replica.Block, side int) bool { return c.ends[side] == b.Next() }
 
-// byRecord reports whether the records of a chunk are to be compared: both sides hold whole
-// blocks, of which at least one is of an old format. Two messages that are not compressed
-// differ if their bytes do.
+// byRecord reports whether a chunk has to be compared by record. That is so if both sides have intact blocks, and at
+// least one is of an old format. Two uncompressed messages need no decoding, because they differ if their bytes do.
 func (c *chunk) byRecord() bool {
 	if !c.legacy || c.partial || c.again[0] || c.again[1] || c.first[0] == nil || c.first[1] == nil || !c.whole[0] || !c.whole[1] {
 		return false
@@ -53,11 +51,11 @@ func singles(x, y *replica.Block) bool {
 	return x.Legacy && y.Legacy && x.Codec == batch.None && y.Codec == batch.None && x.Magic == y.Magic && x.Base == y.Base
 }
 
-// recordRun is a run of records of a chunk, at ascending offsets, of one kind.
+// recordRun is a series of consecutive records of a chunk that compare in the same way.
 type recordRun struct {
 	from, to int64
 	held     [2]bool // which sides hold them
-	same     bool    // both do, and they are the same
+	same     bool    // both sides have them, and they are equal
 	first    [2]*replica.Block
 }
 
@@ -130,7 +128,8 @@ func blockRecords(c Content, blocks []replica.Block) iter.Seq2[entry, error] {
 	}
 }
 
-// differRecords is differ for a chunk that is compared by record; ok is false if it cannot be.
+// differRecords is like differ, for a chunk that is compared by record. It returns false if the records cannot be
+// decoded.
 func (p *pairWalk) differRecords(c *chunk) (ok bool) {
 	runs, ok, err := recordRuns([2]Content{p.a, p.b}, c)
 	if err != nil {

@@ -15,24 +15,23 @@ import (
 type Reason uint8
 
 const (
-	Absent Reason = iota // nothing stands at that offset
-	Other                // another record stands there
-	Rotten               // damaged bytes stand there
-	Latest               // compacted: the key's latest value is gone
+	Absent Reason = iota // there is no batch at that offset
+	Other                // there is a different record
+	Rotten               // there are damaged bytes
+	Latest               // a compacted log lacks the latest value of the key
 )
 
 // Gone is a range of offsets whose records one copy holds and the other lacks.
 type Gone struct {
 	From, To int64 // [From, To)
 	Reason   Reason
-	// Unsure: on a compacted topic the holder ends before a superseding record could
-	// be seen, so compaction may explain the absence.
+	// Unsure is set if compaction may explain the absence: the holder ends too early to show whether a later record
+	// supersedes this one.
 	Unsure bool
 }
 
-// Missing returns what holder holds at or above from and log does not: the same
-// record is one at the same offset with the same timestamp, key, value and
-// headers, however the batches are cut or compressed. An error is a failed read.
+// Missing returns the records at or above from that holder has and log lacks. Two records are the same if they have the
+// same offset, timestamp, key, value and headers, however they are batched or compressed. An error is a failed read.
 func Missing(log, holder Content, from int64, compacted bool) ([]Gone, error) {
 	startLog, _ := log.Bounds()
 	startHolder, endHolder := holder.Bounds()
@@ -73,11 +72,11 @@ type missing struct {
 	found       []Gone
 	overlap     []theirs
 	unrelated   int           // blocks since the last record that both have
-	current     replica.Block // of the holder; here so that it is not allocated
+	current     replica.Block // the holder's current block, kept here to avoid an allocation
 }
 
-// theirs is a block of the log that overlaps the holder's current block, with
-// its records once they were needed.
+// theirs is a block of the log that overlaps the holder's current block. Its records are decoded when they are first
+// needed.
 type theirs struct {
 	block   replica.Block
 	decoded bool
@@ -97,8 +96,7 @@ func (m *missing) span(span replica.Span) error {
 		if !b.Whole() {
 			continue
 		}
-		// Where the holder's segments overlap its offsets step back, and the log is read
-		// again from there.
+		// If the holder's segments overlap, its offsets go backwards. The log must then be read again from that offset.
 		if b.Base < last {
 			their.Stop()
 			their, m.overlap, unordered = replica.NewCursor(m.log.Blocks(b.Base, span.To)), m.overlap[:0], true
@@ -125,7 +123,7 @@ func (m *missing) span(span replica.Span) error {
 	return their.Err
 }
 
-// inOrder sorts ranges and leaves out what stands twice.
+// inOrder sorts ranges and removes their overlaps.
 func inOrder(list []Gone) []Gone {
 	slices.SortStableFunc(list, func(a, b Gone) int { return cmp.Compare(a.From, b.From) })
 	var out []Gone
@@ -169,8 +167,9 @@ func (m *missing) block(b *replica.Block, from int64) error {
 	return nil
 }
 
-// forkProof is how many batches in a row must have no record in common before the headers alone
-// decide about a fork. Where it begins, a producer may have sent the same records again in other batches.
+// forkProof is the number of consecutive batches without a common record after which the headers alone prove a fork.
+// The first batches of a fork are compared by record, because a producer may have sent the same records again in other
+// batches.
 const forkProof = 16
 
 // inFork reports whether a batch with a record at every offset overlaps only batches of other epochs.
@@ -214,7 +213,7 @@ func (m *missing) byRecord(b *replica.Block, from int64) error {
 	return nil
 }
 
-// plain adds a block of which the log has no record, split by what stands there instead.
+// plain adds a block of which the log has no record. It splits the range by what the log has at those offsets instead.
 func (m *missing) plain(b *replica.Block, from int64) {
 	at := max(from, b.Base)
 	for i := range m.overlap {
@@ -268,7 +267,7 @@ func (m *missing) lookup(e *entry) (reason Reason, gone bool) {
 
 func (m *missing) add(g Gone) { m.found = appendGone(m.found, g) }
 
-// appendGone joins a range to the one before it when they touch and agree.
+// appendGone appends a range, or joins it to the previous one if they are adjacent and have the same reason.
 func appendGone(list []Gone, g Gone) []Gone {
 	if g.From >= g.To {
 		return list
@@ -313,8 +312,8 @@ func Held(holder, other Content, spans []replica.Span) ([]replica.Span, error) {
 	return out, nil
 }
 
-// exactlyMissing compares by offset only, whatever the cleanup policy: it asks
-// whether a copy of these very records exists. The result ascends and may reach beyond the spans.
+// exactlyMissing compares by offset only, whatever the cleanup policy, because it asks whether the log has these exact
+// records. The result is in ascending order and may reach beyond the spans.
 func exactlyMissing(log, holder Content, spans []replica.Span) ([]Gone, error) {
 	from, to := int64(math.MaxInt64), int64(math.MinInt64)
 	for _, s := range spans {
@@ -325,8 +324,7 @@ func exactlyMissing(log, holder Content, spans []replica.Span) ([]Gone, error) {
 	return inOrder(slices.Clone(gone)), err
 }
 
-// Conflicts returns the parts of spans in which log holds other whole records
-// than holder at the same offsets.
+// Conflicts returns the parts of spans in which log and holder have different intact records at the same offsets.
 func Conflicts(log, holder Content, spans []replica.Span) ([]replica.Span, error) {
 	if len(spans) == 0 {
 		return nil, nil

@@ -11,7 +11,7 @@ import (
 
 // Options says what the comparison may know beyond the two copies.
 type Options struct {
-	Ruler     int  // 0 or 1: the side that rules; -1 nobody does
+	Ruler     int  // the side of the leader, 0 or 1; -1 if neither leads
 	Compacted bool // compare by record
 	All       bool // also report legitimate compaction differences
 }
@@ -43,14 +43,14 @@ func Pair(a, b Content, opt Options) ([]Divergence, error) {
 			return nil, err
 		}
 	}
-	p.broken(to) // what lies behind the last span and below both ends is equal
+	p.broken(to) // the logs are equal from the last span to the lower of their ends
 	p.finish(endA, endB)
 	return p.found, nil
 }
 
-// differing returns the spans within [from, to) in which a and b may hold other blocks.
-// [Content.Differing] tells where such blocks begin; one that begins below from may reach
-// above it.
+// differing returns the spans within [from, to) in which a and b may have different blocks. [Content.Differing] covers
+// only the offsets at which such blocks begin, so a block that begins below from and reaches into the range has to be
+// added.
 //
 //	blocks   | base …… from …… last |
 //	spans    |=|     ^ nothing here: they hold where blocks begin
@@ -95,8 +95,7 @@ func (p *pairWalk) equal(at int64) {
 	p.close(&at)
 }
 
-// broken is called where a span of equal windows was skipped: an open region
-// met equal blocks there.
+// broken ends the open region if equal blocks were skipped between its end and the offset at.
 func (p *pairWalk) broken(at int64) {
 	if p.open != nil && p.open.end() < at {
 		end := p.open.end()
@@ -127,8 +126,8 @@ func (p *pairWalk) differ(c *chunk) {
 func (p *pairWalk) differBlocks(c *chunk) {
 	kind, bad := p.classify(c)
 	if p.open != nil && (p.open.kind != kind || p.open.bad != bad) {
-		// A fork goes on through whatever else differs behind it until the logs meet
-		// again; anything else ends where the kind changes.
+		// A fork includes all later differences until the logs are equal again. Any other region ends where the kind of
+		// difference changes.
 		if p.open.kind == EpochFork || p.open.kind == ContentFork {
 			kind, bad = p.open.kind, p.open.bad
 		} else {
@@ -145,12 +144,11 @@ func (p *pairWalk) differBlocks(c *chunk) {
 	}
 }
 
-// onesided marks a chunk that only one side holds until finish knows whether it
-// is a hole or the tail.
+// onesided marks a chunk that only one side has. finish decides whether it is a hole or the tail of the longer log.
 const onesided Kind = "onesided"
 
-// classify names the difference of one chunk. bad is the side at fault, -1 for
-// none or both.
+// classify returns the kind of difference in one chunk. bad is the side that is damaged or lacks records, or -1 for
+// neither or both.
 func (p *pairWalk) classify(c *chunk) (kind Kind, bad int) {
 	x, y := c.first[0], c.first[1]
 	switch {
@@ -195,8 +193,8 @@ func atFault(a, b bool) int {
 	return -1
 }
 
-// finish settles one-sided regions: behind the end of the shorter log they are
-// its tail, before it a hole.
+// finish classifies the regions that only one side has. After the end of the shorter log such a region is the tail of
+// the longer one, and before that end it is a hole.
 func (p *pairWalk) finish(endA, endB int64) {
 	p.close(nil)
 	ends := [2]int64{endA, endB}
@@ -222,8 +220,7 @@ func (p *pairWalk) finish(endA, endB int64) {
 	p.found = joinForkTail(out)
 }
 
-// joinForkTail lets a fork that never closed run on over the tail of the longer
-// side.
+// joinForkTail extends a fork that lasts to the end of the shorter log over the tail of the longer one.
 func joinForkTail(ds []Divergence) []Divergence {
 	var out []Divergence
 	for _, d := range ds {
@@ -258,9 +255,9 @@ func union(a, b []int32) []int32 {
 	return a
 }
 
-// tailOf names the records that side lacks lacks behind its own log end. Below
-// its own high watermark it once had them; else it has not fetched them yet. When
-// it rules, the others hold more than the leader.
+// tailOf classifies the records that one side lacks after its log end. If they are below its own high watermark, it had
+// them and lost them. Otherwise it has not fetched them yet. If that side is the leader, the other replica is ahead of
+// it.
 func tailOf(d Divergence, lacks int, shorter Content, ruler int) []Divergence {
 	if ruler == lacks {
 		d.Kind, d.Bad = LeaderBehind, -1
@@ -288,8 +285,8 @@ func tailOf(d Divergence, lacks int, shorter Content, ruler int) []Divergence {
 	return []Divergence{gone, rest}
 }
 
-// withoutOverlap compares two logs that share no offset, by lineage: the one
-// that ends first is either a prefix of the other's line, or left it.
+// withoutOverlap compares two logs that have no offset in common. Their leader epochs show whether the one that ends
+// first is part of the other's history or has diverged from it.
 func withoutOverlap(a, b Content, opt Options) []Divergence {
 	startA, endA := a.Bounds()
 	startB, endB := b.Bounds()
@@ -312,7 +309,7 @@ func withoutOverlap(a, b Content, opt Options) []Divergence {
 		for i := range d.Sides {
 			d.Sides[i].To = max(ends[i], d.From)
 			d.Sides[i].Epochs = epochsOf(contents[i], d.From, ends[i])
-			if ends[i] <= d.From { // this side lies wholly below: show its part behind the fork
+			if ends[i] <= d.From { // this side ends before the other begins, so show its offsets after the fork
 				d.Sides[i].From, d.Sides[i].To = max(common, starts[i]), ends[i]
 				d.Sides[i].Epochs = epochsOf(contents[i], d.Sides[i].From, ends[i])
 			}

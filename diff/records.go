@@ -26,16 +26,16 @@ type entry struct {
 	hasKey    bool
 	null      bool // null value: a tombstone when the record has a key
 	control   bool
-	opaque    bool           // not decoded: content stands for the bytes of the batch
+	opaque    bool           // the batch could not be decoded, so content is the hash of its bytes
 	block     *replica.Block // the block it lies in
 }
 
 // sameRecord reports whether two entries are the same record: timestamp, key, value and
 // headers.
 //
-// While brokers of two versions, or with two settings of log.message.format.version, held
-// replicas of one partition, a leader gave followers the format they asked for. Down from
-// format 2 a record loses its headers, down from 1 its timestamp; that is no other record.
+// A leader converted records to the format that a follower asked for, if the brokers had different versions or settings
+// of log.message.format.version. Conversion from format 2 drops the headers, and from format 1 the timestamp. The
+// result is still the same record.
 //
 // Source: KafkaApis.handleFetchRequest (maybeConvertFetchedData), RecordsUtil.downConvert.
 func (e *entry) sameRecord(o *entry) bool {
@@ -49,7 +49,7 @@ func (e *entry) sameRecord(o *entry) bool {
 	return e.timestamp == o.timestamp && (e.headers == o.headers || a != b)
 }
 
-// fill takes over what makes a record the same record.
+// fill copies the fields by which records are compared.
 func (e *entry) fill(r *batch.Record) {
 	e.timestamp, e.hasKey, e.null = r.Timestamp, r.Key != nil, r.Value == nil
 	e.key = hashField(r.Key)
@@ -73,12 +73,12 @@ func chain(a, b xxh3.Uint128) xxh3.Uint128 {
 	return xxh3.Uint128{Hi: bits.RotateLeft64(a.Hi*odd, 31) ^ b.Hi, Lo: bits.RotateLeft64(a.Lo*odd, 31) ^ b.Lo}
 }
 
-// errUndecodable says that a batch with a good CRC does not hold records that
-// can be decoded. It is a fact about the bytes, not a failed read.
+// errUndecodable means that a batch has a valid CRC, but that its records cannot be decoded. It describes the bytes,
+// and is not a failed read.
 var errUndecodable = errors.New("records cannot be decoded")
 
-// appendEntries decodes the records of one block. A failed read is returned as such;
-// bytes that are no records give errUndecodable.
+// appendEntries decodes the records of one block. It returns a failed read unchanged, and errUndecodable if the bytes
+// are not valid records.
 func appendEntries(out []entry, c Content, b *replica.Block, d *batch.Decompressor) ([]entry, error) {
 	control := b.Control()
 	for r, err := range c.Records(b, d) {
@@ -93,19 +93,18 @@ func appendEntries(out []entry, c Content, b *replica.Block, d *batch.Decompress
 	return out, nil
 }
 
-// readOr keeps a failed read and turns everything else into other.
+// readOr returns err if it is a failed read, and other for any other error.
 func readOr(err, other error) error {
 	var re *segment.ReadError
-	// A batch beyond our own limit, or without its records, is not wrong, only unread.
+	// A batch that exceeds our limit, or whose records a bundle lacks, is not damaged. It just was not read.
 	if errors.As(err, &re) || errors.Is(err, batch.ErrTooLarge) || errors.Is(err, ErrNoRecords) {
 		return err
 	}
 	return other
 }
 
-// Records yields the records of whole blocks in spans, in offset order; keys and
-// values are borrowed until the next step. Blocks whose bytes are no records are
-// passed over. An error is a failed read.
+// Records yields the records of the intact blocks in spans, in offset order. Keys and values are borrowed until the
+// next step. It skips blocks that cannot be decoded. An error is a failed read.
 func Records(c Content, spans []replica.Span) iter.Seq2[batch.Record, error] {
 	return func(yield func(batch.Record, error) bool) {
 		d := batch.NewDecompressor(maxBatchBytes)
@@ -136,8 +135,8 @@ func Records(c Content, spans []replica.Span) iter.Seq2[batch.Record, error] {
 	}
 }
 
-// CountRecords returns how many records of a block lie in [from, to): the header's count for a
-// whole block, else the length of its RecordRuns.
+// CountRecords returns how many records of a block are in [from, to). It uses the count in the header if the range
+// covers the block, and RecordRuns otherwise.
 func CountRecords(c Content, b *replica.Block, from, to int64) (int64, error) {
 	if b.Records >= 0 && from <= b.Base && to >= b.Next() {
 		return int64(b.Records), nil
@@ -150,9 +149,9 @@ func CountRecords(c Content, b *replica.Block, from, to int64) (int64, error) {
 	return n, err
 }
 
-// RecordRuns returns the offsets in [from, to) at which a block has records. Only compacted
-// batches and compressed messages of format 0 or 1 are decoded for it; where that fails, every
-// offset is taken for a record. An error is a failed read.
+// RecordRuns returns the offsets in [from, to) at which a block has records. Only compacted batches and compressed
+// messages of format 0 or 1 are decoded for it; where that fails, every offset counts as a record. An error is a failed
+// read.
 func RecordRuns(c Content, b *replica.Block, from, to int64) ([]replica.Span, error) {
 	all := []replica.Span{{From: from, To: to}}
 	if b.Legacy && b.Codec == batch.None || !b.Legacy && b.Records < 0 || int64(b.Records) == b.Last-b.Base+1 {

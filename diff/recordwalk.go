@@ -15,10 +15,10 @@ import (
 type recordDiff struct {
 	conflicts  []Divergence
 	endsForked bool         // the last conflict is a fork that reaches the end of the span
-	skew       []Divergence // at most one, around the records that only one side holds
+	skew       []Divergence // at most one, which spans the records that only one side has
 	latest     []candidate  // those that compaction does not explain, by offset
-	// By the side that holds them: records in whose place the other side has another history, and
-	// those of them that may be retries.
+	// replaced lists, for each side, its records at whose offsets the other side has another history. The next field
+	// has those among them that may be retries.
 	replaced [2][]Gone
 	resent   [2]resentTail
 }
@@ -101,8 +101,8 @@ func (w *recordWalk) run() error {
 	return err
 }
 
-// reach is where the blocks end that begin below an offset: a span tells where differing blocks begin, and
-// the records of the last one go on behind it.
+// reach returns the end of the last block that begins below an offset. A span covers only the offsets at which
+// differing blocks begin, so the records of its last block may lie after it.
 func (w *recordWalk) reach(to int64) (int64, error) {
 	end := to
 	for i := range w.sides {
@@ -185,7 +185,7 @@ func (w *recordWalk) compare(s replica.Span) {
 	w.err = cmp.Or(w.err, w.keys.err, c[0].err, c[1].err)
 }
 
-// both takes an offset at which each side has a record.
+// both compares the two records at an offset where each side has one.
 func (w *recordWalk) both(x, y *entry) {
 	same := x.sameRecord(y)
 	if !w.supersede(0, x) || !same {
@@ -208,7 +208,7 @@ func (w *recordWalk) both(x, y *entry) {
 	}
 }
 
-// alone takes a record that only one side holds.
+// alone handles a record that only one side has.
 func (w *recordWalk) alone(side int, e *entry, forked bool) {
 	inFork := forked || w.inFork()
 	if inFork {
@@ -232,7 +232,7 @@ func (w *recordWalk) alone(side int, e *entry, forked bool) {
 
 func (w *recordWalk) inFork() bool { return w.regions.open != nil && w.regions.open.kind == EpochFork }
 
-// conflict adds a record to the open region. A fork goes on through whatever else differs.
+// conflict adds a record to the open region. A fork includes all later differences.
 func (w *recordWalk) conflict(kind Kind, side int, e *entry) {
 	p := &w.regions
 	if p.open == nil || p.open.kind != kind && !w.inFork() {
@@ -250,9 +250,9 @@ func (w *recordWalk) replace(side int, e *entry) {
 // transaction markers expire, records without a key are dropped.
 func explained(e *entry) bool { return e.control || !e.hasKey || e.null }
 
-// forkedAway reports whether this log has another history at the offset of a record that it lacks:
-// it has already passed to a newer epoch, or its next record is still of an older one. Its epoch cache
-// knows where an epoch began whose first records were cleaned away.
+// forkedAway reports whether this log has another history at the offset of a record that it lacks. That is so if it has
+// already reached a newer epoch there, or if its next record is still of an older one. The epoch cache supplies the
+// start of an epoch whose first records were compacted away.
 func (s *walkSide) forkedAway(e *entry, passed int32, next *entry) bool {
 	ahead := int32(math.MaxInt32)
 	if next != nil {

@@ -138,7 +138,7 @@ func (m *retryMatch) learn(b *replica.Block) error {
 	return nil
 }
 
-// settle looks the gone records up among those remembered.
+// settle looks up the missing records among those that learn has stored.
 func (m *retryMatch) settle() error {
 	if len(m.known) == 0 {
 		return nil
@@ -174,9 +174,9 @@ func (m *retryMatch) settle() error {
 	return nil
 }
 
-// resentTail collects records that may be retries of a log's own unreplicated tail. Once the log has
-// compacted that tail there is nothing to match them with; they count as cleaned, not as lost, if
-// the log has a later record of the same key.
+// resentTail collects records that may be retries of a log's own unreplicated tail. Once the log has compacted that
+// tail, nothing is left to match them with. They then count as compacted rather than lost, provided that the log has a
+// later record with the same key.
 type resentTail struct {
 	window  resend.Window
 	records []resentRecord

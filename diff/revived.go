@@ -14,18 +14,19 @@ import (
 // maxRevivedKeys bounds the keys that Revived follows under the default budget.
 const maxRevivedKeys = 1 << 20
 
-// Revival is what a compacted log gets back with batches of a replica that was cleaned less, and should not.
+// Revival counts the deleted data that would return if a compacted log took batches from a replica that was cleaned
+// less.
 type Revival struct {
-	Keys int // that a later tombstone deletes, which the log no longer has
-	// Transactions of which data come back, while the log no longer has the marker.
+	Keys int // keys whose tombstone the log no longer has
+	// Transactions counts those whose records would return, although the log no longer has their marker.
 	Transactions int
-	// Unsure: there were more keys than are looked up, or the holder ends before a tombstone could be seen.
+	// Unsure is set if there were too many keys to look up, or if the holder ends too early to show a tombstone.
 	Unsure bool
 }
 
-// Revived tells what it would do to a compacted log to get the batches that holder has in some spans of
-// offsets, which ascend and do not overlap. Tombstones and markers expire once what they end is cleaned away
-// (delete.retention.ms), so that old records can come back without them:
+// Revived predicts what happens if a compacted log takes the holder's batches in some spans of offsets. The spans must
+// be in ascending order and must not overlap. The cleaner removes tombstones and markers some time after the records
+// that they end (delete.retention.ms), so those records can return without them:
 //
 //	holder   | k=v | a=1 | k=null | b=2 |
 //	log      | damaged   |        | b=2 |      with the first two of holder, k lives again
@@ -35,9 +36,9 @@ func Revived(log, holder Content, taken []replica.Span, cleaned int64) (r Reviva
 	if len(taken) == 0 {
 		return r, nil
 	}
-	_, end := log.Bounds() // what lies behind, its leader sends
+	_, end := log.Bounds() // the leader supplies the offsets after this one
 	type fate struct {
-		offset  int64 // of the last value that is taken
+		offset  int64 // of the last value that the log would take
 		deleted bool
 	}
 	var aborted [2]Aborted

@@ -25,7 +25,8 @@ type result struct {
 }
 
 const (
-	// maxResults bounds the results for one pair of logs. The first ones cover most.
+	// maxResults bounds the results that are kept for one pair of logs. The first ones usually cover the later
+	// questions.
 	maxResults = 16
 	// notKept is the size of a result that is cheaper to compute than to keep.
 	notKept   = -1
@@ -40,7 +41,7 @@ type sharedContent struct {
 // Content returns a log for comparison with others of s.
 func (s *Shared) Content(l *replica.Log) Content { return sharedContent{LogContent{l}, s} }
 
-// class numbers the logs so that those that no comparison can distinguish have one number.
+// class returns the same number for all logs that no comparison can distinguish.
 func (s *Shared) class(l *replica.Log) int {
 	if i, ok := s.classes[l]; ok {
 		return i
@@ -58,7 +59,8 @@ func (s *Shared) class(l *replica.Log) int {
 	return i
 }
 
-// sharing returns what two contents share, or nil, and their classes in it.
+// sharing returns the Shared of two contents and their classes in it. It returns nil unless both belong to the same
+// one.
 func sharing(a, b Content) (*Shared, [2]int) {
 	x, _ := a.(sharedContent)
 	y, _ := b.(sharedContent)

@@ -6,8 +6,8 @@ import (
 	"kafsck/replica"
 )
 
-// chunk is a minimal stretch of blocks, at most one side empty, after which both
-// sides may be compared afresh.
+// chunk is the shortest run of differing blocks after which both logs are at a block boundary again. One side may have
+// no block in it.
 type chunk struct {
 	from, to    int64
 	ends        [2]int64
@@ -15,8 +15,8 @@ type chunk struct {
 	first       [2]*replica.Block
 	firstBlocks [2]replica.Block // what first points to
 	flaws       [2]replica.Flaw
-	whole       [2]bool // every block of the side is whole
-	again       [2]bool // the side has stored these offsets before: its segments overlap
+	whole       [2]bool // every block of the side is intact
+	again       [2]bool // the side had these offsets before, because its segments overlap
 
 	// Messages of old formats: see keep.
 	legacy  bool
@@ -27,9 +27,9 @@ type chunk struct {
 // side is one log in the walk.
 type side struct {
 	*replica.Cursor
-	next int64 // end of the block before, -1 none
-	high int64 // end of all blocks so far that followed on the one before
-	// again: offsets below high. A single base offset that is out of line does not move high.
+	next int64 // the end of the previous block, or -1
+	high int64 // the highest end of a block that directly followed its predecessor
+	// again is set if the current block is below high. One damaged base offset does not move high.
 	again bool
 }
 
@@ -73,9 +73,8 @@ func (c *chunk) take(side int, b replica.Block) {
 	c.to = max(c.to, c.ends[side])
 }
 
-// differences walks the blocks of a and b in [from, to) in step and yields every
-// chunk that differs, with equal reporting the offset of each pair of equal
-// blocks in between.
+// differences walks the blocks of a and b in [from, to) together. It calls differ for every chunk that differs, and
+// equal with the offset of every pair of equal blocks.
 func differences(a, b Content, from, to int64, equal func(at int64), differ func(*chunk)) error {
 	cs := [2]*side{newSide(a, from, to), newSide(b, from, to)}
 	defer cs[0].Stop()

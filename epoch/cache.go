@@ -33,7 +33,7 @@ func Load(lines []Entry) Cache {
 // >= o. Nothing happens when e is the newest epoch already and starts no later.
 func (c Cache) Assign(e int32, o int64) Cache { return slices.Clone(c).assign(e, o) }
 
-// assign is Assign on a cache that nobody else holds.
+// assign is like Assign, but changes the cache in place.
 func (c Cache) assign(e int32, o int64) Cache {
 	if n := len(c); n > 0 && c[n-1].Epoch == e && o >= c[n-1].StartOffset {
 		return c
@@ -58,10 +58,9 @@ func (c Cache) Has(e int32) bool {
 	return slices.ContainsFunc(c, func(x Entry) bool { return x.Epoch == e })
 }
 
-// EndOffsetFor answers "where does epoch requested end" for a log that ends at
-// logEnd, as LeaderEpochFileCache.endOffsetFor does since 2.0.1: the largest
-// known epoch <= requested and the exclusive end offset of it. (-1, -1) means
-// undefined.
+// EndOffsetFor returns the largest known epoch that is not above requested, and the offset at which that epoch ends in
+// a log that ends at logEnd. It returns (-1, -1) if the answer is undefined. This follows
+// LeaderEpochFileCache.endOffsetFor since Kafka 2.0.1.
 func (c Cache) EndOffsetFor(requested int32, logEnd int64) (epoch int32, end int64) {
 	if requested < 0 || len(c) == 0 {
 		return -1, -1
@@ -100,8 +99,7 @@ func (c Cache) TruncateFromEnd(end int64) Cache {
 	return slices.Clone(c[:keep])
 }
 
-// TruncateFromStart drops the entries that start at or below start and puts the
-// last of them back at start: the epoch that start lies in.
+// TruncateFromStart drops the entries below start. The epoch that contains start is kept, and begins there.
 func (c Cache) TruncateFromStart(start int64) Cache {
 	drop := 0
 	for drop < len(c) && c[drop].StartOffset <= start {

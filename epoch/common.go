@@ -10,18 +10,17 @@ type Meeting struct {
 	// Epoch is the last leader epoch under which both were written at the same
 	// offsets, -1 without one.
 	Epoch int32
-	// Offset is where what they have in common ends, exclusive: where they parted,
-	// else the smaller of the two log ends.
+	// Offset is the first offset at which the epochs differ or, if they never do, the lower of the two log ends.
 	Offset int64
-	// Overlap: some offset has a batch in both logs.
+	// Overlap is set if both logs have a batch at some offset.
 	Overlap bool
-	// Parted: from Offset on they carry different epochs; Epochs are these.
+	// Parted is set if the logs have different epochs at Offset. Epochs then holds those two epochs.
 	Parted bool
 	Epochs [2]int32
 }
 
-// Meet compares two lineages offset by offset, as far as both logs have batches.
-// It tells nothing of contents: two logs of one epoch may still differ.
+// Meet compares two lineages offset by offset, as far as both logs have batches. It does not compare records, which may
+// differ even within one epoch.
 func Meet(a, b Lineage) Meeting {
 	a, b = ordered(a), ordered(b)
 	m := Meeting{Epoch: -1, Offset: min(end(a), end(b))}

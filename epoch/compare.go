@@ -21,7 +21,7 @@ const (
 	FileOnOldFormat DifferenceKind = "file-on-old-format" // entries for messages that carry no epochs
 
 	// One entry.
-	NotMonotonic     DifferenceKind = "not-monotonic"      // Kafka's replay drops it for a neighbour's sake
+	NotMonotonic     DifferenceKind = "not-monotonic"      // Kafka drops it when loading, because it contradicts an adjacent entry
 	EqualStart       DifferenceKind = "equal-start"        // its successor starts at the same offset
 	BeyondEnd        DifferenceKind = "beyond-log-end"     // it starts above the log end
 	AtEnd            DifferenceKind = "at-log-end"         // it starts at the log end and no batch carries it
@@ -30,26 +30,25 @@ const (
 	InsideFirstEpoch DifferenceKind = "inside-first-epoch" // the first entry starts inside the first epoch's batches
 	WrongStart       DifferenceKind = "wrong-start"        // it starts above the epoch's first batch
 	InsideOtherEpoch DifferenceKind = "inside-other-epoch" // it starts where batches carry another epoch
-	CompactedAway    DifferenceKind = "compacted-away"     // compaction removed the batches it speaks of
-	BatchesDamaged   DifferenceKind = "batches-damaged"    // the batches it speaks of are there and cannot be believed
-	BatchesMissing   DifferenceKind = "batches-missing"    // nothing explains why the batches it speaks of are gone
+	CompactedAway    DifferenceKind = "compacted-away"     // compaction removed the entry's batches
+	BatchesDamaged   DifferenceKind = "batches-damaged"    // the entry's batches exist but are damaged
+	BatchesMissing   DifferenceKind = "batches-missing"    // the entry's batches are missing without an explanation
 
 	// One epoch of the batches.
 	EpochMissing   DifferenceKind = "epoch-missing"    // no entry for it
 	EpochFallsBack DifferenceKind = "epoch-falls-back" // it is lower than one before it in the log
 )
 
-// Difference is one point in which the file and the batches disagree, or in which
-// the file and what Kafka makes of it do.
+// Difference is a disagreement between the file and the batches, or between the file and what Kafka loads from it.
 type Difference struct {
 	Kind DifferenceKind
 	// Epoch and StartOffset are those of the entry, or of the batches where there is
 	// no entry; -1 when the file as a whole is meant.
 	Epoch       int32
 	StartOffset int64
-	// Want is the entry that the batches call for, "EPOCH START", "" when none.
+	// Want is the entry that would match the batches, as "EPOCH START". It is empty if there should be no entry.
 	Want string
-	// Legitimate: a healthy broker leaves such a difference behind.
+	// Legitimate is set if a healthy broker can cause this difference.
 	Legitimate bool
 	Reason     string // the likely cause and what follows, for people
 }
@@ -57,7 +56,7 @@ type Difference struct {
 // Comparison is what Compare looks at. Offsets are Kafka log offsets; ends are
 // exclusive.
 type Comparison struct {
-	Batches   Lineage // as the headers say, epochs that are suspect corrected
+	Batches   Lineage // the epochs in the batch headers, with suspect ones corrected
 	HasLegacy bool    // messages of format 0 or 1, which carry no epoch
 
 	File          []Entry // leader-epoch-checkpoint as written
@@ -69,11 +68,11 @@ type Comparison struct {
 	// FirstBatch and FirstBatchLast are base and last offset of the first batch, -1
 	// without one.
 	FirstBatch, FirstBatchLast int64
-	// SegmentStarts are the base offsets of the segments, ascending; they tell a
-	// partial rebuild from a log start that moved. May be nil.
+	// SegmentStarts are the base offsets of the segments, ascending. They distinguish a partial rebuild from a log
+	// start that has moved. They may be nil.
 	SegmentStarts []int64
-	// Damaged are the offsets whose batches are there but cannot be believed; their epochs are
-	// in no range of Batches.
+	// Damaged are the offsets of damaged batches. Batches does not include them, because their epochs cannot be
+	// trusted.
 	Damaged []Range
 
 	Rebuilt   bool // the next start reads the log from its first segment, and so writes the file again
@@ -84,10 +83,9 @@ type Comparison struct {
 // maxDifferences bounds the answer: a file may hold millions of lines.
 const maxDifferences = 1000
 
-// Compare tells how leader-epoch-checkpoint differs from the batches of its log,
-// with the likely cause of each difference.
-// The order is: the file as a whole, its entries as written, then epochs without
-// an entry. At most 1,000 differences are returned.
+// Compare lists how leader-epoch-checkpoint differs from the batches of its log, with the likely cause of each
+// difference. The order is: the file as a whole, its entries as written, then epochs without an entry. At most 1,000
+// differences are returned.
 func Compare(in Comparison) []Difference {
 	c := comparer{in: in, rebuilt: in.Batches.Rebuild().TruncateFromStart(in.LogStart)}
 	if c.wholeFile() {
@@ -129,7 +127,7 @@ func (c *comparer) bad(k DifferenceKind, e int32, start int64, want, reason stri
 	c.say(k, e, start, want, false, reason, args...)
 }
 
-// fine adds a difference that healthy brokers leave behind.
+// fine adds a difference that healthy brokers can cause.
 func (c *comparer) fine(k DifferenceKind, e int32, start int64, want, reason string, args ...any) {
 	c.say(k, e, start, want, true, reason, args...)
 }
@@ -145,8 +143,7 @@ const emptyCache = "As a follower, the replica truncates its log to the high wat
 
 const rebuiltAtStart = "the next start recovers the entire log and writes the file again"
 
-// wholeFile judges what concerns the file as a whole, and reports whether its
-// entries need no closer look.
+// wholeFile judges the file as a whole. It returns true if that makes checking the entries unnecessary.
 func (c *comparer) wholeFile() bool {
 	in := &c.in
 	switch {
@@ -190,7 +187,7 @@ func (c *comparer) replay() Cache {
 	in := &c.in
 	type line struct {
 		entry    Entry
-		evicted  *Entry // the line behind it that made Kafka drop this one
+		evicted  *Entry // the later line that made Kafka drop this one
 		repeated bool   // the line before it has the same epoch and an earlier start
 	}
 	lines := make([]line, len(in.File))
@@ -231,7 +228,7 @@ func (c *comparer) replay() Cache {
 	return out
 }
 
-// confirmed reports whether batches, or the log end, bear out an entry.
+// confirmed reports whether an entry starts at the first batch of its epoch or, without such a batch, at the log end.
 func (c *comparer) confirmed(e Entry) bool {
 	if f, ok := c.batches.first[e.Epoch]; ok {
 		return f == e.StartOffset
@@ -259,7 +256,7 @@ func (c *comparer) head(kept Cache) {
 		c.fine(BelowStart, first.Epoch, first.StartOffset, "", "the log start is %d; either the file has not been rewritten since the log start moved, or the older offsets are in tiered storage", in.LogStart)
 		return
 	}
-	if below > 0 { // the last of those below lies exactly at the log start
+	if below > 0 { // the first remaining entry starts exactly at the log start
 		c.fine(BelowStart, kept[0].Epoch, kept[0].StartOffset, "", "%d entries, from this one on, are below the log start, %d; either the file has not been rewritten since the log start moved, or the older offsets are in tiered storage", below, in.LogStart)
 	}
 	if f, ok := c.batches.first[first.Epoch]; ok && first.StartOffset == in.LogStart && f < in.LogStart {
@@ -274,7 +271,7 @@ func (c *comparer) head(kept Cache) {
 // entry judges one entry of the file against the batches.
 func (c *comparer) entry(i int) {
 	in, e := &c.in, c.visible[i]
-	next := in.LogEnd // where the epoch ends by the file
+	next := in.LogEnd // where the epoch ends according to the file
 	if i+1 < len(c.visible) {
 		next = min(next, c.visible[i+1].StartOffset)
 	}
@@ -296,7 +293,7 @@ func (c *comparer) entry(i int) {
 	case has:
 		c.startsEarly(e, start, first, want)
 	case e.StartOffset == in.LogEnd && start < in.LogStart:
-		// All batches of the log have expired or lie in tiered storage; head said so.
+		// All batches of the log have expired or are in tiered storage, which head has already reported.
 	case e.StartOffset == in.LogEnd:
 		c.atEnd(i, start)
 	default:
@@ -304,8 +301,8 @@ func (c *comparer) entry(i int) {
 	}
 }
 
-// startOf is where the batches let an epoch start: as recovery would record it,
-// else its first batch, which is lower than an epoch before it.
+// startOf returns the offset at which an epoch starts according to the batches. That is the start which log recovery
+// would record. Recovery skips an epoch that is lower than an earlier one, and the start is then its first batch.
 func (c *comparer) startOf(e int32) (int64, bool) {
 	if i, ok := search(c.rebuilt, e); ok {
 		return c.rebuilt[i].StartOffset, true
@@ -324,7 +321,7 @@ func (c *comparer) startsLate(i int, start, first int64, want string) {
 	_, atSegment := slices.BinarySearch(in.SegmentStarts, e.StartOffset)
 	switch {
 	case i == 0 && !atSegment && e.StartOffset < in.LogEnd:
-		c.rebuilt = c.rebuilt.TruncateFromStart(e.StartOffset) // the earlier epochs went with the log start
+		c.rebuilt = c.rebuilt.TruncateFromStart(e.StartOffset) // the earlier epochs were deleted when the log start moved
 		c.fine(InsideFirstEpoch, e.Epoch, start, want, "the batches of the first epoch start at %d, but the log start has moved to %d; log-start-offset-checkpoint is written once a minute and does not show that yet", first, e.StartOffset)
 	case atSegment:
 		c.bad(WrongStart, e.Epoch, start, want, "the batches have epoch %d from offset %d on, but the entry starts at a segment boundary, %d; Kafka rebuilt the file from that segment and skipped the earlier ones", e.Epoch, first, e.StartOffset)
@@ -363,8 +360,8 @@ func (c *comparer) atEnd(i int, start int64) {
 	}
 }
 
-// withoutBatches judges an entry below the log end that no batch carries; by the
-// file the epoch lasts up to next.
+// withoutBatches judges an entry below the log end whose epoch no batch has. According to the file, that epoch ends at
+// next.
 func (c *comparer) withoutBatches(e Entry, start, next int64) {
 	if other, at, ok := c.batches.other(e.Epoch, e.StartOffset, next); ok {
 		c.insideOther(e, start, other, at, "")
@@ -381,8 +378,7 @@ func (c *comparer) withoutBatches(e Entry, start, next int64) {
 	c.bad(BatchesMissing, e.Epoch, start, "", "the batches of this epoch, at offsets %s, are missing from the log", words.Span(e.StartOffset, next))
 }
 
-// damaged reports whether all offsets [from, to) that have no sound batch are known to
-// be damaged.
+// damaged reports whether damaged batches cover all offsets in [from, to).
 func (c *comparer) damaged(from, to int64) bool {
 	for _, d := range c.in.Damaged {
 		if d.From <= from && from < d.To {
@@ -392,7 +388,7 @@ func (c *comparer) damaged(from, to int64) bool {
 	return from >= to
 }
 
-// insideOther is an entry where the batches at offset at carry epoch other.
+// insideOther reports an entry that the batches contradict: at the offset at, they have the epoch other.
 func (c *comparer) insideOther(e Entry, start int64, other int32, at int64, want string) {
 	switch {
 	case other >= 0:
@@ -410,8 +406,7 @@ func (c *comparer) insideOther(e Entry, start int64, other int32, at int64, want
 	}
 }
 
-// missing names the epochs of the batches that the file, as Kafka loads it, does
-// not have.
+// missing reports the epochs that the batches have but the loaded file lacks.
 func (c *comparer) missing() {
 	in := &c.in
 	var list []int // positions in rebuilt

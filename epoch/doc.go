@@ -12,9 +12,8 @@
 //	Lineage     {0 [0,100)}     {2 [100,180)}  {3 [180,200)}
 //	Cache       (0,0)           (2,100)        (3,180)
 //
-// [Compare] tells how the file differs from the batches, and which differences a
-// healthy broker leaves behind. [Relate] says where a log leaves the history of
-// another, and [Meet] where their batches first show different epochs.
+// [Compare] lists how/ the file differs from the batches, and which differences a healthy broker can cause. [Relate]
+// says where a log leaves the history of another, and [Meet] where their batches first show different epochs.
 //
 // The rules of Cache follow org.apache.kafka.storage.internals.epoch.
 // LeaderEpochFileCache as it has been since Kafka 2.7.

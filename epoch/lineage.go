@@ -43,8 +43,8 @@ func (l Lineage) Has(e int32) bool {
 	return slices.ContainsFunc(l, func(r Range) bool { return r.Epoch == e })
 }
 
-// At returns the epoch of the batch that holds offset, or -1 when none does.
-// Ranges that swallowed a compaction gap answer for the gap as well.
+// At returns the epoch of the batch that holds offset, or -1 if none does. An offset that compaction removed between
+// two batches of the same epoch has that epoch.
 func (l Lineage) At(offset int64) int32 {
 	for _, r := range l {
 		if r.From <= offset && offset < r.To {
@@ -66,10 +66,8 @@ func (l Lineage) In(from, to int64) []int32 {
 	return epochs
 }
 
-// Rebuild applies the recovery rule of LogSegment.recover to the lineage: an
-// epoch is taken when it is newer than the newest one so far, starting at its
-// first batch. The result is what Kafka would hold after recovering every
-// segment with an empty checkpoint.
+// Rebuild returns the cache that Kafka would have after recovering every segment with an empty checkpoint. Like
+// LogSegment.recover, it records an epoch at its first batch, and only if it is higher than all earlier ones.
 func (l Lineage) Rebuild() Cache {
 	var c Cache
 	for _, r := range l {

@@ -10,7 +10,7 @@ import (
 // rangeIndex answers which epochs the batches of a range of offsets carry.
 type rangeIndex struct {
 	ranges []Range // by From
-	maxTo  []int64 // greatest To of ranges[:i+1]: damaged logs overlap
+	maxTo  []int64 // the greatest To of ranges[:i+1], because the ranges of a damaged log can overlap
 	first  map[int32]int64
 	epochs int // distinct epochs >= 0
 }
@@ -40,8 +40,8 @@ func (x *rangeIndex) has(e int32) bool {
 	return ok
 }
 
-// other returns the first batches in [from, to) that carry another epoch than e,
-// or none (-1), and the first offset of them in there.
+// other finds the first batch in [from, to) whose epoch is not e. It returns that epoch, which may be -1, and the first
+// such offset.
 func (x *rangeIndex) other(e int32, from, to int64) (epoch int32, at int64, ok bool) {
 	i, _ := slices.BinarySearchFunc(x.maxTo, from+1, cmp.Compare[int64])
 	for ; i < len(x.ranges) && x.ranges[i].From < to; i++ {

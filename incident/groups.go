@@ -9,7 +9,7 @@ import (
 	"kafsck/internal/admin/groupreset"
 )
 
-// What groups find at their positions.
+// These types describe what a group finds at its committed position.
 type (
 	CommitGap = topics.CommitGap
 	GapCause  = topics.GapCause
@@ -39,9 +39,9 @@ const (
 	StopPendingCommit = topics.StopPendingCommit
 )
 
-// MeetGroups judges the partitions that hold the groups' commits and those that their positions lie in, as
-// Partitions does, and fills in what the positions meet. It includes the outputs of pipelines. It needs Options.Compare to see losses, and
-// Options.Transactions to see hanging transactions.
+// MeetGroups judges the partitions that hold the groups' commits or their positions, and the outputs of pipelines. It
+// fills in what each group finds at its position. It needs Options.Compare to see losses, and Options.Transactions to
+// see hanging transactions.
 func (inc *Incident) MeetGroups(ctx context.Context, views GroupViews) iter.Seq[*Partition] {
 	refs, wanted := inc.Refs(), views.Wants()
 	pipelines := slices.DeleteFunc(inc.Pipelines(ctx), func(p *Pipeline) bool {

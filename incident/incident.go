@@ -57,8 +57,7 @@ func (inc *Incident) Refs() []Ref {
 	return out
 }
 
-// One judges a single partition, nil if there is none of that name and id (or it is not
-// selected), or if ctx ends.
+// One judges a single partition. It returns nil if no selected partition has that name and id, or if ctx ends.
 func (inc *Incident) One(ctx context.Context, want Ref) *Partition {
 	for _, g := range reader.List(inc.inputs()) {
 		r := g.Ref()
@@ -84,9 +83,8 @@ func (inc *Incident) Quick() bool {
 	return inc.opt.Quick
 }
 
-// With is the same inputs under other options, without reading the metadata again. It
-// does not wait for what the other one reads, and what was read of Kafka's own topics is
-// not shared.
+// With returns an Incident for the same inputs with other options, without reading the metadata again. The two do not
+// share their limit on parallel reads, or what they have read of Kafka's internal topics.
 func (inc *Incident) With(change func(*Options)) *Incident {
 	other := &Incident{Case: inc.Case, Clusters: inc.Clusters, Errors: inc.Errors, Notes: inc.Notes, HotCopies: inc.HotCopies, opt: inc.opt, lines: inc.lines, ensemble: inc.ensemble}
 	change(&other.opt)
@@ -95,8 +93,7 @@ func (inc *Incident) With(change func(*Options)) *Incident {
 	return other
 }
 
-// Brokers are all brokers of the inputs as they are referred to, in the order of the
-// clusters.
+// Brokers returns references to all brokers among the inputs, in the order of the clusters.
 func (inc *Incident) Brokers() []BrokerRef {
 	var out []BrokerRef
 	for _, cl := range inc.Clusters {
@@ -139,5 +136,5 @@ func (inc *Incident) Logs(ctx context.Context, match func(topic string, partitio
 	return sub.Partitions(ctx)
 }
 
-// ExpectStarts makes Partitions say what these starts remove, for which the copies are compared.
+// ExpectStarts makes Partitions predict which records these starts remove. That requires comparing the copies.
 func (inc *Incident) ExpectStarts(s *Starts) { inc.opt.Starts, inc.opt.Compare = s, true }

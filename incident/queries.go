@@ -44,7 +44,8 @@ func (inc *Incident) NewTimeline(histories []*History, opt TimelineOptions) *Tim
 	return history.NewTimeline(inc.inputs(), histories, opt)
 }
 
-// Start predicts the next start of every broker. The error is ctx's; failed reads are in Started.Errors.
+// Start predicts the next start of every broker. It returns an error only if ctx ends. Failed reads are in
+// Started.Errors.
 func (inc *Incident) Start(ctx context.Context, opt StartOptions) (*Starts, error) {
 	opt.Access = true
 	return predict.StartBrokers(inc.inputs(), ctx, opt)

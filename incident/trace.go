@@ -8,7 +8,7 @@ import (
 	"kafsck/internal/admin/groupreset"
 )
 
-// What a loss has done to transactions that span partitions.
+// These types describe what a loss has done to transactions that span partitions.
 type (
 	Tracer             = txns.Tracer
 	Trace              = txns.Trace

@@ -85,7 +85,7 @@ func (d *LogDir) User() Owner {
 func (d *LogDir) Denied() (list []Denied) {
 	user := d.User()
 	owns := func(f *File) bool { return !user.Known || !f.Owner.Known || f.Owner.UID == user.UID }
-	usuallyLacks := map[bool]int{} // by OnlyWriting: the own files that lack the permission, less those that have it
+	usuallyLacks := map[bool]int{} // for each value of OnlyWriting: the user's own files that lack the permission, minus those that have it
 	for f, p := range d.opened() {
 		granted := f.Mode.Perm()
 		switch {
@@ -97,7 +97,7 @@ func (d *LogDir) Denied() (list []Denied) {
 			granted >>= 3
 		}
 		lacks := f.needs() &^ granted
-		if !f.Owner.Known || user.UID == 0 { // of such a copy, only a file that nobody may read says anything
+		if !f.Owner.Known || user.UID == 0 { // in such a copy, only a file that nobody may read is significant
 			lacks &= mayRead
 		}
 		if owns(f) && !f.Mode.IsDir() {

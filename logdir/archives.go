@@ -38,8 +38,8 @@ func (d *discovery) enter(f *folder, e *entry) (*folder, error) {
 	return d.list(in, ".", shown, in.info, false), nil
 }
 
-// searchArchive looks for log directories in an archive that lies in a plain folder. It is
-// handled if one was found or an error was recorded.
+// searchArchive looks for log directories in an archive that is in an ordinary folder. The archive counts as handled if
+// one was found or an error was recorded.
 func (d *discovery) searchArchive(f *folder, e *entry, depth int) (handled bool, unknown []*File) {
 	top, err := d.enter(f, e)
 	if err != nil {

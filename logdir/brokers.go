@@ -27,7 +27,7 @@ type identity struct {
 	disk      bool // the folder's name only says which disk it is
 }
 
-// diskName matches folder names that tell disks of one broker apart, not brokers.
+// diskName matches folder names that distinguish the disks of one broker, rather than brokers.
 var diskName = regexp.MustCompile(`(?i)^(d|data|disks?|dir|log-?dirs?|logs?|kafka-(data|logs)|vol(ume)?|mount|mnt|ssd|nvme)[-_.]?[0-9]*$`)
 
 // copyName matches folder names that people give to a second copy.
@@ -51,8 +51,8 @@ func idFromName(name string) (int32, bool) {
 	return int32(n), true
 }
 
-// identify follows meta.properties, then Options.BrokerIDs, then the folder's name. Only names of
-// folders above a PATH are looked at, never what is in them.
+// identify takes a broker's identity from meta.properties, then from Options.BrokerIDs, then from the folder's name. It
+// uses the names of the folders above a PATH, but never looks into them.
 func (d *discovery) identify(fd *found) identity {
 	var is identity
 	is.name, is.disk = folderName(fd.name)
@@ -75,8 +75,8 @@ func (d *discovery) identify(fd *found) identity {
 	return is
 }
 
-// folderName is the nearest folder name that does not only name a disk. Without one it is the
-// nearest, which then tells nothing about a broker.
+// folderName returns the nearest folder name that is not just a disk's name. If there is none, it returns the nearest
+// name, which then does not identify a broker.
 func folderName(full string) (name string, disk bool) {
 	parts := strings.FieldsFunc(full, func(r rune) bool { return r == '/' })
 	slices.Reverse(parts)
@@ -130,7 +130,7 @@ func (d *discovery) askedID(fd *found) *BrokerID {
 	return best
 }
 
-// contains tells whether p is dir or lies below it.
+// contains reports whether p is dir or is below it.
 func contains(dir, p string) bool {
 	return p == dir || dir == "/" || strings.HasPrefix(p, dir+"/")
 }
@@ -142,8 +142,8 @@ func contains(dir, p string) bool {
 //   - if one has none (before 3.7), when they lie side by side in one folder, or when each is a PATH
 //     of its own and no live partition is on both.
 //
-// Otherwise they are copies of the same disk, such as of two moments, and stay apart as two brokers
-// of one id. Two directories with the same directory.id are always that.
+// Otherwise they are copies of the same disk, for example from two moments, and remain separate brokers with the same
+// id. Two directories with the same directory.id are always such copies.
 func (d *discovery) assignBrokers() {
 	members := map[*Broker][]member{}
 	all := make([]member, 0, len(d.dirs))
@@ -155,7 +155,7 @@ func (d *discovery) assignBrokers() {
 	for _, m := range all {
 		fd := m.fd
 		var home *Broker
-		noted := false // a directory copied many times is told once for each copy
+		noted := false // a directory with many copies gets one note for each copy
 		for _, b := range d.c.Brokers {
 			if !sameNode(b, m.is) {
 				continue
@@ -200,8 +200,8 @@ func (d *discovery) assignBrokers() {
 	})
 }
 
-// sameNode tells whether an identity may be that of the broker: the same id, or both unknown under
-// one name, and not of two clusters.
+// sameNode reports whether an identity may belong to the broker. The ids must be equal, or both unknown with the same
+// name, and the clusters must not differ.
 func sameNode(b *Broker, is identity) bool {
 	if !sameCluster(identity{clusterID: b.ClusterID}, is) {
 		return false
@@ -221,11 +221,10 @@ type member struct {
 	is identity
 }
 
-// identifyDisks gives a directory about which nothing is known the id of the broker whose disks lie
-// beside it: with meta.properties lost or unreadable on one of kafka/d0 and kafka/d1, both are still one
-// broker's, and a start meets both. Only where both names are a disk's, the disks that are known are
-// all of one broker, and none of them holds a partition that the other holds too: replicas of one
-// partition are never on one broker.
+// identifyDisks gives an unidentified directory the id of the broker whose disks are beside it. If kafka/d0 or kafka/d1
+// has lost its meta.properties, both still belong to one broker, and its start sees both. This requires that both are
+// named like disks, that all identified disks there belong to one broker, and that they share no partition, since a
+// broker never has two replicas of one.
 func (d *discovery) identifyDisks(all []member) {
 	beside := map[string][]member{}
 	for _, m := range all {
@@ -263,7 +262,7 @@ func distinctDisks(a, b member) bool {
 	return !slices.ContainsFunc(b.fd.ld.Partitions, func(p *Partition) bool { return p.State == Live && live[p.Name()] })
 }
 
-// apart says why two directories of one node are not two disks of it, "" if they are.
+// apart explains why two directories of one node cannot be two of its disks. It returns "" if they can.
 func apart(a, b member) string {
 	if a.is.dirID != "" && b.is.dirID != "" {
 		if a.is.dirID == b.is.dirID && !distinctDisks(a, b) {
@@ -278,7 +277,8 @@ func apart(a, b member) string {
 	if namedAsCopy && shared(a, b) != "" || !(a.is.disk && b.is.disk) && mostlyShared(a.fd.ld, b.fd.ld) {
 		return "they hold the same partitions, so they are copies of one directory"
 	}
-	// A number in a folder's name is weaker than meta.properties: then both names must be a disk's.
+	// A number in a folder's name is weaker evidence than meta.properties, so both directories must then be named like
+	// disks.
 	named := a.is.source == "meta.properties" && b.is.source == "meta.properties"
 	if path.Dir(a.fd.name) == path.Dir(b.fd.name) && (named || a.is.disk && b.is.disk) {
 		return ""
@@ -307,7 +307,8 @@ func mostlyShared(a, b *LogDir) bool {
 	return both > 1 && 2*both > len(holders)
 }
 
-// shared says what two directories both hold that no broker has on two of its disks, "" if nothing.
+// shared names something that both directories have, although a broker never has it on two disks. It returns "" if
+// there is nothing.
 func shared(a, b member) string {
 	live := map[string]bool{}
 	for _, p := range a.fd.ld.Partitions {

@@ -22,7 +22,7 @@ func (in *input) isSupplement() bool {
 	return b != nil && b.Supplement
 }
 
-// reportBundles repeats what collect could not read, and names supplements that add to nothing.
+// reportBundles repeats what collect could not read, and names the supplements whose bundle is missing.
 func (d *discovery) reportBundles() {
 	for _, fd := range d.dirs {
 		fd.ld.BesideBundles = len(d.bundles) > 0 && fd.ld.Collected == nil

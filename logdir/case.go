@@ -18,7 +18,7 @@ type Case struct {
 	Errors  []PathError // what could not be read, in the order of discovery
 	Inputs  []string    // the PATHs as given
 	Notes   []Note      // what a reader of the result should know, in the order of discovery
-	Unknown []*File     // what lies in no log directory; a folder stands for all below it
+	Unknown []*File     // entries outside any log directory; a folder includes everything below it
 	// ZooKeeper lists the directories with ZooKeeper's data, in the order of discovery.
 	ZooKeeper []*ZooKeeperDir
 
@@ -52,7 +52,7 @@ func (c *Case) Close() error {
 	return errors.Join(errs...)
 }
 
-// PathError says that something could not be read. It is never about what the bytes say.
+// PathError reports that something could not be read. It never describes damaged content.
 type PathError struct {
 	Path string // shown path, or the PATH as given when that itself failed
 	Err  error  // operation and cause; errors.Is works with fs.ErrNotExist, fs.ErrPermission, syscall.EIO, rofs.ErrTooLarge, …
@@ -63,12 +63,12 @@ func (e PathError) Error() string { return e.Path + ": " + e.Err.Error() }
 // Unwrap returns the cause.
 func (e PathError) Unwrap() error { return e.Err }
 
-// NoteKind tells notes apart.
+// NoteKind classifies a note.
 type NoteKind uint8
 
 const (
-	// NoteSymlink is a symbolic link to a directory that is listed already, under its own name. A
-	// link that was not followed, since it leaves the tree or dangles, is in Case.Errors.
+	// NoteSymlink is a symbolic link to a directory that is already listed under its own name. A link that was not
+	// followed, because it leaves the tree or has no target, is in Case.Errors instead.
 	NoteSymlink NoteKind = iota + 1
 	// NoteLive is a log directory whose .lock a running process holds.
 	NoteLive
@@ -76,16 +76,16 @@ const (
 	NoteClusters
 	// NoteDuplicate is an input given twice, or two directories that claim to be the same.
 	NoteDuplicate
-	// NoteBroker is an identity that was not as asked for with Options.BrokerIDs.
+	// NoteBroker reports that a broker's id differs from the one given in Options.BrokerIDs.
 	NoteBroker
-	// NoteName is a partition directory whose name says neither topic nor partition, or a file
-	// under a name that a broker did not give it.
+	// NoteName is a partition directory whose name does not show its topic and partition, or a file that was renamed by
+	// something other than a broker.
 	NoteName
-	// NoteLimit says that folders were nested too deep, or were too many, to look at all.
+	// NoteLimit reports that some folders were not searched, because they were too many or nested too deeply.
 	NoteLimit
 	// NoteServerLog is what a reader should know of a broker's text log (--server-log).
 	NoteServerLog
-	// NoteGroupCommit is a group commit that is not taken for what the group had read.
+	// NoteGroupCommit is a group's commit that is not used as evidence of what the group had read.
 	NoteGroupCommit
 	// NoteMetadata is what a reader should know of the copies of the metadata log.
 	NoteMetadata
@@ -149,8 +149,8 @@ type Broker struct {
 	ID       int32
 	IDKnown  bool
 	IDSource string // "meta.properties", "--broker", "folder name", "the disk beside it"; "" when not known
-	// Name is the folder's name: of the log directory or, where that only names a disk (d0, data1),
-	// of the folder above. Two copies of one broker differ by it, not by the id.
+	// Name is the name of the log directory or, if that is only a disk's name such as d0 or data1, of the folder above
+	// it. It distinguishes two copies of one broker, which have the same id.
 	Name      string
 	ClusterID string // "" if not known
 	Dirs      []*LogDir
@@ -181,8 +181,8 @@ type LogDir struct {
 	Self  *File
 	Space *Space
 
-	// A file that is there but could not be read, or that is no regular file, leaves its value nil;
-	// then it is in Unknown with its Err, and in Case.Errors.
+	// These fields are nil for a file that exists but could not be read, or is not a regular file. Such a file is in
+	// Unknown with its Err, and in Case.Errors.
 	Meta            *checkpoint.MetaProperties // nil absent or not readable
 	MetaFile        *File                      // nil absent
 	HighWatermarks  *CheckpointFile            // replication-offset-checkpoint
@@ -223,11 +223,9 @@ type CheckpointFile struct {
 	File                   *File
 }
 
-// Line is what the file, nil where there is none, says of a partition directory of its
-// log directory. A file that Kafka refuses says nothing. Nor does one of a -future
-// directory whose live one lies in the same log directory, which Kafka never makes: the
-// line is the live one's. Whether a directory in another state has a line of its own is
-// for the caller to say.
+// Line returns the entry for a partition directory. The receiver may be nil. There is no entry if Kafka rejects the
+// file. Nor is there one for a -future directory beside its live directory, because the entry belongs to the live one.
+// For directories in other states, the caller decides whether the entry applies.
 func (f *CheckpointFile) Line(p *Partition) (int64, bool) {
 	if f == nil || f.OffsetFile == nil || f.Malformed != nil {
 		return 0, false

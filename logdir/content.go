@@ -36,8 +36,8 @@ func contentOf(fsys rofs.FS, name, base string) content {
 	return c
 }
 
-// startsWithBatch checks that the fields of a first header agree. It does not ask for the CRC,
-// since a renamed segment is often a damaged one.
+// startsWithBatch checks that the fields of the first header are consistent. It does not check the CRC, because a
+// renamed segment is often a damaged one.
 func startsWithBatch(b []byte) bool {
 	const maxOffset = 1 << 56 // text never starts with a zero byte
 	if h, err := batch.ParseHeader(b); err == nil {

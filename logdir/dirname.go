@@ -65,8 +65,7 @@ func ParseDirName(name string) (DirName, error) {
 		rest = name[:strings.LastIndexByte(name, '.')]
 		break
 	}
-	// The last dot may lie behind a "-" of the random part, then this is where Kafka finds no
-	// separator and refuses.
+	// If the random part has a "-" before the last dot, Kafka finds no separator here and rejects the name.
 	i := strings.LastIndexByte(rest, '-')
 	if i < 0 {
 		return DirName{}, errors.New("no \"-\" between topic and partition")
@@ -107,8 +106,8 @@ func parseJavaInt(s string) (int32, bool) {
 	return int32(n), true
 }
 
-// digitValue is Character.digit(r, 10). Unicode keeps the ten digits of a script together, from zero
-// on, so the distance from the start of a range tells the value.
+// digitValue is Character.digit(r, 10). Unicode keeps the ten digits of a script together, from zero on, so the
+// distance from the start of a range gives the value.
 func digitValue(r rune) (int64, bool) {
 	if '0' <= r && r <= '9' {
 		return int64(r - '0'), true

@@ -15,21 +15,21 @@ import (
 type Options struct {
 	// BrokerIDs names brokers whose directories do not.
 	BrokerIDs []BrokerID
-	// Opener, if not nil, makes the discovery go by content as well as by name: archives are
-	// directories, compressed and renamed segments are recognised, and whatever may hold a broker
-	// or records and is not used is in Case.Errors.
+	// Opener, if not nil, makes the discovery use content as well as names. It treats archives as directories,
+	// recognises compressed and renamed segments, and lists in Case.Errors everything unused that may hold a broker or
+	// records.
 	Opener *Opener
 	// AsBroker uses only files under the names that a broker reads, for predicting or repairing
 	// its start. Compressed and renamed segments are then in Case.Errors.
 	AsBroker bool
 	// PreferUnpacked leaves out a log directory in an archive if a copy of it is on disk.
 	PreferUnpacked bool
-	// Progress, if not nil, is told how many more entries of log directories were found, and looked at.
+	// Progress, if not nil, is called with the number of further entries that were found and that were listed.
 	Progress func(found, listed int)
 }
 
-// BrokerID says which broker a directory and all below it belong to, unless meta.properties knows.
-// Path is a path of the operating system or a shown path; the longest match wins.
+// BrokerID assigns a directory and everything below it to a broker, unless meta.properties names one. Path is a path of
+// the operating system or a shown path, and the longest match wins.
 type BrokerID struct {
 	Path string
 	ID   int32
@@ -38,9 +38,9 @@ type BrokerID struct {
 // input is one PATH.
 type input struct {
 	given  string // as the user wrote it
-	host   string // absolute, links in it followed; "" if not on disk
-	name   string // absolute as given, for the names of the folders above; slashes
-	prefix string // shown in front of everything, "" with a single PATH
+	host   string // absolute, with links resolved; "" if not on disk
+	name   string // absolute with slashes and without resolving links, for the names of the folders above
+	prefix string // the prefix of all shown paths; "" with a single PATH
 	info   fs.FileInfo
 	fsys   rofs.FS
 	top    *folder // of a partition directory
@@ -59,7 +59,7 @@ type discovery struct {
 	tooDeep    []string // shown paths of folders that were not looked into
 	tooMany    string   // shown path of the first folder beyond maxFolders
 	trees      map[string]rofs.FS
-	looked     bool   // something could be looked at
+	looked     bool   // at least one PATH could be examined
 	used       []bool // which opt.BrokerIDs matched
 
 	inputs                   []*input
@@ -69,7 +69,7 @@ type discovery struct {
 	appleDoubles, compressed []string // shown paths
 }
 
-// found is a log directory before it has a broker.
+// found is a log directory that has not been assigned to a broker yet.
 type found struct {
 	ld    *LogDir
 	in    *input
@@ -80,9 +80,9 @@ type found struct {
 	alone bool        // there is no log directory, only the partition or file given
 }
 
-// Discover looks at paths. Trouble with one of them, or with a part of it, is in Case.Errors, and
-// everything else is still reported. The error is not nil only if nothing at all could be looked at;
-// the Case is never nil. See the package comment for what a path may be and how paths are shown.
+// Discover examines paths. A path or a part of one that cannot be read goes to Case.Errors, and everything else is
+// still reported. It returns an error only if nothing at all could be examined, and the Case is never nil. The package
+// comment says what a path may be.
 //
 // Shown paths have slashes and are relative to the PATH; with several PATHs they begin with its base
 // name, lengthened by the folders above where two would be equal. A partition directory and a file
@@ -267,7 +267,7 @@ func (d *discovery) fail(shown string, err error) {
 	d.c.Errors = append(d.c.Errors, PathError{Path: shown, Err: plainError(err)})
 }
 
-// plainError drops the path from an error that will be told with the shown one.
+// plainError removes the path from an error, because it will be reported with the shown path.
 func plainError(err error) error {
 	if pe, ok := errors.AsType[*fs.PathError](err); ok {
 		return fmt.Errorf("%s: %w", pe.Op, pe.Err)

@@ -6,9 +6,9 @@ import (
 	"path/filepath"
 )
 
-// Disk tells what the folders' names say of a log directory: whether its own name only names a disk
-// (d0, data1), in which folder that disk lies, and whether that folder's name ends in a number, as
-// that of one broker does (broker-1). Names are hints, no proof.
+// Disk reports what the folder names suggest about a log directory: whether it is named like a disk (d0, data1), which
+// folder contains it, and whether that folder's name ends in a number, as a broker's does (broker-1). Names are hints,
+// not proof.
 func (d *LogDir) Disk() (folder string, numbered, ok bool) {
 	full := cmp.Or(filepath.ToSlash(d.HostPath), d.Path)
 	if !diskName.MatchString(path.Base(full)) {

@@ -2,8 +2,8 @@
 // where, under which name, how large, how old. It reads names, sizes, times and the small text
 // files; it judges nothing.
 //
-// What a PATH may be, told by content, never by name alone ("broker-1" is also the name of
-// partition 1 of a topic "broker"):
+// The kind of a PATH is recognised by its content, never by its name alone, since "broker-1" could also be partition 1
+// of a topic "broker":
 //
 //	00000000000000000100.log                 a file            one partition with just that file
 //	t-0/         D20.log, partition.metadata a partition       its log directory's checkpoints are read too
@@ -27,9 +27,8 @@
 //	  ….deleted  ….swap  ….cleaned           renamed away; the cleaner's complete and incomplete output
 //	  D20-D10.checkpoint                     __cluster_metadata-0 only: snapshot, end offset and epoch
 //
-// Anything else is listed as unknown with the reason, and is no error unless it may hold records. An error is
-// something that was not read: it goes to [Case.Errors], everything else is still reported, and what is
-// only half known says so (Incomplete).
+// Anything else is listed as unknown, with the reason. It is an error only if it may hold records. Whatever could not
+// be read goes to [Case.Errors], everything else is still reported, and a partly listed directory is marked Incomplete.
 //
 // All values belong to the [Case] and stay valid until [Case.Close], which only ends access through
 // [File.Open]. They are not changed after [Discover] returned and may be read from several

@@ -54,8 +54,8 @@ func (k Kind) String() string {
 type File struct {
 	Name    string      // base name, raw
 	Path    string      // shown path
-	Size    int64       // bytes; of a link's target; -1 if it could not be asked
-	ModTime time.Time   // zero if it could not be asked
+	Size    int64       // in bytes, of the target for a link; -1 if unknown
+	ModTime time.Time   // zero if unknown
 	Mode    fs.FileMode // type and permissions, of a link's target where that was followed
 	Owner   Owner       // who may use the owner's and the group's permissions
 	Link    bool        // a symbolic link
@@ -64,7 +64,7 @@ type File struct {
 
 	Kind       Kind
 	Suffix     Suffix // of a segment's file or a metadata snapshot
-	BaseOffset int64  // the number in the name where Kind is a segment's file or a metadata snapshot (end offset, exclusive); else -1
+	BaseOffset int64  // the number in the name of a segment's file, or the end offset of a metadata snapshot; otherwise -1
 	Epoch      int32  // of a metadata snapshot's name; else -1
 
 	Why string // in an Unknown list: why it is there
@@ -75,15 +75,14 @@ type File struct {
 	bad  *badSectors
 }
 
-// Owner is the user and the group that a file belongs to. Trees that are not on disk, and Windows,
-// tell none.
+// Owner is the user and the group of a file. It is unknown on Windows, and for trees that are not on disk.
 type Owner struct {
 	UID, GID uint32
 	Known    bool
 }
 
-// ReadableBy reports whether the permissions let an owner read the file, root's rights aside. Of an
-// unknown owner it is taken to be the file's own.
+// ReadableBy reports whether the permissions let a user read the file, ignoring root's privileges. An unknown user is
+// taken to be the file's owner.
 func (f *File) ReadableBy(o Owner) bool {
 	perm := f.Mode.Perm()
 	switch {

@@ -12,7 +12,7 @@ type fileName struct {
 	suffix Suffix
 	base   int64  // -1 none
 	epoch  int32  // -1 none
-	why    string // set: it goes to Unknown
+	why    string // if not empty, the file is listed in Unknown
 }
 
 var segmentKinds = map[string]Kind{
@@ -24,7 +24,7 @@ const (
 	whyUnused    = "not a Kafka file; a broker ignores it"
 )
 
-// SuffixOf returns the suffix that a file name ends in, whatever stands before it.
+// SuffixOf returns the suffix at the end of a file name, whatever precedes it.
 func SuffixOf(name string) Suffix {
 	_, s := cutSuffix(name)
 	return s
@@ -158,7 +158,7 @@ var logDirFiles = map[string]Kind{
 	"bootstrap.checkpoint":             KindBootstrap,
 }
 
-// parseLogDirFile tells what a file directly in a log directory is.
+// parseLogDirFile classifies a file that is directly in a log directory.
 func parseLogDirFile(name string) fileName {
 	f := fileName{base: -1, epoch: -1}
 	if k, ok := logDirFiles[name]; ok {
@@ -173,8 +173,8 @@ func parseLogDirFile(name string) fileName {
 	return f
 }
 
-// marksLogDir tells the files that only a log directory has. A .lock alone is any program's, and
-// bootstrap.checkpoint may lie wherever an administrator formatted something.
+// marksLogDir reports whether only a log directory can have this file. Any program may write a .lock, and
+// bootstrap.checkpoint can be wherever an administrator formatted something.
 func (k Kind) marksLogDir() bool {
 	switch k {
 	case KindMetaProperties, KindHighWatermarks, KindRecoveryPoints, KindLogStarts, KindCleanerOffsets, KindCleanShutdown, KindBootstrap:
@@ -183,7 +183,7 @@ func (k Kind) marksLogDir() bool {
 	return false
 }
 
-// marksPartition tells the files that only a partition directory has.
+// marksPartition reports whether only a partition directory can have this file.
 func (k Kind) marksPartition() bool {
 	switch k {
 	case KindLog, KindIndex, KindTimeIndex, KindTxnIndex, KindProducerSnapshot, KindMetadataSnapshot,

@@ -9,9 +9,9 @@ import (
 //
 //	OFFSET "_" UUID "." ("index"|"timeindex"|"txnindex") [".deleted"|".tmp"]
 //
-// OFFSET, the first of the segment, is not padded, and UUID is the remote segment's id in URL-safe
-// base64. All names are there, with KindOther, and Err where one could not be looked at. On an error
-// the files that were seen before it are there.
+// OFFSET is the segment's base offset without padding, and UUID is the remote segment's id in URL-safe base64. Every
+// file is listed as KindOther, with Err set if it could not be examined. After an error, the files listed so far are
+// still returned.
 func (f *File) Cached() ([]*File, error) {
 	entries, err := f.fsys.ReadDir(f.name)
 	if err != nil {

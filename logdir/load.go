@@ -45,8 +45,8 @@ func (d *discovery) newFile(f *folder, e *entry, fn fileName) *File {
 	return file
 }
 
-// endOf returns s, as a part of whole where that ends with it: with hundreds of thousands of files a
-// name that is held three times is most of what they take.
+// endOf returns s as a substring of whole, if whole ends with it. Sharing the memory matters, because with hundreds of
+// thousands of files their names take most of it.
 func endOf(whole, s string) string {
 	if !strings.HasSuffix(whole, s) {
 		return s
@@ -54,8 +54,8 @@ func endOf(whole, s string) string {
 	return whole[len(whole)-len(s):]
 }
 
-// refuseOdd tells of something that has the name of a file which is read, and is none: it is neither
-// absent nor malformed. What could not be looked at was told of by report.
+// refuseOdd reports an entry that has the name of a file that we read, but is not a regular file. It is neither absent
+// nor malformed. report has already covered entries that could not be examined.
 func (d *discovery) refuseOdd(file *File) {
 	if file.Err != nil || file.Mode.IsRegular() {
 		return
@@ -64,7 +64,7 @@ func (d *discovery) refuseOdd(file *File) {
 	d.fail(file.Path, file.Err)
 }
 
-// unusable says why an entry cannot be what its name says, "" if it can.
+// unusable explains why an entry cannot be the file that its name suggests. It returns "" if it can.
 func (e *entry) unusable() string {
 	switch {
 	case e.link && e.err != nil:
@@ -93,7 +93,7 @@ func typeName(m fs.FileMode) string {
 	return "special file"
 }
 
-// read returns the content of a small text file. A failure is told on the file and in Case.Errors.
+// read returns the content of a small text file. A failure is recorded in the File and in Case.Errors.
 func (d *discovery) read(f *File, limit int64) ([]byte, bool) {
 	b, err := f.ReadAll(limit)
 	if err != nil {
@@ -105,7 +105,7 @@ func (d *discovery) read(f *File, limit int64) ([]byte, bool) {
 	return b, true
 }
 
-// logDir takes in a log directory. listed has the folders below it that are listed already.
+// logDir loads a log directory. listed has its subfolders that were listed already.
 func (d *discovery) logDir(f *folder, listed map[string]*folder) *LogDir {
 	ld := &LogDir{
 		FS: f.in.fsys, Path: f.shown, Root: f.name, HostPath: f.in.hostPath(f.name),
@@ -194,7 +194,7 @@ func (d *discovery) foreignDir(ld *LogDir, f *folder, e *entry, why string) {
 	ld.files, ld.Unknown = append(ld.files, file), append(ld.Unknown, file)
 }
 
-// logDirFile takes in an entry of a log directory that is no directory, or has the name of a file.
+// logDirFile loads an entry of a log directory that is not a directory, or that has the name of a known file.
 func (d *discovery) logDirFile(ld *LogDir, f *folder, e *entry) {
 	fn := parseLogDirFile(e.ownName())
 	if why := e.unusable(); why != "" {
@@ -283,7 +283,7 @@ func (d *LogDir) newest(f *File) {
 	}
 }
 
-// partitionEntry takes in a directory below a log directory.
+// partitionEntry loads a directory inside a log directory.
 func (d *discovery) partitionEntry(ld *LogDir, child *folder) {
 	base := path.Base(child.name)
 	dn, err := ParseDirName(base)
@@ -295,7 +295,7 @@ func (d *discovery) partitionEntry(ld *LogDir, child *folder) {
 			why = d.nameless(child, err)
 		}
 	case dn.Topic == metadataTopic && base != metadataDir:
-		// LogManager.loadLogs passes over every directory of this topic.
+		// LogManager.loadLogs ignores every directory of this topic.
 		why = "a broker ignores directories of this topic, except for " + metadataDir
 	}
 	if why != "" {
@@ -322,7 +322,7 @@ func (p *Partition) isMetadata() bool {
 	return p.Topic == metadataTopic && p.Partition == 0 && p.State == Live
 }
 
-// partition takes in a partition directory. Only its two or three text files are opened.
+// partition loads a partition directory. It opens only its two or three text files.
 func (d *discovery) partition(f *folder, dn DirName) *Partition {
 	p := &Partition{
 		Topic: dn.Topic, Partition: dn.Partition, State: dn.State, TopicCut: dn.TopicCut,
@@ -372,7 +372,7 @@ func (d *discovery) arrange(p *Partition, dir *folder) {
 			if f.Err == nil {
 				continue
 			}
-			switch f.Kind { // there, though nothing can be read from it
+			switch f.Kind { // the file exists, although it cannot be read
 			case KindEpochs:
 				p.EpochsFile = f
 			case KindPartitionMetadata:

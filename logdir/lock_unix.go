@@ -12,8 +12,8 @@ import (
 	"kafsck/internal/files/rofs"
 )
 
-// lockHeld asks whether another process holds the lock that a broker takes on .lock, and which one
-// (0 if that is not told).
+// lockHeld reports whether another process holds the lock that a broker takes on .lock, and its process id. The id is 0
+// if the system does not give it.
 //
 // Java's FileChannel.tryLock is a POSIX record lock over the whole file; flock does not see those.
 // F_GETLK only asks what would stand in the way of an exclusive lock and takes none, and needs no

@@ -7,7 +7,7 @@ import (
 	"syscall"
 )
 
-// ownerOf asks a file's owner of what the operating system told about it.
+// ownerOf extracts a file's owner from the information that the operating system returned.
 func ownerOf(info fs.FileInfo) Owner {
 	if st, ok := info.Sys().(*syscall.Stat_t); ok {
 		return Owner{UID: st.Uid, GID: st.Gid, Known: true}

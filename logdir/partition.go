@@ -38,9 +38,9 @@ func (s DirState) String() string {
 type Partition struct {
 	LogDir    *LogDir
 	Topic     string // raw, may hold any character
-	Partition int32  // ≥ 0; -1 if the directory's name does not tell (Case.Notes says so)
-	// TopicCut says that the name has the greatest length, so that Topic may be only the beginning
-	// of the topic's name. It is false where another directory with the same topic id told the rest.
+	Partition int32  // -1 if the directory's name does not show it, which Case.Notes then reports
+	// TopicCut is set if the name has the maximum length, so that Topic may be only the start of the topic's name. It
+	// is false if another directory with the same topic id supplied the rest.
 	TopicCut   bool
 	TopicID    wire.UUID
 	HasTopicID bool // partition.metadata was read and holds an id
@@ -58,7 +58,7 @@ type Partition struct {
 	Segments []*Segment // ascending base offset, then suffix
 
 	Epochs     *checkpoint.EpochFile         // leader-epoch-checkpoint; nil absent or not readable
-	EpochsFile *File                         // nil absent; its Err tells why Epochs is nil. Also what is no regular file
+	EpochsFile *File                         // nil if absent; if Epochs is nil, its Err says why
 	Meta       *checkpoint.PartitionMetadata // partition.metadata; nil absent or not readable
 	MetaFile   *File                         // nil absent
 
@@ -68,9 +68,9 @@ type Partition struct {
 	QuorumState      *checkpoint.QuorumState // nil absent or not readable
 	QuorumStateFile  *File                   // nil absent
 
-	Unknown []*File // all other entries, by name; also what has a known name and could not be looked at or is no regular file
-	// Incomplete: the directory could not be listed to its end, or something that is called a .log
-	// cannot be opened as one, so that part of the log may be missing. See Case.Errors.
+	Unknown []*File // all other entries by name, including known names that are unreadable or not regular files
+	// Incomplete is set if part of the log may be missing: the directory could not be listed completely, or an entry
+	// named .log cannot be opened as a file. See Case.Errors.
 	Incomplete bool
 
 	files []*File
@@ -89,8 +89,8 @@ func (p *Partition) LogBytes() (bytes int64) {
 	return bytes
 }
 
-// OddLogs are the entries that are called a .log, with or without a suffix, and cannot be opened as
-// one: a link that was not followed, a named pipe, a directory.
+// OddLogs returns the entries that are named like a .log, with or without a suffix, but cannot be opened as one.
+// Examples are a link that was not followed, a named pipe and a directory.
 func (p *Partition) OddLogs() []*File {
 	var out []*File
 	for _, f := range p.Unknown {

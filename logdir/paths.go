@@ -16,8 +16,8 @@ import (
 	"kafsck/internal/formats/zookeeper"
 )
 
-// partitionInput takes in a partition directory that is itself a PATH, with the files of the log
-// directory around it if there is one.
+// partitionInput loads a partition directory that is itself a PATH, with the files of the surrounding log directory if
+// there is one.
 func (d *discovery) partitionInput(in *input) {
 	f := in.top
 	base := lastParts(in.name, 1)
@@ -77,7 +77,7 @@ func (d *discovery) noteName(shown, base string, err error) {
 	d.note(NoteName, []string{shown}, fmt.Sprintf("the name of %q is not TOPIC-PARTITION (%v), so it is treated as topic %q, partition -1", shown, err, base))
 }
 
-// alone makes a log directory for a partition or file that has none around it.
+// alone makes up a log directory for a partition or file that is not in one.
 func (d *discovery) alone(in *input, shown string, info fs.FileInfo) *found {
 	fd := &found{
 		ld: &LogDir{FS: in.fsys, Path: shown, Root: ".", Bare: true, Partial: true},
@@ -87,8 +87,8 @@ func (d *discovery) alone(in *input, shown string, info fs.FileInfo) *found {
 	return fd
 }
 
-// logDirAround returns the log directory that a partition PATH lies in, reading nothing but the
-// files that a log directory has; nil if the folder above is none.
+// logDirAround returns the log directory that contains a partition PATH, or nil if the folder above is not one. It
+// reads only the log directory's own files.
 func (d *discovery) logDirAround(in *input) *found {
 	if in.host == "" || filepath.Dir(in.host) == in.host || d.isArchive(in) {
 		return nil
@@ -112,7 +112,7 @@ func (d *discovery) logDirAround(in *input) *found {
 	name := filepath.ToSlash(host)
 	around := &input{given: in.given, host: host, name: name, prefix: lastParts(name, 1), info: info, fsys: fsys}
 	if i := strings.LastIndexByte(in.prefix, '/'); i >= 0 {
-		around.prefix = in.prefix[:i] // was lengthened to be unique
+		around.prefix = in.prefix[:i] // the prefix was lengthened to be unique
 	}
 	f := &folder{in: around, name: ".", shown: around.prefix, info: info}
 	for _, known := range slices.Sorted(maps.Keys(logDirFiles)) {
@@ -145,7 +145,7 @@ func (d *discovery) logDirAround(in *input) *found {
 	return fd
 }
 
-// fileInput takes in a single file: a .log as a partition of just that segment, anything else as
+// fileInput loads a single file. A .log becomes a partition with just that segment, and anything else is listed as
 // unknown.
 func (d *discovery) fileInput(in *input) {
 	dir := filepath.Dir(in.host)
@@ -217,7 +217,7 @@ func (d *discovery) fileInput(in *input) {
 	fd.paths = []string{in.name, filepath.ToSlash(in.host)}
 	partitionDir := folderName
 	if i := strings.LastIndexByte(shown, '/'); i >= 0 {
-		partitionDir = shown[:i] // was lengthened to be unique
+		partitionDir = shown[:i] // the prefix was lengthened to be unique
 	}
 	p := &Partition{
 		Topic: dn.Topic, Partition: dn.Partition, State: dn.State, TopicCut: dn.TopicCut,

@@ -13,7 +13,7 @@ import (
 	"kafsck/internal/files/archive"
 )
 
-// recovers reports whether compressed and renamed files are read as what they were.
+// recovers reports whether compressed and renamed files are read in place of their originals.
 func (d *discovery) recovers() bool { return d.opt.Opener != nil && !d.opt.AsBroker }
 
 // ownName is the name that a broker would have given the file.
@@ -44,7 +44,7 @@ func (d *discovery) recoverFiles(f *folder) {
 	}
 	for name, list := range claims {
 		if len(list) > 1 {
-			continue // which one is right is for the user to say; all are named as not read
+			continue // only the user can say which one is right, so all are reported as not read
 		}
 		e := list[0]
 		if d.inspect(f, e).compressed {
@@ -147,7 +147,7 @@ func setAsideName(name string, beside *folder) (dn DirName, ok bool) {
 	return dn, ok
 }
 
-// setAside takes in a partition directory that somebody renamed, as a holder of records.
+// setAside loads a partition directory that somebody renamed, because it may hold lost records.
 func (d *discovery) setAside(ld *LogDir, f *folder, e *entry) bool {
 	dn, ok := setAsideName(e.name, f)
 	if !ok || !d.recovers() || dn.Topic == metadataTopic || repairFolder.MatchString(e.name) {

@@ -29,16 +29,15 @@ type segmentKey struct {
 	suffix Suffix
 }
 
-// renamedFrom is the suffix that a file had before its .log got the suffix of the key: renames go
-// log first, so the files of a segment whose .log was just renamed still have the old one
+// renamedFrom maps the suffix of a .log to the suffix that its other files may still have. Kafka renames the .log first
 // (LogSegment.changeFileSuffixes).
 //
-// Renaming to .deleted is left out on purpose: there D20.index beside D20.log.deleted is a file
-// that the next start finds without its .log and deletes, and must stay visible as an orphan.
+// .deleted is left out on purpose. The next start deletes a D20.index beside a D20.log.deleted as an orphan, so it must
+// be reported as one.
 var renamedFrom = map[Suffix]Suffix{Swap: Cleaned, NoSuffix: Swap}
 
-// groupSegments puts the files of each base offset together and leaves out unknown ones. Names are unique within a directory and each
-// kind has one spelling per base offset and suffix, so no slot is asked for twice.
+// groupSegments groups the files by base offset, and leaves out unknown ones. Two files never compete for one slot,
+// because each kind has only one name for a base offset and suffix.
 func groupSegments(files []*File) []*Segment {
 	byKey := make(map[segmentKey]*Segment)
 	get := func(k segmentKey) *Segment {
@@ -54,8 +53,8 @@ func groupSegments(files []*File) []*Segment {
 			*get(segmentKey{f.BaseOffset, f.Suffix}).slot(f.Kind) = f
 		}
 	}
-	// Segments without a .log whose files are late in a rename join the .log that went ahead. A
-	// .log moves by one step at a time, so nothing is joined twice; a slot that is taken stays so.
+	// Files that have not been renamed yet join their .log, which was renamed first. A .log is only one step ahead, so
+	// nothing is joined twice, and a filled slot is never replaced.
 	segments := make([]*Segment, 0, len(byKey))
 	for k, s := range byKey {
 		if s.Log == nil {

@@ -13,7 +13,7 @@ import (
 // This file holds the rule for what discovery does not use: a PATH, and anything that may hold a
 // broker or records, goes to Case.Errors. All else is clutter and is only listed as unknown.
 
-// leftOut is something that may hold records and was not taken in.
+// leftOut is something that may hold records and was not loaded.
 type leftOut struct {
 	host string
 	PathError
@@ -25,14 +25,14 @@ func (d *discovery) leaveOut(f *folder, name string, why error) {
 	}
 }
 
-// isSetAside tells the folders that are never searched: those of a repair, of a file system
-// check, and the attributes in a zip archive of macOS.
+// isSetAside reports whether a folder is never searched. Such folders come from a repair, a file system check, or a zip
+// archive made on macOS.
 func isSetAside(name string) bool {
 	return name == "lost+found" || name == "__MACOSX" || repairFolder.MatchString(name)
 }
 
-// remoteObject matches a segment in the store of a remote tier: base offset and segment id. It is
-// where it belongs, and kafsck knows the tier by __remote_log_metadata.
+// remoteObject matches the name of a segment in tiered storage, which has a base offset and a segment id. Such a file
+// is not misplaced, and kafsck learns about it from __remote_log_metadata.
 var remoteObject = regexp.MustCompile(`^\d{20}-[-\w]{22}\.log$`)
 
 // checkUnused applies the rule to an entry that has no place in the case.
@@ -92,8 +92,8 @@ var (
 	errNoLogDir = errors.New("no log directory in it; is the volume mounted, and did the copy finish?")
 )
 
-// checkEmptyBrokers names folders and archives without a log directory that stand in a row with
-// those that have one, such as an empty broker-1 beside broker-2.
+// checkEmptyBrokers reports folders and archives without a log directory that are named like their siblings which have
+// one, such as an empty broker-1 beside broker-2.
 func (d *discovery) checkEmptyBrokers(f *folder, used map[string]bool, children map[string]*folder) {
 	pattern := func(name string) string { return anyNumber.ReplaceAllString(archive.Stem(name), "0") }
 	patterns, stems := map[string]bool{}, map[string]bool{}
@@ -114,7 +114,8 @@ func (d *discovery) checkEmptyBrokers(f *folder, used map[string]bool, children 
 	}
 }
 
-// reportUnused ends the discovery. What was left out in one place may have been given as a PATH.
+// reportUnused ends the discovery. It runs last, because something that was left out in one place may also have been
+// given as a PATH.
 func (d *discovery) reportUnused() {
 	for _, l := range d.leftOut {
 		if !slices.ContainsFunc(d.inputs, func(in *input) bool { return in.host == l.host }) {

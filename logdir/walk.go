@@ -41,8 +41,8 @@ type entry struct {
 
 func (e *entry) isDir() bool { return e.info != nil && e.info.IsDir() }
 
-// mayBeFile is true for regular files and for what could not be looked at: its name still counts as
-// evidence of what the folder is.
+// mayBeFile is true for regular files, and for entries that could not be examined. Their names are still evidence of
+// what the folder is.
 func (e *entry) mayBeFile() bool {
 	if e.info == nil {
 		return !e.mode.IsDir()
@@ -82,8 +82,8 @@ func (in *input) hostPath(name string) string {
 	return filepath.Join(in.host, filepath.FromSlash(name))
 }
 
-// list reads a directory: one ReadDir, one look at each entry, and one more through each link. What
-// went wrong is told by report.
+// list reads a directory with one ReadDir, one stat for each entry and one more for each link. report records the
+// failures.
 func (d *discovery) list(in *input, name, shown string, info fs.FileInfo, behindLink bool) *folder {
 	return d.recovered(readFolder(in, name, shown, info, behindLink))
 }
@@ -122,7 +122,7 @@ func readFolder(in *input, name, shown string, info fs.FileInfo, behindLink bool
 	return f
 }
 
-// report tells what list could not do.
+// report records the failures of list.
 func (d *discovery) report(f *folder) {
 	if f.err != nil {
 		d.fail(f.shown, f.err)
@@ -141,8 +141,7 @@ func (d *discovery) report(f *folder) {
 	}
 }
 
-// notFollowed is the error of a link that cannot or must not be followed: what it stands for is
-// missing from the case.
+// notFollowed is the error of a link that cannot or must not be followed. Its target is missing from the case.
 func notFollowed(err error) error {
 	if leavesTree(err) {
 		return errors.New("symbolic link not followed, because it points outside the PATH; add its target as another PATH")
@@ -150,14 +149,14 @@ func notFollowed(err error) error {
 	return fmt.Errorf("symbolic link not followed: %w", plainError(err))
 }
 
-// leavesTree tells the refusal of os.Root to leave the tree: it is no error number of the
-// operating system.
+// leavesTree recognises the error with which os.Root refuses to leave its tree. Unlike other failures, it has no error
+// number.
 func leavesTree(err error) bool {
 	_, isErrno := errors.AsType[syscall.Errno](err)
 	return !isErrno && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, fs.ErrPermission)
 }
 
-// refusedLink tells a link that cannot or must not be followed from a failed read.
+// refusedLink distinguishes a link that cannot or must not be followed from a failed read.
 func refusedLink(err error) bool {
 	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ELOOP) || errors.Is(err, syscall.ENOTDIR) || leavesTree(err)
 }
@@ -190,7 +189,8 @@ func (f *folder) kind() folderKind {
 	return kind
 }
 
-// visitInput walks a directory PATH. A partition directory is only listed: it returns true.
+// visitInput walks a PATH that is a directory. If it is a partition directory, visitInput only lists it and returns
+// true.
 func (d *discovery) visitInput(in *input) (isPartition bool) {
 	f := d.list(in, ".", in.shown("."), in.info, false)
 	if f.err != nil && len(f.entries) == 0 {
@@ -217,14 +217,14 @@ func (d *discovery) visitInput(in *input) (isPartition bool) {
 	return false
 }
 
-// container looks for log directories below a folder that is none itself. found tells whether there
-// was one; unknown is everything else in it.
+// container searches for log directories below a folder that is not one itself. found reports whether there was one,
+// and unknown lists everything else in the folder.
 func (d *discovery) container(f *folder, depth int) (found bool, unknown []*File) {
 	if f.in.isSupplement() {
 		return true, nil
 	}
 	d.saw(f, nil)
-	claimed := d.zooKeeperDir(f) // children that became something
+	claimed := d.zooKeeperDir(f) // the entries that were recognised
 	found = len(claimed) > 0
 	below := map[string][]*File{} // what was unknown below them
 	children := map[string]*folder{}
@@ -245,7 +245,7 @@ func (d *discovery) container(f *folder, depth int) (found bool, unknown []*File
 			d.later(f, e, func(child *folder) { d.linked(f, child, depth) })
 			continue
 		}
-		if isSetAside(e.name) { // its files have the names of those that they are pieces of
+		if isSetAside(e.name) { // its files are pieces of log files, and have the same names
 			why[e.name] = "skipped: contains files left by a repair or a file system check"
 			continue
 		}
@@ -322,7 +322,7 @@ func (d *discovery) container(f *folder, depth int) (found bool, unknown []*File
 	return found, unknown
 }
 
-// nameless notes a folder with the files of a partition that is left out for its name.
+// nameless notes a folder that has the files of a partition, but is left out because its name is not that of one.
 func (d *discovery) nameless(f *folder, err error) (why string) {
 	d.note(NoteName, []string{f.shown}, fmt.Sprintf("%q has partition files, but was skipped because its name is not TOPIC-PARTITION (%v); to read it, give it as a PATH of its own", f.shown, err))
 	return notPartition(err)
@@ -354,8 +354,8 @@ func (d *discovery) seen(info fs.FileInfo) (visit, bool) {
 	return visit{}, false
 }
 
-// later looks through a link to a directory after everything that is really there, so that a
-// directory is listed under its own name and a link to it is only noted.
+// later postpones a link to a directory until all real directories have been visited. A directory is then listed under
+// its own name, and a link to it is only noted.
 func (d *discovery) later(f *folder, e *entry, then func(child *folder)) {
 	d.links = append(d.links, func() {
 		at := joinShown(f.shown, e.name)
@@ -373,8 +373,8 @@ func (d *discovery) later(f *folder, e *entry, then func(child *folder)) {
 	})
 }
 
-// followLinks runs what later put off. A linked folder may hold further links; those add to the
-// list but are not followed, so it ends.
+// followLinks follows the links that later postponed. Links inside a linked folder are not followed, so that it
+// terminates.
 func (d *discovery) followLinks() {
 	for len(d.links) > 0 {
 		next := d.links[0]
@@ -383,7 +383,7 @@ func (d *discovery) followLinks() {
 	}
 }
 
-// linked takes in a directory that a link in the folder f leads to.
+// linked loads a directory that a link in the folder f points to.
 func (d *discovery) linked(f, child *folder, depth int) {
 	switch child.kind() {
 	case logDirFolder:
@@ -426,8 +426,8 @@ func (d *discovery) bareLogDir(f *folder) *LogDir {
 // repairFolder matches the backup of a repair in place, and the stage of one that was stopped.
 var repairFolder = regexp.MustCompile(`\.kafsck-[0-9a-f]{16}$`)
 
-// UnfinishedRepair is the name, before the plan's id, of a folder that lies in a log directory while a repair changes
-// it. Kafka refuses to start with a folder that is no partition.
+// UnfinishedRepair, followed by the plan's id, is the name of a folder that exists in a log directory while a repair
+// changes it. Kafka refuses to start with a folder that is not a partition.
 const UnfinishedRepair = "unfinished-repair.kafsck-"
 
 // IsRepairFile reports whether a repair in place has put a name into a log directory: the folder UnfinishedRepair, or a

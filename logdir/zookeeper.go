@@ -48,8 +48,8 @@ func (f *folder) zooKeeperFiles() (own []*entry) {
 	return own
 }
 
-// zooKeeperDir takes in ZooKeeper's files in a folder, and returns their names. An empty version-2 counts too,
-// because ZooKeeper starts on it without any data.
+// zooKeeperDir loads ZooKeeper's files in a folder, and returns their names. An empty version-2 counts too, because
+// ZooKeeper starts on it without any data.
 func (d *discovery) zooKeeperDir(f *folder) (claimed map[string]bool) {
 	claimed = map[string]bool{}
 	own, name := f.zooKeeperFiles(), path.Base(f.in.fullName(f.name))
@@ -77,8 +77,8 @@ func (d *discovery) zooKeeperDir(f *folder) (claimed map[string]bool) {
 // zooKeeperDepth is how many levels of folders in a log directory are searched for version-2.
 const zooKeeperDepth = 3
 
-// zooKeeperInLogDir takes in ZooKeeper's data at or below a folder that is named like a partition. It reports
-// whether the folder itself is ZooKeeper's.
+// zooKeeperInLogDir loads ZooKeeper's data at or below a folder that is named like a partition. It reports whether the
+// folder itself is ZooKeeper's.
 func (d *discovery) zooKeeperInLogDir(f *folder) bool {
 	if !f.holdsZooKeeper() {
 		for i := range f.entries {

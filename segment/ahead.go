@@ -1,15 +1,15 @@
 package segment
 
-// ahead reads the bytes behind a window while those in it are looked at, on another core:
-// copying them out of the page cache takes as long as their CRC or longer.
+// ahead reads the bytes after a window on another core, while those in the window are processed. Copying them out of
+// the page cache takes at least as long as computing their CRC.
 //
 //	current   | room |====== seen ======|= rest =|     the window's bytes
 //	spare     | room |====== being read ==========|     what follows them
 //	spare     |   |= rest =|====== read ==========|     after turn: now current
 //
-// The rest is the beginning of a batch that goes on behind the window. It is copied in
-// front of what was read, so that the batch is in one piece. Where it is larger than the
-// room, or damage leads elsewhere, what was read is dropped and read again.
+// The rest is the start of a batch that continues after the window. It is copied in front of the new bytes, so that the
+// batch is in one piece. If it is larger than the room, or damage moves the scan elsewhere, the new bytes are dropped
+// and read again.
 type ahead struct {
 	current, spare []byte // each with aheadRoom bytes in front; nil when not wanted
 	pos            int64  // the file position of what is being read into spare
@@ -27,7 +27,7 @@ func (w *window) readAhead(mem *buffers) {
 	w.buf = w.ahead.current[aheadRoom:]
 }
 
-// start begins to read what lies behind a full window.
+// start begins to read what lies after a full window.
 func (w *window) start() {
 	a := &w.ahead
 	end := w.pos + int64(w.n)
@@ -38,7 +38,7 @@ func (w *window) start() {
 	p := a.spare[aheadRoom:]
 	p = p[:min(int64(len(p)), w.size-end)]
 	go func(done chan<- int) {
-		n, _ := w.r.ReadAt(p, end) // an error is met again when the rest is really needed
+		n, _ := w.r.ReadAt(p, end) // a later read reports the error, if these bytes are needed
 		done <- n
 	}(a.done)
 }

@@ -5,11 +5,11 @@ import (
 	"hash/crc32"
 )
 
-// errSpent: the budget is used up.
+// errSpent means that the search has used up its budget.
 var errSpent = errors.New("budget used up")
 
-// spent reports whether the budget is used up, or would be by reading n bytes more. The
-// main window reads the file once besides.
+// spent reports whether the budget is used up, or would be by reading n more bytes. The main window's single read of
+// the file does not count.
 func (s *search) spent(n int) bool {
 	return s.side.read+s.aside+int64(n) > 3*s.span+slack || s.work/16 > s.span+slack
 }
@@ -77,7 +77,7 @@ func (s *search) crc(sum uint32, table *crc32.Table, from, to int64) (uint32, er
 	return sum, nil
 }
 
-// runningCRC is the CRC of a suspect up to where the search has come.
+// runningCRC is the CRC of a suspect batch up to the current position of the search.
 type runningCRC struct {
 	active bool
 	table  *crc32.Table

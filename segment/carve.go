@@ -8,21 +8,20 @@ import (
 	"kafsck/batch"
 )
 
-// CarveOptions steer Carve.
+// CarveOptions configure Carve.
 type CarveOptions struct {
-	// Size in bytes; below 0: not known, Carve reads until the end comes.
+	// Size is the number of bytes. If it is negative, Carve reads until the end of the input.
 	Size int64
-	// Tee is given all bytes in their order, zeros in the place of what could not be read: to
-	// hash them in passing. It runs beside the search and must not keep b.
+	// Tee receives all bytes in order, so that they can be hashed in the same pass. Unreadable bytes are given as
+	// zeros. It runs concurrently with the search, and must not keep b.
 	Tee func(b []byte)
-	// Progress is told of bytes that were searched.
+	// Progress is called with the number of further bytes that were searched.
 	Progress func(n int64)
 	// Stats, if not nil, is filled in by the end.
 	Stats *CarveStats
 
-	// Hole, if not nil, is told a position of a file of known Size and says where the hole that it lies
-	// in ends: bytes that the file system does not keep and gives as zeros. Without a hole there, or
-	// where that is not known, it returns the position. Long holes are then passed over, unread.
+	// Hole, if not nil, returns the end of the sparse hole that contains a position, or the position itself if it knows
+	// of none. Long holes are then skipped without reading them. It needs Size.
 	Hole func(pos int64) (end int64)
 
 	reach int // tests: the largest batch in memory, in place of carveReach
@@ -31,14 +30,13 @@ type CarveOptions struct {
 // CarveStats is what a search has cost, and what it left out.
 type CarveStats struct {
 	Bytes int64 // searched
-	Read  int64 // asked of the reader, retries behind bad sectors too; at most 4 times the file and a little
+	Read  int64 // bytes requested from the reader, including retries; at most about 4 times the file
 	Zeros int64 // bytes in long runs of zeros, holes too
 	Holes int64 // bytes in holes, which were not read
 	// Unread bytes could not be read.
 	Unread int64
-	// Untested counts positions that look like a header of a batch too large for memory whose CRC
-	// was not computed, as that would have read the file too often. Untested positions may hold
-	// sound batches. FirstUntested is the first of them.
+	// Untested counts the possible headers whose batch was too large for memory and whose CRC was not computed, because
+	// that would have read the file too often. They may be intact batches. FirstUntested is the position of the first.
 	Untested      int64
 	FirstUntested int64
 }
@@ -47,13 +45,12 @@ type CarveStats struct {
 type CarvedKind uint8
 
 const (
-	// CarvedBatch is a batch of magic 2 with a CRC that verifies.
+	// CarvedBatch is a batch of magic 2 with a valid CRC.
 	CarvedBatch CarvedKind = iota
-	// CarvedMessage is a message of magic 0 or 1 with a CRC that verifies, and a key and a value
-	// that fill it.
+	// CarvedMessage is a message of magic 0 or 1 with a valid CRC, whose key and value add up to its length.
 	CarvedMessage
-	// CarvedDamaged is a header between two sound batches that its offset and its length join,
-	// with a CRC that does not verify. It is told just before the second of them.
+	// CarvedDamaged is a batch with an invalid CRC, whose offset and length connect two intact batches. It is reported
+	// just before the second of them.
 	CarvedDamaged
 	// CarvedUnread are bytes that could not be read. Nothing is known of them.
 	CarvedUnread
@@ -64,34 +61,32 @@ type Carved struct {
 	Kind     CarvedKind
 	Pos, Len int64 // bytes, [Pos, Pos+Len)
 
-	Header batch.Header       // CarvedBatch; of CarvedDamaged as it stands there
+	Header batch.Header       // for CarvedBatch and CarvedDamaged
 	Legacy batch.LegacyHeader // CarvedMessage
 	// Raw is the whole batch or message, borrowed until the next step; nil where it is larger
 	// than 4 MiB.
 	Raw []byte
 
-	// Outer is the position of a damaged batch or message that claims the bytes, -1 none.
-	// Embedded: that claim holds, so this is the image of a batch in a record's value, and no
-	// data of the log around it. With an Outer and not Embedded the damaged one is cut off
-	// before, as far as its records and the bytes behind it tell.
+	// Outer is the position of a damaged batch or message whose length covers these bytes, or -1. Embedded is set if
+	// that length is confirmed, so that this batch is only the value of a record, and not part of the log. With an
+	// Outer but without Embedded, the damaged batch seems to end before this one.
 	Outer    int64
 	Embedded bool
-	// Lone is a message that no other one follows or precedes and that holds none: a CRC over a
-	// few bytes proves little.
+	// Lone is set for a message that has no neighbouring message and contains none. A CRC over so few bytes proves
+	// little.
 	Lone bool
-	// Loose: base offset and leader epoch, which no CRC covers, lie in front of a multiple of 512, so
-	// that they may be of another block of a file system than what follows; and neither the batch
-	// before nor the one behind bears the offset out.
+	// Loose is set if the base offset and the leader epoch may be wrong. No CRC covers them, they lie before a sector
+	// boundary and so may belong to another file's block, and neither neighbouring batch confirms the offset.
 	Loose bool
 	// Err of CarvedUnread is a *ReadError.
 	Err error
 }
 
-// End is the position behind it.
+// End is the position after it.
 func (c *Carved) End() int64 { return c.Pos + c.Len }
 
-// Carve finds the record batches in any bytes: a disk image, a swap partition, a file of which
-// nothing is known. Positions are those in r.
+// Carve finds the record batches in arbitrary bytes, such as a disk image, a swap partition or an unknown file.
+// Positions are those in r.
 //
 //	0         4096      8192           12288                      size
 //	+---------+---------+---------+----+----+---------+ - - - - - +---
@@ -100,20 +95,19 @@ func (c *Carved) End() int64 { return c.Pos + c.Len }
 //	               ^sound ^sound ^torn: its length reaches over      ^sound
 //	                              bytes that are not its own
 //
-// A batch counts when every field of its header has a value that a writer could have written and
-// its CRC-32C verifies over the length that it claims: one position in about 2⁷⁰ of random bytes.
-// A message of magic 0 or 1 must besides be filled by its key and value. Base offset and leader
-// epoch are outside the CRC: see Carved.Loose. What lies inside a
-// sound batch belongs to it, and is not looked at: a value may hold a whole segment.
+// A batch counts if every header field has a value that Kafka could have written, and its CRC-32C is valid for the
+// length that it claims. In random bytes, about one position in 2⁷⁰ passes. In a message of magic 0 or 1, the key and
+// value must also add up to the length. The base offset and the leader epoch are outside the CRC; see Carved.Loose. The
+// inside of an intact batch is not searched, because a record's value may hold an entire segment.
 //
 //	sound outer    |hdr| record | record: value = |batch|batch| | record |     one batch, nothing inside
 //	damaged outer  |hdr| record | record: value = |batch|batch| | reco X |next  2 × embedded, damaged, next
 //	torn outer     |hdr| record | re|… other file's block …|batch|batch|…      data: the claim does not hold
 //
-// The claim of a damaged batch to the bytes behind its header holds if its records frame the
-// image on both sides, or if another header that continues its offsets, the end of the file, or
-// zeros stand where its length ends; and not if a sound batch lies across that end. What follows
-// a sound batch at its end and continues its offset claims bytes too, whatever else is wrong with it.
+// A batch inside a damaged batch counts as embedded if one of the damaged batch's records encloses it. It also does if
+// the damaged batch's length leads to the end of the file, to zeros, or to a header that continues its offsets. It does
+// not if an intact batch crosses that end. A header that directly follows an intact batch and continues its offsets
+// counts as a damaged batch, whatever else is wrong with it.
 //
 // # Cost
 //

@@ -7,9 +7,8 @@ import (
 	"kafsck/batch"
 )
 
-// candidate looks for the next place in b, which is what is in memory from a position on, where a
-// batch or message may stand. It returns how many bytes lie before it; may is false if it has come to
-// none: then so many bytes are ruled out, those of holes behind b too.
+// candidate finds the next position in b at which a batch or message may begin, and returns the number of bytes before
+// it. If there is none, may is false and that many bytes are ruled out, which can include a hole after b.
 func (c *carver) candidate(b []byte) (passed int64, may bool) {
 	if n := zeroPrefix(b); n >= minSkip {
 		// Up to 11 zero bytes may begin a header: a base offset of 0 and a small length.
@@ -44,13 +43,13 @@ func (c *carver) candidate(b []byte) (passed int64, may bool) {
 // minSkip is the shortest run of zeros that is passed over as one.
 const minSkip = 64
 
-// mayBegin is the first index of b at which a batch or message may stand whose first headPeek bytes are
-// in b: one that readHead calls sane, with a length that it can have, and a message besides filled by
-// its key and value, as far as b tells. Where there is none it is how many indexes are ruled out, up to
-// a run of zeros or the end. A key of more than reach bytes, which is less than 16 MiB, is none.
+// mayBegin returns the first index of b at which a plausible header begins and has headPeek bytes in b. Plausible means
+// that readHead accepts it, that its length is possible and, for a message, that the key and value add up as far as b
+// shows. A key longer than reach, which is below 16 MiB, is not plausible. If there is no such index, it returns how
+// many are ruled out, up to a run of zeros or the end.
 //
-// The magic byte, which is below 3, rules most places out, 32 of them at once; where one is, eight
-// places are asked at once for what single bytes tell.
+// The magic byte must be below 3, which rules out most positions, 32 at a time. The remaining ones are tested on single
+// bytes, eight at a time.
 func mayBegin(b []byte, reach int) (i int, may bool) {
 	n := len(b) - headPeek + 1
 	for i+step <= n {
@@ -84,7 +83,7 @@ func mayBegin(b []byte, reach int) (i int, may bool) {
 	return i, false
 }
 
-// step is how many places are asked at once.
+// step is the number of positions that are tested at once.
 const step = 32
 
 const (
@@ -100,8 +99,8 @@ func quiet(b *[step]byte) bool {
 	return ((w-k)&^w|(x-k)&^x|(y-k)&^y|(z-k)&^z)&highs == 0 // a borrow marks too many, never too few
 }
 
-// unlikely reports whether at none of 32 places a header stands, by its signs and by the byte that is
-// small: the attributes of a message, or the first of those of a batch. It is right if it says so.
+// unlikely reports whether none of 32 positions can begin a header. It tests only the sign bits and the attributes
+// byte, which must be small. If it returns true, there is certainly no header.
 func unlikely(b *[step + headPeek - 1]byte) bool {
 	le := binary.LittleEndian
 	few := uint64(0)
@@ -112,7 +111,7 @@ func unlikely(b *[step + headPeek - 1]byte) bool {
 	return few&highs == 0
 }
 
-// likely marks, by the high bits of its bytes, at which of eight places a header may stand.
+// likely sets the high bit of a result byte for each of eight positions at which a header may begin.
 //
 //	i   +8      +16     +17            +21      +23
 //	| offset |length|epoch|2| crc        |attributes|last delta …   attributes 0–4 with flags or without
@@ -146,8 +145,8 @@ func likely(b *[8 + headPeek - 1]byte) uint64 {
 	return two | few | one
 }
 
-// keyFits marks the places at which a key length may stand, and behind it, where the key is empty, a
-// value length. length and below are the first bytes of the message's length and the second ones.
+// keyFits marks the positions that have a plausible key length and, if the key is empty, a plausible value length after
+// it. length and second hold the first and the second byte of each message's length.
 //
 //	+0         +4
 //	|key length|value length         length = 14 or 22 + key length + value length; -1 counts as 0
@@ -157,18 +156,18 @@ func keyFits(length, second uint64, b *[12]byte) uint64 {
 	none := below(^k0, 1) & below(^k1, 1) // -1
 	zero := below(k1, 1)
 	fits := none | below(k0, 1)&(zero|below(k1, 128)&^below(length|second, 1))
-	// A value length is the length less 14 or 22: they have the same first byte, or the next lower one.
+	// A value length is the message length minus 14 or 22, so its first byte is the same or one lower.
 	zero &= below(k0|le.Uint64(b[2:])|le.Uint64(b[3:]), 1)
 	v := le.Uint64(b[4:])
 	return fits &^ (zero &^ below(v^length, 1) &^ below((v&^highs+lows)^v&highs^length, 1))
 }
 
-// below has the high bit of each byte of x that is below k, which is from 1 to 128.
+// below sets the high bit of each byte of x that is less than k. k must be from 1 to 128.
 func below(x, k uint64) uint64 {
 	return ^((x &^ highs) + (0x80-k)*lows | x) & highs
 }
 
-// isHead is what mayBegin asks of a place; the magic byte there is below 3.
+// isHead is the full test of mayBegin for one position, whose magic byte is already known to be below 3.
 func isHead(b []byte, reach int) bool {
 	w := (*[headPeek]byte)(b)
 	magic := w[16]

@@ -10,24 +10,24 @@ import (
 )
 
 const (
-	// maxClaims bounds how many damaged batches that reach over a position are remembered.
+	// maxClaims bounds the number of overlapping damaged batches that are remembered.
 	maxClaims = 8
 	// maxFramed bounds how many records of one of them are followed.
 	maxFramed = 1 << 16
 )
 
-// claim is a header whose CRC does not verify, and the bytes that it says are its batch.
+// claim is a header with an invalid CRC, together with the bytes that its length covers.
 type claim struct {
 	head
 	pos int64
-	// chained: it stands where a sound batch ends, and continues its offsets.
+	// chained is set if the header directly follows an intact batch and continues its offsets.
 	chained bool
-	// unsized: the length cannot be right. Only its records can tell how far it reaches.
+	// unsized is set if the length cannot be right, so that only the records can show where the batch ends.
 	unsized bool
-	closed  claimState // by what stands at its end
+	closed  claimState // whether the bytes at its end confirm its length
 
-	// How far its records were followed: the next one begins at next, and is number index. over: they
-	// end before the position where the search is, or are damaged.
+	// These fields say how far its records were followed. The next record begins at next and has the number index. over
+	// is set if the records are damaged, or end before the current position of the search.
 	over  bool
 	next  int64
 	index int
@@ -38,9 +38,9 @@ type claimState uint8
 
 const (
 	notAsked claimState = iota
-	open                // nothing at its end speaks for it
-	holds               // a header that continues it, or the end of the file
-	void                // a sound batch lies across its end
+	open                // nothing at its end confirms its length
+	holds               // a header that continues it, or the end of the file, confirms its length
+	void                // an intact batch crosses its end
 )
 
 func (a *claim) end() int64 {
@@ -50,7 +50,7 @@ func (a *claim) end() int64 {
 	return a.pos + a.total()
 }
 
-// claim takes note of the header at p, whose CRC does not verify.
+// claim records the header at p, whose CRC is invalid.
 func (c *carver) claim(p int64, h *head) {
 	a := claim{head: *h, pos: p, next: p + batch.HeaderSize, delta: -1}
 	a.chained = c.last.end == p && h.base >= c.last.next && h.base-c.last.next <= math.MaxInt32
@@ -70,7 +70,7 @@ func (c *carver) claim(p int64, h *head) {
 			return
 		}
 	case len(b) < batch.HeaderSize+8 || !h.likelyPayload(b[batch.HeaderSize:], max(h.total()-batch.HeaderSize, 0)):
-		// With a damaged length the records still frame what lies in them.
+		// Even if the length is damaged, the records still show which bytes they contain.
 		if !a.chained || fits || h.codec != batch.None {
 			return
 		}
@@ -91,16 +91,16 @@ func (c *carver) claim(p int64, h *head) {
 	c.claims = append(c.claims, a)
 }
 
-// expect looks at what follows a sound batch: whatever its magic and its attributes say, if it
-// continues the offsets its length is heard.
+// expect checks the header after an intact batch. If it continues the offsets, its length is used even if its magic and
+// attributes are invalid.
 func (c *carver) expect(p int64, h *head) {
 	if h.base == c.last.next && h.total() >= minLegacy && h.total() <= c.w.size-p || h.sane && h.magic == 2 && h.base == c.last.next {
 		c.claim(p, h)
 	}
 }
 
-// judge says of a sound batch whether it lies in a damaged one, and tells of the damaged one that
-// ends where it begins.
+// judge decides whether an intact batch is inside a damaged one. It also reports a damaged batch that ends where this
+// one begins.
 func (c *carver) judge(x *Carved, h *head, emit func(*Carved)) {
 	if len(c.claims) == 0 {
 		return
@@ -120,14 +120,14 @@ func (c *carver) judge(x *Carved, h *head, emit func(*Carved)) {
 			kept = append(kept, *a)
 			continue
 		case a.unsized && h.base >= a.head.next:
-			continue // it has ended, nobody knows where
+			continue // the damaged batch has ended at some unknown position
 		case a.end() <= x.Pos:
 			if a.end() == x.Pos && a.precedes(h) && (damaged.pos < 0 || !damaged.chained) {
 				damaged = *a
 			}
 			continue
 		case x.End() > a.end():
-			continue // the sound one lies across its end: it was cut off before
+			continue // the intact batch crosses its end, so it was cut off earlier
 		}
 		if a.closed == notAsked {
 			a.closed = c.ends(a)
@@ -153,7 +153,7 @@ func (c *carver) judge(x *Carved, h *head, emit func(*Carved)) {
 	emit(&c.out)
 }
 
-// precedes reports whether offsets go on from a damaged batch to the header behind it.
+// precedes reports whether the offsets of a damaged batch continue in the header after it.
 func (a *claim) precedes(h *head) bool {
 	switch {
 	case a.legacy() != h.legacy() && a.magic >= 0 && a.magic <= 2 && !a.legacy():
@@ -164,7 +164,7 @@ func (a *claim) precedes(h *head) bool {
 	return a.chained && h.base > a.base && h.base-a.base <= math.MaxInt32 && (!a.sane || h.base >= a.head.next)
 }
 
-// ends asks what stands where a claim ends.
+// ends checks whether the bytes at the end of a claim confirm its length.
 func (c *carver) ends(a *claim) claimState {
 	switch {
 	case a.unsized:
@@ -183,8 +183,8 @@ func (c *carver) ends(a *claim) claimState {
 	return open
 }
 
-// frames reports whether the records of a damaged batch frame x: one of them begins before it and
-// ends behind it, where the next record or the end of the batch is.
+// frames reports whether a record of a damaged batch encloses x. That record must end where the next record begins or
+// the batch ends.
 //
 //	a.pos +61       next                  x            end of the record
 //	| hdr | record | length … value = … |batch|batch| … | record |
@@ -192,7 +192,7 @@ func (c *carver) frames(a *claim, x *Carved) bool {
 	if a.over || a.legacy() || !a.sane || a.codec != batch.None {
 		return false
 	}
-	// Where a sound batch ends the header is the log's, and its length may be what is damaged.
+	// A header that follows an intact batch belongs to the log, and its length may be the damaged part.
 	limit := a.end()
 	if a.chained {
 		limit = math.MaxInt64

@@ -95,7 +95,7 @@ func (c *carver) run(yield func(*Carved, error) bool) error {
 	return nil
 }
 
-// tellEach is how many bytes Progress is told of at once.
+// tellEach is the number of bytes between two calls of Progress.
 const tellEach = 1 << 20
 
 func (c *carver) progress(at int64) {
@@ -111,7 +111,7 @@ func (c *carver) tell(at int64) {
 	c.stats.Bytes = max(c.stats.Bytes, at)
 }
 
-// unread tells of the bytes before p that could not be read.
+// unread reports the bytes before p that could not be read.
 func (c *carver) unread(p int64, emit func(*Carved)) {
 	w := c.w
 	for len(w.bad) > 0 && w.bad[0].to <= p && (w.bad[0].to < w.next || w.end) && !c.stopped {
@@ -126,7 +126,7 @@ func (c *carver) unread(p int64, emit func(*Carved)) {
 	}
 }
 
-// sound reports whether a batch or message stands at p with a CRC that verifies.
+// sound reports whether a batch or message with a valid CRC begins at p.
 func (c *carver) sound(p int64, h *head) (bool, error) {
 	n := h.total()
 	if !h.sane || n < h.minTotal() || n > c.w.size-p {
@@ -161,9 +161,9 @@ func (c *carver) sound(p int64, h *head) (bool, error) {
 	return false, nil
 }
 
-// filled is search.mayFill: key and value of a message fill it. A key larger than reach is believed only
-// right behind another message: noise is full of them, and to look behind each would be a read anywhere on
-// the disk every 130 KiB.
+// filled reports whether the key and value of a message add up to its length, like search.mayFill. A key longer than
+// reach is accepted only directly after another message. Random bytes are full of such lengths, and checking each would
+// cost a random read every 130 KiB.
 func (c *carver) filled(p int64, h *head) (bool, error) {
 	b, err := c.peek(p, headPeek)
 	if err != nil {
@@ -187,11 +187,11 @@ func (c *carver) filled(p int64, h *head) (bool, error) {
 	return n >= -1 && value+4+max(n, 0) == end, nil
 }
 
-// recordsPeek is how much of a large batch must be there for a look at its records.
+// recordsPeek is how much of a large batch must be in memory to check its first records.
 const recordsPeek = minBuffer
 
-// ended reports whether something stands at the end of a large message that ends one: a message that
-// goes on, zeros, or the end of the file.
+// ended reports whether a large message is followed by a message that continues it, by zeros, or by the end of the
+// file.
 func (c *carver) ended(end int64, h *head) bool {
 	if end == c.w.size {
 		return true
@@ -204,9 +204,9 @@ func (c *carver) ended(end int64, h *head) bool {
 	return next.sane && next.base >= h.next && next.base-h.base <= math.MaxInt32
 }
 
-// framed reports whether the records that b begins with are such as a broker takes: their offsets
-// ascend, their keys and values lie in them. Programs and tables are full of headers that claim
-// hundreds of MiB, whose CRCs would cost a reading of the file each.
+// framed reports whether a broker would accept the records at the start of b: their offsets ascend, and their keys and
+// values fit inside them. Programs and tables are full of apparent headers that claim hundreds of MiB, and computing
+// each CRC would read the file once more.
 func framed(b []byte, h *head) bool {
 	delta := int64(-1)
 	for n := int32(0); n < min(h.count, 64); n++ {
@@ -222,7 +222,7 @@ func framed(b []byte, h *head) bool {
 		if len(r) < 2+2*binary.MaxVarintLen64+binary.MaxVarintLen32 && !whole {
 			return true
 		}
-		_, k = binary.Varint(r[1:]) // behind the attributes: the timestamp delta
+		_, k = binary.Varint(r[1:]) // the timestamp delta follows the attributes
 		if k <= 0 {
 			return false
 		}
@@ -257,7 +257,7 @@ func framed(b []byte, h *head) bool {
 	return true
 }
 
-// soundLarge is sound for a batch that is not in memory as a whole.
+// soundLarge is like sound, for a batch that is not entirely in memory.
 func (c *carver) soundLarge(p int64, h *head) (bool, error) {
 	n := h.total()
 	if !h.legacy() {
@@ -290,7 +290,7 @@ func (c *carver) soundLarge(p int64, h *head) (bool, error) {
 		k, err := c.r.ReadAt(b, from)
 		c.aside += int64(k)
 		if k == 0 || err != nil && k < len(b) {
-			return false, nil // the window meets what cannot be read, and tells
+			return false, nil // the window reports the failed read when it gets there
 		}
 		sum = crc32.Update(sum, h.table(), b[:k])
 		from += int64(k)
@@ -298,7 +298,7 @@ func (c *carver) soundLarge(p int64, h *head) (bool, error) {
 	return sum == h.crc, nil
 }
 
-// measure is what the budget of reads beside the window is measured by.
+// measure returns the size on which the budget for reads outside the window is based.
 func (c *carver) measure() int64 {
 	if c.w.size != math.MaxInt64 {
 		return c.w.size
@@ -335,7 +335,7 @@ func (c *carver) peek(pos, n int64) ([]byte, error) {
 	return nil, err
 }
 
-// found yields what stands at p.
+// found yields the batch or message at p.
 func (c *carver) found(p int64, h *head, emit func(*Carved)) {
 	n := h.total()
 	x := Carved{Pos: p, Len: n, Outer: -1}
@@ -369,7 +369,7 @@ func (c *carver) found(p int64, h *head, emit func(*Carved)) {
 // sector is the smallest unit of a disk, and so of a file system's block, in bytes.
 const sector = 512
 
-// loose reports whether the bytes in front of the CRC may be of another block than what it covers.
+// loose reports whether the fields before the CRC may come from another file's block than the rest of the batch.
 //
 //	… another file's block |    this one
 //	-----------------------+-------------------------
@@ -387,7 +387,7 @@ func (c *carver) loose(p int64, h *head) bool {
 	return !next.sane || next.base != h.next
 }
 
-// lone reports whether nothing speaks for a message but its own CRC.
+// lone reports whether a message's own CRC is the only evidence that it is one.
 func (c *carver) lone(p int64, h *head) bool {
 	if c.last.end == p && c.last.legacy && h.base >= c.last.next {
 		return false

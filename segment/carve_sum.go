@@ -14,9 +14,9 @@ const (
 // prefixStep is the distance in bytes of the prefixes of the window whose CRC is kept.
 const prefixStep = 256
 
-// prefixSums gives the CRC of any bytes of a window in constant time, from those of its prefixes.
-// They are computed once CRCs that did not verify have cost more than that. What comes in front of the
-// window does not matter: the first sum may be any.
+// prefixSums gives the CRC of any range of a window in constant time, from the CRCs of its prefixes. Those are computed
+// only once invalid CRCs have cost more than that would. The bytes before the window do not matter, because the first
+// sum may have any value.
 //
 //	0    256   512   768              window
 //	|-----|-----|-----|-----|-----|
@@ -30,8 +30,8 @@ type prefixSums struct {
 
 func (p *prefixSums) reset() { p.built, p.wasted = false, 0 }
 
-// move follows the window: its first bytes, a multiple of prefixStep, are given up, and more came behind
-// it. keep: others stay.
+// move drops the sums of the window's first bytes, a multiple of prefixStep, after the window has moved on. keep is set
+// if some of its bytes remain.
 func (p *prefixSums) move(bytes int, keep bool) {
 	if p.built = p.built && keep && p.wasted > 0; p.built {
 		p.sums = p.sums[:copy(p.sums, p.sums[min(bytes/prefixStep, len(p.sums)):])]
@@ -48,7 +48,7 @@ func (p *prefixSums) sum(b []byte, from, to int, table *crc32.Table) uint32 {
 	return p.prefix(b, to, table) ^ shifterOf(p.poly).shift(p.prefix(b, from, table), to-from)
 }
 
-// build goes on to the end of the window.
+// build extends the sums to the end of the window.
 func (p *prefixSums) build(b []byte, table *crc32.Table) {
 	if !p.built || len(p.sums) == 0 {
 		p.built, p.sums = true, append(p.sums[:0], 0)
@@ -66,8 +66,8 @@ func (p *prefixSums) prefix(b []byte, n int, table *crc32.Table) uint32 {
 	return crc32.Update(p.sums[k], table, b[k*prefixStep:n])
 }
 
-// shifter multiplies a CRC by x^(8n) modulo its polynomial: what n more bytes of zeros would do to
-// it. The bit of x^0 is the highest.
+// shifter multiplies a CRC by x^(8n) modulo its polynomial, which has the effect of appending n zero bytes. The highest
+// bit stands for x^0.
 type shifter struct {
 	poly uint32
 	low  [1 << 12]uint32 // x^(8i)
@@ -100,7 +100,7 @@ func newShifter(poly uint32) *shifter {
 	return s
 }
 
-// shift is for up to 16 MiB.
+// shift supports up to 16 MiB.
 func (s *shifter) shift(sum uint32, n int) uint32 {
 	return s.times(s.times(s.low[n&0xfff], s.high[n>>12]), sum)
 }

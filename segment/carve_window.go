@@ -13,9 +13,9 @@ const (
 	// carveChunk is how many bytes are read at once: few enough to be in the processor's cache
 	// still when they are searched.
 	carveChunk = 1 << 20
-	// badPiece is how much is given up where the medium cannot be read: a sector of today's disks.
+	// badPiece is the number of bytes that are skipped after a failed read. It is the sector size of current disks.
 	badPiece = 4 << 10
-	// badProbe: behind badRun pieces that cannot be read, one of each badProbe bytes is tried.
+	// After badRun unreadable pieces in a row, only one piece in every badProbe bytes is tried.
 	badProbe = 64 << 10
 	badRun   = 256
 )
@@ -28,8 +28,8 @@ type span struct{ from, to int64 }
 //	all  |=== searched ===|=== in memory ===|-- being read --|            |
 //	     pos              p                 next
 //
-// Where there is no room for another chunk what lies before p is given up, and the rest moved to the
-// front: a few bytes where no batch is, up to reach where one is.
+// If there is no room for another chunk, the bytes before p are dropped and the rest is moved to the front. That rest
+// is a few bytes between batches, and up to reach inside one.
 type carveWindow struct {
 	r     io.ReaderAt
 	size  int64 // MaxInt64: not known
@@ -39,16 +39,16 @@ type carveWindow struct {
 	holes func(int64) int64
 
 	all  []byte
-	buf  []byte // what of all is in memory
+	buf  []byte // the used part of all
 	pos  int64  // its position
 	next int64  // where the next chunk begins
-	end  bool   // the bytes end with the window
-	keep int64  // what lies behind it is not given up
-	hole int64  // up to here the file has no bytes of its own behind the window; next or below: it has
+	end  bool   // the input ends with the window
+	keep int64  // bytes from this position on are not dropped
+	hole int64  // the end of a sparse hole that continues after the window; at most next if there is none
 
 	pending bool
 	loaded  chan chunk
-	bad     []span // that could not be read, in or behind the window, and their errors
+	bad     []span // the unreadable ranges in or after the window, with their errors in badErr
 	badErr  []error
 	failed  int // pieces in a row that could not be read
 	read    int64
@@ -57,14 +57,14 @@ type carveWindow struct {
 	sums [2]prefixSums // Castagnoli, IEEE
 }
 
-// chunk is what one read brought.
+// chunk is the result of one read.
 type chunk struct {
 	n    int
 	end  bool
 	bad  []span
 	errs []error
 	read int64
-	// hole is the end of the hole that the chunk lies in as a whole, 0 in none.
+	// hole is the end of the sparse hole that contains the entire chunk, or 0.
 	hole int64
 }
 
@@ -102,7 +102,7 @@ func (w *carveWindow) settle() {
 	}
 }
 
-// turn takes the next chunk in. What lies before p may be given up.
+// turn adds the next chunk to the window. It may drop the bytes before p.
 func (w *carveWindow) turn(p int64) {
 	w.pending = false
 	c := <-w.loaded
@@ -133,8 +133,8 @@ func (w *carveWindow) turn(p int64) {
 	w.start()
 }
 
-// need makes sure that the n bytes at p are in memory, at most reach and a header, if there are as
-// many. What lies before p is given up, as are slices of the window. p never goes back.
+// need loads the n bytes at p, or as many as the input has. n is at most reach plus a header. It may drop the bytes
+// before p, and invalidates slices of the window. p must never decrease.
 func (w *carveWindow) need(p int64, n int) {
 	for !w.end && p+int64(n) > w.next {
 		w.turn(p)
@@ -150,9 +150,8 @@ func (w *carveWindow) from(p int64) []byte {
 	return w.buf[p-w.pos:]
 }
 
-// skip passes over what is left of the hole that begins behind the window, if that is worth it, and
-// returns how many bytes these are. Then the window is a few zeros of its end. Where the bytes are
-// teed a hole is bytes as others are.
+// skip jumps over the rest of a long sparse hole after the window, and returns the number of bytes skipped. The window
+// then holds a few zeros from the end of the hole. Nothing is skipped if there is a Tee, which needs every byte.
 //
 //	… data |0 0 0 0 0 0 0 … window |  hole …                |0 0| data …
 //	                               next                      ^pos
@@ -194,7 +193,7 @@ func (w *carveWindow) unread(from, to int64) bool {
 	return false
 }
 
-// load reads one chunk, in smaller pieces where that fails. hole is what is known already.
+// load reads one chunk, in smaller pieces if that fails. hole is the end of a hole that is already known.
 func (w *carveWindow) load(b []byte, at, hole int64) chunk {
 	c := chunk{}
 	if w.holes != nil && hole <= at {
@@ -224,9 +223,9 @@ func (w *carveWindow) load(b []byte, at, hole int64) chunk {
 	return w.loadedChunk(b, c)
 }
 
-// holeAt is the end of the hole at a position, and the position itself if there is none. A few bytes of
-// it are read all the same: file systems have called holes what they had not written down yet
-// (OpenZFS issue 15526), and then none of their word counts.
+// holeAt returns the end of the sparse hole at a position, or the position itself if there is none. It reads a few
+// bytes of the hole anyway, because some file systems have reported unflushed data as holes (OpenZFS issue 15526).
+// After one false hole, it trusts no further ones.
 func (w *carveWindow) holeAt(at int64, c *chunk) int64 {
 	end := min(w.holes(at), w.size)
 	if end <= at {

@@ -8,9 +8,8 @@
 //	+---------+---------+=========+---------+- - - - - -+---------+---+
 //	 chained by lengths  chain broke, resumed at the next proven header
 //
-// [Scan] yields frames that tile the file: the first begins at ScanOptions.From, each
-// begins where the one before it ended, the last ends at the size. Damage never stops
-// it and never makes a byte disappear.
+// [Scan] yields frames that cover the file without gaps or overlaps, from ScanOptions.From to its size. Damage never
+// stops it, and no byte is left out.
 //
 // # How the chain is followed
 //
@@ -19,9 +18,8 @@
 // checks the CRC of every batch. A wrong CRC does not break the chain as long as
 // a sane header, or the end of the file, follows where the length says.
 //
-// The chain breaks at a length that is too small or reaches beyond the file, at zero
-// bytes, and behind a batch with a wrong CRC that no sane header follows. Scan then
-// looks, position by position, for a header that
+// The chain breaks at a length that is too small or reaches beyond the file, at zero bytes, and after a batch with a
+// wrong CRC that no plausible header follows. Scan then searches, position by position, for a header that
 //
 //   - has a length that fits and field values that a writer could have written,
 //   - has a CRC that verifies,
@@ -29,22 +27,19 @@
 //   - is followed by another sane header or the end of the file; one that is not (damage
 //     on both sides of it) counts only if the next proven header agrees with its offsets.
 //
-// What lies between is Junk, or Zeros where it is zero. A batch with a CRC that verifies
-// but fails the last two rules is Embedded: the image of a batch inside a record of
-// a damaged batch, or left behind by another use of the disk block.
+// The bytes in between are Junk, or Zeros if they are zero. A batch with a valid CRC that fails the last two rules is
+// Embedded. It is the value of a record in a damaged batch, or remains from an earlier use of the disk block.
 //
-// Base offset and length are not covered by the CRC. So one batch whose base offset
-// was flipped must not decide what can continue: see tracker. And where the CRC of
-// a batch verifies over another length than its header claims, the length is what was
-// damaged: the frame is then a Batch with Damage [batch.ErrLength] and whole contents.
+// The CRC does not cover the base offset and the length. One batch with a damaged base offset must therefore not decide
+// which offsets can follow; see tracker. If the CRC of a batch is valid for another length than its header claims, the
+// length is damaged. The frame is then a Batch with intact contents and the Damage [batch.ErrLength].
 //
 // # Cost
 //
-// A sound file is read once, in large sequential reads, with no allocation per batch.
-// Searching after damage reads at most 3 times the file on top of that, which are 4 in
-// total; when that is used up, the rest is one Junk frame whose Damage is [ErrBudget].
-// The buffer grows to hold one batch as its bytes really arrive, up to [MaxRaw];
-// the CRC of a larger one is computed in passing and its Raw is nil.
+// An intact file is read once, in large sequential reads, with no allocation for each batch. Searching after damage
+// reads at most 3 times the file in addition. Once that budget is used up, the rest is one Junk frame whose Damage is
+// [ErrBudget]. The buffer grows to hold one batch as its bytes arrive, up to [MaxRaw]. The CRC of a larger batch is
+// computed while it is read, and its Raw is nil.
 //
 // # Lifetimes
 //
@@ -52,8 +47,8 @@
 // are small. Raw, in a frame and in its batch, is borrowed from the read buffer until the next step
 // of the iteration. Everything else may be kept.
 //
-// This package never stops at damage, calls a failed read damage, skips a byte silently,
-// maps a file or decides how bad something is.
+// This package never stops at damage, never treats a failed read as damage, never skips a byte silently, never maps a
+// file, and never decides how serious something is.
 //
 // Source of truth: org.apache.kafka.common.record.FileLogInputStream,
 // DefaultRecordBatch, LegacyRecord.

@@ -27,8 +27,8 @@ func eachBlock(r io.ReaderAt, count, width int64, f func(number int64, block []b
 			}
 			number += whole
 		} else if ask > width {
-			// Some readers fail as a whole if any byte of the range cannot be read: from
-			// here on a bad sector hides no more than the entry it lies in.
+			// Some readers fail entirely if any byte of the range is unreadable. Read single entries from here on, so
+			// that a bad sector hides only its own.
 			buf = buf[:width]
 		} else {
 			return err
@@ -37,8 +37,8 @@ func eachBlock(r io.ReaderAt, count, width int64, f func(number int64, block []b
 	return nil
 }
 
-// eachIndexEntry hands the entries of a preallocated file to f, except those of the zero tail.
-// Where zero bytes turn out to be no tail, b is nil.
+// eachIndexEntry passes the entries of a preallocated file to f, except the zeros at its end. For an entry of zeros
+// that other entries follow, b is nil.
 func eachIndexEntry(r io.ReaderAt, size, width int64, f func(number int64, b []byte) bool) error {
 	zeros := int64(0) // entries of zero bytes that wait until another one follows
 	return eachBlock(r, size/width, width, func(number int64, b []byte) bool {
@@ -94,8 +94,8 @@ func readFull(r io.ReaderAt, p []byte, at int64) (int64, error) {
 // until a recovery resets it.
 type IndexShape struct {
 	Entries     int64 // up to the last one that is not all zero
-	ZeroEntries int64 // entries of zero bytes behind that
-	Remainder   int64 // bytes behind the last whole entry: size % width. Kafka ignores them
+	ZeroEntries int64 // entries of zero bytes after that
+	Remainder   int64 // bytes after the last whole entry: size % width. Kafka ignores them
 }
 
 // shapeOf reads backwards from the end, as far as the bytes are zero.

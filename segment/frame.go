@@ -16,17 +16,16 @@ const (
 	Batch FrameKind = iota
 	// Legacy is one message of magic 0 or 1; a compressed wrapper is one message.
 	Legacy
-	// Zeros is a run of zero bytes where a header should be: the preallocated or never
-	// flushed end of the file, or a hole. Bytes 0x00 inside a batch are not meant. It
-	// may take up to 11 zero bytes of a damaged header behind it.
+	// Zeros is a run of zero bytes where a header should be: the preallocated or unflushed end of the file, or a hole.
+	// It does not cover zeros inside a batch. It may include up to 11 zero bytes of a damaged header after it.
 	Zeros
-	// Torn is the end of the file: a header that claims more bytes than there are, with no
-	// later batch behind it, or 17 bytes and less, which Kafka ignores.
+	// Torn is an incomplete end of the file. It is a header that claims more bytes than remain, with no batch after it,
+	// or at most 17 bytes, which Kafka ignores.
 	Torn
-	// Junk is what lies between the place where the chain broke and where it goes on.
+	// Junk is the bytes between the place where the chain broke and the place where it continues.
 	Junk
-	// Embedded is a batch with a CRC that verifies, found while searching, that cannot
-	// be part of the log: its offsets do not fit, or it lies inside a damaged batch.
+	// Embedded is a batch with a valid CRC that the search found, but that cannot be part of the log: its offsets do
+	// not fit, or it is inside a damaged batch.
 	Embedded
 )
 
@@ -40,15 +39,14 @@ func (k FrameKind) String() string {
 	return fmt.Sprintf("kind(%d)", uint8(k))
 }
 
-// Frame is a stretch of the file. Frames of one scan tile it.
+// Frame is a range of the file. The frames of one scan cover it without gaps or overlaps.
 type Frame struct {
 	Kind     FrameKind
 	Pos, Len int64 // bytes in the file, [Pos, Pos+Len)
 
-	// Claimed is the size in bytes, 12 + length field, that the header at Pos claims, as
-	// Kafka would read it. It differs from Len where the length is damaged or the batch
-	// torn, and may be negative. 0 for Zeros, and where no header was expected (Junk
-	// behind other Junk) or fewer than 12 bytes are left.
+	// Claimed is the size in bytes, 12 + length field, that the header at Pos claims, as Kafka would read it. It
+	// differs from Len where the length is damaged or the batch torn, and may be negative. 0 for Zeros, and where no
+	// header was expected (Junk after other Junk) or fewer than 12 bytes are left.
 	Claimed int64
 
 	// Batch is set for Batch and, unless it is a message, Embedded. Header.Length is what
@@ -73,14 +71,14 @@ type Frame struct {
 	Damage error
 }
 
-// End is the position behind the frame.
+// End is the position after the frame.
 func (f *Frame) End() int64 { return f.Pos + f.Len }
 
 var (
-	// ErrNoBatch: no header with sane values stands here.
+	// ErrNoBatch means that there is no plausible header at this position.
 	ErrNoBatch = errors.New("no batch")
-	// ErrBudget: the search for the next batch was given up, because it would have read
-	// the file too often. The frame may hold sound batches.
+	// ErrBudget means that the search for the next batch was abandoned, because it would have read the file too often.
+	// The frame may contain intact batches.
 	ErrBudget = errors.New("the search reached its limit")
 )
 
@@ -108,8 +106,8 @@ func (e *ReadError) Error() string {
 
 func (e *ReadError) Unwrap() error { return e.Err }
 
-// PlainCause takes the paths out of an error that is told with the path that a user
-// knows: those in it are relative to the tree that was opened.
+// PlainCause removes the paths from an error that will be reported with the path that the user knows. The paths inside
+// the error are relative to the opened tree.
 func PlainCause(err error) error {
 	if re, ok := errors.AsType[*ReadError](err); ok {
 		plain := *re

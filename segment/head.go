@@ -19,8 +19,8 @@ const (
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// head is what the first bytes at a position say when read as a header, of a batch or
-// of a message, and whether a writer could have written that.
+// head holds the first bytes at a position, decoded as the header of a batch or message, and whether Kafka could have
+// written them.
 //
 //	0        8      12         16 17          21
 //	+--------+------+----------+--+-----------+---- …  magic 2: crc at 17, covers 21 …
@@ -30,12 +30,12 @@ type head struct {
 	magic  int8
 	length int32
 	base   int64 // base offset; of a message its offset
-	next   int64 // offset behind the last record; base if that would overflow
+	next   int64 // offset after the last record; base if that would overflow
 	count  int32 // records; of a message 1
 	codec  batch.Codec
 	crc    uint32
-	// sane: all fields but the length have values that a writer could have written. Of
-	// a header cut by the end of the file only the fields that are there count.
+	// sane is set if Kafka could have written all fields, ignoring the length. If the file ends inside the header, only
+	// the fields that exist count.
 	sane bool
 }
 
@@ -117,8 +117,8 @@ func saneAttributes(b []byte) bool {
 	return b[21] == 0 && b[22]&0x80 == 0 && b[22]&7 <= 4
 }
 
-// saneLegacy checks what a message says before its key. Most runs of zeros pass for
-// magic 0 up to here; see fillsExactly for what tells them apart.
+// saneLegacy checks the fields before a message's key. Most runs of zeros pass as magic 0 up to there, and fillsExactly
+// rejects them.
 func saneLegacy(magic int8, b []byte) bool {
 	attributes := b[17]
 	if magic == 0 {
@@ -144,8 +144,8 @@ func keyLength(magic int8, b []byte) (at, n int64, ok bool) {
 // minRecord is the size of a record without key, value and headers.
 const minRecord = 7
 
-// likelyPayload reports whether the first bytes behind the header, b, look like records, or
-// compressed ones, of which there are n bytes. Damage after all may have hit just these.
+// likelyPayload reports whether b, the first bytes after the header, looks like the start of n bytes of records or of
+// compressed data. A false result proves nothing, because damage may have hit just these bytes.
 func (h *head) likelyPayload(b []byte, n int64) bool {
 	if h.count == 0 {
 		return n == 0

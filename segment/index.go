@@ -18,11 +18,10 @@ const IndexEntrySize = 8
 //
 // Source: org.apache.kafka.storage.internals.log.OffsetIndex.
 //
-// A lookup takes the last entry with an offset at or below the one it looks for and reads the
-// .log from its position. What the offset is depends on the writer: the first offset of what
-// was appended up to Kafka 1.1; the last offset of all that one append brought from 2.0 on,
-// which on a follower is many batches; the last offset of the one batch at the position
-// since KAFKA-806, and whenever a recovery wrote it.
+// A lookup takes the last entry at or below the wanted offset, and reads the .log from its position. The entry's offset
+// depends on who wrote it. Up to Kafka 1.1 it is the first offset of an append. From 2.0 on it is the last offset of an
+// append, which on a follower covers many batches. Since KAFKA-806, and after any log recovery, it is the last offset
+// of the batch at that position.
 type OffsetEntry struct {
 	Number   int64 // 0-based, in the file
 	Offset   int64 // base offset of the segment + Relative
@@ -37,9 +36,8 @@ func (e *OffsetEntry) Pos() int64 { return e.Number * IndexEntrySize }
 // ScanIndex yields the entries of a .index of size bytes, read by r; base is the base offset
 // of the segment, which is in the file's name.
 //
-// It ends before the zero tail of a preallocated file: entries of zero bytes with nothing
-// else behind them. Those with other entries behind them are yielded. See [ShapeOfIndex]
-// for how many there are. Values are facts: order and range are not looked at.
+// It stops before the zeros at the end of a preallocated file, but yields entries of zeros that other entries follow.
+// [ShapeOfIndex] counts the zeros at the end. The order and range of the values are not checked.
 //
 // A non-nil error is a *ReadError and comes last, with a zero entry; the entries before it
 // are right.
@@ -61,8 +59,8 @@ func ScanIndex(r io.ReaderAt, size, base int64) iter.Seq2[OffsetEntry, error] {
 	}
 }
 
-// ShapeOfIndex tells how the bytes of a .index of size bytes are used. It reads from the end
-// as far as the bytes are zero. An error is a *ReadError.
+// ShapeOfIndex says how the bytes of a .index of size bytes are used. It reads from the end as far as the bytes are
+// zero. An error is a *ReadError.
 func ShapeOfIndex(r io.ReaderAt, size int64) (IndexShape, error) {
 	return shapeOf(r, size, IndexEntrySize)
 }

@@ -13,9 +13,8 @@ import (
 // DefaultIndexInterval is Kafka's default of index.interval.bytes.
 const DefaultIndexInterval = 4096
 
-// IndexBuilder builds the .index and .timeindex that Kafka's recovery would write for a
-// segment, in memory. Brokers that append write sparser ones (see [OffsetEntry]): the
-// entries of a sound file need not be among these.
+// IndexBuilder builds the .index and .timeindex that Kafka's recovery would write for a segment, in memory. Brokers
+// that append write sparser ones (see [OffsetEntry]): the entries of an intact file need not be among these.
 //
 // Source: org.apache.kafka.storage.internals.log.LogSegment.recover, OffsetIndex.append,
 // TimeIndex.maybeAppend.
@@ -94,8 +93,8 @@ func (b *IndexBuilder) index(position, offset int64) {
 	b.to.offsets.Write(e[:])
 }
 
-// time is TimeIndex.maybeAppend: nothing if the timestamp has not grown. That of a log
-// without timestamps, -1, is what an empty index counts from.
+// time appends an entry only if the timestamp has grown, like TimeIndex.maybeAppend. An empty index counts as having
+// -1, the timestamp of a log without any.
 func (b *IndexBuilder) time() {
 	last := rawTimeEntry{timestamp: -1}
 	if b.nTimes > 0 {
@@ -146,8 +145,8 @@ func (b *IndexBuilder) Times() []TimeEntry {
 	return entries
 }
 
-// Unsound says that a log from which something was to be built holds more than sound
-// batches: from there on Kafka's recovery reads no further.
+// Unsound reports the first position in a log that is not an intact batch. Kafka's recovery reads no further, so
+// nothing can be built from the rest.
 type Unsound struct {
 	Kind     FrameKind
 	Position int64 // byte
@@ -161,8 +160,8 @@ func (u *Unsound) Error() string {
 	return fmt.Sprintf("position %d: %s, not a batch", u.Position, u.Kind)
 }
 
-// SoundRuns is [Runs] for logs from which a file is to be built: each frame is a sound batch
-// or message, or an *Unsound ends the iteration.
+// SoundRuns is [Runs] for logs from which a file is to be built: each frame is an intact batch or message, or an
+// *Unsound ends the iteration.
 func SoundRuns(ctx context.Context, r io.ReaderAt, size int64, each func(run *Run) error) error {
 	n := 0
 	for run, err := range Runs(r, size, ScanOptions{}) {
@@ -186,8 +185,8 @@ func SoundRuns(ctx context.Context, r io.ReaderAt, size int64, each func(run *Ru
 // recovery would, trimmed as those of a closed segment are; a broker makes room in those of
 // its last segment when it opens them. Memory does not grow with the log.
 //
-// The error is an *Unsound, a failed read or write, ctx's, or says that Kafka's recovery
-// would refuse an entry.
+// The error is an *Unsound, a failed read or write, that of ctx, or one that says that Kafka's recovery would refuse an
+// entry.
 func WriteIndexes(ctx context.Context, r io.ReaderAt, size, base, interval int64, index, timeIndex io.Writer) error {
 	w := NewIndexWriter(base, interval, index, timeIndex)
 	err := SoundRuns(ctx, r, size, func(run *Run) error {

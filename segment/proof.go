@@ -2,9 +2,8 @@ package segment
 
 import "kafsck/batch"
 
-// worth reports whether the CRC of the batch at pos should be computed: always if records
-// seem to follow the header, else only as long as that has not cost too much. Data of many
-// zeros and small numbers can look like headers everywhere.
+// worth reports whether the CRC of the batch at pos should be computed. It always should if records seem to follow the
+// header, and otherwise only within a budget. Data with many zeros and small numbers can look like headers everywhere.
 func (s *search) worth(pos int64, h *head) (bool, error) {
 	if h.legacy() {
 		return true, nil
@@ -25,7 +24,7 @@ func (s *search) sound(pos int64, h *head) (bool, error) {
 	return sum == h.crc, err
 }
 
-// headerAt reports whether a sane header stands at pos. Its batch may be torn.
+// headerAt reports whether a plausible header begins at pos. Its batch may be torn.
 func (s *search) headerAt(pos int64) (bool, error) {
 	if s.size-pos <= overhead {
 		return false, nil
@@ -53,7 +52,7 @@ func (s *search) fillsExactly(pos int64, h *head) (bool, error) {
 	return s.mayFill(pos, h)
 }
 
-// mayFill is fillsExactly so far as the message is there.
+// mayFill is like fillsExactly, for a message that the end of the file may cut off.
 func (s *search) mayFill(pos int64, h *head) (bool, error) {
 	b, err := s.peek(pos, min(headPeek, s.size-pos))
 	if err != nil {
@@ -78,9 +77,9 @@ func (s *search) mayFill(pos int64, h *head) (bool, error) {
 	return n >= -1 && value+4+max(n, 0) == end, nil
 }
 
-// chain is a run of sound batches with ascending offsets, each where the one before ends.
+// chain is a run of intact batches with ascending offsets, each where the one before ends.
 type chain struct {
-	end int64 // position behind the last
+	end int64 // position after the last
 	to  chainEnd
 }
 
@@ -92,10 +91,9 @@ const (
 	toEnd              // the end of the file
 )
 
-// leads reports whether a chain of at least two batches leads from pos to the tail or, if
-// that is asked for, exactly to the end of the file. An image inside a record does not lead
-// to the end, as more of its batch follows; so this is the log, and what spoke against its
-// offsets was wrong.
+// leads reports whether a chain of at least two batches leads from pos to the tail or, with toEnd, exactly to the end
+// of the file. A batch embedded in a record never leads to the end, because more of the outer batch follows. So such a
+// chain is the log itself, and the evidence against its offsets was wrong.
 func (s *search) leads(pos int64, h *head, to chainEnd) (bool, error) {
 	first := pos + h.total()
 	if pos >= s.walked.end {
@@ -108,7 +106,7 @@ func (s *search) leads(pos int64, h *head, to chainEnd) (bool, error) {
 	return s.walked.to >= to && first < s.walked.end, nil
 }
 
-// walk follows a chain from p on, where an offset of at least next is due.
+// walk follows a chain from p on. The first batch must not begin below the offset next.
 func (s *search) walk(p, next int64) (int64, chainEnd, error) {
 	for p < s.size {
 		b, err := s.peek(p, min(headPeek, s.size-p))

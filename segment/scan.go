@@ -17,8 +17,8 @@ const (
 	MaxRaw = 64 << 20
 
 	minBuffer = 4 << 10
-	// firstBuffer is the first read of a scan that does not read ahead: many look at a few batches
-	// in the middle of a file, one of them for each place that differs.
+	// firstBuffer is the size of the first read of a scan that does not read ahead. It is small because many scans need
+	// only a few batches from the middle of a file.
 	firstBuffer = 64 << 10
 	headPeek    = batch.HeaderSize
 )
@@ -35,10 +35,9 @@ type ScanOptions struct {
 	// FirstRead is the size in bytes of the first read of a scan that does not read ahead. Later reads grow
 	// up to BufferSize. 0 means 64 KiB, and at least 4 KiB are read.
 	FirstRead int
-	// NextOffset is the lowest offset that may follow at From, below 0 if not known: the
-	// segment's base offset, or the end of the segment before. Only the search after
-	// damage asks for it, and mostly if that is at From; chained batches are yielded
-	// whatever their offsets.
+	// NextOffset is the lowest offset that may occur at From, or negative if unknown. It is the segment's base offset,
+	// or the end of the previous segment. Only the search after damage uses it. Batches in an unbroken chain are
+	// yielded whatever their offsets.
 	NextOffset int64
 	// ReadAhead reads the next buffer while the frames of one are looked at. It pays for
 	// whole files when there is a core to spare; r must then allow two reads at once.
@@ -51,10 +50,9 @@ type ScanOptions struct {
 // Scan yields the frames of a file of size bytes, read by r. They tile [From, size); see
 // the package comment for how they are found.
 //
-// A non-nil error is a *ReadError, comes last, with a zero Frame, and ends the iteration:
-// the frames before it are right and end where nothing more could be told. To cancel,
-// stop ranging. Each range over the result reads again, with its own memory, so that
-// several may run at once if r allows it.
+// A non-nil error is a *ReadError with a zero Frame, and ends the iteration. The frames before it are correct. To
+// cancel, stop ranging. Each range over the result reads again with its own memory, so several may run at once if r
+// allows it.
 //
 // Source: org.apache.kafka.common.record.FileLogInputStream.nextBatch, for the chain.
 func Scan(r io.ReaderAt, size int64, opt ScanOptions) iter.Seq2[Frame, error] {
@@ -101,7 +99,7 @@ type scanner struct {
 	pos     int64  // the next frame begins here
 	size    int64
 	offsets tracker
-	stopped bool // the consumer has had enough
+	stopped bool // the caller has ended the iteration
 	search  search
 	out     Run
 	odd     Frame // what out.Odd points to
@@ -127,7 +125,7 @@ func newScanner(r io.ReaderAt, from, size int64, opt ScanOptions, mem *buffers) 
 	return s
 }
 
-// run is the way through sound batches; step takes everything else.
+// run is the fast path for intact batches; step handles everything else.
 func (s *scanner) run(yield func(*Run, error) bool) error {
 	for s.pos < s.size && !s.stopped {
 		if !s.search.unfinished {
@@ -151,8 +149,8 @@ func (s *scanner) run(yield func(*Run, error) bool) error {
 	return nil
 }
 
-// sound collects the sound batches that b begins with, as far as there is room in out, and
-// returns what is left of b. It makes up nearly all of the time that is not spent in reading.
+// sound collects the intact batches that b begins with, as far as there is room in out, and returns what is left of b.
+// It makes up nearly all of the time that is not spent in reading.
 func (s *scanner) sound(b []byte) []byte {
 	out := &s.out
 	out.bytes, out.pos = b, s.pos
@@ -175,8 +173,8 @@ func (s *scanner) sound(b []byte) []byte {
 	return b
 }
 
-// load brings into memory what b, the bytes there from the next frame on, lacks: of the
-// header, or of the batch that it promises. It reports whether it had to.
+// load reads the missing part of the next header, or of its batch. b is what is already in memory from that frame on.
+// It reports whether it had to read.
 func (s *scanner) load(b []byte) (more bool, err error) {
 	rest := s.size - s.pos
 	n := min(headPeek, rest)
@@ -190,7 +188,7 @@ func (s *scanner) load(b []byte) (more bool, err error) {
 	return true, err
 }
 
-// emit hands over one frame and moves on behind it.
+// emit hands over one frame and moves on after it.
 func (s *scanner) emit(yield func(*Run, error) bool, f Frame) {
 	if f.Pos != s.pos || f.Len <= 0 || f.End() > s.size {
 		panic("segment: frames do not tile")

@@ -12,46 +12,47 @@ const (
 	// maxItems bounds what one search remembers of the stretch it has passed. Where there
 	// is more, the stretch is searched in parts.
 	maxItems = 4096
-	// maxTornKey bounds the key of a message that the end of the file cuts before its value
-	// length: beyond it, these are more likely no message at all. 1 MiB is Kafka's default
-	// for whole messages.
+	// maxTornKey bounds the key of a message that the file cuts off before its value length. With a longer key, the
+	// bytes are probably not a message. 1 MiB is Kafka's default limit for an entire message.
 	maxTornKey = 1 << 20
 	// slack is what may be read beyond the budget, for files of a few batches.
 	slack = 2 * sideBuffer
 )
 
-// search finds where the chain goes on after damage. It reads beside the main window, so
-// that this only ever moves forward, and keeps account of what it costs.
+// search finds where the chain continues after damage. It has its own window, so that the main one only moves forward,
+// and it keeps track of its cost.
 type search struct {
 	*scanner
-	span int64 // bytes of the scan, the measure of the budget
+	span int64 // the size of the scan, on which the budget is based
 
 	side   window // where the search is
-	stream []byte // for what is in no window
+	stream []byte // a buffer for bytes that are in neither window
 	peeked [headPeek]byte
 	aside  int64 // bytes read past both windows
 	work   int64 // bytes looked at or checksummed, read or not
-	// doubtful are bytes checksummed, or left out, for headers that no records seem to follow.
+	// doubtful counts the bytes claimed by headers that no records seem to follow, whether or not their CRC was
+	// computed.
 	doubtful int64
 	walked   chain // the last one that was walked to its end
 	items    []item
 	run      zeroRun
 	covered  runningCRC
 
-	// sure is the next proven header (a sound batch with another header behind it) of an
-	// earlier search, or the size if there is none; below the position when not known.
+	// sure is the position of the next proven header that an earlier search found, or the size if there is none. A
+	// header is proven if its batch is intact and another header follows. sure is below the current position if it is
+	// unknown.
 	sure     int64
 	sureBase int64 // its base offset; the highest int64 if there is none
-	// unfinished: the last search stopped in the middle of a gap.
+	// unfinished is set if the last search stopped in the middle of a gap.
 	unfinished bool
 }
 
-// item is something in a gap that is not simply junk, in ascending order of position.
+// item is a run of zeros or an embedded batch inside a gap.
 type item struct {
 	pos, end int64
 	embedded bool // else zeros
 	head     head // of the embedded batch
-	// fits: sound and with possible offsets, only with nothing sane behind it.
+	// fits is set for an intact batch with possible offsets that no plausible header follows.
 	fits bool
 }
 
@@ -62,7 +63,7 @@ type found struct {
 	trueEnd int64 // > 0: the suspect's CRC verifies up to here
 }
 
-// next looks for the place where the chain goes on behind a. It also fills items.
+// next finds where the chain continues after the suspect a. It also fills items.
 func (s *search) next(a *suspect) (found, error) {
 	from := a.pos + 1
 	if s.unfinished {
@@ -88,8 +89,7 @@ func (s *search) trueEnd(a *suspect) (int64, error) {
 	return found.trueEnd, err
 }
 
-// look goes through the positions [from, to). Below the size it only looks for a's
-// true end.
+// look searches the positions [from, to). If to is below the size, it looks only for the true end of the suspect a.
 func (s *search) look(a *suspect, from, to int64) (found, error) {
 	s.items = s.items[:0]
 	s.run = zeroRun{start: -1}
@@ -195,15 +195,15 @@ func (s *search) look(a *suspect, from, to int64) (found, error) {
 	return s.settle(cut), nil
 }
 
-// pass takes note of bytes at pos in which no batch begins.
+// pass records bytes at pos in which no batch begins.
 func (s *search) pass(b []byte, pos, cut int64) error {
 	s.work += int64(len(b))
 	s.zeros(b, pos, cut)
 	return s.feed(pos + int64(len(b)))
 }
 
-// header reports whether a sane header stands at pos, and whether the file holds all bytes
-// that it claims. Of a message, both or none.
+// header reports whether a plausible header begins at pos, and whether the file has all the bytes that it claims. A
+// message counts as plausible only if it is complete.
 func (s *search) header(pos int64, h *head) (sane, fits bool, err error) {
 	fits = h.total() >= h.minTotal() && h.total() <= s.size-pos
 	if !h.legacy() || !h.sane {
@@ -213,13 +213,12 @@ func (s *search) header(pos int64, h *head) (sane, fits bool, err error) {
 	return sane, fits, err
 }
 
-// judge decides whether a sound batch behind, or in, the suspect is proven to belong to the
-// log. If not, it sets it.fits.
+// judge decides whether an intact batch after or inside the suspect is proven to belong to the log. If it is not, judge
+// sets it.fits.
 func (s *search) judge(a *suspect, it *item) (proven bool, err error) {
 	base, floor := it.head.base, s.offsets.floor
-	// What lies in a, if its length can be true, or somewhere behind a, if not, has higher
-	// offsets than a or is an image. Of a's offsets the lowest end is taken: the last offset
-	// delta may be what is damaged.
+	// A real batch inside or after the suspect must have higher offsets than the suspect; any other is embedded. Use
+	// the lowest possible end of the suspect's offsets, because its last offset delta may be the damaged field.
 	holds := a.holds(it.end)
 	above := int64(0)
 	if (holds || a.sane && !a.sized && a.damage != nil && !a.legacy()) && s.offsets.near(a.base) {
@@ -227,15 +226,15 @@ func (s *search) judge(a *suspect, it *item) (proven bool, err error) {
 	}
 	switch {
 	case base >= floor && base >= above:
-		// An image in a's payload may look like this, but with any offset. A batch behind a
-		// follows closely: no more offsets are missing than bytes were passed.
+		// An embedded batch may have any offset. A real one follows the suspect closely: no more offsets are missing
+		// than bytes were skipped.
 		it.fits = !holds || base >= a.next && base-a.next <= it.pos-a.pos
 		if it.end == s.size {
 			return it.fits, nil
 		}
 		return s.headerAt(it.end)
 	case base >= floor:
-		// Only a's header speaks against it: against a chain to the tail it has no say.
+		// Only the suspect's header contradicts this batch, and a chain to the tail outweighs that header.
 		return s.leads(it.pos, &it.head, toTail)
 	case !holds:
 		return s.leads(it.pos, &it.head, toEnd)
@@ -243,8 +242,8 @@ func (s *search) judge(a *suspect, it *item) (proven bool, err error) {
 	return false, nil
 }
 
-// settle decides, now that the next proven header is known, which of the sound batches
-// before it belongs to the log: the first whose offsets agree with that header.
+// settle decides, now that the next proven header is known, which of the intact batches before it belongs to the log:
+// the first whose offsets agree with that header.
 func (s *search) settle(cut int64) found {
 	f := found{end: s.sure, resume: s.sure}
 	for i, it := range s.items {
@@ -261,8 +260,8 @@ func (s *search) settle(cut int64) found {
 	return f
 }
 
-// endsHere tries the ends of a that no header marks: the end of the file, and the zeros
-// behind the last batch of a preallocated file, the first of which may belong to it.
+// endsHere tests whether the suspect ends at a place that no header marks: the end of the file, or the zeros of a
+// preallocated file. The first of those zeros may belong to the batch.
 func (s *search) endsHere(a *suspect, p int64) (int64, error) {
 	if !s.covered.active {
 		return 0, nil

@@ -35,16 +35,16 @@ type ProducerSnapshot struct {
 	StoredCRC   uint32
 	ComputedCRC uint32 // CRC-32C of the bytes from 6 to the end of the file; 0 of a short file
 	Count       int32  // of producers, as written
-	// Producers are those that are whole in the file, at most Count; nil where Problem
-	// says that version or size are not to be read.
+	// Producers are the complete entries in the file, at most Count. It is nil if Problem says that the version or the
+	// size is invalid.
 	Producers []ProducerEntry
 	// Problem is nil if Kafka reads the file. It deletes one that it does not read, takes the
 	// next older snapshot, and reads the log from there on.
 	Problem *SnapshotProblem
-	// TrailingBytes stand behind Count producers. Kafka ignores them if the CRC verifies.
+	// TrailingBytes stand after Count producers. Kafka ignores them if the CRC verifies.
 	TrailingBytes int64
-	// CRCWithoutTrailing is the CRC-32C without them: Kafka writes a snapshot over an
-	// older one without cutting it, so that the end of a longer one may be left.
+	// CRCWithoutTrailing is the CRC-32C without those bytes. Kafka overwrites an older snapshot without truncating it,
+	// so the end of a longer one may remain.
 	CRCWithoutTrailing uint32
 }
 
@@ -69,8 +69,8 @@ type ProducerEntry struct {
 	CurrentTxnFirstOffset int64 // of the open transaction; -1 none
 }
 
-// HasBatch reports whether a last batch is known; of a producer of which only a marker
-// was seen there is none, and the fields about it mean nothing.
+// HasBatch reports whether the producer's last batch is known. It is not if only a marker was seen, and the fields
+// about that batch then mean nothing.
 func (e *ProducerEntry) HasBatch() bool { return e.LastOffset >= 0 }
 
 // FirstOffset is the first offset of the last batch.
@@ -84,7 +84,7 @@ func (e *ProducerEntry) FirstSequence() int32 {
 	return batch.DecrementSequence(e.LastSequence, e.OffsetDelta)
 }
 
-// SnapshotProblem says why a .snapshot is not sound.
+// SnapshotProblem says why a .snapshot is not intact.
 type SnapshotProblem struct {
 	// Kind is
 	//	short     less than 10 bytes
@@ -110,16 +110,16 @@ func (p *SnapshotProblem) Error() string {
 // Limit reports that a limit of ours was reached: nothing is wrong with the bytes.
 func (p *SnapshotProblem) Limit() bool { return p.Kind == "too large" }
 
-// ReadSnapshot reads a .snapshot of size bytes. What can be decoded is, even if the CRC does
-// not verify. The first problem in the order of SnapshotProblem.Kind is the one that is told.
+// ReadSnapshot reads a .snapshot of size bytes. It decodes what it can, even if the CRC is invalid. It reports the
+// first problem, in the order of SnapshotProblem.Kind.
 //
 // The error is nil or a *ReadError; then nothing else is returned.
 func ReadSnapshot(r io.ReaderAt, size int64) (*ProducerSnapshot, error) {
 	return WalkSnapshot(r, size, nil)
 }
 
-// WalkSnapshot is ReadSnapshot that passes each producer to a function instead of keeping it, unless
-// that is nil. Whether the file is sound is known only afterwards.
+// WalkSnapshot is like ReadSnapshot, but passes each producer to a function instead of keeping it, unless that function
+// is nil. Whether the file is intact is known only afterwards.
 func WalkSnapshot(r io.ReaderAt, size int64, each func(ProducerEntry)) (*ProducerSnapshot, error) {
 	limit := int64(max(budget.Scale(MaxSnapshot), MaxSnapshot))
 	s := new(ProducerSnapshot)
@@ -150,7 +150,7 @@ func WalkSnapshot(r io.ReaderAt, size int64, each func(ProducerEntry)) (*Produce
 		s.TrailingBytes = size - end
 	}
 	if each == nil {
-		// Memory follows the bytes of the file, not the count: whole producers are there.
+		// Allocate by the size of the file, not by the count that it claims.
 		s.Producers = make([]ProducerEntry, 0, whole)
 		each = func(e ProducerEntry) { s.Producers = append(s.Producers, e) }
 	}

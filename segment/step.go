@@ -7,24 +7,23 @@ import (
 	"kafsck/batch"
 )
 
-// suspect is a header at the place where the chain is, or its CRC, that cannot be
-// believed as it stands.
+// suspect is a header at the current position of the chain whose fields or CRC cannot be trusted.
 type suspect struct {
 	head
 	pos int64
-	// sized: nothing speaks against the length, so that the bytes up to end, or to the end
-	// of the file, are the batch; its payload is damaged, or torn.
+	// sized is set if nothing contradicts the length. The bytes up to end, or to the end of the file, are then the
+	// batch, and its payload is damaged or torn.
 	sized  bool
 	damage *batch.Error // nil: no header was expected here
 }
 
 func (a *suspect) end() int64 { return a.pos + a.total() }
 
-// holds reports whether what ends at this position, behind a's first byte, is a part of a if
-// a's length is right.
+// holds reports whether something that begins inside the suspect and ends at this position is part of it, provided that
+// its length is right.
 func (a *suspect) holds(end int64) bool { return a.sized && end <= a.end() }
 
-// step takes what stands at the chain's place and is not a sound batch of magic 2.
+// step handles whatever is at the current position and is not an intact batch of magic 2.
 func (s *scanner) step(yield func(*Run, error) bool) error {
 	if s.search.unfinished {
 		return s.gap(yield, &suspect{pos: s.pos})
@@ -57,7 +56,7 @@ func (s *scanner) step(yield func(*Run, error) bool) error {
 		return s.whole(yield, &a)
 	}
 	if a.sized = a.sane && a.total() > rest && s.offsets.near(a.base); a.sized && a.legacy() {
-		// The header of a message says little; a torn one must fit closer.
+		// The header of a message proves little, so a torn message needs more checks.
 		if a.sized, err = s.search.mayFill(a.pos, &a.head); err != nil {
 			return err
 		}
@@ -66,7 +65,7 @@ func (s *scanner) step(yield func(*Run, error) bool) error {
 	return s.gap(yield, &a)
 }
 
-// whole takes a header whose length fits.
+// whole handles a header whose length fits in the file.
 func (s *scanner) whole(yield func(*Run, error) bool, a *suspect) error {
 	crc, raw, err := s.checksum(a)
 	if err != nil {
@@ -86,7 +85,7 @@ func (s *scanner) whole(yield func(*Run, error) bool, a *suspect) error {
 	}
 	if a.legacy() {
 		if v := (batch.View{Raw: raw}); len(raw) >= batch.HeaderSize && v.ComputedCRC() == be32(raw[17:]) {
-			h, _ := batch.ParseHeader(raw) // fails for the magic alone and is filled in
+			h, _ := batch.ParseHeader(raw) // it fails only because of the magic, and still fills in the header
 			s.offsets.see(h.BaseOffset, h.NextOffset())
 			v.Header = h
 			s.emit(yield, Frame{Kind: Batch, Pos: a.pos, Len: a.total(), Claimed: a.total(), Batch: v, Raw: raw, Damage: magicError(a.magic)})
@@ -111,7 +110,7 @@ func (s *scanner) whole(yield func(*Run, error) bool, a *suspect) error {
 	if !chains {
 		return s.gap(yield, a)
 	}
-	// The length leads on, yet it may lead over a batch or more.
+	// The length leads to another header, but it may skip one or more batches.
 	trueEnd, err := s.search.trueEnd(a)
 	if err != nil {
 		return err
@@ -166,7 +165,7 @@ func (s *scanner) frame(a *suspect, n int64, raw []byte) (Frame, error) {
 	return f, nil
 }
 
-// damaged emits a batch or message whose length can be believed and whose bytes cannot.
+// damaged emits a batch or message whose length is credible but whose content is damaged.
 func (s *scanner) damaged(yield func(*Run, error) bool, a *suspect) error {
 	if a.magic < 0 {
 		s.emit(yield, Frame{Kind: Junk, Pos: a.pos, Len: a.total(), Claimed: a.total(), Damage: a.damage})
@@ -194,7 +193,7 @@ func (s *scanner) mended(yield func(*Run, error) bool, a *suspect, end int64) er
 	return nil
 }
 
-// gap emits what lies between the chain's end at a and the place where it goes on.
+// gap emits the bytes between the suspect and the place where the chain continues.
 func (s *scanner) gap(yield func(*Run, error) bool, a *suspect) error {
 	found, err := s.search.next(a)
 	switch {
@@ -263,7 +262,7 @@ func (s *scanner) pieces(yield func(*Run, error) bool, a *suspect, end int64) er
 	return nil
 }
 
-// zeros takes a run of zero bytes at the chain's place.
+// zeros handles a run of zero bytes at the current position.
 func (s *scanner) zeros(yield func(*Run, error) bool) error {
 	end := s.pos + overhead
 	for end < s.size {

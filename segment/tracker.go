@@ -4,10 +4,9 @@ import "math"
 
 // tracker knows which offsets can continue the log.
 //
-// The base offset is outside the CRC, so a batch with a CRC that verifies may still carry
-// any offset. Were the highest one seen the limit, one flipped bit would make everything
-// behind the next damage look impossible. So a jump forward counts only after the
-// batch behind it has followed suit:
+// The CRC does not cover the base offset, so a batch with a valid CRC may still have any offset. If the highest offset
+// seen were the limit, one flipped bit would make everything after the next damage look impossible. So a jump forward
+// counts only once the next batch confirms it:
 //
 //	batch     100–109   110–119   9007…–   130–139   140–149
 //	next      110       120       9007…    140       150
@@ -15,19 +14,19 @@ import "math"
 //	                    (follows  (jump)   (back)    (follows
 //	                    exactly)                     exactly)
 //
-// Exact succession needs two offsets to agree and is believed at once, also downwards
-// (segments may overlap).
+// A batch that follows its predecessor exactly is trusted at once, because two offsets agree. That also holds for lower
+// offsets, since segments may overlap.
 type tracker struct {
-	next  int64 // behind the last batch that verified, -1 before the first
-	floor int64 // what comes behind damage should not have lower offsets
-	known bool  // the scan was told where it begins, or some batch has verified
+	next  int64 // after the last batch that verified, -1 before the first
+	floor int64 // batches after damage should not have lower offsets
+	known bool  // the caller gave the first offset, or some batch had a valid CRC
 }
 
 func newTracker(next int64) tracker {
 	return tracker{next: max(next, -1), floor: max(next, 0), known: next >= 0}
 }
 
-// see takes note of a batch that verified, with offsets [base, next).
+// see records a batch that verified, with offsets [base, next).
 func (t *tracker) see(base, next int64) {
 	if base < 0 || next <= base {
 		return

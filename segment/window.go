@@ -15,9 +15,8 @@ type window struct {
 	pos  int64
 	n    int
 	most int // buf becomes larger, up to this, with each step through the file
-	// careful is set by a failed read: from then on only what is needed is asked for, so
-	// that a bad sector hides no more than the batch it lies in, and is not asked for
-	// again with every batch before it.
+	// careful is set after a failed read. From then on only the needed bytes are requested, so that a bad sector hides
+	// only its own batch, and is not retried for every batch before it.
 	careful bool
 
 	read int64 // bytes read so far
@@ -37,9 +36,8 @@ func (w *window) from(pos int64) []byte {
 	return w.buf[pos-w.pos : w.n]
 }
 
-// need returns everything in memory from pos on, at least n bytes of it. pos+n must not
-// be beyond the size. Memory grows only as bytes arrive: a claim of n bytes that the
-// reader cannot back ends in an error before n bytes were allocated.
+// need returns everything in memory from pos on, which is at least n bytes. pos+n must not be beyond the size. Memory
+// grows only as bytes arrive, so a false length ends in an error before that much is allocated.
 func (w *window) need(pos, n int64) ([]byte, error) {
 	if pos < 0 || n < 0 || pos > w.size-n {
 		panic("segment: read beyond the file")
@@ -64,7 +62,7 @@ func (w *window) need(pos, n int64) ([]byte, error) {
 	return w.buf[:w.n], nil
 }
 
-// move makes pos the first byte of the window, keeping what is there behind it.
+// move makes pos the first byte of the window, keeping what is there after it.
 func (w *window) move(pos int64) {
 	rest := w.from(pos)
 	if w.n > 0 && len(w.buf) < w.most {
@@ -74,8 +72,8 @@ func (w *window) move(pos int64) {
 	w.pos = pos
 }
 
-// fill reads at least one byte behind the window, as many as there is room for; want of
-// them are really needed.
+// fill reads at least one byte after the window, and as many as there is room for. want is the number that is really
+// needed.
 func (w *window) fill(want int64) error {
 	at := w.pos + int64(w.n)
 	room := min(int64(len(w.buf)-w.n), w.size-at)

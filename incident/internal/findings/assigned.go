@@ -20,9 +20,9 @@ type absentReplica struct {
 	name string
 	// disk is the directory.id that it is assigned to, if the broker has no such directory among the inputs.
 	disk string
-	// lastEligible: Kafka may elect this broker, and no other.
+	// lastEligible is set if this is the only broker that Kafka may elect.
 	lastEligible bool
-	// uncovered: every broker that it is assigned to is among the inputs, and none of them has it.
+	// uncovered is set if all assigned brokers are among the inputs, and none of them has the partition.
 	uncovered bool
 }
 
@@ -85,8 +85,8 @@ func absentReplicas(inc *model.Inputs, cl *model.Cluster) map[*logdir.Broker][]a
 			if i < len(last.Directories) && namesDisk(last.Directories[i]) && h.disks != nil && !h.disks[last.Directories[i].String()] {
 				r.disk = last.Directories[i].String()
 			}
-			// With the disk among the inputs, the directory may be younger than the copy, or the whole topic
-			// may have been left out of it.
+			// If the disk is among the inputs, the directory may have been created after the copy, or the entire topic
+			// may have been left out of the copy.
 			leftOut := !present[name] && len(h.partitions) > 0
 			if r.disk == "" && (leftOut || inc.CopiedRunning(cl.BrokerRefs[b]) || !knowsAssignment(cl, b, p.Changes)) {
 				continue

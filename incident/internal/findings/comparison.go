@@ -28,7 +28,7 @@ func ReportComparison(p *model.Partition) {
 	}
 }
 
-// epochsOf names epochs; -1 is that of messages that carry none.
+// epochsOf formats a list of epochs. It leaves out -1, which stands for messages without an epoch.
 func epochsOf(list []int32) string {
 	var phrases []string
 	for _, e := range list {
@@ -51,8 +51,8 @@ func addRangeFinding(p *model.Partition, code finding.Code, severity finding.Sev
 	f.At.From, f.At.To, f.Evidence = from, to, evidence
 }
 
-// reportStuckFollowers: the leader's log is damaged exactly where its followers end. The
-// checksum finding of that batch is the same cause and gives way.
+// reportStuckFollowers reports damage in the leader's log at exactly the offset where all followers end. It replaces
+// the CRC finding about that batch, which has the same cause.
 func reportStuckFollowers(p *model.Partition) bool {
 	leader := p.Ruling.LeaderCopy
 	if leader == nil || !leader.Readable() || len(p.Live()) < 2 {
@@ -98,7 +98,7 @@ func describeLeader(p *model.Partition) string {
 	return name
 }
 
-// reportForks: the replicas hold different records.
+// reportForks reports replicas that have different records at the same offsets.
 func reportForks(p *model.Partition) {
 	severity, n := finding.Note, 0
 	var first *model.Divergence
@@ -161,8 +161,8 @@ func forkSeverity(p *model.Partition, d *model.Divergence) (severity finding.Sev
 			return finding.Loss, true
 		}
 	}
-	// An epoch that is wholly on the losing side was led by a leader of whom the leader's log knows nothing:
-	// more than a tail that its successor had not fetched.
+	// If an entire epoch is missing from the leader's log, another broker led in the meantime. That is worse than a
+	// tail which the next leader had not fetched yet.
 	for _, e := range d.Sides[1].Epochs {
 		first := d.B.Log.Lineage.In(d.B.Log.LogStartOffset, d.From)
 		if !slices.Contains(first, e) && !p.Ruling.LeaderCopy.Log.Lineage.Has(e) {
@@ -176,7 +176,7 @@ func lossOverlaps(l *model.Loss, d *model.Divergence) bool {
 	return l.From != nil && *l.From < d.To && (l.To == nil || d.From < *l.To)
 }
 
-// reportCommittedLoss: committed records that the leader's log lacks and some copy holds.
+// reportCommittedLoss reports committed records that the leader's log lacks and some copy has.
 func reportCommittedLoss(p *model.Partition) {
 	leader := p.Ruling.LeaderCopy
 	if leader == nil || !leader.Readable() {
@@ -238,7 +238,8 @@ func onlyDuplicateHolds(p *model.Partition, leader *model.Copy, l *model.Loss) b
 		slices.ContainsFunc(p.Copies, func(c *model.Copy) bool { return c.Extra && c.State == replica.Live && c.Broker == leader.Broker })
 }
 
-// notePendingSwap adds to the finding about an interrupted swap who else holds what the next start deletes.
+// notePendingSwap adds evidence to the finding about an interrupted swap: which other replicas have the records that
+// the next start deletes.
 func notePendingSwap(p *model.Partition) {
 	var others []string
 	n := 0
@@ -299,8 +300,8 @@ func beyondLeaderEnd(p *model.Partition, l *model.Loss) bool {
 	return slices.ContainsFunc(p.Divergences, func(d model.Divergence) bool { return d.Kind == diff.LeaderBehind && d.Ruled && lossOverlaps(l, &d) })
 }
 
-// reportLeaderBehind: the leader's log is the shorter one. In its own newest epoch it lost
-// its tail; in a newer one it was elected without these records.
+// reportLeaderBehind reports a leader whose log is shorter than a follower's. If both are in the same epoch, the leader
+// lost the end of its log. If the leader's epoch is newer, it was elected without those records.
 func reportLeaderBehind(p *model.Partition) {
 	leader := p.Ruling.LeaderCopy
 	if leader == nil || !leader.Readable() {

@@ -20,9 +20,9 @@ import (
 	"kafsck/replica"
 )
 
-// One rule keeps check and the verdict in step with predict start: whatever stops a start, or makes
-// it drop whole records, is at least damage. The model of the broker reads logs again, so it is
-// asked only where something unusual was found.
+// One rule keeps check and the verdict in step with predict start: whatever stops a start, or makes it drop intact
+// records, is at least damage. The model of the broker reads logs again, so it is asked only where something unusual
+// was found.
 
 // loaderOf predicts the load of a copy once, when it is first needed. A failed read is an error of the partition.
 func loaderOf(ctx context.Context, p *model.Partition, c *model.Copy) check.Loader {
@@ -80,7 +80,7 @@ func hasWholeBatchFrom(l *replica.Log, offset int64) bool {
 	return false
 }
 
-// gradeByStart applies the rule to the findings about the nodes of a cluster, partitions apart.
+// gradeByStart applies the rule to the findings about the nodes of a cluster. It does not load their partitions.
 func gradeByStart(inc *model.Inputs, cl *model.Cluster, list []finding.Finding) []finding.Finding {
 	opt := broker.StartOptions{Only: func(*logdir.Partition) bool { return false }}
 	opt.Version, _ = cl.ReleaseFor(broker.Latest, false)
@@ -126,8 +126,8 @@ func hasOddIdentity(b *logdir.Broker) bool {
 	})
 }
 
-// reportedElsewhere reports whether the cause of a failure has its finding with a partition or
-// with another node.
+// reportedElsewhere reports whether a finding about a partition or about another node already covers the cause of a
+// failure.
 func reportedElsewhere(list []finding.Finding, b *logdir.Broker, where string) bool {
 	for _, d := range b.Dirs {
 		if slices.ContainsFunc(d.Partitions, func(p *logdir.Partition) bool { return p.Dir == where }) {
@@ -137,8 +137,8 @@ func reportedElsewhere(list []finding.Finding, b *logdir.Broker, where string) b
 	return path.Base(where) == "meta.properties" && slices.ContainsFunc(list, func(f finding.Finding) bool { return f.Code == finding.ClusterIDMismatch })
 }
 
-// escalate makes damage of the finding about the file that causes an effect. If there is none whose
-// code allows that, it adds one.
+// escalate raises the finding about the file that causes an effect to the severity damage. If no finding about that
+// file can have that severity, it adds one.
 func escalate(list []finding.Finding, at finding.Location, effect, why string, causes func(file string) bool) []finding.Finding {
 	if slices.ContainsFunc(list, func(f finding.Finding) bool { return isDamage(f) && causes(f.At.File) }) {
 		return list

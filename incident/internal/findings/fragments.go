@@ -80,7 +80,7 @@ func checkFragments(inc *model.Inputs, ctx context.Context, p *model.Partition, 
 // maxUnopened bounds how many files of one directory are named because they cannot be opened.
 const maxUnopened = 16
 
-// fragments are the runs of plain segments between those that cannot be opened.
+// fragments returns the runs of ordinary segments between those that cannot be opened.
 func fragments(p *logdir.Partition) (out [][]*logdir.Segment, failed []logdir.PathError) {
 	odd := p.OddLogs()
 	last := int64(-1)

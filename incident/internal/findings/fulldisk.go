@@ -10,8 +10,8 @@ import (
 	"kafsck/serverlog"
 )
 
-// FullDisks returns the log directories that are full, or that their server log shows to have stopped the broker
-// because they were.
+// FullDisks returns the log directories that are full, and those that stopped their broker by being full, according to
+// its server log.
 func FullDisks(inc *model.Inputs) (list []check.FullDisk) {
 	for _, cl := range inc.Clusters {
 		for _, b := range cl.Brokers {

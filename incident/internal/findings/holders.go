@@ -22,7 +22,8 @@ type rangeHolders struct {
 	others  int
 }
 
-// addHolders adds to a finding about damaged or missing batches of c what the other replicas have there.
+// addHolders adds evidence to a finding about damaged or missing batches of c: what the other replicas have at those
+// offsets.
 func addHolders(p *model.Partition, c *model.Copy, f *finding.Finding) {
 	gap := check.Has(f.Code, check.Gap)
 	orphan := f.Code == finding.IndexOrphan && f.Severity == finding.Loss

@@ -63,9 +63,9 @@ func CheckInputs(inc *model.Inputs) []finding.Finding {
 	return out
 }
 
-// MissingPartitions names the selected partitions that had records and are still assigned to
-// brokers among the inputs, but have no directory on any of them. They were removed or left out
-// of the copy; either way no verdict covers them. So it is for those whose only disks are missing.
+// MissingPartitions names the selected partitions that had records and are still assigned to brokers among the inputs,
+// but have no directory on any of them. They were removed or left out of the copy, and in both cases no verdict covers
+// them. It also names the partitions whose only disks are missing.
 func MissingPartitions(inc *model.Inputs) (out []logdir.PathError) {
 	for _, cl := range inc.Clusters {
 		if cl.State == nil {

@@ -18,8 +18,7 @@ import (
 	"kafsck/replica"
 )
 
-// CheckCopies judges what is wrong with the copies of a partition, each for itself and
-// side by side.
+// CheckCopies checks each copy of a partition by itself, and then the set of its directories.
 func CheckCopies(ctx context.Context, inc *model.Inputs, p *model.Partition) {
 	checkDirectories(ctx, inc, p)
 	differences := epochDifferences(inc, p)
@@ -56,8 +55,8 @@ func CheckCopies(ctx context.Context, inc *model.Inputs, p *model.Partition) {
 	blameOlderZooKeeper(p)
 }
 
-// epochDifferences compares leader-epoch-checkpoint with the batches of each copy. Without batches only
-// what the file says by itself can be determined.
+// epochDifferences compares leader-epoch-checkpoint with the batches of each copy. If the batches were not read, it
+// reports only the faults that the file itself shows.
 func epochDifferences(inc *model.Inputs, p *model.Partition) map[*model.Copy][]epoch.Difference {
 	out := map[*model.Copy][]epoch.Difference{}
 	if !inc.Options.FilesOnly {
@@ -154,14 +153,14 @@ func checkDirectories(ctx context.Context, inc *model.Inputs, p *model.Partition
 	}
 	if !p.Ruling.Judged && p.Ruling.Reason != "" && p.Ruling.Leader != nil {
 		if brokersWithData(inc) <= 1 {
-			severity = finding.Note // one broker's disk alone is normal use
+			severity = finding.Note // checking the disk of a single broker is normal
 		}
 		addFinding(p, finding.LeaderNotAmongInputs, severity, p.Ruling.Leader.Name, "", p.Ruling.Reason,
 			fmt.Sprintf("copy broker %s's log directory and add it", p.Ruling.Leader.Name))
 	}
 }
 
-// checkLeftover judges a directory that was set aside whole.
+// checkLeftover judges a -stray or -delete directory.
 func checkLeftover(inc *model.Inputs, p *model.Partition, c, live *model.Copy) {
 	if !c.Readable() {
 		return

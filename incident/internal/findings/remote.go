@@ -65,10 +65,9 @@ func remoteIndexCache(inc *model.Inputs, d *logdir.LogDir, name string) []findin
 	return check.RemoteIndexCache(d, name, list)
 }
 
-// cachedIndexFlaw says what is wrong with the bytes of an index, "" if they are sound: lengths, and
-// entries that do not ascend or lie below the segment (OffsetIndex.sanityCheck,
-// TimeIndex.sanityCheck, TransactionIndex.sanityCheck, which look at the last entry alone). The
-// error is a failed read.
+// cachedIndexFlaw describes what is wrong with an index, or returns "" if it is intact. It checks the file's length,
+// and that the entries ascend and are not below the segment. Kafka's sanityCheck methods check the same, but only for
+// the last entry. The error is a failed read.
 func cachedIndexFlaw(r interface {
 	ReadAt(p []byte, off int64) (int, error)
 }, size, base int64, kind logdir.Kind) (string, error) {
@@ -184,9 +183,9 @@ func remoteList(ctx context.Context, inc *model.Inputs, source *topics.Source, p
 	return list, listed
 }
 
-// whyTiered says how it is known that a partition has segments in the remote tier, "" if it is not
-// known: the topic's configuration, else a log start below the first local segment, written by a
-// clean stop. A line that merely lags, as after a kill, looks the same.
+// whyTiered returns the evidence that a partition has segments in tiered storage, or "" if there is none. The evidence
+// is the topic's configuration, or else a log start offset below the first local segment. The latter counts only after
+// a clean shutdown, because an outdated checkpoint looks the same.
 func whyTiered(p *model.Partition, copies []*model.Copy) string {
 	if p.Metadata.Topic != nil {
 		if s := p.Config().Get(clusterstate.RemoteStorageEnable); s.Bool() {

@@ -18,10 +18,10 @@ import (
 	"kafsck/segment"
 )
 
-// maxComparedBatches bounds a comparison that only asks whether two directories have one past.
+// maxComparedBatches bounds a comparison that only asks whether two directories have the same history.
 const maxComparedBatches = 20_000
 
-// batchIdentity is a batch, or a message of formats 0 and 1, as far as two copies of it are equal.
+// batchIdentity holds the fields that are equal in every copy of a batch, or of a message of format 0 or 1.
 type batchIdentity struct {
 	from, next int64 // offsets [from, next)
 	epoch      int32
@@ -29,7 +29,7 @@ type batchIdentity struct {
 	records    int64
 }
 
-// soundBatches yields the sound batches of a live log from an offset on. The error is a failed read.
+// soundBatches yields the intact batches of a live log from an offset on. The error is a failed read.
 func soundBatches(p *logdir.Partition, from int64) iter.Seq2[batchIdentity, error] {
 	return func(yield func(batchIdentity, error) bool) {
 		if p.Collected != nil {
@@ -108,8 +108,8 @@ func firstOffset(p *logdir.Partition) int64 {
 	return -1
 }
 
-// compareHistories compares up to maxComparedBatches of two directories, from their first common offset.
-// fact says how far they agree, and means what follows for their topics.
+// compareHistories compares up to maxComparedBatches of two directories, from their first common offset. fact says how
+// far they agree, and means says whether they belong to the same topic.
 func compareHistories(a, b *logdir.Partition) (fact, means string, err error) {
 	const unknown = "no record shows whether they are the same topic"
 	from := max(firstOffset(a), firstOffset(b))
@@ -154,8 +154,8 @@ func compareHistories(a, b *logdir.Partition) (fact, means string, err error) {
 	return fmt.Sprintf("the first %s common records (%s) are identical, including leader epochs; the rest was not compared", words.Comma(records), words.Offsets(first, last)), "most likely the same topic", nil
 }
 
-// OneTopic reports whether two directories of one partition name, under different topic ids, are one
-// topic's for certain: everything that both hold is the same. The error is a failed read.
+// OneTopic reports whether two directories with the same name but different topic ids certainly belong to the same
+// topic. They do if they have the same batches wherever they overlap. The error is a failed read.
 func OneTopic(a, b *logdir.Partition) (bool, error) {
 	_, means, err := compareHistories(a, b)
 	return means == oneTopic, err
@@ -167,8 +167,8 @@ const oneTopic = "the same topic"
 // needsHeaders takes the place of a conclusion until a further bundle has been collected.
 const needsHeaders = "kafsck repair plan names the collect commands that show whether they are the same topic"
 
-// sameTopic compares a live directory with one of the same name under another topic id, nil where
-// there is none.
+// sameTopic compares a live directory with one that has the same name but another topic id. It returns nil if there is
+// no such directory.
 func sameTopic(inc *model.Inputs, odd *logdir.Partition) *finding.Evidence {
 	for p := range inc.Case.AllPartitions() {
 		if p == odd || p.State != logdir.Live || p.Topic != odd.Topic || p.Partition != odd.Partition || !p.HasTopicID || p.TopicID == odd.TopicID {
@@ -190,7 +190,7 @@ func sameTopic(inc *model.Inputs, odd *logdir.Partition) *finding.Evidence {
 	return nil
 }
 
-// addSameTopicEvidence adds to findings about topic ids whether the records are one topic's.
+// addSameTopicEvidence adds evidence to the findings about topic ids: whether the records belong to the same topic.
 func addSameTopicEvidence(inc *model.Inputs, list []finding.Finding) {
 	for i := range list {
 		f := &list[i]

@@ -14,7 +14,7 @@ import (
 // maxSpaceSigns bounds how many signs of a full disk are kept.
 const maxSpaceSigns = 100_000
 
-// SpaceSigns gathers, over all partitions, what a full disk leaves.
+// SpaceSigns collects the signs of a full disk from all partitions.
 type SpaceSigns struct {
 	mu   sync.Mutex
 	list []check.SpaceSign
@@ -36,8 +36,7 @@ func (s *SpaceSigns) Add(p *model.Partition) {
 	}
 }
 
-// Findings are the findings that only all partitions together give: they are known when all of
-// them were judged.
+// Findings returns the findings about full disks. Call it after all partitions have been judged.
 func (s *SpaceSigns) Findings(clusters []*model.Cluster) []finding.Finding {
 	s.mu.Lock()
 	defer s.mu.Unlock()

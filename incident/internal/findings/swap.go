@@ -54,8 +54,8 @@ func swapFiles(p *logdir.Partition) (l leftBySwap) {
 	return l
 }
 
-// interruptedSwap judges a replacement of segments that did not end: how far it came, what the next
-// start makes of it, and whether that takes records away.
+// interruptedSwap judges an unfinished replacement of segments: how far it got, what the next start does with the
+// files, and whether that loses records.
 func interruptedSwap(ctx context.Context, inc *model.Inputs, p *model.Partition, c *model.Copy, s check.Subject) []finding.Finding {
 	if c.State != replica.Live && c.State != replica.Future {
 		return nil
@@ -76,7 +76,7 @@ func swapFinding(s check.Subject, severity finding.Severity, f *logdir.File, sum
 	return finding.Finding{Code: finding.InterruptedSwap, Severity: severity, At: s.At(f.Path), Count: 1, Summary: summary, Next: check.Next(finding.InterruptedSwap)}
 }
 
-// swapIncomplete: LogLoader.removeTempFilesAndCollectSwapFiles.
+// swapIncomplete reports a replacement that the next start discards (LogLoader.removeTempFilesAndCollectSwapFiles).
 func swapIncomplete(c *model.Copy, s check.Subject, left leftBySwap) finding.Finding {
 	lowest := left.cleaned[0].BaseOffset
 	for _, f := range left.cleaned {
@@ -161,7 +161,8 @@ func swapComplete(ctx context.Context, inc *model.Inputs, p *model.Partition, c 
 	return []finding.Finding{f}
 }
 
-// swapCovers makes a loss of it if the swap is less than what it replaces.
+// swapCovers raises the finding to a loss if the .swap files are damaged, or lack records of the segments that they
+// replace.
 func swapCovers(p *model.Partition, c *model.Copy, f *finding.Finding) {
 	for i, seg := range c.Log.Segments {
 		if seg.Suffix != logdir.Swap {
@@ -228,7 +229,7 @@ func swapCovers(p *model.Partition, c *model.Copy, f *finding.Finding) {
 	f.Evidence = append(f.Evidence, model.Evidencef("only the originals have %s%s, and no later record supersedes these records", strings.Join(lost, ", "), more))
 }
 
-// swapReplaces reports whether a .deleted file lies in the place of a swap.
+// swapReplaces reports whether a .swap file covers the offsets of some .deleted segments.
 func swapReplaces(c, o *model.Copy) bool {
 	for _, s := range c.Log.Segments {
 		if s.Suffix == logdir.Swap && len(o.Log.Segments) > 0 && s.BaseOffset <= o.Log.Segments[0].BaseOffset {
@@ -238,8 +239,9 @@ func swapReplaces(c, o *model.Copy) bool {
 	return false
 }
 
-// swapDone: the originals of a finished swap wait for file.delete.delay.ms. Retention deletes from
-// the front, and a truncation from the end: what lies inside the log was replaced.
+// swapDone reports the originals of a finished replacement, which remain until file.delete.delay.ms has passed.
+// Retention deletes from the start of the log and truncation from its end, so a .deleted file in between must have been
+// replaced.
 func swapDone(c *model.Copy, s check.Subject, left leftBySwap) []finding.Finding {
 	var inside []*logdir.File
 	for _, d := range left.deleted {

@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	// UnifiedLog.assignTopicId.
+	// The behaviour is that of UnifiedLog.assignTopicId.
 	copiedIDKafka = "Loads the log by its directory name. A log with the wrong topic id then cannot become leader or follower (InconsistentTopicIdException)."
 	copiedIDNext  = "Find out which topic the records belong to (kafsck dump --records). Then correct the wrong topic id in the copy that you will start. " +
 		"Another broker's replica of the same partition has the right id."

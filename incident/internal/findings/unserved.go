@@ -20,7 +20,7 @@ type UnservedDirs struct {
 	byDir map[string]model.UnservedDir // the browser may judge a partition twice
 }
 
-// Add keeps directories.
+// Add stores the directories of one partition.
 func (u *UnservedDirs) Add(list []model.UnservedDir) {
 	u.mu.Lock()
 	defer u.mu.Unlock()

@@ -24,8 +24,8 @@ func (h *History) findCrashes(in *model.Inputs) {
 	}
 }
 
-// joinCrashes takes over the crashes of a judged partition, and corrects the elections
-// after them: a leader that continues its own log loses nothing only if that log is complete.
+// joinCrashes copies the crashes of a judged partition, and corrects the elections after them. A leader that continues
+// its own log loses nothing only if that log is complete.
 func (p *PartitionHistory) joinCrashes(x *model.Partition) {
 	p.Crashes = nil
 	for i := range x.Crashes {

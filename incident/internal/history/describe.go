@@ -128,8 +128,9 @@ func (h *History) Happened(p *PartitionHistory, i int) string {
 	return said
 }
 
-// minISRSet reports whether min.insync.replicas of the topic, of a broker or of the cluster was written in
-// the batch of a change, after metadata offset from: the controller clears the ELR with it (KIP-966).
+// minISRSet reports whether min.insync.replicas was set in the same batch as a change, after the metadata offset from.
+// The setting may be that of the topic, a broker or the cluster. The controller clears the ELR when it changes
+// (KIP-966).
 func (h *History) minISRSet(topic string, from int64, at *kraft.Change) bool {
 	for i := range h.State.Configs {
 		c := &h.State.Configs[i]

@@ -25,8 +25,8 @@ type History struct {
 	Log    *kraft.Log
 	Copies []MetadataCopy // newest first
 	Reach  Reach
-	// Partitions are those that Options.Match selects, by topic, number and age; of a
-	// topic that was deleted and created again, one for each.
+	// Partitions are those that Options.Match selects, sorted by topic, number and age. A topic that was deleted and
+	// created again has an entry for each time.
 	Partitions []*PartitionHistory
 	Brokers    []*BrokerHistory // by id
 	// Events are what happened to topics, configurations, brokers, features and the
@@ -40,9 +40,8 @@ type History struct {
 
 // HistoryOptions narrow a history.
 type HistoryOptions struct {
-	// FromMs and ToMs are a window in milliseconds by the controller's clock, half
-	// open; ToMs 0 is without end. Changes outside are still in Changes, but not
-	// counted, and not among Shown.
+	// FromMs and ToMs are a half-open window in milliseconds, by the controller's clock. A ToMs of 0 means no end.
+	// Changes outside the window stay in Changes, but are neither counted nor in Shown.
 	FromMs, ToMs int64
 }
 
@@ -50,7 +49,7 @@ type HistoryOptions struct {
 type MetadataCopy struct {
 	Broker model.BrokerRef
 	Dir    string
-	Log    *kraft.Log // its live files alone
+	Log    *kraft.Log // read from its live files only
 	Line   kraft.Line
 	// LagRecords and LagMs are how far it ends before the history does; LagMs is -1
 	// where a time is not known.
@@ -59,24 +58,23 @@ type MetadataCopy struct {
 
 // Reach says which part of the past the metadata still hold.
 type Reach struct {
-	// From is the metadata offset from which on every record is there, inclusive, and
-	// FromMs the time of the state that the history has there, -1 unknown. Snapshot
-	// names the file with that state; "" where records go back to offset 0.
+	// From is the metadata offset from which every record is known. FromMs is the time of the state at that offset, or
+	// -1. Snapshot names the file with that state, and is empty if the records go back to offset 0.
 	From     int64
 	FromMs   int64
 	Snapshot string
 	// To is the end, exclusive; ToMs the time of the last record.
 	To, ToMs int64
-	// Oldest is the metadata offset of the oldest state that is known, exclusive end: below From where older
-	// snapshots are left, with holes after them.
+	// Oldest is the end offset of the oldest known state. It is below From if older snapshots remain but the records
+	// after them do not.
 	Oldest, OldestMs int64
 }
 
 // Whole reports whether the history begins with the cluster.
 func (r *Reach) Whole() bool { return r.From == 0 }
 
-// Backwards counts records whose time lies before that of an earlier one: clocks of
-// controllers that differ, or a clock that was set.
+// Backwards counts the records whose time is before that of an earlier record. That happens if the controllers' clocks
+// differ, or if one was set back.
 type Backwards struct {
 	Count int
 	// At is the metadata offset of the largest step back and ByMs its size; Before and
@@ -85,7 +83,7 @@ type Backwards struct {
 	Before, After int32
 }
 
-// MetadataEvent is something that happened to no single partition.
+// MetadataEvent is an event in the metadata that does not concern a single partition.
 type MetadataEvent struct {
 	Offset, TimeMs int64 // as in kraft.Change
 	FromSnapshot   bool
@@ -98,7 +96,7 @@ type MetadataEvent struct {
 	Resource       string    // of a configuration: "topic", "broker", "cluster"
 	// To is the end of the missing offsets of a gap, exclusive; else 0.
 	To        int64
-	Numbering clusterstate.Numbering // words Offset and To
+	Numbering clusterstate.Numbering // formats Offset and To
 }
 
 // The kinds of MetadataEvent.
@@ -150,8 +148,7 @@ func Histories(inc *model.Inputs, opt HistoryOptions) []*History {
 	return out
 }
 
-// Unreadable are the brokers and controllers whose metadata log is among the inputs though
-// no copy of the cluster gave a single record.
+// Unreadable lists the nodes whose metadata log is among the inputs, if no copy of it yielded any record.
 func (h *History) Unreadable() []model.BrokerRef {
 	var out []model.BrokerRef
 	if h.Log != nil || h.Cluster.UsesZooKeeper() {
@@ -171,7 +168,7 @@ func (h *History) within(ms int64) bool { return ms < 0 || h.FromMs <= ms && ms 
 // Windowed reports whether only a part of the time was asked for.
 func (h *History) Windowed() bool { return h.FromMs > 0 || h.ToMs < math.MaxInt64 }
 
-// merge takes the log that is joined from all copies.
+// merge uses the log that is joined from all copies.
 func (h *History) merge(cl *model.Cluster) {
 	j := cl.Joined()
 	h.Log, h.State = j.Log, cl.State
@@ -229,7 +226,7 @@ func (h *History) reach() {
 	h.Reach = r
 }
 
-// selectPartitions takes the partitions that were asked for.
+// selectPartitions keeps the partitions that were asked for.
 func (h *History) selectPartitions(match func(string, int32) bool) {
 	l := h.State
 	for id, p := range l.Partitions {
@@ -255,7 +252,7 @@ func (h *History) selectPartitions(match func(string, int32) bool) {
 	}
 }
 
-// events gathers what happened beside the partitions.
+// events collects the events that do not concern a single partition.
 func (h *History) events() {
 	l := h.State
 	source := map[string]bool{}

@@ -9,7 +9,7 @@ import (
 // LostKnown is the outcome of an election whose losses the files of --known list.
 const LostKnown Lost = "known"
 
-// joinKnown corrects the elections whose losses have been taken out of x.
+// joinKnown corrects the elections whose losses --known has removed from x.
 func (p *PartitionHistory) joinKnown(x *model.Partition) {
 	for i := range p.Unclean {
 		u := &p.Unclean[i]

@@ -202,8 +202,7 @@ func idOf(b model.BrokerRef) int32 {
 	return -1
 }
 
-// traces adds the losses that left no copy, at the time of the election that their
-// epochs ended with.
+// traces adds the losses that no copy has, at the time of the election that ended their epochs.
 func (t *Timeline) traces(p *model.Partition) {
 	for i := range p.Losses {
 		l := &p.Losses[i]
@@ -269,7 +268,7 @@ func (t *Timeline) logDirs() {
 	}
 }
 
-// note keeps a remark, once.
+// note adds a remark unless it is already there.
 func (t *Timeline) note(format string, args ...any) {
 	if s := fmt.Sprintf(format, args...); !slices.Contains(t.Notes, s) {
 		t.Notes = append(t.Notes, s)

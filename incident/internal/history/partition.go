@@ -20,16 +20,16 @@ type PartitionHistory struct {
 	// Again: the topic was deleted and created again under this name.
 	Again     bool
 	Changes   []kraft.Change         // in metadata order, never empty
-	Numbering clusterstate.Numbering // words the offsets in Changes and Topic
+	Numbering clusterstate.Numbering // formats the offsets in Changes and Topic
 	Unclean   []UncleanElection
 	// Crashes are the times when all of its in-sync replicas crashed.
 	Crashes []model.Crash
-	// RecoveringBefore: the oldest known state says RECOVERING: an unclean election
-	// happened before it, and when is not recorded.
+	// RecoveringBefore is set if the oldest known state is RECOVERING. An unclean election then happened before it, at
+	// an unknown time.
 	RecoveringBefore bool
 	Churn            Churn
-	// Ahead is the newest leader epoch that a leader-epoch-checkpoint of a live directory
-	// names, if it is newer than the metadata: they end before it began. Else -1.
+	// Ahead is the newest leader epoch in the checkpoint of a live directory, if the metadata end before that epoch
+	// began. Otherwise it is -1.
 	Ahead int32
 	// Here: a directory of this partition is among the inputs, and was judged.
 	Here bool
@@ -54,7 +54,7 @@ type UncleanElection struct {
 	MayBeIgnored bool
 	Lost         Lost
 	Why          string // as text
-	// Losses are what the election discarded, those graded no among them.
+	// Losses are the records that the election discarded, including uncommitted ones.
 	Losses []model.Loss
 	// AskFor are brokers that are not among the inputs and may hold what was discarded.
 	AskFor []int32
@@ -71,28 +71,28 @@ type Lost string
 // Values of Lost.
 const (
 	LostYes     Lost = "yes"     // committed ones, with proof
-	LostMaybe   Lost = "maybe"   // records, and whether they had been committed is not known
+	LostMaybe   Lost = "maybe"   // records that may have been committed
 	LostNothing Lost = "no"      //
 	LostUnknown Lost = "unknown" // cannot be determined
 )
 
 // Churn counts what happened to a partition.
 type Churn struct {
-	Elections     int // a leader was written that is a broker
-	LeaderChanges int // of these, another broker than led before
+	Elections     int // changes that named a broker as the leader
+	LeaderChanges int // elections of another broker than the previous leader
 	Leaderless    int // times that nobody led
 	Unclean       int
 	Shrinks       int // changes by which a broker left the ISR
 	Expands       int // changes by which one joined
 	Reassigned    int // changes of the replicas
 	LeaderlessMs  int64
-	// UnderMinISRMs is the time with fewer in-sync replicas than min(min.insync.replicas,
-	// replicas), nil where min.insync.replicas is not known. Under, how often it began.
+	// UnderMinISRMs is the time spent with fewer in-sync replicas than min(min.insync.replicas, replicas). It is nil if
+	// min.insync.replicas is unknown. Under counts how often that began.
 	UnderMinISRMs *int64
 	Under         int
 	MinISR        int // the last one in force, 0 unknown
 	MinISRSource  string
-	// Gaps: records are missing in between, so all of this is the least.
+	// Gaps is set if metadata records are missing, so that all counts are lower bounds.
 	Gaps bool
 }
 
@@ -101,12 +101,12 @@ type BrokerHistory struct {
 	ID                                int32
 	Registered, Unregistered          int // Registered counts starts of its process
 	Fenced, Unfenced, ControlledStops int
-	// Leaderships of the partitions selected, those from their creation among them; so the ISR.
+	// These count the changes of leader and ISR in the selected partitions, including those at their creation.
 	LeaderGained, LeaderLost int
 	UncleanlyElected         int
 	LeftISR, JoinedISR       int
 	Last                     kraft.BrokerEvent // its state at the end
-	Known                    bool              // Last is set: it was registered within the reach
+	Known                    bool              // Last is valid, because the history has a registration
 	FencedMs                 int64             // time fenced
 }
 
@@ -185,9 +185,8 @@ func (h *History) overlap(from, to int64) int64 {
 	return max(min(to, h.ToMs)-max(from, h.FromMs), 0)
 }
 
-// findUnclean collects the unclean elections. The proof is the record itself: a leader
-// neither in the ISR nor in the ELR that it found, or the leader recovery state set to
-// RECOVERING where that state is not certain.
+// findUnclean collects the unclean elections. The record itself proves one: its leader was in neither the previous ISR
+// nor the ELR. If that previous state is uncertain, a leader recovery state of RECOVERING proves it.
 func (p *PartitionHistory) findUnclean(h *History) {
 	first := &p.Changes[0]
 	p.RecoveringBefore = first.FromSnapshot && first.Recovering
@@ -286,7 +285,7 @@ func (p *PartitionHistory) joinOne(u *UncleanElection, x *model.Partition) {
 	}
 }
 
-// Tells reports whether a loss is among those of an unclean election of this history.
+// Tells reports whether a loss belongs to an unclean election of this history.
 func (p *PartitionHistory) Tells(l *model.Loss) bool {
 	if !p.Here || l.Cause != model.CauseUnclean {
 		return false
@@ -299,8 +298,8 @@ func (p *PartitionHistory) Tells(l *model.Loss) bool {
 
 func equal(a, b *int64) bool { return a == nil && b == nil || a != nil && b != nil && *a == *b }
 
-// lostBy is the election that discarded a loss: the first unclean one of another broker after the newest
-// epoch of the lost records. -1 if none fits.
+// lostBy returns the election that discarded a loss, or -1. That is the first unclean election of another broker after
+// the newest epoch of the lost records.
 func (p *PartitionHistory) lostBy(l *model.Loss) int {
 	for _, u := range p.Unclean {
 		if l.Election != nil && p.Changes[u.Index].Offset == l.Election.Offset {
@@ -320,7 +319,7 @@ func (p *PartitionHistory) lostBy(l *model.Loss) int {
 	return -1
 }
 
-// count counts what the changes within the window did.
+// count counts the changes within the window.
 func (p *PartitionHistory) count(h *History, of func(int32) *BrokerHistory) {
 	n := &p.Churn
 	n.Gaps = len(h.State.Gaps) > 0
@@ -411,7 +410,7 @@ func difference(before, after []int32) (left, joined []int32) {
 	return left, joined
 }
 
-// cut is where min.insync.replicas of something changed.
+// cut is a change of min.insync.replicas.
 type cut struct{ offset, ms int64 }
 
 // minISRCuts are the changes of min.insync.replicas, in metadata order.
@@ -425,8 +424,8 @@ func (h *History) minISRCuts() []cut {
 	return out
 }
 
-// underMinISR adds up the time with too few in-sync replicas. A change of the
-// configuration within one state cuts it in two.
+// underMinISR adds up the time with too few in-sync replicas. A state during which the setting changed is counted in
+// two parts.
 func (p *PartitionHistory) underMinISR(h *History, cuts []cut, static int, staticSource string) {
 	n := &p.Churn
 	known, total, under := true, int64(0), false

@@ -16,11 +16,11 @@ import (
 
 // TimelineOptions control how sources are joined.
 type TimelineOptions struct {
-	// Skew is how far a node's clock was ahead of the true time, by id; negative behind. It is taken off that
-	// node's times: files, server logs, metadata records that it wrote as controller, batches that it stamped
-	// as leader (LogAppendTime).
+	// Skew is how far each node's clock was ahead of the true time, by id. It is negative for a slow clock. It is
+	// subtracted from that node's times: those of its files and server logs, of metadata records that it wrote as the
+	// controller, and of batches that it stamped with LogAppendTime.
 	Skew map[int32]time.Duration
-	// FromMs and ToMs are a window, half open; ToMs 0 is without end. What has no time is kept.
+	// FromMs and ToMs are a half-open window. A ToMs of 0 means no end. Events without a time are always kept.
 	FromMs, ToMs int64
 }
 
@@ -43,14 +43,14 @@ type TimelineEvent struct {
 	Clock  Clock
 	// ClockOf is the node whose clock it is, -1 unknown.
 	ClockOf int32
-	// Backwards: the source has it behind something later.
+	// Backwards is set if the event follows one with a later time in its source.
 	Backwards bool
 	Kind      string
 
 	Cluster   *model.Cluster
 	Partition string // "" none
 	TopicID   string // "" unknown
-	// Brokers is on whom it was seen, or whom it is about; nil nobody in particular.
+	// Brokers are those on which the event was seen, or that it is about. It may be nil.
 	Brokers        []model.BrokerRef
 	MetadataOffset int64 // -1 none
 	From, To       int64 // offsets, half open; -1 none
@@ -62,8 +62,8 @@ type TimelineEvent struct {
 
 	line int64 // in a server log
 
-	key  int64 // by which it is placed; -1 after all others
-	rank int   // of several at one time
+	key  int64 // the sort key; -1 comes last
+	rank int   // orders events with the same time
 }
 
 // The kinds of TimelineEvent beside those of MetadataEvent.
@@ -80,9 +80,9 @@ const (
 	TimeServerLog  = "server-log"
 )
 
-// Timeline joins all that carries a time.
+// Timeline merges all events that have a time.
 type Timeline struct {
-	// Notes say what to make of the times, as text.
+	// Notes explain how far the times can be trusted.
 	Notes  []string
 	opt    TimelineOptions
 	inc    *model.Inputs
@@ -105,12 +105,12 @@ func NewTimeline(inc *model.Inputs, histories []*History, opt TimelineOptions) *
 	return t
 }
 
-// event makes a row with nothing known but its place.
+// event returns a row that has only its place filled in.
 func event(cl *model.Cluster, kind string) TimelineEvent {
 	return TimelineEvent{TimeMs: -1, RawMs: -1, ClockOf: -1, Kind: kind, Cluster: cl, MetadataOffset: -1, From: -1, To: -1, Epoch: -1, key: -1}
 }
 
-// at gives a row its time.
+// at sets the time of a row.
 func (t *Timeline) at(e *TimelineEvent, ms int64, clock Clock, of int32) {
 	if ms < 0 {
 		return
@@ -207,8 +207,8 @@ const (
 	rankFile      = 3
 )
 
-// ServerLogs adds the lines of --server-log: those about the partitions that are here, and those about a
-// broker as a whole. It is called once, after all partitions.
+// ServerLogs adds the lines of --server-log that are about the added partitions or about an entire broker. Call it
+// once, after all partitions.
 func (t *Timeline) ServerLogs(ctx context.Context) {
 	byFile := map[string][]TimelineEvent{}
 	take := func(cl *model.Cluster, partition, topicID string, lines []model.LogLine) {

@@ -17,10 +17,10 @@ import (
 // tailBytes is how much a quick run reads at the end of each segment of the metadata log.
 const tailBytes = 64 << 10
 
-// digested is what is known of a copy of the metadata log without reading all of it.
+// digested is what is known about a copy of the metadata log without reading all of it.
 type digested struct {
 	digests []kraft.Digest        // in order; empty if the copy has to be read
-	unread  []replica.UnreadRange // what nobody has checked, if the copy is not read
+	unread  []replica.UnreadRange // the ranges that stay unchecked if the copy is not read
 }
 
 // digestsOf returns the digest that collect stored, or in a quick run those of the ends of the segments.

@@ -14,8 +14,8 @@ import (
 	"kafsck/logdir"
 )
 
-// AddConsequences adds what the model of a node's start knows to the findings of a cluster, and
-// replaces advice to fetch the metadata again where there is nobody to fetch from.
+// AddConsequences adds the predicted start of each node to a cluster's findings. It also replaces the advice to fetch
+// the metadata again if no node could supply them.
 func AddConsequences(inc *model.Inputs, cl *model.Cluster, list []finding.Finding) []finding.Finding {
 	lost, voters := Lost(inc, cl), model.VoterIDs(cl)
 	for _, b := range cl.Brokers {
@@ -64,7 +64,7 @@ func reportsMetadataLoss(f *finding.Finding) bool {
 	return f.Code == finding.MetadataLogDamaged || f.Code == finding.VoterLostState
 }
 
-// explain gives a finding about a voter's metadata the consequence for the whole cluster.
+// explain adds the consequence for the entire cluster to a finding about a voter's metadata.
 func (q *Loss) explain(cl *model.Cluster, b *logdir.Broker, f *finding.Finding) {
 	f.Severity = max(f.Severity, finding.Warning)
 	f.Next = "Save every __cluster_metadata-0 before you start any node. " + lastCopies(cl, q, b)

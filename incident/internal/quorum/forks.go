@@ -21,8 +21,8 @@ import (
 	"kafsck/segment"
 )
 
-// MetadataFindings judges the copies of a cluster's metadata log: each for itself, and against each
-// other. Without FilesOnly they are read once more for it.
+// MetadataFindings checks each copy of a cluster's metadata log, and compares the copies with each other. Unless
+// FilesOnly is set, that reads them again.
 func MetadataFindings(inc *model.Inputs, cl *model.Cluster) []finding.Finding {
 	var out []finding.Finding
 	doubts := map[*kraft.Log]string{}
@@ -55,7 +55,8 @@ func MetadataFindings(inc *model.Inputs, cl *model.Cluster) []finding.Finding {
 	return out
 }
 
-// worthComparing reports whether a snapshot lies where a replay of the log comes by with a known state.
+// worthComparing reports whether a replay of the log reaches a snapshot's offset with a known state, so that the two
+// can be compared.
 func worthComparing(l *kraft.Log) bool {
 	return slices.ContainsFunc(l.Snapshots, func(s kraft.Snapshot) bool {
 		return s.Complete && s.EndOffset > max(l.SnapshotEnd, l.StartOffset, 0) && s.EndOffset <= l.EndOffset
@@ -75,7 +76,7 @@ func compareSnapshots(c *model.MetadataDir) ([]kraft.SnapshotDifference, error) 
 	return kraft.CompareSnapshots(in)
 }
 
-// metadataForks finds where copies of the metadata log part.
+// metadataForks finds where copies of the metadata log diverge.
 func metadataForks(inc *model.Inputs, cl *model.Cluster, doubts map[*kraft.Log]string) []check.MetadataFork {
 	reported := 0
 	for _, c := range cl.MetadataCopies {
@@ -177,7 +178,7 @@ func batchAt(p *logdir.Partition, at int64) (*metadataBatch, error) {
 	var in *logdir.File
 	for _, s := range p.Segments {
 		if s.Log != nil && (s.Suffix == logdir.NoSuffix || s.Suffix == logdir.Deleted) && s.BaseOffset <= at {
-			in = s.Log // live ones follow those set aside of the same base
+			in = s.Log // a live segment comes after a .deleted one with the same base offset
 		}
 	}
 	if in == nil {
@@ -237,7 +238,7 @@ func sameRecord(a, b *batch.Record) bool {
 	return a.Offset == b.Offset && a.Timestamp == b.Timestamp && bytes.Equal(a.Key, b.Key) && bytes.Equal(a.Value, b.Value)
 }
 
-// says shows a record: its type and time, and those of its fields that are not the same in all batches.
+// says describes a record by its type, its time, and the fields that differ between the batches.
 func (b *metadataBatch) says(all []*metadataBatch, offset int64) string {
 	if offset < 0 {
 		return fmt.Sprintf("the same records with a different header (CRC 0x%08x)", b.view.CRC)
@@ -297,7 +298,7 @@ func (b *metadataBatch) record(offset int64) metadataRecord {
 // maxFields bounds how many fields that differ are shown.
 const maxFields = 2
 
-// beside shows a record beside those that others have in its place.
+// beside describes a record in contrast to those that other copies have at its offset.
 func (m *metadataRecord) beside(others []metadataRecord) string {
 	var b strings.Builder
 	b.WriteString(m.words)
@@ -307,7 +308,7 @@ func (m *metadataRecord) beside(others []metadataRecord) string {
 	if m.fields == nil {
 		return b.String()
 	}
-	var names []string // of fields that another one of the same type has otherwise, or has not
+	var names []string // the fields that another record of the same type lacks, or has with another value
 	alone := true
 	for i := range others {
 		o := &others[i]
@@ -353,7 +354,7 @@ func (m *metadataRecord) beside(others []metadataRecord) string {
 	return b.String()
 }
 
-// commonPrefix is how many bytes two texts that are not the same begin with in common.
+// commonPrefix returns the number of leading bytes that two different texts share.
 func commonPrefix(a, b []byte) int {
 	if bytes.Equal(a, b) {
 		return 0

@@ -12,8 +12,8 @@ import (
 	"kafsck/logdir"
 )
 
-// SuggestMetaProperties adds to findings about a broken meta.properties what the other inputs know of its lines,
-// each with its source: an id is never invented.
+// SuggestMetaProperties adds to the findings about a damaged meta.properties the values that other inputs give for it,
+// each with its source. It never invents an id.
 func SuggestMetaProperties(inc *model.Inputs, cl *model.Cluster, b *logdir.Broker, d *logdir.LogDir, list []finding.Finding) {
 	for i := range list {
 		f := &list[i]
@@ -102,8 +102,8 @@ func otherCluster(inc *model.Inputs, d *logdir.LogDir) (id, from string) {
 	return id, "meta.properties of " + model.BrokerList(words.First(names, 3))
 }
 
-// directoryOf is the directory.id that is left of those with which the metadata know the broker, when
-// those of its other directories are taken out; "" where that is not exactly one.
+// directoryOf returns the one directory.id that the metadata registers for the broker and that none of its other
+// directories has. It returns "" unless there is exactly one.
 func directoryOf(cl *model.Cluster, b *logdir.Broker, d *logdir.LogDir) string {
 	if cl.Metadata == nil || !b.IDKnown || cl.Metadata.Brokers[b.ID] == nil {
 		return ""

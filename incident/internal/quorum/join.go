@@ -14,8 +14,8 @@ import (
 	"kafsck/logdir"
 )
 
-// joinCopies makes one history of all copies of the metadata log, with what Kafka has set
-// aside; the newest copy is the first, and counts where others contradict it.
+// joinCopies merges all copies of the metadata log into one history, including their .deleted files. The newest copy
+// comes first, and wins where others contradict it.
 func joinCopies(cl *model.Cluster) model.JoinedMetadata {
 	var out model.JoinedMetadata
 	copies := slices.Clone(cl.MetadataCopies)
@@ -43,7 +43,7 @@ func joinCopies(cl *model.Cluster) model.JoinedMetadata {
 		return out
 	}
 	log, joined, failed, err := merge(copies, false)
-	// An outlined copy shares the fate of the copy that holds it, so a divergence may concern it too.
+	// An outlined copy equals a part of another copy, so a divergence of that copy may concern it too.
 	diverged := slices.ContainsFunc(joined, func(c model.JoinedCopy) bool { return c.Line.ForkAt >= 0 })
 	if (diverged || len(failed) > 0) && slices.ContainsFunc(copies, func(c model.MetadataDir) bool { return c.Outlined != nil }) {
 		log, joined, failed, err = merge(copies, true)
@@ -93,9 +93,8 @@ func merge(copies []model.MetadataDir, readOutlined bool) (log *kraft.Log, joine
 	return m.Log, joined, failed, nil
 }
 
-// JoinMetadata lets the cluster's metadata reach as far back as any copy does, and be
-// as whole as all of them together. Copies that contradict each other stay apart: the
-// newest counts.
+// JoinMetadata extends the cluster's metadata with what the other copies add: older records, and those that the newest
+// copy lacks. Where copies contradict each other, the newest wins.
 func JoinMetadata(inc *model.Inputs, cl *model.Cluster) {
 	newest := newestCopy(cl)
 	if newest == nil || !joinAddsAnything(cl, newest) {
@@ -116,7 +115,7 @@ func JoinMetadata(inc *model.Inputs, cl *model.Cluster) {
 			reported = append(reported, from(&c.MetadataDir))
 		}
 	}
-	// A copy that ends elsewhere, or in another raft epoch, has the newest's place.
+	// A result that ends at another offset or in another raft epoch has displaced the newest copy.
 	if l := j.Log; l == nil || l.EndOffset != newest.Log.EndOffset || l.RaftEpoch != newest.Log.RaftEpoch || l.Batches < newest.Log.Batches {
 		return
 	}
@@ -126,7 +125,7 @@ func JoinMetadata(inc *model.Inputs, cl *model.Cluster) {
 	}
 }
 
-// from says as text whose copy it is, and where it lies.
+// from describes a copy by its node and its path.
 func from(c *model.MetadataDir) string {
 	return "broker " + c.Broker.Name + "'s metadata log (" + c.Dir.Dir + ")"
 }
@@ -168,7 +167,7 @@ func diverges(newest, l *kraft.Log) bool {
 		return true
 	}
 	of := map[int32]*kraft.RaftLeader{}
-	epoch := newest.RaftEpoch // where l ends; without an election left before it, at most this one
+	epoch := newest.RaftEpoch // the epoch at l's end is at most this one, if no earlier election is known
 	elected := false
 	for i := range newest.Leaders {
 		e := &newest.Leaders[i]

@@ -141,7 +141,7 @@ func neverStarted(cl *model.Cluster) bool {
 	})
 }
 
-// Describe says what a voter has lost, and why no other voter makes up for it.
+// Describe says what a voter has lost, and why no other voter can replace it.
 func (q *Loss) Describe(b *logdir.Broker) string {
 	role := "is the only voter"
 	if len(q.voters) > 1 {

@@ -192,8 +192,8 @@ func (m *metadataFiles) open(p *logdir.Partition, f *logdir.File) (io.ReaderAt, 
 	return r, nil
 }
 
-// input opens the segments and snapshots of a __cluster_metadata directory; with
-// old, those that Kafka has set aside as well.
+// input opens the segments and snapshots of a __cluster_metadata directory. If old is set, it includes the .deleted
+// ones.
 func (m *metadataFiles) input(p *logdir.Partition, old bool) (kraft.Input, error) {
 	var in kraft.Input
 	// A replay with a hole in it would end at some older leader.

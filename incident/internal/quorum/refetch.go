@@ -61,8 +61,8 @@ func appliedOffset(cl *model.Cluster, b *logdir.Broker) int64 {
 	return applied
 }
 
-// outvotes reports whether a voter whose metadata end at an offset is part of a majority that lacks a
-// committed record. Such voters can elect one of themselves, and the others then drop what they have more.
+// outvotes reports whether a voter whose metadata end at an offset belongs to a majority that lacks a committed record.
+// That majority can elect one of its members, and the other voters then truncate the record.
 func outvotes(inc *model.Inputs, cl *model.Cluster, end int64) bool {
 	if cl.Metadata == nil || end >= cl.Metadata.EndOffset || anyCopiedRunning(inc, cl) {
 		return false

@@ -34,7 +34,8 @@ func wrongCluster(inc *model.Inputs, cl *model.Cluster, b *logdir.Broker) obstac
 	return obstacle{file: b.Dirs[0].MetaFile.Path, why: fmt.Sprintf("its cluster.id is %q, but its controllers have %q (INCONSISTENT_CLUSTER_ID)", cl.ID, twin.ID), certain: true}
 }
 
-// keepsMajority reports whether the voters have a majority without some nodes. Unknown voters do.
+// keepsMajority reports whether the voters still have a majority without some nodes. It is true if the voters are
+// unknown.
 func keepsMajority(voters []int32, without []*logdir.Broker) bool {
 	left := slices.DeleteFunc(slices.Clone(voters), func(id int32) bool {
 		return slices.ContainsFunc(without, func(b *logdir.Broker) bool { return b.IDKnown && b.ID == id })

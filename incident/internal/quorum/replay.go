@@ -20,7 +20,7 @@ type obstacle struct {
 	certain bool
 	// late is set if the node fails only after it has loaded its partitions.
 	late   bool
-	advice string         // "" where a finding about the file has it
+	advice string         // "" if a finding about the file already gives the advice
 	oldest broker.Version // the oldest release that can start, if the release is the obstacle
 }
 
@@ -61,7 +61,7 @@ func replayObstacle(c *model.MetadataDir, loaded *broker.Loaded) obstacle {
 	return obstacle{}
 }
 
-// isReplayed reports whether a damaged place survives recovery in a segment that reaches beyond an offset.
+// isReplayed reports whether damage survives log recovery in a segment that reaches beyond an offset.
 func isReplayed(dir *logdir.Partition, d kraft.Damage, kept []broker.LoadedSegment, from int64) bool {
 	for _, s := range dir.Segments {
 		if s.Log != nil && s.Log.Name == d.File {

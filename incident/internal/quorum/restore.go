@@ -18,7 +18,7 @@ type MetadataRestore struct {
 	Why    string         // what it lost
 	// Refusal says why nothing can be restored; the fields below are set only without one.
 	Refusal string
-	Source  *logdir.Partition // the newest sound copy; its damaged snapshots are not needed
+	Source  *logdir.Partition // the newest intact copy; its damaged snapshots are not needed
 	Log     *kraft.Log        // its content
 	// Reached is the highest metadata offset that any node is known to have had.
 	Reached int64
@@ -104,7 +104,7 @@ func newestSoundMetadata(inc *model.Inputs, cl *model.Cluster) (best *model.Meta
 	return best, reached
 }
 
-// hasWholeState reports whether a log goes on without a gap from offset 0 or from a whole snapshot.
+// hasWholeState reports whether a log continues without a gap from offset 0 or from an intact snapshot.
 func hasWholeState(l *kraft.Log) bool {
 	from := int64(0)
 	for _, s := range l.Snapshots {

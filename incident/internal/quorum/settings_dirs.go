@@ -41,7 +41,7 @@ func locateDirs(f serverprops.Settings, b *logdir.Broker) *locatedDirs {
 	return l
 }
 
-// commonEnd counts the names in which the path of a directory and a configured path end alike.
+// commonEnd counts the trailing path elements that a directory and a configured path have in common.
 func commonEnd(d *logdir.LogDir, configured string) (n int) {
 	a, b := strings.Split(filepath.ToSlash(d.HostPath), "/"), strings.Split(configured, "/")
 	if d.HostPath == "" || d.Collected != nil {

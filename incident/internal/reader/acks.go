@@ -19,13 +19,13 @@ import (
 type ackSample struct {
 	file            *commitment.AckLog
 	same, different int
-	// unexplained are differences that a lost record does not explain: the file has only the
-	// start of the value, or the record is of the first leader epoch and so replaced no other.
+	// unexplained counts the differences that a lost record cannot explain. Either the file has only the start of the
+	// value, or the record is from the first leader epoch and so cannot have replaced another.
 	unexplained int
 	first       string // where the first difference is
 }
 
-// sampleSize is how many matching values clear a file.
+// sampleSize is the number of matching values after which a file is accepted.
 const sampleSize = 200
 
 func (s *ackSample) cleared() bool { return s.same >= sampleSize && s.same > s.unexplained }
@@ -63,7 +63,7 @@ func VerifyAcks(inc *model.Inputs, ctx context.Context) {
 	}
 }
 
-// sampleAcks reads logs until every file is cleared; for a sound file that is one log.
+// sampleAcks reads logs until every file is accepted. For a correct file, one log is enough.
 func sampleAcks(inc *model.Inputs, ctx context.Context) []*ackSample {
 	var samples []*ackSample
 	for _, f := range inc.Options.Acks.Files() {

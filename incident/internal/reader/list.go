@@ -59,7 +59,7 @@ type PartitionDirs struct {
 	inFull  bool        // see InFull
 }
 
-// nameMayBeCut reports whether the name of the topic may be only the beginning of it.
+// nameMayBeCut reports whether the topic name may have been shortened to fit a directory name.
 func (g *PartitionDirs) nameMayBeCut() bool {
 	return !slices.ContainsFunc(g.dirs, func(m model.ReplicaDir) bool { return !m.Dir.TopicCut })
 }
@@ -108,7 +108,7 @@ func List(inc *model.Inputs) []*PartitionDirs {
 			topic := m.Dir.Topic
 			for k := range byKey {
 				if k.id == m.Dir.TopicID && k.number == m.Dir.Partition && strings.HasPrefix(k.topic, m.Dir.Topic) {
-					topic = max(topic, k.topic) // of several, one and the same in every run
+					topic = max(topic, k.topic) // pick the same one of several names in every run
 				}
 			}
 			put(m.Dir.TopicID, topic, m)

@@ -63,7 +63,7 @@ func TryOpen(f *logdir.File) error {
 	return r.Close()
 }
 
-// auxiliaryFiles yields the files of a directory's segments that are no .log.
+// auxiliaryFiles yields the indexes and producer snapshots of a directory's segments.
 func auxiliaryFiles(p *logdir.Partition) func(func(*logdir.File) bool) {
 	return func(yield func(*logdir.File) bool) {
 		for _, s := range p.Segments {
@@ -76,8 +76,7 @@ func auxiliaryFiles(p *logdir.Partition) func(func(*logdir.File) bool) {
 	}
 }
 
-// auxiliaryFile finds the file with a shown path among those that are no .log, nil if
-// there is none.
+// auxiliaryFile finds an index or producer snapshot by its shown path, or returns nil.
 func auxiliaryFile(p *logdir.Partition, path string) *logdir.File {
 	for f := range auxiliaryFiles(p) {
 		if f.Path == path {

@@ -15,8 +15,8 @@ import (
 	"kafsck/segment"
 )
 
-// errIncomplete is the error of a copy whose directory could not be listed to
-// its end: what is missing from it may be what matters.
+// errIncomplete is the error of a copy whose directory could not be listed completely. The unlisted files may be the
+// ones that matter.
 var errIncomplete = errors.New("the directory could not be listed completely")
 
 // listCopies returns the copies of a partition. Their logs have only their Source set.
@@ -106,8 +106,8 @@ func readCopies(inc *model.Inputs, ctx context.Context, g *PartitionDirs, p *mod
 	}
 }
 
-// liveEpoch orders two live directories of one broker: that of the newer leader epoch comes first, which
-// a leader has written last, and is the one to keep (see compareTwins).
+// liveEpoch orders two live directories of one broker. The one with the newer leader epoch comes first, because it was
+// written last and is the one to keep.
 func liveEpoch(c *model.Copy) int32 {
 	if !c.Readable() || c.State != replica.Live {
 		return -1

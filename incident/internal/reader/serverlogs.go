@@ -108,7 +108,7 @@ func sortLines(list []model.LogLine) {
 	copy(list, sorted)
 }
 
-// clusterOf finds the cluster that a server log belongs to; nil, and why, when it is of none of these.
+// clusterOf finds the cluster that a server log belongs to. If there is none, it returns nil and the reason.
 func clusterOf(inc *model.Inputs, f *serverlog.File) (*model.Cluster, string) {
 	if f.Lines == 0 {
 		return nil, "it is empty"
@@ -177,8 +177,8 @@ func topicNames(inc *model.Inputs, cl *model.Cluster) map[string]string {
 	return out
 }
 
-// topicIDsIn counts topics of a server log that have the id they have in a cluster, and those that have
-// the name of one there and another id.
+// topicIDsIn counts the topics of a server log that have the same id as in a cluster, and those that have the same name
+// but another id.
 func topicIDsIn(inc *model.Inputs, cl *model.Cluster, f *serverlog.File) (same, other int) {
 	names := topicNames(inc, cl)
 	byName := map[string]bool{}

@@ -13,11 +13,10 @@ func Workers(o *model.Options) int {
 	return budget.Jobs()
 }
 
-// noReadAhead: reading ahead keeps a second core busy for each log.
+// noReadAhead reports whether reading ahead has to be turned off, because it keeps a second core busy for each log.
 func noReadAhead(o *model.Options) bool { return o.Background && !CoresToSpare() }
 
-// CoresToSpare reports whether work in the background may read ahead: whether that still leaves a
-// core free.
+// CoresToSpare reports whether background work can read ahead and still leave a core free.
 func CoresToSpare() bool { return budget.Jobs() > 2 }
 
 func NewReadSlots(o *model.Options) chan struct{} { return make(chan struct{}, Workers(o)) }

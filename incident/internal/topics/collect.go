@@ -12,8 +12,8 @@ import (
 	"kafsck/internaltopic"
 )
 
-// GroupsAsOf reads __consumer_offsets and looks at positions and states as of a moment. It
-// reads every time.
+// GroupsAsOf returns the positions and states that __consumer_offsets had at an earlier moment. Every call reads the
+// topic again.
 func (t *Source) GroupsAsOf(ctx context.Context, asOf AsOf) *Groups {
 	b := groupsBuilder{g: &Groups{AsOf: asOf, store: newCommitStore()}, held: map[*InternalPartition]rowList{}}
 	r := internalReader{Source: t, topic: internaltopic.ConsumerOffsets, begin: b.begin, done: b.done, duringPass: true}
@@ -31,7 +31,7 @@ func (t *Source) GroupsAsOf(ctx context.Context, asOf AsOf) *Groups {
 	return g
 }
 
-// topicNames finds the names of topics, which the newer groups know by id, in the metadata, the directories
+// topicNames maps topic ids to names, because newer groups store only the id. It looks in the metadata, the directories
 // and the commits.
 func (g *Groups) topicNames(inc *model.Inputs) map[wire.UUID]string {
 	names := map[wire.UUID]string{}
@@ -66,7 +66,7 @@ func (g *Groups) nameAssignedTopics(names map[wire.UUID]string) {
 	}
 }
 
-// groupsBuilder makes Groups of the collectors' results.
+// groupsBuilder combines the collectors' results into Groups.
 type groupsBuilder struct {
 	g  *Groups
 	mu sync.Mutex
@@ -83,7 +83,7 @@ func (b *groupsBuilder) begin(p *InternalPartition, c *InternalCopy, from bool) 
 	return gc
 }
 
-// done forgets what only the copies of one partition need.
+// done drops the state that is needed only while the copies of one partition are read.
 func (b *groupsBuilder) done(p *InternalPartition) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -93,25 +93,25 @@ func (b *groupsBuilder) done(p *InternalPartition) {
 // openCommits are the commits of a producer's open transaction.
 type openCommits struct {
 	txn  uint32
-	rows []commitRow // as they count for positions, in file order
+	rows []commitRow // the commits that would become positions, in file order
 }
 
-// notInRows marks a position whose row is in apart.
+// notInRows marks a position whose row is stored in the map apart.
 const notInRows = -1
 
-// groupCollector takes the records of one copy.
+// groupCollector receives the records of one copy.
 type groupCollector struct {
 	b       *groupsBuilder
 	p       *InternalPartition
 	ic      *InternalCopy
 	from    bool
 	rows    rowList
-	left    int // how many rows there may be before they are thinned out again
+	left    int // the number of rows at which they are thinned out again
 	open    map[int64]*openCommits
 	pending []commitRow
 	last    map[string]*lastCommit // by the bytes of the key
 
-	// Of the authoritative copy: positions are indexes into rows, or notInRows, then the row is in apart.
+	// positions is filled only for the authoritative copy. Each value is an index into rows, or notInRows.
 	positions map[uint32]int
 	apart     map[uint32]commitRow
 	states    map[string]*groupFold
@@ -169,7 +169,7 @@ func (c *groupCollector) commit(row commitRow, r *internalRecord) {
 	}
 }
 
-// unplace says that what was the position of a key is not any more.
+// unplace removes the current position of a key.
 func (c *groupCollector) unplace(key uint32) {
 	if i, ok := c.positions[key]; ok && i == notInRows {
 		delete(c.apart, key)
@@ -178,8 +178,8 @@ func (c *groupCollector) unplace(key uint32) {
 	}
 }
 
-// placeCommitted makes a row of a transaction the position of its key, unless a later
-// record is (OffsetMetadataManager).
+// placeCommitted makes a commit from a transaction the position of its key, unless a later record has replaced it
+// (OffsetMetadataManager).
 func (c *groupCollector) placeCommitted(row commitRow) {
 	if i, ok := c.positions[row.key]; ok {
 		known := c.apart[row.key]
@@ -210,7 +210,7 @@ func (c *groupCollector) marker(producerID int64, commit bool, offset, timeMs in
 	c.b.g.store.settle(o.txn, commit, offset)
 	switch {
 	case !c.b.g.AsOf.includes(offset, timeMs):
-		c.pending = append(c.pending, o.rows...) // the moment lies before the marker
+		c.pending = append(c.pending, o.rows...) // the requested moment is before the marker
 	case commit:
 		for _, row := range o.rows {
 			c.placeCommitted(row)
@@ -218,7 +218,7 @@ func (c *groupCollector) marker(producerID int64, commit bool, offset, timeMs in
 	}
 }
 
-// end hands the rows over: those of the authoritative copy, then of the others what it lacks.
+// end passes the rows to the store: all those of the authoritative copy, and from the other copies those that it lacks.
 func (c *groupCollector) end() {
 	s := c.b.g.store
 	c.rows = c.rows.without(func(r *commitRow) bool { return r.txn > 0 && s.aborted(r.txn) })

@@ -55,22 +55,22 @@ type commitStore struct {
 	parts     []rowList // of copies, in the order in which they were read
 	count     int       // rows in parts
 	limit     int
-	// left is how many rows there may be before they are thinned out again.
+	// left is the number of rows at which they are thinned out again.
 	left int
 
 	thinned   int64
 	thinnedMs int64
-	// thinnedByTime are the keys of which a commit without a leader epoch was dropped. Such a
-	// commit is placed by its time, so the one that follows it does not prove the same.
+	// thinnedByTime lists the keys for which a commit without a leader epoch was dropped. The epoch of such a commit is
+	// derived from its time, so a later commit cannot replace it as evidence.
 	thinnedByTime map[uint32]bool
-	spanMs        int64 // that was enough last
+	spanMs        int64 // the span that was sufficient the last time
 
-	// apart are positions of transactions, which are set by markers long after their rows,
-	// and pending the commits of open transactions: thinning must not take them away.
+	// Thinning must not drop these rows. apart has the positions from transactions, which a marker sets long after
+	// their rows. pending has the commits of open transactions.
 	apart, pending []commitRow
 
-	// positions are, after all was read, the newest effective commits by the authoritative copies: by cluster,
-	// group, topic and partition.
+	// positions are the newest effective commits in the authoritative copies, sorted by cluster, group, topic and
+	// partition. They are set after everything was read.
 	positions []*commitRow
 
 	once          sync.Once // after all was read
@@ -98,7 +98,7 @@ func intern[T comparable](v T, of map[T]uint32, list *[]T) uint32 {
 	return i
 }
 
-// row makes a row of a commit; the lock is taken once for all that it shares.
+// row converts a commit to a row. It takes the lock once for all the shared tables.
 func (s *commitStore) row(cl *model.Cluster, c *internaltopic.OffsetCommit, f commitFile) commitRow {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -145,7 +145,7 @@ func (s *commitStore) aborted(txn uint32) bool {
 	return s.txns[txn].aborted
 }
 
-// add takes over the rows of a copy, and thins out when there are too many.
+// add stores the rows of a copy, and thins them out if there are too many.
 func (s *commitStore) add(rows rowList) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -164,12 +164,12 @@ func (s *commitStore) thinRows(rows rowList) rowList {
 	return s.thin([]rowList{rows}, rows.n/2)
 }
 
-// thin drops rows that the next one of the same key makes unimportant as evidence: same
-// epoch, same copy, no lower offset, and at most some time later. The span is widened until
-// few enough are left; without a bound, one row remains of each ascending run.
+// thin drops the rows that add no evidence, because the next row of the same key has the same epoch and copy, no lower
+// offset, and follows within some span of time. It widens that span until few enough rows are left. With an unlimited
+// span, one row of each ascending run remains.
 func (s *commitStore) thin(parts []rowList, want int) rowList {
-	// What no bound at all leaves is the least. Where that is too much, as with a million
-	// groups of one commit each, trying every span would only cost time.
+	// An unlimited span leaves the fewest rows. If even those are too many, as with a million groups of one commit
+	// each, trying shorter spans would only cost time.
 	if t := markThinned(parts, math.MaxInt64); t.left > want {
 		return s.drop(parts, t)
 	}
@@ -203,7 +203,7 @@ func markThinned(parts []rowList, ms int64) thinning {
 	}
 	t.gone = make([]bool, t.left)
 	at := len(t.gone)
-	// The next row that stays. That of each key's current lineage is in recent, which is faster.
+	// next holds the next row that is kept. The one for each key's current lineage is in recent, which is faster.
 	next := map[lineage]*commitRow{}
 	var recent []*commitRow
 	of := func(r *commitRow) lineage { return lineage{r.key, r.file, r.txn, r.epoch} }
@@ -232,7 +232,7 @@ func markThinned(parts []rowList, ms int64) thinning {
 	return t
 }
 
-// drop is what is left of the lists. They themselves do not change.
+// drop returns the lists without the marked rows. It does not change the original lists.
 func (s *commitStore) drop(parts []rowList, t thinning) rowList {
 	if t.left == len(t.gone) && len(parts) == 1 {
 		return parts[0]
@@ -254,7 +254,7 @@ func (s *commitStore) drop(parts []rowList, t thinning) rowList {
 	return out
 }
 
-// settleAll finds the positions when all is read, and lets go of what is not needed then.
+// settleAll finds the positions once everything is read, and frees what is no longer needed.
 func (s *commitStore) settleAll(misplaced func(*commitRow) bool) {
 	s.keyIndex, s.names.index, s.metaOf, s.idOf, s.fileOf = hashIndex{}, hashIndex{}, nil, nil, nil
 	at := make([]int32, len(s.keys)) // index into positions + 1
@@ -268,7 +268,7 @@ func (s *commitStore) settleAll(misplaced func(*commitRow) bool) {
 				s.positions[i-1] = r
 			}
 		case cmp.Or(cmp.Compare(r.atMs, s.positions[i-1].atMs), cmp.Compare(s.files[r.file].partition, s.files[s.positions[i-1].file].partition)) > 0:
-			// The group is in two partitions of __consumer_offsets: their number was changed.
+			// The group is in two partitions of __consumer_offsets, because their number was changed.
 			s.positions[i-1] = r
 		}
 	}
@@ -333,7 +333,7 @@ func (s *commitStore) index() {
 	})
 }
 
-// log is the partition that a row is a position in.
+// log returns the partition that a row's position refers to.
 func (s *commitStore) log(r *commitRow) nameAndNumber {
 	k := &s.keys[r.key]
 	return nameAndNumber{s.names.text(k.topic), k.partition}

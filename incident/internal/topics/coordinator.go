@@ -13,22 +13,22 @@ import (
 	"kafsck/replica"
 )
 
-// maxDecisions is how many decisions of a producer are remembered, the newest: only one
-// that is newer than the producer's last marker in a partition can lack its marker there.
+// maxDecisions is how many of a producer's newest decisions are kept. Only a decision after the producer's last marker
+// in a partition can lack its marker there.
 const maxDecisions = 8
 
 // Coordinator is what __transaction_state of one cluster says.
 type Coordinator struct {
-	unknown string // why its word is not known; "" if some partition of it was read
-	// Whole: every partition of __transaction_state is among the inputs.
+	unknown string // why the coordinator's state is unknown; "" if at least one partition was read
+	// Whole is set if every partition of __transaction_state is among the inputs.
 	Whole     bool
-	NewestMs  int64 // newest state, coordinators' clocks; -1 none
+	NewestMs  int64 // the time of the newest state, by the coordinators' clocks; -1 if there is none
 	producers map[int64]*producerStates
 }
 
 // producerStates are the transactional states of one producer id.
 type producerStates struct {
-	latest    internaltopic.Transaction   // of the transactional id that had it last
+	latest    internaltopic.Transaction   // the state of the transactional id that last had this producer id
 	decisions []internaltopic.Transaction // PrepareCommit and PrepareAbort, by UpdateMs
 }
 
@@ -40,15 +40,15 @@ func (w *Coordinator) Latest(producer int64) (internaltopic.Transaction, bool) {
 	return internaltopic.Transaction{}, false
 }
 
-// TransactionalID is the id that had a producer id last, "" unknown.
+// TransactionalID returns the transactional id that last had a producer id, or "" if that is unknown.
 func (w *Coordinator) TransactionalID(producer int64) string {
 	s, _ := w.Latest(producer)
 	return s.TransactionalID
 }
 
-// Decided finds a decision on a transaction of which the partition has no marker: it names
-// the partition, and was taken after the producer's last marker there was written. With
-// transaction.version 2 it carries the next producer epoch (KIP-890).
+// Decided finds a decision to commit or abort whose marker the partition lacks. Such a decision names the partition,
+// and is later than the producer's last marker there. With transaction.version 2 it has the next producer epoch
+// (KIP-890).
 func (w *Coordinator) Decided(x *replica.Transaction, p *model.Partition) (internaltopic.Transaction, bool) {
 	s := w.producers[x.ProducerID]
 	if s == nil {
@@ -100,7 +100,7 @@ func (c *Coordinators) read(ctx context.Context, t *Source) {
 	}
 }
 
-// joinStates sorts what the transactional ids went through by producer id.
+// joinStates groups the states of the transactional ids by producer id.
 func joinStates(ids map[string]*statesOfID, topic *InternalTopic, cl *model.Cluster) *Coordinator {
 	w := &Coordinator{NewestMs: -1, producers: map[int64]*producerStates{}}
 	read, total := topic.Readable(cl), topic.Total(cl)
@@ -109,7 +109,7 @@ func joinStates(ids map[string]*statesOfID, topic *InternalTopic, cl *model.Clus
 		w.unknown = "no partition of __transaction_state could be read"
 		return w
 	case total == 0:
-		w.Whole = false // which partitions there are is not known
+		w.Whole = false // the number of partitions is unknown
 	default:
 		w.Whole = len(read) == int(total)
 	}
@@ -142,7 +142,7 @@ func joinStates(ids map[string]*statesOfID, topic *InternalTopic, cl *model.Clus
 	return w
 }
 
-// Why says why the coordinator says nothing of a producer id.
+// Why explains why the coordinator has no state for a producer id.
 func (w *Coordinator) Why() string {
 	switch {
 	case w.unknown != "":
@@ -153,14 +153,14 @@ func (w *Coordinator) Why() string {
 	return ""
 }
 
-// statesOfID is what one transactional id went through, all copies together.
+// statesOfID holds the states of one transactional id, from all copies.
 type statesOfID struct {
 	latest    internaltopic.Transaction
 	producers []int64 // ids that it had, the newest last
 	decisions []internaltopic.Transaction
 }
 
-// stateCollector takes the records of one copy.
+// stateCollector receives the records of one copy.
 type stateCollector struct {
 	mu  *sync.Mutex
 	ids map[string]*statesOfID
@@ -169,7 +169,7 @@ type stateCollector struct {
 func (c *stateCollector) record(r *internalRecord) {
 	t, ok := r.Transaction()
 	if !ok || t.Deleted {
-		return // an expired id: what it was is still true of its transactions
+		return // the id has expired, but its earlier states still describe its transactions
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()

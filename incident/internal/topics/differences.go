@@ -17,8 +17,8 @@ type partialCollector interface {
 	awaitsMarker() bool
 }
 
-// differences returns the spans of a log that have to be decoded after first was decoded without
-// trouble. ok is false if all of it has to be.
+// differences returns the spans of a log that still have to be decoded once the copy first has been decoded without
+// errors. ok is false if the entire log has to be decoded.
 func (s *internalScan) differences(log, first *replica.Log) (spans []replica.Span, ok bool) {
 	if first == nil || !log.Ascending || log.Bytes != log.BytesVerified+log.UnreadBytes() {
 		return nil, false

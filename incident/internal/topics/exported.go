@@ -54,7 +54,7 @@ func (r *Readers) risk(c *Commit, m *Meeting) groupreset.Risk {
 	case m.Skip != NoSkip:
 		return groupreset.Skips
 	case c.Share && m.Kind != MeetingUnknown:
-		return groupreset.Safe // its state has all that it acknowledged
+		return groupreset.Safe // a share group's state includes everything that it acknowledged
 	case m.NoCommitSinceFork || m.Kind == MeetingUnknown:
 		return groupreset.Open
 	}

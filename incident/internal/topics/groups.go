@@ -11,22 +11,21 @@ import (
 	"kafsck/replica"
 )
 
-// Commit is a committed offset of a group, or its deletion, as one record of
-// __consumer_offsets says. Aborted transactional commits are none.
+// Commit is one record of __consumer_offsets that sets or deletes a group's committed offset. Commits in aborted
+// transactions are left out.
 type Commit struct {
 	Cluster      *model.Cluster
-	Group, Topic string // raw
-	// TopicID is what the record says; zero unknown.
+	Group, Topic string // not escaped
+	// TopicID is the id in the record, or zero if it has none.
 	TopicID   wire.UUID
 	Partition int32
-	// Offset is the next one that the group will read: it had read up to Offset - 1. -1 if
-	// Deleted.
+	// Offset is the next offset that the group will read. It is -1 if Deleted is set.
 	Offset int64
 	// LeaderEpoch is that of the last record that the group had read; -1 unknown (common).
 	LeaderEpoch int32
 	Metadata    string
-	// CommitMs is the coordinator's clock when it was committed, ms; -1 unknown. ExpireMs is
-	// when the broker drops it, -1 where that follows from offsets.retention.minutes.
+	// CommitMs is the time of the commit by the coordinator's clock, or -1. ExpireMs is when the broker drops the
+	// commit, or -1 if offsets.retention.minutes decides that.
 	CommitMs, ExpireMs int64
 	Deleted            bool
 
@@ -36,14 +35,14 @@ type Commit struct {
 	Share  bool
 	DoneTo int64
 
-	// Transactional: sent in a transaction of ProducerID, and counts only after its COMMIT marker, which
-	// stands at MarkerOffset of the same partition. Pending: there is no marker.
+	// Transactional is set if ProducerID sent the commit in a transaction. It then takes effect only at the COMMIT
+	// marker, which is at MarkerOffset in the same partition. Pending is set if there is no marker.
 	Transactional bool
 	Pending       bool
 	ProducerID    int64 // -1 none
 	MarkerOffset  int64 // -1 none
 
-	// The place of the record, in the authoritative copy if that has it.
+	// These fields say where the record is. They prefer the authoritative copy.
 	Broker           model.BrokerRef
 	State            replica.State
 	File             string // shown path of the .log
@@ -51,16 +50,16 @@ type Commit struct {
 	RecordOffset     int64  // in that partition
 	RecordEpoch      int32  // leader epoch of its batch there, -1 unknown
 	AtMs             int64  // record's timestamp as in RecordRef, -1 none
-	// Rules: the copy is InternalPartition.From. A commit that only others hold was lost
-	// from __consumer_offsets itself, and still proves what had been read.
+	// Rules is set if the record is in the authoritative copy, InternalPartition.From. A commit that only other copies
+	// have was lost from __consumer_offsets, but still proves what the group had read.
 	Rules bool
 }
 
-// AsOf is the moment at which positions are looked at. The zero value is the end.
+// AsOf is the moment for which positions are wanted. The zero value is the end of the log.
 type AsOf struct {
 	// TimeMs, if above 0: records with a later timestamp do not count.
 	TimeMs int64
-	// Offset, if Bounded: records of __consumer_offsets at or above it do not count.
+	// If Bounded is set, the records of __consumer_offsets at or above Offset do not count.
 	Bounded bool
 	Offset  int64
 }
@@ -84,7 +83,7 @@ type GroupMember struct {
 // GroupState is the state and membership of a group.
 type GroupState struct {
 	Cluster *model.Cluster
-	Group   string // raw
+	Group   string // not escaped
 	// Kind is "" if the log holds nothing of the group but committed offsets.
 	Kind      internaltopic.GroupKind
 	Partition int32 // of __consumer_offsets
@@ -95,7 +94,7 @@ type GroupState struct {
 	TargetEpoch int32 // of the target assignment; -1 none
 	// ProtocolType ("consumer", "connect", …) and Protocol (the assignor) of a classic group.
 	ProtocolType, Protocol string
-	StateMs                int64 // since when, as the value says; -1 unknown
+	StateMs                int64 // when the state began, according to the record; -1 if unknown
 	Members                []GroupMember
 	At                     RecordRef // the newest record that says so
 }
@@ -106,9 +105,8 @@ type Groups struct {
 	AsOf AsOf
 	// States by cluster and group, as of AsOf.
 	States []*GroupState
-	// Thinned counts commits that were dropped to bound memory: those followed, within
-	// ThinnedMs, by one of the same group, partition and leader epoch that was no lower.
-	// ThinnedMs is the longest such time; 0 if none was dropped.
+	// Thinned counts the commits that were dropped to limit memory. Each was followed within ThinnedMs by a commit of
+	// the same group, partition and leader epoch with no lower offset. ThinnedMs is 0 if none was dropped.
 	Thinned   int64
 	ThinnedMs int64
 
@@ -140,8 +138,8 @@ func (t *Source) Groups(ctx context.Context) *Groups {
 	return readOnce(ctx, &t.Cache.mu, &t.Cache.groups, func() *Groups { return t.GroupsAsOf(ctx, AsOf{}) })
 }
 
-// readOnce reads what is not known yet, and keeps it unless it was interrupted: that is not
-// the whole answer.
+// readOnce returns the cached result, or reads it. It does not cache the result of an interrupted read, which is
+// incomplete.
 func readOnce[T any](ctx context.Context, mu *sync.Mutex, known **T, read func() *T) *T {
 	mu.Lock()
 	defer mu.Unlock()
@@ -155,14 +153,13 @@ func readOnce[T any](ctx context.Context, mu *sync.Mutex, known **T, read func()
 	return t
 }
 
-// Commits are the commits of all groups for a partition of that name, in every cluster and
-// every copy, in the order of the records; a record that several copies hold comes once.
-// Pending and deleted ones are among them.
+// Commits returns the commits of all groups for a partition, from every cluster and copy, in the order of their
+// records. A record that several copies have is returned once. Pending and deleted commits are included.
 func (g *Groups) Commits(topic string, partition int32) []Commit {
 	return g.store.commits(topic, partition)
 }
 
-// CommitsOf are those that belong to p: same cluster, and no other topic id.
+// CommitsOf returns the Commits that belong to p: those of its cluster that do not name another topic id.
 func (g *Groups) CommitsOf(p *model.Partition) []Commit {
 	return slices.DeleteFunc(g.Commits(p.Topic, p.Number), func(c Commit) bool { return !c.BelongsTo(p) })
 }
@@ -171,8 +168,8 @@ func (c *Commit) BelongsTo(p *model.Partition) bool {
 	return c.Cluster == p.Cluster && (c.TopicID.IsZero() || p.TopicID == "" || c.TopicID.String() == p.TopicID)
 }
 
-// Positions are the newest commits of each group for a partition of that name, as of AsOf and by the
-// authoritative copy: at most one a group and cluster. Deleted ones are left out.
+// Positions returns each group's newest commit for a partition in the authoritative copy, as of AsOf. It leaves out
+// deleted positions.
 func (g *Groups) Positions(topic string, partition int32) []Commit {
 	var out []Commit
 	for _, r := range g.store.positionsOf(topic, partition) {

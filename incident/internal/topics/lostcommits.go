@@ -33,7 +33,8 @@ func KeepsPositions(topic string) bool {
 	return t == internaltopic.ConsumerOffsets || t == internaltopic.ShareGroupState
 }
 
-// GapIn returns what the losses and the history of such a partition mean for the commits in it.
+// GapIn reports whether a partition that stores positions lacks commits or may lack some, judging by its losses and its
+// history.
 func GapIn(p *model.Partition) (gap CommitGap, ok bool) {
 	topic, _ := internaltopic.TopicOf(p.Topic)
 	gap = CommitGap{Cluster: p.Cluster, Topic: topic, Partition: p.Number, Cause: GapLoss, Held: true}
@@ -61,7 +62,7 @@ func uncleanAfter(p *model.Partition, epoch int32) bool {
 	return slices.ContainsFunc(p.Changes, func(c kraft.Change) bool { return c.Unclean && c.LeaderEpoch > epoch })
 }
 
-// homeOf is the partition in which a commit was found; nil if its authoritative copy could not be read.
+// homeOf returns the partition in which a commit was found, or nil if its authoritative copy could not be read.
 func (g *Groups) homeOf(c *Commit) *InternalPartition {
 	list := g.Partitions
 	if c.Share {
@@ -131,8 +132,8 @@ func (g *Groups) otherPositions() map[nameAndNumber][]Commit {
 	return g.others
 }
 
-// newest picks from commits, oldest first, each group's last one in the authoritative copy, or else its last
-// lost one. Groups that have no position by it are left out.
+// newest picks each group's last commit in the authoritative copy, or else its last lost commit. commits must be oldest
+// first. Groups without a position are left out.
 func (g *Groups) newest(commits []Commit) []Commit {
 	at := map[shareKey]int{}
 	var out []Commit

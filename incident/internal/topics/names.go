@@ -12,7 +12,7 @@ const nameChunk = 256 << 10
 type nameTable struct {
 	index  hashIndex
 	seed   maphash.Seed
-	chunks []*strings.Builder // none ever grows beyond what it began with
+	chunks []*strings.Builder // a chunk never grows beyond its initial capacity
 	spans  []nameSpan
 }
 
@@ -44,9 +44,9 @@ func (t *nameTable) number(name string) uint32 {
 	return i
 }
 
-// hashIndex finds a number by the hash of what it stands for, in four to eight bytes each.
+// hashIndex finds an entry's number by its hash. It needs four to eight bytes for each entry.
 type hashIndex struct {
-	slots []uint32 // the number + 1; 0 free. As many as a power of two, at most half in use
+	slots []uint32 // each is a number + 1, or 0 if free; the length is a power of two, and at most half are used
 	used  int
 }
 

@@ -60,7 +60,7 @@ func (g *Groups) misplaced(r *commitRow) bool {
 	return g.ownerOf(r).partition != g.store.files[r.file].partition
 }
 
-// withCoordinator corrects what a position meets in its log by what the coordinator does with the commit.
+// withCoordinator corrects what a group finds at its position, if the coordinator will not serve that commit.
 func (l *viewList) withCoordinator(x *placedRow, m Meeting) Meeting {
 	g, owner := l.groups, l.groups.ownerOf(x.row)
 	stop, stopped := g.unloadable[owner]

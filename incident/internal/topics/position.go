@@ -10,33 +10,32 @@ import (
 	"kafsck/kraft"
 )
 
-// MeetingKind says how a group's position lies to the log that it points into.
+// MeetingKind says how a group's position relates to the log of its partition.
 type MeetingKind string
 
 const (
-	// InLog: the position is inside the log, and the epochs show no fork below it.
+	// InLog means that the position is inside the log, and that the epochs show no divergence below it.
 	InLog MeetingKind = "in-log"
-	// BeyondEnd: above the log end. The consumer is told OFFSET_OUT_OF_RANGE and does what
-	// its auto.offset.reset says. If producers write past the position before it comes back,
-	// it notices nothing and never reads what they wrote below it.
+	// BeyondEnd means that the position is above the log end. The consumer gets OFFSET_OUT_OF_RANGE and follows
+	// auto.offset.reset. If producers write past the position before the consumer returns, it notices nothing and never
+	// reads their records below the position.
 	BeyondEnd MeetingKind = "beyond-log-end"
-	// BelowStart: below the log start. OFFSET_OUT_OF_RANGE as well: records were deleted
-	// before the group read them, or it has read nothing for longer than the retention.
+	// BelowStart means that the position is below the log start, which also gives OFFSET_OUT_OF_RANGE. The records were
+	// deleted before the group read them.
 	BelowStart MeetingKind = "below-log-start"
-	// Replaced: within the log, but the records below it are not those that the group had
-	// read: the log was truncated and written anew. With a leader epoch in the commit the
-	// consumer notices (KIP-320, clients since 2.3); without one it goes on and never reads
-	// the new records [From, Offset).
+	// Replaced means that the position is inside the log, but the log was truncated below it and has other records
+	// there now. If the commit has a leader epoch, the consumer notices (KIP-320, clients since 2.3). Otherwise it
+	// continues, and never reads the new records [From, Offset).
 	Replaced MeetingKind = "replaced"
-	// LostEpoch: within the log, but the commit is from a leader epoch whose records the log does not have. No
-	// client notices, because the log goes on beyond the position under an earlier epoch.
+	// LostEpoch means that the position is inside the log, but the commit is from a leader epoch that the log does not
+	// have. No client notices, because the log continues past the position in an earlier epoch.
 	LostEpoch MeetingKind = "lost-epoch"
-	// CommitLost: the group has no position, because all its commits for the partition were lost. The position
-	// shown is the last of these, from another copy.
+	// CommitLost means that the group has no position, because all its commits for the partition were lost. The
+	// position shown is the last of them, from another copy.
 	CommitLost MeetingKind = "commit-lost"
-	// OtherTopic: the commit is for another topic id: the topic was deleted and made anew.
+	// OtherTopic means that the commit has another topic id, because the topic was deleted and created again.
 	OtherTopic MeetingKind = "other-topic"
-	// MeetingUnknown: see Why.
+	// MeetingUnknown means that the inputs cannot decide; Meeting.Why gives the reason.
 	MeetingUnknown MeetingKind = "unknown"
 )
 
@@ -47,21 +46,22 @@ type Meeting struct {
 	LogStart, LogEnd int64
 	// Lag is LogEnd - Offset; -1 if unknown or beyond the end. Brokers report lag up to the high watermark.
 	Lag int64
-	// From: the group had read [From, Offset) of a line that the log left; -1 if not so.
+	// From is where the log diverges from the records that the group had read, [From, Offset). It is -1 if the log does
+	// not diverge.
 	From int64
-	// Epoch is the leader epoch of the last of these records. ByTime: it is not in the commit
-	// but follows from the time of the commit and the elections in the metadata.
+	// Epoch is the leader epoch of the last of these records. ByTime is set if the commit has no epoch, so that it was
+	// derived from the commit's time and the elections.
 	Epoch  int32
 	ByTime bool
-	// Broker is whose log it is, and Basis how that is known: "ruling", "guess", "longest" where there is
-	// no leader and all copies that may lead agree on Kind, or "extended": see extendedLog.
+	// Broker is the broker whose log was used, and Basis says why: "ruling" for the known leader, "guess" for a guessed
+	// one, "longest" if there is no leader and all possible ones agree on Kind, or "extended" (see extendedLog).
 	Broker model.BrokerRef
 	Basis  string
-	Why    string // Unknown: why. CommitLost: why, if the commit is only in the wrong partition.
-	// LostFrom and LostTo: an earlier commit shows that the group had read these offsets before they
-	// were lost, and it has resumed since. Both are 0 otherwise.
+	Why    string // the reason for MeetingUnknown, or for CommitLost if the commit is only in the wrong partition
+	// LostFrom and LostTo are lost offsets that the group had read according to an earlier commit, before it resumed.
+	// Both are 0 if there are none.
 	LostFrom, LostTo int64
-	Absent           bool // Unknown: no copy of the partition is among the inputs
+	Absent           bool // the kind is unknown because no copy of the partition is among the inputs
 
 	// Skip says whether the group misses the offsets [SkipFrom, SkipTo) of the leader's log.
 	Skip             Skip
@@ -69,7 +69,7 @@ type Meeting struct {
 	// ResetMs is a time whose first record lies at or before GroupPosition.Reset, for tools that cannot reset
 	// a share group to an offset; 0 means the start of the log.
 	ResetMs int64
-	// AgainTo, if above 0: the group had already read from its position up to there, and reads that again.
+	// AgainTo, if above 0, is the offset up to which the group will read records for a second time.
 	AgainTo int64
 	// Stop is the first obstacle that the group runs into.
 	Stop Stop
@@ -91,7 +91,8 @@ type Meeting struct {
 	OutputLost     bool
 	OutputLostFrom int64
 
-	// sharedTo, if Harmful: up to here the group has certainly read the same records as the log has.
+	// sharedTo is the offset up to which the group has certainly read the records that the log has. It is set only for
+	// a Harmful position.
 	sharedTo int64
 }
 
@@ -109,7 +110,8 @@ func (m *Meeting) Affected() bool {
 	return m.Harmful() || m.ReadLost() || m.Skip != NoSkip || m.AgainTo > 0 || m.Stop.Cause != "" || m.BeyondShortest || m.OutputLost
 }
 
-// Alerts is Affected, but for what a known loss has already done to the group. What is still to come can be prevented.
+// Alerts is like Affected, but ignores the harm that a known loss has already done. Harm that is still to come counts,
+// because it can be prevented.
 func (m *Meeting) Alerts() bool {
 	return m.Affected() && (!m.Known || m.Harmful() || m.Skip == WillSkip || m.Stop.Cause != "" || m.BeyondShortest || m.OutputLost)
 }
@@ -117,7 +119,7 @@ func (m *Meeting) Alerts() bool {
 // Settled reports whether the log is the one that will lead, so that no choice of a leader changes the answer.
 func (m *Meeting) Settled() bool { return m.Basis == "ruling" || m.Basis == "extended" }
 
-// Reach is the end of what the group has finished with.
+// Reach returns the offset after the last record that the group has finished with.
 func (c *Commit) Reach() int64 { return max(c.Offset, c.DoneTo) }
 
 // RecreatedSince reports whether a commit without topic id is older than the topic that has its name now.
@@ -129,8 +131,8 @@ func RecreatedSince(p *model.Partition, c *Commit) bool {
 	return !first.FromSnapshot && c.CommitMs < first.TimeMs
 }
 
-// Meet looks where the commit's position lies in the logs of p. p nil: no copy of the
-// partition is among the inputs.
+// Meet finds out how the commit's position relates to the logs of p. p is nil if no copy of the partition is among the
+// inputs.
 func (c *Commit) Meet(p *model.Partition) Meeting {
 	m := Meeting{Kind: MeetingUnknown, LogStart: -1, LogEnd: -1, Lag: -1, From: -1, Epoch: -1}
 	switch {
@@ -207,7 +209,7 @@ func extendedLog(p *model.Partition) (longest *model.Copy) {
 		}
 	}
 	for _, c := range live {
-		// The tail of a replica that an unclean election has left behind is another history.
+		// A replica that an unclean election passed over has diverged, so its tail does not count.
 		if longest != nil && model.Continues(c, longest) && c.EpochAt(longest.Log.LogEndOffset) >= lastUncleanEpoch(p, longest) {
 			longest = c
 		}
@@ -215,8 +217,8 @@ func extendedLog(p *model.Partition) (longest *model.Copy) {
 	return longest
 }
 
-// shortestCrashed is the shortest log that may lead after a pending crash. A position beyond any crashed replica
-// shows that it lost its end, also where no watermark does.
+// shortestCrashed returns the shortest log that may lead after a pending crash. It considers every crashed replica,
+// because a position beyond its end proves that it lost records even if no high watermark does.
 func shortestCrashed(p *model.Partition) *model.Copy {
 	short := p.LossBaseline()
 	for _, c := range p.ReadableLive() {
@@ -248,7 +250,7 @@ func mayLead(p *model.Partition) []*model.Copy {
 	return eligible
 }
 
-// MeetUnder looks where the commit's position lies if a copy of p leads; leader nil: see Meet.
+// MeetUnder is like Meet, assuming that a given copy of p leads. If leader is nil, it equals Meet.
 func MeetUnder(c *Commit, p *model.Partition, leader *model.Copy) Meeting {
 	if leader == nil || !c.BelongsTo(p) {
 		return c.Meet(p)
@@ -258,7 +260,7 @@ func MeetUnder(c *Commit, p *model.Partition, leader *model.Copy) Meeting {
 	return m
 }
 
-// locateIn looks at one log.
+// locateIn compares the position with one log.
 func (c *Commit) locateIn(l *model.Copy, p *model.Partition, m *Meeting) {
 	m.Broker, m.LogStart, m.LogEnd = l.Broker, l.Log.LogStartOffset, l.Log.LogEndOffset
 	m.Lag = m.LogEnd - c.Offset
@@ -323,8 +325,8 @@ func (c *Commit) branchPoint(l *model.Copy, p *model.Partition, e int32) (at int
 	return max(run.From, l.Log.LogStartOffset), false, left && uncleanAfter(p, e) || unrecorded
 }
 
-// epochRead is the leader epoch of the last record that the group had read: by the commit,
-// else the one in force when it was committed, by the metadata. -1 unknown.
+// epochRead returns the leader epoch of the last record that the group had read. It uses the epoch in the commit, or
+// else the one that the metadata shows at the time of the commit. It returns -1 if neither is known.
 func (c *Commit) epochRead(p *model.Partition) (e int32, byTime bool) {
 	if c.LeaderEpoch >= 0 {
 		return c.LeaderEpoch, false

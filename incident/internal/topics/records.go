@@ -13,9 +13,8 @@ import (
 	"kafsck/segment"
 )
 
-// internalScan hands the records of one copy to a collector, in file order. Batches whose
-// CRC is wrong, and what is no batch, are passed over and counted. Records are taken in the
-// order of the file, not of their offsets: no CRC covers the base offset.
+// internalScan passes the records of one copy to a collector. It skips and counts damaged batches and other bytes. It
+// keeps the order of the file rather than that of the offsets, because no CRC covers a base offset.
 type internalScan struct {
 	r    *internalReader
 	p    *InternalPartition
@@ -35,8 +34,8 @@ func (r *internalReader) newScan(p *InternalPartition, ic *InternalCopy, from bo
 	return &internalScan{r: r, p: p, ic: ic, to: r.begin(p, ic, from), d: new(batch.Decompressor), lastMs: -1, undecoded: map[string]*Undecoded{}}
 }
 
-// read decodes a log, without what it has in common with first, which may be nil. The error is a
-// failed read or ctx's.
+// read decodes a log, except what it has in common with first, which may be nil. It returns an error if a read fails or
+// ctx ends.
 func (s *internalScan) read(ctx context.Context, log, first *replica.Log) error {
 	if spans, ok := s.differences(log, first); ok {
 		return s.spans(ctx, log, spans)
@@ -53,7 +52,7 @@ func (s *internalScan) read(ctx context.Context, log, first *replica.Log) error 
 	return nil
 }
 
-// finish hands over what was collected.
+// finish passes the results to the collector and the reader.
 func (s *internalScan) finish() {
 	s.ic.NewestMs = s.lastMs
 	s.to.end()
@@ -148,7 +147,7 @@ func (s *internalScan) record(rec *batch.Record, epoch int32, producerID int64, 
 		return
 	}
 	r.Record = s.r.topic.Decode(rec.Key, rec.Value)
-	// Commits of format 0 are dated by themselves alone.
+	// A message of format 0 has no timestamp, so use the time inside the commit.
 	if r.timeMs < 0 {
 		if c, ok := r.OffsetCommit(); ok && c.CommitMs >= 0 {
 			r.timeMs = c.CommitMs
@@ -160,11 +159,11 @@ func (s *internalScan) record(rec *batch.Record, epoch int32, producerID int64, 
 	s.to.record(&s.rec)
 }
 
-// message takes a message of format 0 or 1, or those inside a compressed one, as far as they are sound.
+// message decodes a message of format 0 or 1, or the messages inside a compressed one, up to the first damaged one.
 func (s *internalScan) message(f *segment.Frame) {
 	for r, err := range batch.LegacyRecords(f.Raw, s.d) {
 		if errors.Is(err, batch.ErrTorn) {
-			return // the end, for a broker
+			return // a broker treats this as the end of the message
 		}
 		if err != nil || r.Codec != batch.None && batch.CheckLegacyCRC(r.Raw) != nil {
 			s.skip(f.Pos)

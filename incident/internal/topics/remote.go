@@ -23,20 +23,21 @@ type RemoteSegment struct {
 	TopicID   wire.UUID
 	Partition int32
 	ID        wire.UUID
-	// Known: the record with the segment's facts is there, From to Epochs; else only updates.
+	// Known is set if the record that describes the segment was found. Otherwise only updates were, and the fields From
+	// to Epochs are not set.
 	Known          bool
 	From, To       int64 // offsets [From, To)
 	MaxTimestampMs int64
 	SizeBytes      int32
 	Epochs         []internaltopic.EpochStart
 	BrokerID       int32 // that copied it
-	// State is that of the newest event. Finished: the copy was complete once.
+	// State is that of the newest event. Finished is set if the copy was complete at some time.
 	State    internaltopic.RemoteState
 	Finished bool
 	StateMs  int64 // of that event, broker's clock
-	// PartitionDeleted: the deletion of the whole partition was asked for since.
+	// PartitionDeleted is set if the deletion of the entire partition was requested later.
 	PartitionDeleted bool
-	At               RecordRef // the record with its facts, else its first
+	At               RecordRef // the record that describes the segment, or else its first update
 	FinishedAt       RecordRef // the record that says that the copy is complete
 }
 
@@ -54,7 +55,7 @@ type RemoteSegments struct {
 	Dropped  int64 // segments beyond 500,000
 }
 
-// Of are the segments of a partition, held or not.
+// Of returns the segments of a partition, including those that the remote tier does not hold.
 func (r *RemoteSegments) Of(p *model.Partition) []RemoteSegment {
 	var out []RemoteSegment
 	for _, s := range r.Segments {
@@ -85,7 +86,7 @@ func (b *remoteBuilder) begin(p *InternalPartition, c *InternalCopy, from bool) 
 	return &remoteCollector{b: b, p: p, ic: c, from: from, of: map[wire.UUID]int{}}
 }
 
-// remoteCollector folds the events of one copy.
+// remoteCollector applies the events of one copy.
 type remoteCollector struct {
 	b    *remoteBuilder
 	p    *InternalPartition

@@ -23,8 +23,8 @@ func (c *groupCollector) remember(oc *internaltopic.OffsetCommit, r *internalRec
 	c.last[string(r.RawKey)] = &lastCommit{*oc, r.file, row}
 }
 
-// repeat takes a commit whose key has been decoded before, as nearly all have, and reports whether it
-// could. r says where the record is, and is not decoded.
+// repeat is a shortcut for a commit whose key has been decoded before, as nearly all have. It returns false if it
+// cannot handle the record. r gives only the record's place.
 func (c *groupCollector) repeat(key, value []byte, r *internalRecord) bool {
 	last := c.last[string(key)]
 	if last == nil || r.timeMs < 0 {

@@ -67,8 +67,8 @@ func (g *Groups) ReadersOf(p *model.Partition, leader *model.Copy, losses []mode
 	return r
 }
 
-// byAge orders commits by their place in the internal topic. The epoch comes first, because a lost commit
-// may have a higher offset than a later one.
+// byAge orders commits by their place in the internal topic. The epoch comes first, because a lost commit may have a
+// higher offset than a later one.
 func byAge(a, b Commit) int {
 	if a.OffsetsPartition != b.OffsetsPartition || a.Share != b.Share {
 		return cmp.Compare(a.AtMs, b.AtMs)
@@ -192,8 +192,8 @@ func (r *Readers) Meet(now *Commit) Meeting {
 	return m
 }
 
-// placed locates an earlier commit. Unlike a position, it counts as being on a lost branch only if the log
-// has since moved on to a later epoch.
+// placed finds where an earlier commit lies in the log. Unlike a position, it counts as diverged only if the log has
+// since moved on to a later epoch.
 func (r *Readers) placed(c *Commit) Meeting {
 	m := MeetUnder(c, r.p, r.leader)
 	// Without an epoch in the commit, clocks that differ would look the same.
@@ -204,7 +204,7 @@ func (r *Readers) placed(c *Commit) Meeting {
 	return m
 }
 
-// sharedEnd is how far a commit shows that its group has read the log that m describes.
+// sharedEnd returns how far a commit proves that its group has read the log that m describes.
 func (m *Meeting) sharedEnd(c *Commit) int64 {
 	switch {
 	case m.Harmful():
@@ -276,7 +276,7 @@ func (t *trail) noteLostReads(c *Commit, m Meeting) {
 // position of a share group, and never validate it.
 func (c *Commit) Checked() bool { return !c.Share && c.LeaderEpoch >= 0 }
 
-// addDoubts adds what the commits, of which the position is the last, leave open about a fork.
+// addDoubts records what a group's commits leave uncertain about a divergence. The last of the commits is its position.
 func (r *Readers) addDoubts(m *Meeting, f Fork, commits []Commit) {
 	now := &commits[len(commits)-1]
 	after := func(c Commit) bool {

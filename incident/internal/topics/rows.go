@@ -6,7 +6,7 @@ import (
 	"sort"
 )
 
-// commitKey is what a position belongs to; numbers into commitStore.clusters and names.
+// commitKey identifies a position. Its fields are indexes into commitStore.clusters and names.
 type commitKey struct {
 	cluster, group, topic uint32
 	partition             int32
@@ -54,7 +54,7 @@ func (l *rowList) add(r commitRow) {
 	l.n++
 }
 
-// without is the list without the rows that drop picks; the list itself if it picks none.
+// without returns the list without the rows for which drop is true. If there are none, it returns the same list.
 func (l *rowList) without(drop func(r *commitRow) bool) rowList {
 	first := 0
 	for first < l.n && !drop(l.at(first)) {
@@ -72,7 +72,7 @@ func (l *rowList) without(drop func(r *commitRow) bool) rowList {
 	return out
 }
 
-// sorted is the list by record offset, as files of records are, unless damaged.
+// sorted returns the list sorted by record offset. Rows from an intact log are in that order already.
 func (l *rowList) sorted() rowList {
 	inOrder := true
 	for i := 1; i < l.n && inOrder; i++ {

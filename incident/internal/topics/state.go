@@ -17,10 +17,10 @@ type groupFold struct {
 // memberFold is a member's state, joined from records with different keys.
 type memberFold struct {
 	GroupMember
-	known bool // its metadata are there
+	known bool // the record with the member's metadata was found
 }
 
-// state takes a record that is no committed offset.
+// state applies a record that is not a committed offset.
 func (c *groupCollector) state(r *internalRecord) {
 	if r.Err != nil || r.GroupKind() == "" {
 		return
@@ -32,8 +32,8 @@ func (c *groupCollector) state(r *internalRecord) {
 		c.states[id] = f
 	}
 	if kind := r.GroupKind(); kind != f.out.Kind {
-		// A group that changes its protocol writes tombstones for the old one first, or
-		// behind: they say nothing about the new one.
+		// A group that changes its protocol writes tombstones for the old one, before or after the new records. They
+		// say nothing about the new protocol.
 		if f.out.Kind != "" && r.Tombstone {
 			return
 		}
@@ -122,7 +122,7 @@ func (f *groupFold) finish() *GroupState {
 	for _, id := range slices.Sorted(maps.Keys(f.members)) {
 		m := f.members[id]
 		if !m.known {
-			continue // the rest of a member that left
+			continue // these records remain of a member that has left
 		}
 		o.Members = append(o.Members, m.GroupMember)
 		settled = settled && m.Epoch == o.TargetEpoch && m.State == 0
@@ -154,9 +154,9 @@ func (g *Groups) AllPositions() []Commit {
 	return out
 }
 
-// PendingCommits are those in transactions that have no marker as of AsOf, by the authoritative copies:
-// read_committed or not, they are no positions yet. Until the marker comes, a consumer that asks for the
-// group's offset is told to wait (UNSTABLE_OFFSET_COMMIT).
+// PendingCommits returns the commits in transactions that have no marker as of AsOf, from the authoritative copies.
+// They are not positions yet. Until the marker arrives, a consumer that asks for the group's offset has to wait
+// (UNSTABLE_OFFSET_COMMIT).
 func (g *Groups) PendingCommits() []Commit {
 	var out []Commit
 	for i := range g.store.pending {

@@ -121,7 +121,7 @@ func (o *obstacles) onlyMarkers(from, to int64) bool {
 		start = to - markerWindow
 		for b, err := range o.leader.Log.Blocks(max(start, 0), to) {
 			if err != nil {
-				start = to // the remark is left out; the first pass has reported what cannot be read
+				start = to // the first pass has already reported the failed read, so only this remark is lost
 			} else if !b.Control() || !b.Whole() {
 				start = b.Next()
 			}

@@ -22,8 +22,8 @@ import (
 type InternalTopic struct {
 	Topic      internaltopic.Topic
 	Partitions []*InternalPartition // by cluster, then number
-	// Undecoded counts records whose key or value is not decoded, by reason; at most 100
-	// reasons, copies counted apart.
+	// Undecoded counts the records whose key or value could not be decoded, for at most 100 reasons. A record counts
+	// once for each copy.
 	Undecoded []Undecoded
 	// Errors are failed reads.
 	Errors []logdir.PathError
@@ -43,10 +43,11 @@ type InternalPartition struct {
 	Number  int32
 	TopicID string // "" unknown
 	Ruling  model.Ruling
-	// From is the copy that says what holds now (positions, states): the leader's, else the longest live one,
-	// else the longest of all. Every copy is evidence of what once was. nil if none could be read.
+	// From is the authoritative copy, which gives the current positions and states. It is the leader's copy, or else
+	// the longest live one, or else the longest of all. The other copies are evidence of earlier states. It is nil if
+	// no copy could be read.
 	From *InternalCopy
-	// Why says why From was taken.
+	// Why says why From was chosen.
 	Why    string
 	Copies []*InternalCopy // live ones by broker, then what was set aside
 	// Story is the partition as judged; its logs can no longer be compared.
@@ -67,8 +68,8 @@ type InternalCopy struct {
 	// CompleteSinceMs is the time of the first record after the last offset that compaction or retention has
 	// removed; 0 if none was removed.
 	CompleteSinceMs int64
-	// Skipped counts batches and stretches of bytes that could not be used: a wrong CRC, no
-	// batch, records that cannot be decoded. SkippedAt names the first: file and position.
+	// Skipped counts the batches and byte ranges that were damaged or could not be decoded. SkippedAt gives the file
+	// and position of the first.
 	Skipped   int64
 	SkippedAt string
 	// Undecodable is the offset of the first record that a coordinator fails on, or nil. It skips records of
@@ -102,11 +103,10 @@ type internalRecord struct {
 	file          *logdir.File
 }
 
-// collector takes the records of one copy in file order, then end.
+// collector receives the records of one copy in file order, and then a call of end.
 type collector interface {
 	record(r *internalRecord)
-	// marker ends the transaction of a producer: its records count from here on (commit),
-	// or never do.
+	// marker ends a producer's transaction. Its records take effect now if commit is set, and otherwise never.
 	marker(producerID int64, commit bool, offset, timeMs int64)
 	end()
 }
@@ -121,8 +121,9 @@ type internalReader struct {
 	begin func(p *InternalPartition, c *InternalCopy, from bool) collector
 	// done, if not nil, is called when all copies of a partition have been read.
 	done func(p *InternalPartition)
-	// duringPass lets the likely leader's copy be decoded while it is first read. Its collector is
-	// dropped without end if another copy leads, so it must change nothing before that.
+	// duringPass allows decoding the likely leader's copy while it is read for the first time. If another copy turns
+	// out to lead, the collector is dropped and end is never called, so a collector must change nothing shared before
+	// end.
 	duringPass bool
 	work       *model.Work
 
@@ -182,8 +183,8 @@ func (r *internalReader) partition(ctx context.Context, g *reader.PartitionDirs)
 		}
 	}
 	if r.Inputs.Options.Quick {
-		// A tap would have every copy read in full. Without it only the authoritative copy is, below, and the
-		// others are decoded where they differ from it.
+		// With a tap, every copy would be read in full. Without it, only the authoritative copy is, and the others are
+		// decoded where they differ from it.
 		tap = nil
 	}
 	judged := r.Judge(ctx, g, tap, r.work)
@@ -217,7 +218,7 @@ func (r *internalReader) partition(ctx context.Context, g *reader.PartitionDirs)
 		}
 		return 0
 	})
-	var first *replica.Log // decoded whole, so that other copies need only add what differs
+	var first *replica.Log // decoded in full, so that other copies need only add what differs
 	for _, c := range order {
 		if !c.Readable() || ctx.Err() != nil {
 			continue
@@ -280,7 +281,7 @@ func (p *InternalPartition) choose(judged *model.Partition) *model.Copy {
 	return best
 }
 
-// note counts a record that is not decoded.
+// note counts a record that could not be decoded.
 func (s *internalScan) note(rec *internalRecord) {
 	if s.ic.Undecodable == nil && !errors.Is(rec.Err, internaltopic.ErrUnknownType) && !errors.Is(rec.Err, internaltopic.ErrVersion) {
 		s.ic.Undecodable = new(rec.offset)
@@ -331,7 +332,7 @@ func (t *InternalTopic) Total(cl *model.Cluster) int32 {
 	return n
 }
 
-// Readable are the numbers of the partitions of a cluster of which some copy was read.
+// Readable returns the numbers of a cluster's partitions of which at least one copy was read.
 func (t *InternalTopic) Readable(cl *model.Cluster) []int32 {
 	var out []int32
 	for _, p := range t.Partitions {

@@ -18,16 +18,16 @@ const maxLogged = 500_000
 // LoggedTransaction is one transaction in one copy of __transaction_state. After compaction only its last
 // record may be left, and Partitions is then empty.
 type LoggedTransaction struct {
-	TransactionalID string // raw
+	TransactionalID string // not escaped
 	ProducerID      int64
-	// ProducerEpoch is the one in the newest record. With transaction protocol 2 the
-	// records of the transaction carry one less, its marker this one.
+	// ProducerEpoch is that of the newest record. With transaction protocol 2, the marker has this epoch and the
+	// transaction's records have the one before it.
 	ProducerEpoch int16
 	// FirstEpoch is the one in the first record of the transaction that is left.
 	FirstEpoch int16
 	Partitions []internaltopic.TopicPartitions // all that were ever part of it
-	// Status of the newest record. CompleteCommit: every partition has its COMMIT marker,
-	// acknowledged by the leaders. PrepareCommit: decided, markers on their way.
+	// Status is that of the newest record. CompleteCommit means that every partition's leader has acknowledged the
+	// COMMIT marker. PrepareCommit means that the markers were still being written.
 	Status    internaltopic.TransactionStatus
 	TimeoutMs int32
 	StartMs   int64 // coordinator's clock, -1 none
@@ -35,11 +35,11 @@ type LoggedTransaction struct {
 	Deleted   bool      // the id has expired since
 	First     RecordRef // of its first record that is left
 	Last      RecordRef // of the newest
-	// Rules: the copy is InternalPartition.From.
+	// Rules is set if the record is in the authoritative copy, InternalPartition.From.
 	Rules bool
 }
 
-// Committed reports whether the transaction was committed: decided, and so not to be undone.
+// Committed reports whether the coordinator decided to commit the transaction, which cannot be undone.
 func (t *LoggedTransaction) Committed() bool {
 	return t.Status == internaltopic.TransactionPrepareCommit || t.Status == internaltopic.TransactionCompleteCommit
 }
@@ -61,7 +61,7 @@ type TransactionLog struct {
 	InternalTopic
 	// Transactions are sorted by id and record, without duplicates. Ids in state Empty are included.
 	Transactions []LoggedTransaction
-	// Dropped counts transactions beyond 500,000, the oldest of their id first.
+	// Dropped counts the transactions that exceeded the limit of 500,000. The oldest of each id are dropped first.
 	Dropped int64
 }
 
@@ -173,7 +173,7 @@ func (l *LoggedTransaction) join(p internaltopic.TopicPartitions) {
 	l.Partitions = append(l.Partitions, p)
 }
 
-// shorten drops the older half, but for the newest transaction of each id.
+// shorten drops the older half of the transactions, but keeps the newest one of each id.
 func (c *transactionCollector) shorten() {
 	keep := make([]LoggedTransaction, 0, len(c.list))
 	half := len(c.list) / 2

@@ -18,8 +18,8 @@ import (
 type GroupPosition struct {
 	Commit
 	Meeting Meeting
-	// Expired: the commit has an expiry of its own that lies before the newest record of
-	// __consumer_offsets: the broker drops it when it next looks.
+	// Expired is set if the commit has its own expiry time, and that is before the newest record of __consumer_offsets.
+	// The broker drops such a commit at its next check.
 	Expired bool
 }
 
@@ -41,9 +41,9 @@ func (p *GroupPosition) Reset() (offset int64, ok bool) {
 // GroupView is one group with its positions.
 type GroupView struct {
 	Cluster *model.Cluster
-	Group   string      // raw
+	Group   string      // not escaped
 	State   *GroupState // nil: the log holds only committed offsets of it
-	// Partition of __consumer_offsets, which copy of it was read is in InternalTopic.
+	// Partition is the group's partition of __consumer_offsets. InternalTopic says which copy of it was read.
 	Partition int32
 	// Pipeline is set if the group commits inside transactions.
 	Pipeline *groupreset.Pipeline
@@ -67,16 +67,16 @@ type viewList struct {
 	groups *Groups
 	store  *commitStore
 	others map[nameAndNumber][]*GroupPosition
-	placed []placedRow // in the order of the groups; the pending ones behind
-	// meetings are the different ones, the first that of a log which is not there. Where Lag
-	// is not -1, it follows from the position.
+	placed []placedRow // in the order of the groups, with each group's pending commits last
+	// meetings holds each distinct result once. The first is the result for a log that is not among the inputs. A Lag
+	// other than -1 is computed from the position.
 	meetings  []Meeting
 	meetingOf map[Meeting]uint32
 	byLog     map[nameAndNumber][]uint32 // made when first asked for
 	unstable  map[uint32]Stop            // by key; see findUnstable
 }
 
-// placedRow is a row with the number of what it meets.
+// placedRow is a row with the index of its result in meetings.
 type placedRow struct {
 	row          *commitRow
 	meeting      uint32
@@ -137,7 +137,7 @@ func (v *GroupView) Len() (positions, pending int) {
 	return int(v.to-v.from) + len(v.otherPositions()), int(v.pendingBehind - v.pendingFrom)
 }
 
-// count counts positions that are not deleted and that meet what is asked for.
+// count counts the positions that are not deleted and that satisfy a condition.
 func (v *GroupView) count(is func(m *Meeting) bool) int {
 	n := 0
 	for i := v.from; i < v.to; i++ {
@@ -300,7 +300,7 @@ type groupID struct {
 	group   string
 }
 
-// place takes the positions that are wanted, and counts their groups.
+// place stores the wanted positions, and counts their groups.
 func (l *viewList) place(s *commitStore, wants func(*commitRow) bool) (groups int) {
 	n := 0
 	for _, r := range s.positions {
@@ -373,7 +373,7 @@ func (vs GroupViews) Wants() func(topic string, partition int32) bool {
 	}
 }
 
-// Meet holds the positions in p against its log, and against its losses if these have been looked for.
+// Meet compares the positions in p with its log, and with its losses if those were searched for.
 func (vs GroupViews) Meet(p *model.Partition) {
 	if len(vs) == 0 {
 		return
@@ -451,8 +451,8 @@ func (g *Groups) HomeOf(cl *model.Cluster, group string) (partition, of int32, k
 	return internaltopic.PartitionFor(group, of), of, true
 }
 
-// WhyAbsent says why nothing is known of a group of a cluster: its partition of
-// __consumer_offsets is not among the inputs. "" if it is, and the group is not in it.
+// WhyAbsent explains that nothing is known about a group because its partition of __consumer_offsets is not among the
+// inputs. It returns "" if that partition was read.
 func (g *Groups) WhyAbsent(cl *model.Cluster, group string) string {
 	have := g.Readable(cl)
 	home, of, known := g.HomeOf(cl, group)
