@@ -51,8 +51,3 @@ func TableCount(c verdict.Count) int64 { return verdict.Sum(c.Records, c.Interna
 func TableCell(c verdict.Count) string {
 	return words.Comma(TableCount(c)) + words.If(c.AtLeast, "+", "")
 }
-
-// Row is terminal.Row.
-func Row(indent string, cells []string, widths []int, right []bool) string {
-	return terminal.Row(indent, cells, widths, right)
-}
