@@ -134,8 +134,8 @@ class Operator:
         return asked
 
     def stuck(self, step: Step) -> Exception:
-        """A list that ends before any start or restore is a refusal. In any other list, every step must be possible."""
-        goes_on = any(later.kind in ("start", "restore") for later in self.todo)
+        """A list that stops short of the recovery is a refusal. In any other list, every step must be possible."""
+        goes_on = any(later.kind in ("start", "restore", "restart-clients", "close") for later in self.todo)
         return (Wrong if goes_on else Refusal)(f"the step {step.kind} cannot be carried out: {step.text}")
 
     def prepare(self, step: Step) -> None:
