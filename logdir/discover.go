@@ -192,6 +192,10 @@ func (d *discovery) openInputs(paths []string) []*input {
 	var inputs []*input
 next:
 	for _, p := range paths {
+		if isBackupAmong(p, paths) {
+			d.note(NoteDuplicate, []string{p}, fmt.Sprintf("%q has the originals from before a repair, and was not read", p))
+			continue
+		}
 		info, err := d.opt.Opener.Stat(p)
 		if err == nil && !info.IsDir() && !info.Mode().IsRegular() {
 			err = &fs.PathError{Op: "open", Path: p, Err: errors.New("neither a directory nor a regular file")}

@@ -425,3 +425,26 @@ error zz: too many folders to search; give a PATH closer to the log directories
 note limit ["zz"]
 `)
 }
+
+func TestAShellPatternDoesNotAddTheBackupOfARepair(t *testing.T) {
+	data := filepath.Join(t.TempDir(), "data")
+	backup := data + ".kafsck-0123456789abcdef"
+	for _, file := range []string{data + "/t-0/00000000000000000000.log", backup + "/old/t-0/00000000000000000000.log"} {
+		if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o755), os.WriteFile(file, nil, 0o644)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, r := range []struct {
+		paths   []string
+		skipped bool
+	}{{[]string{data, backup}, true}, {[]string{backup}, false}} {
+		c, err := Discover(r.paths, Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		skipped := slices.ContainsFunc(c.Notes, func(n Note) bool { return slices.Equal(n.Paths, []string{backup}) })
+		if skipped != r.skipped || len(c.Brokers) != 1 {
+			t.Errorf("%v: the backup is skipped: %v; %d brokers", r.paths, skipped, len(c.Brokers))
+		}
+	}
+}

@@ -8,6 +8,7 @@ import (
 	"path"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"syscall"
 
@@ -425,6 +426,14 @@ func (d *discovery) bareLogDir(f *folder) *LogDir {
 
 // repairFolder matches the backup of a repair in place, and the stage of one that was stopped.
 var repairFolder = regexp.MustCompile(`\.kafsck-[0-9a-f]{16}$`)
+
+// isBackupAmong reports whether a path is the backup of a repair whose directory is also among the paths. That happens
+// when a shell pattern such as data* matches both.
+func isBackupAmong(backup string, paths []string) bool {
+	backup = filepath.Clean(backup)
+	repaired := repairFolder.ReplaceAllString(backup, "")
+	return repaired != backup && slices.ContainsFunc(paths, func(p string) bool { return filepath.Clean(p) == repaired })
+}
 
 // UnfinishedRepair, followed by the plan's id, is the name of a folder that exists in a log directory while a repair
 // changes it. Kafka refuses to start with a folder that is not a partition.
