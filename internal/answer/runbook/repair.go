@@ -212,7 +212,13 @@ func applyStep(p *repair.Plan, file string, out func(string) string, saved bool)
 }
 
 // AfterRepair returns the steps of a list that follow the application of its plan. The plan stores them.
+//
+// It returns nil if the list still asks for an export or an input. The reader may apply the plan without taking that
+// step, and a start is then not known to be safe.
 func AfterRepair(list steps.List) steps.List {
+	if list.Has(steps.Save, steps.AddInput) {
+		return nil
+	}
 	if i := slices.IndexFunc(list, func(s steps.Step) bool { return s.Kind == steps.Repair }); i >= 0 {
 		return list[i+1:]
 	}
