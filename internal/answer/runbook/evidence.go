@@ -25,7 +25,8 @@ func (r *runbook) addEvidence() {
 	if r.mendDisks(); r.ended {
 		return
 	}
-	if disks := r.decisiveDisks(); len(disks) > 0 {
+	// An export that is made without the disk of a leader leaves that leader's partitions out.
+	if disks := r.decisiveDisks(); len(disks) > 0 || len(r.restart.Unchecked) > 0 && len(r.restart.Unsaved) > 0 {
 		r.addDisks(verdict.Union(disks, verdict.BrokerRefs(r.restart.Unchecked...)...), "may change what is lost")
 	}
 	if r.addNewerCopies(); r.restart.Guessed && !r.waitsForEvidence() {
