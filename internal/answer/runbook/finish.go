@@ -101,7 +101,7 @@ func restoreSteps(file string, readers []string) (list steps.List) {
 	addTo(&list, steps.Restore, "restore the records", nil, "Check what would be sent to the cluster. HOST:9092 is any broker.").Command = command
 	addTo(&list, steps.Restore, "restore the records", nil, "Send the saved records again. They get new offsets.").Command = command + " --execute"
 	if len(readers) > 0 {
-		addTo(&list, steps.ResetGroups, "reset the groups", nil, "Stop the consumers of %s, and move %s back so that no record is skipped.", words.Few(readers, examples), words.Plural(len(readers), "that group", "those groups")).
+		addTo(&list, steps.ResetGroups, "reset the groups", nil, "Stop the consumers of %s, and move %s back so that no record is skipped. This sends nothing twice.", words.Few(readers, examples), words.Plural(len(readers), "that group", "those groups")).
 			Command = command + " --execute --reset-groups"
 	}
 	return list

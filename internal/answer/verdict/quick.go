@@ -61,7 +61,7 @@ func (q QuickScope) Sentence() string {
 	case !q.Used:
 		return ""
 	case q.SkippedLogs == 0:
-		return "This was a quick run. It skipped nothing in the logs that it needed, because they are small or looked irregular."
+		return "This was a quick run. Nothing was skipped."
 	}
 	return "This was a quick run. It did not read " + words.Bytes(q.SkippedBytes) + " in " + words.Count(q.SkippedLogs, "log", "logs") +
 		". Damage, missing records and hanging transactions in those parts would go unseen."

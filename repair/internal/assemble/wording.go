@@ -64,7 +64,7 @@ func undo(kind plan.Kind) string {
 	if kind == plan.SalvageLog || kind == plan.WriteDirectory {
 		return "the inputs are unchanged"
 	}
-	return "everything that it removes or replaces is kept in lost+found"
+	return "everything that it removes or replaces is kept as a backup"
 }
 
 // FileNames returns the files that some edits change.
