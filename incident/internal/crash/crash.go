@@ -193,9 +193,13 @@ func Outlook(p *model.Partition, unclean bool) controller.Outlook {
 // log. A replica that was out of sync does not count, because it is short for another reason; Partition.Candidates
 // covers that case.
 func (j judge) shortest(crash *model.Crash, inSync []int32) *model.BrokerRef {
-	// A replica that has diverged lacks nothing that it ever had, so its length says nothing about the crash.
+	// A plan truncates a diverged replica if two others agree, so its length then says nothing about the crash. With
+	// fewer, the operator has to choose the leader.
 	newest := model.MostRecent(j.p.ReadableLive())
 	live := slices.DeleteFunc(j.p.ReadableLive(), func(c *model.Copy) bool { return c.Log.DivergesFrom(newest.Log) })
+	if len(live) < 2 {
+		live = j.p.ReadableLive()
+	}
 	among := func(brokers []int32) []*model.Copy {
 		return slices.DeleteFunc(slices.Clone(live), func(c *model.Copy) bool { return !c.Broker.Known || !slices.Contains(brokers, c.Broker.ID) })
 	}
@@ -229,7 +233,7 @@ func (j judge) shortest(crash *model.Crash, inSync []int32) *model.BrokerRef {
 	if possible := among(crash.MayLead); len(possible) > 0 {
 		short := slices.MinFunc(possible, byLength)
 		outgrown := slices.Contains(inSync, short.Broker.ID) && slices.ContainsFunc(live, func(o *model.Copy) bool { return model.Continues(o, short) })
-		// The start truncates a diverged replica whichever of the others leads, so its records must be saved first.
+		// The records of a diverged replica must be saved first, whichever of the others leads.
 		if outgrown || len(live) < len(j.p.ReadableLive()) {
 			return &short.Broker
 		}
