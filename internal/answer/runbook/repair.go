@@ -213,16 +213,19 @@ func applyStep(p *repair.Plan, file string, out func(string) string, saved bool)
 
 // AfterRepair returns the steps of a list that follow the application of its plan. The plan stores them.
 //
-// It returns nil if the list still asks for an export or an input. The reader may apply the plan without taking that
-// step, and a start is then not known to be safe.
+// It returns nil if an export is due before the repair, or an input before the start. The reader may apply the plan
+// without taking that step, and a start is then not known to be safe.
 func AfterRepair(list steps.List) steps.List {
-	if list.Has(steps.Save, steps.AddInput) {
+	before := func(kind steps.Kind) steps.List {
+		if i := slices.IndexFunc(list, func(s steps.Step) bool { return s.Kind == kind }); i >= 0 {
+			return list[:i]
+		}
+		return list
+	}
+	if !list.Has(steps.Repair) || before(steps.Repair).Has(steps.Save) || before(steps.Start).Has(steps.AddInput) {
 		return nil
 	}
-	if i := slices.IndexFunc(list, func(s steps.Step) bool { return s.Kind == steps.Repair }); i >= 0 {
-		return list[i+1:]
-	}
-	return nil
+	return list[len(before(steps.Repair))+1:]
 }
 
 // stateFlags returns the flags that describe the cluster, for a command that runs on other paths.

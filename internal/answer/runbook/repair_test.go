@@ -14,6 +14,7 @@ func TestAPlanStoresAStartOnlyIfNoEarlierStepIsOpen(t *testing.T) {
 	}{
 		"nothing is open":        {steps.List{{Kind: steps.KeepStopped}, repair, start}, true},
 		"the export is not made": {steps.List{{Kind: steps.Save}, repair, start}, false},
+		"server logs can wait":   {steps.List{repair, start, {Kind: steps.AddInput}}, true},
 		"a disk is asked for":    {steps.List{{Kind: steps.AddInput}, repair, start}, false},
 	} {
 		if got := AfterRepair(r.list).Has(steps.Start); got != r.starts {
