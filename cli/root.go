@@ -112,8 +112,8 @@ func flagOfOthers(cmd *cobra.Command, err error) (name string, others []string) 
 	name = unknown.GetSpecifiedName()
 	var visit func(*cobra.Command)
 	visit = func(c *cobra.Command) {
-		if f := c.Flags().Lookup(name); f != nil && !f.Hidden && c.HasParent() {
-			others = append(others, c.CommandPath())
+		if f := c.Flags().Lookup(name); f != nil && !f.Hidden && c.Name() != "verdict" { // the root stands for it
+			others = append(others, c.CommandPath()+words.If(c.HasParent(), "", " PATH"))
 		}
 		for _, sub := range c.Commands() {
 			visit(sub)
