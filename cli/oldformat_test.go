@@ -77,7 +77,7 @@ func TestAnswersWithoutEpochs(t *testing.T) {
 				code, out, errs := kafsck("loss", "--json", "--acks", filepath.Join(dir, "acks.jsonl"), path)
 				acked := lines(t, out)
 				// These stages were copied before a leader used offsets again, and the file goes on after that.
-				older := strings.HasPrefix(stage, "stage-a") && name != "kip279-silent-fork"
+				older := strings.HasPrefix(stage, "stage-a")
 				if code > 3 || code >= 2 != older || errs != "" {
 					t.Errorf("%s: with acks: exit code %d: %s", stage, code, errs)
 				}
