@@ -234,7 +234,7 @@ func RecommendationReason(l *incident.Leadership) string {
 		why += ". It needs an unclean election, because it is in neither the ISR nor the ELR"
 	}
 	if best.RepairFirst {
-		why += ". It starts only after kafsck repair epochs"
+		why += ". It starts only after a repair of its leader-epoch-checkpoint"
 	}
 	if best.BrokenCount > 0 {
 		why += ". " + words.Count(best.BrokenCount, "transaction stays", "transactions stay") + " open in its log"
@@ -302,7 +302,7 @@ func epochsProse(l *incident.Leadership, c *incident.Candidacy, f *incident.Foll
 	}
 	me, leader := "broker "+f.Copy.Broker.Name, "broker "+c.Copy.Broker.Name
 	if c.CannotLead != "" && !l.Repaired {
-		return fmt.Sprintf("%s does not start with its current epoch file. After kafsck repair epochs it can lead, and %s %s", leader, me, asIs.prose(f.State.LogEnd))
+		return fmt.Sprintf("%s does not start with its current epoch file. After a repair it can lead, and %s %s", leader, me, asIs.prose(f.State.LogEnd))
 	}
 	return fmt.Sprintf("if %s leads, %s %s. After kafsck repair epochs it %s", leader, me, asIs.prose(f.State.LogEnd), repaired.prose(f.State.LogEnd))
 }

@@ -62,7 +62,7 @@ func (r *runbook) save() {
 }
 
 func collectRecords(list *steps.List, brokers []incident.BrokerRef, quick bool) {
-	s := addTo(list, steps.AddInput, "collect the lost records", brokers, "On %s, collect the lost records, which the bundles lack. Replace the old bundles with the new ones.", narrate.Brokers(brokers))
+	s := addTo(list, steps.AddInput, "collect the lost records", brokers, "On %s, collect the lost records, which the bundles lack. LOGDIR... are all log directories of the broker. Remove its old bundle from the folder, and put the new one there.", narrate.Brokers(brokers))
 	s.Command, s.OnBroker = "kafsck collect LOGDIR... "+words.If(quick, "--quick ", "")+"--with-records --out NEW.kafsck", true
 }
 

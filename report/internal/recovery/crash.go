@@ -60,7 +60,7 @@ func crashRows(p *repair.Plan) (out []string) {
 		if slices.ContainsFunc(after.Unextended, func(u repair.Unextended) bool { return u.Reason == "absent" }) {
 			label = "not here"
 		}
-		row(label, "at least %s at the end of %s, such as %s of %s. This count includes markers and internal topics", words.Count(offsets, "committed offset", "committed offsets"),
+		row(label, "at least %s at the end of %s, such as %s of %s. Unlike the verdict, this counts markers and internal topics too", words.Count(offsets, "committed offset", "committed offsets"),
 			words.Count(n, "partition", "partitions"), words.Offsets(after.Missing[0].From, after.Missing[0].To), after.Missing[0].Partition)
 	}
 	return append(out, unextendedRows(after)...)
