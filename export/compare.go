@@ -10,11 +10,11 @@ import (
 	"kafsck/internal/files/bundle"
 )
 
-// maxCompared bounds the lost records that are held against the new log in one pass, about
-// 300 bytes each. More of them take more passes.
+// maxCompared limits how many lost records are compared with the new log in one pass. Each needs about 300 bytes. More
+// records need more passes.
 var maxCompared = 1 << 17
 
-// sum is a SHA-256 cut to 16 bytes: nobody can make two contents that share one.
+// sum is a SHA-256 truncated to 16 bytes, which is long enough that nobody can construct a collision.
 type sum [16]byte
 
 type sequenceKey struct {
@@ -23,17 +23,17 @@ type sequenceKey struct {
 	sequence int32
 }
 
-// newest is the last record of a key in the new log that is no copy of a lost record.
+// newest is a key's last record in the new log, not counting copies of lost records.
 type newest struct {
 	seen   bool
 	epoch  int32
 	offset int64
-	// copied is the key's last lost record that the new log has, or nil. A copy supersedes only
-	// the lost records before its original, as when putting them back was interrupted.
+	// copied is the key's last lost record that has a copy in the new log, or nil. A copy supersedes only the lost
+	// records before its original. This matters after an interrupted restore, for example.
 	copied *entry
 }
 
-// entry is a lost record while the new log is read.
+// entry is the state of a lost record while the new log is read.
 type entry struct {
 	offset  int64
 	epoch   int32
@@ -43,12 +43,12 @@ type entry struct {
 	content sum // body and timestamp
 }
 
-// Compare yields the lost records of all sources, in their order, each with its Mark: how it
-// stands to the new log. The error, if any, comes last.
+// Compare yields the lost records of all sources in order, each with a Mark that says how it relates to the new log.
+// The error, if any, comes last.
 //
-// A record of the new log is newer than a lost one if its leader epoch is higher, in the
-// same epoch (or where one has none) if its offset is. What the markers of transactions
-// took back there neither supersedes nor duplicates anything, nor does what is still open.
+// A record of the new log is newer than a lost record if its leader epoch is higher. If the epochs are equal, or either
+// is unknown, the higher offset decides. Records of aborted or still open transactions in the new log neither supersede
+// nor duplicate anything.
 func Compare(ctx context.Context, lost func() iter.Seq2[*Record, error], log *Source) iter.Seq2[*Record, error] {
 	return func(yield func(*Record, error) bool) {
 		learn, stop := iter.Pull2(lost())
@@ -81,7 +81,7 @@ func Compare(ctx context.Context, lost func() iter.Seq2[*Record, error], log *So
 				}
 			}
 			if n < maxCompared {
-				// Read to its end, the source also tells of what it skips behind its last record.
+				// Read the source to its end, so that it also reports what it skips after its last record.
 				if _, err, _ := again(); err != nil {
 					yield(nil, err)
 				}
@@ -95,15 +95,15 @@ type comparison struct {
 	ctx     context.Context
 	log     *Source
 	entries []entry
-	lowest  int32 // epoch among the entries
+	lowest  int32 // the lowest leader epoch among the entries
 
 	bySequence map[sequenceKey]int
-	byContent  map[sum][]int32 // not yet met, in order
+	byContent  map[sum][]int32 // the entries that have not been matched yet, in order
 	byKey      map[sum]*newest
 	h          hasher
 }
 
-// learn takes up the next lost records.
+// learn loads up to maxCompared further lost records into c.entries, and returns their number.
 func (c *comparison) learn(next func() (*Record, error, bool)) (int, error) {
 	c.entries, c.lowest = c.entries[:0], math.MaxInt32
 	c.bySequence, c.byContent, c.byKey = map[sequenceKey]int{}, map[sum][]int32{}, map[sum]*newest{}
@@ -185,7 +185,7 @@ func (c *comparison) read() error {
 	return nil
 }
 
-// markDuplicate marks the lost record of which r is a copy and returns it, or nil.
+// markDuplicate marks and returns the lost record that r is a copy of. It returns nil if there is none.
 func (c *comparison) markDuplicate(r *Record) *entry {
 	body, content := c.h.of(r)
 	if r.ProducerID >= 0 && r.Sequence >= 0 {
@@ -194,7 +194,7 @@ func (c *comparison) markDuplicate(r *Record) *entry {
 			return &c.entries[i]
 		}
 	}
-	// The first of equal ones is the oldest: where that is no older than r, none is.
+	// Among entries with equal content the first is the oldest. If it is not older than r, none of them is.
 	for list := c.byContent[content]; len(list) > 0; c.byContent[content] = list {
 		e := &c.entries[list[0]]
 		if e.mark.Kind == Absent {
@@ -210,8 +210,8 @@ func (c *comparison) markDuplicate(r *Record) *entry {
 	return nil
 }
 
-// later reports whether a record of equal content can be the lost one, sent once more: of
-// the same leader epoch it is another record, which both logs may have.
+// later reports whether r, which has the same content as the lost record e, can be a resent copy of e. A record with
+// the same leader epoch is a different record, which both logs may have.
 func (c *comparison) later(r *Record, e *entry) bool {
 	if r.LeaderEpoch >= 0 && r.LeaderEpoch == e.epoch {
 		return false
@@ -219,7 +219,7 @@ func (c *comparison) later(r *Record, e *entry) bool {
 	return newer(r.LeaderEpoch, r.Offset, e)
 }
 
-// hasher keeps its buffer.
+// hasher hashes records and reuses its buffer between them.
 type hasher struct{ buf []byte }
 
 func (h *hasher) key(key []byte) (s sum) {
@@ -228,8 +228,8 @@ func (h *hasher) key(key []byte) (s sum) {
 	return s
 }
 
-// of is the sum of key, value and headers, and that of these and the timestamp. Lengths stand
-// in front of all, so that no two contents are written alike; null has the length -1.
+// of returns two hashes of r. body covers the key, value and headers, and content also covers the timestamp. Each field
+// is prefixed with its length, or -1 for null, so that different records never have the same encoding.
 func (h *hasher) of(r *Record) (body, content sum) {
 	b := h.buf[:0]
 	b = appendSized(appendSized(b, r.Key), r.Value)

@@ -14,13 +14,13 @@ import (
 	"kafsck/internal/formats/registry"
 )
 
-// CSV writes records as a table for people, with readable keys and values. A spreadsheet takes
-// no cell for a formula. Records cannot be restored from it.
+// CSV writes records as a table for people, with readable keys and values. No cell can be mistaken for a formula by a
+// spreadsheet. Records cannot be restored from the table.
 type CSV struct {
 	options CSVOptions
 	rows    *csv.Writer
 	row     []string
-	err     error // of writing the header
+	err     error // the error from writing the header row
 }
 
 // CSVOptions choose the columns and the form of a CSV file.
@@ -29,11 +29,11 @@ type CSVOptions struct {
 	Lost bool
 	// Redact writes the SHA-256 in place of keys, values and header values.
 	Redact bool
-	// ByteOrderMark begins the file with one. Without it, Excel does not read the file as UTF-8.
+	// ByteOrderMark begins the file with a byte order mark. Without it, Excel does not read the file as UTF-8.
 	ByteOrderMark bool
 }
 
-// NewCSV writes the header row to w. Close reports an error in doing so.
+// NewCSV returns a CSV and writes the header row to w. If that write fails, Close returns the error.
 func NewCSV(w io.Writer, options CSVOptions) *CSV {
 	c := &CSV{options: options, rows: csv.NewWriter(w)}
 	columns := []string{"partition", "offset", "timestamp", "key", "value", "headers", "keyFormat", "valueFormat", "transactionState", "controlType", "leaderEpoch"}
@@ -92,7 +92,7 @@ func (c *CSV) readable(b []byte, decoded *registry.Value) (text, format string) 
 	return base64.StdEncoding.EncodeToString(b), "base64"
 }
 
-// headers has one line for each header. A value that is not text names its format.
+// headers formats the record's headers, one per line. A value that is not text is labelled with its format.
 func (c *CSV) headers(r *Record) string {
 	lines := make([]string, len(r.Headers))
 	for i, h := range r.Headers {
@@ -105,8 +105,8 @@ func (c *CSV) headers(r *Record) string {
 	return strings.Join(lines, "\n")
 }
 
-// isPlainText reports whether b is UTF-8 without control characters other than tabs and line ends.
-// Others could command a terminal, and spreadsheets drop them.
+// isPlainText reports whether b is UTF-8 without control characters other than tabs and line ends. Other control
+// characters could be interpreted by a terminal, and spreadsheets drop them.
 func isPlainText(b []byte) bool {
 	for _, r := range string(b) {
 		if unicode.IsControl(r) && r != '\t' && r != '\n' && r != '\r' {

@@ -13,7 +13,7 @@ func decodedColumns(v *registry.Value) (schema, content *string) {
 	if v == nil {
 		return nil, nil
 	}
-	b, _ := json.Marshal(v) // only numbers and strings
+	b, _ := json.Marshal(v) // cannot fail: the value has only numbers and strings
 	if !v.Failed() {
 		content = new(string(v.JSON()))
 	}

@@ -1,6 +1,5 @@
-// Package export carries the records of a log out of it, losing nothing: as JSON Lines,
-// which are the record lines of docs/reference/json.md with more fields, and as Parquet
-// (docs/reference/outputs.md). CSV is a third form, for people to read.
+// Package export writes the records of a log without loss, as JSON Lines or as Parquet. The JSON Lines are kafsck's
+// usual record lines with more fields. CSV is a third format, meant for people to read.
 //
 //	replica.Log --Walk--> Record, Record, …  --> JSONL    --> file or standard output
 //	                |                        \-> Parquet  --> file
@@ -10,10 +9,9 @@
 //	               +--Compare--> Record with its Mark: absent from the new log,
 //	the new log ---+             superseded there, or there already
 //
-// All of it works in bounded memory, whatever the log: a batch at a time, and of finished
-// transactions and of compared records only so many at a time, with another pass over the
-// log for the next ones. Nothing is given up for that but time.
+// Memory use is bounded for any log. The package reads one batch at a time, and holds only a limited number of finished
+// transactions and compared records. If there are more, it makes further passes over the log, which costs only time.
 //
-// A failed read is an error and never a Skipped. This package writes to the io.Writer that
-// it is given and nowhere else.
+// A failed read is returned as an error, never reported as Skipped. This package writes only to the io.Writer that it
+// is given.
 package export

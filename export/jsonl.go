@@ -11,10 +11,10 @@ import (
 	"kafsck/batch"
 )
 
-// JSONL writes records as JSON Lines: the record lines of docs/reference/json.md, with more fields.
-// The lines before and after them are the caller's.
+// JSONL writes records as JSON Lines, using kafsck's usual record lines with more fields. The caller writes the lines
+// before and after the records.
 type JSONL struct {
-	// Redact leaves keys, values and header values out: their sizes and SHA-256 stay.
+	// Redact replaces keys, values and header values with their sizes and SHA-256 hashes.
 	Redact bool
 
 	w   io.Writer
@@ -24,7 +24,7 @@ type JSONL struct {
 // NewJSONL writes to w.
 func NewJSONL(w io.Writer) *JSONL { return &JSONL{w: w} }
 
-// maxLineBuffer is the size in bytes up to which the buffer of a line is kept.
+// maxLineBuffer is the size in bytes of the largest line buffer that is kept for reuse.
 const maxLineBuffer = 4 << 20
 
 // Write writes one record on a line.
@@ -116,8 +116,8 @@ func (j *JSONL) Write(r *Record) error {
 	return err
 }
 
-// appendHeader tells a null value from an empty one, and keeps the bytes of a key that is
-// no UTF-8.
+// appendHeader appends a record header. It distinguishes a null value from an empty one, and preserves the bytes of a
+// key that is not UTF-8.
 func (j *JSONL) appendHeader(b []byte, h *batch.RecordHeader) []byte {
 	b = appendString(append(b, `{"key":`...), h.Key)
 	if !utf8.ValidString(h.Key) {
@@ -126,8 +126,8 @@ func (j *JSONL) appendHeader(b []byte, h *batch.RecordHeader) []byte {
 	return append(j.appendPayload(append(b, ','), "value", h.Value), '}')
 }
 
-// appendPayload is the member name with the bytes v, or with their size and hash. Null is no
-// secret: it stays.
+// appendPayload appends the JSON member name with the bytes v, or with their size and hash if Redact is set. A null
+// value is not secret, so it is never redacted.
 func (j *JSONL) appendPayload(b []byte, name string, v []byte) []byte {
 	b = append(append(b, '"'), name...)
 	if !j.Redact || v == nil {
@@ -138,7 +138,7 @@ func (j *JSONL) appendPayload(b []byte, name string, v []byte) []byte {
 	return append(append(b, hashOf(v)...), '"')
 }
 
-// appendBytes is base64, null for nil.
+// appendBytes appends v as a base64 string, or null if v is nil.
 func appendBytes(b, v []byte) []byte {
 	if v == nil {
 		return append(b, "null"...)
@@ -146,8 +146,8 @@ func appendBytes(b, v []byte) []byte {
 	return append(base64.StdEncoding.AppendEncode(append(b, '"'), v), '"')
 }
 
-// bigNumber is the first integer that a JSON reader with floating point numbers may change:
-// from there on a number has a twin in text.
+// bigNumber is the limit beyond which a JSON reader that uses floating point may round an integer. Larger numbers are
+// also written as strings, in a second field.
 const bigNumber = 1 << 53
 
 func appendNumber(b []byte, name string, n int64) []byte {
@@ -160,8 +160,8 @@ func appendNumber(b []byte, name string, n int64) []byte {
 	return b
 }
 
-// appendString quotes s. What a terminal might obey or hide stands as \u; bytes that are no
-// UTF-8 become U+FFFD.
+// appendString appends s as a JSON string. Characters that a terminal might interpret or hide are written as \u
+// escapes. Bytes that are not UTF-8 become U+FFFD.
 func appendString(b []byte, s string) []byte {
 	b = append(b, '"')
 	for i := 0; i < len(s); {

@@ -14,16 +14,15 @@ import (
 	"kafsck/batch"
 )
 
-// ErrNotWhole says that JSON Lines do not end with a summary: they were cut short.
+// ErrNotWhole means that the JSON Lines were truncated, because they do not end with a summary line.
 var ErrNotWhole = errors.New("the file is truncated: it has no summary at the end")
 
-// maxLine bounds a line in bytes: a record of Kafka's largest size in base64, with room.
+// maxLine is the maximum length of a line in bytes. It fits Kafka's largest record in base64, with room to spare.
 const maxLine = 3 << 30
 
-// ReadJSONL yields the records of JSON Lines that JSONL wrote; lines of other types are
-// passed over. An error names the line and ends it; ErrNotWhole comes last where the
-// summary is missing. A record whose key or values were left out is an error, ErrRedacted. A
-// Record is good until the next step, Origin is not set.
+// ReadJSONL yields the records in JSON Lines that JSONL wrote, and skips lines of other types. An invalid line ends the
+// sequence with an error that gives the line number. A redacted record gives ErrRedacted, and a missing summary gives
+// ErrNotWhole at the end. Each Record is valid only until the next iteration, and its Origin is not set.
 func ReadJSONL(in io.Reader) iter.Seq2[*Record, error] {
 	return func(yield func(*Record, error) bool) {
 		r := bufio.NewReaderSize(in, 64<<10)
@@ -72,7 +71,7 @@ func readLine(r *bufio.Reader) ([]byte, error) {
 	}
 }
 
-// jsonRecord is a line; a pointer is nil where the field is missing or null.
+// jsonRecord is a decoded record line. A pointer is nil if its field is missing or null.
 type jsonRecord struct {
 	Type          string          `json:"type"`
 	Partition     string          `json:"partition"`
@@ -85,7 +84,7 @@ type jsonRecord struct {
 	TimestampType string          `json:"timestampType"`
 	Key           *[]byte         `json:"key"`
 	Value         *[]byte         `json:"value"`
-	KeySize       *int64          `json:"keySize"` // of redacted ones
+	KeySize       *int64          `json:"keySize"` // set in redacted records
 	ValueSize     *int64          `json:"valueSize"`
 	Headers       []jsonHeader    `json:"headers"`
 	ProducerID    *int64          `json:"producerId"`
@@ -120,15 +119,14 @@ var timestampTypes = []batch.TimestampType{batch.NoTimestampType, batch.CreateTi
 
 var codecs = []batch.Codec{batch.None, batch.Gzip, batch.Snappy, batch.LZ4, batch.Zstd}
 
-// UnmarshalLine reads one line and returns its type; of other types than "record" the
-// Record stays as it was.
+// UnmarshalLine decodes one line and returns its type. If the type is not "record", r is left unchanged.
 func (r *Record) UnmarshalLine(line []byte) (kind string, err error) {
-	// Decoding replaces or clears these, so that a missing field is not taken for null.
+	// Decoding replaces or clears these placeholders, so a missing field can be distinguished from null.
 	missing := []byte("missing")
 	key, value := missing, missing
 	j := jsonRecord{Key: &key, Value: &value}
 	if err := json.Unmarshal(line, &j); err != nil {
-		// A line of another type may have other types of values.
+		// Decoding may have failed because a line of another type uses other value types for the same fields.
 		var only struct {
 			Type string `json:"type"`
 		}
@@ -199,7 +197,8 @@ func timestampTypeOf(name string) (batch.TimestampType, error) {
 	return timestampTypes[i], nil
 }
 
-// codecOf is None for a name that is not known: no record depends on it.
+// codecOf returns the codec with the given name. It returns None for an unknown name, because no record's content
+// depends on the codec.
 func codecOf(name string) batch.Codec {
 	i := slices.IndexFunc(codecs, func(c batch.Codec) bool { return c.String() == name })
 	if i < 0 {
@@ -215,7 +214,7 @@ func or[T int8 | int16 | int32 | int64 | string](p *T, otherwise T) T {
 	return *p
 }
 
-// bytesOf tells null from empty.
+// bytesOf returns nil for a JSON null, and a non-nil slice for any other value, even an empty one.
 func bytesOf(p *[]byte) []byte {
 	switch {
 	case p == nil:

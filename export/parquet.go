@@ -15,8 +15,8 @@ import (
 //	        headers[]: key (bytes), value?
 //	        lost?: committed, acknowledged, cause, mark, markOffset?, duplicateBy?
 //
-// row and redactedRow list their columns one by one: a struct that both embed makes the same schema,
-// but parquet.Read then takes missing optional columns of it for present ones.
+// row and redactedRow each list all their columns. Embedding a shared struct would give the same schema, but
+// parquet.Read would then treat its missing optional columns as present.
 type row struct {
 	Partition        string      `parquet:"partition,dict"`
 	TopicID          *string     `parquet:"topicId,optional,dict"`
@@ -69,7 +69,7 @@ const redactedKey = "kafsck.redacted"
 
 const incidentKey = "kafsck.incident"
 
-// A row group is written when its records have groupBytes bytes, or groupRows of them.
+// A row group is written when it reaches groupBytes bytes or groupRows records.
 const (
 	groupBytes = 16 << 20
 	groupRows  = 100_000
@@ -78,25 +78,25 @@ const (
 // Parquet writes records as a Parquet file.
 type Parquet struct {
 	w      rowWriter
-	put    func() error // writes row, without its payload where the file is redacted
+	put    func() error // writes row, without its payload if the file is redacted
 	bytes  int64
 	rows   int
 	row    [1]row
 	hidden [1]redactedRow
-	// what the pointers of row point at
+	// storage for the values that row points to
 	headers []headerRow
 	lost    lostRow
 }
 
-// rowWriter is a parquet.GenericWriter of either row.
+// rowWriter is a parquet.GenericWriter of row or redactedRow.
 type rowWriter interface {
 	SetKeyValueMetadata(key, value string)
 	Flush() error
 	Close() error
 }
 
-// NewParquet writes a file to out. made names the program and its version. redact leaves keys,
-// values and header values out: their sizes and SHA-256 stay.
+// NewParquet returns a Parquet that writes to out. made names the program and its version. redact replaces keys, values
+// and header values with their sizes and SHA-256 hashes.
 func NewParquet(out io.Writer, made string, redact bool) *Parquet {
 	p := &Parquet{}
 	options := []parquet.WriterOption{
@@ -191,7 +191,7 @@ func (p *Parquet) Write(r *Record) error {
 	return nil
 }
 
-// Close ends the file. It does not close what it writes to.
+// Close finishes the file. It does not close the underlying writer.
 func (p *Parquet) Close() error { return p.w.Close() }
 
 // SetLeftOut stores, as the metadata key kafsck.leftOut, what is missing from the file.
@@ -200,7 +200,7 @@ func (p *Parquet) SetLeftOut(lines string) { p.w.SetKeyValueMetadata("kafsck.lef
 // SetIncident stores, as the metadata key kafsck.incident, the JSON lines that describe the lost ranges.
 func (p *Parquet) SetIncident(lines string) { p.w.SetKeyValueMetadata(incidentKey, lines) }
 
-// text is s for a column of text, which must be UTF-8.
+// text returns s for a text column, which must be UTF-8. It quotes s if s is not valid UTF-8.
 func text(s string) string {
 	if utf8.ValidString(s) {
 		return s

@@ -15,7 +15,7 @@ import (
 // ParquetFile is an export in Parquet that is open for reading.
 type ParquetFile struct{ f *parquet.File }
 
-// OpenParquet opens a file that Parquet wrote. ErrRedacted: the file has no keys and values.
+// OpenParquet opens a file that Parquet wrote. It returns ErrRedacted if the file has no keys and values.
 func OpenParquet(in io.ReaderAt, size int64) (p *ParquetFile, err error) {
 	defer damagedParquet(&err)
 	f, err := parquet.OpenFile(in, size, parquet.SkipPageIndex(true), parquet.SkipBloomFilters(true))
@@ -77,8 +77,8 @@ func (p *ParquetFile) Records() iter.Seq2[*Record, error] {
 	}
 }
 
-// ReadParquet returns the records of a file that Parquet wrote, all at once: for small ones.
-// Origin is not set. ErrRedacted: the file has no keys and values.
+// ReadParquet returns all records of a file that Parquet wrote at once, so it suits only small files. Origin is not
+// set. It returns ErrRedacted if the file has no keys and values.
 func ReadParquet(in io.ReaderAt, size int64) ([]*Record, error) {
 	f, err := OpenParquet(in, size)
 	if err != nil {

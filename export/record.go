@@ -9,73 +9,74 @@ import (
 // TransactionState says what became of the transaction that a record is part of.
 type TransactionState string
 
-// The states. That of a transaction marker is how it ended the transaction.
+// The transaction states. A transaction marker has the state with which it ended the transaction.
 const (
 	None      TransactionState = "none" // not written in a transaction
 	Committed TransactionState = "committed"
 	Aborted   TransactionState = "aborted"
 	Open      TransactionState = "open"    // no marker ends it in this copy
-	Hanging   TransactionState = "hanging" // open, and nothing that is known will end it
-	// Unknown: the marker may have stood in bytes that cannot be read, or among offsets that are
-	// missing; or more were open at a time than are followed.
+	Hanging   TransactionState = "hanging" // open, and nothing known will end it
+	// Unknown means that the marker may have been in unreadable bytes or among missing offsets, or that more
+	// transactions were open at once than can be tracked.
 	Unknown TransactionState = "unknown"
 )
 
 // Place is where a record's batch lies.
 type Place struct {
 	Partition  string // "t-0"
-	TopicID    string // Kafka's text form, "" unknown
-	Broker     int32  // -1 unknown
-	BrokerName string // the folder's name, where the id is unknown
-	File       string // as shown, with slashes
+	TopicID    string // in Kafka's text form; "" if unknown
+	Broker     int32  // -1 if unknown
+	BrokerName string // the folder's name, if the broker id is unknown
+	File       string // the path as it is displayed, with slashes
 	Position   int64  // byte in File at which the batch begins
 }
 
-// Record is one record with all that its log says of it. Key, Value, Headers and Origin
-// are borrowed until the next one.
+// Record is one record with everything that its log says about it. Key, Value, Headers and Origin are valid only until
+// the next record is read.
 type Record struct {
 	Place
 	Magic         int8 // message format, 0 to 2
 	Codec         batch.Codec
 	Offset        int64
-	LeaderEpoch   int32 // -1 unknown, as in formats 0 and 1
-	Timestamp     int64 // ms since 1970; -1 none
+	LeaderEpoch   int32 // -1 if unknown, as in formats 0 and 1
+	Timestamp     int64 // milliseconds since 1970; -1 if there is none
 	TimestampType batch.TimestampType
-	Key, Value    []byte // nil: null
+	Key, Value    []byte // nil means null
 	Headers       []batch.RecordHeader
 
-	ProducerID    int64 // -1 none
-	ProducerEpoch int16 // -1 none
-	Sequence      int32 // -1 none
+	ProducerID    int64 // -1 if there is none
+	ProducerEpoch int16 // -1 if there is none
+	Sequence      int32 // -1 if there is none
 	Transactional bool
 	State         TransactionState
 
 	Control     bool
-	ControlType string // COMMIT, ABORT, …; "" not known
-	Coordinator int32  // coordinator epoch of a transaction marker; -1 none
+	ControlType string // COMMIT, ABORT, …; "" if unknown
+	Coordinator int32  // the coordinator epoch of a transaction marker; -1 if there is none
 
-	// What the header says where its neighbours prove it wrong (no CRC covers the two):
-	// Offset and LeaderEpoch are corrected then.
+	// Misread is set if neighbouring batches prove that the header's base offset or leader epoch is wrong. No CRC
+	// covers those two fields. Offset and LeaderEpoch then hold the corrected values, and WrittenOffset and
+	// WrittenEpoch the values as written.
 	Misread       bool
 	WrittenOffset int64
 	WrittenEpoch  int32
-	// Overlaps: its batch is whole and stands in the log behind batches with its offsets, or
-	// higher ones. File and Position tell it from the record there with the same offset.
+	// Overlaps is set if the record's batch is intact but follows batches with the same or higher offsets. File and
+	// Position distinguish the record from the earlier one with the same offset.
 	Overlaps bool
-	Lost     *Lost // of records that the ruling log does not have; else nil
+	Lost     *Lost // nil unless the record is missing from the authoritative log
 	Origin   Origin
 	// Schema has the decoded key and value, which are written beside the bytes. Readers leave it empty.
 	Schema registry.Record
 }
 
-// Origin is the record as it was decoded, for those who ask conditions of it.
+// Origin is the record as it was decoded, for callers that evaluate conditions on it.
 type Origin struct {
 	Frame  *segment.Frame
 	Record *batch.Record
-	Legacy *batch.LegacyRecord // of format 0 and 1; nil else
+	Legacy *batch.LegacyRecord // set only for message formats 0 and 1
 }
 
-// Lost is what is known of a record that the ruling log does not have.
+// Lost describes a record that is missing from the authoritative log.
 type Lost struct {
 	Committed    string // yes, no, unknown
 	Acknowledged string // all, leader, no, unknown
@@ -83,39 +84,39 @@ type Lost struct {
 	Mark         Mark
 }
 
-// The causes of records that the new log has at their offsets, in a committed transaction whose
-// marker is lost.
+// The values of Lost.Cause for records that are still at their offsets in the new log, but belong to a committed
+// transaction whose marker is lost.
 const (
-	CauseAbortedLater = "aborted-by-later-marker" // the producer's next marker there is an ABORT
-	CauseMarkerLost   = "commit-marker-lost"      // no marker has ended the transaction there yet
+	CauseAbortedLater = "aborted-by-later-marker" // the producer's next marker in the new log is an ABORT
+	CauseMarkerLost   = "commit-marker-lost"      // no marker has ended the transaction in the new log yet
 )
 
-// MarkKind says how a lost record stands to the new log.
+// MarkKind says how a lost record relates to the new log.
 type MarkKind string
 
-// The kinds.
+// The values of MarkKind.
 const (
-	Absent     MarkKind = "absent"     // neither it nor a newer record of its key is there
+	Absent     MarkKind = "absent"     // the new log has neither the record nor a newer one with its key
 	Superseded MarkKind = "superseded" // the new log has a newer record of its key
 	Duplicate  MarkKind = "duplicate"  // the new log has it at another offset
-	// NotCompared: the new log is in a bundle that lacks its records.
+	// NotCompared means that the new log is in a bundle that lacks its records.
 	NotCompared MarkKind = "unknown"
 )
 
-// Mark is how a lost record stands to the new log.
+// Mark says how a lost record relates to the new log.
 type Mark struct {
 	Kind   MarkKind
-	Offset int64 // in the new log, of the newer record of the key or of the duplicate; -1 none
-	// By, of a duplicate: "producer" (producer id, epoch, sequence and content are the same)
-	// or "content" (key, value, headers and timestamp are).
+	Offset int64 // the offset of the superseding or duplicate record in the new log; -1 if there is none
+	// By says how a duplicate was recognised. "producer" means that the producer id, epoch, sequence and content match.
+	// "content" means that the key, value, headers and timestamp match.
 	By string
 }
 
-// Skipped is a stretch of a log whose records could not be given out.
+// Skipped is a part of a log whose records could not be exported.
 type Skipped struct {
 	Place
 	Length   int64 // bytes
-	From, To int64 // offsets [From, To), as far as they are known; equal: none, in front of From
+	From, To int64 // the offsets [From, To), as far as known; if equal, the bytes hold no offsets and precede From
 	Reason   string
-	Limit    bool // a limit of ours: the bytes may be sound
+	Limit    bool // skipped because of a kafsck limit, so the bytes may be intact
 }

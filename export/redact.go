@@ -6,19 +6,19 @@ import (
 	"errors"
 )
 
-// ErrRedacted says that a file has sizes and hashes in place of keys and values: the records
-// themselves cannot be had from it.
+// ErrRedacted means that a file has sizes and hashes in place of keys and values, so the records cannot be recovered
+// from it.
 var ErrRedacted = errors.New("the export is redacted, so it lacks the keys, values and header values of its records")
 
-// hashOf is the SHA-256 of bytes that are left out, in hexadecimal: that of dump's
-// --value-format redacted.
+// hashOf returns the SHA-256 of redacted bytes in hexadecimal. It is the same hash that dump prints with --value-format
+// redacted.
 func hashOf(v []byte) string {
 	sum := sha256.Sum256(v)
 	return hex.EncodeToString(sum[:])
 }
 
-// redactedRow is a row of a redacted Parquet file: as row, with sizes and hashes in place of key and
-// value. Where they are null, so was what they stand for.
+// redactedRow is a row of a redacted Parquet file. It is like row, with sizes and hashes in place of the key and value.
+// The size and hash are null if the key or value was null.
 type redactedRow struct {
 	Partition        string              `parquet:"partition,dict"`
 	TopicID          *string             `parquet:"topicId,optional,dict"`
@@ -56,7 +56,7 @@ type redactedHeaderRow struct {
 	ValueSHA256 *string `parquet:"valueSha256,optional"`
 }
 
-// take is x without its payload.
+// take sets y to x, with sizes and hashes in place of the payload.
 func (y *redactedRow) take(x *row) {
 	*y = redactedRow{Partition: x.Partition, TopicID: x.TopicID, Broker: x.Broker, BrokerName: x.BrokerName, File: x.File, BatchPosition: x.BatchPosition, Magic: x.Magic, Codec: x.Codec,
 		Offset: x.Offset, LeaderEpoch: x.LeaderEpoch, TimestampMs: x.TimestampMs, TimestampType: x.TimestampType, Headers: y.Headers[:0],
@@ -71,7 +71,7 @@ func (y *redactedRow) take(x *row) {
 	}
 }
 
-// sized is null for null.
+// sized returns the size and hash of v, or nil for both if v is nil.
 func sized(v *[]byte) (*int64, *string) {
 	if v == nil {
 		return nil, nil

@@ -9,28 +9,28 @@ import (
 	"kafsck/replica"
 )
 
-// maxAborted bounds the aborted transactions that are known at a time: 40 bytes each.
-// Where a log has more, it is gone through once more for each further lot.
+// maxAborted limits how many aborted transactions are held in memory at once. Each needs 40 bytes. A log with more is
+// read again for each further set.
 var maxAborted = 1 << 20
 
-// span is the offsets that a transaction takes up, both included, or a part of them.
+// span is the inclusive offset range of a transaction, or of a part of one.
 type span struct {
 	first, last int64
 	state       TransactionState
 }
 
-// states knows what became of the transactions of a log, for offsets that only rise.
+// states looks up the outcomes of a log's transactions. It is meant for lookups in ascending offset order.
 type states struct {
 	log       *replica.Log
-	hanging   func(producer, first int64) bool // nil: not known
+	hanging   func(producer, first int64) bool // nil if it is unknown which transactions hang
 	compacted bool
 
-	from, to int64            // what is known holds for offsets [from, to)
-	ended    map[int64][]span // by producer id, ascending: aborted, or not known how
+	from, to int64            // the loaded transactions cover offsets [from, to)
+	ended    map[int64][]span // spans that were aborted or whose outcome is unknown, by producer id, in ascending order
 	open     map[int64]span   // by producer id; last is the largest int64
-	more     bool             // more were open at a time than are followed
+	more     bool             // more transactions were open at once than can be tracked
 	none     bool             // the log has no transactions
-	reading  context.Context  // of the walk
+	reading  context.Context  // the context of the walk
 }
 
 func newStates(ctx context.Context, src *Source) *states {
@@ -42,7 +42,7 @@ func newStates(ctx context.Context, src *Source) *states {
 	return s
 }
 
-// of is the state of a transactional batch. An error is a failed read.
+// of returns the state of a transactional batch. An error means that a read failed.
 func (s *states) of(b *replica.Block) (TransactionState, error) {
 	if s.none {
 		return None, nil
@@ -54,7 +54,7 @@ func (s *states) of(b *replica.Block) (TransactionState, error) {
 	}
 	in := func(x span) bool { return x.first <= b.Base && b.Base <= x.last }
 	list := s.ended[b.ProducerID]
-	// The first span that ends at or behind the batch is the only one that it can be in.
+	// Only the first span that ends at or after the batch can contain it.
 	i, _ := slices.BinarySearchFunc(list, b.Base, func(x span, at int64) int {
 		if x.last < at {
 			return -1
@@ -76,7 +76,7 @@ func (s *states) of(b *replica.Block) (TransactionState, error) {
 	return Committed, nil
 }
 
-// load learns of the transactions from an offset on, of as many as may be known at a time.
+// load reads the transactions from offset from onward, as many as maxAborted allows.
 func (s *states) load(from int64) error {
 	type part struct {
 		producer int64
@@ -94,8 +94,7 @@ func (s *states) load(from int64) error {
 		case t.State == replica.TransactionOpen:
 			s.open[t.ProducerID] = span{t.First, math.MaxInt64, Open}
 		case t.Marker >= from:
-			// Where a marker is lost, the next one of the producer does not tell of what
-			// stands in front of the lost one.
+			// If a marker was lost, the producer's next marker says nothing about the records before the lost marker.
 			doubt := t.DoubtTo
 			if !s.compacted {
 				doubt = max(doubt, t.GapTo)
@@ -110,12 +109,12 @@ func (s *states) load(from int64) error {
 			}
 		}
 		if len(list) > maxAborted {
-			// The half that begins first is kept; the others come with the next pass.
+			// Keep the half that begins first. The next pass loads the rest.
 			slices.SortFunc(list, func(a, b part) int { return cmp.Compare(a.first, b.first) })
 			half := len(list) / 2
 			i := slices.IndexFunc(list[half:], func(x part) bool { return x.first > from })
 			if i < 0 {
-				s.more = true // all of these were open here at a time: far more than brokers have
+				s.more = true // all of these were open at once, which is far more than a real broker has
 			} else {
 				half += i
 				s.to = list[half].first

@@ -16,38 +16,35 @@ import (
 // Source is a part of a log that is to be given out.
 type Source struct {
 	Log      *replica.Log
-	At       Place // File and Position are filled in
+	At       Place // the walk fills in File and Position
 	From, To int64 // offsets [From, To)
-	// Hanging tells hanging transactions from open ones; nil: all are open.
+	// Hanging reports whether an open transaction is hanging. If it is nil, all of them count as open.
 	Hanging func(producer, first int64) bool
-	// Compacted: offsets are missing as a cleaner leaves them, which keeps the markers of the
-	// records that are left.
+	// Compacted means that gaps in the offsets come from the cleaner, which keeps the markers of the remaining records.
 	Compacted bool
-	// Skipped is told of what cannot be given out; nil: nobody is.
+	// Skipped, if not nil, is called for each part of the log that cannot be exported.
 	Skipped func(Skipped)
-	// Missing is told of offsets [from, to) that no batch has; nil: nobody is.
+	// Missing, if not nil, is called for each range of offsets [from, to) that no batch contains.
 	Missing func(from, to int64)
-	// Overlaps gives out the records of whole batches that stand where the offsets are those of
-	// batches before them, too: see Record.Overlaps. Without it they are Skipped.
+	// Overlaps also yields the records of intact batches whose offsets overlap those of earlier batches (see
+	// Record.Overlaps). Otherwise such batches are reported as Skipped.
 	Overlaps bool
-	// Lost is set on every record; nil: none.
+	// Lost, if not nil, is set on every record.
 	Lost *Lost
-	// Producer selects the records of one producer id; nil: all.
+	// Producer, if not nil, selects only the records of that producer id.
 	Producer *int64
-	// MaxBatchBytes bounds a batch in memory, as stored and decompressed; 0: batch.DefaultLimit.
+	// MaxBatchBytes limits the size of a batch in memory, both as stored and decompressed. 0 means batch.DefaultLimit.
 	MaxBatchBytes int64
 }
 
 func (s *Source) maxBatchBytes() int64 { return cmp.Or(s.MaxBatchBytes, batch.DefaultLimit) }
 
-// Records yields the records of a source in the order of the log. The error, if any, comes
-// last: a failed read (a *segment.ReadError) or ctx's error. A Record is borrowed until
-// the next step.
+// Records yields the records of a source in log order. The error, if any, comes last, and is either a
+// *segment.ReadError or ctx's error. Each Record is valid only until the next iteration.
 //
-// Batches whose CRC does not verify, and without Overlaps what stands where another batch's
-// offsets are, are Skipped as a whole; where records cannot be decoded, those before them are given out. A
-// wrong base offset or leader epoch, which no CRC covers, is corrected, and the record says
-// so.
+// A batch is reported as Skipped in full if its CRC does not match, or if it overlaps another batch's offsets and
+// Overlaps is not set. If a record cannot be decoded, the records before it are still yielded. A wrong base offset or
+// leader epoch, which no CRC covers, is corrected, and the record has Misread set.
 func (s *Source) Records(ctx context.Context) iter.Seq2[*Record, error] {
 	return func(yield func(*Record, error) bool) {
 		w := walk{Source: s, states: newStates(ctx, s), d: batch.NewDecompressor(s.maxBatchBytes()), yield: yield}
@@ -76,7 +73,8 @@ func (s *Source) Records(ctx context.Context) iter.Seq2[*Record, error] {
 	}
 }
 
-// end tells of what lies behind the last block, from offset next on. Only the newest segment is torn by a kill.
+// end reports missing offsets and torn batches after the last block, from offset next onward. A kill can tear only the
+// newest segment, so a torn closed segment is reported as Skipped.
 func (w *walk) end(next int64) error {
 	tears, err := w.Log.Tears()
 	if err != nil {
@@ -93,7 +91,7 @@ func (w *walk) end(next int64) error {
 	return nil
 }
 
-// Everything is the source of all records of the log.
+// Everything returns a copy of s that covers all records of the log.
 func (s *Source) Everything() *Source {
 	all := *s
 	all.From, all.To = math.MinInt64, math.MaxInt64
@@ -105,18 +103,19 @@ type walk struct {
 	states *states
 	d      *batch.Decompressor
 	yield  func(*Record, error) bool
-	done   bool // whoever asked has enough
+	done   bool // the caller has stopped iterating
 	buf    []byte
 	rec    Record
 	frame  segment.Frame
 	lost   Lost
 
-	met      bool  // a block came already
-	seg      int   // its segment
-	position int64 // behind it
+	met      bool  // at least one block has been read
+	seg      int   // the segment of the previous block
+	position int64 // the position after the previous block
 }
 
-// between tells of bytes in front of a block that no block has: no offset is missing there.
+// between reports the bytes between the previous block and b as Skipped. They belong to no block, although no offset is
+// missing there.
 func (w *walk) between(b *replica.Block) {
 	seg, position := w.seg, w.position
 	met := w.met
@@ -146,12 +145,12 @@ func (w *walk) missing(from, to int64) {
 	}
 }
 
-// skip tells of records of a block from an offset on.
+// skip reports the records of b from offset from onward as Skipped.
 func (w *walk) skip(b *replica.Block, from int64, limit bool, reason string) {
 	w.skipTo(b, from, b.Next(), limit, reason)
 }
 
-// skipTo tells of records of a block with offsets [from, to).
+// skipTo reports the records of b with offsets [from, to) as Skipped.
 func (w *walk) skipTo(b *replica.Block, from, to int64, limit bool, reason string) {
 	if w.Skipped == nil {
 		return
@@ -161,7 +160,7 @@ func (w *walk) skipTo(b *replica.Block, from, to int64, limit bool, reason strin
 	w.Skipped(x)
 }
 
-// block gives out one block. An error is a failed read.
+// block yields the records of one block. An error means that a read failed.
 func (w *walk) block(b *replica.Block) error {
 	switch {
 	case b.Astray():
@@ -183,7 +182,7 @@ func (w *walk) block(b *replica.Block) error {
 		}
 		w.buf = raw
 		if cap(w.buf) > keepBuffer {
-			w.buf = nil // a giant need not stay
+			w.buf = nil // do not keep a very large buffer
 		}
 		return w.records(b, raw)
 	}
@@ -250,11 +249,11 @@ func (w *walk) records(b *replica.Block, raw []byte) error {
 	return nil
 }
 
-// strays are records of a batch, one behind the other, whose offsets cannot be theirs.
+// strays describes consecutive records of a batch whose offsets are invalid.
 type strays struct {
 	count       int
-	first       int   // number of the first one in its batch, from 0
-	delta, last int32 // what that says, and the most that it could
+	first       int   // the index of the first such record in its batch
+	delta, last int32 // that record's offsetDelta, and the highest valid one
 	least       int64
 }
 
@@ -264,10 +263,9 @@ func (o *strays) see(n int, delta int32, least int64, last int32) {
 	}
 }
 
-// flush tells of strays in front of offset to. Kafka's consumer takes offsetDelta at its word (DefaultRecord.readFrom,
-// CompletedFetch.nextFetchedRecord): it passes over the record where that points below what it has
-// read, and passes over what follows where it points too far. So no offset here is the record's own,
-// and it is not given out as if there were one.
+// flush reports the strays before offset to as Skipped. Kafka's consumer trusts offsetDelta (DefaultRecord.readFrom,
+// CompletedFetch.nextFetchedRecord). It skips a record whose delta points below what it has already read, and skips the
+// following records if the delta points too far ahead. Such a record has no valid offset, so it is not yielded.
 func (w *walk) flush(b *replica.Block, o *strays, to int64) {
 	if o.count == 0 {
 		return
@@ -306,7 +304,7 @@ func (r *Record) marker() {
 	}
 }
 
-// messages gives out a message of format 0 or 1, or those inside of it.
+// messages yields a message of format 0 or 1, or the messages inside it if it is a compressed wrapper.
 func (w *walk) messages(b *replica.Block, raw []byte) error {
 	r := &w.rec
 	h, err := batch.ParseLegacyHeader(raw)
@@ -318,7 +316,7 @@ func (w *walk) messages(b *replica.Block, raw []byte) error {
 	next := b.Base
 	for m, err := range batch.LegacyRecords(raw, w.d) {
 		if errors.Is(err, batch.ErrTorn) {
-			return nil // whole messages were all handed out, and Kafka takes no notice of the rest
+			return nil // all complete messages have been yielded, and Kafka ignores the rest
 		}
 		if err == nil {
 			err = batch.CheckLegacyCRC(m.Raw)
@@ -356,7 +354,7 @@ func (w *walk) messages(b *replica.Block, raw []byte) error {
 	return nil
 }
 
-// give hands the record out; false: nobody wants more.
+// give yields the current record, and reports whether the caller wants more.
 func (w *walk) give() bool {
 	if w.Producer != nil && w.rec.ProducerID != *w.Producer {
 		return true

@@ -19,17 +19,17 @@ import (
 	"github.com/expr-lang/expr/types"
 )
 
-// Bounds of an expression. What is allowed in it is decided at each operator once and has no
-// loops, so that they bound the time for a line, too.
+// Size limits of an expression. The language has no loops and evaluates each operator once, so they also bound the time
+// spent on a line.
 const (
 	MaxText  = 4096 // bytes
 	maxNodes = 500
 )
 
-// Compile checks an expression against the names of kinds. An error is an *Error.
+// Compile checks an expression against the fields of the given kinds and compiles it. Any error is an *Error.
 func Compile(expression string, kinds []*Kind) (c *Condition, err error) {
 	defer func() {
-		if r := recover(); r != nil { // expr's own: an expression must never take the program down
+		if r := recover(); r != nil { // a panic in expr must not crash the program
 			c, err = nil, &Error{Text: expression, To: len(expression), Message: fmt.Sprintf("this expression cannot be compiled: %v", r)}
 		}
 	}()
@@ -43,7 +43,7 @@ func Compile(expression string, kinds []*Kind) (c *Condition, err error) {
 		expression = strings.ToValidUTF8(expression, "�")
 	}
 	config := conf.CreateNew()
-	for name := range config.Builtins { // so that each function comes as a call, ours or not
+	for name := range config.Builtins { // parse every function as a plain call, supported or not
 		config.Disabled[name] = true
 	}
 	config.MaxNodes = maxNodes
@@ -93,7 +93,7 @@ func Compile(expression string, kinds []*Kind) (c *Condition, err error) {
 	return c, nil
 }
 
-// askedOf finds the kinds of lines that have all the names.
+// askedOf records which kinds of lines have all the fields that the condition uses. It fails if none does.
 func (w *rewriter) askedOf(c *Condition) error {
 	for _, k := range w.kinds {
 		for _, u := range w.used {
@@ -113,7 +113,7 @@ func (w *rewriter) askedOf(c *Condition) error {
 	if len(c.asked) > 0 {
 		return nil
 	}
-	// The shortest front part of the names that no kind has together.
+	// Report the shortest prefix of the used names that no single kind has.
 	for n := range w.used {
 		if !slices.ContainsFunc(w.kinds, func(k *Kind) bool {
 			return !slices.ContainsFunc(w.used[:n+1], func(u use) bool { return k.field(u.name) == nil })
@@ -132,7 +132,7 @@ func names(list []use) []string {
 	return out
 }
 
-// perBatch are the names of a record that are the same for all of its batch.
+// perBatch marks the fields of a record that are the same for all records of a batch.
 var perBatch = func() map[string]bool {
 	own := map[string]bool{"time": true}
 	for _, f := range slices.Concat(recordFields, recordTime) {
@@ -145,24 +145,23 @@ var perBatch = func() map[string]bool {
 	return m
 }()
 
-// Error is why an expression cannot be used, and where.
+// Error describes why an expression is invalid, and where.
 type Error struct {
 	Text     string // the expression
-	From, To int    // bytes in Text that it is about; equal at its end
+	From, To int    // byte range of the error in Text; empty at the end of Text
 	Message  string
-	Names    []string // that exist, the nearest first; nil where the name is not the trouble
+	Names    []string // valid names, most similar first; nil unless a name is unknown
 }
 
 func (e *Error) Error() string {
 	return fmt.Sprintf("column %d: %s", utf8.RuneCountInString(e.Text[:e.From])+1, e.Message)
 }
 
-// Pointer is the expression and, on a second line, carets under what the error is about. show makes
-// foreign text safe to be shown.
+// Pointer returns the expression and a line of carets that marks the error. show makes untrusted text safe to print.
 func (e *Error) Pointer(show func(string) string) (expression, carets string) {
 	before, at, after := e.Text[:e.From], e.Text[e.From:e.To], e.Text[e.To:]
 	const room = 60
-	if n := utf8.RuneCountInString(before); n > room { // the end of what stands before it
+	if n := utf8.RuneCountInString(before); n > room { // keep only the end of the preceding text
 		before = "…" + string([]rune(before)[n-room:])
 	}
 	if n := utf8.RuneCountInString(at); n > room {
@@ -175,12 +174,12 @@ func (e *Error) Pointer(show func(string) string) (expression, carets string) {
 	return before + at + after, strings.Repeat(" ", utf8.RuneCountInString(before)) + strings.Repeat("^", max(utf8.RuneCountInString(at), 1))
 }
 
-// fail is an error about a node.
+// fail returns an error located at n.
 func (w *rewriter) fail(n ast.Node, format string, args ...any) *Error {
 	return located(w.text, n.Location(), fmt.Sprintf(format, args...))
 }
 
-// of is what expr says of a tree of ours.
+// of converts an error that expr reports for the rewritten tree.
 func (w *rewriter) of(err error) error { return parseError(w.text, err) }
 
 func located(text string, l file.Location, message string) *Error {
@@ -189,7 +188,7 @@ func located(text string, l file.Location, message string) *Error {
 	return e
 }
 
-// byteAt is where the n-th character begins.
+// byteAt returns the byte offset of the n-th character.
 func byteAt(text string, n int) int {
 	for i := range text {
 		if n <= 0 {
@@ -223,8 +222,8 @@ func parseError(text string, err error) *Error {
 	return e
 }
 
-// badNumber says what is wrong with a number that expr cannot read. Its place is behind it there, and
-// its words are those of Go's strconv.
+// badNumber rewrites the error for a number that expr cannot parse. expr places that error after the number and uses
+// the message of strconv.
 func (e *Error) badNumber() {
 	_, rest, _ := strings.Cut(e.Message, `parsing "`)
 	number, why, ok := strings.Cut(rest, `": `)
@@ -232,7 +231,7 @@ func (e *Error) badNumber() {
 		e.Message = "this is not a number"
 		return
 	}
-	if at := strings.LastIndex(e.Text[:e.To], number); at >= 0 { // not with _ between the digits
+	if at := strings.LastIndex(e.Text[:e.To], number); at >= 0 { // not found if the digits are separated by _
 		e.From, e.To = at, at+len(number)
 	}
 	switch {

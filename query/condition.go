@@ -6,46 +6,44 @@ import (
 	"github.com/expr-lang/expr/vm"
 )
 
-// Condition is an expression that was checked against kinds of lines. It holds no state: each
-// goroutine asks it through a Matcher of its own.
+// Condition is an expression that was checked against kinds of lines. It holds no state; each goroutine evaluates it
+// with its own Matcher.
 type Condition struct {
 	text    string
 	program *vm.Program
 	slots   []slot
 	asked   map[*Kind]bool
-	lacks   map[*Kind]string // kinds that are not asked, with the first name that they lack
+	lacks   map[*Kind]string // the first missing field of each kind that cannot match
 	batch   bool             // see OfBatch
 }
 
-// slot is a value that the program looks at.
+// slot is an input variable of the compiled program.
 type slot struct {
-	name  string // in the program
-	has   string // in the program: whether there is one; "" it does not ask
+	name  string // the variable's name in the program
+	has   string // the variable that is true if the value is present; "" if unused
 	as    Type
 	field map[*Kind]*Field
-	key   string // of a field with keys
+	key   string // the key to look up, if keyed is set
 	keyed bool
-	path  []any // string or int, into a document
-	count bool  // the number of elements of what stands there
-	among value // with a list there: whether this is in it
+	path  []any // string keys and int indexes into a document
+	count bool  // use the number of elements at path
+	among value // if in is set, the value to look for in the list at path
 	in    bool
 }
 
 // Text is the expression as it was typed.
 func (c *Condition) Text() string { return c.text }
 
-// Asks tells whether lines of a kind have all that the condition names. Lines of other kinds
-// never match.
+// Asks reports whether lines of a kind have all the fields that the condition uses. Lines of other kinds never match.
 func (c *Condition) Asks(k *Kind) bool { return c.asked[k] }
 
-// Lacks is the first name in the condition that lines of a kind do not have, "" if it is asked
-// of them.
+// Lacks returns the first field in the condition that lines of a kind do not have, or "" if they have all.
 func (c *Condition) Lacks(k *Kind) string { return c.lacks[k] }
 
-// OfBatch tells that the answer is the same for all records of a batch.
+// OfBatch reports whether the condition has the same result for all records of a batch.
 func (c *Condition) OfBatch() bool { return c.batch }
 
-// Matcher asks a condition of one line after the other. It is for one goroutine.
+// Matcher evaluates a condition on one line at a time. It is not safe for concurrent use.
 type Matcher struct {
 	c    *Condition
 	vm   vm.VM
@@ -53,22 +51,22 @@ type Matcher struct {
 	last []value
 	docs []doc
 
-	// Failed counts lines that the condition could not be asked of; Err is why the first could not.
+	// Failed counts the lines on which evaluation failed. Err is the first such error.
 	Failed int64
 	Err    error
 }
 
-// doc is what a field was decoded to for the line that is looked at.
+// doc caches the decoded value of a field for the current line.
 type doc struct {
 	field *Field
 	v     any
 }
 
-// maxElements bounds what the program may hold at once, in elements of lists. It has none but those
-// that are written in it.
+// maxElements bounds the list elements that the program may hold at once. Its only lists are the literals in the
+// expression.
 const maxElements = 10_000
 
-// Matcher begins to ask.
+// Matcher returns a new Matcher for the condition.
 func (c *Condition) Matcher() *Matcher {
 	m := &Matcher{c: c, env: make(map[string]any, 2*len(c.slots)), last: make([]value, len(c.slots))}
 	m.vm.MemoryBudget = maxElements
@@ -78,7 +76,7 @@ func (c *Condition) Matcher() *Matcher {
 	return m
 }
 
-// Match tells whether a line fulfils the condition.
+// Match reports whether a line satisfies the condition.
 func (m *Matcher) Match(l *Line) bool {
 	c := m.c
 	if !c.asked[l.Kind] {
@@ -104,8 +102,8 @@ func (m *Matcher) Match(l *Line) bool {
 	return is
 }
 
-// put gives the program a value. Numbers are int there, the only type that expr compares
-// quickly; the machines that kafsck is for have 64 bits.
+// put sets the program's variable for a slot. Whole numbers are stored as int, the only type that expr compares
+// quickly. kafsck targets 64-bit machines, so they fit.
 func (m *Matcher) put(s *slot, v value) {
 	switch s.as {
 	case Bool:
@@ -145,7 +143,7 @@ func (m *Matcher) read(s *slot, l *Line) value {
 	return exact(at, s.as)
 }
 
-// element is the type of what a list is searched for.
+// element returns the type of the value that s looks for in a list.
 func (t Type) element(s *slot) Type {
 	if s.among.s != "" {
 		return Text
@@ -164,7 +162,7 @@ func (m *Matcher) document(f *Field, l *Line) any {
 	return v
 }
 
-// at follows a path into a document; nil where it leads nowhere.
+// at returns the value at a path in a document, or nil if there is none.
 func at(v any, path []any) any {
 	for _, step := range path {
 		switch step := step.(type) {

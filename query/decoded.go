@@ -114,7 +114,7 @@ func (c *Condition) comparesContent(name string) bool {
 	})
 }
 
-// reads reports whether the condition has a path into the field stored, or uses one of the others.
+// reads reports whether the condition uses a path into the field named by stored, or any field named in others.
 func (c *Condition) reads(stored string, others ...string) bool {
 	return slices.ContainsFunc(c.slots, func(s slot) bool {
 		f := s.field[Record]

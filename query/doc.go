@@ -7,9 +7,9 @@
 // Names and types are checked before anything is read, and what the condition does not name is
 // not decoded for it.
 //
-// It is a part of the language of github.com/expr-lang/expr, which parses it and runs it: conditions
-// without loops, variables, clocks or anything outside the line. A text from anywhere may be
-// compiled and run on any line: it ends soon, in bounded memory, and does nothing else.
+// The language is a subset of github.com/expr-lang/expr, which parses and runs it. It has no loops, variables or
+// clocks, and no access to anything outside the line. An untrusted expression is safe to compile and run on any line:
+// it ends quickly, uses bounded memory and has no side effects.
 //
 // It judges nothing and prints nothing.
 package query

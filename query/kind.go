@@ -9,35 +9,35 @@ import (
 type Field struct {
 	Name string
 	Type Type
-	// Maybe: some lines of the kind have none. Such a line equals only nil: it is neither below
-	// nor above anything, contains nothing, and a missing true-or-false is neither.
+	// Maybe means that some lines of the kind lack the field. A missing value equals only nil. It is neither less nor
+	// greater than anything, contains nothing, and is neither true nor false.
 	Maybe bool
-	Doc   string // what it is, units and ranges; "" if the name says all
-	// As is the name of the JSON field that this one is short for, or that it spells another
-	// way; "" if the JSON line has it under Name.
+	Doc   string // meaning, units and range; "" if the name is enough
+	// As is the JSON field for which this one is an abbreviation or another spelling. It is "" if the JSON line uses
+	// Name.
 	As string
 
 	get func(l *Line) value
-	// open reads a field of type Open as what it is compared with.
+	// open reads a field of type Open, converted to the type that it is compared with.
 	open func(l *Line, as Type) value
-	// inside gives the document that a path leads into (decoded.group): such a name stands for
-	// nothing in it alone but that it is there.
+	// inside returns the document in which a path such as decoded.group is looked up. Without a path, such a field can
+	// only be tested for presence.
 	inside func(l *Line) any
-	// keyed gives what stands under a key: headers["trace"].
+	// keyed returns the value for a key, as in headers["trace"].
 	keyed func(l *Line, key string) value
 }
 
-// Kind is a kind of line: the names that all its lines have.
+// Kind is a kind of line, defined by the fields that all such lines have.
 type Kind struct {
-	Name   string // what type and kind of the JSON line say, such as "batch", "frame legacy"
+	Name   string // the type and kind fields of the JSON line, such as "batch" or "frame legacy"
 	Doc    string
 	Fields []Field
 
 	names map[string]int
-	fold  bool // names are heads of columns, written without spaces in any case
+	fold  bool // names are column headings, matched ignoring spaces and case
 }
 
-// field finds a name, nil if lines of this kind have no such thing.
+// field returns the field with a name, or nil if this kind has none.
 func (k *Kind) field(name string) *Field {
 	if k.fold {
 		name = folded(name)
@@ -57,7 +57,7 @@ func folded(name string) string {
 	}, strings.ToLower(name))
 }
 
-// newKind makes a kind of lists of fields.
+// newKind returns a kind with the fields of all the lists.
 func newKind(name, doc string, lists ...[]Field) *Kind {
 	k := &Kind{Name: name, Doc: doc, names: map[string]int{}}
 	for _, f := range slices.Concat(lists...) {
@@ -70,7 +70,7 @@ func newKind(name, doc string, lists ...[]Field) *Kind {
 	return k
 }
 
-// Ways to make fields.
+// Field constructors.
 
 func num(name, doc string, get func(l *Line) int64) Field {
 	return Field{Name: name, Type: Number, Doc: doc, get: func(l *Line) value { return number(get(l)) }}
@@ -87,7 +87,7 @@ func str(name, doc string, get func(l *Line) string) Field {
 	return Field{Name: name, Type: Text, Doc: doc, get: func(l *Line) value { return text(get(l)) }}
 }
 
-// strMaybe is text of which "" says that there is none.
+// strMaybe returns a text field that counts as missing if it is "".
 func strMaybe(name, doc string, get func(l *Line) string) Field {
 	return Field{Name: name, Type: Text, Maybe: true, Doc: doc, get: func(l *Line) value {
 		s := get(l)
@@ -95,7 +95,7 @@ func strMaybe(name, doc string, get func(l *Line) string) Field {
 	}}
 }
 
-// bytesMaybe is text of bytes that may be null.
+// bytesMaybe returns a text field that counts as missing if its bytes are nil.
 func bytesMaybe(name, doc string, get func(l *Line) []byte) Field {
 	return Field{Name: name, Type: Text, Maybe: true, Doc: doc, get: func(l *Line) value {
 		b := get(l)
@@ -107,7 +107,7 @@ func boolean(name, doc string, get func(l *Line) bool) Field {
 	return Field{Name: name, Type: Bool, Doc: doc, get: func(l *Line) value { return truth(get(l)) }}
 }
 
-// when is a time: NAME, which compares with times, and NAMEMs, a number.
+// when returns two fields for a timestamp: NAME as a time, and NAMEMs as a number.
 func when(name, doc string, get func(l *Line) int64) []Field {
 	return []Field{
 		{Name: name, Type: Time, Maybe: true, Doc: doc, get: func(l *Line) value {
@@ -118,7 +118,7 @@ func when(name, doc string, get func(l *Line) int64) []Field {
 	}
 }
 
-// alias is another name for one of the fields before it.
+// alias returns a copy, under another name, of one of the fields in lists.
 func alias(name string, of string, lists ...[]Field) Field {
 	for _, f := range slices.Concat(lists...) {
 		if f.Name == of {
@@ -135,7 +135,7 @@ func renamed(as string, f Field) Field {
 	return f
 }
 
-// Without is the kind for a reader that does not have some of its fields.
+// Without returns a copy of the kind without the named fields, for a reader that cannot supply them.
 func (k *Kind) Without(names ...string) *Kind {
 	return newKind(k.Name, k.Doc, slices.DeleteFunc(slices.Clone(k.Fields), func(f Field) bool { return slices.Contains(names, f.Name) }))
 }

@@ -53,7 +53,7 @@ var (
 	Stretch = newKind("frame", "bytes outside any batch: zeros, a partly written batch or junk", place("frame"), stretch(""))
 )
 
-// place are the fields that every line has.
+// place returns the fields that every line has.
 func place(typ string) []Field {
 	return []Field{
 		str("type", "the line type: \"batch\", \"record\", \"frame\", …", func(*Line) string { return typ }),
@@ -79,7 +79,7 @@ var extent = []Field{
 	num("to", "offset after the last one", func(l *Line) int64 { return l.header().NextOffset() }),
 }
 
-// batchFields are the header's, which the records carry, too.
+// batchFields are the fields of a batch header. Records have them too.
 var batchFields = slicesOf(
 	[]Field{
 		boolean("crcOk", "the stored CRC matches the bytes", func(l *Line) bool { return !errors.Is(l.Frame.Damage, batch.ErrCRC) }),
@@ -111,7 +111,7 @@ var batchFields = slicesOf(
 	when("maxTimestamp", "", func(l *Line) int64 { return l.header().MaxTimestamp }),
 )
 
-// oldFields are what a record of the old formats has of what batches have today.
+// oldFields are the batch fields that also exist for a record of the old message formats.
 var oldFields = []Field{
 	num("leaderEpoch", "-1 if there is none", func(*Line) int64 { return -1 }),
 	num("producerId", "-1 if there is none", func(*Line) int64 { return -1 }),
@@ -197,8 +197,7 @@ func headerOf(l *Line, key string) value {
 	return absent
 }
 
-// document is something that is decoded to an object of JSON, read only if a path into it is
-// asked for.
+// document returns a field that holds a JSON object. The object is decoded only if the condition uses a path into it.
 func document(name, doc string, of func(l *Line) json.Marshaler) Field {
 	return Field{Name: name, Type: Open, Maybe: true, Doc: doc,
 		open: func(l *Line, _ Type) value { return value{ok: of(l) != nil} },
@@ -215,8 +214,8 @@ func document(name, doc string, of func(l *Line) json.Marshaler) Field {
 		}}
 }
 
-// stretch are the fields of a stretch of a file that is no batch of format 2; kind "" has that
-// of the frame.
+// stretch returns the fields of a byte range that is not a batch of format 2. If kind is "", the frame's own kind is
+// used.
 func stretch(kind string) []Field {
 	return []Field{
 		str("kind", "legacy, zeros, torn, junk, embedded", func(l *Line) string {
@@ -257,7 +256,7 @@ var embeddedFields = []Field{
 	str("crc", "as stored, \"0x…\"", func(l *Line) string { return hex32(l.header().CRC) }),
 }
 
-// KindOfFrame tells which kind of line a frame is.
+// KindOfFrame returns the kind of line for a frame.
 func KindOfFrame(f *segment.Frame) *Kind {
 	switch {
 	case f.Kind == segment.Batch:

@@ -9,8 +9,8 @@ import (
 	"kafsck/segment"
 )
 
-// Line is what a condition is asked of: what dump prints as one line. Kind says which of the
-// other fields are set. A Line borrows all that it points at.
+// Line is the input of a condition and corresponds to one line that dump prints. Kind says which of the other fields
+// are set. A Line does not own the data that it points to.
 type Line struct {
 	Kind *Kind
 	At   Place
@@ -20,10 +20,10 @@ type Line struct {
 	Record   *batch.Record
 	Legacy   *batch.LegacyRecord // LegacyRecord: the same record
 	BadCRC   bool                // of Legacy
-	Control  *batch.Control      // nil: not one that could be decoded
+	Control  *batch.Control      // nil unless it is a control record that could be decoded
 	Metadata json.Marshaler      // nil: not decoded
-	Decoded  json.Marshaler      // of an internal topic; nil: not decoded
-	Why      string              // why neither is there; "" nothing is missing
+	Decoded  json.Marshaler      // the record of an internal topic; nil if not decoded
+	Why      string              // why Metadata and Decoded are both nil; "" if nothing is missing
 	Schema   registry.Record     // the key and value, decoded with their schemas
 	// ShowsDecoded makes key and value stand for Schema instead of the stored bytes.
 	ShowsDecoded bool
@@ -34,23 +34,23 @@ type Line struct {
 	Time       *segment.TimeEntry
 	Aborted    *segment.AbortedTxn
 	OutOfOrder bool   // of Offset and Time
-	Damage     string // of Offset and Time; "" none
+	Damage     string // describes Offset or Time; "" if undamaged
 	Zeros      Zeros
 	Snapshot   *segment.ProducerSnapshot
-	SnapshotAt int64 // offset in the name of Snapshot; -1 none
+	SnapshotAt int64 // the offset in the snapshot's file name; -1 if there is none
 	Producer   *segment.ProducerEntry
-	Number     int64 // of Producer, 0-based
+	Number     int64 // zero-based index of Producer
 
 	Epochs     *checkpoint.EpochFile
 	Offsets    *checkpoint.OffsetFile
-	Name       string // of Offsets and OtherFile: the file's name; what the latter is for is in Why
+	Name       string // the file name, for Offsets and OtherFile; Why has the purpose of an OtherFile
 	Partition  *checkpoint.PartitionMetadata
 	Properties *checkpoint.MetaProperties
 	Quorum     *checkpoint.QuorumState
 	Shutdown   *checkpoint.CleanShutdown
 
-	// Cell gives a cell of a table's row (TableKind): an integer, float64, bool, time.Time,
-	// string, or nil; and as what it is shown.
+	// Cell returns the value and the displayed text of a cell in a table row (see TableKind). The value is an integer,
+	// float64, bool, time.Time, string or nil.
 	Cell func(column int) (value any, shown string)
 }
 

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// nearest are the names of kinds, those that look most like name first.
+// nearest returns the field names of the kinds, those most similar to name first.
 func nearest(name string, kinds []*Kind) []string {
 	seen := map[string]int{}
 	var list []string
@@ -22,8 +22,8 @@ func nearest(name string, kinds []*Kind) []string {
 	return list
 }
 
-// distance is how many letters must change to make b of a, less where one is a part of
-// the other. Names are short; of long ones the beginning counts.
+// distance returns the edit distance from a to b, reduced if one contains the other. Only the beginning of a long name
+// is compared.
 func distance(a, b string) int {
 	a, b = a[:min(len(a), 64)], b[:min(len(b), 64)]
 	row := make([]int, len(b)+1)

@@ -51,7 +51,7 @@ func (f *Field) referenceType() string {
 func (f *Field) referenceDoc() string {
 	inJSON := ""
 	switch {
-	case strings.HasPrefix(f.As, "("): // a flag, not a name
+	case strings.HasPrefix(f.As, "("): // Names returns the names of the kind's fields, in order.
 		inJSON = "JSON has it only with " + strings.Trim(f.As, "()")
 	case f.As != "" && !strings.Contains(f.Doc, f.As):
 		inJSON = "in JSON, " + f.As

@@ -13,9 +13,9 @@ import (
 	"kafsck/internal/base/parse"
 )
 
-// rewriter turns what expr parsed into a program over slots: names become values of one line,
-// times become milliseconds, and a comparison asks first whether its values are there. Anything
-// that is not in its switch statements is not part of the language.
+// rewriter turns the tree that expr parsed into a program over slots. Names become values of one line, times become
+// milliseconds, and each comparison first checks that its operands are present. Syntax that its switch statements do
+// not handle is not part of the language.
 type rewriter struct {
 	text  string
 	kinds []*Kind
@@ -31,14 +31,14 @@ type use struct {
 
 // term is a part of the expression with its type.
 type term struct {
-	node    ast.Node // of the program; nil of type Open
+	node    ast.Node // the rewritten node; nil if typ is Open
 	source  ast.Node
 	typ     Type
 	float   bool
 	literal bool
 	absent  []int // slots that may have no value
-	open    slot  // of type Open: what becomes a slot when its type is known
-	keyed   bool  // a count of what has keys, such as headers
+	open    slot  // if typ is Open, the slot to create once the type is known
+	keyed   bool  // the number of entries of a keyed field, such as headers
 }
 
 func at2(n, source ast.Node) ast.Node {
@@ -46,7 +46,7 @@ func at2(n, source ast.Node) ast.Node {
 	return n
 }
 
-// condition rewrites what must be true or false.
+// condition rewrites a node that must be boolean.
 func (w *rewriter) condition(n ast.Node) (ast.Node, error) {
 	t, err := w.term(n)
 	if err != nil {
@@ -61,7 +61,8 @@ func (w *rewriter) condition(n ast.Node) (ast.Node, error) {
 	return w.present(t.node, t.absent, true), nil
 }
 
-// present makes a comparison hold only (or else also) where its values are there.
+// present guards n against missing values in the slots listed in absent. If one is missing, the result is false if must
+// is set, and true otherwise.
 func (w *rewriter) present(n ast.Node, absent []int, must bool) ast.Node {
 	for _, i := range slices.Backward(absent) {
 		has := at2(&ast.IdentifierNode{Value: w.has(i)}, n)
@@ -103,7 +104,7 @@ func sameFields(a, b map[*Kind]*Field) bool {
 	return len(a) == len(b)
 }
 
-// valueOf is a term for a slot.
+// valueOf returns a term that reads a slot.
 func (w *rewriter) valueOf(s slot, maybe bool, source ast.Node) term {
 	i := w.slot(s)
 	t := term{node: at2(&ast.IdentifierNode{Value: w.slots[i].name}, source), source: source, typ: s.as}
@@ -113,7 +114,7 @@ func (w *rewriter) valueOf(s slot, maybe bool, source ast.Node) term {
 	return t
 }
 
-// resolve gives something open its type.
+// resolve gives a term of type Open a concrete type. Other terms are returned unchanged.
 func (w *rewriter) resolve(t term, as Type) term {
 	if t.typ != Open {
 		return t
@@ -123,7 +124,7 @@ func (w *rewriter) resolve(t term, as Type) term {
 	return w.valueOf(s, true, t.source)
 }
 
-// term rewrites any part.
+// term rewrites any subexpression.
 func (w *rewriter) term(n ast.Node) (term, error) {
 	lit := func(typ Type) (term, error) { return term{node: n, source: n, typ: typ, literal: true}, nil }
 	switch n := n.(type) {
@@ -155,7 +156,6 @@ func (w *rewriter) term(n ast.Node) (term, error) {
 	return term{}, w.fail(n, "this syntax is not supported in a condition")
 }
 
-// name rewrites a name.
 func (w *rewriter) name(n *ast.IdentifierNode) (term, error) {
 	s, typ, maybe, err := w.lookup(n, n.Value)
 	if err != nil {
@@ -172,7 +172,7 @@ func (w *rewriter) name(n *ast.IdentifierNode) (term, error) {
 	return t, nil
 }
 
-// lookup finds the fields of a name.
+// lookup finds the field with a name in each kind.
 func (w *rewriter) lookup(n ast.Node, name string) (s slot, typ Type, maybe bool, err error) {
 	s.field = map[*Kind]*Field{}
 	for _, k := range w.kinds {
@@ -241,7 +241,7 @@ func (w *rewriter) member(n *ast.MemberNode) (term, error) {
 	return term{source: n, typ: Open, open: s}, nil
 }
 
-// functions are all that there are, with what they take.
+// functions maps each supported function to its usage text.
 var functions = map[string]string{
 	"header":   `header("name"): the value of the last header of that name, as text`,
 	"date":     `date("2026-10-29T12:00Z"): a time`,
@@ -261,7 +261,7 @@ func (w *rewriter) noFunction(n ast.Node, name string) error {
 	return w.fail(n, "there is no function %s(); there are %s", name, strings.Join(list, ", "))
 }
 
-// call rewrites a function.
+// call rewrites a function call.
 func (w *rewriter) call(n *ast.CallNode) (term, error) {
 	callee, ok := n.Callee.(*ast.IdentifierNode)
 	if !ok {
@@ -308,7 +308,7 @@ func (w *rewriter) call(n *ast.CallNode) (term, error) {
 	return t, nil
 }
 
-// written rewrites a function of a literal.
+// written rewrites a call of header, date or duration, whose argument is a string literal.
 func (w *rewriter) written(n *ast.CallNode, name string, arg *ast.StringNode) (term, error) {
 	switch name {
 	case "header":
@@ -364,7 +364,7 @@ func (w *rewriter) unary(n *ast.UnaryNode) (term, error) {
 	return term{}, w.fail(n, "the operator %s is not supported", n.Operator)
 }
 
-// source is how a part was typed.
+// source returns the text of a node for use in a message, or "this" if the text is long.
 func (w *rewriter) source(n ast.Node) string {
 	e := w.fail(n, "")
 	if s := w.text[e.From:e.To]; len(s) < 40 {
@@ -377,7 +377,7 @@ func describe(w *rewriter, t term) string {
 	return fmt.Sprintf("%s is %s", w.source(t.source), t.typ)
 }
 
-// pattern checks a regular expression; Go's take time linear in the text.
+// pattern validates a regular expression. Go's regexp matches in time linear in the input.
 func (w *rewriter) pattern(n ast.Node) error {
 	s, ok := n.(*ast.StringNode)
 	if !ok {

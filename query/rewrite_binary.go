@@ -71,13 +71,13 @@ func (w *rewriter) comparison(n *ast.BinaryNode) (term, error) {
 	return term{node: c, source: n, typ: Bool}, nil
 }
 
-// isNil tells whether there is no value.
+// isNil rewrites a comparison of t with nil.
 func (w *rewriter) isNil(n *ast.BinaryNode, t term) term {
 	is := n.Operator == "=="
 	if t.typ == Open {
 		t = w.resolve(t, Open)
 	}
-	if len(t.absent) == 0 { // it is always there
+	if len(t.absent) == 0 { // the value is never missing
 		return term{node: at2(&ast.BoolNode{Value: (t.typ == null) == is}, n), source: n, typ: Bool}
 	}
 	has := w.present(at2(&ast.BoolNode{Value: true}, n), t.absent, true)
@@ -87,8 +87,8 @@ func (w *rewriter) isNil(n *ast.BinaryNode, t term) term {
 	return term{node: has, source: n, typ: Bool}
 }
 
-// unify makes two parts comparable: what is open takes the type of the other, and a text
-// beside a time is read as one.
+// unify makes two terms comparable. A term of type Open gets the type of the other, and a string that is compared with
+// a time is parsed as a time.
 func (w *rewriter) unify(n ast.Node, l, r term) (term, term, error) {
 	switch {
 	case l.typ == Open && r.typ == Open:
@@ -146,8 +146,7 @@ func (w *rewriter) texts(n *ast.BinaryNode) (term, error) {
 	return term{node: w.present(c, append(l.absent, r.absent...), true), source: n, typ: Bool}, nil
 }
 
-// arithmetic rewrites + - * / %. There is no division of whole numbers by a zero that
-// only a line brings.
+// arithmetic rewrites + - * / %. A value from a line can never cause an integer division by zero.
 func (w *rewriter) arithmetic(n *ast.BinaryNode) (term, error) {
 	l, r, err := w.both(n)
 	if err != nil {
@@ -176,7 +175,7 @@ func (w *rewriter) arithmetic(n *ast.BinaryNode) (term, error) {
 	return out, nil
 }
 
-// written is the value of numbers that are written out, false if a line is asked for one.
+// written evaluates a constant numeric expression. It returns false if the expression depends on a line.
 func written(n ast.Node) (float64, bool) {
 	switch n := n.(type) {
 	case *ast.IntegerNode:

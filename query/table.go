@@ -1,7 +1,7 @@
 package query
 
-// TableKind is the kind of the rows of a table: the heads of its columns are the names, without
-// spaces and in any case. A Line of it has Cell.
+// TableKind returns the kind for the rows of a table. Its field names are the column headings, ignoring spaces and
+// case. A Line of this kind must set Cell.
 func TableKind(columns []string) *Kind {
 	k := &Kind{Name: "row", names: map[string]int{}, fold: true}
 	for i, c := range columns {
@@ -27,7 +27,7 @@ func TableKind(columns []string) *Kind {
 	return k
 }
 
-// shortName is the head of a column as a name: "max time" is maxTime.
+// shortName converts a column heading to a field name, such as "max time" to maxTime.
 func shortName(head string) string {
 	out := make([]rune, 0, len(head))
 	up := false

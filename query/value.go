@@ -9,7 +9,7 @@ import (
 	"kafsck/internal/base/parse"
 )
 
-// Type is what a name stands for.
+// Type is the type of a field or subexpression.
 type Type uint8
 
 // The types. A time is held as milliseconds since 1970.
@@ -18,13 +18,13 @@ const (
 	Text
 	Bool
 	Time
-	// Open is what is known only when it is read: what stands at a path in a decoded record, a
-	// cell of a table. It is read as what it is compared with.
+	// Open is the type of a value whose real type is known only when it is read, such as a path into a decoded record
+	// or a table cell. The value is converted to the type that it is compared with.
 	Open
 	null // the literal nil
 )
 
-// String is the type in words, as messages have it.
+// String returns the name of the type as used in messages.
 func (t Type) String() string {
 	switch t {
 	case Number:
@@ -41,7 +41,7 @@ func (t Type) String() string {
 	return "of no fixed type"
 }
 
-// value is what a name stands for on one line; ok false: the line has none.
+// value is the value of a field on one line. ok is false if the line lacks it.
 type value struct {
 	n     int64
 	float float64 // replaces n unless it is 0
@@ -56,7 +56,7 @@ func truth(b bool) value   { return value{b: b, ok: true} }
 
 var absent value
 
-// of reads something decoded as a type; what it cannot be read as is not there.
+// of converts a decoded value to a type. A value that cannot be converted counts as missing.
 func of(v any, shown string, as Type) value {
 	switch as {
 	case Bool:
@@ -98,7 +98,7 @@ func of(v any, shown string, as Type) value {
 			return text(strconv.FormatInt(n, 10))
 		}
 		return text(shown)
-	default: // whether it is there
+	default: // only test for presence
 		if v != nil {
 			return value{ok: true}
 		}
@@ -106,7 +106,7 @@ func of(v any, shown string, as Type) value {
 	return absent
 }
 
-// integer reads a number; one with a fraction is rounded down, as a size of a table may have it.
+// integer converts v to an int64. A fraction, which a size in a table may have, is rounded down.
 func integer(v any) (int64, bool) {
 	switch n := v.(type) {
 	case int:
@@ -139,7 +139,7 @@ func integer(v any) (int64, bool) {
 			return integer(f)
 		}
 	case string:
-		// int64 beyond 2⁵³ stands as text in what Kafka's own tools print
+		// Kafka's own tools print an int64 beyond 2⁵³ as a string.
 		if i, err := strconv.ParseInt(n, 10, 64); err == nil {
 			return i, true
 		}

@@ -12,7 +12,7 @@ import (
 	"kafsck/segment"
 )
 
-// DefaultProbeBytes is about how much a quick read takes on each side of an offset that it probes.
+// DefaultProbeBytes is about how many bytes a quick read covers on each side of an offset that it probes.
 const DefaultProbeBytes = 2 << 10
 
 // transactionalTail is how much is read at the end of a log that may have open transactions which no
@@ -23,7 +23,7 @@ const transactionalTail = 1 << 12
 // tries them in order until it has seen where each open transaction begins.
 var tailFactors = [...]int64{0, transactionalTail, 1 << 16}
 
-// Quick says how much a quick read takes.
+// Quick configures how much of a log a quick read covers.
 type Quick struct {
 	// ProbeBytes replaces DefaultProbeBytes unless it is 0. Logs that are smaller than 128 times this size are read
 	// in full.
@@ -138,7 +138,7 @@ func (l *Log) mayMissTransaction(tailFactor int64) bool {
 	}
 	snapshot, ok := l.newestSnapshot(l.LogEndOffset)
 	if ok && snapshot.offset >= l.ReadToEndFrom() {
-		return false // it lists all transactions that began before the tail
+		return false // the snapshot lists all transactions that began before the tail
 	}
 	txnIndex := l.Segments[len(l.Segments)-1].TxnIndex
 	transactional := l.Txns.Any() || snapshot.transactional || txnIndex != nil && txnIndex.Size > 0

@@ -26,7 +26,7 @@ type tally struct {
 	lastSegment int // segment of the last block; -1 before the first block
 
 	table        *blocktable.Builder // nil while blocks are not being cached
-	totalSize    int64               // of all segments; 0 without Options.KeepBlocks
+	totalSize    int64               // size of all segments; 0 without Options.KeepBlocks
 	skippedBytes int64               // the part of Log.Bytes that was not read
 	scratch      Block
 }

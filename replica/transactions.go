@@ -47,8 +47,9 @@ func (l *Log) Transactions(ctx context.Context) iter.Seq2[Transaction, error] {
 	return l.TransactionsSince(ctx, 0)
 }
 
-// TransactionsSince is like Transactions, but reads only from shortly before an offset. It may omit or shorten the
-// transactions whose marker is below it. A finished transaction may lack the facts of its producer's previous marker.
+// TransactionsSince is like Transactions, but starts reading shortly before offset. It may omit or shorten the
+// transactions whose marker is below offset. A finished transaction may lack the fields that come from its producer's
+// previous marker.
 func (l *Log) TransactionsSince(ctx context.Context, offset int64) iter.Seq2[Transaction, error] {
 	if l.collected != nil {
 		return l.collectedTransactions
@@ -99,12 +100,13 @@ func (l *Log) TransactionsSince(ctx context.Context, offset int64) iter.Seq2[Tra
 	}
 }
 
-// hasRestarts reports whether the first pass saw every transaction, so that it knows where a later one can begin.
+// hasRestarts reports whether the first pass saw every transaction, and so recorded where a later pass can begin.
 func (l *Log) hasRestarts() bool {
 	return l.Txns != nil && !l.Txns.Overflow && l.Ascending && len(l.Unread) == 0
 }
 
-// TransactionsBefore returns an offset below which every transaction had ended before a time, for TransactionsSince.
+// TransactionsBefore returns an offset to pass to TransactionsSince. Every transaction below that offset ended before
+// the time ms.
 func (l *Log) TransactionsBefore(ms int64) (offset int64) {
 	for i, s := range l.Segments {
 		if newest := l.SegmentTime(i); newest >= ms {

@@ -79,7 +79,7 @@ type carvedLogLine struct {
 
 type carvedPieceLine struct {
 	Type     string `json:"type"` // "carved-piece"
-	Log      *int   `json:"log"`  // null: in none
+	Log      *int   `json:"log"`  // null if the piece belongs to no log
 	File     string `json:"file"`
 	Position int64  `json:"position"`
 	Length   int64  `json:"length"`
@@ -128,7 +128,7 @@ type carvingLine struct {
 	KnownBatches  int64   `json:"knownBatches"`
 }
 
-// Carved writes what was found, as it is found.
+// Carved writes one result of a scan as soon as it is found.
 func (j *JSON) Carved(file string, x *segment.Carved) {
 	switch x.Kind {
 	case segment.CarvedUnread:

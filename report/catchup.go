@@ -170,7 +170,8 @@ func catchupTotalOf(p *incident.CatchupPlan, b *incident.BrokerCatchup) catchupT
 	return l
 }
 
-// secondsOf is null for a time that is not known, and for one that never comes.
+// secondsOf returns nil for a duration that is unknown or infinite. The second result is true if it is positive
+// infinity.
 func secondsOf(s float64) (*float64, bool) {
 	if math.IsNaN(s) || math.IsInf(s, 0) {
 		return nil, math.IsInf(s, 1)
@@ -179,7 +180,7 @@ func secondsOf(s float64) (*float64, bool) {
 	return &s, false
 }
 
-// limit is null for a rate that is not given.
+// limit returns nil for a rate that is not set.
 func limit(rate float64) *float64 {
 	if rate <= 0 {
 		return nil

@@ -12,8 +12,8 @@ import (
 	"kafsck/segment"
 )
 
-// NewDumpJSON prints JSON Lines on out. redact leaves keys, values and header values
-// out and gives their sizes and hashes.
+// NewDumpJSON returns a Dump that prints JSON Lines to out. If redact is true, it prints sizes and hashes in place of
+// keys, values and header values.
 func NewDumpJSON(out *JSON, redact bool) Dump {
 	return &dumpJSON{out: out, redact: redact}
 }
@@ -23,7 +23,7 @@ type dumpJSON struct {
 	redact bool
 	at     place
 	pos    int64 // position of the last frame
-	// ignored: a broker does not look at this file
+	// ignored is true if a broker does not read this file.
 	ignored bool
 }
 
@@ -75,7 +75,7 @@ type frameLine struct {
 	Position int64   `json:"position"`
 	Length   int64   `json:"length"`
 	Damage   *string `json:"damage"`
-	// of embedded batches, and of messages of magic 0 and 1 (whose to is offset + 1)
+	// From and To are set for embedded batches and for messages of magic 0 and 1. For a message, To is its offset + 1.
 	From        *int64  `json:"from,omitempty"`
 	To          *int64  `json:"to,omitempty"`
 	LeaderEpoch *int32  `json:"leaderEpoch,omitempty"`
@@ -85,13 +85,13 @@ type frameLine struct {
 	CRCOk       *bool   `json:"crcOk,omitempty"`
 	Timestamp   *string `json:"timestamp,omitempty"`
 	TimestampMs *int64  `json:"timestampMs,omitempty"`
-	// TimestampType of magic 1
+	// TimestampType is set for messages of magic 1.
 	TimestampType string `json:"timestampType,omitempty"`
 }
 
 type headerOfRecord struct {
 	Key       string         `json:"key"`
-	KeyBytes  []byte         `json:"keyBytes,omitempty"` // where key is not UTF-8
+	KeyBytes  []byte         `json:"keyBytes,omitempty"` // set if the key is not UTF-8
 	Value     *nullableBytes `json:"value,omitempty"`
 	ValueSize *int           `json:"valueSize,omitempty"`
 	ValueHash string         `json:"valueSha256,omitempty"`
@@ -119,11 +119,11 @@ type recordLine struct {
 	Transactional bool             `json:"transactional"`
 	Control       bool             `json:"control"`
 	Position      int64            `json:"batchPosition"`
-	CRCOk         *bool            `json:"crcOk,omitempty"` // only where it is false
+	CRCOk         *bool            `json:"crcOk,omitempty"` // present only if false
 	ControlType   string           `json:"controlType,omitempty"`
 	Coordinator   *int32           `json:"coordinatorEpoch,omitempty"`
 	Metadata      json.RawMessage  `json:"metadata,omitempty"`
-	Magic         *int8            `json:"magic,omitempty"` // only of formats 0 and 1
+	Magic         *int8            `json:"magic,omitempty"` // set only for formats 0 and 1
 	Decoded       *Decoded         `json:"decoded,omitempty"`
 	Undecoded     *string          `json:"undecoded,omitempty"` // why something is not decoded
 
@@ -259,7 +259,7 @@ func sized(b []byte) (*int, string) {
 	return &n, dumptext.Sha256Hex(b)
 }
 
-// undecodedLine says why the rest of a batch's records is missing.
+// undecodedLine says why the remaining records of a batch are missing.
 type undecodedLine struct {
 	Type string `json:"type"`
 	place
@@ -382,7 +382,7 @@ func (d *dumpJSON) QuorumState(f *checkpoint.QuorumState) {
 	d.out.Line(&l)
 }
 
-// known is a value of a quorum-state, nil if the file does not have it.
+// known returns a value from a quorum-state file, or nil if the file does not have the key.
 func known[T any](f *checkpoint.QuorumState, key string, value *T) *T {
 	if !f.Known[key] {
 		return nil

@@ -34,7 +34,7 @@ func (d *dumpJSON) nodeValueOf(data NodeData) nodeValue {
 	return v
 }
 
-// sessionID is text, because many JSON readers round numbers of 64 bits.
+// sessionID formats a session id as text, because many JSON readers round 64-bit numbers.
 func sessionID(id int64) *string {
 	if id == 0 {
 		return nil

@@ -84,8 +84,8 @@ type electionLine struct {
 	TimeMs         *int64  `json:"timeMs"`
 }
 
-// Epochs writes the leader epochs of a partition: one line a directory, one a
-// pair of live replicas, one an election.
+// Epochs writes the leader epochs of a partition, with a line for each directory, each pair of live replicas and each
+// election.
 func (j *JSON) Epochs(p *incident.Partition, e *incident.Epochs) {
 	for i := range e.Copies {
 		c := &e.Copies[i]

@@ -94,7 +94,8 @@ func (j *JSON) Exported(p *ExportedPartition) {
 	j.Line(l)
 }
 
-// ExportSummary ends the JSON lines of an export. redacted: nothing can be put back from it.
+// ExportSummary writes the last JSON line of an export. If redacted is true, no records can be restored from the
+// export.
 func (j *JSON) ExportSummary(exitCode int, list []*ExportedPartition, errors int, redacted bool) {
 	j.ScopedExportSummary(exitCode, list, errors, redacted, new(Scope))
 }
@@ -107,7 +108,7 @@ func (j *JSON) ScopedExportSummary(exitCode int, list []*ExportedPartition, erro
 		Partitions int              `json:"partitions"`
 		Records    int64            `json:"records"`
 		Redacted   bool             `json:"redacted,omitempty"`
-		PutBack    *bool            `json:"canBePutBack,omitempty"` // only where it is false
+		PutBack    *bool            `json:"canBePutBack,omitempty"` // present only if false
 		Skipped    int64            `json:"stretchesSkipped"`
 		Missing    int64            `json:"offsetsMissing"`
 		Undecided  int64            `json:"recordsUndecided"`

@@ -80,7 +80,7 @@ func unknownFiles(c *logdir.Case) []*logdir.File {
 type inputFileLine struct {
 	Type       string  `json:"type"`
 	Path       string  `json:"path"`
-	PathBytes  []byte  `json:"pathBytes,omitempty"` // of a name that is not UTF-8
+	PathBytes  []byte  `json:"pathBytes,omitempty"` // set if the name is not UTF-8
 	Size       *int64  `json:"size"`
 	ModifiedMs *int64  `json:"modifiedMs"`
 	SHA256     *string `json:"sha256"`

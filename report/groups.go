@@ -140,8 +140,8 @@ type groupOffsetLine struct {
 	ShortestLogEnd    *int64    `json:"shortestLogEnd,omitempty"`
 }
 
-// Groups writes where the answer was read, what could not be decoded, and each group with
-// its positions.
+// Groups writes which replicas the commits were read from, what could not be decoded, and each group with its
+// positions.
 func (j *JSON) Groups(t *Groups) {
 	for _, p := range slices.Concat(t.Groups.Partitions, t.Groups.Shares.Partitions) {
 		l := offsetsSourceLine{Type: "offsets-source", Partition: p.Name(), TopicID: text(p.TopicID), Why: p.Why, Copies: len(p.Copies)}
@@ -175,7 +175,7 @@ func (j *JSON) Groups(t *Groups) {
 	}
 }
 
-// rawBytes are the bytes of a name that JSON cannot hold as they are.
+// rawBytes returns the bytes of a name that a JSON string cannot represent exactly.
 func rawBytes(s string) []byte {
 	if utf8.ValidString(s) {
 		return nil

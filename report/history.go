@@ -135,8 +135,8 @@ type timelineLine struct {
 	Source         string     `json:"source"`
 }
 
-// MetadataCopies writes where a history comes from: a line for each copy, and one for
-// all together.
+// MetadataCopies writes the sources of a history: a line for each copy of the metadata, and one for all copies
+// combined.
 func (j *JSON) MetadataCopies(h *incident.History) {
 	for i := range h.Copies {
 		c := &h.Copies[i]
@@ -166,8 +166,8 @@ func (j *JSON) MetadataCopies(h *incident.History) {
 	j.Line(l)
 }
 
-// LeadershipChanges writes one line a change of a partition, of all partitions in metadata
-// order: the last of a partition is its state.
+// LeadershipChanges writes a line for each change of any partition, in metadata order. A partition's last line gives
+// its current state.
 func (j *JSON) LeadershipChanges(h *incident.History) {
 	type place struct {
 		offset           int64
@@ -190,7 +190,7 @@ func (j *JSON) LeadershipChanges(h *incident.History) {
 	}
 }
 
-// MetadataEvents writes what happened beside the partitions, in metadata order.
+// MetadataEvents writes the events other than partition changes, in metadata order.
 func (j *JSON) MetadataEvents(h *incident.History) {
 	for i := range h.Events {
 		e := &h.Events[i]

@@ -11,8 +11,7 @@ import (
 	"unicode/utf8"
 )
 
-// Schema is the version of the JSON Lines contract in docs/reference/json.md. Fields are
-// only ever added within one.
+// Schema is the version of the JSON Lines format. Within one version, fields are only ever added.
 const Schema = 1
 
 // JSON writes JSON Lines. A failed write is kept and returned by Err.
@@ -21,7 +20,7 @@ type JSON struct {
 	buf bytes.Buffer
 	enc *json.Encoder
 	err error
-	// long are the values that the next line holds marks of, in the order of the line.
+	// long holds the values for the placeholders in the next line, in the order in which they appear.
 	long longValues
 }
 
@@ -32,7 +31,7 @@ type headerLine struct {
 	Version string `json:"version"`
 }
 
-// NewJSON begins the output with the object that names command and version.
+// NewJSON begins the output with an object that gives the command and the version.
 func NewJSON(w io.Writer, command, version string) *JSON {
 	j := &JSON{w: w}
 	j.enc = json.NewEncoder(&j.buf)
@@ -64,8 +63,8 @@ func (j *JSON) write(b []byte) {
 // Err returns the first failed write.
 func (j *JSON) Err() error { return j.err }
 
-// asciiControls escapes what a terminal might obey or hide. In JSON a byte above
-// 0x7e can only stand inside a string, where \u says the same.
+// asciiControls escapes the characters that a terminal might interpret or hide. In JSON a byte above 0x7e can occur
+// only inside a string, where a \u escape is equivalent.
 func asciiControls(line []byte) []byte {
 	if !slices.ContainsFunc(line, func(c byte) bool { return c > 0x7e }) {
 		return line
@@ -87,8 +86,8 @@ func asciiControls(line []byte) []byte {
 	return out
 }
 
-// addTextTwins follows every integer member beyond 2^53 with a string copy, since JSON readers may round it:
-// "from":9223372036854775807 gets "fromText":"9223372036854775807". Numbers in arrays get none.
+// addTextTwins adds a string copy after every integer field beyond 2^53, since JSON readers may round it. For example,
+// "from":9223372036854775807 gets "fromText":"9223372036854775807". Numbers in arrays get no copy.
 func addTextTwins(line []byte) []byte {
 	var out []byte
 	copied := 0
@@ -129,11 +128,10 @@ func isNumeric(c byte) bool {
 	return '0' <= c && c <= '9' || c == '.' || c == '-' || c == '+' || c == 'e' || c == 'E'
 }
 
-// bigNumber is the first integer that a JSON reader with floating point numbers
-// may change.
+// bigNumber is the first integer that a JSON reader may round if it uses floating point numbers.
 const bigNumber = 1 << 53
 
-// isBig reports whether a decimal integer needs a text twin.
+// isBig reports whether a decimal integer needs a string copy. See addTextTwins.
 func isBig(digits []byte) bool {
 	n, err := strconv.ParseInt(string(digits), 10, 64)
 	return err == nil && (n > bigNumber || n < -bigNumber)

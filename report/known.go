@@ -25,7 +25,7 @@ type knownTotalsLine struct {
 	Harmless           int        `json:"harmlessPartitions"`
 }
 
-// Known writes the losses and undetermined ranges of a partition that the files of --known list.
+// Known writes those losses and undetermined ranges of a partition that are listed in the --known files.
 func (j *JSON) Known(p *incident.Partition) {
 	var leader brokerID
 	if p.Ruling.Leader != nil {
@@ -40,7 +40,7 @@ func (j *JSON) Known(p *incident.Partition) {
 	}
 }
 
-// knownTotalsOf returns nil if the files changed nothing.
+// knownTotalsOf returns nil if the --known files changed nothing.
 func knownTotalsOf(k *verdict.Known) *knownTotalsLine {
 	if !k.Any() {
 		return nil

@@ -20,7 +20,7 @@ type recommendationLine struct {
 	Commands     []string     `json:"commands"`
 	Absent       []absentLine `json:"absent"`
 	CurrentKnown bool         `json:"currentKnown"`
-	// UncleanEnabled is unclean.leader.election.enable, UncleanSource where it is set.
+	// UncleanEnabled is the value of unclean.leader.election.enable. UncleanSource says where it is set.
 	UncleanEnabled bool    `json:"uncleanLeaderElection"`
 	UncleanSource  *string `json:"uncleanLeaderElectionSource"`
 	UncleanKnown   bool    `json:"uncleanLeaderElectionKnown"`
@@ -87,7 +87,7 @@ type planConflictLine struct {
 	MoreUnknown   int64  `json:"moreUnknown"`
 }
 
-// LeaderPlans writes the one order of deeds for all partitions of each cluster.
+// LeaderPlans writes, for each cluster, a single sequence of steps that covers all of its partitions.
 func (j *JSON) LeaderPlans(plans incident.Plans) {
 	for _, p := range plans {
 		c := p.Course()

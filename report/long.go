@@ -6,18 +6,18 @@ import (
 	"encoding/base64"
 )
 
-// longValue is the size in bytes from which a key or a value goes to the output piece by piece:
-// the encoder would hold its text several times over, and one record may have 64 MiB.
+// longValue is the size in bytes from which a key or value is written in chunks. The encoder would hold several copies
+// of its text, and one record may be 64 MiB.
 const longValue = 1 << 20
 
-// longValues replaces large values by a random placeholder while a line is encoded. Record data match it with
-// a chance of 1 in 2^192.
+// longValues replaces large values with a random placeholder while a line is encoded. The chance that record data
+// matches the placeholder is 1 in 2^192.
 type longValues struct {
 	mark []byte // 24 bytes: 32 characters in base64, and no padding
 	list [][]byte
 }
 
-// value is b as a member of a line, or a mark for it.
+// value returns b for use as a field of a line, or the placeholder if b is large.
 func (l *longValues) value(b *[]byte) *nullableBytes {
 	if len(*b) < longValue {
 		return (*nullableBytes)(b)
@@ -30,7 +30,7 @@ func (l *longValues) value(b *[]byte) *nullableBytes {
 	return (*nullableBytes)(&l.mark)
 }
 
-// write writes a line with the values in the place of their marks.
+// write writes a line, replacing each placeholder with its value.
 func (l *longValues) write(line []byte, write func([]byte)) {
 	mark := base64.StdEncoding.AppendEncode(nil, l.mark)
 	const chunk = 48 << 10 // a multiple of 3

@@ -8,8 +8,8 @@ import (
 	"kafsck/report/internal/page"
 )
 
-// The types below are the lines of docs/reference/json.md, fields in the order in which
-// they are written. A pointer is null where the value is not known.
+// The types below are the lines of the JSON output, with their fields in output order. A pointer is null if the value
+// is unknown.
 
 type rulingLine struct {
 	Type         string   `json:"type"`
@@ -99,7 +99,7 @@ func (j *JSON) Divergences(p *incident.Partition) {
 	}
 }
 
-// Losses writes the losses of a partition, or without a leader those of each candidate.
+// Losses writes the losses of a partition. If it has no leader, it writes the losses for each candidate.
 func (j *JSON) Losses(p *incident.Partition) {
 	var leader brokerID
 	if p.Ruling.Leader != nil {

@@ -2,7 +2,7 @@ package report
 
 import "kafsck/report/internal/recovery"
 
-// The texts of an adoption that is not ready to be planned.
+// These types print the text for an adoption that cannot be planned yet.
 type (
 	AdoptionSteps = recovery.AdoptionSteps
 	Replan        = recovery.Replan

@@ -59,9 +59,8 @@ type refusedEntryLine struct {
 	Why         string        `json:"why"`
 }
 
-// RepairedEpochs writes one regenerated file: the file, its entries, what was
-// refused. written is its path below the output directory, "" when it was not
-// written.
+// RepairedEpochs writes a line about one regenerated file, with its entries and what was refused. written is the file's
+// path below the output directory, or "" if it was not written.
 func (j *JSON) RepairedEpochs(p *repair.EpochPlan, written string) {
 	l := epochRepairLine{Type: "epoch-repair", Partition: p.Partition, TopicID: text(p.TopicID), Broker: brokerOf(p.Broker), Dir: p.Dir, State: string(p.State),
 		LogStart: p.LogStart, LogEnd: p.LogEnd, Changed: p.Changed, Written: text(written), New: jsonline.Pairs(p.Cache()), Unknown: append([]string{}, p.Unknown...), Notes: append([]string{}, p.Notes...), Inputs: []repairInputLine{}}
@@ -115,13 +114,13 @@ type salvageLine struct {
 type salvageDone struct {
 	Type  string             `json:"type"` // "salvage"
 	Plan  string             `json:"plan"`
-	Out   *string            `json:"out"` // null: nothing was written
+	Out   *string            `json:"out"` // null if nothing was written
 	Files *repair.DoneFiles  `json:"files"`
 	Kept  []repair.Dropped   `json:"kept"`
 	Start []repair.DoneStart `json:"starts"`
 }
 
-// Salvage writes a line for each partition, and one for the whole.
+// Salvage writes a line for each partition, and a summary line.
 func (j *JSON) Salvage(p *repair.Plan, d *repair.Done) {
 	for i := range p.Salvaged.Partitions {
 		j.Line(salvageLine{"salvaged", &p.Salvaged.Partitions[i]})

@@ -20,7 +20,7 @@ type shardEndLine struct {
 	SHA256 string `json:"sha256"`
 }
 
-// Shard says which part of which run the output is.
+// Shard writes the line that identifies the run, and which shard of it this output is.
 func (j *JSON) Shard(shard, of, partitions, format int, inputs string, flags []string) {
 	j.Line(shardLine{"shard", shard, of, partitions, format, inputs, append([]string{}, flags...)})
 }

@@ -5,7 +5,7 @@ import (
 	"kafsck/internal/answer/jsonline"
 )
 
-// BrokerStart writes what becomes of a broker, and of its metadata log.
+// BrokerStart writes what happens to a broker and its metadata log at the next start.
 func (j *JSON) BrokerStart(s *incident.BrokerStart) {
 	j.Line(jsonline.BrokerStartOf(s))
 	for _, d := range s.Dirs {
@@ -19,7 +19,7 @@ func (j *JSON) BrokerStart(s *incident.BrokerStart) {
 func (j *JSON) Start(p *incident.Partition) {
 	for _, ps := range p.Starts {
 		if ps.Loaded == nil {
-			continue // a failed read: an error line tells
+			continue // the read failed, which an error line reports
 		}
 		j.Line(jsonline.StartOf(p, ps))
 	}

@@ -8,7 +8,7 @@ import (
 	"kafsck/report/internal/page"
 )
 
-// Steps returns what remains to be done after a verb that has judged the inputs without changing anything.
+// Steps returns the steps that remain after a verb that has checked the inputs without changing anything.
 func Steps(p *Paths, s *Scope, verb string) steps.List { return page.Steps(p, s, verb) }
 
 // PredictedSteps is Steps after the starts have been predicted.
@@ -36,5 +36,5 @@ func (j *JSON) Steps(list steps.List) {
 	}
 }
 
-// Commands returns how the steps write their commands, for a caller that asks the runbook itself.
+// Commands returns the command formatting that the steps use, for a caller that uses package runbook directly.
 func Commands(p *Paths) runbook.Commands { return page.Commands(p) }

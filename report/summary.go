@@ -49,8 +49,7 @@ type judgedSummaryLine struct {
 	Findings    map[string]int `json:"findings"`
 }
 
-// Summary ends JSON output. Judged says that partitions were judged, not only
-// listed.
+// Summary ends the JSON output. judged is true if partitions were judged, not only listed.
 func (j *JSON) Summary(s *Scope, exitCode int, judged bool) {
 	j.hotCopies(s.HotCopies)
 	l := judgedSummaryLine{summaryLine: summaryLine{"summary", exitCode, s.Brokers, s.Partitions, s.Replicas, s.Segments, s.Batches, s.Bytes, s.BytesVerified, s.Errors, s.Manifest, knownTotalsOf(&s.Known), quickLineOf(s.Quick), nil}}

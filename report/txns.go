@@ -61,8 +61,8 @@ type markerSide struct {
 	State      string   `json:"state"`
 }
 
-// Transactions writes what a partition's copies hold of transactions: for each copy the open
-// ones and its last stable offset, then markers that replicas do not share.
+// Transactions writes the open transactions and the last stable offset of each copy of a partition, followed by the
+// markers that differ between replicas.
 func (j *JSON) Transactions(p *incident.Partition, tx *incident.Transactions) {
 	for i := range tx.Copies {
 		c := &tx.Copies[i]
@@ -94,7 +94,7 @@ func (j *JSON) Transactions(p *incident.Partition, tx *incident.Transactions) {
 	}
 }
 
-// FinishedTransaction writes one that a marker ended.
+// FinishedTransaction writes a transaction that a marker has ended.
 func (j *JSON) FinishedTransaction(p *incident.Partition, c *incident.Copy, x *replica.Transaction, transactionalID string) {
 	j.Line(jsonline.TransactionOf(p, c, x, transactionalID))
 }

@@ -9,7 +9,7 @@ import (
 	"kafsck/internal/formats/wire"
 )
 
-// uuidText is null for the zero id.
+// uuidText returns nil for the zero id.
 func uuidText(id wire.UUID) *string { return text(words.If(id.IsZero(), "", id.String())) }
 
 func hex32(n uint32) string { return fmt.Sprintf("0x%08x", n) }

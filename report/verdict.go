@@ -77,7 +77,7 @@ func (j *JSON) Verdict(c *verdict.Case) {
 	j.Line(l)
 }
 
-// Undetermined writes the crashes of a partition, and the ranges that a hot copy leaves open.
+// Undetermined writes the crashes of a partition, and the ranges that are undetermined because of a hot copy.
 func (j *JSON) Undetermined(p *incident.Partition) {
 	j.crashes(p.Name, p.TopicID, p.Crashes)
 	for _, u := range p.Undetermined {

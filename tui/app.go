@@ -13,8 +13,7 @@ import (
 	"kafsck/tui/internal/ui"
 )
 
-// app is the root: it owns size, focus and routing, and knows nothing of what the
-// screens are about.
+// app is the root model. It owns size, focus and routing, and knows nothing about the content of the screens.
 type app struct {
 	ctx     context.Context
 	opt     *Options
@@ -22,30 +21,30 @@ type app struct {
 	styles  *ui.Theme
 	w, h    int
 
-	stack []*entry // open screens; those above at were left by "back"
+	stack []*entry // open screens; the user has gone back from those above index at
 	at    int
 
 	jobs    []*job
 	ticking bool
 	pending []tea.Cmd    // collected while a message is handled
-	running atomic.Int32 // tasks in their goroutines
+	running atomic.Int32 // number of tasks whose goroutines are running
 
-	line    *line    // being typed
-	overlay *overlay // laid over the screen
-	copying bool     // after y, before the letter
+	line    *line    // the line being typed
+	overlay *overlay // shown on top of the screen
+	copying bool     // y was pressed and the next letter is awaited
 	notice  notice
 	history []string // command lines so far
 
 	crashed  *ui.Crash
 	quitting bool
 	now      func() time.Time
-	send     func(tea.Msg) // to the program from outside; nil in tests
+	send     func(tea.Msg) // sends a message to the program from outside its event loop; nil in tests
 }
 
 // notice is the message in the status line.
 type notice struct {
 	level narrate.Level
-	text  string // raw
+	text  string // not escaped
 }
 
 // tick redraws progress while something runs.
@@ -68,7 +67,7 @@ func (a *app) Init() tea.Cmd {
 	return a.takePending()
 }
 
-// Update takes a message. A panic ends the program with the terminal restored.
+// Update handles a message. A panic ends the program with the terminal restored.
 func (a *app) Update(msg tea.Msg) (_ tea.Model, cmd tea.Cmd) {
 	defer func() {
 		if v := recover(); v != nil {
@@ -93,7 +92,7 @@ func (a *app) Update(msg tea.Msg) (_ tea.Model, cmd tea.Cmd) {
 	return a, a.takePending()
 }
 
-// takePending hands what was collected to bubbletea.
+// takePending returns the collected commands for bubbletea to run.
 func (a *app) takePending() tea.Cmd {
 	if a.quitting {
 		a.pending = nil
@@ -115,7 +114,7 @@ func (a *app) crash(c ui.Crash) {
 	a.quit()
 }
 
-// quit ends the program: everything that runs is cancelled.
+// quit cancels all running tasks and ends the program.
 func (a *app) quit() {
 	a.quitting = true
 	for _, e := range a.stack {
@@ -125,7 +124,7 @@ func (a *app) quit() {
 
 func (a *app) top() *entry { return a.stack[a.at] }
 
-// Push opens s on top; what "back" had left open above is closed.
+// Push opens s on top, and closes the screens that the user had gone back from.
 func (a *app) Push(s ui.Screen) {
 	if len(a.stack) > 0 {
 		a.closeFrom(a.at + 1)
@@ -171,7 +170,7 @@ func (a *app) refresh(e *entry) {
 
 func (a *app) notify(l narrate.Level, text string) { a.notice = notice{l, text} }
 
-// dispatch does what the root keeps for itself, or hands the intent to the screen.
+// dispatch handles the root's own intents and passes the others to the screen.
 func (a *app) dispatch(b ui.Binding) {
 	e := a.top()
 	if b.Route != nil {

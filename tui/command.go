@@ -11,7 +11,7 @@ import (
 	"kafsck/tui/internal/ui"
 )
 
-// globalCommands hold on every screen.
+// globalCommands returns the commands that work on every screen.
 func (a *app) globalCommands() []ui.Command {
 	simple := func(name, help string, do func()) ui.Command {
 		return ui.Command{Name: name, Help: help, Run: func(string, ui.Control) (ui.Task, error) { do(); return nil, nil }}
@@ -53,7 +53,7 @@ func (a *app) globalCommands() []ui.Command {
 	return list
 }
 
-// oneOf completes to fixed words.
+// oneOf returns a completer for a fixed list of words.
 func oneOf(items ...string) func(string) []string {
 	return func(arg string) []string { return withPrefix(items, arg) }
 }
@@ -68,7 +68,7 @@ func withPrefix(items []string, prefix string) []string {
 	return out
 }
 
-// commandsOf are the commands that hold on a screen: its own first.
+// commandsOf returns the commands that work on a screen, the screen's own first.
 func (a *app) commandsOf(s ui.Screen) []ui.Command {
 	var list []ui.Command
 	if c, ok := s.(ui.Commander); ok {
@@ -99,7 +99,7 @@ func (a *app) completeCommand(text string) []string {
 	return slices.Compact(out)
 }
 
-// runCommand runs a command line. An unambiguous beginning of a name will do.
+// runCommand runs a command line. It accepts an unambiguous prefix of a command's name.
 func (a *app) runCommand(text string) error {
 	name, arg, _ := strings.Cut(strings.TrimSpace(text), " ")
 	if name == "" {
@@ -133,7 +133,7 @@ func (a *app) runCommand(text string) error {
 	return nil
 }
 
-// releaseCommand is ":kafka 3.9": the screens that predict do it again.
+// releaseCommand implements ":kafka 3.9", which makes the screens redo their predictions for that release.
 func (a *app) releaseCommand() ui.Command {
 	return ui.Command{Name: "kafka", Args: "RELEASE", Help: "predict starts and leaders for this release; no argument resets it",
 		Complete: oneOf("4.4", "4.3", "4.2", "4.1", "4.0", "3.9", "3.6", "3.3", "3.0", "2.8", "2.4", "2.0", "1.1", "1.0", "0.11", "0.10", "0.9", "0.8"),

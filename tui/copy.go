@@ -15,11 +15,11 @@ import (
 	"kafsck/tui/internal/ui"
 )
 
-// maxCopy bounds the clipboard: terminals give up on more (xterm, hterm: 100,000
-// characters of base64), and a half copied row is worse than none.
+// maxCopy limits the size of copied text. Terminals reject more (xterm and hterm stop at 100,000 characters of base64),
+// and a half-copied row is worse than none.
 const maxCopy = 74_000
 
-// copyFrom puts something of a screen into the clipboard.
+// copyFrom copies part of a screen to the clipboard.
 func (a *app) copyFrom(e *entry, kind ui.CopyKind) {
 	c, ok := e.screen.(ui.Copier)
 	if !ok {
@@ -37,8 +37,8 @@ func (a *app) copyFrom(e *entry, kind ui.CopyKind) {
 	a.setClipboard(text, string(kind))
 }
 
-// setClipboard hands text to the terminal's clipboard (OSC 52). Whether the terminal takes
-// it cannot be known.
+// setClipboard sends text to the terminal's clipboard (OSC 52). There is no way to know whether the terminal accepts
+// it.
 func (a *app) setClipboard(text, what string) {
 	if text == "" {
 		a.notify(narrate.LevelWarning, ui.ErrNothingToCopy.Error())
@@ -54,14 +54,14 @@ func (a *app) setClipboard(text, what string) {
 		return
 	}
 	a.pending = append(a.pending, func() tea.Msg {
-		// One write, so that it cannot fall into the middle of a frame. The text is base64.
+		// Use a single write, so that the sequence cannot land in the middle of a frame. The text is base64.
 		_, _ = io.WriteString(out, ansi.SetSystemClipboard(text))
 		return nil
 	})
 }
 
-// openSave asks for a name and saves the table. Nothing that exists is overwritten, and
-// nothing is written into an input: Options.Save sees to both.
+// openSave asks for a name and saves the table. Options.Save ensures that no file is overwritten and that nothing is
+// written into an input.
 func (a *app) openSave(e *entry) {
 	s, ok := e.screen.(ui.Saver)
 	if !ok || a.opt.Save == nil {

@@ -10,7 +10,7 @@ import (
 	"kafsck/tui/internal/ui"
 )
 
-// entry is an open screen. It is also the control that the screen is handed.
+// entry is an open screen. It is also the ui.Control that the screen receives.
 type entry struct {
 	app    *app
 	gen    int // results of tasks from earlier generations are dropped

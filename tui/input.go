@@ -9,8 +9,7 @@ import (
 	"kafsck/tui/internal/ui"
 )
 
-// keys takes what was typed. Several characters that came at once are several keys,
-// unless they were pasted.
+// keys handles keyboard input. Characters that arrive together count as separate keys, unless they were pasted.
 func (a *app) keys(m tea.KeyMsg) {
 	if m.Paste {
 		if a.line != nil {
@@ -27,7 +26,7 @@ func (a *app) keys(m tea.KeyMsg) {
 	a.key(m)
 }
 
-// key takes one key.
+// key handles one key.
 func (a *app) key(m tea.KeyMsg) {
 	key := m.String()
 	if a.quitting {
@@ -105,14 +104,14 @@ func (a *app) clearFilter(e *entry) bool {
 	return true
 }
 
-// openFilter begins to type a filter.
+// openFilter opens the line for typing a filter.
 func (a *app) openFilter(e *entry) {
-	f := e.screen.(ui.Filterable) // key has checked that
+	f := e.screen.(ui.Filterable) // app.key has already checked the type
 	a.line = newLine(lineFilter, "/", f.Filter())
 	a.line.before, a.line.at = f.Filter(), e
 }
 
-// edit takes a key while a line is typed.
+// edit handles a key while a line is being typed.
 func (a *app) edit(key string, runes []rune) {
 	l := a.line
 	switch key {
@@ -148,7 +147,7 @@ func (a *app) applyFilter(l *line, text string) {
 	a.launch(l.at, w)
 }
 
-// enter ends a line.
+// enter submits a line.
 func (a *app) enter(l *line) {
 	switch l.kind {
 	case lineFilter:

@@ -14,7 +14,7 @@ type job struct {
 	*ui.Meter
 	ctx     context.Context
 	stop    context.CancelFunc
-	stopped bool // by the user
+	stopped bool // the user stopped the job
 	owner   *entry
 	gen     int
 }
@@ -39,7 +39,7 @@ func (a *app) launch(e *entry, w ui.Task) {
 	a.runStep(j, w)
 }
 
-// runStep runs w, or the next step of it, under a job that runs.
+// runStep runs w, a task or its next step, as part of the running job j.
 func (a *app) runStep(j *job, w ui.Task) {
 	a.runInBackground(j.ctx, func(ctx context.Context) any { return taskResult{j.owner, j.gen, j, ui.RunTask(ctx, w)} })
 }
@@ -62,7 +62,7 @@ func (a *app) deliver(m taskResult) {
 	switch _, failed := value.(error); {
 	case goesOn && !m.job.stopped:
 		a.runStep(m.job, next.Next)
-	case m.job.stopped && (goesOn || failed || value == nil): // else it was faster than the key
+	case m.job.stopped && (goesOn || failed || value == nil): // otherwise the task finished before the user stopped it
 		a.finish(m.job)
 		value = ui.ErrStopped
 	default:
@@ -83,7 +83,7 @@ func (a *app) deliver(m taskResult) {
 	}
 }
 
-// runInBackground runs w for the root: its result is a notice for the status line.
+// runInBackground runs w for the root. Its result is a notice for the status line.
 func (a *app) runInBackground(ctx context.Context, w ui.Task) {
 	a.pending = append(a.pending, func() tea.Msg {
 		a.running.Add(1)
@@ -92,7 +92,7 @@ func (a *app) runInBackground(ctx context.Context, w ui.Task) {
 	})
 }
 
-// finish takes a job off the list.
+// finish removes a job from the list.
 func (a *app) finish(j *job) {
 	j.stop()
 	a.jobs = slices.DeleteFunc(a.jobs, func(o *job) bool { return o == j })
@@ -107,7 +107,7 @@ func (a *app) cancelJobs(e *entry) {
 	}
 }
 
-// stopJobs stops everything that runs; false if nothing does.
+// stopJobs stops all running jobs and reports whether there were any.
 func (a *app) stopJobs() bool {
 	for _, j := range a.jobs {
 		j.stopped = true

@@ -6,7 +6,7 @@ import (
 	"kafsck/tui/internal/ui"
 )
 
-// The intents that the root keeps.
+// The intents that the root handles itself.
 const (
 	goBack       ui.Intent = "back"
 	goForward    ui.Intent = "forward"
@@ -24,8 +24,7 @@ const (
 	quit         ui.Intent = "quit"
 )
 
-// globalKeys hold on every screen. A screen may describe one in its own words, but only / and w may
-// mean something else there.
+// globalKeys work on every screen. A screen may give one its own description, but may redefine only / and w.
 var globalKeys = []ui.Binding{
 	{Keys: []string{"up", "k"}, Intent: ui.Up, Help: "up"},
 	{Keys: []string{"down", "j"}, Intent: ui.Down, Help: "down"},
@@ -63,8 +62,8 @@ var globalKeys = []ui.Binding{
 	{Keys: []string{"q"}, Intent: quit, Help: "quit"},
 }
 
-// whyUnavailable says why a key that holds everywhere does nothing on a screen; "" if it does
-// something. One without a table has nothing to sort or to mark.
+// whyUnavailable says why a global key does nothing on a screen, or returns "" if the key works. A screen without a
+// table has nothing to sort or mark.
 func whyUnavailable(s ui.Screen, in ui.Intent) (why string) {
 	_, rows := s.(ui.Sortable)
 	_, filters := s.(ui.Filterable)
@@ -87,8 +86,7 @@ func whyUnavailable(s ui.Screen, in ui.Intent) (why string) {
 	return ""
 }
 
-// globalKeysOf returns the global keys that work on a screen. A screen with records takes / and w
-// for itself.
+// globalKeysOf returns the global keys that work on a screen. A screen with records redefines / and w.
 func globalKeysOf(s ui.Screen) []ui.Binding {
 	own := s.Bindings()
 	return slices.DeleteFunc(slices.Clone(globalKeys), func(global ui.Binding) bool {
@@ -97,7 +95,7 @@ func globalKeysOf(s ui.Screen) []ui.Binding {
 	})
 }
 
-// findBinding finds the binding of a key: the screen's own first.
+// findBinding returns the binding of a key, preferring the screen's own.
 func findBinding(key string, own []ui.Binding) (ui.Binding, bool) {
 	for _, list := range [][]ui.Binding{own, globalKeys} {
 		for _, b := range list {
@@ -109,7 +107,7 @@ func findBinding(key string, own []ui.Binding) (ui.Binding, bool) {
 	return ui.Binding{}, false
 }
 
-// keyName is what people call a key.
+// keyName returns the everyday name of a key.
 func keyName(key string) string {
 	switch key {
 	case " ":

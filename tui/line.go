@@ -17,16 +17,16 @@ const (
 	lineAsk
 )
 
-// line is a line of text being typed in the place of the status line.
+// line is a line of text being typed. It replaces the status line.
 type line struct {
 	kind     lineKind
 	prompt   string
 	text     []rune
 	cursor   int
-	before   string // filter: what it was before
+	before   string // for a filter, its previous text
 	at       *entry
 	question ui.Question
-	// suggested means that the text is still the question's, which typing replaces.
+	// suggested means that the text is still the question's suggested answer, which typing replaces.
 	suggested bool
 
 	completions []string // completions of the word under the cursor
@@ -52,7 +52,7 @@ func (l *line) set(text string) {
 // maxLine bounds what can be typed or pasted.
 const maxLine = 1000
 
-// edit takes one key; false: the key does nothing here.
+// edit handles one key. It returns false if the key does nothing here.
 func (l *line) edit(key string, runes []rune) bool {
 	if key != "tab" && key != "shift+tab" {
 		l.completions, l.choice = nil, -1
@@ -138,7 +138,7 @@ func (l *line) recallHistory(by int) {
 	l.set(l.history[len(l.history)-l.recall])
 }
 
-// completeNext completes the text with the next of the possible ones.
+// completeNext replaces the text with the next completion.
 func (l *line) completeNext(by int) {
 	if l.complete == nil {
 		return

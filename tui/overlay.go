@@ -8,23 +8,23 @@ import (
 	"kafsck/tui/internal/ui"
 )
 
-// overlay is text laid over a screen; any key that does not scroll closes it.
+// overlay is text shown on top of a screen. Any key that does not scroll closes it.
 type overlay struct {
 	title string
-	lines []string // raw
+	lines []string // not escaped
 	ui.Scroller
 	copyText string // what y copies
-	// headed: lines that are not indented are heads.
+	// headed means that unindented lines are headings.
 	headed bool
 	// brief marks the short help, in which ? opens the full one.
 	brief bool
-	// wrapped: the lines were laid out for the full width of the terminal.
+	// wrapped means that the lines were laid out for the full width of the terminal.
 	wrapped bool
 	// retry, if set, runs when a key other than esc closes the overlay.
 	retry func()
 }
 
-// key scrolls; false: the key means something else.
+// key scrolls the overlay. It returns false if the key is not for scrolling.
 func (o *overlay) key(key string) bool {
 	b, _ := findBinding(key, []ui.Binding{{Keys: []string{" "}, Intent: ui.PageDown}})
 	return o.Scroll(b.Intent)

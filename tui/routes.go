@@ -20,7 +20,7 @@ import (
 type namedScreen struct {
 	name       state.ScreenName
 	args, help string
-	// all: without an argument it shows all partitions, not the current one.
+	// all means that, without an argument, the screen shows all partitions instead of the current one.
 	all  bool
 	open func(w *state.Session, r state.ScreenRoute) ui.Screen
 }
@@ -78,7 +78,8 @@ func (a *app) openNamed(s namedScreen, arg string) (ui.Screen, error) {
 	return s.open(a.session, r), nil
 }
 
-// partitionFor returns the index of a partition; for "", that of the nearest screen that has one.
+// partitionFor returns the index of the named partition. If name is "", it uses the nearest screen that has a
+// partition.
 func (a *app) partitionFor(name string) (int, error) {
 	if name != "" {
 		if i := a.session.IndexOf(name); i >= 0 {
@@ -114,7 +115,7 @@ func (a *app) completeArgument(s namedScreen, arg string) (out []string) {
 	return withPrefix(out, arg)
 }
 
-// topicCommand is ":topic NAME".
+// topicCommand implements ":topic NAME".
 func (a *app) topicCommand() ui.Command {
 	names := func() (names []string) {
 		for _, t := range a.session.Topics() {

@@ -18,26 +18,25 @@ import (
 	"kafsck/tui/internal/ui"
 )
 
-// Options say what is browsed, and on which terminal.
+// Options say what to browse, and on which terminal.
 type Options struct {
 	// Open finds and opens the inputs; it is called in the background after the first
 	// frame.
 	Open func(ctx context.Context) (*Source, error)
-	// Command is the command line of a verb over the same inputs, quoted; extra words
-	// go before the paths.
+	// Command returns the quoted command line that runs a verb on the same inputs. The extra words go before the paths.
 	Command func(verb string, extra ...string) string
-	// Save writes a file that the user named: never over an existing one, never into an
-	// input. nil: nothing can be saved.
+	// Save writes a file that the user named. It never overwrites a file or writes into an input. If Save is nil,
+	// nothing can be saved.
 	Save func(name string, write func(io.Writer) error) error
-	// Export writes records to a new file, under the same rules as Save, and returns its report.
-	// nil: records cannot be saved.
+	// Export writes records to a new file, under the same rules as Save, and returns its report. If Export is nil,
+	// records cannot be saved.
 	Export func(ctx context.Context, name string, chosen Selection) (report string, err error)
 	// Kafka is the release to predict for. Zero means the one that the files indicate, else the
 	// newest.
 	Kafka broker.Version
-	// Theme is dark, light or plain; "" goes by the environment.
+	// Theme is dark, light or plain. If it is "", the environment decides.
 	Theme string
-	// Tour is text shown over the first screen; nil without.
+	// Tour is text to show over the first screen, or nil.
 	Tour []string
 
 	In  *os.File
@@ -55,8 +54,8 @@ func (c *Crash) Error() string { return fmt.Sprint(c.Value) }
 // ErrClosed says that the terminal went away, or that the context ended.
 var ErrClosed = errors.New("the terminal was closed")
 
-// Run shows the browser until the user quits or the context ends. Whatever happens, the terminal is given
-// back as it was. The error is that of Options.Open if the inputs could not be opened.
+// Run shows the browser until the user quits or the context ends. It always restores the terminal. If the inputs cannot
+// be opened, it returns the error from Options.Open.
 func Run(ctx context.Context, opt Options) error {
 	quietterm.Restore()
 	st := ui.DefaultTheme(quietterm.Term())
@@ -67,7 +66,7 @@ func Run(ctx context.Context, opt Options) error {
 	defer cancel()
 	a := newApp(ctx, &opt, st)
 	if w, h, err := term.GetSize(int(opt.Out.Fd())); err == nil {
-		a.w, a.h = w, h // the first frame is a whole one
+		a.w, a.h = w, h // so that the first frame fills the screen
 	}
 	p := tea.NewProgram(a, tea.WithContext(ctx), tea.WithAltScreen(), tea.WithInput(&hangupReader{opt.In}), tea.WithOutput(opt.Out), tea.WithFPS(120), tea.WithoutSignalHandler())
 	a.send = p.Send
@@ -87,18 +86,18 @@ func Run(ctx context.Context, opt Options) error {
 	return fmt.Errorf("the terminal: %w", err)
 }
 
-// spareThreads lets more goroutines run at once than there are cores, and returns what
-// undoes it. Analysis keeps every core busy for seconds; a key would wait up to 10 ms,
-// twice or three times, until the scheduler takes a core away from it. With threads to
-// spare the operating system shares the cores, and it favours threads that have slept.
+// spareThreads lets more goroutines run at once than there are cores, and returns a function that undoes this. Analysis
+// keeps every core busy for seconds, so a key press would wait two or three times, for up to 10 ms each, until the Go
+// scheduler preempts the analysis. With spare threads the operating system shares out the cores instead, and it favours
+// threads that have slept.
 func spareThreads() func() {
 	before := runtime.GOMAXPROCS(0)
 	runtime.GOMAXPROCS(before + 2)
 	return func() { runtime.GOMAXPROCS(before) }
 }
 
-// waitForTasks closes the inputs when the tasks, which were cancelled, have ended. One
-// that hangs in a read keeps them open; the process ends soon.
+// waitForTasks closes the inputs once the cancelled tasks have ended. If a task hangs in a read, the inputs stay open,
+// but the process exits soon anyway.
 func (a *app) waitForTasks() {
 	for range 50 {
 		if a.running.Load() == 0 {
@@ -111,8 +110,8 @@ func (a *app) waitForTasks() {
 
 var errHungUp = errors.New("end of input")
 
-// hangupReader is the terminal as input. bubbletea takes the end of its input for silence
-// and would wait for ever on a terminal that is gone.
+// hangupReader reads from the terminal. bubbletea treats the end of its input as silence, and would wait forever on a
+// terminal that is gone.
 type hangupReader struct{ *os.File }
 
 func (f *hangupReader) Read(p []byte) (int, error) {

@@ -12,7 +12,7 @@ import (
 	"kafsck/tui/internal/ui"
 )
 
-// The smallest screen that can be worked on, in cells.
+// The smallest usable screen, in cells.
 const (
 	minWidth  = 40
 	minHeight = 10
@@ -25,7 +25,7 @@ func (a *app) View() (out string) {
 		if v := recover(); v != nil {
 			c := crashOf(v)
 			if a.crashed == nil && a.send != nil {
-				go a.send(c) // Update quits
+				go a.send(c) // makes Update quit
 			}
 			if a.crashed == nil {
 				a.crashed = &c
@@ -55,7 +55,7 @@ func (a *app) View() (out string) {
 	return strings.Join(lines, "\n")
 }
 
-// bodyHeight is what is left for a screen.
+// bodyHeight returns the number of rows left for a screen's content.
 func (a *app) bodyHeight() int {
 	h := a.h - 2
 	if a.line != nil && (len(a.line.completions) > 1 || a.line.question.Title != "") {
@@ -94,7 +94,7 @@ func (a *app) header() string {
 		crumbs = append(crumbs, visible.Escape(e.screen.Title()))
 	}
 	text := fitCrumbs(crumbs, room)
-	// A screen about one partition always names it, also when a command opened it.
+	// A screen about one partition always names the partition, even if a command opened the screen.
 	if s, ok := a.top().screen.(interface{ Name() string }); ok && !strings.Contains(text, visible.Escape(s.Name())) {
 		crumbs[a.at] = ui.Cut(visible.Escape(s.Name()), room/2) + " " + crumbs[a.at]
 		text = fitCrumbs(crumbs, room)
@@ -111,8 +111,8 @@ func fitCrumbs(crumbs []string, room int) string {
 	return text
 }
 
-// firstJob returns the first running task that the current screen waits for, or the first that it
-// does not wait for. It returns nil if there is none.
+// firstJob returns the first running task that the current screen waits for or, if awaited is false, does not wait for.
+// It returns nil if there is none.
 func (a *app) firstJob(awaited bool) *job {
 	for _, j := range a.jobs {
 		if (j.owner == a.top() && !j.InBackground()) == awaited {
@@ -122,7 +122,7 @@ func (a *app) firstJob(awaited bool) *job {
 	return nil
 }
 
-// bottomLines are the status line, or the line being typed with its completions.
+// bottomLines returns the status line, or the line being typed with its completions.
 func (a *app) bottomLines() []string {
 	if a.line == nil {
 		return []string{a.status()}
@@ -135,7 +135,7 @@ func (a *app) bottomLines() []string {
 	if len(l.completions) > 1 {
 		var b strings.Builder
 		for i, o := range l.completions {
-			// Of an argument, not the command before it each time.
+			// When completing an argument, show only the argument and not the command before it.
 			word := strings.TrimSuffix(o, " ")
 			if _, arg, ok := strings.Cut(word, " "); ok {
 				word = arg
@@ -235,7 +235,7 @@ func (a *app) hints(e *entry, w int) string {
 	return strings.Join(parts, "  ")
 }
 
-// short is a help text up to its first comma or colon.
+// short returns a help text up to its first comma or colon.
 func short(help string) string {
 	if i := strings.IndexAny(help, ",:;("); i > 0 {
 		help = help[:i]
@@ -243,7 +243,7 @@ func short(help string) string {
 	return strings.TrimSpace(help)
 }
 
-// showCommand lays the kafsck command of a view over it.
+// showCommand shows the kafsck command for a view in an overlay.
 func (a *app) showCommand(e *entry) {
 	c := e.screen.Command()
 	if c == "" {

@@ -12,14 +12,14 @@ import (
 	"strings"
 )
 
-// backup is where a repair in place keeps the originals and the journal of one root. A foreign folder in a log
-// directory stops a broker, so it is a folder beside the log directory:
+// backup is where a repair in place keeps the originals and the journal of one root. A broker does not start with a
+// foreign folder in its log directory, so the backup is a folder beside it:
 //
 //	/kafka/data.kafsck-ID/journal.json     /kafka/data.t-0.kafsck-ID/… for the root /kafka/data/t-0
 //	                     /old/t-0/0.index
 //
-// On a mount point, or if the user cannot write beside the log directory, it is the common beginning of the names of
-// plain files inside, which Kafka ignores:
+// If the log directory is a mount point, or the user cannot write beside it, the backup is instead a name prefix for
+// plain files inside it, which Kafka ignores:
 //
 //	/kafka/data/.originals.kafsck-ID.journal.json
 //	            .originals.kafsck-ID.old.t-0%2F0.index
@@ -27,13 +27,13 @@ type backup string
 
 // The parts of a backup.
 const (
-	newFolder   = "new"  // files that wait for their place, and the bytes that splices add
+	newFolder   = "new"  // new files not yet moved into place, and the bytes that splices add
 	oldFolder   = "old"  // originals
 	cutFolder   = "cut"  // the bytes that splices remove
 	dirsFolder  = "dirs" // in a flat backup, empty files with the owner and mode of each removed folder
 	journalName = "journal.json"
 	statePrefix = "state-" // an empty file, so that a change of the state needs no space
-	// The reserves take the space that the changes, and their undo, will need.
+	// The reserve files preallocate the space that the changes and their undo will need.
 	forwardReserve, undoReserve = "reserve", "reserve-for-undo"
 )
 
@@ -42,7 +42,7 @@ const (
 	beforeID   = ".kafsck-"
 )
 
-// backupOf returns the backup that an earlier run of the plan has begun for a root, or else the one to make.
+// backupOf returns the backup that an earlier run of the plan started for a root, or else the one to create.
 func backupOf(r *root, plan string) backup {
 	logDir := logDirOf(r.host, r.Partition)
 	beside, inside := logDir, filepath.Join(logDir, flatPrefix)
@@ -82,7 +82,7 @@ func (b backup) logDir() string {
 		return b.folder()
 	}
 	dir := strings.TrimSuffix(string(b), beforeID+b.plan())
-	for there, _ := exists(dir); !there && filepath.Ext(dir) != ""; there, _ = exists(dir) { // the name of a partition follows
+	for there, _ := exists(dir); !there && filepath.Ext(dir) != ""; there, _ = exists(dir) { // strip the partition name
 		dir = strings.TrimSuffix(dir, filepath.Ext(dir))
 	}
 	return dir
@@ -98,8 +98,8 @@ func (b backup) file(name string) string {
 	return filepath.Join(string(b), name)
 }
 
-// path returns where a file of the root lies in one of the backup's parts. Only the originals, which people look for,
-// get folders, because those take a block for each partition.
+// path returns where a file of the root is stored in one of the backup's parts. Each folder costs a disk block per
+// partition, so only the originals, which people look for, are stored in folders.
 func (b backup) path(folder, file string) string {
 	if !b.flat() && folder == oldFolder {
 		return filepath.Join(string(b), folder, filepath.FromSlash(file))

@@ -97,7 +97,7 @@ func (x *run) copyTarget(ctx context.Context, t *target) error {
 			stamp = t.edit.Stamp
 		}
 		t.sum, _, err = x.writePieces(ctx, at, t.pieces(), stamp, x.asOf(t))
-	case x.inPlace && counter == &files.Linked: // it only moves
+	case x.inPlace && counter == &files.Linked: // the file is only renamed
 	case counter != &files.Resumed:
 		t.sum, err = sumOf(ctx, at)
 		x.progress(t.size)
@@ -112,8 +112,8 @@ func (x *run) copyTarget(ctx context.Context, t *target) error {
 	return nil
 }
 
-// share makes a copy of an input without writing its bytes. It returns the counter for the way in which it did so,
-// or nil if the bytes must be written.
+// share copies an input without writing its bytes. It returns the counter for the method used, or nil if the bytes must
+// be written.
 func (x *run) share(ctx context.Context, t *target, in *repair.PlanInput) (counter *int, err error) {
 	from, at, files := x.l.roots[in.Root], x.staged(t), &x.done.Files
 	if complete, err := x.resume(ctx, t, in); complete || err != nil {
@@ -133,14 +133,15 @@ func (x *run) share(ctx context.Context, t *target, in *repair.PlanInput) (count
 	return nil, nil
 }
 
-// onlyMoves reports whether a file merely gets another name in its root. A hard link then stands for the copy. A small
-// file is copied instead, so that its hash is checked and an undo does not depend on its time.
+// onlyMoves reports whether a file is merely renamed within its root, so that a hard link can replace the copy. A small
+// file is still copied, so that its hash is checked and an undo does not depend on its modification time.
 func (l *layout) onlyMoves(t *target) bool {
 	in := l.copyOf(t)
 	return in != nil && in.Root == t.root.index && in.Size > block && l.target(t.root, in.File) == nil
 }
 
-// resume reports whether an interrupted run has left a complete copy of an input, and removes any other.
+// resume reports whether an interrupted run left a complete copy of an input. It removes a copy that is incomplete or
+// different.
 func (x *run) resume(ctx context.Context, t *target, in *repair.PlanInput) (complete bool, err error) {
 	at := x.staged(t)
 	if there, err := exists(at); err != nil || !there {
@@ -185,8 +186,8 @@ func (l *layout) closed(t *target) bool {
 	return false
 }
 
-// linkable: a broker appends to the last segment, writes its index files when it starts, and
-// all other files anew. Only a .log before the last one of its folder may be shared.
+// linkable reports whether a file may be hard-linked. Only a .log other than the last of its folder may be, because a
+// broker appends to the last segment, writes its index files at startup, and rewrites all other files.
 func linkable(r *root, file string) bool {
 	if !strings.HasSuffix(file, ".log") {
 		return false

@@ -8,8 +8,8 @@ import (
 	"kafsck/segment"
 )
 
-// Estimate returns what it takes to apply a plan in place with all actions confirmed, without a look at any file. It
-// returns nil for a plan without actions, or with actions that exclude each other.
+// Estimate returns the cost of applying a plan in place with all actions confirmed. It reads no files. It returns nil
+// for a plan without actions, or with actions that exclude each other.
 func Estimate(p *repair.Plan) *repair.Cost {
 	q := editable(p)
 	for i := range q.Actions {
@@ -22,7 +22,7 @@ func Estimate(p *repair.Plan) *repair.Cost {
 	return new(l.cost())
 }
 
-// editable returns a copy of a plan whose actions and promises can be selected and laid out.
+// editable returns a copy of a plan whose actions and promises can be changed without affecting the original.
 func editable(p *repair.Plan) *repair.Plan {
 	q := new(*p)
 	q.Actions, q.Promises = slices.Clone(p.Actions), slices.Clone(p.Promises)
@@ -33,7 +33,7 @@ func editable(p *repair.Plan) *repair.Plan {
 }
 
 func (l *layout) cost() (c repair.Cost) {
-	const listedBytes = 512 // of one input, in the journal and in repair.json
+	const listedBytes = 512 // size of one input's entries in the journal and in repair.json
 	free, sources := map[*root]int64{}, map[*target]bool{}
 	for _, t := range l.files {
 		if free[t.root] += listedBytes; t.edit == nil {
@@ -65,7 +65,7 @@ func (l *layout) costOf(t *target) (read, space int64) {
 		return 0, 0
 	case t.isCopied():
 		if s, _ := spliceOf(t); s != nil && s.Old+s.New < t.size {
-			return s.Old + s.New, 2 * (s.Old + s.New) // once more in the reserves
+			return s.Old + s.New, 2 * (s.Old + s.New) // the reserve files need the same space again
 		}
 		return t.size, t.size
 	case t.edit.Op == repair.Rebuild && (ext == ".index" || ext == ".timeindex"):

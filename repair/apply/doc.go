@@ -14,6 +14,6 @@
 //	system.go                        every operation that changes the file system
 //	epochs.go                        [Epochs]: leader-epoch-checkpoint files alone
 //
-// It decides nothing, touches no path that is not in a plan, and reads only the files that the actions use. What is not
-// complete and verified never appears under the name that was asked for.
+// It makes no decisions, touches no path that is not in a plan, and reads only the files that the actions use. Output
+// appears under the requested name only once it is complete and verified.
 package apply

@@ -7,7 +7,7 @@ import (
 )
 
 type (
-	// Done is what a run did: repair.json.
+	// Done is the record of a run, as written to repair.json.
 	Done    = repair.Done
 	NotDone = repair.NotDone
 )

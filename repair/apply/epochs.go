@@ -17,7 +17,7 @@ import (
 	"kafsck/repair"
 )
 
-// Refused is an act that was refused for safety. Nothing was written.
+// Refused is the error for an operation that was refused for safety. Nothing was written.
 type Refused struct{ Reason string }
 
 func (r *Refused) Error() string { return r.Reason }
@@ -30,16 +30,15 @@ type File struct {
 	Plan *repair.EpochPlan
 }
 
-// dir is what Epochs needs of outfile.Dir; tests put one that fails in its place.
+// dir is the part of outfile.Dir that Epochs uses. Tests substitute one that fails.
 type dir interface {
 	WriteFile(name string, r io.Reader, modTime time.Time) error
 	Commit() error
 	Discard()
 }
 
-// Epochs writes the new leader-epoch-checkpoint of each plan below the directory
-// out, which must not exist, and verifies them. keepOut are host paths below which
-// nothing may be written: the inputs.
+// Epochs writes the new leader-epoch-checkpoint of each plan below the directory out, which must not exist, and
+// verifies them. keepOut lists the host paths of the inputs, below which nothing may be written.
 //
 // The error is a *Refused, or a failed read or write.
 func Epochs(out string, keepOut []string, files []File) error {
@@ -49,15 +48,15 @@ func Epochs(out string, keepOut []string, files []File) error {
 	return write(out, files, func() (dir, error) { return outfile.NewDir(out) })
 }
 
-// MayCreate says whether Epochs would create the directory out: a *Refused when it
-// exists or lies inside an input.
+// MayCreate checks that Epochs could create the directory out. It returns a *Refused if out exists or lies inside an
+// input.
 func MayCreate(out string, keepOut []string) error {
 	if _, err := os.Lstat(out); err == nil {
 		return refused("%s exists; nothing was written", out)
 	} else if !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	for _, in := range append([]string{""}, keepOut...) { // "": without inputs the folder must exist as well
+	for _, in := range append([]string{""}, keepOut...) { // "" checks that the parent exists even if there are no inputs
 		inside, err := outfile.Inside(out, in)
 		switch {
 		case errors.Is(err, fs.ErrNotExist):
@@ -90,7 +89,7 @@ func write(out string, files []File, open func() (dir, error)) error {
 			return err
 		}
 	}
-	// As late as possible: what is written must be true of the inputs as they are.
+	// Check as late as possible, because the output must match the current state of the inputs.
 	for _, f := range files {
 		if err := f.Plan.Verify(); err != nil {
 			if errors.Is(err, repair.ErrChanged) {
@@ -113,7 +112,7 @@ func write(out string, files []File, open func() (dir, error)) error {
 	return nil
 }
 
-// verify reads a file back from where it will be taken.
+// verify reads a written file back and compares it with the plan.
 func verify(path string, p *repair.EpochPlan) error {
 	b, err := os.ReadFile(path)
 	if err != nil {

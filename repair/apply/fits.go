@@ -4,9 +4,9 @@ import (
 	"kafsck/repair"
 )
 
-// Fits reports whether Run would take a plan, without a look at any file: as it is, and with its actions
-// confirmed. It returns the first action that does not fit by itself, and why; "" where only the plan as a
-// whole does not. Actions that do not go together, as alternatives, do fit.
+// Fits checks, without reading any file, that Run would accept a plan both as it is and with its actions confirmed. It
+// returns the first action that is invalid by itself, and the reason. action is "" if only the plan as a whole is
+// invalid. Actions that are alternatives to each other are not an error.
 func Fits(p *repair.Plan) (action string, err error) {
 	if len(p.Actions) == 0 {
 		return "", nil
@@ -24,7 +24,7 @@ func Fits(p *repair.Plan) (action string, err error) {
 	if together := p.Inseparable(); len(together) > 0 {
 		return "", try(together...)
 	}
-	// Actions that fit together are not tried alone: a plan has thousands, and each try reads all of it.
+	// Bisect instead of trying each action alone, because a plan can have thousands and each try reads the entire plan.
 	var first func(ids []string) (string, error)
 	first = func(ids []string) (string, error) {
 		if len(ids) == 0 {

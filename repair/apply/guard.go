@@ -13,10 +13,10 @@ import (
 	"kafsck/repair"
 )
 
-// sameIdentity refuses a plan that changes what a directory belongs to: the topic id of a partition
-// that has one, by which a cluster keeps or deletes it, the node and the cluster of a log directory. A file
-// that is missing, or that Kafka cannot read, may be written. It also refuses to take a whole offset
-// checkpoint away, or to put another in its place, where Kafka can read it: lines are edited one by one.
+// sameIdentity refuses a plan that changes the node or cluster id of a log directory, or the topic id of a partition,
+// which decides whether the cluster keeps or deletes it. A file that is missing, or that Kafka cannot read, may be
+// written. It also refuses to remove or replace an offset checkpoint that Kafka can read, because those are edited line
+// by line.
 func (x *run) sameIdentity(r *root) error {
 	if !r.written || r.New {
 		return nil
@@ -41,7 +41,7 @@ func (x *run) sameIdentity(r *root) error {
 				continue // verifyRebuilt compares the id with the new metadata
 			}
 			if t != nil && t.action.Confirm && slices.Contains(t.action.Findings, string(finding.TopicIDMismatch)) && t.action.Kind == repair.WritePartitionMeta {
-				continue // asked for, of a directory that its siblings contradict; the check of the result holds it against them
+				continue // a confirmed fix of an id that differs from its siblings'; verification compares them again
 			}
 			return nonsense("it changes the topic id of %s (now %s), which could make the cluster delete the directory", path.Join(r.Name, dir), was.TopicID)
 		case dir == "" && file == "meta.properties":
@@ -76,8 +76,8 @@ func (x *run) sameIdentity(r *root) error {
 	return nil
 }
 
-// verifyWatermarks fails where a high watermark of the result is lower than that of the input and than
-// the end that the plan promises.
+// verifyWatermarks fails if a high watermark in the result is below both its old value and the log end that the plan
+// promises.
 func (x *run) verifyWatermarks(r *root) error {
 	t := x.l.target(r, watermarkFile)
 	if t == nil || t.edit == nil {
@@ -104,7 +104,7 @@ func (x *run) verifyWatermarks(r *root) error {
 	return nil
 }
 
-// offsetsBeforeAndAfter reads an offset checkpoint that an edit makes, as it is in the input and in the result.
+// offsetsBeforeAndAfter returns the input's and the result's version of an edited offset checkpoint.
 func (x *run) offsetsBeforeAndAfter(t *target) (before, after *checkpoint.OffsetFile, err error) {
 	var old []byte
 	if in := t.root.inputs[t.file]; in != nil {
@@ -116,7 +116,7 @@ func (x *run) offsetsBeforeAndAfter(t *target) (before, after *checkpoint.Offset
 	return checkpoint.ParseOffsets(old), checkpoint.ParseOffsets(now), err
 }
 
-// offsetFiles are the checkpoints with a line a partition.
+// offsetFiles are the checkpoints that have one line per partition.
 var offsetFiles = []string{watermarkFile, "recovery-point-offset-checkpoint", logStartFile, cleanerFile}
 
 const watermarkFile, cleanerFile = "replication-offset-checkpoint", "cleaner-offset-checkpoint"

@@ -8,18 +8,17 @@ import (
 	"slices"
 )
 
-// A run has what it writes for itself, from before it looks until it ends:
+// A run locks the directories that it writes, from before its first check until it ends:
 //
 //	into a new directory   the stage .OUT.kafsck-ID
 //	in place, undo         the log directory of each root
 //
-// The system gives the locks back when the process ends, however it ends, so that another run
-// can go on.
+// The operating system releases the locks however the process ends, so that another run can continue.
 
-// errNoLocks is what holdFolder says where folders cannot be locked.
+// errNoLocks is returned by holdFolder if the file system cannot lock folders.
 var errNoLocks = errors.New("this file system cannot lock folders")
 
-// holdDirs keeps other runs out of all of some folders, or of none.
+// holdDirs locks the folders against other runs. If it cannot lock all of them, it locks none.
 func holdDirs(dirs []string) (release func(), err error) {
 	var held []func()
 	release = func() {
@@ -48,8 +47,8 @@ func holdDirs(dirs []string) (release func(), err error) {
 	return release, nil
 }
 
-// logDirOf is the folder that is held for a root: of a partition directory the log directory
-// around it, which may be a root of another plan.
+// logDirOf returns the folder to lock for a root. For a partition directory, that is the enclosing log directory, which
+// may be a root of another plan.
 func logDirOf(root string, partition bool) string {
 	if partition {
 		return filepath.Dir(root)
@@ -57,10 +56,10 @@ func logDirOf(root string, partition bool) string {
 	return root
 }
 
-// holdStage makes the stage, or takes the one that a run that was stopped left, and keeps other
-// runs out of it. found: it was there.
+// holdStage creates the staging folder, or reuses that of an interrupted run, and locks it against other runs. found
+// reports whether it already existed.
 func (x *run) holdStage(out string, keepOut []string) (release func(), found bool, err error) {
-	for range 100 { // each time another run ended, or began, between two looks
+	for range 100 { // retry if another run started or ended between two checks
 		if err := MayCreate(out, keepOut); err != nil {
 			return nil, false, err
 		}
@@ -98,7 +97,7 @@ func (x *run) holdStage(out string, keepOut []string) (release func(), found boo
 			release()
 			return nil, false, refused("an interrupted run left %s. Continue it with --resume, or remove it first; nothing was written", x.stage)
 		}
-		// The run that had the stage may have ended with OUT before this one made its own.
+		// Another run may have renamed its staging folder to OUT just before this run created a new one.
 		if ended, err := exists(out); err == nil && ended && !there {
 			err := x.sys.Remove(x.stage)
 			release()

@@ -10,9 +10,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// holdFolder keeps other runs out of a folder until release, or the end of the process. busy: another
-// one is in it. fs.ErrNotExist: the folder is not there, or was renamed meanwhile; errNoLocks: its
-// file system knows no such locks. It is flock(2), which no broker takes and which writes nothing.
+// holdFolder locks a folder against other runs until release is called or the process ends. busy means that another run
+// holds the lock. The error is fs.ErrNotExist if the folder is missing or was renamed meanwhile, and errNoLocks if its
+// file system has no such locks. It uses flock(2), which brokers do not use and which writes nothing.
 func holdFolder(path string) (release func(), busy bool, err error) {
 	f, err := os.Open(path)
 	if err != nil {

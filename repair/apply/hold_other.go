@@ -4,7 +4,7 @@ package apply
 
 import "fmt"
 
-// holdFolder keeps nobody out: a folder cannot be locked here.
+// holdFolder locks nothing, because this platform cannot lock folders.
 func holdFolder(path string) (release func(), busy bool, err error) {
 	return nil, false, fmt.Errorf("%s: %w", path, errNoLocks)
 }

@@ -107,7 +107,7 @@ func (x *run) removeUnusedRoots() {
 	}
 }
 
-// journals returns those of an earlier run, or nil if none got as far as to complete them all.
+// journals returns the journals of an earlier run, or nil if no run completed all of them.
 func (x *run) journals(written []*root) (list []*journal, err error) {
 	var incomplete backup
 	for _, r := range written {
@@ -144,7 +144,7 @@ func (x *run) journals(written []*root) (list []*journal, err error) {
 	return nil, nil
 }
 
-// finishEarlierRun completes a run that was interrupted. After one that was not, it only confirms the result.
+// finishEarlierRun completes an interrupted run. If the earlier run had finished, it only confirms the result.
 func (x *run) finishEarlierRun(ctx context.Context, list []*journal) (*Done, error) {
 	complete := !slices.ContainsFunc(list, func(j *journal) bool { return j.State != stateDone })
 	began, err := forward.follow(x.sys, list, func() error { return cmp.Or(unchanged(ctx, list, words.If(complete, notAgain, goOn)), ctx.Err()) })
@@ -164,7 +164,7 @@ func (x *run) finishEarlierRun(ctx context.Context, list []*journal) (*Done, err
 // dropBackups removes the backups of a run that ended before it changed a root.
 func (x *run) dropBackups(written []*root, err error) error {
 	var failed error
-	for _, r := range written { // all journals first: with one missing nothing is ever moved
+	for _, r := range written { // journals go first, because nothing is moved while one is missing
 		failed = cmp.Or(failed, removeIfPresent(x.sys, r.backup.file(journalName)))
 	}
 	for _, r := range written {
@@ -178,7 +178,7 @@ func (x *run) dropBackups(written []*root, err error) error {
 	return err
 }
 
-// incomplete is a failure with what it leaves behind.
+// incomplete is an error together with a description of what the run left behind.
 type incomplete struct {
 	err  error
 	left string
@@ -187,10 +187,10 @@ type incomplete struct {
 func (e *incomplete) Error() string { return e.err.Error() + "; " + e.left }
 func (e *incomplete) Unwrap() error { return e.err }
 
-// Left says what is left where a signal ended the run.
+// Left describes what remains on disk if a signal ended the run.
 func (e *incomplete) Left() string { return e.left }
 
-// halfway is a failure after the journals were written.
+// halfway wraps an error that occurred after the journals were written.
 func halfway(err error, b backup) error {
 	return &incomplete{err, fmt.Sprintf("the repair is incomplete, so do not start the broker. Run the same command again to finish it, or kafsck repair undo %s to revert it", b)}
 }

@@ -17,8 +17,8 @@ import (
 	"kafsck/repair"
 )
 
-// openRoots opens the directories that the plan rests on. It refuses if a broker runs on one, or if a file is not
-// what the plan was made from.
+// openRoots opens the directories that the plan depends on. It refuses if a broker runs on one, or if a file has
+// changed since the plan was made.
 func (x *run) openRoots(ctx context.Context) error {
 	for _, r := range x.l.roots {
 		if !x.needed(r) || r.New {
@@ -85,7 +85,8 @@ func absent(r *root) error {
 	return refused("%s does not exist. If you moved it, update its path under \"roots\" in the plan; nothing was written", r.Path)
 }
 
-// checkHashes compares the inputs with the hashes that the plan has. A file that is copied in full is compared then.
+// checkHashes compares the inputs with the hashes in the plan. A file that will be copied in full is checked during the
+// copy instead.
 func (x *run) checkHashes(ctx context.Context) error {
 	copied := map[*repair.PlanInput]bool{}
 	for _, t := range x.l.files {
@@ -114,9 +115,8 @@ func (x *run) checkHashes(ctx context.Context) error {
 	return parallel(tasks)
 }
 
-// needed reports whether the inputs of a root must be what they were: those of a root that
-// is not written and of which no bytes are taken say nothing of the result, unless the plan
-// calls it a source.
+// needed reports whether the inputs of a root must be unchanged. A root that is neither written nor copied from cannot
+// affect the result, so it is needed only if the plan marks it as a source.
 func (x *run) needed(r *root) bool { return r.used || r.Source && len(r.inputs) > 0 }
 
 // refuseLive refuses if a broker holds the lock of the log directory.
@@ -132,7 +132,7 @@ func refuseLive(r *root) error {
 	return nil
 }
 
-// listed compares the names, sizes and times in a root with the plan, and with what an earlier call saw.
+// listed compares the file names, sizes and times in a root with the plan, and with those that an earlier call saw.
 func (x *run) listed(r *root) error {
 	before := r.infos
 	r.infos, r.folders, r.others = map[string]fs.FileInfo{}, nil, map[string]bool{}
@@ -163,7 +163,8 @@ func (x *run) listed(r *root) error {
 	return nil
 }
 
-// prefix returns the name in the plan of the root itself: that of a partition directory, or ".".
+// prefix returns the plan's name for the root itself, which is the directory name for a partition directory and "."
+// otherwise.
 func (r *root) prefix() string {
 	if !r.Partition || len(r.names) == 0 {
 		return "."
@@ -224,12 +225,12 @@ func (w *walk) folder(dir, name string) (err error) {
 	return nil
 }
 
-// changed is the refusal for an input that is not what the plan was made from.
+// changed returns the refusal for an input that has changed since the plan was made.
 func changed(r *root, name, how string) error {
 	return refused("%s has changed since the plan was made: %s. Make a new plan; nothing was written", path.Join(filepath.ToSlash(r.Path), r.inside(name)), how)
 }
 
-// stillListed holds the names against the plan again, at the end.
+// stillListed compares the file listings with the plan again at the end of the run.
 func (x *run) stillListed() error {
 	for _, r := range x.l.roots {
 		if x.needed(r) && !r.New {
@@ -248,7 +249,7 @@ func (x *run) open(host string) (rofs.FS, error) {
 	return rofs.Dir(host)
 }
 
-// hostOf is where an input lies on this machine.
+// hostOf returns the path of an input on this machine.
 func (r *root) hostOf(file string) string {
 	return filepath.Join(r.host, filepath.FromSlash(r.inside(file)))
 }
@@ -261,7 +262,8 @@ func exists(path string) (bool, error) {
 	return err == nil, err
 }
 
-// isBesidePatch reports whether a patch is right whatever an unlisted entry of the log directory holds.
+// isBesidePatch reports whether an unlisted entry of the log directory is irrelevant to the patch, whatever it
+// contains.
 func (w *walk) isBesidePatch(e fs.DirEntry) bool {
 	switch {
 	case w.l.used.Touches(w.root.index, e.Name()):

@@ -16,15 +16,15 @@ import (
 	"kafsck/repair"
 )
 
-// state of a journal.
+// state is the phase that a journal has reached.
 type state string
 
 const (
 	stateStage state = "stage" // the new files are being made
 	stateReady state = "ready" // they are complete and verified, and nothing has changed yet
-	stateMove  state = "move"  // files are on their way to the new state
+	stateMove  state = "move"  // files are being moved into place
 	stateDone  state = "done"
-	stateUndo  state = "undo" // on their way back
+	stateUndo  state = "undo" // files are being moved back
 	stateGone  state = "undone"
 )
 
@@ -32,8 +32,8 @@ const (
 // hash of every file.
 const journalVersion = 2
 
-// journal says what an in-place repair moves in one root. Where a move stands is told by the
-// files that are there, so that any of them can be repeated:
+// journal lists what an in-place repair moves in one root. The files that exist show how far each move has got, so any
+// move can be repeated:
 //
 //	root/F   old/F   new/F
 //	before   -       after    nothing was moved
@@ -41,7 +41,7 @@ const journalVersion = 2
 //	after    before  -        done
 type journal struct {
 	dir backup
-	// ownsLock: the .lock of the log directory was created by a repair, not by a broker.
+	// ownsLock means that a repair, not a broker, created the .lock of the log directory.
 	ownsLock bool
 
 	Type      string `json:"type"` // "repair-journal"
@@ -55,8 +55,8 @@ type journal struct {
 	CreatedRoots []string `json:"createdRoots,omitempty"`
 	Command      []string `json:"command,omitempty"` // see Options.Command
 	WorkDir      string   `json:"workDir,omitempty"` // where Command ran
-	Name         string   `json:"name,omitempty"`    // of the root in the plan
-	// Partial: names directly below the root that the journal does not have are not looked at.
+	Name         string   `json:"name,omitempty"`    // the root's name in the plan
+	// Partial means that entries directly below the root are ignored unless the journal lists them.
 	Partial bool             `json:"partial,omitempty"`
 	HadLock bool             `json:"hadLock,omitempty"`
 	Splices []splicedSegment `json:"splices,omitempty"`
@@ -64,11 +64,11 @@ type journal struct {
 	Moves   []move           `json:"moves"`
 	Removed []string         `json:"removedFolders,omitempty"`
 	Made    []string         `json:"madeFolders,omitempty"`
-	// Stays and Folders are what the repair leaves as it is, to tell later whether something
-	// else has written: files, and folders.
+	// Stays and Folders list the files and folders that the repair leaves unchanged, so that later writes by others can
+	// be detected.
 	Stays   []stay   `json:"stays"`
 	Folders []string `json:"folders"`
-	// Closed sums up the further files that stay. Unlike the plan's, its hashes cover their times.
+	// Closed summarizes the remaining unchanged files. Unlike the plan's hashes, these also cover modification times.
 	Closed []repair.ClosedSegments `json:"closed,omitempty"`
 }
 
@@ -94,7 +94,8 @@ type move struct {
 	OldModTime time.Time `json:"oldModTime,omitzero"`
 }
 
-// splicedSegment is a file that is changed itself. The hashes are those of the added and the removed bytes.
+// splicedSegment is a segment that is modified in place instead of being replaced. The hashes are those of the added
+// and the removed bytes.
 type splicedSegment struct {
 	File string `json:"file"`
 	splice
@@ -203,14 +204,14 @@ func (j *journal) enter(sys system, s state) error {
 
 // changedRoot reports whether the root may differ from what it was before the repair.
 func (j *journal) changedRoot() bool {
-	if j.Version == 1 && j.State == stateMove { // it entered that state before all roots had a journal
+	if j.Version == 1 && j.State == stateMove { // version 1 entered this state before all roots had a journal
 		_, err := os.Lstat(j.dir.file(oldFolder))
 		return !errors.Is(err, fs.ErrNotExist)
 	}
 	return j.State == stateMove || j.State == stateDone || j.State == stateUndo
 }
 
-// waiting returns where a new file lies until it has its place, and where the bytes lie that a splice adds.
+// waiting returns the path of a new file before it is moved into place, or of the bytes that a splice adds.
 func (j *journal) waiting(file string) string {
 	if j.Version == 1 {
 		return filepath.Join(j.dir.file(newFolder), filepath.FromSlash(file))

@@ -14,15 +14,15 @@ import (
 	"kafsck/repair"
 )
 
-// layout is what the actions that are carried out make of the roots: every file of the
-// result with where its bytes come from, and every byte of the inputs that is in none.
+// layout describes the result of the actions that are carried out. It lists every file of the result with the source of
+// its bytes, and every byte of the inputs that is dropped.
 type layout struct {
 	plan *repair.Plan
 	todo []*repair.Action
 	left []NotDone
-	// cut are the actions that promises rest on and that were taken out of the plan.
+	// cut holds the actions that promises depend on but that were removed from the plan.
 	cut map[string]bool
-	// overtaken are actions inside directories that others take out.
+	// overtaken lists the actions inside directories that other actions remove.
 	overtaken []repair.Overtaken
 	roots     []*root // one for each of Plan.Roots
 
@@ -37,22 +37,22 @@ type root struct {
 	index   int
 	host    string // absolute path without symbolic links
 	fsys    rofs.FS
-	written bool // it has a twin in the result
-	used    bool // written, or bytes are taken from it
+	written bool // the result has a version of this root
+	used    bool // it is written, or bytes are copied from it
 	inputs  map[string]*repair.PlanInput
 	names   []string        // keys of inputs, sorted
-	folders []string        // all below it
+	folders []string        // all folders below the root
 	removed map[string]bool // the files and folders of Remove edits
 	infos   map[string]fs.FileInfo
 	newest  map[string]fs.FileInfo // by folder; see newestIn
-	base    string                 // of a root that is a file: its name in the host path
+	base    string                 // the file name, if the root is a single file
 	// others are the names directly below the root that a patch neither lists nor touches. They stay as they are.
 	others map[string]bool
-	backup backup // of a repair in place
+	backup backup // set for a repair in place
 }
 
-// inside is the name below the host path of a file of the plan: those of a partition
-// directory begin with its name. Of a root that is a file the host path is its folder.
+// inside converts a file name in the plan to a path relative to the host path. If the root is a partition directory,
+// names in the plan begin with that directory's name. If the root is a file, the host path is its folder.
 func (r *root) inside(file string) string {
 	if r.File {
 		return r.base
@@ -67,7 +67,7 @@ func (r *root) inside(file string) string {
 // open opens an input.
 func (r *root) open(file string) (rofs.File, error) { return r.fsys.Open(r.inside(file)) }
 
-// readsAsZeros reports whether zeros may stand for a bad sector. name is the file's in r.fsys.
+// readsAsZeros reports whether a bad sector may be read as zeros. name is the file's path in r.fsys.
 func (r *root) readsAsZeros(name string, bad rofs.Range) bool {
 	for file, in := range r.inputs {
 		if r.inside(file) == name {
@@ -77,18 +77,18 @@ func (r *root) readsAsZeros(name string, bad rofs.Range) bool {
 	return false
 }
 
-// isDirectory reports whether the inputs are files of their own on this machine.
+// isDirectory reports whether the inputs are ordinary files on this machine.
 func (r *root) isDirectory() bool { return !r.Bundle && r.host != "" }
 
 // target is a file of the result.
 type target struct {
 	root   *root
 	file   string // slash path below the root
-	from   string // the input that it is a copy of, "" for one that an edit makes
+	from   string // the input that it copies; "" if an edit creates it
 	edit   *repair.Edit
 	action *repair.Action
 	lines  []repair.OffsetLine // of an offset checkpoint
-	size   int64               // of a copy or a composed file; else set once it is written
+	size   int64               // known in advance for a copy or a composed file, otherwise set once it is written
 	sum    string              // SHA-256 in hexadecimal, once it is written; "" if its bytes were not read
 	splice *splice             // set if a repair in place changes the original itself
 }
@@ -124,7 +124,7 @@ type drop struct {
 	from, to int64 // bytes [from, to)
 	whole    bool  // all of the file
 	action   *repair.Action
-	said     *repair.Kept // of a keep edit
+	said     *repair.Kept // set by a keep edit
 	sum      string
 }
 
@@ -184,12 +184,12 @@ func choose(p *repair.Plan) (todo []*repair.Action, left []NotDone, cut map[stri
 	return todo, left, cut, nil
 }
 
-// nonsense is a plan that cannot be carried out as it stands.
+// nonsense returns the error for a plan that cannot be carried out as written.
 func nonsense(format string, args ...any) error {
 	return refused("the plan cannot be applied: "+format+"; nothing was written", args...)
 }
 
-// newLayout makes sense of the plan without looking at any file. It relies on Plan.Validate for names and ranges.
+// newLayout computes the layout of a plan without reading any file. It relies on Plan.Validate for names and ranges.
 func newLayout(p *repair.Plan) (*layout, error) {
 	if p.Type != "repair-plan" || p.Version != repair.PlanVersion {
 		return nil, nonsense("it has type %q and version %d, but this kafsck applies only repair-plan version %d", p.Type, p.Version, repair.PlanVersion)
@@ -239,7 +239,7 @@ func goodID(id string) bool {
 	return len(id) == 16 && strings.Trim(id, "0123456789abcdef") == ""
 }
 
-// place puts every file of the result in its place.
+// place determines the files of the result and their names.
 func (l *layout) place() error {
 	for _, a := range l.todo {
 		l.used.Add(a)
@@ -265,7 +265,7 @@ func (l *layout) place() error {
 			files[i][name] = &target{root: r, file: name, from: name, size: in.Size}
 		}
 	}
-	// Names become free before they are taken.
+	// Apply the edits that free a name before those that may reuse it.
 	for _, ops := range [][]repair.Op{{repair.Remove}, {repair.Rename}, {repair.Compose, repair.Write, repair.Rebuild, repair.Line, repair.Generate, repair.WriteMetadata}} {
 		var made []*target
 		for _, a := range l.todo {
@@ -286,7 +286,7 @@ func (l *layout) place() error {
 		for _, t := range made {
 			old := files[t.root.index][t.file]
 			if old != nil && old.edit != nil && old != t && old.edit.Op == repair.Write && t.edit != nil && t.edit.Op == repair.Write && *old.edit.Text == *t.edit.Text {
-				continue // two actions that write the same
+				continue // two actions write the same content
 			}
 			if old != nil && old.action != nil && old != t {
 				return nonsense("actions %s and %s both write %s", old.action.ID, t.action.ID, t.file)
@@ -315,7 +315,7 @@ func (l *layout) place() error {
 
 func parent(name string) string { return path.Dir(name) }
 
-// edit takes away what one edit takes away, and returns what it makes.
+// edit deletes from files whatever e removes or renames, and returns the file that e creates, if any.
 func (l *layout) edit(files map[string]*target, r *root, a *repair.Action, e *repair.Edit) (*target, error) {
 	made := &target{root: r, file: e.File, edit: e, action: a, size: -1}
 	switch e.Op {
@@ -334,16 +334,16 @@ func (l *layout) edit(files map[string]*target, r *root, a *repair.Action, e *re
 		delete(files, e.File)
 		made.file, made.from, made.size = e.To, e.File, in.Size
 	case repair.Write:
-		// A patch leaves a file that has this text already. Other runs list it as replaced, which programs may rely on.
+		// A patch skips a file that already has this text. Other runs list it as replaced, which programs may rely on.
 		if t := files[e.File]; l.plan.Patch != nil && t != nil && t.edit == nil && r.inputs[e.File].SHA256 == sumOfBytes([]byte(*e.Text)) {
 			return nil, nil
 		}
 	case repair.Line:
-		// Lines of one file are one file.
+		// All line edits of one file share one target.
 		if t := files[e.File]; t != nil && len(t.lines) > 0 {
 			if !slices.ContainsFunc(t.lines, func(o repair.OffsetLine) bool {
 				return o.Topic == e.Line.Topic && o.Partition == e.Line.Partition
-			}) { // else it is the same value: Validate
+			}) { // Validate ensures that a repeated line has the same value
 				t.lines = append(t.lines, *e.Line)
 			}
 			return nil, nil
@@ -375,7 +375,7 @@ func (r *root) inputsBelow(dir string) []string {
 	return r.names[from:to]
 }
 
-// heldBytes returns, for each input of their own root, the bytes that some files of the result have of it.
+// heldBytes returns, for each input, the byte ranges that the given files of the same root copy from it.
 func heldBytes(files []*target) map[string][]extent {
 	held := map[string][]extent{}
 	for _, t := range files {
@@ -402,7 +402,7 @@ func (l *layout) findDrops(r *root, files map[string]*target) {
 		for _, s := range spans.Gaps(spans.Merge(held[name]), 0, size) {
 			l.drops = append(l.drops, &drop{root: r, file: name, from: s.From, to: s.To, whole: s.To-s.From == size, action: by})
 		}
-		if size == 0 && held[name] == nil { // its name goes, and nothing else
+		if size == 0 && held[name] == nil { // an empty file is dropped
 			l.drops = append(l.drops, &drop{root: r, file: name, whole: true, action: by})
 		}
 	}

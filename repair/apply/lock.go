@@ -13,18 +13,18 @@ import (
 // lockName is the file on which a broker holds a lock of its log directory. Since 3.8 a clean stop removes it.
 const lockName = ".lock"
 
-// hasLockMark reports whether a lock file is one that an earlier release created, with this text. It goes by the size,
-// because closing the file would release the lock.
+// hasLockMark reports whether a lock file holds the text that earlier kafsck releases wrote into it. It compares only
+// the size, because opening and closing the file would release the lock.
 func hasLockMark(name string) bool {
 	info, err := os.Lstat(name)
 	return err == nil && info.Size() == int64(len("kafsck repair in place\n"))
 }
 
-// gate keeps brokers out of the log directories while they change. The lock on .lock does so as long as this process
-// lives, and the folder logdir.UnfinishedRepair until the repair is finished or undone.
+// gate keeps brokers out of the log directories while they change. The lock on .lock protects them while this process
+// lives. The folder logdir.UnfinishedRepair protects them until the repair is finished or undone.
 type gate struct {
 	sys      system
-	journals []*journal // those of log directories
+	journals []*journal // the journals of roots that are, or lie in, a log directory
 	locks    map[string]func()
 }
 
@@ -67,8 +67,8 @@ func (g *gate) lock(j *journal) error {
 	return err
 }
 
-// shut creates the marker, and then a missing .lock. So a .lock that the journal does not know is the repair's own as
-// long as the marker exists.
+// shut creates the marker folder, and then .lock if it is missing. While the marker exists, a .lock that the journal
+// does not list therefore belongs to the repair.
 func (g *gate) shut() error {
 	for _, j := range g.journals {
 		if err := makeInherited(g.sys, j.markerPath()); err != nil {
@@ -119,10 +119,10 @@ func (g *gate) release() {
 	}
 }
 
-// direction is the way from one complete state of the roots to the other.
+// direction describes the transition of the roots to the repaired state or back to the original one.
 type direction struct {
 	during, after state
-	reserves      []string // what it frees before it begins
+	reserves      []string // the reserve files to remove first
 	step          func(*journal, system) error
 }
 

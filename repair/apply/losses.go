@@ -17,37 +17,37 @@ import (
 	"kafsck/segment"
 )
 
-// A plan can be edited, so what it takes out of a log is held against what it says that it loses:
+// A plan can be edited, so the batches that it removes from a log are compared with the losses that it declares:
 //
 //	input  t-0/0.log   | batch 0–9 | batch 10–19 | damaged | batch 30–39 |
 //	result t-0/0.log   | batch 0–9 |             |         | batch 30–39 |
 //	                                 goes: whole, so [10, 20) must be among the loses of an action
 //
-// A batch that goes needs no loss where the result has it all the same: once more, under a header that
-// was put right, cleaned by a compaction that was finished, or, at its offsets, one that was there before
-// it. Only bytes that go are read, and files beside them where one of these is to be found out.
+// A removed batch need not be declared lost if the result still has it: as a duplicate, with a corrected header, as the
+// output of a completed compaction, or as an earlier batch at the same offsets. Only the removed bytes are read, plus
+// neighbouring files when one of these cases must be checked.
 
-// goneBatch is a whole batch, or a legacy message, of an input that is not where it was in the result.
+// goneBatch is an intact batch or legacy message of an input that the result no longer has in the same place.
 type goneBatch struct {
 	file       string
 	pos        int64
 	base, next int64 // offsets [base, next) as the header says
 	size       int64
 	crc        uint32
-	content    [sha256.Size]byte // of what the CRC covers; zero where the batch is too large to be held
+	content    [sha256.Size]byte // hash of the bytes that the CRC covers; zero if the batch is too large to load
 	legible    bool              // its records can be read
 
-	own, any int64 // offsets from base up to here are covered by what stays of this log, by what stays
-	kept     bool  // the result has it, or what stands for it
+	own, any int64 // the result covers [base, own) with this log's own batches, and [base, any) with batches from anywhere
+	kept     bool  // the result has a batch with the same content
 }
 
-// logOf are the .log files of one partition directory.
+// logOf holds the .log files of one partition directory.
 type logOf struct {
 	root *root
 	dir  string
 	in   []*repair.PlanInput // by name
 	out  []*target           // by name
-	held map[string][]extent // heldBytes of out, once it is needed
+	held map[string][]extent // caches heldBytes(out)
 }
 
 // isLog reports whether a file is a .log that a broker reads as part of a partition's live log.
@@ -60,7 +60,7 @@ func isLog(file string) bool {
 	return err != nil || d.State == logdir.Live
 }
 
-// logs are those of a written root, by directory.
+// logs returns the .log files of a written root, grouped by directory.
 func (l *layout) logs(r *root) []*logOf {
 	byDir := map[string]*logOf{}
 	of := func(file string) *logOf {
@@ -93,7 +93,7 @@ func (l *layout) logs(r *root) []*logOf {
 	return list
 }
 
-// changed reports whether a start finds other .log files than before.
+// changed reports whether the repair adds, removes or edits any of the .log files.
 func (g *logOf) changed() bool {
 	return len(g.in) != len(g.out) || slices.ContainsFunc(g.out, func(t *target) bool { return t.edit != nil })
 }
@@ -106,7 +106,7 @@ func covers(merged []extent, from, to int64) bool {
 	return from >= to || spans.Contains(merged, from, to)
 }
 
-// loses are the offsets that the actions on a partition directory say they take out of it.
+// loses returns the offsets that the actions on a partition directory declare as lost.
 func (l *layout) loses(r *root, dir string) []extent {
 	var out []extent
 	for _, a := range l.todo {
@@ -120,7 +120,7 @@ func (l *layout) loses(r *root, dir string) []extent {
 	return spans.Merge(out)
 }
 
-// goneOf are the bytes of an input .log that are in no .log of the same directory of the result.
+// goneOf returns the byte ranges of an input .log that no .log of the same directory has in the result.
 func (g *logOf) goneOf(in *repair.PlanInput) []extent {
 	if g.held == nil {
 		g.held = heldBytes(g.out)
@@ -128,7 +128,7 @@ func (g *logOf) goneOf(in *repair.PlanInput) []extent {
 	return spans.Gaps(spans.Merge(g.held[in.File]), 0, in.Size)
 }
 
-// verifyLosses holds what leaves the logs of the written roots against what the plan says it loses.
+// verifyLosses compares what is removed from the logs of the written roots with the losses that the plan declares.
 func (x *run) verifyLosses(ctx context.Context) error {
 	for _, r := range x.l.roots {
 		if !r.written || r.New {
@@ -155,7 +155,7 @@ func (x *run) verifyLosses(ctx context.Context) error {
 // maxGone bounds the batches that are looked for in the result in one pass.
 const maxGone = 1 << 16
 
-// verifyGone looks at what goes from one log.
+// verifyGone checks that each batch removed from one log is declared lost or is still in the result.
 func (x *run) verifyGone(ctx context.Context, g *logOf) error {
 	loses := x.l.loses(g.root, g.dir)
 	swaps, err := x.swapped(ctx, g)
@@ -166,7 +166,7 @@ func (x *run) verifyGone(ctx context.Context, g *logOf) error {
 	for _, in := range g.in {
 		gone := g.goneOf(in)
 		if base, err := baseOf(in.File); err == nil && spans.Contains(gone, 0, in.Size) && covers(swaps, base, base+1) {
-			continue // the cleaner's output, which a start would put in its place too
+			continue // replaced by the cleaner's output, as it would be at a broker start
 		}
 		for _, s := range gone {
 			err := x.walkInput(ctx, g.root, in, s.From, func(f *segment.Frame) error {
@@ -193,8 +193,8 @@ func (x *run) verifyGone(ctx context.Context, g *logOf) error {
 	return x.settle(ctx, g, list, loses)
 }
 
-// swapped are the offsets of segments of the result that were a cleaner's complete output: LogLoader.load
-// deletes the segments that begin there, when it gives the output its name.
+// swapped returns the offset ranges of the result's segments that come from a cleaner's .swap files. When
+// LogLoader.load renames such a file, it deletes the segments that begin in that range.
 func (x *run) swapped(ctx context.Context, g *logOf) ([]extent, error) {
 	var out []extent
 	for _, t := range g.out {
@@ -220,14 +220,14 @@ func (x *run) swapped(ctx context.Context, g *logOf) ([]extent, error) {
 	return spans.Merge(out), nil
 }
 
-// settle finds in the result what goes and is in no loss, and fails for what is not there.
+// settle searches the result for removed batches that are not declared lost, and fails if one is missing.
 func (x *run) settle(ctx context.Context, g *logOf, list []*goneBatch, loses []extent) error {
 	if len(list) == 0 {
 		return nil
 	}
 	slices.SortFunc(list, func(a, b *goneBatch) int { return cmp.Or(cmp.Compare(a.base, b.base), cmp.Compare(a.pos, b.pos)) })
 	same := map[uint32][]*goneBatch{}
-	reach := make([]int64, len(list)) // the largest next of those up to here
+	reach := make([]int64, len(list)) // reach[i] is the largest next in list[:i+1]
 	lowest, highest := list[0].base, int64(0)
 	for i, b := range list {
 		same[b.crc] = append(same[b.crc], b)
@@ -304,8 +304,8 @@ func (x *run) settle(ctx context.Context, g *logOf, list []*goneBatch, loses []e
 	return nil
 }
 
-// eachTwin walks the logs of other directories of the same broker for the same partition, where a whole
-// directory goes: one of two that are the same log, of which a broker can load only one.
+// eachTwin walks the same partition's logs in the broker's other log directories. It is used when an entire directory
+// is removed as a duplicate, because a broker can load only one of the two.
 func (x *run) eachTwin(ctx context.Context, g *logOf, f func(*segment.Frame) error) error {
 	for _, r := range x.l.roots {
 		if r == g.root || r.New || r.File || r.Broker == nil || g.root.Broker == nil || *r.Broker != *g.root.Broker || r.host == "" {
@@ -333,8 +333,8 @@ func (x *run) eachTwin(ctx context.Context, g *logOf, f func(*segment.Frame) err
 	return nil
 }
 
-// lent reports whether the bytes at a position of the result are not those of this log as a broker read
-// it: of another directory, or of a file that the cleaner left (".deleted", ".cleaned").
+// lent reports whether the bytes at a position of the result come from outside this log as a broker read it, that is,
+// from another directory or from a file that the cleaner left (".deleted", ".cleaned").
 func (x *run) lent(g *logOf, t *target, pos int64) bool {
 	if t.edit == nil {
 		return false
@@ -353,8 +353,8 @@ func (x *run) lent(g *logOf, t *target, pos int64) bool {
 	return false
 }
 
-// placed reports whether a batch whose base offset cannot be where it stands (no CRC covers that field)
-// is told by the offsets that are missing there.
+// placed reports whether the plan accounts for a batch whose base offset does not fit its position (no CRC covers that
+// field). Such a batch is identified by the offsets that are missing at that position.
 //
 //	| batch 0–9 | batch "7000–7009" | batch 20–29 |     the loss of [10, 20) tells of it
 func (x *run) placed(ctx context.Context, g *logOf, b *goneBatch, loses []extent) (bool, error) {
@@ -383,11 +383,11 @@ func (x *run) placed(ctx context.Context, g *logOf, b *goneBatch, loses []extent
 			to = base
 		}
 	}
-	if to < 0 && b.base > from && !follows { // the last one of a log fits wherever it says
+	if to < 0 && b.base > from && !follows { // no following batch bounds the offsets of the log's last batch
 		return covers(loses, from, from+b.next-b.base), nil
 	}
 	if b.base >= from && (to < 0 || b.next <= to) {
-		return false, nil // it fits where it stands, so that its offsets are those
+		return false, nil // the batch fits its position, so its offsets are right
 	}
 	if to < 0 {
 		to = from + 1
@@ -398,8 +398,8 @@ func (x *run) placed(ctx context.Context, g *logOf, b *goneBatch, loses []extent
 	return x.filled(ctx, g, from, to)
 }
 
-// filled reports whether the result has a batch of another replica within the offsets [from, to). That of a
-// compacted log need not be the same bytes as the one that it stands for.
+// filled reports whether the result has a batch of another replica within the offsets [from, to). In a compacted log,
+// that batch may have different bytes than the one that it replaces.
 func (x *run) filled(ctx context.Context, g *logOf, from, to int64) (found bool, err error) {
 	for _, t := range g.out {
 		if t.edit == nil || found || err != nil {

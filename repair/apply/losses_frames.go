@@ -11,7 +11,7 @@ import (
 	"kafsck/segment"
 )
 
-// walkInput walks an input from a frame on; f may end it with io.EOF.
+// walkInput walks the frames of an input from a position on. f may return io.EOF to stop.
 func (x *run) walkInput(ctx context.Context, r *root, in *repair.PlanInput, from int64, f func(*segment.Frame) error) error {
 	src, err := r.open(in.File)
 	if err != nil {
@@ -50,7 +50,7 @@ func walkFrames(ctx context.Context, r io.ReaderAt, from, size int64, each func(
 	return nil
 }
 
-// frameOffsets are the offsets of a frame that is a batch or a message, and bears its checksum.
+// frameOffsets returns the offsets of a frame. ok is true only for a batch or message with a valid checksum.
 func frameOffsets(f *segment.Frame) (base, next int64, ok bool) {
 	switch {
 	case f.Damage != nil:
@@ -84,7 +84,7 @@ func wholeBatch(f *segment.Frame, file string) *goneBatch {
 	return b
 }
 
-// covered is what the CRC of a batch covers, and the CRC: not the base offset and the leader epoch.
+// covered returns the CRC of a batch and the bytes that it covers, which exclude the base offset and the leader epoch.
 func covered(f *segment.Frame) []byte {
 	if f.Kind == segment.Batch {
 		return f.Raw[17:]
@@ -92,8 +92,8 @@ func covered(f *segment.Frame) []byte {
 	return f.Raw[8:]
 }
 
-// legible reports whether the records of a batch can all be read, each at an offset of its own: what
-// check tells as inner-record-invalid else.
+// legible reports whether all records of a batch can be read and have distinct offsets. Otherwise check reports
+// inner-record-invalid.
 func legible(f *segment.Frame) bool {
 	d := batch.NewDecompressor(batch.DefaultLimit)
 	last := int32(-1)

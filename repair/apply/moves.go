@@ -26,7 +26,7 @@ func (j *journal) forward(sys system) error {
 		} else if moved {
 			continue
 		}
-		if err := makeParents(sys, old); err != nil { // a journal of version 1 has not made them
+		if err := makeParents(sys, old); err != nil { // a run with a version 1 journal did not create the parent folders
 			return err
 		}
 		if err := sys.Rename(at, old); err != nil {

@@ -11,13 +11,13 @@ import (
 	"kafsck/internal/files/rofs"
 )
 
-// overlay is the tree that an in-place repair would make of a root: files that stay where
-// they are, and new ones that wait beside the root.
+// overlay presents a root as an in-place repair would leave it. It combines the unchanged files with the new ones that
+// are staged beside the root.
 type overlay struct {
 	x       *run
 	r       *root
 	files   map[string]*target
-	folders map[string][]string // names in it
+	folders map[string][]string // the entries of each folder
 }
 
 func (x *run) overlay(r *root) rofs.FS {

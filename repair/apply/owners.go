@@ -10,8 +10,8 @@ import (
 	"kafsck/repair"
 )
 
-// asOf is the file whose mode, owner and time a file of the result gets: its own, or, for one
-// that is new, those of its folder, without a time.
+// asOf returns the mode, owner and time for a file of the result. An existing file keeps its own. A new file gets those
+// of the newest file in its folder or a parent, or else inherits from the root, without a time.
 func (x *run) asOf(t *target) fs.FileInfo {
 	if t.from != "" {
 		return t.root.infos[t.from]
@@ -23,7 +23,7 @@ func (x *run) asOf(t *target) fs.FileInfo {
 		return x.asNew(t)
 	}
 	for dir := parent(t.file); ; dir = parent(dir) {
-		// The newest file beside it tells what the broker gives a new one.
+		// The newest file in the folder shows which mode and owner the broker gives new files.
 		if info := x.newestIn(t.root, dir); info != nil {
 			return info
 		}
@@ -33,8 +33,8 @@ func (x *run) asOf(t *target) fs.FileInfo {
 	}
 }
 
-// asNew is the newest of the files that a file of a new root is made of, or that the logs beside it
-// are.
+// asNew is asOf for a file of a new root. It returns the newest input from which the file is composed, or else from
+// which the logs beside it are.
 func (x *run) asNew(t *target) fs.FileInfo {
 	var best fs.FileInfo
 	of := func(e *repair.Edit) {
@@ -66,7 +66,7 @@ func (x *run) asNew(t *target) fs.FileInfo {
 	return best
 }
 
-// newestIn is newest, remembered, because every file of a new partition directory asks about the log directory.
+// newestIn caches newest, because it is called on the log directory for every file of a new partition directory.
 func (x *run) newestIn(r *root, dir string) fs.FileInfo {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -93,7 +93,7 @@ func newest(r *root, dir string) fs.FileInfo {
 	return best
 }
 
-// inherited describes something new by the folder around it.
+// inherited describes a new file or folder with the attributes of its parent folder.
 type inherited struct {
 	fs.FileInfo
 	mode fs.FileMode
@@ -102,7 +102,7 @@ type inherited struct {
 func (i inherited) Mode() fs.FileMode { return i.mode }
 func (i inherited) IsDir() bool       { return i.mode.IsDir() }
 
-// inheritedFrom returns the owner and mode for a new file or folder in a folder, or nil if that is nil.
+// inheritedFrom returns the owner and mode for a new file or folder inside around. It returns nil if around is nil.
 func inheritedFrom(around fs.FileInfo, isDir bool) fs.FileInfo {
 	if around == nil {
 		return nil

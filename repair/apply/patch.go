@@ -130,7 +130,7 @@ func (p *Patch) bind(logDirs []string) (unused []string, err error) {
 	open := map[*repair.Root]bool{}
 	for i := range p.Plan.Roots {
 		r := &p.Plan.Roots[i]
-		if r.Collected = false; r.File || r.Earlier { // an earlier copy is where it was collected
+		if r.Collected = false; r.File || r.Earlier { // an earlier copy keeps the path at which it was collected
 			continue
 		}
 		open[r] = true

@@ -176,8 +176,8 @@ func partOf(p *repair.Plan, patch repair.Patch) (part *repair.Plan, data []repai
 	return part, data
 }
 
-// dependsOnAllPartitions reports whether a plan writes something that must have every partition of a root in it. Such
-// a plan is wrong if it was made from a copy that lacks some.
+// dependsOnAllPartitions reports whether a plan writes something that must list every partition of a root. Such a plan
+// is wrong if it was made from a copy that lacks some.
 func dependsOnAllPartitions(p *repair.Plan, root int) bool {
 	return p.Rebuilt != nil || slices.ContainsFunc(p.Actions, func(a repair.Action) bool {
 		return a.Root == root && slices.ContainsFunc(a.Edits, func(e repair.Edit) bool { return e.Op == repair.Write && slices.Contains(offsetFiles, e.File) })

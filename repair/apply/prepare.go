@@ -13,7 +13,8 @@ import (
 	"kafsck/repair"
 )
 
-// prepare does all of a repair in place that needs space, and changes no root. It returns the complete journals.
+// prepare performs the steps of a repair in place that need disk space, without changing any root. It returns the
+// complete journals.
 func (x *run) prepare(ctx context.Context, written []*root) (list []*journal, err error) {
 	if err := x.openRoots(ctx); err != nil {
 		return nil, err
@@ -79,7 +80,7 @@ func (x *run) beginBackup(r *root, written []*root) (*journal, error) {
 	return j, j.write(x.sys)
 }
 
-// droppedInPlace says where in the backup some dropped bytes lie.
+// droppedInPlace describes where the backup keeps some dropped bytes.
 func (x *run) droppedInPlace(d *drop) repair.Dropped {
 	dropped, at := d.told(), d.root.backup.path(oldFolder, d.file)
 	if t := x.l.target(d.root, d.file); t != nil && t.splice != nil {
@@ -127,7 +128,7 @@ func knownSum(in *repair.PlanInput) string {
 	return in.SHA256
 }
 
-// listChanges enters in a journal what is to be done in its root.
+// listChanges records in a journal the changes to make in its root.
 func (x *run) listChanges(r *root, j *journal) error {
 	moves := map[string]*move{}
 	at := func(file string) *move {

@@ -19,8 +19,8 @@ import (
 	"kafsck/segment"
 )
 
-// rebuilder is the ending of a file that an edit rebuilds, and whether all is there that it
-// takes.
+// rebuilder returns the extension of the file that an edit rebuilds, and whether the edit has everything needed to
+// rebuild it.
 func rebuilder(e *repair.Edit) (ext string, ok bool) {
 	ext = path.Ext(e.File)
 	if _, err := baseOf(e.File); err != nil {
@@ -83,7 +83,7 @@ func (x *run) rebuildAll(ctx context.Context) error {
 // derived is an index or a snapshot that is being built.
 type derived struct {
 	*target
-	logs   []string // those that it has not seen yet
+	logs   []string // the segments that it has yet to read
 	handle writer
 	out    *bufio.Writer
 	index  *segment.IndexWriter

@@ -13,7 +13,7 @@ import (
 	"kafsck/logdir"
 )
 
-// result opens the result of one root as a case of its own.
+// result opens the result of one root as a separate logdir.Case.
 func (x *run) result(r *root) (*logdir.Case, error) {
 	if x.inPlace {
 		return logdir.DiscoverFS(x.overlay(r), filepath.Base(r.host), logdir.Options{})
@@ -48,8 +48,8 @@ func (x *run) resultOrInput(r *root) (c *logdir.Case, err error) {
 	return c, err
 }
 
-// firstObstacle returns the first failed read that prevents a verification. Bad sectors do not, because zeros in
-// their place are judged like any damage. Nor does a partition's text file without read permission, because no plan
+// firstObstacle returns the first failed read that prevents verification. Bad sectors are ignored, because they read as
+// zeros and are judged like any other damage. So is a partition's text file without read permission, because no plan
 // changes that partition.
 func firstObstacle(failed []logdir.PathError) error {
 	for _, e := range failed {
@@ -74,7 +74,7 @@ func openInput(r *root) (*logdir.Case, error) {
 	return logdir.Discover([]string{r.host}, logdir.Options{})
 }
 
-// node is some roots, opened as the log directories of one broker.
+// node is a group of roots, opened as the log directories of one broker.
 type node struct {
 	logdir.Broker
 	roots map[*logdir.LogDir]*root

@@ -23,7 +23,7 @@ import (
 	"kafsck/repair"
 )
 
-// Names beside the roots of a result.
+// Names of the entries that are written beside the roots of a result.
 const (
 	lostFound  = "lost+found"
 	lostList   = "manifest.json"
@@ -36,23 +36,23 @@ const (
 type Options struct {
 	// Out is the directory to make. It must not exist.
 	Out string
-	// Link makes hard links of .log files before the last one of their folder where blocks cannot
-	// be shared: then a change of one is a change of both.
+	// Link hard-links every .log but the last of its folder if the file system cannot clone files. A later change to
+	// such a file then affects both the input and the result.
 	Link bool
-	// Resume goes on with what a run that was stopped left beside Out. Files that are complete by
-	// size and SHA-256 are kept.
+	// Resume continues from the files that an interrupted run left beside Out. Files with the right size and SHA-256
+	// are kept.
 	Resume bool
 	// InPlace changes the roots themselves, with a backup and a journal beside each; Out is
 	// empty then.
 	InPlace bool
-	// Command is how this run can be repeated. The journal of a repair in place keeps it.
+	// Command is the command line that repeats this run. A repair in place stores it in the journal.
 	Command []string
 	// KeepOut are further paths below which nothing may be made.
 	KeepOut []string
-	// Kafsck is the version that repairs.
+	// Kafsck is the version of kafsck that performs the repair.
 	Kafsck string
-	// Progress is told how many bytes of the inputs have been read, of how many; nil for none.
-	// Several goroutines call it.
+	// Progress, unless nil, is called with the number of input bytes read so far and the total. Several goroutines call
+	// it.
 	Progress func(done, total int64)
 
 	patchData rofs.FS                            // the last root of a patch
@@ -61,12 +61,12 @@ type Options struct {
 	sys       system                             // tests: in place of disk
 }
 
-// Failed is a repair whose result is not what the plan promises. Nothing has appeared under
-// the name that was asked for.
+// Failed is the error for a result that differs from what the plan promises. Nothing was created under the requested
+// name.
 type Failed struct {
 	Where string // file or partition of the result
 	What  string
-	Kept  string // where the result lies for a look, "" nowhere
+	Kept  string // where the result is kept for inspection; "" if it is not kept
 }
 
 func (f *Failed) Error() string {
@@ -77,25 +77,25 @@ func (f *Failed) Error() string {
 	return s
 }
 
-// Stopped is a run that a failed read or write, or the user, ended before its time. Nothing
-// has appeared under the name that was asked for.
+// Stopped is the error for a run that was interrupted by the user or by a failed read or write. Nothing was created
+// under the requested name.
 type Stopped struct {
 	Err   error
-	Stage string // what is left to go on with
+	Stage string // the staging folder from which the run can resume
 }
 
 func (s *Stopped) Error() string {
 	return fmt.Sprintf("%v; the incomplete result is in %s. Continue with --resume, or remove it", s.Err, s.Stage)
 }
 
-// Left says what is left where a signal ended the run.
+// Left describes what remains on disk if a signal ended the run.
 func (s *Stopped) Left() string {
 	return fmt.Sprintf("the incomplete result is in %s. Run the same command with --resume to continue, or remove it", s.Stage)
 }
 
 func (s *Stopped) Unwrap() error { return s.Err }
 
-// run is one plan under way.
+// run holds the state of one execution of a plan.
 type run struct {
 	opt     Options
 	sys     system
@@ -108,14 +108,14 @@ type run struct {
 	noClone atomic.Bool
 
 	mu      sync.Mutex
-	unread  map[at][]logdir.UnreadRange // what the check of the result has skipped
-	asNewIn map[string]fs.FileInfo      // of files of new roots, by folder
+	unread  map[at][]logdir.UnreadRange // the ranges that verification did not read
+	asNewIn map[string]fs.FileInfo      // caches asNew by folder
 	read    int64
 	total   int64
 }
 
-// Run carries out the actions of a plan that are confirmed where they must be, into a new
-// directory, and verifies the result before it appears.
+// Run carries out a plan into a new directory, skipping actions that lack a required confirmation. It verifies the
+// result before giving it its final name.
 //
 //	refuse?   OUT exists or lies in an input; a broker runs; a file came, went, or has another size or hash
 //	copy      .OUT.kafsck-ID/  unchanged files, composed files, lost+found
@@ -165,7 +165,7 @@ func Run(ctx context.Context, plan *repair.Plan, opt Options) (*Done, error) {
 	return x.runOut(ctx)
 }
 
-// nothingToDo is the refusal of a plan none of whose actions is to be carried out.
+// nothingToDo returns the refusal for a plan with no action to carry out.
 func nothingToDo(l *layout) error {
 	if len(l.left) == 0 {
 		return refused("the plan has no actions; nothing was written")
@@ -212,8 +212,8 @@ func (x *run) runOut(ctx context.Context) (*Done, error) {
 	return &x.done, nil
 }
 
-// nothingElse refuses to resume where a run of another plan was stopped, and none of this one. A stage
-// of this plan is that of a run that has begun this moment.
+// nothingElse refuses to resume if the interrupted run was for another plan. It is called when this plan has no staging
+// folder, so one that it does find belongs to a run that has just started.
 func (x *run) nothingElse(out string) error {
 	list, err := os.ReadDir(filepath.Dir(out))
 	if err != nil {
@@ -228,8 +228,8 @@ func (x *run) nothingElse(out string) error {
 	return nil
 }
 
-// giveUp leaves of a run that failed what is of use: nothing after a refusal, but for what an
-// earlier run had made (found), everything to look at or to go on with else.
+// giveUp cleans up after a failed run. After a refusal it removes the staging folder, unless an earlier run created it
+// (found). After any other error it keeps everything, for inspection or for resuming.
 func (x *run) giveUp(err error, out string, found bool) error {
 	if r, ok := errors.AsType[*Refused](err); ok {
 		if found {
@@ -254,7 +254,7 @@ func (x *run) giveUp(err error, out string, found bool) error {
 	return failed
 }
 
-// fill makes everything in the stage, and lets it appear.
+// fill builds the result in the staging folder and then gives it its final name.
 func (x *run) fill(ctx context.Context, out string) error {
 	if err := x.makeFolders(); err != nil {
 		return err
@@ -265,7 +265,7 @@ func (x *run) fill(ctx context.Context, out string) error {
 	if err := x.stillListed(); err != nil {
 		return err
 	}
-	// The disk writes while the result is verified.
+	// Flush in the background while the result is verified.
 	flushed := make(chan error, 1)
 	go func() { flushed <- x.sys.SyncAll(x.stage) }()
 	err := x.verify(ctx)
@@ -312,8 +312,7 @@ func (x *run) makeFiles(ctx context.Context) error {
 	return x.rebuildAll(ctx)
 }
 
-// makeFolders makes the folders of the result: all of the inputs that are not removed, empty
-// ones too.
+// makeFolders creates every folder of the inputs that the plan does not remove, including empty ones.
 func (x *run) makeFolders() error {
 	for _, r := range x.l.roots {
 		if !r.written {
@@ -366,8 +365,8 @@ func (x *run) copyFolderAttributes() error {
 	return nil
 }
 
-// prune removes from the stage of a run that was stopped what is no file of this result, and
-// what is written last.
+// prune cleans the staging folder of an interrupted run. It keeps only the files that this result copies unchanged from
+// an input.
 func (x *run) prune() error {
 	wanted := map[string]bool{}
 	for _, t := range x.l.files {
@@ -391,7 +390,7 @@ func (x *run) prune() error {
 	return nil
 }
 
-// staged is where a file of the result is made.
+// staged returns the path at which a file of the result is built.
 func (x *run) staged(t *target) string {
 	if x.inPlace {
 		return t.root.backup.path(newFolder, t.file)
@@ -406,7 +405,7 @@ func (x *run) makeParents(file string) error {
 	return makeParents(x.sys, file)
 }
 
-// progress tells of bytes of the inputs that were read.
+// progress reports that n more bytes of the inputs were read.
 func (x *run) progress(n int64) {
 	x.mu.Lock()
 	x.read += n
@@ -417,8 +416,8 @@ func (x *run) progress(n int64) {
 	}
 }
 
-// writeLists writes what lies beside the roots: what was dropped, what was done, and the
-// SHA-256 of everything.
+// writeLists writes the files beside the roots that list the dropped bytes, the work done, and the SHA-256 of every
+// file.
 func (x *run) writeLists() error {
 	entries := []manifest.Entry{}
 	for _, t := range x.l.files {
@@ -466,8 +465,8 @@ func (x *run) writeJSON(name string, v any, entries *[]manifest.Entry) error {
 	return nil
 }
 
-// parallel runs tasks on all cores until one fails. Of several that do, it returns the error of the first
-// in their order.
+// parallel runs tasks on all cores until one fails. If several fail, it returns the error of the one that comes first
+// in tasks.
 func parallel(tasks []func() error) error {
 	next := make(chan int, len(tasks))
 	for i := range tasks {

@@ -21,7 +21,7 @@ type splice struct {
 	New int64 `json:"new"`
 
 	oldSum    string
-	oldStored int64 // the old bytes that take space
+	oldStored int64 // how many of the old bytes occupy disk space
 }
 
 // spliceOf returns the splice that turns the original of a .log into t, with the pieces of its new bytes. It returns
@@ -44,8 +44,8 @@ func spliceOf(t *target) (*splice, []repair.Piece) {
 	return &splice{At: from, Old: in.Size - from - (t.size - to), New: to - from}, pieces
 }
 
-// stageSplice saves the bytes that a splice removes and adds. It does nothing, and returns false, if the file is to be
-// replaced instead: because that takes less space, or because the original must not or cannot be written.
+// stageSplice saves the bytes that a splice removes and adds. It does nothing and returns false if the file should be
+// replaced instead, either because that needs less space or because the original must not or cannot be written.
 func (x *run) stageSplice(ctx context.Context, t *target) (bool, error) {
 	s, pieces := spliceOf(t)
 	if s == nil || t.root.inputs[t.file].Unreadable != nil { // a new file avoids the bad sectors

@@ -14,8 +14,7 @@ import (
 	"kafsck/repair"
 )
 
-// chunk is how many bytes are read at a time: what stays in a core's cache from the read to the hash
-// and the write.
+// chunk is the read size. It is small enough for the data to stay in a core's cache while they are hashed and written.
 const chunk = 256 << 10
 
 // block is the unit in which file systems allocate space.
@@ -75,8 +74,8 @@ func (s *stoppable) Read(p []byte) (int, error) {
 	return s.r.Read(p)
 }
 
-// writePieces makes a file of bytes of the inputs, with the owner, mode and time of as, unless that is nil. It returns
-// the file's SHA-256, and how many of its bytes take space.
+// writePieces creates a file from pieces of the inputs. Unless as is nil, the file gets its owner, mode and time. It
+// returns the file's SHA-256 and the number of its bytes that occupy disk space.
 func (x *run) writePieces(ctx context.Context, at string, pieces []repair.Piece, stamp *repair.Stamp, as fs.FileInfo) (sum string, stored int64, err error) {
 	f, err := x.sys.Create(at)
 	if err != nil {

@@ -21,16 +21,17 @@ type system interface {
 	Create(path string) (writer, error)
 	// OpenExisting opens a file for writing, and keeps its content.
 	OpenExisting(path string) (writer, error)
-	// Clone makes to a copy of from that shares its blocks. errNoClone: this file system cannot.
+	// Clone copies the file from to the path to, sharing its blocks. It returns errNoClone if the file system cannot do
+	// that.
 	Clone(from, to string) error
 	Link(from, to string) error
-	// Rename must not be asked to replace anything: callers look before.
+	// Rename must not replace an existing path. Callers check that first.
 	Rename(from, to string) error
 	Remove(path string) error
 	// CopyAttributes gives a file or folder the mode, owner and time of another one.
 	CopyAttributes(path string, as fs.FileInfo) error
-	// SyncFile and SyncDir make content and names durable. SyncAll may do so for everything of
-	// the file system on which path lies, so that the single calls find nothing left to do.
+	// SyncFile and SyncDir make contents and names durable. SyncAll may flush the entire file system that holds path,
+	// which leaves the individual calls nothing to do.
 	SyncFile(path string) error
 	SyncDir(path string) error
 	SyncAll(path string) error
@@ -44,7 +45,7 @@ type writer interface {
 	Truncate(size int64) error
 }
 
-// errNoClone: the copy must be made byte by byte.
+// errNoClone means that the file must be copied byte by byte.
 var errNoClone = errors.New("this file system cannot clone files")
 
 // disk is the real system.
@@ -67,8 +68,9 @@ func (disk) Link(from, to string) error   { return os.Link(from, to) }
 func (disk) Rename(from, to string) error { return os.Rename(from, to) }
 func (disk) Remove(path string) error     { return os.Remove(path) }
 
-// CopyAttributes keeps the mode and owner, so that the broker may open the file, and the time, which retention uses if
-// records have no timestamps. Only root can change an owner; otherwise it is the user who repairs.
+// CopyAttributes keeps the mode and owner, so that the broker can open the file, and the time, which retention uses if
+// records have no timestamps. Only root can change the owner; otherwise the file belongs to the user who runs the
+// repair.
 func (disk) CopyAttributes(path string, as fs.FileInfo) error {
 	if err := chown(path, as); err != nil {
 		return err
@@ -124,7 +126,7 @@ func (disk) SyncDir(path string) error {
 	return nil
 }
 
-// makeParents makes the folders in which a file is to lie.
+// makeParents creates the parent folders of a file.
 func makeParents(sys system, path string) error {
 	dir := filepath.Dir(path)
 	if there, err := exists(dir); err != nil || there {

@@ -32,7 +32,7 @@ func (disk) Clone(from, to string) error {
 	return errNoClone
 }
 
-// SyncAll is syncfs(2): one journal commit instead of one a file.
+// SyncAll calls syncfs(2), which needs one journal commit in total instead of one per file.
 func (disk) SyncAll(path string) error {
 	f, err := os.Open(path)
 	if err != nil {

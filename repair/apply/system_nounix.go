@@ -6,7 +6,7 @@ import "io/fs"
 
 func chown(path string, as fs.FileInfo) error { return nil }
 
-// lockFile takes no lock here. A broker that runs was looked for before.
+// lockFile does nothing on this platform. The caller has already checked for a running broker.
 func lockFile(path string) (release func(), err error) { return func() {}, nil }
 
 func hasRoomBeside(around, dir string) bool { return true }

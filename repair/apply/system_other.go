@@ -2,11 +2,11 @@
 
 package apply
 
-// Clone is not known here.
+// Clone is not supported on this platform.
 func (disk) Clone(from, to string) error { return errNoClone }
 
 // SyncAll leaves the work to SyncFile and SyncDir.
 func (disk) SyncAll(path string) error { return nil }
 
-// isMountPoint leaves it to the comparison of devices.
+// isMountPoint returns false on this platform, so callers rely on comparing devices.
 func isMountPoint(dir string) bool { return false }

@@ -25,8 +25,8 @@ func chown(path string, as fs.FileInfo) error {
 	return nil
 }
 
-// lockFile takes the POSIX lock that Java's FileChannel.tryLock takes, so that no broker starts
-// meanwhile (LogManager.lockLogDirs). The system gives it back when the process ends.
+// lockFile takes the same POSIX lock as Java's FileChannel.tryLock, so that no broker starts meanwhile
+// (LogManager.lockLogDirs). The lock is released when the process ends.
 func lockFile(path string) (release func(), err error) {
 	f, err := os.OpenFile(path, os.O_RDWR, 0)
 	if err != nil {
@@ -50,8 +50,8 @@ func hasRoomBeside(around, dir string) bool {
 	return unix.Stat(around, &a) == nil && unix.Stat(dir, &b) == nil && a.Dev == b.Dev && unix.Access(around, unix.W_OK) == nil && !isMountPoint(dir)
 }
 
-// mayOverwrite reports whether a file can be changed in place, and how much space it takes. A file with a second name
-// must not, because that name may be the operator's backup.
+// mayOverwrite reports whether a file can be changed in place, and how much space it occupies. A file with a second
+// hard link must not be changed, because that link may be the operator's backup.
 func mayOverwrite(info fs.FileInfo) (allocated int64, ok bool) {
 	st, ok := info.Sys().(*syscall.Stat_t)
 	if !ok {

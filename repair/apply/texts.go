@@ -11,7 +11,7 @@ import (
 	"kafsck/repair"
 )
 
-// writeTexts writes the files that the plan holds whole.
+// writeTexts writes the files whose full text is in the plan.
 func (x *run) writeTexts(ctx context.Context) error {
 	for _, t := range x.l.files {
 		if t.edit == nil || !slices.Contains([]repair.Op{repair.Write, repair.Line, repair.Generate, repair.WriteMetadata}, t.edit.Op) {
@@ -37,7 +37,7 @@ func (x *run) writeTexts(ctx context.Context) error {
 	return nil
 }
 
-// text is the content of a file that the plan holds whole, or of which it changes lines.
+// text returns the content of a file for which the plan has the full text or line edits.
 func (x *run) text(t *target) ([]byte, error) {
 	if t.edit.Op == repair.Write {
 		return []byte(*t.edit.Text), nil

@@ -9,8 +9,8 @@ import (
 	"kafsck/repair"
 )
 
-// touched are the partition directories of the inputs of which the actions change a file, or a line of
-// a checkpoint, in a root that is written, each with the first such action.
+// touched maps each existing partition directory of a written root to the first action that changes one of its files or
+// checkpoint lines.
 func (l *layout) touched(r *root) map[string]*repair.Action {
 	dirs := map[string]*repair.Action{}
 	note := func(a *repair.Action, dir string) {
@@ -44,18 +44,18 @@ func (l *layout) touched(r *root) map[string]*repair.Action {
 	return dirs
 }
 
-// restoresMetadata reports whether the metadata log of a root is replaced whole. It is no partition
-// and has no promise; the findings and the start of the result are verified as always.
+// restoresMetadata reports whether the entire metadata log of a root is replaced. That log is not a partition and has
+// no promise, but the result's findings and broker start are verified as usual.
 func (l *layout) restoresMetadata(r *root) bool {
 	return slices.ContainsFunc(l.todo, func(a *repair.Action) bool {
 		return a.Root == r.index && (a.Kind == repair.RestoreMetadata || a.Kind == repair.RebuildMetadata)
 	})
 }
 
-// promised refuses a plan that changes a partition in any file, or in a line of a checkpoint, and
-// promises nothing of it: nobody would look what a start makes of that one. A directory that goes as a
-// whole has no promise: what it holds must be among the losses, see verifyGone. Nor has a log that a
-// broker deletes or has set aside, whose files it does not load.
+// promised refuses a plan that changes a partition's files or checkpoint lines without a promise for it, because
+// nothing would verify how a broker loads that partition. A directory that is removed entirely needs no promise, since
+// verifyGone checks its contents against the losses. Neither does a log that a broker deletes or has set aside, since
+// its files are not loaded.
 func (l *layout) promised() error {
 	for _, r := range l.roots {
 		if !r.written || r.New {
@@ -64,7 +64,7 @@ func (l *layout) promised() error {
 		touched := l.touched(r)
 		for _, g := range l.logs(r) {
 			if g.changed() && touched[g.dir] == nil {
-				touched[g.dir] = nil // a log in a folder that is no partition's
+				touched[g.dir] = nil // a log in a folder that is not a partition directory
 			}
 		}
 		promised := map[string]bool{}

@@ -17,15 +17,15 @@ import (
 	"kafsck/logdir"
 )
 
-// What unchanged is asked for.
+// The consequences that unchanged names in a refusal, one for each operation that calls it.
 const (
 	goBack   = "an undo would lose newer data, or mix old and new files"
 	goOn     = "continuing would mix old and new files"
 	notAgain = "the repair was already applied, and cannot be applied again"
 )
 
-// unchanged refuses if an original is not where the journals say, or if something has written to
-// the directories since the repair: a broker that ran. Nothing may be moved before it was asked.
+// unchanged refuses if an original is not where the journals say, or if something, such as a broker, has written to the
+// directories since the repair. It must be called before anything is moved.
 //
 //	moved, or to be     by size and SHA-256, or by size and time if the file was never read
 //	spliced             by the size and the changed bytes
@@ -33,7 +33,7 @@ const (
 //	whatever else       has come since
 func unchanged(ctx context.Context, list []*journal, what string) error {
 	for _, j := range list {
-		if j.State == stateGone { // all is back, and a broker may run on it
+		if j.State == stateGone { // the root is restored, and a broker may be running on it
 			continue
 		}
 		d := &differences{j: j, what: what}
@@ -50,12 +50,12 @@ func unchanged(ctx context.Context, list []*journal, what string) error {
 	return nil
 }
 
-// differences are those between a root with its backup folder, and a journal.
+// differences collects the ways in which a root and its backup folder differ from a journal.
 type differences struct {
 	j     *journal
-	what  string   // goBack, goOn
-	lost  []string // originals
-	since []string // written since
+	what  string   // goBack, goOn or notAgain
+	lost  []string // originals that are missing or altered
+	since []string // changes made since the repair
 }
 
 // moves looks at the files that the repair moves. See journal for where they may be.
@@ -104,7 +104,8 @@ func (d *differences) moves(ctx context.Context) error {
 	return nil
 }
 
-// splices looks at the segments that the repair changes itself. While they change, only their saved bytes are certain.
+// splices checks the segments that the repair modifies in place. While a splice is in progress, only its saved bytes
+// can be verified.
 func (d *differences) splices(ctx context.Context) error {
 	j := d.j
 	for _, s := range j.Splices {
@@ -127,7 +128,7 @@ func (d *differences) splices(ctx context.Context) error {
 	return nil
 }
 
-// differs says how a segment cannot be in some state of the repair, or returns "".
+// differs describes how a segment differs from what is expected in a state of the repair, or returns "".
 func (s *splicedSegment) differs(ctx context.Context, file string, now state) (string, error) {
 	f, err := os.Open(file)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -154,7 +155,8 @@ func (s *splicedSegment) differs(ctx context.Context, file string, now state) (s
 	return words.If(got != sum, "has different contents", ""), err
 }
 
-// hold adds to a list how a file is not one of that size and SHA-256. Without a hash, the time counts.
+// hold appends a message to list if a file does not have the given size and SHA-256. Without a hash, it compares the
+// modification time.
 func (d *differences) hold(ctx context.Context, list *[]string, name, file string, size int64, sum string, modified time.Time) error {
 	wrong, err := differs(ctx, file, size, sum, modified)
 	if wrong != "" {
@@ -163,7 +165,7 @@ func (d *differences) hold(ctx context.Context, list *[]string, name, file strin
 	return err
 }
 
-// differs says how a file is not one of that size and SHA-256, "" it is.
+// differs describes how a file differs from the given size and SHA-256, or returns "" if it matches.
 func differs(ctx context.Context, file string, size int64, sum string, modified time.Time) (string, error) {
 	info, err := os.Lstat(file)
 	switch {
@@ -185,7 +187,7 @@ func differs(ctx context.Context, file string, size int64, sum string, modified 
 	return "has different contents", nil
 }
 
-// rest looks at all else that is in the root.
+// rest checks everything else in the root.
 func (d *differences) rest(ctx context.Context) error {
 	j := d.j
 	checked, stays := map[string]bool{}, map[string]*stay{}
@@ -210,7 +212,7 @@ func (d *differences) rest(ctx context.Context) error {
 	for i := range j.Stays {
 		stays[j.Stays[i].File] = &j.Stays[i]
 	}
-	folders := map[string]bool{} // whether it must be there
+	folders := map[string]bool{} // true if the folder must exist
 	for _, list := range [][]string{j.Removed, j.Made} {
 		for _, dir := range list {
 			folders[dir] = false
@@ -269,7 +271,7 @@ func (d *differences) rest(ctx context.Context) error {
 		return nil
 	})
 	if err != nil {
-		if _, lookErr := os.Lstat(j.Root); !errors.Is(lookErr, fs.ErrNotExist) { // a partition directory may be what was removed
+		if _, lookErr := os.Lstat(j.Root); !errors.Is(lookErr, fs.ErrNotExist) { // the repair may have removed a root that is a partition directory
 			return err
 		}
 	}
@@ -287,8 +289,8 @@ func (d *differences) rest(ctx context.Context) error {
 	return nil
 }
 
-// differs says how a file is not what it was, "" it is. The file on which a broker holds a lock is
-// never opened: to close it would give back the lock that this process holds.
+// differs describes how a file has changed, or returns "" if it has not. The broker's lock file is never opened,
+// because closing it would release the lock that this process holds.
 func (s *stay) differs(ctx context.Context, file string) (string, error) {
 	info, err := os.Lstat(file)
 	if err != nil {
@@ -301,8 +303,8 @@ func (s *stay) differs(ctx context.Context, file string) (string, error) {
 	return differs(ctx, file, s.Size, s.SHA256, s.ModTime)
 }
 
-// prefix is what the names of the plan have before those in the root: of a partition directory its
-// name.
+// prefix returns the part of the plan's file names that precedes the path within the root. It is the directory's name
+// for a partition directory, and "" otherwise.
 func (j *journal) prefix() string {
 	if !j.Partition {
 		return ""

@@ -17,17 +17,16 @@ import (
 // Undone is what Undo did.
 type Undone struct {
 	Plan  string   // id
-	Roots []string // that are again what they were
-	Files int      // originals that are back
-	Taken int      // files that the repair had added, and that are gone
+	Roots []string // the roots that were restored
+	Files int      // the number of originals that were restored
+	Taken int      // the number of added files that were removed
 }
 
-// Undo reverses an in-place repair, in all roots of the run. path is a backup folder, its
-// journal, or the directory that was repaired. A run that was stopped half-way is reversed
-// from where it stands; so is an Undo that was stopped.
+// Undo reverses an in-place repair in all roots of the run. path is a backup folder, its journal, or the directory that
+// was repaired. Undo also reverses an interrupted repair, and finishes an interrupted Undo.
 //
-// It refuses if a broker runs, or if anything is not what the repair left: what a broker wrote
-// would be gone; or if an original is missing or another one. Then nothing is changed.
+// It refuses, and changes nothing, if a broker is running or an original is missing or altered. It also refuses if
+// anything has changed since the repair, because a broker's writes would be lost.
 func Undo(ctx context.Context, path string) (*Undone, error) { return undo(ctx, disk{}, path) }
 
 const undoneMeanwhile = "another kafsck has already undone the repair of %s; nothing was changed"
@@ -52,7 +51,7 @@ func undo(ctx context.Context, sys system, path string) (*Undone, error) {
 		return nil, err
 	}
 	defer release()
-	// Another run may have ended before this one had the directories for itself.
+	// Another run may have finished before this one locked the directories.
 	if first, list, err = readJournals(first.dir); errors.Is(err, fs.ErrNotExist) {
 		return nil, refused(undoneMeanwhile, path)
 	} else if err != nil {
@@ -68,7 +67,7 @@ func undo(ctx context.Context, sys system, path string) (*Undone, error) {
 	for _, j := range list {
 		created = append(created, j.CreatedRoots...)
 	}
-	// The backup that was named goes last, so that the same command finishes an interrupted undo.
+	// Remove the backup that the user named last, so that the same command finishes an interrupted undo.
 	for _, b := range append(slices.DeleteFunc(slices.Clone(first.All), func(b backup) bool { return b == first.dir || !b.exists() }), first.dir) {
 		if err := b.remove(sys); err != nil {
 			return nil, undoHalfway(err, first.dir)
@@ -82,7 +81,8 @@ func undo(ctx context.Context, sys system, path string) (*Undone, error) {
 	return done, nil
 }
 
-// prepared reports whether all roots of a run have a complete journal. Otherwise none has changed, or all are back.
+// prepared reports whether all roots of a run have a complete journal. If not, either no root has changed or all have
+// been restored.
 func prepared(first *journal, list []*journal) bool {
 	return len(list) == len(first.All) && !slices.ContainsFunc(list, func(j *journal) bool { return j.State == stateStage })
 }
@@ -124,8 +124,8 @@ func dropUnjournalled(sys system, b backup) (*Undone, error) {
 	return &Undone{Plan: b.plan()}, b.remove(sys)
 }
 
-// count adds what the undo of a root puts back and takes out; of an undo that was stopped all that
-// it had to.
+// count adds the files that the undo of a root restores and removes. For an interrupted undo, it includes those already
+// done.
 func (u *Undone) count(j *journal) error {
 	if j.State != stateReady {
 		u.Files += len(j.Splices)
@@ -154,8 +154,8 @@ func (u *Undone) count(j *journal) error {
 	return nil
 }
 
-// readJournals reads those of the run that a backup belongs to. It refuses if they were moved, so that what
-// they say is of other folders, or if one of those whose files were moved is missing.
+// readJournals reads all journals of the run that a backup belongs to. It refuses if the backup was moved, because the
+// journals then describe other folders. It also refuses if a journal is missing after files have been moved.
 func readJournals(named backup) (first *journal, list []*journal, err error) {
 	if first, err = readJournal(named); err != nil {
 		return nil, nil, err
@@ -174,7 +174,7 @@ func readJournals(named backup) (first *journal, list []*journal, err error) {
 		case !strings.HasSuffix(string(dir), beforeID+first.Plan):
 			return nil, nil, refused("%s and %s belong to different plans; nothing was changed", first.dir, dir)
 		case errors.Is(err, fs.ErrNotExist):
-			gone = dir // nothing was moved yet in any root, or the undo of this one is over
+			gone = dir // nothing has been moved in any root yet, or this root's undo is complete
 		case err != nil:
 			return nil, nil, err
 		default:
@@ -190,12 +190,12 @@ func readJournals(named backup) (first *journal, list []*journal, err error) {
 	return first, list, nil
 }
 
-// undoHalfway is a failure after an undo has begun.
+// undoHalfway wraps an error that occurred after an undo began.
 func undoHalfway(err error, b backup) error {
 	return &incomplete{err, fmt.Sprintf("the undo is incomplete, so do not start the broker. Run kafsck repair undo %s to finish it", b)}
 }
 
-// findBackup returns a backup of the repair that a path of the user means.
+// findBackup returns a backup of the repair that the user's path refers to.
 func findBackup(path string) (backup, error) {
 	abs, err := realPath(path)
 	if flat := backup(path); errors.Is(err, fs.ErrNotExist) && flat.flat() && flat.exists() {

@@ -12,7 +12,8 @@ import (
 type Unfinished struct {
 	LogDir *logdir.LogDir
 	Plan   string // id
-	// Undoing and Command are known only on the machine with the journal. Command finishes the repair, and may be empty.
+	// Undoing and Command are known only on the machine that has the journal (HasJournal). Command finishes the repair,
+	// and may be empty.
 	HasJournal, Undoing bool
 	Command             []string
 	WorkDir             string // where to run it

@@ -12,8 +12,8 @@ import (
 	"kafsck/repair"
 )
 
-// unlistedInputs finds the inputs that the plan of a patch does not list one by one: the closed segments, which must
-// be those that it sums up, and whatever the foreign folders hold that it moves into the backup.
+// unlistedInputs finds the inputs that a patch's plan does not list individually. These are the closed segments, which
+// must match the plan's summary, and the contents of the foreign folders that the patch moves into the backup.
 func (p *Patch) unlistedInputs() (inputs []repair.PlanInput, err error) {
 	for _, c := range p.Plan.Closed {
 		root := p.Plan.Roots[c.Root].Path

@@ -10,8 +10,8 @@ import (
 	"kafsck/repair"
 )
 
-// verify compares the result with the plan: what leaves the logs, the findings that must be gone, and what a broker
-// makes of it when it starts. It reads the changed logs as a quick run does.
+// verify compares the result with the plan. It checks the batches removed from the logs, the findings that must be
+// gone, and the predicted broker start. It reads the changed logs as a quick run does.
 func (x *run) verify(ctx context.Context) error {
 	x.countBytes()
 	x.unread = map[at][]logdir.UnreadRange{}
@@ -24,7 +24,7 @@ func (x *run) verify(ctx context.Context) error {
 	if err := x.verifyLosses(ctx); err != nil {
 		return err
 	}
-	remaining := parallel(findings) // what a start makes of the result is the better explanation
+	remaining := parallel(findings) // reported last, because a failed start explains a problem better
 	return cmp.Or(x.verifyStarts(ctx), x.verifyRebuilt(), remaining)
 }
 
@@ -32,7 +32,7 @@ func (x *run) fail(where, format string, args ...any) error {
 	return &Failed{Where: where, What: fmt.Sprintf(format, args...)}
 }
 
-// isCut reports whether an action that a promise rests on was taken out of the plan.
+// isCut reports whether an action that a promise depends on was removed from the plan.
 func (l *layout) isCut(p *repair.Promise) bool {
 	return slices.ContainsFunc(p.Actions, func(id string) bool { return l.cut[id] })
 }
@@ -41,7 +41,7 @@ func (l *layout) isLeft(id string) bool {
 	return slices.ContainsFunc(l.left, func(n NotDone) bool { return n.ID == id })
 }
 
-// waits: an action on the partition is not done, so that the promise is for another day.
+// waits reports whether an action on the partition is not carried out, so that its promise does not apply yet.
 func (x *run) waits(p *repair.Promise) bool {
 	if slices.ContainsFunc(p.Actions, x.l.isLeft) {
 		return true

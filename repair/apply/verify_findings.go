@@ -13,8 +13,7 @@ import (
 	"kafsck/replica"
 )
 
-// verifyFindings checks the partitions that were repaired, at level batches, or records where an action
-// asks for it.
+// verifyFindings checks the repaired partitions at level batches, or at level records if an action requires it.
 func (x *run) verifyFindings(ctx context.Context, r *root) error {
 	partitions := map[string]bool{}
 	for _, a := range x.l.todo {
@@ -71,22 +70,22 @@ func (x *run) verifyFindings(ctx context.Context, r *root) error {
 	return x.verifyNothingNew(ctx, r, all, partitions)
 }
 
-// judging is how partitions of a root are looked at.
+// judging returns the options for checking the given partitions of a root.
 func (x *run) judging(r *root, partitions map[string]bool) incident.Options {
 	return incident.Options{Files: true, Tell: true, Compare: true, Transactions: true, Records: x.readsRecords(r), Quick: !x.readsRecords(r),
 		Match: func(topic string, number int32) bool { return partitions[fmt.Sprintf("%s-%d", topic, number)] }}
 }
 
-// readsRecords reports whether an action on a root claims to mend what only shows inside of batches.
+// readsRecords reports whether an action on a root claims to repair damage that shows only inside batches.
 func (x *run) readsRecords(r *root) bool {
 	return slices.ContainsFunc(x.l.todo, func(a *repair.Action) bool {
 		return x.l.roots[a.Root] == r && slices.Contains(a.Findings, string(finding.InnerRecordInvalid))
 	})
 }
 
-// mended are the codes of findings that the actions on a place claim to mend: of a partition,
-// or of the log directory where it is "". What an action that was not done, or a finding that
-// is left, is about may be there.
+// mended maps the finding codes that must be gone from a partition to the actions that claim to repair them. If
+// partition is "", it does so for the log directory. It omits the codes of actions that were not carried out and of
+// findings in Plan.Left, because those may remain.
 func (x *run) mended(r *root, partition string) map[string]string {
 	codes := map[string]string{}
 	for _, a := range x.l.todo {
@@ -104,7 +103,7 @@ func (x *run) mended(r *root, partition string) map[string]string {
 			}
 		}
 	}
-	// Of an action that is not in the plan any more it is not known which findings it was about.
+	// If an action was removed from the plan, its findings are unknown, so any finding may remain.
 	for i := range x.l.plan.Promises {
 		if p := &x.l.plan.Promises[i]; x.l.roots[p.Root] == r && (p.Partition == partition || partition == "") && x.l.isCut(p) {
 			clear(codes)

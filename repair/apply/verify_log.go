@@ -14,10 +14,10 @@ import (
 
 const logStartFile = "log-start-offset-checkpoint"
 
-// verifyLogStarts looks at the lines that say where the logs of a root begin: what lies below is deleted.
+// verifyLogStarts checks the log start offsets in a root's checkpoint, because a broker deletes the records below them.
 func (x *run) verifyLogStarts(ctx context.Context, r *root) error {
 	file := x.l.target(r, logStartFile)
-	if file == nil || file.edit == nil { // without the file, no log begins later
+	if file == nil || file.edit == nil { // a missing or unedited file raises no log start
 		return nil
 	}
 	before, after, err := x.offsetsBeforeAndAfter(file)
@@ -67,8 +67,8 @@ func (g *logOf) comesFromElsewhere() bool {
 	return a != nil && (a.Kind == repair.Adopt || a.Kind == repair.RebuildMetadata)
 }
 
-// firstEpochStart is where the epoch file of a partition directory of the input begins, 0 unknown. A broker cuts
-// it at the log start, so it stands in for a line that cannot be read.
+// firstEpochStart returns the first offset in the epoch checkpoint of an input partition directory, or 0 if it is
+// unknown. A broker truncates that file at the log start, so the offset can replace an unreadable log start line.
 func firstEpochStart(r *root, dir string) int64 {
 	b, err := rofs.ReadFile(r.fsys, r.inside(dir+"/leader-epoch-checkpoint"), maxText)
 	if f := checkpoint.ParseEpochs(b); err == nil && f.Malformed == nil && len(f.Entries) > 0 {
@@ -77,8 +77,8 @@ func firstEpochStart(r *root, dir string) int64 {
 	return 0
 }
 
-// verifyRecords holds the records of a log that was repaired against the promise, counted as the plan
-// counts them: by the headers that the check of the result has read, of what lies above the log start.
+// verifyRecords compares the number of records in a repaired log with the promise. Like the plan, it counts the records
+// from the log start on, using the batch headers that verification has read.
 func (x *run) verifyRecords(r *root, log *replica.Log) error {
 	p, got := x.l.promiseOf(r, dirOf(r, log.Partition)), log.Records
 	if p == nil || p.Records == nil || x.waits(p) || log.HasLegacy || len(log.Unread) > 0 || len(log.Segments) == 0 {
@@ -95,7 +95,7 @@ func (x *run) verifyRecords(r *root, log *replica.Log) error {
 			case int64(b.Records) == b.Next()-b.Base:
 				got -= p.LogStartOffset - b.Base
 			default:
-				return nil // a batch with fewer records than offsets reaches over the log start
+				return nil // a batch with fewer records than offsets spans the log start, so the count is unknown
 			}
 		}
 	}

@@ -10,19 +10,18 @@ import (
 	"kafsck/repair"
 )
 
-// newFinding is what findings of the result and of the inputs are told apart by: positions and offsets
-// may differ between the two.
+// newFinding is the key by which findings of the result are matched with those of the inputs. It omits positions and
+// offsets, which may differ between the two.
 type newFinding struct {
 	code      finding.Code
 	partition string
 }
 
-// verifyNothingNew fails for a finding of damage or loss in the result of a root that its input does not
-// have, or not as often, and of which the plan does not tell. The input is only looked at where the
-// result has such findings at all.
+// verifyNothingNew fails if the result of a root has more findings of some kind of damage or loss than its input, and
+// the plan does not account for them. The input is checked only if the result has such findings.
 func (x *run) verifyNothingNew(ctx context.Context, r *root, list []finding.Finding, partitions map[string]bool) error {
 	list = slices.DeleteFunc(list, func(f finding.Finding) bool {
-		ofMachine := f.Code == finding.FileUnreadable || f.Code == finding.DiskFull // and not of the result's content
+		ofMachine := f.Code == finding.FileUnreadable || f.Code == finding.DiskFull // caused by the machine, not by the result's content
 		return ofMachine || f.Severity < finding.Damage || f.At.Partition != "" && !partitions[f.At.Partition] || x.toldOf(r, &f)
 	})
 	if len(list) == 0 || r.New {
@@ -41,8 +40,8 @@ func (x *run) verifyNothingNew(ctx context.Context, r *root, list []finding.Find
 	return nil
 }
 
-// toldOf reports whether the plan tells of a finding: as one that it leaves, or by the offsets that it
-// loses.
+// toldOf reports whether the plan accounts for a finding, either in Plan.Left or through the offsets that it declares
+// lost.
 func (x *run) toldOf(r *root, f *finding.Finding) bool {
 	if slices.ContainsFunc(x.l.plan.Left, func(l repair.Left) bool { return l.Code == string(f.Code) && l.Partition == f.At.Partition }) {
 		return true
@@ -50,7 +49,7 @@ func (x *run) toldOf(r *root, f *finding.Finding) bool {
 	if f.At.Partition == "" {
 		return false
 	}
-	// What blocks the cleaner is a finding of its own, and verifyLosses holds each gap against the plan.
+	// Whatever blocks the cleaner has its own finding, and verifyLosses checks each gap against the plan.
 	if check.Has(f.Code, check.Secondary) || x.ofGap(r, f) {
 		return true
 	}
@@ -65,8 +64,8 @@ func (x *run) toldOf(r *root, f *finding.Finding) bool {
 	return false
 }
 
-// ofGap reports whether a finding may come of offsets that the plan leaves missing: a marker may be among
-// them, of which snapshots and transaction indexes know and the batches do not.
+// ofGap reports whether a finding may be caused by offsets that the plan leaves missing. They may include a transaction
+// marker that snapshots and transaction indexes still refer to.
 func (x *run) ofGap(r *root, f *finding.Finding) bool {
 	return f.Code == finding.TxnIndexMismatch && slices.ContainsFunc(x.l.plan.Left, func(l repair.Left) bool {
 		return check.Has(finding.Code(l.Code), check.Gap) && l.Partition == f.At.Partition && l.Root != nil && *l.Root == r.index

@@ -11,19 +11,19 @@ import (
 	"kafsck/repair"
 )
 
-// What an action does to the files of a log directory itself bears on every partition in it: without the
-// marker of a clean shutdown a start reads logs that it would have believed, and cuts them where they are
-// damaged. So the start on the result is held against one on the inputs, for partitions of which nothing
-// is promised too: what goes must go either way, or stand in the losses of an action.
+// A change to the log directory's own files affects every partition in it. Without the clean shutdown marker, a broker
+// scans logs that it would have trusted, and truncates them where they are damaged. A start on the result is therefore
+// compared with a start on the inputs, even for partitions without a promise. Anything that is removed must be removed
+// in both, or be listed in the losses of an action.
 
-// at is a partition directory of a root.
+// at identifies a partition directory of a root.
 type at struct {
 	root *root
 	dir  string
 }
 
-// verifyOthers fails where a start on the result takes something out of a log, or ends at one, that a
-// start on the inputs leaves alone.
+// verifyOthers fails if a start on the result removes data from a log, or fails to load it, when a start on the inputs
+// would not.
 func (x *run) verifyOthers(ctx context.Context, group []*root, of map[*logdir.LogDir]*root, after *broker.Started) error {
 	worse := map[at]*broker.StartedPartition{}
 	for _, d := range after.Dirs {
@@ -68,7 +68,7 @@ func (x *run) verifyOthers(ctx context.Context, group []*root, of map[*logdir.Lo
 	return nil
 }
 
-// cutSaid is a cut in words: "truncate of 0.log at position 2301, 700 bytes, offsets 210–299".
+// cutSaid formats a cut, such as "truncate of 0.log at position 2301, 700 bytes, offsets 210–299".
 func cutSaid(c *repair.StartCut) string {
 	s := fmt.Sprintf("%s of %s", c.Act, c.File)
 	if c.Position > 0 {
@@ -81,7 +81,7 @@ func cutSaid(c *repair.StartCut) string {
 	return s
 }
 
-// markerSaid names the action that takes the marker of a clean shutdown away, "" none.
+// markerSaid returns a remark that names the action that removes the clean shutdown marker, or "" if none does.
 func (x *run) markerSaid(r *root) string {
 	for _, a := range x.l.todo {
 		for i := range a.Edits {

@@ -52,7 +52,8 @@ func (x *run) verifyPieces(ctx context.Context) error {
 	return parallel(tasks)
 }
 
-// verifyBounds fails unless the frames of an input, from one at the position from on, begin or end at all wanted positions.
+// verifyBounds fails unless every wanted position is a frame boundary of the input. It starts reading at the frame at
+// position from.
 func (x *run) verifyBounds(ctx context.Context, in *repair.PlanInput, from int64, wanted map[int64]*target) error {
 	if delete(wanted, from); len(wanted) == 0 {
 		return nil
@@ -87,8 +88,8 @@ func (x *run) verifyBounds(ctx context.Context, in *repair.PlanInput, from int64
 	return x.fail(wanted[at].name(), "a byte range copied from %s begins or ends at position %d, in the middle of a batch", in.File, at)
 }
 
-// lengthsLead reports whether the length fields lead from one batch exactly to a position. It skips the content of
-// large batches.
+// lengthsLead reports whether following the length fields from the batch at from arrives exactly at to. It skips the
+// content of large batches.
 func lengthsLead(r io.ReaderAt, from, to int64) bool {
 	var window []byte
 	buffer, ahead := make([]byte, chunk), int64(batch.LogOverhead)

@@ -54,10 +54,10 @@ func (x *run) verifyStart(ctx context.Context, group []*root, version broker.Ver
 		return err
 	}
 	of := n.roots
-	// Without a clock no producer is forgotten: what a start does does not depend on the day.
+	// No clock is passed, so no producer expires and the prediction does not depend on the date.
 	only := x.touches(of)
 	if len(x.l.left) > 0 {
-		only = nil // what is left may end the start of the whole directory
+		only = nil // an unrepaired partition may keep the entire directory from loading
 	}
 	unread := func(p *logdir.Partition) []logdir.UnreadRange {
 		return x.unread[at{of[p.LogDir], dirOf(of[p.LogDir], p)}]
@@ -104,9 +104,9 @@ func (x *run) verifyStart(ctx context.Context, group []*root, version broker.Ver
 	return nil
 }
 
-// touches tells the partitions of which a start has to be predicted: those with an action, and all of
-// a root where an action changes for all of them what a broker goes by. Of the others the plan was
-// made from the bytes that are there.
+// touches returns a filter for the partitions whose start must be predicted. It selects those with an action, and all
+// partitions of a root if an action changes a file that affects how all of them load. The others still have the bytes
+// from which the plan was made.
 func (x *run) touches(of map[*logdir.LogDir]*root) func(*logdir.Partition) bool {
 	edited, all := map[at]bool{}, map[*root]bool{}
 	for _, a := range x.l.todo {
@@ -119,7 +119,7 @@ func (x *run) touches(of map[*logdir.LogDir]*root) func(*logdir.Partition) bool 
 				edited[at{r, e.Line.Dir()}] = true
 			case nested, e.Op == repair.Remove && r.inputs[e.File] == nil: // a file in a folder, or a folder
 				edited[at{r, top}], edited[at{r, to}] = true, true
-			case e.File == watermarkFile || e.File == cleanerFile: // no load depends on them
+			case e.File == watermarkFile || e.File == cleanerFile: // loading a log does not depend on these files
 			default: // the marker of a clean shutdown, an entire checkpoint file, meta.properties
 				all[r] = true
 			}
@@ -131,7 +131,7 @@ func (x *run) touches(of map[*logdir.LogDir]*root) func(*logdir.Partition) bool 
 	}
 }
 
-// verifyPartition holds what a start makes of one directory against the promise.
+// verifyPartition compares the predicted start of one directory with the promise.
 func (x *run) verifyPartition(r *root, p *broker.StartedPartition, told *repair.DoneStart) error {
 	if !r.written {
 		return nil
@@ -173,7 +173,7 @@ func (x *run) verifyPartition(r *root, p *broker.StartedPartition, told *repair.
 		return x.fail(name, "a broker would fail to load it: %s", cmp.Or(l.Why, string(l.Outcome)))
 	case cut != "":
 		return x.fail(name, "a broker would change it at startup: %s", cut)
-	case x.waits(promise): // what it finds is told, whatever the whole plan promises
+	case x.waits(promise): // the promise does not apply yet, so only report the outcome
 	case l.LogStartOffset != promise.LogStartOffset || l.LogEndOffset != promise.LogEndOffset:
 		return x.fail(name, "a broker would load offsets %d to %d (exclusive), but the plan expects %d to %d", l.LogStartOffset, l.LogEndOffset, promise.LogStartOffset, promise.LogEndOffset)
 	case !slices.Equal(got.Epochs, promise.Epochs) && len(got.Epochs)+len(promise.Epochs) > 0:

@@ -170,8 +170,7 @@ func (x *collection) each(selected func(*job) bool) {
 // A directory that keeps changing is read up to this many times. The pause grows with each attempt.
 const attempts, pause = 6, 50 * time.Millisecond
 
-// run collects one directory. It reads the directory again if that changed meanwhile in any way
-// other than by appends.
+// run collects one directory. It starts over if the directory changed during the read in any way other than by appends.
 func (x *collection) run(j *job) {
 	left := j.LogBytes()
 	progress := func(n int64) {

@@ -110,7 +110,7 @@ func maskUnless(intact bool, text []byte) string {
 		if kafkasLine.MatchString(line) {
 			return line
 		}
-		return maskable.ReplaceAllStringFunc(line, func(char string) string { return strings.Repeat("*", len(char)) }) // a patch compares sizes
+		return maskable.ReplaceAllStringFunc(line, func(char string) string { return strings.Repeat("*", len(char)) }) // keep the length, because a patch compares file sizes
 	})
 }
 

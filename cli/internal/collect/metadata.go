@@ -68,7 +68,7 @@ func (x *collection) saveUnmasked(_ *job, s snapshot, _ replica.Progress) (l *bu
 	return l, len(l.Errors) == 0
 }
 
-// saveChunks gives each chunk a member, even one of zeros, because a plan refers to members.
+// saveChunks stores each chunk as a bundle member, even a chunk of zeros, because a plan refers to members.
 func (x *collection) saveChunks(entry *bundle.File, f *logdir.File) error {
 	file, err := f.Open()
 	if err != nil {

@@ -22,13 +22,13 @@ const (
 	unlimited = 1 << 56
 	// maxAlternatives bounds how often a log with overlapping segments is read again.
 	maxAlternatives = 16
-	// swapDetail multiplies the detail of a directory with .swap files. Only the hashes of their records and of the
-	// originals show whether the next start loses some.
+	// swapDetail multiplies the detail budget of a directory with .swap files. Only the record hashes of the .swap
+	// files and of the original segments show whether the next start loses records.
 	swapDetail = 256
 )
 
-// describe reads a partition directory. clean is true if all of it could be read and it looks like
-// that of a healthy broker.
+// describe reads a partition directory. clean is true if the entire directory was readable and looks like a healthy
+// broker's.
 func (x *collection) describe(j *job, s snapshot, progress replica.Progress) (l *bundle.Listing, clean bool) {
 	l = &s.listing
 	l.State = stateOf(s.AllFiles())

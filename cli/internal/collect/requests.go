@@ -16,7 +16,7 @@ import (
 	"kafsck/logdir"
 )
 
-// Request asks for detail of a range.
+// Request asks for the detail of an offset range.
 type Request struct {
 	bundle.Range
 	Broker string // "" means any broker

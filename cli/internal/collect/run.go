@@ -97,7 +97,7 @@ func discover(a *console.App, paths []string) (*logdir.Case, error) {
 		c.Close()
 		return nil, err
 	}
-	for _, u := range input.UnfinishedRepairs(c) { // the bundle is still complete, so the exit code stays
+	for _, u := range input.UnfinishedRepairs(c) { // the bundle is still complete, so the exit code is unchanged
 		fmt.Fprintln(a.Stderr, strings.Join(u.Warning(), "\n"))
 	}
 	return c, nil

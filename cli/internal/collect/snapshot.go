@@ -38,7 +38,7 @@ func (x *collection) list(p *logdir.Partition) snapshot {
 	s.Partition, failed = p.Relist(tree)
 	for _, e := range failed {
 		s.gone = s.gone || e.Path == p.Dir && errors.Is(e.Err, fs.ErrNotExist)
-		if !rofs.IsBadSectors(e) { // those are added once the directory is read
+		if !rofs.IsBadSectors(e) { // bad sectors are added after the directory has been read
 			s.listing.Errors = append(s.listing.Errors, failure(e))
 		}
 	}

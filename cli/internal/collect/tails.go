@@ -24,7 +24,7 @@ func TailRequests(p *incident.Partition) (list []Request) {
 		return list
 	}
 	for _, c := range p.Live() {
-		var wanted [bundle.Records + 1][]replica.Span // merged per level, because several replicas usually need the same tail
+		var wanted [bundle.Records + 1][]replica.Span // merged for each level of detail, because several replicas usually need the same tail
 		for _, r := range x.Requests() {
 			if r.Source.Broker == c.Broker {
 				wanted[r.Detail] = append(wanted[r.Detail], replica.Span{From: r.From, To: r.To})

@@ -13,7 +13,7 @@ import (
 	"kafsck/logdir"
 )
 
-// zooKeeperNode is what the index of a bundle has in place of a broker's ids.
+// zooKeeperNode is the name that a bundle's index uses for ZooKeeper in place of a broker's ids.
 const zooKeeperNode = "zookeeper"
 
 // saveZooKeeper adds the ZooKeeper directories to the index. It stores the files that a verdict would

@@ -25,7 +25,7 @@ type Schemas struct {
 	failed   failureCounts // printed records that could not be decoded
 }
 
-// LoadSchemas reads the schemas if the output shows decoded values or the filter looks into them.
+// LoadSchemas reads the schemas if the output shows decoded values or the filter uses them.
 func LoadSchemas(ctx context.Context, a *console.App, named input.FileList, paths []string, show bool, filter *RecordFilter) (*Schemas, error) {
 	s := &Schemas{show: show}
 	if filter != nil && filter.filter != nil && (filter.filter.cond.NeedsSchemas() || show && filter.filter.cond.ReadsKeyOrValue()) {
@@ -118,7 +118,7 @@ func (counts *failureCounts) add(cause registry.Cause, at query.Place, offset in
 	}
 	first := strings.TrimSpace(fmt.Sprintf("%s offset %d", cmp.Or(at.Partition, at.File), offset))
 	for _, v := range []*registry.Value{decoded.Value, decoded.Key} {
-		if v.Cause() == cause && v.Framing == "" { // For another framing, the cause says it all.
+		if v.Cause() == cause && v.Framing == "" { // For a value with another framing, the label adds nothing to the cause.
 			first += " (" + v.Label() + ")"
 			break
 		}

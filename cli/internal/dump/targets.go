@@ -310,7 +310,7 @@ func (d *Dumper) dumpIfSelected(ctx context.Context, f *logdir.File, owner fileO
 			return
 		}
 	case d.opt.hasRange() && kind != kindLog:
-		return // Text files have no offsets, and those in a metadata snapshot always start at 0.
+		return // Text files have no offsets, and the offsets in a metadata snapshot always start at 0.
 	}
 	d.dumpFile(ctx, &target{file: f, kind: kind, path: f.Path, owner: owner, baseOffset: baseOffsetOf(f)})
 }

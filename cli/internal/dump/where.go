@@ -26,7 +26,7 @@ type whereFilter struct {
 	lacking map[*query.Kind]bool // kinds of lines that were skipped because they lack a field of the condition
 
 	schemas     *Schemas      // nil unless the condition uses decoded keys or values
-	undecodable failureCounts // records whose key or value the condition could not look into
+	undecodable failureCounts // records whose key or value could not be decoded for the condition
 }
 
 // Expression is the value of --where.

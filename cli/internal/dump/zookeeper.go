@@ -19,8 +19,8 @@ func zooKeeperKind(name string) Kind {
 	return map[zookeeper.Kind]Kind{zookeeper.LogFile: kindZooKeeperLog, zookeeper.SnapshotFile: kindZooKeeperSnapshot}[kind]
 }
 
-// zooKeeperDirs decodes ZooKeeper's files in the order of their zxids. A filter that is given together
-// with log directories is meant for those, so ZooKeeper's files are then left out.
+// zooKeeperDirs decodes ZooKeeper's files in zxid order. If a filter is given together with log directories, it is
+// meant for the log directories, so ZooKeeper's files are left out.
 func (d *Dumper) zooKeeperDirs(ctx context.Context, c *logdir.Case) {
 	if len(c.Brokers) > 0 && (d.opt.selective() || d.where != nil) {
 		return

@@ -10,7 +10,7 @@ import (
 	"kafsck/logdir"
 )
 
-// needFiles are the verbs that read more than a bundle holds.
+// needFiles lists the verbs that need the real files, because a bundle does not hold enough for them.
 var needFiles = []string{"repair epochs", "salvage", "dump", "txns", "predict start", "predict catchup"}
 
 // NeedsFiles reports whether a command line, from its verb on, cannot work on a bundle.

@@ -45,7 +45,7 @@ func (x *Changes) CheckPartitions(dirs []*logdir.Partition) {
 	}
 }
 
-// Check compares a file's size and time with those at discovery.
+// Check compares a file's size and modification time with the values seen at discovery.
 func (x *Changes) Check(f *logdir.File) {
 	if mayChange(f) {
 		x.compare(lookAt(f))

@@ -100,8 +100,8 @@ type PartitionID struct {
 	Number int32
 }
 
-// Unmatched returns an error for each value of --topic and --partition that matches neither a
-// directory of c nor one of others, which are further partitions that the verb knows of.
+// Unmatched returns an error for each value of --topic and --partition that matches no directory of c and no entry of
+// others. others lists additional partitions that the verb knows of.
 func (o *Options) Unmatched(c *logdir.Case, others ...PartitionID) []logdir.PathError {
 	if len(o.Topics)+len(o.Partitions) == 0 {
 		return nil

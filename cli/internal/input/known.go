@@ -7,7 +7,7 @@ import (
 	"kafsck/segment"
 )
 
-// ReadKnown reads the files of --known. It returns nil without any.
+// ReadKnown reads the files of --known. It returns nil if there are none.
 func ReadKnown(a *console.App, values []string) (*incident.KnownList, error) {
 	if len(values) == 0 {
 		return nil, nil

@@ -68,8 +68,8 @@ func (f RemoteListFlag) Read(a *console.App, c *logdir.Case) (map[string][]check
 //
 //	[{"id":"Q2Fz…","startOffset":0,"endOffset":40,"epochs":{"5":0,"7":15}}]
 //
-// endOffset is inclusive, as RemoteLogSegmentMetadata has it; epochs maps leader epochs to their
-// start offsets in the segment.
+// endOffset is inclusive, as in RemoteLogSegmentMetadata. epochs maps leader epochs to their start offsets in the
+// segment.
 func parseRemoteList(data []byte, file string) ([]check.RemoteSegment, error) {
 	var lines []struct {
 		ID     string           `json:"id"`

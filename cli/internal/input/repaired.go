@@ -14,7 +14,7 @@ import (
 	"kafsck/repair/apply"
 )
 
-// maxDocument bounds a gaps.json or repair.json that is read, in bytes.
+// maxDocument is the size in bytes of the largest gaps.json or repair.json that is read.
 const maxDocument = 64 << 20
 
 // SalvageGaps reads the gaps.json that kafsck salvage leaves next to the log directories that it
@@ -90,8 +90,8 @@ func readDocument(name string, into any) bool {
 const maxRootDepth = 3
 
 // RepairedAfterCrash reports whether the inputs were repaired after a crash, and no node has started since. If the
-// controllers crashed too, only the uneven logs showed that crash. The repair has made them equal, so without its
-// report they would look like a snapshot of a healthy cluster.
+// controllers crashed too, the uneven logs were the only evidence of the crash. The repair has made the logs equal, so
+// without its report they would look like a snapshot of a healthy cluster.
 func RepairedAfterCrash(c *logdir.Case) bool {
 	var state []*logdir.File // every start writes to the cluster's state
 	for _, z := range c.ZooKeeper {
@@ -164,7 +164,8 @@ func RepairNotes(c *logdir.Case, in *Options) (notes []logdir.Note) {
 	return notes
 }
 
-// droppedCommitted returns the committed offsets that a repair into out dropped from p, or nil.
+// droppedCommitted returns the committed offsets that a repair dropped from p, or nil. out is the repair's output
+// directory.
 func droppedCommitted(d *repair.Done, out string, p *logdir.Partition) *repair.PlanCommitted {
 	if d.Plan == nil {
 		return nil

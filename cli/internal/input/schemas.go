@@ -15,8 +15,8 @@ import (
 
 const maxSchemaFile = 256 << 20
 
-// Schemas loads the schemas that --schemas names. Without the flag it takes every copy of _schemas
-// in or beside paths, and the result may be empty.
+// Schemas loads the schemas that --schemas names. Without the flag it reads every copy of _schemas in or next to paths,
+// and the result may be empty.
 func Schemas(ctx context.Context, a *console.App, named FileList, paths []string) (*registry.Registry, error) {
 	r := registry.New()
 	if len(named) == 0 {

@@ -86,8 +86,8 @@ var (
 	anyLog   = regexp.MustCompile(`(?i)\.log|\.out\b|server|broker`)
 )
 
-// dropUnrelated drops the files that are not expected to say anything about partitions, provided
-// that some other file does. Every remaining file is either used or reported as not used.
+// dropUnrelated drops the files that are not expected to mention partitions, provided that some other file mentions
+// them. Every remaining file is either used or reported as not used.
 func dropUnrelated(logs []*serverlog.File, files []sideFile) (kept []*serverlog.File) {
 	useful := func(f *serverlog.File) bool { return len(f.Events)+len(f.Brokers) > 0 }
 	if !slices.ContainsFunc(logs, useful) {

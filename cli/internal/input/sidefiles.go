@@ -69,8 +69,8 @@ func sideFiles(a *console.App, values ...string) ([]sideFile, error) {
 	return files, nil
 }
 
-// TextFiles lists the files that a file name, folder, archive or pattern stands for. Its error
-// does not repeat value.
+// TextFiles lists the files that a file name, folder, archive or pattern stands for. The error message does not include
+// value.
 func TextFiles(a *console.App, value string) (names []string, err error) {
 	files, err := sideFiles(a, value)
 	if err != nil {

@@ -18,7 +18,8 @@ import (
 // writesData lists the verbs whose standard output may be read by a program even without --json.
 var writesData = []string{"export", "dump", "report"}
 
-// WarnOfUnfinishedRepairs comes before anything else that a verb prints, because that describes a half-changed directory.
+// WarnOfUnfinishedRepairs warns of interrupted repairs. Call it before a verb prints anything else, because the rest of
+// the output describes a half-changed directory.
 func WarnOfUnfinishedRepairs(a *console.App, c *logdir.Case) {
 	out := a.Stdout
 	if a.JSON || a.Quiet || len(a.Verb) > 0 && slices.Contains(writesData, a.Verb[0]) {
@@ -30,10 +31,10 @@ func WarnOfUnfinishedRepairs(a *console.App, c *logdir.Case) {
 	}
 }
 
-// UnfinishedRepairs returns the interrupted repairs of the inputs. One command ends a repair in all its directories, so
-// each broker is listed once for it.
+// UnfinishedRepairs returns the interrupted repairs of the inputs. One command finishes a repair in all its
+// directories, so each broker is listed only once per repair.
 func UnfinishedRepairs(c *logdir.Case) (list []runbook.Unfinished) {
-	here, _ := os.Getwd() // without it, the command changes to its directory
+	here, _ := os.Getwd() // if Getwd fails, the suggested command includes a cd to the repair's directory
 	for _, found := range slices.CompactFunc(apply.FindUnfinished(c), func(a, b apply.Unfinished) bool { return a.Plan == b.Plan && a.LogDir.Broker == b.LogDir.Broker }) {
 		u := runbook.Unfinished{Dir: Locate(c)(found.LogDir.Path), Here: found.HasJournal}
 		if b := found.LogDir.Broker; b.IDKnown {

@@ -89,7 +89,7 @@ func PlanUnpacking(packed []*archive.Archive, typed func(host string) (string, b
 	mkdir := []string{"mkdir", "-p"}
 	for i, a := range packed {
 		file := u.PlaceOf(a.Path)
-		if short, ok := typed(a.Path); ok && a.Outer == nil && !strings.Contains(short, ":") { // tar would take a:b for file b on host a
+		if short, ok := typed(a.Path); ok && a.Outer == nil && !strings.Contains(short, ":") { // tar would read a:b as file b on host a
 			file = short
 		}
 		dir := filepath.Join(u.folder, archive.Stem(filepath.Base(a.Path)))

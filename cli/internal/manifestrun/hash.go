@@ -17,9 +17,9 @@ const zerosNote = "the checksum counts them as zeros"
 // total counts what was hashed.
 type total struct{ files, bytes int64 }
 
-// hashFiles hashes files in parallel, and calls the function each for every file in the original
-// order. It reports and skips the files that it cannot read. Bad sectors count as zeros, as they do in a copy that
-// ddrescue makes, and are entered in the treeFile.
+// hashFiles hashes files in parallel, and calls the callback each for every file, in the original order. It reports and
+// skips unreadable files. Bad sectors are hashed as zeros, as in a copy made by ddrescue, and are recorded in the
+// treeFile.
 func hashFiles(ctx context.Context, a *console.App, files []treeFile, each func(l *treeFile, sum string) error) (total, error) {
 	var all total
 	var bytes int64

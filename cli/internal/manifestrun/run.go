@@ -39,7 +39,7 @@ type treeFile struct {
 	tree *tree
 	name string // the file's name in the manifest
 	file manifest.File
-	bad  *rofs.BadSectors // those that hashing has met, or nil
+	bad  *rofs.BadSectors // the bad sectors found while hashing, or nil
 }
 
 func (f *treeFile) addBadSector(_ string, r rofs.Range) bool {

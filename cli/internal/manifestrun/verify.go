@@ -86,7 +86,7 @@ func compareWithList(ctx context.Context, a *console.App, files, others []treeFi
 	}
 	sums := make(map[string]string, len(read))
 	n, err := hashFiles(ctx, a, read, func(l *treeFile, sum string) error {
-		if l.bad == nil || sum == listed[l.name] { // otherwise the bad sectors may have held what was listed
+		if l.bad == nil || sum == listed[l.name] { // with bad sectors, a different checksum does not prove that the file changed
 			sums[l.name] = sum
 		}
 		return nil
@@ -134,7 +134,7 @@ func verifyManifest(ctx context.Context, a *console.App, files, others []treeFil
 	return v.Print(a.Stdout)
 }
 
-// Cite verifies the PATHs against the list of --manifest, and refuses if they differ. It returns nil for an
+// Cite verifies the PATHs against the list of --manifest, and returns an error if they differ. It returns nil for an
 // empty name.
 func Cite(ctx context.Context, a *console.App, name string, args []string) (*manifest.Citation, error) {
 	if name == "" {

@@ -56,7 +56,7 @@ func (t *EpochTargets) Selected(c *logdir.Case, in *input.Options) input.Pattern
 	return names
 }
 
-// Writable separates the files whose names are not UTF-8 and so cannot be written.
+// Writable splits files into those that can be written and those that cannot, because their names are not UTF-8.
 func (t *EpochTargets) Writable(files []report.RepairedFile) (kept []report.RepairedFile, unwritable []logdir.PathError) {
 	for _, f := range files {
 		name, _ := t.below(f.Plan.Inputs[0].Partition)

@@ -19,8 +19,8 @@ type PlanFile struct {
 	file *outfile.File
 }
 
-// NewPlanFile begins the file, or returns nil for an empty name. Call it before reading anything, so that a
-// refusal is quick. Close without Write leaves no file.
+// NewPlanFile creates the plan file, or returns nil for an empty name. Call it before reading any input, so that a
+// refused name fails early. Close without Write leaves no file.
 func NewPlanFile(name string, inputs []string) (*PlanFile, error) {
 	if name == "" {
 		return nil, nil

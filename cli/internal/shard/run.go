@@ -19,7 +19,7 @@ import (
 	"kafsck/report"
 )
 
-// Question holds everything apart from the results that the output of a verb depends on.
+// Question holds everything that a verb's output depends on, other than the results.
 type Question struct {
 	Verb     string
 	FailOn   finding.Severity
@@ -72,7 +72,7 @@ type cluster struct {
 	Dead        []int32
 }
 
-// zooKeeper holds what the answer needs of Cluster.ZooKeeper.
+// zooKeeper holds the parts of Cluster.ZooKeeper that the answer needs.
 type zooKeeper struct {
 	IsSource, KRaftInCharge bool
 	Oldest, Newest          broker.Version

@@ -33,7 +33,7 @@ func newEncoder() *encoder {
 }
 
 func (e *encoder) encode(item any) {
-	// Sorted maps make a repeated shard identical byte for byte.
+	// Sorting the maps makes a rerun of a shard produce identical bytes.
 	mode, _ := cbor.EncOptions{Sort: cbor.SortCanonical, Time: cbor.TimeRFC3339Nano}.EncMode()
 	if err := mode.NewEncoder(e.zip).Encode(item); err != nil {
 		panic(fmt.Sprintf("shard: encoding %T: %v", item, err))

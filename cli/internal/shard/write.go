@@ -17,7 +17,7 @@ const chunkBytes = 45_000
 
 // Writer adds what a merge needs to the JSON output of a shard.
 type Writer struct {
-	// JSON takes the ordinary lines.
+	// JSON receives the ordinary output lines.
 	JSON *report.JSON
 
 	inc   *incident.Incident

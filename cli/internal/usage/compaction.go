@@ -108,7 +108,7 @@ func (c *compactor) isAborted(h *batch.Header) bool {
 	return h.Attributes.Transactional() && len(list) > 0 && list[0].FirstOffset <= h.BaseOffset
 }
 
-// readLog skips damaged bytes, which free nothing. kafsck check reports them.
+// readLog skips damaged bytes and does not count them as freed. kafsck check reports them.
 func (c *compactor) readLog(ctx context.Context, f logdir.OpenFile, size int64) error {
 	for frame, err := range segment.Walk(f, size, segment.ScanOptions{NextOffset: -1, Reuse: true}) {
 		if err = errors.Join(err, ctx.Err()); err != nil {

@@ -5,8 +5,9 @@ import (
 	"kafsck/internal/admin/clusterstate"
 )
 
-// copyLag is how long a broker of Kafka 4.4 or later waits before it uploads a sealed segment: until its newest
-// record has an age, or until some bytes follow it. A negative limit does not apply.
+// copyLag is how long a broker of Kafka 4.4 or later delays the upload of a sealed segment. The broker waits until the
+// segment's newest record is ms old, or until the later segments hold the given number of bytes. A negative limit does
+// not apply.
 type copyLag struct{ ms, bytes int64 }
 
 func copyLagOf(config clusterstate.TopicConfig) copyLag {
@@ -19,8 +20,8 @@ func copyLagOf(config clusterstate.TopicConfig) copyLag {
 	return copyLag{limit(clusterstate.RemoteCopyLagMs, clusterstate.LocalRetentionMs), limit(clusterstate.RemoteCopyLagBytes, clusterstate.LocalRetentionBytes)}
 }
 
-// delays reports whether segment i still waits at a time (RLMCopyTask.delayCopy). Bytes count only if they had
-// been written by then.
+// delays reports whether the upload of segment i is still delayed at atMs (RLMCopyTask.delayCopy). Later segments count
+// only if they had been written by then.
 func (lag copyLag) delays(l *broker.StoredLog, i int, atMs int64) bool {
 	if lag.ms == 0 || lag.bytes == 0 || lag.ms < 0 && lag.bytes < 0 {
 		return false
@@ -34,8 +35,8 @@ func (lag copyLag) delays(l *broker.StoredLog, i int, atMs int64) bool {
 	return (lag.ms < 0 || atMs-l.Segments[i].Date() < lag.ms) && (lag.bytes < 0 || following < lag.bytes)
 }
 
-// uploadedTo returns how far a log is uploaded at a time. It counts the segments that were only waiting for their
-// lag at sinceMs, and whose lag has ended by then.
+// uploadedTo returns the offset up to which a log is uploaded at atMs. It includes the segments that were held back
+// only by the copy lag at sinceMs, and whose lag has ended by atMs.
 func (lag copyLag) uploadedTo(l *broker.StoredLog, sinceMs, atMs int64) int64 {
 	to := l.UploadedTo
 	for i := range len(l.Segments) - 1 {

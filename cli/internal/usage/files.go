@@ -10,7 +10,7 @@ import (
 	"kafsck/logdir"
 )
 
-// Sizes are bytes by kind of file. They are the sizes of the files, not the blocks that these occupy.
+// Sizes holds byte counts by kind of file. It counts file sizes, not the disk blocks that the files occupy.
 type Sizes struct {
 	Records int64 `json:"records"`
 	Indexes int64 `json:"indexes"`

@@ -11,11 +11,11 @@ import (
 	"kafsck/logdir"
 )
 
-// maxLimited bounds the topics whose retention is lowered to get a broker started.
+// maxLimited is the maximum number of topics whose retention is lowered to get a broker started.
 const maxLimited = 5
 
-// findSteps works out how to get the first broker started that has stopped because of a full disk. It leaves that
-// to the user if they have chosen topics or settings.
+// findSteps works out how to restart the first broker that stopped because of a full disk. It proposes nothing if the
+// user has chosen topics or settings.
 func (r *Report) findSteps() steps.List {
 	first := slices.IndexFunc(r.FullDisks, check.FullDisk.Stops)
 	if first < 0 || len(r.Set)+len(r.Named)+len(r.NamedPartitions) > 0 {
@@ -48,15 +48,16 @@ func (d *Disk) sharesSpace(o *Disk) bool {
 	return o == d || o.Dir.Collected == nil && o.Dir.Space != nil && o.Dir.Space.Device == d.Dir.Space.Device
 }
 
-// makeRoom adds what frees a quarter of a disk: first the files that nobody needs, and then a size limit for the
-// largest topics. Only a size limit holds if the clients write faster than before.
+// makeRoom adds to room the measures that free a quarter of a disk. It starts with unneeded files, and then sets size
+// limits on the largest topics. Only a size limit stays effective if clients write faster than before.
 func (r *Report) makeRoom(d *Disk, room *runbook.Room) {
 	space, shared := d.Dir.Space, keep(r.Disks, d.sharesSpace)
 	ours := sum(shared, func(o *Disk) int64 { return o.Sizes.Used() - o.Sizes.Other })
 	own := keep(shared, func(o *Disk) bool { return o.Node == d.Node })
 	here, leftovers := func(x *Replica) bool { return slices.Contains(own, x.Disk) }, sum(own, (*Disk).movableLeftovers)
 	room.Unneeded += leftovers + sum(keep(r.Replicas, here), (*Replica).movableBytes)
-	// What has expired since the broker stopped makes no lasting room, because it will fetch as much again.
+	// Data that expired after the broker stopped frees no lasting space, because the broker will fetch the same amount
+	// again.
 	freed := leftovers + sum(keep(r.Replicas, here), func(x *Replica) int64 {
 		if x.movableBytes() == 0 {
 			return 0
@@ -84,7 +85,7 @@ func (r *Report) makeRoom(d *Disk, room *runbook.Room) {
 			room.Assumed = true
 			return
 		}
-		// A small topic is not worth its records.
+		// Skip a small topic: the space gained is not worth deleting its records.
 		if l := r.sizeLimitFor(list); l.Frees >= ours/50 && l.Frees > 0 {
 			room.Limits, freed = append(room.Limits, l), freed+l.Frees
 		}
@@ -92,9 +93,9 @@ func (r *Report) makeRoom(d *Disk, room *runbook.Room) {
 	room.Short = room.Short || freed < ours/10
 }
 
-// sizeLimitFor chooses retention.bytes for the replicas of a topic on one disk, the largest first. Retention keeps
-// up to a segment more than the limit. A follower may have to fetch all of that before it deletes its own old
-// segments, so twice as much must fit.
+// sizeLimitFor chooses retention.bytes for a topic's replicas on one disk. list has the largest replica first.
+// Retention keeps up to one segment more than the limit. A follower may have to fetch all of that before it deletes its
+// own old segments, so twice that amount must fit.
 func (r *Report) sizeLimitFor(list []*Replica) runbook.Limit {
 	kept, segment := list[0].Sizes.Records, int64(0)
 	for _, s := range list[0].log.Segments {
@@ -111,7 +112,7 @@ func (r *Report) sizeLimitFor(list []*Replica) runbook.Limit {
 	return l
 }
 
-// dueAtStop returns what retention would have deleted with some settings when the broker last ran.
+// dueAtStop returns how many bytes retention would have deleted under config when the broker last ran.
 func (x *Replica) dueAtStop(config broker.LogConfig) int64 {
 	return dueBytes(&x.log.StoredLog, &config, x.Disk.Node.RanUntilMs)
 }

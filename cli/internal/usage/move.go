@@ -109,7 +109,7 @@ func (r *Report) refuseMove(target string) error {
 		switch {
 		case err == nil && filepath.IsLocal(below):
 			return exit.Usagef("--move-to: the directory is inside the log directory %s", dir.HostPath).Hint("choose a directory on another disk")
-		case !d.hasPartitions(): // it only supplies the cluster metadata
+		case !d.hasPartitions(): // this directory only supplies the cluster metadata
 		case dir.Collected != nil || dir.Archived() || dir.HostPath == "":
 			return exit.Usagef("--move-to needs the broker's own log directories, not a bundle or an archive")
 		case dir.Partial || dir.Bare:
@@ -155,7 +155,7 @@ func (s *script) move(node *Node, dir *logdir.Partition, files []*logdir.File) {
 	}
 }
 
-// shellWord quotes for any POSIX shell. Bytes that a terminal must not see are written as octal escapes.
+// shellWord quotes a word for any POSIX shell. Bytes that are unsafe for a terminal are written as octal escapes.
 func shellWord(word string) string {
 	if visible.Escape(word) == word {
 		return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
@@ -167,7 +167,7 @@ func shellWord(word string) string {
 	return `"$(printf '` + octal.String() + `')"`
 }
 
-// moveCommand returns the --move-to command to suggest, with some more flags.
+// moveCommand returns the --move-to command to suggest, with the given flags added.
 func (r *Report) moveCommand(flags ...string) string {
 	flags = append([]string{"--move-to", "OTHER_DISK"}, flags...)
 	for _, change := range r.changes() {

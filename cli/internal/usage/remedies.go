@@ -138,7 +138,7 @@ func (o *Options) changes() (list []string) {
 	return list
 }
 
-// applyChange is the command that makes the change of Options.Set, if that frees anything.
+// applyChange returns the command that applies Options.Set to a topic, if that frees any space.
 func (r *Report) applyChange(t *Topic) []Remedy {
 	m := Remedy{What: "Make the change on " + t.Name + ".", Cost: rewriteCost}
 	var compacted []*Replica
@@ -162,7 +162,7 @@ func (r *Report) applyChange(t *Topic) []Remedy {
 	}
 	m.Commands = []string{visible.Command(kafkacmd.SetTopic(r.Release(t.Cluster), t.Name, r.changes()...)...)}
 	if m.Deletes && len(r.Named)+len(r.NamedPartitions) == 0 {
-		// A list of such commands for all topics is too easy to paste.
+		// Make the user name the topic, because a list of deleting commands for all topics is too easy to paste.
 		args := []string{"--topic", t.Name}
 		for _, change := range r.changes() {
 			args = append(args, "--set", change)
@@ -183,7 +183,7 @@ const (
 	dayMs       = 24 * hourMs
 )
 
-// periods are the round values that are proposed for a setting of time, longest first.
+// periods are the round values that are proposed for time-based settings, longest first.
 var periods = []int64{365 * dayMs, 90 * dayMs, 30 * dayMs, 14 * dayMs, 7 * dayMs, 3 * dayMs, dayMs, 12 * hourMs, 6 * hourMs, hourMs}
 
 // ownedBySystem reports whether a topic belongs to Kafka or to a service such as a schema registry. Old
@@ -247,7 +247,7 @@ func roundSize(n int64) int64 {
 	return n / unit * unit
 }
 
-// rollSooner proposes the longest segment.ms with which the next write closes the active segment.
+// rollSooner proposes the longest segment.ms that makes the next write roll the active segment.
 func (r *Report) rollSooner(list []*Replica) []Remedy {
 	age := func(x *Replica) int64 {
 		if first := x.Rest.Segments[len(x.Rest.Segments)-1].FirstTimestamp; first >= 0 {
@@ -285,8 +285,8 @@ func (r *Report) chosenWith(list []*Replica, change func(*broker.LogConfig)) []*
 	})
 }
 
-// addCompaction adds what the compaction of some replicas frees. Without their records, only an upper
-// bound is known: a few small tombstones can remove nearly all sealed segments.
+// addCompaction adds the bytes that compacting the given replicas would free. If their records were not read, only an
+// upper bound is known, because a few small tombstones can remove nearly all sealed segments.
 func (m *Remedy) addCompaction(list []*Replica) {
 	for _, x := range list {
 		if m.compacts = true; x.Compactable >= 0 {

@@ -142,8 +142,8 @@ func (x *Replica) watermarkAdvances() bool {
 	return state != nil && (len(state.Replicas) == 1 || len(state.ISR) >= min(needed, len(state.Replicas)))
 }
 
-// checkpointMayLag reports whether the high watermark may be low only because the broker, which writes its
-// checkpoint every 5 seconds, was killed or copied right after the last append.
+// checkpointMayLag reports whether the high watermark may be low only because its checkpoint is stale. A broker writes
+// the checkpoint every 5 seconds, and may have been killed or copied right after the last append.
 func (x *Replica) checkpointMayLag() bool {
 	const marginMs = 60_000
 	lastAppend := x.log.Segments[len(x.log.Segments)-1].ModifiedMs

@@ -31,7 +31,7 @@ type Options struct {
 	Set map[string]string
 	// Named and NamedPartitions are the values of --topic and --partition.
 	Named, NamedPartitions []string
-	// Records reads compacted logs to learn what compaction would free.
+	// Records enables reading compacted logs, to estimate what compaction would free.
 	Records bool
 	Selects func(topic string, partition int32) bool
 	// Release returns the release of Kafka for which commands are written.
@@ -52,7 +52,7 @@ type Report struct {
 	Remedies  []Remedy   // largest gain first
 	Errors    []logdir.PathError
 	FullDisks []check.FullDisk
-	// Steps get a broker started that a full disk has stopped. They take the place of Remedies in the text.
+	// Steps are the steps to restart a broker that a full disk has stopped. They replace Remedies in the text output.
 	Steps steps.List
 }
 
@@ -77,7 +77,7 @@ const (
 // NearMapLimit reports whether the node may run out of memory maps with the default limit.
 func (n *Node) NearMapLimit() bool { return n.Indexes >= mapWarning }
 
-// Topic is the replicas of one topic among the inputs.
+// Topic holds the replicas of one topic among the inputs.
 type Topic struct {
 	Name            string
 	Cluster         *incident.Cluster
@@ -99,7 +99,8 @@ type settings struct {
 	minISR incident.Setting
 }
 
-// Survey measures and judges the inputs. Failed reads are in Report.Errors; the error is that of ctx.
+// Survey measures and judges the inputs. Failed reads are listed in Report.Errors. The returned error comes only from
+// ctx.
 func Survey(ctx context.Context, inc *incident.Incident, opt Options) (*Report, error) {
 	r := &Report{Options: opt}
 	for _, cl := range inc.Clusters {

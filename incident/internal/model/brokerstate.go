@@ -22,7 +22,7 @@ func AfterStart(ctx context.Context, c *Copy, v broker.Version) (s broker.State,
 	return AfterStartOf(ctx, c, c.Log.Partition, v)
 }
 
-// AfterStartOf is AfterStart for a variant of the copy's directory that has other leader epochs.
+// AfterStartOf is like AfterStart, but for a variant of the copy's directory with different leader epochs.
 func AfterStartOf(ctx context.Context, c *Copy, dir *logdir.Partition, v broker.Version) (s broker.State, offline string, err error) {
 	loaded, err := broker.LoadReplicaWithout(ctx, dir, v, c.Log.Unread)
 	if errors.Is(err, broker.ErrRoutineStart) {

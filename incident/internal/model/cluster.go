@@ -38,9 +38,10 @@ type Cluster struct {
 	// even if State comes from elsewhere, which happens if ZooKeeper has another cluster id or if KRaft was in
 	// charge.
 	ZooKeeper *zkstate.Cluster
-	// EmptyZooKeeper is a server without any node of Kafka. It is set only if no server has the cluster.
+	// EmptyZooKeeper is a ZooKeeper server that has none of Kafka's znodes. It is set only if no server has the
+	// cluster's state.
 	EmptyZooKeeper *zkstate.Server
-	// ZooKeeperDown holds the findings for which no majority of the cluster's ZooKeeper servers starts.
+	// ZooKeeperDown holds the findings that prevent a majority of the cluster's ZooKeeper servers from starting.
 	ZooKeeperDown []finding.Finding
 	// FormerIDs maps the id on a broker's disks to the ids that ZooKeeper suggests it had before.
 	FormerIDs map[int32][]int32
@@ -49,7 +50,7 @@ type Cluster struct {
 	// the newest copy alone. It is nil if no copy holds a record. Use it only for questions about the
 	// quorum and its log; State answers all others.
 	Metadata       *kraft.Log
-	MetadataFrom   string // names the copies that Metadata was read from, for people
+	MetadataFrom   string // a readable description of the copies that Metadata was read from
 	MetadataCopies []MetadataDir
 	// Bootstraps has the bootstrap.checkpoint of each log directory that has one.
 	Bootstraps map[*logdir.LogDir]Bootstrap

@@ -86,8 +86,8 @@ func Logs(copies []*Copy) []*replica.Log {
 	return out
 }
 
-// file returns the path that identifies the copy: its directory or, for files set aside inside a directory, the
-// first of them.
+// file returns the path that identifies the copy. That is its directory, or its first file if the copy consists of
+// files set aside inside a directory.
 func (c *Copy) file() string {
 	switch c.State {
 	case replica.Deleted, replica.Swap, replica.Replaced, replica.Cleaned:

@@ -29,9 +29,9 @@ func CountRecords(c *Copy, s replica.Span) (int64, error) {
 	return n, nil
 }
 
-// EstimateRecords is CountRecords for ranges that may be as large as the log. It never reads what a quick run has
-// skipped, and does not fail where a bundle lacks the batch headers. Each such offset counts as one record, and
-// exact is then false.
+// EstimateRecords is like CountRecords, for ranges that may be as large as the log. It never reads what a quick run has
+// skipped, and does not fail where a bundle lacks the batch headers. In both cases it counts one record per offset and
+// sets exact to false.
 func EstimateRecords(c *Copy, s replica.Span) (n int64, exact bool, err error) {
 	l := c.Log
 	// The first pass has counted the entire log, except for messages of formats 0 and 1.

@@ -38,7 +38,7 @@ type Run struct {
 // output.
 const (
 	SettledByAcks       = "acks"        // the producers' acknowledgement log covers the time of the crash
-	SettledByTruncation = "server-log"  // a server log shows what was truncated after it
+	SettledByTruncation = "server-log"  // a server log shows what was truncated after the crash
 	SettledByCleanStart = "clean-start" // a server log shows that the leader had shut down cleanly
 )
 
@@ -69,8 +69,8 @@ type Crash struct {
 	// Resumed is set if Leader is one of the in-sync replicas that crashed. InPlace is set if Leader also led
 	// before the crash and kept its leader epoch, because the controller never replaced it.
 	Resumed, InPlace bool
-	// End is the log end offset that the crash left: that of the longest replica while the crash is Pending, and
-	// afterwards that of the new leader. It is nil if that replica is not among the inputs.
+	// End is the log end offset after the crash. It comes from the longest replica while the crash is Pending, and from
+	// the new leader afterwards. It is nil if that replica is not among the inputs.
 	End *int64
 	// Single is set if the partition has only one replica. Such a partition is not expected to survive a crash
 	// without loss.
@@ -158,7 +158,7 @@ func (p *Partition) AwaitsStart(l *Loss) bool {
 	})
 }
 
-// unflushedFrom returns the base offset of the first segment that a start after a crash reads again.
+// unflushedFrom returns the base offset of the first segment that a broker rereads when it starts after a crash.
 func unflushedFrom(l *replica.Log) (base int64) {
 	for _, s := range l.Segments {
 		if l.RecoveryPoint != nil && s.BaseOffset <= *l.RecoveryPoint {

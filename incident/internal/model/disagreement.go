@@ -11,7 +11,7 @@ const (
 	OtherTopicID
 	// TopicDeleting means that the topic is marked for deletion.
 	TopicDeleting
-	// ZooKeeperOlder means that the log has a leader epoch, or is of a partition, that ZooKeeper does not know yet.
+	// ZooKeeperOlder means that ZooKeeper does not yet know the partition, or one of the leader epochs in its log.
 	ZooKeeperOlder
 	// BrokerIDChanged means that ZooKeeper assigns the partition to the id that the broker used to have.
 	BrokerIDChanged

@@ -76,7 +76,7 @@ type EpochPair struct {
 type Election struct {
 	Epoch        int32
 	Leader       int32                  // -1 if the partition had no leader in this epoch
-	Offset       int64                  // of the change in the cluster state
+	Offset       int64                  // the offset of the change in the cluster state
 	TimeMs       int64                  // by the controller's clock
 	Unclean      bool                   // the leader was in neither ISR nor ELR
 	FromSnapshot bool                   // known only from a snapshot, so it happened at TimeMs or earlier

@@ -6,8 +6,8 @@ import "kafsck/internal/admin/clusterstate"
 // zero value means that this does not happen.
 type Expiry struct {
 	Records int64
-	// Limit is the setting that the records exceed. ByDefault is set if no input sets it, so that the
-	// expiry rests on Kafka's default.
+	// Limit is the retention setting that the records exceed. ByDefault is set if no input has that setting, so that
+	// Kafka's default was assumed.
 	Limit     clusterstate.Setting
 	ByDefault bool
 	// InSeconds is set if all segments have timestamps in seconds. Kafka dates them to 1970, so the expiry
@@ -15,8 +15,8 @@ type Expiry struct {
 	InSeconds bool
 }
 
-// Configured reports whether records expire without resting on an assumed limit: by a setting that is among
-// the inputs, or because their timestamps are in seconds.
+// Configured reports whether the records expire because of a setting in the inputs, or because their timestamps are in
+// seconds. It is false if the limit was only assumed.
 func (e *Expiry) Configured() bool { return e.Records > 0 && !e.ByDefault }
 
 // ExpiringCopy is a replica whose records all exceed a configured limit of retention.

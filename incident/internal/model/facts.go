@@ -1,14 +1,15 @@
 package model
 
-// Facts is what the verdict needs to know about a partition beyond its results, and what only its open logs and the
-// full cluster state can show. It is plain data, so that a shard can carry it.
+// Facts holds what the verdict needs to know about a partition in addition to its results. Computing it requires the
+// open logs and the full cluster state. It is plain data, so that it can be stored in a shard.
 type Facts struct {
-	// Missing is set if the shard is from a release that did not carry these facts.
+	// Missing is set if the shard was written by a kafsck release that did not store these facts.
 	Missing bool
 	// Stopped are the replicas whose brokers have to be started, whether their disks are among the inputs or not.
 	Stopped []BrokerRef
-	// Extend is set if a crash has left replicas of different lengths. Running are the replicas whose brokers have
-	// started since, which prevents an extension, and Unextended are those that a plan has to leave as they are.
+	// Extend is set if a crash has left replicas of different lengths. Running lists the replicas whose brokers have
+	// started since the crash, which prevents an extension. Unextended lists the replicas that a plan must leave
+	// unchanged.
 	Extend              bool
 	Running, Unextended []BrokerRef
 	// Bundles are the replicas of a crashed partition that were given as bundles, and BundleFolder is their folder.
@@ -20,20 +21,20 @@ type Facts struct {
 	MayLead, Awaited []int32
 	// NeedsElection is set if the controller may wait for a dead broker, so that an election has to be forced.
 	NeedsElection bool
-	// Harmful are the replicas under whose leadership another one would truncate records that are neither repaired
+	// Harmful lists the replicas whose election would make another replica truncate records that are neither repaired
 	// nor exported before the start.
 	Harmful []int32
-	// NoDirectory are those of Harmful whose disks have no directory of the partition.
+	// NoDirectory lists the Harmful replicas whose disks have no directory for the partition.
 	NoDirectory []int32
-	// ShortISR is the ISR of a partition that has a leader, if one of its members lacks committed records. Kafka can
-	// elect that member once all of them have been stopped.
+	// ShortISR is the ISR of a partition that has a leader, if an ISR member lacks committed records. Kafka can elect
+	// that member once the entire ISR has been stopped.
 	ShortISR []int32
 	// Unchecked are the brokers that are not among the inputs, and whose logs decide what a start truncates.
 	Unchecked []int32
 	// Forked are the followers that keep their diverged records although they follow the leader.
 	Forked []BrokerRef
 
-	// Written is when the records that are lost for good were written.
+	// Written is the period in which the permanently lost records were written.
 	Written Period
 
 	// Voters are the controllers, and DynamicQuorum is set if they can be added and removed while the cluster runs.
@@ -58,8 +59,8 @@ func (p Period) With(o Period) Period {
 // BundledBroker is a broker whose input is a bundle.
 type BundledBroker struct {
 	Name   string
-	Bundle string   // the name of its file, without the extension
-	Dirs   []string // its log directories on the broker
-	// LacksTails means that its bundle lacks the last records of some log, which collect --tails can add.
+	Bundle string   // the bundle's file name, without the extension
+	Dirs   []string // the paths of the log directories on the broker
+	// LacksTails is set if the bundle lacks the last records of some log. collect --tails can add them.
 	LacksTails bool
 }

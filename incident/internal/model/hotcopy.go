@@ -56,16 +56,16 @@ const (
 // Disk holds the evidence of when a broker's directories were copied.
 type Disk struct {
 	Metadata *kraft.Log // the node's own copy of the metadata log, or nil
-	Newest   time.Time  // the latest modification time of its files that can be true, or zero
+	Newest   time.Time  // the latest plausible modification time of the node's files, or zero
 	Window   copywindow.Window
 }
 
-// CheckpointInterval is how far replication-offset-checkpoint may lag behind the real high watermark. It is the
-// default of replica.high.watermark.checkpoint.interval.ms.
+// CheckpointInterval is how far replication-offset-checkpoint may lag after the real high watermark. It is the default
+// of replica.high.watermark.checkpoint.interval.ms.
 const CheckpointInterval = 5 * time.Second
 
-// SettledBeforeMs returns a time before the first file of any running broker was copied, so that all copies should
-// have what was written earlier. hot is false if no broker was running.
+// SettledBeforeMs returns a time before the first file of any running broker was copied. All copies should contain
+// everything written before that time. hot is false if no broker was running.
 func SettledBeforeMs(cl *Cluster) (ms int64, hot bool) {
 	ms = math.MaxInt64
 	for _, d := range cl.Disks {

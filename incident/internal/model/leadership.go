@@ -61,12 +61,12 @@ func (l *Leadership) LeaderAbsent() bool {
 type AbsentReplica struct {
 	Broker   int32
 	Leads    bool
-	Eligible bool // it is in the ISR or, if that is empty, in the ELR
+	Eligible bool // the replica is in the ISR, or in the ELR if the ISR is empty
 	Unread   bool // its directory is among the inputs but could not be read
 	HasDisk  bool // other directories of its broker are among the inputs
-	// Holds is set if the replica may still have records that an unclean election discarded: it was the leader, or
-	// in the ISR or ELR, and has not followed a leader since. LastKnown is set if the partition has no leader and
-	// this replica was the last one.
+	// Holds is set if the replica may still have records that an unclean election discarded: it was the leader, or in
+	// the ISR or ELR, and has not followed a leader since. LastKnown is set if the partition has no leader and this
+	// replica was its last leader.
 	Holds, LastKnown bool
 	// Foreign is set if the inputs contain a broker with this id that belongs to another cluster.
 	Foreign bool
@@ -136,7 +136,7 @@ type Candidacy struct {
 // FollowerFate predicts what a replica does when it starts to follow a candidate leader.
 type FollowerFate struct {
 	Copy  *Copy
-	State broker.State // before it truncates
+	State broker.State // the follower's state before it truncates
 	// Offline, if not empty, says why the broker cannot load the replica. The fields below are then not set.
 	Offline string
 	broker.Truncation
@@ -180,7 +180,7 @@ type Alternative struct {
 type BrokenTransaction struct {
 	ProducerID    int64
 	ProducerEpoch int16
-	First, Marker int64 // offsets of its first record, and of its marker in the copy that has one
+	First, Marker int64 // the offsets of the transaction's first record and of its marker in the copy that has the marker
 	State         replica.TransactionState
 	HeldBy        BrokerRef
 }
@@ -224,10 +224,10 @@ func (c *Candidacy) Forks() int {
 // ElectionKind says which kind of election makes a replica the leader.
 type ElectionKind string
 
-// The kinds of election. An operator cannot name a leader directly; the controller chooses among the running
-// brokers. It takes the first assigned replica that is in the ISR or, if the ISR is empty, in the ELR. Failing
-// that, it takes the last known leader. Only an unclean election takes any running replica. So an operator steers
-// the result by choosing which brokers run. See package controller.
+// The kinds of election. An operator cannot name a leader directly; the controller chooses among the running brokers.
+// It elects the first assigned replica that is in the ISR or, if the ISR is empty, in the ELR. Failing that, it elects
+// the last known leader. Only an unclean election can choose any running replica. So an operator controls the result by
+// choosing which brokers run. See package controller.
 const (
 	NoElection ElectionKind = "none"      // the replica is the leader already
 	Automatic  ElectionKind = "automatic" // there is no leader, and the replica may be elected cleanly

@@ -56,8 +56,8 @@ type Options struct {
 	Files, Records bool
 	// NowMs is the current time for checks of timestamps; 0 skips them.
 	NowMs int64
-	// RetentionAtMs, unless 0, reports the logs that their configured retention empties if a stopped broker
-	// starts at that time.
+	// RetentionAtMs, unless 0, is an assumed start time for the stopped brokers. The run reports each log that its
+	// configured retention would then empty.
 	RetentionAtMs int64
 	// Transactions follows the transactions of every copy: see Incident.Transactions.
 	Transactions bool
@@ -73,8 +73,8 @@ type Options struct {
 	// Tell also reports divergences and losses as findings.
 	Tell     bool
 	Progress replica.Progress
-	// ExtraProgress receives the progress of the reads that Progress does not count: the metadata log, internal
-	// topics, and repeated reads. Both arguments are changes since the last call, so expected may be negative.
+	// ExtraProgress receives the progress of the reads that Progress does not count: the metadata log, internal topics,
+	// and repeated reads. Both arguments are deltas since the last call, so expected may be negative.
 	ExtraProgress func(read, expected int64)
 	// DivergencesOnly promises that the caller will not look at losses, which may then be incomplete. Internal
 	// topics are read only if Partition.Undetermined depends on them.

@@ -8,29 +8,29 @@ import (
 	"kafsck/replica"
 )
 
-// Removal says why no broker serves records whose files are still on disk. The values appear in JSON.
+// Removal says why records that are still on disk are no longer served by any broker. The values appear in JSON.
 type Removal string
 
-// The removals. The first three concern all records of a partition.
+// The values of Removal. The first three apply to all records of a partition.
 const (
 	RemovedWithTopic Removal = "topic-deleted"
 	// RemovedOrMoved means that only -delete directories are among the inputs, and that no cluster state says
 	// whether other brokers have the partition.
 	RemovedOrMoved     Removal = "deleted-or-moved"
 	RemovedAsStray     Removal = "stray"
-	RemovedByRetention Removal = "retention" // or by kafka-delete-records.sh, which leaves the same files
+	RemovedByRetention Removal = "retention" // also covers kafka-delete-records.sh, which leaves the same files
 )
 
-// Remains are the records of a partition that Kafka has taken out of service, and that can still be saved.
+// Remains describes the records of a partition that Kafka no longer serves but that can still be saved.
 type Remains struct {
 	Why Removal
 	// Records counts the records of the fullest copy. If Estimated is set, it counts their offsets instead,
 	// because not all batches were read.
 	Records   int64
 	Estimated bool
-	Brokers   []BrokerRef // those that have files
-	// Queued is set if a broker is going to remove files. It then waits for DelayMs, the shortest delay of
-	// those brokers. DelayAssumed means that a server.properties which was not given may set another.
+	Brokers   []BrokerRef // the brokers that still have files
+	// Queued is set if a broker is going to remove the files. DelayMs is the shortest time that any such broker waits
+	// first. DelayAssumed is set if a server.properties that was not given may configure a different delay.
 	Queued       bool
 	DelayMs      int64
 	DelayAssumed bool
@@ -40,7 +40,7 @@ type Remains struct {
 	DeletedMs int64
 	// NameTaken is set if another topic has the name now.
 	NameTaken bool
-	// InBundle is set if a bundle only describes the files.
+	// InBundle is set if the inputs have only a bundle's description of the files.
 	InBundle bool
 }
 
@@ -51,7 +51,7 @@ func (p *Partition) Directories() []*Copy {
 	})
 }
 
-// Earlier is one directory's records below an offset.
+// Earlier describes the records that one directory holds below a given offset.
 type Earlier struct {
 	Dir *Copy // the directory's own log
 	// Deleted has the .deleted segments that precede that log; nil if there are none.
@@ -59,7 +59,7 @@ type Earlier struct {
 	From    int64 // the base offset of the first segment
 }
 
-// EarlierOf returns what the directory of c has below the offset before.
+// EarlierOf returns the records that the directory of c holds at offsets lower than before.
 func (p *Partition) EarlierOf(c *Copy, before int64) Earlier {
 	e := Earlier{Dir: c, From: before}
 	if len(c.Log.Segments) > 0 {

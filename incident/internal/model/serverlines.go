@@ -10,7 +10,7 @@ import (
 // LogLine is a line of a server log about a partition.
 type LogLine struct {
 	serverlog.Event
-	File string // as the user named it
+	File string // the path as the user gave it
 }
 
 // Source returns the file name and line number, for use as evidence.

@@ -98,7 +98,7 @@ type PartitionStart struct {
 	Compacted bool
 	// RemovedAt is the metadata offset at which the topic was deleted, -1 if it was not.
 	RemovedAt int64
-	// Disagreement says how ZooKeeper conflicts with the directory, if it certainly does.
+	// Disagreement says how ZooKeeper's state conflicts with the directory. It is set only if the conflict is certain.
 	Disagreement Disagreement
 	// Follows predicts how the broker truncates its log when it then follows the leader. It is nil if the broker
 	// leads, or if that cannot be predicted.
@@ -140,7 +140,7 @@ type CutTotals struct {
 	Bytes   int64 // all bytes removed
 	Records int64 // records in intact batches
 	Zeros   int64 // zeros at the end of a file, left by preallocation or a power failure
-	Torn    int64 // bytes of a batch that was never written to its end
+	Torn    int64 // bytes of a partly written batch
 	Damaged int64 // offsets covered by damaged bytes; their number of records is unknown
 	// Replaced is the size of the segments that a finished compaction replaces. The other fields do not include it.
 	Replaced int64

@@ -9,13 +9,14 @@ import (
 	"kafsck/internaltopic"
 )
 
-// skewMs is how far the clocks of two brokers may differ, and how long the markers of one transaction may take.
+// skewMs bounds both the clock difference between two brokers and the time needed to write all markers of one
+// transaction.
 const skewMs = 500
 
-// anyEpoch is the producer epoch of a transaction of which only the commit is known.
+// anyEpoch stands for the producer epoch of a transaction that is known only from its offset commit.
 const anyEpoch = -1
 
-// transaction is what all partitions have of one transaction.
+// transaction combines the data that all partitions hold about one transaction.
 type transaction struct {
 	producer       int64
 	epoch          int16
@@ -23,10 +24,11 @@ type transaction struct {
 	logged         *topics.LoggedTransaction // nil if __transaction_state lacks it
 	reads          []read                    // its offset commits
 	parts          []*part
-	// missing are the partitions that it wrote to, by __transaction_state, and that have nothing of it.
+	// missing lists the partitions that have no trace of the transaction, although __transaction_state says that it
+	// wrote to them.
 	missing []*tracedLog
-	// doubtful are the partitions that it may have written to, and that have nothing of it. There are none if
-	// __transaction_state has all its partitions.
+	// doubtful lists the partitions that have no trace of the transaction, but that it may have written to. It is empty
+	// if __transaction_state lists all of the transaction's partitions.
 	doubtful []*tracedLog
 }
 
@@ -37,7 +39,8 @@ func (t *transaction) part(l *tracedLog) *part {
 	return nil
 }
 
-// decided reports whether __transaction_state has all its partitions.
+// decided reports whether __transaction_state shows the transaction as no longer ongoing, and so lists all its
+// partitions.
 func (t *transaction) decided() bool {
 	return t.logged != nil && t.logged.Status != internaltopic.TransactionOngoing
 }
@@ -47,13 +50,13 @@ func (t *transaction) committed() bool {
 		slices.ContainsFunc(t.parts, func(p *part) bool { return p.committed })
 }
 
-// mayHaveLost reports whether a cut of the log fell into the time of the transaction, or just before it.
+// mayHaveLost reports whether l lost its end during the transaction or just before it.
 func (t *transaction) mayHaveLost(l *tracedLog) bool {
 	return slices.ContainsFunc(l.cuts, func(c cut) bool { return t.endMs+skewMs >= c.beforeMs && t.startMs < c.afterMs })
 }
 
-// findLacking sorts the logs that have nothing of the transaction, although they lost their end at its time. topics
-// are those that its producer writes to.
+// findLacking fills in t.missing and t.doubtful. It considers the logs that lost their end around the time of the
+// transaction and have no trace of it. topics are the topics that the transaction's producer writes to.
 func (t *transaction) findLacking(cutLogs []*tracedLog, topics map[string]bool) {
 	for _, l := range cutLogs {
 		switch {
@@ -66,12 +69,12 @@ func (t *transaction) findLacking(cutLogs []*tracedLog, topics map[string]bool) 
 	}
 }
 
-// mayLackRecords reports whether some of the transaction's records are on no disk, or may be.
+// mayLackRecords reports whether some of the transaction's records are, or may be, missing from every disk.
 func (t *transaction) mayLackRecords() bool {
 	return len(t.missing)+len(t.doubtful) > 0 || slices.ContainsFunc(t.parts, func(p *part) bool { return p.cutShort })
 }
 
-// event is a part with a marker, or the commits of one transaction.
+// event is either a part that has a marker, or the offset commits of one transaction.
 type event struct {
 	atMs  int64
 	part  *part
@@ -83,7 +86,8 @@ func (t *transaction) takes(e *event) bool {
 	if e.part == nil {
 		return t.reads == nil && (!t.decided() || t.logged.Has(internaltopic.ConsumerOffsets.String(), e.reads[0].OffsetsPartition))
 	}
-	// A partition without records has only the epoch of the marker, which may be the next one.
+	// If the transaction has no records in a partition, only the marker's producer epoch is known, and that may be one
+	// higher.
 	p := e.part
 	return (t.epoch == anyEpoch || t.epoch == p.epoch || p.from == p.to && t.epoch+1 == p.epoch) && t.part(p.log) == nil &&
 		(!t.decided() || t.logged.Has(p.log.topic, p.log.number))
@@ -128,18 +132,18 @@ func (p *producerLog) topics() map[string]bool {
 	return names
 }
 
-// assemble puts the transactions of a producer together. They follow each other in time: the coordinator
-// begins one, its offsets are committed, and then its markers are written.
+// assemble reconstructs the transactions of a producer. They do not overlap in time: the coordinator begins a
+// transaction, its offsets are committed, and then its markers are written.
 func (p *producerLog) assemble(producer int64) []*transaction {
 	list := p.fromCoordinator()
 	logged := len(list)
 	slices.SortStableFunc(p.events, func(a, b event) int { return cmp.Compare(a.atMs, b.atMs) })
-	var current *transaction // the newest one that the coordinator's log lacks
+	var current *transaction // the newest transaction that __transaction_state lacks
 	for i := range p.events {
 		e := &p.events[i]
 		t := nearest(list[:logged], e)
 		if t == nil || current != nil && t.startMs < current.startMs {
-			// A commit comes before the markers, so it begins a transaction.
+			// An offset commit precedes the markers, so it begins a new transaction.
 			if current == nil || e.part == nil || !current.takes(e) || current.parts != nil && e.atMs > current.endMs+skewMs {
 				current = &transaction{producer: producer, epoch: anyEpoch, startMs: e.atMs}
 				list = append(list, current)
@@ -150,7 +154,8 @@ func (p *producerLog) assemble(producer int64) []*transaction {
 	}
 	slices.SortStableFunc(list, func(a, b *transaction) int { return cmp.Compare(a.startMs, b.startMs) })
 	for _, x := range p.unmarked {
-		// It belongs to the first transaction after the producer's previous marker in its partition.
+		// A part without a marker belongs to the first transaction after the producer's previous marker in that
+		// partition.
 		e := &event{atMs: x.beforeMs, part: x}
 		i := slices.IndexFunc(list, func(t *transaction) bool {
 			return t.startMs >= x.beforeMs && t.takes(e) && (!x.cutShort || t.mayHaveLost(x.log))
@@ -163,8 +168,8 @@ func (p *producerLog) assemble(producer int64) []*transaction {
 	return list
 }
 
-// fromCoordinator has one transaction for each that any copy of __transaction_state has. If the copies differ,
-// a commit is the truth, because its producer may have been told of it.
+// fromCoordinator returns the transactions found in any copy of __transaction_state, each once. If the copies disagree,
+// a commit wins, because it may have been acknowledged to the producer.
 func (p *producerLog) fromCoordinator() (list []*transaction) {
 	slices.SortStableFunc(p.logged, func(a, b *topics.LoggedTransaction) int { return cmp.Compare(a.StartMs, b.StartMs) })
 	for _, l := range p.logged {
@@ -187,7 +192,7 @@ func nearest(list []*transaction, e *event) (best *transaction) {
 		t := list[k]
 		distance := max(t.startMs-e.atMs, e.atMs-t.endMs, 0)
 		if k == i-1 && !t.logged.Completed() {
-			distance = 0 // its end is not in the log
+			distance = 0 // __transaction_state does not show when the transaction ended
 		}
 		if distance < least && t.takes(e) {
 			best, least = t, distance

@@ -12,21 +12,21 @@ import (
 	"kafsck/replica"
 )
 
-// HangingTransaction is the code of a transaction that nothing will end.
+// HangingTransaction is the finding code for an open transaction that will never end on its own.
 const HangingTransaction finding.Code = finding.HangingTransaction
 
-// maxHangingFindings bounds the findings of one copy; the last one counts the rest.
+// maxHangingFindings limits the findings for one copy. The last finding counts the remaining transactions.
 const maxHangingFindings = 100
 
-// Findings makes a finding of every hanging transaction on a live replica. Markers are not
-// compared: kafsck txns does, and kafsck diff.
+// Findings returns a finding for every hanging transaction on a live replica. It does not compare markers between
+// replicas; kafsck txns and kafsck diff do that.
 func (j *TransactionJudge) Findings(ctx context.Context, p *model.Partition) []finding.Finding {
 	tx := collect(p)
 	if !tx.anyOpen() {
 		return nil
 	}
 	j.judgeOpen(ctx, p, tx)
-	p.Errors = append(p.Errors, slices.Concat(j.Errors(), tx.Errors)...) // without these words nobody is called hanging
+	p.Errors = append(p.Errors, slices.Concat(j.Errors(), tx.Errors)...) // a failed read can hide a hanging transaction
 	var out []finding.Finding
 	for i := range tx.Copies {
 		c := &tx.Copies[i]

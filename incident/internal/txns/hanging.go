@@ -19,8 +19,8 @@ type hanging struct {
 	outcomes    *outcomes
 }
 
-// all judges the open transactions of every copy. The leader's log says what holds, else the longest one
-// among the live replicas; a shorter one may merely be behind it.
+// all judges the open transactions of every copy. The reference is the leader's log, or else the longest live replica,
+// because a shorter replica may merely be lagging.
 func (j *hanging) all(copies []CopyTransactions) {
 	var ref *CopyTransactions
 	for i := range copies {
@@ -67,7 +67,7 @@ func (j *hanging) copy(c, ref *CopyTransactions) {
 	}
 }
 
-// holding finds a transaction among the open ones of another copy.
+// holding returns the open transaction of c that matches t, a transaction of another copy, or nil.
 func (c *CopyTransactions) holding(t *replica.Transaction) *OpenTransaction {
 	if c == nil {
 		return nil
@@ -80,8 +80,8 @@ func (c *CopyTransactions) holding(t *replica.Transaction) *OpenTransaction {
 	return nil
 }
 
-// copiedMs is up to when a copy can know of the cluster, ms, -1 unknown: the end of its
-// disk's metadata log, else the newest of its markers and files.
+// copiedMs returns the latest time that a copy can reflect, or -1 if it is unknown. That is the end of the metadata log
+// on the same disk, or else the time of the copy's newest marker or file.
 func copiedMs(c *model.Copy) int64 {
 	ms := c.Log.Txns.NewestMarkerMs
 	if c.Disk == nil {
@@ -113,7 +113,7 @@ func (j *hanging) judge(c *model.Copy, x *OpenTransaction) {
 		return
 	}
 	if truncated {
-		x.Hanging, x.Basis = true, ByLostMarker // settle gives the reason
+		x.Hanging, x.Basis = true, ByLostMarker // settle fills in x.Why
 		return
 	}
 	if x.SpansEpochs() {
@@ -141,8 +141,8 @@ func (j *hanging) judge(c *model.Copy, x *OpenTransaction) {
 		}
 	}
 	if c.Disk != nil && !c.Disk.Newest.IsZero() && j.coordinator.Why() != "" {
-		// Files of a broker that was killed and copied hours later without their times look
-		// as if it had run on: only more than a week is taken for a sign.
+		// If a broker was killed and its files were copied hours later without their modification times, it seems to
+		// have kept running. So only a gap of more than a week counts as evidence.
 		if ms := c.Disk.Newest.UnixMilli(); x.LastMs >= 0 && ms-x.LastMs > max(fileTimes.Milliseconds(), limit) {
 			x.Hanging, x.Basis, x.OpenMs = true, ByFileTimes, ms-x.LastMs
 			x.Why = fmt.Sprintf("its last batch was written at %s, and the broker's files were written until %s (or copied then, if file times were not preserved). "+
@@ -159,7 +159,7 @@ func (j *hanging) judge(c *model.Copy, x *OpenTransaction) {
 	}
 }
 
-// uncertain says what makes it doubtful that a transaction without a marker is open.
+// uncertain returns a reason to doubt that a transaction without a marker is really open, or "".
 func (j *hanging) uncertain(c *model.Copy, x *OpenTransaction) string {
 	switch {
 	case x.Damaged:
@@ -196,12 +196,12 @@ func (j *hanging) inSyncSince(c *model.Copy, ms int64) bool {
 	return true
 }
 
-// byCoordinator judges by __transaction_state, and reports whether that settles it.
+// byCoordinator judges x using __transaction_state, and reports whether the result is conclusive.
 func (j *hanging) byCoordinator(c *model.Copy, x *OpenTransaction) bool {
 	w := j.coordinator
 	s, known := w.Latest(x.ProducerID)
 	if !known {
-		if w.Whole && x.AfterMs >= 0 && w.NewestMs >= x.AfterMs { // it was read later than the transaction was written
+		if w.Whole && x.AfterMs >= 0 && w.NewestMs >= x.AfterMs { // __transaction_state is recent enough to include the transaction
 			x.Hanging, x.Basis = true, ByCoordinator
 			x.Why = fmt.Sprintf("producer id %d is not in __transaction_state, so the coordinator has forgotten the transaction and will not end it", x.ProducerID)
 			return true

@@ -28,10 +28,10 @@ func NewJudge(source *topics.Source, opt TransactionOptions) *TransactionJudge {
 	return &TransactionJudge{source: source, opt: opt}
 }
 
-// Errors are failed reads of __transaction_state so far.
+// Errors returns the reads of __transaction_state that have failed so far.
 func (j *TransactionJudge) Errors() []logdir.PathError { return j.coordinators.Errors }
 
-// TransactionalID is the transactional id that had a producer id last, "" unknown.
+// TransactionalID returns the transactional id that last used a producer id, or "" if it is unknown.
 func (j *TransactionJudge) TransactionalID(ctx context.Context, p *model.Partition, producer int64) string {
 	return j.coordinators.Of(ctx, j.source, p.Cluster).TransactionalID(producer)
 }
@@ -46,14 +46,14 @@ func (j *TransactionJudge) Judge(ctx context.Context, p *model.Partition) *Trans
 	return out
 }
 
-// collect takes over what the pass found in each directory.
+// collect gathers the transactions that were found when each directory was read.
 func collect(p *model.Partition) *Transactions {
 	out := &Transactions{}
 	for _, c := range p.Copies {
 		switch c.State {
 		case replica.Live, replica.Future, replica.Stray, replica.Delete:
 		default:
-			continue // parts of a log: what is open at their end says nothing
+			continue // these copies are only parts of a log, so a transaction that is open at their end proves nothing
 		}
 		if !c.Readable() || c.Log.Txns == nil {
 			continue

@@ -11,9 +11,9 @@ import (
 	"kafsck/replica"
 )
 
-// compareMarkers walks the transactions of all live replicas side by side, by the offset of
-// their markers. A replica that has not got so far is behind, which is normal; one whose
-// cleaner removed transaction and marker holds nothing of it, which is normal too.
+// compareMarkers walks the transactions of all live replicas side by side, in the order of their marker offsets. A
+// marker does not count as missing if the replica has not reached its offset yet, or if the log cleaner has removed
+// both the transaction and the marker.
 //
 //	broker 1 | 4000 | 4001 | COMMIT 4000 | ABORT 4001 |
 //	broker 2 | 4000 | 4001 |             | ABORT 4001 |     missing: COMMIT 4000
@@ -28,7 +28,7 @@ func (t *Transactions) compareMarkers(ctx context.Context) {
 	if len(sides) < 2 || sameTransactions(sides) {
 		return
 	}
-	from := int64(0) // a bundle lists only recent transactions, and a quick read has seen only those
+	from := int64(0) // bundles and quick reads cover only recent transactions
 	for _, s := range sides {
 		from = max(from, s.c.Log.TransactionsFrom(), s.c.Log.ReadToEndFrom())
 	}
@@ -42,9 +42,9 @@ func (t *Transactions) compareMarkers(ctx context.Context) {
 	}
 }
 
-// whereMarkersMayDiffer returns the offsets to compare. Replicas differ at their start whenever retention has run on
-// only one of them, so the equal part after the first difference is left out. Later ones are not, because each
-// span costs a new read.
+// whereMarkersMayDiffer returns the offset ranges to compare. Replicas differ at their start whenever retention has run
+// on only one of them, so the identical range after the first difference is skipped. Later identical ranges are not
+// skipped, because each span costs a new read.
 func whereMarkersMayDiffer(sides []*markerSide) []replica.Span {
 	var differing []replica.Span
 	for _, s := range sides {
@@ -107,7 +107,8 @@ func (t *Transactions) compareSpan(ctx context.Context, sides []*markerSide, fro
 	}
 }
 
-// reportOpen records a side's failed read, or else the transactions that are open there because it lacks their marker.
+// reportOpen records the transactions that are still open on replica s because it lacks their marker. If reading s
+// failed, it records that error instead.
 func (t *Transactions) reportOpen(ctx context.Context, s *markerSide) {
 	if s.err != nil {
 		if ctx.Err() == nil {
@@ -122,7 +123,8 @@ func (t *Transactions) reportOpen(ctx context.Context, s *markerSide) {
 	}
 }
 
-// ended records a missing marker if the side's current transaction includes the records that it had ended.
+// ended records a missing marker if the current transaction of s includes records that the missing marker should have
+// ended.
 func (t *Transactions) ended(s *markerSide) {
 	l, ok := s.lacks[s.cur.ProducerID]
 	if !ok {
@@ -140,10 +142,10 @@ func (t *Transactions) missing(m MissingMarker) {
 	}
 }
 
-// maxLacks bounds how many markers that a replica lacks are followed up at a time.
+// maxLacks limits how many missing markers are tracked at a time for one replica.
 const maxLacks = 1 << 16
 
-// lack is a transaction whose marker a replica does not have at its offset.
+// lack is a transaction whose marker is missing from one replica at the offset where another replica has it.
 type lack struct {
 	replica.Transaction
 	has *model.Copy
@@ -169,12 +171,12 @@ type markerSide struct {
 	pull  func() (replica.Transaction, error, bool)
 	cur   replica.Transaction
 	have  bool
-	last  int64 // offset of the marker before
+	last  int64 // offset of the previous marker
 	err   error
 	lacks map[int64]lack // by producer id
 }
 
-// next takes the next finished transaction. It stops at offsets that run backwards, which check reports.
+// next advances to the next finished transaction. It stops if the offsets run backwards, which check reports.
 func (s *markerSide) next() {
 	x, err, ok := s.pull()
 	s.have = ok && err == nil && x.Marker >= s.last && x.Marker >= 0

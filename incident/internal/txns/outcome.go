@@ -15,18 +15,19 @@ import (
 	"kafsck/replica"
 )
 
-// outcomes finds out how the transactions ended whose marker a log lacks. An abort of one that was committed
-// hides committed records, so it looks further than the coordinator's newest states. It reads only on demand.
+// outcomes determines whether a transaction was committed or aborted when a log lacks its marker. Aborting a committed
+// transaction would hide committed records, so outcomes looks beyond the coordinator's newest states. It reads only on
+// demand.
 type outcomes struct {
 	ctx    context.Context
 	source *topics.Source
 	p      *model.Partition
 	copies []CopyTransactions
-	ended  map[*model.Copy][]replica.Transaction // of the producers that have an open transaction in some copy
+	ended  map[*model.Copy][]replica.Transaction // caches the results of endedIn
 	errors []logdir.PathError
 }
 
-// heldMarker is the end of a transaction in another copy.
+// heldMarker is a transaction whose marker was found in another copy.
 type heldMarker struct {
 	replica.Transaction
 	in *model.Copy
@@ -53,7 +54,7 @@ func (o *outcomes) settle(c *model.Copy, x *OpenTransaction) {
 		return
 	}
 	if x.LostIn = o.removingElection(c, &x.Transaction); x.LostIn != "" && x.Decision != "" {
-		// The log may lack many transactions, and the coordinator's newest decision is that of the last.
+		// The log may lack many transactions, and the coordinator's newest decision applies only to the last of them.
 		x.Decision, x.SinceMs, x.SinceCoordinator = "", x.FirstMs, false
 		x.Why = "according to __transaction_state, the coordinator has finished it, but this log lacks the marker"
 	}
@@ -61,7 +62,7 @@ func (o *outcomes) settle(c *model.Copy, x *OpenTransaction) {
 
 func isReplica(c *model.Copy) bool { return c.State == replica.Live && !c.Extra }
 
-// truncatedSince reports whether holder is an earlier copy of a broker that has since lost the marker of x, as c has.
+// truncatedSince reports whether holder is an outdated copy: its broker has since lost the marker of x, just as c has.
 func (o *outcomes) truncatedSince(holder, c *model.Copy, x *replica.Transaction) bool {
 	last := o.p.Metadata.Last()
 	rejoined := last != nil && holder.Broker.Known && slices.Contains(last.ISR, holder.Broker.ID) && o.truncated(c, x)
@@ -116,8 +117,9 @@ func (o *outcomes) marker(c *model.Copy, x *replica.Transaction) (found *heldMar
 			continue
 		}
 		for _, t := range o.endedIn(other.Copy) {
-			// A copy in which the transaction has more records may have lost the marker too, and show that of the
-			// producer's next transaction. That cannot be so if it has not followed the election that c has.
+			// If the transaction has more records in the other copy, that copy may have lost the marker too, and the
+			// marker found may belong to the producer's next transaction. That is impossible if the other copy did not
+			// follow the same election as c.
 			next := nextEpoch(c, x)
 			own := t.Last == x.Last || next < 0 || other.Copy.EpochAt(t.Marker) < next
 			if t.ProducerID == x.ProducerID && own && !t.Doubtful() && (&lack{Transaction: t}).sameAs(x) && (found == nil || !isReplica(found.in)) {
@@ -159,9 +161,10 @@ func (o *outcomes) endedIn(c *model.Copy) []replica.Transaction {
 	return list
 }
 
-// logged finds x among the completed transactions in __transaction_state. With transaction.version 2 its producer
-// epoch identifies it. Before that, it is the first one in this partition that was decided after the producer's
-// previous marker. The producer's clock must agree, and compaction must have left the state before it.
+// logged finds x among the completed transactions in __transaction_state. With transaction.version 2, the producer
+// epoch identifies x. With earlier versions, x is the first transaction in this partition that was decided after the
+// producer's previous marker. That match also requires that the producer's timestamps agree, and that compaction has
+// kept the preceding state.
 func (o *outcomes) logged(x *replica.Transaction) (topics.LoggedTransaction, bool) {
 	list := o.source.TransactionLog(o.ctx).ByProducer(o.p.Cluster, x.ProducerID)
 	slices.SortStableFunc(list, func(a, b topics.LoggedTransaction) int { return cmp.Compare(a.UpdateMs, b.UpdateMs) })

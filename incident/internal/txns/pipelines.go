@@ -71,8 +71,8 @@ func (c *clusterTrace) follow(p *topics.Pipeline, list []*transaction) {
 	}
 }
 
-// markRepaired finds the parts that a repair may have committed although they had lost their last records. Such a part
-// is the last one before output is missing, and its marker has the time of the decision.
+// markRepaired marks the parts that a repair may have committed even though their last records were lost. Such a part
+// is the last one before the missing output, and its marker's timestamp is the time of the coordinator's decision.
 func markRepaired(list []*transaction) {
 	previous := map[int64]*transaction{}
 	for _, t := range list {
@@ -93,8 +93,8 @@ func rewindIn(p *topics.Pipeline, r *read) *groupreset.Rewind {
 	return nil
 }
 
-// addRewinds makes the pipeline read the input of a transaction again, unless it does so by itself, has been moved
-// back since, or has lost that input for certain.
+// addRewinds makes the pipeline reread the input of a transaction. It adds no rewind if the pipeline will reread the
+// input anyway, if the group has been moved back since, or if the input is certainly lost.
 func addRewinds(p *topics.Pipeline, t *transaction) {
 	for _, r := range t.reads {
 		inputLost := r.lostFrom <= r.From

@@ -14,46 +14,49 @@ import (
 	"kafsck/logdir"
 )
 
-// Trace is what a loss has done to the transactions that span partitions.
+// Trace describes how a loss has affected the transactions that span partitions.
 type Trace struct {
-	// Partial are the committed transactions that are visible only in part, oldest first, and then those that may be.
+	// Partial lists the committed transactions that are only partly visible, oldest first, followed by those that may
+	// be only partly visible.
 	Partial []PartialTransaction
-	// Untraced means that Partial lacks a cluster, because it has too many transactions or bundles lack some.
+	// Untraced is set if Partial omits a cluster, because the cluster has too many transactions or its bundles lack
+	// some of them.
 	Untraced  bool
 	Pipelines []*topics.Pipeline
 	Errors    []logdir.PathError
 }
 
-// PartialTransaction is a committed transaction of which read_committed consumers get only some records.
+// PartialTransaction is a committed transaction whose records are only partly visible to read_committed consumers.
 type PartialTransaction struct {
 	Cluster         *model.Cluster
-	TransactionalID string // raw; "" if unknown
+	TransactionalID string // not escaped; "" if unknown
 	ProducerID      int64
 	ProducerEpoch   int16
-	TimeMs          int64 // of the commit
+	TimeMs          int64 // the time of the commit
 	Parts           []TransactionPart
-	// Proven is false if the files show only that it may have had more records. Some of its parts then have
-	// MayLack set.
+	// Proven is false if the files show only that the transaction may have had more records. Some of its parts then
+	// have MayLack set.
 	Proven bool
 }
 
-// TransactionPart is the records of a transaction in one partition, among the offsets [From, To).
+// TransactionPart describes the records of a transaction in one partition. They lie within the offsets [From, To).
 type TransactionPart struct {
 	Partition string
 	From, To  int64
 	// Visible records are committed in the log, and Open ones wait for a marker there. Aborted ones are hidden by
 	// a later marker. Saved ones were lost, but another copy has them.
 	Visible, Open, Aborted, Saved int64
-	// Missing means that no copy has anything of it. The offsets are then -1.
+	// Missing is set if no copy has any trace of this part. From and To are then -1.
 	Missing bool
-	// MayLack means that the log lost its end before the transaction's marker, and so may have lost records of it.
-	// The offsets are -1 if the log has none, and __transaction_state no longer says whether there were any.
+	// MayLack is set if the log lost its end before the transaction's marker, and so may have lost some of the
+	// transaction's records. From and To are -1 if the log has no such records and __transaction_state no longer says
+	// whether there were any.
 	MayLack bool
 }
 
 func (l *tracedLog) name() string { return fmt.Sprintf("%s-%d", l.topic, l.number) }
 
-// marginMs is how long before a loss the transactions are followed, so that those near it are complete.
+// marginMs is how long before a loss the trace begins, so that transactions near the loss are seen in full.
 const marginMs = 60_000
 
 // Finish returns the trace of the partitions that were added.
@@ -73,7 +76,7 @@ func (t *Tracer) Finish(ctx context.Context) *Trace {
 	return out
 }
 
-// clusterTrace is the work on one cluster.
+// clusterTrace holds the state of the trace for one cluster.
 type clusterTrace struct {
 	*Tracer
 	out       *Trace
@@ -145,15 +148,16 @@ func (c *clusterTrace) trace(ctx context.Context) {
 // a page back after about 35 s, and tuning for Kafka rarely raises that beyond two minutes.
 const unflushedMs = 15 * 60_000
 
-// narrow moves the beginning of a cut close to its crash, unless __transaction_state shows an earlier transaction that
-// the log lacks. Otherwise one idle partition would make every transaction since its last marker a suspect.
+// narrow moves the start time of a cut closer to the crash, unless __transaction_state shows an earlier transaction
+// that the log lacks. Without this, one idle partition would make every transaction since its last marker suspect.
 func (c *clusterTrace) narrow(ctx context.Context, l *tracedLog, x *cut) {
 	if earliest := x.crashMs - unflushedMs; x.crashMs > 0 && x.beforeMs < earliest {
 		x.beforeMs = min(earliest, c.firstLogged(ctx, l, x.beforeMs))
 	}
 }
 
-// firstLogged returns the start of the first transaction after a time that wrote to a log, by __transaction_state.
+// firstLogged returns the start time of the first transaction after afterMs that wrote to l, according to
+// __transaction_state.
 func (c *clusterTrace) firstLogged(ctx context.Context, l *tracedLog, afterMs int64) int64 {
 	if c.starts == nil {
 		c.starts = map[place][]int64{}
@@ -176,8 +180,8 @@ func (c *clusterTrace) firstLogged(ctx context.Context, l *tracedLog, afterMs in
 	return first
 }
 
-// firstAffected returns the time of the first commit that is lost or has read lost records, or of the last one before
-// a partition of __consumer_offsets was cut.
+// firstAffected returns the time of the earliest affected offset commit. A commit is affected if it was lost, if it
+// covers lost records, or if it is the last one before a cut in its partition of __consumer_offsets.
 func (c *clusterTrace) firstAffected(reads []read) int64 {
 	type homeCut struct {
 		number int32
@@ -206,7 +210,7 @@ func (c *clusterTrace) firstAffected(reads []read) int64 {
 	return ms
 }
 
-// gather sorts the parts, the commits and the coordinators' states by producer.
+// gather groups the parts, the offset commits and the coordinators' states by producer.
 func (c *clusterTrace) gather(ctx context.Context, reads []read) {
 	since, count := c.sinceMs-marginMs, 0
 	for _, l := range c.logs {
@@ -249,7 +253,7 @@ func (c *clusterTrace) gather(ctx context.Context, reads []read) {
 	}
 }
 
-// transactions returns those of all producers, oldest first.
+// transactions returns the transactions of all producers, oldest first.
 func (c *clusterTrace) transactions() (all []*transaction) {
 	cutLogs := slices.DeleteFunc(slices.Clone(c.logs), func(l *tracedLog) bool { return l.kept == nil || len(l.cuts) == 0 })
 	for _, id := range slices.Sorted(maps.Keys(c.producers)) {
@@ -263,7 +267,8 @@ func (c *clusterTrace) transactions() (all []*transaction) {
 	return all
 }
 
-// partial describes a transaction if it was committed, the log has some of its records, and it lacks others or may.
+// partial describes t. ok is set if t was committed, and the logs have some of its records but lack, or may lack,
+// others.
 func (c *clusterTrace) partial(t *transaction) (out PartialTransaction, ok bool) {
 	out = PartialTransaction{Cluster: c.cluster, ProducerID: t.producer, ProducerEpoch: t.epoch, TimeMs: t.endMs}
 	if t.logged != nil {

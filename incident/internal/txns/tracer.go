@@ -16,7 +16,7 @@ import (
 // unless a log was cut. Its partitions need Options.Compare and Options.Transactions.
 type Tracer struct {
 	source *topics.Source
-	// shortest means that a pending crash leaves the shortest log, and not the one that a repair would make.
+	// shortest assumes that the shortest log survives a pending crash, rather than the log that a repair would produce.
 	shortest bool
 	logs     []*tracedLog
 }
@@ -31,8 +31,8 @@ type tracedLog struct {
 	cluster *model.Cluster
 	topic   string
 	number  int32
-	kept    *replica.Log // the log that leads or will; nil if it has no transactions
-	end     int64        // of that log
+	kept    *replica.Log // the log of the current or future leader; nil if it has no transactions
+	end     int64        // the log end offset of that log
 	cuts    []cut
 	lost    []lostRange
 	// reads finds the commits of pipelines for the partition.
@@ -42,27 +42,28 @@ type tracedLog struct {
 // cut is an offset at which a log lost its end, or may have.
 type cut struct {
 	offset int64
-	// beforeMs and afterMs are the times between which the lost records were written: those of the markers around it.
+	// The lost records were written between beforeMs and afterMs, the times of the markers before and after the cut.
 	beforeMs, afterMs int64
-	// crashMs is the time of a crash if nothing else suggests a loss here, and otherwise 0.
+	// crashMs is the time of the crash if a crash is the only reason to suspect a loss here. Otherwise it is 0.
 	crashMs int64
 }
 
-// lostRange is lost offsets that another copy has.
+// lostRange is a range of lost offsets that another copy still holds.
 type lostRange struct {
 	from, to int64
 	holder   *replica.Log
 }
 
-// read is a commit of a pipeline. The records from lostFrom up to its offset were lost.
+// read is an offset commit of a pipeline. The input records from lostFrom up to the committed offset were lost.
 type read struct {
 	topics.Step
 	lostFrom int64
-	// mayReturn means that they count as lost only because the shortest replica is assumed to be elected.
+	// mayReturn is set if those records count as lost only because the shortest replica is assumed to be elected.
 	mayReturn bool
 }
 
-// Add takes in a partition that has been judged. Comparing its logs takes longer afterwards.
+// Add adds a partition that has already been judged. It coarsens the fingerprints of the logs, so comparing them takes
+// longer afterwards.
 func (t *Tracer) Add(ctx context.Context, p *model.Partition) {
 	kept := topics.SurvivingLog(p)
 	if t.shortest {
@@ -133,7 +134,7 @@ func (l *tracedLog) findCuts(p *model.Partition, kept *model.Copy) {
 			}
 		}
 		if at > *x.From {
-			continue // a hole, or records that the extension brings back
+			continue // a hole in the log, or records that extending the replica restores
 		}
 		add(at, 0)
 		i := slices.IndexFunc(p.Copies, func(c *model.Copy) bool {
@@ -170,22 +171,23 @@ func (l *tracedLog) dateCuts(ctx context.Context) error {
 	return nil
 }
 
-// part is the records of one transaction in one partition.
+// part describes the records of one transaction in one partition.
 type part struct {
 	log      *tracedLog
 	producer int64
 	epoch    int16
 	from, to int64
-	// markerMs is when its own marker was written; -1 if no copy has that. beforeMs is the time of the producer's marker before it.
+	// markerMs is when the part's own marker was written, or -1 if no copy has that marker. beforeMs is the time of the
+	// producer's previous marker.
 	markerMs, beforeMs int64
-	committed          bool // by its own marker
-	// The records by what became of them. saved ones are in another copy only.
+	committed          bool // according to the part's own marker
+	// These fields count the records by outcome. The saved records exist only in another copy.
 	visible, open, aborted, saved int64
-	// cutShort means that it may have had more records, which no copy has.
+	// cutShort is set if the part may have had more records, which no copy has.
 	cutShort bool
 }
 
-// maxParts bounds the parts that are followed.
+// maxParts limits the number of parts that are traced.
 const maxParts = 500_000
 
 // parts returns the transactions of the log and of its lost ranges that ended at sinceMs or later.
@@ -201,7 +203,8 @@ func (l *tracedLog) parts(ctx context.Context, sinceMs int64) (out []*part, err 
 		}
 		p := l.partOf(&x)
 		if i := slices.IndexFunc(l.cuts, func(c cut) bool { return x.Across(c.offset) }); i >= 0 {
-			// Its own marker was cut off. A later one has decided on these records, together with any after the cut.
+			// The transaction's own marker was truncated. A later marker decides the outcome of these records, together
+			// with any after the cut.
 			at, head := l.cuts[i].offset, *p
 			head.epoch, head.markerMs, head.committed, head.cutShort = x.FirstEpoch, -1, false, true
 			records := x.Records
@@ -216,7 +219,7 @@ func (l *tracedLog) parts(ctx context.Context, sinceMs int64) (out []*part, err 
 				continue
 			}
 			if l.kept.FromBundle() {
-				records = max(x.Records-(x.Last-at+1), 0) // keeps the rest an upper bound too
+				records = max(x.Records-(x.Last-at+1), 0) // so that the count after the cut is an upper bound too
 			}
 			p.from, x.Records = at, x.Records-records
 		}
@@ -229,7 +232,7 @@ func (l *tracedLog) parts(ctx context.Context, sinceMs int64) (out []*part, err 
 		}
 		ranges := slices.DeleteFunc(slices.Clone(l.lost), func(other lostRange) bool { return other.holder != r.holder })
 		from := slices.MinFunc(ranges, func(a, b lostRange) int { return cmp.Compare(a.from, b.from) }).from
-		// The earlier markers show to which transaction a part belongs that has none of its own.
+		// Read the earlier markers too. They show which transaction a part without a marker belongs to.
 		for x, err := range r.holder.TransactionsSince(ctx, min(from, r.holder.TransactionsBefore(sinceMs))) {
 			if err != nil || len(out) > budget.Scale(maxParts) {
 				return out, err
@@ -243,7 +246,7 @@ func (l *tracedLog) parts(ctx context.Context, sinceMs int64) (out []*part, err 
 			switch {
 			case known == nil || known.epoch != x.FirstEpoch:
 				out, heads[start{x.ProducerID, p.from}] = append(out, p), p
-			case known.cutShort: // this copy has more of it
+			case known.cutShort: // this copy has more of the transaction
 				p.visible, p.open = min(known.visible, x.Records), min(known.open, x.Records)
 				p.saved -= p.visible + p.open
 				*known = *p

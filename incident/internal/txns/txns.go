@@ -11,33 +11,31 @@ import (
 	"kafsck/replica"
 )
 
-// MaxTransactionTimeout is the default of transaction.max.timeout.ms: no producer may ask
-// the coordinator for more, so that nothing stays open for longer that it knows of.
+// MaxTransactionTimeout is the default of transaction.max.timeout.ms. No producer may request a longer timeout, so no
+// transaction that the coordinator knows of stays open longer.
 const MaxTransactionTimeout = 15 * time.Minute
 
-// abortGrace is how long the coordinator may take beyond a timeout: it looks every 10 s
-// (transaction.abort.timed.out.transaction.cleanup.interval.ms), and markers travel.
+// abortGrace is how long after a timeout the coordinator may need to abort a transaction. It checks every 10 s
+// (transaction.abort.timed.out.transaction.cleanup.interval.ms), and the markers take time to arrive.
 const abortGrace = time.Minute
 
-// fileTimes is how much later than its last batch the files of a broker must be to say that
-// a transaction hangs: transactional ids, too, are forgotten after that time
-// (transactional.id.expiration.ms).
+// fileTimes is how much newer than a transaction's last batch the broker's files must be for the transaction to count
+// as hanging. Kafka forgets transactional ids after the same time (transactional.id.expiration.ms).
 const fileTimes = 7 * 24 * time.Hour
 
 // TransactionOptions control how open transactions are judged.
 type TransactionOptions struct {
-	// MaxTimeout is transaction.max.timeout.ms of the brokers; 0: the default.
+	// MaxTimeout is the brokers' transaction.max.timeout.ms. 0 selects the default.
 	MaxTimeout time.Duration
 
-	assumed bool // nobody gave MaxTimeout
+	assumed bool // MaxTimeout was not given
 }
 
-// Transactions is what the copies of one partition hold of transactions.
+// Transactions describes the transactions in the copies of one partition.
 type Transactions struct {
 	Copies []CopyTransactions // directories that could be read, in the order of Partition.Copies
-	// Missing are transactions that a marker ended on one live replica, and of which
-	// another holds records without that marker although it reaches beyond it. At most
-	// 256, MissingCount counts all.
+	// Missing lists the transactions that have a marker on one live replica, while another replica has their records
+	// and extends past the marker's offset, but lacks the marker. It holds at most 256; MissingCount counts all.
 	Missing      []MissingMarker
 	MissingCount int
 	// Contrary are offsets where two live replicas hold different markers.
@@ -47,15 +45,15 @@ type Transactions struct {
 	Errors             []logdir.PathError
 }
 
-// CopyTransactions is the transactions of one copy.
+// CopyTransactions describes the transactions of one copy.
 type CopyTransactions struct {
 	Copy *model.Copy
 	Open []OpenTransaction // open and hanging, by first offset
 	*replica.TransactionTally
-	// FirstUnstable is the first offset of the oldest open transaction, else the log end.
+	// FirstUnstable is the first offset of the oldest open transaction, or the log end offset if none is open.
 	FirstUnstable int64
-	// LastStable is where a read-committed consumer stops: FirstUnstable, at most the high
-	// watermark. Cut says that it is the latter that limits it.
+	// LastStable is where a read_committed consumer stops: the lower of FirstUnstable and the high watermark. Cut is
+	// set if the high watermark is the limit.
 	LastStable int64
 	Cut        bool
 }
@@ -63,51 +61,49 @@ type CopyTransactions struct {
 // OpenTransaction is a transaction without a marker in a copy.
 type OpenTransaction struct {
 	replica.Transaction
-	// Hanging: nothing that is known will end it. Basis and Why say how that is known; Why also says why an
-	// open one is none, as far as that can be determined.
+	// Hanging is set if nothing known will end the transaction. Basis and Why give the evidence. For a transaction that
+	// is merely open, Why says why it does not count as hanging, as far as that can be determined.
 	Hanging bool
 	Basis   HangingBasis
 	Why     string
-	// TransactionalID is known from __transaction_state only, raw; "" unknown.
+	// TransactionalID comes only from __transaction_state and is not escaped. It is "" if unknown.
 	TransactionalID string
-	// Decision is what the coordinator decided without its marker being here: "commit",
-	// "abort", or "".
+	// Decision is the outcome that was decided although this copy lacks the marker: "commit", "abort", or "".
 	Decision string
 	// MarkerOnReplica is set if the transaction hangs, and another live replica has its marker.
 	MarkerOnReplica bool
 	// LostIn names an election that may have removed the marker of a hanging transaction. It is set only if nothing
 	// shows the Decision, so the transaction may have been committed.
 	LostIn string
-	// SinceMs is when it began, ms: by the coordinator's clock where that is known, which
-	// SinceCoordinator says, else the timestamp of its first batch, which producers may set; -1
-	// unknown.
+	// SinceMs is when the transaction began, or -1 if unknown. If SinceCoordinator is set, the time is from the
+	// coordinator's clock. Otherwise it is the timestamp of the first batch, which the producer may have set.
 	SinceMs          int64
 	SinceCoordinator bool
-	// OpenMs is for how long it is known to be open, in ms; -1 not known.
+	// OpenMs is how long the transaction is known to have been open, or -1 if unknown.
 	OpenMs int64
-	// Uncertain says what makes its state doubtful, "" nothing: bytes of the copy that cannot
-	// be read may have been its marker.
+	// Uncertain, if not empty, says why the transaction's state is in doubt. For example, unreadable bytes of the copy
+	// may have held its marker.
 	Uncertain string
 }
 
-// HangingBasis is what shows that a transaction hangs.
+// HangingBasis names the evidence that a transaction hangs.
 type HangingBasis string
 
-// The bases, the strongest first.
+// The values of HangingBasis, strongest first.
 const (
-	ByCoordinator HangingBasis = "coordinator"    // __transaction_state: it is over, or not known there
+	ByCoordinator HangingBasis = "coordinator"    // __transaction_state shows the transaction as finished, or does not know it
 	ByLostMarker  HangingBasis = "lost-marker"    // another copy has its marker, which an election removed from this log
-	ByEpoch       HangingBasis = "producer-epoch" // its producer went on under a newer epoch
+	ByEpoch       HangingBasis = "producer-epoch" // its producer continued with a newer producer epoch
 	ByClocks      HangingBasis = "broker-clocks"  // open for longer than any timeout, by the brokers' clocks
 	ByFileTimes   HangingBasis = "file-times"     // open for more than a week, by the times of the files
 )
 
 // MissingMarker is a marker that one live replica has and another lacks.
 type MissingMarker struct {
-	replica.Transaction             // as the replica has it that holds the marker
+	replica.Transaction             // as seen on the replica that has the marker
 	Has, Lacks          *model.Copy // the live replicas
-	// Open: it is open on the other replica; else EndedAt is the offset of a later marker of
-	// the producer that ends it there together with its next transaction.
+	// Open is set if the transaction is still open on the replica that lacks the marker. Otherwise EndedAt is the
+	// offset of the producer's later marker there, which ends both this transaction and the next one.
 	Open    bool
 	EndedAt int64
 }
@@ -136,7 +132,7 @@ func (t *Transactions) Any() bool {
 	return slices.ContainsFunc(t.Copies, func(c CopyTransactions) bool { return c.Any() })
 }
 
-// durationText is a time span of ms milliseconds in prose: what matters of it.
+// durationText formats a duration in milliseconds, rounded down to a single unit.
 func durationText(ms int64) string {
 	s := ms / 1000
 	switch {
@@ -150,15 +146,15 @@ func durationText(ms int64) string {
 	return fmt.Sprintf("%d s", s)
 }
 
-// AbortCommand is the command line that writes an ABORT marker for the transaction into the
-// partition, for brokers of Kafka 3.0 and later: the broker looks up the producer by the
-// offset (TransactionsCommand.AbortTransactionCommand, KIP-664).
+// AbortCommand returns the command line that writes an ABORT marker for the transaction into the partition. It needs
+// Kafka 3.0 or later, where the producer can be looked up by offset (TransactionsCommand.AbortTransactionCommand,
+// KIP-664).
 func AbortCommand(p *model.Partition, x *OpenTransaction) []string {
 	return append(abortPrefix(p), "--start-offset", fmt.Sprint(x.First))
 }
 
-// AbortCommandBefore30 is the form for older brokers, which cannot look up the producer. A producer
-// without a marker has no coordinator epoch yet, and 0 is at most any leader's.
+// AbortCommandBefore30 is AbortCommand for older brokers, which cannot look up the producer. A producer without a
+// marker has no coordinator epoch yet, so the command uses 0, which is never higher than a leader's epoch.
 func AbortCommandBefore30(p *model.Partition, x *OpenTransaction) []string {
 	return append(abortPrefix(p), "--producer-id", fmt.Sprint(x.ProducerID), "--producer-epoch", fmt.Sprint(x.ProducerEpoch),
 		"--coordinator-epoch", fmt.Sprint(max(x.CoordinatorEpoch, 0)))
@@ -168,8 +164,8 @@ func abortPrefix(p *model.Partition) []string {
 	return kafkacmd.Transactions("abort", p.Topic, p.Number)
 }
 
-// Keep drops what keep does not want: open transactions by state ("open" or "hanging"),
-// and missing markers by that of the transaction that they ended.
+// Keep drops the open transactions and missing markers for which keep returns false. The state passed to keep is "open"
+// or "hanging" for an open transaction. For a missing marker, it is the state of the transaction that the marker ended.
 func (t *Transactions) Keep(keep func(state string, x *replica.Transaction, transactionalID string) bool) {
 	for i := range t.Copies {
 		c := &t.Copies[i]

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// Names of the settings that kafsck's rules use. TopicConfig.Get also takes the other names in definitions.
+// Names of the settings that kafsck's rules use. TopicConfig.Get also accepts the other names in definitions.
 const (
 	CleanupPolicy        = "cleanup.policy"
 	RetentionMs          = "retention.ms"
@@ -164,8 +164,8 @@ func definitionOf(name string) definition {
 
 var replicaList = regexp.MustCompile(`^(\*|(\d+:\d+)?(\s*,\s*(\d+:\d+)?)*)$`)
 
-// releaseName matches what ApiVersion and MetadataVersion accept. They ignore all after the first two numbers, or three
-// before 1.0.
+// releaseName matches what ApiVersion and MetadataVersion accept. They ignore everything after the first two numbers,
+// or after the first three for releases before 1.0.
 var releaseName = regexp.MustCompile(`^(0\.\d+\.\d+|[1-9]\.\d+)(-IV\d)?(\..*)?$`)
 
 // parse checks the value that was set under a key, and converts it to the unit of the setting.
@@ -179,7 +179,7 @@ func (d definition) parse(key, raw string) (value string, ok bool) {
 		}
 		return strconv.FormatInt(toMilliseconds(key, n), 10), err == nil
 	case ratio:
-		value = strings.TrimRight(value, "dDfF") // Java allows the suffix of a literal
+		value = strings.TrimRight(value, "dDfF") // Java accepts a type suffix, as in 0.5d
 		f, err := strconv.ParseFloat(value, 64)
 		return value, err == nil && f >= 0 && f <= 1
 	case boolean:

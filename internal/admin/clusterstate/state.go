@@ -125,7 +125,7 @@ func (s *State) Last(topic TopicID, partition int32) *Change {
 	return &p.Changes[len(p.Changes)-1]
 }
 
-// PartitionCount returns how many partitions a topic has or had, given that it has at least some.
+// PartitionCount returns how many partitions a topic has or had. atLeast is a known lower bound.
 func (s *State) PartitionCount(topic TopicID, atLeast int32) int32 {
 	n := atLeast
 	for s.Last(topic, n) != nil {
@@ -150,7 +150,8 @@ func (s *State) Config(at int64, resourceType int8, resource, key string) (value
 	return "", false
 }
 
-// SettingsAt returns the change that gave each stored setting its value at an offset, oldest first. No value is nil.
+// SettingsAt returns, for each setting stored at an offset, the change that set its value, oldest first. None of the
+// changes has a nil Value.
 func (s *State) SettingsAt(at int64) (out []ConfigChange) {
 	seen := map[configKey]bool{}
 	for _, c := range slices.Backward(s.Configs) {

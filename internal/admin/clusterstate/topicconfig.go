@@ -127,7 +127,7 @@ func (c TopicConfig) resolve(name string) Setting {
 		}
 	}
 	s.Value, s.Origin, s.Key = def.defaultValue, KafkaDefault, name
-	s.Assumed = s.Assumed || s.Invalid != "" // a variable may stand for any value
+	s.Assumed = s.Assumed || s.Invalid != "" // the invalid value may be a variable, which could expand to anything
 	return s
 }
 

@@ -16,13 +16,13 @@ type rule struct {
 	// since is the first release that knows the setting, and removedIn the first that no longer does. Either
 	// may be zero.
 	since, removedIn broker.Version
-	min, max         int64 // of a whole number
-	// From the release raisedIn on, the lowest value is raisedMin. For the broker keys, that holds from
-	// brokerRaisedIn on.
+	min, max         int64 // the bounds, if the value is a whole number
+	// Starting with release raisedIn, the minimum is raisedMin. For the broker keys, that minimum starts with release
+	// brokerRaisedIn.
 	raisedIn, brokerRaisedIn broker.Version
 	raisedMin                int64
 	notZero                  bool
-	choices                  []string // of a text; nil allows any
+	choices                  []string // the allowed values of a string setting; nil allows any
 }
 
 func (d definition) between(lowest, highest int64) definition {
@@ -104,14 +104,14 @@ func BrokerRefusal(v broker.Version, file map[string]string, key string) (want s
 		return ""
 	}
 	d.raisedIn = d.brokerRaisedIn
-	if name == RetentionMs { // a broker takes any negative time for no limit
+	if name == RetentionMs { // a broker treats any negative time as no limit
 		d.min, d.notZero = math.MinInt64, true
 	}
-	// Kafka only parses a key that another one overrides.
+	// If another key overrides this one, Kafka only checks that its value parses.
 	if slices.ContainsFunc(d.brokerKeys[:slices.Index(d.brokerKeys, key)], func(first string) bool { return file[first] != "" }) {
 		d.min, d.notZero = math.MinInt64, false
 	}
-	if toMilliseconds(key, 1) > 1 { // minutes and hours have 32 bits
+	if toMilliseconds(key, 1) > 1 { // settings in minutes or hours are 32-bit integers
 		d.min, d.max = max(d.min, math.MinInt32), math.MaxInt32
 	}
 	return d.refusal(v, key, file[key])
@@ -138,7 +138,7 @@ func NeverStarts(file map[string]string, key string) (want string) {
 
 func (d definition) refusal(v broker.Version, key, raw string) (want string) {
 	value, ok := d.parse(key, raw)
-	n, _ := strconv.ParseInt(strings.TrimSpace(raw), 10, 64) // parse has checked a whole number
+	n, _ := strconv.ParseInt(strings.TrimSpace(raw), 10, 64) // parse has checked the syntax of whole numbers
 	switch {
 	case !ok:
 		return syntax[d.valueType]

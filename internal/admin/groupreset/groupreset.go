@@ -46,7 +46,7 @@ type Reader struct {
 	// Position is the group's position in the files; -1 if its commits were lost.
 	Position int64 `json:"position"`
 	Risk     Risk  `json:"risk"`
-	// Rewind is set by the reader of an export, from the group's Pipeline.
+	// Rewind is filled in from the group's Pipeline when an export is loaded.
 	Rewind *Rewind `json:"-"`
 }
 
@@ -61,8 +61,8 @@ func (r Reader) ID() string {
 // AtRisk reports whether the group may turn out to need a reset.
 func (r Reader) AtRisk() bool { return r.Risk != Safe }
 
-// WithFork returns the reader for a log that has the lost records up to fork in their place again.
-// reused says that lost offsets remain after that.
+// WithFork returns r adjusted for a log in which the lost records below fork are back at their original offsets. reused
+// is set if lost offsets remain from fork on.
 func (r Reader) WithFork(fork int64, reused bool) Reader {
 	if fork <= r.Fork || r.Position < 0 {
 		return r

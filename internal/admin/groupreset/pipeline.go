@@ -9,11 +9,12 @@ type Pipeline struct {
 	Outputs    []string `json:"outputs"`
 	// Undecided means that the files do not show which output belongs to which input.
 	Undecided bool `json:"undecided"`
-	// Rewinds lead back to the last commit whose output is on some disk.
+	// Rewinds move the group back to the last commit whose output is still on some disk.
 	Rewinds []Rewind `json:"rewinds"`
-	// Duplicates is the most output records that are written a second time, with the rewinds and without a restore.
+	// Duplicates is the maximum number of output records that are written twice if the rewinds are applied and nothing
+	// is restored.
 	Duplicates int64 `json:"duplicates"`
-	// Transactions are those that the loss has affected. Only an export has them.
+	// Transactions lists the transactions that the loss has affected. It is set only in an export.
 	Transactions []Transaction `json:"transactions,omitempty"`
 }
 
@@ -27,25 +28,27 @@ type Rewind struct {
 	To        int64  `json:"to"`
 	// Position is the group's newest commit in the files, even if its transaction is still open.
 	Position int64 `json:"position"`
-	// InputLost means that the shortest replica lacks the input at To as well. The rewind is needed only if the
-	// cluster has that input in its place, because a longer replica was elected or a repair has extended them.
+	// InputLost is set if the shortest replica also lacks the input record at To. The rewind is then needed only if the
+	// cluster has that record at its original offset, because a longer replica was elected or a repair has extended the
+	// replicas.
 	InputLost bool `json:"inputLost,omitempty"`
 }
 
-// Applies reports whether a group at an offset still needs the rewind. A group that has read on may have
-// been moved back by hand, and a second rewind would double all its output since.
+// Applies reports whether a group at the given offset still needs the rewind. A group that has read further may already
+// have been moved back by hand, and a second rewind would duplicate all its output since then.
 func (r *Rewind) Applies(offset int64) bool { return r != nil && r.To < offset && offset <= r.Position }
 
 // Transaction is one step of a pipeline.
 type Transaction struct {
 	ProducerID int64 `json:"producerId"`
-	// CommitLost means that its offsets are not in __consumer_offsets any more, or may not be.
+	// CommitLost is set if the transaction's offset commits are, or may be, missing from __consumer_offsets.
 	CommitLost bool    `json:"commitLost"`
 	Reads      []Read  `json:"reads"` // empty if no copy has its offsets
 	Writes     []Write `json:"writes"`
 }
 
-// Read is the offsets [From, To) that a transaction took from an input partition. Those from LostFrom on were lost.
+// Read is the range of offsets [From, To) that a transaction consumed from an input partition. The offsets from
+// LostFrom on were lost.
 type Read struct {
 	Topic     string `json:"topic"`
 	Partition int32  `json:"partition"`
@@ -56,13 +59,13 @@ type Read struct {
 	LeaderEpoch int32 `json:"leaderEpoch"`
 }
 
-// Write is the records of a transaction in one output partition, among the offsets [From, To).
+// Write describes the records of a transaction in one output partition. They lie within the offsets [From, To).
 type Write struct {
 	Topic         string `json:"topic"`
 	Partition     int32  `json:"partition"`
 	From          int64  `json:"from"`
 	To            int64  `json:"to"`
 	ProducerEpoch int16  `json:"producerEpoch"`
-	// Visible counts those that the log has as committed.
+	// Visible counts the records that are committed in the log.
 	Visible int64 `json:"visible"`
 }

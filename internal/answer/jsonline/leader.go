@@ -165,7 +165,7 @@ func followerOf(l *incident.Leadership, f *incident.FollowerFate) followerLine {
 	return out
 }
 
-// thenOf says in a word how a follower goes on.
+// thenOf returns the JSON value that says what a follower does next.
 func thenOf(offline string, rebuild, stuck bool) string {
 	switch {
 	case offline != "":

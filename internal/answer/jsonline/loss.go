@@ -65,7 +65,7 @@ type causeLine struct {
 	TimeMs         *int64  `json:"timeMs"`
 }
 
-// groupLossLine is a consumer group that had read into a loss.
+// groupLossLine is a consumer group that had read some of the lost records.
 type groupLossLine struct {
 	Group        string         `json:"group"`
 	ReadTo       int64          `json:"readTo"`

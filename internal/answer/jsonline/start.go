@@ -157,7 +157,7 @@ func BrokerStartOf(s *incident.BrokerStart) BrokerStart {
 	case s.Blocked:
 		l.Outcome, l.Why = "unknown", Text(verdict.BlockedReason(s))
 	case len(s.Errors) > 0:
-		l.Outcome = "unknown" // something that decides about it could not be read
+		l.Outcome = "unknown" // an input that affects the outcome could not be read
 	}
 	for _, d := range s.Dirs {
 		p := startDirPart{Dir: d.LogDir.Path, Outcome: string(d.Outcome), Why: Text(d.Why), File: Text(d.Where), Clean: d.Clean, MarkerRemoved: d.Marker && !s.BeforeLogs, Reached: d.Reached, Ignored: []string{}}
@@ -236,7 +236,7 @@ func startLineOf(sp *broker.StartedPartition, reached bool) Start {
 		l.Actions = append(l.Actions, actionOf(sp.Partition, x))
 	}
 	if o := sp.Loaded.Outcome; o == broker.DirOffline || o == broker.BrokerAborts {
-		return l // the offsets mean nothing
+		return l // the log is not loaded, so its offsets are meaningless
 	}
 	l.LogStartOffset, l.LogEndOffset, l.RecoveryPoint = &sp.LogStartOffset, &sp.LogEndOffset, &sp.RecoveryPoint
 	l.HighWatermark, l.LastStableOffset = &sp.HighWatermark, &sp.LastStableOffset

@@ -39,7 +39,7 @@ type Transaction struct {
 	File            *string  `json:"file"`
 	Position        *int64   `json:"position"`
 
-	// Of an open or hanging one only.
+	// These fields are set only for an open or hanging transaction.
 	Basis     *incident.HangingBasis `json:"basis,omitempty"`
 	Why       string                 `json:"why,omitempty"`
 	Decision  string                 `json:"decision,omitempty"`

@@ -19,7 +19,7 @@ func BrokerOf(b incident.BrokerRef) BrokerID {
 	return b.Name
 }
 
-// Text is null for an empty string.
+// Text returns nil, which JSON shows as null, for an empty string.
 func Text(s string) *string {
 	if s == "" {
 		return nil

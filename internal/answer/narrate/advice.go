@@ -11,8 +11,8 @@ import (
 	"kafsck/replica"
 )
 
-// DumpCommand returns the command that prints the first lost records of a partition that a copy still has,
-// together with the others that were lost in the same event. It returns "" if no copy has any.
+// DumpCommand returns the command that prints a partition's first lost records that still exist in some copy, along
+// with the other records lost in the same event. It returns "" if no copy has any lost records.
 func DumpCommand(typed func(path string) string, x *incident.Partition) string {
 	for _, grade := range LossGrades {
 		for i := range x.Losses {
@@ -44,7 +44,7 @@ func DumpLoss(typed func(path string) string, x *incident.Partition, l *incident
 // dumpLosses returns the command that prints the records of losses, which are in ascending order. In a compacted
 // partition each replica may have different lost records, so the command may read several replicas.
 func dumpLosses(typed func(path string) string, x *incident.Partition, losses []incident.Loss) string {
-	const mostFiles = 3 // for more files of one replica, the command names its directory
+	const mostFiles = 3 // if a replica has more files than this, the command names its directory instead
 	var copies []incident.CopyRef
 	files := map[incident.CopyRef][]string{}
 	for _, l := range slices.Backward(slices.Collect(incident.Pieces(losses))) { // the longest copy first

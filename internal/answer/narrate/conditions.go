@@ -7,7 +7,7 @@ import (
 	"kafsck/internal/base/words"
 )
 
-// Premises are the gaps in the inputs that an OK has to fill with an assumption.
+// Premises describes what the inputs lack, so that an OK verdict must rely on assumptions.
 type Premises struct {
 	verdict.Metadata
 	// Absent are the brokers that have replicas, but no disk among the inputs.
@@ -21,7 +21,7 @@ type Premises struct {
 // Condition is something that the inputs cannot show, but that must be true for an OK to be correct.
 type Condition struct {
 	Name string // stable, for JSON
-	Text string // follows "only if"
+	Text string // completes a sentence after "only if"
 }
 
 const metadataElsewhere, controllersHaveMetadata = "metadata-exist-elsewhere", "controllers-have-metadata"
@@ -36,8 +36,8 @@ func (p Premises) Conditions() []Condition {
 	}, func(c Condition) bool { return c.Text == "" })
 }
 
-// LaterElection returns the condition that no absent broker has been elected since, or "". A stopped broker's
-// metadata end when it stopped, so they cannot show that.
+// LaterElection returns the condition that no absent broker has been elected without the given brokers' knowledge, or
+// "". A stopped broker's metadata end when it stopped, so they cannot show a later election.
 func (p Premises) LaterElection() string {
 	if len(p.Absent) == 0 || p.Controller || p.FromZooKeeper {
 		return ""
@@ -46,8 +46,8 @@ func (p Premises) LaterElection() string {
 		words.If(p.ZooKeeper, ", or ZooKeeper's current version-2 directory,", ", or a controller's current metadata,") + " would show that."
 }
 
-// OnlyIf returns the conditions that a verdict states. There is none if it is worse than a warning. NOT COMPARED
-// already says that other brokers are missing, so it keeps only the conditions on the metadata.
+// OnlyIf returns the conditions to show with a verdict, or nil if the verdict is worse than a warning. NOT COMPARED
+// already says that other brokers are missing, so that verdict gets only the conditions on the metadata.
 func (p Premises) OnlyIf(v *verdict.Case) (out []string) {
 	if v.Class() > verdict.Warning {
 		return nil

@@ -13,7 +13,7 @@ import (
 type GroupResult struct {
 	Groups *incident.Groups
 	Views  incident.GroupViews
-	// Gaps are the partitions from which commits of these groups may be gone.
+	// Gaps lists the partitions that may have lost offset commits of these groups.
 	Gaps   []incident.CommitGap
 	AsOf   string // as typed; "" means the end of the logs
 	Unread bool   // some input could not be read

@@ -127,7 +127,7 @@ func (h Headline) Sentence(v *verdict.Case) string {
 	return h.Word + ": " + h.Text
 }
 
-// heldAndApart says which brokers still have the lost records, and what else was lost that the headline does not
+// heldAndApart says which brokers still have the lost records, and mentions further losses that the headline does not
 // count.
 func heldAndApart(t verdict.Totals) string {
 	var names []string

@@ -18,7 +18,7 @@ func UncleanElection(p *incident.PartitionHistory, u *incident.UncleanElection) 
 	if c.TimeMs >= 0 {
 		proof += ", " + words.Time(c.TimeMs)
 	}
-	zooKeeper := p.Numbering == zkstate.Numbering // which has no ELR
+	zooKeeper := p.Numbering == zkstate.Numbering // ZooKeeper mode has no ELR
 	if u.Before != nil && zooKeeper {
 		proof += fmt.Sprintf(". It was not in the ISR [%s]", words.Join(u.Before.ISR, ", "))
 	} else if u.Before != nil {
@@ -85,7 +85,7 @@ func UncleanBefore(p *incident.PartitionHistory) bool {
 
 // Elections counts unclean elections by their outcome.
 type Elections struct {
-	Known                      int // those whose losses the files of --known list
+	Known                      int // the elections whose losses a --known file lists
 	Elections, Partitions      int
 	Yes, Maybe, None, Unknown  int
 	Same                       int            // the elections in None that re-elected the last leader

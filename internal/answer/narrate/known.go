@@ -5,7 +5,7 @@ import (
 	"kafsck/internal/base/words"
 )
 
-// Known states what the files of --known list, under the labels "restored", "at risk" and "known".
+// Known describes the entries of the --known files, under the labels "restored", "at risk" and "known".
 func Known(k *verdict.Known) (out Lines) {
 	partitions := func(n int) string { return words.Count(n, "partition", "partitions") }
 	if k.RestoredPartitions > 0 {

@@ -23,7 +23,7 @@ func (l Level) Word() string {
 // those levels.
 func (l Level) Fault() bool { return l >= LevelWarning }
 
-// When returns l if the condition holds, else no level.
+// When returns l if the condition holds, and LevelNone otherwise.
 func (l Level) When(condition bool) Level {
 	if condition {
 		return l

@@ -92,7 +92,8 @@ func holdersProse(losses []incident.Loss) string {
 	return ". " + words.Capital(Brokers(refs)) + " together have them intact"
 }
 
-// repairableProse names the replicas from which a repair restores all the losses; "" if it cannot.
+// repairableProse names the replicas from which a repair restores all the losses. It returns "" if a repair cannot
+// restore them all.
 func repairableProse(losses []incident.Loss) string {
 	if !incident.Mended(losses) {
 		return ""
@@ -113,8 +114,8 @@ func LossCells(topic string, l *incident.Loss) []string {
 	return []string{rangeOf(l).String(), verdict.CountOf(topic, l).Phrase(""), words.Epochs(l.Epochs), "committed: " + string(l.Committed), HeldBy([]incident.Loss{*l})}
 }
 
-// HeldBy names the brokers that still have the lost records. Of several losses, it ignores those that were never
-// committed.
+// HeldBy names the brokers that still have the lost records. If there are several losses, it ignores those that were
+// never committed.
 func HeldBy(losses []incident.Loss) string {
 	var refs []incident.BrokerRef
 	var states []string

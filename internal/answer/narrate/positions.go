@@ -8,14 +8,14 @@ import (
 	"kafsck/internal/base/words"
 )
 
-// PositionNotes says in a few words how a group's position fits its log. allAbsent means that no
-// position's log is among the inputs, which the headline has said already.
+// PositionNotes says in a few words how a group's position fits its log. allAbsent means that the inputs have the log
+// of none of the positions, which the headline already says.
 func PositionNotes(p *incident.GroupPosition, allAbsent bool) []string {
 	m := &p.Meeting
 	var notes []string
 	switch m.Kind {
 	case incident.MeetingUnknown:
-		if !allAbsent || !m.Absent { // otherwise the verdict has said so
+		if !allAbsent || !m.Absent { // otherwise the verdict already says that the logs are missing
 			notes = append(notes, words.If(m.Absent, "its log is not among the inputs", "not checked"))
 		}
 	case incident.BeyondEnd:

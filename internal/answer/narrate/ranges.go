@@ -9,13 +9,13 @@ import (
 	"kafsck/internal/base/words"
 )
 
-// lossRanges is the offset ranges of some losses. Package verdict counts their records.
+// lossRanges holds the offset ranges of a set of losses. Package verdict counts their records.
 type lossRanges struct {
 	Losses int
 	ranges []lostRange
 }
 
-// lostRange is the offsets [from, to). A bound that is not known is -1.
+// lostRange is the offset range [from, to). An unknown bound is -1.
 type lostRange struct{ from, to int64 }
 
 func (r lostRange) String() string {

@@ -9,10 +9,10 @@ import (
 	"kafsck/internal/base/words"
 )
 
-// WayBack words what can still be saved of records that Kafka has removed.
+// WayBack describes which of the records that Kafka has removed can still be saved.
 type WayBack struct {
 	*verdict.Remains
-	// All lists every topic.
+	// All is set if every topic should be listed.
 	All bool
 }
 
@@ -46,7 +46,7 @@ func (w WayBack) DeletedSentence() string {
 	if len(list) == 0 {
 		return ""
 	}
-	n := 1 // of names; a topic may have been deleted several times
+	n := 1 // only for singular or plural; one topic may have been deleted several times
 	if slices.ContainsFunc(list, func(t verdict.TopicRemains) bool { return t.Topic != list[0].Topic }) {
 		n = len(list)
 	}
@@ -121,6 +121,6 @@ func (w WayBack) Table(indent int) (b Blocks) {
 	return b
 }
 
-// UncleanedWarning is needed after metadata were rebuilt, because only the cleaner's work shows on disk that a topic
-// is compacted.
+// UncleanedWarning is shown after the metadata has been rebuilt. On disk, a topic can be recognised as compacted only
+// if the log cleaner has worked on it.
 const UncleanedWarning = "A compacted topic that was never cleaned gets cleanup.policy=delete. Correct that before you give it any retention"

@@ -90,7 +90,7 @@ func StartAction(ps *incident.PartitionStart, x broker.Action) string {
 	return s
 }
 
-// goneProse describes records that a start removes: who else has them, and whether they were committed.
+// goneProse describes records that a start removes: which other copies have them, and whether they were committed.
 func goneProse(g *incident.GoneRecords) string {
 	s := fmt.Sprintf("%s at %s ", words.Count(g.Records, "record", "records"), words.Offsets(g.From, g.To))
 	switch {
@@ -233,7 +233,8 @@ func Stray(ps *incident.PartitionStart) string {
 	return words.Prefixed("renamed to -stray: ", ps.Stray)
 }
 
-// Settings says how far a node's server.properties was compared with its directories.
+// Settings lists which settings in a node's server.properties were compared with its directories, and which could not
+// be.
 func Settings(b *incident.BrokerStart) (out []string) {
 	if c := b.Settings; c != nil && len(c.Compared) > 0 {
 		out = append(out, c.File+": compared "+words.List(c.Compared))

@@ -11,8 +11,8 @@ import (
 	"kafsck/internal/base/words"
 )
 
-// LossSummary returns the rows below the headline of a class of missing records, the most important first. They
-// name at most the given number of causes, and none of the events that were reported already.
+// LossSummary returns the rows below the headline for a class of missing records, most important first. They name at
+// most the given number of causes, and omit the events in reported.
 func LossSummary(v *verdict.Case, k verdict.Class, reported []verdict.Event, causes int) (rows Lines) {
 	if k < verdict.MaybeLost {
 		rows.Add("recoverable", RecoverableProse(*v.Totals(k)))

@@ -9,12 +9,12 @@ import (
 	"kafsck/replica"
 )
 
-// RepairCost is the verdict on a repair plan: what it drops, and how that relates to the
-// records that are lost already. Add every partition, then call Weigh.
+// RepairCost says which records a repair plan drops, and how they relate to the records that are already lost. Call Add
+// for every partition, then call Weigh.
 type RepairCost struct {
 	// Reported is what kafsck loss reports for the same partitions.
 	Reported verdict.Totals
-	// AtRisk is the part of Reported that an extension saves.
+	// AtRisk is the part of Reported that is saved by extending the shorter replicas.
 	AtRisk verdict.Totals
 	// Dropped is the part of Reported that the plan removes from a replica. A record that is removed
 	// from several replicas counts once.
@@ -34,10 +34,10 @@ type RepairCost struct {
 type heldLoss struct {
 	from, to, records int64
 	totals            verdict.Totals
-	brokers           []int32 // whose current log still has these records
+	brokers           []int32 // the brokers whose current log still has these records
 }
 
-// PlanNeedsAttention reports whether a plan has work in it or leaves findings unrepaired.
+// PlanNeedsAttention reports whether a plan has any actions or leaves findings unrepaired.
 func PlanNeedsAttention(p *repair.Plan) bool { return len(p.Actions) > 0 || p.Findings() > 0 }
 
 // Add adds the losses of a partition.
@@ -61,7 +61,7 @@ func (c *RepairCost) Add(p *incident.Partition) {
 	}
 }
 
-// Weigh returns a copy of c with the fields filled in that describe what plan p drops.
+// Weigh returns a copy of c that also describes the records that plan p drops.
 func (c RepairCost) Weigh(p *repair.Plan) RepairCost {
 	counted := map[*heldLoss]bool{}
 	others := map[string][]replica.Span{}

@@ -26,7 +26,7 @@ func Title(d *internaltopic.Decoded) string {
 // Field is one field of a key or a value, in the order of Kafka's schema.
 type Field struct {
 	Name string
-	// Value is split into the pieces between which a line may break. There is at least one.
+	// Value holds the text in one or more pieces. A line may break between two pieces.
 	Value []string
 }
 
@@ -51,7 +51,8 @@ func Fields(object json.RawMessage, quote func(string) string) (fields []Field) 
 	return fields
 }
 
-// Words lists fields as "name value, name value", in the pieces between which a line may break.
+// Words formats fields as "name value, name value". It returns the text in pieces, and a line may break between two
+// pieces.
 func Words(fields []Field) (list []string) {
 	for i, f := range fields {
 		if i > 0 {

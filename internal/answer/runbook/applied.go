@@ -15,8 +15,8 @@ import (
 	"kafsck/repair"
 )
 
-// AfterApply returns what remains once a plan has been applied. patches is the command that writes the same actions as
-// patches, because a result in a new directory changes no broker.
+// AfterApply returns the steps that remain once a plan has been applied. patches is the command that writes the same
+// actions as patches. It is needed if the result went to a new directory, which repairs no broker.
 func AfterApply(d *repair.Done, patches []string) (list steps.List) {
 	p := d.Plan
 	switch {
@@ -38,7 +38,7 @@ func AfterApply(d *repair.Done, patches []string) (list steps.List) {
 	return append(list, afterRepair(d, p.Patch != nil)...)
 }
 
-// AfterPatches returns the steps that apply the patches of a plan, which are in folder, and those that follow.
+// AfterPatches returns the steps that apply a plan's patches from folder, followed by the remaining steps.
 func AfterPatches(d *repair.Done, folder string, patches []repair.Patch) (list steps.List) {
 	var all []incident.BrokerRef
 	add := func(brokers []incident.BrokerRef, text, name string, dirs []string) {
@@ -64,8 +64,8 @@ func AfterPatches(d *repair.Done, folder string, patches []repair.Patch) (list s
 	return append(list, afterRepair(d, true)...)
 }
 
-// afterRepair returns the list that a plan carries, unless the result is not the one that the list was checked for.
-// patched is set if the inputs do not show the result.
+// afterRepair returns the steps stored in the plan, unless the result differs from the one that they were checked for.
+// patched is set if the repair is applied as patches, so that the inputs do not show its result.
 func afterRepair(d *repair.Done, patched bool) steps.List {
 	switch p := d.Plan; {
 	case p.Adopted != nil:
@@ -82,7 +82,8 @@ func afterRepair(d *repair.Done, patched bool) steps.List {
 	return steps.List{verdictOn(d)}
 }
 
-// savedFlag passes on the export that has the lost records, so that a later verdict restores it and asks for no other.
+// savedFlag returns the --saved flag for the export of the lost records, so that a later run lists the steps to restore
+// that export and does not ask for a new one.
 func savedFlag(export string) []string {
 	if export == "" {
 		return nil
@@ -103,8 +104,8 @@ func verdictOn(d *repair.Done) steps.Step {
 	return s
 }
 
-// resultPaths returns the repaired directories and the inputs that needed no repair. Without the latter, kafsck
-// could take the wrong broker for the leader.
+// resultPaths returns the repaired directories and the inputs that needed no repair. Without the latter, kafsck could
+// mistake another broker for the leader.
 func resultPaths(d *repair.Done) (paths []string) {
 	if d.Out != "" {
 		paths = append(paths, d.Out)

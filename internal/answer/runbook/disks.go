@@ -16,23 +16,24 @@ import (
 	"kafsck/logdir"
 )
 
-// maxRescued is the largest number of files that are rescued one by one. More than that are a sign that the whole
-// disk is about to fail.
+// maxRescued is the largest number of files that are rescued one by one. If more files are affected, the whole disk is
+// probably about to fail.
 const maxRescued = 3
 
-// mendDisks comes before all else, unless a plan is ready to be applied. Its steps change the inputs.
+// mendDisks adds the steps for failing and full disks. They change the inputs, so they come first. It adds nothing if a
+// plan is ready to be applied.
 func (r *runbook) mendDisks() {
 	if r.Planned.hasWork() {
 		return
 	}
-	// Freeing space moves leftovers away, so lost records are saved from them first.
+	// Freeing space moves leftover files away, so any lost records in them must be saved first.
 	if r.rescue(); !r.ended && (len(r.restart.Unsaved) == 0 || r.Saved != "") {
 		r.freeSpace()
 	}
 }
 
-// rescue moves the log directories with bad sectors to another disk. A broker must not start on them, and ddrescue
-// may recover what a repair would have to drop.
+// rescue adds the steps that copy log directories with bad sectors to another disk. A broker must not start on the
+// failing disk, and ddrescue may recover data that a repair would have to drop.
 func (r *runbook) rescue() {
 	failing := r.Case.Disks.Failing()
 	if len(failing) == 0 {
@@ -63,8 +64,8 @@ func (r *runbook) rescue() {
 	}
 }
 
-// freeSpace leads to the steps of kafsck usage for each broker that a full disk has stopped. They end with the start,
-// unless something else has to be done first.
+// freeSpace adds a step that runs kafsck usage on each broker that a full disk has stopped. The steps that kafsck usage
+// prints end by starting the broker, unless something else must be done first.
 func (r *runbook) freeSpace() {
 	var brokers []*logdir.Broker
 	full := slices.DeleteFunc(slices.Clone(r.Case.Disks.Full), func(x check.FullDisk) bool { return !x.Stops() })
@@ -102,23 +103,25 @@ type Room struct {
 	Unneeded int64
 	Move     string
 	Limits   []Limit
-	// Short is set if those together free too little.
+	// Short is set if Unneeded and Limits together free too little space.
 	Short bool
 	// Foreign is the size of the files that are not Kafka's, if they take most of a disk.
 	Foreign int64
-	// Assumed is set if it takes the broker's settings to say more. Again is the command that has them.
+	// Assumed is set if a full answer needs the broker's settings. Again is the command that runs again with those
+	// settings.
 	Assumed bool
 	Again   string
 }
 
-// Limit is a value for retention.bytes of a topic. Move prints a script that moves away what exceeds it.
+// Limit is a retention.bytes value for a topic. Move is a command that prints a script to move away the segments above
+// the limit.
 type Limit struct {
 	Topic        string
 	Bytes, Frees int64
 	Move         string
 }
 
-// ForFullDisk returns the steps from a full disk to a broker that is back in sync.
+// ForFullDisk returns the steps that free space on a full disk and bring the broker back in sync.
 func ForFullDisk(room Room) (list steps.List) {
 	who := []incident.BrokerRef{room.Broker}
 	move := func(command, what string) {

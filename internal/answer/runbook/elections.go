@@ -27,7 +27,8 @@ const (
 // Elections gathers the predictions of all partitions, for the steps that make the best replicas the leaders. Those
 // steps replace the ordinary start when the operator asks for them, or when the ordinary start is not safe.
 type Elections struct {
-	// Dir is the folder that the commands' files are written to. If it is empty, the steps only say how to get it.
+	// Dir is the folder for the input files of the commands. If it is empty, the steps only say how to generate that
+	// folder.
 	Dir string
 	// Dropped adds up the records that the elections truncate.
 	Dropped verdict.Totals
@@ -41,7 +42,7 @@ type Elections struct {
 	release broker.Version
 	// leaders has the new leader of each partition that gets one.
 	leaders map[string]int32
-	// unknown lists, by their best leader, the partitions whose ISR no input shows.
+	// unknown lists the partitions whose ISR is not in any input, keyed by their best leader.
 	unknown map[incident.BrokerRef][]incident.ElectedPartition
 	files   map[string]string
 }
@@ -80,7 +81,7 @@ func (e *Elections) Stops() (ids []int32) {
 	return ids
 }
 
-// Files returns, by name, the files that the commands of the latest list read.
+// Files returns the input files of the commands in the latest list of steps, keyed by name.
 func (e *Elections) Files() map[string]string { return e.files }
 
 // file implements fileFor.
@@ -96,7 +97,7 @@ func ElectionsCommand(c *Commands, flags ...string) string {
 	return c.Again("predict", slices.Concat([]string{"leader"}, flags, []string{"--out", c.Out(electionsDir)})...)
 }
 
-// ToElections returns the step that leads to the steps of the elections.
+// ToElections returns a step whose command prints the steps of the elections.
 func ToElections(c *Commands, flags ...string) steps.Step {
 	return steps.Step{Kind: steps.Elect, Brokers: []int32{}, Title: "choose the leaders", Text: "Get the steps that elect the best replicas.", Command: ElectionsCommand(c, flags...), Continues: true}
 }
@@ -106,7 +107,7 @@ func (r *runbook) electsBest() bool {
 	return r.Elections != nil && r.Elections.Dir != "" && r.Elections.Needed()
 }
 
-// electBest takes the place of the ordinary start.
+// electBest adds the steps that elect the best replicas. They replace the ordinary start.
 func (r *runbook) electBest() {
 	e := r.Elections
 	e.files = map[string]string{}
@@ -200,7 +201,7 @@ func (e *Elections) alterTopics(topics []string, change ...string) string {
 	return inOrder(commands)
 }
 
-// lines escapes names for a file with one on each line.
+// lines escapes names and puts each on its own line.
 func lines(names []string) string {
 	var escaped []string
 	for _, name := range names {
@@ -223,7 +224,7 @@ func (r *runbook) stopFor(c *incident.Course) {
 	}
 }
 
-// saveDropped exports what the new leaders lack, before any start truncates it.
+// saveDropped adds a step that exports the records that the new leaders lack, before a start truncates them.
 func (r *runbook) saveDropped(c *incident.Course) {
 	e := r.Elections
 	if e.Dropped.Partitions+len(c.Stop)+len(c.Conflicts)+len(r.restart.Unsaved) == 0 {
@@ -249,7 +250,7 @@ func (r *runbook) saveDropped(c *incident.Course) {
 	}
 }
 
-// startAndElect starts some brokers, and waits for the elections that the last of them is needed for.
+// startAndElect adds the steps that start brokers and wait for the elections that depend on the last of those brokers.
 func (r *runbook) startAndElect(brokers []incident.BrokerRef, x incident.BrokerElections) {
 	e, text := r.Elections, ""
 	if len(x.Resumed) > 0 {
@@ -274,7 +275,7 @@ func (r *runbook) electWithoutMetadata(b incident.BrokerRef, partitions []incide
 		r.add(steps.Setting, "turn off unclean elections", nil, "If %s is true for one of these topics, set it to false. Otherwise the controller elects the first replica that comes up.", uncleanEnable)
 	}
 	elect := forceElections(partitions, v, false, r.Elections.file, "If broker "+b.Name+" is not in the ISR, elect it.")
-	if !kafkacmd.DynamicUnclean.In(v) { // a change of the topic alone has no effect before the next election of a controller
+	if !kafkacmd.DynamicUnclean.In(v) { // a changed topic setting has no effect until the next controller election
 		elect[0].Text = "If broker " + b.Name + " is not in the ISR, set this before you start it. Releases before 2.1 read the setting only when a controller is elected."
 		r.list, elect = append(r.list, elect[0]), elect[1:]
 	}

@@ -16,7 +16,7 @@ import (
 // maxBrokerSteps is the largest number of brokers that each get a step of their own for the same command.
 const maxBrokerSteps = 12
 
-// addEvidence asks for the inputs that decide what is lost.
+// addEvidence asks for the inputs that are needed to determine what is lost.
 func (r *runbook) addEvidence() {
 	if r.Case.Empty {
 		r.add(steps.AddInput, "add inputs", nil, "Give kafsck the brokers' log directories, or a folder that contains them.")
@@ -44,13 +44,14 @@ func (r *runbook) addEvidence() {
 	}
 }
 
-// completeForStart asks now for what the start would ask for after a repair. The inputs do not show the repaired logs,
-// so a repair that was planned without a part of the cluster cannot be completed from them.
+// completeForStart asks, before a repair, for the inputs that checking the start will need afterwards. The inputs do
+// not show the repaired logs, so they cannot be used to complete a repair that was planned without part of the cluster.
 func (r *runbook) completeForStart() {
 	if r.Planned != nil || !r.needsPlan() || len(r.toStart) == 0 || r.waitsForEvidence() {
 		return
 	}
-	// Without the metadata, a repair after a crash cuts each replica by itself, and erases the traces of the loss.
+	// Without the metadata, a repair after a crash truncates each replica separately, and erases the evidence of the
+	// loss.
 	if r.Metadata.Absent && r.Metadata.Rebuildable && r.Stopped {
 		r.ended = r.addMetadata()
 	} else if r.ended = r.Case.Extension.Needed && r.Case.Unread > 0; r.ended {
@@ -58,8 +59,8 @@ func (r *runbook) completeForStart() {
 	}
 }
 
-// stopEntireISR has the brokers judged as stopped, if the steps would otherwise stop an entire ISR and start it again
-// without a check of who is elected.
+// stopEntireISR asks for another run with --stopped if the steps would otherwise stop an entire ISR and restart it
+// without checking which replica is elected.
 func (r *runbook) stopEntireISR() {
 	if r.Stopped || r.waitsForEvidence() || !r.restart.RisksElection(r.toStart) {
 		return
@@ -75,8 +76,8 @@ func (r *runbook) decisiveDisks() []incident.BrokerRef {
 	return verdict.Union(w.Disks, slices.Concat(w.Holders, verdict.BrokerRefs(r.Case.Advice.AskFor...))...)
 }
 
-// addDisks asks for the disks of some brokers. It has no command, because a reader who pastes one with --dead would
-// give up a disk that may be intact.
+// addDisks asks for the disks of the given brokers. The step has no command, because a reader who pasted one with
+// --dead would give up a disk that may be intact.
 func (r *runbook) addDisks(disks []incident.BrokerRef, why string) {
 	n, who := len(disks), narrate.Brokers(disks)
 	if unnamed := r.Wait.Unidentified; len(unnamed) > 0 {
@@ -89,7 +90,7 @@ func (r *runbook) addDisks(disks []incident.BrokerRef, why string) {
 
 const kraft, zooKeeper = "a controller's __cluster_metadata-0", "ZooKeeper's version-2 directory"
 
-// addNewerCopies asks for what distinguishes a crash from a copy of a running broker.
+// addNewerCopies asks for the inputs that show whether a broker crashed or was copied while running.
 func (r *runbook) addNewerCopies() {
 	switch w := &r.Wait; {
 	case len(w.MayBeDown) > 0:
@@ -127,26 +128,28 @@ func (r *runbook) addMetadata() bool {
 }
 
 func (r *runbook) rebuild(text string) []steps.Alternative {
-	file := words.If(r.Planned.hasWork() && r.Planned.File != "", "rebuild.json", planFile) // the steps of a plan are made before its file
+	file := words.If(r.Planned.hasWork() && r.Planned.File != "", "rebuild.json", planFile) // a plan's steps are built before the plan file is written
 	return []steps.Alternative{{Text: text, Command: r.Again("repair", "plan", "--rebuild-metadata", "--controller", "ID", "--out", r.Out(file))}}
 }
 
 // waitsForEvidence reports whether an earlier step has asked for an input that may change what a start loses.
 func (r *runbook) waitsForEvidence() bool { return r.list.Has(steps.AddInput) }
 
-// runAgain ends the list with the verdict, for when an earlier step has changed the inputs.
+// runAgain ends the list with a step that runs kafsck again. It is used when an earlier step changes the inputs.
 func (r *runbook) runAgain() {
 	s := r.add(steps.Inspect, "run kafsck again", nil, "Run this again for the remaining steps.")
 	s.Command, s.Continues, r.ended = r.Again(""), true, true
 }
 
-// copyAndRunAgain is runAgain after a step that has changed the brokers' own disks, which old copies do not show.
+// copyAndRunAgain is like runAgain, but first asks for new copies. It is used when an earlier step changes the brokers'
+// own disks.
 func (r *runbook) copyAndRunAgain() {
 	r.add(steps.Copy, "copy again", nil, "If the inputs are copies or bundles, replace them with new ones.")
 	r.runAgain()
 }
 
-// collectTails fetches the records that extend the replicas, which bundles do not have by default.
+// collectTails adds the steps that collect the records needed to extend the replicas. Bundles do not contain those
+// records by default.
 func (r *runbook) collectTails() {
 	x := &r.Case.Extension
 	sources := slices.DeleteFunc(slices.Clone(x.Brokers), func(b verdict.BundledBroker) bool { return !b.LacksTails })
@@ -172,8 +175,8 @@ func (r *runbook) onBrokers(kind steps.Kind, title string, brokers []verdict.Bun
 	}
 }
 
-// addLateEvidence asks for what can refine the answer when no broker waits for its start. It comes before the step
-// that records the losses as known, because after that step nobody looks again.
+// addLateEvidence asks for inputs that can refine the verdict when no broker is waiting to start. It comes before the
+// step that records the losses as known, because nobody looks at them again afterwards.
 func (r *runbook) addLateEvidence() {
 	c := r.Case
 	if slices.ContainsFunc(r.list, func(s steps.Step) bool { return s.Continues }) {
@@ -193,7 +196,8 @@ func (r *runbook) addLateEvidence() {
 	}
 }
 
-// AfterCollect returns what follows the bundle of one node. needsZooKeeper is set if the cluster keeps its state there.
+// AfterCollect returns the steps to follow after collecting one node's bundle. needsZooKeeper is set if the cluster
+// keeps its state in ZooKeeper.
 func AfterCollect(needsZooKeeper bool) (list steps.List) {
 	if needsZooKeeper {
 		addTo(&list, steps.AddInput, "collect ZooKeeper's data", nil, "On a ZooKeeper server, run kafsck collect on its dataDir and dataLogDir.")
@@ -202,7 +206,8 @@ func AfterCollect(needsZooKeeper bool) (list steps.List) {
 	return list
 }
 
-// BeforePlan fetches the batches that a plan needs and the bundles lack. again is the command that plans.
+// BeforePlan returns the steps that collect the batches that a plan needs and the bundles lack. again is the command
+// that retries the planning.
 func BeforePlan(need *repair.NeedDetail, again string) (list steps.List) {
 	for _, c := range need.Collections {
 		s := addTo(&list, steps.AddInput, "collect more", verdict.BrokerRefs(c.Node...), "On the node of %s, collect what the plan needs, and put the new bundle beside that one.", c.Bundle)

@@ -34,7 +34,8 @@ func (r *runbook) byHand(f *finding.Finding) {
 	r.add(steps.Manual, "correct "+string(f.Code), verdict.BrokerNamed(f.At.Broker), "For %s%s: %s.", f.Code, words.Prefixed(" of ", place), strings.TrimSuffix(advice, "."))
 }
 
-// correctByHand lists what no plan has repaired, and what can wait until the brokers run.
+// correctByHand adds steps for the problems that no plan has repaired, and for work that can wait until the brokers are
+// running.
 func (r *runbook) correctByHand() {
 	x := r.restart
 	if p := r.Planned; p != nil && p.Plan.AfterCrash != nil {
@@ -46,7 +47,7 @@ func (r *runbook) correctByHand() {
 			narrate.Brokers(hot), words.If(len(hot) > 1, " one at a time", ""))
 	}
 	switch {
-	// A warning may need no action, so it must not stand between a start and the restore as something to be done.
+	// A warning may need no action, so it must not appear as a required step between the start and the restore.
 	case x.UnrepairedCount == 1 && r.Verb != "check" && (x.Unrepaired[0].Severity > finding.Warning || r.export == ""):
 		r.byHand(&x.Unrepaired[0])
 	case len(x.Unrepaired) == 1 && x.Unrepaired[0].Code == incident.HangingTransaction:
@@ -59,14 +60,14 @@ func (r *runbook) correctByHand() {
 	}
 }
 
-// inspect adds a verb that shows details, unless it is the one that ran.
+// inspect adds a step that runs verb to show details, unless that verb is the one that just ran.
 func (r *runbook) inspect(verb, text string) {
 	if verb != r.Verb {
 		r.list = append(r.list, Inspect(text, r.Again(verb)))
 	}
 }
 
-// abortSteps ends the transactions that would hang.
+// abortSteps returns the steps that end the transactions that would hang.
 func abortSteps(open []repair.CrashTxn) (list steps.List) {
 	for _, t := range open {
 		if t.EndedBy != repair.ByOperator {
@@ -85,14 +86,14 @@ func abortSteps(open []repair.CrashTxn) (list steps.List) {
 	return list
 }
 
-// restore sends the saved records again.
+// restore adds the steps that produce the saved records again.
 func (r *runbook) restore() {
 	if r.export != "" {
 		r.list = append(r.list, restoreSteps(r.export, r.restart.Readers)...)
 	}
 }
 
-// restoreSteps sends an export to the cluster. readers are the groups that had read its records.
+// restoreSteps returns the steps that send an export to the cluster. readers are the groups that had read its records.
 func restoreSteps(file string, readers []string) (list steps.List) {
 	if strings.HasPrefix(file, "-") {
 		file = "./" + file
@@ -107,7 +108,7 @@ func restoreSteps(file string, readers []string) (list steps.List) {
 	return list
 }
 
-// resetGroups moves back the groups that had read records which are gone for good.
+// resetGroups adds the steps that rewind the groups that had read permanently lost records.
 func (r *runbook) resetGroups() {
 	var after *repair.AfterCrash
 	if r.Planned != nil {
@@ -127,7 +128,7 @@ func (r *runbook) resetGroups() {
 	}
 }
 
-// clientsAfterCrash lets the clients back in. after may be nil.
+// clientsAfterCrash returns the step that starts the clients again. after may be nil.
 func clientsAfterCrash(after *repair.AfterCrash) steps.Step {
 	var stale []string
 	if after != nil {
@@ -148,7 +149,7 @@ func staleIDAdvice(ids []string) string {
 	return " The partitions would reject the transaction markers of " + words.Few(ids, examples) + ", so give those producers a new transactional.id."
 }
 
-// close records what is lost for good, so that later runs report only what is new.
+// close adds the steps that record the permanent losses, so that later runs report only new ones.
 func (r *runbook) close() {
 	c := r.Case
 	unrestored := c.Gone.Recoverable.Ranges < c.Gone.Lost().Ranges || c.Crashes.Open() || c.Extension.Needed || len(r.restart.Dead) > 0
@@ -164,7 +165,8 @@ func (r *runbook) close() {
 	r.list = append(r.list, closeSteps(again, words.If(r.export == "", "", r.export+".receipt"), words.If(unrestored, r.Out(knownFile), ""))...)
 }
 
-// closeSteps writes the file known, unless that is "", and confirms that nothing else is lost.
+// closeSteps returns the steps that record the losses in the file named by known, and confirm that nothing else is
+// lost. If known is "", no file is written.
 func closeSteps(again func(string, ...string) string, receipt, known string) (list steps.List) {
 	var flags []string
 	if receipt != "" {
@@ -179,7 +181,7 @@ func closeSteps(again func(string, ...string) string, receipt, known string) (li
 	return list
 }
 
-// OnPaths is Commands.Again for other inputs.
+// OnPaths returns a function like Commands.Again that runs on the given paths.
 func OnPaths(paths ...string) func(verb string, extra ...string) string {
 	return func(verb string, extra ...string) string {
 		return visible.Command(slices.Concat([]string{"kafsck"}, strings.Fields(verb), extra, paths)...)

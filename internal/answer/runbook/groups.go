@@ -15,12 +15,13 @@ import (
 // resetAdvice is needed because the members of a crashed consumer count as active until their sessions end.
 const resetAdvice = " If it fails because the group is active or Stable, nothing was reset: wait for the members' sessions to end, and repeat it."
 
-// failOnError follows Kafka's reset tools, which print an error for an active group and still exit with 0.
+// failOnError is appended to the commands of Kafka's reset tools, which print an error for an active group but still
+// exit with 0.
 const failOnError = " 2>&1 | awk '1; /^Error|not found/ {e=1} END {exit e}'"
 
-// ForGroups is the list of kafsck groups, which judges only the partitions that groups read. The resets come after
-// whatever has to be saved or repaired, and only the verdict lists that. blocked is set if a group is harmed by
-// something that no reset cures.
+// ForGroups returns the steps for kafsck groups, which judges only the partitions that groups read. Any export or
+// repair must come before the resets, and only the full verdict lists those steps. blocked is set if a group has a
+// problem that no reset can fix.
 func ForGroups(s State, blocked bool) steps.List {
 	c := s.Case
 	if c.Extension.Needed || len(c.Restart.Unsaved) > 0 || len(s.Resets) == 0 && blocked {
@@ -31,7 +32,8 @@ func ForGroups(s State, blocked bool) steps.List {
 	return s.Resets
 }
 
-// ResetStep moves the positions of some groups. first is set for the first of several, which explains them all.
+// ResetStep returns a step that resets the positions of groups. first is set for the first step of a series, which
+// carries the advice for all of them.
 func ResetStep(group string, commands []string, first bool) steps.Step {
 	commands = slices.Clone(commands)
 	for i, c := range commands {
@@ -47,7 +49,8 @@ func ResetStep(group string, commands []string, first bool) steps.Step {
 	return s
 }
 
-// crashResets moves back the groups that had read beyond the end of an extended log, and the pipelines that lack output.
+// crashResets returns the steps that rewind the groups that had read beyond the end of an extended log, and the
+// pipelines whose output is missing.
 func crashResets(after *repair.AfterCrash, provide fileFor) steps.List {
 	notes := map[string]string{}
 	for _, p := range after.Pipelines {
@@ -57,7 +60,7 @@ func crashResets(after *repair.AfterCrash, provide fileFor) steps.List {
 	return resetSteps(after.Resets, notes, provide)
 }
 
-// adoptionResets puts the groups where they stood in the old topics.
+// adoptionResets returns the steps that reset the groups to their positions in the old topics.
 func adoptionResets(adopted *repair.Adopted) steps.List {
 	var all []repair.GroupReset
 	for _, t := range adopted.Topics {
@@ -68,7 +71,7 @@ func adoptionResets(adopted *repair.Adopted) steps.List {
 	return resetSteps(all, nil, inlineFile)
 }
 
-// resetSteps has one step for each group. notes are added to the text, by group.
+// resetSteps returns one step for each group. notes maps a group to extra text for its step.
 func resetSteps(all []repair.GroupReset, notes map[string]string, provide fileFor) (list steps.List) {
 	var groups []kafkacmd.Group
 	resets := map[kafkacmd.Group][]int{} // indexes into all

@@ -45,8 +45,7 @@ func ElectionCommands(x *incident.Partition) []string {
 	}
 }
 
-// describeCommand returns the command that shows the leaders: of one topic, or of all topics if the list has
-// several.
+// describeCommand returns the command that shows the leaders. It covers all topics if the list has more than one topic.
 func describeCommand(list []incident.ElectedPartition, v broker.Version) string {
 	parts := kafkacmd.Describe(v)
 	if topics := topicsOf(list); len(topics) == 1 {

@@ -28,14 +28,14 @@ const (
 // Replan says how to plan an adoption again, on new copies of the log directories.
 type Replan struct {
 	Adopt []string // the values of --adopt
-	// With are the paths that hold the old directories: those of --with, and the PATHs of this run.
+	// With are the paths that hold the old directories: the values of --with, and the PATHs of this run.
 	With []string
 	// Bundles is set if the inputs are bundles, so that the old directories have to stay on their brokers.
 	Bundles bool
 }
 
-// steps stops the brokers and plans again. The command has --stopped, because the last of several combined nodes
-// cannot shut down cleanly without its quorum, and then looks as if it were running.
+// steps returns the steps that stop the brokers and plan again. The command has --stopped, because the last of several
+// combined nodes cannot shut down cleanly without its quorum, and then looks as if it were running.
 func (r Replan) steps(out string) (list steps.List) {
 	parts := []string{"kafsck", "repair", "plan"}
 	for _, topic := range r.Adopt {
@@ -87,8 +87,8 @@ func SettingWords(list []repair.Setting) (out []string) {
 	return out
 }
 
-// AfterReinstatePlan leads from a plan that adopts topics or rebuilds the metadata to its application. If the
-// topics' settings would delete the adopted records, it changes those first, for which the brokers must run.
+// AfterReinstatePlan returns the steps that apply a plan to adopt topics or rebuild the metadata. If the topics'
+// settings would delete the adopted records, the steps change those settings first, which needs running brokers.
 func AfterReinstatePlan(p *Planned, c *Commands, replan Replan) (list steps.List) {
 	if a := p.Plan.Adopted; a != nil && slices.ContainsFunc(a.Topics, func(t repair.AdoptedTopic) bool { return t.Expiry != nil }) {
 		addTo(&list, steps.Start, "start the brokers", changedBy(p.Plan), "To accept the warning, apply the plan with --confirm adopt. To keep the records, do not apply it, and start the brokers but no clients.")
@@ -120,7 +120,7 @@ func nodesOf(p *repair.Plan) (nodes []incident.BrokerRef) {
 	return nodes
 }
 
-// afterAdoption lists the steps from an applied adoption to a topic in service.
+// afterAdoption returns the steps that put a topic back in service after an adoption has been applied.
 func afterAdoption(p *repair.Plan) (list steps.List) {
 	addTo(&list, steps.Start, "start the brokers", nodesOf(p), "Start all brokers, in any order, and wait until no partition is under-replicated.")
 	list = append(list, abortSteps(p.Adopted.Transactions)...)
@@ -132,7 +132,8 @@ func afterAdoption(p *repair.Plan) (list steps.List) {
 	return append(list, undoDeleteDelay(releaseOf(p)))
 }
 
-// afterRebuild lists the steps from new metadata to a cluster in service. patched is set if the inputs do not show the result.
+// afterRebuild returns the steps that put a cluster back in service with its rebuilt metadata. patched is set if the
+// inputs do not show the result.
 func afterRebuild(d *repair.Done, patched bool) (list steps.List) {
 	r := d.Plan.Rebuilt
 	for _, root := range d.Plan.Roots {

@@ -21,7 +21,8 @@ const (
 	deleteDelayMs = 60 * 60 * 1000
 )
 
-// recoverDeleted brings back deleted topics. During another incident, saveDeleted takes its place.
+// recoverDeleted adds the steps that bring back deleted topics. If there is another incident, saveDeleted handles those
+// topics instead.
 func (r *runbook) recoverDeleted() {
 	deleted := r.Case.Remains.Deleted()
 	if len(deleted) == 0 || r.isIncident() {
@@ -36,8 +37,8 @@ func (r *runbook) recoverDeleted() {
 	r.saveRemoved(deleted, verb, "deleted", "--deleted")
 }
 
-// saveDeleted comes just before the starts of an incident, because a broker that starts removes the files of deleted
-// topics. A deletion is usually deliberate, so the list does not wait for their return.
+// saveDeleted adds a step that exports deleted topics just before the brokers start, because a starting broker removes
+// their files. A deletion is usually deliberate, so the later steps do not wait for the topics to be restored.
 func (r *runbook) saveDeleted() {
 	deleted := slices.DeleteFunc(r.Case.Remains.Topics(incident.RemovedWithTopic), func(t verdict.TopicRemains) bool { return verdict.IsInternal(t.Topic) })
 	if len(deleted) == 0 || !r.isIncident() {
@@ -48,7 +49,8 @@ func (r *runbook) saveDeleted() {
 	s.Continues, s.Instead = false, nil
 }
 
-// recoverStrays brings back the topics in -stray directories. Brokers never remove those, so this is not urgent.
+// recoverStrays adds the steps that bring back the topics in -stray directories. Brokers never remove those
+// directories, so this is not urgent.
 func (r *runbook) recoverStrays() {
 	remains := &r.Case.Remains
 	strays := remains.Topics(incident.RemovedAsStray)
@@ -68,7 +70,7 @@ func delayDeletes(command []string, text string) steps.Step {
 		Text: text + " For an hour, no topic then frees any disk space, and only a restart ends that early.", Command: visible.Command(command...)}
 }
 
-// saveRemoved exports the records of some topics, and offers to adopt them instead.
+// saveRemoved adds a step that exports the records of the given topics, with adoption as an alternative.
 func (r *runbook) saveRemoved(topics []verdict.TopicRemains, verb, folder, flag string) *steps.Step {
 	sum := verdict.SumRemains(topics)
 	s := r.add(steps.Save, "save the records", sum.Brokers, "%s the records, to send them again at new offsets.", verb)
@@ -95,8 +97,8 @@ func (r *runbook) saveRemoved(topics []verdict.TopicRemains, verb, folder, flag 
 	return s
 }
 
-// AfterExport returns the steps that send an export of removed records again. notes say what to know
-// beforehand, and create has the commands that create the topics.
+// AfterExport returns the steps that send an export of removed records back to the cluster. notes are shown before the
+// restore, and create has the commands that create the topics.
 func AfterExport(file string, notes, create []string) (list steps.List) {
 	for i, command := range create {
 		addTo(&list, steps.CreateTopic, "create the topics", nil, "%s",
@@ -107,7 +109,8 @@ func AfterExport(file string, notes, create []string) (list steps.List) {
 	return list
 }
 
-// undoDeleteDelay removes the setting of delayDeletes. Removing a setting that does not exist is harmless.
+// undoDeleteDelay returns the step that removes the setting made by delayDeletes. Removing a setting that does not
+// exist is harmless.
 func undoDeleteDelay(v broker.Version) steps.Step {
 	command := kafkacmd.DelayDeletes(v, 0)
 	command = append(command[:len(command)-2], "--delete-config", "log.segment.delete.delay.ms")

@@ -29,26 +29,26 @@ type Planned struct {
 	Plan *repair.Plan
 	// File is where the plan was written, or "" if it was only shown.
 	File string
-	// Flags are those that chose what is planned.
+	// Flags are the command-line flags that selected what to plan.
 	Flags []string
 	// Needless is set if the plan only truncates what the followers truncate by themselves.
 	Needless bool
-	// Forks are the divergences that the plan leaves.
+	// Forks are the divergences that remain after the plan.
 	Forks []verdict.Fork
 }
 
 func (p *Planned) hasWork() bool { return p != nil && len(p.Plan.Actions) > 0 && !p.Needless }
 
-// save exports the records that a start deletes and no repair puts back.
+// save adds a step that exports the records that a start would delete and no repair would restore.
 func (r *runbook) save() {
 	holders := r.restart.Unsaved
 	if r.SavedInPart && len(holders) > 0 {
 		r.add(steps.Manual, "keep copies", holders, "The export lacks some lost records, which a start deletes. Keep copies of the log directories of %s.", narrate.Brokers(holders))
 	}
-	if r.export = r.Saved; r.Saved != "" || len(holders) == 0 || r.electsBest() { // other leaders lack other records
+	if r.export = r.Saved; r.Saved != "" || len(holders) == 0 || r.electsBest() { // electBest has its own export, since its leaders lack different records
 		return
 	}
-	if r.Case.Extension.LacksTails() { // the ends of the logs show what the extension leaves to be saved
+	if r.Case.Extension.LacksTails() { // the ends of the logs are needed to know what remains to be saved after the extension
 		return
 	}
 	if lacking := slices.DeleteFunc(slices.Clone(holders), func(b incident.BrokerRef) bool { return !slices.Contains(r.WithoutRecords, b.Name) }); len(lacking) > 0 {
@@ -74,8 +74,9 @@ func (r *runbook) needsPlan() bool {
 	return r.Case.Extension.Needed || r.restart.Plan.Planned && (len(r.restart.Damaged) == 0 || len(r.repaired()) > 0)
 }
 
-// planIsOptional reports whether a plan that was only displayed offers nothing but changes that need confirmation and
-// that the verdict does not call for, on brokers that are not known to be down. That is no reason to stop or start one.
+// planIsOptional reports whether a plan is no reason to stop or start a broker. That is so if the plan was only
+// displayed, all its changes need confirmation, the verdict calls for none of them, and none of the affected brokers is
+// known to be down.
 func (r *runbook) planIsOptional() bool {
 	p := r.Planned
 	if !p.hasWork() || p.File != "" || len(p.Flags)+len(p.Forks) > 0 || r.Case.Extension.Needed || r.restart.Plan.Planned {
@@ -106,7 +107,7 @@ func changedBy(p *repair.Plan) (brokers []incident.BrokerRef) {
 	return brokers
 }
 
-// repair plans and applies the changes to the files.
+// repair adds the steps that plan and apply the changes to the files.
 func (r *runbook) repair() {
 	x := &r.Case.Extension
 	switch {
@@ -125,7 +126,7 @@ func (r *runbook) repair() {
 	}
 }
 
-// plan adds the making of a plan and its application, which the plan spells out.
+// plan adds the steps that make a plan and apply it. The plan itself prints the command that applies it.
 func (r *runbook) plan(flags []string) {
 	hint, brokers, file := &r.restart.Plan, r.repaired(), r.Out(planFile)
 	if hint.Records && !slices.Contains(flags, "--level") {
@@ -160,8 +161,8 @@ func (r *runbook) applyPlanned() {
 	}
 }
 
-// chooseHistory truncates the followers that Kafka would leave diverged. A plan never chooses between two histories
-// by itself.
+// chooseHistory adds the steps that truncate the followers that Kafka would leave diverged. A plan never chooses
+// between two histories by itself.
 func (r *runbook) chooseHistory() {
 	forks := r.Planned.Forks
 	var flags []string
@@ -176,10 +177,11 @@ func (r *runbook) chooseHistory() {
 		forks[0].Leader, forks[0].Partition, words.If(len(forks) > 1, " for example", ""), narrate.Brokers(verdict.BrokerRefs(followers...)))
 }
 
-// applyStep carries out a plan that has been written to a file. saved is set if the lost records are in an export.
+// applyStep returns the step that applies a plan file. saved is set if the lost records have been exported.
 func applyStep(p *repair.Plan, file string, out func(string) string, saved bool) steps.Step {
-	// If some actions are safe, the command confirms the extensions, because Kafka could elect a replica that was left
-	// short, and the truncations whose records are saved. The steps of a plan hold only if nothing is skipped.
+	// If only some actions need confirmation, the command confirms two kinds: extensions, because Kafka could elect a
+	// replica that was left short, and truncations whose records are saved. The steps stored in a plan are valid only
+	// if no action is skipped.
 	confirmed := p.Unconfirmed()
 	skipped := 0
 	if n := len(confirmed); n < len(p.Actions) {
@@ -195,7 +197,7 @@ func applyStep(p *repair.Plan, file string, out func(string) string, saved bool)
 	command := func(target ...string) string {
 		return visible.Command(slices.Concat([]string{"kafsck", "repair", "apply", file}, target, confirm)...)
 	}
-	// A broker that plans beside the bundles of the others repairs its own disks.
+	// A broker that plans from its own disks and the other brokers' bundles applies the repair in place.
 	patches := p.AfterCrash == nil || len(p.AfterCrash.OtherBrokers) == 0 || p.FromBundles()
 	text := words.If(patches, "Review the plan, and write a patch for each broker.", "Review the plan, and apply it.")
 	if skipped > 0 {
@@ -211,10 +213,10 @@ func applyStep(p *repair.Plan, file string, out func(string) string, saved bool)
 	return s
 }
 
-// AfterRepair returns the steps of a list that follow the application of its plan. The plan stores them.
+// AfterRepair returns the steps in list that come after the plan is applied. They are stored in the plan.
 //
-// It returns nil if an export is due before the repair, or an input before the start. The reader may apply the plan
-// without taking that step, and a start is then not known to be safe.
+// It returns nil if the list asks for an export before the repair, or for another input before the start. The reader
+// might skip that step and apply the plan, and a start would then not be known to be safe.
 func AfterRepair(list steps.List) steps.List {
 	before := func(kind steps.Kind) steps.List {
 		if i := slices.IndexFunc(list, func(s steps.Step) bool { return s.Kind == kind }); i >= 0 {

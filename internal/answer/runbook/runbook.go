@@ -1,9 +1,9 @@
-// Package runbook says what to do next. It turns the state of a cluster into one ordered list of steps, from now to
-// the closed incident. Every verb, the report and the browser show what remains of that list, and no other package
+// Package runbook says what to do next. It turns the state of a cluster into one ordered list of steps that ends with
+// closing the incident. Every verb, the report and the browser show the remaining steps of that list. No other package
 // tells the reader to start or stop a broker.
 //
-// A start is only listed once the models of the controller and of truncation show that it loses no record that an
-// input holds. Otherwise the list ends with the step that removes the doubt.
+// A start is listed only if the models of the controller and of truncation show that it loses none of the records in
+// the inputs. Otherwise the list ends with the step that resolves the uncertainty.
 package runbook
 
 import (
@@ -24,7 +24,7 @@ type Commands struct {
 	Again func(verb string, extra ...string) string
 	// Out returns a path for a new file, outside the inputs.
 	Out func(name string) string
-	// Unfiltered is the verdict on all partitions. It is set if this run judged only some of them.
+	// Unfiltered is the command that judges all partitions. It is set if this run judged only some of them.
 	Unfiltered string
 	// These say which flags were given.
 	Stopped, ServerLogs bool
@@ -40,10 +40,10 @@ type State struct {
 	Case *verdict.Case
 	Commands
 	Metadata verdict.Metadata
-	// Wait is the Case's, without the brokers that are proved to have been running.
+	// Wait is Case.Advice.Wait without the brokers that are proved to have been running.
 	Wait      verdict.Wait
 	HotCopies []incident.HotCopy
-	// Verb is the one that ran. The list does not send the reader back to it for details.
+	// Verb is the verb that is running. The steps never suggest running it again for details.
 	Verb string
 
 	// Saved is the export that has the lost records, if it has been made.
@@ -72,12 +72,12 @@ func (s *State) isRunning(b incident.BrokerRef) bool {
 	return slices.ContainsFunc(s.HotCopies, func(h incident.HotCopy) bool { return h.Broker == b })
 }
 
-// runbook is a list of steps in the making.
+// runbook builds a list of steps.
 type runbook struct {
 	State
 	restart *verdict.Restart
 	list    steps.List
-	// ended is set once a step has to be taken before anything further can be said.
+	// ended is set once the list has a step that must be done before any later step can be determined.
 	ended bool
 	// export is the file whose records a later step restores, or "".
 	export string
@@ -87,7 +87,7 @@ type runbook struct {
 	toStart []incident.BrokerRef
 }
 
-// order is the course of every incident. Each entry adds the steps that the state calls for, if any.
+// order lists the stages of every incident. Each stage adds the steps that the state calls for, if any.
 var order = []func(*runbook){
 	(*runbook).finishRepairs,
 	(*runbook).addEvidence,
@@ -115,7 +115,7 @@ func Steps(s State) steps.List {
 	if r.isIncident() {
 		r.toStart = verdict.Union(r.restart.Stopped, r.repaired()...)
 	} else if s.Case.Class() == verdict.OK && slices.Contains([]string{"check", "diff", "export", "predict leader"}, s.Verb) {
-		return nil // these verbs claim no all-clear for the cluster, so they need not ask for more evidence
+		return nil // these verbs do not claim that the cluster is healthy, so they need not ask for more evidence
 	}
 	for _, stage := range order {
 		if !r.ended {
@@ -151,7 +151,8 @@ func (r *runbook) keepStopped() (list steps.List) {
 	return list
 }
 
-// Warning returns what must not be done, for the first line of a verdict. word is empty if there is nothing.
+// Warning returns the "DO NOT START" warning for the first line of a verdict, and the brokers that it applies to. word
+// is empty if there is no warning.
 func Warning(list steps.List) (word, brokers string) {
 	if len(list) == 0 || list[0].Kind != steps.KeepStopped || len(list[0].Brokers) == 0 || list[0].IfDown {
 		return "", ""
@@ -180,14 +181,15 @@ func ids(brokers []incident.BrokerRef) []int32 {
 	return list
 }
 
-// ToVerdict is the list of a verb that has found something, but has not looked at enough to say what to do.
+// ToVerdict returns a step that runs the full verdict. It is for a verb that has found a problem, but has not examined
+// enough to say what to do.
 func ToVerdict(c Commands) steps.List {
 	s := Inspect("Get the verdict, which ends with the steps.", cmp.Or(c.Unfiltered, c.Again("")))
 	s.Continues = true
 	return steps.List{s}
 }
 
-// Inspect returns a step that only shows something. A verb uses it for a step of its own.
+// Inspect returns a step that only shows information. Verbs use it to add steps of their own.
 func Inspect(text, command string) steps.Step {
 	return steps.Step{Kind: steps.Inspect, Brokers: []int32{}, Title: "look at the details", Text: text, Command: command}
 }

@@ -14,7 +14,8 @@ import (
 	"kafsck/repair"
 )
 
-// Write is the list of a salvage or a scan that has only shown its result. command writes it.
+// Write returns the steps for a salvage or a scan that has only displayed its result. command is the command that
+// writes the result.
 func Write(text, command string) steps.List {
 	return steps.List{{Kind: steps.Repair, Brokers: []int32{}, Title: "write the result", Text: text, Command: command, Continues: true}}
 }
@@ -31,7 +32,7 @@ func AfterSalvage(p *repair.Plan, out string) (list steps.List) {
 		check := Inspect("Check the result.", OnPaths(at)("check"))
 		check.Instead = []steps.Alternative{{Text: "To use only its records, export them:", Command: OnPaths(at)("export", "--out", "records.jsonl")}}
 		list = append(list, check)
-		// A scanned log may be incomplete, and the name of one whose partition is unknown is a placeholder.
+		// A scanned log may be incomplete. If its partition is unknown, its name is only a placeholder.
 		if !scanned && (r.Broker != nil || slices.ContainsFunc(partitions, func(x incident.ElectedPartition) bool { return x.Topic != repair.CarvedTopic })) {
 			list = append(list, placeSalvaged(p, r, at, partitions)...)
 		}
@@ -50,8 +51,9 @@ func placedIn(p *repair.Plan, root int) (list []incident.ElectedPartition) {
 	return list
 }
 
-// placeSalvaged makes a salvaged log the leader's. The order matters: a replica in the ISR or ELR that lacks the data
-// is elected as soon as its broker is up, and the salvaged log is then truncated to match (KIP-966).
+// placeSalvaged adds the steps that make a salvaged log the leader's log. The order matters: a replica in the ISR or
+// ELR that lacks the data is elected as soon as its broker is up, and the salvaged log is then truncated to match
+// (KIP-966).
 func placeSalvaged(p *repair.Plan, r *repair.Root, at string, partitions []incident.ElectedPartition) (list steps.List) {
 	id, v := "N", releaseOf(p)
 	var leader []incident.BrokerRef

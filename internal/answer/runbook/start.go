@@ -12,7 +12,7 @@ import (
 	"kafsck/internal/base/words"
 )
 
-// checkStart ends the list if the inputs cannot show that a start keeps every record that they hold.
+// checkStart ends the list unless the inputs show that a start keeps all of their records.
 func (r *runbook) checkStart() {
 	x := r.restart
 	if r.ended = len(r.Case.Disks.Failing()) > 0; r.ended {
@@ -34,7 +34,7 @@ func (r *runbook) checkStart() {
 	r.ended = true
 	switch _, _, ordered := x.StartOrder(); {
 	case r.electsBest() && len(r.decisiveDisks())+len(x.Unchecked)+r.Case.Unread == 0:
-		r.ended = false // its steps are checked by the prediction for each leader
+		r.ended = false // the prediction for each leader checks the steps of electBest
 	case r.waitsForEvidence():
 	case r.Unfiltered != "":
 		s := r.add(steps.Inspect, "check all partitions", r.toStart, "Only some partitions were judged, so the start is not checked. Get the remaining steps from all of them.")
@@ -80,7 +80,7 @@ func (r *runbook) isDead(id int32) bool { return slices.Contains(r.restart.Dead,
 
 const inSync = "wait until no partition is under-replicated"
 
-// start brings the stopped brokers up, and then those with new disks.
+// start adds the steps that start the stopped brokers, and then the brokers with new disks.
 func (r *runbook) start() {
 	if r.electsBest() {
 		r.electBest()
@@ -103,7 +103,8 @@ func (r *runbook) startInOrder() {
 		r.add(steps.Start, "start "+narrate.Brokers(first), first, "%sStart %s, and %s.", clients, narrate.Brokers(first)+words.If(len(first) > 1, " in any order", ""), wait)
 	}
 	if len(x.Elections) > 0 {
-		// The short command also reaches partitions that were not checked, or that have to wait for a later broker.
+		// The short command covers all partitions, including any that were not checked or that must wait for a later
+		// broker.
 		all := len(later)+len(r.Case.Seen.Absent) == 0
 		r.list = append(r.list, forceElections(x.Elections, x.Release, all, r.files(), "Elect leaders for the partitions that still have none. Repeat this until every partition has one.")...)
 	}
@@ -112,8 +113,8 @@ func (r *runbook) startInOrder() {
 	}
 }
 
-// replaceDead comes last, because Kafka could elect a broker with an empty disk as the last known leader. All other
-// replicas would then be truncated.
+// replaceDead adds the steps that start dead brokers on new disks. They come last, because Kafka could elect a broker
+// with an empty disk as the last known leader. All other replicas would then be truncated.
 func (r *runbook) replaceDead() {
 	x := r.restart
 	dead := verdict.BrokerRefs(x.Dead...)
@@ -130,15 +131,15 @@ func (r *runbook) replaceDead() {
 	}
 }
 
-// files provides the input files of commands inline, outside the inputs.
+// files returns a fileFor that creates each file with a shell command, outside the input directories.
 func (r *runbook) files() fileFor {
 	return func(name, content string, entries int) (string, []string) {
 		return inlineFile(r.Out(name), content, entries)
 	}
 }
 
-// AfterPrediction returns the steps for someone who has predicted the starts. A start that fails for the release or
-// the configuration that the prediction was asked about must be corrected first.
+// AfterPrediction returns the steps to follow after kafsck predict start. If a start fails with the given release or
+// configuration, that must be corrected first.
 func AfterPrediction(s State, starts []*incident.BrokerStart, effects verdict.StartEffects) (list steps.List) {
 	if i := slices.IndexFunc(starts, func(b *incident.BrokerStart) bool { return b.Advice != "" }); i >= 0 {
 		b, flags := starts[i], []string{"start"}

@@ -11,10 +11,11 @@ import (
 	"kafsck/internal/base/words"
 )
 
-// Unfinished is a repair in place, or its undo, that was interrupted.
+// Unfinished describes an interrupted in-place repair, or an interrupted undo of one.
 type Unfinished struct {
-	Brokers []incident.BrokerRef // none if its id is unknown
-	// Dir is the log directory. Here is set if its journal is on this machine, and not only its copy or bundle.
+	Brokers []incident.BrokerRef // empty if the broker id is unknown
+	// Dir is the log directory. Here is set if its journal is on this machine, and false if the input is only a copy or
+	// a bundle.
 	Dir  string
 	Here bool
 	// Repeat is the command that finishes the repair. It is empty if it is unknown, or if an undo has begun.
@@ -28,19 +29,20 @@ func (u Unfinished) undo() string {
 // UnfinishedWord is the label before Unfinished.Sentence.
 const UnfinishedWord = "UNFINISHED REPAIR"
 
-// Sentence is what every verb, the report and the browser say first.
+// Sentence returns the warning that every verb, the report and the browser show first.
 func (u Unfinished) Sentence() string {
 	who := words.If(len(u.Brokers) > 0, narrate.Brokers(u.Brokers), "its broker")
 	return fmt.Sprintf("Do not start %s. A repair of %s was interrupted.", who, u.Dir)
 }
 
-// Warning returns the lines with which a verb begins in a terminal.
+// Warning returns the lines that a verb prints first in a terminal.
 func (u Unfinished) Warning() []string {
 	lines := steps.Wrap(UnfinishedWord+"  ", u.Sentence())
 	return append(lines, "  Repeat that command, or revert it with "+visible.Escape(u.undo()))
 }
 
-// finishRepairs comes first, because nothing can be concluded from a directory that is half changed.
+// finishRepairs adds the steps that finish interrupted repairs. They come first, because nothing can be concluded from
+// a half-changed directory.
 func (r *runbook) finishRepairs() {
 	for _, u := range r.Unfinished {
 		s := r.add(steps.Repair, "end the interrupted repair", u.Brokers, "Revert the interrupted repair of %s%s.", u.Dir, words.If(u.Here, "", " on its broker, and copy or collect that again"))
@@ -54,7 +56,7 @@ func (r *runbook) finishRepairs() {
 	}
 }
 
-// AfterInterruption is the list of a verb that does nothing while a repair is unfinished.
+// AfterInterruption returns the steps for a verb that refuses to run while a repair is unfinished.
 func AfterInterruption(c Commands) steps.List {
 	r := &runbook{State: State{Commands: c}}
 	r.finishRepairs()

@@ -1,4 +1,4 @@
-// Package tails decides, for a partition whose in-sync replicas all crashed, which offsets each replica lacks and
-// which copy supplies them. It uses only what a bundle also knows, so the verdict, collect and the plans of
-// separate brokers all arrive at the same answer.
+// Package tails decides, for a partition whose in-sync replicas all crashed, which offsets each replica lacks and which
+// copy supplies them. It uses only information that bundles also contain, so the verdict, collect and the plans of
+// separate brokers all reach the same answer.
 package tails

@@ -16,10 +16,10 @@ type holding struct {
 	end   int64          // the offset after its last intact batch of the newest history
 	// compacted are the parts of spans in which the cleaner has left no batch.
 	compacted []replica.Span
-	// unflushed is the base offset of the first segment that a start after a crash reads again.
+	// unflushed is the base offset of the first segment that log recovery reads after a crash.
 	unflushed int64
-	// damaged is the offset of the first damaged batch at or after unflushed. It is the constant
-	// never if there is no such batch.
+	// damaged is the offset of the first damaged batch at or after unflushed. If there is none, damaged equals the
+	// constant never.
 	damaged    int64
 	torn       bool // it ends with a partly written batch, or with zeros
 	forked     bool // it also has batches that diverge from the newest history
@@ -78,8 +78,8 @@ func holdingOf(p *incident.Partition, c *incident.Copy, newest *incident.Copy) h
 	return h
 }
 
-// leadingGap returns the gap that the first segments leave if a crash has emptied them. The log itself reports only
-// gaps between two batches.
+// leadingGap returns the gap at the start of a log whose first segments were emptied by a crash. The log itself reports
+// only gaps between two batches.
 func leadingGap(l *replica.Log) []replica.Anomaly {
 	for i, s := range l.Segments {
 		emptied := s.Log.Size == 0 || slices.ContainsFunc(l.Anomalies.Kept, func(a replica.Anomaly) bool {
@@ -95,8 +95,8 @@ func leadingGap(l *replica.Log) []replica.Anomaly {
 	return nil
 }
 
-// damagedFrom returns the first offset that some damage affects. Damaged bytes between two consecutive offsets
-// count from the start of their segment, unless they are at the end of the log.
+// damagedFrom returns the first offset affected by the damage a. For damaged bytes between two consecutive offsets,
+// that is the start of their segment, unless the bytes are at the end of the log.
 func damagedFrom(l *replica.Log, a replica.Anomaly) int64 {
 	if a.From < 0 && a.Segment == len(l.Segments)-1 && a.Position+a.Length == l.Segments[a.Segment].Log.Size {
 		return l.LogEndOffset

@@ -11,7 +11,7 @@ import (
 // Advice says which brokers to keep stopped and which files to save, so that the last copies of lost records
 // survive.
 type Advice struct {
-	// KeepStopped are the brokers that truncate lost records when they follow one of Leaders.
+	// KeepStopped are the brokers that would truncate the lost records on following one of Leaders.
 	KeepStopped, Leaders []incident.BrokerRef
 	// Guess is set if a leader is only guessed. Uncertain is set if the truncation depends on the Kafka
 	// release, or on whether an epoch file is repaired first.
@@ -82,7 +82,7 @@ func Advise(p *incident.Partition) Advice {
 			case replica.Delete:
 				a.save(c)
 			case replica.Deleted, replica.Replaced, replica.Swap:
-				if len(l.Files) == 0 { // shard files of earlier releases do not list the single files
+				if len(l.Files) == 0 { // shard files from earlier releases do not list the individual files
 					a.save(c)
 				}
 			}

@@ -13,7 +13,7 @@ import (
 // Case is the verdict on all inputs. The zero value is ready for Add.
 type Case struct {
 	Question
-	// Gone, AtRisk and Repairable add up the losses of all partitions, as Parts splits them.
+	// Gone, AtRisk and Repairable total the losses of all partitions, split in the same way as by Parts.
 	Gone, AtRisk, Repairable Totals
 	Uncommitted              Count
 	Advice                   Advice
@@ -28,14 +28,14 @@ type Case struct {
 	Written incident.Period
 	// PassedOver has the unclean elections whose new leader is not among the inputs.
 	PassedOver Events
-	// UnknownEnd is set if no copy has the records of some loss, and nothing shows where it ends.
+	// UnknownEnd is set if some loss has an unknown end offset and no copy has its records.
 	UnknownEnd bool
 	// History is set if the inputs hold cluster metadata, but no partition.
 	History *History
 	Disks   Disks
 	// Crashed is the number of partitions that are undetermined only because of a crash.
 	Crashed int
-	// Unread is the number of paths that could not be read, those of partitions included.
+	// Unread is the number of paths that could not be read, including paths in partitions.
 	Unread int
 	// Empty says that the inputs hold neither a partition nor cluster metadata.
 	Empty bool
@@ -50,7 +50,7 @@ type Case struct {
 	headings     headings
 
 	status Status
-	counts [classes]int // the number of findings for Damaged and Warning; of partitions for the other classes
+	counts [classes]int // counts findings for Damaged and Warning, and partitions for the other classes
 	events Events
 	topics map[string]Totals
 }

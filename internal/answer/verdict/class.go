@@ -2,7 +2,7 @@ package verdict
 
 import "kafsck/finding"
 
-// Class says how bad things are. A greater class is worse.
+// Class is the severity of a verdict. A greater class is worse.
 type Class uint8
 
 // The classes.
@@ -15,7 +15,7 @@ const (
 	Differs
 	Damaged
 	LosesAnyway // no leader, and every replica lacks records
-	Repairable  // missing from the leader's log, and a repair restores them
+	Repairable  // records are missing from the leader's log, but a repair restores them
 	AtRisk      // the leader's next start deletes records
 	MaybeLost   // records are gone, without proof that they were committed
 	Lost

@@ -17,7 +17,7 @@ type Event struct {
 	Cluster      *incident.Cluster
 	Cause        string
 	Leader       int32 // -1 without a known election
-	FromMs, ToMs int64 // first and last election, -1 unknown
+	FromMs, ToMs int64 // times of the first and last election; -1 if unknown
 	Partitions   int
 	Totals       Totals
 	Groups       []string // consumer groups that had read lost records, sorted
@@ -31,7 +31,7 @@ type eventEntry struct {
 	partition string
 }
 
-// Add records an election in a partition with what it lost. election may be nil.
+// Add records an election in a partition, together with the records that it lost. election may be nil.
 func (e *Events) Add(cluster *incident.Cluster, topic, partition, cause string, election *incident.Election, losses ...incident.Loss) {
 	x := Event{Cluster: cluster, Cause: cause, Leader: -1, FromMs: -1, ToMs: -1, Totals: Total(topic, losses)}
 	if election != nil {

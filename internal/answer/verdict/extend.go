@@ -11,9 +11,10 @@ import (
 type Extension struct {
 	// Needed means that a crash has shortened a replica that Kafka may elect.
 	Needed bool
-	// Running are the brokers that prevent it, because a plan never changes a partition while one of them runs.
+	// Running are the running brokers that prevent the extension. A plan never changes a partition while one of its
+	// brokers is running.
 	Running []incident.BrokerRef
-	// Folder is the name of the folder with the bundles, or "" without any.
+	// Folder is the name of the folder with the bundles, or "" if there are no bundles.
 	Folder string
 	// Brokers lists the brokers whose bundle has a replica of a crashed partition.
 	Brokers []BundledBroker
@@ -41,8 +42,8 @@ func (x *Extension) add(f *incident.Facts) {
 	}
 }
 
-// AwaitsExtension reports whether a crash has left a partition's replicas uneven. The plan that extends them also
-// ends their differences and the findings that follow from those, so the verdict lists neither.
+// AwaitsExtension reports whether a crash has left a partition's replicas with different lengths. The plan that extends
+// them also resolves their differences and the resulting findings, so the verdict lists neither.
 func AwaitsExtension(p *incident.Partition) bool {
 	crash := p.PendingCrash()
 	return crash != nil && (crash.Shortest != nil || p.NeedsExtension())

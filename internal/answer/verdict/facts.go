@@ -15,8 +15,8 @@ import (
 	"kafsck/logdir"
 )
 
-// FactsOf returns the facts of a partition. It is the only function of this package that needs open logs, so a
-// partition from a shard must bring the result with it.
+// FactsOf returns the facts of a partition. It is the only function in this package that needs open logs, so a
+// partition loaded from a shard must already contain its facts.
 func FactsOf(p *incident.Partition) *incident.Facts {
 	if p.Facts != nil {
 		return p.Facts
@@ -71,8 +71,9 @@ func findExtension(p *incident.Partition, f *incident.Facts) {
 	}
 }
 
-// findStopped finds the replicas that are down, and the followers that a start leaves diverged. The metadata may be
-// too old to show that a follower is down, but one that still has what its leader replaced cannot be running.
+// findStopped finds the replicas that are down, and the followers that stay diverged after a start. The metadata may be
+// too old to show that a follower is down, but a follower that still has records which its leader has replaced cannot
+// be running.
 func findStopped(p *incident.Partition, f *incident.Facts) {
 	crashed := func(id int32) bool {
 		crash := p.PendingCrash()
@@ -110,8 +111,8 @@ func splitsBatch(c *incident.Copy, offset int64) bool {
 	return false
 }
 
-// findLeaders applies the model of the controller to find who may be elected, and the model of truncation to find
-// what that would lose.
+// findLeaders uses the controller model to find which replicas may be elected, and the truncation model to find what
+// each election would lose.
 func findLeaders(p *incident.Partition, f *incident.Facts) {
 	crash, dead := p.PendingCrash(), func(id int32) bool { return slices.Contains(p.Cluster.Dead, id) }
 	var last struct{ replicas, isr []int32 }
@@ -172,14 +173,14 @@ func lacksCommitted(p *incident.Partition, id int32) bool {
 	})
 }
 
-// isHarmful reports whether another replica would truncate records under a leader, beyond those that the plan or
-// the export keeps.
+// isHarmful reports whether electing leader would make another replica truncate records that neither the plan nor the
+// export preserves.
 func isHarmful(p *incident.Partition, f *incident.Facts, leader *incident.Copy) bool {
 	if !leader.Readable() {
 		return true
 	}
 	if f.Extend && !slices.Contains(f.Unextended, leader.Broker) {
-		return false // it will have the longest log
+		return false // after the extension, this leader has the longest log
 	}
 	if i := slices.IndexFunc(p.Candidates, func(c incident.Candidate) bool { return c.Leader == leader.Broker }); i >= 0 && !f.Extend {
 		return Loses(p.Candidates[i])
@@ -188,7 +189,7 @@ func isHarmful(p *incident.Partition, f *incident.Facts, leader *incident.Copy) 
 	return slices.ContainsFunc(p.ReadableLive(), func(follower *incident.Copy) bool {
 		kept := follower.Log.LogEndOffset
 		if baseline != nil && baseline != follower && !f.Extend {
-			kept = TruncatedTo(p, baseline, follower) // the export has everything after that
+			kept = TruncatedTo(p, baseline, follower) // the export has all records from this offset on
 		}
 		return follower != leader && TruncatedTo(p, leader, follower) < kept
 	})
@@ -218,8 +219,9 @@ func findUnchecked(p *incident.Partition, f *incident.Facts) {
 	}
 }
 
-// findPeriod finds when the lost records that no copy has were written: after the last record that is left before
-// them, and before the crash or the election that lost them. A replay of the others would write them twice.
+// findPeriod finds the period in which the unrecoverable records were written. It lies between the last surviving
+// record before them and the crash or election that lost them. Records that some copy has are left out, because a
+// replay would write them twice.
 func findPeriod(p *incident.Partition, f *incident.Facts) {
 	for i := range p.Losses {
 		l := &p.Losses[i]
@@ -235,8 +237,8 @@ func findPeriod(p *incident.Partition, f *incident.Facts) {
 	}
 }
 
-// periodFrom returns the time from the newest record below an offset until a loss. It begins at -1 if there is no
-// such record. Records that have reused the offsets since the loss do not count.
+// periodFrom returns the period from the newest record below offset until the loss at lostMs. It begins at -1 if there
+// is no such record. Records that have reused the offsets since the loss do not count.
 func periodFrom(p *incident.Partition, offset, lostMs int64) incident.Period {
 	period := incident.Period{FromMs: -1, ToMs: lostMs}
 	beginAt := func(ms int64) {
@@ -257,7 +259,7 @@ func periodFrom(p *incident.Partition, offset, lostMs int64) incident.Period {
 	return period
 }
 
-// BrokerRefs names brokers by their ids.
+// BrokerRefs converts broker ids to references.
 func BrokerRefs(ids ...int32) (refs []incident.BrokerRef) {
 	for _, id := range ids {
 		refs = Union(refs, incident.BrokerRef{ID: id, Known: true, Name: strconv.Itoa(int(id))})

@@ -14,9 +14,10 @@ import (
 // Seen counts how much of the cluster a verdict could compare.
 type Seen struct {
 	Partitions int
-	// Compared have at least two replicas that were read. Removed belong to topics that are out of service.
+	// Compared counts the partitions of which at least two replicas were read. Removed counts the partitions of topics
+	// that are out of service.
 	Compared, Removed int
-	// Brokers have the live replicas.
+	// Brokers are the brokers that hold the live replicas.
 	Brokers []incident.BrokerRef
 	// Absent are the brokers that have replicas, but no disk among the inputs.
 	Absent []int32
@@ -45,7 +46,7 @@ func (s *Seen) add(p *incident.Partition) {
 	s.Lagging = s.Lagging || slices.ContainsFunc(p.Divergences, func(d incident.Divergence) bool { return d.Kind == diff.Behind && d.A.Broker != d.B.Broker })
 }
 
-// History counts what cluster metadata show without any partition's log.
+// History summarises the cluster metadata when the inputs have no partition logs.
 type History struct {
 	UncleanElections, Leaderless int
 	// ZooKeeperOnly is set if the inputs are ZooKeeper's files without any broker. Nothing is counted then.
@@ -76,13 +77,13 @@ func HistoryOf(inc *incident.Incident) (sum *History) {
 // headings counts each partition under one class. For Damaged and Warning it counts findings.
 type headings struct {
 	counts     [classes]int
-	leaderless [classes]int // those of counts that have no leader
-	// planned counts the findings about whole nodes that a plan repairs.
+	leaderless [classes]int // the part of counts that is for partitions without a leader
+	// planned counts the node-level findings that a plan repairs.
 	planned   [classes]int
 	extending bool
 }
 
-// Heading returns the class under which a partition is counted. Findings and failed reads are counted apart.
+// Heading returns the class under which a partition is counted. Findings and failed reads are counted separately.
 func (q Question) Heading(p *incident.Partition, v Partition) Class {
 	switch parts := Parts(p); {
 	case len(parts) > 0:
@@ -201,8 +202,8 @@ func (c *Case) Headline(k Class) string {
 	return c.allClear()
 }
 
-// records counts the records of a class and their partitions. A partition with records of several classes is
-// counted as new only once.
+// records formats the number of records in a class and the number of their partitions. A partition that an earlier
+// headline has counted is given as one "of those partitions".
 func (c *Case) records(k Class) string {
 	t := c.Totals(k)
 	text := t.Phrase() + words.If(t.Committed.Ranges == 0, ",", "") + " in "
@@ -235,7 +236,7 @@ func (c *Case) undetermined(n int) string {
 	}
 }
 
-// allClear returns the sentence of an OK, with its limits.
+// allClear returns the sentence of an OK headline, including its caveats.
 func (c *Case) allClear() string {
 	s, intact := &c.Seen, words.If(c.LossOnly, "no sign of a loss", "nothing is damaged")
 	text := c.Known.NothingLost() + words.If(len(s.Absent) > 0, " as far as these inputs show", "") + words.If(c.LossOnly, "", ", nothing is damaged")

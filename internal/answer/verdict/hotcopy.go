@@ -13,7 +13,7 @@ const (
 	newCopy      = "a new copy, from the stopped broker or from a snapshot of its volume."
 )
 
-// BetterCopy is the constant of that name, with other advice for a cluster that uses ZooKeeper.
+// BetterCopy returns the constant BetterCopy, or different advice if the cluster uses ZooKeeper.
 func (w Wait) BetterCopy() string {
 	switch {
 	case w.HasZooKeeper:

@@ -86,8 +86,8 @@ func leaderStatus(p *incident.Partition) Status {
 	return StatusOf(AllLose(p), !p.Ruling.Judged || noEligibleCandidate(p))
 }
 
-// Unjudged reports whether a partition has no usable leader's log to compare with. It returns false
-// if a --known file already lists the partition as undetermined or leaderless.
+// Unjudged reports whether a partition lacks a usable leader log to compare with. It returns false if a --known file
+// already lists the partition as undetermined or leaderless.
 func Unjudged(p *incident.Partition) bool { return !p.Ruling.Judged && !p.Known.Unsettled }
 
 // RepeatsKnown reports whether a note about a short log only repeats a loss that --known lists.

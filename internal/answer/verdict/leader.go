@@ -47,7 +47,7 @@ type LeaderChoice struct {
 	Lost         Totals
 	RepairFirst  bool // the recommended leader starts only with a repaired epoch file
 	Forked       bool // a follower stays different from the recommended leader
-	EpochsMatter bool // with other epoch files a follower would truncate elsewhere
+	EpochsMatter bool // with different epoch files, a follower would truncate at a different offset
 	// Holes means that a follower in the ISR lacks committed records, so that a failover loses them.
 	Holes bool
 	// Findings and Incomplete determine the exit code. Findings is set if no replica can lead, or

@@ -7,7 +7,7 @@ import (
 	"kafsck/logdir"
 )
 
-// Metadata says what the inputs lack of the cluster metadata.
+// Metadata says which cluster metadata the inputs lack.
 type Metadata struct {
 	// ZooKeeper is set if every cluster without metadata uses ZooKeeper.
 	ZooKeeper bool
@@ -19,15 +19,17 @@ type Metadata struct {
 	SnapshotOnly bool
 	// Absent is set if stopped KRaft nodes are among the inputs, and none has a metadata log.
 	Absent bool
-	// Complete is set if a cluster without any metadata has a broker whose entire log directories are there.
+	// Complete is set if a cluster has no metadata, but the inputs have the complete log directories of at least one of
+	// its brokers.
 	Complete bool
-	// Rebuildable is set if a cluster without any metadata has several brokers whose entire log directories are there.
+	// Rebuildable is set if a cluster has no metadata, but the inputs have the complete log directories of several of
+	// its brokers.
 	Rebuildable bool
 	// Refetching are the nodes that must fetch their metadata log from the controllers again.
 	Refetching []incident.BrokerRef
 }
 
-// MetadataOf returns what some clusters lack.
+// MetadataOf returns which metadata the inputs lack for the given clusters.
 func MetadataOf(clusters []*incident.Cluster) (m Metadata) {
 	kraft := false
 	incomplete := func(b *logdir.Broker) bool {
@@ -52,7 +54,7 @@ func MetadataOf(clusters []*incident.Cluster) (m Metadata) {
 	return m
 }
 
-// Lack is the first half of a sentence on why the current leaders are not known.
+// Lack returns the first half of a sentence that explains why the current leaders are unknown.
 func (m Metadata) Lack() string {
 	switch {
 	case m.ZooKeeper && m.Unusable:

@@ -90,7 +90,7 @@ func LossClass(p *incident.Partition, l *incident.Loss) Class {
 	return MaybeLost
 }
 
-// Part is the losses of one partition that have the same class, and so share a headline.
+// Part holds the losses of one partition that have the same class, and so share a headline.
 type Part struct {
 	Class  Class
 	Losses []incident.Loss

@@ -13,7 +13,7 @@ type PlanHint struct {
 	Records bool                // an action needs --level records
 	Salvage bool                // several replicas of a partition are damaged, which calls for a salvage
 	Listed  bool                // a finding is a gap that an earlier salvage listed
-	damaged map[string][]string // brokers by partition
+	damaged map[string][]string // the damaged brokers, by partition
 }
 
 // Add notes what a plan could do about one finding.

@@ -12,10 +12,10 @@ import (
 // Remains sums up, by topic, the records that Kafka has removed and that can still be saved. They change
 // neither the class nor the exit code, because a deletion is usually deliberate.
 type Remains struct {
-	// Release is that of the cluster, for commands of Kafka's tools.
+	// Release is the cluster's Kafka release, which the commands for Kafka's tools depend on.
 	Release broker.Version
-	// Controllers is set if the groups' offsets are in -stray directories although nobody deleted them. The cluster
-	// has then lost all its metadata, which a rebuild for these controllers restores.
+	// Controllers is set if the groups' offsets are in -stray directories although nobody deleted them. That means the
+	// cluster has lost all its metadata, which can be restored by rebuilding it for these controllers.
 	Controllers []int32
 
 	topics map[remainsKey]TopicRemains
@@ -31,12 +31,13 @@ type remainsKey struct {
 type TopicRemains struct {
 	incident.Remains
 	Topic, TopicID string
-	Partitions     int // those that have such records
+	Partitions     int // the number of partitions with such records
 	// Reported is set if the finding topics-set-aside names the topic.
 	Reported bool
 }
 
-// Add counts a partition. Retention on Kafka's own topics is left out, since nobody may send those records again.
+// Add counts a partition. It ignores records that retention removed from Kafka's internal topics, since those must not
+// be produced again.
 func (r *Remains) Add(p *incident.Partition) {
 	x := p.Remains
 	if x == nil || x.Why == incident.RemovedByRetention && IsInternal(p.Topic) {
@@ -66,7 +67,7 @@ func (t *TopicRemains) add(o TopicRemains) {
 	t.DeletedMs = max(t.DeletedMs, o.DeletedMs)
 }
 
-// KeptUntilMs returns when a broker that kept running removes the files; 0 if that is not known.
+// KeptUntilMs returns when a broker that keeps running will remove the files, or 0 if that is not known.
 func (t *TopicRemains) KeptUntilMs() int64 {
 	if !t.Queued || t.Pending || t.DeletedMs == 0 {
 		return 0
@@ -74,8 +75,8 @@ func (t *TopicRemains) KeptUntilMs() int64 {
 	return Sum(t.DeletedMs, t.DelayMs)
 }
 
-// Topics returns the topics that were removed in one of some ways, or all if none is given. Users' topics come
-// first, and among them those with the most records.
+// Topics returns the topics that were removed in any of the given ways, or all topics if no way is given. User topics
+// come first, ordered by descending number of records.
 func (r *Remains) Topics(ways ...incident.Removal) []TopicRemains {
 	list := slices.DeleteFunc(slices.Collect(maps.Values(r.topics)), func(t TopicRemains) bool { return len(ways) > 0 && !slices.Contains(ways, t.Why) })
 	rank := func(t TopicRemains) int64 {
@@ -95,7 +96,7 @@ func (r *Remains) Deleted() []TopicRemains {
 	return r.Topics(incident.RemovedWithTopic, incident.RemovedOrMoved)
 }
 
-// SumRemains adds up some topics. The names in the result mean nothing.
+// SumRemains adds up the given topics. The name fields of the result are meaningless.
 func SumRemains(list []TopicRemains) (sum TopicRemains) {
 	for _, t := range list {
 		sum.add(t)

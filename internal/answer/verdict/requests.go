@@ -15,7 +15,7 @@ const maxRequests = 6
 // replacement is a bundle that must be collected again.
 type replacement struct {
 	broker, command    string
-	partitions, topics []string // to be fingerprinted in full by the new bundle
+	partitions, topics []string // the new bundle must fingerprint these in full
 }
 
 func (c *Case) addRequests(p *incident.Partition) {
@@ -73,8 +73,8 @@ func (c *Case) CopyAdvice() string {
 // Collection is a command that collects what a bundle lacks. Broker is empty if it has to run on every broker.
 type Collection struct{ Broker, Command string }
 
-// Collections says how to collect what the bundles lack, or returns nothing if they lack nothing. Bundles that
-// must be replaced come first, because added detail fits only the bundle that it was requested for.
+// Collections says how to collect the data that the bundles lack, if any. Bundles that must be replaced come first,
+// because added detail is valid only for the bundle that it was requested for.
 func (c *Case) Collections() (advice string, list []Collection) {
 	switch {
 	case len(c.replacements) > 0:

@@ -15,19 +15,20 @@ type Restart struct {
 	// Stopped are the brokers that have to be started. Dead are those whose disks are gone for good.
 	Stopped []incident.BrokerRef
 	Dead    []int32
-	// Unsaved are the brokers with lost records that no repair puts back, so that they have to be exported.
+	// Unsaved are the brokers that hold lost records which no repair restores. Those records have to be exported.
 	Unsaved []incident.BrokerRef
 	// Damaged are the brokers whose files a repair plan changes, apart from extensions.
 	Damaged []incident.BrokerRef
 	Plan    PlanHint
-	// Unrepaired has the first finding of each code that no plan repairs, and UnrepairedCount counts them all.
+	// Unrepaired lists the findings that no plan repairs, keeping only the first for each code. UnrepairedCount counts
+	// all of them.
 	Unrepaired      []finding.Finding
 	UnrepairedCount int
-	// Blocking are the findings about whole nodes that no plan repairs, and that make a start unsafe.
+	// Blocking are the node-level findings that make a start unsafe and that no plan repairs.
 	Blocking []finding.Finding
-	// Unchecked are the missing disks without which the start cannot be checked.
+	// Unchecked are the brokers whose missing disks are needed to check the start.
 	Unchecked []int32
-	// Elections are the partitions that may wait for a dead broker.
+	// Elections are the partitions that may stay without a leader because they wait for a dead broker.
 	Elections []incident.ElectedPartition
 	// NoDirectory are the replicas that Kafka may elect although they would start empty.
 	NoDirectory []Replica
@@ -37,7 +38,8 @@ type Restart struct {
 	Guessed bool
 	// Stale is set if the cluster metadata are older than some log.
 	Stale bool
-	// Unverified is set for a partition from a shard of an earlier release, which lacks the facts for a start.
+	// Unverified is set if a partition comes from a shard of an earlier release, which lacks the facts needed to check
+	// a start.
 	Unverified bool
 
 	// These describe the cluster, for the commands of Kafka's tools.
@@ -135,7 +137,7 @@ func (r *Restart) addFindings(list []finding.Finding) {
 	}
 }
 
-// addNodeFindings adds findings that belong to no partition. Topics that are set aside do not hinder a start.
+// addNodeFindings adds findings that belong to no partition. Topics that were set aside do not block a start.
 func (r *Restart) addNodeFindings(list []finding.Finding) {
 	for i := range list {
 		if f := &list[i]; f.Severity >= finding.Damage && !check.Planned(f) && f.Code != finding.TopicsSetAside {
@@ -146,8 +148,9 @@ func (r *Restart) addNodeFindings(list []finding.Finding) {
 	}
 }
 
-// RisksElection reports whether stopping some brokers stops the entire ISR of a partition in which one of them lacks
-// committed records. The facts assume that such a partition keeps its leader, so they cannot check that start.
+// RisksElection reports whether stopping the given brokers stops the entire ISR of a partition in which an ISR member
+// lacks committed records. FactsOf assumes that such a partition keeps its leader, so its result cannot be used to
+// check the restart.
 func (r *Restart) RisksElection(stopped []incident.BrokerRef) bool {
 	runs := func(id int32) bool {
 		return !slices.Contains(stopped, BrokerRefs(id)[0]) && !slices.Contains(r.Dead, id)
@@ -177,7 +180,8 @@ func (r *Restart) StartOrder() (first, later []incident.BrokerRef, ok bool) {
 	return nil, nil, false
 }
 
-// electsSafelyWithout reports whether every contested partition gets a harmless leader while some brokers wait.
+// electsSafelyWithout reports whether every contested partition gets a harmless leader while the waiting brokers stay
+// down.
 func (r *Restart) electsSafelyWithout(waiting []incident.BrokerRef) bool {
 	waits := func(id int32) bool {
 		return slices.ContainsFunc(waiting, func(b incident.BrokerRef) bool { return b.ID == id })
@@ -192,7 +196,8 @@ func (r *Restart) electsSafelyWithout(waiting []incident.BrokerRef) bool {
 	return len(waiting) == 0 || r.HasQuorumWithout(waits)
 }
 
-// HasQuorumWithout reports whether a majority of the controllers is up without the dead ones and some others.
+// HasQuorumWithout reports whether a majority of the controllers is up, not counting dead ones and those for which down
+// returns true.
 func (r *Restart) HasQuorumWithout(down func(id int32) bool) bool {
 	up := slices.DeleteFunc(slices.Clone(r.Voters), func(id int32) bool { return down(id) || slices.Contains(r.Dead, id) })
 	return len(r.Voters) == 0 || 2*len(up) > len(r.Voters)

@@ -18,20 +18,20 @@ const (
 	StartFails         StartEffects = 1 << iota // the node stops, or a log directory goes offline
 	StartMayFail                                // the node reads damaged or contradictory metadata, with an unknown result
 	StartBlocked                                // too few voters start for a quorum
-	StartForgets                                // the quorum comes up without metadata that it had
+	StartForgets                                // the quorum comes up without some of the metadata that it had before
 	StartOutdated                               // ZooKeeper is older than the disks, so leader epochs go backwards
-	StartTruncates                              // as a follower it drops records that the leader lacks
+	StartTruncates                              // the broker becomes a follower and drops records that the leader lacks
 	StartDeletesStrays                          // an old release deletes a directory that later ones rename to -stray
-	StartDeletes                                // it deletes files with records that the leader lacks
-	StartCuts                                   // it shortens a log
+	StartDeletes                                // the start deletes files with records that the leader lacks
+	StartCuts                                   // the start truncates a log
 	StartHides                                  // records stay in the files beyond the new log end
 	StartExpires                                // a segment is dated 1970, so retention can delete it
 	StartEmpties                                // the configured retention deletes all records of a log
 	StartStrays                                 // a directory is renamed to -stray
-	StartUnserved                               // it creates an empty log, while the records are only in a -stray directory
+	StartUnserved                               // the start creates an empty log, while the records are only in a -stray directory
 	StartDeletesTopic                           // the topic is marked for deletion in ZooKeeper
 	StartIgnores                                // ZooKeeper does not match a directory, so the broker keeps it without serving it
-	StartElects                                 // nobody leads, and who starts first decides what is lost
+	StartElects                                 // there is no leader, and the order of the starts decides what is lost
 	StartUnread                                 // a file that affects the start could not be read
 	StartUndetermined                           // a hot copy does not show where a log really ends
 	StartPassedOver                             // the leader was elected uncleanly and is not among the inputs, so this replica may be truncated
@@ -96,7 +96,7 @@ func (e StartEffects) when(applies bool) StartEffects {
 	return 0
 }
 
-// NotChecked names what can stop a node, but is not part of any prediction.
+// NotChecked lists things that can prevent a node from starting but that no prediction checks.
 var NotChecked = []string{"listeners", "security", "other lines of server.properties", "plugins", "memory", "the network"}
 
 // BlockedReason says why a node whose start is blocked cannot join its cluster.
@@ -191,7 +191,7 @@ func RemovedTotals(topic string, replicas ...[]incident.GoneRecords) Totals {
 // StartTally adds up the starts of some partitions.
 type StartTally struct {
 	Effects StartEffects
-	// Partitions counts the partitions that have each effect, and Brokers lists the brokers.
+	// Partitions counts the partitions with each effect, and Brokers lists the brokers with each effect.
 	Partitions map[StartEffects]int
 	Brokers    map[StartEffects][]incident.BrokerRef
 	// Removed counts the records that the brokers remove when they start or when they then follow a

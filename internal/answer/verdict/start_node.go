@@ -11,7 +11,7 @@ import (
 	"kafsck/replica"
 )
 
-// StartWork counts the work of a start that loses no record.
+// StartWork counts the actions of a start that lose no records.
 type StartWork struct {
 	ScanBytes int64
 	Recovered int // segments that are read in full
@@ -71,7 +71,7 @@ type Doomed struct {
 	Records int64
 }
 
-// FollowerCuts is what a broker truncates as a follower after its start.
+// FollowerCuts describes the records that a broker truncates when it becomes a follower after its start.
 type FollowerCuts struct {
 	Partitions []string
 	// Records has the lost ranges of each partition.

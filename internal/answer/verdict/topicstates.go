@@ -65,13 +65,13 @@ type TopicState struct {
 // TopicStates splits a verdict by topic.
 type TopicStates struct {
 	Question
-	// Outage totals that of all topics.
+	// Outage is the total for all topics.
 	Outage Outage
 
 	byName map[string]*TopicState
 }
 
-// Add counts a partition for its topic. It ignores those of deleted topics.
+// Add counts a partition for its topic. It ignores the partitions of deleted topics.
 func (s *TopicStates) Add(p *incident.Partition) {
 	if p.Ruling.Removed {
 		return

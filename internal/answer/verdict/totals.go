@@ -15,8 +15,8 @@ import (
 // Aborted, Markers, Internal and Unclassified.
 type Count struct {
 	Ranges   int   `json:"ranges"`
-	Records  int64 `json:"userRecords"`     // users' data: what a headline counts
-	Aborted  int64 `json:"abortedRecords"`  // of aborted transactions
+	Records  int64 `json:"userRecords"`     // user records, which a headline counts
+	Aborted  int64 `json:"abortedRecords"`  // records of aborted transactions
 	Markers  int64 `json:"controlRecords"`  // transaction markers
 	Internal int64 `json:"internalRecords"` // everything in Kafka's own topics
 	// Unclassified counts offsets in transactional partitions that no copy has. Each may be a record or a marker.
@@ -231,7 +231,7 @@ func (t Totals) Apart() string {
 	return rest.Apart()
 }
 
-// Compare orders totals by users' records lost, then by all records lost.
+// Compare orders totals by the number of lost user records, then by the number of all lost records.
 func Compare(a, b Totals) int {
 	x, y := a.Lost(), b.Lost()
 	return cmp.Or(cmp.Compare(x.Records, y.Records), cmp.Compare(x.All(), y.All()), cmp.Compare(x.Ranges, y.Ranges))

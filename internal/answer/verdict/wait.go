@@ -6,12 +6,12 @@ import (
 	"kafsck/incident"
 )
 
-// Wait names the missing disks that may decide what is lost, and what must not happen until they are added.
-// While it applies, no verb advises a start or says that nothing is at risk.
+// Wait names the missing disks that may determine what is lost, and the brokers that must not start until those disks
+// are added. While a Wait applies, no verb advises a start or says that nothing is at risk.
 type Wait struct {
 	// Disks are the brokers whose log directories are missing.
 	Disks []incident.BrokerRef
-	// Unidentified are the inputs without a broker id. They may be those disks.
+	// Unidentified are the inputs without a broker id. They may be the missing disks.
 	Unidentified []incident.BrokerRef
 	// KeepStopped are the brokers, among the inputs or not, whose start may truncate the last copy of records.
 	KeepStopped []incident.BrokerRef
@@ -119,7 +119,7 @@ func absentHolders(p *incident.Partition, absent []int32) (out []incident.Broker
 	return out
 }
 
-// among returns those of ids that are absent.
+// among returns the brokers in ids that are also in absent.
 func among(absent []int32, ids ...int32) (out []incident.BrokerRef) {
 	for _, id := range ids {
 		if slices.Contains(absent, id) {

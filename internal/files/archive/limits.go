@@ -7,8 +7,7 @@ import (
 	"github.com/dustin/go-humanize"
 )
 
-// These are the limits that docs/reference/inputs.md states. Sizes are checked in a member's header, before
-// the member is decompressed.
+// These are the documented input limits. Sizes are checked in a member's header, before the member is decompressed.
 const (
 	maxMembers = 500_000
 	maxNesting = 3    // archives inside one another
@@ -41,7 +40,7 @@ var errTooManyMembers = overLimit("more than %s members", humanize.Comma(maxMemb
 
 func inBytes(n int64) string { return humanize.IBytes(uint64(n)) }
 
-// budget counts what one file on disk expands to, inner archives included.
+// budget counts the bytes that one file on disk expands to, including inner archives.
 type budget struct {
 	packed                  int64 // size of that file
 	expanded                int64

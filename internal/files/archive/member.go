@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// extent maps part of a member to its source: the length bytes at pos in the member are found at
-// the position stored in the source.
+// extent maps part of a member to its source. The length bytes at position pos in the member are at position stored in
+// the source.
 type extent struct{ pos, length, stored int64 }
 
 // member is a file, directory or link. It serves as its own fs.FileInfo and open file.

@@ -16,10 +16,10 @@ import (
 	"kafsck/internal/files/rofs"
 )
 
-// Opener opens directories and archives by path, each archive once. The zero value is ready for
-// use. What it returns stays readable until Close.
+// Opener opens directories and archives by path, and opens each archive only once. The zero value is ready for use. The
+// directories that it returns stay readable until Close.
 type Opener struct {
-	// Context, if not nil, ends decompression early.
+	// Context, if not nil, can cancel decompression.
 	Context context.Context
 	// TmpDir holds the spool; "" is the system's temporary directory.
 	TmpDir string
@@ -130,7 +130,7 @@ func (o *Opener) scan(a *Archive, file *io.SectionReader) error {
 	return (&tarScan{opener: o, archive: a, stream: stream}).scan()
 }
 
-// explain adds what a failure means and what to do about it.
+// explain rewrites an error to say what the failure means and what to do about it.
 func explain(what string, err error) error {
 	if r, ok := errors.AsType[refusal](err); ok {
 		return errors.New(r.Error())

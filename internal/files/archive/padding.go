@@ -96,7 +96,7 @@ func (b *bzip2Input) ReadByte() (byte, error) {
 	return c, err
 }
 
-// Read only satisfies io.Reader. The decoder prefers ReadByte.
+// Read exists only to satisfy io.Reader. The decoder prefers ReadByte.
 func (b *bzip2Input) Read(p []byte) (n int, err error) {
 	for ; n < len(p); n++ {
 		if p[n], err = b.ReadByte(); err != nil {

@@ -47,7 +47,7 @@ func RealPath(name string) (string, error) {
 	return filepath.Join(file, filepath.FromSlash(rest)), nil
 }
 
-// SameFile is os.SameFile, for members of archives too.
+// SameFile is like os.SameFile, but also works for members of archives.
 func SameFile(a, b fs.FileInfo) bool {
 	if m, ok := a.(*member); ok {
 		return b == fs.FileInfo(m)
@@ -90,7 +90,7 @@ func (o *Opener) resolve(name string) (at tree, ok bool, err error) {
 	return at, true, err
 }
 
-// Stat is os.Stat, with an archive as a directory. A nil Opener sees only the disk.
+// Stat is like os.Stat, but treats an archive as a directory. A nil Opener sees only the disk.
 func (o *Opener) Stat(name string) (fs.FileInfo, error) {
 	at, ok, err := o.resolve(name)
 	if !ok {
@@ -102,7 +102,7 @@ func (o *Opener) Stat(name string) (fs.FileInfo, error) {
 	return at.Stat(".")
 }
 
-// Dir is rofs.Dir, with an archive as a directory. A nil Opener sees only the disk.
+// Dir is like rofs.Dir, but treats an archive as a directory. A nil Opener sees only the disk.
 func (o *Opener) Dir(name string) (rofs.FS, error) {
 	at, ok, err := o.resolve(name)
 	if !ok {

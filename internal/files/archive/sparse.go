@@ -15,7 +15,7 @@ func dataExtents(h *tar.Header, raw []byte) ([]extent, error) {
 	switch {
 	case h.Typeflag == tar.TypeGNUSparse:
 		pairs = oldSparseMap(ownHeader(raw))
-	case h.PAXRecords["GNU.sparse.major"] == "1": // a count and the pairs, one number a line, before the data
+	case h.PAXRecords["GNU.sparse.major"] == "1": // the data is preceded by a count and the pairs, one number per line
 		raw = ownHeader(raw)
 		if len(raw) <= blockSize {
 			return nil, tar.ErrHeader
@@ -62,7 +62,7 @@ func oldSparseMap(raw []byte) (pairs []int64) {
 	return pairs
 }
 
-// tarNumber reads an octal or binary header field; -1 if it is neither.
+// tarNumber reads an octal or binary header field. It returns -1 if the field is neither.
 func tarNumber(field []byte) int64 {
 	if field[0] == 0x80 {
 		return int64(binary.BigEndian.Uint64(field[len(field)-8:]))

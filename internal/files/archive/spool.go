@@ -56,8 +56,8 @@ func (o *Opener) reserve(need int64) error {
 	return nil
 }
 
-// store copies up to limit bytes of r into the spool, as the content of m from pos on. It returns
-// the number of bytes read.
+// store copies up to limit bytes of r into the spool, as the content of m starting at pos. It returns the number of
+// bytes read.
 func (o *Opener) store(m *member, r io.Reader, pos, limit int64) (int64, error) {
 	s := &o.spool
 	for done := int64(0); done < limit; {
@@ -93,7 +93,7 @@ func fill(r io.Reader, buf []byte) (n int, err error) {
 	return n, err
 }
 
-// append writes a chunk of m without the pages of zeros at its end.
+// append writes a chunk of m, omitting any trailing pages of zeros.
 func (s *spool) append(m *member, chunk []byte, pos int64) error {
 	const page = 4 << 10
 	for len(chunk) >= page && bytes.HasSuffix(chunk, zeros[:page]) {

@@ -12,8 +12,8 @@ import (
 
 const (
 	blockSize = 512
-	// maxPadding is the most zeros allowed after the last member. More zeros than that are the
-	// unwritten part of an unfinished download.
+	// maxPadding is the largest number of zeros allowed after the last member. A longer run is the unwritten part of an
+	// unfinished download.
 	maxPadding = 16 << 20
 	// maxHeaders bounds the extended headers and the sparse map of one member.
 	maxHeaders = 4 << 20

@@ -129,7 +129,7 @@ type tree struct {
 	dir     string
 }
 
-// Of returns the archive that fsys lies in, nil if it is in none.
+// Of returns the archive that contains fsys, or nil if there is none.
 func Of(fsys rofs.FS) *Archive {
 	t, _ := fsys.(tree)
 	return t.archive

@@ -161,8 +161,8 @@ type failingReader struct{ err error }
 
 func (r failingReader) Read([]byte) (int, error) { return 0, r.err }
 
-// zipTime returns a member's modification time. Like unzip, it takes a time without a zone as local
-// time; archive/zip marks such times as UTC.
+// zipTime returns a member's modification time. Like unzip, it treats a time without a zone as local time; archive/zip
+// marks such times as UTC.
 func zipTime(f *zip.File) time.Time {
 	t := f.Modified
 	if t.Location() != time.UTC {

@@ -30,7 +30,7 @@ func newZstdReader(in *bufio.Reader) (io.Reader, error) {
 	return zstd.NewReader(r, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(maxWindow))
 }
 
-// release offers a reader from Decompress for reuse.
+// release makes the decoder of a reader from Decompress available for reuse.
 func release(r io.Reader) {
 	if d, ok := r.(*zstd.Decoder); ok {
 		idle.Lock()

@@ -78,7 +78,8 @@ func (v *Value) Label() string {
 // Record is a decoded record. A key or value without a recognised framing is nil.
 type Record struct{ Key, Value *Value }
 
-// Failure returns why the value, or else the key, could not be decoded; "" if neither failed.
+// Failure returns why the value could not be decoded or, if the value is fine, why the key could not. It returns "" if
+// neither failed.
 func (r Record) Failure() string {
 	switch {
 	case r.Value.Failed():
@@ -113,8 +114,8 @@ func (r *Registry) decode(p *part) *Value {
 	return nil
 }
 
-// decodeConfluent returns nil if the data does not have Confluent's framing. That is a zero byte and
-// a 4-byte id, or a one and a 16-byte GUID, either in front of the payload or in a header.
+// decodeConfluent returns nil if the data does not have Confluent's framing. The framing is either byte 0 and a 4-byte
+// id, or byte 1 and a 16-byte GUID. It precedes the payload or is in a header.
 func (r *Registry) decodeConfluent(p *part) *Value {
 	b, header := p.data, p.idHeader()
 	if header != nil {
@@ -206,7 +207,7 @@ func decodeJSON(out *output, payload []byte) (string, error) {
 	d.UseNumber()
 	for depth := 0; depth <= maxDepth; {
 		switch token, err := d.Token(); {
-		case err != nil: // the end: the document is valid
+		case err != nil: // end of input, so the document is valid
 			return "", nil
 		case token == json.Delim('[') || token == json.Delim('{'):
 			depth++

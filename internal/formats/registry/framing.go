@@ -57,7 +57,7 @@ func (p *part) hasApicurioHeader() bool {
 	})
 }
 
-// otherFraming names the framing of data that does not have Confluent's, or returns "".
+// otherFraming names the framing of data that lacks Confluent's framing. It returns "" if it recognises none.
 func (p *part) otherFraming() string {
 	const glueVersion, glueUncompressed, glueZlib, glueHeaderSize = 3, 0, 5, 18
 	switch b := p.data; {

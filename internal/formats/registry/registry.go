@@ -19,7 +19,7 @@ const (
 
 // Registry is a set of schemas. Once filled, it can decode on several goroutines.
 type Registry struct {
-	byID      map[int32][]*schema // several if the topic's replicas diverged, or in different contexts
+	byID      map[int32][]*schema // an id has several schemas if the topic's replicas diverged, or if several contexts use it
 	byGUID    map[string]*schema
 	byVersion map[subjectVersion]*schema
 	subjects  map[string]bool // the known subjects, without their context prefix
@@ -112,9 +112,9 @@ func splitContext(subject string) (context, rest string) {
 	return "", subject
 }
 
-// dependencies lists the references of s, direct or not, each after those that it needs itself.
-// Like the registry, it takes only the first reference of each name, even if a later one asks for
-// another version (AbstractSchemaProvider.resolveReferences).
+// dependencies lists the direct and indirect references of s, each after its own dependencies. Like the registry, it
+// uses only the first reference of each name, even if a later one asks for another version
+// (AbstractSchemaProvider.resolveReferences).
 func (r *Registry) dependencies(s *schema) ([]reference, error) {
 	var list []reference
 	seen := map[string]bool{}

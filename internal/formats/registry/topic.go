@@ -14,8 +14,8 @@ import (
 // Topic is where Schema Registry stores its schemas by default.
 const Topic = "_schemas"
 
-// AddSegment adds the schemas in a .log file of the registry's topic. It reads on past damage,
-// and returns the first problem.
+// AddSegment adds the schemas in a .log file of the registry's topic. It continues past damage, and returns the first
+// error.
 func (r *Registry) AddSegment(ctx context.Context, file *logdir.File) (problem error) {
 	d := batch.NewDecompressor(batch.DefaultLimit)
 	for frame, err := range file.Frames(segment.ScanOptions{NextOffset: file.BaseOffset}) {

@@ -36,9 +36,9 @@ var (
 	variable = regexp.MustCompile(`\$\{.*\}|\{\{.*\}\}`)
 )
 
-// Parse reads a server.properties file. It refuses a file with which Kafka would not start, or in
-// which Kafka would silently ignore a setting and use the default. check says what Kafka requires of a
-// key that does not describe the node, or "" if it accepts the value.
+// Parse reads a server.properties file. It refuses a file with which Kafka would not start, or in which Kafka would
+// silently ignore a setting and use the default. check validates the keys for which DescribesNode is false. It returns
+// "" for a valid value, and otherwise describes what Kafka expects.
 func Parse(data []byte, check func(file map[string]string, key string) (want string)) (Settings, error) {
 	f, last := Settings{}, map[string]entry{} // a repeated key has its last value
 	var malformed error

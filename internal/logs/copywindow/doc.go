@@ -1,9 +1,8 @@
 // Package copywindow decides whether a broker was running while its files were copied, and in
 // which window of time they were read.
 //
-// Files of such a copy contradict each other in the way that a power failure also produces: a
-// checkpoint names offsets that the log does not reach. Only other nodes' metadata, showing that
-// the broker stayed up, prove which of the two it was.
+// The files of such a copy contradict each other as they do after a power failure: a checkpoint names offsets that the
+// log does not reach. The two cases can be distinguished only if other nodes' metadata show that the broker stayed up.
 //
 // The evidence for each answer is:
 //

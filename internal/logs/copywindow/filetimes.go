@@ -25,8 +25,8 @@ const (
 // firstKafka is before Kafka's first release. Image layers and archives often date their files 1970 or 1980.
 var firstKafka = time.Date(2011, time.January, 1, 0, 0, 0, 0, time.UTC)
 
-// FileTimes says which modification times of a node's files can be those that the node gave them.
-// Whoever concludes something from a file's time asks Of for it. The zero value accepts no time.
+// FileTimes decides which modification times of a node's files may be the original ones. Code that draws conclusions
+// from a file's time must get it from Of. The zero value accepts no time.
 type FileTimes struct {
 	// WhyNone is the evidence that all the times were replaced, or "" if there is none.
 	WhyNone string
@@ -82,9 +82,8 @@ func JudgeFileTimes(n Node, now time.Time) FileTimes {
 	return FileTimes{Newest: newest}
 }
 
-// precedesRecords reports whether the newest file of a node is dated before its last records. Times that look reset
-// get no benefit of the doubt. Otherwise clocks may differ, and one log with later records only shows that
-// a producer's clock was ahead.
+// precedesRecords reports whether the newest file of a node is dated before its last records. Clock skew is allowed for
+// unless the times look reset. A single log with later records then only shows that a producer's clock was ahead.
 func precedesRecords(n Node, newest time.Time, reset bool) bool {
 	later := func(ms int64, skew time.Duration) bool {
 		if reset {

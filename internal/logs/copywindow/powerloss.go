@@ -120,7 +120,7 @@ func (s sample) metadataEndMs() int64 {
 	return 0
 }
 
-// SeenRunning reports whether a broker held the lock on a log directory when that was read.
+// SeenRunning reports whether a broker held the lock on any of the log directories when they were read.
 func SeenRunning(b *logdir.Broker) bool {
 	return slices.ContainsFunc(b.Dirs, (*logdir.LogDir).InUse)
 }

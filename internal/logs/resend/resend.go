@@ -17,12 +17,12 @@ func Numbered(b *replica.Block) bool {
 	return !b.Legacy && b.Whole() && b.ProducerID >= 0 && b.BaseSequence >= 0 && !b.Control()
 }
 
-// Window has the batches after a fork that can be resent ones: the first of each producer, up to as many as it can
-// have had without an answer. The values are their base offsets, by producer id.
+// Window holds the base offsets, by producer id, of the batches after a fork that may have been resent. These are the
+// first batches of each producer, up to the number that it can have in flight.
 type Window map[int64][]int64
 
-// Add takes in the batches after the fork, in order, and reports whether b is within the window. It may be called
-// once for each record of a batch.
+// Add records b and reports whether it is within the window. The batches after the fork must be added in order. Add may
+// be called once for each record of a batch.
 func (w Window) Add(b *replica.Block) bool {
 	seen := w[b.ProducerID]
 	switch {

@@ -19,12 +19,13 @@ import (
 // BuildOptions configures Build.
 type BuildOptions struct {
 	Kafsck string         // the version that makes the plan
-	Kafka  broker.Version // the release whose start is promised; zero: the newest
+	Kafka  broker.Version // the release for which the start is promised; zero means the newest
 	// KafkaNamed says that the user chose Kafka. Otherwise the release is inferred from the inputs, and Build
 	// returns a *NeedRelease if it matters and cannot be determined.
 	KafkaNamed bool
 	Now        time.Time
-	// All also plans for notes: what the next broker start would fix itself, or is merely untidy.
+	// All also plans repairs for notes, which are problems that the next broker start would fix or that are merely
+	// untidy.
 	All bool
 	// Only and Skip are as in Plan.Select. A name that matches no action is an *Unnamed error.
 	Only, Skip []string
@@ -34,7 +35,7 @@ type BuildOptions struct {
 	Rescan []Truncation
 	// Findings is the result of inc.Findings, if the caller already has it.
 	Findings []finding.Finding
-	// Typed is how the user would type a shown path; nil: the absolute path.
+	// Typed converts a displayed path to the form that the user would type. If it is nil, the absolute path is used.
 	Typed func(shown string) string
 	// Seen, unless nil, is called for each partition once it is judged.
 	Seen func(p *incident.Partition)
@@ -128,7 +129,8 @@ type dirFacts struct {
 	start, end, last int64 // log start, log end, base offset of the last segment
 	repairedEnd      int64 // the log end after the repair
 	epoch            int32 // newest epoch of its batches, -1 none
-	// For a broker's second live directory, compared is set and losses says who else has each of its offsets.
+	// For a broker's second live directory of a partition, compared is set, and losses says which other replicas have
+	// each of its offsets.
 	losses   []plan.PlanLoss
 	compared bool
 	// partlyRead means that a quick read skipped parts of the log, which may be damaged.
@@ -196,7 +198,8 @@ func (b *builder) hasAction(t *assemble.Target, p *logdir.Partition) bool {
 	return slices.ContainsFunc(b.Plan.Actions, func(a plan.Action) bool { return a.Root == t.Index && a.Dir == assemble.DirName(p) })
 }
 
-// dismiss keeps findings out of Plan.Left, although no action claims to repair them. Apply checks only the claims.
+// dismiss keeps findings out of Plan.Left, although no action claims to repair them. Apply verifies only the findings
+// that actions claim.
 func dismiss(list []*locatedFinding) {
 	for _, x := range list {
 		x.answered = true

@@ -11,8 +11,8 @@ import (
 const needsFiles = "this repair depends on more of the log than a bundle holds. On that broker, run kafsck repair plan on its log directories " +
 	"together with the other nodes' bundles, and apply that plan with --in-place"
 
-// lacksDetail reports whether the bundles lack something that editing the log needs. It asks for all of that at once:
-// the log's own batch headers, the other replicas' batches where it is damaged, and their headers if it is truncated.
+// lacksDetail reports whether the bundles lack data that is needed to edit the log. It requests all of it at once: the
+// log's own batch headers, the other replicas' batches where the log is damaged, and their headers if it is truncated.
 func (w *dirPlanner) lacksDetail(truncates bool) (lacks bool) {
 	lacks = w.lacksHeaders(w.log)
 	if truncates {
@@ -47,8 +47,8 @@ func (w *dirPlanner) damage() (list []replica.Anomaly) {
 	return list
 }
 
-// lacksHashes reports whether a bundle lacks record hashes of the directory from an offset on, also of the segments that
-// its log leaves out. It asks for them.
+// lacksHashes reports whether a bundle lacks the directory's record hashes from an offset on, including those of
+// segments that its log leaves out. It requests any that are missing.
 func (w *dirPlanner) lacksHashes(from int64) (lacks bool) {
 	for _, c := range w.p.Copies {
 		if !c.Readable() || c.Log.Partition != w.dir {
@@ -56,7 +56,7 @@ func (w *dirPlanner) lacksHashes(from int64) (lacks bool) {
 		}
 		if m := c.Log.Lacks(from, math.MaxInt64, bundle.Hashes); m != nil {
 			if lacks = true; !w.Lacks(c.Log, from, math.MaxInt64, bundle.Hashes) {
-				w.Check(m) // they were collected, and do not fit the first bundle
+				w.Check(m) // the hashes were collected, but do not match the first bundle
 			}
 		}
 	}
@@ -85,7 +85,7 @@ func (b *builder) lacksHeadersOf(dir *logdir.Partition) (lacks bool) {
 	return lacks
 }
 
-// planDirectory plans the actions, and takes them back if they need more than a bundle can have. The other
+// planDirectory plans the directory's actions, and discards them if they need data that a bundle cannot hold. The other
 // directories are still planned.
 func (w *dirPlanner) planDirectory() {
 	actions, promises := len(w.Plan.Actions), len(w.Plan.Promises)

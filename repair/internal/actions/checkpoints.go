@@ -88,8 +88,8 @@ func (b *builder) planLogDirs() {
 	}
 }
 
-// raiseRecoveryPoints shortens the next start: a log whose batches, indexes and snapshots were all verified
-// without a finding gets its recovery point at the log end.
+// raiseRecoveryPoints shortens the next start. It moves the recovery point to the log end for each log whose batches,
+// indexes and snapshots were all verified without a finding.
 func (b *builder) raiseRecoveryPoints(t *assemble.Target) {
 	list := b.findingsOfRoot(t, finding.RecoveryWillScan)
 	if len(list) == 0 || t.Dir.CleanShutdown || t.Dir.RecoveryPoints == nil || t.Dir.RecoveryPoints.Malformed != nil || b.writes(t, plan.RecoveryPoints) {

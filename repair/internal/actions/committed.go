@@ -11,7 +11,8 @@ import (
 	"kafsck/replica"
 )
 
-// noteCommittedLoss sets Committed if the actions from index before on end the log below its high watermark.
+// noteCommittedLoss sets Committed if the plan's actions, starting at the index before, leave the log end below its
+// high watermark.
 func (w *dirPlanner) noteCommittedLoss(before int) {
 	hw, ok := w.line(plan.HighWatermarks)
 	if !ok || hw <= w.end {

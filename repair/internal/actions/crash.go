@@ -80,7 +80,7 @@ func (b *builder) afterCrash() *plan.AfterCrash {
 	return b.Plan.AfterCrash
 }
 
-// noteRunning names the running brokers that keep a partition from being extended although it needs that.
+// noteRunning records the running brokers that prevent a needed extension of a partition.
 func (b *builder) noteRunning(p *incident.Partition) {
 	if crash := p.PendingCrash(); crash == nil || crash.Shortest == nil {
 		return
@@ -155,7 +155,7 @@ func (b *builder) finishCrash() error {
 	}
 	forgotten := slices.ContainsFunc(after.Transactions, func(t plan.CrashTxn) bool { return t.EndedBy == plan.ByOperator })
 	if !c.cutShort && !rewinds && !forgotten && len(after.StaleIDs) == 0 && !b.Plan.Extends() {
-		b.Plan.AfterCrash = nil // as after killed processes, which lose nothing
+		b.Plan.AfterCrash = nil // nothing was lost, as when only the processes were killed
 	}
 	return b.Err()
 }

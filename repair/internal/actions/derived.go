@@ -27,7 +27,8 @@ func (w *dirPlanner) addDerivedEdits(edit *logedit.Result) {
 		case s.Changed:
 			a.Edits = append(a.Edits, plan.Edit{Op: plan.Compose, File: name, Pieces: s.Pieces})
 		case edit.Changed >= 0 && s.Base > edit.Changed && w.transactional(s.Base) && !w.emptySegment(s.Base):
-			// A transaction that is aborted here may have begun, or stayed open, in what was changed.
+			// A transaction that is aborted in this segment may have begun, or stayed open, in the changed part of the
+			// log.
 			a.Edits = append(a.Edits, w.rebuild(s.Base, ".txnindex"))
 		}
 		if s.Dropped || s.Changed {
@@ -56,8 +57,8 @@ func (w *dirPlanner) addDerivedEdits(edit *logedit.Result) {
 		edit.Evidence = append(edit.Evidence, "the result lacks this partition's checkpoint entries and .kafka_cleanshutdown, so make a plan for the entire log directory before you start a broker on the result")
 		return
 	}
-	// Below its checkpoint the cleaner takes each key to be unique, so an old value from a replica that was
-	// cleaned less would outlive its tombstone.
+	// The cleaner assumes that keys are unique below its checkpoint, so an old value from a less compacted replica
+	// would outlive its tombstone.
 	if at, ok := w.line(plan.CleanerOffsets); ok && at > max(cleanFrom, edit.Reclean) && w.copy.State == replica.Live {
 		w.setLine(a, plan.CleanerOffsets, cleanFrom)
 	}

@@ -23,8 +23,8 @@ func (w *dirPlanner) rewriteEpochs() {
 		return
 	}
 	if a := w.actionEditing("leader-epoch-checkpoint"); a != nil && (!a.Confirm || !w.epochs.Changed || !slices.Equal(w.lineage, w.epochs.Cache().TruncateFromEnd(w.log.LogEndOffset))) {
-		// The action on the log writes it. A separate action is only worthwhile if that one needs confirmation and the
-		// file is the same without it.
+		// The action on the log already writes the file. A separate action is worthwhile only if that action needs
+		// confirmation and does not affect the file's content.
 		a.Why += "; it also repairs this: " + worstSummary(list)
 		answer(a, list...)
 		return

@@ -83,9 +83,9 @@ func (w *dirPlanner) addNewBatches(edit *logedit.Extended, added []plan.NewBatch
 	edit.Generated, a.Extended.To = true, edit.End
 }
 
-// closeSegments gives each segment from the first change on the files that Kafka writes when it closes one: complete
-// indexes, and a producer snapshot at the base offset of the next. A start does not rebuild them below its recovery
-// point.
+// closeSegments adds, for each segment from the first change on, the files that Kafka writes when it closes a segment.
+// These are complete indexes and a producer snapshot at the next segment's base offset. A start does not rebuild them
+// below its recovery point.
 func (w *dirPlanner) closeSegments(edit *logedit.Extended) {
 	a := &edit.Action
 	kept := slices.DeleteFunc(slices.Clone(edit.Segments), func(s logedit.Segment) bool { return s.Dropped })
@@ -104,7 +104,7 @@ func (w *dirPlanner) closeSegments(edit *logedit.Extended) {
 	}
 }
 
-// raiseHighWatermark lets consumers read what was committed at once, even if this replica leads alone.
+// raiseHighWatermark makes the committed records readable immediately, even if this replica leads alone.
 func (w *dirPlanner) raiseHighWatermark(a *plan.Action, committed int64) {
 	if f := w.t.Checkpoint(plan.HighWatermarks); f != nil && f.Malformed == nil {
 		if at, _ := f.Line(w.dir); at < committed {

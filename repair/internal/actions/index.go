@@ -14,8 +14,8 @@ import (
 	"kafsck/replica"
 )
 
-// indexAnomalies has the anomaly behind each finding about index files. A finding covers all files of a log, so only
-// the anomalies say which of them to rebuild.
+// indexAnomalies has the anomaly after each finding about index files. A finding covers all files of a log, so only the
+// anomalies say which of them to rebuild.
 var indexAnomalies = map[finding.Code]replica.AnomalyKind{
 	finding.IndexMissing:         replica.IndexMissing,
 	finding.IndexMisaligned:      replica.IndexMisaligned,
@@ -73,7 +73,7 @@ func (w *dirPlanner) rebuildIndexes() {
 		}
 		harm := words.If(slices.ContainsFunc(repairs, w.survivesStart),
 			"a start would create an empty one and never fill it, so retention and lookups by time would use the modification time of the .log", "")
-		dismiss(stayMissing) // the result still has them, for its empty segments
+		dismiss(stayMissing) // the indexes of empty segments stay missing in the result
 		w.addEdits(indexKinds[ext], edits, where(repairs, func(x *locatedFinding) bool { return !slices.Contains(stayMissing, x) }), worstSummary(stayMissing), harm)
 	}
 	w.addEdits(plan.RemoveFile, useless, where(list, func(x *locatedFinding) bool { return x.Code == finding.ZeroCapacityIndex }),
@@ -92,7 +92,7 @@ func (w *dirPlanner) faultyIndexes(list []*locatedFinding) (names []string) {
 				names = append(names, f.Name)
 			}
 		}
-		if w.log.Anomalies.Counts[indexAnomalies[x.Code]] > 256 { // not all are listed, so any segment may have one
+		if w.log.Anomalies.Counts[indexAnomalies[x.Code]] > 256 { // the list of anomalies is incomplete, so any segment may be affected
 			for _, seg := range w.log.Segments {
 				names = append(names, assemble.SegmentFile(seg.BaseOffset, ".index"), assemble.SegmentFile(seg.BaseOffset, ".timeindex"))
 			}

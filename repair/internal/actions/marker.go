@@ -41,7 +41,8 @@ func (b *builder) protectOtherLogs() error {
 		if len(removers) == 0 {
 			continue
 		}
-		// The operator can leave out any action, so a log is safe only if no action but its own removes the marker.
+		// The operator can skip any action, so a log is safe only if every action that removes the marker belongs to
+		// that log.
 		harmed, err := b.cutsWithoutMarker(t, func(p *logdir.Partition) bool {
 			return slices.ContainsFunc(removers, func(a *plan.Action) bool { return a.Dir != assemble.DirName(p) })
 		})
@@ -65,9 +66,9 @@ func removes(file string) func(plan.Edit) bool {
 	return func(e plan.Edit) bool { return e.Op == plan.Remove && e.File == file }
 }
 
-// cutsWithoutMarker names what a start removes from the selected logs of a directory only if the marker is missing.
+// cutsWithoutMarker describes what a start would remove from the selected logs without the marker, but keep with it.
 func (b *builder) cutsWithoutMarker(t *assemble.Target, asked func(*logdir.Partition) bool) (harmed []string, err error) {
-	if t.Spec.Collected { // a prediction needs the bytes, so each damaged log counts; the patch predicts the start on the broker
+	if t.Spec.Collected { // a bundle lacks the bytes for a prediction, so every damaged log counts; the patch predicts the start on the broker
 		for _, p := range t.Dir.Partitions {
 			if p.State != logdir.Delete && asked(p) && len(b.findingsIn(p, slices.Concat(logCodes, tailCodes)...)) > 0 {
 				harmed = append(harmed, p.Name())

@@ -42,7 +42,7 @@ func (b *builder) restoreMetadata() {
 			subject += ". meta.properties gets the directory.id that the quorum has for this voter"
 		}
 		answer(&a, answers...)
-		dismiss(forgotten) // a lost vote stays lost
+		dismiss(forgotten) // a lost vote cannot be restored
 		b.addTo(t, nil, a, nil, subject, r.Why, missing, words.If(r.Reached > r.Log.EndOffset, "the result lacks at least "+numbers.Positions(r.Log.EndOffset, r.Reached), ""))
 	}
 }

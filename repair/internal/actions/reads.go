@@ -35,8 +35,8 @@ func segmentsOf(p *logdir.Partition) []segmentSize {
 	return out
 }
 
-// scannedFrom returns the bytes that recovery reads: from the segment with the recovery point, or the last one,
-// to the end (LogLoader.recoverLog).
+// scannedFrom returns the number of bytes that recovery reads. It starts at the segment that holds the recovery point,
+// or else at the last segment, and reads to the end (LogLoader.recoverLog).
 func scannedFrom(list []segmentSize, point int64) (bytes int64) {
 	for i, x := range list {
 		if i+1 == len(list) || list[i+1].base > point {
@@ -99,7 +99,7 @@ func (b *builder) estimateStartReads() {
 	}
 }
 
-// recoveryBytes is how much of a log, unrepaired, a start reads after a crash.
+// recoveryBytes returns how many bytes of an unrepaired log a broker reads when it starts after a crash.
 func recoveryBytes(p *logdir.Partition) int64 {
 	if p.State != logdir.Live && p.State != logdir.Future {
 		return 0

@@ -13,7 +13,7 @@ import (
 	"kafsck/segment"
 )
 
-// plannedLog returns the directory's .log files as its actions leave them.
+// plannedLog returns the directory's .log files as they will be after its actions.
 func (w *dirPlanner) plannedLog() assemble.PlannedLog {
 	byName, logs := map[string]*logdir.File{}, assemble.PlannedLog{}
 	for f := range w.dir.AllFiles() {
@@ -40,7 +40,7 @@ func (w *dirPlanner) plannedLog() assemble.PlannedLog {
 					logs[e.To] = []assemble.FileRange{{File: f, To: f.Size}}
 					delete(logs, e.File)
 				case op == plan.Generate:
-					logs[e.File] = nil // no input has its bytes
+					logs[e.File] = nil // a generated file has no bytes from any input
 				case op != plan.Compose:
 					delete(logs, e.File)
 				case path.Ext(e.File) == ".log":
@@ -92,7 +92,7 @@ func (w *dirPlanner) countRecords(p *plan.Promise) *int64 {
 	return &n
 }
 
-// promise returns what a start will find, without the record count.
+// promise returns the state that a broker will find when it starts, without the record count.
 func (w *dirPlanner) promise() plan.Promise {
 	pr := plan.Promise{Root: w.t.Index, Dir: assemble.DirName(w.dir), Partition: w.p.Name, LogStartOffset: w.start, LogEndOffset: w.end}
 	cut := w.epochs.Old.Loaded

@@ -15,7 +15,7 @@ import (
 type Truncation struct {
 	Topic     string
 	Partition int32
-	// Broker is the id of the broker whose copy is cut; nil: there is only one copy.
+	// Broker is the id of the broker whose copy is cut, or nil if there is only one copy.
 	Broker *int32
 	// Offset is the new log end, between two batches. If Epoch is set, the log is cut where that epoch ends instead.
 	Offset int64
@@ -58,7 +58,8 @@ func (w *dirPlanner) requestedCut() (lowest *truncation) {
 	return lowest
 }
 
-// isNamedBy reports whether a request means this directory. It never means one that its broker does not serve.
+// isNamedBy reports whether a request refers to this directory. A request never refers to a directory that the broker
+// does not serve.
 func (w *dirPlanner) isNamedBy(t *Truncation) bool {
 	return w.copy.State == replica.Live && !w.copy.Extra && t.matchesPartition(w.p) && t.matchesCopy(w.copy)
 }

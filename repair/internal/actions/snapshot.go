@@ -36,7 +36,7 @@ func (w *dirPlanner) repairSnapshots() {
 		}
 	}
 	if w.addEdits(plan.RebuildSnapshot, edits, list); w.changesLogs() {
-		dismiss(list) // the action on the log has rebuilt or removed the others
+		dismiss(list) // the action on the log has rebuilt or removed the other snapshots
 	}
 
 	// Kafka loads only snapshots at the base offset of a segment or at the log end.
@@ -59,9 +59,9 @@ func snapshotsOf(p *logdir.Partition) (out []*logdir.File) {
 	return out
 }
 
-// setRebuildSources chooses the files from which each snapshot and transaction index is rebuilt, for the actions from
-// index before on. It runs last, because one action may remove the file that another would start from. An action that
-// reads the output of another is made to depend on it.
+// setRebuildSources chooses the files from which each snapshot and transaction index is rebuilt. It covers the actions
+// whose index is at least before. It runs last, because one action may remove the file that another would start from.
+// An action that reads the output of another is made to depend on it.
 func (w *dirPlanner) setRebuildSources(before int) {
 	actions := w.Plan.Actions[before:]
 	logs := slices.Sorted(maps.Keys(w.plannedLog()))
@@ -81,7 +81,7 @@ func (w *dirPlanner) setRebuildSources(before int) {
 				continue
 			}
 			if ext == ".txnindex" {
-				at++ // its own segment is read, and a snapshot of the same name may serve
+				at++ // include the index's own segment, and allow a snapshot at its base offset
 			}
 			from := int64(-1)
 			e.Snapshot = ""
@@ -122,7 +122,7 @@ func (w *dirPlanner) usableSnapshots(a *plan.Action, writer map[string]int) []in
 	return out
 }
 
-// logsBetween returns those of some sorted .log files that hold offsets of [from, to).
+// logsBetween returns the files in logs that hold offsets in [from, to). logs must be sorted.
 func logsBetween(logs []string, from, to int64) (out []string) {
 	for i, name := range logs {
 		if offsetOf(name) < to && (i+1 == len(logs) || offsetOf(logs[i+1]) > from) {
@@ -136,8 +136,8 @@ func snapshotName(p *logdir.Partition, offset int64) string {
 	return assemble.FilePath(p, assemble.SegmentFile(offset, ".snapshot"))
 }
 
-// deriveSnapshots rebuilds the producer snapshots above a change that Kafka would load, and removes the others. kept
-// has the base offsets of the segments of the result, in ascending order.
+// deriveSnapshots handles the producer snapshots above a change. It rebuilds those that Kafka would load and removes
+// the others. kept has the base offsets of the result's segments, in ascending order.
 func (w *dirPlanner) deriveSnapshots(a *plan.Action, kept []int64, changed int64) {
 	for _, f := range snapshotsOf(w.dir) {
 		name := assemble.FilePath(w.dir, f.Name)
@@ -148,7 +148,7 @@ func (w *dirPlanner) deriveSnapshots(a *plan.Action, kept []int64, changed int64
 			a.Edits = append(a.Edits, w.remove(f)...)
 		case earlier > 0:
 			a.Edits = append(a.Edits, plan.Edit{Op: plan.Rebuild, File: name})
-		case slices.Contains(w.badSnapshots(), f.Name): // an intact one stays, as the only record of the producers before the log start
+		case slices.Contains(w.badSnapshots(), f.Name): // an intact snapshot stays: it is the only record of the producers before the log start
 			a.Edits = append(a.Edits, w.remove(f)...)
 		}
 	}

@@ -33,7 +33,7 @@ func StartCuts(l *broker.Loaded) []StartCut {
 	return out
 }
 
-// Beyond returns the cuts in after that before does not cover, by bytes or by offsets.
+// Beyond returns the cuts of after whose bytes or offsets are not covered by the cuts of before.
 //
 //	before    0.log  | 0–9 | damaged ~~~~~~~~~|
 //	after     0.log  | 0–9 | damaged ~~~~~~~~~|   none beyond

@@ -41,7 +41,7 @@ func (w *dirPlanner) resolveCleaning() {
 	switch {
 	case len(cleaned) > 0 || x.Severity >= finding.Loss:
 		w.undoCleaning(list, append(cleaned, swaps...), deleted)
-	case len(swaps) > 0 && w.lacksHashes(swaps[0].BaseOffset): // only they show whether the cleaner's output is complete
+	case len(swaps) > 0 && w.lacksHashes(swaps[0].BaseOffset): // only the hashes show whether the cleaner's output is complete
 	case len(swaps) > 0:
 		w.finishCleaning(list, swaps, deleted)
 	default: // only the replaced files are left
@@ -59,7 +59,8 @@ func (w *dirPlanner) undoCleaning(list []*locatedFinding, output, deleted []*log
 	originals := w.originals()
 	for _, f := range deleted {
 		if originals[f.BaseOffset] || !slices.ContainsFunc(output, func(o *logdir.File) bool { return o.BaseOffset <= f.BaseOffset }) {
-			// An earlier cleaning has replaced this file, because its name is in use or it lies below this output.
+			// An earlier cleaning has replaced this file, as shown by its name being in use or its offset being below
+			// the output.
 			edits = append(edits, w.remove(f)...)
 			continue
 		}
@@ -156,7 +157,7 @@ func (w *dirPlanner) resolveRenames() {
 		case twin != nil && slices.ContainsFunc(w.log.Anomalies.Kept, func(a replica.Anomaly) bool {
 			return a.Segment >= 0 && a.Segment < len(w.log.Segments) && w.log.Segments[a.Segment].Log == twin.Log && a.File == nil && a.Kind != replica.IndexMissing && a.Kind != replica.TimeIndexMissing
 		}):
-			continue // salvage must choose between the two
+			continue // salvage must choose between the two files
 		case twin != nil:
 			finish("removes "+seg.Log.Name+" and keeps "+twin.Log.Name, "every batch of the remaining file is intact", w.remove(seg.Log)...)
 		case x.Severity >= finding.Loss:

@@ -20,8 +20,8 @@ type truncation struct {
 // divergenceCut returns where this replica must be cut to follow the others, or nil. It always needs
 // confirmation, because the dropped records may have been acknowledged.
 //
-// The replica follows the leader that the metadata or the user name. Without one it follows two or more replicas
-// that agree, unless only it has committed records.
+// The replica follows the leader named by the metadata or the user. If there is none, it follows two or more replicas
+// that agree, unless it alone has committed records.
 func (w *dirPlanner) divergenceCut() *truncation {
 	if w.copy.State != replica.Live || w.copy.Extra || w.copy.Hot() { // a running follower truncates by itself
 		return nil

@@ -25,8 +25,8 @@ import (
 // maxTxns bounds the transactions that are listed.
 const maxTxns = 1000
 
-// noteChangedTxns lists the transactions whose outcome the actions from index before on change. Plan.AfterCrash
-// has those that an extension leaves open.
+// noteChangedTxns lists the transactions whose outcome is changed by the actions whose index is at least before.
+// Transactions that an extension leaves open are listed in Plan.AfterCrash.
 func (w *dirPlanner) noteChangedTxns(before int) {
 	a := w.firstWith(before, func(e plan.Edit) bool {
 		return path.Ext(e.File) == ".log" && (e.Op == plan.Compose || e.Op == plan.Remove)
@@ -58,7 +58,7 @@ func (w *dirPlanner) noteChangedTxns(before int) {
 	}
 }
 
-// restoresAllDamage reports whether every damaged or missing batch is back, and so every marker among them.
+// restoresAllDamage reports whether every damaged or missing batch is restored, including any markers.
 func (w *dirPlanner) restoresAllDamage() bool {
 	damage := w.damage()
 	return len(damage) > 0 && !slices.ContainsFunc(damage, func(a replica.Anomaly) bool { return a.To <= a.From || !spans.Contains(w.restored, a.From, a.To) })

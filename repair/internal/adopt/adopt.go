@@ -37,15 +37,15 @@ type planner struct {
 // topic is one request with the directories that were found for it.
 type topic struct {
 	Request
-	current   []*incident.Partition // those of its name among the PATHs
+	current   []*incident.Partition // the partitions among the PATHs that have this topic name
 	old       *oldTopic
 	newID     string
 	compacted bool
 	stamp     plan.Stamp
 }
 
-// Plan plans the adoption of some topics. The error is a *NotReady, a *reinstate.Refused, or one of those that
-// building any plan can have.
+// Plan plans the adoption of the requested topics. The error is a *NotReady, a *reinstate.Refused, or one of the errors
+// common to all planners.
 func Plan(ctx context.Context, inc *incident.Incident, requests []Request, opt reinstate.Options) (*plan.Plan, error) {
 	cl, err := reinstate.Cluster(inc, opt.Earlier)
 	if err != nil {
@@ -77,7 +77,7 @@ func Plan(ctx context.Context, inc *incident.Incident, requests []Request, opt r
 			return nil, cmp.Or(b.Failure(), err)
 		}
 	}
-	if waiting.Running { // only now, so that nobody stops a cluster for a plan that is then refused
+	if waiting.Running { // checked last, so that nobody stops a cluster for a plan that is then refused
 		return nil, waiting
 	}
 	for i := range b.Plan.Actions {
@@ -98,7 +98,7 @@ func (b *planner) brokersRun() bool {
 	})
 }
 
-// find reads the directories of a topic's name, and reports whether the topic exists again.
+// find reads the directories that have the requested topic name, and reports whether the topic has been recreated.
 func (b *planner) find(r Request) (t *topic, exists bool, err error) {
 	t = &topic{Request: r}
 	if t.current, err = b.read(b.inc, r.Topic, b.opt.Seen); err != nil {
@@ -186,7 +186,8 @@ func (b *planner) planTopic(t *topic) error {
 	return b.Err()
 }
 
-// planPartition gives each place the log of best, or its own old copy if that is equal. It returns the number of records.
+// planPartition gives each new replica the log of best, or the replica's own old copy if the two are equal. It returns
+// the number of records.
 func (b *planner) planPartition(t *topic, places []place, best *incident.Copy, equal []*incident.Copy) (records int64) {
 	markers := b.endTransactions(t, best)
 	for _, at := range places {
@@ -232,7 +233,7 @@ func (b *planner) endTransactions(t *topic, c *incident.Copy) []plan.NewBatch {
 	}
 	current := *t.old.found[c]
 	if current.Cluster = b.cluster; t.stamp.AddToProducerID != 0 {
-		current.Cluster = nil // what the present coordinators know of these ids may concern other producers
+		current.Cluster = nil // the current coordinators may know these ids as other producers
 	}
 	end := c.Log.LogEndOffset
 	resolver := opentxn.Resolver{FromBundles: b.HasBundles()}

@@ -16,7 +16,7 @@ import (
 // oldTopic is the directories of one topic id that may be adopted.
 type oldTopic struct {
 	id string
-	// copies has the logs of each partition, and found the partition that each of them was read with.
+	// copies has the logs of each partition. found maps each log to the partition that it was read with.
 	copies map[int32][]*incident.Copy
 	found  map[*incident.Copy]*incident.Partition
 	// known is the topic's entry in state. Both are nil if no cluster state knows the topic.
@@ -29,12 +29,12 @@ type oldTopic struct {
 // numbers returns the partitions that have a copy, in order.
 func (o *oldTopic) numbers() []int32 { return slices.Sorted(maps.Keys(o.copies)) }
 
-// oldTopics groups by topic id the -delete and -stray directories of some partitions. With earlier set, the
-// partitions are from an earlier copy, where a live directory counts too unless it is one of the new topic.
+// oldTopics groups the -delete and -stray directories of partitions by topic id. If earlier is set, the partitions come
+// from an earlier copy, and live directories count too unless they belong to the new topic.
 func oldTopics(into map[string]*oldTopic, partitions []*incident.Partition, newID string, earlier bool) {
 	for _, p := range partitions {
 		for _, c := range p.Copies {
-			setAside := c.State == replica.Delete || c.State == replica.Stray || c.State == replica.Live && p.Metadata.Removed // its broker was down
+			setAside := c.State == replica.Delete || c.State == replica.Stray || c.State == replica.Live && p.Metadata.Removed // still live if its broker was down during the deletion
 			backup := earlier && c.State == replica.Live && (p.TopicID != newID || newID == "")
 			if !c.Readable() || !setAside && !backup {
 				continue

@@ -9,8 +9,8 @@ import (
 	"kafsck/repair/internal/plan"
 )
 
-// positions returns where the groups stood in a partition of the old topic, whose adopted log ends at end.
-// Compaction may have removed those commits since, so an earlier copy is asked too.
+// positions returns the groups' committed offsets in a partition of the old topic, whose adopted log ends at end.
+// Compaction may have removed those commits since, so an earlier copy is searched too.
 func (b *planner) positions(t *topic, number int32, end int64) (list []plan.Position) {
 	for _, inc := range []*incident.Incident{b.inc, b.opt.Earlier} {
 		if inc == nil {

@@ -18,7 +18,7 @@ import (
 // NotReady says what must be done on the cluster before a plan can be made.
 type NotReady struct {
 	Kafka broker.Version
-	// Create lists the topics that do not exist again yet.
+	// Create lists the topics that have not been recreated yet.
 	Create []NewTopic
 	// Running is set if a broker was running when it was copied, or is running now.
 	Running bool
@@ -38,7 +38,7 @@ func (n *NotReady) Error() string {
 	return "create " + words.Plural(len(names), "topic ", "topics ") + words.List(names) + " again, stop the brokers, and plan on new copies of their log directories"
 }
 
-// NewTopic describes the topic that an old one needs.
+// NewTopic describes the topic that must be created to adopt an old one.
 type NewTopic = successor.Topic
 
 // describe returns what the inputs show of the old topic, apart from its replicas.
@@ -52,8 +52,9 @@ func (o *oldTopic) describe() *successor.Old {
 
 func (o *oldTopic) partitionCount() int32 { return o.describe().PartitionCount() }
 
-// mayPredate reports whether the old topic may be from before a cluster's present metadata, which then hand out
-// its producer ids again. A broker makes a -delete directory only for a topic that it knew.
+// mayPredate reports whether the old topic may be older than the cluster's current metadata, in which case its producer
+// ids will be handed out again. A -delete directory rules that out, because a broker makes one only for a topic that it
+// knew.
 func (o *oldTopic) mayPredate(cl *incident.Cluster) bool {
 	for c, p := range o.found {
 		if p.Cluster.ID == cl.ID && c.State == replica.Delete || p.Cluster == cl && p.Metadata.Topic != nil {
@@ -88,7 +89,7 @@ func (o *oldTopic) brokersOf(number int32, cl *incident.Cluster) (brokers []int3
 	if slices.Sort(brokers); len(brokers) == 0 {
 		return nil
 	}
-	first := int(number) % len(brokers) // the first replica leads, so take turns
+	first := int(number) % len(brokers) // the first replica is the leader, so rotate the list
 	return slices.Concat(brokers[first:], brokers[:first])
 }
 

@@ -15,7 +15,7 @@ import (
 // newTopic is the topic that exists now under the name.
 type newTopic struct {
 	id string // empty before Kafka 2.8
-	// replicas has the places of each partition.
+	// replicas has the replica locations of each partition.
 	replicas map[int32][]place
 	// assigned is set if the cluster state names the replicas. Otherwise they are the directories that were found.
 	assigned bool
@@ -28,7 +28,7 @@ type place struct {
 	current *incident.Copy
 }
 
-// currentTopic returns the cluster state's entry for the topic that has a name now, or nil.
+// currentTopic returns the cluster state's entry for the current topic of this name, or nil.
 func currentTopic(cl *incident.Cluster, name string) *kraft.Topic {
 	if cl.State == nil {
 		return nil
@@ -40,8 +40,9 @@ func currentTopic(cl *incident.Cluster, name string) *kraft.Topic {
 	return nil
 }
 
-// newID returns the id of the topic that has a name now, and whether there is one. partitions are those of that
-// name. A live directory counts even if the cluster state lacks it, because a copy of that state may be older.
+// newID returns the id of the current topic of this name, and whether one exists. partitions must be the partitions
+// with that topic name. A live directory counts even if the cluster state lacks it, because the copy of the state may
+// be older.
 func newID(cl *incident.Cluster, name string, partitions []*incident.Partition) (id string, exists bool) {
 	t := currentTopic(cl, name)
 	if t != nil && !clusterstate.IsStandIn(t.ID) {
@@ -85,7 +86,7 @@ func findNew(r *logread.Reader, cl *incident.Cluster, name, id string, partition
 	return n, nil
 }
 
-// assign makes the places of a partition those of its assignment.
+// assign sets the replica locations of a partition from its assignment.
 func (n *newTopic) assign(cl *incident.Cluster, name string, number int32, members *kraft.Members) error {
 	var places []place
 	for i, id := range members.Replicas {
@@ -108,7 +109,7 @@ func (n *newTopic) assign(cl *incident.Cluster, name string, number int32, membe
 	return nil
 }
 
-// assignedDir returns the log directory for the ith replica, or nil if the metadata name one that is not there.
+// assignedDir returns the log directory for the ith replica, or nil if the metadata names a directory that is missing.
 func assignedDir(b *logdir.Broker, members *kraft.Members, i int) *logdir.LogDir {
 	if i >= len(members.Directories) || [8]byte(members.Directories[i][:8]) == [8]byte{} { // reserved ids name no directory
 		return b.Dirs[0]

@@ -28,7 +28,7 @@ func (m *Member) open() (io.ReaderAt, error) {
 	return bytes.NewReader(data), err
 }
 
-// BatchPiece names the bytes of one batch of a copy, which may be in a bundle.
+// BatchPiece returns the piece for one batch of a copy, which may be in a bundle.
 func (b *Planner) BatchPiece(c *incident.Copy, block *replica.Block) plan.Piece {
 	if !c.Log.FromBundle() {
 		return b.Piece(c, placement.ExtentOf(block))
@@ -40,8 +40,8 @@ func (b *Planner) BatchPiece(c *incident.Copy, block *replica.Block) plan.Piece 
 	return b.memberPiece(in, ref, c.Broker.ID, position, block.Length)
 }
 
-// Take names the bytes of the intact batches that a copy has in the offsets [from, to), for another node. They come
-// from the records in its bundle; if those must still be collected, it notes that and returns nothing.
+// Take returns the pieces for a copy's intact batches at offsets [from, to), for use on another node. The bytes come
+// from the records in the copy's bundle. If those must still be collected, Take notes that and returns nothing.
 func (b *Planner) Take(c *incident.Copy, from, to int64) (pieces []plan.Piece) {
 	if b.Lacks(c.Log, from, to, bundle.Records) {
 		return nil
@@ -54,9 +54,9 @@ func (b *Planner) Take(c *incident.Copy, from, to int64) (pieces []plan.Piece) {
 	return pieces
 }
 
-// MetadataFile names the bytes of a file of a metadata log, for another node. The first bundle of a node masks
-// credentials in it, so they come from a second one that was asked for its records. If there is none, MetadataFile
-// notes that and returns nothing.
+// MetadataFile returns the bytes of a metadata log file as pieces, for use on another node. A node's first bundle masks
+// the credentials in the file, so the bytes come from a second bundle that was collected with its records. If there is
+// none, MetadataFile notes that and returns nothing.
 func (b *Planner) MetadataFile(dir *logdir.Partition, f *logdir.File) (pieces []plan.Piece) {
 	if f.Size <= 0 {
 		return nil
@@ -83,7 +83,7 @@ func (b *Planner) MetadataFile(dir *logdir.Partition, f *logdir.File) (pieces []
 func (b *Planner) memberPiece(in *bundle.Bundle, ref bundle.Ref, broker int32, position, length int64) plan.Piece {
 	if b.bundles[in] == nil {
 		spec := plan.Root{Name: b.UniqueName("bundle"), Path: in.Path, Broker: &broker, Bundle: true}
-		b.bundles[in] = b.AddRoot(spec, new(logdir.LogDir)) // it has none of the files of a log directory
+		b.bundles[in] = b.AddRoot(spec, new(logdir.LogDir)) // a bundle root has none of a log directory's files
 		b.bundles[in].members = map[string]*Member{}
 	}
 	t, name := b.bundles[in], ref.String()
@@ -105,7 +105,7 @@ func (b *Planner) hashMembers(t *Target) (inputs []plan.PlanInput) {
 	return inputs
 }
 
-// RunPieces names the bytes of adjacent batches of a copy, which one block describes. A bundle may have them in
+// RunPieces returns the pieces for a run of adjacent batches that one block describes. In a bundle, the run may span
 // several members.
 func (b *Planner) RunPieces(c *incident.Copy, run *replica.Block) []plan.Piece {
 	if c.Log.FromBundle() {

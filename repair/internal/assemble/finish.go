@@ -97,7 +97,7 @@ func LinkPromises(p *plan.Plan) {
 	for i := range p.Actions {
 		a := &p.Actions[i]
 		byPartition[plan.At(a.Root, a.Partition)] = append(byPartition[plan.At(a.Root, a.Partition)], i)
-		if a.Dir != "" || a.Partition == "" { // under "": actions on the log directory itself
+		if a.Dir != "" || a.Partition == "" { // the key "" holds the actions on the log directory itself
 			byDir[plan.At(a.Root, a.Dir)] = append(byDir[plan.At(a.Root, a.Dir)], i)
 		}
 	}
@@ -112,9 +112,9 @@ func LinkPromises(p *plan.Plan) {
 	}
 }
 
-// SetContentID derives a plan's ID from what it writes, from which bytes and for which release. Salvage plans
-// afresh on each run, and a resumed run must find the folder of the interrupted one. Input paths, the time and
-// the descriptions of actions do not count.
+// SetContentID derives a plan's ID from its output, its source bytes and its Kafka release. Salvage makes a new plan on
+// each run, and a resumed run must find the folder of the interrupted one. Input paths, the time and the descriptions
+// of actions do not affect the ID.
 func SetContentID(p *plan.Plan) error {
 	type action struct {
 		Kind  plan.Kind
@@ -137,7 +137,7 @@ func SetContentID(p *plan.Plan) error {
 		a := &p.Actions[i]
 		edits := slices.Clone(a.Edits)
 		for j := range edits {
-			edits[j].Kept = nil // it only describes, in prose, what the edit moves to lost+found
+			edits[j].Kept = nil // Kept only describes, in prose, what the edit moves to lost+found
 		}
 		content.Actions = append(content.Actions, action{a.Kind, a.Root, a.Dir, edits})
 	}

@@ -22,8 +22,8 @@ type hashJob struct {
 	file  manifest.File
 }
 
-// listInputs lists all files of the repaired roots, and the Inputs of the others. It hashes the ends of those that
-// the actions use.
+// listInputs lists all files of the repaired roots, and only the Inputs of the other roots. It hashes the end of each
+// file that the actions use.
 func (b *Planner) listInputs(begin, progress func(bytes int64)) error {
 	var used plan.Footprint
 	for i := range b.Plan.Actions {
@@ -76,11 +76,11 @@ func (b *Planner) listInputs(begin, progress func(bytes int64)) error {
 	return b.Err()
 }
 
-// hash enters what will show that an input has changed.
+// hash records the values that will later show whether the input has changed.
 func (j hashJob) hash(in *plan.PlanInput) error {
 	tail, err := j.readTail(in)
 	if j.root.Spec.Collected {
-		// A bundle has only text files as they are, and masks the lines in them that Kafka does not need.
+		// A bundle stores only text files verbatim, and even there it masks the lines that Kafka does not need.
 		if segmentFile := path.Base(in.File)[0] == '0'; err != nil || segmentFile || bytes.ContainsRune(tail, '*') || in.File == "bootstrap.checkpoint" {
 			in.ModifiedUs = j.file.ModTime.UnixMicro()
 			return nil

@@ -22,7 +22,7 @@ type NewSegment struct {
 	Pieces  []plan.Piece // none for an empty file
 	Size    int64        // of the pieces, in bytes
 	Markers bool         // it has transaction markers
-	// Generated are its batches if no input has them. It then has no pieces.
+	// Generated holds the segment's batches if no input has them. Pieces is then empty.
 	Generated []plan.NewBatch
 }
 

@@ -9,10 +9,10 @@ import (
 	"kafsck/replica"
 )
 
-// RecoverLogStart determines the log start if log-start-offset-checkpoint is malformed. Too low a value serves
-// deleted records again, too high a one deletes others. So two sources must agree: the first entry of the epoch
-// file, which a broker cuts at the log start (LeaderEpochFileCache.truncateFromStart), and another replica's
-// line, which must not be lower.
+// RecoverLogStart determines the log start if log-start-offset-checkpoint is malformed. A value that is too low serves
+// deleted records again, and one that is too high deletes valid records, so two sources must agree. One is the first
+// entry of the epoch file, which a broker cuts at the log start (LeaderEpochFileCache.truncateFromStart). The other is
+// another replica's line, which must not be lower.
 func RecoverLogStart(p *incident.Partition, c *incident.Copy) (offset int64, known bool) {
 	l := c.Log
 	if f := l.Partition.LogDir.LogStarts; f == nil || f.Malformed == nil || len(l.Checkpoint) == 0 || l.Partition.Epochs.Malformed != nil {
@@ -24,7 +24,8 @@ func RecoverLogStart(p *incident.Partition, c *incident.Copy) (offset int64, kno
 	})
 }
 
-// DescribeRevival says what a copy's batches bring back, or returns "".
+// DescribeRevival describes the deleted keys and the transactional records that a less compacted copy would bring back.
+// It returns "" if there are none.
 func DescribeRevival(r diff.Revival, who string) string {
 	var list []string
 	if r.Keys > 0 {

@@ -46,15 +46,15 @@ func (n *NeedDetail) Unwrap() error { return &Refused{n.Error()} }
 // Planning goes on, so that one more collection is enough for all partitions.
 func (b *Planner) Lacks(l *replica.Log, from, to int64, level bundle.Detail) bool {
 	m := l.Lacks(from, to, level)
-	if m == nil || m.Anew { // it was asked for already; a read will show whether the rest is needed
+	if m == nil || m.Anew { // if already requested, a read will show whether the rest is needed
 		return false
 	}
 	b.missing = append(b.missing, m)
 	return true
 }
 
-// Recover lets planning go on after a read has failed because a bundle lacks something. It reports whether that is
-// something which no further collection can supply.
+// Recover lets planning continue after a read has failed because a bundle lacks data. It returns true if no further
+// collection can supply that data.
 func (b *Planner) Recover() (needsFiles bool) {
 	m, missing := errors.AsType[*bundle.Missing](b.Err())
 	if !missing && !errors.Is(b.Err(), bundle.ErrNoContent) {

@@ -18,7 +18,7 @@ type NewLog struct {
 	TopicID   string // "" if unknown: no partition.metadata is written
 	Segments  Layout
 	Epochs    epoch.Cache // the lines of leader-epoch-checkpoint
-	// Start and End are the log's bounds. Line is its value in log-start-offset-checkpoint, or nil.
+	// Start and End are the log's bounds. Line is the log's value in log-start-offset-checkpoint, or nil.
 	Start, End    int64
 	Line          *int64
 	HighWatermark *int64 // or nil
@@ -82,7 +82,7 @@ func (l *NewLog) Edits(bare bool) []plan.Edit {
 	return edits
 }
 
-// Promise returns what a start will find.
+// Promise returns the state that a broker will find when it starts.
 func (l *NewLog) Promise(root int) plan.Promise {
 	p := plan.Promise{Root: root, Dir: l.dir(), Partition: l.dir(), LogStartOffset: l.Start, LogEndOffset: l.End}
 	held := l.Epochs.TruncateFromEnd(l.End)

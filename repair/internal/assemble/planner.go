@@ -30,16 +30,16 @@ type Planner struct {
 	ByPartition map[string]*logdir.Partition // by shown path
 	// Unchanged are promises for logs without an action. Finish keeps those whose checkpoint lines change.
 	Unchanged []plan.Promise
-	files     map[plan.FileKey]*logdir.File // the files that Piece has named
-	bundles   map[*bundle.Bundle]*Target    // those that BatchPiece has named
+	files     map[plan.FileKey]*logdir.File // the files that Piece has referred to
+	bundles   map[*bundle.Bundle]*Target    // the bundles that BatchPiece has referred to
 	missing   []*bundle.Missing             // see Lacks
 }
 
 // NewPlanner makes a root of every log directory, and of every partition directory that was given
 // alone. typed, unless nil, turns a shown path into the one that the user would type.
 //
-// Bundles beside the directories of a broker are only evidence, because each broker then makes its own plan. Otherwise
-// their directories are roots too.
+// Bundles given along with a broker's directories serve only as evidence, because each broker then makes its own plan.
+// Otherwise the directories in the bundles are roots too.
 func NewPlanner(ctx context.Context, p *plan.Plan, c *logdir.Case, typed func(string) string) *Planner {
 	b := &Planner{Reader: &logread.Reader{Ctx: ctx}, Plan: p, files: map[plan.FileKey]*logdir.File{}, bundles: map[*bundle.Bundle]*Target{}, ByDir: map[string]*Target{}, ByPartition: map[string]*logdir.Partition{}}
 	onBroker := false
@@ -101,7 +101,7 @@ func (b *Planner) addLogDir(c *logdir.Case, d *logdir.LogDir, typed func(string)
 	}
 }
 
-// identified adds to a root what tells a patch where it belongs.
+// identified adds the ids that a patch needs to find the root on its node.
 func identified(spec plan.Root, d *logdir.LogDir) plan.Root {
 	if d.Broker.IDKnown {
 		spec.Broker = &d.Broker.ID
@@ -120,13 +120,13 @@ type Target struct {
 	Spec      plan.Root
 	Index     int // in Planner.Roots; after Finish, in Plan.Roots
 	Dir       *logdir.LogDir
-	Partition *logdir.Partition // of a root that is a partition directory
+	Partition *logdir.Partition // set if the root is a partition directory
 
 	Live map[string]*logdir.Partition // live directories of a log directory, by partition name
 
 	repaired bool               // it has actions
-	Inputs   map[string]bool    // files that bytes are taken from
-	members  map[string]*Member // of a bundle
+	Inputs   map[string]bool    // files that the plan copies bytes from
+	members  map[string]*Member // set if the root is a bundle
 }
 
 // Checkpoint returns an offset checkpoint of the root by its name. It returns nil if there is none, or if the root is
@@ -146,7 +146,7 @@ func (b *Planner) AddRoot(spec plan.Root, d *logdir.LogDir) *Target {
 	return t
 }
 
-// EarlierRoot returns the root for a partition directory of another case, from which bytes are taken. typed turns a
+// EarlierRoot returns the root for a partition directory of another case that the plan copies bytes from. typed turns a
 // shown path of that case into the one that the user would type.
 func (b *Planner) EarlierRoot(dir *logdir.Partition, typed func(string) string) *Target {
 	d, only, shown := dir.LogDir, (*logdir.Partition)(nil), dir.LogDir.Path
@@ -182,7 +182,7 @@ func (b *Planner) rootName(c *logdir.Case, shown, host string, only *logdir.Part
 	return b.UniqueName(name)
 }
 
-// UniqueName numbers a name if a root has it already.
+// UniqueName adds a number to name if a root already has that name.
 func (b *Planner) UniqueName(name string) string {
 	for i := 2; slices.ContainsFunc(b.Roots, func(o *Target) bool { return o.Spec.Name == name }); i++ {
 		name = fmt.Sprintf("%s-%d", strings.TrimRight(name, "-0123456789"), i)
@@ -247,7 +247,7 @@ func (r *Running) Error() string {
 	return r.Dir + ": a running broker has locked this directory; stop the broker, and plan again on its directories, a new copy or a new bundle"
 }
 
-// Piece names bytes of a copy's log.
+// Piece returns the piece for an extent of a copy's log.
 func (b *Planner) Piece(c *incident.Copy, e placement.Extent) plan.Piece {
 	f := c.Log.Segments[e.Segment].Log
 	x := plan.Piece{Root: b.ByDir[c.Dir].Index, File: FilePath(c.Log.Partition, f.Name), Position: e.Position, Length: e.Length}

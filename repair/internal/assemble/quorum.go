@@ -8,8 +8,8 @@ import (
 	"kafsck/repair/internal/plan"
 )
 
-// QuorumState returns a quorum-state file for a voter that has not voted in an epoch and knows no leader. Only the
-// file of a static quorum names the voters.
+// QuorumState returns a quorum-state file for a voter that has not voted in the given epoch and knows no leader. The
+// file lists the voters only if the quorum is static.
 func QuorumState(epoch int32, voters []int32, dynamic bool) string {
 	election := fmt.Sprintf(`"leaderId":-1,"leaderEpoch":%d,"votedId":-1`, epoch)
 	if dynamic {

@@ -35,7 +35,7 @@ func ChangedTxn(t *replica.Transaction, after *TxnOutcomes, markers []damagedMar
 	case t.State == replica.TransactionOpen && t.Damaged:
 		x.Was, x.Proof = plan.TxnUnknown, "its marker may have been in the unreadable bytes"
 	case t.State == replica.TransactionOpen:
-		return nil // and nothing here ends it
+		return nil // it stays open in the result
 	default:
 		x.Proof, x.Marker = fmt.Sprintf("according to its marker at offset %d", t.Marker), &t.Marker
 	}
@@ -54,7 +54,7 @@ type TxnOutcomes struct {
 	end     int64
 }
 
-// FollowTxns replays a planned log up to end. It returns nil if the log has bytes that are no batch.
+// FollowTxns replays a planned log up to end. It returns nil if the log has bytes that are not part of a batch.
 func FollowTxns(r *logread.Reader, log PlannedLog, end int64) *TxnOutcomes {
 	e := &TxnOutcomes{r, log, map[int64][]replica.Span{}, map[int64]int64{}, end}
 	state, err := replica.NewRebuild(nil, 0)
@@ -111,7 +111,7 @@ func (e *TxnOutcomes) CountRecords(list []*plan.PlanTxn) {
 	}
 }
 
-// damagedMarker is what a control batch with a wrong CRC still says.
+// damagedMarker holds the fields that can still be read from a control batch with a wrong CRC.
 type damagedMarker struct {
 	producer, offset int64
 	state            string

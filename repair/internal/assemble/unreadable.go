@@ -11,7 +11,7 @@ import (
 	"kafsck/repair/internal/plan"
 )
 
-// unreadable returns the bad sectors that have been met in a root, by the plan's name for their file.
+// unreadable returns the bad sectors found so far in a root, keyed by the file's name in the plan.
 func (t *Target) unreadable() map[string]*[]rofs.Range {
 	bad := map[string]*[]rofs.Range{}
 	add := func(dir string, files iter.Seq[*logdir.File]) {

@@ -9,8 +9,8 @@ import (
 	"kafsck/repair/internal/plan"
 )
 
-// wording is what all actions of a kind say about themselves. does has one verb for the subject. why says what makes
-// the remedy right, and is empty if only the evidence can say that.
+// wording is the text shared by all actions of a kind. does is a format string with one verb, for the subject. why
+// explains why the remedy is right, and is empty if only the evidence can explain that.
 type wording struct{ does, why string }
 
 const (
@@ -48,8 +48,8 @@ var wordings = map[plan.Kind]wording{
 	plan.RestoreMetadata:     {"%s", "no intact copy among the inputs is newer"},
 }
 
-// Describe sets Does and Why of an action from the wording of its kind. The subject names what the action changes,
-// and is its files if it is empty. The evidence is clauses about this one case, beginning with its cause.
+// Describe sets Does and Why of an action from the wording of its kind. subject names what the action changes, and
+// defaults to the action's files. evidence holds clauses about this particular case, beginning with the cause.
 func Describe(a *plan.Action, subject string, evidence ...string) {
 	if subject == "" {
 		subject = words.Count(len(a.Edits), "file", "files") + ": " + words.Few(FileNames(a.Edits), 3)
@@ -59,7 +59,7 @@ func Describe(a *plan.Action, subject string, evidence ...string) {
 	a.Why = strings.Join(slices.DeleteFunc(append(slices.Clip(evidence), w.why), func(clause string) bool { return clause == "" }), "; ")
 }
 
-// undo says how to go back from an action of a kind.
+// undo describes how an action of this kind can be undone.
 func undo(kind plan.Kind) string {
 	if kind == plan.SalvageLog || kind == plan.WriteDirectory {
 		return "the inputs are unchanged"

@@ -16,16 +16,16 @@ type CarveOptions struct {
 	// File is the path as it was typed. Size is negative if unknown.
 	File string
 	Size int64
-	// Within is the partition ("t-0") if the file's path shows it to be a segment, WithinID its topic id.
+	// Within is the partition ("t-0") if the file's path shows that it is a segment. WithinID is the topic id.
 	Within, WithinID string
 	// Known, unless nil, has logs whose batches identify the partitions of carved ones.
 	Known *logdir.Case
 	Match func(topic string, partition int32) bool // filters Known; nil for all
-	// Each, unless nil, is called for everything as it is found.
+	// Each, unless nil, is called for each item as it is found.
 	Each func(x *segment.Carved)
 	// Progress is called with the bytes searched.
 	Progress func(n int64)
-	// Hash also takes the SHA-256 of the file.
+	// Hash also computes the SHA-256 of the file.
 	Hash bool
 	// Hole, unless nil, finds holes in the file, as segment.CarveOptions.Hole does.
 	Hole func(pos int64) (end int64)
@@ -46,7 +46,7 @@ type Carving struct {
 	SHA256 string // "" if not requested, or if a part was unreadable
 	Stats  segment.CarveStats
 
-	Batches  int64 // all with a valid CRC, including the following
+	Batches  int64 // all batches with a valid CRC, including those counted below
 	Messages int64 // messages of format 0 and 1
 	Again    int64 // repeats of a batch of the same log
 	Embedded int64 // inside a value of a damaged batch, so not data
@@ -56,14 +56,14 @@ type Carving struct {
 	Loose    int64 // batches whose offset field may belong to another file system block
 	// Snapshots of the cluster metadata (*.checkpoint) are batches too, with offsets of their own from 0.
 	Snapshots, SnapshotBatches int64
-	Damaged                    int64 // batches between sound ones, with a CRC that does not verify
+	Damaged                    int64 // batches with a wrong CRC between intact ones
 	Unread                     []segment.ReadError
 	Unsorted                   int64 // batches found after the limit of pieces was reached
 
 	Logs  []CarvedLog
 	Apart []CarvedPiece // embedded and loose batches, lone messages and metadata snapshots: in no log
 
-	// Known counts the batches of the PATHs that were compared, KnownErrors are failed reads there.
+	// Known counts the batches of the PATHs that were compared. KnownErrors are the reads that failed there.
 	Known       int64
 	KnownErrors []logdir.PathError
 }
@@ -77,8 +77,8 @@ type CarvedLog struct {
 	Proved             int64 // batches that a known log of this partition has
 	// Dir is the partition directory that the log is written to: "orders-0", "carved-2".
 	Dir string
-	// Place numbers the logs of one name. They are written to "salvaged", "salvaged-b" and so on, so that kafsck
-	// salvage treats each as a copy of the partition.
+	// Place numbers the logs that have the same name. They are written to "salvaged", "salvaged-b" and so on, so that
+	// kafsck salvage treats each as a copy of the partition.
 	Place int
 
 	From, To     int64 // offsets, To exclusive
@@ -119,14 +119,15 @@ type CarvedPiece struct {
 	Embedded, Lone bool
 	Loose          bool // see segment.Carved
 	Amid           bool // it may be the content of a value: see Carving.Amid
-	Snapshot       bool // a snapshot of the cluster metadata: no log
+	Snapshot       bool // a snapshot of the cluster metadata, not a log
 
 	run *run
 }
 
-// Carve searches a file for batches and groups them into logs. It reads r once, and overlapping pieces again.
+// Carve searches a file for batches and groups them into logs. It reads r once, and then rereads the pieces that
+// overlap.
 //
-// The error is ctx's. What could not be read is in Carving.Unread.
+// The only error returned is that of ctx. Unreadable ranges are listed in Carving.Unread.
 func Carve(ctx context.Context, r io.ReaderAt, opt CarveOptions) (*Carving, error) {
 	c := &imageScan{ctx: ctx, r: r, opt: opt, ids: map[string]string{}, plainName: map[string]string{}, result: &Carving{File: opt.File, Apart: []CarvedPiece{}}}
 	hash := sha256.New()

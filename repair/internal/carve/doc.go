@@ -14,8 +14,8 @@
 // states: shared batches, a producer's next sequence number, a damaged header that links them, or a unique
 // continuation at a place where a file could begin. Ambiguous or conflicting pieces become separate logs.
 //
-// A log gets the name of a known partition if it shares a batch with it, or if that partition has the only gap or
-// log end that the log fits.
+// A log gets the name of a known partition if the two share a batch, or if the log fits exactly one known gap or log
+// end and that belongs to this partition.
 //
 // To bound the search, a batch above 4 MiB is found only if its first records are valid. A message of that size
 // must follow another message, or be followed by one, by zeros or by the end of the file. If its key is that large,

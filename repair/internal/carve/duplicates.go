@@ -32,7 +32,7 @@ func (c *imageScan) findDuplicates() error {
 		for k := 1; k < len(group); k++ {
 			from := 0
 			if len(group) > 8 {
-				from = k - 1 // a chain of pairs is enough
+				from = k - 1 // comparing each run with the previous one is enough
 			}
 			for l := from; l < k; l++ {
 				if a, b := group[l].run, group[k].run; a != b {
@@ -210,8 +210,8 @@ func (c *imageScan) link(a, b *run, why string) {
 type headerCursor struct {
 	c   *imageScan
 	buf []byte
-	at  int64 // position of buf
-	end int64 // of the piece
+	at  int64 // file position of buf
+	end int64 // end position of the piece
 
 	item
 	ok  bool
@@ -266,7 +266,7 @@ func (h *headerCursor) read(pos int64) {
 	h.item = h.c.itemOf(&x)
 }
 
-// bytes returns n bytes at a position, nil with h.err set.
+// bytes returns the n bytes at pos. On failure it returns nil and sets h.err.
 func (h *headerCursor) bytes(pos, n int64) []byte {
 	if pos < h.at || pos+n > h.at+int64(len(h.buf)) {
 		want := min(max(n, headersRead), h.end-pos)

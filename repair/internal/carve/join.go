@@ -16,7 +16,7 @@ type step struct {
 	hole  bool // it crosses a hole on the evidence of a producerKey
 }
 
-// The weights of evidence. A step needs minScore, and margin more than any other step from a or to b.
+// The weights of the evidence. A step must reach minScore, and must beat every other step from a or to b by margin.
 const (
 	minScore = 5
 	margin   = 2
@@ -31,14 +31,14 @@ const (
 	forTime     = 1
 	forCodec    = 1
 
-	againstEpoch    = -3 // it goes back
-	againstSequence = -6 // the sequence number goes back
+	againstEpoch    = -3 // the leader epoch decreases
+	againstSequence = -6 // the sequence number decreases
 	againstHole     = -3 // sequence numbers are missing though no offset is
-	againstTime     = -2 // it goes back more than an hour
+	againstTime     = -2 // the timestamp goes back by more than an hour
 	againstType     = -1 // other timestamp type
 )
 
-// maxSteps bounds the candidate runs that begin at one offset. More cannot be distinguished.
+// maxSteps bounds the candidate runs that begin at one offset. With more, the right one cannot be identified.
 const maxSteps = 32
 
 // joinRuns links runs into chains, one for each log.
@@ -65,8 +65,8 @@ func (c *imageScan) differ(a, b *run) bool {
 	return c.conflicts[a][b] || a.name != "" && b.name != "" && a.name != b.name
 }
 
-// linkUnrivalled takes the steps that have no rival and reports whether there were any. There may be millions of
-// steps, so only the two best scores of each run are kept.
+// linkUnrivalled links the runs of each step that has no rival, and reports whether it linked any. There may be
+// millions of steps, so only the two best scores of each run are kept.
 func (c *imageScan) linkUnrivalled() bool {
 	type rank struct{ best, second int32 }
 	from, to := make([]rank, len(c.runs)), make([]rank, len(c.runs))
@@ -178,7 +178,7 @@ func (c *imageScan) producerSteps(add func(a, b *run, more int32)) {
 		for ; n < len(list) && list[n].heads[0].key() == list[0].heads[0].key(); n++ {
 			apart = apart && list[n].from >= list[n-1].to
 		}
-		for i := 1; i < n && apart; i++ { // overlaps mean that the producer wrote to several partitions in step
+		for i := 1; i < n && apart; i++ { // overlaps mean that the producer wrote to several partitions at the same pace
 			if a, b := list[i-1], list[i]; b.from > a.to {
 				add(a, b, forProducer)
 			}

@@ -17,7 +17,7 @@ import (
 type knownEdge struct {
 	name, id string
 	who      string
-	at, to   int64 // offsets [at, to) are missing; to -1: at is the log end
+	at, to   int64 // offsets [at, to) are missing; if to is -1, at is the log end
 	epoch    int32 // of the batch before
 }
 
@@ -94,7 +94,7 @@ func (c *imageScan) readKnown(p *logdir.Partition) error {
 	next, last := int64(-1), int32(-1)
 	tally := map[*run]int64{}
 	defer func() {
-		// Replicas have the same batches: the one with the most counts.
+		// Replicas have the same batches, so use the highest count of any replica.
 		for r, n := range tally {
 			if r.votes == nil {
 				r.votes, r.live = map[string]int64{}, map[replicaKey]int64{}
@@ -157,7 +157,7 @@ func (c *imageScan) addEdge(e knownEdge) {
 	}
 }
 
-// vote counts a batch for the pieces that hold it.
+// vote increments the tally of each run that holds the batch with this signature.
 func (c *imageScan) vote(sig uint64, tally map[*run]int64) {
 	if sig&c.mask != 0 {
 		return
@@ -214,7 +214,7 @@ func (c *imageScan) nameLog(l *CarvedLog, chain []*run, rivals []int) {
 	l.Assumed = append(l.Assumed, "the partition name: "+l.Named)
 }
 
-// edgeOrder finds the edges by an offset.
+// edgeOrder is an index of the edges by offset.
 type edgeOrder struct {
 	byAt, byTo []int32
 }

@@ -43,8 +43,8 @@ func (c *imageScan) leaders() map[string]leadership {
 	return out
 }
 
-// rankByLeader finds the current history among logs of one name: the one with the newest leader's epoch, else
-// the one that best matches the leader's log. Metadata older than one of the logs are ignored.
+// rankByLeader finds the current history among logs with the same name. That is the log with the newest leader's epoch,
+// or else the best match for the leader's log. The metadata is ignored if it is older than one of the logs.
 func (c *imageScan) rankByLeader() {
 	rulers := c.leaders()
 	newest, logs := map[string]int32{}, map[string]int{}
@@ -74,7 +74,7 @@ func (c *imageScan) rankByLeader() {
 		if l.inLeader == 0 || l.hasLatestEpoch || logs[l.Partition] < 2 {
 			continue
 		}
-		first := true // the leader's log has more of it than of the others
+		first := true // whether this log matches the leader's log better than all others
 		for k := range c.result.Logs {
 			if o := &c.result.Logs[k]; k != i && o.Partition == l.Partition && (o.hasLatestEpoch || o.leaderShare() >= l.leaderShare()) {
 				first = false

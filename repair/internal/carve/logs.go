@@ -102,7 +102,8 @@ func (c *imageScan) buildLogs() {
 	}
 }
 
-// share returns the fraction of a log that known logs have. Without metadata it ranks logs of one name.
+// share returns the fraction of l's batches that known logs have. Without metadata, it is used to rank logs with the
+// same name.
 func (l *CarvedLog) share() float64 { return float64(l.Proved) / float64(max(l.Batches, 1)) }
 
 func b2i(b bool) int {
@@ -124,7 +125,7 @@ func pieceOf(r *run) CarvedPiece {
 	return CarvedPiece{Pos: r.pos, Len: r.end - r.pos, From: r.from, To: r.to, Batches: r.batches, Outer: r.outer, Embedded: r.embedded, Lone: r.lone, Loose: r.loose, Amid: r.nested, Snapshot: r.snapshot, run: r}
 }
 
-// summarize adds up a chain.
+// summarize combines a chain of runs into a CarvedLog.
 func (c *imageScan) summarize(chain []*run) CarvedLog {
 	l := CarvedLog{From: chain[0].from, To: chain[len(chain)-1].to, Magic: [2]int8{chain[0].magic[0], chain[len(chain)-1].magic[1]}, First: -1, Last: -1,
 		Holes: []CarvedGap{}, Assumed: []string{}, Doubts: []string{}, Epochs: epoch.Cache{}}

@@ -114,7 +114,7 @@ func (l *CarvedLog) newLog(file, sum string, ids map[string]string) assemble.New
 	d, _ := logdir.ParseDirName(l.Dir)
 	n := assemble.NewLog{Topic: d.Topic, Partition: d.Partition, Epochs: l.Epochs, Start: l.From, End: l.To}
 	if n.TopicID = l.TopicID; l.Partition != l.Dir || n.TopicID == "" {
-		n.TopicID = madeUpID(sum, d.Topic) // a broker treats a directory without one as stray
+		n.TopicID = madeUpID(sum, d.Topic) // a broker treats a directory without a topic id as stray
 		if id := ids[d.Topic]; id != "" && l.Partition == l.Dir {
 			n.TopicID = id
 		}

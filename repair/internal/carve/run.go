@@ -13,7 +13,7 @@ const (
 	maxRunBytes, maxRunOffsets = 512 << 20, 1 << 30
 	// smallHole is the number of offsets that may be missing even between very short runs.
 	smallHole = 16
-	// fileBlock: is the smallest file system block. Files begin at multiples of it.
+	// fileBlock is the smallest file system block size. Files begin at multiples of it.
 	fileBlock = 512
 )
 
@@ -30,10 +30,10 @@ type run struct {
 	latest       int64
 	appendTime   bool
 	magic        [2]int8
-	codecs       uint8 // a bit each
+	codecs       uint8 // one bit for each codec
 	epochs       epoch.Cache
-	firstEpoch   int32 // of its first batch
-	lastEpoch    int32 // of its last
+	firstEpoch   int32 // leader epoch of the first batch
+	lastEpoch    int32 // leader epoch of the last batch
 	gaps         int64 // holes inside
 	sparse       bool  // some batch has fewer records than offsets
 	transactions bool
@@ -41,9 +41,9 @@ type run struct {
 	producers    bool
 	heads, tails []sequence
 
-	crc    uint32 // of its first batch
+	crc    uint32 // leader epoch of the first batch
 	length int64
-	// The bytes around it; see tornHeaderAfter.
+	// These fields describe the bytes around the run; see tornHeaderAfter.
 	probed, torn, fileBegin bool
 	tornCRC                 uint32
 	tornLength              int64
@@ -52,10 +52,10 @@ type run struct {
 	embedded, lone bool
 	loose          bool
 	nested         bool // see excludeNested
-	snapshot       bool // of the cluster metadata, from its header to its footer
-	ended          bool // the footer was there
+	snapshot       bool // a cluster metadata snapshot, from header to footer
+	ended          bool // the snapshot's footer was found
 
-	before  *run    // its certain predecessor: split off for size, or across a bridge
+	before  *run    // the definite predecessor, split off for size or separated by a bridge
 	over    *bridge // the damaged batch between them
 	touches *run    // the piece that ends where this one begins
 
@@ -69,12 +69,12 @@ type run struct {
 	why        string // why it follows prev
 }
 
-// sequence is what a producer has written in a run.
+// sequence is a producer's sequence number at the start or the end of a run.
 type sequence struct {
 	id    int64
 	epoch int16
-	base  int32 // of its first batch in the run, or after its last
-	shift int64 // base offset less base sequence
+	base  int32 // sequence number of its first batch in the run, or the one after its last batch
+	shift int64 // base offset minus base sequence
 }
 
 // producerKey is the difference between offset and sequence number, which is constant while a producer is the
@@ -87,16 +87,16 @@ type producerKey struct {
 
 func (s *sequence) key() producerKey { return producerKey{s.id, s.epoch, s.shift} }
 
-// maxSequences is how many producers of a run's beginning and of its end are kept.
+// maxSequences is the number of producers remembered at each end of a run.
 const maxSequences = 4
 
-// bridge is a damaged batch whose header joins two sound ones.
+// bridge is a damaged batch whose header connects two intact batches.
 type bridge struct {
 	pos, length int64
 	from, next  int64 // offsets that it claims
 }
 
-// accepts reports whether a batch belongs to the piece before it.
+// accepts reports whether a batch continues the run r.
 func (r *run) accepts(it *item, x *segment.Carved) bool {
 	switch {
 	case r.end != it.pos || r.embedded != x.Embedded || r.lone || x.Lone || r.loose || x.Loose || r.outer != x.Outer:

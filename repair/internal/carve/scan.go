@@ -32,11 +32,11 @@ type imageScan struct {
 	sigs      []runSignature
 	mask      uint64 // only signatures with these bits clear are remembered
 	unzip     *batch.Decompressor
-	conflicts map[*run]map[*run]bool // pieces that have other batches at the same offsets
+	conflicts map[*run]map[*run]bool // pieces that have different batches at the same offsets
 	reread    int64                  // bytes read again
 	ignored   bool                   // maxRuns reached
 	ids       map[string]string      // topic ids by name
-	plainName map[string]string      // for a name that was extended to tell two topics apart, the partition's own
+	plainName map[string]string      // the real partition name for each name that was extended to distinguish two topics
 	edges     []knownEdge
 	order     edgeOrder
 }
@@ -47,7 +47,7 @@ type runSignature struct {
 	run int32
 }
 
-// add appends a find to the current run, or starts a new one.
+// add appends a carved item to the current run, or starts a new run.
 func (c *imageScan) add(x *segment.Carved) {
 	t := c.result
 	switch x.Kind {
@@ -113,7 +113,8 @@ func (c *imageScan) add(x *segment.Carved) {
 	}
 }
 
-// remember stores a signature. Beyond maxSigs it samples by content, so that all copies keep the same ones.
+// remember stores a signature. Beyond maxSigs it samples by content, so that the same signatures are kept for all
+// copies.
 func (c *imageScan) remember(sig uint64, run int) {
 	if sig&c.mask != 0 {
 		return

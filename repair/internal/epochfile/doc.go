@@ -6,11 +6,10 @@
 //	old file    0 0                      5 48                 7 100  fits the gaps; 7 is a leader's empty tail
 //	sibling     0 0                   2 40                    6 90   2 40 contradicts a batch, 6 90 too
 //
-// Batch headers take precedence. The old file, then other replicas, may add entries only where this log
-// has no batch and the surrounding batches allow it. Another replica counts only below the last batch
-// that both hold (offset, epoch, CRC): above it their leaders may differ, and its entries would make
-// Kafka truncate at the wrong offset. Nothing is guessed; [EpochPlan.Unknown] lists what no source knows.
-// In detail:
+// Batch headers take precedence. The old file, then other replicas, may add entries only where this log has no batch
+// and the surrounding batches allow it. Another replica counts only below the last batch that both hold (same offset,
+// epoch and CRC). Above that batch their leaders may differ, and the other replica's entries would make Kafka truncate
+// at the wrong offset. Nothing is guessed; [EpochPlan.Unknown] lists what no source shows. In detail:
 //
 //   - Epoch 0 begins at the log start. An epoch that contradicts both neighbouring batches is reported and ignored.
 //     At either end of the log, another replica or the metadata must contradict it.

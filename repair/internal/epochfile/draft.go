@@ -40,7 +40,7 @@ func (d *draft) has(e epoch.Entry) bool {
 	return slices.ContainsFunc(d.entries, func(x EpochEntry) bool { return x.Entry == e })
 }
 
-// entryOf returns the entry of an epoch, nil without one.
+// entryOf returns the entry of an epoch, or nil if there is none.
 func (d *draft) entryOf(e int32) *EpochEntry {
 	for i := range d.entries {
 		if d.entries[i].Epoch == e {
@@ -88,8 +88,8 @@ func (d *draft) addOwn(keepTail bool) {
 	}
 }
 
-// addFromHeaders applies LogSegment.recover to every batch, then cuts as the load and
-// the log start do.
+// addFromHeaders applies LogSegment.recover to every batch, then truncates the entries at the log end and the log
+// start, as Kafka does.
 //
 //	batches 0…99 of epochs 0, 2, 5   log start 60: 5 60
 //	                                 log start 100, the log end: 0 0, 2 30, 5 60; loaded: 5 100
@@ -122,8 +122,8 @@ func (d *draft) addFromHeaders() {
 	}
 }
 
-// extendEpochZero starts epoch 0 at the log start if the first remaining batch has it, since epochs never
-// decrease. A replica that caught up from a cleaned leader keeps its later start; the two are equivalent,
+// extendEpochZero starts epoch 0 at the log start if the first remaining batch has that epoch, since epochs never
+// decrease. A replica that caught up from a compacted leader keeps its later start offset. The two are equivalent,
 // because no epoch is below 0.
 func (d *draft) extendEpochZero() {
 	if len(d.entries) == 0 || len(d.lineage) == 0 {
@@ -190,7 +190,7 @@ func (d *draft) emptyTail(e epoch.Entry, keep bool) {
 	d.refuseTail(e, File, nil, "starts at the log end, because the leader of epoch %d wrote nothing; Kafka drops such a line at the next start (--keep-empty-tail keeps it)", e.Epoch)
 }
 
-// tailFromMetadata is emptyTail for an epoch that only the metadata know.
+// tailFromMetadata is like emptyTail, for an epoch that appears only in the metadata.
 func (d *draft) tailFromMetadata(p *incident.Partition) {
 	c := NewestLeadership(p)
 	if c == nil || p.Stale || !d.copy.Broker.Known || c.Leader != d.copy.Broker.ID || c.Uncertain || c.LeaderEpoch <= d.latest() || d.end < 0 {

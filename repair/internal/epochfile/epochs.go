@@ -29,7 +29,7 @@ const (
 type EpochEntry struct {
 	epoch.Entry
 	Source Source
-	Broker *incident.BrokerRef // of a sibling
+	Broker *incident.BrokerRef // set if the source is a sibling
 	Said   string              // the evidence, in one sentence
 }
 
@@ -37,8 +37,8 @@ type EpochEntry struct {
 type RefusedEntry struct {
 	epoch.Entry
 	Source Source
-	Broker *incident.BrokerRef // of a sibling
-	// EmptyTail: the normal entry of a leader that wrote nothing, at its log end.
+	Broker *incident.BrokerRef // set if the source is a sibling
+	// EmptyTail marks the normal entry that a leader has at its log end if it wrote nothing.
 	EmptyTail bool
 	Why       string
 }
@@ -46,11 +46,11 @@ type RefusedEntry struct {
 // OldFile is the existing leader-epoch-checkpoint.
 type OldFile struct {
 	Absent    bool
-	Path      string                // shown path, also of an absent one
+	Path      string                // shown path, even if the file is absent
 	Written   []epoch.Entry         // lines that parse, in file order
 	Malformed *checkpoint.Malformed // nil: Kafka accepts the file
-	// Loaded is what Kafka would hold after the load of this log; nil when malformed or
-	// absent. A line of log-start-offset-checkpoint that cannot be right does not count.
+	// Loaded is the epoch cache that Kafka would hold after loading this log, or nil if the file is malformed or
+	// absent. An impossible value in log-start-offset-checkpoint is ignored.
 	Loaded epoch.Cache
 }
 
@@ -58,22 +58,22 @@ type OldFile struct {
 type Input struct {
 	Path    string // shown path
 	Size    int64  // bytes; -1: the file did not exist
-	SHA256  string // hexadecimal; "" where only size and time were taken (.log files)
+	SHA256  string // hexadecimal; "" if only size and time were recorded (.log files)
 	ModTime time.Time
 
 	Partition *logdir.Partition // the directory that the file belongs to
 	File      *logdir.File      // nil: the file did not exist
 }
 
-// EpochPlan is the new leader-epoch-checkpoint of one replica and how it came
-// about. It is a value; nothing has been written.
+// EpochPlan is the new leader-epoch-checkpoint of one replica, with the evidence for it. It is only data; nothing has
+// been written.
 type EpochPlan struct {
 	Partition string // "t-0"
-	TopicID   string // "" unknown
+	TopicID   string // "" if unknown
 	Broker    incident.BrokerRef
 	State     replica.State
 	Dir       string // shown path of the partition directory
-	HostDir   string // the same on this machine, "" if the tree is not on disk
+	HostDir   string // Dir as a path on this machine; "" if the tree is not on disk
 	Live      bool   // a running process holds the lock of the log directory
 
 	LogStart, LogEnd int64 // offsets; end exclusive
@@ -82,18 +82,17 @@ type EpochPlan struct {
 	Entries []EpochEntry // the new file, ascending
 	Refused []RefusedEntry
 	Unknown []string // what cannot be known from these inputs
-	Notes   []string // what else a reader should know, such as a file that is a sibling's
+	Notes   []string // other remarks, such as that the old file is a sibling's
 
-	// Changed: Kafka would hold other epochs with the new file than with the old
-	// one. Lines that Kafka drops at the load, such as a leader's empty tail, do not
-	// count.
+	// Changed is set if Kafka would hold different epochs with the new file than with the old one. Lines that Kafka
+	// drops on loading, such as a leader's empty tail, do not count.
 	Changed bool
 	Inputs  []Input
 }
 
 // EpochOptions configures PlanEpochs.
 type EpochOptions struct {
-	// HeadersOnly takes entries from the batches alone.
+	// HeadersOnly derives the entries from the batches alone.
 	HeadersOnly bool
 	// KeepEmptyTail keeps the entry of a leader that has written nothing yet: an
 	// epoch that starts at the log end.
@@ -152,9 +151,8 @@ func (p *EpochPlan) whyRemoved(e epoch.Entry) string {
 	return "below the log start offset; Kafka removes such entries"
 }
 
-// PlanEpochs regenerates the leader-epoch-checkpoint of one copy of p, which
-// must have been read without error; the other directories of p are its
-// siblings. An error is a failed read: then there is no plan.
+// PlanEpochs regenerates the leader-epoch-checkpoint of one copy of p, which must have been read without error. The
+// other directories of p are its siblings. If a read fails, PlanEpochs returns the error and no plan.
 func PlanEpochs(ctx context.Context, p *incident.Partition, c *incident.Copy, opt EpochOptions) (*EpochPlan, error) {
 	read := &logread.Reader{Ctx: ctx}
 	own := newFacts(read, p, c, !opt.HeadersOnly)
@@ -212,14 +210,13 @@ func siblings(p *incident.Partition, c *incident.Copy) []*incident.Copy {
 	return out
 }
 
-// Regenerates reports whether a copy is one whose leader-epoch-checkpoint a
-// broker uses or will use.
+// Regenerates reports whether a broker uses, or will use, the leader-epoch-checkpoint of this copy.
 func Regenerates(c *incident.Copy) bool {
 	return c.State == replica.Live || c.State == replica.Future || c.State == replica.Stray
 }
 
-// ForNewLog returns the entries for a log of offsets [start, end) that was assembled along the history
-// of chosen, by the rules of PlanEpochs. startLine: it gets a line in log-start-offset-checkpoint.
+// ForNewLog returns the entries for a new log with offsets [start, end) that follows the history of chosen. It applies
+// the rules of PlanEpochs. startLine says whether the log gets a line in log-start-offset-checkpoint.
 func ForNewLog(read *logread.Reader, p *incident.Partition, chosen *incident.Copy, lineage epoch.Lineage, start, end int64, startLine bool) epoch.Cache {
 	own := newFacts(read, p, chosen, true)
 	if own == nil {

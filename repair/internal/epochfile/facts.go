@@ -27,7 +27,7 @@ type facts struct {
 	start       int64
 	startSource string
 	end         int64 // log end offset, exclusive
-	// line is the valid value in log-start-offset-checkpoint, or 0. A load cuts the cache there.
+	// line is the valid value in log-start-offset-checkpoint, or 0. Kafka truncates the epoch cache there on loading.
 	line int64
 	// invalidStart describes an ignored value in log-start-offset-checkpoint and its effect on Kafka, or is "".
 	invalidStart string
@@ -36,7 +36,7 @@ type facts struct {
 	useFile     bool                  // there is a file that Kafka accepts, and it may be used
 	mayUse      bool                  // the options allow using the file
 	unconfirmed []string              // a sentence for each epoch that only one batch supports
-	fromFile    epoch.Cache           // useFile: as Kafka loads it, cut at line (below the end), not at the end
+	fromFile    epoch.Cache           // if useFile: the file as Kafka loads it, cut at line (if below the log end) but not at the log end
 }
 
 // FileDenied reports whether kafsck has no permission to read a copy or its leader-epoch-checkpoint.
@@ -77,7 +77,7 @@ func newFacts(read *logread.Reader, p *incident.Partition, c *incident.Copy, use
 	return f
 }
 
-// applyLogStart takes the log start from log-start-offset-checkpoint, if the value is possible.
+// applyLogStart sets the log start from log-start-offset-checkpoint, unless the value is impossible.
 func (f *facts) applyLogStart(v int64) {
 	switch {
 	case len(f.log.Segments) == 0 && v >= 0:
@@ -94,9 +94,9 @@ func (f *facts) applyLogStart(v int64) {
 	f.line, f.start, f.startSource = v, v, "log-start-offset-checkpoint"
 }
 
-// cutOffset returns the offset at which the first entry starts, or -1 if it keeps its true start. It does so in an
-// empty log, because LogLoader.load first drops the entries at the log end, and only then moves the first one up to
-// the log start.
+// cutOffset returns the offset at which the first entry starts. For an empty log it returns -1, and the entry keeps its
+// true start. This is because LogLoader.load first drops the entries at the log end, and only then moves the first one
+// up to the log start.
 func (f *facts) cutOffset() int64 {
 	if f.start < f.end {
 		return f.start
@@ -114,10 +114,9 @@ func (f *facts) endsAtStart() bool {
 	return len(c) == 1 && c[0].StartOffset == f.end && c[0].Epoch >= f.lineage.Rebuild().TruncateFromEnd(f.end).Latest()
 }
 
-// LogStart looks up the partition's line in log-start-offset-checkpoint, which
-// lists a partition only when its log start differs from its first segment, or
-// when it is tiered. It belongs to the live directory, not to a future one beside
-// it.
+// LogStart looks up the partition's line in log-start-offset-checkpoint, which lists a partition only when its log
+// start differs from its first segment, or when it is tiered. The line applies to the live directory, not to a future
+// directory beside it.
 func LogStart(p *logdir.Partition) (int64, bool) {
 	if p.State != logdir.Live && p.State != logdir.Future {
 		return 0, false
@@ -142,9 +141,9 @@ func (f *facts) startInsideBatch() {
 	}
 }
 
-// load is what Kafka holds after loading a file of these entries with this log:
-// LogLoader.load cuts at the log end, then at the checkpointed log start, if that is
-// one. It does not depend on the clean marker: recovery only adds epochs above the newest.
+// load returns the epoch cache that Kafka holds after loading these entries with this log. LogLoader.load truncates it
+// at the log end, then at the checkpointed log start, if that is valid. The clean shutdown marker makes no difference,
+// because recovery only adds epochs above the newest.
 func (f *facts) load(entries []epoch.Entry) epoch.Cache {
 	return epoch.Load(entries).TruncateFromEnd(f.end).TruncateFromStart(f.line)
 }
@@ -174,7 +173,7 @@ func (f *facts) contains(e epoch.Entry) bool {
 // the headers.
 type batchGap struct {
 	from, to int64
-	below    int32 // highest epoch of the batches before it, -1 without any
+	below    int32 // highest epoch of the batches before the gap; -1 if there are none
 	above    int32 // epoch of the next batch; MaxInt32 at the end of the log
 }
 
@@ -194,7 +193,8 @@ func (f *facts) gapAt(offset int64) batchGap {
 	return g
 }
 
-// contradiction says why the batches rule out an entry that none of them confirms. It returns "" if they allow it.
+// contradiction explains why the batches rule out an entry that no batch confirms. It returns "" if they allow the
+// entry.
 func (f *facts) contradiction(e epoch.Entry) string {
 	switch g := f.gapAt(e.StartOffset); {
 	case g.above < 0:

@@ -19,7 +19,7 @@ import (
 )
 
 var (
-	// ErrChanged says that an input is no longer what a plan was made from.
+	// ErrChanged says that an input has changed since the plan was made.
 	ErrChanged = errors.New("changed since it was read")
 	// ErrChanging says that an input was modified during planning, so there is no plan.
 	ErrChanging = errors.New("changed while it was read")
@@ -35,7 +35,7 @@ func Changed(err error) bool {
 	return ok && (errors.Is(read.Err, fs.ErrNotExist) || errors.Is(read.Err, io.ErrUnexpectedEOF))
 }
 
-// addInputs adds the files that a copy's facts rest on to the plan's inputs.
+// addInputs adds the files from which a copy's facts were read to the plan's inputs.
 func (p *EpochPlan) addInputs(f *facts, opt EpochOptions) error {
 	dir := f.log.Partition
 	old := Input{Path: f.oldFile().Path, Size: -1, Partition: dir}
@@ -44,7 +44,7 @@ func (p *EpochPlan) addInputs(f *facts, opt EpochOptions) error {
 		if err != nil {
 			return err
 		}
-		// The lines in the plan are those that discovery parsed.
+		// The plan was made from the lines that discovery parsed, so they must not have changed.
 		if again := checkpoint.ParseEpochs(content); !slices.Equal(again.Entries, dir.Epochs.Entries) {
 			return fmt.Errorf("%s: %w", in.Path, ErrChanging)
 		}
@@ -123,8 +123,7 @@ func verifySegments(p *logdir.Partition) error {
 	return nil
 }
 
-// verify reads the input again and returns an error when it is not what the plan
-// was made from.
+// verify rereads the input and returns an error if it has changed since the plan was made.
 func (in *Input) verify() error {
 	if in.File == nil {
 		switch _, err := in.Partition.LogDir.FS.Lstat(path.Join(in.Partition.Root, path.Base(in.Path))); {

@@ -18,8 +18,8 @@ type sibling struct {
 	known []EpochEntry // from its own batches and file
 
 	compared   bool
-	common     int64 // end of the last batch that both hold, below any contradiction; MinInt64 without one
-	divergesAt int64 // first offset at which both carry different epochs, MaxInt64 without one
+	common     int64 // end of the last shared batch below any contradiction; MinInt64 if there is none
+	divergesAt int64 // first offset at which the two logs have different epochs; MaxInt64 if there is none
 }
 
 func (s *sibling) name() string { return "broker " + s.copy.Broker.Name }

@@ -13,8 +13,8 @@ import (
 // remedy is one way of changing a place in a log.
 type remedy struct {
 	kind    plan.Kind
-	confirm bool   // it drops records, or rests on a choice
-	does    string // a format for the place
+	confirm bool   // it drops records, or depends on a choice
+	does    string // format string; its argument is the place
 	why     string // evidence beyond what the kind of the action says; may be empty
 }
 
@@ -82,7 +82,7 @@ func (s *editor) use(r remedy, place string, loses ...plan.PlanLoss) {
 	}
 }
 
-// changedAt records that the log differs from an offset on.
+// changedAt records that the log changes from offset onward.
 func (s *editor) changedAt(offset int64) {
 	if s.Changed < 0 || offset < s.Changed {
 		s.Changed = offset
@@ -104,7 +104,7 @@ func (s *editor) describeHole(h *hole) {
 		return
 	case h.lost && h.From < h.To && h.blocks > 0 && len(h.Undecodable) == h.blocks:
 		s.use(dropUndecodable, offsets, h.loss("the CRC is valid, but not all records can be read"))
-	case h.lost && h.From < h.To && h.unproven: // findPatch has found that no other copy confirms them
+	case h.lost && h.From < h.To && h.unproven: // findPatch found no other copy that confirms these batches
 		s.use(dropDamage, offsets, h.loss("these batches are surrounded by damaged bytes and no offset is missing, so they may be part of a record's value rather than part of the log"))
 	case h.lost && h.From < h.To:
 		s.use(dropDamage, offsets, s.lostParts(h, h.loss("damaged: these bytes cannot be verified"))...)
@@ -135,7 +135,7 @@ func (s *editor) describeHole(h *hole) {
 	}
 }
 
-// loss returns all offsets of the hole as lost, with the number of records if the headers give a possible one.
+// loss reports all offsets of the hole as lost. It includes the record count from the headers if that is plausible.
 func (h *hole) loss(note string) plan.PlanLoss {
 	l := plan.PlanLoss{From: h.From, To: h.To, HeldBy: []int32{}, Note: note}
 	if known := h.records > 0 || h.kind == excessiveEpoch; known && h.records <= h.To-h.From {

@@ -12,7 +12,8 @@ import (
 )
 
 // isMissing reports whether the offsets [from, to) between two batches should exist. Gaps are normal in a compacted
-// log, so there it needs evidence: the replica's own files, or another replica with the latest value of a key.
+// log, so there evidence is required from the replica's own files, or from another replica that has the latest value of
+// a key.
 func (s *editor) isMissing(from, to int64) bool {
 	if from >= to || !s.target.Compacted {
 		return from < to
@@ -29,8 +30,9 @@ func (s *editor) filesShowMissing(from, to int64) bool {
 		})
 }
 
-// preallocated reports whether the zeros of a hole are unused space from log.preallocate. In a compacted log the
-// offsets cannot show that, so the zeros must end a file of a round size, and nothing may show missing batches.
+// preallocated reports whether the zeros of a hole are unused space from log.preallocate. The offsets of a compacted
+// log cannot show that. There, the zeros must be at the end of a file with a round size, and there must be no sign of
+// missing batches.
 func (s *editor) preallocated(h *hole) bool {
 	size := s.size(h.Segment)
 	return s.target.Compacted && h.Bytes > 0 && h.Position+h.Bytes == size && (size%1024 == 0 || size%1000 == 0) && !s.isMissing(h.From, h.To)
@@ -96,5 +98,5 @@ func (s *editor) checkCleaning() {
 	}
 }
 
-// warn makes the action need confirmation, for a reason.
+// warn makes the action require confirmation, and adds why to its evidence.
 func (s *editor) warn(why string) { s.Action.Confirm, s.Evidence = true, append(s.Evidence, why) }

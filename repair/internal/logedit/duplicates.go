@@ -14,7 +14,7 @@ import (
 // maxDuplicates bounds the duplicates of a hole that are examined one by one, each with its own lookups.
 const maxDuplicates = 64
 
-// describeDuplicates drops the batches of a hole whose offsets earlier batches have.
+// describeDuplicates drops the batches of a hole that repeat the offsets of earlier batches.
 func (s *editor) describeDuplicates(h *hole) {
 	for i := range h.duplicates {
 		d, r := &h.duplicates[i], dropRival

@@ -25,7 +25,7 @@ type Input struct {
 	Partition *incident.Partition
 	Copy      *incident.Copy
 	Others    []*incident.Copy // the readable live replicas on other brokers
-	// Holders returns those of Others that have a broker id and that the plan does not cut below an offset.
+	// Holders returns the replicas in Others that have a broker id and that the plan does not cut below offset.
 	Holders     func(offset int64) []*incident.Copy
 	CutAt       int64            // batches from this offset on are dropped; MaxInt64 for none
 	LatestEpoch int32            // of the regenerated epoch checkpoint
@@ -40,12 +40,12 @@ type Result struct {
 	Segments []Segment // nil if nothing changes
 
 	End       int64           // the offset after the last batch
-	Changed   int64           // the first offset that has another record than before, or -1
+	Changed   int64           // the first offset whose record changes, or -1
 	Truncated bool            // CutAt drops batches
 	Reclean   int64           // the first offset of batches that were cleaned at another time, or MaxInt64
 	Kept      epoch.Lineage   // the batches that stay
-	Placed    []replica.Block // the batches that are taken from a donor or reordered
-	Filled    []replica.Span  // holes that get any batches
+	Placed    []replica.Block // the batches that are copied from a donor or reordered
+	Filled    []replica.Span  // holes that are at least partly filled
 	Restored  []replica.Span  // offsets that are complete again
 	Lacking   []replica.Span  // offsets that stay missing or are dropped
 
@@ -67,8 +67,8 @@ type editor struct {
 	scanned    []int64   // by segment: how far the scan has come
 	holes      []*hole
 	last       *replica.Block // the last batch that stays
-	pending    *hole          // the bytes since last
-	gapsLeft   bool           // not all gaps fitted into holes
+	pending    *hole          // the open hole: the bytes since the batch in last
+	gapsLeft   bool           // some gaps were not recorded as holes
 	cut        replica.Span   // the offsets that CutAt drops
 	cutRecords int64
 	clauses    []string // what the action does, one for each place
@@ -86,17 +86,18 @@ type hole struct {
 	kind            holeKind
 	blocks          int             // damaged batches
 	records         int64           // as their headers claim; -1 if unknown
-	sum             uint32          // of the CRCs of its Headers, or of its suspectEpoch batches
-	epoch           int32           // the highest that its suspectEpoch batches claim
+	sum             uint32          // sum of the CRCs in Headers, or of the suspectEpoch batches
+	epoch           int32           // the highest epoch that its suspectEpoch batches claim
 	lost            bool            // the bytes may have been records: they are not just a torn end or harmless zeros
-	junk            bool            // it ends the log with bytes that no crash leaves
+	junk            bool            // it ends the log with bytes that a crash cannot explain
 	unproven        bool            // it has batches that may be the value of a destroyed record
 	intact          bool            // some batch in it passes its CRC
-	duplicates      []replica.Block // the first maxDuplicates batches whose offsets are taken
-	moreDuplicates  int             // the others
+	duplicates      []replica.Block // the first maxDuplicates batches that repeat earlier offsets
+	moreDuplicates  int             // the number of further duplicates
 
 	patch splice.Patch
-	// In a compacted log, same means that the patch has exactly the original batches, and fewer that it may lack records.
+	// In a compacted log, same means that the patch has exactly the original batches. fewer means that it may lack
+	// records.
 	same, fewer bool
 }
 
@@ -132,7 +133,7 @@ func Repair(in Input) *Result {
 		s.donors, s.copyOf[o.Log] = append(s.donors, o.Log), o
 	}
 	s.log = placement.Open(in.Reader, log, s.donors)
-	if len(s.lostValues) == 0 { // what a quick read skipped stays unread, unless the repair reaches into it
+	if len(s.lostValues) == 0 { // ranges that a quick read skipped stay unread, unless the repair extends into them
 		s.log.TrustUnreadBelow = in.CutAt
 	}
 	if s.scan(); s.TooDamaged || s.Err() != nil {

@@ -14,17 +14,17 @@ import (
 	"kafsck/replica"
 )
 
-// Extended describes a log after it has taken what other copies have.
+// Extended describes a log after it has been extended with batches from other copies.
 type Extended struct {
 	Result
 	RewrittenFrom int64 // the base offset of the first segment that was examined
-	Markers       bool  // it takes transaction markers
+	Markers       bool  // the added batches include transaction markers
 	Generated     bool  // its last segment comes from a Generate edit
 
 	lineage epoch.Lineage // of the batches from Changed on
 }
 
-// Epochs returns the epochs of the result, given those of the log as it was.
+// Epochs returns the epochs of the extended log, given those of the original log.
 func (x *Extended) Epochs(before epoch.Cache) epoch.Cache {
 	c := before.TruncateFromEnd(x.Changed)
 	for _, r := range x.lineage {
@@ -49,8 +49,8 @@ type extender struct {
 	borrowed bool           // that batch is from another copy
 }
 
-// Extend merges a replica's intact batches with the ranges that it takes. Those go into new segments, so that a
-// segment is only written again if it has bytes to drop, and none outgrows its limit.
+// Extend merges a replica's intact batches with ranges from other copies. The copied ranges go into new segments, so
+// that a segment is rewritten only if it has bytes to drop, and none outgrows its limit.
 //
 //	replica   | 0.log  0–699  torn |
 //	source    | 0.log  0–749       | 750.log  750–899 |
@@ -138,8 +138,8 @@ func (s *extender) takeUpTo(limit int64) {
 	}
 }
 
-// checkJunction refuses a source that has another batch than the one it is to continue. The source was chosen by its
-// epochs alone, and logs can diverge within an epoch.
+// checkJunction refuses a source whose batch at the junction differs from the last batch of the log so far. The source
+// was chosen by its epochs alone, and logs can diverge within an epoch.
 func (s *extender) checkJunction(source *replica.Log) {
 	if s.last == nil || !slices.ContainsFunc(s.replica.Takes, func(t tails.Take) bool { return t.From == s.next }) {
 		return
@@ -177,8 +177,8 @@ func (s *extender) count(from *incident.Copy, b *replica.Block) {
 	}
 }
 
-// listGaps asks for confirmation if the result skips offsets. The batches after them are kept, which a start
-// would not do, but a transaction marker may be among those that are missing.
+// listGaps asks for confirmation if the result skips offsets. Unlike a broker start, the plan keeps the batches after a
+// gap, but the missing batches may include a transaction marker.
 func (s *extender) listGaps() {
 	for _, g := range s.replica.Gaps {
 		s.Action.Confirm = true

@@ -13,7 +13,7 @@ import (
 	"kafsck/replica"
 )
 
-// junkLoss returns the offsets up to the high watermark that are lost with junk at the end of the log.
+// junkLoss returns the offsets, up to the high watermark, that are lost because the log ends in junk.
 func (s *editor) junkLoss(h *hole) []plan.PlanLoss {
 	hw, ok := s.log.Partition.LogDir.HighWatermarks.Line(s.log.Partition)
 	if !ok || hw <= h.From {
@@ -22,7 +22,8 @@ func (s *editor) junkLoss(h *hole) []plan.PlanLoss {
 	return []plan.PlanLoss{{From: h.From, To: hw, HeldBy: s.holders(s.Others, h.From, hw), Note: "the batches are missing, but the high watermark shows that committed records existed"}}
 }
 
-// describeTornTail says which offsets are missing with a partly written batch, and who has them.
+// describeTornTail describes the offsets that are missing because of a partly written batch, and which brokers have
+// them.
 func (s *editor) describeTornTail(at finding.Location) string {
 	text := "this replica lacks " + words.Offsets(at.From, at.To)
 	if held := s.holders(s.Others, at.From, at.To); len(held) > 0 {
@@ -43,7 +44,7 @@ func brokersWith(copies []*incident.Copy, has func(*replica.Log) bool) []int32 {
 	return ids
 }
 
-// holding returns what another log has of the records that this log has, or had, in [from, to).
+// holding returns how much of this log's records in [from, to), including lost ones, another log has.
 func (s *editor) holding(other *replica.Log, from, to int64) splice.Holding {
 	holdings, err := splice.Holders(s.Copy.Log, replica.Span{From: from, To: to}, other)
 	if !s.Check(err) {
@@ -52,13 +53,13 @@ func (s *editor) holding(other *replica.Log, from, to int64) splice.Holding {
 	return holdings[0]
 }
 
-// holders returns the brokers whose copies have all of those records.
+// holders returns the brokers whose copies have all of this log's records in [from, to).
 func (s *editor) holders(copies []*incident.Copy, from, to int64) []int32 {
 	return brokersWith(copies, func(other *replica.Log) bool { return s.holding(other, from, to).Answer() == splice.Same })
 }
 
-// lostParts splits the loss of a hole by the brokers that still have its records. The plan does not take those
-// batches, because they do not connect the two sides of the hole.
+// lostParts splits the loss of a hole by the brokers that still have its records. The plan does not copy those batches,
+// because they do not connect the two sides of the hole.
 func (s *editor) lostParts(h *hole, whole plan.PlanLoss) (out []plan.PlanLoss) {
 	copies, held := s.Holders(h.To), map[*replica.Log][]replica.Span{}
 	bounds := []int64{h.From, h.To}

@@ -7,7 +7,7 @@ import (
 	"kafsck/replica"
 )
 
-// scan reads the log once and sorts its bytes into what stays and what does not.
+// scan reads the log once and decides which bytes to keep.
 func (s *editor) scan() {
 	n := len(s.log.Segments)
 	s.tail, s.scanned = make([]int64, n), make([]int64, n)
@@ -33,7 +33,7 @@ func (s *editor) scan() {
 
 func (s *editor) size(segment int) int64 { return max(s.log.Segments[segment].Log.Size, 0) }
 
-// addBatch sorts the next block into what is cut, what is damaged and what stays.
+// addBatch classifies the next block as cut, damaged or kept.
 func (s *editor) addBatch(b *placement.Batch) {
 	switch at := placement.PlaceOf(&b.Block); {
 	case b.Base >= s.CutAt && b.Flaws&replica.Unreadable == 0:

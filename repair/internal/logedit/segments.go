@@ -12,7 +12,7 @@ import (
 	"kafsck/replica"
 )
 
-// Segment is what becomes of one .log file.
+// Segment describes what happens to one .log file.
 type Segment struct {
 	Base    int64
 	Name    string
@@ -23,8 +23,8 @@ type Segment struct {
 
 func (s Segment) differs() bool { return s.Changed || s.Dropped }
 
-// compare returns what becomes of each .log file of a copy if its log gets a layout. A file that the layout lacks is
-// dropped, so the layout must also have the empty segments that stay.
+// compare returns what happens to each .log file of a copy under a new layout. A file that the layout lacks is dropped,
+// so the layout must also include the empty segments that stay.
 func compare(p *assemble.Planner, c *incident.Copy, layout assemble.Layout) (out []Segment) {
 	for _, s := range layout {
 		out = append(out, Segment{Base: s.Base, Name: assemble.LogName(s.Base), Pieces: s.Pieces, Changed: true})
@@ -40,7 +40,7 @@ func compare(p *assemble.Planner, c *incident.Copy, layout assemble.Layout) (out
 	return out
 }
 
-// entireFile names all bytes of a segment.
+// entireFile returns the pieces for all bytes of a segment.
 func entireFile(p *assemble.Planner, c *incident.Copy, segment int) []plan.Piece {
 	if size := c.Log.Segments[segment].Log.Size; size > 0 {
 		return []plan.Piece{p.Piece(c, placement.Extent{Place: placement.Place{Segment: segment}, Length: size})}
@@ -78,7 +78,7 @@ func (s *editor) layOutPatch(layout *assemble.Layout, h *hole) {
 	}
 }
 
-// keepEmptySegments adds those of the log's segments that stay although they have no batch.
+// keepEmptySegments adds the segments that have no batch but must stay.
 func (s *editor) keepEmptySegments(layout *assemble.Layout) {
 	last := -1 // the last segment with a batch
 	for i, seg := range s.log.Segments {

@@ -1,4 +1,4 @@
-// Package opentxn decides how the transactions end that are open at the end of extended logs.
+// Package opentxn decides how to end the transactions that are open at the end of extended logs.
 //
 // A power cut shortens the data partitions and __transaction_state independently. Kafka then behaves as follows:
 //

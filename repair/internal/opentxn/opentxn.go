@@ -15,7 +15,7 @@ import (
 
 // Resolver collects partitions, and then decides on their open transactions.
 type Resolver struct {
-	// FromBundles limits the evidence to what every bundle has. Each broker reads its own logs whole, and would
+	// FromBundles limits the evidence to what every bundle has. Each broker reads its own logs in full, so it could
 	// otherwise prove more than the others and write different markers.
 	FromBundles bool
 	// ReadOnly only reports who must end each transaction. The Result then has no batches.
@@ -25,12 +25,12 @@ type Resolver struct {
 	coordinators map[coordinatorKey]*partition
 }
 
-// partition is one that has transactions, or is part of __transaction_state.
+// partition is a partition that has transactions or belongs to __transaction_state.
 type partition struct {
 	*incident.Partition
 	extension *tails.Extension      // nil unless it crashed
-	log       *replica.Log          // the longest
-	open      []replica.Transaction // at the end of the result
+	log       *replica.Log          // the log of the longest replica
+	open      []replica.Transaction // transactions still open at the end of the result
 	readOnly  bool
 }
 
@@ -83,7 +83,7 @@ func (p *partition) onlyEndIsCut() bool {
 	return p.extension != nil && p.extension.Replica(p.extension.Longest).From == p.extension.End
 }
 
-// Resolve reads the transactional logs again, and __transaction_state.
+// Resolve rereads the transactional logs and reads __transaction_state.
 func (r *Resolver) Resolve(read *logread.Reader, inc *incident.Incident) *Result {
 	out := &Result{Batches: map[*incident.Partition][]plan.NewBatch{}}
 	if len(r.partitions) == 0 {
@@ -92,7 +92,7 @@ func (r *Resolver) Resolve(read *logread.Reader, inc *incident.Incident) *Result
 	producers := r.gather(read, inc.TransactionLog(read.Ctx))
 	for _, p := range r.partitions {
 		for _, t := range p.open {
-			// In a partition that did not crash an open transaction is normal, unless its coordinator has lost records.
+			// An open transaction is normal in a partition that did not crash, unless its coordinator has lost records.
 			if who := producers.of(p.Cluster, t.ProducerID); p.extension != nil || who.stale() {
 				out.end(p, &t, who)
 			}

@@ -10,15 +10,17 @@ import (
 	"kafsck/replica"
 )
 
-// maxMarkers bounds the markers that are kept of one producer: the newest of each partition come last.
+// maxMarkers bounds the markers kept for one producer. The earliest added are dropped, because each partition's newest
+// markers come last.
 const maxMarkers = 1 << 16
 
-// producer is what the logs know of one producer id.
+// producer holds what the logs show about one producer id.
 type producer struct {
 	logged []*incident.LoggedTransaction // in the order of the coordinator's log
 	state  *incident.LoggedTransaction   // what the coordinator loads, or nil if it does not know the id
-	epoch  int16                         // the highest in any partition
-	// bumpsFrom is the first epoch from which each transaction is known to have its own (transaction protocol 2).
+	epoch  int16                         // the highest producer epoch in any partition
+	// bumpsFrom is the first producer epoch from which each transaction is known to have its own epoch (transaction
+	// protocol 2).
 	bumpsFrom int
 	open      []int16  // the epochs of its open transactions
 	markers   []marker // its finished transactions of those epochs
@@ -36,7 +38,7 @@ type producerKey struct {
 
 type producers struct {
 	byID    map[producerKey]*producer
-	ordered []*producer // those of __transaction_state come first, by transactional id
+	ordered []*producer // producers known to __transaction_state come first, sorted by transactional id
 }
 
 func (all *producers) of(cl *incident.Cluster, id int64) *producer {
@@ -106,10 +108,10 @@ func (who *producer) decision(p *partition, t *replica.Transaction) *decision {
 
 func (who *producer) bumps(t *replica.Transaction) bool { return who.bumpsFrom <= int(t.ProducerEpoch) }
 
-// identify finds a transaction of a partition in the coordinator's log, or returns nil. With transaction protocol 2
-// the producer epoch identifies it. Before that, many transactions share an epoch. The wanted one then follows the
-// transaction during which the partition got the producer's previous marker. That rule compares the clocks of two
-// brokers, so the timestamps of the records must agree as well.
+// identify finds a partition's transaction in the coordinator's log, or returns nil. With transaction protocol 2 the
+// producer epoch identifies it. With the older protocol many transactions share an epoch, so identify finds the
+// transaction during which the partition got the producer's previous marker, and picks the next one. That rule compares
+// the clocks of two brokers, so the timestamps of the records must agree as well.
 func (who *producer) identify(p *partition, t *replica.Transaction) *incident.LoggedTransaction {
 	var before *incident.LoggedTransaction
 	for _, l := range who.logged {

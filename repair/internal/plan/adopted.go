@@ -16,7 +16,7 @@ type AdoptedTopic struct {
 	Name  string `json:"name"`
 	OldID string `json:"oldId,omitempty"` // empty before Kafka 2.8
 	NewID string `json:"newId,omitempty"`
-	// Stamp is how the headers of its batches change.
+	// Stamp describes how the headers of the topic's batches change.
 	Stamp Stamp `json:"stamp"`
 	// Records and Partitions count what comes back, each record once. Aborted records are included.
 	Records    int64   `json:"records"`
@@ -26,7 +26,7 @@ type AdoptedTopic struct {
 	Empty []int32 `json:"empty,omitempty"`
 	// LeftOut are the records of old replicas that the adopted logs lack.
 	LeftOut []Surplus `json:"leftOut,omitempty"`
-	// Positions are where the groups stood in the old topic.
+	// Positions are the groups' committed offsets in the old topic.
 	Positions []Position `json:"positions,omitempty"`
 	// RetentionUnknown is set if the new topic takes its retention from server.properties files that were not given.
 	RetentionUnknown bool `json:"retentionUnknown,omitempty"`
@@ -50,7 +50,7 @@ type Expiry struct {
 	Value   string `json:"value"`
 	// Assumed is set if the value is Kafka's default, which the brokers' server.properties may override.
 	Assumed bool `json:"assumed,omitempty"`
-	// Offsets counts the offsets that are due within a day. It is 0 for cleanup.policy.
+	// Offsets counts the offsets that are due for deletion within a day. It is 0 for cleanup.policy.
 	Offsets int64 `json:"offsets"`
 }
 

@@ -10,8 +10,8 @@ import (
 	"strings"
 )
 
-// ClosedSegments stands for the inputs of a partition directory whose names sort before a segment's, and that no action
-// uses. A broker has thousands of those, and a repair must not grow with them.
+// ClosedSegments summarizes the inputs of a partition directory that no action uses and whose names sort before a given
+// segment. A broker has thousands of such files, and the cost of a repair must not grow with their number.
 type ClosedSegments struct {
 	Root   int    `json:"root"`
 	Before string `json:"before"` // "t-0/00000000000000000300"
@@ -51,8 +51,8 @@ func (p *Plan) FoldClosedSegments() {
 	}
 }
 
-// firstListedSegments returns, for each directory that can be folded, the name at which its list must begin: that of
-// the active segment, or of an earlier one that the plan has to know.
+// firstListedSegments returns, for each directory that can be folded, the first segment that must stay listed. That is
+// the active segment, or an earlier one that the plan needs.
 func (p *Plan) firstListedSegments() map[FileKey]string {
 	var used Footprint
 	removed := map[FileKey]bool{}

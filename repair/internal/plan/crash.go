@@ -6,8 +6,8 @@ import (
 	"kafsck/internal/admin/groupreset"
 )
 
-// AfterCrash is what a plan found in the partitions whose in-sync replicas all crashed, and what remains to be
-// done for them once the brokers run.
+// AfterCrash describes the partitions whose in-sync replicas all crashed, and what remains to be done for them once the
+// brokers run.
 type AfterCrash struct {
 	Partitions int `json:"partitions"`
 	// OtherBrokers are those that were given as bundles. Each of them makes and applies its own plan.
@@ -19,11 +19,11 @@ type AfterCrash struct {
 	Unextended   []Unextended `json:"unextended,omitempty"`
 	Transactions []CrashTxn   `json:"transactions,omitempty"`
 	StaleIDs     []StaleID    `json:"staleIds,omitempty"`
-	// Groups would skip records, because they had read beyond the end of an extended log.
+	// Groups are the groups that would skip records, because they had read beyond the end of an extended log.
 	Groups []string `json:"groups,omitempty"`
 	// Resets are the positions that those groups have to be moved back to.
 	Resets []GroupReset `json:"resets,omitempty"`
-	// Pipelines are the groups that commit inside transactions, and write some output again.
+	// Pipelines are the groups that commit offsets inside transactions and will write some output again.
 	Pipelines []groupreset.Pipeline `json:"pipelines,omitempty"`
 }
 
@@ -53,10 +53,10 @@ type Unextended struct {
 	Reason string `json:"reason"`
 }
 
-// The reasons that are no property of the replica's files.
+// The reasons that do not depend on the replica's files.
 const (
 	ReasonAbsent  = "absent"  // it is not among the inputs
-	ReasonRunning = "running" // its broker runs, so that no replica of the partition is extended
+	ReasonRunning = "running" // its broker is running, so no replica of the partition is extended
 )
 
 // CrashTxn is a transaction that is open at the end of an extended log.
@@ -90,7 +90,8 @@ const (
 // The partitions would refuse the coordinator's markers, so that the id could never be used again.
 type StaleID struct {
 	TransactionalID string `json:"transactionalId"`
-	// Expired means that the plan writes a tombstone for it, as its expiry would. It then gets a new producer id.
+	// Expired means that the plan writes a tombstone for the id, as its expiry would. The producer then gets a new
+	// producer id.
 	Expired bool `json:"expired"`
 }
 

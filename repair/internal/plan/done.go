@@ -9,7 +9,7 @@ const DoneVersion = 1
 type Done struct {
 	Type    string `json:"type"` // "repair"
 	Version int    `json:"version"`
-	Kafsck  string `json:"kafsck"` // the version that repaired
+	Kafsck  string `json:"kafsck"` // the kafsck version that ran the repair
 	Out     string `json:"out"`    // as the user typed it; "" for an in-place repair
 	// Backups are the folders with the originals of an in-place repair, one for each root.
 	Backups []string  `json:"backups,omitempty"`
@@ -18,7 +18,7 @@ type Done struct {
 	Files   DoneFiles `json:"files"`
 	// Dropped is what lies in lost+found, or among the originals of an in-place repair.
 	Dropped []Dropped `json:"dropped"`
-	// Starts are what a start on the result finds.
+	// Starts describe what each broker finds when it starts on the result.
 	Starts []DoneStart `json:"starts"`
 	Notes  []string    `json:"notes"`
 	Plan   *Plan       `json:"plan"`
@@ -53,7 +53,7 @@ type DoneFiles struct {
 // Dropped is a run of bytes that an edit removed.
 type Dropped struct {
 	Root   string `json:"root"` // path of the input
-	File   string `json:"file"` // below it
+	File   string `json:"file"` // path below Root
 	From   int64  `json:"from"` // bytes [from, to)
 	To     int64  `json:"to"`
 	Kept   string `json:"kept"` // slash path below lost+found, or below the backup folder
@@ -66,17 +66,17 @@ type Dropped struct {
 	Why        string `json:"why,omitempty"`
 }
 
-// DoneStart is what a start of one broker on the result finds.
+// DoneStart describes what one broker finds when it starts on the result.
 type DoneStart struct {
 	Broker *int32   `json:"broker"`
-	Roots  []string `json:"roots"` // their names below OUT
+	Roots  []string `json:"roots"` // the names of the broker's roots below OUT
 	OK     bool     `json:"ok"`
 	Why    string   `json:"why,omitempty"` // if not OK
 	// Partitions are the verified promises of the plan.
 	Partitions []DonePartition `json:"partitions"`
 }
 
-// DonePartition is what a start finds of a partition that was repaired.
+// DonePartition is the state in which a starting broker finds a repaired partition.
 type DonePartition struct {
 	Partition      string     `json:"partition"`
 	Dir            string     `json:"dir"` // slash path below OUT

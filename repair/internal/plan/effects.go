@@ -11,13 +11,13 @@ import (
 type PlanTxn struct {
 	ProducerID    int64 `json:"producerId"`
 	ProducerEpoch int16 `json:"producerEpoch"`
-	// From and To are the offsets [From, To) of its batches, of which Records stay in the result.
+	// From and To are the offset range [From, To) of its batches. Records counts its records that stay in the result.
 	From    int64 `json:"from"`
 	To      int64 `json:"to"`
 	Records int64 `json:"records"`
 	// Marker is the offset of the dropped marker, or nil if unknown.
 	Marker *int64 `json:"marker"`
-	// Was is "aborted", "committed", "open" or "unknown", Now "aborted", "committed" or "open".
+	// Was is "aborted", "committed", "open" or "unknown". Now is "aborted", "committed" or "open".
 	Was string `json:"was"`
 	Now string `json:"now"`
 	// Proof is the evidence for Was.
@@ -62,13 +62,14 @@ func (t *PlanTxn) Said() string {
 type PlanCommitted struct {
 	From int64 `json:"from"` // the log end in the result
 	To   int64 `json:"to"`   // the high watermark of the input
-	// HeldBy are the brokers that have the same records at all of them.
+	// HeldBy are the brokers that have the same records at all of these offsets.
 	HeldBy []int32 `json:"heldBy"`
-	// Uncompared are the brokers with intact batches there that this copy is too damaged to compare.
+	// Uncompared are the brokers that have intact batches at these offsets, where this copy is too damaged for a
+	// comparison.
 	Uncompared []int32 `json:"uncompared,omitempty"`
 	// Others are the brokers that have different records there.
 	Others []PlanOther `json:"others,omitempty"`
-	// Part: another copy has some of the records.
+	// Part is set if another copy has some of the records.
 	Part bool `json:"part,omitempty"`
 	// WasEnd is the log end after a start on the input, if that is above From; otherwise nil.
 	WasEnd *int64 `json:"wasEnd"`

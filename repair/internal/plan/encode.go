@@ -35,7 +35,7 @@ func appendBatch(segment []byte, h batchHeader, records ...record) []byte {
 	body = be.AppendUint16(be.AppendUint64(body, uint64(h.producerID)), uint16(h.producerEpoch))
 	body = be.AppendUint32(be.AppendUint32(body, math.MaxUint32), uint32(len(records))) // no sequence number
 	for i, r := range records {
-		b := binary.AppendVarint([]byte{0, 0}, int64(i)) // after the attributes and the timestamp delta
+		b := binary.AppendVarint([]byte{0, 0}, int64(i)) // the two zeros are the attributes and the timestamp delta
 		b = append(appendNullable(appendNullable(b, r.key), r.value), 0)
 		body = append(binary.AppendVarint(body, int64(len(b))), b...)
 	}

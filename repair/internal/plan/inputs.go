@@ -24,15 +24,15 @@ type PlanInput struct {
 	SHA256 string `json:"sha256"` // hexadecimal, or NotHashed
 	// TailSHA256 is the hash of the last TailBytes of a larger file.
 	TailSHA256 string `json:"tailSha256,omitempty"`
-	// ModifiedUs takes the place of a hash if the file is known only from a bundle that lacks its content.
+	// ModifiedUs replaces the hash if the file is known only from a bundle that lacks its content.
 	ModifiedUs int64 `json:"modifiedUs,omitempty"`
 	// Unreadable lists the bad sectors that the planner met, and read as zeros. It is nil if there were none, and a
 	// pointer so that PlanInput stays comparable.
 	Unreadable *[]rofs.Range `json:"unreadable,omitempty"`
 }
 
-// ReadsAsZeros reports whether zeros may stand for a bad sector of the input. In a file with records, that needs a
-// plan which was made with those zeros.
+// ReadsAsZeros reports whether a bad sector of the input may be read as zeros. For a file with records, that is allowed
+// only if the planner also read the sector as zeros.
 func (in *PlanInput) ReadsAsZeros(bad rofs.Range) bool {
 	ext := path.Ext(in.File)
 	return in.Unreadable != nil && spans.Contains(*in.Unreadable, bad.From, bad.To) || ext != ".log" && ext != ".swap" && ext != ".checkpoint"
@@ -44,7 +44,7 @@ type Footprint struct {
 	folders map[FileKey]bool // directly below a root
 }
 
-// Add enters the files that an action names, and the partitions whose checkpoint lines it edits.
+// Add records the files that an action names, and the partitions whose checkpoint lines it edits.
 func (f *Footprint) Add(a *Action) {
 	if f.files == nil {
 		f.files, f.folders = map[FileKey]bool{}, map[FileKey]bool{}
@@ -67,7 +67,7 @@ func (f *Footprint) Add(a *Action) {
 	}
 }
 
-// Touches reports whether a file or folder has, or lies in, a name directly below the root that the actions use.
+// Touches reports whether the actions use the file or folder directly below the root that is the first element of name.
 func (f *Footprint) Touches(root int, name string) bool {
 	top, _, _ := strings.Cut(name, "/")
 	return f.folders[At(root, top)]

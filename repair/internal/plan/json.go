@@ -73,7 +73,7 @@ func Decode(b []byte) (*Plan, error) {
 
 const PlanType = "repair-plan"
 
-// jsonError gives an error of encoding/json its line.
+// jsonError adds the line number to an error from encoding/json.
 func jsonError(b []byte, err error, at int64) error {
 	why := err.Error()
 	if x, ok := errors.AsType[*json.SyntaxError](err); ok {
@@ -104,8 +104,8 @@ func firstInvalid(b []byte) int64 {
 	return int64(len(b))
 }
 
-// checkNames refuses what encoding/json accepts but a reviewer would overlook: a repeated field, of which the
-// last one wins, a field in another case such as "LOSES", and anything after the document.
+// checkNames refuses what encoding/json accepts but a reviewer would overlook: a repeated field (the last one wins), a
+// field name in different letter case such as "LOSES", and anything after the document.
 func checkNames(b []byte) error {
 	d := json.NewDecoder(bytes.NewReader(b))
 	d.UseNumber()
@@ -164,7 +164,7 @@ func abbreviate(s string) string {
 	return s[:most] + "…"
 }
 
-// fieldNames are the names of all fields of a plan, by their lower case.
+// fieldNames has the names of all fields of a plan, keyed by their lowercase form.
 var fieldNames = sync.OnceValue(func() map[string][]string {
 	names, seen := map[string][]string{}, map[reflect.Type]bool{}
 	var walk func(t reflect.Type)

@@ -9,8 +9,8 @@ import (
 	"kafsck/batch"
 )
 
-// NewBatch is a batch of one record that no input has: a transaction marker, or the tombstone of a transactional
-// id. Its bytes follow from these fields alone, so that separate brokers write the same.
+// NewBatch is a one-record batch that no input has: a transaction marker, or the tombstone of a transactional id. Its
+// bytes depend on these fields alone, so that all brokers write identical batches.
 type NewBatch struct {
 	Offset      int64 `json:"offset"`
 	LeaderEpoch int32 `json:"leaderEpoch"`
@@ -34,7 +34,7 @@ func (n *NewBatch) Append(segment []byte) []byte {
 	h := batchHeader{offset: n.Offset, timeMs: n.TimeMs, leaderEpoch: n.LeaderEpoch, producerID: -1, producerEpoch: -1}
 	m := n.Marker
 	if m == nil {
-		key := be.AppendUint16([]byte{0, 0}, uint16(len(n.Expire))) // after version 0
+		key := be.AppendUint16([]byte{0, 0}, uint16(len(n.Expire))) // the two zeros are the key's version
 		return appendBatch(segment, h, record{key: append(key, n.Expire...)})
 	}
 	kind := batch.ControlAbort

@@ -7,7 +7,7 @@ import (
 
 // Patch is the part of a plan for one node.
 type Patch struct {
-	Name   string `json:"name"` // of its file: "broker-1.patch"
+	Name   string `json:"name"` // the file name, such as "broker-1.patch"
 	Broker *int32 `json:"broker"`
 	// Dirs are the node's log directories, if the plan knows where they lie on the node.
 	Dirs []string `json:"dirs,omitempty"`
@@ -61,8 +61,8 @@ func (p *Plan) patchAround(root int) Patch {
 	return x
 }
 
-// BesideOnNode reports whether the files of r can be read on the node that has the root other. An earlier copy is
-// there only if it was collected there.
+// BesideOnNode reports whether the files of r can be read on the node where the root other is. An earlier copy can be
+// read there only if it was collected on that node.
 func (r *Root) BesideOnNode(other *Root) bool {
 	sameNode := r.Broker != nil && other.Broker != nil && *r.Broker == *other.Broker
 	if r.Earlier {

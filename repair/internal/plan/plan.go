@@ -12,9 +12,9 @@ import (
 // PlanVersion is the version of the plan's JSON. A plan of another version is refused.
 const PlanVersion = 1
 
-// Plan says what a repair would write, from which bytes, and what it costs. It is pure
-// data: made by Build, printed, reviewed, edited, kept as JSON, and carried out by
-// repair/apply, which decides nothing. Nothing of it has been done.
+// Plan says what a repair would write, from which bytes, and at what cost. It is only data, and nothing in it has been
+// done yet. Build makes it, and it can be printed, reviewed, edited and stored as JSON. repair/apply carries it out and
+// makes no decisions.
 //
 //	inputs (never changed)            OUT
 //	  copies/broker-1/  Root 0 --->     broker-1/             a log directory that a broker starts on
@@ -26,32 +26,32 @@ const PlanVersion = 1
 type Plan struct {
 	Type    string    `json:"type"`    // "repair-plan"
 	Version int       `json:"version"` // PlanVersion
-	ID      string    `json:"id"`      // 16 hexadecimal digits; names the journal, the backup, and what a stopped run leaves
+	ID      string    `json:"id"`      // 16 hexadecimal digits; names the journal, the backup and the leftovers of an interrupted run
 	Made    time.Time `json:"made"`
 	Kafsck  string    `json:"kafsck"` // the version that made it
-	Kafka   string    `json:"kafka"`  // the release whose start is promised, such as "4.3"
+	Kafka   string    `json:"kafka"`  // the Kafka release that Promises apply to, such as "4.3"
 	// KafkaWhy is the evidence for an inferred release that is not the newest.
 	KafkaWhy string `json:"kafkaWhy,omitempty"`
 	// KafkaDoubts say why the directories do not fit that release.
 	KafkaDoubts []string `json:"kafkaDoubts,omitempty"`
 
-	// Paths are the PATHs that it was made from, as they were typed: OUT must lie in none of them.
+	// Paths are the PATHs that the plan was made from, as they were typed. OUT must not be inside any of them.
 	Paths []string `json:"paths,omitempty"`
-	// Unused are the directories among them that are no root. A check of the result needs them too.
+	// Unused are the directories in Paths that are not roots. A check of the result needs them too.
 	Unused []string `json:"unused,omitempty"`
-	// Manifest is the list that all files below Paths agreed with, nil where none was given.
+	// Manifest identifies the manifest that all files below Paths matched, or is nil if none was given.
 	Manifest *manifest.Citation `json:"manifest,omitempty"`
 	Roots    []Root             `json:"roots"`
 	Inputs   []PlanInput        `json:"inputs"`
-	// Closed sums up further inputs. A patch lists them on its broker.
+	// Closed summarizes further inputs. A patch lists them in full on its broker.
 	Closed  []ClosedSegments `json:"closed,omitempty"`
 	Actions []Action         `json:"actions"`
 	// Left are the findings at or above warning that no action repairs.
 	Left []Left `json:"left"`
-	// Promises is what a broker of release Kafka finds when it starts on the result: one for
-	// each partition directory with an action.
+	// Promises describe what a broker of the release in the Kafka field finds when it starts on the result. There is
+	// one for each partition directory with an action.
 	Promises []Promise `json:"promises"`
-	// Salvaged is what a salvage found, nil for a repair: the gap list.
+	// Salvaged is the gap list of a salvage, or nil for a repair.
 	Salvaged *Salvaged `json:"salvaged,omitempty"`
 	// AfterCrash is set if all in-sync replicas of some partition crashed, none has led since, and records are missing.
 	AfterCrash *AfterCrash `json:"afterCrash,omitempty"`
@@ -61,7 +61,7 @@ type Plan struct {
 	Rebuilt *Rebuilt `json:"rebuilt,omitempty"`
 	// Steps are what remains to be done once all actions have been applied.
 	Steps steps.List `json:"steps,omitempty"`
-	// Saved is the export that has the lost records, if the plan was told of one.
+	// Saved is the export that has the lost records, if the user named one.
 	Saved string `json:"saved,omitempty"`
 	// Cost is an estimate for a repair in place, with all actions confirmed.
 	Cost *Cost `json:"cost,omitempty"`
@@ -69,7 +69,7 @@ type Plan struct {
 	Patch *Patch `json:"patch,omitempty"`
 }
 
-// Cost is what it takes to apply a plan in place.
+// Cost is the bytes read and the free space needed to apply a plan in place.
 type Cost struct {
 	ReadBytes int64 `json:"readBytes"` // in all directories together
 	FreeBytes int64 `json:"freeBytes"` // in the directory that needs most
@@ -83,24 +83,24 @@ type Root struct {
 	Path string `json:"path"`
 	// Broker is the broker's id, or nil if unknown.
 	Broker *int32 `json:"broker"`
-	// Partition: Path is a partition directory, and the result has it alone.
+	// Partition is set if Path is a partition directory. The result then has only that directory.
 	Partition bool `json:"partition,omitempty"`
 	// Source: bytes are taken from this root, nothing is written for it.
 	Source bool `json:"source,omitempty"`
-	// New: no input has such a directory; all of it comes from edits. With Partition it is not a
-	// log directory, only a folder of partition directories.
+	// New is set if no input has this directory, so that edits create all of it. If Partition is set too, it is not a
+	// log directory but only a folder of partition directories.
 	New bool `json:"new,omitempty"`
 	// Place is where a repair in place creates a new root. Without it, the plan cannot be applied in place.
 	Place string `json:"place,omitempty"`
-	// Earlier: the root is a source from an earlier copy, and no part of the cluster as it will start.
+	// Earlier is set if the root is a source from an earlier copy, and not part of the cluster that will start.
 	Earlier bool `json:"earlier,omitempty"`
-	// File: the root is a source, and Path is its only input file.
+	// File is set if the root is a source and Path is its only input file.
 	File bool `json:"file,omitempty"`
-	// Bundle: the root is a source, Path is a bundle, and its inputs are the members, by number.
+	// Bundle is set if the root is a source and Path is a bundle. Its inputs are the bundle's members, named by number.
 	Bundle bool `json:"bundle,omitempty"`
-	// Collected: the root is known from a bundle only, and Path is where it lies on its broker.
+	// Collected is set if the root is known only from a bundle. Path is then its location on its broker.
 	Collected bool `json:"collected,omitempty"`
-	// ClusterID and DirectoryID are those of its meta.properties. With Broker, they tell a patch where it belongs.
+	// ClusterID and DirectoryID come from the root's meta.properties. A patch uses them and Broker to find the root.
 	ClusterID   string `json:"clusterId,omitempty"`
 	DirectoryID string `json:"directoryId,omitempty"`
 }
@@ -119,24 +119,24 @@ const (
 	Truncate            Kind = "truncate"            // drops the records from an offset on
 	Quarantine          Kind = "quarantine-segment"  // drops damaged or overlapping parts of a segment
 	TakeRange           Kind = "take-from-sibling"   // batches of another replica with the same offsets and epochs
-	Extend              Kind = "extend"              // after a crash of all in-sync replicas, what the longest copy has
-	Reorder             Kind = "reorder-batches"     // neighbours that changed places
-	SplitSegment        Kind = "split-segment"       // one whose offsets do not fit its index
+	Extend              Kind = "extend"              // adds what the longest copy has, after a crash of all in-sync replicas
+	Reorder             Kind = "reorder-batches"     // reorders adjacent batches that were swapped
+	SplitSegment        Kind = "split-segment"       // splits a segment whose offsets do not fit its index
 	FixLine             Kind = "fix-checkpoint-line" // one line of an offset checkpoint, the others kept
-	RewriteOffsets      Kind = "rewrite-checkpoint"  // an offset checkpoint that cannot be read, from the partitions
+	RewriteOffsets      Kind = "rewrite-checkpoint"  // rebuilds an unreadable offset checkpoint from the partitions
 	WritePartitionMeta  Kind = "write-partition-metadata"
 	WriteMetaProperties Kind = "write-meta-properties"
-	FinishCleaning      Kind = "finish-cleaning"  // a complete swap takes the place of the originals
+	FinishCleaning      Kind = "finish-cleaning"  // replaces the originals with complete .swap files
 	UndoCleaning        Kind = "undo-cleaning"    // removes .cleaned and .swap, keeps the originals
 	FinishRename        Kind = "finish-rename"    // half-renamed files of a segment
-	LowerRecovery       Kind = "lower-recovery"   // marker and recovery points, so that the broker scans
+	LowerRecovery       Kind = "lower-recovery"   // removes the clean shutdown marker and lowers recovery points, so that the broker scans
 	RemoveFile          Kind = "remove-file"      // a stray file of no use
 	MoveAside           Kind = "move-aside"       // a whole directory
 	SalvageLog          Kind = "salvage"          // a partition put together from what several copies hold
 	RestoreMetadata     Kind = "restore-metadata" // a voter's metadata log, from another node's copy
 	WriteDirectory      Kind = "write-directory"  // the files of a new log directory itself
 	Adopt               Kind = "adopt"            // an old topic's log becomes a replica of a new topic
-	RebuildMetadata     Kind = "rebuild-metadata" // new cluster metadata, and what a broker needs to fit them
+	RebuildMetadata     Kind = "rebuild-metadata" // new cluster metadata, and the changes that a broker needs to match it
 )
 
 // Action is one repair. After names the actions that it depends on.
@@ -148,7 +148,7 @@ type Action struct {
 	Dir       string `json:"dir,omitempty"`       // slash path of the partition directory below the root
 	// Findings are the codes of the findings that it repairs.
 	Findings []string `json:"findings"`
-	// Does says in a sentence what is written; Why what is wrong and what proves the remedy.
+	// Does says in a sentence what is written. Why says what is wrong and why the remedy is right.
 	Does string `json:"does"`
 	Why  string `json:"why"`
 	// Loses are the offsets that it drops. Their bytes are kept in lost+found.
@@ -163,7 +163,7 @@ type Action struct {
 	Undo string `json:"undo"`
 	// Reads is set if it makes the next start read more of the .log files.
 	Reads *StartReads `json:"reads,omitempty"`
-	// Confirm: it drops records or rests on a choice, so it runs only if Confirmed.
+	// Confirm is set if the action drops records or depends on a choice. It then runs only if Confirmed is set.
 	Confirm   bool     `json:"confirm,omitempty"`
 	Confirmed bool     `json:"confirmed,omitempty"`
 	After     []string `json:"after,omitempty"`
@@ -185,7 +185,7 @@ type PlanLoss struct {
 type StartReads struct {
 	Marker        bool   `json:"marker"`        // the marker is removed: every log is read from its recovery point
 	RecoveryPoint int64  `json:"recoveryPoint"` // of this log in the result
-	Was           *int64 `json:"was"`           // of this log in the inputs; nil: no line, as 0
+	Was           *int64 `json:"was"`           // this log's recovery point in the inputs; nil if it has no line, which counts as 0
 	Bytes         int64  `json:"bytes"`         // of this log, from the segment with the recovery point on
 	BytesBefore   int64  `json:"bytesBefore"`
 	Others        int64  `json:"others"` // of the other logs of the directory
@@ -197,26 +197,26 @@ type Op string
 
 // The edits. Together they are all that apply can do.
 const (
-	Compose       Op = "compose"  // File is the Pieces of inputs, one after the other: whole batches, unchanged but for a Stamp
+	Compose       Op = "compose"  // File is the concatenation of Pieces: whole batches, unchanged except for a Stamp
 	Write         Op = "write"    // File is Text
-	Rebuild       Op = "rebuild"  // File, an index or snapshot by its suffix, is built from Logs as they are in the result
+	Rebuild       Op = "rebuild"  // File, an index or snapshot according to its suffix, is built from the result's Logs
 	Remove        Op = "remove"   // File, or a directory with all below it, is not in the result
 	Rename        Op = "rename"   // File appears as To
 	Line          Op = "line"     // one line of File, an offset checkpoint, is set or removed; all others stay as they are
 	Generate      Op = "generate" // File, a .log, is Batches
-	WriteMetadata Op = "metadata" // File is the snapshot or the segment that Plan.Rebuilt describes, by its name
-	Keep          Op = "keep"     // the one piece of Pieces, of a root that is a source, goes to lost+found; File is its name there
+	WriteMetadata Op = "metadata" // File is the snapshot or the segment that Plan.Rebuilt describes; its name says which
+	Keep          Op = "keep"     // the single piece in Pieces, from a source root, goes to lost+found under the name File
 )
 
-// Edit is one change of one file, by its slash path below the action's root. Edits that are carried out may
-// share a File or To only if they are equal or set lines of different partitions.
+// Edit is one change to one file, which is named by its slash path below the action's root. Two edits that are carried
+// out may have the same File or To only if they are equal or set lines of different partitions.
 type Edit struct {
 	Op     Op       `json:"op"`
 	File   string   `json:"file"`
 	To     string   `json:"to,omitempty"`     // Rename
-	Pieces []Piece  `json:"pieces,omitempty"` // Compose; none: an empty file
+	Pieces []Piece  `json:"pieces,omitempty"` // Compose; without pieces the file is empty
 	Text   *string  `json:"text,omitempty"`   // Write: UTF-8
-	Logs   []string `json:"logs,omitempty"`   // Rebuild: .log files of the result; a snapshot's in order from the first needed
+	Logs   []string `json:"logs,omitempty"`   // Rebuild: .log files of the result; for a snapshot, in order from the first one needed
 	// Snapshot is the producer snapshot that a rebuilt one starts from, "" for none.
 	Snapshot string `json:"snapshot,omitempty"`
 	// Interval is index.interval.bytes of a rebuilt index.
@@ -237,14 +237,14 @@ type Stamp struct {
 
 // Kept describes bytes that go to lost+found.
 type Kept struct {
-	From  *int64 `json:"from,omitempty"` // offsets [From, To), nil unknown
+	From  *int64 `json:"from,omitempty"` // offsets [From, To); nil if unknown
 	To    *int64 `json:"to,omitempty"`
-	Epoch *int32 `json:"epoch,omitempty"` // leader epoch, nil several or unknown
+	Epoch *int32 `json:"epoch,omitempty"` // leader epoch; nil if there are several or it is unknown
 	Why   string `json:"why"`
 }
 
-// KeptAs is the name below lost+found of bytes of an input: "broker-1/t-0/0.log" for all of a file,
-// "broker-1/t-0/0.log.512-1024" for those from position 512 to 1024 (exclusive).
+// KeptAs returns the name below lost+found for a piece of an input. It is "broker-1/t-0/0.log" for a whole file, and
+// "broker-1/t-0/0.log.512-1024" for the bytes from position 512 to 1024 (exclusive).
 func KeptAs(root *Root, x Piece, size int64) string {
 	name := path.Join(root.Name, x.File)
 	if x.Position == 0 && x.Length == size {
@@ -253,8 +253,7 @@ func KeptAs(root *Root, x Piece, size int64) string {
 	return fmt.Sprintf("%s.%d-%d", name, x.Position, x.Position+x.Length)
 }
 
-// OffsetLine is a line of an offset checkpoint: of replication-, recovery-point-, log-start- or
-// cleaner-offset-checkpoint. See EditLines.
+// OffsetLine is a line of the replication-, recovery-point-, log-start- or cleaner-offset-checkpoint. See EditLines.
 type OffsetLine struct {
 	Topic     string `json:"topic"`
 	Partition int32  `json:"partition"`
@@ -290,7 +289,7 @@ func (p *Plan) Findings() int {
 	return n
 }
 
-// Promise is what a start on the result finds.
+// Promise is the state in which a broker will find a partition when it starts on the result.
 type Promise struct {
 	Root           int    `json:"root"`
 	Dir            string `json:"dir"` // slash path of the partition directory below the root
@@ -300,10 +299,10 @@ type Promise struct {
 	// Records counts the data records that a read_uncommitted consumer gets; nil if the headers do not show it.
 	Records *int64     `json:"records"`
 	Epochs  [][2]int64 `json:"epochs"` // as Kafka holds them: epoch, start offset
-	// Actions are the IDs of the actions that it depends on. It is void if one of them is not carried out.
+	// Actions are the IDs of the actions that the promise depends on. The promise is void unless all are carried out.
 	Actions []string `json:"actions"`
 }
 
-// MovesForeignFolders reports whether the action takes folders out of a log directory that are not Kafka's. Such a
-// folder may have no input, because it is empty or because a bundle does not list what it holds.
+// MovesForeignFolders reports whether the action moves non-Kafka folders out of a log directory. Such a folder may have
+// no input, because it is empty or because a bundle does not list its contents.
 func (a *Action) MovesForeignFolders() bool { return a.Kind == MoveAside && a.Dir == "" }

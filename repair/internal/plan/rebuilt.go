@@ -35,8 +35,8 @@ type Rebuilt struct {
 	NotRebuilt []Unrebuilt `json:"notRebuilt"`
 	// Truncated is what followers remove when they start, because they have diverged from their leader.
 	Truncated []Surplus `json:"truncated,omitempty"`
-	// Transactions will hang, because the leader of their coordinator's log has lost them. StaleIDs are the
-	// transactional ids for which it has lost the latest producer epoch.
+	// Transactions are the transactions that will hang, because the leader of their coordinator's log has lost them.
+	// StaleIDs are the transactional ids whose latest producer epoch that leader has lost.
 	Transactions []CrashTxn `json:"transactions,omitempty"`
 	StaleIDs     []string   `json:"staleIds,omitempty"`
 	// Empty are the partitions of which no copy is known. They are created without records.
@@ -117,7 +117,7 @@ type ACL struct {
 // OlderMetadata describes an outdated or damaged copy of the cluster metadata.
 type OlderMetadata struct {
 	Source string `json:"source"`
-	TimeMs int64  `json:"timeMs"` // of its last change, -1 if unknown
+	TimeMs int64  `json:"timeMs"` // time of its last change, -1 if unknown
 }
 
 // Unrebuilt is a part of the cluster metadata that no log directory shows.
@@ -128,9 +128,9 @@ const (
 	NoACLs           Unrebuilt = "acls"
 	NoCredentials    Unrebuilt = "credentials" // SCRAM users, delegation tokens, and passwords among the settings
 	NoQuotas         Unrebuilt = "quotas"
-	NoBrokerSettings Unrebuilt = "broker-settings" // and those of groups
+	NoBrokerSettings Unrebuilt = "broker-settings" // also covers the settings of groups
 	NoTopicSettings  Unrebuilt = "topic-settings"
-	NoLaterChanges   Unrebuilt = "later-changes" // of settings and ACLs, after the older metadata
+	NoLaterChanges   Unrebuilt = "later-changes" // changes to settings and ACLs made after the older metadata
 )
 
 // MetadataVersion is the name of the feature that every cluster has.

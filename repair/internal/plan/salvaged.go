@@ -12,17 +12,17 @@ type Salvaged struct {
 // SalvagedPartition is what became of one partition.
 type SalvagedPartition struct {
 	Partition string `json:"partition"`
-	TopicID   string `json:"topicId"` // "" unknown
-	Root      int    `json:"root"`    // index of Plan.Roots, -1: nothing could be salvaged
+	TopicID   string `json:"topicId"` // empty if unknown
+	Root      int    `json:"root"`    // index into Plan.Roots; -1 if nothing could be salvaged
 	Dir       string `json:"dir"`     // below the root
 	// Line is the index in Copies of the copy whose history the result follows, or -1. Why gives the reason.
 	Line int    `json:"line"`
 	Why  string `json:"why"`
-	// LogStartOffset and LogEndOffset of the result, the latter exclusive.
+	// LogStartOffset and LogEndOffset are those of the result. LogEndOffset is exclusive.
 	LogStartOffset int64 `json:"logStartOffset"`
 	LogEndOffset   int64 `json:"logEndOffset"`
 	Batches        int64 `json:"batches"`
-	// Records is the count in the headers; nil for message formats 0 and 1, which have none.
+	// Records is the record count from the batch headers. It is nil for message formats 0 and 1, which store no count.
 	Records *int64       `json:"records"`
 	Bytes   int64        `json:"bytes"`
 	Epochs  [][2]int64   `json:"epochs"` // epoch, start offset
@@ -32,52 +32,54 @@ type SalvagedPartition struct {
 	Unproven     *Apart        `json:"unproven"`
 	Contradicted *Contradicted `json:"contradicted"`
 	Gaps         []Gap         `json:"gaps"`
-	// Revives: batches of a less cleaned copy bring back deleted keys. See Notes.
+	// Revives is true if batches from a less compacted copy bring back deleted keys. See Notes.
 	Revives bool `json:"revives"`
-	// Cleaned counts the holes between batches that compaction explains; no record is missed there.
+	// Cleaned counts the holes between batches that compaction explains. No record was lost there.
 	Cleaned int `json:"cleaned"`
 	// HighWatermark is the result's checkpoint value, or nil. HighWatermarkWhy gives its source.
 	HighWatermark    *int64 `json:"highWatermark"`
 	HighWatermarkWhy string `json:"highWatermarkWhy"`
-	// Open lists the earliest of OpenCount transactions without an end.
+	// Open lists the earliest transactions that have no marker. OpenCount is their total number.
 	Open      []OpenTxn `json:"open"`
 	OpenCount int       `json:"openCount"`
 	// Ended counts transactions that span a gap. Their marker may belong to a later transaction, so aborted records
 	// may read as committed.
 	Ended int `json:"endedBehindGap"`
-	// Transactions lists the earliest of TransactionCount whose outcome differs from the copies, or may differ.
+	// Transactions lists the earliest transactions whose outcome differs, or may differ, from that in the copies.
+	// TransactionCount is their total number.
 	Transactions     []PlanTxn `json:"transactions"`
 	TransactionCount int       `json:"transactionCount"`
 	Notes            []string  `json:"notes"`
 }
 
-// SalvagedOf is one copy of the partition and what the result has from it.
+// SalvagedOf describes one copy of the partition and what it contributes to the result.
 type SalvagedOf struct {
 	Broker string `json:"broker"`
 	State  string `json:"state"` // a replica.State
 	Dir    string `json:"dir"`   // shown path
-	From   int64  `json:"from"`  // offsets of its whole batches [From, To)
+	From   int64  `json:"from"`  // the offsets [From, To) of its intact batches
 	To     int64  `json:"to"`
-	// Taken and TakenBytes are what the result has from it; SameBytes are identical to the result's.
+	// Taken and TakenBytes count what this copy contributes to the result. SameBytes counts its bytes that are
+	// identical to the result's.
 	Taken      int64 `json:"taken"`
 	TakenBytes int64 `json:"takenBytes"`
 	SameBytes  int64 `json:"sameBytes"`
-	// KeptBytes go to lost+found. Damaged and Doubles count its damaged and repeated batches. The next three count
-	// intact batches that the result lacks, or are nil.
+	// KeptBytes counts the bytes that go to lost+found. Damaged and Doubles count the copy's damaged and repeated
+	// batches. The next three fields count intact batches that the result lacks, or are nil.
 	KeptBytes    int64         `json:"keptBytes"`
 	Damaged      int64         `json:"damaged"`
 	Doubles      int64         `json:"doubles"`
 	Contradicted *Contradicted `json:"contradicted"`
 	Other        *Apart        `json:"otherLine"` // from another history
 	Unproven     *Apart        `json:"unproven"`  // from an undetermined history
-	// Error is set if it could not be read and contributed nothing.
+	// Error is set if the copy could not be read and contributed nothing.
 	Error string `json:"error,omitempty"`
 }
 
 // Apart counts intact batches within [From, To) that the result lacks.
 type Apart struct {
 	Batches int64 `json:"batches"`
-	Records int64 `json:"records"` // that the headers claim
+	Records int64 `json:"records"` // according to the batch headers
 	From    int64 `json:"from"`
 	To      int64 `json:"to"`
 }
@@ -86,24 +88,25 @@ type Apart struct {
 // To are nil if the offsets are unknown.
 type Contradicted struct {
 	Batches int64  `json:"batches"`
-	Records int64  `json:"records"` // that the headers claim
+	Records int64  `json:"records"` // according to the batch headers
 	From    *int64 `json:"from"`
 	To      *int64 `json:"to"`
 }
 
-// Apart reports whether the result lacks intact batches: those of OffLine, or contradicted ones.
+// Apart reports whether the result lacks intact batches, either because they are contradicted or because OffLine is
+// true.
 func (s *Salvaged) Apart() bool {
 	return s.OffLine() || slices.ContainsFunc(s.Partitions, func(p SalvagedPartition) bool { return p.Contradicted != nil })
 }
 
-// OffLine reports whether intact batches belong to another history than the result, or to an unproven one.
+// OffLine reports whether some intact batches belong to a different history than the result, or to an unproven one.
 func (s *Salvaged) OffLine() bool {
 	return slices.ContainsFunc(s.Partitions, func(p SalvagedPartition) bool {
 		return slices.ContainsFunc(p.Copies, func(c SalvagedOf) bool { return c.Other != nil || c.Unproven != nil })
 	})
 }
 
-// GapWhy says why offsets are in no batch of the result.
+// GapWhy says why a range of offsets is missing from the result.
 type GapWhy string
 
 // The reasons.
@@ -131,7 +134,7 @@ type GapHas string
 // What a copy can have.
 const (
 	HasDamage   GapHas = "damaged"
-	HasNothing  GapHas = "nothing"   // its batches around it are there
+	HasNothing  GapHas = "nothing"   // the copy has the batches around the gap, but none in it
 	HasOther    GapHas = "otherLine" // intact batches of another history
 	HasUnproven GapHas = "unproven"
 	HasNotYet   GapHas = "below-start"
@@ -144,7 +147,7 @@ type OpenTxn struct {
 	ProducerID int64 `json:"producerId"`
 	Epoch      int16 `json:"producerEpoch"`
 	From       int64 `json:"from"`
-	// Gap: its marker may have been in a later gap.
+	// Gap is true if the transaction's marker may have been in a later gap.
 	Gap bool `json:"gap"`
 }
 

@@ -13,7 +13,7 @@ import (
 	"kafsck/internal/base/words"
 )
 
-// Carried reports whether the action is carried out: it needs no confirmation, or has it.
+// Carried reports whether the action will be carried out: it is confirmed, or needs no confirmation.
 func (a *Action) Carried() bool { return !a.Confirm || a.Confirmed }
 
 // Carried yields the actions that are carried out, in order.
@@ -59,7 +59,7 @@ func (r *Root) On(file string) string {
 	return filepath.Join(r.Path, filepath.FromSlash(path.Clean(file)))
 }
 
-// Unnamed says that a name matches no action of a plan.
+// Unnamed is the error for a name that matches no action of a plan.
 type Unnamed struct{ Name, Has string }
 
 func (u *Unnamed) Error() string {
@@ -119,7 +119,7 @@ func (p *Plan) Confirm(ids ...string) error {
 	return err
 }
 
-// untilStable calls step for each action and each one that it needs, until no call returns true.
+// untilStable calls step for each pair of an action and one of its dependencies, until no call returns true.
 func (p *Plan) untilStable(step func(a *Action, need string) bool) {
 	for changed := true; changed; {
 		changed = false
@@ -145,7 +145,7 @@ func (p *Plan) confirm(match func(id string) bool) {
 	}
 }
 
-// Overtaken is an action that has nothing left to work on.
+// Overtaken is an action that is obsolete because another action removes its directory.
 type Overtaken struct {
 	ID  string
 	By  string // the action that removes the whole directory
@@ -201,8 +201,8 @@ func (p *Plan) names() string {
 	return cmp.Or(strings.Join(words.First(out, 12), ", "), "none")
 }
 
-// StaysOnBroker reports whether a loss only removes one of a broker's two directories, and the other has the
-// offsets.
+// StaysOnBroker reports whether a loss comes only from moving aside one of a broker's two directories, while the other
+// still has those offsets.
 func (p *Plan) StaysOnBroker(a *Action, l *PlanLoss) bool {
 	id := p.Roots[a.Root].Broker
 	return a.Kind == MoveAside && id != nil && slices.Contains(l.HeldBy, *id)

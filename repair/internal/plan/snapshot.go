@@ -26,8 +26,8 @@ const directoriesSince = 17
 // recordsPerBatch keeps batches far below the 8 MiB that a controller reads.
 const recordsPerBatch = 500
 
-// Snapshot returns the content of the file SnapshotName: a header, the voters of a dynamic quorum, the
-// records, and a footer. Its bytes follow from the plan alone, so all controllers get the same file.
+// Snapshot returns the content of the file SnapshotName: a header, the voters of a dynamic quorum, the records, and a
+// footer. The bytes depend only on the plan, so all controllers get the same file.
 func (r *Rebuilt) Snapshot() (file []byte) {
 	h := batchHeader{timeMs: r.TimeMs, leaderEpoch: r.Epoch, producerID: -1, producerEpoch: -1}
 	add := func(attributes uint16, records ...record) {
@@ -106,7 +106,7 @@ func (p *RebuiltPartition) record(topic wire.UUID, number int32, withDirectories
 	// The controller elects the in-sync replica when its broker has registered. If it were named as the leader here, a
 	// follower of Kafka 3 that starts earlier would find no address for it, and never fetch.
 	const noLeader = -1
-	m = m.int32(noLeader).int32(p.LeaderEpoch).int32(p.LeaderEpoch) // the partition epoch is never the lower one
+	m = m.int32(noLeader).int32(p.LeaderEpoch).int32(p.LeaderEpoch) // the partition epoch is never lower than the leader epoch
 	if withDirectories {
 		m = m.length(len(p.Directories))
 		for _, id := range p.Directories {

@@ -36,7 +36,7 @@ func At(root int, file string) FileKey { return FileKey{root, file} }
 type validator struct {
 	plan    *Plan
 	files   map[FileKey]*PlanInput
-	folders map[FileKey]bool // those with inputs below them
+	folders map[FileKey]bool // directories that contain inputs
 	actions map[string]*Action
 	kept    map[string]bool // names below lost+found
 }
@@ -100,7 +100,7 @@ func (v *validator) checkRoots() error {
 	return nil
 }
 
-// IsRelative reports whether a slash path names something below where it starts, on any system.
+// IsRelative reports whether a slash-separated path stays below its starting directory on every operating system.
 func IsRelative(name string) bool {
 	return fs.ValidPath(name) && name != "." && !strings.ContainsAny(name, "\x00") &&
 		!slices.ContainsFunc(strings.Split(name, "/"), func(part string) bool { return len(part) > maxName })
@@ -144,7 +144,8 @@ func (v *validator) checkInputs() error {
 	return nil
 }
 
-// inside reports whether a path is valid below a root. Those of a partition root begin with its directory.
+// inside reports whether a path is valid below a root. For a partition root, the path must begin with the partition's
+// directory.
 func (v *validator) inside(root int, file string) bool {
 	return IsRelative(file) && (!v.plan.Roots[root].Partition || strings.Count(file, "/") > 0) && (!v.plan.Roots[root].File || strings.Count(file, "/") == 0)
 }
@@ -350,7 +351,7 @@ func (v *validator) anyBelow(root int, dir string) bool {
 	return v.folders[FileKey{root, dir}]
 }
 
-// checkDependencies follows After.
+// checkDependencies checks the dependencies that the actions list in After.
 func (v *validator) checkDependencies() error {
 	for i := range v.plan.Actions {
 		a := &v.plan.Actions[i]
@@ -420,7 +421,8 @@ type claim struct {
 	edit   *Edit
 }
 
-// checkConflicts refuses carried edits of the same file, or of a file in a removed directory.
+// checkConflicts refuses edits that change the same file, or a file in a removed directory. It considers only actions
+// that will be carried out.
 func (v *validator) checkConflicts() error {
 	claims := map[FileKey][]claim{}
 	gone := map[FileKey]claim{}
@@ -461,7 +463,7 @@ func (v *validator) checkConflicts() error {
 	return nil
 }
 
-// isVacated reports whether an input is removed or renamed by a carried edit, so that its name is free.
+// isVacated reports whether an action that will be carried out removes or renames an input, so that its name is free.
 func (v *validator) isVacated(root int, file string) bool {
 	for a := range v.plan.Carried() {
 		if a.Root == root && slices.ContainsFunc(a.Edits, func(e Edit) bool { return e.File == file && (e.Op == Remove || e.Op == Rename) }) {
@@ -482,7 +484,7 @@ func (c claim) compatible(o claim, name string) bool {
 	case a.Op == Remove && b.Op == Remove:
 		return true
 	case a.Op == Rename && b.Op == Remove || a.Op == Remove && b.Op == Rename:
-		// The name becomes free, then it is taken.
+		// One edit frees the name, and the other reuses it.
 		return a.To == name || b.To == name
 	case a.Op == Rename && b.Op == Rename:
 		return a.To == name && b.File == name || b.To == name && a.File == name

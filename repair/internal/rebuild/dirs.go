@@ -13,8 +13,8 @@ import (
 	"kafsck/replica"
 )
 
-// prepareDirs adds the actions that make the directories of a topic fit the new metadata: a -stray directory gets its
-// name back, and one without a topic id gets that.
+// prepareDirs adds the actions that make the directories of a topic match the new metadata. A -stray directory gets its
+// original name back, and a directory without a topic id is given one.
 func (b *planner) prepareDirs(t *diskTopic, d *diskPartition) {
 	for _, c := range d.copies {
 		dir, root := c.Log.Partition, b.ByDir[c.Dir]
@@ -23,7 +23,7 @@ func (b *planner) prepareDirs(t *diskTopic, d *diskPartition) {
 		}
 		var a plan.Action
 		var promise plan.Promise
-		if c.State == replica.Stray || c.Log.HasFlaws() && reinstate.Intact(b.Reader, c.Log) { // the second has a torn end
+		if c.State == replica.Stray || c.Log.HasFlaws() && reinstate.Intact(b.Reader, c.Log) { // a log that has flaws but is Intact has a torn end
 			log := reinstate.Read(b.Planner, root, root, d.Partition, c)
 			log.TopicID, log.Compacted = t.id.String(), t.compacted
 			if c.State == replica.Stray {
@@ -54,8 +54,8 @@ func (b *planner) prepareDirs(t *diskTopic, d *diskPartition) {
 	}
 }
 
-// leaveOut deals with the directories of a topic that is not rebuilt. Empty live ones are removed, since they would
-// become -stray. Those with records stay as they are, and are listed.
+// leaveOut handles the directories of a topic that is not rebuilt. Empty live directories are removed, since they would
+// become -stray. Directories with records are listed and left unchanged.
 func (b *planner) leaveOut(t *diskTopic) {
 	for _, number := range slices.Sorted(maps.Keys(t.partitions)) {
 		for _, c := range t.partitions[number].copies {

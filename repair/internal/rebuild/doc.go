@@ -1,5 +1,5 @@
-// Package rebuild plans new cluster metadata from the partition directories of all brokers, for a cluster that has
-// lost every copy of its metadata log, or its ZooKeeper.
+// Package rebuild plans new cluster metadata from the partition directories of all brokers. It is for a cluster that
+// has lost every copy of its metadata log, or its ZooKeeper data.
 //
 // The metadata become a snapshot that every controller gets. It has no broker registrations; the brokers register
 // when they start. Three choices keep that start from deleting anything:

@@ -13,8 +13,8 @@ import (
 	"kafsck/repair/internal/reinstate"
 )
 
-// defaults has the feature levels that kafka-storage.sh format chooses, from the release that first does so. It
-// leaves out eligible.leader.replicas.version and kraft.version.
+// defaults lists the feature levels that kafka-storage.sh format chooses, each with the first release that chooses
+// them. It omits eligible.leader.replicas.version and kraft.version.
 var defaults = []struct {
 	since broker.Version
 	name  string

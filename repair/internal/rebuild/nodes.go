@@ -81,8 +81,8 @@ func (b *planner) planNodes() {
 	}
 }
 
-// dependOn makes the files that decide replicas, leaders and epochs inputs of the plan, so that it is refused if a
-// broker has run since, even one whose directory needs no change.
+// dependOn adds the files that determine replicas, leaders and epochs to the plan's inputs. The plan is then refused if
+// a broker has run since, even one whose directory needs no change.
 func (b *planner) dependOn(root *assemble.Target) {
 	root.Inputs[root.Dir.MetaFile.Name] = true
 	for _, p := range root.Live {
@@ -110,14 +110,14 @@ func (b *planner) controllerRoot(id int32) *assemble.Target {
 	return root
 }
 
-// metadataHome returns the log directory in which a node looks for its metadata log: where one is left, else the one
-// that its server.properties names, else its first.
+// metadataHome returns the log directory in which a node looks for its metadata log. It prefers a directory that still
+// has such a log, then the one that server.properties names, then one without partitions, and finally the node's first.
 func (b *planner) metadataHome(node *logdir.Broker) *logdir.LogDir {
 	_, configured := serverprops.Settings(b.cluster.OwnProperties[node].Values).Dirs()
 	for _, match := range []func(*logdir.LogDir) bool{
 		func(d *logdir.LogDir) bool { return d.Metadata != nil },
 		func(d *logdir.LogDir) bool { return configured != "" && path.Base(d.Path) == path.Base(configured) },
-		func(d *logdir.LogDir) bool { return d.HighWatermarks == nil && len(d.Partitions) == 0 }, // a metadata.log.dir of its own
+		func(d *logdir.LogDir) bool { return d.HighWatermarks == nil && len(d.Partitions) == 0 }, // a separate metadata.log.dir
 	} {
 		if i := slices.IndexFunc(node.Dirs, match); i >= 0 {
 			return node.Dirs[i]
@@ -126,7 +126,7 @@ func (b *planner) metadataHome(node *logdir.Broker) *logdir.LogDir {
 	return node.Dirs[0]
 }
 
-// metaEdit returns the edit for a root's meta.properties, unless the file fits already.
+// metaEdit returns the edit for a root's meta.properties, unless the file is already correct.
 func (b *planner) metaEdit(root *assemble.Target, node int32) []plan.Edit {
 	id := b.directoryIDs[root.Dir]
 	if m := root.Dir.Meta; m != nil && m.Version == 1 && (id.IsZero() || m.DirectoryID == id.String()) {
@@ -135,7 +135,7 @@ func (b *planner) metaEdit(root *assemble.Target, node int32) []plan.Edit {
 	return []plan.Edit{assemble.WriteKRaftMeta(node, b.clusterID, id)}
 }
 
-// metadataEdits replace the metadata log of a log directory.
+// metadataEdits returns the edits that replace the metadata log of a log directory.
 func (b *planner) metadataEdits(d *logdir.LogDir) []plan.Edit {
 	r := b.result
 	file := func(name string) string { return path.Join(actions.MetadataDir, name) }

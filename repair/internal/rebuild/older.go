@@ -21,7 +21,7 @@ type remnant struct {
 	intact *clusterstate.State
 }
 
-// remnants lists the state of the cluster among the PATHs, and among the earlier copies.
+// remnants lists the copies of the cluster's state found in the PATHs and in the earlier copies.
 func (b *planner) remnants() (out []remnant, err error) {
 	for _, inc := range []*incident.Incident{b.inc, b.opt.Earlier} {
 		if inc == nil {
@@ -50,7 +50,7 @@ func (b *planner) remnants() (out []remnant, err error) {
 			}
 		}
 	}
-	// Among the earlier copies, ZooKeeper's data can come without any broker.
+	// The earlier copies may contain ZooKeeper's data without any broker directory.
 	if earlier := b.opt.Earlier; earlier != nil && !slices.ContainsFunc(earlier.Clusters, (*incident.Cluster).StateFromZooKeeper) {
 		state, err := earlier.StateInZooKeeper(b.cluster)
 		if state == nil {
@@ -63,7 +63,7 @@ func (b *planner) remnants() (out []remnant, err error) {
 	return out, nil
 }
 
-// lookUp returns a state's entry for a topic on disk, or nil. Without ids, the name decides.
+// lookUp returns a state's entry for a topic on disk, or nil. It matches by name if there are no topic ids.
 func lookUp(s *clusterstate.State, t *diskTopic) *kraft.Topic {
 	for _, known := range slices.Backward(s.TopicByName(t.name)) {
 		if known.ID == t.id || known.RemovedAt < 0 && (t.id.IsZero() || clusterstate.IsStandIn(known.ID)) {
@@ -73,7 +73,7 @@ func lookUp(s *clusterstate.State, t *diskTopic) *kraft.Topic {
 	return nil
 }
 
-// neverKnew reports whether a state has its entire history, and no trace of a topic.
+// neverKnew reports whether a state has its entire history and that history never mentions the topic.
 func neverKnew(s *clusterstate.State, t *diskTopic) bool {
 	return s.StartOffset == 0 && len(s.Gaps) == 0 && lookUp(s, t) == nil
 }
@@ -97,7 +97,8 @@ func outdated(s *clusterstate.State, topics []*diskTopic) bool {
 	return false
 }
 
-// refuseIfIntact refuses to replace metadata that can still be used, because a rebuild always has less.
+// refuseIfIntact refuses to replace metadata that is still usable, because rebuilt metadata always has less
+// information.
 func refuseIfIntact(remnants []remnant, topics []*diskTopic) error {
 	for _, r := range remnants {
 		switch {
@@ -112,8 +113,8 @@ func refuseIfIntact(remnants []remnant, topics []*diskTopic) error {
 	return nil
 }
 
-// chooseOlder returns the remnant that knows most of the topics with records, or nil if none knows any. The
-// metadata of a controller that was formatted again know none.
+// chooseOlder returns the remnant that lists the most topics with records, or nil if no remnant lists any. The metadata
+// of a reformatted controller lists none.
 func chooseOlder(remnants []remnant, topics []*diskTopic) (best *remnant) {
 	most := 0
 	for i := range remnants {
@@ -130,7 +131,8 @@ func chooseOlder(remnants []remnant, topics []*diskTopic) (best *remnant) {
 	return best
 }
 
-// takeOverOlder copies what concerns no single topic from the older metadata, and lists what stays missing.
+// takeOverOlder copies everything that is not specific to a topic from the older metadata, and lists what is still
+// missing.
 func (b *planner) takeOverOlder() {
 	r, older := b.result, b.older
 	if older == nil || older.log == nil || len(older.Gaps) > 0 { // a gap may hide the removal of an ACL
@@ -156,7 +158,7 @@ func (b *planner) takeOverOlder() {
 	}
 }
 
-// isMasked reports whether a bundle has overwritten the value of a setting.
+// isMasked reports whether the value of a setting was masked in a bundle.
 func isMasked(c kraft.ConfigChange) bool {
 	return c.Value != nil && *c.Value != "" && strings.Trim(*c.Value, "*") == "" && !strings.HasSuffix(c.Name, ".throttled.replicas")
 }

@@ -70,8 +70,8 @@ func (d *diskPartition) asStarted() *tails.Extension {
 	return x
 }
 
-// findHanging lists the open transactions that no coordinator will end. After a crash or an unclean election, the
-// best copies of a partition and of __transaction_state need not be of the same moment.
+// findHanging lists the open transactions that no coordinator will end. After a crash or an unclean election, the best
+// copies of a partition and of __transaction_state may date from different moments.
 func (b *planner) findHanging() {
 	found := b.transactions.Resolve(b.Reader, b.inc)
 	b.result.Transactions = slices.DeleteFunc(found.Transactions, func(t plan.CrashTxn) bool { return t.EndedBy != plan.ByOperator })

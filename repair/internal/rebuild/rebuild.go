@@ -24,7 +24,7 @@ type planner struct {
 	cluster *incident.Cluster
 	opt     reinstate.Options
 	result  *plan.Rebuilt
-	release broker.Version // the oldest that can run the result
+	release broker.Version // the oldest release that can run the result
 
 	older              *remnant // supplies settings; nil if there is none
 	olderSettings      []kraft.ConfigChange
@@ -33,14 +33,15 @@ type planner struct {
 	clusterID      string
 	transactions   opentxn.Resolver
 	producerID     int64                        // the highest on disk
-	producerMargin int64                        // how far the next one lies above it
+	producerMargin int64                        // distance from producerID to the next producer id
 	leads          map[int32]int                // how many partitions each broker leads
 	directoryIDs   map[*logdir.LogDir]wire.UUID // zero for a directory without one
 	replaced       map[*logdir.Partition]bool   // live directories whose files an action replaces
 }
 
-// Plan plans new metadata for some controllers. The incident must have been opened with Options.Files,
-// Options.Compare and Options.Transactions. The error is a *reinstate.Refused, or one of those that building any plan can have.
+// Plan plans new metadata for the given controllers. The incident must have been opened with Options.Files,
+// Options.Compare and Options.Transactions. The error is a *reinstate.Refused, or one of the errors common to all
+// planners.
 func Plan(ctx context.Context, inc *incident.Incident, controllers []plan.Controller, opt reinstate.Options) (*plan.Plan, error) {
 	cl, err := reinstate.Cluster(inc, opt.Earlier)
 	if err != nil {
@@ -58,7 +59,7 @@ func Plan(ctx context.Context, inc *incident.Incident, controllers []plan.Contro
 	if err := b.Finish(opt.Hash, opt.Progress); err != nil {
 		return nil, err
 	}
-	b.Plan.Unused = nil // every node of the cluster is a root; the rest is of other clusters
+	b.Plan.Unused = nil // every node of the cluster is a root, so any other input belongs to another cluster
 	return b.Plan, b.Plan.Validate()
 }
 
@@ -111,8 +112,8 @@ func (b *planner) plan() error {
 	return nil
 }
 
-// refuseRunning refuses the directories of a running node. Copies of running brokers are accepted, because
-// without metadata a killed broker cannot be told from one that runs.
+// refuseRunning refuses the directories of a running node. Copies of running brokers are accepted, because without
+// metadata a killed broker cannot be distinguished from a running one.
 func (b *planner) refuseRunning() error {
 	for _, node := range b.cluster.Brokers {
 		for _, d := range node.Dirs {
@@ -124,7 +125,7 @@ func (b *planner) refuseRunning() error {
 	return nil
 }
 
-// refuseStaticQuorum refuses to replace a dynamic quorum by one that the nodes are not configured for.
+// refuseStaticQuorum refuses to replace a dynamic quorum with a static one, which the nodes are not configured for.
 func (b *planner) refuseStaticQuorum(remnants []remnant) error {
 	if !b.result.Dynamic() && slices.ContainsFunc(remnants, func(r remnant) bool { return r.log != nil && r.log.KRaftVersion > 0 }) {
 		return reinstate.Refuse("this cluster has a dynamic quorum, whose metadata must name the address of each controller. Give --controller ID@HOST:PORT, " +

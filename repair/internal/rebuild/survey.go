@@ -16,18 +16,18 @@ import (
 // diskTopic is what the disks hold under one name and topic id.
 type diskTopic struct {
 	name       string
-	id         wire.UUID // zero until one is assigned, if no directory has it
+	id         wire.UUID // if no directory has a topic id, zero until one is assigned
 	partitions map[int32]*diskPartition
 	// liveBytes and strayBytes are the sizes of the logs that would become its replicas.
 	liveBytes, strayBytes int64
 	compacted, tiered     bool
 }
 
-// diskPartition is the copies that would become the replicas of one partition.
+// diskPartition holds the copies that would become the replicas of one partition.
 type diskPartition struct {
 	*incident.Partition
 	copies []*incident.Copy
-	// best are the equal copies that may lead.
+	// best lists the equally good copies that may become the leader.
 	best      []*incident.Copy
 	truncated []plan.Surplus
 	epoch     int32 // the highest in any copy
@@ -76,7 +76,8 @@ func (t *diskTopic) add(d *diskPartition) {
 	}
 }
 
-// setAsideBrokers finds the brokers that were started with empty metadata: most of their logs are -stray.
+// setAsideBrokers finds the brokers that were started with empty metadata. It recognizes them by most of their logs
+// being -stray.
 func setAsideBrokers(cl *incident.Cluster) map[int32]bool {
 	out := map[int32]bool{}
 	for _, node := range cl.Brokers {

@@ -16,7 +16,7 @@ import (
 	"kafsck/repair/internal/reinstate"
 )
 
-// epochMargin and producerMargin are the distances from the highest leader epoch and producer id on disk.
+// epochMargin and producerMargin are added to the highest leader epoch and producer id on disk.
 const (
 	epochMargin    = 1000
 	producerMargin = 1_000_000
@@ -24,7 +24,8 @@ const (
 	unseenProducerMargin = 1 << 32
 )
 
-// maxEmpty bounds the partitions of a topic that are created without a copy, since a folder name can claim any number.
+// maxEmpty limits how many partitions of a topic are created without a copy, since a directory name can contain any
+// partition number.
 const maxEmpty = 10_000
 
 // chooseTopics keeps one topic for each name. It prefers live directories with records, then -stray ones with records.
@@ -121,8 +122,9 @@ func (b *planner) olderState(t *kraft.Topic, number int32) *kraft.Change {
 	return b.older.Last(t.ID, number)
 }
 
-// assign makes the copies of a partition its replicas. Brokers that are not among the inputs keep the replicas that the
-// older metadata give them, or they would set those aside when they return. found is false if no copy is known.
+// assign makes the copies of a partition its replicas. Brokers that are not among the inputs keep their replicas from
+// the older metadata. Otherwise they would set those replicas aside when they return. found is false if no copy is
+// known.
 func (b *planner) assign(d *diskPartition, older *kraft.Change) (p plan.RebuiltPartition, found bool) {
 	highest := int32(0)
 	if d != nil {
@@ -152,7 +154,7 @@ func (b *planner) assign(d *diskPartition, older *kraft.Change) (p plan.RebuiltP
 	return p, len(p.Replicas) > 0
 }
 
-// placeEmpty gives the partitions without any copy the brokers of another partition of their topic.
+// placeEmpty assigns each partition that has no copy to the brokers of another partition of its topic.
 func (b *planner) placeEmpty(partitions []plan.RebuiltPartition) {
 	model := partitions[slices.IndexFunc(partitions, func(p plan.RebuiltPartition) bool { return len(p.Replicas) > 0 })]
 	for i := range partitions {
@@ -162,8 +164,8 @@ func (b *planner) placeEmpty(partitions []plan.RebuiltPartition) {
 	}
 }
 
-// absentTopics returns the topics of the older metadata that live on absent brokers alone. Any other topic without
-// directories has been deleted since.
+// absentTopics returns the topics of the older metadata whose replicas are all on absent brokers. Any other topic
+// without directories has since been deleted.
 func (b *planner) absentTopics(onDisk []*diskTopic) (out []*diskTopic) {
 	if b.older == nil {
 		return nil
@@ -186,7 +188,7 @@ func (b *planner) absentTopics(onDisk []*diskTopic) (out []*diskTopic) {
 	return out
 }
 
-// settings returns those of the older metadata, or else settings under which Kafka deletes nothing.
+// settings returns a topic's settings from the older metadata, or else settings under which Kafka deletes nothing.
 func (b *planner) settings(t *diskTopic, topic *plan.RebuiltTopic, replicasDiffer bool) (list []plan.Setting) {
 	values := map[string]string{}
 	switch internal := clusterstate.InternalTopicSettings(t.name); {
@@ -201,12 +203,13 @@ func (b *planner) settings(t *diskTopic, topic *plan.RebuiltTopic, replicasDiffe
 			}
 		}
 	case internal != nil:
-		if values = internal; t.name != "__consumer_offsets" { // the others are created with a minimum ISR of their own
+		if values = internal; t.name != "__consumer_offsets" { // the other internal topics are created with their own minimum ISR
 			fewest := slices.MinFunc(topic.Partitions, func(x, y plan.RebuiltPartition) int { return cmp.Compare(len(x.Replicas), len(y.Replicas)) })
 			values[clusterstate.MinISR] = strconv.Itoa(min(2, len(fewest.Replicas)))
 		}
 	case t.compacted || t.name == "_schemas":
-		// Kafka Connect and Schema Registry refuse a topic with another policy. The lag keeps the cleaner away.
+		// Kafka Connect and Schema Registry refuse a topic with another cleanup policy. The compaction lag stops the
+		// cleaner from removing anything.
 		values[clusterstate.CleanupPolicy], values[clusterstate.MinCompactionLagMs] = "compact", strconv.FormatInt(math.MaxInt64, 10)
 	default:
 		values[clusterstate.CleanupPolicy], values[clusterstate.RetentionMs], values[clusterstate.RetentionBytes] = "delete", "-1", "-1"

@@ -10,8 +10,8 @@ import (
 	"kafsck/replica"
 )
 
-// Best returns the copy that followed the latest leader or, if other copies continue it, the longest of those.
-// A leader that was elected uncleanly and wrote nothing thus costs no records. copies must not be empty.
+// Best returns the copy that followed the latest leader or, if other copies continue its log, the longest of those. So
+// no records are lost to a leader that was elected uncleanly and wrote nothing. copies must not be empty.
 func Best(copies []*incident.Copy) *incident.Copy {
 	best := incident.Fullest(copies)
 	for {
@@ -23,7 +23,7 @@ func Best(copies []*incident.Copy) *incident.Copy {
 	}
 }
 
-// Equals returns the copies that have the same history and end as one of them, itself included.
+// Equals returns the copies that have the same history and log end as the argument one, including one itself.
 func Equals(copies []*incident.Copy, one *incident.Copy) []*incident.Copy {
 	return slices.DeleteFunc(slices.Clone(copies), func(c *incident.Copy) bool {
 		return c != one && (c.Log.LogEndOffset != one.Log.LogEndOffset || !Covers(c, one) || !Covers(one, c))
@@ -66,7 +66,7 @@ func Surpluses(r *logread.Reader, p *incident.Partition, chosen *incident.Copy, 
 
 // Intact reports whether a log has no damage, apart from a partly written batch or zeros at its end.
 func Intact(r *logread.Reader, l *replica.Log) bool {
-	if hasBadSectors(l) { // their zeros may look like such an end
+	if hasBadSectors(l) { // bad sectors read as zeros, which may look like a torn end
 		return false
 	}
 	if !l.HasFlaws() {
@@ -82,7 +82,8 @@ func Intact(r *logread.Reader, l *replica.Log) bool {
 	return l.Ascending
 }
 
-// outline yields the blocks of a log. For what a quick read has skipped, or a bundle only sums up, it yields summaries.
+// outline yields the blocks of a log. It yields summary blocks for ranges that a quick read skipped or that a bundle
+// only summarizes.
 func outline(r *logread.Reader, l *replica.Log) iter.Seq[replica.Block] {
 	if l.FromBundle() {
 		return logread.Each(r, l.Outline(0, endless))

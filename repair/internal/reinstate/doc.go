@@ -1,4 +1,4 @@
-// Package reinstate has what the planners of adopt and rebuild-metadata share. It chooses the copy of a partition
-// that the others are to follow, turns a -delete or -stray directory into a live one, and says whether retention
-// would delete what comes back.
+// Package reinstate holds the code shared by the planners of adopt and rebuild-metadata. It chooses the copy of a
+// partition that the others will follow, turns a -delete or -stray directory into a live one, and predicts whether
+// retention would delete the restored records.
 package reinstate

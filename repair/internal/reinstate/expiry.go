@@ -13,7 +13,7 @@ import (
 	"kafsck/replica"
 )
 
-// Compacted reports whether a copy is of a compacted topic. A directory that was set aside has lost its line in
+// Compacted reports whether a copy belongs to a compacted topic. A directory that was set aside has lost its line in
 // cleaner-offset-checkpoint, so missing offsets have to serve as evidence.
 func Compacted(p *incident.Partition, c *incident.Copy) bool {
 	missing := func(a replica.Anomaly) bool { return a.Kind == replica.Gap || a.Kind == replica.SegmentGap }
@@ -22,11 +22,11 @@ func Compacted(p *incident.Partition, c *incident.Copy) bool {
 	return p.Compacted() || l.Sparse || c.State != replica.Live && (beginsLate || slices.ContainsFunc(l.Anomalies.Kept, missing))
 }
 
-// horizon is how far ahead retention is predicted. Records that last a few more minutes are not saved.
+// horizon is how far ahead retention is predicted. Records that survive only a few more minutes do not count as saved.
 const horizon = 24 * time.Hour
 
-// AddExpiry adds to total what retention deletes of a copy within a day, and returns the sum. total may be nil, and
-// stays nil if nothing is deleted.
+// AddExpiry adds to total what retention will delete from a copy within a day, and returns the sum. total may be nil,
+// and stays nil if nothing is deleted.
 func AddExpiry(r *logread.Reader, total *plan.Expiry, c *incident.Copy, config clusterstate.TopicConfig, now time.Time) *plan.Expiry {
 	settings := config.LogSettings(false)
 	if !settings.Delete || settings.Uploads() || c.Log.Bytes == 0 {

@@ -15,14 +15,15 @@ import (
 
 // Options are common to both planners.
 type Options struct {
-	Kafsck string         // the version that makes the plan
+	Kafsck string         // the kafsck version that makes the plan
 	Kafka  broker.Version // the release that will run on the result, if KafkaNamed is set
-	// KafkaNamed says that the user chose Kafka. Otherwise the release is inferred.
+	// KafkaNamed is true if the user chose the release in the field Kafka. Otherwise the release is inferred.
 	KafkaNamed bool
 	Now        time.Time
 	// Earlier holds copies that were taken before the inputs, or is nil. They are only read.
 	Earlier *incident.Incident
-	// Typed and EarlierTyped say how the user would type a shown path of the inputs and of Earlier.
+	// Typed and EarlierTyped convert a displayed path to the form that the user would type, for the inputs and for
+	// Earlier respectively.
 	Typed, EarlierTyped func(shown string) string
 	// Seen, unless nil, is called for each partition of the inputs once it is read.
 	Seen func(p *incident.Partition)
@@ -36,8 +37,8 @@ type Refused = assemble.Refused
 // Refuse returns a *Refused.
 func Refuse(format string, args ...any) error { return &Refused{Why: fmt.Sprintf(format, args...)} }
 
-// Cluster returns the only cluster that has partitions among the inputs. It refuses inputs that are not the
-// entire log directories of its nodes, each given once. earlier may be nil.
+// Cluster returns the only cluster that has partitions among the inputs. The inputs must be the entire log directories
+// of its nodes, each given once, or they are refused. earlier may be nil.
 func Cluster(inc, earlier *incident.Incident) (*incident.Cluster, error) {
 	clusters := slices.DeleteFunc(slices.Clone(inc.Clusters), func(cl *incident.Cluster) bool {
 		return !slices.ContainsFunc(cl.Brokers, HasPartitions)
@@ -74,7 +75,7 @@ func describe(cl *incident.Cluster) string {
 	return words.If(cl.ID == "", "one without a cluster id", cl.ID)
 }
 
-// HasPartitions reports whether a node has any partition directory, which a dedicated controller has not.
+// HasPartitions reports whether a node has any partition directory. A dedicated controller has none.
 func HasPartitions(b *logdir.Broker) bool {
 	return slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return len(d.Partitions) > 0 })
 }

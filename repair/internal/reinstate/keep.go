@@ -10,12 +10,12 @@ import (
 	"kafsck/replica"
 )
 
-// KeepClosedSegments lets the closed segments of from keep their indexes and producer snapshots, so that the repair
-// only moves them and does not read their batches. from is the log that l was read from, with its files checked, and
-// must lie in the root with the given index. Its batches must not be stamped.
+// KeepClosedSegments keeps the indexes and producer snapshots of the closed segments, so that the repair only moves
+// those segments and does not read their batches. The argument from is the log that l was read from. Its files must
+// have been checked, and it must be in the root with the given index. Do not combine this with Stamp.
 func (l *Log) KeepClosedSegments(root int, from *replica.Log) {
 	intactBelow := intactFilesEnd(from)
-	// The files of the later segments are built from a snapshot at their beginning.
+	// The files of the later segments are rebuilt from the producer snapshot at which those segments begin.
 	first := 0
 	for i, s := range from.Segments {
 		if i > 0 && l.Segments[i-1].Size > 0 && s.BaseOffset <= intactBelow && isCurrent(s.Snapshot) {
@@ -44,8 +44,8 @@ func (l *Log) KeepClosedSegments(root int, from *replica.Log) {
 
 func isCurrent(f *logdir.File) bool { return f != nil && f.Suffix == logdir.NoSuffix }
 
-// intactFilesEnd returns an offset up to which the snapshots of a log are intact, and so are the indexes of the
-// segments that begin below it.
+// intactFilesEnd returns an offset up to which a log's producer snapshots are intact. The indexes of the segments that
+// begin below that offset are intact too.
 func intactFilesEnd(l *replica.Log) int64 {
 	end := l.LogEndOffset
 	for _, a := range l.Anomalies.Kept {

@@ -20,18 +20,20 @@ const endless = math.MaxInt64
 // does not close the active segment of a directory that it sets aside.
 type Log struct {
 	assemble.NewLog
-	// Records counts the data records from the log start on. Exact is false if some headers do not show their number.
+	// Records counts the data records from the log start offset on. Exact is false if some headers do not give a record
+	// count.
 	Records int64
 	Exact   bool
 
 	lineage epoch.Lineage
 	stamp   *plan.Stamp
-	// kept moves the indexes and snapshots of the segments below the offset rebuildsFrom.
+	// kept holds the edits that move the indexes and snapshots of the segments below the offset rebuildsFrom.
 	kept         []plan.Edit
 	rebuildsFrom int64
 }
 
-// Read lays out, for the root target, the log of a copy whose files are in the root source.
+// Read lays out the log of a copy as a new log. The copy's files are in the root source, and the new log is for the
+// root target.
 func Read(r *assemble.Planner, source, target *assemble.Target, p *incident.Partition, c *incident.Copy) *Log {
 	from := c.Log
 	l := &Log{Exact: !from.HasLegacy, lineage: from.Lineage,
@@ -48,7 +50,7 @@ func Read(r *assemble.Planner, source, target *assemble.Target, p *incident.Part
 		s := &l.Segments[b.Segment]
 		s.Size, s.Markers = b.Position+b.Length, s.Markers || b.Control()
 		for i := b.Segment; b.Summary && i < len(l.Segments) && l.Segments[i].Base < b.Next(); i++ {
-			l.Segments[i].Size, summarized = from.Segments[i].Log.Size, true // unless a torn end follows, after some real blocks
+			l.Segments[i].Size, summarized = from.Segments[i].Log.Size, true // a later block corrects the size if the segment has a torn end
 			l.Segments[i].Markers = l.Segments[i].Markers || from.Segments[i].TxnIndex != nil
 		}
 		l.Exact = l.Exact && !summarized && (b.Base >= l.Start || b.Next() <= l.Start)
@@ -58,7 +60,7 @@ func Read(r *assemble.Planner, source, target *assemble.Target, p *incident.Part
 		case s.Size == 0:
 		case !source.Spec.Collected || source.Spec.BesideOnNode(&target.Spec):
 			s.Pieces = []plan.Piece{{Root: source.Index, File: assemble.FilePath(from.Partition, from.Segments[i].Log.Name), Length: s.Size}}
-		case r.Lacks(from, l.Segments[0].Base, l.End, bundle.Records): // in one range, not one for each segment
+		case r.Lacks(from, l.Segments[0].Base, l.End, bundle.Records): // request one range for the entire log, not one for each segment
 		case i+1 < len(l.Segments):
 			s.Pieces = r.Take(c, s.Base, l.Segments[i+1].Base)
 		default:
@@ -121,7 +123,7 @@ func (l *Log) Action(kind plan.Kind, t *assemble.Target) (plan.Action, plan.Prom
 	return a, promise
 }
 
-// Remove returns the edit that takes a directory out of its log directory, unless the directory has no files.
+// Remove returns the edit that removes a directory from its log directory, or no edit if the directory has no files.
 func Remove(dir *logdir.Partition) []plan.Edit {
 	for f := range dir.AllFiles() {
 		if !f.Mode.IsDir() {

@@ -17,8 +17,8 @@ func unreadable(err error) error {
 	return fmt.Errorf("%w; no plan was made, because this input may have the newest records. Make it readable, or leave it out", err)
 }
 
-// failedRead returns the first failed read of the inputs, which may be nil. It leaves bad sectors in the directory of a
-// partition to Readable, because they matter only if that partition is needed.
+// failedRead returns the first failed read of inc, which may be nil. It ignores bad sectors in a partition directory,
+// because they matter only if that partition is needed. Readable checks those.
 func failedRead(inc *incident.Incident) error {
 	if inc == nil {
 		return nil
@@ -26,7 +26,7 @@ func failedRead(inc *incident.Incident) error {
 	inPartition := map[string]bool{}
 	for _, d := range inc.Case.FailingDirs() {
 		for _, file := range d.Files {
-			// Without its topic id, it is unknown which partition a directory belongs to.
+			// partition.metadata is essential: without the topic id, a directory cannot be matched to a partition.
 			inPartition[path.Join(d.Dir.Path, file)] = path.Dir(file) != "." && path.Dir(file) != "__cluster_metadata-0" && path.Base(file) != "partition.metadata"
 		}
 	}
@@ -38,8 +38,8 @@ func failedRead(inc *incident.Incident) error {
 	return nil
 }
 
-// Readable fails if a read of a partition has failed, unless that was of bad sectors which cannot hide the newest
-// records. Intact keeps a copy with bad sectors from being chosen.
+// Readable returns an error if a read of a partition has failed, except for bad sectors that cannot hide the newest
+// records. The function Intact prevents a copy with bad sectors from being chosen.
 func Readable(r *logread.Reader, p *incident.Partition) error {
 	for _, e := range p.Errors {
 		if !rofs.IsBadSectors(e) {
@@ -88,8 +88,8 @@ func unreadableEnd(r *logread.Reader, l *replica.Log) *logdir.File {
 	return nil
 }
 
-// reachesEndOf reports whether the copy o has the history of c, and a readable last segment that is at least as long.
-// Replicas store the same bytes, so o then has whatever c cannot read at its end.
+// reachesEndOf reports whether the copy o has the same history as c, and a readable last segment that is at least as
+// long. Replicas store the same bytes, so o then has whatever is unreadable at the end of c.
 func reachesEndOf(o, c *incident.Copy) bool {
 	if !o.Readable() || len(o.Log.Segments) == 0 || hasBadSectors(o.Log) {
 		return false

@@ -34,7 +34,7 @@ func (w *partitionBuilder) leaderOrNewest(usable []*source) (*source, string) {
 	r := &w.p.Ruling
 	live := where(usable, func(x *source) bool { return x.copy.State == replica.Live && !x.copy.Extra })
 	leader := slices.IndexFunc(live, func(x *source) bool { return r.Leader != nil && x.copy.Broker == *r.Leader })
-	// A guess rests on the latest epochs, so one flipped bit in a header can have decided it.
+	// The leader is guessed from the latest epochs, so one flipped bit in a header may have decided the guess.
 	flipped := slices.ContainsFunc(usable, func(x *source) bool { return w.latestCredibleEpoch(x) != x.log.Lineage.Latest() })
 	why, doubt := r.Why, words.If(r.Judged, "", "; "+r.Reason)
 	switch {
@@ -78,8 +78,9 @@ func (w *partitionBuilder) compareDamage(a, b *source) int {
 	return cmp.Or(cmp.Compare(y.Offsets, x.Offsets), cmp.Compare(x.Rejected, y.Rejected), cmp.Compare(y.Records, x.Records))
 }
 
-// latestCredibleEpoch returns a copy's latest epoch, ignoring a likely bit flip: an epoch of a single batch that
-// its epoch file contradicts and that no other copy or the metadata know.
+// latestCredibleEpoch returns a copy's latest epoch, ignoring a likely bit flip. That is an epoch which only one batch
+// has, which the copy's leader-epoch-checkpoint contradicts, and which appears in no other copy and not in the
+// metadata.
 func (w *partitionBuilder) latestCredibleEpoch(x *source) int32 {
 	e := x.log.Lineage.Latest()
 	if e < 0 || len(x.log.Epochs) == 0 || x.log.Epochs.Has(e) {

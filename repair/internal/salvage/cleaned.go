@@ -13,8 +13,8 @@ import (
 	"kafsck/replica"
 )
 
-// trackTxn tracks the open transactions of a compacted line. The cleaner keeps a marker as long as its data
-// exist, so that marker is taken from any copy.
+// trackTxn tracks the open transactions of a compacted line. The cleaner keeps a marker as long as its transaction's
+// records exist, so the marker of an open transaction is accepted from any copy.
 func (c *comparison) trackTxn(b *replica.Block) {
 	switch {
 	case !c.w.compacted || b.Legacy || !b.Attributes.Transactional():
@@ -41,7 +41,7 @@ func (w *partitionBuilder) noteRevivedKeys() {
 		if !w.Check(err) {
 			return
 		}
-		r.Transactions = 0 // their markers were taken; see trackTxn
+		r.Transactions = 0 // their markers were added to the result; see trackTxn
 		if said := assemble.DescribeRevival(r, x.name()); said != "" {
 			w.report.Revives = true
 			w.note("%s; --prefer %s uses that copy, including its tombstones", said, x.copy.Broker.Name)
@@ -53,7 +53,7 @@ func (w *partitionBuilder) noteRevivedKeys() {
 	}
 }
 
-// bytesBetween returns the size of the log between two blocks. a is nil for its beginning.
+// bytesBetween returns the size of the log between two blocks. If a is nil, it counts from the beginning of the log.
 func (x *source) bytesBetween(a, b *replica.Block) int64 {
 	n, seg := b.Position, 0
 	if a != nil {
@@ -65,8 +65,8 @@ func (x *source) bytesBetween(a, b *replica.Block) int64 {
 	return n
 }
 
-// findVanished collects the offsets in indexes whose .log is gone, or is shorter than the index says. The
-// cleaner replaces both files together, so a hole there is not its work.
+// findVanished collects the offsets in indexes whose .log is missing, or is shorter than the index says. The cleaner
+// replaces both files together, so it cannot have caused a hole there.
 func (w *partitionBuilder) findVanished(x *source) {
 	for _, seg := range x.log.Partition.Segments {
 		switch {
@@ -94,8 +94,8 @@ func (w *partitionBuilder) findVanished(x *source) {
 	slices.SortFunc(x.vanished, func(a, b replica.Span) int { return cmp.Compare(a.From, b.From) })
 }
 
-// atRest reports whether the cleaner was certainly idle when the copy was taken. Otherwise an index and its .log may
-// be of different moments.
+// atRest reports whether the cleaner was certainly idle when the copy was made. Otherwise an index and its .log may
+// date from different moments.
 func (x *source) atRest() bool { return !x.log.Swapped && !x.copy.Hot() }
 
 // lostBatchIn reports whether an index shows that the copy once had a batch in the hole [from, to).

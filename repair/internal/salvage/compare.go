@@ -16,7 +16,7 @@ import (
 // lineCursor steps through the batches of the line, reading each copy once.
 type lineCursor struct {
 	w     *partitionBuilder
-	at    int // run
+	at    int // index of the current run
 	in    int64
 	block replica.Block
 	ok    bool
@@ -56,7 +56,7 @@ func (c *lineCursor) advance() {
 		x.Advance()
 	}
 	if c.in == 0 && (!x.OK || x.Block.Segment != r.Segment || x.Block.Position != r.Position) {
-		// Where offsets go backwards in a file, runs may not be in its order.
+		// If offsets go backwards in a file, the runs may not be in file order.
 		x.Stop()
 		x = logread.Cursor(r.src.log.Claimed(math.MinInt64))
 		for c.open[r.src] = x; x.OK && before(); {
@@ -90,7 +90,8 @@ type offer struct {
 // lineHole is what the line lacks between two of its batches.
 type lineHole struct {
 	splice.Bounds
-	// room is the size of the hole in the reference, or -1 unless both sides are in one of its segments.
+	// room is the size of the hole in the reference. It is -1 unless the batches on both sides are in the same segment
+	// of the reference.
 	room int64
 }
 
@@ -101,17 +102,17 @@ type comparison struct {
 	offers []offer
 	taken  []lineRun
 
-	common    bool           // they have shared a batch since they last diverged
-	commonEnd int64          // the offset after it
+	common    bool           // the copy and the line have shared a batch since they last diverged
+	commonEnd int64          // the offset after that shared batch
 	diverged  bool           // they have differed since the last shared batch
 	open      map[int64]bool // see trackTxn
 	before    replica.Block  // the line's previous batch
 	beforeOf  *source        // its source, or nil
 }
 
-// compare sorts the batches of a copy into those that the line has, those that differ from it, and those that can fill
-// its holes, which it returns. A batch fills a hole if a damaged header of the reference describes it, or if package
-// splice has a proof for it and it fits the size of the hole.
+// compare classifies the batches of a copy: those that the line has, those that differ from the line, and those that
+// can fill its holes. It returns the last kind. A batch fills a hole if a damaged header of the reference describes it,
+// or if package splice proves that it belongs there and it fits the size of the hole.
 func (w *partitionBuilder) compare(x *source) []lineRun {
 	x.same, x.zones, x.needsRecheck = nil, nil, false
 	c := &comparison{w: w, x: x, open: map[int64]bool{}}
@@ -152,7 +153,7 @@ func (w *partitionBuilder) compare(x *source) []lineRun {
 			x.exclude(b, zoneEpoch)
 			c.markShared(&l.block)
 		case !w.final && b.Flaws == 0 && l.block.SameRecords(b) && w.line[l.at].src.log.EpochMatches(b) && !w.line[l.at].src.log.EpochMatches(&l.block):
-			c.take(b, true) // the epoch checkpoint of the line's own copy agrees with b, and not with its own batch
+			c.take(b, true) // the line's batch contradicts the epoch checkpoint of its own copy, and b agrees with that checkpoint
 			c.markShared(b)
 		case w.compacted && (l.block.Base == b.Base && l.block.Last == b.Last && l.block.Epoch == b.Epoch || b.Legacy && l.block.Legacy):
 			x.exclude(b, zoneCleaned)
@@ -185,7 +186,7 @@ func identical(a, b *replica.Block) bool {
 	return a.SameRecords(b) && a.WrittenBase == b.WrittenBase && a.WrittenEpoch == b.WrittenEpoch && a.Epoch == b.Epoch
 }
 
-// keepSame notes bytes that the result has as well.
+// keepSame records that the result has the same bytes as the batch b.
 func (x *source) keepSame(b *replica.Block) {
 	if k := len(x.same) - 1; k >= 0 && x.same[k].End() == placement.PlaceOf(b) {
 		x.same[k].Length += b.Length
@@ -270,8 +271,8 @@ func (w *partitionBuilder) hasDamagedTwin(b *replica.Block) bool {
 	return false
 }
 
-// isMissing reports whether the compacted reference lacks b's offsets for another reason than cleaning: it is
-// damaged there, does not reach them, or has lost data.
+// isMissing reports whether the compacted reference lacks b's offsets for a reason other than compaction: the reference
+// is damaged there, does not reach those offsets, or has lost data.
 func (w *partitionBuilder) isMissing(b *replica.Block) bool {
 	if len(w.line) == 0 || b.Base >= min(w.end(), w.ref.log.Usable.To) || b.Next() <= w.ref.log.Segments[0].BaseOffset {
 		return true
@@ -285,8 +286,8 @@ func (c *comparison) markShared(b *replica.Block) {
 	c.common, c.commonEnd, c.x.sharesBatch, c.diverged = true, b.Next(), true, false
 }
 
-// decideOffers accepts or refuses the batches that wait in holes. sharedAfter says that the copy and the line have the
-// same batch after them.
+// decideOffers accepts or rejects the pending batches that could fill holes. sharedAfter is true if the copy and the
+// line have the same batch after them.
 func (c *comparison) decideOffers(sharedAfter bool) {
 	w := c.w
 	last := int32(math.MinInt32)

@@ -14,15 +14,16 @@ import (
 	"kafsck/replica"
 )
 
-// maxConflicts bounds the batches compared with the line at a time, and those remembered to count each once.
+// maxConflicts limits how many batches are compared with the line at a time, and how many are remembered to avoid
+// counting them twice.
 const maxConflicts = 1 << 18
 
 // conflict is an intact batch that others contradict.
 type conflict struct {
 	block replica.Block
-	zone  int // of the copy
+	zone  int // index of its zone in the copy
 	why   *zoneKind
-	known bool // its offsets are those that it claims
+	known bool // the offsets in its header are right
 	held  bool // the result has its records
 }
 
@@ -37,8 +38,9 @@ type conflictKey struct {
 //	0.log   |--0–9--|--10–19--|--20–29 A--|
 //	20.log                    |--20–29 B--|--30–39--|   A is in lost+found; harmless if it is B once more
 //
-// The same records with another epoch, or at their right offset, are harmless too. So is a batch that the result
-// has cleaned differently or entirely: cleaning keeps a batch's offsets and epoch, and these identify it.
+// A batch is also harmless if the result has the same records with another epoch or at their right offset, or if the
+// cleaner has compacted it differently or removed it there. Compaction keeps a batch's offsets and epoch, which
+// identify it.
 func (w *partitionBuilder) resolveConflicts() {
 	once := map[conflictKey]struct{}{}
 	for _, x := range w.sources {
@@ -58,7 +60,7 @@ func (w *partitionBuilder) resolveConflictsOf(x *source, once map[conflictKey]st
 	if len(zones) == 0 {
 		return
 	}
-	parts := make([][]zone, len(zones)) // by what was found
+	parts := make([][]zone, len(zones)) // each zone, split by the outcome of the comparison
 	mixed := make([]bool, len(zones))
 	var list []*conflict
 	settle := func() {
@@ -182,7 +184,8 @@ func (c *conflict) matchContent(l *replica.Block) {
 	}
 }
 
-// countDistinct counts the batches in the zones of one tally once each, by merging the copies in constant memory.
+// countDistinct counts the distinct batches in the zones that add to one tally. It merges the copies in constant
+// memory.
 //
 //	broker 1   |100|110|120|
 //	broker 2       |110|120|       3 batches

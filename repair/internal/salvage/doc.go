@@ -6,14 +6,14 @@
 // longest. Ties go to the fewest missing offsets, the fewest contradicting batches, the most records and the lowest
 // broker id. In a compacted log, missing offsets and record counts are ignored.
 //
-// A leader epoch that only one batch has, and nothing else confirms, does not choose the reference. Another copy's
-// batch replaces that batch if the checkpoint agrees; otherwise it stays, with a note. If the end of the reference
-// is damaged, a note says that the appended batches could not be compared with it.
+// A leader epoch that only one batch has, and nothing else confirms, is ignored when choosing the reference. Another
+// copy's batch replaces that batch if the checkpoint agrees; otherwise the batch stays, with a note. If the end of the
+// reference is damaged, a note says that the appended batches could not be compared with it.
 //
-// Gaps are normal in a compacted log. One is filled only if bytes are damaged there, an index shows that its .log
-// is missing or was shortened, or a key's latest value is missing. Damage that cannot be filled is reported as a
-// gap, unless a current replica is intact there and lacks the same offsets. A transaction's marker is taken
-// wherever the result has its data.
+// Gaps are normal in a compacted log. A gap is filled only if bytes are damaged there, an index shows that its .log is
+// missing or was shortened, or a key's latest value is missing. Damage that cannot be filled is reported as a gap,
+// unless a current replica is intact there and lacks the same offsets. A transaction's marker is included whenever the
+// result has its records.
 //
 // Package splice has the proofs that another copy's batch belongs to the line, and package placement decides
 // whether a batch's offset is right.

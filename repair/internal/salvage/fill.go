@@ -6,9 +6,9 @@ import (
 	"slices"
 )
 
-// fillHoles takes what the line lacks from the other copies. Batches that a damaged header describes come first,
+// fillHoles fills the holes of the line from the other copies. Batches that a damaged header describes come first,
 // because they are certainly right, and live copies come before the others. It makes several rounds, because a batch
-// from one copy may be the proof for those of another.
+// from one copy may prove that batches from another belong to the line.
 func (w *partitionBuilder) fillHoles() {
 	order := where(w.sources, func(x *source) bool { return x != w.ref })
 	slices.SortStableFunc(order, func(a, b *source) int {
@@ -34,7 +34,7 @@ func (w *partitionBuilder) fillHoles() {
 			break
 		}
 	}
-	// The last comparison takes nothing. It only sorts the remaining batches against the finished line.
+	// The last comparison adds nothing to the line. It only classifies the remaining batches against the finished line.
 	w.final = true
 	for _, x := range w.sources {
 		if x == w.ref || x.needsRecheck {
@@ -59,7 +59,7 @@ func (w *partitionBuilder) insert(taken []lineRun) {
 	gone := len(w.line) < before
 	w.line = append(w.line, taken...)
 	slices.SortStableFunc(w.line, func(a, b lineRun) int { return cmp.Compare(a.from, b.from) })
-	// Of two runs with the same offset the first stays.
+	// If two runs overlap, keep the first.
 	end := int64(math.MinInt64)
 	w.line = slices.DeleteFunc(w.line, func(r lineRun) bool {
 		if r.from < end {

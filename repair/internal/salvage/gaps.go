@@ -80,7 +80,8 @@ func (w *partitionBuilder) missingTail() (tail outHole, missing bool) {
 	return tail, missing
 }
 
-// noteFormerEnd records evidence that the log once reached an offset. An offset far above the end is itself damaged.
+// noteFormerEnd records evidence that the log once reached an offset. An offset far above the log end is assumed to be
+// corrupt.
 func (w *partitionBuilder) noteFormerEnd(to int64, by string) {
 	if to > w.result.end && to > w.formerEnd && to-w.result.end < math.MaxInt32 {
 		w.formerEnd, w.formerEndSource = to, by

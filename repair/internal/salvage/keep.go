@@ -13,10 +13,10 @@ import (
 	"kafsck/repair/internal/plan"
 )
 
-// maxKept bounds the pieces kept of one file. Beyond that the whole file is kept.
+// maxKept limits how many pieces of one file go to lost+found. If there are more, the entire file is kept.
 const maxKept = 10_000
 
-// maxKeptZeros is how many zeros at the end of damaged bytes are kept: a batch may end in some.
+// maxKeptZeros is how many zeros are kept at the end of damaged bytes, since a batch may end in zeros.
 const maxKeptZeros = 64 << 10
 
 // addAction adds the partition's action, including the edits for lost+found.
@@ -80,7 +80,7 @@ func (w *partitionBuilder) describe() string {
 //	segment     |- same -|-- damaged --|- diverged -|- same -|~~~~~|
 //	remainder             <-----------> <---------->          <--->
 func (x *source) remainder(seg int) (parts []zone) {
-	var known []zone // those without a kind are in the result
+	var known []zone // zones without a kind are in the result
 	for i, _ := placement.Search(x.same, placement.Place{Segment: seg}); i < len(x.same) && x.same[i].Segment == seg; i++ {
 		known = append(known, zone{Extent: x.same[i]})
 	}
@@ -109,7 +109,7 @@ func (x *source) remainder(seg int) (parts []zone) {
 		switch last := damagedBefore(); {
 		case z.Length <= 0:
 			continue
-		case z.why == zoneDamaged && last != nil && last.from > last.to: // z knows the offsets of both
+		case z.why == zoneDamaged && last != nil && last.from > last.to: // merge the two zones, using the offsets of z
 			z.Place, z.Length = last.Place, last.Length+z.Length
 			*last = z
 		case z.why != nil:

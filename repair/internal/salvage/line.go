@@ -35,14 +35,14 @@ type partitionBuilder struct {
 	ref             *source
 	compacted       bool
 	lastWide        bool            // the only sign of compaction is a last batch with fewer records than offsets
-	logStart        int64           // no batch below it is taken: records there were deleted on purpose
+	logStart        int64           // batches below it are left out, because their records were deleted on purpose
 	holes           []replica.Span  // where the reference is damaged
-	damagedHeaders  []replica.Block // its damaged batches whose headers can be read, by written offset
+	damagedHeaders  []replica.Block // the reference's damaged batches with readable headers, ordered by the offset in the header
 	losses          []replica.Span  // where a compacted reference has lost batches or a key's latest value
 	target          splice.Target   // the epochs of the reference
-	torn            bool            // the reference ends in bytes that are no batch
+	torn            bool            // the reference ends in bytes that do not form a batch
 	final           bool            // the line is finished
-	twinsOnly       bool            // only twins of damaged headers are taken
+	twinsOnly       bool            // accept only batches that a damaged header describes
 	formerEnd       int64           // the highest offset that the log is known to have reached
 	formerEndSource string
 	result          output
@@ -63,7 +63,7 @@ type source struct {
 	vanished       []replica.Span     // see findVanished
 	needsRecheck   bool               // it has usable batches that the line lacks
 	sharesBatch    bool               // it shares a batch with the line
-	cleanedFurther bool               // it is intact, but lacks a value that the reference has before its damage
+	cleanedFurther bool               // the copy is intact, but lacks a value that the reference has before the reference's damage
 }
 
 // lineRun is a run of adjacent batches of one copy in the line.
@@ -73,7 +73,7 @@ type lineRun struct {
 	from, to     int64 // offsets [from, to)
 	blocks       int64
 	records      int64
-	epoch        int32 // of all its batches
+	epoch        int32 // leader epoch of all its batches
 	suspectEpoch bool  // a single batch with a suspect epoch
 	replaces     bool  // a single batch that replaces one with another epoch
 	legacy       bool
@@ -253,7 +253,7 @@ func (w *partitionBuilder) compareValues() {
 			case d.Bad == 0:
 				w.losses = append(w.losses, replica.Span{From: d.From, To: d.To})
 			case d.Bad == 1 && n > 0 && d.From < w.holes[n-1].From && !epochfile.IsDamaged(o.copy.Log):
-				o.cleanedFurther = true // the tombstone that it has applied may be in the damaged bytes
+				o.cleanedFurther = true // the tombstone that this copy has applied may be in the reference's damaged bytes
 			}
 		}
 	}
@@ -265,8 +265,8 @@ func (w *partitionBuilder) lostItsEnd() bool {
 	return w.torn || slices.ContainsFunc([]*int64{l.HighWatermark, l.RecoveryPoint}, func(offset *int64) bool { return offset != nil && *offset > l.Usable.To })
 }
 
-// findLaterEpochs finds epochs that began after the reference's last batch. Batches of earlier epochs beyond
-// their start belong to another history.
+// findLaterEpochs finds epochs that began after the reference's last batch. A batch of an earlier epoch that lies
+// beyond the start of such an epoch belongs to another history.
 func (w *partitionBuilder) findLaterEpochs() {
 	x := w.ref
 	newest := x.log.Lineage.Latest()
@@ -278,17 +278,19 @@ func (w *partitionBuilder) findLaterEpochs() {
 			}
 		}
 	}
-	// A leader that has written nothing began its epoch at its log end, provided that this end is still there.
+	// A leader that has written nothing began its epoch at its log end offset, provided that the log has not lost its
+	// end since.
 	c := epochfile.NewestLeadership(w.p)
 	if c != nil && !w.p.Stale && !c.Uncertain && !w.lostItsEnd() && len(w.target.Later) == 0 && x.copy.State == replica.Live && x.copy.Broker.Known && c.Leader == x.copy.Broker.ID && c.LeaderEpoch > newest {
 		w.target.Later = append(w.target.Later, epoch.Entry{Epoch: c.LeaderEpoch, StartOffset: w.end()})
 	}
 }
 
-// maxLineRuns bounds memory: beyond it, runs span the holes of a compacted log in any case.
+// maxLineRuns limits memory. Beyond this many runs, a run may always span the holes of a compacted log.
 const maxLineRuns = 300_000
 
-// appendRun extends the last run by an adjacent batch, or begins one. If sparse, a run may skip offsets.
+// appendRun extends the last run with an adjacent batch, or starts a new run. If sparse is true, a run may skip
+// offsets.
 func appendRun(line []lineRun, x *source, b *replica.Block, sparse bool) []lineRun {
 	soft := b.Flaws&replica.SuspectEpoch != 0
 	if k := len(line) - 1; k >= 0 && !soft {

@@ -18,12 +18,13 @@ import (
 
 // SalvageOptions configures Salvage.
 type SalvageOptions struct {
-	Kafsck string         // the version that makes the plan
-	Kafka  broker.Version // the release whose start is promised
+	Kafsck string         // the kafsck version that makes the plan
+	Kafka  broker.Version // the release for which the plan promises a start
 	Now    time.Time
-	// Prefer lists the copies of a broker whose history is followed wherever they have a usable batch.
+	// Prefer lists the copies of one broker. The result follows their history in every partition in which they have a
+	// usable batch.
 	Prefer []*logdir.Broker
-	// Typed is how the user would type a shown path; nil: the absolute path.
+	// Typed converts a displayed path to the form that the user would type. If it is nil, the absolute path is used.
 	Typed func(shown string) string
 	// Seen, unless nil, is called for each partition before it is salvaged.
 	Seen func(p *incident.Partition)
@@ -43,7 +44,7 @@ var errNoTopic = errors.New("skipped, because this is not a valid topic name; co
 // Salvage assembles the longest intact log of each partition from all copies: the unchanged batches of one
 // history, at their offsets. The plan writes them to a new log directory, and the rest to lost+found.
 //
-// The incident needs no comparison. The error is a *Running, a failed read, or ErrChanging or
+// The incident need not be opened with Options.Compare. The error is a *Running, a failed read, or ErrChanging or
 // manifest.ErrChanging if a file was modified meanwhile. Unreadable copies are skipped; see Partition.Errors.
 func Salvage(ctx context.Context, inc *incident.Incident, opt SalvageOptions) (*plan.Plan, error) {
 	if opt.Kafka == (broker.Version{}) {
@@ -107,8 +108,8 @@ func isReplica(p *incident.Partition, d *logdir.LogDir) bool {
 	return d == nil || len(p.Changes) == 0 || slices.Contains(p.Changes[len(p.Changes)-1].Replicas, d.Meta.NodeID)
 }
 
-// rootFor returns the output directory for a partition. It needs a new one if the cluster differs, its name is
-// taken, or the directory's broker is not a replica.
+// rootFor returns the output directory for a partition. A new directory is needed if the cluster differs, if the
+// partition's name is already in use, or if the directory's broker is not a replica.
 func (s *builder) rootFor(p *incident.Partition, line *source) *newRoot {
 	d := line.log.Partition.LogDir
 	meta := s.metaOf(p, line)
@@ -180,7 +181,6 @@ func (s *builder) addInput(p *logdir.Partition, f *logdir.File) {
 	}
 }
 
-// salvagePartition salvages one partition.
 func (s *builder) salvagePartition(p *incident.Partition) {
 	w := &partitionBuilder{builder: s, p: p, report: plan.SalvagedPartition{Partition: p.Name, TopicID: p.TopicID, Root: -1, Line: -1, Dir: p.Name,
 		Epochs: [][2]int64{}, Copies: []plan.SalvagedOf{}, Gaps: []plan.Gap{}, Open: []plan.OpenTxn{}, Transactions: []plan.PlanTxn{}, Notes: []string{}}}
@@ -199,7 +199,7 @@ func (w *partitionBuilder) hasCompactPolicy() bool {
 	return w.p.Ruling.Policy == "compact" && w.p.Ruling.PolicySource != "batches"
 }
 
-// name names the copy in messages.
+// name returns the name of the copy for use in messages.
 func (x *source) name() string {
 	name := "broker " + x.copy.Broker.Name
 	switch s := string(x.copy.State); s {

@@ -14,7 +14,8 @@ import (
 // txnKey identifies a transaction across copies.
 type txnKey struct{ producer, from int64 }
 
-// listOpenTxns lists the transactions without a marker in the result, and whether a later gap may have held it.
+// listOpenTxns lists the transactions without a marker in the result, and whether the marker may have been in a later
+// gap.
 func (w *partitionBuilder) listOpenTxns() {
 	r := &w.report
 	for _, t := range w.result.open {
@@ -26,13 +27,13 @@ func (w *partitionBuilder) listOpenTxns() {
 	r.Open = r.Open[:min(len(r.Open), maxListedTxns)]
 }
 
-// listChangedTxns lists the transactions whose outcome differs from the copies. If no copy has a marker intact,
-// the producer's next one decides.
+// listChangedTxns lists the transactions whose outcome differs from that in the copies. If a marker is intact in no
+// copy, the producer's next marker decides the outcome.
 //
 //	copies     data of p | ABORT of p, damaged | data of p | COMMIT of p
 //	result     data of p |         gap         | data of p | COMMIT of p      all of it reads as committed
 //
-// A marker can only be missing in a gap, in a torn tail, or where a further cleaned copy filled damage.
+// A marker can only be missing in a gap, in a torn tail, or where damage was filled from a more compacted copy.
 func (w *partitionBuilder) listChangedTxns() {
 	if !w.result.txns || len(w.report.Gaps) == 0 && !w.torn && !(w.compacted && len(w.holes) > 0) {
 		return
@@ -71,8 +72,8 @@ func (w *partitionBuilder) listChangedTxns() {
 	w.report.Transactions = w.report.Transactions[:min(len(w.report.Transactions), maxListedTxns)]
 }
 
-// eachSourceTxn visits the copies' transactions that begin in the result. x is nil if the outcome is certainly
-// the same.
+// eachSourceTxn visits the copies' transactions whose first batch is in the result. x is nil if the outcome is
+// certainly unchanged.
 func (w *partitionBuilder) eachSourceTxn(after *assemble.TxnOutcomes, each func(k txnKey, x *plan.PlanTxn)) {
 	for _, s := range w.sources {
 		markers := assemble.DamagedMarkers(w.Reader, s.copy.Log)
@@ -85,7 +86,7 @@ func (w *partitionBuilder) eachSourceTxn(after *assemble.TxnOutcomes, each func(
 			case w.compacted || t.GapTo <= t.First || x != nil:
 			case t.State == replica.TransactionOpen:
 				continue
-			default: // the marker may be that of a later one
+			default: // the marker may belong to a later transaction
 				x = &plan.PlanTxn{ProducerID: t.ProducerID, ProducerEpoch: t.ProducerEpoch, From: t.First, To: min(t.Last+1, t.GapTo), Was: plan.TxnUnknown,
 					Proof: "its marker may have been at the missing offsets"}
 				x.Now = after.Outcome(x.ProducerID, x.From, x.To)

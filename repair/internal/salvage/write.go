@@ -21,7 +21,7 @@ type output struct {
 	lineage       epoch.Lineage
 	start         int64
 	end           int64
-	startLine     *int64 // of log-start-offset-checkpoint
+	startLine     *int64 // the entry for log-start-offset-checkpoint
 	batches       int64
 	records       int64
 	bytes         int64
@@ -77,8 +77,9 @@ func (w *partitionBuilder) layOut() {
 	}
 }
 
-// segmentFor returns the base offset of the segment for the next batch of the line, which comes from x. The result has
-// the segments of the reference, and beyond its ends those of the other copies. limit is the largest size of a file.
+// segmentFor returns the base offset of the segment for the next batch of the line, which comes from x. The result uses
+// the segment boundaries of the reference, and those of the other copies outside the reference's range. limit is the
+// maximum file size.
 func (w *partitionBuilder) segmentFor(x *source, b *replica.Block, limit int64) int64 {
 	o, ref := &w.result, w.ref.log.Segments
 	prev, own := o.lastBlock, x.log.Segments[b.Segment].BaseOffset
@@ -114,7 +115,7 @@ func epochOrNil(e int32) *int32 {
 	return &e
 }
 
-// count follows epochs, records and transactions.
+// count adds a batch to the result's epochs, record count and transactions.
 func (o *output) count(b *replica.Block, lastGap int64) {
 	o.batches, o.bytes = o.batches+1, o.bytes+b.Length
 	if hasSuspectEpoch(b) {
@@ -184,7 +185,7 @@ func (w *partitionBuilder) planFiles() {
 	}
 	promise := n.Promise(r.Index)
 	w.report.Epochs = promise.Epochs
-	if w.p.TopicID != "" || w.opt.Kafka.Before(3, 8) { // a later release sets the directory aside instead of loading it
+	if w.p.TopicID != "" || w.opt.Kafka.Before(3, 8) { // without a topic id, Kafka 3.8 and later set the directory aside instead of loading it
 		w.Plan.Promises = append(w.Plan.Promises, promise)
 	}
 	w.edits, w.into = n.Edits(r.Spec.Partition), r
@@ -199,7 +200,7 @@ func (w *partitionBuilder) noteUncomparedTail() {
 	}
 }
 
-// noteWideEnd warns if the log end rests on one batch that claims more offsets than it has records.
+// noteWideEnd warns if the log end offset depends on one batch that claims more offsets than it has records.
 func (w *partitionBuilder) noteWideEnd() {
 	if b := w.result.lastBlock; b != nil && w.lastWide && !w.hasCompactPolicy() {
 		if n := placement.NeededWidth(b); n > 0 {
@@ -220,7 +221,7 @@ func (w *partitionBuilder) chooseLogStart() {
 		v, ok = start, true
 	}
 	switch {
-	case !ok || v < 0 || w.ref.rank > 1: // the line of a checkpoint is not about a directory that was set aside
+	case !ok || v < 0 || w.ref.rank > 1: // a checkpoint entry does not apply to a directory that was set aside
 	case v > o.end:
 		w.note("log-start-offset-checkpoint says %d, which is above the log end, %d. A broker would delete the entire log, so the result omits that line", v, o.end)
 	default:
@@ -229,8 +230,8 @@ func (w *partitionBuilder) chooseLogStart() {
 	}
 }
 
-// chooseHighWatermark takes the highest high watermark among the copies. That of a diverged copy refers to other
-// records, so a copy counts only if the result has its last committed batch.
+// chooseHighWatermark picks the highest high watermark among the copies. The high watermark of a diverged copy refers
+// to other records, so a copy counts only if the result has its last committed batch.
 func (w *partitionBuilder) chooseHighWatermark() {
 	r := &w.report
 	r.HighWatermarkWhy = "no matching copy has one"

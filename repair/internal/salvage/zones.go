@@ -17,7 +17,7 @@ type zone struct {
 	epoch    int32 // -1 if there are several, or it is unknown
 	why      *zoneKind
 	blocks   int64
-	records  int64 // as the headers claim
+	records  int64 // according to the batch headers
 }
 
 // zoneKind is a reason for leaving bytes out of the result.
@@ -56,7 +56,7 @@ var (
 	zoneEpoch       = &zoneKind{asHarmless, "", "the result has the same records with another leader epoch in the batch header"}
 )
 
-// zoneOf has the kind of zone for each class of unusable batch.
+// zoneOf maps each class of unusable batch to its kind of zone.
 var zoneOf = map[placement.Class]*zoneKind{
 	placement.Damaged: zoneDamaged, placement.WrongOffset: zoneOffset, placement.Impossible: zoneImpossible, placement.TooWide: zoneWide,
 	placement.Shadowed: zoneShadow, placement.Duplicate: zoneDuplicate, placement.Unconfirmed: zoneUnconfirmed,

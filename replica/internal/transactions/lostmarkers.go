@@ -49,7 +49,7 @@ func (m *lostMarkers) advance(offset int64) error {
 	return nil
 }
 
-// take moves to the next entry. After a malformed entry it ignores the rest of the file.
+// take moves to the next .txnindex entry. After a malformed entry it ignores the rest of the file.
 func (m *lostMarkers) take() error {
 	c := &m.index
 	ok, err := c.Take()

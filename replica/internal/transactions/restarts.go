@@ -2,11 +2,12 @@ package transactions
 
 import "sort"
 
-// restartBytes is the least distance between two restarts in a segment. It keeps them to 5 MB for each TB of log.
+// restartBytes is the minimum distance between two restarts in a segment. It limits their memory to 5 MB for each TB of
+// log.
 const restartBytes = 8 << 20
 
-// Restart is a batch from which a new Watcher sees all of each transaction that ends at a certain marker or later.
-// It is the first batch of the oldest transaction that was open at that marker.
+// Restart is a batch at which a new Watcher can start and still see, in full, every transaction that ends at or after
+// Marker. It is the first batch of the oldest transaction that was open at that marker.
 type Restart struct {
 	Marker, MarkerMs int64
 	Segment          int
@@ -33,7 +34,7 @@ func (w *Watcher) noteRestart(position, marker, ms int64) {
 // StartAt prepares the watcher for a walk that begins at a restart.
 func (w *Watcher) StartAt(r Restart) { w.firstPosition = r.Position }
 
-// RestartBefore returns the last restart whose marker is below an offset. The tally must be that of a walk over an
+// RestartBefore returns the last restart whose marker is below an offset. The tally must come from a walk over an
 // entire log with ascending offsets.
 func RestartBefore(sum *Tally, offset int64) (r Restart, ok bool) {
 	i := sort.Search(len(sum.restarts), func(i int) bool { return sum.restarts[i].Marker >= offset })
@@ -43,7 +44,8 @@ func RestartBefore(sum *Tally, offset int64) (r Restart, ok bool) {
 	return sum.restarts[i-1], true
 }
 
-// RestartOlderThan returns the last restart before the first one whose marker was written at a time or later.
+// RestartOlderThan returns the last restart such that its marker, and those of all earlier restarts, were written
+// before the time ms.
 func RestartOlderThan(sum *Tally, ms int64) (r Restart, ok bool) {
 	for _, next := range sum.restarts {
 		if next.MarkerMs >= ms {

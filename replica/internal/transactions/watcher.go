@@ -30,7 +30,7 @@ type Watcher struct {
 	sum  *Tally
 	each func(*Transaction) bool // receives each finished transaction; may be nil
 	open map[int64]*Transaction
-	// lastMarker is the last marker of producers without an open transaction.
+	// lastMarker holds the last marker of each producer that has no open transaction.
 	lastMarker map[int64]lastMarker
 	waiting    []*Transaction // transactions whose AfterMs the next marker will set
 	lost       lostMarkers
@@ -43,8 +43,8 @@ type Watcher struct {
 	gaps    int64 // number of gaps in the offsets so far
 	stopped bool
 
-	firstPosition   int64 // at which the walk begins in its first segment
-	restartSeg      int   // of the last marker that noteRestart considered
+	firstPosition   int64 // position at which the walk begins in its first segment
+	restartSeg      int   // segment of the last marker that noteRestart considered
 	restartPosition int64
 }
 
@@ -53,8 +53,8 @@ type lastMarker struct {
 	ms               int64
 }
 
-// NewWatcher returns a watcher that writes its results to sum. If each is not nil, it is called with every
-// finished transaction, which is valid only during the call. It returns false to stop the tracking.
+// NewWatcher returns a watcher that writes its results to sum. If each is not nil, it is called with every finished
+// transaction, which is valid only during the call. Tracking stops when each returns false.
 func NewWatcher(l *watch.Log, sum *Tally, each func(*Transaction) bool) *Watcher {
 	*sum = Tally{NewestMarkerMs: -1, EndMs: -1, FirstUnknown: -1, FirstUnreplicated: -1}
 	return &Watcher{log: l, sum: sum, each: each, open: map[int64]*Transaction{}, lastMarker: map[int64]lastMarker{}, next: -1}

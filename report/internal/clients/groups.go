@@ -21,27 +21,27 @@ type Groups struct {
 	Scope  *page.Scope
 	Groups *incident.Groups
 	Views  incident.GroupViews
-	// Clusters counts the clusters among the inputs; with several each group names its own.
+	// Clusters counts the clusters among the inputs. If there are several, each group is shown with its cluster.
 	Clusters int
 	// Homeless has a sentence for each requested group whose commits are not among the inputs.
 	Homeless []string
-	// Gaps are the partitions from which commits of these groups may be gone.
+	// Gaps lists the partitions that may have lost commits of these groups.
 	Gaps []incident.CommitGap
-	// Out is the directory to which Files were written; "" none.
+	// Out is the directory to which Files were written, or "" if there is none.
 	Out     string
-	AsOf    string // as typed; "" the end
+	AsOf    string // as the user typed it; "" means the end
 	Members bool
 	All     bool
 	Chosen  bool // --group was given
 }
 
-// At most so many groups, and positions of one group, are shown without --all.
+// These limit the groups, and the positions of one group, that are shown without --all.
 const (
 	shownGroups    = 12
 	shownPositions = 12
 )
 
-// Print writes the verdict, the groups (those in trouble first) and where it all comes from.
+// Print writes the verdict, the groups (the affected ones first) and the sources of the data.
 func (t *Groups) Print(w io.Writer) error {
 	var out []string
 	say := func(lines ...string) { out = append(out, lines...) }
@@ -78,7 +78,7 @@ func (t *Groups) Print(w io.Writer) error {
 	bottom := slices.Concat([]string{""}, t.sources(), []string{page.CheckedLine(t.Scope)})
 	next := t.next()
 	out = slices.Concat(out, bottom, next)
-	// Only its length folds this text, and not when the user asked for the details.
+	// Shorten the output to a summary only if it is too long and the user did not ask for details.
 	if len(order) > 0 && !t.All && !t.Chosen && !t.Members && page.ShouldFold(t.Paths, 0, out) {
 		details := page.WithCommand("", "Details of one group (--full shows all):", t.Paths.Again("groups", "--group", order[0].Group))
 		out = slices.Concat(out[:headlines], groupSummary(order), bottom, details, next)
@@ -86,7 +86,7 @@ func (t *Groups) Print(w io.Writer) error {
 	return page.Write(w, out)
 }
 
-// groupSummary is a row for each group, with the topics in which it is affected.
+// groupSummary returns a row for each group, with the topics in which it is affected.
 func groupSummary(order []*incident.GroupView) []string {
 	tab := page.Table{Header: []string{"GROUP", ">PARTITIONS", ">AFFECTED", "AFFECTED IN"}, Wrap: true}
 	for _, v := range slices.SortedStableFunc(slices.Values(order), func(a, b *incident.GroupView) int { return cmp.Compare(affected(b), affected(a)) }) {
@@ -108,7 +108,7 @@ func (t *Groups) byRank() []*incident.GroupView {
 
 func dead(v *incident.GroupView) bool { return v.State == nil || v.State.State == "Dead" }
 
-// rank orders groups: stranded, otherwise affected, with positions, without.
+// rank orders groups: first stranded ones, then other affected ones, then those with positions, then those without.
 func rank(v *incident.GroupView) int {
 	switch {
 	case v.Harmed() > 0:

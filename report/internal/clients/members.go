@@ -11,7 +11,7 @@ import (
 	"kafsck/report/internal/page"
 )
 
-// head names a group: kind, state, generation or epoch.
+// head returns the heading of a group, with its kind, state, and generation or epoch.
 func (t *Groups) head(v *incident.GroupView) string {
 	s := visible.Clip(visible.Escape(v.Group), 2*page.MaxCell)
 	if v.Group == "" {
@@ -104,7 +104,7 @@ func assignment(m *incident.GroupMember) string {
 	return strings.Join(parts, ", ")
 }
 
-// partitionNumbers prints partition numbers, runs of them shortened: 0–3, 7.
+// partitionNumbers formats partition numbers, with consecutive ones as ranges: 0–3, 7.
 func partitionNumbers(list []int32) string {
 	return strings.Join(words.Runs(list, "", len(list)), ", ")
 }

@@ -163,7 +163,8 @@ func holders(copies []*incident.CopyTransactions) string {
 	return strings.Join(names, ", ")
 }
 
-// whys explains why each transaction is open or hanging. Transactions that are merely open share one explanation.
+// whys explains why each transaction is open or hanging. Transactions that are open but not hanging share one
+// explanation.
 func whys(rows []openRow, all bool) []string {
 	var lines []string
 	said := map[string]bool{}

@@ -12,10 +12,10 @@ import (
 	"kafsck/report/internal/page"
 )
 
-// The columns of the table that are left out where no log is known.
+// firstLogColumn and lastLogColumn delimit the table columns that are omitted if no log is known.
 const firstLogColumn, lastLogColumn = 2, 4
 
-// positionTable is a row a position, then what is pending.
+// positionTable returns a table with a row for each position, followed by the pending commits.
 func positionTable(v *incident.GroupView, shown []*incident.GroupPosition, allAbsent bool) []string {
 	tab := page.Table{Header: []string{"PARTITION", ">OFFSET", ">LOG START", ">LOG END", ">LAG", ">LEADER EPOCH", "COMMITTED", ""}, Wrap: true}
 	known := false
@@ -45,7 +45,7 @@ func positionTable(v *incident.GroupView, shown []*incident.GroupPosition, allAb
 	return tab.Lines("  ")
 }
 
-// chosen are the positions to show, those in trouble first.
+// chosen returns the positions to show, the affected ones first.
 func (t *Groups) chosen(v *incident.GroupView) []*incident.GroupPosition {
 	var out []*incident.GroupPosition
 	for p := range v.Positions() {
@@ -90,7 +90,7 @@ func row(p *incident.GroupPosition, allAbsent bool) []string {
 		cells[6] = words.Time(ms)
 	}
 	if m.Kind == incident.BeyondEnd || m.Kind == incident.CommitLost {
-		cells[4] = "-" // not unknown: there is no lag
+		cells[4] = "-" // the lag does not exist here, rather than being unknown
 	}
 	cells[7] = strings.Join(narrate.PositionNotes(p, allAbsent), ", ")
 	return cells

@@ -15,7 +15,7 @@ import (
 	"kafsck/report/internal/page"
 )
 
-// More resets than this are written to files instead of being printed.
+// Resets that exceed these limits are written to files instead of being printed.
 const (
 	shownResetGroups = 6
 	shownResetLines  = 24
@@ -24,14 +24,14 @@ const (
 // resetScript is the file in --out that runs all resets.
 const resetScript = "reset.sh"
 
-// groupReset is the positions of one group that have to be moved.
+// groupReset holds the positions of one group that must be reset.
 type groupReset struct {
 	group     kafkacmd.Group
 	byTime    bool // the release's tool cannot reset this group to an offset
 	positions []incident.GroupPosition
 }
 
-// resets lists what has to be moved, by group.
+// resets lists the positions that must be reset, by group.
 func (t *Groups) resets() []groupReset {
 	var out []groupReset
 	for _, v := range t.Views {
@@ -71,7 +71,7 @@ func (r *groupReset) commands(file string) (commands [][]string, lines []string)
 	return commands, lines
 }
 
-// resetFile is named by number, because a group id may be any text.
+// resetFile returns the file name for a reset. It uses a number, because a group id may be any text.
 func resetFile(i int) string { return fmt.Sprintf("reset-%d.csv", i+1) }
 
 // Files returns what --out writes, by name: a script with all resets, and the files that it reads.
@@ -113,7 +113,7 @@ func (t *Groups) Files() map[string]string {
 	return files
 }
 
-// Steps returns the resets, within the runbook of the partitions that the groups read.
+// Steps returns the runbook for the partitions that the groups read, including the resets.
 func (t *Groups) Steps() steps.List {
 	state, resets := page.State(t.Paths, t.Scope, "groups"), t.resets()
 	positions := 0
@@ -184,7 +184,7 @@ func (t *Groups) resetAdvice(resets []groupReset) string {
 	return s
 }
 
-// blocked reports whether a group is harmed by something that no reset cures.
+// blocked reports whether a group has a problem that no reset can fix.
 func (t *Groups) blocked() bool {
 	return len(t.Gaps) > 0 || slices.ContainsFunc(t.Views, func(v *incident.GroupView) bool {
 		return v.Count(func(m *incident.Meeting) bool {

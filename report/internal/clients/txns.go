@@ -20,13 +20,13 @@ import (
 // MaxFinished is how many finished transactions of one copy are listed.
 const MaxFinished = 1000
 
-// Finished is the finished transactions of one copy that are listed: the first
-// MaxFinished that were asked for, and how many more there are.
+// Finished holds the finished transactions to list for one copy: the first MaxFinished of those requested, and a count
+// of the rest.
 type Finished struct {
 	Copy *incident.Copy
 	List []replica.Transaction
 	More int64
-	// ID gives the transactional id of a producer id, "" unknown.
+	// ID returns the transactional id of a producer id, or "" if it is unknown.
 	ID func(producer int64) string
 }
 
@@ -34,21 +34,21 @@ type Finished struct {
 type Txns struct {
 	Paths    *page.Paths
 	Scope    *page.Scope
-	All      bool // partitions without anything open, too
+	All      bool // also show partitions without open transactions
 	Filtered bool // only some transactions were asked for
 	Partial  []incident.PartialTransaction
 	Untraced bool // see incident.Trace
 
 	blocks   []txnBlock      // the partitions that are shown in detail
-	topics   page.TopicTable // the partitions of blocks that are not urgent
-	quiet    []string        // those whose transactions have all ended, a line each
-	open     int             // open transactions that do not hang, replicas taken together
-	opens    int             // partitions with such
+	topics   page.TopicTable // the partitions in t.blocks that are not urgent
+	quiet    []string        // a line for each partition whose transactions have all ended
+	open     int             // open transactions that are not hanging, counted once across replicas
+	opens    int             // partitions with such open transactions
 	behind   int             // open only in copies that have not fetched the marker yet
 	stops    []string        // for each partition, where read_committed consumers stop
 	sure     int             // hanging transactions
 	likely   int             // transactions that seem to hang, judging only by file times
-	hangs    int             // partitions with any
+	hangs    int             // partitions with transactions that hang or seem to hang
 	missing  int
 	contrary int
 	ended    int64 // finished transactions that are listed, or would be
@@ -133,7 +133,7 @@ func (t *Txns) details() (lines, hint []string) {
 	return append(urgent, t.topics.Lines("TRANSACTIONS")...), page.UnfoldHint(t.Paths, t.topics.Example(), "txns")
 }
 
-// How many open transactions, explanations and commands one partition gets without --full.
+// These limit the open transactions, explanations and commands that are shown for one partition without --full.
 const (
 	openListed  = 20
 	whysListed  = 5
@@ -297,7 +297,7 @@ func copyLines(tx *incident.Transactions) []string {
 	return lines
 }
 
-// commands are what to run, once per hanging transaction on a live replica.
+// commands returns the commands to run, once for each hanging transaction on a live replica.
 func (t *Txns) commands(x *incident.Partition, rows []openRow) []string {
 	var lines, aborts []string
 	n, left := 0, 0
@@ -332,7 +332,8 @@ func (t *Txns) commands(x *incident.Partition, rows []openRow) []string {
 	return lines
 }
 
-// exportCommand saves the records of an open transaction. Without a leader, it has to name a replica.
+// exportCommand returns the command that saves the records of an open transaction. If there is no leader, the command
+// must name a replica.
 func (t *Txns) exportCommand(p *incident.Partition, r openRow) string {
 	x := r.x
 	args := []string{"--partition", p.Name, "--offsets", fmt.Sprintf("%d..%d", x.First, max(x.Last, x.First)), "--where", fmt.Sprintf("producerId == %d", x.ProducerID)}

@@ -30,8 +30,8 @@ type bar struct {
 	ranges   epoch.Lineage
 }
 
-// drawBars draws bars to one scale, below an axis of offsets. Every stretch of
-// an epoch begins with a mark, and carries its number where there is room.
+// drawBars draws bars to a common scale, below an axis of offsets. Each epoch's range begins with a mark, and shows the
+// epoch number if there is room.
 //
 //	          0       60     110                  200
 //	broker 1  ├0──────┼1─────┤
@@ -51,7 +51,7 @@ func drawBars(bars []bar, width int, style barStyle, indent string) (lines []str
 		return nil, false, false
 	}
 	room := max(width-len(indent)-labels-3, 20) // columns 0 … room; the last is the end mark of the longest log
-	column := func(offset int64) int {          // exact: offsets may differ by 1 and by 2^63
+	column := func(offset int64) int {          // use exact arithmetic, since offsets may differ by as little as 1 or as much as 2^63
 		hi, lo := bits.Mul64(uint64(min(max(offset, low), high)-low), uint64(room))
 		c, _ := bits.Div64(hi, lo, uint64(high-low))
 		return int(c)

@@ -30,7 +30,7 @@ type Check struct {
 	unread   []string
 	notes    []item
 	losses   verdict.Case
-	affected []string              // the partitions with more than notes
+	affected []string              // the partitions with a finding more severe than a note
 	counts   [finding.Loss + 1]int // findings by severity
 }
 
@@ -39,11 +39,11 @@ type checkKey struct {
 	code     finding.Code
 }
 
-// checkGroup is the findings of one key.
+// checkGroup holds the findings that share one key.
 type checkGroup struct {
 	checkKey
 	items []item
-	// kafka and do have, for each item, what Kafka does with the fault and what its remedy is.
+	// For each item, kafka says how Kafka reacts to the fault, and do gives the remedy.
 	kafka, do []string
 }
 
@@ -69,7 +69,7 @@ func (t *Check) Add(p *incident.Partition) {
 	}
 }
 
-// Findings adds the findings of one partition. With an empty label, each names its own partition.
+// Findings adds the findings of one partition. If label is empty, each finding names its own partition.
 func (t *Check) Findings(label string, list []finding.Finding) {
 	for i := range list {
 		t.add(cmp.Or(label, list[i].At.Partition), "", &list[i])
@@ -104,7 +104,7 @@ func (t *Check) sorted() []*checkGroup {
 func (t *Check) Print(w io.Writer) error {
 	s := &sheet{paths: t.Paths, room: roomFor(len(t.affected)), steps: page.Steps(t.Paths, t.Scope, "check"), bottom: t.footer(),
 		top: slices.Concat(t.verdict(), page.TornHeadline(&t.losses), page.FirstSentences(t.Paths, "NOT READ ", t.unread))}
-	// A remedy considers one finding alone. After a crash of all replicas it would lead past their extension.
+	// A remedy considers only its own finding. After a crash of all replicas, following it would skip extending them.
 	remedies := !t.losses.Extension.Needed
 	var notes []string
 	for _, g := range t.sorted() {
@@ -148,7 +148,7 @@ func (g *checkGroup) section(remedies bool) section {
 	return s
 }
 
-// maxListedNotes is the most notes that are listed with their places. A healthy cluster has hundreds.
+// maxListedNotes limits how many notes are listed with their locations. A healthy cluster has hundreds.
 const maxListedNotes = 12
 
 func (t *Check) foldsNotes() bool {
@@ -194,7 +194,7 @@ func (t *Check) verdict() []string {
 
 var severityWords = [...]string{"note", "WARNING", "DAMAGE", "LOSS"}
 
-// findingPlace names what a finding is about: "t-0 on broker 1", either half, or "".
+// findingPlace names what a finding is about: "t-0 on broker 1", only the partition, only the broker, or "".
 func findingPlace(label string, f *finding.Finding) string {
 	return label + words.Prefixed(words.If(label == "", "broker ", " on broker "), visible.Escape(f.At.Broker))
 }

@@ -101,7 +101,7 @@ type Diff struct {
 	healthy page.Tallies // the reasons for the differences in normal
 }
 
-// Add adds one partition. Only its text is kept.
+// Add adds one partition. Only the text to print is kept.
 func (t *Diff) Add(x *incident.Partition) {
 	name := page.PartitionLabel(t.Paths, x)
 	t.verdict.Add(x)
@@ -117,7 +117,7 @@ func (t *Diff) Add(x *incident.Partition) {
 	case !x.Ruling.Judged || lacksDetail:
 		it.class, it.prose = verdict.Undetermined, name+" cannot be compared"
 		it.short = name + ": " + whyUncompared(x)
-	case slices.ContainsFunc(x.Divergences, func(d incident.Divergence) bool { return verdict.Matters(&d) }): // after a crash
+	case slices.ContainsFunc(x.Divergences, func(d incident.Divergence) bool { return verdict.Matters(&d) }): // the replicas are uneven after a crash
 		it.class, it.label, it.prose = verdict.Warning, "UNEVEN", name+": "+logEnds(live)
 		t.items = append(t.items, it)
 		return
@@ -261,7 +261,7 @@ func (t *Diff) Print(w io.Writer) error {
 	return page.Write(w, s.lines())
 }
 
-// section gives the items of a class their headline.
+// section puts the items of a class under one headline.
 func (t *Diff) section(k verdict.Class, items []item) section {
 	s, partitions := section{word: k.Word(), items: items}, words.Count(len(items), "partition", "partitions")
 	switch k {
@@ -287,7 +287,7 @@ func (t *Diff) allClear() []string {
 	return page.AllClear(t.Scope, "OK     ", "the replicas agree"+words.If(len(t.normal) > 0, ", apart from normal differences", ""))
 }
 
-// others lists the partitions without a problem, or counts them where there are more than limit.
+// others lists the partitions without a problem, or only counts them if there are more than limit.
 func (t *Diff) others(limit int) []string {
 	var out []string
 	add := func(each []string, total string) {
@@ -300,7 +300,7 @@ func (t *Diff) others(limit int) []string {
 	}
 	add(t.normal, words.Count(len(t.normal), "difference is", "differences are")+" normal: "+t.healthy.String())
 	if len(t.normal) > limit {
-		limit = 0 // single partitions would look special next to a count
+		limit = 0 // partitions listed by name would stand out next to others that are only counted
 	}
 	add(t.agree, "The replicas agree in "+words.Count(len(t.agree), "partition", "partitions")+".")
 	add(t.alone, words.Count(len(t.alone), "partition", "partitions")+oneReplica)

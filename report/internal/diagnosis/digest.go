@@ -21,20 +21,20 @@ type Digest struct {
 	Steps      steps.List         // not escaped
 	Limits     []string           // what the inputs cannot show
 	Remarks    []string
-	// Removed has a sentence for each kind of records that Kafka has removed and that can still be saved.
+	// Removed has a sentence for each kind of record that Kafka has removed but that can still be saved.
 	Removed []string
-	// Unavoidable is what the best elections lose in the partitions of class LosesAnyway.
+	// Unavoidable totals what even the best elections would lose in the partitions of class LosesAnyway.
 	Unavoidable verdict.Totals
 }
 
-// Statement is a sentence with the word of its class.
+// Statement is a sentence together with the status word of its class.
 type Statement struct {
 	Class              verdict.Class
 	Word, Text, Detail string
 	Gist               string // the main fact of Detail, or ""
 }
 
-// DigestOf returns the digest of t, after its last partition. bits is the exit code.
+// DigestOf returns the digest of t. Call it after adding the last partition. bits is the exit code.
 func DigestOf(t *Triage, bits int) Digest {
 	t.finish()
 	v := &t.verdict

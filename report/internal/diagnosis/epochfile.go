@@ -48,7 +48,7 @@ func defectRows(c *incident.CopyEpochs, name string) []string {
 	return append(lines, "")
 }
 
-// suspectRows lists the batches whose epoch nothing confirms.
+// suspectRows lists the batches with an unconfirmed epoch.
 func suspectRows(c *incident.CopyEpochs, name string) []string {
 	var lines []string
 	for i, s := range c.Suspects {
@@ -97,7 +97,7 @@ func entryList(es []epoch.Entry) string {
 	return strings.Join(parts, ", ")
 }
 
-// legitimateReasons explains each kind of legitimate difference, for when several share a row.
+// legitimateReasons explains each kind of legitimate difference. It is used when several differences share a row.
 var legitimateReasons = map[epoch.DifferenceKind]string{
 	epoch.FileAbsent:       "the log is empty, or its messages are of format 0 or 1, which have no leader epoch",
 	epoch.FileEmpty:        "Kafka empties this file when it is about to delete the directory",
@@ -117,7 +117,7 @@ var legitimateReasons = map[epoch.DifferenceKind]string{
 func legitimateRows(e *incident.Epochs, names []string) []string {
 	type group struct {
 		kind   epoch.DifferenceKind
-		reason string // of the only one
+		reason string // used if the group has only one difference
 		where  []string
 		n      int
 	}

@@ -22,24 +22,24 @@ import (
 type Epochs struct {
 	Paths *page.Paths
 	Scope *page.Scope
-	All   bool // every partition, every epoch
-	Width int  // of the bars, in columns
+	All   bool // show every partition and every epoch
+	Width int  // width of the bars, in columns
 	ASCII bool // bars without line-drawing characters
 
-	blocks  []string // the text of each partition with a problem, or of all with All
+	blocks  []string // the text of each partition with a problem, or of every partition if All is set
 	first   string   // the first partition that is fine
 	fine    []string // one line for each partition that is fine
 	defects int      // partitions with a file that does not fit its log
-	files   int      // such files
+	files   int      // files that do not fit their log
 	parted  int      // partitions whose replicas diverged
 	suspect int      // batches with a suspect epoch
-	repair  bool     // repair epochs would help: some file is wrong, rather than its log too short
+	repair  bool     // "repair epochs" would help, because the fault is in a file and not in a log that is too short
 	legacy  int      // partitions with messages that carry no epochs
 	topics  page.TopicTable
 	events  verdict.Events // unclean elections after which replicas diverged
 }
 
-// Add adds one partition. Only its text is kept.
+// Add adds one partition. Only the text to print is kept.
 func (t *Epochs) Add(x *incident.Partition, e *incident.Epochs) {
 	defects, suspect := 0, 0
 	for i := range e.Copies {
@@ -90,7 +90,7 @@ func (t *Epochs) Add(x *incident.Partition, e *incident.Epochs) {
 	t.fine = append(t.fine, name+": "+summary(e))
 }
 
-// summary is a partition in a few words.
+// summary describes a partition in a few words.
 func summary(e *incident.Epochs) string {
 	known := map[int32]bool{}
 	for i := range e.Copies {
@@ -167,8 +167,7 @@ func (t *Epochs) bars(e *incident.Epochs, names []string) []string {
 	return lines
 }
 
-// Rows of a long epoch table that are shown without --all: the oldest and the
-// newest.
+// Without --all, a long epoch table shows only this many of its oldest and newest rows.
 const (
 	oldestRows = 4
 	newestRows = 20
@@ -193,7 +192,7 @@ func (t *Epochs) epochTable(e *incident.Epochs, names []string) []string {
 				continue
 			}
 			cell := &cells[r.Epoch][i]
-			if seen[r.Epoch] { // epochs that fall back
+			if seen[r.Epoch] { // the log returns to an earlier epoch
 				*cell += ", " + words.Span(r.From, r.To)
 				continue
 			}
@@ -249,8 +248,8 @@ func (t *Epochs) epochTable(e *incident.Epochs, names []string) []string {
 	return append(lines, "")
 }
 
-// shown is the epochs that get a row, in ascending order. hidden counts those that are left out after the first
-// oldestRows.
+// shown lists the epochs that get a row, in ascending order. hidden counts the epochs omitted after the first
+// oldestRows rows.
 type shown struct {
 	epochs []int32
 	hidden int
@@ -287,8 +286,8 @@ func firstWritten(e *incident.Epochs) map[int32]int64 {
 	return out
 }
 
-// startsOf returns the start offset that the file gives each epoch in rows. As in Kafka, the first of two
-// entries counts.
+// startsOf returns the start offset that the file records for each epoch in rows. As in Kafka, the first of two entries
+// for an epoch wins.
 func startsOf(c *incident.CopyEpochs, rows map[int32][]string) map[int32]int64 {
 	starts := map[int32]int64{}
 	for _, x := range c.Written {

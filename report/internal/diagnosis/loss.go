@@ -9,8 +9,8 @@ import (
 	"kafsck/report/internal/page"
 )
 
-// Losses collects the losses of all partitions for kafsck loss. That is the verdict without its findings, and with
-// room for every proof.
+// Losses collects the losses of all partitions for kafsck loss. It prints the verdict without its findings, but with
+// room for all evidence.
 type Losses struct {
 	Paths *page.Paths
 	Scope *page.Scope
@@ -29,7 +29,7 @@ func (t *Losses) Unserved(list []finding.Finding) { t.verdict().Findings(list) }
 // Notes adds the notes about the evidence, such as those on server logs.
 func (t *Losses) Notes(notes []logdir.Note) { t.verdict().Notes(page.EvidenceNotes(notes)) }
 
-// Add adds one partition. Only its text is kept.
+// Add adds one partition. Only the text to print is kept.
 func (t *Losses) Add(x *incident.Partition) { t.verdict().Add(x) }
 
 // Print writes the losses and the steps.

@@ -16,13 +16,13 @@ import (
 // item is one statement about a partition or an input. It holds only text, so that its partition can be freed.
 type item struct {
 	class     verdict.Class // OK for a note
-	label     string        // replaces the word of the class
+	label     string        // replaces the status word of the class
 	group     string        // findings and notes of one class and group share a section
 	topic     string
 	partition string
 	prose     string
 	short     string     // replaces prose in a list below the headline of a section
-	gist      string     // the main fact of body, for a layout without it
+	gist      string     // the main fact of body, for layouts that omit body
 	body      [][]string // the rows of detail, each laid out in one or more lines
 	totals    verdict.Totals
 	crashOnly bool // the partition is undetermined only because of a crash
@@ -53,10 +53,11 @@ func labelRow(label, text string) []string {
 // plain is the label of a row that needs no column for one.
 const plain = "-"
 
-// section is the items that share a headline. One without a headline has a single item, which supplies it.
+// section holds the items that share a headline. A section without a headline has a single item, which supplies the
+// headline.
 type section struct {
 	word, headline string
-	// summary are the rows that hold for all items, the most important first.
+	// summary holds the rows that apply to all items, the most important first.
 	summary [][]string
 	items   []item
 }
@@ -84,8 +85,8 @@ func (s *section) inFull() []string {
 	return lines
 }
 
-// folded returns the rows below the headline of a short answer, the most important first. It lists a few items,
-// and counts many by topic.
+// folded returns the rows below the headline in a short answer, the most important first. It lists the items if they
+// are few, and otherwise counts them by topic.
 func (s *section) folded() [][]string {
 	if s.headline == "" {
 		return s.items[0].body
@@ -117,7 +118,7 @@ func (s *section) folded() [][]string {
 	return append(rows, labelRow("topics", topics.String()), example)
 }
 
-// sheet is the answer of a verb: what was found, what limits it, and the steps.
+// sheet is the output of a verb: the findings, their limitations, and the next steps.
 type sheet struct {
 	paths    *page.Paths
 	top      []string
@@ -130,8 +131,8 @@ type sheet struct {
 	details []string
 }
 
-// lines lays out the sheet. If the details do not fit, every section keeps its headline, and the remaining room goes
-// to their rows in turn.
+// lines lays out the sheet. If the details do not fit, every section keeps its headline, and the sections take turns
+// filling the remaining lines with their rows.
 func (s *sheet) lines() []string {
 	end := append(slices.Clone(s.bottom), s.steps.Lines(page.ShowsAll(s.paths))...)
 	all := slices.Clone(s.top)
@@ -181,7 +182,8 @@ func grouped(items []item) (sections []section) {
 	return sections
 }
 
-// roomFor returns the room of a verb that has details about some partitions. A few of them may take more than a screen.
+// roomFor returns the line limit for a verb that has details about this many partitions. If they are few, the details
+// may exceed one screen.
 func roomFor(partitions int) int {
 	if partitions > page.FewPartitions {
 		return page.ScreenLines

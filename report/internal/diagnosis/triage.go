@@ -35,7 +35,7 @@ func (t *Triage) headlines(bits int) []narrate.Headline {
 	return list
 }
 
-// sheet arranges the results, after the last partition.
+// sheet arranges the results once the last partition has been added.
 func (t *Triage) sheet(room, bits int) *sheet {
 	t.finish()
 	v, verb := &t.verdict, words.If(t.verdict.LossOnly, "loss", "")
@@ -90,12 +90,12 @@ func (t *Triage) finish() {
 	}
 }
 
-// itemsOf returns the items below the headline of a class. Lost and MaybeLost share one.
+// itemsOf returns the items below the headline of a class. Lost and MaybeLost share a headline.
 func (t *Triage) itemsOf(k verdict.Class) []item {
 	return slices.DeleteFunc(slices.Clone(t.items), func(it item) bool { return min(it.class, verdict.MaybeLost) != min(k, verdict.MaybeLost) })
 }
 
-// summary returns the rows that hold for all partitions of a class. It leaves out what the first line has said.
+// summary returns the rows that apply to all partitions of a class. It omits what the first line already says.
 func (t *Triage) summary(k verdict.Class, items []item, told []verdict.Event, opened bool) (rows [][]string) {
 	v := &t.verdict
 	add := func(label, text string) {
@@ -163,8 +163,8 @@ func (t *Triage) limits() []string {
 	return append(out, words.If(page.ShowsAll(t.Paths), t.Scope.Quorum, ""))
 }
 
-// remarks returns the facts that are no problem in themselves. Without all, it leaves out those that change nothing
-// for the reader.
+// remarks returns facts that are not problems in themselves. Unless all is set, it omits those that make no difference
+// to the reader.
 func (t *Triage) remarks(all bool) (out []string) {
 	say := func(format string, args ...any) { out = append(out, fmt.Sprintf(format, args...)) }
 	out = narrate.CrashRemarks(t.verdict.Crashes.List())

@@ -30,9 +30,9 @@ type Triage struct {
 	items   []item
 	planned map[string]bool // the codes of findings about whole nodes that a plan repairs
 	retried int64
-	// groupsUnknown has the reasons why it is not known which groups had read lost records.
+	// groupsUnknown explains why kafsck cannot determine which groups had read lost records.
 	groupsUnknown []string
-	// unavoidable is what the best elections lose where every candidate loses something.
+	// unavoidable totals what the best elections would lose in partitions where every candidate loses something.
 	unavoidable verdict.Totals
 	notes       map[finding.Code]*noteCount
 	noteOrder   []finding.Code
@@ -56,7 +56,7 @@ func (t *Triage) Errors(list []logdir.PathError) {
 // proves reports whether items show all their evidence.
 func (t *Triage) proves() bool { return t.verdict.LossOnly || page.ShowsDetail(t.Paths) }
 
-// Add adds one partition. Only its text is kept.
+// Add adds one partition. Only the text to print is kept.
 func (t *Triage) Add(x *incident.Partition) {
 	t.verdict.OneBroker = t.OneBroker
 	v := t.verdict.Add(x)
@@ -65,7 +65,7 @@ func (t *Triage) Add(x *incident.Partition) {
 	t.losses(name, x)
 	if len(verdict.Parts(x)) == 0 {
 		t.heading(name, x, v)
-	} else if t.proves() { // whatever else is wrong with the partition is a detail of its loss
+	} else if t.proves() { // show the partition's other problems as details of its loss
 		it := &t.items[len(t.items)-1]
 		if !t.verdict.LossOnly {
 			differences(it, x)
@@ -135,7 +135,7 @@ func (t *Triage) loss(it *item, x *incident.Partition, l *incident.Loss, several
 	}
 }
 
-// heading adds the one item of a partition that has no losses, if anything is wrong with it.
+// heading adds a single item for a partition that has no losses but some other problem.
 func (t *Triage) heading(name string, x *incident.Partition, v verdict.Partition) {
 	it := item{class: t.verdict.Heading(x, v)}
 	switch it.class {
@@ -225,7 +225,7 @@ func noLeader(name string, x *incident.Partition) string {
 	return text + "; nothing is lost yet, but a wrong election would lose records"
 }
 
-// leadership adds what leaves a partition undetermined, and what each possible leader would lose.
+// leadership adds the reasons why a partition is undetermined, and what each possible leader would lose.
 func (t *Triage) leadership(it *item, x *incident.Partition, class verdict.Class) {
 	if it.class > verdict.Undetermined && t.proves() {
 		for _, u := range x.Undetermined {
@@ -284,7 +284,7 @@ func (t *Triage) Findings(list []finding.Finding) {
 func (t *Triage) finding(label string, f *finding.Finding) {
 	it := item{class: t.verdict.FindingClass(f), group: string(f.Code), prose: findingPlace(label, f)}
 	it.prose += words.If(it.prose == "", "", ": ") + visible.Escape(f.Summary)
-	if f.Severity == finding.Note && f.Code != incident.HangingTransaction { // that one is only a note, but it may block consumers
+	if f.Severity == finding.Note && f.Code != incident.HangingTransaction { // a hanging transaction is only a note, but it may block consumers
 		t.harmless(f)
 		return
 	}

@@ -60,7 +60,8 @@ func (d *Document) happened() (text []string) {
 			text = append(text, cause(&e))
 		}
 	}
-	// An election with an unknown outcome is the event. The statements would only repeat it for each partition.
+	// If an election has an unknown outcome, it is the event to report. The statements would only repeat it for each
+	// partition.
 	openElection := v.Verdict.Class() == verdict.Undetermined && len(d.others.undetermined) > 0
 	for _, s := range v.Statements {
 		if len(events) == 0 && !openElection && s.Class == v.Verdict.Class() && s.Class != verdict.OK {
@@ -106,7 +107,7 @@ func cause(e *verdict.Event) string {
 		sentence(words.If(e.Cause == incident.CauseUnknown, "the cause is ", "")+cmp.Or(narrate.Causes[e.Cause], e.Cause))
 }
 
-// lostAndKnown adds what the files of --known list to the answer about the rest.
+// lostAndKnown describes the new losses, followed by those that the --known files list.
 func (d *Document) lostAndKnown() (text []string) {
 	known := &d.view.Verdict.Known
 	if !known.Any() {
@@ -176,8 +177,8 @@ func (s *topicSet) String() string {
 	return words.Plural(len(s.names), "topic ", "topics ") + words.Some(s.names, page.ShownNames)
 }
 
-// lossesByTopic has one sentence each for the topics that lost a known number of users' records,
-// for those that certainly lost something else, and for those that may have lost something.
+// lossesByTopic returns one sentence for each of three sets of topics: those that lost a known number of user records,
+// those that certainly lost something else, and those that may have lost something.
 func lossesByTopic(v *verdict.Case) (text []string) {
 	var counted, certain, possible topicSet
 	for _, t := range v.Topics() {
@@ -186,7 +187,7 @@ func lossesByTopic(v *verdict.Case) (text []string) {
 		case t.Lost().Records > 0:
 			set = &counted
 		case verdict.IsInternal(t.Name) && v.Gone.Lost().Records > 0:
-			continue // the table of topics has them
+			continue // the table of topics lists internal topics
 		case t.Committed.Ranges > 0:
 			set = &certain
 		}
@@ -231,7 +232,7 @@ func (d *Document) recoverable() []string {
 		return []string{words.If(v.Class() <= verdict.Warning, "Nothing needs to be recovered.", "No records are known to need recovery.")}
 	}
 	var text []string
-	if v.AtRisk.Partitions > 0 && v.Gone.Partitions > 0 { // the headline counts them apart from the lost records
+	if v.AtRisk.Partitions > 0 && v.Gone.Partitions > 0 { // the headline counts records at risk separately from lost records
 		missing = v.Gone
 		missing.Add(v.Repairable)
 		text = []string{"All that is at risk can still be saved: " + v.AtRisk.Phrase() + ".", "Of the lost records: " + narrate.RecoverableProse(missing) + "."}
@@ -247,7 +248,7 @@ func (d *Document) recoverable() []string {
 	return text
 }
 
-// advice says what to do beside the operator's steps.
+// advice says what to do in addition to the operator's steps.
 func (d *Document) advice() (text []string) {
 	v := &d.view
 	if ids := d.others.askFor; len(ids) > 0 && !v.Steps.Has(steps.AddInput) {
@@ -271,7 +272,7 @@ func (d *Document) advice() (text []string) {
 	return []string{"Resolve the problems listed below, and write the report again."}
 }
 
-// missingEvidence names what was not given and could show the size of a loss by an election.
+// missingEvidence names the missing inputs that could show how much an election lost.
 func (d *Document) missingEvidence() string {
 	if !slices.ContainsFunc(d.view.Verdict.Events(), func(e verdict.Event) bool { return e.Leader >= 0 && e.Totals.Lost().AtLeast }) {
 		return ""

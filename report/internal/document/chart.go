@@ -67,7 +67,7 @@ func (c *chart) label(class string, at int64, y int, text string) {
 	}
 }
 
-// box draws [from, to), never too thin to see. It extends the previous box if it can.
+// box draws [from, to), always wide enough to be visible. It extends the previous box if it can.
 func (c *chart) box(class string, from, to int64, y, height int) {
 	if to <= c.window.from || from > c.window.to || from >= to {
 		return
@@ -83,7 +83,7 @@ func (c *chart) box(class string, from, to int64, y, height int) {
 	c.Boxes = append(c.Boxes, b)
 }
 
-// bar is a box with a text, if that fits at the width of a phone.
+// bar draws a box, and adds a text if the text fits on a phone screen.
 func (c *chart) bar(class string, from, to int64, y int, text string) {
 	c.box(class, from, to, y, barHeight)
 	if from, to = max(from, c.window.from), min(to, c.window.to); c.x(to)-c.x(from) > 2.5*float64(len(text)) {

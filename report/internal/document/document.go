@@ -24,7 +24,7 @@ type Document struct {
 	Topics, Partitions []string
 	// Acks says that the producers' acknowledgements were given.
 	Acks bool
-	// Trace is what the loss has done to transactions; it may be nil.
+	// Trace holds the effects of the loss on transactions. It may be nil.
 	Trace *incident.Trace
 
 	histories []*incident.History
@@ -69,7 +69,7 @@ func (d *Document) Begin(inc *incident.Incident) {
 	d.elections = verdict.NewElections(d.histories)
 }
 
-// Add takes in a judged partition and keeps only what the report shows.
+// Add adds a judged partition and keeps only what the report shows.
 func (d *Document) Add(p *incident.Partition) {
 	d.Triage.Add(p)
 	d.elections.Add(p)
@@ -100,7 +100,7 @@ func (d *Document) Add(p *incident.Partition) {
 	}
 }
 
-// AddRecords shows lost records of the partition that was just added. err is why some are missing.
+// AddRecords shows lost records of the partition that was just added. err explains why some are missing.
 func (d *Document) AddRecords(p *incident.Partition, records []Record, err error) {
 	name := page.PartitionLabel(d.Triage.Paths, p)
 	for _, r := range records {
@@ -134,7 +134,7 @@ func (d *Document) Finish(inc *incident.Incident, bits int) {
 	}
 	d.others = otherElectionsOf(d.histories)
 	d.addLimits(inc)
-	if d.topics.Outage.Partitions > 0 { // the answer about what is unavailable replaces this lesser headline
+	if d.topics.Outage.Partitions > 0 { // the answer about unavailable topics replaces the less important NoLeader headline
 		v.Headlines = append(v.Headlines[:1], slices.DeleteFunc(v.Headlines[1:], func(h narrate.Headline) bool { return h.Class == verdict.NoLeader })...)
 	}
 	v.Answers, v.Notices, v.Restored = d.answers(), d.notices(), d.restoredTable()

@@ -13,7 +13,7 @@ type otherElections struct {
 	all                    []verdict.Event // every unclean election, with or without a loss
 	byTopic                map[string]int  // partitions with an undetermined election
 	partitions             int             // with an undetermined election
-	askFor                 []int32         // brokers that are not among the inputs and could settle those
+	askFor                 []int32         // brokers that are not among the inputs and could settle the undetermined elections
 }
 
 func otherElectionsOf(histories []*incident.History) (o otherElections) {
@@ -30,7 +30,7 @@ func otherElectionsOf(histories []*incident.History) (o otherElections) {
 				election := &incident.Election{Leader: c.Leader, TimeMs: c.TimeMs, FromSnapshot: c.FromSnapshot}
 				all.Add(h.Cluster, p.Topic.Name, p.Name, incident.CauseUnclean, election)
 				if slices.ContainsFunc(p.Crashes, func(x incident.Crash) bool { return x.Open() && x.Resumed && x.LeaderEpoch == c.LeaderEpoch }) {
-					continue // the report states the crash, of which this election is only the end
+					continue // this election only ends a crash that the report already describes
 				}
 				switch u.Lost {
 				case incident.LostUnknown:

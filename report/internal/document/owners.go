@@ -15,7 +15,7 @@ import (
 // and to a reader who does not operate Kafka.
 type notice struct{ Topic, Text string }
 
-// shownUnaffected bounds the topics that the all-clear names.
+// shownUnaffected limits how many unaffected topics are named.
 const shownUnaffected = 200
 
 // notices returns one paragraph for each affected topic and one for all others. Kafka's own topics
@@ -73,7 +73,7 @@ func (d *Document) topicSentences(t *verdict.TopicState, open int) (text []strin
 	switch open = max(open, t.Known.Undetermined); {
 	case slices.Contains(t.Classes(), verdict.LosesAnyway):
 		add("Topic %s will lose records when it gets a leader again, because none of the replicas that were examined has them all.", t.Name)
-	case open > 0 && t.Gone.Partitions >= open && t.Gone.Committed.Ranges == 0: // "may have lost" has said it
+	case open > 0 && t.Gone.Partitions >= open && t.Gone.Committed.Ranges == 0: // the "may have lost" sentence already covers this
 	case d.others.byTopic[t.Name] > 0 && !anyLoss:
 		add("%s may have lost records: in %s, %s. The disks that were examined do not show whether anything was lost.",
 			topic, share(d.others.byTopic[t.Name], t.Partitions), plainCauses[incident.CauseUnclean])
@@ -126,7 +126,7 @@ func (d *Document) lossSentences(t *verdict.TopicState) (text []string) {
 	return text
 }
 
-// plainCauses words the causes of a loss for a reader who does not know Kafka's terms.
+// plainCauses describes the causes of a loss for a reader who does not know Kafka's terms.
 var plainCauses = map[string]string{
 	incident.CauseUnclean:       "a broker with an outdated copy of the topic took over",
 	incident.CauseNotReplicated: "another broker took over before it had received these records",
@@ -137,7 +137,7 @@ var plainCauses = map[string]string{
 	incident.CauseCrash:         "all brokers that had these records crashed before they had written them to disk",
 }
 
-// share words a number of a topic's partitions.
+// share formats a count of n partitions out of a topic's total.
 func share(n, of int) string {
 	switch {
 	case n < of:
@@ -150,7 +150,7 @@ func share(n, of int) string {
 	return "all " + words.Comma(n) + " partitions"
 }
 
-// restoredTable lists by topic what the receipts of --known say was restored.
+// restoredTable lists by topic what was restored, according to the receipts given with --known.
 func (d *Document) restoredTable() table {
 	restored := newTable("restored", nil, "Topic", "Lost", "Restored", "Partitions", "Receipt")
 	topics := slices.DeleteFunc(d.topics.List(), func(t *verdict.TopicState) bool { return t.Known.RestoredPartitions == 0 })

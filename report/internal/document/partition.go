@@ -98,7 +98,7 @@ func replicaChart(p *incident.Partition) *chart {
 	}
 	if forks.known && c.shows(forks.from) {
 		x := c.x(forks.from)
-		for _, y := range bars { // one line through all of them would cross their titles
+		for _, y := range bars { // a single line through all bars would cross their titles
 			c.Boxes = append(c.Boxes, shape{Class: "fork", X: x, Width: 0.3, Y: y - 2, Height: barHeight + 4})
 		}
 		c.label(words.If(x > 70, "end", ""), forks.from, c.Height+8, fmt.Sprint("diverge at ", forks.from))

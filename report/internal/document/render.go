@@ -36,7 +36,7 @@ const (
 	ticketEvidence = 20 << 10
 )
 
-// The most paragraphs for the owners of topics.
+// The maximum number of paragraphs for topic owners.
 const (
 	pageNotices   = 500
 	ticketNotices = 20
@@ -67,13 +67,13 @@ func (d *Document) Markdown(w io.Writer) error {
 	return cmp.Or(t.Execute(out, d.layout(0, ticketEvidence, ticketNotices)), out.Flush())
 }
 
-// layout is a view with the number of partitions that get a picture and evidence, and of topics that get a paragraph.
+// layout is a view plus how many partitions get a chart and evidence, and how many topics get a paragraph.
 type layout struct {
 	*view
 	Drawn, Proven, Notified int
 }
 
-// layout spends the room for charts, and gives what they leave to the evidence.
+// layout fits the report to the byte budgets. The evidence also gets any budget that the charts do not use.
 func (d *Document) layout(charts, evidence, notices int) layout {
 	const partitionMarkup, shapeMarkup, lineMarkup = 200, 64, 20
 	l := layout{view: &d.view, Notified: min(len(d.view.Notices), notices)}

@@ -13,7 +13,7 @@ import (
 	"kafsck/report/internal/page"
 )
 
-// downtime is when a broker went offline.
+// downtime records when a broker went offline.
 type downtime struct {
 	broker int32
 	timeMs int64
@@ -23,14 +23,14 @@ type downtime struct {
 // notices them at their heartbeats, which are two seconds apart.
 const sameTimeMs = 3000
 
-// uncleanStory tells an unclean election in the order of cause and effect: which brokers went down,
-// and who then took over. It returns "" if the metadata do not show the election.
+// uncleanStory describes an unclean election in the order of cause and effect: which brokers went down, and which then
+// took over. It returns "" if the metadata do not show the election.
 func (d *Document) uncleanStory(e *verdict.Event) string {
 	i := slices.IndexFunc(d.histories, func(h *incident.History) bool { return h.Cluster == e.Cluster })
 	if e.Cause != incident.CauseUnclean || e.Leader < 0 || e.FromMs < 0 || i < 0 || d.histories[i].State == nil {
 		return ""
 	}
-	// The event covers only the partitions that lost records; the election may have been in more.
+	// The event covers only the partitions that lost records, but the election may have affected more.
 	elected := e.Partitions
 	for _, x := range d.others.all {
 		if overlap(&x, e) {
@@ -82,8 +82,8 @@ func downBefore(h *incident.History, e *verdict.Event) (down []downtime) {
 	return down
 }
 
-// lastDowntime returns when a broker last went offline up to a time (0 if it never did), and whether
-// it was still offline then.
+// lastDowntime returns when a broker last went offline up to untilMs (0 if it never did), and whether it was still
+// offline at untilMs.
 func lastDowntime(events []kraft.BrokerEvent, untilMs int64) (sinceMs int64, offline bool) {
 	offline = true // a broker is fenced when it first registers
 	for _, x := range events {

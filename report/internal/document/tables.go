@@ -24,7 +24,7 @@ type table struct {
 type cell struct {
 	Text   string
 	Link   string // an id in the page
-	Detail string // folded
+	Detail string // shown collapsed
 }
 
 func texts(values ...string) []cell {

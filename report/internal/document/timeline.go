@@ -26,7 +26,7 @@ type moment struct {
 }
 
 type occurrence struct {
-	offset, timeMs int64 // of the first
+	offset, timeMs int64 // of the first occurrence
 	partitions     int
 }
 
@@ -39,8 +39,8 @@ const (
 	leftNoLeader   = "had no in-sync replica to hand over to, so partitions lost their leader"
 )
 
-// effectOrder sorts what the controller wrote at one time. It writes the effects on partitions before
-// the broker's event that caused them, which therefore has a lower rank here.
+// effectOrder sorts the records that the controller wrote at the same time. The controller writes the effects on
+// partitions before the broker event that caused them, so this order puts the broker event first.
 var effectOrder = map[string]int{crashed: -1, leftISR: 1, leftNoLeader: 2, elected: 3, electedUnclean: 3, joinedISR: 4}
 
 var brokerEvents = map[kraft.EventKind]string{
@@ -48,7 +48,8 @@ var brokerEvents = map[kraft.EventKind]string{
 	kraft.Unfenced: "came online", kraft.ControlledShutdown: "began to shut down",
 }
 
-// newTimeline draws the time around the losses and crashes, or all that the metadata cover if there are none.
+// newTimeline draws the period around the losses and crashes. If there are none, it draws the entire period that the
+// metadata cover.
 func newTimeline(h *incident.History, written span, v *verdict.Case) (timeline, bool) {
 	if h.State == nil {
 		return timeline{}, false
@@ -74,7 +75,7 @@ func newTimeline(h *incident.History, written span, v *verdict.Case) (timeline, 
 		return timeline{}, false
 	}
 	c := &chart{Title: "Brokers, in-sync replicas and elections over time", window: whole.around(focus, 60_000)}
-	if slices.ContainsFunc(crashes, func(x crash) bool { return x.unrecorded }) { // it would lie on the right edge
+	if slices.ContainsFunc(crashes, func(x crash) bool { return x.unrecorded }) { // the crash would be drawn on the right edge
 		c.window.to += (c.window.to - c.window.from) / 6
 	}
 	t := timeline{h.Cluster.ID, c, newTable("", nil, "Time", "Event", "Partitions")}
@@ -89,7 +90,7 @@ func newTimeline(h *incident.History, written span, v *verdict.Case) (timeline, 
 		lanes[id] = c.brokerLane(id, events)
 	}
 	all := moments(h, crashes, c)
-	firstOffset := map[int64]int64{} // by time; offsets decide the order, since a controller's clock can step back
+	firstOffset := map[int64]int64{} // keyed by time; offsets decide the order, since a controller's clock can step back
 	for _, o := range all {
 		if first, ok := firstOffset[o.timeMs]; !ok || o.offset < first {
 			firstOffset[o.timeMs] = o.offset
@@ -139,7 +140,7 @@ func crashesOf(h *incident.History, v *verdict.Case) (list []crash) {
 				continue
 			}
 			x := crash{p.Broker, h.State.EndOffset, e.ToMs, e.Open > 0, e.Pending}
-			// The process ended with the first event after the last one in which it was online.
+			// The end of the process is the first event after the broker was last online.
 			for _, event := range slices.Backward(b.Events) {
 				if event.BrokerEpoch <= p.BrokerEpoch && !isOffline(event) {
 					break
@@ -219,7 +220,7 @@ func (c *chart) countLane(title string, h *incident.History, in func(*kraft.Chan
 	for _, p := range h.Partitions {
 		was, changes := false, p.Changes
 		if i := slices.IndexFunc(p.Crashes, func(x incident.Crash) bool { return x.Pending && !x.Recorded }); i >= 0 {
-			down := *p.Last() // no controller was left to record that the leader is gone
+			down := *p.Last() // no controller survived to record the loss of the leader
 			down.TimeMs, down.Leader = p.Crashes[i].TimeMs, -1
 			changes = append(slices.Clip(changes), down)
 		}

@@ -23,9 +23,9 @@ type History struct {
 	Paths     *page.Paths
 	Scope     *page.Scope
 	Histories []*incident.History
-	// Limit is how many rows a table has, 0 all.
+	// Limit is the maximum number of rows in a table; 0 means no limit.
 	Limit int
-	// Churn: the totals of every partition and broker.
+	// Churn shows the totals of every partition and broker.
 	Churn bool
 	// Timeline, if not nil, takes the place of the tables.
 	Timeline *Timeline
@@ -37,7 +37,7 @@ type History struct {
 	losses verdict.Case
 }
 
-// Add takes in a partition whose logs were read, for the totals.
+// Add adds a partition whose logs were read to the totals.
 func (t *History) Add(p *incident.Partition) { t.losses.Add(p) }
 
 // Notes adds the notes about the evidence, such as those on server logs.
@@ -47,13 +47,13 @@ func (t *History) Notes(notes []logdir.Note) {
 	}
 }
 
-// Partitions that are shown in full without being asked for.
+// Limits on how many partitions are shown in full by default.
 const (
-	fullUnclean = 5 // those with unclean elections
-	fullOthers  = 2 // all, if there are no more
+	fullUnclean = 5 // partitions with unclean elections
+	fullOthers  = 2 // all partitions are shown if there are at most this many
 )
 
-// Print writes the verdict, the reach, the partitions, the totals.
+// Print writes the verdict, what the metadata covers, the partitions and the totals.
 func (t *History) Print(w io.Writer) error {
 	out := t.lines(false)
 	if t.Timeline == nil && !t.Churn && t.Limit > 0 && page.ShouldFold(t.Paths, narrate.CountElections(t.Histories).Partitions, out) {
@@ -62,7 +62,7 @@ func (t *History) Print(w io.Writer) error {
 	return page.Write(w, out)
 }
 
-// lines is the text, with the partitions one by one or folded into a summary.
+// lines returns the text, with the partitions either listed one by one or folded into a summary.
 func (t *History) lines(folded bool) []string {
 	var out []string
 	var example string
@@ -217,7 +217,7 @@ func (t *History) elections(otherProblem bool) (out []string, none bool) {
 	return out, n.Elections == n.Same && n.RecoveringBefore == 0
 }
 
-// others counts what is like the one that was named.
+// others formats the count of further partitions that follows a named one.
 func others(n int) string {
 	if n == 0 {
 		return ""
@@ -225,7 +225,7 @@ func others(n int) string {
 	return " (and of " + words.Count(n, "other partition", "other partitions") + ")"
 }
 
-// name is a partition's name, with its topic id where the name is not enough.
+// name returns a partition's name, with its topic id if the name is ambiguous.
 func (t *History) name(p *incident.PartitionHistory) string {
 	name := visible.Escape(p.Name)
 	if p.Again || t.Paths.Ambiguous[p.Name] {
@@ -381,7 +381,7 @@ func copiesTable(h *incident.History) *page.Table {
 	return tab
 }
 
-// steps leads to the verdict if the history shows something that needs attention.
+// steps refers the user to the verdict if the history shows something that needs attention.
 func (t *History) steps() steps.List {
 	n := narrate.CountElections(t.Histories)
 	if n.Yes+n.Maybe+len(t.Others) > 0 || n.Leaderless+n.Unknown > 0 && t.Scope.Partitions+t.dirs() > 0 || t.losses.Extension.Needed {
@@ -390,7 +390,7 @@ func (t *History) steps() steps.List {
 	return nil
 }
 
-// dirs counts the partition directories of these clusters that are live.
+// dirs counts the live partition directories of these clusters.
 func (t *History) dirs() int {
 	n := 0
 	for _, h := range t.Histories {

@@ -10,7 +10,8 @@ import (
 	"kafsck/report/internal/page"
 )
 
-// lossHeadlines reports the losses that no unclean election explains. The headline of the elections has the others.
+// lossHeadlines reports the losses that no unclean election explains. The headline about elections reports the other
+// losses.
 func (t *History) lossHeadlines() []string {
 	v := &t.losses
 	var out, others []string
@@ -56,7 +57,7 @@ func uncleanByTopic(h *incident.History) *page.TopicTable {
 	return &topics
 }
 
-// summary is a cluster's unclean elections by topic, its brokers, and the latest events.
+// summary shows a cluster's unclean elections by topic, its brokers, and the latest events.
 func (t *History) summary(h *incident.History, topics *page.TopicTable) []string {
 	var events verdict.Events
 	for _, p := range h.Partitions {

@@ -47,7 +47,7 @@ func (t *History) partitions(h *incident.History) []string {
 	return out
 }
 
-// gravity orders partitions with unclean elections: what was lost first.
+// gravity ranks a partition by its worst unclean election. A certain loss ranks highest.
 func gravity(p *incident.PartitionHistory) int {
 	worst := 0
 	for i := range p.Unclean {
@@ -56,7 +56,7 @@ func gravity(p *incident.PartitionHistory) int {
 	return worst
 }
 
-// block is one partition in full: its unclean elections, its changes, its totals.
+// block shows one partition in full: its unclean elections, changes and totals.
 func (t *History) block(h *incident.History, p *incident.PartitionHistory) []string {
 	out := []string{t.name(p) + deleted(p)}
 	if narrate.UncleanBefore(p) {
@@ -81,11 +81,11 @@ func deleted(p *incident.PartitionHistory) string {
 	return s
 }
 
-// Rows of a long table that come first; the others are the newest.
+// firstRows is how many of the oldest rows a long table shows. Its other rows are the newest.
 const firstRows = 4
 
-// shownRows picks the rows of a table of n: the oldest, the newest, and the first marked ones.
-// It returns where something was left out, and how much.
+// shownRows picks which of n rows to show: the oldest, the newest, and the first marked ones. It also returns where
+// rows were skipped, and how many.
 func (t *History) shownRows(n int, marked func(int) bool) (rows []int, skipped map[int]int) {
 	skipped = map[int]int{}
 	gap := 0
@@ -103,7 +103,7 @@ func (t *History) shownRows(n int, marked func(int) bool) (rows []int, skipped m
 	return rows, skipped
 }
 
-// changes is the table of a partition.
+// changes returns the table of a partition's changes.
 func (t *History) changes(h *incident.History, p *incident.PartitionHistory) []string {
 	var inside []int
 	for i := range p.Changes {
@@ -165,7 +165,7 @@ func elrCell(c *kraft.Change) string {
 	return ids(c.ELR)
 }
 
-// churnProse is a partition's totals in a sentence.
+// churnProse states a partition's totals in a sentence.
 func churnProse(p *incident.PartitionHistory) string {
 	n := &p.Churn
 	parts := []string{words.Count(n.LeaderChanges, "leader change", "leader changes"), words.Count(n.Shrinks, "ISR shrink", "ISR shrinks"), words.Count(n.Expands, "ISR expansion", "ISR expansions")}
@@ -195,7 +195,7 @@ func busy(n *incident.Churn) int {
 	return 100*n.Unclean + 3*n.LeaderChanges + n.Leaderless + n.Shrinks + n.Expands
 }
 
-// totals is the churn of partitions and of brokers.
+// totals shows the churn of partitions and brokers.
 func (t *History) totals(h *incident.History) []string {
 	var out []string
 	if len(h.Partitions) > fullOthers || t.Churn {
@@ -249,7 +249,7 @@ func (t *History) totals(h *incident.History) []string {
 	return append(out, t.brokers(h)...)
 }
 
-// shortRows is how many rows the tables of totals have, 0 all.
+// shortRows returns the row limit for the tables of totals; 0 means no limit.
 func (t *History) shortRows() int {
 	switch {
 	case t.Churn:
@@ -334,7 +334,7 @@ func (t *History) events(h *incident.History) []string {
 	return append([]string{""}, tab.Lines("")...)
 }
 
-// BrokerState is a broker's registration at the end, in a word.
+// BrokerState describes the final state of a broker's registration in one word.
 func BrokerState(b *incident.BrokerHistory) string {
 	switch {
 	case !b.Known:

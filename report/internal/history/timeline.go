@@ -19,10 +19,10 @@ type Timeline struct {
 	Events  []incident.TimelineEvent
 	Notes   []string
 	Options incident.TimelineOptions
-	Limit   int // rows, 0 all
+	Limit   int // maximum number of rows; 0 means no limit
 }
 
-// clockOf names whose clock gave a time: "controller 3", "client", "file on 2".
+// clockOf names the clock that an event's time comes from: "controller 3", "client", "file on 2".
 func clockOf(e *incident.TimelineEvent) string {
 	switch {
 	case e.Clock == incident.NoClock:
@@ -86,8 +86,7 @@ func (t *Timeline) lines() []string {
 	return out
 }
 
-// onlyBatches makes one row of the first and the last batch of an epoch where they are the
-// same batch.
+// onlyBatches merges the rows for the first and last batch of an epoch if they are the same batch.
 func onlyBatches(all []incident.TimelineEvent) []incident.TimelineEvent {
 	var out []incident.TimelineEvent
 	for i := range all {

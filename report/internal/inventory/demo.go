@@ -13,7 +13,7 @@ import (
 // Demo prints the recorded incident: a story, then commands with their real output.
 type Demo struct{ b bytes.Buffer }
 
-// Story prints prose, wrapped by its author.
+// Story prints prose that is already wrapped.
 func (d *Demo) Story(text string) {
 	if d.b.Len() > 0 {
 		d.b.WriteByte('\n')
@@ -32,7 +32,8 @@ func (d *Demo) Command(says, command string, output []byte) {
 	d.b.WriteByte('\n')
 }
 
-// Lesson ends the story. acknowledged is the number of acknowledged records, gone how many of them the leader lacks.
+// Lesson ends the story. acknowledged is the number of acknowledged records, and gone is how many of them the leader
+// lacks.
 func (d *Demo) Lesson(acknowledged, gone int64, extract string) {
 	d.Story(fmt.Sprintf(`
 Of %s that were acknowledged to producers, %s are not in the leader's log. Starting broker 1

@@ -26,48 +26,48 @@ type ExportSkipped struct {
 	Limit            bool // a limit of kafsck was exceeded; the bytes may be intact
 }
 
-// ExportedPartition is what was exported of one partition.
+// ExportedPartition describes what was exported from one partition.
 type ExportedPartition struct {
 	Partition, TopicID string
 	Broker             incident.BrokerRef
 	State              replica.State
 	Dir                string
-	Why                string // why this replica, prose
-	File               string // that was written, "" standard output
-	// From and To are the offsets looked at, [From, To).
+	Why                string // why this replica was chosen, as prose
+	File               string // the output file; "" means standard output
+	// From and To bound the offsets that were examined, [From, To).
 	From, To int64
-	Records  int64            // exported
+	Records  int64            // number of records exported
 	Redacted bool             // without keys, values and header values
-	States   map[string]int64 // records by transaction state, of Records
+	States   map[string]int64 // Records, broken down by transaction state
 	Control  int64            // control records among Records
 	Filtered int64            // records that a filter left out
-	// BelowStart: the log start offset, and there is a batch below it that was not looked at.
+	// BelowStart is set if From is the log start offset and a batch below it was not examined.
 	BelowStart bool
 	// Earlier, if not "", is the directory whose removed segments supplied the offsets below EarlierTo.
 	Earlier   string
 	EarlierTo int64
-	// Gone are offsets that were asked for, and that lie below all segments.
+	// Gone is the range of requested offsets that lie below all segments.
 	Gone replica.Span
-	// StoppedAt, if not "": why --committed ended below the log end LogEnd.
+	// StoppedAt, if not "", says why --committed stopped before LogEnd.
 	StoppedAt string
 	LogEnd    int64
 	Skipped   []ExportSkipped // at most MaxSkipped
 	SkippedN  int64
-	SkippedOf int64 // offsets in them
-	TooLarge  int64 // those of SkippedN that only exceed a limit of kafsck
-	// Missing are offsets that no batch of the log has, though nothing shows that they were
-	// compacted away: at most MaxSkipped stretches of MissingN, with MissingOf offsets.
+	SkippedOf int64 // number of offsets in the skipped ranges
+	TooLarge  int64 // how many of SkippedN were skipped only for exceeding a limit of kafsck
+	// Missing lists up to MaxSkipped ranges of offsets that are in no batch, with no sign that they were compacted
+	// away. MissingN counts all such ranges, and MissingOf counts their offsets.
 	Missing             []replica.Span
 	MissingN, MissingOf int64
-	// Undecided are left out by --committed: what became of their transactions is not known.
-	// Overlaps are among Records: their batches follow others with the same offsets.
+	// Undecided are the records that --committed left out because their transaction's outcome is unknown. Overlaps are
+	// the records whose batch repeats the offsets of an earlier one; Records includes them.
 	Undecided, Overlaps ExportedRange
-	Tail                int64 // bytes at the end of the log that are no whole batch
-	// Of --lost; Against is nil else.
+	Tail                int64 // bytes at the end of the log that do not form a complete batch
+	// Against is nil without --lost.
 	Against *ExportedAgainst
 }
 
-// Lacks takes in offsets [from, to) that no batch has.
+// Lacks records that offsets [from, to) are in no batch.
 func (p *ExportedPartition) Lacks(from, to int64) {
 	p.MissingN++
 	p.MissingOf += to - from
@@ -76,13 +76,13 @@ func (p *ExportedPartition) Lacks(from, to int64) {
 	}
 }
 
-// ExportedRange counts records and says between which offsets they lie.
+// ExportedRange counts records and tracks the range of their offsets.
 type ExportedRange struct {
 	Records  int64
 	From, To int64 // [From, To)
 }
 
-// Add takes in one record.
+// Add counts one record.
 func (r *ExportedRange) Add(offset int64) {
 	if r.Records++; r.Records == 1 {
 		r.From, r.To = offset, offset+1
@@ -94,11 +94,11 @@ func (r *ExportedRange) Add(offset int64) {
 type OtherGrades struct {
 	Losses  int
 	Records int64
-	// AtLeast: of some only a lower bound is known, or no number.
+	// AtLeast is set if the size of some loss is unknown or only a lower bound.
 	AtLeast bool
 }
 
-// Add takes in one loss.
+// Add counts one loss.
 func (o *OtherGrades) Add(l *incident.Loss) {
 	o.Losses++
 	if l.Records == nil {
@@ -117,52 +117,53 @@ type ExportedAgainst struct {
 	Copies    []string // directories that the records were taken from
 	Retried   int64    // records that a producer's retry wrote again
 	NoCopy    int      // losses that left no copy among the inputs
-	Untold    int      // losses of which only the remote tier has the records
+	Untold    int      // losses whose records are only in the remote tier
 	Compacted bool
 }
 
 // MaxSkipped is how many skipped or missing ranges of a partition are kept.
 const MaxSkipped = 20
 
-// Export is the text about an export.
+// Export prints the summary of an export.
 type Export struct {
 	List []*ExportedPartition
-	Out  string // as typed; "" standard output
+	Out  string // the output path as typed; "" means standard output
 	Lost bool
 	// OtherGrades are losses that were not asked for (--grade).
 	OtherGrades OtherGrades
-	// Redacted: without keys, values and header values.
+	// Redacted is set if keys, values and header values are omitted.
 	Redacted bool
 	// CSV says that the output is a table for people, from which records cannot be restored.
 	CSV bool
-	// Untold are the partitions that were left out, with the reason.
+	// Untold lists the partitions that were left out, each with the reason.
 	Untold []string
 	// Next is the command that shows what is damaged.
 	Next func(partition string) string
 	Full bool
 	// Unread is the number of paths that could not be read.
 	Unread int
-	// Unsearched is the number of records that --where could not look into.
+	// Unsearched is the number of records that --where could not search.
 	Unsearched int64
 	// Scope counts the inputs. AddLosses adds the partitions.
 	Scope page.Scope
 	// NotLeading are the partitions that were compared with --against, though the metadata name
 	// another leader or none.
 	NotLeading []string
-	// Partial is set if lost records that a copy has were left out, Selected if only some partitions were read.
+	// Partial is set if the export omits lost records that a copy still has. Selected is set if only some partitions
+	// were read.
 	Partial, Selected bool
-	// Paths writes follow-up commands; it may be nil.
+	// Paths builds follow-up commands. It may be nil.
 	Paths *page.Paths
 	// PendingDeletes are the topics that are marked for deletion in ZooKeeper and still have current directories.
 	PendingDeletes []string
-	// BeforeFork counts the records that were written because the COMMIT marker of their transaction is lost.
+	// BeforeFork counts the records before a fork that were exported because their transaction's COMMIT marker is lost.
 	BeforeFork int64
 
 	totals  exportTotals
 	exposed []string // see AddExposed
 	others  []OtherTopic
 	removed []removedTopic
-	served  bool // some exported partition has only records that are in service
+	served  bool // Kafka had removed no records from at least one exported partition
 }
 
 // Print writes the verdict, then a row for each partition, then what is missing.

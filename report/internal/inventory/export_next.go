@@ -19,7 +19,7 @@ func (e *Export) SavedAll() bool {
 		t.written.Lost().All() > 0 && !slices.ContainsFunc(e.List, func(p *ExportedPartition) bool { return p.SkippedN > 0 })
 }
 
-// savedHeadline is the first line of an export of which SavedAll holds.
+// savedHeadline returns the first line of the summary if SavedAll is true.
 func (e *Export) savedHeadline(what string) string {
 	if e.noCopy() > 0 || len(e.totals.found.Advice.AskFor) > 0 {
 		return "SAVED  " + what + ": all that these inputs can recover"
@@ -55,7 +55,7 @@ func (e *Export) Steps() steps.List {
 		return e.removedSteps()
 	}
 	state := page.State(e.Paths, &e.Scope, "export")
-	// A table, a redacted file and a part of the lost records are no reason to start a broker.
+	// A CSV, redacted or partial export does not make it safe to start a broker.
 	if records && e.Out != "" && !e.Redacted && !e.CSV && !e.Partial {
 		state.Saved, state.SavedInPart = e.Out, slices.ContainsFunc(e.List, func(p *ExportedPartition) bool { return p.SkippedN > 0 })
 	}

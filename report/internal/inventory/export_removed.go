@@ -19,7 +19,7 @@ import (
 // OtherTopic is a topic that is not exported because the current topic has the same name.
 type OtherTopic struct{ Topic, TopicID string }
 
-// PassOver records such a topic.
+// PassOver records an OtherTopic.
 func (e *Export) PassOver(t OtherTopic) {
 	if !slices.Contains(e.others, t) {
 		e.others = append(e.others, t)
@@ -77,14 +77,14 @@ func newRemovedTopic(p *incident.Partition, why incident.Removal) removedTopic {
 	return t
 }
 
-// createCommands returns a command for each topic. If they are many, those that are alike share one.
+// createCommands returns a command for each topic. If there are many topics, similar ones share a command.
 func createCommands(topics []removedTopic) (commands []string) {
 	command := func(t removedTopic, create repair.NewTopic, name string) string {
 		create.Name = name
 		return runbook.CreateCommand(t.release, create)
 	}
 	create := make([]repair.NewTopic, len(topics))
-	alike := map[string][]string{} // topic names by the command without one
+	alike := map[string][]string{} // topic names, keyed by their command with the name left out
 	for i, t := range topics {
 		create[i] = t.old.Successor(t.name)
 		unnamed := command(t, create[i], "")
@@ -114,7 +114,7 @@ func (e *Export) removedSteps() steps.List {
 	var taken, pending, guessed, moved, retained []string
 	for _, t := range e.removed {
 		switch {
-		case verdict.IsInternal(t.name): // kafsck-restore never sends them
+		case verdict.IsInternal(t.name): // kafsck-restore never sends records of internal topics
 		case t.why == incident.RemovedByRetention:
 			retained = append(retained, t.name)
 		case t.nameTaken:

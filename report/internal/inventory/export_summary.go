@@ -18,10 +18,10 @@ import (
 type exportTotals struct {
 	leftOut       []leftOutPartition
 	leftOutTopics page.Tallies
-	leaderless    int // of leftOut: those that lose nothing if the right replica is elected
-	// written are the lost records in the export, found those that kafsck loss counts.
+	leaderless    int // partitions in leftOut that lose nothing if the right replica is elected
+	// written counts the lost records in the export. found counts those that kafsck loss reports.
 	written verdict.Totals
-	byTopic map[string]*verdict.Totals // written, for each topic
+	byTopic map[string]*verdict.Totals // written, broken down by topic
 	found   verdict.Case
 }
 
@@ -49,7 +49,7 @@ func (e *Export) LeftOutLines() []string {
 	return []string{words.Count(len(e.Untold), "partition", "partitions") + words.Prefixed(" of ", e.totals.leftOutTopics.String()) + ", such as " + e.Untold[0]}
 }
 
-// AddLosses takes in the losses of a partition, to compare them with what was written.
+// AddLosses adds the losses of a partition, for comparison with what was written.
 func (e *Export) AddLosses(p *incident.Partition) {
 	e.totals.found.Add(p)
 	e.Scope.Add(p, verdict.AbsentBrokers(p))
@@ -107,7 +107,7 @@ func (e *Export) lostRows(records int64) []string {
 	return append(out, page.TornHeadline(&e.totals.found)...)
 }
 
-// summary is the export by topic.
+// summary summarises the export by topic.
 func (e *Export) summary() []string {
 	type topic struct {
 		partitions, records, incomplete int64

@@ -23,7 +23,7 @@ type Listing struct {
 	// Paths says how much to show. If it is nil, every partition directory is listed.
 	Paths *page.Paths
 
-	rows   map[string][]listed // by shown directory of the partition
+	rows   map[string][]listed // keyed by the partition's directory as it is shown
 	errors []logdir.PathError
 }
 
@@ -103,7 +103,7 @@ func asideProse(c *incident.Copy) string {
 	return s
 }
 
-// Print writes brokers, their log directories, and what is in those.
+// Print writes the brokers, their log directories, and the contents of each.
 func (t *Listing) Print(w io.Writer) error {
 	out := t.lines(false)
 	if t.Paths != nil && page.ShouldFold(t.Paths, 0, out) {

@@ -55,7 +55,7 @@ func (t *Listing) topicsOf(d *logdir.LogDir) []*listedTopic {
 	})
 }
 
-// byTopic is the short listing of a log directory.
+// byTopic returns the short listing of a log directory.
 func (t *Listing) byTopic(d *logdir.LogDir) (out []string) {
 	table := page.Table{Header: []string{"TOPIC", ">PARTITIONS", ">SEGMENTS", ">BYTES", "NEWEST RECORD", ""}, Wrap: true}
 	for _, topic := range t.topicsOf(d) {

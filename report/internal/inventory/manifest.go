@@ -13,11 +13,11 @@ import (
 
 // InputFile is one file of the inputs with its checksum.
 type InputFile struct {
-	Path   string         // as in the list
-	File   *manifest.File // nil: not there
-	SHA256 string         // "" not read
-	Listed string         // in the list that it was compared with, or ""
-	Was    manifest.Other // its type in that list, unless a regular file
+	Path   string         // as written in the manifest
+	File   *manifest.File // nil if the file is missing
+	SHA256 string         // "" if the file was not read
+	Listed string         // the checksum in the manifest that the file was compared with, or ""
+	Was    manifest.Other // its type in that manifest, unless it was a regular file
 	State  manifest.State // "" if not compared
 }
 
@@ -39,7 +39,7 @@ func (f *InputFile) changed() string {
 type Verified struct {
 	List       string // the manifest's name as it was typed
 	Same       int
-	Different  []InputFile // changed, missing, added; by path
+	Different  []InputFile // changed, missing and added files, ordered by path
 	LeftOut    int         // links and special files, whose contents are not compared
 	Incomplete bool        // something could not be read
 }
@@ -82,8 +82,8 @@ func (v *Verified) Print(w io.Writer) error {
 	return nil
 }
 
-// otherPaths reports whether the list was made of other PATHs: the same names, with the name of a
-// folder in front or without.
+// otherPaths reports whether the manifest was made from different PATHs, so that its names match the inputs except for
+// a leading folder.
 func (v *Verified) otherPaths() bool {
 	added := map[string]bool{}
 	for i := range v.Different {
@@ -91,7 +91,7 @@ func (v *Verified) otherPaths() bool {
 			added[f.Path] = true
 		}
 	}
-	short := map[string]bool{} // names in the list without their first folder
+	short := map[string]bool{} // names in the manifest without their first folder
 	missing := map[string]bool{}
 	for i := range v.Different {
 		if f := &v.Different[i]; f.State == manifest.Missing {
@@ -115,8 +115,8 @@ func noFiles(n int) string {
 	return words.Count(n, "entry is not a regular file and has", "entries are not regular files and have") + " no checksum, see above"
 }
 
-// ManifestWritten says where a new list is and how to verify it. leftOut counts the entries that are not
-// regular files.
+// ManifestWritten says where a new manifest is and how to verify it. leftOut counts the entries that are not regular
+// files.
 func ManifestWritten(w io.Writer, name string, files, bytes int64, leftOut int, args []string) error {
 	left := ""
 	if leftOut > 0 {

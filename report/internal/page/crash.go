@@ -10,7 +10,7 @@ import (
 )
 
 // CrashSummary reports each crash that leaves partitions undetermined. It is for verbs whose main subject is not lost
-// records, so it names the input that would show the loss only in detailed output.
+// records, so only detailed output names the input that would show the loss.
 func CrashSummary(p *Paths, crashes *verdict.Crashes) []string {
 	events := slices.DeleteFunc(crashes.List(), func(e verdict.CrashEvent) bool { return e.Open == 0 })
 	if len(events) == 0 {

@@ -52,7 +52,7 @@ func WithCommand(first, prose, command string) []string {
 	return append(lines, strings.Repeat(" ", max(visible.Width(first), 2))+command)
 }
 
-// LineCount counts lines, of which an element may hold several.
+// LineCount counts lines. An element may hold several lines.
 func LineCount(lines []string) int {
 	n := len(lines)
 	for _, s := range lines {

@@ -81,8 +81,8 @@ func lossLegend(c *verdict.Case) []string {
 	return Wrap(BodyPad, words.Join(signs, "; "))
 }
 
-// LossPointer returns one sentence about lost records, for a verb that has found some although its subject is not
-// loss. It returns nothing if no records are lost.
+// LossPointer returns one sentence about lost records, for a verb whose main subject is not loss. It returns nothing if
+// no records are lost.
 func LossPointer(c *verdict.Case) []string {
 	if c.Class() < verdict.MaybeLost {
 		return nil

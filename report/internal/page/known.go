@@ -8,7 +8,7 @@ import (
 	"kafsck/internal/base/visible"
 )
 
-// KnownLines shows what the files of --known list, under the words RESTORED and KNOWN.
+// KnownLines shows what the --known files list, under the status words RESTORED and KNOWN.
 func KnownLines(k *verdict.Known) (out []string) {
 	for _, line := range narrate.Known(k) {
 		out = append(out, Headline(strings.ToUpper(line.Label), visible.Escape(line.Text))...)

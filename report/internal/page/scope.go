@@ -28,7 +28,7 @@ type Scope struct {
 	Batches, Bytes, BytesVerified           int64
 
 	Controllers int // how many of Brokers are dedicated controllers
-	// Quorum says what to do if the controllers have lost their metadata. It is set only if the inputs lack that metadata.
+	// RepairedFile builds the entry for one plan of partition x.
 	Quorum   string
 	Metadata verdict.Metadata
 	// DirsCondition is set by predict start if a configured directory is not among the inputs.
@@ -41,7 +41,7 @@ type Scope struct {
 	Divergences int                   // those for which verdict.Matters holds
 	Behind      int                   // followers that lag, which is normal
 	Losses      map[commitment.Grade]int
-	Known       verdict.Known // what --known lists, which is in no other count
+	Known       verdict.Known // what --known lists; the other counts exclude it
 	NotJudged   int           // partitions that could not be judged
 	Errors      int
 	// MetadataLogs is the number of __cluster_metadata directories that were read. The other counts exclude them.
@@ -67,7 +67,7 @@ type Scope struct {
 	// History is set if the inputs hold cluster metadata, but no partition.
 	History *verdict.History
 
-	all verdict.Case // the state from which the runbook follows
+	all verdict.Case // the state that the runbook is derived from
 }
 
 // Add counts a partition. absent are the brokers whose replica of it is not among the inputs.
@@ -110,7 +110,7 @@ func (s *Scope) Add(p *incident.Partition, absent []int32) {
 		switch d := &p.Divergences[i]; {
 		case verdict.Matters(d):
 			s.Divergences++
-		case d.Kind == diff.Behind && d.A.Broker != d.B.Broker: // an older copy of one broker is no follower
+		case d.Kind == diff.Behind && d.A.Broker != d.B.Broker: // an older copy of the same broker is not a follower
 			s.Behind++
 		}
 	}
@@ -194,7 +194,7 @@ func ScopeProse(s *Scope) string { return "Checked: " + s.counted() + ManifestCl
 // ListedLine is CheckedLine for a verb that only lists.
 func ListedLine(s *Scope) string { return ScopeLine(s, "Listed: "+s.counted()+ManifestClause(s)) }
 
-// ManifestClause is the clause about the manifest, "" without one.
+// ManifestClause returns the clause about the manifest, or "" if there is no manifest.
 func ManifestClause(s *Scope) string {
 	if s.Manifest == nil {
 		return ""
@@ -244,8 +244,8 @@ func (s *Scope) counted() string {
 	}
 }
 
-// OkWord returns the status word of a prediction that found nothing wrong. It is "OK?" while an input was not read
-// or a missing disk may forbid a start.
+// OkWord returns the status word of a prediction that found nothing wrong. It is "OK?" if an input was not read, or if
+// a missing disk might show that a start is unsafe.
 func OkWord(s *Scope) string {
 	if s.Errors > 0 || s.Wait().Doubts() {
 		return s.Quick.Word("OK?")
@@ -310,7 +310,7 @@ func Premises(s *Scope) narrate.Premises {
 // QuorumLines says what to do in case the controllers have lost their metadata. The inputs cannot show
 // whether they have. Verbs whose advice leads to starting a broker print these lines.
 func QuorumLines(s *Scope) []string {
-	if s.Quorum == "" || s.Metadata.Absent { // the steps cover that
+	if s.Quorum == "" || s.Metadata.Absent { // the steps cover missing metadata
 		return nil
 	}
 	return Wrap("", s.Quorum)

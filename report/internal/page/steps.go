@@ -41,7 +41,7 @@ func State(p *Paths, s *Scope, verb string) runbook.State {
 	return state
 }
 
-// Steps returns what remains to be done after a verb that has only looked at the inputs.
+// Steps returns what remains to be done after a verb that only reads the inputs.
 func Steps(p *Paths, s *Scope, verb string) steps.List { return runbook.Steps(State(p, s, verb)) }
 
 // PredictedSteps is Steps for predict start, which knows more about the starts than the other verbs.

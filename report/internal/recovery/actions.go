@@ -15,7 +15,7 @@ import (
 // actionGroup is one or more actions that differ only in their directory, printed as one block.
 type actionGroup struct {
 	list []*repair.Action
-	does string // what each does, without names of files where there are several
+	does string // what each action does; omits file names if there are several
 }
 
 // groupSimilar groups the actions of a plan, in its order.

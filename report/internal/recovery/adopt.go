@@ -85,7 +85,7 @@ func creationNotes(topics []repair.NewTopic) []string {
 	return page.Wrap("  ", visible.Escape(text))
 }
 
-// adoption is the text of a plan that adopts topics.
+// adoption returns the text of a plan that adopts topics.
 func (t *RepairPlan) adoption() (body []string) {
 	a := t.Plan.Adopted
 	var names, warnings, rows []string
@@ -121,7 +121,7 @@ func expiryProse(topic string, e *repair.Expiry) string {
 		words.If(e.Assumed, " (Kafka's default, unless the brokers set another)", ""))
 }
 
-// adoptionCautions lists what does not come back, and what the inputs cannot show.
+// adoptionCautions lists what an adoption does not restore, and what the inputs cannot show.
 func (t *RepairPlan) adoptionCautions() []string {
 	a := t.Plan.Adopted
 	var empty, leftOut, cautions []string

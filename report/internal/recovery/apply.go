@@ -15,19 +15,19 @@ import (
 	"kafsck/report/internal/page"
 )
 
-// Applied prints what carrying out a plan did.
+// Applied prints the result of applying a plan.
 type Applied struct {
 	Done *repair.Done
-	// Lasted is how long it took, in words.
+	// Lasted is how long applying the plan took, in words.
 	Lasted string
 	// Patches is the command that writes the same actions as patches. It is a pointer so that Applied stays comparable.
 	Patches *[]string
 }
 
-// maxApplied is how many partitions, and runs of dropped bytes, are printed.
+// maxApplied is how many partitions and ranges of dropped bytes are printed.
 const maxApplied = 12
 
-// Print writes the verdict, what a start finds, what was dropped and where it lies, and the steps.
+// Print writes the verdict, what the next start will find, what was dropped and where it is now, and the steps.
 func (t *Applied) Print(w io.Writer) error {
 	d := t.Done
 	out := t.verdict()
@@ -69,7 +69,7 @@ func (t *Applied) Print(w io.Writer) error {
 	return page.Write(w, out)
 }
 
-// logRange is the range of a log from start to end, exclusive.
+// logRange formats the offsets [start, end) of a log.
 func logRange(start, end int64) string {
 	if start >= end {
 		return fmt.Sprintf("empty at offset %d", end)
@@ -136,7 +136,7 @@ func (t *Applied) cautions() []string {
 	return page.LabelRows("caution", escapeAll(said), maxCautions, "repair.json")
 }
 
-// dropped says which bytes are not in the result, and where they lie. It lists at most limit pieces.
+// dropped says which bytes are not in the result, and where they are now. It lists at most limit pieces.
 func (t *Applied) dropped(limit int) []string {
 	d := t.Done
 	if len(d.Dropped) == 0 {
@@ -186,7 +186,7 @@ func (t *Applied) Steps() steps.List {
 
 // next says how to revert the repair, and gives the steps.
 func (t *Applied) next() (out []string) {
-	if backups := t.Done.Backups; len(backups) > 0 { // not on a line of its own, where it would pass for a step
+	if backups := t.Done.Backups; len(backups) > 0 { // keep the command inside a sentence, so that it is not mistaken for a step
 		out = []string{"Until a broker starts, this can be reverted with " + visible.Command("kafsck", "repair", "undo", backups[0])}
 	}
 	return append(out, t.Steps().Lines(true)...)

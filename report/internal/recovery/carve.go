@@ -17,21 +17,21 @@ import (
 // Carving prints what salvage --scan found.
 type Carving struct {
 	*repair.Carving
-	Plan *repair.Plan // nil: none was made
-	Done *repair.Done // nil: nothing was carried out
-	// PlanFile is what the plan was written to, "" none.
+	Plan *repair.Plan // nil if no plan was made
+	Done *repair.Done // nil if no plan was applied
+	// PlanFile is the file that the plan was written to, or "".
 	PlanFile string
 	// WithOut is the command line with --out.
 	WithOut string
-	// NotWritten says why --out or --plan was not done, "" otherwise.
+	// NotWritten, if not "", says why nothing was written for --out or --plan.
 	NotWritten string
-	// Typed are the PATHs.
+	// Typed holds the PATHs as the user typed them.
 	Typed []string
-	// Join is the command line that salvages a partition out of the PATHs and a directory.
+	// Join returns the command line that salvages a partition from the PATHs and dirs.
 	Join func(partition string, dirs []string) string
 }
 
-// How much of it is printed; all is in --json.
+// Limits on how much is printed. --json has everything.
 const (
 	maxCarvedLogs    = 20
 	maxCarvedDetails = 10
@@ -201,7 +201,7 @@ func (t *Carving) detail(l *repair.CarvedLog) []string {
 	return append(out, page.LabelRows("doubt", escapeAll(l.Doubts), maxCarvedReasons, "--json")...)
 }
 
-// rest is what was found and is in no log, and what was not searched.
+// rest describes what was found but belongs to no log, and what was not searched.
 func (t *Carving) rest() []string {
 	var out []string
 	where := ""
@@ -263,7 +263,7 @@ func (t *Carving) next() []string {
 	return out
 }
 
-// places are the directories of the result, or those that have a log of this partition.
+// places returns the result's directories that hold a log of partition, or all of them if partition is "".
 func (t *Carving) places(partition string) []string {
 	var list []string
 	for i := range t.Logs {

@@ -66,7 +66,7 @@ func crashRows(p *repair.Plan) (out []string) {
 	return append(out, unextendedRows(after)...)
 }
 
-// unextendedWhy says, by reason, what is wrong with such replicas.
+// unextendedWhy describes each reason why a replica is not extended.
 var unextendedWhy = map[string]string{
 	"absent":     "not among the inputs. If Kafka elects it, the other replicas are truncated to its length",
 	"running":    "the broker is running, so no replica is extended",
@@ -104,7 +104,7 @@ func staleIDs(after *repair.AfterCrash, expired bool) (ids []string) {
 	return ids
 }
 
-// crashVerdict heads a plan that extends replicas.
+// crashVerdict returns the headline of a plan that extends replicas.
 func (t *RepairPlan) crashVerdict(cost *planverdict.RepairCost) []string {
 	p := t.Plan
 	head := words.Count(len(p.Actions), "action", "actions") + words.If(len(p.AfterCrash.OtherBrokers) > 0, " on this broker", "")

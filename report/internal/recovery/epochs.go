@@ -13,8 +13,7 @@ import (
 	"kafsck/report/internal/page"
 )
 
-// RepairedEpochs prints what "repair epochs" made of each
-// leader-epoch-checkpoint.
+// RepairedEpochs prints the result of "repair epochs" for each leader-epoch-checkpoint.
 type RepairedEpochs struct {
 	Paths *page.Paths
 	Scope *page.Scope
@@ -25,8 +24,8 @@ type RepairedEpochs struct {
 // maxRefused is how many refused entries of one file are listed in text.
 const maxRefused = 12
 
-// Print writes the verdict, each file that was written, the others in a line
-// each, and the commands that verify them and put them in place.
+// Print writes the verdict, each file that was written, one line for each other file, and the commands that verify and
+// install the new files.
 func (t *RepairedEpochs) Print(w io.Writer) error {
 	var changed, right []page.RepairedFile
 	written := 0
@@ -199,7 +198,7 @@ func (t *RepairedEpochs) unchangedLine(f *page.RepairedFile) string {
 // maxCommands is how many files get commands of their own.
 const maxCommands = 3
 
-// next is how to compare the files, put them in place, and verify that.
+// next returns the commands that compare the files, install them, and verify the result.
 func (t *RepairedEpochs) next(written []page.RepairedFile) []string {
 	changed := slices.DeleteFunc(slices.Clone(written), func(f page.RepairedFile) bool { return !f.Plan.Changed })
 	if len(changed) == 0 {

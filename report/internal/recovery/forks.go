@@ -9,5 +9,5 @@ import (
 // between the two histories by itself, so the text offers a command for each.
 type PlanForks struct{ list []verdict.Fork }
 
-// Add takes in the forks of one partition, of each copy the lowest.
+// Add adds the lowest fork of each copy of a partition.
 func (f *PlanForks) Add(p *incident.Partition) { f.list = append(f.list, verdict.Forks(p)...) }

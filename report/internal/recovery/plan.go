@@ -23,19 +23,19 @@ import (
 type RepairPlan struct {
 	Plan  *repair.Plan
 	Scope *page.Scope
-	// Out is the file that the plan was written to, "" none.
+	// Out is the file that the plan was written to, or "".
 	Out   string
 	Paths *page.Paths
-	// Notes counts findings that are notes, of which only a plan with All has actions.
+	// Notes counts the findings that are notes. A plan has actions for them only if All is set.
 	Notes int
 	All   bool
 	Level page.Level // batches or records
-	// Skipped: actions were left out by their names.
+	// Skipped is set if --skip named actions to leave out.
 	Skipped bool
 	Forks   PlanForks
-	// Asked are the flags that chose what is planned, to be typed again.
+	// Asked holds the flags that selected what to plan, for repeating in follow-up commands.
 	Asked []string
-	// Undecoded: some batches were too large to decode their records.
+	// Undecoded is set if some batches were too large to decode their records.
 	Undecoded bool
 	// Replan is needed for a plan that adopts topics.
 	Replan Replan
@@ -43,11 +43,11 @@ type RepairPlan struct {
 	cost         planverdict.RepairCost
 	followers    planverdict.SelfTruncating
 	undetermined int // partitions
-	// undeterminedWhy names the first of them, with its cause.
+	// undeterminedWhy names the first undetermined partition and the cause.
 	undeterminedWhy string
 }
 
-// Add takes in a judged partition, so that the plan can be related to its forks and losses.
+// Add adds a judged partition, so that the plan can be related to its forks and losses.
 func (t *RepairPlan) Add(p *incident.Partition) {
 	t.Forks.Add(p)
 	t.cost.Add(p)
@@ -58,7 +58,7 @@ func (t *RepairPlan) Add(p *incident.Partition) {
 	}
 }
 
-// Print writes the verdict, each action, what is left, and the next command.
+// Print writes the verdict, each action, what is left unrepaired, and the next command.
 func (t *RepairPlan) Print(w io.Writer) error {
 	p := t.Plan
 	if p.Inseparable() != nil {
@@ -253,7 +253,8 @@ func droppedPhrase(cost *planverdict.RepairCost) string {
 	return s + ", " + heldByIDs(cost.HeldBy)
 }
 
-// planRoot names a root of a plan, "" for none and for the only one of a partition directory.
+// planRoot names root i of a plan. It returns "" if there is no such root, or if the plan's only root is a partition
+// directory.
 func planRoot(p *repair.Plan, i *int) string {
 	if i == nil || *i < 0 || *i >= len(p.Roots) || p.Roots[*i].Name == "." {
 		return ""
@@ -285,7 +286,7 @@ func (t *RepairPlan) next() (out []string) {
 	return append(out, t.Steps().Lines(page.ShowsAll(t.Paths))...)
 }
 
-// flags are those of this run that chose what is planned.
+// flags returns the flags of this run that selected what to plan.
 func (t *RepairPlan) flags() (flags []string) {
 	if t.All {
 		flags = append(flags, "--all")

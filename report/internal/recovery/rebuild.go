@@ -15,7 +15,7 @@ import (
 	"kafsck/report/internal/page"
 )
 
-// unrebuilt words the parts of the metadata that are missing, except for the ACLs, which come first.
+// unrebuilt describes the missing parts of the metadata, except for the ACLs, which are reported first.
 var unrebuilt = map[repair.Unrebuilt]string{
 	repair.NoCredentials:    "SCRAM users, delegation tokens and passwords in dynamic settings",
 	repair.NoQuotas:         "quotas",
@@ -36,7 +36,7 @@ func aclWarning(r *repair.Rebuilt) []string {
 	return nil
 }
 
-// rebuilding is the text of a plan that rebuilds the metadata, down to its next command.
+// rebuilding returns the text of a plan that rebuilds the metadata, up to its next command.
 func (t *RepairPlan) rebuilding() (body []string) {
 	r := t.Plan.Rebuilt
 	partitions, byReplicas, uneven := 0, map[int]int{}, false

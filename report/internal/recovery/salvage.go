@@ -20,10 +20,10 @@ import (
 // Salvage prints what a salvage would do, or did.
 type Salvage struct {
 	Plan  *repair.Plan
-	Done  *repair.Done // nil: nothing was carried out
+	Done  *repair.Done // nil if the plan was not applied
 	Paths *page.Paths
 	Scope *page.Scope
-	File  string // that the plan was written to, "" none
+	File  string // the file that the plan was written to, or ""
 	Args  []string
 	// Lost is what kafsck loss counts in the same partitions.
 	Lost verdict.Totals
@@ -44,7 +44,7 @@ func (t *Salvage) Print(w io.Writer) error {
 	for i := range list {
 		body = page.Paragraphs(body, t.partition(&list[i]))
 		if len(body) > page.LongestText && !page.ShowsDetail(t.Paths) {
-			break // this will be folded
+			break // the text will be folded anyway
 		}
 	}
 	foot := []string{page.CheckedLine(t.Scope)}
@@ -173,7 +173,7 @@ func excludedProse(s *repair.Salvaged, what string, of func(*repair.SalvagedPart
 	return fmt.Sprintf("%s %s (%s)", words.Count(all.Batches, "batch", "batches"), what, in)
 }
 
-// contradicted reports whether whole batches are not in the result because others contradict them.
+// contradicted reports whether intact batches were left out of the result because other batches contradict them.
 func (t *Salvage) contradicted() bool {
 	return slices.ContainsFunc(t.Plan.Salvaged.Partitions, func(p repair.SalvagedPartition) bool { return p.Contradicted != nil })
 }
@@ -247,7 +247,7 @@ func (t *Salvage) partition(p *repair.SalvagedPartition) []string {
 	return out
 }
 
-// copies says what the result has of each copy.
+// copies says what each copy contributes to the result.
 func (t *Salvage) copies(p *repair.SalvagedPartition) []string {
 	var rows []string
 	for i := range p.Copies {

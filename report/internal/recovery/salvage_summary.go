@@ -19,7 +19,7 @@ type salvagedTopic struct {
 	batches, missingOffsets, leftOutBatches int64
 }
 
-// salvagedTopics adds up partitions by topic, those with the most missing first.
+// salvagedTopics adds up partitions by topic. The topics that lack the most come first.
 func salvagedTopics(partitions []repair.SalvagedPartition) []*salvagedTopic {
 	topics := map[string]*salvagedTopic{}
 	for i := range partitions {

@@ -56,7 +56,7 @@ func (t *RepairPlan) summary() (out []string) {
 		out = append(append(out, "", "Not repaired:"), leftLines(t.Plan, false)...)
 	}
 	if len(t.Asked) > 0 {
-		example = "" // ids and cuts refer to the whole selection
+		example = "" // action ids and cuts are valid only for the full selection
 	}
 	return append(append(out, ""), page.UnfoldHint(t.Paths, example, "repair", append([]string{"plan"}, t.flags()...)...)...)
 }

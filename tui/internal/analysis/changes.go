@@ -13,12 +13,12 @@ import (
 	"kafsck/tui/internal/ui"
 )
 
-// changeList is the history of one partition, with what each change has to do with an unclean election.
+// changeList is the history of one partition, and how each change relates to an unclean election.
 type changeList struct {
 	partitionHistory
 	descriptions []string
-	// unclean maps the index of a change to that of its unclean election. enables maps it to the elections that the
-	// change made possible, by removing the later leader from the ISR.
+	// unclean maps the index of a change to the index of its unclean election. enables maps it to the elections that
+	// the change made possible by removing their winner from the ISR.
 	unclean map[int]int
 	enables map[int][]int
 }
@@ -125,7 +125,7 @@ func (f *changeList) severity(row int) narrate.Level {
 	return narrate.LevelNone
 }
 
-// happened says what a change did, and what it has to do with a loss.
+// happened says what a change did, and how it relates to a loss.
 func (f *changeList) happened(row int) string {
 	text := f.descriptions[row] + words.If(len(f.enables[row]) > 0, "; this made the loss possible", "")
 	if k, ok := f.unclean[row]; ok {

@@ -14,7 +14,7 @@ import (
 type startRow struct {
 	broker *incident.BrokerStart
 	dir    *broker.StartedDir
-	part   *broker.StartedPartition // nil: the broker itself
+	part   *broker.StartedPartition // nil in the row of the broker itself
 	level  narrate.Level
 	// The cells. For a broker, the numbers are sums over the directories listed below it.
 	name, state, outcome, where string

@@ -9,7 +9,7 @@ import (
 	"kafsck/tui/internal/ui"
 )
 
-// historyScreen lists what the cluster metadata record of a partition, newest below.
+// historyScreen lists a partition's changes in the cluster metadata, newest last.
 type historyScreen struct {
 	state.PartitionList
 	// metadataOnly is set for a partition that has no directory among the inputs. Index is -1 then.
@@ -54,7 +54,7 @@ func (s *historyScreen) Start() ui.Task {
 	})
 }
 
-// show starts on the newest change.
+// show displays the history with the newest change selected.
 func (s *historyScreen) show(c ui.Content) ui.Task {
 	defer s.MoveTo(math.MaxInt)
 	return s.Show(c)

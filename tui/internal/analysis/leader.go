@@ -16,8 +16,8 @@ import (
 	"kafsck/tui/internal/ui"
 )
 
-// leadersScreen lists each live replica as leader, best first. The details say what the followers do then, and what
-// is lost. It only predicts.
+// leadersScreen lists each live replica as a possible leader, best first. The details say what the followers would do
+// and what would be lost. The screen only predicts.
 type leadersScreen struct{ state.PartitionList }
 
 // NewLeaders predicts what happens with each replica as leader.

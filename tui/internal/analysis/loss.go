@@ -17,7 +17,7 @@ import (
 // candidate would lose.
 type lossScreen struct {
 	state.PartitionList
-	of *incident.Candidacy // whose losses are shown; nil means those of the partition
+	of *incident.Candidacy // the candidate whose losses are shown; nil shows the partition's losses
 }
 
 // NewLoss lists what a partition has lost.
@@ -54,7 +54,8 @@ func (s *lossScreen) Start() ui.Task {
 	return s.Load(s.show)
 }
 
-// show lists the losses of the candidate, else of the partition, else of every possible leader.
+// show lists the losses of the candidate if there is one, otherwise those of the partition, otherwise those of every
+// possible leader.
 func (s *lossScreen) show(p *incident.Partition) ui.Task {
 	var list []listedLoss
 	add := func(losses []incident.Loss, leader *incident.BrokerRef) {
@@ -106,7 +107,7 @@ func (s *lossScreen) openLost(x listedLoss, ctl ui.Control) {
 	}
 }
 
-// listedLoss is a loss, and the candidate under whom it would be one.
+// listedLoss is a loss, and the candidate whose election would cause it.
 type listedLoss struct {
 	loss  *incident.Loss
 	leads *incident.BrokerRef // nil for the current leader

@@ -64,7 +64,8 @@ func (s *metadataScreen) Start() ui.Task {
 	})
 }
 
-// historyOf returns the history of a row. With the partition's logs, that also says what an unclean election lost.
+// historyOf returns the history screen for a row. If the partition's logs are among the inputs, the screen also says
+// what an unclean election lost.
 func (s *metadataScreen) historyOf(t partitionHistory) ui.Screen {
 	if i := slices.IndexFunc(s.w.Refs, func(ref incident.Ref) bool { return t.isOf(ref.Cluster, ref.Name, ref.TopicID) }); i >= 0 {
 		return NewHistory(s.w, state.ScreenRoute{Partition: i})
@@ -72,7 +73,8 @@ func (s *metadataScreen) historyOf(t partitionHistory) ui.Screen {
 	return &historyScreen{state.NewPartitionList(s.w, -1), &t}
 }
 
-// isOf reports whether this is the history of a partition. Without topic ids, a name means the topic that still exists.
+// isOf reports whether t is the history of the given partition. Without topic ids, a name refers to the topic that
+// still exists.
 func (t partitionHistory) isOf(cluster *incident.Cluster, name, topicID string) bool {
 	if topicID == "" || t.x.TopicID() == "" {
 		return t.h.Cluster == cluster && t.x.Name == name && t.x.Topic.RemovedAt < 0

@@ -18,9 +18,8 @@ import (
 	"kafsck/tui/internal/ui"
 )
 
-// startScreen lists what the next start of every broker does: a row for the broker, then
-// one for each partition directory; below the actions on the selected one. Nothing is
-// performed.
+// startScreen lists what the next start of every broker would do. Each broker has a row, followed by one for each
+// partition directory. The actions on the selected row appear below the list. None of them is performed.
 type startScreen struct {
 	*ui.List
 	w      *state.Session
@@ -35,7 +34,7 @@ type predictedStarts struct {
 	tally   verdict.StartTally
 	effects map[*broker.StartedPartition]verdict.StartEffects
 	unread  []logdir.PathError
-	// analysed has the partitions that the user asked about. All of them would not fit in memory.
+	// analysed holds only the partitions that the user asked about, because all partitions would not fit in memory.
 	analysed map[*broker.StartedPartition]*incident.Partition
 }
 
@@ -69,8 +68,8 @@ func NewStarts(w *state.Session, r state.ScreenRoute) ui.Screen {
 	return &startScreen{w: w, only: w.NameOf(r.Partition), List: ui.NewList(2)}
 }
 
-// Partition is the index of the partition that the screen is about, of the first one
-// where it is about all.
+// Partition returns the index of the screen's partition. If the screen shows all partitions, it returns the selected
+// one, or else the first.
 func (s *startScreen) Partition() int {
 	if r := s.Row(); s.only == "" && r >= 0 {
 		if x := s.list[r]; x.part != nil {
@@ -124,7 +123,8 @@ func (s *startScreen) show(starts *predictedStarts) ui.Task {
 	return task
 }
 
-// openRow adds what the start loses to the details of a directory. If they have it, it opens the segments.
+// openRow adds the losses from the start to a directory's details. If the details already show them, it opens the
+// segments.
 func (s *startScreen) openRow(row int, ctl ui.Control) {
 	x, starts := s.list[row], s.starts.Starts
 	if x.part == nil {
@@ -142,7 +142,7 @@ func (s *startScreen) openRow(row int, ctl ui.Control) {
 	}
 }
 
-// verdict is all starts in a sentence or two.
+// verdict summarises all starts in a sentence or two.
 func (s *startScreen) verdict() (narrate.Level, string) {
 	tally := &s.starts.tally
 	var sentences []string

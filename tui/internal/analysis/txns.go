@@ -14,19 +14,19 @@ import (
 	"kafsck/tui/internal/ui"
 )
 
-// txnsScreen lists the transactions of one copy: open ones first, with why they hang or
-// do not, then the finished ones.
+// txnsScreen lists the transactions of one copy. Open ones come first, each with the reason why it is or is not
+// hanging. Finished ones follow.
 type txnsScreen struct {
 	state.PartitionList
 	want string // the directory of the copy to show first; "" means the leader's
 	all  *incident.Transactions
-	copy int // index of all.Copies
+	copy int // index into all.Copies
 	list []txn
 	// caveat says why the list lacks finished transactions of this copy. It is "" once all are there.
 	caveat string
 }
 
-// txn is what is kept of a transaction: there may be millions.
+// txn holds only a few facts about a transaction, because there may be millions.
 type txn struct {
 	producer, first, last, marker, firstMs, records int64
 	epoch                                           int16
@@ -89,13 +89,13 @@ func (s *txnsScreen) begin(all *incident.Transactions) ui.Task {
 	return s.read()
 }
 
-// Deliver takes the finished transactions, which come in the order of their markers.
+// Deliver receives the finished transactions, which arrive in the order of their markers.
 func (s *txnsScreen) Deliver(v any, _ ui.Control) ui.Task {
 	switch v := v.(type) {
 	case txnChunk:
 		s.list, s.caveat = append(s.list, v.list...), v.caveat
 	case error:
-		if s.caveat = "Some transactions could not be read."; s.Waiting() != "" { // there is no list to add that to
+		if s.caveat = "Some transactions could not be read."; s.Waiting() != "" { // there is no list yet to show the caveat on
 			return nil
 		}
 	}

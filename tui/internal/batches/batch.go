@@ -21,16 +21,16 @@ type batchScreen struct {
 	target  logseek.Target // where to start; once a batch is shown, its position
 	data    *batchData
 	reading bool
-	finding *finding.Finding // what it was opened for, or nil
+	finding *finding.Finding // the finding that the screen was opened for, or nil
 
-	fixed       []field      // of the frame
+	fixed       []field      // the frame's own fields
 	opened      []openRecord // records whose fields are shown, ascending
-	ui.Viewport              // in the lines of the tree
+	ui.Viewport              // scrolls the lines of the tree
 
 	hex        ui.HexPane
-	in         space // of the bytes at the right
-	inHex      bool  // the keys go to the bytes
-	wantedByte int64 // byte of the file that was asked for, -1 none
+	in         space // the space that the bytes on the right come from
+	inHex      bool  // the hex pane has the focus
+	wantedByte int64 // the requested byte of the file, or -1
 	// wantedRecord counts from 1; 0 means none.
 	wantedRecord int
 }
@@ -39,7 +39,7 @@ type batchScreen struct {
 type openRecord struct {
 	record int
 	fields []field
-	peek   bool // only because the cursor in the bytes is in it
+	peek   bool // open only because the hex cursor is inside the record
 }
 
 // NewBatch opens the batch at a target. f is the finding to show above it, or nil.
@@ -133,7 +133,7 @@ func (s *batchScreen) Deliver(v any, ctl ui.Control) ui.Task {
 		}
 		s.show(v)
 		return s.hex.Load()
-	case *seekResult: // of the search for a fault
+	case *seekResult: // the result of searching for a fault
 		if v.note == "" {
 			return s.read(v.log, logseek.Position.At(v.Frames[v.Selected].Pos), v.Bounds)
 		}
@@ -175,7 +175,7 @@ func (s *batchScreen) show(d *batchData) {
 	s.wantedByte = -1
 }
 
-// showSpace shows the bytes of a space at the right.
+// showSpace shows the bytes of a space in the right pane.
 func (s *batchScreen) showSpace(in space) {
 	if s.in == in {
 		return
@@ -258,7 +258,7 @@ func (s *batchScreen) handleTree(in ui.Intent, ctl ui.Control) {
 	}
 }
 
-// openRecords opens the records at the selected one.
+// openRecords opens the list of records at the selected record.
 func (s *batchScreen) openRecords(ctl ui.Control) {
 	if !s.data.frame.HasHeader() {
 		ctl.Notify("there are no records in these bytes")

@@ -13,7 +13,7 @@ import (
 type FrameCount struct {
 	Batches, records, other int64
 	faults                  int64
-	First, Last             int64 // smallest and largest timestamp, ms; -1 none
+	First, Last             int64 // smallest and largest timestamp in milliseconds, or -1 if there is none
 }
 
 func (c FrameCount) Text() string {

@@ -21,22 +21,22 @@ type batchData struct {
 	decoder record.Decoder
 	log     *Log
 	frame   logseek.Frame
-	// raw is the whole frame; nil where it is no batch or too large: then its bytes are
-	// read where they are looked at. start is its first bytes, at most 61.
+	// raw is the entire frame. It is nil if the frame is not a batch or is too large; the bytes are then read as they
+	// are viewed. start holds up to 61 of the frame's first bytes.
 	raw, start []byte
 	fileSize   int64
 
 	compressed bool
-	// payload are the records, decompressed; nil where they could not be. Of a message that
-	// is not compressed it is raw.
+	// payload holds the decompressed records, or nil if they could not be decompressed. For an uncompressed message it
+	// equals raw.
 	payload   []byte
-	records   []record.Record // they borrow their bytes
-	problem   string          // why fewer records than the header claims
+	records   []record.Record // they refer to their bytes without copying them
+	problem   string          // why there are fewer records than the header claims
 	overLimit bool            // the problem is a size limit of kafsck
 	computed  uint32
 	flip      *batch.Flip
 	note      string
-	selected  int // record that was asked for, -1 none
+	selected  int // the requested record, or -1
 }
 
 // readBatch returns a task that reads and decodes one frame.
@@ -131,8 +131,8 @@ func (d *batchData) unpack(raw *segment.Frame) (err error) {
 	return err
 }
 
-// inTree is the number of records that have a line of their own in the tree of fields. A message that is not
-// compressed is its own only record.
+// inTree returns the number of records that have their own line in the tree of fields. It is 0 for an uncompressed
+// message, which is itself the record.
 func (d *batchData) inTree() int {
 	if d.frame.IsMessage() && !d.compressed {
 		return 0
@@ -142,8 +142,7 @@ func (d *batchData) inTree() int {
 
 func (d *batchData) recordsText() string { return words.Count(len(d.records), "record", "records") }
 
-// offsets are the first and the last one, both inclusive. The header of a wrapper has the
-// last one only.
+// offsets returns the first and last offset, both inclusive. A wrapper's header holds only the last one.
 func (d *batchData) offsets() (first, last int64) {
 	if n := len(d.records); d.frame.IsMessage() && n > 0 {
 		return d.records[0].Offset, d.records[n-1].Offset

@@ -13,7 +13,7 @@ import (
 	"kafsck/tui/internal/ui"
 )
 
-// space says what the bytes of a field are counted in.
+// space says which bytes a field's positions refer to.
 type space uint8
 
 const (
@@ -24,13 +24,13 @@ const (
 
 // field is a line of the field tree.
 type field struct {
-	name     string // Kafka's
-	value    string // raw
+	name     string // as Kafka names it
+	value    string // not escaped
 	from, to int64  // bytes [from, to) in its space
 	in       space
 	depth    int
 	level    narrate.Level
-	// jump: opening it goes to this byte of the frame, -1 nowhere.
+	// jump is the byte of the frame to go to when the field is opened; -1 means none.
 	jump int64
 }
 
@@ -42,8 +42,8 @@ func (l *fieldList) add(name string, from, to int64, value string) *field {
 	return &(*l)[len(*l)-1]
 }
 
-// batchFields are the fields of the header of magic 2, in the order of the bytes (see
-// batch.Header). raw is the frame, or its first bytes where that is not in memory.
+// batchFields returns the header fields of a magic 2 batch in byte order (see batch.Header). If the frame is not in
+// memory, raw holds only its first bytes.
 //
 // Source: org.apache.kafka.common.record.DefaultRecordBatch.
 func batchFields(d *batchData) []field {
@@ -179,8 +179,7 @@ func innerFields(r *record.Record, wrapper *batch.LegacyHeader) []field {
 	return out
 }
 
-// messageFields are the fields of the message that fills raw, which is nil where it is not in
-// memory.
+// messageFields returns the fields of the message in raw. raw is nil if the message is not in memory.
 func messageFields(raw []byte, h *batch.LegacyHeader) []field {
 	var out fieldList
 	add := out.add
@@ -240,7 +239,7 @@ func otherFields(d *batchData) []field {
 	if len(d.start) < 12 {
 		return out
 	}
-	// What a header that Kafka would read here says.
+	// Show the header that Kafka would read from these bytes.
 	add("baseOffset as read", 0, 8, ui.Itoa(int64(binary.BigEndian.Uint64(d.start))))
 	length := int64(int32(binary.BigEndian.Uint32(d.start[8:])))
 	claim := add("batchLength as read", 8, 12, ui.Itoa(length))

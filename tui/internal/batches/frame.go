@@ -36,7 +36,7 @@ func frameJSON(f *logseek.Frame, file string) any {
 	return m
 }
 
-// frameLevel grades a frame. With gaps, offsets may be missing, as in a compacted log.
+// frameLevel returns the severity of a frame. If gaps is set, missing offsets are expected, as in a compacted log.
 func frameLevel(f *logseek.Frame, gaps bool) narrate.Level {
 	switch {
 	case f.Kind == segment.Junk, f.InLog() && f.Damage != nil, f.Order == logseek.Overlaps:
@@ -59,7 +59,7 @@ func damageText(f *logseek.Frame) string {
 	return f.Damage.Error()
 }
 
-// DescribeFrame grades and words bytes that are not a batch.
+// DescribeFrame returns the severity and a description of bytes that are not a batch.
 func DescribeFrame(f *logseek.Frame) (narrate.Level, string) {
 	return frameLevel(f, true), frameText(f)
 }

@@ -53,7 +53,7 @@ func NewList(w *state.Session, l *Log, t logseek.Target) ui.Screen {
 	s.Table = ui.NewTable(frameRows(l, "", nil), 0)
 	s.frames = ui.NewWindow[logseek.Frame](&s.Viewport, framesKept)
 	s.UnsortableWhy = "this list is read as you scroll, so it cannot be sorted; filter it with / or z"
-	s.Col = 1 // the offset
+	s.Col = 1 // the offset column
 	return s
 }
 
@@ -85,7 +85,7 @@ func (s *batchesScreen) Bindings() []ui.Binding {
 	}
 }
 
-// open opens the selected frame, or its records if it has any.
+// open opens the selected frame. If records is set and the frame has records, it opens those instead.
 func (s *batchesScreen) open(records bool, ctl ui.Control) {
 	if f := s.frames.Current(); f != nil && records && f.InLog() {
 		ctl.Open(RecordsRoute{s.log, logseek.Position.At(f.Pos), -1})
@@ -164,7 +164,7 @@ func (s *batchesScreen) nextFault(from *logseek.Frame, in ui.Intent, ctl ui.Cont
 	return seekFault(s.log, from.Pos, in == ui.Next)
 }
 
-// prefetch reads on when the cursor comes near an end of the frames in memory.
+// prefetch reads more frames when the cursor nears either end of those in memory.
 func (s *batchesScreen) prefetch() ui.Task {
 	before, after := s.frames.Lacks(max(2*s.Height, logseek.FramesBefore))
 	if !before && !after {
@@ -176,7 +176,8 @@ func (s *batchesScreen) prefetch() ui.Task {
 	return readBackward(s.log, s.frames.Items[0].Pos, s.frames.Current().Pos, s.bounds)
 }
 
-// goTo cancels pending reads and seeks a target. The old rows stay until it is found, unless they are those of a scan.
+// goTo cancels pending reads and seeks a target. The old rows stay until the target is found, unless they came from a
+// scan.
 func (s *batchesScreen) goTo(l *Log, t logseek.Target, ctl ui.Control) ui.Task {
 	ctl.Restart()
 	s.scan, s.loaded, s.frames.Reading = nil, s.loaded && s.scan == nil, true

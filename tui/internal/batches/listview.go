@@ -62,7 +62,7 @@ func (s *batchesScreen) Position() string {
 	return text + ui.Itoa(min(f.Pos*100/size, 99)) + "% of " + ui.HumanBytes(size)
 }
 
-// Save writes the marked batches, or else all of the segment that pass the filter. It reads them again.
+// Save rereads and writes the marked batches, or else all batches of the segment that pass the filter.
 func (s *batchesScreen) Save(format string) (func(io.Writer) error, error) {
 	l, keep := s.log, cmp.Or(s.scan, &scan{}).matcher(s.log)
 	if marked := maps.Clone(s.marked); len(marked) > 0 {

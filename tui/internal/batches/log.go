@@ -19,12 +19,12 @@ import (
 
 func hex32(n uint32) string { return fmt.Sprintf("0x%08x", n) }
 
-// Log is the segments of one log with what is known about it. Tasks share it, so it is copied
-// instead of changed.
+// Log holds the segments of one log and what is known about the log. Tasks share a Log, so it is copied instead of
+// changed.
 type Log struct {
 	logseek.Log
 	part *logdir.Partition
-	// Gaps: offsets may be missing, as in a compacted log.
+	// Gaps means that offsets may be missing, as in a compacted log.
 	Gaps  bool
 	copy  *incident.Copy // nil: not analysed
 	state replica.State  // "": see State
@@ -55,7 +55,7 @@ func LiveLog(dir *logdir.Partition) *Log {
 	return nil
 }
 
-// LogContaining is the log that a .log file belongs to: those of its directory with the same
+// LogContaining returns the log that a .log file belongs to, which consists of the directory's segments with the same
 // suffix.
 func LogContaining(part *logdir.Partition, file *logdir.File) *Log {
 	l := &Log{part: part, Gaps: true}
@@ -63,7 +63,7 @@ func LogContaining(part *logdir.Partition, file *logdir.File) *Log {
 	return l.atFile(file)
 }
 
-// atFile returns the log at one of its segments, or nil if it has no such file. l may be nil.
+// atFile returns the log positioned at the segment of file, or nil if it has no such segment. l may be nil.
 func (l *Log) atFile(file *logdir.File) *Log {
 	if l != nil {
 		if i := slices.IndexFunc(l.Segments, func(s *logdir.Segment) bool { return s.Log == file }); i >= 0 {
@@ -142,8 +142,7 @@ func SnapshotLog(part *logdir.Partition, f *logdir.File) *Log {
 	return &Log{Log: logseek.Log{Segments: []*logdir.Segment{{Log: f}}}, part: part, Gaps: true}
 }
 
-// LogOfFile is the log that a .log file is a part of: that of the copy, if it is one of
-// its segments.
+// LogOfFile returns the log that a .log file belongs to. It prefers the copy's log if the file is one of its segments.
 func LogOfFile(p *incident.Partition, c *incident.Copy, part *logdir.Partition, f *logdir.File) *Log {
 	if c != nil {
 		return cmp.Or(LogOf(p, c).atFile(f), LogContaining(part, f))
@@ -151,8 +150,8 @@ func LogOfFile(p *incident.Partition, c *incident.Copy, part *logdir.Partition, 
 	return LogContaining(part, f)
 }
 
-// OpenRecords opens the records of a directory at their start, without waiting for any analysis. A directory without
-// a segment gives those of its newest metadata snapshot. It reports whether there was anything to open; dir may be nil.
+// OpenRecords opens the records of a directory at their start, without waiting for any analysis. If the directory has
+// no segment, it opens the newest metadata snapshot. It reports whether there was anything to open. dir may be nil.
 func OpenRecords(dir *logdir.Partition, ctl ui.Control) bool {
 	if dir == nil {
 		return false

@@ -69,7 +69,7 @@ func (s *batchScreen) fieldDetail(w, h int, st *ui.Theme) []string {
 	return nil
 }
 
-// paneHead is the title of a pane; that with the keys has a sign.
+// paneHead returns the title of a pane, with a marker if the pane has the focus.
 func (s *batchScreen) paneHead(text string, w int, focus bool, st *ui.Theme) string {
 	if focus {
 		return st.Header.Underline(true).Render(ui.Cut("▸ "+text, w))

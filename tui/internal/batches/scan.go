@@ -68,7 +68,7 @@ func (s *batchesScreen) startScan(x *scan) ui.Task {
 	return ui.Stream(func(ctx context.Context, emit func(any) bool) any {
 		var hits []logseek.Frame
 		publish := func(done bool) {
-			found := hits // later hits lie beyond its length
+			found := hits // later appends do not change this slice
 			emit(ui.Callback(func() ui.Task {
 				s.frames.Items, x.done, x.truncated = found, done, len(found) == maxHits
 				s.show()
@@ -105,7 +105,7 @@ func (x *scan) emptyText(failed error) string {
 	return "No batch matches the filter. To search keys and values, press esc, r and /."
 }
 
-// status follows the position in the status line.
+// status returns the text that follows the position in the status line.
 func (x *scan) status(failed error) string {
 	switch {
 	case x.truncated:

@@ -9,7 +9,6 @@ import (
 	"kafsck/tui/internal/ui"
 )
 
-// seekResult is the result of a seek.
 type seekResult struct {
 	*logseek.Window
 	log  *Log   // at the window's segment
@@ -76,13 +75,13 @@ func seekFault(l *Log, pos int64, ahead bool) ui.Task {
 	}
 }
 
-// extension is frames after or before those in memory.
+// extension holds frames that follow or precede those in memory.
 type extension struct {
 	*logseek.Window
 	back bool
 }
 
-// readForward reads on after the last frame.
+// readForward reads the frames after last.
 func readForward(l *Log, last logseek.Frame) ui.Task {
 	return func(ctx context.Context) any {
 		w, err := l.After(ctx, last)

@@ -15,8 +15,8 @@ func (s *batchScreen) lines() int {
 	return n
 }
 
-// line returns the record on a line and the index of its field. record is -1 for a field of the
-// frame, at is -1 for a record's own line.
+// line returns the record on line i and the index of the field shown there. record is -1 for a field of the frame, and
+// at is -1 for the record's own line.
 func (s *batchScreen) line(i int) (record, at int) {
 	if i < len(s.fixed) {
 		return -1, i
@@ -46,7 +46,7 @@ func (s *batchScreen) lineOf(record int) int {
 	return n
 }
 
-// openedAt is the entry of a record whose fields are shown, nil if they are not.
+// openedAt returns the entry of an expanded record, or nil if the record is collapsed.
 func (s *batchScreen) openedAt(record int) *openRecord {
 	for k := range s.opened {
 		if s.opened[k].record == record {

@@ -19,17 +19,17 @@ import (
 	"kafsck/tui/internal/record"
 )
 
-// diffItem is a batch or a record of one side; the zero value is nothing.
+// diffItem is a batch or a record of one side. The zero value means that the side has none.
 type diffItem struct {
 	ok         bool
 	base, last int64
 	epoch      int32
-	sum        uint32 // of a batch its CRC, of a record that of its content
+	sum        uint32 // the batch's CRC, or a checksum of the record's content
 	records    int32
 	damaged    bool
 	isRecord   bool
 	timeMs     int64
-	text       string // raw: a record's key and value, shortened
+	text       string // a record's key and value, shortened and not escaped
 	// record is nil for a batch, and for a record that is too large to keep.
 	record *record.Record
 	block  replica.Block // of a batch
@@ -40,8 +40,8 @@ type diffRow struct {
 	at   int64
 	side [2]diffItem
 	same rowMatch
-	hunk int   // index of the difference that it is part of, -1 none
-	to   int64 // of a fold: [at, to) is left out; else 0
+	hunk int   // index of the difference that contains the row; -1 for none
+	to   int64 // if the row is a fold, [at, to) is left out; otherwise 0
 	next diffPlace
 }
 
@@ -49,8 +49,8 @@ type diffRow struct {
 type rowMatch uint8
 
 const (
-	identical    rowMatch = iota // batch and epoch, or record
-	epochDiffers                 // the records, under another leader epoch
+	identical    rowMatch = iota // same batch and epoch, or same record
+	epochDiffers                 // same records, but another leader epoch
 	different
 	leftOnly // only the left side has it
 	rightOnly
@@ -58,10 +58,10 @@ const (
 
 func (r *diffRow) fold() bool { return r.to > 0 }
 
-// diffPlace is up to where both sides are read, exclusive.
+// diffPlace holds the exclusive offset up to which each side has been read.
 type diffPlace [2]int64
 
-// diffSource reads two logs in step, in windows: neither is ever read whole.
+// diffSource reads two logs in step, one window at a time. It never reads either log in full.
 type diffSource struct {
 	logs    [2]*replica.Log
 	hunks   []diffHunk // by offset
@@ -69,7 +69,7 @@ type diffSource struct {
 	to      int64      // the later log end
 	decoder record.Decoder
 	records bool // rows are records, else batches
-	context int  // equal rows shown around a difference, -1 all
+	context int  // number of equal rows shown around a difference; -1 shows all
 }
 
 // diffHunk is a difference of this pair.
@@ -77,10 +77,10 @@ type diffHunk struct {
 	from, to int64
 	kind     diff.Kind
 	level    narrate.Level
-	text     string // raw
+	text     string // not escaped
 }
 
-// hunkAt is the index of the difference that overlaps [from, to), -1 none.
+// hunkAt returns the index of the difference that overlaps [from, to), or -1.
 func (d *diffSource) hunkAt(from, to int64) int {
 	return slices.IndexFunc(d.hunks, func(h diffHunk) bool { return from < max(h.to, h.from+1) && to > h.from })
 }
@@ -90,7 +90,7 @@ func (d *diffSource) worst() diffHunk {
 	return slices.MaxFunc(d.hunks, func(a, b diffHunk) int { return cmp.Compare(a.level, b.level) })
 }
 
-// items are the batches or records of a side that hold an offset from from on.
+// items yields the batches or records of one side that contain an offset at or after from.
 func (d *diffSource) items(side int, from int64) iter.Seq2[diffItem, error] {
 	return func(yield func(diffItem, error) bool) {
 		log := d.logs[side]
@@ -122,7 +122,7 @@ func (d *diffSource) items(side int, from int64) iter.Seq2[diffItem, error] {
 					return
 				}
 				if err != nil {
-					break // a batch that cannot be decoded is shown as one
+					break // a batch that cannot be decoded is shown as a single item
 				}
 				none = false
 				if r.Offset < from {
@@ -142,8 +142,8 @@ func (d *diffSource) items(side int, from int64) iter.Seq2[diffItem, error] {
 	}
 }
 
-// savedRecords returns the records that a bundle has saved of a batch, by offset. They are only
-// shown: bundles are compared by hashes, since the other side may have nothing else.
+// savedRecords returns the records of a batch that a bundle has saved, by offset. They are for display only. Bundles
+// are compared by hashes, because the other side may have only hashes.
 func (d *diffSource) savedRecords(log *replica.Log, b *replica.Block, unpack *batch.Decompressor) (map[int64]*record.Record, error) {
 	if !log.FromBundle() || b.Legacy || log.Lacks(b.Base, b.Next(), bundle.Records) != nil {
 		return nil, nil
@@ -217,7 +217,7 @@ func compareItems(a, b *diffItem) rowMatch {
 	return different
 }
 
-// rows yields both sides from a place on, aligned by offset. An error comes last.
+// rows yields the rows of both sides, aligned by offset and starting at the given place. An error ends the sequence.
 func (d *diffSource) rows(ctx context.Context, at diffPlace) iter.Seq2[diffRow, error] {
 	return func(yield func(diffRow, error) bool) {
 		var pull [2]func() (diffItem, error, bool)
@@ -227,7 +227,7 @@ func (d *diffSource) rows(ctx context.Context, at diffPlace) iter.Seq2[diffRow, 
 			defer stop()
 			pull[i] = next
 		}
-		// take moves on in the sides that the last row has used. A side that has ended gives the zero item.
+		// take advances the sides that the last row used. A side that has ended yields the zero item.
 		use := [2]bool{true, true}
 		take := func() bool {
 			for i := range head {
@@ -296,7 +296,7 @@ func (d *diffSource) before(ctx context.Context, offset int64, n int) ([]diffRow
 				break
 			}
 			if r.at < from && from > d.from {
-				continue // the other side's part may lie before what is read
+				continue // the other side's part of this row may precede the range that was read
 			}
 			if out = append(out, r); len(out) > 2*n {
 				out = slices.Delete(out, 0, len(out)-n)
@@ -308,7 +308,7 @@ func (d *diffSource) before(ctx context.Context, offset int64, n int) ([]diffRow
 	}
 }
 
-// after are the first n rows from an offset on.
+// after returns the first n rows at or after an offset.
 func (d *diffSource) after(ctx context.Context, offset int64, n int) ([]diffRow, error) {
 	var out []diffRow
 	if n <= 0 {
@@ -325,12 +325,11 @@ func (d *diffSource) after(ctx context.Context, offset int64, n int) ([]diffRow,
 	return out, nil
 }
 
-// noFold: equal rows are not counted until the next difference.
+// noFold is a count of equal rows that prevents folding until the next difference.
 const noFold = math.MinInt32
 
-// forward reads at least n rows from a place on, without the equal ranges that lie
-// further than context from a difference. since counts the equal rows after the last
-// difference.
+// forward reads at least n rows, starting at a place. It folds equal rows that are more than context rows away from a
+// difference. since counts the equal rows after the last difference.
 func (d *diffSource) forward(ctx context.Context, at diffPlace, since, n int) (out []diffRow, done bool, err error) {
 	for {
 		jumped := false
@@ -381,7 +380,7 @@ func (d *diffSource) forward(ctx context.Context, at diffPlace, since, n int) (o
 	}
 }
 
-// backward is forward in the other direction: rows before first, a row that is there.
+// backward is like forward, but reads the rows before offset.
 func (d *diffSource) backward(ctx context.Context, offset int64, since, n int) (out []diffRow, done bool, err error) {
 	for len(out) < n {
 		list, err := d.before(ctx, offset, n)

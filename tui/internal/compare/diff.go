@@ -14,13 +14,12 @@ import (
 	"kafsck/tui/internal/ui"
 )
 
-// diffScreen shows two replicas side by side: batches or records by offset, the left one's in
-// the left column. Only windows of both logs are read, and stretches without a difference
-// are left out, but for some rows around each difference.
+// diffScreen shows the batches or records of two replicas side by side, aligned by offset. It reads only a window of
+// each log, and leaves out equal rows except for a few around each difference.
 type diffScreen struct {
 	state.Subject
-	pair    [2]int    // indexes of p.Copies, -1 not chosen yet
-	brokers [2]string // as asked for by name
+	pair    [2]int    // indexes into p.Copies; -1 until chosen
+	brokers [2]string // the requested broker names
 	// log and offset name a record to compare with the leader's; see state.ScreenRoute.
 	log     string
 	offset  *int64
@@ -28,7 +27,7 @@ type diffScreen struct {
 	src     *diffSource
 	ui.Viewport
 	window ui.Window[diffRow]
-	side   int    // that enter opens
+	side   int    // the side that Enter opens
 	none   string // why there is nothing to compare
 }
 
@@ -226,7 +225,7 @@ func (s *diffScreen) Position() string {
 	return fmt.Sprintf("offset %d", s.current().at)
 }
 
-// CopyText gives the selected row; its JSON is what both sides have.
+// CopyText returns the selected row. Its JSON form contains both sides.
 func (s *diffScreen) CopyText(kind ui.CopyKind) (string, error) {
 	r := s.window.Current()
 	if r == nil || s.src == nil {

@@ -15,8 +15,8 @@ import (
 	"kafsck/tui/internal/ui"
 )
 
-// choosePair picks the pair: as asked for, else the one with the worst difference, else the
-// first two live ones. It says why there is none.
+// choosePair picks the requested pair, or else the pair with the worst difference, or else the first two live replicas.
+// If there is no pair, it returns the reason.
 func (s *diffScreen) choosePair() string {
 	if s.brokers[0] != "" {
 		for i, name := range s.brokers {
@@ -72,8 +72,8 @@ func (s *diffScreen) choosePair() string {
 	return ""
 }
 
-// pairWithLeader pairs the log of a record with the leader's. For a record of the leader itself
-// it takes a replica that differs at the record's offset, and else any other.
+// pairWithLeader pairs the log of a record with the leader's log. If the record is the leader's own, it prefers a
+// replica that differs at that offset, and falls back to any other.
 func (s *diffScreen) pairWithLeader() bool {
 	own, other := state.CopyNamed(s.Result, s.log), s.Result.LossBaseline()
 	if own == nil {

@@ -101,7 +101,7 @@ func (s *diffScreen) row(i, half, w int, st *ui.Theme) string {
 	return b.String()
 }
 
-// itemText returns a batch or a record on one line, the most telling part first.
+// itemText returns a batch or a record on one line, the most informative part first.
 func itemText(x *diffItem) string {
 	switch {
 	case !x.ok:

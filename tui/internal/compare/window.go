@@ -9,7 +9,7 @@ import (
 	"kafsck/tui/internal/ui"
 )
 
-// diffPart is rows that were read. last means that the logs have no more in that direction.
+// diffPart holds rows that were read. last means that the logs have no more rows in that direction.
 type diffPart struct {
 	rows []diffRow
 	last bool
@@ -37,7 +37,7 @@ func (s *diffScreen) load(offset int64) ui.Task {
 		at, since := diffPlace{offset, offset}, margin
 		if len(head) > 0 {
 			at, since = head[len(head)-1].next, noFold
-			for i := range at { // the sides need not be equally far
+			for i := range at { // the two sides may have reached different offsets
 				at[i] = max(at[i], head[0].at)
 			}
 		}
@@ -49,7 +49,7 @@ func (s *diffScreen) load(offset int64) ui.Task {
 	})
 }
 
-// extend reads on when the cursor comes near an end of the window.
+// extend reads more rows when the cursor nears either end of the window.
 func (s *diffScreen) extend() ui.Task {
 	before, after := s.window.Lacks(s.Height + 50)
 	if !before && !after {

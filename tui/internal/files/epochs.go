@@ -34,7 +34,7 @@ func newEpochFile(d directory) ui.Screen { return &epochFile{List: ui.NewList(1)
 type epochComparison struct {
 	rows []epochRow
 	plan *repair.EpochPlan
-	// notes stand above the table. remarks belong to no single epoch, and follow the details of each.
+	// notes appear above the table. remarks belong to no single epoch, so they follow the details of every epoch.
 	notes, remarks narrate.Lines
 }
 

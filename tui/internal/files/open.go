@@ -25,8 +25,8 @@ type directory struct {
 // logOf returns the log that a .log file of the directory belongs to, or nil.
 func (d directory) logOf(f *logdir.File) *batches.Log { return batches.LogOfFile(d.p, d.c, d.part, f) }
 
-// OpenFinding returns the screen for the file and position that a finding points at, or nil if there is no such
-// file. index is that of its partition in Session.Refs, or -1.
+// OpenFinding returns the screen for the file and position that a finding points at, or nil if there is no such file.
+// index is the index of the finding's partition in Session.Refs, or -1.
 func OpenFinding(w *state.Session, index int, f *finding.Finding) ui.Screen {
 	part, file := fileNamed(w, f.At.File)
 	if file == nil {
@@ -45,8 +45,8 @@ func OpenFinding(w *state.Session, index int, f *finding.Finding) ui.Screen {
 	return d.open(file, f.At.Position)
 }
 
-// fileNamed finds a file by the path that is shown to the user. A file that lies directly in a log directory gets a
-// partition without files, which is named like the metadata log because bootstrap.checkpoint holds such records.
+// fileNamed finds a file by the path that is shown to the user. For a file directly in a log directory it returns an
+// empty partition, named after the metadata log because bootstrap.checkpoint holds metadata records.
 func fileNamed(w *state.Session, path string) (*logdir.Partition, *logdir.File) {
 	if path == "" || w.Source == nil {
 		return nil, nil
@@ -102,7 +102,7 @@ func OpenSegments(w *state.Session, p *incident.Partition, c *incident.Copy) ui.
 // OpenCopy opens the segments of a copy, or says why it cannot. c may be nil.
 func OpenCopy(w *state.Session, p *incident.Partition, c *incident.Copy, ctl ui.Control) {
 	switch {
-	case c != nil && c.Log != nil && c.Log.Partition != nil: // after an error, its files can be seen all the same
+	case c != nil && c.Log != nil && c.Log.Partition != nil: // the files can be listed even after an error
 		ctl.Push(OpenSegments(w, p, c))
 	case c != nil && c.Err != nil:
 		ctl.Warn("this copy could not be read: %v", c.Err)

@@ -82,7 +82,7 @@ func (s *textFile) show(p *parsedFile) ui.Task {
 	return s.hex.Load()
 }
 
-// Deliver lets a failed read of the bytes be tried again.
+// Deliver allows a retry after reading the bytes has failed.
 func (s *textFile) Deliver(any, ui.Control) ui.Task {
 	s.hex.Failed()
 	return nil

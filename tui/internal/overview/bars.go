@@ -27,7 +27,7 @@ func (s scale) column(offset int64) int {
 	if s.high <= s.low || s.room <= 0 {
 		return 0
 	}
-	// Exact: offsets may differ by 1 and by 2^63.
+	// Use exact arithmetic, because offsets may differ by as little as 1 or as much as 2^63.
 	hi, lo := bits.Mul64(uint64(min(max(offset, s.low), s.high)-s.low), uint64(s.room))
 	c, _ := bits.Div64(hi, lo, uint64(s.high-s.low))
 	return int(c)
@@ -36,7 +36,7 @@ func (s scale) column(offset int64) int {
 // holds reports whether an offset is on the scale.
 func (s scale) holds(offset int64) bool { return s.low <= offset && offset <= s.high }
 
-// step is the smallest move that is seen: one column, at least one offset.
+// step returns the smallest visible move: one column, but at least one offset.
 func (s scale) step() int64 { return max((s.high-s.low)/int64(max(s.room, 1)), 1) }
 
 // zoom halves or doubles the scale around an offset, within bounds.
@@ -53,7 +53,7 @@ func (s scale) zoom(around int64, in bool, bounds scale) scale {
 	return s.around(around, size, bounds)
 }
 
-// showing moves the scale so that an offset is seen.
+// showing returns the scale, shifted so that offset is visible.
 func (s scale) showing(offset int64, bounds scale) scale {
 	if s.holds(offset) {
 		return s
@@ -61,7 +61,7 @@ func (s scale) showing(offset int64, bounds scale) scale {
 	return s.around(offset, s.high-s.low, bounds)
 }
 
-// around shows size offsets with one of them in the middle, or nearly so at the bounds.
+// around returns a scale of size offsets, centred on offset as far as bounds allow.
 func (s scale) around(offset, size int64, bounds scale) scale {
 	size = min(size, bounds.high-bounds.low)
 	s.low = max(min(offset-size/2, bounds.high-size), bounds.low)
@@ -73,12 +73,12 @@ func (s scale) around(offset, size int64, bounds scale) scale {
 type lane struct {
 	status    state.Status
 	sentence  string // what the copy holds
-	label     string // raw
+	label     string // not escaped
 	from, to  int64  // log start and end
 	ranges    epoch.Lineage
 	spans     []laneSpan // painted in this order: the last one wins
 	marks     []barMark
-	empty     string // what to say in place of a bar, raw; "" draws one
+	empty     string // unescaped text shown in place of the bar; "" draws the bar
 	readError string // follows empty, and may be shortened
 	level     narrate.Level
 }
@@ -90,16 +90,16 @@ type laneSpan struct {
 	level    narrate.Level
 }
 
-// barMark is a place on a bar that has a meaning: a sign below it, and words for the
-// line that explains what is under the cursor.
+// barMark is a notable offset on a bar. It has a symbol below the bar, and a text that is shown when the cursor is on
+// it.
 type barMark struct {
 	at    int64
 	sign  rune
 	level narrate.Level
-	text  string // raw
+	text  string // not escaped
 }
 
-// What bars are drawn with.
+// The characters that bars are drawn with.
 const (
 	fillSame   = '─'
 	fillDiffer = '═'
@@ -123,8 +123,8 @@ func (s scale) bar(l *lane, cursor int, st *ui.Theme) string {
 	return ui.RenderRunes(cells)
 }
 
-// columns is the columns [c0, c1) of a range of offsets; ok is false where nothing of it
-// is on the scale. It has at least one column.
+// columns returns the columns [c0, c1) that a range of offsets covers, which is at least one. ok is false if the range
+// is entirely off the scale.
 func (s scale) columns(from, to int64) (c0, c1 int, ok bool) {
 	from, to = max(from, s.low), min(to, s.high)
 	if from >= to {
@@ -140,7 +140,7 @@ func (s scale) fillBar(l *lane, cells []ui.StyledRune, st *ui.Theme) {
 		cells[c] = ui.StyledRune{Char: fillGap, Style: st.Dim}
 	}
 	ranges := l.ranges
-	// Only what is on the scale: a lineage may be long.
+	// Visit only the epochs on the scale, because a lineage may be long.
 	first, _ := slices.BinarySearchFunc(ranges, s.low, func(r epoch.Range, low int64) int {
 		if r.To <= low {
 			return -1
@@ -168,7 +168,7 @@ func (s scale) fillBar(l *lane, cells []ui.StyledRune, st *ui.Theme) {
 				}
 			}
 		}
-		if from < s.low { // it begins to the left of what is seen
+		if from < s.low { // the range begins left of the visible part
 			if !taken[a] {
 				writeName(a)
 			}
@@ -205,8 +205,8 @@ func (s scale) fillBar(l *lane, cells []ui.StyledRune, st *ui.Theme) {
 	}
 }
 
-// signs draws the marks below a bar, and the cursor, -1 none. Of several in one column
-// the worst is seen.
+// signs draws the marks and the cursor below a bar. cursor is -1 for none. If several marks share a column, the worst
+// is shown.
 func (s scale) signs(l *lane, cursor int, st *ui.Theme) string {
 	cells := slices.Repeat([]ui.StyledRune{{Char: ' ', Style: st.Text}}, s.room+1)
 	level := make([]narrate.Level, len(cells))
@@ -229,8 +229,8 @@ func (s scale) signs(l *lane, cursor int, st *ui.Theme) string {
 	return ui.RenderRunes(cells)
 }
 
-// axis writes offsets above the columns where something begins, as far as they do not
-// run into each other: the given ones in their order, the ends first.
+// axis labels the two ends of the scale and then each of ticks, in order. It skips a label that would run into an
+// earlier one.
 func (s scale) axis(ticks []int64) string {
 	row := slices.Repeat([]rune{' '}, s.room+1)
 	put := func(at int, word string) {

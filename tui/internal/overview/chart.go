@@ -12,7 +12,8 @@ import (
 	"kafsck/tui/internal/ui"
 )
 
-// legendText breaks between the signs only. No sign is a letter, because letters are the states of rows, and keys.
+// legendText wraps only between its entries. No symbol is a letter, because letters already stand for row states and
+// keys.
 var legendText = strings.ReplaceAll("×_lost_records  ═_differs  ┄_no_batch  [_log_start  ^_high_watermark  ≠_diverges_here  ~_other_difference  <_lags", "_", "\u00a0")
 
 func (s *partitionScreen) View(w, h int, st *ui.Theme) string {
@@ -54,7 +55,7 @@ func (s *partitionScreen) viewChart(w, h int, st *ui.Theme) []string {
 	}
 	indent := strings.Repeat(" ", labels+4)
 	out := []string{st.Header.Render(ui.Fit(indent+s.chart.axis(ticks), w))}
-	// What the cursor is on and the legend take the lines that the bars leave.
+	// The description of the cursor position and the legend get the lines left over by the bars.
 	spare := h - len(out) - 2*len(s.lanes)
 	legend := ui.WrapTo(legendText, w, 2)
 	if h < 8 {
@@ -119,7 +120,7 @@ func (s *partitionScreen) viewLane(i int, selected bool, labels, column int, dou
 	return []string{head + bar}
 }
 
-// info says what the selected replica holds and what it has at the cursor, in a line each.
+// info returns two lines: what the selected replica holds, and what it has at the cursor.
 func (s *partitionScreen) info(w int, st *ui.Theme) []string {
 	c := s.copy()
 	if c == nil {

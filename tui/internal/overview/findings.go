@@ -14,16 +14,16 @@ import (
 	"kafsck/tui/internal/ui"
 )
 
-// findingsScreen lists findings: by code first, and below a code each of them.
+// findingsScreen lists findings grouped by code, or the individual findings of one code.
 type findingsScreen struct {
 	*ui.List
 	w         *state.Session
-	partition string       // "": all
-	code      finding.Code // "": the groups
-	seen      int          // findings of the session that are in rows
-	round     int          // of the session
+	partition string       // "" means all partitions
+	code      finding.Code // "" lists the groups
+	seen      int          // how many of the session's findings the rows include
+	round     int          // the session's Round
 	groups    []findingGroup
-	list      []*state.FindingRef // of the code
+	list      []*state.FindingRef // the findings with this code
 }
 
 // findingGroup is all findings of one code.
@@ -73,7 +73,7 @@ func (s *findingsScreen) codeOf(row int) finding.Code {
 
 func (s *findingsScreen) Start() ui.Task { return nil }
 
-// Refresh takes the findings that came since the last time.
+// Refresh adds the findings that arrived since the last call.
 func (s *findingsScreen) Refresh(ui.Control) ui.Task {
 	if s.round != s.w.Round {
 		s.round, s.seen, s.groups, s.list = s.w.Round, 0, nil, nil
@@ -143,7 +143,7 @@ func (s *findingsScreen) openFinding(row int, ctl ui.Control) {
 	}))
 }
 
-// explain is what "kafsck explain" says of a code.
+// explain returns what "kafsck explain" prints for a code.
 func explain(code finding.Code) (d narrate.Lines) {
 	c, _ := check.Lookup(code) // empty for an unknown code
 	d.Add("meaning", c.Meaning)

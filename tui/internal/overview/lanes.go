@@ -14,7 +14,7 @@ import (
 	"kafsck/tui/internal/state"
 )
 
-// lanesOf makes the bars of a partition, one a copy.
+// lanesOf returns one bar for each copy of a partition.
 func lanesOf(p *incident.Partition) []lane {
 	lanes, class := make([]lane, len(p.Copies)), new(verdict.Case).Add(p).Class
 	for i, c := range p.Copies {

@@ -14,12 +14,12 @@ import (
 	"kafsck/tui/internal/ui"
 )
 
-// partitionScreen shows the replicas of a partition: above as bars on one axis of
-// offsets, below as a table. The selected replica is the same in both.
+// partitionScreen shows the replicas of a partition as bars on a common offset axis, with a table below. Both have the
+// same replica selected.
 type partitionScreen struct {
 	state.Subject
 	*ui.Table
-	chart   scale // what is seen; room is set by the view
+	chart   scale // the visible offsets; the view sets room
 	whole   scale // all offsets
 	lanes   []lane
 	stops   []stop // all marks, by offset
@@ -46,7 +46,7 @@ func (s *partitionScreen) Bindings() []ui.Binding {
 	records, segments := s.atCursor(s.OpenRecords), func(ctl ui.Control) { files.OpenCopy(s.Session, s.Result, s.copy(), ctl) }
 	first := []ui.Binding{ui.Key("enter", "segments", "segments of this replica", segments), ui.Tab("chart")}
 	var search []ui.Binding
-	if !s.inTable { // there, / filters the table
+	if !s.inTable { // in the table, / filters instead
 		first = []ui.Binding{ui.Key("enter", "records", "the records at the cursor", records)}
 		search = []ui.Binding{recordlist.SearchKey(s.Session, s.Session.ScopeOf(s.Index))}
 	}
@@ -122,7 +122,7 @@ func (s *partitionScreen) toWorst() {
 	s.cursor = s.whole.low
 }
 
-// goTo moves the cursor, and the scale where needed; lane -1 stays.
+// goTo moves the cursor and, if needed, the scale. A lane of -1 keeps the selected replica.
 func (s *partitionScreen) goTo(offset int64, lane int) {
 	s.cursor = min(max(offset, s.whole.low), s.whole.high)
 	s.chart = s.chart.showing(s.cursor, s.whole)
@@ -161,8 +161,8 @@ func (s *partitionScreen) Handle(in ui.Intent, ctl ui.Control) ui.Task {
 	return nil
 }
 
-// toStop goes to the next mark of any replica. Of the marks at one offset it takes the worst, and of equal ones that
-// of the selected replica.
+// toStop goes to the next mark of any replica. Among marks at the same offset it picks the worst, and in a tie prefers
+// the selected replica.
 func (s *partitionScreen) toStop(step int, ctl ui.Control) {
 	ahead := slices.DeleteFunc(slices.Clone(s.stops), func(x stop) bool { return cmp.Compare(x.at, s.cursor) != step })
 	if len(ahead) == 0 {
@@ -176,7 +176,7 @@ func (s *partitionScreen) toStop(step int, ctl ui.Control) {
 	s.goTo(next.at, next.lane)
 }
 
-// copy is the selected replica, nil without one.
+// copy returns the selected replica, or nil.
 func (s *partitionScreen) copy() *incident.Copy {
 	if r := s.Row(); s.Result != nil && r >= 0 && r < len(s.Result.Copies) {
 		return s.Result.Copies[r]

@@ -97,7 +97,7 @@ func directoriesOf(w *state.Session, partitions ...int) string {
 	return w.Quoted(dirs...)
 }
 
-// standing is what the column "worst" needs of a topic or a partition.
+// standing holds the data for the "worst" column of a topic or a partition.
 type standing struct {
 	class   verdict.Class
 	missing state.Part
@@ -105,7 +105,7 @@ type standing struct {
 	deleted bool
 }
 
-// worstColumn shows the word of a class. It sorts by class, and then by the records lost.
+// worstColumn shows the name of the verdict class. It sorts by class, and then by the number of lost records.
 func worstColumn(of func(row int) standing, level func(row int) narrate.Level, pending func(row int) bool) ui.Column {
 	column := ui.TextColumn("worst", 0, func(i int) string {
 		s := of(i)
@@ -128,7 +128,7 @@ func worstColumn(of func(row int) standing, level func(row int) narrate.Level, p
 	return column
 }
 
-// lostColumn counts missing records as the text verdict does, and says so if they are not gone.
+// lostColumn counts missing records as the text verdict does, and labels those that are only at risk or are repairable.
 func lostColumn(of func(row int) state.Part) ui.Column {
 	return ui.NumberColumn("lost", words.Comma, func(i int) int64 { return of(i).Totals.Lost().Records }).ShownAs(func(i int) string {
 		part := of(i)
@@ -145,7 +145,7 @@ func lostColumn(of func(row int) state.Part) ui.Column {
 	}).Coloured(func(i int) narrate.Level { return narrate.ClassLevel(of(i).Class).When(of(i).Class != verdict.OK) })
 }
 
-// fewBrokers is how many brokers leave room for words in their columns.
+// fewBrokers is the largest number of brokers whose columns still have room for words.
 const fewBrokers = 8
 
 // partitionRows lists partitions with what is known of them so far.
@@ -192,7 +192,7 @@ func partitionRows(w *state.Session, indexes []int) *ui.Rows {
 	}
 }
 
-// replicaColumn shows how each partition stands on one broker.
+// replicaColumn shows the state of each partition on one broker.
 func replicaColumn(b incident.BrokerRef, parts []*state.Summary, wide bool) ui.Column {
 	levelAt := func(i int) narrate.Level {
 		if c := parts[i].Cell(b.Name); c != nil {

@@ -180,7 +180,8 @@ func shortened(lines []string, n, w int, st *ui.Theme) []string {
 	return append(lines[:n-1:n-1], ui.Fit(strings.TrimSuffix(ui.Cut(lines[n-1], w-len(more)+1), "…"), w-ui.Width(more))+st.Dim.Render(more))
 }
 
-// extent says how much the inputs hold. If there is room, it explains the letter of a note, which stands beside an OK.
+// extent summarises the size of the inputs. If there is room, it also explains the symbol for notes, which appears
+// beside an OK.
 func (s *topicsScreen) extent(w int) string {
 	brokers, controllers := s.w.Nodes()
 	parts := []string{words.Count(brokers, "broker", "brokers")}

@@ -10,7 +10,7 @@ import (
 	"kafsck/internal/base/words"
 )
 
-// How many bytes a cell shows of text, and of binary data.
+// The number of bytes that a cell shows of text and of binary data.
 const (
 	maxCellText   = 160
 	maxCellBinary = 32
@@ -52,7 +52,7 @@ func (d *Decoder) Line(r *Record) string {
 	return d.KeyCell(r) + " → " + d.ValueCell(r)
 }
 
-// Cell is Quoted, but uses quotes only for text that would look like null, binary data or nothing.
+// Cell is like Quoted, but quotes only text that could be mistaken for null, binary data or an empty value.
 func Cell(b []byte) string {
 	ambiguous := len(b) == 0 || string(b) == "null" || bytes.HasPrefix(b, []byte("0x")) || b[0] == ' ' || b[len(b)-1] == ' '
 	return shorten(b, ambiguous)

@@ -40,7 +40,7 @@ func (all Decoders) For(topic string) Decoder {
 	return d
 }
 
-// Decodes reports whether a record may be shown as other text than its bytes.
+// Decodes reports whether a record may be shown decoded rather than as its stored bytes.
 func (d *Decoder) Decodes() bool { return d.IsOwn() || d.schemas != nil }
 
 // WithoutSchemas returns a decoder that saves the work of applying schemas.

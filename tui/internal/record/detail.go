@@ -17,7 +17,7 @@ import (
 	"kafsck/tui/internal/ui"
 )
 
-// Limits of what is laid out of one record.
+// Limits on how much of one record is laid out.
 const (
 	maxShownBytes   = 64 << 10
 	maxShownHeaders = 1000
@@ -174,7 +174,7 @@ func (t *layout) text(s string) {
 	}
 }
 
-// asInteger gives the number that 4 or 8 bytes stand for, since keys and counters often are one.
+// asInteger shows 4 or 8 bytes as an integer, because keys and counters often are integers.
 func asInteger(b []byte) string {
 	switch len(b) {
 	case 4:

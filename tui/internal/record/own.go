@@ -51,7 +51,7 @@ func (d *Decoder) Own(r *Record) *Own {
 	}
 	o.setSubject(key, d.topicNames)
 	for _, f := range o.fields {
-		if decoded.Type != "TOPIC" { // that record defines the id
+		if decoded.Type != "TOPIC" { // a TOPIC record defines the id, so keep it
 			nameTopics(f, d.topicNames)
 		}
 		if isTopic(f) || f.Name == "name" || f.Name == "resourceName" {

@@ -20,7 +20,7 @@ type Record struct {
 	BadCRC bool
 }
 
-// ErrTooLarge is the reason why a batch that does not fit in memory has no records here.
+// ErrTooLarge is the error for a batch whose records are not decoded because it does not fit in memory.
 var ErrTooLarge = fmt.Errorf("%w: the browser does not decode batches above %s", batch.ErrTooLarge, words.Bytes(segment.MaxRaw))
 
 // Each calls yield for the records of a batch or message until it returns false. The record is

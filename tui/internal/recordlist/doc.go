@@ -6,10 +6,9 @@
 // few small reads. Sources are read straight from their segments, in file order, and need no analysis.
 // Bytes that are not a batch get a row of their own, so damage is never mistaken for absence.
 //
-// Two things do need the analysed partition, and load it only when asked: the state of a
-// transaction, which comes from the export so that a saved file says the same, and the batches that a
-// bundle has saved.
+// Two things need the analysed partition, and load it only on demand: the batches that a bundle has saved, and the
+// state of a transaction. That state comes from the export, so that the screen and a saved file agree.
 //
-// A search reads every copy of every partition in its scope. A record that several copies have is
-// listed once, with their brokers. That is what shows the history of a key on each replica.
+// A search reads every copy of every partition in its scope. A record that several copies have is listed once, with
+// their brokers, so the list shows the history of a key on each replica.
 package recordlist

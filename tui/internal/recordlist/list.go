@@ -110,8 +110,8 @@ func (s *listScreen) Start() ui.Task {
 	return s.open(-1, s.first)
 }
 
-// open returns the task that reads a new window. An index of -1 takes the source that has the
-// target's offset, or else the first.
+// open returns the task that reads a new window. An index of -1 selects the source that has the target's offset, or
+// else the first source.
 func (s *listScreen) open(index int, t target) ui.Task {
 	s.window.Reading, s.unread = true, nil
 	list, find := s.sources, s.find
@@ -129,7 +129,7 @@ func (s *listScreen) open(index int, t target) ui.Task {
 	}
 }
 
-// jumped is a new window, and extended is more rows for the current one.
+// jumped holds a new window, and extended holds more rows for the current one.
 type (
 	jumped struct {
 		opened
@@ -164,7 +164,7 @@ func (s *listScreen) Deliver(v any, ctl ui.Control) ui.Task {
 	return s.extend(page.backwards)
 }
 
-// readError words a failed read. A cancelled one was stopped by the user.
+// readError returns the error to show for a failed read. A cancelled read is reported as stopped by the user.
 func readError(err error) error {
 	if errors.Is(err, context.Canceled) {
 		return ui.ErrStopped
@@ -172,7 +172,7 @@ func readError(err error) error {
 	return ui.CauseFirst(err)
 }
 
-// reportMiss says so if the list has no record at the offset or time that was asked for.
+// reportMiss notifies the user if the list has no record at the requested offset or time.
 func (s *listScreen) reportMiss(j jumped, ctl ui.Control) {
 	switch r := s.selected(); {
 	case r == nil || j.to.Kind == logseek.End:

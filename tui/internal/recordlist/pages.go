@@ -27,15 +27,15 @@ type page struct {
 // sources are the parts of a list, in order.
 type sources []*source
 
-// after reads the rows from a place in one source on. If wanted is set, the page starts with the
-// first record that it accepts.
+// after reads a page of rows, starting at a place in one source. If wanted is set, the page starts with the first
+// record that wanted accepts.
 func (list sources) after(ctx context.Context, index int, from place, wanted func(*record.Record) bool) (p page) {
 	var read int64
 	add := func(r *row) bool {
 		if len(p.rows) == 0 {
 			read = 0
 		}
-		// A page does not end inside a batch for its size, or the next one would read that batch again.
+		// The size limit never ends a page inside a batch, because the next page would read that batch again.
 		if len(p.rows) == pageRows || read > pageBytes && r.at.nth == 0 {
 			return false
 		}
@@ -113,7 +113,7 @@ func (list sources) before(ctx context.Context, index int, end place) (p page) {
 // target is where a list opens.
 type target struct {
 	logseek.Target
-	segment int // that a position or an epoch refers to
+	segment int // the segment that a position or an epoch refers to
 	// offset selects a record in the batch at a position; -1 selects the first.
 	offset int64
 }

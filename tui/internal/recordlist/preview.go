@@ -33,7 +33,7 @@ type previewKey struct {
 	theme  *ui.Theme
 }
 
-// view draws the head lines, the list and the preview. Without rows it shows the text empty.
+// view draws the head lines, the list and the preview. If there are no rows, it shows the message in empty.
 func (t *table) view(head []string, empty string, w, h int, st *ui.Theme) string {
 	head = append(head, st.Unread(t.unread, w)...)
 	room := h - len(head)

@@ -92,7 +92,7 @@ func (q Query) phrase() string {
 	return "where " + q.text
 }
 
-// expression returns the same question for --where.
+// expression returns the query as a --where expression.
 func (q Query) expression() string {
 	switch text := strconv.Quote(q.text); {
 	case q.isKey():
@@ -114,9 +114,9 @@ type matcher struct {
 
 	where *query.Matcher
 	line  query.Line
-	// undecodable counts the records that a condition could not look into.
+	// undecodable counts the records that could not be decoded to test a condition.
 	undecodable int64
-	cause       string // for the first of them
+	cause       string // why the first of them could not be decoded
 }
 
 func (q Query) matcher() *matcher {
@@ -202,8 +202,8 @@ func (m *matcher) index(b []byte) int {
 	return bytes.Index(b, m.needle)
 }
 
-// excerpt returns a cell for a value that starts shortly before the text, or "" if the usual cell
-// shows the text.
+// excerpt returns a cell that shows the value from shortly before the match, or "" if the usual cell already shows the
+// match.
 func (m *matcher) excerpt(r *record.Record) string {
 	const lead = 12
 	if !m.isText() || m.decoder.IsOwn() {
@@ -237,8 +237,8 @@ func newFolder(text string) *folder {
 	return f
 }
 
-// index returns about where the text occurs in b, or -1. Setting bit 5 lowers ASCII capitals eight
-// bytes at a time. It also merges some other bytes, so each candidate is compared again.
+// index returns the approximate position of the text in b, or -1. Setting bit 5 lowers ASCII capitals eight bytes at a
+// time. That also makes some other bytes equal, so each candidate is compared again.
 func (f *folder) index(b []byte) int {
 	if f.rough == nil {
 		return bytes.Index(bytes.ToLower(b), f.needle)

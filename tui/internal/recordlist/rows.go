@@ -19,7 +19,7 @@ type row struct {
 	// record is nil in a gap. Unless complete is set, it lacks key, value and headers.
 	record          *record.Record
 	complete        bool
-	key, value      string // as cells; for one of Kafka's own records, value has both
+	key, value      string // cell texts; for one of Kafka's own records, value includes the key
 	level           narrate.Level
 	lost, tombstone bool
 
@@ -37,7 +37,7 @@ type rowID struct {
 
 func (r *row) id() rowID { return rowID{r.source, r.at} }
 
-// recordRow makes a row, which holds the record if that has at most keep bytes.
+// recordRow makes a row. The row holds the complete record only if the record has at most keep bytes.
 func recordRow(s *source, at place, rec *record.Record, keep int64) *row {
 	r := &row{source: s, at: at, complete: rec.Len <= keep, lost: s.isLost(rec.Offset), tombstone: rec.Value == nil}
 	if s.decoder.IsOwn() {
@@ -105,7 +105,7 @@ func tableRows(rows []*row, with columns, quoted func(paths ...string) string) *
 	if with.brokers {
 		list = append(list, ui.TextColumn("brokers", 14, func(i int) string { return strings.Join(brokersOf(rows[i].holders), ", ") }))
 	}
-	// The preview has the outcome too, and the row of an offset commit needs the room.
+	// The preview also shows the outcome, and the row of an offset commit needs the room.
 	if !own && slices.ContainsFunc(rows, func(r *row) bool { return r.record != nil && r.record.Header().Attributes.Transactional() }) {
 		list = append(list, ui.TextColumn("transaction", 0, func(i int) string { return transactionCell(rows[i]) }))
 	}

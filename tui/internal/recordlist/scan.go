@@ -16,13 +16,13 @@ import (
 	"kafsck/tui/internal/ui"
 )
 
-// A search keeps at most maxHits rows, and in them the records of up to keptHitBytes.
+// A search keeps at most maxHits rows. A row holds its complete record only if that has at most keptHitBytes bytes.
 const (
 	maxHits      = 20_000
 	keptHitBytes = 1 << 10
 )
 
-// found is the state of a search. Each one that is delivered replaces the one before.
+// found is the state of a search. Each delivered value replaces the previous one.
 type found struct {
 	rows []*row
 	// done means that the search has ended by itself, and full that it ended at maxHits.
@@ -151,7 +151,7 @@ func (s *scan) record(at place, r *record.Record) bool {
 	log, id := s.walker.source, s.contentOf(r)
 	s.changed = true
 	if i, known := s.seen[id]; known {
-		changed := *s.current[i] // the screen may have the old one
+		changed := *s.current[i] // the screen may still be using the old row
 		changed.holders, changed.lost = append(slices.Clip(changed.holders), log), changed.lost || log.isLost(r.Offset)
 		s.current[i] = &changed
 		return true
@@ -191,8 +191,8 @@ func (s *scan) snapshot() found {
 	return f
 }
 
-// newestOnEachReplica says which of the hits for a key each replica has last. On a compacted topic,
-// that is the value which the replica keeps.
+// newestOnEachReplica says which of the hits for a key is the newest on each replica. On a compacted topic, that is the
+// value the replica keeps.
 func newestOnEachReplica(hits []*row, copies sources) string {
 	var order []*row
 	brokers := map[*row][]string{}

@@ -12,7 +12,7 @@ import (
 	"kafsck/tui/internal/ui"
 )
 
-// area is the logs of a list, as something to search.
+// area holds the logs of a list, so that they can be searched.
 type area struct {
 	name string
 	logs sources

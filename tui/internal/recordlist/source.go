@@ -20,7 +20,7 @@ import (
 
 // source is the offsets [from, to) of one log. Tasks share it.
 type source struct {
-	index     int        // in its list
+	index     int        // position in its list of sources
 	partition *partition // nil for a log that the verdict does not cover, such as the metadata
 	log       *batches.Log
 	state     replica.State
@@ -28,7 +28,7 @@ type source struct {
 	decoder   record.Decoder
 	at        query.Place
 	from, to  int64
-	lost      []state.LostRange // those that this log holds
+	lost      []state.LostRange // the lost ranges that this log holds
 
 	boundsLock sync.Mutex
 	bounds     map[int][]int64 // known frame boundaries by segment, for logs without an index
@@ -38,7 +38,7 @@ type source struct {
 	outcomes         sync.Map // from a batch's place to its export.TransactionState
 }
 
-// partition is what a task needs to know of one of Session.Refs.
+// partition holds what a task needs to know about one entry of Session.Refs.
 type partition struct {
 	index    int
 	ref      incident.Ref
@@ -144,7 +144,7 @@ func newSource(p *partition, log *batches.Log, logState replica.State, decoders 
 // id is the path of the first segment, which no other log has.
 func (s *source) id() string { return s.log.Segments[0].Log.Path }
 
-// is reports whether a loss means this log. It names a copy by its directory or its first file.
+// is reports whether ref, from a loss, refers to this log. A loss names a copy by its directory or its first file.
 func (s *source) is(ref incident.CopyRef) bool {
 	return ref.State == s.state && (ref.File == s.log.Dir().Dir || ref.File == s.id())
 }
@@ -166,7 +166,7 @@ func (s *source) label() string {
 
 var errNotAnalysed = errors.New("the analysis could not read this log")
 
-// analysed returns the partition and the copy that the log is. It analyses them on the first call.
+// analysed returns the log's partition and copy, analysing them on the first call.
 func (s *source) analysed(ctx context.Context) (*incident.Partition, *incident.Copy, error) {
 	p := s.partition
 	if p == nil {

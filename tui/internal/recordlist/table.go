@@ -17,7 +17,7 @@ import (
 	"kafsck/tui/internal/ui"
 )
 
-// table is what every list of records has: rows, marks, the preview, and the keys for a record.
+// table holds what all record lists share: rows, marks, the preview, and the key bindings for a record.
 type table struct {
 	*ui.Table
 	session *state.Session
@@ -29,7 +29,7 @@ type table struct {
 
 	loading    bool  // a large record is being read for the preview
 	lookingUp  bool  // the outcomes of transactions are being looked up
-	noOutcomes bool  // the user stopped that
+	noOutcomes bool  // the user stopped the lookup
 	unread     error // the last failed read
 }
 
@@ -96,7 +96,7 @@ func (t *table) complete(ctl ui.Control) {
 	}
 }
 
-// deliver takes the results of the tasks that complete starts.
+// deliver receives the results of the tasks started by the complete method.
 func (t *table) deliver(v any) {
 	switch v := v.(type) {
 	case loadedRecord:
@@ -119,7 +119,8 @@ func (t *table) recordOf(r *row) *record.Record {
 	return nil
 }
 
-// recordKeys returns the keys that every list of records has. in is what a search covers; nil means the scope.
+// recordKeys returns the key bindings that all record lists share. A search covers the area in, or the scope if in is
+// nil.
 func (t *table) recordKeys(in *area) []ui.Binding {
 	return []ui.Binding{
 		searchKey(t.session, t.scope, in),
@@ -140,7 +141,7 @@ func (t *table) onRow(do func(*row, ui.Control)) func(ui.Control) {
 	}
 }
 
-// handle takes the intents that every list of records has.
+// handle handles the intents that all record lists share.
 func (t *table) handle(in ui.Intent, ctl ui.Control) ui.Task {
 	if in == ui.NextPane || in == ui.PrevPane || in == ui.Open {
 		t.preview.focused = !t.preview.focused

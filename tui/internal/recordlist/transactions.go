@@ -18,7 +18,7 @@ func (r *row) outcome() export.TransactionState {
 
 func (r *row) inTransaction() bool { return r.record != nil && r.record.InTransaction() }
 
-// outcomesFound is the result of lookUpOutcomes. The sources have the outcomes themselves.
+// outcomesFound is the result of lookUpOutcomes. The outcomes themselves are stored in the sources.
 type outcomesFound struct{ err error }
 
 // lookUpOutcomes returns a task that finds the outcomes of the rows' transactions.

@@ -22,8 +22,8 @@ import (
 // place is where a record lies in a log. Offsets would not do: damage can repeat or reorder them.
 type place struct {
 	segment  int
-	position int64 // of its batch
-	nth      int   // in that batch
+	position int64 // byte position of the record's batch
+	nth      int   // index of the record in that batch
 }
 
 func (a place) compare(b place) int {
@@ -36,7 +36,7 @@ func (a place) next() place  { return place{a.segment, a.position, a.nth + 1} }
 // logEnd lies after every record.
 var logEnd = place{segment: math.MaxInt32}
 
-// gap is bytes that give no records, with the reason.
+// gap is a range of bytes that yields no records, with the reason.
 type gap struct {
 	level narrate.Level
 	text  string
@@ -60,7 +60,7 @@ type walker struct {
 	beyond       int // consecutive batches after the source's offsets
 }
 
-// walk reads from a place on, and reports whether it reached the end of the source.
+// walk reads records, starting at from, and reports whether it reached the end of the source.
 func (w *walker) walk(ctx context.Context, from place) (ended bool, err error) {
 	if w.decompressor == nil {
 		w.decompressor = batch.NewDecompressor(batch.DefaultLimit)
@@ -84,8 +84,8 @@ func (w *walker) walk(ctx context.Context, from place) (ended bool, err error) {
 	return err == nil && !stopped, err
 }
 
-// leftRange reports whether the walk has passed the source's offsets. That takes two batches,
-// because no CRC covers a base offset and a single one may be wrong.
+// leftRange reports whether the walk has passed the source's offsets. It requires two such batches, because no CRC
+// covers the base offset and a single one may be wrong.
 func (w *walker) leftRange(f *segment.Frame) bool {
 	switch {
 	case f.Kind == segment.Batch && f.Batch.BaseOffset >= w.source.to, f.Kind == segment.Legacy && f.Legacy.Offset >= w.source.to:
@@ -175,7 +175,7 @@ func (w *walker) bundledFrames(ctx context.Context, from place, yield func(place
 		if err = cmp.Or(err, ctx.Err()); err != nil {
 			return err
 		}
-		// One is added so that the place after the note above is not the start of the source.
+		// Add one so that the place after the bundle's note differs from the start of the source.
 		at := place{b.Segment, b.Position + 1, 0}
 		if at.compare(from.batch()) < 0 {
 			continue
@@ -212,7 +212,7 @@ func (s *source) locate(ctx context.Context, inSegment int, t logseek.Target) (p
 	if err != nil {
 		return place{}, err
 	}
-	if len(found.Bounds) > 1 { // a single one is where an index pointed
+	if len(found.Bounds) > 1 { // a single boundary came from an index
 		s.boundsLock.Lock()
 		defer s.boundsLock.Unlock()
 		s.bounds[found.Segment] = batches.MergeBounds(s.bounds[found.Segment], found.Bounds)

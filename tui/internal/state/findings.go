@@ -2,22 +2,22 @@ package state
 
 import "kafsck/finding"
 
-// FindingRef is what is kept of every finding: a healthy cluster of 100,000
-// partitions has half a million notes. The finding itself is kept as long as there is
-// room (keepBytes); what is not kept is analysed again when it is opened.
+// FindingRef is the small part that is kept of every finding, since a healthy cluster of 100,000 partitions has half a
+// million notes. The full finding is kept while there is room (see keepBytes). Otherwise its partition is analysed
+// again when the finding is opened.
 type FindingRef struct {
 	Code     finding.Code // the constant of the check, not a copy
 	Broker   string
 	Full     *finding.Finding // nil: not kept
 	From     int64            // offset, -1 unknown
 	Position int64            // byte, -1 unknown
-	Part     int32            // index of Session.Refs, -1 none
-	nth      int32            // in that partition's list
+	Part     int32            // index into Session.Refs; -1 for none
+	nth      int32            // index into that partition's findings
 	Count    int32
 	Severity finding.Severity
 }
 
-// keepBytes bounds what whole findings take: notes get a quarter of it.
+// keepBytes limits the memory for findings that are kept in full. Notes are kept only within the first quarter of it.
 const keepBytes = 48 << 20
 
 const NotKept = "This finding is not kept in memory. Press enter to analyse its partition again."
@@ -62,8 +62,8 @@ func (w *Session) internBroker(name string) string {
 	return name
 }
 
-// PartitionOf is the name of the partition that a finding is about, "" none. Findings
-// without a partition of their own are always kept whole.
+// PartitionOf returns the name of the partition that a finding is about, or "". Findings that belong to no partition
+// are always kept in full.
 func (w *Session) PartitionOf(f *FindingRef) string {
 	if f.Part < 0 {
 		return f.Full.At.Partition

@@ -15,9 +15,9 @@ import (
 // Holding says whether a copy, or a broker, has the lost records of its partition.
 type Holding uint8
 
-// The holdings. Of a broker's copies, the greatest one counts.
+// The values of Holding. A broker gets the greatest value among its copies.
 const (
-	NothingLost Holding = iota // or the copy has no part in the loss
+	NothingLost Holding = iota // also for a copy that is not involved in the loss
 	Lacks
 	HoldsSome
 	Holds
@@ -25,7 +25,7 @@ const (
 
 func (h Holding) String() string { return [...]string{"", "lacks", "holds some", "holds"}[h] }
 
-// Status is how a copy stands. Every screen takes its letter and its word from here.
+// Status is the state of a copy. All screens derive the copy's letter and label from it.
 type Status struct {
 	Level   narrate.Level
 	Holding Holding
@@ -69,7 +69,7 @@ func StatusOf(p *incident.Partition, class verdict.Class, c *incident.Copy) Stat
 	return s
 }
 
-// holding returns the lost ranges that are in the copies which has accepts.
+// holding returns the lost ranges held by any copy for which has returns true.
 func holding(p *incident.Partition, has func(*incident.CopyRef) bool) (held []incident.Loss, h Holding) {
 	all := 0
 	for l := range incident.Pieces(p.Losses) {

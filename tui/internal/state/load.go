@@ -18,27 +18,27 @@ type results struct {
 	analysed  int
 	overall   verdict.Case
 	Findings  []*FindingRef    // in the order of analysis
-	worst     *finding.Finding // the first of the worst damage or warning, as the verdict's example
-	keptBytes int              // taken by the findings that are kept in full
+	worst     *finding.Finding // the first finding of the worst severity below a loss, as the verdict's example
+	keptBytes int              // memory used by the findings that are kept in full
 	unread    []string         // failed reads, each once, at most maxUnread
 
 	logBytes, unreadBytes int64 // sums over Summaries
 }
 
-// OpenedCase is the first answer: the inputs are open, and nothing is analysed yet.
+// OpenedCase is the first result of Load: the inputs are open, but nothing is analysed yet.
 type OpenedCase struct {
 	Source  *Source
 	Refs    []incident.Ref
 	Brokers []incident.BrokerRef
 }
 
-// AnalysedChunk is the partitions that were analysed since the last answer.
+// AnalysedChunk holds the partitions that were analysed since the previous result.
 type AnalysedChunk []*AnalysedPartition
 
 // analysisDone ends a pass.
 type analysisDone struct {
 	errors   []logdir.PathError // failed reads that belong to no partition
-	findings []finding.Finding  // those that only all partitions together show
+	findings []finding.Finding  // findings that only show across all partitions
 	verdict  verdict.Case
 }
 
@@ -139,7 +139,7 @@ func (w *Session) Apply(result any) ui.Task {
 	return nil
 }
 
-// endPass starts the verification after a quick pass, and replaces the quick results after that.
+// endPass starts the verifying pass after a quick pass. After the verifying pass, it replaces the quick results.
 func (w *Session) endPass(done analysisDone) ui.Task {
 	if w.verifying != nil {
 		w.results, w.verifying, w.preliminary = *w.verifying, nil, false

@@ -30,7 +30,7 @@ type (
 		Screen    ScreenName
 		Partition int
 		Copy      *incident.Copy
-		Brokers   [2]string // to compare, by name
+		Brokers   [2]string // names of the brokers to compare
 		// Log and Offset, if set, name a record to compare with the leader's; see CopyNamed.
 		Log    string
 		Offset *int64

@@ -25,7 +25,7 @@ type Selection struct {
 // RecordRange is the offsets [From, To) of one log.
 type RecordRange struct {
 	Partition string
-	// Log is the shown path of the log's first segment, which tells the copies of a partition apart.
+	// Log is the shown path of the log's first segment, which distinguishes the copies of a partition.
 	Log      string
 	From, To int64
 }
@@ -80,7 +80,7 @@ func (w *Session) NoLostRecords(s Scope) error {
 	return errors.New("no lost records were found" + words.If(s == Everything, "", " in "+w.Describe(s)) + words.If(w.Complete, "", " so far"))
 }
 
-// ErrNotOpen is the answer to a command that comes before the inputs are open.
+// ErrNotOpen is returned for a command that is given before the inputs are open.
 var ErrNotOpen = errors.New("the inputs are not open yet")
 
 // FileName suggests a name for a file of records. Names from a disk cannot put it in another folder.

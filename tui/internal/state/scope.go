@@ -71,8 +71,8 @@ func lostRanges(p *incident.Partition) (ranges []LostRange) {
 	return ranges
 }
 
-// Missing adds up the records that the leaders in a scope lack, as far as it is analysed. If classes are given, it
-// counts only those.
+// Missing adds up the records that the leaders in a scope lack, over the partitions analysed so far. If classes are
+// given, it counts only those classes.
 func (w *Session) Missing(s Scope, classes ...verdict.Class) (sum verdict.Totals) {
 	for _, i := range w.Indexes(s) {
 		if summary := w.SummaryOf(i); summary != nil {
@@ -86,8 +86,8 @@ func (w *Session) Missing(s Scope, classes ...verdict.Class) (sum verdict.Totals
 	return sum
 }
 
-// DescribeMissing counts the records that the leaders in a scope lack. If some are only at risk, it
-// adds the two figures of the first screen.
+// DescribeMissing counts the records that the leaders in a scope lack. If some are only at risk, it adds the lost and
+// at-risk counts, as on the first screen.
 func (w *Session) DescribeMissing(s Scope) string {
 	lost, atRisk := w.Missing(s, verdict.Lost, verdict.MaybeLost), w.Missing(s, verdict.AtRisk)
 	phrase := w.Missing(s).Phrase()

@@ -32,16 +32,16 @@ type Session struct {
 	results
 	// verifying collects the full results while those of the quick reading are shown; else nil.
 	verifying *results
-	// Complete means that all partitions are analysed, and stopped that the user cancelled a pass.
+	// Complete means that all partitions are analysed. stopped means that the user cancelled a pass.
 	Complete, stopped bool
 	preliminary       bool           // the results are those of the quick reading
 	Round             int            // changes whenever the results are replaced
-	Kafka             broker.Version // release to predict for, zero: not named
+	Kafka             broker.Version // the release to predict for; zero if the user named none
 
 	// steps are kept until the results change, since choosing a name for a new file looks at the disk.
 	steps *steps.List
-	// recent are the newest whole results, at most maxRecent: what is not among them is
-	// analysed again when its screen opens.
+	// recent holds the newest full results, at most maxRecent. Any other partition is analysed again when its screen
+	// opens.
 	recent []cachedPartition
 }
 
@@ -60,8 +60,7 @@ func (w *results) addUnread(list []logdir.PathError) {
 	}
 }
 
-// maxRecent bounds the whole results that are kept: a result with its logs can take
-// megabytes.
+// maxRecent limits how many full results are kept, because a result with its logs can take megabytes.
 const maxRecent = 8
 
 type cachedPartition struct {
@@ -126,8 +125,8 @@ func (w *Session) Cached(index int) *incident.Partition {
 	return nil
 }
 
-// IndexOf finds a partition by name ("t-0"), -1 if there is none; of several topic ids
-// the first.
+// IndexOf returns the index of the partition with a name such as "t-0", or -1. If several topic ids share the name, it
+// returns the first.
 func (w *Session) IndexOf(name string) int {
 	return slices.IndexFunc(w.Refs, func(r incident.Ref) bool { return r.Name == name })
 }
@@ -197,8 +196,8 @@ func (w *Session) Close() {
 	}
 }
 
-// Release is the release of Kafka that predictions are for. given: somebody named it; else
-// it is an assumption, and the files may know better.
+// Release returns the Kafka release that predictions are for. given reports whether the user named it. Otherwise the
+// release is an assumption, and the files may indicate another.
 func (w *Session) Release() (v broker.Version, given bool) {
 	if w.Kafka == (broker.Version{}) {
 		return broker.Latest, false
@@ -206,7 +205,7 @@ func (w *Session) Release() (v broker.Version, given bool) {
 	return w.Kafka, true
 }
 
-// ReleaseFlag are the words that give a command the release that was named.
+// ReleaseFlag appends the --kafka flag to items if the user named a release.
 func (w *Session) ReleaseFlag(items ...string) []string {
 	if v, given := w.Release(); given {
 		items = append(items, "--kafka", v.String())
@@ -230,7 +229,7 @@ func (w *Session) NameOf(index int) string {
 	return w.Refs[index].Name
 }
 
-// PartitionCommand is command for one partition, or for all if partition is "".
+// PartitionCommand is like Command, but limited to one partition unless partition is "".
 func (w *Session) PartitionCommand(partition, verb string, extra ...string) string {
 	if partition != "" {
 		extra = append(extra, "--partition", partition)
@@ -241,7 +240,7 @@ func (w *Session) PartitionCommand(partition, verb string, extra ...string) stri
 // Source is opened inputs.
 type Source struct {
 	Incident *incident.Incident
-	// Findings belong to no partition: log directories, brokers.
+	// Findings are those that belong to no partition, such as findings about log directories and brokers.
 	Findings []finding.Finding
 	// Bytes is the size of all .log files that analysis reads.
 	Bytes int64

@@ -21,7 +21,7 @@ type Subject struct {
 	Options func(*incident.Options)
 	started bool
 
-	// sentence is the verdict on headlineOf, kept because a frame must not add up all findings again.
+	// sentence caches the verdict on headlineOf, so that a redraw does not add up all findings again.
 	headlineOf *incident.Partition
 	level      narrate.Level
 	sentence   string
@@ -44,7 +44,7 @@ func (a *Subject) Partition() int { return a.Index }
 
 func (a *Subject) Name() string { return a.Session.NameOf(a.Index) }
 
-// Load analyses the partition and then calls show. The first call takes the session's result if it has one.
+// Load analyses the partition and then calls show. The first call reuses the session's result, if there is one.
 func (a *Subject) Load(show func(*incident.Partition) ui.Task) ui.Task {
 	again, options := a.started, a.Options
 	a.started, a.Result = true, nil
@@ -68,7 +68,7 @@ func (a *Subject) Load(show func(*incident.Partition) ui.Task) ui.Task {
 	})
 }
 
-// Headed returns content with a headline, and with what was not read of the partition.
+// Headed returns content with a headline and a notice about the parts of the partition that were not read.
 func (a *Subject) Headed(l narrate.Level, headline string) ui.Content {
 	c := ui.Content{Headlines: narrate.Lines{{Level: l, Text: headline}}, Unread: slices.Clip(a.Result.Errors)}
 	if n := UnreadBytes(a.Result); n > 0 {
@@ -95,7 +95,7 @@ func (l *PartitionList) Load(show func(*incident.Partition) ui.Task) ui.Task {
 	return l.Subject.Load(show)
 }
 
-// CommandFor is the command of a verb, with its second word and flags, for this partition alone.
+// CommandFor returns a kafsck command limited to this partition. extra holds any subcommand and flags.
 func (a *Subject) CommandFor(verb string, extra ...string) string {
 	return a.Session.PartitionCommand(a.Name(), verb, extra...)
 }
@@ -165,7 +165,7 @@ func (w *Session) OpenLeader(index int, offset int64, ctl ui.Control) {
 	}))
 }
 
-// CopyIn returns the copy of a partition that a directory holds, or nil. The replica comes before renamed files.
+// CopyIn returns the copy of a partition that a directory holds, or nil. It prefers the replica to renamed files.
 func CopyIn(p *incident.Partition, dir *logdir.Partition) (found *incident.Copy) {
 	for _, c := range p.Copies {
 		if c.Log != nil && c.Log.Partition == dir && (found == nil || c.State == replica.Live) {

@@ -15,7 +15,7 @@ type Summary struct {
 	Worst   narrate.Level
 	Class   verdict.Class
 	Cells   []BrokerCell // one for each broker with a copy
-	Leader  string       // raw; "" without a leader
+	Leader  string       // not escaped; "" without a leader
 	Guess   bool
 	Judged  bool
 	Deleted bool  // its topic was deleted
@@ -35,7 +35,7 @@ type Part struct {
 	Totals verdict.Totals
 }
 
-// BrokerCell is how a partition stands on one broker.
+// BrokerCell is the state of a partition on one broker.
 type BrokerCell struct {
 	Broker  incident.BrokerRef
 	Level   narrate.Level
@@ -72,7 +72,7 @@ func summarize(p *incident.Partition, class verdict.Class) *Summary {
 		s.addCopy(p, c)
 	}
 	for i := range s.Cells {
-		// A replica and its .deleted files may each hold a part, and all of it together.
+		// A replica and its .deleted files may each hold some of the lost records, and together hold all of them.
 		if cell := &s.Cells[i]; cell.Holding == HoldsSome {
 			_, cell.Holding = holding(p, func(ref *incident.CopyRef) bool { return ref.Broker == cell.Broker })
 		}
@@ -137,12 +137,12 @@ type Topic struct {
 	Class      verdict.Class
 	Level      narrate.Level
 	Bytes      int64
-	Unread     int64 // of Bytes, by a quick reading
+	Unread     int64 // how many of Bytes a quick reading left out
 	// Missing is the worst kind of missing records: gone, at risk or repairable.
 	Missing Part
-	// AtRisk are the records that a start can still lose.
+	// AtRisk counts the records that starting a broker can still lose.
 	AtRisk verdict.Count
-	// Lacking are the brokers whose replicas have none of them.
+	// Lacking lists the brokers whose replicas have none of the missing records.
 	Lacking     []incident.BrokerRef
 	Recoverable bool
 	// Deleted is set if every partition belongs to a deleted topic of this name.

@@ -14,7 +14,8 @@ import (
 	"kafsck/tui/internal/ui"
 )
 
-// Statements returns the verdict so far, the worst first. It is never empty. A headline has its status word as the label too.
+// Statements returns the verdict so far, worst first. The result is never empty. The label of a headline is its status
+// word.
 func (w *Session) Statements() (lines narrate.Lines) {
 	switch {
 	case w.Err != nil:
@@ -122,7 +123,8 @@ func (w *Session) Steps() steps.List {
 	return *w.steps
 }
 
-// Details returns the verdict with the rows that the text has below each headline of losses, and with all steps.
+// Details returns the verdict, the summary rows that the text verdict prints below each headline about losses, and all
+// steps.
 func (w *Session) Details() (lines []string) {
 	v := w.verdict()
 	_, reported := narrate.WhatHappened(&v)

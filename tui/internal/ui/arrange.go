@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// maxSyncRows: larger tables are sorted and filtered in the background.
+// maxSyncRows is the size above which a table is sorted and filtered in the background.
 const maxSyncRows = 2000
 
 // Rearrange applies a changed sort or filter, and abandons one in progress.
@@ -72,7 +72,7 @@ type arrangement struct {
 	faults     bool
 	sortCol    int
 	desc       bool
-	superseded func() bool // whether another one is wanted by now; nil: never
+	superseded func() bool // reports whether a newer arrangement is wanted; nil means never
 }
 
 func (a *arrangement) order(ctx context.Context) []int32 {
@@ -119,7 +119,7 @@ func (a *arrangement) keys(order []int32, n int) []any {
 	return keys
 }
 
-// compare orders two keys; what is not known comes last in both directions.
+// compare orders two keys. Unknown values come last in both directions.
 func (a *arrangement) compare(x, y any) int {
 	switch {
 	case x == nil && y == nil:
@@ -163,7 +163,7 @@ func compareValues(a, b any) int {
 	return 0
 }
 
-// naturalCompare orders text with the numbers in it by value: t-2 before t-10.
+// naturalCompare orders text, comparing embedded numbers by value: t-2 comes before t-10.
 func naturalCompare(a, b string) int {
 	x, y := a, b
 	for x != "" && y != "" {

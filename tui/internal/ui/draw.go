@@ -35,7 +35,7 @@ func (t *Table) measure(from, to int) {
 		t.widths = make([]int, len(t.Rows.Columns))
 	}
 	for c, col := range t.Rows.Columns {
-		n := max(t.widths[c], col.Min, Width(col.name)+1) // room for the sign of the sort
+		n := max(t.widths[c], col.Min, Width(col.name)+1) // room for the sort indicator
 		for i := from; i < to; i++ {
 			n = max(n, Width(visible.Escape(col.text(t.At(i)))))
 		}
@@ -43,11 +43,11 @@ func (t *Table) measure(from, to int) {
 	}
 }
 
-// placed is a column on the screen.
+// placedColumn is a column as it is laid out on the screen.
 type placedColumn struct{ index, width int }
 
-// layout chooses the columns that fit: the fixed ones, then from the first visible one
-// on, so that the selected one is among them.
+// layout chooses the columns that fit: first the fixed ones, then a run of the others that includes the selected
+// column.
 func (t *Table) layout(w int) []placedColumn {
 	room := w - gutter
 	fixedWidth := 0
@@ -89,13 +89,13 @@ func (t *Table) layout(w int) []placedColumn {
 	}
 }
 
-// minUsefulWidth is how many cells of a column are worth showing where there is no room for all.
+// minUsefulWidth returns the smallest width at which a column is worth showing when it does not fit entirely.
 func (c *Column) minUsefulWidth() int {
 	switch {
 	case c.Right:
 		return 8
 	case c.Min > 0:
-		return min(c.Min, 16) // of a time, the date and the hour
+		return min(c.Min, 16) // enough for the date and the hour of a time
 	}
 	return 6
 }
@@ -174,10 +174,10 @@ func (t *Table) line(i int, shown []placedColumn, w int, st *Theme) string {
 	return b.String()
 }
 
-// matchStyle is the look of what a filter found in text of another look.
+// matchStyle returns the style for a filter match inside text of the style in.
 func matchStyle(st *Theme, in Style) Style {
 	if in.reverse {
-		return in.Underline(!in.underline) // the bar stays one
+		return in.Underline(!in.underline) // keep the selection bar unbroken
 	}
 	return st.match.Bold(in.bold)
 }

@@ -45,7 +45,7 @@ func (f *filter) matchIn(cell string) (from, to int) {
 			continue
 		}
 		in := cell
-		if t.fold && len(folded) == len(cell) { // else positions differ
+		if t.fold && len(folded) == len(cell) { // otherwise folding has shifted the positions
 			in = folded
 		}
 		if at := strings.Index(in, t.text); at >= 0 {
@@ -60,7 +60,7 @@ type filterTerm struct {
 	text   string
 	fold   bool
 	column int    // -1: any
-	op     string // with a column
+	op     string // set only if column is set
 	number float64
 	isNum  bool
 }
@@ -123,12 +123,12 @@ func splitWords(s string) ([]filterWord, error) {
 		if s[0] == '!' && len(s) > 1 && s[1] != '=' {
 			w.not, s = true, s[1:]
 		} else if s == "!" {
-			return out, nil // about to be typed
+			return out, nil // the user is still typing
 		}
 		if s[0] == '"' || s[0] == '\'' {
 			end := strings.IndexByte(s[1:], s[0])
 			if end < 0 {
-				end = len(s) - 1 // about to be typed
+				end = len(s) - 1 // the user is still typing
 			}
 			w.text, w.quoted = s[1:1+end], true
 			s = s[min(len(s), end+2):]
@@ -217,7 +217,7 @@ func (t *filterTerm) matches(r *Rows, row int) bool {
 
 func (t *filterTerm) compares(r *Rows, row int) bool {
 	if t.text == "" {
-		return true // about to be typed
+		return true // the user is still typing
 	}
 	cell, value := r.Columns[t.column].text(row), r.Columns[t.column].value(row)
 	var order int
@@ -229,7 +229,7 @@ func (t *filterTerm) compares(r *Rows, row int) bool {
 	case t.isNum && isNum:
 		order = cmp.Compare(n, t.number)
 	case t.isNum:
-		return t.op == "!=" // no number is not below any number
+		return t.op == "!=" // a cell without a number matches only "!="
 	default:
 		if when, ok := value.(time.Time); ok {
 			cell = when.UTC().Format(time.RFC3339)

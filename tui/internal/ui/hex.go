@@ -22,8 +22,8 @@ type HexPane struct {
 	height      int
 }
 
-// HexSource is size bytes, labelled with positions from base on. If file is set, window holds only
-// the part from at on, and the rest is read on demand.
+// HexSource provides size bytes, whose displayed positions start at base. If file is set, window holds only the part
+// that starts at position at, and the rest is read on demand.
 type HexSource struct {
 	File       *logdir.File
 	Base, Size int64
@@ -47,7 +47,7 @@ func (s *HexSource) Bytes(from, to int64) ([]byte, bool) {
 
 const hexWindow = 256 << 10
 
-// HexWidth is the cells that n bytes a row take, with positions of digits digits.
+// HexWidth returns the width in cells of a row of n bytes whose position has the given number of digits.
 func HexWidth(n, digits int) int { return digits + 2 + 3*n + (n-1)/8 + 2 + n }
 
 // bytesPerRow is how many bytes fit on a row of w cells: 32, 16, 8 or 4.
@@ -76,14 +76,14 @@ func (p *HexPane) Highlight(from, to int64) {
 	if p.perRow == 0 {
 		return
 	}
-	// With its end as well if there is room.
+	// Also show the end of the range if there is room.
 	h := int64(max(p.height, 1))
 	if last := (to - 1) / int64(p.perRow); last >= p.TopRow+h {
 		p.TopRow = min(last-h+1, from/int64(p.perRow))
 	}
 }
 
-// Handle takes a navigation intent; false: it is none.
+// Handle applies a navigation intent. It returns false for any other intent.
 func (p *HexPane) Handle(in Intent) bool {
 	rows, moves := Step(in, max(p.height, 1))
 	switch pos := p.Cursor + int64(rows*max(p.perRow, 1)); {
@@ -184,8 +184,8 @@ func (p *HexPane) styleOf(pos int64, c byte, focus bool, st *Theme) Style {
 	return st.Key
 }
 
-// HexRow draws up to perRow bytes in hex and as ASCII. The space between two bytes of the same look
-// has that look too.
+// HexRow draws up to perRow bytes in hex and as ASCII. The space between two bytes of the same style has that style
+// too.
 func HexRow(b []byte, perRow int, lookOf func(i int) Style) string {
 	var hex, ascii []StyledRune
 	for i := range perRow {

@@ -37,7 +37,7 @@ type Binding struct {
 	Keys   []string // as bubbletea names them
 	Intent Intent
 	Help   string
-	Hint   string // for the status line, where help is too long for it; "": help to its first comma
+	Hint   string // a short form of Help for the status line; "" uses Help up to its first comma
 	// Do, if set, runs in place of the screen's Handle.
 	Do func(Control)
 	// Route, if set, is opened by the root; the screen does not see the key.

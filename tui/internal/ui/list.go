@@ -61,7 +61,7 @@ func NewList(fixed int) *List { return &List{Table: NewTable(&Rows{}, fixed)} }
 // Waiting implements Waiter.
 func (l *List) Waiting() string { return l.waiting }
 
-// Wait hides the list behind a text such as "Reading", until the next Show.
+// Wait hides the list after a text such as "Reading", until the next Show.
 func (l *List) Wait(text string) { l.waiting = text }
 
 // Show replaces the content. The sort, the filter and the cursor stay.
@@ -96,7 +96,7 @@ func (l *List) Handle(in Intent, ctl Control) Task {
 	return task
 }
 
-// Position is that of the table, and of the details if they have the focus.
+// Position returns the position in the table, plus the position in the details if they have the focus.
 func (l *List) Position() string {
 	if l.textFocused && l.text.total > l.text.visible {
 		return fmt.Sprintf("line %d/%d  %s", l.text.Top+1, l.text.total, l.Table.Position())
@@ -106,7 +106,7 @@ func (l *List) Position() string {
 
 // View draws the list. The details follow the rows directly; if both do not fit, they share the room.
 func (l *List) View(w, h int, st *Theme) string {
-	const minDetailLines = 3 // fewer are not worth their rule
+	const minDetailLines = 3 // fewer lines are not worth the separator
 	lines := l.Content.Head(w, h, st)
 	room := h - len(lines)
 	if l.Rows.Count == 0 && (l.Content.Empty != "" || l.Content.Rows == nil) {
@@ -122,7 +122,7 @@ func (l *List) View(w, h int, st *Theme) string {
 		above, below = 0, room
 	case len(text) == 0 || room < 8 && room-above < minDetailLines:
 		above, below = room, 0
-	case room < 8: // few rows leave some lines
+	case room < 8: // the details get only the lines that the rows leave
 		below = min(below, room-above)
 	case above+below > room:
 		below = min(below, max(room*3/5, room-above))

@@ -66,7 +66,7 @@ func (s *Theme) Loading(err error, text string, w int) string {
 
 // Unread returns the line for a failed read, to stand above the content read before it.
 func (s *Theme) Unread(err error, w int) []string {
-	if err == nil || errors.Is(err, ErrStopped) { // the status line shows the latter
+	if err == nil || errors.Is(err, ErrStopped) { // the status line shows ErrStopped
 		return nil
 	}
 	return []string{s.Level(narrate.LevelUnread).Render(CutPath("E not read: ", visible.Escape(err.Error()), w))}

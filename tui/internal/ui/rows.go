@@ -66,10 +66,10 @@ func (r *Rows) object(row int) any {
 // Column is a heading with the functions that give its cells.
 type Column struct {
 	name     string
-	Min, max int // width; max 0 means maxCell
+	Min, max int // limits of the width; a max of 0 means maxCell
 	Right    bool
 	grow     bool
-	Quiet    bool // a filter matches it only by name
+	Quiet    bool // filters match this column only if they name it
 	text     func(row int) string
 	// value is what sorting and comparisons use: a number, time.Time, level or string; nil if unknown.
 	value   func(row int) any
@@ -89,7 +89,7 @@ func NumberColumn[N int | int16 | int32 | int64](name string, format func(int64)
 	return Column{name: name, Right: true, text: func(i int) string { return format(int64(get(i))) }, value: func(i int) any { return int64(get(i)) }}
 }
 
-// OptionalColumn is numberColumn for numbers that are negative when unknown.
+// OptionalColumn is like NumberColumn, for numbers that are negative when unknown.
 func OptionalColumn(name string, format func(int64) string, unknown string, get func(row int) int64) Column {
 	return NumberColumn(name, format, get).Unless(func(i int) bool { return get(i) < 0 }, unknown)
 }
@@ -119,7 +119,7 @@ func (c Column) Unless(lacks func(row int) bool, placeholder string) Column {
 	})
 }
 
-// AllUnless applies column.unless to several columns.
+// AllUnless applies Column.Unless to several columns.
 func AllUnless(lacks func(row int) bool, placeholder string, columns ...Column) []Column {
 	for i, c := range columns {
 		columns[i] = c.Unless(lacks, placeholder)

@@ -39,7 +39,7 @@ func (r *Rows) Write(w io.Writer, format string, selected iter.Seq[int]) error {
 		return err
 	}
 	if format == "csv" {
-		_ = table.Write(r.names()) // out keeps an error for the next write
+		_ = table.Write(r.names()) // out reports any error on the next write
 		writeRow = func(row int) error {
 			cells := r.Cells(row)
 			for i := range cells {
@@ -66,9 +66,8 @@ func JSONLine(v any) string {
 	return string(visibleJSON(data))
 }
 
-// visibleJSON writes every character of JSON that cannot be seen, bidi marks among them, as
-// \u escape: the value is the same, and where it is pasted nothing hides in it. Outside of
-// strings JSON has none of them.
+// visibleJSON replaces invisible characters in JSON, including bidi marks, with \u escapes. The value stays the same,
+// and nothing can hide in the pasted text. JSON has such characters only inside strings.
 func visibleJSON(data []byte) []byte {
 	hidden := func(r rune) bool { return r >= 0x7f && !strconv.IsPrint(r) }
 	if bytes.IndexFunc(data, hidden) < 0 {
@@ -89,8 +88,8 @@ func visibleJSON(data []byte) []byte {
 	return out
 }
 
-// Extended returns a line of --json with the fields that only the browser's copy of it has. Where
-// both have a list, its elements are extended one by one.
+// Extended adds the browser's own fields to a line of --json output. Where both the line and fields have a list, the
+// elements are extended pairwise.
 func Extended(line any, fields map[string]any) any {
 	data, err := json.Marshal(line)
 	decoder := json.NewDecoder(bytes.NewReader(data))

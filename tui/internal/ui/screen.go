@@ -8,35 +8,34 @@ import (
 	"kafsck/internal/base/parse"
 )
 
-// Screen is one view. All methods but those of the tasks that it returns are called
-// from one goroutine; none may block or read a file.
+// Screen is one view. Its methods are called from one goroutine, and must not block or read files. Only the tasks that
+// they return run on other goroutines.
 type Screen interface {
-	// Title names the screen in the breadcrumbs; raw text, the root escapes it.
+	// Title names the screen in the breadcrumbs. It is raw text, which the root escapes.
 	Title() string
 	// Command is the kafsck command for this view, complete and quoted.
 	Command() string
-	// Start returns the first task, nil if there is none. Called once, when it opens, and
-	// again when the user asks for it to be read again.
+	// Start returns the first task, or nil. It is called when the screen opens, and again when the user asks to reload
+	// it.
 	Start() Task
-	// Handle takes an intent: a navigation key or one of bindings().
+	// Handle handles a navigation intent or the intent of one of Bindings.
 	Handle(in Intent, ctl Control) Task
-	// View draws the screen in at most h lines of at most w cells. It changes nothing that
-	// can be seen.
+	// View draws the screen in at most h lines of at most w cells. It has no visible side effects.
 	View(w, h int, st *Theme) string
 	// Bindings are the screen's own keys. Help and dispatch are made from the same list.
 	Bindings() []Binding
 }
 
-// What a screen may also be. table has most of it, for screens that embed one.
+// Optional interfaces of a screen. Table implements most of them for the screens that embed it.
 type (
-	// Filterable takes what is typed after "/", at every key.
+	// Filterable receives the text typed after "/" on every keystroke.
 	Filterable interface {
 		Filter() string
 		SetFilter(text string, ctl Control) (Task, error)
 	}
 	// Commander has ":" commands of its own, besides the global ones.
 	Commander interface{ Commands() []Command }
-	// Copier gives the text for the clipboard; "" where there is nothing.
+	// Copier provides the text for the clipboard, or "" if there is nothing to copy.
 	Copier interface {
 		CopyText(what CopyKind) (string, error)
 	}
@@ -51,10 +50,10 @@ type (
 		Unsortable() string
 		SortByName(name string, ctl Control) (Task, error)
 	}
-	// Waiter names what it is waiting for, or returns "". Meanwhile the root shows that, or why the task failed,
-	// and passes on no key. So the screen's other methods can rely on what the task brings.
+	// Waiter names what the screen is waiting for, or returns "". While the screen waits, the root shows that text (or
+	// the task's error) and forwards no keys, so the screen's other methods can rely on the task's result.
 	Waiter interface{ Waiting() string }
-	// Receiver takes the results of its tasks that are no Callback, errors among them.
+	// Receiver receives all results of its tasks, including errors, except for a Callback.
 	Receiver interface{ Deliver(v any, ctl Control) Task }
 	// TableHider has a table that is not always shown.
 	TableHider interface{ TableHidden() bool }
@@ -64,7 +63,7 @@ type (
 	Partitioned interface{ Partition() int }
 	// Refresher is notified when the shared state changes.
 	Refresher interface{ Refresh(ctl Control) Task }
-	// Stoppable has a task that Escape stops before it leaves the screen.
+	// Stoppable has a task that Escape stops first, instead of leaving the screen.
 	Stoppable interface {
 		Running() bool
 		Stop(ctl Control)
@@ -87,13 +86,13 @@ const (
 type Control interface {
 	// Open opens the screen that a route names, on top of this one.
 	Open(r Route)
-	// Push is open for a screen that the caller can construct itself.
+	// Push is like Open, for a screen that the caller can construct itself.
 	Push(s Screen)
 	// Run starts a task in addition to the one that the screen returns.
 	Run(w Task)
 	// Restart cancels the screen's tasks and drops their results.
 	Restart()
-	// Notify shows a message in the status line until the next key; warn shows a failure.
+	// Notify shows a message in the status line until the next key. Warn does the same for a failure.
 	Notify(format string, args ...any)
 	Warn(format string, args ...any)
 	// Show lays raw text over the screen until a key is pressed.
@@ -110,7 +109,7 @@ type Question struct {
 	Prompt string
 	Text   string // the suggested answer
 	Hint   string
-	// Answer takes the text. If it returns an error, that is shown and the line stays open.
+	// Answer receives the typed text. If it returns an error, the error is shown and the prompt stays open.
 	Answer func(text string) error
 }
 
@@ -124,11 +123,11 @@ type Command struct {
 	Name string
 	Args string // as help shows them, such as "OFFSET"
 	Help string
-	// Secondary means that an abbreviation which also fits another command stands for that one.
+	// Secondary makes an ambiguous abbreviation resolve to the other command.
 	Secondary bool
 	// Complete gives the possible arguments that begin with arg; may be nil.
 	Complete func(arg string) []string
-	// Run does it; an error is shown and the line stays open.
+	// Run executes the command. If it returns an error, the error is shown and the prompt stays open.
 	Run func(arg string, ctl Control) (Task, error)
 }
 

@@ -1,7 +1,7 @@
 package ui
 
-// Step is how many lines an intent moves in a list of which page lines are visible; ok false:
-// it does not move by lines.
+// Step returns how many lines an intent moves in a list with page visible lines. ok is false if the intent does not
+// move by lines.
 func Step(in Intent, page int) (n int, ok bool) {
 	switch in {
 	case Up:

@@ -8,15 +8,14 @@ import (
 // Style is how text looks: one of the terminal's 16 colours and attributes. The zero
 // value is plain text.
 //
-// It is ours because lipgloss renders underlined text cell by cell, each with its own
-// escape sequence, which makes a frame ten times as long (v1.1.0, Style.Render, where it
-// uses the space styler).
+// It replaces lipgloss, which renders underlined text cell by cell, each with its own escape sequence, and so makes a
+// frame ten times as long (v1.1.0, Style.Render, where it uses the space styler).
 type Style struct {
-	color                           int // 1 + the ANSI colour, 0: the terminal's own
+	color                           int // the ANSI colour plus 1; 0 is the terminal's default
 	bold, faint, underline, reverse bool
 }
 
-// Render is text in this look.
+// Render returns text in this style.
 func (k Style) Render(text string) string {
 	if k == (Style{}) || text == "" {
 		return text
@@ -53,7 +52,7 @@ func (k Style) Render(text string) string {
 	return b.String()
 }
 
-// Bold, Faint, Underline and Reverse are the look with or without that attribute.
+// Bold, Faint, Underline and Reverse return the style with that attribute turned on or off.
 func (k Style) Bold(on bool) Style      { k.bold = on; return k }
 func (k Style) Faint(on bool) Style     { k.faint = on; return k }
 func (k Style) Underline(on bool) Style { k.underline = on; return k }
@@ -65,7 +64,7 @@ type StyledRune struct {
 	Style Style
 }
 
-// RenderRunes turns cells into text, equal looks together.
+// RenderRunes turns cells into text, rendering each run of one style together.
 func RenderRunes(cells []StyledRune) string {
 	var b, run strings.Builder
 	for i := range cells {

@@ -11,22 +11,22 @@ import (
 	"kafsck/internal/base/words"
 )
 
-// Table shows rows in a window: only what is visible is asked for. Screens embed it.
+// Table shows rows in a window, and requests only the visible ones. Screens embed it.
 type Table struct {
 	fixed int // columns at the left that do not scroll away
 	// UnsortableWhy says why rows cannot be sorted or filtered; "" if they can.
 	UnsortableWhy string
 
 	Rows     *Rows
-	order    []int32 // rows shown, in their order; nil: all as they are
+	order    []int32 // indexes of the shown rows, in order; nil shows all rows in their original order
 	Viewport         // among the rows that are shown
 	Col      int     // column under the cursor
 	left     int     // first visible column after the fixed ones
 	widths   []int   // widest cell seen
 
-	sortCol int // -1: as read
+	sortCol int // -1 keeps the original order
 	desc    bool
-	// stickToTop keeps a cursor that is on the first line there when rows are reordered.
+	// stickToTop keeps the cursor on the first line, if it is there, when rows are reordered.
 	stickToTop   bool
 	activeFilter *filter
 	highlighted  *filter // shown like a filter's matches, without leaving out rows
@@ -35,8 +35,8 @@ type Table struct {
 
 	arrangement atomic.Int64 // counts changes of sort and filter
 	arranging   bool
-	stale       bool // rows came while arranging
-	cancelled   bool // the user stopped it: everything is shown, as read
+	stale       bool // new rows arrived during a sort or filter
+	cancelled   bool // the user stopped the sort or filter, so all rows are shown in their original order
 }
 
 // NewTable returns a table whose first fixed columns do not scroll away.
@@ -52,7 +52,7 @@ func (t *Table) Len() int {
 	return t.Rows.Count
 }
 
-// At is the index in rows of the i-th shown one.
+// At returns the index in Rows of the i-th shown row.
 func (t *Table) At(i int) int {
 	if t.order != nil {
 		return int(t.order[i])
@@ -60,7 +60,7 @@ func (t *Table) At(i int) int {
 	return i
 }
 
-// Row is the index in rows of the selected one, -1 if there is none.
+// Row returns the index in Rows of the selected row, or -1.
 func (t *Table) Row() int {
 	if t.Cursor < 0 || t.Cursor >= t.Len() {
 		return -1
@@ -80,7 +80,7 @@ func (t *Table) SelectRow(row int) bool {
 	return true
 }
 
-// Visible is the part of what is shown that is on the screen: [from, to).
+// Visible returns the range [from, to) of the shown rows that is on the screen.
 func (t *Table) Visible() (from, to int) {
 	return t.First, min(t.First+t.Height, t.Len())
 }
@@ -94,7 +94,7 @@ func (t *Table) Reset(r *Rows) {
 	clear(t.Marks)
 }
 
-// SetRows gives new content, with sort, filter and cursor as they are.
+// SetRows replaces the rows, keeping the sort, the filter and the cursor.
 func (t *Table) SetRows(r *Rows) Task {
 	if r.Count < t.Rows.Count {
 		t.Reset(r)
@@ -115,7 +115,7 @@ func (t *Table) marked() (out []int32) {
 	return out
 }
 
-// Handle takes the intents of tables, and ignores others.
+// Handle handles the intents that apply to tables, and ignores others.
 func (t *Table) Handle(in Intent, ctl Control) Task {
 	t.stickToTop = false
 	t.MoveTo(MoveCursor(in, t.Cursor, t.Height, t.Len()))
@@ -164,8 +164,8 @@ func (t *Table) Find(step int, matches func(row int) bool) bool {
 	return false
 }
 
-// nextFault goes to the next row with a fault. It looks at so many rows that it stays below
-// a frame's time, and says where it gave up.
+// nextFault goes to the next row with a fault. It examines a limited number of rows so that it finishes within one
+// frame, and notifies the user if it stops early.
 func (t *Table) nextFault(by int, ctl Control) {
 	const most = 200_000
 	n := 0
@@ -204,7 +204,7 @@ func (t *Table) Filter() string {
 	return t.activeFilter.text
 }
 
-// SetFilter takes what is typed after "/".
+// SetFilter applies the text typed after "/".
 func (t *Table) SetFilter(text string, ctl Control) (Task, error) {
 	if t.UnsortableWhy != "" && text != "" {
 		return nil, fmt.Errorf("%s", t.UnsortableWhy)
@@ -220,7 +220,7 @@ func (t *Table) SetFilter(text string, ctl Control) (Task, error) {
 	return t.Rearrange(), nil
 }
 
-// sort goes through ascending, descending and as read for the selected column.
+// sort cycles the selected column through ascending, descending and the original order.
 func (t *Table) sort() Task {
 	switch {
 	case t.sortCol != t.Col:
@@ -236,8 +236,7 @@ func (t *Table) sort() Task {
 // Unsortable says why rows cannot be sorted, "" if they can.
 func (t *Table) Unsortable() string { return t.UnsortableWhy }
 
-// ColumnNames are the heads of the columns without spaces, as ":sort" and filters take
-// them.
+// ColumnNames returns the column headings without spaces, as ":sort" and filters accept them.
 func (t *Table) ColumnNames() []string {
 	var out []string
 	for _, c := range t.Rows.Columns {
@@ -246,7 +245,7 @@ func (t *Table) ColumnNames() []string {
 	return out
 }
 
-// SortByName is ":sort COLUMN".
+// SortByName implements ":sort COLUMN".
 func (t *Table) SortByName(name string, ctl Control) (Task, error) {
 	if name == "" {
 		t.sortCol = -1
@@ -289,11 +288,10 @@ func (t *Table) Position() string {
 	return text
 }
 
-// CountMarks returns the start of a position that counts n marked rows.
+// CountMarks returns the prefix of the position text for n marked rows, or "" if n is 0.
 func CountMarks(n int) string { return words.If(n == 0, "", words.Count(n, "mark", "marks")+"  ") }
 
-// CopyText gives what is selected; of rows: all marked ones, else the one under the
-// cursor.
+// CopyText returns the selection as text. When copying rows, it uses the marked ones, or else the one under the cursor.
 func (t *Table) CopyText(kind CopyKind) (string, error) {
 	if t.Row() < 0 || kind == CopyPath && t.Rows.Path == nil {
 		return "", ErrNothingToCopy
@@ -315,7 +313,7 @@ func (t *Table) CopyText(kind CopyKind) (string, error) {
 	return strings.Join(lines, "\n"), nil
 }
 
-// Selection are the marked rows in the order shown, else the selected one.
+// Selection returns the marked rows in the order shown, or else the selected row.
 func (t *Table) Selection() []int32 {
 	if marked := t.marked(); marked != nil || t.Row() < 0 {
 		return marked

@@ -12,13 +12,12 @@ import (
 	"kafsck/segment"
 )
 
-// Task is something that takes time: reading, analysis, sorting a long list. A screen
-// returns it, the root runs it in a goroutine of its own and hands the result to the
-// screen (see Callback and Receiver), unless the screen was closed or has restarted meanwhile. An error
-// is a result like any other; the root shows it as well.
+// Task is slow work, such as reading, analysis or sorting a long list. A screen returns a task, and the root runs it in
+// its own goroutine. The root hands the result to the screen (see Callback and Receiver), unless the screen has closed
+// or restarted meanwhile. An error is delivered like any other result, and the root also shows it.
 //
-// It must return soon after ctx ends, and must not touch what the screen changes: what
-// it needs is captured by value when it is made.
+// A task must return soon after ctx ends, and must not touch state that the screen changes. It captures what it needs
+// by value when it is created.
 type Task func(ctx context.Context) any
 
 // Partial is an intermediate result: Value is delivered, and Next continues the same job.
@@ -31,7 +30,7 @@ type Partial struct {
 // Widgets use it for tasks that their screen need not know about.
 type Callback func() Task
 
-// Then returns a task that reads in the background, and passes the value to use on the screens' goroutine.
+// Then returns a task that calls read in the background, and then calls use with the value on the screens' goroutine.
 func Then[T any](read func(context.Context) (T, error), use func(T) Task) Task {
 	return func(ctx context.Context) any {
 		v, err := read(ctx)
@@ -39,12 +38,12 @@ func Then[T any](read func(context.Context) (T, error), use func(T) Task) Task {
 	}
 }
 
-// ErrStopped is delivered where the user stopped the task.
+// ErrStopped is delivered when the user has stopped the task.
 var ErrStopped = errors.New("you stopped the reading, so this is not complete; R reads again")
 
-// Stream returns a task that delivers many values: produce calls emit for each, which waits
-// until the last one was taken (so that nothing piles up) and returns false when the
-// task is over. What produce returns is delivered last; nil is not delivered.
+// Stream returns a task that delivers many values. produce calls emit for each value. emit waits until the previous
+// value has been received, so that nothing piles up, and returns false once the task has ended. The result of produce
+// is delivered last, unless it is nil.
 func Stream(produce func(ctx context.Context, emit func(v any) bool) any) Task {
 	return func(ctx context.Context) any {
 		values := make(chan any)
@@ -117,9 +116,9 @@ func WithMeter(ctx context.Context, running *atomic.Int32) (context.Context, *Me
 	return context.WithValue(ctx, meterKey{}, m), m
 }
 
-// Progress tells how far the work of ctx has come; it may be called from several
-// goroutines. label is shown beside it ("analysing"), units are bytes if bytes is set.
-// Work that says nothing is shown without a figure.
+// Progress returns a function that reports the progress of the task of ctx, and is safe for concurrent use. label, such
+// as "analysing", is shown beside the progress. If bytes is set, the units are bytes. A task that reports nothing is
+// shown without a figure.
 func Progress(ctx context.Context, label string, total int64, bytes bool) (add func(n int64)) {
 	j, _ := ctx.Value(meterKey{}).(*Meter)
 	if j == nil {
@@ -138,7 +137,7 @@ type meterText struct {
 	begun time.Time
 }
 
-// Describe says what a job is at, for the status line.
+// Describe returns the progress of a task for the status line.
 func (j *Meter) Describe(now time.Time) string {
 	t := j.text.Load()
 	label, bytes, begun := t.label, t.bytes, t.begun
@@ -201,7 +200,7 @@ func Result(v any, err error) any {
 
 // CauseFirst rewords a failed read so that its cause survives when the line is cut.
 func CauseFirst(err error) error {
-	switch re, ok := err.(*segment.ReadError); { // not errors.As: a wrapper has more to say
+	switch re, ok := err.(*segment.ReadError); { // not errors.As, which would drop the text of a wrapping error
 	case !ok || re.Path == "":
 		return err
 	case re.Op == "read":

@@ -10,7 +10,7 @@ import (
 	"kafsck/internal/base/words"
 )
 
-// Width is the number of cells of s; escape sequences of our own count nothing.
+// Width returns the width of s in cells, not counting our own escape sequences.
 func Width(s string) int { return ansi.StringWidth(s) }
 
 // Fit cuts or pads s to exactly w cells; what is cut ends with "…".
@@ -36,7 +36,7 @@ func Cut(s string, w int) string {
 
 // CutPath fits text and a following path into w cells. It shortens the path from the left.
 func CutPath(text, path string, w int) string {
-	const least = 24 // cells of a path that say something
+	const least = 24 // the fewest cells of a path that are still useful
 	over := Width(text) + Width(path) - w
 	if over <= 0 {
 		return text + path
@@ -62,7 +62,7 @@ func Wrap(s string, w int) []string {
 	return lines
 }
 
-// Box makes h lines of w cells: what is too much is cut, what is missing is blank.
+// Box cuts or pads lines to exactly h lines of w cells.
 func Box(lines []string, w, h int) []string {
 	out := make([]string, h)
 	for i := range out {
@@ -75,7 +75,7 @@ func Box(lines []string, w, h int) []string {
 	return out
 }
 
-// HumanBytes is a size for people: exact below 1 KiB.
+// HumanBytes formats a size for display. Sizes below 1 KiB are exact.
 func HumanBytes(n int64) string {
 	if n < 0 {
 		return "?"
@@ -94,7 +94,7 @@ func HumanDuration(d time.Duration) string {
 	return strings.TrimSuffix(d.Round(time.Minute).String(), "0s")
 }
 
-// Clock is a timestamp in UTC; "" for none.
+// Clock formats a timestamp in UTC. It returns "" for a negative one.
 func Clock(ms int64) string {
 	if ms < 0 {
 		return ""
@@ -120,7 +120,7 @@ func OrNull(s string) any {
 	return s
 }
 
-// WrapTo is wrap to at most n lines; what is cut off ends with "…".
+// WrapTo is like Wrap, but returns at most n lines. Truncated text ends with "…".
 func WrapTo(s string, w, n int) []string {
 	lines := Wrap(s, w)
 	if len(lines) > n {
@@ -140,8 +140,8 @@ func OrNil(n int64) any {
 	return n
 }
 
-// Timestamp is milliseconds since 1970, or the number where that is no year of people;
-// "-" for none.
+// Timestamp formats milliseconds since 1970 as a time, or as a number if the year is not between 1970 and 9999. It
+// returns "-" for -1, which means none.
 func Timestamp(ms int64) string {
 	const lastYear = 253402300799999
 	switch {

@@ -6,9 +6,8 @@ import (
 	"kafsck/internal/answer/narrate"
 )
 
-// Theme are the looks of everything, handed down to every view. Colours are the 16
-// of the terminal itself, so that they fit its background; what is selected is also
-// marked by reverse video or a sign, and levels by their letters.
+// Theme holds the styles that are passed to every view. It uses the terminal's own 16 colours, so that they suit its
+// background. A selection is also marked by reverse video or a symbol, and a level by its letter.
 type Theme struct {
 	name      string
 	Text      Style
@@ -28,10 +27,10 @@ type Theme struct {
 	epochs []Style
 }
 
-// Level is the look of a level.
+// Level returns the style of a level.
 func (s *Theme) Level(l narrate.Level) Style { return s.levels[l] }
 
-// Epoch is the look of a leader epoch.
+// Epoch returns the style of a leader epoch.
 func (s *Theme) Epoch(e int32) Style {
 	n := int32(len(s.epochs))
 	return s.epochs[(e%n+n)%n]
@@ -82,10 +81,9 @@ func ThemeNamed(name string) (*Theme, bool) {
 	return st, true
 }
 
-// DefaultTheme picks what fits the environment: no colour with NO_COLOR
-// (no-color.org) or a terminal that has none; light where COLORFGBG ("foreground;
-// background", set by rxvt, Konsole and others) says so. The terminal is not asked: the
-// first frame must not wait for an answer. ":theme" changes it.
+// DefaultTheme picks the theme that fits the environment. It uses no colour if NO_COLOR (no-color.org) is set or the
+// terminal has none. It is light if COLORFGBG ("foreground; background", set by rxvt, Konsole and others) says so. It
+// does not query the terminal, because the first frame must not wait for an answer. ":theme" changes the theme.
 func DefaultTheme(term string) *Theme {
 	name := "dark"
 	switch bg := os.Getenv("COLORFGBG"); {

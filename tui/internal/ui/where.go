@@ -11,14 +11,14 @@ import (
 
 // A filter that begins with "=" is a condition in the language of --where (package query).
 
-// whereFilter is a condition that rows are asked, on several goroutines.
+// whereFilter tests rows against a condition. It is safe for concurrent use.
 type whereFilter struct {
 	cond *query.Condition
-	row  *query.Kind // of rows that are no lines of dump
+	row  *query.Kind // the kind of rows that dump does not print
 	pool sync.Pool
 }
 
-// WhereOf is the expression of a filter in the language of --where; "" if it is of another kind.
+// WhereOf returns the --where expression of a filter, or "" for another kind of filter.
 func WhereOf(text string) string {
 	e, ok := strings.CutPrefix(strings.TrimLeft(text, " "), "=")
 	if !ok {
@@ -35,7 +35,7 @@ func parseWhere(text string, r *Rows) (*filter, error) {
 	f := &filter{text: text}
 	e := WhereOf(text)
 	if e == "" {
-		return f, nil // about to be typed
+		return f, nil // the user is still typing
 	}
 	w, kinds := &whereFilter{}, r.Kinds
 	if kinds == nil {
@@ -60,7 +60,7 @@ func WhereProblem(err error) error {
 	return fmt.Errorf("%w; there is %s", e, strings.Join(e.Names[:min(len(e.Names), 4)], ", "))
 }
 
-// matches asks of a row.
+// matches reports whether a row satisfies the condition.
 func (w *whereFilter) matches(r *Rows, row int) bool {
 	l := query.Line{Kind: w.row}
 	if r.Describe == nil {

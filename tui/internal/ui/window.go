@@ -5,7 +5,7 @@ import "slices"
 // Viewport is a cursor in a list, and the part of the list that is on the screen.
 type Viewport struct {
 	Cursor, First int
-	Height        int // at the last view
+	Height        int // as of the last draw
 }
 
 // Select moves the cursor in a list of n lines, and scrolls just enough to show it.
@@ -49,7 +49,7 @@ func (w *Window[T]) Reset(items []T, atStart, atEnd bool, cursor int) {
 	w.view.Select(cursor, len(items))
 }
 
-// MoveBy moves the cursor. What lies beyond the items is made up for after the next Extend.
+// MoveBy moves the cursor. Any part of the move beyond the loaded items is completed after the next Extend.
 func (w *Window[T]) MoveBy(n int) {
 	if n*w.pending < 0 {
 		w.pending = 0
@@ -61,7 +61,8 @@ func (w *Window[T]) MoveBy(n int) {
 	}
 }
 
-// Lacks reports on which sides the cursor is within margin items of an end at which the list goes on.
+// Lacks reports, for each direction, whether the cursor is within margin items of the window's end and the list has
+// more items there.
 func (w *Window[T]) Lacks(margin int) (before, after bool) {
 	if w.Reading || len(w.Items) == 0 {
 		return false, false

@@ -26,11 +26,11 @@ type Config struct {
 	Options []kgo.Opt
 	// Protocol is the value of security.protocol.
 	Protocol string
-	// Ignored names what the file has that is not used.
+	// Ignored names the properties in the file that are not used.
 	Ignored []string
 }
 
-// LoginError is a failure to get a token or a ticket, before a broker has seen it.
+// LoginError is a failure to get a token or a ticket. It occurs before any broker has seen the credentials.
 type LoginError struct{ Cause, Advice string }
 
 func (e *LoginError) Error() string { return e.Cause }
@@ -38,7 +38,7 @@ func (e *LoginError) Error() string { return e.Cause }
 // maxFile bounds a properties file or a key store, in bytes.
 const maxFile = 16 << 20
 
-// settings are the properties of a file, without the spaces around their values, as Kafka has them.
+// settings are the properties of a file. As in Kafka, spaces around the values are trimmed.
 type settings map[string]string
 
 // Load reads a properties file and the stores that it names.
@@ -66,7 +66,7 @@ func Load(path string) (*Config, error) {
 		if err != nil || ms < 0 {
 			return nil, errors.New("request.timeout.ms must be a number of milliseconds")
 		}
-		timeout := min(max(time.Duration(ms)*time.Millisecond, time.Second), 15*time.Minute) // the library's bounds
+		timeout := min(max(time.Duration(ms)*time.Millisecond, time.Second), 15*time.Minute) // the range that the client library accepts
 		c.Options = append(c.Options, kgo.RequestTimeoutOverhead(timeout), kgo.ProduceRequestTimeout(timeout))
 	}
 	if err := c.secure(s); err != nil {
@@ -91,7 +91,7 @@ func (c *Config) secure(s settings) (err error) {
 			return err
 		}
 		used = slices.Concat(used, saslProperties, []string{serviceKey}, slices.DeleteFunc(slices.Clone(oauthProperties), func(name string) bool {
-			return name == handlerKey && mechanism.Name() != "OAUTHBEARER" // it would supply other credentials
+			return name == handlerKey && mechanism.Name() != "OAUTHBEARER" // a callback handler would supply other credentials
 		}))
 		c.Options, layers = append(c.Options, kgo.SASL(mechanism)), append(layers, "sasl")
 	}
@@ -133,7 +133,7 @@ func parse(data []byte, encoding properties.Encoding) (settings, error) {
 	// The library does not continue a line that ends in a backslash and CR LF.
 	decoded = bytes.ReplaceAll(bytes.ReplaceAll(decoded, []byte("\r\n"), []byte("\n")), []byte("\r"), []byte("\n"))
 	p, err := loader.LoadBytes(append(decoded, '\n'))
-	if err != nil { // its text may quote the file
+	if err != nil { // the error text may quote the file
 		return nil, errors.New(`it is not a Java properties file; look for a \u that is not followed by four hexadecimal digits`)
 	}
 	s := settings{}

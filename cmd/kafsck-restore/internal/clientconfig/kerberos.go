@@ -39,7 +39,8 @@ func (s settings) kerberosMechanism(jaas settings) (sasl.Mechanism, error) {
 	return kerberosLogin{kerberos.Auth{Client: c, Service: service}.AsMechanism()}, nil
 }
 
-// kerberosClient takes its credentials where Java's Krb5LoginModule does: first from the ticket cache, then from the keytab.
+// kerberosClient looks for credentials in the same order as Java's Krb5LoginModule: first the ticket cache, then the
+// keytab.
 func kerberosClient(jaas settings, realms *config.Config) (*client.Client, error) {
 	useKeytab := strings.EqualFold(jaas["useKeyTab"], "true")
 	user, realm, _ := strings.Cut(jaas["principal"], "@")
@@ -83,7 +84,8 @@ func cachedClient(path, user string, realms *config.Config) (*client.Client, err
 	return client.NewFromCCache(&cache, realms, client.DisablePAFXFAST(true))
 }
 
-// parses runs one of the library's parsers. They panic on truncated files, and their errors quote the keys.
+// parses runs one of the library's parsers and reports whether it succeeded. The parsers panic on truncated files, and
+// their errors quote the keys.
 func parses(parse func([]byte) error, data []byte) (ok bool) {
 	defer func() { _ = recover() }()
 	return parse(data) == nil

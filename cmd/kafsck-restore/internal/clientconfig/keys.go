@@ -14,23 +14,23 @@ import (
 // general are the properties that are used with every protocol.
 var general = []string{"security.protocol", "client.id", "request.timeout.ms"}
 
-// implied are properties with the values that describe what a restore does anyway.
+// implied lists the properties and values that only describe what a restore does anyway.
 var implied = map[string][]string{"acks": {"all", "-1"}, "enable.idempotence": {"true"}, "client.dns.lookup": {"use_all_dns_ips"}}
 
-// harmless matches the security properties that change nothing about whom a client trusts or who it
-// claims to be: they tune Java's timers, or only a broker reads them.
+// harmless matches the security properties that affect neither whom a client trusts nor its identity. They tune Java's
+// timers, or only a broker reads them.
 var harmless = regexp.MustCompile(`^(ssl\.(keymanager\.algorithm|secure\.random\.implementation|client\.auth|principal\.mapping\.rules)` +
 	`|sasl\.(enabled\.mechanisms|mechanism\..*|server\..*|login\.(refresh|retry|connect|read)\..*)` +
 	`|sasl\.kerberos\.(kinit\.cmd|ticket\.renew\..*|min\.time\.before\.relogin|principal\.to\.local\.rules)` +
 	`|sasl\.oauthbearer\.(jwks\..*|expected\..*|clock\.skew\.seconds|(scope|sub)\.claim\.name)` +
 	`|security\.inter\.broker\.protocol)$`)
 
-// propertyName matches what is safe to print. A line that was meant to continue the one before it
-// is read as a property, and its "name" may be a password.
+// propertyName matches the property names that are safe to print. A broken continuation line is read as a property, and
+// its "name" may be a password.
 var propertyName = regexp.MustCompile(`^[a-z]+(\.[a-z][a-z0-9-]*)+$|^(acks|retries)$`)
 
-// sortOut lists the properties that are not among the used ones, for a note. A property of a
-// security layer that is in use is an error instead, because ignoring it could weaken the connection.
+// sortOut lists the unused properties, so that a note can name them. An unused property of an active security layer is
+// an error instead, because ignoring it could weaken the connection.
 func (s settings) sortOut(used, layers []string) (ignored []string, err error) {
 	var refused []string
 	unnamed, known := 0, 0
@@ -60,5 +60,5 @@ func (s settings) sortOut(used, layers []string) (ignored []string, err error) {
 	return ignored, nil
 }
 
-// UsePutBack is the way out for a set-up that only Kafka's own client supports.
+// UsePutBack is the advice for a setup that only Kafka's own client supports.
 const UsePutBack = "PutBack.java, which is installed below share/doc/kafsck, takes the same file and uses Kafka's own client"

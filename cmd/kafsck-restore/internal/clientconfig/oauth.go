@@ -114,7 +114,7 @@ func (t *tokenSource) renew(ctx context.Context) error {
 	if t.token = cmp.Or(answer.AccessToken, answer.IDToken); err != nil || t.token == "" || response.StatusCode/100 != 2 {
 		return fmt.Errorf("the token server answered with the status %d and no token", response.StatusCode)
 	}
-	seconds, _ := answer.ExpiresIn.Int64() // without it, each connection gets a new token
+	seconds, _ := answer.ExpiresIn.Int64() // without an expiry time, each connection gets a new token
 	t.renewAt = time.Now().Add(time.Duration(min(seconds, 3600)) * time.Second / 2)
 	return nil
 }

@@ -17,8 +17,8 @@ import (
 	"github.com/youmark/pkcs8"
 )
 
-// The encryption schemes of PKCS #8 keys. Kafka on Java 17 reads only those before PBES2, and the
-// library reads only PBES2.
+// The encryption schemes of PKCS #8 keys. Kafka on Java 17 reads only the schemes older than PBES2, and the library
+// reads only PBES2.
 const (
 	pbes2       = "1.2.840.113549.1.5.13"
 	pbeMD5DES   = "1.2.840.113549.1.5.3"
@@ -54,7 +54,7 @@ func decryptKey(der []byte, password string) (any, error) {
 	if err := p.decrypt(scheme, password, info.Data); err != nil {
 		return nil, err
 	}
-	key, err := parseKey(info.Data) // it ignores the padding after the key
+	key, err := parseKey(info.Data) // parseKey ignores the padding after the key
 	if err != nil {
 		return nil, errKeyPassword
 	}

@@ -18,11 +18,12 @@ const providersKey = "config.providers"
 // variable matches ${provider:path:key} and ${provider:key}, as Kafka's ConfigTransformer does.
 var variable = regexp.MustCompile(`\$\{([^}]*?):(?:([^}]*?):)?([^}]*?)\}`)
 
-// usualProviders are names that show a variable to be meant as one, even if no provider has been declared.
+// usualProviders are common provider names. Text that uses one is treated as a variable even if no provider has been
+// declared.
 var usualProviders = []string{"file", "directory", "dir", "env"}
 
-// resolve replaces the variables in the named properties. Kafka keeps a variable that it cannot
-// resolve, and then sends it as the password; here that is an error.
+// resolve replaces the variables in the named properties. A variable that cannot be resolved is an error. Kafka would
+// leave it in place and send it as the password.
 func (s settings) resolve(names []string) error {
 	declared := strings.Split(strings.ReplaceAll(s[providersKey], " ", ""), ",")
 	for _, name := range names {
@@ -92,7 +93,7 @@ func (s settings) provide(prefix, path, key string) (string, error) {
 	return "", errors.New(prefix + ".class must be Kafka's FileConfigProvider, DirectoryConfigProvider or EnvVarConfigProvider. " + UsePutBack)
 }
 
-// isAllowed reports whether a path is in or below one of a list. An empty list allows all.
+// isAllowed reports whether path is in or below one of the paths in list. An empty list allows every path.
 func isAllowed(path, list string) bool {
 	return list == "" || slices.ContainsFunc(strings.Split(list, ","), func(root string) bool {
 		below, err := filepath.Rel(strings.TrimSpace(root), path)

@@ -12,8 +12,8 @@ import (
 	"software.sslmate.com/src/go-pkcs12"
 )
 
-// A store's format is taken from its content. Java does so too for JKS and PKCS12, so files that
-// contradict their ssl.*.type are common.
+// A store's format is detected from its content. Java does the same for JKS and PKCS12, so files that contradict their
+// ssl.*.type are common.
 
 func isJKS(data []byte) bool { return bytes.HasPrefix(data, []byte{0xfe, 0xed, 0xfe, 0xed}) }
 
@@ -44,7 +44,7 @@ func readTrustStore(data []byte, password string) ([]*x509.Certificate, error) {
 	if certificates, err := pkcs12.DecodeTrustStore(data, password); err == nil {
 		return certificates, nil
 	}
-	_, leaf, chain, err := pkcs12.DecodeChain(data, password) // one file for both purposes
+	_, leaf, chain, err := pkcs12.DecodeChain(data, password) // the same file may serve as key store and trust store
 	if err != nil {
 		return nil, errStore
 	}
@@ -91,7 +91,7 @@ var (
 func loadJKS(data []byte, password string) (keystore.KeyStore, error) {
 	store := keystore.New(keystore.WithOrderedAliases())
 	err := store.Load(bytes.NewReader(data), []byte(password))
-	// As in Java, a store is read without its password, which only protects it against changes.
+	// As in Java, a store can be read without its password, which only protects the store against changes.
 	if err != nil && !(password == "" && strings.Contains(err.Error(), "digest")) {
 		return store, errStore
 	}

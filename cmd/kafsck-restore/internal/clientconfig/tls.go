@@ -73,8 +73,8 @@ func (d *tlsDialer) configFor(host string) *tls.Config {
 	return config
 }
 
-// verify checks the chain as Go does, and the name as Java's HostnameChecker does: the CN stands
-// for a host name, never for an address, and only if the certificate has no DNS name.
+// verify checks the chain by Go's rules, and the name by the rules of Java's HostnameChecker. The CN can match a host
+// name but never an address, and only if the certificate has no DNS name.
 func (d *tlsDialer) verify(chain []*x509.Certificate, host string) error {
 	if len(chain) == 0 {
 		return errors.New("the server sent no certificate")
@@ -84,7 +84,7 @@ func (d *tlsDialer) verify(chain []*x509.Certificate, host string) error {
 	if err != nil || d.anyHost {
 		return err
 	}
-	// Verify has not held the CN against the names to which a CA is limited.
+	// Verify has not checked the CN against the name constraints of the CAs.
 	limited := func(c *x509.Certificate) bool { return len(c.PermittedDNSDomains)+len(c.ExcludedDNSDomains) > 0 }
 	unlimited := slices.ContainsFunc(paths, func(path []*x509.Certificate) bool { return !slices.ContainsFunc(path, limited) })
 	if len(leaf.DNSNames) == 0 && unlimited {
@@ -156,8 +156,8 @@ func (s settings) identity() (*tls.Certificate, error) {
 	return identity, nil
 }
 
-// store returns the content of the file that the property location names, or else of the inline
-// properties, and how to name it in a message. The content is nil if none of them is set.
+// store returns the content of a store, and a name for it to use in messages. The content comes from the file that the
+// property location names, or else from the inline properties. It is nil if none of these properties is set.
 func (s settings) store(location string, inline ...string) (data []byte, source string, err error) {
 	for _, name := range inline {
 		data = append(data, s[name]...)

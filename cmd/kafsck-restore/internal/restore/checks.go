@@ -22,13 +22,14 @@ import (
 // Problem is the result of a check that failed.
 type Problem struct {
 	Check Check
-	Topic string // of the live cluster; "" if it concerns all
+	Topic string // the topic on the live cluster; "" if the problem concerns all topics
 	Text  string // what is wrong and, unless there is a Setting, what to do
-	// Setting is the topic setting that removes the problem, as NAME=VALUE, and Was its present value.
+	// Setting is the topic setting that fixes the problem, as NAME=VALUE. Was is the setting's current value.
 	Setting, Was string
 	// Lasting means that the setting must stay after the restore.
 	Lasting bool
-	// Partitions is how many the topic needs, if it has too few. Create means that it does not exist.
+	// Partitions is the number of partitions that the topic needs, if it has too few. Create means that the topic does
+	// not exist.
 	Partitions int32
 	Create     bool
 }
@@ -64,7 +65,7 @@ func sizeLimit(t *cluster.Topic) int64 {
 	return min(t.Number("max.message.bytes", 1<<20), t.Number("segment.bytes", math.MaxInt32), t.Number("internal.segment.bytes", math.MaxInt32))
 }
 
-// checkIdentity makes sure that these are the cluster and the topics of the export, and that they may be used.
+// checkIdentity verifies that the live cluster and its topics are those of the export, and that they may be used.
 func (r *Restore) checkIdentity(exportedFrom string) {
 	if exportedFrom != "" && r.ClusterID != "" && exportedFrom != r.ClusterID {
 		text := fmt.Sprintf("This is cluster %s, but the export is from cluster %s.", r.ClusterID, exportedFrom)
@@ -104,7 +105,7 @@ func (t *Topic) partitionsNeeded() (n int32) {
 	return n
 }
 
-// OfRemovedRecords reports whether the export is of records that Kafka had removed, and not of lost ones.
+// OfRemovedRecords reports whether the export holds records that Kafka had removed, rather than lost records.
 func (r *Restore) OfRemovedRecords() bool {
 	return slices.ContainsFunc(r.Partitions, func(p *lostfile.Partition) bool { return p.Removed != nil })
 }
@@ -151,7 +152,7 @@ func (r *Restore) identityProblem(t *Topic) (Check, string) {
 type planned struct {
 	records, bytes int64
 	keyless        int64
-	largest        int64 // the largest batch of one record, if that is above the topic's limit
+	largest        int64 // the size of the largest single-record batch, if it exceeds the topic's limit
 	oldest, newest int64 // timestamps; 0 if no record has one
 }
 
@@ -209,7 +210,7 @@ func (r *Restore) checkLimits(t *Topic) {
 			shortOfReplicas++
 		}
 	}
-	// A topic that a client has created again by accident has the brokers' defaults.
+	// A topic that a client has recreated by accident has the brokers' default settings.
 	if t.Live != nil && t.Partitions[0].redirected() && t.Live.Brokers > 1 && t.Live.Partitions[0].Replicas == 1 {
 		r.Warnings = append(r.Warnings, Problem{Check: CheckTopic, Topic: t.Live.Name,
 			Text: "It has only one replica, so one failed disk loses the records again. Add replicas with kafka-reassign-partitions.sh, check its other settings, and keep the export until then."})
@@ -241,7 +242,8 @@ func (r *Restore) checkLimits(t *Topic) {
 		note(&r.Warnings, CheckReplicas, "", 0, "%s fewer in-sync replicas than min.insync.replicas, and cannot be written to until more are back. Start the stopped brokers.",
 			words.Count(shortOfReplicas, "partition has", "partitions have"))
 	}
-	// Records that Kafka had removed are sent only to keep them, and a receipt would count them as restored.
+	// Records that Kafka had removed are sent only to preserve them. Refuse if retention would delete them again,
+	// because the receipt would still count them as restored.
 	refuse := func(setting string, value int64, format string, args ...any) {
 		note(&r.Problems, CheckRetention, setting, value, format, args...)
 		r.Problems[len(r.Problems)-1].Lasting = true
@@ -261,7 +263,8 @@ func (r *Restore) checkLimits(t *Topic) {
 	now := time.Now().UnixMilli()
 	age, ahead := now-all.oldest, all.newest-now
 	for setting, distance := range map[string]int64{"message.timestamp.before.max.ms": age, "message.timestamp.after.max.ms": ahead} {
-		// Before Kafka 3.6 one setting limits both, and until 4.0 it applies where the new one is not set.
+		// Before Kafka 3.6, one setting limits timestamps in both directions. Until 4.0, that setting applies if the
+		// newer one is not set.
 		if old := "message.timestamp.difference.max.ms"; live.Config(old) != "" && live.Number(setting, math.MaxInt64) == math.MaxInt64 {
 			setting = old
 		}

@@ -15,22 +15,22 @@ import (
 // Group is a group of the export, judged by its positions on the live cluster.
 type Group struct {
 	cluster.Group
-	// Active means that it has members, so that it cannot be moved.
+	// Active means that the group has members, so its offsets cannot be reset.
 	Active bool
-	// Moves are the resets that it needs, and Moved says that this run has made them.
+	// Moves are the resets that the group needs. Moved is set once this run has made them.
 	Moves []groupreset.Done
 	Moved bool
-	// Rewinds means that it is a pipeline which has to write lost output again.
+	// Rewinds means that the group is a pipeline that has to write lost output again.
 	Rewinds bool
 	// Earlier counts the positions that an earlier run has moved.
 	Earlier int
-	// Err says why it could not be judged or moved.
+	// Err says why the group could not be judged or moved.
 	Err error
 
 	readers []groupReader
 }
 
-// reader is a group in one partition.
+// groupReader is a group's state in one partition.
 type groupReader struct {
 	groupreset.Reader
 	partition *Partition
@@ -41,7 +41,7 @@ type groupReader struct {
 // Open reports whether the group may still skip records.
 func (g *Group) Open() bool { return g.Err != nil || len(g.Moves) > 0 && !g.Moved }
 
-// AtRisk reports whether the group needs a reset, or may by the time that the records have been sent.
+// AtRisk reports whether the group needs a reset now, or may need one by the time the records have been sent.
 func (g *Group) AtRisk() bool {
 	return g.Open() || slices.ContainsFunc(g.readers, func(x groupReader) bool { return x.Risk == groupreset.Open })
 }
@@ -136,8 +136,8 @@ func (r *Restore) judge(ctx context.Context, g *Group) error {
 	return nil
 }
 
-// narrowed corrects a reader of the export for the lost records that are back at their own offsets,
-// after a repair or another election. Their offsets were not reused.
+// narrowed adjusts a reader from the export for lost records that are back at their original offsets, after a repair or
+// another election. Those offsets were not reused.
 func (p *Partition) narrowed(ctx context.Context, x groupreset.Reader, log *cluster.Log) (groupreset.Reader, error) {
 	needed, err := p.needsRewind(ctx, log, x.Rewind)
 	if err != nil {
@@ -150,8 +150,8 @@ func (p *Partition) narrowed(ctx context.Context, x groupreset.Reader, log *clus
 	return x.WithFork(fork, reused), err
 }
 
-// needsRewind reports whether a rewind holds on the live cluster. If the input is lost as well, its offsets have
-// been reused, and the restore sends it again. r may be nil.
+// needsRewind reports whether a rewind still applies on the live cluster. It does not if the input is lost as well,
+// because the input's offsets have been reused and the restore sends it again. r may be nil.
 func (p *Partition) needsRewind(ctx context.Context, log *cluster.Log, r *groupreset.Rewind) (bool, error) {
 	if r == nil || !r.InputLost {
 		return r != nil, nil
@@ -160,8 +160,8 @@ func (p *Partition) needsRewind(ctx context.Context, log *cluster.Log, r *groupr
 	return fork > r.To, err
 }
 
-// liveFork returns the offset up to which the live log has the lost records from a fork on in their place.
-// A leader epoch has one writer, so the log has them as far as it has their epoch.
+// liveFork returns the offset up to which the live log has the lost records at their original offsets, starting at
+// fork. A leader epoch has only one writer, so the log has those records up to the end of their epoch in that log.
 func (p *Partition) liveFork(ctx context.Context, log *cluster.Log, fork int64) (int64, error) {
 	for _, l := range p.Lost.Described.Ranges {
 		if l.From == nil || *l.From > fork || l.To != nil && *l.To <= fork || len(l.Epochs) == 0 || slices.Max(l.Epochs) < 0 {
@@ -182,8 +182,8 @@ func (x *groupReader) done(to int64, moved bool) groupreset.Done {
 	return groupreset.Done{Group: x.Group, Kind: x.Kind, Topic: x.partition.Lost.Topic, Partition: x.partition.Lost.Number, From: x.live.Offset, To: to, Moved: moved}
 }
 
-// ResetGroups moves back the groups that need it, as far as they are stopped. After each one it calls save, which
-// must write the receipt: only that keeps a later run from moving the group again once it has read on.
+// ResetGroups moves back the stopped groups that need a reset. After each group it calls save, which must write the
+// receipt. Only the receipt keeps a later run from moving a group again after it has resumed reading.
 func (r *Restore) ResetGroups(ctx context.Context, groups []*Group, save func() error) error {
 	for _, g := range groups {
 		if g.Err != nil || g.Active || len(g.readers) == 0 {

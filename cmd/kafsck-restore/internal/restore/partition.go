@@ -18,8 +18,8 @@ import (
 // Partition is a partition of the export and its state in this run.
 type Partition struct {
 	Lost *lostfile.Partition
-	// Sent counts the lost records that brokers acknowledged in this run. LastOld and LastNew are
-	// the offsets of the last of them.
+	// Sent counts the lost records that brokers acknowledged in this run. LastOld and LastNew are the original and the
+	// new offset of the last such record.
 	Sent             int64
 	LastOld, LastNew int64
 	// InDoubt counts the records of a request that was not answered, and may still arrive.
@@ -27,8 +27,8 @@ type Partition struct {
 	// Rewritten counts the values of other producers that were written again, because they arrived
 	// just before a lost value of the same key.
 	Rewritten int64
-	// Blocking are transactions that were open at the fork and that nothing has ended while the
-	// restore waited. Consumers with read_committed cannot get past them to the restored records.
+	// Blocking lists the transactions that were open at the fork and did not end while the restore waited. They keep
+	// read_committed consumers from reaching the restored records.
 	Blocking []cluster.Producer
 
 	resets  []groupreset.Done // see resetsMade
@@ -37,9 +37,9 @@ type Partition struct {
 	log     *cluster.Log
 	records *match.Partition // nil if the live log was not consulted
 	reader  reader
-	fork    int64 // where the live log was read from
+	fork    int64 // the offset from which the live log was read
 	planned planned
-	open    []cluster.Producer // with a transaction that has been open since the fork
+	open    []cluster.Producer // the producers with a transaction that has been open since the fork
 }
 
 // All yields the partitions of all topics.
@@ -68,7 +68,7 @@ func (p *Partition) plan(ctx context.Context, unreplicated bool) (err error) {
 		return nil
 	}
 	p.log = p.run.client.Log(p.topic.Live, p.Lost.Number)
-	// The leader's producer state comes first: whatever it counts is then below the end read next.
+	// Read the leader's producer state first, so that every batch it reflects lies below the log end that is read next.
 	producers, err := p.log.Producers(ctx)
 	if err != nil {
 		return err
@@ -98,7 +98,7 @@ func (p *Partition) plan(ctx context.Context, unreplicated bool) (err error) {
 	return nil
 }
 
-// redirected reports whether the records go to another topic than they came from.
+// redirected reports whether the records are sent to a topic other than their original one.
 func (p *Partition) redirected() bool {
 	live := p.topic.Live
 	if live != nil && p.Lost.TopicGone() && (p.Lost.TopicID == "" || p.Lost.TopicID != live.ID()) {
@@ -114,7 +114,7 @@ func (p *Partition) decide(ctx context.Context) {
 	p.records.Decide()
 }
 
-// readToEnd reads what has been appended since the last look, and decides again.
+// readToEnd reads the records appended since the last read, and decides again what is missing.
 func (p *Partition) readToEnd(ctx context.Context) error {
 	start, end, err := p.log.Bounds(ctx, true)
 	if err != nil {
@@ -152,10 +152,10 @@ func (p *Partition) waits() bool {
 	return undecided
 }
 
-// maxRounds bounds how often a partition is sent to without any progress that can be seen.
+// maxRounds limits the rounds of sending to a partition without visible progress.
 const maxRounds = 20
 
-// restore sends and reads back until nothing is missing, or the rest depends on a transaction.
+// restore sends records and reads them back until none is missing, or the remaining ones depend on an open transaction.
 func (p *Partition) restore(ctx context.Context) error {
 	if p.log == nil {
 		return nil
@@ -198,8 +198,8 @@ func (p *Partition) restore(ctx context.Context) error {
 // settleTime bounds the work on a partition after the restore has been stopped.
 const settleTime = 10 * time.Second
 
-// settle learns the result of a request that is in doubt, and leaves no key with an outdated value.
-// If it fails, the next run does both.
+// settle finds out the result of an unanswered request, and makes sure that no key is left with an outdated value. If
+// it fails, the next run does both.
 func (p *Partition) settle(ctx context.Context) {
 	if p.InDoubt == 0 && !(p.topic.Compacted && p.Sent > 0) {
 		return

@@ -9,7 +9,7 @@ import (
 	"kafsck/internal/formats/receipt"
 )
 
-// Choice says what to do if a pipeline cannot have both all its records and each of them once.
+// Choice says what to do if restoring all of a pipeline's records could create duplicates.
 type Choice string
 
 // The choices. Without one, the pipeline's topics are held back.
@@ -23,21 +23,22 @@ type Pipeline struct {
 	*groupreset.Pipeline
 	// Reproduced counts the output records that are not sent, because the pipeline writes them again.
 	Reproduced int64
-	// Twice is the most output records that exist twice in the end. Under AllowDuplicates, AtStake more may.
-	// Under AvoidDuplicates, Declined records are left out instead.
+	// Twice is the maximum number of output records that end up duplicated. Under AllowDuplicates, up to AtStake more
+	// may be duplicated. Under AvoidDuplicates, Declined records are left out instead.
 	Twice, AtStake, Declined int64
 	// Held are the topics that wait for a Choice.
 	Held []string
-	// Running means that the group has members. ReadOn means that it has passed a rewind, which is then not made.
+	// Running means that the group has members. ReadOn means that the group has already read past the position of a
+	// rewind, so the rewind is skipped.
 	Running, ReadOn bool
 
 	run        *Restore
-	partitions map[place]*Partition // of the whole export; nil for those that were not selected
+	partitions map[place]*Partition // all partitions of the export; nil for those that were not selected
 	positions  map[place]int64
-	rewinds    []groupreset.Rewind // those of Rewinds that hold on the live cluster
+	rewinds    []groupreset.Rewind // the entries of Rewinds that still apply on the live cluster
 	// wentBack are the producers that have written lost output again.
 	wentBack map[int64]bool
-	// settled means that an earlier run has left output to the pipeline.
+	// settled means that an earlier run left some output for the pipeline to write again.
 	settled bool
 }
 
@@ -52,16 +53,18 @@ type record struct {
 	index     int
 }
 
-// step is a transaction, judged by the live cluster.
+// step is a transaction, judged against the state of the live cluster.
 type step struct {
-	inputs, outputs []record // that are not in the log
-	visible         int64    // output records that are
-	// Some of its input is read again after a restore, or because the group went back; is never read again;
-	// or may be, if the group went back.
+	inputs, outputs []record // the records that are missing from the log
+	visible         int64    // the number of output records that are in the log
+	// Each flag applies to some of the transaction's input. restored input is read again after a restore, and reread
+	// input because the group went back. once input is never read again. unsure input may be read again, if the group
+	// went back.
 	restored, reread, once, unsure bool
 }
 
-// planPipelines leaves out what the pipelines will produce again, and holds their topics back where that cannot be decided.
+// planPipelines leaves out the records that the pipelines will produce again. If that cannot be decided for a pipeline,
+// it holds back the pipeline's topics.
 func (r *Restore) planPipelines(ctx context.Context) error {
 	partitions := map[place]*Partition{}
 	for p := range r.All() {
@@ -156,11 +159,11 @@ func (x *Pipeline) plan(ctx context.Context) error {
 	return nil
 }
 
-// declines returns the records that must stay out so that no output is written twice.
+// declines returns the records that must be left out so that no output is written twice.
 func (s *step) declines() []record {
 	switch {
 	case !s.reread && !s.unsure && len(s.inputs) > 0:
-		return s.inputs // all its output is then restored, and exact
+		return s.inputs // all of the transaction's output is then restored, without duplicates
 	case s.visible > 0:
 		return slices.Concat(s.inputs, s.outputs)
 	}
@@ -173,7 +176,7 @@ func leaveOut(records []record, outcome receipt.Outcome) {
 	}
 }
 
-// observe collects the evidence of where the group has resumed, or will.
+// observe collects evidence of where the group has resumed or will resume.
 func (x *Pipeline) observe(ctx context.Context) error {
 	client := x.run.client
 	_, topics, err := client.Describe(ctx, x.Inputs)
@@ -186,7 +189,7 @@ func (x *Pipeline) observe(ctx context.Context) error {
 			places = append(places, cluster.Place{Topic: t, Number: number})
 		}
 	}
-	// Positions that may not be read are no evidence, which at worst leaves the choice to the user.
+	// If the positions cannot be read, continue without them. At worst, the user then has to choose.
 	if live, err := client.Positions(ctx, cluster.Group{ID: x.ID(), Kind: groupreset.Consumer}, places); err == nil {
 		for at, position := range live {
 			if position.Offset >= 0 {
@@ -290,7 +293,8 @@ func (x *Pipeline) judge(ctx context.Context, t *groupreset.Transaction) (s step
 	return s, nil
 }
 
-// judgeLost takes in the lost input of a transaction, and returns the offset at which that begins on the live cluster.
+// judgeLost adds the lost input of a transaction to s, and returns the offset at which that input begins on the live
+// cluster.
 func (x *Pipeline) judgeLost(ctx context.Context, s *step, r groupreset.Read) (from int64, err error) {
 	from = r.LostFrom
 	p := x.partitions[place{r.Topic, r.Partition}]
@@ -304,7 +308,7 @@ func (x *Pipeline) judgeLost(ctx context.Context, s *step, r groupreset.Read) (f
 			}
 		}
 	}
-	// A topic that was not selected counts as restored, because a later run may do that.
+	// A topic that was not selected counts as restored, because a later run may restore it.
 	saved := x.run.Export.SavedUpTo(r.Topic, r.Partition, from)
 	s.restored, s.once = s.restored || from < min(saved, r.To), s.once || max(from, saved) < r.To
 	return min(from, r.To), nil

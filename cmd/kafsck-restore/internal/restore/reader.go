@@ -15,13 +15,13 @@ import (
 	"kafsck/cmd/kafsck-restore/internal/match"
 )
 
-// observer takes in a live log.
+// observer receives the records and markers of a live log.
 type observer interface {
 	Observe(*match.Live)
 	ObserveMarker(producerID int64, producerEpoch int16, offset int64, leaderEpoch int32, commit bool)
 }
 
-// reader shows a live log to package match, each record once.
+// reader passes each record of a live log to package match exactly once.
 type reader struct {
 	log      *cluster.Log
 	observer observer
@@ -35,7 +35,7 @@ type reader struct {
 
 func newReader(log *cluster.Log, records *match.Partition, from int64, producers []cluster.Producer, progress *Progress) reader {
 	r := reader{log: log, observer: records, progress: progress, position: from, sequences: map[int64]int32{records.Writer: 0, records.Rewriter: 0}}
-	// The leader remembers batches that are below the fork, or deleted.
+	// The leader's producer state also covers batches that are below the fork or already deleted.
 	for _, p := range producers {
 		r.advance(p.ID, p.LastSequence)
 	}
@@ -49,7 +49,7 @@ func (r *reader) advance(producerID int64, last int32) {
 	}
 }
 
-// readTo reads up to an offset at least, and waits for the high watermark to get there.
+// readTo reads at least up to offset end, and waits for the high watermark to reach it.
 func (r *reader) readTo(ctx context.Context, end int64, patience time.Duration) error {
 	for moved := time.Now(); r.position < end; {
 		before := r.position
@@ -129,7 +129,7 @@ type liveBatch struct {
 	records iter.Seq2[*liveRecord, error]
 }
 
-// liveRecord is valid until the next one.
+// liveRecord is a record of a liveBatch. It is valid only until the next record is read.
 type liveRecord struct {
 	match.Live
 	key, value []byte

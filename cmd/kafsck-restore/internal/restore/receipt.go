@@ -118,7 +118,7 @@ func (p *Partition) ranges() ([]receipt.Range, error) {
 	ranges := []receipt.Range{}
 	intact := true
 	if d := p.Lost.Described; d != nil {
-		intact = d.Records == int64(p.Lost.Count) // else someone has removed lines
+		intact = d.Records == int64(p.Lost.Count) // a mismatch means that someone removed lines from the export
 		for _, l := range d.Ranges {
 			ranges = append(ranges, receipt.Range{Loss: l})
 		}
@@ -147,8 +147,8 @@ func (p *Partition) ranges() ([]receipt.Range, error) {
 		}
 		p.count(&ranges[at], i, record.Offset)
 	}
-	// A range is only as good as the rest of its partition: the records of one transaction, or
-	// the values of one key, can be in several.
+	// A range is complete only if the rest of its partition is, because the records of one transaction, or the values
+	// of one key, can span several ranges.
 	counts := p.Outcomes()
 	done := counts[receipt.Missing]+counts[receipt.Undecided]+counts[receipt.Held] == 0
 	for i := range ranges {
@@ -176,8 +176,8 @@ func (p *Partition) count(r *receipt.Range, i int, old int64) {
 	}
 }
 
-// Unknown counts the undecided records that no waiting will decide: the export could not read
-// the marker of their transaction.
+// Unknown counts the undecided records that waiting cannot decide, because the export could not read their
+// transaction's marker.
 func (p *Partition) Unknown() (n int64) {
 	for i := 0; p.records != nil && i < p.records.Len(); i++ {
 		if outcome, _ := p.records.Outcome(i); outcome == receipt.Undecided && !p.records.Waits(i) {

@@ -1,18 +1,17 @@
 // Package restore writes the records of an export to a running cluster, each exactly once.
 //
-// The live log is the only state. Each run reads it from the fork on, lets package match decide
-// what is missing, sends that in order, and reads on to check what it sent.
+// The live log is the only state. Each run reads the log from the fork onward, lets package match decide which records
+// are missing, sends them in order, and reads them back as a check.
 //
-// Every run writes under the same producer id, which is derived from the topic's name, and gives
-// each batch the sequence number after the last that it has seen in the log. A broker accepts each
-// sequence number once. So if a killed run's request arrives late, or two runs are started, only
-// one batch is appended; the other is refused or dropped as a duplicate, and its sender reads on
-// and decides again. Transactions could fence the old run too, but consumers with the default
-// isolation level would see the aborted records.
+// Every run writes under the same producer id, which is derived from the topic's name. Each batch gets the sequence
+// number after the last one that the run has seen in the log, and a broker accepts each sequence number once. So if a
+// killed run's request arrives late, or two runs are started, only one batch is appended. The other is refused or
+// dropped as a duplicate, and its sender continues reading and decides again. Transactions could fence the old run too,
+// but consumers with the default isolation level would see the aborted records.
 //
-// A broker forgets the sequence numbers of a producer whose last timestamp is a day old, and ours
-// are the original ones. A request whose result is unknown is therefore never repeated: the run reads
-// to the leader's log end, and decides again.
+// A broker forgets the sequence numbers of a producer whose last timestamp is a day old, and restored records keep
+// their original timestamps. A request whose result is unknown is therefore never repeated. Instead, the run reads to
+// the leader's log end and decides again.
 package restore
 
 import (
@@ -42,7 +41,7 @@ type Options struct {
 	Duplicates Choice
 	// ResetsGroups means that the groups which need it are going to be moved back.
 	ResetsGroups bool
-	// Rate limits the records sent in a second; 0 is no limit.
+	// Rate limits the records sent per second. 0 means no limit.
 	Rate float64
 	// Earlier is the receipt of an earlier run, or nil. It matters only for records that retention
 	// has deleted since.
@@ -74,7 +73,7 @@ type Restore struct {
 type Topic struct {
 	Name       string
 	Partitions []*Partition
-	// Live is the topic that the records go to; nil if it has none to send.
+	// Live is the topic that the records are sent to. It is nil if there are no records to send.
 	Live      *cluster.Topic
 	Compacted bool
 	Internal  bool
@@ -82,20 +81,20 @@ type Topic struct {
 	siblings *siblings
 }
 
-// internalTopics are written by Kafka itself. Brokers refuse the first three, and old records in
-// any of them would set state back.
+// internalTopics are written by Kafka itself. Brokers refuse writes to the first three, and old records in any of them
+// would revert state.
 var internalTopics = []string{"__consumer_offsets", "__transaction_state", "__share_group_state", "__remote_log_metadata", "__cluster_metadata"}
 
-// SchemasTopic is Schema Registry's log. The registry may have given the ids of lost schemas to
-// others since, so its records are sent only on request.
+// SchemasTopic is Schema Registry's log. The registry may have reassigned the ids of lost schemas, so the topic's
+// records are sent only on request.
 const SchemasTopic = "_schemas"
 
 // IsInternal reports whether a topic is one of Kafka's own.
 func IsInternal(topic string) bool { return slices.Contains(internalTopics, topic) }
 
-// WriterID returns the producer id under which the lost records of a topic are sent; the next
-// higher one is used to write other producers' values again. A cluster hands out ids from 0 upwards
-// and never gets to these. They stay below 2^53, which every JSON reader can hold.
+// WriterID returns the producer id under which the lost records of a topic are sent. The next higher id is used to
+// rewrite other producers' values. A cluster assigns ids from 0 upwards and never reaches these. The ids stay below
+// 2^53, so every JSON reader can represent them.
 //
 // A run must recognise the records of earlier releases, so this function must never change.
 func WriterID(topic string) int64 { return 1<<52 | int64(xxh3.HashString(topic)>>24)<<1 }
@@ -167,8 +166,8 @@ type ConnectError struct{ Err error }
 func (e *ConnectError) Error() string { return e.Err.Error() }
 func (e *ConnectError) Unwrap() error { return e.Err }
 
-// Execute sends what is missing and reads it back. At the first error no further batch is sent;
-// the partitions still say exactly what was written.
+// Execute sends the missing records and reads them back. After the first error no further batch is sent, but the
+// partitions still record exactly what was written.
 func (r *Restore) Execute(ctx context.Context) error {
 	if len(r.Problems) > 0 {
 		return errors.New("a check has failed")

@@ -21,7 +21,7 @@ import (
 // gets past a batch that is larger than its quota allows in about ten seconds.
 const maxBatchBytes = 64 << 10
 
-// queue is the records of the next batch.
+// queue holds the records of the next batch.
 type queue struct {
 	records []queued
 	bodies  []byte
@@ -32,7 +32,7 @@ type queue struct {
 type queued struct {
 	index     int
 	timestamp int64
-	end       int // of its body in bodies
+	end       int // the end of the record's body in queue.bodies
 }
 
 func (q *queue) size() int {
@@ -77,7 +77,8 @@ func (p *Partition) flush(ctx context.Context, q *queue) error {
 		return err
 	}
 	if p.topic.Compacted {
-		// A last look leaves other producers one round trip in which to write a key unnoticed.
+		// Catch up right before sending, so that other producers have only one round trip in which to write a key
+		// unnoticed.
 		if err := p.catchUp(ctx); err != nil {
 			return err
 		}
@@ -146,8 +147,8 @@ func (p *Partition) append(ctx context.Context, b *cluster.Builder, codec batch.
 
 var codecsByName = map[string]batch.Codec{"uncompressed": batch.None, "gzip": batch.Gzip, "snappy": batch.Snappy, "lz4": batch.LZ4, "zstd": batch.Zstd}
 
-// encodeFor encodes a batch with the topic's codec if it has one, and else with the given one.
-// A record can have fitted only because its producer compressed better, so gzip is the last resort.
+// encodeFor encodes a batch with the topic's codec if it has one, and otherwise with the given codec. It tries gzip as
+// a last resort, because a record may have fit the size limit only thanks to its producer's better compression.
 func encodeFor(t *cluster.Topic, b *cluster.Builder, codec batch.Codec, producerID int64, sequence int32) []byte {
 	if fixed, ok := codecsByName[t.Config("compression.type")]; ok {
 		return b.Encode(fixed, producerID, sequence)
@@ -210,12 +211,12 @@ func copyRecord(ctx context.Context, log *cluster.Log, offset int64, to *cluster
 
 // limiter spaces out batches so that all partitions together keep to a rate.
 type limiter struct {
-	rate float64 // records in a second; 0 is no limit
+	rate float64 // records per second; 0 means no limit
 	mu   sync.Mutex
 	free time.Time // when the next batch may be sent
 }
 
-// burst is the most records in a batch: those of a tenth of a second.
+// burst returns the maximum number of records in a batch, which is a tenth of a second's worth.
 func (l *limiter) burst() int {
 	if l.rate == 0 {
 		return maxBatchBytes

@@ -11,16 +11,16 @@ import (
 	"kafsck/cmd/kafsck-restore/internal/match"
 )
 
-// siblings follows all partitions of a compacted topic, because a lost key may have its newer value
-// in any of them. The methods do nothing on nil, which other topics have.
+// siblings follows all partitions of a compacted topic, because a lost key may have a newer value in any of them. It is
+// nil for other topics, and its methods then do nothing.
 type siblings struct {
 	mu      sync.Mutex
 	keys    *match.Topic
 	readers map[int32]*reader
-	rested  time.Time // from when on a look is worth its time
+	rested  time.Time // the earliest time for the next optional read
 }
 
-// watchSiblings reads the partitions of a topic from the time of its oldest lost record on.
+// watchSiblings reads the partitions of a topic, starting at the timestamp of its oldest lost record.
 func (r *Restore) watchSiblings(ctx context.Context, t *Topic) error {
 	if t.Live == nil || !t.Compacted || len(t.Live.Partitions) < 2 {
 		return nil
@@ -29,7 +29,7 @@ func (r *Restore) watchSiblings(ctx context.Context, t *Topic) error {
 	for _, p := range t.Partitions {
 		if p.log != nil {
 			lost[p.Lost.Number] = p.records
-			p.records.Written(p.reader.position-1, -1) // by earlier runs
+			p.records.Written(p.reader.position-1, -1) // written by earlier runs
 		}
 	}
 	s := &siblings{keys: match.NewTopic(lost, WriterID(t.Name)), readers: map[int32]*reader{}}
@@ -72,7 +72,8 @@ func (s *siblings) look(ctx context.Context, patience time.Duration) error {
 	return nil
 }
 
-// inform brings a partition up to date. Unless that must be exact, the looks take a fifth of the time at most.
+// inform updates p with the records in its sibling partitions. Unless exact is set, it skips reads so that they use at
+// most a fifth of the time.
 func (s *siblings) inform(ctx context.Context, p *Partition, exact bool) error {
 	if s == nil {
 		return nil
@@ -89,7 +90,7 @@ func (s *siblings) inform(ctx context.Context, p *Partition, exact bool) error {
 	return nil
 }
 
-// written notes that the restore's records up to an offset are in a partition's log by now.
+// written notes that the restored records up to offset are now in p's log.
 func (s *siblings) written(p *Partition, offset int64) {
 	if s != nil {
 		s.mu.Lock()

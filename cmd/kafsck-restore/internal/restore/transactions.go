@@ -16,7 +16,7 @@ func (p *Partition) openAtFork(producers []cluster.Producer) []cluster.Producer 
 	})
 }
 
-// awaitTransactions finishes the partitions that wait for a transaction, as far as those end in time.
+// awaitTransactions finishes the partitions that wait for a transaction, provided that the transaction ends in time.
 func (r *Restore) awaitTransactions(ctx context.Context) error {
 	defer r.Progress.Waiting.Store(0)
 	for deadline := time.Now().Add(r.client.Patience); ; {
@@ -48,7 +48,7 @@ func (r *Restore) awaitTransactions(ctx context.Context) error {
 	return nil
 }
 
-// lookAgain sends what the transactions that have ended since the last look have decided.
+// lookAgain sends the records that were waiting for transactions that have ended since the last read.
 func (p *Partition) lookAgain(ctx context.Context) error {
 	producers, err := p.log.Producers(ctx)
 	if err == nil {

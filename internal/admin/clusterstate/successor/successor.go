@@ -1,4 +1,4 @@
-// Package successor describes the topic that has to be created to take the records of a deleted one.
+// Package successor describes the topic that must be created to receive the records of a deleted topic.
 package successor
 
 import (
@@ -17,17 +17,18 @@ type Setting struct {
 	Value string `json:"value"`
 }
 
-// Topic describes the topic that an old one needs.
+// Topic describes the topic that replaces a deleted one.
 type Topic struct {
 	Name              string
 	Records           int64
 	Partitions        int32
 	ReplicationFactor int
-	// Assignment has the brokers of each partition. It is nil unless all have the same number of them.
+	// Assignment lists the brokers of each partition. It is nil unless all partitions have the same number of brokers.
 	Assignment [][]int32
 	// Absent are the brokers of the assignment that are not among the inputs.
 	Absent []int32
-	// Settings are the old topic's own, with retention turned off. Retention has the limits that it had instead.
+	// Settings are the old topic's own settings, with retention turned off. Retention holds the old topic's original
+	// retention limits.
 	Settings, Retention []Setting
 	// Known is set if cluster metadata shows the old topic. Otherwise its settings and its number of partitions are guesses.
 	Known bool
@@ -38,14 +39,14 @@ type Old struct {
 	// Topic is the topic in State, or nil if no cluster state has it.
 	Topic *clusterstate.Topic
 	State *clusterstate.State
-	// Partitions and Replicas are the most that the inputs show.
+	// Partitions and Replicas are the highest counts that the inputs show.
 	Partitions int32
 	Replicas   int
-	// LooksCompacted means that its logs show compaction. It matters only without a Topic.
+	// LooksCompacted is set if the topic's logs show signs of compaction. It matters only if Topic is nil.
 	LooksCompacted bool
 }
 
-// maxPartitions bounds the partition numbers that are believed.
+// maxPartitions is the highest partition number that counts as plausible.
 const maxPartitions = 100_000
 
 // PartitionCount returns how many partitions the old topic had, as far as the inputs show.
