@@ -26,7 +26,7 @@ func followUpCommand(cmd *cobra.Command, args []string) func(verb string, extra 
 	}
 }
 
-// followUpWords is such a command line without its PATHs.
+// followUpWords returns the words of a follow-up command, without its PATHs.
 func followUpWords(cmd *cobra.Command, verb string, extra []string) []string {
 	words := []string{"kafsck"}
 	if verb != "" {

@@ -39,7 +39,7 @@ type BrokerID struct {
 type input struct {
 	given  string // as the user wrote it
 	host   string // absolute, with links resolved; "" if not on disk
-	name   string // absolute with slashes and without resolving links, for the names of the folders above
+	name   string // the absolute slash path with links unresolved, which gives the names of the parent folders
 	prefix string // the prefix of all shown paths; "" with a single PATH
 	info   fs.FileInfo
 	fsys   rofs.FS
@@ -54,7 +54,7 @@ type discovery struct {
 	dirs       []*found
 	visited    []visit  // directories that were listed, to notice links to them
 	links      []func() // links to directories, looked through at the end
-	folders    int      // listed while looking for log directories
+	folders    int      // how many folders the search for log directories has listed
 	maxFolders int
 	tooDeep    []string // shown paths of folders that were not looked into
 	tooMany    string   // shown path of the first folder beyond maxFolders

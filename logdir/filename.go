@@ -10,8 +10,8 @@ import (
 type fileName struct {
 	kind   Kind
 	suffix Suffix
-	base   int64  // -1 none
-	epoch  int32  // -1 none
+	base   int64  // -1 if there is none
+	epoch  int32  // -1 if there is none
 	why    string // if not empty, the file is listed in Unknown
 }
 

@@ -39,7 +39,7 @@ type carveWindow struct {
 	holes func(int64) int64
 
 	all  []byte
-	buf  []byte // the used part of all
+	buf  []byte // the part of the field all that holds data
 	pos  int64  // its position
 	next int64  // where the next chunk begins
 	end  bool   // the input ends with the window

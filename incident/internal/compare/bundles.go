@@ -156,7 +156,7 @@ func (m *missingDetail) beforeSince(c, other *model.Copy) {
 	}
 }
 
-// askAboutDifferences asks for what the search for losses will read next time.
+// askAboutDifferences requests the ranges that the search for losses will need in the next run.
 func (m *missingDetail) askAboutDifferences(anyLeader bool) {
 	for _, leader := range m.p.ReadableLive() {
 		if actual := m.p.Ruling.LeaderCopy; actual != nil && actual != leader && !anyLeader {

@@ -44,7 +44,7 @@ const firstOfKafka4 = 22
 type Partition struct {
 	Rules
 	Replicas, ISR, ELR []int32
-	Leader             int32 // -1 none
+	Leader             int32 // -1 if there is none
 	LastKnown          int32 // the last known leader, -1 none
 	// Active are the brokers that are registered and not fenced. The controller takes a broker
 	// that has died for active until it fences it.

@@ -88,9 +88,9 @@ type MetadataEvent struct {
 	Offset, TimeMs int64 // as in kraft.Change
 	FromSnapshot   bool
 	Kind           string
-	Topic          string    // "" none
-	TopicID        wire.UUID // zero none
-	Broker         int32     // -1 none
+	Topic          string    // "" if there is none
+	TopicID        wire.UUID // zero if there is none
+	Broker         int32     // -1 if there is none
 	Name           string    // of a configuration or feature
 	Value          *string   // nil: deleted
 	Resource       string    // of a configuration: "topic", "broker", "cluster"

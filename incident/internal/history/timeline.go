@@ -48,11 +48,11 @@ type TimelineEvent struct {
 	Kind      string
 
 	Cluster   *model.Cluster
-	Partition string // "" none
+	Partition string // "" if there is none
 	TopicID   string // "" unknown
 	// Brokers are those on which the event was seen, or that it is about. It may be nil.
 	Brokers        []model.BrokerRef
-	MetadataOffset int64 // -1 none
+	MetadataOffset int64 // -1 if there is none
 	From, To       int64 // offsets, half open; -1 none
 	Epoch          int32 // leader epoch, -1 none
 	Says           string

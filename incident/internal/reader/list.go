@@ -20,7 +20,7 @@ type Ref struct {
 	Number  int32
 	TopicID string // Kafka's text form, "" unknown
 	Cluster *model.Cluster
-	// Brokers have a directory of it among the inputs, in the order of Cluster.Brokers.
+	// Brokers are those that have a directory of the partition among the inputs, in the order of Cluster.Brokers.
 	Brokers []model.BrokerRef
 	// Removal and NameTaken are as in Partition.
 	Removal   model.Removal

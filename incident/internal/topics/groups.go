@@ -39,8 +39,8 @@ type Commit struct {
 	// marker, which is at MarkerOffset in the same partition. Pending is set if there is no marker.
 	Transactional bool
 	Pending       bool
-	ProducerID    int64 // -1 none
-	MarkerOffset  int64 // -1 none
+	ProducerID    int64 // -1 if there is none
+	MarkerOffset  int64 // -1 if there is none
 
 	// These fields say where the record is. They prefer the authoritative copy.
 	Broker           model.BrokerRef

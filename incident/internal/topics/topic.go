@@ -98,7 +98,7 @@ type internalRecord struct {
 	offset        int64
 	epoch         int32
 	timeMs        int64 // as in RecordRef
-	producerID    int64 // -1 none
+	producerID    int64 // -1 if there is none
 	transactional bool
 	file          *logdir.File
 }
