@@ -215,7 +215,7 @@ class Operator:
 
     def held_back(self) -> bool:
         lines = [json.loads(line) for receipt in self.desk.rglob("*.receipt") for line in receipt.read_text().splitlines()]
-        return any("held" in span["outcomes"] for line in lines for span in line.get("ranges", []))
+        return any("held" in (span["outcomes"] or ()) for line in lines for span in line.get("ranges", []))
 
     def save_deleted(self, step: Step, host: int) -> None:
         """Run the command that saves the directories of deleted topics, once for each log directory that has some."""
