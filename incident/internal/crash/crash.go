@@ -195,10 +195,11 @@ func Outlook(p *model.Partition, unclean bool) controller.Outlook {
 func (j judge) shortest(crash *model.Crash, inSync []int32) *model.BrokerRef {
 	// A plan truncates a diverged replica if two others agree, so its length then says nothing about the crash. With
 	// fewer, the operator has to choose the leader.
-	newest := model.MostRecent(j.p.ReadableLive())
-	live := slices.DeleteFunc(j.p.ReadableLive(), func(c *model.Copy) bool { return c.Log.DivergesFrom(newest.Log) })
+	readable := j.p.ReadableLive()
+	newest := model.MostRecent(readable)
+	live := slices.DeleteFunc(slices.Clone(readable), func(c *model.Copy) bool { return c.Log.DivergesFrom(newest.Log) })
 	if len(live) < 2 {
-		live = j.p.ReadableLive()
+		live = readable
 	}
 	among := func(brokers []int32) []*model.Copy {
 		return slices.DeleteFunc(slices.Clone(live), func(c *model.Copy) bool { return !c.Broker.Known || !slices.Contains(brokers, c.Broker.ID) })
@@ -234,7 +235,7 @@ func (j judge) shortest(crash *model.Crash, inSync []int32) *model.BrokerRef {
 		short := slices.MinFunc(possible, byLength)
 		outgrown := slices.Contains(inSync, short.Broker.ID) && slices.ContainsFunc(live, func(o *model.Copy) bool { return model.Continues(o, short) })
 		// The records of a diverged replica must be saved first, whichever of the others leads.
-		if outgrown || len(live) < len(j.p.ReadableLive()) {
+		if outgrown || len(live) < len(readable) {
 			return &short.Broker
 		}
 	}
