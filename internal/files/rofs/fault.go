@@ -4,12 +4,13 @@ import (
 	"errors"
 	"io/fs"
 	"path"
+	"sync"
 	"sync/atomic"
 	"syscall"
 )
 
 // Fault wraps fsys and calls f before every operation. If f returns an error, the operation fails
-// with that error.
+// with that error. Readers run in parallel, but f is called by one at a time, so it needs no lock of its own.
 //
 //	op        name       pos, length
 //	"open"    the file   0, 0
@@ -21,7 +22,7 @@ import (
 // It simulates what a test cannot produce everywhere: bad sectors, missing permissions (tests may
 // run as root), files that vanish.
 func Fault(fsys FS, f func(op, name string, pos, length int64) error) FS {
-	return &faultFS{fsys, f}
+	return &faultFS{fsys: fsys, f: f}
 }
 
 var diskFault atomic.Pointer[func(path string, pos, length int64) error]
@@ -38,10 +39,13 @@ func FaultOnDisk(f func(path string, pos, length int64) error) (undo func()) {
 
 type faultFS struct {
 	fsys FS
+	mu   sync.Mutex
 	f    func(op, name string, pos, length int64) error
 }
 
 func (w *faultFS) ask(op, name string, pos, length int64) error {
+	w.mu.Lock()
+	defer w.mu.Unlock()
 	if err := w.f(op, name, pos, length); err != nil {
 		return pathError(op, name, err)
 	}
