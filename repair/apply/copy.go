@@ -122,7 +122,7 @@ func (x *run) share(ctx context.Context, t *target, in *repair.PlanInput) (count
 	if !from.isDirectory() || in.Unreadable != nil {
 		return nil, nil
 	}
-	if x.inPlace && x.l.onlyMoves(t) || x.opt.Link && linkable(from, in.File) && (t.edit == nil || x.l.closed(t)) {
+	if x.inPlace && x.l.onlyMoves(t) && !endangersCopy(t, from.hostOf(in.File)) || x.opt.Link && linkable(from, in.File) && (t.edit == nil || x.l.closed(t)) {
 		if err := x.sys.Link(from.hostOf(in.File), at); !crossDevice(err) {
 			return &files.Linked, err
 		}
@@ -138,6 +138,21 @@ func (x *run) share(ctx context.Context, t *target, in *repair.PlanInput) (count
 func (l *layout) onlyMoves(t *target) bool {
 	in := l.copyOf(t)
 	return in != nil && in.Root == t.root.index && in.Size > block && l.target(t.root, in.File) == nil
+}
+
+// endangersCopy reports whether adopting the file source by a rename could let the broker change a saved copy of the
+// old topic. cp -al makes such a copy with hard links, and a broker truncates even closed segments in place
+// (LocalLog.truncateTo).
+func endangersCopy(t *target, source string) bool {
+	if t.action.Kind != repair.Adopt {
+		return false // other repairs may move all logs of a broker, which has no room to copy them
+	}
+	info, err := os.Lstat(source) // not the listed info, which may count a link that an interrupted run had left
+	if err != nil {
+		return true
+	}
+	_, ok := mayOverwrite(info)
+	return !ok
 }
 
 // resume reports whether an interrupted run left a complete copy of an input. It removes a copy that is incomplete or

@@ -61,7 +61,7 @@ func (l *layout) cost() (c repair.Cost) {
 // costOf returns the bytes that are copied to make a file, and the space that it needs.
 func (l *layout) costOf(t *target) (read, space int64) {
 	switch ext := path.Ext(t.file); {
-	case l.onlyMoves(t):
+	case l.onlyMoves(t) && t.action.Kind != repair.Adopt: // a plan does not show whether endangersCopy will hold
 		return 0, 0
 	case t.isCopied():
 		if s, _ := spliceOf(t); s != nil && s.Old+s.New < t.size {
