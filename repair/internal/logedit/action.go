@@ -23,18 +23,18 @@ var (
 	swapBatches = remedy{plan.Reorder, false, "swaps the batches at %s", ""}
 	takeBatches = remedy{plan.TakeRange, false, "%s", ""}
 	dropFiller  = remedy{plan.Quarantine, false, "removes %s", "those bytes hold no records"}
-	dropRepeat  = remedy{plan.Quarantine, false, "moves the second batch at %s to lost+found and keeps the first", "the first is identical to it, or another replica has the first"}
+	dropRepeat  = remedy{plan.Quarantine, false, "moves the second batch at %s to the backup and keeps the first", "the first is identical to it, or another replica has the first"}
 	dropRival   = remedy{plan.Quarantine, true, dropRepeat.does, "no other replica among the inputs shows which of the two is right, so you must decide; save both first"}
-	dropDamage  = remedy{plan.Quarantine, true, "moves the damaged data at %s to lost+found",
+	dropDamage  = remedy{plan.Quarantine, true, "moves the damaged data at %s to the backup",
 		"no other replica among the inputs has these offsets intact and also matches the batches before and after them"}
-	dropUndecodable = remedy{plan.Quarantine, true, "moves the batches with unreadable records at %s to lost+found",
+	dropUndecodable = remedy{plan.Quarantine, true, "moves the batches with unreadable records at %s to the backup",
 		"no matching replica among the inputs has a readable version, and consumers fail on such a batch; save its readable records first"}
-	dropMisplaced = remedy{plan.Quarantine, true, "moves %s to lost+found", "their CRCs are valid, but they do not belong at these offsets"}
-	dropJunk      = remedy{plan.Quarantine, true, "moves %s after the last batch to lost+found",
+	dropMisplaced = remedy{plan.Quarantine, true, "moves %s to the backup", "their CRCs are valid, but they do not belong at these offsets"}
+	dropJunk      = remedy{plan.Quarantine, true, "moves %s after the last batch to the backup",
 		"a crash does not leave such bytes. If another program overwrote or encrypted the file, look for another copy of the log first"}
-	dropBadEpoch = remedy{plan.Quarantine, true, "moves the batches at %s to lost+found",
+	dropBadEpoch = remedy{plan.Quarantine, true, "moves the batches at %s to the backup",
 		"an epoch that is too high can block followers, and recovery would adopt it. The records are readable, so save them first"}
-	truncate = remedy{plan.Truncate, true, "truncates the log, which moves %s to lost+found", ""}
+	truncate = remedy{plan.Truncate, true, "truncates the log, which moves %s to the backup", ""}
 )
 
 // seriousness orders the kinds of remedies. The one action for a log is named after its most serious remedy.

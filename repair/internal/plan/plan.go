@@ -151,7 +151,7 @@ type Action struct {
 	// Does says in a sentence what is written. Why says what is wrong and why the remedy is right.
 	Does string `json:"does"`
 	Why  string `json:"why"`
-	// Loses are the offsets that it drops. Their bytes are kept in lost+found.
+	// Loses are the offsets that it drops. Their bytes are kept in the backup, or with --out in lost+found.
 	Loses []PlanLoss `json:"loses"`
 	// Transactions are those whose outcome it changes.
 	Transactions []PlanTxn `json:"transactions,omitempty"`
