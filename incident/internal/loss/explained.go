@@ -3,7 +3,6 @@ package loss
 import (
 	"slices"
 
-	"kafsck/batch"
 	"kafsck/commitment"
 	"kafsck/diff"
 	"kafsck/incident/internal/model"
@@ -38,7 +37,7 @@ func explainedOffsets(p *model.Partition, leader *model.Copy, t *truncation, epo
 		// The leader may have records of an even earlier epoch after the fork, because it once went down before they
 		// were replicated. Their producers then sent them to the next leader, so they are among the removed records.
 		end, _ := model.StartAtOrAfter(leader, slices.Min(epochs))
-		batches, short, err := inFlight(leader, t.to, end)
+		batches, short, err := resend.InFlight(leader.Content().Blocks, t.to, end)
 		if err != nil {
 			return nil, err
 		}
@@ -71,33 +70,6 @@ func (t *truncation) firstKept(p *model.Partition) int64 {
 	return max(t.to, t.logStart)
 }
 
-// inFlight returns the batches of a range that may have been unacknowledged at its end: the last few of each idempotent
-// producer. all is false if one of these producers has more batches in the range.
-func inFlight(c *model.Copy, from, to int64) (batches []replica.Span, all bool, err error) {
-	if from >= to {
-		return nil, true, nil
-	}
-	all = true
-	last := map[int64][]replica.Span{}
-	for b, err := range c.Content().Blocks(from, to) {
-		if err != nil {
-			return nil, false, err
-		}
-		if !resend.Numbered(&b) {
-			continue
-		}
-		own := append(last[b.ProducerID], replica.Span{From: b.Base, To: b.Next()})
-		if len(own) > batch.MaxInFlight {
-			own, all = own[1:], false
-		}
-		last[b.ProducerID] = own
-	}
-	for _, own := range last {
-		batches = append(batches, own...)
-	}
-	return batches, all, nil
-}
-
 // withoutResentAcks leaves out the acknowledgements of records that the leader has from an earlier attempt. That attempt
 // is at the end of one of its epochs, and was never acknowledged itself.
 func (j *Finder) withoutResentAcks(leader *model.Copy, missing []commitment.Ack) ([]commitment.Ack, error) {
@@ -109,7 +81,7 @@ func (j *Finder) withoutResentAcks(leader *model.Copy, missing []commitment.Ack)
 		if !slices.ContainsFunc(missing, func(a commitment.Ack) bool { return r.To-nearFork < a.Offset && a.Offset < r.To+nearFork }) {
 			continue
 		}
-		batches, _, err := inFlight(leader, max(r.From, r.To-nearFork), r.To)
+		batches, _, err := resend.InFlight(leader.Content().Blocks, max(r.From, r.To-nearFork), r.To)
 		if err != nil {
 			return nil, err
 		}

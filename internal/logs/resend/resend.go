@@ -5,6 +5,7 @@
 package resend
 
 import (
+	"iter"
 	"slices"
 
 	"kafsck/batch"
@@ -35,4 +36,31 @@ func (w Window) Add(b *replica.Block) bool {
 	}
 	w[b.ProducerID] = append(seen, b.Base)
 	return true
+}
+
+// InFlight returns the batches of [from, to) that may still have been unacknowledged at its end: the last few of each
+// idempotent producer. all is false if one of these producers has more batches in the range.
+func InFlight(blocks func(from, to int64) iter.Seq2[replica.Block, error], from, to int64) (batches []replica.Span, all bool, err error) {
+	if from >= to {
+		return nil, true, nil
+	}
+	all = true
+	last := map[int64][]replica.Span{}
+	for b, err := range blocks(from, to) {
+		if err != nil {
+			return nil, false, err
+		}
+		if !Numbered(&b) {
+			continue
+		}
+		own := append(last[b.ProducerID], replica.Span{From: b.Base, To: b.Next()})
+		if len(own) > batch.MaxInFlight {
+			own, all = own[1:], false
+		}
+		last[b.ProducerID] = own
+	}
+	for _, own := range last {
+		batches = append(batches, own...)
+	}
+	return batches, all, nil
 }
