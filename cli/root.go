@@ -46,16 +46,6 @@ or partition directory, a segment, or a folder or archive of those. Only "repair
 	}
 	giveVerdict(a, cmd, pathsOrHint)
 	cmd.SetVersionTemplate("kafsck {{.Version}}\n")
-	cmd.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
-		e := exit.Usagef("%s", describeFlagError(err))
-		// A similar flag means something else, as --quiet does for --quick, so it would be bad advice.
-		if name, others := flagOfOthers(cmd, err); len(others) > 0 {
-			e.Hint("--%s is a flag of %s", name, words.Some(others, 4))
-		} else if near := nearFlag(cmd, err); near != "" {
-			e.Hint("did you mean --%s?", near)
-		}
-		return e.Hint("%s --help", cmd.CommandPath())
-	})
 	cmd.CompletionOptions.DisableDefaultCmd = true
 	cmd.SuggestionsMinimumDistance = 2
 
@@ -66,6 +56,16 @@ or partition directory, a segment, or a folder or archive of those. Only "repair
 	sections := addVerbs(a, cmd)
 	addQuickFlags(cmd)
 	addHelpAllFlags(cmd)
+	cmd.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
+		e := exit.Usagef("%s", describeFlagError(err))
+		// A similar flag means something else, as --quiet does for --quick, so it would be bad advice.
+		if name, others := flagOfOthers(sections, err); len(others) > 0 {
+			e.Hint("--%s is a flag of %s", name, words.Some(others, 4))
+		} else if near := nearFlag(cmd, err); near != "" {
+			e.Hint("did you mean --%s?", near)
+		}
+		return e.Hint("%s --help", cmd.CommandPath())
+	})
 	cmd.SetHelpFunc(func(cmd *cobra.Command, _ []string) {
 		fmt.Fprint(cmd.OutOrStdout(), helpText(cmd, sections, cmd.Flags().Changed(helpAllFlag)))
 	})
@@ -103,23 +103,26 @@ func nearFlag(cmd *cobra.Command, err error) string {
 	return best
 }
 
-// flagOfOthers returns an unknown flag and the commands that have it.
-func flagOfOthers(cmd *cobra.Command, err error) (name string, others []string) {
+// flagOfOthers returns an unknown flag and the commands that have it. They are those of the main help, in its order, so
+// that the everyday commands come first.
+func flagOfOthers(sections []helpSection, err error) (name string, others []string) {
 	unknown, ok := errors.AsType[*pflag.NotExistError](err)
 	if !ok {
 		return "", nil
 	}
 	name = unknown.GetSpecifiedName()
-	var visit func(*cobra.Command)
-	visit = func(c *cobra.Command) {
-		if f := c.Flags().Lookup(name); f != nil && !f.Hidden && c.Name() != "verdict" { // the root stands for it
-			others = append(others, c.CommandPath()+words.If(c.HasParent(), "", " PATH"))
-		}
-		for _, sub := range c.Commands() {
-			visit(sub)
+	var visit func([]*cobra.Command)
+	visit = func(commands []*cobra.Command) {
+		for _, c := range commands {
+			if f := c.Flags().Lookup(name); f != nil && !f.Hidden && !c.Hidden {
+				others = append(others, c.CommandPath())
+			}
+			visit(c.Commands())
 		}
 	}
-	visit(cmd.Root())
+	for _, s := range sections {
+		visit(s.commands)
+	}
 	return name, others
 }
 
