@@ -107,12 +107,8 @@ func (l *logDump) addFrame(ctx context.Context, f *segment.Frame) {
 	} else {
 		l.printFrame(f)
 	}
-	switch {
-	case !l.d.opt.Records:
-	case f.Kind == segment.Batch:
+	if l.d.opt.Records {
 		l.records(ctx, f)
-	case f.Kind == segment.Legacy:
-		l.legacyRecords(ctx, f)
 	}
 }
 

@@ -7,44 +7,16 @@ import (
 
 	"kafsck/batch"
 	"kafsck/internal/base/exit"
+	"kafsck/internal/logs/records"
 	"kafsck/internaltopic"
 	"kafsck/kraft"
 	"kafsck/report"
 	"kafsck/segment"
 )
 
-// records prints the records of a batch.
+// records prints the records of a batch, or of a message of format 0 or 1.
 func (l *logDump) records(ctx context.Context, f *segment.Frame) {
-	if f.Raw == nil {
-		l.undecoded(tooLarge(f))
-		return
-	}
-	timestampType := f.Batch.Attributes.TimestampType()
-	for r, err := range f.Batch.Records(l.decompressor) {
-		if err != nil {
-			l.undecoded(err)
-			return
-		}
-		if l.d.stopped(ctx) {
-			return
-		}
-		if !l.inRanges(&r) {
-			continue
-		}
-		rec := report.DumpRecord{Frame: f, Record: &r, TimestampType: timestampType}
-		decodeRecord(&rec, l.decoder)
-		l.record(&rec)
-	}
-}
-
-// legacyRecords prints a message of format 0 or 1. If the message is a compressed wrapper, it
-// prints the messages inside.
-func (l *logDump) legacyRecords(ctx context.Context, f *segment.Frame) {
-	if f.Raw == nil {
-		l.undecoded(tooLarge(f))
-		return
-	}
-	for r, err := range batch.LegacyRecords(f.Raw, l.decompressor) {
+	for r, err := range records.Of(f, l.decompressor) {
 		if err != nil {
 			l.undecoded(err)
 			return
@@ -55,14 +27,13 @@ func (l *logDump) legacyRecords(ctx context.Context, f *segment.Frame) {
 		if !l.inRanges(&r.Record) {
 			continue
 		}
-		rec := report.DumpRecord{Frame: f, Record: &r.Record, TimestampType: r.TimestampType, Legacy: &r, BadCRC: batch.CheckLegacyCRC(r.Raw) != nil}
+		rec := report.DumpRecord{Frame: f, Record: &r.Record, TimestampType: f.Batch.Attributes.TimestampType(), Legacy: r.Legacy, BadCRC: r.BadCRC}
+		if r.Legacy != nil {
+			rec.TimestampType = r.Legacy.TimestampType
+		}
 		decodeRecord(&rec, l.decoder)
 		l.record(&rec)
 	}
-}
-
-func tooLarge(f *segment.Frame) error {
-	return fmt.Errorf("%w: the batch has %d bytes, but kafsck loads at most %d", batch.ErrTooLarge, f.Len, segment.MaxRaw)
 }
 
 func (l *logDump) inRanges(r *batch.Record) bool {

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"kafsck/batch"
+	"kafsck/internal/logs/records"
 	"kafsck/logdir"
 	"kafsck/repair/internal/assemble"
 	"kafsck/repair/internal/epochfile"
@@ -63,10 +64,7 @@ func (w *dirPlanner) countRecords(p *plan.Promise) *int64 {
 		case f.Damage != nil || f.Kind != segment.Batch && f.Kind != segment.Legacy:
 			return nil
 		case f.Kind == segment.Legacy:
-			if f.Raw == nil {
-				return nil
-			}
-			for r, err := range batch.LegacyRecords(f.Raw, &unzip) {
+			for r, err := range records.Of(f, &unzip) {
 				if err != nil {
 					return nil
 				}

@@ -2,59 +2,25 @@ package record
 
 import (
 	"bytes"
-	"fmt"
 	"slices"
 
 	"kafsck/batch"
-	"kafsck/internal/base/words"
+	"kafsck/internal/logs/records"
 	"kafsck/segment"
 )
 
 // Record is a record with the header of its batch.
-type Record struct {
-	batch.Record
-	Frame *segment.Frame
-	// Legacy is the same record in message format 0 or 1, and nil in format 2.
-	Legacy *batch.LegacyRecord
-	// BadCRC means that the CRC of the message in format 0 or 1 is wrong.
-	BadCRC bool
-}
-
-// ErrTooLarge is the error for a batch whose records are not decoded because it does not fit in memory.
-var ErrTooLarge = fmt.Errorf("%w: the browser does not decode batches above %s", batch.ErrTooLarge, words.Bytes(segment.MaxRaw))
+type Record records.Record
 
 // Each calls yield for the records of a batch or message until it returns false. The record is
 // valid only during the call. The error says why the remaining records cannot be decoded.
 func Each(f *segment.Frame, d *batch.Decompressor, yield func(*Record) bool) error {
-	if f.Raw == nil {
-		return ErrTooLarge
-	}
-	r := &Record{Frame: f}
-	if isMessage(f) {
-		for m, err := range batch.LegacyRecords(f.Raw, d) {
-			if err != nil {
-				return err
-			}
-			r.Record, r.Legacy, r.BadCRC = m.Record, &m, batch.CheckLegacyCRC(m.Raw) != nil
-			if !yield(r) {
-				break
-			}
-		}
-		return nil
-	}
-	for inner, err := range (batch.View{Header: f.Batch.Header, Raw: f.Raw}).Records(d) {
-		if err != nil {
+	for r, err := range records.Of(f, d) {
+		if err != nil || !yield((*Record)(r)) {
 			return err
-		}
-		if r.Record = inner; !yield(r) {
-			break
 		}
 	}
 	return nil
-}
-
-func isMessage(f *segment.Frame) bool {
-	return f.Kind == segment.Legacy || f.Kind == segment.Embedded && f.Batch.Length == 0
 }
 
 // Clone returns a copy that owns its memory. Its frame has the header, but not the bytes.
