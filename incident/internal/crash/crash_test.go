@@ -73,6 +73,22 @@ func TestWhenAllInSyncReplicasCrashed(t *testing.T) {
 			start 0 ; leader 0
 			replica 0 e0:0..10`,
 			[]crash{{Brokers: brokers(0, 1), Resumed: true}}},
+		{"Broker 0 can be the dead leader from which a restarted follower takes over", `
+			create 0,1
+			start 1 ; fence 0 ; leader 1 isr=1
+			replica 1 e0:0..10`,
+			[]crash{{Brokers: brokers(0, 1), Resumed: true}}},
+		{"Broker 0 can restart in place as the leader", `
+			create 0
+			start 0
+			replica 0 e0:0..10`,
+			[]crash{{Brokers: brokers(0), Resumed: true, InPlace: true, Single: true}}},
+		{"A follower that broker 0 has removed from the ISR is not part of its crash", `
+			create 0,1
+			stop 1 ; change isr=0
+			wait ; --stopped
+			replica 0 e0:0..10`,
+			[]crash{{Brokers: brokers(0), Pending: true}}},
 		{"A restart after a controlled shutdown is no crash", `
 			create 1,2
 			stop 2 ; change isr=1 ; stop 1 ; leader none
@@ -170,6 +186,12 @@ func TestWhatIsAtRiskBeforeTheStart(t *testing.T) {
 			replica 1 e0:0..10
 			replica 2 e0:0..6`,
 			outlook{MayLead: brokers(1), Shortest: brokers(2), End: 10, AtRisk: []span{{6, 10}}}},
+		{"A single record is enough", bothDown + `
+			replica 1 e0:0..9
+			replica 2 e0:0..10`,
+			outlook{MayLead: brokers(1), Shortest: brokers(1), End: 10, AtRisk: []span{{9, 10}}}},
+		{"A high watermark at the end of the logs shows no loss", bothDown + equalLogs + "hw 10",
+			outlook{MayLead: brokers(1), End: 10}},
 		{"A replica that was out of sync is short for another reason", `
 			create 1,2
 			change isr=1
@@ -254,6 +276,14 @@ func TestWhatSettlesACrash(t *testing.T) {
 			replica 1 e2:10..12 ; logstart 10
 			acked e0:0..10 ; --acks-complete`,
 			settled{}},
+		{"They can if retention has left the last record before it", bothRestarted + `
+			replica 1 e0:9..10 e2:10..12 ; logstart 9
+			acked e0:0..10 ; --acks-complete`,
+			settled{By: model.SettledByAcks}},
+		{"A crash that left an empty log has not expired", bothRestarted + `
+			replica 1 e2:0..2
+			acked e0:0..3 e2:0..2 ; --acks-complete`,
+			settled{model.SettledByAcks, []string{model.CauseCrash}}},
 		{"Acknowledgements cannot rule out a loss in a compacted topic", `
 			create 1,2 cleanup.policy=compact
 			fence 2 ; change isr=1 ; fence 1 ; leader none

@@ -1,6 +1,7 @@
 package logedit_test
 
 import (
+	"cmp"
 	"slices"
 	"testing"
 
@@ -140,4 +141,61 @@ func TestTruncation(t *testing.T) {
 		{"One other replica is not enough if the leader is unknown", []string{diverged, elected}, outcome{}},
 		{"Two replicas that agree are enough", []string{diverged + " hw=10", elected, elected}, outcome{plan.Truncate, "0-9", "10-29[]", true}},
 	})
+}
+
+// These rows lie exactly on the limit of a rule, or one step beyond it.
+func TestLimits(t *testing.T) {
+	const first = "0-9(deltas=0+9) "
+	checkRules(t, []rule{
+		{"A single missing offset is taken", []string{"0-9 11-19 20-29", "0-9 10 11-19 20-29"}, outcome{kind: plan.TakeRange, log: "0-9 10<2 11-19 20-29"}},
+		{"A single damaged offset is a loss", []string{"0-9 10! 11-19"}, outcome{plan.Quarantine, "0-9 11-19", "10-10[]", true}},
+		{"Zeros between consecutive offsets lose nothing", []string{"0-9 zeros 10-19"}, outcome{kind: plan.Quarantine, log: "0-9 10-19"}},
+		{"Junk at the high watermark loses no offset", []string{"0-9 junk hw=10", intact}, outcome{kind: plan.Quarantine, log: "0-9", confirm: true}},
+		{"Junk one offset below it loses that offset", []string{"0-9 junk hw=11", intact}, outcome{plan.Quarantine, "0-9", "10-10[2]", true}},
+		{"Missing offsets that end at the log start are not taken", []string{"|0 10-19 20-29~ logstart=10", intact}, outcome{kind: plan.CutTail, log: "|0 10-19"}},
+		{"They are taken if one of them is above it", []string{"|0 10-19 20-29~ logstart=9", intact}, outcome{kind: plan.TakeRange, log: "0-9<2 10-19"}},
+		{"An empty segment at the new end stays", []string{"0-9 10-19~ |10"}, outcome{kind: plan.CutTail, log: "0-9 |10"}},
+		{"An empty segment between two others stays", []string{"0-9 |10 |11 11-19 20-29~"}, outcome{kind: plan.CutTail, log: "0-9 |10 | 11-19"}},
+		{"The only segment stays if a truncation empties it", []string{"0-9 10-19", "e1 0-9 10-19 leader"}, outcome{plan.Truncate, "|0", "0-19[]", true}},
+		{"A second first batch with other records is a loss", []string{"0-9 0-9* 10-19 20-29"}, outcome{plan.Quarantine, "0-9 10-19 20-29", "0-9[]", true}},
+		{"A batch whose wrong epoch is the latest one stays during another repair", []string{"0-9 10-19^2 20-29 30-39 e2 40-49 50-59 60-69~"},
+			outcome{kind: plan.CutTail, log: "0-9 10-19 20-29 30-39 40-49 50-59"}},
+		{"One epoch higher it is dropped", []string{"0-9 10-19^3 20-29 30-39 e2 40-49 50-59"}, outcome{plan.Quarantine, "0-9 20-29 30-39 40-49 50-59", "10-19[]", true}},
+		{"A compacted donor may end with the damaged batch", []string{first + "10-19! 20-29 | 30-39", first + "10-19"},
+			outcome{kind: plan.TakeRange, log: "0-9 10-19<2 20-29 | 30-39"}},
+		{"It may begin with that batch", []string{first + "10-19! 20-29 | 30-39", "10-19 20-29 | 30-39 logstart=10"},
+			outcome{kind: plan.TakeRange, log: "0-9 10-19<2 20-29 | 30-39"}},
+		{"It may diverge after the batch that follows the damage", []string{first + "10-19! 20-29 | 30-39 40-49 leader", first + "10-19 20-29 | e1 30-39 40-49"},
+			outcome{kind: plan.TakeRange, log: "0-9 10-19<2 20-29 | 30-39 40-49"}},
+		{"Of two donors that are compacted alike, the first is used", []string{first + "10-19! 20-29 | 30-39", first + "10-19(deltas=9) 20-29 | 30-39", first + "10-19(deltas=9) 20-29 | 30-39"},
+			outcome{plan.TakeRange, "0-9 10-19<2 20-29 | 30-39", "10-19[]", true}},
+	})
+}
+
+func TestLostRecordsAreCounted(t *testing.T) {
+	t.Parallel()
+	for _, r := range []struct {
+		name     string
+		replicas []string
+		want     []int64 // for each loss; -1 if the number is unknown
+	}{
+		{"A damaged header may claim a record for every offset", []string{"0-9 10-19! 20-29"}, []int64{10}},
+		{"So may the header of a second batch", []string{"0-9 10-19 10-19* 20-29"}, []int64{10}},
+		{"Zeros do not show how many records they replaced", []string{"0-9 zeros 20-29"}, []int64{-1}},
+		{"A replica that has a part of the loss supplies the count of that part", []string{"0-9 10-19! 20-29! 30-39", "0-9 10-19"}, []int64{10, -1}},
+	} {
+		p, err := actions.Build(t.Context(), plantest.Draw(t, r.replicas...).Open(t), actions.BuildOptions{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		var got []int64
+		for _, a := range p.Actions {
+			for _, l := range a.Loses {
+				got = append(got, *cmp.Or(l.Records, new(int64(-1))))
+			}
+		}
+		if !slices.Equal(got, r.want) {
+			t.Errorf("%s: the losses have %v records, want %v", r.name, got, r.want)
+		}
+	}
 }
