@@ -87,7 +87,7 @@ func CopiedLater(p *model.Partition, log, holder *model.Copy, from, to int64) (b
 	if log.End == model.EndGrowing && continuesLog(p, log, holder, from) {
 		return true, nil
 	}
-	if later, err := writtenAfterMetadata(log, holder, from, to); later || err != nil {
+	if later, err := writtenAfterMetadata(p, log, holder, from, to); later || err != nil {
 		return later, err
 	}
 	if log.End == model.EndFinal || !continuesLog(p, log, holder, from) {
@@ -115,10 +115,16 @@ func continuesLog(p *model.Partition, log, holder *model.Copy, from int64) bool 
 // writtenAfterMetadata reports whether the holder's records were written after the log was copied. That needs the
 // holder's metadata to reach further than the log's. The records must also be in the log's newest epoch, and newer than
 // the end of its metadata.
-func writtenAfterMetadata(log, holder *model.Copy, from, to int64) (bool, error) {
+func writtenAfterMetadata(p *model.Partition, log, holder *model.Copy, from, to int64) (bool, error) {
 	r, h := log.Disk.Metadata, holder.Disk.Metadata
 	if r == nil || h == nil || h.EndOffset <= r.EndOffset || h.EndTimeMs-r.EndTimeMs <= model.CopySlack.Milliseconds() {
 		return false, nil
+	}
+	// A broker that went down and has not started since still has the log that was copied.
+	if runs := p.Cluster.Runs[log.Broker.ID]; len(runs) > 0 && log.Disk.Window.State == copywindow.Stopped {
+		if last := runs[len(runs)-1]; last.Down.Recorded() && last.Registered.Offset < r.EndOffset {
+			return false, nil
+		}
 	}
 	newest := log.Log.LatestEpoch()
 	for b, err := range holder.Content().Blocks(from, to) {
