@@ -139,9 +139,11 @@ func electionOf(p *model.Partition, c *kraft.Change) *model.Election {
 
 // successorStart returns the offset at which the next leader's epoch e starts. It uses log only if that is the current
 // leader's, because what an unelected replica lacks proves nothing about a leader. Otherwise it uses any replica that
-// knows the epoch.
+// knows the epoch. The end of a log proves nothing after a crash that has shortened logs.
 func successorStart(p *model.Partition, log *model.Copy, leader, e int32) (int64, bool) {
-	if log == p.Ruling.LeaderCopy {
+	crash := p.PendingCrash()
+	crashed := crash != nil && crash.Shortest != nil
+	if log == p.Ruling.LeaderCopy && !crashed {
 		if start, ok := epoch.StartAtOrAfter(log.Log.Lineage, log.Log.Loaded, e); ok {
 			return start, true
 		}
@@ -157,7 +159,7 @@ func successorStart(p *model.Partition, log *model.Copy, leader, e int32) (int64
 	}
 	// No replica knows the epoch, so the elected broker wrote nothing, and the epoch starts at its log end.
 	for _, c := range p.ReadableLive() {
-		if c.Broker.Known && c.Broker.ID == leader {
+		if c.Broker.Known && c.Broker.ID == leader && !crashed {
 			return c.Log.LogEndOffset, true
 		}
 	}
