@@ -145,6 +145,10 @@ func (j judge) addPast(c model.Crash, elected *kraft.Change) {
 // pending judges the newest state. outage is the change since which nobody leads, or -1.
 func (j judge) pending(outage int) {
 	last := len(j.p.Changes) - 1
+	if len(j.cluster.Runs) == 0 {
+		j.beforeFirstStart(&j.p.Changes[last])
+		return
+	}
 	at, offset, ms := outage, j.cluster.State.EndOffset, j.cluster.State.EndTimeMs
 	if outage < 0 {
 		if j.serves(j.p.Changes[last].Leader) {
@@ -170,6 +174,24 @@ func (j judge) pending(outage int) {
 		c.Shortest = j.shortest(&c, j.inSync(at))
 	}
 	j.p.Crashes = append(j.p.Crashes, c)
+}
+
+// beforeFirstStart judges rebuilt metadata, in which no broker has registered yet. Only the disks show how the brokers
+// went down then.
+func (j judge) beforeFirstStart(state *kraft.Change) {
+	live := j.p.Live()
+	intact := func(c *model.Copy) bool {
+		b := j.cluster.Broker(c.Broker.ID)
+		return b == nil || shutDownCleanly(b) || !j.cluster.Disks[b].Window.LostPower
+	}
+	if len(live) == 0 || slices.ContainsFunc(live, intact) {
+		return
+	}
+	c := model.Crash{Pending: true, Leader: -1, LeaderEpoch: -1, MayLead: state.ISR, Single: len(state.Replicas) == 1}
+	for _, id := range state.ISR {
+		c.Processes = append(c.Processes, model.Process{Broker: id, BrokerEpoch: -1})
+	}
+	j.p.Ruling.MayLead, j.p.Crashes = c.MayLead, append(j.p.Crashes, c)
 }
 
 // serves reports whether the newest process of a broker is unfenced and has not crashed. A leader that restarted
