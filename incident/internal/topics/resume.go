@@ -282,6 +282,15 @@ func (r *Readers) addDoubts(m *Meeting, f Fork, commits []Commit) {
 	after := func(c Commit) bool {
 		return f.TimeMs >= 0 && c.AtMs > f.TimeMs || f.Epoch >= 0 && c.LeaderEpoch >= f.Epoch
 	}
+	// Without metadata, only its time shows that a commit without an epoch was made on the lost branch.
+	unplaced := m.Epoch < 0 && (m.Kind == InLog || m.Kind == BeyondEnd && f.Offset < m.From)
+	if unplaced && f.TimeMs >= 0 && !after(*now) && now.Reach() > f.Offset {
+		if m.Kind == InLog {
+			m.Kind = Replaced
+		}
+		m.From, m.sharedTo, m.ByTime = f.Offset, f.Offset, true
+		m.Skip, m.SkipFrom, m.SkipTo = WillSkip, f.Offset, now.Reach()
+	}
 	if m.Harmful() {
 		return
 	}
