@@ -97,6 +97,12 @@ func hasTransactions(l *replica.Log) bool { return l.Txns != nil && l.Txns.Any()
 func (t *Tracer) readsOf(ctx context.Context, p *model.Partition, cutLog *model.Copy) (out []read) {
 	for _, s := range t.source.Groups(ctx).Steps(p) {
 		r := read{Step: s, lostFrom: s.Offset}
+		// A consumer that had read a lost branch goes back to the fork by itself, and continues in a later epoch.
+		if n := len(out); n > 0 && out[n-1].Group == s.Group && out[n-1].LeaderEpoch < s.LeaderEpoch {
+			if before := &out[n-1]; before.lostFrom < before.Offset && before.lostFrom < cutLog.Log.LogEndOffset {
+				r.From = min(r.From, before.lostFrom)
+			}
+		}
 		if cutLog != nil {
 			if m := topics.MeetUnder(&s.Commit, p, cutLog); m.Harmful() {
 				r.lostFrom, r.mayReturn = m.From, t.shortest && p.PendingCrash() != nil
