@@ -99,9 +99,13 @@ func (b *builder) noteSkippingGroups(p *incident.Partition, end int64) {
 	readers := groups.ReadersOf(p, nil, nil)
 	for _, c := range groups.PositionsIn(p) {
 		at := incident.GroupPosition{Commit: c, Meeting: readers.Meet(&c)}
-		if offset, needed := at.Reset(); needed && offset <= c.Offset {
+		offset, needed := at.Reset()
+		// A damaged batch at the end of the longest log is not in the result, although a group may have read it.
+		if !needed && c.Offset > end && !c.Deleted && !c.Pending {
+			offset, needed = end, true
+		}
+		if needed && offset <= c.Offset {
 			b.crash.groups[c.Group] = true
-			// A damaged batch at the end of the longest log is not in the result.
 			reset := plan.GroupReset{Group: c.Group, Share: c.Share, Topic: p.Topic, Partition: p.Number, Offset: min(offset, end)}
 			if c.Share && !p.Cluster.Has(kafkacmd.ShareResetToOffset) {
 				reset.ToTimeMs = &at.Meeting.ResetMs
