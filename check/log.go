@@ -350,6 +350,9 @@ func (v *view) judge(r rule) []finding.Finding {
 		if s := v.log.State; s != replica.Live && s != replica.Future && d.severity > finding.Warning {
 			d.severity = finding.Warning // no broker reads these files again
 		}
+		if v.log.State == replica.Deleted {
+			d.severity = finding.Note // they are about to be removed, and those deleted at different times do not fit together
+		}
 		if groups[d] == nil {
 			verdicts = append(verdicts, d)
 		}
