@@ -72,6 +72,7 @@ func (b *planner) plan() error {
 		return err
 	}
 	b.result.Offset, b.result.Epoch = b.result.Offset+1, b.result.Epoch+1
+	b.leaveDamage(b.inc.Findings())
 	onDisk, err := b.survey()
 	if err != nil {
 		return err

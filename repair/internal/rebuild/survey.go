@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"slices"
 
+	"kafsck/check"
 	"kafsck/diff"
+	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/internal/formats/wire"
 	"kafsck/logdir"
@@ -45,6 +47,7 @@ func (b *planner) survey() (topics []*diskTopic, err error) {
 		if err := reinstate.Readable(b.Reader, p); err != nil {
 			return nil, err
 		}
+		b.leaveDamage(p.Findings)
 		d := b.examine(p, setAside)
 		if d == nil {
 			continue
@@ -63,6 +66,17 @@ func (b *planner) survey() (topics []*diskTopic, err error) {
 		b.producerID = max(b.producerID, t.ProducerID)
 	}
 	return topics, b.Err()
+}
+
+// leaveDamage lists the damage that an ordinary plan repairs. A broker may not start until that is done.
+func (b *planner) leaveDamage(findings []finding.Finding) {
+	for i := range findings {
+		f := &findings[i]
+		left := plan.Left{Code: string(f.Code), Partition: f.At.Partition, Why: "a rebuild repairs only the metadata", Next: "The verdict after the rebuild lists this repair."}
+		if f.Severity >= finding.Damage && check.Planned(f) && !slices.Contains(b.Plan.Left, left) {
+			b.Plan.Left = append(b.Plan.Left, left)
+		}
+	}
 }
 
 func (t *diskTopic) add(d *diskPartition) {
@@ -132,7 +146,11 @@ func (b *planner) chooseLeaders(d *diskPartition) error {
 	if r := &d.Ruling; r.Basis == incident.LeaderByFlag && r.LeaderCopy != nil {
 		best, d.best = r.LeaderCopy, []*incident.Copy{r.LeaderCopy}
 	}
-	d.best = slices.DeleteFunc(d.best, func(c *incident.Copy) bool { return !reinstate.Intact(b.Reader, c.Log) || b.lacksRange(d, c) })
+	d.best = slices.DeleteFunc(d.best, func(c *incident.Copy) bool { return !reinstate.IntactBeforeEnd(b.Reader, c.Log) || b.lacksRange(d, c) })
+	// The plan that follows a rebuild repairs the end of a log, but an intact copy needs no repair.
+	if intact := slices.DeleteFunc(slices.Clone(d.best), func(c *incident.Copy) bool { return !reinstate.Intact(b.Reader, c.Log) }); len(intact) > 0 {
+		d.best = intact
+	}
 	if len(d.best) == 0 {
 		return reinstate.Refuse("%s is the longest copy of %s, but it is damaged, or lacks offsets that another copy has. First repair the logs with kafsck repair plan, "+
 			"without --rebuild-metadata, and then plan the rebuild on the result. Or choose another leader with --leader %s=BROKER", best.Dir, d.Name, d.Name)

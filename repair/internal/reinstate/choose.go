@@ -65,7 +65,15 @@ func Surpluses(r *logread.Reader, p *incident.Partition, chosen *incident.Copy, 
 }
 
 // Intact reports whether a log has no damage, apart from a partly written batch or zeros at its end.
-func Intact(r *logread.Reader, l *replica.Log) bool {
+func Intact(r *logread.Reader, l *replica.Log) bool { return intactBefore(r, l, replica.Unreadable) }
+
+// IntactBeforeEnd is like Intact, but also accepts last batches that fail their checksum. A power cut leaves such a
+// batch if only some of its pages reach the disk.
+func IntactBeforeEnd(r *logread.Reader, l *replica.Log) bool {
+	return intactBefore(r, l, replica.Unreadable|replica.BadCRC)
+}
+
+func intactBefore(r *logread.Reader, l *replica.Log, atEnd replica.Flaw) bool {
 	if hasBadSectors(l) { // bad sectors read as zeros, which may look like a torn end
 		return false
 	}
@@ -74,7 +82,7 @@ func Intact(r *logread.Reader, l *replica.Log) bool {
 	}
 	flawed := false
 	for b := range outline(r, l) {
-		if flawed && b.Flaws == 0 || b.Flaws&^replica.Unreadable != 0 {
+		if flawed && b.Flaws == 0 || b.Flaws&^atEnd != 0 {
 			return false
 		}
 		flawed = flawed || b.Flaws != 0
