@@ -32,6 +32,9 @@ func (s *session) pipelineState(p *restore.Pipeline) (text string) {
 	switch {
 	case len(p.Held) > 0 && p.Undecided:
 		return " The files do not show which records it has processed, so " + words.Some(p.Held, 5) + words.Plural(len(p.Held), " is", " are") + " held back."
+	case len(p.Held) > 0 && p.ReadOn:
+		return " " + words.Some(p.Held, 5) + words.Plural(len(p.Held), " is", " are") + " held back: some of its output is on no disk, and it has read on since. " +
+			"Either it goes back and writes all later output twice, or that output stays missing."
 	case len(p.Held) > 0:
 		text = fmt.Sprintf(" %s held back: either up to %s of its output are written twice, or %s stay out.",
 			words.Some(p.Held, 5)+words.Plural(len(p.Held), " is", " are"), records(p.AtStake+p.Twice), records(p.Declined))
@@ -49,7 +52,9 @@ func (s *session) pipelineState(p *restore.Pipeline) (text string) {
 	if twice > 0 {
 		text += " Up to " + records(twice) + " of its output will exist twice."
 	}
-	if p.ReadOn {
+	if p.ReadOn && s.duplicates == restore.AllowDuplicates {
+		text += " It has read on since the export, and writes all that output twice too once it is moved back."
+	} else if p.ReadOn {
 		text += " Some of its output is on no disk, but it has read on since the export, so it is not moved back. Run kafsck groups on new copies to see whether it must be."
 	}
 	return text

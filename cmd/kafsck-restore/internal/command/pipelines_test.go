@@ -97,14 +97,26 @@ func TestAPipelineGetsOnlyWhatItDoesNotWriteAgain(t *testing.T) {
 }
 
 func TestAPipelineGoesBackForOutputThatIsOnNoDisk(t *testing.T) {
-	for position, want := range map[int64]int64{2: 0, 3: 3} { // at 3 it has read on, perhaps after a reset by hand
-		t.Run("", func(t *testing.T) {
+	for name, c := range map[string]struct {
+		position, want int64
+		choice         string
+	}{
+		"it stands where it stood":             {2, 0, ""},
+		"it has read on, and may go back":      {3, 0, "allow"},
+		"it has read on, and must not go back": {3, 3, "avoid"},
+	} {
+		t.Run(name, func(t *testing.T) {
 			m := newMock(t)
 			m.savePipeline(groupreset.Pipeline{Rewinds: []groupreset.Rewind{{Topic: "orders", To: 0, Position: 2}}})
-			m.commit("copier", position)
-			m.run(map[bool]int{true: exit.Findings}[want != position], "--execute")
-			m.run(0, "--execute", "--reset-groups")
-			m.requirePosition("copier", want)
+			m.commit("copier", c.position)
+			m.run(exit.Findings, "--execute")
+			m.requirePosition("copier", c.position)
+			flags := []string{"--execute", "--reset-groups"}
+			if c.choice != "" {
+				flags = append(flags, duplicatesFlag, c.choice)
+			}
+			m.run(0, flags...)
+			m.requirePosition("copier", c.want)
 		})
 	}
 }

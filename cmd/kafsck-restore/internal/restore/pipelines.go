@@ -2,6 +2,7 @@ package restore
 
 import (
 	"context"
+	"math"
 	"slices"
 
 	"kafsck/cmd/kafsck-restore/internal/cluster"
@@ -29,7 +30,7 @@ type Pipeline struct {
 	// Held are the topics that wait for a Choice.
 	Held []string
 	// Running means that the group has members. ReadOn means that the group has already read past the position of a
-	// rewind, so the rewind is skipped.
+	// rewind, so the rewind is skipped unless duplicates are allowed.
 	Running, ReadOn bool
 
 	run        *Restore
@@ -120,7 +121,7 @@ func (x *Pipeline) plan(ctx context.Context) error {
 		return err
 	}
 	var reproduced, declined []record
-	var conflict bool
+	conflict := x.ReadOn
 	for i := range x.Transactions {
 		s, err := x.judge(ctx, &x.Transactions[i])
 		if err != nil {
@@ -203,6 +204,13 @@ func (x *Pipeline) observe(ctx context.Context) error {
 	}
 	for _, r := range x.rewinds {
 		x.ReadOn = x.ReadOn || x.positions[place{r.Topic, r.Partition}] > r.Position && !x.movedBack(place{r.Topic, r.Partition}, r.To)
+	}
+	if x.ReadOn && x.run.Duplicates == AllowDuplicates {
+		for _, rewinds := range [][]groupreset.Rewind{x.Rewinds, x.rewinds} {
+			for i := range rewinds {
+				rewinds[i].Position = math.MaxInt64
+			}
+		}
 	}
 	for i := range x.Transactions {
 		t := &x.Transactions[i]
