@@ -25,7 +25,7 @@ func (x FullDisk) Stops() bool {
 func (x FullDisk) Summary() string {
 	switch s := x.Dir.Space; {
 	case x.Freed:
-		return "the disk was full, and has " + words.Bytes(s.Free) + " free now"
+		return "the disk was full, and has free space now"
 	case !s.Full():
 		return "the disk is full: a write failed with \"No space left on device\""
 	case s.NoInodes:

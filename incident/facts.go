@@ -5,6 +5,15 @@ import "kafsck/incident/internal/model"
 // Facts is what the verdict needs to know about a partition beyond its results. See Partition.Facts.
 type Facts = model.Facts
 
+// Hanging is a transaction that only an operator can end.
+type Hanging = model.Hanging
+
+// Branch is a range of offsets in one copy.
+type Branch = model.Branch
+
+// Branches returns the records that a leader change has left only in the other copies, and not in c.
+func Branches(c *Copy, copies []*Copy) []Branch { return model.Branches(c, copies) }
+
 // Period is a span of time.
 type Period = model.Period
 

@@ -21,6 +21,7 @@ func FullDisks(inc *model.Inputs) (list []check.FullDisk) {
 				if d == failed {
 					// Free space elsewhere, such as on the disk of a copy, says nothing.
 					x.Line, x.Freed = line.Source(), d.Space != nil && !d.Space.Full() && line.Dir == d.Origin()
+					x.Freed = x.Freed || b.IDKnown && slices.Contains(inc.Options.Freed, b.ID) && !d.Space.Full()
 				}
 				if d == failed || d.Space.Full() {
 					list = append(list, x)

@@ -173,7 +173,9 @@ func checkLeftover(inc *model.Inputs, p *model.Partition, c, live *model.Copy) {
 		addEvidence(p, describeCopy(live), describeCopy(c))
 		return
 	}
-	if c.State == replica.Delete && live != nil && live.Readable() && p.TopicID != "" && !inc.Options.FilesOnly && reachesFurthest(p, end) {
+	// Records that a later leader has replaced are judged as losses, because most were never committed.
+	replaced := slices.ContainsFunc(p.ReadableLive(), func(o *model.Copy) bool { return c.Log.DivergesFrom(o.Log) })
+	if c.State == replica.Delete && live != nil && live.Readable() && p.TopicID != "" && !inc.Options.FilesOnly && reachesFurthest(p, end) && !replaced {
 		addFinding(p, finding.LeftoverDirectory, finding.Loss, c.Broker.Name, c.Dir,
 			fmt.Sprintf("the next start deletes this -delete directory, but the directory belongs to the current topic (same topic id) and ends at offset %d, beyond every current replica among the inputs", end), "Copy the directory before the broker starts. kafsck dump --records shows its records.")
 		addEvidence(p, describeCopy(live), describeCopy(c))

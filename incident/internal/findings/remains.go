@@ -30,7 +30,7 @@ func remainsOfTopic(p *model.Partition, why model.Removal, copies []*model.Copy)
 		return nil
 	}
 	fullest := model.Fullest(copies)
-	r := &model.Remains{Why: why, NameTaken: p.NameTaken, InBundle: fullest.Log.Partition.Collected != nil}
+	r := &model.Remains{Why: why, NameTaken: p.NameTaken, InBundle: fullest.Log.Partition.Collected != nil, Diverged: len(model.Branches(fullest, copies)) > 0}
 	if t := p.Metadata.Topic; t != nil {
 		r.DeletedMs = max(t.RemovedMs, 0)
 	}

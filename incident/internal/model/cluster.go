@@ -102,9 +102,9 @@ type JoinedCopy struct {
 }
 
 // IsRunning reports whether the cluster state shows a broker as registered and not fenced. It is false if the
-// broker's disk shows that it has lost power since then.
+// broker's disk is dead, or shows that it has lost power since then.
 func IsRunning(cl *Cluster, id int32) bool {
-	if cl.State == nil || cl.State.Brokers[id] == nil {
+	if cl.State == nil || cl.State.Brokers[id] == nil || slices.Contains(cl.Dead, id) {
 		return false
 	}
 	if d := cl.Disks[cl.Broker(id)]; d != nil && d.Window.LostPower {

@@ -12,6 +12,8 @@ type Facts struct {
 	// unchanged.
 	Extend              bool
 	Running, Unextended []BrokerRef
+	// Extensible is set if some replica lacks records that a plan can take from another one.
+	Extensible bool
 	// Bundles are the replicas of a crashed partition that were given as bundles, and BundleFolder is their folder.
 	Bundles      []BundledBroker
 	BundleFolder string

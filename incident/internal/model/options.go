@@ -38,6 +38,8 @@ type Options struct {
 	Stopped bool
 	// Dead are the brokers whose disks are gone for good.
 	Dead []int32
+	// Freed are the brokers on which space has been freed since their server logs reported a full disk.
+	Freed []int32
 	// Known lists losses and undetermined partitions that the user has already dealt with. They are not reported
 	// again. It may be nil.
 	Known *knownfile.List

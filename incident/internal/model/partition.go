@@ -122,7 +122,9 @@ type Partition struct {
 	// Remains is nil unless records that Kafka has removed can still be saved.
 	Remains *Remains
 	// Retried counts the truncated records that their producer wrote again at another offset.
-	Retried  int64
+	Retried int64
+	// Hanging lists the transactions that are proved to hang, and whose marker no replica has.
+	Hanging  []Hanging
 	Findings []finding.Finding
 	Errors   []logdir.PathError
 
@@ -135,6 +137,15 @@ type Partition struct {
 	Metadata PartitionMetadata
 	// ServerLines are the lines in the server logs that mention the partition, in order.
 	ServerLines []LogLine
+}
+
+// Hanging is a transaction that only an operator can end.
+type Hanging struct {
+	ProducerID, First, Records int64
+	// Committed is set if the coordinator had committed it. An abort then hides records that have to be sent again.
+	Committed bool
+	// Holder is a broker that has its records.
+	Holder BrokerRef
 }
 
 // UnservedDir is one entry of Partition.Unserved.

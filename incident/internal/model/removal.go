@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"kafsck/internal/admin/clusterstate"
+	"kafsck/internal/base/spans"
 	"kafsck/logdir"
 	"kafsck/replica"
 )
@@ -42,6 +43,33 @@ type Remains struct {
 	NameTaken bool
 	// InBundle is set if the inputs have only a bundle's description of the files.
 	InBundle bool
+	// Diverged is set if another directory has records that the fullest one lacks. See Branches.
+	Diverged bool
+}
+
+// Branch is a range of offsets [From, To) in one copy.
+type Branch struct {
+	Copy     *Copy
+	From, To int64
+}
+
+// Branches returns the records that a leader change has left only in the other copies, and not in c. Each record is
+// returned once.
+func Branches(c *Copy, copies []*Copy) (list []Branch) {
+	taken := map[int32][]replica.Span{} // by leader epoch
+	for _, other := range copies {
+		if other.Log.Empty() || !other.Log.DivergesFrom(c.Log) {
+			continue
+		}
+		fork := other.Log.SharedEnd(c.Log)
+		for _, r := range other.Log.Lineage {
+			for _, s := range spans.Gaps(taken[r.Epoch], max(r.From, fork), r.To) {
+				list = append(list, Branch{other, s.From, s.To})
+				taken[r.Epoch] = spans.Merge(append(taken[r.Epoch], s))
+			}
+		}
+	}
+	return list
 }
 
 // Directories returns the readable copies that are entire directories, as opposed to files set aside in one.

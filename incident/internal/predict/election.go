@@ -17,6 +17,8 @@ type planned struct {
 	// byUnclean lists those for which that is true only while unclean.leader.election.enable is true.
 	before, byUnclean []int32
 	unclean           model.UncleanSetting
+	// forced lists those of before that only an unclean election can make the leader.
+	forced []int32
 	// equals are as good as the wanted one, and are elected cleanly if they are up first.
 	equals []int32
 	// awaited must all be up before the controller elects anybody.

@@ -73,6 +73,9 @@ func (w *leaderPrediction) leadership(ctx context.Context) (*model.Leadership, e
 	} else if l.Known && (l.Leader < 0 || w.p.PendingCrash() != nil) {
 		outlook := crash.Outlook(w.p, false)
 		l.Leader, l.MayLead, l.Awaited, l.Extend = -1, append([]int32{}, outlook.MayLead...), outlook.Awaited, w.p.NeedsExtension()
+	} else if l.Known && slices.Contains(w.p.Cluster.Dead, l.Leader) { // the controller has not replaced it yet
+		l.MayLead = slices.DeleteFunc(append([]int32{}, l.ISR...), func(id int32) bool { return slices.Contains(w.p.Cluster.Dead, id) })
+		l.Leader = -1
 	}
 	if w.p.Cluster.State != nil && w.p.Metadata.Topic != nil {
 		l.Unclean = w.uncleanSetting(w.p.Metadata.Topic.Name)

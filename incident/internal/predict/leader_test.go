@@ -275,13 +275,13 @@ func TestHowTheBestReplicaBecomesLeader(t *testing.T) {
 			replica 1 e0:0..10 ; hw 10
 			replica 2 e0:0..6`,
 			course{Starts: brokers(1)}},
-		{"If they are on, they are turned off and that replica waits", `
+		{"If they are on and no broker is up to turn them off, that replica waits", `
 			create 1,2 unclean.leader.election.enable=true
 			stop 2 ; change isr=1
 			stop 1 ; leader none
 			replica 1 e0:0..10 ; hw 10
 			replica 2 e0:0..6`,
-			course{UnsetUnclean: true, Hold: brokers(2), Starts: brokers(1, 2)}},
+			course{Hold: brokers(2), Starts: brokers(1, 2)}},
 	}.Check(t, leaderOptions, func(p *incident.Partition) course {
 		var plans predict.Plans
 		if plans.Add(p); len(plans) == 0 {

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"kafsck/incident/internal/model"
+	"kafsck/internal/logs/copywindow"
 	"kafsck/kraft"
 )
 
@@ -38,6 +39,8 @@ type Course struct {
 	// Unset lists the topics whose unclean.leader.election.enable must be turned off before any start. Otherwise the
 	// controller elects whichever replica is up first.
 	Unset []UncleanTopic
+	// Offline is set if no broker is up, or no majority of the controllers. Only server.properties can be changed then.
+	Offline bool
 	// Stop lists the running brokers that would lead instead of the best replica. Hold lists the stopped brokers that
 	// must not start yet.
 	Stop, Hold []int32
@@ -51,6 +54,8 @@ type Course struct {
 	Conflicts []PlanConflict
 	// Voters are the members of the metadata quorum. HeldVoters are those that are down during an election.
 	Voters, HeldVoters []int32
+	// DeadVoters counts the members whose disks are gone.
+	DeadVoters int
 }
 
 // UncleanTopic is a topic with unclean.leader.election.enable, and where that is set.
@@ -93,7 +98,7 @@ func (e *ElectionPlan) Course() *Course {
 		if x := &e.list[i]; x.kind == model.Unclean && x.leader >= 0 {
 			stop[x.leader] = true
 			for _, id := range x.before {
-				if model.IsRunning(e.Cluster, id) {
+				if !isDown(e.Cluster, id) {
 					stop[id] = true
 				}
 			}
@@ -101,8 +106,13 @@ func (e *ElectionPlan) Course() *Course {
 	}
 	var open []*planned
 	nodes, source := map[int32]bool{}, map[string]UncleanTopic{}
-	for i := range e.list {
-		x := &e.list[i]
+	out.Offline = !takesRequests(e.Cluster)
+	for _, copied := range e.list {
+		x := &copied
+		// Only a running cluster can change a topic's setting, so the first broker to start is elected.
+		if out.Offline && x.unclean.Enabled && x.unclean.Source != "--server-properties" {
+			x.before, x.forced, x.byUnclean = slices.Concat(x.before, x.byUnclean), x.byUnclean, nil
+		}
 		if x.kind == model.Preferred {
 			out.Preferred, out.Leaders = append(out.Preferred, x.ElectedPartition), append(out.Leaders, x.wanted)
 			continue
@@ -116,7 +126,7 @@ func (e *ElectionPlan) Course() *Course {
 			nodes[id] = true
 		}
 		for _, id := range x.byUnclean {
-			if !model.IsRunning(e.Cluster, id) {
+			if isDown(e.Cluster, id) {
 				nodes[id] = true
 			}
 		}
@@ -128,10 +138,10 @@ func (e *ElectionPlan) Course() *Course {
 		out.Unset = append(out.Unset, source[name])
 	}
 	out.Stop = slices.Sorted(maps.Keys(stop))
-	out.order(open, nodes)
+	out.order(open, nodes, func(id int32) bool { return !stop[id] && !isDown(e.Cluster, id) })
 	for i, s := range out.Starts {
 		if i > 0 && !stop[s.Broker] && slices.ContainsFunc(open, func(x *planned) bool {
-			return slices.Contains(x.before, s.Broker) || slices.Contains(x.byUnclean, s.Broker) && !model.IsRunning(e.Cluster, s.Broker) && !slices.Contains(x.awaited, s.Broker)
+			return slices.Contains(x.before, s.Broker) || slices.Contains(x.byUnclean, s.Broker) && isDown(e.Cluster, s.Broker) && !slices.Contains(x.awaited, s.Broker)
 		}) {
 			out.Hold = append(out.Hold, s.Broker)
 		}
@@ -143,17 +153,41 @@ func (e *ElectionPlan) Course() *Course {
 	return out
 }
 
+// isDown reports whether a broker is down. Without a majority of the controllers the metadata cannot record that, so
+// its disk has to show it.
+func isDown(cl *model.Cluster, id int32) bool {
+	d := cl.Disks[cl.Broker(id)]
+	return !model.IsRunning(cl, id) || d != nil && d.Window.State == copywindow.Stopped
+}
+
+// isVoterDown reports whether a controller is down. A dedicated one is assumed to run unless its disk is dead.
+func isVoterDown(cl *model.Cluster, id int32) bool {
+	return slices.Contains(cl.Dead, id) || cl.State.Brokers[id] != nil && isDown(cl, id)
+}
+
+// takesRequests reports whether a broker is up, and a majority of the controllers.
+func takesRequests(cl *model.Cluster) bool {
+	voters := model.VoterIDs(cl)
+	up := slices.DeleteFunc(slices.Clone(voters), func(id int32) bool { return isVoterDown(cl, id) })
+	return (len(voters) == 0 || 2*len(up) > len(voters)) &&
+		slices.ContainsFunc(slices.Collect(maps.Keys(cl.State.Brokers)), func(id int32) bool { return !isDown(cl, id) })
+}
+
 // KeepingLeaders returns the plan for only those partitions that have no leader.
 func (e *ElectionPlan) KeepingLeaders() *ElectionPlan {
 	return &ElectionPlan{e.Cluster, slices.DeleteFunc(slices.Clone(e.list), func(x planned) bool { return x.leader >= 0 })}
 }
 
 // order chooses the order of the starts. The next broker is always the one whose start loses the fewest records in the
-// partitions that still wait for their best leader.
-func (c *Course) order(open []*planned, nodes map[int32]bool) {
+// partitions that still wait for their best leader. Brokers that are running come first, since nothing holds them back.
+func (c *Course) order(open []*planned, nodes map[int32]bool, runs func(id int32) bool) {
 	for len(nodes) > 0 {
 		next, cost, wanted := int32(-1), Cost{}, 0
-		for _, id := range slices.Sorted(maps.Keys(nodes)) {
+		choices := slices.Sorted(maps.Keys(nodes))
+		if slices.ContainsFunc(choices, runs) {
+			choices = slices.DeleteFunc(choices, func(id int32) bool { return !runs(id) })
+		}
+		for _, id := range choices {
 			var sum Cost
 			n, harmed := 0, false
 			for _, x := range open {
@@ -189,6 +223,9 @@ func (c *Course) order(open []*planned, nodes map[int32]bool) {
 				step.Automatic = append(step.Automatic, x.ElectedPartition)
 			case slices.Contains(x.before, next):
 				c.Conflicts = append(c.Conflicts, PlanConflict{x.ElectedPartition, x.wanted, next, x.more[next]})
+				if x.kind == model.Unclean || slices.Contains(x.forced, next) { // it may be outside the ISR too
+					step.Unclean = append(step.Unclean, x.ElectedPartition)
+				}
 			default:
 				rest = append(rest, x)
 			}
@@ -209,8 +246,10 @@ func (c *Course) voters(cl *model.Cluster, m *kraft.Log) {
 	}
 	for _, v := range m.Voters {
 		c.Voters = append(c.Voters, v.ID)
-		if slices.Contains(c.Stop, v.ID) || slices.Contains(c.Hold, v.ID) ||
-			!model.IsRunning(cl, v.ID) && slices.ContainsFunc(later, func(s BrokerElections) bool { return s.Broker == v.ID }) {
+		switch first := slices.ContainsFunc(c.Starts[:len(c.Starts)-len(later)], func(s BrokerElections) bool { return s.Broker == v.ID }); {
+		case slices.Contains(cl.Dead, v.ID):
+			c.DeadVoters++
+		case len(c.Starts) > 0 && !first && (slices.Contains(c.Stop, v.ID) || isVoterDown(cl, v.ID)):
 			c.HeldVoters = append(c.HeldVoters, v.ID)
 		}
 	}

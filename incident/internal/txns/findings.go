@@ -18,8 +18,8 @@ const HangingTransaction finding.Code = finding.HangingTransaction
 // maxHangingFindings limits the findings for one copy. The last finding counts the remaining transactions.
 const maxHangingFindings = 100
 
-// Findings returns a finding for every hanging transaction on a live replica. It does not compare markers between
-// replicas; kafsck txns and kafsck diff do that.
+// Findings returns a finding for every hanging transaction on a live replica, and sets p.Hanging. It does not compare
+// markers between replicas; kafsck txns and kafsck diff do that.
 func (j *TransactionJudge) Findings(ctx context.Context, p *model.Partition) []finding.Finding {
 	tx := collect(p)
 	if !tx.anyOpen() {
@@ -43,7 +43,12 @@ func (j *TransactionJudge) Findings(ctx context.Context, p *model.Partition) []f
 				out[len(out)-1].Count++
 				continue
 			}
-			out = append(out, j.finding(p, c, x))
+			f := j.finding(p, c, x)
+			out = append(out, f)
+			listed := slices.ContainsFunc(p.Hanging, func(h model.Hanging) bool { return h.First == x.First })
+			if !listed && f.Severity == finding.Damage && !x.MarkerOnReplica && !x.SpansEpochs() && x.LostIn == "" {
+				p.Hanging = append(p.Hanging, model.Hanging{ProducerID: x.ProducerID, First: x.First, Records: x.Records, Committed: x.Decision == "commit", Holder: c.Copy.Broker})
+			}
 		}
 	}
 	return out
