@@ -265,7 +265,7 @@ func TestAnEntireISRIsJudgedAsStopped(t *testing.T) {
 	rewrite(t, dir+"/broker-1"+segment, corruptBatch(3))
 	rewrite(t, dir+"/broker-3"+segment, corruptBatch(9))
 	rewrite(t, dir+"/broker-5"+segment, func(b []byte) []byte { return b[:9000] })
-	expectProse(t, "", dir, 1, "Next: kafsck --stopped", "![Ss]tart brokers")
+	expectProse(t, "", dir, 1, "Stop any of brokers 1, 3 and 5 .* kafsck --stopped", "![Ss]tart brokers")
 	expectProse(t, "--stopped", dir, 3, "extends every replica")
 }
 

@@ -177,7 +177,8 @@ func exportCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logd
 		return err
 	}
 	s.scope.HotCopies = s.inc.HotCopies
-	confirmWith := carriedFlags(cmd, cmd.Root(), nil)
+	// The steps of the applied plans are done by the time of that check, and must not be listed again.
+	confirmWith := carriedFlags(cmd, cmd.Root(), []string{"--" + appliedFlag})
 	for _, path := range args {
 		confirmWith = append(confirmWith, input.NotFlag(path))
 	}

@@ -117,7 +117,7 @@ type judgeOptions struct {
 	acks             input.FileList
 	acksComplete     bool
 	stopped          bool
-	dead             brokerIDsFlag
+	dead, freed      brokerIDsFlag
 	known            input.FileList
 	serverLogs       input.ServerLogFlag
 	serverLogZone    string
@@ -144,8 +144,11 @@ func (o *judgeOptions) addGradeFlags(f *pflag.FlagSet) {
 	o.addKnownFlag(f)
 }
 
+const appliedFlag = "applied"
+
 func (o *judgeOptions) addStoppedFlag(f *pflag.FlagSet) {
 	f.BoolVar(&o.stopped, "stopped", false, "all brokers were down when they were copied; treat those without a clean shutdown as crashed")
+	f.Var(new(input.FileList), appliedFlag, "a plan `FILE` that has been applied, while its brokers are still down; the steps then include those that it left (repeatable)")
 }
 
 func (o *judgeOptions) addKnownFlag(f *pflag.FlagSet) {
@@ -154,6 +157,7 @@ func (o *judgeOptions) addKnownFlag(f *pflag.FlagSet) {
 
 func (o *judgeOptions) addServerLogFlags(f *pflag.FlagSet) {
 	f.Var(&o.serverLogs, "server-log", "a broker's server.log, or a folder of such logs; use ID=FILE if the log does not show the broker id (repeatable)")
+	f.Var(&o.freed, "freed", "space has been freed on this broker since its server log reported a full disk (repeatable)")
 	f.StringVar(&o.serverLogZone, "server-log-zone", "UTC", "time `ZONE` for --server-log timestamps that have none, such as +02:00 or Europe/Berlin")
 }
 
@@ -174,7 +178,7 @@ func (o *judgeOptions) addReleaseFlag(f *pflag.FlagSet) {
 // options reads the files that the flags name. A named file that cannot be used is a usage error, because the answer
 // would ignore evidence that the user supplied.
 func (o *judgeOptions) options(cmd *cobra.Command) (incident.Options, error) {
-	opt := incident.Options{Leaders: o.leaders, All: o.all, Stopped: o.stopped, Dead: o.dead, Release: broker.Version(o.release)}
+	opt := incident.Options{Leaders: o.leaders, All: o.all, Stopped: o.stopped, Dead: o.dead, Freed: o.freed, Release: broker.Version(o.release)}
 	if cmd.Flags().Changed("min-isr") {
 		if o.minISR < 1 {
 			return opt, exit.Usagef("--min-isr %d: want a number above 0", o.minISR)

@@ -139,7 +139,7 @@ func TestQuickBundles(t *testing.T) {
 }
 
 func TestQuickIsNotTakenForQuiet(t *testing.T) {
-	if code, _, stderr := kafsck("check", "--quick", t.TempDir()); code != 64 || strings.Contains(stderr, "--quiet") || !strings.Contains(stderr, "kafsck PATH") {
+	if code, _, stderr := kafsck("check", "--quick", t.TempDir()); code != 64 || strings.Contains(stderr, "--quiet") || !strings.Contains(stderr, "kafsck verdict") {
 		t.Errorf("exit code %d: %s", code, stderr)
 	}
 }

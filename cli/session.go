@@ -16,9 +16,11 @@ import (
 	"kafsck/cli/internal/input"
 	"kafsck/cli/internal/manifestrun"
 	"kafsck/cli/internal/metrics"
+	"kafsck/cli/internal/repairrun"
 	"kafsck/cli/internal/shard"
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/words"
@@ -40,6 +42,8 @@ type session struct {
 	read func(topic string, partition int32) bool
 	// metadataFirst is set for a verb that answers from the metadata, so that it needs no partition directory.
 	metadataFirst bool
+	// lacksPartitions is set if some partition that had records is on none of the disks.
+	lacksPartitions bool
 	// findings are those that belong to no partition. It is empty unless the verb checks the files of log directories.
 	findings []finding.Finding
 	// late are reads that failed after the partitions were judged; see changes.
@@ -106,6 +110,22 @@ func (s *session) open(cmd *cobra.Command, args []string, in *input.Options, opt
 	}
 	s.c.Notes = slices.Concat(s.c.Notes, s.inc.Notes, newerReleaseNote(cmd))
 	s.paths = s.newPaths(cmd, args, in, len(opt.ServerLogs) > 0)
+	return s.readApplied(cmd)
+}
+
+// readApplied loads the plans that --applied names.
+func (s *session) readApplied(cmd *cobra.Command) error {
+	f := cmd.Flags().Lookup(appliedFlag)
+	if f == nil {
+		return nil
+	}
+	for _, name := range *f.Value.(*input.FileList) {
+		plan, err := repairrun.ReadPlan(name)
+		if err != nil {
+			return exit.Usagef("--applied: %v", err).Hint("give the file that kafsck repair plan --out wrote")
+		}
+		s.paths.Applied = append(s.paths.Applied, runbook.Planned{Plan: plan, File: name})
+	}
 	return nil
 }
 
@@ -138,7 +158,8 @@ func (s *session) checkDirectories() {
 		s.scope.AddFindings(s.findings)
 	}
 	if s.opt.Compare || s.opt.Files {
-		s.inc.Errors = append(s.inc.Errors, s.inc.MissingPartitions()...)
+		missing := s.inc.MissingPartitions()
+		s.inc.Errors, s.lacksPartitions = append(s.inc.Errors, missing...), len(missing) > 0
 		s.findNodeFaults()
 	}
 }
@@ -406,8 +427,8 @@ func (s *session) newPaths(cmd *cobra.Command, args []string, in *input.Options,
 		Unused: unusedPaths(console.OutsideOf(args)), Unfiltered: unfilteredCommand(cmd, args, in), Saved: saved,
 		Typed: input.Locate(s.c), Again: followUpOnDisk(cmd, args, input.UnpackedInputs(s.c, args, brokersOf(cmd)), s.scope.Bundles != ""),
 		Ambiguous: input.AmbiguousNames(s.c, in), Mixed: report.MixedClusters(s.c.Brokers),
-		ServerLogs: serverLogs, Stopped: stopped, Full: full, Proof: len(in.Partitions) > 0, OutDir: console.OutsideOf(args),
-		InFull:         fullRunCommand(cmd, args),
-		WithoutRecords: input.WithoutRecords(s.c), QuickBundles: input.HasQuickBundle(s.c), Unfinished: input.UnfinishedRepairs(s.c), Newer: newerKafka(s.c.Notes),
+		ServerLogs: serverLogs, Stopped: stopped, ReleaseNamed: cmd.Flags().Changed("kafka"), Full: full, Proof: len(in.Partitions) > 0, OutDir: console.OutsideOf(args),
+		InFull:          fullRunCommand(cmd, args),
+		LacksPartitions: s.lacksPartitions, Locked: input.Locked(s.c), WithoutRecords: input.WithoutRecords(s.c), QuickBundles: input.HasQuickBundle(s.c), Unfinished: input.UnfinishedRepairs(s.c), Newer: newerKafka(s.c.Notes),
 	}
 }

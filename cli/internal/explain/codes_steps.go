@@ -14,6 +14,7 @@ var stepGroups = []group{
 		{"repair", "Apply a plan, or put its result in place."},
 		{"manual", "Make a correction that kafsck cannot make."},
 		{"format", "Give a broker empty log directories in place of its dead disks."},
+		{"start-controller", "Start nodes that are both broker and controller as controllers only, so that leaders can be elected before their brokers start."},
 		{"start", "Start the brokers."},
 		{"elect", "Elect leaders."},
 		{"abort", "End a hanging transaction."},

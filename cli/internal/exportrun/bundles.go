@@ -26,6 +26,7 @@ func (x *Exporter) collectedPart(p *incident.Partition, sources []*export.Source
 		case lack.In == first.In:
 			first.From, first.To = min(first.From, lack.From), max(first.To, lack.To)
 		}
+		x.text.Uncollected = append(x.text.Uncollected, s.At.BrokerName)
 		s.From = lack.To
 		return s.From >= s.To
 	})

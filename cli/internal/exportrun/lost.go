@@ -86,12 +86,15 @@ func (x *Exporter) leaderLog(p *incident.Partition) (c *incident.Copy, why strin
 
 // exportLost exports what a partition lost.
 func (x *Exporter) exportLost(ctx context.Context, p *incident.Partition, out *report.ExportedPartition) error {
+	x.text.AddLosses(p)
 	if p.Ruling.Removed || !slices.ContainsFunc(p.Copies, func(c *incident.Copy) bool { return c.State != replica.Delete }) && x.Paths.Ambiguous[p.Name] {
 		return nil // deleted on purpose, which kafsck loss does not count as a loss either
 	}
-	x.text.AddLosses(p)
 	x.app.Fail(verdict.HotCopyStatus(p))
 	log, why := x.leaderLog(p)
+	if live := p.ReadableLive(); log == nil && len(live) > 0 && x.hasCommittedHanging(p) {
+		log, why = incident.Fullest(live), "the longest log, since there is no leader"
+	}
 	if log == nil {
 		x.leaveOut(p, why)
 		x.addPartition(describe(p), false)
@@ -100,7 +103,8 @@ func (x *Exporter) exportLost(ctx context.Context, p *incident.Partition, out *r
 	a := &report.ExportedAgainst{Broker: log.Broker, Dir: log.Dir, Marks: map[string]int64{}, Grades: map[commitment.Grade]int64{}, Retried: p.Retried}
 	out.Broker, out.State, out.Dir, out.Why, out.Against = log.Broker, log.State, log.Dir, why, a
 	out.LogEnd, out.From = log.Log.LogEndOffset, 1 // From > To: a lost-records export has no single range
-	hanging := x.hanging(ctx, p)
+	tx := x.judgeTransactions(ctx, p)
+	hanging := hangingIn(tx)
 	var sources []*export.Source
 	described, lacking, filtered := describe(p), x.lacking, x.filtered
 	if last := p.Metadata.Last(); last != nil && p.Ruling.Judged && (verdict.HadUncleanElection(p) || verdict.Diverges(p)) {
@@ -122,6 +126,12 @@ func (x *Exporter) exportLost(ctx context.Context, p *incident.Partition, out *r
 			x.text.AddExposed(p.Name, splits[i].producer, splits[i].from, splits[i].to)
 		} else if len(x.o.Grades) == 0 || slices.Contains(x.o.Grades, commitment.Yes) {
 			s, r := splits[i].source(x.source(p, splits[i].holder, hanging))
+			sources, described.Ranges = append(sources, s), append(described.Ranges, r)
+		}
+	}
+	for _, t := range x.committedHanging(tx, log) {
+		if !slices.ContainsFunc(splits, func(s splitTransaction) bool { return s.producer == t.producer && s.from == t.from }) {
+			s, r := t.source(x.source(p, t.holder, hanging))
 			sources, described.Ranges = append(sources, s), append(described.Ranges, r)
 		}
 	}
@@ -152,7 +162,7 @@ func (x *Exporter) exportLost(ctx context.Context, p *incident.Partition, out *r
 			a.Copies = append(a.Copies, c.Dir)
 		}
 		s := x.source(p, c, hanging)
-		s.From, s.To = *l.From, pastDamage(c.Log, *l.To)
+		s.From, s.To = *l.From, pastDamage(p, c.Log, *l.To)
 		s.Lost = &export.Lost{Committed: string(l.Committed), Acknowledged: string(l.Acknowledged), Cause: l.Cause}
 		sources = append(sources, s)
 	}
@@ -193,11 +203,11 @@ func (x *Exporter) exportLost(ctx context.Context, p *incident.Partition, out *r
 	return x.write(p, out, export.Compare(ctx, both, against), reporting...)
 }
 
-// pastDamage extends a lost range over any damage directly after it, so that the export reports
-// those bytes as skipped.
-func pastDamage(log *replica.Log, to int64) int64 {
+// pastDamage extends a lost range over any damage directly after it, so that the export reports those bytes as skipped.
+// After a crash, damage at the end of a log is a write that never reached the disk, like a torn batch.
+func pastDamage(p *incident.Partition, log *replica.Log, to int64) int64 {
 	for _, a := range log.Anomalies.Kept {
-		if (a.Kind == replica.BadChecksum || a.Kind == replica.JunkBytes || a.Kind == replica.ZeroHole) && a.From == to && a.To > to {
+		if (a.Kind == replica.BadChecksum || a.Kind == replica.JunkBytes || a.Kind == replica.ZeroHole) && a.From == to && a.To > to && (a.To < log.LogEndOffset || len(p.Crashes) == 0) {
 			to = a.To
 		}
 	}

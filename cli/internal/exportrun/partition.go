@@ -107,7 +107,25 @@ func (x *Exporter) partition(ctx context.Context, p *incident.Partition) error {
 	}
 	out.From = sources[0].From
 	x.noteRemoved(p, c, out)
+	parts := []iter.Seq2[*export.Record, error]{recordsOf(ctx, sources)}
+	if branches := x.branchSources(ctx, p, c); len(branches) > 0 {
+		out.Why += ", and the records that a leader change has left only in other directories"
+		parts = append(parts, withoutResent(ctx, branches, src))
+	}
 	return x.write(p, out, func(yield func(*export.Record, error) bool) {
+		for _, part := range parts {
+			for r, err := range part {
+				if !yield(r, err) {
+					return
+				}
+			}
+		}
+	}, sources...)
+}
+
+// recordsOf yields the records of one source after the other.
+func recordsOf(ctx context.Context, sources []*export.Source) iter.Seq2[*export.Record, error] {
+	return func(yield func(*export.Record, error) bool) {
 		for _, s := range sources {
 			for r, err := range s.Records(ctx) {
 				if !yield(r, err) {
@@ -115,7 +133,7 @@ func (x *Exporter) partition(ctx context.Context, p *incident.Partition) error {
 				}
 			}
 		}
-	}, sources...)
+	}
 }
 
 func strayCopies(p *incident.Partition) []*incident.Copy {
@@ -184,11 +202,13 @@ func (x *Exporter) chooseCopy(p *incident.Partition) (c *incident.Copy, why stri
 	return nil, "no leader is known (" + cmp.Or(p.Ruling.Reason, p.Ruling.Why) + "), and the replicas differ; choose one with --from BROKER", nil
 }
 
-// hanging returns a function that gives, for one copy, a predicate that reports whether the open
-// transaction of a producer at a first offset is hanging.
 func (x *Exporter) hanging(ctx context.Context, p *incident.Partition) func(c *incident.Copy) func(producer, first int64) bool {
-	tx := x.judge.Judge(ctx, p)
-	x.noteCommitted(p, tx)
+	return hangingIn(x.judgeTransactions(ctx, p))
+}
+
+// hangingIn returns a function that gives, for one copy, a predicate that reports whether the open
+// transaction of a producer at a first offset is hanging.
+func hangingIn(tx *incident.Transactions) func(c *incident.Copy) func(producer, first int64) bool {
 	return func(c *incident.Copy) func(producer, first int64) bool {
 		for i := range tx.Copies {
 			if tx.Copies[i].Copy != c {

@@ -2,6 +2,7 @@ package exportrun
 
 import (
 	"context"
+	"iter"
 	"slices"
 
 	"kafsck/export"
@@ -46,6 +47,39 @@ func (x *Exporter) earlierSource(ctx context.Context, p *incident.Partition, c *
 		}
 	}
 	return s, nil
+}
+
+// branchSources returns the records of a deleted topic that c lacks because of an unclean election. No other export
+// saves them, since the losses of a deleted topic are not reported.
+func (x *Exporter) branchSources(ctx context.Context, p *incident.Partition, c *incident.Copy) (sources []*export.Source) {
+	if p.Removal == "" || x.o.FromSet || x.o.Offsets.Given || x.o.BelowStart {
+		return nil
+	}
+	for _, b := range incident.Branches(c, p.Directories()) {
+		s := x.source(p, b.Copy, x.hanging(ctx, p))
+		s.From, s.To = b.From, b.To
+		sources = append(sources, s)
+	}
+	return x.collectedPart(p, sources)
+}
+
+// withoutResent yields the records of the branches, except those that their producer has sent to the main log again.
+func withoutResent(ctx context.Context, branches []*export.Source, main *export.Source) iter.Seq2[*export.Record, error] {
+	return func(yield func(*export.Record, error) bool) {
+		against := main.Everything()
+		against.Skipped, against.Missing = nil, nil
+		for r, err := range export.Compare(ctx, func() iter.Seq2[*export.Record, error] { return recordsOf(ctx, branches) }, against) {
+			if err == nil {
+				if r.Lost.Mark.Kind == export.Duplicate {
+					continue
+				}
+				r.Lost = nil
+			}
+			if !yield(r, err) {
+				return
+			}
+		}
+	}
 }
 
 // hasRemovedRecords reports whether any directory has records below its log start offset.

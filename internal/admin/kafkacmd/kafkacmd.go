@@ -20,8 +20,8 @@ var (
 	DynamicUnclean       = Feature{Major: 2, Minor: 1} // enabling unclean elections on a topic triggers one
 	TopicsViaBroker      = Feature{Major: 2, Minor: 2} // kafka-topics.sh --bootstrap-server (KIP-377)
 	ElectionTool         = Feature{Major: 2, Minor: 4} // kafka-leader-election.sh (KIP-460)
+	CreateIfAbsent       = Feature{Major: 2, Minor: 6} // kafka-topics.sh --if-not-exists with --bootstrap-server (KIP-604)
 	ConfigsViaBroker     = Feature{Major: 3, Minor: 0} // earlier releases use --zookeeper, which also works for a stopped broker
-	BootstrapController  = Feature{Major: 3, Minor: 7} // kafka-configs.sh --bootstrap-controller (KIP-919)
 	DefaultThrottle      = Feature{Major: 3, Minor: 9} // a cluster-wide replication rate takes effect (KAFKA-10190)
 	KRaftUnclean         = Feature{Major: 3, Minor: 9} // a KRaft controller obeys unclean.leader.election.enable
 	ControllerAdvertises = Feature{Major: 3, Minor: 9} // a controller accepts advertised.listeners

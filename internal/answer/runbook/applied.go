@@ -22,9 +22,9 @@ func AfterApply(d *repair.Done, patches []string) (list steps.List) {
 	switch {
 	case p.Salvaged != nil:
 		return AfterSalvage(p, d.Out)
-	case !d.OK():
+	case !d.OK() && p.Rebuilt == nil: // a rebuild repairs no other file, and is always followed by the verdict
 		addTo(&list, steps.KeepStopped, "keep stopped", changedBy(p), "A broker would not start on this result. Keep it stopped.")
-		return append(list, verdictOn(d))
+		return append(list, checkResult(d, false)...)
 	case d.Out != "":
 		s := addTo(&list, steps.Repair, "write the patches", changedBy(p), "No broker is repaired yet. Write a patch for each one.")
 		s.Command, s.Continues = visible.Command(patches...), true
@@ -71,24 +71,38 @@ func afterRepair(d *repair.Done, patched bool) steps.List {
 	case p.Adopted != nil:
 		return afterAdoption(p)
 	case p.Rebuilt != nil:
-		return afterRebuild(d, patched)
+		return append(beforeFirstStart(d, patched), checkResult(d, patched)...)
 	case d.Complete() && len(p.Steps) > 0: // plans of earlier releases carry no steps
 		return p.Steps
-	case patched && p.AfterCrash != nil: // extended replicas can look like those of running brokers
-		return verdictOnNewInputs(append(savedFlag(p.Saved), "--stopped")...)
-	case patched:
-		return verdictOnNewInputs(savedFlag(p.Saved)...)
 	}
-	return steps.List{verdictOn(d)}
+	return checkResult(d, patched)
 }
 
-// savedFlag returns the --saved flag for the export of the lost records, so that a later run lists the steps to restore
-// that export and does not ask for a new one.
-func savedFlag(export string) []string {
-	if export == "" {
-		return nil
+// checkResult returns the steps that get the verdict on the repaired directories.
+func checkResult(d *repair.Done, patched bool) steps.List {
+	p := d.Plan
+	flags := progressFlags(p.Saved, p.Files)
+	if p.AfterCrash != nil && patched || p.Rebuilt != nil { // such replicas can look like those of running brokers
+		flags = append(flags, "--stopped")
 	}
-	return []string{"--saved", export}
+	if patched {
+		return verdictOnNewInputs(flags...)
+	}
+	s := Inspect("Check the result before any broker starts. This prints the remaining steps.", OnPaths(resultPaths(d)...)("", flags...))
+	s.Continues = true
+	return steps.List{s}
+}
+
+// progressFlags returns the flags that tell a later run how far the operator has come. Its steps then restore the export
+// instead of asking for a new one, and finish what the plans have left.
+func progressFlags(export string, plans []string) (flags []string) {
+	if export != "" {
+		flags = []string{"--saved", export}
+	}
+	for _, file := range plans {
+		flags = append(flags, "--applied", file)
+	}
+	return flags
 }
 
 func verdictOnNewInputs(flags ...string) (list steps.List) {
@@ -96,12 +110,6 @@ func verdictOnNewInputs(flags ...string) (list steps.List) {
 	s := Inspect("Check them before any broker starts. This prints the remaining steps.", OnPaths(newCopies)("", flags...))
 	s.Continues = true
 	return append(list, s)
-}
-
-func verdictOn(d *repair.Done) steps.Step {
-	s := Inspect("Check the result before any broker starts. This prints the remaining steps.", OnPaths(resultPaths(d)...)("", savedFlag(d.Plan.Saved)...))
-	s.Continues = true
-	return s
 }
 
 // resultPaths returns the repaired directories and the inputs that needed no repair. Without the latter, kafsck could

@@ -77,21 +77,31 @@ func (r *runbook) freeSpace() {
 	if len(brokers) == 0 {
 		return
 	}
-	onlyFault := len(brokers) == 1 && len(r.restart.Blocking) == len(full) && r.Saved == "" && !r.Case.Extension.Needed && !r.Wait.Forbids() && len(r.restart.Damaged) == 0
+	if r.ended = r.Metadata.Rebuildable && r.addMetadata(); r.ended { // the topics' settings decide what may be moved away
+		return
+	}
+	onlyFault := len(brokers) == 1 && len(r.restart.Blocking) == len(full) && r.Saved == "" && !r.needsExtension() && !r.Wait.Forbids() &&
+		len(r.restart.Damaged)+len(r.restart.Dead)+len(r.restart.Unchecked)+len(r.deletedByUsers()) == 0 && len(r.toStart) <= 1 && len(r.Applied) == 0
 	for _, b := range brokers[:min(len(brokers), maxBrokerSteps)] {
 		command := []string{"kafsck", "usage", "--server-properties", "server.properties"}
 		for _, d := range b.Dirs {
 			command = append(command, words.If(d.Space.Full(), d.Origin(), "LOGDIR"))
 		}
 		text := words.If(onlyFault, "", " Take them, but do not start the broker yet.")
-		if r.restart.ZooKeeper { // the broker's own files do not have the topics' settings
-			command, text = append(command, "METADATA"), text+" METADATA is a copy of "+zooKeeper+"."
+		if r.restart.ZooKeeper || r.rebuilt() != nil { // the broker's own files do not have the topics' settings
+			command, text = append(command, "METADATA"), text+" METADATA is a copy of "+words.If(r.restart.ZooKeeper, zooKeeper, kraft)+"."
 		}
 		s := r.add(steps.Inspect, "free space", verdict.BrokerNamed(b.String()), "On broker %s, with its own server.properties, get the steps that free space.%s", b, text)
 		s.Command, s.OnBroker, s.Continues = visible.Command(slices.Compact(command)...), true, onlyFault
 	}
 	if r.ended = true; !onlyFault {
-		r.copyAndRunAgain()
+		var flags []string
+		for _, b := range brokers {
+			if r.ServerLogs && b.IDKnown { // a copy does not show how much space its broker has
+				flags = append(flags, "--freed", b.String())
+			}
+		}
+		r.copyAndRunAgain(flags...)
 	}
 }
 

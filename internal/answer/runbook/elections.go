@@ -42,6 +42,8 @@ type Elections struct {
 	release broker.Version
 	// leaders has the new leader of each partition that gets one.
 	leaders map[string]int32
+	// dropsAnyway is set if even the best leader of a partition without one lacks records, which must be saved first.
+	dropsAnyway bool
 	// unknown lists the partitions whose ISR is not in any input, keyed by their best leader.
 	unknown map[incident.BrokerRef][]incident.ElectedPartition
 	files   map[string]string
@@ -59,18 +61,19 @@ func (e *Elections) Add(x *incident.Partition, matters bool) {
 		e.prefer = append(e.prefer, preferredOf(x))
 	}
 	switch {
-	case !matters || kind == "" || kind == incident.NoElection || l.Extend:
+	case !matters && l.Leader >= 0 || kind == "" || kind == incident.NoElection || l.Extend:
 	case l.Known && best.Copy.Broker.Known:
 		e.Dropped.Add(verdict.Total(x.Topic, best.Losses))
 		e.leaders[x.Name] = best.Copy.Broker.ID
-	case !l.Known && kind == incident.Unclean && l.Best < len(l.Candidates):
+		e.dropsAnyway = e.dropsAnyway || l.Leader < 0 && best.LostAll() > 0
+	case !l.Known && matters && kind == incident.Unclean && l.Best < len(l.Candidates):
 		e.unknown[best.Copy.Broker] = append(e.unknown[best.Copy.Broker], incident.ElectedPartition{Name: x.Name, Topic: x.Topic, Number: x.Number})
 	}
 }
 
 // Needed reports whether any election is advised.
 func (e *Elections) Needed() bool {
-	return len(e.unknown) > 0 || slices.ContainsFunc(e.plans, func(p *incident.ElectionPlan) bool { return p.Course().Needed() })
+	return len(e.unknown) > 0 || e.dropsAnyway || slices.ContainsFunc(e.plans, func(p *incident.ElectionPlan) bool { return p.Course().Needed() })
 }
 
 // Stops returns the running brokers that the elections have to stop.
@@ -116,6 +119,10 @@ func (r *runbook) electBest() {
 		r.runAgain()
 		return
 	}
+	if r.collectRecords(verdict.Union(e.Dropped.Holders, slices.Concat(r.restart.Unsaved, r.conflictHolders())...)) {
+		r.runAgain()
+		return
+	}
 	if e.Epochs {
 		r.add(steps.Repair, "regenerate the epoch files", r.toStart, "Regenerate the epoch files and put them in place: they decide where followers truncate.").
 			Command = r.Again("repair", "epochs", "--out", r.Out("epochs"))
@@ -125,6 +132,9 @@ func (r *runbook) electBest() {
 			r.followCourse(c)
 		}
 	}
+	if e.dropsAnyway && !r.list.Has(steps.Save) {
+		r.saveDropped(new(incident.Course))
+	}
 	for _, b := range verdict.Union(nil, slices.Collect(maps.Keys(e.unknown))...) {
 		r.electWithoutMetadata(b, e.unknown[b])
 	}
@@ -132,6 +142,16 @@ func (r *runbook) electBest() {
 	if rest := slices.DeleteFunc(slices.Clone(r.toStart), func(b incident.BrokerRef) bool { return slices.Contains(started, b.ID) }); len(rest) > 0 {
 		r.add(steps.Start, "start "+narrate.Brokers(rest), rest, "Only then start %s. Followers truncate their logs to match the leader.", narrate.Brokers(rest))
 	}
+}
+
+// conflictHolders returns the brokers that lose records because another broker has to start before them.
+func (r *runbook) conflictHolders() (brokers []incident.BrokerRef) {
+	for _, p := range r.Elections.plans {
+		for _, x := range p.Course().Conflicts {
+			brokers = verdict.Union(brokers, verdict.BrokerRefs(x.Wanted)...)
+		}
+	}
+	return brokers
 }
 
 // followCourse adds the settings, stops, starts and elections of one cluster.
@@ -145,8 +165,11 @@ func (r *runbook) followCourse(c *incident.Course) {
 			inherited = append(inherited, u.Topic)
 		}
 	}
-	if len(c.Unset) > 0 {
-		r.add(steps.Setting, "turn off unclean elections", nil, "Turn off %s, or the controller may elect whichever replica is up first.%s", uncleanEnable, r.withoutBroker()).
+	if len(c.Unset) > 0 && c.Offline {
+		r.add(steps.Setting, "turn off unclean elections", nil, "If the server.properties of a controller%s sets %s=true, remove that. Otherwise the controller may elect whichever replica is up first.",
+			words.If(r.restart.ZooKeeper, ", which any broker can be,", ""), uncleanEnable)
+	} else if len(c.Unset) > 0 {
+		r.add(steps.Setting, "turn off unclean elections", nil, "Turn off %s, or the controller may elect whichever replica is up first.", uncleanEnable).
 			Command = e.alterTopics(slices.Concat(own, inherited), "--add-config", uncleanEnable+"=false")
 	}
 	r.stopFor(c)
@@ -169,21 +192,10 @@ func (r *runbook) followCourse(c *incident.Course) {
 		r.add(steps.Elect, "move the leadership", verdict.BrokerRefs(c.Leaders...), "Move the leadership of %s. Both brokers must be up and in the ISR. No data moves.", words.Few(moves, maxInline)).
 			Command = inOrder(preferredCommands(e.prefer, e.file))
 	}
-	if len(c.Unset) > 0 {
+	if len(c.Unset) > 0 && !c.Offline {
 		undo := slices.DeleteFunc([]string{e.alterTopics(own, "--add-config", uncleanEnable+"=true"), e.alterTopics(inherited, "--delete-config", uncleanEnable)}, func(s string) bool { return s == "" })
 		addTo(&r.undo, steps.UndoSetting, "undo the setting", nil, "When all replicas are back in the ISR, set %s back.", uncleanEnable).Command = inOrder(undo)
 	}
-}
-
-// withoutBroker says how to change a topic's setting while no broker is up.
-func (r *runbook) withoutBroker() string {
-	switch v := r.Elections.release; {
-	case r.restart.ZooKeeper && kafkacmd.ConfigsViaBroker.In(v):
-		return " If no broker is up, set it to false in every server.properties, and in each topic's node under /config/topics with zookeeper-shell.sh."
-	case !r.restart.ZooKeeper && kafkacmd.BootstrapController.In(v):
-		return " If no broker is up, use --bootstrap-controller " + kafkacmd.Controller + " instead of --bootstrap-server."
-	}
-	return ""
 }
 
 func (e *Elections) alterTopics(topics []string, change ...string) string {
@@ -215,11 +227,11 @@ func (r *runbook) stopFor(c *incident.Course) {
 	if stop := verdict.BrokerRefs(c.Stop...); len(stop) > 0 {
 		r.add(steps.Stop, "stop "+narrate.Brokers(stop), stop, "Stop %s. This affects all %s partitions, but an unclean election works only on a partition without a leader.",
 			narrate.Brokers(stop), words.Plural(len(stop), "its", "their"))
-		r.add(steps.Copy, "copy again", stop, "Replace the copy of %s with a new one, which has what was written since.", narrate.Brokers(stop))
+		r.add(steps.Copy, "copy again", stop, "Replace the copy of %s with a new one, which has what was written since. A bundle needs --with-records.", narrate.Brokers(stop))
 	}
-	if short := c.Majority() - len(c.Voters) + len(c.HeldVoters); len(c.HeldVoters) > 0 && short > 0 {
+	if short := c.Majority() - len(c.Voters) + len(c.HeldVoters) + c.DeadVoters; len(c.HeldVoters) > 0 && short > 0 {
 		held := verdict.BrokerRefs(c.HeldVoters...)
-		r.add(steps.Manual, "keep the quorum", held, "At least %d of controllers %s must be up, so run %d of %s as a controller only: %s. Set that back before you start the node as a broker.",
+		r.add(steps.StartController, "keep the quorum", held, "At least %d of controllers %s must be up, so run %d of %s as a controller only: %s. Set that back before you start the node as a broker.",
 			c.Majority(), words.List(words.Each(c.Voters)), short, narrate.Brokers(held), kafkacmd.ControllerOnly(r.Elections.release))
 	}
 }
@@ -261,7 +273,7 @@ func (r *runbook) startAndElect(brokers []incident.BrokerRef, x incident.BrokerE
 	}
 	r.add(steps.Start, "start "+narrate.Brokers(brokers), brokers, "Start %s.%s", narrate.Brokers(brokers), text)
 	if len(x.Unclean) > 0 {
-		r.list = append(r.list, forceElections(x.Unclean, e.release, false, e.file, fmt.Sprintf("Elect broker %d for %s.", x.Broker, namesOf(x.Unclean)))...)
+		r.list = append(r.list, forceElections(x.Unclean, e.release, false, e.file, fmt.Sprintf("Elect broker %d for %s. Repeat this until it leads.", x.Broker, namesOf(x.Unclean)))...)
 	}
 	r.list = append(r.list, Inspect("Continue only when each of these partitions has that leader.", describeCommand(slices.Concat(x.Automatic, x.Resumed, x.Unclean), e.release)))
 }

@@ -25,9 +25,12 @@ func (r *runbook) addEvidence() {
 	if r.mendDisks(); r.ended {
 		return
 	}
-	// An export that is made without the disk of a leader leaves that leader's partitions out.
-	if disks := r.decisiveDisks(); len(disks) > 0 || len(r.restart.Unchecked) > 0 && len(r.restart.Unsaved) > 0 {
+	// An export or a plan that is made from incomplete inputs leaves partitions out, and would have to be repeated.
+	if disks := r.decisiveDisks(); len(disks) > 0 || len(r.restart.Unchecked) > 0 && r.isIncident() {
 		r.addDisks(verdict.Union(disks, verdict.BrokerRefs(r.restart.Unchecked...)...), "may change what is lost")
+	}
+	if r.LacksPartitions && len(r.restart.Unsaved) > 0 && r.Saved == "" {
+		r.addUnread()
 	}
 	if r.addNewerCopies(); r.restart.Guessed && !r.waitsForEvidence() {
 		r.addMetadata()
@@ -52,9 +55,9 @@ func (r *runbook) completeForStart() {
 	}
 	// Without the metadata, a repair after a crash truncates each replica separately, and erases the evidence of the
 	// loss.
-	if r.Metadata.Absent && r.Metadata.Rebuildable && r.Stopped {
+	if r.lacksMetadata() && r.Stopped {
 		r.ended = r.addMetadata()
-	} else if r.ended = r.Case.Extension.Needed && r.Case.Unread > 0; r.ended {
+	} else if r.ended = r.needsExtension() && r.Case.Unread > 0; r.ended {
 		r.addUnread().Instead = []steps.Alternative{{Text: "If that is impossible, extend the other replicas before any broker starts:", Command: r.Again("repair", "plan", "--out", r.Out(planFile))}}
 	}
 }
@@ -65,9 +68,9 @@ func (r *runbook) stopEntireISR() {
 	if r.Stopped || r.waitsForEvidence() || !r.restart.RisksElection(r.toStart) {
 		return
 	}
-	s := r.add(steps.AddInput, "judge the brokers as stopped", r.toStart,
-		"All in-sync replicas of a partition have to be down at once, and one lacks committed records. Stop any of %s that still runs, and copy it again. Then get the remaining steps.", narrate.Brokers(r.toStart))
-	s.Command, s.Continues, r.ended = r.Again("", "--stopped"), true, true
+	r.add(steps.Stop, "stop "+narrate.Brokers(r.toStart), r.toStart,
+		"All in-sync replicas of a partition have to be down at once, and one lacks committed records. Stop any of %s that still runs.", narrate.Brokers(r.toStart))
+	r.copyAndRunAgain("--stopped")
 }
 
 // decisiveDisks returns the missing brokers that may hold the last copy of records.
@@ -104,6 +107,9 @@ func (r *runbook) addNewerCopies() {
 	}
 }
 
+// lacksMetadata reports whether several stopped KRaft brokers are among the inputs, and none has a metadata log.
+func (r *runbook) lacksMetadata() bool { return r.Metadata.Absent && r.Metadata.Rebuildable }
+
 // addMetadata asks for the cluster metadata if the inputs lack them, or have outdated ones. It reports whether it did.
 func (r *runbook) addMetadata() bool {
 	switch m := r.Metadata; {
@@ -112,14 +118,14 @@ func (r *runbook) addMetadata() bool {
 			words.If(r.restart.ZooKeeper, zooKeeper, kraft))
 	case m.ZooKeeper && !m.Unusable && r.Case.Seen.WithoutMetadata:
 		s := r.add(steps.AddInput, "add ZooKeeper's data", nil, "Add %s (from dataDir and dataLogDir) or its bundle, and run this again. Without it the leaders are guesses.", zooKeeper)
-		if m.Rebuildable && r.Verb == "repair plan" {
-			s.Instead = r.rebuild("Only if ZooKeeper's data is lost, stop all brokers and move them to KRaft. ID is each new controller's node.id:")
+		if m.Rebuildable && len(r.HotCopies) == 0 {
+			s.Instead = r.rebuild("Only if ZooKeeper's data is lost, stop all brokers and move them to KRaft. ID is each new controller's node.id")
 		}
 	case !m.ZooKeeper && r.Case.Seen.WithoutMetadata:
 		s := r.add(steps.AddInput, "add the metadata", nil, "Add %s, and run this again.%s", kraft,
 			words.If(m.Complete, " If no node has it any more, start none, or all partitions are renamed to -stray.", ""))
 		if m.Rebuildable {
-			s.Instead = r.rebuild("In that case, rebuild it from all brokers. ID is each controller's node.id:")
+			s.Instead = r.rebuild("In that case, rebuild it from all brokers. ID is each controller's node.id")
 		}
 	default:
 		return false
@@ -129,23 +135,27 @@ func (r *runbook) addMetadata() bool {
 
 func (r *runbook) rebuild(text string) []steps.Alternative {
 	file := words.If(r.Planned.hasWork() && r.Planned.File != "", "rebuild.json", planFile) // a plan's steps are built before the plan file is written
-	return []steps.Alternative{{Text: text, Command: r.Again("repair", "plan", "--rebuild-metadata", "--controller", "ID", "--out", r.Out(file))}}
+	flags := []string{"plan", "--rebuild-metadata", "--controller", "ID", "--out", r.Out(file)}
+	if !r.ReleaseNamed { // a node refuses metadata of a later release than its own
+		flags, text = append(flags, "--kafka", "RELEASE"), text+", and RELEASE is the Kafka release of the brokers"
+	}
+	return []steps.Alternative{{Text: text + ":", Command: r.Again("repair", flags...)}}
 }
 
 // waitsForEvidence reports whether an earlier step has asked for an input that may change what a start loses.
 func (r *runbook) waitsForEvidence() bool { return r.list.Has(steps.AddInput) }
 
 // runAgain ends the list with a step that runs kafsck again. It is used when an earlier step changes the inputs.
-func (r *runbook) runAgain() {
+func (r *runbook) runAgain(flags ...string) {
 	s := r.add(steps.Inspect, "run kafsck again", nil, "Run this again for the remaining steps.")
-	s.Command, s.Continues, r.ended = r.Again(""), true, true
+	s.Command, s.Continues, r.ended = r.Again("", flags...), true, true
 }
 
 // copyAndRunAgain is like runAgain, but first asks for new copies. It is used when an earlier step changes the brokers'
 // own disks.
-func (r *runbook) copyAndRunAgain() {
+func (r *runbook) copyAndRunAgain(flags ...string) {
 	r.add(steps.Copy, "copy again", nil, "If the inputs are copies or bundles, replace them with new ones.")
-	r.runAgain()
+	r.runAgain(flags...)
 }
 
 // collectTails adds the steps that collect the records needed to extend the replicas. Bundles do not contain those
@@ -185,7 +195,7 @@ func (r *runbook) addLateEvidence() {
 	asked := r.waitsForEvidence() || !c.NotCompared() && c.Seen.WithoutMetadata && r.addMetadata()
 	inexact := slices.ContainsFunc(c.Crashes.List(), func(e verdict.CrashEvent) bool { return e.Open > 0 && !e.Pending }) || c.UnknownEnd
 	switch {
-	case !asked && len(c.Seen.Absent) > 0 && (c.NotCompared() || c.Class() > verdict.Warning && c.Status()&verdict.Incomplete != 0):
+	case !asked && len(c.Seen.Absent) > 0 && (c.NotCompared() || len(r.restart.Unchecked) > 0 || c.Class() > verdict.Warning && c.Status()&verdict.Incomplete != 0):
 		r.addDisks(verdict.BrokerRefs(c.Seen.Absent...), words.Plural(len(c.Seen.Absent), "has", "have")+" the other replicas")
 		r.ended = true
 	case !asked && c.NotCompared():

@@ -20,11 +20,12 @@ const resetAdvice = " If it fails because the group is active or Stable, nothing
 const failOnError = " 2>&1 | awk '1; /^Error|not found/ {e=1} END {exit e}'"
 
 // ForGroups returns the steps for kafsck groups, which judges only the partitions that groups read. Any export or
-// repair must come before the resets, and only the full verdict lists those steps. blocked is set if a group has a
+// repair must come before the resets, and only the full verdict lists those steps. With applied plans,
+// the operator comes from that list. blocked is set if a group has a
 // problem that no reset can fix.
 func ForGroups(s State, blocked bool) steps.List {
 	c := s.Case
-	if c.Extension.Needed || len(c.Restart.Unsaved) > 0 || len(s.Resets) == 0 && blocked {
+	if len(s.Applied) == 0 && (c.Extension.Needed || len(c.Restart.Unsaved) > 0 || len(s.Resets) == 0 && blocked) {
 		r := &runbook{State: s, restart: &c.Restart, toStart: c.Restart.Stopped, list: ToVerdict(s.Commands), ended: true}
 		r.list[0].Continues = len(s.Resets) == 0
 		return slices.Concat(r.keepStopped(), r.list, s.Resets)

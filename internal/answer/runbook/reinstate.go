@@ -8,9 +8,7 @@ import (
 
 	"kafsck/broker"
 	"kafsck/incident"
-	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/admin/kafkacmd"
-	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/visible"
@@ -58,7 +56,9 @@ func BeforeAdoption(x *repair.NotReady, replan Replan) (list steps.List) {
 		if replan.Bundles {
 			s := addTo(&list, steps.Copy, "save the old directories", nil, "On each broker, save those directories in a new folder, SAVED, outside its log directory. "+
 				"Keep it there, and put its bundle into a new folder, %s. Do so for each log directory.", oldCopies)
-			s.Command, s.OnBroker = "mkdir SAVED && cp -a LOGDIR/meta.properties LOGDIR/*-delete SAVED && kafsck collect --quick SAVED --out NEW.kafsck", true
+			// Hard links need no space, but work only within one file system.
+			s.Command = "mkdir SAVED && cp -a LOGDIR/meta.properties SAVED && (cp -al LOGDIR/*-delete SAVED 2>/dev/null || cp -a LOGDIR/*-delete SAVED) && kafsck collect --quick SAVED --out NEW.kafsck"
+			s.OnBroker = true
 		} else {
 			addTo(&list, steps.Copy, "copy the log directories", nil, "Copy the log directories of every broker into a new folder, %s.", oldCopies)
 		}
@@ -132,10 +132,9 @@ func afterAdoption(p *repair.Plan) (list steps.List) {
 	return append(list, undoDeleteDelay(releaseOf(p)))
 }
 
-// afterRebuild returns the steps that put a cluster back in service with its rebuilt metadata. patched is set if the
-// inputs do not show the result.
-func afterRebuild(d *repair.Done, patched bool) (list steps.List) {
-	r := d.Plan.Rebuilt
+// beforeFirstStart returns the steps that prepare the nodes for rebuilt metadata. patched is set if the inputs do not
+// show the result.
+func beforeFirstStart(d *repair.Done, patched bool) (list steps.List) {
 	for _, root := range d.Plan.Roots {
 		if root.New && !patched {
 			addTo(&list, steps.Manual, "install the controller's directory", verdict.BrokerRefs(*root.Broker),
@@ -143,37 +142,6 @@ func afterRebuild(d *repair.Done, patched bool) (list steps.List) {
 		}
 	}
 	addTo(&list, steps.Setting, "check server.properties", nil, "%s", configurationAfterRebuild(d.Plan))
-	exports := slices.ContainsFunc(r.Truncated, func(x repair.Surplus) bool {
-		return clusterstate.InternalTopicSettings(x.Topic) == nil && x.Records > 0
-	})
-	addTo(&list, steps.Copy, "copy the log directories", nil, "Put new copies or bundles of all nodes into a folder, %s.", newCopies)
-	if exports && d.Plan.FromBundles() {
-		collectRecords(&list, verdict.BrokerRefs(r.Brokers...), true)
-	}
-	if exports {
-		addTo(&list, steps.Save, "save the diverged records", nil, "Save the diverged records, which the followers truncate when they start, and then go on with this list.").
-			Command = OnPaths(newCopies)("export", "--lost", "--quiet", "--out", lostFile)
-	}
-	var controllers []incident.BrokerRef
-	for _, c := range r.Controllers {
-		controllers = verdict.Union(controllers, verdict.BrokerRefs(c.ID)...)
-	}
-	nodes := verdict.Union(controllers, verdict.BrokerRefs(r.Brokers...)...)
-	addTo(&list, steps.Start, "start the nodes", nodes, "Keep all clients stopped. Start %s, then the brokers, and wait until no partition is under-replicated.",
-		strings.Replace(narrate.Brokers(controllers), "broker", "controller", 1))
-	if list = append(list, abortSteps(r.Transactions)...); exports {
-		list = append(list, restoreSteps(lostFile, nil)...)
-	}
-	addTo(&list, steps.ResetGroups, "reset the groups", nil, "A group that had read records which the new leaders lack would skip new ones. Run the resets that this prints, if any, and then go on with this list.").
-		Command = OnPaths(newCopies)("groups", "--stopped")
-	addTo(&list, steps.Clients, "start the clients", nil, "Create again what could not be rebuilt: %susers, quotas and settings. Then restart the clients.%s%s",
-		words.If(slices.Contains(r.NotRebuilt, repair.NoACLs), "ACLs, ", ""),
-		words.If(slices.Contains(r.NotRebuilt, repair.NoTopicSettings), " Topics whose settings were lost keep all records until you set their retention, so watch the disk space. "+narrate.UncleanedWarning+".", ""),
-		staleIDAdvice(r.StaleIDs))
-	if kafkacmd.EligibleLeaders.In(releaseOf(d.Plan)) {
-		addTo(&list, steps.UndoSetting, "turn on eligible leader replicas", nil, "Eligible leader replicas had to be off for the first start. If the cluster used them, which is the default, turn them on.").
-			Command = visible.Command(kafkacmd.UpgradeFeature("eligible.leader.replicas.version", 1)...)
-	}
 	return list
 }
 

@@ -21,32 +21,55 @@ const (
 	deleteDelayMs = 60 * 60 * 1000
 )
 
+// keepDeleted adds a step that keeps the running brokers from removing the files of deleted topics. It comes first,
+// because by default they wait for only a minute.
+func (r *runbook) keepDeleted() {
+	deleted := r.Case.Remains.Deleted()
+	if r.isIncident() {
+		deleted = r.deletedByUsers()
+	}
+	sum := verdict.SumRemains(deleted)
+	runs := func(b incident.BrokerRef) bool { return !slices.Contains(r.toStart, b) }
+	if sum.Queued && sum.DelayMs < deleteDelayMs && slices.ContainsFunc(sum.Brokers, runs) {
+		r.list = append(r.list, delayDeletes(kafkacmd.DelayDeletes(r.Case.Remains.Release, deleteDelayMs),
+			"If the deletion was a mistake, make the running brokers keep the files now, and copy them before you start a stopped one."))
+	}
+}
+
+func (r *runbook) deletedByUsers() []verdict.TopicRemains {
+	return slices.DeleteFunc(r.Case.Remains.Topics(incident.RemovedWithTopic), func(t verdict.TopicRemains) bool { return verdict.IsInternal(t.Topic) })
+}
+
 // recoverDeleted adds the steps that bring back deleted topics. If there is another incident, saveDeleted handles those
 // topics instead.
 func (r *runbook) recoverDeleted() {
-	deleted := r.Case.Remains.Deleted()
-	if len(deleted) == 0 || r.isIncident() {
-		return
+	if deleted := r.Case.Remains.Deleted(); len(deleted) > 0 && !r.isIncident() && !r.collectDiverged(deleted) {
+		r.saveRemoved(deleted, words.If(r.list.Has(steps.Setting), "Save", "If the deletion was a mistake, save"), "deleted", "--deleted")
 	}
-	verb := "If the deletion was a mistake, save"
-	if sum := verdict.SumRemains(deleted); sum.Queued && sum.DelayMs < deleteDelayMs {
-		r.list = append(r.list, delayDeletes(kafkacmd.DelayDeletes(r.Case.Remains.Release, deleteDelayMs),
-			"If the deletion was a mistake, make the running brokers keep the files now, and copy them before you start a stopped one."))
-		verb = "Save"
-	}
-	r.saveRemoved(deleted, verb, "deleted", "--deleted")
 }
 
 // saveDeleted adds a step that exports deleted topics just before the brokers start, because a starting broker removes
 // their files. A deletion is usually deliberate, so the later steps do not wait for the topics to be restored.
 func (r *runbook) saveDeleted() {
-	deleted := slices.DeleteFunc(r.Case.Remains.Topics(incident.RemovedWithTopic), func(t verdict.TopicRemains) bool { return verdict.IsInternal(t.Topic) })
+	deleted := r.deletedByUsers()
 	if len(deleted) == 0 || !r.isIncident() {
+		return
+	}
+	if r.collectDiverged(deleted) {
 		return
 	}
 	s := r.saveRemoved(deleted, "If the deletion of "+words.If(len(deleted) == 1, deleted[0].Topic, "the topics")+" was a mistake, save", "deleted", "--deleted")
 	s.Text += " Go on with this list, and take the steps that the export prints after the last one."
 	s.Continues, s.Instead = false, nil
+}
+
+// collectDiverged ends the list with the steps that collect the records of topics whose replicas had diverged. They must
+// be exported together, because no single broker shows which value of a key is the latest.
+func (r *runbook) collectDiverged(topics []verdict.TopicRemains) bool {
+	if sum := verdict.SumRemains(topics); sum.Diverged && r.collectRecords(sum.Brokers) {
+		r.runAgain()
+	}
+	return r.ended
 }
 
 // recoverStrays adds the steps that bring back the topics in -stray directories. Brokers never remove those
@@ -75,7 +98,7 @@ func (r *runbook) saveRemoved(topics []verdict.TopicRemains, verb, folder, flag 
 	sum := verdict.SumRemains(topics)
 	s := r.add(steps.Save, "save the records", sum.Brokers, "%s the records, to send them again at new offsets.", verb)
 	s.Command, s.Continues = r.Again("export", flag, "--out", r.Out(folder)+string(filepath.Separator)), true
-	if sum.InBundle {
+	if sum.InBundle && !sum.Diverged {
 		s.Text += " Run this on the brokers, because the bundles lack the records."
 		s.Command, s.OnBroker = visible.Command("kafsck", "export", flag, "--out", folder+string(filepath.Separator))+" LOGDIR...", true
 	}
@@ -90,7 +113,7 @@ func (r *runbook) saveRemoved(topics []verdict.TopicRemains, verb, folder, flag 
 			flags = append(flags, "--adopt", t.Topic+words.If(twice, "@"+t.TopicID, ""))
 		}
 	}
-	if len(users) > 0 {
+	if len(users) > 0 && !sum.Diverged { // an adoption keeps only one history
 		s.Instead = []steps.Alternative{{Text: "Or put the directories back, which keeps the offsets but needs an outage" + words.If(len(users) > namedTopics, "; add --adopt for each further topic:", ":"),
 			Command: r.Again("repair", append(flags, "--out", r.Out(planFile))...)}}
 	}
@@ -99,13 +122,16 @@ func (r *runbook) saveRemoved(topics []verdict.TopicRemains, verb, folder, flag 
 
 // AfterExport returns the steps that send an export of removed records back to the cluster. notes are shown before the
 // restore, and create has the commands that create the topics.
-func AfterExport(file string, notes, create []string) (list steps.List) {
+func AfterExport(file string, notes, create []string, release broker.Version) (list steps.List) {
 	for i, command := range create {
 		addTo(&list, steps.CreateTopic, "create the topics", nil, "%s",
 			words.If(i == 0, "Create the topic again. Its retention is off so that the old records stay; set it and any other settings afterwards.", "Create the next topic.")).Command = command
 	}
-	list = append(list, restoreSteps(file, nil)...)
+	list = append(list, restoreSteps(file)...)
 	list[0].Text = strings.Join(append(notes, list[0].Text), " ")
+	if len(create) > 0 {
+		list = append(list, undoDeleteDelay(release))
+	}
 	return list
 }
 

@@ -39,11 +39,56 @@ type Planned struct {
 
 func (p *Planned) hasWork() bool { return p != nil && len(p.Plan.Actions) > 0 && !p.Needless }
 
+// plans returns the applied plans, followed by that of this run.
+func (r *runbook) plans() []Planned {
+	if r.Planned == nil {
+		return r.Applied
+	}
+	return append(slices.Clip(r.Applied), *r.Planned)
+}
+
+// PlanFiles returns the files of the applied plans, followed by that of a new plan if it has one.
+func PlanFiles(applied []Planned, file string) (files []string) {
+	for _, p := range applied {
+		files = append(files, p.File)
+	}
+	if file != "" {
+		files = append(files, file)
+	}
+	return files
+}
+
+// repairedBefore returns the nodes that earlier steps have left stopped. The metadata do not show that a node is down
+// if they were rebuilt, or if the controllers have no majority.
+func (r *runbook) repairedBefore() (nodes []incident.BrokerRef) {
+	for _, x := range r.Case.Disks.Full {
+		if x.Freed {
+			nodes = verdict.Union(nodes, verdict.BrokerNamed(x.Broker)...)
+		}
+	}
+	for _, p := range r.Applied {
+		if nodes = verdict.Union(nodes, changedBy(p.Plan)...); p.Plan.Rebuilt != nil {
+			nodes = verdict.Union(nodes, nodesOf(p.Plan)...)
+		}
+	}
+	return nodes
+}
+
 // save adds a step that exports the records that a start would delete and no repair would restore.
 func (r *runbook) save() {
 	holders := r.restart.Unsaved
+	if hasCommitted(OpenTransactions(r.Applied)) {
+		holders = verdict.Union(holders, r.restart.Stopped...)
+		if hasCommitted(OpenTransactions(slices.DeleteFunc(slices.Clone(r.Applied), func(p Planned) bool { return p.Plan.Saved != r.Saved }))) {
+			r.Saved = "" // that export was made before the plan proved the commits
+		}
+	}
 	if r.SavedInPart && len(holders) > 0 {
 		r.add(steps.Manual, "keep copies", holders, "The export lacks some lost records, which a start deletes. Keep copies of the log directories of %s.", narrate.Brokers(holders))
+	}
+	if len(r.Uncollected) > 0 && r.collectRecords(nil) {
+		r.runAgain()
+		return
 	}
 	if r.export = r.Saved; r.Saved != "" || len(holders) == 0 || r.electsBest() { // electBest has its own export, since its leaders lack different records
 		return
@@ -51,8 +96,7 @@ func (r *runbook) save() {
 	if r.Case.Extension.LacksTails() { // the ends of the logs are needed to know what remains to be saved after the extension
 		return
 	}
-	if lacking := slices.DeleteFunc(slices.Clone(holders), func(b incident.BrokerRef) bool { return !slices.Contains(r.WithoutRecords, b.Name) }); len(lacking) > 0 {
-		collectRecords(&r.list, lacking, r.QuickBundles)
+	if r.collectRecords(holders) {
 		r.runAgain()
 		return
 	}
@@ -61,9 +105,26 @@ func (r *runbook) save() {
 	s.Command, s.Continues = r.Again("export", "--lost", "--out", r.export), true
 }
 
-func collectRecords(list *steps.List, brokers []incident.BrokerRef, quick bool) {
-	s := addTo(list, steps.AddInput, "collect the lost records", brokers, "On %s, collect the lost records, which the bundles lack. LOGDIR... are all log directories of the broker. Remove its old bundle from the folder, and put the new one there.", narrate.Brokers(brokers))
-	s.Command, s.OnBroker = "kafsck collect LOGDIR... "+words.If(quick, "--quick ", "")+"--with-records --out NEW.kafsck", true
+// collectRecords adds a step that collects the records which the bundles of the holders lack, and reports whether any
+// do.
+func (r *runbook) collectRecords(holders []incident.BrokerRef) bool {
+	lacking := slices.DeleteFunc(slices.Clone(holders), func(b incident.BrokerRef) bool { return !slices.Contains(r.WithoutRecords, b.Name) })
+	for _, name := range r.Uncollected {
+		lacking = verdict.Union(lacking, verdict.BrokerNamed(name)...)
+	}
+	if len(lacking) > 0 {
+		s := r.add(steps.AddInput, "collect the lost records", lacking, "On %s, collect the lost records, which the bundles lack. LOGDIR... are all log directories of the broker. Remove its old bundle from the folder, and put the new one there.%s",
+			narrate.Brokers(lacking), words.If(len(r.Uncollected) > 0, " If you have done that already, add a larger --tail.", ""))
+		s.Command, s.OnBroker = "kafsck collect LOGDIR... "+words.If(r.QuickBundles, "--quick ", "")+"--with-records --out NEW.kafsck", true
+	}
+	return len(lacking) > 0
+}
+
+// needsExtension reports whether a plan has to extend the replicas. Some may stay short after such a plan, for example
+// because they have diverged, and a second one is of use only if it can add records.
+func (r *runbook) needsExtension() bool {
+	tried := slices.ContainsFunc(r.Applied, func(p Planned) bool { return p.Plan.AfterCrash != nil })
+	return r.Case.Extension.Needed && (!tried || r.Case.Extension.Possible)
 }
 
 // needsPlan reports whether files have to be changed before the brokers start.
@@ -71,7 +132,7 @@ func (r *runbook) needsPlan() bool {
 	if p := r.Planned; p != nil {
 		return p.hasWork() || len(p.Forks) > 0
 	}
-	return r.Case.Extension.Needed || r.restart.Plan.Planned && (len(r.restart.Damaged) == 0 || len(r.repaired()) > 0)
+	return r.needsExtension() || r.restart.Plan.Planned && (len(r.restart.Damaged) == 0 || len(r.repaired()) > 0)
 }
 
 // planIsOptional reports whether a plan is no reason to stop or start a broker. That is so if the plan was only
@@ -79,7 +140,7 @@ func (r *runbook) needsPlan() bool {
 // known to be down.
 func (r *runbook) planIsOptional() bool {
 	p := r.Planned
-	if !p.hasWork() || p.File != "" || len(p.Flags)+len(p.Forks) > 0 || r.Case.Extension.Needed || r.restart.Plan.Planned {
+	if !p.hasWork() || p.File != "" || len(p.Flags)+len(p.Forks) > 0 || r.needsExtension() || r.restart.Plan.Planned {
 		return false
 	}
 	isDown := func(b incident.BrokerRef) bool { return slices.Contains(r.restart.Stopped, b) }
@@ -89,7 +150,7 @@ func (r *runbook) planIsOptional() bool {
 // repaired returns the stopped brokers whose files a plan changes, apart from extensions.
 func (r *runbook) repaired() []incident.BrokerRef {
 	brokers := r.restart.Damaged
-	if r.Planned.hasWork() && !r.Case.Extension.Needed {
+	if r.Planned.hasWork() && !r.needsExtension() {
 		brokers = changedBy(r.Planned.Plan)
 	} else if r.Planned != nil {
 		brokers = nil
@@ -115,7 +176,7 @@ func (r *runbook) repair() {
 		r.add(steps.Stop, "stop "+narrate.Brokers(x.Running), x.Running, "Stop %s. The replicas can be extended only while all of them are down.", narrate.Brokers(x.Running))
 		r.copyAndRunAgain()
 	case !r.needsPlan():
-	case x.Needed && r.waitsForEvidence():
+	case r.needsExtension() && r.waitsForEvidence():
 		r.ended = true // a missing disk may have the longest logs
 	case r.Planned != nil:
 		r.applyPlanned()
@@ -136,7 +197,7 @@ func (r *runbook) plan(flags []string) {
 		flags = append(flags, "--saved", r.export)
 	}
 	text := "Plan the repair. This changes nothing yet."
-	if r.Case.Extension.Needed {
+	if r.needsExtension() {
 		text, brokers = "Plan the repair that extends every replica to the longest copy. This changes nothing yet.", r.toStart
 	}
 	s := r.add(steps.Plan, "plan the repair", brokers, "%s", text)
@@ -151,14 +212,33 @@ func (r *runbook) applyPlanned() {
 	switch p := r.Planned; {
 	case len(p.Forks) > 0 && !p.hasWork():
 		r.chooseHistory()
+	case r.copiesFromLocked(p.Plan):
+		r.list, r.ended = append(r.list, verdictOnNewInputs(progressFlags(r.export, PlanFiles(r.Applied, ""))...)...), true
+		r.list[len(r.list)-2].Text = "The repair needs batches of a running broker, whose files keep changing. " + r.list[len(r.list)-2].Text
 	case p.File == "":
 		r.plan(p.Flags)
 	default:
 		r.list = append(r.list, applyStep(p.Plan, p.File, r.Out, r.export != ""))
-		if len(p.Forks) > 0 || p.Plan.AfterCrash != nil && slices.ContainsFunc(p.Plan.AfterCrash.Unextended, func(u repair.Unextended) bool { return u.Reason == "disordered" }) {
-			r.list, r.ended = append(r.list, verdictOnNewInputs(r.stateFlags()...)...), true // a second plan is needed, which can only be made from the result
+		disordered := func(u repair.Unextended) bool { return u.Reason == "disordered" }
+		// A second plan can only be made from the result, and only this plan shows which open transactions were committed.
+		if after := p.Plan.AfterCrash; len(p.Forks) > 0 || after != nil && (slices.ContainsFunc(after.Unextended, disordered) || hasCommitted(after.Transactions)) {
+			r.list, r.ended = append(r.list, verdictOnNewInputs(r.stateFlags()...)...), true
 		}
 	}
+}
+
+// copiesFromLocked reports whether a plan takes bytes from the directory of a running broker, which apply refuses.
+func (r *runbook) copiesFromLocked(p *repair.Plan) bool {
+	for i := range p.Actions {
+		for _, e := range p.Actions[i].Edits {
+			for _, piece := range e.Pieces {
+				if id := p.Roots[piece.Root].Broker; id != nil && slices.Contains(r.Locked, *id) {
+					return true
+				}
+			}
+		}
+	}
+	return false
 }
 
 // chooseHistory adds the steps that truncate the followers that Kafka would leave diverged. A plan never chooses
@@ -207,7 +287,7 @@ func applyStep(p *repair.Plan, file string, out func(string) string, saved bool)
 	if patches {
 		s.Command = command("--patches", out(patchDir))
 	}
-	if patches && !p.FromBundles() {
+	if patches && !p.FromBundles() && !slices.ContainsFunc(p.Roots, func(r repair.Root) bool { return r.New }) {
 		s.Instead = []steps.Alternative{{Text: "Or, if these are the brokers' own directories and not copies:", Command: command("--in-place")}}
 	}
 	return s
@@ -238,5 +318,12 @@ func (r *runbook) stateFlags() (flags []string) {
 	for _, id := range r.restart.Dead {
 		flags = append(flags, "--dead", fmt.Sprint(id))
 	}
-	return append(flags, savedFlag(r.export)...)
+	return append(flags, progressFlags(r.export, r.planFiles())...)
+}
+
+func (r *runbook) planFiles() []string {
+	if r.Planned == nil {
+		return PlanFiles(r.Applied, "")
+	}
+	return PlanFiles(r.Applied, r.Planned.File)
 }

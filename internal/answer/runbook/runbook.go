@@ -27,10 +27,14 @@ type Commands struct {
 	// Unfiltered is the command that judges all partitions. It is set if this run judged only some of them.
 	Unfiltered string
 	// These say which flags were given.
-	Stopped, ServerLogs bool
+	Stopped, ServerLogs, ReleaseNamed bool
 	// WithoutRecords names the brokers whose bundles hold no records. QuickBundles is set if one was made with --quick.
 	WithoutRecords []string
 	QuickBundles   bool
+	// LacksPartitions is set if some partition that had records is on none of the disks among the inputs.
+	LacksPartitions bool
+	// Locked are the brokers that run on their directories among the inputs.
+	Locked []int32
 	// Unfinished are the interrupted repairs among the inputs.
 	Unfinished []Unfinished
 }
@@ -50,8 +54,13 @@ type State struct {
 	// SavedInPart is set if some of them could not be written.
 	Saved       string
 	SavedInPart bool
+	// Uncollected names the brokers whose bundles lacked records of that export.
+	Uncollected []string
 	// Planned is the repair plan, if this run has made one.
 	Planned *Planned
+	// Applied are the plans that have been applied since the brokers went down. The repaired logs no longer show what
+	// those plans found, such as the groups that had read lost records.
+	Applied []Planned
 	// Elections are the predictions for each possible leader, if this run has made them.
 	Elections *Elections
 	// Resets are the resets of consumer groups; see ForGroups.
@@ -90,6 +99,7 @@ type runbook struct {
 // order lists the stages of every incident. Each stage adds the steps that the state calls for, if any.
 var order = []func(*runbook){
 	(*runbook).finishRepairs,
+	(*runbook).keepDeleted,
 	(*runbook).addEvidence,
 	(*runbook).stopEntireISR,
 	(*runbook).save,
@@ -98,9 +108,11 @@ var order = []func(*runbook){
 	(*runbook).checkStart,
 	(*runbook).saveDeleted,
 	(*runbook).start,
+	(*runbook).endTransactions,
 	(*runbook).correctByHand,
+	(*runbook).resetGroups, // before the restore, which decides by the groups' positions what a pipeline writes again
 	(*runbook).restore,
-	(*runbook).resetGroups,
+	(*runbook).startClients,
 	func(r *runbook) { r.list = append(r.list, r.undo...) },
 	(*runbook).recoverStrays,
 	(*runbook).close,
@@ -113,7 +125,7 @@ func Steps(s State) steps.List {
 		r.Planned = nil
 	}
 	if r.isIncident() {
-		r.toStart = verdict.Union(r.restart.Stopped, r.repaired()...)
+		r.toStart = verdict.Union(r.restart.Stopped, slices.Concat(r.repaired(), r.repairedBefore())...)
 	} else if s.Case.Class() == verdict.OK && slices.Contains([]string{"check", "diff", "export", "predict leader"}, s.Verb) {
 		return nil // these verbs do not claim that the cluster is healthy, so they need not ask for more evidence
 	}
@@ -128,7 +140,7 @@ func Steps(s State) steps.List {
 // isIncident reports whether anything is wrong. Brokers that are merely stopped need no steps.
 func (r *runbook) isIncident() bool {
 	c := r.Case
-	return c.Class() > verdict.Warning || c.Extension.Needed || len(r.restart.Dead) > 0 || r.needsPlan() || r.electsBest()
+	return c.Class() > verdict.Warning || c.Extension.Needed || len(r.restart.Dead)+len(r.Applied)+len(r.repairedBefore()) > 0 || r.lacksMetadata() || r.needsPlan() || r.electsBest()
 }
 
 // keepStopped returns the first steps. They name the brokers that must wait for an earlier step.

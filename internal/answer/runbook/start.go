@@ -60,7 +60,7 @@ func (r *runbook) checkStart() {
 	case !ordered && r.list.Has(steps.Repair): // these inputs do not show the logs that would be elected
 		r.list = append(r.list, verdictOnNewInputs(r.stateFlags()...)...)
 	case !ordered:
-		s := ToElections(&r.Commands)
+		s := ToElections(&r.Commands, progressFlags(r.export, r.planFiles())...)
 		s.Text = "In every order of starts, Kafka may elect a replica that lacks records. " + s.Text
 		if r.Elections != nil && !r.Elections.Needed() { // the prediction has no advice either
 			s = steps.Step{Kind: steps.Manual, Title: s.Title, Text: "Kafka may elect a replica that lacks records, and these inputs do not show how to prevent that. Name the leaders with --leader PARTITION=ID, and run kafsck again."}
@@ -98,7 +98,7 @@ func (r *runbook) startInOrder() {
 	first := slices.DeleteFunc(slices.Clone(r.toStart), func(b incident.BrokerRef) bool { return slices.Contains(later, b) })
 	if len(first) > 0 {
 		// After a crash, clients that reconnect early would write at offsets that groups have already read.
-		clients := words.If(r.Case.Extension.Needed, "Keep producers and consumers stopped. ", "")
+		clients := words.If(r.afterOutage(), "Keep producers and consumers stopped. ", "")
 		wait := words.If(len(later)+len(x.Dead) == 0, inSync, words.If(len(x.Elections) > 0, "wait until "+words.Plural(len(first), "it has", "they have")+" started", "wait until every partition has a leader"))
 		r.add(steps.Start, "start "+narrate.Brokers(first), first, "%sStart %s, and %s.", clients, narrate.Brokers(first)+words.If(len(first) > 1, " in any order", ""), wait)
 	}

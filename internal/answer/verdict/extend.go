@@ -11,6 +11,8 @@ import (
 type Extension struct {
 	// Needed means that a crash has shortened a replica that Kafka may elect.
 	Needed bool
+	// Possible means that a plan can add records to some replica.
+	Possible bool
 	// Running are the running brokers that prevent the extension. A plan never changes a partition while one of its
 	// brokers is running.
 	Running []incident.BrokerRef
@@ -30,7 +32,7 @@ func (x *Extension) LacksTails() bool {
 
 func (x *Extension) add(f *incident.Facts) {
 	if f.Extend {
-		x.Needed, x.Running = true, Union(x.Running, f.Running...)
+		x.Needed, x.Possible, x.Running = true, x.Possible || f.Extensible, Union(x.Running, f.Running...)
 	}
 	for _, b := range f.Bundles {
 		x.Folder, x.Brokers = f.BundleFolder, slices.Clone(x.Brokers) // a Snapshot may be reading the old slice

@@ -54,7 +54,7 @@ func findExtension(p *incident.Partition, f *incident.Facts) {
 	requests := x.Requests()
 	for _, r := range x.Replicas {
 		c := r.Copy
-		if r.Obstacle != "" {
+		if f.Extensible = f.Extensible || len(r.Takes) > 0; r.Obstacle != "" {
 			f.Unextended = Union(f.Unextended, c.Broker)
 		}
 		if !c.Readable() || !c.Log.FromBundle() {
@@ -203,8 +203,9 @@ func TruncatedTo(p *incident.Partition, leader, follower *incident.Copy) int64 {
 	return broker.Truncate(release.Era(), broker.BecomeLeader(lead, next), follow).To
 }
 
-// findUnchecked finds the missing disks that a start depends on. A stopped broker's metadata ends when it stopped,
-// so without newer metadata any missing broker may have been elected since.
+// findUnchecked finds the missing disks that a start depends on. Those of the brokers that have to start may be dead or
+// damaged. A stopped broker's metadata ends when it stopped, so without newer metadata any missing broker may have been
+// elected since.
 func findUnchecked(p *incident.Partition, f *incident.Facts) {
 	absent := AbsentBrokers(p)
 	if len(absent) == 0 {
@@ -213,7 +214,7 @@ func findUnchecked(p *incident.Partition, f *incident.Facts) {
 	current := p.Cluster.StateFromZooKeeper() || slices.ContainsFunc(p.Cluster.Brokers, p.Cluster.IsDedicatedController)
 	for _, id := range absent {
 		leads := p.Ruling.Leader != nil && p.Ruling.Leader.ID == id || slices.Contains(f.MayLead, id)
-		if leads || !current {
+		if leads || !current || slices.Contains(f.Stopped, BrokerRefs(id)[0]) {
 			f.Unchecked = append(f.Unchecked, id)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"kafsck/diff"
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/replica"
 )
 
 // Partition is the verdict on one partition. It is small enough to keep for every partition.
@@ -198,6 +199,11 @@ func Repeats(p *incident.Partition, f *finding.Finding) bool {
 		return true // such findings are generated from the losses and divergences
 	case f.Code == finding.LeaderNotAmongInputs:
 		return !p.Ruling.Judged
+	case f.Code == finding.LeftoverDirectory && f.Severity == finding.Loss && len(p.Live()) > 0:
+		// The comparison has graded these records, and the steps save them unless they were never committed.
+		return slices.ContainsFunc(p.Losses, func(l incident.Loss) bool {
+			return slices.ContainsFunc(l.Copies, func(c incident.CopyRef) bool { return c.State == replica.Delete && c.File == f.At.File })
+		})
 	case check.Has(f.Code, check.ShortLog):
 		if f.At.From < 0 {
 			return false // this finding names no missing offsets

@@ -60,7 +60,7 @@ func (t *TopicRemains) add(o TopicRemains) {
 	t.Topic, t.TopicID, t.Why, t.Partitions = o.Topic, o.TopicID, o.Why, t.Partitions+o.Partitions
 	t.Records, t.Brokers = Sum(t.Records, o.Records), Union(slices.Clone(t.Brokers), o.Brokers...)
 	t.Estimated, t.Pending, t.NameTaken = t.Estimated || o.Estimated, t.Pending || o.Pending, t.NameTaken || o.NameTaken
-	t.InBundle, t.Reported = t.InBundle || o.InBundle, t.Reported || o.Reported
+	t.InBundle, t.Reported, t.Diverged = t.InBundle || o.InBundle, t.Reported || o.Reported, t.Diverged || o.Diverged
 	if o.Queued && (!t.Queued || o.DelayMs < t.DelayMs) {
 		t.Queued, t.DelayMs, t.DelayAssumed = true, o.DelayMs, o.DelayAssumed
 	}

@@ -24,6 +24,8 @@ type Restart struct {
 	// all of them.
 	Unrepaired      []finding.Finding
 	UnrepairedCount int
+	// Hanging are the transactions that have to be aborted after the start.
+	Hanging []Hanging
 	// Blocking are the node-level findings that make a start unsafe and that no plan repairs.
 	Blocking []finding.Finding
 	// Unchecked are the brokers whose missing disks are needed to check the start.
@@ -57,6 +59,13 @@ type Restart struct {
 type Replica struct {
 	Partition string
 	Broker    int32
+}
+
+// Hanging is a hanging transaction and its partition.
+type Hanging struct {
+	incident.Hanging
+	Topic     string
+	Partition int32
 }
 
 // contest is a partition in which some replicas must not become the leader.
@@ -93,9 +102,18 @@ func (r *Restart) add(p *incident.Partition, f *incident.Facts, advice *Advice) 
 	for i := range p.Losses {
 		r.addLoss(p, f, &p.Losses[i])
 	}
-	if !AwaitsExtension(p) {
-		r.addFindings(slices.DeleteFunc(slices.Clone(p.Findings), func(x finding.Finding) bool { return Repeats(p, &x) && !check.Planned(&x) }))
+	if AwaitsExtension(p) {
+		return
 	}
+	for _, h := range p.Hanging {
+		if r.Hanging = append(slices.Clip(r.Hanging), Hanging{h, p.Topic, p.Number}); h.Committed {
+			r.Unsaved = Union(r.Unsaved, h.Holder)
+		}
+	}
+	r.addFindings(slices.DeleteFunc(slices.Clone(p.Findings), func(x finding.Finding) bool {
+		aborted := x.Code == finding.HangingTransaction && slices.ContainsFunc(p.Hanging, func(h incident.Hanging) bool { return h.First == x.At.From })
+		return aborted || Repeats(p, &x) && !check.Planned(&x)
+	}))
 }
 
 func (c contest) equal(o contest) bool {
@@ -126,7 +144,6 @@ func (r *Restart) addFindings(list []finding.Finding) {
 		f := &list[i]
 		switch r.Plan.Add(f); {
 		case f.Listed:
-		case f.Code == finding.MetadataLogDiverges && f.Severity == finding.Warning: // the node truncates its log by itself
 		case check.Planned(f):
 			r.Damaged = Union(r.Damaged, BrokerNamed(f.At.Broker)...)
 		case f.Severity > finding.Note:

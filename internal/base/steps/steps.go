@@ -17,26 +17,27 @@ type Kind string
 
 // The kinds, in the order in which an incident needs them.
 const (
-	KeepStopped Kind = "keep-stopped" // the brokers must not start before a start step
-	AddInput    Kind = "add-input"    // give kafsck more evidence, and run it again
-	Setting     Kind = "setting"      // change the cluster's configuration
-	Save        Kind = "save"         // export records that a later step deletes
-	CreateTopic Kind = "create-topic"
-	Stop        Kind = "stop"
-	Copy        Kind = "copy" // take new copies or bundles of the log directories
-	Plan        Kind = "plan"
-	Repair      Kind = "repair"
-	Manual      Kind = "manual" // a correction that kafsck cannot make
-	Format      Kind = "format" // prepare a new disk for a broker
-	Start       Kind = "start"
-	Elect       Kind = "elect"
-	Abort       Kind = "abort" // end a hanging transaction
-	Restore     Kind = "restore"
-	ResetGroups Kind = "reset-groups"
-	Clients     Kind = "restart-clients"
-	UndoSetting Kind = "undo-setting"
-	Close       Kind = "close"
-	Inspect     Kind = "inspect" // run a command that changes nothing
+	KeepStopped     Kind = "keep-stopped" // the brokers must not start before a start step
+	AddInput        Kind = "add-input"    // give kafsck more evidence, and run it again
+	Setting         Kind = "setting"      // change the cluster's configuration
+	Save            Kind = "save"         // export records that a later step deletes
+	CreateTopic     Kind = "create-topic"
+	Stop            Kind = "stop"
+	Copy            Kind = "copy" // take new copies or bundles of the log directories
+	Plan            Kind = "plan"
+	Repair          Kind = "repair"
+	Manual          Kind = "manual"           // a correction that kafsck cannot make
+	Format          Kind = "format"           // prepare a new disk for a broker
+	StartController Kind = "start-controller" // start combined nodes without their brokers
+	Start           Kind = "start"
+	Elect           Kind = "elect"
+	Abort           Kind = "abort" // end a hanging transaction
+	Restore         Kind = "restore"
+	ResetGroups     Kind = "reset-groups"
+	Clients         Kind = "restart-clients"
+	UndoSetting     Kind = "undo-setting"
+	Close           Kind = "close"
+	Inspect         Kind = "inspect" // run a command that changes nothing
 )
 
 // Step is one thing to do.

@@ -63,6 +63,8 @@ type Plan struct {
 	Steps steps.List `json:"steps,omitempty"`
 	// Saved is the export that has the lost records, if the user named one.
 	Saved string `json:"saved,omitempty"`
+	// Files are the files of the plans that were applied before this one, and then the file of this one.
+	Files []string `json:"planFiles,omitempty"`
 	// Cost is an estimate for a repair in place, with all actions confirmed.
 	Cost *Cost `json:"cost,omitempty"`
 	// Patch is set if this is the part of a plan that travels to one broker.

@@ -3,6 +3,7 @@ package election
 import (
 	"strings"
 
+	"kafsck/incident"
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/steps"
@@ -13,6 +14,13 @@ import (
 // HasSteps reports whether any election is advised.
 func (t *Leaders) HasSteps() bool {
 	return (t.extend.AtRisk.Partitions > 0 || t.elections.Needed()) && !t.Scope.Wait().Forbids()
+}
+
+// addElection adds a partition to the elections. Once the records that a leader lacks are saved, it keeps its place.
+func (t *Leaders) addElection(x *incident.Partition, matters bool) {
+	if t.Paths == nil || t.Paths.Saved == "" || x.Leadership.Leader < 0 {
+		t.elections.Add(x, matters)
+	}
 }
 
 // Steps returns the runbook. With Out, it elects the best replicas instead of keeping the current leaders.

@@ -158,7 +158,7 @@ func (t *Leaders) sum(x *incident.Partition, choice verdict.LeaderChoice, part *
 			t.repair++
 		}
 	}
-	t.elections.Add(x, !unremarkable(l, choice))
+	t.addElection(x, !unremarkable(l, choice))
 }
 
 // unremarkable reports whether the choice of leader does not matter: the current leader, or else every replica,

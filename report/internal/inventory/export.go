@@ -126,9 +126,11 @@ const MaxSkipped = 20
 
 // Export prints the summary of an export.
 type Export struct {
-	List []*ExportedPartition
-	Out  string // the output path as typed; "" means standard output
-	Lost bool
+	// Uncollected names the brokers whose bundles lack records that were to be exported.
+	Uncollected []string
+	List        []*ExportedPartition
+	Out         string // the output path as typed; "" means standard output
+	Lost        bool
 	// OtherGrades are losses that were not asked for (--grade).
 	OtherGrades OtherGrades
 	// Redacted is set if keys, values and header values are omitted.

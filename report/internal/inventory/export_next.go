@@ -55,6 +55,7 @@ func (e *Export) Steps() steps.List {
 		return e.removedSteps()
 	}
 	state := page.State(e.Paths, &e.Scope, "export")
+	state.Uncollected = e.Uncollected
 	// A CSV, redacted or partial export does not make it safe to start a broker.
 	if records && e.Out != "" && !e.Redacted && !e.CSV && !e.Partial {
 		state.Saved, state.SavedInPart = e.Out, slices.ContainsFunc(e.List, func(p *ExportedPartition) bool { return p.SkippedN > 0 })

@@ -7,6 +7,7 @@ import (
 	"kafsck/broker"
 	"kafsck/incident"
 	"kafsck/internal/admin/clusterstate/successor"
+	"kafsck/internal/admin/kafkacmd"
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/steps"
@@ -81,7 +82,8 @@ func newRemovedTopic(p *incident.Partition, why incident.Removal) removedTopic {
 func createCommands(topics []removedTopic) (commands []string) {
 	command := func(t removedTopic, create repair.NewTopic, name string) string {
 		create.Name = name
-		return runbook.CreateCommand(t.release, create)
+		// Each broker's own export prints this step.
+		return runbook.CreateCommand(t.release, create) + words.If(kafkacmd.CreateIfAbsent.In(t.release), " --if-not-exists", "")
 	}
 	create := make([]repair.NewTopic, len(topics))
 	alike := map[string][]string{} // topic names, keyed by their command with the name left out
@@ -145,5 +147,5 @@ func (e *Export) removedSteps() steps.List {
 	say(taken, "The name ", " belongs to a new topic, where these records will follow its own. To keep them apart, create another topic and add --to-topic NAME.")
 	say(moved, "If the cluster still has ", " with the same topic id, these replicas were only moved, and nothing needs to be restored.")
 	say(guessed, "For ", ", the numbers of partitions and replicas are those among these inputs; raise them if the topic had more.")
-	return runbook.AfterExport(e.Out, notes, createCommands(create))
+	return runbook.AfterExport(e.Out, notes, createCommands(create), e.removed[0].release)
 }

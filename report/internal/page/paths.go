@@ -22,6 +22,8 @@ type Paths struct {
 	ServerLogs bool
 	// Stopped is set if --stopped was given.
 	Stopped bool
+	// ReleaseNamed is set if --kafka was given.
+	ReleaseNamed bool
 	// InFull is the command for the full verdict after a run with --quick, else "".
 	InFull string
 	// Mixed says which brokers belong to which cluster. It is "" if there is only one cluster.
@@ -39,8 +41,14 @@ type Paths struct {
 	Unfiltered string
 	// Saved is the value of --saved.
 	Saved string
+	// Applied are the plans that --applied names.
+	Applied []runbook.Planned `json:"-"`
 	// WithoutRecords names the brokers whose bundles hold no records.
 	WithoutRecords []string
+	// LacksPartitions is set if some partition that had records is on none of the disks among the inputs.
+	LacksPartitions bool
+	// Locked are the brokers that run on their directories among the inputs.
+	Locked []int32
 	// QuickBundles is set if a bundle was collected with --quick, so that new ones should be too.
 	QuickBundles bool
 	// Unfinished are the interrupted repairs among the inputs.

@@ -18,8 +18,8 @@ func Commands(p *Paths) runbook.Commands {
 	if p == nil {
 		p = new(Paths)
 	}
-	c := runbook.Commands{Again: p.Again, Out: p.Unused, Unfiltered: p.Unfiltered, Stopped: p.Stopped, ServerLogs: p.ServerLogs, WithoutRecords: p.WithoutRecords, QuickBundles: p.QuickBundles,
-		Unfinished: p.Unfinished}
+	c := runbook.Commands{Again: p.Again, Out: p.Unused, Unfiltered: p.Unfiltered, Stopped: p.Stopped, ServerLogs: p.ServerLogs, ReleaseNamed: p.ReleaseNamed, WithoutRecords: p.WithoutRecords, QuickBundles: p.QuickBundles,
+		LacksPartitions: p.LacksPartitions, Locked: p.Locked, Unfinished: p.Unfinished}
 	if c.Again == nil {
 		c.Again = runbook.OnPaths("PATH...")
 	}
@@ -36,7 +36,7 @@ func State(p *Paths, s *Scope, verb string) runbook.State {
 	c.Unread, c.History, c.Empty = s.Errors, s.History, s.Partitions+s.MetadataLogs+len(s.NodeFindings) == 0
 	state := runbook.State{Case: &c, Commands: Commands(p), Wait: s.Wait(), HotCopies: s.HotCopies, Verb: verb, Metadata: s.Metadata}
 	if p != nil {
-		state.Saved = p.Saved
+		state.Saved, state.Applied = p.Saved, p.Applied
 	}
 	return state
 }

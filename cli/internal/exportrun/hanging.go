@@ -1,0 +1,60 @@
+package exportrun
+
+import (
+	"context"
+	"slices"
+
+	"kafsck/commitment"
+	"kafsck/export"
+	"kafsck/incident"
+	"kafsck/internal/answer/runbook"
+	"kafsck/internal/formats/receipt"
+	"kafsck/repair"
+)
+
+// judgeTransactions judges the open transactions of a partition, and describes those that are known to be committed.
+// The only way to end one may be an abort, and kafsck-restore then has to send its records again.
+func (x *Exporter) judgeTransactions(ctx context.Context, p *incident.Partition) *incident.Transactions {
+	tx := x.judge.Judge(ctx, p)
+	proved := x.committedByPlans(p)
+	for i := range tx.Copies {
+		for k := range tx.Copies[i].Open {
+			t := &tx.Copies[i].Open[k]
+			if slices.ContainsFunc(proved, func(o repair.CrashTxn) bool { return o.First == t.First && o.ProducerID == t.ProducerID }) {
+				t.Hanging, t.Decision = true, "commit"
+			}
+			c := receipt.CommittedTransaction{Partition: p.Name, ProducerID: t.ProducerID, ProducerEpoch: t.ProducerEpoch, From: t.First, To: t.Last + 1}
+			if t.Decision == "commit" && !t.SpansEpochs() && !slices.Contains(x.committed, c) {
+				x.committed = append(x.committed, c)
+			}
+		}
+	}
+	return tx
+}
+
+// committedByPlans returns the transactions of a partition that the applied plans have proved to be committed, but
+// could not end.
+func (x *Exporter) committedByPlans(p *incident.Partition) []repair.CrashTxn {
+	return slices.DeleteFunc(runbook.OpenTransactions(x.Paths.Applied), func(t repair.CrashTxn) bool {
+		return t.Topic != p.Topic || t.Partition != p.Number || t.EndedBy != repair.ByOperator || !t.Committed()
+	})
+}
+
+func (x *Exporter) hasCommittedHanging(p *incident.Partition) bool {
+	return len(x.committedByPlans(p)) > 0 || slices.ContainsFunc(p.Hanging, func(h incident.Hanging) bool { return h.Committed })
+}
+
+// committedHanging returns the committed transactions that hang in a log because no replica has their marker.
+func (x *Exporter) committedHanging(tx *incident.Transactions, log *incident.Copy) (list []splitTransaction) {
+	if len(x.o.Grades) > 0 && !slices.Contains(x.o.Grades, commitment.Yes) {
+		return nil
+	}
+	for i := range tx.Copies {
+		for _, t := range tx.Copies[i].Open {
+			if tx.Copies[i].Copy == log && t.Hanging && t.Decision == "commit" && !t.MarkerOnReplica && !t.SpansEpochs() {
+				list = append(list, splitTransaction{holder: log, loss: &incident.Loss{Acknowledged: commitment.AckedUnknown}, producer: t.ProducerID, from: t.First, to: t.Last + 1, cause: export.CauseMarkerLost})
+			}
+		}
+	}
+	return list
+}

@@ -1,0 +1,101 @@
+package runbook
+
+import (
+	"slices"
+
+	"kafsck/internal/admin/kafkacmd"
+	"kafsck/internal/answer/narrate"
+	"kafsck/internal/base/steps"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
+	"kafsck/repair"
+)
+
+// afterOutage reports whether all brokers of a partition were down, and may come back with shorter logs.
+func (r *runbook) afterOutage() bool {
+	return r.Case.Extension.Needed || slices.ContainsFunc(r.Applied, func(p Planned) bool { return p.Plan.AfterCrash != nil || p.Plan.Rebuilt != nil })
+}
+
+// firstExtension returns what the first plan after a crash has found, or nil. Only that plan has seen the logs as the
+// crash left them.
+func (r *runbook) firstExtension() *repair.AfterCrash {
+	for _, p := range r.plans() {
+		if p.Plan.AfterCrash != nil {
+			return p.Plan.AfterCrash
+		}
+	}
+	return nil
+}
+
+// rebuilt returns the applied plan that has rebuilt the metadata, or nil.
+func (r *runbook) rebuilt() *repair.Plan {
+	for _, p := range r.Applied {
+		if p.Plan.Rebuilt != nil {
+			return p.Plan
+		}
+	}
+	return nil
+}
+
+// resetGroups adds the steps that rewind the groups that had read permanently lost records.
+func (r *runbook) resetGroups() {
+	const goOn = "Run the resets that this prints, if any, and then go on with this list."
+	switch after, readers := r.firstExtension(), r.restart.Readers; {
+	case after != nil:
+		r.list = append(r.list, crashResets(after, r.files())...)
+	case r.needsExtension() && r.Planned == nil:
+		r.add(steps.ResetGroups, "reset any group that the plan names", nil, "Reset the consumer groups that the plan names, if any.")
+	case r.rebuilt() != nil:
+		r.add(steps.ResetGroups, "reset the groups", nil, "A group that had read records which the new leaders lack would skip new ones. %s", goOn).Command = r.Again("groups")
+	case len(readers) > 0 && r.export == "":
+		r.add(steps.ResetGroups, "reset the groups", nil, "%s had read lost records, and may skip new ones. %s",
+			words.Plural(len(readers), "Group ", "Groups ")+words.Few(readers, examples), goOn).Command = r.Again("groups")
+	}
+}
+
+// resetAfterRestore adds the step that moves back the groups that had read the exported records. Those groups are known
+// only for the present leaders.
+func (r *runbook) resetAfterRestore(file string) {
+	readers := r.restart.Readers
+	who := "Stop the consumers of " + words.Few(readers, examples) + ", and move " + words.Plural(len(readers), "that group", "those groups")
+	if r.electsBest() || file != r.export {
+		who = "Stop the consumers of the groups that the restore has named, if any, and move those groups"
+	} else if len(readers) == 0 {
+		return
+	}
+	r.add(steps.ResetGroups, "reset the groups", nil, "%s back so that no record is skipped. This sends nothing twice.", who).Command = restoreCommand(file) + " --execute --reset-groups"
+}
+
+// startClients adds the steps that put the cluster back to use after an outage.
+func (r *runbook) startClients() {
+	if !r.afterOutage() || !r.list.Has(steps.Start) {
+		return
+	}
+	if p := r.rebuilt(); p != nil {
+		r.add(steps.Clients, "start the clients", nil, "Create again what could not be rebuilt: %susers, quotas and settings. Then restart the clients.%s%s",
+			words.If(slices.Contains(p.Rebuilt.NotRebuilt, repair.NoACLs), "ACLs, ", ""),
+			words.If(slices.Contains(p.Rebuilt.NotRebuilt, repair.NoTopicSettings), " Topics whose settings were lost keep all records until you set their retention, so watch the disk space. "+narrate.UncleanedWarning+".", ""),
+			staleIDAdvice(p.Rebuilt.StaleIDs))
+		if kafkacmd.EligibleLeaders.In(releaseOf(p)) {
+			r.add(steps.UndoSetting, "turn on eligible leader replicas", nil, "Eligible leader replicas had to be off for the first start. If the cluster used them, which is the default, turn them on.").
+				Command = visible.Command(kafkacmd.UpgradeFeature("eligible.leader.replicas.version", 1)...)
+		}
+		return
+	}
+	var stale []string
+	if after := r.firstExtension(); after != nil {
+		for _, s := range after.StaleIDs {
+			if !s.Expired {
+				stale = append(stale, s.TransactionalID)
+			}
+		}
+	}
+	r.add(steps.Clients, "start the clients", nil, "Start the clients. Restart any that kept running: the brokers may have lost a producer's sequence numbers, and a consumer may be beyond the log end.%s", staleIDAdvice(stale))
+}
+
+func staleIDAdvice(ids []string) string {
+	if len(ids) == 0 {
+		return ""
+	}
+	return " The partitions would reject the transaction markers of " + words.Few(ids, examples) + ", so give those producers a new transactional.id."
+}
