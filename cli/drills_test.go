@@ -1,9 +1,12 @@
 package cli
 
 import (
+	"encoding/json"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
+	"strings"
 	"testing"
 
 	"kafsck/internal/testing/fixture"
@@ -18,13 +21,17 @@ func TestStepsOnRecordedDrills(t *testing.T) {
 		want            []string
 	}{
 		{rule: "a deleted topic is saved before a start removes it", recording: "deleted-and-damaged",
-			want: []string{"plan", "repair", "save", "start"}},
+			want: []string{"setting", "plan", "repair", "save", "start"}},
 		{rule: "bundles are renewed after space was freed", recording: "full-disk",
 			want: []string{"inspect", "copy", "inspect"}},
 		{rule: "copies are renewed after a broker was stopped", recording: "restarted",
 			want: []string{"save", "stop", "copy", "inspect"}},
 		{rule: "topics that were not copied are asked for before the extension", recording: "power", remove: []string{"*/__consumer_offsets-*"},
 			want: []string{"add-input"}},
+		{rule: "topics that were not copied are asked for before the export", recording: "some-topics",
+			want: []string{"add-input", "save"}},
+		{rule: "a missing broker that is down is asked for before any start", recording: "dead-follower",
+			want: []string{"add-input", "plan", "repair"}},
 		{rule: "lost metadata are asked for before any repair", recording: "power", remove: []string{"broker-9", "*/__cluster_metadata-0"}, flags: []string{"--stopped"},
 			want: []string{"add-input"}},
 	} {
@@ -37,34 +44,134 @@ func TestStepsOnRecordedDrills(t *testing.T) {
 	}
 }
 
-// After a power cut, the most complete copies end before the positions of the groups.
-func TestGroupsAreResetAfterRebuiltMetadata(t *testing.T) {
+// TestRecordedDrillsReachTheStart takes the steps that need no cluster. want are the kinds of the remaining steps.
+func TestRecordedDrillsReachTheStart(t *testing.T) {
 	t.Parallel()
-	dir, plan := drillWithout(t, "power", "broker-9", "broker-3", "*/__cluster_metadata-0"), filepath.Join(t.TempDir(), "plan.json")
-	kafsck("repair", "plan", "--rebuild-metadata", "--controller", "9", "--stopped", "--out", plan, dir)
-	kinds := stepKinds(t, "repair", "apply", plan, "--in-place", "--confirm", "rebuild-metadata")
-	if reset := slices.Index(kinds, "reset-groups"); reset < 0 || reset > slices.Index(kinds, "restart-clients") {
-		t.Errorf("the steps are %v", kinds)
-	}
-	if kinds := stepKinds(t, "groups", "--stopped", dir); !slices.Contains(kinds, "reset-groups") {
-		t.Errorf("groups has the steps %v", kinds)
+	const rebuild = "repair plan --rebuild-metadata --out plan.json --stopped --controller "
+	for _, c := range []struct{ rule, recording, first, want string }{
+		{"records that a plan truncates are restored", "unclean-and-power", "",
+			"start reset-groups restore restart-clients copy close"},
+		{"zeros at the end of a log do not make an export incomplete", "zero-pages", "--stopped",
+			"start reset-groups restore restart-clients copy close"},
+		{"an extension that cannot add records is not planned again", "diverged-and-dead", "--dead 3",
+			"save start"},
+		{"damage is repaired and committed transactions are saved after a rebuild", "power-without-metadata", rebuild + "2,3,5",
+			"start reset-groups restore restart-clients undo-setting copy close"},
+	} {
+		t.Run(c.rule, func(t *testing.T) {
+			t.Parallel()
+			kinds := followToStart(t, drillWithout(t, c.recording), c.first)
+			rest := kinds
+			for _, want := range strings.Fields(c.want) {
+				i := slices.Index(rest, want)
+				if i < 0 || slices.Contains(kinds, "manual") {
+					t.Fatalf("the steps are %v, want %s among them and none by hand", kinds, c.want)
+				}
+				rest = rest[i:]
+			}
+		})
 	}
 }
 
-// The plan truncates the old leader, which needs confirmation. Without that, the steps after it would be dropped.
-func TestSavedRecordsAreRestoredAfterAnExtension(t *testing.T) {
-	t.Parallel()
-	dir, command := drillWithout(t, "unclean-and-power"), "kafsck unclean-and-power"
-	for range 4 { // the verdict, the export, the plan and its application
+// followToStart runs each command that prints the remaining steps, with repairs in place. It returns the kinds of the
+// steps that then remain.
+func followToStart(t *testing.T, dir, first string) (kinds []string) {
+	command := "kafsck " + first + " " + filepath.Base(dir)
+	for range 12 {
+		command = regexp.MustCompile(`--patches \S+`).ReplaceAllString(strings.ReplaceAll(command, "NEW-COPIES", filepath.Base(dir)), "--in-place")
 		_, out, _ := shellIn(t, filepath.Dir(dir), command+" --json")
 		steps := printedSteps(t, out)
-		if next := slices.IndexFunc(steps, func(s printedStep) bool { return s.Continues }); next >= 0 {
-			command = steps[next].Command
-		} else if hasStep(t, out, "kafsck-restore lost.jsonl") {
-			return
+		next := slices.IndexFunc(steps, func(s printedStep) bool { return s.Continues })
+		if next < 0 {
+			for _, s := range steps {
+				kinds = append(kinds, s.Kind)
+			}
+			return kinds
+		}
+		if slices.ContainsFunc(steps[:next], func(s printedStep) bool {
+			return s.Kind == "manual" && s.Brokers != nil && !strings.Contains(command, "apply")
+		}) {
+			t.Fatalf("%s asks for a step by hand", command)
+		}
+		command = steps[next].Command
+	}
+	t.Fatalf("the steps do not end: %s", command)
+	return nil
+}
+
+// TestLossesOnRecordedDrills checks ranges that a crash had hidden.
+func TestLossesOnRecordedDrills(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		rule, recording, partition string
+		offset                     int64
+		epoch                      int32
+	}{
+		{"a replica that went down before a fork hides neither branch", "short-replica-before-fork", "ledger-0", 160, 0},
+		{"a shortened log does not show where the next epoch began", "reassigned-and-power", "state-1", 118, 0},
+	} {
+		_, out, _ := kafsck("loss", "--json", "--partition", c.partition, drillWithout(t, c.recording))
+		found := false
+		for line := range strings.Lines(out) {
+			var l struct {
+				Type, Committed, Basis string
+				From, To               int64
+				Epochs                 []int32
+			}
+			if json.Unmarshal([]byte(line), &l) == nil && l.Type == "loss" && l.From <= c.offset && c.offset < l.To {
+				found = found || l.Basis == "copy" && l.Committed != "no" && slices.Contains(l.Epochs, c.epoch)
+			}
+		}
+		if !found {
+			t.Errorf("%s: offset %d of epoch %d is not lost:\n%s", c.rule, c.offset, c.epoch, out)
 		}
 	}
-	t.Errorf("the steps do not come to the restore, but to %s", command)
+}
+
+// TestResetsOnRecordedDrills checks the group legacy, whose commits have no leader epoch.
+func TestResetsOnRecordedDrills(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct{ rule, recording, command, want string }{
+		{"a group had read a batch that the power cut tore", "read-torn-batch", "repair plan --dead 4 --out plan.json", "orders:2 --to-offset 84"},
+		{"a group had read a branch that only another group's commit shows", "election-without-metadata", "groups --stopped", "orders,0,104"},
+	} {
+		dir := drillWithout(t, c.recording)
+		_, out, _ := shellIn(t, filepath.Dir(dir), "kafsck "+c.command+" --json "+c.recording)
+		if !slices.ContainsFunc(printedSteps(t, out), func(s printedStep) bool {
+			return strings.Contains(s.Command, "--group legacy") && strings.Contains(s.Command, c.want)
+		}) {
+			t.Errorf("%s: no step resets legacy to %s: %v", c.rule, c.want, printedSteps(t, out))
+		}
+	}
+}
+
+func TestDeletedTopicIsExportedWithBothBranchesOfAnElection(t *testing.T) {
+	t.Parallel()
+	_, out, _ := kafsck("export", "--deleted", drillWithout(t, "deleted-after-election"))
+	type place struct {
+		Partition string
+		Offset    int64
+	}
+	epochs := map[place][]int32{}
+	forks := 0
+	for line := range strings.Lines(out) {
+		var r struct {
+			place
+			Type        string
+			LeaderEpoch int32
+		}
+		if json.Unmarshal([]byte(line), &r) != nil || r.Type != "record" {
+			continue
+		}
+		if slices.Contains(epochs[r.place], r.LeaderEpoch) {
+			t.Errorf("%v of epoch %d is exported twice", r.place, r.LeaderEpoch)
+		}
+		forks += len(epochs[r.place])
+		epochs[r.place] = append(epochs[r.place], r.LeaderEpoch)
+	}
+	if forks == 0 {
+		t.Error("no offset is exported with the records of two epochs")
+	}
 }
 
 // drillWithout unpacks the evidence of a drill, and removes some of it.
