@@ -73,6 +73,7 @@ def run(lab: Cluster, drawn: Draw, out: Path, programs: Path) -> tuple[str, str]
         traceback.print_exc()
         refusals = []
         judge.objections.append(str(error))
+    judge.figures |= {"chose-duplicates": 1} if operator.chose_duplicates() else {}
     figures = " ".join(f"{name}={value}" for name, value in ({"commands": len(operator.commands)} | judge.figures).items())
     return "WRONG" if judge.objections else "REFUSED" if refusals else "PASSED", "; ".join([figures, *judge.objections, *refusals])
 
@@ -106,7 +107,8 @@ def run_seed(seed: int, args: argparse.Namespace) -> str:
 def summary(lines: list[str]) -> str:
     commands = [int(found[1]) for line in lines if (found := re.search(r"\] commands=(\d+)", line))]
     counts = ", ".join(f"{sum(line.startswith(result) for line in lines)} {result}" for result in EXIT_BITS)
-    return f"{counts}; median of {statistics.median(commands or [0]):g} commands"
+    chose = sum("chose-duplicates" in line for line in lines)
+    return f"{counts}; {chose} with a choice of duplicates; median of {statistics.median(commands or [0]):g} commands"
 
 
 def parse_seeds(text: str) -> list[int]:

@@ -38,6 +38,17 @@ class Cluster(LoadCluster):
         self.mounts: list[str] = []
         self.failing_dir = ""  # the log directory that has an unreadable sector
         self.last_kill = 0.0
+        self.controllers_only: set[int] = set()  # the combined nodes that run without their broker
+
+    def config(self, n: int) -> dict[str, object]:
+        config = super().config(n)
+        if n in self.controllers_only:
+            del config["advertised.listeners"]
+            config |= {"process.roles": "controller", "listeners": f"CONTROLLER://127.0.0.1:{self.ports(n)[1]}"}
+        return config
+
+    def bootstrap(self, only: Sequence[int] | None = None) -> str:
+        return super().bootstrap(only or self.running())
 
     def voters(self) -> dict[int, str]:
         return dict(list(super().voters().items())[:3])
@@ -46,7 +57,7 @@ class Cluster(LoadCluster):
         """Configure the nodes for metadata that were rebuilt."""
 
     def running(self) -> list[int]:
-        return list(filter(self.alive, self.brokers))
+        return [n for n in self.brokers if self.alive(n) and n not in self.controllers_only]
 
     def kill(self, n: int) -> None:
         super().kill(n)
@@ -90,11 +101,12 @@ class Cluster(LoadCluster):
         copy.rename(self.failing_dir)
         self.failing_dir = ""
 
-    def freeze(self, folder: Path) -> list[Row]:
+    def freeze(self, folder: Path, backups: bool = True) -> list[Row]:
         """Copy all disks at one instant, and list their records with Kafka's classes. Deleted topics are included."""
         nodes: Sequence[int] = list(filter(self.has_disk, self.all_ids()))
         self.snapshot(str(folder), nodes)
         replicas = [(n, path) for n in self.brokers for path in {log.parent for log in (folder / self.copy_name(n)).rglob("*.log")}]
+        replicas = [(n, path) for n, path in replicas if backups or ".kafsck-" not in str(path)]
         dirs = [{"node": n, "path": str(path)} for n, path in replicas if not path.name.startswith(("__cluster_metadata", BALLAST))]
         self.call("disk", out=f"{folder}.jsonl", dirs=dirs)
         return read_rows(Path(f"{folder}.jsonl"))

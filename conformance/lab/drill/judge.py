@@ -43,6 +43,22 @@ def with_commit(disks: list[Row]) -> set[str]:
     return ids
 
 
+def open_copies(disks: list[Row]) -> set[str]:
+    """Return the records of mirror that some disk has in an aborted transaction, and another without that marker."""
+    ends: dict[tuple[str, int], set[str]] = defaultdict(set)
+    pending: dict[tuple[int, str, int], list[Row]] = defaultdict(list)
+    for row in disks:
+        transaction = (row["node"], row["partition"], row.get("producer", -1))
+        if row["partition"].startswith("mirror-") and "id" in row:
+            pending[transaction].append(row)
+        elif "marker" in row:
+            for record in pending.pop(transaction, []):
+                ends[record["id"], record["offset"]].add(row["marker"])
+    for record in (record for records in pending.values() for record in records):
+        ends[record["id"], record["offset"]].add("none")
+    return {name for (name, _), markers in ends.items() if "ABORT" in markers and len(markers) > 1}
+
+
 class Judge:
     def __init__(self, lab: Cluster, load: Load, draw: Draw, out: Path) -> None:
         """Note what the disks hold just before kafsck first runs."""
@@ -100,7 +116,7 @@ class Judge:
         final = [row for row in read if row["topic"] != "mirror"]
         self.check_events(final)
         self.check_keys(final)
-        self.check_groups(final, [row for row in read if row["topic"] == "mirror"])
+        self.check_groups(operator, final, [row for row in read if row["topic"] == "mirror"])
         self.check_replicas()
         self.check_reports(operator, final)
 
@@ -158,7 +174,7 @@ class Judge:
             stale = [row for row in sent_again if sequence(row) < sequence(wanted[row["key"]]) and wanted[row["key"]]["id"] in self.held]
             self.object("keys went back in time", map(place, stale))
 
-    def check_groups(self, final: list[Row], mirror: list[Row]) -> None:
+    def check_groups(self, operator: Operator, final: list[Row], mirror: list[Row]) -> None:
         draw, promised = self.draw, {row["id"] for row in self.promised()}
         for group in draw.groups:
             self.object(f"records were skipped by {group}", (place(row) for row in self.skipped(group, final) if row["id"] in promised))
@@ -166,11 +182,19 @@ class Judge:
             return
         copies = Counter(row["id"] for row in mirror)
         self.object("orders were not copied", (place(row) for row in final if row["topic"] == "orders" and not copies[row["id"]]))
-        twice = [name for name, count in copies.items() if count > 1]
+        # If an election loses an abort marker, the running copier's next commit includes the records that it has aborted.
+        exposed = open_copies(self.disks) if "unclean" in draw.faults else set()
+        twice = [name for name, count in copies.items() if count > 1 + (name in exposed)]
         self.figures["copied-twice"] = len(twice)
         # The copier can only be exact if its commits survive, and its input keeps its identity.
         sent_again = "deleted" in draw.faults and draw.deleted == "orders" and not draw.adopt
-        if "power" not in draw.faults and not sent_again:
+        if "power" in draw.faults or sent_again:
+            return
+        # An operator who has chosen duplicates may get as many as the restore has stated.
+        said = " ".join(" ".join(operator.restores).split())
+        stated = [int(count.replace(",", "")) for count in re.findall(r"Up to ([\d,]+) records? of its output will exist twice", said)]
+        unlimited = "writes all that output twice too" in said
+        if not (operator.chose_duplicates() and (unlimited or len(twice) <= max(stated, default=0))):
             self.object("orders were copied twice", twice)
 
     def check_replicas(self) -> None:
@@ -178,7 +202,7 @@ class Judge:
         self.lab.wait_in_sync()
         states = [state for state in self.lab.retry("states", offsets=True)["partitions"] if state["topic"] != BALLAST]
         logs: dict[tuple[str, int], dict[int, int]] = defaultdict(dict)
-        for row in self.lab.freeze(self.out / "last"):
+        for row in self.lab.freeze(self.out / "last", backups=False):
             logs[row["partition"], row["node"]][row["offset"]] = row["content"]
         diverged = []
         for state in states:
@@ -198,6 +222,7 @@ class Judge:
         _, output = operator.execute(" ".join(["kafsck --json ../last", *known]))
         lines = [json.loads(line) for line in output.splitlines() if line.startswith('{"type":')]
         reported = {line["partition"] for line in operator.seen if line["type"] in ("loss", "crash", "undetermined")}
+        reported |= {line["partition"] for line in operator.seen if line["type"] == "ruling" and not line["judged"]}
         reported |= {part["partition"] for line in operator.seen if line["type"] == "partial-transaction" for part in line["parts"]}
         self.object("lost records were never reported", (place(row) for row in gone if partition_of(row) not in reported))
         without_commit = {row["id"] for row in gone} & self.held - {row["id"] for row in self.due()}

@@ -1,6 +1,7 @@
 """The person on call, who carries out the `step` lines of kafsck's JSON output and reads no prose.
 
-The operator knows the hosts and the paths, which disks and metadata are gone, and whether the brokers are down.
+The operator knows the hosts, the paths and the release, which disks and metadata are gone, and whether the brokers are down.
+Asked to choose between duplicates in a pipeline's output and missing records, the operator accepts the duplicates.
 """
 
 import contextlib
@@ -11,6 +12,7 @@ import re
 import shlex
 import signal
 import subprocess
+import time
 from dataclasses import dataclass, replace
 from pathlib import Path
 
@@ -22,7 +24,7 @@ from .evidence import LOGS, Evidence
 from .load import Load
 
 MAX_COMMANDS = 50
-UNDETERMINED, REFUSED = 2, 4  # exit codes
+REFUSED = 4  # the exit code
 TOOLS = {
     "kafka-configs.sh": "org.apache.kafka.tools.ConfigCommand",
     "kafka-consumer-groups.sh": "org.apache.kafka.tools.consumer.group.ConsumerGroupCommand",
@@ -42,6 +44,7 @@ ADDS = {
     "save": ("create-topic", "restore"),
     "close": (),
 }
+RESTORE_COMMAND = re.compile(r"^(?:Next: | {6})((?:kafsck-restore|kafka-\w+\.sh) .*)", re.MULTILINE)
 UNFILLED = re.compile(r"\b(HOST|LOGDIR|DEVICE)\b")
 
 
@@ -77,6 +80,7 @@ class Operator:
         self.commands: list[str] = []
         self.seen: list[Row] = []  # all JSON lines that kafsck has printed
         self.asked = Step("inspect")  # the command that printed the present list
+        self.restores: list[str] = []  # the output of each kafsck-restore
         self.answered: list[tuple[Step, Step]] = []
         tools = Path(lab.root, "bin")
         tools.mkdir()
@@ -143,6 +147,8 @@ class Operator:
             self.load.stop_groups()
         elif step.kind == "create-topic" or step.kind == "stop" and set(step.brokers or self.lab.brokers) >= set(self.lab.running()):
             self.load.stop_all()
+        elif step.kind == "elect" and self.lab.running():  # instead of repeating it until the stopped leaders are fenced
+            self.lab.within(20, lambda: all(state["leader"] in (-1, *self.lab.running()) for state in self.lab.states()))
         elif step.kind == "format":
             for log_dir in self.lab.log_dirs(step.brokers[0]):
                 os.makedirs(log_dir, exist_ok=True)
@@ -150,7 +156,14 @@ class Operator:
             self.lab.use_kraft()
 
     def by_hand(self, step: Step) -> None:
-        if step.kind == "start":
+        if step.kind == "start-controller":
+            self.lab.controllers_only = set(step.brokers)
+            for n in step.brokers:
+                self.lab.start(n)
+        elif step.kind == "start":
+            if changing := self.lab.controllers_only & set(step.brokers):
+                self.lab.shut_down(sorted(changing))
+                self.lab.controllers_only -= changing
             self.start([n for n in step.brokers or self.lab.brokers if not self.lab.alive(n)])
             self.todo[:0], self.waiting = self.waiting, []
         elif step.kind == "stop":
@@ -189,12 +202,15 @@ class Operator:
         printed = [json.loads(line) for line in output.splitlines() if line.startswith('{"type":')]
         self.seen += printed
         steps = steps_in(printed, step.host, self.lab.brokers)
+        restores = step.command.startswith("kafsck-restore ") and ("--execute" in step.command or code != 0)
+        if restores and self.follow_restore(code, output, step.host):
+            return
+        if step.kind in ("save", "repair") and not steps and re.search("nothing was (written|changed)", output):
+            code = REFUSED  # such as for a lack of space
         if code == REFUSED and not (steps and step.continues):
             causes = [line["message"] for line in printed if line["type"] == "error"]
             raise Refusal(f"{step.command}: {' '.join(causes) or output[-300:]}")
-        if code == 1 and step.command.startswith("kafsck-restore ") and self.held_back():
-            raise Refusal(f"{step.command}: it holds records back until somebody chooses --duplicates")
-        if step.kind == "close" and code == UNDETERMINED and steps and not self.todo:  # the copies of running brokers left a doubt
+        if step.kind == "close" and code and steps and not self.todo:  # the last check has found more to do
             step = replace(step, continues=True)
         elif code != REFUSED and code not in self.exit_codes(step):
             raise Wrong(f"exit code {code} from {step.command}")
@@ -205,6 +221,7 @@ class Operator:
             added = [s for s in added if s.kind != "create-topic" or all(s.command != other.command for other in self.todo)]
             self.todo = self.todo + added if step.kind == "save" else added + self.todo
         self.bring_back(step)
+        time.sleep(2 * (step.kind == "create-topic"))  # no person types faster than the brokers learn of a topic
 
     def exit_codes(self, step: Step) -> range:
         """Findings are no failure, except in the check that closes the incident."""
@@ -213,9 +230,18 @@ class Operator:
             return range(1)
         return range(2 if " repair apply " in step.command else 4)  # an apply ends with 1 if it leaves actions out
 
-    def held_back(self) -> bool:
-        lines = [json.loads(line) for receipt in self.desk.rglob("*.receipt") for line in receipt.read_text().splitlines()]
-        return any("held" in (span["outcomes"] or ()) for line in lines for span in line.get("ranges", []))
+    def chose_duplicates(self) -> bool:
+        return any("--duplicates allow" in command for command in self.commands)
+
+    def follow_restore(self, code: int, output: str, host: int | None) -> bool:
+        """kafsck-restore prints its steps only as text. Take their commands next, and report whether there are any."""
+        self.restores.append(output)
+        commands = [command for command in RESTORE_COMMAND.findall(output) if "--duplicates avoid" not in command]
+        if code == REFUSED and len(commands) < 2:  # a repetition alone removes no obstacle
+            return False
+        kinds = {"--reset-groups": "reset-groups", "kafka-topics.sh": "create-topic", "": "restore"}
+        self.todo[:0] = [Step(next(kinds[word] for word in kinds if word in command), command, host=host) for command in commands]
+        return bool(commands)
 
     def save_deleted(self, step: Step, host: int) -> None:
         """Run the command that saves the directories of deleted topics, once for each log directory that has some."""
@@ -241,6 +267,7 @@ class Operator:
             others = [log_dir for log_dir in lab.log_dirs(step.host) if log_dir not in text]
             text = re.sub(r"LOGDIR(\.\.\.)?", " ".join(others), text).replace("broker-N", f"broker-{step.host}")
             text = text.replace(" server.properties", " " + lab.write_config(step.host))
+        text = text.replace("--kafka RELEASE", f"--kafka {self.draw.release}")
         text = text.replace(" METADATA", f" {lab.node_dir(min(lab.voters()))}")
         if "OTHER_DISK" in text:
             (self.folder_on(step.host) / "OTHER_DISK").mkdir(exist_ok=True)
