@@ -93,18 +93,6 @@ func checkResult(d *repair.Done, patched bool) steps.List {
 	return steps.List{s}
 }
 
-// progressFlags returns the flags that tell a later run how far the operator has come. Its steps then restore the export
-// instead of asking for a new one, and finish what the plans have left.
-func progressFlags(export string, plans []string) (flags []string) {
-	if export != "" {
-		flags = []string{"--saved", export}
-	}
-	for _, file := range plans {
-		flags = append(flags, "--applied", file)
-	}
-	return flags
-}
-
 func verdictOnNewInputs(flags ...string) (list steps.List) {
 	addTo(&list, steps.Copy, "copy the log directories", nil, "Put new copies or bundles of all nodes into a folder, %s.", newCopies)
 	s := Inspect("Check them before any broker starts. This prints the remaining steps.", OnPaths(newCopies)("", flags...))

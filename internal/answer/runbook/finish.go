@@ -8,13 +8,11 @@ import (
 
 	"kafsck/finding"
 	"kafsck/incident"
-	"kafsck/internal/admin/kafkacmd"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
-	"kafsck/repair"
 )
 
 const (
@@ -62,44 +60,6 @@ func (r *runbook) inspect(verb, text string) {
 	if verb != r.Verb {
 		r.list = append(r.list, Inspect(text, r.Again(verb)))
 	}
-}
-
-// exports returns the files to restore, newest first. A new export replaces an older one, unless a plan has truncated
-// records in between.
-func (r *runbook) exports() (files []string) {
-	if r.export != "" {
-		files = []string{r.export}
-	}
-	for _, p := range slices.Backward(r.Applied) {
-		truncates := slices.ContainsFunc(p.Plan.Actions, func(a repair.Action) bool { return a.Kind == repair.Truncate })
-		if saved := p.Plan.Saved; saved != "" && truncates && !slices.Contains(files, saved) {
-			files = append(files, saved)
-		}
-	}
-	return files
-}
-
-// restore adds the steps that produce the saved records again.
-func (r *runbook) restore() {
-	for _, file := range r.exports() {
-		r.list = append(r.list, restoreSteps(file)...)
-		r.resetAfterRestore(file)
-	}
-}
-
-func restoreCommand(file string) string {
-	if strings.HasPrefix(file, "-") {
-		file = "./" + file
-	}
-	return visible.Command("kafsck-restore", file, "--bootstrap-server", kafkacmd.Broker)
-}
-
-// restoreSteps returns the steps that send an export to the cluster.
-func restoreSteps(file string) (list steps.List) {
-	addTo(&list, steps.Restore, "restore the records", nil, "Check what would be sent to the cluster. HOST:9092 is any broker.").Command = restoreCommand(file)
-	addTo(&list, steps.Restore, "restore the records", nil, "Send the saved records again. They get new offsets.").
-		Command = restoreCommand(file) + " --execute"
-	return list
 }
 
 // close adds the steps that record the permanent losses, so that later runs report only new ones.

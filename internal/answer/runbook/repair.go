@@ -39,87 +39,6 @@ type Planned struct {
 
 func (p *Planned) hasWork() bool { return p != nil && len(p.Plan.Actions) > 0 && !p.Needless }
 
-// plans returns the applied plans, followed by that of this run.
-func (r *runbook) plans() []Planned {
-	if r.Planned == nil {
-		return r.Applied
-	}
-	return append(slices.Clip(r.Applied), *r.Planned)
-}
-
-// PlanFiles returns the files of the applied plans, followed by that of a new plan if it has one.
-func PlanFiles(applied []Planned, file string) (files []string) {
-	for _, p := range applied {
-		files = append(files, p.File)
-	}
-	if file != "" {
-		files = append(files, file)
-	}
-	return files
-}
-
-// repairedBefore returns the nodes that earlier steps have left stopped. The metadata do not show that a node is down
-// if they were rebuilt, or if the controllers have no majority.
-func (r *runbook) repairedBefore() (nodes []incident.BrokerRef) {
-	for _, x := range r.Case.Disks.Full {
-		if x.Freed {
-			nodes = verdict.Union(nodes, verdict.BrokerNamed(x.Broker)...)
-		}
-	}
-	for _, p := range r.Applied {
-		if nodes = verdict.Union(nodes, changedBy(p.Plan)...); p.Plan.Rebuilt != nil {
-			nodes = verdict.Union(nodes, nodesOf(p.Plan)...)
-		}
-	}
-	return nodes
-}
-
-// save adds a step that exports the records that a start would delete and no repair would restore.
-func (r *runbook) save() {
-	holders := r.restart.Unsaved
-	if hasCommitted(OpenTransactions(r.Applied)) {
-		holders = verdict.Union(holders, r.restart.Stopped...)
-		if hasCommitted(OpenTransactions(slices.DeleteFunc(slices.Clone(r.Applied), func(p Planned) bool { return p.Plan.Saved != r.Saved }))) {
-			r.Saved = "" // that export was made before the plan proved the commits
-		}
-	}
-	if r.SavedInPart && len(holders) > 0 {
-		r.add(steps.Manual, "keep copies", holders, "The export lacks some lost records, which a start deletes. Keep copies of the log directories of %s.", narrate.Brokers(holders))
-	}
-	if len(r.Uncollected) > 0 && r.collectRecords(nil) {
-		r.runAgain()
-		return
-	}
-	if r.export = r.Saved; r.Saved != "" || len(holders) == 0 || r.electsBest() { // electBest has its own export, since its leaders lack different records
-		return
-	}
-	if r.Case.Extension.LacksTails() { // the ends of the logs are needed to know what remains to be saved after the extension
-		return
-	}
-	if r.collectRecords(holders) {
-		r.runAgain()
-		return
-	}
-	r.export = r.Out(lostFile)
-	s := r.add(steps.Save, "save the lost records", holders, "Save the lost records from %s.", narrate.Brokers(holders))
-	s.Command, s.Continues = r.Again("export", "--lost", "--out", r.export), true
-}
-
-// collectRecords adds a step that collects the records which the bundles of the holders lack, and reports whether any
-// do.
-func (r *runbook) collectRecords(holders []incident.BrokerRef) bool {
-	lacking := slices.DeleteFunc(slices.Clone(holders), func(b incident.BrokerRef) bool { return !slices.Contains(r.WithoutRecords, b.Name) })
-	for _, name := range r.Uncollected {
-		lacking = verdict.Union(lacking, verdict.BrokerNamed(name)...)
-	}
-	if len(lacking) > 0 {
-		s := r.add(steps.AddInput, "collect the lost records", lacking, "On %s, collect the lost records, which the bundles lack. LOGDIR... are all log directories of the broker. Remove its old bundle from the folder, and put the new one there.%s",
-			narrate.Brokers(lacking), words.If(len(r.Uncollected) > 0, " If you have done that already, add a larger --tail.", ""))
-		s.Command, s.OnBroker = "kafsck collect LOGDIR... "+words.If(r.QuickBundles, "--quick ", "")+"--with-records --out NEW.kafsck", true
-	}
-	return len(lacking) > 0
-}
-
 // needsExtension reports whether a plan has to extend the replicas. Some may stay short after such a plan, for example
 // because they have diverged, and a second one is of use only if it can add records.
 func (r *runbook) needsExtension() bool {
@@ -308,22 +227,4 @@ func AfterRepair(list steps.List) steps.List {
 		return nil
 	}
 	return list[len(before(steps.Repair))+1:]
-}
-
-// stateFlags returns the flags that describe the cluster, for a command that runs on other paths.
-func (r *runbook) stateFlags() (flags []string) {
-	if r.Stopped {
-		flags = append(flags, "--stopped")
-	}
-	for _, id := range r.restart.Dead {
-		flags = append(flags, "--dead", fmt.Sprint(id))
-	}
-	return append(flags, progressFlags(r.export, r.planFiles())...)
-}
-
-func (r *runbook) planFiles() []string {
-	if r.Planned == nil {
-		return PlanFiles(r.Applied, "")
-	}
-	return PlanFiles(r.Applied, r.Planned.File)
 }

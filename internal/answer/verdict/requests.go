@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"kafsck/incident"
-	"kafsck/internal/base/words"
 	"kafsck/internal/files/bundle"
 )
 
@@ -62,14 +61,6 @@ func (r replacement) String() string {
 	return line
 }
 
-// CopyAdvice returns BetterCopy if a hot copy leaves some range undetermined, and otherwise "".
-func (c *Case) CopyAdvice() string {
-	if c.TornCopies == c.NeedDetail {
-		return ""
-	}
-	return c.Advice.Wait.BetterCopy()
-}
-
 // Collection is a command that collects what a bundle lacks. Broker is empty if it has to run on every broker.
 type Collection struct{ Broker, Command string }
 
@@ -92,13 +83,4 @@ func (c *Case) Collections() (advice string, list []Collection) {
 		list = append(list, Collection{u.Broker.Name, u.Collect})
 	}
 	return "Collect the missing detail, and put the new bundle next to the first ones.", list
-}
-
-// CollectAdvice is Collections with each command as a line of text.
-func (c *Case) CollectAdvice() (advice string, commands []string) {
-	advice, list := c.Collections()
-	for _, x := range list {
-		commands = append(commands, words.If(x.Broker == "", "on each broker", "on broker "+x.Broker)+": "+x.Command)
-	}
-	return advice, commands
 }
