@@ -95,7 +95,7 @@ func (r *runbook) freeSpace() {
 		s.Command, s.OnBroker, s.Continues = visible.Command(slices.Compact(command)...), true, onlyFault
 	}
 	if r.ended = true; !onlyFault {
-		var flags []string
+		flags := progressFlags(r.Saved, nil)
 		for _, b := range brokers {
 			if r.ServerLogs && b.IDKnown { // a copy does not show how much space its broker has
 				flags = append(flags, "--freed", b.String())
