@@ -187,7 +187,7 @@ class Judge:
         twice = [name for name, count in copies.items() if count > 1 + (name in exposed)]
         self.figures["copied-twice"] = len(twice)
         # The copier can only be exact if its commits survive, and its input keeps its identity.
-        sent_again = "deleted" in draw.faults and draw.deleted == "orders" and not draw.adopt
+        sent_again = "deleted" in draw.faults and draw.deleted == "orders" and not any("--adopt" in command for command in operator.commands)
         if "power" in draw.faults or sent_again:
             return
         # An operator who has chosen duplicates may get as many as the restore has stated.
