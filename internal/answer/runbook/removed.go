@@ -122,16 +122,13 @@ func (r *runbook) saveRemoved(topics []verdict.TopicRemains, verb, folder, flag 
 
 // AfterExport returns the steps that send an export of removed records back to the cluster. notes are shown before the
 // restore, and create has the commands that create the topics.
-func AfterExport(file string, notes, create []string, release broker.Version) (list steps.List) {
+func AfterExport(file string, notes, create []string) (list steps.List) {
 	for i, command := range create {
 		addTo(&list, steps.CreateTopic, "create the topics", nil, "%s",
 			words.If(i == 0, "Create the topic again. Its retention is off so that the old records stay; set it and any other settings afterwards.", "Create the next topic.")).Command = command
 	}
 	list = append(list, restoreSteps(file)...)
 	list[0].Text = strings.Join(append(notes, list[0].Text), " ")
-	if len(create) > 0 {
-		list = append(list, undoDeleteDelay(release))
-	}
 	return list
 }
 

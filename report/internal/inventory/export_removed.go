@@ -147,5 +147,5 @@ func (e *Export) removedSteps() steps.List {
 	say(taken, "The name ", " belongs to a new topic, where these records will follow its own. To keep them apart, create another topic and add --to-topic NAME.")
 	say(moved, "If the cluster still has ", " with the same topic id, these replicas were only moved, and nothing needs to be restored.")
 	say(guessed, "For ", ", the numbers of partitions and replicas are those among these inputs; raise them if the topic had more.")
-	return runbook.AfterExport(e.Out, notes, createCommands(create), e.removed[0].release)
+	return runbook.AfterExport(e.Out, notes, createCommands(create))
 }
