@@ -2,6 +2,7 @@ package exportrun
 
 import (
 	"context"
+	"fmt"
 	"slices"
 
 	"kafsck/commitment"
@@ -35,9 +36,15 @@ func (x *Exporter) judgeTransactions(ctx context.Context, p *incident.Partition)
 // committedByPlans returns the transactions of a partition that the applied plans have proved to be committed, but
 // could not end.
 func (x *Exporter) committedByPlans(p *incident.Partition) []repair.CrashTxn {
-	return slices.DeleteFunc(runbook.OpenTransactions(x.Paths.Applied), func(t repair.CrashTxn) bool {
-		return t.Topic != p.Topic || t.Partition != p.Number || t.EndedBy != repair.ByOperator || !t.Committed()
-	})
+	if x.proved == nil {
+		x.proved = map[string][]repair.CrashTxn{}
+		for _, t := range runbook.OpenTransactions(x.Paths.Applied) {
+			if name := fmt.Sprintf("%s-%d", t.Topic, t.Partition); t.EndedBy == repair.ByOperator && t.Committed() {
+				x.proved[name] = append(x.proved[name], t)
+			}
+		}
+	}
+	return x.proved[p.Name]
 }
 
 func (x *Exporter) hasCommittedHanging(p *incident.Partition) bool {

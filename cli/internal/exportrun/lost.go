@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"iter"
 	"maps"
 	"slices"
 	"strings"
@@ -175,21 +174,6 @@ func (x *Exporter) exportLost(ctx context.Context, p *incident.Partition, out *r
 		last != nil && last.Leader != log.Broker.ID && last.LeaderEpoch >= log.Log.LatestEpoch() {
 		x.text.NotLeading = append(x.text.NotLeading, p.Name)
 	}
-	lost := func() iter.Seq2[*export.Record, error] { return x.lostRecords(ctx, sources) }
-	// What is skipped is reported only in the second pass, which writes the records.
-	reporting := make([]*export.Source, len(sources))
-	for i, s := range sources {
-		again := *s
-		reporting[i] = &again
-	}
-	first := true
-	both := func() iter.Seq2[*export.Record, error] {
-		if first {
-			first = false
-			return lost()
-		}
-		return x.lostRecords(ctx, reporting)
-	}
 	against := x.source(p, log, hanging).Everything()
 	if log.Log.FromBundle() || len(log.Log.Unread) > 0 { // records before the divergence cannot be newer than a lost one, so skip them
 		against.From = log.Log.LogEndOffset
@@ -200,7 +184,7 @@ func (x *Exporter) exportLost(ctx context.Context, p *incident.Partition, out *r
 			}
 		}
 	}
-	return x.write(p, out, export.Compare(ctx, both, against), reporting...)
+	return x.write(p, out, compare(ctx, sources, x.keepsLost, against), sources...)
 }
 
 // pastDamage extends a lost range over any damage directly after it, so that the export reports those bytes as skipped.
@@ -214,23 +198,13 @@ func pastDamage(p *incident.Partition, log *replica.Log, to int64) int64 {
 	return to
 }
 
-// lostRecords yields the records of all sources that pass the filters.
-func (x *Exporter) lostRecords(ctx context.Context, sources []*export.Source) iter.Seq2[*export.Record, error] {
-	return func(yield func(*export.Record, error) bool) {
-		for _, s := range sources {
-			for r, err := range s.Records(ctx) {
-				if err == nil && !x.keeps(r) {
-					if !r.Control && r.State != export.Aborted {
-						x.filtered++
-					}
-					continue
-				}
-				if !yield(r, err) || err != nil {
-					return
-				}
-			}
-		}
+// keepsLost applies the filters to a lost record, and counts the restorable records that they drop.
+func (x *Exporter) keepsLost(_ *export.Source, r *export.Record) bool {
+	keeps := x.keeps(r)
+	if !keeps && !r.Control && r.State != export.Aborted {
+		x.filtered++
 	}
+	return keeps
 }
 
 // copyWithRecords returns a copy among the inputs that has the records of a loss. If there is none, remote

@@ -50,7 +50,8 @@ func (x *Exporter) partition(ctx context.Context, p *incident.Partition) error {
 		x.text.LeaveOut(p, why)
 		return nil
 	}
-	src := x.source(p, c, x.hanging(ctx, p))
+	hanging := x.hanging(ctx, p)
+	src := x.source(p, c, hanging)
 	if sharesOnlyName(p, c) {
 		src.At.TopicID, out.TopicID = "", ""
 	}
@@ -107,33 +108,12 @@ func (x *Exporter) partition(ctx context.Context, p *incident.Partition) error {
 	}
 	out.From = sources[0].From
 	x.noteRemoved(p, c, out)
-	parts := []iter.Seq2[*export.Record, error]{recordsOf(ctx, sources)}
-	if branches := x.branchSources(ctx, p, c); len(branches) > 0 {
-		out.Why += ", and the records that a leader change has left only in other directories"
-		parts = append(parts, withoutResent(ctx, branches, src))
+	branches := x.branchSources(p, c, hanging)
+	if len(branches) == 0 {
+		return x.write(p, out, recordsOf(ctx, sources, nil), sources...)
 	}
-	return x.write(p, out, func(yield func(*export.Record, error) bool) {
-		for _, part := range parts {
-			for r, err := range part {
-				if !yield(r, err) {
-					return
-				}
-			}
-		}
-	}, sources...)
-}
-
-// recordsOf yields the records of one source after the other.
-func recordsOf(ctx context.Context, sources []*export.Source) iter.Seq2[*export.Record, error] {
-	return func(yield func(*export.Record, error) bool) {
-		for _, s := range sources {
-			for r, err := range s.Records(ctx) {
-				if !yield(r, err) {
-					return
-				}
-			}
-		}
-	}
+	out.Why += ", and the records that a leader change has left only in other directories"
+	return x.write(p, out, withBranches(ctx, sources, branches, src.Everything()), slices.Concat(sources, branches)...)
 }
 
 func strayCopies(p *incident.Partition) []*incident.Copy {

@@ -72,13 +72,6 @@ func (x *Exporter) exportPicked(ctx context.Context, p *incident.Partition, out 
 	if sources = x.collectedPart(p, sources); len(sources) == 0 {
 		return nil
 	}
-	return x.write(p, out, func(yield func(*export.Record, error) bool) {
-		for _, s := range sources {
-			for r, err := range s.Records(ctx) {
-				if (err != nil || covers(picksOf[s], r.Offset)) && !yield(r, err) {
-					return
-				}
-			}
-		}
-	}, sources...)
+	picked := func(s *export.Source, r *export.Record) bool { return covers(picksOf[s], r.Offset) }
+	return x.write(p, out, recordsOf(ctx, sources, picked), sources...)
 }

@@ -13,6 +13,7 @@ import (
 	"kafsck/internal/files/outfile"
 	"kafsck/internal/formats/receipt"
 	"kafsck/logdir"
+	"kafsck/repair"
 	"kafsck/report"
 )
 
@@ -33,6 +34,7 @@ type Exporter struct {
 	removed       []*receipt.RemovedPartition
 	removedTopics map[string]bool
 	committed     []receipt.CommittedTransaction
+	proved        map[string][]repair.CrashTxn // see committedByPlans
 	tracer        *incident.Tracer
 	pipelines     []*incident.Pipeline
 	text          report.Export
