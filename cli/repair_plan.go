@@ -192,7 +192,7 @@ func runRepairPlan(ctx context.Context, a *console.App, cmd *cobra.Command, args
 		return err
 	}
 	plan.Paths, plan.Manifest, plan.Saved = args, s.scope.Manifest, s.paths.Saved
-	plan.Files = runbook.PlanFiles(s.paths.Applied, o.out)
+	plan.Files = runbook.PlanFiles(append(slices.Clip(s.paths.Applied), runbook.Planned{File: o.out}))
 	if err := repairrun.DropInvalidActions(plan); err != nil {
 		return err
 	}

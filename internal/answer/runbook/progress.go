@@ -16,22 +16,14 @@ func (r *runbook) plans() []Planned {
 	return append(slices.Clip(r.Applied), *r.Planned)
 }
 
-// PlanFiles returns the files of the applied plans, followed by that of a new plan if it has one.
-func PlanFiles(applied []Planned, file string) (files []string) {
-	for _, p := range applied {
-		files = append(files, p.File)
-	}
-	if file != "" {
-		files = append(files, file)
+// PlanFiles returns the files of the plans that have one.
+func PlanFiles(plans []Planned) (files []string) {
+	for _, p := range plans {
+		if p.File != "" {
+			files = append(files, p.File)
+		}
 	}
 	return files
-}
-
-func (r *runbook) planFiles() []string {
-	if r.Planned == nil {
-		return PlanFiles(r.Applied, "")
-	}
-	return PlanFiles(r.Applied, r.Planned.File)
 }
 
 // repairedBefore returns the nodes that earlier steps have left stopped. The metadata do not show that a node is down
@@ -58,7 +50,7 @@ func (r *runbook) stateFlags() (flags []string) {
 	for _, id := range r.restart.Dead {
 		flags = append(flags, "--dead", fmt.Sprint(id))
 	}
-	return append(flags, progressFlags(r.export, r.planFiles())...)
+	return append(flags, progressFlags(r.export, PlanFiles(r.plans()))...)
 }
 
 // progressFlags returns the flags that tell a later run how far the operator has come. Its steps then restore the export

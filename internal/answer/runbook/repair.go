@@ -132,7 +132,7 @@ func (r *runbook) applyPlanned() {
 	case len(p.Forks) > 0 && !p.hasWork():
 		r.chooseHistory()
 	case r.copiesFromLocked(p.Plan):
-		r.list, r.ended = append(r.list, verdictOnNewInputs(progressFlags(r.export, PlanFiles(r.Applied, ""))...)...), true
+		r.list, r.ended = append(r.list, verdictOnNewInputs(progressFlags(r.export, PlanFiles(r.Applied))...)...), true
 		r.list[len(r.list)-2].Text = "The repair needs batches of a running broker, whose files keep changing. " + r.list[len(r.list)-2].Text
 	case p.File == "":
 		r.plan(p.Flags)

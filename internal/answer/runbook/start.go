@@ -60,7 +60,7 @@ func (r *runbook) checkStart() {
 	case !ordered && r.list.Has(steps.Repair): // these inputs do not show the logs that would be elected
 		r.list = append(r.list, verdictOnNewInputs(r.stateFlags()...)...)
 	case !ordered:
-		s := ToElections(&r.Commands, progressFlags(r.export, r.planFiles())...)
+		s := ToElections(&r.Commands, progressFlags(r.export, PlanFiles(r.plans()))...)
 		s.Text = "In every order of starts, Kafka may elect a replica that lacks records. " + s.Text
 		if r.Elections != nil && !r.Elections.Needed() { // the prediction has no advice either
 			s = steps.Step{Kind: steps.Manual, Title: s.Title, Text: "Kafka may elect a replica that lacks records, and these inputs do not show how to prevent that. Name the leaders with --leader PARTITION=ID, and run kafsck again."}

@@ -21,21 +21,25 @@ func OpenTransactions(plans []Planned) (list []repair.CrashTxn) {
 		} else if p.Plan.Rebuilt != nil {
 			open = p.Plan.Rebuilt.Transactions
 		}
-		list = addTransactions(list, open...)
+		list = append(list, open...)
 	}
-	return list
+	return firstOfEach(list)
 }
 
-// addTransactions appends those of more that list does not have yet.
-func addTransactions(list []repair.CrashTxn, more ...repair.CrashTxn) []repair.CrashTxn {
-	for _, t := range more {
-		if !slices.ContainsFunc(list, func(o repair.CrashTxn) bool {
-			return o.Topic == t.Topic && o.Partition == t.Partition && o.First == t.First
-		}) {
-			list = append(list, t)
-		}
+// firstOfEach keeps only the first entry for each transaction.
+func firstOfEach(list []repair.CrashTxn) []repair.CrashTxn {
+	type place struct {
+		topic     string
+		partition int32
+		first     int64
 	}
-	return list
+	seen := map[place]bool{}
+	return slices.DeleteFunc(list, func(t repair.CrashTxn) bool {
+		at := place{t.Topic, t.Partition, t.First}
+		repeated := seen[at]
+		seen[at] = true
+		return repeated
+	})
 }
 
 // hasCommitted reports whether a committed transaction is among those that have to be aborted.
@@ -49,10 +53,10 @@ func (r *runbook) endTransactions() {
 	open := OpenTransactions(r.plans())
 	for _, h := range r.restart.Hanging {
 		if !h.Committed {
-			open = addTransactions(open, repair.CrashTxn{Topic: h.Topic, Partition: h.Partition, First: h.First, Records: h.Records, EndedBy: repair.ByOperator})
+			open = append(open, repair.CrashTxn{Topic: h.Topic, Partition: h.Partition, First: h.First, Records: h.Records, EndedBy: repair.ByOperator})
 		}
 	}
-	if r.export != "" {
+	if open = firstOfEach(open); r.export != "" {
 		open = slices.DeleteFunc(open, repair.CrashTxn.Committed)
 	}
 	if len(open) > maxBrokerSteps && len(r.plans()) == 0 {
