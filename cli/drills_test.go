@@ -9,7 +9,9 @@ import (
 	"strings"
 	"testing"
 
+	"kafsck/cli/internal/repairrun"
 	"kafsck/internal/testing/fixture"
+	"kafsck/repair"
 )
 
 // TestStepsOnRecordedDrills gives the verdict the first evidence of drills whose steps had been wrong.
@@ -32,6 +34,8 @@ func TestStepsOnRecordedDrills(t *testing.T) {
 			want: []string{"add-input", "save"}},
 		{rule: "a missing broker that is down is asked for before any start", recording: "dead-follower",
 			want: []string{"add-input", "plan", "repair"}},
+		{rule: "a broker on which space was freed is started, after a missing one is asked for", recording: "freed-and-dead", flags: []string{"--freed", "4"},
+			want: []string{"add-input"}},
 		{rule: "lost metadata are asked for before any repair", recording: "power", remove: []string{"broker-9", "*/__cluster_metadata-0"}, flags: []string{"--stopped"},
 			want: []string{"add-input"}},
 	} {
@@ -171,6 +175,81 @@ func TestDeletedTopicIsExportedWithBothBranchesOfAnElection(t *testing.T) {
 	}
 	if forks == 0 {
 		t.Error("no offset is exported with the records of two epochs")
+	}
+}
+
+// The steps confirm a plan's truncations after an export, so that export must have records of each truncated range.
+func TestExportCoversPlannedTruncations(t *testing.T) {
+	t.Parallel()
+	for _, recording := range []string{"three-branches", "unclean-and-power"} {
+		dir := drillWithout(t, recording)
+		_, out, _ := kafsck("export", "--lost", dir)
+		saved := map[string][]int64{}
+		for line := range strings.Lines(out) {
+			var r struct {
+				Type, Partition string
+				Offset          int64
+			}
+			if json.Unmarshal([]byte(line), &r) == nil && r.Type == "record" {
+				saved[r.Partition] = append(saved[r.Partition], r.Offset)
+			}
+		}
+		file := filepath.Join(t.TempDir(), "plan.json")
+		kafsck("repair", "plan", "--out", file, dir)
+		plan, err := repairrun.ReadPlan(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		truncations := slices.DeleteFunc(plan.Actions, func(a repair.Action) bool { return a.Kind != repair.Truncate })
+		if len(truncations) == 0 {
+			t.Errorf("%s: nothing is truncated", recording)
+		}
+		for _, a := range truncations {
+			for _, l := range a.Loses {
+				if !slices.ContainsFunc(saved[a.Partition], func(offset int64) bool { return l.From <= offset && offset < l.To }) {
+					t.Errorf("%s: %s loses offsets %d to %d, which the export lacks", recording, a.Dir, l.From, l.To)
+				}
+			}
+		}
+	}
+}
+
+func TestCopiesOfCrashedBrokersCanBeDeclaredStopped(t *testing.T) {
+	t.Parallel()
+	_, out, _ := kafsck("--json", drillWithout(t, "zeroed-without-times"))
+	if !slices.ContainsFunc(printedSteps(t, out), func(s printedStep) bool {
+		return s.Kind == "add-input" && len(s.Instead) == 1 && strings.Contains(s.Instead[0].Command, "--stopped")
+	}) {
+		t.Errorf("no step offers --stopped: %v", printedSteps(t, out))
+	}
+}
+
+func TestDamageInSecondBranchOfDeletedTopicIsReported(t *testing.T) {
+	t.Parallel()
+	dir := drillWithout(t, "deleted-after-election")
+	const segment = "broker-6/d1/state-0/00000000000000000156.log"
+	path := filepath.Join(dir, segment)
+	data, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	data[70] ^= 1 // in the first record, after the header of its batch
+	if err := os.WriteFile(path, data, 0o644); err != nil {
+		t.Fatal(err)
+	}
+	code, out, _ := kafsck("export", "--deleted", dir)
+	var skipped []int64
+	for line := range strings.Lines(out) {
+		var s struct {
+			Type, File string
+			From       int64
+		}
+		if json.Unmarshal([]byte(line), &s) == nil && s.Type == "not-exported" && s.File == segment {
+			skipped = append(skipped, s.From)
+		}
+	}
+	if code != 1 || !slices.Equal(skipped, []int64{156}) {
+		t.Errorf("the exit code is %d, and the batches at %v are reported as skipped", code, skipped)
 	}
 }
 

@@ -149,6 +149,7 @@ type printedStep struct {
 	Kind, Command       string
 	Brokers             []int
 	OnBroker, Continues bool
+	Instead             []struct{ Command string }
 }
 
 func printedSteps(t *testing.T, output string) (list []printedStep) {

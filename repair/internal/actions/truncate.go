@@ -21,7 +21,7 @@ type truncation struct {
 // confirmation, because the dropped records may have been acknowledged.
 //
 // The replica follows the leader named by the metadata or the user. If there is none, it follows two or more replicas
-// that agree, unless it alone has committed records.
+// that agree, unless it alone has committed records or an export would not save them.
 func (w *dirPlanner) divergenceCut() *truncation {
 	if w.copy.State != replica.Live || w.copy.Extra || w.copy.Hot() { // a running follower truncates by itself
 		return nil
@@ -62,6 +62,10 @@ func (w *dirPlanner) divergenceCut() *truncation {
 	if ruled {
 		t.why = fmt.Sprintf("broker %s is the leader (%s), and this log cannot follow it beyond offset %d, where they diverge", w.p.Ruling.Leader.Name, w.p.Ruling.Why, from)
 		return t
+	}
+	// An export saves what the baseline lacks. The steps confirm a truncation because that export has its records.
+	if baseline := w.p.LossBaseline(); baseline == nil || baseline == w.copy {
+		return nil
 	}
 	others := w.agreeingBrokers(from)
 	if len(others) < 2 {
