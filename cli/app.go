@@ -119,6 +119,9 @@ func failedJSON(a *console.App, cmd *cobra.Command, err error) {
 		own = logdir.PathError{Path: strings.Join(cmd.Flags().Args(), " "), Err: err}
 	}
 	j.Errors([]logdir.PathError{own})
+	if f, ok := errors.AsType[*exit.Failure](err); ok {
+		j.Steps(f.Steps)
+	}
 	j.Summary(&report.Scope{Errors: len(a.Unread) + 1}, exitCodeOf(a, err), false)
 }
 

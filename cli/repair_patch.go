@@ -82,6 +82,9 @@ func applyPatch(ctx context.Context, a *console.App, cmd *cobra.Command, patch *
 	if _, failed := errors.AsType[*apply.Failed](err); failed {
 		err = fmt.Errorf("%w. Nothing was changed. Collect or copy this node again, without --quick, and make a new plan", err)
 	}
+	if _, running := errors.AsType[apply.Locked](err); running {
+		return &exit.Failure{Bits: exit.Refused, Err: err, Steps: runbook.BeforePatch(patch.Plan.Patch, o.command(args))}
+	}
 	if err != nil {
 		return applyFailure(ctx, err)
 	}

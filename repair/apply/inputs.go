@@ -119,6 +119,11 @@ func (x *run) checkHashes(ctx context.Context) error {
 // affect the result, so it is needed only if the plan marks it as a source.
 func (x *run) needed(r *root) bool { return r.used || r.Source && len(r.inputs) > 0 }
 
+// Locked wraps the *Refused for a log directory on which a broker is running.
+type Locked struct{ error }
+
+func (l Locked) Unwrap() error { return l.error }
+
 // refuseLive refuses if a broker holds the lock of the log directory.
 func refuseLive(r *root) error {
 	dir, err := rofs.Dir(logDirOf(r.host, r.Partition))
@@ -127,7 +132,7 @@ func refuseLive(r *root) error {
 	}
 	defer rofs.Close(dir)
 	if _, held := (&logdir.LogDir{FS: dir, Root: "."}).LockHolder(); held {
-		return refused("a running broker has locked the log directory of %s; stop the broker, or work on a copy; nothing was written", r.Path)
+		return Locked{refused("a running broker has locked the log directory of %s; stop the broker, or work on a copy; nothing was written", r.Path)}
 	}
 	return nil
 }

@@ -64,6 +64,18 @@ func AfterPatches(d *repair.Done, folder string, patches []repair.Patch) (list s
 	return append(list, afterRepair(d, true)...)
 }
 
+// BeforePatch returns the steps for a patch that has found its broker running, for example after a service manager has
+// restarted it. The patch still refuses if the broker has changed one of its files.
+func BeforePatch(p *repair.Patch, again []string) (list steps.List) {
+	var brokers []incident.BrokerRef
+	if p.Broker != nil {
+		brokers = verdict.BrokerRefs(*p.Broker)
+	}
+	addTo(&list, steps.Stop, "stop the broker", brokers, "Stop this broker, and keep its service manager from starting it again.")
+	addTo(&list, steps.Repair, "apply the patch", brokers, "Apply the patch again.").Command = visible.Command(again...)
+	return list
+}
+
 // afterRepair returns the steps stored in the plan, unless the result differs from the one that they were checked for.
 // patched is set if the repair is applied as patches, so that the inputs do not show its result.
 func afterRepair(d *repair.Done, patched bool) steps.List {

@@ -3,6 +3,8 @@ package exit
 import (
 	"errors"
 	"fmt"
+
+	"kafsck/internal/base/steps"
 )
 
 // Exit bits and codes; see the package comment.
@@ -41,6 +43,8 @@ func (e *UsageError) Hint(format string, args ...any) *UsageError {
 type Failure struct {
 	Bits int
 	Err  error
+	// Steps remove the cause, and repeat the command. Only JSON output lists them, because Err says the same.
+	Steps steps.List
 }
 
 func (f *Failure) Error() string { return f.Err.Error() }
