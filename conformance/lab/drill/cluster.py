@@ -59,6 +59,10 @@ class Cluster(LoadCluster):
     def running(self) -> list[int]:
         return [n for n in self.brokers if self.alive(n) and n not in self.controllers_only]
 
+    def has_quorum(self) -> bool:
+        """Report whether a broker is up, and so are most of the controllers or ZooKeeper."""
+        return bool(self.running()) and 2 * sum(map(self.alive, self.voters())) > len(self.voters())
+
     def kill(self, n: int) -> None:
         super().kill(n)
         self.s["paused"] = [other for other in self.s.get("paused", []) if other != n]

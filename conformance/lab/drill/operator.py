@@ -76,7 +76,7 @@ class Operator:
         self.lab, self.load, self.evidence, self.draw = lab, load, evidence, draw
         self.desk = evidence.desk
         self.todo: list[Step] = []
-        self.waiting: list[Step] = []  # settings that could not be changed while all brokers were down
+        self.waiting: list[Step] = []  # settings that could not be changed while all brokers or most controllers were down
         self.commands: list[str] = []
         self.seen: list[Row] = []  # all JSON lines that kafsck has printed
         self.asked = Step("inspect")  # the command that printed the present list
@@ -96,7 +96,7 @@ class Operator:
             step = self.choose(self.todo.pop(0))
             if len(self.commands) >= MAX_COMMANDS or self.commands.count(step.command) > 5:
                 raise Wrong(f"the steps do not end: {step.command}")
-            if step.kind == "setting" and step.command and not self.lab.running():  # it has to wait for a broker
+            if step.kind == "setting" and step.command and not self.lab.has_quorum():
                 self.waiting.append(step)
                 continue
             self.prepare(step)
@@ -207,6 +207,11 @@ class Operator:
             return
         if step.kind in ("save", "repair") and not steps and re.search("nothing was (written|changed)", output):
             code = REFUSED  # such as for a lack of space
+        if code == REFUSED and step.kind == "repair" and step.host is not None and not steps:  # a patch lists its steps only as JSON
+            printed = [json.loads(line) for line in self.execute(self.filled_in(step) + " --json", step.host)[1].splitlines() if line.startswith("{")]
+            if steps := steps_in(printed, step.host, self.lab.brokers):
+                self.todo[:0] = steps
+                return
         if code == REFUSED and not (steps and step.continues):
             causes = [line["message"] for line in printed if line["type"] == "error"]
             raise Refusal(f"{step.command}: {' '.join(causes) or output[-300:]}")
