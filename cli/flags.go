@@ -157,7 +157,7 @@ func (o *judgeOptions) addKnownFlag(f *pflag.FlagSet) {
 
 func (o *judgeOptions) addServerLogFlags(f *pflag.FlagSet) {
 	f.Var(&o.serverLogs, "server-log", "a broker's server.log, or a folder of such logs; use ID=FILE if the log does not show the broker id (repeatable)")
-	f.Var(&o.freed, "freed", "space has been freed on this broker since its server log reported a full disk (repeatable)")
+	f.Var(&o.freed, "freed", "space has been freed on this broker, which a full disk had stopped (repeatable)")
 	f.StringVar(&o.serverLogZone, "server-log-zone", "UTC", "time `ZONE` for --server-log timestamps that have none, such as +02:00 or Europe/Berlin")
 }
 

@@ -109,7 +109,7 @@ func (s *session) open(cmd *cobra.Command, args []string, in *input.Options, opt
 		return err
 	}
 	s.c.Notes = slices.Concat(s.c.Notes, s.inc.Notes, newerReleaseNote(cmd))
-	s.paths = s.newPaths(cmd, args, in, len(opt.ServerLogs) > 0)
+	s.paths = s.newPaths(cmd, args, in, &opt)
 	return s.readApplied(cmd)
 }
 
@@ -419,15 +419,15 @@ func (s *session) predictStarts(ctx context.Context, opt incident.StartOptions) 
 }
 
 // newPaths returns the settings with which the printers name things and decide how much to show.
-func (s *session) newPaths(cmd *cobra.Command, args []string, in *input.Options, serverLogs bool) *report.Paths {
+func (s *session) newPaths(cmd *cobra.Command, args []string, in *input.Options, opt *incident.Options) *report.Paths {
 	full, _ := cmd.Flags().GetBool("full") // false for a verb without the flag
 	stopped, _ := cmd.Flags().GetBool("stopped")
 	saved, _ := cmd.Flags().GetString("saved")
 	return &report.Paths{
-		Unused: unusedPaths(console.OutsideOf(args)), Unfiltered: unfilteredCommand(cmd, args, in), Saved: saved,
+		Unused: unusedPaths(console.OutsideOf(args)), Unfiltered: unfilteredCommand(cmd, args, in), Saved: saved, Freed: opt.Freed,
 		Typed: input.Locate(s.c), Again: followUpOnDisk(cmd, args, input.UnpackedInputs(s.c, args, brokersOf(cmd)), s.scope.Bundles != ""),
 		Ambiguous: input.AmbiguousNames(s.c, in), Mixed: report.MixedClusters(s.c.Brokers),
-		ServerLogs: serverLogs, Stopped: stopped, ReleaseNamed: cmd.Flags().Changed("kafka"), Full: full, Proof: len(in.Partitions) > 0, OutDir: console.OutsideOf(args),
+		ServerLogs: len(opt.ServerLogs) > 0, Stopped: stopped, ReleaseNamed: cmd.Flags().Changed("kafka"), Full: full, Proof: len(in.Partitions) > 0, OutDir: console.OutsideOf(args),
 		InFull:          fullRunCommand(cmd, args),
 		LacksPartitions: s.lacksPartitions, Locked: input.Locked(s.c), WithoutRecords: input.WithoutRecords(s.c), QuickBundles: input.HasQuickBundle(s.c), Unfinished: input.UnfinishedRepairs(s.c), Newer: newerKafka(s.c.Notes),
 	}

@@ -97,7 +97,7 @@ func (r *runbook) freeSpace() {
 	if r.ended = true; !onlyFault {
 		flags := progressFlags(r.Saved, nil)
 		for _, b := range brokers {
-			if r.ServerLogs && b.IDKnown { // a copy does not show how much space its broker has
+			if b.IDKnown { // otherwise the next run would not know that the broker waits for a start
 				flags = append(flags, "--freed", b.String())
 			}
 		}
@@ -144,7 +144,7 @@ func ForFullDisk(room Room) (list steps.List) {
 		move(room.Move, words.Bytes(room.Unneeded)+" of leftovers and expired segments")
 	}
 	for _, l := range room.Limits {
-		addTo(&list, steps.Setting, "limit "+l.Topic, nil, "Limit %s to %s a partition, which frees %s here and keeps the disk from filling again. Its oldest records are then deleted from all replicas, read or not. If no broker is up, do this right after the start.",
+		addTo(&list, steps.Setting, "limit "+l.Topic, nil, "Limit %s to %s a partition, which frees %s here and keeps the disk from filling again. Its oldest records are then deleted from all replicas, read or not. If no broker is up, or most controllers are down, do this right after the start.",
 			l.Topic, words.Bytes(l.Bytes), words.Bytes(l.Frees)).Command = visible.Command(kafkacmd.SetTopic(room.Release, l.Topic, fmt.Sprint("retention.bytes=", l.Bytes))...)
 		move(l.Move, "the segments of "+l.Topic+" that exceed this limit")
 	}

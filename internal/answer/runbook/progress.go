@@ -29,6 +29,7 @@ func PlanFiles(plans []Planned) (files []string) {
 // repairedBefore returns the nodes that earlier steps have left stopped. The metadata do not show that a node is down
 // if they were rebuilt, or if the controllers have no majority.
 func (r *runbook) repairedBefore() (nodes []incident.BrokerRef) {
+	nodes = slices.DeleteFunc(verdict.BrokerRefs(r.Freed...), r.isRunning)
 	for _, x := range r.Case.Disks.Full {
 		if x.Freed {
 			nodes = verdict.Union(nodes, verdict.BrokerNamed(x.Broker)...)

@@ -28,6 +28,8 @@ type Commands struct {
 	Unfiltered string
 	// These say which flags were given.
 	Stopped, ServerLogs, ReleaseNamed bool
+	// Freed are the brokers on which the operator has freed space.
+	Freed []int32
 	// WithoutRecords names the brokers whose bundles hold no records. QuickBundles is set if one was made with --quick.
 	WithoutRecords []string
 	QuickBundles   bool

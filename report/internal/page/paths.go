@@ -22,6 +22,8 @@ type Paths struct {
 	ServerLogs bool
 	// Stopped is set if --stopped was given.
 	Stopped bool
+	// Freed are the values of --freed.
+	Freed []int32
 	// ReleaseNamed is set if --kafka was given.
 	ReleaseNamed bool
 	// InFull is the command for the full verdict after a run with --quick, else "".
