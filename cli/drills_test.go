@@ -253,6 +253,25 @@ func TestDamageInSecondBranchOfDeletedTopicIsReported(t *testing.T) {
 	}
 }
 
+// The old leader has the COMMIT marker at offset 69. The new leader has the same records, followed by an ABORT.
+func TestDeletedTopicKeepsOutcomeOfTransactionAcrossElection(t *testing.T) {
+	t.Parallel()
+	_, out, _ := kafsck("export", "--deleted", "--partition", "ledger-1", drillWithout(t, "deleted-transactions"))
+	var states []string
+	for line := range strings.Lines(out) {
+		var r struct {
+			Type, TransactionState string
+			Offset                 int64
+		}
+		if json.Unmarshal([]byte(line), &r) == nil && r.Type == "record" && 65 <= r.Offset && r.Offset < 69 {
+			states = append(states, r.TransactionState)
+		}
+	}
+	if !slices.Equal(states, slices.Repeat([]string{"committed"}, 4)) {
+		t.Errorf("offsets 65 to 68 are exported as %v", states)
+	}
+}
+
 // drillWithout unpacks the evidence of a drill, and removes some of it.
 func drillWithout(t *testing.T, recording string, patterns ...string) string {
 	dir := fixture.Unpack(t, "drills/"+recording)

@@ -3,9 +3,11 @@ package exportrun
 import (
 	"context"
 	"iter"
+	"slices"
 
 	"kafsck/export"
 	"kafsck/incident"
+	"kafsck/replica"
 )
 
 // branchSources returns the records of a deleted topic that c lacks because of an unclean election. No other export
@@ -27,7 +29,17 @@ func (x *Exporter) branchSources(p *incident.Partition, c *incident.Copy, hangin
 func withBranches(ctx context.Context, sources, branches []*export.Source, main *export.Source) iter.Seq2[*export.Record, error] {
 	compared := compare(ctx, branches, nil, main)
 	return func(yield func(*export.Record, error) bool) {
+		ended, err := endedInBranches(ctx, branches)
+		if err != nil {
+			yield(nil, err)
+			return
+		}
 		for r, err := range recordsOf(ctx, sources, nil) {
+			if err == nil && r.Transactional && !r.Control {
+				if i := slices.IndexFunc(ended, func(t endedTransaction) bool { return t.has(r) }); i >= 0 {
+					r.State = ended[i].state
+				}
+			}
 			if !yield(r, err) || err != nil {
 				return
 			}
@@ -44,4 +56,40 @@ func withBranches(ctx context.Context, sources, branches []*export.Source, main 
 			}
 		}
 	}
+}
+
+// endedTransaction is a transaction that began before a branch, and whose marker is in that branch. The main log has
+// its first records, but they got the outcome of the producer's next transaction there.
+type endedTransaction struct {
+	producer int64
+	from, to int64 // its offsets before the branch
+	log      *replica.Log
+	state    export.TransactionState
+}
+
+// has compares the leader epochs too, because the main log may have other records at the same offsets.
+func (t *endedTransaction) has(r *export.Record) bool {
+	return r.ProducerID == t.producer && t.from <= r.Offset && r.Offset < t.to && r.LeaderEpoch == t.log.Lineage.At(r.Offset)
+}
+
+func endedInBranches(ctx context.Context, branches []*export.Source) (list []endedTransaction, err error) {
+	for _, b := range branches {
+		if b.Log.Txns == nil || !b.Log.Txns.Any() {
+			continue
+		}
+		for t, err := range b.Log.TransactionsSince(ctx, b.From) {
+			if err != nil {
+				return nil, err
+			}
+			if t.State == replica.TransactionOpen || t.Doubtful() || t.First < 0 || !t.Across(b.From) {
+				continue
+			}
+			state := export.Committed
+			if t.State == replica.TransactionAborted {
+				state = export.Aborted
+			}
+			list = append(list, endedTransaction{t.ProducerID, t.First, b.From, b.Log, state})
+		}
+	}
+	return list, nil
 }
