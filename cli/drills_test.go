@@ -36,6 +36,10 @@ func TestStepsOnRecordedDrills(t *testing.T) {
 			want: []string{"add-input", "plan", "repair"}},
 		{rule: "a broker on which space was freed is started, after a missing one is asked for", recording: "freed-and-dead", flags: []string{"--freed", "4"},
 			want: []string{"add-input"}},
+		{rule: "a broker that is down is asked for before a deleted topic is created again", recording: "deleted-and-dead",
+			want: []string{"setting", "add-input"}},
+		{rule: "an incomplete copy of a running follower does not delay the export", recording: "torn-follower",
+			want: []string{"add-input", "inspect"}},
 		{rule: "lost metadata are asked for before any repair", recording: "power", remove: []string{"broker-9", "*/__cluster_metadata-0"}, flags: []string{"--stopped"},
 			want: []string{"add-input"}},
 	} {

@@ -96,11 +96,15 @@ const kraft, zooKeeper = "a controller's __cluster_metadata-0", "ZooKeeper's ver
 // addNewerCopies asks for the inputs that show whether a broker crashed or was copied while running.
 func (r *runbook) addNewerCopies() {
 	var s *steps.Step
+	torn := r.Case.TornCopies - r.Case.NeedDetail
+	if len(r.restart.Unsaved) > 0 { // a running follower has already truncated its log, so a new copy of it would save no more
+		torn -= r.Case.TornFollowers
+	}
 	switch w := &r.Wait; {
 	case len(w.MayBeDown) > 0:
 		what := words.If(w.HasZooKeeper, "new copies of the stopped brokers", words.If(w.ZooKeeper, zooKeeper, kraft)+", copied a minute after the logs,")
 		s = r.add(steps.AddInput, "add newer metadata", w.MayBeDown, "Add %s and run this again. The logs of %s were either cut by a crash or copied while running.", what, narrate.Brokers(w.MayBeDown))
-	case r.Case.TornCopies > r.Case.NeedDetail:
+	case torn > 0:
 		s = r.add(steps.AddInput, "copy again", nil, "A copy of a running broker can lack records that were never lost. Take new copies, from stopped brokers or from snapshots of their volumes, and run this again.")
 	}
 	if s != nil && !r.Stopped && (len(r.Wait.MayBeDown) > 0 || len(r.HotCopies) == 0) {

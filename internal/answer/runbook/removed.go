@@ -40,6 +40,13 @@ func (r *runbook) deletedByUsers() []verdict.TopicRemains {
 	return slices.DeleteFunc(r.Case.Remains.Topics(incident.RemovedWithTopic), func(t verdict.TopicRemains) bool { return verdict.IsInternal(t.Topic) })
 }
 
+// deletedWhileDown reports whether a topic was deleted, and a broker is down whose disk is not among the inputs. That
+// disk may be dead, and the topic must then not be created on it again.
+func (r *runbook) deletedWhileDown() bool {
+	isAbsent := func(b incident.BrokerRef) bool { return b.Known && slices.Contains(r.Case.Seen.Absent, b.ID) }
+	return slices.ContainsFunc(r.restart.Stopped, isAbsent) && len(r.deletedByUsers()) > 0
+}
+
 // recoverDeleted adds the steps that bring back deleted topics. If there is another incident, saveDeleted handles those
 // topics instead.
 func (r *runbook) recoverDeleted() {

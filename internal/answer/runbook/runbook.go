@@ -142,7 +142,8 @@ func Steps(s State) steps.List {
 // isIncident reports whether anything is wrong. Brokers that are merely stopped need no steps.
 func (r *runbook) isIncident() bool {
 	c := r.Case
-	return c.Class() > verdict.Warning || c.Extension.Needed || len(r.restart.Dead)+len(r.Applied)+len(r.repairedBefore()) > 0 || r.lacksMetadata() || r.needsPlan() || r.electsBest()
+	return c.Class() > verdict.Warning || c.Extension.Needed || len(r.restart.Dead)+len(r.Applied)+len(r.repairedBefore()) > 0 || r.lacksMetadata() || r.needsPlan() || r.electsBest() ||
+		r.deletedWhileDown()
 }
 
 // keepStopped returns the first steps. They name the brokers that must wait for an earlier step.

@@ -41,6 +41,8 @@ type Case struct {
 	Empty bool
 	// TornCopies is the number of partitions that a hot copy leaves undetermined.
 	TornCopies int
+	// TornFollowers is how many of those partitions are undetermined only in the copies of followers.
+	TornFollowers int
 	// NeedDetail is how many of those partitions are undetermined only because a bundle lacks detail.
 	// RequestCount is the number of collect commands that would add the detail, and Requests has the first few.
 	NeedDetail, RequestCount int
@@ -108,6 +110,9 @@ func (c *Case) Add(p *incident.Partition) Partition {
 		if slices.ContainsFunc(p.Undetermined, func(u incident.Undetermined) bool { return !u.Unreadable }) {
 			c.TornCopies++
 			c.addRequests(p)
+			if onlyFollowersAreTorn(p) {
+				c.TornFollowers++
+			}
 		}
 		if v.Leader != Undetermined {
 			c.counts[Undetermined]++

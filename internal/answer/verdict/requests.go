@@ -84,3 +84,10 @@ func (c *Case) Collections() (advice string, list []Collection) {
 	}
 	return "Collect the missing detail, and put the new bundle next to the first ones.", list
 }
+
+// onlyFollowersAreTorn reports whether the leader's copy is complete, and no bundle lacks detail.
+func onlyFollowersAreTorn(p *incident.Partition) bool {
+	leader := p.Ruling.Leader
+	return p.Ruling.Judged && leader != nil && !p.Ruling.Guess && p.PendingCrash() == nil &&
+		!slices.ContainsFunc(p.Undetermined, func(u incident.Undetermined) bool { return u.Broker == *leader || u.Collect != "" })
+}
