@@ -104,8 +104,7 @@ class Faults:
                 self.resume()
         self.load.wait_rounds(self.draw.random("isolation").randint(4, 9))
         lab.within(15, lambda: all(state["isr"] != [leader] for state in lab.states() if state["topic"].startswith("__")))
-        if self.first_partition()["isr"] != [leader]:
-            raise RuntimeError(f"broker {leader} is not alone in the ISR of {self.first_partition()}")
+        lab.until(f"broker {leader} alone in the ISR", lambda: self.first_partition()["isr"] == [leader], 15, 0.5)  # a resumed broker may answer with old metadata
 
     def stall(self, brokers: list[int]) -> None:
         for n in brokers:
