@@ -187,7 +187,7 @@ func (j judge) beforeFirstStart(state *kraft.Change) {
 	if len(live) == 0 || slices.ContainsFunc(live, intact) {
 		return
 	}
-	c := model.Crash{Pending: true, Leader: -1, LeaderEpoch: -1, MayLead: state.ISR, Single: len(state.Replicas) == 1}
+	c := model.Crash{TimeMs: -1, Pending: true, Leader: -1, LeaderEpoch: -1, MayLead: state.ISR, Single: len(state.Replicas) == 1}
 	for _, id := range state.ISR {
 		c.Processes = append(c.Processes, model.Process{Broker: id, BrokerEpoch: -1})
 	}

@@ -48,7 +48,8 @@ const (
 type Crash struct {
 	// Processes are the broker processes that crashed, sorted by broker id. They identify the crash; see Same.
 	Processes []Process
-	// TimeMs is when the controller noticed the crash. If Recorded is false, it is the time of the newest metadata.
+	// TimeMs is when the controller noticed the crash. If Recorded is false, it is the time of the newest metadata,
+	// or -1 if those were rebuilt.
 	TimeMs int64
 	// Recorded is false if the controllers went down too and the metadata still name a leader.
 	Recorded bool
