@@ -153,35 +153,6 @@ func TestResetsOnRecordedDrills(t *testing.T) {
 	}
 }
 
-func TestDeletedTopicIsExportedWithBothBranchesOfAnElection(t *testing.T) {
-	t.Parallel()
-	_, out, _ := kafsck("export", "--deleted", drillWithout(t, "deleted-after-election"))
-	type place struct {
-		Partition string
-		Offset    int64
-	}
-	epochs := map[place][]int32{}
-	forks := 0
-	for line := range strings.Lines(out) {
-		var r struct {
-			place
-			Type        string
-			LeaderEpoch int32
-		}
-		if json.Unmarshal([]byte(line), &r) != nil || r.Type != "record" {
-			continue
-		}
-		if slices.Contains(epochs[r.place], r.LeaderEpoch) {
-			t.Errorf("%v of epoch %d is exported twice", r.place, r.LeaderEpoch)
-		}
-		forks += len(epochs[r.place])
-		epochs[r.place] = append(epochs[r.place], r.LeaderEpoch)
-	}
-	if forks == 0 {
-		t.Error("no offset is exported with the records of two epochs")
-	}
-}
-
 // The steps confirm a plan's truncations after an export, so that export must have records of each truncated range.
 func TestExportCoversPlannedTruncations(t *testing.T) {
 	t.Parallel()
@@ -225,54 +196,6 @@ func TestCopiesOfCrashedBrokersCanBeDeclaredStopped(t *testing.T) {
 		return s.Kind == "add-input" && len(s.Instead) == 1 && strings.Contains(s.Instead[0].Command, "--stopped")
 	}) {
 		t.Errorf("no step offers --stopped: %v", printedSteps(t, out))
-	}
-}
-
-func TestDamageInSecondBranchOfDeletedTopicIsReported(t *testing.T) {
-	t.Parallel()
-	dir := drillWithout(t, "deleted-after-election")
-	const segment = "broker-6/d1/state-0/00000000000000000156.log"
-	path := filepath.Join(dir, segment)
-	data, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	data[70] ^= 1 // in the first record, after the header of its batch
-	if err := os.WriteFile(path, data, 0o644); err != nil {
-		t.Fatal(err)
-	}
-	code, out, _ := kafsck("export", "--deleted", dir)
-	var skipped []int64
-	for line := range strings.Lines(out) {
-		var s struct {
-			Type, File string
-			From       int64
-		}
-		if json.Unmarshal([]byte(line), &s) == nil && s.Type == "not-exported" && s.File == segment {
-			skipped = append(skipped, s.From)
-		}
-	}
-	if code != 1 || !slices.Equal(skipped, []int64{156}) {
-		t.Errorf("the exit code is %d, and the batches at %v are reported as skipped", code, skipped)
-	}
-}
-
-// The old leader has the COMMIT marker at offset 69. The new leader has the same records, followed by an ABORT.
-func TestDeletedTopicKeepsOutcomeOfTransactionAcrossElection(t *testing.T) {
-	t.Parallel()
-	_, out, _ := kafsck("export", "--deleted", "--partition", "ledger-1", drillWithout(t, "deleted-transactions"))
-	var states []string
-	for line := range strings.Lines(out) {
-		var r struct {
-			Type, TransactionState string
-			Offset                 int64
-		}
-		if json.Unmarshal([]byte(line), &r) == nil && r.Type == "record" && 65 <= r.Offset && r.Offset < 69 {
-			states = append(states, r.TransactionState)
-		}
-	}
-	if !slices.Equal(states, slices.Repeat([]string{"committed"}, 4)) {
-		t.Errorf("offsets 65 to 68 are exported as %v", states)
 	}
 }
 

@@ -88,7 +88,23 @@ func (w *walk) end(next int64) error {
 		}
 	}
 	w.missing(next, min(w.To, w.Log.LogEndOffset))
+	if w.Lost == nil && w.To >= w.Log.LogEndOffset {
+		w.junkAtEnd()
+	}
 	return nil
+}
+
+// junkAtEnd reports the unreadable bytes after the last batch. They may have been records, although no later batch shows
+// that offsets are missing.
+func (w *walk) junkAtEnd() {
+	for _, a := range w.Log.Anomalies.Kept {
+		after := w.met && (a.Segment > w.seg || a.Segment == w.seg && a.Position >= w.position) || w.Log.Empty()
+		if w.Skipped != nil && a.Kind == replica.JunkBytes && after {
+			x := Skipped{Place: w.At, Length: a.Length, From: w.Log.LogEndOffset, To: w.Log.LogEndOffset, Reason: "unreadable bytes at the end of the log, so another replica may have more records"}
+			x.File, x.Position = w.Log.Segments[a.Segment].Log.Path, a.Position
+			w.Skipped(x)
+		}
+	}
 }
 
 // Everything returns a copy of s that covers all records of the log.

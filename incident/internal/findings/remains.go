@@ -6,6 +6,7 @@ import (
 
 	"kafsck/incident/internal/model"
 	"kafsck/internal/admin/clusterstate"
+	"kafsck/internal/files/bundle"
 	"kafsck/replica"
 )
 
@@ -30,7 +31,8 @@ func remainsOfTopic(p *model.Partition, why model.Removal, copies []*model.Copy)
 		return nil
 	}
 	fullest := model.Fullest(copies)
-	r := &model.Remains{Why: why, NameTaken: p.NameTaken, InBundle: fullest.Log.Partition.Collected != nil, Diverged: len(model.Branches(fullest, copies)) > 0}
+	r := &model.Remains{Why: why, NameTaken: p.NameTaken, Diverged: len(model.Branches(fullest, copies)) > 0}
+	r.InBundle = fullest.Log.Lacks(0, fullest.Log.LogEndOffset, bundle.Records) != nil
 	if t := p.Metadata.Topic; t != nil {
 		r.DeletedMs = max(t.RemovedMs, 0)
 	}

@@ -206,7 +206,8 @@ func (e *Export) Print(w io.Writer) error {
 		fmt.Fprintf(&b, "DAMAGED  %s; %s could not be exported, about %s, and %s missing from the log\n", what, words.Count(skipped, "byte range", "byte ranges"),
 			words.Count(skippedOf, "offset", "offsets"), words.Count(missingOf, "offset is", "offsets are"))
 	case skipped > 0:
-		fmt.Fprintf(&b, "DAMAGED  %s; %s could not be exported, about %s\n", what, words.Count(skipped, "byte range", "byte ranges"), words.Count(skippedOf, "offset", "offsets"))
+		fmt.Fprintf(&b, "DAMAGED  %s; %s could not be exported%s\n", what, words.Count(skipped, "byte range", "byte ranges"),
+			words.If(skippedOf > 0, ", about "+words.Count(skippedOf, "offset", "offsets"), ""))
 	case e.Lost && records == 0 && e.noCopy() > 0:
 		fmt.Fprintf(&b, "NOTHING TO EXPORT  no copy among these inputs has the lost records\n")
 	case missing > 0:

@@ -64,8 +64,8 @@ func (e *Export) AddExported(p *incident.Partition, why incident.Removal) {
 		at, e.removed = len(e.removed), append(e.removed, newRemovedTopic(p, why))
 	}
 	old, replicas := &e.removed[at].old, len(p.Directories())
-	if last := p.Metadata.Last(); last != nil {
-		replicas = len(last.Replicas)
+	if n := len(p.Changes); n > 0 { // Metadata.Last has nothing for a deleted topic
+		replicas = len(p.Changes[n-1].Replicas)
 	}
 	old.Partitions, old.Replicas = max(old.Partitions, p.Number+1), max(old.Replicas, replicas)
 	old.LooksCompacted = old.LooksCompacted || p.Compacted()
