@@ -189,6 +189,23 @@ func TestExportCoversPlannedTruncations(t *testing.T) {
 	}
 }
 
+// The extension makes the logs equal, and they then look like those of running brokers.
+func TestBundlesAfterExtensionStillShowTheCrash(t *testing.T) {
+	t.Parallel()
+	dir, plan := filepath.Join(fixture.Unpack(t, "crashes/combined-3.9"), "power"), filepath.Join(t.TempDir(), "plan.json")
+	kafsck("repair", "plan", "--out", plan, dir)
+	if code, _, errs := kafsck("repair", "apply", plan, "--in-place", "--confirm", "extend"); code > 1 {
+		t.Fatal(errs)
+	}
+	bundles := t.TempDir()
+	for _, node := range glob(t, dir, "broker-[0-9]") {
+		kafsck("collect", "--out", filepath.Join(bundles, filepath.Base(node)+".kafsck"), node)
+	}
+	if code, out, _ := kafsck("--json", bundles); code == 0 || !strings.Contains(out, `{"type":"crash"`) {
+		t.Errorf("the exit code is %d, and no crash is reported", code)
+	}
+}
+
 func TestCopiesOfCrashedBrokersCanBeDeclaredStopped(t *testing.T) {
 	t.Parallel()
 	_, out, _ := kafsck("--json", drillWithout(t, "zeroed-without-times"))

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"kafsck/incident"
 	"kafsck/logdir"
@@ -97,30 +98,44 @@ func RepairedAfterCrash(c *logdir.Case) bool {
 	for _, z := range c.ZooKeeper {
 		state = append(state, z.Files...)
 	}
-	reports := map[string]bool{}
+	var repaired time.Time
+	seen := map[string]time.Time{}
 	for _, b := range c.Brokers {
 		for _, d := range b.Dirs {
 			if d.Metadata != nil {
 				state = slices.AppendSeq(state, d.Metadata.AllFiles())
 			}
-			if d.HostPath == "" || d.Archived() {
-				continue
-			}
-			for _, name := range slices.Concat(apply.Reports(d.HostPath), reportsAbove(d.HostPath)) {
-				reports[name] = true
+			if at := lastCrashRepair(d, seen); at.After(repaired) {
+				repaired = at
 			}
 		}
 	}
-	for name := range reports {
-		info, err := os.Lstat(name)
-		if err != nil || slices.ContainsFunc(state, func(f *logdir.File) bool { return f.ModTime.After(info.ModTime()) }) {
-			continue
+	return !repaired.IsZero() && !slices.ContainsFunc(state, func(f *logdir.File) bool { return f.ModTime.After(repaired) })
+}
+
+// LastCrashRepair returns when a log directory was last repaired after a crash, or the zero time.
+func LastCrashRepair(d *logdir.LogDir) time.Time { return lastCrashRepair(d, map[string]time.Time{}) }
+
+// lastCrashRepair keeps the result for each report in seen, because all log directories may share one large report.
+func lastCrashRepair(d *logdir.LogDir, seen map[string]time.Time) (last time.Time) {
+	if d.Collected != nil && d.Collected.LogDir.RepairedMs > 0 && !d.InUse() {
+		return time.UnixMilli(d.Collected.LogDir.RepairedMs)
+	}
+	if d.HostPath == "" || d.Archived() {
+		return last
+	}
+	for _, name := range slices.Concat(apply.Reports(d.HostPath), reportsAbove(d.HostPath)) {
+		at, known := seen[name]
+		if info, err := os.Lstat(name); !known && err == nil {
+			if done := readDone(name); done.Plan != nil && done.Plan.AfterCrash != nil {
+				at = info.ModTime()
+			}
 		}
-		if d := readDone(name); d.Plan != nil && d.Plan.AfterCrash != nil {
-			return true
+		if seen[name] = at; at.After(last) {
+			last = at
 		}
 	}
-	return false
+	return last
 }
 
 // reportsAbove returns the paths at which a repair with --out may have left its report for a log directory.
