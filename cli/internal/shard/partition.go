@@ -3,6 +3,7 @@ package shard
 import (
 	"cmp"
 	"errors"
+	"path"
 	"slices"
 
 	"kafsck/finding"
@@ -27,6 +28,8 @@ type savedCopy struct {
 	Copy     incident.Copy
 	Err      string
 	Segments []savedSegment
+	// Dir and TypedDir name the folder of the segments, for a command that would otherwise list many of them.
+	Dir, TypedDir string `cbor:",omitempty"`
 }
 
 type savedSegment struct {
@@ -62,8 +65,12 @@ func savePartition(p *incident.Partition, clusters []*incident.Cluster, typed fu
 				seg := savedSegment{BaseOffset: s.BaseOffset, Suffix: s.Suffix, Size: s.Log.Size}
 				if len(p.Losses) > 0 {
 					seg.Path, seg.Typed = s.Log.Path, typed(s.Log.Path)
+					x.Dir = path.Dir(seg.Path)
 				}
 				x.Segments = append(x.Segments, seg)
+			}
+			if x.Dir != "" {
+				x.TypedDir = typed(x.Dir)
 			}
 		}
 		saved.Copies = append(saved.Copies, x)
@@ -106,6 +113,7 @@ func (s *partition) restore(clusters []*incident.Cluster, typed map[string]strin
 			continue
 		}
 		c.Log.Source = replica.Source{State: c.State, Partition: &logdir.Partition{Topic: p.Topic, Partition: p.Number, Dir: c.Dir}}
+		typed[x.Dir] = x.TypedDir
 		for _, seg := range x.Segments {
 			c.Log.Segments = append(c.Log.Segments, &logdir.Segment{BaseOffset: seg.BaseOffset, Suffix: seg.Suffix, Log: &logdir.File{Path: seg.Path, Size: seg.Size}})
 			typed[seg.Path] = seg.Typed
