@@ -84,6 +84,8 @@ func (x *run) locateRoots() (written []*root, err error) {
 			if r.host = filepath.Join(r.host, filepath.Base(r.Path)); isNew && err == nil {
 				x.created, err = append(x.created, r.host), makeInherited(x.sys, r.host)
 			}
+		} else if entries, err := os.ReadDir(r.host); isNew && x.l.plan.Patch == nil && err == nil && len(entries) == 0 {
+			x.created = append(x.created, r.host) // the plan did not find it, so a run that was killed before its journal has created it
 		}
 		switch {
 		case errors.Is(err, fs.ErrNotExist) && isNew:
