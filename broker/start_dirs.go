@@ -43,7 +43,8 @@ func (s *starter) highWatermarks(d *StartedDir) {
 		return
 	}
 	for _, sp := range d.Partitions {
-		if st := sp.Partition.State; (st == logdir.Live || st == logdir.Future) && sp.Loaded != nil && sp.Loaded.Outcome == OK {
+		loads := sp.Err != nil || sp.Loaded != nil && sp.Loaded.Outcome == OK // a replica that was not read fails in one way or the other
+		if st := sp.Partition.State; (st == logdir.Live || st == logdir.Future) && loads {
 			d.offline(f.File.Path, "%s is malformed, so no replica in this directory can become leader or follower: %s", f.File.Name, f.Malformed)
 			return
 		}
