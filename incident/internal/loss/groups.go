@@ -161,7 +161,7 @@ func (j *Finder) groupsUnknown() string {
 	case len(g.Errors) > 0:
 		return fmt.Sprintf("a copy of __consumer_offsets could not be read: %v", g.Errors[0])
 	case skipped > 0:
-		return fmt.Sprintf("%s batches or byte ranges of __consumer_offsets are damaged", words.Comma(skipped))
+		return "parts of __consumer_offsets are damaged"
 	case len(g.Undecoded) > 0:
 		return fmt.Sprintf("%s records of __consumer_offsets could not be decoded: %s", words.Comma(g.Undecoded[0].Count), g.Undecoded[0].Reason)
 	}

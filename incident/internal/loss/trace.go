@@ -59,6 +59,9 @@ func markUnclassified(leader *model.Copy, losses []model.Loss) (err error) {
 
 // transactionsNear reports whether a log has transactional batches around an offset.
 func transactionsNear(c *model.Copy, offset int64) (bool, error) {
+	if l := c.Log; l.Txns != nil && !l.Txns.Any() && len(l.Unread) == 0 { // a bundle might lack the batch headers
+		return false, nil
+	}
 	for b, err := range c.Content().Blocks(min(offset, c.Log.LogEndOffset)-nearFork, offset+nearFork) {
 		if err != nil || b.Whole() && !b.Legacy && b.Attributes.Transactional() {
 			return err == nil, err
