@@ -1,6 +1,7 @@
 package collect_test
 
 import (
+	"encoding/json"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -62,13 +63,17 @@ func TestBundlesGiveTheAnswersOfDirectories(t *testing.T) {
 	})
 }
 
-// comparable leaves out the lines that name the inputs, and the wording of findings, which may quote masked bytes.
+// comparable leaves out the lines that name the inputs, and the wording of findings, which may quote masked bytes. Of a
+// failing start it keeps the broker: how the start fails depends on the contents of the logs, which a bundle lacks.
 func comparable(r result) (out []line) {
 	for text := range strings.Lines(strings.ReplaceAll(r.out, ".kafsck", "")) {
 		switch kind := strings.Split(text, `"`)[3]; kind {
 		case "note", "error", "step", "summary":
 		case "finding":
 			text, _, _ = strings.Cut(text, `"summary"`)
+			out = append(out, line{text: text})
+		case "predicted-broker-start", "predicted-start":
+			text, _, _ = strings.Cut(text, `"outcome"`)
 			fallthrough
 		default:
 			out = append(out, line{text: text})
@@ -77,7 +82,7 @@ func comparable(r result) (out []line) {
 	return out
 }
 
-// With next to no detail a partition is either judged right or undetermined, and a second round settles it.
+// With next to no detail a partition is either judged right or undetermined, and at most two more rounds settle it.
 func TestLittleDetailIsNeverWrong(t *testing.T) {
 	eachStage(t, func(t *testing.T, stage string) {
 		bundles, want := collectAll(t, stage, "--detail", "1KiB"), kafsck(t, "--json", stage).lines(conclusions...)
@@ -92,7 +97,14 @@ func TestLittleDetailIsNeverWrong(t *testing.T) {
 		}
 
 		secondRound(t, stage, bundles, first)
-		sameLines(t, "second round", kafsck(t, "--json", bundles).lines(conclusions...), want)
+		last := kafsck(t, "--json", bundles)
+		// The added detail may reveal a crash or a second fork, which calls for other comparisons.
+		if slices.ContainsFunc(last.lines("undetermined"), func(l line) bool { return l.Collect != "" }) {
+			neverWrong(t, last, want)
+			collectInto(t, stage, bundles, ".more", "--missing", write(t, filepath.Join(t.TempDir(), "verdict.jsonl"), []byte(last.out)))
+			last = kafsck(t, "--json", bundles)
+		}
+		sameLines(t, "last round", last.lines(conclusions...), want)
 	})
 }
 
@@ -108,8 +120,20 @@ func neverWrong(t *testing.T, got result, want []line) {
 	isOpen := func(l line) bool { return open[l.Partition] }
 	sameLines(t, "settled partitions", slices.DeleteFunc(got.lines(conclusions...), isOpen), slices.DeleteFunc(slices.Clone(want), isOpen))
 	for _, l := range got.lines("loss") {
-		if !slices.Contains(want, l) {
+		if !slices.Contains(want, l) && !(open[l.Partition] && slices.ContainsFunc(want, func(w line) bool { return isPartOf(l, w) })) {
 			t.Errorf("a loss that the directories do not show: %.400s", l.text)
 		}
 	}
+}
+
+// isPartOf reports whether a loss has only offsets of another one, with the same grade.
+func isPartOf(part, all line) bool {
+	var a, b struct {
+		Type, Partition, Committed string
+		From, To                   *int64
+	}
+	if json.Unmarshal([]byte(part.text), &a) != nil || json.Unmarshal([]byte(all.text), &b) != nil || slices.Contains([]*int64{a.From, a.To, b.From, b.To}, nil) {
+		return false
+	}
+	return a.Type == b.Type && a.Partition == b.Partition && a.Committed == b.Committed && *b.From <= *a.From && *a.To <= *b.To
 }
