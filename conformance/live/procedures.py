@@ -8,6 +8,7 @@ import json
 import os
 import re
 import shlex
+import shutil
 import subprocess
 import sys
 import time
@@ -87,19 +88,25 @@ def fork(site: Site) -> None:
         site.produce("forked", "second-", 5, partition=p)
 
 
-def follow_step(site: Site, step: str) -> None:
-    if found := re.match(r"Stop broker (\d+)\.", step):
-        site.stop(int(found[1]))
-    elif found := re.match(r"Start broker (\d+)\.", step):
-        site.start_broker(int(found[1]))
-    elif step.startswith("When all replicas are back in the ISR"):
+def follow_step(site: Site, step: dict[str, Any], copy: str) -> None:
+    kind = step["kind"]
+    if kind in ("restore", "reset-groups", "close"):  # the drill takes these steps
+        return
+    assert kind in ("keep-stopped", "setting", "stop", "copy", "save", "start", "elect", "inspect", "undo-setting"), step
+    for n in step["brokers"] if kind == "stop" else []:
+        site.stop(n)
+    for n in step["brokers"] if kind == "start" else []:
+        site.start_broker(n)
+    if kind == "copy" and step["brokers"]:
+        shutil.rmtree(copy)
+        site.snapshot(copy)
+    if kind == "undo-setting":
         wait_in_sync(site)
-    else:
-        assert step.startswith(("Keep a copy", "Turn off")), f"a step that this test cannot follow: {step}"
-    for command in commands_in(step):
-        shown = site.shell(command)
-        if "--describe" in command:
-            assert found and set(re.findall(r"Leader: (\S+)", shown)) == {found[1]}, shown
+    if kind == "save":  # its exit code reports the loss
+        site.shell(step["command"].replace("kafsck", shlex.quote(site.kafsck), 1) + "; [ $? -lt 4 ]")
+    elif step["command"]:
+        shown = site.shell(step["command"])
+        assert kind != "inspect" or set(re.findall(r"Leader: (\S+)", shown)) == {"1"}, shown
 
 
 def wait_in_sync(site: Site) -> None:
@@ -113,11 +120,9 @@ def elect(site: Site) -> None:
     site.snapshot(copy)
     promised = {line["partition"]: line["lost"] for line in site.predicted("predicted-leader", "leader", copy) if line["leader"] == 1}
     assert promised == {"waiting-0": 0} | {f"forked-{p}": 5 for p in FORKED}, promised
-    site.predict("leader", "--out", f"{site.root}/elections", copy)
-    steps = Path(site.root, "elections", "steps.txt").read_text().split("Option B")[1]
-    print(steps, flush=True)
-    for step in re.split(r"^  \d+\. ", steps, flags=re.MULTILINE)[1:]:
-        follow_step(site, step)
+    for step in site.predicted("step", "leader", "--out", f"{site.root}/elections", copy):
+        print(step["text"], flush=True)
+        follow_step(site, step, copy)
     wait_in_sync(site)
     for name in promised:
         topic, p = name.split("-")
@@ -135,9 +140,9 @@ def throttle(site: Site) -> None:
     promised = max(line["seconds"] or 0 for line in site.predicted("predicted-catchup", *question))
     text = site.predict(*question)
     print(text, flush=True)
-    to_set, to_remove = map(commands_in, text.split("Remove it when"))
+    to_set, to_remove = map(commands_in, text.split("Remove the throttle when"))
     own = [command for command in to_set if "brokers --entity-name 2 " in command]
-    assert bool(own) == ("as soon as it answers" in " ".join(text.split()))
+    assert bool(own) == ("as soon as it is up" in " ".join(text.split()))
     for command in to_set[: len(to_set) - len(own)]:
         site.shell(command)
     site.start_broker(2)
