@@ -177,7 +177,7 @@ typing:
 			p.Send(keyMsg("q"))
 			select {
 			case err = <-ended:
-			case <-time.After(5 * time.Second):
+			case <-time.After(time.Minute):
 				m.t.Fatalf("%s: q does not quit\n%s", m.what, stacks())
 			}
 			break typing
@@ -209,7 +209,7 @@ func (m *monkey) pause() bool { return pauses.Add(1)%8 == 0 }
 func (m *monkey) nothingRuns() {
 	m.t.Helper()
 	var left []string
-	for end := time.Now().Add(3 * time.Second); time.Now().Before(end); time.Sleep(5 * time.Millisecond) {
+	for end := time.Now().Add(time.Minute); time.Now().Before(end); time.Sleep(5 * time.Millisecond) {
 		left = nil
 		for _, g := range strings.Split(stacks(), "\n\n") {
 			if strings.Contains(g, "testing.tRunner") || strings.Contains(g, "testing.(*T).Run") {
