@@ -52,7 +52,7 @@ func (j judge) afterwards(t *testing.T, stage string) {
 		})
 	}
 	for _, l := range j.lines(t, "export", "--lost", "--grade", "yes,unknown", stage) {
-		if r := (record{l.Partition, l.Offset, string(l.Value)}); l.Type == "record" && l.Cause != "commit-marker-lost" && j.kept[r] {
+		if r := (record{l.Partition, l.Offset, string(l.Value)}); l.Type == "record" && !beforeFork(l.Cause) && j.kept[r] {
 			t.Errorf("%v is exported as lost, but was kept", r)
 		}
 	}

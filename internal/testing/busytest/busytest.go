@@ -12,6 +12,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"kafsck/export"
 )
 
 // Kafsck runs the command.
@@ -101,7 +103,7 @@ func (j judge) incident(t *testing.T, stage string) {
 		if l.Type != "record" || l.Control {
 			continue
 		}
-		if l.Cause == "commit-marker-lost" {
+		if beforeFork(l.Cause) {
 			uncommitted[record{l.Partition, l.Offset, ""}] = true
 			continue
 		}
@@ -133,6 +135,12 @@ func (j judge) incident(t *testing.T, stage string) {
 	}
 	t.Logf("%d lost records, %d missed; %d exported", len(lost), missed, len(exported))
 	j.groups(t, stage)
+}
+
+// beforeFork reports whether a cause is that of records that the leader still has, but without their commit marker. The
+// final read gets them, because it includes uncommitted records.
+func beforeFork(cause string) bool {
+	return cause == export.CauseMarkerLost || cause == export.CauseAbortedLater
 }
 
 // losses returns the ranges that count as lost, and their offsets. None may be counted twice.
