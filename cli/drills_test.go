@@ -206,6 +206,15 @@ func TestBundlesAfterExtensionStillShowTheCrash(t *testing.T) {
 	}
 }
 
+// The running brokers were copied within a second, the leader before its follower.
+func TestShortCopyOfRunningZooKeeperBrokersShowsNoNewLoss(t *testing.T) {
+	t.Parallel()
+	_, out, _ := kafsck("loss", "--json", "--partition", "ledger-0", drillWithout(t, "zookeeper-hot"))
+	if !strings.Contains(out, `"cause":"unclean-election"`) || strings.Contains(out, `"cause":"leader-behind"`) {
+		t.Errorf("want only the losses of the election:\n%s", out)
+	}
+}
+
 func TestCopiesOfCrashedBrokersCanBeDeclaredStopped(t *testing.T) {
 	t.Parallel()
 	_, out, _ := kafsck("--json", drillWithout(t, "zeroed-without-times"))

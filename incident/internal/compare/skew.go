@@ -36,10 +36,20 @@ func classifyEnd(inc *model.Inputs, p *model.Partition, c *model.Copy) model.Log
 		return model.EndFinal // the log is newer than the checkpoint, and still lacks the checkpointed offsets
 	case w.State == copywindow.Running && (!short || nextWriteMs(inc, p, c) >= w.SettledBeforeMs()):
 		return model.EndGrowing
-	case w.Hot(), c.Disk.Metadata != nil && w.ToMs > 0 && nextWriteMs(inc, p, c) >= w.SettledBeforeMs():
+	case w.Hot(), mayHaveRun(p, c) && nextWriteMs(inc, p, c) >= w.SettledBeforeMs():
 		return model.EndUncertain
 	}
 	return model.EndFinal
+}
+
+// mayHaveRun reports whether the metadata leave it open that a broker was running during a copy that was too short to
+// show it. A ZooKeeper broker has no metadata log whose end would give the time of the copy, so its logs must be busy.
+func mayHaveRun(p *model.Partition, c *model.Copy) bool {
+	w := c.Disk.Window
+	if c.Disk.Metadata != nil {
+		return w.ToMs > 0
+	}
+	return p.Cluster.StateFromZooKeeper() && model.IsRunning(p.Cluster, c.Broker.ID) && w.MayBeLater(c.Log.MaxTimestamp)
 }
 
 // nextWriteMs is the earliest time at which the record after the end of a log can have been written.
