@@ -1,0 +1,33 @@
+package cli
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"golang.org/x/sys/unix"
+
+	"kafsck/internal/base/exit"
+)
+
+func TestPatchOnRunningBrokerListsItsSteps(t *testing.T) {
+	t.Parallel()
+	cluster := threeReplicas(t)
+	broker, patches := filepath.Join(cluster, "b2"), filepath.Join(t.TempDir(), "patches")
+	write(t, filepath.Join(broker, "orders-0/leader-epoch-checkpoint"), "\x00\x00")
+	_, plan := planOn(t, []string{collectNodes(t, cluster)})
+	runWith(t, succeeds, "repair", "apply", plan, "--patches", patches)
+
+	// A lock on an open file description conflicts with a broker's kind of lock even within one process.
+	lock := sure(os.Create(filepath.Join(broker, ".lock")))
+	defer lock.Close()
+	if err := unix.FcntlFlock(lock.Fd(), unix.F_OFD_SETLK, &unix.Flock_t{Type: unix.F_WRLCK}); err != nil {
+		t.Fatal(err)
+	}
+	code, out, _ := kafsck("repair", "apply", "--json", filepath.Join(patches, "broker-2.patch"), broker)
+	steps := printedSteps(t, out)
+	if code != int(exit.Refused) || len(steps) != 2 || steps[0].Kind != "stop" || steps[0].Brokers[0] != 2 || !strings.HasSuffix(steps[1].Command, "broker-2.patch "+broker) {
+		t.Errorf("the exit code is %d, and the steps are %v", code, steps)
+	}
+}
