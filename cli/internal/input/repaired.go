@@ -102,6 +102,9 @@ func RepairedAfterCrash(c *logdir.Case) bool {
 	seen := map[string]time.Time{}
 	for _, b := range c.Brokers {
 		for _, d := range b.Dirs {
+			if d.InUse() {
+				return false
+			}
 			if d.Metadata != nil {
 				state = slices.AppendSeq(state, d.Metadata.AllFiles())
 			}
@@ -118,7 +121,7 @@ func LastCrashRepair(d *logdir.LogDir) time.Time { return lastCrashRepair(d, map
 
 // lastCrashRepair keeps the result for each report in seen, because all log directories may share one large report.
 func lastCrashRepair(d *logdir.LogDir, seen map[string]time.Time) (last time.Time) {
-	if d.Collected != nil && d.Collected.LogDir.RepairedMs > 0 && !d.InUse() {
+	if d.Collected != nil && d.Collected.LogDir.RepairedMs > 0 {
 		return time.UnixMilli(d.Collected.LogDir.RepairedMs)
 	}
 	if d.HostPath == "" || d.Archived() {
