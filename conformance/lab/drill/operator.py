@@ -215,7 +215,10 @@ class Operator:
         if code == REFUSED and not (steps and step.continues):
             causes = [line["message"] for line in printed if line["type"] == "error"]
             raise Refusal(f"{step.command}: {' '.join(causes) or output[-300:]}")
-        if step.kind == "close" and code and steps and not self.todo:  # the last check has found more to do
+        if step.kind == "close" and code and steps and all(later.kind != "close" for later in self.todo):  # the last check has found more to do
+            if self.todo:  # first take the steps that an export has added, and then check new copies
+                self.todo += [Step("copy"), step]
+                return
             step = replace(step, continues=True)
         elif code != REFUSED and code not in self.exit_codes(step):
             raise Wrong(f"exit code {code} from {step.command}")
