@@ -215,6 +215,14 @@ func TestShortCopyOfRunningZooKeeperBrokersShowsNoNewLoss(t *testing.T) {
 	}
 }
 
+// After a power cut, a service manager has restarted one of three combined nodes.
+func TestNodeWithoutQuorumDoesNotProveThatOthersRun(t *testing.T) {
+	t.Parallel()
+	if code, out, _ := kafsck("--json", drillWithout(t, "restarted-without-quorum")); code == 0 || strings.Contains(out, `"proved":true`) {
+		t.Errorf("the exit code is %d:\n%.2000s", code, out)
+	}
+}
+
 func TestCopiesOfCrashedBrokersCanBeDeclaredStopped(t *testing.T) {
 	t.Parallel()
 	_, out, _ := kafsck("--json", drillWithout(t, "zeroed-without-times"))

@@ -156,7 +156,9 @@ func (w *Window) observed(n Node, history *clusterstate.State) bool {
 		}
 		b := d.Collected.LogDir.Bundle
 		w.State, w.FromMs, w.ToMs, w.Why = Running, b.StartedMs, b.EndedMs, "it was running while its bundle was collected"
-		if down, _ := wentDown(n, *w, history); down != nil {
+		// A metadata log grows twice a second. If it has stopped, the node waits for a quorum, and the others may be down.
+		end := sample{Node: n}.metadataEndMs()
+		if down, _ := wentDown(n, *w, history); down != nil || end > 0 && end+sessionTimeout < b.StartedMs {
 			w.State = MaybeRunning // it was not serving, or has gone down since
 		}
 		return true
