@@ -31,8 +31,11 @@ func remainsOfTopic(p *model.Partition, why model.Removal, copies []*model.Copy)
 		return nil
 	}
 	fullest := model.Fullest(copies)
-	r := &model.Remains{Why: why, NameTaken: p.NameTaken, Diverged: len(model.Branches(fullest, copies)) > 0}
-	r.InBundle = fullest.Log.Lacks(0, fullest.Log.LogEndOffset, bundle.Records) != nil
+	branches := model.Branches(fullest, copies)
+	r := &model.Remains{Why: why, NameTaken: p.NameTaken, Diverged: len(branches) > 0}
+	r.InBundle = slices.ContainsFunc(append(branches, model.Branch{Copy: fullest, To: fullest.Log.LogEndOffset}), func(b model.Branch) bool {
+		return b.Copy.Log.Lacks(b.From, b.To, bundle.Records) != nil
+	})
 	if t := p.Metadata.Topic; t != nil {
 		r.DeletedMs = max(t.RemovedMs, 0)
 	}

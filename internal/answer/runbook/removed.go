@@ -73,7 +73,8 @@ func (r *runbook) saveDeleted() {
 // collectDiverged ends the list with the steps that collect the records of topics whose replicas had diverged. They must
 // be exported together, because no single broker shows which value of a key is the latest.
 func (r *runbook) collectDiverged(topics []verdict.TopicRemains) bool {
-	if sum := verdict.SumRemains(topics); sum.Diverged && r.collectRecords(sum.Brokers) {
+	if sum := verdict.SumRemains(topics); sum.Diverged && sum.InBundle {
+		r.addCollection(sum.Brokers, true)
 		r.runAgain()
 	}
 	return r.ended

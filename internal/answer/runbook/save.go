@@ -53,11 +53,16 @@ func (r *runbook) collectRecords(holders []incident.BrokerRef) bool {
 		lacking = verdict.Union(lacking, verdict.BrokerNamed(name)...)
 	}
 	if len(lacking) > 0 {
-		s := r.add(steps.AddInput, "collect the lost records", lacking, "On %s, collect the lost records, which the bundles lack. LOGDIR... are all log directories of the broker, and NEW is a new name for its bundle. Remove its old bundle from the folder, and put the new one there.%s",
-			narrate.Brokers(lacking), words.If(len(r.Uncollected) > 0, " If you have done that already, add a larger --tail.", ""))
-		s.Command, s.OnBroker = "kafsck collect LOGDIR... "+words.If(r.QuickBundles, "--quick ", "")+"--with-records --out NEW.kafsck", true
+		r.addCollection(lacking, len(r.Uncollected) > 0)
 	}
 	return len(lacking) > 0
+}
+
+// addCollection adds the step that collects bundles with records. mayRepeat is set if the bundles may have some already.
+func (r *runbook) addCollection(brokers []incident.BrokerRef, mayRepeat bool) {
+	s := r.add(steps.AddInput, "collect the lost records", brokers, "On %s, collect the lost records, which the bundles lack. LOGDIR... are all log directories of the broker, and NEW is a new name for its bundle. Remove its old bundle from the folder, and put the new one there.%s",
+		narrate.Brokers(brokers), words.If(mayRepeat, " If you have done that already, add a larger --tail.", ""))
+	s.Command, s.OnBroker = "kafsck collect LOGDIR... "+words.If(r.QuickBundles, "--quick ", "")+"--with-records --out NEW.kafsck", true
 }
 
 // exports returns the files to restore, newest first. A new export replaces an older one, unless a plan has truncated
