@@ -12,8 +12,6 @@ import (
 	"strings"
 	"testing"
 	"time"
-
-	"kafsck/export"
 )
 
 // Kafsck runs the command.
@@ -140,7 +138,7 @@ func (j judge) incident(t *testing.T, stage string) {
 // beforeFork reports whether a cause is that of records that the leader still has, but without their commit marker. The
 // final read gets them, because it includes uncommitted records.
 func beforeFork(cause string) bool {
-	return cause == export.CauseMarkerLost || cause == export.CauseAbortedLater
+	return cause == "commit-marker-lost" || cause == "aborted-by-later-marker"
 }
 
 // losses returns the ranges that count as lost, and their offsets. None may be counted twice.
