@@ -98,6 +98,8 @@ def run_seed(seed: int, args: argparse.Namespace) -> str:
             lab.close()
         if result != "LAB FAILED":
             jvm.save_archive()
+    if result == "WRONG":  # whoever reads the log of a CI run does not have the directory
+        print(*(out / "transcript.txt").read_text().splitlines()[-80:], sep="\n")
     if result == "PASSED" and not args.keep:
         shutil.rmtree(out)
     kept = f" (kept: {out})" * out.exists()
