@@ -90,14 +90,6 @@ func (r *Resolver) Resolve(read *logread.Reader, inc *incident.Incident) *Result
 		return out
 	}
 	producers := r.gather(read, inc.TransactionLog(read.Ctx))
-	for _, p := range r.partitions {
-		for _, t := range p.open {
-			// An open transaction is normal in a partition that did not crash, unless its coordinator has lost records.
-			if who := producers.of(p.Cluster, t.ProducerID); p.extension != nil || who.stale() {
-				out.end(p, &t, who)
-			}
-		}
-	}
 	for _, who := range producers.ordered {
 		if !who.stale() {
 			continue
@@ -106,10 +98,18 @@ func (r *Resolver) Resolve(read *logread.Reader, inc *incident.Incident) *Result
 		if home == nil || home.extension == nil {
 			continue // the coordinator's log did not crash, so it was only copied earlier
 		}
-		if home.writable() {
+		if who.loadsStale = !home.writable(); home.writable() {
 			out.append(home, plan.NewBatch{TimeMs: who.state.UpdateMs, Expire: who.state.TransactionalID})
 		}
 		out.StaleIDs = append(out.StaleIDs, plan.StaleID{TransactionalID: who.state.TransactionalID, Expired: home.writable()})
+	}
+	for _, p := range r.partitions {
+		for _, t := range p.open {
+			// An open transaction is normal in a partition that did not crash, unless its coordinator has lost records.
+			if who := producers.of(p.Cluster, t.ProducerID); p.extension != nil || who.stale() {
+				out.end(p, &t, who)
+			}
+		}
 	}
 	return out
 }
@@ -134,7 +134,7 @@ func (out *Result) end(p *partition, t *replica.Transaction, who *producer) {
 		// Reusing the coordinator epoch of the previous marker ensures that no later coordinator is fenced.
 		out.append(p, plan.NewBatch{TimeMs: d.timeMs, Marker: &plan.NewMarker{Commit: d.commit, ProducerID: t.ProducerID,
 			ProducerEpoch: d.producerEpoch, CoordinatorEpoch: max(t.CoordinatorBefore, 0)}})
-	case who.coordinatorEnds(p, t):
+	case who.coordinatorEnds(p, t, x.Committed()):
 		x.EndedBy = plan.ByCoordinator
 	}
 	out.Transactions = append(out.Transactions, x)

@@ -71,6 +71,10 @@ func TestOpenTransactionAfterCrash(t *testing.T) {
 		{name: "If transactions share an epoch, such a marker alone proves nothing", logs: open + other + open + " 10(commit,pid=7,pepoch=3)", outcome: "unknown, by operator"},
 		{name: "It does if the coordinator shows that both belong to one transaction", logs: open + other + open + " 10(abort,pid=7,pepoch=3)",
 			coordinator: []state{{ongoing, 3, 0, 0}}, outcome: "aborted, by plan", writes: "t-0: abort at 10 in producer epoch 3"},
+		{name: "A coordinator that has lost only its own abort repeats it, if the plan cannot expire the id", absent: true,
+			logs: open + other + open + " 10(abort,pid=7,pepoch=4)", coordinator: []state{{ongoing, 3, 0, 0}}, outcome: "aborted, by coordinator"},
+		{name: "It does not end a transaction that was committed in the meantime", absent: true,
+			logs: open + other + open + " 10(commit,pid=7,pepoch=4)", coordinator: []state{{ongoing, 3, 0, 0}}, outcome: "committed, by operator"},
 		{name: "A transactional id is expired if the coordinator has lost its latest epoch", logs: open, coordinator: []state{{ongoing, 2, 0, 0}},
 			outcome: "unknown, by operator", writes: "__transaction_state-0: tombstone for id at 1"},
 	} {

@@ -19,6 +19,8 @@ type producer struct {
 	logged []*incident.LoggedTransaction // in the order of the coordinator's log
 	state  *incident.LoggedTransaction   // what the coordinator loads, or nil if it does not know the id
 	epoch  int16                         // the highest producer epoch in any partition
+	// loadsStale is set if the coordinator will load a state that is stale, because the plan cannot expire it.
+	loadsStale bool
 	// bumpsFrom is the first producer epoch from which each transaction is known to have its own epoch (transaction
 	// protocol 2).
 	bumpsFrom int
@@ -69,10 +71,14 @@ func (who *producer) addMarker(p *partition, t replica.Transaction) {
 // stale reports whether a partition has seen a later epoch than the coordinator will load.
 func (who *producer) stale() bool { return who.state != nil && who.epoch > who.state.ProducerEpoch }
 
-// coordinatorEnds reports whether the coordinator will send a marker for an open transaction by itself.
-func (who *producer) coordinatorEnds(p *partition, t *replica.Transaction) bool {
+// coordinatorEnds reports whether the coordinator will send a marker for an open transaction by itself. A stale state
+// still ends in an abort after its timeout, which uses the next epoch. That is no way to end a committed transaction.
+func (who *producer) coordinatorEnds(p *partition, t *replica.Transaction, committed bool) bool {
 	s := who.state
-	return s != nil && !who.stale() && !s.Completed() && s.FirstEpoch == t.ProducerEpoch && s.Has(p.Topic, p.Number)
+	if s == nil || s.Completed() || s.FirstEpoch != t.ProducerEpoch || !s.Has(p.Topic, p.Number) {
+		return false
+	}
+	return !who.stale() || who.loadsStale && !committed && s.Status == internaltopic.TransactionOngoing && who.epoch == s.ProducerEpoch+1
 }
 
 // decision is the proved outcome of a transaction.
