@@ -3,6 +3,9 @@ package exportrun
 import (
 	"context"
 	"slices"
+
+	"kafsck/internal/admin/groupreset"
+	"kafsck/internal/answer/runbook"
 )
 
 // findPipelines describes, for kafsck-restore, the pipelines that read or write the exported topics.
@@ -14,6 +17,13 @@ func (x *Exporter) findPipelines(ctx context.Context) {
 		trace := x.tracer.Finish(ctx)
 		x.app.ComplainAll(trace.Errors) // the pipelines are undecided then, which makes the restore ask
 		x.pipelines = trace.Pipelines
+		// A plan may have truncated output that an earlier export has. That export saw all disks, so its rewinds are the
+		// right ones, and these would write the saved output a second time.
+		if slices.ContainsFunc(x.Paths.Applied, func(p runbook.Planned) bool { return p.Plan.Saved != "" }) {
+			for i := range x.pipelines {
+				x.pipelines[i].Rewinds, x.pipelines[i].Duplicates = []groupreset.Rewind{}, 0
+			}
+		}
 	}
 	if len(x.removedTopics) == 0 {
 		return
