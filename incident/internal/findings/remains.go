@@ -43,6 +43,7 @@ func remainsOfTopic(p *model.Partition, why model.Removal, copies []*model.Copy)
 	defaults := p.Cluster.TopicConfig("")
 	for _, c := range copies {
 		addBroker(r, c.Broker)
+		r.Missed = r.Missed || c.State == replica.Live
 		pending := c.State == replica.Live && (p.Cluster.DeletionPending(p.Topic) || p.Cluster.Metadata != nil && p.Cluster.DeletesStrays())
 		if r.Pending = r.Pending || pending; pending || c.State == replica.Delete {
 			addDelay(r, defaults.OnBroker(c.Broker.ID))

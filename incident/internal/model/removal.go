@@ -37,6 +37,8 @@ type Remains struct {
 	DelayAssumed bool
 	// Pending is set if the brokers have not acted on the deletion yet, and do so when they start.
 	Pending bool
+	// Missed is set if a broker still has a directory under its live name, because it was down during the deletion.
+	Missed bool
 	// DeletedMs is when the topic was deleted; 0 if that is not known.
 	DeletedMs int64
 	// NameTaken is set if another topic has the name now.

@@ -50,7 +50,7 @@ func (r *runbook) deletedWhileDown() bool {
 // recoverDeleted adds the steps that bring back deleted topics. If there is another incident, saveDeleted handles those
 // topics instead.
 func (r *runbook) recoverDeleted() {
-	if deleted := r.Case.Remains.Deleted(); len(deleted) > 0 && !r.isIncident() && !r.collectDiverged(deleted) {
+	if deleted := r.Case.Remains.Deleted(); len(deleted) > 0 && !r.isIncident() && !r.collectDeleted(deleted) {
 		r.saveRemoved(deleted, words.If(r.list.Has(steps.Setting), "Save", "If the deletion was a mistake, save"), "deleted", "--deleted")
 	}
 }
@@ -62,7 +62,7 @@ func (r *runbook) saveDeleted() {
 	if len(deleted) == 0 || !r.isIncident() {
 		return
 	}
-	if r.collectDiverged(deleted) {
+	if r.collectDeleted(deleted) {
 		return
 	}
 	s := r.saveRemoved(deleted, "If the deletion of "+words.If(len(deleted) == 1, deleted[0].Topic, "the topics")+" was a mistake, save", "deleted", "--deleted")
@@ -70,10 +70,11 @@ func (r *runbook) saveDeleted() {
 	s.Continues, s.Instead = false, nil
 }
 
-// collectDiverged ends the list with the steps that collect the records of topics whose replicas had diverged. They must
-// be exported together, because no single broker shows which value of a key is the latest.
-func (r *runbook) collectDiverged(topics []verdict.TopicRemains) bool {
-	if sum := verdict.SumRemains(topics); sum.Diverged && sum.InBundle {
+// collectDeleted ends the list with the steps that collect the records of topics that the brokers cannot export one by
+// one. If the replicas had diverged, no single broker shows which value of a key is the latest. A broker that was down
+// during the deletion does not know of it.
+func (r *runbook) collectDeleted(topics []verdict.TopicRemains) bool {
+	if sum := verdict.SumRemains(topics); sum.InBundle && (sum.Diverged || sum.Missed) {
 		r.addCollection(sum.Brokers, true)
 		r.runAgain()
 	}

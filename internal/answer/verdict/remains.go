@@ -61,6 +61,7 @@ func (t *TopicRemains) add(o TopicRemains) {
 	t.Records, t.Brokers = Sum(t.Records, o.Records), Union(slices.Clone(t.Brokers), o.Brokers...)
 	t.Estimated, t.Pending, t.NameTaken = t.Estimated || o.Estimated, t.Pending || o.Pending, t.NameTaken || o.NameTaken
 	t.InBundle, t.Reported, t.Diverged = t.InBundle || o.InBundle, t.Reported || o.Reported, t.Diverged || o.Diverged
+	t.Missed = t.Missed || o.Missed
 	if o.Queued && (!t.Queued || o.DelayMs < t.DelayMs) {
 		t.Queued, t.DelayMs, t.DelayAssumed = true, o.DelayMs, o.DelayAssumed
 	}
