@@ -103,7 +103,7 @@ func AfterReinstatePlan(p *Planned, c *Commands, replan Replan) (list steps.List
 		return append(list, replan.steps(c.Out(planFile))...)
 	}
 	if p.File != "" {
-		return steps.List{applyStep(p.Plan, p.File, c.Out, false)}
+		return steps.List{applyStep(p.Plan, p.File, c.Out, false, nil)}
 	}
 	s := addTo(&list, steps.Plan, "plan the repair", changedBy(p.Plan), "Write this plan to a file.")
 	s.Command, s.Continues = c.Again("repair", append([]string{"plan", "--out", c.Out(planFile)}, p.Flags...)...), true

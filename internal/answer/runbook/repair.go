@@ -70,17 +70,39 @@ func (r *runbook) planIsOptional() bool {
 func (r *runbook) repaired() []incident.BrokerRef {
 	brokers := r.restart.Damaged
 	if r.Planned.hasWork() && !r.needsExtension() {
-		brokers = changedBy(r.Planned.Plan)
+		spared := r.spared()
+		brokers = slices.DeleteFunc(changedBy(r.Planned.Plan), func(b incident.BrokerRef) bool { return slices.Contains(spared, b) })
 	} else if r.Planned != nil {
 		brokers = nil
 	}
 	return slices.DeleteFunc(slices.Clone(brokers), r.isRunning)
 }
 
+// spared returns the brokers that the steps leave running although the plan has actions on them. The plan was made for
+// the damage on other brokers, and an action that needs confirmation is no reason for a further outage.
+func (r *runbook) spared() []incident.BrokerRef {
+	p := r.Planned
+	if len(r.restart.Damaged) == 0 || len(p.Flags) > 0 || p.Plan.AfterCrash != nil || p.Plan.Inseparable() != nil {
+		return nil
+	}
+	needed := slices.Concat(r.restart.Stopped, r.restart.Damaged, brokersOf(p.Plan, (*repair.Action).Carried))
+	changed := changedBy(p.Plan)
+	spared := slices.DeleteFunc(slices.Clone(changed), func(b incident.BrokerRef) bool { return slices.Contains(needed, b) })
+	if len(spared) == len(changed) {
+		return nil
+	}
+	return spared
+}
+
 // changedBy returns the brokers on which a plan has actions.
-func changedBy(p *repair.Plan) (brokers []incident.BrokerRef) {
+func changedBy(p *repair.Plan) []incident.BrokerRef {
+	return brokersOf(p, func(*repair.Action) bool { return true })
+}
+
+// brokersOf returns the brokers on which a plan has an action for which is returns true.
+func brokersOf(p *repair.Plan, is func(*repair.Action) bool) (brokers []incident.BrokerRef) {
 	for i := range p.Actions {
-		if id := p.Roots[p.Actions[i].Root].Broker; id != nil {
+		if id := p.Roots[p.Actions[i].Root].Broker; id != nil && is(&p.Actions[i]) {
 			brokers = verdict.Union(brokers, verdict.BrokerRefs(*id)...)
 		}
 	}
@@ -137,7 +159,7 @@ func (r *runbook) applyPlanned() {
 	case p.File == "":
 		r.plan(p.Flags)
 	default:
-		r.list = append(r.list, applyStep(p.Plan, p.File, r.Out, r.export != ""))
+		r.list = append(r.list, applyStep(p.Plan, p.File, r.Out, r.export != "", r.spared()))
 		disordered := func(u repair.Unextended) bool { return u.Reason == "disordered" }
 		// A second plan can only be made from the result, and only this plan shows which open transactions were committed.
 		if after := p.Plan.AfterCrash; len(p.Forks) > 0 || after != nil && (slices.ContainsFunc(after.Unextended, disordered) || hasCommitted(after.Transactions)) {
@@ -176,20 +198,30 @@ func (r *runbook) chooseHistory() {
 		forks[0].Leader, forks[0].Partition, words.If(len(forks) > 1, " for example", ""), narrate.Brokers(verdict.BrokerRefs(followers...)))
 }
 
-// applyStep returns the step that applies a plan file. saved is set if the lost records have been exported.
-func applyStep(p *repair.Plan, file string, out func(string) string, saved bool) steps.Step {
+// applyStep returns the step that applies a plan file. saved is set if the lost records have been exported. The
+// actions on the spared brokers are not confirmed.
+func applyStep(p *repair.Plan, file string, out func(string) string, saved bool, spared []incident.BrokerRef) steps.Step {
+	isSpared := func(a *repair.Action) bool {
+		id := p.Roots[a.Root].Broker
+		return id != nil && slices.Contains(ids(spared), *id)
+	}
 	// If only some actions need confirmation, the command confirms two kinds: extensions, because Kafka could elect a
 	// replica that was left short, and truncations whose records are saved. The steps stored in a plan are valid only
 	// if no action is skipped.
 	confirmed := p.Unconfirmed()
-	skipped := 0
-	if n := len(confirmed); n < len(p.Actions) {
+	unconfirmed := len(confirmed)
+	if unconfirmed < len(p.Actions) {
 		confirmed = slices.DeleteFunc(confirmed, func(a *repair.Action) bool { return a.Kind != repair.Extend && (a.Kind != repair.Truncate || !saved) })
-		skipped = n - len(confirmed)
 	}
+	confirmed = slices.DeleteFunc(confirmed, isSpared)
+	skipped := unconfirmed - len(confirmed)
 	var confirm []string
 	for _, a := range confirmed {
-		if name := words.If(len(confirmed) > namedActions || p.Inseparable() != nil, string(a.Kind), a.ID); !slices.Contains(confirm, name) {
+		byKind := len(confirmed) > namedActions || p.Inseparable() != nil
+		if len(spared) > 0 && slices.ContainsFunc(p.Actions, func(o repair.Action) bool { return o.Kind == a.Kind && isSpared(&o) }) {
+			byKind = false
+		}
+		if name := words.If(byKind, string(a.Kind), a.ID); !slices.Contains(confirm, name) {
 			confirm = append(confirm, "--confirm", name)
 		}
 	}
@@ -202,7 +234,8 @@ func applyStep(p *repair.Plan, file string, out func(string) string, saved bool)
 	if skipped > 0 {
 		text += " This skips the " + words.Count(skipped, "action that needs", "actions that need") + " confirmation, unless you add --confirm with an id or a kind."
 	}
-	s := steps.Step{Kind: steps.Repair, Brokers: ids(changedBy(p)), Title: "apply the plan", Text: text, Command: command("--in-place"), Continues: true}
+	changed := brokersOf(p, func(a *repair.Action) bool { return !isSpared(a) })
+	s := steps.Step{Kind: steps.Repair, Brokers: ids(changed), Title: "apply the plan", Text: text, Command: command("--in-place"), Continues: true}
 	if patches {
 		s.Command = command("--patches", out(patchDir))
 	}
