@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"kafsck/diff"
+	"kafsck/epoch"
 	"kafsck/finding"
 	"kafsck/internal/base/words"
 	"kafsck/replica"
@@ -47,6 +48,12 @@ func (w *dirPlanner) divergenceCut() *truncation {
 	}
 	if from < 0 || w.lacksDetail(true) {
 		return nil
+	}
+	// Damage can hide the first offsets at which the logs differ, but the leader epochs still show them.
+	if leader := w.p.Ruling.LeaderCopy; ruled && leader != nil && leader.Readable() && w.log.HasFlaws() {
+		if r := epoch.Relate(w.log.LeaderEpochs(), leader.Log.LeaderEpochs()); r.Kind == epoch.Diverged && r.SharedEnd >= 0 {
+			from = min(from, r.SharedEnd)
+		}
 	}
 	t := &truncation{from: from}
 	for _, x := range w.findingsByName[w.p.Name] {

@@ -1,0 +1,62 @@
+package cli
+
+import (
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// Broker 8 is down and damaged. Broker 7 runs, and the plan offers it batches that need confirmation.
+func TestRepairOfOneBrokerDoesNotStopAnother(t *testing.T) {
+	t.Parallel()
+	dir := drillWithout(t, "unreadable-and-running")
+	_, out, _ := shellIn(t, filepath.Dir(dir), "kafsck repair plan --json --quick --saved lost.jsonl --out plan.json "+filepath.Base(dir))
+	if !strings.Contains(out, `"take-from-sibling"`) {
+		t.Fatal("the plan has no action on broker 7")
+	}
+	steps := printedSteps(t, out)
+	i := slices.IndexFunc(steps, func(s printedStep) bool { return s.Kind == "repair" })
+	if i < 0 || !slices.Equal(steps[i].Brokers, []int{8}) || strings.Contains(steps[i].Command, "take-from-sibling") {
+		t.Errorf("the steps are %v", steps)
+	}
+}
+
+// The coordinator has lost only its own abort, and repeats it. An abort by hand would then fail.
+func TestNoAbortOfTransactionThatCoordinatorEnds(t *testing.T) {
+	t.Parallel()
+	kinds := followToStart(t, drillWithout(t, "election-and-abort"), "repair plan --rebuild-metadata --controller 9 --kafka 3.9 --out plan.json")
+	if !slices.Contains(kinds, "start") || slices.Contains(kinds, "abort") {
+		t.Errorf("the steps are %v", kinds)
+	}
+}
+
+// The plan truncates a pipeline's output, which the first export has saved.
+func TestSecondExportDoesNotRewindPipeline(t *testing.T) {
+	t.Parallel()
+	dir := drillWithout(t, "pipeline-and-two-exports")
+	run := func(command string) string {
+		_, out, _ := shellIn(t, filepath.Dir(dir), "kafsck "+strings.ReplaceAll(command, "DIR", filepath.Base(dir)))
+		return out
+	}
+	run("repair plan --stopped --saved lost.jsonl --out plan.json DIR")
+	run("repair apply plan.json --in-place --confirm truncate")
+	const export = "export --lost --stopped --leader mirror-0=1 --leader mirror-1=1 --leader orders-0=1 --leader orders-1=1 --leader orders-2=1 "
+	if out := run(export + "DIR"); !strings.Contains(out, `"rewinds":[{`) {
+		t.Fatal("the logs alone do not call for a rewind")
+	}
+	if out := run(export + "--applied plan.json DIR"); !strings.Contains(out, `"rewinds":[],"duplicates":0`) {
+		t.Error("the pipeline is moved back although the first export has its output")
+	}
+}
+
+// Broker 8 cannot read offsets 96 to 251 of orders-1, and its log leaves the leader's history at 188.
+func TestTruncationFindsForkInsideDamage(t *testing.T) {
+	t.Parallel()
+	dir := drillWithout(t, "fork-in-damage")
+	shellIn(t, dir, "kafsck repair plan --partition orders-1 --out ../plan.json .")
+	shellIn(t, dir, "kafsck repair apply ../plan.json --in-place --confirm truncate")
+	if code, out, _ := kafsck("check", filepath.Join(dir, "broker-8/d1/orders-1")); code != 0 {
+		t.Errorf("the repaired replica is still damaged:\n%s", out)
+	}
+}
