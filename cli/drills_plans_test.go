@@ -5,6 +5,9 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"kafsck/cli/internal/repairrun"
+	"kafsck/repair"
 )
 
 // Broker 8 is down and damaged. Broker 7 runs, and the plan offers it batches that need confirmation.
@@ -58,5 +61,20 @@ func TestTruncationFindsForkInsideDamage(t *testing.T) {
 	shellIn(t, dir, "kafsck repair apply ../plan.json --in-place --confirm truncate")
 	if code, out, _ := kafsck("check", filepath.Join(dir, "broker-8/d1/orders-1")); code != 0 {
 		t.Errorf("the repaired replica is still damaged:\n%s", out)
+	}
+}
+
+// The crash took a COMMIT marker of ledger-0, and the coordinator would abort the producer's next transaction there.
+// Broker 8 had diverged in an earlier epoch.
+func TestPlanWritesCommitBesideDivergedReplica(t *testing.T) {
+	t.Parallel()
+	file := filepath.Join(t.TempDir(), "plan.json")
+	kafsck("repair", "plan", "--out", file, drillWithout(t, "commit-and-diverged"))
+	plan, err := repairrun.ReadPlan(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !slices.ContainsFunc(plan.AfterCrash.Transactions, func(x repair.CrashTxn) bool { return x.First == 92 && x.Committed() && x.EndedBy == repair.ByPlan }) {
+		t.Errorf("the transactions are %v", plan.AfterCrash.Transactions)
 	}
 }

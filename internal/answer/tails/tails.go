@@ -152,10 +152,15 @@ func (x *Extension) CutShort() bool {
 	return len(x.Replicas) > 1 && (x.HighWatermark > x.End || slices.ContainsFunc(x.Replicas, func(r Replica) bool { return len(r.Takes) > 0 }))
 }
 
-// Complete reports whether all assigned replicas are known to end at or before End, so that a batch can safely be
-// added there.
+// Complete reports whether a batch can safely be added at End, in the epoch of the last batch. That is so if no assigned
+// replica can have another batch of that epoch there. A replica that diverged in an earlier epoch has none.
 func (x *Extension) Complete() bool {
-	return len(x.Absent) == 0 && !slices.ContainsFunc(x.Replicas, func(r Replica) bool { return r.Obstacle != "" && r.Obstacle != Lagging })
+	return len(x.Absent) == 0 && !slices.ContainsFunc(x.Replicas, func(r Replica) bool {
+		if r.Obstacle == Forked && x.Longest != nil {
+			return r.Copy.Log.LatestEpoch() >= x.Longest.EpochAt(x.End-1)
+		}
+		return r.Obstacle != "" && r.Obstacle != Lagging
+	})
 }
 
 // Request names records or fingerprints that must still be collected from a source broker.

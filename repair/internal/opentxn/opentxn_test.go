@@ -75,6 +75,8 @@ func TestOpenTransactionAfterCrash(t *testing.T) {
 			logs: open + other + open + " 10(abort,pid=7,pepoch=4)", coordinator: []state{{ongoing, 3, 0, 0}}, outcome: "aborted, by coordinator"},
 		{name: "It does not end a transaction that was committed in the meantime", absent: true,
 			logs: open + other + open + " 10(commit,pid=7,pepoch=4)", coordinator: []state{{ongoing, 3, 0, 0}}, outcome: "committed, by operator"},
+		{name: "It does not end a committed transaction if it has a later one as ongoing", absent: true, logs: open, outcome: "committed, by operator",
+			coordinator: []state{{ongoing, 3, 0, 0}, {committed, 3, 0, 20}, {internaltopic.TransactionCompleteCommit, 3, 0, 21}, {ongoing, 3, 30, 30}}},
 		{name: "A transactional id is expired if the coordinator has lost its latest epoch", logs: open, coordinator: []state{{ongoing, 2, 0, 0}},
 			outcome: "unknown, by operator", writes: "__transaction_state-0: tombstone for id at 1"},
 	} {

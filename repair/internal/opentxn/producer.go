@@ -71,14 +71,15 @@ func (who *producer) addMarker(p *partition, t replica.Transaction) {
 // stale reports whether a partition has seen a later epoch than the coordinator will load.
 func (who *producer) stale() bool { return who.state != nil && who.epoch > who.state.ProducerEpoch }
 
-// coordinatorEnds reports whether the coordinator will send a marker for an open transaction by itself. A stale state
-// still ends in an abort after its timeout, which uses the next epoch. That is no way to end a committed transaction.
+// coordinatorEnds reports whether the coordinator will send the right marker for an open transaction by itself. It
+// aborts whatever it has as ongoing, which may be a later transaction than the one that was committed. That abort uses
+// the next epoch, so it also succeeds from a state that is stale by one epoch.
 func (who *producer) coordinatorEnds(p *partition, t *replica.Transaction, committed bool) bool {
 	s := who.state
-	if s == nil || s.Completed() || s.FirstEpoch != t.ProducerEpoch || !s.Has(p.Topic, p.Number) {
+	if s == nil || s.Completed() || s.FirstEpoch != t.ProducerEpoch || !s.Has(p.Topic, p.Number) || committed && !s.Committed() {
 		return false
 	}
-	return !who.stale() || who.loadsStale && !committed && s.Status == internaltopic.TransactionOngoing && who.epoch == s.ProducerEpoch+1
+	return !who.stale() || who.loadsStale && s.Status == internaltopic.TransactionOngoing && who.epoch == s.ProducerEpoch+1
 }
 
 // decision is the proved outcome of a transaction.
