@@ -155,6 +155,19 @@ func TestResetsOnRecordedDrills(t *testing.T) {
 	}
 }
 
+// The group copier checks leader epochs, and went back after each of two elections.
+func TestGroupThatFollowedTwoElectionsNeedsNoReset(t *testing.T) {
+	t.Parallel()
+	_, out, _ := kafsck("groups", "--json", drillWithout(t, "two-elections"))
+	var resets string
+	for _, s := range printedSteps(t, out) {
+		resets += s.Command
+	}
+	if strings.Contains(resets, "--group copier") || !strings.Contains(resets, "--group legacy") {
+		t.Errorf("want a reset of legacy alone: %s", resets)
+	}
+}
+
 // The steps confirm a plan's truncations after an export, so that export must have records of each truncated range.
 func TestExportCoversPlannedTruncations(t *testing.T) {
 	t.Parallel()

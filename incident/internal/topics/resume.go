@@ -226,7 +226,8 @@ type trail struct {
 
 func (t *trail) follow(c *Commit, m Meeting) {
 	t.noteLostReads(c, m)
-	open := t.skipFrom < t.skipTo
+	// A client that checks its position and then commits again has gone back by itself, even if that commit was lost too.
+	open := t.skipFrom < t.skipTo && (t.skip != ClientDecides || !c.Checked())
 	switch {
 	case m.Kind == MeetingUnknown:
 	case m.Harmful():
@@ -248,7 +249,7 @@ func (t *trail) follow(c *Commit, m Meeting) {
 			}
 		}
 		t.skipFrom, t.skipTo = from, to
-	case !open || c.Reach() <= t.skipFrom || t.skip == ClientDecides && c.Checked():
+	case !open || c.Reach() <= t.skipFrom:
 		t.skip, t.skipFrom, t.skipTo = NoSkip, 0, 0
 		t.readTo = max(t.readTo, c.Reach())
 	case c.Share || c.Checked() && t.skip != MayHaveSkipped:
