@@ -13,6 +13,8 @@ PER_ROUND = {"orders": 12, "state": 8, "ledger": 4}  # records in a round of 0.4
 KEYS = 30
 COPIER = "copier"  # the group that copies orders to mirror, exactly once
 CONSUMER = {"isolation.level": "read_committed", "session.timeout.ms": "5000", "heartbeat.interval.ms": "1000"}
+# A consumer that stops during a rebalance can remain a member until this has passed, which is five minutes by default.
+READER = CONSUMER | {"max.poll.interval.ms": "15000"}
 
 
 class Load:
@@ -64,7 +66,7 @@ class Load:
                 route = {"from": "orders", "to": "mirror", "partitions": self.partitions["mirror"], "props": CONSUMER | transactional}
                 self.lab.call("copier", check=True, name=name, received=str(self.received.path), **route)
             else:
-                request = {"topics": self.reads[name], "bareOffsets": name == "legacy", "props": CONSUMER}
+                request = {"topics": self.reads[name], "bareOffsets": name == "legacy", "props": READER}
                 self.lab.call("reader", check=True, name=name, received=str(self.received.path), **request)
 
     def start_writer(self, topic: str, props: dict[str, str]) -> None:
