@@ -211,7 +211,7 @@ func (r *fileReader) bytes(f *modelFile, pos, n int64) ([]byte, error) {
 		return nil, err
 	}
 	keep := 0
-	if r.f == f.src && at >= r.pos && at <= r.pos+int64(r.n) { // goes on where the window ends
+	if r.f == f.src && at >= r.pos && at <= r.pos+int64(r.n) { // the read is sequential, so read further ahead
 		keep = copy(r.buf, r.buf[at-r.pos:r.n])
 		r.ask = min(2*max(r.ask, firstRead), readAhead)
 	} else {

@@ -19,7 +19,8 @@ type Transactions struct {
 type TransactionRun struct {
 	From, To int64 // offsets [From, To)
 	Copy     int   // found in this copy's records
-	// Claim begins with "they are", and Source names the state.
+	// Claim says what is known of the records, as a clause that begins with "they are". Source says where
+	// the evidence is.
 	Claim  string
 	Source string
 }

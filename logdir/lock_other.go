@@ -4,5 +4,5 @@ package logdir
 
 import "kafsck/internal/files/rofs"
 
-// lockHeld cannot ask on this system: a running broker is not noticed.
+// lockHeld always reports false, because this system cannot test a lock. A running broker is therefore not noticed.
 func lockHeld(rofs.File) (held bool, pid int, err error) { return false, 0, nil }

@@ -44,7 +44,7 @@ type carveWindow struct {
 	next int64  // where the next chunk begins
 	end  bool   // the input ends with the window
 	keep int64  // bytes from this position on are not dropped
-	hole int64  // the end of a sparse hole that continues after the window; at most next if there is none
+	hole int64  // where the sparse hole after the window ends; if there is no hole, it does not exceed next
 
 	pending bool
 	loaded  chan chunk

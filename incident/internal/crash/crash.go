@@ -105,8 +105,8 @@ func (j judge) restartsOfLeader(i int) {
 	}
 }
 
-// restartedBefore reports whether the process that a change elects is a later one than that which
-// was in sync at a metadata offset.
+// restartedBefore reports whether the elected broker was restarted between the metadata offset, at which it was in sync,
+// and its election.
 func (j judge) restartedBefore(elected *kraft.Change, offset int64) bool {
 	run := j.syncedRun(elected.Leader, offset)
 	return run != nil && run.Replaced.Recorded() && run.Replaced.Offset < elected.Offset

@@ -23,7 +23,7 @@ type metadataState struct {
 	// noSegments is set if only snapshots are left. Kafka always keeps a segment, so an unknown number of
 	// records after end is gone.
 	noSegments bool
-	// allGiven is set if dir is nil although the inputs hold every directory that the node is configured with.
+	// allGiven is set if the inputs include all of the node's directories, and none of them has a metadata log.
 	allGiven bool
 }
 

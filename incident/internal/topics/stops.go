@@ -17,8 +17,8 @@ const (
 	StopTransaction StopCause = "hanging-transaction"
 	// StopCoordinator: the group's partition of __consumer_offsets may fail to load. The offsets are of that partition.
 	StopCoordinator StopCause = "coordinator-load"
-	// StopPendingCommit: a later commit is in a transaction that hangs in that partition, so the coordinator gives
-	// out no position. The offsets are of that partition too.
+	// StopPendingCommit means that the group's latest commit belongs to a hanging transaction, so the coordinator
+	// returns no position. The offsets refer to the group's partition of __consumer_offsets.
 	StopPendingCommit StopCause = "pending-commit"
 )
 

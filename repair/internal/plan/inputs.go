@@ -67,7 +67,8 @@ func (f *Footprint) Add(a *Action) {
 	}
 }
 
-// Touches reports whether the actions use the file or folder directly below the root that is the first element of name.
+// Touches reports whether the actions use anything in the top-level folder of name, such as its partition directory.
+// A file directly in the root counts as its own folder.
 func (f *Footprint) Touches(root int, name string) bool {
 	top, _, _ := strings.Cut(name, "/")
 	return f.folders[At(root, top)]

@@ -213,12 +213,13 @@ const (
 // Edit is one change to one file, which is named by its slash path below the action's root. Two edits that are carried
 // out may have the same File or To only if they are equal or set lines of different partitions.
 type Edit struct {
-	Op     Op       `json:"op"`
-	File   string   `json:"file"`
-	To     string   `json:"to,omitempty"`     // Rename
-	Pieces []Piece  `json:"pieces,omitempty"` // Compose; without pieces the file is empty
-	Text   *string  `json:"text,omitempty"`   // Write: UTF-8
-	Logs   []string `json:"logs,omitempty"`   // Rebuild: .log files of the result; for a snapshot, in order from the first one needed
+	Op     Op      `json:"op"`
+	File   string  `json:"file"`
+	To     string  `json:"to,omitempty"`     // Rename
+	Pieces []Piece `json:"pieces,omitempty"` // Compose; without pieces the file is empty
+	Text   *string `json:"text,omitempty"`   // Write: UTF-8
+	// Logs are the repaired .log files that a Rebuild reads. A producer snapshot reads several, in this order.
+	Logs []string `json:"logs,omitempty"`
 	// Snapshot is the producer snapshot that a rebuilt one starts from, "" for none.
 	Snapshot string `json:"snapshot,omitempty"`
 	// Interval is index.interval.bytes of a rebuilt index.

@@ -110,9 +110,9 @@ type comparison struct {
 	beforeOf  *source        // its source, or nil
 }
 
-// compare classifies the batches of a copy: those that the line has, those that differ from the line, and those that
-// can fill its holes. It returns the last kind. A batch fills a hole if a damaged header of the reference describes it,
-// or if package splice proves that it belongs there and it fits the size of the hole.
+// compare checks the batches of a copy against the log that is being assembled, and returns those that can fill its
+// holes. A batch fills a hole if a damaged header in the reference copy describes it, or if package splice proves that
+// it belongs there and it has the size of the hole.
 func (w *partitionBuilder) compare(x *source) []lineRun {
 	x.same, x.zones, x.needsRecheck = nil, nil, false
 	c := &comparison{w: w, x: x, open: map[int64]bool{}}
