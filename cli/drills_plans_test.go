@@ -78,3 +78,13 @@ func TestPlanWritesCommitBesideDivergedReplica(t *testing.T) {
 		t.Errorf("the transactions are %v", plan.AfterCrash.Transactions)
 	}
 }
+
+// Broker 8 is truncated at 96, but the cleaner has removed its offsets from 88 on. Its .deleted files still have them.
+func TestTruncationOfCompactedLogPassesVerification(t *testing.T) {
+	t.Parallel()
+	dir := drillWithout(t, "compacted-fork")
+	shellIn(t, dir, "kafsck repair plan --partition state-1 --out ../plan.json .")
+	if _, out, errs := shellIn(t, dir, "kafsck repair apply ../plan.json --in-place --confirm truncate"); !strings.Contains(out, "REPAIRED  2 actions") {
+		t.Errorf("%s%s", out, errs)
+	}
+}

@@ -54,10 +54,17 @@ func (x *run) toldOf(r *root, f *finding.Finding) bool {
 		return true
 	}
 	for _, a := range x.l.todo {
-		if x.l.roots[a.Root] == r && a.Partition == f.At.Partition && f.Code == finding.HangingTransaction && (len(a.Transactions) > 0 || a.Committed != nil || x.l.plan.AfterCrash != nil) {
+		if x.l.roots[a.Root] != r || a.Partition != f.At.Partition {
+			continue
+		}
+		if f.Code == finding.HangingTransaction && (len(a.Transactions) > 0 || a.Committed != nil || x.l.plan.AfterCrash != nil) {
 			return true
 		}
-		if x.l.roots[a.Root] == r && a.Partition == f.At.Partition && len(a.Loses) > 0 && (f.Code == finding.HangingTransaction || f.At.From < 0 || f.At.To <= f.At.From || covers(x.l.loses(r, a.Dir), f.At.From, f.At.To)) {
+		if len(a.Loses) > 0 && (f.Code == finding.HangingTransaction || f.At.From < 0 || f.At.To <= f.At.From || covers(x.l.loses(r, a.Dir), f.At.From, f.At.To)) {
+			return true
+		}
+		// A compacted log can end before the first offset that is removed. The plan declares those offsets as missing too.
+		if c := a.Committed; c != nil && f.Code == finding.AckedRecordsOnlyOn && c.From <= f.At.From {
 			return true
 		}
 	}
