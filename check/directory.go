@@ -102,6 +102,10 @@ func inGap(l *replica.Log, base int64) bool {
 // any record. kraft is set if the broker's cluster does not use ZooKeeper.
 func Directory(l *replica.Log, s Subject, kraft bool) []finding.Finding {
 	p := l.Partition
+	// A broker loads these directories too before it sets them aside, so their small files can fail its start.
+	if l.State == replica.Delete || l.State == replica.Stray {
+		return append(partitionMetadata(p, s, kraft), epochFileText(p, s)...)
+	}
 	if l.State != replica.Live && l.State != replica.Future {
 		return nil
 	}

@@ -124,3 +124,24 @@ func TestBundlesWithRecordsOfDeletedTopicAreExportedWhereTheyAre(t *testing.T) {
 		t.Errorf("the steps are %v", printedSteps(t, out))
 	}
 }
+
+// A broker loads a -delete directory before it deletes it, and stops if it cannot parse one of these files.
+func TestUnparsableFileInDeletedDirectoryIsRepairedBeforeTheStart(t *testing.T) {
+	t.Parallel()
+	for _, name := range []string{"leader-epoch-checkpoint", "partition.metadata"} {
+		dir := drillWithout(t, "deleted-and-dead")
+		if err := os.WriteFile(glob(t, dir, "broker-8/ledger-0.*-delete/"+name)[0], make([]byte, 12), 0o644); err != nil {
+			t.Fatal(err)
+		}
+		fails := func() bool {
+			_, out, _ := kafsck("predict", "start", filepath.Join(dir, "broker-8"))
+			return strings.Contains(out, "FAILS")
+		}
+		if !fails() {
+			t.Fatalf("%s: the start does not fail", name)
+		}
+		if followToStart(t, dir, "--stopped --dead 5"); fails() {
+			t.Errorf("%s: the start still fails after the steps", name)
+		}
+	}
+}

@@ -83,6 +83,7 @@ func (b *builder) planLogDirs() {
 		b.removeStaleLines(t)
 		b.raiseRecoveryPoints(t)
 		b.writeMetaProperties(t)
+		b.moveUnparsableAside(t)
 		b.moveDirsAside(t)
 		b.cleanRemoteCache(t)
 	}

@@ -2,6 +2,7 @@ package actions
 
 import (
 	"fmt"
+	"path"
 	"slices"
 	"strings"
 
@@ -109,6 +110,17 @@ func sameBroker(a, b *logdir.LogDir) bool {
 	fa, na, oka := a.Disk()
 	fb, nb, okb := b.Disk()
 	return oka && okb && na == nb && fa == fb
+}
+
+// moveUnparsableAside removes the small files of -delete and -stray directories that fail a start, unless another action
+// rewrites them. A broker needs neither file there.
+func (b *builder) moveUnparsableAside(t *assemble.Target) {
+	for _, x := range b.findingsOfRoot(t, finding.EpochFileMalformed, finding.PartitionMetadataMalformed) {
+		if x.dir != nil && !x.answered && (x.dir.State == logdir.Delete || x.dir.State == logdir.Stray) {
+			file := path.Join(assemble.DirName(x.dir), path.Base(x.At.File))
+			b.addTo(t, x.dir, plan.Action{Kind: plan.MoveAside, Edits: []plan.Edit{{Op: plan.Remove, File: file}}}, []*locatedFinding{x}, file)
+		}
+	}
 }
 
 // moveDirsAside removes foreign, leftover and duplicate directories from a log directory.
