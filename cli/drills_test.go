@@ -168,6 +168,15 @@ func TestGroupThatFollowedTwoElectionsNeedsNoReset(t *testing.T) {
 	}
 }
 
+// Broker 3 had compacted three keys against records that were then lost, and that no disk had for the restore.
+func TestReceiptDoesNotHideKeysThatAFollowerStillLacks(t *testing.T) {
+	t.Parallel()
+	dir := drillWithout(t, "keys-missing-after-restore")
+	if code, out, _ := shellIn(t, dir, "kafsck --json --topic state --known lost.jsonl.receipt broker-*"); code != 1 || !strings.Contains(out, `"class":"differs"`) {
+		t.Errorf("the exit code is %d:\n%.2000s", code, out)
+	}
+}
+
 // The steps confirm a plan's truncations after an export, so that export must have records of each truncated range.
 func TestExportCoversPlannedTruncations(t *testing.T) {
 	t.Parallel()

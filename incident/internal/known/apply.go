@@ -135,20 +135,23 @@ func (m matcher) examinedFork(d *model.Divergence) bool {
 
 // healedByRestore reports whether a follower lacks keys because it had compacted them against
 // records that were then lost, and a restore has given those keys newer values. That only holds for
-// copies from before the restore, which still have the lost records.
+// copies from before the restore, which still have the lost records in a live log.
 func (m matcher) healedByRestore(d *model.Divergence) bool {
 	return d.Kind == diff.RecordLoss && d.Bad == 1 && slices.ContainsFunc(m.p.Known.Losses, func(k model.KnownLoss) bool {
 		fromReceipt := slices.ContainsFunc(m.files, func(f *knownfile.Partition) bool { return f.Receipt && f.File == k.File && len(f.Unfinished) == 0 })
-		return fromReceipt && k.Loss.Basis == "copy" && k.Loss.From != nil && d.To <= *k.Loss.From
+		return fromReceipt && isHeldLive(&k.Loss) && k.Loss.From != nil && d.To <= *k.Loss.From
 	})
+}
+
+func isHeldLive(l *model.Loss) bool {
+	return slices.ContainsFunc(l.Copies, func(c model.CopyRef) bool { return c.State == replica.Live })
 }
 
 // endedBeforeRestore reports whether f is about a transaction that the fork left open, in copies from
 // before a restore. The restore completes a range only after such a transaction has ended on the cluster.
 func endedBeforeRestore(p *model.Partition, f *finding.Finding) bool {
 	return f.Code == finding.HangingTransaction && slices.ContainsFunc(p.Known.Losses, func(k model.KnownLoss) bool {
-		heldLive := slices.ContainsFunc(k.Loss.Copies, func(c model.CopyRef) bool { return c.State == replica.Live })
-		return k.State == model.KnownRestored && heldLive && f.At.From < *k.Loss.From
+		return k.State == model.KnownRestored && isHeldLive(&k.Loss) && f.At.From < *k.Loss.From
 	})
 }
 
