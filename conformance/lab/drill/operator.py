@@ -276,7 +276,9 @@ class Operator:
             text = re.sub(r"LOGDIR(\.\.\.)?", " ".join(others), text).replace("broker-N", f"broker-{step.host}")
             text = text.replace(" server.properties", " " + lab.write_config(step.host))
         text = text.replace("--kafka RELEASE", f"--kafka {self.draw.release}")
-        text = text.replace(" METADATA", f" {lab.node_dir(min(lab.voters()))}")
+        if " METADATA" in text:  # a combined node's directory would bring its partitions too
+            node = Path(lab.node_dir(min(lab.voters())))
+            text = text.replace(" METADATA", f" {next(node.rglob('__cluster_metadata-0'), node)}")
         if "OTHER_DISK" in text:
             (self.folder_on(step.host) / "OTHER_DISK").mkdir(exist_ok=True)
         if LOGS in text.split():
