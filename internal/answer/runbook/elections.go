@@ -229,11 +229,25 @@ func (r *runbook) stopFor(c *incident.Course) {
 			narrate.Brokers(stop), words.Plural(len(stop), "its", "their"))
 		r.add(steps.Copy, "copy again", stop, "Replace the copy of %s with a new one, which has what was written since. A bundle needs --with-records.", narrate.Brokers(stop))
 	}
-	if short := c.Majority() - len(c.Voters) + len(c.HeldVoters) + c.DeadVoters; len(c.HeldVoters) > 0 && short > 0 {
-		held := verdict.BrokerRefs(c.HeldVoters...)
+	held := r.heldVoters(c)
+	if short := c.Majority() - len(c.Voters) + len(held) + c.DeadVoters; len(held) > 0 && short > 0 {
 		r.add(steps.StartController, "keep the quorum", held, "At least %d of controllers %s must be up, so run %d of %s as a controller only: %s. Set that back before you start the node as a broker.",
 			c.Majority(), words.List(words.Each(c.Voters)), short, narrate.Brokers(held), kafkacmd.ControllerOnly(r.Elections.release))
 	}
+}
+
+// heldVoters returns the controllers that are still down when the first election is due. The metadata do not show all of
+// them if the quorum went down at once.
+func (r *runbook) heldVoters(c *incident.Course) []incident.BrokerRef {
+	held := verdict.BrokerRefs(c.HeldVoters...)
+	started := c.Starts[:slices.IndexFunc(c.Starts, incident.BrokerElections.Elects)+1]
+	for _, b := range r.toStart {
+		isUp := slices.ContainsFunc(started, func(s incident.BrokerElections) bool { return s.Broker == b.ID })
+		if len(started) > 0 && !isUp && slices.Contains(c.Voters, b.ID) && !slices.Contains(r.restart.Dead, b.ID) {
+			held = verdict.Union(held, b)
+		}
+	}
+	return held
 }
 
 // saveDropped adds a step that exports the records that the new leaders lack, before a start truncates them.
