@@ -88,3 +88,24 @@ func TestTruncationOfCompactedLogPassesVerification(t *testing.T) {
 		t.Errorf("%s%s", out, errs)
 	}
 }
+
+// The steps of kafsck usage end with the start, so they must not replace those for the lost records.
+func TestFullDiskDoesNotEndTheStepsOfALoss(t *testing.T) {
+	t.Parallel()
+	_, out, _ := shellIn(t, drillWithout(t, "full-and-election"), "kafsck --json --topic orders --server-log LOGS broker-*")
+	steps := printedSteps(t, out)
+	i := slices.IndexFunc(steps, func(s printedStep) bool { return s.Continues })
+	if i < 0 || !strings.Contains(steps[i].Command, "--freed 5") {
+		t.Errorf("the steps are %v", steps)
+	}
+}
+
+// The voters are 3, 4 and 8. All went down at once, and the disk of 8 is dead. Broker 4 has to start first.
+func TestElectionsKeepTheQuorumAfterAnOutage(t *testing.T) {
+	t.Parallel()
+	_, out, _ := shellIn(t, drillWithout(t, "extended-with-dead-voter"), "kafsck predict leader --json --applied plan.json --dead 8 --out elections NEW-COPIES")
+	steps := printedSteps(t, out)
+	if !slices.ContainsFunc(steps, func(s printedStep) bool { return s.Kind == "start-controller" && slices.Equal(s.Brokers, []int{3}) }) {
+		t.Errorf("the steps are %v", steps)
+	}
+}

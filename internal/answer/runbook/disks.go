@@ -80,7 +80,7 @@ func (r *runbook) freeSpace() {
 	if r.ended = r.Metadata.Rebuildable && r.addMetadata(); r.ended { // the topics' settings decide what may be moved away
 		return
 	}
-	onlyFault := len(brokers) == 1 && len(r.restart.Blocking) == len(full) && r.Saved == "" && !r.needsExtension() && !r.Wait.Forbids() &&
+	onlyFault := len(brokers) == 1 && r.Case.Class() <= verdict.Damaged && len(r.restart.Blocking) == len(full) && r.Saved == "" && !r.needsExtension() && !r.Wait.Forbids() &&
 		len(r.restart.Damaged)+len(r.restart.Dead)+len(r.restart.Unchecked)+len(r.deletedByUsers()) == 0 && len(r.toStart) <= 1 && len(r.Applied) == 0
 	for _, b := range brokers[:min(len(brokers), maxBrokerSteps)] {
 		command := []string{"kafsck", "usage", "--server-properties", "server.properties"}
