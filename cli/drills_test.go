@@ -38,6 +38,8 @@ func TestStepsOnRecordedDrills(t *testing.T) {
 			want: []string{"add-input"}},
 		{rule: "a deleted topic is collected if a broker has missed the deletion", recording: "freed-and-dead", flags: []string{"--freed", "4", "--dead", "6"},
 			want: []string{"add-input", "inspect"}},
+		{rule: "brokers that may be down are started before a deleted topic is created again", recording: "deleted-and-down",
+			want: []string{"setting", "save", "start"}},
 		{rule: "a broker that is down is asked for before a deleted topic is created again", recording: "deleted-and-dead",
 			want: []string{"setting", "add-input"}},
 		{rule: "an incomplete copy of a running follower does not delay the export", recording: "torn-follower",

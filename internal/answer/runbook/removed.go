@@ -19,6 +19,8 @@ const (
 	namedTopics = 3
 	// deleteDelayMs gives the operator time to copy the files of a deleted topic.
 	deleteDelayMs = 60 * 60 * 1000
+
+	exportStepsLast = " Go on with this list, and take the steps that the export prints after the last one."
 )
 
 // keepDeleted adds a step that keeps the running brokers from removing the files of deleted topics. It comes first,
@@ -50,8 +52,15 @@ func (r *runbook) deletedWhileDown() bool {
 // recoverDeleted adds the steps that bring back deleted topics. If there is another incident, saveDeleted handles those
 // topics instead.
 func (r *runbook) recoverDeleted() {
-	if deleted := r.Case.Remains.Deleted(); len(deleted) > 0 && !r.isIncident() && !r.collectDeleted(deleted) {
-		r.saveRemoved(deleted, words.If(r.list.Has(steps.Setting), "Save", "If the deletion was a mistake, save"), "deleted", "--deleted")
+	deleted := r.Case.Remains.Deleted()
+	if len(deleted) == 0 || r.isIncident() || r.collectDeleted(deleted) {
+		return
+	}
+	s := r.saveRemoved(deleted, words.If(r.list.Has(steps.Setting), "Save", "If the deletion was a mistake, save"), "deleted", "--deleted")
+	// An outage that has cost no record leaves no trace. The export cannot advise a start, because it judges only these topics.
+	if len(r.HotCopies)+len(r.Locked) == 0 && r.Unfiltered == "" && !r.Case.NotCompared() && !r.waitsForEvidence() {
+		s.Text, s.Continues = s.Text+exportStepsLast, false
+		r.add(steps.Start, "start any stopped broker", nil, "If any broker is down, start it.")
 	}
 }
 
@@ -66,7 +75,7 @@ func (r *runbook) saveDeleted() {
 		return
 	}
 	s := r.saveRemoved(deleted, "If the deletion of "+words.If(len(deleted) == 1, deleted[0].Topic, "the topics")+" was a mistake, save", "deleted", "--deleted")
-	s.Text += " Go on with this list, and take the steps that the export prints after the last one."
+	s.Text += exportStepsLast
 	s.Continues, s.Instead = false, nil
 }
 
