@@ -65,12 +65,23 @@ func (r *runbook) completeForStart() {
 // stopEntireISR asks for another run with --stopped if the steps would otherwise stop an entire ISR and restart it
 // without checking which replica is elected.
 func (r *runbook) stopEntireISR() {
-	if r.Stopped || r.waitsForEvidence() || !r.restart.RisksElection(r.toStart) {
+	if r.Stopped || r.waitsForEvidence() || !r.restart.RisksElection(r.toStart) && !r.stopsAllBesideDead() {
 		return
 	}
 	r.add(steps.Stop, "stop "+narrate.Brokers(r.toStart), r.toStart,
-		"All in-sync replicas of a partition have to be down at once, and one lacks committed records. Stop any of %s that still runs.", narrate.Brokers(r.toStart))
+		"All in-sync replicas of a partition have to be down at once, and one may lack committed records. Stop any of %s that still runs.", narrate.Brokers(r.toStart))
 	r.copyAndRunAgain("--stopped")
+}
+
+// stopsAllBesideDead reports whether the steps keep every broker down that has a disk, although the logs were judged as
+// if some were running. Only the dead disk could have shown that their logs are too short.
+func (r *runbook) stopsAllBesideDead() bool {
+	isOutside := func(list []incident.BrokerRef) func(incident.BrokerRef) bool {
+		return func(b incident.BrokerRef) bool { return !slices.Contains(list, b) }
+	}
+	brokers := r.Case.Seen.Brokers
+	return len(r.restart.Dead) > 0 && !r.Case.Extension.Needed && len(r.Applied) == 0 &&
+		!slices.ContainsFunc(brokers, isOutside(r.toStart)) && slices.ContainsFunc(brokers, isOutside(r.restart.Stopped))
 }
 
 // decisiveDisks returns the missing brokers that may hold the last copy of records.
