@@ -40,6 +40,8 @@ func TestStepsOnRecordedDrills(t *testing.T) {
 			want: []string{"add-input", "inspect"}},
 		{rule: "brokers that may be down are started before a deleted topic is created again", recording: "deleted-and-down",
 			want: []string{"setting", "save", "start"}},
+		{rule: "if all brokers beside a dead one must be down, they are judged as stopped", recording: "all-damaged-and-dead", flags: []string{"--dead", "8"},
+			want: []string{"stop", "copy", "inspect"}},
 		{rule: "a broker that is down is asked for before a deleted topic is created again", recording: "deleted-and-dead",
 			want: []string{"setting", "add-input"}},
 		{rule: "an incomplete copy of a running follower does not delay the export", recording: "torn-follower",
@@ -176,6 +178,16 @@ func TestReceiptDoesNotHideKeysThatAFollowerStillLacks(t *testing.T) {
 	dir := drillWithout(t, "keys-missing-after-restore")
 	if code, out, _ := shellIn(t, dir, "kafsck --json --topic state --known lost.jsonl.receipt broker-*"); code != 1 || !strings.Contains(out, `"class":"differs"`) {
 		t.Errorf("the exit code is %d:\n%.2000s", code, out)
+	}
+}
+
+// The output of copier was lost with a dead disk, and it has read on since.
+func TestResetThatCausesDuplicatesIsAChoice(t *testing.T) {
+	t.Parallel()
+	_, out, _ := kafsck("groups", "--json", "--dead", "1", drillWithout(t, "pipeline-read-on"))
+	steps := printedSteps(t, out)
+	if len(steps) != 2 || steps[0].Command != "" || len(steps[0].Instead) != 1 || !strings.Contains(steps[0].Instead[0].Command, "--group copier") {
+		t.Errorf("the steps are %v", steps)
 	}
 }
 

@@ -193,7 +193,7 @@ class Judge:
         # An operator who has chosen duplicates may get as many as the restore has stated.
         said = " ".join(" ".join(operator.restores).split())
         stated = [int(count.replace(",", "")) for count in re.findall(r"Up to ([\d,]+) records? of its output will exist twice", said)]
-        unlimited = "writes all that output twice too" in said
+        unlimited = operator.rewound or "writes all that output twice too" in said
         if not (operator.chose_duplicates() and (unlimited or len(twice) <= max(stated, default=0))):
             self.object("orders were copied twice", twice)
 

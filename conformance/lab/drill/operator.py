@@ -81,6 +81,7 @@ class Operator:
         self.seen: list[Row] = []  # all JSON lines that kafsck has printed
         self.asked = Step("inspect")  # the command that printed the present list
         self.restores: list[str] = []  # the output of each kafsck-restore
+        self.rewound = False  # the operator has chosen to move back a pipeline that kept running
         self.answered: list[tuple[Step, Step]] = []
         tools = Path(lab.root, "bin")
         tools.mkdir()
@@ -113,6 +114,9 @@ class Operator:
         """Take an alternative whose condition holds, and answer a request for evidence."""
         if "deleted" in self.draw.faults and self.draw.adopt and (adopt := step.offer("--adopt")):
             return adopt
+        if step.kind == "reset-groups" and not step.command and step.instead:  # a pipeline's reset that causes duplicates
+            self.rewound = True
+            return replace(step, command=step.instead[0])
         if not self.evidence.folder and (in_place := step.offer("--in-place")):
             return in_place
         return self.answer(step) if step.kind == "add-input" and not step.command else step
@@ -225,7 +229,7 @@ class Operator:
         if step.continues:
             self.todo, self.asked = steps, step
         else:
-            added = [s for s in steps if s.kind in ADDS.get(step.kind, ()) and s.command not in ("", step.command)]
+            added = [s for s in steps if s.kind in ADDS.get(step.kind, ()) and s.command != step.command and (s.command or s.kind == "reset-groups" and s.instead)]
             added = [s for s in added if s.kind != "create-topic" or all(s.command != other.command for other in self.todo)]
             self.todo = self.todo + added if step.kind == "save" else added + self.todo
         self.bring_back(step)
@@ -239,7 +243,7 @@ class Operator:
         return range(2 if " repair apply " in step.command else 4)  # an apply ends with 1 if it leaves actions out
 
     def chose_duplicates(self) -> bool:
-        return any("--duplicates allow" in command for command in self.commands)
+        return self.rewound or any("--duplicates allow" in command for command in self.commands)
 
     def follow_restore(self, code: int, output: str, host: int | None) -> bool:
         """kafsck-restore prints its steps only as text. Take their commands next, and report whether there are any."""

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"kafsck/internal/admin/groupreset"
 	"kafsck/internal/admin/kafkacmd"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/visible"
@@ -48,6 +49,18 @@ func ResetStep(group string, commands []string, first bool) steps.Step {
 		s.Text += resetAdvice
 	}
 	return s
+}
+
+// AsChoice turns the reset of a pipeline into an alternative if it causes duplicates, because only the owners of the
+// data can weigh those against the missing output. p may be nil.
+func AsChoice(reset steps.Step, p *groupreset.Pipeline) steps.Step {
+	if p == nil || len(p.Rewinds) == 0 || p.Duplicates == 0 {
+		return reset
+	}
+	reset.Instead = []steps.Alternative{{Text: "To accept the duplicates: " + reset.Text, Command: reset.Command}}
+	reset.Command, reset.Text = "", fmt.Sprintf("Decide with the owners of %s. Without a reset, the lost output of %s stays missing. With one, it writes up to %s twice, and also all that it has written since the copy.",
+		words.Some(p.Outputs, examples), p.Group, words.Count(p.Duplicates, "record", "records"))
+	return reset
 }
 
 // crashResets returns the steps that rewind the groups that had read beyond the end of an extended log, and the

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"kafsck/incident"
+	"kafsck/internal/admin/groupreset"
 	"kafsck/internal/admin/kafkacmd"
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/base/steps"
@@ -29,6 +30,7 @@ type groupReset struct {
 	group     kafkacmd.Group
 	byTime    bool // the release's tool cannot reset this group to an offset
 	positions []incident.GroupPosition
+	pipeline  *groupreset.Pipeline // nil unless the group commits inside transactions
 }
 
 // resets lists the positions that must be reset, by group.
@@ -38,7 +40,7 @@ func (t *Groups) resets() []groupReset {
 		if v.Count((*incident.Meeting).Affected) == 0 {
 			continue
 		}
-		r := groupReset{group: kafkacmd.Group{ID: v.Group}}
+		r := groupReset{group: kafkacmd.Group{ID: v.Group}, pipeline: v.Pipeline}
 		for p := range v.Positions() {
 			if _, ok := p.Reset(); ok {
 				r.positions = append(r.positions, p)
@@ -127,7 +129,7 @@ func (t *Groups) Steps() steps.List {
 		for _, c := range commands {
 			line = append(line, visible.Command(c...))
 		}
-		state.Resets = append(state.Resets, runbook.ResetStep("group "+r.group.ID, line, i == 0))
+		state.Resets = append(state.Resets, runbook.AsChoice(runbook.ResetStep("group "+r.group.ID, line, i == 0), r.pipeline))
 	}
 	switch {
 	case len(resets) == 0:
