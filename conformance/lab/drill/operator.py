@@ -130,7 +130,10 @@ class Operator:
             return asked
         if "metadata" in self.draw.faults and (rebuild := step.offer("--rebuild-metadata")):
             return rebuild
-        if not lab.running() and (stopped := step.offer("--stopped")):
+        if (stopped := step.offer("--stopped")) and (not lab.running() or step.brokers and not lab.has_quorum()):
+            if lab.running():  # the step for brokers that may be down says to stop the others, if the cluster is down
+                lab.shut_down(lab.running())
+                self.evidence.gather(self.evidence.folder)
             return stopped
         if self.answered.count((asked, step)) == 2:
             raise self.stuck(step)

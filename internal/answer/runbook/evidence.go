@@ -119,7 +119,9 @@ func (r *runbook) addNewerCopies() {
 		s = r.add(steps.AddInput, "copy again", nil, "A copy of a running broker can lack records that were never lost. Take new copies, from stopped brokers or from snapshots of their volumes, and run this again.")
 	}
 	if s != nil && !r.Stopped && (len(r.Wait.MayBeDown) > 0 || len(r.HotCopies) == 0) {
-		s.Instead = []steps.Alternative{{Text: "Only if all brokers were down when they were copied:", Command: r.Again("", "--stopped")}}
+		// A node that a service manager has restarted waits for the quorum, and newer metadata never come.
+		text := words.If(len(r.Wait.MayBeDown) > 0, "Or, if the cluster is down, stop any broker that still runs, replace its copy, and run:", "Only if all brokers were down when they were copied:")
+		s.Instead = []steps.Alternative{{Text: text, Command: r.Again("", "--stopped")}}
 	}
 }
 
