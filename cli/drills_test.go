@@ -42,6 +42,8 @@ func TestStepsOnRecordedDrills(t *testing.T) {
 			want: []string{"setting", "save", "start"}},
 		{rule: "if all brokers beside a dead one must be down, they are judged as stopped", recording: "all-damaged-and-dead", flags: []string{"--dead", "8"},
 			want: []string{"stop", "copy", "inspect"}},
+		{rule: "the steps go on after space was freed if other brokers may be down", recording: "full-and-restarted",
+			want: []string{"inspect", "copy", "inspect"}},
 		{rule: "a broker that is down is asked for before a deleted topic is created again", recording: "deleted-and-dead",
 			want: []string{"setting", "add-input"}},
 		{rule: "an incomplete copy of a running follower does not delay the export", recording: "torn-follower",

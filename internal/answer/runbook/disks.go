@@ -80,8 +80,7 @@ func (r *runbook) freeSpace() {
 	if r.ended = r.Metadata.Rebuildable && r.addMetadata(); r.ended { // the topics' settings decide what may be moved away
 		return
 	}
-	onlyFault := len(brokers) == 1 && r.Case.Class() <= verdict.Damaged && len(r.restart.Blocking) == len(full) && r.Saved == "" && !r.needsExtension() && !r.Wait.Forbids() &&
-		len(r.restart.Damaged)+len(r.restart.Dead)+len(r.restart.Unchecked)+len(r.deletedByUsers()) == 0 && len(r.toStart) <= 1 && len(r.Applied) == 0
+	onlyFault := len(brokers) == 1 && len(r.restart.Blocking) == len(full) && r.needsOnlyOneStart()
 	for _, b := range brokers[:min(len(brokers), maxBrokerSteps)] {
 		command := []string{"kafsck", "usage", "--server-properties", "server.properties"}
 		for _, d := range b.Dirs {
@@ -103,6 +102,15 @@ func (r *runbook) freeSpace() {
 		}
 		r.copyAndRunAgain(flags...)
 	}
+}
+
+// needsOnlyOneStart reports whether the start of at most one broker is all that remains to be done.
+func (r *runbook) needsOnlyOneStart() bool {
+	x := r.restart
+	if r.Case.Class() > verdict.Damaged || r.needsExtension() || r.Wait.Forbids() || len(r.Wait.MayBeDown) > 0 {
+		return false
+	}
+	return r.Saved == "" && len(r.Applied) == 0 && len(r.toStart) <= 1 && len(x.Damaged)+len(x.Dead)+len(x.Unchecked)+len(r.deletedByUsers()) == 0
 }
 
 // Room says how space can be freed on a broker that a full disk has stopped.
