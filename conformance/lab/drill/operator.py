@@ -13,6 +13,7 @@ import shlex
 import signal
 import subprocess
 import time
+from collections import Counter
 from dataclasses import dataclass, replace
 from pathlib import Path
 
@@ -78,6 +79,7 @@ class Operator:
         self.todo: list[Step] = []
         self.waiting: list[Step] = []  # settings that could not be changed while all brokers or most controllers were down
         self.commands: list[str] = []
+        self.runs: Counter[tuple[str, int | None]] = Counter()  # by command and host
         self.seen: list[Row] = []  # all JSON lines that kafsck has printed
         self.asked = Step("inspect")  # the command that printed the present list
         self.restores: list[str] = []  # the output of each kafsck-restore
@@ -95,7 +97,7 @@ class Operator:
         self.todo = [Step("inspect", f"kafsck {arguments}", continues=True)]
         while self.todo:
             step = self.choose(self.todo.pop(0))
-            if len(self.commands) >= MAX_COMMANDS or self.commands.count(step.command) > 5:
+            if len(self.commands) >= MAX_COMMANDS or self.runs[step.command, step.host] > 5:
                 raise Wrong(f"the steps do not end: {step.command}")
             if step.kind == "setting" and step.command and not self.lab.has_quorum():
                 self.waiting.append(step)
@@ -198,6 +200,7 @@ class Operator:
 
     def run(self, step: Step) -> None:
         self.commands.append(step.command)
+        self.runs[step.command, step.host] += 1
         if step.kind == "copy" and step.host is not None and "LOGDIR/" in step.command:
             self.save_deleted(step, step.host)
             return
