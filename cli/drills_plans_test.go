@@ -51,6 +51,10 @@ func TestSecondExportDoesNotRewindPipeline(t *testing.T) {
 	if out := run(export + "--applied plan.json DIR"); !strings.Contains(out, `"rewinds":[],"duplicates":0`) {
 		t.Error("the pipeline is moved back although the first export has its output")
 	}
+	run("repair plan --stopped --saved lost.jsonl --out later.json --partition ledger-1 DIR") // it truncates nothing
+	if out := run(export + "--applied later.json DIR"); !strings.Contains(out, `"rewinds":[{`) {
+		t.Error("the rewinds are dropped although this export replaces the first one")
+	}
 }
 
 // Broker 8 cannot read offsets 96 to 251 of orders-1, and its log leaves the leader's history at 188.

@@ -17,9 +17,9 @@ func (x *Exporter) findPipelines(ctx context.Context) {
 		trace := x.tracer.Finish(ctx)
 		x.app.ComplainAll(trace.Errors) // the pipelines are undecided then, which makes the restore ask
 		x.pipelines = trace.Pipelines
-		// A plan may have truncated output that an earlier export has. That export saw all disks, so its rewinds are the
-		// right ones, and these would write the saved output a second time.
-		if slices.ContainsFunc(x.Paths.Applied, func(p runbook.Planned) bool { return p.Plan.Saved != "" }) {
+		// A plan may have truncated output that an earlier export has. The steps restore that export too, with its own
+		// rewinds, and these would write the saved output a second time.
+		if slices.ContainsFunc(x.Paths.Applied, runbook.Planned.NeedsItsExport) {
 			for i := range x.pipelines {
 				x.pipelines[i].Rewinds, x.pipelines[i].Duplicates = []groupreset.Rewind{}, 0
 			}

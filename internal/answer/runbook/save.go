@@ -72,12 +72,16 @@ func (r *runbook) exports() (files []string) {
 		files = []string{r.export}
 	}
 	for _, p := range slices.Backward(r.Applied) {
-		truncates := slices.ContainsFunc(p.Plan.Actions, func(a repair.Action) bool { return a.Kind == repair.Truncate })
-		if saved := p.Plan.Saved; saved != "" && truncates && !slices.Contains(files, saved) {
-			files = append(files, saved)
+		if p.NeedsItsExport() && !slices.Contains(files, p.Plan.Saved) {
+			files = append(files, p.Plan.Saved)
 		}
 	}
 	return files
+}
+
+// NeedsItsExport reports whether the plan truncates records that only the export made before it has.
+func (p Planned) NeedsItsExport() bool {
+	return p.Plan.Saved != "" && slices.ContainsFunc(p.Plan.Actions, func(a repair.Action) bool { return a.Kind == repair.Truncate })
 }
 
 // restore adds the steps that produce the saved records again.

@@ -98,7 +98,8 @@ func (r *Resolver) Resolve(read *logread.Reader, inc *incident.Incident) *Result
 		if home == nil || home.extension == nil {
 			continue // the coordinator's log did not crash, so it was only copied earlier
 		}
-		if who.loadsStale = !home.writable(); home.writable() {
+		who.loadsStale = !home.writable()
+		if home.writable() {
 			out.append(home, plan.NewBatch{TimeMs: who.state.UpdateMs, Expire: who.state.TransactionalID})
 		}
 		out.StaleIDs = append(out.StaleIDs, plan.StaleID{TransactionalID: who.state.TransactionalID, Expired: home.writable()})
