@@ -44,6 +44,8 @@ func TestStepsOnRecordedDrills(t *testing.T) {
 			want: []string{"stop", "copy", "inspect"}},
 		{rule: "the steps go on after space was freed if other brokers may be down", recording: "full-and-restarted",
 			want: []string{"inspect", "copy", "inspect"}},
+		{rule: "records that only a -delete directory has are saved before the extension", recording: "moved-and-power", flags: []string{"--topic", "state"},
+			want: []string{"save", "plan", "repair", "inspect"}},
 		{rule: "a broker that is down is asked for before a deleted topic is created again", recording: "deleted-and-dead",
 			want: []string{"setting", "add-input"}},
 		{rule: "an incomplete copy of a running follower does not delay the export", recording: "torn-follower",

@@ -121,7 +121,7 @@ func (c contest) equal(o contest) bool {
 }
 
 func (r *Restart) addLoss(p *incident.Partition, f *incident.Facts, l *incident.Loss) {
-	extended := f.Extend && len(f.Running) == 0 && p.AwaitsStart(l) &&
+	extended := f.Extend && len(f.Running) == 0 && p.AwaitsStart(l) && !endsAfterLiveLogs(p, l) &&
 		slices.ContainsFunc(l.Copies, func(c incident.CopyRef) bool {
 			return c.State == replica.Live && !slices.Contains(f.Unextended, c.Broker)
 		})
@@ -137,6 +137,14 @@ func (r *Restart) addLoss(p *incident.Partition, f *incident.Facts, l *incident.
 	default:
 		r.Unsaved = Union(r.Unsaved, slices.DeleteFunc(slices.Clone(l.HeldBy), incident.BrokerRef.IsRemoteTier)...)
 	}
+}
+
+// endsAfterLiveLogs reports whether only a -delete directory has the end of a loss. An extension stops at the longest
+// live log, so the rest has to be exported.
+func endsAfterLiveLogs(p *incident.Partition, l *incident.Loss) bool {
+	live := p.ReadableLive()
+	return l.To != nil && len(live) > 0 && slices.ContainsFunc(l.Copies, func(c incident.CopyRef) bool { return c.State == replica.Delete }) &&
+		!slices.ContainsFunc(live, func(c *incident.Copy) bool { return c.Log.LogEndOffset >= *l.To })
 }
 
 func (r *Restart) addFindings(list []finding.Finding) {
