@@ -57,7 +57,11 @@ func FuzzDiscover(f *testing.F) {
 					for _, s := range p.Segments {
 						put(s.Log, s.Index, s.TimeIndex, s.TxnIndex, s.Snapshot)
 					}
-					put(p.EpochsFile, p.MetaFile, p.QuorumStateFile)
+					for _, f := range []*File{p.EpochsFile, p.MetaFile, p.QuorumStateFile} {
+						if f != nil && f.Why == "" { // otherwise the field only says that it exists, and Unknown has to list it
+							put(f)
+						}
+					}
 					put(p.Snapshots...)
 					put(p.DeletedSnapshots...)
 					put(p.Unknown...)

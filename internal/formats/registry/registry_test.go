@@ -152,6 +152,12 @@ func FuzzDecode(f *testing.F) {
 			return
 		}
 		v := r.Decode("t", &batch.Record{Value: []byte("\x00\x00\x00\x00\x01" + payload)}).Value
+		if v == nil { // without a schema of this id, the bytes may be those of a plain number
+			if len(r.byID[1]) > 0 && len(payload) != 3 {
+				t.Fatal("the value was not decoded")
+			}
+			return
+		}
 		if v.Failed() == json.Valid(v.JSON()) {
 			t.Fatalf("%s: %q", v.Label(), v.JSON())
 		}
