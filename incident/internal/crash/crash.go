@@ -226,8 +226,11 @@ func (j judge) shortest(crash *model.Crash, inSync []int32) *model.BrokerRef {
 	among := func(brokers []int32) []*model.Copy {
 		return slices.DeleteFunc(slices.Clone(live), func(c *model.Copy) bool { return !c.Broker.Known || !slices.Contains(brokers, c.Broker.ID) })
 	}
+	// A diverged replica comes last. An export leaves out the records of the baseline, and the steps prefer the newest
+	// history, which would truncate them.
+	diverged := func(c *model.Copy) int { return model.BoolToInt(c.Log.DivergesFrom(newest.Log)) }
 	byLength := func(a, b *model.Copy) int {
-		return cmp.Or(cmp.Compare(a.Log.LogEndOffset, b.Log.LogEndOffset), cmp.Compare(a.Broker.ID, b.Broker.ID))
+		return cmp.Or(diverged(a)-diverged(b), cmp.Compare(a.Log.LogEndOffset, b.Log.LogEndOffset), cmp.Compare(a.Broker.ID, b.Broker.ID))
 	}
 	// A member of the ISR or ELR once had every offset below any replica's high watermark. Any other replica had at
 	// least the offsets below its own.
