@@ -88,8 +88,11 @@ func (t *transaction) takes(e *event) bool {
 	}
 	// If the transaction has no records in a partition, only the marker's producer epoch is known, and that may be one
 	// higher.
-	p := e.part
-	return (t.epoch == anyEpoch || t.epoch == p.epoch || p.from == p.to && t.epoch+1 == p.epoch) && t.part(p.log) == nil &&
+	p, known := e.part, t.part(e.part.log)
+	// A coordinator that gets no answer sends a marker again. It can then arrive during the next transaction, and look like
+	// a part of it without records.
+	free := known == nil || t.logged != nil && known.from == known.to && p.from < p.to && p.markerMs >= 0
+	return (t.epoch == anyEpoch || t.epoch == p.epoch || p.from == p.to && t.epoch+1 == p.epoch) && free &&
 		(!t.decided() || t.logged.Has(p.log.topic, p.log.number))
 }
 
@@ -101,6 +104,7 @@ func (t *transaction) take(e *event) {
 		t.reads = e.reads
 		return
 	}
+	t.parts = slices.DeleteFunc(t.parts, func(p *part) bool { return p.log == e.part.log })
 	if t.parts = append(t.parts, e.part); t.epoch == anyEpoch {
 		t.epoch = e.part.epoch
 	}
