@@ -152,8 +152,8 @@ func checkDirectories(ctx context.Context, inc *model.Inputs, p *model.Partition
 			fmt.Sprintf("%s (newest epoch in the logs: %d); the leader is a guess", compare.WhyStale(p), p.LatestEpoch()), "")
 	}
 	if !p.Ruling.Judged && p.Ruling.Reason != "" && p.Ruling.Leader != nil {
-		if brokersWithData(inc) <= 1 {
-			severity = finding.Note // checking the disk of a single broker is normal
+		if brokersWithData(inc) <= 1 || p.Known.Unsettled {
+			severity = finding.Note // checking the disk of a single broker is normal, and what is known is not reported again
 		}
 		addFinding(p, finding.LeaderNotAmongInputs, severity, p.Ruling.Leader.Name, "", p.Ruling.Reason,
 			fmt.Sprintf("copy broker %s's log directory and add it", p.Ruling.Leader.Name))

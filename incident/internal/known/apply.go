@@ -82,7 +82,7 @@ func Rest(list *knownfile.List, p *model.Partition) {
 		p.Findings = slices.DeleteFunc(p.Findings, func(f finding.Finding) bool { return check.Has(f.Code, check.Restates) })
 	}
 	for i := range p.Findings {
-		if f := &p.Findings[i]; endsAtKnownLoss(p, f) || endedBeforeRestore(p, f) {
+		if f := &p.Findings[i]; endsAtKnownLoss(p, f) || endedBeforeRestore(p, f) || p.Known.Unsettled && f.Code == finding.LeaderNotAmongInputs {
 			f.Severity = finding.Note
 		}
 	}
