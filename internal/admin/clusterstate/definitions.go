@@ -16,6 +16,7 @@ const (
 	LocalRetentionBytes  = "local.retention.bytes"
 	SegmentMs            = "segment.ms"
 	SegmentBytes         = "segment.bytes"
+	InternalSegmentBytes = "internal.segment.bytes"
 	DeleteRetentionMs    = "delete.retention.ms"
 	MinCompactionLagMs   = "min.compaction.lag.ms"
 	MaxCompactionLagMs   = "max.compaction.lag.ms"
@@ -132,7 +133,7 @@ var definitions = map[string]definition{
 	"errors.deadletterqueue.group.enable":     topicSetting(boolean, "").added(4, 4),
 	"follower.replication.throttled.replicas": topicSetting(replicas, ""),
 	"leader.replication.throttled.replicas":   topicSetting(replicas, ""),
-	"internal.segment.bytes":                  topicSetting(integer, "").intAtLeast(math.MinInt32).added(4, 1),
+	InternalSegmentBytes:                      topicSetting(integer, "").intAtLeast(math.MinInt32).added(4, 1),
 	"max.decompressed.message.bytes":          topicSetting(integer, "").between(1, math.MaxInt32-8).added(4, 4),
 	"message.downconversion.enable":           topicSetting(boolean, "").removed(4, 0),
 	"message.format.version":                  topicSetting(release, "").removed(4, 0),

@@ -71,6 +71,7 @@ type editor struct {
 	gapsLeft   bool           // some gaps were not recorded as holes
 	cut        replica.Span   // the offsets that CutAt drops
 	cutRecords int64
+	rolled     int64    // the base offset of the last segment that rollIfFull has begun
 	clauses    []string // what the action does, one for each place
 
 	lostValues  []replica.Span           // see LostValues
@@ -126,7 +127,7 @@ type stretch struct {
 // Repair plans the repair of a log that has at least one segment.
 func Repair(in Input) *Result {
 	log := in.Copy.Log
-	s := &editor{Input: in, Result: Result{Changed: -1, Reclean: math.MaxInt64}, copyOf: map[*replica.Log]*incident.Copy{},
+	s := &editor{Input: in, Result: Result{Changed: -1, Reclean: math.MaxInt64}, rolled: math.MinInt64, copyOf: map[*replica.Log]*incident.Copy{},
 		target:     splice.NewTarget(in.Reader, log, log.Sparse || in.Partition.Ruling.Policy == "compact"),
 		lostValues: LostValues(in.Partition, in.Copy), orphaned: Orphans(log.Partition), undecodable: splice.Undecodable(log)}
 	for _, o := range in.Others {

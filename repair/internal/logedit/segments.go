@@ -6,7 +6,9 @@ import (
 	"slices"
 
 	"kafsck/incident"
+	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/logs/placement"
+	"kafsck/logdir"
 	"kafsck/repair/internal/assemble"
 	"kafsck/repair/internal/plan"
 	"kafsck/replica"
@@ -52,14 +54,18 @@ func entireFile(p *assemble.Planner, c *incident.Copy, segment int) []plan.Piece
 func (s *editor) layOut() (layout assemble.Layout) {
 	holes := s.holes
 	for _, x := range s.keep {
+		own := s.log.Segments[x.Segment].BaseOffset
 		for ; len(holes) > 0 && holes[0].Place.Compare(x.Place) <= 0; holes = holes[1:] {
-			s.layOutPatch(&layout, holes[0])
+			h := holes[0]
+			if s.layOutPatch(&layout, h); h.filled() && h.Next != nil && placement.ExtentOf(h.Next).Place == x.Place {
+				s.rollIfFull(layout, own, h.Next.Base, x.Length)
+			}
 		}
 		if h := x.suspect; h != nil && (h.filled() || h.kind == excessiveEpoch) {
 			continue
 		}
 		for _, e := range s.log.Stored(x.Extent) {
-			layout.At(s.log.Segments[x.Segment].BaseOffset).Add(s.Piece(s.Copy, e))
+			layout.At(max(own, s.rolled)).Add(s.Piece(s.Copy, e))
 		}
 	}
 	for _, h := range holes {
@@ -74,7 +80,21 @@ func (s *editor) layOutPatch(layout *assemble.Layout, h *hole) {
 	base := int64(math.MinInt64) // once a new segment has begun, later runs continue it
 	for i, r := range h.patch.Runs {
 		base = max(base, s.segmentFor(h, i))
-		layout.At(base).Add(s.RunPieces(s.copyOf[r.Donor], &r.Block)...)
+		s.rollIfFull(*layout, base, r.Base, r.Length)
+		layout.At(max(base, s.rolled)).Add(s.RunPieces(s.copyOf[r.Donor], &r.Block)...)
+	}
+}
+
+// rollIfFull begins a new segment at offset if length more bytes would make the segment at base too large. The batches
+// that the cleaner had removed need more room than there is, and a follower refuses a fetch that exceeds segment.bytes.
+func (s *editor) rollIfFull(layout assemble.Layout, base, offset, length int64) {
+	config := s.Partition.Config()
+	limit := cmp.Or(config.Get(clusterstate.InternalSegmentBytes).Int(), config.Get(clusterstate.SegmentBytes).Int())
+	if i := slices.IndexFunc(s.log.Segments, func(old *logdir.Segment) bool { return old.BaseOffset == base }); i >= 0 {
+		limit = max(limit, s.size(i)) // the setting may have been higher when it was written
+	}
+	if i, found := layout.Find(max(base, s.rolled)); found && layout[i].Size > 0 && layout[i].Size+length > limit {
+		s.rolled = offset
 	}
 }
 
