@@ -4,10 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
+	"io/fs"
 
 	"kafsck/cli/internal/console"
 	"kafsck/cli/internal/dump"
 	"kafsck/incident"
+	"kafsck/internal/answer/runbook"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/words"
 	"kafsck/internal/files/outfile"
@@ -98,7 +101,7 @@ func (x *Exporter) Run(ctx context.Context, s Source) error {
 			if ctx.Err() != nil {
 				return exit.ErrInterrupted
 			}
-			return x.abort(err)
+			return x.abort(x.explainChangedFile(err))
 		}
 		if o.Lost {
 			x.tracer.Add(ctx, p)
@@ -143,6 +146,17 @@ func (x *Exporter) Run(ctx context.Context, s Source) error {
 	return x.finish()
 }
 
+// explainChangedFile adds the likely cause to a failed read of a running broker's directory. The log cleaner and
+// retention replace and delete segments at any time.
+func (x *Exporter) explainChangedFile(err error) error {
+	changed := errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, fs.ErrNotExist)
+	if !changed || len(x.Paths.Locked) == 0 {
+		return err
+	}
+	err = fmt.Errorf("%w. A running broker may have replaced that file. Try again, or export from copies", err)
+	return &exit.Failure{Bits: exit.Incomplete, Err: err, Steps: runbook.ToVerdict(report.Commands(x.Paths))}
+}
+
 // abort gives an error its exit code, and adds that nothing was written.
 func (x *Exporter) abort(err error) error {
 	if _, usage := errors.AsType[*exit.UsageError](err); usage {
@@ -155,7 +169,7 @@ func (x *Exporter) abort(err error) error {
 		err = fmt.Errorf("%w; nothing was written", err)
 	}
 	if f, ok := errors.AsType[*exit.Failure](err); ok {
-		return &exit.Failure{Bits: f.Bits, Err: err}
+		return &exit.Failure{Bits: f.Bits, Err: err, Steps: f.Steps}
 	}
 	return &exit.Failure{Bits: exit.Incomplete, Err: err}
 }
