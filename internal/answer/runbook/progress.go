@@ -40,7 +40,7 @@ func (r *runbook) repairedBefore() (nodes []incident.BrokerRef) {
 			nodes = verdict.Union(nodes, nodesOf(p.Plan)...)
 		}
 	}
-	return nodes
+	return slices.DeleteFunc(nodes, r.isProvedRunning) // the steps may have skipped the actions on a running broker
 }
 
 // stateFlags returns the flags that describe the cluster, for a command that runs on other paths.

@@ -49,6 +49,8 @@ type State struct {
 	// Wait is Case.Advice.Wait without the brokers that are proved to have been running.
 	Wait      verdict.Wait
 	HotCopies []incident.HotCopy
+	// HasController is set if a node that is only a controller is among the inputs.
+	HasController bool
 	// Verb is the verb that is running. The steps never suggest running it again for details.
 	Verb string
 
@@ -75,12 +77,18 @@ func StateOf(inc *incident.Incident, c *verdict.Case, commands Commands) State {
 	if commands.Out == nil {
 		commands.Out = func(name string) string { return name }
 	}
-	return State{Case: c, Commands: commands, Metadata: verdict.MetadataOf(inc.Clusters), Wait: c.Advice.Wait.Given(inc.HotCopies, controller), HotCopies: inc.HotCopies}
+	return State{Case: c, Commands: commands, Metadata: verdict.MetadataOf(inc.Clusters), Wait: c.Advice.Wait.Given(inc.HotCopies, controller), HotCopies: inc.HotCopies,
+		HasController: controller}
 }
 
 // isRunning reports whether a broker was copied while it ran.
 func (s *State) isRunning(b incident.BrokerRef) bool {
 	return slices.ContainsFunc(s.HotCopies, func(h incident.HotCopy) bool { return h.Broker == b })
+}
+
+// isProvedRunning is like isRunning, but leaves out a broker whose files could also be those of a crash.
+func (s *State) isProvedRunning(b incident.BrokerRef) bool {
+	return b.Known && slices.Contains(s.Locked, b.ID) || slices.ContainsFunc(s.HotCopies, func(h incident.HotCopy) bool { return h.Broker == b && h.Proved })
 }
 
 // runbook builds a list of steps.
@@ -162,8 +170,26 @@ func (r *runbook) keepStopped() (list steps.List) {
 	}
 	if n := len(unsure); n > 0 {
 		addTo(&list, steps.KeepStopped, "keep stopped", unsure, "If %s stopped.", narrate.Brokers(unsure)+words.Plural(n, " is down, keep it", " are down, keep them")).IfDown = true
+	} else if assumed := r.assumedRunning(); len(assumed) > 0 {
+		s := addTo(&list, steps.KeepStopped, "keep stopped", assumed, "These steps assume that %s running, which the files do not show.",
+			narrate.Brokers(assumed)+words.Plural(len(assumed), " is", " are"))
+		s.IfDown, s.Instead = true, []steps.Alternative{{Text: "If all brokers are down, start none, and get the steps from:", Command: r.Again("", "--stopped")}}
 	}
 	return list
+}
+
+// assumedRunning returns the brokers that the first list of an incident leaves running without proof. If combined nodes
+// lose power together, no controller is left to record that, and a small loss looks like a copy of running brokers.
+// Intact copies of all brokers give no reason to suspect that.
+func (r *runbook) assumedRunning() []incident.BrokerRef {
+	x := r.restart
+	combined := !r.HasController && !r.Metadata.FromZooKeeper && !r.Case.Seen.WithoutMetadata
+	suspect := len(x.Dead) > 0 || len(r.toStart) > 0 && len(r.HotCopies)+len(x.Damaged)+x.UnrepairedCount > 0
+	settled := r.Stopped || r.Case.Extension.Needed || slices.ContainsFunc(r.Case.Seen.Brokers, r.isProvedRunning)
+	if !combined || !suspect || settled || r.Saved != "" || len(r.plans()) > 0 {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(r.Case.Seen.Brokers), func(b incident.BrokerRef) bool { return slices.Contains(x.Stopped, b) })
 }
 
 // Warning returns the "DO NOT START" warning for the first line of a verdict, and the brokers that it applies to. word

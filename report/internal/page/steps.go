@@ -34,7 +34,7 @@ func State(p *Paths, s *Scope, verb string) runbook.State {
 	c := s.all
 	c.AddFindings(s.NodeFindings)
 	c.Unread, c.History, c.Empty = s.Errors, s.History, s.Partitions+s.MetadataLogs+len(s.NodeFindings) == 0
-	state := runbook.State{Case: &c, Commands: Commands(p), Wait: s.Wait(), HotCopies: s.HotCopies, Verb: verb, Metadata: s.Metadata}
+	state := runbook.State{Case: &c, Commands: Commands(p), Wait: s.Wait(), HotCopies: s.HotCopies, HasController: s.Controllers > 0, Verb: verb, Metadata: s.Metadata}
 	if p != nil {
 		state.Saved, state.Applied = p.Saved, p.Applied
 	}
