@@ -119,6 +119,8 @@ class Operator:
         if step.kind == "reset-groups" and not step.command and step.instead:  # a pipeline's reset that causes duplicates
             self.rewound = True
             return replace(step, command=step.instead[0])
+        if step.kind == "keep-stopped" and not self.lab.running() and (stopped := step.offer("--stopped")):
+            return stopped
         if not self.evidence.folder and (in_place := step.offer("--in-place")):
             return in_place
         return self.answer(step) if step.kind == "add-input" and not step.command else step
@@ -209,6 +211,8 @@ class Operator:
         code, output = self.execute(self.filled_in(step) + " --json" * prints_steps, step.host)
         for _ in range(3 if step.kind == "elect" and not prints_steps else 0):  # it fails until the brokers have registered
             code, output = self.execute(self.filled_in(step), step.host) if code else (code, output)
+        if step.kind == "abort" and "Could not find any open transactions" in output:  # the step says to go on then
+            return
         printed = [json.loads(line) for line in output.splitlines() if line.startswith('{"type":')]
         self.seen += printed
         steps = steps_in(printed, step.host, self.lab.brokers)
