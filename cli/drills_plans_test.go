@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -111,5 +112,23 @@ func TestElectionsKeepTheQuorumAfterAnOutage(t *testing.T) {
 	steps := printedSteps(t, out)
 	if !slices.ContainsFunc(steps, func(s printedStep) bool { return s.Kind == "start-controller" && slices.Equal(s.Brokers, []int{3}) }) {
 		t.Errorf("the steps are %v", steps)
+	}
+}
+
+// Broker 7 gets back batches that it had compacted away. A follower refuses a fetch that exceeds the segment size.
+func TestRepairKeepsSegmentsWithinTheirLimit(t *testing.T) {
+	t.Parallel()
+	const segmentBytes = 4096
+	dir, plan := drillWithout(t, "segment-nearly-full"), filepath.Join(t.TempDir(), "plan.json")
+	if _, out, _ := kafsck("repair", "plan", "--json", "--dead", "6", "--stopped", "--out", plan, dir); !strings.Contains(out, `"take-from-sibling"`) {
+		t.Fatal("the plan takes no batches")
+	}
+	if code, _, errs := kafsck("repair", "apply", plan, "--in-place"); code != 0 {
+		t.Fatalf("the exit code is %d: %s", code, errs)
+	}
+	for _, path := range glob(t, dir, "broker-7/state-1/*.log") {
+		if data, err := os.ReadFile(path); err != nil || len(data) > segmentBytes {
+			t.Errorf("%s has %d bytes (%v)", path, len(data), err)
+		}
 	}
 }

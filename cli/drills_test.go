@@ -127,6 +127,7 @@ func TestLossesOnRecordedDrills(t *testing.T) {
 	}{
 		{"a replica that went down before a fork hides neither branch", "short-replica-before-fork", "ledger-0", 160, 0},
 		{"a shortened log does not show where the next epoch began", "reassigned-and-power", "state-1", 118, 0},
+		{"the shortest replica's own branch is lost if it has diverged", "short-diverged-replica", "orders-2", 108, 3},
 	} {
 		_, out, _ := kafsck("loss", "--json", "--partition", c.partition, drillWithout(t, c.recording))
 		found := false
@@ -267,11 +268,38 @@ func TestNodeWithoutQuorumDoesNotProveThatOthersRun(t *testing.T) {
 
 func TestCopiesOfCrashedBrokersCanBeDeclaredStopped(t *testing.T) {
 	t.Parallel()
-	_, out, _ := kafsck("--json", drillWithout(t, "zeroed-without-times"))
-	if !slices.ContainsFunc(printedSteps(t, out), func(s printedStep) bool {
-		return s.Kind == "add-input" && len(s.Instead) == 1 && strings.Contains(s.Instead[0].Command, "--stopped")
-	}) {
-		t.Errorf("no step offers --stopped: %v", printedSteps(t, out))
+	for _, c := range []struct {
+		recording, kind string
+		flags           []string
+	}{
+		{"zeroed-without-times", "add-input", nil},
+		{"unnoticed-power-cut", "keep-stopped", []string{"--dead", "6"}}, // the files look like those of running brokers
+	} {
+		_, out, _ := kafsck(append(c.flags, "--json", drillWithout(t, c.recording))...)
+		if !slices.ContainsFunc(printedSteps(t, out), func(s printedStep) bool {
+			return s.Kind == c.kind && len(s.Instead) == 1 && strings.Contains(s.Instead[0].Command, "--stopped")
+		}) {
+			t.Errorf("%s: no step offers --stopped: %v", c.recording, printedSteps(t, out))
+		}
+	}
+}
+
+// The coordinator sent a marker to the new leader again, while the next transaction of copier was open.
+func TestRepeatedMarkerDoesNotHideThePipelinesOutput(t *testing.T) {
+	t.Parallel()
+	_, out, _ := kafsck("export", "--lost", "--dead", "4", drillWithout(t, "repeated-marker"))
+	if want := `{"topic":"mirror","partition":1,"from":135,"to":143,"producerEpoch":16,"visible":8}`; !strings.Contains(out, want) {
+		t.Errorf("the export lacks the output %s", want)
+	}
+}
+
+// Broker 7 was elected in state-1 between its copy and that of ZooKeeper.
+func TestKnownUndeterminedLeaderClosesTheIncident(t *testing.T) {
+	t.Parallel()
+	dir := drillWithout(t, "elected-during-copy")
+	shellIn(t, filepath.Dir(dir), "kafsck loss --json elected-during-copy > known.jsonl")
+	if code, out, _ := shellIn(t, filepath.Dir(dir), "kafsck --known known.jsonl elected-during-copy"); code != 0 {
+		t.Errorf("the exit code is %d:\n%s", code, out)
 	}
 }
 
