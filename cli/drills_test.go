@@ -303,6 +303,20 @@ func TestKnownUndeterminedLeaderClosesTheIncident(t *testing.T) {
 	}
 }
 
+// Broker 7 has the most committed records of ledger-1, but a reassignment has removed its replica.
+func TestUnassignedReplicaIsNotElected(t *testing.T) {
+	t.Parallel()
+	dir := drillWithout(t, "best-replica-unassigned")
+	_, out, _ := shellIn(t, filepath.Dir(dir), "kafsck predict leader --json --dead 1 --out elections "+filepath.Base(dir))
+	if !slices.ContainsFunc(printedSteps(t, out), func(s printedStep) bool { return s.Kind == "start" }) {
+		t.Fatalf("no step starts a broker: %v", printedSteps(t, out))
+	}
+	leaders, err := os.ReadFile(glob(t, filepath.Dir(dir), "elections/leaders-*.txt")[0])
+	if err != nil || !strings.Contains(string(leaders), "--leader=ledger-1=5\n") {
+		t.Errorf("the leaders are %s (%v)", leaders, err)
+	}
+}
+
 // drillWithout unpacks the evidence of a drill, and removes some of it.
 func drillWithout(t *testing.T, recording string, patterns ...string) string {
 	dir := fixture.Unpack(t, "drills/"+recording)

@@ -96,9 +96,11 @@ type CutShort struct {
 type Candidacy struct {
 	Copy *Copy
 	// State is the replica's state after its broker has started. CannotLead, if not empty, says why the broker
-	// cannot load the replica.
+	// cannot load the replica, or that the replica is Unassigned.
 	State      broker.State
 	CannotLead string
+	// Unassigned is set if a reassignment has removed the replica while its broker was down.
+	Unassigned bool
 	// RepairFirst is set if only a damaged leader-epoch-checkpoint prevents the replica from leading. The
 	// prediction then uses regenerated epochs.
 	RepairFirst bool

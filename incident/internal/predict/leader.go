@@ -187,6 +187,8 @@ func (w *leaderPrediction) candidacy(ctx context.Context, l *model.Leadership, i
 	c := s.copy
 	out := model.Candidacy{Copy: c, State: s.asIs, CannotLead: s.offline, CutByStart: replica.Span{From: s.asIs.LogEnd, To: c.Log.LogEndOffset}}
 	switch {
+	case l.Known && c.Broker.Known && !slices.Contains(l.Replicas, c.Broker.ID):
+		out.Unassigned, out.CannotLead = true, "the partition is no longer assigned to this broker"
 	case w.opt.Repaired:
 		out.State, out.CannotLead = s.repaired, ""
 	case s.repairs:

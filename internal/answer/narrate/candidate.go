@@ -82,7 +82,7 @@ func Candidate(x *incident.Partition, c *incident.Candidacy, command func(verb s
 	case c.RepairFirst:
 		out.At(LevelDamage, "cannot lead", c.CannotLead+". Its log directory would go offline. The rows below assume that leader-epoch-checkpoint has been regenerated")
 	case c.CannotLead != "":
-		out.At(LevelDamage, "cannot lead", c.CannotLead+". Its log directory would go offline")
+		out.At(LevelDamage, "cannot lead", c.CannotLead+words.If(c.Unassigned, "", ". Its log directory would go offline"))
 		return out
 	}
 	if c.CutByStart.From < c.CutByStart.To {

@@ -195,7 +195,7 @@ func RecommendationReason(l *incident.Leadership) string {
 		if len(l.Candidates) == 0 {
 			return "no replica could be read"
 		}
-		return "no replica starts: " + l.Candidates[0].CannotLead
+		return "no replica can lead: " + l.Candidates[0].CannotLead
 	}
 	why := ""
 	if l.Open() {
@@ -301,7 +301,7 @@ func epochsProse(l *incident.Leadership, c *incident.Candidacy, f *incident.Foll
 		asIs, repaired = repaired, asIs
 	}
 	me, leader := "broker "+f.Copy.Broker.Name, "broker "+c.Copy.Broker.Name
-	if c.CannotLead != "" && !l.Repaired {
+	if c.CannotLead != "" && !c.Unassigned && !l.Repaired {
 		return fmt.Sprintf("%s does not start with its current epoch file. After a repair it can lead, and %s %s", leader, me, asIs.prose(f.State.LogEnd))
 	}
 	return fmt.Sprintf("if %s leads, %s %s. After kafsck repair epochs it %s", leader, me, asIs.prose(f.State.LogEnd), repaired.prose(f.State.LogEnd))

@@ -12,7 +12,7 @@ type LeaderClass string
 
 // The classes, worst first.
 const (
-	LeaderNone     LeaderClass = "none"            // no replica starts
+	LeaderNone     LeaderClass = "none"            // no replica can lead
 	LeaderUnsafe   LeaderClass = "unsafe"          // committed records are lost, or a transaction loses its marker
 	LeaderOpen     LeaderClass = "open"            // an absent replica may be better
 	LeaderUnproven LeaderClass = "not-proved-safe" // records that may have been committed are lost

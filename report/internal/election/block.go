@@ -37,7 +37,7 @@ func candidateTable(l *incident.Leadership) []string {
 			cuts = fmt.Sprintf("%d followers, see below", len(c.Followers))
 		}
 		if !c.CanLead() {
-			t.Add(name, "-", "-", "-", "-", "does not start", "-")
+			t.Add(name, "-", "-", "-", "-", words.If(c.Unassigned, "not assigned", "does not start"), "-")
 			continue
 		}
 		lost := func(g commitment.Grade) string {
