@@ -120,8 +120,7 @@ func (r *runbook) addNewerCopies() {
 	}
 	if s != nil && !r.Stopped && (len(r.Wait.MayBeDown) > 0 || len(r.HotCopies) == 0) {
 		// A node that a service manager has restarted waits for the quorum, and newer metadata never come.
-		text := words.If(len(r.Wait.MayBeDown) > 0, "Or, if the cluster is down, stop any broker that still runs, replace its copy, and run:", "Only if all brokers were down when they were copied:")
-		s.Instead = []steps.Alternative{{Text: text, Command: r.Again("", "--stopped")}}
+		s.Instead = []steps.Alternative{{Text: "Or, if the cluster is down, stop any broker that still runs, replace its copy, and run:", Command: r.Again("", "--stopped")}}
 	}
 }
 
