@@ -190,11 +190,13 @@ class Judge:
         sent_again = "deleted" in draw.faults and draw.deleted == "orders" and not any("--adopt" in command for command in operator.commands)
         if "power" in draw.faults or sent_again:
             return
-        # An operator who has chosen duplicates may get as many as the restore has stated.
+        # An operator who has chosen duplicates may get as many as the restores have stated. Each speaks of its own export.
         said = " ".join(" ".join(operator.restores).split())
-        stated = [int(count.replace(",", "")) for count in re.findall(r"Up to ([\d,]+) records? of its output will exist twice", said)]
+        stated: Counter[str] = Counter()
+        for count, receipt in re.findall(r"Up to ([\d,]+) records? of its output will exist twice.*?Receipt: (\S+)", said):
+            stated[receipt] = max(stated[receipt], int(count.replace(",", "")))
         unlimited = operator.rewound or "writes all that output twice too" in said
-        if not (operator.chose_duplicates() and (unlimited or len(twice) <= max(stated, default=0))):
+        if not (operator.chose_duplicates() and (unlimited or len(twice) <= stated.total())):
             self.object("orders were copied twice", twice)
 
     def check_replicas(self) -> None:
