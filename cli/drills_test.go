@@ -317,6 +317,15 @@ func TestUnassignedReplicaIsNotElected(t *testing.T) {
 	}
 }
 
+// Broker 8 has later offsets of some keys, but broker 5 has their newer values, in a later epoch.
+func TestNewerValuesAreNotTakenForRetries(t *testing.T) {
+	t.Parallel()
+	_, out, _ := kafsck("export", "--lost", "--partition", "state-1", "--leader", "state-1=8", drillWithout(t, "newer-values-at-lower-offsets"))
+	if n := strings.Count(out, `{"type":"record"`); n != 24 {
+		t.Errorf("%d records are exported, want the 24 of epoch 3", n)
+	}
+}
+
 // drillWithout unpacks the evidence of a drill, and removes some of it.
 func drillWithout(t *testing.T, recording string, patterns ...string) string {
 	dir := fixture.Unpack(t, "drills/"+recording)

@@ -41,7 +41,7 @@ func compareRecords(a, b Content, span replica.Span) (d *recordDiff, swapped boo
 }
 
 func (d *recordDiff) bytes() int {
-	return 200*len(d.conflicts) + 16*len(d.latest) + goneBytes*(len(d.replaced[0])+len(d.replaced[1])) + 32*(len(d.resent[0].records)+len(d.resent[1].records))
+	return 200*len(d.conflicts) + 16*len(d.latest) + goneBytes*(len(d.replaced[0])+len(d.replaced[1])) + 40*(len(d.resent[0].records)+len(d.resent[1].records))
 }
 
 // recordWalk makes a recordDiff.

@@ -176,7 +176,7 @@ func (m *retryMatch) settle() error {
 
 // resentTail collects records that may be retries of a log's own unreplicated tail. Once the log has compacted that
 // tail, nothing is left to match them with. They then count as compacted rather than lost, provided that the log has a
-// later record with the same key.
+// later record with the same key. That record must not be older by its timestamp, because a retry keeps its own.
 type resentTail struct {
 	window  resend.Window
 	records []resentRecord
@@ -186,6 +186,8 @@ type resentRecord struct {
 	key      xxh3.Uint128
 	offset   int64
 	producer int64 // -1 outside a transaction
+	// createdMs is the newest timestamp in its batch. It is the lowest value if the broker has set the timestamps.
+	createdMs int64
 }
 
 // add takes a record that log lacks if log is still in an older epoch there, and its batch can be a
@@ -201,7 +203,10 @@ func (t *resentTail) add(log Content, e *entry) bool {
 	if !t.window.Add(b) {
 		return false
 	}
-	r := resentRecord{e.key, e.offset, -1}
+	r := resentRecord{e.key, e.offset, -1, b.MaxTimestamp}
+	if b.Attributes.TimestampType() == batch.LogAppendTime {
+		r.createdMs = math.MinInt64
+	}
 	if b.Attributes.Transactional() {
 		r.producer = b.ProducerID
 	}
@@ -219,21 +224,22 @@ func (t *resentTail) notCleaned(log Content) ([]Gone, error) {
 	if err != nil {
 		return nil, err
 	}
-	newest := make(map[xxh3.Uint128]int64, len(t.records))
+	type place struct{ offset, timeMs int64 }
+	newest := make(map[xxh3.Uint128]place, len(t.records))
 	for _, r := range t.records {
-		newest[r.key] = -1
+		newest[r.key] = place{offset: -1}
 	}
 	for e, err := range stream(log, from, math.MaxInt64) {
 		if err != nil {
 			return nil, err
 		}
-		if at, wanted := newest[e.key]; wanted && e.hasKey && !e.control && e.offset > at && !aborted.Holds(e.block) {
-			newest[e.key] = e.offset
+		if at, wanted := newest[e.key]; wanted && e.hasKey && !e.control && e.offset > at.offset && !aborted.Holds(e.block) {
+			newest[e.key] = place{e.offset, e.block.MaxTimestamp}
 		}
 	}
 	var out []Gone
 	for _, r := range t.records {
-		if newest[r.key] <= r.offset && !aborted.covers(r.producer, r.offset) {
+		if at := newest[r.key]; (at.offset <= r.offset || at.timeMs < r.createdMs) && !aborted.covers(r.producer, r.offset) {
 			out = appendGone(out, Gone{From: r.offset, To: r.offset + 1, Reason: Other})
 		}
 	}
