@@ -95,7 +95,7 @@ func recordKeys(selectedIsLost, anyIsLost bool, openRecords func(ui.Control)) []
 func (s *topicsScreen) Start() ui.Task {
 	task := s.w.Load()
 	s.topics = s.w.Topics()
-	s.Rows = topicRows(s.w, s.topics)
+	s.ReplaceRows(topicRows(s.w, s.topics))
 	return task
 }
 

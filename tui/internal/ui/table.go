@@ -99,10 +99,18 @@ func (t *Table) SetRows(r *Rows) Task {
 	if r.Count < t.Rows.Count {
 		t.Reset(r)
 	}
-	t.Rows, t.Col = r, max(min(t.Col, len(r.Columns)-1), 0)
+	t.ReplaceRows(r)
 	w := t.arrange()
 	t.MoveTo(t.Cursor)
 	return w
+}
+
+// ReplaceRows is SetRows without the sorting and filtering. The new rows may have fewer columns.
+func (t *Table) ReplaceRows(r *Rows) {
+	t.Rows, t.Col = r, max(min(t.Col, len(r.Columns)-1), 0)
+	if t.sortCol >= len(r.Columns) {
+		t.sortCol = -1
+	}
 }
 
 // marked returns the marked rows among those shown, in their order.
