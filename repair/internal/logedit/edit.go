@@ -71,8 +71,10 @@ type editor struct {
 	gapsLeft   bool           // some gaps were not recorded as holes
 	cut        replica.Span   // the offsets that CutAt drops
 	cutRecords int64
-	rolled     int64    // the base offset of the last segment that rollIfFull has begun
 	clauses    []string // what the action does, one for each place
+
+	segmentBytes int64 // the topic's limit for a segment
+	rolled       int64 // the base offset of the last segment that rollIfFull has begun
 
 	lostValues  []replica.Span           // see LostValues
 	orphaned    []int64                  // see Orphans

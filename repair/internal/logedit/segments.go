@@ -52,7 +52,8 @@ func entireFile(p *assemble.Planner, c *incident.Copy, segment int) []plan.Piece
 
 // layOut merges the bytes that stay with the patches, in file order.
 func (s *editor) layOut() (layout assemble.Layout) {
-	holes := s.holes
+	config, holes := s.Partition.Config(), s.holes
+	s.segmentBytes = cmp.Or(config.Get(clusterstate.InternalSegmentBytes).Int(), config.Get(clusterstate.SegmentBytes).Int())
 	for _, x := range s.keep {
 		own := s.log.Segments[x.Segment].BaseOffset
 		for ; len(holes) > 0 && holes[0].Place.Compare(x.Place) <= 0; holes = holes[1:] {
@@ -88,8 +89,7 @@ func (s *editor) layOutPatch(layout *assemble.Layout, h *hole) {
 // rollIfFull begins a new segment at offset if length more bytes would make the segment at base too large. The batches
 // that the cleaner had removed need more room than there is, and a follower refuses a fetch that exceeds segment.bytes.
 func (s *editor) rollIfFull(layout assemble.Layout, base, offset, length int64) {
-	config := s.Partition.Config()
-	limit := cmp.Or(config.Get(clusterstate.InternalSegmentBytes).Int(), config.Get(clusterstate.SegmentBytes).Int())
+	limit := s.segmentBytes
 	if i := slices.IndexFunc(s.log.Segments, func(old *logdir.Segment) bool { return old.BaseOffset == base }); i >= 0 {
 		limit = max(limit, s.size(i)) // the setting may have been higher when it was written
 	}
