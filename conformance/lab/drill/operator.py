@@ -134,7 +134,7 @@ class Operator:
             return asked
         if "metadata" in self.draw.faults and (rebuild := step.offer("--rebuild-metadata")):
             return rebuild
-        if (stopped := step.offer("--stopped")) and (not lab.running() or not lab.has_quorum()):
+        if (stopped := step.offer("--stopped")) and not lab.has_quorum():
             if lab.running():  # the alternative says to stop them first
                 lab.shut_down(lab.running())
                 self.evidence.gather(self.evidence.folder)
