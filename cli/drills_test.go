@@ -277,10 +277,26 @@ func TestCopiesOfCrashedBrokersCanBeDeclaredStopped(t *testing.T) {
 	} {
 		_, out, _ := kafsck(append(c.flags, "--json", drillWithout(t, c.recording))...)
 		if !slices.ContainsFunc(printedSteps(t, out), func(s printedStep) bool {
-			return s.Kind == c.kind && len(s.Instead) == 1 && strings.Contains(s.Instead[0].Command, "--stopped")
+			return s.Kind == c.kind && len(s.Instead) > 0 && strings.Contains(s.Instead[0].Command, "--stopped")
 		}) {
 			t.Errorf("%s: no step offers --stopped: %v", c.recording, printedSteps(t, out))
 		}
+	}
+}
+
+// Only broker 4 still ran, so no controller could record that broker 5, the damaged leader, had gone down.
+func TestBrokerThatWentDownUnnoticedIsRepairedBeforeTheStart(t *testing.T) {
+	t.Parallel()
+	dir := drillWithout(t, "down-without-quorum")
+	_, out, _ := kafsck("--json", dir)
+	if s := printedSteps(t, out)[1]; len(s.Instead) != 2 || !strings.Contains(s.Instead[1].Command, "--down ID") {
+		t.Errorf("the second step does not offer --down: %v", s)
+	}
+	if kinds := stepKinds(t, "--down", "5", dir); !slices.Equal(kinds[:4], []string{"save", "plan", "repair", "start"}) {
+		t.Errorf("with --down 5, the steps are %v", kinds)
+	}
+	if code, _, stderr := kafsck("--down", "7", dir); code != 64 || !strings.Contains(stderr, "no directory of broker 7") {
+		t.Errorf("a mistyped id gives exit code %d: %s", code, stderr)
 	}
 }
 

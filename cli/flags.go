@@ -111,20 +111,20 @@ func addManifestFlag(o *input.Options, f *pflag.FlagSet) {
 
 // judgeOptions steer the judgement.
 type judgeOptions struct {
-	leaders          leaderFlag
-	minISR           int
-	serverProperties input.FileList
-	acks             input.FileList
-	acksComplete     bool
-	stopped          bool
-	dead, freed      brokerIDsFlag
-	known            input.FileList
-	serverLogs       input.ServerLogFlag
-	serverLogZone    string
-	unfilteredLogs   bool // --topic and --partition do not select the lines of server logs
-	all              bool
-	failOn           severityFlag
-	release          versionFlag
+	leaders           leaderFlag
+	minISR            int
+	serverProperties  input.FileList
+	acks              input.FileList
+	acksComplete      bool
+	stopped           bool
+	down, dead, freed brokerIDsFlag
+	known             input.FileList
+	serverLogs        input.ServerLogFlag
+	serverLogZone     string
+	unfilteredLogs    bool // --topic and --partition do not select the lines of server logs
+	all               bool
+	failOn            severityFlag
+	release           versionFlag
 }
 
 func (o *judgeOptions) addFlags(f *pflag.FlagSet) {
@@ -148,6 +148,7 @@ const appliedFlag = "applied"
 
 func (o *judgeOptions) addStoppedFlag(f *pflag.FlagSet) {
 	f.BoolVar(&o.stopped, "stopped", false, "all brokers were down when they were copied; treat those without a clean shutdown as crashed")
+	f.Var(&o.down, "down", "this broker was down when it was copied, although the metadata do not show that (repeatable)")
 	f.Var(new(input.FileList), appliedFlag, "a plan `FILE` that has been applied, while its brokers are still down; the steps then include those that it left (repeatable)")
 }
 
@@ -178,7 +179,7 @@ func (o *judgeOptions) addReleaseFlag(f *pflag.FlagSet) {
 // options reads the files that the flags name. A named file that cannot be used is a usage error, because the answer
 // would ignore evidence that the user supplied.
 func (o *judgeOptions) options(cmd *cobra.Command) (incident.Options, error) {
-	opt := incident.Options{Leaders: o.leaders, All: o.all, Stopped: o.stopped, Dead: o.dead, Freed: o.freed, Release: broker.Version(o.release)}
+	opt := incident.Options{Leaders: o.leaders, All: o.all, Stopped: o.stopped, Down: o.down, Dead: o.dead, Freed: o.freed, Release: broker.Version(o.release)}
 	if cmd.Flags().Changed("min-isr") {
 		if o.minISR < 1 {
 			return opt, exit.Usagef("--min-isr %d: want a number above 0", o.minISR)

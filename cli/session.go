@@ -141,6 +141,9 @@ func (s *session) readCluster(ctx context.Context, opt incident.Options) error {
 	if err := s.checkDead(opt.Dead); err != nil {
 		return err
 	}
+	if err := s.checkDown(opt.Down); err != nil {
+		return err
+	}
 	if !s.metadataFirst {
 		s.checkDirectories()
 	}
@@ -217,6 +220,16 @@ func (s *session) checkDead(ids []int32) error {
 		}
 		if !s.hasBroker(id) {
 			return exit.Usagef("--dead %d: the cluster metadata among these inputs know no such broker", id).Hint("check the id, or add a controller's __cluster_metadata-0 or ZooKeeper's version-2 directory")
+		}
+	}
+	return nil
+}
+
+// checkDown refuses a --down that is mistyped, since the steps would take the intended broker for a running one.
+func (s *session) checkDown(ids []int32) error {
+	for _, id := range ids {
+		if !s.hasDisksOf(id) {
+			return exit.Usagef("--down %d: no directory of broker %[1]d is among the inputs", id).Hint("check the id, or add the broker's log directories")
 		}
 	}
 	return nil
@@ -424,7 +437,7 @@ func (s *session) newPaths(cmd *cobra.Command, args []string, in *input.Options,
 	stopped, _ := cmd.Flags().GetBool("stopped")
 	saved, _ := cmd.Flags().GetString("saved")
 	return &report.Paths{
-		Unused: unusedPaths(console.OutsideOf(args)), Unfiltered: unfilteredCommand(cmd, args, in), Saved: saved, Freed: opt.Freed,
+		Unused: unusedPaths(console.OutsideOf(args)), Unfiltered: unfilteredCommand(cmd, args, in), Saved: saved, Down: opt.Down, Freed: opt.Freed,
 		Typed: input.Locate(s.c), Again: followUpOnDisk(cmd, args, input.UnpackedInputs(s.c, args, brokersOf(cmd)), s.scope.Bundles != ""),
 		Ambiguous: input.AmbiguousNames(s.c, in), Mixed: report.MixedClusters(s.c.Brokers),
 		ServerLogs: len(opt.ServerLogs) > 0, Stopped: stopped, ReleaseNamed: cmd.Flags().Changed("kafka"), Full: full, Proof: len(in.Partitions) > 0, OutDir: console.OutsideOf(args),

@@ -121,6 +121,9 @@ class Operator:
             return replace(step, command=step.instead[0])
         if step.kind == "keep-stopped" and not self.lab.running() and (stopped := step.offer("--stopped")):
             return stopped
+        down = [f"--down {n}" for n in step.brokers if not self.lab.alive(n)]
+        if down and (named := step.offer("--down")):
+            return replace(named, command=named.command.replace("--down ID", " ".join(down)))
         if not self.evidence.folder and (in_place := step.offer("--in-place")):
             return in_place
         return self.answer(step) if step.kind == "add-input" and not step.command else step

@@ -36,6 +36,8 @@ type Options struct {
 	Acks                  *commitment.AckLog
 	// Stopped says that all brokers were down when they were copied, which their files cannot always show.
 	Stopped bool
+	// Down are single brokers that were down. The metadata do not show that if the controllers have lost their majority.
+	Down []int32
 	// Dead are the brokers whose disks are gone for good.
 	Dead []int32
 	// Freed are the brokers on which space has been freed since their server logs reported a full disk.

@@ -60,8 +60,12 @@ func findWindows(inc *model.Inputs, cl *model.Cluster) {
 	}
 	for i, w := range copywindow.Find(nodes, cl.State) {
 		b := cl.Brokers[i]
-		if inc.Options.Stopped && w.State != copywindow.Running && !copywindow.SeenRunning(b) {
+		switch {
+		case w.State == copywindow.Running || copywindow.SeenRunning(b): // the flags may be left from before its start
+		case inc.Options.Stopped:
 			w = copywindow.Window{State: copywindow.Stopped, LostPower: true}
+		case b.IDKnown && slices.Contains(inc.Options.Down, b.ID):
+			w = copywindow.Window{State: copywindow.Stopped, LostPower: w.LostPower}
 		}
 		w.Times = nodes[i].Times
 		cl.Disks[b].Window, cl.Disks[b].Newest = w, w.Times.Newest

@@ -48,6 +48,9 @@ func (r *runbook) stateFlags() (flags []string) {
 	if r.Stopped {
 		flags = append(flags, "--stopped")
 	}
+	for _, id := range r.Down {
+		flags = append(flags, "--down", fmt.Sprint(id))
+	}
 	for _, id := range r.restart.Dead {
 		flags = append(flags, "--dead", fmt.Sprint(id))
 	}

@@ -28,6 +28,8 @@ type Commands struct {
 	Unfiltered string
 	// These say which flags were given.
 	Stopped, ServerLogs, ReleaseNamed bool
+	// Down are the brokers that the operator has reported as down.
+	Down []int32
 	// Freed are the brokers on which the operator has freed space.
 	Freed []int32
 	// WithoutRecords names the brokers whose bundles hold no records. QuickBundles is set if one was made with --quick.
@@ -173,23 +175,29 @@ func (r *runbook) keepStopped() (list steps.List) {
 	} else if assumed := r.assumedRunning(); len(assumed) > 0 {
 		s := addTo(&list, steps.KeepStopped, "keep stopped", assumed, "These steps assume that %s running, which the files do not show.",
 			narrate.Brokers(assumed)+words.Plural(len(assumed), " is", " are"))
-		s.IfDown, s.Instead = true, []steps.Alternative{{Text: "If all brokers are down, start none, and get the steps from:", Command: r.Again("", "--stopped")}}
+		if s.IfDown = true; !slices.ContainsFunc(r.Case.Seen.Brokers, r.isProvedRunning) {
+			s.Instead = []steps.Alternative{{Text: "If all brokers are down, start none, and get the steps from:", Command: r.Again("", "--stopped")}}
+		}
+		if len(assumed) > 1 || len(s.Instead) == 0 {
+			s.Instead = append(s.Instead, steps.Alternative{Text: "If one is down while another broker runs, keep it stopped, and give its id:", Command: r.Again("", "--down", "ID")})
+		}
 	}
 	return list
 }
 
 // assumedRunning returns the brokers that the first list of an incident leaves running without proof. If combined nodes
-// lose power together, no controller is left to record that, and a small loss looks like a copy of running brokers.
+// go down together, no majority of the controllers is left to record that, and their files look like those of running
+// brokers.
 // Intact copies of all brokers give no reason to suspect that.
 func (r *runbook) assumedRunning() []incident.BrokerRef {
 	x := r.restart
 	combined := !r.HasController && !r.Metadata.FromZooKeeper && !r.Case.Seen.WithoutMetadata
 	suspect := len(x.Dead) > 0 || len(r.toStart) > 0 && len(r.HotCopies)+len(x.Damaged)+x.UnrepairedCount > 0
-	settled := r.Stopped || r.Case.Extension.Needed || slices.ContainsFunc(r.Case.Seen.Brokers, r.isProvedRunning)
+	settled := r.Stopped || len(r.Down) > 0 || r.Case.Extension.Needed
 	if !combined || !suspect || settled || r.Saved != "" || len(r.plans()) > 0 {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(r.Case.Seen.Brokers), func(b incident.BrokerRef) bool { return slices.Contains(x.Stopped, b) })
+	return slices.DeleteFunc(slices.Clone(r.Case.Seen.Brokers), func(b incident.BrokerRef) bool { return slices.Contains(x.Stopped, b) || r.isProvedRunning(b) })
 }
 
 // Warning returns the "DO NOT START" warning for the first line of a verdict, and the brokers that it applies to. word

@@ -22,8 +22,8 @@ type Paths struct {
 	ServerLogs bool
 	// Stopped is set if --stopped was given.
 	Stopped bool
-	// Freed are the values of --freed.
-	Freed []int32
+	// Down and Freed are the values of --down and --freed.
+	Down, Freed []int32
 	// ReleaseNamed is set if --kafka was given.
 	ReleaseNamed bool
 	// InFull is the command for the full verdict after a run with --quick, else "".

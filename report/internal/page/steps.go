@@ -19,7 +19,7 @@ func Commands(p *Paths) runbook.Commands {
 		p = new(Paths)
 	}
 	c := runbook.Commands{Again: p.Again, Out: p.Unused, Unfiltered: p.Unfiltered, Stopped: p.Stopped, ServerLogs: p.ServerLogs, ReleaseNamed: p.ReleaseNamed, WithoutRecords: p.WithoutRecords, QuickBundles: p.QuickBundles,
-		Freed: p.Freed, LacksPartitions: p.LacksPartitions, Locked: p.Locked, Unfinished: p.Unfinished}
+		Down: p.Down, Freed: p.Freed, LacksPartitions: p.LacksPartitions, Locked: p.Locked, Unfinished: p.Unfinished}
 	if c.Again == nil {
 		c.Again = runbook.OnPaths("PATH...")
 	}
