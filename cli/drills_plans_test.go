@@ -84,6 +84,21 @@ func TestPlanWritesCommitBesideDivergedReplica(t *testing.T) {
 	}
 }
 
+// With transaction protocol 1, the crash took the coordinator's record of a commit, and its marker in ledger-1.
+func TestMarkerInOnePartitionProvesCommitInAnother(t *testing.T) {
+	t.Parallel()
+	file := filepath.Join(t.TempDir(), "plan.json")
+	kafsck("repair", "plan", "--stopped", "--out", file, drillWithout(t, "commit-in-one-partition"))
+	plan, err := repairrun.ReadPlan(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	// The transaction that is open in ledger-0 is the next one, whose outcome nothing shows.
+	if open := plan.AfterCrash.Transactions; len(open) != 2 || open[0].Committed() || !open[1].Committed() || open[1].First != 190 {
+		t.Errorf("the transactions are %v", open)
+	}
+}
+
 // Broker 8 is truncated at 96, but the cleaner has removed its offsets from 88 on. Its .deleted files still have them.
 func TestTruncationOfCompactedLogPassesVerification(t *testing.T) {
 	t.Parallel()
