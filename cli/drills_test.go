@@ -184,6 +184,13 @@ func TestReceiptDoesNotHideKeysThatAFollowerStillLacks(t *testing.T) {
 	if code, out, _ := shellIn(t, dir, "kafsck --json --topic state --known lost.jsonl.receipt broker-*"); code != 1 || !strings.Contains(out, `"class":"differs"`) {
 		t.Errorf("the exit code is %d:\n%.2000s", code, out)
 	}
+	const known = "--json --topic state --known lost.jsonl.receipt"
+	if _, out, _ := shellIn(t, dir, "kafsck "+known+" broker-*"); printedSteps(t, out)[0].Kind != "stop" {
+		t.Errorf("the steps do not begin by stopping the follower: %v", printedSteps(t, out))
+	}
+	if _, out, _ := shellIn(t, dir, "kafsck repair plan --down 3 "+known+" broker-*"); !strings.Contains(out, `"take-from-sibling"`) || strings.Contains(out, `"kind":"save"`) {
+		t.Errorf("the plan does not return the keys, or asks for another export:\n%.2000s", out)
+	}
 }
 
 // The output of copier was lost with a dead disk, and it has read on since.

@@ -97,6 +97,7 @@ A PATH is a log directory, a partition directory, a bundle, or a folder of sever
 	addManifestFlag(&o.input, f)
 	o.judge.addFlags(f)
 	o.judge.addStoppedFlag(f)
+	o.judge.addKnownFlag(f)
 	f.Var(&o.kafka, "kafka", fmt.Sprintf("the `RELEASE` of Kafka that will run on the result, such as 3.9 (default: inferred from the inputs, else %s)", broker.Latest))
 	f.StringSliceVar(&o.only, "only", nil, "plan only these actions, by `KIND` or id; this also confirms them")
 	f.StringSliceVar(&o.skip, "skip", nil, "leave these actions out, by `KIND` or id")

@@ -33,7 +33,8 @@ type Facts struct {
 	ShortISR []int32
 	// Unchecked are the brokers that are not among the inputs, and whose logs decide what a start truncates.
 	Unchecked []int32
-	// Forked are the followers that keep their diverged records although they follow the leader.
+	// Forked are the followers that keep their diverged records, or lack the latest values of keys, although they follow
+	// the leader.
 	Forked []BrokerRef
 
 	// Written is the period in which the permanently lost records were written.

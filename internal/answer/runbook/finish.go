@@ -8,7 +8,6 @@ import (
 
 	"kafsck/finding"
 	"kafsck/incident"
-	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/visible"
@@ -32,25 +31,19 @@ func (r *runbook) byHand(f *finding.Finding) {
 	r.add(steps.Manual, "correct "+string(f.Code), verdict.BrokerNamed(f.At.Broker), "For %s%s: %s.", f.Code, words.Prefixed(" of ", place), strings.TrimSuffix(advice, "."))
 }
 
-// correctByHand adds steps for the problems that no plan has repaired, and for work that can wait until the brokers are
-// running.
+// correctByHand adds steps for the problems that no plan repairs.
 func (r *runbook) correctByHand() {
 	x := r.restart
-	hot := slices.DeleteFunc(slices.Clone(x.Damaged), func(b incident.BrokerRef) bool { return !r.isRunning(b) })
-	if len(hot) > 0 && !r.list.Has(steps.Repair) {
-		r.add(steps.Stop, "repair "+narrate.Brokers(hot), hot, "A repair needs the files of a stopped broker. Stop %s%s, and run kafsck on its own log directories or on a new copy.",
-			narrate.Brokers(hot), words.If(len(hot) > 1, " one at a time", ""))
-	}
 	switch {
 	// A warning may need no action, so it must not appear as a required step among others.
-	case x.UnrepairedCount == 1 && r.Verb != "check" && (x.Unrepaired[0].Severity > finding.Warning || len(r.list) == 0):
+	case x.UnrepairedCount == 1 && r.Verb != "check" && (x.Unrepaired[0].Severity > finding.Warning || len(r.list)+len(r.damagedAndRunning()) == 0):
 		r.byHand(&x.Unrepaired[0])
 	case len(x.Unrepaired) == 1 && x.Unrepaired[0].Code == incident.HangingTransaction:
 		r.add(steps.Abort, "end hanging transactions", nil, "End the hanging transactions with the commands that this prints, and then go on with this list.").Command = r.Again("txns")
 	case x.UnrepairedCount > 0:
 		r.inspect("check", fmt.Sprintf("See what to do about the %s that no plan repairs.", words.Count(x.UnrepairedCount, "finding", "findings")))
 	}
-	if len(r.list) == 0 && slices.Contains(r.Case.Headlines(), verdict.Differs) {
+	if len(r.list)+len(r.damagedAndRunning()) == 0 && slices.Contains(r.Case.Headlines(), verdict.Differs) {
 		r.inspect("diff", "See how the replicas differ.")
 	}
 }

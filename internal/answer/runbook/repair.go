@@ -66,6 +66,35 @@ func (r *runbook) planIsOptional() bool {
 	return len(p.Plan.Unconfirmed()) == len(p.Plan.Actions) && !slices.ContainsFunc(changedBy(p.Plan), isDown)
 }
 
+// mayServe reports whether a broker that needs a repair may still be running. A follower that merely has other records
+// than its leader has had no reason to stop.
+func (r *runbook) mayServe(b incident.BrokerRef) bool {
+	return r.isRunning(b) || slices.Contains(r.restart.Forked, b) && !slices.Contains(r.restart.Stopped, b)
+}
+
+func (r *runbook) damagedAndRunning() []incident.BrokerRef {
+	if r.list.Has(steps.Repair) {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(r.restart.Damaged), func(b incident.BrokerRef) bool { return !r.mayServe(b) })
+}
+
+// repairRunning adds the steps that lead to the repair of one running broker. They come last, because the other steps
+// need that broker, and they name only one so that the partitions keep their other replicas.
+func (r *runbook) repairRunning() {
+	brokers := r.damagedAndRunning()
+	if len(brokers) == 0 {
+		return
+	}
+	closing := r.list.Has(steps.Close)
+	last := len(r.list) - 1
+	r.add(steps.Stop, "repair "+narrate.Brokers(brokers), brokers[:1], "A repair needs the files of a stopped broker. Stop %s%s.", narrate.Brokers(brokers[:1]),
+		words.If(len(brokers) > 1, ", and leave "+narrate.Brokers(brokers[1:])+" for later", ""))
+	if r.copyAndRunAgain(); closing { // the closing check names the files of the known losses
+		r.list[len(r.list)-1].Command = r.list[last].Command
+	}
+}
+
 // repaired returns the stopped brokers whose files a plan changes, apart from extensions.
 func (r *runbook) repaired() []incident.BrokerRef {
 	brokers := r.restart.Damaged
@@ -75,7 +104,7 @@ func (r *runbook) repaired() []incident.BrokerRef {
 	} else if r.Planned != nil {
 		brokers = nil
 	}
-	return slices.DeleteFunc(slices.Clone(brokers), r.isRunning)
+	return slices.DeleteFunc(slices.Clone(brokers), r.mayServe)
 }
 
 // spared returns the brokers that the steps leave running although the plan has actions on them. The plan was made for

@@ -128,6 +128,7 @@ var order = []func(*runbook){
 	func(r *runbook) { r.list = append(r.list, r.undo...) },
 	(*runbook).recoverStrays,
 	(*runbook).close,
+	(*runbook).repairRunning,
 }
 
 // Steps returns what remains to be done.

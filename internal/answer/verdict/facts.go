@@ -89,6 +89,10 @@ func findStopped(p *incident.Partition, f *incident.Facts) {
 					f.Forked = Union(f.Forked, c.Broker)
 				}
 			}
+			// A restore of lost records gives new values to the keys that the follower had compacted against them.
+			if d.Ruled && d.B == c && d.Kind == diff.RecordLoss && d.Bad == 1 && !slices.ContainsFunc(p.Losses, func(l incident.Loss) bool { return l.Counts() }) {
+				f.Forked = Union(f.Forked, c.Broker)
+			}
 		}
 		if down && !slices.Contains(f.Running, c.Broker) {
 			f.Stopped = Union(f.Stopped, c.Broker)

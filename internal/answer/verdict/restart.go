@@ -18,8 +18,9 @@ type Restart struct {
 	// Unsaved are the brokers that hold lost records which no repair restores. Those records have to be exported.
 	Unsaved []incident.BrokerRef
 	// Damaged are the brokers whose files a repair plan changes, apart from extensions.
-	Damaged []incident.BrokerRef
-	Plan    PlanHint
+	// Forked are those of them that have other records than their leader.
+	Damaged, Forked []incident.BrokerRef
+	Plan            PlanHint
 	// Unrepaired lists the findings that no plan repairs, keeping only the first for each code. UnrepairedCount counts
 	// all of them.
 	Unrepaired      []finding.Finding
@@ -97,7 +98,7 @@ func (r *Restart) add(p *incident.Partition, f *incident.Facts, advice *Advice) 
 		r.shortISRs = append(slices.Clip(r.shortISRs), f.ShortISR)
 	}
 	if len(f.Forked) > 0 {
-		r.Plan.Planned, r.Damaged = true, Union(r.Damaged, f.Forked...)
+		r.Plan.Planned, r.Damaged, r.Forked = true, Union(r.Damaged, f.Forked...), Union(r.Forked, f.Forked...)
 	}
 	for i := range p.Losses {
 		r.addLoss(p, f, &p.Losses[i])
