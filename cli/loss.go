@@ -49,7 +49,7 @@ without a leader, show what electing each replica would lose.` + pathHelp + exit
 
 // lossCase runs the verb on discovered inputs.
 func lossCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir.Case, args []string, o *lossOptions, opt incident.Options) error {
-	opt.Compare = true
+	opt.Compare, opt.Hanging = true, true
 	s, err := openCase(a, cmd, c, args, &o.input, opt)
 	if err != nil {
 		return err

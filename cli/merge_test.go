@@ -99,7 +99,7 @@ func TestMergeEqualsOneRunOnRecordings(t *testing.T) {
 				requireEveryVerbMerges(t, 2, recent)
 				// This note adds up the partitions of all shards.
 				text := requireSameAsOneRun(t, 7, "loss", "--server-log", root+"/server-1.log", root+"/healthy-frozen")
-				if !strings.Contains(strings.Join(strings.Fields(text), " "), "24 truncations") {
+				if !strings.Contains(strings.Join(strings.Fields(text), " "), "31 truncations") { // as many as the "Truncating to offset" lines of the log
 					t.Errorf("no note about later truncations:\n%s", text)
 				}
 			}

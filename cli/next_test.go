@@ -13,7 +13,8 @@ import (
 )
 
 var (
-	advisedCommand  = regexp.MustCompile(`(?m)(?:^ +|: )kafsck (.*?)(?: +\(.*)?$`)
+	// A command follows "Next:" or the end of a sentence. Other lines begin with kafsck only where a sentence wraps.
+	advisedCommand  = regexp.MustCompile(`(?m)(?:^: |[.:]\n +)kafsck (.*?)(?: +\(.*)?$`)
 	placeholderWord = regexp.MustCompile(`^(FILE|ID|LOGS|NEW-COPIES|LOGDIR\.\.\.)$`)
 	emptyAnswer     = regexp.MustCompile(`^(NOTHING|NO REPAIR|no replica)`)
 )
@@ -40,7 +41,8 @@ func (f adviceFollower) follow(from, text string) {
 		}
 		f.seen[command] = true
 		if i := slices.IndexFunc(args, func(arg string) bool { return arg == "--out" || arg == "--patches" }); i >= 0 {
-			args[i+1] = filepath.Join(f.TempDir(), filepath.Base(args[i+1]))
+			slash := args[i+1][len(strings.TrimSuffix(args[i+1], "/")):] // it asks for a folder
+			args[i+1] = filepath.Join(f.TempDir(), filepath.Base(args[i+1])) + slash
 		}
 		if i := slices.Index(args, "--known"); i >= 0 && f.saved[args[i+1]] != "" {
 			args[i+1] = f.saved[args[i+1]]

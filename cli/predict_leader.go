@@ -99,7 +99,7 @@ func runPredictLeader(ctx context.Context, a *console.App, cmd *cobra.Command, a
 
 // predictLeaderCase runs the verb on discovered inputs.
 func predictLeaderCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir.Case, args []string, o *predictLeaderOptions, opt incident.Options) error {
-	opt.Compare = true
+	opt.Compare, opt.Hanging = true, true
 	opt.Leadership = &incident.LeaderOptions{
 		Version: broker.Version(o.kafka), VersionGiven: cmd.Flags().Changed("kafka"), Repaired: o.withRepair != "",
 		Regenerate: func(ctx context.Context, p *incident.Partition, c *incident.Copy) (epoch.Cache, error) {

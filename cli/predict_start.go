@@ -97,6 +97,7 @@ func runPredictStart(ctx context.Context, a *console.App, cmd *cobra.Command, ar
 	if onlyZooKeeper(c) { // the verdict says whether its servers start
 		return triageCase(ctx, a, cmd, c, args, &triageOptions{o.input, judgeOptions{failOn: severityFlag(finding.Warning)}}, opt)
 	}
+	opt.Hanging = true
 	s, err := openCase(a, cmd, c, args, &o.input, opt)
 	if err != nil {
 		return err

@@ -68,6 +68,8 @@ func (inc *Incident) conclude(ctx context.Context, p *Partition, ready bool) {
 	}
 	if opt.Transactions {
 		p.Findings = append(p.Findings, inc.txns.Findings(ctx, p)...)
+	} else if opt.Hanging && len(p.Crashes) > 0 {
+		inc.txns.Findings(ctx, p)
 	}
 	if opt.Files {
 		findings.CheckRemoteLineage(ctx, in, source, p)

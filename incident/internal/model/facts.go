@@ -5,6 +5,8 @@ package model
 type Facts struct {
 	// Missing is set if the shard was written by a kafsck release that did not store these facts.
 	Missing bool
+	// HasRecords is set if a live replica is not empty.
+	HasRecords bool
 	// Stopped are the replicas whose brokers have to be started, whether their disks are among the inputs or not.
 	Stopped []BrokerRef
 	// Extend is set if a crash has left replicas of different lengths. Running lists the replicas whose brokers have

@@ -65,6 +65,8 @@ type Options struct {
 	RetentionAtMs int64
 	// Transactions follows the transactions of every copy: see Incident.Transactions.
 	Transactions bool
+	// Hanging sets Partition.Hanging after a crash, which the steps need. Unlike Transactions, it adds no findings.
+	Hanging bool
 	// FilesOnly checks only file names, sizes and small files, and compares nothing. Of the .log files it reads
 	// only the few bytes that a starting broker reads to find the log end.
 	FilesOnly bool

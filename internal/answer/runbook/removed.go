@@ -121,7 +121,7 @@ func (r *runbook) saveRemoved(topics []verdict.TopicRemains, verb, folder, flag 
 		s.Command, s.OnBroker = visible.Command("kafsck", "export", flag, "--out", folder+string(filepath.Separator))+" LOGDIR...", true
 	}
 	flags := []string{"plan"}
-	users := slices.DeleteFunc(slices.Clone(topics), func(t verdict.TopicRemains) bool { return verdict.IsInternal(t.Topic) })
+	users := slices.DeleteFunc(slices.Clone(topics), func(t verdict.TopicRemains) bool { return verdict.IsInternal(t.Topic) || r.Case.Remains.IsRefilled(t) })
 	for _, t := range users[:min(len(users), namedTopics)] {
 		// Only the id distinguishes two topics that had the same name.
 		twice := t.TopicID != "" && slices.ContainsFunc(r.Case.Remains.Topics(), func(o verdict.TopicRemains) bool {

@@ -30,7 +30,7 @@ func AfterSalvage(p *repair.Plan, out string) (list steps.List) {
 		}
 		at := path.Join(out, r.Name)
 		check := Inspect("Check the result.", OnPaths(at)("check"))
-		check.Instead = []steps.Alternative{{Text: "To use only its records, export them:", Command: OnPaths(at)("export", "--out", "records.jsonl")}}
+		check.Instead = []steps.Alternative{{Text: "To use only its records, export them:", Command: OnPaths(at)("export", "--out", "records/")}}
 		list = append(list, check)
 		// A scanned log may be incomplete. If its partition is unknown, its name is only a placeholder.
 		if !scanned && (r.Broker != nil || slices.ContainsFunc(partitions, func(x incident.ElectedPartition) bool { return x.Topic != repair.CarvedTopic })) {

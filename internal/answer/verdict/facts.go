@@ -25,6 +25,7 @@ func FactsOf(p *incident.Partition) *incident.Facts {
 	if p.Ruling.Removed || p.Metadata.Foreign || p.Cluster == nil {
 		return f
 	}
+	f.HasRecords = slices.ContainsFunc(p.ReadableLive(), func(c *incident.Copy) bool { return !c.Log.Empty() })
 	findExtension(p, f)
 	findStopped(p, f)
 	findLeaders(p, f)

@@ -19,6 +19,7 @@ type Remains struct {
 	Controllers []int32
 
 	topics map[remainsKey]TopicRemains
+	inUse  map[string]bool // the names of the topics that are in service and have records
 }
 
 type remainsKey struct {
@@ -39,6 +40,10 @@ type TopicRemains struct {
 // Add counts a partition. It ignores records that retention removed from Kafka's internal topics, since those must not
 // be produced again.
 func (r *Remains) Add(p *incident.Partition) {
+	if r.inUse == nil {
+		r.inUse = map[string]bool{}
+	}
+	r.inUse[p.Topic] = r.inUse[p.Topic] || p.Removal == "" && FactsOf(p).HasRecords
 	x := p.Remains
 	if x == nil || x.Why == incident.RemovedByRetention && IsInternal(p.Topic) {
 		return
@@ -91,6 +96,9 @@ func (r *Remains) Topics(ways ...incident.Removal) []TopicRemains {
 	})
 	return list
 }
+
+// IsRefilled reports whether a new topic with the same name has records, which an adoption would replace.
+func (r *Remains) IsRefilled(t TopicRemains) bool { return t.NameTaken && r.inUse[t.Topic] }
 
 // Deleted returns the topics that were deleted, or may have been.
 func (r *Remains) Deleted() []TopicRemains {
