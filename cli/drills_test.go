@@ -307,6 +307,20 @@ func TestBrokerThatWentDownUnnoticedIsRepairedBeforeTheStart(t *testing.T) {
 	}
 }
 
+// An unclean election removed the COMMIT of offsets 55 and 56 of ledger-0, and the producer went on in a later epoch.
+// An earlier election had removed other records at the same offsets.
+func TestTransactionWhoseMarkerAnElectionRemovedIsSaved(t *testing.T) {
+	t.Parallel()
+	dir := drillWithout(t, "marker-lost-in-second-election")
+	if kinds := stepKinds(t, dir); slices.Contains(kinds, "manual") || !slices.Contains(kinds, "restore") {
+		t.Errorf("the steps are %v", kinds)
+	}
+	_, out, _ := kafsck("export", "--lost", "--partition", "ledger-0", "--out", "-", dir)
+	if n := strings.Count(out, `"cause":"commit-marker-lost"`); n != 3 {
+		t.Errorf("the export names the cause %d times, want once for the range and for each of two records", n)
+	}
+}
+
 // The coordinator sent a marker to the new leader again, while the next transaction of copier was open.
 func TestRepeatedMarkerDoesNotHideThePipelinesOutput(t *testing.T) {
 	t.Parallel()

@@ -47,19 +47,21 @@ func splitTransactions(ctx context.Context, p *incident.Partition, leader *incid
 		if slices.Index(holders, holder) < i {
 			continue
 		}
+		// After several elections, the same offsets can be lost from another history too.
+		isOwn := func(l *incident.Loss) bool { return len(l.Epochs) == 0 || slices.Contains(l.Epochs, holder.EpochAt(*l.From)) }
 		for t, err := range holder.Log.TransactionsSince(ctx, since) {
 			if err != nil {
 				return nil, err
 			}
 			// A transaction that begins after the divergence is already part of a lost range,
 			// whatever the leader has at that offset.
-			lost := func(l *incident.Loss) bool { return *l.From <= t.First && t.First < *l.To }
+			lost := func(l *incident.Loss) bool { return *l.From <= t.First && t.First < *l.To && isOwn(l) }
 			if t.State == replica.TransactionOpen || t.Doubtful() || t.First < 0 || slices.ContainsFunc(losses, lost) || holder.EpochAt(t.First) != leader.EpochAt(t.First) {
 				continue
 			}
 			cut := splitTransaction{holder: holder, producer: t.ProducerID, from: t.First, to: t.Marker, aborted: t.State == replica.TransactionAborted}
 			for k, l := range losses {
-				if t.Across(*l.From) {
+				if t.Across(*l.From) && isOwn(l) {
 					cut.to = min(cut.to, *l.From)
 					if holders[k] == holder && t.Marker < *l.To {
 						cut.loss = l

@@ -81,8 +81,10 @@ func Rest(list *knownfile.List, p *model.Partition) {
 	if len(p.Divergences) < before && !slices.ContainsFunc(p.Divergences, isFork) && !anyCounts(p.Losses) {
 		p.Findings = slices.DeleteFunc(p.Findings, func(f finding.Finding) bool { return check.Has(f.Code, check.Restates) })
 	}
+	p.Hanging = slices.DeleteFunc(p.Hanging, func(h model.Hanging) bool { return endedBeforeRestore(p, h.First) })
 	for i := range p.Findings {
-		if f := &p.Findings[i]; endsAtKnownLoss(p, f) || endedBeforeRestore(p, f) || p.Known.Unsettled && f.Code == finding.LeaderNotAmongInputs {
+		f := &p.Findings[i]
+		if endsAtKnownLoss(p, f) || f.Code == finding.HangingTransaction && endedBeforeRestore(p, f.At.From) || p.Known.Unsettled && f.Code == finding.LeaderNotAmongInputs {
 			f.Severity = finding.Note
 		}
 	}
@@ -147,11 +149,11 @@ func isHeldLive(l *model.Loss) bool {
 	return slices.ContainsFunc(l.Copies, func(c model.CopyRef) bool { return c.State == replica.Live })
 }
 
-// endedBeforeRestore reports whether f is about a transaction that the fork left open, in copies from
-// before a restore. The restore completes a range only after such a transaction has ended on the cluster.
-func endedBeforeRestore(p *model.Partition, f *finding.Finding) bool {
-	return f.Code == finding.HangingTransaction && slices.ContainsFunc(p.Known.Losses, func(k model.KnownLoss) bool {
-		return k.State == model.KnownRestored && isHeldLive(&k.Loss) && f.At.From < *k.Loss.From
+// endedBeforeRestore reports whether the transaction that begins at first is one that the fork left open, in copies
+// from before a restore. The restore completes a range only after such a transaction has ended on the cluster.
+func endedBeforeRestore(p *model.Partition, first int64) bool {
+	return slices.ContainsFunc(p.Known.Losses, func(k model.KnownLoss) bool {
+		return k.State == model.KnownRestored && isHeldLive(&k.Loss) && first < *k.Loss.From
 	})
 }
 

@@ -46,7 +46,9 @@ func (j *TransactionJudge) Findings(ctx context.Context, p *model.Partition) []f
 			f := j.finding(p, c, x)
 			out = append(out, f)
 			listed := slices.ContainsFunc(p.Hanging, func(h model.Hanging) bool { return h.First == x.First })
-			if !listed && f.Severity == finding.Damage && !x.MarkerOnReplica && !x.SpansEpochs() && x.LostIn == "" {
+			// The export saves the committed first part of a transaction that the producer has continued in a later epoch.
+			decided := x.LostIn == "" && (!x.SpansEpochs() || x.MarkerTruncated && x.Decision == "commit")
+			if !listed && f.Severity == finding.Damage && !x.MarkerOnReplica && decided {
 				p.Hanging = append(p.Hanging, model.Hanging{ProducerID: x.ProducerID, First: x.First, Records: x.Records, Committed: x.Decision == "commit", Holder: c.Copy.Broker})
 			}
 		}

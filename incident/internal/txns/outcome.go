@@ -43,7 +43,8 @@ func (o *outcomes) settle(c *model.Copy, x *OpenTransaction) {
 		x.Why = fmt.Sprintf("according to __transaction_state, the coordinator decided to %s it at %s and finished, but this log lacks the marker", x.Decision, words.Time(logged.UpdateMs))
 	}
 	if m := o.marker(c, &x.Transaction); m != nil {
-		x.MarkerOnReplica = isReplica(m.in) && !o.truncatedSince(m.in, c, &x.Transaction)
+		x.MarkerTruncated = o.truncated(c, &x.Transaction)
+		x.MarkerOnReplica = isReplica(m.in) && !x.MarkerTruncated && !o.truncatedSince(m.in, &x.Transaction)
 		if decision := words.If(m.State == replica.TransactionCommitted, "commit", "abort"); decision != x.Decision {
 			x.Decision = decision
 			x.Why = fmt.Sprintf("the coordinator decided to %s it: %s has the marker at offset %d, but this log lacks it", decision, m.in.Dir, m.Marker)
@@ -62,11 +63,9 @@ func (o *outcomes) settle(c *model.Copy, x *OpenTransaction) {
 
 func isReplica(c *model.Copy) bool { return c.State == replica.Live && !c.Extra }
 
-// truncatedSince reports whether holder is an outdated copy: its broker has since lost the marker of x, just as c has.
-func (o *outcomes) truncatedSince(holder, c *model.Copy, x *replica.Transaction) bool {
-	last := o.p.Metadata.Last()
-	rejoined := last != nil && holder.Broker.Known && slices.Contains(last.ISR, holder.Broker.ID) && o.truncated(c, x)
-	return rejoined || slices.ContainsFunc(o.copies, func(other CopyTransactions) bool { return other.Copy.Broker == holder.Broker && other.lacksEnd(x) })
+// truncatedSince reports whether holder is an outdated copy, whose broker has since lost the marker of x.
+func (o *outcomes) truncatedSince(holder *model.Copy, x *replica.Transaction) bool {
+	return slices.ContainsFunc(o.copies, func(other CopyTransactions) bool { return other.Copy.Broker == holder.Broker && other.lacksEnd(x) })
 }
 
 // lacksEnd reports whether x is open in this copy.

@@ -72,6 +72,9 @@ type OpenTransaction struct {
 	Decision string
 	// MarkerOnReplica is set if the transaction hangs, and another live replica has its marker.
 	MarkerOnReplica bool
+	// MarkerTruncated is set instead if an election has removed the marker. To make its holder the leader would discard
+	// all that has been written since.
+	MarkerTruncated bool
 	// LostIn names an election that may have removed the marker of a hanging transaction. It is set only if nothing
 	// shows the Decision, so the transaction may have been committed.
 	LostIn string
