@@ -122,7 +122,7 @@ func nodesOf(p *repair.Plan) (nodes []incident.BrokerRef) {
 
 // afterAdoption returns the steps that put a topic back in service after an adoption has been applied.
 func afterAdoption(p *repair.Plan) (list steps.List) {
-	addTo(&list, steps.Start, "start the brokers", nodesOf(p), "Start all brokers, in any order, and wait until no partition is under-replicated.")
+	addTo(&list, steps.Start, "start the brokers", nil, "Start all brokers, in any order, and wait until no partition is under-replicated.")
 	list = append(list, abortSteps(p.Adopted.Transactions)...)
 	resets := adoptionResets(p.Adopted)
 	list = append(list, resets...)
