@@ -48,7 +48,9 @@ func splitTransactions(ctx context.Context, p *incident.Partition, leader *incid
 			continue
 		}
 		// After several elections, the same offsets can be lost from another history too.
-		isOwn := func(l *incident.Loss) bool { return len(l.Epochs) == 0 || slices.Contains(l.Epochs, holder.EpochAt(*l.From)) }
+		isOwn := func(l *incident.Loss) bool {
+			return len(l.Epochs) == 0 || slices.Contains(l.Epochs, holder.EpochAt(*l.From))
+		}
 		for t, err := range holder.Log.TransactionsSince(ctx, since) {
 			if err != nil {
 				return nil, err

@@ -49,6 +49,9 @@ func remainsOfTopic(p *model.Partition, why model.Removal, copies []*model.Copy)
 			addDelay(r, defaults.OnBroker(c.Broker.ID))
 		}
 	}
+	for _, b := range branches {
+		addRecords(p, r, b.Copy, b.From, b.To)
+	}
 	if addRecords(p, r, fullest, fullest.Log.LogStartOffset, fullest.Log.LogEndOffset); r.Records == 0 {
 		return nil
 	}

@@ -3,6 +3,7 @@ package runbook
 import (
 	"cmp"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -62,13 +63,17 @@ func (r *runbook) close() {
 	if !unrestored && r.export == "" || r.Unfiltered != "" {
 		return
 	}
-	again := r.Again
+	again, first := r.Again, len(r.list)
 	if r.list.Has(steps.Start, steps.Restore) {
 		r.add(steps.Copy, "close the incident", nil, "Copy the log directories of every node into a new folder, %s, or collect their bundles there.%s", newCopies,
 			words.If(r.needsExtension() && r.Case.Class() >= verdict.MaybeLost, " Keep the first copies, because only they show which records are lost.", ""))
 		again = OnPaths(newCopies)
 	}
 	r.list = append(r.list, closeSteps(again, r.exports(), words.If(unrestored, r.Out(knownFile), ""))...)
+	// After a repair, the logs no longer show that records were saved. A new export would get another name.
+	if len(r.exports()) == 0 && c.Gone.Lost().Ranges > 0 && filepath.Base(r.Out(lostFile)) != lostFile {
+		r.list[first].Instead = []steps.Alternative{{Text: "If you have exported records of this incident and not restored them yet, get the steps from:", Command: r.Again("", "--saved", "FILE")}}
+	}
 }
 
 // closeSteps returns the steps that record the losses in the file named by known, and confirm that nothing else is

@@ -180,7 +180,7 @@ func (r *runbook) keepStopped() (list steps.List) {
 			s.Instead = []steps.Alternative{{Text: "If all brokers are down, start none, and get the steps from:", Command: r.Again("", "--stopped")}}
 		}
 		if len(assumed) > 1 || len(s.Instead) == 0 {
-			s.Instead = append(s.Instead, steps.Alternative{Text: "If one is down while another broker runs, keep it stopped, and give its id:", Command: r.Again("", "--down", "ID")})
+			s.Instead = append(s.Instead, steps.Alternative{Text: "If some are down while another broker runs, keep them stopped, and give their ids, such as 1,2:", Command: r.Again("", "--down", "ID")})
 		}
 	}
 	return list

@@ -129,9 +129,10 @@ func (t *RepairPlan) crashSummary() (out []string) {
 	return out
 }
 
-// repairsHotCopy reports whether a root of the plan was copied from a running broker.
+// repairsHotCopy reports whether the plan changes a root that was copied from a running broker.
 func (t *RepairPlan) repairsHotCopy() bool {
-	return slices.ContainsFunc(t.Scope.HotCopies, func(h incident.HotCopy) bool {
-		return slices.ContainsFunc(t.Plan.Roots, func(r repair.Root) bool { return r.Broker == nil || *r.Broker == h.Broker.ID })
+	return slices.ContainsFunc(t.Plan.Actions, func(a repair.Action) bool {
+		id := t.Plan.Roots[a.Root].Broker
+		return slices.ContainsFunc(t.Scope.HotCopies, func(h incident.HotCopy) bool { return id == nil || *id == h.Broker.ID })
 	})
 }

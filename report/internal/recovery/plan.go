@@ -66,7 +66,7 @@ func (t *RepairPlan) Print(w io.Writer) error {
 	}
 	cost := t.cost.Weigh(p)
 	out := slices.Concat(page.ReleaseDoubts(p.Kafka, p.KafkaDoubts), page.NewerHeadline(t.Paths), page.UnreadHeadline(t.Scope, "plan"), t.provisional(), t.verdict(&cost), page.QuorumLines(t.Scope))
-	if p.AfterCrash == nil || t.repairsHotCopy() { // a controller that survived the crash is no reason to warn
+	if len(p.Actions) == 0 && p.AfterCrash == nil || t.repairsHotCopy() {
 		out = append(out, page.HotCopyLines(t.Scope, "This copy was taken from a running broker and lacks everything written since. Never put a repaired version of it back.")...)
 	}
 	if t.undetermined > 0 {
@@ -147,6 +147,9 @@ func leftLines(p *repair.Plan, all bool) (out []string) {
 		}
 		if where != "" {
 			where = " (" + visible.Escape(where) + ")"
+		}
+		if l.Code == string(finding.AckedRecordsOnlyOn) && p.Saved != "" {
+			l.Why, l.Next = "the records are saved in "+p.Saved+", and the steps restore them", ""
 		}
 		out = append(out, page.Wrap("  ", l.Code+where+": "+visible.Escape(l.Why)+".")...)
 		if l.Next != "" {
