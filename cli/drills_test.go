@@ -321,6 +321,20 @@ func TestTransactionWhoseMarkerAnElectionRemovedIsSaved(t *testing.T) {
 	}
 }
 
+// After a power cut, broker 1 came back alone and lacked the markers of three transactions. It ran while it was collected.
+func TestTransactionsHangOnABrokerThatRunsAgain(t *testing.T) {
+	t.Parallel()
+	_, out, _ := kafsck("--json", drillWithout(t, "hanging-on-restarted-broker"))
+	if n := strings.Count(out, `"code":"hanging-transaction"`); n != 3 {
+		t.Errorf("%d transactions are reported as hanging, want 3", n)
+	}
+	for _, s := range printedSteps(t, out) {
+		if s.Kind == "save" && strings.Contains(s.Command, "--lost") && len(s.Brokers) != 3 || strings.HasPrefix(s.Command, "kafsck txns") || s.Kind == "manual" {
+			t.Errorf("the committed transactions are not all saved and left to the restore: %v", s)
+		}
+	}
+}
+
 // The coordinator sent a marker to the new leader again, while the next transaction of copier was open.
 func TestRepeatedMarkerDoesNotHideThePipelinesOutput(t *testing.T) {
 	t.Parallel()

@@ -8,6 +8,7 @@ import (
 	"kafsck/incident/internal/topics"
 	"kafsck/internal/base/words"
 	"kafsck/internaltopic"
+	"kafsck/kraft"
 	"kafsck/replica"
 )
 
@@ -105,7 +106,7 @@ func (j *hanging) judge(c *model.Copy, x *OpenTransaction) {
 	x.Uncertain = j.uncertain(c, x)
 	limit := (j.opt.MaxTimeout + abortGrace).Milliseconds()
 	truncated := j.outcomes.truncated(c, &x.Transaction)
-	if settled, hot := model.SettledBeforeMs(j.p.Cluster); !truncated && hot && x.LastMs >= settled-limit {
+	if settled, hot := model.SettledBeforeMs(j.p.Cluster); !truncated && hot && x.LastMs >= settled-limit && !j.unchangedSince(c, x, settled) {
 		x.Why = "it was open while running brokers were copied, so its marker may have come later"
 	} else if !truncated && c.Disk != nil && c.Disk.Window.MayBeLater(x.LastMs) {
 		x.Why = "it began just before the directory was copied, and the broker may have been running, so its marker may have come later"
@@ -157,6 +158,15 @@ func (j *hanging) judge(c *model.Copy, x *OpenTransaction) {
 			x.Why += ", but the coordinator's state is unknown: " + j.coordinator.Why()
 		}
 	}
+}
+
+// unchangedSince reports whether neither x nor the coordinator's state of its producer was written from the time ms on.
+// Only an election can date x, because its producer chooses the timestamps.
+func (j *hanging) unchangedSince(c *model.Copy, x *OpenTransaction, ms int64) bool {
+	s, known := j.coordinator.Latest(x.ProducerID)
+	written := c.EpochAt(max(x.Last, x.First))
+	return known && s.UpdateMs < ms && written >= 0 &&
+		slices.ContainsFunc(j.p.Changes, func(e kraft.Change) bool { return e.LeaderEpoch > written && 0 < e.TimeMs && e.TimeMs < ms })
 }
 
 // uncertain returns a reason to doubt that a transaction without a marker is really open, or "".

@@ -33,6 +33,9 @@ type heldMarker struct {
 	in *model.Copy
 }
 
+// precedes reports whether the marker was written before a leader epoch began.
+func (m *heldMarker) precedes(leaderEpoch int32) bool { return m.in.EpochAt(m.Marker) < leaderEpoch }
+
 // settle corrects the Decision of a hanging transaction of c. Where nothing shows the outcome, it notes whether
 // an election may have removed the marker.
 func (o *outcomes) settle(c *model.Copy, x *OpenTransaction) {
@@ -43,7 +46,7 @@ func (o *outcomes) settle(c *model.Copy, x *OpenTransaction) {
 		x.Why = fmt.Sprintf("according to __transaction_state, the coordinator decided to %s it at %s and finished, but this log lacks the marker", x.Decision, words.Time(logged.UpdateMs))
 	}
 	if m := o.marker(c, &x.Transaction); m != nil {
-		x.MarkerTruncated = o.truncated(c, &x.Transaction)
+		x.MarkerTruncated = m.precedes(nextEpoch(c, &x.Transaction))
 		x.MarkerOnReplica = isReplica(m.in) && !x.MarkerTruncated && !o.truncatedSince(m.in, &x.Transaction)
 		if decision := words.If(m.State == replica.TransactionCommitted, "commit", "abort"); decision != x.Decision {
 			x.Decision = decision
@@ -105,7 +108,7 @@ func (o *outcomes) truncated(c *model.Copy, x *replica.Transaction) bool {
 		return false
 	}
 	m := o.marker(c, x)
-	return m != nil && m.in.EpochAt(m.Marker) < next
+	return m != nil && m.precedes(next)
 }
 
 // marker finds the marker of x in the other copies, preferring a live replica. It returns nil if none has it.
