@@ -36,20 +36,20 @@ func TestOutcomeOfATransactionWhoseMarkerAnElectionRemoved(t *testing.T) {
 		tree                    fstest.MapFS
 		basis                   incident.HangingBasis
 		decision, lostIn, cites string
-		onReplica               bool
+		truncated               bool // another copy has the marker
 	}{
 		{"before the followers truncate", stages("incident"), incident.ByCoordinator, "commit", "", began, true},
 		{"afterwards", stages("healed"), incident.ByCoordinator, "commit", "", began, false},
-		{"both copies", stages("incident", "healed"), incident.ByCoordinator, "commit", "", began, false},
+		{"both copies", stages("incident", "healed"), incident.ByCoordinator, "commit", "", began, true},
 		{"compacted", compacted(stages("healed")), incident.ByCoordinator, "", "the unclean election of broker 1 (leader epoch 5)", "newer epoch", false},
 		{"compacted, without ZooKeeper", withoutPaths(compacted(stages("healed")), "zookeeper-1/"), incident.ByCoordinator, "", "the election of leader epoch 5, if that was unclean", "newer epoch", false},
-		{"compacted, with an earlier copy", compacted(stages("healed", "incident/broker-2")), incident.ByCoordinator, "commit", "", "marker at offset 323", false},
-		{"no coordinator, with an earlier copy", withoutPaths(stages("healed", "incident/broker-2"), "__transaction_state"), "lost-marker", "commit", "", "marker at offset 323", false},
+		{"compacted, with an earlier copy", compacted(stages("healed", "incident/broker-2")), incident.ByCoordinator, "commit", "", "marker at offset 323", true},
+		{"no coordinator, with an earlier copy", withoutPaths(stages("healed", "incident/broker-2"), "__transaction_state"), "lost-marker", "commit", "", "marker at offset 323", true},
 	} {
 		inc := openWith(t, c.tree, incident.Options{Transactions: true, Match: func(topic string, n int32) bool { return topic == "ledger" && n == 0 }})
 		tx := inc.TransactionJudge(incident.TransactionOptions{}).Judge(t.Context(), inc.One(t.Context(), inc.Refs()[0]))
 		x := tx.Copies[0].Open[0]
-		if x.First != 319 || !x.Hanging || x.Basis != c.basis || x.Decision != c.decision || x.LostIn != c.lostIn || x.MarkerOnReplica != c.onReplica || !strings.Contains(x.Why, c.cites) {
+		if x.First != 319 || !x.Hanging || x.Basis != c.basis || x.Decision != c.decision || x.LostIn != c.lostIn || x.MarkerOnReplica || x.MarkerTruncated != c.truncated || !strings.Contains(x.Why, c.cites) {
 			t.Errorf("%s: %+v", c.name, x)
 		}
 	}
