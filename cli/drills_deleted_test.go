@@ -145,3 +145,14 @@ func TestUnparsableFileInDeletedDirectoryIsRepairedBeforeTheStart(t *testing.T) 
 		}
 	}
 }
+
+// Broker 4 has no replica of the topic, but the steps of the adoption have stopped it too.
+func TestAllBrokersStartAfterAnAdoption(t *testing.T) {
+	t.Parallel()
+	dir := drillWithout(t, "adopted-on-some-brokers")
+	shellIn(t, dir, "kafsck repair plan --adopt state --with before --stopped --out plan.json stopped")
+	_, out, _ := shellIn(t, dir, "kafsck repair apply plan.json --patches patches --json")
+	if list := printedSteps(t, out); !slices.ContainsFunc(list, func(s printedStep) bool { return s.Kind == "start" && len(s.Brokers) == 0 }) {
+		t.Errorf("no step starts all brokers: %v", list)
+	}
+}

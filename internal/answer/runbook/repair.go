@@ -67,9 +67,9 @@ func (r *runbook) planIsOptional() bool {
 }
 
 // mayServe reports whether a broker that needs a repair may still be running. A follower that merely has other records
-// than its leader has had no reason to stop.
+// than its leader has had no reason to stop, unless the operator has come as far as a plan.
 func (r *runbook) mayServe(b incident.BrokerRef) bool {
-	return r.isRunning(b) || slices.Contains(r.restart.Forked, b) && !slices.Contains(r.restart.Stopped, b)
+	return r.isRunning(b) || r.Planned == nil && slices.Contains(r.restart.Forked, b) && !slices.Contains(r.restart.Stopped, b)
 }
 
 func (r *runbook) damagedAndRunning() []incident.BrokerRef {
@@ -90,7 +90,11 @@ func (r *runbook) repairRunning() {
 	last := len(r.list) - 1
 	r.add(steps.Stop, "repair "+narrate.Brokers(brokers), brokers[:1], "A repair needs the files of a stopped broker. Stop %s%s.", narrate.Brokers(brokers[:1]),
 		words.If(len(brokers) > 1, ", and leave "+narrate.Brokers(brokers[1:])+" for later", ""))
-	if r.copyAndRunAgain(); closing { // the closing check names the files of the known losses
+	var flags []string
+	for _, id := range ids(brokers[:1]) { // its files do not always show that it has stopped
+		flags = []string{"--down", fmt.Sprint(id)}
+	}
+	if r.copyAndRunAgain(flags...); closing { // the closing check names the files of the known losses
 		r.list[len(r.list)-1].Command = r.list[last].Command
 	}
 }

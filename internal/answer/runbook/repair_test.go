@@ -4,7 +4,6 @@ import (
 	"testing"
 
 	"kafsck/internal/base/steps"
-	"kafsck/repair"
 )
 
 func TestAPlanStoresAStartOnlyIfNoEarlierStepIsOpen(t *testing.T) {
@@ -21,13 +20,5 @@ func TestAPlanStoresAStartOnlyIfNoEarlierStepIsOpen(t *testing.T) {
 		if got := AfterRepair(r.list).Has(steps.Start); got != r.starts {
 			t.Errorf("%s: the plan stores a start: %v", name, got)
 		}
-	}
-}
-
-// An adoption stops all brokers, also those that have no replica of the topic and so are not in the plan.
-func TestAllBrokersStartAfterAnAdoption(t *testing.T) {
-	plan := &repair.Plan{Roots: []repair.Root{{Broker: new(int32(2))}}, Adopted: &repair.Adopted{}}
-	if first := afterAdoption(plan)[0]; first.Kind != steps.Start || len(first.Brokers) > 0 {
-		t.Errorf("the first step is %+v, want a start that is not limited to some brokers", first)
 	}
 }

@@ -188,8 +188,7 @@ func (r *runbook) keepStopped() (list steps.List) {
 
 // assumedRunning returns the brokers that the first list of an incident leaves running without proof. If combined nodes
 // go down together, no majority of the controllers is left to record that, and their files look like those of running
-// brokers.
-// Intact copies of all brokers give no reason to suspect that.
+// brokers. Intact copies of all brokers give no reason to suspect that.
 func (r *runbook) assumedRunning() []incident.BrokerRef {
 	x := r.restart
 	combined := !r.HasController && !r.Metadata.FromZooKeeper && !r.Case.Seen.WithoutMetadata

@@ -17,8 +17,8 @@ type Restart struct {
 	Dead    []int32
 	// Unsaved are the brokers that hold lost records which no repair restores. Those records have to be exported.
 	Unsaved []incident.BrokerRef
-	// Damaged are the brokers whose files a repair plan changes, apart from extensions.
-	// Forked are those of them that have other records than their leader.
+	// Damaged are the brokers whose files a repair plan changes, apart from extensions. Forked are those of them that
+	// have other records than their leader.
 	Damaged, Forked []incident.BrokerRef
 	Plan            PlanHint
 	// Unrepaired lists the findings that no plan repairs, keeping only the first for each code. UnrepairedCount counts
