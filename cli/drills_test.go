@@ -321,6 +321,14 @@ func TestTransactionWhoseMarkerAnElectionRemovedIsSaved(t *testing.T) {
 	}
 }
 
+// Broker 4 lost power during a transaction. Its second unclean election replaced no other leader, so it removed no marker.
+func TestTransactionIsAbortedAfterItsLeaderIsElectedAgain(t *testing.T) {
+	t.Parallel()
+	if kinds := stepKinds(t, drillWithout(t, "leader-elected-again")); slices.Contains(kinds, "manual") || !slices.Contains(kinds, "abort") {
+		t.Errorf("the steps are %v", kinds)
+	}
+}
+
 // After a power cut, broker 1 came back alone and lacked the markers of three transactions. It ran while it was collected.
 func TestTransactionsHangOnABrokerThatRunsAgain(t *testing.T) {
 	t.Parallel()

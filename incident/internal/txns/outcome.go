@@ -86,12 +86,16 @@ func nextEpoch(c *model.Copy, x *replica.Transaction) int32 {
 }
 
 // removingElection names an election that may have removed the marker of x from c, or returns "". A clean
-// election keeps every marker that the coordinator saw acknowledged.
+// election keeps every marker that the coordinator saw acknowledged, and so does one that confirms the last leader.
 func (o *outcomes) removingElection(c *model.Copy, x *replica.Transaction) string {
 	written := c.EpochAt(max(x.Last, x.First))
+	last := int32(-1)
 	for _, change := range o.p.Changes {
-		if change.Unclean && change.LeaderEpoch > written {
+		if change.Unclean && change.LeaderEpoch > written && change.Leader != last {
 			return fmt.Sprintf("the unclean election of broker %d (leader epoch %d)", change.Leader, change.LeaderEpoch)
+		}
+		if change.Leader >= 0 {
+			last = change.Leader
 		}
 	}
 	recorded := len(o.p.Changes) > 0 && o.p.Changes[0].LeaderEpoch <= written
