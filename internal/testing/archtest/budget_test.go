@@ -18,15 +18,15 @@ type budget struct {
 //
 // A package belongs to the first role that names its folder or one above it.
 var budgets = []budget{
-	{"restore", 7_000, []string{"cmd"}},
-	{"browser", 17_100, []string{"tui"}},
+	{"restore", 6_950, []string{"cmd"}},
+	{"browser", 17_070, []string{"tui"}},
 	{"text, HTML and JSON", 23_100, []string{"report", "internal/answer/narrate", "internal/answer/jsonline", "internal/answer/terminal"}},
-	{"verdict and steps", 7_450, []string{"internal/answer"}},
+	{"verdict and steps", 7_510, []string{"internal/answer"}},
 	{"verb engines, query and export", 18_900, []string{"cli/internal", "query", "export"}},
 	{"flags and help", 7_800, []string{"cli", "."}},
 	{"applying", 7_500, []string{"repair/apply"}},
 	{"planning", 17_100, []string{"repair"}},
-	{"judging", 39_150, []string{"incident", "check", "finding", "diff", "commitment"}},
+	{"judging", 39_170, []string{"incident", "check", "finding", "diff", "commitment"}},
 	{"model of Kafka", 24_200, []string{"broker", "replica", "epoch", "internal/logs", "internal/admin"}},
 	{"decoders", 19_600, []string{"batch", "segment", "checkpoint", "kraft", "internaltopic", "serverlog", "internal/formats"}},
 	{"files and base", 10_800, []string{"logdir", "manifest", "internal/files", "internal/base"}},
