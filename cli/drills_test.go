@@ -407,3 +407,12 @@ func stepKinds(t *testing.T, args ...string) (kinds []string) {
 	}
 	return kinds
 }
+
+// Broker 7 ran. Its log of jobs-1 was copied two seconds before its last file, and just before the checkpoint.
+func TestOneShortLogOfRunningZooKeeperBrokerIsNotLost(t *testing.T) {
+	t.Parallel()
+	_, out, _ := kafsck("loss", "--partition", "jobs-1", drillWithout(t, "zookeeper-one-short-log"))
+	if !strings.Contains(out, "396–511") || strings.Contains(out, "no copy among these inputs") {
+		t.Errorf("want the loss of the election alone:\n%s", out)
+	}
+}

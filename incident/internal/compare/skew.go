@@ -36,7 +36,7 @@ func classifyEnd(inc *model.Inputs, p *model.Partition, c *model.Copy) model.Log
 		return model.EndFinal // the log is newer than the checkpoint, and still lacks the checkpointed offsets
 	case w.State == copywindow.Running && (!short || nextWriteMs(inc, p, c) >= w.SettledBeforeMs()):
 		return model.EndGrowing
-	case w.Hot(), mayHaveRun(p, c) && nextWriteMs(inc, p, c) >= w.SettledBeforeMs():
+	case w.Hot(), mayHaveRun(p, c):
 		return model.EndUncertain
 	}
 	return model.EndFinal
@@ -47,7 +47,7 @@ func classifyEnd(inc *model.Inputs, p *model.Partition, c *model.Copy) model.Log
 func mayHaveRun(p *model.Partition, c *model.Copy) bool {
 	w := c.Disk.Window
 	if c.Disk.Metadata != nil {
-		return w.ToMs > 0
+		return w.ToMs > 0 && c.Log.MaxTimestamp >= w.SettledBeforeMs()
 	}
 	return p.Cluster.StateFromZooKeeper() && model.IsRunning(p.Cluster, c.Broker.ID) && w.MayBeLater(c.Log.MaxTimestamp)
 }
