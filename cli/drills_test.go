@@ -32,6 +32,8 @@ func TestStepsOnRecordedDrills(t *testing.T) {
 			want: []string{"add-input"}},
 		{rule: "topics that were not copied are asked for before the export", recording: "some-topics",
 			want: []string{"add-input", "save"}},
+		{rule: "topics that were not copied are asked for before a loss is recorded", recording: "healed-some-topics",
+			want: []string{"add-input"}},
 		{rule: "a missing broker that is down is asked for before any start", recording: "dead-follower",
 			want: []string{"add-input", "plan", "repair"}},
 		{rule: "a broker on which space was freed is started, after a missing one is asked for", recording: "freed-and-dead", flags: []string{"--freed", "4"},

@@ -215,6 +215,9 @@ func (r *runbook) addLateEvidence() {
 	case !asked && len(c.Seen.Absent) > 0 && (c.NotCompared() || len(r.restart.Unchecked) > 0 || c.Class() > verdict.Warning && c.Status()&verdict.Incomplete != 0):
 		r.addDisks(verdict.BrokerRefs(c.Seen.Absent...), words.Plural(len(c.Seen.Absent), "has", "have")+" the other replicas")
 		r.ended = true
+	case !asked && r.LacksPartitions && c.Class() >= verdict.MaybeLost: // the groups' positions may be among them
+		r.addUnread()
+		r.ended = true
 	case !asked && c.NotCompared():
 		r.add(steps.AddInput, "add the other brokers", nil, "Add the log directories or the bundles of %s, and run this again.", words.If(c.History != nil, "the brokers", "the other brokers and of the controllers or ZooKeeper"))
 	case inexact && !r.ServerLogs:

@@ -73,7 +73,8 @@ func (r *runbook) checkStart() {
 }
 
 func (r *runbook) addUnread() *steps.Step {
-	return r.add(steps.AddInput, "complete the inputs", nil, "Some inputs are missing or could not be read, so the start is not checked. Correct that, and run this again.")
+	return r.add(steps.AddInput, "complete the inputs", nil, "Some inputs are missing or could not be read, so the %s. Correct that, and run this again.",
+		words.If(len(r.toStart) > 0, "start is not checked", "steps may be incomplete"))
 }
 
 func (r *runbook) isDead(id int32) bool { return slices.Contains(r.restart.Dead, id) }
