@@ -147,3 +147,17 @@ func TestRepairKeepsSegmentsWithinTheirLimit(t *testing.T) {
 		}
 	}
 }
+
+// Zeros had hidden the crash of orders-0, so the first export lacks the diverged records of broker 3.
+func TestRecordsAreSavedAgainIfARepairRevealsACrash(t *testing.T) {
+	t.Parallel()
+	dir := drillWithout(t, "crash-revealed-by-repair")
+	_, out, _ := shellIn(t, dir, "kafsck --json --saved lost.jsonl --applied plan.json repaired")
+	if s := printedSteps(t, out)[1]; s.Kind != "save" {
+		t.Fatalf("the step after keep-stopped is %v, want an export", s)
+	}
+	_, out, _ = shellIn(t, dir, "kafsck export --json --lost --out lost-2.jsonl --applied plan.json repaired")
+	if !strings.Contains(out, "--saved lost-2.jsonl") || !strings.Contains(out, "kafsck-restore lost.jsonl") {
+		t.Errorf("the steps do not go on with both exports: %v", printedSteps(t, out))
+	}
+}

@@ -23,6 +23,10 @@ func (r *runbook) save() {
 			r.Saved = "" // that export was made before the plan proved the commits
 		}
 	}
+	// Damage can hide a crash. An export from before its repair lacks the records that the extension will truncate.
+	if len(holders) > 0 && r.Planned == nil && r.needsExtension() && slices.ContainsFunc(r.Applied, func(p Planned) bool { return p.Plan.Saved == r.Saved }) {
+		r.Saved = ""
+	}
 	if r.SavedInPart && len(holders) > 0 {
 		r.add(steps.Manual, "keep copies", holders, "The export lacks some lost records, which a start deletes. Keep copies of the log directories of %s.", narrate.Brokers(holders))
 	}
