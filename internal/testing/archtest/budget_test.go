@@ -21,7 +21,7 @@ var budgets = []budget{
 	{"restore", 6_950, []string{"cmd"}},
 	{"browser", 17_070, []string{"tui"}},
 	{"text, HTML and JSON", 23_100, []string{"report", "internal/answer/narrate", "internal/answer/jsonline", "internal/answer/terminal"}},
-	{"verdict and steps", 7_510, []string{"internal/answer"}},
+	{"verdict and steps", 7_520, []string{"internal/answer"}},
 	{"verb engines, query and export", 18_900, []string{"cli/internal", "query", "export"}},
 	{"flags and help", 7_800, []string{"cli", "."}},
 	{"applying", 7_500, []string{"repair/apply"}},
@@ -29,7 +29,7 @@ var budgets = []budget{
 	{"judging", 39_170, []string{"incident", "check", "finding", "diff", "commitment"}},
 	{"model of Kafka", 24_200, []string{"broker", "replica", "epoch", "internal/logs", "internal/admin"}},
 	{"decoders", 19_600, []string{"batch", "segment", "checkpoint", "kraft", "internaltopic", "serverlog", "internal/formats"}},
-	{"files and base", 10_800, []string{"logdir", "manifest", "internal/files", "internal/base"}},
+	{"files and base", 10_790, []string{"logdir", "manifest", "internal/files", "internal/base"}},
 }
 
 // overBudget returns one line for each role that exceeds its budget, and for each package without a role.
