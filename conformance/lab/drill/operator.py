@@ -220,7 +220,7 @@ class Operator:
         self.seen += printed
         steps = steps_in(printed, step.host, self.lab.brokers)
         restores = step.command.startswith("kafsck-restore ") and ("--execute" in step.command or code != 0)
-        if restores and self.follow_restore(code, output, step.host):
+        if restores and self.follow_restore(self.filled_in(step), code, output, step.host):
             return
         if step.kind in ("save", "repair") and not steps and re.search("nothing was (written|changed)", output):
             code = REFUSED  # such as for a lack of space
@@ -258,11 +258,11 @@ class Operator:
     def chose_duplicates(self) -> bool:
         return self.rewound or any("--duplicates allow" in command for command in self.commands)
 
-    def follow_restore(self, code: int, output: str, host: int | None) -> bool:
+    def follow_restore(self, ran: str, code: int, output: str, host: int | None) -> bool:
         """kafsck-restore prints its steps only as text. Take their commands next, and report whether there are any."""
         self.restores.append(output)
         commands = [command for command in RESTORE_COMMAND.findall(output) if "--duplicates avoid" not in command]
-        if code == REFUSED and len(commands) < 2:  # a repetition alone removes no obstacle
+        if code == REFUSED and all(set(command.split()) <= set(ran.split()) for command in commands):  # a repetition removes no obstacle
             return False
         kinds = {"--reset-groups": "reset-groups", "kafka-topics.sh": "create-topic", "": "restore"}
         self.todo[:0] = [Step(next(kinds[word] for word in kinds if word in command), command, host=host) for command in commands]

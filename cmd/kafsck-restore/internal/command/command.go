@@ -151,6 +151,9 @@ func (s *session) send(ctx context.Context) (code int, err error) {
 	if _, err := s.writeReceipt(); err != nil {
 		return 0, &exit.Failure{Bits: exit.Refused, Err: fmt.Errorf("%w. Nothing was sent", err)}
 	}
+	if err := s.restore.MoveOutdated(ctx); err != nil {
+		return 0, &exit.Failure{Bits: exit.Refused, Err: fmt.Errorf("%w. Nothing was sent; run the command again once that is resolved", err)}
+	}
 	s.progress.total.Store(s.totals()[receipt.Missing])
 	s.progress.phase.Store(sending)
 	failure := s.restore.Execute(ctx)

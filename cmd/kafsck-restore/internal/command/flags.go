@@ -64,6 +64,7 @@ timestamps and partitions are kept; offsets are new.
 
 Groups that had read lost records would skip the records that took their offsets. They
 are listed with their current offsets, and --reset-groups moves them back, each only once.
+It also moves a group that still has a position from a deleted topic to the log start.
 
 A group that commits inside transactions is a pipeline. Lost output that it will write
 again from its input is not sent. If that cannot be decided, its topics are held back

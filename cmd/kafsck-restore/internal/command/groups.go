@@ -19,6 +19,7 @@ func (s *session) settleGroups(ctx context.Context) (err error) {
 	if s.groups, err = s.restore.Groups(ctx); err != nil {
 		return fmt.Errorf("checking the groups: %w", err)
 	}
+	s.groups = slices.Concat(s.restore.Outdated, s.groups)
 	if !s.execute || !s.resetGroups {
 		return nil
 	}
@@ -92,6 +93,8 @@ func (s *session) groupAdvice() []string {
 	active := s.groupNames(func(g *restore.Group) bool { return len(g.Moves) > 0 && g.Active })
 	var advice string
 	switch {
+	case len(s.restore.Outdated) > 0 && !s.execute:
+		advice = "A position beyond the log end is left from an earlier topic, and its group would skip restored records. "
 	case len(behind) > 0 && !s.execute:
 		advice = "Otherwise a group may miss the records that reused the lost offsets. A group that is moved back reads some records a second time. "
 	case len(behind) > 0 && !s.resetGroups:

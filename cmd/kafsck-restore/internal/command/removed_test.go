@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kfake"
+	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"kafsck/export"
@@ -89,5 +90,38 @@ func TestATopicThatWasCreatedAgainWithTheDefaults(t *testing.T) {
 		if output := m.run(partition*exit.Refused, "--execute"); !strings.Contains(output, want) || strings.Contains(output, "Nothing else") {
 			t.Error(output)
 		}
+	}
+}
+
+// A power cut after the deletion of a topic can undo the removal of the groups' positions (seed 298439 of the drill).
+func TestPositionsFromTheDeletedTopicAreResetBeforeTheRestore(t *testing.T) {
+	m := newMock(t)
+	m.save(m.ofDeletedTopic("orders", "a=1", "b=2", "c=3"), removedLine("orders", earlierTopicID, clusterID, true))
+	m.topic("orders")
+	m.write("orders", "new=1")
+	m.commit("outdated", 4) // the log ends at 3
+	m.commit("current", 3)
+
+	for _, out := range []string{m.run(0), m.run(exit.Refused, "--execute")} {
+		if !strings.Contains(out, "outdated") || strings.Contains(out, "current") || !strings.HasSuffix(lastLine(out), " --execute --reset-groups\n") {
+			t.Error(out)
+		}
+	}
+	member := m.connect(kgo.ConsumerGroup("outdated"), kgo.ConsumeTopics("orders"), kgo.DisableAutoCommit())
+	m.must(member.PollFetches(context.Background()).Err())
+	m.run(exit.Refused, "--execute", "--reset-groups")
+	if got := m.texts("orders"); got != "new=1" {
+		t.Fatal(got)
+	}
+	member.Close()
+
+	m.run(0, "--execute", "--reset-groups")
+	m.requirePosition("outdated", 0)
+	m.requirePosition("current", 3)
+	m.commit("outdated", 6) // it has read everything
+	m.run(0, "--execute", "--reset-groups")
+	m.requirePosition("outdated", 6)
+	if got := m.texts("orders"); got != "new=1 a=1 b=2 c=3" {
+		t.Error(got)
 	}
 }

@@ -26,7 +26,7 @@ func (s *session) sameFlags() []string {
 
 // remedies are the steps after a refusal. Each problem is removed before the command is repeated.
 func (s *session) remedies(problems []restore.Problem) (list steps.List) {
-	byHand := false
+	byHand, rerun := false, s.rerun("Run the command again.", s.sameFlags()...)
 	for _, p := range problems {
 		set := func(setting string) string {
 			return s.kafkaTool("kafka-configs.sh", "--alter", "--entity-type", "topics", "--entity-name", p.Topic, "--add-config", setting)
@@ -34,6 +34,8 @@ func (s *session) remedies(problems []restore.Problem) (list steps.List) {
 		switch partitions := strconv.Itoa(int(p.Partitions)); {
 		case p.Check == restore.CheckCluster:
 			return nil // the command itself is wrong
+		case p.Check == restore.CheckGroups:
+			rerun = s.rerun("Stop the consumers of those groups. This moves them to the log start, and then sends the records.", "--execute", resetFlag)
 		case p.Create:
 			list = append(list, steps.Step{Kind: steps.CreateTopic, Title: "create the topic", Text: "Create " + p.Topic + ". Add the replication factor and the settings that it needs.",
 				Command: s.kafkaTool("kafka-topics.sh", "--create", "--topic", p.Topic, "--partitions", partitions)})
@@ -50,7 +52,7 @@ func (s *session) remedies(problems []restore.Problem) (list steps.List) {
 	if byHand {
 		list = append(list, steps.Step{Kind: steps.Manual, Title: "resolve", Text: "Do what the failed checks above say."})
 	}
-	return append(list, s.rerun("Run the command again.", s.sameFlags()...))
+	return append(list, rerun)
 }
 
 // afterDryRun is the step that sends the records.

@@ -49,6 +49,7 @@ const (
 	CheckRetention  Check = "retention"
 	CheckReplicas   Check = "replicas"
 	CheckFormat     Check = "format"
+	CheckGroups     Check = "groups"
 )
 
 // formatBefore2 matches the values of message.format.version that stand for the message formats 0 and 1.

@@ -27,7 +27,8 @@ type Group struct {
 	// Err says why the group could not be judged or moved.
 	Err error
 
-	readers []groupReader
+	readers  []groupReader
+	outdated map[cluster.Place]int64 // the new positions of a group in Restore.Outdated
 }
 
 // groupReader is a group's state in one partition.

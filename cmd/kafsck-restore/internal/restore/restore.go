@@ -62,6 +62,8 @@ type Restore struct {
 	ClusterID string
 	Topics    []*Topic
 	Pipelines []*Pipeline
+	// Outdated are the groups with positions from an earlier topic of the same name.
+	Outdated []*Group
 	// Problems are the reasons why nothing may be sent. Warnings do not stop the restore.
 	Problems, Warnings []Problem
 
@@ -126,7 +128,7 @@ func Plan(ctx context.Context, client *cluster.Client, o Options, execute bool) 
 	for _, t := range r.Topics {
 		r.checkLimits(t)
 	}
-	return r, nil
+	return r, r.checkPositions(ctx)
 }
 
 // describe groups the partitions by topic and looks up the live topics.
