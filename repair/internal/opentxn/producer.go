@@ -103,7 +103,7 @@ func (who *producer) decision(p *partition, t *replica.Transaction) *decision {
 	for _, m := range who.markers {
 		sameEpoch := m.ProducerEpoch == t.ProducerEpoch && m.in != p
 		sameLogged := logged != nil && sameEpoch && who.identify(m.in, &m.Transaction) == logged
-		if sameLogged || sameEpoch && (who.bumps(t) && m.MarkerEpoch == t.ProducerEpoch+1 || logged == nil && writtenTogether(t, &m.Transaction)) {
+		if sameLogged || sameEpoch && (who.bumps(t) && m.MarkerEpoch == t.ProducerEpoch+1 || logged == nil && t.WrittenWith(&m.Transaction)) {
 			return &decision{m.State == replica.TransactionCommitted, m.MarkerEpoch, m.MarkerMs,
 				fmt.Sprintf("%s has its marker at offset %d", m.in.Name, m.Marker)}
 		}
@@ -112,15 +112,6 @@ func (who *producer) decision(p *partition, t *replica.Transaction) *decision {
 		return &decision{false, t.ProducerEpoch, t.LastMs, fmt.Sprintf("its .txnindex has an abort at offset %d", t.Marker)}
 	}
 	return nil
-}
-
-// writtenTogether reports whether the open part t and the ended part m of one producer belong to the same transaction.
-// A producer has one transaction at a time, so parts whose timestamps overlap do. An application can set any timestamps,
-// so those of both parts must also lie between the markers before and after them, which brokers have dated.
-func writtenTogether(t, m *replica.Transaction) bool {
-	before := max(t.BeforeMs, m.BeforeMs)
-	return !m.Doubtful() && min(t.BeforeMs, m.BeforeMs) >= 0 && before <= min(t.FirstMs, m.FirstMs) && max(t.LastMs, m.LastMs) <= m.MarkerMs &&
-		t.FirstMs <= m.LastMs && m.FirstMs <= t.LastMs
 }
 
 func (who *producer) bumps(t *replica.Transaction) bool { return who.bumpsFrom <= int(t.ProducerEpoch) }

@@ -95,6 +95,16 @@ func (t *Transaction) Across(cut int64) bool {
 	return t.First >= 0 && t.First < cut && !t.EndsWithin(cut)
 }
 
+// WrittenWith reports whether t, which lacks its marker, and the ended part m in another partition belong to the same
+// transaction of their producer. A producer has one transaction at a time, so parts whose timestamps overlap do. An
+// application can set any timestamps, so those of both parts must also lie between the markers before and after them,
+// which brokers have dated.
+func (t *Transaction) WrittenWith(m *Transaction) bool {
+	before := max(t.BeforeMs, m.BeforeMs)
+	return !m.Doubtful() && min(t.BeforeMs, m.BeforeMs) >= 0 && before <= min(t.FirstMs, m.FirstMs) && max(t.LastMs, m.LastMs) <= m.MarkerMs &&
+		t.FirstMs <= m.LastMs && m.FirstMs <= t.LastMs
+}
+
 // Tally summarizes the transactions of one replica. It lists the open ones, and only counts the finished ones, of
 // which there can be millions. Log.Transactions yields those.
 type Tally struct {
