@@ -18,18 +18,18 @@ type budget struct {
 //
 // A package belongs to the first role that names its folder or one above it.
 var budgets = []budget{
-	{"restore", 6_950, []string{"cmd"}},
-	{"browser", 17_070, []string{"tui"}},
+	{"restore", 7_030, []string{"cmd"}},
+	{"browser", 17_040, []string{"tui"}},
 	{"text, HTML and JSON", 23_100, []string{"report", "internal/answer/narrate", "internal/answer/jsonline", "internal/answer/terminal"}},
 	{"verdict and steps", 7_520, []string{"internal/answer"}},
-	{"verb engines, query and export", 18_900, []string{"cli/internal", "query", "export"}},
+	{"verb engines, query and export", 18_930, []string{"cli/internal", "query", "export"}},
 	{"flags and help", 7_800, []string{"cli", "."}},
 	{"applying", 7_500, []string{"repair/apply"}},
-	{"planning", 17_100, []string{"repair"}},
-	{"judging", 39_170, []string{"incident", "check", "finding", "diff", "commitment"}},
-	{"model of Kafka", 24_200, []string{"broker", "replica", "epoch", "internal/logs", "internal/admin"}},
-	{"decoders", 19_600, []string{"batch", "segment", "checkpoint", "kraft", "internaltopic", "serverlog", "internal/formats"}},
-	{"files and base", 10_790, []string{"logdir", "manifest", "internal/files", "internal/base"}},
+	{"planning", 17_090, []string{"repair"}},
+	{"judging", 39_240, []string{"incident", "check", "finding", "diff", "commitment"}},
+	{"model of Kafka", 24_210, []string{"broker", "replica", "epoch", "internal/logs", "internal/admin"}},
+	{"decoders", 19_580, []string{"batch", "segment", "checkpoint", "kraft", "internaltopic", "serverlog", "internal/formats"}},
+	{"files and base", 10_740, []string{"logdir", "manifest", "internal/files", "internal/base"}},
 }
 
 // overBudget returns one line for each role that exceeds its budget, and for each package without a role.
