@@ -1,6 +1,8 @@
 package cli
 
 import (
+	"encoding/json"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -8,6 +10,7 @@ import (
 	"testing"
 
 	"kafsck/cli/internal/repairrun"
+	"kafsck/internal/testing/logtest"
 	"kafsck/repair"
 )
 
@@ -96,6 +99,45 @@ func TestMarkerInOnePartitionProvesCommitInAnother(t *testing.T) {
 	// The transaction that is open in ledger-0 is the next one, whose outcome nothing shows.
 	if open := plan.AfterCrash.Transactions; len(open) != 2 || open[0].Committed() || !open[1].Committed() || open[1].First != 190 {
 		t.Errorf("the transactions are %v", open)
+	}
+}
+
+// The power cut took the marker of a transaction in ledger-0, and the coordinator's record of it. ledger-1 has its COMMIT.
+func TestExportHasRecordsThatOnlyAnotherPartitionProvesCommitted(t *testing.T) {
+	t.Parallel()
+	const log = "broker-4/ledger-0/00000000000000000000.log"
+	abort := logtest.Marker{Offset: 87, Epoch: 7, Timestamp: 1798374500000, ProducerID: 2, ProducerEpoch: 25, CoordinatorEpoch: 9}
+	for _, c := range []struct {
+		name, without string
+		appended      []byte
+		want          string
+	}{
+		{"open", "", nil, "[85 committed commit-marker-lost 86 committed commit-marker-lost]"},
+		{"aborted by the restarted coordinator", "", abort.Batch().Encode(), "[85 committed aborted-by-later-marker 86 committed aborted-by-later-marker]"},
+		{"without the proof", "*/ledger-1", nil, "[]"},
+	} {
+		dir := drillWithout(t, "leader-elected-again", strings.Fields(c.without)...)
+		data, err := os.ReadFile(filepath.Join(dir, log))
+		if err == nil {
+			err = os.WriteFile(filepath.Join(dir, log), append(data, c.appended...), 0o644)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, out, _ := kafsck("export", "--lost", dir)
+		var got []any
+		for line := range strings.Lines(out) {
+			var r struct {
+				Type, Partition, TransactionState, Cause string
+				Offset, Broker                           int64
+			}
+			if json.Unmarshal([]byte(line), &r) == nil && r.Type == "record" && r.Partition == "ledger-0" && r.Broker == 4 {
+				got = append(got, r.Offset, r.TransactionState, r.Cause)
+			}
+		}
+		if fmt.Sprint(got) != c.want {
+			t.Errorf("%s: the export has %v of the leader's log, want %s", c.name, got, c.want)
+		}
 	}
 }
 

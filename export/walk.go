@@ -20,6 +20,8 @@ type Source struct {
 	From, To int64 // offsets [From, To)
 	// Hanging reports whether an open transaction is hanging. If it is nil, all of them count as open.
 	Hanging func(producer, first int64) bool
+	// Committed makes all transactional records count as committed, for a transaction whose own marker is lost.
+	Committed bool
 	// Compacted means that gaps in the offsets come from the cleaner, which keeps the markers of the remaining records.
 	Compacted bool
 	// Skipped, if not nil, is called for each part of the log that cannot be exported.
@@ -228,7 +230,9 @@ func (w *walk) records(b *replica.Block, raw []byte) error {
 	r.TimestampType, r.Transactional, r.Control = a.TimestampType(), a.Transactional(), a.Control()
 	r.ProducerID, r.ProducerEpoch = v.ProducerID, v.ProducerEpoch
 	if r.Transactional && !r.Control {
-		if r.State, err = w.states.of(b); err != nil {
+		if w.Committed {
+			r.State = Committed
+		} else if r.State, err = w.states.of(b); err != nil {
 			return err
 		}
 	}

@@ -14,6 +14,7 @@ type (
 	Trace              = txns.Trace
 	PartialTransaction = txns.PartialTransaction
 	TransactionPart    = txns.TransactionPart
+	UnmarkedPart       = txns.UnmarkedPart
 	Pipeline           = topics.Pipeline
 )
 

@@ -9,6 +9,7 @@ import (
 	"kafsck/export"
 	"kafsck/incident"
 	"kafsck/internal/answer/runbook"
+	"kafsck/internal/base/words"
 	"kafsck/internal/formats/receipt"
 	"kafsck/repair"
 )
@@ -24,9 +25,8 @@ func (x *Exporter) judgeTransactions(ctx context.Context, p *incident.Partition)
 			if slices.ContainsFunc(proved, func(o repair.CrashTxn) bool { return o.First == t.First && o.ProducerID == t.ProducerID }) {
 				t.Hanging, t.Decision = true, "commit"
 			}
-			c := receipt.CommittedTransaction{Partition: p.Name, ProducerID: t.ProducerID, ProducerEpoch: t.ProducerEpoch, From: t.First, To: t.Last + 1}
-			if t.Decision == "commit" && !t.SpansEpochs() && !slices.Contains(x.committed, c) {
-				x.committed = append(x.committed, c)
+			if t.Decision == "commit" && !t.SpansEpochs() {
+				x.addCommitted(receipt.CommittedTransaction{Partition: p.Name, ProducerID: t.ProducerID, ProducerEpoch: t.ProducerEpoch, From: t.First, To: t.Last + 1})
 			}
 		}
 	}
@@ -52,16 +52,45 @@ func (x *Exporter) hasCommittedHanging(p *incident.Partition) bool {
 }
 
 // committedHanging returns the committed transactions that hang in a log because no replica has their marker.
-func (x *Exporter) committedHanging(tx *incident.Transactions, log *incident.Copy) (list []splitTransaction) {
-	if len(x.o.Grades) > 0 && !slices.Contains(x.o.Grades, commitment.Yes) {
-		return nil
-	}
+func committedHanging(tx *incident.Transactions, log *incident.Copy) (list []splitTransaction) {
 	for i := range tx.Copies {
 		for _, t := range tx.Copies[i].Open {
 			if tx.Copies[i].Copy == log && t.Hanging && t.Decision == "commit" && !t.MarkerOnReplica && !t.SpansEpochs() {
-				list = append(list, splitTransaction{holder: log, loss: &incident.Loss{Acknowledged: commitment.AckedUnknown}, producer: t.ProducerID, from: t.First, to: t.Last + 1, cause: export.CauseMarkerLost})
+				list = append(list, splitTransaction{holder: log, loss: markerLoss, producer: t.ProducerID, from: t.First, to: t.Last + 1, cause: export.CauseMarkerLost})
 			}
 		}
 	}
 	return list
+}
+
+// markerLoss stands for the loss of a marker that no copy has.
+var markerLoss = &incident.Loss{Acknowledged: commitment.AckedUnknown}
+
+// committedElsewhere returns the transactions that a log hides, although a marker in another partition has committed
+// them.
+func (x *Exporter) committedElsewhere(p *incident.Partition, log *incident.Copy) (list []splitTransaction) {
+	if x.trace == nil {
+		return nil
+	}
+	for _, u := range x.trace.Unmarked {
+		if u.Partition == p.Name && u.TopicID == p.TopicID && u.From < u.HiddenTo {
+			list = append(list, splitTransaction{holder: log, loss: markerLoss, producer: u.ProducerID, from: u.From, to: u.HiddenTo, committedElsewhere: true,
+				cause: words.If(u.Aborted, export.CauseAbortedLater, export.CauseMarkerLost)})
+		}
+	}
+	return list
+}
+
+// addUnmarked describes the transactions whose commit only another partition shows, so that kafsck-restore also sends
+// their lost records.
+func (x *Exporter) addUnmarked() {
+	for _, u := range x.trace.Unmarked {
+		x.addCommitted(receipt.CommittedTransaction{Partition: u.Partition, ProducerID: u.ProducerID, ProducerEpoch: u.ProducerEpoch, From: u.From, To: u.To})
+	}
+}
+
+func (x *Exporter) addCommitted(t receipt.CommittedTransaction) {
+	if !slices.Contains(x.committed, t) {
+		x.committed = append(x.committed, t)
+	}
 }

@@ -120,17 +120,16 @@ func (x *Exporter) exportLost(ctx context.Context, p *incident.Partition, out *r
 	if err != nil {
 		return err
 	}
+	for _, t := range slices.Concat(committedHanging(tx, log), x.committedElsewhere(p, log)) {
+		if !slices.ContainsFunc(splits, func(s splitTransaction) bool { return s.producer == t.producer && s.from == t.from }) {
+			splits = append(splits, t)
+		}
+	}
 	for i := range splits {
 		if splits[i].aborted {
 			x.text.AddExposed(p.Name, splits[i].producer, splits[i].from, splits[i].to)
 		} else if len(x.o.Grades) == 0 || slices.Contains(x.o.Grades, commitment.Yes) {
 			s, r := splits[i].source(x.source(p, splits[i].holder, hanging))
-			sources, described.Ranges = append(sources, s), append(described.Ranges, r)
-		}
-	}
-	for _, t := range x.committedHanging(tx, log) {
-		if !slices.ContainsFunc(splits, func(s splitTransaction) bool { return s.producer == t.producer && s.from == t.from }) {
-			s, r := t.source(x.source(p, t.holder, hanging))
 			sources, described.Ranges = append(sources, s), append(described.Ranges, r)
 		}
 	}

@@ -26,13 +26,7 @@ func (x *Exporter) partition(ctx context.Context, p *incident.Partition) error {
 		x.app.ComplainAll(p.Errors)
 	}
 	out := &report.ExportedPartition{Partition: p.Name, TopicID: p.TopicID, Redacted: x.o.Redact, States: map[string]int64{}}
-	defer func() {
-		for _, c := range p.Copies {
-			if c.Log != nil {
-				c.Log.Release()
-			}
-		}
-	}()
+	defer release(p)
 	if x.o.Lost {
 		return x.exportLost(ctx, p, out)
 	}
@@ -114,6 +108,15 @@ func (x *Exporter) partition(ctx context.Context, p *incident.Partition) error {
 	}
 	out.Why += ", and the records that a leader change has left only in other directories"
 	return x.write(p, out, withBranches(ctx, sources, branches, src.Everything()), slices.Concat(sources, branches)...)
+}
+
+// release closes the files of a partition until they are read again.
+func release(p *incident.Partition) {
+	for _, c := range p.Copies {
+		if c.Log != nil {
+			c.Log.Release()
+		}
+	}
 }
 
 func strayCopies(p *incident.Partition) []*incident.Copy {

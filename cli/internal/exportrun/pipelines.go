@@ -14,9 +14,8 @@ func (x *Exporter) findPipelines(ctx context.Context) {
 		return
 	}
 	if x.o.Lost {
-		trace := x.tracer.Finish(ctx)
-		x.app.ComplainAll(trace.Errors) // the pipelines are undecided then, which makes the restore ask
-		x.pipelines = trace.Pipelines
+		x.app.ComplainAll(x.trace.Errors) // the pipelines are undecided then, which makes the restore ask
+		x.pipelines = x.trace.Pipelines
 		// A plan may have truncated output that an earlier export has. The steps restore that export too, with its own
 		// rewinds, and these would write the saved output a second time.
 		if slices.ContainsFunc(x.Paths.Applied, runbook.Planned.NeedsItsExport) {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"iter"
 
 	"kafsck/cli/internal/console"
 	"kafsck/cli/internal/dump"
@@ -38,7 +39,7 @@ type Exporter struct {
 	removedTopics map[string]bool
 	committed     []receipt.CommittedTransaction
 	proved        map[string][]repair.CrashTxn // see committedByPlans
-	tracer        *incident.Tracer
+	trace         *incident.Trace              // with --lost, once every partition has been judged
 	pipelines     []*incident.Pipeline
 	text          report.Export
 	lines         *report.JSON // the --json output when the export goes to --out; otherwise nil
@@ -90,9 +91,8 @@ func (x *Exporter) Run(ctx context.Context, s Source) error {
 		return x.abort(err)
 	}
 	t.begin(x)
-	x.tracer = s.Inc.Tracer(true)
 	partitions := 0
-	for p := range s.Inc.SomePartitions(ctx, func(i int) bool { return keep[i] }) {
+	for p := range x.partitions(ctx, keep) {
 		partitions++
 		p.Work.Expect(x.bytesToExport(p))
 		err := x.partition(ctx, p)
@@ -102,9 +102,6 @@ func (x *Exporter) Run(ctx context.Context, s Source) error {
 				return exit.ErrInterrupted
 			}
 			return x.abort(x.explainChangedFile(err))
-		}
-		if o.Lost {
-			x.tracer.Add(ctx, p)
 		}
 	}
 	x.findPipelines(ctx)
@@ -144,6 +141,34 @@ func (x *Exporter) Run(ctx context.Context, s Source) error {
 		return x.abort(errors.New("--below-log-start: the selected partitions have no files with records below their log start offset"))
 	}
 	return x.finish()
+}
+
+// partitions yields the selected partitions. With --lost it also traces their transactions. A partition whose export
+// can depend on the markers in other partitions comes after that.
+func (x *Exporter) partitions(ctx context.Context, keep []bool) iter.Seq[*incident.Partition] {
+	all := x.Inc.SomePartitions(ctx, func(i int) bool { return keep[i] })
+	if !x.o.Lost {
+		return all
+	}
+	return func(yield func(*incident.Partition) bool) {
+		tracer := x.Inc.Tracer(true)
+		var later []*incident.Partition
+		for p := range all {
+			if tracer.Add(ctx, p); p.PendingCrash() == nil && tracer.MayHaveUnmarked(p) {
+				later = append(later, p)
+				release(p)
+			} else if !yield(p) {
+				return
+			}
+		}
+		x.trace = tracer.Finish(ctx)
+		x.addUnmarked()
+		for _, p := range later {
+			if !yield(p) {
+				return
+			}
+		}
+	}
 }
 
 // explainChangedFile adds the likely cause to a failed read of a running broker's directory. The log cleaner and

@@ -25,6 +25,8 @@ type splitTransaction struct {
 	// aborted marks the opposite case: an ABORT marker was lost, so the producer's next COMMIT
 	// makes the aborted records visible.
 	aborted bool
+	// committedElsewhere means that only a marker in another partition shows the commit.
+	committedElsewhere bool
 }
 
 // splitTransactions finds the transactions whose first records do not have their true outcome in the
@@ -104,7 +106,7 @@ func splitTransactions(ctx context.Context, p *incident.Partition, leader *incid
 // source narrows s, which reads the copy that has the transaction, to the transaction's records
 // before the divergence.
 func (c *splitTransaction) source(s *export.Source) (*export.Source, receipt.Loss) {
-	s.From, s.To, s.Producer = c.from, c.to, &c.producer
+	s.From, s.To, s.Producer, s.Committed = c.from, c.to, &c.producer, c.committedElsewhere
 	s.Lost = &export.Lost{Committed: string(commitment.Yes), Acknowledged: string(c.loss.Acknowledged), Cause: c.cause}
 	r := rangeOf(c.loss, receipt.SavedAll)
 	r.From, r.To, r.Epochs, r.Records, r.Cause, r.Committed = &c.from, &c.to, nil, nil, c.cause, s.Lost.Committed

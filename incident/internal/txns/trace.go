@@ -22,6 +22,7 @@ type Trace struct {
 	// Untraced is set if Partial omits a cluster, because the cluster has too many transactions or its bundles lack
 	// some of them.
 	Untraced  bool
+	Unmarked  []UnmarkedPart
 	Pipelines []*topics.Pipeline
 	Errors    []logdir.PathError
 }
@@ -131,12 +132,14 @@ func (c *clusterTrace) trace(ctx context.Context) {
 		c.gather(ctx, reads)
 		all = c.transactions()
 	}
+	pipelines := c.source.Pipelines(ctx)
 	for _, t := range all {
 		if partial, ok := c.partial(t); ok && !c.incomplete {
 			c.out.Partial = append(c.out.Partial, partial)
+			c.out.Unmarked = append(c.out.Unmarked, t.unmarked(pipelines)...)
 		}
 	}
-	for _, p := range c.source.Pipelines(ctx) {
+	for _, p := range pipelines {
 		if p.Cluster == c.cluster {
 			c.follow(p, slices.DeleteFunc(slices.Clone(all), func(t *transaction) bool { return !p.Producers[t.producer] }))
 			c.out.Pipelines = append(c.out.Pipelines, p)

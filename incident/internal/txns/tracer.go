@@ -30,6 +30,7 @@ func NewTracer(source *topics.Source, shortest bool) *Tracer {
 type tracedLog struct {
 	cluster *model.Cluster
 	topic   string
+	topicID string
 	number  int32
 	kept    *replica.Log // the log of the current or future leader; nil if it has no transactions
 	end     int64        // the log end offset of that log
@@ -72,7 +73,7 @@ func (t *Tracer) Add(ctx context.Context, p *model.Partition) {
 	if kept == nil || !kept.Readable() || p.Ruling.Removed || p.Removal != "" {
 		return
 	}
-	l := &tracedLog{cluster: p.Cluster, topic: p.Topic, number: p.Number, end: kept.Log.LogEndOffset}
+	l := &tracedLog{cluster: p.Cluster, topic: p.Topic, topicID: p.TopicID, number: p.Number, end: kept.Log.LogEndOffset}
 	t.logs = append(t.logs, l)
 	l.findCuts(p, kept)
 	if slices.Contains(model.InternalTopics, p.Topic) {
@@ -90,6 +91,15 @@ func (t *Tracer) Add(ctx context.Context, p *model.Partition) {
 	}
 	name := &model.Partition{Topic: p.Topic, Number: p.Number, TopicID: p.TopicID, Cluster: p.Cluster, Metadata: p.Metadata}
 	l.reads = func(ctx context.Context) []read { return t.readsOf(ctx, name, nil) }
+}
+
+// MayHaveUnmarked reports whether Trace.Unmarked can have hidden records of a partition that was just added.
+func (t *Tracer) MayHaveUnmarked(p *model.Partition) bool {
+	if len(t.logs) == 0 {
+		return false
+	}
+	l := t.logs[len(t.logs)-1]
+	return l.name() == p.Name && len(l.cuts) > 0 && l.kept != nil && hasTransactions(l.kept)
 }
 
 func hasTransactions(l *replica.Log) bool { return l.Txns != nil && l.Txns.Any() }
@@ -186,7 +196,14 @@ type part struct {
 	// markerMs is when the part's own marker was written, or -1 if no copy has that marker. beforeMs is the time of the
 	// producer's previous marker.
 	markerMs, beforeMs int64
-	committed          bool // according to the part's own marker
+	firstMs, lastMs    int64 // the timestamps of the first and the last batch
+	// committed and bumped say that the part's own marker is a COMMIT, and that it has a higher producer epoch.
+	committed, bumped bool
+	// doubtful is set if the records may belong to several transactions.
+	doubtful bool
+	// hiddenTo is the offset after the records that the log has before a cut, unless a later marker has committed them.
+	hiddenTo     int64
+	abortedLater bool
 	// These fields count the records by outcome. The saved records exist only in another copy.
 	visible, open, aborted, saved int64
 	// cutShort is set if the part may have had more records, which no copy has.
@@ -218,6 +235,10 @@ func (l *tracedLog) parts(ctx context.Context, sinceMs int64) (out []*part, err 
 				if records, head.to, err = l.recordsBelow(&x, at); err != nil {
 					return out, err
 				}
+				head.lastMs = x.FirstMs
+			}
+			if x.State != replica.TransactionCommitted {
+				head.hiddenTo, head.abortedLater = head.to, x.State == replica.TransactionAborted
 			}
 			head.count(x.State, records)
 			out, heads[start{x.ProducerID, x.First}] = append(out, &head), &head
@@ -255,6 +276,7 @@ func (l *tracedLog) parts(ctx context.Context, sinceMs int64) (out []*part, err 
 			case known.cutShort: // this copy has more of the transaction
 				p.visible, p.open = min(known.visible, x.Records), min(known.open, x.Records)
 				p.saved -= p.visible + p.open
+				p.hiddenTo, p.abortedLater = known.hiddenTo, known.abortedLater
 				*known = *p
 			}
 		}
@@ -283,7 +305,7 @@ func (l *tracedLog) recordsBelow(x *replica.Transaction, offset int64) (records,
 
 func (l *tracedLog) partOf(x *replica.Transaction) *part {
 	p := &part{log: l, producer: x.ProducerID, epoch: x.ProducerEpoch, from: x.First, to: x.Last + 1, markerMs: x.MarkerMs, beforeMs: x.BeforeMs,
-		committed: x.State == replica.TransactionCommitted}
+		firstMs: x.FirstMs, lastMs: x.LastMs, committed: x.State == replica.TransactionCommitted, bumped: x.MarkerEpoch > x.ProducerEpoch, doubtful: x.Doubtful()}
 	if x.First < 0 {
 		p.from, p.to = x.Marker, x.Marker
 	}

@@ -78,7 +78,7 @@ func abortSteps(open []repair.CrashTxn) (list steps.List) {
 				"kafsck txns on the copies from before the repair prints how to save its records, abort it, and send them again.", place)
 			continue
 		}
-		addTo(&list, steps.Abort, "end hanging transactions", nil, "Abort the transaction in %s, which the coordinator no longer knows. No disk shows a commit, so this hides its %s from read_committed consumers. If the command finds no open transaction, go on.",
+		addTo(&list, steps.Abort, "end hanging transactions", nil, "Abort the transaction in %s, which the coordinator no longer knows. The partition has no commit for it, so this hides its %s from read_committed consumers. If the command finds no open transaction, go on.",
 			place, words.Count(t.Records, "record", "records")).
 			Command = visible.Command(append(kafkacmd.Transactions("abort", t.Topic, t.Partition), "--start-offset", fmt.Sprint(t.First))...)
 	}
