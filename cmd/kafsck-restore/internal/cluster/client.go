@@ -22,6 +22,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/twmb/franz-go/pkg/kversion"
 
 	"kafsck/cmd/kafsck-restore/internal/clientconfig"
 )
@@ -41,7 +42,12 @@ func New(bootstrap []string, patience time.Duration, options ...kgo.Opt) (*Clien
 	if len(bootstrap) == 0 { // the library would try localhost
 		return nil, errors.New("no bootstrap server was given")
 	}
+	// From version 10, Kafka hides the positions that a group has in an earlier topic with the same name. Classic
+	// consumers ask with version 9 and resume from them, so the restore must see them too.
+	versions := kversion.Stable()
+	versions.SetMaxKeyVersion(kmsg.OffsetFetch.Int16(), 9)
 	kafka, err := kgo.NewClient(append([]kgo.Opt{
+		kgo.MaxVersions(versions),
 		kgo.SeedBrokers(bootstrap...), kgo.ClientID("kafsck-restore"), kgo.RequiredAcks(kgo.AllISRAcks()), kgo.DisableClientMetrics(),
 		kgo.BrokerMaxWriteBytes(maxMessage), kgo.BrokerMaxReadBytes(maxMessage), kgo.RetryTimeout(min(patience, 10*time.Second)),
 	}, options...)...)

@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/twmb/franz-go/pkg/kversion"
 
 	"kafsck/export"
 	"kafsck/internal/base/exit"
@@ -101,13 +102,18 @@ func TestPositionsFromTheDeletedTopicAreResetBeforeTheRestore(t *testing.T) {
 	m.write("orders", "new=1")
 	m.commit("outdated", 4) // the log ends at 3
 	m.commit("current", 3)
+	// Kafka leaves out such positions if the request names the topic by its id. The mock would not.
+	m.ControlKey(kmsg.OffsetFetch.Int16(), func(r kmsg.Request) (kmsg.Response, error, bool) {
+		m.KeepControl()
+		return r.ResponseKind(), nil, r.GetVersion() >= 10 && r.(*kmsg.OffsetFetchRequest).Groups[0].Topics != nil
+	})
 
 	for _, out := range []string{m.run(0), m.run(exit.Refused, "--execute")} {
 		if !strings.Contains(out, "outdated") || strings.Contains(out, "current") || !strings.HasSuffix(lastLine(out), " --execute --reset-groups\n") {
 			t.Error(out)
 		}
 	}
-	member := m.connect(kgo.ConsumerGroup("outdated"), kgo.ConsumeTopics("orders"), kgo.DisableAutoCommit())
+	member := m.connect(kgo.ConsumerGroup("outdated"), kgo.ConsumeTopics("orders"), kgo.DisableAutoCommit(), kgo.MaxVersions(kversion.V3_9_0()))
 	m.must(member.PollFetches(context.Background()).Err())
 	m.run(exit.Refused, "--execute", "--reset-groups")
 	if got := m.texts("orders"); got != "new=1" {
