@@ -187,6 +187,32 @@ func TestATransactionThatNobodyEnds(t *testing.T) {
 	}
 }
 
+// After an unclean election, the producer went on writing into the transaction whose marker was lost (seed 17007 of the drill).
+func TestAHangingTransactionWithLaterRecordsGetsAnAbortStep(t *testing.T) {
+	m := newMock(t)
+	m.topic("t")
+	lost := m.lose("t", "a=1", "b=1")
+	producer := m.connect(kgo.TransactionalID("x"))
+	m.must(producer.BeginTransaction())
+	for _, key := range []string{"a", "c", "d"} {
+		m.must(producer.ProduceSync(context.Background(), &kgo.Record{Topic: "t", Key: []byte(key), Value: []byte("1")}).FirstErr())
+	}
+	for _, r := range lost {
+		r.State, r.LeaderEpoch = export.Committed, m.PartitionInfo("t", 0).Epoch
+	}
+	m.save(lost)
+	if output := m.run(exit.Findings, "--execute", "--timeout", "100ms"); strings.Contains(output, "--start-offset") {
+		t.Errorf("the coordinator still runs the transaction:\n%s", output)
+	}
+	m.ControlKey(kmsg.ListTransactions.Int16(), func(r kmsg.Request) (kmsg.Response, error, bool) {
+		m.KeepControl()
+		return r.ResponseKind(), nil, true
+	})
+	if output := m.run(exit.Findings, "--execute", "--timeout", "100ms"); !strings.Contains(output, "abort --topic t --partition 0 --start-offset 2\n") {
+		t.Error(output)
+	}
+}
+
 func TestItStopsAtTheFirstRefusal(t *testing.T) {
 	m := newMock(t)
 	m.topic("t", tinyBatches)

@@ -94,7 +94,7 @@ func (p *Partition) plan(ctx context.Context, unreplicated bool) (err error) {
 		earlier := p.earlierRanges()
 		p.records.Deleted(start, func(offset int64, epoch int32) int64 { return earlierOffset(earlier, offset, epoch) })
 	}
-	p.open = p.openAtFork(producers)
+	p.open = p.mayHang(producers)
 	return nil
 }
 

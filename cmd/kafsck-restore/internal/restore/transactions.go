@@ -8,11 +8,11 @@ import (
 	"kafsck/cmd/kafsck-restore/internal/cluster"
 )
 
-// openAtFork returns the producers whose open transaction began before the fork and has had no
-// record since. Its marker may be among the lost records, and then nobody will write another.
-func (p *Partition) openAtFork(producers []cluster.Producer) []cluster.Producer {
+// mayHang returns the producers whose open transaction keeps lost records from being sent, or began before the fork
+// and has had no record since. Its marker may have been lost, and then nobody will write another.
+func (p *Partition) mayHang(producers []cluster.Producer) []cluster.Producer {
 	return slices.DeleteFunc(slices.Clone(producers), func(x cluster.Producer) bool {
-		return x.OpenSince < 0 || x.OpenSince >= p.fork && !p.records.Holds(x.ID) || p.redirected() || p.records.WroteSinceFork(x.ID)
+		return x.OpenSince < 0 || p.redirected() || !p.records.Holds(x.ID) && (x.OpenSince >= p.fork || p.records.WroteSinceFork(x.ID))
 	})
 }
 
