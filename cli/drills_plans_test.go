@@ -108,15 +108,17 @@ func TestExportHasRecordsThatOnlyAnotherPartitionProvesCommitted(t *testing.T) {
 	const log = "broker-4/ledger-0/00000000000000000000.log"
 	abort := logtest.Marker{Offset: 87, Epoch: 7, Timestamp: 1798374500000, ProducerID: 2, ProducerEpoch: 25, CoordinatorEpoch: 9}
 	for _, c := range []struct {
-		name, without string
-		appended      []byte
-		want          string
+		name, recording, without string
+		appended                 []byte
+		want                     string
 	}{
-		{"open", "", nil, "[85 committed commit-marker-lost 86 committed commit-marker-lost]"},
-		{"aborted by the restarted coordinator", "", abort.Batch().Encode(), "[85 committed aborted-by-later-marker 86 committed aborted-by-later-marker]"},
-		{"without the proof", "*/ledger-1", nil, "[]"},
+		// An election had removed the marker before too, so the log shows two transactions as one, from offset 63.
+		{"after another lost marker", "two-lost-markers", "", nil, "[65 committed commit-marker-lost 66 committed commit-marker-lost]"},
+		{"open", "leader-elected-again", "", nil, "[85 committed commit-marker-lost 86 committed commit-marker-lost]"},
+		{"aborted by the restarted coordinator", "leader-elected-again", "", abort.Batch().Encode(), "[85 committed aborted-by-later-marker 86 committed aborted-by-later-marker]"},
+		{"without the proof", "leader-elected-again", "*/ledger-1", nil, "[]"},
 	} {
-		dir := drillWithout(t, "leader-elected-again", strings.Fields(c.without)...)
+		dir := drillWithout(t, c.recording, strings.Fields(c.without)...)
 		data, err := os.ReadFile(filepath.Join(dir, log))
 		if err == nil {
 			err = os.WriteFile(filepath.Join(dir, log), append(data, c.appended...), 0o644)

@@ -34,7 +34,7 @@ type tracedLog struct {
 	number  int32
 	kept    *replica.Log // the log of the current or future leader; nil if it has no transactions
 	end     int64        // the log end offset of that log
-	cuts    []cut
+	cuts    []cut        // in the order of their offsets
 	lost    []lostRange
 	// reads finds the commits of pipelines for the partition.
 	reads func(ctx context.Context) []read
@@ -161,11 +161,12 @@ func (l *tracedLog) findCuts(p *model.Partition, kept *model.Copy) {
 			l.lost = append(l.lost, lostRange{*x.From, *x.To, p.Copies[i].Log})
 		}
 	}
+	slices.SortFunc(l.cuts, func(a, b cut) int { return cmp.Compare(a.offset, b.offset) })
 }
 
 // dateCuts finds the markers around each cut.
 func (l *tracedLog) dateCuts(ctx context.Context) error {
-	from := slices.MinFunc(l.cuts, func(a, b cut) int { return cmp.Compare(a.offset, b.offset) }).offset
+	from := l.cuts[0].offset
 	if from >= l.end {
 		if l.kept.Txns != nil {
 			l.cuts[0].beforeMs = l.kept.Txns.NewestMarkerMs
@@ -224,34 +225,15 @@ func (l *tracedLog) parts(ctx context.Context, sinceMs int64) (out []*part, err 
 		if x.Marker >= 0 && x.MarkerMs < sinceMs {
 			continue
 		}
-		p := l.partOf(&x)
-		if i := slices.IndexFunc(l.cuts, func(c cut) bool { return x.Across(c.offset) }); i >= 0 {
-			// The transaction's own marker was truncated. A later marker decides the outcome of these records, together
-			// with any after the cut.
-			at, head := l.cuts[i].offset, *p
-			head.epoch, head.markerMs, head.committed, head.cutShort = x.FirstEpoch, -1, false, true
-			records := x.Records
-			if x.Last >= at {
-				if records, head.to, err = l.recordsBelow(&x, at); err != nil {
-					return out, err
-				}
-				head.lastMs = x.FirstMs
-			}
-			if x.State != replica.TransactionCommitted {
-				head.hiddenTo, head.abortedLater = head.to, x.State == replica.TransactionAborted
-			}
-			head.count(x.State, records)
-			out, heads[start{x.ProducerID, x.First}] = append(out, &head), &head
-			if x.Last < at {
-				continue
-			}
-			if l.kept.FromBundle() {
-				records = max(x.Records-(x.Last-at+1), 0) // so that the count after the cut is an upper bound too
-			}
-			p.from, x.Records = at, x.Records-records
+		parts, err := l.splitAtCuts(&x)
+		if err != nil {
+			return out, err
 		}
-		p.count(x.State, x.Records)
-		out = append(out, p)
+		for _, p := range parts {
+			if out = append(out, p); p.cutShort {
+				heads[start{x.ProducerID, p.from}] = p
+			}
+		}
 	}
 	for i, r := range l.lost {
 		if slices.ContainsFunc(l.lost[:i], func(other lostRange) bool { return other.holder == r.holder }) {
@@ -282,6 +264,45 @@ func (l *tracedLog) parts(ctx context.Context, sinceMs int64) (out []*part, err 
 		}
 	}
 	return out, nil
+}
+
+// splitAtCuts returns the parts of what the log shows as one transaction. A cut within it has removed a marker, so
+// the records on either side belong to different transactions, although one later marker decides the outcome of all.
+func (l *tracedLog) splitAtCuts(x *replica.Transaction) (list []*part, err error) {
+	rest, counted := l.partOf(x), int64(0)
+	for _, c := range l.cuts {
+		if !x.Across(c.offset) {
+			continue
+		}
+		head, records := *rest, x.Records
+		head.markerMs, head.committed, head.cutShort = -1, false, true
+		if x.Last >= c.offset {
+			if records, head.to, err = l.recordsBelow(x, c.offset); err != nil {
+				return nil, err
+			}
+			head.lastMs = x.FirstMs
+		}
+		if len(list) == 0 {
+			head.epoch = x.FirstEpoch
+		} else if x.Last >= c.offset && x.SpansEpochs() {
+			head.doubtful = true // the producer epoch between two cuts is not known
+		}
+		if x.State != replica.TransactionCommitted {
+			head.hiddenTo, head.abortedLater = head.to, x.State == replica.TransactionAborted
+		}
+		if head.count(x.State, records-counted); head.from < head.to || len(list) == 0 {
+			list = append(list, &head)
+		}
+		if x.Last < c.offset {
+			return list, nil
+		}
+		if l.kept.FromBundle() {
+			records = max(x.Records-(x.Last-c.offset+1), 0) // so that the count after the cut is an upper bound too
+		}
+		rest.from, counted = c.offset, records
+	}
+	rest.count(x.State, x.Records-counted)
+	return append(list, rest), nil
 }
 
 // recordsBelow counts the records of a transaction below an offset, and returns the offset after the last of them.

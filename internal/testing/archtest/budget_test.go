@@ -26,7 +26,7 @@ var budgets = []budget{
 	{"flags and help", 7_800, []string{"cli", "."}},
 	{"applying", 7_500, []string{"repair/apply"}},
 	{"planning", 17_090, []string{"repair"}},
-	{"judging", 39_240, []string{"incident", "check", "finding", "diff", "commitment"}},
+	{"judging", 39_260, []string{"incident", "check", "finding", "diff", "commitment"}},
 	{"model of Kafka", 24_210, []string{"broker", "replica", "epoch", "internal/logs", "internal/admin"}},
 	{"decoders", 19_580, []string{"batch", "segment", "checkpoint", "kraft", "internaltopic", "serverlog", "internal/formats"}},
 	{"files and base", 10_740, []string{"logdir", "manifest", "internal/files", "internal/base"}},
