@@ -25,7 +25,7 @@ func FactsOf(p *incident.Partition) *incident.Facts {
 	if p.Ruling.Removed || p.Metadata.Foreign || p.Cluster == nil {
 		return f
 	}
-	f.HasRecords = slices.ContainsFunc(p.ReadableLive(), func(c *incident.Copy) bool { return !c.Log.Empty() })
+	f.HasRecords = hasRecords(p)
 	findExtension(p, f)
 	findStopped(p, f)
 	findLeaders(p, f)
@@ -165,8 +165,11 @@ func findLeaders(p *incident.Partition, f *incident.Facts) {
 // creates an empty one.
 func lacksDirectory(p *incident.Partition, id int32) bool {
 	return slices.ContainsFunc(p.Cluster.Brokers, func(b *logdir.Broker) bool { return b.IDKnown && b.ID == id }) &&
-		!slices.ContainsFunc(p.Live(), func(c *incident.Copy) bool { return c.Broker.ID == id }) &&
-		slices.ContainsFunc(p.ReadableLive(), func(c *incident.Copy) bool { return !c.Log.Empty() })
+		!slices.ContainsFunc(p.Live(), func(c *incident.Copy) bool { return c.Broker.ID == id }) && hasRecords(p)
+}
+
+func hasRecords(p *incident.Partition) bool {
+	return slices.ContainsFunc(p.ReadableLive(), func(c *incident.Copy) bool { return !c.Log.Empty() })
 }
 
 // lacksCommitted reports whether a broker's replica ends below the high watermark of any replica.
