@@ -16,7 +16,7 @@ func TestLayout(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, line := range append(product.check(tree), overBudget(tree, budgets)...) {
+	for _, line := range product.check(tree) {
 		t.Error(line)
 	}
 	for _, p := range tree.packages {

@@ -2,80 +2,133 @@ package archtest
 
 import (
 	"fmt"
+	"go/scanner"
+	"go/token"
 	"slices"
 	"testing"
 )
 
-// budget limits the lines of Go, tests apart, in the folders of one role.
-type budget struct {
-	Role    string
-	Lines   int
+// The product may grow by 3 % from the release f50f6ade. A change that needs more tokens removes as many elsewhere.
+// Comments and line breaks are free, so packing lines gains nothing.
+const (
+	releasedTokens = 1_351_779
+	tokenBudget    = releasedTokens + releasedTokens*3/100
+)
+
+// role is a group of folders whose size is reported, but not limited.
+type role struct {
+	Name    string
 	Folders []string
 }
 
-// budgets stop the product from growing unnoticed. A change that needs more lines removes as many elsewhere in its
-// role, or raises the budget here, where a review sees it. Never meet a budget by packing lines or dropping a check.
-//
 // A package belongs to the first role that names its folder or one above it.
-var budgets = []budget{
-	{"restore", 7_030, []string{"cmd"}},
-	{"browser", 17_040, []string{"tui"}},
-	{"text, HTML and JSON", 23_100, []string{"report", "internal/answer/narrate", "internal/answer/jsonline", "internal/answer/terminal"}},
-	{"verdict and steps", 7_520, []string{"internal/answer"}},
-	{"verb engines, query and export", 18_930, []string{"cli/internal", "query", "export"}},
-	{"flags and help", 7_800, []string{"cli", "."}},
-	{"applying", 7_500, []string{"repair/apply"}},
-	{"planning", 17_090, []string{"repair"}},
-	{"judging", 39_260, []string{"incident", "check", "finding", "diff", "commitment"}},
-	{"model of Kafka", 24_210, []string{"broker", "replica", "epoch", "internal/logs", "internal/admin"}},
-	{"decoders", 19_580, []string{"batch", "segment", "checkpoint", "kraft", "internaltopic", "serverlog", "internal/formats"}},
-	{"files and base", 10_740, []string{"logdir", "manifest", "internal/files", "internal/base"}},
+var roles = []role{
+	{"restore", []string{"cmd"}},
+	{"browser", []string{"tui"}},
+	{"text, HTML and JSON", []string{"report", "internal/answer/narrate", "internal/answer/jsonline", "internal/answer/terminal"}},
+	{"verdict and steps", []string{"internal/answer"}},
+	{"verb engines, query and export", []string{"cli/internal", "query", "export"}},
+	{"flags and help", []string{"cli", "."}},
+	{"applying", []string{"repair/apply"}},
+	{"planning", []string{"repair"}},
+	{"judging", []string{"incident", "check", "finding", "diff", "commitment"}},
+	{"model of Kafka", []string{"broker", "replica", "epoch", "internal/logs", "internal/admin"}},
+	{"decoders", []string{"batch", "segment", "checkpoint", "kraft", "internaltopic", "serverlog", "internal/formats"}},
+	{"files and base", []string{"logdir", "manifest", "internal/files", "internal/base"}},
 }
 
-// overBudget returns one line for each role that exceeds its budget, and for each package without a role.
-func overBudget(t *tree, list []budget) (bad []string) {
-	used := make([]int, len(list))
-	for _, p := range t.packages {
-		role := slices.IndexFunc(list, func(b budget) bool {
-			return slices.ContainsFunc(b.Folders, func(folder string) bool { return below(p.name, folder) })
-		})
+const noRole = "no role"
+
+func roleOf(p *pkg) string {
+	for _, r := range roles {
+		if slices.ContainsFunc(r.Folders, func(folder string) bool { return below(p.name, folder) }) {
+			return r.Name
+		}
+	}
+	return noRole
+}
+
+// countTokens counts the tokens of Go source. It leaves out comments, and the semicolons and final commas that
+// depend on where the lines end.
+func countTokens(src []byte) (n int) {
+	var s scanner.Scanner
+	s.Init(token.NewFileSet().AddFile("", -1, len(src)), src, nil, 0)
+	previous := token.ILLEGAL
+	for {
+		_, kind, _ := s.Scan()
+		closes := kind == token.RPAREN || kind == token.RBRACE || kind == token.RBRACK
 		switch {
-		case below(p.name, "internal/testing"): // it does not ship
-		case role < 0:
-			bad = append(bad, p.name+": package has no role; add its folder to a budget in internal/testing/archtest/budget_test.go")
+		case kind == token.EOF:
+			return n
+		case kind == token.SEMICOLON:
+		case closes && previous == token.COMMA: // it takes the place of the comma
 		default:
-			for _, f := range p.files {
-				used[role] += t.fset.File(f.ast.Pos()).LineCount()
-			}
+			n++
 		}
+		previous = kind
 	}
-	for i, b := range list {
-		if used[i] > b.Lines {
-			bad = append(bad, fmt.Sprintf("%s: %d lines exceed the budget of %d; remove as many, or raise it in internal/testing/archtest/budget_test.go", b.Role, used[i], b.Lines))
-		}
-	}
-	return bad
 }
 
-func TestBudgetsAreEnforced(t *testing.T) {
-	tree, err := readTree(absolute(t, "testdata/broken"))
+// tokensByRole counts the tokens of all packages that ship, and returns their sum too.
+func tokensByRole(t *tree) (byRole map[string]int, total int) {
+	byRole = map[string]int{}
+	for _, p := range t.packages {
+		if below(p.name, "internal/testing") {
+			continue
+		}
+		for _, f := range p.files {
+			byRole[roleOf(p)] += f.tokens
+			total += f.tokens
+		}
+	}
+	return byRole, total
+}
+
+// overBudget returns an error if the packages that ship have more tokens than the limit.
+func overBudget(t *tree, limit int) error {
+	if _, total := tokensByRole(t); total > limit {
+		return fmt.Errorf("the product has %d tokens, which is %d more than its budget; remove as many", total, total-limit)
+	}
+	return nil
+}
+
+// With -v, this prints the size of each role.
+func TestProductIsWithinItsBudget(t *testing.T) {
+	tree, err := listTree(absolute(t, "../../.."))
 	if err != nil {
 		t.Fatal(err)
 	}
-	roles := func(top int) []budget {
-		list := []budget{{"top", top, []string{"top"}}}
-		for _, p := range tree.packages {
-			list = append(list, budget{p.name, 1000, []string{p.name}})
-		}
-		return list
+	byRole, total := tokensByRole(tree)
+	for _, r := range append(slices.Clone(roles), role{Name: noRole}) {
+		t.Logf("%9d  %s", byRole[r.Name], r.Name)
 	}
-	if got := overBudget(tree, roles(1000)); len(got) != 0 {
-		t.Errorf("within all budgets: %q", got)
+	t.Logf("%9d  in all: %+d since the release, and %d are left", total, total-releasedTokens, tokenBudget-total)
+	if err := overBudget(tree, tokenBudget); err != nil {
+		t.Error(err)
 	}
-	if got := overBudget(tree, roles(1)); len(got) != 1 {
-		t.Errorf("one role is over its budget, but got %q", got)
+}
+
+func TestBudgetCountsPackagesWithoutARole(t *testing.T) {
+	tree, err := listTree(absolute(t, "testdata/broken"))
+	if err != nil {
+		t.Fatal(err)
 	}
-	if got := overBudget(tree, nil); len(got) != len(tree.packages) {
-		t.Errorf("no package has a role, but got %q", got)
+	byRole, total := tokensByRole(tree)
+	if byRole[noRole] == 0 {
+		t.Fatalf("the packages without a role were not counted: %v", byRole)
+	}
+	if err := overBudget(tree, total); err != nil {
+		t.Errorf("at the limit: %v", err)
+	}
+	if overBudget(tree, total-1) == nil {
+		t.Error("one token above the limit is accepted")
+	}
+}
+
+func TestBudgetIgnoresCommentsAndLineBreaks(t *testing.T) {
+	packed := countTokens([]byte("package p; func f() { g(1, 2); h([]int{3, 4}) }"))
+	spread := countTokens([]byte("package p\n\n// f has a comment.\nfunc f() {\n\tg(\n\t\t1,\n\t\t2,\n\t)\n\th([]int{\n\t\t3, // three\n\t\t4,\n\t})\n}\n"))
+	if packed != 25 || spread != packed {
+		t.Errorf("%d tokens on one line and %d on several, want 25", packed, spread)
 	}
 }

@@ -40,6 +40,7 @@ type pkg struct {
 type file struct {
 	name    string // relative to the module, slashes
 	ast     *ast.File
+	tokens  int
 	imports map[string]*ast.ImportSpec // by path
 	// compiled files are described by pkg.info, the others belong to another
 	// operating system.
@@ -54,6 +55,15 @@ type file struct {
 // starts: go test repeats a cached result unless it saw the test open a file
 // that has changed.
 func readTree(root string) (*tree, error) {
+	t, err := listTree(root)
+	if err != nil {
+		return nil, err
+	}
+	return t, t.resolve()
+}
+
+// listTree is like readTree, but only parses the files, so that nothing has to be compiled.
+func listTree(root string) (*tree, error) {
 	t := &tree{root: root, fset: token.NewFileSet()}
 	mod, err := os.ReadFile(filepath.Join(root, "go.mod"))
 	if err != nil {
@@ -83,10 +93,7 @@ func readTree(root string) (*tree, error) {
 		}
 		return t.readPackage(path)
 	})
-	if err != nil {
-		return nil, err
-	}
-	return t, t.resolve()
+	return t, err
 }
 
 func (t *tree) readPackage(dir string) error {
@@ -129,7 +136,7 @@ func (t *tree) readFile(path string) (*file, error) {
 	if err != nil {
 		return nil, err
 	}
-	f := &file{name: filepath.ToSlash(rel), imports: map[string]*ast.ImportSpec{}}
+	f := &file{name: filepath.ToSlash(rel), tokens: countTokens(src), imports: map[string]*ast.ImportSpec{}}
 	f.ast, err = parser.ParseFile(t.fset, path, src, parser.ParseComments|parser.SkipObjectResolution)
 	if err != nil {
 		return nil, err
