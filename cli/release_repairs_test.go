@@ -139,3 +139,36 @@ func TestReleasedBundlesWithTailsExtendReplicas(t *testing.T) {
 		r.requireFiles(t, "finished", "disk")
 	})
 }
+
+// forEachReleasedPatch runs a test with the command that applies a released patch to its broker.
+func forEachReleasedPatch(t *testing.T, test func(t *testing.T, r releasedRepair, apply string)) {
+	forEachRelease(t, releases[3:], func(t *testing.T, release release) {
+		for _, kind := range []string{"repair", "extend"} {
+			t.Run(kind, func(t *testing.T) {
+				r := releasedRepair(release.fixture + "-repairs/" + kind)
+				patch := glob(t, unpackReleased(t, string(r)+"/patches/patches"), "*.patch")[0]
+				test(t, r, "repair apply "+patch+" disk/"+strings.TrimSuffix(filepath.Base(patch), ".patch"))
+			})
+		}
+	})
+}
+
+func TestReleasedPatchesApplyAndAreFinished(t *testing.T) {
+	forEachReleasedPatch(t, func(t *testing.T, r releasedRepair, apply string) {
+		for _, state := range []string{"planned", "patch-interrupted"} {
+			r.enter(t, state)
+			requireExit(t, 0, apply)
+			r.requireFiles(t, "patched", "disk")
+		}
+	})
+}
+
+func TestReleasedJournalsOfPatchesAreUndone(t *testing.T) {
+	forEachReleasedPatch(t, func(t *testing.T, r releasedRepair, _ string) {
+		for _, state := range []string{"patched", "patch-interrupted"} {
+			r.enter(t, state)
+			requireExit(t, 0, undoCommand(t))
+			r.requireFiles(t, "planned", "disk")
+		}
+	})
+}

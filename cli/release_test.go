@@ -23,7 +23,12 @@ type release struct {
 	schema          lazySchema
 }
 
-var releases = []release{pinned("be76247", "release"), pinned("970dd7e", "release-970dd7e"), pinned("ffbeac85", "release-ffbeac85")}
+var releases = []release{
+	pinned("be76247", "release"),
+	pinned("970dd7e", "release-970dd7e"),
+	pinned("ffbeac85", "release-ffbeac85"),
+	pinned("f50f6ade", "release-f50f6ade"),
+}
 
 func pinned(commit, fixture string) release {
 	return release{commit, fixture, compileSchema(filepath.Join(releaseDir, commit, "schema.json"), false)}

@@ -33,8 +33,9 @@ keep() {
 }
 
 # record applies plan.json to a new directory, in place, and in place until it is killed before its last move.
+# Two kinds are also written as patches, the first of which is applied in those last two ways.
 record() {
-	local apply=(repair apply plan.json --confirm "$(jq -r '[.actions[].id] | join(",")' plan.json)") last
+	local apply=(repair apply plan.json --confirm "$(jq -r '[.actions[].id] | join(",")' plan.json)") last node patch
 	keep planned
 	kafsck "${apply[@]}" --out repaired
 	find . -mindepth 1 -maxdepth 1 ! -name repaired -exec rm -r {} +
@@ -45,6 +46,16 @@ record() {
 	keep finished
 	strace -f -o /dev/null -P "$last" -e inject=renameat,renameat2:signal=KILL "$binary" "${apply[@]}" --in-place || (($? == 137))
 	keep interrupted
+	[[ $kind == repair || $kind == extend ]] || return 0
+	kafsck "${apply[@]}" --patches patches
+	node=$(ls patches | sed -n 's/\.patch$//p; q')
+	keep patches
+	patch=(repair apply "$work/$name/$kind/patches/patches/$node.patch" "disk/$node")
+	kafsck "${patch[@]}"
+	last=$(jq -rs 'last | .all[-1] + "/new/" + ([.moves[] | select(.new)] | last.file)' disk/*.kafsck-*/journal.json)
+	keep patched
+	strace -f -o /dev/null -P "$last" -e inject=renameat,renameat2:signal=KILL "$binary" "${patch[@]}" || (($? == 137))
+	keep patch-interrupted
 }
 
 finish() {
