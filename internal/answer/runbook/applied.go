@@ -98,15 +98,15 @@ func checkResult(d *repair.Done, patched bool) steps.List {
 		flags = append(flags, "--stopped")
 	}
 	if patched {
-		return verdictOnNewInputs(flags...)
+		return verdictOnNewInputs("", flags...)
 	}
 	s := Inspect("Check the result before any broker starts. This prints the remaining steps.", OnPaths(resultPaths(d)...)("", flags...))
 	s.Continues = true
 	return steps.List{s}
 }
 
-func verdictOnNewInputs(flags ...string) (list steps.List) {
-	addTo(&list, steps.Copy, "copy the log directories", nil, "Put new copies or bundles of all nodes into a folder, %s.", newCopies)
+func verdictOnNewInputs(why string, flags ...string) (list steps.List) {
+	addTo(&list, steps.Copy, "copy the log directories", nil, "%sPut new copies or bundles of all nodes into a folder, %s.", why, newCopies)
 	s := Inspect("Check them before any broker starts. This prints the remaining steps.", OnPaths(newCopies)("", flags...))
 	s.Continues = true
 	return append(list, s)

@@ -22,22 +22,23 @@ const maxRescued = 3
 
 // mendDisks adds the steps for failing and full disks. They change the inputs, so they come first. It adds nothing if a
 // plan is ready to be applied.
-func (r *runbook) mendDisks() {
+func (r *runbook) mendDisks() (ends bool) {
 	if r.Planned.hasWork() {
-		return
+		return false
+	}
+	if r.rescue() {
+		return true
 	}
 	// Freeing space moves leftover files away, so any lost records in them must be saved first.
-	if r.rescue(); !r.ended && (len(r.restart.Unsaved) == 0 || r.Saved != "") {
-		r.freeSpace()
-	}
+	return (len(r.restart.Unsaved) == 0 || r.Saved != "") && r.freeSpace()
 }
 
 // rescue adds the steps that copy log directories with bad sectors to another disk. A broker must not start on the
 // failing disk, and ddrescue may recover data that a repair would have to drop.
-func (r *runbook) rescue() {
+func (r *runbook) rescue() (ends bool) {
 	failing := r.Case.Disks.Failing()
 	if len(failing) == 0 {
-		return
+		return false
 	}
 	for _, x := range failing[:min(len(failing), maxBrokerSteps)] {
 		from, name := x.Dir.Origin(), x.Dir.Broker.String()
@@ -56,17 +57,18 @@ func (r *runbook) rescue() {
 		}
 	}
 	s := r.add(steps.AddInput, "use the rescued copy", nil, "Run this again with the copy in place of that directory. The broker will start on the copy too.")
-	switch r.ended = true; {
+	switch {
 	case len(r.restart.Unsaved) > 0 && r.Saved == "":
 		s.Instead = []steps.Alternative{{Text: "Or first save the lost records that can be read:", Command: r.Again("export", "--lost", "--out", r.Out(lostFile))}}
 	case r.Planned == nil && r.needsPlan():
 		s.Instead = []steps.Alternative{{Text: "Or give up the unreadable bytes, and plan the repair from here:", Command: r.Again("repair", "plan", "--out", r.Out(planFile))}}
 	}
+	return true
 }
 
 // freeSpace adds a step that runs kafsck usage on each broker that a full disk has stopped. The steps that kafsck usage
 // prints end by starting the broker, unless something else must be done first.
-func (r *runbook) freeSpace() {
+func (r *runbook) freeSpace() (ends bool) {
 	var brokers []*logdir.Broker
 	full := slices.DeleteFunc(slices.Clone(r.Case.Disks.Full), func(x check.FullDisk) bool { return !x.Stops() })
 	for _, x := range full {
@@ -75,10 +77,10 @@ func (r *runbook) freeSpace() {
 		}
 	}
 	if len(brokers) == 0 {
-		return
+		return false
 	}
-	if r.ended = r.Metadata.Rebuildable && r.addMetadata(); r.ended { // the topics' settings decide what may be moved away
-		return
+	if r.Metadata.Rebuildable && r.addMetadata() { // the topics' settings decide what may be moved away
+		return true
 	}
 	onlyFault := len(brokers) == 1 && len(r.restart.Blocking) == len(full) && r.needsOnlyOneStart()
 	for _, b := range brokers[:min(len(brokers), maxBrokerSteps)] {
@@ -93,15 +95,16 @@ func (r *runbook) freeSpace() {
 		s := r.add(steps.Inspect, "free space", verdict.BrokerNamed(b.String()), "On broker %s, with its own server.properties, get the steps that free space.%s", b, text)
 		s.Command, s.OnBroker, s.Continues = visible.Command(slices.Compact(command)...), true, onlyFault
 	}
-	if r.ended = true; !onlyFault {
-		flags := progressFlags(r.Saved, nil)
-		for _, b := range brokers {
-			if b.IDKnown { // otherwise the next run would not know that the broker waits for a start
-				flags = append(flags, "--freed", b.String())
-			}
-		}
-		r.copyAndRunAgain(flags...)
+	if onlyFault {
+		return true
 	}
+	flags := progressFlags(r.Saved, nil)
+	for _, b := range brokers {
+		if b.IDKnown { // otherwise the next run would not know that the broker waits for a start
+			flags = append(flags, "--freed", b.String())
+		}
+	}
+	return r.copyAndRunAgain(flags...)
 }
 
 // needsOnlyOneStart reports whether the start of at most one broker is all that remains to be done.
@@ -168,7 +171,7 @@ func ForFullDisk(room Room) (list steps.List) {
 	}
 	// This broker's files cannot show what has happened to the others. Without an unclean election or a crash, it
 	// follows leaders that have all of its committed records.
-	addTo(&list, steps.Start, "start broker "+room.Broker.Name, who, "Start broker %s.", room.Broker.Name).Instead = []steps.Alternative{{
+	addStart(&list, followsLeaders, "start broker "+room.Broker.Name, who, "Start broker %s.", room.Broker.Name).Instead = []steps.Alternative{{
 		Text:    "If other brokers have crashed too, or an unclean election has happened since, get the verdict on all brokers first:",
 		Command: "kafsck LOGDIR-OR-BUNDLE...",
 	}}

@@ -111,17 +111,15 @@ func (r *runbook) electsBest() bool {
 }
 
 // electBest adds the steps that elect the best replicas. They replace the ordinary start.
-func (r *runbook) electBest() {
+func (r *runbook) electBest() (ends bool) {
 	e := r.Elections
 	e.files = map[string]string{}
 	if len(e.Failing) > 0 {
 		r.add(steps.Manual, "repair the start", []incident.BrokerRef{e.Failing[0].Broker}, "Broker %s would not start: %s. Correct that first.", e.Failing[0].Broker.Name, verdict.StartFault(e.Failing[0]))
-		r.runAgain()
-		return
+		return r.runAgain()
 	}
 	if r.collectRecords(verdict.Union(e.Dropped.Holders, slices.Concat(r.restart.Unsaved, r.conflictHolders())...)) {
-		r.runAgain()
-		return
+		return r.runAgain()
 	}
 	if e.Epochs {
 		r.add(steps.Repair, "regenerate the epoch files", r.toStart, "Regenerate the epoch files and put them in place: they decide where followers truncate.").
@@ -140,8 +138,9 @@ func (r *runbook) electBest() {
 	}
 	started := r.list.Brokers(steps.Start)
 	if rest := slices.DeleteFunc(slices.Clone(r.toStart), func(b incident.BrokerRef) bool { return slices.Contains(started, b.ID) }); len(rest) > 0 {
-		r.add(steps.Start, "start "+narrate.Brokers(rest), rest, "Only then start %s. Followers truncate their logs to match the leader.", narrate.Brokers(rest))
+		r.addCheckedStart(rest, "Only then start %s. Followers truncate their logs to match the leader.", narrate.Brokers(rest))
 	}
+	return false
 }
 
 // conflictHolders returns the brokers that lose records because another broker has to start before them.
@@ -182,7 +181,7 @@ func (r *runbook) followCourse(c *incident.Course) {
 		}
 	}
 	if brokers := verdict.BrokerRefs(followers...); len(brokers) > 0 {
-		r.add(steps.Start, "start "+narrate.Brokers(brokers), brokers, "Start %s. Followers truncate their logs to match the leader.", narrate.Brokers(brokers))
+		r.addCheckedStart(brokers, "Start %s. Followers truncate their logs to match the leader.", narrate.Brokers(brokers))
 	}
 	if len(c.Preferred) > 0 {
 		var moves []string
@@ -285,7 +284,7 @@ func (r *runbook) startAndElect(brokers []incident.BrokerRef, x incident.BrokerE
 	if len(x.Automatic) > 0 {
 		text += fmt.Sprintf(" The controller elects broker %d for %s.", x.Broker, namesOf(x.Automatic))
 	}
-	r.add(steps.Start, "start "+narrate.Brokers(brokers), brokers, "Start %s.%s", narrate.Brokers(brokers), text)
+	r.addCheckedStart(brokers, "Start %s.%s", narrate.Brokers(brokers), text)
 	if len(x.Unclean) > 0 {
 		r.list = append(r.list, forceElections(x.Unclean, e.release, false, e.file, fmt.Sprintf("Elect broker %d for %s. Repeat this until it leads.", x.Broker, namesOf(x.Unclean)))...)
 	}
@@ -305,6 +304,6 @@ func (r *runbook) electWithoutMetadata(b incident.BrokerRef, partitions []incide
 		elect[0].Text = "If broker " + b.Name + " is not in the ISR, set this before you start it. Releases before 2.1 read the setting only when a controller is elected."
 		r.list, elect = append(r.list, elect[0]), elect[1:]
 	}
-	r.add(steps.Start, "start broker "+b.Name, who, "With every other replica of these partitions stopped, start broker %s alone. If it is in the ISR, it leads at once.", b.Name)
+	r.addCheckedStart(who, "With every other replica of these partitions stopped, start broker %s alone. If it is in the ISR, it leads at once.", b.Name)
 	r.list = append(append(r.list, elect...), Inspect("Continue only when this says Leader: "+b.Name+".", describeCommand(partitions, v)))
 }

@@ -17,13 +17,13 @@ import (
 const maxBrokerSteps = 12
 
 // addEvidence asks for the inputs that are needed to determine what is lost.
-func (r *runbook) addEvidence() {
+func (r *runbook) addEvidence() (ends bool) {
 	if r.Case.Empty {
 		r.add(steps.AddInput, "add inputs", nil, "Give kafsck the brokers' log directories, or a folder that contains them.")
-		return
+		return false
 	}
-	if r.mendDisks(); r.ended {
-		return
+	if r.mendDisks() {
+		return true
 	}
 	// An export or a plan that is made from incomplete inputs leaves partitions out, and would have to be repeated.
 	if disks := r.decisiveDisks(); len(disks) > 0 || len(r.restart.Unchecked) > 0 && r.isIncident() {
@@ -35,42 +35,48 @@ func (r *runbook) addEvidence() {
 	if r.addNewerCopies(); r.restart.Guessed && !r.waitsForEvidence() {
 		r.addMetadata()
 	}
-	if r.completeForStart(); r.ended {
-		return
+	if r.completeForStart() {
+		return true
 	}
-	if text, list := r.Case.Collections(); text != "" {
-		for _, x := range list {
-			s := r.add(steps.AddInput, "collect more", verdict.BrokerNamed(x.Broker), "On %s: %s", words.If(x.Broker == "", "each broker", "broker "+x.Broker), text)
-			s.Command, s.OnBroker = x.Command, true
-		}
-		r.runAgain()
+	text, list := r.Case.Collections()
+	if text == "" {
+		return false
 	}
+	for _, x := range list {
+		s := r.add(steps.AddInput, "collect more", verdict.BrokerNamed(x.Broker), "On %s: %s", words.If(x.Broker == "", "each broker", "broker "+x.Broker), text)
+		s.Command = x.Command
+		s.OnBroker = true
+	}
+	return r.runAgain()
 }
 
 // completeForStart asks, before a repair, for the inputs that checking the start will need afterwards. The inputs do
 // not show the repaired logs, so they cannot be used to complete a repair that was planned without part of the cluster.
-func (r *runbook) completeForStart() {
+func (r *runbook) completeForStart() (ends bool) {
 	if r.Planned != nil || !r.needsPlan() || len(r.toStart) == 0 || r.waitsForEvidence() {
-		return
+		return false
 	}
 	// Without the metadata, a repair after a crash truncates each replica separately, and erases the evidence of the
 	// loss.
 	if r.lacksMetadata() && r.Stopped {
-		r.ended = r.addMetadata()
-	} else if r.ended = r.needsExtension() && r.Case.Unread > 0; r.ended {
-		r.addUnread().Instead = []steps.Alternative{{Text: "If that is impossible, extend the other replicas before any broker starts:", Command: r.Again("repair", "plan", "--out", r.Out(planFile))}}
+		return r.addMetadata()
 	}
+	if !r.needsExtension() || r.Case.Unread == 0 {
+		return false
+	}
+	r.addUnread().Instead = []steps.Alternative{{Text: "If that is impossible, extend the other replicas before any broker starts:", Command: r.Again("repair", "plan", "--out", r.Out(planFile))}}
+	return true
 }
 
 // stopEntireISR asks for another run with --stopped if the steps would otherwise stop an entire ISR and restart it
 // without checking which replica is elected.
-func (r *runbook) stopEntireISR() {
+func (r *runbook) stopEntireISR() (ends bool) {
 	if r.Stopped || r.waitsForEvidence() || !r.restart.RisksElection(r.toStart) && !r.stopsAllBesideDead() {
-		return
+		return false
 	}
 	r.add(steps.Stop, "stop "+narrate.Brokers(r.toStart), r.toStart,
 		"All in-sync replicas of a partition have to be down at once, and one may lack committed records. Stop any of %s that still runs.", narrate.Brokers(r.toStart))
-	r.copyAndRunAgain("--stopped")
+	return r.copyAndRunAgain("--stopped")
 }
 
 // stopsAllBesideDead reports whether the steps keep every broker down that has a disk, although the logs were judged as
@@ -163,28 +169,37 @@ func (r *runbook) rebuild(text string) []steps.Alternative {
 func (r *runbook) waitsForEvidence() bool { return r.list.Has(steps.AddInput) }
 
 // runAgain ends the list with a step that runs kafsck again. It is used when an earlier step changes the inputs.
-func (r *runbook) runAgain(flags ...string) {
+func (r *runbook) runAgain(flags ...string) (ends bool) { return r.endWith(r.Again("", flags...)) }
+
+// endWith ends the list with a command that prints the remaining steps.
+func (r *runbook) endWith(command string) (ends bool) {
 	s := r.add(steps.Inspect, "run kafsck again", nil, "Run this again for the remaining steps.")
-	s.Command, s.Continues, r.ended = r.Again("", flags...), true, true
+	s.Command = command
+	s.Continues = true
+	return true
 }
 
 // copyAndRunAgain is like runAgain, but first asks for new copies. It is used when an earlier step changes the brokers'
 // own disks.
-func (r *runbook) copyAndRunAgain(flags ...string) {
+func (r *runbook) copyAndRunAgain(flags ...string) (ends bool) {
+	r.copyAgain()
+	return r.runAgain(flags...)
+}
+
+func (r *runbook) copyAgain() {
 	r.add(steps.Copy, "copy again", nil, "If the inputs are copies or bundles, replace them with new ones.")
-	r.runAgain(flags...)
 }
 
 // collectTails adds the steps that collect the records needed to extend the replicas. Bundles do not contain those
 // records by default.
-func (r *runbook) collectTails() {
+func (r *runbook) collectTails() (ends bool) {
 	x := &r.Case.Extension
 	sources := slices.DeleteFunc(slices.Clone(x.Brokers), func(b verdict.BundledBroker) bool { return !b.LacksTails })
 	r.onBrokers(steps.AddInput, "collect the ends of the logs", sources, "with a copy of the folder "+x.Folder+": collect the records that the other replicas lack, and copy the new bundle back",
 		func(b verdict.BundledBroker) []string {
 			return slices.Concat([]string{"kafsck", "collect"}, b.Dirs, []string{"--tails", x.Folder, "--out", path.Join(x.Folder, b.Bundle+".tails.kafsck")})
 		})
-	r.runAgain()
+	return r.runAgain()
 }
 
 // onBrokers adds a step for each broker. If there are many brokers, it adds one step with placeholders instead.
@@ -204,26 +219,27 @@ func (r *runbook) onBrokers(kind steps.Kind, title string, brokers []verdict.Bun
 
 // addLateEvidence asks for inputs that can refine the verdict when no broker is waiting to start. It comes before the
 // step that records the losses as known, because nobody looks at them again afterwards.
-func (r *runbook) addLateEvidence() {
+func (r *runbook) addLateEvidence() (ends bool) {
 	c := r.Case
 	if slices.ContainsFunc(r.list, func(s steps.Step) bool { return s.Continues }) {
-		return
+		return false
 	}
 	asked := r.waitsForEvidence() || !c.NotCompared() && c.Seen.WithoutMetadata && r.addMetadata()
 	inexact := slices.ContainsFunc(c.Crashes.List(), func(e verdict.CrashEvent) bool { return e.Open > 0 && !e.Pending }) || c.UnknownEnd
 	switch {
 	case !asked && len(c.Seen.Absent) > 0 && (c.NotCompared() || len(r.restart.Unchecked) > 0 || c.Class() > verdict.Warning && c.Status()&verdict.Incomplete != 0):
 		r.addDisks(verdict.BrokerRefs(c.Seen.Absent...), words.Plural(len(c.Seen.Absent), "has", "have")+" the other replicas")
-		r.ended = true
+		return true
 	case !asked && r.LacksPartitions && c.Class() >= verdict.MaybeLost: // the groups' positions may be among them
 		r.addUnread()
-		r.ended = true
+		return true
 	case !asked && c.NotCompared():
 		r.add(steps.AddInput, "add the other brokers", nil, "Add the log directories or the bundles of %s, and run this again.", words.If(c.History != nil, "the brokers", "the other brokers and of the controllers or ZooKeeper"))
 	case inexact && !r.ServerLogs:
 		r.add(steps.AddInput, "add the server logs", nil, "Add the brokers' server logs, which show what was truncated. LOGS is a folder with each server.log and its rotated files. --acks FILE can show more.").
 			Command = r.Again("", "--server-log", "LOGS")
 	}
+	return false
 }
 
 // AfterCollect returns the steps to follow after collecting one node's bundle. needsZooKeeper is set if the cluster

@@ -70,6 +70,7 @@ func (r *runbook) close() {
 		again = OnPaths(newCopies)
 	}
 	r.list = append(r.list, closeSteps(again, r.exports(), words.If(unrestored, r.Out(knownFile), ""))...)
+	r.closingCheck = r.list[len(r.list)-1].Command
 	// After a repair, the logs no longer show that records were saved. A new export would get another name.
 	if len(r.exports()) == 0 && c.Gone.Lost().Ranges > 0 && filepath.Base(r.Out(lostFile)) != lostFile {
 		r.list[first].Instead = []steps.Alternative{{Text: "If you have exported records of this incident and not restored them yet, get the steps from:", Command: r.Again("", "--saved", "FILE")}}

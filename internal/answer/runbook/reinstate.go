@@ -91,7 +91,7 @@ func SettingWords(list []repair.Setting) (out []string) {
 // settings would delete the adopted records, the steps change those settings first, which needs running brokers.
 func AfterReinstatePlan(p *Planned, c *Commands, replan Replan) (list steps.List) {
 	if a := p.Plan.Adopted; a != nil && slices.ContainsFunc(a.Topics, func(t repair.AdoptedTopic) bool { return t.Expiry != nil }) {
-		addTo(&list, steps.Start, "start the brokers", changedBy(p.Plan), "To accept the warning, apply the plan with --confirm adopt. To keep the records, do not apply it, and start the brokers but no clients.")
+		addStart(&list, plannedFromAllDisks, "start the brokers", changedBy(p.Plan), "To accept the warning, apply the plan with --confirm adopt. To keep the records, do not apply it, and start the brokers but no clients.")
 		for _, t := range a.Topics {
 			if settings := []string{"retention.ms=-1", "retention.bytes=-1"}; t.Expiry != nil {
 				if t.Expiry.Offsets == 0 {
@@ -122,7 +122,7 @@ func nodesOf(p *repair.Plan) (nodes []incident.BrokerRef) {
 
 // afterAdoption returns the steps that put a topic back in service after an adoption has been applied.
 func afterAdoption(p *repair.Plan) (list steps.List) {
-	addTo(&list, steps.Start, "start the brokers", nil, "Start all brokers, in any order, and wait until no partition is under-replicated.")
+	addStart(&list, plannedFromAllDisks, "start the brokers", nil, "Start all brokers, in any order, and wait until no partition is under-replicated.")
 	list = append(list, abortSteps(p.Adopted.Transactions)...)
 	resets := adoptionResets(p.Adopted)
 	list = append(list, resets...)

@@ -51,32 +51,37 @@ func (r *runbook) deletedWhileDown() bool {
 
 // recoverDeleted adds the steps that bring back deleted topics. If there is another incident, saveDeleted handles those
 // topics instead.
-func (r *runbook) recoverDeleted() {
+func (r *runbook) recoverDeleted() (ends bool) {
 	deleted := r.Case.Remains.Deleted()
-	if len(deleted) == 0 || r.isIncident() || r.collectDeleted(deleted) {
-		return
+	if len(deleted) == 0 || r.isIncident() {
+		return false
+	}
+	if r.collectDeleted(deleted) {
+		return true
 	}
 	s := r.saveRemoved(deleted, words.If(r.list.Has(steps.Setting), "Save", "If the deletion was a mistake, save"), "deleted", "--deleted")
 	// An outage that has cost no record leaves no trace. The export cannot advise a start, because it judges only these topics.
 	if len(r.HotCopies)+len(r.Locked) == 0 && r.Unfiltered == "" && !r.Case.NotCompared() && !r.waitsForEvidence() {
 		s.Text, s.Continues = s.Text+exportStepsLast, false
-		r.add(steps.Start, "start any stopped broker", nil, "If any broker is down, start it.")
+		addStart(&r.list, nothingDiffers, "start any stopped broker", nil, "If any broker is down, start it.")
 	}
+	return false
 }
 
 // saveDeleted adds a step that exports deleted topics just before the brokers start, because a starting broker removes
 // their files. A deletion is usually deliberate, so the later steps do not wait for the topics to be restored.
-func (r *runbook) saveDeleted() {
+func (r *runbook) saveDeleted() (ends bool) {
 	deleted := r.deletedByUsers()
 	if len(deleted) == 0 || !r.isIncident() {
-		return
+		return false
 	}
 	if r.collectDeleted(deleted) {
-		return
+		return true
 	}
 	s := r.saveRemoved(deleted, "If the deletion of "+words.If(len(deleted) == 1, deleted[0].Topic, "the topics")+" was a mistake, save", "deleted", "--deleted")
 	s.Text += exportStepsLast
 	s.Continues, s.Instead = false, nil
+	return false
 }
 
 // collectDeleted ends the list with the steps that collect the records of topics that the brokers cannot export one by
@@ -85,9 +90,9 @@ func (r *runbook) saveDeleted() {
 func (r *runbook) collectDeleted(topics []verdict.TopicRemains) bool {
 	if sum := verdict.SumRemains(topics); sum.InBundle && (sum.Diverged || sum.Missed) {
 		r.addCollection(sum.Brokers, true)
-		r.runAgain()
+		return r.runAgain()
 	}
-	return r.ended
+	return false
 }
 
 // recoverStrays adds the steps that bring back the topics in -stray directories. Brokers never remove those

@@ -1,6 +1,7 @@
 package runbook
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -81,22 +82,19 @@ func (r *runbook) damagedAndRunning() []incident.BrokerRef {
 
 // repairRunning adds the steps that lead to the repair of one running broker. They come last, because the other steps
 // need that broker, and they name only one so that the partitions keep their other replicas.
-func (r *runbook) repairRunning() {
+func (r *runbook) repairRunning() (ends bool) {
 	brokers := r.damagedAndRunning()
 	if len(brokers) == 0 {
-		return
+		return false
 	}
-	closing := r.list.Has(steps.Close)
-	last := len(r.list) - 1
 	r.add(steps.Stop, "repair "+narrate.Brokers(brokers), brokers[:1], "A repair needs the files of a stopped broker. Stop %s%s.", narrate.Brokers(brokers[:1]),
 		words.If(len(brokers) > 1, ", and leave "+narrate.Brokers(brokers[1:])+" for later", ""))
 	var flags []string
 	for _, id := range ids(brokers[:1]) { // its files do not always show that it has stopped
 		flags = []string{"--down", fmt.Sprint(id)}
 	}
-	if r.copyAndRunAgain(flags...); closing { // the closing check names the files of the known losses
-		r.list[len(r.list)-1].Command = r.list[last].Command
-	}
+	r.copyAgain()
+	return r.endWith(cmp.Or(r.closingCheck, r.Again("", flags...))) // the closing check names the files of the known losses
 }
 
 // repaired returns the stopped brokers whose files a plan changes, apart from extensions.
@@ -143,22 +141,23 @@ func brokersOf(p *repair.Plan, is func(*repair.Action) bool) (brokers []incident
 }
 
 // repair adds the steps that plan and apply the changes to the files.
-func (r *runbook) repair() {
+func (r *runbook) repair() (ends bool) {
 	x := &r.Case.Extension
 	switch {
 	case len(x.Running) > 0:
 		r.add(steps.Stop, "stop "+narrate.Brokers(x.Running), x.Running, "Stop %s. The replicas can be extended only while all of them are down.", narrate.Brokers(x.Running))
-		r.copyAndRunAgain()
+		return r.copyAndRunAgain()
 	case !r.needsPlan():
 	case r.needsExtension() && r.waitsForEvidence():
-		r.ended = true // a missing disk may have the longest logs
+		return true // a missing disk may have the longest logs
 	case r.Planned != nil:
-		r.applyPlanned()
+		return r.applyPlanned()
 	case x.LacksTails():
-		r.collectTails()
+		return r.collectTails()
 	default:
 		r.plan(nil)
 	}
+	return false
 }
 
 // plan adds the steps that make a plan and apply it. The plan itself prints the command that applies it.
@@ -174,7 +173,11 @@ func (r *runbook) plan(flags []string) {
 	if r.needsExtension() {
 		text, brokers = "Plan the repair that extends every replica to the longest copy. This changes nothing yet.", r.toStart
 	}
-	s := r.add(steps.Plan, "plan the repair", brokers, "%s", text)
+	planned := brokers
+	if forks := r.Planned.forksToChoose(); len(forks) > 0 {
+		text, planned = historyChoice(forks)
+	}
+	s := r.add(steps.Plan, "plan the repair", planned, "%s", text)
 	s.Command, s.Continues = r.Again("repair", slices.Concat([]string{"plan"}, flags, []string{"--out", file})...), true
 	if hint.Salvage && r.Planned == nil {
 		s.Instead = []steps.Alternative{{Text: "Or combine several damaged replicas into one log:", Command: r.Again("salvage")}}
@@ -182,13 +185,18 @@ func (r *runbook) plan(flags []string) {
 	r.add(steps.Repair, "apply the plan", brokers, "Apply the plan with the command that it prints.")
 }
 
-func (r *runbook) applyPlanned() {
+func (r *runbook) applyPlanned() (ends bool) {
 	switch p := r.Planned; {
-	case len(p.Forks) > 0 && !p.hasWork():
-		r.chooseHistory()
+	case len(p.forksToChoose()) > 0:
+		var flags []string
+		for _, f := range p.Forks {
+			flags = append(flags, "--truncate", fmt.Sprintf("%d:%s@%d", f.Follower, f.Partition, f.Offset))
+		}
+		r.plan(flags)
 	case r.copiesFromLocked(p.Plan):
-		r.list, r.ended = append(r.list, verdictOnNewInputs(progressFlags(r.export, PlanFiles(r.Applied))...)...), true
-		r.list[len(r.list)-2].Text = "The repair needs batches of a running broker, whose files keep changing. " + r.list[len(r.list)-2].Text
+		const why = "The repair needs batches of a running broker, whose files keep changing. "
+		r.list = append(r.list, verdictOnNewInputs(why, progressFlags(r.export, PlanFiles(r.Applied))...)...)
+		return true
 	case p.File == "":
 		r.plan(p.Flags)
 	default:
@@ -196,9 +204,11 @@ func (r *runbook) applyPlanned() {
 		disordered := func(u repair.Unextended) bool { return u.Reason == "disordered" }
 		// A second plan can only be made from the result, and only this plan shows which open transactions were committed.
 		if after := p.Plan.AfterCrash; len(p.Forks) > 0 || after != nil && (slices.ContainsFunc(after.Unextended, disordered) || hasCommitted(after.Transactions)) {
-			r.list, r.ended = append(r.list, verdictOnNewInputs(r.stateFlags()...)...), true
+			r.list = append(r.list, verdictOnNewInputs("", r.stateFlags()...)...)
+			return true
 		}
 	}
+	return false
 }
 
 // copiesFromLocked reports whether a plan takes bytes from the directory of a running broker, which apply refuses.
@@ -215,20 +225,23 @@ func (r *runbook) copiesFromLocked(p *repair.Plan) bool {
 	return false
 }
 
-// chooseHistory adds the steps that truncate the followers that Kafka would leave diverged. A plan never chooses
-// between two histories by itself.
-func (r *runbook) chooseHistory() {
-	forks := r.Planned.Forks
-	var flags []string
-	var followers []int32
-	for _, f := range forks {
-		flags, followers = append(flags, "--truncate", fmt.Sprintf("%d:%s@%d", f.Follower, f.Partition, f.Offset)), append(followers, f.Follower)
+// forksToChoose returns the followers that Kafka would leave diverged, if nothing else is left to repair. A plan never
+// chooses between two histories by itself.
+func (p *Planned) forksToChoose() []verdict.Fork {
+	if p == nil || p.hasWork() {
+		return nil
 	}
-	r.plan(flags)
-	s, guess := &r.list[len(r.list)-2], slices.ContainsFunc(forks, func(f verdict.Fork) bool { return f.Guess })
-	s.Brokers = ids(verdict.BrokerRefs(followers...))
-	s.Text = fmt.Sprintf("The replicas have diverged. To keep the records of the %sleader, broker %s in %s%s, plan the truncation of %s.", words.If(guess, "guessed ", ""),
-		forks[0].Leader, forks[0].Partition, words.If(len(forks) > 1, " for example", ""), narrate.Brokers(verdict.BrokerRefs(followers...)))
+	return p.Forks
+}
+
+// historyChoice words the step that plans the truncation of diverged followers, and returns those followers.
+func historyChoice(forks []verdict.Fork) (text string, followers []incident.BrokerRef) {
+	for _, f := range forks {
+		followers = verdict.Union(followers, verdict.BrokerRefs(f.Follower)...)
+	}
+	guess := slices.ContainsFunc(forks, func(f verdict.Fork) bool { return f.Guess })
+	return fmt.Sprintf("The replicas have diverged. To keep the records of the %sleader, broker %s in %s%s, plan the truncation of %s.", words.If(guess, "guessed ", ""),
+		forks[0].Leader, forks[0].Partition, words.If(len(forks) > 1, " for example", ""), narrate.Brokers(followers)), followers
 }
 
 // applyStep returns the step that applies a plan file. saved is set if the lost records have been exported. The

@@ -98,20 +98,34 @@ type runbook struct {
 	State
 	restart *verdict.Restart
 	list    steps.List
-	// ended is set once the list has a step that must be done before any later step can be determined.
-	ended bool
+	// safe is set once checkStart has passed.
+	safe safety
 	// export is the file whose records a later step restores, or "".
 	export string
+	// closingCheck is the command that closes the incident, once a step has it.
+	closingCheck string
 	// undo are the steps that remove the temporary settings of earlier ones.
 	undo steps.List
 	// toStart are the brokers that are down or have to be.
 	toStart []incident.BrokerRef
 }
 
-// order lists the stages of every incident. Each stage adds the steps that the state calls for, if any.
-var order = []func(*runbook){
+// A stage adds the steps that the state calls for, if any. It ends the list if one of them must be done before any
+// later step can be determined.
+type stage func(*runbook) (ends bool)
+
+// always makes a stage of a method that never ends the list.
+func always(add func(*runbook)) stage {
+	return func(r *runbook) bool {
+		add(r)
+		return false
+	}
+}
+
+// order lists the stages of every incident.
+var order = []stage{
 	(*runbook).finishRepairs,
-	(*runbook).keepDeleted,
+	always((*runbook).keepDeleted),
 	(*runbook).addEvidence,
 	(*runbook).stopEntireISR,
 	(*runbook).save,
@@ -120,14 +134,14 @@ var order = []func(*runbook){
 	(*runbook).checkStart,
 	(*runbook).saveDeleted,
 	(*runbook).start,
-	(*runbook).endTransactions,
-	(*runbook).correctByHand,
-	(*runbook).resetGroups, // before the restore, which decides by the groups' positions what a pipeline writes again
-	(*runbook).restore,
-	(*runbook).startClients,
-	func(r *runbook) { r.list = append(r.list, r.undo...) },
-	(*runbook).recoverStrays,
-	(*runbook).close,
+	always((*runbook).endTransactions),
+	always((*runbook).correctByHand),
+	always((*runbook).resetGroups), // before the restore, which decides by the groups' positions what a pipeline writes again
+	always((*runbook).restore),
+	always((*runbook).startClients),
+	always(func(r *runbook) { r.list = append(r.list, r.undo...) }),
+	always((*runbook).recoverStrays),
+	always((*runbook).close),
 	(*runbook).repairRunning,
 }
 
@@ -142,12 +156,8 @@ func Steps(s State) steps.List {
 	} else if s.Case.Class() == verdict.OK && slices.Contains([]string{"check", "diff", "export", "predict leader"}, s.Verb) {
 		return nil // these verbs do not claim that the cluster is healthy, so they need not ask for more evidence
 	}
-	for _, stage := range order {
-		if !r.ended {
-			stage(r)
-		}
-	}
-	return append(r.keepStopped(), r.list...)
+	ended := slices.ContainsFunc(order, func(run stage) bool { return run(r) })
+	return append(r.keepStopped(ended), r.list...)
 }
 
 // isIncident reports whether anything is wrong. Brokers that are merely stopped need no steps.
@@ -158,9 +168,9 @@ func (r *runbook) isIncident() bool {
 }
 
 // keepStopped returns the first steps. They name the brokers that must wait for an earlier step.
-func (r *runbook) keepStopped() (list steps.List) {
+func (r *runbook) keepStopped(ended bool) (list steps.List) {
 	brokers := verdict.Union(r.toStart, slices.Concat(r.Wait.KeepStopped, r.Wait.Holders)...)
-	if first := slices.IndexFunc(r.list, func(s steps.Step) bool { return s.Kind == steps.Start }); first == 0 || first < 0 && !r.ended && !r.list.Has(steps.Plan, steps.Save) {
+	if first := slices.IndexFunc(r.list, func(s steps.Step) bool { return s.Kind == steps.Start }); first == 0 || first < 0 && !ended && !r.list.Has(steps.Plan, steps.Save) {
 		brokers = nil
 	}
 	unsure := r.Wait.MayBeDown
@@ -215,7 +225,14 @@ func (r *runbook) add(kind steps.Kind, title string, brokers []incident.BrokerRe
 }
 
 func addTo(list *steps.List, kind steps.Kind, title string, brokers []incident.BrokerRef, format string, args ...any) *steps.Step {
-	*list = append(*list, steps.Step{Kind: kind, Title: title, Brokers: ids(brokers), Text: fmt.Sprintf(format, args...)})
+	if kind == steps.Start {
+		panic("runbook: only addStart makes a start step")
+	}
+	return appendStep(list, kind, title, brokers, fmt.Sprintf(format, args...))
+}
+
+func appendStep(list *steps.List, kind steps.Kind, title string, brokers []incident.BrokerRef, text string) *steps.Step {
+	*list = append(*list, steps.Step{Kind: kind, Title: title, Brokers: ids(brokers), Text: text})
 	return &(*list)[len(*list)-1]
 }
 

@@ -15,7 +15,7 @@ import (
 )
 
 // save adds a step that exports the records that a start would delete and no repair would restore.
-func (r *runbook) save() {
+func (r *runbook) save() (ends bool) {
 	holders := r.restart.Unsaved
 	if hasCommitted(OpenTransactions(r.Applied)) {
 		holders = verdict.Union(holders, r.restart.Stopped...)
@@ -31,22 +31,21 @@ func (r *runbook) save() {
 		r.add(steps.Manual, "keep copies", holders, "The export lacks some lost records, which a start deletes. Keep copies of the log directories of %s.", narrate.Brokers(holders))
 	}
 	if len(r.Uncollected) > 0 && r.collectRecords(nil) {
-		r.runAgain()
-		return
+		return r.runAgain()
 	}
 	if r.export = r.Saved; r.Saved != "" || len(holders) == 0 || r.electsBest() { // electBest has its own export, since its leaders lack different records
-		return
+		return false
 	}
 	if r.Case.Extension.LacksTails() { // the ends of the logs are needed to know what remains to be saved after the extension
-		return
+		return false
 	}
 	if r.collectRecords(holders) {
-		r.runAgain()
-		return
+		return r.runAgain()
 	}
 	r.export = r.Out(lostFile)
 	s := r.add(steps.Save, "save the lost records", holders, "Save the lost records from %s.", narrate.Brokers(holders))
 	s.Command, s.Continues = r.Again("export", "--lost", "--out", r.export), true
+	return false
 }
 
 // collectRecords adds a step that collects the records which the bundles of the holders lack, and reports whether any

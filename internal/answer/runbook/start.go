@@ -1,6 +1,7 @@
 package runbook
 
 import (
+	"fmt"
 	"slices"
 
 	"kafsck/incident"
@@ -12,29 +13,66 @@ import (
 	"kafsck/internal/base/words"
 )
 
+// safety is the reason why a start destroys no record that is not saved. The zero value is no reason.
+type safety int
+
+const (
+	// predicted means that checkStart has passed.
+	predicted safety = iota + 1
+	// nothingDiffers means that the verdict has compared the replicas, and has found no incident.
+	nothingDiffers
+	// followsLeaders means that the broker rejoins a running cluster, and that the step names the exceptions.
+	followsLeaders
+	// plannedFromAllDisks means that a plan has read all brokers' disks, which has no result unless they are stopped.
+	plannedFromAllDisks
+	// onlyReplica means that the other replicas are stopped, and that their directories are moved away before they start.
+	onlyReplica
+)
+
+// addStart is the only function that makes a start step.
+func addStart(list *steps.List, why safety, title string, brokers []incident.BrokerRef, format string, args ...any) *steps.Step {
+	if why == 0 {
+		panic("runbook: a start that nothing has checked")
+	}
+	return appendStep(list, steps.Start, title, brokers, fmt.Sprintf(format, args...))
+}
+
+// addCheckedStart adds a start that checkStart has allowed.
+func (r *runbook) addCheckedStart(brokers []incident.BrokerRef, format string, args ...any) {
+	addStart(&r.list, r.safe, "start "+narrate.Brokers(brokers), brokers, format, args...)
+}
+
 // checkStart ends the list unless the inputs show that a start keeps all of their records.
-func (r *runbook) checkStart() {
+func (r *runbook) checkStart() (ends bool) {
 	x := r.restart
-	if r.ended = len(r.Case.Disks.Failing()) > 0; r.ended {
-		return // a repair was planned on a failing disk, and the start has to be judged on its result
+	if len(r.Case.Disks.Failing()) > 0 {
+		return true // a repair was planned on a failing disk, and the start has to be judged on its result
 	}
 	if len(x.Blocking) > 0 { // one fault often causes the others
 		r.byHand(&x.Blocking[0])
-		r.runAgain()
-		return
+		return r.runAgain()
 	}
 	if len(r.toStart)+len(x.Dead) == 0 && !r.electsBest() {
 		// Without a start, missing evidence only matters to the restore, which needs the leaders to be certain.
-		r.ended = r.waitsForEvidence() && (r.export != "" || r.Wait.Forbids() || len(r.decisiveDisks()) > 0)
-		if !r.ended && r.export == "" {
-			r.addLateEvidence()
+		needsLeaders := r.export != "" || r.Wait.Forbids() || len(r.decisiveDisks()) > 0
+		if r.waitsForEvidence() && needsLeaders {
+			return true
 		}
-		return
+		return r.export == "" && r.addLateEvidence()
 	}
-	r.ended = true
+	if r.forbidsStart() {
+		return true
+	}
+	r.safe = predicted
+	return false
+}
+
+// forbidsStart adds the step that removes the first obstacle to a start, and reports whether there is one.
+func (r *runbook) forbidsStart() bool {
+	x := r.restart
 	switch _, _, ordered := x.StartOrder(); {
 	case r.electsBest() && len(r.decisiveDisks())+len(x.Unchecked)+r.Case.Unread == 0:
-		r.ended = false // the prediction for each leader checks the steps of electBest
+		return false // the prediction for each leader checks the steps of electBest
 	case r.waitsForEvidence():
 	case r.Unfiltered != "":
 		s := r.add(steps.Inspect, "check all partitions", r.toStart, "Only some partitions were judged, so the start is not checked. Get the remaining steps from all of them.")
@@ -58,7 +96,7 @@ func (r *runbook) checkStart() {
 			first.Broker, first.Partition, words.If(len(x.NoDirectory) > 1, ", and "+words.Count(len(x.NoDirectory)-1, "other replica lacks its", "other replicas lack their")+" own", ""))
 		r.runAgain()
 	case !ordered && r.list.Has(steps.Repair): // these inputs do not show the logs that would be elected
-		r.list = append(r.list, verdictOnNewInputs(r.stateFlags()...)...)
+		r.list = append(r.list, verdictOnNewInputs("", r.stateFlags()...)...)
 	case !ordered:
 		s := ToElections(&r.Commands, progressFlags(r.export, PlanFiles(r.plans()))...)
 		s.Text = "In every order of starts, Kafka may elect a replica that lacks records. " + s.Text
@@ -68,8 +106,9 @@ func (r *runbook) checkStart() {
 		s.Brokers = ids(r.toStart)
 		r.list = append(r.list, s)
 	default:
-		r.ended = false
+		return false
 	}
+	return true
 }
 
 func (r *runbook) addUnread() *steps.Step {
@@ -82,15 +121,14 @@ func (r *runbook) isDead(id int32) bool { return slices.Contains(r.restart.Dead,
 const inSync = "wait until no partition is under-replicated"
 
 // start adds the steps that start the stopped brokers, and then the brokers with new disks.
-func (r *runbook) start() {
-	if r.electsBest() {
-		r.electBest()
-	} else {
+func (r *runbook) start() (ends bool) {
+	if !r.electsBest() {
 		r.startInOrder()
+	} else if r.electBest() {
+		return true
 	}
-	if !r.ended {
-		r.replaceDead()
-	}
+	r.replaceDead()
+	return false
 }
 
 func (r *runbook) startInOrder() {
@@ -101,7 +139,7 @@ func (r *runbook) startInOrder() {
 		// After a crash, clients that reconnect early would write at offsets that groups have already read.
 		clients := words.If(r.afterOutage(), "Keep producers and consumers stopped. ", "")
 		wait := words.If(len(later)+len(x.Dead) == 0, inSync, words.If(len(x.Elections) > 0, "wait until "+words.Plural(len(first), "it has", "they have")+" started", "wait until every partition has a leader"))
-		r.add(steps.Start, "start "+narrate.Brokers(first), first, "%sStart %s, and %s.", clients, narrate.Brokers(first)+words.If(len(first) > 1, " in any order", ""), wait)
+		r.addCheckedStart(first, "%sStart %s, and %s.", clients, narrate.Brokers(first)+words.If(len(first) > 1, " in any order", ""), wait)
 	}
 	if len(x.Elections) > 0 {
 		// The short command covers all partitions, including any that were not checked or that must wait for a later
@@ -110,7 +148,7 @@ func (r *runbook) startInOrder() {
 		r.list = append(r.list, forceElections(x.Elections, x.Release, all, r.files(), "Elect leaders for the partitions that still have none. Repeat this until every partition has one.")...)
 	}
 	if len(later) > 0 {
-		r.add(steps.Start, "start "+narrate.Brokers(later), later, "Only then start %s%s.", narrate.Brokers(later), words.If(len(x.Dead) == 0, ", and "+inSync, ""))
+		r.addCheckedStart(later, "Only then start %s%s.", narrate.Brokers(later), words.If(len(x.Dead) == 0, ", and "+inSync, ""))
 	}
 }
 
@@ -127,7 +165,7 @@ func (r *runbook) replaceDead() {
 	}
 	if len(dead) > 0 {
 		rejoin := x.DynamicQuorum && slices.ContainsFunc(x.Dead, func(id int32) bool { return slices.Contains(x.Voters, id) })
-		r.add(steps.Start, "start "+narrate.Brokers(dead), dead, "Start %s last, and %s.%s", narrate.Brokers(dead), inSync,
+		r.addCheckedStart(dead, "Start %s last, and %s.%s", narrate.Brokers(dead), inSync,
 			words.If(rejoin, " A controller with a new disk is no voter until kafka-metadata-quorum.sh has removed and added it.", ""))
 	}
 }

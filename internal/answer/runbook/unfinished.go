@@ -43,7 +43,7 @@ func (u Unfinished) Warning() []string {
 
 // finishRepairs adds the steps that finish interrupted repairs. They come first, because nothing can be concluded from
 // a half-changed directory.
-func (r *runbook) finishRepairs() {
+func (r *runbook) finishRepairs() (ends bool) {
 	for _, u := range r.Unfinished {
 		s := r.add(steps.Repair, "end the interrupted repair", u.Brokers, "Revert the interrupted repair of %s%s.", u.Dir, words.If(u.Here, "", " on its broker, and copy or collect that again"))
 		s.Command, s.OnBroker, r.toStart = u.undo(), !u.Here, verdict.Union(r.toStart, u.Brokers...)
@@ -51,9 +51,7 @@ func (r *runbook) finishRepairs() {
 			s.Text, s.Command, s.Instead = "Finish the interrupted repair of "+u.Dir+".", u.Repeat, []steps.Alternative{{Text: "Or revert it:", Command: u.undo()}}
 		}
 	}
-	if len(r.Unfinished) > 0 {
-		r.runAgain()
-	}
+	return len(r.Unfinished) > 0 && r.runAgain()
 }
 
 // AfterInterruption returns the steps for a verb that refuses to run while a repair is unfinished.
