@@ -1,16 +1,20 @@
 package cli
 
 import (
+	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
 	"kafsck/check"
 	"kafsck/cli/internal/console"
 	"kafsck/cli/internal/explain"
+	"kafsck/cli/internal/input"
 	"kafsck/finding"
 	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/terminal"
 	"kafsck/internal/base/exit"
 	"kafsck/report"
@@ -19,16 +23,21 @@ import (
 func newExplainCommand(a *console.App) *cobra.Command {
 	var all bool
 	cmd := &cobra.Command{
-		Use:   "explain [CODE]",
-		Short: "Explain a finding, or any other code that kafsck prints",
+		Use:   "explain [CODE | TEXT]",
+		Short: "Explain an error message of Kafka, or a code that kafsck prints",
 		Long: `Explain a finding: what it means, how it happens, what Kafka does, and what to do.
 Any other code in the output can be looked up too, such as a verdict, a repair
-action or the cause of a loss. Without a CODE, all findings are listed.` + exitHelp(
+action or the cause of a loss. Without a CODE, all findings are listed.
+
+TEXT is a message or an exception from a broker, a client or ZooKeeper; - reads it
+from standard input. The answer gives the likely causes, what not to delete, and the
+next command. For an entire log, run kafsck server.log.` + exitHelp(
 			"0  done"),
 		Example: `  kafsck explain
   kafsck explain torn-tail
-  kafsck explain take-from-sibling`,
-		Args: cobra.MaximumNArgs(1),
+  kafsck explain take-from-sibling
+  kafsck explain 'Malformed line in checkpoint file'`,
+		Args: cobra.ArbitraryArgs,
 		ValidArgsFunction: func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
 			var codes []string
 			for _, c := range check.Codes() {
@@ -44,11 +53,18 @@ action or the cause of a loss. Without a CODE, all findings are listed.` + exitH
 			if len(args) == 0 {
 				return finishError(cmd.Context(), listCodes(a, all))
 			}
-			codes, terms, err := lookUpCode(args[0])
+			text, err := input.Pasted(a, args)
 			if err != nil {
 				return err
 			}
-			return finishError(cmd.Context(), explainCode(a, codes, terms))
+			codes, terms, err := lookUpCode(text)
+			if err == nil {
+				return finishError(cmd.Context(), explainCode(a, codes, terms))
+			}
+			if m, ok := check.LookupMessage(text); ok {
+				return finishError(cmd.Context(), explainMessage(a, m))
+			}
+			return err
 		},
 	}
 	cmd.Flags().BoolVar(&all, "all", false, "without a CODE, also list the short codes: verdicts, states, actions and others")
@@ -68,6 +84,9 @@ func lookUpCode(word string) ([]check.Code, []explain.Term, error) {
 	case len(terms) > 0:
 		return nil, terms, nil
 	}
+	if strings.Count(word, " ") > 1 { // no code is near a sentence
+		return nil, nil, exit.Usagef("kafsck does not know this message").Hint("paste the first ERROR with its \"Caused by\" lines, or run kafsck on the entire server.log")
+	}
 	e := exit.Usagef("there is no code %q", word)
 	for _, near := range check.Near(word) {
 		e.Hint("did you mean \"kafsck explain %s\"?", near)
@@ -82,12 +101,33 @@ func explainCode(a *console.App, codes []check.Code, terms []explain.Term) error
 	if a.Quiet || a.JSON {
 		return writeCodesJSON(a, codes, terms)
 	}
-	for _, c := range codes {
-		if err := report.Explain(a.Stdout, c); err != nil {
-			return err
-		}
+	text := explain.Meanings(terms) // the short meanings come first, since a long entry may be about a rare use of the word
+	if len(terms) > 0 && len(codes) > 0 {
+		text.Verbatim("")
 	}
-	return writeTerms(a, explain.Meanings(terms), len(codes) > 0)
+	err := writeTerms(a, text, false)
+	for _, c := range codes {
+		err = errors.Join(err, report.Explain(a.Stdout, c))
+	}
+	return err
+}
+
+func explainMessage(a *console.App, m check.Message) error {
+	next := runbook.AfterMessage("kafsck LOGDIR...")
+	if a.Quiet {
+		return nil
+	}
+	if !a.JSON {
+		var text narrate.Blocks
+		text.Text(0, "%s", m.Says)
+		explain.Advice(&text, m)
+		return writeAdvice(a, text, next)
+	}
+	j := a.JSONWriter("explain")
+	j.Line(explain.MessageOf(m))
+	j.Steps(next)
+	j.Codes(slices.DeleteFunc(check.Codes(), func(c check.Code) bool { return !slices.Contains(m.Codes, c.Code) }))
+	return j.Err()
 }
 
 func listCodes(a *console.App, all bool) error {

@@ -70,7 +70,7 @@ already (KAFKA-16082).` + pathHelp + exitHelp(
   kafsck predict start --unclean --kafka 3.9 /var/lib/kafka/data
   kafsck predict start --one-broker disks/d0 disks/d1`,
 		Args: needPaths,
-		RunE: func(cmd *cobra.Command, args []string) error { return runPredictStart(cmd.Context(), a, cmd, args, o) },
+		RunE: takingServerLogs(a, &o.judge, func(cmd *cobra.Command, args []string) error { return runPredictStart(cmd.Context(), a, cmd, args, o) }),
 	}
 	f := cmd.Flags()
 	addInputFlags(&o.input, f)
@@ -103,7 +103,7 @@ func runPredictStart(ctx context.Context, a *console.App, cmd *cobra.Command, ar
 		return err
 	}
 	defer s.close()
-	how := incident.StartOptions{StartOptions: broker.StartOptions{Version: broker.Version(o.kafka), NowMs: time.Now().UnixMilli()}, VersionGiven: cmd.Flags().Changed("kafka"), OneBroker: o.oneBroker}
+	how := incident.StartOptions{StartOptions: broker.StartOptions{Version: broker.Version(o.kafka), NowMs: time.Now().UnixMilli()}, VersionGiven: cmd.Flags().Changed("kafka"), OneBroker: o.oneBroker, ByServerLogs: true}
 	if o.clean || o.unclean {
 		how.Clean = &o.clean
 	}

@@ -64,7 +64,7 @@ func giveVerdict(a *console.App, cmd *cobra.Command, checkArgs cobra.PositionalA
 		if err := checkArgs(cmd, args); err != nil {
 			return err
 		}
-		return judging(a, &o.input, &o.judge, o, triageCase)(cmd, args)
+		return takingServerLogs(a, &o.judge, judging(a, &o.input, &o.judge, o, triageCase))(cmd, args)
 	}
 	addInputFlags(&o.input, cmd.Flags())
 	addManifestFlag(&o.input, cmd.Flags())

@@ -109,6 +109,7 @@ const (
 	SegmentOverlap                       Code = "segment-overlap"
 	SequenceGap                          Code = "sequence-gap"
 	SequenceRepeat                       Code = "sequence-repeat"
+	StartFailed                          Code = "start-failed"
 	StartUnsafe                          Code = "start-unsafe"
 	TimeIndexEmpty                       Code = "timeindex-empty"
 	TimeIndexFullOfZeros                 Code = "timeindex-full-of-zeros"

@@ -102,6 +102,7 @@ func (inc *Incident) Findings() []finding.Finding {
 	for _, x := range inc.FullDisks() {
 		out = append(out, x.Finding())
 	}
+	out = append(out, findings.FailedStarts(in, out)...)
 	out = append(out, findings.CheckInputs(in)...)
 	inc.Errors = append(inc.Errors, in.Errors...)
 	findings.BlameBadSectors(out, slices.Concat(inc.Case.Errors, inc.Errors))

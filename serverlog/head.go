@@ -11,8 +11,9 @@ import (
 
 // head is what stands before a message, and the message.
 type head struct {
-	timeMs int64 // -1 unknown
-	zoned  bool  // the time carries its own zone
+	timeMs int64  // -1 unknown
+	zoned  bool   // the time carries its own zone
+	level  string // such as ERROR; "" if the line has none
 	// context is the inside of Kafka's bracket before the text ("UnifiedLog
 	// partition=t-0, dir=/d"), "" without one.
 	context string
@@ -36,7 +37,9 @@ func parseHead(b []byte, zone *time.Location) (h head, ok bool) {
 		return parseJSON(b, zone)
 	}
 	front := b[:min(len(b), headBytes)]
-	at, found := levelIn(front)
+	at, level := levelIn(front)
+	h.level = level
+	found := level != ""
 	times := front
 	if found {
 		times = front[:at]
@@ -176,19 +179,19 @@ func isLogger(s string) bool {
 	return strings.HasPrefix(s, "kafka.") || strings.HasPrefix(s, "org.apache.kafka.") || s == "state.change.logger"
 }
 
-// levelIn finds the end of the first level word.
-func levelIn(b []byte) (end int, ok bool) {
+// levelIn finds the first level word, and its end.
+func levelIn(b []byte) (end int, level string) {
 	for i := 0; i < len(b); i++ {
 		if b[i] < 'A' || b[i] > 'Z' || i > 0 && isLetter(b[i-1]) {
 			continue
 		}
 		for _, l := range levels {
 			if e := i + len(l); bytes.HasPrefix(b[i:], l) && (e == len(b) || !isLetter(b[e])) {
-				return e, true
+				return e, string(l)
 			}
 		}
 	}
-	return 0, false
+	return 0, ""
 }
 
 func isLetter(c byte) bool { return c >= 'A' && c <= 'Z' || c >= 'a' && c <= 'z' }
@@ -316,6 +319,7 @@ func parseJSON(b []byte, zone *time.Location) (head, bool) {
 				h = inner
 			} else {
 				h.setMessage(string(text))
+				_, h.level = levelIn(slices.Concat(b[:at], rest[end:]))
 			}
 		}
 		if h.timeMs < 0 || zoned && !h.zoned {

@@ -49,6 +49,8 @@ type File struct {
 	// NewestFirst: the times fall throughout, as in the exports of log servers. Events are in
 	// the order in which they were written all the same, and so Backwards counts rises.
 	NewestFirst bool
+	// Binary is set if the first line has a zero byte, as the header of a record batch does.
+	Binary bool
 	// Err is the failed read that ended the reading, nil at the file's end.
 	Err error
 	// Long counts lines of which only the first 16 KiB were looked at.
@@ -60,6 +62,7 @@ type File struct {
 	ids     map[string]string // topic ids by topic, as the lines so far named them
 	// rises counts times after that of the line above; risesMs is the largest such step.
 	rises, risesMs int64
+	entries        entryReader
 
 	// Clusters are the cluster ids that the lines name, Versions the releases.
 	Clusters, Versions []string
@@ -104,6 +107,7 @@ func Read(ctx context.Context, name string, r io.Reader, opt Options) (*File, er
 			return f, fmt.Errorf("%s %w", name, f.Err)
 		}
 		f.Lines = l.n
+		f.Binary = f.Binary || l.n == 1 && bytes.IndexByte(l.bytes, 0) >= 0
 		if l.n%4096 == 0 && ctx.Err() != nil {
 			f.settle(opt)
 			return f, ctx.Err()
@@ -120,6 +124,7 @@ func Read(ctx context.Context, name string, r io.Reader, opt Options) (*File, er
 		if isNoSpace(l.bytes) {
 			f.takeDiskFull(&newest, l.n, &opt)
 		}
+		f.entries.take(&newest, &l, ok && h.level != "")
 		if !ok {
 			continue
 		}
@@ -235,6 +240,7 @@ func (f *File) settle(opt Options) {
 	if f.Backwards >= fewFalls && f.Backwards >= 10*f.rises {
 		f.NewestFirst = true
 		slices.Reverse(f.Events)
+		slices.Reverse(f.entries.list)
 		f.Backwards, f.BackwardsMs, f.rises, f.risesMs = f.rises, f.risesMs, f.Backwards, f.BackwardsMs
 	}
 	id, ok := f.Broker()

@@ -17,11 +17,15 @@ from collections.abc import Callable
 from contextlib import ExitStack
 from pathlib import Path
 
-from kafkalab import Cluster, random_id
+from kafkalab import HERE, Cluster, random_id
 
-FIRST_SEGMENT = f"{0:020}.log"
 METADATA = "__cluster_metadata-0"
 NOBODY = 65534
+
+
+class Node(Cluster):
+    def program(self, n: int) -> list[str]:
+        return [f"-Dlog4j.configuration=file:{HERE}/../live/log4j.properties", *super().program(n)]  # for Log4j 1, before Kafka 4
 
 
 class Start:
@@ -49,7 +53,7 @@ class Start:
         properties = self.dir.with_name("failing.properties")
         properties.write_text("".join(f"{key}={value}\n" for key, value in self.config.items()))
         with log.open("w") as out:
-            process = subprocess.Popen([*self.lab.java(), "-Xmx256m", "kafka.Kafka", str(properties)], stdout=out, stderr=out, user=self.user,
+            process = subprocess.Popen([*self.lab.java(), "-Xmx256m", *self.lab.program(1), str(properties)], stdout=out, stderr=out, user=self.user,
                                        preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_NOFILE, (self.open_files, self.open_files)))
         end = time.time() + 60
         while process.poll() is None and time.time() < end:
@@ -74,13 +78,6 @@ def denied(s: Start) -> None:
     for path in [s.dir, *s.dir.rglob("*")]:
         os.chown(path, 0 if "t-0" in path.parts else NOBODY, 0)
     s.user = NOBODY
-
-
-def metadata_flipped(s: Start) -> None:
-    segment = s.dir / METADATA / FIRST_SEGMENT
-    data = bytearray(segment.read_bytes())
-    data[len(data) // 2] ^= 0xFF
-    segment.write_bytes(data)
 
 
 def metadata_begins_late(s: Start) -> None:
@@ -124,7 +121,6 @@ FAILURES: dict[str, Callable[[Start], object]] = {
     "same-directory-id": lambda s: s.second_disk(s.lab.s["cluster"], own_directory_id(s)),
     "partition-twice": lambda s: shutil.copytree(s.dir / "t-0", s.second_disk(s.lab.s["cluster"], random_id()) / "t-0"),
     "quorum-state": lambda s: s.write(f"{METADATA}/quorum-state", ""),
-    "metadata-flipped": metadata_flipped,
     "metadata-begins-late": metadata_begins_late,
     "locked": locked,
     "port-taken": port_taken,
@@ -138,7 +134,7 @@ FAILURES: dict[str, Callable[[Start], object]] = {
 
 
 def record(libs: str, work: str, out: Path, port: int, names: list[str]) -> None:
-    lab = Cluster(work, libs, [1], port, config={"log.cleaner.backoff.ms": 500}, quiet=True)
+    lab = Node(work, libs, [1], port, config={"log.cleaner.backoff.ms": 500}, quiet=True)
     clean = Path(work, "clean")
     out.mkdir(parents=True, exist_ok=True)
     if not clean.exists():

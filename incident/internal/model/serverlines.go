@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"kafsck/check"
 	"kafsck/serverlog"
 )
 
@@ -18,8 +19,9 @@ func (l *LogLine) Source() string { return fmt.Sprintf("%s line %d", l.File, l.L
 
 // ServerLines holds the relevant lines of all server logs, grouped by the partition that they mention.
 type ServerLines struct {
-	ByPartition map[ClusterPartition][]LogLine
-	Others      map[*Cluster][]LogLine // lines that mention no partition
+	ByPartition  map[ClusterPartition][]LogLine
+	Others       map[*Cluster][]LogLine // lines that mention no partition
+	FailedStarts []check.FailedStart
 }
 
 type ClusterPartition struct {

@@ -29,6 +29,8 @@ type StartOptions struct {
 	AnyRelease bool
 	// OneBroker treats all log directories among the inputs as disks of one broker, whatever their meta.properties say.
 	OneBroker bool
+	// ByServerLogs doubts the start of a broker whose last one failed. It is not for files that have been repaired since.
+	ByServerLogs bool
 }
 
 // StartBrokers predicts the next start of every broker. The failed reads are in each Started.Errors; the
@@ -74,10 +76,25 @@ func StartBrokers(inc *model.Inputs, ctx context.Context, opt StartOptions) (*mo
 	for _, starter := range starters {
 		starter.MarkBlocked(out.Brokers)
 	}
+	if opt.ByServerLogs {
+		doubtFailedStarts(inc, out.Brokers)
+	}
 	slices.SortStableFunc(out.Brokers, func(a, b *model.BrokerStart) int {
 		return cmp.Or(cmp.Compare(a.Broker.ID, b.Broker.ID), cmp.Compare(a.Broker.Name, b.Broker.Name))
 	})
 	return out, nil
+}
+
+// doubtFailedStarts adds the failure in a broker's server log to a start that the files allow.
+func doubtFailedStarts(inc *model.Inputs, starts []*model.BrokerStart) {
+	for _, s := range starts {
+		for _, x := range inc.Lines.FailedStarts {
+			if allowed := !s.Stops() && s.Doubt == ""; allowed && (x.Broker == s.Broker.Name || x.Broker == "") {
+				s.DoubtFile = x.Source()
+				s.Doubt = x.Summary()
+			}
+		}
+	}
 }
 
 // Starts sets p.Starts, which says what the next start does to the records in each of the partition's directories.

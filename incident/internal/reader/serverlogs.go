@@ -17,6 +17,7 @@ import (
 // these brokers is an error.
 func indexServerLogs(inc *model.Inputs) {
 	inc.Lines = model.ServerLines{ByPartition: map[model.ClusterPartition][]model.LogLine{}, Others: map[*model.Cluster][]model.LogLine{}}
+	used := map[*model.Cluster][]*serverlog.File{}
 	for _, f := range inc.Options.ServerLogs {
 		if f.Err != nil {
 			inc.Errors = append(inc.Errors, logdir.PathError{Path: f.Name, Err: fmt.Errorf("server log: %w; the %d lines before the error were used", f.Err, f.Lines)})
@@ -36,6 +37,7 @@ func indexServerLogs(inc *model.Inputs) {
 			}
 			continue
 		}
+		used[cl] = append(used[cl], f)
 		names, known, about := topicNames(inc, cl), partitionNames(cl), 0
 		for _, e := range f.Events {
 			l := model.LogLine{Event: e, File: f.Name}
@@ -54,9 +56,12 @@ func indexServerLogs(inc *model.Inputs) {
 			}
 		}
 		describeLog(inc, f)
-		if about == 0 {
+		if about == 0 && serverlog.LastRun(f).Failure == nil {
 			noteLog(inc, f, fmt.Sprintf("was not useful: none of its %d lines is about a selected partition. Is it from another cluster or another time?", f.Lines))
 		}
+	}
+	for _, cl := range inc.Clusters {
+		inc.Lines.FailedStarts = append(inc.Lines.FailedStarts, failedStarts(cl, used[cl])...)
 	}
 	for _, list := range inc.Lines.ByPartition {
 		sortLines(list)
@@ -113,7 +118,8 @@ func clusterOf(inc *model.Inputs, f *serverlog.File) (*model.Cluster, string) {
 	if f.Lines == 0 {
 		return nil, "it is empty"
 	}
-	if len(f.Events) == 0 && len(f.Brokers) == 0 && f.Understood == 0 {
+	run := serverlog.LastRun(f)
+	if len(f.Events)+len(f.Brokers)+int(f.Understood) == 0 && !run.Begun {
 		return nil, "it has no Kafka broker messages about partitions"
 	}
 	if f.Told >= 0 {
@@ -123,7 +129,9 @@ func clusterOf(inc *model.Inputs, f *serverlog.File) (*model.Cluster, string) {
 	}
 	var candidates []*model.Cluster
 	for _, cl := range inc.Clusters {
-		if len(f.Clusters) == 0 || cl.ID == "" || slices.Contains(f.Clusters, cl.ID) {
+		// A broker that meets another cluster logs that cluster's id, and has its own only in the error.
+		named := slices.Contains(f.Clusters, cl.ID) || mentions(run, cl.ID)
+		if len(f.Clusters) == 0 || cl.ID == "" || named {
 			candidates = append(candidates, cl)
 		}
 	}

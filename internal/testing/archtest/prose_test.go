@@ -34,6 +34,7 @@ var mayReadProse = map[string]string{
 	"cmd/kafsck-restore/internal/cluster/client.go":      "a library's errors",
 	"repair/apply/copy.go":                               "the system's errors",
 	"serverlog":                                          "Kafka's server logs",
+	"check/message.go":                                   "the wordings of Kafka's messages",
 	"incident/internal/loss/truncations.go":              "Kafka's server logs",
 	"cmd/kafsck-restore/internal/clientconfig/stores.go": "PEM headers",
 	"internal/base/parse/number.go":                      "what the user typed",

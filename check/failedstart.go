@@ -1,0 +1,120 @@
+package check
+
+import (
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"kafsck/finding"
+	"kafsck/internal/base/words"
+	"kafsck/serverlog"
+)
+
+// FailedStart is how a broker's last start ended, with the cause if it failed. It did not fail if Failure is nil.
+type FailedStart struct {
+	serverlog.Run
+	Broker string // "" unknown
+	// Message is the row of the table for the cause, and Quote is the line of the log that matches it. Without a failure
+	// they describe the last known error, and Quote is empty if there is none.
+	Message Message
+	Quote   string
+
+	entry *serverlog.Entry
+}
+
+// LastStarts groups server logs by broker, and judges the last start of each. guess names the broker of a file that
+// shows none, or returns "".
+func LastStarts(files []*serverlog.File, guess func(*serverlog.File) string) (list []FailedStart) {
+	// The rotated files of a log share its name up to .log, so one that names its broker speaks for the others.
+	series := map[string][]*serverlog.File{}
+	for _, f := range files {
+		folder, name := filepath.Split(f.Name)
+		name, _, _ = strings.Cut(name, ".log")
+		key := fmt.Sprint(folder, name, f.Told)
+		series[key] = append(series[key], f)
+	}
+	byBroker := map[[2]string][]*serverlog.File{}
+	for _, key := range slices.Sorted(maps.Keys(series)) {
+		for _, f := range series[key] {
+			owner := [2]string{writerOf(f, series[key], guess)}
+			if owner[0] == "" {
+				owner[1] = key
+			}
+			byBroker[owner] = append(byBroker[owner], f)
+		}
+	}
+	for owner, own := range byBroker {
+		list = append(list, diagnose(owner[0], serverlog.LastRun(own...)))
+	}
+	slices.SortFunc(list, func(a, b FailedStart) int { return strings.Compare(a.Broker+" "+a.Source(), b.Broker+" "+b.Source()) })
+	return list
+}
+
+func writerOf(f *serverlog.File, series []*serverlog.File, guess func(*serverlog.File) string) string {
+	if f.Told >= 0 {
+		return fmt.Sprint(f.Told)
+	}
+	for _, o := range slices.Concat([]*serverlog.File{f}, series) {
+		if id, ok := o.Broker(); ok {
+			return fmt.Sprint(id)
+		}
+	}
+	return guess(f)
+}
+
+// diagnose prefers an error that names a cause to one that only says that the broker gives up.
+func diagnose(broker string, run serverlog.Run) FailedStart {
+	x := FailedStart{Run: run, Broker: broker, Message: unknownFailure, entry: run.Failure}
+	tables := [][]Message{causeMessages, effectMessages}
+	if run.Failure == nil {
+		tables = append(tables, runningMessages)
+	} else {
+		x.Quote = run.Failure.Lines[len(run.Failure.Lines)-1]
+	}
+	for _, table := range tables {
+		for i := range run.Errors {
+			e := &run.Errors[i]
+			if m, ok := matchMessage(table, strings.Join(slices.Concat(e.Lines, e.Frames), " ")); ok {
+				x.Message = m
+				x.Quote = m.quote(e.Lines)
+				x.entry = e
+				return x
+			}
+		}
+	}
+	return x
+}
+
+// Source names the file and the line of the quoted error.
+func (x FailedStart) Source() string {
+	if x.entry == nil {
+		return ""
+	}
+	return fmt.Sprintf("%s line %d", x.entry.File, x.entry.Line)
+}
+
+// Summary says how the start ended.
+func (x FailedStart) Summary() string {
+	if x.Failure == nil {
+		ended := words.If(x.Begun, "the log ends before the last start has finished; the broker is still starting, or was killed", "the log shows no start and no failure")
+		return words.If(x.Up, "the last start succeeded, but a log does not show whether the files are intact", ended) + words.Prefixed(". Its last known error: ", x.Quote)
+	}
+	what := words.If(x.WasUp, "Kafka stopped itself after its last start", "the last start failed")
+	if !x.Fatal {
+		what = "a log directory went offline since the last start"
+	}
+	if x.Failure.TimeMs >= 0 {
+		what += ", at " + words.Time(x.Failure.TimeMs)
+	}
+	return what + ": " + x.Quote
+}
+
+// Finding returns the finding about a failure.
+func (x FailedStart) Finding() finding.Finding {
+	f := raise(finding.StartFailed, damage, Subject{Broker: x.Broker}.At(x.entry.File), x.Summary(), says("%s", x.Message.Cause), says("see %s", x.Source()))
+	f.Next = x.Message.Do + " " + x.Message.Keep
+	f.Unrepairable = !slices.ContainsFunc(x.Message.Codes, func(c finding.Code) bool { return byCode[c].Plan > note })
+	return f
+}

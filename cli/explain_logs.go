@@ -1,0 +1,94 @@
+package cli
+
+import (
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"kafsck/check"
+	"kafsck/cli/internal/console"
+	"kafsck/cli/internal/explain"
+	"kafsck/cli/internal/input"
+	"kafsck/finding"
+	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/runbook"
+	"kafsck/internal/base/exit"
+	"kafsck/internal/base/steps"
+	"kafsck/internal/base/words"
+	"kafsck/logdir"
+	"kafsck/report"
+	"kafsck/serverlog"
+)
+
+// takingServerLogs lets a verb take server logs among its PATHs, as if --server-log named them. Without any other PATH,
+// it says how the last starts ended.
+func takingServerLogs(a *console.App, judge *judgeOptions, run func(*cobra.Command, []string) error) func(*cobra.Command, []string) error {
+	return func(cmd *cobra.Command, args []string) error {
+		var paths []string
+		for _, name := range args {
+			if !input.IsServerLog(cmd.Context(), a, name) {
+				paths = append(paths, name)
+			} else if err := cmd.Flags().Set("server-log", name); err != nil {
+				return err
+			}
+		}
+		if len(paths) > 0 {
+			return run(cmd, paths)
+		}
+		logs, err := judge.readServerLogs(cmd)
+		if err != nil {
+			return err
+		}
+		return finishError(cmd.Context(), explainLogs(a, cmd, logs))
+	}
+}
+
+// explainLogs answers from server logs alone. The answer is always incomplete, because no record was checked.
+func explainLogs(a *console.App, cmd *cobra.Command, logs []*serverlog.File) error {
+	a.Fail(exit.Incomplete)
+	for _, f := range logs {
+		if f.Err != nil {
+			a.Complain("%s: %v", f.Name, f.Err)
+		}
+	}
+	starts := check.LastStarts(logs, func(*serverlog.File) string { return "" })
+	var text narrate.Blocks
+	var failures []finding.Finding
+	var notes []logdir.Note
+	for _, x := range starts {
+		who := words.If(x.Broker == "", "", "broker "+x.Broker+": ")
+		if x.Failure != nil {
+			a.Fail(exit.Findings)
+			failures = append(failures, x.Finding())
+			text.Headline("FAILED", "%s", who+x.Summary())
+		} else {
+			notes = append(notes, logdir.Note{Kind: logdir.NoteServerLog, Paths: []string{}, Text: who + x.Summary()})
+			text.Headline("UNDETERMINED", "%s", who+x.Summary())
+		}
+		if x.Quote != "" {
+			text.Row(2, "where", "%s", x.Source())
+			explain.Advice(&text, x.Message)
+		}
+	}
+	next := runbook.AfterMessage(followUpCommand(cmd, []string{"LOGDIR..."})(""))
+	if a.Quiet {
+		return nil
+	}
+	if !a.JSON {
+		return writeAdvice(a, text, next)
+	}
+	j := a.JSONWriter("triage")
+	j.Notes(notes)
+	j.CaseFindings(&logdir.Case{}, failures)
+	for _, x := range slices.DeleteFunc(starts, func(x check.FailedStart) bool { return x.Quote == "" }) {
+		j.Line(explain.MessageOf(x.Message))
+	}
+	j.Steps(next)
+	j.Summary(&report.Scope{}, a.Bits, false)
+	return j.Err()
+}
+
+func writeAdvice(a *console.App, text narrate.Blocks, next steps.List) error {
+	text.Verbatim(next.Lines(true)...)
+	return writeTerms(a, text, false)
+}

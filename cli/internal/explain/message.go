@@ -1,0 +1,31 @@
+package explain
+
+import (
+	"kafsck/check"
+	"kafsck/finding"
+	"kafsck/internal/answer/narrate"
+	"kafsck/internal/base/words"
+)
+
+// Message is what one of Kafka's messages means.
+type Message struct {
+	Type  string         `json:"type"`
+	Says  string         `json:"says"`
+	Cause string         `json:"cause"`
+	Do    string         `json:"do"`
+	Keep  string         `json:"keep"`
+	Codes []finding.Code `json:"codes"`
+}
+
+// MessageOf returns the line of JSON for a row of the table.
+func MessageOf(m check.Message) Message {
+	return Message{Type: "message", Says: m.Says, Cause: m.Cause, Do: m.Do, Keep: m.Keep, Codes: m.Codes}
+}
+
+// Advice shows the cause of a message, and what to do about it.
+func Advice(b *narrate.Blocks, m check.Message) {
+	b.Row(2, "cause", "%s", m.Cause)
+	b.Row(2, "do", "%s", m.Do)
+	b.Row(2, "careful", "%s", m.Keep)
+	b.Row(2, "findings", "%s", words.Join(m.Codes, ", "))
+}
