@@ -1,6 +1,7 @@
 package checkpoint
 
 import (
+	"bytes"
 	"strconv"
 
 	"kafsck/internal/formats/properties"
@@ -34,6 +35,7 @@ type MetaProperties struct {
 // unchecked exceptions, and the reader (MetaPropertiesEnsemble.Loader) treats
 // them like an IOException: the log directory counts as failed.
 func ParseMetaProperties(b []byte) *MetaProperties {
+	b, _, _ = bytes.Cut(b, []byte(UnfinishedRepairNote))
 	m := &MetaProperties{}
 	type place struct {
 		line int
@@ -123,3 +125,7 @@ func countLines(b []byte) int {
 		}
 	}
 }
+
+// UnfinishedRepairNote begins the lines with which a repair in place keeps Kafka from starting. ParseMetaProperties
+// ignores them, so that the directory keeps its identity.
+const UnfinishedRepairNote = "\n# kafsck has not finished the repair of plan "

@@ -93,7 +93,7 @@ func (d *dying) Rename(from, to string) error {
 	if err := d.op(); err != nil {
 		return err
 	}
-	if _, err := os.Lstat(to); err == nil && filepath.Base(to) != journalName {
+	if _, err := os.Lstat(to); err == nil && filepath.Base(to) != journalName && filepath.Base(to) != metaName {
 		return fmt.Errorf("%s would be replaced", to)
 	}
 	return d.system.Rename(from, to)

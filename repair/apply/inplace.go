@@ -148,8 +148,14 @@ func (x *run) journals(written []*root) (list []*journal, err error) {
 
 // finishEarlierRun completes an interrupted run. If the earlier run had finished, it only confirms the result.
 func (x *run) finishEarlierRun(ctx context.Context, list []*journal) (*Done, error) {
-	complete := !slices.ContainsFunc(list, func(j *journal) bool { return j.State != stateDone })
-	began, err := forward.follow(x.sys, list, func() error { return cmp.Or(unchanged(ctx, list, words.If(complete, notAgain, goOn)), ctx.Err()) })
+	complete := allIn(list, stateDone)
+	shut := slices.ContainsFunc(list, (*journal).isShut)
+	began, err := forward.follow(x.sys, list, func() error {
+		if complete && shut { // nothing is left to move, and a node whose gate is open may have run
+			return nil
+		}
+		return cmp.Or(unchanged(ctx, list, words.If(complete, notAgain, goOn)), ctx.Err())
+	})
 	if _, refusal := errors.AsType[*Refused](err); err != nil && (began || !refusal) {
 		return nil, halfway(err, list[0].dir)
 	} else if err != nil {
@@ -159,7 +165,7 @@ func (x *run) finishEarlierRun(ctx context.Context, list []*journal) (*Done, err
 	if b, err := os.ReadFile(list[0].dir.file(reportName)); err == nil && json.Unmarshal(b, &earlier) == nil {
 		x.done.Carried, x.done.NotDone, x.done.Files, x.done.Dropped, x.done.Starts = earlier.Carried, earlier.NotDone, earlier.Files, earlier.Dropped, earlier.Starts
 	}
-	x.note("%s", words.If(complete, "this repair was already applied, and nothing has changed since", "an interrupted earlier run has now been completed"))
+	x.note("%s", words.If(complete && !shut, "this repair was already applied, and nothing has changed since", "an interrupted earlier run has now been completed"))
 	return &x.done, nil
 }
 

@@ -223,6 +223,9 @@ func (j *journal) waiting(file string) string {
 func (j *journal) logDir() string { return logDirOf(j.Root, j.Partition) }
 
 func (j *journal) inRoot(file string) string {
+	if file == metaName && j.metaIsAside() {
+		return j.asidePath()
+	}
 	if j.Partition {
 		_, rest, _ := strings.Cut(file, "/")
 		file = rest

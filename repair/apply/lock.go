@@ -20,8 +20,9 @@ func hasLockMark(name string) bool {
 	return err == nil && info.Size() == int64(len("kafsck repair in place\n"))
 }
 
-// gate keeps brokers out of the log directories while they change. The lock on .lock protects them while this process
-// lives. The folder logdir.UnfinishedRepair protects them until the repair is finished or undone.
+// gate keeps Kafka out of the log directories while they change. The lock on .lock protects them while this process
+// lives. The stand-in for meta.properties and the folder logdir.UnfinishedRepair protect them until the repair is
+// finished or undone.
 type gate struct {
 	sys      system
 	journals []*journal // the journals of roots that are, or lie in, a log directory
@@ -31,6 +32,12 @@ type gate struct {
 func (j *journal) lockPath() string { return filepath.Join(j.logDir(), lockName) }
 func (j *journal) markerPath() string {
 	return filepath.Join(j.logDir(), logdir.UnfinishedRepair+j.Plan)
+}
+
+// isShut reports whether some part of the gate is in place.
+func (j *journal) isShut() bool {
+	marked, _ := exists(j.markerPath())
+	return marked || j.metaIsAside()
 }
 
 // newGate takes the locks whose files exist. It changes nothing. The caller must release it, even after an error.
@@ -49,7 +56,7 @@ func newGate(sys system, list []*journal) (*gate, error) {
 				return g, err
 			}
 		}
-		if isLogDir, _ := exists(filepath.Join(j.logDir(), "meta.properties")); !j.Partition || isLogDir || info != nil {
+		if isLogDir, _ := exists(j.metaPath()); !j.Partition || isLogDir || info != nil || j.isShut() {
 			g.journals = append(g.journals, j)
 		}
 	}
@@ -67,10 +74,13 @@ func (g *gate) lock(j *journal) error {
 	return err
 }
 
-// shut creates the marker folder, and then .lock if it is missing. While the marker exists, a .lock that the journal
-// does not list therefore belongs to the repair.
+// shut places the stand-in, the marker folder, and then .lock if it is missing. While the marker exists, a .lock that the
+// journal does not list therefore belongs to the repair.
 func (g *gate) shut() error {
 	for _, j := range g.journals {
+		if err := j.placeStandIn(g.sys); err != nil {
+			return err
+		}
 		if err := makeInherited(g.sys, j.markerPath()); err != nil {
 			return err
 		}
@@ -106,6 +116,9 @@ func (g *gate) open() error {
 		if err := removeIfPresent(g.sys, j.markerPath()); err != nil {
 			return err
 		}
+		if err := j.restoreMeta(g.sys); err != nil {
+			return err
+		}
 		if err := g.sys.SyncDir(j.logDir()); err != nil {
 			return err
 		}
@@ -129,6 +142,8 @@ type direction struct {
 var (
 	forward  = direction{stateMove, stateDone, []string{forwardReserve}, (*journal).forward}
 	backward = direction{stateUndo, stateGone, []string{forwardReserve, undoReserve}, (*journal).backward}
+	// unbegun only opens the gate of a repair that has moved nothing.
+	unbegun = direction{after: stateReady}
 )
 
 // follow carries out the journals from wherever an earlier run stopped, unless check fails. began reports whether
@@ -151,10 +166,13 @@ func (d direction) follow(sys system, list []*journal, check func() error) (bega
 	for _, name := range d.reserves {
 		each(func(j *journal) error { return removeIfPresent(sys, j.dir.file(name)) })
 	}
-	each(func(j *journal) error { return j.enter(sys, d.during) })
-	if err == nil && len(open) > 0 {
+	if err != nil {
+		return false, err
+	}
+	if len(open) > 0 { // first, so that a node that starts in between finds a directory that needs no further step
 		err = g.shut()
 	}
+	each(func(j *journal) error { return j.enter(sys, d.during) })
 	each(func(j *journal) error { return d.step(j, sys) })
 	each(func(j *journal) error { return j.enter(sys, d.after) })
 	if err == nil {

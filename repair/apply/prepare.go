@@ -114,10 +114,10 @@ func (x *run) completeBackup(j *journal, record []byte) error {
 	return j.dir.sync(x.sys)
 }
 
-// folderSpace is enough for the marker, for some new folders, and for the entries of files that move between folders.
+// folderSpace is enough for the gate, for some new folders, and for the entries of files that move between folders.
 func folderSpace(folders, moves int) int64 {
 	const entriesInBlock = 32
-	return block * int64(2+folders+moves/entriesInBlock)
+	return block * int64(3+folders+moves/entriesInBlock)
 }
 
 // knownSum returns the SHA-256 of an input, or "".

@@ -25,7 +25,7 @@ type system interface {
 	// that.
 	Clone(from, to string) error
 	Link(from, to string) error
-	// Rename must not replace an existing path. Callers check that first.
+	// Rename must replace nothing but a journal or meta.properties. Callers check that first.
 	Rename(from, to string) error
 	Remove(path string) error
 	// CopyAttributes gives a file or folder the mode, owner and time of another one.

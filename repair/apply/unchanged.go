@@ -15,6 +15,7 @@ import (
 
 	"kafsck/internal/base/words"
 	"kafsck/logdir"
+	"kafsck/repair"
 )
 
 // The consequences that unchanged names in a refusal, one for each operation that calls it.
@@ -190,6 +191,7 @@ func differs(ctx context.Context, file string, size int64, sum string, modified 
 // rest checks everything else in the root.
 func (d *differences) rest(ctx context.Context) error {
 	j := d.j
+	j.forgetMetadataLog()
 	checked, stays := map[string]bool{}, map[string]*stay{}
 	for i := range j.Moves {
 		checked[j.Moves[i].File] = true
@@ -237,7 +239,7 @@ func (d *differences) rest(ctx context.Context) error {
 		_, isFolder := folders[name]
 		outside := j.Partial && filepath.Dir(p) == j.Root && !isFolder && !checked[name] && stays[name] == nil
 		switch {
-		case outside || logdir.IsRepairFile(name):
+		case outside, logdir.IsRepairFile(name), name == repair.MetadataDir && !isFolder:
 			if e.IsDir() {
 				return fs.SkipDir
 			}
@@ -260,7 +262,7 @@ func (d *differences) rest(ctx context.Context) error {
 			d.since = append(d.since, name+" is new")
 		case s != nil:
 			seen[name] = true
-			wrong, err := s.differs(ctx, p)
+			wrong, err := s.differs(ctx, j.inRoot(name))
 			if err != nil {
 				return err
 			}
@@ -287,6 +289,19 @@ func (d *differences) rest(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// forgetMetadataLog stops watching a metadata log that the repair leaves as it is. Raft writes to it before the log
+// manager of a node refuses the marker folder.
+func (j *journal) forgetMetadataLog() {
+	inside := func(name string) bool { return strings.HasPrefix(name+"/", repair.MetadataDir+"/") }
+	moved := slices.ContainsFunc(j.Moves, func(m move) bool { return inside(m.File) })
+	if moved || slices.ContainsFunc(j.Splices, func(s splicedSegment) bool { return inside(s.File) }) {
+		return
+	}
+	j.Folders = slices.DeleteFunc(j.Folders, inside)
+	j.Stays = slices.DeleteFunc(j.Stays, func(s stay) bool { return inside(s.File) })
+	j.Closed = slices.DeleteFunc(j.Closed, func(c repair.ClosedSegments) bool { return inside(c.Before) })
 }
 
 // differs describes how a file has changed, or returns "" if it has not. The broker's lock file is never opened,

@@ -171,7 +171,7 @@ func TestUndoAfterBroker(t *testing.T) {
 func TestBrokerRanOnHalfARepair(t *testing.T) {
 	t.Parallel()
 	c := newInPlaceCase(t)
-	for n := c.operations - 8; n < c.operations-2; n += 3 {
+	for n := c.operations - 9; n < c.operations-3; n += 3 {
 		root, p := c.fresh(t)
 		_, err := Run(t.Context(), p, Options{InPlace: true, sys: &dying{system: quick{}, left: n, fail: errKilled}})
 		if err == nil || !strings.Contains(err.Error(), "incomplete") {

@@ -89,7 +89,11 @@ func prepared(first *journal, list []*journal) bool {
 
 // revert restores the roots.
 func (u *Undone) revert(ctx context.Context, sys system, list []*journal) error {
-	complete := !slices.ContainsFunc(list, func(j *journal) bool { return j.State != stateDone })
+	if allIn(list, stateReady) {
+		_, err := unbegun.follow(sys, list, ctx.Err)
+		return err
+	}
+	complete := allIn(list, stateDone)
 	began, err := backward.follow(sys, list, func() error {
 		for _, j := range list {
 			u.Roots = append(u.Roots, j.Root)
@@ -103,6 +107,10 @@ func (u *Undone) revert(ctx context.Context, sys system, list []*journal) error 
 		return err
 	}
 	return undoHalfway(err, list[0].dir)
+}
+
+func allIn(list []*journal, s state) bool {
+	return !slices.ContainsFunc(list, func(j *journal) bool { return j.State != s })
 }
 
 // dropUnjournalled removes a backup that has no journal, because a run was stopped at its first or last step.

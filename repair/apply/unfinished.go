@@ -44,7 +44,7 @@ func FindUnfinished(c *logdir.Case) (list []Unfinished) {
 // unfinishedIn returns what the journals of a log directory show, or nil.
 func unfinishedIn(logDir string) *Unfinished {
 	for _, b := range backupsAround(logDir) {
-		marked, _ := exists(filepath.Join(logDir, logdir.UnfinishedRepair+b.plan()))
+		marked := (&journal{Root: logDir, Plan: b.plan()}).isShut()
 		if s, _ := b.state(); !marked && s == stateDone {
 			continue // without reading its journal
 		}
