@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 	"syscall"
 )
@@ -81,7 +82,14 @@ func (d *dirFS) openRegular(root *os.Root, relative, name string, listed bool) (
 		f.Close()
 		return nil, pathError("open", name, err)
 	}
-	return &osFile{f: f, name: name, root: d.root.Name()}, nil
+	o := &osFile{f: f, name: name, root: d.root.Name()}
+	// Only indexes are asked for holes, so that a file system's wrong answer can never hide a record.
+	if strings.HasSuffix(name, "index") && info.Size() > sectorBytes {
+		if hole := FirstHole(f); hole < info.Size() && Holes(f)(hole) >= info.Size() {
+			o.hole = Range{hole, info.Size()}
+		}
+	}
+	return o, nil
 }
 
 // ReadDir needs one open, the directory reads, and one stat call per entry. Inside an os.Root,
@@ -145,6 +153,7 @@ func (d *dirFS) Readlink(name string) (string, error) {
 type osFile struct {
 	f          *os.File
 	root, name string
+	hole       Range // the unused end of a preallocated index, which is never read
 	// uncachedFrom is the size from which reads bypass the page cache, or 0.
 	uncachedFrom int
 	direct       sync.RWMutex // O_DIRECT is set on the descriptor, so such a read must not overlap another

@@ -18,19 +18,11 @@ import (
 // data follow. Given any other position, or if the system cannot say, it returns the position
 // itself. It uses lseek, which does not affect ReadAt.
 func Holes(f io.ReaderAt) func(pos int64) (end int64) {
-	c, ok := f.(syscall.Conn)
-	if !ok {
-		return nil
-	}
-	raw, err := c.SyscallConn()
-	if err != nil {
+	if _, ok := f.(syscall.Conn); !ok {
 		return nil
 	}
 	return func(pos int64) int64 {
-		data, err := pos, error(nil)
-		if e := raw.Control(func(fd uintptr) { data, err = unix.Seek(int(fd), pos, unix.SEEK_DATA) }); e != nil {
-			return pos
-		}
+		data, err := seek(f, pos, unix.SEEK_DATA)
 		switch {
 		case errors.Is(err, unix.ENXIO):
 			return math.MaxInt64
@@ -39,4 +31,25 @@ func Holes(f io.ReaderAt) func(pos int64) (end int64) {
 		}
 		return max(data, pos)
 	}
+}
+
+// FirstHole returns where the first hole of a file begins. It is at least the size if no hole is known.
+func FirstHole(f io.ReaderAt) int64 {
+	hole, err := seek(f, 0, unix.SEEK_HOLE)
+	if err != nil {
+		return math.MaxInt64
+	}
+	return hole
+}
+
+func seek(f io.ReaderAt, pos int64, whence int) (to int64, seekErr error) {
+	c, ok := f.(syscall.Conn)
+	if !ok {
+		return 0, errors.ErrUnsupported
+	}
+	raw, err := c.SyscallConn()
+	if err == nil {
+		err = raw.Control(func(fd uintptr) { to, seekErr = unix.Seek(int(fd), pos, whence) })
+	}
+	return to, errors.Join(err, seekErr)
 }

@@ -102,6 +102,13 @@ func (o *osFile) read(p []byte, pos int64, bypassCache bool) (int, error) {
 			return 0, err
 		}
 	}
+	if h := o.hole; pos < h.From {
+		p = p[:min(int64(len(p)), h.From-pos)]
+	} else if pos < h.To {
+		p = p[:min(int64(len(p)), h.To-pos)]
+		clear(p)
+		return len(p), nil
+	}
 	if bypassCache {
 		if n, err := o.readDirect(p, pos); err == nil || err == io.EOF || isMediaError(err) {
 			return n, err
