@@ -163,8 +163,13 @@ func (u *Unsound) Error() string {
 // SoundRuns is [Runs] for logs from which a file is to be built: each frame is an intact batch or message, or an
 // *Unsound ends the iteration.
 func SoundRuns(ctx context.Context, r io.ReaderAt, size int64, each func(run *Run) error) error {
+	return SoundRunsFrom(ctx, r, 0, size, each)
+}
+
+// SoundRunsFrom is [SoundRuns] from the batch at a position on.
+func SoundRunsFrom(ctx context.Context, r io.ReaderAt, from, size int64, each func(run *Run) error) error {
 	n := 0
-	for run, err := range Runs(r, size, ScanOptions{}) {
+	for run, err := range Runs(r, size, ScanOptions{From: from}) {
 		if err != nil {
 			return err
 		}

@@ -43,7 +43,7 @@ func (l *layout) cost() (c repair.Cost) {
 		c.ReadBytes, free[t.root] = c.ReadBytes+read, free[t.root]+space+2*block
 		for _, name := range t.edit.Logs {
 			if log := l.target(t.root, name); log != nil && !sources[log] {
-				sources[log], c.ReadBytes = true, c.ReadBytes+max(log.size, 0)
+				sources[log], c.ReadBytes = true, c.ReadBytes+max(log.size-t.edit.KeepBelow, 0)
 			}
 		}
 	}

@@ -2,6 +2,7 @@ package apply
 
 import (
 	"fmt"
+	"io/fs"
 
 	"kafsck/repair"
 )
@@ -22,6 +23,9 @@ type lostManifest struct {
 
 func (d *drop) told() repair.Dropped {
 	t := repair.Dropped{Root: d.root.Path, File: d.file, From: d.from, To: d.to, Kept: d.kept(), SHA256: d.sum}
+	if info := d.root.infos[d.file]; info != nil && d.to == info.Size() {
+		t.HoleBytes = min(holeBytes(info), d.to-d.from)
+	}
 	if d.action != nil {
 		t.Action = d.action.ID
 	}
@@ -29,6 +33,15 @@ func (d *drop) told() repair.Dropped {
 		t.FromOffset, t.ToOffset, t.Epoch, t.Why = k.From, k.To, k.Epoch, k.Why
 	}
 	return t
+}
+
+// holeBytes returns how much of a file occupies no disk space. info may be nil.
+func holeBytes(info fs.FileInfo) int64 {
+	if info == nil {
+		return 0
+	}
+	allocated, _ := mayOverwrite(info)
+	return max(info.Size()-allocated, 0)
 }
 
 // count adds a file to one of the counters of the record.
@@ -48,7 +61,7 @@ func (x *run) countBytes() {
 		if t.splice != nil {
 			x.done.Files.Bytes += t.splice.New
 		} else if !x.stays(t) {
-			x.done.Files.Bytes += t.size
+			x.done.Files.Bytes += t.size - holeBytes(t.root.infos[t.from])
 		}
 	}
 }

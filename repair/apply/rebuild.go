@@ -13,6 +13,7 @@ import (
 	"strconv"
 	"strings"
 
+	"kafsck/internal/base/words"
 	"kafsck/internal/files/rofs"
 	"kafsck/repair"
 	"kafsck/replica"
@@ -77,7 +78,11 @@ func (x *run) rebuildAll(ctx context.Context) error {
 			tasks = append(tasks, func() error { return x.rebuildDir(ctx, byDir[dir]) })
 		}
 	}
-	return parallel(tasks)
+	err := parallel(tasks)
+	if skipped := x.skipped.Load(); skipped > 0 {
+		x.note("%s of active segments stayed as they were and were not read, so damage there would go unseen. The broker reads them when it starts", words.Bytes(skipped))
+	}
+	return err
 }
 
 // derived is an index or a snapshot that is being built.
@@ -217,7 +222,7 @@ func (x *run) feed(ctx context.Context, group []*derived) error {
 	}
 	defer log.Close()
 	hungry, source, last := slices.Clone(group), x.l.target(first.root, name), int64(math.MinInt64)
-	err = segment.SoundRuns(ctx, log, size, func(run *segment.Run) (failed error) {
+	err = segment.SoundRunsFrom(ctx, log, x.keepEntries(group, log), size, func(run *segment.Run) (failed error) {
 		for i := 0; i < len(run.Sound) && source.edit != nil; i++ {
 			b := &run.Sound[i]
 			if b.Header.BaseOffset <= last {
@@ -241,6 +246,41 @@ func (x *run) feed(ctx context.Context, group []*derived) error {
 		return nil
 	}
 	return unbuilt(first.target, name, err)
+}
+
+// keepEntries starts the indexes of a log with their old entries, as far as the plan allows, and returns the position
+// from which the log must be read. If an old file cannot be read, that is 0.
+func (x *run) keepEntries(group []*derived, log io.ReaderAt) int64 {
+	below := int64(math.MaxInt64)
+	for _, d := range group {
+		if below = min(below, d.edit.KeepBelow); d.index == nil || below <= 0 {
+			return 0
+		}
+	}
+	r := group[0].root
+	stem := strings.TrimSuffix(group[0].nextLog(), ".log")
+	var old []*io.SectionReader
+	for _, name := range []string{stem + ".index", stem + ".timeindex", stem + ".log"} {
+		if r.inputs[name] == nil {
+			return 0
+		}
+		f, err := r.open(name)
+		if err != nil {
+			return 0
+		}
+		defer f.Close()
+		old = append(old, io.NewSectionReader(f, 0, r.inputs[name].Size))
+		if name == stem+".log" { // a power cut can leave a hole before the last batch
+			below = min(below, rofs.FirstHole(f))
+		}
+	}
+	base, _ := baseOf(stem)
+	start := segment.ReadIndexStart(log, old[0], old[1], base, below)
+	for _, d := range group {
+		d.index.Keep(start)
+	}
+	x.skipped.Add(start.Position)
+	return start.Position
 }
 
 // add returns io.EOF once the file needs no further batch.

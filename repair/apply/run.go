@@ -106,6 +106,7 @@ type run struct {
 	closers []rofs.FS
 	done    Done
 	noClone atomic.Bool
+	skipped atomic.Int64 // bytes of logs whose index entries were kept
 
 	mu      sync.Mutex
 	unread  map[at][]logdir.UnreadRange // the ranges that verification did not read

@@ -11,4 +11,4 @@ func lockFile(path string) (release func(), err error) { return func() {}, nil }
 
 func hasRoomBeside(around, dir string) bool { return true }
 
-func mayOverwrite(info fs.FileInfo) (allocated int64, ok bool) { return 0, false }
+func mayOverwrite(info fs.FileInfo) (allocated int64, ok bool) { return info.Size(), false }

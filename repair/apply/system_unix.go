@@ -55,7 +55,7 @@ func hasRoomBeside(around, dir string) bool {
 func mayOverwrite(info fs.FileInfo) (allocated int64, ok bool) {
 	st, ok := info.Sys().(*syscall.Stat_t)
 	if !ok {
-		return 0, false
+		return info.Size(), false
 	}
 	user := os.Geteuid()
 	return st.Blocks * 512, st.Nlink == 1 && (user == 0 || user == int(st.Uid) && info.Mode()&0o200 != 0)

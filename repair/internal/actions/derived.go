@@ -62,6 +62,9 @@ func (w *dirPlanner) addDerivedEdits(edit *logedit.Result) {
 	if at, ok := w.line(plan.CleanerOffsets); ok && at > max(cleanFrom, edit.Reclean) && w.copy.State == replica.Live {
 		w.setLine(a, plan.CleanerOffsets, cleanFrom)
 	}
+	if active := w.log.Segments[len(w.log.Segments)-1].BaseOffset; w.skipIntactStart(edit, active) {
+		firstChanged = min(firstChanged, active)
+	}
 	w.lowerCheckpoints(a, firstChanged, lastBase)
 }
 

@@ -64,6 +64,8 @@ type Dropped struct {
 	ToOffset   *int64 `json:"toOffset,omitempty"`
 	Epoch      *int32 `json:"epoch,omitempty"`
 	Why        string `json:"why,omitempty"`
+	// HoleBytes is how many of the bytes occupy no disk space, such as the zeros of a preallocated index.
+	HoleBytes int64 `json:"holeBytes,omitempty"`
 }
 
 // DoneStart describes what one broker finds when it starts on the result.

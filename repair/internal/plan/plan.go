@@ -229,6 +229,8 @@ type Edit struct {
 	Batches  []NewBatch  `json:"batches,omitempty"` // Generate
 	// Stamp changes the header of every batch of a Compose edit. Only an adopt action may have it.
 	Stamp *Stamp `json:"stamp,omitempty"`
+	// KeepBelow is a position of the log below which a rebuilt index may keep its entries, without reading the log.
+	KeepBelow int64 `json:"keepBelow,omitempty"`
 }
 
 // Stamp makes the batches of an old topic acceptable in a new one. Their records stay as they are.

@@ -200,7 +200,7 @@ func (v *validator) checkActions() error {
 }
 
 // opFields lists the optional fields of Edit that each op may have.
-var opFields = map[Op][]string{Compose: {"pieces", "stamp"}, Write: {"text"}, Rebuild: {"logs", "snapshot", "interval"},
+var opFields = map[Op][]string{Compose: {"pieces", "stamp"}, Write: {"text"}, Rebuild: {"logs", "snapshot", "interval", "keepBelow"},
 	Remove: {}, Rename: {"to"}, Line: {"line"}, Keep: {"pieces", "kept"}, Generate: {"batches"}, WriteMetadata: {}}
 
 // checkEdit returns what is wrong with an edit, or "".
@@ -208,8 +208,8 @@ func (v *validator) checkEdit(a *Action, e *Edit) string {
 	if opFields[e.Op] == nil {
 		return fmt.Sprintf("unknown op %q", e.Op)
 	}
-	present := []bool{e.To != "", e.Pieces != nil, e.Text != nil, e.Logs != nil, e.Snapshot != "", e.Interval != 0, e.Line != nil, e.Kept != nil, e.Batches != nil, e.Stamp != nil}
-	for i, name := range []string{"to", "pieces", "text", "logs", "snapshot", "interval", "line", "kept", "batches", "stamp"} {
+	present := []bool{e.To != "", e.Pieces != nil, e.Text != nil, e.Logs != nil, e.Snapshot != "", e.Interval != 0, e.Line != nil, e.Kept != nil, e.Batches != nil, e.Stamp != nil, e.KeepBelow != 0}
+	for i, name := range []string{"to", "pieces", "text", "logs", "snapshot", "interval", "line", "kept", "batches", "stamp", "keepBelow"} {
 		if present[i] && !slices.Contains(opFields[e.Op], name) {
 			return fmt.Sprintf("%s has no field %q", e.Op, name)
 		}

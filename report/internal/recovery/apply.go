@@ -144,7 +144,7 @@ func (t *Applied) dropped(limit int) []string {
 	}
 	var bytes int64
 	for _, x := range d.Dropped {
-		bytes += x.To - x.From
+		bytes += x.To - x.From - x.HoleBytes
 	}
 	where := path.Join(d.Out, "lost+found")
 	if d.Out == "" {
@@ -170,9 +170,9 @@ func bytesOf(x *repair.Dropped) string {
 	case x.To == x.From:
 		return "empty"
 	case x.From == 0:
-		return fmt.Sprintf("%s bytes", words.Comma(x.To))
+		return fmt.Sprintf("%s bytes", words.Comma(x.To-x.HoleBytes))
 	}
-	return fmt.Sprintf("%s bytes from position %d", words.Comma(x.To-x.From), x.From)
+	return fmt.Sprintf("%s bytes from position %d", words.Comma(x.To-x.From-x.HoleBytes), x.From)
 }
 
 // Steps returns what remains to be done.
