@@ -220,7 +220,7 @@ func (b backup) remove(sys system) error {
 		return err
 	}
 	if !b.flat() {
-		if err := removeIfPresent(sys, string(b)); err != nil {
+		if err := removeIfPresent(sys, string(b)); err != nil && !errors.Is(err, fs.ErrPermission) { // root may have made it where this user cannot write
 			return err
 		}
 	}

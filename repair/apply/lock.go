@@ -90,15 +90,11 @@ func (g *gate) shut() error {
 		if g.locks[j.lockPath()] != nil {
 			continue
 		}
-		around, err := os.Stat(j.logDir())
-		if err != nil {
-			return err
-		}
 		if err := createEmpty(g.sys, j.lockPath()); err != nil {
 			return err
 		}
 		j.ownsLock = true
-		if err := errors.Join(g.sys.CopyAttributes(j.lockPath(), inheritedFrom(around, false)), g.lock(j)); err != nil {
+		if err := errors.Join(inherit(g.sys, j.lockPath(), false), g.lock(j)); err != nil {
 			return err
 		}
 	}

@@ -119,12 +119,36 @@ func inheritedFrom(around fs.FileInfo, isDir bool) fs.FileInfo {
 
 // makeInherited makes a folder, unless it exists, and gives it the owner and mode of the folder around it.
 func makeInherited(sys system, dir string) error {
-	around, err := os.Stat(filepath.Dir(dir))
-	if err != nil {
-		return err
-	}
 	if err := sys.Mkdir(dir); err != nil && !errors.Is(err, fs.ErrExist) {
 		return err
 	}
-	return sys.CopyAttributes(dir, inheritedFrom(around, true))
+	return inherit(sys, dir, true)
+}
+
+func inherit(sys system, path string, isDir bool) error {
+	around, err := os.Stat(filepath.Dir(path))
+	if err != nil {
+		return err
+	}
+	return sys.CopyAttributes(path, inheritedFrom(around, isDir))
+}
+
+// protect gives the folder of a backup the owner of its log directory, and only the permissions that this directory and
+// the folders of all originals grant.
+func (x *run) protect(r *root, j *journal) error {
+	info, err := os.Stat(j.logDir())
+	if err != nil || r.backup.flat() {
+		return err
+	}
+	mode := info.Mode()
+	for _, d := range x.l.drops {
+		if folder := d.root.infos[parent(d.file)]; d.root == r && folder != nil {
+			mode &= folder.Mode() | ^fs.FileMode(0o077)
+		}
+	}
+	return x.setAccess(string(r.backup), j.logDir(), inherited{info, mode})
+}
+
+func (x *run) setAccess(path, place string, as fs.FileInfo) error {
+	return errors.Join(x.sys.CopyAccess(path, place, as.IsDir()), x.sys.CopyAttributes(path, as))
 }

@@ -57,6 +57,7 @@ func WritePatches(ctx context.Context, p *repair.Plan, opt Options) (*Patched, e
 		return nil, err
 	}
 	defer dir.Discard()
+	dir.Private = true
 	carried, written := editable(p), &Patched{NotDone: l.left}
 	carried.Actions = slices.DeleteFunc(carried.Actions, func(a repair.Action) bool { return !a.Carried() })
 	for _, patch := range carried.Patches() {

@@ -77,6 +77,9 @@ func (x *run) beginBackup(r *root, written []*root) (*journal, error) {
 	if err := makeParents(x.sys, r.backup.file(journalName)); err != nil {
 		return nil, err
 	}
+	if err := x.protect(r, j); err != nil {
+		return nil, err
+	}
 	return j, j.write(x.sys)
 }
 
@@ -173,6 +176,9 @@ func (x *run) listChanges(r *root, j *journal) error {
 			continue
 		}
 		info, err := os.Lstat(x.staged(t))
+		if err == nil && t.sum != "" { // without a hash, it is a link to an original
+			err = x.setAccess(x.staged(t), j.inRoot(t.file), info)
+		}
 		if err != nil {
 			return err
 		}

@@ -279,7 +279,7 @@ func (x *run) fill(ctx context.Context, out string) error {
 	if err := x.writeLists(); err != nil {
 		return err
 	}
-	if err := x.copyFolderAttributes(); err != nil {
+	if err := cmp.Or(x.copyFolderAttributes(x.stage), x.copyFolderAttributes(filepath.Join(x.stage, lostFound))); err != nil {
 		return err
 	}
 	if err := syncTree(x.sys, x.stage); err != nil {
@@ -344,14 +344,15 @@ func (l *layout) removes(r *root, dir string) bool {
 	return false
 }
 
-func (x *run) copyFolderAttributes() error {
+// copyFolderAttributes gives the folders below top the owner and mode that they have in the inputs.
+func (x *run) copyFolderAttributes(top string) error {
 	for _, r := range x.l.roots {
 		if !r.written {
 			continue
 		}
 		for _, dir := range append([]string{"."}, r.folders...) {
 			info := r.infos[dir]
-			at := filepath.Join(x.stage, filepath.FromSlash(path.Join(r.Name, dir)))
+			at := filepath.Join(top, filepath.FromSlash(path.Join(r.Name, dir)))
 			if there, err := exists(at); info == nil || err != nil || !there || at == x.stage {
 				if err != nil {
 					return err

@@ -30,6 +30,9 @@ type system interface {
 	Remove(path string) error
 	// CopyAttributes gives a file or folder the mode, owner and time of another one.
 	CopyAttributes(path string, as fs.FileInfo) error
+	// CopyAccess gives a file or folder the ACL and the security label of the one at place. Failing that, a file gets
+	// what it would inherit there. That may change its mode.
+	CopyAccess(path, place string, isDir bool) error
 	// SyncFile and SyncDir make contents and names durable. SyncAll may flush the entire file system that holds path,
 	// which leaves the individual calls nothing to do.
 	SyncFile(path string) error
@@ -126,7 +129,7 @@ func (disk) SyncDir(path string) error {
 	return nil
 }
 
-// makeParents creates the parent folders of a file.
+// makeParents creates the parent folders of a file, each with the owner and mode of the folder around it.
 func makeParents(sys system, path string) error {
 	dir := filepath.Dir(path)
 	if there, err := exists(dir); err != nil || there {
@@ -135,7 +138,7 @@ func makeParents(sys system, path string) error {
 	if err := makeParents(sys, dir); err != nil {
 		return err
 	}
-	return sys.Mkdir(dir)
+	return makeInherited(sys, dir)
 }
 
 // removeAll removes what this package has made, operation by operation.
@@ -161,14 +164,14 @@ func removeAll(sys system, path string) error {
 	return sys.Remove(path)
 }
 
-// writeFile writes a small file that must not exist, and flushes it.
+// writeFile writes a small file that must not exist, with the owner and mode of its folder, and flushes it.
 func writeFile(sys system, path string, content []byte) error {
 	f, err := sys.Create(path)
 	if err != nil {
 		return err
 	}
 	_, err = f.Write(content)
-	if err := cmp.Or(err, f.Close()); err != nil {
+	if err := cmp.Or(err, f.Close(), inherit(sys, path, false)); err != nil {
 		return err
 	}
 	return sys.SyncFile(path)

@@ -45,8 +45,16 @@ func (disk) SyncAll(path string) error {
 	return nil
 }
 
-// isMountPoint also finds a bind mount, which has the device of its parent but allows no rename across it.
-func isMountPoint(dir string) bool {
+// confinesRenames reports whether no file can be renamed into a folder from outside, although its parent has the same
+// device. That holds for a bind mount and for a directory quota.
+func confinesRenames(dir string) bool {
+	const inheritsProject = 0x20000000 // FS_PROJINHERIT_FL
+	if f, err := os.Open(dir); err == nil {
+		defer f.Close()
+		if flags, _ := unix.IoctlGetUint32(int(f.Fd()), unix.FS_IOC_GETFLAGS); flags&inheritsProject != 0 {
+			return true
+		}
+	}
 	var st unix.Statx_t
 	return unix.Statx(unix.AT_FDCWD, dir, 0, 0, &st) == nil && st.Attributes&unix.STATX_ATTR_MOUNT_ROOT != 0
 }

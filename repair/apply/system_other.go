@@ -8,5 +8,8 @@ func (disk) Clone(from, to string) error { return errNoClone }
 // SyncAll leaves the work to SyncFile and SyncDir.
 func (disk) SyncAll(path string) error { return nil }
 
-// isMountPoint returns false on this platform, so callers rely on comparing devices.
-func isMountPoint(dir string) bool { return false }
+// CopyAccess is not supported on this platform.
+func (disk) CopyAccess(path, place string, isDir bool) error { return nil }
+
+// confinesRenames returns false on this platform, so callers rely on comparing devices.
+func confinesRenames(dir string) bool { return false }

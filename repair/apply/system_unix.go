@@ -47,7 +47,7 @@ func lockFile(path string) (release func(), err error) {
 // hasRoomBeside reports whether this user can make a folder in around, and move files of dir into it.
 func hasRoomBeside(around, dir string) bool {
 	var a, b unix.Stat_t
-	return unix.Stat(around, &a) == nil && unix.Stat(dir, &b) == nil && a.Dev == b.Dev && unix.Access(around, unix.W_OK) == nil && !isMountPoint(dir)
+	return unix.Stat(around, &a) == nil && unix.Stat(dir, &b) == nil && a.Dev == b.Dev && unix.Access(around, unix.W_OK) == nil && !confinesRenames(dir)
 }
 
 // mayOverwrite reports whether a file can be changed in place, and how much space it occupies. A file with a second

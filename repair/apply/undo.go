@@ -103,6 +103,9 @@ func (u *Undone) revert(ctx context.Context, sys system, list []*journal) error 
 		}
 		return cmp.Or(unchanged(ctx, list, goBack), ctx.Err())
 	})
+	if !began && errors.Is(err, fs.ErrPermission) {
+		return fmt.Errorf("%w. Repeat the command as the user who applied the repair; nothing was changed", err)
+	}
 	if _, refusal := errors.AsType[*Refused](err); err == nil || !began && (refusal || complete) {
 		return err
 	}

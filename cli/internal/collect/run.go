@@ -48,6 +48,9 @@ func Run(ctx context.Context, a *console.App, paths []string, out string, opt Op
 			return err
 		}
 		defer f.Close()
+		if header.WithRecords {
+			_ = f.Chmod(0o600) // some file systems have no modes
+		}
 		if err := x.resume(a, f, header); err != nil {
 			return err
 		}

@@ -49,10 +49,12 @@ func (t *Target) Open(name string, inputs []string) error {
 	}
 	var err error
 	if info, e := os.Stat(name); strings.HasSuffix(name, string(os.PathSeparator)) || e == nil && info.IsDir() {
-		t.dir, err = console.CreateDir(name, inputs)
+		if t.dir, err = console.CreateDir(name, inputs); err == nil {
+			t.dir.Private = true
+		}
 		t.taken = map[string]bool{}
-	} else {
-		t.file, err = console.CreateFile(name, inputs)
+	} else if t.file, err = console.CreateFile(name, inputs); err == nil {
+		t.file.Private = true
 	}
 	return err
 }

@@ -15,6 +15,9 @@ import (
 // Dir is a directory that is being written. Write files into it, then call Commit. Calling Discard
 // instead removes everything that was written.
 type Dir struct {
+	// Private keeps the files that are written from now on from all other users.
+	Private bool
+
 	path   string // the target
 	stage  string // the temporary directory in which files are written
 	into   bool   // the target is an existing empty directory, and stage is inside it
@@ -83,7 +86,7 @@ func (d *Dir) WriteFile(name string, r io.Reader, modTime time.Time) error {
 		return err
 	}
 	local := filepath.FromSlash(name)
-	f, err := d.root.OpenFile(local, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
+	f, err := d.root.OpenFile(local, os.O_WRONLY|os.O_CREATE|os.O_EXCL, modeOf(d.Private))
 	if err != nil {
 		return err
 	}

@@ -25,7 +25,7 @@ func (d *Dir) Create(name string) (*DirFile, error) {
 	if err := d.makeFolder(path.Dir(name)); err != nil {
 		return nil, err
 	}
-	f, err := d.root.OpenFile(filepath.FromSlash(name), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
+	f, err := d.root.OpenFile(filepath.FromSlash(name), os.O_WRONLY|os.O_CREATE|os.O_EXCL, modeOf(d.Private))
 	if err != nil {
 		return nil, err
 	}

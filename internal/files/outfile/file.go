@@ -20,6 +20,9 @@ const bufferSize = 256 << 10
 // File is a file that is being written. Write to it, then call Commit. Calling Discard instead
 // removes what was written. If a write fails, Commit returns that error too.
 type File struct {
+	// Private keeps the file from all other users, as a file with records must be.
+	Private bool
+
 	path string // the target
 	tmp  *os.File
 	w    *bufio.Writer
@@ -57,7 +60,7 @@ func (f *File) Commit() error {
 	if err := f.w.Flush(); err != nil {
 		return err
 	}
-	if err := f.tmp.Chmod(0o644); err != nil { // CreateTemp used 0600, which is too strict for a result
+	if err := f.tmp.Chmod(modeOf(f.Private)); err != nil {
 		return err
 	}
 	if err := f.tmp.Sync(); err != nil {
@@ -70,6 +73,13 @@ func (f *File) Commit() error {
 		return err
 	}
 	return syncDir(filepath.Dir(f.path))
+}
+
+func modeOf(private bool) fs.FileMode {
+	if private {
+		return 0o600
+	}
+	return 0o644
 }
 
 // Discard abandons the file and removes it. After Commit it does nothing.
