@@ -90,15 +90,15 @@ func runRepairApply(ctx context.Context, a *console.App, cmd *cobra.Command, arg
 		defer patch.Close()
 		return applyPatch(ctx, a, cmd, patch, args, o)
 	}
-	switch {
-	case len(args) > 1 && err == nil:
-		return exit.Usagef("%s is no patch, and a plan names its own directories", args[0]).Hint("%s", visible.Command("kafsck", "repair", "apply", args[0], "--patches", "patches"))
-	case len(args) == 1 && !o.inPlace && o.out == "" && o.patches == "":
+	if len(args) == 1 && !o.inPlace && o.out == "" && o.patches == "" {
 		return exit.Usagef("repair apply needs --in-place, --patches DIR or --out DIR").Hint("%s", cmd.UseLine())
 	}
 	plan, err := repairrun.ReadPlan(args[0])
 	if err != nil {
 		return err
+	}
+	if len(args) > 1 {
+		return exit.Usagef("%s is no patch, and a plan names its own directories", args[0]).Hint("%s", visible.Command("kafsck", "repair", "apply", args[0], "--patches", "patches"))
 	}
 	if err := plan.Confirm(o.confirm...); err != nil {
 		return exit.Usagef("--confirm: %v", err)

@@ -106,10 +106,13 @@ func (x *run) checkHashes(ctx context.Context) error {
 		}
 		tasks = append(tasks, func() error {
 			got, err := x.sumOfInput(ctx, in, from)
-			if err == nil && got != want {
-				return changed(r, in.File, "its SHA-256 differs")
+			switch {
+			case err != nil || got == want:
+				return err
+			case r.File && x.opt.patchData != nil:
+				return refused("%s is not an intact patch: its data are damaged. Copy it again; nothing was changed", r.Path)
 			}
-			return err
+			return changed(r, in.File, "its SHA-256 differs")
 		})
 	}
 	return parallel(tasks)

@@ -2,6 +2,8 @@ package apply
 
 import (
 	"archive/zip"
+	"bufio"
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -27,6 +29,26 @@ type Patch struct {
 
 // MaxPlanBytes bounds what is read of a plan.
 const MaxPlanBytes = 1 << 30
+
+// ReadPlan decodes a plan. It refuses a file that is too large, or that does not begin like one, without loading it.
+func ReadPlan(file io.Reader, info fs.FileInfo) (*repair.Plan, error) {
+	r := bufio.NewReader(io.LimitReader(file, MaxPlanBytes))
+	switch head, err := r.Peek(block); {
+	case err != nil && err != io.EOF:
+		return nil, err
+	case len(head) == 0:
+		return nil, refused("it is empty, as after a failed transfer. Copy it again")
+	case !bytes.HasPrefix(bytes.TrimSpace(head), []byte("{")):
+		return nil, refused("it is neither a plan nor a patch. Give the file as kafsck wrote it: not compressed, and a patch not through a pipe")
+	case info.Size() > MaxPlanBytes:
+		return nil, refused("it is larger than a plan can be, which is 1 GiB")
+	}
+	text, err := io.ReadAll(r)
+	if err != nil {
+		return nil, err
+	}
+	return repair.Decode(text)
+}
 
 // OpenPatch opens a file that WritePatches wrote. It returns nil, and no error, if the file is no zip file.
 func OpenPatch(name string) (*Patch, error) {
@@ -72,11 +94,7 @@ func (p *Patch) read() error {
 		return err
 	}
 	defer member.Close()
-	text, err := io.ReadAll(io.LimitReader(member, MaxPlanBytes))
-	if err != nil {
-		return err
-	}
-	if p.Plan, err = repair.Decode(text); err != nil {
+	if p.Plan, err = ReadPlan(member, z.File[1].FileInfo()); err != nil {
 		return err
 	}
 	if n := len(p.Plan.Roots); p.Plan.Patch == nil || n == 0 || slices.IndexFunc(p.Plan.Roots, func(r repair.Root) bool { return r.File || r.Bundle }) != n-1 {

@@ -1,8 +1,9 @@
 package repairrun
 
 import (
+	"errors"
 	"fmt"
-	"io"
+	"io/fs"
 	"os"
 	"slices"
 
@@ -58,15 +59,14 @@ func ReadPlan(name string) (*repair.Plan, error) {
 		return nil, err
 	}
 	defer f.Close()
-	b, err := io.ReadAll(io.LimitReader(f, apply.MaxPlanBytes+1))
+	info, err := f.Stat()
 	if err != nil {
 		return nil, err
 	}
-	if len(b) > apply.MaxPlanBytes {
-		return nil, exit.Usagef("%s is too large to be a plan", name)
-	}
-	p, err := repair.Decode(b)
-	if err != nil {
+	p, err := apply.ReadPlan(f, info)
+	if _, unread := errors.AsType[*fs.PathError](err); unread {
+		return nil, err
+	} else if err != nil {
 		return nil, &exit.Failure{Bits: exit.Refused, Err: fmt.Errorf("%s: %w; nothing was written", name, err)}
 	}
 	return p, nil
