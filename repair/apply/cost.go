@@ -1,6 +1,7 @@
 package apply
 
 import (
+	"encoding/json"
 	"path"
 	"slices"
 
@@ -19,7 +20,7 @@ func Estimate(p *repair.Plan) *repair.Cost {
 	if err != nil || len(l.todo) == 0 {
 		return nil
 	}
-	return new(l.cost())
+	return new(l.cost(false))
 }
 
 // editable returns a copy of a plan whose actions and promises can be changed without affecting the original.
@@ -32,15 +33,15 @@ func editable(p *repair.Plan) *repair.Plan {
 	return q
 }
 
-func (l *layout) cost() (c repair.Cost) {
-	const listedBytes = 512 // size of one input's entries in the journal and in repair.json
+// cost assumes that the directories of a node share a disk, or with oneDisk, that all directories do.
+func (l *layout) cost(oneDisk bool) (c repair.Cost) {
 	free, sources := map[*root]int64{}, map[*target]bool{}
 	for _, t := range l.files {
-		if free[t.root] += listedBytes; t.edit == nil {
+		if t.edit == nil {
 			continue
 		}
 		read, space := l.costOf(t)
-		c.ReadBytes, free[t.root] = c.ReadBytes+read, free[t.root]+space+2*block
+		c.ReadBytes, free[t.root] = c.ReadBytes+read, free[t.root]+(space+block-1)/block*block
 		for _, name := range t.edit.Logs {
 			if log := l.target(t.root, name); log != nil && !sources[log] {
 				sources[log], c.ReadBytes = true, c.ReadBytes+max(log.size-t.edit.KeepBelow, 0)
@@ -52,8 +53,24 @@ func (l *layout) cost() (c repair.Cost) {
 			c.ReadBytes += min(in.Size, repair.TailBytes)
 		}
 	}
-	for _, bytes := range free {
-		c.FreeBytes = max(c.FreeBytes, bytes+8*block)
+	const listedBytes = 400 // size of one input's entries in repair.json, or in the journal
+	listed := map[*root]int64{}
+	for _, a := range l.todo {
+		text, _ := json.Marshal(a)
+		listed[l.roots[a.Root]] += int64(len(text)) * 3 / 2 // indented, and with its promise
+		free[l.roots[a.Root]] += block                      // the folder of its originals
+	}
+	// Each backup has the record of the entire run. An eighth more is for the file system's own blocks.
+	for r := range free {
+		var files, record, backups int64
+		for o := range free {
+			if oneDisk || o == r || o.BesideOnNode(&r.Root) {
+				files += free[o] + 10*block + listedBytes*int64(len(o.inputs))
+				record += listed[o] + listedBytes*int64(len(o.inputs))
+				backups++
+			}
+		}
+		c.FreeBytes = max(c.FreeBytes, (files+backups*record)*9/8)
 	}
 	return c
 }
@@ -64,16 +81,24 @@ func (l *layout) costOf(t *target) (read, space int64) {
 	case l.onlyMoves(t) && t.action.Kind != repair.Adopt: // a plan does not show whether endangersCopy will hold
 		return 0, 0
 	case t.isCopied():
-		if s, _ := spliceOf(t); s != nil && s.Old+s.New < t.size {
-			return s.Old + s.New, 2 * (s.Old + s.New) // the reserve files need the same space again
+		if s, _ := spliceOf(t); s != nil && s.Old+s.New < t.size && t.maySplice() {
+			return s.Old + s.New, 2 * (s.Old + s.New + block) // the reserve files need the same space again
 		}
 		return t.size, t.size
 	case t.edit.Op == repair.Rebuild && (ext == ".index" || ext == ".timeindex"):
 		if log := l.target(t.root, t.edit.Logs[0]); log != nil {
-			return 0, max(log.size, 0) / segment.DefaultIndexInterval * segment.TimeEntrySize
+			entries := max(log.size, 0) / segment.DefaultIndexInterval
+			if ext == ".timeindex" {
+				entries++ // for the largest timestamp
+			}
+			return 0, entries * segment.TimeEntrySize
 		}
+	case t.edit.Op == repair.WriteMetadata:
+		return 0, 4 * int64(len(l.plan.Rebuilt.Snapshot())) // repair.json describes it too
+	case t.root.inputs[t.edit.Snapshot] != nil:
+		return 0, 2 * t.root.inputs[t.edit.Snapshot].Size
 	case t.root.inputs[t.file] != nil:
-		return 0, min(t.root.inputs[t.file].Size, maxText)
+		return 0, min(t.root.inputs[t.file].Size+1, maxText)
 	}
-	return 0, 0
+	return 0, block
 }

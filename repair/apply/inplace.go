@@ -61,7 +61,7 @@ func (x *run) runInPlace(ctx context.Context) (*Done, error) {
 	case began:
 		return nil, halfway(err, list[0].dir)
 	case errors.Is(err, syscall.ENOSPC):
-		err = fmt.Errorf("%w; the repair needs about %s of free space, and nothing was changed", err, words.Bytes(x.l.cost().FreeBytes))
+		err = fmt.Errorf("%w; the repair needs about %d KiB of free space, as df counts it, and nothing was changed", err, x.l.cost(true).FreeBytes>>10)
 	}
 	return nil, x.dropBackups(written, err)
 }

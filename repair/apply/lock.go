@@ -37,7 +37,8 @@ func (j *journal) markerPath() string {
 // isShut reports whether some part of the gate is in place.
 func (j *journal) isShut() bool {
 	marked, _ := exists(j.markerPath())
-	return marked || j.metaIsAside()
+	begun, _ := exists(j.standInPath())
+	return marked || begun || j.metaIsAside()
 }
 
 // newGate takes the locks whose files exist. It changes nothing. The caller must release it, even after an error.

@@ -44,15 +44,24 @@ func spliceOf(t *target) (*splice, []repair.Piece) {
 	return &splice{At: from, Old: in.Size - from - (t.size - to), New: to - from}, pieces
 }
 
+// maySplice reports whether the original may be written, as far as that is known yet. A new file avoids bad sectors.
+func (t *target) maySplice() bool {
+	ok := true
+	if info := t.root.infos[t.file]; info != nil {
+		_, ok = mayOverwrite(info)
+	}
+	return ok && t.root.inputs[t.file].Unreadable == nil
+}
+
 // stageSplice saves the bytes that a splice removes and adds. It does nothing and returns false if the file should be
 // replaced instead, either because that needs less space or because the original must not or cannot be written.
 func (x *run) stageSplice(ctx context.Context, t *target) (bool, error) {
 	s, pieces := spliceOf(t)
-	if s == nil || t.root.inputs[t.file].Unreadable != nil { // a new file avoids the bad sectors
+	if s == nil || !t.maySplice() {
 		return false, nil
 	}
 	info := t.root.infos[t.file]
-	if allocated, ok := mayOverwrite(info); !ok || min(s.Old, max(allocated-s.At, 0))+s.New >= t.size {
+	if allocated, _ := mayOverwrite(info); min(s.Old, max(allocated-s.At, 0))+s.New >= t.size {
 		return false, nil
 	}
 	saved := t.root.backup.path(cutFolder, s.savedName(t.file))

@@ -64,7 +64,7 @@ func (x *run) toldOf(r *root, f *finding.Finding) bool {
 			return true
 		}
 		// A compacted log can end before the first offset that is removed. The plan declares those offsets as missing too.
-		if c := a.Committed; c != nil && f.Code == finding.AckedRecordsOnlyOn && c.From <= f.At.From && f.At.From < c.To {
+		if c := a.Committed; c != nil && f.Code == finding.AckedRecordsOnlyOn && covers([]extent{{From: c.From, To: c.To}}, f.At.From, f.At.To) {
 			return true
 		}
 	}

@@ -74,7 +74,7 @@ type Plan struct {
 // Cost is the bytes read and the free space needed to apply a plan in place.
 type Cost struct {
 	ReadBytes int64 `json:"readBytes"` // in all directories together
-	FreeBytes int64 `json:"freeBytes"` // in the directory that needs most
+	FreeBytes int64 `json:"freeBytes"` // on the node that needs most
 }
 
 // Root is an input directory with a counterpart in the result: a log directory or a partition directory.
