@@ -10,8 +10,6 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
-
-	"kafsck/repair"
 )
 
 func TestBackupIsAsPrivateAsTheLogs(t *testing.T) {
@@ -60,7 +58,7 @@ func TestNewFilesHaveTheACLOfTheirPlace(t *testing.T) {
 	must(t, unix.Setxattr(filepath.Join(root, own), "system.posix_acl_access", aclFor(4712), 0))
 	_, err := Run(t.Context(), p, Options{InPlace: true, sys: quick{}})
 	must(t, err)
-	for name, user := range map[string]uint32{"made-0/leader-epoch-checkpoint": 4711, repair.HighWatermarks: 4711, own: 4712} {
+	for name, user := range map[string]uint32{"made-0/leader-epoch-checkpoint": 4711, watermarkFile: 4711, own: 4712} {
 		acl := make([]byte, 100)
 		_, err := unix.Getxattr(filepath.Join(root, name), "system.posix_acl_access", acl)
 		if err != nil || !bytes.Contains(acl, binary.LittleEndian.AppendUint32(nil, user)) {

@@ -49,7 +49,7 @@ func Run(ctx context.Context, a *console.App, paths []string, out string, opt Op
 		}
 		defer f.Close()
 		if header.WithRecords {
-			_ = f.Chmod(0o600) // some file systems have no modes
+			f.MakePrivate()
 		}
 		if err := x.resume(a, f, header); err != nil {
 			return err

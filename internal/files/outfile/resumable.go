@@ -42,6 +42,9 @@ func Resume(path string) (*Resumable, error) {
 	return &Resumable{f, path}, nil
 }
 
+// MakePrivate keeps the file from all other users, unless its file system has no modes.
+func (r *Resumable) MakePrivate() { _ = r.Chmod(modeOf(true)) }
+
 // Keep truncates the file to size bytes. Writing continues at that position.
 func (r *Resumable) Keep(size int64) error {
 	_, err := r.Seek(size, io.SeekStart)
