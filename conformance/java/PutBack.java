@@ -45,7 +45,7 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
  * Prefer kafsck-restore. This program trusts the marks in the file and does not look at the live log, so
  * running it twice sends everything twice.
  *
- *   java -cp "$KAFKA_HOME/libs/*" PutBack.java FILE --bootstrap-server HOST:9092 [--superseded skip|send]
+ *   java $KAFKA_OPTS -cp "$KAFKA_HOME/libs/*:$CLASSPATH" PutBack.java FILE --bootstrap-server HOST:9092 [--superseded skip|send]
  *        [--topic NAME] [--send-schemas] [--dry-run] [--command-config FILE] [--property KEY=VALUE]...
  *
  * Each record goes to the partition that it came from, in the order of the file. Left out: Kafka's own topics,

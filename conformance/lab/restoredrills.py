@@ -153,9 +153,11 @@ def token_server(root: str, port: int) -> HTTPServer:
 @contextmanager
 def kdc(root: str, port: int) -> Iterator[None]:
     """Runs the realm LAB, with keytabs for the broker and the client and a ticket cache for the client."""
+    Path(root, "krb5.conf.d").mkdir()
+    Path(root, "krb5.conf.d", "lab.conf").write_text(f"[realms]\nLAB = {{\nkdc = {HOST}:{port}\n}}\n")
     Path(root, "krb5.conf").write_text(
-        "[libdefaults]\ndefault_realm = LAB\ndns_lookup_kdc = false\ndns_lookup_realm = false\nrdns = false\nudp_preference_limit = 1\n"
-        f"[realms]\nLAB = {{\nkdc = {HOST}:{port}\n}}\n"
+        f"includedir {root}/krb5.conf.d\n[libdefaults]\ndefault_realm = LAB\ndns_canonicalize_hostname = fallback\n"
+        "dns_lookup_kdc = false\ndns_lookup_realm = false\nrdns = false\nudp_preference_limit = 1\n"
     )
     Path(root, "kdc.conf").write_text(
         f"[kdcdefaults]\nkdc_listen = {HOST}:{port}\nkdc_tcp_listen = {HOST}:{port}\n"
@@ -165,6 +167,8 @@ def kdc(root: str, port: int) -> Iterator[None]:
     run(root, f"kdb5_util create -s -r LAB -P {PASSWORD}")
     for principal, keytab in ("kafka/localhost", "broker"), ("restorer", "client"):
         run(root, f"kadmin.local addprinc -randkey +requires_preauth {principal} && kadmin.local ktadd -k {keytab}.keytab {principal}")
+    # This keytab lacks the principal's strongest key.
+    run(root, "ktutil", b"read_kt client.keytab\ndelete_entry 1\nwrite_kt partial.keytab\n")
     with subprocess.Popen(["krb5kdc", "-n"], stderr=subprocess.DEVNULL) as server:
         try:
             run(root, "for try in 1 2 3 4 5 6 7 8 9; do kinit -k -t client.keytab restorer && exit; sleep 1; done; false")
@@ -190,6 +194,7 @@ def login(args: argparse.Namespace, root: str) -> None:
     clients = {
         "oauth": (oauth_port, sasl | tokens | {"sasl.jaas.config": f'{oauth}LoginModule required clientId="restorer" clientSecret="{secret}" scope="kafka";'}),
         "keytab": (kerberos_port, sasl | {"sasl.jaas.config": keytab % ("client", "restorer")}),
+        "partial-keytab": (kerberos_port, sasl | {"sasl.jaas.config": keytab % ("partial", "restorer")}),
         "ticket-cache": (kerberos_port, sasl | {"sasl.jaas.config": f"{kerberos} useTicketCache=true;"}),
         "tls": (tls_port, tls | {"security.protocol": "SSL", "ssl.key.password": secret}),
     }

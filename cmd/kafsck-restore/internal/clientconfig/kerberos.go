@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/jcmturner/gokrb5/v8/client"
@@ -24,13 +25,9 @@ func (s settings) kerberosMechanism(jaas settings) (sasl.Mechanism, error) {
 		return nil, errors.New(serviceKey + " is missing. It is the first part of the brokers' principal, usually kafka")
 	}
 	path := cmp.Or(javaProperty("java.security.krb5.conf"), os.Getenv("KRB5_CONFIG"), "/etc/krb5.conf")
-	text, err := readFile(path)
+	realms, err := readRealms(path)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w; set KRB5_CONFIG to the Kerberos configuration", path, err)
-	}
-	realms, err := config.NewFromString(string(text))
-	if _, minor := errors.AsType[config.UnsupportedDirective](err); err != nil && !minor {
-		return nil, fmt.Errorf("%s: %w", path, err)
+		return nil, fmt.Errorf("%w; set KRB5_CONFIG to the Kerberos configuration. %s", err, UsePutBack)
 	}
 	c, err := kerberosClient(jaas, realms)
 	if err != nil {
@@ -65,6 +62,18 @@ func kerberosClient(jaas settings, realms *config.Config) (*client.Client, error
 	if !parses(keys.Unmarshal, data) {
 		return nil, fmt.Errorf("%s is not an intact keytab", path)
 	}
+	// The KDC may choose any type that is offered, so offer only those for which there is a key.
+	held := map[int32]bool{}
+	for _, e := range keys.Entries {
+		if strings.Join(e.Principal.Components, "/") == user {
+			held[e.Key.KeyType] = true
+		}
+	}
+	if len(held) == 0 {
+		return nil, fmt.Errorf("the keytab %s has no key of %s", path, user)
+	}
+	offered := &realms.LibDefaults.DefaultTktEnctypeIDs
+	*offered = slices.DeleteFunc(*offered, func(id int32) bool { return !held[id] })
 	// Java does not use FAST, and Active Directory does not offer it by default.
 	return client.NewWithKeytab(user, cmp.Or(realm, realms.LibDefaults.DefaultRealm), keys, realms, client.DisablePAFXFAST(true)), nil
 }
@@ -98,7 +107,7 @@ func (k kerberosLogin) Authenticate(ctx context.Context, host string) (sasl.Sess
 	session, first, err := k.Mechanism.Authenticate(ctx, host)
 	if err != nil {
 		return nil, nil, &LoginError{"no Kerberos ticket for " + host + ": " + err.Error(),
-			"Check the principal and its keytab or ticket, and give the brokers by the host names in their principals"}
+			"Check the principal and its keytab or ticket, and give the brokers by the host names in their principals. " + UsePutBack}
 	}
 	return session, first, nil
 }

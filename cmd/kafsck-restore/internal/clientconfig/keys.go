@@ -61,4 +61,5 @@ func (s settings) sortOut(used, layers []string) (ignored []string, err error) {
 }
 
 // UsePutBack is the advice for a setup that only Kafka's own client supports.
-const UsePutBack = "PutBack.java, which is installed below share/doc/kafsck, takes the same file and uses Kafka's own client"
+const UsePutBack = "PutBack.java, which is installed below share/doc/kafsck, takes the same file and uses Kafka's own client. " +
+	`Start it with java $KAFKA_OPTS -cp "$KAFKA_HOME/libs/*:$CLASSPATH"`

@@ -7,14 +7,19 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"net/url"
+	"path"
+	"slices"
 	"strings"
 	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/sasl"
 	"github.com/twmb/franz-go/pkg/sasl/oauth"
+
+	"kafsck/internal/base/words"
 )
 
 const (
@@ -53,7 +58,8 @@ func (s settings) oauthMechanism(jaas settings) (sasl.Mechanism, error) {
 	}
 	t := &tokenSource{url: s[tokenURLKey], id: s.get(clientIDKey, jaas["clientId"]), secret: s.get(clientSecretKey, jaas["clientSecret"]),
 		scope: s.get(scopeKey, jaas["scope"]), extensions: map[string]string{}}
-	if u, err := url.Parse(t.url); err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Host == "" {
+	server, err := url.Parse(t.url)
+	if err != nil || !slices.Contains([]string{"https", "http"}, server.Scheme) || server.Host == "" {
 		return nil, errors.New(tokenURLKey + " must be the http or https address of a token server")
 	}
 	if t.id == "" || t.secret == "" {
@@ -72,9 +78,25 @@ func (s settings) oauthMechanism(jaas settings) (sasl.Mechanism, error) {
 	if err != nil {
 		return nil, fmt.Errorf("sasl.jaas.config: %w", err)
 	}
-	t.client = &http.Client{Timeout: 30 * time.Second, Transport: &http.Transport{DialTLSContext: dialer.dial, DisableKeepAlives: true},
+	transport := &http.Transport{Proxy: proxyFor, TLSClientConfig: dialer.configFor(server.Hostname()), DisableKeepAlives: true}
+	t.client = &http.Client{Timeout: 30 * time.Second, Transport: transport,
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
 	return oauth.Oauth(t.auth), nil
+}
+
+// proxyFor follows Java's proxy properties in KAFKA_OPTS, and otherwise the environment.
+func proxyFor(r *http.Request) (*url.URL, error) {
+	host := javaProperty(r.URL.Scheme + ".proxyHost")
+	if host == "" {
+		return http.ProxyFromEnvironment(r)
+	}
+	for pattern := range strings.SplitSeq(cmp.Or(javaProperty("http.nonProxyHosts"), "localhost|127.*"), "|") {
+		if direct, _ := path.Match(pattern, r.URL.Hostname()); direct {
+			return nil, nil
+		}
+	}
+	port := cmp.Or(javaProperty(r.URL.Scheme+".proxyPort"), words.If(r.URL.Scheme == "https", "443", "80"))
+	return &url.URL{Scheme: "http", Host: net.JoinHostPort(host, port)}, nil
 }
 
 func (t *tokenSource) auth(ctx context.Context) (oauth.Auth, error) {
