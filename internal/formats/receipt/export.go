@@ -37,6 +37,8 @@ type RemovedPartition struct {
 	Reason    string  `json:"reason"`
 	// TopicGone means that any topic with this name in the cluster is another one.
 	TopicGone bool `json:"topicGone"`
+	// Partitions is the number of partitions of a topic that is gone, or 0 if no metadata show it.
+	Partitions int32 `json:"partitions,omitempty"`
 }
 
 // CommittedTransaction is a transaction that has no marker in a partition, although its coordinator has committed

@@ -107,6 +107,12 @@ func lacks(ctx context.Context, broker kmsg.Requestor, key kmsg.Key) bool {
 	return err == nil && !slices.ContainsFunc(versions.ApiKeys, func(k kmsg.ApiVersionsResponseApiKey) bool { return k.ApiKey == key.Int16() })
 }
 
+// ConfiguresViaZooKeeper reports whether the brokers are older than Kafka 2.6. The kafka-configs.sh of some such
+// releases changes topics only with --zookeeper. DescribeClientQuotas came with 2.6.
+func (c *Client) ConfiguresViaZooKeeper(ctx context.Context) bool {
+	return lacks(ctx, c.Kafka, kmsg.DescribeClientQuotas)
+}
+
 // Config returns the value of a setting, or "".
 func (t *Topic) Config(name string) string { return t.configs[name] }
 

@@ -135,7 +135,7 @@ func (s *session) run(ctx context.Context) (code int, err error) {
 	}
 	switch {
 	case len(s.restore.Problems) > 0:
-		return s.print(s.refusal(), exit.Refused)
+		return s.print(s.refusal(s.client.ConfiguresViaZooKeeper(ctx)), exit.Refused)
 	case !s.execute:
 		if err := s.settleGroups(ctx); err != nil {
 			return 0, err

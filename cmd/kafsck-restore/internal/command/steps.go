@@ -25,11 +25,15 @@ func (s *session) sameFlags() []string {
 }
 
 // remedies are the steps after a refusal. Each problem is removed before the command is repeated.
-func (s *session) remedies(problems []restore.Problem) (list steps.List) {
+func (s *session) remedies(problems []restore.Problem, viaZooKeeper bool) (list steps.List) {
 	byHand, rerun := false, s.rerun("Run the command again.", s.sameFlags()...)
 	for _, p := range problems {
 		set := func(setting string) string {
-			return s.kafkaTool("kafka-configs.sh", "--alter", "--entity-type", "topics", "--entity-name", p.Topic, "--add-config", setting)
+			change := []string{"--alter", "--entity-type", "topics", "--entity-name", p.Topic, "--add-config", setting}
+			if viaZooKeeper {
+				return "kafka-configs.sh --zookeeper HOST:2181 " + visible.Command(change...)
+			}
+			return s.kafkaTool("kafka-configs.sh", change...)
 		}
 		switch partitions := strconv.Itoa(int(p.Partitions)); {
 		case p.Check == restore.CheckCluster:

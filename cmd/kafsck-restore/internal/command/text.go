@@ -44,7 +44,7 @@ func paragraph(first, prose string) []string {
 }
 
 // refusal is the text after a failed check.
-func (s *session) refusal() []string {
+func (s *session) refusal(viaZooKeeper bool) []string {
 	problems := s.restore.Problems
 	out := []string{"REFUSED  " + words.Count(len(problems), "check", "checks") + " failed; nothing was sent", ""}
 	for _, p := range problems[:min(len(problems), maxRows)] {
@@ -53,7 +53,7 @@ func (s *session) refusal() []string {
 	if len(problems) > maxRows {
 		out = append(out, fmt.Sprintf("%d more are shown once these are resolved.", len(problems)-maxRows))
 	}
-	return withSteps(out, s.remedies(problems[:min(len(problems), maxRows)]))
+	return withSteps(out, s.remedies(problems[:min(len(problems), maxRows)], viaZooKeeper))
 }
 
 func withSteps(text []string, list steps.List) []string {

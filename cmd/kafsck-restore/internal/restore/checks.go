@@ -103,7 +103,39 @@ func (t *Topic) partitionsNeeded() (n int32) {
 			n = max(n, p.Lost.Number+1)
 		}
 	}
-	return n
+	return max(n, t.oldPartitions())
+}
+
+// oldPartitions returns the number of partitions that a deleted topic had, or 0 if the export does not say.
+func (t *Topic) oldPartitions() int32 {
+	if removed := t.Partitions[0].Lost.Removed; removed != nil {
+		return removed.Partitions
+	}
+	return 0
+}
+
+// checkPartitioning reports a topic that was created again with another number of partitions. Producers choose a key's
+// partition by that number, and restored records keep their partition.
+func (r *Restore) checkPartitioning(t *Topic) {
+	old := t.oldPartitions()
+	now := int32(len(t.Live.Partitions))
+	if old == 0 || old == now {
+		return
+	}
+	p := Problem{Check: CheckPartitions, Topic: t.Live.Name,
+		Text: fmt.Sprintf("The number of partitions was %d and is %d, so new records of a key go to another partition than its restored ones. ", old, now)}
+	if !t.Compacted {
+		p.Text += "Consumers may get them in any order."
+		r.Warnings = append(r.Warnings, p)
+		return
+	}
+	p.Text += "Compaction would never remove the old values."
+	if now < old {
+		p.Partitions = old
+	} else {
+		p.Text += " Create the topic again with the old number, or name such a topic with --to-topic."
+	}
+	r.Problems = append(r.Problems, p)
 }
 
 // OfRemovedRecords reports whether the export holds records that Kafka had removed, rather than lost records.
@@ -154,12 +186,14 @@ type planned struct {
 	records, bytes int64
 	keyless        int64
 	largest        int64 // the size of the largest single-record batch, if it exceeds the topic's limit
+	longest        int64 // the size of the largest record that is sent compressed, before compression
 	oldest, newest int64 // timestamps; 0 if no record has one
 }
 
 func (a *planned) add(b planned) {
 	a.records, a.bytes, a.keyless = a.records+b.records, a.bytes+b.bytes, a.keyless+b.keyless
 	a.largest, a.newest = max(a.largest, b.largest), max(a.newest, b.newest)
+	a.longest = max(a.longest, b.longest)
 	if a.oldest == 0 || b.oldest != 0 && b.oldest < a.oldest {
 		a.oldest = b.oldest
 	}
@@ -171,6 +205,7 @@ func (p *Partition) measure() error {
 		return nil
 	}
 	limit := sizeLimit(p.topic.Live)
+	compressed := codecsByName[p.topic.Live.Config("compression.type")] != batch.None
 	i := -1
 	for r, err := range p.Lost.Records() {
 		if err != nil {
@@ -186,6 +221,10 @@ func (p *Partition) measure() error {
 		}
 		if lostfile.KeyOf(r.Body) == nil {
 			one.keyless = 1
+		}
+		// A batch has the codec of its first record, so any record may be compressed once one is.
+		if compressed = compressed || r.Codec != batch.None; compressed {
+			one.longest = one.bytes + cluster.RecordOverhead
 		}
 		if one.bytes+batch.HeaderSize+cluster.RecordOverhead > limit {
 			var b cluster.Builder
@@ -231,6 +270,16 @@ func (r *Restore) checkLimits(t *Topic) {
 		if limit := live.Number(setting, math.MaxInt64); all.largest > limit {
 			note(&r.Problems, CheckSize, setting, all.largest+all.largest/10, "A record needs %s bytes, and %s is %s.", words.Comma(all.largest), setting, words.Comma(limit))
 		}
+	}
+	const decompressed = "max.decompressed.message.bytes"
+	if limit := live.Number(decompressed, math.MaxInt64); all.longest > limit {
+		note(&r.Problems, CheckSize, decompressed, all.longest, "A record needs %s bytes before compression, and %s is %s.", words.Comma(all.longest), decompressed, words.Comma(limit))
+	}
+	if all.keyless < all.records {
+		r.checkPartitioning(t)
+	}
+	if least := live.Number("min.insync.replicas", 1); least > int64(live.Partitions[0].Replicas) {
+		note(&r.Warnings, CheckReplicas, "", 0, "min.insync.replicas is %d, which is more than its replicas. Brokers before Kafka 3.7 refuse the records until you add replicas or lower the setting.", least)
 	}
 	if format := live.Config("message.format.version"); formatBefore2.MatchString(format) {
 		note(&r.Problems, CheckFormat, "", 0, "message.format.version is %s, which has no producer ids, so the records could not be written exactly once. "+
