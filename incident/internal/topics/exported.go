@@ -39,6 +39,13 @@ func (g *Groups) Exported(p *model.Partition) []groupreset.Reader {
 			last := slices.MaxFunc(r.Forks, func(a, b Fork) int { return int(a.Epoch - b.Epoch) })
 			x.Fork, x.Epoch = last.Offset, last.Epoch
 		}
+		// After two elections, an offset does not say which lost record the group had read.
+		if len(r.Forks) == 1 && !c.Share {
+			x.ReadTo = m.LostTo
+			if m.Harmful() && !m.ByTime {
+				x.ReadTo = max(x.ReadTo, c.Offset)
+			}
+		}
 		if offset, ok := at.Reset(); ok {
 			x.Fork = offset
 		}

@@ -46,6 +46,8 @@ type Reader struct {
 	// Position is the group's position in the files; -1 if its commits were lost.
 	Position int64 `json:"position"`
 	Risk     Risk  `json:"risk"`
+	// ReadTo is the end of the lost records that the group had processed according to its commits, or 0 if none show that.
+	ReadTo int64 `json:"readTo,omitempty"`
 	// Rewind is filled in from the group's Pipeline when an export is loaded.
 	Rewind *Rewind `json:"-"`
 }
@@ -120,6 +122,14 @@ type Done struct {
 	To        int64  `json:"to"`
 	// Moved is false for a stopped group that needed no reset.
 	Moved bool `json:"moved"`
+}
+
+// Back returns by how many offsets the group was moved back. It is negative for a group that skipped restored copies.
+func (d Done) Back() int64 {
+	if d.From < 0 {
+		return 0
+	}
+	return d.From - d.To
 }
 
 // Settles reports whether d is about the same group and partition as r.

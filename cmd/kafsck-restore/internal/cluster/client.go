@@ -179,6 +179,20 @@ func (c *Client) Describe(ctx context.Context, names []string) (clusterID string
 	return clusterID, topics, nil
 }
 
+// TopicNames returns the names of all topics that the user may describe.
+func (c *Client) TopicNames(ctx context.Context) (names []string, err error) {
+	response, err := kmsg.NewPtrMetadataRequest().RequestWith(ctx, c.Kafka)
+	if err != nil {
+		return nil, err
+	}
+	for _, t := range response.Topics {
+		if t.Topic != nil {
+			names = append(names, *t.Topic)
+		}
+	}
+	return names, nil
+}
+
 func (c *Client) metadata(ctx context.Context, names ...string) (*kmsg.MetadataResponse, error) {
 	request := kmsg.NewPtrMetadataRequest()
 	request.Topics, request.IncludeTopicAuthorizedOperations, request.IncludeClusterAuthorizedOperations = []kmsg.MetadataRequestTopic{}, true, true

@@ -125,7 +125,7 @@ func (s *session) run(ctx context.Context) (code int, err error) {
 	}
 	defer s.client.Close()
 	s.progress.phase.Store(comparing)
-	o := restore.Options{Export: s.lost, Duplicates: s.duplicates, ResetsGroups: s.resetGroups || !s.execute, Partitions: selected, ToTopic: s.toTopic, Schemas: slices.Contains(s.topics, restore.SchemasTopic),
+	o := restore.Options{Export: s.lost, Duplicates: s.duplicates, Spare: s.spare, ResetsGroups: s.resetGroups || !s.execute, Partitions: selected, ToTopic: s.toTopic, Schemas: slices.Contains(s.topics, restore.SchemasTopic),
 		Rate: s.rate, Earlier: earlier, Progress: &s.progress.Progress}
 	if s.restore, err = restore.Plan(ctx, s.client, o, s.execute); err != nil {
 		if _, ok := errors.AsType[*restore.ConnectError](err); ok {

@@ -31,6 +31,7 @@ type options struct {
 	execute       bool
 	resetGroups   bool
 	duplicates    restore.Choice
+	spare         []string
 	topics        []string
 	toTopic       string
 	rate          float64
@@ -70,6 +71,11 @@ A group that commits inside transactions is a pipeline. Lost output that it will
 again from its input is not sent. If that cannot be decided, its topics are held back
 until you choose with --duplicates.
 
+What Kafka Streams, Connect and MirrorMaker 2 derive again is not sent either. Each
+application gets a line that says whether to stop it, how many records it processes twice
+or misses, and what to do with its local state. --spare lets a group skip the restored
+copies. For that, pause the producers, let the group catch up, and stop it.
+
 You can stop or kill it at any moment. Run the same command again to continue; no record
 is written twice. It reads back what it sent and writes a receipt. Give the receipt to
 "kafsck --known RECEIPT" to close the incident.
@@ -98,12 +104,13 @@ func newFlags(o *options) *pflag.FlagSet {
 	f.StringSliceVar(&o.bootstrap, "bootstrap-server", nil, "`HOST:PORT` of one or more brokers, separated by commas; required")
 	f.BoolVar(&o.execute, "execute", false, "send the records")
 	f.BoolVar(&o.resetGroups, "reset-groups", false, "with --execute, also rewind the stopped groups that have skipped records or would skip them")
-	f.Func("duplicates", "`allow` or avoid duplicates in the output of an exactly-once pipeline, where the restore cannot decide", func(s string) error {
+	f.Func("duplicates", "`allow` or avoid duplicates in the output of a pipeline or a Streams application, where the restore cannot decide", func(s string) error {
 		if o.duplicates = restore.Choice(parse.Word(s)); o.duplicates != restore.AllowDuplicates && o.duplicates != restore.AvoidDuplicates {
 			return errors.New("want allow or avoid")
 		}
 		return nil
 	})
+	f.StringArrayVar(&o.spare, "spare", nil, "move the stopped `GROUP` past the restored copies of what it had processed; may be repeated")
 	f.StringVar(&o.commandConfig, "command-config", "", "`FILE` with Kafka's client properties for TLS and SASL")
 	f.StringSliceVar(&o.topics, "topic", nil, "restore only topics that match `GLOB`; may be repeated")
 	f.StringVar(&o.toTopic, "to-topic", "", "send the records of one topic to the existing `TOPIC` instead")

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"kafsck/cmd/kafsck-restore/internal/cluster"
 	"kafsck/cmd/kafsck-restore/internal/restore"
@@ -20,13 +21,21 @@ func (s *session) settleGroups(ctx context.Context) (err error) {
 		return fmt.Errorf("checking the groups: %w", err)
 	}
 	s.groups = slices.Concat(s.restore.Outdated, s.groups)
-	if !s.execute || !s.resetGroups {
+	moved := slices.DeleteFunc(slices.Clone(s.groups), func(g *restore.Group) bool { return !s.mayMove(g) })
+	if !s.execute || len(moved) == 0 {
 		return nil
 	}
-	return s.restore.ResetGroups(ctx, s.groups, func() error {
+	return s.restore.ResetGroups(ctx, moved, func() error {
 		_, err := s.writeReceipt()
 		return err
 	})
+}
+
+// mayMove reports whether the flags allow a group's moves.
+func (s *session) mayMove(g *restore.Group) bool { return s.resetGroups || g.Spared && !goesBack(g) }
+
+func goesBack(g *restore.Group) bool {
+	return slices.ContainsFunc(g.Moves, func(m groupreset.Done) bool { return m.Back() >= 0 })
 }
 
 // groupNames lists the groups for which is returns true.
@@ -41,7 +50,7 @@ func (s *session) groupNames(is func(*restore.Group) bool) (names []string) {
 
 // groupsLeft counts the groups that were to be reset and were not. A pipeline that lacks output always is.
 func (s *session) groupsLeft() int {
-	return len(s.groupNames(func(g *restore.Group) bool { return g.Open() && (s.resetGroups || g.Rewinds) }))
+	return len(s.groupNames(func(g *restore.Group) bool { return g.Open() && (s.mayMove(g) || g.Rewinds) }))
 }
 
 // executeFlags are those that the command after a dry run needs.
@@ -57,12 +66,14 @@ func (s *session) groupLines() (out []string) {
 	if len(s.groups) == 0 {
 		return nil
 	}
-	out = []string{"", "Groups that read these partitions:"}
-	rank := func(g *restore.Group) int { return slices.Index([]bool{g.Open(), g.Moved, true}, true) }
+	out = []string{"", "Applications:"}
+	rank := func(g *restore.Group) int {
+		return slices.Index([]bool{g.Open(), g.Streams != nil, g.Pipeline != nil, g.Moved, true}, true)
+	}
 	sorted := slices.SortedStableFunc(slices.Values(s.groups), func(a, b *restore.Group) int { return rank(a) - rank(b) })
 	for _, g := range sorted[:min(len(sorted), maxRows)] {
-		name := visible.Clip(g.ID, 120) + words.If(g.Kind == groupreset.Share, " (share group)", "")
-		out = append(out, visible.Wrap(indent, indent+indent, visible.Escape(name+": "+groupState(g)), words.Width())...)
+		name := visible.Clip(g.ID, 120) + words.If(g.Kind == groupreset.Share, " (share group)", "") + words.If(g.Streams != nil, " (Kafka Streams)", "")
+		out = append(out, visible.Wrap(indent, indent+indent, visible.Escape(name+": "+groupState(g)+"."+s.effects(g)), words.Width())...)
 	}
 	if n := len(sorted) - maxRows; n > 0 {
 		out = append(out, indent+"and "+words.Count(n, "more group", "more groups"))
@@ -75,21 +86,24 @@ func groupState(g *restore.Group) string {
 	for _, m := range g.Moves {
 		moves = append(moves, fmt.Sprintf("%s-%d %sto %d", m.Topic, m.Partition, words.If(m.From < 0, "", fmt.Sprintf("from %d ", m.From)), m.To))
 	}
+	moved := words.If(goesBack(g), "moved back in ", "moved past the restored copies in ") + words.Some(moves, 3)
 	switch {
 	case g.Err != nil:
-		return "not reset; " + g.Err.Error() + words.If(cluster.IsGroupDenied(g.Err), " A reset needs Read on the group.", "")
+		return "not reset; " + strings.TrimSuffix(g.Err.Error(), ".") + words.If(cluster.IsGroupDenied(g.Err), ". A reset needs Read on the group", "")
 	case g.Moved:
-		return "moved back in " + words.Some(moves, 3)
+		return moved
 	case len(moves) > 0:
-		return words.If(g.Active, "is running, and ", "") + "needs to be moved back in " + words.Some(moves, 3)
+		return words.If(g.Active, "is running, and ", "") + "needs to be " + moved
+	case g.ToSkip > 0:
+		return "will be moved past " + words.Count(g.ToSkip, "restored copy", "restored copies")
 	case g.Earlier > 0:
-		return "was moved back by an earlier run"
+		return "was moved by an earlier run"
 	}
 	return "needs no reset"
 }
 
 func (s *session) groupAdvice() []string {
-	behind := s.groupNames(func(g *restore.Group) bool { return len(g.Moves) > 0 && !g.Moved })
+	behind := s.groupNames(func(g *restore.Group) bool { return goesBack(g) && !g.Moved })
 	active := s.groupNames(func(g *restore.Group) bool { return len(g.Moves) > 0 && g.Active })
 	var advice string
 	switch {

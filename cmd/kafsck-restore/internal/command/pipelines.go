@@ -4,29 +4,12 @@ import (
 	"fmt"
 
 	"kafsck/cmd/kafsck-restore/internal/restore"
-	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 )
 
 const duplicatesFlag = "--duplicates"
 
-// pipelineLines names each pipeline, and says what is left to it and what it writes twice.
-func (s *session) pipelineLines() (out []string) {
-	list := s.restore.Pipelines
-	if len(list) == 0 {
-		return nil
-	}
-	out = []string{"", "Pipelines, which commit their offsets inside transactions:"}
-	for _, p := range list[:min(len(list), maxRows)] {
-		text := visible.Clip(p.Group, 120) + " reads " + words.Some(p.Inputs, 5) + words.Prefixed(" and writes ", words.Some(p.Outputs, 5)) + "." + s.pipelineState(p)
-		out = append(out, visible.Wrap(indent, indent+indent, visible.Escape(text), words.Width())...)
-	}
-	if n := len(list) - maxRows; n > 0 {
-		out = append(out, indent+"and "+words.Count(n, "more pipeline", "more pipelines"))
-	}
-	return out
-}
-
+// pipelineState says what is left to a pipeline and what it writes twice.
 func (s *session) pipelineState(p *restore.Pipeline) (text string) {
 	twice := p.Twice
 	switch {

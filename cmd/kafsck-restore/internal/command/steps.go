@@ -110,6 +110,19 @@ func (s *session) choice() steps.Step {
 	}
 	step := steps.Step{Kind: steps.Manual, Title: "choose", Text: "Choose one of these with the owners of the data.",
 		Instead: []steps.Alternative{with("To restore every record, and accept the duplicates:", restore.AllowDuplicates)}}
+	var spare []string
+	for _, a := range s.restore.Streams {
+		if len(a.Held) > 0 && !a.Transactional {
+			spare = append(spare, "--spare", a.Group)
+		}
+	}
+	if len(spare) > 0 {
+		step.Instead = append(step.Instead, steps.Alternative{Command: s.again(append(s.executeFlags(), spare...)...),
+			Text: "To restore the input, and let the Streams applications skip it: pause its producers, let the applications catch up, stop them, and run"})
+	}
+	if !slices.ContainsFunc(s.restore.Pipelines, func(p *restore.Pipeline) bool { return len(p.Held) > 0 }) {
+		return step
+	}
 	if slices.ContainsFunc(s.restore.Pipelines, func(p *restore.Pipeline) bool { return len(p.Held) > 0 && p.Undecided }) {
 		step.Text = "Decide with the owners of the data. To keep the records away from the pipeline, send each topic elsewhere with --topic and --to-topic."
 	} else {

@@ -76,7 +76,7 @@ func (s *session) dryRun() []string {
 		out = append(append(out, ""), paragraph("", fmt.Sprintf("%s on transactions that are still open. The restore waits up to %s for them to end.",
 			words.Count(n, "record depends", "records depend"), words.Duration(s.timeout.Seconds())))...)
 	}
-	return withSteps(slices.Concat(out, s.pipelineLines(), s.groupLines()), s.afterDryRun())
+	return withSteps(slices.Concat(out, s.groupLines()), s.afterDryRun())
 }
 
 // unknown counts the records whose transaction marker the export could not read.
@@ -105,7 +105,7 @@ func (s *session) result(written *receipt.Receipt) (out []string, code int) {
 	} else {
 		headline = "RESTORED  " + headline
 	}
-	out = slices.Concat([]string{headline}, s.table(), s.warnings(), s.pipelineLines(), s.groupLines(), []string{""})
+	out = slices.Concat([]string{headline}, s.table(), s.warnings(), s.groupLines(), []string{""})
 	if twice > 0 {
 		out = append(out, paragraph("", "The second copies are at "+words.Some(where, 5)+"; the receipt lists all. A request arrived late, or another program sent the same records. "+
 			"Kafka cannot remove them, so tell the owners of the data.")...)
@@ -214,8 +214,8 @@ var notSent = []struct {
 }{
 	{receipt.Undecided, "undecided", "undecided"},
 	{receipt.Held, "held back", "held back"},
-	{receipt.Reproduced, "left to a pipeline", "left to a pipeline"},
-	{receipt.Declined, "would cause a duplicate", "would cause duplicates"},
+	{receipt.Reproduced, "derived", "derived"},
+	{receipt.Declined, "outdated or would be doubled", "outdated or would be doubled"},
 	{receipt.Superseded, "key overwritten since", "keys overwritten since"},
 	{receipt.Replaced, "older value", "older values"},
 	{receipt.Uncommitted, "with no commit found", "with no commit found"},

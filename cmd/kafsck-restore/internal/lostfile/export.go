@@ -64,6 +64,24 @@ func (p *Partition) Name() string { return p.Topic + "-" + strconv.Itoa(int(p.Nu
 // TopicGone reports whether the records are from a topic that no longer exists.
 func (p *Partition) TopicGone() bool { return p.Removed != nil && p.Removed.TopicGone }
 
+// Readers returns the groups that read the partition.
+func (p *Partition) Readers() []groupreset.Reader {
+	if p.Described == nil {
+		return nil
+	}
+	return p.Described.Groups
+}
+
+// Reader returns what the export says about a group in the partition, or nil.
+func (p *Partition) Reader(group string) *groupreset.Reader {
+	for _, x := range p.Readers() {
+		if x.ID() == group {
+			return &x
+		}
+	}
+	return nil
+}
+
 // Open reads the export at path, a file or a directory. It calls onRead for each record.
 func Open(ctx context.Context, path string, onRead func()) (*Export, error) {
 	files, err := filesOf(path)

@@ -39,17 +39,18 @@ type Check string
 
 // The checks.
 const (
-	CheckCluster    Check = "cluster"
-	CheckTopic      Check = "topic"
-	CheckPartitions Check = "partitions"
-	CheckPermission Check = "permission"
-	CheckSize       Check = "size"
-	CheckTimestamp  Check = "timestamp"
-	CheckKey        Check = "key"
-	CheckRetention  Check = "retention"
-	CheckReplicas   Check = "replicas"
-	CheckFormat     Check = "format"
-	CheckGroups     Check = "groups"
+	CheckCluster     Check = "cluster"
+	CheckTopic       Check = "topic"
+	CheckPartitions  Check = "partitions"
+	CheckPermission  Check = "permission"
+	CheckSize        Check = "size"
+	CheckTimestamp   Check = "timestamp"
+	CheckKey         Check = "key"
+	CheckRetention   Check = "retention"
+	CheckReplicas    Check = "replicas"
+	CheckFormat      Check = "format"
+	CheckGroups      Check = "groups"
+	CheckApplication Check = "application"
 )
 
 // formatBefore2 matches the values of message.format.version that stand for the message formats 0 and 1.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 
 	"kafsck/cmd/kafsck-restore/internal/cluster"
@@ -26,7 +27,17 @@ type Group struct {
 	Earlier int
 	// Err says why the group could not be judged or moved.
 	Err error
+	// Streams and Pipeline are set if the group is such an application.
+	Streams  *Streams
+	Pipeline *Pipeline
+	// Spared means that the group skips restored copies. ToSkip counts those that are yet to be sent, and Lags means
+	// that the group has other records to read first.
+	Spared, Lags bool
+	ToSkip       int64
+	// Unsaved counts the lost offsets that the group may not have read, and that the export lacks.
+	Unsaved int64
 
+	twice    int64 // see Twice; without the effect of Moves and ToSkip
 	readers  []groupReader
 	outdated map[cluster.Place]int64 // the new positions of a group in Restore.Outdated
 }
@@ -42,6 +53,18 @@ type groupReader struct {
 // Open reports whether the group may still skip records.
 func (g *Group) Open() bool { return g.Err != nil || len(g.Moves) > 0 && !g.Moved }
 
+// Twice returns the highest number of records that the group processes a second time because of the restore and its resets.
+func (g *Group) Twice() int64 {
+	n := g.twice - g.ToSkip
+	for _, m := range g.Moves {
+		n += m.Back()
+	}
+	return n
+}
+
+// MustStop reports whether the group must have no members while the records are sent.
+func (g *Group) MustStop() bool { return g.ToSkip > 0 || g.Streams != nil && g.Streams.MustStop }
+
 // AtRisk reports whether the group needs a reset now, or may need one by the time the records have been sent.
 func (g *Group) AtRisk() bool {
 	return g.Open() || slices.ContainsFunc(g.readers, func(x groupReader) bool { return x.Risk == groupreset.Open })
@@ -52,27 +75,43 @@ func (r *Restore) Groups(ctx context.Context) ([]*Group, error) {
 	byID := map[cluster.Group]*Group{}
 	var groups []*Group
 	var names []string
-	for p := range r.All() {
-		if p.Lost.Described == nil {
-			continue
+	group := func(name string, kind groupreset.Kind) *Group {
+		id := cluster.Group{ID: name, Kind: kind}
+		if byID[id] == nil {
+			byID[id] = &Group{Group: id, Spared: kind == groupreset.Consumer && slices.Contains(r.Spare, name)}
+			groups = append(groups, byID[id])
 		}
-		for _, x := range p.Lost.Described.Groups {
-			id := cluster.Group{ID: x.ID(), Kind: x.Kind}
-			if byID[id] == nil {
-				byID[id] = &Group{Group: id}
-				groups = append(groups, byID[id])
+		return byID[id]
+	}
+	for _, a := range r.Streams {
+		g := group(a.Group, groupreset.Consumer)
+		g.Streams = a
+		g.Spared = a.Spared
+	}
+	for _, x := range r.Pipelines {
+		g := group(x.ID(), groupreset.Consumer)
+		g.Pipeline = x
+		g.Spared = false
+	}
+	for p := range r.All() {
+		copies := p.countCopies()
+		for _, x := range p.Lost.Readers() {
+			g := group(x.ID(), x.Kind)
+			g.twice += copies
+			g.Unsaved += p.countUnsaved(x.ReadTo)
+			if settled := g.noteEarlier(p, x); settled && !g.Spared {
+				continue
+			} else if settled { // it may still be moved forwards, but not back again
+				x.Fork = math.MaxInt64
+				x.Position = 0
 			}
-			g := byID[id]
-			if i := slices.IndexFunc(p.resetsMade(), func(d groupreset.Done) bool { return d.Settles(x) }); i < 0 {
-				g.readers, names = append(g.readers, groupReader{Reader: x, partition: p}), append(names, p.Lost.Topic)
-			} else if d := p.resetsMade()[i]; d.Moved {
-				g.Earlier++
-			}
+			g.readers = append(g.readers, groupReader{Reader: x, partition: p})
+			names = append(names, p.Lost.Topic)
 		}
 	}
 	slices.SortFunc(groups, func(a, b *Group) int { return cmp.Compare(a.ID, b.ID) })
-	if len(names) == 0 {
-		return groups, nil
+	if len(groups) == 0 {
+		return nil, nil
 	}
 	_, topics, err := r.client.Describe(ctx, slices.Compact(slices.Sorted(slices.Values(names))))
 	if err != nil {
@@ -84,6 +123,21 @@ func (r *Restore) Groups(ctx context.Context) ([]*Group, error) {
 		g.Active, g.Err = active[g.ID], r.judge(ctx, g)
 	}
 	return groups, ctx.Err()
+}
+
+// noteEarlier takes in what earlier runs did with the group in a partition, and reports whether any has dealt with it.
+func (g *Group) noteEarlier(p *Partition, x groupreset.Reader) (settled bool) {
+	for _, d := range p.resetsMade() {
+		if !d.Settles(x) {
+			continue
+		}
+		settled = true
+		g.twice += d.Back()
+		if d.Moved {
+			g.Earlier++
+		}
+	}
+	return settled
 }
 
 // place finds the live partitions. A topic that was deleted or created again has other offsets, and is left out.
@@ -134,6 +188,9 @@ func (r *Restore) judge(ctx context.Context, g *Group) error {
 			g.Moves, g.Rewinds = append(g.Moves, x.done(to, true)), g.Rewinds || x.Rewind.Applies(x.live.Offset)
 		}
 	}
+	if g.Spared {
+		return r.spare(ctx, g)
+	}
 	return nil
 }
 
@@ -183,7 +240,7 @@ func (x *groupReader) done(to int64, moved bool) groupreset.Done {
 	return groupreset.Done{Group: x.Group, Kind: x.Kind, Topic: x.partition.Lost.Topic, Partition: x.partition.Lost.Number, From: x.live.Offset, To: to, Moved: moved}
 }
 
-// ResetGroups moves back the stopped groups that need a reset. After each group it calls save, which must write the
+// ResetGroups moves the stopped groups that need a reset or are spared. After each group it calls save, which must write the
 // receipt. Only the receipt keeps a later run from moving a group again after it has resumed reading.
 func (r *Restore) ResetGroups(ctx context.Context, groups []*Group, save func() error) error {
 	for _, g := range groups {
@@ -212,7 +269,9 @@ func (r *Restore) ResetGroups(ctx context.Context, groups []*Group, save func() 
 			}
 		}
 		for i, x := range g.readers {
-			x.partition.resets = append(x.partition.resetsMade(), settled[i])
+			if settled[i].Moved || !slices.ContainsFunc(x.partition.resetsMade(), func(d groupreset.Done) bool { return d.Settles(x.Reader) }) {
+				x.partition.resets = append(x.partition.resetsMade(), settled[i])
+			}
 		}
 		if g.Moved = len(to) > 0; g.Moved {
 			if err := save(); err != nil {

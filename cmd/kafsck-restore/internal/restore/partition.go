@@ -89,6 +89,9 @@ func (p *Partition) plan(ctx context.Context, unreplicated bool) (err error) {
 	if err := p.reader.readTo(ctx, end, p.run.client.Patience); err != nil {
 		return err
 	}
+	if err := p.leaveOutConnectState(); err != nil {
+		return err
+	}
 	p.decide(ctx)
 	if start > p.fork {
 		earlier := p.earlierRanges()

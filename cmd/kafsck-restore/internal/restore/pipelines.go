@@ -83,13 +83,7 @@ func (r *Restore) planPipelines(ctx context.Context) error {
 			return err
 		}
 	}
-	for _, x := range r.Pipelines {
-		for _, p := range partitions {
-			for i := 0; p.records != nil && slices.Contains(x.Held, p.Lost.Topic) && i < p.records.Len(); i++ {
-				p.records.LeaveOut(i, receipt.Held)
-			}
-		}
-	}
+	// A key's last value may have been left out.
 	for _, p := range partitions {
 		if p.records != nil && len(r.Pipelines) > 0 {
 			p.records.Decide()

@@ -39,6 +39,8 @@ type Options struct {
 	// Schemas allows records of Schema Registry's topic to be sent.
 	Schemas    bool
 	Duplicates Choice
+	// Spare are the groups that skip the restored copies of the records that they had processed.
+	Spare []string
 	// ResetsGroups means that the groups which need it are going to be moved back.
 	ResetsGroups bool
 	// Rate limits the records sent per second. 0 means no limit.
@@ -62,6 +64,7 @@ type Restore struct {
 	ClusterID string
 	Topics    []*Topic
 	Pipelines []*Pipeline
+	Streams   []*Streams
 	// Outdated are the groups with positions from an earlier topic of the same name.
 	Outdated []*Group
 	// Problems are the reasons why nothing may be sent. Warnings do not stop the restore.
@@ -117,6 +120,10 @@ func Plan(ctx context.Context, client *cluster.Client, o Options, execute bool) 
 	if err := r.planPipelines(ctx); err != nil {
 		return nil, err
 	}
+	if err := r.planStreams(ctx); err != nil {
+		return nil, err
+	}
+	r.holdBack()
 	for _, t := range r.Topics {
 		if err := r.watchSiblings(ctx, t); err != nil {
 			return nil, fmt.Errorf("%s: %w", t.Name, err)
@@ -128,7 +135,30 @@ func Plan(ctx context.Context, client *cluster.Client, o Options, execute bool) 
 	for _, t := range r.Topics {
 		r.checkLimits(t)
 	}
+	if err := r.checkApplications(ctx, execute); err != nil {
+		return nil, err
+	}
 	return r, r.checkPositions(ctx)
+}
+
+// holdBack leaves out the topics that wait for a choice, and decides again after all that was left out.
+func (r *Restore) holdBack() {
+	var held []string
+	for _, x := range r.Pipelines {
+		held = append(held, x.Held...)
+	}
+	for _, a := range r.Streams {
+		held = append(held, a.Held...)
+	}
+	for p := range r.All() {
+		if p.records == nil || len(r.Pipelines)+len(r.Streams) == 0 {
+			continue
+		}
+		for i := 0; slices.Contains(held, p.Lost.Topic) && i < p.records.Len(); i++ {
+			p.records.LeaveOut(i, receipt.Held)
+		}
+		p.records.Decide()
+	}
 }
 
 // describe groups the partitions by topic and looks up the live topics.

@@ -1,0 +1,70 @@
+package command
+
+import (
+	"fmt"
+	"strings"
+
+	"kafsck/cmd/kafsck-restore/internal/restore"
+	"kafsck/internal/base/words"
+)
+
+// effects says whether to stop an application, what it processes twice or misses, and what becomes of its local state.
+func (s *session) effects(g *restore.Group) string {
+	text := s.stopAdvice(g)
+	if p := g.Pipeline; p != nil {
+		text += " It commits inside transactions, reads " + words.Some(p.Inputs, 5) + words.Prefixed(" and writes ", words.Some(p.Outputs, 5)) + "." + s.pipelineState(p)
+		if g.Streams == nil {
+			return text
+		}
+	}
+	missed := g.Unsaved
+	if g.Streams != nil && g.Spared {
+		missed += g.Streams.Doubtful
+	}
+	text += " It processes " + atMost(g.Twice()) + " twice, and misses " + atMost(missed) + "."
+	if g.Streams != nil {
+		text += streamsState(g.Streams)
+	}
+	return text
+}
+
+func atMost(n int64) string { return words.If(n > 0, "up to "+records(n), "no record") }
+
+func (s *session) stopAdvice(g *restore.Group) string {
+	connector, isSink := strings.CutPrefix(g.ID, "connect-")
+	stops := g.Open() || g.MustStop() && !s.execute
+	switch {
+	case g.Lags:
+		return " Pause the producers of its input, let it catch up, and stop it."
+	case !g.Active:
+		return words.If(stops, " Keep it stopped until the restore has ended.", "")
+	case !stops:
+		return words.If(s.execute, "", " It may keep running.")
+	case isSink:
+		return " If it is a sink connector, stop it with PUT /connectors/" + connector + "/stop, because a paused one keeps its group."
+	}
+	return " It is running, so stop all its instances first."
+}
+
+func streamsState(a *restore.Streams) (text string) {
+	switch {
+	case a.Spared:
+		text = words.If(a.Doubtful > 0, " Those came after its last commit, and it has them if it ran through the incident without lag.", "")
+	case len(a.Held) > 0:
+		text = " " + words.Some(a.Held, 5) + words.Plural(len(a.Held), " is", " are") + " held back."
+		if !a.Transactional {
+			text += fmt.Sprintf(" With --spare it skips the restored input instead, which is exact if it ran through the incident without lag and kept its state. "+
+				"Otherwise it misses %s that came after its last commit, and what its state has lost.", atMost(a.Doubtful))
+		}
+	}
+	if len(a.Outdated) > 0 {
+		text += " Old results in " + words.Some(a.Outdated, 5) + " are not sent if their key has a newer one. If they are events, send them with --topic NAME --to-topic NAME."
+	}
+	switch {
+	case !a.Stateful:
+		return text + " Its local state can stay."
+	case a.Transactional:
+		return text + " Delete its local state before it starts again, because that may include the lost records."
+	}
+	return text + " Keep its local state, which has what the changelog lost."
+}

@@ -1,0 +1,120 @@
+package restore
+
+import (
+	"context"
+	"math"
+	"slices"
+
+	"kafsck/internal/admin/groupreset"
+	"kafsck/internal/formats/receipt"
+)
+
+// isCopied reports whether record i is in the log at a new offset, or is going to be.
+func (p *Partition) isCopied(i int) bool {
+	outcome, now := p.records.Outcome(i)
+	old, _ := p.records.Old(i)
+	return p.records.Unsent(i) || outcome == receipt.Held || outcome == receipt.Restored || outcome == receipt.Present && now != old
+}
+
+// countCopies counts the records that a reader of the partition gets at new offsets.
+func (p *Partition) countCopies() (n int64) {
+	for i := 0; p.log != nil && !p.redirected() && i < p.records.Len(); i++ {
+		if p.isCopied(i) {
+			n++
+		}
+	}
+	return n
+}
+
+// countUnsaved counts the lost offsets from an offset on that the export lacks.
+func (p *Partition) countUnsaved(from int64) (n int64) {
+	for _, l := range p.Lost.Described.Ranges {
+		if l.Saved != receipt.SavedAll && l.From != nil && l.To != nil {
+			n += max(*l.To-max(*l.From, from), 0)
+		}
+	}
+	return n
+}
+
+// skippable returns the end of the restored copies that follow a position without a gap, and whose old offsets are
+// below processed. unsent counts such records that are yet to be sent.
+func (p *Partition) skippable(position, processed int64) (to, unsent int64) {
+	to = position
+	for i := 0; p.log != nil && !p.redirected() && i < p.records.Len(); i++ {
+		old, _ := p.records.Old(i)
+		switch outcome, now := p.records.Outcome(i); {
+		case old >= processed:
+		case outcome == receipt.Restored && now == to:
+			to++
+		case outcome == receipt.Missing:
+			unsent++
+		}
+	}
+	return to, unsent
+}
+
+// spares reports whether this run or an earlier one was told to spare a group.
+func (r *Restore) spares(group string) bool {
+	for p := range r.All() {
+		if slices.ContainsFunc(p.resetsMade(), func(d groupreset.Done) bool { return d.Group == group && d.Back() < 0 }) {
+			return true
+		}
+	}
+	return slices.Contains(r.Spare, group)
+}
+
+// spare moves a group past the restored copies of the records that it had processed. A position is a single offset,
+// so the group must have read everything before the copies.
+func (r *Restore) spare(ctx context.Context, g *Group) error {
+	goesBack := len(g.Moves) > 0
+	for _, x := range g.readers {
+		processed := x.ReadTo
+		if g.Streams != nil {
+			processed = math.MaxInt64
+		}
+		to, unsent := x.partition.skippable(x.live.Offset, processed)
+		if to > x.live.Offset && !goesBack {
+			g.Moves = append(g.Moves, x.done(to, true))
+		}
+		if unsent == 0 {
+			continue
+		}
+		_, end, err := x.partition.log.Bounds(ctx, true)
+		if err != nil {
+			return &PartitionError{x.partition.Lost.Name(), err}
+		}
+		g.ToSkip += unsent
+		g.Lags = g.Lags || goesBack || to < end
+	}
+	return nil
+}
+
+// checkApplications refuses to send records while an application runs that must not, or cannot be spared.
+func (r *Restore) checkApplications(ctx context.Context, execute bool) error {
+	if len(r.Spare)+len(r.Streams) == 0 {
+		return nil
+	}
+	groups, err := r.Groups(ctx)
+	if err != nil {
+		return err
+	}
+	refuse := func(text string) { r.Problems = append(r.Problems, Problem{Check: CheckApplication, Text: text}) }
+	for _, id := range r.Spare {
+		if !slices.ContainsFunc(groups, func(g *Group) bool { return g.ID == id && g.Spared }) {
+			refuse("--spare " + id + ": no such consumer group has read the lost records, or it commits inside transactions. Leave the flag out.")
+		}
+	}
+	for _, g := range groups {
+		switch {
+		case !execute, g.Streams != nil && len(g.Streams.Held) > 0:
+		case g.Spared && g.Err != nil:
+			refuse(g.ID + " cannot be spared: " + g.Err.Error())
+		case g.Lags:
+			refuse(g.ID + " can skip the restored copies only from the log end. Pause the producers of its input, let it catch up, and stop it. " +
+				"If it has to be moved back, it cannot be spared.")
+		case g.Active && g.MustStop():
+			refuse(g.ID + " must not run during the restore. Stop all its instances. One that has stopped remains a member until its session times out.")
+		}
+	}
+	return nil
+}
