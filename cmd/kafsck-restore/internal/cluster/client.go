@@ -17,6 +17,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -32,6 +33,10 @@ type Client struct {
 	Kafka *kgo.Client
 	// Patience is how long a request is repeated while it fails in a way that may pass.
 	Patience time.Duration
+	// TransactionsHidden is set once a transaction's state was needed, and the user may not see all transactions.
+	TransactionsHidden atomic.Bool
+
+	liveBroker atomic.Int32 // see anyBroker
 }
 
 // maxMessage is the largest request or response that the library allows.
@@ -51,7 +56,7 @@ func New(bootstrap []string, patience time.Duration, options ...kgo.Opt) (*Clien
 		kgo.SeedBrokers(bootstrap...), kgo.ClientID("kafsck-restore"), kgo.RequiredAcks(kgo.AllISRAcks()), kgo.DisableClientMetrics(),
 		kgo.BrokerMaxWriteBytes(maxMessage), kgo.BrokerMaxReadBytes(maxMessage), kgo.RetryTimeout(min(patience, 10*time.Second)),
 	}, options...)...)
-	return &Client{kafka, patience}, err
+	return &Client{Kafka: kafka, Patience: patience}, err
 }
 
 // Close closes the connections.
@@ -132,6 +137,9 @@ func (c *Client) Describe(ctx context.Context, names []string) (clusterID string
 	metadata, err := c.metadata(ctx, names...)
 	if err != nil {
 		return "", nil, err
+	}
+	for _, b := range metadata.Brokers {
+		c.liveBroker.Store(b.NodeID)
 	}
 	if metadata.ClusterID != nil {
 		clusterID = *metadata.ClusterID

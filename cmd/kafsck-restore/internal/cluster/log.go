@@ -131,6 +131,8 @@ type Producer struct {
 	LastSequence int32
 	// OpenSince is the first offset of its open transaction, or -1.
 	OpenSince int64
+
+	coordinatorEpoch int32
 }
 
 // Producers returns the leader's producer state, or nothing if it is older than Kafka 2.8.
@@ -149,7 +151,7 @@ func (l *Log) Producers(ctx context.Context) (list []Producer, err error) {
 			return errNoAnswer
 		}
 		for _, p := range response.Topics[0].Partitions[0].ActiveProducers {
-			list = append(list, Producer{p.ProducerID, int16(p.ProducerEpoch), p.LastSequence, p.CurrentTxnStartOffset})
+			list = append(list, Producer{p.ProducerID, int16(p.ProducerEpoch), p.LastSequence, p.CurrentTxnStartOffset, p.CoordinatorEpoch})
 		}
 		return kerr.ErrorForCode(response.Topics[0].Partitions[0].ErrorCode)
 	})
@@ -157,7 +159,7 @@ func (l *Log) Producers(ctx context.Context) (list []Producer, err error) {
 }
 
 // TransactionRuns reports whether a coordinator still has a transaction of a producer session open
-// in this partition, or may have because one is away. It is false if that may not be asked.
+// in this partition, or may have because one is away or the user may not see it. It is false before Kafka 3.0.
 func (l *Log) TransactionRuns(ctx context.Context, producerID int64, epoch int16) bool {
 	list := kmsg.NewPtrListTransactionsRequest()
 	list.ProducerIDFilters, list.StateFilters = []int64{producerID}, []string{"Ongoing", "PrepareCommit"}
@@ -166,7 +168,7 @@ func (l *Log) TransactionRuns(ctx context.Context, producerID int64, epoch int16
 		if err != nil && lacks(ctx, l.client.Kafka, kmsg.ListTransactions) {
 			return false
 		}
-		return err != nil || listed.ErrorCode != 0 || l.client.coordinatorIsOffline(ctx)
+		return err != nil || listed.ErrorCode != 0 || l.client.coordinatorIsOffline(ctx) || !l.client.seesAllTransactions(ctx)
 	}
 	describe := kmsg.NewPtrDescribeTransactionsRequest()
 	describe.TransactionalIDs = []string{listed.TransactionStates[0].TransactionalID}

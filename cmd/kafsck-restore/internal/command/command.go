@@ -89,6 +89,8 @@ type session struct {
 	client         *cluster.Client
 	restore        *restore.Restore
 	groups         []*restore.Group
+	state          *restore.State
+	aborted        []restore.Hanging
 }
 
 // run returns an error only if nothing was sent.
@@ -126,7 +128,7 @@ func (s *session) run(ctx context.Context) (code int, err error) {
 	defer s.client.Close()
 	s.progress.phase.Store(comparing)
 	o := restore.Options{Export: s.lost, Duplicates: s.duplicates, Spare: s.spare, ResetsGroups: s.resetGroups || !s.execute, Partitions: selected, ToTopic: s.toTopic, Schemas: slices.Contains(s.topics, restore.SchemasTopic),
-		Rate: s.rate, Earlier: earlier, Progress: &s.progress.Progress}
+		Rate: s.rate, Earlier: earlier, WholeIncident: s.wholeIncident, Progress: &s.progress.Progress}
 	if s.restore, err = restore.Plan(ctx, s.client, o, s.execute); err != nil {
 		if _, ok := errors.AsType[*restore.ConnectError](err); ok {
 			return 0, fmt.Errorf("cannot use %s with %s: %w. %s", strings.Join(s.bootstrap, ","), config.Protocol, err, cluster.Advice(err))
@@ -137,7 +139,7 @@ func (s *session) run(ctx context.Context) (code int, err error) {
 	case len(s.restore.Problems) > 0:
 		return s.print(s.refusal(s.client.ConfiguresViaZooKeeper(ctx)), exit.Refused)
 	case !s.execute:
-		if err := s.settleGroups(ctx); err != nil {
+		if err := s.finish(ctx); err != nil {
 			return 0, err
 		}
 		return s.print(s.dryRun(), 0)
@@ -158,7 +160,7 @@ func (s *session) send(ctx context.Context) (code int, err error) {
 	s.progress.phase.Store(sending)
 	failure := s.restore.Execute(ctx)
 	if failure == nil {
-		failure = s.settleGroups(ctx)
+		failure = s.finish(ctx)
 	}
 	if ctx.Err() != nil && failure != nil {
 		failure = exit.ErrInterrupted
@@ -168,6 +170,17 @@ func (s *session) send(ctx context.Context) (code int, err error) {
 		return s.print(s.stopped(failure, err), exit.Incomplete)
 	}
 	return s.print(s.result(written))
+}
+
+// finish deals with the groups, and then checks the running cluster.
+func (s *session) finish(ctx context.Context) (err error) {
+	if err := s.settleGroups(ctx); err != nil {
+		return err
+	}
+	if s.state, err = s.restore.Verify(ctx); err != nil {
+		return fmt.Errorf("checking the result: %w", err)
+	}
+	return nil
 }
 
 func (s *session) print(lines []string, code int) (int, error) {

@@ -29,6 +29,7 @@ type options struct {
 	bootstrap     []string
 	commandConfig string
 	execute       bool
+	wholeIncident bool // the export is one of an incident's folder
 	resetGroups   bool
 	duplicates    restore.Choice
 	spare         []string
@@ -91,7 +92,8 @@ Flags:
 Exit codes:
   0   the checks passed; with --execute, nothing is left to do
   1   some records were held back for a transaction or a pipeline;
-      a group could not be reset; or a record is in the log twice
+      a group could not be reset; a record is in the log twice;
+      or the live check has found a problem, or lacks a permission
   2   an input or the cluster failed; the output says what was written
   4   a check failed, and nothing was written
   64  the command line is wrong

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -85,9 +86,13 @@ func TestAPipelineGetsOnlyWhatItDoesNotWriteAgain(t *testing.T) {
 				if c.held && (choice == "" || c.undecided && choice == "avoid") {
 					want, code = result{}, exit.Findings
 				}
+				complete := code == 0
+				if c.position > fork+int64(len(strings.Fields(want.orders))) { // the copier stays beyond the log end
+					code = exit.Findings
+				}
 				for range 2 {
 					output := m.run(code, flags...)
-					if got := (result{m.texts("orders"), m.texts("mirror")}); got != want || m.receipt().Partitions[0].Ranges[0].Complete != (code == 0) {
+					if got := (result{m.texts("orders"), m.texts("mirror")}); got != want || m.receipt().Partitions[0].Ranges[0].Complete != complete {
 						t.Fatalf("got %q, want %q:\n%s", got, want, output)
 					}
 				}

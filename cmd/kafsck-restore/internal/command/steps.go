@@ -73,13 +73,20 @@ func (s *session) afterRestore(waits bool) steps.List {
 	switch {
 	case s.totals()[receipt.Held] > 0:
 		return append(list, s.choice())
+	case len(s.state.Unknown) > 0:
+		again := s.rerun("Have a user with those permissions run this. It sends nothing twice, and finds the transactions that hang.", s.sameFlags()...)
+		return append(list, again)
 	case waits && len(list) > 0:
 		return append(list, s.rerun("Send the committed records that the abort has hidden.", s.sameFlags()...))
 	case waits:
 		return append(list, s.rerun("These records depend on a transaction that is still open. Send them once it has ended.", s.sameFlags()...))
-	case s.groupsLeft() > 0:
+	case s.groupsLeft() > 0, len(s.state.Beyond) > 0 && slices.ContainsFunc(s.groups, (*restore.Group).Open):
 		return append(list, s.rerun("Reset the remaining groups once their consumers have stopped.", s.executeFlags()...))
-	case s.restore.OfRemovedRecords(): // kafsck reports no loss for them, so there is no incident to close
+	case len(s.state.Beyond) > 0:
+		list = append(list, steps.Step{Kind: steps.Manual, Title: "reset the groups", Text: "Run kafsck groups on new copies, and take the resets that it prints."})
+	}
+	list = append(list, s.undoDelay()...)
+	if s.restore.OfRemovedRecords() { // kafsck reports no loss for them, so there is no incident to close
 		return list
 	}
 	closing := steps.Step{Kind: steps.Close, Title: "close the incident", Text: "Confirm that nothing is left to do.",
@@ -88,19 +95,6 @@ func (s *session) afterRestore(waits bool) steps.List {
 		closing.Text, closing.Command = closing.Text+" For PATH, give the directories that the export was made from.", closing.Command+" PATH..."
 	}
 	return append(list, closing)
-}
-
-// aborts end the transactions that the loss left open.
-func (s *session) aborts() (list steps.List) {
-	for p := range s.restore.All() {
-		for _, t := range p.Blocking {
-			list = append(list, steps.Step{Kind: steps.Abort, Title: "abort",
-				Text: "Abort the transaction that blocks read_committed consumers of " + p.Lost.Name() + ". No coordinator is going to end it.",
-				Command: s.kafkaTool("kafka-transactions.sh", "abort", "--topic", p.Lost.Topic,
-					"--partition", strconv.Itoa(int(p.Lost.Number)), "--start-offset", strconv.FormatInt(t.OpenSince, 10))})
-		}
-	}
-	return list
 }
 
 // choice offers the ways to finish the topics that are held back. It has no command of its own, because neither is safe to run unread.

@@ -76,7 +76,7 @@ func (s *session) dryRun() []string {
 		out = append(append(out, ""), paragraph("", fmt.Sprintf("%s on transactions that are still open. The restore waits up to %s for them to end.",
 			words.Count(n, "record depends", "records depend"), words.Duration(s.timeout.Seconds())))...)
 	}
-	return withSteps(slices.Concat(out, s.groupLines()), s.afterDryRun())
+	return withSteps(slices.Concat(out, s.stateLines(), s.groupLines()), s.afterDryRun())
 }
 
 // unknown counts the records whose transaction marker the export could not read.
@@ -102,10 +102,16 @@ func (s *session) result(written *receipt.Receipt) (out []string, code int) {
 		headline, code = "INCOMPLETE  "+words.If(sent > 0, headline+"; ", "")+words.Count(open, "record was", "records were")+" held back", exit.Findings
 	} else if left := s.groupsLeft(); left > 0 {
 		headline, code = "INCOMPLETE  "+headline+"; "+words.Count(left, "group was", "groups were")+" not reset", exit.Findings
+	} else if len(s.state.Hanging)+len(s.state.Beyond) > 0 {
+		headline = "INCOMPLETE  " + headline + "; some consumers cannot read on correctly"
+		code = exit.Findings
+	} else if len(s.state.Unknown) > 0 {
+		headline = "UNVERIFIED  " + headline + "; this user may not check the result"
+		code = exit.Findings
 	} else {
 		headline = "RESTORED  " + headline
 	}
-	out = slices.Concat([]string{headline}, s.table(), s.warnings(), s.groupLines(), []string{""})
+	out = slices.Concat([]string{headline}, s.table(), s.warnings(), s.stateLines(), s.groupLines(), []string{""})
 	if twice > 0 {
 		out = append(out, paragraph("", "The second copies are at "+words.Some(where, 5)+"; the receipt lists all. A request arrived late, or another program sent the same records. "+
 			"Kafka cannot remove them, so tell the owners of the data.")...)

@@ -53,6 +53,9 @@ type Partition struct {
 	// Removed is set if Kafka had removed the records, with their topic or by retention.
 	Removed *receipt.RemovedPartition
 
+	// Hanging are the first offsets of the transactions that a plan has left to be aborted.
+	Hanging []int64
+
 	committed []receipt.CommittedTransaction
 	spool     *spool
 	extents   []extent
@@ -63,6 +66,16 @@ func (p *Partition) Name() string { return p.Topic + "-" + strconv.Itoa(int(p.Nu
 
 // TopicGone reports whether the records are from a topic that no longer exists.
 func (p *Partition) TopicGone() bool { return p.Removed != nil && p.Removed.TopicGone }
+
+// LostFrom returns the offset at which the last loss of the partition begins, or 0 if the export does not say.
+func (p *Partition) LostFrom() (offset int64) {
+	for i := 0; p.Described != nil && i < len(p.Described.Ranges); i++ {
+		if l := p.Described.Ranges[i]; l.From != nil && l.Saved != receipt.Undetermined {
+			offset = max(offset, *l.From)
+		}
+	}
+	return offset
+}
 
 // Readers returns the groups that read the partition.
 func (p *Partition) Readers() []groupreset.Reader {

@@ -147,8 +147,7 @@ func (g *Group) place(topics map[string]*cluster.Topic) {
 		x.place = cluster.Place{Topic: topics[x.partition.Lost.Topic], Number: x.partition.Lost.Number}
 	}
 	g.readers = slices.DeleteFunc(g.readers, func(x groupReader) bool {
-		t, exported := x.place.Topic, x.partition.Lost.TopicID
-		return t.Missing() || exported != "" && t.ID() != "" && exported != t.ID()
+		return !x.partition.isIn(x.place.Topic)
 	})
 }
 

@@ -27,9 +27,6 @@ type Partition struct {
 	// Rewritten counts the values of other producers that were written again, because they arrived
 	// just before a lost value of the same key.
 	Rewritten int64
-	// Blocking lists the transactions that were open at the fork and did not end while the restore waited. They keep
-	// read_committed consumers from reaching the restored records.
-	Blocking []cluster.Producer
 
 	resets  []groupreset.Done // see resetsMade
 	run     *Restore

@@ -17,22 +17,38 @@ import (
 // is no longer possible once the records have been sent.
 func (r *Restore) checkPositions(ctx context.Context) error {
 	var places []cluster.Place
-	starts, ends := map[cluster.Place]int64{}, map[cluster.Place]int64{}
 	for p := range r.All() {
-		if p.log == nil || !p.redirected() {
-			continue
+		if p.log != nil && p.redirected() {
+			places = append(places, cluster.Place{Topic: p.topic.Live, Number: p.Lost.Number})
 		}
-		start, end, err := p.log.Bounds(ctx, true)
-		if err != nil {
-			return &PartitionError{p.Lost.Name(), err}
-		}
-		at := cluster.Place{Topic: p.topic.Live, Number: p.Lost.Number}
-		places, starts[at], ends[at] = append(places, at), start, end
 	}
+	outdated, unread, err := r.groupsBeyond(ctx, places)
+	if err != nil {
+		return err
+	}
+	r.Outdated = outdated
+	var names []string
+	for _, g := range outdated {
+		names = append(names, g.ID)
+	}
+	if len(unread) > 0 {
+		r.Warnings = append(r.Warnings, Problem{Check: CheckGroups,
+			Text: "The positions of " + words.Some(unread, 5) + " could not be read. A group that still has a position in the earlier topic would skip records."})
+	}
+	if len(names) > 0 && !r.ResetsGroups {
+		r.Problems = append(r.Problems, Problem{Check: CheckGroups,
+			Text: words.Plural(len(names), "Group ", "Groups ") + words.Some(names, 5) + " would skip restored records, because of positions that are left from an earlier topic."})
+	}
+	return ctx.Err()
+}
+
+// groupsBeyond returns the groups with a position after the end of one of the logs, each with the moves to the log
+// start. unread names the groups whose positions could not be read.
+func (r *Restore) groupsBeyond(ctx context.Context, places []cluster.Place) (beyond []*Group, unread []string, err error) {
 	if len(places) == 0 {
-		return nil
+		return nil, nil, nil
 	}
-	var names, unread []string
+	ends := map[cluster.Place]int64{}
 	active := r.client.ActiveGroups(ctx)
 	for _, id := range slices.Sorted(maps.Keys(active)) {
 		g := &Group{Group: cluster.Group{ID: id, Kind: groupreset.Consumer}, Active: active[id], outdated: map[cluster.Place]int64{}}
@@ -45,28 +61,21 @@ func (r *Restore) checkPositions(ctx context.Context) error {
 			if live[at].Offset <= ends[at] {
 				continue
 			}
-			// A running group may have read records that were written after the first look.
-			if _, ends[at], err = r.client.Log(at.Topic, at.Number).Bounds(ctx, true); err != nil {
-				return err
+			// The end is read after the position, because a running group follows a growing log.
+			start, end, err := r.client.Log(at.Topic, at.Number).Bounds(ctx, true)
+			if err != nil {
+				return nil, nil, err
 			}
-			if live[at].Offset > ends[at] {
-				g.outdated[at] = starts[at]
-				g.Moves = append(g.Moves, groupreset.Done{Group: id, Topic: at.Topic.Name, Partition: at.Number, From: live[at].Offset, To: starts[at]})
+			if ends[at] = end; live[at].Offset > end {
+				g.outdated[at] = start
+				g.Moves = append(g.Moves, groupreset.Done{Group: id, Topic: at.Topic.Name, Partition: at.Number, From: live[at].Offset, To: start})
 			}
 		}
 		if len(g.Moves) > 0 {
-			r.Outdated, names = append(r.Outdated, g), append(names, id)
+			beyond = append(beyond, g)
 		}
 	}
-	if len(unread) > 0 {
-		r.Warnings = append(r.Warnings, Problem{Check: CheckGroups,
-			Text: "The positions of " + words.Some(unread, 5) + " could not be read. A group that still has a position in the earlier topic would skip records."})
-	}
-	if len(names) > 0 && !r.ResetsGroups {
-		r.Problems = append(r.Problems, Problem{Check: CheckGroups,
-			Text: words.Plural(len(names), "Group ", "Groups ") + words.Some(names, 5) + " would skip restored records, because of positions that are left from an earlier topic."})
-	}
-	return ctx.Err()
+	return beyond, unread, ctx.Err()
 }
 
 // MoveOutdated moves the groups in r.Outdated to the log start. It must succeed before any record is sent.

@@ -43,6 +43,8 @@ type Options struct {
 	Spare []string
 	// ResetsGroups means that the groups which need it are going to be moved back.
 	ResetsGroups bool
+	// WholeIncident means that the export is one of an incident's folder.
+	WholeIncident bool
 	// Rate limits the records sent per second. 0 means no limit.
 	Rate float64
 	// Earlier is the receipt of an earlier run, or nil. It matters only for records that retention
@@ -86,9 +88,11 @@ type Topic struct {
 	siblings *siblings
 }
 
+const offsetsTopic = "__consumer_offsets"
+
 // internalTopics are written by Kafka itself. Brokers refuse writes to the first three, and old records in any of them
 // would revert state.
-var internalTopics = []string{"__consumer_offsets", "__transaction_state", "__share_group_state", "__remote_log_metadata", "__cluster_metadata"}
+var internalTopics = []string{offsetsTopic, "__transaction_state", "__share_group_state", "__remote_log_metadata", "__cluster_metadata"}
 
 // SchemasTopic is Schema Registry's log. The registry may have reassigned the ids of lost schemas, so the topic's
 // records are sent only on request.

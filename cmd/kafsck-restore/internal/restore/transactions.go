@@ -42,9 +42,6 @@ func (r *Restore) awaitTransactions(ctx context.Context) error {
 			return err
 		}
 	}
-	for p := range r.All() {
-		p.Blocking = slices.DeleteFunc(p.open, func(x cluster.Producer) bool { return p.log.TransactionRuns(ctx, x.ID, x.Epoch) })
-	}
 	return nil
 }
 

@@ -1,0 +1,77 @@
+package command
+
+import (
+	"fmt"
+	"slices"
+
+	"kafsck/cmd/kafsck-restore/internal/restore"
+	"kafsck/internal/base/steps"
+	"kafsck/internal/base/words"
+)
+
+// stateLines says what the live check has found.
+func (s *session) stateLines() (out []string) {
+	say := func(label, format string, args ...any) {
+		out = append(out, paragraph(label, fmt.Sprintf(format, args...))...)
+	}
+	if len(s.aborted) > 0 {
+		say("ABORTED  ", "%s.", hangingText(s.aborted))
+	}
+	if len(s.state.Hanging) > 0 {
+		say("BLOCKED  ", "read_committed consumers cannot pass %s.%s", hangingText(s.state.Hanging),
+			words.If(s.wholeIncident && !s.execute, " The restore aborts each, and sends its records again if the export shows that they were committed.", ""))
+	}
+	if names := s.groupsBeyond(); len(names) > 0 && s.execute {
+		say("BEYOND   ", "%s would skip records, because of a position after the log end.", words.Some(names, 5))
+	}
+	if s.state.Delayed {
+		say("SETTING  ", "%s is still an hour.%s", restore.DeleteDelay, words.If(s.removesDelay() && !s.execute, " The restore removes that setting at its end.", ""))
+	}
+	if len(s.state.Unknown) > 0 {
+		say("UNKNOWN  ", "This user cannot see whether a transaction hangs, a group skips records or a setting is left. That needs %s.", words.List(s.state.Unknown))
+	}
+	if len(out) > 0 {
+		out = slices.Insert(out, 0, "")
+	}
+	return out
+}
+
+func hangingText(list []restore.Hanging) string {
+	var places []string
+	for _, h := range list {
+		places = append(places, fmt.Sprintf("%s-%d", h.Topic.Name, h.Number))
+	}
+	return words.Count(len(list), "hanging transaction", "hanging transactions") + " in " + words.Some(slices.Compact(places), 3)
+}
+
+func (s *session) groupsBeyond() (names []string) {
+	for _, g := range s.state.Beyond {
+		names = append(names, g.ID)
+	}
+	return names
+}
+
+// removesDelay reports whether the run removes the delay of deletions. The brokers then remove the files of deleted
+// topics, so it does that only if it has restored them.
+func (s *session) removesDelay() bool {
+	return s.wholeIncident && s.restore.OfRemovedRecords() && len(s.topics) == 0
+}
+
+// aborts end the transactions that the loss left open.
+func (s *session) aborts() (list steps.List) {
+	for _, h := range s.state.Hanging {
+		list = append(list, steps.Step{Kind: steps.Abort, Title: "abort",
+			Text:    fmt.Sprintf("Abort the transaction that blocks read_committed consumers of %s-%d. No coordinator is going to end it.", h.Topic.Name, h.Number),
+			Command: s.kafkaTool("kafka-transactions.sh", "abort", "--topic", h.Topic.Name, "--partition", fmt.Sprint(h.Number), "--start-offset", fmt.Sprint(h.OpenSince))})
+	}
+	return list
+}
+
+// undoDelay removes the setting that has kept the files of deleted topics.
+func (s *session) undoDelay() steps.List {
+	if !s.state.Delayed {
+		return nil
+	}
+	return steps.List{{Kind: steps.UndoSetting, Title: "undo the setting", Text: "Once you have saved all deleted topics that you need, let the brokers free disk space again.",
+		Command: s.kafkaTool("kafka-configs.sh", "--alter", "--entity-type", "brokers", "--entity-default", "--delete-config", restore.DeleteDelay)}}
+}

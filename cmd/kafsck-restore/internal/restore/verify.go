@@ -1,0 +1,132 @@
+package restore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"kafsck/cmd/kafsck-restore/internal/cluster"
+	"kafsck/internal/base/words"
+)
+
+// DeleteDelay is the setting with which kafsck's steps keep the files of a deleted topic, and deleteDelayMs its value.
+const (
+	DeleteDelay   = "log.segment.delete.delay.ms"
+	deleteDelayMs = "3600000"
+)
+
+// State is what the running cluster shows about the partitions of a restore.
+type State struct {
+	Hanging []Hanging
+	// Beyond are the groups with a position after the end of a log.
+	Beyond []*Group
+	// Delayed means that DeleteDelay still has the value from kafsck's steps.
+	Delayed bool
+	// Unknown names the permissions without which a part of this could not be seen.
+	Unknown []string
+}
+
+// Hanging is a transaction that the loss has left open. It blocks read_committed consumers, and no coordinator is going
+// to end it.
+type Hanging struct {
+	cluster.Place
+	cluster.Producer
+}
+
+// Verify looks at the running cluster. It changes nothing.
+func (r *Restore) Verify(ctx context.Context) (*State, error) {
+	var names []string
+	for _, t := range r.Topics {
+		if t.Name == offsetsTopic || !IsInternal(t.Name) {
+			names = append(names, t.Name)
+		}
+	}
+	_, topics, err := r.client.Describe(ctx, names)
+	if err != nil {
+		return nil, err
+	}
+	s := &State{}
+	var places []cluster.Place
+	var unread []string
+	for p := range r.All() {
+		t := topics[p.Lost.Topic]
+		if t == nil || !p.isIn(t) {
+			continue
+		}
+		at := cluster.Place{Topic: t, Number: p.Lost.Number}
+		switch err := s.findHanging(ctx, p, at); {
+		case cluster.IsDenied(err):
+			unread = append(unread, t.Name)
+		case err != nil:
+			return nil, &PartitionError{p.Lost.Name(), err}
+		case !p.topic.Internal:
+			places = append(places, at)
+		}
+	}
+	s.lacks(len(unread) > 0, "Describe and Read on "+words.Some(slices.Compact(unread), 3))
+	s.lacks(r.client.TransactionsHidden.Load(), "Describe on all transactional ids")
+	if s.Beyond, unread, err = r.groupsBeyond(ctx, places); err != nil {
+		return nil, err
+	}
+	s.lacks(len(unread) > 0 || !r.client.SeesAllGroups(ctx), "Describe on all groups")
+	if r.OfRemovedRecords() || r.WholeIncident {
+		s.Delayed, err = r.client.HasDefault(ctx, DeleteDelay, deleteDelayMs)
+		if cluster.IsDenied(err) {
+			s.lacks(true, "DescribeConfigs on the cluster")
+			err = nil
+		}
+	}
+	return s, err
+}
+
+func (s *State) lacks(lacking bool, permission string) {
+	if lacking {
+		s.Unknown = append(s.Unknown, permission)
+	}
+}
+
+// isIn reports whether a live topic may be the one that has lost the partition's records.
+func (p *Partition) isIn(t *cluster.Topic) bool {
+	another := p.Lost.TopicID != "" && t.ID() != "" && p.Lost.TopicID != t.ID()
+	return !t.Missing() && !p.Lost.TopicGone() && !another
+}
+
+func (s *State) findHanging(ctx context.Context, p *Partition, at cluster.Place) error {
+	if at.Topic.Partitions == nil {
+		return at.Topic.Err
+	}
+	log := p.run.client.Log(at.Topic, at.Number)
+	open, err := log.Producers(ctx)
+	open = slices.DeleteFunc(open, func(x cluster.Producer) bool { return !p.wasCutOff(x) || log.TransactionRuns(ctx, x.ID, x.Epoch) })
+	if len(open) == 0 || err != nil {
+		return err
+	}
+	// A transaction that has ended between the two requests is not hanging.
+	still, err := log.Producers(ctx)
+	for _, x := range open {
+		if slices.Contains(still, x) {
+			s.Hanging = append(s.Hanging, Hanging{at, x})
+		}
+	}
+	return err
+}
+
+// wasCutOff reports whether a producer has an open transaction whose marker may be among the lost records.
+func (p *Partition) wasCutOff(x cluster.Producer) bool {
+	return x.OpenSince >= 0 && (x.OpenSince < p.Lost.LostFrom() || slices.Contains(p.Lost.Hanging, x.OpenSince) || slices.Contains(p.open, x))
+}
+
+// Abort ends hanging transactions. The committed records that this hides are missing for the next Plan.
+func (r *Restore) Abort(ctx context.Context, list []Hanging) error {
+	for _, h := range list {
+		err := r.client.Log(h.Topic, h.Number).Abort(ctx, h.Producer)
+		if cluster.IsDenied(err) {
+			err = errors.New("this user lacks ClusterAction on the cluster")
+		}
+		if err != nil {
+			return fmt.Errorf("aborting the transaction in %s-%d: %w", h.Topic.Name, h.Number, err)
+		}
+	}
+	return nil
+}
