@@ -10,6 +10,7 @@ import (
 	"io/fs"
 	"os"
 	"os/signal"
+	"path/filepath"
 	"runtime/debug"
 	"slices"
 	"strings"
@@ -57,8 +58,8 @@ func Run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	case o.version:
 		_, err = fmt.Fprintln(stdout, program, buildinfo.This())
 	default:
-		s := &session{options: o, stdout: stdout, stderr: stderr}
-		code, err = s.run(ctx)
+		s := session{options: o, stdout: stdout, stderr: stderr}
+		code, err = s.runAll(ctx)
 	}
 	if ctx.Err() != nil && (err != nil || code == exit.Incomplete) {
 		if code = exit.Interrupted; err != nil {
@@ -80,25 +81,26 @@ func Run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	return exit.Incomplete
 }
 
-// session is one run of the program.
+// session is the work on one export or plan.
 type session struct {
 	*options
-	stdout, stderr io.Writer
-	progress       *progress
-	lost           *lostfile.Export
-	client         *cluster.Client
-	restore        *restore.Restore
-	groups         []*restore.Group
-	state          *restore.State
-	aborted        []restore.Hanging
+	stdout, stderr    io.Writer
+	file, receiptFile string
+	progress          *progress
+	lost              *lostfile.Export
+	client            *cluster.Client
+	restore           *restore.Restore
+	groups            []*restore.Group
+	state             *restore.State
+	aborted           []restore.Hanging
 }
 
 // run returns an error only if nothing was sent.
-func (s *session) run(ctx context.Context) (code int, err error) {
+func (s *session) run(ctx context.Context) (r result, err error) {
 	config := &clientconfig.Config{Protocol: "PLAINTEXT"}
 	if s.commandConfig != "" {
 		if config, err = clientconfig.Load(s.commandConfig); err != nil {
-			return 0, &exit.Failure{Bits: exit.Usage, Err: fmt.Errorf("--command-config %s: %w", s.commandConfig, err)}
+			return r, &exit.Failure{Bits: exit.Usage, Err: fmt.Errorf("--command-config %s: %w", s.commandConfig, err)}
 		}
 		if len(config.Ignored) > 0 {
 			s.note("%s: ignored, because a restore over %s has no use for them: %s", s.commandConfig, config.Protocol, words.Some(config.Ignored, maxRows))
@@ -106,55 +108,85 @@ func (s *session) run(ctx context.Context) (code int, err error) {
 	}
 	earlier, err := s.readReceipt()
 	if err != nil {
-		return 0, &exit.Failure{Bits: exit.Refused, Err: err}
+		return r, &exit.Failure{Bits: exit.Refused, Err: err}
 	}
 	s.progress = startProgress(s.stderr, s.quiet)
 	defer s.progress.stop()
-	if s.lost, err = lostfile.Open(ctx, s.export, func() { s.progress.read.Add(1) }); err != nil {
-		return 0, err
+	isPlan := s.wholeIncident && planName.MatchString(filepath.Base(s.file))
+	if isPlan {
+		s.lost, err = lostfile.OpenPlan(s.file)
+	} else {
+		s.lost, err = lostfile.Open(ctx, s.file, func() { s.progress.read.Add(1) })
+	}
+	if err != nil {
+		return r, err
 	}
 	defer s.lost.Close()
+	if isPlan && len(s.lost.Partitions) == 0 {
+		return r, nil
+	}
 	if n := s.lost.Removed(); n > 0 {
-		s.note("%s has %s fewer than its summary says; only the records in the file are restored", s.export, records(n))
+		s.note("%s has %s fewer than its summary says; only the records in the file are restored", s.file, records(n))
 	}
 	selected, err := s.selectPartitions(s.lost)
 	if err != nil {
-		return 0, err
+		return r, err
 	}
 	limitMemory(s.progress.read.Load())
 	if s.client, err = cluster.New(s.bootstrap, s.timeout, config.Options...); err != nil {
-		return 0, err
+		return r, err
 	}
 	defer s.client.Close()
 	s.progress.phase.Store(comparing)
 	o := restore.Options{Export: s.lost, Duplicates: s.duplicates, Spare: s.spare, ResetsGroups: s.resetGroups || !s.execute, Partitions: selected, ToTopic: s.toTopic, Schemas: slices.Contains(s.topics, restore.SchemasTopic),
 		Rate: s.rate, Earlier: earlier, WholeIncident: s.wholeIncident, Progress: &s.progress.Progress}
-	if s.restore, err = restore.Plan(ctx, s.client, o, s.execute); err != nil {
+	if err = s.plan(ctx, o); err != nil {
 		if _, ok := errors.AsType[*restore.ConnectError](err); ok {
-			return 0, fmt.Errorf("cannot use %s with %s: %w. %s", strings.Join(s.bootstrap, ","), config.Protocol, err, cluster.Advice(err))
+			return r, fmt.Errorf("cannot use %s with %s: %w. %s", strings.Join(s.bootstrap, ","), config.Protocol, err, cluster.Advice(err))
 		}
-		return 0, fmt.Errorf("%w. Nothing was sent; run the command again once that is resolved", err)
+		return r, fmt.Errorf("%w. Nothing was sent; run the command again once that is resolved", err)
 	}
 	switch {
 	case len(s.restore.Problems) > 0:
-		return s.print(s.refusal(s.client.ConfiguresViaZooKeeper(ctx)), exit.Refused)
+		return s.refusal(s.client.ConfiguresViaZooKeeper(ctx)), nil
 	case !s.execute:
 		if err := s.finish(ctx); err != nil {
-			return 0, err
+			return r, err
 		}
-		return s.print(s.dryRun(), 0)
+		return s.dryRun(), nil
 	}
 	return s.send(ctx)
 }
 
+// plan decides what to send. For an incident's folder, it first ends the hanging transactions, because that changes
+// which records are missing.
+func (s *session) plan(ctx context.Context, o restore.Options) (err error) {
+	if s.restore, err = restore.Plan(ctx, s.client, o, s.execute); err != nil || len(s.restore.Problems) > 0 {
+		return err
+	}
+	if !s.wholeIncident || !s.execute {
+		return nil
+	}
+	state, err := s.restore.Verify(ctx)
+	if err != nil || len(state.Hanging) == 0 {
+		return err
+	}
+	if err = s.restore.Abort(ctx, state.Hanging); err != nil {
+		return err
+	}
+	s.aborted = state.Hanging
+	s.restore, err = restore.Plan(ctx, s.client, o, true)
+	return err
+}
+
 // send carries out the plan, and writes the receipt whatever the result.
-func (s *session) send(ctx context.Context) (code int, err error) {
+func (s *session) send(ctx context.Context) (r result, err error) {
 	// This finds out in time whether the receipt can be written.
 	if _, err := s.writeReceipt(); err != nil {
-		return 0, &exit.Failure{Bits: exit.Refused, Err: fmt.Errorf("%w. Nothing was sent", err)}
+		return r, &exit.Failure{Bits: exit.Refused, Err: fmt.Errorf("%w. Nothing was sent", err)}
 	}
 	if err := s.restore.MoveOutdated(ctx); err != nil {
-		return 0, &exit.Failure{Bits: exit.Refused, Err: fmt.Errorf("%w. Nothing was sent; run the command again once that is resolved", err)}
+		return r, &exit.Failure{Bits: exit.Refused, Err: fmt.Errorf("%w. Nothing was sent; run the command again once that is resolved", err)}
 	}
 	s.progress.total.Store(s.totals()[receipt.Missing])
 	s.progress.phase.Store(sending)
@@ -167,9 +199,9 @@ func (s *session) send(ctx context.Context) (code int, err error) {
 	}
 	written, err := s.writeReceipt()
 	if failure != nil || err != nil {
-		return s.print(s.stopped(failure, err), exit.Incomplete)
+		return s.stopped(failure, err), nil
 	}
-	return s.print(s.result(written))
+	return s.result(written), nil
 }
 
 // finish deals with the groups, and then checks the running cluster.
@@ -180,16 +212,23 @@ func (s *session) finish(ctx context.Context) (err error) {
 	if s.state, err = s.restore.Verify(ctx); err != nil {
 		return fmt.Errorf("checking the result: %w", err)
 	}
+	if s.execute && s.state.Delayed && s.removesDelay() {
+		// If this is refused, the steps have the command for another user.
+		s.state.Delayed = s.client.RemoveDefault(ctx, restore.DeleteDelay) != nil
+	}
 	return nil
 }
 
-func (s *session) print(lines []string, code int) (int, error) {
-	s.progress.stop()
-	if _, err := io.WriteString(s.stdout, strings.Join(lines, "\n")+"\n"); err != nil {
-		s.note("writing the result: %v", err)
-		return code | exit.Incomplete, nil
+// print returns the exit bit of a failed write.
+func (s *session) print(lines []string) int {
+	if len(lines) == 0 {
+		return 0
 	}
-	return code, nil
+	if _, err := io.WriteString(s.stdout, strings.TrimRight(strings.Join(lines, "\n"), "\n")+"\n"); err != nil {
+		s.note("writing the result: %v", err)
+		return exit.Incomplete
+	}
+	return 0
 }
 
 func (s *session) note(format string, args ...any) {
@@ -205,40 +244,40 @@ func limitMemory(records int64) {
 // readReceipt returns the receipt of an earlier run, if there is one. Any other file under its
 // name is an error, since the receipt would replace it.
 func (s *session) readReceipt() (*receipt.Receipt, error) {
-	info, err := os.Stat(s.receipt)
+	info, err := os.Stat(s.receiptFile)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return nil, nil
 	case err != nil:
 		return nil, err
 	case !info.Mode().IsRegular():
-		return nil, fmt.Errorf("%s is not a regular file: name another one with --receipt", s.receipt)
+		return nil, fmt.Errorf("%s is not a regular file: name another one with --receipt", s.receiptFile)
 	case info.Size() == 0:
 		return nil, nil
 	}
-	f, err := os.Open(s.receipt)
+	f, err := os.Open(s.receiptFile)
 	if err != nil {
 		return nil, err
 	}
 	defer f.Close()
 	earlier, err := receipt.Read(f)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w. Move the file away, or name another one with --receipt", s.receipt, err)
+		return nil, fmt.Errorf("%s: %w. Move the file away, or name another one with --receipt", s.receiptFile, err)
 	}
 	return earlier, nil
 }
 
 func (s *session) writeReceipt() (*receipt.Receipt, error) {
-	r, err := s.restore.Receipt(receipt.Header{Program: program + " " + buildinfo.This().Version, WrittenMs: time.Now().UnixMilli(), Export: s.export})
+	r, err := s.restore.Receipt(receipt.Header{Program: program + " " + buildinfo.This().Version, WrittenMs: time.Now().UnixMilli(), Export: s.file})
 	var text bytes.Buffer
 	if err == nil {
 		err = r.Write(&text)
 	}
 	if err == nil {
-		err = outfile.Replace(s.receipt, text.Bytes())
+		err = outfile.Replace(s.receiptFile, text.Bytes())
 	}
 	if err != nil {
-		return nil, fmt.Errorf("the receipt %s cannot be written: %w; name another file with --receipt", s.receipt, err)
+		return nil, fmt.Errorf("the receipt %s cannot be written: %w; name another file with --receipt", s.receiptFile, err)
 	}
 	return r, nil
 }

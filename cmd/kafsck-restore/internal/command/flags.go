@@ -29,7 +29,7 @@ type options struct {
 	bootstrap     []string
 	commandConfig string
 	execute       bool
-	wholeIncident bool // the export is one of an incident's folder
+	wholeIncident bool // export is an incident's folder
 	resetGroups   bool
 	duplicates    restore.Choice
 	spare         []string
@@ -49,7 +49,11 @@ type options struct {
 const about = `Write the lost records of an export to the running Kafka cluster
 
 Usage:
-  kafsck-restore EXPORT --bootstrap-server HOST:9092 [--execute] [flags]
+  kafsck-restore FOLDER|EXPORT --bootstrap-server HOST:9092 [--execute] [flags]
+
+FOLDER is an incident's folder. For all its plans and exports, kafsck-restore aborts the
+hanging transactions, sends the records and moves the groups. After a deleted topic, it
+removes the setting that has kept the files. It ends with a check of the running cluster.
 
 EXPORT is the file or directory that "kafsck export --lost --out" wrote, in JSON Lines
 or Parquet. Without --execute, kafsck-restore checks the cluster, prints what it would
@@ -168,7 +172,7 @@ func parseArguments(args []string) (*options, error) {
 	case o.help || o.version:
 		return o, nil
 	case o.flags.NArg() != 1 || o.flags.Arg(0) == "":
-		return nil, exit.Usagef("give one export, the file that kafsck export --lost --out wrote")
+		return nil, exit.Usagef("give an incident's folder or one export, the file that kafsck export --lost --out wrote")
 	case len(o.bootstrap) == 0:
 		return nil, exit.Usagef("--bootstrap-server HOST:PORT is required")
 	case o.toTopic != "" && !topicPattern.MatchString(o.toTopic):
@@ -178,9 +182,11 @@ func parseArguments(args []string) (*options, error) {
 	}
 	o.export = o.flags.Arg(0)
 	o.typed = append([]string{notFlag(o.export)}, flags...)
-	if o.receipt == "" {
-		o.receipt = receiptFor(o.export)
+	o.wholeIncident = isIncident(o.export)
+	if o.wholeIncident && strings.Join(o.topics, "")+o.toTopic+o.receipt != "" {
+		return nil, exit.Usagef("--topic, --to-topic and --receipt are for one export: give that file, and not the incident's folder")
 	}
+	o.resetGroups = o.resetGroups || o.wholeIncident
 	return o, o.checkAddresses()
 }
 

@@ -54,7 +54,7 @@ func (s *session) groupsBeyond() (names []string) {
 // removesDelay reports whether the run removes the delay of deletions. The brokers then remove the files of deleted
 // topics, so it does that only if it has restored them.
 func (s *session) removesDelay() bool {
-	return s.wholeIncident && s.restore.OfRemovedRecords() && len(s.topics) == 0
+	return s.wholeIncident && s.restore.OfRemovedRecords()
 }
 
 // aborts end the transactions that the loss left open.

@@ -97,7 +97,9 @@ func TestGroupsThatTheUserMayNotSeeAreUnknown(t *testing.T) {
 	topic := allow(kmsg.ACLResourceTypeTopic, "t")
 	m := newMock(t, kfake.EnableSASL(), kfake.EnableACLs(), kfake.SeedTopics(1, "t"),
 		kfake.User("PLAIN", "some", "secret", topic, allow(kmsg.ACLResourceTypeGroup, "billing")), kfake.User("PLAIN", "all", "secret", topic, allow(kmsg.ACLResourceTypeGroup, "*")))
-	m.save(m.lose("t", "a=1"))
+	lost := m.lose("t", "a=1")
+	lost[0].Offset = 0 // the topic is empty
+	m.save(lost)
 	run := func(user string, code int) string {
 		file := m.dir + "/client.properties"
 		m.must(os.WriteFile(file, fmt.Appendf(nil, "security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\nsasl.jaas.config=a.PlainLoginModule required username=%s password=secret;", user), 0o600))

@@ -86,15 +86,24 @@ func (s *session) afterRestore(waits bool) steps.List {
 		list = append(list, steps.Step{Kind: steps.Manual, Title: "reset the groups", Text: "Run kafsck groups on new copies, and take the resets that it prints."})
 	}
 	list = append(list, s.undoDelay()...)
-	if s.restore.OfRemovedRecords() { // kafsck reports no loss for them, so there is no incident to close
+	if s.restore.OfRemovedRecords() && !s.wholeIncident { // kafsck reports no loss for them, so there is no incident to close
 		return list
 	}
-	closing := steps.Step{Kind: steps.Close, Title: "close the incident", Text: "Confirm that nothing is left to do.",
-		Command: visible.Command(slices.Concat([]string{"kafsck", "--known", notFlag(s.receipt)}, s.lost.ConfirmWith)...)}
+	return append(list, s.closing())
+}
+
+// closing is the step that leads back to kafsck.
+func (s *session) closing() steps.Step {
+	closing := steps.Step{Kind: steps.Close, Title: "close the incident", Text: "Confirm that nothing is left to do."}
+	if s.wholeIncident {
+		closing.Command = visible.Command("kafsck", notFlag(s.export))
+		return closing
+	}
+	closing.Command = visible.Command(slices.Concat([]string{"kafsck", "--known", notFlag(s.receiptFile)}, s.lost.ConfirmWith)...)
 	if s.lost.ConfirmWith == nil {
 		closing.Text, closing.Command = closing.Text+" For PATH, give the directories that the export was made from.", closing.Command+" PATH..."
 	}
-	return append(list, closing)
+	return closing
 }
 
 // choice offers the ways to finish the topics that are held back. It has no command of its own, because neither is safe to run unread.

@@ -44,7 +44,7 @@ func paragraph(first, prose string) []string {
 }
 
 // refusal is the text after a failed check.
-func (s *session) refusal(viaZooKeeper bool) []string {
+func (s *session) refusal(viaZooKeeper bool) result {
 	problems := s.restore.Problems
 	out := []string{"REFUSED  " + words.Count(len(problems), "check", "checks") + " failed; nothing was sent", ""}
 	for _, p := range problems[:min(len(problems), maxRows)] {
@@ -53,18 +53,11 @@ func (s *session) refusal(viaZooKeeper bool) []string {
 	if len(problems) > maxRows {
 		out = append(out, fmt.Sprintf("%d more are shown once these are resolved.", len(problems)-maxRows))
 	}
-	return withSteps(out, s.remedies(problems[:min(len(problems), maxRows)], viaZooKeeper))
-}
-
-func withSteps(text []string, list steps.List) []string {
-	if len(list) == 0 {
-		return text
-	}
-	return slices.Concat(text, []string{""}, list.Lines(true))
+	return result{out, s.remedies(problems[:min(len(problems), maxRows)], viaZooKeeper), exit.Refused}
 }
 
 // dryRun is the text without --execute.
-func (s *session) dryRun() []string {
+func (s *session) dryRun() result {
 	total := s.totals()
 	out := []string{"DRY RUN  " + records(total[receipt.Missing]) + " would be sent; the checks passed, and nothing was changed"}
 	if total[receipt.Missing]+total[receipt.Undecided]+total[receipt.Held] == 0 {
@@ -76,7 +69,7 @@ func (s *session) dryRun() []string {
 		out = append(append(out, ""), paragraph("", fmt.Sprintf("%s on transactions that are still open. The restore waits up to %s for them to end.",
 			words.Count(n, "record depends", "records depend"), words.Duration(s.timeout.Seconds())))...)
 	}
-	return withSteps(slices.Concat(out, s.stateLines(), s.groupLines()), s.afterDryRun())
+	return result{slices.Concat(out, s.stateLines(), s.groupLines()), s.afterDryRun(), 0}
 }
 
 // unknown counts the records whose transaction marker the export could not read.
@@ -88,7 +81,8 @@ func (s *session) unknown() (n int64) {
 }
 
 // result is the text and the exit code after a restore that ran to its end.
-func (s *session) result(written *receipt.Receipt) (out []string, code int) {
+func (s *session) result(written *receipt.Receipt) result {
+	var code int
 	total, sent := countsOf(slices.Collect(s.restore.All())...)
 	open := total[receipt.Missing] + total[receipt.Undecided] + total[receipt.Held]
 	headline := words.Count(sent, "record was", "records were") + " sent and read back"
@@ -111,7 +105,7 @@ func (s *session) result(written *receipt.Receipt) (out []string, code int) {
 	} else {
 		headline = "RESTORED  " + headline
 	}
-	out = slices.Concat([]string{headline}, s.table(), s.warnings(), s.stateLines(), s.groupLines(), []string{""})
+	out := slices.Concat([]string{headline}, s.table(), s.warnings(), s.stateLines(), s.groupLines(), []string{""})
 	if twice > 0 {
 		out = append(out, paragraph("", "The second copies are at "+words.Some(where, 5)+"; the receipt lists all. A request arrived late, or another program sent the same records. "+
 			"Kafka cannot remove them, so tell the owners of the data.")...)
@@ -129,12 +123,12 @@ func (s *session) result(written *receipt.Receipt) (out []string, code int) {
 	if n := partlySaved(written); n > 0 {
 		out = append(out, paragraph("", "The export has only a part of the lost records of "+words.Count(n, "partition", "partitions")+", so kafsck will keep reporting them. Export without filters to restore the rest.")...)
 	}
-	out = append(out, "Receipt: "+visible.Escape(s.receipt))
+	out = append(out, "Receipt: "+visible.Escape(s.receiptFile))
 	list := s.afterRestore(open > s.unknown()+total[receipt.Held])
 	if len(list) == 0 {
 		out = append(out, "The records have new offsets, which the receipt lists."+words.If(len(s.warnings()) == 0, " Nothing else is left to do.", ""))
 	}
-	return withSteps(out, list), code
+	return result{out, list, code}
 }
 
 // twice counts the second copies, and says where they are.
@@ -157,7 +151,7 @@ func partlySaved(r *receipt.Receipt) (partitions int) {
 }
 
 // stopped is the text after a failure in the middle of a restore.
-func (s *session) stopped(failure, receiptError error) []string {
+func (s *session) stopped(failure, receiptError error) result {
 	var sent, inDoubt int64
 	var rows []string
 	failed, _ := errors.AsType[*restore.PartitionError](failure)
@@ -192,9 +186,9 @@ func (s *session) stopped(failure, receiptError error) []string {
 		out = append(append(out, "", "Written:"), rows...)
 	}
 	if receiptError == nil {
-		out = append(out, "", "The receipt "+visible.Escape(s.receipt)+" lists every offset.")
+		out = append(out, "", "The receipt "+visible.Escape(s.receiptFile)+" lists every offset.")
 	}
-	return withSteps(out, steps.List{s.rerun("Continue where this run stopped. What it has written is not sent again.", s.sameFlags()...)})
+	return result{out, steps.List{s.rerun("Continue where this run stopped. What it has written is not sent again.", s.sameFlags()...)}, exit.Incomplete}
 }
 
 func (s *session) warnings() (out []string) {

@@ -100,7 +100,8 @@ func (r *Restore) checkApplications(ctx context.Context, execute bool) error {
 	}
 	refuse := func(text string) { r.Problems = append(r.Problems, Problem{Check: CheckApplication, Text: text}) }
 	for _, id := range r.Spare {
-		if !slices.ContainsFunc(groups, func(g *Group) bool { return g.ID == id && g.Spared }) {
+		// In a folder, the group may be in another export.
+		if !r.WholeIncident && !slices.ContainsFunc(groups, func(g *Group) bool { return g.ID == id && g.Spared }) {
 			refuse("--spare " + id + ": no such consumer group has read the lost records, or it commits inside transactions. Leave the flag out.")
 		}
 	}

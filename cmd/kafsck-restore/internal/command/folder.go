@@ -1,0 +1,101 @@
+package command
+
+import (
+	"cmp"
+	"context"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+
+	"kafsck/internal/base/exit"
+	"kafsck/internal/base/steps"
+	"kafsck/internal/base/visible"
+)
+
+// The names that kafsck gives to the plans and the exports of an incident.
+var (
+	planName   = regexp.MustCompile(`^plan(-\d+)?\.json$`)
+	exportName = regexp.MustCompile(`^(lost|dropped)(-\d+)?\.jsonl$|^(deleted|stray)(-\d+)?$`)
+)
+
+// isIncident reports whether a path is an incident's folder, and not an export with a file for each partition.
+func isIncident(path string) bool {
+	return slices.ContainsFunc([]string{"lost.jsonl", "plan.json"}, func(name string) bool {
+		_, err := os.Stat(filepath.Join(path, name))
+		return err == nil
+	})
+}
+
+// filesOfIncident returns the plans and then the exports of a folder, each in the order in which they were written.
+func filesOfIncident(folder string) (paths []string, err error) {
+	entries, err := os.ReadDir(folder)
+	slices.SortStableFunc(entries, func(a, b os.DirEntry) int { return len(a.Name()) - len(b.Name()) })
+	for _, name := range []*regexp.Regexp{planName, exportName} {
+		for _, e := range entries {
+			if name.MatchString(e.Name()) {
+				paths = append(paths, filepath.Join(folder, e.Name()))
+			}
+		}
+	}
+	return paths, err
+}
+
+// runAll works through the files of the argument. It prints the worst result first, and only its steps, because each
+// of those repeats the command for all files.
+func (s session) runAll(ctx context.Context) (code int, err error) {
+	paths := []string{s.export}
+	if s.wholeIncident {
+		if paths, err = filesOfIncident(s.export); err != nil {
+			return 0, err
+		}
+	}
+	var results []result
+	for _, path := range paths {
+		one := s
+		one.file = path
+		one.receiptFile = cmp.Or(s.receipt, receiptFor(path))
+		var r result
+		if r, err = one.run(ctx); err != nil {
+			break
+		}
+		if len(paths) > 1 && len(r.text) > 0 {
+			r.text[0] += " (" + visible.Escape(filepath.Base(path)) + ")"
+		}
+		results = append(results, r)
+		if r.code > exit.Findings {
+			break
+		}
+	}
+	slices.SortStableFunc(results, func(a, b result) int { return b.rank() - a.rank() })
+	var lines []string
+	for _, r := range results {
+		if len(r.text) > 0 {
+			lines = append(append(lines, r.text...), "")
+		}
+	}
+	if err != nil {
+		s.print(lines)
+		return 0, err
+	}
+	if len(lines) == 0 {
+		return s.print(append([]string{"NOTHING TO DO  the folder has no export, and no plan that needs the running cluster", ""}, steps.List{s.closing()}.Lines(true)...)), nil
+	}
+	return results[0].code | s.print(append(lines, results[0].steps.Lines(true)...)), nil
+}
+
+// result is what a run for one file has to say.
+type result struct {
+	text  []string
+	steps steps.List
+	code  int
+}
+
+// rank is higher for the result that the operator has to deal with first.
+func (r result) rank() int {
+	rank := 3*r.code + min(len(r.text), 1)
+	if r.steps.Has(steps.Manual, steps.UndoSetting) {
+		rank++
+	}
+	return rank
+}
