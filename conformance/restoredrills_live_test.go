@@ -8,12 +8,16 @@ import (
 	"testing"
 )
 
-// TestLiveRestoreDrills runs the drills of lab/restoredrills.py and lab/pipelinedrills.py.
+// TestLiveRestoreDrills runs the drills of lab/restoredrills.py, lab/pipelinedrills.py and lab/streamsdrill.py.
 func TestLiveRestoreDrills(t *testing.T) {
 	binaries := t.TempDir()
 	build := exec.Command("go", "build", "-o", binaries, ".", "./cmd/kafsck-restore")
 	build.Dir = ".."
 	if out, err := build.CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	streams := t.TempDir()
+	if out, err := exec.Command("mvn", "-q", "-B", "-f", "lab/pom.xml", "-Pstreams", "dependency:copy-dependencies", "-DoutputDirectory="+streams).CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	pipeline := " 1 2 3 --libs target/lab --work " + t.TempDir()
@@ -28,6 +32,7 @@ func TestLiveRestoreDrills(t *testing.T) {
 		"pipeline, unclean": "lab/pipelinedrills.py unclean" + pipeline,
 		"pipeline, power":   "lab/pipelinedrills.py power" + pipeline,
 		"pipeline, adopt":   "lab/pipelinedrills.py adopt" + pipeline,
+		"streams":           "lab/streamsdrill.py 1 2 --libs " + streams + " --work " + t.TempDir(),
 	} {
 		t.Run(name, func(t *testing.T) {
 			out, err := exec.Command("python3", append(strings.Fields("-B "+line), "--bin", binaries)...).CombinedOutput()

@@ -86,7 +86,11 @@ func (x *Exporter) noteRemoved(p *incident.Partition, c *incident.Copy, out *rep
 	x.text.AddExported(p, why)
 	if why != "" {
 		x.removedTopics[p.Topic] = true
-		x.removed = append(x.removed, &receipt.RemovedPartition{Partition: p.Name, TopicID: nullable(out.TopicID), ClusterID: nullable(p.Cluster.ID),
-			Reason: string(why), TopicGone: why != incident.RemovedByRetention})
+		d := &receipt.RemovedPartition{Partition: p.Name, TopicID: nullable(out.TopicID), ClusterID: nullable(p.Cluster.ID),
+			Reason: string(why), TopicGone: why != incident.RemovedByRetention}
+		if t := p.Metadata.Topic; t != nil && p.Removal != "" {
+			d.Partitions = p.Cluster.State.PartitionCount(t.ID, p.Number+1)
+		}
+		x.removed = append(x.removed, d)
 	}
 }

@@ -92,6 +92,15 @@ func (c *Client) Positions(ctx context.Context, g Group, places []Place) (map[Pl
 	return found, err
 }
 
+// TopicsOf returns the names of the topics in which a consumer group has a position, each once for every partition.
+func (c *Client) TopicsOf(ctx context.Context, group string) (names []string, err error) {
+	err = c.committedOffsets(ctx, group, nil, func(topic string, _ [16]byte, _ int32, _ int16, _ groupreset.Position) error {
+		names = append(names, topic)
+		return nil
+	})
+	return names, err
+}
+
 type notePosition func(topic string, topicID [16]byte, number int32, errorCode int16, at groupreset.Position) error
 
 func (c *Client) committedOffsets(ctx context.Context, id string, topics map[*Topic][]int32, note notePosition) error {

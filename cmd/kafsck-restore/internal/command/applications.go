@@ -1,7 +1,6 @@
 package command
 
 import (
-	"fmt"
 	"strings"
 
 	"kafsck/cmd/kafsck-restore/internal/restore"
@@ -50,15 +49,12 @@ func streamsState(a *restore.Streams) (text string) {
 	switch {
 	case a.Spared:
 		text = words.If(a.Doubtful > 0, " Those came after its last commit, and it has them if it ran through the incident without lag.", "")
-	case len(a.Held) > 0:
-		text = " " + words.Some(a.Held, 5) + words.Plural(len(a.Held), " is", " are") + " held back."
-		if !a.Transactional {
-			text += fmt.Sprintf(" With --spare it skips the restored input instead, which is exact if it ran through the incident without lag and kept its state. "+
-				"Otherwise it misses %s that came after its last commit, and what its state has lost.", atMost(a.Doubtful))
-		}
+	case len(a.Held) > 0 && !a.Transactional:
+		text = " With --spare it skips the restored input instead. That is exact if it ran through the incident without lag and kept its state. " +
+			"Its commits show that it had processed all but " + records(a.Doubtful) + "."
 	}
-	if len(a.Outdated) > 0 {
-		text += " Old results in " + words.Some(a.Outdated, 5) + " are not sent if their key has a newer one. If they are events, send them with --topic NAME --to-topic NAME."
+	if a.Outdated > 0 {
+		text += " Results whose key has a newer one are not sent. If they are events, restore the export with --topic NAME --to-topic NAME."
 	}
 	switch {
 	case !a.Stateful:

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -30,12 +31,12 @@ func readersLine(lost []*export.Record, readTo int64, groups ...string) string {
 
 // saveStreams writes the export of an application that has counted the orders a, b and c, and committed after a.
 // It has counted another a since the election. Another producer has written to its output topic too.
-func (m *mock) saveStreams() {
+func (m *mock) saveStreams() (orders []*export.Record) {
 	m.topic("orders")
 	m.topic(repartition)
 	m.topic(changelog, "cleanup.policy=compact")
 	m.topic("out")
-	orders := m.lose("orders", "a=x", "b=x", "c=x")
+	orders = m.lose("orders", "a=x", "b=x", "c=x")
 	all := slices.Clone(orders)
 	for _, topic := range []string{repartition, changelog, "out"} {
 		for i, r := range m.lose(topic, "a=1", "b=1", "c=1") {
@@ -51,6 +52,7 @@ func (m *mock) saveStreams() {
 	m.write("out", "a=2")
 	m.commit("app", fork+1)
 	m.save(append(all, other), readersLine(orders, fork+1, "app"), readersLine(all[3:6], fork+1, "app"))
+	return orders
 }
 
 func (m *mock) requireTopics(want ...string) {
@@ -78,6 +80,15 @@ func TestWhatStreamsDerivesAgainIsNotSent(t *testing.T) {
 		m.requireTopics("a=y a=x b=x c=x", "", "a=2", "a=2 a=other")
 		m.requirePosition("app", fork+1)
 	}
+}
+
+// A record of the same millisecond has survived, so the results with that timestamp may be its own.
+func TestASharedTimestampProvesNothing(t *testing.T) {
+	m := newMock(t)
+	c := m.saveStreams()[2]
+	m.must(m.client.ProduceSync(context.Background(), &kgo.Record{Topic: "orders", Key: []byte("d"), Timestamp: time.UnixMilli(c.Timestamp)}).FirstErr())
+	requireText(t, m.run(0, "--execute", "--duplicates", "allow"), "up to 4 records twice")
+	m.requireTopics("a=y d= a=x b=x c=x", "c=1", "a=2 c=1", "a=2 c=1 a=other")
 }
 
 func TestASparedApplicationGetsItsResultsButNoInput(t *testing.T) {

@@ -215,7 +215,7 @@ var notSent = []struct {
 	{receipt.Undecided, "undecided", "undecided"},
 	{receipt.Held, "held back", "held back"},
 	{receipt.Reproduced, "derived", "derived"},
-	{receipt.Declined, "outdated or would be doubled", "outdated or would be doubled"},
+	{receipt.Declined, "outdated or repeated", "outdated or repeated"},
 	{receipt.Superseded, "key overwritten since", "keys overwritten since"},
 	{receipt.Replaced, "older value", "older values"},
 	{receipt.Uncommitted, "with no commit found", "with no commit found"},

@@ -20,7 +20,6 @@ type transaction struct {
 
 // liveTransaction is a transaction of the live log that no marker has ended yet.
 type liveTransaction struct {
-	last position
 	// records are those that matter for a lost record if it commits.
 	records []seen
 }
@@ -73,7 +72,6 @@ func (p *Partition) observeTransactional(s *seen) {
 		t = &liveTransaction{}
 		p.pending[s.producerID] = t
 	}
-	t.last = s.position()
 	if i := p.copyOf(s); i != none || s.key != none || len(p.sameOutput(s)) > 0 {
 		t.records = append(t.records, *s)
 		p.hold(s, i, true)
@@ -143,12 +141,6 @@ func (p *Partition) AskCoordinator(running func(producerID int64, epoch int16) b
 			t.running = running(id, t.epoch)
 		}
 	}
-}
-
-// WroteSinceFork reports whether a producer's open transaction has records after the lost ones.
-func (p *Partition) WroteSinceFork(producerID int64) bool {
-	t := p.pending[producerID]
-	return t != nil && t.last.after(p.last)
 }
 
 // Holds reports whether a producer's open transaction keeps lost records from being decided.

@@ -228,8 +228,17 @@ func (p *Partition) liveFork(ctx context.Context, log *cluster.Log, fork int64) 
 		if err != nil {
 			return fork, err
 		}
-		if slices.Contains(l.Epochs, epoch) {
-			fork = max(fork, end)
+		if !slices.Contains(l.Epochs, epoch) || end <= fork {
+			continue
+		}
+		// A leader answers with its log start for any epoch whose records it has deleted, as it soon has in a
+		// repartition topic. That does not show which records had those offsets.
+		start, _, err := log.Bounds(ctx, false)
+		if err != nil {
+			return fork, err
+		}
+		if start < end {
+			fork = end
 		}
 	}
 	return fork, nil

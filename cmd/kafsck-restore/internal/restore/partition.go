@@ -36,7 +36,6 @@ type Partition struct {
 	reader  reader
 	fork    int64 // the offset from which the live log was read
 	planned planned
-	open    []cluster.Producer // the producers with a transaction that has been open since the fork
 }
 
 // All yields the partitions of all topics.
@@ -94,7 +93,6 @@ func (p *Partition) plan(ctx context.Context, unreplicated bool) (err error) {
 		earlier := p.earlierRanges()
 		p.records.Deleted(start, func(offset int64, epoch int32) int64 { return earlierOffset(earlier, offset, epoch) })
 	}
-	p.open = p.mayHang(producers)
 	return nil
 }
 

@@ -22,7 +22,7 @@ func (r *Restore) checkPositions(ctx context.Context) error {
 			places = append(places, cluster.Place{Topic: p.topic.Live, Number: p.Lost.Number})
 		}
 	}
-	outdated, unread, err := r.groupsBeyond(ctx, places)
+	outdated, _, err := r.groupsBeyond(ctx, places)
 	if err != nil {
 		return err
 	}
@@ -30,10 +30,6 @@ func (r *Restore) checkPositions(ctx context.Context) error {
 	var names []string
 	for _, g := range outdated {
 		names = append(names, g.ID)
-	}
-	if len(unread) > 0 {
-		r.Warnings = append(r.Warnings, Problem{Check: CheckGroups,
-			Text: "The positions of " + words.Some(unread, 5) + " could not be read. A group that still has a position in the earlier topic would skip records."})
 	}
 	if len(names) > 0 && !r.ResetsGroups {
 		r.Problems = append(r.Problems, Problem{Check: CheckGroups,

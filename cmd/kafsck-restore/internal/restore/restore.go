@@ -108,6 +108,9 @@ func IsInternal(topic string) bool { return slices.Contains(internalTopics, topi
 // A run must recognise the records of earlier releases, so this function must never change.
 func WriterID(topic string) int64 { return 1<<52 | int64(xxh3.HashString(topic)>>24)<<1 }
 
+// isWriter reports whether a producer id is in the range of WriterID.
+func isWriter(id int64) bool { return id>>52 == 1 }
+
 // Plan checks the cluster and decides what is to be sent. It writes nothing. If a check fails, the
 // result has Problems. With execute, it waits for records that are not replicated yet.
 func Plan(ctx context.Context, client *cluster.Client, o Options, execute bool) (*Restore, error) {

@@ -1,7 +1,9 @@
 package restore
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"maps"
 	"regexp"
 	"slices"
@@ -32,11 +34,12 @@ type Streams struct {
 	MustStop bool
 	// Doubtful counts the lost input after its last commit, which it misses if it is spared and had not processed it.
 	Doubtful int64
-	// Outdated are the topics with results that are not sent, because their keys have newer ones.
-	Outdated []string
+	// Outdated counts the results that are not sent, because their keys have newer ones.
+	Outdated int
 	// Held are the topics that wait for a choice.
 	Held []string
 
+	getsInput bool           // records that it reads are to be sent
 	topics    []string       // its own
 	producers map[int64]bool // those that write to its own topics
 }
@@ -114,29 +117,27 @@ func (r *Restore) planApplication(ctx context.Context, a *Streams) error {
 	if err != nil {
 		return err
 	}
+	// With these choices, the application does not process all lost source records again.
+	if a.Spared || r.Duplicates == AvoidDuplicates || r.dropSharedTimes(ctx, a, sourceTimes) != nil {
+		clear(sourceTimes)
+	}
 	var topics []string
-	var needsChoice bool
 	for p := range r.All() {
 		if p.log == nil || p.topic.Live.Name != p.Lost.Topic {
 			continue
 		}
-		found, err := a.sortOut(ctx, p, sourceTimes)
+		concerned, err := a.sortOut(ctx, p, sourceTimes)
 		if err != nil {
 			return &PartitionError{p.Lost.Name(), err}
 		}
-		if found.any {
+		if concerned {
 			topics = append(topics, p.Lost.Topic)
 		}
-		if found.outdated {
-			a.Outdated = append(a.Outdated, p.Lost.Topic)
-		}
-		needsChoice = needsChoice || found.outdated || found.input && !a.Transactional
-		a.MustStop = a.MustStop || found.output || found.input && (a.Spared || a.Transactional)
 	}
 	if len(topics) == 0 {
 		return nil
 	}
-	a.Outdated = slices.Compact(a.Outdated)
+	needsChoice := a.Outdated > 0 || a.getsInput && !a.Transactional
 	if needsChoice && !a.Spared && r.Duplicates == "" {
 		a.Held = slices.Compact(topics)
 	}
@@ -146,10 +147,10 @@ func (r *Restore) planApplication(ctx context.Context, a *Streams) error {
 
 // learnFrom notes the producers of the application's lost records, and returns the timestamps of its lost source
 // records. A topic that was not selected counts too, because a later run may restore it.
-func (a *Streams) learnFrom(export *lostfile.Export) (sourceTimes map[int64]bool, err error) {
-	sourceTimes = map[int64]bool{}
+func (a *Streams) learnFrom(export *lostfile.Export) (sourceTimes timestamps, err error) {
+	sourceTimes = timestamps{}
 	for _, p := range export.Partitions {
-		own := slices.Contains(a.topics, p.Topic)
+		own := a.owns(p.Topic)
 		if !own && p.Reader(a.Group) == nil {
 			continue
 		}
@@ -167,30 +168,67 @@ func (a *Streams) learnFrom(export *lostfile.Export) (sourceTimes map[int64]bool
 	return sourceTimes, nil
 }
 
-// sorted says what a partition has for an application: any record at all, input and output that are still to be sent,
-// and outdated results.
-type sorted struct{ any, input, output, outdated bool }
+// timestamps are those of lost source records. As an observer, it forgets those that other records have too.
+type timestamps map[int64]bool
 
-// sortOut leaves out the records of one partition that must not be sent for the application's sake.
-func (a *Streams) sortOut(ctx context.Context, p *Partition, sourceTimes map[int64]bool) (found sorted, err error) {
-	own := slices.Contains(a.topics, p.Lost.Topic)
+func (t timestamps) Observe(r *match.Live) {
+	if !isWriter(r.ProducerID) {
+		delete(t, r.Timestamp)
+	}
+}
+
+func (timestamps) ObserveMarker(int64, int16, int64, int32, bool) {}
+
+// dropSharedTimes keeps only the timestamps that no other source record of the application has. A derived record with
+// a shared timestamp may come from a record that is not processed again. After an error, no timestamp proves anything.
+func (r *Restore) dropSharedTimes(ctx context.Context, a *Streams, times timestamps) error {
+	if len(times) == 0 {
+		return nil
+	}
+	oldest := slices.Min(slices.Collect(maps.Keys(times)))
+	names, err := r.client.TopicsOf(ctx, a.Group)
+	if err != nil || len(names) == 0 {
+		return cmp.Or(err, errors.New("the group has no position"))
+	}
+	_, topics, err := r.client.Describe(ctx, slices.DeleteFunc(slices.Compact(names), a.owns))
+	for _, t := range topics {
+		err = cmp.Or(err, t.Err)
+		for number := range t.Partitions {
+			source := reader{log: r.client.Log(t, number), observer: times, progress: r.Progress}
+			if err == nil {
+				source.position, err = source.log.FirstSince(ctx, oldest)
+			}
+			if err == nil {
+				err = source.catchUp(ctx, r.client.Patience)
+			}
+		}
+	}
+	return err
+}
+
+func (a *Streams) owns(topic string) bool { return slices.Contains(a.topics, topic) }
+
+// sortOut leaves out the records of one partition that must not be sent for the application's sake. It reports
+// whether the application reads or wrote any of them.
+func (a *Streams) sortOut(ctx context.Context, p *Partition, sourceTimes timestamps) (concerned bool, err error) {
+	own := a.owns(p.Lost.Topic)
 	changelog := own && strings.HasSuffix(p.Lost.Topic, "-changelog")
-	reader := p.Lost.Reader(a.Group)
+	read := p.Lost.Reader(a.Group)
 	a.Stateful = a.Stateful || changelog
-	isInput := !changelog && (own || reader != nil)
-	var results map[string][]int // by key
+	isInput := !changelog && (own || read != nil)
+	results := map[string][]int{} // by key
 	i := -1
 	for record, err := range p.Lost.Records() {
 		if err != nil {
-			return found, err
+			return false, err
 		}
 		i++
 		derived := own || !isInput && a.producers[record.ProducerID]
 		if !isInput && !derived {
 			continue
 		}
-		found.any = true
-		processed := isInput && reader != nil && record.Offset < reader.ReadTo
+		concerned = true
+		processed := isInput && read != nil && record.Offset < read.ReadTo
 		if isInput && !processed && p.isCopied(i) {
 			a.Doubtful++
 		}
@@ -199,18 +237,16 @@ func (a *Streams) sortOut(ctx context.Context, p *Partition, sourceTimes map[int
 		switch {
 		case !p.records.Unsent(i) && (outcome != receipt.Replaced || !derived):
 		case !derived:
-			found.input = true
-		case !a.Transactional && (processed || !a.Spared && sourceTimes[record.Timestamp]):
+			a.getsInput = true
+			a.MustStop = a.MustStop || a.Spared || a.Transactional
+		case processed && !a.Transactional || sourceTimes[record.Timestamp]:
 			p.records.LeaveOut(i, receipt.Reproduced)
 		case isInput && a.Spared:
 			p.records.LeaveOut(i, receipt.Declined)
 		default:
-			found.output = found.output || p.records.Unsent(i)
-			found.input = found.input || isInput
+			a.MustStop = a.MustStop || p.records.Unsent(i)
+			a.getsInput = a.getsInput || isInput
 			if key := lostfile.KeyOf(record.Body); !isInput && key != nil {
-				if results == nil {
-					results = map[string][]int{}
-				}
 				results[string(key)] = append(results[string(key)], i)
 			}
 		}
@@ -218,12 +254,11 @@ func (a *Streams) sortOut(ctx context.Context, p *Partition, sourceTimes map[int
 	// A compacted topic has this rule already. --to-topic with the topic's own name asks for all results.
 	if len(results) > 0 && !p.topic.Compacted && p.run.ToTopic == "" {
 		newer := &newerResults{partition: p, lost: results, open: map[int64][]string{}}
-		again := newReader(p.log, p.records, p.fork, nil, p.run.Progress)
-		again.observer = newer
+		again := reader{log: p.log, observer: newer, progress: p.run.Progress, position: p.fork}
 		err = again.readTo(ctx, p.reader.position, p.run.client.Patience)
-		found.outdated = newer.found
+		a.Outdated += newer.found
 	}
-	return found, err
+	return concerned, err
 }
 
 // newerResults leaves out the lost results whose key has been written since.
@@ -231,13 +266,13 @@ type newerResults struct {
 	partition *Partition
 	lost      map[string][]int
 	open      map[int64][]string // the keys in each producer's open transaction
-	found     bool
+	found     int
 }
 
 func (n *newerResults) Observe(r *match.Live) {
 	key := string(lostfile.KeyOf(r.Body))
 	switch {
-	case n.lost[key] == nil || r.ProducerID == n.partition.records.Writer:
+	case n.lost[key] == nil || isWriter(r.ProducerID):
 	case r.Transactional:
 		n.open[r.ProducerID] = append(n.open[r.ProducerID], key)
 	default:
@@ -258,6 +293,6 @@ func (n *newerResults) leaveOut(key string) {
 	for _, i := range n.lost[key] {
 		n.partition.records.LeaveOut(i, receipt.Declined)
 	}
+	n.found += len(n.lost[key])
 	delete(n.lost, key)
-	n.found = true
 }

@@ -114,7 +114,9 @@ func (s *State) findHanging(ctx context.Context, p *Partition, at cluster.Place)
 
 // wasCutOff reports whether a producer has an open transaction whose marker may be among the lost records.
 func (p *Partition) wasCutOff(x cluster.Producer) bool {
-	return x.OpenSince >= 0 && (x.OpenSince < p.Lost.LostFrom() || slices.Contains(p.Lost.Hanging, x.OpenSince) || slices.Contains(p.open, x))
+	holdsRecords := p.records != nil && !p.redirected() && p.records.Holds(x.ID)
+	beganBefore := x.OpenSince < max(p.fork, p.Lost.LostFrom()) || slices.Contains(p.Lost.Hanging, x.OpenSince)
+	return x.OpenSince >= 0 && (beganBefore || holdsRecords)
 }
 
 // Abort ends hanging transactions. The committed records that this hides are missing for the next Plan.
