@@ -63,6 +63,15 @@ func TestRemovedRecordsAreThoseThatWereAcknowledged(t *testing.T) {
 		if e.ClusterID == "" || slices.ContainsFunc(e.Partitions, func(p *lostfile.Partition) bool { return !p.TopicGone() }) {
 			t.Errorf("%s does not tell kafsck-restore that its topics are gone", name)
 		}
+		counts := map[string]int32{}
+		for _, p := range e.Partitions {
+			counts[p.Topic]++
+		}
+		for _, p := range e.Partitions {
+			if p.Removed.Partitions != counts[p.Topic] {
+				t.Errorf("%s: %s has the partition count %d", name, p.Name(), p.Removed.Partitions)
+			}
+		}
 		for partition, records := range recordsByPartition(t, e) {
 			for i, r := range records {
 				if want := acked[fmt.Sprintf("%s@%d", partition, i)]; r.Offset != int64(i) || want == "" || !strings.Contains(string(r.Body), want) {

@@ -2,6 +2,8 @@ package main
 
 import (
 	"context"
+	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -16,6 +18,7 @@ import (
 	"kafsck/internal/formats/receipt"
 	"kafsck/internal/testing/fixture"
 	"kafsck/internal/testing/logtest"
+	"kafsck/repair"
 )
 
 // openExport reads an export as kafsck-restore does.
@@ -146,5 +149,46 @@ marker base=6 commit pid=7 pepoch=0 epoch=1
 		if strings.Contains(out, "WARNING") != warns || recordsByPartition(t, lost)["t-0"][0].Offset != 3 {
 			t.Errorf("a lost ABORT, and then %s:\n%s", marker, out)
 		}
+	}
+}
+
+// The restore reads plans with types of its own, so that it does not depend on the planner.
+func TestAPlanIsReadAsItWasWritten(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "plan.json")
+	kafsck("repair", "plan", "--stopped", "--out", file, filepath.Join(fixture.Unpack(t, "recovery-power-loss"), "power"))
+	data, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	plan, err := repair.Decode(data)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var want, got []string
+	for _, r := range plan.AfterCrash.Resets {
+		want = append(want, fmt.Sprint(r.Topic, r.Partition, r.Group, r.Offset))
+	}
+	for _, x := range plan.AfterCrash.Transactions {
+		if x.EndedBy == repair.ByOperator && !x.Committed() {
+			want = append(want, fmt.Sprint(x.Topic, x.Partition, x.First))
+		}
+	}
+	e, err := lostfile.OpenPlan(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer e.Close()
+	for _, p := range e.Partitions {
+		for _, r := range p.Readers() {
+			got = append(got, fmt.Sprint(p.Topic, p.Number, r.Group, r.Fork))
+		}
+		for _, first := range p.Hanging {
+			got = append(got, fmt.Sprint(p.Topic, p.Number, first))
+		}
+	}
+	slices.Sort(want)
+	slices.Sort(got)
+	if t.Log(want); len(want) == 0 || !slices.Equal(got, want) || e.ClusterID == "" {
+		t.Errorf("got %q of cluster %q, want %q", got, e.ClusterID, want)
 	}
 }

@@ -20,7 +20,7 @@ func (s *session) effects(g *restore.Group) string {
 	if g.Streams != nil && g.Spared {
 		missed += g.Streams.Doubtful
 	}
-	text += " It processes " + atMost(g.Twice()) + " twice, and misses " + atMost(missed) + "."
+	text += " It processes " + atMost(g.Twice()) + " twice" + words.If(s.isPlan(), ".", ", and misses "+atMost(missed)+".")
 	if g.Streams != nil {
 		text += streamsState(g.Streams)
 	}

@@ -10,7 +10,6 @@ import (
 	"io/fs"
 	"os"
 	"os/signal"
-	"path/filepath"
 	"runtime/debug"
 	"slices"
 	"strings"
@@ -112,8 +111,7 @@ func (s *session) run(ctx context.Context) (r result, err error) {
 	}
 	s.progress = startProgress(s.stderr, s.quiet)
 	defer s.progress.stop()
-	isPlan := s.wholeIncident && planName.MatchString(filepath.Base(s.file))
-	if isPlan {
+	if s.isPlan() {
 		s.lost, err = lostfile.OpenPlan(s.file)
 	} else {
 		s.lost, err = lostfile.Open(ctx, s.file, func() { s.progress.read.Add(1) })
@@ -122,7 +120,7 @@ func (s *session) run(ctx context.Context) (r result, err error) {
 		return r, err
 	}
 	defer s.lost.Close()
-	if isPlan && len(s.lost.Partitions) == 0 {
+	if s.isPlan() && len(s.lost.Partitions) == 0 {
 		return r, nil
 	}
 	if n := s.lost.Removed(); n > 0 {

@@ -27,6 +27,10 @@ func isIncident(path string) bool {
 	})
 }
 
+func (s *session) isPlan() bool {
+	return s.wholeIncident && planName.MatchString(filepath.Base(s.file))
+}
+
 // filesOfIncident returns the plans and then the exports of a folder, each in the order in which they were written.
 func filesOfIncident(folder string) (paths []string, err error) {
 	entries, err := os.ReadDir(folder)

@@ -71,11 +71,15 @@ func (s *session) groupLines() (out []string) {
 		return slices.Index([]bool{g.Open(), g.Streams != nil, g.Pipeline != nil, g.Moved, true}, true)
 	}
 	sorted := slices.SortedStableFunc(slices.Values(s.groups), func(a, b *restore.Group) int { return rank(a) - rank(b) })
-	for _, g := range sorted[:min(len(sorted), maxRows)] {
+	shown := maxRows
+	if s.isPlan() { // after a power cut, all groups may need the same
+		shown = 5
+	}
+	for _, g := range sorted[:min(len(sorted), shown)] {
 		name := visible.Clip(g.ID, 120) + words.If(g.Kind == groupreset.Share, " (share group)", "") + words.If(g.Streams != nil, " (Kafka Streams)", "")
 		out = append(out, visible.Wrap(indent, indent+indent, visible.Escape(name+": "+groupState(g)+"."+s.effects(g)), words.Width())...)
 	}
-	if n := len(sorted) - maxRows; n > 0 {
+	if n := len(sorted) - shown; n > 0 {
 		out = append(out, indent+"and "+words.Count(n, "more group", "more groups"))
 	}
 	return append(out, s.groupAdvice()...)
