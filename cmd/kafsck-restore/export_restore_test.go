@@ -154,8 +154,13 @@ marker base=6 commit pid=7 pepoch=0 epoch=1
 
 // The restore reads plans with types of its own, so that it does not depend on the planner.
 func TestAPlanIsReadAsItWasWritten(t *testing.T) {
+	comparePlan(t, filepath.Join(fixture.Unpack(t, "pipelines"), "dead-disk"))
+	comparePlan(t, fixture.Unpack(t, "drills/commit-in-one-partition"))
+}
+
+func comparePlan(t *testing.T, copies string) {
 	file := filepath.Join(t.TempDir(), "plan.json")
-	kafsck("repair", "plan", "--stopped", "--out", file, filepath.Join(fixture.Unpack(t, "recovery-power-loss"), "power"))
+	kafsck("repair", "plan", "--stopped", "--out", file, copies)
 	data, err := os.ReadFile(file)
 	if err != nil {
 		t.Fatal(err)
