@@ -158,7 +158,7 @@ class Drill:
                 self.lab.start(n)
             self.lab.ready(timeout=200)
             for topic in "clicks", "alo-out", "eos-out":
-                self.lab.create(topic, dict.fromkeys(range(PARTITIONS), [1, 2]))
+                self.lab.create(topic, {partition: [1, 2] for partition in range(PARTITIONS)})
             (self.root / "incident").mkdir()
             self.start("clicks", *APPLICATIONS)
             with open(self.root / "load.log", "a") as log:
