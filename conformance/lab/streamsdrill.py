@@ -160,6 +160,7 @@ class Drill:
             for topic in "clicks", "alo-out", "eos-out":
                 self.lab.create(topic, {partition: [1, 2] for partition in range(PARTITIONS)})
             (self.root / "incident").mkdir()
+            (self.root / "incident" / "incident.json").touch()
             self.start("clicks", *APPLICATIONS)
             with open(self.root / "load.log", "a") as log:
                 load = subprocess.Popen([*self.lab.java(), "-Xmx384m", f"{HERE}/StreamsLoad.java", self.servers, str(self.root), str(self.seed)], stdout=log, stderr=log)

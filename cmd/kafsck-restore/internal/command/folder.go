@@ -5,7 +5,6 @@ import (
 	"context"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 
 	"kafsck/internal/base/exit"
@@ -13,31 +12,22 @@ import (
 	"kafsck/internal/base/visible"
 )
 
-// The names that kafsck gives to the plans and the exports of an incident.
-var (
-	planName   = regexp.MustCompile(`^plan(-\d+)?\.json$`)
-	exportName = regexp.MustCompile(`^(lost|dropped)(-\d+)?\.jsonl$|^(deleted|stray)(-\d+)?$`)
-)
-
 // isIncident reports whether a path is an incident's folder, and not an export with a file for each partition.
 func isIncident(path string) bool {
-	return slices.ContainsFunc([]string{"lost.jsonl", "plan.json"}, func(name string) bool {
-		_, err := os.Stat(filepath.Join(path, name))
-		return err == nil
-	})
+	_, err := os.Stat(filepath.Join(path, "incident.json"))
+	return err == nil
 }
 
-func (s *session) isPlan() bool {
-	return s.wholeIncident && planName.MatchString(filepath.Base(s.file))
-}
+func (s *session) isPlan() bool { return s.wholeIncident && filepath.Ext(s.file) == ".json" }
 
-// filesOfIncident returns the plans and then the exports of a folder, each in the order in which they were written.
+// filesOfIncident returns the plans and then the exports of a folder, the newest of each kind first. A key's newer lost
+// value is then in the log before its older one is looked at. Deleted topics come last, since they may need more steps.
 func filesOfIncident(folder string) (paths []string, err error) {
 	entries, err := os.ReadDir(folder)
 	slices.SortStableFunc(entries, func(a, b os.DirEntry) int { return len(a.Name()) - len(b.Name()) })
-	for _, name := range []*regexp.Regexp{planName, exportName} {
-		for _, e := range entries {
-			if name.MatchString(e.Name()) {
+	for _, pattern := range []string{"plan*.json", "dropped*.jsonl", "lost*.parquet", "lost*.jsonl", "stray*", "deleted*"} {
+		for _, e := range slices.Backward(entries) {
+			if matches, _ := filepath.Match(pattern, e.Name()); matches && filepath.Ext(e.Name()) != ".receipt" {
 				paths = append(paths, filepath.Join(folder, e.Name()))
 			}
 		}

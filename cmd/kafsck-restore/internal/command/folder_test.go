@@ -18,6 +18,7 @@ import (
 func (m *mock) useFolder(cluster string, transactions, resets []string) {
 	plan := fmt.Sprintf(`{"type":"repair-plan","roots":[{"clusterId":%q}],"afterCrash":{"transactions":[%s],"resets":[%s]}}`, cluster, strings.Join(transactions, ","), strings.Join(resets, ","))
 	m.must(os.WriteFile(filepath.Join(m.dir, "plan.json"), []byte(plan), 0o644))
+	m.must(os.WriteFile(filepath.Join(m.dir, "incident.json"), nil, 0o644))
 	m.export = m.dir
 }
 
