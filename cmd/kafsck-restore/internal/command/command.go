@@ -85,6 +85,7 @@ type session struct {
 	*options
 	stdout, stderr    io.Writer
 	file, receiptFile string
+	last              bool // no other file follows
 	progress          *progress
 	lost              *lostfile.Export
 	client            *cluster.Client
@@ -137,7 +138,7 @@ func (s *session) run(ctx context.Context) (r result, err error) {
 	defer s.client.Close()
 	s.progress.phase.Store(comparing)
 	o := restore.Options{Export: s.lost, Duplicates: s.duplicates, Spare: s.spare, ResetsGroups: s.resetGroups || !s.execute, Partitions: selected, ToTopic: s.toTopic, Schemas: slices.Contains(s.topics, restore.SchemasTopic),
-		Rate: s.rate, Earlier: earlier, WholeIncident: s.wholeIncident, Progress: &s.progress.Progress}
+		Rate: s.rate, Earlier: earlier, WholeIncident: s.wholeIncident, Last: s.last, Progress: &s.progress.Progress}
 	if err = s.plan(ctx, o); err != nil {
 		if _, ok := errors.AsType[*restore.ConnectError](err); ok {
 			return r, fmt.Errorf("cannot use %s with %s: %w. %s", strings.Join(s.bootstrap, ","), config.Protocol, err, cluster.Advice(err))

@@ -45,9 +45,10 @@ func (s session) runAll(ctx context.Context) (code int, err error) {
 		}
 	}
 	var results []result
-	for _, path := range paths {
+	for i, path := range paths {
 		one := s
 		one.file = path
+		one.last = i == len(paths)-1
 		one.receiptFile = cmp.Or(s.receipt, receiptFor(path))
 		var r result
 		if r, err = one.run(ctx); err != nil {

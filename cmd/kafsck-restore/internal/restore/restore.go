@@ -43,8 +43,8 @@ type Options struct {
 	Spare []string
 	// ResetsGroups means that the groups which need it are going to be moved back.
 	ResetsGroups bool
-	// WholeIncident means that the export is one of an incident's folder.
-	WholeIncident bool
+	// WholeIncident means that the export is one of an incident's folder. Last means that no other file follows it.
+	WholeIncident, Last bool
 	// Rate limits the records sent per second. 0 means no limit.
 	Rate float64
 	// Earlier is the receipt of an earlier run, or nil. It matters only for records that retention

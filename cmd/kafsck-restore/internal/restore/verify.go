@@ -70,7 +70,7 @@ func (r *Restore) Verify(ctx context.Context) (*State, error) {
 		return nil, err
 	}
 	s.lacks(len(unread) > 0 || !r.client.SeesAllGroups(ctx), "Describe on all groups")
-	if r.OfRemovedRecords() || r.WholeIncident {
+	if r.Last && (r.OfRemovedRecords() || r.WholeIncident) {
 		s.Delayed, err = r.client.HasDefault(ctx, DeleteDelay, deleteDelayMs)
 		if cluster.IsDenied(err) {
 			s.lacks(true, "DescribeConfigs on the cluster")
