@@ -46,7 +46,7 @@ func (g *Groups) Exported(p *model.Partition) []groupreset.Reader {
 				x.ReadTo = max(x.ReadTo, c.Offset)
 			}
 		}
-		if offset, ok := at.Reset(); ok {
+		if offset, ok := at.Reset(); ok && !m.Overtaken {
 			x.Fork = offset
 		}
 		out = append(out, x)

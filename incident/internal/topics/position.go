@@ -91,6 +91,9 @@ type Meeting struct {
 	OutputLost     bool
 	OutputLostFrom int64
 
+	// Overtaken: the group's current position is below the log start, and nothing else makes it skip records.
+	Overtaken bool
+
 	// sharedTo is the offset up to which the group has certainly read the records that the log has. It is set only for
 	// a Harmful position.
 	sharedTo int64
@@ -107,13 +110,13 @@ func (m *Meeting) ReadLost() bool { return m.LostFrom < m.LostTo }
 
 // Affected reports whether something is known to be wrong with the position, or with what the group has read.
 func (m *Meeting) Affected() bool {
-	return m.Harmful() || m.ReadLost() || m.Skip != NoSkip || m.AgainTo > 0 || m.Stop.Cause != "" || m.BeyondShortest || m.OutputLost
+	return m.Harmful() || m.Overtaken || m.ReadLost() || m.Skip != NoSkip || m.AgainTo > 0 || m.Stop.Cause != "" || m.BeyondShortest || m.OutputLost
 }
 
 // Alerts is like Affected, but ignores the harm that a known loss has already done. Harm that is still to come counts,
 // because it can be prevented.
 func (m *Meeting) Alerts() bool {
-	return m.Affected() && (!m.Known || m.Harmful() || m.Skip == WillSkip || m.Stop.Cause != "" || m.BeyondShortest || m.OutputLost)
+	return m.Affected() && (!m.Known || m.Harmful() || m.Overtaken || m.Skip == WillSkip || m.Stop.Cause != "" || m.BeyondShortest || m.OutputLost)
 }
 
 // Settled reports whether the log is the one that will lead, so that no choice of a leader changes the answer.

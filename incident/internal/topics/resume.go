@@ -183,6 +183,9 @@ func (r *Readers) Meet(now *Commit) Meeting {
 		}
 		return m
 	}
+	// A share group moves to the log start by itself, and an earlier position has been passed since.
+	current := !now.Share && r.g.AsOf == AsOf{}
+	m.Overtaken = current && m.Kind == BelowStart && m.Skip == NoSkip
 	if read > now.Offset {
 		m.AgainTo = read
 	}

@@ -23,7 +23,7 @@ type GroupPosition struct {
 	Expired bool
 }
 
-// Reset is the offset to which the position should be moved: back, so that nothing is skipped, or past a
+// Reset is the offset to which the position should be moved: back, so that nothing is skipped, up to the log start, or past a
 // damaged batch at which the group stands and which no copy has intact.
 func (p *GroupPosition) Reset() (offset int64, ok bool) {
 	switch m := &p.Meeting; {
@@ -32,6 +32,8 @@ func (p *GroupPosition) Reset() (offset int64, ok bool) {
 		return min(max(m.OutputLostFrom, m.LogStart), p.Offset), true
 	case m.Skip != NoSkip:
 		return min(max(m.SkipFrom, m.LogStart), p.Offset), true
+	case m.Overtaken:
+		return m.LogStart, true
 	case m.Stop.Cause == StopDamage && m.Stop.IntactOn.Name == "" && !m.Stop.MoreReplicas && m.Stop.From <= p.Offset:
 		return m.Stop.To, true
 	}

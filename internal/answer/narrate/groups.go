@@ -83,6 +83,7 @@ func (t *GroupResult) problems() (out []GroupHeadline) {
 		return func(m *incident.Meeting) bool { return m.Skip == s }
 	}
 	add("SKIPS", "will skip records", skips(incident.WillSkip))
+	add("SKIPS", "fell behind retention, which removed unread records", func(m *incident.Meeting) bool { return m.Overtaken })
 	add("SKIPPED", "skipped records", skips(incident.HasSkipped))
 	add("BLOCKED", "cannot read to the end of the log", func(m *incident.Meeting) bool { return m.Stop.Cause != "" })
 	add("READ LOST", "read lost records", (*incident.Meeting).ReadLost)

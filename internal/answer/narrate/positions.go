@@ -145,6 +145,8 @@ func positionCause(p *incident.GroupPosition) string {
 		return "The committed offset is beyond the end of " + log + ". Either the log was truncated, or the disk was copied too early, or somebody reset the offset."
 	case m.Harmful():
 		return "The group had read records that " + log + " no longer has" + words.If(m.ByTime, ", judging by the time of its commit.", ".")
+	case m.Overtaken:
+		return "The group never read " + words.Count(m.LogStart-p.Offset, "record that is", "records that are") + " now below the log start. Its consumers fail if auto.offset.reset is none, and skip even more if it is latest."
 	case m.AgainTo > 0:
 		return "Later commits of the group were lost."
 	}
