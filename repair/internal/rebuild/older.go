@@ -114,13 +114,15 @@ func refuseIfIntact(remnants []remnant, topics []*diskTopic) error {
 }
 
 // chooseOlder returns the remnant that lists the most topics with records, or nil if no remnant lists any. The metadata
-// of a reformatted controller lists none.
+// of a reformatted controller lists none. If no topic has records any more, the empty ones count.
 func chooseOlder(remnants []remnant, topics []*diskTopic) (best *remnant) {
 	most := 0
+	hasRecords := func(t *diskTopic) bool { return t.liveBytes+t.strayBytes > 0 }
+	allEmpty := !slices.ContainsFunc(topics, hasRecords)
 	for i := range remnants {
 		r, known := &remnants[i], 0
 		for _, t := range topics {
-			if t.liveBytes+t.strayBytes > 0 && lookUp(r.State, t) != nil {
+			if (allEmpty || hasRecords(t)) && lookUp(r.State, t) != nil {
 				known++
 			}
 		}
