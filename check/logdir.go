@@ -3,6 +3,7 @@ package check
 import (
 	"cmp"
 	"fmt"
+	"path"
 	"slices"
 
 	"kafsck/checkpoint"
@@ -266,6 +267,13 @@ func foreign(d *logdir.LogDir, s Subject) []finding.Finding {
 	f.Count, f.Files = len(list), paths(list)
 	for _, x := range list[:min(len(list), maxExamples)] {
 		f.Evidence = append(f.Evidence, finding.About(x.Path, ": %s", x.Why))
+	}
+	for _, x := range list {
+		if _, err := d.FS.ReadDir(path.Join(d.Root, x.Name)); err != nil { // a repair could keep no backup of it
+			f.Unrepairable = true
+			f.Next = "This user cannot read " + x.Name + " in the log directory. Remove it with rmdir, which works only if it is empty; otherwise move it out as root. " +
+				"The lasting cure is to move the data into a folder below the mount point, and to point log.dirs there."
+		}
 	}
 	return []finding.Finding{f}
 }
