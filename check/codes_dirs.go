@@ -89,7 +89,7 @@ var dirCodes = []Code{
 		Kafka:   "Starts as if the node had never voted: it may vote again in the same epoch. With one more node down, an election may lose committed metadata.",
 		Do: "Do not treat this as a new node. Keep it stopped, and save the other voters' metadata directories. " +
 			"With dynamic voters (kraft.version 1), run kafka-metadata-quorum.sh remove-controller with its old directory.id. " +
-			"Then format and start the node, and run add-controller once it has caught up. With static voters, start it only when two conditions hold. " +
+			"Then format it with --no-initial-controllers, never with --standalone. Start the node, and run add-controller once it has caught up. With static voters, start it only when two conditions hold. " +
 			"First, the others have elected a leader since it stopped (describe --status shows a higher LeaderEpoch), so its forgotten vote no longer counts. " +
 			"Second, a majority of all voters have zero lag (describe --replication). Do one node at a time. " +
 			"If the other voters are not a majority, no safe procedure is documented, so keep every copy.",

@@ -56,6 +56,9 @@ func AddConsequences(inc *model.Inputs, cl *model.Cluster, list []finding.Findin
 					"You can move a damaged snapshot away if an older one is intact and the log continues from there. " + lastCopies(cl, nil, b)
 			}
 		}
+		if !fatal {
+			list = blameOwnQuorum(cl, b, list)
+		}
 	}
 	return list
 }

@@ -32,7 +32,9 @@ func ReadMetadata(inc *model.Inputs, cl *model.Cluster) {
 			continue
 		}
 		cl.MetadataCopies = append(cl.MetadataCopies, c.MetadataDir)
-		if c.Log.Batches == 0 {
+	}
+	for _, c := range copies {
+		if c.err != nil || c.Log.Batches == 0 || beganOwnQuorum(cl, c.MetadataDir) {
 			continue
 		}
 		if c.disk.Metadata == nil || newerMetadata(c.Log, c.disk.Metadata) {

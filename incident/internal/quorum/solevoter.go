@@ -23,6 +23,9 @@ func soleVoter(l *kraft.Log) int32 {
 func overruledVoter(inc *model.Inputs, cl *model.Cluster) string {
 	for _, c := range cl.MetadataCopies {
 		id := soleVoter(c.Log)
+		if beganOwnQuorum(cl, c) {
+			continue // the other nodes are right
+		}
 		if !c.Broker.Known || id != c.Broker.ID || !slices.ContainsFunc(cl.MetadataCopies, func(o model.MetadataDir) bool { return len(o.Log.Voters) > 0 && soleVoter(o.Log) != id }) {
 			continue
 		}
