@@ -143,6 +143,10 @@ const (
 	loss    = finding.Loss
 )
 
+// IfCloned is the advice for a disk that has another broker's partitions under a new id.
+const IfCloned = "If the broker that the disk was cloned from still has its own, do not give the clone that id, because no two brokers can share one. " +
+	"To add a broker, give it an empty, newly formatted directory, and move partitions to it with kafka-reassign-partitions.sh."
+
 // Texts that several rows share.
 const (
 	metadataFromQuorum = "the node must fetch the cluster metadata from the quorum; kafsck does not edit it"

@@ -19,7 +19,7 @@ var agreementCodes = []Code{
 		How:     "meta.properties was deleted or edited, and the broker then took a new id.",
 		Kafka:   "The broker starts and keeps these directories, but does not serve them. The cluster waits for the old id.",
 		Do: "If this disk belonged to the other id, stop the broker and set broker.id to that id in server.properties and in every meta.properties. " +
-			"Then run kafsck predict start, because the returning replicas may be truncated.",
+			"Then run kafsck predict start, because the returning replicas may be truncated. " + IfCloned,
 		WhyNotRepaired: "server.properties must be changed too"},
 	{Code: finding.ZooKeeperTopicID, Scope: ScopeCase, Severities: severities(note, damage), When: "a note if the topic may have been created again while the broker was copied",
 		Meaning: "The topic id in partition.metadata differs from the id of that topic in ZooKeeper.",

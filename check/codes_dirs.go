@@ -45,11 +45,11 @@ var dirCodes = []Code{
 		Meaning: "The directory.id of a log directory is a reserved value, duplicates that of another directory, or is missing although the broker's other directories have one.",
 		How:     "A disk or volume was cloned, or meta.properties was copied from another directory.",
 		Kafka:   "Kafka 3.7 and later refuse to start with a reserved directory.id, or with the same id in two log directories (\"Duplicate directory ID\"). Older versions do not check.",
-		Do: "In the copy that you will start, delete the directory.id line of the cloned directory. Kafka 3.7 and later then write a new one. " +
+		Do: "A clone of another broker's disk must be replaced by an empty, newly formatted directory. Otherwise, in the copy that you will start, delete the directory.id line of the cloned directory. Kafka 3.7 and later then write a new one. " +
 			"Do not do this in the metadata directory of a voter with kraft.version 1, because the quorum identifies the voter by that id (kafsck " +
 			"explain voter-directory-mismatch). kafsck ls shows what each directory contains.",
 		WhyNotRepaired: "the id identifies the disk to the controller, and only you know which disk this is"},
-	{Code: finding.NodeIDMismatch, Scope: ScopeCase, Severities: severities(damage), Meaning: "The log directories in one broker's folder have different node ids in meta.properties.",
+	{Code: finding.NodeIDMismatch, Scope: ScopeCase, Severities: severities(damage), Meaning: "The log directories in one broker's folder have different node ids in meta.properties, or a disk was cloned and its id edited.",
 		How:            "A volume was attached to the wrong broker, meta.properties was copied from another broker, or the inputs were placed in the wrong folder.",
 		Kafka:          "Refuses to start (\"Stored node id doesn't match\").",
 		Do:             "Find out whose partitions the directory holds before you change anything: kafsck ls lists them, and kafsck history shows who had which replica. If the copies were only misplaced, use one folder per broker.",

@@ -30,25 +30,26 @@ func OtherClusterID(cl *model.Cluster, b *logdir.Broker) (path, why string) {
 }
 
 // FindFormerIDs fills Cluster.FormerIDs. A broker's id has changed if most of its partitions were never
-// assigned to it, and all of those are assigned to one broker that is not among the inputs.
+// assigned to it, and all of those are assigned to one other broker. If that broker still exists, the disk is a clone.
 func FindFormerIDs(cl *model.Cluster) {
 	if !knowsEverything(cl) {
 		return
 	}
 	cl.FormerIDs = map[int32][]int32{}
 	for _, b := range cl.Brokers {
-		own, foreign := assignments(cl.State, b)
-		if !b.IDKnown || len(foreign) <= own {
-			continue
-		}
-		former := slices.DeleteFunc(slices.Sorted(slices.Values(foreign[0])), func(id int32) bool {
-			return cl.Broker(id) != nil || model.IsRunning(cl, id) && cl.State.Brokers[b.ID] != nil ||
-				slices.ContainsFunc(foreign, func(replicas []int32) bool { return !slices.Contains(replicas, id) })
-		})
+		all := owners(cl, b)
+		former := slices.DeleteFunc(slices.Clone(all), func(id int32) bool { return exists(cl, b, id) })
 		if cl.FormerIDs[b.ID] = former; len(former) == 1 {
 			cl.Relabelled[former[0]] = b.ID
+		} else if len(former) == 0 {
+			cl.FormerIDs[b.ID] = all
 		}
 	}
+}
+
+// exists reports whether a broker with an id exists beside b.
+func exists(cl *model.Cluster, b *logdir.Broker, id int32) bool {
+	return cl.Broker(id) != nil || model.IsRunning(cl, id) && cl.State.Brokers[b.ID] != nil
 }
 
 // assignments counts the partitions on a broker's disks that were ever assigned to it. For each of the
@@ -100,6 +101,9 @@ func Findings(cl *model.Cluster) (out []finding.Finding) {
 }
 
 func changedBrokerID(cl *model.Cluster, b *logdir.Broker, former []int32) finding.Finding {
+	if exists(cl, b, former[0]) {
+		return cloned(finding.ZooKeeperBrokerID, cl, b, former)
+	}
 	_, foreign := assignments(cl.State, b)
 	f := newFinding(finding.ZooKeeperBrokerID, cl.BrokerRefs[b].Name)
 	f.Summary = fmt.Sprintf("ZooKeeper assigns %s on this disk to %s %s and not to broker %d, so the broker's id has probably changed",

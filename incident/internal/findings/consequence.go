@@ -106,6 +106,9 @@ func gradeByStart(inc *model.Inputs, cl *model.Cluster, list []finding.Finding) 
 		where := cmp.Or(s.Where, s.DoubtFile)
 		causes := func(file string) bool { return file == where }
 		named := slices.ContainsFunc(list, func(f finding.Finding) bool { return causes(f.At.File) })
+		if has(func(f finding.Finding) bool { return f.Code == finding.NodeIDMismatch }) {
+			continue // whatever else stops the start follows from the wrong id
+		}
 		if !named && s.Advice == "" && (has(isDamage) || reportedElsewhere(list, b, where)) {
 			continue
 		}

@@ -21,6 +21,7 @@ import (
 func CheckInputs(inc *model.Inputs) []finding.Finding {
 	var out []finding.Finding
 	for _, cl := range inc.Clusters {
+		out = append(out, agreement.Clones(cl, quorum.RegisteredOwner)...)
 		first := len(out)
 		for _, b := range cl.Brokers {
 			name := cl.BrokerRefs[b].Name

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"kafsck/check"
 	"kafsck/incident/internal/model"
 	"kafsck/internal/formats/wire"
 	"kafsck/kraft"
@@ -53,8 +54,8 @@ func isRegistered(m *kraft.Log, id int32, d *logdir.LogDir) bool {
 	return last.Kind != kraft.Unregistered && slices.ContainsFunc(last.LogDirs, func(u wire.UUID) bool { return u.String() == d.Meta.DirectoryID })
 }
 
-// registeredOwner finds a directory of b that is registered to another broker, and that broker's id.
-func registeredOwner(cl *model.Cluster, b *logdir.Broker) (dir *logdir.LogDir, owner int32) {
+// RegisteredOwner finds a directory of b that is registered to another broker, and that broker's id.
+func RegisteredOwner(cl *model.Cluster, b *logdir.Broker) (dir *logdir.LogDir, owner int32) {
 	if cl.Metadata == nil || !b.IDKnown {
 		return nil, 0
 	}
@@ -72,7 +73,7 @@ func registeredOwner(cl *model.Cluster, b *logdir.Broker) (dir *logdir.LogDir, o
 func FindRelabelled(cl *model.Cluster) {
 	cl.Relabelled = map[int32]int32{}
 	for _, b := range cl.Brokers {
-		if d, owner := registeredOwner(cl, b); d != nil && cl.Broker(owner) == nil {
+		if d, owner := RegisteredOwner(cl, b); d != nil && cl.Broker(owner) == nil {
 			cl.Relabelled[owner] = b.ID
 		}
 	}
@@ -81,7 +82,7 @@ func FindRelabelled(cl *model.Cluster) {
 // foreignDisk finds a directory that is registered to another broker. The controller refuses the
 // registration, but the broker has read the metadata by then and removes what they do not assign to its id.
 func foreignDisk(cl *model.Cluster, b *logdir.Broker) obstacle {
-	d, owner := registeredOwner(cl, b)
+	d, owner := RegisteredOwner(cl, b)
 	if d == nil {
 		return obstacle{}
 	}
@@ -94,9 +95,9 @@ func returnDisk(cl *model.Cluster, b *logdir.Broker, d *logdir.LogDir, owner int
 	rival := rivalFor(cl, b, owner)
 	switch {
 	case rival == nil:
-		return fmt.Sprintf("Put node.id=%d back in meta.properties, and configure the node with that id. Then the partitions stay in service.", owner)
+		return fmt.Sprintf("Put node.id=%d back in meta.properties, and configure the node with that id. Then the partitions stay in service. ", owner) + check.IfCloned
 	case slices.ContainsFunc(rival.Dirs, func(o *logdir.LogDir) bool { return o.Meta != nil && o.Meta.DirectoryID == d.Meta.DirectoryID }):
-		return fmt.Sprintf("This disk and %s are copies of one disk, and only one of them can be broker %d. To add a broker, give it an empty, newly formatted directory.", rival.Dirs[0].Path, owner)
+		return fmt.Sprintf("This disk and %s are clones of one disk, and only one of them can be broker %d. To add a broker, give it an empty, newly formatted directory.", rival.Dirs[0].Path, owner)
 	}
 	return fmt.Sprintf("The disk belongs with %s. Move it back to that broker with node.id=%d in its meta.properties, and do not configure a second node with that id.", rival.Dirs[0].Path, owner)
 }
@@ -104,7 +105,7 @@ func returnDisk(cl *model.Cluster, b *logdir.Broker, d *logdir.LogDir, owner int
 // rivalFor returns another node among the inputs that has an id, or whose disk is registered to it too. It may be nil.
 func rivalFor(cl *model.Cluster, b *logdir.Broker, id int32) *logdir.Broker {
 	for _, other := range cl.Brokers {
-		if d, owner := registeredOwner(cl, other); other.ID != b.ID && other.IDKnown && (other.ID == id || d != nil && owner == id) {
+		if d, owner := RegisteredOwner(cl, other); other.ID != b.ID && other.IDKnown && (other.ID == id || d != nil && owner == id) {
 			return other
 		}
 	}

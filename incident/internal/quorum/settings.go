@@ -156,7 +156,7 @@ func wrongID(cl *model.Cluster, f serverprops.Settings, b *logdir.Broker) obstac
 	}
 	o := obstacle{certain: true, why: fmt.Sprintf("it has %s=%d, but %s has the id %d", key, id, d.MetaFile.Path, d.Meta.NodeID),
 		advice: fmt.Sprintf("Set %s=%d in the configuration, unless another node runs with that id. In that case give node %d its own volume. Do not change meta.properties: under another id, the node takes its partitions out of service.", key, d.Meta.NodeID, id)}
-	if edited, owner := registeredOwner(cl, b); edited != nil {
+	if edited, owner := RegisteredOwner(cl, b); edited != nil {
 		o.advice = fmt.Sprintf("This disk is registered to broker %d. ", owner) + returnDisk(cl, b, edited, owner)
 	}
 	return o

@@ -50,7 +50,7 @@ func (st *Starter) Start(ctx context.Context, ref model.BrokerRef, node *logdir.
 	assigned := cl.Metadata != nil && ref.Known
 	if s.Asked = assigned || lost != nil && lost.ForgetsFrom >= 0; s.Asked {
 		id, belongs := ref.ID, NewMembership(st.inc, cl)
-		if d, owner := registeredOwner(cl, node); d != nil && !worst.late && rivalFor(cl, node, owner) == nil {
+		if d, owner := RegisteredOwner(cl, node); d != nil && !worst.late && rivalFor(cl, node, owner) == nil {
 			id = owner // the prediction is for the start after the id is corrected
 		}
 		opt.Membership = func(p *logdir.Partition) broker.Membership {
