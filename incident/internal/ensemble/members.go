@@ -1,10 +1,13 @@
 package ensemble
 
 import (
+	"bytes"
 	"cmp"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
+	"reflect"
 	"slices"
 
 	"kafsck/finding"
@@ -177,7 +180,7 @@ func differingNodes(older, newer zookeeper.Tree, olderEnd, newerEnd int64) []str
 	differing := map[string]bool{}
 	for path, n := range newer {
 		switch o := older[path]; {
-		case n.Mzxid > olderEnd, o != nil && o.Mzxid == n.Mzxid && o.MtimeMs == n.MtimeMs:
+		case n.Mzxid > olderEnd, o != nil && sameWrite(o, n):
 		case sameLeader, o != nil && o.Mzxid <= n.Mzxid:
 			differing[path] = true
 		}
@@ -188,6 +191,22 @@ func differingNodes(older, newer zookeeper.Tree, olderEnd, newerEnd int64) []str
 		}
 	}
 	return slices.Sorted(maps.Keys(differing))
+}
+
+// sameWrite reports whether two members have the same content of a node. A bundle has an asterisk in place of a value that
+// could be a secret.
+func sameWrite(a, b *zookeeper.TreeNode) bool {
+	masked := bytes.ContainsRune(a.Data, '*') || bytes.ContainsRune(b.Data, '*')
+	return a.Mzxid == b.Mzxid && a.MtimeMs == b.MtimeMs && (masked || sameContent(a.Data, b.Data))
+}
+
+// sameContent compares settings by their values, because a bundle writes them anew.
+func sameContent(a, b []byte) bool {
+	var x, y map[string]any
+	if bytes.Equal(a, b) {
+		return true
+	}
+	return json.Unmarshal(a, &x) == nil && json.Unmarshal(b, &y) == nil && x["config"] != nil && reflect.DeepEqual(x["config"], y["config"])
 }
 
 func diverged(s, newest *zkstate.Server, paths []string) finding.Finding {
