@@ -102,7 +102,7 @@ func (st *Starter) Suspects(node *logdir.Broker, v broker.Version) bool {
 func (st *Starter) worstObstacle(node *logdir.Broker, v broker.Version) (worst obstacle) {
 	all := settingsObstacles(st.cl, node, v)
 	if !st.AnyRelease {
-		all = append(all, refusedProperties(st.cl, node, v, st.ReleaseNamed), releaseObstacle(st.cl, node, v), st.refusedSettings(node, v))
+		all = append(all, refusedProperties(st.cl, node, v, st.ReleaseNamed), releaseObstacle(st.cl, node, v), st.refusedSettings(node, v), remoteStorageOff(st.cl, node, v))
 	}
 	for _, d := range node.Dirs {
 		if len(st.cl.Bootstraps[d].Damage) > 0 && d.Metadata != nil {

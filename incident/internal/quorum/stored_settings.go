@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"kafsck/broker"
 	"kafsck/incident/internal/model"
@@ -67,4 +68,22 @@ func refusedSettings(cl *model.Cluster, v broker.Version, named bool) obstacle {
 		why: fmt.Sprintf("topic %s has %s=%s, but every broker of Kafka %s exits unless that is %s%s", first.ResourceName, first.Name, *first.Value, v,
 			clusterstate.Refusal(v, first.Name, *first.Value), words.Prefixed("; likewise ", words.Some(others, 3))),
 		advice: "Start the release that the cluster ran before, and change " + words.Plural(len(refused), "the setting", "each setting") + " there with `" + visible.Command(command...) + "` before you upgrade."}
+}
+
+// remoteStorageOff finds a topic with remote storage on a ZooKeeper broker that has it off. Such a broker applies the
+// settings of all topics during its start (LogManager.updateTopicConfig, since 3.6).
+func remoteStorageOff(cl *model.Cluster, b *logdir.Broker, v broker.Version) obstacle {
+	const key = "remote.log.storage.system.enable"
+	f, file := settingsOf(cl, b)
+	if !cl.StateFromZooKeeper() || v.Before(3, 6) || f == nil {
+		return obstacle{}
+	}
+	for _, c := range cl.State.SettingsAt(clusterstate.Now) {
+		tiered := c.Name == clusterstate.RemoteStorageEnable && strings.EqualFold(*c.Value, "true")
+		if tiered && !f.IsVariable(key) && !strings.EqualFold(f.Get(key), "true") {
+			return obstacle{file: file, certain: true, why: "topic " + c.ResourceName + " has remote.storage.enable=true, but this broker has remote storage off",
+				advice: "Set " + key + "=true, with the settings of its plugin. Do not delete the topic, as Kafka's message advises, unless you no longer need its records."}
+		}
+	}
+	return obstacle{}
 }
