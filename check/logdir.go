@@ -46,7 +46,7 @@ func LogDir(d *logdir.LogDir, name string, match Match) []finding.Finding {
 // metaProperties checks meta.properties as MetaPropertiesEnsemble and KafkaServer do. A directory that has nothing but
 // partitions is a partial copy, so it need not have the file.
 func metaProperties(d *logdir.LogDir, s Subject) []finding.Finding {
-	if d.Bare || d.Partial {
+	if d.Bare || d.Partial || d.IsGraylogJournal() {
 		return nil
 	}
 	if d.MetaFile == nil {
@@ -100,6 +100,9 @@ func metaProperties(d *logdir.LogDir, s Subject) []finding.Finding {
 // directory with other checkpoints once had it.
 func missingWatermarks(d *logdir.LogDir, s Subject) []finding.Finding {
 	if d.HighWatermarks != nil || d.RecoveryPoints == nil || d.Partial || d.Incomplete || len(d.Partitions) == 0 {
+		return nil
+	}
+	if d.IsGraylogJournal() {
 		return nil
 	}
 	f := raise(finding.WatermarkFileMalformed, note, s.At(d.Path), "replication-offset-checkpoint is missing, so kafsck may not notice records lost from the end of these logs")

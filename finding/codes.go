@@ -56,6 +56,7 @@ const (
 	IndexWrongOffset                     Code = "index-wrong-offset"
 	InnerRecordInvalid                   Code = "inner-record-invalid"
 	InterruptedSwap                      Code = "interrupted-swap"
+	JournalReadOffset                    Code = "journal-read-offset"
 	LeaderBatchBadFollowersStuck         Code = "leader-batch-bad-followers-stuck"
 	LeaderNotAmongInputs                 Code = "leader-not-among-inputs"
 	LeftoverDirectory                    Code = "leftover-directory"

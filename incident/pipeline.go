@@ -80,6 +80,7 @@ func (inc *Incident) conclude(ctx context.Context, p *Partition, ready bool) {
 		return
 	}
 	inc.compareCopies(ctx, p)
+	findings.CheckJournal(p)
 	compare.MissingDetail(in, p)
 	known.Rest(opt.Known, p)
 	if opt.Tell {

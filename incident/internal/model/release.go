@@ -57,6 +57,9 @@ type ReleaseHint struct {
 // OtherRelease returns evidence that the cluster does not run the assumed release, or nil. The evidence is an older
 // metadata.version, or the directories of a ZooKeeper broker, which Kafka 4 does not support.
 func (cl *Cluster) OtherRelease(assumed broker.Version) *ReleaseHint {
+	if cl.IsGraylogJournal() {
+		return &ReleaseHint{Why: "this is Graylog's journal, which the log classes of Kafka 0.9 write", Flag: "--kafka 0.9", Release: broker.Version{Minor: 9}}
+	}
 	if !assumed.Before(4, 0) && cl.StateFromZooKeeper() {
 		newest := cl.ZooKeeper.Newest
 		return &ReleaseHint{Why: fmt.Sprintf("the cluster's nodes in ZooKeeper have the format of Kafka %s or older", newest), Flag: "--kafka " + newest.String(), Release: newest}
@@ -127,6 +130,21 @@ func (cl *Cluster) Refs() []BrokerRef {
 	}
 	slices.SortFunc(out, func(a, b BrokerRef) int { return cmp.Or(cmp.Compare(a.ID, b.ID), strings.Compare(a.Name, b.Name)) })
 	return out
+}
+
+// IsGraylogJournal reports whether the inputs are Graylog's journal, and not a cluster at all.
+func (cl *Cluster) IsGraylogJournal() bool {
+	return cl != nil && len(cl.Brokers) == 1 && len(cl.Brokers[0].Dirs) == 1 && cl.Brokers[0].Dirs[0].IsGraylogJournal()
+}
+
+// IsAlone reports whether the inputs show that no other node exists, although they have no current metadata.
+func (cl *Cluster) IsAlone() bool {
+	if len(cl.Brokers) != 1 || len(cl.MetadataCopies) != 1 {
+		return cl.IsGraylogJournal()
+	}
+	snapshot := cl.MetadataCopies[0].Log
+	id := cl.Brokers[0].ID
+	return len(snapshot.Brokers) == 1 && snapshot.Brokers[id] != nil && slices.Equal(VoterIDs(cl), []int32{id})
 }
 
 // UsesZooKeeper reports whether ZooKeeper, and not KRaft, was in charge of the cluster.

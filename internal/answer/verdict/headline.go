@@ -42,7 +42,7 @@ func (s *Seen) add(p *incident.Partition) {
 		s.Unclean++
 	}
 	s.Absent = sortedIDs(s.Absent, AbsentBrokers(p)...)
-	s.WithoutMetadata = s.WithoutMetadata || p.Cluster == nil || p.Cluster.State == nil
+	s.WithoutMetadata = s.WithoutMetadata || p.Cluster == nil || p.Cluster.State == nil && !p.Cluster.IsAlone()
 	s.Lagging = s.Lagging || slices.ContainsFunc(p.Divergences, func(d incident.Divergence) bool { return d.Kind == diff.Behind && d.A.Broker != d.B.Broker })
 }
 
