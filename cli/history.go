@@ -14,6 +14,7 @@ import (
 	"kafsck/internal/base/exit"
 	"kafsck/logdir"
 	"kafsck/report"
+	"kafsck/serverlog"
 )
 
 type historyOptions struct {
@@ -124,6 +125,13 @@ func historyCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *log
 	s.paths.Proof = s.paths.Proof || cmd.Flags().Changed("limit")
 	s.scope.HotCopies = s.inc.HotCopies
 	t := &report.History{Paths: s.paths, Scope: &s.scope, Histories: r.histories, Limit: o.limit, Churn: o.churn}
+	for _, f := range opt.ServerLogs {
+		if i := slices.IndexFunc(f.Events, func(e serverlog.Event) bool { return e.Kind == serverlog.TruncatedFully }); i >= 0 && !o.all {
+			e := f.Events[i]
+			s.c.Notes = append(s.c.Notes, logdir.Note{Kind: logdir.NoteServerLog, Paths: []string{f.Name},
+				Text: fmt.Sprintf("server log %q shows that broker %d discarded and rebuilt %s-%d; --all lists every such event", f.Name, e.Broker, e.Topic, e.Partition)})
+		}
+	}
 	var failed []logdir.PathError
 	if o.all || len(r.elections.Needed) > 0 {
 		for p := range s.partitions(ctx, r.elections.Add) {

@@ -24,6 +24,7 @@ type Case struct {
 	Remains                  Remains
 	Restart                  Restart
 	Seen                     Seen
+	Outlook                  Outlook
 	// Written is when the records of Gone were written, as far as that is known.
 	Written incident.Period
 	// PassedOver has the unclean elections whose new leader is not among the inputs.
@@ -125,6 +126,7 @@ func (c *Case) Add(p *incident.Partition) Partition {
 	c.Written = c.Written.With(facts.Written)
 	c.Restart.add(p, facts, &advice)
 	c.Seen.add(p)
+	c.Outlook.add(p, v.Leader)
 	c.PassedOver.addUnjudged(p)
 	c.headings.add(c.Question, p, v)
 	c.Quick.Add(p)
@@ -190,7 +192,8 @@ func (c *Case) Snapshot() Case {
 
 // Status returns the exit code of the verdict.
 func (c *Case) Status() Status {
-	if c.Unread > 0 || c.Empty {
+	unjudged := c.History != nil && c.History.UncleanElections > 0 // only the logs show what they lost
+	if c.Unread > 0 || c.Empty || unjudged {
 		return c.status | Incomplete
 	}
 	return c.status

@@ -34,6 +34,9 @@ func meaning(d *incident.Divergence) string {
 	switch d.Kind {
 	case diff.Behind:
 		s = lacks + " has not fetched these yet, which is normal"
+		if verdict.IsRebuilt(d.A, d.B) || verdict.IsRebuilt(d.B, d.A) {
+			s = lacks + " has not fetched these, and retention has removed some of them since"
+		}
 	case diff.LeaderBehind:
 		s = "the leader, " + lacks + ", lacks records that " + has + " has"
 		if d.CopiedLater {
@@ -254,7 +257,7 @@ func (t *Diff) Print(w io.Writer) error {
 	} else if len(t.items) > page.FewPartitions {
 		limit = 0
 	}
-	s.bottom = slices.Concat(s.bottom, t.others(limit), page.LimitLines(t.Scope), strings.Split(page.CheckedLine(t.Scope), "\n"))
+	s.bottom = slices.Concat(s.bottom, t.others(limit), page.RebuildLines(t.Scope), page.LimitLines(t.Scope), strings.Split(page.CheckedLine(t.Scope), "\n"))
 	if len(t.items) > 0 {
 		s.details = append(page.LossPointer(&t.verdict), page.UnfoldHint(t.Paths, t.items[0].partition, "diff")...)
 	}

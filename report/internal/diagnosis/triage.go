@@ -44,6 +44,8 @@ func (t *Triage) sheet(room, bits int) *sheet {
 	if word, brokers := runbook.Warning(s.steps); word != "" {
 		story, events := narrate.WhatHappened(v)
 		s.top, told = steps.Wrap(word+" ", brokers+"."+words.Prefixed(" ", story)), events
+	} else if !s.steps.Has(steps.Elect) {
+		s.top = page.ElectionWarning(t.Scope)
 	}
 	back := narrate.WayBack{Remains: &v.Remains, All: page.ShowsAll(t.Paths)}
 	for _, h := range t.headlines(bits) {
@@ -147,6 +149,9 @@ func (t *Triage) footer() (out []string) {
 	}
 	for _, sentence := range slices.DeleteFunc(sentences, func(s string) bool { return s == "" }) {
 		out = append(out, steps.Wrap("", sentence)...)
+	}
+	if t.verdict.Class() <= verdict.Warning {
+		out = append(out, page.RebuildLines(t.Scope)...)
 	}
 	if page.ShowsDetail(t.Paths) {
 		return append(out, strings.Split(page.CheckedLine(t.Scope), "\n")...)

@@ -215,6 +215,9 @@ func (t *Leaders) verdict() (out []string) {
 		out = append(out, page.Wrap(word, fmt.Sprintf(format, args...))...)
 	}
 	partitions := func(n int) string { return words.Count(n, "partition", "partitions") }
+	if t.verdicts[verdict.LeaderSafe] == len(t.parts) {
+		out = page.ElectionWarning(t.Scope)
+	}
 	if t.outdated > 0 {
 		say("OUTDATED ", "in %s, %s", partitions(t.outdated), narrate.ZooKeeperOlder)
 	}

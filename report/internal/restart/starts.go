@@ -94,7 +94,7 @@ func (t *Starts) Print(w io.Writer) error {
 			t.block(&body, b)
 		}
 	}
-	foot := append(terminal.Render(t.limits()), page.CheckedLine(t.Scope))
+	foot := slices.Concat(page.RebuildLines(t.Scope), terminal.Render(t.limits()), []string{page.CheckedLine(t.Scope)})
 	next := page.PredictedSteps(t.Paths, t.Scope, t.Brokers, t.tally.Effects).Lines(page.ShowsAll(t.Paths))
 	lines := func() []string {
 		return slices.Concat(terminal.Render(head), page.Paragraphs(terminal.Render(body), foot), next)

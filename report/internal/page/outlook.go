@@ -1,0 +1,25 @@
+package page
+
+import (
+	"kafsck/internal/answer/narrate"
+	"kafsck/internal/base/steps"
+	"kafsck/internal/base/words"
+)
+
+// ElectionWarning warns of a forced election that would lose records which are safe now.
+func ElectionWarning(s *Scope) []string {
+	o := &s.all.Outlook
+	if len(o.Unclean) == 0 {
+		return nil
+	}
+	return steps.Wrap("DO NOT ", "force an election: "+narrate.Brokers(o.Unclean)+" would lose "+o.Forced.Phrase()+".")
+}
+
+// RebuildLines names the followers that will discard their logs.
+func RebuildLines(s *Scope) []string {
+	o := &s.all.Outlook
+	if o.Rebuilds == 0 {
+		return nil
+	}
+	return steps.Wrap("", words.Capital(narrate.Brokers(o.Rebuilt))+" will be rebuilt in "+words.Count(o.Rebuilds, "partition", "partitions")+"; see kafsck predict catchup.")
+}
