@@ -86,7 +86,7 @@ an error or an interrupt leaves no file.
 	}
 	f := cmd.Flags()
 	f.StringVar(&o.Out, "out", "", "write to the new `FILE`, or one file for each partition into the new DIR/")
-	f.Var(&o.Format, "format", "jsonl, parquet or csv (default: parquet if FILE ends in .parquet, else jsonl)")
+	f.Var(&o.Format, "format", "jsonl, parquet or csv (default: parquet or csv if FILE ends so, else jsonl)")
 	f.StringVar(&o.From, "from", "", "export the replica of this `BROKER` (id or folder) instead of the leader's")
 	addInputFlags(&o.Input, f)
 	f.Var(&o.Offsets, "offsets", "only records with offsets `A..B` (inclusive); also A.., ..B or N")

@@ -206,6 +206,9 @@ func pathsOrHint(cmd *cobra.Command, args []string) error {
 	for _, s := range cmd.SuggestionsFor(first) {
 		e.Hint("did you mean \"kafsck %s\"?", s)
 	}
+	if first == "restore" {
+		e.Hint("did you mean kafsck-restore? It is a program of its own")
+	}
 	if dir := nearest(first); dir != "" {
 		e.Hint("the path exists only as far as %s", dir)
 	}

@@ -54,10 +54,6 @@ type Options struct {
 	Schemas    input.FileList
 	// Picked, if set, limits the export to the records that were chosen in the browser.
 	Picked Picks
-
-	// misnamed is set if the output's name ends in .csv although, without --format, it holds JSON
-	// Lines.
-	misnamed bool
 }
 
 // decodeFlag is --value-format.
@@ -144,9 +140,11 @@ func (o *Options) Check() error {
 		return exit.Usagef("--from cannot be used with --lost, which takes each record from a copy that has it")
 	}
 	if o.Format == "" {
-		o.Format, o.misnamed = FormatJSONL, strings.HasSuffix(strings.ToLower(o.Out), ".csv")
+		o.Format = FormatJSONL
 		if strings.HasSuffix(o.Out, ".parquet") {
 			o.Format = formatParquet
+		} else if strings.HasSuffix(strings.ToLower(o.Out), ".csv") {
+			o.Format = FormatCSV
 		}
 	}
 	if o.Format == formatParquet && o.Out == "" {

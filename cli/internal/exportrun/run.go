@@ -211,9 +211,6 @@ func (x *Exporter) finish() error {
 		return x.abort(err)
 	}
 	a.Finished = true
-	if x.o.misnamed && x.target.file != nil {
-		a.Complain("warning: %s holds JSON Lines, not CSV. For a table, export again with --format csv", x.o.Out)
-	}
 	switch {
 	case a.Quiet:
 		return nil

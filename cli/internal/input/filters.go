@@ -10,6 +10,7 @@ import (
 	"strings"
 	"unicode"
 
+	"kafsck/check"
 	"kafsck/incident"
 	"kafsck/internal/base/parse"
 	"kafsck/logdir"
@@ -115,7 +116,18 @@ func (o *Options) Unmatched(c *logdir.Case, others ...PartitionID) []logdir.Path
 			topics, partitions = append(topics, MatchName(p.Topic)), append(partitions, matchPartition(p.Topic, p.Number))
 		}
 	}
-	return append(o.Topics.Unmatched("--topic", topics), o.Partitions.Unmatched("--partition", partitions)...)
+	errs := o.Topics.Unmatched("--topic", topics)
+	for i, e := range errs {
+		typed := strings.ToLower(strings.TrimPrefix(e.Path, "--topic "))
+		near := slices.IndexFunc(others, func(p PartitionID) bool {
+			name := strings.ToLower(p.Topic)
+			return strings.Contains(name, typed) || check.Edits(name, typed) <= len(typed)/3
+		})
+		if near >= 0 {
+			errs[i].Err = fmt.Errorf("matches nothing among the inputs; did you mean %s?", others[near].Topic)
+		}
+	}
+	return append(errs, o.Partitions.Unmatched("--partition", partitions)...)
 }
 
 // Options selects brokers and partitions among the inputs.
