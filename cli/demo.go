@@ -7,6 +7,8 @@ import (
 	"io"
 	"io/fs"
 	"math"
+	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -32,27 +34,33 @@ func newDemoCommand(a *console.App) *cobra.Command {
 	var extract string
 	var browse bool
 	cmd := &cobra.Command{
-		Use:   "demo [--extract DIR | --tui]",
+		Use:   "demo [[EXAMPLE] --extract DIR | --tui]",
 		Short: "Walk through a recorded incident",
 		Long: `Walk through an incident recorded on a real Kafka 4.3.1 cluster: an unclean
 leader election that cost 100 acknowledged records. The brokers' directories are
 embedded in this program, and every answer is computed from them as it runs.
 
---extract writes the directories to DIR, so that you can try the commands.
+--extract writes the directories to DIR, so that you can try the commands. It writes
+another of the manual's examples if EXAMPLE, or else DIR itself, names one:
+  ` + strings.Join(demodata.Examples, ", ") + `
 --tui opens them in the browser, with a one-screen tour.
 --json prints the JSON Lines of "kafsck loss" for them.` + exitHelp(
 			"0  done",
 			"4  DIR exists and is not empty"),
 		Example: `  kafsck demo
   kafsck demo --tui
-  kafsck demo --extract unclean-election && kafsck unclean-election`,
-		Args: cobra.NoArgs,
+  kafsck demo --extract unclean-election && kafsck unclean-election
+  kafsck demo power-cut --extract disks`,
+		Args:      cobra.MatchAll(cobra.MaximumNArgs(1), cobra.OnlyValidArgs),
+		ValidArgs: demodata.Examples,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			switch extracted := cmd.Flags().Changed("extract"); {
 			case extracted && browse:
 				return exit.Usagef("--extract and --tui cannot be combined")
 			case extracted:
-				return runExtract(a, extract)
+				return runExtract(a, extract, append(args, extract)[0])
+			case len(args) > 0:
+				return exit.Usagef("demo %s needs --extract DIR", args[0])
 			case browse:
 				return demoBrowse(cmd.Context(), a)
 			}
@@ -197,15 +205,22 @@ func demoSession(ctx context.Context, sub *console.App, acks *commitment.AckLog)
 	return openCase(sub, cmd, c, []string{demoName}, &input.Options{}, incident.Options{Compare: true, Acks: acks})
 }
 
-// runExtract writes the recorded directories to dir.
-func runExtract(a *console.App, dir string) error {
+// runExtract writes the recorded directories to dir. It takes those of the demo unless an example has the given name.
+func runExtract(a *console.App, dir, name string) (err error) {
 	if a.JSON {
 		return exit.Usagef("demo --extract has no JSON output")
 	}
 	if dir == "" {
 		return exit.Usagef("--extract needs the name of a directory to write")
 	}
-	err := console.RefuseExisting(dir, extractDemo(dir))
+	recording := demodata.Recording()
+	isExample := slices.Contains(demodata.Examples, name)
+	if isExample {
+		if recording, err = demodata.Example(name); err != nil {
+			return err
+		}
+	}
+	err = console.RefuseExisting(dir, extractDemo(dir, recording))
 	if a.Finished = err == nil; err != nil || a.Quiet {
 		return err
 	}
@@ -214,6 +229,10 @@ func runExtract(a *console.App, dir string) error {
 		dir = "./demo" // a bare "demo" would be read as the command
 	}
 	in := func(words ...string) string { return visible.Command(append([]string{"kafsck"}, words...)...) }
+	if isExample {
+		_, err = fmt.Fprintf(a.Stdout, "Wrote the example %s to %s. Try:\n  %s\n", name, visible.Escape(dir), in(dir))
+		return err
+	}
 	acks := dir + "/" + demodata.Acks
 	for _, line := range []string{
 		fmt.Sprintf("Wrote broker-1, broker-2, broker-3 and %s to %s. Try:", demodata.Acks, visible.Escape(dir)),
@@ -229,13 +248,12 @@ func runExtract(a *console.App, dir string) error {
 	return nil
 }
 
-func extractDemo(dir string) error {
+func extractDemo(dir string, recording fs.FS) error {
 	out, err := outfile.NewDir(dir)
 	if err != nil {
 		return err
 	}
 	defer out.Discard()
-	recording := demodata.Recording()
 	err = fs.WalkDir(recording, ".", func(name string, e fs.DirEntry, err error) error {
 		if err != nil || e.IsDir() {
 			return err

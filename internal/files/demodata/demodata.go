@@ -19,6 +19,8 @@ import (
 	"bytes"
 	_ "embed"
 	"io/fs"
+
+	"github.com/klauspost/compress/zstd"
 )
 
 //go:embed recording.zip
@@ -34,4 +36,30 @@ func Recording() fs.FS {
 		panic("demodata: the embedded archive: " + err.Error())
 	}
 	return r
+}
+
+// examples is a zip archive that is compressed as a whole, because replicas repeat each other.
+//
+//go:embed examples.zip.zst
+var examples []byte
+
+// Examples are the names of the other recordings that the manual uses.
+var Examples = []string{"healthy", "power-cut", "deleted-topic", "recreated-topic", "stranded-groups", "restored"}
+
+// Example returns the files of one of Examples.
+func Example(name string) (fs.FS, error) {
+	decoder, err := zstd.NewReader(nil)
+	if err != nil {
+		return nil, err
+	}
+	defer decoder.Close()
+	data, err := decoder.DecodeAll(examples, nil)
+	if err != nil {
+		return nil, err
+	}
+	all, err := zip.NewReader(bytes.NewReader(data), int64(len(data)))
+	if err != nil {
+		return nil, err
+	}
+	return fs.Sub(all, name)
 }
