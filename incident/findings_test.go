@@ -238,11 +238,12 @@ func TestEveryCode(t *testing.T) {
 // raisedElsewhere are codes that other tests raise: those that need a log that only a
 // generator writes (packages replica and check), or a metadata log of a certain age (pairs).
 var raisedElsewhere = []finding.Code{
-	finding.StartFailed, // cli/testdata/script/failed_start.txtar
-	"disk-full",             // cli.TestFullDiskInTheServerLog
-	"retention-empties-log", // cli.TestStartPredictsExpiry
-	"replicas-missing",      // TestMissingReplicas
-	"timestamp-in-seconds",  // check.TestTimestampsInSeconds
+	finding.JournalReadOffset, // cli/testdata/script/field_errors.txtar
+	finding.StartFailed,       // cli/testdata/script/failed_start.txtar
+	"disk-full",               // cli.TestFullDiskInTheServerLog
+	"retention-empties-log",   // cli.TestStartPredictsExpiry
+	"replicas-missing",        // TestMissingReplicas
+	"timestamp-in-seconds",    // check.TestTimestampsInSeconds
 	// TestStartOfZooKeeper and TestControllerThatBeginsAMigration
 	"zookeeper-epoch", "zookeeper-members-differ", "zookeeper-migration-left",
 	// TestZooKeeperAgreement

@@ -148,3 +148,23 @@ func TestMatchByTopics(t *testing.T) {
 		}
 	}
 }
+
+func TestDataAtOneZxid(t *testing.T) {
+	for _, c := range []struct {
+		name, a, b string
+		differ     bool
+	}{
+		{"equal data", `{"leader":1}`, `{"leader":1}`, false},
+		{"other data with the same zxid and time", `{"leader":1}`, `{"leader":2}`, true},
+		{"other settings", `{"version":1,"config":{"retention.ms":"1"}}`, `{"version":1,"config":{"retention.ms":"2"}}`, true},
+		{"settings that a bundle wrote anew", `{"version":1,"config":{"b.ms":"1","a.ms":"2"}}`, `{"config":{"a.ms":"2","b.ms":"1"}}`, false},
+		{"a secret that a bundle masked", `{"version":1,"config":{"password":"x"}}`, `{"config":{"password":"*"}}`, false},
+	} {
+		tree := func(data string) zookeeper.Tree {
+			return zookeeper.Tree{"/node": {Data: []byte(data), Stat: zookeeper.Stat{Mzxid: 5, MtimeMs: 1000}}}
+		}
+		if paths := differingNodes(tree(c.a), tree(c.b), 9, 9); (len(paths) > 0) != c.differ {
+			t.Errorf("%s: %v", c.name, paths)
+		}
+	}
+}
