@@ -39,7 +39,7 @@ func TestVerbsAgreeOnOrdinaryInput(t *testing.T) {
 	runScene(t, "no partitions", singleNode, func(s scene) {
 		s.remove("compact-swap-0")
 		s.remove("*-offset-checkpoint")
-		s.expect("", 0, "!kafsck loss")
+		s.expect("", 2, "1 unclean election", "!kafsck loss")
 	})
 	runScene(t, "no topics", "kraft-nodes/plain/broker-1", func(s scene) {
 		s.remove("[fst]*-0")

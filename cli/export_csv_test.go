@@ -79,9 +79,9 @@ func TestExportCSVIsNotOfferedForARestore(t *testing.T) {
 	if b, _ := os.ReadFile(filepath.Join(dir, "a.csv")); !strings.HasPrefix(string(b), "\ufeffpartition,") {
 		t.Errorf("the file begins with %.20q", b)
 	}
-	// The releases wrote JSON Lines under any name but *.parquet, and scripts may rely on that.
-	_, _, errs := kafsck("export", "--lost", "--out", filepath.Join(dir, "b.csv"), stage)
-	if b, _ := os.ReadFile(filepath.Join(dir, "b.csv")); !strings.HasPrefix(string(b), "{") || !strings.Contains(errs, "--format csv") {
-		t.Errorf("the file begins with %.20q, and the warning is %q", b, errs)
+	// The name alone selects the format too.
+	_, out, _ = kafsck("export", "--lost", "--out", filepath.Join(dir, "b.csv"), stage)
+	if b, _ := os.ReadFile(filepath.Join(dir, "b.csv")); !strings.HasPrefix(string(b), "\ufeffpartition,") || !strings.Contains(out, "--out lost.jsonl") {
+		t.Errorf("the file begins with %.20q, and the output is:\n%s", b, out)
 	}
 }

@@ -67,8 +67,9 @@ func (f Patterns) accepts(m Matcher) bool {
 
 func (f Patterns) Match(name string) bool { return f.accepts(MatchName(name)) }
 
-// Unmatched returns an error for each pattern of a flag that matches none of the candidates.
-func (f Patterns) Unmatched(flag string, candidates []Matcher) (errs []logdir.PathError) {
+// Unmatched returns an error for each pattern of a flag that matches none of the candidates. It suggests a similar one
+// of the names.
+func (f Patterns) Unmatched(flag string, candidates []Matcher, names ...string) (errs []logdir.PathError) {
 	matches := func(pattern string) bool {
 		return slices.ContainsFunc(candidates, func(m Matcher) bool { return m(pattern) })
 	}
@@ -77,7 +78,14 @@ func (f Patterns) Unmatched(flag string, candidates []Matcher) (errs []logdir.Pa
 			continue
 		}
 		for _, pattern := range slices.DeleteFunc(parse.List(value), matches) {
-			errs = append(errs, logdir.PathError{Path: flag + " " + pattern, Err: errors.New("matches nothing among the inputs; check the spelling and the letter case")})
+			hint := "check the spelling and the letter case"
+			similar := func(name string) bool {
+				return strings.Contains(name, pattern) || check.Edits(name, pattern) <= len(pattern)/3
+			}
+			if i := slices.IndexFunc(names, similar); i >= 0 {
+				hint = "did you mean " + names[i] + "?"
+			}
+			errs = append(errs, logdir.PathError{Path: flag + " " + pattern, Err: errors.New("matches nothing among the inputs; " + hint)})
 		}
 	}
 	return errs
@@ -111,23 +119,14 @@ func (o *Options) Unmatched(c *logdir.Case, others ...PartitionID) []logdir.Path
 		others = append(others, PartitionID{p.Topic, p.Partition})
 	}
 	var topics, partitions []Matcher
+	var names []string
 	for _, p := range others {
+		names = append(names, p.Topic)
 		if o.Topics.Match(p.Topic) {
 			topics, partitions = append(topics, MatchName(p.Topic)), append(partitions, matchPartition(p.Topic, p.Number))
 		}
 	}
-	errs := o.Topics.Unmatched("--topic", topics)
-	for i, e := range errs {
-		typed := strings.ToLower(strings.TrimPrefix(e.Path, "--topic "))
-		near := slices.IndexFunc(others, func(p PartitionID) bool {
-			name := strings.ToLower(p.Topic)
-			return strings.Contains(name, typed) || check.Edits(name, typed) <= len(typed)/3
-		})
-		if near >= 0 {
-			errs[i].Err = fmt.Errorf("matches nothing among the inputs; did you mean %s?", others[near].Topic)
-		}
-	}
-	return append(errs, o.Partitions.Unmatched("--partition", partitions)...)
+	return append(o.Topics.Unmatched("--topic", topics, names...), o.Partitions.Unmatched("--partition", partitions)...)
 }
 
 // Options selects brokers and partitions among the inputs.

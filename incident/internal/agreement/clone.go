@@ -30,10 +30,14 @@ func Clones(cl *model.Cluster, registered func(*model.Cluster, *logdir.Broker) (
 		if own == nil || len(own.Brokers) == 0 || own.Brokers[b.ID] != nil {
 			continue
 		}
-		if ids := owners(cl, b); len(ids) > 0 {
-			if dir, id := registered(cl, b); dir != nil {
-				ids = []int32{id}
+		ids := owners(cl, b)
+		if dir, id := registered(cl, b); dir != nil && len(ids) > 0 {
+			if cl.Broker(id) == nil {
+				continue // the prediction of its start names that broker
 			}
+			ids = []int32{id}
+		}
+		if len(ids) > 0 {
 			out = append(out, cloned(finding.NodeIDMismatch, cl, b, ids))
 		}
 	}
