@@ -216,14 +216,18 @@ class Drill:
         return {value for _, value in self.said("acked", "orders") if value.encode() in data}
 
     def restore_ledger(self) -> None:
-        """Runs the export, the abort and the restore that kafsck txns prints."""
+        """Runs the export, the abort and the restore that kafsck txns prints. Even seeds leave the abort to the restore."""
         printed = self.sh("kafsck txns --topic ledger copies", range(1, 2))
         commands = re.findall(r"^ +((?:kafsck export|kafka-transactions\.sh .* abort|kafsck-restore) .*)", printed, re.MULTILINE)
         assert len(commands) == 3, printed
         self.lab.until("a leader of ledger", lambda: self.lab.part("ledger")["leader"] >= 0)
         self.sh(commands[0], range(2))
-        self.sh(commands[1])
-        assert self.read("ledger") == []
+        if self.seed % 2:
+            self.sh(commands[1])
+            assert self.read("ledger") == []
+        else:  # given an incident's folder, the restore aborts by itself
+            self.sh(f"mkdir incident && touch incident/incident.json && mv {shlex.split(commands[2])[1]} incident/lost.jsonl")
+            commands[2] = "kafsck-restore incident --bootstrap-server HOST:9092 --execute"
         for _ in range(2):
             self.sh(commands[2])
             assert self.read("ledger") == ["first", "second"]

@@ -48,10 +48,10 @@ func (s *session) stopAdvice(g *restore.Group) string {
 func streamsState(a *restore.Streams) (text string) {
 	switch {
 	case a.Spared:
-		text = words.If(a.Doubtful > 0, " Those came after its last commit, and it has them if it ran through the incident without lag.", "")
+		text = " That holds if it has kept its state. It misses none of the restored records if it also ran through the incident without lag."
 	case len(a.Held) > 0 && !a.Transactional:
 		text = " With --spare it skips the restored input instead. That is exact if it ran through the incident without lag and kept its state. " +
-			"Its commits show that it had processed all but " + records(a.Doubtful) + "."
+			"Its commits leave " + atMost(a.Doubtful) + " in doubt."
 	}
 	if a.Outdated > 0 {
 		text += " Results whose key has a newer one are not sent. If they are events, restore the export with --topic NAME --to-topic NAME."

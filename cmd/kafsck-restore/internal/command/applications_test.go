@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"kafsck/export"
 	"kafsck/internal/base/exit"
@@ -123,6 +124,21 @@ func TestRepartitionedRecordsThatWereNotProcessedAreSent(t *testing.T) {
 	if got := m.texts(repartition); got != "b=1 c=1" {
 		t.Error(got)
 	}
+}
+
+// Streams deletes what it has read from a repartition topic.
+func TestAGroupAtTheLogStartIsNotMovedBack(t *testing.T) {
+	m := newMock(t)
+	m.topic("orders")
+	m.write("orders", "new=1", "new=2")
+	m.commit("app", fork+2)
+	request := kmsg.NewPtrDeleteRecordsRequest()
+	request.Topics = []kmsg.DeleteRecordsRequestTopic{{Topic: "orders", Partitions: []kmsg.DeleteRecordsRequestTopicPartition{{Offset: fork + 2}}}}
+	_, err := request.RequestWith(context.Background(), m.client)
+	m.must(err)
+	lost := m.lose("orders", "a=1")
+	m.save(lost, strings.Replace(readersLine(lost, 0, "app"), "safe", "skips", 1))
+	requireText(t, m.run(0), "app: needs no reset")
 }
 
 func TestAGroupSkipsOnlyWhatItHadCommitted(t *testing.T) {

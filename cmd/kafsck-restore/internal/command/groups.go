@@ -113,10 +113,8 @@ func (s *session) groupAdvice() []string {
 	switch {
 	case len(s.restore.Outdated) > 0 && !s.execute:
 		advice = "A position beyond the log end is left from an earlier topic, and its group would skip restored records. "
-	case len(behind) > 0 && !s.execute:
-		advice = "Otherwise a group may miss the records that reused the lost offsets. A group that is moved back reads some records a second time. "
 	case len(behind) > 0 && !s.resetGroups:
-		advice = "Otherwise a group may miss the records that reused the lost offsets. To move the groups back, run this command again with " + resetFlag + ". "
+		advice = "Otherwise a group may miss the records that reused the lost offsets. To move the groups back, add " + resetFlag + ". "
 	}
 	if len(active) > 0 {
 		advice += fmt.Sprintf("Stop all consumers of %s first: Kafka does not reset a group that has members. A consumer that was killed remains a member until its session times out.", words.Some(active, maxRows))

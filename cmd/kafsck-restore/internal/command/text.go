@@ -65,6 +65,9 @@ func (s *session) dryRun() result {
 	}
 	out = append(out, s.table()...)
 	out = append(out, s.warnings()...)
+	if s.restore.OfRemovedRecords() {
+		out = append(out, "", "An application that had read them processes "+atMost(total[receipt.Missing])+" twice.")
+	}
 	if n := total[receipt.Undecided] - s.unknown(); n > 0 {
 		out = append(append(out, ""), paragraph("", fmt.Sprintf("%s on transactions that are still open. The restore waits up to %s for them to end.",
 			words.Count(n, "record depends", "records depend"), words.Duration(s.timeout.Seconds())))...)

@@ -183,8 +183,10 @@ func (r *Restore) judge(ctx context.Context, g *Group) error {
 		if err != nil {
 			return &PartitionError{x.partition.Lost.Name(), err}
 		}
-		if to = max(to, start); x.live.Offset < 0 || to <= x.live.Offset {
-			g.Moves, g.Rewinds = append(g.Moves, x.done(to, true)), g.Rewinds || x.Rewind.Applies(x.live.Offset)
+		// Nothing is left to read again if the log starts at the position, as a repartition topic soon does.
+		if x.live.Offset < 0 || to >= start || start < x.live.Offset {
+			g.Moves = append(g.Moves, x.done(max(to, start), true))
+			g.Rewinds = g.Rewinds || x.Rewind.Applies(x.live.Offset)
 		}
 	}
 	if g.Spared {
