@@ -2,6 +2,7 @@ package placement
 
 import (
 	"math"
+	"slices"
 
 	"kafsck/replica"
 )
@@ -62,6 +63,21 @@ func (l *Log) findSwaps(others []*replica.Log, strict bool) {
 		if first = second; len(l.settled) >= maxTracked {
 			return
 		}
+	}
+	l.confirmLast(first, others)
+}
+
+// confirmLast gives the last batch of the log the offset in its header, if another copy has it there. Without that
+// copy, a gap before it looks like a flipped bit.
+func (l *Log) confirmLast(b replica.Block, others []*replica.Log) {
+	if b.Flaws != replica.SuspectBase || b.WrittenBase < b.Base {
+		return
+	}
+	b.Flaws = 0
+	b.Last += b.WrittenBase - b.Base
+	b.Base = b.WrittenBase
+	if slices.ContainsFunc(others, func(o *replica.Log) bool { return l.read.Find(o, b.Base, b.Same) != nil }) {
+		l.settled[PlaceOf(&b)] = settledBlock{Block: b}
 	}
 }
 

@@ -137,6 +137,7 @@ func TestTruncation(t *testing.T) {
 	checkRules(t, []rule{
 		{"A replica is truncated where it diverges from the leader", []string{diverged, elected + " leader"}, outcome{plan.Truncate, "0-9", "10-29[]", true}},
 		{"The loss names a replica that has the same records", []string{diverged, elected + " leader", diverged}, outcome{plan.Truncate, "0-9", "10-29[3]", true}},
+		{"A swapped batch below the divergence stays", []string{"0-9 20-29 10-19 30-39", "0-9 10-19 e1 20-29 leader"}, outcome{plan.Truncate, "0-9 10-19", "20-39[]", true}},
 		{"The leader is never truncated", []string{diverged + " leader", elected}, outcome{}},
 		{"One other replica is not enough if the leader is unknown", []string{diverged, elected}, outcome{}},
 		{"Two replicas that agree are enough", []string{diverged + " hw=10", elected, elected}, outcome{plan.Truncate, "0-9", "10-29[]", true}},
@@ -148,6 +149,8 @@ func TestLimits(t *testing.T) {
 	const first = "0-9(deltas=0+9) "
 	checkRules(t, []rule{
 		{"A single missing offset is taken", []string{"0-9 11-19 20-29", "0-9 10 11-19 20-29"}, outcome{kind: plan.TakeRange, log: "0-9 10<2 11-19 20-29"}},
+		{"So is one before the last batch, if another replica shows that no bit has flipped", []string{"0-9 11-19", "0-9 10 11-19"}, outcome{kind: plan.TakeRange, log: "0-9 10<2 11-19"}},
+		{"A flipped bit in the last offset is still damage", []string{"0-9 11-19", "0-9 10 11-19*"}, outcome{plan.Quarantine, "0-9", "10-18[]", true}},
 		{"A single damaged offset is a loss", []string{"0-9 10! 11-19"}, outcome{plan.Quarantine, "0-9 11-19", "10-10[]", true}},
 		{"Zeros between consecutive offsets lose nothing", []string{"0-9 zeros 10-19"}, outcome{kind: plan.Quarantine, log: "0-9 10-19"}},
 		{"Junk at the high watermark loses no offset", []string{"0-9 junk hw=10", intact}, outcome{kind: plan.Quarantine, log: "0-9", confirm: true}},
