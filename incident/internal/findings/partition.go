@@ -246,14 +246,16 @@ func addEvidence(p *model.Partition, list ...finding.Evidence) {
 }
 
 // brokersWithData counts the brokers with a partition among those selected.
-func brokersWithData(inc *model.Inputs) int {
-	have := map[*logdir.Broker]bool{}
-	for p := range inc.Case.AllPartitions() {
-		if inc.Options.Match == nil || inc.Options.Match(p.Topic, p.Partition) {
-			have[p.LogDir.Broker] = true
+func brokersWithData(inc *model.Inputs) (n int) {
+	selected := func(p *logdir.Partition) bool {
+		return inc.Options.Match == nil || inc.Options.Match(p.Topic, p.Partition)
+	}
+	for _, b := range inc.Case.Brokers {
+		if slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return slices.ContainsFunc(d.Partitions, selected) }) {
+			n++
 		}
 	}
-	return len(have)
+	return n
 }
 
 // addFinding records a judged fact about the partition as a whole. What to do is
