@@ -104,6 +104,18 @@ func (l *Log) Release() {
 	l.raw = rawReader{}
 }
 
+// Shrink frees what a log can do without while it waits with thousands of others. A later read may then begin about
+// 1 MiB earlier.
+func (l *Log) Shrink() {
+	for len(l.Fingerprint.windows) > int(max(l.Bytes>>20, 2)) {
+		l.Fingerprint.widen()
+	}
+	l.Fingerprint.Coarsen()
+	if l.collected != nil {
+		clear(l.collected.cache[:])
+	}
+}
+
 // rereader reads a segment after the first pass. It reports the bytes to Options.Reread and, while ReadRaw has a
 // file open, copies them to ReadRaw's cache.
 type rereader struct {

@@ -105,7 +105,7 @@ func (b backup) path(folder, file string) string {
 		return filepath.Join(string(b), folder, filepath.FromSlash(file))
 	}
 	const longest = 200 // with the prefix, a name has at most 255 bytes
-	name := strings.NewReplacer("%", "%25", "/", "%2F").Replace(file)
+	name := strings.ReplaceAll(strings.ReplaceAll(file, "%", "%25"), "/", "%2F")
 	if len(name) > longest {
 		name = sumOfBytes([]byte(file))[:32] + name[len(name)-longest+32:]
 	}

@@ -206,13 +206,9 @@ func (x *run) writePatch(ctx context.Context, w io.Writer, part *repair.Plan, pi
 	part.Inputs = append(part.Inputs, repair.PlanInput{Root: len(part.Roots), File: patchData, Size: lengthOf(pieces), SHA256: hex.EncodeToString(hash.Sum(nil))})
 	part.Roots = append(part.Roots, repair.Root{Name: part.Patch.Name, Path: part.Patch.Name, Source: true, File: true})
 	part.Cost = Estimate(part)
-	text, err := part.Encode()
-	if err != nil {
-		return err
-	}
 	member, err := z.Create(patchPlan)
 	if err == nil {
-		_, err = member.Write(text)
+		err = part.EncodeTo(member)
 	}
 	return errors.Join(err, z.Close())
 }

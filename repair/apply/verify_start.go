@@ -90,13 +90,17 @@ func (x *run) verifyStart(ctx context.Context, group []*root, version broker.Ver
 			}
 		}
 	}
+	loaded := map[string]bool{}
+	for _, p := range told.Partitions {
+		loaded[p.Dir] = true
+	}
 	for i := range x.l.plan.Promises {
 		p := &x.l.plan.Promises[i]
 		r := x.l.roots[p.Root]
 		if !slices.Contains(group, r) || !r.written || x.waits(p) {
 			continue
 		}
-		if !slices.ContainsFunc(told.Partitions, func(s repair.DonePartition) bool { return s.Dir == path.Join(r.Name, p.Dir) }) {
+		if !loaded[path.Join(r.Name, p.Dir)] {
 			return x.fail(path.Join(r.Name, p.Dir), "the plan expects a log here, but a broker would find none")
 		}
 	}

@@ -36,11 +36,7 @@ func (f *PlanFile) Write(plan *repair.Plan) error {
 	if plan.Cost = apply.Estimate(plan); f == nil {
 		return nil
 	}
-	b, err := plan.Encode()
-	if err != nil {
-		return err
-	}
-	if _, err := f.file.Write(b); err != nil {
+	if err := plan.EncodeTo(f.file); err != nil {
 		return err
 	}
 	return console.RefuseExisting(f.name, f.file.Commit())

@@ -64,6 +64,11 @@ func (b *builder) noteCrash(p *incident.Partition) (wait bool) {
 	b.noteSkippingGroups(p, x.End)
 	if wait {
 		c.waiting = append(c.waiting, p)
+		for _, cp := range p.Copies {
+			if cp.Log != nil {
+				cp.Log.Shrink()
+			}
+		}
 	}
 	return wait || len(c.lacking) > 0
 }
@@ -149,7 +154,9 @@ func (b *builder) finishCrash() error {
 	c.batches, after.Transactions, after.StaleIDs = result.Batches, result.Transactions, result.StaleIDs
 	rewinds := b.rewindPipelines(after)
 	after.Groups = slices.Sorted(maps.Keys(c.groups))
-	for _, p := range c.waiting {
+	c.resolver = opentxn.Resolver{FromBundles: c.resolver.FromBundles} // it refers to the partitions, which are freed one by one
+	for i, p := range c.waiting {
+		c.waiting[i] = nil
 		b.planPartition(p)
 		for _, cp := range p.Copies {
 			if cp.Log != nil {

@@ -203,6 +203,7 @@ func AddAction(p *plan.Plan, a plan.Action) {
 	a.ID = fmt.Sprintf("a%d", len(p.Actions)+1)
 	a.Findings, a.Loses = append([]string{}, a.Findings...), append([]plan.PlanLoss{}, a.Loses...)
 	a.Undo = undo(a.Kind)
+	a.Edits = slices.Clone(a.Edits) // without the spare capacity
 	p.Actions = append(p.Actions, a)
 }
 

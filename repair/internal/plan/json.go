@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"bufio"
 	"bytes"
 	"encoding/json"
 	"errors"
@@ -27,15 +28,37 @@ func malformed(place, format string, args ...any) error {
 }
 
 // Encode returns the indented document that Decode reads.
-func (p *Plan) Encode() ([]byte, error) {
+func (p *Plan) Encode() ([]byte, error) { return indented(p, "") }
+
+// EncodeTo is like Encode. It encodes one action at a time, because encoding/json needs twice the size of its result.
+func (p *Plan) EncodeTo(w io.Writer) error {
+	const list, indent = "\n  \"actions\": [", "    "
+	outline := *p
+	outline.Actions = p.Actions[:min(len(p.Actions), 1)]
+	text, err := indented(&outline, "")
+	rest := len(text)
+	if len(p.Actions) > 1 && err == nil {
+		rest = bytes.Index(text, []byte(list))
+		rest += bytes.Index(text[rest:], []byte("\n  ]"))
+	}
+	out := bufio.NewWriter(w)
+	out.Write(text[:rest])
+	for i := 1; i < len(p.Actions) && err == nil; i++ {
+		var action []byte
+		action, err = indented(&p.Actions[i], indent)
+		fmt.Fprintf(out, ",\n%s%s", indent, bytes.TrimSpace(action))
+	}
+	out.Write(text[rest:])
+	return errors.Join(err, out.Flush())
+}
+
+func indented(v any, prefix string) ([]byte, error) {
 	var b bytes.Buffer
 	e := json.NewEncoder(&b)
 	e.SetEscapeHTML(false)
-	e.SetIndent("", "  ")
-	if err := e.Encode(p); err != nil {
-		return nil, err
-	}
-	return b.Bytes(), nil
+	e.SetIndent(prefix, "  ")
+	err := e.Encode(v)
+	return b.Bytes(), err
 }
 
 // Decode reads and validates a plan. It refuses unknown and repeated fields, since a misspelled instruction

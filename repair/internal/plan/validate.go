@@ -443,6 +443,12 @@ func (v *validator) checkConflicts() error {
 				}
 				names = append(names, e.To)
 			}
+			if e.Op == Line { // a file has thousands of such edits, and only those of one partition can conflict
+				if first := claims[FileKey{a.Root, e.File}]; len(first) > 0 && first[0].edit.Op == Line {
+					names = nil
+				}
+				names = append(names, e.File+" for "+e.Line.Dir())
+			}
 			for _, name := range names {
 				for _, o := range claims[FileKey{a.Root, name}] {
 					if !c.compatible(o, name) {
@@ -492,8 +498,6 @@ func (c claim) compatible(o claim, name string) bool {
 		return *a.Text == *b.Text
 	case a.Op != Line || b.Op != Line:
 		return false
-	case a.Line.Topic != b.Line.Topic || a.Line.Partition != b.Line.Partition:
-		return true
 	}
 	x, y := a.Line.Offset, b.Line.Offset
 	return x == nil && y == nil || x != nil && y != nil && *x == *y
