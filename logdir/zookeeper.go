@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"kafsck/internal/files/archive"
+	"kafsck/internal/files/bundle"
 	"kafsck/internal/formats/zookeeper"
 )
 
@@ -17,6 +19,8 @@ type ZooKeeperDir struct {
 	Path     string  // shown path
 	HostPath string  // as in LogDir
 	Files    []*File // the snapshots, transaction logs and epoch files, by name
+	// Bundle is set if the directory is part of one.
+	Bundle *bundle.Bundle
 }
 
 // ZooKeeperMembers groups the ZooKeeper directories of the case by server.
@@ -62,7 +66,7 @@ func (d *discovery) zooKeeperDir(f *folder) (claimed map[string]bool) {
 		d.note(NoteZooKeeper, []string{f.shown}, fmt.Sprintf("%q was skipped, because ZooKeeper reads only %s; to use it, give it as a PATH of its own", f.shown, zooKeeperFolder))
 		return claimed
 	}
-	dir := &ZooKeeperDir{Path: f.shown, HostPath: f.in.hostPath(f.name)}
+	dir := &ZooKeeperDir{Path: f.shown, HostPath: f.in.hostPath(f.name), Bundle: archive.BundleOf(f.in.fsys)}
 	if dir.Path == "." {
 		dir.Path = name
 	}

@@ -79,6 +79,11 @@ func SettledBeforeMs(cl *Cluster) (ms int64, hot bool) {
 // Hot reports whether the files of the copy may have been read at different moments.
 func (c *Copy) Hot() bool { return c.Disk != nil && c.Disk.Window.Hot() }
 
+// ConfirmedDown reports whether the operator or the lock says that the broker of the copy was down.
+func (c *Copy) ConfirmedDown() bool {
+	return c.Disk != nil && c.Disk.Window.Confirmed && c.Disk.Window.State == copywindow.Stopped
+}
+
 // LogEnd says why a copied log ends below offsets that other files mention.
 type LogEnd uint8
 

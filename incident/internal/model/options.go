@@ -36,6 +36,12 @@ type Options struct {
 	Acks                  *commitment.AckLog
 	// Stopped says that all brokers were down when they were copied, which their files cannot always show.
 	Stopped bool
+	// StoppedUnlessProved is like Stopped, but yields to proof that a broker was running.
+	StoppedUnlessProved bool
+	// Running are the brokers that the operator says were running.
+	Running []int32
+	// NoOutage rules out stopping a running broker to extend the replicas.
+	NoOutage bool
 	// Down are single brokers that were down. The metadata do not show that if the controllers have lost their majority.
 	Down []int32
 	// Dead are the brokers whose disks are gone for good.

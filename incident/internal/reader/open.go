@@ -1,6 +1,7 @@
 package reader
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -29,7 +30,7 @@ func Open(inc *model.Inputs) {
 	for _, b := range inc.Case.Brokers {
 		cl := byID[b.ClusterID]
 		if cl == nil {
-			cl = &model.Cluster{ID: b.ClusterID, Dead: inc.Options.Dead, Disks: map[*logdir.Broker]*model.Disk{}, BrokerRefs: map[*logdir.Broker]model.BrokerRef{}}
+			cl = &model.Cluster{ID: b.ClusterID, Dead: inc.Options.Dead, NoOutage: inc.Options.NoOutage, Disks: map[*logdir.Broker]*model.Disk{}, BrokerRefs: map[*logdir.Broker]model.BrokerRef{}}
 			byID[b.ClusterID] = cl
 			inc.Clusters = append(inc.Clusters, cl)
 		}
@@ -60,17 +61,31 @@ func findWindows(inc *model.Inputs, cl *model.Cluster) {
 	}
 	for i, w := range copywindow.Find(nodes, cl.State) {
 		b := cl.Brokers[i]
-		switch {
-		case w.State == copywindow.Running || copywindow.SeenRunning(b): // the flags may be left from before its start
-		case inc.Options.Stopped:
-			w = copywindow.Window{State: copywindow.Stopped, LostPower: true}
-		case b.IDKnown && slices.Contains(inc.Options.Down, b.ID):
-			w = copywindow.Window{State: copywindow.Stopped, LostPower: w.LostPower}
-		}
 		w.Times = nodes[i].Times
+		w = withStatements(w, b, inc.Options)
 		cl.Disks[b].Window, cl.Disks[b].Newest = w, w.Times.Newest
 		if w.Hot() {
 			inc.HotCopies = append(inc.HotCopies, model.HotCopy{Broker: cl.BrokerRefs[b], FromMs: w.FromMs, ToMs: w.ToMs, Why: w.Why, Proved: w.State == copywindow.Running})
 		}
 	}
+}
+
+// withStatements lets what the operator has stated win over the files. Only a lock that is held right now wins over that.
+func withStatements(w copywindow.Window, b *logdir.Broker, o *model.Options) copywindow.Window {
+	named := func(ids []int32) bool { return b.IDKnown && slices.Contains(ids, b.ID) }
+	proved := w.State == copywindow.Running || copywindow.SeenRunning(b)
+	switch {
+	case slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return d.Live }):
+		w.Confirmed = w.State != copywindow.Stopped
+	case named(o.Running) && w.State == copywindow.Consistent:
+		w.Confirmed = true
+	case named(o.Running):
+		newest := w.Times.Newest.UnixMilli()
+		return copywindow.Window{State: copywindow.Running, FromMs: cmp.Or(w.FromMs, newest), ToMs: cmp.Or(w.ToMs, newest), Why: "--running says so", Confirmed: true, Times: w.Times}
+	case o.Stopped, named(o.Down):
+		return copywindow.Window{LostPower: o.Stopped || w.LostPower, Confirmed: true, Times: w.Times}
+	case o.StoppedUnlessProved && !proved:
+		return copywindow.Window{LostPower: true, Times: w.Times}
+	}
+	return w
 }

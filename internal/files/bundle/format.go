@@ -65,6 +65,8 @@ type LogDir struct {
 	Source  string `json:"source"`  // its absolute path on the broker
 	Node    string `json:"node"`    // cluster id and node id
 	Running bool   `json:"running"` // a broker was using it
+	// UnlockedSinceMs is when its .lock file was created, if no process held that file and it was not a copy.
+	UnlockedSinceMs int64 `json:"unlockedSinceMs,omitempty"`
 	// RepairedMs is when the directory was last repaired after a crash, which its logs no longer show.
 	RepairedMs int64 `json:"repairedMs,omitempty"`
 	// Listings refers to the listing of the log directory itself, followed by those of its

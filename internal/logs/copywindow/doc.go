@@ -6,7 +6,8 @@
 //
 // The evidence for each answer is:
 //
-//   - Stopped: it has a clean shutdown marker, or the metadata shows that it went down.
+//   - Stopped: it has a clean shutdown marker, the metadata show that it went down, or nothing held the lock on
+//     its own directories.
 //   - Copied at one instant: no files contradict each other in time.
 //   - Maybe running: files or batches are newer than its own metadata log, or several logs end below their
 //     checkpoint or their followers.

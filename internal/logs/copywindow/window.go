@@ -47,6 +47,8 @@ type Window struct {
 	// LostPower marks a Stopped broker that went down together with the others and lost
 	// unflushed writes, whether or not the metadata recorded it.
 	LostPower bool
+	// Confirmed marks a state that was not inferred: the operator has stated it, or the lock on the broker showed it.
+	Confirmed bool
 	Times     FileTimes
 
 	fileTimes bool // the copy kept modification times
@@ -121,6 +123,9 @@ func Find(nodes []Node, history *clusterstate.State) []Window {
 		replaced, copiedEarlier := s.byOtherReplicas()
 		stayedUp[i] = known && down == nil || history == nil && !replaced
 		switch {
+		case known && down == nil && seenDown(s.Node, w, history):
+			w = Window{LostPower: true, Confirmed: true}
+			stayedUp[i] = false
 		case !known:
 			if copiedEarlier && !w.Hot() {
 				w.State, w.Why = MaybeRunning, "for many of its partitions, other replicas have later records, although there was no election"
@@ -164,6 +169,24 @@ func (w *Window) observed(n Node, history *clusterstate.State) bool {
 		return true
 	}
 	return false
+}
+
+// seenDown reports whether nothing held the lock on a broker's own directories, although the metadata do not show yet
+// that it went down.
+func seenDown(n Node, w Window, history *clusterstate.State) bool {
+	if history.EndTimeMs > w.ToMs+unflushed {
+		return false // the controller would have fenced it by now, so this is a snapshot of its volume
+	}
+	var registeredMs int64
+	for _, e := range history.Brokers[n.Broker.ID].Events {
+		if e.Kind == kraft.Registered {
+			registeredMs = e.TimeMs
+		}
+	}
+	return slices.ContainsFunc(n.Broker.Dirs, func(d *logdir.LogDir) bool {
+		createdMs := d.UnlockedSinceMs()
+		return 0 < createdMs && createdMs <= registeredMs // a later file is a copy that has lost its time
+	}) && !SeenRunning(n.Broker)
 }
 
 // wentDown returns the metadata event that ended the broker process whose files were copied. It
