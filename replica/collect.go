@@ -24,6 +24,8 @@ type Collector struct {
 	Budget int64
 	// RawBytes is how many bytes at the end of a log are saved unchanged, records included.
 	RawBytes int64
+	// Headers are further offsets whose batch headers are saved.
+	Headers []Span
 	// Redact, if not nil, returns the parts of a record that may be stored. Every record is then stored in that
 	// form.
 	Redact func(key, value []byte) (storedKey, storedValue []byte)
@@ -201,6 +203,7 @@ func (c *Collector) wanted(l *Log) (d detailSpans) {
 	}
 	mark(end, max(headerCount/2, 3))
 	add(bundle.Hashes, end-hashed/2, end)
+	d[bundle.Batches] = append(d[bundle.Batches], c.Headers...)
 	mark(l.first.Base, 3)
 	mark(l.LogStartOffset, 3)
 	if l.HighWatermark != nil {

@@ -154,14 +154,36 @@ func (l *Log) hasOldOpenTransaction() bool {
 	}
 	// After a crash the newest snapshot is that of the last segment roll, when transactions are usually in
 	// progress. Only one that was open for an entire segment is suspicious then.
-	return s.offset >= l.ReadToEndFrom() || s.oldestOpen < l.Segments[l.segmentOf(s.offset-1)].BaseOffset
+	if s.offset >= l.ReadToEndFrom() || s.oldestOpen < l.Segments[l.segmentOf(s.offset-1)].BaseOffset {
+		return true
+	}
+	// A leader change can lose a marker.
+	return l.Lineage.At(s.oldestOpen) != l.LatestEpoch() && !l.hasMarkersFor(s)
+}
+
+// hasMarkersFor reads on from a snapshot until every transaction that it lists has ended, and reports whether they all do.
+func (l *Log) hasMarkersFor(s snapshotSummary) bool {
+	defer l.Release()
+	for b, err := range l.Blocks(s.offset, l.LogEndOffset) {
+		if err != nil {
+			return false
+		}
+		if b.Control() {
+			delete(s.open, b.ProducerID)
+		}
+		if len(s.open) == 0 {
+			return true
+		}
+	}
+	return false
 }
 
 // snapshotSummary is what a producer snapshot says about transactions.
 type snapshotSummary struct {
 	offset        int64
-	oldestOpen    int64 // first offset of the oldest open transaction; offset if none is open
-	transactional bool  // some producer has used transactions
+	oldestOpen    int64          // first offset of the oldest open transaction; offset if none is open
+	open          map[int64]bool // the producers of the open transactions
+	transactional bool           // some producer has used transactions
 }
 
 // newestSnapshot summarizes the newest intact producer snapshot at or below an offset.
@@ -170,11 +192,12 @@ func (l *Log) newestSnapshot(offset int64) (summary snapshotSummary, ok bool) {
 		if f.BaseOffset > offset || !l.ownsDirectory() {
 			continue
 		}
-		s := snapshotSummary{offset: f.BaseOffset, oldestOpen: f.BaseOffset}
+		s := snapshotSummary{offset: f.BaseOffset, oldestOpen: f.BaseOffset, open: map[int64]bool{}}
 		err := readfile.With(f, func(r rofs.File) error {
 			snap, err := segment.WalkSnapshot(r, f.Size, func(e segment.ProducerEntry) {
 				if e.CurrentTxnFirstOffset >= 0 {
 					s.oldestOpen = min(s.oldestOpen, e.CurrentTxnFirstOffset)
+					s.open[e.ProducerID] = true
 				}
 				s.transactional = s.transactional || e.CurrentTxnFirstOffset >= 0 || e.CoordinatorEpoch >= 0
 			})
