@@ -23,3 +23,6 @@ type BundledBroker = model.BundledBroker
 // IsRunning reports whether the cluster state shows a broker as registered and not fenced, and its disk does not
 // contradict that.
 func IsRunning(cl *Cluster, id int32) bool { return model.IsRunning(cl, id) }
+
+// RecordRange is some records of one partition.
+type RecordRange = model.RecordRange

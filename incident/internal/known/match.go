@@ -56,6 +56,9 @@ func (m matcher) entries(keep func(entry) bool) (out []entry) {
 // match returns the entries that together list all of l. A loss that is listed only in part stays
 // a loss.
 func (m matcher) match(l *model.Loss) (entries []entry, ok bool) {
+	if l.Basis == "copy" && l.Counts() {
+		m.files = slices.DeleteFunc(slices.Clone(m.files), func(f *knownfile.Partition) bool { return f.OnlyGone })
+	}
 	if m.shownLost(l) {
 		all := m.ranges
 		m.ranges = func(f *knownfile.Partition) []knownfile.Range {

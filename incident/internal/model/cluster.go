@@ -30,6 +30,8 @@ type Cluster struct {
 	Relabelled map[int32]int32
 	// Dead are the brokers whose disks are gone for good; see Options.Dead.
 	Dead []int32
+	// NoOutage is Options.NoOutage.
+	NoOutage bool
 	// Refetching lists the nodes whose own metadata log is missing, or is contradicted by a newer copy. When they
 	// start, they must fetch the metadata from the controllers.
 	Refetching []BrokerRef

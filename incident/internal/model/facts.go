@@ -39,6 +39,8 @@ type Facts struct {
 	// the leader.
 	Forked []BrokerRef
 
+	// Unkept are the records that some replica lacks, and that no bundle has.
+	Unkept []RecordRange
 	// Written is the period in which the permanently lost records were written.
 	Written Period
 
@@ -68,4 +70,16 @@ type BundledBroker struct {
 	Dirs   []string // the paths of the log directories on the broker
 	// LacksTails is set if the bundle lacks the last records of some log. collect --tails can add them.
 	LacksTails bool
+}
+
+// RecordRange is the records of a partition at the offsets [From, To) that were written in one of some leader epochs.
+type RecordRange struct {
+	Partition, TopicID string
+	Epochs             []int32 // empty if they are not known
+	From, To           int64
+	Holders            []BrokerRef
+	// Records counts those that a headline counts, and Bytes estimates their size. Each is 0 where it is not needed.
+	Records, Bytes int64
+	// InBundle is set if the holder was given as a bundle. Internal is set for Kafka's own topics.
+	InBundle, Internal bool
 }

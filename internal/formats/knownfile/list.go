@@ -3,10 +3,13 @@
 // incident/internal/known matches that with the losses that the current run finds.
 package knownfile
 
+import "kafsck/internal/formats/receipt"
+
 // List is the content of all files. The zero value is empty and ready for Read.
 type List struct {
 	Files      []File
 	partitions map[string][]*Partition
+	onlyGone   bool // of the file that is being read
 }
 
 // File is one file that was read.
@@ -22,7 +25,11 @@ type Partition struct {
 	ClusterID, TopicID string // "" if the file does not say
 	// Receipt says that kafsck-restore wrote the file.
 	Receipt bool
-	Ranges  []Range
+	// Redirected is set if the restore sent the records to another topic.
+	Redirected bool
+	// OnlyGone is set if the file accounts only for losses of which no copy is left.
+	OnlyGone bool
+	Ranges   []Range
 	// Unfinished are the ranges of a receipt that still have records to restore.
 	Unfinished []Range
 	// Undetermined are the ranges for which the earlier run could not determine whether records
@@ -61,6 +68,8 @@ type Range struct {
 	AtRisk bool
 	// Restored is the number of its records that are in the log again.
 	Restored int64
+	// Receipt is the range as a receipt has it, or nil.
+	Receipt *receipt.Range
 }
 
 // Election is a change of leader in the cluster metadata.
@@ -88,6 +97,7 @@ func (l *List) Of(clusterID, topicID, name string) (out []*Partition) {
 func (l *List) add(name string, p *Partition) {
 	f := &l.Files[len(l.Files)-1]
 	p.File = f.Name
+	p.OnlyGone = l.onlyGone
 	if p.ClusterID != "" {
 		f.ClusterIDs[p.ClusterID] = true
 	}

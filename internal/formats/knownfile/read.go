@@ -27,14 +27,21 @@ func (l *List) Read(name string, in io.Reader) error {
 	return nil
 }
 
+// ReadGone is like Read, but the file never accounts for records that a copy still has.
+func (l *List) ReadGone(name string, in io.Reader) error {
+	l.onlyGone = true
+	defer func() { l.onlyGone = false }()
+	return l.Read(name, in)
+}
+
 func fromReceipt(clusterID string, in *receipt.Partition) *Partition {
-	p := &Partition{Receipt: true, ClusterID: clusterID, TopicID: in.TopicID, LeaderEpoch: in.LeaderEpoch, Examined: in.LeaderEpoch != nil}
+	p := &Partition{Receipt: true, Redirected: in.ToTopic != "", ClusterID: clusterID, TopicID: in.TopicID, LeaderEpoch: in.LeaderEpoch, Examined: in.LeaderEpoch != nil}
 	for _, c := range in.Crashes {
 		p.Crashes = append(p.Crashes, c.Processes)
 	}
 	for i := range in.Ranges {
 		x := &in.Ranges[i]
-		r := Range{From: x.From, To: x.To, Epochs: x.Epochs, Restored: x.InLog()}
+		r := Range{From: x.From, To: x.To, Epochs: x.Epochs, Restored: x.InLog(), Receipt: x}
 		// Exports of earlier releases hold only records, and do not describe the loss.
 		r.OnlyData = x.Committed == "" && x.Saved != receipt.Undetermined
 		r.Open = x.To == nil || x.Saved == receipt.NoCopy || r.OnlyData

@@ -1,0 +1,257 @@
+// Package closing accounts for every record of the first evidence in newer copies. It compares leader epochs, batches
+// and record hashes by itself, and uses neither the losses nor the grades of a verdict, so it notices their mistakes.
+package closing
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"iter"
+	"maps"
+	"slices"
+	"strings"
+
+	"kafsck/incident"
+	"kafsck/internal/answer/keep"
+	"kafsck/internal/files/bundle"
+	"kafsck/internal/formats/knownfile"
+	"kafsck/logdir"
+	"kafsck/replica"
+)
+
+// Fate says what has become of a record that the new log does not have at its old offset.
+// The outcomes with which a receipt leaves a record out are fates too.
+type Fate string
+
+// The fates. Only Missing keeps an incident open.
+const (
+	Restored   Fate = "restored"
+	Superseded Fate = "superseded"
+	Aborted    Fate = "aborted"
+	Expired    Fate = "expired"
+	Accepted   Fate = "accepted"
+	Missing    Fate = "missing"
+)
+
+// Result is the outcome of the closing check.
+type Result struct {
+	Fates map[Fate]int64
+	// Gaps are the ranges with missing records.
+	Gaps []Gap
+	// NotBack are the topics of the first evidence that the cluster does not have.
+	NotBack []string
+	// Unchecked are the partitions whose new leader is not among the inputs or could not be read.
+	Unchecked []string
+	// Open are the transactions that began before the first evidence was taken, and have not ended.
+	Open []OpenTransaction
+	// Outdated is set if a receipt lists offsets that the new logs do not reach.
+	Outdated bool
+	// Errors are the failed reads of the first evidence.
+	Errors []logdir.PathError
+
+	// commits are the transactions that only a coordinator or another partition shows as committed.
+	commits map[[2]string][]incident.UnmarkedPart
+}
+
+// Commits returns the transactions of a partition that were committed although it has no marker for them.
+func (r *Result) Commits(p *incident.Partition) []incident.UnmarkedPart {
+	return r.commits[[2]string{p.Name, p.TopicID}]
+}
+
+// Gap is a range of the first evidence that has missing records.
+type Gap struct {
+	keep.Piece
+	Partition *incident.Partition
+	// Evidence is the index of the first evidence that has the range.
+	Evidence int
+	Records  int64
+	// Producer is set if the records are in the new log, where an abort hides them although they were committed.
+	Producer *int64
+	// Gone is set if the topic was deleted, even if another one has its name.
+	Gone bool
+	// Unsearched is set if a bundle lacks the hashes that would show the records at other offsets.
+	Unsearched bool
+}
+
+// OpenTransaction is a transaction without a marker in the new log.
+type OpenTransaction struct {
+	Topic     string
+	Partition int32
+	First     int64
+}
+
+// Fails reports whether a record or a topic is missing.
+func (r *Result) Fails() bool { return len(r.Gaps)+len(r.NotBack) > 0 }
+
+// Incomplete reports whether the check leaves a question open.
+func (r *Result) Incomplete() bool { return len(r.Unchecked)+len(r.Open)+len(r.Errors) > 0 }
+
+// Topics returns the topics with missing records and their number.
+func (r *Result) Topics() map[string]int64 {
+	topics := map[string]int64{}
+	for _, name := range r.NotBack {
+		topics[name] = 0
+	}
+	for _, g := range r.Gaps {
+		topics[g.Partition.Topic] += g.Records
+	}
+	return topics
+}
+
+// Options are the inputs of the check besides the logs.
+type Options struct {
+	// Receipts has the files of --known. Only its receipts count.
+	Receipts *knownfile.List
+	// Accepts reports whether the operator has given up the missing records of a topic.
+	Accepts func(topic string) bool
+	// Skips reports whether a topic is left out.
+	Skips func(topic string) bool
+	// Judged is called with each partition of the first evidence, after its verdict.
+	Judged func(evidence int, p *incident.Partition)
+}
+
+// check is the state of one run.
+type check struct {
+	Options
+	Result
+	ctx context.Context
+	now *incident.Incident
+	// evidence is the index of the first evidence that is being compared.
+	evidence int
+	// seen has the records that are accounted for already, by the name and topic id of their partition.
+	seen map[[2]string]keep.Holding
+}
+
+// Check compares each of the earlier inputs with the newest. They must be opened for a verdict.
+func Check(ctx context.Context, first []*incident.Incident, now *incident.Incident, o Options) *Result {
+	x := &check{Options: o, ctx: ctx, seen: map[[2]string]keep.Holding{}}
+	x.Fates = map[Fate]int64{}
+	x.commits = map[[2]string][]incident.UnmarkedPart{}
+	x.now = now.With(onlyLogs)
+	for i, inc := range first {
+		x.evidence = i
+		x.judge(inc)
+		x.compare(inc.With(onlyLogs))
+	}
+	return &x.Result
+}
+
+// onlyLogs turns off everything but reading the ends of the logs and finding their leaders.
+func onlyLogs(o *incident.Options) {
+	*o = incident.Options{Match: o.Match, Leaders: o.Leaders, Transactions: true, Quick: true, QuickProbeBytes: o.QuickProbeBytes}
+}
+
+// judge finds the commits that no marker in their own partition shows.
+func (x *check) judge(inc *incident.Incident) {
+	for _, e := range inc.Case.Errors {
+		if !strings.Contains(e.Path, bundle.Extension+"/") { // what collect could not read never was evidence
+			x.Errors = append(x.Errors, e)
+		}
+	}
+	tracer := inc.Tracer(true)
+	judge := inc.TransactionJudge(incident.TransactionOptions{})
+	var found []incident.UnmarkedPart
+	for p := range inc.Partitions(x.ctx) {
+		x.Judged(x.evidence, p)
+		tracer.Add(x.ctx, p)
+		for _, c := range judge.Judge(x.ctx, p).Copies {
+			for _, t := range c.Open {
+				if t.Decision == "commit" && !t.SpansEpochs() {
+					found = append(found, incident.UnmarkedPart{Partition: p.Name, TopicID: p.TopicID, ProducerID: t.ProducerID, ProducerEpoch: t.ProducerEpoch, From: t.First, To: t.Last + 1})
+				}
+			}
+		}
+		release(p)
+	}
+	for _, u := range append(found, tracer.Finish(x.ctx).Unmarked...) {
+		key := [2]string{u.Partition, u.TopicID}
+		x.commits[key] = appendNew(x.commits[key], u)
+	}
+}
+
+// compare goes through the partitions of both inputs, which are in the same order.
+func (x *check) compare(first *incident.Incident) {
+	refs := x.now.Refs()
+	next, stop := iter.Pull(x.now.SomePartitions(x.ctx, func(i int) bool {
+		r := &refs[i]
+		inService := r.Removal == "" && !r.NameTaken && slices.Contains(r.States, logdir.Live)
+		return inService && !x.Skips(r.Topic)
+	}))
+	defer stop()
+	now, _ := next()
+	old := first.Refs()
+	for p := range first.SomePartitions(x.ctx, func(i int) bool { return !x.Skips(old[i].Topic) }) {
+		order := func() int { return cmp.Or(cmp.Compare(now.Topic, p.Topic), cmp.Compare(now.Number, p.Number)) }
+		for now != nil && order() < 0 {
+			now, _ = next()
+		}
+		if now != nil && order() == 0 {
+			x.partition(p, now)
+			release(now)
+		} else {
+			x.partition(p, nil)
+		}
+		release(p)
+	}
+}
+
+func release(p *incident.Partition) {
+	for _, c := range p.Copies {
+		if c.Log != nil {
+			c.Log.Release()
+		}
+	}
+}
+
+// partition accounts for the records of old. now is nil if no directory of that name is in service.
+func (x *check) partition(old, now *incident.Partition) {
+	for _, c := range old.Copies {
+		if c.Err != nil && !x.Accepts(old.Topic) {
+			x.Errors = append(x.Errors, logdir.PathError{Path: c.Dir, Err: c.Err})
+		}
+	}
+	a := &account{check: x, old: old, now: now, key: [2]string{old.Name, old.TopicID}}
+	if now != nil {
+		a.leader = now.Ruling.LeaderCopy
+	}
+	if a.leader == nil && (now != nil || x.hasTopic(old.Topic)) {
+		if len(keep.Sources(old)) > 0 && !x.Accepts(old.Topic) {
+			x.Unchecked = appendNew(x.Unchecked, old.Name)
+		}
+		return
+	}
+	before := maps.Clone(x.Fates)
+	a.run()
+	// The records may have been sent to a topic of another name.
+	settled := x.Fates[Restored] > before[Restored] && x.Fates[Missing] == before[Missing]
+	if now == nil && !settled && !x.Accepts(old.Topic) {
+		x.NotBack = appendNew(x.NotBack, old.Topic)
+	}
+}
+
+// hasTopic reports whether the newest metadata have a topic of that name.
+func (x *check) hasTopic(name string) bool {
+	for _, cl := range x.now.Clusters {
+		if cl.State == nil || cl.DeletionPending(name) {
+			continue
+		}
+		for _, t := range cl.State.TopicByName(name) {
+			if t.RemovedAt < 0 {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+func appendNew[T comparable](list []T, item T) []T {
+	if slices.Contains(list, item) {
+		return list
+	}
+	return append(list, item)
+}
+
+// failed records a read that the check needed.
+func (x *check) failed(l *replica.Log, err error) {
+	x.Errors = append(x.Errors, logdir.PathError{Path: l.Partition.Dir, Err: fmt.Errorf("the closing check could not read it: %w", err)})
+}

@@ -1,0 +1,136 @@
+package keep
+
+import (
+	"cmp"
+	"context"
+	"math"
+	"slices"
+
+	"kafsck/diff"
+	"kafsck/incident"
+	"kafsck/internal/files/bundle"
+	"kafsck/internal/logs/copywindow"
+	"kafsck/replica"
+)
+
+// DefaultLimit is the size in bytes above which the operator has to choose what is kept.
+const DefaultLimit = 1 << 30
+
+// Piece is a range of one leader epoch in one copy.
+type Piece struct {
+	replica.Span
+	Epoch int32
+	Copy  *incident.Copy
+}
+
+// Bytes estimates the size of the piece from the average size of the log's offsets.
+func (x Piece) Bytes() int64 {
+	l := x.Copy.Log
+	offsets := max(l.LogEndOffset-l.Segments[0].BaseOffset, 1)
+	return int64(min(float64(x.To-x.From)/float64(offsets), 1) * float64(l.Bytes))
+}
+
+// Sources returns the copies that may be the last to have some records, the longest first. The order does not depend
+// on which brokers run, so that the verdict and kafsck collect choose the same copy.
+func Sources(p *incident.Partition) []*incident.Copy {
+	list := slices.DeleteFunc(slices.Clone(p.Copies), func(c *incident.Copy) bool {
+		return !c.Readable() || c.Log.Empty() || c.State == replica.Cleaned
+	})
+	slices.SortStableFunc(list, func(a, b *incident.Copy) int { return cmp.Compare(b.Log.LogEndOffset, a.Log.LogEndOffset) })
+	return list
+}
+
+// Unkept returns the records that some replica lacks and that no bundle among the inputs has, each once.
+func Unkept(p *incident.Partition) (list []Piece) {
+	sources := Sources(p)
+	survivors, leader := survivorsOf(p)
+	taken := Holding{}
+	for _, c := range sources {
+		own := Intact(p, c)
+		lacked := Holding{}
+		for _, h := range survivors {
+			lacked.Merge(own.Without(h))
+		}
+		for epoch, s := range lacked.Without(taken).All() {
+			list = append(list, Piece{s, epoch, c})
+		}
+		taken.Merge(lacked)
+	}
+	// Here the leader epochs agree although the records differ.
+	for i := range p.Divergences {
+		d := &p.Divergences[i]
+		for _, c := range []*incident.Copy{d.A, d.B} {
+			s := replica.Span{From: d.From, To: min(d.To, c.Log.LogEndOffset)}
+			hidden := d.Kind == diff.ContentFork || d.Kind == diff.SameEpochConflict
+			if hidden && c != leader && s.From < s.To {
+				list = append(list, Piece{s, c.EpochAt(s.From), c})
+			}
+		}
+	}
+	return slices.DeleteFunc(list, func(x Piece) bool {
+		return slices.ContainsFunc(sources, func(c *incident.Copy) bool { return isBundled(p, c, x) })
+	})
+}
+
+// survivorsOf returns the logs of which any may be the only one that is left. A leader that still runs is not a
+// prediction, and then only its log counts.
+func survivorsOf(p *incident.Partition) (list []Holding, leader *incident.Copy) {
+	live := p.ReadableLive()
+	if len(live) == 0 || p.Removal != "" || p.Metadata.Foreign {
+		return []Holding{{}}, nil
+	}
+	last := p.Metadata.Last()
+	serves := last != nil && !p.Stale && p.PendingCrash() == nil
+	for _, c := range live {
+		h := afterStart(p, c)
+		runs := c.Disk != nil && c.Disk.Window.State != copywindow.Stopped
+		if serves && runs && c.Broker.ID == last.Leader {
+			h.Add(last.LeaderEpoch, 0, math.MaxInt64) // a follower may have been copied later
+			h.Add(c.Log.LatestEpoch(), c.Log.LogEndOffset, math.MaxInt64)
+			return []Holding{h}, c
+		}
+		list = append(list, h)
+	}
+	return list, nil
+}
+
+// isBundled reports whether c is a bundle with the records of a piece, or one to which they can no longer be added
+// because its log has changed.
+func isBundled(p *incident.Partition, c *incident.Copy, x Piece) bool {
+	if !c.Log.FromBundle() {
+		return false
+	}
+	lack := c.Log.Lacks(x.From, x.To, bundle.Records)
+	if c == x.Copy {
+		return lack == nil || lack.Anew
+	}
+	return lack == nil && x.Epoch >= 0 && len(Intact(p, c).Lacks(x.From, x.To, x.Epoch)) == 0
+}
+
+// ToCollect returns the pieces that Unkept finds, up to a size of limit bytes each. It adds the first records of the
+// transactions that they end or that are open. Those stay in the log, but an abort can hide them, and they then have
+// to be sent again.
+func ToCollect(ctx context.Context, p *incident.Partition, limit int64) []Piece {
+	list := slices.DeleteFunc(Unkept(p), func(x Piece) bool { return x.Bytes() > limit })
+	var starts []Piece
+	add := func(c *incident.Copy, cut int64) {
+		l := c.Log
+		defer l.Release()
+		if l.Txns == nil || !l.Txns.Any() {
+			return
+		}
+		across, _ := l.TransactionsAcross(ctx, cut) // after an error, the export asks for what it lacks
+		if len(across) > 0 {
+			starts = append(starts, Piece{Span: replica.Span{From: max(across[0].First, l.Segments[0].BaseOffset), To: cut}, Copy: c})
+		}
+	}
+	for i, x := range list {
+		if i == 0 || list[i-1].Copy != x.Copy || list[i-1].To != x.From {
+			add(x.Copy, x.From)
+		}
+	}
+	if sources := Sources(p); len(sources) > 0 && len(p.Crashes)+len(p.Hanging) > 0 {
+		add(sources[0], sources[0].Log.LogEndOffset)
+	}
+	return append(list, slices.DeleteFunc(starts, func(x Piece) bool { return x.From >= x.To || x.Bytes() > limit })...)
+}
