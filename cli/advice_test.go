@@ -121,7 +121,7 @@ func TestTotalsWithSeveralFaultsInOneLog(t *testing.T) {
 // partition, and holds the last copy of records in six others that need no election.
 func TestLostRecordsAreSavedBeforeAnyStart(t *testing.T) {
 	t.Parallel()
-	expectProse(t, "predict leader --kafka 3.7", "testdata/stopped-holder.tar.zst", 1, `1\. Keep broker 1 stopped.*export --lost.*Then: start broker 1`)
+	expectProse(t, "predict leader --kafka 3.7", "testdata/stopped-holder.tar.zst", 1, `1\. Keep broker 1 stopped.*--keep.*Then: save the lost records; start broker 1`)
 }
 
 // Broker 1 is the best leader of one partition and cannot start because of another.
@@ -147,7 +147,7 @@ func TestRepairsComeBeforeElections(t *testing.T) {
 func TestStaticUncleanSetting(t *testing.T) {
 	t.Parallel()
 	root := fixture.Unpack(t, "static-unclean")
-	dir, given := root+"/copies", "predict leader --server-properties "+root+"/controller.properties"
+	dir, given := inFolder(t, root+"/copies"), "predict leader --server-properties "+root+"/controller.properties"
 	expectProse(t, "check", dir, 0, "!snapshot-conflict") // its snapshots follow a ClearElrRecord
 	const inOrder = "Start broker 1, and wait until every partition has a leader.*Only then start broker 2"
 	expectProse(t, given, dir, 0, inOrder, "unclean.leader.election.enable is true")

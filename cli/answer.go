@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/spf13/cobra"
@@ -66,7 +67,12 @@ func (s *session) writeOutput(ctx context.Context, x verbOutput) error {
 	s.scope.HotCopies = s.inc.HotCopies
 	if v := x.verdict; v != nil {
 		v.Unread = len(s.errors())
-		x.bits = func(p *incident.Partition) verdict.Status { return v.Add(p).Status }
+		x.bits = func(p *incident.Partition) verdict.Status {
+			if s.keeper != nil {
+				s.keeper.add(ctx, p)
+			}
+			return v.Add(p).Status
+		}
 		s.app.Fail(v.Status())
 	}
 	switch {
@@ -86,13 +92,15 @@ func (s *session) writeOutput(ctx context.Context, x verbOutput) error {
 		changes := s.changes()
 		j.Notes(append(s.inc.LaterNotes(), changes...))
 		j.Errors(s.late)
-		x.judgeLater(ctx)
+		if err := s.judgeLater(ctx, &x); err != nil {
+			return err
+		}
 		if x.end != nil && ctx.Err() == nil {
 			x.end(j)
 		}
 		if v := x.verdict; v != nil && ctx.Err() == nil {
 			v.Unread += len(s.late)
-			j.Verdict(v)
+			j.VerdictBefore(x.steps(), v, s.paths)
 		}
 		if s.shardWriter != nil && ctx.Err() == nil {
 			s.shardWriter.End(changes, s.late)
@@ -102,8 +110,7 @@ func (s *session) writeOutput(ctx context.Context, x verbOutput) error {
 		return s.endJSON(ctx, j, x.judged)
 	case s.app.Quiet:
 		err := s.endQuiet(ctx, x.bits)
-		x.judgeLater(ctx)
-		return err
+		return cmp.Or(err, s.judgeLater(ctx, &x))
 	}
 	add, print := x.text()
 	for p := range s.partitions(ctx, x.bits) {
@@ -113,7 +120,9 @@ func (s *session) writeOutput(ctx context.Context, x verbOutput) error {
 	if ctx.Err() != nil {
 		return exit.ErrInterrupted
 	}
-	x.judgeLater(ctx)
+	if err := s.judgeLater(ctx, &x); err != nil {
+		return err
+	}
 	return finishError(ctx, print())
 }
 
@@ -129,10 +138,15 @@ func (s *session) beginJSON(verb string) *report.JSON {
 	return s.app.JSONWriter(verb)
 }
 
-func (x *verbOutput) judgeLater(ctx context.Context) {
+// judgeLater does what needs all partitions.
+func (s *session) judgeLater(ctx context.Context, x *verbOutput) error {
 	if x.later != nil && ctx.Err() == nil {
 		x.later()
 	}
+	if x.verdict == nil || ctx.Err() != nil {
+		return nil
+	}
+	return s.settleIncident(ctx, x.verdict)
 }
 
 // endJSON writes the summary, unless the run was interrupted.

@@ -14,7 +14,7 @@ func TestReceiptClosesAnIncidentWithoutATransactionCoordinator(t *testing.T) {
 	root := fixture.Unpack(t, "commits-lost")
 	for _, release := range []string{"kafka-4.4", "kafka-3.9"} {
 		copies := filepath.Join(root, release, "copies")
-		_, text, _ := kafsck(copies)
+		_, text, _ := kafsck(inFolder(t, copies))
 		if !strings.Contains(text, "\nNext: kafsck export --lost") {
 			t.Errorf("%s: the verdict does not lead to the export:\n%s", release, text)
 		}

@@ -38,8 +38,8 @@ After an interrupt, the same command resumes from FILE.partial.
 
 If a verdict needs more detail, kafsck prints a collect command with --batches,
 --hashes, --records or --missing. Put that second bundle next to the first. After a
-crash of all in-sync replicas, it prints a command with --tails, which saves the
-records that repair plan needs to extend the shorter replicas.` + exitHelp(
+crash or an unclean election, it prints a command with --tails, which saves the
+records that some replica lacks, for an export and for repair plan.` + exitHelp(
 			"0 the bundle was written; run kafsck on it for a verdict",
 			"2 something could not be read (the bundle lists it), or the bundle could not be written",
 			"4 FILE exists, or is inside a LOGDIR"),
@@ -98,7 +98,7 @@ records that repair plan needs to extend the shorter replicas.` + exitHelp(
 		})
 	}
 	f.StringVar(&missing, "missing", "", "fetch only the details that an earlier run needs from this broker; `FILE` is the --json output of that run")
-	f.StringVar(&tails, "tails", "", "after a crash, fetch only the records that the other brokers lack, according to their bundles in `DIR`")
+	f.StringVar(&tails, "tails", "", "fetch only the records that other replicas lack, according to the bundles or the incident in `DIR`")
 	return cmd
 }
 

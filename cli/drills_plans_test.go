@@ -18,6 +18,7 @@ import (
 func TestRepairOfOneBrokerDoesNotStopAnother(t *testing.T) {
 	t.Parallel()
 	dir := drillWithout(t, "unreadable-and-running")
+	shellIn(t, filepath.Dir(dir), "kafsck export --lost --out lost.jsonl "+filepath.Base(dir))
 	_, out, _ := shellIn(t, filepath.Dir(dir), "kafsck repair plan --json --quick --saved lost.jsonl --out plan.json "+filepath.Base(dir))
 	if !strings.Contains(out, `"take-from-sibling"`) {
 		t.Fatal("the plan has no action on broker 7")
@@ -46,6 +47,7 @@ func TestSecondExportDoesNotRewindPipeline(t *testing.T) {
 		_, out, _ := shellIn(t, filepath.Dir(dir), "kafsck "+strings.ReplaceAll(command, "DIR", filepath.Base(dir)))
 		return out
 	}
+	run("export --lost --stopped --out lost.jsonl DIR")
 	run("repair plan --stopped --saved lost.jsonl --out plan.json DIR")
 	run("repair apply plan.json --in-place --confirm truncate")
 	const export = "export --lost --stopped --leader mirror-0=1 --leader mirror-1=1 --leader orders-0=1 --leader orders-1=1 --leader orders-2=1 "
@@ -197,10 +199,10 @@ func TestRecordsAreSavedAgainIfARepairRevealsACrash(t *testing.T) {
 	t.Parallel()
 	dir := drillWithout(t, "crash-revealed-by-repair")
 	_, out, _ := shellIn(t, dir, "kafsck --json --saved lost.jsonl --applied plan.json repaired")
-	if s := printedSteps(t, out)[1]; s.Kind != "save" {
-		t.Fatalf("the step after keep-stopped is %v, want an export", s)
+	if s := printedSteps(t, out)[2]; s.Kind != "save" {
+		t.Fatalf("the step after keep-stopped and keep is %v, want an export", s)
 	}
-	_, out, _ = shellIn(t, dir, "kafsck export --json --lost --out lost-2.jsonl --applied plan.json repaired")
+	_, out, _ = shellIn(t, dir, "kafsck export --json --lost --out lost-2.jsonl --saved lost.jsonl --applied plan.json repaired")
 	if !strings.Contains(out, "--saved lost-2.jsonl") || !strings.Contains(out, "kafsck-restore lost.jsonl") {
 		t.Errorf("the steps do not go on with both exports: %v", printedSteps(t, out))
 	}

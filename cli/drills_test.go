@@ -2,6 +2,7 @@ package cli
 
 import (
 	"encoding/json"
+	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -23,27 +24,27 @@ func TestStepsOnRecordedDrills(t *testing.T) {
 		want            []string
 	}{
 		{rule: "a deleted topic is saved before a start removes it", recording: "deleted-and-damaged",
-			want: []string{"setting", "plan", "repair", "save", "start"}},
+			want: []string{"setting", "keep", "plan", "repair", "save", "start"}},
 		{rule: "bundles are renewed after space was freed", recording: "full-disk",
-			want: []string{"inspect", "copy", "inspect"}},
+			want: []string{"keep", "inspect", "copy", "inspect"}},
 		{rule: "copies are renewed after a broker was stopped", recording: "restarted",
-			want: []string{"save", "stop", "copy", "inspect"}},
+			want: []string{"keep", "save", "stop", "copy", "inspect"}},
 		{rule: "topics that were not copied are asked for before the extension", recording: "power", remove: []string{"*/__consumer_offsets-*"},
 			want: []string{"add-input"}},
 		{rule: "topics that were not copied are asked for before the export", recording: "some-topics",
-			want: []string{"add-input", "save"}},
+			want: []string{"add-input", "keep", "save"}},
 		{rule: "topics that were not copied are asked for before a loss is recorded", recording: "healed-some-topics",
 			want: []string{"add-input"}},
 		{rule: "a missing broker that is down is asked for before any start", recording: "dead-follower",
-			want: []string{"add-input", "plan", "repair"}},
+			want: []string{"add-input", "keep", "plan", "repair"}},
 		{rule: "a broker on which space was freed is started, after a missing one is asked for", recording: "freed-and-dead", flags: []string{"--freed", "4"},
 			want: []string{"add-input"}},
 		{rule: "a deleted topic is collected if a broker has missed the deletion", recording: "freed-and-dead", flags: []string{"--freed", "4", "--dead", "6"},
-			want: []string{"add-input", "inspect"}},
+			want: []string{"keep", "add-input", "inspect"}},
 		{rule: "brokers that may be down are started before a deleted topic is created again", recording: "deleted-and-down",
-			want: []string{"setting", "save", "start"}},
+			want: []string{"setting", "keep", "save", "start"}},
 		{rule: "if all brokers beside a dead one must be down, they are judged as stopped", recording: "all-damaged-and-dead", flags: []string{"--dead", "8"},
-			want: []string{"stop", "copy", "inspect"}},
+			want: []string{"keep", "stop", "copy", "inspect"}},
 		{rule: "the steps go on after space was freed if other brokers may be down", recording: "full-and-restarted",
 			want: []string{"inspect", "copy", "inspect"}},
 		{rule: "records that only a -delete directory has are saved before the extension", recording: "moved-and-power", flags: []string{"--topic", "state"},
@@ -51,7 +52,7 @@ func TestStepsOnRecordedDrills(t *testing.T) {
 		{rule: "a broker that is down is asked for before a deleted topic is created again", recording: "deleted-and-dead",
 			want: []string{"setting", "add-input"}},
 		{rule: "an incomplete copy of a running follower does not delay the export", recording: "torn-follower",
-			want: []string{"add-input", "inspect"}},
+			want: []string{"keep", "add-input", "inspect"}},
 		{rule: "lost metadata are asked for before any repair", recording: "power", remove: []string{"broker-9", "*/__cluster_metadata-0"}, flags: []string{"--stopped"},
 			want: []string{"add-input"}},
 	} {
@@ -102,7 +103,7 @@ func followToStart(t *testing.T, dir, first string) (kinds []string) {
 		_, out, _ := shellIn(t, filepath.Dir(dir), command+" --json")
 		steps := printedSteps(t, out)
 		next := slices.IndexFunc(steps, func(s printedStep) bool { return s.Continues })
-		if next < 0 {
+		if next < 0 || slices.ContainsFunc(steps[:next], func(s printedStep) bool { return s.Kind == "start" }) {
 			for _, s := range steps {
 				kinds = append(kinds, s.Kind)
 			}
@@ -282,11 +283,11 @@ func TestCopiesOfCrashedBrokersCanBeDeclaredStopped(t *testing.T) {
 		flags           []string
 	}{
 		{"zeroed-without-times", "add-input", nil},
-		{"unnoticed-power-cut", "keep-stopped", []string{"--dead", "6"}}, // the files look like those of running brokers
+		{"unnoticed-power-cut", "add-input", []string{"--dead", "6"}}, // the files look like those of running brokers
 	} {
-		_, out, _ := kafsck(append(c.flags, "--json", drillWithout(t, c.recording))...)
+		_, out, _ := kafsck("--json", inFolder(t, append(c.flags, drillWithout(t, c.recording))...))
 		if !slices.ContainsFunc(printedSteps(t, out), func(s printedStep) bool {
-			return s.Kind == c.kind && len(s.Instead) > 0 && strings.Contains(s.Instead[0].Command, "--stopped")
+			return s.Kind == c.kind && strings.Contains(fmt.Sprint(s.Instead), "--stopped")
 		}) {
 			t.Errorf("%s: no step offers --stopped: %v", c.recording, printedSteps(t, out))
 		}
@@ -297,11 +298,11 @@ func TestCopiesOfCrashedBrokersCanBeDeclaredStopped(t *testing.T) {
 func TestBrokerThatWentDownUnnoticedIsRepairedBeforeTheStart(t *testing.T) {
 	t.Parallel()
 	dir := drillWithout(t, "down-without-quorum")
-	_, out, _ := kafsck("--json", dir)
-	if s := printedSteps(t, out)[1]; len(s.Instead) != 2 || !strings.Contains(s.Instead[1].Command, "--down ID") {
+	_, out, _ := kafsck("--json", inFolder(t, dir))
+	if s := printedSteps(t, out)[1]; !strings.Contains(fmt.Sprint(s.Instead), "--down ") {
 		t.Errorf("the second step does not offer --down: %v", s)
 	}
-	if kinds := stepKinds(t, "--down", "5", dir); !slices.Equal(kinds[:4], []string{"save", "plan", "repair", "start"}) {
+	if kinds := stepKinds(t, "--down", "5", dir); !slices.Equal(kinds[:5], []string{"keep", "save", "plan", "repair", "start"}) {
 		t.Errorf("with --down 5, the steps are %v", kinds)
 	}
 	if code, _, stderr := kafsck("--down", "7", dir); code != 64 || !strings.Contains(stderr, "no directory of broker 7") {

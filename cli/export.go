@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -11,6 +12,7 @@ import (
 	"kafsck/cli/internal/console"
 	"kafsck/cli/internal/dump"
 	"kafsck/cli/internal/exportrun"
+	"kafsck/cli/internal/folder"
 	"kafsck/cli/internal/input"
 	"kafsck/incident"
 	"kafsck/internal/base/exit"
@@ -95,6 +97,8 @@ an error or an interrupt leaves no file.
 	f.Var(&o.Where, "where", "only records that match `EXPR`")
 	f.BoolVar(&o.Committed, "committed", false, "only what a read_committed consumer gets: no aborted or open transactions, no control records, up to the last stable offset")
 	f.BoolVar(&o.Lost, "lost", false, "only records that are missing from the leader's log but survive in a copy")
+	f.BoolVar(&o.Missing, "missing", false, "only records that the closing check misses; needs --before or the folder of an incident")
+	addClosingFlags(f)
 	f.BoolVar(&o.Stray, "stray", false, "export the -stray directories instead of the current replicas")
 	f.BoolVar(&o.Deleted, "deleted", false, "only deleted topics whose files remain")
 	f.BoolVar(&o.BelowStart, "below-log-start", false, "only records that retention or kafka-delete-records.sh removed, and whose files remain")
@@ -117,6 +121,9 @@ func runExport(ctx context.Context, a *console.App, cmd *cobra.Command, args []s
 	}
 	if isQuick(cmd) && !o.Lost {
 		return exit.Usagef("--quick needs --lost, because any other export has to read all records")
+	}
+	if o.Missing && incidentOf(cmd) == nil && !cmd.Flags().Changed(beforeFlag) {
+		return exit.Usagef("--missing needs --before FIRST, or the folder of an incident as the PATH")
 	}
 	opt, err := judge.options(cmd)
 	if err != nil {
@@ -178,12 +185,29 @@ func exportCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logd
 	}
 	s.scope.HotCopies = s.inc.HotCopies
 	// The steps of the applied plans are done by the time of that check, and must not be listed again.
-	confirmWith := carriedFlags(cmd, cmd.Root(), []string{"--" + appliedFlag})
-	for _, path := range args {
-		confirmWith = append(confirmWith, input.NotFlag(path))
-	}
+	flags := s.run.withoutSupplied(cmd, carriedFlags(cmd, cmd.Root(), progressOf(cmd)))
+	confirmWith := slices.Concat(flags, s.paths.Inputs)
 	if o.Against != "" && !slices.ContainsFunc(args, func(p string) bool { return o.Against == p || console.Within(o.Against, p) }) {
 		confirmWith = append(confirmWith, input.NotFlag(o.Against))
 	}
-	return x.Run(ctx, exportrun.Source{Inc: s.inc, From: from, Paths: s.paths, Scope: s.scope, Progress: s.progress, Errors: s.errors, ConfirmWith: confirmWith})
+	source := exportrun.Source{Inc: s.inc, From: from, Paths: s.paths, Scope: s.scope, Progress: s.progress, Errors: s.errors, ConfirmWith: confirmWith}
+	source.ConfirmPaths = len(confirmWith) - len(flags)
+	if dir := filepath.Dir(filepath.Clean(o.Out)); o.Out != "" && folder.Is(dir) {
+		source.Folder = dir
+	}
+	if o.Lost {
+		// The steps believe only what the file has. One in CSV or without values is refused here, and saves nothing.
+		source.Written = func() { _ = s.readExport(o.Out) }
+	}
+	return x.Run(ctx, source)
+}
+
+// progressOf returns the flags --saved and --applied of a command.
+func progressOf(cmd *cobra.Command) (flags []string) {
+	for _, name := range []string{savedFlag, appliedFlag} {
+		for _, file := range filesOf(cmd, name) {
+			flags = append(flags, "--"+name, file)
+		}
+	}
+	return flags
 }

@@ -119,7 +119,7 @@ func TestExtendAfterPowerCut(t *testing.T) {
 
 	before := snapshotOf(t, power)
 	_, text := planAndApply(t, []string{power}, "--in-place")
-	if last := text[strings.LastIndex(strings.TrimSpace(text), "\n")+1:]; !strings.Contains(last, " kafsck --known ") {
+	if last := text[strings.LastIndex(strings.TrimSpace(text), "\n")+1:]; !strings.Contains(last, " kafsck --applied ") {
 		t.Errorf("the last line is %q", last)
 	}
 	sameLogs(t, power, result)

@@ -118,6 +118,8 @@ type judgeOptions struct {
 	acksComplete      bool
 	stopped           bool
 	down, dead, freed brokerIDsFlag
+	running           brokerIDsFlag
+	noOutage          bool
 	known             input.FileList
 	serverLogs        input.ServerLogFlag
 	serverLogZone     string
@@ -144,22 +146,46 @@ func (o *judgeOptions) addGradeFlags(f *pflag.FlagSet) {
 	o.addKnownFlag(f)
 }
 
-const appliedFlag = "applied"
+const (
+	savedFlag   = "saved"
+	appliedFlag = "applied"
+)
 
 func (o *judgeOptions) addStoppedFlag(f *pflag.FlagSet) {
 	f.BoolVar(&o.stopped, "stopped", false, "all brokers were down when they were copied; treat those without a clean shutdown as crashed")
 	f.Var(&o.down, "down", "this broker was down when it was copied, although the metadata do not show that (repeatable)")
+	f.Var(&o.running, "running", "this broker was running when it was copied, although the files do not show that (repeatable)")
+	f.Var(&o.freed, "freed", "space has been freed on this broker, which a full disk had stopped (repeatable)")
+	f.BoolVar(&o.noOutage, "no-outage", false, "do not stop a running broker to extend replicas; their records are exported and restored instead")
+	f.Var(new(input.FileList), savedFlag, "an export `FILE` that has lost records; the steps then restore it, and ask only for the records that it lacks (repeatable)")
 	f.Var(new(input.FileList), appliedFlag, "a plan `FILE` that has been applied, while its brokers are still down; the steps then include those that it left (repeatable)")
 }
 
 func (o *judgeOptions) addKnownFlag(f *pflag.FlagSet) {
-	f.Var(&o.known, "known", "`FILE` of known losses, which then do not affect the exit code: a kafsck-restore receipt or earlier loss --json output (repeatable)")
+	f.Var(&o.known, "known", "`FILE` of known losses, which then do not affect the exit code: a kafsck-restore receipt, earlier loss --json output, or the folder of an incident (repeatable)")
 }
 
 func (o *judgeOptions) addServerLogFlags(f *pflag.FlagSet) {
 	f.Var(&o.serverLogs, "server-log", "a broker's server.log, or a folder of such logs; use ID=FILE if the log does not show the broker id (repeatable)")
-	f.Var(&o.freed, "freed", "space has been freed on this broker, which a full disk had stopped (repeatable)")
 	f.StringVar(&o.serverLogZone, "server-log-zone", "UTC", "time `ZONE` for --server-log timestamps that have none, such as +02:00 or Europe/Berlin")
+}
+
+// addClosingFlags adds the flags of the closing check.
+func addClosingFlags(f *pflag.FlagSet) {
+	f.Var(new(input.FileList), beforeFlag, "the closing check: account for every record of the first evidence in this `PATH` (repeatable)")
+	f.Var(new(input.Patterns), acceptFlag, "give up the records that the closing check misses in the topics that match (repeatable)")
+}
+
+// sizeFlag is a size that is kept as it was typed.
+type sizeFlag string
+
+func (f *sizeFlag) String() string { return string(*f) }
+func (f *sizeFlag) Type() string   { return "SIZE" }
+
+func (f *sizeFlag) Set(s string) error {
+	_, err := parse.Size(s)
+	*f = sizeFlag(s)
+	return err
 }
 
 func (o *judgeOptions) addAllFlag(f *pflag.FlagSet) {
@@ -179,7 +205,7 @@ func (o *judgeOptions) addReleaseFlag(f *pflag.FlagSet) {
 // options reads the files that the flags name. A named file that cannot be used is a usage error, because the answer
 // would ignore evidence that the user supplied.
 func (o *judgeOptions) options(cmd *cobra.Command) (incident.Options, error) {
-	opt := incident.Options{Leaders: o.leaders, All: o.all, Stopped: o.stopped, Down: o.down, Dead: o.dead, Freed: o.freed, Release: broker.Version(o.release)}
+	opt := incident.Options{Leaders: o.leaders, All: o.all, Stopped: o.stopped, Down: o.down, Dead: o.dead, Freed: o.freed, Running: o.running, NoOutage: o.noOutage, Release: broker.Version(o.release)}
 	if cmd.Flags().Changed("min-isr") {
 		if o.minISR < 1 {
 			return opt, exit.Usagef("--min-isr %d: want a number above 0", o.minISR)

@@ -5,7 +5,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -68,8 +67,13 @@ func TestFormsOfArchives(t *testing.T) {
 		put(epochs, "x"+take(epochs))
 		name := pack("in", "Zoë's $(copy)/a.tgz")
 		for _, path := range []string{name, filepath.Dir(name), name + "/" + h.holder} {
-			_, text, _ := kafsck("check", path)
-			command := regexp.MustCompile(`mkdir .*kafsck repair plan.*`).FindString(text)
+			_, text, _ := kafsck("check", "--json", path)
+			var command string
+			for _, s := range printedSteps(t, text) {
+				if s.Kind == "plan" {
+					command = s.Command
+				}
+			}
 			words := sure(exec.Command("sh", "-c", `kafsck() { printf '%s\n' "$@"; }; `+command).Output())
 			runForm(t, strings.Split(strings.TrimSpace(string(words)), "\n")...).exits(exit.Findings).says("epoch-file-malformed")
 			os.Remove("plan.json")

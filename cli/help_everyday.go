@@ -13,7 +13,7 @@ import (
 // that is not listed shows all of its own. --help-all shows everything.
 var everydayFlags = map[string]string{
 	"kafsck":                 "quick topic json version",
-	"kafsck verdict":         "quick topic partition server-log acks dead known full json",
+	"kafsck verdict":         "quick topic partition server-log dead keep close before full json",
 	"kafsck check":           "level topic partition fail-on full json",
 	"kafsck collect":         "out quick since rate with-records",
 	"kafsck diff":            "topic partition quick full json",

@@ -271,7 +271,7 @@ func TestRecordsAtRiskAreNoKnownLoss(t *testing.T) {
 		code      int // -1: any
 		want, not string
 	}{
-		{[]string{"--known", file, before}, 0, "AT RISK", "OK  "},
+		{[]string{"--known", file, before}, 1, "AT RISK", "OK  "},
 		{[]string{"predict", "start", "--known", file, before}, -1, "EXTEND FIRST", "RECORDS REMOVED 0"},
 		{[]string{"predict", "leader", "--known", file, before}, -1, "EXTEND FIRST", "SAVE FIRST"},
 		{[]string{"--known", file, "--server-log", root + "/server-logs-restarted", after}, 1, "LOST", "OK  "},

@@ -33,6 +33,16 @@ func kafsck(args ...string) (code int, stdout, stderr string) {
 }
 
 // lines decodes JSON Lines.
+// inFolder keeps some inputs in the folder of a new incident, and returns that folder.
+func inFolder(t *testing.T, args ...string) string {
+	t.Helper()
+	folder := filepath.Join(t.TempDir(), "incident-1")
+	if code, _, errs := kafsck(append([]string{"--keep", folder}, args...)...); code > exit.Findings|exit.Incomplete {
+		t.Fatalf("--keep %v: exit code %d: %s", args, code, errs)
+	}
+	return folder
+}
+
 func lines(t *testing.T, text string) []map[string]any {
 	t.Helper()
 	var out []map[string]any
@@ -195,7 +205,7 @@ func TestManyPartitions(t *testing.T) {
 	if code != exit.Findings || strings.Count(out, "\n") > 20 {
 		t.Errorf("exit code %d, %d lines:\n%s", code, strings.Count(out, "\n"), out)
 	}
-	if !strings.HasPrefix(out, "DO NOT START broker 1 yet.\nLOST?  6,000 records that may have been committed, in 60 partitions\n") || !strings.Contains(out, " kafsck export --lost") {
+	if !strings.HasPrefix(out, "DO NOT START broker 1 yet.\nLOST?  6,000 records that may have been committed, in 60 partitions\n") || !strings.Contains(out, "Then: save the lost records") {
 		t.Errorf("got\n%s", out)
 	}
 	_, out, _ = kafsck("loss", "--full", dir)

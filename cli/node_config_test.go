@@ -312,7 +312,8 @@ func TestTopicsSetAside(t *testing.T) {
 		setAside(s, "broker-1", "")
 		expect(s, 4, 507)
 		expectExport(s, 507)
-		s.expect("", exit.Findings, "zk-failover.*zk-unclean", "kafsck repair plan --adopt zk-unclean", `save the records, [^.]*\. (Next: )?kafsck export --stray`)
+		s.expect("", exit.Findings, "zk-failover.*zk-unclean", "Next: kafsck --keep")
+		s.expect("--json", exit.Findings, "kafsck repair plan --adopt zk-unclean", "kafsck export --stray")
 		s.expect("loss", exit.Findings, "507 records", "!every record")
 		s.expect("repair plan --all", exit.Findings, "NO REPAIR")
 
@@ -332,7 +333,7 @@ func TestTopicsSetAside(t *testing.T) {
 	})
 	runScene(t, "the next command of a quick run works", singleNode, func(s scene) {
 		setAside(s, "broker-1", "")
-		s.expect("--quick", exit.Findings, `save the records, [^.]*\. (Next: )?kafsck export --stray`, "!export --stray .*--quick")
+		s.expect("--quick --json", exit.Findings, "kafsck export --stray", `!export --stray [^"]*--quick`)
 	})
 	runScene(t, "the metadata still assign the partition", singleNode, func(s scene) {
 		dir := filepath.Join(s.dir, "compact-swap-0")

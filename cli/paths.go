@@ -19,10 +19,10 @@ import (
 func followUpCommand(cmd *cobra.Command, args []string) func(verb string, extra ...string) string {
 	return func(verb string, extra ...string) string {
 		words := followUpWords(cmd, verb, extra)
-		for _, a := range args {
-			words = append(words, input.NotFlag(a))
+		if incidentOf(cmd) != nil && slices.Contains(extra, "--"+keepFlag) {
+			return visible.Command(words...) // that flag names the folder already
 		}
-		return visible.Command(words...)
+		return visible.Command(append(words, typedPaths(cmd, args)...)...)
 	}
 }
 
@@ -33,7 +33,7 @@ func followUpWords(cmd *cobra.Command, verb string, extra []string) []string {
 		words = append(words, verb)
 	}
 	words = append(words, extra...)
-	words = append(words, carriedFlags(cmd, verbOf(cmd.Root(), words[1:]), extra)...)
+	words = append(words, incidentOf(cmd).withoutSupplied(cmd, carriedFlags(cmd, verbOf(cmd.Root(), words[1:]), extra))...)
 	for _, name := range resourceFlags {
 		if f := cmd.Flag(name); f != nil && f.Value.String() != f.DefValue {
 			words = append(words, "--"+name, f.Value.String())
@@ -56,7 +56,8 @@ func verbOf(root *cobra.Command, words []string) *cobra.Command {
 }
 
 // carriedValues are the flags with one value that another verb needs for the same answer.
-var carriedValues = []string{"down", "dead", "freed", "min-isr", "server-properties", "acks", "known", "server-log-zone", maxTimeoutFlag, "kafka", "prefer", "manifest", "saved", appliedFlag}
+var carriedValues = []string{"down", "dead", "freed", "min-isr", "server-properties", "acks", "known", "server-log-zone", maxTimeoutFlag, "kafka", "prefer", "manifest", savedFlag, appliedFlag,
+	"running", beforeFlag, acceptFlag, keepLimitFlag}
 
 // portableFlags are the carried flags that name no path, and so hold on another host too.
 var portableFlags = []string{"--topic", "--partition", "--leader", "--dead", "--min-isr", "--kafka"}
@@ -90,21 +91,15 @@ func carriedFlags(cmd, verb *cobra.Command, extra []string) []string {
 		}
 	})
 	for _, name := range carriedValues {
-		if f := cmd.Flags().Lookup(name); f != nil && f.Changed && verb.Flags().Lookup(name) != nil && !slices.Contains(extra, "--"+name) {
-			values := []string{f.Value.String()}
-			if list, ok := f.Value.(*input.FileList); ok {
-				values = *list
-			}
-			for _, v := range values {
-				flags = append(flags, "--"+name, v)
-			}
+		if f := cmd.Flags().Lookup(name); f != nil && f.Changed && verb.Flags().Lookup(name) != nil {
+			flags = append(flags, furtherValues(f, extra)...)
 		}
 	}
-	for _, name := range []string{"acks-complete", "stopped", quickFlag} {
-		if name == quickFlag && (entire || verb.Name() == "export" && !slices.Contains(extra, "--lost")) {
+	for _, name := range []string{"acks-complete", "no-outage", "stopped", quickFlag} {
+		if name == quickFlag && (entire || verb.Name() == "export" && !slices.Contains(extra, "--lost") && !slices.Contains(extra, "--missing")) {
 			continue // any other export refuses the flag
 		}
-		if on, _ := cmd.Flags().GetBool(name); on && verb.Flags().Lookup(name) != nil {
+		if on, _ := cmd.Flags().GetBool(name); on && verb.Flags().Lookup(name) != nil && !slices.Contains(extra, "--"+name) {
 			flags = append(flags, "--"+name)
 		}
 	}
@@ -117,6 +112,33 @@ func carriedFlags(cmd, verb *cobra.Command, extra []string) []string {
 				}
 				flags = append(flags, "--server-log", word)
 			}
+		}
+	}
+	return flags
+}
+
+// furtherValues returns a flag with each of its values that the words in extra neither have nor replace.
+func furtherValues(f *pflag.Flag, extra []string) (flags []string) {
+	name := "--" + f.Name
+	values := []string{f.Value.String()}
+	switch list := f.Value.(type) {
+	case *input.FileList:
+		values = *list
+	case *input.Patterns:
+		values = *list
+	case *brokerIDsFlag:
+	default:
+		if slices.Contains(extra, name) {
+			return nil
+		}
+	}
+	for _, v := range values {
+		given := false
+		for i := 1; i < len(extra); i++ {
+			given = given || extra[i-1] == name && extra[i] == v
+		}
+		if !given && v != "" {
+			flags = append(flags, name, v)
 		}
 	}
 	return flags
@@ -188,8 +210,5 @@ func unfilteredCommand(cmd *cobra.Command, args []string, in *input.Options) str
 			words = slices.Delete(words, i, i+2)
 		}
 	}
-	for _, a := range args {
-		words = append(words, input.NotFlag(a))
-	}
-	return visible.Command(words...)
+	return visible.Command(append(words, typedPaths(cmd, args)...)...)
 }

@@ -77,7 +77,6 @@ leader can stay and whose followers drop nothing.` + pathHelp + exitHelp(
 	addManifestFlag(&o.input, cmd.Flags())
 	o.judge.addFlags(cmd.Flags())
 	o.judge.addGradeFlags(cmd.Flags())
-	addSavedFlag(cmd.Flags())
 	cmd.Flags().Var(&o.kafka, "kafka", "release of the brokers, such as 3.9: it decides how followers truncate")
 	cmd.Flags().StringVar(&o.withRepair, "with-repair", "", "predict as if the leader-epoch-checkpoint files had been repaired first; the only value is \"`epochs`\"")
 	cmd.Flags().BoolVar(&o.all, "all", false, "show every partition, including those where nothing is at stake")

@@ -246,12 +246,14 @@ func TestAPartOfAPlanKeepsTheExport(t *testing.T) {
 	for _, broker := range []string{"b1", "b2"} {
 		write(t, filepath.Join(cluster, broker, "orders-0/leader-epoch-checkpoint"), "\x00\x00")
 	}
-	_, file := planOn(t, []string{cluster}, "--saved", "first.jsonl")
+	first := filepath.Join(t.TempDir(), "first.jsonl")
+	runWith(t, []int{0, 1, 2, 3}, "export", "--lost", "--out", first, cluster)
+	_, file := planOn(t, []string{cluster}, "--saved", first)
 	next := runWith(t, []int{0, 1}, "repair", "apply", "--json", file, "--in-place", "--only", "a1")
-	if !hasStep(t, next, "kafsck --saved first.jsonl ") {
+	if !hasStep(t, next, "kafsck --saved "+first+" ") {
 		t.Fatalf("the next verdict is not told of the export: %s", next)
 	}
-	if next = runWith(t, []int{1}, "--json", "--saved", "first.jsonl", cluster); !hasStep(t, next, "repair plan --saved first.jsonl") {
+	if next = runWith(t, []int{1}, "--json", "--saved", first, cluster); !hasStep(t, next, "--saved "+first) {
 		t.Errorf("the next plan is not told of the export: %s", next)
 	}
 }

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"kafsck/broker"
 	"kafsck/cli/internal/console"
@@ -108,16 +107,11 @@ A PATH is a log directory, a partition directory, a bundle, or a folder of sever
 	_ = f.MarkHidden("confirm") // it exists only to explain that the flag belongs to repair apply
 	f.Var(&o.level, "level", "how deeply to check: batches or records")
 	f.StringVar(&o.out, "out", "", "write the plan to the new `FILE`")
-	addSavedFlag(f)
 	f.BoolVar(&o.all, "all", false, "also plan what a broker would fix at its next start, and remove harmless leftovers")
 	o.reinstate.addFlags(f)
 	addFullFlag(cmd)
 	addMaxTimeoutFlag(cmd, &o.judge)
 	return cmd
-}
-
-func addSavedFlag(f *pflag.FlagSet) {
-	f.String("saved", "", "the export `FILE` that already has the lost records; the steps then restore it instead of asking for one")
 }
 
 func runRepairPlan(ctx context.Context, a *console.App, cmd *cobra.Command, args []string, o *repairPlanOptions) error {
@@ -193,7 +187,7 @@ func runRepairPlan(ctx context.Context, a *console.App, cmd *cobra.Command, args
 		return err
 	}
 	plan.Paths, plan.Manifest, plan.Saved = args, s.scope.Manifest, s.paths.Saved
-	plan.Files = runbook.PlanFiles(append(slices.Clip(s.paths.Applied), runbook.Planned{File: o.out}))
+	s.notePlan(plan, o.out)
 	if err := repairrun.DropInvalidActions(plan); err != nil {
 		return err
 	}

@@ -140,7 +140,7 @@ func runReinstatePlan(ctx context.Context, a *console.App, cmd *cobra.Command, a
 		return err
 	}
 	plan.Paths, plan.Manifest = slices.Concat(args, r.with), s.scope.Manifest
-	plan.Files = runbook.PlanFiles(append(slices.Clip(s.paths.Applied), runbook.Planned{File: o.out}))
+	s.notePlan(plan, o.out)
 	if err := repairrun.CheckFits(plan); err != nil {
 		return err
 	}

@@ -55,6 +55,7 @@ or partition directory, a segment, or a folder or archive of those. Only "repair
 
 	sections := addVerbs(a, cmd)
 	addQuickFlags(cmd)
+	acceptFolders(a, cmd)
 	addHelpAllFlags(cmd)
 	cmd.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
 		e := exit.Usagef("%s", describeFlagError(err))

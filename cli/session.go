@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -16,7 +17,6 @@ import (
 	"kafsck/cli/internal/input"
 	"kafsck/cli/internal/manifestrun"
 	"kafsck/cli/internal/metrics"
-	"kafsck/cli/internal/repairrun"
 	"kafsck/cli/internal/shard"
 	"kafsck/finding"
 	"kafsck/incident"
@@ -48,6 +48,13 @@ type session struct {
 	findings []finding.Finding
 	// late are reads that failed after the partitions were judged; see changes.
 	late []logdir.PathError
+
+	// run is the incident's folder, or nil. The fields below it belong to --keep and to the closing check.
+	run         *incidentRun
+	keeper      *keeper
+	earlier     []*logdir.Case
+	firstLosses []byte // as kafsck loss --json writes them
+	closes      bool
 
 	shard       shard.Spec
 	shardWriter *shard.Writer    // nil unless a shard writes JSON
@@ -100,33 +107,40 @@ func openCase(a *console.App, cmd *cobra.Command, c *logdir.Case, args []string,
 // expects. After an error the session is closed.
 func (s *session) open(cmd *cobra.Command, args []string, in *input.Options, opt incident.Options, logBytes int64) error {
 	opt.Quick, opt.QuickProbeBytes = opt.Quick || isQuick(cmd), quickProbeBytes()
-	opt.Stopped = opt.Stopped || input.RepairedAfterCrash(s.c)
+	s.run = incidentOf(cmd)
+	opt.StoppedUnlessProved = input.RepairedAfterCrash(s.c) || s.run.plannedAfterCrash()
+	if opt.Known == nil && (s.run != nil || cmd.Flags().Changed(beforeFlag)) {
+		opt.Known = new(incident.KnownList) // the closing check adds to it
+	}
 	s.progress = s.app.NewProgress(logBytes)
 	opt.Progress, opt.ExtraProgress = s.progress.Add, s.progress.Adjust
 	allowForReplicas(s.c)
-	if err := s.readCluster(cmd.Context(), opt); err != nil {
+	if err := s.openIncident(cmd, args, in, opt); err != nil {
 		s.close()
+		return err
+	}
+	return nil
+}
+
+// openIncident reads the cluster's state, and how far the operator has come.
+func (s *session) openIncident(cmd *cobra.Command, args []string, in *input.Options, opt incident.Options) error {
+	name, open, err := s.findIncidents(cmd, args, &opt)
+	if err == nil {
+		err = s.readCluster(cmd.Context(), opt)
+	}
+	if err != nil {
 		return err
 	}
 	s.c.Notes = slices.Concat(s.c.Notes, s.inc.Notes, newerReleaseNote(cmd))
 	s.paths = s.newPaths(cmd, args, in, &opt)
-	return s.readApplied(cmd)
-}
-
-// readApplied loads the plans that --applied names.
-func (s *session) readApplied(cmd *cobra.Command) error {
-	f := cmd.Flags().Lookup(appliedFlag)
-	if f == nil {
-		return nil
+	if canKeep(cmd, s.inc) {
+		s.paths.NewFolder = name
+		s.paths.FolderExists = open
 	}
-	for _, name := range *f.Value.(*input.FileList) {
-		plan, err := repairrun.ReadPlan(name)
-		if err != nil {
-			return exit.Usagef("--applied: %v", err).Hint("give the file that kafsck repair plan --out wrote")
-		}
-		s.paths.Applied = append(s.paths.Applied, runbook.Planned{Plan: plan, File: name})
+	if err := cmp.Or(s.readProgress(cmd), s.checkClosing(cmd, in)); err != nil || s.run == nil {
+		return err
 	}
-	return nil
+	return s.run.Record(s.run.fresh) // only now are they known to fit the inputs
 }
 
 // readCluster reads the cluster's state, checks the brokers that flags name against it, and counts the inputs.
@@ -141,7 +155,7 @@ func (s *session) readCluster(ctx context.Context, opt incident.Options) error {
 	if err := s.checkDead(opt.Dead); err != nil {
 		return err
 	}
-	if err := s.checkDown(opt.Down); err != nil {
+	if err := cmp.Or(s.checkGiven("--down", opt.Down), s.checkGiven("--running", opt.Running)); err != nil {
 		return err
 	}
 	if !s.metadataFirst {
@@ -170,6 +184,9 @@ func (s *session) checkDirectories() {
 func (s *session) close() {
 	s.progress.Finish()
 	s.c.Close()
+	for _, c := range s.earlier {
+		c.Close()
+	}
 }
 
 // selectPartitions checks that some partition is selected, and that --leader names only selected ones.
@@ -225,11 +242,11 @@ func (s *session) checkDead(ids []int32) error {
 	return nil
 }
 
-// checkDown refuses a --down that is mistyped, since the steps would take the intended broker for a running one.
-func (s *session) checkDown(ids []int32) error {
+// checkGiven refuses a --down or --running that is mistyped, since the steps would misjudge the intended broker.
+func (s *session) checkGiven(flag string, ids []int32) error {
 	for _, id := range ids {
 		if !s.hasDisksOf(id) {
-			return exit.Usagef("--down %d: no directory of broker %[1]d is among the inputs", id).Hint("check the id, or add the broker's log directories")
+			return exit.Usagef("%s %d: no directory of broker %[2]d is among the inputs", flag, id).Hint("check the id, or add the broker's log directories")
 		}
 	}
 	return nil
@@ -435,12 +452,13 @@ func (s *session) predictStarts(ctx context.Context, opt incident.StartOptions) 
 func (s *session) newPaths(cmd *cobra.Command, args []string, in *input.Options, opt *incident.Options) *report.Paths {
 	full, _ := cmd.Flags().GetBool("full") // false for a verb without the flag
 	stopped, _ := cmd.Flags().GetBool("stopped")
-	saved, _ := cmd.Flags().GetString("saved")
 	return &report.Paths{
-		Unused: unusedPaths(console.OutsideOf(args)), Unfiltered: unfilteredCommand(cmd, args, in), Saved: saved, Down: opt.Down, Freed: opt.Freed,
+		Unused: unusedPaths(outDir(cmd, args)), Unfiltered: unfilteredCommand(cmd, args, in), Down: opt.Down, Freed: opt.Freed,
 		Typed: input.Locate(s.c), Again: followUpOnDisk(cmd, args, input.UnpackedInputs(s.c, args, brokersOf(cmd)), s.scope.Bundles != ""),
 		Ambiguous: input.AmbiguousNames(s.c, in), Mixed: report.MixedClusters(s.c.Brokers),
-		ServerLogs: len(opt.ServerLogs) > 0, Stopped: stopped, ReleaseNamed: cmd.Flags().Changed("kafka"), Full: full, Proof: len(in.Partitions) > 0, OutDir: console.OutsideOf(args),
+		ServerLogs: len(opt.ServerLogs) > 0, Stopped: stopped, ReleaseNamed: cmd.Flags().Changed("kafka"), Full: full, Proof: len(in.Partitions) > 0, OutDir: outDir(cmd, args),
+		Progress: runbook.Progress{Running: opt.Running, Dead: opt.Dead, NoOutage: opt.NoOutage}, Inputs: typedPaths(cmd, args),
+		Accepts: s.acceptedTopics(cmd).Match, Bundles: input.BundledBrokers(s.c), Unsure: unsureBrokers(s.inc),
 		InFull:          fullRunCommand(cmd, args),
 		LacksPartitions: s.lacksPartitions, Locked: input.Locked(s.c), WithoutRecords: input.WithoutRecords(s.c), QuickBundles: input.HasQuickBundle(s.c), Unfinished: input.UnfinishedRepairs(s.c), Newer: newerKafka(s.c.Notes),
 	}

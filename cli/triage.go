@@ -38,13 +38,14 @@ func newVerdictCommand(a *console.App) *cobra.Command {
 		Long: `Check what is damaged, how the replicas differ, which records are lost, whether they
 were committed, and who still has them. The output ends with numbered steps and the
 next command to run. Give a copy of every broker and of a controller, or their
-bundles from kafsck collect.
+bundles from kafsck collect, or the folder of an incident to get its next step.
 
 A follower that only lags is not a fault, and neither is a finding below --fail-on.
 The JSON output calls this command "triage".` + pathHelp + verdictExitHelp,
 		Example: `  kafsck verdict bundles/
   kafsck verdict --quick copies/broker-1 copies/broker-2 copies/broker-3
-  kafsck verdict --server-log logs/ --dead 3 bundles/`,
+  kafsck verdict --server-log logs/ --dead 3 bundles/
+  kafsck verdict --close incident-1`,
 	}
 	giveVerdict(a, cmd, needPaths)
 	run := cmd.RunE
@@ -74,7 +75,10 @@ func giveVerdict(a *console.App, cmd *cobra.Command, checkArgs cobra.PositionalA
 	o.judge.addFailOnFlag(cmd.Flags())
 	o.judge.addReleaseFlag(cmd.Flags())
 	addMaxTimeoutFlag(cmd, &o.judge)
-	addSavedFlag(cmd.Flags())
+	addClosingFlags(cmd.Flags())
+	cmd.Flags().String(keepFlag, "", "keep the evidence, and the records that some replica lacks, in the incident's folder `DIR`; then go on there")
+	cmd.Flags().Var(new(sizeFlag), keepLimitFlag, "keep only ranges of records up to this size (default: ask if all together exceed 1GiB)")
+	cmd.Flags().Bool(closeFlag, false, "run the closing check on the folder of an incident, and record there that it has passed")
 	addFullFlag(cmd)
 	addShardFlag(cmd)
 	addMetricsFlag(cmd)
@@ -87,6 +91,8 @@ func triageCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logd
 		return err
 	}
 	defer s.close()
+	s.keeper = s.newKeeper(cmd)
+	s.closes = cmd.Flags().Changed(closeFlag)
 	return s.answer(ctx, cmd, args, triageQuestion(s, finding.Severity(o.judge.failOn)))
 }
 

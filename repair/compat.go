@@ -17,6 +17,7 @@ import (
 type (
 	Action            = plan.Action
 	AfterCrash        = plan.AfterCrash
+	Continuation      = plan.Continuation
 	Apart             = plan.Apart
 	BuildOptions      = actions.BuildOptions
 	CarveOptions      = carve.CarveOptions

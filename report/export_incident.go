@@ -33,7 +33,9 @@ func (j *JSON) RemovedPartition(p *receipt.RemovedPartition) {
 // OtherTopic is a topic that is not exported because the current topic has the same name.
 type OtherTopic = inventory.OtherTopic
 
-// Confirmation writes the line of an export that holds the arguments of the confirming command.
-func (j *JSON) Confirmation(arguments []string) {
-	j.Line(confirmationLine{receipt.ConfirmationType, receipt.Confirmation{Arguments: arguments}})
+func (j *JSON) Confirmation(arguments []string) { j.ConfirmationOf(arguments, 0) }
+
+// ConfirmationOf is Confirmation for arguments that end with the given number of paths.
+func (j *JSON) ConfirmationOf(arguments []string, paths int) {
+	j.Line(confirmationLine{receipt.ConfirmationType, receipt.Confirmation{Arguments: arguments, Paths: paths}})
 }

@@ -5,7 +5,9 @@ import (
 
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/steps"
 )
 
 type verdictLine struct {
@@ -21,6 +23,7 @@ type verdictLine struct {
 	Crashes     []crashEventLine `json:"crashes"`
 	Quick       *quickLine       `json:"quick,omitempty"`
 	Remains     []remainsLine    `json:"remains,omitempty"`
+	Resume      string           `json:"resume,omitempty"`
 }
 
 type totalsLine struct {
@@ -67,14 +70,31 @@ type undeterminedLine struct {
 }
 
 // Verdict writes the verdict on all inputs.
-func (j *JSON) Verdict(c *verdict.Case) {
+func (j *JSON) Verdict(c *verdict.Case) { j.Line(verdictLineOf(c)) }
+
+// VerdictBefore is Verdict for a run that ends with steps. It adds the closing check and the command that goes on.
+func (j *JSON) VerdictBefore(list steps.List, c *verdict.Case, p *Paths) {
+	l := verdictLineOf(c)
+	l.Resume = runbook.Resume(list, Commands(p))
+	if word, _ := runbook.Warning(list); word == "" {
+		l.KeepStopped = []brokerID{}
+	}
+	j.closing(c.Closing)
+	j.Line(l)
+}
+
+func verdictLineOf(c *verdict.Case) verdictLine {
 	first := narrate.Headlines(c)[0]
-	l := verdictLine{"verdict", c.Class().String(), first.Word + " " + first.Text, totalsLineOf(c.Gone), totalsLineOf(c.AtRisk), totalsLineOf(c.Repairable),
-		c.Uncommitted, brokerIDsOf(verdict.Union(c.Advice.KeepStopped, slices.Concat(c.Advice.ExtendFirst, c.Advice.Wait.KeepStopped)...)), []lossEventLine{}, crashEventLines(&c.Crashes), quickLineOf(c.Quick), remainsLines(&c.Remains)}
+	class := c.Class()
+	if first.Closing {
+		class = max(class, first.Class)
+	}
+	l := verdictLine{"verdict", class.String(), first.Word + " " + first.Text, totalsLineOf(c.Gone), totalsLineOf(c.AtRisk), totalsLineOf(c.Repairable),
+		c.Uncommitted, brokerIDsOf(verdict.Union(c.Advice.KeepStopped, slices.Concat(c.Advice.ExtendFirst, c.Advice.Wait.KeepStopped)...)), []lossEventLine{}, crashEventLines(&c.Crashes), quickLineOf(c.Quick), remainsLines(&c.Remains), ""}
 	for _, e := range c.Events() {
 		l.Events = append(l.Events, lossEventLine{e.Cause, atLeast0(e.Leader), periodOf(e.FromMs, e.ToMs), totalsLineOf(e.Totals), append([]string{}, e.Groups...)})
 	}
-	j.Line(l)
+	return l
 }
 
 // Undetermined writes the crashes of a partition, and the ranges that are undetermined because of a hot copy.

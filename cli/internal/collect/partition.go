@@ -90,6 +90,9 @@ func (x *collection) saveLogs(j *job, l *bundle.Listing, facts *bundle.Facts, so
 	for i, listed := 0, len(sources); i < len(sources); i++ {
 		src := sources[i]
 		c := x.collector(src)
+		for _, r := range j.ranges {
+			c.Headers = append(c.Headers, replica.Span{From: r.From, To: r.To})
+		}
 		if sources[0].Swapped {
 			c.Budget = swapDetail * min(c.Budget, unlimited/swapDetail)
 		}

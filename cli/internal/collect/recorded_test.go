@@ -69,6 +69,9 @@ func comparable(r result) (out []line) {
 	for text := range strings.Lines(strings.ReplaceAll(r.out, ".kafsck", "")) {
 		switch kind := strings.Split(text, `"`)[3]; kind {
 		case "note", "error", "step", "summary":
+		case "verdict":
+			text, _, _ = strings.Cut(text, `"resume"`)
+			out = append(out, line{text: text})
 		case "finding":
 			text, _, _ = strings.Cut(text, `"summary"`)
 			out = append(out, line{text: text})

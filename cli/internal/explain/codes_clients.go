@@ -68,6 +68,9 @@ var clientsGroups = []group{
 		{"aborted-by-later-marker", "Its COMMIT marker was lost, and the producer's next marker in the new log is an ABORT."},
 		{"commit-marker-lost", "Its COMMIT marker was lost, and no marker has ended the transaction in the new log yet."},
 	}},
+	{"why a record is exported after the recovery", "input.Cause", []entry{
+		{"missing-after-recovery", "The first evidence has it, and the closing check does not find it in the new log."},
+	}},
 	{"state of an exported record in the new log", "export.MarkKind", []entry{
 		{"absent", "The new log has neither this record nor a newer one with its key."},
 		{"superseded", "The new log has a newer record with its key."},

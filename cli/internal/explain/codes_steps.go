@@ -4,6 +4,7 @@ package explain
 var stepGroups = []group{
 	{"what a step does", "steps.Kind", []entry{
 		{"keep-stopped", "The brokers must not start before a later step names them."},
+		{"keep", "Copy the evidence, and the records that some replica lacks, into the incident's folder."},
 		{"add-input", "Give kafsck more evidence, and run it again."},
 		{"setting", "Change the configuration of the cluster or of a node."},
 		{"save", "Export records that a later step deletes."},
@@ -22,7 +23,7 @@ var stepGroups = []group{
 		{"reset-groups", "Move consumer groups back, while their consumers are stopped."},
 		{"restart-clients", "Start the producers and consumers again."},
 		{"undo-setting", "Remove a temporary setting."},
-		{"close", "Record the losses as known, and check that nothing else is lost."},
+		{"close", "Check that every record of the first evidence is accounted for, or record the losses that remain."},
 		{"inspect", "Run a command that changes nothing."},
 	}},
 }

@@ -29,7 +29,7 @@ var notCodes = slices.Concat(
 	strings.Fields("model.Delete model.Compact serverprops.Broker serverprops.Controller indexrows.Kind carve.Carved zookeeper.Current zookeeper.Accepted"),
 	strings.Fields("plan.High plan.Recovery plan.Log plan.Cleaner plan.Plan receipt.Header receipt.Exported receipt.Removed receipt.Confirmation receipt.Pipeline receipt.Committed"),
 	// Values that are reported in other words, or not at all.
-	strings.Fields("anomaly.Kind check.AnomalyKind check.Scope commitment.Acked clusterstate.Origin restore.Check restore.Choice"),
+	strings.Fields("anomaly.Kind check.AnomalyKind check.Scope commitment.Acked clusterstate.Origin restore.Check restore.Choice closing.Fate"),
 )
 
 var (

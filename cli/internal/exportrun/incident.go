@@ -69,7 +69,10 @@ func (x *Exporter) writeIncident(j *report.JSON) {
 	for _, p := range x.pipelines {
 		j.Pipeline(p.Pipeline)
 	}
+	if x.Folder != "" {
+		j.Steps(x.text.CreateSteps())
+	}
 	if x.o.Lost {
-		j.Confirmation(x.ConfirmWith)
+		j.ConfirmationOf(x.ConfirmWith, x.ConfirmPaths)
 	}
 }

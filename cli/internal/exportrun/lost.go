@@ -11,9 +11,11 @@ import (
 	"kafsck/commitment"
 	"kafsck/export"
 	"kafsck/incident"
+	"kafsck/internal/answer/closing"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/files/archive"
+	"kafsck/internal/files/bundle"
 	"kafsck/internal/formats/receipt"
 	"kafsck/logdir"
 	"kafsck/replica"
@@ -85,6 +87,10 @@ func (x *Exporter) leaderLog(p *incident.Partition) (c *incident.Copy, why strin
 
 // exportLost exports what a partition lost.
 func (x *Exporter) exportLost(ctx context.Context, p *incident.Partition, out *report.ExportedPartition) error {
+	if x.o.Missing && !slices.ContainsFunc(x.Scope.Closing.Check.Gaps, func(g closing.Gap) bool { return g.Partition.Name == p.Name }) {
+		x.text.Scope.Add(p, verdict.AbsentBrokers(p))
+		return nil
+	}
 	x.text.AddLosses(p)
 	if p.Ruling.Removed || !slices.ContainsFunc(p.Copies, func(c *incident.Copy) bool { return c.State != replica.Delete }) && x.Paths.Ambiguous[p.Name] {
 		return nil // deleted on purpose, which kafsck loss does not count as a loss either
@@ -116,6 +122,9 @@ func (x *Exporter) exportLost(ctx context.Context, p *incident.Partition, out *r
 		described.Records = out.Records
 		x.addPartition(described, len(p.Errors) > 0 || x.lacking > lacking || x.filtered > filtered || out.TooLarge > 0)
 	}()
+	if x.o.Missing {
+		return x.writeLost(ctx, p, out, log, x.missingSources(ctx, p, log, described))
+	}
 	splits, err := splitTransactions(ctx, p, log)
 	if err != nil {
 		return err
@@ -164,6 +173,12 @@ func (x *Exporter) exportLost(ctx context.Context, p *incident.Partition, out *r
 		s.Lost = &export.Lost{Committed: string(l.Committed), Acknowledged: string(l.Acknowledged), Cause: l.Cause}
 		sources = append(sources, s)
 	}
+	return x.writeLost(ctx, p, out, log, sources)
+}
+
+// writeLost writes the records of the sources, each marked with what the leader's log has in its place.
+func (x *Exporter) writeLost(ctx context.Context, p *incident.Partition, out *report.ExportedPartition, log *incident.Copy, sources []*export.Source) error {
+	a := out.Against
 	sources = x.collectedPart(p, sources)
 	if len(sources) == 0 && a.NoCopy+a.Untold == 0 {
 		return nil
@@ -173,7 +188,7 @@ func (x *Exporter) exportLost(ctx context.Context, p *incident.Partition, out *r
 		last != nil && last.Leader != log.Broker.ID && last.LeaderEpoch >= log.Log.LatestEpoch() {
 		x.text.NotLeading = append(x.text.NotLeading, p.Name)
 	}
-	against := x.source(p, log, hanging).Everything()
+	against := x.source(p, log, x.hanging(ctx, p)).Everything()
 	if log.Log.FromBundle() || len(log.Log.Unread) > 0 { // records before the divergence cannot be newer than a lost one, so skip them
 		against.From = log.Log.LogEndOffset
 		for _, s := range sources {
@@ -212,6 +227,7 @@ func copyWithRecords(p *incident.Partition, l *incident.Loss) (c *incident.Copy,
 	if l.Basis != "copy" || l.From == nil || l.To == nil {
 		return nil, false
 	}
+	var holders []*incident.Copy
 	for _, ref := range l.Copies {
 		if ref.State == incident.RemoteState {
 			remote = true
@@ -222,9 +238,14 @@ func copyWithRecords(p *incident.Partition, l *incident.Loss) (c *incident.Copy,
 				continue
 			}
 			if c.Dir == ref.File || len(c.Log.Segments) > 0 && c.Log.Segments[0].Log.Path == ref.File {
-				return c, false
+				holders = append(holders, c)
 			}
 		}
 	}
-	return nil, remote
+	if len(holders) == 0 {
+		return nil, remote
+	}
+	// Only one of several bundles needs to have the records.
+	at := slices.IndexFunc(holders, func(c *incident.Copy) bool { return c.Log.Lacks(*l.From, *l.To, bundle.Records) == nil })
+	return holders[max(at, 0)], false
 }

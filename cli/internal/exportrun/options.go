@@ -43,6 +43,7 @@ type Options struct {
 	Where      dump.Expression
 	Committed  bool
 	Lost       bool
+	Missing    bool // implies Lost
 	Stray      bool
 	Deleted    bool
 	BelowStart bool
@@ -119,6 +120,7 @@ func (o *Options) Check() error {
 	if o.Out == "-" { // as in collect and in most other programs
 		o.Out = ""
 	}
+	o.Lost = o.Lost || o.Missing
 	switch {
 	case o.Redact && bool(o.Decode):
 		return exit.Usagef("--redact and --value-format schema cannot be combined")

@@ -56,6 +56,12 @@ type Source struct {
 	Errors   func() []logdir.PathError // failed reads that belong to no partition
 	// ConfirmWith holds the flags and paths that make kafsck give its verdict on the same inputs.
 	ConfirmWith []string
+	// ConfirmPaths is how many of those words are paths.
+	ConfirmPaths int
+	// Folder is the incident's folder in which the export lies, or "".
+	Folder string
+	// Written, if not nil, is called once the output is complete.
+	Written func()
 }
 
 // New validates --where and --against, and sets the options in opt that the export needs for
@@ -85,6 +91,7 @@ func (x *Exporter) Run(ctx context.Context, s Source) error {
 	x.text.Paths, x.text.CSV = s.Paths, o.Format == FormatCSV
 	x.text.Selected = len(o.Input.Topics)+len(o.Input.Partitions)+len(o.TopicIDs) > 0
 	x.text.Scope = s.Scope
+	x.text.Folder = s.Folder
 	x.text.PendingDeletes = pendingDeletes(s.Inc)
 	keep, err := x.selectPartitions()
 	if err != nil {
@@ -211,6 +218,9 @@ func (x *Exporter) finish() error {
 		return x.abort(err)
 	}
 	a.Finished = true
+	if x.Written != nil && x.target.writes() {
+		x.Written()
+	}
 	switch {
 	case a.Quiet:
 		return nil

@@ -1,10 +1,12 @@
 package input
 
 import (
+	"os"
 	"slices"
 	"strings"
 
 	"kafsck/cli/internal/console"
+	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/files/bundle"
 	"kafsck/logdir"
@@ -74,4 +76,54 @@ func supplementedWithRecords(b *logdir.Broker) bool {
 			return p.Collected != nil && slices.ContainsFunc(p.Collected.Supplements(), withRecords)
 		})
 	})
+}
+
+// BundleFiles returns the files of the bundles among the inputs, and the paths of the directories that are in none.
+func BundleFiles(c *logdir.Case) (bundles, dirs []string) {
+	add := func(b *bundle.Bundle, hostPath string) {
+		if b == nil {
+			dirs = append(dirs, hostPath)
+		} else if info, err := os.Stat(b.Path); err != nil || !info.Mode().IsRegular() {
+			dirs = append(dirs, b.Path) // it lies in an archive
+		} else {
+			bundles = append(bundles, b.Path)
+		}
+	}
+	for _, b := range c.Brokers {
+		for _, d := range b.Dirs {
+			if d.Collected == nil {
+				add(nil, d.HostPath)
+			} else {
+				add(d.Collected.LogDir.Bundle, "")
+			}
+			for _, p := range PartitionsOf(d) {
+				if p.Collected == nil {
+					continue
+				}
+				for _, l := range p.Collected.Supplements() {
+					add(l.LogDir.Bundle, "")
+				}
+			}
+		}
+	}
+	for _, d := range c.ZooKeeper {
+		add(d.Bundle, d.HostPath)
+	}
+	return slices.Compact(slices.Sorted(slices.Values(bundles))), slices.Compact(slices.Sorted(slices.Values(dirs)))
+}
+
+// BundledBrokers describes the brokers that are given as bundles.
+func BundledBrokers(c *logdir.Case) (list []verdict.BundledBroker) {
+	for _, b := range c.Brokers {
+		if b.Dirs[0].Collected == nil {
+			continue
+		}
+		in := b.Dirs[0].Collected.LogDir.Bundle
+		x := verdict.BundledBroker{Name: b.String(), Bundle: strings.TrimSuffix(in.Name, bundle.Extension)}
+		for _, d := range in.LogDirs {
+			x.Dirs = append(x.Dirs, d.Source)
+		}
+		list = append(list, x)
+	}
+	return list
 }

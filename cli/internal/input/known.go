@@ -2,6 +2,7 @@ package input
 
 import (
 	"kafsck/cli/internal/console"
+	"kafsck/cli/internal/folder"
 	"kafsck/incident"
 	"kafsck/internal/base/exit"
 	"kafsck/segment"
@@ -12,11 +13,24 @@ func ReadKnown(a *console.App, values []string) (*incident.KnownList, error) {
 	if len(values) == 0 {
 		return nil, nil
 	}
-	files, err := sideFiles(a, values...)
-	if err != nil {
-		return nil, exit.Usagef("--known: %v", err)
-	}
 	list := &incident.KnownList{}
+	return list, AddKnown(a, list, values...)
+}
+
+// AddKnown adds files to a list. The folder of an incident stands for its receipts and recorded losses.
+func AddKnown(a *console.App, list *incident.KnownList, values ...string) error {
+	var names []string
+	for _, value := range values {
+		if f, err := folder.Open(value); err == nil {
+			names = append(names, f.Known()...)
+		} else {
+			names = append(names, value)
+		}
+	}
+	files, err := sideFiles(a, names...)
+	if err != nil {
+		return exit.Usagef("--known: %v", err)
+	}
 	for _, file := range files {
 		f, err := OpenSide(a, file.name)
 		if err == nil {
@@ -24,9 +38,9 @@ func ReadKnown(a *console.App, values []string) (*incident.KnownList, error) {
 			f.Close()
 		}
 		if err != nil {
-			return nil, exit.Usagef("--known %s: %v", file.name, segment.PlainCause(err)).
+			return exit.Usagef("--known %s: %v", file.name, segment.PlainCause(err)).
 				Hint("--known takes a receipt of kafsck-restore, or a file written with kafsck loss --json PATH... > known.jsonl")
 		}
 	}
-	return list, nil
+	return nil
 }

@@ -91,6 +91,8 @@ type Headline struct {
 	Word, Text string
 	// Deleted marks the headline about deleted topics. Its class is OK, because a deletion is no fault.
 	Deleted bool
+	// Closing marks the headline of the closing check.
+	Closing bool
 }
 
 // HeadlineOf returns the headline of one class.
@@ -116,12 +118,12 @@ func Headlines(v *verdict.Case) (list []Headline) {
 	if deleted != "" {
 		list = append(list, Headline{Level: LevelWarning, Word: "DELETED", Text: deleted, Deleted: true})
 	}
-	return list
+	return withClosing(v, list)
 }
 
 // Sentence returns the headline with its status word and the brokers that hold the records, without a full stop.
 func (h Headline) Sentence(v *verdict.Case) string {
-	if h.Class >= verdict.Repairable {
+	if h.Class >= verdict.Repairable && !h.Closing {
 		return h.Word + ": " + h.Text + heldAndApart(*v.Totals(h.Class))
 	}
 	return h.Word + ": " + h.Text

@@ -39,7 +39,11 @@ func AfterApply(d *repair.Done, patches []string) (list steps.List) {
 }
 
 // AfterPatches returns the steps that apply a plan's patches from folder, followed by the remaining steps.
-func AfterPatches(d *repair.Done, folder string, patches []repair.Patch) (list steps.List) {
+func AfterPatches(d *repair.Done, folder string, patches []repair.Patch) steps.List {
+	return append(patchSteps(folder, patches), afterRepair(d, true)...)
+}
+
+func patchSteps(folder string, patches []repair.Patch) (list steps.List) {
 	var all []incident.BrokerRef
 	add := func(brokers []incident.BrokerRef, text, name string, dirs []string) {
 		if len(dirs) == 0 {
@@ -61,7 +65,7 @@ func AfterPatches(d *repair.Done, folder string, patches []repair.Patch) (list s
 	if len(patches) > maxBrokerSteps {
 		add(all, "Copy each patch to its node, which must be stopped, and apply it there.", "broker-N.patch", nil)
 	}
-	return append(list, afterRepair(d, true)...)
+	return list
 }
 
 // BeforePatch returns the steps for a patch that has found its broker running, for example after a service manager has
@@ -93,23 +97,33 @@ func afterRepair(d *repair.Done, patched bool) steps.List {
 // checkResult returns the steps that get the verdict on the repaired directories.
 func checkResult(d *repair.Done, patched bool) steps.List {
 	p := d.Plan
-	flags := progressFlags(p.Saved, p.Files)
-	if p.AfterCrash != nil && patched || p.Rebuilt != nil { // such replicas can look like those of running brokers
-		flags = append(flags, "--stopped")
+	c := p.Continuation
+	if c == nil {
+		earlier := Progress{}
+		for _, file := range p.Files {
+			earlier.Applied = append(earlier.Applied, Planned{File: file})
+		}
+		if p.Saved != "" {
+			earlier.Exports = []verdict.Export{{File: p.Saved}}
+		}
+		c = earlier.Continuation()
 	}
+	stopped := p.AfterCrash != nil && patched || p.Rebuilt != nil // such replicas can look like those of running brokers
 	if patched {
-		return verdictOnNewInputs("", flags...)
+		return verdictOnNewInputs("", c, stopped)
 	}
-	s := Inspect("Check the result before any broker starts. This prints the remaining steps.", OnPaths(resultPaths(d)...)("", flags...))
+	paths := resultPaths(d)
+	flags := c.Flags
+	if c.Incident != "" && d.Out == "" {
+		paths = []string{c.Incident}
+		flags = nil
+	}
+	if stopped && !slices.Contains(flags, "--stopped") {
+		flags = append(slices.Clip(flags), "--stopped")
+	}
+	s := Inspect("Check the result before any broker starts. This prints the remaining steps.", OnPaths(paths...)("", flags...))
 	s.Continues = true
 	return steps.List{s}
-}
-
-func verdictOnNewInputs(why string, flags ...string) (list steps.List) {
-	addTo(&list, steps.Copy, "copy the log directories", nil, "%sPut new copies or bundles of all nodes into a folder, %s.", why, newCopies)
-	s := Inspect("Check them before any broker starts. This prints the remaining steps.", OnPaths(newCopies)("", flags...))
-	s.Continues = true
-	return append(list, s)
 }
 
 // resultPaths returns the repaired directories and the inputs that needed no repair. Without the latter, kafsck could

@@ -5,6 +5,7 @@ import (
 
 	"kafsck/internal/admin/kafkacmd"
 	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
@@ -13,7 +14,8 @@ import (
 
 // afterOutage reports whether all brokers of a partition were down, and may come back with shorter logs.
 func (r *runbook) afterOutage() bool {
-	return r.Case.Extension.Needed || slices.ContainsFunc(r.Applied, func(p Planned) bool { return p.Plan.AfterCrash != nil || p.Plan.Rebuilt != nil })
+	endsOutage := func(p Planned) bool { return p.Plan.AfterCrash != nil || p.Plan.Rebuilt != nil }
+	return r.Case.Extension.Needed || slices.ContainsFunc(r.Applied, endsOutage) || r.Pending != nil && endsOutage(*r.Pending)
 }
 
 // firstExtension returns what the first plan after a crash has found, or nil. Only that plan has seen the logs as the
@@ -45,9 +47,9 @@ func (r *runbook) resetGroups() {
 		r.list = append(r.list, crashResets(after, r.files())...)
 	case r.needsExtension() && r.Planned == nil:
 		r.add(steps.ResetGroups, "reset any group that the plan names", nil, "Reset the consumer groups that the plan names, if any.")
-	case r.rebuilt() != nil:
+	case r.rebuilt() != nil && r.check() == nil:
 		r.add(steps.ResetGroups, "reset the groups", nil, "A group that had read records which the new leaders lack would skip new ones. %s", goOn).Command = r.Again("groups")
-	case len(readers) > 0 && r.export == "":
+	case len(readers) > 0 && len(r.exports()) == 0:
 		r.add(steps.ResetGroups, "reset the groups", nil, "%s had read lost records, and may skip new ones. %s",
 			words.Plural(len(readers), "Group ", "Groups ")+words.Few(readers, examples), goOn).Command = r.Again("groups")
 	}
@@ -55,20 +57,24 @@ func (r *runbook) resetGroups() {
 
 // resetAfterRestore adds the step that moves back the groups that had read the exported records. Those groups are known
 // only for the present leaders.
-func (r *runbook) resetAfterRestore(file string) {
+func (r *runbook) resetAfterRestore(x verdict.Export, newest bool) {
 	readers := r.restart.Readers
 	who := "Stop the consumers of " + words.Few(readers, examples) + ", and move " + words.Plural(len(readers), "that group", "those groups")
-	if r.electsBest() || file != r.export {
+	if x.Records != nil && !x.HasReaders {
+		return
+	}
+	if r.electsBest() || !newest || x.Records != nil && len(readers) == 0 {
 		who = "Stop the consumers of the groups that the restore has named, if any, and move those groups"
 	} else if len(readers) == 0 {
 		return
 	}
-	r.add(steps.ResetGroups, "reset the groups", nil, "%s back so that no record is skipped. This sends nothing twice.", who).Command = restoreCommand(file) + " --execute --reset-groups"
+	r.add(steps.ResetGroups, "reset the groups", nil, "%s back so that no record is skipped. This sends nothing twice.", who).Command = restoreCommand(x.File) + " --execute --reset-groups"
 }
 
 // startClients adds the steps that put the cluster back to use after an outage.
 func (r *runbook) startClients() {
-	if !r.afterOutage() || !r.list.Has(steps.Start) {
+	started := r.Folder != nil && (r.Folder.Started || r.check() != nil && !r.Case.Closing.Closed)
+	if !r.afterOutage() || !r.list.Has(steps.Start) && !started {
 		return
 	}
 	if p := r.rebuilt(); p != nil {

@@ -30,7 +30,7 @@ func (r *runbook) mendDisks() (ends bool) {
 		return true
 	}
 	// Freeing space moves leftover files away, so any lost records in them must be saved first.
-	return (len(r.restart.Unsaved) == 0 || r.Saved != "") && r.freeSpace()
+	return !r.hasUnsaved() && r.freeSpace()
 }
 
 // rescue adds the steps that copy log directories with bad sectors to another disk. A broker must not start on the
@@ -58,7 +58,7 @@ func (r *runbook) rescue() (ends bool) {
 	}
 	s := r.add(steps.AddInput, "use the rescued copy", nil, "Run this again with the copy in place of that directory. The broker will start on the copy too.")
 	switch {
-	case len(r.restart.Unsaved) > 0 && r.Saved == "":
+	case r.hasUnsaved():
 		s.Instead = []steps.Alternative{{Text: "Or first save the lost records that can be read:", Command: r.Again("export", "--lost", "--out", r.Out(lostFile))}}
 	case r.Planned == nil && r.needsPlan():
 		s.Instead = []steps.Alternative{{Text: "Or give up the unreadable bytes, and plan the repair from here:", Command: r.Again("repair", "plan", "--out", r.Out(planFile))}}
@@ -98,7 +98,7 @@ func (r *runbook) freeSpace() (ends bool) {
 	if onlyFault {
 		return true
 	}
-	flags := progressFlags(r.Saved, nil)
+	var flags []string
 	for _, b := range brokers {
 		if b.IDKnown { // otherwise the next run would not know that the broker waits for a start
 			flags = append(flags, "--freed", b.String())
@@ -113,7 +113,7 @@ func (r *runbook) needsOnlyOneStart() bool {
 	if r.Case.Class() > verdict.Damaged || r.needsExtension() || r.Wait.Forbids() || len(r.Wait.MayBeDown) > 0 {
 		return false
 	}
-	return r.Saved == "" && len(r.Applied) == 0 && len(r.toStart) <= 1 && len(x.Damaged)+len(x.Dead)+len(x.Unchecked)+len(r.deletedByUsers()) == 0
+	return r.Folder == nil && len(r.Exports)+len(r.Applied) == 0 && len(r.toStart) <= 1 && len(x.Damaged)+len(x.Dead)+len(x.Unchecked)+len(r.deletedByUsers()) == 0
 }
 
 // Room says how space can be freed on a broker that a full disk has stopped.

@@ -119,7 +119,7 @@ func (r *runbook) electBest() (ends bool) {
 		return r.runAgain()
 	}
 	if r.collectRecords(verdict.Union(e.Dropped.Holders, slices.Concat(r.restart.Unsaved, r.conflictHolders())...)) {
-		return r.runAgain()
+		return true
 	}
 	if e.Epochs {
 		r.add(steps.Repair, "regenerate the epoch files", r.toStart, "Regenerate the epoch files and put them in place: they decide where followers truncate.").
@@ -226,7 +226,7 @@ func (r *runbook) stopFor(c *incident.Course) {
 	if stop := verdict.BrokerRefs(c.Stop...); len(stop) > 0 {
 		r.add(steps.Stop, "stop "+narrate.Brokers(stop), stop, "Stop %s. This affects all %s partitions, but an unclean election works only on a partition without a leader.",
 			narrate.Brokers(stop), words.Plural(len(stop), "its", "their"))
-		r.add(steps.Copy, "copy again", stop, "Replace the copy of %s with a new one, which has what was written since. A bundle needs --with-records.", narrate.Brokers(stop))
+		r.add(steps.Copy, "copy again", stop, "%s The new copy of %s has what was written since. Its bundle needs --with-records.", r.newInputs(), narrate.Brokers(stop))
 	}
 	held := r.heldVoters(c)
 	if short := c.Majority() - len(c.Voters) + len(held) + c.DeadVoters; len(held) > 0 && short > 0 {
@@ -267,11 +267,11 @@ func (r *runbook) saveDropped(c *incident.Course) {
 	for _, name := range slices.Sorted(maps.Keys(leaders)) {
 		flags = append(flags, fmt.Sprintf("--leader=%s=%d", name, leaders[name]))
 	}
-	r.export = r.Out("dropped.jsonl")
+	r.newExport = r.Out("dropped.jsonl")
 	s := r.add(steps.Save, "save the dropped records", e.Dropped.Holders, "Save the records that the new leaders lack, and then go on with this list.%s", conflicts)
-	if s.Command = r.Again("export", "--lost", "--quiet", "--out", r.export) + words.Prefixed(" ", visible.Command(flags...)); len(flags) > maxInline {
+	if s.Command = r.Again("export", "--lost", "--quiet", "--out", r.newExport) + words.Prefixed(" ", visible.Command(flags...)); len(flags) > maxInline {
 		file, _ := e.file("leaders.txt", lines(flags), len(flags))
-		s.Command = r.Again("export", "--lost", "--quiet", "--out", r.export) + " $(cat " + visible.Word(file) + ")"
+		s.Command = r.Again("export", "--lost", "--quiet", "--out", r.newExport) + " $(cat " + visible.Word(file) + ")"
 	}
 }
 

@@ -1,7 +1,6 @@
 package runbook
 
 import (
-	"path"
 	"slices"
 
 	"kafsck/incident"
@@ -29,7 +28,7 @@ func (r *runbook) addEvidence() (ends bool) {
 	if disks := r.decisiveDisks(); len(disks) > 0 || len(r.restart.Unchecked) > 0 && r.isIncident() {
 		r.addDisks(verdict.Union(disks, verdict.BrokerRefs(r.restart.Unchecked...)...), "may change what is lost")
 	}
-	if r.LacksPartitions && len(r.restart.Unsaved) > 0 && r.Saved == "" {
+	if r.LacksPartitions && len(r.Exports) == 0 && r.hasUnsaved() {
 		r.addUnread()
 	}
 	if r.addNewerCopies(); r.restart.Guessed && !r.waitsForEvidence() {
@@ -43,7 +42,7 @@ func (r *runbook) addEvidence() (ends bool) {
 		return false
 	}
 	for _, x := range list {
-		s := r.add(steps.AddInput, "collect more", verdict.BrokerNamed(x.Broker), "On %s: %s", words.If(x.Broker == "", "each broker", "broker "+x.Broker), text)
+		s := r.add(steps.AddInput, moreTitle, verdict.BrokerNamed(x.Broker), "On %s: %s", words.If(x.Broker == "", "each broker", "broker "+x.Broker), text)
 		s.Command = x.Command
 		s.OnBroker = true
 	}
@@ -108,6 +107,11 @@ func (r *runbook) addDisks(disks []incident.BrokerRef, why string) {
 		words.Plural(n, "the bundle", "the bundles"), who, why, words.Plural(n, "that disk is", "one of those disks is"), words.Plural(n, disks[0].Name, "ID"))
 }
 
+const (
+	whoRunsTitle = "say who runs"
+	moreTitle    = "collect more"
+)
+
 const kraft, zooKeeper = "a controller's __cluster_metadata-0", "ZooKeeper's version-2 directory"
 
 // addNewerCopies asks for the inputs that show whether a broker crashed or was copied while running.
@@ -169,7 +173,7 @@ func (r *runbook) rebuild(text string) []steps.Alternative {
 func (r *runbook) waitsForEvidence() bool { return r.list.Has(steps.AddInput) }
 
 // runAgain ends the list with a step that runs kafsck again. It is used when an earlier step changes the inputs.
-func (r *runbook) runAgain(flags ...string) (ends bool) { return r.endWith(r.Again("", flags...)) }
+func (r *runbook) runAgain(flags ...string) (ends bool) { return r.endWith(r.goOn("", flags...)) }
 
 // endWith ends the list with a command that prints the remaining steps.
 func (r *runbook) endWith(command string) (ends bool) {
@@ -186,20 +190,53 @@ func (r *runbook) copyAndRunAgain(flags ...string) (ends bool) {
 	return r.runAgain(flags...)
 }
 
-func (r *runbook) copyAgain() {
-	r.add(steps.Copy, "copy again", nil, "If the inputs are copies or bundles, replace them with new ones.")
+func (r *runbook) copyAgain() { r.add(steps.Copy, "copy again", nil, "%s", r.newInputs()) }
+
+// newInputs says where newer copies or bundles go.
+func (r *runbook) newInputs() string {
+	f := r.Folder
+	if f == nil {
+		return "If the inputs are copies or bundles, replace them with new ones."
+	}
+	return words.If(f.Outside, "Unless the inputs are the brokers' own directories, put", "Put") + " new bundles or copies of all nodes into a new folder, " + f.NextEvidence + "."
 }
 
-// collectTails adds the steps that collect the records needed to extend the replicas. Bundles do not contain those
-// records by default.
-func (r *runbook) collectTails() (ends bool) {
-	x := &r.Case.Extension
-	sources := slices.DeleteFunc(slices.Clone(x.Brokers), func(b verdict.BundledBroker) bool { return !b.LacksTails })
-	r.onBrokers(steps.AddInput, "collect the ends of the logs", sources, "with a copy of the folder "+x.Folder+": collect the records that the other replicas lack, and copy the new bundle back",
-		func(b verdict.BundledBroker) []string {
-			return slices.Concat([]string{"kafsck", "collect"}, b.Dirs, []string{"--tails", x.Folder, "--out", path.Join(x.Folder, b.Bundle+".tails.kafsck")})
-		})
-	return r.runAgain()
+// inputsPlace says where a further input goes.
+func (r *runbook) inputsPlace() string {
+	if r.Folder == nil {
+		return ""
+	}
+	return " The inputs are in " + r.Folder.Evidence + ", and newer ones of all nodes go into " + r.Folder.NextEvidence + "."
+}
+
+// askWhoRuns ends the list with a question if the steps depend on brokers that may be running or not. The folder keeps
+// the answer.
+func (r *runbook) askWhoRuns() (ends bool) {
+	if r.Folder == nil || len(r.Unsure) == 0 || len(r.toStart)+len(r.restart.Dead) == 0 {
+		return false
+	}
+	n := len(r.Unsure)
+	named := func(flag string) string { return r.Again("", flag, words.Join(ids(r.Unsure), ",")) }
+	s := r.add(steps.AddInput, whoRunsTitle, r.Unsure, "Say whether %s running when %s copied. The files do not show it.",
+		narrate.Brokers(r.Unsure)+words.Plural(n, " was", " were"), words.Plural(n, "it was", "they were"))
+	s.Instead = []steps.Alternative{{Text: "If so:", Command: named("--running")}, {Text: "If all brokers were down:", Command: r.Again("", "--stopped")}}
+	if n > 1 {
+		s.Instead = append(s.Instead, steps.Alternative{Text: "If only some were down, give their ids, such as 1,2:", Command: r.Again("", "--down", "ID")})
+	} else {
+		s.Instead = append(s.Instead, steps.Alternative{Text: "If it was down while another broker ran:", Command: named("--down")})
+	}
+	return true
+}
+
+// awaitRepairedInputs ends the list if --applied names a plan that the inputs do not show.
+func (r *runbook) awaitRepairedInputs() (ends bool) {
+	if r.Pending == nil || r.Folder != nil {
+		return false
+	}
+	p := r.progress()
+	p.Applied = append(slices.Clip(r.Applied), *r.Pending)
+	r.list = append(r.list, verdictOnNewInputs("These inputs are from before "+r.Pending.File+" was applied. ", p.Continuation(), r.Pending.Plan.AfterCrash != nil)...)
+	return true
 }
 
 // onBrokers adds a step for each broker. If there are many brokers, it adds one step with placeholders instead.
@@ -256,7 +293,7 @@ func AfterCollect(needsZooKeeper bool) (list steps.List) {
 // that retries the planning.
 func BeforePlan(need *repair.NeedDetail, again string) (list steps.List) {
 	for _, c := range need.Collections {
-		s := addTo(&list, steps.AddInput, "collect more", verdict.BrokerRefs(c.Node...), "On the node of %s, collect what the plan needs, and put the new bundle beside that one.", c.Bundle)
+		s := addTo(&list, steps.AddInput, moreTitle, verdict.BrokerRefs(c.Node...), "On the node of %s, collect what the plan needs, and put the new bundle beside that one.", c.Bundle)
 		s.Command, s.OnBroker = visible.Command(c.Command...), true
 	}
 	s := addTo(&list, steps.Plan, "plan the repair", nil, "Plan again.")

@@ -3,7 +3,6 @@ package runbook
 import (
 	"cmp"
 	"fmt"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -54,43 +53,6 @@ func (r *runbook) inspect(verb, text string) {
 	if verb != r.Verb {
 		r.list = append(r.list, Inspect(text, r.Again(verb)))
 	}
-}
-
-// close adds the steps that record the permanent losses, so that later runs report only new ones.
-func (r *runbook) close() {
-	c := r.Case
-	unrestored := c.Gone.Recoverable.Ranges < c.Gone.Lost().Ranges || c.Crashes.Open() || r.afterOutage() || len(r.restart.Dead) > 0
-	if !unrestored && r.export == "" || r.Unfiltered != "" {
-		return
-	}
-	again, first := r.Again, len(r.list)
-	if r.list.Has(steps.Start, steps.Restore) {
-		r.add(steps.Copy, "close the incident", nil, "Copy the log directories of every node into a new folder, %s, or collect their bundles there.%s", newCopies,
-			words.If(r.needsExtension() && r.Case.Class() >= verdict.MaybeLost, " Keep the first copies, because only they show which records are lost.", ""))
-		again = OnPaths(newCopies)
-	}
-	r.list = append(r.list, closeSteps(again, r.exports(), words.If(unrestored, r.Out(knownFile), ""))...)
-	r.closingCheck = r.list[len(r.list)-1].Command
-	// After a repair, the logs no longer show that records were saved. A new export would get another name.
-	if len(r.exports()) == 0 && c.Gone.Lost().Ranges > 0 && filepath.Base(r.Out(lostFile)) != lostFile {
-		r.list[first].Instead = []steps.Alternative{{Text: "If you have exported records of this incident and not restored them yet, get the steps from:", Command: r.Again("", "--saved", "FILE")}}
-	}
-}
-
-// closeSteps returns the steps that record the losses in the file named by known, and confirm that nothing else is
-// lost. If known is "", no file is written.
-func closeSteps(again func(string, ...string) string, exports []string, known string) (list steps.List) {
-	var flags []string
-	for _, file := range exports {
-		flags = append(flags, "--known", file+".receipt")
-	}
-	if known != "" {
-		addTo(&list, steps.Close, "close the incident", nil, "Record what is lost or undetermined, so that it is not reported again.").
-			Command = again("loss", append([]string{"--json"}, flags...)...) + " > " + visible.Word(known)
-		flags = append(flags, "--known", known)
-	}
-	addTo(&list, steps.Close, "close the incident", nil, "Check that nothing else is lost.").Command = again("", flags...)
-	return list
 }
 
 // OnPaths returns a function like Commands.Again that runs on the given paths.

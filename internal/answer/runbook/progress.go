@@ -6,7 +6,116 @@ import (
 
 	"kafsck/incident"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/steps"
+	"kafsck/repair"
 )
+
+// Progress is how far the operator has come, and what the operator has stated. Every command that goes on with the
+// steps gets it from here: as the incident's folder, or else as flags.
+type Progress struct {
+	// Stopped is set if all brokers were down. Down and Running are single brokers, and Dead those without a disk.
+	Stopped             bool
+	Down, Running, Dead []int32
+	// Freed are the brokers on which the operator has freed space.
+	Freed    []int32
+	NoOutage bool
+	// Exports are the exports so far, oldest first.
+	Exports []verdict.Export
+	// Applied are the plans that have been applied since the brokers went down. The repaired logs no longer show what
+	// those plans found, such as the groups that had read lost records.
+	Applied []Planned
+	// Pending is a plan whose changes the inputs do not show yet.
+	Pending *Planned
+	// Folder is the incident's folder, or nil if this run is on other paths.
+	Folder *Folder
+}
+
+// Folder describes the folder of an incident.
+type Folder struct {
+	Path string
+	// Evidence is the folder of the present inputs, and NextEvidence is the one for newer copies or bundles.
+	Evidence, NextEvidence string
+	// Outside is set if log directories outside the folder are among the inputs. Kept are their records that it has.
+	Outside bool
+	Kept    verdict.Saved
+	// KeepLimit is the size of the largest range that the operator wants to keep, or -1 if that was not stated.
+	KeepLimit int64
+	// Started is set if a restore has run since the inputs were taken, so that they no longer show who is down.
+	Started bool
+}
+
+// Flags returns the flags that describe the progress to a command on other paths.
+func (p Progress) Flags() (flags []string) {
+	for _, x := range p.Exports {
+		flags = append(flags, "--saved", x.File)
+	}
+	for _, file := range PlanFiles(p.Applied) {
+		flags = append(flags, "--applied", file)
+	}
+	for i, list := range [][]int32{p.Down, p.Running, p.Dead, p.Freed} {
+		for _, id := range list {
+			flags = append(flags, [...]string{"--down", "--running", "--dead", "--freed"}[i], fmt.Sprint(id))
+		}
+	}
+	if p.NoOutage {
+		flags = append(flags, "--no-outage")
+	}
+	if p.Stopped {
+		flags = append(flags, "--stopped")
+	}
+	return flags
+}
+
+// Continuation returns how a verdict on later inputs goes on from this progress.
+func (p Progress) Continuation() *repair.Continuation {
+	c := &repair.Continuation{Flags: p.Flags()}
+	if p.Folder != nil {
+		c.Incident = p.Folder.Path
+		c.Evidence = p.Folder.NextEvidence
+	}
+	return c
+}
+
+// progress returns the progress once the operator has taken the steps that are listed so far.
+func (r *runbook) progress() Progress {
+	p := r.Progress
+	p.Applied = r.plans()
+	if r.newExport != "" {
+		p.Exports = append(slices.Clip(p.Exports), verdict.Export{File: r.newExport})
+	}
+	return p
+}
+
+// goOn returns a command on the same inputs that continues the steps. A folder needs no flags for that.
+func (r *runbook) goOn(verb string, extra ...string) string {
+	if r.Folder != nil {
+		return r.Again(verb, extra...)
+	}
+	p := r.progress()
+	if !r.list.Has(steps.Repair) {
+		p.Applied = r.Applied
+	}
+	return r.Again(verb, append(slices.Clip(extra), Progress{Exports: p.Exports, Applied: p.Applied}.Flags()...)...)
+}
+
+// verdictOnNewInputs returns the steps that get the verdict on new copies. stopped adds that all brokers are down.
+func verdictOnNewInputs(why string, c *repair.Continuation, stopped bool) (list steps.List) {
+	into := newCopies
+	path := newCopies
+	flags := c.Flags
+	if c.Incident != "" {
+		into = c.Evidence
+		path = c.Incident
+		flags = nil
+	}
+	if stopped && !slices.Contains(flags, "--stopped") {
+		flags = append(slices.Clip(flags), "--stopped")
+	}
+	addTo(&list, steps.Copy, "copy the log directories", nil, "%sPut new copies or bundles of all nodes into a new folder, %s.", why, into)
+	s := Inspect("Check them before any broker starts. This prints the remaining steps.", OnPaths(path)("", flags...))
+	s.Continues = true
+	return append(list, s)
+}
 
 // plans returns the applied plans, followed by that of this run.
 func (r *runbook) plans() []Planned {
@@ -29,6 +138,9 @@ func PlanFiles(plans []Planned) (files []string) {
 // repairedBefore returns the nodes that earlier steps have left stopped. The metadata do not show that a node is down
 // if they were rebuilt, or if the controllers have no majority.
 func (r *runbook) repairedBefore() (nodes []incident.BrokerRef) {
+	if r.check() != nil {
+		return nil
+	}
 	nodes = slices.DeleteFunc(verdict.BrokerRefs(r.Freed...), r.isRunning)
 	for _, x := range r.Case.Disks.Full {
 		if x.Freed {
@@ -41,30 +153,4 @@ func (r *runbook) repairedBefore() (nodes []incident.BrokerRef) {
 		}
 	}
 	return slices.DeleteFunc(nodes, r.isProvedRunning) // the steps may have skipped the actions on a running broker
-}
-
-// stateFlags returns the flags that describe the cluster, for a command that runs on other paths.
-func (r *runbook) stateFlags() (flags []string) {
-	if r.Stopped {
-		flags = append(flags, "--stopped")
-	}
-	for _, id := range r.Down {
-		flags = append(flags, "--down", fmt.Sprint(id))
-	}
-	for _, id := range r.restart.Dead {
-		flags = append(flags, "--dead", fmt.Sprint(id))
-	}
-	return append(flags, progressFlags(r.export, PlanFiles(r.plans()))...)
-}
-
-// progressFlags returns the flags that tell a later run how far the operator has come. Its steps then restore the export
-// instead of asking for a new one, and finish what the plans have left.
-func progressFlags(export string, plans []string) (flags []string) {
-	if export != "" {
-		flags = []string{"--saved", export}
-	}
-	for _, file := range plans {
-		flags = append(flags, "--applied", file)
-	}
-	return flags
 }

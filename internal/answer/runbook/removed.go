@@ -30,7 +30,7 @@ func (r *runbook) keepDeleted() {
 	if r.isIncident() {
 		deleted = r.deletedByUsers()
 	}
-	sum := verdict.SumRemains(deleted)
+	sum := verdict.SumRemains(r.notExported(deleted))
 	runs := func(b incident.BrokerRef) bool { return !slices.Contains(r.toStart, b) }
 	if sum.Queued && sum.DelayMs < deleteDelayMs && slices.ContainsFunc(sum.Brokers, runs) {
 		r.list = append(r.list, delayDeletes(kafkacmd.DelayDeletes(r.Case.Remains.Release, deleteDelayMs),
@@ -40,6 +40,14 @@ func (r *runbook) keepDeleted() {
 
 func (r *runbook) deletedByUsers() []verdict.TopicRemains {
 	return slices.DeleteFunc(r.Case.Remains.Topics(incident.RemovedWithTopic), func(t verdict.TopicRemains) bool { return verdict.IsInternal(t.Topic) })
+}
+
+// notExported leaves out the topics that an export has, or that the operator has given up. The closing check decides about the others, once it has run.
+func (r *runbook) notExported(topics []verdict.TopicRemains) []verdict.TopicRemains {
+	return slices.DeleteFunc(topics, func(t verdict.TopicRemains) bool {
+		accepted := r.Accepts != nil && r.Accepts(t.Topic)
+		return accepted || r.check() != nil || slices.ContainsFunc(r.Exports, func(x verdict.Export) bool { return slices.Contains(x.Topics, [2]string{t.Topic, t.TopicID}) })
+	})
 }
 
 // deletedWhileDown reports whether a topic was deleted, and a broker is down whose disk is not among the inputs. That
@@ -52,7 +60,7 @@ func (r *runbook) deletedWhileDown() bool {
 // recoverDeleted adds the steps that bring back deleted topics. If there is another incident, saveDeleted handles those
 // topics instead.
 func (r *runbook) recoverDeleted() (ends bool) {
-	deleted := r.Case.Remains.Deleted()
+	deleted := r.notExported(r.Case.Remains.Deleted())
 	if len(deleted) == 0 || r.isIncident() {
 		return false
 	}
@@ -60,9 +68,10 @@ func (r *runbook) recoverDeleted() (ends bool) {
 		return true
 	}
 	s := r.saveRemoved(deleted, words.If(r.list.Has(steps.Setting), "Save", "If the deletion was a mistake, save"), "deleted", "--deleted")
+	s.Instead = append(s.Instead, r.deliberate(deleted)...)
 	// An outage that has cost no record leaves no trace. The export cannot advise a start, because it judges only these topics.
 	if len(r.HotCopies)+len(r.Locked) == 0 && r.Unfiltered == "" && !r.Case.NotCompared() && !r.waitsForEvidence() {
-		s.Text, s.Continues = s.Text+exportStepsLast, false
+		r.continueAfterExport(s)
 		addStart(&r.list, nothingDiffers, "start any stopped broker", nil, "If any broker is down, start it.")
 	}
 	return false
@@ -71,7 +80,7 @@ func (r *runbook) recoverDeleted() (ends bool) {
 // saveDeleted adds a step that exports deleted topics just before the brokers start, because a starting broker removes
 // their files. A deletion is usually deliberate, so the later steps do not wait for the topics to be restored.
 func (r *runbook) saveDeleted() (ends bool) {
-	deleted := r.deletedByUsers()
+	deleted := r.notExported(r.deletedByUsers())
 	if len(deleted) == 0 || !r.isIncident() {
 		return false
 	}
@@ -79,18 +88,38 @@ func (r *runbook) saveDeleted() (ends bool) {
 		return true
 	}
 	s := r.saveRemoved(deleted, "If the deletion of "+words.If(len(deleted) == 1, deleted[0].Topic, "the topics")+" was a mistake, save", "deleted", "--deleted")
-	s.Text += exportStepsLast
-	s.Continues, s.Instead = false, nil
+	s.Instead = r.deliberate(deleted)
+	r.continueAfterExport(s)
 	return false
+}
+
+// continueAfterExport keeps the list valid after an export of deleted topics, whose own steps must not replace it. In a
+// folder, the export leads back to the verdict instead.
+func (r *runbook) continueAfterExport(s *steps.Step) {
+	if r.Folder == nil {
+		s.Text += exportStepsLast
+		s.Continues = false
+	}
+}
+
+// deliberate returns the way to go on without deleted topics, which the closing check would otherwise miss.
+func (r *runbook) deliberate(topics []verdict.TopicRemains) []steps.Alternative {
+	if r.Folder == nil {
+		return nil
+	}
+	var names []string
+	for _, t := range topics {
+		names = append(names, t.Topic)
+	}
+	return []steps.Alternative{r.acceptLoss("If the deletion was deliberate:", names)}
 }
 
 // collectDeleted ends the list with the steps that collect the records of topics that the brokers cannot export one by
 // one. If the replicas had diverged, no single broker shows which value of a key is the latest. A broker that was down
 // during the deletion does not know of it.
 func (r *runbook) collectDeleted(topics []verdict.TopicRemains) bool {
-	if sum := verdict.SumRemains(topics); sum.InBundle && (sum.Diverged || sum.Missed) {
-		r.addCollection(sum.Brokers, true)
-		return r.runAgain()
+	if sum := verdict.SumRemains(topics); sum.InBundle && r.Folder == nil && (sum.Diverged || sum.Missed) {
+		return r.addCollection(sum.Brokers, true)
 	}
 	return false
 }
@@ -99,7 +128,7 @@ func (r *runbook) collectDeleted(topics []verdict.TopicRemains) bool {
 // directories, so this is not urgent.
 func (r *runbook) recoverStrays() {
 	remains := &r.Case.Remains
-	strays := remains.Topics(incident.RemovedAsStray)
+	strays := r.notExported(remains.Topics(incident.RemovedAsStray))
 	if len(strays) == 0 || r.list.Has(steps.Save, steps.Restore) {
 		return
 	}
@@ -121,7 +150,7 @@ func (r *runbook) saveRemoved(topics []verdict.TopicRemains, verb, folder, flag 
 	sum := verdict.SumRemains(topics)
 	s := r.add(steps.Save, "save the records", sum.Brokers, "%s the records, to send them again at new offsets.", verb)
 	s.Command, s.Continues = r.Again("export", flag, "--out", r.Out(folder)+string(filepath.Separator)), true
-	if sum.InBundle && !sum.Diverged {
+	if sum.InBundle && !sum.Diverged && r.Folder == nil { // a folder has kept the records
 		s.Text += " Run this on the brokers, because the bundles lack the records."
 		s.Command, s.OnBroker = visible.Command("kafsck", "export", flag, "--out", folder+string(filepath.Separator))+" LOGDIR...", true
 	}
@@ -144,14 +173,25 @@ func (r *runbook) saveRemoved(topics []verdict.TopicRemains, verb, folder, flag 
 }
 
 // AfterExport returns the steps that send an export of removed records back to the cluster. notes are shown before the
-// restore, and create has the commands that create the topics.
-func AfterExport(file string, notes, create []string) (list steps.List) {
+// restore, and create has the commands that create the topics. If the export lies in an incident's folder, its verdict
+// puts those steps in their place among the others.
+func AfterExport(file, folder string, notes, create []string) (list steps.List) {
+	if folder != "" {
+		s := Inspect(strings.Join(append(notes, "Get the remaining steps."), " "), OnPaths(folder)(""))
+		s.Continues = true
+		return steps.List{s}
+	}
+	list = append(CreateSteps(create), restoreSteps(file)...)
+	list[0].Text = strings.Join(append(notes, list[0].Text), " ")
+	return list
+}
+
+// CreateSteps returns a step for each command that creates a topic again.
+func CreateSteps(create []string) (list steps.List) {
 	for i, command := range create {
 		addTo(&list, steps.CreateTopic, "create the topics", nil, "%s",
 			words.If(i == 0, "Create the topic again. Its retention is off so that the old records stay; set it and any other settings afterwards.", "Create the next topic.")).Command = command
 	}
-	list = append(list, restoreSteps(file)...)
-	list[0].Text = strings.Join(append(notes, list[0].Text), " ")
 	return list
 }
 

@@ -1,7 +1,6 @@
 package runbook
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 
@@ -36,6 +35,12 @@ type Planned struct {
 	Needless bool
 	// Forks are the divergences that remain after the plan.
 	Forks []verdict.Fork
+	// Diverged is set if there are such divergences, for a plan that was read from its file.
+	Diverged bool
+	// Patches are the patches that have been written from the plan into PatchDir. Skips is set if they lack some actions.
+	Patches  []repair.Patch
+	PatchDir string
+	Skips    bool
 }
 
 func (p *Planned) hasWork() bool { return p != nil && len(p.Plan.Actions) > 0 && !p.Needless }
@@ -94,7 +99,10 @@ func (r *runbook) repairRunning() (ends bool) {
 		flags = []string{"--down", fmt.Sprint(id)}
 	}
 	r.copyAgain()
-	return r.endWith(cmp.Or(r.closingCheck, r.Again("", flags...))) // the closing check names the files of the known losses
+	if r.Folder == nil && r.closingCheck != "" { // it names the files of the known losses
+		return r.endWith(r.closingCheck)
+	}
+	return r.runAgain(flags...)
 }
 
 // repaired returns the stopped brokers whose files a plan changes, apart from extensions.
@@ -145,19 +153,35 @@ func (r *runbook) repair() (ends bool) {
 	x := &r.Case.Extension
 	switch {
 	case len(x.Running) > 0:
-		r.add(steps.Stop, "stop "+narrate.Brokers(x.Running), x.Running, "Stop %s. The replicas can be extended only while all of them are down.", narrate.Brokers(x.Running))
-		return r.copyAndRunAgain()
+		return r.stopForExtension()
 	case !r.needsPlan():
 	case r.needsExtension() && r.waitsForEvidence():
 		return true // a missing disk may have the longest logs
 	case r.Planned != nil:
 		return r.applyPlanned()
 	case x.LacksTails():
-		return r.collectTails()
+		return r.collectTails(nil)
 	default:
 		r.plan(nil)
 	}
 	return false
+}
+
+// stopForExtension ends the list with the steps that stop the running brokers, and says what that costs and gains.
+func (r *runbook) stopForExtension() (ends bool) {
+	x := &r.Case.Extension
+	led := 0
+	for _, b := range x.Running {
+		led += r.restart.Leads[b.ID]
+	}
+	gain := "the records at risk"
+	if x.Blocked.Partitions > 0 {
+		gain = x.Blocked.Phrase()
+	}
+	s := r.add(steps.Stop, "stop "+narrate.Brokers(x.Running), x.Running, "Stop %s, so that a repair can keep %s in place.%s", narrate.Brokers(x.Running), gain,
+		words.If(led > 0, " This takes up to "+words.Count(led, "partition", "partitions")+" offline.", ""))
+	s.Instead = []steps.Alternative{{Text: "Or go on without that outage, and send those records again at new offsets:", Command: r.goOn("", "--no-outage")}}
+	return r.copyAndRunAgain("--down", words.Join(ids(x.Running), ","))
 }
 
 // plan adds the steps that make a plan and apply it. The plan itself prints the command that applies it.
@@ -165,9 +189,6 @@ func (r *runbook) plan(flags []string) {
 	hint, brokers, file := &r.restart.Plan, r.repaired(), r.Out(planFile)
 	if hint.Records && !slices.Contains(flags, "--level") {
 		flags = append(flags, "--level", "records")
-	}
-	if r.export != "" {
-		flags = append(flags, "--saved", r.export)
 	}
 	text := "Plan the repair. This changes nothing yet."
 	if r.needsExtension() {
@@ -178,7 +199,7 @@ func (r *runbook) plan(flags []string) {
 		text, planned = historyChoice(forks)
 	}
 	s := r.add(steps.Plan, "plan the repair", planned, "%s", text)
-	s.Command, s.Continues = r.Again("repair", slices.Concat([]string{"plan"}, flags, []string{"--out", file})...), true
+	s.Command, s.Continues = r.goOn("repair", slices.Concat([]string{"plan"}, flags, []string{"--out", file})...), true
 	if hint.Salvage && r.Planned == nil {
 		s.Instead = []steps.Alternative{{Text: "Or combine several damaged replicas into one log:", Command: r.Again("salvage")}}
 	}
@@ -195,16 +216,27 @@ func (r *runbook) applyPlanned() (ends bool) {
 		r.plan(flags)
 	case r.copiesFromLocked(p.Plan):
 		const why = "The repair needs batches of a running broker, whose files keep changing. "
-		r.list = append(r.list, verdictOnNewInputs(why, progressFlags(r.export, PlanFiles(r.Applied))...)...)
+		unplanned := r.progress()
+		unplanned.Applied = r.Applied
+		r.list = append(r.list, verdictOnNewInputs(why, unplanned.Continuation(), false)...)
 		return true
 	case p.File == "":
 		r.plan(p.Flags)
+	case p.Plan.Inseparable() != nil && len(p.Patches) > 0:
+		r.list = append(r.list, AfterPatches(&repair.Done{Plan: p.Plan}, p.PatchDir, p.Patches)...)
+		return true
 	default:
-		r.list = append(r.list, applyStep(p.Plan, p.File, r.Out, r.export != "", r.spared()))
+		if len(p.Patches) > 0 {
+			r.list = append(r.list, patchSteps(p.PatchDir, p.Patches)...)
+		} else {
+			r.list = append(r.list, applyStep(p.Plan, p.File, r.Out, len(r.exports()) > 0, r.spared()))
+		}
 		disordered := func(u repair.Unextended) bool { return u.Reason == "disordered" }
 		// A second plan can only be made from the result, and only this plan shows which open transactions were committed.
-		if after := p.Plan.AfterCrash; len(p.Forks) > 0 || after != nil && (slices.ContainsFunc(after.Unextended, disordered) || hasCommitted(after.Transactions)) {
-			r.list = append(r.list, verdictOnNewInputs("", r.stateFlags()...)...)
+		after := p.Plan.AfterCrash
+		leavesWork := len(p.Forks) > 0 || p.Diverged || p.Skips
+		if leavesWork || after != nil && (slices.ContainsFunc(after.Unextended, disordered) || hasCommitted(after.Transactions)) {
+			r.list = append(r.list, verdictOnNewInputs("", r.progress().Continuation(), after != nil)...)
 			return true
 		}
 	}
@@ -302,7 +334,7 @@ func AfterRepair(list steps.List) steps.List {
 		}
 		return list
 	}
-	if !list.Has(steps.Repair) || before(steps.Repair).Has(steps.Save) || before(steps.Start).Has(steps.AddInput) {
+	if !list.Has(steps.Repair) || before(steps.Repair).Has(steps.Keep, steps.Save) || before(steps.Start).Has(steps.AddInput) {
 		return nil
 	}
 	return list[len(before(steps.Repair))+1:]

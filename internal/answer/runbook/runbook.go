@@ -26,12 +26,22 @@ type Commands struct {
 	Out func(name string) string
 	// Unfiltered is the command that judges all partitions. It is set if this run judged only some of them.
 	Unfiltered string
+	// Paths are the inputs as they were typed. Before are the paths of each earlier evidence that the closing check has read.
+	Paths  []string
+	Before [][]string
+	// NewFolder is the name for the incident's folder, or "" if these inputs cannot be kept in one. FolderExists is set
+	// if it is that of an open incident of this cluster.
+	NewFolder    string
+	FolderExists bool
+	Progress
+	// Accepts reports whether the operator has given up the missing records of a topic. It may be nil.
+	Accepts func(topic string) bool
 	// These say which flags were given.
-	Stopped, ServerLogs, ReleaseNamed bool
-	// Down are the brokers that the operator has reported as down.
-	Down []int32
-	// Freed are the brokers on which the operator has freed space.
-	Freed []int32
+	ServerLogs, ReleaseNamed bool
+	// Bundles are the brokers that were given as bundles.
+	Bundles []verdict.BundledBroker
+	// Unsure are the brokers of which neither the files, nor the lock, nor the operator show whether they run.
+	Unsure []incident.BrokerRef
 	// WithoutRecords names the brokers whose bundles hold no records. QuickBundles is set if one was made with --quick.
 	WithoutRecords []string
 	QuickBundles   bool
@@ -56,17 +66,12 @@ type State struct {
 	// Verb is the verb that is running. The steps never suggest running it again for details.
 	Verb string
 
-	// Saved is the export that has the lost records, if it has been made.
-	// SavedInPart is set if some of them could not be written.
-	Saved       string
+	// SavedInPart is set if this run has made an export, and could not write some lost records.
 	SavedInPart bool
 	// Uncollected names the brokers whose bundles lacked records of that export.
 	Uncollected []string
 	// Planned is the repair plan, if this run has made one.
 	Planned *Planned
-	// Applied are the plans that have been applied since the brokers went down. The repaired logs no longer show what
-	// those plans found, such as the groups that had read lost records.
-	Applied []Planned
 	// Elections are the predictions for each possible leader, if this run has made them.
 	Elections *Elections
 	// Resets are the resets of consumer groups; see ForGroups.
@@ -90,7 +95,7 @@ func (s *State) isRunning(b incident.BrokerRef) bool {
 
 // isProvedRunning is like isRunning, but leaves out a broker whose files could also be those of a crash.
 func (s *State) isProvedRunning(b incident.BrokerRef) bool {
-	return b.Known && slices.Contains(s.Locked, b.ID) || slices.ContainsFunc(s.HotCopies, func(h incident.HotCopy) bool { return h.Broker == b && h.Proved })
+	return b.Known && slices.Contains(slices.Concat(s.Locked, s.Running), b.ID) || slices.ContainsFunc(s.HotCopies, func(h incident.HotCopy) bool { return h.Broker == b && h.Proved })
 }
 
 // runbook builds a list of steps.
@@ -100,8 +105,8 @@ type runbook struct {
 	list    steps.List
 	// safe is set once checkStart has passed.
 	safe safety
-	// export is the file whose records a later step restores, or "".
-	export string
+	// newExport is the file that a step of the list exports to, or "".
+	newExport string
 	// closingCheck is the command that closes the incident, once a step has it.
 	closingCheck string
 	// undo are the steps that remove the temporary settings of earlier ones.
@@ -122,10 +127,12 @@ func always(add func(*runbook)) stage {
 	}
 }
 
-// order lists the stages of every incident.
-var order = []stage{
+// order lists the stages of every incident, and afterStart are the last of them.
+var order = append([]stage{
 	(*runbook).finishRepairs,
 	always((*runbook).keepDeleted),
+	(*runbook).askWhoRuns,
+	(*runbook).awaitRepairedInputs,
 	(*runbook).addEvidence,
 	(*runbook).stopEntireISR,
 	(*runbook).save,
@@ -137,7 +144,11 @@ var order = []stage{
 	always((*runbook).endTransactions),
 	always((*runbook).correctByHand),
 	always((*runbook).resetGroups), // before the restore, which decides by the groups' positions what a pipeline writes again
+}, afterStart...)
+
+var afterStart = []stage{
 	always((*runbook).restore),
+	(*runbook).recoverMissing,
 	always((*runbook).startClients),
 	always(func(r *runbook) { r.list = append(r.list, r.undo...) }),
 	always((*runbook).recoverStrays),
@@ -148,23 +159,44 @@ var order = []stage{
 // Steps returns what remains to be done.
 func Steps(s State) steps.List {
 	r := &runbook{State: s, restart: &s.Case.Restart}
+	if r.Planned == nil && r.Folder != nil {
+		r.Planned = r.Pending
+	}
 	if r.planIsOptional() {
 		r.Planned = nil
+	}
+	if r.Folder != nil && r.Folder.Started {
+		r.run(afterStart)
+		return r.list
 	}
 	if r.isIncident() {
 		r.toStart = verdict.Union(r.restart.Stopped, slices.Concat(r.repaired(), r.repairedBefore())...)
 	} else if s.Case.Class() == verdict.OK && slices.Contains([]string{"check", "diff", "export", "predict leader"}, s.Verb) {
 		return nil // these verbs do not claim that the cluster is healthy, so they need not ask for more evidence
 	}
-	ended := slices.ContainsFunc(order, func(run stage) bool { return run(r) })
+	ended := r.run(order)
+	ended = r.keepFirst() || ended
+	if at := slices.IndexFunc(r.list, asksForFiles); at >= 0 {
+		r.list[at].Text += r.inputsPlace()
+	}
 	return append(r.keepStopped(ended), r.list...)
+}
+
+func asksForFiles(s steps.Step) bool {
+	return s.Kind == steps.AddInput && s.Command == "" && s.Title != whoRunsTitle
+}
+
+func (r *runbook) run(stages []stage) (ended bool) {
+	return slices.ContainsFunc(stages, func(run stage) bool { return run(r) })
 }
 
 // isIncident reports whether anything is wrong. Brokers that are merely stopped need no steps.
 func (r *runbook) isIncident() bool {
 	c := r.Case
-	return c.Class() > verdict.Warning || c.Extension.Needed || len(r.restart.Dead)+len(r.Applied)+len(r.repairedBefore()) > 0 || r.lacksMetadata() || r.needsPlan() || r.electsBest() ||
-		r.deletedWhileDown()
+	hasFault := c.Class() > verdict.Warning || c.Extension.Needed || r.lacksMetadata()
+	hasBegun := len(r.restart.Dead)+len(r.Applied)+len(r.repairedBefore()) > 0 || r.restores()
+	hasWork := r.needsPlan() || r.electsBest() || r.deletedWhileDown()
+	return hasFault || hasBegun || hasWork
 }
 
 // keepStopped returns the first steps. They name the brokers that must wait for an earlier step.
@@ -204,7 +236,8 @@ func (r *runbook) assumedRunning() []incident.BrokerRef {
 	combined := !r.HasController && !r.Metadata.FromZooKeeper && !r.Case.Seen.WithoutMetadata
 	suspect := len(x.Dead) > 0 || len(r.toStart) > 0 && len(r.HotCopies)+len(x.Damaged)+x.UnrepairedCount > 0
 	settled := r.Stopped || len(r.Down) > 0 || r.Case.Extension.Needed
-	if !combined || !suspect || settled || r.Saved != "" || len(r.plans()) > 0 {
+	begun := r.Folder != nil || r.list.Has(steps.Keep) || len(r.Exports)+len(r.plans()) > 0 // a folder asks instead
+	if !combined || !suspect || settled || begun {
 		return nil
 	}
 	return slices.DeleteFunc(slices.Clone(r.Case.Seen.Brokers), func(b incident.BrokerRef) bool { return slices.Contains(x.Stopped, b) || r.isProvedRunning(b) })

@@ -70,7 +70,7 @@ func TestWhichStepsFollow(t *testing.T) {
 		{"The replica that loses nothing starts first", leaderless + `
 			replica 1 e0:0..10 ; hw 10 ; clean
 			replica 2 e0:0..6 ; clean`,
-			[]string{"start [1]", "start [2]"}},
+			[]string{"keep-stopped [1 2]", "start [1]", "start [2]"}},
 		{"No start is listed if Kafka would elect a replica that lacks records", leaderless + `
 			replica 1 e0:0..6 ; clean
 			replica 2 e0:0..10 ; hw 10 ; clean`,

@@ -1,6 +1,7 @@
 package runbook
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -14,72 +15,119 @@ import (
 	"kafsck/repair"
 )
 
-// save adds a step that exports the records that a start would delete and no repair would restore.
-func (r *runbook) save() (ends bool) {
-	holders := r.restart.Unsaved
-	if hasCommitted(OpenTransactions(r.Applied)) {
-		holders = verdict.Union(holders, r.restart.Stopped...)
-		if hasCommitted(OpenTransactions(slices.DeleteFunc(slices.Clone(r.Applied), func(p Planned) bool { return p.Plan.Saved != r.Saved }))) {
-			r.Saved = "" // that export was made before the plan proved the commits
+// unsaved returns the brokers that hold lost records which no export has and no repair restores, and the number of those
+// records.
+func (r *runbook) unsaved() (holders []incident.BrokerRef, records int64) {
+	saved := verdict.Saved{}
+	for _, x := range r.Exports {
+		saved.Merge(x.Records)
+		saved.Merge(x.Tried)
+	}
+	for i := range r.restart.ToSave {
+		x := &r.restart.ToSave[i]
+		// The records of Kafka's own topics are never sent again, so they are no reason for a second export.
+		if lacking := saved.Lacks(x); lacking > 0 && (!x.Internal || len(r.Exports) == 0) {
+			holders = verdict.Union(holders, x.Holders...)
+			records += min(lacking, x.Records)
 		}
 	}
-	// Damage can hide a crash. An export from before its repair lacks the records that the extension will truncate.
-	if len(holders) > 0 && r.Planned == nil && r.needsExtension() && slices.ContainsFunc(r.Applied, func(p Planned) bool { return p.Plan.Saved == r.Saved }) {
-		r.Saved = ""
+	for _, t := range OpenTransactions(r.Applied) {
+		first := incident.RecordRange{Partition: fmt.Sprint(t.Topic, "-", t.Partition), From: t.First, To: t.First + 1}
+		lacking := true
+		for first.TopicID = range saved[first.Partition] {
+			lacking = lacking && saved.Lacks(&first) > 0
+		}
+		if lacking && r.check() == nil && hasCommitted([]repair.CrashTxn{t}) {
+			holders = verdict.Union(holders, r.restart.Stopped...)
+			records += t.Records
+		}
 	}
-	if r.SavedInPart && len(holders) > 0 {
-		r.add(steps.Manual, "keep copies", holders, "The export lacks some lost records, which a start deletes. Keep copies of the log directories of %s.", narrate.Brokers(holders))
+	return holders, records
+}
+
+// hasUnsaved reports whether lost records still have to be exported.
+func (r *runbook) hasUnsaved() bool {
+	holders, _ := r.unsaved()
+	return len(holders) > 0
+}
+
+// save adds a step that exports the records that a start would delete and no repair would restore.
+func (r *runbook) save() (ends bool) {
+	holders, records := r.unsaved()
+	if r.SavedInPart && len(r.restart.Unsaved) > 0 && r.Folder == nil {
+		r.add(steps.Manual, "keep copies", r.restart.Unsaved, "The export lacks some lost records, which a start deletes. Keep copies of the log directories of %s.", narrate.Brokers(r.restart.Unsaved))
 	}
 	if len(r.Uncollected) > 0 && r.collectRecords(nil) {
-		return r.runAgain()
+		return true
 	}
-	if r.export = r.Saved; r.Saved != "" || len(holders) == 0 || r.electsBest() { // electBest has its own export, since its leaders lack different records
+	if len(holders) == 0 || r.electsBest() { // electBest has its own export, since its leaders lack different records
 		return false
 	}
 	if r.Case.Extension.LacksTails() { // the ends of the logs are needed to know what remains to be saved after the extension
 		return false
 	}
 	if r.collectRecords(holders) {
-		return r.runAgain()
+		return true
 	}
-	r.export = r.Out(lostFile)
-	s := r.add(steps.Save, "save the lost records", holders, "Save the lost records from %s.", narrate.Brokers(holders))
-	s.Command, s.Continues = r.Again("export", "--lost", "--out", r.export), true
+	r.newExport = r.Out(lostFile)
+	lacks := ""
+	if len(r.Exports) > 0 && records > 0 {
+		lacks = words.Count(records, "lost record is", "lost records are") + " not in " + words.Few(exportFiles(r.Exports), examples) + ". "
+	}
+	s := r.add(steps.Save, "save the lost records", holders, "%sSave the lost records from %s.", lacks, narrate.Brokers(holders))
+	s.Command = r.Again("export", "--lost", "--out", r.newExport)
+	s.Continues = true
 	return false
 }
 
-// collectRecords adds a step that collects the records which the bundles of the holders lack, and reports whether any
-// do.
-func (r *runbook) collectRecords(holders []incident.BrokerRef) bool {
+func exportFiles(list []verdict.Export) (files []string) {
+	for _, x := range list {
+		files = append(files, x.File)
+	}
+	return files
+}
+
+// collectRecords ends the list with a step that collects the records which the bundles of the holders lack, if any do.
+func (r *runbook) collectRecords(holders []incident.BrokerRef) (ends bool) {
 	lacking := slices.DeleteFunc(slices.Clone(holders), func(b incident.BrokerRef) bool { return !slices.Contains(r.WithoutRecords, b.Name) })
+	if r.Folder != nil {
+		lacking = nil // the folder has one copy of each record, and the export says if it needs more
+	}
 	for _, name := range r.Uncollected {
 		lacking = verdict.Union(lacking, verdict.BrokerNamed(name)...)
 	}
-	if len(lacking) > 0 {
-		r.addCollection(lacking, len(r.Uncollected) > 0)
-	}
-	return len(lacking) > 0
+	return len(lacking) > 0 && r.addCollection(lacking, len(r.Uncollected) > 0)
 }
 
-// addCollection adds the step that collects bundles with records. mayRepeat is set if the bundles may have some already.
-func (r *runbook) addCollection(brokers []incident.BrokerRef, mayRepeat bool) {
-	s := r.add(steps.AddInput, "collect the lost records", brokers, "On %s, collect the lost records, which the bundles lack. LOGDIR... are all log directories of the broker, and NEW is a new name for its bundle. Remove its old bundle from the folder, and put the new one there.%s",
-		narrate.Brokers(brokers), words.If(mayRepeat, " If you have done that already, add a larger --tail.", ""))
-	s.Command, s.OnBroker = "kafsck collect LOGDIR... "+words.If(r.QuickBundles, "--quick ", "")+"--with-records --out NEW.kafsck", true
+// addCollection ends the list with the step that collects bundles with records. mayRepeat is set if the bundles may have
+// some already.
+func (r *runbook) addCollection(brokers []incident.BrokerRef, mayRepeat bool) (ends bool) {
+	place := "Remove its old bundle from the folder, and put the new one there."
+	if r.Folder != nil {
+		place = "Put it into a new folder, " + r.Folder.NextEvidence + ", together with the bundles of all other nodes."
+	}
+	s := r.add(steps.AddInput, "collect the lost records", brokers, "On %s, collect the lost records, which the bundles lack. LOGDIR... are all log directories of the broker, and NEW is a new name for its bundle. %s%s",
+		narrate.Brokers(brokers), place, words.If(mayRepeat, " If you have done that already, add a larger --tail.", ""))
+	s.Command = "kafsck collect LOGDIR... " + words.If(r.QuickBundles, "--quick ", "") + "--with-records --out NEW.kafsck"
+	s.OnBroker = true
+	return r.runAgain()
 }
 
-// exports returns the files to restore, newest first. A new export replaces an older one, unless a plan has truncated
-// records in between.
-func (r *runbook) exports() (files []string) {
-	if r.export != "" {
-		files = []string{r.export}
-	}
-	for _, p := range slices.Backward(r.Applied) {
-		if p.NeedsItsExport() && !slices.Contains(files, p.Plan.Saved) {
-			files = append(files, p.Plan.Saved)
+// exports returns the exports that have to be restored, newest first. It leaves out one whose records newer ones have.
+func (r *runbook) exports() (list []verdict.Export) {
+	newer := verdict.Saved{}
+	for _, x := range slices.Backward(r.progress().Exports) {
+		if x.Records == nil || x.Restored || !newer.Has(x.Records) {
+			list = append(list, x)
 		}
+		newer.Merge(x.Records)
 	}
-	return files
+	return list
+}
+
+// restores reports whether a later step sends lost records to the cluster.
+func (r *runbook) restores() bool {
+	return slices.ContainsFunc(r.exports(), func(x verdict.Export) bool { return !x.Restored && !x.Removed })
 }
 
 // NeedsItsExport reports whether the plan truncates records that only the export made before it has.
@@ -89,9 +137,13 @@ func (p Planned) NeedsItsExport() bool {
 
 // restore adds the steps that produce the saved records again.
 func (r *runbook) restore() {
-	for _, file := range r.exports() {
-		r.list = append(r.list, restoreSteps(file)...)
-		r.resetAfterRestore(file)
+	for i, x := range r.exports() {
+		if !x.Restored {
+			r.list = slices.Concat(r.list, x.Create, restoreSteps(x.File))
+		}
+		if !x.Removed && !x.Reset {
+			r.resetAfterRestore(x, i == 0)
+		}
 	}
 }
 

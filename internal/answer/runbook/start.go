@@ -54,11 +54,11 @@ func (r *runbook) checkStart() (ends bool) {
 	}
 	if len(r.toStart)+len(x.Dead) == 0 && !r.electsBest() {
 		// Without a start, missing evidence only matters to the restore, which needs the leaders to be certain.
-		needsLeaders := r.export != "" || r.Wait.Forbids() || len(r.decisiveDisks()) > 0
+		needsLeaders := r.restores() || r.Wait.Forbids() || len(r.decisiveDisks()) > 0
 		if r.waitsForEvidence() && needsLeaders {
 			return true
 		}
-		return r.export == "" && r.addLateEvidence()
+		return !r.restores() && r.addLateEvidence()
 	}
 	if r.forbidsStart() {
 		return true
@@ -96,9 +96,10 @@ func (r *runbook) forbidsStart() bool {
 			first.Broker, first.Partition, words.If(len(x.NoDirectory) > 1, ", and "+words.Count(len(x.NoDirectory)-1, "other replica lacks its", "other replicas lack their")+" own", ""))
 		r.runAgain()
 	case !ordered && r.list.Has(steps.Repair): // these inputs do not show the logs that would be elected
-		r.list = append(r.list, verdictOnNewInputs("", r.stateFlags()...)...)
+		r.list = append(r.list, verdictOnNewInputs("", r.progress().Continuation(), false)...)
 	case !ordered:
-		s := ToElections(&r.Commands, progressFlags(r.export, PlanFiles(r.plans()))...)
+		s := ToElections(&r.Commands)
+		s.Command = r.goOn("predict", "leader", "--out", r.Out(electionsDir))
 		s.Text = "In every order of starts, Kafka may elect a replica that lacks records. " + s.Text
 		if r.Elections != nil && !r.Elections.Needed() { // the prediction has no advice either
 			s = steps.Step{Kind: steps.Manual, Title: s.Title, Text: "Kafka may elect a replica that lacks records, and these inputs do not show how to prevent that. Name the leaders with --leader PARTITION=ID, and run kafsck again."}

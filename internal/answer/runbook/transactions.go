@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"kafsck/internal/admin/kafkacmd"
+	"kafsck/internal/answer/closing"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
@@ -51,12 +52,17 @@ func hasCommitted(open []repair.CrashTxn) bool {
 // sends their records again after the abort.
 func (r *runbook) endTransactions() {
 	open := OpenTransactions(r.plans())
+	if x := r.check(); x != nil {
+		open = slices.DeleteFunc(open, func(t repair.CrashTxn) bool {
+			return !slices.Contains(x.Open, closing.OpenTransaction{Topic: t.Topic, Partition: t.Partition, First: t.First})
+		})
+	}
 	for _, h := range r.restart.Hanging {
 		if !h.Committed {
 			open = append(open, repair.CrashTxn{Topic: h.Topic, Partition: h.Partition, First: h.First, Records: h.Records, EndedBy: repair.ByOperator})
 		}
 	}
-	if open = firstOfEach(open); r.export != "" {
+	if open = firstOfEach(open); r.restores() {
 		open = slices.DeleteFunc(open, repair.CrashTxn.Committed)
 	}
 	if len(open) > maxBrokerSteps && len(r.plans()) == 0 {

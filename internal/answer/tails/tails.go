@@ -198,7 +198,7 @@ func Running(p *incident.Partition) []*incident.Copy {
 	crash := p.PendingCrash()
 	return slices.DeleteFunc(p.ReadableLive(), func(c *incident.Copy) bool {
 		registered := crash != nil && crash.Recorded && c.Broker.Known && unfenced(p.Cluster, c.Broker.ID)
-		return !registered && !c.Log.Partition.LogDir.InUse()
+		return c.ConfirmedDown() || !registered && !c.Log.Partition.LogDir.InUse()
 	})
 }
 

@@ -25,6 +25,8 @@ type Case struct {
 	Restart                  Restart
 	Seen                     Seen
 	Outlook                  Outlook
+	// Closing is nil unless the inputs are an incident's folder, or were compared with earlier ones.
+	Closing *Closing
 	// Written is when the records of Gone were written, as far as that is known.
 	Written incident.Period
 	// PassedOver has the unclean elections whose new leader is not among the inputs.
@@ -122,7 +124,7 @@ func (c *Case) Add(p *incident.Partition) Partition {
 	c.Crashes.Add(p.Cluster, p.Topic, p.Crashes)
 	facts, advice := FactsOf(p), Advise(p)
 	c.Advice.Add(advice)
-	c.Extension.add(facts)
+	c.Extension.add(p, facts)
 	c.Written = c.Written.With(facts.Written)
 	c.Restart.add(p, facts, &advice)
 	c.Seen.add(p)
@@ -187,6 +189,7 @@ func (c *Case) Snapshot() Case {
 	s := *c
 	s.events, s.PassedOver, s.topics = Events{}, Events{}, nil
 	s.Remains.topics = maps.Clone(c.Remains.topics)
+	s.Restart.Leads = maps.Clone(c.Restart.Leads)
 	return s
 }
 
@@ -194,9 +197,9 @@ func (c *Case) Snapshot() Case {
 func (c *Case) Status() Status {
 	unjudged := c.History != nil && c.History.UncleanElections > 0 // only the logs show what they lost
 	if c.Unread > 0 || c.Empty || unjudged {
-		return c.status | Incomplete
+		return c.Closing.addTo(c.status | Incomplete)
 	}
-	return c.status
+	return c.Closing.addTo(c.status)
 }
 
 // Class returns the worst class that applies.

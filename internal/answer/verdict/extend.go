@@ -16,6 +16,8 @@ type Extension struct {
 	// Running are the running brokers that prevent the extension. A plan never changes a partition while one of its
 	// brokers is running.
 	Running []incident.BrokerRef
+	// Blocked totals the records that are at risk in the partitions of those brokers.
+	Blocked Totals
 	// Folder is the name of the folder with the bundles, or "" if there are no bundles.
 	Folder string
 	// Brokers lists the brokers whose bundle has a replica of a crashed partition.
@@ -30,7 +32,10 @@ func (x *Extension) LacksTails() bool {
 	return x.Needed && slices.ContainsFunc(x.Brokers, func(b BundledBroker) bool { return b.LacksTails })
 }
 
-func (x *Extension) add(f *incident.Facts) {
+func (x *Extension) add(p *incident.Partition, f *incident.Facts) {
+	if f.Extend && len(f.Running) > 0 {
+		x.Blocked.Add(Total(p.Topic, p.Losses))
+	}
 	if f.Extend {
 		x.Needed, x.Possible, x.Running = true, x.Possible || f.Extensible, Union(x.Running, f.Running...)
 	}

@@ -22,7 +22,11 @@ func FactsOf(p *incident.Partition) *incident.Facts {
 		return p.Facts
 	}
 	f := new(incident.Facts)
-	if p.Ruling.Removed || p.Metadata.Foreign || p.Cluster == nil {
+	if p.Cluster == nil {
+		return f
+	}
+	findUnkept(p, f)
+	if p.Ruling.Removed || p.Metadata.Foreign {
 		return f
 	}
 	f.HasRecords = hasRecords(p)
@@ -45,7 +49,8 @@ func findExtension(p *incident.Partition, f *incident.Facts) {
 	}
 	x := tails.Of(p)
 	if x == nil {
-		f.Extend = crash.Shortest != nil
+		// The extension would need an outage, which is not worth it for records that were never committed.
+		f.Extend = crash.Shortest != nil && !p.Cluster.NoOutage && hasCounted(p)
 		for _, c := range tails.Running(p) {
 			f.Running = Union(f.Running, c.Broker)
 		}
@@ -70,6 +75,11 @@ func findExtension(p *incident.Partition, f *incident.Facts) {
 			len(requests) > 0 && slices.ContainsFunc(p.Undetermined, func(u incident.Undetermined) bool { return u.Broker == c.Broker && u.Detail != "" })
 		f.Bundles, f.BundleFolder = append(f.Bundles, b), filepath.Base(filepath.Dir(in.Path))
 	}
+}
+
+// hasCounted reports whether a partition lacks records that may have been committed, under any possible leader.
+func hasCounted(p *incident.Partition) bool {
+	return slices.ContainsFunc(p.Losses, func(l incident.Loss) bool { return l.Counts() }) || slices.ContainsFunc(p.Candidates, Loses)
 }
 
 // findStopped finds the replicas that are down, and the followers that stay diverged after a start. The metadata may be

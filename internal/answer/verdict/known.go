@@ -39,7 +39,7 @@ func (k *Known) Add(p *incident.Partition) {
 				k.Receipts = append(slices.Clip(k.Receipts), x.File)
 			}
 		case incident.KnownListed:
-			if x.Loss.Counts() && p.AwaitsStart(&x.Loss) {
+			if isListedAtRisk(p, x) {
 				atRisk = append(atRisk, x.Loss)
 			} else {
 				lost = append(lost, x.Loss)
@@ -65,6 +65,11 @@ func (k *Known) Add(p *incident.Partition) {
 	if crashed || len(p.Known.Undetermined) > 0 || p.Known.Unsettled && leaderStatus(p) != 0 {
 		k.Undetermined++
 	}
+}
+
+// isListedAtRisk reports whether a file lists records that are not gone yet. A start would still destroy them.
+func isListedAtRisk(p *incident.Partition, k *incident.KnownLoss) bool {
+	return k.State == incident.KnownListed && k.Loss.Counts() && p.AwaitsStart(&k.Loss)
 }
 
 // Any reports whether the files of --known changed the verdict.

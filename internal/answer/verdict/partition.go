@@ -29,6 +29,9 @@ func (q Question) Of(p *incident.Partition) Partition {
 			raise(c, Problem)
 		}
 	}
+	if slices.ContainsFunc(p.Known.Losses, func(k incident.KnownLoss) bool { return isListedAtRisk(p, &k) }) {
+		v.Status |= Problem
+	}
 	switch {
 	case p.Known.Unsettled && !slices.ContainsFunc(p.Candidates, Loses):
 	case p.Known.Unsettled:

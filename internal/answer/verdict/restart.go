@@ -17,6 +17,10 @@ type Restart struct {
 	Dead    []int32
 	// Unsaved are the brokers that hold lost records which no repair restores. Those records have to be exported.
 	Unsaved []incident.BrokerRef
+	// ToSave are those records. Unkept are the records that some replica lacks, whatever is lost.
+	ToSave, Unkept []incident.RecordRange
+	// Leads counts the partitions that each broker leads.
+	Leads map[int32]int
 	// Damaged are the brokers whose files a repair plan changes, apart from extensions. Forked are those of them that
 	// have other records than their leader.
 	Damaged, Forked []incident.BrokerRef
@@ -84,6 +88,13 @@ func (r *Restart) add(p *incident.Partition, f *incident.Facts, advice *Advice) 
 	r.Unverified, r.Stale = r.Unverified || f.Missing, r.Stale || p.Stale && len(p.Live()) > 0
 	r.Unchecked = sortedIDs(r.Unchecked, f.Unchecked...)
 	r.Guessed = r.Guessed || p.Ruling.Guess && len(Parts(p)) > 0
+	r.Unkept = append(r.Unkept, f.Unkept...)
+	if p.Ruling.Leader != nil {
+		if r.Leads == nil {
+			r.Leads = map[int32]int{}
+		}
+		r.Leads[p.Ruling.Leader.ID]++
+	}
 	if f.NeedsElection {
 		r.Elections = append(r.Elections, incident.ElectedPartition{Name: p.Name, Topic: p.Topic, Number: p.Number})
 	}
@@ -108,7 +119,9 @@ func (r *Restart) add(p *incident.Partition, f *incident.Facts, advice *Advice) 
 	}
 	for _, h := range p.Hanging {
 		if r.Hanging = append(slices.Clip(r.Hanging), Hanging{h, p.Topic, p.Number}); h.Committed {
-			r.Unsaved = Union(r.Unsaved, h.Holder)
+			first := rangeOf(p, h.First, h.First+1)
+			first.Records = h.Records
+			r.addUnsaved(p, first, h.Holder)
 		}
 	}
 	r.addFindings(slices.DeleteFunc(slices.Clone(p.Findings), func(x finding.Finding) bool {
@@ -136,8 +149,24 @@ func (r *Restart) addLoss(p *incident.Partition, f *incident.Facts, l *incident.
 	case LossClass(p, l) == Repairable:
 		r.Plan.Planned, r.Damaged = true, Union(r.Damaged, p.LossBaseline().Broker)
 	default:
-		r.Unsaved = Union(r.Unsaved, slices.DeleteFunc(slices.Clone(l.HeldBy), incident.BrokerRef.IsRemoteTier)...)
+		for piece := range incident.Pieces([]incident.Loss{*l}) {
+			if piece.From != nil && piece.To != nil {
+				x := rangeOf(p, *piece.From, *piece.To, piece.Epochs...)
+				x.Records = CountOf(p.Topic, piece).Records
+				r.addUnsaved(p, x, slices.DeleteFunc(slices.Clone(piece.HeldBy), incident.BrokerRef.IsRemoteTier)...)
+			}
+		}
 	}
+}
+
+func (r *Restart) addUnsaved(p *incident.Partition, x incident.RecordRange, holders ...incident.BrokerRef) {
+	if len(holders) == 0 {
+		return
+	}
+	x.Holders = holders
+	x.Internal = IsInternal(p.Topic)
+	r.ToSave = append(r.ToSave, x)
+	r.Unsaved = Union(r.Unsaved, holders...)
 }
 
 // endsAfterLiveLogs reports whether only a -delete directory has the end of a loss. An extension stops at the longest

@@ -20,6 +20,7 @@ const (
 	KeepStopped     Kind = "keep-stopped" // the brokers must not start before a start step
 	AddInput        Kind = "add-input"    // give kafsck more evidence, and run it again
 	Setting         Kind = "setting"      // change the cluster's configuration
+	Keep            Kind = "keep"         // put the evidence, and the records that some replica lacks, into the incident's folder
 	Save            Kind = "save"         // export records that a later step deletes
 	CreateTopic     Kind = "create-topic"
 	Stop            Kind = "stop"

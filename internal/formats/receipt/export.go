@@ -54,4 +54,6 @@ type CommittedTransaction struct {
 // Confirmation holds the flags and paths that follow "kafsck --known RECEIPT".
 type Confirmation struct {
 	Arguments []string `json:"arguments"`
+	// Paths is how many of the last arguments are paths. It is 0 in the exports of earlier releases.
+	Paths int `json:"paths,omitempty"`
 }

@@ -65,6 +65,8 @@ type Plan struct {
 	Saved string `json:"saved,omitempty"`
 	// Files are the files of the plans that were applied before this one, and then the file of this one.
 	Files []string `json:"planFiles,omitempty"`
+	// Continuation says how a verdict on the result goes on with the incident. Plans of earlier releases lack it.
+	Continuation *Continuation `json:"continuation,omitempty"`
 	// Cost is an estimate for a repair in place, with all actions confirmed.
 	Cost *Cost `json:"cost,omitempty"`
 	// Patch is set if this is the part of a plan that travels to one broker.
@@ -311,3 +313,16 @@ type Promise struct {
 // MovesForeignFolders reports whether the action moves non-Kafka folders out of a log directory. Such a folder may have
 // no input, because it is empty or because a bundle does not list its contents.
 func (a *Action) MovesForeignFolders() bool { return a.Kind == MoveAside && a.Dir == "" }
+
+// Continuation is the progress of an incident once a plan has been applied.
+type Continuation struct {
+	// Incident is the incident's folder as it was typed, and Evidence is the folder in it for the next copies.
+	Incident string `json:"incident,omitempty"`
+	Evidence string `json:"evidence,omitempty"`
+	// Flags describe the progress to a verdict on other paths.
+	Flags []string `json:"flags,omitempty"`
+	// Needless is set if the plan only truncates what the followers truncate by themselves.
+	Needless bool `json:"needless,omitempty"`
+	// Diverged is set if some follower still has other records than its leader afterwards.
+	Diverged bool `json:"diverged,omitempty"`
+}

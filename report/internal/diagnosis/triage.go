@@ -29,7 +29,7 @@ func (t *Triage) Print(w io.Writer, bits int) error {
 // headlines returns the headlines of the verdict. Warnings that do not affect the exit code follow an OK.
 func (t *Triage) headlines(bits int) []narrate.Headline {
 	list := narrate.Headlines(&t.verdict)
-	if t.verdict.Class() == verdict.Warning && bits == 0 && (!list[len(list)-1].Deleted || t.verdict.NotCompared()) {
+	if t.verdict.Class() == verdict.Warning && bits == 0 && !list[0].Closing && (!list[len(list)-1].Deleted || t.verdict.NotCompared()) {
 		return slices.Insert(list, 0, narrate.HeadlineOf(&t.verdict, verdict.OK))
 	}
 	return list
@@ -44,12 +44,20 @@ func (t *Triage) sheet(room, bits int) *sheet {
 	if word, brokers := runbook.Warning(s.steps); word != "" {
 		story, events := narrate.WhatHappened(v)
 		s.top, told = steps.Wrap(word+" ", brokers+"."+words.Prefixed(" ", story)), events
-	} else if !s.steps.Has(steps.Elect) {
-		s.top = page.ElectionWarning(t.Scope)
+	}
+	onlyKeepsFirst := s.steps.Has(steps.Start) && !s.steps.Has(steps.Save, steps.Repair)
+	if (s.top == nil || onlyKeepsFirst) && !s.steps.Has(steps.Elect) {
+		s.top = append(page.ElectionWarning(t.Scope), s.top...)
 	}
 	back := narrate.WayBack{Remains: &v.Remains, All: page.ShowsAll(t.Paths)}
 	for _, h := range t.headlines(bits) {
 		switch k, items := h.Class, t.itemsOf(h.Class); {
+		case h.Closing:
+			var rows [][]string
+			for _, l := range narrate.ClosingLines(v.Closing) {
+				rows = append(rows, labelRow(l.Label, l.Text))
+			}
+			s.sections = append(s.sections, section{word: h.Word, headline: h.Text, summary: rows})
 		case h.Deleted:
 			rows := [][]string{labelRow(plain, back.Lifetime())}
 			if len(back.Deleted()) > 1 && page.ShowsDetail(t.Paths) {
@@ -66,7 +74,7 @@ func (t *Triage) sheet(room, bits int) *sheet {
 			s.sections = append(s.sections, section{word: h.Word, headline: h.Text, summary: t.summary(k, items, told, s.top != nil), items: items})
 		}
 	}
-	if v.Class() == verdict.Warning && bits != 0 {
+	if v.Class() == verdict.Warning && bits != 0 && v.Closing == nil {
 		s.bottom = slices.Concat(headline(words.If(v.NotCompared(), v.Word(verdict.OK), ""), "Apart from that: "+v.Headline(verdict.OK)), t.conditionLines(), s.bottom)
 	}
 	if text := back.StraySentence(); text != "" {
@@ -84,6 +92,7 @@ func (t *Triage) finish() {
 	v := &t.verdict
 	v.Empty = v.Empty || t.Scope.Partitions == 0 && t.Scope.MetadataLogs == 0 && t.Scope.History == nil && len(t.items) == 0
 	v.History, v.Quick = t.Scope.History, t.Scope.Quick
+	v.Closing = t.Scope.Closing
 	slices.SortStableFunc(t.items, func(a, b item) int {
 		return cmp.Or(cmp.Compare(b.class, a.class), verdict.Compare(b.totals, a.totals))
 	})

@@ -131,6 +131,8 @@ type Export struct {
 	List        []*ExportedPartition
 	Out         string // the output path as typed; "" means standard output
 	Lost        bool
+	// Folder is the folder of the incident, or "".
+	Folder string
 	// OtherGrades are losses that were not asked for (--grade).
 	OtherGrades OtherGrades
 	// Redacted is set if keys, values and header values are omitted.

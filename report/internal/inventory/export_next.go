@@ -15,7 +15,7 @@ import (
 // A partition without a leader has lost nothing yet, so leaving it out does not count.
 func (e *Export) SavedAll() bool {
 	t := &e.totals
-	return e.Lost && !e.Redacted && !e.Partial && e.Unread == 0 && t.found.TornCopies == 0 && len(t.leftOut) == t.leaderless &&
+	return e.Lost && !e.Redacted && !e.Partial && !e.Selected && e.Unread == 0 && t.found.TornCopies == 0 && len(t.leftOut) == t.leaderless &&
 		t.written.Lost().All() > 0 && !slices.ContainsFunc(e.List, func(p *ExportedPartition) bool { return p.SkippedN > 0 })
 }
 
@@ -56,10 +56,7 @@ func (e *Export) Steps() steps.List {
 	}
 	state := page.State(e.Paths, &e.Scope, "export")
 	state.Uncollected = e.Uncollected
-	// A CSV, redacted or partial export does not make it safe to start a broker.
-	if records && e.Out != "" && !e.Redacted && !e.CSV && !e.Partial {
-		state.Saved, state.SavedInPart = e.Out, slices.ContainsFunc(e.List, func(p *ExportedPartition) bool { return p.SkippedN > 0 })
-	}
+	state.SavedInPart = e.Out != "" && slices.ContainsFunc(e.List, func(p *ExportedPartition) bool { return p.SkippedN > 0 })
 	return runbook.Steps(state)
 }
 

@@ -103,6 +103,13 @@ func createCommands(topics []removedTopic) (commands []string) {
 	return commands
 }
 
+// CreateSteps returns the steps that create the exported topics again.
+func (e *Export) CreateSteps() steps.List {
+	return runbook.CreateSteps(createCommands(slices.DeleteFunc(slices.Clone(e.removed), func(t removedTopic) bool {
+		return verdict.IsInternal(t.name) || t.why == incident.RemovedByRetention || t.nameTaken
+	})))
+}
+
 // removedSteps ends the summary of an export of records that Kafka had removed.
 func (e *Export) removedSteps() steps.List {
 	if len(e.removed) == 0 || e.served && !e.Selected {
@@ -147,5 +154,5 @@ func (e *Export) removedSteps() steps.List {
 	say(taken, "The name ", " belongs to a new topic, where these records will follow its own. To keep them apart, create another topic and add --to-topic NAME.")
 	say(moved, "If the cluster still has ", " with the same topic id, these replicas were only moved, and nothing needs to be restored.")
 	say(guessed, "For ", ", the numbers of partitions and replicas are those among these inputs; raise them if the topic had more.")
-	return runbook.AfterExport(e.Out, notes, createCommands(create))
+	return runbook.AfterExport(e.Out, e.Folder, notes, createCommands(create))
 }

@@ -5,6 +5,7 @@ import (
 
 	"kafsck/incident"
 	"kafsck/internal/answer/runbook"
+	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/repair"
@@ -45,6 +46,19 @@ type Paths struct {
 	Saved string
 	// Applied are the plans that --applied names.
 	Applied []runbook.Planned `json:"-"`
+	// Progress is how far the operator has come. Stopped, Down, Freed and Applied replace its fields of those names.
+	Progress runbook.Progress `json:"-"`
+	// Inputs are the PATHs for a follow-up command. Before are those of each evidence that the closing check has read.
+	Inputs []string
+	Before [][]string
+	// NewFolder is the name for the incident's folder, or "" if there cannot be one. FolderExists is set if it is open already.
+	NewFolder    string
+	FolderExists bool
+	// Accepts reports whether --accept-loss names a topic.
+	Accepts func(topic string) bool `json:"-"`
+	// Bundles are the brokers that were given as bundles, and Unsure those that may or may not have been running.
+	Bundles []verdict.BundledBroker
+	Unsure  []incident.BrokerRef
 	// WithoutRecords names the brokers whose bundles hold no records.
 	WithoutRecords []string
 	// LacksPartitions is set if some partition that had records is on none of the disks among the inputs.

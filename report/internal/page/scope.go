@@ -67,6 +67,9 @@ type Scope struct {
 	// History is set if the inputs hold cluster metadata, but no partition.
 	History *verdict.History
 
+	// Closing is nil unless the inputs are an incident's folder, or were compared with earlier ones.
+	Closing *verdict.Closing `json:"-"`
+
 	all verdict.Case // the state that the runbook is derived from
 }
 
@@ -161,7 +164,7 @@ func ScopeLine(s *Scope, prose string) string {
 	if hot := verdict.HotCopy(s.HotCopies); hot != "" {
 		lines = append(Wrap("", visible.Escape(hot)), lines...)
 	}
-	return strings.Join(append(KnownLines(&s.Known), lines...), "\n")
+	return strings.Join(append(s.knownLines(), lines...), "\n")
 }
 
 // BriefScope is CheckedLine for an answer that must fit a screen. It leaves out the evidence for a hot copy, and
@@ -173,7 +176,8 @@ func BriefScope(s *Scope) []string {
 		hot, proved = verdict.Union(hot, h.Broker), proved && h.Proved
 	}
 	running := words.If(proved, words.Plural(len(hot), " was", " were"), " may have been") + " running"
-	lines, checked := KnownLines(&s.Known), *s
+	lines := s.knownLines()
+	checked := *s
 	if s.Quick.SkippedBytes == 0 {
 		checked.BytesVerified = s.Bytes // the findings report the bytes that are in no batch
 	}
@@ -186,6 +190,14 @@ func BriefScope(s *Scope) []string {
 		}
 	}
 	return lines
+}
+
+// knownLines leaves the known losses to the closing check, if there is one, so that each number stands once.
+func (s *Scope) knownLines() []string {
+	if s.Closing != nil && s.Closing.Check != nil {
+		return nil
+	}
+	return KnownLines(&s.Known)
 }
 
 // ScopeProse counts what was checked and cites the manifest.

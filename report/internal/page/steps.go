@@ -18,8 +18,13 @@ func Commands(p *Paths) runbook.Commands {
 	if p == nil {
 		p = new(Paths)
 	}
-	c := runbook.Commands{Again: p.Again, Out: p.Unused, Unfiltered: p.Unfiltered, Stopped: p.Stopped, ServerLogs: p.ServerLogs, ReleaseNamed: p.ReleaseNamed, WithoutRecords: p.WithoutRecords, QuickBundles: p.QuickBundles,
-		Down: p.Down, Freed: p.Freed, LacksPartitions: p.LacksPartitions, Locked: p.Locked, Unfinished: p.Unfinished}
+	c := runbook.Commands{Again: p.Again, Out: p.Unused, Unfiltered: p.Unfiltered, ServerLogs: p.ServerLogs, ReleaseNamed: p.ReleaseNamed, WithoutRecords: p.WithoutRecords, QuickBundles: p.QuickBundles,
+		LacksPartitions: p.LacksPartitions, Locked: p.Locked, Unfinished: p.Unfinished,
+		Progress: p.Progress, Paths: p.Inputs, Before: p.Before, NewFolder: p.NewFolder, FolderExists: p.FolderExists, Accepts: p.Accepts, Bundles: p.Bundles, Unsure: p.Unsure}
+	c.Stopped = p.Stopped
+	c.Down = p.Down
+	c.Freed = p.Freed
+	c.Applied = p.Applied
 	if c.Again == nil {
 		c.Again = runbook.OnPaths("PATH...")
 	}
@@ -34,11 +39,8 @@ func State(p *Paths, s *Scope, verb string) runbook.State {
 	c := s.all
 	c.AddFindings(s.NodeFindings)
 	c.Unread, c.History, c.Empty = s.Errors, s.History, s.Partitions+s.MetadataLogs+len(s.NodeFindings) == 0
-	state := runbook.State{Case: &c, Commands: Commands(p), Wait: s.Wait(), HotCopies: s.HotCopies, HasController: s.Controllers > 0, Verb: verb, Metadata: s.Metadata}
-	if p != nil {
-		state.Saved, state.Applied = p.Saved, p.Applied
-	}
-	return state
+	c.Closing = s.Closing
+	return runbook.State{Case: &c, Commands: Commands(p), Wait: s.Wait(), HotCopies: s.HotCopies, HasController: s.Controllers > 0, Verb: verb, Metadata: s.Metadata}
 }
 
 // Steps returns what remains to be done after a verb that only reads the inputs.

@@ -269,6 +269,10 @@ func planRoot(p *repair.Plan, i *int) string {
 func (t *RepairPlan) Steps() steps.List {
 	state := page.State(t.Paths, t.Scope, "repair plan")
 	state.Planned = &runbook.Planned{Plan: t.Plan, File: t.Out, Flags: t.flags(), Needless: t.needless(), Forks: planverdict.OpenForks(t.Forks.list, t.Plan)}
+	if c := t.Plan.Continuation; c != nil {
+		c.Needless = state.Planned.Needless
+		c.Diverged = len(state.Planned.Forks) > 0
+	}
 	if t.Plan.Inseparable() != nil {
 		return runbook.AfterReinstatePlan(state.Planned, &state.Commands, runbook.Replan(t.Replan))
 	}

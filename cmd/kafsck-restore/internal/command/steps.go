@@ -1,6 +1,7 @@
 package command
 
 import (
+	"path/filepath"
 	"slices"
 	"strconv"
 
@@ -95,8 +96,19 @@ func (s *session) afterRestore(waits bool) steps.List {
 // closing is the step that leads back to kafsck.
 func (s *session) closing() steps.Step {
 	closing := steps.Step{Kind: steps.Close, Title: "close the incident", Text: "Confirm that nothing is left to do."}
-	if s.wholeIncident {
-		closing.Command = visible.Command("kafsck", notFlag(s.export))
+	for _, path := range slices.Concat([]string{s.export, filepath.Dir(filepath.Clean(s.export))}, s.lost.Inputs) {
+		if isIncident(path) {
+			closing.Command = visible.Command("kafsck", notFlag(path))
+			return closing
+		}
+	}
+	if len(s.lost.Inputs) > 0 {
+		command := []string{"kafsck", "--known", notFlag(s.receiptFile)}
+		for _, path := range s.lost.Inputs {
+			command = append(command, "--before", path)
+		}
+		closing.Text = "Put new copies or bundles of all nodes into a folder, NEW-COPIES, and check that no record is missing."
+		closing.Command = visible.Command(append(command, "NEW-COPIES")...)
 		return closing
 	}
 	closing.Command = visible.Command(slices.Concat([]string{"kafsck", "--known", notFlag(s.receiptFile)}, s.lost.ConfirmWith)...)

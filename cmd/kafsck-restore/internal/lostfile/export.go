@@ -30,7 +30,9 @@ type Export struct {
 	// ClusterID is "" in exports of earlier releases, and ConfirmWith is then nil.
 	ClusterID   string
 	ConfirmWith []string
-	Pipelines   []*groupreset.Pipeline
+	// Inputs are the paths at the end of ConfirmWith, if the export says which they are.
+	Inputs    []string
+	Pipelines []*groupreset.Pipeline
 
 	byName map[partitionName]*Partition
 	summed int64 // the records that the summary lines count

@@ -111,6 +111,7 @@ func (e *Export) note(kind string, line []byte) error {
 		var c receipt.Confirmation
 		err := json.Unmarshal(line, &c)
 		e.ConfirmWith = c.Arguments
+		e.Inputs = c.Arguments[len(c.Arguments)-min(max(c.Paths, 0), len(c.Arguments)):]
 		return err
 	case "summary":
 		var summary struct {

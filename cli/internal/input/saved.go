@@ -1,0 +1,235 @@
+package input
+
+import (
+	"bufio"
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"kafsck/export"
+	"kafsck/internal/admin/groupreset"
+	"kafsck/internal/answer/keep"
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/steps"
+	"kafsck/internal/files/textfile"
+	"kafsck/internal/formats/receipt"
+)
+
+// CauseMissing is the cause that an export gives for the records which the closing check has missed.
+const CauseMissing = "missing-after-recovery"
+
+// maxExportLine is the longest line of an export in bytes, as for kafsck-restore.
+const maxExportLine = 1 << 30
+
+// SavedFile is an export that has been read.
+type SavedFile struct {
+	verdict.Export
+	ClusterID string
+	// RestoredMs is when its receipt was written, or 0.
+	RestoredMs int64
+
+	counts    map[[2]string]int64 // of records, by partition and topic id
+	described []exportLine
+}
+
+// exportLine combines the fields of the lines that are not records.
+type exportLine struct {
+	receipt.ExportedPartition
+	Type, Command string
+	Redacted      bool
+	From, To      int64
+}
+
+// ReadSaved reads an export to its end, and the receipt beside it if there is one.
+func ReadSaved(path string) (*SavedFile, error) {
+	x := &SavedFile{counts: map[[2]string]int64{}}
+	x.Export = verdict.Export{File: path, Records: verdict.Saved{}, Tried: verdict.Saved{}}
+	files := []string{path}
+	if entries, err := os.ReadDir(path); err == nil {
+		files = nil
+		for _, e := range entries {
+			if !strings.HasPrefix(e.Name(), ".") {
+				files = append(files, filepath.Join(path, e.Name()))
+			}
+		}
+	}
+	for _, name := range files {
+		if err := x.readFile(name); err != nil {
+			return nil, err
+		}
+	}
+	for i := range x.described {
+		x.addDescription(&x.described[i])
+	}
+	return x, x.readReceipt(filepath.Clean(path) + ".receipt")
+}
+
+func (x *SavedFile) readFile(name string) error {
+	f, err := os.Open(name)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	in := bufio.NewReader(f)
+	if magic, _ := in.Peek(4); string(magic) != "PAR1" {
+		// The files of a directory that hold no records begin with an underscore, and have no summary.
+		return x.readLines(in, !slices.Contains([]string{"_incident.jsonl", "_left-out.jsonl"}, filepath.Base(name)))
+	}
+	size, err := f.Seek(0, io.SeekEnd)
+	if err != nil {
+		return err
+	}
+	file, err := export.OpenParquet(f, size)
+	if err != nil {
+		return err
+	}
+	for r, err := range file.Records() {
+		if err != nil {
+			return err
+		}
+		x.addRecord(r)
+	}
+	if file.Incident() == "" {
+		return nil
+	}
+	return x.readLines(strings.NewReader(file.Incident()), false)
+}
+
+func (x *SavedFile) readLines(in io.Reader, needsSummary bool) error {
+	text, err := textfile.NewReader(in)
+	if err != nil {
+		return err
+	}
+	lines := bufio.NewScanner(text)
+	lines.Buffer(nil, maxExportLine)
+	var r export.Record
+	last := ""
+	for n := 1; lines.Scan(); n++ {
+		line := bytes.TrimSpace(lines.Bytes())
+		if len(line) == 0 {
+			continue
+		}
+		kind, err := r.UnmarshalLine(line)
+		if last == "" && kind != "kafsck" {
+			break
+		}
+		if err == nil && kind == "record" {
+			x.addRecord(&r)
+		} else if err == nil {
+			err = x.addLine(kind, line)
+		}
+		if err != nil {
+			return fmt.Errorf("line %d: %w", n, err)
+		}
+		last = kind
+	}
+	switch {
+	case lines.Err() != nil:
+		return lines.Err()
+	case last == "":
+		return errNoExport
+	case needsSummary && last != "summary":
+		return export.ErrNotWhole
+	}
+	return nil
+}
+
+var errNoExport = errors.New("it is not an export in JSON Lines or Parquet")
+
+func (x *SavedFile) addRecord(r *export.Record) {
+	x.Records.Of(r.Partition, r.TopicID).Add(r.LeaderEpoch, r.Offset, r.Offset+1)
+	x.counts[[2]string{r.Partition, r.TopicID}]++
+}
+
+func (x *SavedFile) addLine(kind string, text []byte) error {
+	var line exportLine
+	switch kind {
+	case "step":
+		x.Create = append(x.Create, steps.Step{Title: "create the topics"})
+		return json.Unmarshal(text, &x.Create[len(x.Create)-1])
+	case "kafsck", "summary", "not-exported", "left-out", receipt.ExportedPartitionType, receipt.RemovedPartitionType:
+		if err := json.Unmarshal(text, &line); err != nil {
+			return err
+		}
+	}
+	switch {
+	case kind == "kafsck" && line.Command != "export":
+		return errNoExport
+	case line.Redacted:
+		return export.ErrRedacted
+	case line.Partition != "":
+		x.described = append(x.described, line)
+	}
+	return nil
+}
+
+// addDescription adds the offsets that the export accounts for, although they have no record: those that compaction has
+// emptied, damaged ones, and those that no copy has.
+func (x *SavedFile) addDescription(line *exportLine) {
+	id := *cmp.Or(line.TopicID, new(""))
+	x.ClusterID = *cmp.Or(line.ClusterID, &x.ClusterID)
+	tried := x.Tried.Of(line.Partition, id)
+	switch line.Type {
+	case "not-exported":
+		tried.Add(keep.AnyEpoch, line.From, line.To)
+	case receipt.RemovedPartitionType:
+		tried.Add(keep.AnyEpoch, 0, math.MaxInt64)
+		x.Removed = true
+		x.Topics = append(x.Topics, [2]string{line.Partition[:max(strings.LastIndexByte(line.Partition, '-'), 0)], id})
+	}
+	x.HasReaders = x.HasReaders || slices.ContainsFunc(line.Groups, groupreset.Reader.AtRisk)
+	if line.Records != x.counts[[2]string{line.Partition, id}] {
+		return // someone has removed lines
+	}
+	for _, r := range line.Ranges {
+		if r.From == nil || r.To == nil {
+			continue
+		}
+		epochs := r.Epochs
+		if len(epochs) == 0 {
+			epochs = []int32{keep.AnyEpoch}
+		}
+		dense := r.Records != nil && *r.Records == *r.To-*r.From && *cmp.Or(line.CleanupPolicy, new("")) != "compact"
+		for _, epoch := range epochs {
+			if r.Saved == receipt.NoCopy || r.Saved == receipt.SavedAll && r.Cause == CauseMissing {
+				tried.Add(epoch, *r.From, *r.To)
+			} else if r.Saved == receipt.SavedAll && !dense && r.Records != nil {
+				x.Records.Of(line.Partition, id).Add(epoch, *r.From, *r.To)
+			}
+		}
+	}
+}
+
+func (x *SavedFile) readReceipt(path string) error {
+	f, err := os.Open(path)
+	if err != nil {
+		return nil // the restore has not run
+	}
+	defer f.Close()
+	r, err := receipt.Read(f)
+	if err != nil {
+		return fmt.Errorf("%s: %w", path, err)
+	}
+	x.RestoredMs = r.WrittenMs
+	x.Restored = true
+	accounted := map[[2]string]bool{}
+	for _, p := range r.Partitions {
+		accounted[[2]string{fmt.Sprint(p.Topic, "-", p.Number), p.TopicID}] = true
+		x.Reset = x.Reset || len(p.Resets) > 0
+		x.Restored = x.Restored && !slices.ContainsFunc(p.Ranges, func(r receipt.Range) bool {
+			return r.Outcomes[receipt.Missing]+r.Outcomes[receipt.Undecided]+r.Outcomes[receipt.Held] > 0
+		})
+	}
+	for partition := range x.counts {
+		x.Restored = x.Restored && accounted[partition]
+	}
+	return nil
+}

@@ -1,0 +1,71 @@
+package repairrun
+
+import (
+	"path"
+	"path/filepath"
+	"slices"
+
+	"kafsck/internal/answer/runbook"
+	"kafsck/logdir"
+	"kafsck/repair"
+	"kafsck/repair/apply"
+)
+
+// IsOfOtherCluster reports whether a plan names a cluster that no broker among the inputs belongs to.
+func IsOfOtherCluster(p *repair.Plan, c *logdir.Case) bool {
+	named := slices.IndexFunc(p.Roots, func(r repair.Root) bool { return r.ClusterID != "" && !r.Earlier })
+	return named >= 0 && !slices.ContainsFunc(c.Brokers, func(b *logdir.Broker) bool { return b.ClusterID == "" || b.ClusterID == p.Roots[named].ClusterID })
+}
+
+// IsUnapplied reports whether the inputs are from before a plan was applied: its brokers have written no file since it
+// was made, and the files that it changes have their old sizes.
+func IsUnapplied(p *repair.Plan, c *logdir.Case) bool {
+	changed := map[int32]map[string]int64{} // the sizes of each broker's files
+	for i := range p.Actions {
+		if id := p.Roots[p.Actions[i].Root].Broker; id != nil {
+			changed[*id] = map[string]int64{}
+		}
+	}
+	for _, b := range c.Brokers {
+		sizes := changed[b.ID]
+		if sizes == nil {
+			continue
+		}
+		for _, d := range b.Dirs {
+			if d.NewestModTime.After(p.Made) {
+				return false
+			}
+			for _, dir := range d.Partitions {
+				for f := range dir.AllFiles() {
+					sizes[path.Join(path.Base(dir.Dir), f.Name)] = f.Size
+				}
+			}
+		}
+	}
+	return len(changed) > 0 && !slices.ContainsFunc(p.Inputs, func(in repair.PlanInput) bool {
+		id := p.Roots[in.Root].Broker
+		if id == nil || p.Roots[in.Root].Earlier {
+			return false
+		}
+		size, listed := changed[*id][in.File]
+		return listed && size != in.Size && path.Ext(in.File) == ".log"
+	})
+}
+
+// FindPatches adds to a plan the patches that were written from it, if they are among the files.
+func FindPatches(p *runbook.Planned, files []string) {
+	actions := 0
+	for _, name := range files {
+		patch, _ := apply.OpenPatch(name) // a damaged one is written again
+		if patch == nil {
+			continue
+		}
+		patch.Close()
+		if dir := filepath.Dir(name); patch.Plan.ID == p.Plan.ID && (p.PatchDir == "" || p.PatchDir == dir) {
+			p.PatchDir = dir
+			p.Patches = append(p.Patches, *patch.Plan.Patch)
+			actions += len(patch.Plan.Actions)
+		}
+	}
+	p.Skips = len(p.Patches) > 0 && actions < len(p.Plan.Actions)
+}

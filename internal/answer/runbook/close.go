@@ -1,0 +1,174 @@
+package runbook
+
+import (
+	"maps"
+	"path/filepath"
+	"slices"
+
+	"kafsck/internal/admin/kafkacmd"
+	"kafsck/internal/answer/closing"
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/steps"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
+)
+
+const closeTitle = "close the incident"
+
+// check returns the result of the closing check, or nil if this run has not made one.
+func (r *runbook) check() *closing.Result {
+	if r.Case.Closing == nil {
+		return nil
+	}
+	return r.Case.Closing.Check
+}
+
+// recoverMissing ends the list with the step that saves what the closing check has missed, unless an earlier step may
+// still bring it back.
+func (r *runbook) recoverMissing() (ends bool) {
+	x := r.check()
+	if x == nil || !x.Fails() || r.list.Has(steps.Start, steps.Restore, steps.Save) {
+		return false
+	}
+	if x.Outdated {
+		r.closeOnNewInputs("These inputs are from before the restore. ")
+		return true
+	}
+	topics := slices.Sorted(maps.Keys(x.Topics()))
+	var s *steps.Step
+	switch gone := slices.IndexFunc(x.Gaps, func(g closing.Gap) bool { return g.Gone }); {
+	case len(x.Gaps) == 0:
+		s = r.add(steps.CreateTopic, "create the topics", nil, "Create %s again, and take new copies or bundles.", words.Few(x.NotBack, examples))
+	case r.isSaved(x.Gaps):
+		s = r.add(steps.Manual, "decide on the missing records", nil, "The restore has left out the missing records. Its output says why, and kafsck dump shows them in the first evidence.")
+	case gone >= 0:
+		g := x.Gaps[gone]
+		topics = []string{g.Partition.Topic}
+		s = r.add(steps.Save, "save the records", nil, "Save the records of the deleted topic from the first evidence.")
+		s.Command = OnPaths(r.Before[g.Evidence]...)("export", "--topic", g.Partition.Topic, "--out", r.Out("deleted")+string(filepath.Separator))
+		if id := g.Partition.TopicID; id != "" {
+			s.Command += " --topic-id " + visible.Word(id)
+		}
+	default:
+		s = r.add(steps.Save, "save the missing records", nil, "Save the missing records from the first evidence. The restore sends only those that the cluster lacks.")
+		s.Command = r.Again("export", "--missing", "--out", r.Out(lostFile))
+	}
+	s.Continues = s.Command != ""
+	s.Instead = []steps.Alternative{r.acceptLoss("Or, if the owners of the data give them up for good:", topics)}
+	return true
+}
+
+// acceptLoss returns the explicit choice to close the incident without the records of some topics.
+func (r *runbook) acceptLoss(text string, topics []string) steps.Alternative {
+	var flags []string
+	for _, topic := range topics[:min(len(topics), namedTopics)] {
+		flags = append(flags, "--accept-loss", topic)
+	}
+	return steps.Alternative{Text: text, Command: r.Again("", flags...)}
+}
+
+// isSaved reports whether the exports have all of the gaps, so that another one would change nothing.
+func (r *runbook) isSaved(gaps []closing.Gap) bool {
+	saved := verdict.Saved{}
+	for _, x := range r.Exports {
+		saved.Merge(x.Tried)
+	}
+	wanted := verdict.Saved{}
+	for _, g := range gaps {
+		wanted.Of(g.Partition.Name, g.Partition.TopicID).Add(g.Epoch, g.From, g.To)
+	}
+	return saved.Has(wanted)
+}
+
+// close adds the steps that compare new copies with the first evidence, and that record the permanent losses, so that
+// later runs report only new ones.
+func (r *runbook) close() {
+	c := r.Case
+	x := r.check()
+	if r.Unfiltered != "" {
+		return
+	}
+	unrestored := c.Gone.Recoverable.Ranges < c.Gone.Lost().Ranges || c.Crashes.Open()
+	changes := r.list.Has(steps.Start, steps.Restore)
+	switch {
+	case r.Folder == nil && x == nil:
+		r.closeByFlags(unrestored || r.afterOutage() || len(r.restart.Dead) > 0, changes)
+	case changes || r.list.Has(steps.Abort, steps.ResetGroups) || x == nil && r.Folder.Started:
+		r.closeOnNewInputs("")
+	case x != nil && len(x.Open) > 0:
+		t := x.Open[0]
+		r.add(steps.Abort, "end hanging transactions", nil, "The transaction at offset %d of %s-%d is still open. Abort it if this lists it, or else wait until its coordinator ends it.", t.First, t.Topic, t.Partition).
+			Command = visible.Command(kafkacmd.Transactions("find-hanging", t.Topic, t.Partition)...)
+		r.closeOnNewInputs("")
+	case x != nil && len(x.Unchecked) > 0:
+		r.closeOnNewInputs("Wait until " + words.Few(x.Unchecked, examples) + words.Plural(len(x.Unchecked), " has a leader. ", " have leaders. "))
+	case unrestored:
+		known := r.Out(knownFile)
+		r.add(steps.Close, closeTitle, nil, "Record what is lost on all disks or undetermined, so that it is not reported again.").
+			Command = r.Again("loss", "--json") + " > " + visible.Word(known)
+		if r.Folder == nil {
+			r.addClosingCheck(r.Again("", "--known", known))
+		} else {
+			r.addClosingCheck(r.Again("", "--close"))
+		}
+	case r.Folder != nil && !c.Closing.Closed:
+		r.addClosingCheck(r.Again("", "--close"))
+	}
+}
+
+func (r *runbook) addClosingCheck(command string) {
+	r.closingCheck = command
+	s := r.add(steps.Close, closeTitle, nil, "Check that every record of the first evidence is accounted for, and that nothing else is lost.")
+	s.Command = command
+	s.Continues = r.Folder != nil
+}
+
+// closeOnNewInputs adds the steps that run the closing check on new copies.
+func (r *runbook) closeOnNewInputs(why string) {
+	if r.Folder == nil {
+		r.add(steps.Copy, closeTitle, nil, "%sReplace the new copies or bundles with newer ones.", why)
+		r.addClosingCheck(r.Again("", r.receiptFlags()...))
+		return
+	}
+	r.add(steps.Copy, closeTitle, nil, "%s%s", why, r.newInputs())
+	r.addClosingCheck(r.Again("", "--close"))
+}
+
+// receiptFlags returns the flags that name the receipts of the restores.
+func (r *runbook) receiptFlags() (flags []string) {
+	for _, x := range r.exports() {
+		flags = append(flags, "--known", filepath.Clean(x.File)+".receipt")
+	}
+	return flags
+}
+
+// closeByFlags closes an incident that has no folder. unrestored is set if some loss or crash is in no receipt.
+func (r *runbook) closeByFlags(unrestored, changes bool) {
+	flags := r.receiptFlags()
+	if !unrestored && len(flags) == 0 {
+		return
+	}
+	again := r.Again
+	var before []string
+	if changes {
+		r.add(steps.Copy, closeTitle, nil, "Copy the log directories of every node into a new folder, %s, or collect their bundles there.", newCopies)
+		again = OnPaths(newCopies)
+		for _, path := range r.Paths {
+			before = append(before, "--before", path)
+		}
+	}
+	if unrestored {
+		known := r.Out(knownFile)
+		r.add(steps.Close, closeTitle, nil, "Record what is lost or undetermined, so that it is not reported again.").
+			Command = again("loss", append([]string{"--json"}, flags...)...) + " > " + visible.Word(known)
+		flags = append(flags, "--known", known)
+	}
+	r.addClosingCheck(again("", append(before, flags...)...))
+}
+
+// IsOpen reports whether steps are left that have to be taken before an incident can be closed.
+func IsOpen(list steps.List) bool {
+	return slices.ContainsFunc(list, func(s steps.Step) bool {
+		return !slices.Contains([]steps.Kind{steps.KeepStopped, steps.Clients, steps.UndoSetting, steps.Close}, s.Kind)
+	})
+}

@@ -1,0 +1,168 @@
+package runbook
+
+import (
+	"fmt"
+	"path"
+	"slices"
+
+	"kafsck/incident"
+	"kafsck/internal/answer/keep"
+	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/steps"
+	"kafsck/internal/base/words"
+)
+
+// smallLimit is the --keep-limit that is offered instead of keeping everything.
+const smallLimit = 16 << 20
+
+// mayDestroy reports whether a step changes a broker's files, or leads to one that does. Collecting records is included,
+// because the folder asks for exactly those that it has to keep.
+func mayDestroy(s steps.Step) bool {
+	switch s.Kind {
+	case steps.Save, steps.Stop, steps.Plan, steps.Repair, steps.Format, steps.StartController, steps.Start, steps.Elect:
+		return true
+	}
+	return s.OnBroker && s.Kind != steps.Copy && s.Title != moreTitle
+}
+
+// keepFirst puts the steps that keep the records in danger before the first step that may destroy some. It works on
+// the finished list, so that no stage can forget it. It reports whether the list now ends earlier.
+func (r *runbook) keepFirst() (ends bool) {
+	at := slices.IndexFunc(r.list, mayDestroy)
+	if r.FolderExists {
+		at = 0
+	}
+	isClosingCheck := r.Folder == nil && r.check() != nil && len(r.restart.Unkept) == 0
+	if at < 0 || len(r.Unfinished) > 0 || r.Unfiltered != "" || isClosingCheck {
+		return false
+	}
+	rest := slices.Clone(r.list[at:])
+	r.list = r.list[:at]
+	if r.Folder == nil {
+		r.openFolder(rest)
+	} else if r.keepInFolder() {
+		return true
+	}
+	r.list = append(r.list, rest...)
+	return false
+}
+
+// unkept returns the records that some replica lacks, and that no bundle, no export and no copy in the folder has.
+func (r *runbook) unkept() (list []incident.RecordRange) {
+	safe := verdict.Saved{}
+	for _, x := range r.Exports {
+		safe.Merge(x.Records)
+	}
+	f := r.Folder
+	if f != nil {
+		safe.Merge(f.Kept)
+	}
+	for _, x := range r.restart.Unkept {
+		inFolder := f != nil && !f.Outside && !x.InBundle
+		waived := f != nil && f.KeepLimit >= 0 && x.Bytes > f.KeepLimit
+		if !inFolder && !waived && safe.Lacks(&x) > 0 {
+			list = append(list, x)
+		}
+	}
+	return list
+}
+
+func holdersOf(list []incident.RecordRange) (brokers []incident.BrokerRef) {
+	for _, x := range list {
+		brokers = verdict.Union(brokers, x.Holders...)
+	}
+	return brokers
+}
+
+// openFolder adds the step that makes the incident's folder, if records are in danger or the later steps have to remember
+// something. Whoever gives the progress as flags needs the folder only for the records.
+func (r *runbook) openFolder(later steps.List) {
+	unkept := r.unkept()
+	byFlags := len(r.Exports)+len(PlanFiles(r.plans())) > 0
+	remembers := later.Has(steps.Save, steps.Close) && !byFlags
+	switch {
+	case len(unkept) == 0 && !remembers && !r.FolderExists:
+	case r.NewFolder != "":
+		text := words.If(r.FolderExists, "Go on with the incident of this cluster that is still open.", "Keep the evidence in a folder for this incident.")
+		if len(unkept) > 0 && !r.FolderExists {
+			text = "Keep the evidence, and the records that some replica lacks, in a folder for this incident."
+		}
+		s := r.add(steps.Keep, "keep the evidence", holdersOf(unkept), "%s", text)
+		s.Command = r.Again("", append([]string{"--keep", r.NewFolder}, Progress{Exports: r.Exports}.Flags()...)...)
+		s.Continues = true
+	case len(unkept) > 0:
+		r.add(steps.Keep, "keep copies", holdersOf(unkept), "Keep a copy of these files of %s, because they have records that some replica lacks.", narrate.Brokers(holdersOf(unkept)))
+	}
+}
+
+// keepInFolder ends the list with the steps that bring the records in danger into the folder, if it lacks any.
+func (r *runbook) keepInFolder() (ends bool) {
+	unkept := r.unkept()
+	if len(unkept) == 0 {
+		return false
+	}
+	var total, small, largest int64
+	for _, x := range unkept {
+		total += x.Bytes
+		largest = max(largest, x.Bytes)
+		if x.Bytes <= smallLimit {
+			small += x.Bytes
+		}
+	}
+	bundled := slices.DeleteFunc(slices.Clone(unkept), func(x incident.RecordRange) bool { return !x.InBundle })
+	switch {
+	case total > keep.DefaultLimit && r.Folder.KeepLimit < 0:
+		limit := func(bytes int64) string { return r.Again("", "--keep-limit", fmt.Sprint(bytes>>20, "MiB")) }
+		r.add(steps.Keep, "choose what to keep", holdersOf(unkept), "Choose what to keep. The records that some replica lacks take about %s.", words.Bytes(total)).Instead = []steps.Alternative{
+			{Text: "To keep all of them:", Command: limit(2*largest + smallLimit)},
+			{Text: "To keep only " + words.Bytes(small) + " in small ranges, and lose the others if kafsck predicts the start wrongly:", Command: limit(smallLimit)},
+		}
+	case len(bundled) > 0:
+		r.collectTails(holdersOf(bundled))
+	default:
+		s := r.add(steps.Keep, "keep the records", holdersOf(unkept), "Keep the records that some replica lacks, about %s.", words.Bytes(total))
+		s.Command = r.Again("", "--keep", r.Folder.Path)
+		s.Continues = true
+	}
+	return true
+}
+
+// collectTails ends the list with the steps that collect, on the given brokers and on those that an extension needs, the
+// records that other replicas lack. Bundles do not contain those records by default.
+func (r *runbook) collectTails(holders []incident.BrokerRef) (ends bool) {
+	x := &r.Case.Extension
+	var sources []verdict.BundledBroker
+	for _, b := range x.Brokers {
+		if b.LacksTails && x.Needed {
+			sources = append(sources, b)
+		}
+	}
+	for _, b := range r.Bundles {
+		listed := slices.ContainsFunc(sources, func(s verdict.BundledBroker) bool { return s.Name == b.Name })
+		if !listed && slices.ContainsFunc(holders, func(h incident.BrokerRef) bool { return h.Name == b.Name }) {
+			sources = append(sources, b)
+		}
+	}
+	folder := x.Folder
+	out := func(name string) string { return path.Join(x.Folder, name) }
+	if f := r.Folder; f != nil {
+		folder = path.Base(f.Path)
+		out = func(name string) string {
+			return path.Join(folder, path.Base(f.Evidence), path.Base(r.Out(path.Join(path.Base(f.Evidence), name))))
+		}
+	}
+	r.onBrokers(steps.AddInput, "collect the ends of the logs", sources, "with a copy of the folder "+folder+": collect the records that the other replicas lack, and copy the new bundle back",
+		func(b verdict.BundledBroker) []string {
+			return slices.Concat([]string{"kafsck", "collect"}, b.Dirs, []string{"--tails", folder, "--out", out(b.Bundle + ".tails.kafsck")})
+		})
+	return r.runAgain()
+}
+
+// Resume returns the command that gives the next step from now on.
+func Resume(list steps.List, c Commands) string {
+	if at := slices.IndexFunc(list, func(s steps.Step) bool { return s.Kind == steps.Keep && s.Continues }); at >= 0 && c.Folder == nil {
+		return list[at].Command
+	}
+	return c.Again("")
+}

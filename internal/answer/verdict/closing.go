@@ -1,0 +1,28 @@
+package verdict
+
+import "kafsck/internal/answer/closing"
+
+// Closing says how far an incident is from being closed.
+type Closing struct {
+	// Check is the result of the closing check, or nil if the inputs are from before the recovery.
+	Check *closing.Result
+	// Gone totals the committed records that no disk of the first evidence had.
+	Gone Totals
+	// Open is set if steps are left that the inputs do not show as a fault, such as a restore.
+	Open bool
+	// Outdated is set if the inputs are older than a restore.
+	Outdated bool
+	// Closed is set if the incident's folder records that the check has passed.
+	Closed bool
+}
+
+// addTo adds the exit bits of the closing check to those of the verdict. x may be nil.
+func (x *Closing) addTo(s Status) Status {
+	if x == nil {
+		return s
+	}
+	if x.Check != nil {
+		s |= StatusOf(x.Check.Fails(), x.Check.Incomplete())
+	}
+	return s | StatusOf(false, s == 0 && x.Open)
+}

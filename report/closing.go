@@ -1,0 +1,55 @@
+package report
+
+import (
+	"kafsck/internal/answer/closing"
+	"kafsck/internal/answer/verdict"
+)
+
+type closingLine struct {
+	Type             string     `json:"type"`
+	Passed           bool       `json:"passed"`
+	Closed           bool       `json:"closed"`
+	Missing          int64      `json:"missing"`
+	Restored         int64      `json:"restored"`
+	Superseded       int64      `json:"superseded"`
+	Aborted          int64      `json:"aborted"`
+	Expired          int64      `json:"expired"`
+	Accepted         int64      `json:"accepted"`
+	LeftOut          int64      `json:"leftOut"`
+	LostForGood      totalsLine `json:"lostForGood"`
+	TopicsNotBack    []string   `json:"topicsNotBack"`
+	Unchecked        []string   `json:"unchecked"`
+	OpenTransactions int        `json:"openTransactions"`
+}
+
+type unaccountedLine struct {
+	Type      string   `json:"type"`
+	Partition string   `json:"partition"`
+	TopicID   *string  `json:"topicId"`
+	Broker    brokerID `json:"broker"`
+	Epoch     int32    `json:"epoch"`
+	From      int64    `json:"from"`
+	To        int64    `json:"to"`
+	Records   int64    `json:"records"`
+	Hidden    bool     `json:"hidden"`
+	Searched  bool     `json:"searched"`
+}
+
+// closing writes the result of the closing check, if one was made.
+func (j *JSON) closing(x *verdict.Closing) {
+	if x == nil || x.Check == nil {
+		return
+	}
+	r := x.Check
+	for _, g := range r.Gaps {
+		j.Line(unaccountedLine{"unaccounted", g.Partition.Name, text(g.Partition.TopicID), brokerOf(g.Copy.Broker), g.Epoch, g.From, g.To, g.Records, g.Producer != nil, !g.Unsearched})
+	}
+	n := r.Fates
+	line := closingLine{"closing", !r.Fails() && !r.Incomplete(), x.Closed, n[closing.Missing], n[closing.Restored], n[closing.Superseded], n[closing.Aborted], n[closing.Expired], n[closing.Accepted],
+		0, totalsLineOf(x.Gone), append([]string{}, r.NotBack...), append([]string{}, r.Unchecked...), len(r.Open)}
+	for _, count := range n {
+		line.LeftOut += count
+	}
+	line.LeftOut -= line.Missing + line.Restored + line.Superseded + line.Aborted + line.Expired + line.Accepted
+	j.Line(line)
+}
