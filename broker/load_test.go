@@ -17,6 +17,7 @@ import (
 	"kafsck/internal/files/rofs"
 	"kafsck/internal/testing/fixture"
 	"kafsck/internal/testing/logtest"
+	"kafsck/internal/testing/rofstest"
 	"kafsck/logdir"
 )
 
@@ -235,7 +236,7 @@ func TestActionsTellTheFiles(t *testing.T) {
 // TestLoadReadsLittle: after a clean stop a load reads the end of an index and a few headers.
 func TestLoadReadsLittle(t *testing.T) {
 	read := int64(0)
-	counted := rofs.Fault(newRecordings().logDir(t, "base"), func(op, name string, pos, length int64) error {
+	counted := rofstest.Fault(newRecordings().logDir(t, "base"), func(op, name string, pos, length int64) error {
 		if op == "read" && !strings.HasSuffix(name, "checkpoint") {
 			read += length
 		}
@@ -274,7 +275,7 @@ func TestFailedReadIsAnError(t *testing.T) {
 	bad := errors.New("input/output error")
 	for _, ext := range []string{".log", ".index", ".snapshot"} {
 		hit, hits := false, 0
-		fsys := rofs.Fault(newRecordings().logDir(t, "base/B1"), func(op, name string, pos, length int64) error {
+		fsys := rofstest.Fault(newRecordings().logDir(t, "base/B1"), func(op, name string, pos, length int64) error {
 			if op == "read" && strings.HasSuffix(name, ext) {
 				hit = true
 				return bad

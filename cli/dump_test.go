@@ -18,6 +18,7 @@ import (
 	"kafsck/internal/base/exit"
 	"kafsck/internal/files/rofs"
 	"kafsck/internal/testing/logtest"
+	"kafsck/internal/testing/rofstest"
 	"kafsck/logdir"
 	"kafsck/report"
 )
@@ -167,7 +168,7 @@ func TestDumpFailedReads(t *testing.T) {
 	run := func(asJSON bool, fault func(op, name string, pos, length int64) error) (string, string, int) {
 		var out, errs bytes.Buffer
 		a := &console.App{Stdout: &out, Stderr: &errs, JSON: asJSON}
-		c, _ := logdir.DiscoverFS(rofs.Fault(rofs.FromFS(files), fault), "x", logdir.Options{})
+		c, _ := logdir.DiscoverFS(rofstest.Fault(rofs.FromFS(files), fault), "x", logdir.Options{})
 		d := dump.New(a, &dump.Options{Records: true, Indexes: true, Values: dump.ValueFormat(report.ValueAuto)})
 		d.DumpCase(context.Background(), c)
 		if err := d.Finish(context.Background()); err != nil {

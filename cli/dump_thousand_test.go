@@ -22,6 +22,7 @@ import (
 	"kafsck/internal/files/rofs"
 	"kafsck/internal/testing/fixture"
 	"kafsck/internal/testing/logtest"
+	"kafsck/internal/testing/rofstest"
 	"kafsck/logdir"
 	"kafsck/report"
 )
@@ -69,7 +70,7 @@ func TestOneUnreadableFileOfAThousand(t *testing.T) {
 	}
 	for verb, run := range verbs {
 		for _, asJSON := range []bool{true, false} {
-			c, err := logdir.DiscoverFS(rofs.Fault(rofs.FromFS(files), fault), "x", logdir.Options{})
+			c, err := logdir.DiscoverFS(rofstest.Fault(rofs.FromFS(files), fault), "x", logdir.Options{})
 			if err != nil {
 				t.Fatal(err)
 			}

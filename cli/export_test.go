@@ -22,6 +22,7 @@ import (
 	"kafsck/internal/base/exit"
 	"kafsck/internal/files/rofs"
 	"kafsck/internal/testing/fixture"
+	"kafsck/internal/testing/rofstest"
 	"kafsck/logdir"
 )
 
@@ -299,7 +300,7 @@ func TestExportLeavesNoFileBehind(t *testing.T) {
 						t.Fatal(err)
 					}
 					asked := 0
-					faulty := rofs.Fault(whole, func(o, n string, pos, length int64) error {
+					faulty := rofstest.Fault(whole, func(o, n string, pos, length int64) error {
 						if o == op && n == name {
 							if asked++; asked > nth {
 								return syscall.EIO

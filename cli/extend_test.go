@@ -14,6 +14,7 @@ import (
 	"kafsck/internal/base/exit"
 	"kafsck/internal/files/rofs"
 	"kafsck/internal/testing/fixture"
+	"kafsck/internal/testing/rofstest"
 	"kafsck/repair"
 )
 
@@ -64,7 +65,7 @@ func snapshotOf(t *testing.T, dir string) map[string]string {
 		t.Fatal(err)
 	}
 	defer rofs.Close(fsys)
-	tree, err := rofs.Snapshot(fsys)
+	tree, err := rofstest.Snapshot(fsys)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -130,7 +131,7 @@ func TestExtendAfterPowerCut(t *testing.T) {
 	}
 	runWith(t, succeeds, "repair", "undo", glob(t, power, "broker-1", "d0.kafsck-*")[0])
 	if after := snapshotOf(t, power); !maps.Equal(filesIn(after), filesIn(before)) {
-		t.Errorf("undo leaves changes: %v", rofs.Changes(before, after))
+		t.Errorf("undo leaves changes: %v", rofstest.Changes(before, after))
 	}
 }
 

@@ -20,6 +20,7 @@ import (
 	"kafsck/internal/base/exit"
 	"kafsck/internal/files/rofs"
 	"kafsck/internal/testing/fixture"
+	"kafsck/internal/testing/rofstest"
 	"kafsck/logdir"
 	"kafsck/report"
 )
@@ -73,7 +74,7 @@ func TestFailedReads(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				c, err := logdir.DiscoverFS(rofs.Fault(whole, fault), "x", logdir.Options{})
+				c, err := logdir.DiscoverFS(rofstest.Fault(whole, fault), "x", logdir.Options{})
 				if err != nil {
 					t.Fatal(err)
 				}

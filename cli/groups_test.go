@@ -21,6 +21,7 @@ import (
 	"kafsck/internal/files/rofs"
 	"kafsck/internal/testing/fixture"
 	"kafsck/internal/testing/logtest"
+	"kafsck/internal/testing/rofstest"
 	"kafsck/logdir"
 )
 
@@ -58,7 +59,7 @@ func TestGroupsFailedReads(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		groupsOf(t, rofs.Fault(whole, made.record), json, nil)
+		groupsOf(t, rofstest.Fault(whole, made.record), json, nil)
 	}
 	failed := 0
 	for _, op := range []string{"open", "readdir", "lstat", "stat", "read"} {
@@ -71,7 +72,7 @@ func TestGroupsFailedReads(t *testing.T) {
 				t.Fatal(err)
 			}
 			asked := false
-			code, out, errs := groupsOf(t, rofs.Fault(whole, func(o, n string, pos, length int64) error {
+			code, out, errs := groupsOf(t, rofstest.Fault(whole, func(o, n string, pos, length int64) error {
 				if o == op && n == name {
 					asked = true
 					return syscall.EIO

@@ -17,6 +17,7 @@ import (
 	"kafsck/internal/files/archive"
 	"kafsck/internal/files/rofs"
 	"kafsck/internal/testing/fixture"
+	"kafsck/internal/testing/rofstest"
 	"kafsck/logdir"
 )
 
@@ -42,7 +43,7 @@ func TestRepairFailedReads(t *testing.T) {
 					t.Fatal(err)
 				}
 				asked := false
-				c, err := logdir.DiscoverFS(rofs.Fault(whole, func(o, n string, _, _ int64) error {
+				c, err := logdir.DiscoverFS(rofstest.Fault(whole, func(o, n string, _, _ int64) error {
 					if o == op && n == name {
 						asked = true
 						return syscall.EIO
@@ -141,7 +142,7 @@ func TestRepairWhileWritten(t *testing.T) {
 			t.Fatal(err)
 		}
 		opened := 0
-		found, err := logdir.DiscoverFS(rofs.Fault(whole, func(op, n string, _, _ int64) error {
+		found, err := logdir.DiscoverFS(rofstest.Fault(whole, func(op, n string, _, _ int64) error {
 			if op != "open" || n != name {
 				return nil
 			}

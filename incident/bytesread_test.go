@@ -13,6 +13,7 @@ import (
 	"kafsck/internal/base/budget"
 	"kafsck/internal/files/rofs"
 	"kafsck/internal/testing/logtest"
+	"kafsck/internal/testing/rofstest"
 	"kafsck/logdir"
 )
 
@@ -45,7 +46,7 @@ func countedRun(t *testing.T, logs map[string][][]byte, cleaned bool, opt incide
 		}
 	}
 	var read atomic.Int64
-	c, err := logdir.DiscoverFS(rofs.Fault(rofs.FromFS(tree), func(_, name string, _, length int64) error {
+	c, err := logdir.DiscoverFS(rofstest.Fault(rofs.FromFS(tree), func(_, name string, _, length int64) error {
 		if strings.HasSuffix(name, ".log") {
 			read.Add(length)
 		}

@@ -14,6 +14,7 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/files/rofs"
 	"kafsck/internal/testing/fixture"
+	"kafsck/internal/testing/rofstest"
 	"kafsck/internaltopic"
 	"kafsck/logdir"
 )
@@ -257,7 +258,7 @@ func TestUnreadableFile(t *testing.T) {
 		{"BR-76b", "orders-0/00000000000000000200.log", true},
 		{"BR-32", "orders-0/00000000000000000200.log", false},
 	} {
-		fsys := rofs.Fault(rofs.FromFS(below(cases, x.id)), func(op, name string, _, _ int64) error {
+		fsys := rofstest.Fault(rofs.FromFS(below(cases, x.id)), func(op, name string, _, _ int64) error {
 			if op == "open" && name == x.file {
 				return &fs.PathError{Op: "open", Path: name, Err: fs.ErrPermission}
 			}

@@ -15,6 +15,7 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/files/rofs"
 	"kafsck/internal/testing/fixture"
+	"kafsck/internal/testing/rofstest"
 	"kafsck/logdir"
 )
 
@@ -48,7 +49,7 @@ func tell(fsys rofs.FS) (map[string]*incident.Partition, []error) {
 func TestReadErrorIsNeverDamage(t *testing.T) {
 	tree := below(fixture.Tree(t, "unclean-election"), "stage-b")
 	var total atomic.Int64
-	full, errs := tell(rofs.Fault(rofs.FromFS(tree), func(string, string, int64, int64) error { total.Add(1); return nil }))
+	full, errs := tell(rofstest.Fault(rofs.FromFS(tree), func(string, string, int64, int64) error { total.Add(1); return nil }))
 	if len(errs) > 0 || len(full) != 1 {
 		t.Fatal(errs)
 	}
@@ -65,7 +66,7 @@ func TestReadErrorIsNeverDamage(t *testing.T) {
 			pos      int64
 		}
 		var bad atomic.Pointer[place]
-		got, errs := tell(rofs.Fault(rofs.FromFS(tree), func(op, name string, pos, length int64) error {
+		got, errs := tell(rofstest.Fault(rofs.FromFS(tree), func(op, name string, pos, length int64) error {
 			if count.Add(1) == k+1 {
 				what := fmt.Sprintf("%s %s at %d", op, name, pos)
 				failed.Store(&what)

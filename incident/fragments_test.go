@@ -13,6 +13,7 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/files/rofs"
 	"kafsck/internal/testing/fixture"
+	"kafsck/internal/testing/rofstest"
 	"kafsck/logdir"
 )
 
@@ -71,7 +72,7 @@ func TestWhatCanBeReadIsJudged(t *testing.T) {
 		{"lstat", "00000000000000000180.snapshot", false},
 	} {
 		faulty := func(tree fstest.MapFS) rofs.FS {
-			return rofs.Fault(rofs.FromFS(tree), func(op, name string, _, _ int64) error {
+			return rofstest.Fault(rofs.FromFS(tree), func(op, name string, _, _ int64) error {
 				if op == c.op && name == dir+c.file {
 					return syscall.EIO
 				}
@@ -110,7 +111,7 @@ func TestWhatCanBeReadIsJudged(t *testing.T) {
 func TestManyUnreadable(t *testing.T) {
 	tree := below(fixture.Tree(t, "epoch-history"), "stage-b")
 	for _, ext := range []string{"index", ".log"} { // of five segments
-		p := checkedCopies(t, rofs.Fault(rofs.FromFS(tree), func(op, name string, _, _ int64) error {
+		p := checkedCopies(t, rofstest.Fault(rofs.FromFS(tree), func(op, name string, _, _ int64) error {
 			if op == "open" && strings.HasPrefix(name, "broker-1/epochs-0/") && strings.HasSuffix(name, ext) {
 				return syscall.EACCES
 			}

@@ -7,13 +7,14 @@ import (
 
 	"kafsck/internal/files/rofs"
 	"kafsck/internal/testing/fixture"
+	"kafsck/internal/testing/rofstest"
 )
 
 // TestUnreadLogIsNamed: a .log that cannot be opened is told once, under its path as the user knows it,
 // and what can be read of the log beside it is counted.
 func TestUnreadLogIsNamed(t *testing.T) {
 	const file = "orders-0/00000000000000000100.log"
-	p := checkedCopies(t, rofs.Fault(rofs.FromFS(below(fixture.Tree(t, "cases"), "BR-32")), func(op, name string, _, _ int64) error {
+	p := checkedCopies(t, rofstest.Fault(rofs.FromFS(below(fixture.Tree(t, "cases"), "BR-32")), func(op, name string, _, _ int64) error {
 		if op == "open" && strings.HasSuffix(name, file) {
 			return syscall.EACCES
 		}

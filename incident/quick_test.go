@@ -14,6 +14,7 @@ import (
 	"kafsck/internal/files/rofs"
 	"kafsck/internal/testing/fixture"
 	"kafsck/internal/testing/logtest"
+	"kafsck/internal/testing/rofstest"
 	"kafsck/logdir"
 	"kafsck/replica"
 	"kafsck/segment"
@@ -54,7 +55,7 @@ broker 2 ; topic t-0 id=hF7bEvJ3TEm5wvFBX5mlPw ; epochs 0:0 1:%d ; hw %d ; recov
 func TestQuickReadsLittleOfALongHistory(t *testing.T) {
 	var read [2]atomic.Int64
 	for i, common := range []int64{3500, 20500} {
-		fsys := rofs.Fault(rofs.FromFS(divergedCluster(t, common)), func(_, _ string, _, length int64) error {
+		fsys := rofstest.Fault(rofs.FromFS(divergedCluster(t, common)), func(_, _ string, _, length int64) error {
 			read[i].Add(length)
 			return nil
 		})

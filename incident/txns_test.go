@@ -15,6 +15,7 @@ import (
 	"kafsck/internal/files/rofs"
 	"kafsck/internal/testing/fixture"
 	"kafsck/internal/testing/logtest"
+	"kafsck/internal/testing/rofstest"
 	"kafsck/logdir"
 )
 
@@ -224,7 +225,7 @@ func TestNoHangingTransactionInRecordings(t *testing.T) {
 func TestTransactionsUnreadable(t *testing.T) {
 	tree := logtest.FS(t, "broker 1\ntopic t-0 ; segment 0 ; batch pid=1 pepoch=0 txn ; marker commit pid=1 pepoch=0 ; batch\nbroker 2\ntopic t-0 ; segment 0 ; batch pid=1 pepoch=0 txn ; batch records=3")
 	bad, on := errors.New("input/output error"), false
-	fsys := rofs.Fault(rofs.FromFS(tree), func(op, name string, _, _ int64) error {
+	fsys := rofstest.Fault(rofs.FromFS(tree), func(op, name string, _, _ int64) error {
 		if on && strings.HasSuffix(name, ".log") && strings.Contains(name, "broker-2") {
 			return bad
 		}

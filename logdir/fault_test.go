@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"kafsck/internal/files/rofs"
+	"kafsck/internal/testing/rofstest"
 )
 
 type operation struct{ op, name string }
@@ -15,7 +16,7 @@ type operation struct{ op, name string }
 // operations lists what a discovery of a tree asks of it.
 func operations(t *testing.T, lines ...string) []operation {
 	var ops []operation
-	_, err := DiscoverFS(rofs.Fault(rofs.FromFS(tree(lines...)), func(op, name string, _, _ int64) error {
+	_, err := DiscoverFS(rofstest.Fault(rofs.FromFS(tree(lines...)), func(op, name string, _, _ int64) error {
 		ops = append(ops, operation{op, name})
 		return nil
 	}), "copies", Options{})
@@ -36,7 +37,7 @@ func TestEveryFault(t *testing.T) {
 		t.Fatalf("only %d operations", len(ops))
 	}
 	for _, failing := range ops {
-		c, err := DiscoverFS(rofs.Fault(rofs.FromFS(tree(lines...)), func(op, name string, _, _ int64) error {
+		c, err := DiscoverFS(rofstest.Fault(rofs.FromFS(tree(lines...)), func(op, name string, _, _ int64) error {
 			if op == failing.op && name == failing.name {
 				return syscall.EIO
 			}
@@ -127,7 +128,7 @@ func hasFileErr(c *Case, name string) bool {
 
 // TestFaultsOfText: a text file that cannot be read is neither absent nor malformed.
 func TestFaultsOfText(t *testing.T) {
-	c, err := DiscoverFS(rofs.Fault(rofs.FromFS(tree(twoBrokers...)), func(op, name string, _, _ int64) error {
+	c, err := DiscoverFS(rofstest.Fault(rofs.FromFS(tree(twoBrokers...)), func(op, name string, _, _ int64) error {
 		if op == "read" {
 			return syscall.EIO
 		}
@@ -162,7 +163,7 @@ func TestTooLarge(t *testing.T) {
 	big.Data = make([]byte, maxSmallFile+1)
 	m["t-0/partition.metadata"] = &big
 	reads := 0
-	c, err := DiscoverFS(rofs.Fault(rofs.FromFS(m), func(op, name string, _, _ int64) error {
+	c, err := DiscoverFS(rofstest.Fault(rofs.FromFS(m), func(op, name string, _, _ int64) error {
 		if op == "read" && name == "t-0/partition.metadata" {
 			reads++
 		}

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"kafsck/internal/files/rofs"
+	"kafsck/internal/testing/rofstest"
 )
 
 // TestLinks: links inside the tree are looked through once, at the end; links that leave it, dangle
@@ -190,7 +191,7 @@ func TestUnreadable(t *testing.T) {
 	fsys, err := rofs.Dir(dir)
 	must(t, err)
 	defer rofs.Close(fsys)
-	denied := rofs.Fault(fsys, func(op, name string, _, _ int64) error {
+	denied := rofstest.Fault(fsys, func(op, name string, _, _ int64) error {
 		if op == "readdir" && (name == "b1/t-0" || name == "b2") {
 			return syscall.EACCES
 		}

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"kafsck/internal/files/rofs"
+	"kafsck/internal/testing/rofstest"
 )
 
 var someTime = time.Date(2026, 11, 30, 1, 2, 3, 0, time.UTC)
@@ -78,13 +79,13 @@ func keepUnchanged(t *testing.T, dir string) {
 		fsys, err := rofs.Dir(dir)
 		must(t, err)
 		defer rofs.Close(fsys)
-		s, err := rofs.Snapshot(fsys)
+		s, err := rofstest.Snapshot(fsys)
 		must(t, err)
 		return s
 	}
 	before := snapshot()
 	t.Cleanup(func() {
-		for _, line := range rofs.Changes(before, snapshot()) {
+		for _, line := range rofstest.Changes(before, snapshot()) {
 			t.Errorf("input tree changed: %s", line)
 		}
 	})

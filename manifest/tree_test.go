@@ -9,6 +9,7 @@ import (
 	"testing/fstest"
 
 	"kafsck/internal/files/rofs"
+	"kafsck/internal/testing/rofstest"
 )
 
 func TestEveryRegularFile(t *testing.T) {
@@ -39,7 +40,7 @@ func TestReadsThatFail(t *testing.T) {
 	broken := errors.New("bad sector")
 	tree := rofs.FromFS(fstest.MapFS{"d/a": {Data: []byte("1")}, "e/b": {Data: []byte("2")}})
 	for _, op := range []string{"readdir", "lstat", "open", "read", "stat"} {
-		bad := rofs.Fault(tree, func(o, name string, pos, length int64) error {
+		bad := rofstest.Fault(tree, func(o, name string, pos, length int64) error {
 			if o == op && (name == "d" && op == "readdir" || name == "d/a") {
 				return broken
 			}

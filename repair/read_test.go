@@ -13,6 +13,7 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/files/rofs"
 	"kafsck/internal/testing/logtest"
+	"kafsck/internal/testing/rofstest"
 	"kafsck/logdir"
 	"kafsck/repair"
 )
@@ -40,7 +41,7 @@ func TestFailedReadYieldsNoPlan(t *testing.T) {
 		for n := int64(1); ; n++ {
 			var left atomic.Int64 // reads until the failure, once the partition is judged
 			left.Store(math.MaxInt64)
-			c, err := logdir.DiscoverFS(rofs.Fault(files, func(op, name string, _, _ int64) error {
+			c, err := logdir.DiscoverFS(rofstest.Fault(files, func(op, name string, _, _ int64) error {
 				if !cancel && op == "read" && path.Ext(name) == ".log" && slices.Contains([]int64{0, -1}, left.Add(-1)) {
 					return syscall.EIO
 				}

@@ -16,6 +16,7 @@ import (
 	"kafsck/internal/files/rofs"
 	"kafsck/internal/testing/fixture"
 	"kafsck/internal/testing/logtest"
+	"kafsck/internal/testing/rofstest"
 	"kafsck/replica"
 	"kafsck/segment"
 )
@@ -30,7 +31,7 @@ func TestFailedReadsOfFiles(t *testing.T) {
 		return ext == ".index" || ext == ".timeindex" || ext == ".txnindex" || ext == ".snapshot"
 	}
 	count, fail, on := 0, -1, false
-	fsys := rofs.Fault(rofs.FromFS(f.MapFS), func(op, name string, _, _ int64) error {
+	fsys := rofstest.Fault(rofs.FromFS(f.MapFS), func(op, name string, _, _ int64) error {
 		if !on || !beside(name) {
 			return nil
 		}

@@ -18,6 +18,7 @@ import (
 	"kafsck/internal/files/rofs"
 	"kafsck/internal/logs/logseek"
 	"kafsck/internal/testing/logtest"
+	"kafsck/internal/testing/rofstest"
 	"kafsck/logdir"
 	"kafsck/tui/internal/batches"
 	"kafsck/tui/internal/files"
@@ -44,7 +45,7 @@ func (c *countedFS) read() (bytes, longest int64) {
 }
 
 func (c *countedFS) wrap(fsys rofs.FS) rofs.FS {
-	return rofs.Fault(fsys, func(op, name string, pos, length int64) error {
+	return rofstest.Fault(fsys, func(op, name string, pos, length int64) error {
 		if op == "read" && strings.HasSuffix(name, ".log") {
 			c.Lock()
 			c.bytes += length

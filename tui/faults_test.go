@@ -14,6 +14,7 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/files/rofs"
 	"kafsck/internal/testing/fixture"
+	"kafsck/internal/testing/rofstest"
 	"kafsck/logdir"
 )
 
@@ -30,7 +31,7 @@ func (f *faulty) open(dir string) func(context.Context) (*Source, error) {
 		if err != nil {
 			return nil, err
 		}
-		c, err := logdir.DiscoverFS(rofs.Fault(whole, func(op, name string, pos, length int64) error {
+		c, err := logdir.DiscoverFS(rofstest.Fault(whole, func(op, name string, pos, length int64) error {
 			if f.broken.Load() && op == f.op && name == f.name {
 				f.asked.Store(true)
 				return syscall.EIO

@@ -21,6 +21,7 @@ import (
 	"kafsck/internal/files/rofs"
 	"kafsck/internal/testing/fixture"
 	"kafsck/internal/testing/logtest"
+	"kafsck/internal/testing/rofstest"
 	"kafsck/logdir"
 	"kafsck/tui/internal/ui"
 )
@@ -127,7 +128,7 @@ func openSlow(tree string) func(context.Context) (*Source, error) {
 			return nil, err
 		}
 		var n atomic.Int64
-		slow := rofs.Fault(fsys, func(op, name string, pos, length int64) error {
+		slow := rofstest.Fault(fsys, func(op, name string, pos, length int64) error {
 			if op != "read" {
 				return nil
 			}

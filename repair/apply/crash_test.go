@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"kafsck/internal/files/rofs"
+	"kafsck/internal/testing/rofstest"
 	"kafsck/repair"
 )
 
@@ -422,7 +423,7 @@ func TestFailingDisk(t *testing.T) {
 	}
 	broken := func(host string) (rofs.FS, error) {
 		fsys, err := rofs.Dir(host)
-		return rofs.Fault(fsys, func(op, name string, pos, length int64) error {
+		return rofstest.Fault(fsys, func(op, name string, pos, length int64) error {
 			if op == "read" && strings.HasSuffix(name, "00000000000000000004.log") {
 				return syscall.EIO
 			}

@@ -15,6 +15,7 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/files/rofs"
 	"kafsck/internal/testing/logtest"
+	"kafsck/internal/testing/rofstest"
 	"kafsck/logdir"
 	"kafsck/repair"
 )
@@ -51,7 +52,7 @@ func tree(t *testing.T, dir string) map[string]string {
 		t.Fatal(err)
 	}
 	defer rofs.Close(fsys)
-	s, err := rofs.Snapshot(fsys)
+	s, err := rofstest.Snapshot(fsys)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -81,7 +82,7 @@ func TestWritten(t *testing.T) {
 	if err != nil || string(b) != "0\n2\n0 0\n3 10\n" {
 		t.Errorf("%q, %v", b, err)
 	}
-	if d := rofs.Changes(before, tree(t, dir)); d != nil {
+	if d := rofstest.Changes(before, tree(t, dir)); d != nil {
 		t.Error(d)
 	}
 }
@@ -148,7 +149,7 @@ func TestRefused(t *testing.T) {
 					t.Errorf("left behind: %s", name)
 				}
 			}
-			if d := rofs.Changes(inputs, tree(t, dir)); d != nil {
+			if d := rofstest.Changes(inputs, tree(t, dir)); d != nil {
 				t.Error(d)
 			}
 		})
@@ -168,7 +169,7 @@ func TestNotIntoInputs(t *testing.T) {
 			t.Errorf("%s: %v", out, err)
 		}
 	}
-	if d := rofs.Changes(before, tree(t, dir)); d != nil {
+	if d := rofstest.Changes(before, tree(t, dir)); d != nil {
 		t.Error(d)
 	}
 }

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"kafsck/internal/files/bundle"
-	"kafsck/internal/files/rofs"
 	"kafsck/internal/testing/logtest"
+	"kafsck/internal/testing/rofstest"
 	"kafsck/logdir"
 )
 
@@ -37,7 +37,7 @@ func TestFilesChangeWhileTheyAreRead(t *testing.T) {
 			found, _ := logdir.Discover([]string{root}, logdir.Options{})
 			defer found.Close()
 			d, change := found.Brokers[0].Dirs[0], sync.OnceValue(func() error { return c.change(root + "/t-0/") })
-			d.FS = rofs.Fault(d.FS, func(op, name string, _, _ int64) error {
+			d.FS = rofstest.Fault(d.FS, func(op, name string, _, _ int64) error {
 				if op == "open" && strings.HasSuffix(name, first) {
 					return change()
 				}

@@ -10,6 +10,7 @@ import (
 	"kafsck/incident/internal/txns"
 	"kafsck/internal/files/rofs"
 	"kafsck/internal/testing/logtest"
+	"kafsck/internal/testing/rofstest"
 	"kafsck/logdir"
 )
 
@@ -22,7 +23,7 @@ func judge(t *testing.T, logs ...string) (*txns.Transactions, float64) {
 		fmt.Fprintf(&spec, "broker %d ; clean ; topic t-0\n%s\n", i+1, log)
 	}
 	var read atomic.Int64
-	c, err := logdir.DiscoverFS(rofs.Fault(rofs.FromFS(logtest.FS(t, spec.String())), func(_, _ string, _, length int64) error {
+	c, err := logdir.DiscoverFS(rofstest.Fault(rofs.FromFS(logtest.FS(t, spec.String())), func(_, _ string, _, length int64) error {
 		read.Add(length)
 		return nil
 	}), "case", logdir.Options{})

@@ -2,13 +2,12 @@
 //
 // The inputs of a forensic tool are evidence. All access to them goes through [FS], which has no
 // operation that could create, change, rename or remove anything, so no caller can do so by
-// mistake. Three implementations:
+// mistake. Two implementations:
 //
 //   - [Dir]: a directory on disk, through os.Root. A name or a symbolic link that leads out of the
 //     directory is refused by the operating system calls themselves, also when a link is swapped
 //     between a check and its use.
 //   - [FromFS]: any fs.FS, for embedded data and tests.
-//   - [Fault]: wraps another FS and lets a test fail any operation on any name at any position.
 //
 // Only regular files are opened. Opening a named pipe waits for a writer and opening a device may
 // do anything, so both are refused with [ErrNotRegular].

@@ -44,6 +44,18 @@ func WatchDisks(stop func(cause error)) {
 	disks.files, disks.stop = nil, stop
 }
 
+var diskFault atomic.Pointer[func(path string, pos, length int64) error]
+
+// FaultOnDisk calls f before every attempt to read a file on disk, until undo is called. If f returns an error,
+// the attempt fails with it. Unlike rofstest.Fault it acts below the handling of bad sectors, and in every tree.
+func FaultOnDisk(f func(path string, pos, length int64) error) (undo func()) {
+	diskFault.Store(&f)
+	return func() {
+		diskFault.Store(nil)
+		WatchDisks(nil)
+	}
+}
+
 // BadFiles lists the files in which the run has met bad sectors, sorted by path.
 func BadFiles() (list []BadFile) {
 	disks.mu.Lock()

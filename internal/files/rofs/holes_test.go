@@ -1,10 +1,12 @@
-package rofs
+package rofs_test
 
 import (
 	"bytes"
 	"os"
 	"path/filepath"
 	"testing"
+
+	"kafsck/internal/files/rofs"
 )
 
 // TestHoles: whatever is called a hole reads as zeros, and what was written is in none.
@@ -20,13 +22,13 @@ func TestHoles(t *testing.T) {
 		must(t, err)
 	}
 	must(t, w.Close())
-	fsys, err := Dir(dir)
+	fsys, err := rofs.Dir(dir)
 	must(t, err)
-	defer Close(fsys)
+	defer rofs.Close(fsys)
 	f, err := fsys.Open("sparse")
 	must(t, err)
 	defer f.Close()
-	holes := Holes(f)
+	holes := rofs.Holes(f)
 	if holes == nil {
 		t.Skip("the system cannot say")
 	}
@@ -46,7 +48,7 @@ func TestHoles(t *testing.T) {
 		pos = max(end, pos+512)
 	}
 	t.Logf("%d of %d bytes are in holes", in, int64(size))
-	if Holes(fakeFile{}) != nil {
+	if rofs.Holes(fakeFile{}) != nil {
 		t.Error("holes of what is no file")
 	}
 }

@@ -1,4 +1,4 @@
-package rofs
+package rofs_test
 
 import (
 	"bytes"
@@ -17,6 +17,9 @@ import (
 	"syscall"
 	"testing"
 	"testing/fstest"
+
+	"kafsck/internal/files/rofs"
+	"kafsck/internal/testing/rofstest"
 )
 
 func must(t *testing.T, err error) {
@@ -27,7 +30,7 @@ func must(t *testing.T, err error) {
 }
 
 // sample is the same small tree on disk and in memory.
-func sample(t *testing.T) map[string]FS {
+func sample(t *testing.T) map[string]rofs.FS {
 	t.Helper()
 	files := map[string]string{"a.txt": "hello", "sub/b.bin": "\x00\x01\x02", "sub/empty": ""}
 	dir := t.TempDir()
@@ -38,12 +41,12 @@ func sample(t *testing.T) map[string]FS {
 		must(t, os.WriteFile(full, []byte(content), 0o644))
 		m[name] = &fstest.MapFile{Data: []byte(content), Mode: 0o644}
 	}
-	disk, err := Dir(dir)
+	disk, err := rofs.Dir(dir)
 	must(t, err)
-	t.Cleanup(func() { must(t, Close(disk)) })
+	t.Cleanup(func() { must(t, rofs.Close(disk)) })
 	none := func(string, string, int64, int64) error { return nil }
-	return map[string]FS{
-		"disk": disk, "memory": FromFS(m), "without ReadAt": FromFS(plainFS{m}), "without fault": Fault(disk, none),
+	return map[string]rofs.FS{
+		"disk": disk, "memory": rofs.FromFS(m), "without ReadAt": rofs.FromFS(plainFS{m}), "without fault": rofstest.Fault(disk, none),
 	}
 }
 
@@ -60,14 +63,14 @@ func (p plainFS) Open(name string) (fs.File, error) {
 
 func TestRead(t *testing.T) {
 	for kind, fsys := range sample(t) {
-		b, err := ReadFile(fsys, "sub/b.bin", 3)
+		b, err := rofs.ReadFile(fsys, "sub/b.bin", 3)
 		if err != nil || string(b) != "\x00\x01\x02" {
 			t.Errorf("%s: ReadFile: %q, %v", kind, b, err)
 		}
-		if b, err := ReadFile(fsys, "sub/empty", 0); err != nil || len(b) != 0 {
+		if b, err := rofs.ReadFile(fsys, "sub/empty", 0); err != nil || len(b) != 0 {
 			t.Errorf("%s: empty file: %q, %v", kind, b, err)
 		}
-		if b, err := ReadFile(fsys, "a.txt", math.MaxInt64); err != nil || string(b) != "hello" {
+		if b, err := rofs.ReadFile(fsys, "a.txt", math.MaxInt64); err != nil || string(b) != "hello" {
 			t.Errorf("%s: no limit: %q, %v", kind, b, err)
 		}
 		f, err := fsys.Open("a.txt")
@@ -87,7 +90,7 @@ func TestRead(t *testing.T) {
 		if info, err := fsys.Lstat("sub"); err != nil || !info.IsDir() {
 			t.Errorf("%s: Lstat: %v, %v", kind, info, err)
 		}
-		if info, err := Stat(fsys, "a.txt"); err != nil || info.Size() != 5 {
+		if info, err := rofs.Stat(fsys, "a.txt"); err != nil || info.Size() != 5 {
 			t.Errorf("%s: Stat: %v, %v", kind, info, err)
 		}
 	}
@@ -99,7 +102,7 @@ func TestErrors(t *testing.T) {
 		_, err := fsys.Open("gone")
 		wantPathError(t, kind, err, "open", "gone", fs.ErrNotExist)
 		_, err = fsys.Open("sub")
-		wantPathError(t, kind, err, "open", "sub", ErrNotRegular)
+		wantPathError(t, kind, err, "open", "sub", rofs.ErrNotRegular)
 		_, err = fsys.ReadDir("gone")
 		wantPathError(t, kind, err, "readdir", "gone", fs.ErrNotExist)
 		if _, err = fsys.ReadDir("a.txt"); err == nil {
@@ -107,10 +110,10 @@ func TestErrors(t *testing.T) {
 		}
 		_, err = fsys.Lstat("gone")
 		wantPathError(t, kind, err, "lstat", "gone", fs.ErrNotExist)
-		_, err = Stat(fsys, "gone")
+		_, err = rofs.Stat(fsys, "gone")
 		wantPathError(t, kind, err, "stat", "gone", fs.ErrNotExist)
-		_, err = ReadFile(fsys, "a.txt", 4)
-		wantPathError(t, kind, err, "read", "a.txt", ErrTooLarge)
+		_, err = rofs.ReadFile(fsys, "a.txt", 4)
+		wantPathError(t, kind, err, "read", "a.txt", rofs.ErrTooLarge)
 		for _, outside := range []string{"../x", "/etc/passwd", "sub/../../x", ""} {
 			if _, err := fsys.Open(outside); err == nil {
 				t.Errorf("%s: %q was opened", kind, outside)
@@ -120,7 +123,7 @@ func TestErrors(t *testing.T) {
 			}
 		}
 	}
-	if _, err := Dir(filepath.Join(t.TempDir(), "gone")); !errors.Is(err, fs.ErrNotExist) {
+	if _, err := rofs.Dir(filepath.Join(t.TempDir(), "gone")); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("Dir: %v", err)
 	}
 }
@@ -136,10 +139,10 @@ func wantPathError(t *testing.T, kind string, err error, op, name string, cause 
 // TestGrowingFile: a file that grows while it is read is refused, not cut.
 func TestGrowingFile(t *testing.T) {
 	b := bytes.Repeat([]byte("x"), 100)
-	if _, err := ReadFile(liar{b}, "x", 50); !errors.Is(err, ErrTooLarge) {
+	if _, err := rofs.ReadFile(liar{b}, "x", 50); !errors.Is(err, rofs.ErrTooLarge) {
 		t.Errorf("got %v", err)
 	}
-	if got, err := ReadFile(liar{b}, "x", 100); err != nil || len(got) != 100 {
+	if got, err := rofs.ReadFile(liar{b}, "x", 100); err != nil || len(got) != 100 {
 		t.Errorf("got %d bytes, %v", len(got), err)
 	}
 }
@@ -147,7 +150,7 @@ func TestGrowingFile(t *testing.T) {
 // liar says that its one file has no bytes.
 type liar struct{ b []byte }
 
-func (l liar) Open(string) (File, error)             { return liarFile{bytes.NewReader(l.b)}, nil }
+func (l liar) Open(string) (rofs.File, error)        { return liarFile{bytes.NewReader(l.b)}, nil }
 func (l liar) ReadDir(string) ([]fs.DirEntry, error) { return nil, nil }
 func (l liar) Lstat(string) (fs.FileInfo, error)     { return nil, fs.ErrNotExist }
 
@@ -162,7 +165,7 @@ func (liarFile) Stat() (fs.FileInfo, error) {
 func TestFault(t *testing.T) {
 	disk := sample(t)["disk"]
 	failing := operation{}
-	fsys := Fault(disk, func(op, name string, pos, length int64) error {
+	fsys := rofstest.Fault(disk, func(op, name string, pos, length int64) error {
 		if op == failing.op && name == failing.name && pos <= failing.pos && failing.pos < pos+max(length, 1) {
 			return syscall.EIO
 		}
@@ -171,10 +174,10 @@ func TestFault(t *testing.T) {
 	for _, failing = range []operation{
 		{"open", "a.txt", 0}, {"stat", "a.txt", 0}, {"read", "a.txt", 3}, {"readdir", ".", 0}, {"lstat", "a.txt", 0},
 	} {
-		_, readErr := ReadFile(fsys, "a.txt", 10)
+		_, readErr := rofs.ReadFile(fsys, "a.txt", 10)
 		entries, dirErr := fsys.ReadDir(".")
 		_, lstatErr := fsys.Lstat("a.txt")
-		_, statErr := Stat(fsys, "a.txt")
+		_, statErr := rofs.Stat(fsys, "a.txt")
 		var infoErr error
 		if dirErr == nil {
 			_, infoErr = entries[0].Info()
@@ -221,19 +224,19 @@ func TestSnapshot(t *testing.T) {
 	must(t, os.MkdirAll(at("sub"), 0o755))
 	must(t, os.WriteFile(at("a"), []byte("aaa"), 0o644))
 	must(t, os.WriteFile(at("sub/b"), []byte("bbb"), 0o644))
-	fsys, err := Dir(dir)
+	fsys, err := rofs.Dir(dir)
 	must(t, err)
-	defer Close(fsys)
-	before, err := Snapshot(fsys)
+	defer rofs.Close(fsys)
+	before, err := rofstest.Snapshot(fsys)
 	must(t, err)
 
 	// Reading everything changes nothing.
-	if _, err := ReadFile(fsys, "sub/b", 10); err != nil {
+	if _, err := rofs.ReadFile(fsys, "sub/b", 10); err != nil {
 		t.Fatal(err)
 	}
-	again, err := Snapshot(fsys)
+	again, err := rofstest.Snapshot(fsys)
 	must(t, err)
-	if lines := Changes(before, again); len(lines) > 0 {
+	if lines := rofstest.Changes(before, again); len(lines) > 0 {
 		t.Errorf("reading changed %q", lines)
 	}
 	info, err := os.Stat(at("a"))
@@ -249,13 +252,13 @@ func TestSnapshot(t *testing.T) {
 		{func() error { return os.Chmod(at("a"), 0o600) }, func() error { return os.Chmod(at("a"), 0o644) }, "a"},
 		{func() error { return os.Chtimes(at("a"), info.ModTime(), info.ModTime().Add(1e9)) }, func() error { return nil }, "a"},
 	} {
-		before, err := Snapshot(fsys)
+		before, err := rofstest.Snapshot(fsys)
 		must(t, err)
 		must(t, change.do())
-		after, err := Snapshot(fsys)
+		after, err := rofstest.Snapshot(fsys)
 		must(t, err)
 		var names []string
-		for _, line := range Changes(before, after) {
+		for _, line := range rofstest.Changes(before, after) {
 			name, _ := strconv.QuotedPrefix(line)
 			name, _ = strconv.Unquote(name)
 			names = append(names, name)

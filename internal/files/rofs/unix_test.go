@@ -1,6 +1,6 @@
 //go:build unix
 
-package rofs
+package rofs_test
 
 import (
 	"errors"
@@ -10,6 +10,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"kafsck/internal/files/rofs"
 )
 
 // TestSymlinks: links inside the tree are followed, links out of it are refused, by every operation.
@@ -26,11 +28,11 @@ func TestSymlinks(t *testing.T) {
 	} {
 		must(t, os.Symlink(target, filepath.Join(dir, name)))
 	}
-	fsys, err := Dir(dir)
+	fsys, err := rofs.Dir(dir)
 	must(t, err)
-	defer Close(fsys)
+	defer rofs.Close(fsys)
 	for _, name := range []string{"file", "folder/f"} {
-		if b, err := ReadFile(fsys, name, 10); err != nil || string(b) != "in" {
+		if b, err := rofs.ReadFile(fsys, name, 10); err != nil || string(b) != "in" {
 			t.Errorf("%s: %q, %v", name, b, err)
 		}
 	}
@@ -38,10 +40,10 @@ func TestSymlinks(t *testing.T) {
 		t.Errorf("folder: %v, %v", e, err)
 	}
 	for _, name := range []string{"outfile", "absolute", "out/f", "gone", "loop", "sub/up", "folder/up"} {
-		if b, err := ReadFile(fsys, name, 10); err == nil {
+		if b, err := rofs.ReadFile(fsys, name, 10); err == nil {
 			t.Errorf("%s: read %q", name, b)
 		}
-		if _, err := Stat(fsys, name); err == nil {
+		if _, err := rofs.Stat(fsys, name); err == nil {
 			t.Errorf("%s: described", name)
 		}
 	}
@@ -53,15 +55,15 @@ func TestSymlinks(t *testing.T) {
 			t.Errorf("Lstat %s: %v, %v", name, info, err)
 		}
 	}
-	if _, err := Stat(fsys, "gone"); !errors.Is(err, fs.ErrNotExist) {
+	if _, err := rofs.Stat(fsys, "gone"); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("dangling: %v", err)
 	}
 	// The root itself may be reached by a link: it was named.
 	must(t, os.Symlink(dir, filepath.Join(base, "link")))
-	linked, err := Dir(filepath.Join(base, "link"))
+	linked, err := rofs.Dir(filepath.Join(base, "link"))
 	must(t, err)
-	defer Close(linked)
-	if b, err := ReadFile(linked, "sub/f", 10); err != nil || string(b) != "in" {
+	defer rofs.Close(linked)
+	if b, err := rofs.ReadFile(linked, "sub/f", 10); err != nil || string(b) != "in" {
 		t.Errorf("through a linked root: %q, %v", b, err)
 	}
 }
@@ -71,9 +73,9 @@ func TestNoPipes(t *testing.T) {
 	dir := t.TempDir()
 	must(t, syscall.Mkfifo(filepath.Join(dir, "pipe"), 0o644))
 	must(t, os.Symlink("pipe", filepath.Join(dir, "link")))
-	fsys, err := Dir(dir)
+	fsys, err := rofs.Dir(dir)
 	must(t, err)
-	defer Close(fsys)
+	defer rofs.Close(fsys)
 	done := make(chan error, 4)
 	go func() {
 		for _, name := range []string{"pipe", "link"} {

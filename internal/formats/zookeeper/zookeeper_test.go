@@ -18,6 +18,7 @@ import (
 	"kafsck/internal/files/rofs"
 	"kafsck/internal/formats/zookeeper"
 	"kafsck/internal/testing/fixture"
+	"kafsck/internal/testing/rofstest"
 )
 
 // The servers that testdata/Record.java recorded. Each has a separate dataLogDir.
@@ -199,7 +200,7 @@ func TestTornTailIsNoDamage(t *testing.T) {
 
 func TestFailedReadIsNoDamage(t *testing.T) {
 	errDisk := errors.New("bad sector")
-	fsys := rofs.Fault(rofs.FromFS(fixture.Tree(t, "zookeeper-formats")), func(op, _ string, _, _ int64) error {
+	fsys := rofstest.Fault(rofs.FromFS(fixture.Tree(t, "zookeeper-formats")), func(op, _ string, _, _ int64) error {
 		if op == "read" {
 			return errDisk
 		}

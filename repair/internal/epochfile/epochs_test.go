@@ -17,6 +17,7 @@ import (
 	"kafsck/internal/files/rofs"
 	"kafsck/internal/testing/fixture"
 	"kafsck/internal/testing/logtest"
+	"kafsck/internal/testing/rofstest"
 	"kafsck/logdir"
 	"kafsck/repair/internal/epochfile"
 )
@@ -321,7 +322,7 @@ func TestFailedReads(t *testing.T) {
 	} {
 		for after := range 3 { // the pass, the comparison with the sibling, the hash
 			reads := 0
-			fsys := rofs.Fault(rofs.FromFS(logtest.FS(t, text)), func(op, at string, _, _ int64) error {
+			fsys := rofstest.Fault(rofs.FromFS(logtest.FS(t, text)), func(op, at string, _, _ int64) error {
 				if at == name && op == "read" {
 					if reads++; reads > after {
 						return syscall.EIO

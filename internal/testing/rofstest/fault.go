@@ -1,12 +1,14 @@
-package rofs
+// Package rofstest lets tests fail the operations of a read-only tree, and prove that a tree did not change.
+package rofstest
 
 import (
 	"errors"
 	"io/fs"
 	"path"
 	"sync"
-	"sync/atomic"
 	"syscall"
+
+	"kafsck/internal/files/rofs"
 )
 
 // Fault wraps fsys and calls f before every operation. If f returns an error, the operation fails
@@ -21,24 +23,12 @@ import (
 //
 // It simulates what a test cannot produce everywhere: bad sectors, missing permissions (tests may
 // run as root), files that vanish.
-func Fault(fsys FS, f func(op, name string, pos, length int64) error) FS {
+func Fault(fsys rofs.FS, f func(op, name string, pos, length int64) error) rofs.FS {
 	return &faultFS{fsys: fsys, f: f}
 }
 
-var diskFault atomic.Pointer[func(path string, pos, length int64) error]
-
-// FaultOnDisk calls f before every attempt to read a file on disk, until undo is called. If f returns an error,
-// the attempt fails with it. Unlike Fault it acts below the handling of bad sectors, and in every tree.
-func FaultOnDisk(f func(path string, pos, length int64) error) (undo func()) {
-	diskFault.Store(&f)
-	return func() {
-		diskFault.Store(nil)
-		WatchDisks(nil)
-	}
-}
-
 type faultFS struct {
-	fsys FS
+	fsys rofs.FS
 	mu   sync.Mutex
 	f    func(op, name string, pos, length int64) error
 }
@@ -52,9 +42,9 @@ func (w *faultFS) ask(op, name string, pos, length int64) error {
 	return nil
 }
 
-func (w *faultFS) Close() error { return Close(w.fsys) }
+func (w *faultFS) Close() error { return rofs.Close(w.fsys) }
 
-func (w *faultFS) Open(name string) (File, error) {
+func (w *faultFS) Open(name string) (rofs.File, error) {
 	if err := w.ask("open", name, 0, 0); err != nil {
 		return nil, err
 	}
@@ -88,14 +78,14 @@ func (w *faultFS) Stat(name string) (fs.FileInfo, error) {
 	if err := w.ask("stat", name, 0, 0); err != nil {
 		return nil, err
 	}
-	return Stat(w.fsys, name)
+	return rofs.Stat(w.fsys, name)
 }
 
 func (w *faultFS) Readlink(name string) (string, error) {
 	if err := w.ask("readlink", name, 0, 0); err != nil {
 		return "", err
 	}
-	return Readlink(w.fsys, name)
+	return rofs.Readlink(w.fsys, name)
 }
 
 type faultEntry struct {
@@ -112,7 +102,7 @@ func (e faultEntry) Info() (fs.FileInfo, error) {
 }
 
 type faultFile struct {
-	f    File
+	f    rofs.File
 	w    *faultFS
 	name string
 }
@@ -138,4 +128,12 @@ func (f *faultFile) SyscallConn() (syscall.RawConn, error) {
 		return c.SyscallConn()
 	}
 	return nil, pathError("stat", f.name, errors.ErrUnsupported)
+}
+
+// pathError names the operation and the file, as the errors of rofs do.
+func pathError(op, name string, err error) error {
+	if pe, ok := errors.AsType[*fs.PathError](err); ok {
+		err = pe.Err
+	}
+	return &fs.PathError{Op: op, Path: name, Err: err}
 }

@@ -1,4 +1,4 @@
-package rofs
+package rofstest
 
 import (
 	"crypto/sha256"
@@ -6,18 +6,20 @@ import (
 	"io"
 	"path"
 	"slices"
+
+	"kafsck/internal/files/rofs"
 )
 
 // Snapshot records every name in the tree with its mode, size and modification time, and the
 // SHA-256 of each regular file. Take one before and one after an operation, and compare them with
 // [Changes], to prove that the operation changed nothing. Symbolic links are not followed. It reads
 // the entire tree, so it is meant for tests and for inputs that must not have changed.
-func Snapshot(fsys FS) (map[string]string, error) {
+func Snapshot(fsys rofs.FS) (map[string]string, error) {
 	tree := map[string]string{}
 	return tree, snapshot(fsys, ".", tree)
 }
 
-func snapshot(fsys FS, dir string, tree map[string]string) error {
+func snapshot(fsys rofs.FS, dir string, tree map[string]string) error {
 	info, err := fsys.Lstat(dir)
 	if err != nil {
 		return err
@@ -53,7 +55,7 @@ func snapshot(fsys FS, dir string, tree map[string]string) error {
 	return nil
 }
 
-func hash(fsys FS, name string) ([]byte, error) {
+func hash(fsys rofs.FS, name string) ([]byte, error) {
 	f, err := fsys.Open(name)
 	if err != nil {
 		return nil, err
