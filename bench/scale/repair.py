@@ -134,7 +134,7 @@ def adopt(c: Cluster, megabytes: int = 0) -> Budget:
     c.collect(c.brokers, "--quick")
     c.repair("--adopt", "oops", "--with", "earlier", "--stopped")
     topic = list(c.work.glob("old/*/oops-*/*"))
-    return Budget(16 * MIB + 3 * size(topic), allocated(topic))
+    return Budget(16 * MIB + 3 * size(topic), allocated(topic) + len(c.brokers) * MIB)
 
 
 def rebuild(c: Cluster, stray: bool = False) -> Budget:
