@@ -105,14 +105,8 @@ func (p *planning) askFor(ctx context.Context, need *repair.NeedDetail, out stri
 
 // planFailed adds the exit code to an error that prevented a plan.
 func planFailed(err error) error {
-	if x, ok := errors.AsType[*repair.Unnamed](err); ok {
-		return exit.Usagef("%s", x)
-	}
-	if x, ok := errors.AsType[*repair.Uncut](err); ok {
-		return exit.Usagef("%s", x)
-	}
-	if x, ok := errors.AsType[*repair.NeedRelease](err); ok {
-		return exit.Usagef("%s", x)
+	if errors.As(err, new(*repair.Unnamed)) || errors.As(err, new(*repair.Uncut)) || errors.As(err, new(*repair.NeedRelease)) {
+		return exit.Usagef("%s", err)
 	}
 	if x, ok := errors.AsType[*repair.NeedTails](err); ok {
 		return &exit.Failure{Bits: exit.Refused, Err: fmt.Errorf("%w. Run kafsck on the folder of bundles to get the collect commands", x)}

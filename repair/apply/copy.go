@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"time"
 
 	"kafsck/repair"
@@ -215,7 +216,7 @@ func linkable(r *root, file string) bool {
 	return false
 }
 
+// crossDevice reports whether a hard link failed because none can be made there.
 func crossDevice(err error) bool {
-	link, ok := errors.AsType[*os.LinkError](err)
-	return ok && (strings.Contains(link.Err.Error(), "cross-device") || strings.Contains(link.Err.Error(), "not supported") || strings.Contains(link.Err.Error(), "not permitted"))
+	return errors.Is(err, syscall.EXDEV) || errors.Is(err, syscall.EPERM) || errors.Is(err, errors.ErrUnsupported)
 }

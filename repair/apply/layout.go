@@ -356,8 +356,8 @@ func (l *layout) edit(files map[string]*target, r *root, a *repair.Action, e *re
 			made.size += p.Length
 		}
 	case repair.Rebuild:
-		if _, ok := rebuilder(e); !ok {
-			return nil, nonsense("action %s rebuilds %s, but only an index or a snapshot can be rebuilt, and it needs logs to build from", a.ID, e.File)
+		if _, err := baseOf(e.File); err != nil { // Validate has checked the rest
+			return nil, nonsense("action %s rebuilds %v", a.ID, err)
 		}
 	}
 	return made, nil

@@ -15,21 +15,11 @@ func (j *journal) forward(sys system) error {
 			return err
 		}
 	}
-	for i := range j.Moves {
-		m := &j.Moves[i]
+	for _, m := range j.Moves {
 		if !m.Old {
 			continue
 		}
-		at, old := j.inRoot(m.File), j.dir.path(oldFolder, m.File)
-		if moved, err := exists(old); err != nil {
-			return err
-		} else if moved {
-			continue
-		}
-		if err := makeParents(sys, old); err != nil { // a run with a version 1 journal did not create the parent folders
-			return err
-		}
-		if err := sys.Rename(at, old); err != nil {
+		if err := moveOut(sys, j.inRoot(m.File), j.dir.path(oldFolder, m.File)); err != nil {
 			return err
 		}
 	}
@@ -46,23 +36,11 @@ func (j *journal) forward(sys system) error {
 			return err
 		}
 	}
-	for i := range j.Moves {
-		m := &j.Moves[i]
+	for _, m := range j.Moves {
 		if !m.New {
 			continue
 		}
-		at, fresh := j.inRoot(m.File), j.waiting(m.File)
-		if waits, err := exists(fresh); err != nil {
-			return err
-		} else if !waits {
-			continue
-		}
-		if taken, err := exists(at); err != nil {
-			return err
-		} else if taken {
-			return refused("%s has reappeared after it was moved away, so another process is writing to this directory", at)
-		}
-		if err := sys.Rename(fresh, at); err != nil {
+		if err := moveIn(sys, j.waiting(m.File), j.inRoot(m.File)); err != nil {
 			return err
 		}
 	}
@@ -72,6 +50,30 @@ func (j *journal) forward(sys system) error {
 		}
 	}
 	return j.syncFolders(sys)
+}
+
+// moveOut moves a file into the backup, unless it is there already.
+func moveOut(sys system, at, saved string) error {
+	if moved, err := exists(saved); err != nil || moved {
+		return err
+	}
+	if err := makeParents(sys, saved); err != nil { // a run with a version 1 journal did not create the parent folders
+		return err
+	}
+	return sys.Rename(at, saved)
+}
+
+// moveIn moves a file out of the backup, if it is still there.
+func moveIn(sys system, saved, at string) error {
+	if waits, err := exists(saved); err != nil || !waits {
+		return err
+	}
+	if taken, err := exists(at); err != nil {
+		return err
+	} else if taken {
+		return refused("%s has reappeared after it was moved away, so another process is writing to this directory", at)
+	}
+	return sys.Rename(saved, at)
 }
 
 // saveAttributes records the mode and owner of a folder that is removed.
@@ -105,19 +107,14 @@ func (j *journal) savedAttributes(dir string) string {
 // syncFolders makes the names of all moves durable.
 func (j *journal) syncFolders(sys system) error {
 	seen := map[string]bool{}
-	for i := range j.Moves {
-		for _, p := range []string{filepath.Join(j.Root, "x"), j.inRoot(j.Moves[i].File), j.dir.path(oldFolder, j.Moves[i].File), j.waiting(j.Moves[i].File)} {
+	for _, m := range j.Moves {
+		for _, p := range []string{filepath.Join(j.Root, "x"), j.inRoot(m.File), j.dir.path(oldFolder, m.File), j.waiting(m.File)} {
 			dir := filepath.Dir(p)
 			if seen[dir] {
 				continue
 			}
 			seen[dir] = true
-			if there, err := exists(dir); err != nil {
-				return err
-			} else if !there {
-				continue
-			}
-			if err := sys.SyncDir(dir); err != nil {
+			if err := sys.SyncDir(dir); err != nil && !errors.Is(err, fs.ErrNotExist) {
 				return err
 			}
 		}
@@ -132,20 +129,11 @@ func (j *journal) backward(sys system) error {
 			return err
 		}
 	}
-	for i := range j.Moves {
-		m := &j.Moves[i]
+	for _, m := range j.Moves {
 		if !m.New {
 			continue
 		}
-		at, fresh := j.inRoot(m.File), j.waiting(m.File)
-		waits, err := exists(fresh)
-		if err != nil {
-			return err
-		}
-		if waits {
-			continue
-		}
-		if err := sys.Rename(at, fresh); err != nil {
+		if err := moveOut(sys, j.inRoot(m.File), j.waiting(m.File)); err != nil {
 			return err
 		}
 	}
@@ -168,22 +156,8 @@ func (j *journal) backward(sys system) error {
 			}
 		}
 	}
-	for i := range j.Moves {
-		m := &j.Moves[i]
-		at, old := j.inRoot(m.File), j.dir.path(oldFolder, m.File)
-		aside, err := exists(old)
-		if err != nil {
-			return err
-		}
-		if !aside {
-			continue
-		}
-		if taken, err := exists(at); err != nil {
-			return err
-		} else if taken {
-			return refused("%s already exists, so another process is writing to this directory", at)
-		}
-		if err := sys.Rename(old, at); err != nil {
+	for _, m := range j.Moves {
+		if err := moveIn(sys, j.dir.path(oldFolder, m.File), j.inRoot(m.File)); err != nil {
 			return err
 		}
 	}

@@ -20,24 +20,6 @@ import (
 	"kafsck/segment"
 )
 
-// rebuilder returns the extension of the file that an edit rebuilds, and whether the edit has everything needed to
-// rebuild it.
-func rebuilder(e *repair.Edit) (ext string, ok bool) {
-	ext = path.Ext(e.File)
-	if _, err := baseOf(e.File); err != nil {
-		return ext, false
-	}
-	switch ext {
-	case ".index", ".timeindex":
-		return ext, len(e.Logs) == 1 && e.Interval >= 0
-	case ".txnindex":
-		return ext, len(e.Logs) > 0
-	case ".snapshot":
-		return ext, len(e.Logs) > 0 || e.Snapshot != ""
-	}
-	return ext, false
-}
-
 // baseOf is the offset in the name of a segment's file.
 func baseOf(file string) (int64, error) {
 	number, _, _ := strings.Cut(path.Base(file), ".")

@@ -353,13 +353,10 @@ func (x *run) copyFolderAttributes(top string) error {
 		for _, dir := range append([]string{"."}, r.folders...) {
 			info := r.infos[dir]
 			at := filepath.Join(top, filepath.FromSlash(path.Join(r.Name, dir)))
-			if there, err := exists(at); info == nil || err != nil || !there || at == x.stage {
-				if err != nil {
-					return err
-				}
+			if info == nil || at == x.stage {
 				continue
 			}
-			if err := x.sys.CopyAttributes(at, info); err != nil {
+			if err := x.sys.CopyAttributes(at, info); err != nil && !errors.Is(err, fs.ErrNotExist) {
 				return err
 			}
 		}
@@ -488,10 +485,5 @@ func parallel(tasks []func() error) error {
 		})
 	}
 	wg.Wait()
-	for _, err := range errs {
-		if err != nil {
-			return err
-		}
-	}
-	return nil
+	return cmp.Or(errs...)
 }

@@ -65,15 +65,11 @@ func (d *differences) moves(ctx context.Context) error {
 	for i := range j.Moves {
 		m := &j.Moves[i]
 		at, old := j.inRoot(m.File), j.dir.path(oldFolder, m.File)
-		var there, aside, waits bool
-		for _, x := range []struct {
-			path string
-			is   *bool
-		}{{at, &there}, {old, &aside}, {j.waiting(m.File), &waits}} {
-			var err error
-			if *x.is, err = exists(x.path); err != nil {
-				return err
-			}
+		there, thereErr := exists(at)
+		aside, asideErr := exists(old)
+		waits, waitsErr := exists(j.waiting(m.File))
+		if err := cmp.Or(thereErr, asideErr, waitsErr); err != nil {
+			return err
 		}
 		if m.Old && aside {
 			if err := d.hold(ctx, &d.lost, m.File, old, m.OldSize, m.OldSHA256, m.OldModTime); err != nil {
@@ -215,10 +211,8 @@ func (d *differences) rest(ctx context.Context) error {
 		stays[j.Stays[i].File] = &j.Stays[i]
 	}
 	folders := map[string]bool{} // true if the folder must exist
-	for _, list := range [][]string{j.Removed, j.Made} {
-		for _, dir := range list {
-			folders[dir] = false
-		}
+	for _, dir := range slices.Concat(j.Removed, j.Made) {
+		folders[dir] = false
 	}
 	for _, dir := range j.Folders {
 		folders[dir] = true
