@@ -96,11 +96,16 @@ func (p *planning) printSteps(ctx context.Context, why string, list steps.List) 
 
 // askFor prints the collections that a plan needs. out and flags are those of this run.
 func (p *planning) askFor(ctx context.Context, need *repair.NeedDetail, out string, flags []string) error {
-	if p.s.app.Fail(exit.Refused); out != "" {
+	p.s.app.Fail(exit.Refused)
+	return p.printSteps(ctx, "NOT YET  the bundles lack batches that this repair needs", runbook.BeforePlan(need, p.again(out, flags)))
+}
+
+// again returns the command that repeats this run.
+func (p *planning) again(out string, flags []string) string {
+	if out != "" {
 		flags = append(flags, "--out", out)
 	}
-	again := p.s.paths.Again("repair", append([]string{"plan"}, flags...)...)
-	return p.printSteps(ctx, "NOT YET  the bundles lack batches that this repair needs", runbook.BeforePlan(need, again))
+	return p.s.paths.Again("repair", append([]string{"plan"}, flags...)...)
 }
 
 // planFailed adds the exit code to an error that prevented a plan.

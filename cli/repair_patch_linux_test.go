@@ -31,3 +31,20 @@ func TestPatchOnRunningBrokerListsItsSteps(t *testing.T) {
 		t.Errorf("the exit code is %d, and the steps are %v", code, steps)
 	}
 }
+
+func TestPlanOnRunningBrokerListsItsSteps(t *testing.T) {
+	t.Parallel()
+	cluster := threeReplicas(t)
+	write(t, filepath.Join(cluster, "b1/orders-0/leader-epoch-checkpoint"), "junk")
+	lock := sure(os.Create(filepath.Join(cluster, "b1/.lock")))
+	defer lock.Close()
+	if err := unix.FcntlFlock(lock.Fd(), unix.F_OFD_SETLK, &unix.Flock_t{Type: unix.F_WRLCK}); err != nil {
+		t.Fatal(err)
+	}
+	plan := filepath.Join(t.TempDir(), "plan.json")
+	code, out, _ := kafsck("repair", "plan", "--json", "--out", plan, cluster)
+	steps := printedSteps(t, out)
+	if code != int(exit.Refused) || len(steps) != 2 || steps[0].Kind != "stop" || !strings.Contains(steps[1].Command, "repair plan --out "+plan) {
+		t.Errorf("the exit code is %d, and the steps are %v", code, steps)
+	}
+}

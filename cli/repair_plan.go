@@ -184,6 +184,9 @@ func runRepairPlan(ctx context.Context, a *console.App, cmd *cobra.Command, args
 		return work.askFor(ctx, need, o.out, o.asked())
 	}
 	if err := work.end(ctx, err); err != nil {
+		if running, ok := errors.AsType[*repair.Running](err); ok {
+			return &exit.Failure{Bits: exit.Refused, Err: running, Steps: runbook.BeforePlanOn(running, work.again(o.out, o.asked()))}
+		}
 		return err
 	}
 	plan.Paths, plan.Manifest, plan.Saved = args, s.scope.Manifest, s.paths.Saved

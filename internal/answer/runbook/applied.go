@@ -80,6 +80,12 @@ func BeforePatch(p *repair.Patch, again []string) (list steps.List) {
 	return list
 }
 
+// BeforePlanOn returns the steps for a plan that would change the directory of a running broker.
+func BeforePlanOn(running *repair.Running, again string) (list steps.List) {
+	addTo(&list, steps.Stop, "stop the broker", nil, "Stop the broker that runs on %s. A partition that it leads stays online only if another replica is in sync.", running.Dir)
+	return append(list, BeforePlan(new(repair.NeedDetail), again)...)
+}
+
 // afterRepair returns the steps stored in the plan, unless the result differs from the one that they were checked for.
 // patched is set if the repair is applied as patches, so that the inputs do not show its result.
 func afterRepair(d *repair.Done, patched bool) steps.List {

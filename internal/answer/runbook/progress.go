@@ -148,9 +148,21 @@ func (r *runbook) repairedBefore() (nodes []incident.BrokerRef) {
 		}
 	}
 	for _, p := range r.Applied {
-		if nodes = verdict.Union(nodes, changedBy(p.Plan)...); p.Plan.Rebuilt != nil {
+		if nodes = verdict.Union(nodes, stoppedFor(p.Plan)...); p.Plan.Rebuilt != nil {
 			nodes = verdict.Union(nodes, nodesOf(p.Plan)...)
 		}
 	}
 	return slices.DeleteFunc(nodes, r.isProvedRunning) // the steps may have skipped the actions on a running broker
+}
+
+// stoppedFor returns the brokers that the steps of a plan have stopped. Those steps do not start a broker that they spare.
+func stoppedFor(p *repair.Plan) []incident.BrokerRef {
+	if p.Inseparable() != nil || !p.Steps.Has(steps.Start) {
+		return changedBy(p)
+	}
+	return brokersOf(p, func(a *repair.Action) bool {
+		return a.Carried() || slices.ContainsFunc(p.Steps, func(s steps.Step) bool {
+			return s.Kind == steps.Start && slices.Contains(s.Brokers, *p.Roots[a.Root].Broker)
+		})
+	})
 }
