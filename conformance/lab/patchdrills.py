@@ -45,6 +45,12 @@ def seen_by_kafka(folder: Path) -> dict[str, bytes | None]:
     return {name: data for name, data in contents(folder).items() if data is None or not name.startswith("unfinished-repair.")}
 
 
+class Lab(Cluster):
+    def java(self) -> list[str]:
+        """Kafka 3 logs through log4j 1."""
+        return [*super().java(), "-Dlog4j.configuration=" + (Path(__file__).resolve().parents[1] / "live/log4j.properties").as_uri()]
+
+
 class Node:
     """A log directory together with the backup beside it."""
 
@@ -206,7 +212,7 @@ def main() -> None:
         config |= {"log.index.size.max.bytes": 10 * MIB, "broker.session.timeout.ms": 18000}
     with tempfile.TemporaryDirectory(prefix="kafsck-patch-") as work:
         os.chdir(work)
-        lab = Cluster("lab", args.libs, [1, 2, 3] if is_large else [1], args.port, config=config, controller=None if args.drill == "combined" else 9, quiet=True)
+        lab = Lab("lab", args.libs, [1, 2, 3] if is_large else [1], args.port, config=config, controller=None if args.drill == "combined" else 9, quiet=True)
         try:
             (large if is_large else interrupted)(args, lab)
         finally:
