@@ -26,9 +26,7 @@ func holdDirs(dirs []string) (release func(), err error) {
 			f()
 		}
 	}
-	dirs = slices.Clone(dirs)
-	slices.Sort(dirs)
-	for _, dir := range slices.Compact(dirs) {
+	for _, dir := range slices.Compact(slices.Sorted(slices.Values(dirs))) {
 		one, busy, err := holdFolder(dir)
 		switch {
 		case busy:

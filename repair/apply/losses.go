@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"io"
+	"maps"
 	"math"
 	"path"
 	"slices"
@@ -70,9 +71,9 @@ func (l *layout) logs(r *root) []*logOf {
 		}
 		return byDir[dir]
 	}
-	for name, in := range r.inputs {
+	for _, name := range r.names {
 		if isLog(name) {
-			of(name).in = append(of(name).in, in)
+			of(name).in = append(of(name).in, r.inputs[name])
 		}
 	}
 	for _, t := range l.files {
@@ -83,14 +84,7 @@ func (l *layout) logs(r *root) []*logOf {
 	if l.restoresMetadata(r) {
 		delete(byDir, repair.MetadataDir)
 	}
-	var list []*logOf
-	for _, g := range byDir {
-		slices.SortFunc(g.in, func(a, b *repair.PlanInput) int { return cmp.Compare(a.File, b.File) })
-		slices.SortFunc(g.out, func(a, b *target) int { return cmp.Compare(a.file, b.file) })
-		list = append(list, g)
-	}
-	slices.SortFunc(list, func(a, b *logOf) int { return cmp.Compare(a.dir, b.dir) })
-	return list
+	return slices.SortedFunc(maps.Values(byDir), func(a, b *logOf) int { return cmp.Compare(a.dir, b.dir) })
 }
 
 // changed reports whether the repair adds, removes or edits any of the .log files.
@@ -281,13 +275,10 @@ func (x *run) settle(ctx context.Context, g *logOf, list []*goneBatch, loses []e
 			return err
 		}
 	}
-	var open []*goneBatch
 	for _, b := range list {
-		if !b.kept && b.own < b.next && (b.legible || b.any < b.next) {
-			open = append(open, b)
+		if missing := b.own < b.next && (b.legible || b.any < b.next); b.kept || !missing {
+			continue
 		}
-	}
-	for _, b := range open {
 		told, err := x.placed(ctx, g, b, loses)
 		if err != nil {
 			return err

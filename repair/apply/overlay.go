@@ -31,9 +31,7 @@ func (x *run) overlay(r *root) rofs.FS {
 	}
 	for _, dir := range r.folders {
 		if !x.l.removes(r, dir) {
-			if o.folders[dir] == nil {
-				o.folders[dir] = []string{}
-			}
+			o.folders[dir] = nil // the folders are sorted, so it has no entry yet
 			add(dir)
 		}
 	}

@@ -319,10 +319,7 @@ func (x *run) makeFolders() error {
 		if !r.written {
 			continue
 		}
-		if err := makeParents(x.sys, filepath.Join(x.stage, filepath.FromSlash(r.Name), "x")); err != nil {
-			return err
-		}
-		for _, dir := range r.folders {
+		for _, dir := range append([]string{"."}, r.folders...) {
 			if x.l.removes(r, dir) {
 				continue
 			}

@@ -62,8 +62,7 @@ type differences struct {
 // moves looks at the files that the repair moves. See journal for where they may be.
 func (d *differences) moves(ctx context.Context) error {
 	j := d.j
-	for i := range j.Moves {
-		m := &j.Moves[i]
+	for _, m := range j.Moves {
 		at, old := j.inRoot(m.File), j.dir.path(oldFolder, m.File)
 		there, thereErr := exists(at)
 		aside, asideErr := exists(old)
@@ -189,8 +188,8 @@ func (d *differences) rest(ctx context.Context) error {
 	j := d.j
 	j.forgetMetadataLog()
 	checked, stays := map[string]bool{}, map[string]*stay{}
-	for i := range j.Moves {
-		checked[j.Moves[i].File] = true
+	for _, m := range j.Moves {
+		checked[m.File] = true
 	}
 	for _, s := range j.Splices {
 		checked[s.File] = true
@@ -277,9 +276,9 @@ func (d *differences) rest(ctx context.Context) error {
 			d.since = append(d.since, dir+" is gone")
 		}
 	}
-	for i := range j.Stays {
-		if f := j.Stays[i].File; !seen[f] && !gone[path.Dir(f)] {
-			d.since = append(d.since, f+" is gone")
+	for _, s := range j.Stays {
+		if !seen[s.File] && !gone[path.Dir(s.File)] {
+			d.since = append(d.since, s.File+" is gone")
 		}
 	}
 	return nil
@@ -318,8 +317,8 @@ func (j *journal) prefix() string {
 	if !j.Partition {
 		return ""
 	}
-	for i := range j.Moves {
-		first, _, _ := strings.Cut(j.Moves[i].File, "/")
+	for _, m := range j.Moves {
+		first, _, _ := strings.Cut(m.File, "/")
 		return first
 	}
 	for _, dir := range slices.Concat(j.Removed, j.Folders) {

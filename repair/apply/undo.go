@@ -144,14 +144,10 @@ func (u *Undone) count(j *journal) error {
 	if j.State != stateReady && len(j.Moves) == 0 { // the repair has only removed empty folders
 		u.Files += len(j.Removed)
 	}
-	for i := range j.Moves {
-		m := &j.Moves[i]
-		aside, err := exists(j.dir.path(oldFolder, m.File))
-		if err != nil {
-			return err
-		}
-		waits, err := exists(j.waiting(m.File))
-		if err != nil {
+	for _, m := range j.Moves {
+		aside, asideErr := exists(j.dir.path(oldFolder, m.File))
+		waits, waitsErr := exists(j.waiting(m.File))
+		if err := cmp.Or(asideErr, waitsErr); err != nil {
 			return err
 		}
 		begun := j.State == stateUndo || j.State == stateGone

@@ -29,10 +29,8 @@ func (x *run) verifyStarts(ctx context.Context) error {
 		for _, o := range x.l.roots {
 			if !r.New && !o.New && o != r && r.Broker != nil && o.Broker != nil && *o.Broker == *r.Broker && !o.Source && !r.Partition && !o.Partition {
 				group = append(group, o)
+				seen[o] = true
 			}
-		}
-		for _, o := range group {
-			seen[o] = true
 		}
 		if err := x.verifyStart(ctx, group, version); err != nil {
 			return err
