@@ -99,21 +99,18 @@ func (c *Config) secure(s settings) (err error) {
 	return err
 }
 
+// readFile reads a small file. Its errors name the path.
 func readFile(path string) ([]byte, error) {
 	f, err := os.Open(path)
-	if err == nil {
-		defer f.Close()
-		var data []byte
-		if data, err = io.ReadAll(io.LimitReader(f, maxFile+1)); len(data) > maxFile {
-			return nil, errors.New("it is larger than 16 MiB")
-		} else if err == nil {
-			return data, nil
-		}
+	if err != nil {
+		return nil, err
 	}
-	if cause, ok := errors.AsType[*os.PathError](err); ok {
-		err = cause.Err
+	defer f.Close()
+	data, err := io.ReadAll(io.LimitReader(f, maxFile+1))
+	if len(data) > maxFile {
+		return nil, errors.New(path + " is larger than 16 MiB")
 	}
-	return nil, err
+	return data, err
 }
 
 func parse(data []byte, encoding properties.Encoding) (settings, error) {

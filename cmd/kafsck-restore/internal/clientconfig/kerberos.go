@@ -56,7 +56,7 @@ func kerberosClient(jaas settings, realms *config.Config) (*client.Client, error
 	path := strings.TrimPrefix(jaas["keyTab"], "file:")
 	data, err := readFile(path)
 	if err != nil {
-		return nil, fmt.Errorf("the keytab %s: %w", path, err)
+		return nil, fmt.Errorf("the keytab: %w", err)
 	}
 	keys := keytab.New()
 	if !parses(keys.Unmarshal, data) {

@@ -45,10 +45,10 @@ func readRealms(path string) (*config.Config, error) {
 func (s sections) read(path string, depth int) error {
 	text, err := readFile(path)
 	if depth > maxIncludeDepth {
-		err = errors.New("it includes itself")
+		err = errors.New(path + " includes itself")
 	}
 	if err != nil {
-		return fmt.Errorf("%s: %w", path, err)
+		return err
 	}
 	header := "[none]"
 	for line := range strings.Lines(string(text)) {

@@ -61,7 +61,7 @@ func (s settings) provide(prefix, path, key string) (string, error) {
 	case "FileConfigProvider":
 		data, err := readFile(path)
 		if err != nil {
-			return "", fmt.Errorf("%s: %w", path, err)
+			return "", err
 		}
 		values, err := parse(data, properties.UTF8)
 		if err != nil {
@@ -76,10 +76,7 @@ func (s settings) provide(prefix, path, key string) (string, error) {
 			return "", fmt.Errorf("%s is not the name of a file in %s", key, path)
 		}
 		data, err := readFile(filepath.Join(path, key))
-		if err != nil {
-			return "", fmt.Errorf("%s: %w", filepath.Join(path, key), err)
-		}
-		return string(data), nil
+		return string(data), err
 	case "EnvVarConfigProvider":
 		allowlist := prefix + ".param.allowlist.pattern"
 		if ok, _ := regexp.MatchString("^(?:"+s.get(allowlist, ".*")+")$", key); !ok {

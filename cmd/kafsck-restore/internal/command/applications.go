@@ -36,13 +36,13 @@ func (s *session) stopAdvice(g *restore.Group) string {
 	case g.Lags:
 		return " Pause the producers of its input, let it catch up, and stop it."
 	case !g.Active:
-		return words.If(stops, " Keep it stopped until the restore has ended.", "")
+		return words.If(stops, " Keep it stopped for the restore.", "")
 	case !stops:
 		return words.If(s.execute, "", " It may keep running.")
 	case isSink:
 		return " If it is a sink connector, stop it with PUT /connectors/" + connector + "/stop, because a paused one keeps its group."
 	}
-	return " It is running, so stop all its instances first."
+	return " It is running, so stop all its instances first. A killed one counts as running until its session times out."
 }
 
 func streamsState(a *restore.Streams) (text string) {

@@ -38,19 +38,14 @@ func goesBack(g *restore.Group) bool {
 	return slices.ContainsFunc(g.Moves, func(m groupreset.Done) bool { return m.Back() >= 0 })
 }
 
-// groupNames lists the groups for which is returns true.
-func (s *session) groupNames(is func(*restore.Group) bool) (names []string) {
+// groupsLeft counts the groups that were to be reset and were not. A pipeline that lacks output always is.
+func (s *session) groupsLeft() (n int) {
 	for _, g := range s.groups {
-		if is(g) {
-			names = append(names, g.ID)
+		if g.Open() && (s.mayMove(g) || g.Rewinds) {
+			n++
 		}
 	}
-	return names
-}
-
-// groupsLeft counts the groups that were to be reset and were not. A pipeline that lacks output always is.
-func (s *session) groupsLeft() int {
-	return len(s.groupNames(func(g *restore.Group) bool { return g.Open() && (s.mayMove(g) || g.Rewinds) }))
+	return n
 }
 
 // executeFlags are those that the command after a dry run needs.
@@ -77,15 +72,15 @@ func (s *session) groupLines() (out []string) {
 	}
 	for _, g := range sorted[:min(len(sorted), shown)] {
 		name := visible.Clip(g.ID, 120) + words.If(g.Kind == groupreset.Share, " (share group)", "") + words.If(g.Streams != nil, " (Kafka Streams)", "")
-		out = append(out, visible.Wrap(indent, indent+indent, visible.Escape(name+": "+groupState(g)+"."+s.effects(g)), words.Width())...)
+		out = append(out, visible.Wrap(indent, indent+indent, visible.Escape(name+": "+groupState(g, s.mayMove(g))+"."+s.effects(g)), words.Width())...)
 	}
 	if n := len(sorted) - shown; n > 0 {
 		out = append(out, indent+"and "+words.Count(n, "more group", "more groups"))
 	}
-	return append(out, s.groupAdvice()...)
+	return out
 }
 
-func groupState(g *restore.Group) string {
+func groupState(g *restore.Group, mayMove bool) string {
 	var moves []string
 	for _, m := range g.Moves {
 		moves = append(moves, fmt.Sprintf("%s-%d %sto %d", m.Topic, m.Partition, words.If(m.From < 0, "", fmt.Sprintf("from %d ", m.From)), m.To))
@@ -97,32 +92,11 @@ func groupState(g *restore.Group) string {
 	case g.Moved:
 		return moved
 	case len(moves) > 0:
-		return words.If(g.Active, "is running, and ", "") + "needs to be " + moved
+		return words.If(g.Active, "is running, and ", "") + "needs to be " + moved + words.If(mayMove, "", ", which "+resetFlag+" does. Otherwise it may skip records")
 	case g.ToSkip > 0:
 		return "will be moved past " + words.Count(g.ToSkip, "restored copy", "restored copies")
 	case g.Earlier > 0:
 		return "was moved by an earlier run"
 	}
 	return "needs no reset"
-}
-
-func (s *session) groupAdvice() []string {
-	behind := s.groupNames(func(g *restore.Group) bool { return goesBack(g) && !g.Moved })
-	active := s.groupNames(func(g *restore.Group) bool { return len(g.Moves) > 0 && g.Active })
-	var advice string
-	switch {
-	case len(s.restore.Outdated) > 0 && !s.execute:
-		advice = "A position beyond the log end is left from an earlier topic, and its group would skip restored records. "
-	case len(behind) > 0 && !s.resetGroups:
-		advice = "Otherwise a group may miss the records that reused the lost offsets. To move the groups back, add " + resetFlag + ". "
-	}
-	if len(active) > 0 {
-		advice += fmt.Sprintf("Stop all consumers of %s first: Kafka does not reset a group that has members. A consumer that was killed remains a member until its session times out.", words.Some(active, maxRows))
-	} else if slices.ContainsFunc(s.groups, func(g *restore.Group) bool { return g.Moved }) {
-		advice += "The consumers of the groups that were moved may be started again."
-	}
-	if advice == "" {
-		return nil
-	}
-	return paragraph("", advice)
 }

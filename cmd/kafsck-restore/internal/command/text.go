@@ -33,8 +33,10 @@ func countsOf(partitions ...*restore.Partition) (c counts, sent int64) {
 	return c, sent
 }
 
+func (s *session) counts() (counts, int64) { return countsOf(slices.Collect(s.restore.All())...) }
+
 func (s *session) totals() counts {
-	c, _ := countsOf(slices.Collect(s.restore.All())...)
+	c, _ := s.counts()
 	return c
 }
 
@@ -86,7 +88,7 @@ func (s *session) unknown() (n int64) {
 // result is the text and the exit code after a restore that ran to its end.
 func (s *session) result(written *receipt.Receipt) result {
 	var code int
-	total, sent := countsOf(slices.Collect(s.restore.All())...)
+	total, sent := s.counts()
 	open := total[receipt.Missing] + total[receipt.Undecided] + total[receipt.Held]
 	headline := words.Count(sent, "record was", "records were") + " sent and read back"
 	if sent == 0 {
@@ -155,15 +157,10 @@ func partlySaved(r *receipt.Receipt) (partitions int) {
 
 // stopped is the text after a failure in the middle of a restore.
 func (s *session) stopped(failure, receiptError error) result {
-	var sent, inDoubt int64
 	var rows []string
 	failed, _ := errors.AsType[*restore.PartitionError](failure)
 	for p := range s.restore.All() {
-		sent, inDoubt = sent+p.Sent, inDoubt+p.InDoubt
-		row := indent + p.Lost.Name() + ": nothing"
-		if p.Sent > 0 {
-			row = fmt.Sprintf("%s%s: %s; the last one had offset %d and now has offset %d", indent, p.Lost.Name(), records(p.Sent), p.LastOld, p.LastNew)
-		}
+		row := indent + p.Lost.Name() + ": " + records(p.Sent)
 		if p.InDoubt > 0 {
 			row += "; the next " + words.Comma(p.InDoubt) + " may have been written too"
 		}
@@ -174,7 +171,7 @@ func (s *session) stopped(failure, receiptError error) result {
 			rows = append(rows, row)
 		}
 	}
-	total := s.totals()
+	total, sent := s.counts()
 	out := []string{fmt.Sprintf("STOPPED  %s written in this run, and %s left to send", words.Count(sent, "record was", "records were"),
 		words.Count(total[receipt.Missing]+total[receipt.Undecided], "is", "are"))}
 	for _, err := range []error{failure, receiptError} {

@@ -17,6 +17,17 @@ import (
 
 // Record is a record of an export, reduced to what a restore needs.
 type Record struct {
+	Head
+	// Index is its place among the records of its partition.
+	Index int
+	State export.TransactionState
+	Mark  export.MarkKind // "" in an export made without --lost
+	// Body is the key, the value and the headers, as AppendBody encodes them.
+	Body []byte
+}
+
+// Head is the part of a Record that has a fixed size.
+type Head struct {
 	Offset        int64
 	Timestamp     int64 // -1 if it has none
 	ProducerID    int64
@@ -26,10 +37,13 @@ type Record struct {
 	ProducerEpoch int16
 	Codec         batch.Codec
 	Control       bool
-	State         export.TransactionState
-	Mark          export.MarkKind // "" in an export made without --lost
-	// Body is the key, the value and the headers, as AppendBody encodes them.
-	Body []byte
+}
+
+// spooled precedes each body in the spool. State and Mark are indexes into states and marks.
+type spooled struct {
+	Head
+	Length      uint32
+	State, Mark uint8
 }
 
 // AppendBody encodes a key, a value and headers as they are in a Kafka record. Equal records
@@ -73,7 +87,7 @@ type spool struct {
 	buf  []byte
 }
 
-const headSize = 50
+var headSize = binary.Size(spooled{})
 
 // extent is a part of the spool with records of one partition.
 type extent struct{ from, to int64 }
@@ -104,29 +118,17 @@ func (s *spool) add(p *Partition, r *export.Record) error {
 	if state < 0 || r.Offset < 0 {
 		return fmt.Errorf("the record has the offset %d and the transactionState %.40q, which kafsck does not write", r.Offset, r.State)
 	}
-	control := byte(0)
-	if r.Control {
-		control = 1
-	}
-	order := binary.LittleEndian
-	b := order.AppendUint32(s.buf[:0], 0)
-	for _, n := range [...]int64{r.Offset, r.Timestamp, r.ProducerID, mark.Offset} {
-		b = order.AppendUint64(b, uint64(n))
-	}
-	b = order.AppendUint32(order.AppendUint32(b, uint32(r.LeaderEpoch)), uint32(r.Sequence))
-	b = order.AppendUint16(b, uint16(r.ProducerEpoch))
-	b = append(b, byte(r.Codec), control, byte(state), byte(max(slices.Index(marks, mark.Kind), 0)))
-	b = AppendBody(b, r.Key, r.Value, r.Headers)
-	order.PutUint32(b, uint32(len(b)-headSize))
-	s.buf = b
-
+	s.buf = AppendBody(s.buf[:0], r.Key, r.Value, r.Headers)
+	head := spooled{Head{r.Offset, r.Timestamp, r.ProducerID, mark.Offset, r.LeaderEpoch, r.Sequence, r.ProducerEpoch, r.Codec, r.Control},
+		uint32(len(s.buf)), uint8(state), uint8(max(slices.Index(marks, mark.Kind), 0))}
 	if n := len(p.extents); n == 0 || p.extents[n-1].to != s.size {
 		p.extents = append(p.extents, extent{from: s.size})
 	}
-	s.size += int64(len(b))
+	s.size += int64(headSize + len(s.buf))
 	p.extents[len(p.extents)-1].to = s.size
 	p.Count++
-	_, err := s.out.Write(b)
+	_ = binary.Write(s.out, binary.LittleEndian, &head) // the next write returns its error too
+	_, err := s.out.Write(s.buf)
 	return spoolError(err)
 }
 
@@ -140,9 +142,8 @@ func (p *Partition) Records() iter.Seq2[*Record, error] {
 		}
 		in := bufio.NewReaderSize(io.MultiReader(parts...), 64<<10)
 		var r Record
-		head := make([]byte, headSize)
-		for range p.Count {
-			if err := r.read(in, head); err != nil {
+		for r.Index = range p.Count {
+			if err := r.read(in); err != nil {
 				yield(nil, spoolError(err))
 				return
 			}
@@ -160,17 +161,15 @@ func (r *Record) isIn(t receipt.CommittedTransaction) bool {
 	return r.ProducerID == t.ProducerID && r.ProducerEpoch == t.ProducerEpoch && t.From <= r.Offset && r.Offset < t.To
 }
 
-func (r *Record) read(in io.Reader, head []byte) error {
-	if _, err := io.ReadFull(in, head); err != nil {
+func (r *Record) read(in io.Reader) error {
+	var head spooled
+	if err := binary.Read(in, binary.LittleEndian, &head); err != nil {
 		return err
 	}
-	order := binary.LittleEndian
-	long := func(at int) int64 { return int64(order.Uint64(head[at:])) }
-	length := int(order.Uint32(head))
-	*r = Record{Offset: long(4), Timestamp: long(12), ProducerID: long(20), MarkOffset: long(28),
-		Epoch: int32(order.Uint32(head[36:])), Sequence: int32(order.Uint32(head[40:])), ProducerEpoch: int16(order.Uint16(head[44:])),
-		Codec: batch.Codec(head[46]), Control: head[47] == 1, State: states[head[48]], Mark: marks[head[49]],
-		Body: slices.Grow(r.Body[:0], length)[:length]}
+	r.Head = head.Head
+	r.State = states[head.State]
+	r.Mark = marks[head.Mark]
+	r.Body = slices.Grow(r.Body[:0], int(head.Length))[:head.Length]
 	_, err := io.ReadFull(in, r.Body)
 	return err
 }

@@ -48,8 +48,8 @@ func replayLog(t *testing.T, lost, live []rec, compacted, appendTime bool) *Part
 			if r.noEpoch {
 				epoch = -1
 			}
-			yield(&lostfile.Record{Offset: fork + int64(i), Epoch: epoch, Timestamp: r.ms, ProducerID: cmp.Or(r.by, original), Sequence: 50 + int32(i),
-				State: cmp.Or(r.marker, r.state, export.None), Control: r.marker != "", ProducerEpoch: r.session, Mark: r.mark, Body: body(r.text)}, nil)
+			yield(&lostfile.Record{Head: lostfile.Head{Offset: fork + int64(i), Epoch: epoch, Timestamp: r.ms, ProducerID: cmp.Or(r.by, original), Sequence: 50 + int32(i),
+				Control: r.marker != "", ProducerEpoch: r.session}, State: cmp.Or(r.marker, r.state, export.None), Mark: r.mark, Body: body(r.text)}, nil)
 		}
 	}, len(lost), Options{Compacted: compacted, Writer: writer, Rewriter: rewriter})
 	if err != nil {

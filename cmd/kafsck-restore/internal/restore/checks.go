@@ -207,13 +207,11 @@ func (p *Partition) measure() error {
 	}
 	limit := sizeLimit(p.topic.Live)
 	compressed := codecsByName[p.topic.Live.Config("compression.type")] != batch.None
-	i := -1
 	for r, err := range p.Lost.Records() {
 		if err != nil {
 			return err
 		}
-		i++
-		if outcome, _ := p.records.Outcome(i); outcome != receipt.Missing && !p.records.Waits(i) {
+		if outcome, _ := p.records.Outcome(r.Index); outcome != receipt.Missing && !p.records.Waits(r.Index) {
 			continue
 		}
 		one := planned{records: 1, bytes: int64(len(r.Body))}

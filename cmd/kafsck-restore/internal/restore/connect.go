@@ -23,15 +23,13 @@ func (p *Partition) leaveOutConnectState() error {
 	if !p.topic.Compacted || !all && !connectTopic.MatchString(p.topic.Live.Name) {
 		return nil
 	}
-	i := 0
 	for record, err := range p.Lost.Records() {
 		if err != nil {
 			return err
 		}
 		if all || connectState.Match(lostfile.KeyOf(record.Body)) {
-			p.records.LeaveOut(i, receipt.Reproduced)
+			p.records.LeaveOut(record.Index, receipt.Reproduced)
 		}
-		i++
 	}
 	return nil
 }

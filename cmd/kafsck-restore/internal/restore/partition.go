@@ -18,10 +18,8 @@ import (
 // Partition is a partition of the export and its state in this run.
 type Partition struct {
 	Lost *lostfile.Partition
-	// Sent counts the lost records that brokers acknowledged in this run. LastOld and LastNew are the original and the
-	// new offset of the last such record.
-	Sent             int64
-	LastOld, LastNew int64
+	// Sent counts the lost records that brokers acknowledged in this run.
+	Sent int64
 	// InDoubt counts the records of a request that was not answered, and may still arrive.
 	InDoubt int64
 	// Rewritten counts the values of other producers that were written again, because they arrived
@@ -130,7 +128,6 @@ func (p *Partition) readToEnd(ctx context.Context) error {
 	p.decide(ctx)
 	if arrived := min(p.Outcomes()[receipt.Restored]-restored, p.InDoubt); arrived > 0 {
 		p.Sent, p.InDoubt = p.Sent+arrived, 0
-		p.LastOld, p.LastNew = p.lastRestored()
 		p.run.Progress.Sent.Add(arrived)
 	}
 	return p.topic.siblings.inform(ctx, p, true)
@@ -218,15 +215,4 @@ func (p *Partition) Twice() []int64 {
 		return nil
 	}
 	return p.records.Twice
-}
-
-func (p *Partition) lastRestored() (old, now int64) {
-	now = -1
-	for i := range p.records.Len() {
-		if outcome, at := p.records.Outcome(i); outcome == receipt.Restored && at > now {
-			old, _ = p.records.Old(i)
-			now = at
-		}
-	}
-	return old, now
 }

@@ -123,12 +123,12 @@ func (p *Partition) ranges() ([]receipt.Range, error) {
 			ranges = append(ranges, receipt.Range{Loss: l})
 		}
 	}
-	described, at, i := len(ranges), -1, -1
+	described := len(ranges)
+	at := -1
 	for record, err := range p.Lost.Records() {
 		if err != nil {
 			return nil, err
 		}
-		i++
 		if at < 0 || !covers(&ranges[at].Loss, record.Offset, record.Epoch) {
 			previous := at
 			at = slices.IndexFunc(ranges[:described], func(r receipt.Range) bool { return covers(&r.Loss, record.Offset, record.Epoch) })
@@ -145,7 +145,7 @@ func (p *Partition) ranges() ([]receipt.Range, error) {
 				*ranges[at].To = min(record.Offset, math.MaxInt64-1) + 1
 			}
 		}
-		p.count(&ranges[at], i, record.Offset)
+		p.count(&ranges[at], record.Index, record.Offset)
 	}
 	// A range is complete only if the rest of its partition is, because the records of one transaction, or the values
 	// of one key, can span several ranges.

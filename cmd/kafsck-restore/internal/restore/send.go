@@ -44,13 +44,11 @@ func (p *Partition) send(ctx context.Context) error {
 	// The margin is for a broker that compresses the batch anew, which can make it larger.
 	limit := int(min(maxBatchBytes, sizeLimit(p.topic.Live)*9/10))
 	var q queue
-	i := -1
 	for r, err := range p.Lost.Records() {
 		if err != nil {
 			return err
 		}
-		i++
-		if outcome, _ := p.records.Outcome(i); outcome != receipt.Missing {
+		if outcome, _ := p.records.Outcome(r.Index); outcome != receipt.Missing {
 			continue
 		}
 		if q.size()+len(r.Body)+cluster.RecordOverhead > limit || len(q.records) >= p.run.limiter.burst() {
@@ -62,7 +60,7 @@ func (p *Partition) send(ctx context.Context) error {
 			q.codec = r.Codec
 		}
 		q.bodies = append(q.bodies, r.Body...)
-		q.records = append(q.records, queued{i, r.Timestamp, len(q.bodies)})
+		q.records = append(q.records, queued{r.Index, r.Timestamp, len(q.bodies)})
 	}
 	return p.flush(ctx, &q)
 }
@@ -109,7 +107,7 @@ func (p *Partition) flush(ctx context.Context, q *queue) error {
 	for n, i := range indexes {
 		p.records.Acknowledged(i, offset+int64(n))
 	}
-	p.Sent, p.LastOld, p.LastNew = p.Sent+int64(len(indexes)), last, offset+int64(len(indexes))-1
+	p.Sent += int64(len(indexes))
 	p.run.Progress.Sent.Add(int64(len(indexes)))
 	return nil
 }

@@ -217,37 +217,35 @@ func (a *Streams) sortOut(ctx context.Context, p *Partition, sourceTimes timesta
 	a.Stateful = a.Stateful || changelog
 	isInput := !changelog && (own || read != nil)
 	results := map[string][]int{} // by key
-	i := -1
 	for record, err := range p.Lost.Records() {
 		if err != nil {
 			return false, err
 		}
-		i++
 		derived := own || !isInput && a.producers[record.ProducerID]
 		if !isInput && !derived {
 			continue
 		}
 		concerned = true
 		processed := isInput && read != nil && record.Offset < read.ReadTo
-		if isInput && !processed && p.isCopied(i) {
+		if isInput && !processed && p.isCopied(record.Index) {
 			a.Doubtful++
 		}
 		// An older value of a key would be sent if its last one were left out.
-		outcome, _ := p.records.Outcome(i)
+		outcome, _ := p.records.Outcome(record.Index)
 		switch {
-		case !p.records.Unsent(i) && (outcome != receipt.Replaced || !derived):
+		case !p.records.Unsent(record.Index) && (outcome != receipt.Replaced || !derived):
 		case !derived:
 			a.getsInput = true
 			a.MustStop = a.MustStop || a.Spared || a.Transactional
 		case processed && !a.Transactional || sourceTimes[record.Timestamp]:
-			p.records.LeaveOut(i, receipt.Reproduced)
+			p.records.LeaveOut(record.Index, receipt.Reproduced)
 		case isInput && a.Spared:
-			p.records.LeaveOut(i, receipt.Declined)
+			p.records.LeaveOut(record.Index, receipt.Declined)
 		default:
-			a.MustStop = a.MustStop || p.records.Unsent(i)
+			a.MustStop = a.MustStop || p.records.Unsent(record.Index)
 			a.getsInput = a.getsInput || isInput
 			if key := lostfile.KeyOf(record.Body); !isInput && key != nil {
-				results[string(key)] = append(results[string(key)], i)
+				results[string(key)] = append(results[string(key)], record.Index)
 			}
 		}
 	}
