@@ -28,7 +28,7 @@ type Group struct {
 }
 
 // ErrActive is the coordinator's refusal to move a group that has members.
-var ErrActive = errors.New("the group has members")
+var ErrActive = errors.New("it has members. Stop its consumers; one that was killed remains a member until its session times out")
 
 // IsGroupDenied reports whether an error is the lack of a permission on a group.
 func IsGroupDenied(err error) bool { return errors.Is(err, kerr.GroupAuthorizationFailed) }

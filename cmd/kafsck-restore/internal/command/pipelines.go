@@ -12,15 +12,15 @@ const duplicatesFlag = "--duplicates"
 // pipelineState says what is left to a pipeline and what it writes twice.
 func (s *session) pipelineState(p *restore.Pipeline) (text string) {
 	twice := p.Twice
+	held := words.Some(p.Held, 5) + words.Plural(len(p.Held), " is", " are") + " held back"
 	switch {
 	case len(p.Held) > 0 && p.Undecided:
-		return " The files do not show which records it has processed, so " + words.Some(p.Held, 5) + words.Plural(len(p.Held), " is", " are") + " held back."
+		return " The files do not show which records it has processed, so " + held + "."
 	case len(p.Held) > 0 && p.ReadOn:
-		return " " + words.Some(p.Held, 5) + words.Plural(len(p.Held), " is", " are") + " held back: some of its output is on no disk, and it has read on since. " +
+		return " " + held + ": some of its output is on no disk, and it has read on since. " +
 			"Either it goes back and writes all later output twice, or that output stays missing."
 	case len(p.Held) > 0:
-		text = fmt.Sprintf(" %s held back: either up to %s of its output are written twice, or %s stay out.",
-			words.Some(p.Held, 5)+words.Plural(len(p.Held), " is", " are"), records(p.AtStake+p.Twice), records(p.Declined))
+		text = fmt.Sprintf(" %s: either up to %s of its output are written twice, or %s stay out.", held, records(p.AtStake+p.Twice), records(p.Declined))
 		return text + words.If(p.Running, " If it has only just resumed, a later run may see that it writes the lost output again, and need no choice.", "")
 	case p.Undecided:
 		return " It processes every restored input record, also those that it had processed before."

@@ -2,7 +2,6 @@ package command
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -157,19 +156,9 @@ func partlySaved(r *receipt.Receipt) (partitions int) {
 
 // stopped is the text after a failure in the middle of a restore.
 func (s *session) stopped(failure, receiptError error) result {
-	var rows []string
-	failed, _ := errors.AsType[*restore.PartitionError](failure)
+	var inDoubt int64
 	for p := range s.restore.All() {
-		row := indent + p.Lost.Name() + ": " + records(p.Sent)
-		if p.InDoubt > 0 {
-			row += "; the next " + words.Comma(p.InDoubt) + " may have been written too"
-		}
-		switch {
-		case p.InDoubt > 0 || failed != nil && failed.Partition == p.Lost.Name():
-			rows = slices.Insert(rows, 0, row)
-		case p.Sent > 0:
-			rows = append(rows, row)
-		}
+		inDoubt += p.InDoubt
 	}
 	total, sent := s.counts()
 	out := []string{fmt.Sprintf("STOPPED  %s written in this run, and %s left to send", words.Count(sent, "record was", "records were"),
@@ -179,11 +168,8 @@ func (s *session) stopped(failure, receiptError error) result {
 			out = append(out, paragraph(indent+"cause: ", err.Error())...)
 		}
 	}
-	if len(rows) > maxRows {
-		rows = append(rows[:maxRows], fmt.Sprintf("%sand %s more partitions", indent, words.Comma(len(rows)-maxRows)))
-	}
-	if len(rows) > 0 {
-		out = append(append(out, "", "Written:"), rows...)
+	if inDoubt > 0 {
+		out = append(out, indent+"Of those left, "+words.Comma(inDoubt)+" may have been written too.")
 	}
 	if receiptError == nil {
 		out = append(out, "", "The receipt "+visible.Escape(s.receiptFile)+" lists every offset.")

@@ -2,7 +2,6 @@ package restore
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -77,11 +76,7 @@ func (r *Restore) groupsBeyond(ctx context.Context, places []cluster.Place) (bey
 // MoveOutdated moves the groups in r.Outdated to the log start. It must succeed before any record is sent.
 func (r *Restore) MoveOutdated(ctx context.Context) error {
 	for _, g := range r.Outdated {
-		err := r.client.Move(ctx, g.Group, g.outdated)
-		if errors.Is(err, cluster.ErrActive) {
-			return fmt.Errorf("group %s would skip restored records, and cannot be moved back while it has members. Stop its consumers; "+
-				"one that was killed remains a member until its session times out", g.ID)
-		} else if err != nil {
+		if err := r.client.Move(ctx, g.Group, g.outdated); err != nil {
 			return fmt.Errorf("group %s would skip restored records, and cannot be moved back: %w", g.ID, err)
 		}
 		g.Moved, g.Active = true, false
