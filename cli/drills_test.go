@@ -24,7 +24,7 @@ func TestStepsOnRecordedDrills(t *testing.T) {
 		want            []string
 	}{
 		{rule: "a deleted topic is saved before a start removes it", recording: "deleted-and-damaged",
-			want: []string{"setting", "keep", "plan", "repair", "save", "start"}},
+			want: []string{"setting", "keep", "plan", "repair", "save", "start", "undo-setting"}},
 		{rule: "bundles are renewed after space was freed", recording: "full-disk",
 			want: []string{"keep", "inspect", "copy", "inspect"}},
 		{rule: "copies are renewed after a broker was stopped", recording: "restarted",
@@ -42,7 +42,7 @@ func TestStepsOnRecordedDrills(t *testing.T) {
 		{rule: "a deleted topic is collected if a broker has missed the deletion", recording: "freed-and-dead", flags: []string{"--freed", "4", "--dead", "6"},
 			want: []string{"keep", "add-input", "inspect"}},
 		{rule: "brokers that may be down are started before a deleted topic is created again", recording: "deleted-and-down",
-			want: []string{"setting", "keep", "save", "start"}},
+			want: []string{"setting", "keep", "save", "start", "undo-setting"}},
 		{rule: "if all brokers beside a dead one must be down, they are judged as stopped", recording: "all-damaged-and-dead", flags: []string{"--dead", "8"},
 			want: []string{"keep", "stop", "copy", "inspect"}},
 		{rule: "the steps go on after space was freed if other brokers may be down", recording: "full-and-restarted",

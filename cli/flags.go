@@ -132,6 +132,7 @@ type judgeOptions struct {
 func (o *judgeOptions) addFlags(f *pflag.FlagSet) {
 	f.Var(&o.leaders, "leader", "treat this broker as the leader regardless of the metadata, such as orders-0=2 (repeatable)")
 	f.Var(&o.dead, "dead", "this broker's disks are gone for good, so the steps go on without them (repeatable)")
+	f.String("command-config", "", "`FILE` with client properties for TLS or SASL, for the commands in the numbered steps; kafsck does not read it")
 }
 
 const serverPropertiesHelp = "a node's server.properties `FILE`, for its id, directories, roles, voters and topic defaults (repeatable)"

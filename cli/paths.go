@@ -56,7 +56,7 @@ func verbOf(root *cobra.Command, words []string) *cobra.Command {
 }
 
 // carriedValues are the flags with one value that another verb needs for the same answer.
-var carriedValues = []string{"down", "dead", "freed", "min-isr", "server-properties", "acks", "known", "server-log-zone", maxTimeoutFlag, "kafka", "prefer", "manifest", savedFlag, appliedFlag,
+var carriedValues = []string{"down", "dead", "freed", "min-isr", "server-properties", "acks", "known", "server-log-zone", maxTimeoutFlag, "kafka", "command-config", "prefer", "manifest", savedFlag, appliedFlag,
 	"running", beforeFlag, acceptFlag, keepLimitFlag}
 
 // portableFlags are the carried flags that name no path, and so hold on another host too.

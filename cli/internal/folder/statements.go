@@ -70,7 +70,7 @@ type Statement struct {
 var (
 	untilItStarts  = []string{"down", "running", "dead", "freed"}
 	untilAnyStarts = []string{"stopped", "no-outage", "leader", "server-log", "server-log-zone", "acks", "acks-complete"}
-	lasting        = []string{"kafka", "quick", "min-isr", "max-transaction-timeout", "server-properties", "known", "saved", "applied", "accept-loss", "keep-limit"}
+	lasting        = []string{"kafka", "command-config", "quick", "min-isr", "max-transaction-timeout", "server-properties", "known", "saved", "applied", "accept-loss", "keep-limit"}
 	fileFlags      = []string{"server-log", "acks", "server-properties", "known", "saved", "applied"}
 )
 

@@ -303,6 +303,7 @@ class Operator:
         if "HOST:9092" in text and not lab.running():
             raise Wrong(f"no broker is up for {text}")
         text = text.replace("--controller ID", " ".join(f"--controller {n}" for n in lab.voters())).replace("HOST:9092", lab.bootstrap())
+        text = text.replace("MIN-ISR", str(lab.s["config"].get("min.insync.replicas", 1)))
         if UNFILLED.search(text):
             raise Wrong(f"the operator cannot fill in {text}")
         return text

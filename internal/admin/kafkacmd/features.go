@@ -1,11 +1,17 @@
 package kafkacmd
 
-import "fmt"
+import (
+	"kafsck/broker"
+	"kafsck/internal/base/visible"
+)
 
 // EligibleLeaders is the feature that a controller keeps eligible leader replicas by default (KIP-966).
 var EligibleLeaders = Feature{Major: 4, Minor: 1}
 
-// UpgradeFeature raises the level of a feature of a KRaft cluster.
-func UpgradeFeature(name string, level int) []string {
-	return tool("kafka-features.sh", true, "upgrade", "--feature", fmt.Sprint(name, "=", level))
+// EnableEligibleLeaders returns a line for the shell that turns the feature on. It first sets the cluster's
+// min.insync.replicas, because the controller would set it to the value in its own configuration
+// (ConfigurationControlManager.maybeGenerateElrSafetyRecords). With the placeholder left in, the line changes nothing.
+func EnableEligibleLeaders() string {
+	return visible.Command(Alter(broker.Latest, "brokers", "", "--add-config", "min.insync.replicas=MIN-ISR")...) + " && " +
+		visible.Command(tool("kafka-features.sh", true, "upgrade", "--feature", "eligible.leader.replicas.version=1")...)
 }

@@ -60,9 +60,9 @@ func Elect(kind string, args ...string) []string {
 	return append(tool("kafka-leader-election.sh", true, "--election-type", kind), args...)
 }
 
-// Reassign carries out the reassignment in a file.
+// Reassign carries out the reassignment in a file, also while others run.
 func Reassign(file string) []string {
-	return tool("kafka-reassign-partitions.sh", true, "--reassignment-json-file", file, "--execute")
+	return tool("kafka-reassign-partitions.sh", true, "--reassignment-json-file", file, "--execute", "--additional")
 }
 
 // Transactions runs a subcommand of kafka-transactions.sh on a partition.

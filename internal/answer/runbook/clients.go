@@ -7,7 +7,6 @@ import (
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/steps"
-	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/repair"
 )
@@ -43,6 +42,7 @@ func (r *runbook) rebuilt() *repair.Plan {
 func (r *runbook) resetGroups() {
 	const goOn = "Run the resets that this prints, if any, and then go on with this list."
 	switch after, readers := r.firstExtension(), r.restart.Readers; {
+	case r.leftToRestore:
 	case after != nil:
 		r.list = append(r.list, crashResets(after, r.files())...)
 	case r.needsExtension() && r.Planned == nil:
@@ -83,8 +83,9 @@ func (r *runbook) startClients() {
 			words.If(slices.Contains(p.Rebuilt.NotRebuilt, repair.NoTopicSettings), " Topics whose settings were lost keep all records until you set their retention, so watch the disk space. "+narrate.UncleanedWarning+".", ""),
 			staleIDAdvice(p.Rebuilt.StaleIDs))
 		if kafkacmd.EligibleLeaders.In(releaseOf(p)) {
-			r.add(steps.UndoSetting, "turn on eligible leader replicas", nil, "Eligible leader replicas had to be off for the first start. If the cluster used them, which is the default, turn them on.").
-				Command = visible.Command(kafkacmd.UpgradeFeature("eligible.leader.replicas.version", 1)...)
+			r.add(steps.UndoSetting, "turn on eligible leader replicas", nil, "Eligible leader replicas had to be off for the first start. If the cluster used them, as those created with Kafka 4.1 or later do, turn them on. "+
+				"For MIN-ISR, put the min.insync.replicas that the brokers have now. Kafka would otherwise give every broker the controller's value, which may be 1.").
+				Command = kafkacmd.EnableEligibleLeaders()
 		}
 		return
 	}

@@ -160,7 +160,8 @@ func configurationAfterRebuild(p *repair.Plan) string {
 	if r.FromZooKeeper {
 		text = "Move the brokers from ZooKeeper to KRaft: replace broker.id by node.id, remove zookeeper.connect and inter.broker.protocol.version, and add process.roles and " +
 			"controller.listener.names. Add the controller's listener to listener.security.protocol.map, and remove control.plane.listener.name. With ACLs, set " +
-			"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer, and list the nodes' own principals in super.users. Do not run kafka-storage.sh format. " + text
+			"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer, and list the nodes' own principals in super.users. " +
+			"If the controller's listener uses SASL, set sasl.mechanism.controller.protocol. No SCRAM user exists yet, so the nodes need another mechanism among themselves. Do not run kafka-storage.sh format. " + text
 	}
 	if len(homes) > 0 {
 		text += " The metadata log is in " + words.List(homes) + ", so metadata.log.dir, or else the first of log.dirs, must be that directory."

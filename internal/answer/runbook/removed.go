@@ -35,6 +35,7 @@ func (r *runbook) keepDeleted() {
 	if sum.Queued && sum.DelayMs < deleteDelayMs && slices.ContainsFunc(sum.Brokers, runs) {
 		r.list = append(r.list, delayDeletes(kafkacmd.DelayDeletes(r.Case.Remains.Release, deleteDelayMs),
 			"If the deletion was a mistake, make the running brokers keep the files now, and copy them before you start a stopped one."))
+		r.undo = append(r.undo, undoDeleteDelay(r.Case.Remains.Release))
 	}
 }
 
@@ -195,11 +196,11 @@ func CreateSteps(create []string) (list steps.List) {
 	return list
 }
 
-// undoDeleteDelay returns the step that removes the setting made by delayDeletes. Removing a setting that does not
-// exist is harmless.
+// undoDeleteDelay returns the step that removes the setting made by delayDeletes. Before Kafka 4, that fails if the
+// setting does not exist.
 func undoDeleteDelay(v broker.Version) steps.Step {
 	command := kafkacmd.DelayDeletes(v, 0)
 	command = append(command[:len(command)-2], "--delete-config", "log.segment.delete.delay.ms")
 	return steps.Step{Kind: steps.UndoSetting, Brokers: []int32{}, Title: "undo the settings", Command: visible.Command(command...),
-		Text: "If you raised log.segment.delete.delay.ms, remove that setting."}
+		Text: "If you raised log.segment.delete.delay.ms, remove that setting once the records are saved. The error \"Invalid config(s)\" only means that it is not set."}
 }

@@ -37,7 +37,9 @@ type Commands struct {
 	// Accepts reports whether the operator has given up the missing records of a topic. It may be nil.
 	Accepts func(topic string) bool
 	// These say which flags were given.
-	ServerLogs, ReleaseNamed bool
+	ServerLogs, ReleaseNamed, Full bool
+	// CommandConfig is the file with the client properties for Kafka's tools, or "".
+	CommandConfig string
 	// Bundles are the brokers that were given as bundles.
 	Bundles []verdict.BundledBroker
 	// Unsure are the brokers of which neither the files, nor the lock, nor the operator show whether they run.
@@ -109,6 +111,8 @@ type runbook struct {
 	newExport string
 	// closingCheck is the command that closes the incident, once a step has it.
 	closingCheck string
+	// leftToRestore is set if one kafsck-restore on the folder takes the place of the aborts, the resets and the restores.
+	leftToRestore bool
 	// undo are the steps that remove the temporary settings of earlier ones.
 	undo steps.List
 	// toStart are the brokers that are down or have to be.
@@ -167,7 +171,7 @@ func Steps(s State) steps.List {
 	}
 	if r.Folder != nil && r.Folder.Started {
 		r.run(afterStart)
-		return r.list
+		return Secured(r.list, r.CommandConfig)
 	}
 	if r.isIncident() {
 		r.toStart = verdict.Union(r.restart.Stopped, slices.Concat(r.repaired(), r.repairedBefore())...)
@@ -179,7 +183,7 @@ func Steps(s State) steps.List {
 	if at := slices.IndexFunc(r.list, asksForFiles); at >= 0 {
 		r.list[at].Text += r.inputsPlace()
 	}
-	return append(r.keepStopped(ended), r.list...)
+	return Secured(append(r.keepStopped(ended), r.list...), r.CommandConfig)
 }
 
 func asksForFiles(s steps.Step) bool {

@@ -137,6 +137,9 @@ func (p Planned) NeedsItsExport() bool {
 
 // restore adds the steps that produce the saved records again.
 func (r *runbook) restore() {
+	if r.leftToRestore {
+		return
+	}
 	for i, x := range r.exports() {
 		if !x.Restored {
 			r.list = slices.Concat(r.list, x.Create, restoreSteps(x.File))

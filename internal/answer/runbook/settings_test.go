@@ -11,7 +11,7 @@ import (
 func TestOnlyAMoveFromZooKeeperNamesTheSecuritySettings(t *testing.T) {
 	for _, fromZooKeeper := range []bool{false, true} {
 		text := configurationAfterRebuild(&repair.Plan{Rebuilt: &repair.Rebuilt{FromZooKeeper: fromZooKeeper}})
-		for _, setting := range []string{"listener.security.protocol.map", "control.plane.listener.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users"} {
+		for _, setting := range []string{"listener.security.protocol.map", "control.plane.listener.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users", "sasl.mechanism.controller.protocol", "SCRAM"} {
 			if strings.Contains(text, setting) != fromZooKeeper {
 				t.Errorf("from ZooKeeper %v, %s: %s", fromZooKeeper, setting, text)
 			}

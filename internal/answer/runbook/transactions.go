@@ -57,6 +57,15 @@ func (r *runbook) endTransactions() {
 			return !slices.Contains(x.Open, closing.OpenTransaction{Topic: t.Topic, Partition: t.Partition, First: t.First})
 		})
 	}
+	if after := r.firstExtension(); after != nil && r.Folder != nil && !r.Full {
+		r.leftToRestore = len(abortSteps(open))+len(after.Groups) > maxBrokerSteps
+	}
+	if r.leftToRestore {
+		open = slices.DeleteFunc(open, func(t repair.CrashTxn) bool { return !t.Committed() })
+		list := restoreSteps(r.Folder.Path)
+		list[1].Text = "End the hanging transactions, move the groups back, and send any saved records. With --full, kafsck lists Kafka's own commands instead."
+		r.list = append(r.list, list...)
+	}
 	for _, h := range r.restart.Hanging {
 		if !h.Committed {
 			open = append(open, repair.CrashTxn{Topic: h.Topic, Partition: h.Partition, First: h.First, Records: h.Records, EndedBy: repair.ByOperator})
@@ -84,7 +93,7 @@ func abortSteps(open []repair.CrashTxn) (list steps.List) {
 				"kafsck txns on the copies from before the repair prints how to save its records, abort it, and send them again.", place)
 			continue
 		}
-		addTo(&list, steps.Abort, "end hanging transactions", nil, "Abort the transaction in %s, which the coordinator no longer knows. The partition has no commit for it, so this hides its %s from read_committed consumers. If the command finds no open transaction, go on.",
+		addTo(&list, steps.Abort, "end hanging transactions", nil, "Abort the transaction in %s, which the coordinator no longer knows. The partition has no commit for it, so this hides its %s from read_committed consumers. If the command finds no open transaction, go on. Before Kafka 3.0, take the command from kafsck txns.",
 			place, words.Count(t.Records, "record", "records")).
 			Command = visible.Command(append(kafkacmd.Transactions("abort", t.Topic, t.Partition), "--start-offset", fmt.Sprint(t.First))...)
 	}

@@ -139,7 +139,7 @@ func (t *Groups) Steps() steps.List {
 		state.Resets = steps.List{runbook.Inspect("There are too many resets to print. Write them to a script.", state.Again("groups", "--out", state.Out("resets")))}
 		state.Resets[0].Continues = true
 	}
-	return runbook.ForGroups(state, t.blocked())
+	return runbook.Secured(runbook.ForGroups(state, t.blocked()), state.CommandConfig)
 }
 
 // next returns what the resets cost, and the steps.

@@ -52,7 +52,7 @@ func (e *Export) Steps() steps.List {
 		if !records || e.Out == "" || e.Redacted {
 			return nil
 		}
-		return e.removedSteps()
+		return runbook.Secured(e.removedSteps(), page.Commands(e.Paths).CommandConfig)
 	}
 	state := page.State(e.Paths, &e.Scope, "export")
 	state.Uncollected = e.Uncollected

@@ -27,6 +27,8 @@ type Paths struct {
 	Down, Freed []int32
 	// ReleaseNamed is set if --kafka was given.
 	ReleaseNamed bool
+	// CommandConfig is the value of --command-config.
+	CommandConfig string
 	// InFull is the command for the full verdict after a run with --quick, else "".
 	InFull string
 	// Mixed says which brokers belong to which cluster. It is "" if there is only one cluster.

@@ -21,6 +21,8 @@ func Commands(p *Paths) runbook.Commands {
 	c := runbook.Commands{Again: p.Again, Out: p.Unused, Unfiltered: p.Unfiltered, ServerLogs: p.ServerLogs, ReleaseNamed: p.ReleaseNamed, WithoutRecords: p.WithoutRecords, QuickBundles: p.QuickBundles,
 		LacksPartitions: p.LacksPartitions, Locked: p.Locked, Unfinished: p.Unfinished,
 		Progress: p.Progress, Paths: p.Inputs, Before: p.Before, NewFolder: p.NewFolder, FolderExists: p.FolderExists, Accepts: p.Accepts, Bundles: p.Bundles, Unsure: p.Unsure}
+	c.CommandConfig = p.CommandConfig
+	c.Full = p.Full
 	c.Stopped = p.Stopped
 	c.Down = p.Down
 	c.Freed = p.Freed

@@ -274,7 +274,7 @@ func (t *RepairPlan) Steps() steps.List {
 		c.Diverged = len(state.Planned.Forks) > 0
 	}
 	if t.Plan.Inseparable() != nil {
-		return runbook.AfterReinstatePlan(state.Planned, &state.Commands, runbook.Replan(t.Replan))
+		return runbook.Secured(runbook.AfterReinstatePlan(state.Planned, &state.Commands, runbook.Replan(t.Replan)), state.CommandConfig)
 	}
 	return runbook.Steps(state)
 }
