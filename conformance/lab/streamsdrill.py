@@ -106,13 +106,14 @@ class Drill:
         self.lab.kill(1)
         self.lab.start(2)
         self.lab.until("broker 2 alone", lambda: self.lab.part("clicks")["leader"] < 0, 120)
-        self.sh("kafka-leader-election.sh --bootstrap-server HOST:9092 --command-config client.properties --election-type unclean --all-topic-partitions")
+        self.sh("kafka-leader-election.sh --bootstrap-server HOST:9092 --admin.config client.properties --election-type unclean --all-topic-partitions")
         time.sleep(self.chance.uniform(15, 20))
 
     def recover(self) -> str:
         """Returns what the dry run has stated."""
         self.lab.snapshot(str(self.root / "copies"))
-        self.sh("kafsck export --lost --out incident/lost.jsonl copies", range(4))
+        self.sh("kafsck --keep incident --command-config client.properties --down 1 --running 2 copies", range(4))
+        self.sh("kafsck export --lost --out incident/lost.jsonl incident", range(4))
         self.lab.start(1)
         self.stop("clicks")
         self.lab.wait_isr("clicks", [1, 2], timeout=120)
@@ -159,8 +160,6 @@ class Drill:
             self.lab.ready(timeout=200)
             for topic in "clicks", "alo-out", "eos-out":
                 self.lab.create(topic, {partition: [1, 2] for partition in range(PARTITIONS)})
-            (self.root / "incident").mkdir()
-            (self.root / "incident" / "incident.json").touch()
             self.start("clicks", *APPLICATIONS)
             with open(self.root / "load.log", "a") as log:
                 load = subprocess.Popen([*self.lab.java(), "-Xmx384m", f"{HERE}/StreamsLoad.java", self.servers, str(self.root), str(self.seed)], stdout=log, stderr=log)
