@@ -125,7 +125,7 @@ func (c *comparison) learn(next func() (*Record, error, bool)) (int, error) {
 				c.bySequence[sequenceKey{r.ProducerID, r.ProducerEpoch, r.Sequence}] = i
 			}
 			if r.Key != nil {
-				k := c.h.key(r.Key)
+				k := sumOf(r.Key)
 				if c.byKey[k] == nil {
 					c.byKey[k] = &newest{}
 				}
@@ -163,7 +163,7 @@ func (c *comparison) read() error {
 		switch original := c.markDuplicate(r); {
 		case r.Key == nil:
 		case original == nil:
-			if k := c.byKey[c.h.key(r.Key)]; k != nil {
+			if k := c.byKey[sumOf(r.Key)]; k != nil {
 				k.seen, k.epoch, k.offset = true, r.LeaderEpoch, r.Offset
 			}
 		case original.key.copied == nil || newer(original.epoch, original.offset, original.key.copied):
@@ -222,10 +222,9 @@ func (c *comparison) later(r *Record, e *entry) bool {
 // hasher hashes records and reuses its buffer between them.
 type hasher struct{ buf []byte }
 
-func (h *hasher) key(key []byte) (s sum) {
-	full := sha256.Sum256(key)
-	copy(s[:], full[:])
-	return s
+func sumOf(b []byte) sum {
+	full := sha256.Sum256(b)
+	return sum(full[:])
 }
 
 // of returns two hashes of r. body covers the key, value and headers, and content also covers the timestamp. Each field
@@ -236,12 +235,10 @@ func (h *hasher) of(r *Record) (body, content sum) {
 	for i := range r.Headers {
 		b = appendSized(appendText(b, r.Headers[i].Key), r.Headers[i].Value)
 	}
-	full := sha256.Sum256(b)
-	copy(body[:], full[:])
+	body = sumOf(b)
 	b = binary.BigEndian.AppendUint64(b, uint64(r.Timestamp))
 	b = append(b, byte(r.TimestampType))
-	full = sha256.Sum256(b)
-	copy(content[:], full[:])
+	content = sumOf(b)
 	if h.buf = b; cap(b) > keepBuffer {
 		h.buf = nil
 	}

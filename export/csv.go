@@ -1,6 +1,7 @@
 package export
 
 import (
+	"cmp"
 	"encoding/base64"
 	"encoding/csv"
 	"io"
@@ -71,10 +72,7 @@ func (c *CSV) Write(r *Record) error {
 // Close writes the rows that are still buffered.
 func (c *CSV) Close() error {
 	c.rows.Flush()
-	if c.err != nil {
-		return c.err
-	}
-	return c.rows.Error()
+	return cmp.Or(c.err, c.rows.Error())
 }
 
 // readable returns the most readable form of a key or value, and the name of that form.

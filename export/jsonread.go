@@ -150,13 +150,10 @@ func (r *Record) UnmarshalLine(line []byte) (kind string, err error) {
 			return "", fmt.Errorf("offset %d: a record without the fields key and value", *j.Offset)
 		}
 	}
-	*r = Record{Place: Place{Partition: j.Partition, Broker: -1, File: j.File, Position: j.Position}, Magic: 2, Offset: *j.Offset, WrittenOffset: *j.Offset,
+	*r = Record{Place: Place{Partition: j.Partition, TopicID: or(j.TopicID, ""), Broker: -1, File: j.File, Position: j.Position}, Magic: or(j.Magic, 2), Offset: *j.Offset, WrittenOffset: *j.Offset,
 		LeaderEpoch: or(j.LeaderEpoch, -1), Timestamp: or(j.TimestampMs, -1), Key: bytesOf(j.Key), Value: bytesOf(j.Value),
 		ProducerID: or(j.ProducerID, -1), ProducerEpoch: or(j.ProducerEpoch, -1), Sequence: or(j.Sequence, -1),
 		Transactional: j.Transactional, State: TransactionState(j.State), Control: j.Control, ControlType: j.ControlType, Coordinator: or(j.Coordinator, -1)}
-	if j.TopicID != nil {
-		r.TopicID = *j.TopicID
-	}
 	r.WrittenEpoch = r.LeaderEpoch
 	if len(j.Broker) > 0 {
 		if err := json.Unmarshal(j.Broker, &r.Broker); err != nil {
@@ -165,9 +162,6 @@ func (r *Record) UnmarshalLine(line []byte) (kind string, err error) {
 			}
 			r.Broker = -1
 		}
-	}
-	if j.Magic != nil {
-		r.Magic = *j.Magic
 	}
 	if j.WrittenOffset != nil && j.WrittenEpoch != nil {
 		r.Misread, r.WrittenOffset, r.WrittenEpoch = true, *j.WrittenOffset, *j.WrittenEpoch

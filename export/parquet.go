@@ -137,8 +137,7 @@ func (p *Parquet) Write(r *Record) error {
 	if r.Broker >= 0 {
 		x.Broker = &r.Broker
 	} else {
-		name := text(r.BrokerName)
-		x.BrokerName = &name
+		x.BrokerName = new(text(r.BrokerName))
 	}
 	if r.Key != nil {
 		x.Key = &r.Key

@@ -76,6 +76,5 @@ func sized(v *[]byte) (*int64, *string) {
 	if v == nil {
 		return nil, nil
 	}
-	n, sum := int64(len(*v)), hashOf(*v)
-	return &n, &sum
+	return new(int64(len(*v))), new(hashOf(*v))
 }

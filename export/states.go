@@ -55,12 +55,7 @@ func (s *states) of(b *replica.Block) (TransactionState, error) {
 	in := func(x span) bool { return x.first <= b.Base && b.Base <= x.last }
 	list := s.ended[b.ProducerID]
 	// Only the first span that ends at or after the batch can contain it.
-	i, _ := slices.BinarySearchFunc(list, b.Base, func(x span, at int64) int {
-		if x.last < at {
-			return -1
-		}
-		return 1
-	})
+	i, _ := slices.BinarySearchFunc(list, b.Base, func(x span, at int64) int { return cmp.Compare(x.last, at) })
 	if i < len(list) && in(list[i]) {
 		return list[i].state, nil
 	}

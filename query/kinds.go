@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"kafsck/batch"
@@ -80,7 +81,7 @@ var extent = []Field{
 }
 
 // batchFields are the fields of a batch header. Records have them too.
-var batchFields = slicesOf(
+var batchFields = slices.Concat(
 	[]Field{
 		boolean("crcOk", "the stored CRC matches the bytes", func(l *Line) bool { return !errors.Is(l.Frame.Damage, batch.ErrCRC) }),
 		damageField,
@@ -125,14 +126,6 @@ var oldFields = []Field{
 	damageField,
 }
 
-func slicesOf(lists ...[]Field) []Field {
-	var out []Field
-	for _, l := range lists {
-		out = append(out, l...)
-	}
-	return out
-}
-
 var damageField = strMaybe("damage", "a description of the damage; nil if there is none", func(l *Line) string {
 	if l.Frame.Damage == nil {
 		return ""
@@ -142,7 +135,7 @@ var damageField = strMaybe("damage", "a description of the damage; nil if there 
 
 var recordTime = when("timestamp", "", func(l *Line) int64 { return l.Record.Timestamp })
 
-var recordFields = slicesOf(decodedFields, []Field{
+var recordFields = slices.Concat(decodedFields, []Field{
 	num("offset", "", func(l *Line) int64 { return l.Record.Offset }),
 	sizeOf("keySize", func(l *Line) []byte { return l.Record.Key }),
 	sizeOf("valueSize", func(l *Line) []byte { return l.Record.Value }),

@@ -2,24 +2,20 @@ package query
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strings"
 )
 
 // nearest returns the field names of the kinds, those most similar to name first.
 func nearest(name string, kinds []*Kind) []string {
-	seen := map[string]int{}
-	var list []string
+	distances := map[string]int{}
 	for _, k := range kinds {
 		for _, f := range k.Fields {
-			if _, known := seen[f.Name]; !known {
-				seen[f.Name] = distance(strings.ToLower(name), strings.ToLower(f.Name))
-				list = append(list, f.Name)
-			}
+			distances[f.Name] = distance(strings.ToLower(name), strings.ToLower(f.Name))
 		}
 	}
-	slices.SortStableFunc(list, func(a, b string) int { return cmp.Or(cmp.Compare(seen[a], seen[b]), cmp.Compare(a, b)) })
-	return list
+	return slices.SortedFunc(maps.Keys(distances), func(a, b string) int { return cmp.Or(distances[a]-distances[b], cmp.Compare(a, b)) })
 }
 
 // distance returns the edit distance from a to b, reduced if one contains the other. Only the beginning of a long name

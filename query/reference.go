@@ -2,6 +2,7 @@ package query
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 )
@@ -30,7 +31,7 @@ func Reference() string {
 		table(k.Name, strings.ToUpper(k.Doc[:1])+k.Doc[1:]+".", own)
 	}
 	b.WriteString("## Functions\n\n| function | result |\n|---|---|\n")
-	for _, f := range slices.Sorted(functionTexts) {
+	for _, f := range slices.Sorted(maps.Values(functions)) {
 		call, what, _ := strings.Cut(f, ": ")
 		fmt.Fprintf(&b, "| `%s` | %s |\n", call, what)
 	}
@@ -57,14 +58,6 @@ func (f *Field) referenceDoc() string {
 		inJSON = "in JSON, " + f.As
 	}
 	return strings.Trim(f.Doc+"; "+inJSON, "; ")
-}
-
-func functionTexts(yield func(string) bool) {
-	for _, text := range functions {
-		if !yield(text) {
-			return
-		}
-	}
 }
 
 // Names are those of a kind, in the order of its fields.

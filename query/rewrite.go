@@ -2,9 +2,9 @@ package query
 
 import (
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
-	"sort"
 	"strconv"
 	"strings"
 
@@ -86,22 +86,13 @@ func (w *rewriter) slot(s slot) int {
 	for i := range w.slots {
 		o := &w.slots[i]
 		if o.as == s.as && o.key == s.key && o.keyed == s.keyed && o.count == s.count && o.in == s.in && o.among == s.among &&
-			slices.Equal(o.path, s.path) && sameFields(o.field, s.field) {
+			slices.Equal(o.path, s.path) && maps.Equal(o.field, s.field) {
 			return i
 		}
 	}
 	s.name = "v" + strconv.Itoa(len(w.slots))
 	w.slots = append(w.slots, s)
 	return len(w.slots) - 1
-}
-
-func sameFields(a, b map[*Kind]*Field) bool {
-	for k, f := range a {
-		if b[k] != f {
-			return false
-		}
-	}
-	return len(a) == len(b)
 }
 
 // valueOf returns a term that reads a slot.
@@ -253,12 +244,7 @@ var functions = map[string]string{
 }
 
 func (w *rewriter) noFunction(n ast.Node, name string) error {
-	list := make([]string, 0, len(functions))
-	for f := range functions {
-		list = append(list, f+"()")
-	}
-	sort.Strings(list)
-	return w.fail(n, "there is no function %s(); there are %s", name, strings.Join(list, ", "))
+	return w.fail(n, "there is no function %s(); there are %s()", name, strings.Join(slices.Sorted(maps.Keys(functions)), "(), "))
 }
 
 // call rewrites a function call.

@@ -8,6 +8,7 @@ import (
 	tea "github.com/charmbracelet/bubbletea"
 
 	"kafsck/internal/answer/narrate"
+	"kafsck/internal/base/words"
 	"kafsck/tui/internal/overview"
 	"kafsck/tui/internal/state"
 	"kafsck/tui/internal/ui"
@@ -155,11 +156,7 @@ func (a *app) move(by int) {
 		a.refresh(a.top())
 		return
 	}
-	if by < 0 {
-		a.notify(narrate.LevelOK, "this is the first screen; q quits")
-	} else {
-		a.notify(narrate.LevelOK, "there is nothing to go forward to")
-	}
+	a.notify(narrate.LevelOK, words.If(by < 0, "this is the first screen; q quits", "there is nothing to go forward to"))
 }
 
 func (a *app) refresh(e *entry) {

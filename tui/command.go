@@ -7,6 +7,7 @@ import (
 
 	"kafsck/broker"
 	"kafsck/internal/answer/narrate"
+	"kafsck/internal/base/words"
 	"kafsck/tui/internal/state"
 	"kafsck/tui/internal/ui"
 )
@@ -17,7 +18,7 @@ func (a *app) globalCommands() []ui.Command {
 		return ui.Command{Name: name, Help: help, Run: func(string, ui.Control) (ui.Task, error) { do(); return nil, nil }}
 	}
 	list := []ui.Command{
-		simple("quit", "quit the browser", func() { a.quit() }),
+		simple("quit", "quit the browser", a.quit),
 		simple("help", "all keys and commands", a.openFullHelp),
 		simple("back", "previous screen", func() { a.move(-1) }),
 		simple("forward", "next screen", func() { a.move(1) }),
@@ -35,8 +36,7 @@ func (a *app) globalCommands() []ui.Command {
 	list = append(list, a.releaseCommand())
 	if t, ok := a.top().screen.(ui.Sortable); ok {
 		list = append(list, ui.Command{Name: "sort", Args: "COLUMN", Help: "sort by a column; repeat to reverse; no column: original order",
-			Complete: func(arg string) []string { return withPrefix(t.ColumnNames(), arg) },
-			Run:      func(arg string, ctl ui.Control) (ui.Task, error) { return t.SortByName(arg, ctl) }})
+			Complete: oneOf(t.ColumnNames()...), Run: t.SortByName})
 	}
 	list = append(list, simple("case", "the first screen: verdict and topics", a.toCase), a.topicCommand())
 	list = append(list, a.recordCommands()...)
@@ -84,11 +84,7 @@ func (a *app) completeCommand(text string) []string {
 	for _, c := range a.commandsOf(a.top().screen) {
 		switch {
 		case !hasArg && strings.HasPrefix(c.Name, name):
-			if c.Args != "" {
-				out = append(out, c.Name+" ")
-			} else {
-				out = append(out, c.Name)
-			}
+			out = append(out, c.Name+words.If(c.Args == "", "", " "))
 		case hasArg && c.Name == name && c.Complete != nil:
 			for _, v := range c.Complete(strings.TrimLeft(arg, " ")) {
 				out = append(out, name+" "+v)

@@ -97,11 +97,9 @@ func globalKeysOf(s ui.Screen) []ui.Binding {
 
 // findBinding returns the binding of a key, preferring the screen's own.
 func findBinding(key string, own []ui.Binding) (ui.Binding, bool) {
-	for _, list := range [][]ui.Binding{own, globalKeys} {
-		for _, b := range list {
-			if slices.Contains(b.Keys, key) {
-				return b, true
-			}
+	for _, b := range slices.Concat(own, globalKeys) {
+		if slices.Contains(b.Keys, key) {
+			return b, true
 		}
 	}
 	return ui.Binding{}, false

@@ -1,6 +1,7 @@
 package tui
 
 import (
+	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -70,12 +71,12 @@ func (l *line) edit(key string, runes []rune) bool {
 		l.cursor = len(l.text)
 	case "backspace", "ctrl+h":
 		if l.cursor > 0 {
-			l.text = append(l.text[:l.cursor-1], l.text[l.cursor:]...)
+			l.text = slices.Delete(l.text, l.cursor-1, l.cursor)
 			l.cursor--
 		}
 	case "delete", "ctrl+d":
 		if l.cursor < len(l.text) {
-			l.text = append(l.text[:l.cursor], l.text[l.cursor+1:]...)
+			l.text = slices.Delete(l.text, l.cursor, l.cursor+1)
 		}
 	case "ctrl+u":
 		l.text, l.cursor = l.text[l.cursor:], 0
@@ -89,7 +90,7 @@ func (l *line) edit(key string, runes []rune) bool {
 		for start > 0 && l.text[start-1] != ' ' {
 			start--
 		}
-		l.text = append(l.text[:start], l.text[l.cursor:]...)
+		l.text = slices.Delete(l.text, start, l.cursor)
 		l.cursor = start
 	case "up", "ctrl+p":
 		l.recallHistory(1)
@@ -119,7 +120,7 @@ func (l *line) edit(key string, runes []rune) bool {
 				fresh = append(fresh, r)
 			}
 		}
-		l.text = append(l.text[:l.cursor], append(fresh, l.text[l.cursor:]...)...)
+		l.text = slices.Insert(l.text, l.cursor, fresh...)
 		l.cursor += len(fresh)
 	}
 	return true

@@ -1,6 +1,7 @@
 package tui
 
 import (
+	"fmt"
 	"strings"
 
 	"kafsck/internal/base/visible"
@@ -71,7 +72,7 @@ func (o *overlay) view(w, h int, st *ui.Theme) []string {
 	from, to := o.Window(len(wrapped), max(h-1, 1))
 	title := visible.Escape(o.title)
 	if len(wrapped) > to-from {
-		title += st.Dim.Render("  " + ui.Itoa(from+1) + "–" + ui.Itoa(to) + " of " + ui.Itoa(len(wrapped)) + " lines, j k scroll")
+		title += st.Dim.Render(fmt.Sprintf("  %d–%d of %d lines, j k scroll", from+1, to, len(wrapped)))
 	}
 	out := []string{st.Header.Render(title)}
 	for _, l := range wrapped[from:to] {

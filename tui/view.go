@@ -2,6 +2,7 @@ package tui
 
 import (
 	"cmp"
+	"fmt"
 	"runtime/debug"
 	"slices"
 	"strings"
@@ -48,11 +49,7 @@ func (a *app) View() (out string) {
 	} else {
 		body = strings.Split(a.top().screen.View(a.w, h, a.styles), "\n")
 	}
-	lines := make([]string, 0, a.h)
-	lines = append(lines, a.header())
-	lines = append(lines, ui.Box(body, a.w, h)...)
-	lines = append(lines, a.bottomLines()...)
-	return strings.Join(lines, "\n")
+	return ui.Stack(slices.Concat([]string{a.header()}, ui.Box(body, a.w, h), a.bottomLines()))
 }
 
 // bodyHeight returns the number of rows left for a screen's content.
@@ -67,7 +64,7 @@ func (a *app) bodyHeight() int {
 func (a *app) tooSmall() string {
 	lines := []string{
 		"kafsck: window too small:",
-		"it is " + ui.Itoa(a.w) + "×" + ui.Itoa(a.h) + ", the minimum is " + ui.Itoa(minWidth) + "×" + ui.Itoa(minHeight),
+		fmt.Sprintf("it is %d×%d, the minimum is %d×%d", a.w, a.h, minWidth, minHeight),
 		"q quits",
 	}
 	if a.w <= 0 || a.h <= 0 {
@@ -133,7 +130,7 @@ func (a *app) bottomLines() []string {
 		out = append(out, a.styles.Strong.Render(ui.Fit(visible.Escape(l.question.Title), a.w)))
 	}
 	if len(l.completions) > 1 {
-		var b strings.Builder
+		var choices []string
 		for i, o := range l.completions {
 			// When completing an argument, show only the argument and not the command before it.
 			word := strings.TrimSuffix(o, " ")
@@ -144,12 +141,9 @@ func (a *app) bottomLines() []string {
 			if i == l.choice {
 				word = a.styles.Selected.Render(word)
 			}
-			if b.Len() > 0 {
-				b.WriteString("  ")
-			}
-			b.WriteString(word)
+			choices = append(choices, word)
 		}
-		out = append(out, ui.Fit(b.String(), a.w))
+		out = append(out, ui.Fit(strings.Join(choices, "  "), a.w))
 	}
 	before, at, after := visible.Escape(string(l.text[:l.cursor])), " ", ""
 	if l.cursor < len(l.text) {

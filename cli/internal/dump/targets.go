@@ -127,10 +127,7 @@ func (d *Dumper) fileArg(ctx context.Context, arg string) {
 	if f == nil {
 		return
 	}
-	t := target{file: f, kind: d.opt.As, path: filepath.ToSlash(arg), baseOffset: baseOffsetOf(f)}
-	if t.kind == kindNone {
-		t.kind = kindOfFile(f)
-	}
+	t := target{file: f, kind: cmp.Or(d.opt.As, kindOfFile(f)), path: filepath.ToSlash(arg), baseOffset: baseOffsetOf(f)}
 	if t.kind == kindNone {
 		d.a.Complain("%s: dump does not know this kind of file", arg)
 		if !d.printedKnownFiles {

@@ -169,7 +169,7 @@ func (w *whereFilter) matchLine() bool {
 	return w.matcher.Match(&w.line)
 }
 
-// frame tests a range of bytes that is not a batch.
+// frame tests the line of a frame itself.
 func (w *whereFilter) frame(f *segment.Frame) bool {
 	return w.match(query.Line{Kind: query.KindOfFrame(f), Frame: f})
 }
@@ -181,7 +181,7 @@ func (w *whereFilter) batch(f *segment.Frame) bool {
 	case w == nil:
 		return true
 	case !w.records:
-		return w.match(query.Line{Kind: query.KindOfFrame(f), Frame: f})
+		return w.frame(f)
 	case f.Kind != segment.Batch:
 		return true
 	case !w.cond.Asks(query.Record):

@@ -2,6 +2,7 @@ package dump
 
 import (
 	"context"
+	"slices"
 
 	"kafsck/internal/admin/zkstate"
 	"kafsck/internal/base/exit"
@@ -26,11 +27,9 @@ func (d *Dumper) zooKeeperDirs(ctx context.Context, c *logdir.Case) {
 		return
 	}
 	for _, m := range c.ZooKeeperMembers() {
-		for _, files := range [][]zookeeper.File{m.Snapshots, m.Logs} {
-			for _, f := range files {
-				if !d.stopped(ctx) {
-					d.dumpZooKeeper(ctx, &target{kind: zooKeeperKind(f.Name), path: f.Path}, f)
-				}
+		for _, f := range slices.Concat(m.Snapshots, m.Logs) {
+			if !d.stopped(ctx) {
+				d.dumpZooKeeper(ctx, &target{kind: zooKeeperKind(f.Name), path: f.Path}, f)
 			}
 		}
 	}

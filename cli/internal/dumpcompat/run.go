@@ -181,11 +181,7 @@ func absolute(p string) string {
 func (d *dumper) file(ctx context.Context, path string) {
 	d.out.Line("Dumping ", path)
 	name := path[strings.LastIndexByte(path, '/')+1:]
-	suffix := ""
-	if i := strings.LastIndexByte(name, '.'); i >= 0 {
-		suffix = name[i:]
-	}
-	switch suffix {
+	switch filepath.Ext(name) {
 	case ".log", ".checkpoint":
 		d.log(ctx, path, name)
 	case ".index":

@@ -138,13 +138,10 @@ func (d *batchData) withProblem(list []field, name string) []field {
 func yesNo(b bool) string { return words.If(b, "1, yes", "0, no") }
 
 func timestampAndMs(ms int64) string {
-	if ms == -1 {
-		return "-1: none"
-	}
 	if t := ui.Clock(ms); t != "" && ui.Timestamp(ms) == t {
 		return ui.Itoa(ms) + "  " + t
 	}
-	return ui.Itoa(ms)
+	return ui.NumberOrNone(ms)
 }
 
 // legacyFields are the fields of a message of magic 0 or 1 (see batch.LegacyHeader), as

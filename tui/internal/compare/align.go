@@ -3,6 +3,7 @@ package compare
 import (
 	"cmp"
 	"context"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"hash/crc32"
@@ -181,7 +182,7 @@ func (d *diffSource) recordItem(b *replica.Block, r *batch.Record, saved *record
 		if v == nil {
 			n = -1
 		}
-		h.Write([]byte{byte(n), byte(n >> 8), byte(n >> 16), byte(n >> 24)})
+		h.Write(binary.LittleEndian.AppendUint32(nil, uint32(n)))
 		h.Write(v)
 	}
 	put(r.Key)

@@ -113,9 +113,7 @@ func kindName(f *logdir.File) string {
 		logdir.KindBootstrap: "bootstrap records", logdir.KindTemporary: "unfinished write", logdir.KindBadSegmentName: "no base offset in its name",
 		logdir.KindRemoteIndexCache: "cache of remote indexes",
 	}[f.Kind]
-	if name == "" {
-		name = "unknown to Kafka"
-	}
+	name = cmp.Or(name, "unknown to Kafka")
 	if f.Suffix != logdir.NoSuffix {
 		name += " (" + strings.TrimPrefix(f.Suffix.String(), ".") + ")"
 	}

@@ -3,6 +3,7 @@ package overview
 import (
 	"math/bits"
 	"slices"
+	"sort"
 
 	"kafsck/epoch"
 	"kafsck/internal/answer/narrate"
@@ -141,12 +142,7 @@ func (s scale) fillBar(l *lane, cells []ui.StyledRune, st *ui.Theme) {
 	}
 	ranges := l.ranges
 	// Visit only the epochs on the scale, because a lineage may be long.
-	first, _ := slices.BinarySearchFunc(ranges, s.low, func(r epoch.Range, low int64) int {
-		if r.To <= low {
-			return -1
-		}
-		return 1
-	})
+	first := sort.Search(len(ranges), func(i int) bool { return ranges[i].To > s.low })
 	taken := make([]bool, len(cells))
 	for i := first; i < len(ranges) && ranges[i].From < s.high; i++ {
 		r := ranges[i]

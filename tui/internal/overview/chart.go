@@ -128,7 +128,7 @@ func (s *partitionScreen) info(w int, st *ui.Theme) []string {
 	}
 	l := &s.lanes[s.Row()]
 	lines := st.Headline(l.level.When(l.status.Holding != state.NothingLost), l.sentence, w, 1)
-	if c.Log == nil || c.Err != nil {
+	if !c.Readable() {
 		return lines
 	}
 	where := "offset " + ui.Itoa(s.cursor) + " on broker " + c.Broker.Name

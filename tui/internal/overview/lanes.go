@@ -56,7 +56,7 @@ func replicaSentence(p *incident.Partition, c *incident.Copy, status *state.Stat
 	ranges := narrate.RangesOf(status.Held, narrate.LossGrades...)
 	count := func(c verdict.Count) string { return strings.Trim(c.Cell(), "()") }
 	switch {
-	case c.Err != nil || c.Log == nil:
+	case !c.Readable():
 		return name + " could not be read."
 	case status.Holding == state.Holds:
 		return fmt.Sprintf("%s holds all %s missing records: %s.", name, count(lost), ranges.Where())
@@ -142,7 +142,7 @@ func markLosses(p *incident.Partition, lanes []lane) {
 			}
 		}
 		for k, c := range p.Copies {
-			if !marked && c.Log != nil && c.Err == nil && (p.Ruling.Leader == nil || c.Broker == *p.Ruling.Leader) {
+			if !marked && c.Readable() && (p.Ruling.Leader == nil || c.Broker == *p.Ruling.Leader) {
 				m.text += ", which no copy here has"
 				lanes[k].marks = append(lanes[k].marks, m)
 				break

@@ -189,7 +189,7 @@ func (s *partitionScreen) atCursor(open func(*incident.Copy, int64, ui.Control))
 	return func(ctl ui.Control) {
 		c := s.copy()
 		switch {
-		case c == nil || c.Err != nil || c.Log == nil:
+		case c == nil || !c.Readable():
 			files.OpenCopy(s.Session, s.Result, c, ctl)
 		case s.cursor >= c.Log.LogEndOffset && c.Log.LogEndOffset > c.Log.LogStartOffset:
 			open(c, c.Log.LogEndOffset-1, ctl)

@@ -38,7 +38,7 @@ func copyRows(w *state.Session, p *incident.Partition, lanes []lane) *ui.Rows {
 		Columns: slices.Concat([]ui.Column{
 			state.BrokerColumn(func(i int) incident.BrokerRef { return list[i].Broker }),
 			ui.TextColumn("state", 0, func(i int) string { return string(list[i].State) }).ShownAs(func(i int) string { return state.Role(p, list[i]) }),
-		}, ui.AllUnless(func(i int) bool { return list[i].Log == nil || list[i].Err != nil }, "?",
+		}, ui.AllUnless(func(i int) bool { return !list[i].Readable() }, "?",
 			ui.NumberColumn("log start", ui.Itoa, func(i int) int64 { return list[i].Log.LogStartOffset }),
 			ui.NumberColumn("log end", ui.Itoa, func(i int) int64 { return list[i].Log.LogEndOffset }),
 			ui.NumberColumn("high watermark", ui.Itoa, func(i int) int64 { return *list[i].Log.HighWatermark }).

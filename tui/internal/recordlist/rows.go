@@ -1,6 +1,7 @@
 package recordlist
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -133,8 +134,6 @@ func transactionCell(r *row) string {
 		return "marker"
 	case !r.inTransaction():
 		return ""
-	case r.outcome() == "":
-		return "…"
 	}
-	return string(r.outcome())
+	return cmp.Or(string(r.outcome()), "…")
 }

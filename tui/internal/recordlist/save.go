@@ -88,8 +88,7 @@ func offerRows(rows []*row) (offer state.SaveOffer, err error) {
 // writeTable writes the records of a log that the export does not cover, such as the metadata,
 // without their secrets. If only is set, it names the records to write.
 func writeTable(log *source, only map[place]bool, format string, out io.Writer) error {
-	current := make([]*row, 1)
-	current[0] = &row{source: log}
+	current := []*row{{source: log}}
 	var readErr error
 	err := tableRows(current, columns{}, nil).Write(out, format, func(yield func(int) bool) {
 		w := &walker{source: log, gap: func(place, gap) bool { return true }}

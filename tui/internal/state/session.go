@@ -156,11 +156,7 @@ func (w *Session) DirsOf(ref incident.Ref) (dirs []*logdir.Partition) {
 // LogBytes returns the size of the .log files in some directories.
 func LogBytes(dirs ...*logdir.Partition) (n int64) {
 	for _, p := range dirs {
-		for _, s := range p.Segments {
-			if s.Log != nil {
-				n += max(s.Log.Size, 0)
-			}
-		}
+		n += p.LogBytes()
 	}
 	return n
 }

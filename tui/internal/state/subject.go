@@ -105,7 +105,7 @@ func fromBundle(c *incident.Copy) bool { return c.Log != nil && c.Log.FromBundle
 // CopyNamed finds a readable copy by the shown path of its first segment, or returns nil.
 func CopyNamed(p *incident.Partition, firstSegment string) *incident.Copy {
 	for _, c := range p.Copies {
-		if c.Err == nil && c.Log != nil && len(c.Log.Segments) > 0 && c.Log.Segments[0].Log.Path == firstSegment {
+		if c.Readable() && len(c.Log.Segments) > 0 && c.Log.Segments[0].Log.Path == firstSegment {
 			return c
 		}
 	}
@@ -116,7 +116,7 @@ func CopyNamed(p *incident.Partition, firstSegment string) *incident.Copy {
 func CopyOf(p *incident.Partition, ref *incident.CopyRef) *incident.Copy {
 	var same *incident.Copy
 	for _, c := range p.Copies {
-		if c.Broker != ref.Broker || c.State != ref.State || c.Err != nil || c.Log == nil {
+		if c.Broker != ref.Broker || c.State != ref.State || !c.Readable() {
 			continue
 		}
 		if c.Dir == ref.File || strings.HasPrefix(ref.File, c.Dir+"/") {

@@ -88,7 +88,7 @@ func (s *Summary) addCopy(p *incident.Partition, c *incident.Copy) {
 	}
 	status := StatusOf(p, s.Class, c)
 	cell.Level, cell.Holding = max(cell.Level, status.Level), max(cell.Holding, status.Holding)
-	if c.Log == nil || c.Err != nil {
+	if !c.Readable() {
 		return
 	}
 	for _, seg := range c.Log.Segments {

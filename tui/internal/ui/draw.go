@@ -101,12 +101,8 @@ func (c *Column) minUsefulWidth() int {
 }
 
 func (t *Table) head(shown []placedColumn, w int, st *Theme) string {
-	var b strings.Builder
-	b.WriteString(strings.Repeat(" ", gutter))
-	for i, p := range shown {
-		if i > 0 {
-			b.WriteByte(' ')
-		}
+	var names []string
+	for _, p := range shown {
 		col := t.Rows.Columns[p.index]
 		name := col.name
 		if p.index == t.sortCol {
@@ -116,12 +112,13 @@ func (t *Table) head(shown []placedColumn, w int, st *Theme) string {
 		if p.index == t.Col {
 			style = style.Underline(true)
 		}
-		b.WriteString(style.Render(col.align(name, p.width)))
+		names = append(names, style.Render(col.align(name, p.width)))
 	}
+	head := strings.Repeat(" ", gutter) + strings.Join(names, " ")
 	if last := shown[len(shown)-1].index; last < len(t.Rows.Columns)-1 {
-		return Fit(ansi.Truncate(b.String(), w-1, ""), w-1) + st.Dim.Render("›")
+		return Fit(ansi.Truncate(head, w-1, ""), w-1) + st.Dim.Render("›")
 	}
-	return b.String()
+	return head
 }
 
 func (t *Table) line(i int, shown []placedColumn, w int, st *Theme) string {

@@ -126,18 +126,10 @@ func splitWords(s string) ([]filterWord, error) {
 			return out, nil // the user is still typing
 		}
 		if s[0] == '"' || s[0] == '\'' {
-			end := strings.IndexByte(s[1:], s[0])
-			if end < 0 {
-				end = len(s) - 1 // the user is still typing
-			}
-			w.text, w.quoted = s[1:1+end], true
-			s = s[min(len(s), end+2):]
+			w.quoted = true
+			w.text, s, _ = strings.Cut(s[1:], s[:1]) // the closing quote is missing while the user is still typing
 		} else {
-			end := strings.IndexByte(s, ' ')
-			if end < 0 {
-				end = len(s)
-			}
-			w.text, s = s[:end], s[end:]
+			w.text, s, _ = strings.Cut(s, " ")
 		}
 		if w.text != "" {
 			out = append(out, w)
@@ -166,12 +158,7 @@ func comparison(word string, columns []Column) (col int, op, value string, ok bo
 
 func columnOf(columns []Column, name string) int {
 	plain := func(s string) string { return strings.ToLower(strings.ReplaceAll(s, " ", "")) }
-	for i, c := range columns {
-		if c.name != "" && plain(c.name) == plain(name) {
-			return i
-		}
-	}
-	return -1
+	return slices.IndexFunc(columns, func(c Column) bool { return c.name != "" && plain(c.name) == plain(name) })
 }
 
 // numberOf reads a number or a size ("10", "1.5KiB", "1,000").

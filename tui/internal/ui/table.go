@@ -215,7 +215,7 @@ func (t *Table) Filter() string {
 // SetFilter applies the text typed after "/".
 func (t *Table) SetFilter(text string, ctl Control) (Task, error) {
 	if t.UnsortableWhy != "" && text != "" {
-		return nil, fmt.Errorf("%s", t.UnsortableWhy)
+		return nil, errors.New(t.UnsortableWhy)
 	}
 	f, err := ParseFilter(text, t.Rows)
 	if err != nil {
@@ -264,7 +264,7 @@ func (t *Table) SortByName(name string, ctl Control) (Task, error) {
 		return nil, fmt.Errorf("there is no column %s", name)
 	}
 	if t.UnsortableWhy != "" {
-		return nil, fmt.Errorf("%s", t.UnsortableWhy)
+		return nil, errors.New(t.UnsortableWhy)
 	}
 	if t.Col = c; t.sortCol == c && t.desc {
 		t.desc = false

@@ -2,6 +2,7 @@ package ui
 
 import (
 	"os"
+	"strings"
 
 	"kafsck/internal/answer/narrate"
 )
@@ -89,7 +90,7 @@ func DefaultTheme(term string) *Theme {
 	switch bg := os.Getenv("COLORFGBG"); {
 	case os.Getenv("NO_COLOR") != "" || term == "dumb" || term == "":
 		name = "plain"
-	case len(bg) > 1 && bg[len(bg)-2] == ';' && (bg[len(bg)-1] == '7'), len(bg) > 2 && bg[len(bg)-3:] == ";15":
+	case strings.HasSuffix(bg, ";7"), strings.HasSuffix(bg, ";15"):
 		name = "light"
 	}
 	st, _ := ThemeNamed(name)
