@@ -70,10 +70,10 @@ func Compare(ctx context.Context, lost func() iter.Seq2[*Record, error], log *So
 				if !ok {
 					return
 				}
-				if err == nil && r.Lost == nil {
-					r.Lost = &Lost{}
-				}
 				if err == nil {
+					if r.Lost == nil {
+						r.Lost = &Lost{}
+					}
 					r.Lost.Mark = c.entries[i].mark
 				}
 				if !yield(r, err) || err != nil {
@@ -198,7 +198,7 @@ func (c *comparison) markDuplicate(r *Record) *entry {
 	for list := c.byContent[content]; len(list) > 0; c.byContent[content] = list {
 		e := &c.entries[list[0]]
 		if e.mark.Kind == Absent {
-			if !c.later(r, e) {
+			if !later(r, e) {
 				break
 			}
 			e.mark = Mark{Duplicate, r.Offset, "content"}
@@ -212,7 +212,7 @@ func (c *comparison) markDuplicate(r *Record) *entry {
 
 // later reports whether r, which has the same content as the lost record e, can be a resent copy of e. A record with
 // the same leader epoch is a different record, which both logs may have.
-func (c *comparison) later(r *Record, e *entry) bool {
+func later(r *Record, e *entry) bool {
 	if r.LeaderEpoch >= 0 && r.LeaderEpoch == e.epoch {
 		return false
 	}

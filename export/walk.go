@@ -341,9 +341,7 @@ func (w *walk) messages(b *replica.Block, raw []byte) error {
 		if err == nil {
 			err = batch.CheckLegacyCRC(m.Raw)
 			if err != nil {
-				one := *b
-				one.Base, one.Last = m.Offset, m.Offset
-				w.skip(&one, m.Offset, false, "the CRC of a message inside a compressed message does not match")
+				w.skipTo(b, m.Offset, m.Offset+1, false, "the CRC of a message inside a compressed message does not match")
 				next = m.Offset + 1
 				continue
 			}
@@ -353,10 +351,8 @@ func (w *walk) messages(b *replica.Block, raw []byte) error {
 			return nil
 		}
 		if m.Offset < next || m.Offset > b.Last {
-			one := *b
-			one.Base, one.Last = next, max(next, b.Last)
-			if one.Base < w.To && one.Last >= w.From {
-				w.skip(&one, next, false, fmt.Sprintf("a message inside a compressed message has offset %d instead of %d to %d; a consumer would skip it or the messages after it", m.Offset, next, b.Last))
+			if last := max(next, b.Last); next < w.To && last >= w.From {
+				w.skipTo(b, next, last+1, false, fmt.Sprintf("a message inside a compressed message has offset %d instead of %d to %d; a consumer would skip it or the messages after it", m.Offset, next, b.Last))
 			}
 			continue
 		}

@@ -47,7 +47,7 @@ func Match(entries []Entry, files []File) (pairs []Pair, twice []string) {
 		delete(listed, files[i].Path)
 	}
 	var folders map[string]bool
-	if expectsFolders(entries) {
+	if slices.ContainsFunc(entries, func(e Entry) bool { return e.Other.EmptyFolder() }) {
 		folders = foldersOf(files)
 	}
 	for name, e := range listed {

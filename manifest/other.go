@@ -3,7 +3,6 @@ package manifest
 import (
 	"fmt"
 	"io/fs"
-	"slices"
 	"strconv"
 	"strings"
 )
@@ -105,9 +104,4 @@ func foldersOf(files []File) map[string]bool {
 		}
 	}
 	return out
-}
-
-// expectsFolders reports whether a list has folders that were empty.
-func expectsFolders(entries []Entry) bool {
-	return slices.ContainsFunc(entries, func(e Entry) bool { return e.Other.EmptyFolder() })
 }

@@ -39,9 +39,7 @@ func Compile(expression string, kinds []*Kind) (c *Condition, err error) {
 	if len(expression) > MaxText {
 		return nil, &Error{Text: expression[:MaxText], From: MaxText, To: MaxText, Message: fmt.Sprintf("an expression has at most %d bytes", MaxText)}
 	}
-	if !utf8.ValidString(expression) {
-		expression = strings.ToValidUTF8(expression, "�")
-	}
+	expression = strings.ToValidUTF8(expression, "�")
 	config := conf.CreateNew()
 	for name := range config.Builtins { // parse every function as a plain call, supported or not
 		config.Disabled[name] = true
@@ -82,13 +80,13 @@ func Compile(expression string, kinds []*Kind) (c *Condition, err error) {
 	config = conf.New(env)
 	config.Expect = reflect.Bool
 	if _, err := checker.Check(tree, config); err != nil {
-		return nil, w.of(err)
+		return nil, parseError(expression, err)
 	}
 	if err := optimizer.Optimize(&tree.Node, config); err != nil {
-		return nil, w.of(err)
+		return nil, parseError(expression, err)
 	}
 	if c.program, err = compiler.Compile(tree, config); err != nil {
-		return nil, w.of(err)
+		return nil, parseError(expression, err)
 	}
 	return c, nil
 }
@@ -107,8 +105,7 @@ func (w *rewriter) askedOf(c *Condition) error {
 		}
 	}
 	for _, u := range w.used {
-		f := Record.field(u.name)
-		c.batch = c.batch && f != nil && perBatch[u.name]
+		c.batch = c.batch && perBatch[u.name]
 	}
 	if len(c.asked) > 0 {
 		return nil
@@ -178,9 +175,6 @@ func (e *Error) Pointer(show func(string) string) (expression, carets string) {
 func (w *rewriter) fail(n ast.Node, format string, args ...any) *Error {
 	return located(w.text, n.Location(), fmt.Sprintf(format, args...))
 }
-
-// of converts an error that expr reports for the rewritten tree.
-func (w *rewriter) of(err error) error { return parseError(w.text, err) }
 
 func located(text string, l file.Location, message string) *Error {
 	e := &Error{Text: text, Message: message}

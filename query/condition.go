@@ -136,7 +136,7 @@ func (m *Matcher) read(s *slot, l *Line) value {
 	switch {
 	case s.in:
 		list, ok := at.([]any)
-		return value{b: ok && slices.ContainsFunc(list, func(v any) bool { return exact(v, s.as.element(s)) == s.among }), ok: ok}
+		return value{b: ok && slices.ContainsFunc(list, func(v any) bool { return exact(v, s.element()) == s.among }), ok: ok}
 	case s.count:
 		return length(at)
 	}
@@ -144,7 +144,7 @@ func (m *Matcher) read(s *slot, l *Line) value {
 }
 
 // element returns the type of the value that s looks for in a list.
-func (t Type) element(s *slot) Type {
+func (s *slot) element() Type {
 	if s.among.s != "" {
 		return Text
 	}

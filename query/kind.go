@@ -118,9 +118,9 @@ func when(name, doc string, get func(l *Line) int64) []Field {
 	}
 }
 
-// alias returns a copy, under another name, of one of the fields in lists.
-func alias(name string, of string, lists ...[]Field) Field {
-	for _, f := range slices.Concat(lists...) {
+// alias returns a copy, under another name, of one of the fields.
+func alias(name, of string, fields []Field) Field {
+	for _, f := range fields {
 		if f.Name == of {
 			f.Name, f.As, f.Doc = name, of, "the same as "+of
 			return f

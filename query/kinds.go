@@ -73,11 +73,9 @@ func place(typ string) []Field {
 
 func hex32(n uint32) string { return fmt.Sprintf("0x%08x", n) }
 
-func (l *Line) header() *batch.Header { return &l.Frame.Batch.Header }
-
 var extent = []Field{
-	num("from", "base offset", func(l *Line) int64 { return l.header().BaseOffset }),
-	num("to", "offset after the last one", func(l *Line) int64 { return l.header().NextOffset() }),
+	num("from", "base offset", func(l *Line) int64 { return l.Frame.Batch.BaseOffset }),
+	num("to", "offset after the last one", func(l *Line) int64 { return l.Frame.Batch.NextOffset() }),
 }
 
 // batchFields are the fields of a batch header. Records have them too.
@@ -85,31 +83,31 @@ var batchFields = slices.Concat(
 	[]Field{
 		boolean("crcOk", "the stored CRC matches the bytes", func(l *Line) bool { return !errors.Is(l.Frame.Damage, batch.ErrCRC) }),
 		damageField,
-		num("baseOffset", "", func(l *Line) int64 { return l.header().BaseOffset }),
-		num("batchLength", "bytes after this field", func(l *Line) int64 { return int64(l.header().Length) }),
-		num("partitionLeaderEpoch", "", func(l *Line) int64 { return int64(l.header().PartitionLeaderEpoch) }),
-		num("magic", "always 2", func(l *Line) int64 { return int64(l.header().Magic) }),
-		str("crc", "as stored, \"0x…\"", func(l *Line) string { return hex32(l.header().CRC) }),
+		num("baseOffset", "", func(l *Line) int64 { return l.Frame.Batch.BaseOffset }),
+		num("batchLength", "bytes after this field", func(l *Line) int64 { return int64(l.Frame.Batch.Length) }),
+		num("partitionLeaderEpoch", "", func(l *Line) int64 { return int64(l.Frame.Batch.PartitionLeaderEpoch) }),
+		num("magic", "always 2", func(l *Line) int64 { return int64(l.Frame.Batch.Magic) }),
+		str("crc", "as stored, \"0x…\"", func(l *Line) string { return hex32(l.Frame.Batch.CRC) }),
 		strMaybe("computedCrc", "set only if it differs from the stored CRC", func(l *Line) string {
 			if l.Frame.Raw == nil || !errors.Is(l.Frame.Damage, batch.ErrCRC) {
 				return ""
 			}
 			return hex32(l.Frame.Batch.ComputedCRC())
 		}),
-		num("attributes", "", func(l *Line) int64 { return int64(l.header().Attributes) }),
-		str("codec", "none, gzip, snappy, lz4, zstd, invalid(N)", func(l *Line) string { return l.header().Attributes.Codec().String() }),
-		str("timestampType", "CreateTime, LogAppendTime", func(l *Line) string { return l.header().Attributes.TimestampType().String() }),
-		boolean("transactional", "", func(l *Line) bool { return l.header().Attributes.Transactional() }),
-		boolean("control", "", func(l *Line) bool { return l.header().Attributes.Control() }),
-		boolean("deleteHorizon", "baseTimestamp is the delete horizon", func(l *Line) bool { return l.header().Attributes.DeleteHorizon() }),
-		num("lastOffsetDelta", "", func(l *Line) int64 { return int64(l.header().LastOffsetDelta) }),
-		num("producerId", "-1 if there is none", func(l *Line) int64 { return l.header().ProducerID }),
-		num("producerEpoch", "-1 if there is none", func(l *Line) int64 { return int64(l.header().ProducerEpoch) }),
-		num("baseSequence", "-1 if there is none", func(l *Line) int64 { return int64(l.header().BaseSequence) }),
-		num("recordCount", "the record count in the header", func(l *Line) int64 { return int64(l.header().RecordCount) }),
+		num("attributes", "", func(l *Line) int64 { return int64(l.Frame.Batch.Attributes) }),
+		str("codec", "none, gzip, snappy, lz4, zstd, invalid(N)", func(l *Line) string { return l.Frame.Batch.Attributes.Codec().String() }),
+		str("timestampType", "CreateTime, LogAppendTime", func(l *Line) string { return l.Frame.Batch.Attributes.TimestampType().String() }),
+		boolean("transactional", "", func(l *Line) bool { return l.Frame.Batch.Attributes.Transactional() }),
+		boolean("control", "", func(l *Line) bool { return l.Frame.Batch.Attributes.Control() }),
+		boolean("deleteHorizon", "baseTimestamp is the delete horizon", func(l *Line) bool { return l.Frame.Batch.Attributes.DeleteHorizon() }),
+		num("lastOffsetDelta", "", func(l *Line) int64 { return int64(l.Frame.Batch.LastOffsetDelta) }),
+		num("producerId", "-1 if there is none", func(l *Line) int64 { return l.Frame.Batch.ProducerID }),
+		num("producerEpoch", "-1 if there is none", func(l *Line) int64 { return int64(l.Frame.Batch.ProducerEpoch) }),
+		num("baseSequence", "-1 if there is none", func(l *Line) int64 { return int64(l.Frame.Batch.BaseSequence) }),
+		num("recordCount", "the record count in the header", func(l *Line) int64 { return int64(l.Frame.Batch.RecordCount) }),
 	},
-	when("baseTimestamp", "", func(l *Line) int64 { return l.header().BaseTimestamp }),
-	when("maxTimestamp", "", func(l *Line) int64 { return l.header().MaxTimestamp }),
+	when("baseTimestamp", "", func(l *Line) int64 { return l.Frame.Batch.BaseTimestamp }),
+	when("maxTimestamp", "", func(l *Line) int64 { return l.Frame.Batch.MaxTimestamp }),
 )
 
 // oldFields are the batch fields that also exist for a record of the old message formats.
@@ -241,12 +239,12 @@ var legacyFields = []Field{
 var legacyTime = when("timestamp", "format 1 only", func(l *Line) int64 { return l.Frame.Legacy.Timestamp })
 
 var embeddedFields = []Field{
-	num("from", "", func(l *Line) int64 { return l.header().BaseOffset }),
-	num("to", "", func(l *Line) int64 { return l.header().NextOffset() }),
-	num("leaderEpoch", "", func(l *Line) int64 { return int64(l.header().PartitionLeaderEpoch) }),
-	num("magic", "", func(l *Line) int64 { return int64(l.header().Magic) }),
-	str("codec", "", func(l *Line) string { return l.header().Attributes.Codec().String() }),
-	str("crc", "as stored, \"0x…\"", func(l *Line) string { return hex32(l.header().CRC) }),
+	num("from", "", func(l *Line) int64 { return l.Frame.Batch.BaseOffset }),
+	num("to", "", func(l *Line) int64 { return l.Frame.Batch.NextOffset() }),
+	num("leaderEpoch", "", func(l *Line) int64 { return int64(l.Frame.Batch.PartitionLeaderEpoch) }),
+	num("magic", "", func(l *Line) int64 { return int64(l.Frame.Batch.Magic) }),
+	str("codec", "", func(l *Line) string { return l.Frame.Batch.Attributes.Codec().String() }),
+	str("crc", "as stored, \"0x…\"", func(l *Line) string { return hex32(l.Frame.Batch.CRC) }),
 }
 
 // KindOfFrame returns the kind of line for a frame.

@@ -52,9 +52,7 @@ func (w *rewriter) condition(n ast.Node) (ast.Node, error) {
 	if err != nil {
 		return nil, err
 	}
-	if t.typ == Open {
-		t = w.resolve(t, Bool)
-	}
+	t = w.resolve(t, Bool)
 	if t.typ != Bool {
 		return nil, w.fail(n, "this is %s, not a condition; compare it with a value", t.typ)
 	}
@@ -316,11 +314,10 @@ func (w *rewriter) written(n *ast.CallNode, name string, arg *ast.StringNode) (t
 // time reads a literal as a time.
 func (w *rewriter) time(s *ast.StringNode) (ast.Node, error) {
 	t, ok := parse.Date(s.Value)
-	ms := t.First
 	if !ok {
 		return nil, w.fail(s, "%q is not a time; use RFC 3339, such as \"2026-10-29T12:00Z\" or \"2026-10-29\"", s.Value)
 	}
-	return at2(&ast.IntegerNode{Value: int(ms)}, s), nil
+	return at2(&ast.IntegerNode{Value: int(t.First)}, s), nil
 }
 
 func (w *rewriter) unary(n *ast.UnaryNode) (term, error) {

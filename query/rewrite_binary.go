@@ -74,9 +74,7 @@ func (w *rewriter) comparison(n *ast.BinaryNode) (term, error) {
 // isNil rewrites a comparison of t with nil.
 func (w *rewriter) isNil(n *ast.BinaryNode, t term) term {
 	is := n.Operator == "=="
-	if t.typ == Open {
-		t = w.resolve(t, Open)
-	}
+	t = w.resolve(t, Open)
 	if len(t.absent) == 0 { // the value is never missing
 		return term{node: at2(&ast.BoolNode{Value: (t.typ == null) == is}, n), source: n, typ: Bool}
 	}
@@ -90,14 +88,11 @@ func (w *rewriter) isNil(n *ast.BinaryNode, t term) term {
 // unify makes two terms comparable. A term of type Open gets the type of the other, and a string that is compared with
 // a time is parsed as a time.
 func (w *rewriter) unify(n ast.Node, l, r term) (term, term, error) {
-	switch {
-	case l.typ == Open && r.typ == Open:
-		l, r = w.resolve(l, Text), w.resolve(r, Text)
-	case l.typ == Open:
-		l = w.resolve(l, r.typ)
-	case r.typ == Open:
-		r = w.resolve(r, l.typ)
+	if r.typ == Open {
+		l = w.resolve(l, Text)
 	}
+	l = w.resolve(l, r.typ)
+	r = w.resolve(r, l.typ)
 	for _, pair := range [2][2]*term{{&l, &r}, {&r, &l}} {
 		if number, ok := pair[1].source.(*ast.IntegerNode); ok && pair[0].typ == Time && parse.LooksLikeSeconds(int64(number.Value)) {
 			return l, r, w.fail(n, "%d looks like seconds, but times are in milliseconds; write %d000, or a date in quotes", number.Value, number.Value)

@@ -12,15 +12,6 @@ func TableKind(columns []string) *Kind {
 		k.names[name] = len(k.Fields)
 		k.Fields = append(k.Fields, Field{Name: shortName(c), Type: Open, Maybe: true, open: func(l *Line, as Type) value {
 			v, shown := l.Cell(i)
-			if as == Text {
-				if s, ok := v.(string); ok && s != "" {
-					return text(s)
-				}
-				if v == nil && shown == "" {
-					return absent
-				}
-				return of(v, shown, as)
-			}
 			return of(v, shown, as)
 		}})
 	}

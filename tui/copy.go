@@ -27,9 +27,6 @@ func (a *app) copyFrom(e *entry, kind ui.CopyKind) {
 		return
 	}
 	text, err := c.CopyText(kind)
-	if err == nil && text == "" {
-		err = ui.ErrNothingToCopy
-	}
 	if err != nil {
 		a.notify(narrate.LevelWarning, err.Error())
 		return

@@ -21,8 +21,6 @@ type job struct {
 
 // taskResult is the result of a task, addressed to the screen that asked.
 type taskResult struct {
-	to    *entry
-	gen   int
 	job   *job
 	value any
 }
@@ -41,12 +39,12 @@ func (a *app) launch(e *entry, w ui.Task) {
 
 // runStep runs w, a task or its next step, as part of the running job j.
 func (a *app) runStep(j *job, w ui.Task) {
-	a.runInBackground(j.ctx, func(ctx context.Context) any { return taskResult{j.owner, j.gen, j, ui.RunTask(ctx, w)} })
+	a.runInBackground(j.ctx, func(ctx context.Context) any { return taskResult{j, ui.RunTask(ctx, w)} })
 }
 
 // deliver hands a result to its screen, unless it is stale.
 func (a *app) deliver(m taskResult) {
-	value := m.value
+	value, to := m.value, m.job.owner
 	next, goesOn := value.(ui.Partial)
 	if goesOn {
 		value = next.Value
@@ -55,7 +53,7 @@ func (a *app) deliver(m taskResult) {
 		a.crash(c)
 		return
 	}
-	if m.gen != m.to.gen || m.to.ctx.Err() != nil {
+	if m.job.gen != to.gen || to.ctx.Err() != nil {
 		m.job.stop()
 		return
 	}
@@ -69,16 +67,16 @@ func (a *app) deliver(m taskResult) {
 		a.finish(m.job)
 	}
 	if err, failed := value.(error); failed {
-		m.to.failed = ui.CauseFirst(err)
-		value = m.to.failed
+		to.failed = ui.CauseFirst(err)
+		value = to.failed
 	}
 	switch v := value.(type) {
 	case nil:
 	case ui.Callback:
-		m.to.Run(v())
+		to.Run(v())
 	default:
-		if r, ok := m.to.screen.(ui.Receiver); ok {
-			m.to.Run(r.Deliver(v, m.to))
+		if r, ok := to.screen.(ui.Receiver); ok {
+			to.Run(r.Deliver(v, to))
 		}
 	}
 }

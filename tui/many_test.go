@@ -31,7 +31,7 @@ func manyPartitions(s *sim, n int) {
 		refs[i] = incident.Ref{Name: fmt.Sprintf("topic-%d-%d", i/50, i%50), Topic: fmt.Sprintf("topic-%d", i/50), Number: int32(i % 50), TopicID: fmt.Sprintf("%022d", i/50), Cluster: cl,
 			Brokers: []incident.BrokerRef{brokers[i%100], brokers[(i+1)%100], brokers[(i+2)%100]}}
 	}
-	s.send(taskResult{s.app.top(), s.app.top().gen, s.app.jobs[0], &state.OpenedCase{Source: &Source{Incident: incident.Open(&logdir.Case{}, incident.Options{})}, Refs: refs, Brokers: brokers}})
+	s.send(taskResult{s.app.jobs[0], &state.OpenedCase{Source: &Source{Incident: incident.Open(&logdir.Case{}, incident.Options{})}, Refs: refs, Brokers: brokers}})
 	// The judging of nothing has ended; its place is taken by made up stories.
 	s.settle()
 	w.Complete = false

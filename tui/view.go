@@ -28,9 +28,7 @@ func (a *app) View() (out string) {
 			if a.crashed == nil && a.send != nil {
 				go a.send(c) // makes Update quit
 			}
-			if a.crashed == nil {
-				a.crashed = &c
-			}
+			a.crashed = cmp.Or(a.crashed, &c)
 			out = ""
 		}
 	}()

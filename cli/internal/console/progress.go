@@ -32,12 +32,12 @@ func (a *App) NewProgress(total int64) *Progress { return a.NewBar("reading", to
 
 // NewBar begins a phase that is measured in bytes.
 func (a *App) NewBar(name string, total int64) *Progress {
-	return a.begin(name, total, func(n int64) string { return words.Bytes(n) })
+	return a.begin(name, total, words.Bytes)
 }
 
 // NewCount begins a phase that counts items. Its total starts at 0; see Adjust.
 func (a *App) NewCount(name string) *Progress {
-	return a.begin(name, 0, func(n int64) string { return words.Comma(n) })
+	return a.begin(name, 0, words.Comma)
 }
 
 func (a *App) begin(name string, total int64, format func(int64) string) *Progress {

@@ -196,17 +196,16 @@ func (l *logDump) printFrame(f *segment.Frame) {
 		} else {
 			s.Records += int64(max(f.Batch.RecordCount, 0))
 		}
-		switch {
-		case errors.Is(f.Damage, batch.ErrCRC):
+		if errors.Is(f.Damage, batch.ErrCRC) {
 			s.BadCRC++
-		default:
+		} else {
 			s.Verified += f.Len
+			if f.Damage != nil {
+				s.Flawed++
+			}
 		}
 		if f.Damage != nil {
 			l.d.a.Fail(exit.Findings)
-			if !errors.Is(f.Damage, batch.ErrCRC) {
-				s.Flawed++
-			}
 		}
 	case segment.Junk:
 		s.Other += f.Len

@@ -24,7 +24,7 @@ func (l *logDump) records(ctx context.Context, f *segment.Frame) {
 		if l.d.stopped(ctx) {
 			return
 		}
-		if !l.inRanges(&r.Record) {
+		if !l.d.opt.Offsets.Contains(r.Offset) || !l.d.opt.Times.Contains(r.Timestamp) {
 			continue
 		}
 		rec := report.DumpRecord{Frame: f, Record: &r.Record, TimestampType: f.Batch.Attributes.TimestampType(), Legacy: r.Legacy, BadCRC: r.BadCRC}
@@ -34,10 +34,6 @@ func (l *logDump) records(ctx context.Context, f *segment.Frame) {
 		decodeRecord(&rec, l.decoder)
 		l.record(&rec)
 	}
-}
-
-func (l *logDump) inRanges(r *batch.Record) bool {
-	return l.d.opt.Offsets.Contains(r.Offset) && l.d.opt.Times.Contains(r.Timestamp)
 }
 
 // record prints and counts a record, if --where matches it.

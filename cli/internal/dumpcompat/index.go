@@ -35,17 +35,15 @@ type indexDump struct {
 
 // openIndex opens an index and its log. It returns nil if the index cannot be read.
 func (d *dumper) openIndex(path, name string) *indexDump {
-	x := &indexDump{d: d, path: path}
 	base, err := baseOffset(name)
 	if err != nil {
 		d.reportException(path, "%s", err)
 	}
-	x.base = base
+	x := &indexDump{d: d, path: path, base: base}
 	first, _, _ := strings.Cut(name, ".")
 	beside := filepath.Join(filepath.Dir(path), first+".log")
 	if x.log, x.logSize, err = d.open(beside); err != nil {
 		d.reportException(path, "the log beside it is needed: %s: %s", beside, segment.PlainCause(err))
-		x.log = nil
 	} else if x.logSize > math.MaxInt32 {
 		d.reportException(path, "%s has %d bytes, more than the %d of the largest segment", beside, x.logSize, math.MaxInt32)
 	}

@@ -23,7 +23,6 @@ type logDump struct {
 	decompressor *batch.Decompressor
 	gaps         *gapFinder
 	pipeline     *pipeline // nil if records are not formatted in parallel
-	reads        int64     // counts batches, to check for an interrupt at intervals
 }
 
 // log prints a .log or .checkpoint.
@@ -76,8 +75,8 @@ func snapshotName(name string) (end, epoch string, ok bool) {
 func (l *logDump) print(ctx context.Context, f rofs.File, name string) {
 	d, c := l.d, l.chain
 	var b rawBatch
-	for {
-		if l.reads++; l.reads&63 == 0 && d.stopped(ctx) {
+	for reads := 1; ; reads++ {
+		if reads&63 == 0 && d.stopped(ctx) {
 			l.pipeline.drain(ctx)
 			return
 		}

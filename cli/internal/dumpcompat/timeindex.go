@@ -127,9 +127,7 @@ func (t *timeIndexDump) findException() {
 	for err == nil {
 		err = c.next(&b, false)
 	}
-	if threw, ok := errors.AsType[*exception](err); ok {
-		t.broken = threw
-	}
+	t.broken, _ = errors.AsType[*exception](err)
 }
 
 // searchCursor remembers the batch that the last search found, and whether the offsets ascended up
@@ -191,11 +189,8 @@ func (t *timeIndexDump) find(position, offset int64) (*rawBatch, int64, error) {
 	ordered := true
 	for {
 		err := c.next(&b, false)
-		if err == framing.ErrEnd {
-			return nil, 0, nil
-		}
-		if _, threw := errors.AsType[*exception](err); threw {
-			return nil, 0, nil // already reported
+		if _, threw := errors.AsType[*exception](err); threw || err == framing.ErrEnd {
+			return nil, 0, nil // an exception has been reported already
 		}
 		if err != nil {
 			return nil, 0, err

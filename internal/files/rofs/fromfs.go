@@ -71,8 +71,5 @@ func (w wrapFS) Readlink(name string) (string, error) {
 // readerFile combines an io.ReaderAt with the fs.File that must be closed afterwards.
 type readerFile struct {
 	io.ReaderAt
-	f fs.File
+	fs.File
 }
-
-func (r readerFile) Close() error               { return r.f.Close() }
-func (r readerFile) Stat() (fs.FileInfo, error) { return r.f.Stat() }

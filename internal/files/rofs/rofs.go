@@ -114,7 +114,7 @@ func tooLarge(name string, size, limit int64) error {
 func pathError(op, name string, err error) error {
 	disks.checkOpen(err)
 	if pe, ok := errors.AsType[*fs.PathError](err); ok {
-		return &fs.PathError{Op: op, Path: name, Err: pe.Err}
+		err = pe.Err
 	}
 	return &fs.PathError{Op: op, Path: name, Err: err}
 }

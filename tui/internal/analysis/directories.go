@@ -25,8 +25,8 @@ func startRowsOf(starts *predictedStarts, only string) (out []startRow) {
 	for _, b := range starts.Brokers {
 		head := startRow{broker: b, level: startLevel(verdict.NodeEffects(b)), name: "(the broker)", outcome: string(b.Outcome),
 			where: words.Count(len(b.Dirs), "log directory", "log directories")}
+		at := len(out)
 		out = append(out, head)
-		at := len(out) - 1
 		for _, d := range b.Dirs {
 			list := d.Partitions
 			if d.Metadata != nil && only == "" {

@@ -42,7 +42,8 @@ const noMetadata = "No copy of the cluster metadata is among these inputs."
 
 func (s *metadataScreen) Start() ui.Task {
 	inc := s.w.Source.Incident
-	return s.Read("Reading the cluster metadata", func(context.Context) (c ui.Content, _ error) {
+	s.Wait("Reading the cluster metadata")
+	return ui.Then(func(context.Context) (c ui.Content, _ error) {
 		histories := inc.With(func(*incident.Options) {}).Histories(incident.HistoryOptions{})
 		histories = slices.DeleteFunc(slices.Clone(histories), func(h *incident.History) bool { return h.State == nil && len(h.Errors) == 0 })
 		if len(histories) == 0 {
@@ -61,7 +62,7 @@ func (s *metadataScreen) Start() ui.Task {
 		c.Headlines.At(level, "", headline)
 		c.Rows, c.Open = metadataRows(list), func(row int, ctl ui.Control) { ctl.Push(s.historyOf(list[row])) }
 		return c, nil
-	})
+	}, s.Show)
 }
 
 // historyOf returns the history screen for a row. If the partition's logs are among the inputs, the screen also says
@@ -76,10 +77,13 @@ func (s *metadataScreen) historyOf(t partitionHistory) ui.Screen {
 // isOf reports whether t is the history of the given partition. Without topic ids, a name refers to the topic that
 // still exists.
 func (t partitionHistory) isOf(cluster *incident.Cluster, name, topicID string) bool {
-	if topicID == "" || t.x.TopicID() == "" {
-		return t.h.Cluster == cluster && t.x.Name == name && t.x.Topic.RemovedAt < 0
+	if t.h.Cluster != cluster || t.x.Name != name {
+		return false
 	}
-	return t.h.Cluster == cluster && t.x.Name == name && t.x.TopicID() == topicID
+	if topicID == "" || t.x.TopicID() == "" {
+		return t.x.Topic.RemovedAt < 0
+	}
+	return t.x.TopicID() == topicID
 }
 
 func metadataRows(list []partitionHistory) *ui.Rows {

@@ -40,11 +40,11 @@ func (s *batchScreen) View(w, h int, st *ui.Theme) string {
 	s.Height = max(h-1, 0)
 	s.Select(s.Cursor, s.lines())
 	tree := func(w int, hint string) []string {
-		return append([]string{s.paneHead("fields"+hint, w, !s.inHex, st)}, s.tree(w, s.Height, st)...)
+		return append([]string{paneHead("fields"+hint, w, !s.inHex, st)}, s.tree(w, s.Height, st)...)
 	}
 	hex := func(w int, hint string) []string {
 		title := words.If(s.in == inRecords, "decompressed records", "bytes of the file")
-		return append([]string{s.paneHead(title+hint, w, s.inHex, st)}, s.hex.View(w, s.Height, s.inHex, st)...)
+		return append([]string{paneHead(title+hint, w, s.inHex, st)}, s.hex.View(w, s.Height, s.inHex, st)...)
 	}
 	switch treeCells := w - hexCells - 3; {
 	case hexCells > 0:
@@ -70,7 +70,7 @@ func (s *batchScreen) fieldDetail(w, h int, st *ui.Theme) []string {
 }
 
 // paneHead returns the title of a pane, with a marker if the pane has the focus.
-func (s *batchScreen) paneHead(text string, w int, focus bool, st *ui.Theme) string {
+func paneHead(text string, w int, focus bool, st *ui.Theme) string {
 	if focus {
 		return st.Header.Underline(true).Render(ui.Cut("▸ "+text, w))
 	}

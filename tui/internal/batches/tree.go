@@ -109,7 +109,7 @@ func (s *batchScreen) selectFieldAtCursor() {
 	_, shift := d.recordSpace()
 	if d.inTree() > 0 && (s.in == inRecords || !d.compressed && pos >= shift) {
 		if r := d.recordAt(pos - shift); r >= 0 {
-			if o := s.openedAt(r); o == nil {
+			if s.openedAt(r) == nil {
 				s.opened = slices.DeleteFunc(s.opened, func(o openRecord) bool { return o.peek })
 				s.expand(r, true)
 			}

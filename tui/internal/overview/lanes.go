@@ -62,7 +62,7 @@ func replicaSentence(p *incident.Partition, c *incident.Copy, status *state.Stat
 		return fmt.Sprintf("%s holds all %s missing records: %s.", name, count(lost), ranges.Where())
 	case status.Holding == state.HoldsSome:
 		return fmt.Sprintf("%s holds %s of the %s missing records: %s.", name, count(held), count(lost), ranges.Where())
-	case status.Holding == state.Lacks && len(status.Held) == 0:
+	case status.Holding == state.Lacks:
 		var holders []incident.BrokerRef
 		for _, part := range verdict.Parts(p) {
 			holders = verdict.Union(holders, part.Totals.Holders...)

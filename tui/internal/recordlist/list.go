@@ -85,9 +85,6 @@ func (s *listScreen) Command() string {
 	return cmp.Or(s.dumpCommand(), visible.Command("kafsck", "dump", "--records", s.session.Typed(s.sources[0].log.Dir().Dir)))
 }
 
-// Scope is the partition or the topic of the list.
-func (s *listScreen) Scope() state.Scope { return s.scope }
-
 func (s *listScreen) Bindings() []ui.Binding {
 	toBatch := func(forward bool) func(ui.Control) {
 		return func(ctl ui.Control) {

@@ -66,9 +66,6 @@ func (s *searchScreen) Title() string {
 	return words.If(s.query.isKey(), "key "+s.query.text, "search")
 }
 
-// Scope is the partition or the topic that is searched.
-func (s *searchScreen) Scope() state.Scope { return s.scope }
-
 // OpenSearch looks for something else in the same place.
 func (s *searchScreen) OpenSearch(q Query) ui.Screen {
 	if s.scope == state.Everything {

@@ -196,6 +196,9 @@ func (t *table) openKeyHistory(r *row, ctl ui.Control) {
 	}
 }
 
+// Scope is the partition or the topic that is listed or searched.
+func (t *table) Scope() state.Scope { return t.scope }
+
 // Partition returns the partition of the selected record.
 func (t *table) Partition() int {
 	if r := t.selected(); r != nil && r.source.partition != nil {

@@ -107,10 +107,8 @@ func (w *Session) ScopeNote() (lines narrate.Lines) {
 func (w *Session) BytesRead() int64 { return w.logBytes - w.unreadBytes }
 
 // Recoverable reports whether a copy among the inputs has some of the lost records.
-func (w *Session) Recoverable() bool { return onDisk(w.overall.Missing()) }
-
-func onDisk(t verdict.Totals) bool {
-	return slices.ContainsFunc(t.Holders, func(b incident.BrokerRef) bool { return !b.IsRemoteTier() })
+func (w *Session) Recoverable() bool {
+	return slices.ContainsFunc(w.overall.Missing().Holders, func(b incident.BrokerRef) bool { return !b.IsRemoteTier() })
 }
 
 // Steps returns the runbook for the partitions that have been analysed so far.

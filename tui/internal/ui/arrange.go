@@ -77,8 +77,7 @@ type arrangement struct {
 
 func (a *arrangement) order(ctx context.Context) []int32 {
 	order := []int32{}
-	n := a.rows.Count
-	for i := range n {
+	for i := range a.rows.Count {
 		if i%1024 == 0 && a.ended(ctx) {
 			return nil
 		}
@@ -93,7 +92,7 @@ func (a *arrangement) order(ctx context.Context) []int32 {
 	if a.sortCol < 0 {
 		return order
 	}
-	keys := a.keys(order, n)
+	keys := a.keys(order)
 	if a.ended(ctx) {
 		return nil
 	}
@@ -108,8 +107,8 @@ func (a *arrangement) ended(ctx context.Context) bool {
 }
 
 // keys returns what the rows are sorted by, indexed by row.
-func (a *arrangement) keys(order []int32, n int) []any {
-	keys, c := make([]any, n), a.rows.Columns[a.sortCol]
+func (a *arrangement) keys(order []int32) []any {
+	keys, c := make([]any, a.rows.Count), a.rows.Columns[a.sortCol]
 	if c.SortKey == nil {
 		c.SortKey = c.value
 	}

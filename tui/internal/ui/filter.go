@@ -71,10 +71,7 @@ func ParseFilter(text string, r *Rows) (*filter, error) {
 		return parseWhere(text, r)
 	}
 	f, columns := &filter{text: text}, r.Columns
-	items, err := splitWords(text)
-	if err != nil {
-		return nil, err
-	}
+	items := splitWords(text)
 	for i := 0; i < len(items); i++ {
 		w := items[i]
 		if w.text == "&&" && !w.quoted {
@@ -88,17 +85,7 @@ func ParseFilter(text string, r *Rows) (*filter, error) {
 			w.text += items[i+1].text + items[i+2].text
 			i += 2
 		}
-		if w.quoted {
-			f.terms = append(f.terms, plainTerm(w.text, w.not))
-			continue
-		}
-		if c, op, value, ok := comparison(w.text, columns); ok {
-			t := filterTerm{column: c, op: op, text: value, not: w.not, fold: true}
-			t.number, t.isNum = numberOf(value)
-			f.terms = append(f.terms, t)
-			continue
-		}
-		f.terms = append(f.terms, plainTerm(w.text, w.not))
+		f.terms = append(f.terms, w.term(columns))
 	}
 	return f, nil
 }
@@ -112,18 +99,17 @@ type filterWord struct {
 	not, quoted bool
 }
 
-func splitWords(s string) ([]filterWord, error) {
-	var out []filterWord
+func splitWords(s string) (out []filterWord) {
 	for {
 		s = strings.TrimLeft(s, " ")
 		if s == "" {
-			return out, nil
+			return out
 		}
 		w := filterWord{}
 		if s[0] == '!' && len(s) > 1 && s[1] != '=' {
 			w.not, s = true, s[1:]
 		} else if s == "!" {
-			return out, nil // the user is still typing
+			return out // the user is still typing
 		}
 		if s[0] == '"' || s[0] == '\'' {
 			w.quoted = true
@@ -139,21 +125,19 @@ func splitWords(s string) ([]filterWord, error) {
 
 var operators = []string{"==", "!=", ">=", "<=", "=", "<", ">"}
 
-func comparison(word string, columns []Column) (col int, op, value string, ok bool) {
-	at := strings.IndexAny(word, "=<>!")
-	if at <= 0 {
-		return 0, "", "", false
-	}
-	col = columnOf(columns, word[:at])
-	if col < 0 {
-		return 0, "", "", false
-	}
-	for _, op := range operators {
-		if rest, found := strings.CutPrefix(word[at:], op); found {
-			return col, op, strings.Trim(rest, `"'`), true
+// term returns the comparison that a word spells, or else a search for the word.
+func (w filterWord) term(columns []Column) filterTerm {
+	if at := strings.IndexAny(w.text, "=<>!"); at > 0 && !w.quoted {
+		column := columnOf(columns, w.text[:at])
+		for _, op := range operators {
+			if rest, found := strings.CutPrefix(w.text[at:], op); found && column >= 0 {
+				t := filterTerm{column: column, op: op, text: strings.Trim(rest, `"'`), not: w.not, fold: true}
+				t.number, t.isNum = numberOf(t.text)
+				return t
+			}
 		}
 	}
-	return 0, "", "", false
+	return plainTerm(w.text, w.not)
 }
 
 func columnOf(columns []Column, name string) int {

@@ -2,7 +2,6 @@ package ui
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"math"
 
@@ -68,12 +67,6 @@ func (l *List) Wait(text string) { l.waiting = text }
 func (l *List) Show(c Content) Task {
 	l.Content, l.waiting = c, ""
 	return l.SetRows(cmp.Or(c.Rows, &Rows{}))
-}
-
-// Read waits for content that is put together in the background.
-func (l *List) Read(waiting string, read func(context.Context) (Content, error)) Task {
-	l.Wait(waiting)
-	return Then(read, l.Show)
 }
 
 // Handle passes an intent to the part that has the focus.

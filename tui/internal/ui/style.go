@@ -52,9 +52,8 @@ func (k Style) Render(text string) string {
 	return b.String()
 }
 
-// Bold, Faint, Underline and Reverse return the style with that attribute turned on or off.
+// Bold, Underline and Reverse return the style with that attribute turned on or off.
 func (k Style) Bold(on bool) Style      { k.bold = on; return k }
-func (k Style) Faint(on bool) Style     { k.faint = on; return k }
 func (k Style) Underline(on bool) Style { k.underline = on; return k }
 func (k Style) Reverse(on bool) Style   { k.reverse = on; return k }
 

@@ -140,20 +140,19 @@ type meterText struct {
 // Describe returns the progress of a task for the status line.
 func (j *Meter) Describe(now time.Time) string {
 	t := j.text.Load()
-	label, bytes, begun := t.label, t.bytes, t.begun
 	total, done := j.total.Load(), j.done.Load()
 	if total <= 0 {
-		if done > 0 && bytes {
-			return fmt.Sprintf("%s %s", label, HumanBytes(done))
+		if done > 0 && t.bytes {
+			return t.label + " " + HumanBytes(done)
 		}
-		return label + " …"
+		return t.label + " …"
 	}
 	done = min(done, total)
-	text := fmt.Sprintf("%s %d%%", label, done*100/total)
-	if bytes {
+	text := fmt.Sprintf("%s %d%%", t.label, done*100/total)
+	if t.bytes {
 		text += " of " + HumanBytes(total)
 	}
-	if spent := now.Sub(begun); done > 0 && done < total && spent > time.Second {
+	if spent := now.Sub(t.begun); done > 0 && done < total && spent > time.Second {
 		left := time.Duration(float64(spent) * float64(total-done) / float64(done))
 		text += ", " + HumanDuration(left) + " left"
 	}

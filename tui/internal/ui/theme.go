@@ -10,7 +10,6 @@ import (
 // Theme holds the styles that are passed to every view. It uses the terminal's own 16 colours, so that they suit its
 // background. A selection is also marked by reverse video or a symbol, and a level by its letter.
 type Theme struct {
-	name      string
 	Text      Style
 	Dim       Style // less important
 	Strong    Style
@@ -46,40 +45,41 @@ func ThemeNamed(name string) (*Theme, bool) {
 		}
 		return Style{color: color + 1}
 	}
-	st := &Theme{name: name, Text: Style{}}
-	st.Dim = Style{}.Faint(true)
-	st.Strong = Style{}.Bold(true)
-	st.Selected = Style{}.Reverse(true)
-	st.Cell = Style{}.Reverse(true).Bold(true).Underline(true)
-	var palette struct{ bar, head, mark, key, hot, match, note, warning, damage, loss, unread, ok int }
+	// accent is the colour of headings and keys, and mark that of what the user has marked or searched for.
+	type palette struct{ accent, mark, ok, note, warning, damage, loss int }
+	var p palette
+	var epochs []Style
 	switch name {
 	case "dark":
-		palette.bar, palette.head, palette.mark, palette.key = 14, 14, 11, 14
-		palette.hot, palette.match = 11, 11
-		palette.ok, palette.note, palette.warning, palette.damage, palette.loss, palette.unread = 10, 12, 11, 13, 9, 9
-		st.epochs = []Style{at(10), at(14), at(13), at(11), at(12), at(15)}
+		p = palette{accent: 14, mark: 11, ok: 10, note: 12, warning: 11, damage: 13, loss: 9}
+		epochs = []Style{at(10), at(14), at(13), at(11), at(12), at(15)}
 	case "light":
-		palette.bar, palette.head, palette.mark, palette.key = 4, 4, 5, 4
-		palette.hot, palette.match = 5, 5
-		palette.ok, palette.note, palette.warning, palette.damage, palette.loss, palette.unread = 2, 4, 3, 5, 1, 1
-		st.epochs = []Style{at(2), at(4), at(5), at(6), at(1), at(0)}
+		p = palette{accent: 4, mark: 5, ok: 2, note: 4, warning: 3, damage: 5, loss: 1}
+		epochs = []Style{at(2), at(4), at(5), at(6), at(1), at(0)}
 	case "plain":
-		st.epochs = []Style{Style{}, Style{}.Bold(true)}
+		epochs = []Style{{}, {bold: true}}
 	default:
 		return nil, false
 	}
-	st.Bar = at(palette.bar).Bold(true)
-	st.Badge = Style{}.Reverse(true).Bold(true)
-	st.Header = at(palette.head).Bold(true)
-	st.marked = at(palette.mark).Bold(true)
-	st.Key = at(palette.key).Bold(true)
-	st.highlight = at(palette.hot).Reverse(true)
-	st.match = at(palette.match).Underline(true)
-	st.levels = [narrate.Levels]Style{
-		Style{}, at(palette.ok), at(palette.note), at(palette.warning),
-		at(palette.damage).Bold(true), at(palette.loss).Bold(true), at(palette.unread).Bold(true).Underline(true),
-	}
-	return st, true
+	accent := at(p.accent).Bold(true)
+	return &Theme{
+		Dim:       Style{faint: true},
+		Strong:    Style{bold: true},
+		Header:    accent,
+		Bar:       accent,
+		Badge:     Style{reverse: true, bold: true},
+		Selected:  Style{reverse: true},
+		Cell:      Style{reverse: true, bold: true, underline: true},
+		marked:    at(p.mark).Bold(true),
+		Key:       accent,
+		highlight: at(p.mark).Reverse(true),
+		match:     at(p.mark).Underline(true),
+		levels: [narrate.Levels]Style{
+			{}, at(p.ok), at(p.note), at(p.warning),
+			at(p.damage).Bold(true), at(p.loss).Bold(true), at(p.loss).Bold(true).Underline(true),
+		},
+		epochs: epochs,
+	}, true
 }
 
 // DefaultTheme picks the theme that fits the environment. It uses no colour if NO_COLOR (no-color.org) is set or the
