@@ -127,7 +127,8 @@ func (d *Decoder) Describe(r *Record, l *query.Line) {
 	}
 }
 
-// JSON returns the line that dump --records --json prints for a record in the given file.
+// JSON returns what the browser copies and saves for a record in the given file. It uses the field names of
+// dump --records --json, but is not that line: for example, it lacks partition, broker, controlType and metadata.
 func (d *Decoder) JSON(r *Record, file string) any {
 	h := r.Header()
 	headers := []any{}
