@@ -30,11 +30,11 @@ const (
 func Compile(expression string, kinds []*Kind) (c *Condition, err error) {
 	defer func() {
 		if r := recover(); r != nil { // a panic in expr must not crash the program
-			c, err = nil, &Error{Text: expression, To: len(expression), Message: fmt.Sprintf("this expression cannot be compiled: %v", r)}
+			c, err = nil, inWhole(expression, fmt.Sprintf("this expression cannot be compiled: %v", r))
 		}
 	}()
 	if strings.TrimSpace(expression) == "" {
-		return nil, &Error{Text: expression, To: len(expression), Message: "the expression is empty"}
+		return nil, inWhole(expression, "the expression is empty")
 	}
 	if len(expression) > MaxText {
 		return nil, &Error{Text: expression[:MaxText], From: MaxText, To: MaxText, Message: fmt.Sprintf("an expression has at most %d bytes", MaxText)}
@@ -118,7 +118,7 @@ func (w *rewriter) askedOf(c *Condition) error {
 			return w.fail(w.used[n].node, "no type of line has both %s and %s", w.used[n].name, strings.Join(names(w.used[:n]), ", "))
 		}
 	}
-	return &Error{Text: w.text, To: len(w.text), Message: "there are no fields to filter on"}
+	return inWhole(w.text, "there are no fields to filter on")
 }
 
 func names(list []use) []string {
@@ -176,6 +176,9 @@ func (w *rewriter) fail(n ast.Node, format string, args ...any) *Error {
 	return located(w.text, n.Location(), fmt.Sprintf(format, args...))
 }
 
+// inWhole returns an error that concerns the entire expression.
+func inWhole(text, message string) *Error { return &Error{Text: text, To: len(text), Message: message} }
+
 func located(text string, l file.Location, message string) *Error {
 	e := &Error{Text: text, Message: message}
 	e.From, e.To = byteAt(text, l.From), byteAt(text, max(l.To, l.From+1))
@@ -196,7 +199,7 @@ func byteAt(text string, n int) int {
 func parseError(text string, err error) *Error {
 	var at *file.Error
 	if !errors.As(err, &at) {
-		return &Error{Text: text, To: len(text), Message: err.Error()}
+		return inWhole(text, err.Error())
 	}
 	e := located(text, at.Location, at.Message)
 	switch {

@@ -70,16 +70,20 @@ func newKind(name, doc string, lists ...[]Field) *Kind {
 	return k
 }
 
-// Field constructors.
-
-func num(name, doc string, get func(l *Line) int64) Field {
-	return Field{Name: name, Type: Number, Doc: doc, get: func(l *Line) value { return number(get(l)) }}
+type anyInt interface {
+	int | int8 | int16 | int32 | int64
 }
 
-func numMaybe(name, doc string, get func(l *Line) (int64, bool)) Field {
+// Field constructors.
+
+func num[N anyInt](name, doc string, get func(l *Line) N) Field {
+	return Field{Name: name, Type: Number, Doc: doc, get: func(l *Line) value { return number(int64(get(l))) }}
+}
+
+func numMaybe[N anyInt](name, doc string, get func(l *Line) (N, bool)) Field {
 	return Field{Name: name, Type: Number, Maybe: true, Doc: doc, get: func(l *Line) value {
 		n, ok := get(l)
-		return value{n: n, ok: ok}
+		return value{n: int64(n), ok: ok}
 	}}
 }
 

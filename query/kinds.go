@@ -17,8 +17,8 @@ import (
 var (
 	Batch = newKind("batch", "a record batch of format 2", place("batch"), extent, batchFields,
 		[]Field{
-			num("position", "position of the first byte", func(l *Line) int64 { return l.Frame.Pos }),
-			num("length", "size in the file, in bytes", func(l *Line) int64 { return l.Frame.Len }),
+			num("position", "position of the first byte", framePosition),
+			num("length", "size in the file, in bytes", frameLength),
 			alias("epoch", "partitionLeaderEpoch", batchFields),
 			alias("leaderEpoch", "partitionLeaderEpoch", batchFields),
 			alias("offset", "baseOffset", batchFields),
@@ -30,19 +30,19 @@ var (
 
 	Record = newKind("record", "a record of a batch of format 2 (--records); it has its batch's fields, too", place("record"), batchFields, recordFields, recordTime,
 		[]Field{
-			num("leaderEpoch", "taken from the record's batch", func(l *Line) int64 { return int64(l.Frame.Batch.PartitionLeaderEpoch) }),
+			num("leaderEpoch", "taken from the record's batch", batchEpoch),
 			alias("epoch", "partitionLeaderEpoch", batchFields),
 			alias("time", "timestamp", recordTime),
-			num("batchPosition", "position of its batch", func(l *Line) int64 { return l.Frame.Pos }),
-			renamed("batchLength + 12", num("batchBytes", "size of its batch, in bytes", func(l *Line) int64 { return l.Frame.Len })),
+			num("batchPosition", "position of its batch", framePosition),
+			renamed("batchLength + 12", num("batchBytes", "size of its batch, in bytes", frameLength)),
 		})
 
 	LegacyRecord = newKind("record (formats 0, 1)", "a record of message format 0 or 1 (--records), inside a compressed wrapper or on its own", place("record"), recordFields, recordTime, oldFields,
 		[]Field{
 			alias("epoch", "leaderEpoch", oldFields),
 			alias("time", "timestamp", recordTime),
-			num("batchPosition", "position of its message or wrapper", func(l *Line) int64 { return l.Frame.Pos }),
-			renamed("batchLength + 12", num("batchBytes", "size of its message or wrapper, in bytes", func(l *Line) int64 { return l.Frame.Len })),
+			num("batchPosition", "position of its message or wrapper", framePosition),
+			renamed("batchLength + 12", num("batchBytes", "size of its message or wrapper, in bytes", frameLength)),
 		})
 
 	Message = newKind("frame legacy", "a message of format 0 or 1, which may be a compressed wrapper", place("frame"), stretch("legacy"), legacyFields, legacyTime,
@@ -66,16 +66,30 @@ func place(typ string) []Field {
 			return l.At.Partition
 		})),
 		strMaybe("topicId", "", func(l *Line) string { return l.At.TopicID }),
-		numMaybe("broker", "the broker id; nil if only a folder name is known", func(l *Line) (int64, bool) { return int64(l.At.Broker), l.At.BrokerKnown }),
+		numMaybe("broker", "the broker id; nil if only a folder name is known", func(l *Line) (int32, bool) { return l.At.Broker, l.At.BrokerKnown }),
 		str("file", "the path, as dump shows it", func(l *Line) string { return l.At.File }),
 	}
 }
 
 func hex32(n uint32) string { return fmt.Sprintf("0x%08x", n) }
 
+// Getters that several fields share.
+
+func framePosition(l *Line) int64   { return l.Frame.Pos }
+func frameLength(l *Line) int64     { return l.Frame.Len }
+func batchBaseOffset(l *Line) int64 { return l.Frame.Batch.BaseOffset }
+func batchNextOffset(l *Line) int64 { return l.Frame.Batch.NextOffset() }
+func batchEpoch(l *Line) int32      { return l.Frame.Batch.PartitionLeaderEpoch }
+func batchMagic(l *Line) int8       { return l.Frame.Batch.Magic }
+func batchCodec(l *Line) string     { return l.Frame.Batch.Attributes.Codec().String() }
+func batchCRC(l *Line) string       { return hex32(l.Frame.Batch.CRC) }
+func recordKey(l *Line) []byte      { return l.Record.Key }
+func recordValue(l *Line) []byte    { return l.Record.Value }
+func minusOne(*Line) int64          { return -1 }
+
 var extent = []Field{
-	num("from", "base offset", func(l *Line) int64 { return l.Frame.Batch.BaseOffset }),
-	num("to", "offset after the last one", func(l *Line) int64 { return l.Frame.Batch.NextOffset() }),
+	num("from", "base offset", batchBaseOffset),
+	num("to", "offset after the last one", batchNextOffset),
 }
 
 // batchFields are the fields of a batch header. Records have them too.
@@ -83,11 +97,11 @@ var batchFields = slices.Concat(
 	[]Field{
 		boolean("crcOk", "the stored CRC matches the bytes", func(l *Line) bool { return !errors.Is(l.Frame.Damage, batch.ErrCRC) }),
 		damageField,
-		num("baseOffset", "", func(l *Line) int64 { return l.Frame.Batch.BaseOffset }),
-		num("batchLength", "bytes after this field", func(l *Line) int64 { return int64(l.Frame.Batch.Length) }),
-		num("partitionLeaderEpoch", "", func(l *Line) int64 { return int64(l.Frame.Batch.PartitionLeaderEpoch) }),
-		num("magic", "always 2", func(l *Line) int64 { return int64(l.Frame.Batch.Magic) }),
-		str("crc", "as stored, \"0x…\"", func(l *Line) string { return hex32(l.Frame.Batch.CRC) }),
+		num("baseOffset", "", batchBaseOffset),
+		num("batchLength", "bytes after this field", func(l *Line) int32 { return l.Frame.Batch.Length }),
+		num("partitionLeaderEpoch", "", batchEpoch),
+		num("magic", "always 2", batchMagic),
+		str("crc", "as stored, \"0x…\"", batchCRC),
 		strMaybe("computedCrc", "set only if it differs from the stored CRC", func(l *Line) string {
 			if l.Frame.Raw == nil || !errors.Is(l.Frame.Damage, batch.ErrCRC) {
 				return ""
@@ -95,16 +109,16 @@ var batchFields = slices.Concat(
 			return hex32(l.Frame.Batch.ComputedCRC())
 		}),
 		num("attributes", "", func(l *Line) int64 { return int64(l.Frame.Batch.Attributes) }),
-		str("codec", "none, gzip, snappy, lz4, zstd, invalid(N)", func(l *Line) string { return l.Frame.Batch.Attributes.Codec().String() }),
+		str("codec", "none, gzip, snappy, lz4, zstd, invalid(N)", batchCodec),
 		str("timestampType", "CreateTime, LogAppendTime", func(l *Line) string { return l.Frame.Batch.Attributes.TimestampType().String() }),
 		boolean("transactional", "", func(l *Line) bool { return l.Frame.Batch.Attributes.Transactional() }),
 		boolean("control", "", func(l *Line) bool { return l.Frame.Batch.Attributes.Control() }),
 		boolean("deleteHorizon", "baseTimestamp is the delete horizon", func(l *Line) bool { return l.Frame.Batch.Attributes.DeleteHorizon() }),
-		num("lastOffsetDelta", "", func(l *Line) int64 { return int64(l.Frame.Batch.LastOffsetDelta) }),
+		num("lastOffsetDelta", "", func(l *Line) int32 { return l.Frame.Batch.LastOffsetDelta }),
 		num("producerId", "-1 if there is none", func(l *Line) int64 { return l.Frame.Batch.ProducerID }),
-		num("producerEpoch", "-1 if there is none", func(l *Line) int64 { return int64(l.Frame.Batch.ProducerEpoch) }),
-		num("baseSequence", "-1 if there is none", func(l *Line) int64 { return int64(l.Frame.Batch.BaseSequence) }),
-		num("recordCount", "the record count in the header", func(l *Line) int64 { return int64(l.Frame.Batch.RecordCount) }),
+		num("producerEpoch", "-1 if there is none", func(l *Line) int16 { return l.Frame.Batch.ProducerEpoch }),
+		num("baseSequence", "-1 if there is none", func(l *Line) int32 { return l.Frame.Batch.BaseSequence }),
+		num("recordCount", "the record count in the header", func(l *Line) int32 { return l.Frame.Batch.RecordCount }),
 	},
 	when("baseTimestamp", "", func(l *Line) int64 { return l.Frame.Batch.BaseTimestamp }),
 	when("maxTimestamp", "", func(l *Line) int64 { return l.Frame.Batch.MaxTimestamp }),
@@ -112,12 +126,12 @@ var batchFields = slices.Concat(
 
 // oldFields are the batch fields that also exist for a record of the old message formats.
 var oldFields = []Field{
-	num("leaderEpoch", "-1 if there is none", func(*Line) int64 { return -1 }),
-	num("producerId", "-1 if there is none", func(*Line) int64 { return -1 }),
-	num("producerEpoch", "-1 if there is none", func(*Line) int64 { return -1 }),
+	num("leaderEpoch", "-1 if there is none", minusOne),
+	num("producerId", "-1 if there is none", minusOne),
+	num("producerEpoch", "-1 if there is none", minusOne),
 	boolean("transactional", "always false", func(*Line) bool { return false }),
 	boolean("control", "always false", func(*Line) bool { return false }),
-	num("magic", "0 or 1", func(l *Line) int64 { return int64(l.Legacy.Magic) }),
+	num("magic", "0 or 1", func(l *Line) int8 { return l.Legacy.Magic }),
 	str("codec", "taken from the record's wrapper", func(l *Line) string { return l.Legacy.Codec.String() }),
 	str("timestampType", "CreateTime, LogAppendTime, NoTimestampType", func(l *Line) string { return l.Legacy.TimestampType.String() }),
 	boolean("crcOk", "its own CRC and that of its wrapper verify", func(l *Line) bool { return !l.BadCRC && !errors.Is(l.Frame.Damage, batch.ErrCRC) }),
@@ -135,14 +149,14 @@ var recordTime = when("timestamp", "", func(l *Line) int64 { return l.Record.Tim
 
 var recordFields = slices.Concat(decodedFields, []Field{
 	num("offset", "", func(l *Line) int64 { return l.Record.Offset }),
-	sizeOf("keySize", func(l *Line) []byte { return l.Record.Key }),
-	sizeOf("valueSize", func(l *Line) []byte { return l.Record.Value }),
-	hashOf("keySha256", func(l *Line) []byte { return l.Record.Key }),
-	hashOf("valueSha256", func(l *Line) []byte { return l.Record.Value }),
+	sizeOf("keySize", recordKey),
+	sizeOf("valueSize", recordValue),
+	hashOf("keySha256", recordKey),
+	hashOf("valueSha256", recordValue),
 	{Name: "headers", Type: Number, Doc: "the number of headers; headers[\"name\"] or header(\"name\") is the value of the last header with that name, as text",
 		get:   func(l *Line) value { return number(int64(len(l.Record.Headers))) },
 		keyed: headerOf},
-	num("sequence", "-1 if there is none", func(l *Line) int64 { return int64(l.Record.Sequence) }),
+	num("sequence", "-1 if there is none", func(l *Line) int32 { return l.Record.Sequence }),
 	strMaybe("controlType", "ABORT, COMMIT, LEADER_CHANGE, SNAPSHOT_HEADER, …; nil for other records", func(l *Line) string {
 		if l.Control == nil {
 			return ""
@@ -215,8 +229,8 @@ func stretch(kind string) []Field {
 			}
 			return l.Frame.Kind.String()
 		}),
-		num("position", "position of the first byte", func(l *Line) int64 { return l.Frame.Pos }),
-		num("length", "size in bytes", func(l *Line) int64 { return l.Frame.Len }),
+		num("position", "position of the first byte", framePosition),
+		num("length", "size in bytes", frameLength),
 		damageField,
 	}
 }
@@ -224,7 +238,7 @@ func stretch(kind string) []Field {
 var legacyFields = []Field{
 	num("from", "the offset; for a wrapper, that of its last message", func(l *Line) int64 { return l.Frame.Legacy.Offset }),
 	num("to", "from + 1", func(l *Line) int64 { return l.Frame.Legacy.Offset + 1 }),
-	num("magic", "0 or 1", func(l *Line) int64 { return int64(l.Frame.Legacy.Magic) }),
+	num("magic", "0 or 1", func(l *Line) int8 { return l.Frame.Legacy.Magic }),
 	str("codec", "", func(l *Line) string { return l.Frame.Legacy.Codec().String() }),
 	str("crc", "as stored, \"0x…\"", func(l *Line) string { return hex32(l.Frame.Legacy.CRC) }),
 	boolean("crcOk", "", func(l *Line) bool { return l.Frame.Damage == nil }),
@@ -239,12 +253,12 @@ var legacyFields = []Field{
 var legacyTime = when("timestamp", "format 1 only", func(l *Line) int64 { return l.Frame.Legacy.Timestamp })
 
 var embeddedFields = []Field{
-	num("from", "", func(l *Line) int64 { return l.Frame.Batch.BaseOffset }),
-	num("to", "", func(l *Line) int64 { return l.Frame.Batch.NextOffset() }),
-	num("leaderEpoch", "", func(l *Line) int64 { return int64(l.Frame.Batch.PartitionLeaderEpoch) }),
-	num("magic", "", func(l *Line) int64 { return int64(l.Frame.Batch.Magic) }),
-	str("codec", "", func(l *Line) string { return l.Frame.Batch.Attributes.Codec().String() }),
-	str("crc", "as stored, \"0x…\"", func(l *Line) string { return hex32(l.Frame.Batch.CRC) }),
+	num("from", "", batchBaseOffset),
+	num("to", "", batchNextOffset),
+	num("leaderEpoch", "", batchEpoch),
+	num("magic", "", batchMagic),
+	str("codec", "", batchCodec),
+	str("crc", "as stored, \"0x…\"", batchCRC),
 }
 
 // KindOfFrame returns the kind of line for a frame.

@@ -4,21 +4,21 @@ import "kafsck/checkpoint"
 
 // The kinds of lines of the small text files.
 var (
-	EpochFile = newKind("epoch-checkpoint", "leader-epoch-checkpoint", place("epoch-checkpoint"), []Field{
-		num("version", "", func(l *Line) int64 { return int64(l.Epochs.Version) }),
-		num("entries", "the number of entries", func(l *Line) int64 { return int64(len(l.Epochs.Entries)) }),
+	EpochFile = fileKind("epoch-checkpoint", "leader-epoch-checkpoint",
+		num("version", "", func(l *Line) int { return l.Epochs.Version }),
+		num("entries", "the number of entries", func(l *Line) int { return len(l.Epochs.Entries) }),
 		malformed(func(l *Line) *checkpoint.Malformed { return l.Epochs.Malformed }),
-	})
+	)
 
-	OffsetFile = newKind("offset-checkpoint", "one of the four *-offset-checkpoint files", place("offset-checkpoint"), []Field{
+	OffsetFile = fileKind("offset-checkpoint", "one of the four *-offset-checkpoint files",
 		str("name", "the file's name", func(l *Line) string { return l.Name }),
-		num("version", "", func(l *Line) int64 { return int64(l.Offsets.Version) }),
-		num("entries", "the number of entries", func(l *Line) int64 { return int64(len(l.Offsets.Entries)) }),
+		num("version", "", func(l *Line) int { return l.Offsets.Version }),
+		num("entries", "the number of entries", func(l *Line) int { return len(l.Offsets.Entries) }),
 		malformed(func(l *Line) *checkpoint.Malformed { return l.Offsets.Malformed }),
-	})
+	)
 
-	PartitionFile = newKind("partition-metadata", "partition.metadata", place("partition-metadata"), []Field{
-		num("version", "", func(l *Line) int64 { return int64(l.Partition.Version) }),
+	PartitionFile = fileKind("partition-metadata", "partition.metadata",
+		num("version", "", func(l *Line) int { return l.Partition.Version }),
 		strMaybe("id", "topic id", func(l *Line) string {
 			if l.Partition.TopicID.IsZero() {
 				return ""
@@ -26,29 +26,29 @@ var (
 			return l.Partition.TopicID.String()
 		}),
 		malformed(func(l *Line) *checkpoint.Malformed { return l.Partition.Malformed }),
-	})
+	)
 
-	PropertiesFile = newKind("meta-properties", "meta.properties", place("meta-properties"), []Field{
-		num("version", "", func(l *Line) int64 { return int64(l.Properties.Version) }),
-		numMaybe("nodeId", "", func(l *Line) (int64, bool) { return int64(l.Properties.NodeID), l.Properties.HasNodeID }),
+	PropertiesFile = fileKind("meta-properties", "meta.properties",
+		num("version", "", func(l *Line) int { return l.Properties.Version }),
+		numMaybe("nodeId", "", func(l *Line) (int32, bool) { return l.Properties.NodeID, l.Properties.HasNodeID }),
 		strMaybe("clusterId", "", func(l *Line) string { return l.Properties.ClusterID }),
 		strMaybe("directoryId", "", func(l *Line) string { return l.Properties.DirectoryID }),
-		{Name: "properties", Type: Number, Doc: "the number of properties; properties[\"node.id\"] gives one value, as text",
+		Field{Name: "properties", Type: Number, Doc: "the number of properties; properties[\"node.id\"] gives one value, as text",
 			get: func(l *Line) value { return number(int64(len(l.Properties.Properties))) },
 			keyed: func(l *Line, key string) value {
 				s, ok := l.Properties.Properties[key]
 				return value{s: s, ok: ok}
 			}},
 		malformed(func(l *Line) *checkpoint.Malformed { return l.Properties.Malformed }),
-	})
+	)
 
-	QuorumFile = newKind("quorum-state", "quorum-state", place("quorum-state"), []Field{
-		num("version", "0 or 1", func(l *Line) int64 { return int64(l.Quorum.Version) }),
+	QuorumFile = fileKind("quorum-state", "quorum-state",
+		num("version", "0 or 1", func(l *Line) int16 { return l.Quorum.Version }),
 		strMaybe("clusterId", "", func(l *Line) string { return l.Quorum.ClusterID }),
-		num("leaderId", "-1 if it is unknown", func(l *Line) int64 { return int64(l.Quorum.LeaderID) }),
-		num("leaderEpoch", "raft epoch", func(l *Line) int64 { return int64(l.Quorum.LeaderEpoch) }),
-		renamed("leaderEpoch", num("epoch", "the same as leaderEpoch", func(l *Line) int64 { return int64(l.Quorum.LeaderEpoch) })),
-		num("votedId", "-1 if it has not voted", func(l *Line) int64 { return int64(l.Quorum.VotedID) }),
+		num("leaderId", "-1 if it is unknown", func(l *Line) int32 { return l.Quorum.LeaderID }),
+		num("leaderEpoch", "raft epoch", func(l *Line) int32 { return l.Quorum.LeaderEpoch }),
+		renamed("leaderEpoch", num("epoch", "the same as leaderEpoch", func(l *Line) int32 { return l.Quorum.LeaderEpoch })),
+		num("votedId", "-1 if it has not voted", func(l *Line) int32 { return l.Quorum.VotedID }),
 		strMaybe("votedDirectoryId", "", func(l *Line) string {
 			if l.Quorum.VotedDirectoryID.IsZero() {
 				return ""
@@ -56,19 +56,24 @@ var (
 			return l.Quorum.VotedDirectoryID.String()
 		}),
 		num("appliedOffset", "", func(l *Line) int64 { return l.Quorum.AppliedOffset }),
-		numMaybe("voters", "the number of voters; nil in version 1", func(l *Line) (int64, bool) { return int64(len(l.Quorum.Voters)), l.Quorum.Voters != nil }),
+		numMaybe("voters", "the number of voters; nil in version 1", func(l *Line) (int, bool) { return len(l.Quorum.Voters), l.Quorum.Voters != nil }),
 		malformed(func(l *Line) *checkpoint.Malformed { return l.Quorum.Malformed }),
-	})
+	)
 
-	ShutdownFile = newKind("clean-shutdown", ".kafka_cleanshutdown", place("clean-shutdown"), []Field{
+	ShutdownFile = fileKind("clean-shutdown", ".kafka_cleanshutdown",
 		numMaybe("brokerEpoch", "", func(l *Line) (int64, bool) { return l.Shutdown.BrokerEpoch, l.Shutdown.HasBrokerEpoch }),
-	})
+	)
 
-	OtherFile = newKind("other-file", "a file that kafsck recognises but does not decode", place("other-file"), []Field{
+	OtherFile = fileKind("other-file", "a file that kafsck recognises but does not decode",
 		str("name", "the file's name", func(l *Line) string { return l.Name }),
 		str("says", "what the file is for", func(l *Line) string { return l.Why }),
-	})
+	)
 )
+
+// fileKind returns a kind whose name is also the type of its JSON line.
+func fileKind(name, doc string, fields ...Field) *Kind {
+	return newKind(name, doc, place(name), fields)
+}
 
 func malformed(of func(l *Line) *checkpoint.Malformed) Field {
 	return strMaybe("malformed", "why Kafka refuses the file", func(l *Line) string {

@@ -57,5 +57,5 @@ func indexKind[T any](name, doc string, convert func(*Line) T) *Kind {
 		}
 		fields = append(fields, f)
 	}
-	return newKind(name, doc, place(name), fields)
+	return fileKind(name, doc, fields...)
 }

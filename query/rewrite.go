@@ -46,6 +46,18 @@ func at2(n, source ast.Node) ast.Node {
 	return n
 }
 
+func binaryAt(source, left ast.Node, operator string, right ast.Node) *ast.BinaryNode {
+	n := &ast.BinaryNode{Operator: operator, Left: left, Right: right}
+	n.SetLocation(source.Location())
+	return n
+}
+
+func unaryAt(source ast.Node, operator string, operand ast.Node) ast.Node {
+	return at2(&ast.UnaryNode{Operator: operator, Node: operand}, source)
+}
+
+func boolTerm(n, source ast.Node) term { return term{node: n, source: source, typ: Bool} }
+
 // condition rewrites a node that must be boolean.
 func (w *rewriter) condition(n ast.Node) (ast.Node, error) {
 	t, err := w.term(n)
@@ -65,9 +77,9 @@ func (w *rewriter) present(n ast.Node, absent []int, must bool) ast.Node {
 	for _, i := range slices.Backward(absent) {
 		has := at2(&ast.IdentifierNode{Value: w.has(i)}, n)
 		if must {
-			n = at2(&ast.BinaryNode{Operator: "&&", Left: has, Right: n}, n)
+			n = binaryAt(n, has, "&&", n)
 		} else {
-			n = at2(&ast.BinaryNode{Operator: "||", Left: at2(&ast.UnaryNode{Operator: "!", Node: has}, n), Right: n}, n)
+			n = binaryAt(n, unaryAt(n, "!", has), "||", n)
 		}
 	}
 	return n
@@ -331,7 +343,7 @@ func (w *rewriter) unary(n *ast.UnaryNode) (term, error) {
 		if t.typ != Bool {
 			return term{}, w.fail(n.Node, "%s is %s, but %s negates a condition; write %s (…)", w.source(n.Node), t.typ, n.Operator, n.Operator)
 		}
-		t.node, t.source, t.literal = at2(&ast.UnaryNode{Operator: "!", Node: t.node}, n), n, false
+		t.node, t.source, t.literal = unaryAt(n, "!", t.node), n, false
 		return t, nil
 	case "-", "+":
 		t, err := w.term(n.Node)
@@ -341,7 +353,7 @@ func (w *rewriter) unary(n *ast.UnaryNode) (term, error) {
 		if t = w.resolve(t, Number); t.typ != Number {
 			return term{}, w.fail(n.Node, "%s is %s, not a number", w.source(n.Node), t.typ)
 		}
-		t.node, t.source = at2(&ast.UnaryNode{Operator: n.Operator, Node: t.node}, n), n
+		t.node, t.source = unaryAt(n, n.Operator, t.node), n
 		return t, nil
 	}
 	return term{}, w.fail(n, "the operator %s is not supported", n.Operator)

@@ -19,7 +19,7 @@ func (w *rewriter) binary(n *ast.BinaryNode) (term, error) {
 		if err != nil {
 			return term{}, err
 		}
-		return w.isTrue(n, op, l, r), nil
+		return boolTerm(binaryAt(n, l, op, r), n), nil
 	case "in":
 		return w.in(n)
 	case "==", "!=", "<", "<=", ">", ">=":
@@ -30,10 +30,6 @@ func (w *rewriter) binary(n *ast.BinaryNode) (term, error) {
 		return w.arithmetic(n)
 	}
 	return term{}, w.fail(n, "the operator %s is not supported", op)
-}
-
-func (w *rewriter) isTrue(n ast.Node, op string, l, r ast.Node) term {
-	return term{node: at2(&ast.BinaryNode{Operator: op, Left: l, Right: r}, n), source: n, typ: Bool}
 }
 
 func (w *rewriter) both(n *ast.BinaryNode) (l, r term, err error) {
@@ -66,9 +62,13 @@ func (w *rewriter) comparison(n *ast.BinaryNode) (term, error) {
 	if l.typ == Bool && !equality {
 		return term{}, w.fail(n, "true and false can only be compared with == or !=")
 	}
-	c := at2(&ast.BinaryNode{Operator: n.Operator, Left: l.node, Right: r.node}, n)
-	c = w.present(c, append(l.absent, r.absent...), n.Operator != "!=")
-	return term{node: c, source: n, typ: Bool}, nil
+	return w.test(n, l, r), nil
+}
+
+// test applies the operator of n to two terms. If a value is missing, only != is true.
+func (w *rewriter) test(n *ast.BinaryNode, l, r term) term {
+	c := binaryAt(n, l.node, n.Operator, r.node)
+	return boolTerm(w.present(c, append(l.absent, r.absent...), n.Operator != "!="), n)
 }
 
 // isNil rewrites a comparison of t with nil.
@@ -76,13 +76,13 @@ func (w *rewriter) isNil(n *ast.BinaryNode, t term) term {
 	is := n.Operator == "=="
 	t = w.resolve(t, Open)
 	if len(t.absent) == 0 { // the value is never missing
-		return term{node: at2(&ast.BoolNode{Value: (t.typ == null) == is}, n), source: n, typ: Bool}
+		return boolTerm(at2(&ast.BoolNode{Value: (t.typ == null) == is}, n), n)
 	}
 	has := w.present(at2(&ast.BoolNode{Value: true}, n), t.absent, true)
 	if is {
-		has = at2(&ast.UnaryNode{Operator: "!", Node: has}, n)
+		has = unaryAt(n, "!", has)
 	}
-	return term{node: has, source: n, typ: Bool}
+	return boolTerm(has, n)
 }
 
 // unify makes two terms comparable. A term of type Open gets the type of the other, and a string that is compared with
@@ -137,8 +137,7 @@ func (w *rewriter) texts(n *ast.BinaryNode) (term, error) {
 			return term{}, w.fail(t.source, "%s, but %s needs text", describe(w, t), n.Operator)
 		}
 	}
-	c := at2(&ast.BinaryNode{Operator: n.Operator, Left: l.node, Right: r.node}, n)
-	return term{node: w.present(c, append(l.absent, r.absent...), true), source: n, typ: Bool}, nil
+	return w.test(n, l, r), nil
 }
 
 // arithmetic rewrites + - * / %. A value from a line can never cause an integer division by zero.
@@ -153,7 +152,7 @@ func (w *rewriter) arithmetic(n *ast.BinaryNode) (term, error) {
 			return term{}, w.fail(t.source, "%s, but %s needs numbers", describe(w, t), n.Operator)
 		}
 	}
-	out := term{node: at2(&ast.BinaryNode{Operator: n.Operator, Left: l.node, Right: r.node}, n), source: n, typ: Number,
+	out := term{node: binaryAt(n, l.node, n.Operator, r.node), source: n, typ: Number,
 		float: l.float || r.float || n.Operator == "/", absent: append(l.absent, r.absent...)}
 	switch {
 	case n.Operator == "/":
@@ -208,15 +207,15 @@ func (w *rewriter) in(n *ast.BinaryNode) (term, error) {
 		return w.inList(n, right)
 	case *ast.BinaryNode:
 		if right.Operator == ".." {
-			low, err := w.comparison(at2(&ast.BinaryNode{Operator: ">=", Left: n.Left, Right: right.Left}, n).(*ast.BinaryNode))
+			low, err := w.comparison(binaryAt(n, n.Left, ">=", right.Left))
 			if err != nil {
 				return term{}, err
 			}
-			high, err := w.comparison(at2(&ast.BinaryNode{Operator: "<=", Left: n.Left, Right: right.Right}, n).(*ast.BinaryNode))
+			high, err := w.comparison(binaryAt(n, n.Left, "<=", right.Right))
 			if err != nil {
 				return term{}, err
 			}
-			return w.isTrue(n, "&&", low.node, high.node), nil
+			return boolTerm(binaryAt(n, low.node, "&&", high.node), n), nil
 		}
 	case *ast.MemberNode, *ast.ChainNode:
 		r, err := w.term(n.Right)
@@ -262,8 +261,8 @@ func (w *rewriter) inList(n *ast.BinaryNode, list *ast.ArrayNode) (term, error) 
 		out.Nodes = append(out.Nodes, r.node)
 	}
 	if len(out.Nodes) == 0 {
-		return term{node: at2(&ast.BoolNode{}, n), source: n, typ: Bool}, nil
+		return boolTerm(at2(&ast.BoolNode{}, n), n), nil
 	}
-	c := at2(&ast.BinaryNode{Operator: "in", Left: l.node, Right: at2(out, list)}, n)
-	return term{node: w.present(c, l.absent, true), source: n, typ: Bool}, nil
+	c := binaryAt(n, l.node, "in", at2(out, list))
+	return boolTerm(w.present(c, l.absent, true), n), nil
 }
