@@ -3,7 +3,6 @@ package export
 import (
 	"encoding/json"
 	"strconv"
-	"unicode/utf16"
 
 	"kafsck/internal/formats/registry"
 )
@@ -38,10 +37,8 @@ func appendPrintable(b []byte, document string) []byte {
 	for _, r := range document {
 		if strconv.IsPrint(r) {
 			b = append(b, string(r)...)
-			continue
-		}
-		for _, unit := range utf16.AppendRune(nil, r) {
-			b = appendUnit(b, rune(unit))
+		} else {
+			b = appendEscape(b, r)
 		}
 	}
 	return b

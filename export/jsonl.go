@@ -173,18 +173,20 @@ func appendString(b []byte, s string) []byte {
 			b = append(b, `\ufffd`...)
 		case strconv.IsPrint(r):
 			b = append(b, s[i:i+size]...)
-		case r < 0x10000:
-			b = appendUnit(b, r)
 		default:
-			hi, lo := utf16.EncodeRune(r)
-			b = appendUnit(appendUnit(b, hi), lo)
+			b = appendEscape(b, r)
 		}
 		i += size
 	}
 	return append(b, '"')
 }
 
-func appendUnit(b []byte, r rune) []byte {
+// appendEscape appends r as a \u escape, or as two if it needs a surrogate pair.
+func appendEscape(b []byte, r rune) []byte {
+	if r >= 0x10000 {
+		high, low := utf16.EncodeRune(r)
+		return appendEscape(appendEscape(b, high), low)
+	}
 	const digits = "0123456789abcdef"
 	return append(b, '\\', 'u', digits[r>>12&15], digits[r>>8&15], digits[r>>4&15], digits[r&15])
 }

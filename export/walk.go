@@ -101,10 +101,9 @@ func (w *walk) end(next int64) error {
 func (w *walk) junkAtEnd() {
 	for _, a := range w.Log.Anomalies.Kept {
 		after := w.met && (a.Segment > w.seg || a.Segment == w.seg && a.Position >= w.position) || w.Log.Empty()
-		if w.Skipped != nil && a.Kind == replica.JunkBytes && after {
-			x := Skipped{Place: w.At, Length: a.Length, From: w.Log.LogEndOffset, To: w.Log.LogEndOffset, Reason: "unreadable bytes at the end of the log, so another replica may have more records"}
-			x.File, x.Position = w.Log.Segments[a.Segment].Log.Path, a.Position
-			w.Skipped(x)
+		if a.Kind == replica.JunkBytes && after {
+			w.report(a.Segment, a.Position, Skipped{Length: a.Length, From: w.Log.LogEndOffset, To: w.Log.LogEndOffset,
+				Reason: "unreadable bytes at the end of the log, so another replica may have more records"})
 		}
 	}
 }
@@ -148,13 +147,20 @@ func (w *walk) between(b *replica.Block) {
 }
 
 func (w *walk) stray(seg int, from, to, before int64) {
-	if w.Skipped == nil || from >= to {
-		return
+	if from < to {
+		w.report(seg, from, Skipped{Length: to - from, From: before, To: before,
+			Reason: "unreadable bytes, although no offset is missing, so a batch next to them may be part of a record's value rather than part of the log"})
 	}
-	x := Skipped{Place: w.At, Length: to - from, From: before, To: before,
-		Reason: "unreadable bytes, although no offset is missing, so a batch next to them may be part of a record's value rather than part of the log"}
-	x.File, x.Position = w.Log.Segments[seg].Log.Path, from
-	w.Skipped(x)
+}
+
+// report gives x its place, at a position in a segment, and passes it to Source.Skipped.
+func (w *walk) report(seg int, position int64, x Skipped) {
+	if w.Skipped != nil {
+		x.Place = w.At
+		x.File = w.Log.Segments[seg].Log.Path
+		x.Position = position
+		w.Skipped(x)
+	}
 }
 
 func (w *walk) missing(from, to int64) {
@@ -170,12 +176,7 @@ func (w *walk) skip(b *replica.Block, from int64, limit bool, reason string) {
 
 // skipTo reports the records of b with offsets [from, to) as Skipped.
 func (w *walk) skipTo(b *replica.Block, from, to int64, limit bool, reason string) {
-	if w.Skipped == nil {
-		return
-	}
-	x := Skipped{Place: w.At, Length: b.Length, From: from, To: to, Reason: reason, Limit: limit}
-	x.File, x.Position = w.Log.Segments[b.Segment].Log.Path, b.Position
-	w.Skipped(x)
+	w.report(b.Segment, b.Position, Skipped{Length: b.Length, From: from, To: to, Reason: reason, Limit: limit})
 }
 
 // block yields the records of one block. An error means that a read failed.

@@ -74,13 +74,9 @@ func (d *dirFS) openRegular(root *os.Root, relative, name string, listed bool) (
 	if err != nil {
 		return nil, pathError("open", name, err)
 	}
-	info, err := f.Stat()
-	if err == nil && !info.Mode().IsRegular() {
-		err = ErrNotRegular
-	}
+	info, err := statRegular(f, name)
 	if err != nil {
-		f.Close()
-		return nil, pathError("open", name, err)
+		return nil, err
 	}
 	o := &osFile{f: f, name: name, root: d.root.Name()}
 	// Only indexes are asked for holes, so that a file system's wrong answer can never hide a record.
@@ -102,10 +98,7 @@ func (d *dirFS) ReadDir(name string) ([]fs.DirEntry, error) {
 	defer f.Close()
 	entries, err := f.ReadDir(-1)
 	slices.SortFunc(entries, func(a, b fs.DirEntry) int { return cmp.Compare(a.Name(), b.Name()) })
-	if err != nil {
-		return entries, pathError("readdir", name, err)
-	}
-	return entries, nil
+	return entries, pathError("readdir", name, err)
 }
 
 func (d *dirFS) openDir(name string) (*os.File, error) {
@@ -127,26 +120,17 @@ func (d *dirFS) openDir(name string) (*os.File, error) {
 
 func (d *dirFS) Lstat(name string) (fs.FileInfo, error) {
 	info, err := d.root.Lstat(filepath.FromSlash(name))
-	if err != nil {
-		return nil, pathError("lstat", name, err)
-	}
-	return info, nil
+	return info, pathError("lstat", name, err)
 }
 
 func (d *dirFS) Stat(name string) (fs.FileInfo, error) {
 	info, err := d.root.Stat(filepath.FromSlash(name))
-	if err != nil {
-		return nil, pathError("stat", name, err)
-	}
-	return info, nil
+	return info, pathError("stat", name, err)
 }
 
 func (d *dirFS) Readlink(name string) (string, error) {
 	to, err := d.root.Readlink(filepath.FromSlash(name))
-	if err != nil {
-		return "", pathError("readlink", name, err)
-	}
-	return to, nil
+	return to, pathError("readlink", name, err)
 }
 
 // osFile hides the writing methods of os.File, although its descriptor could not write anyway.
@@ -164,10 +148,7 @@ func (o *osFile) Close() error { return o.f.Close() }
 
 func (o *osFile) Stat() (fs.FileInfo, error) {
 	info, err := o.f.Stat()
-	if err != nil {
-		return nil, pathError("stat", o.name, err)
-	}
-	return info, nil
+	return info, pathError("stat", o.name, err)
 }
 
 // SyscallConn gives access to the descriptor, for example to test whether the file is locked. Only

@@ -17,13 +17,8 @@ func (w wrapFS) Open(name string) (File, error) {
 	if err != nil {
 		return nil, pathError("open", name, err)
 	}
-	info, err := f.Stat()
-	if err == nil && !info.Mode().IsRegular() {
-		err = ErrNotRegular
-	}
-	if err != nil {
-		f.Close()
-		return nil, pathError("open", name, err)
+	if _, err := statRegular(f, name); err != nil {
+		return nil, err
 	}
 	if r, ok := f.(io.ReaderAt); ok {
 		return readerFile{r, f}, nil
@@ -38,34 +33,22 @@ func (w wrapFS) Open(name string) (File, error) {
 
 func (w wrapFS) ReadDir(name string) ([]fs.DirEntry, error) {
 	entries, err := fs.ReadDir(w.fsys, name)
-	if err != nil {
-		return entries, pathError("readdir", name, err)
-	}
-	return entries, nil
+	return entries, pathError("readdir", name, err)
 }
 
 func (w wrapFS) Lstat(name string) (fs.FileInfo, error) {
 	info, err := fs.Lstat(w.fsys, name)
-	if err != nil {
-		return nil, pathError("lstat", name, err)
-	}
-	return info, nil
+	return info, pathError("lstat", name, err)
 }
 
 func (w wrapFS) Stat(name string) (fs.FileInfo, error) {
 	info, err := fs.Stat(w.fsys, name)
-	if err != nil {
-		return nil, pathError("stat", name, err)
-	}
-	return info, nil
+	return info, pathError("stat", name, err)
 }
 
 func (w wrapFS) Readlink(name string) (string, error) {
 	to, err := fs.ReadLink(w.fsys, name)
-	if err != nil {
-		return "", pathError("readlink", name, err)
-	}
-	return to, nil
+	return to, pathError("readlink", name, err)
 }
 
 // readerFile combines an io.ReaderAt with the fs.File that must be closed afterwards.

@@ -110,11 +110,26 @@ func tooLarge(name string, size, limit int64) error {
 	return &fs.PathError{Op: "read", Path: name, Err: fmt.Errorf("%w: %d bytes, and the limit is %d", ErrTooLarge, size, limit)}
 }
 
-// pathError makes sure that an error names its operation and file.
+// pathError makes sure that an error names its operation and file. It returns nil for nil.
 func pathError(op, name string, err error) error {
+	if err == nil {
+		return nil
+	}
 	disks.checkOpen(err)
 	if pe, ok := errors.AsType[*fs.PathError](err); ok {
 		err = pe.Err
 	}
 	return &fs.PathError{Op: op, Path: name, Err: err}
+}
+
+// statRegular describes a file that was just opened. It closes the file and fails unless that is regular.
+func statRegular(f fs.File, name string) (fs.FileInfo, error) {
+	info, err := f.Stat()
+	if err == nil && !info.Mode().IsRegular() {
+		err = ErrNotRegular
+	}
+	if err != nil {
+		f.Close()
+	}
+	return info, pathError("open", name, err)
 }
