@@ -108,7 +108,7 @@ func (b *rawBatch) lastOffset() (int64, error) {
 	if len(b.head) < batch.HeaderSize {
 		return 0, b.short()
 	}
-	return b.Offset + int64(int32(binary.BigEndian.Uint32(b.head[23:]))), nil
+	return b.Offset + int64(int32At(b.head, 23)), nil
 }
 
 func (b *rawBatch) short() error {

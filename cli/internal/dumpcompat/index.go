@@ -9,7 +9,6 @@ import (
 	"iter"
 	"math"
 	"path/filepath"
-	"strconv"
 	"strings"
 
 	"kafsck/internal/files/rofs"
@@ -99,7 +98,7 @@ func (d *dumper) index(ctx context.Context, path, name string) {
 			x.check(&e, &before)
 		}
 		if before = e; !d.k.VerifyOnly {
-			d.out.Line("offset: ", strconv.FormatInt(e.Offset, 10), " position: ", strconv.FormatInt(e.Position, 10))
+			d.out.Line("offset: ", number(e.Offset), " position: ", number(e.Position))
 		}
 	}
 	d.mismatches.add(absolute(path), &x.pairs, falseAlarmReason)
@@ -157,7 +156,7 @@ func falseAlarmReason(why byte) string {
 func (x *indexDump) check(e, before *segment.OffsetEntry) {
 	last, err := x.lastOffsetAt(e.Position)
 	if err != nil {
-		x.d.reportEntryError(x.path, "entry with offset "+strconv.FormatInt(e.Offset, 10), err)
+		x.d.reportEntryError(x.path, "entry with offset "+number(e.Offset), err)
 		return
 	}
 	if last == e.Offset {
@@ -179,7 +178,7 @@ func (x *indexDump) check(e, before *segment.OffsetEntry) {
 // lastOffsetAt returns the last offset of the batch at a position.
 func (x *indexDump) lastOffsetAt(position int64) (int64, error) {
 	if position < 0 || position > x.logSize {
-		return 0, &exception{position, "the log has " + strconv.FormatInt(x.logSize, 10) + " bytes"}
+		return 0, &exception{position, "the log has " + number(x.logSize) + " bytes"}
 	}
 	x.chain.pos, x.chain.end = position, min(position+int64(x.d.k.MaxMessageSize), x.logSize)
 	var b rawBatch
@@ -266,8 +265,10 @@ func (w *logWalk) reaches(offset int64) bool {
 
 // indexEntries yields all entries of an index file. Like Kafka's tool, it does not skip the preallocated
 // zeros.
-func indexEntries(r io.ReaderAt, size, width int64) iter.Seq2[[]byte, error] {
-	return func(yield func([]byte, error) bool) {
+func indexEntries[E any](r io.ReaderAt, size, width int64, decode func(nth int64, b []byte) E) iter.Seq2[E, error] {
+	return func(yield func(E, error) bool) {
+		var none E
+		var nth int64
 		buf := make([]byte, min(size/width, 8192)*width)
 		for at := int64(0); at+width <= size; {
 			b := buf[:min(int64(len(buf)), (size-at)/width*width)]
@@ -275,47 +276,32 @@ func indexEntries(r io.ReaderAt, size, width int64) iter.Seq2[[]byte, error] {
 				if err == io.EOF {
 					err = io.ErrUnexpectedEOF
 				}
-				yield(nil, &segment.ReadError{Op: "read", Pos: at, Len: int64(len(b)), Err: err})
+				yield(none, &segment.ReadError{Op: "read", Pos: at, Len: int64(len(b)), Err: err})
 				return
 			}
 			at += int64(len(b))
 			for ; len(b) > 0; b = b[width:] {
-				if !yield(b[:width], nil) {
+				if !yield(decode(nth, b), nil) {
 					return
 				}
+				nth++
 			}
 		}
 	}
 }
 
 func offsetEntries(r io.ReaderAt, size, base int64) iter.Seq2[segment.OffsetEntry, error] {
-	return func(yield func(segment.OffsetEntry, error) bool) {
-		number := int64(0)
-		for b, err := range indexEntries(r, size, segment.IndexEntrySize) {
-			e := segment.OffsetEntry{Number: number}
-			if err == nil {
-				e.Relative, e.RawPosition = int32(binary.BigEndian.Uint32(b)), int32(binary.BigEndian.Uint32(b[4:]))
-				e.Offset, e.Position = base+int64(e.Relative), int64(e.RawPosition)
-			}
-			if number++; !yield(e, err) {
-				return
-			}
-		}
-	}
+	return indexEntries(r, size, segment.IndexEntrySize, func(nth int64, b []byte) segment.OffsetEntry {
+		relative, position := int32At(b, 0), int32At(b, 4)
+		return segment.OffsetEntry{Number: nth, Relative: relative, RawPosition: position, Offset: base + int64(relative), Position: int64(position)}
+	})
 }
 
 func timeEntries(r io.ReaderAt, size, base int64) iter.Seq2[segment.TimeEntry, error] {
-	return func(yield func(segment.TimeEntry, error) bool) {
-		number := int64(0)
-		for b, err := range indexEntries(r, size, segment.TimeEntrySize) {
-			e := segment.TimeEntry{Number: number}
-			if err == nil {
-				e.Timestamp, e.Relative = int64(binary.BigEndian.Uint64(b)), int32(binary.BigEndian.Uint32(b[8:]))
-				e.Offset = base + int64(e.Relative)
-			}
-			if number++; !yield(e, err) {
-				return
-			}
-		}
-	}
+	return indexEntries(r, size, segment.TimeEntrySize, func(nth int64, b []byte) segment.TimeEntry {
+		relative := int32At(b, 8)
+		return segment.TimeEntry{Number: nth, Timestamp: int64(binary.BigEndian.Uint64(b)), Relative: relative, Offset: base + int64(relative)}
+	})
 }
+
+func int32At(b []byte, at int) int32 { return int32(binary.BigEndian.Uint32(b[at:])) }

@@ -29,7 +29,7 @@ type logDump struct {
 func (d *dumper) log(ctx context.Context, path, name string) {
 	if strings.HasSuffix(name, ".log") {
 		if base, err := baseOffset(name); err == nil {
-			d.out.Line("Log starting offset: ", strconv.FormatInt(base, 10))
+			d.out.Line("Log starting offset: ", number(base))
 		} else {
 			d.reportException(path, "%s", err)
 		}
@@ -68,7 +68,7 @@ func snapshotName(name string) (end, epoch string, ok bool) {
 	}
 	e, err1 := strconv.ParseInt(name[:20], 10, 64)
 	p, err2 := strconv.ParseInt(name[21:31], 10, 32)
-	return strconv.FormatInt(e, 10), strconv.FormatInt(p, 10), err1 == nil && err2 == nil
+	return number(e), number(p), err1 == nil && err2 == nil
 }
 
 // print prints the batches that Kafka finds, and those after the point where it throws.
@@ -93,7 +93,7 @@ func (l *logDump) print(ctx context.Context, f rofs.File, name string) {
 			continue
 		case err == framing.ErrEnd:
 			if rest := c.size - c.pos; rest > 0 && d.k.MaxBytes == math.MaxInt32 {
-				d.out.Line("Found ", strconv.FormatInt(rest, 10), " invalid bytes at the end of ", name)
+				d.out.Line("Found ", number(rest), " invalid bytes at the end of ", name)
 				l.warnOfHiddenBatches(ctx, f)
 			}
 		case isException:

@@ -2,7 +2,6 @@ package dumpcompat
 
 import (
 	"fmt"
-	"strconv"
 
 	"kafsck/batch"
 	"kafsck/internal/base/exit"
@@ -28,7 +27,7 @@ func (d *dumper) snapshot(path string) {
 		case p.Kind == "short", p.Kind != "version" && !p.Limit() && short:
 			d.stderr("Snapshot failed schema validation: null")
 		case p.Kind == "version":
-			d.stderr("Snapshot contained an unknown file version " + strconv.Itoa(int(s.Version)))
+			d.stderr("Snapshot contained an unknown file version " + number(s.Version))
 		case p.Kind == "crc":
 			d.stderr(fmt.Sprintf("Snapshot is corrupt (CRC is no longer valid). Stored crc: %d. Computed crc: %d", s.StoredCRC, s.ComputedCRC))
 		default:
@@ -37,7 +36,6 @@ func (d *dumper) snapshot(path string) {
 		}
 		return
 	}
-	number := func(n int64) string { return strconv.FormatInt(n, 10) }
 	for i := range s.Producers {
 		e := &s.Producers[i]
 		open := "OptionalLong.empty"
@@ -46,10 +44,10 @@ func (d *dumper) snapshot(path string) {
 		}
 		last := ""
 		if e.HasBatch() {
-			last = " firstSequence: " + number(int64(batch.DecrementSequence(e.LastSequence, e.OffsetDelta))) + " lastSequence: " + number(int64(e.LastSequence)) +
-				" lastOffset: " + number(e.LastOffset) + " offsetDelta: " + number(int64(e.OffsetDelta)) + " timestamp: " + number(e.Timestamp)
+			last = " firstSequence: " + number(batch.DecrementSequence(e.LastSequence, e.OffsetDelta)) + " lastSequence: " + number(e.LastSequence) +
+				" lastOffset: " + number(e.LastOffset) + " offsetDelta: " + number(e.OffsetDelta) + " timestamp: " + number(e.Timestamp)
 		}
-		d.out.Line("producerId: ", number(e.ProducerID), " producerEpoch: ", number(int64(e.ProducerEpoch)), " coordinatorEpoch: ", number(int64(e.CoordinatorEpoch)),
+		d.out.Line("producerId: ", number(e.ProducerID), " producerEpoch: ", number(e.ProducerEpoch), " coordinatorEpoch: ", number(e.CoordinatorEpoch),
 			" currentTxnFirstOffset: ", open, " lastTimestamp: ", number(e.Timestamp), last)
 	}
 }
@@ -77,10 +75,9 @@ func (d *dumper) txnIndex(path string) {
 			d.reportException(path, "entry %d has version %d", e.Number, e.Version)
 		}
 	})
-	number := func(n int64) string { return strconv.FormatInt(n, 10) }
 	print(func(e *segment.AbortedTxn) {
 		// AbortedTxn.version reads the first byte of the two.
-		d.out.Line("version: ", number(int64(int8(e.Version>>8))), " producerId: ", number(e.ProducerID), " firstOffset: ", number(e.FirstOffset),
+		d.out.Line("version: ", number(int8(e.Version>>8)), " producerId: ", number(e.ProducerID), " firstOffset: ", number(e.FirstOffset),
 			" lastOffset: ", number(e.LastOffset), " lastStableOffset: ", number(e.LastStableOffset))
 	})
 }

@@ -256,3 +256,5 @@ func baseOffset(name string) (int64, error) {
 	}
 	return n, nil
 }
+
+func number[N int8 | int16 | int32 | int64](n N) string { return strconv.FormatInt(int64(n), 10) }

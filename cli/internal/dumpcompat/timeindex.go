@@ -2,11 +2,9 @@ package dumpcompat
 
 import (
 	"context"
-	"encoding/binary"
 	"errors"
 	"io"
 	"path/filepath"
-	"strconv"
 	"strings"
 
 	"kafsck/batch"
@@ -108,11 +106,11 @@ func (t *timeIndexDump) entries(ctx context.Context) {
 				t.findException()
 			}
 			if err := t.checkTime(&e); err != nil {
-				t.d.reportEntryError(t.path, "entry with offset "+strconv.FormatInt(e.Offset, 10), err)
+				t.d.reportEntryError(t.path, "entry with offset "+number(e.Offset), err)
 			}
 		}
 		if !t.d.k.VerifyOnly {
-			t.d.out.Line("timestamp: ", strconv.FormatInt(e.Timestamp, 10), " offset: ", strconv.FormatInt(e.Offset, 10))
+			t.d.out.Line("timestamp: ", number(e.Timestamp), " offset: ", number(e.Offset))
 		}
 		t.previous = e.Timestamp
 	}
@@ -145,7 +143,7 @@ func (t *timeIndexDump) checkTime(e *segment.TimeEntry) error {
 		return err
 	}
 	if position < 0 || position > t.logSize {
-		return &exception{position, "the log has " + strconv.FormatInt(t.logSize, 10) + " bytes"}
+		return &exception{position, "the log has " + number(t.logSize) + " bytes"}
 	}
 	if t.broken != nil && position <= t.broken.pos && !t.reported {
 		t.reported = true
@@ -304,8 +302,7 @@ func (l *offsetLookup) entry(i int64) (offset, position int64, err error) {
 		}
 	}
 	b := l.block[at-l.at:]
-	word := func(b []byte) int64 { return int64(int32(binary.BigEndian.Uint32(b))) }
-	return l.base + word(b), word(b[4:]), nil
+	return l.base + int64(int32At(b, 0)), int64(int32At(b, 4)), nil
 }
 
 func (l *offsetLookup) position(offset int64) (int64, error) {
