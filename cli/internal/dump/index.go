@@ -13,7 +13,7 @@ import (
 
 // indexDump prints one index file or producer snapshot.
 type indexDump struct {
-	d              *Dumper
+	*Dumper
 	t              *target
 	size           int64
 	file           *indexrows.File
@@ -29,10 +29,10 @@ func (d *Dumper) dumpIndex(ctx context.Context, t *target, f rofs.File, size int
 	}
 	file, err := indexrows.Open(indexrows.Kind(t.kind), f, size, t.baseOffset)
 	if err != nil {
-		d.printHeading(t, size)
+		d.printFileName(t, size)
 		return err
 	}
-	x := &indexDump{d: d, t: t, size: size, file: file}
+	x := &indexDump{Dumper: d, t: t, size: size, file: file}
 	// With a filter, the heading waits for the first match, so that files without one are not listed.
 	if problem := x.fileProblem(); !d.opt.hasFilter() || x.summaryMatches() || problem != 0 {
 		x.printHeading()
@@ -61,12 +61,12 @@ func (x *indexDump) fileProblem() verdict.Status {
 // summaryMatches reports whether --where selects the line that summarises the file.
 func (x *indexDump) summaryMatches() bool {
 	switch {
-	case x.d.opt.hasRange():
+	case x.opt.hasRange():
 		return false // Ranges select only entries.
 	case x.file.Snapshot != nil:
-		return x.d.where.match(query.Line{Kind: query.Snapshot, Snapshot: x.file.Snapshot, SnapshotAt: x.t.baseOffset})
+		return x.where.match(query.Line{Kind: query.Snapshot, Snapshot: x.file.Snapshot, SnapshotAt: x.t.baseOffset})
 	}
-	return x.d.where.match(query.Line{Kind: query.IndexFile, IndexKind: string(x.t.kind), Index: x.file.Shape})
+	return x.where.match(query.Line{Kind: query.IndexFile, IndexKind: string(x.t.kind), Index: x.file.Shape})
 }
 
 // printHeading prints the file's name and summary, unless they have been printed already.
@@ -75,14 +75,14 @@ func (x *indexDump) printHeading() {
 		return
 	}
 	x.headingPrinted = true
-	x.d.printHeading(x.t, x.size)
+	x.printFileName(x.t, x.size)
 	if hasRelativeOffsets := x.t.kind == kindIndex || x.t.kind == kindTimeIndex; hasRelativeOffsets && x.t.baseOffset < 0 {
-		x.d.out.Note("  the file's name has no base offset: offsets count from 0")
+		x.out.Note("  the file's name has no base offset: offsets count from 0")
 	}
 	if x.file.Snapshot != nil {
-		x.d.out.Snapshot(&report.DumpSnapshot{ProducerSnapshot: x.file.Snapshot, Offset: x.t.baseOffset})
+		x.out.Snapshot(&report.DumpSnapshot{ProducerSnapshot: x.file.Snapshot, Offset: x.t.baseOffset})
 	} else {
-		x.d.out.Index(&report.DumpIndex{Kind: string(x.t.kind), IndexShape: x.file.Shape})
+		x.out.Index(&report.DumpIndex{Kind: string(x.t.kind), IndexShape: x.file.Shape})
 	}
 }
 
@@ -94,29 +94,29 @@ func (x *indexDump) addRow(row *indexrows.Row) {
 	}
 	x.printZeroFilled()
 	// An entry that Kafka refuses is shown despite the filters, because it hides all later entries.
-	if selected := row.Refused || x.d.opt.rowInRanges(row) && x.d.where.matchRow(row); !selected {
+	if selected := row.Refused || x.opt.rowInRanges(row) && x.where.matchRow(row); !selected {
 		return
 	}
 	x.printHeading()
-	x.d.sum.Entries++
+	x.sum.Entries++
 	if row.Damaged() {
-		x.d.a.Fail(exit.Findings)
+		x.a.Fail(exit.Findings)
 	}
 	switch row.Kind {
 	case indexrows.OffsetIndex:
-		x.d.out.IndexEntry(&row.Offset, row.Flaw)
+		x.out.IndexEntry(&row.Offset, row.Flaw)
 	case indexrows.TimeIndex:
-		x.d.out.TimeEntry(&row.Time, row.Flaw)
+		x.out.TimeEntry(&row.Time, row.Flaw)
 	case indexrows.TxnIndex:
-		x.d.out.AbortedTxn(&row.Aborted)
+		x.out.AbortedTxn(&row.Aborted)
 	case indexrows.Snapshot:
-		x.d.out.Producer(int(row.Number), row.Producer)
+		x.out.Producer(int(row.Number), row.Producer)
 	}
 }
 
 // addZeroFilled counts a zero-filled entry. Consecutive ones are printed as one line.
 func (x *indexDump) addZeroFilled(row *indexrows.Row) {
-	if !x.d.opt.rowInRanges(row) {
+	if !x.opt.rowInRanges(row) {
 		return
 	}
 	if x.zeros.Count == 0 {
@@ -127,9 +127,9 @@ func (x *indexDump) addZeroFilled(row *indexrows.Row) {
 
 // printZeroFilled prints the zero-filled entries that were counted since the last used entry.
 func (x *indexDump) printZeroFilled() {
-	if x.zeros.Count > 0 && x.d.where.match(query.Line{Kind: query.ZeroEntries, Zeros: x.zeros}) {
+	if x.zeros.Count > 0 && x.where.match(query.Line{Kind: query.ZeroEntries, Zeros: x.zeros}) {
 		x.printHeading()
-		x.d.out.ZeroEntries(x.zeros.Number, x.zeros.Count, x.zeros.Width)
+		x.out.ZeroEntries(x.zeros.Number, x.zeros.Count, x.zeros.Width)
 	}
 	x.zeros.Count = 0
 }

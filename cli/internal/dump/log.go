@@ -13,7 +13,7 @@ import (
 
 // dumpLog decodes a file of record batches.
 func (d *Dumper) dumpLog(ctx context.Context, t *target, f rofs.File, size int64) error {
-	l := logDump{d: d, t: t, size: size, nextOffset: t.baseOffset, decompressor: batch.NewDecompressor(batch.DefaultLimit), decoder: t.owner.decoder}
+	l := logDump{Dumper: d, t: t, size: size, nextOffset: t.baseOffset, decompressor: batch.NewDecompressor(batch.DefaultLimit), decoder: t.owner.decoder}
 	if t.kind != kindLog {
 		l.decoder = t.kind
 	}
@@ -40,7 +40,7 @@ func (d *Dumper) dumpLog(ctx context.Context, t *target, f rofs.File, size int64
 
 // logDump prints one file of record batches.
 type logDump struct {
-	d              *Dumper
+	*Dumper
 	t              *target
 	size           int64
 	headingPrinted bool
@@ -65,7 +65,7 @@ const maxPending = 1000
 func (l *logDump) printHeading() {
 	if !l.headingPrinted {
 		l.headingPrinted = true
-		l.d.printHeading(l.t, l.size)
+		l.printFileName(l.t, l.size)
 	}
 }
 
@@ -81,19 +81,19 @@ func (l *logDump) addFrame(ctx context.Context, f *segment.Frame) {
 			first = l.nextOffset // A compressed wrapper stores only its last offset.
 		}
 	default:
-		if !l.d.opt.Positions.overlaps(f.Pos, f.End()-1) || !l.d.where.frame(f) {
+		if !l.opt.Positions.overlaps(f.Pos, f.End()-1) || !l.where.frame(f) {
 			return
 		}
 		w := *f
 		w.Raw, w.Batch.Raw = nil, nil
-		if l.pending = append(l.pending, w); !l.d.opt.hasRange() || len(l.pending) > maxPending {
+		if l.pending = append(l.pending, w); !l.opt.hasRange() || len(l.pending) > maxPending {
 			l.flush(math.MaxInt64, true)
 		}
 		return
 	}
 	// A damaged header can put the last offset below the first. The first offset then decides alone.
-	inOffsets := l.d.opt.Offsets.overlaps(first, last) || last < first && l.d.opt.Offsets.Contains(first)
-	wanted := inOffsets && l.d.opt.Positions.overlaps(f.Pos, f.End()-1) && l.inEpochs(f) && l.inTimes(f) && l.d.where.batch(f)
+	inOffsets := l.opt.Offsets.overlaps(first, last) || last < first && l.opt.Offsets.Contains(first)
+	wanted := inOffsets && l.opt.Positions.overlaps(f.Pos, f.End()-1) && l.inEpochs(f) && l.inTimes(f) && l.where.batch(f)
 	l.flush(first, wanted)
 	if last >= first && last < math.MaxInt64 {
 		l.nextOffset = last + 1
@@ -102,12 +102,12 @@ func (l *logDump) addFrame(ctx context.Context, f *segment.Frame) {
 		l.afterZeros = false
 		return
 	}
-	if l.deferredBatch = nil; l.d.where.filtersRecords() {
+	if l.deferredBatch = nil; l.where.filtersRecords() {
 		l.deferredBatch = f
 	} else {
 		l.printFrame(f)
 	}
-	if l.d.opt.Records {
+	if l.opt.Records {
 		l.records(ctx, f)
 	}
 }
@@ -122,7 +122,7 @@ func (l *logDump) printDeferredBatch() {
 
 // inTimes reports whether a batch or message may contain a timestamp within --times.
 func (l *logDump) inTimes(f *segment.Frame) bool {
-	times := &l.d.opt.Times
+	times := &l.opt.Times
 	if !times.Given {
 		return true
 	}
@@ -145,7 +145,7 @@ func (l *logDump) inTimes(f *segment.Frame) bool {
 	}
 	// The header does not give the lowest timestamp: a later record may be older than the first.
 	// Look at the records themselves if they are going to be printed.
-	if !l.d.opt.Records || h.MaxTimestamp < times.First || f.Raw == nil || h.Attributes.TimestampType() == batch.LogAppendTime {
+	if !l.opt.Records || h.MaxTimestamp < times.First || f.Raw == nil || h.Attributes.TimestampType() == batch.LogAppendTime {
 		return false
 	}
 	for r, err := range f.Batch.Records(l.decompressor) {
@@ -166,7 +166,7 @@ func (l *logDump) flush(end int64, nextMatches bool) {
 	if len(l.pending) == 0 {
 		return
 	}
-	opt := l.d.opt
+	opt := l.opt
 	inOffsets := opt.Offsets.overlaps(l.nextOffset, max(end, l.nextOffset))
 	inTimesAndEpochs := !opt.Times.Given && !opt.Epochs.Given || l.previousMatched || nextMatches
 	if inOffsets && inTimesAndEpochs {
@@ -181,14 +181,14 @@ func (l *logDump) flush(end int64, nextMatches bool) {
 // printFrame prints a frame, adds it to the summary and sets the exit code for any damage.
 func (l *logDump) printFrame(f *segment.Frame) {
 	l.printHeading()
-	l.d.out.Frame(f)
-	s := &l.d.sum
+	l.out.Frame(f)
+	s := &l.sum
 	hole := l.afterZeros
 	l.afterZeros = f.Kind == segment.Zeros
 	switch f.Kind {
 	case segment.Batch, segment.Legacy:
 		if hole {
-			l.d.a.Fail(exit.Findings) // Zeros followed by a batch are a hole, not preallocated space.
+			l.a.Fail(exit.Findings) // Zeros followed by a batch are a hole, not preallocated space.
 		}
 		s.Batches++
 		if f.Kind == segment.Legacy {
@@ -205,14 +205,14 @@ func (l *logDump) printFrame(f *segment.Frame) {
 			}
 		}
 		if f.Damage != nil {
-			l.d.a.Fail(exit.Findings)
+			l.a.Fail(exit.Findings)
 		}
 	case segment.Junk:
 		s.Other += f.Len
 		if errors.Is(f.Damage, segment.ErrBudget) {
-			l.d.a.Fail(exit.Incomplete)
+			l.a.Fail(exit.Incomplete)
 		}
-		l.d.a.Fail(exit.Findings)
+		l.a.Fail(exit.Findings)
 	default: // Zeros and an incomplete last batch are normal after a broker was killed.
 		s.Other += f.Len
 	}

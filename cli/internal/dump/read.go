@@ -92,11 +92,11 @@ func (d *Dumper) matchFile(t *target, size int64, line query.Line) bool {
 	if !d.where.match(line) {
 		return false
 	}
-	d.printHeading(t, size)
+	d.printFileName(t, size)
 	return true
 }
 
-func (d *Dumper) printHeading(t *target, size int64) {
+func (d *Dumper) printFileName(t *target, size int64) {
 	d.printedAnyFile = true
 	d.out.File(&report.DumpFile{Path: t.path, Size: size, Partition: t.owner.partition, TopicID: t.owner.topicID, Broker: t.owner.broker, Ignored: t.ignored()})
 }

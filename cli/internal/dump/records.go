@@ -21,10 +21,10 @@ func (l *logDump) records(ctx context.Context, f *segment.Frame) {
 			l.undecoded(err)
 			return
 		}
-		if l.d.stopped(ctx) {
+		if l.stopped(ctx) {
 			return
 		}
-		if !l.d.opt.Offsets.Contains(r.Offset) || !l.d.opt.Times.Contains(r.Timestamp) {
+		if !l.opt.Offsets.Contains(r.Offset) || !l.opt.Times.Contains(r.Timestamp) {
 			continue
 		}
 		rec := report.DumpRecord{Frame: f, Record: &r.Record, TimestampType: f.Batch.Attributes.TimestampType(), Legacy: r.Legacy, BadCRC: r.BadCRC}
@@ -38,14 +38,14 @@ func (l *logDump) records(ctx context.Context, f *segment.Frame) {
 
 // record prints and counts a record, if --where matches it.
 func (l *logDump) record(rec *report.DumpRecord) {
-	if !l.d.where.record(rec) {
+	if !l.where.record(rec) {
 		return
 	}
 	l.printDeferredBatch()
-	s := &l.d.sum
+	s := &l.sum
 	s.Shown++
 	if rec.BadCRC && rec.Frame.Damage == nil {
-		l.d.a.Fail(exit.Findings) // The wrapper is intact, so this damage has not been counted yet.
+		l.a.Fail(exit.Findings) // The wrapper is intact, so this damage has not been counted yet.
 	}
 	switch {
 	case rec.Why == "":
@@ -54,21 +54,21 @@ func (l *logDump) record(rec *report.DumpRecord) {
 		l.failIfStrict(rec.Offset, rec.Why)
 	default:
 		s.Undecoded++
-		l.d.a.Fail(exit.Findings)
+		l.a.Fail(exit.Findings)
 		l.failIfStrict(rec.Offset, rec.Why)
 	}
-	if failure := l.d.schemas.attach(l.t.owner.partition, rec); failure != "" {
+	if failure := l.schemas.attach(l.t.owner.partition, rec); failure != "" {
 		l.failIfStrict(rec.Offset, failure)
 	}
-	l.d.out.Record(rec)
+	l.out.Record(rec)
 }
 
 // failIfStrict reports a record that could not be decoded and sets the exit code, if --strict was
 // given.
 func (l *logDump) failIfStrict(offset int64, why string) {
-	if l.d.opt.Strict {
-		l.d.a.Complain("%s: offset %d: %s", l.t.path, offset, why)
-		l.d.a.Fail(exit.Findings)
+	if l.opt.Strict {
+		l.a.Complain("%s: offset %d: %s", l.t.path, offset, why)
+		l.a.Fail(exit.Findings)
 	}
 }
 
@@ -124,9 +124,9 @@ func (l *logDump) undecoded(err error) {
 	l.printDeferredBatch()
 	limit := errors.Is(err, batch.ErrTooLarge)
 	if limit {
-		l.d.a.Fail(exit.Incomplete)
+		l.a.Fail(exit.Incomplete)
 	} else {
-		l.d.a.Fail(exit.Findings)
+		l.a.Fail(exit.Findings)
 	}
-	l.d.out.Undecoded(err.Error(), limit)
+	l.out.Undecoded(err.Error(), limit)
 }

@@ -44,7 +44,7 @@ func (d *Dumper) dumpZooKeeper(ctx context.Context, t *target, f zookeeper.File)
 	}
 	d.sum.Bytes += f.Size
 	d.readAnyIndex = true // the entries are not batches
-	d.printHeading(t, f.Size)
+	d.printFileName(t, f.Size)
 	out := d.out.(report.ZooKeeperDump)
 	selects := func(pos, zxid, timeMs int64) bool {
 		return d.opt.Positions.Contains(pos) && d.opt.Offsets.Contains(zxid) && d.opt.Times.Contains(timeMs)

@@ -18,8 +18,7 @@ import (
 
 // indexDump is the state of an .index or .timeindex that is checked against its log.
 type indexDump struct {
-	d    *dumper
-	path string
+	*dumper
 	base int64
 
 	f       rofs.File // the index file
@@ -33,24 +32,23 @@ type indexDump struct {
 }
 
 // openIndex opens an index and its log. It returns nil if the index cannot be read.
-func (d *dumper) openIndex(path, name string) *indexDump {
-	base, err := baseOffset(name)
+func (d *dumper) openIndex() *indexDump {
+	base, err := baseOffset(d.name)
 	if err != nil {
-		d.reportException(path, "%s", err)
+		d.reportException("%s", err)
 	}
-	x := &indexDump{d: d, path: path, base: base}
-	first, _, _ := strings.Cut(name, ".")
-	beside := filepath.Join(filepath.Dir(path), first+".log")
+	x := &indexDump{dumper: d, base: base}
+	beside := d.beside(".log")
 	if x.log, x.logSize, err = d.open(beside); err != nil {
-		d.reportException(path, "the log beside it is needed: %s: %s", beside, segment.PlainCause(err))
+		d.reportException("the log beside it is needed: %s: %s", beside, segment.PlainCause(err))
 	} else if x.logSize > math.MaxInt32 {
-		d.reportException(path, "%s has %d bytes, more than the %d of the largest segment", beside, x.logSize, math.MaxInt32)
+		d.reportException("%s has %d bytes, more than the %d of the largest segment", beside, x.logSize, math.MaxInt32)
 	}
-	if x.f, x.size, err = d.open(path); err != nil {
+	if x.f, x.size, err = d.open(d.path); err != nil {
 		if errors.Is(err, fs.ErrNotExist) && x.log != nil { // Kafka would create an empty file and then throw
-			d.reportException(path, "there is no such file")
+			d.reportException("there is no such file")
 		} else {
-			d.reportUnread(path, err)
+			d.reportUnread(err)
 		}
 		x.close()
 		return nil
@@ -62,6 +60,12 @@ func (d *dumper) openIndex(path, name string) *indexDump {
 	return x
 }
 
+// beside returns the path of the file of the current segment that has another extension.
+func (d *dumper) beside(extension string) string {
+	first, _, _ := strings.Cut(d.name, ".")
+	return filepath.Join(filepath.Dir(d.path), first+extension)
+}
+
 func (x *indexDump) close() {
 	for _, f := range []rofs.File{x.f, x.log} {
 		if f != nil {
@@ -71,14 +75,14 @@ func (x *indexDump) close() {
 }
 
 // index prints an .index.
-func (d *dumper) index(ctx context.Context, path, name string) {
-	x := d.openIndex(path, name)
+func (d *dumper) index(ctx context.Context) {
+	x := d.openIndex()
 	if x == nil {
 		return
 	}
 	defer x.close()
 	if x.size < segment.IndexEntrySize {
-		d.out.Line(path, " is empty.")
+		d.out.Line(d.path, " is empty.")
 		return
 	}
 	if d.k.SanityOnly {
@@ -88,7 +92,7 @@ func (d *dumper) index(ctx context.Context, path, name string) {
 	before := segment.OffsetEntry{Offset: math.MinInt64, Position: math.MinInt64}
 	for e, err := range offsetEntries(x.f, x.size, x.base) {
 		if err != nil {
-			d.reportUnread(path, err)
+			d.reportUnread(err)
 			break
 		}
 		if e.Number&1023 == 0 && d.stopped(ctx) || e.Relative == 0 && e.Number > 0 {
@@ -101,7 +105,7 @@ func (d *dumper) index(ctx context.Context, path, name string) {
 			d.out.Line("offset: ", number(e.Offset), " position: ", number(e.Position))
 		}
 	}
-	d.mismatches.add(absolute(path), &x.pairs, falseAlarmReason)
+	d.mismatches.add(absolute(d.path), &x.pairs, falseAlarmReason)
 }
 
 // sanityCheck runs the check that a broker makes on startup (OffsetIndex.sanityCheck).
@@ -109,16 +113,16 @@ func (x *indexDump) sanityCheck() {
 	var last segment.OffsetEntry
 	for e, err := range offsetEntries(tail(x.f, x.size, segment.IndexEntrySize), segment.IndexEntrySize, x.base) {
 		if err != nil {
-			x.d.reportUnread(x.path, err)
+			x.reportUnread(err)
 			return
 		}
 		last = e
 	}
 	if last.Offset < x.base {
-		x.d.reportException(x.path, "the last offset %d is below the base offset %d", last.Offset, x.base)
+		x.reportException("the last offset %d is below the base offset %d", last.Offset, x.base)
 		return
 	}
-	x.d.out.Line(x.path, " passed sanity check.")
+	x.out.Line(x.path, " passed sanity check.")
 }
 
 // These are the reasons why kafka-dump-log reports an index entry. All but entryReal are false
@@ -156,7 +160,7 @@ func falseAlarmReason(why byte) string {
 func (x *indexDump) check(e, before *segment.OffsetEntry) {
 	last, err := x.lastOffsetAt(e.Position)
 	if err != nil {
-		x.d.reportEntryError(x.path, "entry with offset "+number(e.Offset), err)
+		x.reportEntryError("entry with offset "+number(e.Offset), err)
 		return
 	}
 	if last == e.Offset {
@@ -180,7 +184,7 @@ func (x *indexDump) lastOffsetAt(position int64) (int64, error) {
 	if position < 0 || position > x.logSize {
 		return 0, &exception{position, "the log has " + number(x.logSize) + " bytes"}
 	}
-	x.chain.pos, x.chain.end = position, min(position+int64(x.d.k.MaxMessageSize), x.logSize)
+	x.chain.pos, x.chain.end = position, min(position+int64(x.k.MaxMessageSize), x.logSize)
 	var b rawBatch
 	if err := x.chain.next(&b, false); err == framing.ErrEnd {
 		return 0, &exception{position, "there is no batch of the log, or it is larger than --max-message-size"}
@@ -190,12 +194,12 @@ func (x *indexDump) lastOffsetAt(position int64) (int64, error) {
 	return b.lastOffset()
 }
 
-func (d *dumper) reportEntryError(path, what string, err error) {
+func (d *dumper) reportEntryError(what string, err error) {
 	if t, ok := errors.AsType[*exception](err); ok {
-		d.reportException(path, "%s: %s", what, t)
+		d.reportException("%s: %s", what, t)
 		return
 	}
-	d.reportUnread(path, err)
+	d.reportUnread(err)
 }
 
 // logWalk reads the batch headers of a log once, from start to end. Callers must ask for positions

@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"kafsck/batch"
-	"kafsck/internal/base/exit"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/files/rofs"
 	"kafsck/internal/logs/framing"
@@ -17,8 +16,7 @@ import (
 
 // logDump is the state of one .log or .checkpoint.
 type logDump struct {
-	d            *dumper
-	path         string
+	*dumper
 	chain        *batchReader
 	decompressor *batch.Decompressor
 	gaps         *gapFinder
@@ -26,35 +24,35 @@ type logDump struct {
 }
 
 // log prints a .log or .checkpoint.
-func (d *dumper) log(ctx context.Context, path, name string) {
-	if strings.HasSuffix(name, ".log") {
-		if base, err := baseOffset(name); err == nil {
+func (d *dumper) log(ctx context.Context) {
+	if strings.HasSuffix(d.name, ".log") {
+		if base, err := baseOffset(d.name); err == nil {
 			d.out.Line("Log starting offset: ", number(base))
 		} else {
-			d.reportException(path, "%s", err)
+			d.reportException("%s", err)
 		}
-	} else if name == "bootstrap.checkpoint" {
+	} else if d.name == "bootstrap.checkpoint" {
 		d.out.Line("KRaft bootstrap snapshot")
-	} else if end, epoch, ok := snapshotName(name); ok {
+	} else if end, epoch, ok := snapshotName(d.name); ok {
 		d.out.Line("Snapshot end offset: ", end, ", epoch: ", epoch)
 	} else {
-		d.reportException(path, "the name is not that of a snapshot")
+		d.reportException("the name is not that of a snapshot")
 	}
-	f, size, err := d.open(path)
+	f, size, err := d.open(d.path)
 	if err != nil {
-		d.reportUnread(path, err)
+		d.reportUnread(err)
 		return
 	}
 	defer f.Close()
 	if size > math.MaxInt32 {
-		d.reportException(path, "the file has %d bytes, more than the %d of the largest segment", size, math.MaxInt32)
+		d.reportException("the file has %d bytes, more than the %d of the largest segment", size, math.MaxInt32)
 	}
-	l := &logDump{d: d, path: path, chain: newBatchReader(f, size), decompressor: batch.NewDecompressor(batch.DefaultLimit), gaps: newGapFinder(path)}
+	l := &logDump{dumper: d, chain: newBatchReader(f, size), decompressor: batch.NewDecompressor(batch.DefaultLimit), gaps: newGapFinder(d.path)}
 	if l.chain.end > int64(d.k.MaxBytes) && d.k.MaxBytes != math.MaxInt32 {
 		l.chain.end = int64(d.k.MaxBytes)
 	}
 	l.pipeline = newPipeline(l)
-	l.print(ctx, f, name)
+	l.print(ctx, f)
 	if d.deep {
 		l.gaps.report(&d.nonConsecutive)
 	}
@@ -72,11 +70,11 @@ func snapshotName(name string) (end, epoch string, ok bool) {
 }
 
 // print prints the batches that Kafka finds, and those after the point where it throws.
-func (l *logDump) print(ctx context.Context, f rofs.File, name string) {
-	d, c := l.d, l.chain
+func (l *logDump) print(ctx context.Context, f rofs.File) {
+	c := l.chain
 	var b rawBatch
 	for reads := 1; ; reads++ {
-		if reads&63 == 0 && d.stopped(ctx) {
+		if reads&63 == 0 && l.stopped(ctx) {
 			l.pipeline.drain(ctx)
 			return
 		}
@@ -92,14 +90,14 @@ func (l *logDump) print(ctx context.Context, f rofs.File, name string) {
 			l.batch(&b)
 			continue
 		case err == framing.ErrEnd:
-			if rest := c.size - c.pos; rest > 0 && d.k.MaxBytes == math.MaxInt32 {
-				d.out.Line("Found ", number(rest), " invalid bytes at the end of ", name)
+			if rest := c.size - c.pos; rest > 0 && l.k.MaxBytes == math.MaxInt32 {
+				l.out.Line("Found ", number(rest), " invalid bytes at the end of ", l.name)
 				l.warnOfHiddenBatches(ctx, f)
 			}
 		case isException:
 			l.printAfterException(ctx, f, threw)
 		default:
-			d.reportUnread(l.path, err)
+			l.reportUnread(err)
 		}
 		return
 	}
@@ -109,7 +107,7 @@ func (l *logDump) print(ctx context.Context, f rofs.File, name string) {
 func (l *logDump) batch(b *rawBatch) {
 	valid, err := l.chain.valid(b)
 	if err != nil {
-		l.d.reportUnread(l.path, err)
+		l.reportUnread(err)
 		return
 	}
 	if b.Legacy() {
@@ -117,15 +115,15 @@ func (l *logDump) batch(b *rawBatch) {
 		return
 	}
 	if len(b.head) < batch.HeaderSize {
-		l.d.reportException(l.path, "%s", b.short())
+		l.reportException("%s", b.short())
 		return
 	}
 	h, _ := batch.ParseHeader(b.head) // the fields are filled in even if the header is invalid
-	if err := l.d.out.Batch(&h, b.Pos, valid); err != nil {
-		l.d.reportException(l.path, "batch at position %d: %s", b.Pos, err)
+	if err := l.out.Batch(&h, b.Pos, valid); err != nil {
+		l.reportException("batch at position %d: %s", b.Pos, err)
 		return
 	}
-	if l.d.deep {
+	if l.deep {
 		l.records(b.Pos, b.Size, &batch.View{Header: h, Raw: b.raw})
 	}
 }
@@ -134,7 +132,7 @@ func (l *logDump) batch(b *rawBatch) {
 func (l *logDump) records(pos, total int64, v *batch.View) {
 	switch {
 	case total < batch.HeaderSize:
-		l.d.reportException(l.path, "batch at position %d: it is shorter than its header", pos)
+		l.reportException("batch at position %d: it is shorter than its header", pos)
 		return
 	case v.RecordCount == 0:
 		l.gaps.emptied(&v.Header)
@@ -150,15 +148,14 @@ func (l *logDump) records(pos, total int64, v *batch.View) {
 			return
 		}
 		l.gaps.record(r.Offset)
-		if err := l.d.out.Record(&v.Header, &r); err != nil {
-			l.d.reportException(l.path, "record with offset %d: %s", r.Offset, err)
+		if err := l.out.Record(&v.Header, &r); err != nil {
+			l.reportException("record with offset %d: %s", r.Offset, err)
 		}
 	}
 }
 
 func (l *logDump) tooLarge(pos, total int64) {
-	l.d.warn("%s: the batch at position %d has %d bytes, kafsck holds at most %d in memory: its records are not shown", l.path, pos, total, segment.MaxRaw)
-	l.d.a.Fail(exit.Incomplete)
+	l.reportIncomplete("the batch at position %d has %d bytes, kafsck holds at most %d in memory: its records are not shown", pos, total, segment.MaxRaw)
 }
 
 // recordsEnd reports why the remaining records of a batch are missing.
@@ -166,31 +163,29 @@ func (l *logDump) recordsEnd(pos int64, codec batch.Codec, err error) {
 	switch {
 	case errors.Is(err, batch.ErrTorn): // Kafka treats this as the end of the records
 	case errors.Is(err, batch.ErrTooLarge):
-		l.d.out.CutLine()
-		l.d.warn("%s: batch at position %d: %s; a limit of kafsck, the rest of its records is not shown", l.path, pos, err)
-		l.d.a.Fail(exit.Incomplete)
+		l.out.CutLine()
+		l.reportIncomplete("batch at position %d: %s; a limit of kafsck, the rest of its records is not shown", pos, err)
 	case errors.Is(err, batch.ErrCodec) && (codec == batch.Zstd || codec == batch.LZ4):
-		l.d.out.CutLine()
-		l.d.warn("%s: batch at position %d: %s; kafka-dump-log ends here with an exception, or prints what its library makes of the bytes", l.path, pos, err)
-		l.d.a.Fail(exit.Incomplete)
+		l.out.CutLine()
+		l.reportIncomplete("batch at position %d: %s; kafka-dump-log ends here with an exception, or prints what its library makes of the bytes", pos, err)
 	default:
-		l.d.reportException(l.path, "batch at position %d: %s", pos, err)
+		l.reportException("batch at position %d: %s", pos, err)
 	}
 }
 
 // legacy prints a message of magic 0 or 1 and what is in it.
 func (l *logDump) legacy(b *rawBatch, valid bool) {
 	if b.Magic < 0 {
-		l.d.out.LegacyCut(b.Offset)
-		l.d.reportException(l.path, "message at position %d: magic %d", b.Pos, b.Magic)
+		l.out.LegacyCut(b.Offset)
+		l.reportException("message at position %d: magic %d", b.Pos, b.Magic)
 		return
 	}
 	h, _ := batch.ParseLegacyHeader(b.head) // the fields are filled in even if the header is invalid
-	if err := l.d.out.Legacy(&h, b.Pos, valid); err != nil {
-		l.d.reportException(l.path, "message at position %d: %s", b.Pos, err)
+	if err := l.out.Legacy(&h, b.Pos, valid); err != nil {
+		l.reportException("message at position %d: %s", b.Pos, err)
 		return
 	}
-	if !l.d.deep {
+	if !l.deep {
 		return
 	}
 	if b.raw == nil {
@@ -204,8 +199,8 @@ func (l *logDump) legacy(b *rawBatch, valid bool) {
 			return
 		}
 		l.gaps.record(r.Offset)
-		if err := l.d.out.LegacyRecord(h.TimestampType(), &r); err != nil {
-			l.d.reportException(l.path, "record with offset %d: %s", r.Offset, err)
+		if err := l.out.LegacyRecord(h.TimestampType(), &r); err != nil {
+			l.reportException("record with offset %d: %s", r.Offset, err)
 		}
 	}
 }
@@ -213,20 +208,19 @@ func (l *logDump) legacy(b *rawBatch, valid bool) {
 // printAfterException prints any batches after the point where Kafka throws. The zeros at the end of a
 // preallocated log do not make the dump incomplete.
 func (l *logDump) printAfterException(ctx context.Context, f rofs.File, threw *exception) {
-	d := l.d
 	zeros, found := true, 0
-	bits := d.a.Bits
-	d.reportException(l.path, "%s", threw)
+	bits := l.a.Bits
+	l.reportException("%s", threw)
 	next := int64(-1)
 	if l.gaps.any {
 		next = l.gaps.last + 1
 	}
 	for frame, err := range segment.Scan(f, l.chain.size, segment.ScanOptions{From: threw.pos, NextOffset: next}) {
 		if err != nil {
-			d.reportUnread(l.path, err)
+			l.reportUnread(err)
 			return
 		}
-		if d.stopped(ctx) {
+		if l.stopped(ctx) {
 			return
 		}
 		zeros = zeros && frame.Kind == segment.Zeros
@@ -237,12 +231,12 @@ func (l *logDump) printAfterException(ctx context.Context, f rofs.File, threw *e
 	}
 	switch {
 	case zeros:
-		d.a.Bits = bits
-		d.warn("%s: zeros from position %d to the end: a preallocated log that was not closed; no batch is left out", l.path, threw.pos)
+		l.a.Bits = bits
+		l.warnOfFile("zeros from position %d to the end: a preallocated log that was not closed; no batch is left out", threw.pos)
 	case found == 0:
-		d.warn("%s: no batch after position %d", l.path, threw.pos)
+		l.warnOfFile("no batch after position %d", threw.pos)
 	default:
-		d.warn("%s: %d batches and messages after position %d are printed, too", l.path, found, threw.pos)
+		l.warnOfFile("%d batches and messages after position %d are printed, too", found, threw.pos)
 	}
 }
 
@@ -259,11 +253,11 @@ func (l *logDump) frame(f *segment.Frame) {
 	}
 	valid := !errors.Is(f.Damage, batch.ErrCRC)
 	if f.Kind == segment.Batch {
-		l.d.out.Batch(&f.Batch.Header, f.Pos, valid)
+		l.out.Batch(&f.Batch.Header, f.Pos, valid)
 	} else {
-		l.d.out.Legacy(&f.Legacy, f.Pos, valid)
+		l.out.Legacy(&f.Legacy, f.Pos, valid)
 	}
-	if l.d.deep {
+	if l.deep {
 		l.tooLarge(f.Pos, f.Len)
 	}
 }
@@ -276,10 +270,10 @@ func (l *logDump) warnOfHiddenBatches(ctx context.Context, f rofs.File) {
 	first := int64(0)
 	for frame, err := range segment.Scan(f, l.chain.size, segment.ScanOptions{From: l.chain.pos, NextOffset: -1}) {
 		if err != nil {
-			l.d.reportUnread(l.path, err)
+			l.reportUnread(err)
 			return
 		}
-		if l.d.stopped(ctx) {
+		if l.stopped(ctx) {
 			return
 		}
 		if frame.Kind == segment.Batch || frame.Kind == segment.Legacy {
@@ -289,6 +283,6 @@ func (l *logDump) warnOfHiddenBatches(ctx context.Context, f rofs.File) {
 		}
 	}
 	if n > 0 {
-		l.d.warn("%s: among these bytes are %d batches that kafka-dump-log does not find, the first at position %d: kafsck dump %s", l.path, n, first, visible.Word(l.path))
+		l.warnOfFile("among these bytes are %d batches that kafka-dump-log does not find, the first at position %d: kafsck dump %s", n, first, visible.Word(l.path))
 	}
 }

@@ -56,7 +56,7 @@ type offsetRun struct{ first, last int64 }
 
 // newPipeline returns nil if there is only one core, or no records to format.
 func newPipeline(l *logDump) *pipeline {
-	if cores := runtime.GOMAXPROCS(0); cores > 1 && l.d.deep {
+	if cores := runtime.GOMAXPROCS(0); cores > 1 && l.deep {
 		return &pipeline{l: l, maxPending: min(cores, 8)}
 	}
 	return nil
@@ -89,7 +89,7 @@ func (x *pipeline) fresh() *chunk {
 		return part
 	}
 	part := &chunk{raw: make([]byte, 0, chunkBytes), decompressor: batch.NewDecompressor(chunkDecompressLimit), done: make(chan struct{}, 1)}
-	part.out = report.NewKafka(&part.text, x.l.d.out.Options())
+	part.out = report.NewKafka(&part.text, x.l.out.Options())
 	return part
 }
 
@@ -113,7 +113,7 @@ func (x *pipeline) receive(ctx context.Context) {
 	<-part.done
 	x.free = append(x.free, part)
 	switch {
-	case x.l.d.stopped(ctx):
+	case x.l.stopped(ctx):
 		return
 	case part.failed:
 		for i := range part.batches {
@@ -123,7 +123,7 @@ func (x *pipeline) receive(ctx context.Context) {
 		}
 		return
 	}
-	x.l.d.out.Text(part.text.Bytes())
+	x.l.out.Text(part.text.Bytes())
 	runs := part.runs
 	for i := range part.batches {
 		b := &part.batches[i]

@@ -4,21 +4,20 @@ import (
 	"fmt"
 
 	"kafsck/batch"
-	"kafsck/internal/base/exit"
 	"kafsck/segment"
 )
 
 // snapshot prints the producers of a .snapshot. For an invalid one Kafka prints only the reason.
-func (d *dumper) snapshot(path string) {
-	f, size, err := d.open(path)
+func (d *dumper) snapshot() {
+	f, size, err := d.open(d.path)
 	if err != nil {
-		d.reportUnread(path, err)
+		d.reportUnread(err)
 		return
 	}
 	defer f.Close()
 	s, err := segment.ReadSnapshot(f, size)
 	if err != nil {
-		d.reportUnread(path, err)
+		d.reportUnread(err)
 		return
 	}
 	if p := s.Problem; p != nil {
@@ -31,8 +30,7 @@ func (d *dumper) snapshot(path string) {
 		case p.Kind == "crc":
 			d.stderr(fmt.Sprintf("Snapshot is corrupt (CRC is no longer valid). Stored crc: %d. Computed crc: %d", s.StoredCRC, s.ComputedCRC))
 		default:
-			d.warn("%s: %s", path, p)
-			d.a.Fail(exit.Incomplete)
+			d.reportIncomplete("%s", p)
 		}
 		return
 	}
@@ -54,17 +52,17 @@ func (d *dumper) snapshot(path string) {
 
 // txnIndex prints the aborted transactions of a .txnindex. Kafka reads them all before it prints
 // the first, and throws for one whose version it does not know.
-func (d *dumper) txnIndex(path string) {
-	f, size, err := d.open(path)
+func (d *dumper) txnIndex() {
+	f, size, err := d.open(d.path)
 	if err != nil {
-		d.reportUnread(path, err)
+		d.reportUnread(err)
 		return
 	}
 	defer f.Close()
 	print := func(yield func(*segment.AbortedTxn)) {
 		for e, err := range segment.ScanTxnIndex(f, size) {
 			if err != nil {
-				d.reportUnread(path, err)
+				d.reportUnread(err)
 				return
 			}
 			yield(&e)
@@ -72,7 +70,7 @@ func (d *dumper) txnIndex(path string) {
 	}
 	print(func(e *segment.AbortedTxn) {
 		if d.k.Release.RefusesTxnEntry(e) {
-			d.reportException(path, "entry %d has version %d", e.Number, e.Version)
+			d.reportException("entry %d has version %d", e.Number, e.Version)
 		}
 	})
 	print(func(e *segment.AbortedTxn) {

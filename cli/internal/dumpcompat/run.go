@@ -83,6 +83,8 @@ type dumper struct {
 	k    *Options
 	out  *report.Kafka
 	deep bool
+	path string // the file that is being printed, as the user named it
+	name string // the last element of path
 
 	mismatches, nonConsecutive reportSet
 	timeMismatches, timeOrder  reportSet
@@ -180,18 +182,19 @@ func absolute(p string) string {
 // file prints one file. Its extension decides how it is read.
 func (d *dumper) file(ctx context.Context, path string) {
 	d.out.Line("Dumping ", path)
-	name := path[strings.LastIndexByte(path, '/')+1:]
-	switch filepath.Ext(name) {
+	d.path = path
+	d.name = path[strings.LastIndexByte(path, '/')+1:]
+	switch filepath.Ext(d.name) {
 	case ".log", ".checkpoint":
-		d.log(ctx, path, name)
+		d.log(ctx)
 	case ".index":
-		d.index(ctx, path, name)
+		d.index(ctx)
 	case ".timeindex":
-		d.timeIndex(ctx, path, name)
+		d.timeIndex(ctx)
 	case ".snapshot":
-		d.snapshot(path)
+		d.snapshot()
 	case ".txnindex":
-		d.txnIndex(path)
+		d.txnIndex()
 	default:
 		d.stderr("Ignoring unknown file " + path)
 	}
@@ -216,17 +219,26 @@ func (d *dumper) flush() {
 }
 
 // reportException notes where kafka-dump-log would have stopped with an exception.
-func (d *dumper) reportException(path, format string, args ...any) {
+func (d *dumper) reportException(format string, args ...any) {
 	d.out.CutLine()
-	d.warn("%s: kafka-dump-log ends here with an exception, kafsck goes on: %s", path, fmt.Sprintf(format, args...))
-	d.a.Fail(exit.Incomplete)
+	d.reportIncomplete("kafka-dump-log ends here with an exception, kafsck goes on: "+format, args...)
 }
 
 // reportUnread reports a file that could not be read.
-func (d *dumper) reportUnread(path string, err error) {
+func (d *dumper) reportUnread(err error) {
 	d.out.CutLine()
-	d.warn("%s: %s", path, segment.PlainCause(err))
+	d.reportIncomplete("%s", segment.PlainCause(err))
+}
+
+// reportIncomplete says why a part of the current file is not printed.
+func (d *dumper) reportIncomplete(format string, args ...any) {
+	d.warnOfFile(format, args...)
 	d.a.Fail(exit.Incomplete)
+}
+
+// warnOfFile is warn for a message about the current file.
+func (d *dumper) warnOfFile(format string, args ...any) {
+	d.warn("%s: %s", d.path, fmt.Sprintf(format, args...))
 }
 
 // open opens a file that the user named and returns its current size.

@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"io"
-	"path/filepath"
-	"strings"
 
 	"kafsck/batch"
 	"kafsck/internal/logs/framing"
@@ -26,19 +24,18 @@ type timeIndexDump struct {
 }
 
 // timeIndex prints a .timeindex.
-func (d *dumper) timeIndex(ctx context.Context, path, name string) {
-	x := d.openIndex(path, name)
+func (d *dumper) timeIndex(ctx context.Context) {
+	x := d.openIndex()
 	if x == nil {
 		return
 	}
 	defer x.close()
 	t := &timeIndexDump{indexDump: x, previous: -1, decompressor: batch.NewDecompressor(batch.DefaultLimit)}
 	if x.log != nil {
-		first, _, _ := strings.Cut(name, ".")
-		beside := filepath.Join(filepath.Dir(path), first+".index")
+		beside := d.beside(".index")
 		f, size, err := d.open(beside)
 		if err != nil {
-			d.reportException(path, "the offset index beside it is needed: %s: %s", beside, segment.PlainCause(err))
+			d.reportException("the offset index beside it is needed: %s: %s", beside, segment.PlainCause(err))
 			x.log.Close()
 			x.log = nil
 		} else {
@@ -51,9 +48,9 @@ func (d *dumper) timeIndex(ctx context.Context, path, name string) {
 		return
 	}
 	t.entries(ctx)
-	d.timeMismatches.add(absolute(path), &t.pairs, falseAlarmReason)
-	d.timeOrder.add(absolute(path), &t.order, falseAlarmReason)
-	d.notFound.add(absolute(path), &t.missing, falseAlarmReason)
+	d.timeMismatches.add(absolute(d.path), &t.pairs, falseAlarmReason)
+	d.timeOrder.add(absolute(d.path), &t.order, falseAlarmReason)
+	d.notFound.add(absolute(d.path), &t.missing, falseAlarmReason)
 }
 
 // sanityCheck runs the check that a broker makes on startup (TimeIndex.sanityCheck).
@@ -66,25 +63,25 @@ func (t *timeIndexDump) sanityCheck() {
 		}{{t.f, &first}, {tail(t.f, t.size, segment.TimeEntrySize), &last}} {
 			for e, err := range timeEntries(at.r, segment.TimeEntrySize, t.base) {
 				if err != nil {
-					t.d.reportUnread(t.path, err)
+					t.reportUnread(err)
 					return
 				}
 				*at.to = e
 			}
 		}
 		if last.Timestamp < first.Timestamp {
-			t.d.reportException(t.path, "the last timestamp %d is below the first %d", last.Timestamp, first.Timestamp)
+			t.reportException("the last timestamp %d is below the first %d", last.Timestamp, first.Timestamp)
 			if last.Timestamp == 0 && last.Relative == 0 {
-				t.d.warn("%s: a false report: the file was preallocated, its unused rest is zeros", t.path)
+				t.warnOfFile("a false report: the file was preallocated, its unused rest is zeros")
 			}
 			return
 		}
 		if last.Offset < t.base {
-			t.d.reportException(t.path, "the last offset %d is below the base offset %d", last.Offset, t.base)
+			t.reportException("the last offset %d is below the base offset %d", last.Offset, t.base)
 			return
 		}
 	}
-	t.d.out.Line(t.path, " passed sanity check.")
+	t.out.Line(t.path, " passed sanity check.")
 }
 
 // tail returns a reader for the last entry of an index whose entries are width bytes long.
@@ -95,10 +92,10 @@ func tail(r io.ReaderAt, size, width int64) io.ReaderAt {
 func (t *timeIndexDump) entries(ctx context.Context) {
 	for e, err := range timeEntries(t.f, t.size, t.base) {
 		if err != nil {
-			t.d.reportUnread(t.path, err)
+			t.reportUnread(err)
 			return
 		}
-		if e.Number&255 == 0 && t.d.stopped(ctx) || e.Relative == 0 && e.Number > 0 {
+		if e.Number&255 == 0 && t.stopped(ctx) || e.Relative == 0 && e.Number > 0 {
 			return
 		}
 		if t.log != nil {
@@ -106,11 +103,11 @@ func (t *timeIndexDump) entries(ctx context.Context) {
 				t.findException()
 			}
 			if err := t.checkTime(&e); err != nil {
-				t.d.reportEntryError(t.path, "entry with offset "+number(e.Offset), err)
+				t.reportEntryError("entry with offset "+number(e.Offset), err)
 			}
 		}
-		if !t.d.k.VerifyOnly {
-			t.d.out.Line("timestamp: ", number(e.Timestamp), " offset: ", number(e.Offset))
+		if !t.k.VerifyOnly {
+			t.out.Line("timestamp: ", number(e.Timestamp), " offset: ", number(e.Offset))
 		}
 		t.previous = e.Timestamp
 	}
@@ -147,7 +144,7 @@ func (t *timeIndexDump) checkTime(e *segment.TimeEntry) error {
 	}
 	if t.broken != nil && position <= t.broken.pos && !t.reported {
 		t.reported = true
-		t.d.reportException(t.path, "log: %s", t.broken)
+		t.reportException("log: %s", t.broken)
 	}
 	found, last, err := t.find(position, e.Offset)
 	switch {
