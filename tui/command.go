@@ -15,7 +15,7 @@ import (
 // globalCommands returns the commands that work on every screen.
 func (a *app) globalCommands() []ui.Command {
 	simple := func(name, help string, do func()) ui.Command {
-		return ui.Command{Name: name, Help: help, Run: func(string, ui.Control) (ui.Task, error) { do(); return nil, nil }}
+		return ui.Command{Name: name, Help: help, Run: func(string, ui.Control) error { do(); return nil }}
 	}
 	list := []ui.Command{
 		simple("quit", "quit the browser", a.quit),
@@ -24,13 +24,13 @@ func (a *app) globalCommands() []ui.Command {
 		simple("forward", "next screen", func() { a.move(1) }),
 		{Name: "theme", Args: "dark|light|plain", Help: "colours for a dark or a light background, or none",
 			Complete: oneOf("dark", "light", "plain"),
-			Run: func(arg string, _ ui.Control) (ui.Task, error) {
+			Run: func(arg string, _ ui.Control) error {
 				st, ok := ui.ThemeNamed(arg)
 				if !ok {
-					return nil, fmt.Errorf("expected dark, light or plain")
+					return fmt.Errorf("expected dark, light or plain")
 				}
 				a.styles = st
-				return nil, nil
+				return nil
 			}},
 	}
 	list = append(list, a.releaseCommand())
@@ -42,12 +42,12 @@ func (a *app) globalCommands() []ui.Command {
 	list = append(list, a.recordCommands()...)
 	for _, d := range namedScreens {
 		complete := func(arg string) []string { return a.completeArgument(d, arg) }
-		list = append(list, ui.Command{Name: string(d.name), Args: d.args, Help: d.help, Complete: complete, Secondary: d.name == state.ToGroups, Run: func(arg string, _ ui.Control) (ui.Task, error) {
+		list = append(list, ui.Command{Name: string(d.name), Args: d.args, Help: d.help, Complete: complete, Secondary: d.name == state.ToGroups, Run: func(arg string, _ ui.Control) error {
 			s, err := a.openNamed(d, arg)
 			if err == nil {
 				a.Push(s)
 			}
-			return nil, err
+			return err
 		}})
 	}
 	return list
@@ -121,24 +121,19 @@ func (a *app) runCommand(text string) error {
 	if i < 0 {
 		return fmt.Errorf("there is no command %s here; :help lists them", name)
 	}
-	w, err := list[i].Run(strings.TrimSpace(arg), e)
-	if err != nil {
-		return err
-	}
-	a.launch(e, w)
-	return nil
+	return list[i].Run(strings.TrimSpace(arg), e)
 }
 
 // releaseCommand implements ":kafka 3.9", which makes the screens redo their predictions for that release.
 func (a *app) releaseCommand() ui.Command {
 	return ui.Command{Name: "kafka", Args: "RELEASE", Help: "predict starts and leaders for this release; no argument resets it",
 		Complete: oneOf("4.4", "4.3", "4.2", "4.1", "4.0", "3.9", "3.6", "3.3", "3.0", "2.8", "2.4", "2.0", "1.1", "1.0", "0.11", "0.10", "0.9", "0.8"),
-		Run: func(arg string, _ ui.Control) (ui.Task, error) {
+		Run: func(arg string, _ ui.Control) error {
 			v := a.opt.Kafka
 			if arg != "" {
 				var err error
 				if v, err = broker.ParseVersion(arg); err != nil {
-					return nil, err
+					return err
 				}
 			}
 			a.session.Kafka = v
@@ -154,6 +149,6 @@ func (a *app) releaseCommand() ui.Command {
 					e.reload()
 				}
 			}
-			return nil, nil
+			return nil
 		}}
 }

@@ -92,14 +92,9 @@ func (a *app) key(m tea.KeyMsg) {
 // clearFilter removes the filter and reports whether there was one.
 func (a *app) clearFilter(e *entry) bool {
 	f, ok := e.screen.(ui.Filterable)
-	if !ok || f.Filter() == "" {
+	if !ok || f.Filter() == "" || f.SetFilter("", e) != nil {
 		return false
 	}
-	w, err := f.SetFilter("", e)
-	if err != nil {
-		return false
-	}
-	a.launch(e, w)
 	a.notify(narrate.LevelOK, "filter cleared")
 	return true
 }
@@ -139,33 +134,26 @@ func (a *app) edit(key string, runes []rune) {
 }
 
 func (a *app) applyFilter(l *line, text string) {
-	w, err := l.at.screen.(ui.Filterable).SetFilter(text, l.at)
-	if err != nil {
+	if err := l.at.screen.(ui.Filterable).SetFilter(text, l.at); err != nil {
 		l.problem = err.Error()
-		return
 	}
-	a.launch(l.at, w)
 }
 
 // enter submits a line.
 func (a *app) enter(l *line) {
+	a.line = nil
+	var err error
 	switch l.kind {
-	case lineFilter:
-		a.line = nil
 	case lineCommand:
 		if text := strings.TrimSpace(l.value()); text != "" {
 			a.history = append(a.history, text)
 		}
-		a.line = nil
-		if err := a.runCommand(l.value()); err != nil {
-			l.problem = err.Error()
-			a.line = l // stays open for correction
-		}
+		err = a.runCommand(l.value())
 	case lineAsk:
-		a.line = nil
-		if err := l.question.Answer(l.value()); err != nil {
-			l.problem = err.Error()
-			a.line = l // stays open for correction
-		}
+		err = l.question.Answer(l.value())
+	}
+	if err != nil {
+		l.problem = err.Error()
+		a.line = l // stays open for correction
 	}
 }

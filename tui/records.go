@@ -54,22 +54,22 @@ func (a *app) askKey(e *entry) {
 // recordCommands search and save records.
 func (a *app) recordCommands() []ui.Command {
 	search := func(name, args, help string, parse func(string) (recordlist.Query, error)) ui.Command {
-		return ui.Command{Name: name, Args: args, Help: help, Secondary: true, Run: func(arg string, _ ui.Control) (ui.Task, error) { return nil, a.search(arg, parse) }}
+		return ui.Command{Name: name, Args: args, Help: help, Secondary: true, Run: func(arg string, _ ui.Control) error { return a.search(arg, parse) }}
 	}
 	return []ui.Command{
 		search("key", "KEY", "the records with a key, in this partition or topic", recordlist.KeyQuery),
 		search("search", "TEXT", "the records with a text in their key or value", recordlist.TextQuery),
 		search("where", "CONDITION", "the records that match a condition, as in dump --where", recordlist.WhereQuery),
-		{Name: "export", Args: "[FILE]", Help: "save the records in view, or else the lost records", Secondary: true, Run: func(name string, _ ui.Control) (ui.Task, error) {
+		{Name: "export", Args: "[FILE]", Help: "save the records in view, or else the lost records", Secondary: true, Run: func(name string, _ ui.Control) error {
 			offer, err := a.saveOffer()
 			switch {
 			case err != nil:
-				return nil, err
+				return err
 			case name == "":
 				a.askFileName(offer)
-				return nil, nil
+				return nil
 			}
-			return nil, a.saveRecords(offer, name)
+			return a.saveRecords(offer, name)
 		}},
 	}
 }

@@ -128,15 +128,15 @@ func (a *app) topicCommand() ui.Command {
 			found := withPrefix(names(), arg)
 			return found[:min(len(found), maxCompletions)]
 		},
-		Run: func(name string, _ ui.Control) (ui.Task, error) {
+		Run: func(name string, _ ui.Control) error {
 			switch {
 			case a.session.Source == nil:
-				return nil, state.ErrNotOpen
+				return state.ErrNotOpen
 			case name != "" && !slices.Contains(names(), name):
-				return nil, fmt.Errorf("there is no topic %s", name)
+				return fmt.Errorf("there is no topic %s", name)
 			}
 			a.Push(overview.NewPartitions(a.session, state.Scope{Topic: name, Partition: -1}))
-			return nil, nil
+			return nil
 		}}
 }
 

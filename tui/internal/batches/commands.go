@@ -12,9 +12,13 @@ import (
 )
 
 // LogCommands are the commands that go to a place in a log.
-func LogCommands(l *Log, goTo func(*Log, logseek.Target, ui.Control) ui.Task) []ui.Command {
-	to := func(kind logseek.Kind) func(int64, ui.Control) (ui.Task, error) {
-		return func(n int64, ctl ui.Control) (ui.Task, error) { return goTo(l, kind.At(n), ctl), nil }
+func LogCommands(l *Log, task func(*Log, logseek.Target, ui.Control) ui.Task) []ui.Command {
+	goTo := func(t logseek.Target, ctl ui.Control) error {
+		ctl.Run(task(l, t, ctl))
+		return nil
+	}
+	to := func(kind logseek.Kind) func(int64, ui.Control) error {
+		return func(n int64, ctl ui.Control) error { return goTo(kind.At(n), ctl) }
 	}
 	var lineage epoch.Lineage // known only if the copy was analysed
 	if l.copy != nil && l.copy.Err == nil {
@@ -28,14 +32,14 @@ func LogCommands(l *Log, goTo func(*Log, logseek.Target, ui.Control) ui.Task) []
 		}
 		return list
 	}
-	toEpoch := ui.NumberCommand("epoch", "EPOCH", "go to the first batch of a leader epoch", func(n int64, ctl ui.Control) (ui.Task, error) {
+	toEpoch := ui.NumberCommand("epoch", "EPOCH", "go to the first batch of a leader epoch", func(n int64, ctl ui.Control) error {
 		if lineage == nil {
-			return goTo(l, logseek.Epoch.At(n), ctl), nil
+			return goTo(logseek.Epoch.At(n), ctl)
 		}
 		if i := slices.IndexFunc(lineage, func(r epoch.Range) bool { return int64(r.Epoch) == n }); i >= 0 {
-			return goTo(l, logseek.Offset.At(lineage[i].From), ctl), nil
+			return goTo(logseek.Offset.At(lineage[i].From), ctl)
 		}
-		return nil, fmt.Errorf("no batch has leader epoch %d; the epochs are %s", n, strings.Join(epochs(""), ", "))
+		return fmt.Errorf("no batch has leader epoch %d; the epochs are %s", n, strings.Join(epochs(""), ", "))
 	})
 	toEpoch.Complete = epochs
 	return []ui.Command{
@@ -43,12 +47,12 @@ func LogCommands(l *Log, goTo func(*Log, logseek.Target, ui.Control) ui.Task) []
 		ui.NumberCommand("position", "BYTE", "go to a position in this segment", to(logseek.Position)),
 		toEpoch,
 		{Name: "time", Args: "TIME", Help: "go to a time (RFC 3339, or ms since 1970)",
-			Run: func(arg string, ctl ui.Control) (ui.Task, error) {
+			Run: func(arg string, ctl ui.Control) error {
 				t, err := parse.Time(arg)
 				if err != nil {
-					return nil, err
+					return err
 				}
-				return goTo(l, logseek.Time.At(t.First), ctl), nil
+				return goTo(logseek.Time.At(t.First), ctl)
 			}},
 	}
 }

@@ -244,11 +244,12 @@ func MergeBounds(a, b []int64) []int64 {
 }
 
 func (s *batchesScreen) Commands() []ui.Command {
-	segment := ui.NumberCommand("segment", "BASE", "go to the segment with this base offset", func(n int64, ctl ui.Control) (ui.Task, error) {
+	segment := ui.NumberCommand("segment", "BASE", "go to the segment with this base offset", func(n int64, ctl ui.Control) error {
 		if i := slices.IndexFunc(s.log.Segments, func(x *logdir.Segment) bool { return x.BaseOffset == n }); i >= 0 {
-			return s.goTo(s.log.AtSegment(i), logseek.Target{}, ctl), nil
+			ctl.Run(s.goTo(s.log.AtSegment(i), logseek.Target{}, ctl))
+			return nil
 		}
-		return nil, fmt.Errorf("there is no segment with base offset %d", n)
+		return fmt.Errorf("there is no segment with base offset %d", n)
 	})
 	segment.Complete = func(prefix string) (list []string) {
 		for _, x := range s.log.Segments {

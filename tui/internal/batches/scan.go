@@ -31,12 +31,13 @@ func (x scan) matcher(l *Log) func(*logseek.Frame) bool {
 }
 
 // SetFilter lists what passes the filter.
-func (s *batchesScreen) SetFilter(text string, ctl ui.Control) (ui.Task, error) {
+func (s *batchesScreen) SetFilter(text string, ctl ui.Control) error {
 	f, err := ui.ParseFilter(text, s.Rows)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	return s.setScan(words.If(f.Empty(), "", text), s.scan != nil && s.scan.faults, ctl), nil
+	ctl.Run(s.setScan(words.If(f.Empty(), "", text), s.scan != nil && s.scan.faults, ctl))
+	return nil
 }
 
 func (s *batchesScreen) Filter() string {

@@ -202,14 +202,15 @@ func (s *diffScreen) openRow(open func(*incident.Copy, int64, ui.Control), ctl u
 }
 
 func (s *diffScreen) Commands() []ui.Command {
-	return []ui.Command{ui.NumberCommand("goto", "OFFSET", "go to an offset", func(n int64, ctl ui.Control) (ui.Task, error) {
+	return []ui.Command{ui.NumberCommand("goto", "OFFSET", "go to an offset", func(n int64, ctl ui.Control) error {
 		if s.src == nil {
-			return nil, errNotCompared
+			return errNotCompared
 		}
 		if n < s.src.from || n >= s.src.to {
-			return nil, fmt.Errorf("the two logs hold offsets %s", words.Span(s.src.from, s.src.to))
+			return fmt.Errorf("the two logs hold offsets %s", words.Span(s.src.from, s.src.to))
 		}
-		return s.goTo(n, ctl), nil
+		ctl.Run(s.goTo(n, ctl))
+		return nil
 	})}
 }
 

@@ -202,22 +202,22 @@ func (s *partitionScreen) atCursor(open func(*incident.Copy, int64, ui.Control))
 
 func (s *partitionScreen) Commands() []ui.Command {
 	return []ui.Command{
-		ui.NumberCommand("goto", "OFFSET", "put the cursor on an offset", func(n int64, _ ui.Control) (ui.Task, error) {
+		ui.NumberCommand("goto", "OFFSET", "put the cursor on an offset", func(n int64, _ ui.Control) error {
 			if n < s.whole.low || n > s.whole.high {
-				return nil, fmt.Errorf("the logs hold offsets %s", words.Span(s.whole.low, s.whole.high))
+				return fmt.Errorf("the logs hold offsets %s", words.Span(s.whole.low, s.whole.high))
 			}
 			s.goTo(n, -1)
-			return nil, nil
+			return nil
 		}),
-		ui.NumberCommand("epoch", "EPOCH", "go to the first offset of a leader epoch", func(n int64, _ ui.Control) (ui.Task, error) {
+		ui.NumberCommand("epoch", "EPOCH", "go to the first offset of a leader epoch", func(n int64, _ ui.Control) error {
 			for k := range s.lanes {
 				i := (max(s.Row(), 0) + k) % len(s.lanes) // the selected replica comes first
 				if at := slices.IndexFunc(s.lanes[i].ranges, func(r epoch.Range) bool { return int64(r.Epoch) == n }); at >= 0 {
 					s.goTo(s.lanes[i].ranges[at].From, i)
-					return nil, nil
+					return nil
 				}
 			}
-			return nil, fmt.Errorf("no batch has leader epoch %d", n)
+			return fmt.Errorf("no batch has leader epoch %d", n)
 		}),
 	}
 }

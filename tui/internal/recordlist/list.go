@@ -297,12 +297,13 @@ func (s *listScreen) Commands() []ui.Command {
 	})
 }
 
-func (s *listScreen) goToLost(offset int64, ctl ui.Control) (ui.Task, error) {
+func (s *listScreen) goToLost(offset int64, ctl ui.Control) error {
 	index := slices.IndexFunc(s.sources, func(x *source) bool { return x.partition.index == s.Partition() && x.from <= offset && offset < x.to })
 	if index < 0 {
-		return nil, fmt.Errorf("offset %d is not among the lost records of this partition", offset)
+		return fmt.Errorf("offset %d is not among the lost records of this partition", offset)
 	}
-	return s.jump(index, offsetTarget(offset), ctl), nil
+	ctl.Run(s.jump(index, offsetTarget(offset), ctl))
+	return nil
 }
 
 // area returns the logs of the list, for a search in them.

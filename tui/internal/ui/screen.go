@@ -31,7 +31,7 @@ type (
 	// Filterable receives the text typed after "/" on every keystroke.
 	Filterable interface {
 		Filter() string
-		SetFilter(text string, ctl Control) (Task, error)
+		SetFilter(text string, ctl Control) error
 	}
 	// Commander has ":" commands of its own, besides the global ones.
 	Commander interface{ Commands() []Command }
@@ -48,7 +48,7 @@ type (
 	Sortable interface {
 		ColumnNames() []string
 		Unsortable() string
-		SortByName(name string, ctl Control) (Task, error)
+		SortByName(name string, ctl Control) error
 	}
 	// Waiter names what the screen is waiting for, or returns "". While the screen waits, the root shows that text (or
 	// the task's error) and forwards no keys, so the screen's other methods can rely on the task's result.
@@ -128,15 +128,15 @@ type Command struct {
 	// Complete gives the possible arguments that begin with arg; may be nil.
 	Complete func(arg string) []string
 	// Run executes the command. If it returns an error, the error is shown and the prompt stays open.
-	Run func(arg string, ctl Control) (Task, error)
+	Run func(arg string, ctl Control) error
 }
 
 // NumberCommand returns a command whose argument is a number, such as an offset.
-func NumberCommand(name, args, help string, run func(n int64, ctl Control) (Task, error)) Command {
-	return Command{Name: name, Args: args, Help: help, Run: func(arg string, ctl Control) (Task, error) {
+func NumberCommand(name, args, help string, run func(n int64, ctl Control) error) Command {
+	return Command{Name: name, Args: args, Help: help, Run: func(arg string, ctl Control) error {
 		n, err := parse.Number(arg)
 		if err != nil {
-			return nil, fmt.Errorf("expected a number, as in :%s 100", name)
+			return fmt.Errorf("expected a number, as in :%s 100", name)
 		}
 		return run(n, ctl)
 	}}

@@ -213,19 +213,20 @@ func (t *Table) Filter() string {
 }
 
 // SetFilter applies the text typed after "/".
-func (t *Table) SetFilter(text string, ctl Control) (Task, error) {
+func (t *Table) SetFilter(text string, ctl Control) error {
 	if t.UnsortableWhy != "" && text != "" {
-		return nil, errors.New(t.UnsortableWhy)
+		return errors.New(t.UnsortableWhy)
 	}
 	f, err := ParseFilter(text, t.Rows)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	t.activeFilter = f
 	if f.Empty() {
 		t.activeFilter = nil
 	}
-	return t.Rearrange(), nil
+	ctl.Run(t.Rearrange())
+	return nil
 }
 
 // sort cycles the selected column through ascending, descending and the original order.
@@ -254,23 +255,26 @@ func (t *Table) ColumnNames() []string {
 }
 
 // SortByName implements ":sort COLUMN".
-func (t *Table) SortByName(name string, ctl Control) (Task, error) {
+func (t *Table) SortByName(name string, ctl Control) error {
 	if name == "" {
 		t.sortCol = -1
-		return t.Rearrange(), nil
+		ctl.Run(t.Rearrange())
+		return nil
 	}
 	c := columnOf(t.Rows.Columns, name)
 	if c < 0 {
-		return nil, fmt.Errorf("there is no column %s", name)
+		return fmt.Errorf("there is no column %s", name)
 	}
 	if t.UnsortableWhy != "" {
-		return nil, errors.New(t.UnsortableWhy)
+		return errors.New(t.UnsortableWhy)
 	}
 	if t.Col = c; t.sortCol == c && t.desc {
 		t.desc = false
-		return t.Rearrange(), nil
+		ctl.Run(t.Rearrange())
+		return nil
 	}
-	return t.sort(), nil
+	ctl.Run(t.sort())
+	return nil
 }
 
 // Position says where the cursor is.
