@@ -156,7 +156,7 @@ func (a *app) move(by int) {
 		a.refresh(a.top())
 		return
 	}
-	a.notify(narrate.LevelOK, words.If(by < 0, "this is the first screen; q quits", "there is nothing to go forward to"))
+	a.inform(words.If(by < 0, "this is the first screen; q quits", "there is nothing to go forward to"))
 }
 
 func (a *app) refresh(e *entry) {
@@ -165,7 +165,8 @@ func (a *app) refresh(e *entry) {
 	}
 }
 
-func (a *app) notify(l narrate.Level, text string) { a.notice = notice{l, text} }
+func (a *app) inform(text string) { a.notice = notice{narrate.LevelOK, text} }
+func (a *app) warn(text string)   { a.notice = notice{narrate.LevelWarning, text} }
 
 // dispatch handles the root's own intents and passes the others to the screen.
 func (a *app) dispatch(b ui.Binding) {
@@ -190,7 +191,7 @@ func (a *app) dispatch(b ui.Binding) {
 		a.showCommand(e)
 	case openCopy:
 		a.copying = true
-		a.notify(narrate.LevelOK, "copy what? c cell, r row, p path, j JSON")
+		a.inform("copy what? c cell, r row, p path, j JSON")
 	case openSave:
 		a.openSave(e)
 	case ui.FindKey:
@@ -207,7 +208,7 @@ func (a *app) dispatch(b ui.Binding) {
 		if !a.stopJobs() {
 			a.quit()
 		} else {
-			a.notify(narrate.LevelOK, "stopping")
+			a.inform("stopping")
 		}
 	case suspend:
 		a.pending = append(a.pending, tea.Suspend)

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"kafsck/broker"
-	"kafsck/internal/answer/narrate"
 	"kafsck/internal/base/words"
 	"kafsck/tui/internal/state"
 	"kafsck/tui/internal/ui"
@@ -138,11 +137,11 @@ func (a *app) releaseCommand() ui.Command {
 			}
 			a.session.Kafka = v
 			if v.Newer() {
-				a.notify(narrate.LevelOK, "Kafka "+v.String()+" is newer than this kafsck, which uses its model of Kafka "+broker.Latest.String())
+				a.inform("Kafka " + v.String() + " is newer than this kafsck, which uses its model of Kafka " + broker.Latest.String())
 			} else if _, given := a.session.Release(); given {
-				a.notify(narrate.LevelOK, "starts and leaders are predicted for Kafka "+v.String())
+				a.inform("starts and leaders are predicted for Kafka " + v.String())
 			} else {
-				a.notify(narrate.LevelOK, "predictions use the release that the files show, or else Kafka "+broker.Latest.String())
+				a.inform("predictions use the release that the files show, or else Kafka " + broker.Latest.String())
 			}
 			for _, e := range a.stack {
 				if _, predicts := e.screen.(state.Predictor); predicts {

@@ -11,7 +11,6 @@ import (
 	"github.com/charmbracelet/x/ansi"
 
 	"kafsck/internal/answer/narrate"
-	"kafsck/internal/base/words"
 	"kafsck/tui/internal/ui"
 )
 
@@ -23,12 +22,12 @@ const maxCopy = 74_000
 func (a *app) copyFrom(e *entry, kind ui.CopyKind) {
 	c, ok := e.screen.(ui.Copier)
 	if !ok {
-		a.notify(narrate.LevelOK, "this view has nothing to copy")
+		a.inform("this view has nothing to copy")
 		return
 	}
 	text, err := c.CopyText(kind)
 	if err != nil {
-		a.notify(narrate.LevelWarning, err.Error())
+		a.warn(err.Error())
 		return
 	}
 	a.setClipboard(text, string(kind))
@@ -38,14 +37,14 @@ func (a *app) copyFrom(e *entry, kind ui.CopyKind) {
 // it.
 func (a *app) setClipboard(text, what string) {
 	if text == "" {
-		a.notify(narrate.LevelWarning, ui.ErrNothingToCopy.Error())
+		a.warn(ui.ErrNothingToCopy.Error())
 		return
 	}
 	if len(text) > maxCopy {
-		a.notify(narrate.LevelWarning, fmt.Sprintf("%s is too much for the clipboard; press w to save it", ui.HumanBytes(int64(len(text)))))
+		a.warn(fmt.Sprintf("%s is too much for the clipboard; press w to save it", ui.HumanBytes(int64(len(text)))))
 		return
 	}
-	a.notify(narrate.LevelOK, fmt.Sprintf("%s sent to the terminal's clipboard (%s)", what, words.Count(len(text), "byte", "bytes")))
+	a.inform(fmt.Sprintf("%s sent to the terminal's clipboard (%s)", what, ui.ByteCount(len(text))))
 	out := a.opt.Out
 	if out == nil {
 		return
@@ -62,7 +61,7 @@ func (a *app) setClipboard(text, what string) {
 func (a *app) openSave(e *entry) {
 	s, ok := e.screen.(ui.Saver)
 	if !ok || a.opt.Save == nil {
-		a.notify(narrate.LevelOK, "this view has no table to save")
+		a.inform("this view has no table to save")
 		return
 	}
 	e.Ask(ui.Question{Prompt: "save the table as (.csv or .json): ", Answer: func(name string) error {

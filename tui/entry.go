@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"strings"
 
-	"kafsck/internal/answer/narrate"
 	"kafsck/internal/base/visible"
 	"kafsck/tui/internal/ui"
 )
@@ -24,11 +23,11 @@ func (e *entry) Open(r ui.Route)  { e.Push(resolve(e.app.session, r)) }
 func (e *entry) Push(s ui.Screen) { e.app.Push(s) }
 func (e *entry) Run(w ui.Task)    { e.app.launch(e, w) }
 func (e *entry) Notify(format string, args ...any) {
-	e.app.notify(narrate.LevelOK, fmt.Sprintf(format, args...))
+	e.app.inform(fmt.Sprintf(format, args...))
 }
 
 func (e *entry) Warn(format string, args ...any) {
-	e.app.notify(narrate.LevelWarning, fmt.Sprintf(format, args...))
+	e.app.warn(fmt.Sprintf(format, args...))
 }
 
 func (e *entry) Show(title string, lines []string) {

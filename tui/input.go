@@ -5,7 +5,6 @@ import (
 
 	tea "github.com/charmbracelet/bubbletea"
 
-	"kafsck/internal/answer/narrate"
 	"kafsck/tui/internal/ui"
 )
 
@@ -78,12 +77,12 @@ func (a *app) key(m tea.KeyMsg) {
 	b, ok := findBinding(key, a.top().screen.Bindings())
 	if !ok {
 		if m.Type == tea.KeyRunes {
-			a.notify(narrate.LevelOK, "no such key here: "+key+" (? lists them)")
+			a.inform("no such key here: " + key + " (? lists them)")
 		}
 		return
 	}
 	if why := whyUnavailable(a.top().screen, b.Intent); why != "" {
-		a.notify(narrate.LevelOK, "no such key here: "+keyName(key)+" ("+why+")")
+		a.inform("no such key here: " + keyName(key) + " (" + why + ")")
 		return
 	}
 	a.dispatch(b)
@@ -95,7 +94,7 @@ func (a *app) clearFilter(e *entry) bool {
 	if !ok || f.Filter() == "" || f.SetFilter("", e) != nil {
 		return false
 	}
-	a.notify(narrate.LevelOK, "filter cleared")
+	a.inform("filter cleared")
 	return true
 }
 

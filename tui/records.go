@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/internal/answer/narrate"
 	"kafsck/tui/internal/recordlist"
 	"kafsck/tui/internal/state"
 	"kafsck/tui/internal/ui"
@@ -84,7 +83,7 @@ func (a *app) saveOffer() (state.SaveOffer, error) {
 
 func (a *app) offerToSave() {
 	if offer, err := a.saveOffer(); err != nil {
-		a.notify(narrate.LevelWarning, err.Error())
+		a.warn(err.Error())
 	} else {
 		a.askFileName(offer)
 	}

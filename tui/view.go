@@ -239,7 +239,7 @@ func short(help string) string {
 func (a *app) showCommand(e *entry) {
 	c := e.screen.Command()
 	if c == "" {
-		a.notify(narrate.LevelOK, "this view has no command until the inputs are open")
+		a.inform("this view has no command until the inputs are open")
 		return
 	}
 	a.overlay = &overlay{title: "Equivalent command", lines: []string{c, "", "y copies it; any other key closes this"}, copyText: c}

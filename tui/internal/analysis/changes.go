@@ -150,15 +150,15 @@ func clockColumn(name string, get func(row int) int64) ui.Column {
 func historyRows(f *changeList) *ui.Rows {
 	list := f.x.Changes
 	return &ui.Rows{Count: len(list), Severity: f.severity, Columns: []ui.Column{
-		ui.NumberColumn("metadata", ui.Itoa, func(i int) int64 { return list[i].Offset }),
+		ui.IntColumn("metadata", func(i int) int64 { return list[i].Offset }),
 		clockColumn("time", func(i int) int64 { return list[i].TimeMs }),
-		ui.NumberColumn("epoch", ui.Itoa, func(i int) int32 { return list[i].LeaderEpoch }),
+		ui.IntColumn("epoch", func(i int) int32 { return list[i].LeaderEpoch }),
 		ui.NumberColumn("leader", leaderID, func(i int) int32 { return list[i].Leader }),
 		isrColumn(func(i int) []int32 { return list[i].ISR }),
 		ui.TextColumn("what happened", 120, f.happened).Growing(),
 		ui.TextColumn("ELR", 16, func(i int) string { return idsText(list[i].ELR) }),
 		ui.TextColumn("replicas", 20, func(i int) string { return idsText(list[i].Replicas) }),
-		ui.NumberColumn("partition epoch", ui.Itoa, func(i int) int32 { return list[i].PartitionEpoch }),
+		ui.IntColumn("partition epoch", func(i int) int32 { return list[i].PartitionEpoch }),
 	}, JSON: func(i int) any {
 		return ui.Extended(jsonline.LeadershipOf(f.x, i), map[string]any{"time": ui.Clock(list[i].TimeMs)})
 	}}

@@ -94,7 +94,7 @@ func startRows(w *state.Session, list []startRow) *ui.Rows {
 	isBroker := func(i int) bool { return list[i].part == nil }
 	unread := func(i int) bool { return !isBroker(i) && list[i].part.Loaded == nil }
 	offset := func(name string, get func(i int) int64) ui.Column {
-		return ui.NumberColumn(name, ui.Itoa, get).Unless(func(i int) bool { return list[i].fails() }, "-").Unless(unread, "?").Unless(isBroker, "")
+		return ui.IntColumn(name, get).Unless(func(i int) bool { return list[i].fails() }, "-").Unless(unread, "?").Unless(isBroker, "")
 	}
 	return &ui.Rows{
 		Count:    len(list),
@@ -110,7 +110,7 @@ func startRows(w *state.Session, list []startRow) *ui.Rows {
 			offset("log start", func(i int) int64 { return list[i].part.LogStartOffset }),
 			offset("log end", func(i int) int64 { return list[i].part.LogEndOffset }),
 			ui.NumberColumn("removed", ui.BlankIfZero(ui.HumanBytes), func(i int) int64 { return list[i].removed }).Unless(unread, "?"),
-			ui.NumberColumn("actions", words.Comma, func(i int) int64 { return list[i].actions }).Unless(unread, "?"),
+			ui.CountColumn("actions", func(i int) int64 { return list[i].actions }).Unless(unread, "?"),
 			offset("recovery point", func(i int) int64 { return list[i].part.RecoveryPoint }),
 			ui.NumberColumn("reads", ui.HumanBytes, func(i int) int64 { return list[i].reads }).Unless(unread, "?"),
 			ui.TextColumn("directory", 80, func(i int) string { return list[i].where }),

@@ -102,15 +102,15 @@ func leaderRows(w *state.Session, p *incident.Partition) *ui.Rows {
 				best := words.If(i < l.Best, words.Plural(l.Best, "best", "equal best"), "")
 				return strings.TrimPrefix(best+words.Prefixed(", ", strings.Join(narrate.CandidateStatus(&list[i]), ", ")), ", ")
 			}),
-			ui.NumberColumn("log end", ui.Itoa, func(i int) int64 { return list[i].State.LogEnd }).Unless(offline, ""),
-			ui.NumberColumn("lost", words.Comma, func(i int) int64 { return list[i].Lost[commitment.Yes] }).Unless(offline, ""),
-			ui.NumberColumn("maybe lost", words.Comma, func(i int) int64 { return list[i].Lost[commitment.Unknown] }).Unless(offline, ""),
-			ui.NumberColumn("uncommitted", words.Comma, func(i int) int64 { return list[i].Lost[commitment.No] }).Unless(offline, ""),
+			ui.IntColumn("log end", func(i int) int64 { return list[i].State.LogEnd }).Unless(offline, ""),
+			ui.CountColumn("lost", func(i int) int64 { return list[i].Lost[commitment.Yes] }).Unless(offline, ""),
+			ui.CountColumn("maybe lost", func(i int) int64 { return list[i].Lost[commitment.Unknown] }).Unless(offline, ""),
+			ui.CountColumn("uncommitted", func(i int) int64 { return list[i].Lost[commitment.No] }).Unless(offline, ""),
 			ui.TextColumn("followers truncate", 40, func(i int) string { return narrate.Truncations(&list[i]) }).Unless(offline, "does not start"),
 			ui.NumberColumn("to fetch", ui.HumanBytes, func(i int) int64 { return list[i].FetchBytes() }).Unless(offline, ""),
-			ui.NumberColumn("diverging", words.Comma, func(i int) int { return list[i].Forks() }).Unless(offline, ""),
-			ui.NumberColumn("broken txns", words.Comma, func(i int) int { return list[i].BrokenCount }).Unless(offline, ""),
-			ui.NumberColumn("epoch", ui.Itoa, func(i int) int32 { return list[i].Epoch }).Unless(offline, ""),
+			ui.CountColumn("diverging", func(i int) int { return list[i].Forks() }).Unless(offline, ""),
+			ui.CountColumn("broken txns", func(i int) int { return list[i].BrokenCount }).Unless(offline, ""),
+			ui.IntColumn("epoch", func(i int) int32 { return list[i].Epoch }).Unless(offline, ""),
 		},
 	}
 }

@@ -129,7 +129,7 @@ func lossRows(p *incident.Partition, list []listedLoss) *ui.Rows {
 		Columns: []ui.Column{
 			ui.TextColumn("offsets", 30, func(i int) string { return narrate.LossRange(list[i].loss) }).
 				Valued(func(i int) any { return ui.OrNil(*cmp.Or(list[i].loss.From, new(int64(-1)))) }),
-			ui.NumberColumn("records", words.Comma, func(i int) int64 { return *list[i].loss.Records }).
+			ui.CountColumn("records", func(i int) int64 { return *list[i].loss.Records }).
 				Unless(func(i int) bool { return list[i].loss.Records == nil }, "?"),
 			ui.TextColumn("committed", 0, func(i int) string { return string(list[i].loss.Committed) }),
 			ui.TextColumn("held by", 20, func(i int) string { return cmp.Or(state.BrokerNames(list[i].loss.HeldBy), "no input") }),

@@ -94,7 +94,7 @@ func metadataRows(list []partitionHistory) *ui.Rows {
 		ui.TextColumn("partition", 60, func(i int) string { return list[i].x.Name }),
 		ui.NumberColumn("leader", leaderID, func(i int) int32 { return list[i].x.Last().Leader }).
 			Unless(func(i int) bool { return list[i].x.Topic.RemovedAt >= 0 }, "deleted"),
-		ui.NumberColumn("epoch", ui.Itoa, func(i int) int32 { return list[i].x.Last().LeaderEpoch }),
+		ui.IntColumn("epoch", func(i int) int32 { return list[i].x.Last().LeaderEpoch }),
 		isrColumn(func(i int) []int32 { return list[i].x.Last().ISR }),
 		ui.NumberColumn("unclean", count, func(i int) int { return churn(i).Unclean }),
 		ui.NumberColumn("leader changes", count, func(i int) int { return churn(i).LeaderChanges }),

@@ -135,12 +135,12 @@ func txnRows(p *incident.Partition, c *incident.Copy, list []txn) *ui.Rows {
 	id := func(i int) string { return cmp.Or(list[i].open, ended).TransactionalID }
 	return &ui.Rows{Count: len(list), Columns: []ui.Column{
 		ui.TextColumn("state", 0, stateOf),
-		ui.NumberColumn("producer", ui.Itoa, func(i int) int64 { return list[i].producer }),
-		ui.NumberColumn("epoch", ui.Itoa, func(i int) int16 { return list[i].epoch }),
+		ui.IntColumn("producer", func(i int) int64 { return list[i].producer }),
+		ui.IntColumn("epoch", func(i int) int16 { return list[i].epoch }),
 		ui.OptionalColumn("first", ui.Itoa, "", func(i int) int64 { return list[i].first }),
 		ui.OptionalColumn("last", ui.Itoa, "", func(i int) int64 { return list[i].last }),
 		ui.OptionalColumn("marker", ui.Itoa, "", func(i int) int64 { return list[i].marker }),
-		ui.NumberColumn("records", words.Comma, func(i int) int64 { return list[i].records }),
+		ui.CountColumn("records", func(i int) int64 { return list[i].records }),
 		clockColumn("began", func(i int) int64 { return list[i].firstMs }),
 		ui.TextColumn("transactional id", 30, id),
 	}, Severity: func(i int) narrate.Level {

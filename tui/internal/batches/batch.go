@@ -153,7 +153,7 @@ func (s *batchScreen) show(d *batchData) {
 	case f.InLog():
 		s.fixed = batchFields(d)
 	case f.Kind == segment.Embedded:
-		s.fixed = append([]field{{name: "embedded", value: frameText(f), in: nowhere, level: narrate.LevelWarning, jump: -1}}, batchFields(d)...)
+		s.fixed = append([]field{remark("embedded", frameText(f), narrate.LevelWarning)}, batchFields(d)...)
 	default:
 		s.fixed = otherFields(d)
 	}
@@ -198,7 +198,7 @@ func (s *batchScreen) Handle(in ui.Intent, ctl ui.Control) ui.Task {
 	case (in == ui.Next || in == ui.Previous) && !s.reading:
 		s.reading = true
 		return seekFault(s.log, s.data.frame.Pos, in == ui.Next)
-	case in == ui.NextPane || in == ui.PrevPane || in == ui.Open && s.inHex:
+	case in.SwitchesPane() || in == ui.Open && s.inHex:
 		if s.inHex = !s.inHex; s.inHex {
 			s.selectFieldAtCursor()
 		}

@@ -42,6 +42,17 @@ func (l *fieldList) add(name string, from, to int64, value string) *field {
 	return &(*l)[len(*l)-1]
 }
 
+func (l *fieldList) addMaxTimeAndProducer(h *batch.Header) {
+	l.add("maxTimestamp", 35, 43, timestampAndMs(h.MaxTimestamp))
+	l.add("producerId", 43, 51, ui.NumberOrNone(h.ProducerID))
+	l.add("producerEpoch", 51, 53, ui.NumberOrNone(h.ProducerEpoch))
+}
+
+// remark returns a line that has no bytes of its own.
+func remark(name, value string, level narrate.Level) field {
+	return field{name: name, value: value, in: nowhere, level: level, jump: -1}
+}
+
 // batchFields returns the header fields of a magic 2 batch in byte order (see batch.Header). If the frame is not in
 // memory, raw holds only its first bytes.
 //
@@ -61,7 +72,7 @@ func batchFields(d *batchData) []field {
 		f.value = ui.Itoa(h.Length) + ": " + ui.Itoa(h.Size()) + " bytes, but the file has " + ui.Itoa(d.frame.Len)
 	}
 	add("partitionLeaderEpoch", 12, 16, ui.Itoa(h.PartitionLeaderEpoch))
-	add("magic", 16, 17, ui.Itoa(int32(h.Magic)))
+	add("magic", 16, 17, ui.Itoa(h.Magic))
 	crc := add("crc", 17, 21, hex32(h.CRC)+" stored")
 	switch {
 	case d.raw == nil:
@@ -74,12 +85,12 @@ func batchFields(d *batchData) []field {
 		f := add("computed", 21, d.frame.Len, hex32(d.computed)+" over bytes 21 to the end")
 		f.depth, f.level = 1, narrate.LevelDamage
 		if d.flip != nil {
-			f := add("one bit flipped", d.flip.Position, d.flip.Position+1, fmt.Sprintf("bit %d of byte %d (%s) is flipped; enter goes there", d.flip.Bit, d.flip.Position, d.flip.Field))
-			f.depth, f.level, f.jump = 1, narrate.LevelDamage, d.flip.Position
+			f = add("one bit flipped", d.flip.Position, d.flip.Position+1, fmt.Sprintf("bit %d of byte %d (%s) is flipped; enter goes there", d.flip.Bit, d.flip.Position, d.flip.Field))
+			f.jump = d.flip.Position
 		} else {
-			f := add("more than one bit differs", 21, d.frame.Len, "no single flipped bit makes the CRC match")
-			f.depth, f.level = 1, narrate.LevelDamage
+			f = add("more than one bit differs", 21, d.frame.Len, "no single flipped bit makes the CRC match")
 		}
+		f.depth, f.level = 1, narrate.LevelDamage
 	}
 	a := h.Attributes
 	add("attributes", 21, 23, fmt.Sprintf("0x%04x", uint16(a)))
@@ -99,10 +110,8 @@ func batchFields(d *batchData) []field {
 	if a.DeleteHorizon() {
 		base.value += ": the delete horizon"
 	}
-	add("maxTimestamp", 35, 43, timestampAndMs(h.MaxTimestamp))
-	add("producerId", 43, 51, ui.NumberOrNone(h.ProducerID))
-	add("producerEpoch", 51, 53, ui.NumberOrNone(int64(h.ProducerEpoch)))
-	seq := ui.NumberOrNone(int64(h.BaseSequence))
+	out.addMaxTimeAndProducer(h)
+	seq := ui.NumberOrNone(h.BaseSequence)
 	if last := h.LastSequence(); last >= 0 && last != h.BaseSequence {
 		seq += ": the last one is " + ui.Itoa(last)
 	}
@@ -112,7 +121,7 @@ func batchFields(d *batchData) []field {
 		count.level = narrate.LevelDamage
 	}
 	if d.frame.Len > batch.HeaderSize {
-		text := words.Count(d.frame.Len-batch.HeaderSize, "byte", "bytes")
+		text := ui.ByteCount(d.frame.Len - batch.HeaderSize)
 		if d.compressed {
 			text += " of " + a.Codec().String()
 			if d.payload != nil {
@@ -130,9 +139,9 @@ func (d *batchData) withProblem(list []field, name string) []field {
 	case d.problem == "":
 		return list
 	case d.overLimit:
-		return append(list, field{name: "not decoded", value: d.problem, in: nowhere, level: narrate.LevelNote, jump: -1})
+		return append(list, remark("not decoded", d.problem, narrate.LevelNote))
 	}
-	return append(list, field{name: name, value: d.problem, in: nowhere, level: narrate.LevelDamage, jump: -1})
+	return append(list, remark(name, d.problem, narrate.LevelDamage))
 }
 
 func yesNo(b bool) string { return words.If(b, "1, yes", "0, no") }
@@ -153,7 +162,7 @@ func legacyFields(d *batchData) []field {
 	if d.compressed && len(out) > 0 {
 		out[0].value += ": of the last message inside"
 		if f := &out[len(out)-1]; f.name == "value" && d.payload != nil {
-			f.value = words.Count(f.to-f.from, "byte", "bytes") + " of " + d.frame.Legacy.Codec().String() + ", decompressed " + words.Comma(len(d.payload)) + ", " + d.recordsText()
+			f.value = ui.ByteCount(f.to-f.from) + " of " + d.frame.Legacy.Codec().String() + ", decompressed " + words.Comma(len(d.payload)) + ", " + d.recordsText()
 		}
 	}
 	return d.withProblem(out, "messages end here")
@@ -193,7 +202,7 @@ func messageFields(raw []byte, h *batch.LegacyHeader) []field {
 		crc.value += ", matches"
 		crc.level = narrate.LevelOK
 	}
-	add("magic", 16, 17, ui.Itoa(int32(h.Magic)))
+	add("magic", 16, 17, ui.Itoa(h.Magic))
 	attributes := add("attributes", 17, 18, fmt.Sprintf("0x%02x: %s", uint8(h.Attributes), h.Codec()))
 	at := int64(18)
 	if h.Magic > 0 {
@@ -224,14 +233,14 @@ func messageFields(raw []byte, h *batch.LegacyHeader) []field {
 // otherFields describes bytes that are not a batch.
 func otherFields(d *batchData) []field {
 	f := &d.frame
-	out := fieldList{{name: f.Kind.String(), value: frameText(f), in: nowhere, level: frameLevel(f, true), jump: -1}}
+	out := fieldList{remark(f.Kind.String(), frameText(f), frameLevel(f, true))}
 	add := out.add
 	switch f.Kind {
 	case segment.Zeros:
 		add("zeros", 0, f.Len, words.Count(f.Len, "zero byte", "zero bytes"))
 		return out
 	case segment.Junk:
-		add("bytes", 0, f.Len, words.Count(f.Len, "byte", "bytes"))
+		add("bytes", 0, f.Len, ui.ByteCount(f.Len))
 	}
 	if len(d.start) < 12 {
 		return out
@@ -250,18 +259,16 @@ func otherFields(d *batchData) []field {
 	}
 	if h, err := batch.ParseHeader(d.start); err == nil || h.Magic == 2 && len(d.start) >= batch.HeaderSize {
 		add("partitionLeaderEpoch", 12, 16, ui.Itoa(h.PartitionLeaderEpoch))
-		add("magic", 16, 17, ui.Itoa(int32(h.Magic)))
+		add("magic", 16, 17, ui.Itoa(h.Magic))
 		add("crc", 17, 21, hex32(h.CRC))
 		add("attributes", 21, 23, fmt.Sprintf("0x%04x: %s", uint16(h.Attributes), h.Attributes.Codec()))
 		add("lastOffsetDelta", 23, 27, ui.Itoa(h.LastOffsetDelta))
 		add("baseTimestamp", 27, 35, timestampAndMs(h.BaseTimestamp))
-		add("maxTimestamp", 35, 43, timestampAndMs(h.MaxTimestamp))
-		add("producerId", 43, 51, ui.NumberOrNone(h.ProducerID))
-		add("producerEpoch", 51, 53, ui.NumberOrNone(int64(h.ProducerEpoch)))
-		add("baseSequence", 53, 57, ui.NumberOrNone(int64(h.BaseSequence)))
+		out.addMaxTimeAndProducer(&h)
+		add("baseSequence", 53, 57, ui.NumberOrNone(h.BaseSequence))
 		add("recordsCount", 57, 61, ui.Itoa(h.RecordCount))
 	} else if len(d.start) > 16 {
-		add("magic", 16, 17, ui.Itoa(int32(int8(d.start[16])))+": not 2")
+		add("magic", 16, 17, ui.Itoa(int8(d.start[16]))+": not 2")
 	}
 	return out
 }
@@ -283,80 +290,47 @@ func recordFields(b []byte, at, end int64, in space, h *batch.Header, shift int6
 		begin = r.Pos()
 		return &out[len(out)-1]
 	}
-	broken := func() bool {
+	// addRead adds the field that was just read, or else the error. It reports whether the read succeeded.
+	addRead := func(name, value string) bool {
 		if err := r.Err(); err != nil {
 			f := add("malformed", err.Error())
 			f.level = narrate.LevelDamage
 			f.to = shift + int64(len(b))
-			return true
-		}
-		return false
-	}
-	number := func(name string, n int32) bool {
-		if broken() {
 			return false
 		}
-		text := ui.Itoa(n)
-		if n == -1 && name != "offsetDelta" {
-			text = "-1: null"
-		}
-		add(name, text)
+		add(name, value)
 		return true
 	}
-	bytes := func(name string, n int32) bool {
-		if n < 0 {
-			return true
-		}
-		v := r.Bytes(int64(n))
-		if broken() {
-			return false
-		}
-		add(name, record.Quoted(v))
-		return true
+	addLength := func(name string, n int32) bool { return addRead(name, words.If(n == -1, "-1: null", ui.Itoa(n))) }
+	addBytes := func(name string) bool {
+		n := r.Varint()
+		return addLength(name+"Length", n) && (n < 0 || addRead(name, record.Quoted(r.Bytes(int64(n)))))
 	}
-	if n := r.Varint(); !number("length", n) {
+	if !addLength("length", r.Varint()) || !addRead("attributes", ui.Itoa(r.Int8())) {
 		return out
 	}
-	attributes := r.Int8()
-	if broken() {
-		return out
-	}
-	add("attributes", ui.Itoa(int32(attributes)))
 	delta := r.Varlong()
-	if broken() {
+	when := words.If(h.Attributes.TimestampType() == batch.LogAppendTime, "not used, the batch has LogAppendTime", ui.Timestamp(h.BaseTimestamp+delta))
+	if !addRead("timestampDelta", ui.Itoa(delta)+": "+when) {
 		return out
-	}
-	if h.Attributes.TimestampType() == batch.LogAppendTime {
-		add("timestampDelta", ui.Itoa(delta)+": not used, the batch has LogAppendTime")
-	} else {
-		add("timestampDelta", ui.Itoa(delta)+": "+ui.Timestamp(h.BaseTimestamp+delta))
 	}
 	offset := r.Varint()
-	if broken() {
+	if !addRead("offsetDelta", ui.Itoa(offset)+": offset "+ui.Itoa(h.BaseOffset+int64(offset))) || !addBytes("key") || !addBytes("value") {
 		return out
 	}
-	add("offsetDelta", ui.Itoa(offset)+": offset "+ui.Itoa(h.BaseOffset+int64(offset)))
-	for _, name := range []string{"key", "value"} {
-		n := r.Varint()
-		if !number(name+"Length", n) || !bytes(name, n) {
-			return out
-		}
-	}
 	count := r.Varint()
-	if !number("headersCount", count) {
+	if !addLength("headersCount", count) {
 		return out
 	}
 	const most = 1000
-	for i := int32(0); i < count; i++ {
+	for i := range count {
 		if i == most {
-			begin = r.Pos()
 			r.Skip(r.Remaining())
 			add("headers", words.Comma(count-most)+" more are not shown")
 			return out
 		}
 		for _, name := range []string{"headerKey", "headerValue"} {
-			n := r.Varint()
-			if !number(name+"Length", n) || !bytes(name, n) {
+			if !addBytes(name) {
 				return out
 			}
 			for k := range out[len(out)-2:] {
@@ -365,7 +339,6 @@ func recordFields(b []byte, at, end int64, in space, h *batch.Header, shift int6
 		}
 	}
 	if r.Remaining() > 0 {
-		begin = r.Pos()
 		r.Skip(r.Remaining())
 		add("left over", "bytes after the last header").level = narrate.LevelDamage
 	}

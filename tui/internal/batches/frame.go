@@ -2,6 +2,7 @@ package batches
 
 import (
 	"errors"
+	"maps"
 	"slices"
 	"strings"
 
@@ -26,13 +27,16 @@ func frameJSON(f *logseek.Frame, file string) any {
 		return m
 	}
 	h := &f.Batch.Header
-	m["type"], m["from"], m["to"], m["crcOk"] = "batch", h.BaseOffset, h.NextOffset(), !f.BadCRC()
-	m["baseOffset"], m["batchLength"], m["partitionLeaderEpoch"], m["magic"] = h.BaseOffset, h.Length, h.PartitionLeaderEpoch, h.Magic
-	m["crc"], m["attributes"], m["codec"] = hex32(h.CRC), int16(h.Attributes), h.Attributes.Codec().String()
-	m["timestampType"], m["transactional"], m["control"] = h.Attributes.TimestampType().String(), h.Attributes.Transactional(), h.Attributes.Control()
-	m["deleteHorizon"], m["lastOffsetDelta"] = h.Attributes.DeleteHorizon(), h.LastOffsetDelta
-	m["baseTimestampMs"], m["maxTimestampMs"] = h.BaseTimestamp, h.MaxTimestamp
-	m["producerId"], m["producerEpoch"], m["baseSequence"], m["recordCount"] = h.ProducerID, h.ProducerEpoch, h.BaseSequence, h.RecordCount
+	a := h.Attributes
+	maps.Copy(m, map[string]any{
+		"type": "batch", "from": h.BaseOffset, "to": h.NextOffset(), "crcOk": !f.BadCRC(),
+		"baseOffset": h.BaseOffset, "batchLength": h.Length, "partitionLeaderEpoch": h.PartitionLeaderEpoch, "magic": h.Magic,
+		"crc": hex32(h.CRC), "attributes": int16(a), "codec": a.Codec().String(),
+		"timestampType": a.TimestampType().String(), "transactional": a.Transactional(), "control": a.Control(),
+		"deleteHorizon": a.DeleteHorizon(), "lastOffsetDelta": h.LastOffsetDelta,
+		"baseTimestampMs": h.BaseTimestamp, "maxTimestampMs": h.MaxTimestamp,
+		"producerId": h.ProducerID, "producerEpoch": h.ProducerEpoch, "baseSequence": h.BaseSequence, "recordCount": h.RecordCount,
+	})
 	return m
 }
 
@@ -89,7 +93,7 @@ func frameText(f *logseek.Frame) string {
 		parts = append(parts, "offsets "+words.Span(f.Expected, first)+" are missing before it")
 	}
 	if f.IsMessage() {
-		parts = append(parts, "message format "+ui.Itoa(int32(f.Legacy.Magic)),
+		parts = append(parts, "message format "+ui.Itoa(f.Legacy.Magic),
 			words.If(f.Legacy.Codec() != batch.None, "wrapper: its offset is that of the last message in it", ""))
 	} else {
 		parts = append(parts, recordtext.Flags(&f.Batch.Header))
@@ -123,14 +127,14 @@ func frameRows(l *Log, quotedPath string, frames []logseek.Frame) *ui.Rows {
 			return true
 		},
 		Columns: []ui.Column{
-			ui.NumberColumn("position", ui.Itoa, func(i int) int64 { return at(i).Pos }),
-			ui.NumberColumn("offset", ui.Itoa, first).ShownAs(func(i int) string { // a wrapper has only its last offset
+			ui.IntColumn("position", func(i int) int64 { return at(i).Pos }),
+			ui.IntColumn("offset", first).ShownAs(func(i int) string { // a wrapper has only its last offset
 				return words.If(message(i) && codec(i) != batch.None, "≤", "") + ui.Itoa(first(i))
 			}).Unless(headerless, ""),
-			ui.NumberColumn("last", ui.Itoa, func(i int) int64 { _, last := at(i).Offsets(); return last }).Unless(headerless, ""),
-			ui.NumberColumn("epoch", ui.Itoa, func(i int) int32 { return at(i).Epoch() }).Unless(message, "-").Unless(headerless, ""),
-			ui.NumberColumn("records", ui.Itoa, func(i int) int32 { return at(i).Batch.RecordCount }).Unless(message, "-").Unless(headerless, ""),
-			ui.NumberColumn("size", ui.Itoa, func(i int) int64 { return at(i).Len }),
+			ui.IntColumn("last", func(i int) int64 { _, last := at(i).Offsets(); return last }).Unless(headerless, ""),
+			ui.IntColumn("epoch", func(i int) int32 { return at(i).Epoch() }).Unless(message, "-").Unless(headerless, ""),
+			ui.IntColumn("records", func(i int) int32 { return at(i).Batch.RecordCount }).Unless(message, "-").Unless(headerless, ""),
+			ui.IntColumn("size", func(i int) int64 { return at(i).Len }),
 			ui.TextColumn("codec", 0, func(i int) string { return codec(i).String() }).Unless(headerless, ""),
 			ui.TextColumn("crc", 0, func(i int) string { return words.If(at(i).BadCRC(), "BAD", "ok") }).Unless(headerless, "").
 				Coloured(func(i int) narrate.Level { return narrate.LevelDamage.When(at(i).BadCRC()) }),

@@ -82,7 +82,7 @@ func (s *batchScreen) headline() string {
 	f := &s.data.frame
 	at := "  at " + ui.Itoa(f.Pos) + " of "
 	if !f.HasHeader() {
-		return frameText(f) + ": " + words.Count(f.Len, "byte", "bytes") + at
+		return frameText(f) + ": " + ui.ByteCount(f.Len) + at
 	}
 	first, last := s.data.offsets()
 	text := words.Offsets(first, last+1)
@@ -94,7 +94,7 @@ func (s *batchScreen) headline() string {
 	} else if s.data.compressed {
 		text += "  " + s.data.recordsText()
 	}
-	text += words.If(s.data.compressed, "  "+codecOf(f).String(), "") + words.If(f.BadCRC(), "  CRC BAD  ", "  CRC ok  ") + words.Count(f.Len, "byte", "bytes")
+	text += words.If(s.data.compressed, "  "+codecOf(f).String(), "") + words.If(f.BadCRC(), "  CRC BAD  ", "  CRC ok  ") + ui.ByteCount(f.Len)
 	if note := frameText(f); note != "" && !f.BadCRC() {
 		text += "  " + note
 	}
@@ -168,7 +168,7 @@ func (s *batchScreen) CopyText(kind ui.CopyKind) (string, error) {
 		const most = 32 << 10
 		from, to := s.hex.Highlighted[0], min(s.hex.Highlighted[1], s.hex.Src.Size)
 		if to-from > most {
-			return "", fmt.Errorf("%s is too much to copy", words.Count(to-from, "byte", "bytes"))
+			return "", fmt.Errorf("%s is too much to copy", ui.ByteCount(to-from))
 		}
 		b, ok := s.hex.Src.Bytes(from, to)
 		if !ok || to <= from {

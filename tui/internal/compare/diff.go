@@ -47,8 +47,11 @@ func (s *diffScreen) Title() string {
 	if s.Result == nil || s.pair[0] < 0 || s.pair[1] < 0 {
 		return "diff"
 	}
-	return fmt.Sprintf("diff %s %s", s.Result.Copies[s.pair[0]].Broker.Name, s.Result.Copies[s.pair[1]].Broker.Name)
+	return fmt.Sprintf("diff %s %s", s.copyOn(0).Broker.Name, s.copyOn(1).Broker.Name)
 }
+
+// copyOn returns the copy on the left (0) or the right (1) side.
+func (s *diffScreen) copyOn(side int) *incident.Copy { return s.Result.Copies[s.pair[side]] }
 
 func (s *diffScreen) Command() string { return s.CommandFor("diff") }
 
@@ -198,7 +201,7 @@ func (s *diffScreen) openRow(open func(*incident.Copy, int64, ui.Control), ctl u
 	if !r.side[side].ok {
 		side = 1 - side
 	}
-	open(s.Result.Copies[s.pair[side]], r.side[side].base, ctl)
+	open(s.copyOn(side), r.side[side].base, ctl)
 }
 
 func (s *diffScreen) Commands() []ui.Command {
@@ -234,12 +237,12 @@ func (s *diffScreen) CopyText(kind ui.CopyKind) (string, error) {
 	}
 	switch kind {
 	case ui.CopyPath:
-		return s.Session.Quoted(s.Result.Copies[s.pair[s.side]].Dir), nil
+		return s.Session.Quoted(s.copyOn(s.side).Dir), nil
 	case ui.CopyJSON:
 		out := map[string]any{"partition": s.Result.Name, "offset": r.at}
 		for i, x := range r.side {
 			if x.ok {
-				out["broker "+s.Result.Copies[s.pair[i]].Broker.Name] = map[string]any{"from": x.base, "to": x.last + 1, "leaderEpoch": x.epoch, "crc": fmt.Sprintf("0x%08x", x.sum), "records": x.records}
+				out["broker "+s.copyOn(i).Broker.Name] = map[string]any{"from": x.base, "to": x.last + 1, "leaderEpoch": x.epoch, "crc": fmt.Sprintf("0x%08x", x.sum), "records": x.records}
 			}
 		}
 		return ui.JSONLine(out), nil

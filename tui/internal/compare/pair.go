@@ -109,7 +109,7 @@ func (s *diffScreen) compare() ui.Task {
 	if s.src, s.none = nil, s.choosePair(); s.none != "" {
 		return nil
 	}
-	a, b := s.Result.Copies[s.pair[0]], s.Result.Copies[s.pair[1]]
+	a, b := s.copyOn(0), s.copyOn(1)
 	src := &diffSource{logs: [2]*replica.Log{a.Log, b.Log}, context: 3, records: !s.batches, decoder: s.Session.Decoders.For(s.Result.Topic),
 		from: min(a.Log.LogStartOffset, b.Log.LogStartOffset), to: max(a.Log.LogEndOffset, b.Log.LogEndOffset)}
 	for i := range s.Result.Divergences {

@@ -48,7 +48,7 @@ func (s *diffScreen) head(w, h int, st *ui.Theme) []string {
 	half := max((w-5)/2, 4)
 	var names [2]string
 	for i := range names {
-		c := s.Result.Copies[s.pair[i]]
+		c := s.copyOn(i)
 		name := state.CopyLabel(s.Result, c)
 		look := st.Header
 		if i == s.side {
@@ -118,9 +118,9 @@ func itemText(x *diffItem) string {
 func (s *diffScreen) matchText(m rowMatch) string {
 	switch m {
 	case leftOnly:
-		return "only on broker " + s.Result.Copies[s.pair[0]].Broker.Name
+		return "only on broker " + s.copyOn(0).Broker.Name
 	case rightOnly:
-		return "only on broker " + s.Result.Copies[s.pair[1]].Broker.Name
+		return "only on broker " + s.copyOn(1).Broker.Name
 	case epochDiffers:
 		return "the same, but in different leader epochs"
 	case identical:

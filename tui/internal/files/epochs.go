@@ -55,14 +55,14 @@ type epochStart struct {
 
 func epochRows(list []epochRow) *ui.Rows {
 	start := func(name string, get func(i int) epochStart) ui.Column {
-		return ui.NumberColumn(name, ui.Itoa, func(i int) int64 { return get(i).offset }).
+		return ui.IntColumn(name, func(i int) int64 { return get(i).offset }).
 			Unless(func(i int) bool { return !get(i).listed }, "-").
 			Coloured(func(i int) narrate.Level { return list[i].level.When(get(i) != list[i].written) })
 	}
 	offsets := ui.TextColumn("batches", 44, func(i int) string { return list[i].batches })
 	offsets.Right = true
 	return &ui.Rows{Count: len(list), Severity: func(i int) narrate.Level { return list[i].level }, Columns: []ui.Column{
-		ui.NumberColumn("epoch", ui.Itoa, func(i int) int32 { return list[i].epoch }),
+		ui.IntColumn("epoch", func(i int) int32 { return list[i].epoch }),
 		offsets,
 		start("written", func(i int) epochStart { return list[i].written }),
 		start("loaded", func(i int) epochStart { return list[i].loaded }),

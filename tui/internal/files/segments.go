@@ -172,7 +172,7 @@ func (s *segmentsScreen) Deliver(v any, ctl ui.Control) ui.Task {
 }
 
 func (s *segmentsScreen) Handle(in ui.Intent, ctl ui.Control) ui.Task {
-	switch tab := in == ui.NextPane || in == ui.PrevPane; {
+	switch tab := in.SwitchesPane(); {
 	case tab && s.Table == s.segments:
 		s.Table = s.files
 	case tab:

@@ -70,7 +70,7 @@ func (s *textFile) Start() ui.Task {
 }
 
 func (s *textFile) show(p *parsedFile) ui.Task {
-	c := ui.Content{Caption: s.file.Path + "  " + words.Count(p.size, "byte", "bytes") + words.Prefixed("  version ", p.version), Rows: p.rows}
+	c := ui.Content{Caption: s.file.Path + "  " + ui.ByteCount(p.size) + words.Prefixed("  version ", p.version), Rows: p.rows}
 	if p.bad != nil {
 		c.Notes.At(narrate.LevelDamage, "", "Kafka refuses the file: line "+ui.Itoa(p.bad.Line)+": "+p.bad.Reason+words.Prefixed(": ", p.bad.Text))
 	}
@@ -95,8 +95,8 @@ func (p *parsedFile) parse(name string, b []byte) {
 		e := checkpoint.ParseEpochs(b)
 		p.bad, p.version = e.Malformed, ui.Itoa(e.Version)
 		p.rows = &ui.Rows{Count: len(e.Entries), Columns: []ui.Column{
-			ui.NumberColumn("epoch", ui.Itoa, func(i int) int32 { return e.Entries[i].Epoch }),
-			ui.NumberColumn("start offset", ui.Itoa, func(i int) int64 { return e.Entries[i].StartOffset }),
+			ui.IntColumn("epoch", func(i int) int32 { return e.Entries[i].Epoch }),
+			ui.IntColumn("start offset", func(i int) int64 { return e.Entries[i].StartOffset }),
 		}}
 	case "replication-offset-checkpoint", "recovery-point-offset-checkpoint", "log-start-offset-checkpoint", "cleaner-offset-checkpoint":
 		e := checkpoint.ParseOffsets(b)
@@ -120,8 +120,8 @@ func (p *parsedFile) parse(name string, b []byte) {
 		}
 	case "quorum-state":
 		e := checkpoint.ParseQuorumState(b)
-		list := [][]string{{"data_version", ui.Itoa(int32(e.Version))}, {"clusterId", e.ClusterID}, {"leaderId", ui.NumberOrNone(int64(e.LeaderID))}, {"leaderEpoch", ui.Itoa(e.LeaderEpoch)},
-			{"votedId", ui.NumberOrNone(int64(e.VotedID))}, {"votedDirectoryId", e.VotedDirectoryID.String()}, {"appliedOffset", ui.Itoa(e.AppliedOffset)}}
+		list := [][]string{{"data_version", ui.Itoa(e.Version)}, {"clusterId", e.ClusterID}, {"leaderId", ui.NumberOrNone(e.LeaderID)}, {"leaderEpoch", ui.Itoa(e.LeaderEpoch)},
+			{"votedId", ui.NumberOrNone(e.VotedID)}, {"votedDirectoryId", e.VotedDirectoryID.String()}, {"appliedOffset", ui.Itoa(e.AppliedOffset)}}
 		if e.Voters != nil {
 			list = append(list, []string{"currentVoters", fmt.Sprint(e.Voters)})
 		}
@@ -138,9 +138,9 @@ func (p *parsedFile) parse(name string, b []byte) {
 
 func (s *textFile) Handle(in ui.Intent, ctl ui.Control) ui.Task {
 	switch {
-	case (in == ui.NextPane || in == ui.PrevPane) && s.Content.Rows == nil:
+	case in.SwitchesPane() && s.Content.Rows == nil:
 		ctl.Notify("kafsck does not know this kind of file: only its bytes can be shown")
-	case in == ui.NextPane || in == ui.PrevPane:
+	case in.SwitchesPane():
 		s.inHex = !s.inHex
 	case s.inHex:
 		s.hex.Handle(in)
@@ -200,7 +200,7 @@ func offsetRows(list []checkpoint.OffsetEntry, meaning string) *ui.Rows {
 	}
 	return &ui.Rows{Count: len(list), Severity: severity, Columns: []ui.Column{
 		ui.TextColumn("topic", 80, func(i int) string { return list[i].Topic }),
-		ui.NumberColumn("partition", ui.Itoa, func(i int) int32 { return list[i].Partition }),
-		ui.NumberColumn(meaning, ui.Itoa, func(i int) int64 { return list[i].Offset }),
+		ui.IntColumn("partition", func(i int) int32 { return list[i].Partition }),
+		ui.IntColumn(meaning, func(i int) int64 { return list[i].Offset }),
 	}}
 }

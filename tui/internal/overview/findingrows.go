@@ -8,7 +8,6 @@ import (
 	"kafsck/finding"
 	"kafsck/internal/answer/jsonline"
 	"kafsck/internal/answer/narrate"
-	"kafsck/internal/base/words"
 	"kafsck/tui/internal/state"
 	"kafsck/tui/internal/ui"
 )
@@ -23,9 +22,9 @@ func groupRows(list []findingGroup) *ui.Rows {
 	return &ui.Rows{Count: len(list), Severity: func(i int) narrate.Level { return narrate.LevelOf(list[i].severity) }, Columns: []ui.Column{
 		severityColumn(func(i int) finding.Severity { return list[i].severity }),
 		ui.TextColumn("code", 40, func(i int) string { return string(list[i].code) }),
-		ui.NumberColumn("findings", words.Comma, func(i int) int { return list[i].n }),
-		ui.NumberColumn("facts", words.Comma, func(i int) int { return list[i].facts }),
-		ui.NumberColumn("partitions", words.Comma, func(i int) int { return list[i].partitions }),
+		ui.CountColumn("findings", func(i int) int { return list[i].n }),
+		ui.CountColumn("facts", func(i int) int { return list[i].facts }),
+		ui.CountColumn("partitions", func(i int) int { return list[i].partitions }),
 		meaning.Growing(),
 	}}
 }
@@ -43,7 +42,7 @@ func findingRows(w *state.Session, list []*state.FindingRef) *ui.Rows {
 			severityColumn(func(i int) finding.Severity { return list[i].Severity }),
 			ui.TextColumn("partition", 40, func(i int) string { return w.PartitionOf(list[i]) }),
 			ui.TextColumn("broker", 0, func(i int) string { return list[i].Broker }),
-			ui.NumberColumn("facts", words.Comma, func(i int) int32 { return list[i].Count }),
+			ui.CountColumn("facts", func(i int) int32 { return list[i].Count }),
 			ui.OptionalColumn("offset", ui.Itoa, "", func(i int) int64 { return list[i].From }),
 			ui.OptionalColumn("position", ui.Itoa, "", func(i int) int64 { return list[i].Position }),
 			ui.TextColumn("finding", 100, func(i int) string { return full(i).Summary }).Growing(),

@@ -133,7 +133,7 @@ func (s *partitionScreen) goTo(offset int64, lane int) {
 
 // Handle moves in the bars, unless the table has the focus.
 func (s *partitionScreen) Handle(in ui.Intent, ctl ui.Control) ui.Task {
-	if in == ui.NextPane || in == ui.PrevPane {
+	if in.SwitchesPane() {
 		s.inTable = !s.inTable
 	}
 	if s.inTable {

@@ -130,7 +130,7 @@ func worstColumn(of func(row int) standing, level func(row int) narrate.Level, p
 
 // lostColumn counts missing records as the text verdict does, and labels those that are only at risk or are repairable.
 func lostColumn(of func(row int) state.Part) ui.Column {
-	return ui.NumberColumn("lost", words.Comma, func(i int) int64 { return of(i).Totals.Lost().Records }).ShownAs(func(i int) string {
+	return ui.CountColumn("lost", func(i int) int64 { return of(i).Totals.Lost().Records }).ShownAs(func(i int) string {
 		part := of(i)
 		lost := part.Totals.Lost()
 		switch {

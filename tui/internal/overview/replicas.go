@@ -39,12 +39,12 @@ func copyRows(w *state.Session, p *incident.Partition, lanes []lane) *ui.Rows {
 			state.BrokerColumn(func(i int) incident.BrokerRef { return list[i].Broker }),
 			ui.TextColumn("state", 0, func(i int) string { return string(list[i].State) }).ShownAs(func(i int) string { return state.Role(p, list[i]) }),
 		}, ui.AllUnless(func(i int) bool { return !list[i].Readable() }, "?",
-			ui.NumberColumn("log start", ui.Itoa, func(i int) int64 { return list[i].Log.LogStartOffset }),
-			ui.NumberColumn("log end", ui.Itoa, func(i int) int64 { return list[i].Log.LogEndOffset }),
-			ui.NumberColumn("high watermark", ui.Itoa, func(i int) int64 { return *list[i].Log.HighWatermark }).
+			ui.IntColumn("log start", func(i int) int64 { return list[i].Log.LogStartOffset }),
+			ui.IntColumn("log end", func(i int) int64 { return list[i].Log.LogEndOffset }),
+			ui.IntColumn("high watermark", func(i int) int64 { return *list[i].Log.HighWatermark }).
 				Unless(func(i int) bool { return list[i].Log.HighWatermark == nil }, "none"),
 			ui.TextColumn("epochs", 24, func(i int) string { return epochsText(list[i].Log.Lineage) }),
-			ui.NumberColumn("segments", words.Comma, func(i int) int { return len(list[i].Log.Segments) }),
+			ui.CountColumn("segments", func(i int) int { return len(list[i].Log.Segments) }),
 			ui.NumberColumn("size", ui.HumanBytes, func(i int) int64 { return list[i].Log.Bytes }),
 		), []ui.Column{
 			ui.TextColumn("worst finding", 40, func(i int) string { return worst[i] }).Valued(func(i int) any { return findingLevel(i) }).

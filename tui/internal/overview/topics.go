@@ -205,14 +205,14 @@ func topicRows(w *state.Session, topics []*state.Topic) *ui.Rows {
 	columns := slices.Concat([]ui.Column{ui.TextColumn("topic", 40, func(i int) string { return topics[i].Name }), worst},
 		ui.AllUnless(nothingLost, "",
 			lostColumn(func(i int) state.Part { return topics[i].Missing }),
-			ui.NumberColumn("recoverable", words.Comma, func(i int) int64 { return topics[i].Missing.Totals.Recoverable.Records }).
+			ui.CountColumn("recoverable", func(i int) int64 { return topics[i].Missing.Totals.Recoverable.Records }).
 				ShownAs(func(i int) string { return topics[i].Missing.Totals.Recoverable.Cell() }),
 			ui.TextColumn("holds", 20, func(i int) string { return brokersCell(topics[i].Missing.Totals.Holders) }),
 			ui.TextColumn("lacks", 20, func(i int) string {
 				return words.If(len(topics[i].Missing.Totals.Holders) == 0, "all", brokersCell(topics[i].Lacking))
 			})),
 		[]ui.Column{
-			ui.NumberColumn("partitions", words.Comma, func(i int) int { return len(topics[i].Partitions) }),
+			ui.CountColumn("partitions", func(i int) int { return len(topics[i].Partitions) }),
 			ui.NumberColumn("size", ui.HumanBytes, func(i int) int64 { return topics[i].Bytes }).Unless(pending, "…"),
 		})
 	if !slices.ContainsFunc(topics, func(t *state.Topic) bool { return t.Missing.Class != verdict.OK }) {
@@ -221,7 +221,7 @@ func topicRows(w *state.Session, topics []*state.Topic) *ui.Rows {
 	// The column "lost" has room for only one kind of missing records.
 	alsoAtRisk := func(t *state.Topic) bool { return t.Missing.Class > verdict.AtRisk && t.AtRisk.Ranges > 0 }
 	if slices.ContainsFunc(topics, alsoAtRisk) {
-		columns = slices.Insert(columns, 4, ui.NumberColumn("at risk", words.Comma, func(i int) int64 { return topics[i].AtRisk.Records }).
+		columns = slices.Insert(columns, 4, ui.CountColumn("at risk", func(i int) int64 { return topics[i].AtRisk.Records }).
 			ShownAs(func(i int) string { return topics[i].AtRisk.Cell() }).Unless(func(i int) bool { return !alsoAtRisk(topics[i]) }, ""))
 	}
 	path := func(i int) string { return directoriesOf(w, topics[i].Partitions...) }

@@ -7,7 +7,7 @@ import (
 	"kafsck/batch"
 	"kafsck/internal/answer/recordtext"
 	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
+	"kafsck/tui/internal/ui"
 )
 
 // The number of bytes that a cell shows of text and of binary data.
@@ -75,14 +75,14 @@ func shorten(b []byte, quote bool) string {
 		text = string(start)
 	}
 	if len(b) > limit {
-		text += "… (" + words.Count(len(b), "byte", "bytes") + ")"
+		text += "… (" + ui.ByteCount(len(b)) + ")"
 	}
 	return text
 }
 
 // Hidden is shown in place of a secret.
 func Hidden(value []byte) string {
-	return words.Count(len(value), "byte", "bytes") + ", not shown: it holds a secret"
+	return ui.ByteCount(len(value)) + ", not shown: it holds a secret"
 }
 
 // controlLine returns a control record on one line.

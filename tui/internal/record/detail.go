@@ -73,7 +73,7 @@ func (t *layout) origin(r *Record) {
 	} else {
 		facts = append(facts, fmt.Sprintf("leader epoch %d", h.PartitionLeaderEpoch))
 	}
-	t.add(t.theme.Dim, strings.Join(append(facts, words.Count(r.Len, "byte", "bytes")), ", "))
+	t.add(t.theme.Dim, strings.Join(append(facts, ui.ByteCount(r.Len)), ", "))
 	if h.HasProducer() {
 		t.add(t.theme.Dim, fmt.Sprintf("producer %d, producer epoch %d", h.ProducerID, h.ProducerEpoch)+
 			words.If(r.Sequence >= 0, fmt.Sprintf(", sequence %d", r.Sequence), "")+words.If(r.InTransaction(), ", in a transaction", ""))
@@ -121,7 +121,7 @@ func (t *layout) keyAndValue(d *Decoder, r *Record) {
 
 // bytes lays out JSON indented, text as lines, and anything else in hex.
 func (t *layout) bytes(name string, b []byte) {
-	size := words.Count(len(b), "byte", "bytes")
+	size := ui.ByteCount(len(b))
 	text := visible.WholeRunes(b[:min(len(b), maxShownBytes)])
 	label, short := visible.Escape(name)+": ", visible.Escape(Cell(b))
 	var indented bytes.Buffer

@@ -95,7 +95,7 @@ func tableRows(rows []*row, with columns, quoted func(paths ...string) string) *
 	if with.partition {
 		list = append(list, ui.TextColumn("partition", 24, func(i int) string { return rows[i].source.at.Partition }))
 	}
-	list = append(list, ui.NumberColumn("offset", ui.Itoa, func(i int) int64 { return rows[i].record.Offset }).Unless(isGap, ""))
+	list = append(list, ui.IntColumn("offset", func(i int) int64 { return rows[i].record.Offset }).Unless(isGap, ""))
 	when := ui.TimeColumn("time", shortTime, func(i int) int64 { return rows[i].record.Timestamp }).Unless(isGap, "")
 	when.Min = 0
 	list = append(list, when)

@@ -143,7 +143,7 @@ func (t *table) onRow(do func(*row, ui.Control)) func(ui.Control) {
 
 // handle handles the intents that all record lists share.
 func (t *table) handle(in ui.Intent, ctl ui.Control) ui.Task {
-	if in == ui.NextPane || in == ui.PrevPane || in == ui.Open {
+	if in.SwitchesPane() || in == ui.Open {
 		t.preview.focused = !t.preview.focused
 		return nil
 	}

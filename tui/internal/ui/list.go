@@ -75,7 +75,7 @@ func (l *List) Handle(in Intent, ctl Control) Task {
 	switch {
 	case l.Rows.Count == 0:
 		return nil
-	case in == NextPane || in == PrevPane:
+	case in.SwitchesPane():
 		l.textFocused = !l.textFocused && l.Content.Details != nil
 	case in == Open && row >= 0 && l.Content.Open != nil:
 		l.Content.Open(row, ctl)

@@ -5,6 +5,7 @@ import (
 
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
 	"kafsck/query"
 )
 
@@ -85,8 +86,18 @@ func TextColumn(name string, maxWidth int, get func(row int) string) Column {
 }
 
 // NumberColumn returns a right-aligned column that sorts by value.
-func NumberColumn[N int | int16 | int32 | int64](name string, format func(int64) string, get func(row int) N) Column {
+func NumberColumn[N Integer](name string, format func(int64) string, get func(row int) N) Column {
 	return Column{name: name, Right: true, text: func(i int) string { return format(int64(get(i))) }, value: func(i int) any { return int64(get(i)) }}
+}
+
+// IntColumn is a NumberColumn without thousands separators, for offsets, epochs and ids.
+func IntColumn[N Integer](name string, get func(row int) N) Column {
+	return NumberColumn(name, Itoa, get)
+}
+
+// CountColumn is a NumberColumn with thousands separators.
+func CountColumn[N Integer](name string, get func(row int) N) Column {
+	return NumberColumn(name, words.Comma, get)
 }
 
 // OptionalColumn is like NumberColumn, for numbers that are negative when unknown.

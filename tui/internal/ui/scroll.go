@@ -28,6 +28,9 @@ func (in Intent) Direction() int {
 	return 1
 }
 
+// SwitchesPane reports whether the intent moves the focus to another part of the screen.
+func (in Intent) SwitchesPane() bool { return in == NextPane || in == PrevPane }
+
 // MoveCursor returns where an intent moves the cursor in a list of n lines.
 func MoveCursor(in Intent, cursor, page, n int) int {
 	by, _ := Step(in, max(page, 1))

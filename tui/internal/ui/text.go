@@ -83,6 +83,9 @@ func HumanBytes(n int64) string {
 	return words.Bytes(n)
 }
 
+// ByteCount formats an exact size: "1 byte", "1,024 bytes".
+func ByteCount[N words.Integer](n N) string { return words.Count(n, "byte", "bytes") }
+
 // HumanDuration is a span of time, short: "40s", "3m10s", "2h5m".
 func HumanDuration(d time.Duration) string {
 	switch {
@@ -102,7 +105,12 @@ func Clock(ms int64) string {
 	return time.UnixMilli(ms).UTC().Format("2006-01-02 15:04:05.000Z")
 }
 
-func Itoa[N int | int32 | int64](n N) string { return strconv.FormatInt(int64(n), 10) }
+// Integer is any number that Itoa and the columns format.
+type Integer interface {
+	int | int8 | int16 | int32 | int64
+}
+
+func Itoa[N Integer](n N) string { return strconv.FormatInt(int64(n), 10) }
 
 // CutLeft removes the first n cells of s.
 func CutLeft(s string, n int) string { return ansi.TruncateLeft(s, n, "…") }
@@ -154,4 +162,4 @@ func Timestamp(ms int64) string {
 }
 
 // NumberOrNone formats a number for which Kafka writes -1 when there is none.
-func NumberOrNone(n int64) string { return words.If(n == -1, "-1: none", Itoa(n)) }
+func NumberOrNone[N Integer](n N) string { return words.If(n == -1, "-1: none", Itoa(n)) }
