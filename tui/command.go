@@ -31,8 +31,8 @@ func (a *app) globalCommands() []ui.Command {
 				a.styles = st
 				return nil
 			}},
+		a.releaseCommand(),
 	}
-	list = append(list, a.releaseCommand())
 	if t, ok := a.top().screen.(ui.Sortable); ok {
 		list = append(list, ui.Command{Name: "sort", Args: "COLUMN", Help: "sort by a column; repeat to reverse; no column: original order",
 			Complete: oneOf(t.ColumnNames()...), Run: t.SortByName})
@@ -71,7 +71,7 @@ func withPrefix(items []string, prefix string) []string {
 func (a *app) commandsOf(s ui.Screen) []ui.Command {
 	var list []ui.Command
 	if c, ok := s.(ui.Commander); ok {
-		list = append(list, c.Commands()...)
+		list = c.Commands()
 	}
 	return append(list, a.globalCommands()...)
 }

@@ -43,11 +43,11 @@ func (a *app) key(m tea.KeyMsg) {
 			a.openFullHelp()
 			return
 		}
-		if b, ok := findBinding(key, nil); ok && (b.Intent == quit || b.Intent == stopTasks || b.Intent == openCopy) {
-			if b.Intent == openCopy {
-				a.setClipboard(a.overlay.copyText, "text")
-				return
-			}
+		switch b, _ := findBinding(key, nil); b.Intent {
+		case openCopy:
+			a.setClipboard(a.overlay.copyText, "text")
+			return
+		case quit, stopTasks:
 			a.dispatch(b)
 			return
 		}
@@ -57,16 +57,15 @@ func (a *app) key(m tea.KeyMsg) {
 		}
 		return
 	}
+	a.notice = notice{}
 	if a.copying {
 		a.copying = false
-		a.notice = notice{}
 		kinds := map[string]ui.CopyKind{"c": ui.CopyCell, "y": ui.CopyCell, "r": ui.CopyRow, "p": ui.CopyPath, "j": ui.CopyJSON}
 		if kind, ok := kinds[key]; ok {
 			a.copyFrom(a.top(), kind)
 			return
 		}
 	}
-	a.notice = notice{}
 	if key == "esc" && a.clearFilter(a.top()) {
 		return
 	}
@@ -124,10 +123,7 @@ func (a *app) edit(key string, runes []rune) {
 			return
 		}
 	}
-	if !l.edit(key, runes) {
-		return
-	}
-	if l.kind == lineFilter {
+	if l.edit(key, runes) && l.kind == lineFilter {
 		a.applyFilter(l, l.value())
 	}
 }

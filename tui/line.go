@@ -39,8 +39,9 @@ type line struct {
 }
 
 func newLine(kind lineKind, prompt, text string) *line {
-	r := []rune(text)
-	return &line{kind: kind, prompt: prompt, text: r, cursor: len(r), choice: -1}
+	l := &line{kind: kind, prompt: prompt, choice: -1}
+	l.set(text)
+	return l
 }
 
 func (l *line) value() string { return string(l.text) }

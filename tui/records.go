@@ -110,15 +110,15 @@ func (a *app) saveRecords(offer state.SaveOffer, name string) error {
 	if offer.Write != nil && format == "" {
 		return errTableFormat
 	}
-	export, save, first := a.opt.Export, a.opt.Save, a.stack[0]
+	first := a.stack[0]
 	a.launch(first, func(ctx context.Context) any {
 		ui.Progress(ctx, "saving "+name, 0, false)
 		var report string
 		var err error
 		if offer.Write != nil {
-			err = save(name, func(w io.Writer) error { return offer.Write(format, w) })
+			err = a.opt.Save(name, func(w io.Writer) error { return offer.Write(format, w) })
 		} else {
-			report, err = export(ctx, name, offer.Selection)
+			report, err = a.opt.Export(ctx, name, offer.Selection)
 		}
 		return ui.Callback(func() ui.Task {
 			var lines []string

@@ -75,7 +75,7 @@ func Run(ctx context.Context, opt Options) error {
 	cancel()
 	a.waitForTasks()
 	if a.crashed != nil {
-		return &Crash{a.crashed.Value, a.crashed.Stack}
+		return (*Crash)(a.crashed)
 	}
 	switch {
 	case err == nil:

@@ -134,8 +134,6 @@ func (f *changeList) happened(row int) string {
 	return text
 }
 
-func leaderID(id int64) string { return words.If(id < 0, "none", ui.Itoa(id)) }
-
 // isrColumn sorts by the size of the ISR.
 func isrColumn(get func(row int) []int32) ui.Column {
 	return ui.TextColumn("ISR", 20, func(i int) string { return idsText(get(i)) }).Valued(func(i int) any { return int64(len(get(i))) })
@@ -153,7 +151,7 @@ func historyRows(f *changeList) *ui.Rows {
 		ui.IntColumn("metadata", func(i int) int64 { return list[i].Offset }),
 		clockColumn("time", func(i int) int64 { return list[i].TimeMs }),
 		ui.IntColumn("epoch", func(i int) int32 { return list[i].LeaderEpoch }),
-		ui.NumberColumn("leader", leaderID, func(i int) int32 { return list[i].Leader }),
+		ui.NumberColumn("leader", ui.IDOrNone, func(i int) int32 { return list[i].Leader }),
 		isrColumn(func(i int) []int32 { return list[i].ISR }),
 		ui.TextColumn("what happened", 120, f.happened).Growing(),
 		ui.TextColumn("ELR", 16, func(i int) string { return idsText(list[i].ELR) }),

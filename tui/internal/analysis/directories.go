@@ -3,6 +3,7 @@ package analysis
 import (
 	"kafsck/broker"
 	"kafsck/incident"
+	"kafsck/internal/answer/jsonline"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/words"
@@ -120,7 +121,7 @@ func startRows(w *state.Session, list []startRow) *ui.Rows {
 
 // startJSON returns the predicted-start line of --json.
 func startJSON(x startRow) any {
-	out := map[string]any{"type": "predicted-start", "broker": state.BrokerJSON(x.broker.Broker), "outcome": x.broker.Outcome}
+	out := map[string]any{"type": "predicted-start", "broker": jsonline.BrokerOf(x.broker.Broker), "outcome": x.broker.Outcome}
 	if x.part == nil {
 		return out
 	}

@@ -92,7 +92,7 @@ func metadataRows(list []partitionHistory) *ui.Rows {
 	duration := ui.BlankIfZero(func(ms int64) string { return ui.HumanDuration(time.Duration(ms) * time.Millisecond) })
 	return &ui.Rows{Count: len(list), JSON: func(i int) any { return churnJSON(list[i].x) }, Columns: []ui.Column{
 		ui.TextColumn("partition", 60, func(i int) string { return list[i].x.Name }),
-		ui.NumberColumn("leader", leaderID, func(i int) int32 { return list[i].x.Last().Leader }).
+		ui.NumberColumn("leader", ui.IDOrNone, func(i int) int32 { return list[i].x.Last().Leader }).
 			Unless(func(i int) bool { return list[i].x.Topic.RemovedAt >= 0 }, "deleted"),
 		ui.IntColumn("epoch", func(i int) int32 { return list[i].x.Last().LeaderEpoch }),
 		isrColumn(func(i int) []int32 { return list[i].x.Last().ISR }),

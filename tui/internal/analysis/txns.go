@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"kafsck/incident"
+	"kafsck/internal/answer/jsonline"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/base/words"
 	"kafsck/replica"
@@ -149,8 +150,8 @@ func txnRows(p *incident.Partition, c *incident.Copy, list []txn) *ui.Rows {
 	}, JSON: func(i int) any {
 		t := &list[i]
 		return map[string]any{
-			"type": "transaction", "partition": p.Name, "broker": state.BrokerJSON(c.Broker), "producerId": t.producer, "producerEpoch": t.epoch,
-			"state": stateOf(i), "from": ui.OrNil(t.first), "to": ui.OrNil(t.marker), "transactionalId": ui.OrNull(id(i)),
+			"type": "transaction", "partition": p.Name, "broker": jsonline.BrokerOf(c.Broker), "producerId": t.producer, "producerEpoch": t.epoch,
+			"state": stateOf(i), "from": ui.OrNil(t.first), "to": ui.OrNil(t.marker), "transactionalId": jsonline.Text(id(i)),
 		}
 	}}
 }

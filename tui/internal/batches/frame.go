@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"kafsck/batch"
+	"kafsck/internal/answer/jsonline"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/recordtext"
 	"kafsck/internal/base/words"
@@ -17,7 +18,7 @@ import (
 )
 
 func frameJSON(f *logseek.Frame, file string) any {
-	m := map[string]any{"file": file, "position": f.Pos, "length": f.Len, "damage": ui.OrNull(damageText(f))}
+	m := map[string]any{"file": file, "position": f.Pos, "length": f.Len, "damage": jsonline.Text(damageText(f))}
 	if f.Kind != segment.Batch {
 		m["type"], m["kind"] = "frame", f.Kind.String()
 		if f.InLog() || f.Kind == segment.Embedded {
@@ -110,36 +111,35 @@ func codecOf(f *logseek.Frame) batch.Codec {
 
 // frameRows lists frames of the current segment.
 func frameRows(l *Log, quotedPath string, frames []logseek.Frame) *ui.Rows {
-	at := func(i int) *logseek.Frame { return &frames[i] }
-	headerless := func(i int) bool { return !at(i).HasHeader() }
-	message := func(i int) bool { return at(i).IsMessage() }
-	first := func(i int) int64 { first, _ := at(i).Offsets(); return first }
-	codec := func(i int) batch.Codec { return codecOf(at(i)) }
-	severity := func(i int) narrate.Level { return frameLevel(at(i), l.Gaps) }
+	headerless := func(i int) bool { return !frames[i].HasHeader() }
+	message := func(i int) bool { return frames[i].IsMessage() }
+	first := func(i int) int64 { first, _ := frames[i].Offsets(); return first }
+	codec := func(i int) batch.Codec { return codecOf(&frames[i]) }
+	severity := func(i int) narrate.Level { return frameLevel(&frames[i], l.Gaps) }
 	return &ui.Rows{
 		Count:    len(frames),
 		Severity: severity,
 		Path:     func(int) string { return quotedPath },
-		JSON:     func(i int) any { return frameJSON(at(i), l.File().Path) },
+		JSON:     func(i int) any { return frameJSON(&frames[i], l.File().Path) },
 		Kinds:    []*query.Kind{query.Batch, query.Message, query.Embedded, query.Stretch},
 		Describe: func(i int, line *query.Line) bool {
-			line.Frame, line.Kind, line.At.File = &at(i).Frame, query.KindOfFrame(&at(i).Frame), l.File().Path
+			line.Frame, line.Kind, line.At.File = &frames[i].Frame, query.KindOfFrame(&frames[i].Frame), l.File().Path
 			return true
 		},
 		Columns: []ui.Column{
-			ui.IntColumn("position", func(i int) int64 { return at(i).Pos }),
+			ui.IntColumn("position", func(i int) int64 { return frames[i].Pos }),
 			ui.IntColumn("offset", first).ShownAs(func(i int) string { // a wrapper has only its last offset
 				return words.If(message(i) && codec(i) != batch.None, "≤", "") + ui.Itoa(first(i))
 			}).Unless(headerless, ""),
-			ui.IntColumn("last", func(i int) int64 { _, last := at(i).Offsets(); return last }).Unless(headerless, ""),
-			ui.IntColumn("epoch", func(i int) int32 { return at(i).Epoch() }).Unless(message, "-").Unless(headerless, ""),
-			ui.IntColumn("records", func(i int) int32 { return at(i).Batch.RecordCount }).Unless(message, "-").Unless(headerless, ""),
-			ui.IntColumn("size", func(i int) int64 { return at(i).Len }),
+			ui.IntColumn("last", func(i int) int64 { _, last := frames[i].Offsets(); return last }).Unless(headerless, ""),
+			ui.IntColumn("epoch", func(i int) int32 { return frames[i].Epoch() }).Unless(message, "-").Unless(headerless, ""),
+			ui.IntColumn("records", func(i int) int32 { return frames[i].Batch.RecordCount }).Unless(message, "-").Unless(headerless, ""),
+			ui.IntColumn("size", func(i int) int64 { return frames[i].Len }),
 			ui.TextColumn("codec", 0, func(i int) string { return codec(i).String() }).Unless(headerless, ""),
-			ui.TextColumn("crc", 0, func(i int) string { return words.If(at(i).BadCRC(), "BAD", "ok") }).Unless(headerless, "").
-				Coloured(func(i int) narrate.Level { return narrate.LevelDamage.When(at(i).BadCRC()) }),
-			ui.TimeColumn("time", ui.Timestamp, func(i int) int64 { return at(i).MaxTimestamp() }).Unless(headerless, ""),
-			ui.TextColumn("what", 100, func(i int) string { return frameText(at(i)) }).Coloured(severity).Growing(),
+			ui.TextColumn("crc", 0, func(i int) string { return words.If(frames[i].BadCRC(), "BAD", "ok") }).Unless(headerless, "").
+				Coloured(func(i int) narrate.Level { return narrate.LevelDamage.When(frames[i].BadCRC()) }),
+			ui.TimeColumn("time", ui.Timestamp, func(i int) int64 { return frames[i].MaxTimestamp() }).Unless(headerless, ""),
+			ui.TextColumn("what", 100, func(i int) string { return frameText(&frames[i]) }).Coloured(severity).Growing(),
 		},
 	}
 }

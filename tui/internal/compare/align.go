@@ -59,6 +59,9 @@ const (
 
 func (r *diffRow) fold() bool { return r.to > 0 }
 
+// end returns the offset after the last one of either side.
+func (r *diffRow) end() int64 { return max(r.side[0].last, r.side[1].last) + 1 }
+
 // diffPlace holds the exclusive offset up to which each side has been read.
 type diffPlace [2]int64
 
@@ -403,8 +406,7 @@ func (d *diffSource) backward(ctx context.Context, offset int64, since, n int) (
 				offset = r.at
 				continue
 			}
-			end := r.side[0].last + 1
-			end = max(end, r.side[1].last+1)
+			end := r.end()
 			h := -1
 			for k := range d.hunks {
 				if d.hunks[k].to <= r.at {
@@ -420,8 +422,7 @@ func (d *diffSource) backward(ctx context.Context, offset int64, since, n int) (
 				return out, false, err
 			}
 			if len(head) > 0 {
-				last := head[len(head)-1]
-				resume = max(last.side[0].last, last.side[1].last) + 1
+				resume = head[len(head)-1].end()
 			}
 			since = noFold
 			if resume >= end {

@@ -158,7 +158,7 @@ func (s scale) fillBar(l *lane, cells []ui.StyledRune, st *ui.Theme) {
 			}
 		}
 		writeName := func(at int) {
-			if name := epochName(r.Epoch); at+len(name) <= b {
+			if name := ui.IDOrNone(r.Epoch); at+len(name) <= b {
 				for n, c := range name {
 					cells[at+n] = ui.StyledRune{Char: c, Style: k.Bold(true)}
 				}

@@ -29,8 +29,7 @@ func (s *partitionScreen) View(w, h int, st *ui.Theme) string {
 	case room < tableRoom+6:
 		return ui.Stack(lines, s.viewChart(w, room, st)...)
 	}
-	chart := s.viewChart(w, room-tableRoom-1, st)
-	lines = append(lines, chart...)
+	lines = append(lines, s.viewChart(w, room-tableRoom-1, st)...)
 	lines = append(lines, st.Rule(w))
 	return ui.Stack(lines, s.ViewTable(w, h-len(lines), st))
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"kafsck/incident"
+	"kafsck/internal/answer/jsonline"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/words"
@@ -218,7 +219,7 @@ func leaderCell(s *state.Summary) string {
 
 func summaryJSON(ref *incident.Ref, s *state.Summary) any {
 	if s == nil {
-		return map[string]any{"partition": ref.Name, "topicId": ui.OrNull(ref.TopicID), "pending": true}
+		return map[string]any{"partition": ref.Name, "topicId": jsonline.Text(ref.TopicID), "pending": true}
 	}
 	brokers := map[string]string{}
 	for _, c := range s.Cells {
@@ -226,8 +227,8 @@ func summaryJSON(ref *incident.Ref, s *state.Summary) any {
 	}
 	missing := s.Missing().Totals
 	return map[string]any{
-		"partition": ref.Name, "topicId": ui.OrNull(ref.TopicID), "worst": s.Worst.Word(), "judged": s.Judged, "bytes": s.Bytes,
-		"leader": ui.OrNull(s.Leader), "logEndOffset": ui.OrNil(s.To), "lost": missing.Committed.All(), "maybeLost": missing.Unproven.All(),
+		"partition": ref.Name, "topicId": jsonline.Text(ref.TopicID), "worst": s.Worst.Word(), "judged": s.Judged, "bytes": s.Bytes,
+		"leader": jsonline.Text(s.Leader), "logEndOffset": ui.OrNil(s.To), "lost": missing.Committed.All(), "maybeLost": missing.Unproven.All(),
 		"verdict": s.Class.String(), "brokers": brokers,
 	}
 }

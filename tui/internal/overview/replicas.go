@@ -8,7 +8,6 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/answer/jsonline"
 	"kafsck/internal/answer/narrate"
-	"kafsck/internal/base/words"
 	"kafsck/tui/internal/state"
 	"kafsck/tui/internal/ui"
 )
@@ -61,9 +60,7 @@ func epochsText(l epoch.Lineage) string {
 	}
 	var names []string
 	for _, r := range l {
-		names = append(names, epochName(r.Epoch))
+		names = append(names, ui.IDOrNone(r.Epoch))
 	}
 	return strings.Join(names, " ")
 }
-
-func epochName(e int32) string { return words.If(e < 0, "none", ui.Itoa(e)) }

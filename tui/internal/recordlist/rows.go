@@ -65,7 +65,7 @@ func gapRow(s *source, at place, g gap) *row {
 }
 
 func (r *row) severity() narrate.Level {
-	return max(r.level, narrate.LevelLoss.When(r.lost && r.level == narrate.LevelNone))
+	return cmp.Or(r.level, narrate.LevelLoss.When(r.lost))
 }
 
 // file returns the shown path of the row's segment.

@@ -150,9 +150,9 @@ func (s *searchScreen) Deliver(v any, ctl ui.Control) ui.Task {
 		if s.show(v.rows); s.Cursor > 0 && selected != nil { // new hits may come before the selected one
 			s.Cursor = max(slices.IndexFunc(v.rows, func(r *row) bool { return r.id() == selected.id() }), 0)
 			s.First = max(s.Cursor-height, 0)
-			return s.Rearrange()
+		} else {
+			defer s.MoveTo(0)
 		}
-		defer s.MoveTo(0)
 		return s.Rearrange()
 	case error:
 		s.running = false

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"kafsck/incident"
+	"kafsck/internal/answer/jsonline"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/base/words"
 	"kafsck/logdir"
@@ -177,15 +178,7 @@ func CopyIn(p *incident.Partition, dir *logdir.Partition) (found *incident.Copy)
 
 // BrokerColumn returns a column of brokers that sorts by id.
 func BrokerColumn(get func(row int) incident.BrokerRef) ui.Column {
-	return ui.TextColumn("broker", 0, func(i int) string { return get(i).Name }).Valued(func(i int) any { return BrokerJSON(get(i)) })
-}
-
-// BrokerJSON is a broker in JSON: its number, else its name.
-func BrokerJSON(b incident.BrokerRef) any {
-	if b.Known {
-		return b.ID
-	}
-	return b.Name
+	return ui.TextColumn("broker", 0, func(i int) string { return get(i).Name }).Valued(func(i int) any { return jsonline.BrokerOf(get(i)) })
 }
 
 // BrokerNames joins the names of brokers for a cell.

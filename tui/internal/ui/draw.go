@@ -181,11 +181,7 @@ func matchStyle(st *Theme, in Style) Style {
 
 // LevelStyle is the look of a level, in the selected row as well.
 func LevelStyle(st *Theme, l narrate.Level, selected bool) Style {
-	s := st.Level(l)
-	if selected {
-		return s.Reverse(true)
-	}
-	return s
+	return st.Level(l).Reverse(selected)
 }
 
 // align escapes a cell and fits it to w cells.

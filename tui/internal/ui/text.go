@@ -65,12 +65,9 @@ func Wrap(s string, w int) []string {
 // Box cuts or pads lines to exactly h lines of w cells.
 func Box(lines []string, w, h int) []string {
 	out := make([]string, h)
+	copy(out, lines)
 	for i := range out {
-		if i < len(lines) {
-			out[i] = Fit(lines[i], w)
-		} else {
-			out[i] = strings.Repeat(" ", w)
-		}
+		out[i] = Fit(out[i], w)
 	}
 	return out
 }
@@ -120,14 +117,6 @@ func BlankIfZero(format func(int64) string) func(int64) string {
 	return func(n int64) string { return words.If(n > 0, format(n), "") }
 }
 
-// OrNull returns s for use in JSON: null if it is empty.
-func OrNull(s string) any {
-	if s == "" {
-		return nil
-	}
-	return s
-}
-
 // WrapTo is like Wrap, but returns at most n lines. Truncated text ends with "…".
 func WrapTo(s string, w, n int) []string {
 	lines := Wrap(s, w)
@@ -163,3 +152,6 @@ func Timestamp(ms int64) string {
 
 // NumberOrNone formats a number for which Kafka writes -1 when there is none.
 func NumberOrNone[N Integer](n N) string { return words.If(n == -1, "-1: none", Itoa(n)) }
+
+// IDOrNone formats the id of a broker or an epoch, which is negative if there is none.
+func IDOrNone[N Integer](n N) string { return words.If(n < 0, "none", Itoa(n)) }
