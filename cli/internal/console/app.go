@@ -58,6 +58,14 @@ func (a *App) ComplainAll(list []logdir.PathError) {
 	}
 }
 
+// Output returns where the text of the result goes: Stdout, or nowhere with --quiet.
+func (a *App) Output() io.Writer {
+	if a.Quiet {
+		return io.Discard
+	}
+	return a.Stdout
+}
+
 // Fail adds bits to the exit code.
 func (a *App) Fail(bits verdict.Status) { a.Bits |= int(bits) }
 

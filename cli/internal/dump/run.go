@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"slices"
 	"syscall"
 
@@ -46,7 +45,7 @@ func Run(ctx context.Context, a *console.App, args []string, opt *Options) error
 	if err != nil {
 		return err
 	}
-	schemas, err := LoadSchemas(ctx, a, opt.Schemas, args, decode, &RecordFilter{where})
+	schemas, err := LoadSchemas(ctx, a, opt.Schemas, args, decode, where)
 	if err != nil {
 		return err
 	}
@@ -59,14 +58,10 @@ func Run(ctx context.Context, a *console.App, args []string, opt *Options) error
 // New returns a Dumper that prints text or JSON, depending on the global flags in a.
 func New(a *console.App, opt *Options) *Dumper {
 	d := &Dumper{a: a, opt: opt}
-	w := a.Stdout
-	if a.Quiet {
-		w = io.Discard
-	}
 	if a.JSON && !a.Quiet {
 		d.out = report.NewDumpJSON(a.JSONWriter("dump"), opt.Values == ValueFormat(report.ValueRedacted))
 	} else {
-		d.out = report.NewDumpText(w, report.DumpTextOptions{Values: report.ValueFormat(opt.Values), Full: opt.Full})
+		d.out = report.NewDumpText(a.Output(), report.DumpTextOptions{Values: report.ValueFormat(opt.Values), Full: opt.Full})
 	}
 	return d
 }

@@ -28,8 +28,8 @@ type Schemas struct {
 // LoadSchemas reads the schemas if the output shows decoded values or the filter uses them.
 func LoadSchemas(ctx context.Context, a *console.App, named input.FileList, paths []string, show bool, filter *RecordFilter) (*Schemas, error) {
 	s := &Schemas{show: show}
-	if filter != nil && filter.filter != nil && (filter.filter.cond.NeedsSchemas() || show && filter.filter.cond.ReadsKeyOrValue()) {
-		s.where, filter.filter.schemas = filter.filter, s
+	if filter != nil && (filter.cond.NeedsSchemas() || show && filter.cond.ReadsKeyOrValue()) {
+		s.where, filter.schemas = filter, s
 	}
 	if !show && s.where == nil {
 		if len(named) > 0 {

@@ -256,7 +256,7 @@ func (w *whereFilter) printSkipped(out report.Dump) {
 }
 
 // RecordFilter is --where for kafsck export. A nil filter keeps all records.
-type RecordFilter struct{ filter *whereFilter }
+type RecordFilter = whereFilter
 
 // NewRecordFilter compiles the expression, or returns nil if it is empty.
 func NewRecordFilter(expr Expression) (*RecordFilter, error) {
@@ -267,7 +267,7 @@ func NewRecordFilter(expr Expression) (*RecordFilter, error) {
 	if !f.cond.Asks(query.Record) && !f.cond.Asks(query.LegacyRecord) {
 		return nil, exit.Usagef("--where uses a field that records do not have: %s", f.cond.Lacks(query.Record)).Hint("kafsck export --help-all lists all fields, with examples")
 	}
-	return &RecordFilter{f}, nil
+	return f, nil
 }
 
 // Keeps reports whether a record matches.
@@ -275,7 +275,7 @@ func (w *RecordFilter) Keeps(r *export.Record) bool {
 	if w == nil {
 		return true
 	}
-	w.filter.at = query.Place{Partition: r.Partition, TopicID: r.TopicID, Broker: r.Broker, BrokerKnown: r.Broker >= 0, File: r.File}
+	w.at = query.Place{Partition: r.Partition, TopicID: r.TopicID, Broker: r.Broker, BrokerKnown: r.Broker >= 0, File: r.File}
 	rec := dumpRecordOf(r)
-	return w.filter.record(&rec)
+	return w.record(&rec)
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -104,12 +103,9 @@ func Run(ctx context.Context, a *console.App, args []string, k *Options) error {
 	if len(names) == 0 {
 		return exit.Usagef("kafsck dump --format kafka needs a FILE, or --files FILE,FILE")
 	}
-	var w io.Writer = a.Stdout
+	w := a.Output()
 	var terminal *terminalText
-	switch {
-	case a.Quiet:
-		w = io.Discard
-	case console.IsTerminal(a.RawOut):
+	if !a.Quiet && console.IsTerminal(a.RawOut) {
 		terminal = &terminalText{w: w}
 		w = terminal
 	}

@@ -197,11 +197,7 @@ func printManifest(ctx context.Context, a *console.App, files, others []treeFile
 		}
 		return endManifest(a, j, n, err)
 	}
-	w := a.Stdout
-	if a.Quiet {
-		w = io.Discard
-	}
-	_, err := writeList(ctx, a, w, console.IsTerminal(a.RawOut), files, others)
+	_, err := writeList(ctx, a, a.Output(), console.IsTerminal(a.RawOut), files, others)
 	return err
 }
 
