@@ -29,7 +29,11 @@ const (
 // Compile checks an expression against the fields of the given kinds and compiles it. Any error is an *Error.
 func Compile(expression string, kinds []*Kind) (c *Condition, err error) {
 	defer func() {
-		if r := recover(); r != nil { // a panic in expr must not crash the program
+		switch r := recover().(type) {
+		case nil:
+		case *Error: // see rewriter
+			c, err = nil, r
+		default: // a panic in expr must not crash the program
 			c, err = nil, inWhole(expression, fmt.Sprintf("this expression cannot be compiled: %v", r))
 		}
 	}()
@@ -50,11 +54,7 @@ func Compile(expression string, kinds []*Kind) (c *Condition, err error) {
 		return nil, parseError(expression, err)
 	}
 	w := rewriter{text: expression, kinds: kinds}
-	top, err := w.condition(tree.Node)
-	if err != nil {
-		return nil, err
-	}
-	tree.Node = top
+	tree.Node = w.condition(tree.Node)
 	c = &Condition{text: expression, slots: w.slots, asked: map[*Kind]bool{}, lacks: map[*Kind]string{}, batch: true}
 	if err := w.askedOf(c); err != nil {
 		return nil, err

@@ -16,6 +16,9 @@ import (
 // rewriter turns the tree that expr parsed into a program over slots. Names become values of one line, times become
 // milliseconds, and each comparison first checks that its operands are present. Syntax that its switch statements do
 // not handle is not part of the language.
+//
+// Like the parser of text/template, it leaves the recursion at the first error by panicking with an *Error, which
+// Compile recovers and returns.
 type rewriter struct {
 	text  string
 	kinds []*Kind
@@ -59,16 +62,12 @@ func unaryAt(source ast.Node, operator string, operand ast.Node) ast.Node {
 func boolTerm(n, source ast.Node) term { return term{node: n, source: source, typ: Bool} }
 
 // condition rewrites a node that must be boolean.
-func (w *rewriter) condition(n ast.Node) (ast.Node, error) {
-	t, err := w.term(n)
-	if err != nil {
-		return nil, err
-	}
-	t = w.resolve(t, Bool)
+func (w *rewriter) condition(n ast.Node) ast.Node {
+	t := w.resolve(w.term(n), Bool)
 	if t.typ != Bool {
-		return nil, w.fail(n, "this is %s, not a condition; compare it with a value", t.typ)
+		panic(w.fail(n, "this is %s, not a condition; compare it with a value", t.typ))
 	}
-	return w.present(t.node, t.absent, true), nil
+	return w.present(t.node, t.absent, true)
 }
 
 // present guards n against missing values in the slots listed in absent. If one is missing, the result is false if must
@@ -126,8 +125,8 @@ func (w *rewriter) resolve(t term, as Type) term {
 }
 
 // term rewrites any subexpression.
-func (w *rewriter) term(n ast.Node) (term, error) {
-	lit := func(typ Type) (term, error) { return term{node: n, source: n, typ: typ, literal: true}, nil }
+func (w *rewriter) term(n ast.Node) term {
+	lit := func(typ Type) term { return term{node: n, source: n, typ: typ, literal: true} }
 	switch n := n.(type) {
 	case *ast.NilNode:
 		return lit(null)
@@ -136,7 +135,7 @@ func (w *rewriter) term(n ast.Node) (term, error) {
 	case *ast.IntegerNode:
 		return lit(Number)
 	case *ast.FloatNode:
-		return term{node: n, source: n, typ: Number, float: true, literal: true}, nil
+		return term{node: n, source: n, typ: Number, float: true, literal: true}
 	case *ast.StringNode:
 		return lit(Text)
 	case *ast.IdentifierNode:
@@ -148,33 +147,30 @@ func (w *rewriter) term(n ast.Node) (term, error) {
 	case *ast.CallNode:
 		return w.call(n)
 	case *ast.BuiltinNode:
-		return term{}, w.noFunction(n, n.Name)
+		panic(w.noFunction(n, n.Name))
 	case *ast.UnaryNode:
 		return w.unary(n)
 	case *ast.BinaryNode:
 		return w.binary(n)
 	}
-	return term{}, w.fail(n, "this syntax is not supported in a condition")
+	panic(w.fail(n, "this syntax is not supported in a condition"))
 }
 
-func (w *rewriter) name(n *ast.IdentifierNode) (term, error) {
-	s, typ, maybe, err := w.lookup(n, n.Value)
-	if err != nil {
-		return term{}, err
-	}
+func (w *rewriter) name(n *ast.IdentifierNode) term {
+	s, typ, maybe := w.lookup(n, n.Value)
 	if typ == Open {
-		return term{source: n, typ: Open, open: s}, nil
+		return term{source: n, typ: Open, open: s}
 	}
 	s.as = typ
 	t := w.valueOf(s, maybe, n)
 	for _, f := range s.field {
 		t.keyed = t.keyed || f.keyed != nil
 	}
-	return t, nil
+	return t
 }
 
 // lookup finds the field with a name in each kind.
-func (w *rewriter) lookup(n ast.Node, name string) (s slot, typ Type, maybe bool, err error) {
+func (w *rewriter) lookup(n ast.Node, name string) (s slot, typ Type, maybe bool) {
 	s.field = map[*Kind]*Field{}
 	for _, k := range w.kinds {
 		if f := k.field(name); f != nil {
@@ -186,16 +182,16 @@ func (w *rewriter) lookup(n ast.Node, name string) (s slot, typ Type, maybe bool
 	if typ == 0 {
 		e := w.fail(n, "there is no name %s", name)
 		e.Names = nearest(name, w.kinds)
-		return s, 0, false, e
+		panic(e)
 	}
 	if !slices.ContainsFunc(w.used, func(u use) bool { return u.name == name }) {
 		w.used = append(w.used, use{name, n})
 	}
-	return s, typ, maybe, nil
+	return s, typ, maybe
 }
 
 // member rewrites decoded.group, headers["name"].
-func (w *rewriter) member(n *ast.MemberNode) (term, error) {
+func (w *rewriter) member(n *ast.MemberNode) term {
 	var path []any
 	at := ast.Node(n)
 	for {
@@ -213,33 +209,30 @@ func (w *rewriter) member(n *ast.MemberNode) (term, error) {
 		case *ast.IntegerNode:
 			path = append(path, p.Value)
 		default:
-			return term{}, w.fail(m.Property, "the brackets must contain a string or a number")
+			panic(w.fail(m.Property, "the brackets must contain a string or a number"))
 		}
 		at = m.Node
 	}
 	slices.Reverse(path)
 	root, ok := at.(*ast.IdentifierNode)
 	if !ok {
-		return term{}, w.fail(at, "this syntax is not supported in a condition")
+		panic(w.fail(at, "this syntax is not supported in a condition"))
 	}
-	s, _, _, err := w.lookup(root, root.Value)
-	if err != nil {
-		return term{}, err
-	}
+	s, _, _ := w.lookup(root, root.Value)
 	key, isText := path[0].(string)
 	inside := true
 	for _, f := range s.field {
 		if f.keyed != nil && len(path) == 1 && isText {
 			s.key, s.keyed, s.as = key, true, Text
-			return w.valueOf(s, true, n), nil
+			return w.valueOf(s, true, n)
 		}
 		inside = inside && f.inside != nil
 	}
 	if !inside {
-		return term{}, w.fail(n, "%s has no fields", root.Value)
+		panic(w.fail(n, "%s has no fields", root.Value))
 	}
 	s.path = path
-	return term{source: n, typ: Open, open: s}, nil
+	return term{source: n, typ: Open, open: s}
 }
 
 // functions maps each supported function to its usage text.
@@ -253,110 +246,96 @@ var functions = map[string]string{
 	"trim":     `trim(value): the string without surrounding white space`,
 }
 
-func (w *rewriter) noFunction(n ast.Node, name string) error {
+func (w *rewriter) noFunction(n ast.Node, name string) *Error {
 	return w.fail(n, "there is no function %s(); there are %s()", name, strings.Join(slices.Sorted(maps.Keys(functions)), "(), "))
 }
 
 // call rewrites a function call.
-func (w *rewriter) call(n *ast.CallNode) (term, error) {
+func (w *rewriter) call(n *ast.CallNode) term {
 	callee, ok := n.Callee.(*ast.IdentifierNode)
 	if !ok {
-		return term{}, w.fail(n, "this syntax is not supported in a condition")
+		panic(w.fail(n, "this syntax is not supported in a condition"))
 	}
 	name := callee.Value
 	if functions[name] == "" {
-		return term{}, w.noFunction(n, name)
+		panic(w.noFunction(n, name))
 	}
 	if len(n.Arguments) != 1 {
-		return term{}, w.fail(n, "%s takes one argument: %s", name, functions[name])
+		panic(w.fail(n, "%s takes one argument: %s", name, functions[name]))
 	}
 	arg := n.Arguments[0]
 	switch name {
 	case "header", "date", "duration":
 		s, ok := arg.(*ast.StringNode)
 		if !ok {
-			return term{}, w.fail(arg, "%s takes a string: %s", name, functions[name])
+			panic(w.fail(arg, "%s takes a string: %s", name, functions[name]))
 		}
 		return w.written(n, name, s)
 	}
-	t, err := w.term(arg)
-	if err != nil {
-		return term{}, err
-	}
+	t := w.term(arg)
 	if name == "len" {
 		switch {
 		case t.typ == Open && len(t.open.path) > 0:
 			t.open.count = true
-			return w.resolve(t, Number), nil
+			return w.resolve(t, Number)
 		case t.keyed:
-			return t, nil
+			return t
 		}
 	}
 	t = w.resolve(t, Text)
 	if t.typ != Text {
-		return term{}, w.fail(arg, "%s takes text, but this is %s", name, t.typ)
+		panic(w.fail(arg, "%s takes text, but this is %s", name, t.typ))
 	}
 	t.node = at2(&ast.BuiltinNode{Name: name, Arguments: []ast.Node{t.node}}, n)
 	t.source, t.literal = n, false
 	if name == "len" {
 		t.typ = Number
 	}
-	return t, nil
+	return t
 }
 
 // written rewrites a call of header, date or duration, whose argument is a string literal.
-func (w *rewriter) written(n *ast.CallNode, name string, arg *ast.StringNode) (term, error) {
+func (w *rewriter) written(n *ast.CallNode, name string, arg *ast.StringNode) term {
 	switch name {
 	case "header":
 		return w.member(at2(&ast.MemberNode{Node: at2(&ast.IdentifierNode{Value: "headers"}, n), Property: arg}, n).(*ast.MemberNode))
 	case "date":
-		ms, err := w.time(arg)
-		if err != nil {
-			return term{}, err
-		}
-		return term{node: ms, source: n, typ: Time, literal: true}, nil
+		return term{node: w.time(arg), source: n, typ: Time, literal: true}
 	}
 	d, err := parse.Duration(arg.Value)
 	if err != nil {
-		return term{}, w.fail(arg, "%q is not a duration; use a form such as 90s, 15m or 2h30m", arg.Value)
+		panic(w.fail(arg, "%q is not a duration; use a form such as 90s, 15m or 2h30m", arg.Value))
 	}
-	return term{node: at2(&ast.IntegerNode{Value: int(d.Milliseconds())}, n), source: n, typ: Number, literal: true}, nil
+	return term{node: at2(&ast.IntegerNode{Value: int(d.Milliseconds())}, n), source: n, typ: Number, literal: true}
 }
 
 // time reads a literal as a time.
-func (w *rewriter) time(s *ast.StringNode) (ast.Node, error) {
+func (w *rewriter) time(s *ast.StringNode) ast.Node {
 	t, ok := parse.Date(s.Value)
 	if !ok {
-		return nil, w.fail(s, "%q is not a time; use RFC 3339, such as \"2026-10-29T12:00Z\" or \"2026-10-29\"", s.Value)
+		panic(w.fail(s, "%q is not a time; use RFC 3339, such as \"2026-10-29T12:00Z\" or \"2026-10-29\"", s.Value))
 	}
-	return at2(&ast.IntegerNode{Value: int(t.First)}, s), nil
+	return at2(&ast.IntegerNode{Value: int(t.First)}, s)
 }
 
-func (w *rewriter) unary(n *ast.UnaryNode) (term, error) {
+func (w *rewriter) unary(n *ast.UnaryNode) term {
 	switch n.Operator {
 	case "!", "not":
-		t, err := w.term(n.Node)
-		if err != nil {
-			return term{}, err
-		}
-		t = w.resolve(t, Bool)
+		t := w.resolve(w.term(n.Node), Bool)
 		if t.typ != Bool {
-			return term{}, w.fail(n.Node, "%s is %s, but %s negates a condition; write %s (…)", w.source(n.Node), t.typ, n.Operator, n.Operator)
+			panic(w.fail(n.Node, "%s is %s, but %s negates a condition; write %s (…)", w.source(n.Node), t.typ, n.Operator, n.Operator))
 		}
 		t.node, t.source, t.literal = unaryAt(n, "!", t.node), n, false
-		return t, nil
+		return t
 	case "-", "+":
-		t, err := w.term(n.Node)
-		if err != nil {
-			return term{}, err
-		}
-		if t = w.resolve(t, Number); t.typ != Number {
-			return term{}, w.fail(n.Node, "%s is %s, not a number", w.source(n.Node), t.typ)
+		t := w.resolve(w.term(n.Node), Number)
+		if t.typ != Number {
+			panic(w.fail(n.Node, "%s is %s, not a number", w.source(n.Node), t.typ))
 		}
 		t.node, t.source = unaryAt(n, n.Operator, t.node), n
-		return t, nil
+		return t
 	}
-	return term{}, w.fail(n, "the operator %s is not supported", n.Operator)
+	panic(w.fail(n, "the operator %s is not supported", n.Operator))
 }
 
 // source returns the text of a node for use in a message, or "this" if the text is long.
@@ -373,13 +352,12 @@ func describe(w *rewriter, t term) string {
 }
 
 // pattern validates a regular expression. Go's regexp matches in time linear in the input.
-func (w *rewriter) pattern(n ast.Node) error {
+func (w *rewriter) pattern(n ast.Node) {
 	s, ok := n.(*ast.StringNode)
 	if !ok {
-		return w.fail(n, "matches needs a literal pattern in quotes")
+		panic(w.fail(n, "matches needs a literal pattern in quotes"))
 	}
 	if _, err := regexp.Compile(s.Value); err != nil {
-		return w.fail(n, "%s", strings.TrimPrefix(err.Error(), "error parsing regexp: "))
+		panic(w.fail(n, "%s", strings.TrimPrefix(err.Error(), "error parsing regexp: ")))
 	}
-	return nil
 }

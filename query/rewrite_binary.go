@@ -7,19 +7,11 @@ import (
 )
 
 // binary rewrites an operator between two parts.
-func (w *rewriter) binary(n *ast.BinaryNode) (term, error) {
+func (w *rewriter) binary(n *ast.BinaryNode) term {
 	op := n.Operator
 	switch op {
 	case "&&", "and", "||", "or":
-		l, err := w.condition(n.Left)
-		if err != nil {
-			return term{}, err
-		}
-		r, err := w.condition(n.Right)
-		if err != nil {
-			return term{}, err
-		}
-		return boolTerm(binaryAt(n, l, op, r), n), nil
+		return boolTerm(binaryAt(n, w.condition(n.Left), op, w.condition(n.Right)), n)
 	case "in":
 		return w.in(n)
 	case "==", "!=", "<", "<=", ">", ">=":
@@ -29,40 +21,27 @@ func (w *rewriter) binary(n *ast.BinaryNode) (term, error) {
 	case "+", "-", "*", "/", "%":
 		return w.arithmetic(n)
 	}
-	return term{}, w.fail(n, "the operator %s is not supported", op)
-}
-
-func (w *rewriter) both(n *ast.BinaryNode) (l, r term, err error) {
-	if l, err = w.term(n.Left); err != nil {
-		return
-	}
-	r, err = w.term(n.Right)
-	return
+	panic(w.fail(n, "the operator %s is not supported", op))
 }
 
 // comparison rewrites == != < <= > >=.
-func (w *rewriter) comparison(n *ast.BinaryNode) (term, error) {
-	l, r, err := w.both(n)
-	if err != nil {
-		return term{}, err
-	}
+func (w *rewriter) comparison(n *ast.BinaryNode) term {
+	l, r := w.term(n.Left), w.term(n.Right)
 	equality := n.Operator == "==" || n.Operator == "!="
 	if l.typ == null || r.typ == null {
 		if !equality {
-			return term{}, w.fail(n, "nil can only be compared with == or !=")
+			panic(w.fail(n, "nil can only be compared with == or !="))
 		}
 		if l.typ == null {
 			l, r = r, l
 		}
-		return w.isNil(n, l), nil
+		return w.isNil(n, l)
 	}
-	if l, r, err = w.unify(n, l, r); err != nil {
-		return term{}, err
-	}
+	l, r = w.unify(n, l, r)
 	if l.typ == Bool && !equality {
-		return term{}, w.fail(n, "true and false can only be compared with == or !=")
+		panic(w.fail(n, "true and false can only be compared with == or !="))
 	}
-	return w.test(n, l, r), nil
+	return w.test(n, l, r)
 }
 
 // test applies the operator of n to two terms. If a value is missing, only != is true.
@@ -87,7 +66,7 @@ func (w *rewriter) isNil(n *ast.BinaryNode, t term) term {
 
 // unify makes two terms comparable. A term of type Open gets the type of the other, and a string that is compared with
 // a time is parsed as a time.
-func (w *rewriter) unify(n ast.Node, l, r term) (term, term, error) {
+func (w *rewriter) unify(n ast.Node, l, r term) (term, term) {
 	if r.typ == Open {
 		l = w.resolve(l, Text)
 	}
@@ -95,18 +74,15 @@ func (w *rewriter) unify(n ast.Node, l, r term) (term, term, error) {
 	r = w.resolve(r, l.typ)
 	for _, pair := range [2][2]*term{{&l, &r}, {&r, &l}} {
 		if number, ok := pair[1].source.(*ast.IntegerNode); ok && pair[0].typ == Time && parse.LooksLikeSeconds(int64(number.Value)) {
-			return l, r, w.fail(n, "%d looks like seconds, but times are in milliseconds; write %d000, or a date in quotes", number.Value, number.Value)
+			panic(w.fail(n, "%d looks like seconds, but times are in milliseconds; write %d000, or a date in quotes", number.Value, number.Value))
 		}
 		if t, other := pair[0], pair[1]; t.typ == Time && other.typ == Text {
 			s, ok := other.node.(*ast.StringNode)
 			if !ok {
-				return l, r, w.fail(n, "%s, %s", describe(w, l), describe(w, r))
+				panic(w.fail(n, "%s, %s", describe(w, l), describe(w, r)))
 			}
-			ms, err := w.time(s)
-			if err != nil {
-				return l, r, err
-			}
-			other.node, other.typ = ms, Time
+			other.node = w.time(s)
+			other.typ = Time
 		}
 	}
 	numeric := func(t Type) bool { return t == Number || t == Time }
@@ -115,41 +91,33 @@ func (w *rewriter) unify(n ast.Node, l, r term) (term, term, error) {
 		if l.literal && !r.literal {
 			at = l.source
 		}
-		return l, r, w.fail(at, "%s and %s, so they cannot be compared", describe(w, l), describe(w, r))
+		panic(w.fail(at, "%s and %s, so they cannot be compared", describe(w, l), describe(w, r)))
 	}
-	return l, r, nil
+	return l, r
 }
 
 // texts rewrites contains, startsWith, endsWith, matches.
-func (w *rewriter) texts(n *ast.BinaryNode) (term, error) {
+func (w *rewriter) texts(n *ast.BinaryNode) term {
 	if n.Operator == "matches" {
-		if err := w.pattern(n.Right); err != nil {
-			return term{}, err
-		}
+		w.pattern(n.Right)
 	}
-	l, r, err := w.both(n)
-	if err != nil {
-		return term{}, err
-	}
+	l, r := w.term(n.Left), w.term(n.Right)
 	l, r = w.resolve(l, Text), w.resolve(r, Text)
 	for _, t := range []term{l, r} {
 		if t.typ != Text {
-			return term{}, w.fail(t.source, "%s, but %s needs text", describe(w, t), n.Operator)
+			panic(w.fail(t.source, "%s, but %s needs text", describe(w, t), n.Operator))
 		}
 	}
-	return w.test(n, l, r), nil
+	return w.test(n, l, r)
 }
 
 // arithmetic rewrites + - * / %. A value from a line can never cause an integer division by zero.
-func (w *rewriter) arithmetic(n *ast.BinaryNode) (term, error) {
-	l, r, err := w.both(n)
-	if err != nil {
-		return term{}, err
-	}
+func (w *rewriter) arithmetic(n *ast.BinaryNode) term {
+	l, r := w.term(n.Left), w.term(n.Right)
 	l, r = w.resolve(l, Number), w.resolve(r, Number)
 	for _, t := range []term{l, r} {
 		if t.typ != Number && t.typ != Time {
-			return term{}, w.fail(t.source, "%s, but %s needs numbers", describe(w, t), n.Operator)
+			panic(w.fail(t.source, "%s, but %s needs numbers", describe(w, t), n.Operator))
 		}
 	}
 	out := term{node: binaryAt(n, l.node, n.Operator, r.node), source: n, typ: Number,
@@ -157,16 +125,16 @@ func (w *rewriter) arithmetic(n *ast.BinaryNode) (term, error) {
 	switch {
 	case n.Operator == "/":
 		if d, ok := written(r.node); ok && d == 0 {
-			return term{}, w.fail(r.source, "division by 0")
+			panic(w.fail(r.source, "division by 0"))
 		}
 	case n.Operator == "%":
 		if d, ok := r.node.(*ast.IntegerNode); !ok || d.Value <= 0 || l.float {
-			return term{}, w.fail(n, "%% needs whole numbers, and a literal above 0 on its right")
+			panic(w.fail(n, "%% needs whole numbers, and a literal above 0 on its right"))
 		}
 	case (n.Operator == "+" || n.Operator == "-") && (l.typ == Time) != (r.typ == Time):
 		out.typ = Time
 	}
-	return out, nil
+	return out
 }
 
 // written evaluates a constant numeric expression. It returns false if the expression depends on a line.
@@ -201,27 +169,18 @@ func written(n ast.Node) (float64, bool) {
 }
 
 // in rewrites x in [1, 2], x in 1..5, and 3 in metadata.data.isr.
-func (w *rewriter) in(n *ast.BinaryNode) (term, error) {
+func (w *rewriter) in(n *ast.BinaryNode) term {
 	switch right := n.Right.(type) {
 	case *ast.ArrayNode:
 		return w.inList(n, right)
 	case *ast.BinaryNode:
 		if right.Operator == ".." {
-			low, err := w.comparison(binaryAt(n, n.Left, ">=", right.Left))
-			if err != nil {
-				return term{}, err
-			}
-			high, err := w.comparison(binaryAt(n, n.Left, "<=", right.Right))
-			if err != nil {
-				return term{}, err
-			}
-			return boolTerm(binaryAt(n, low.node, "&&", high.node), n), nil
+			low := w.comparison(binaryAt(n, n.Left, ">=", right.Left))
+			high := w.comparison(binaryAt(n, n.Left, "<=", right.Right))
+			return boolTerm(binaryAt(n, low.node, "&&", high.node), n)
 		}
 	case *ast.MemberNode, *ast.ChainNode:
-		r, err := w.term(n.Right)
-		if err != nil {
-			return term{}, err
-		}
+		r := w.term(n.Right)
 		if r.typ == Open && len(r.open.path) > 0 {
 			s := r.open
 			switch l := n.Left.(type) {
@@ -229,40 +188,32 @@ func (w *rewriter) in(n *ast.BinaryNode) (term, error) {
 				s.among = number(int64(l.Value))
 			case *ast.StringNode:
 				if s.among = text(l.Value); l.Value == "" {
-					return term{}, w.fail(l, "the string before \"in\" must not be empty")
+					panic(w.fail(l, "the string before \"in\" must not be empty"))
 				}
 			default:
-				return term{}, w.fail(l, "the value to look for in %s must be a literal number or string", w.source(n.Right))
+				panic(w.fail(l, "the value to look for in %s must be a literal number or string", w.source(n.Right)))
 			}
 			s.in, s.as = true, Bool
-			return w.valueOf(s, true, n), nil
+			return w.valueOf(s, true, n)
 		}
 	}
-	return term{}, w.fail(n.Right, "\"in\" needs a list such as [1, 2], a range such as 1..5, or a list in a decoded record")
+	panic(w.fail(n.Right, "\"in\" needs a list such as [1, 2], a range such as 1..5, or a list in a decoded record"))
 }
 
-func (w *rewriter) inList(n *ast.BinaryNode, list *ast.ArrayNode) (term, error) {
-	l, err := w.term(n.Left)
-	if err != nil {
-		return term{}, err
-	}
+func (w *rewriter) inList(n *ast.BinaryNode, list *ast.ArrayNode) term {
+	l := w.term(n.Left)
 	out := &ast.ArrayNode{}
 	for _, e := range list.Nodes {
-		r, err := w.term(e)
-		if err != nil {
-			return term{}, err
-		}
+		r := w.term(e)
 		if !r.literal || r.typ == null {
-			return term{}, w.fail(e, "a list can contain only literal values")
+			panic(w.fail(e, "a list can contain only literal values"))
 		}
-		if l, r, err = w.unify(e, l, r); err != nil {
-			return term{}, err
-		}
+		l, r = w.unify(e, l, r)
 		out.Nodes = append(out.Nodes, r.node)
 	}
 	if len(out.Nodes) == 0 {
-		return boolTerm(at2(&ast.BoolNode{}, n), n), nil
+		return boolTerm(at2(&ast.BoolNode{}, n), n)
 	}
 	c := binaryAt(n, l.node, "in", at2(out, list))
-	return boolTerm(w.present(c, l.absent, true), n), nil
+	return boolTerm(w.present(c, l.absent, true), n)
 }
