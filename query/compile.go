@@ -53,7 +53,7 @@ func Compile(expression string, kinds []*Kind) (c *Condition, err error) {
 	if err != nil {
 		return nil, parseError(expression, err)
 	}
-	w := rewriter{text: expression, kinds: kinds}
+	w := rewriter{text: expression, kinds: kinds, firstUse: map[string]ast.Node{}}
 	tree.Node = w.condition(tree.Node)
 	c = &Condition{text: expression, slots: w.slots, asked: map[*Kind]bool{}, lacks: map[*Kind]string{}, batch: true}
 	if err := w.askedOf(c); err != nil {
@@ -94,39 +94,33 @@ func Compile(expression string, kinds []*Kind) (c *Condition, err error) {
 // askedOf records which kinds of lines have all the fields that the condition uses. It fails if none does.
 func (w *rewriter) askedOf(c *Condition) error {
 	for _, k := range w.kinds {
-		for _, u := range w.used {
-			if k.field(u.name) == nil {
-				c.lacks[k] = u.name
-				break
-			}
-		}
-		if c.lacks[k] == "" {
+		if c.lacks[k] = k.firstMissing(w.used); c.lacks[k] == "" {
 			c.asked[k] = true
 		}
 	}
-	for _, u := range w.used {
-		c.batch = c.batch && perBatch[u.name]
+	for _, name := range w.used {
+		c.batch = c.batch && perBatch[name]
 	}
 	if len(c.asked) > 0 {
 		return nil
 	}
 	// Report the shortest prefix of the used names that no single kind has.
-	for n := range w.used {
-		if !slices.ContainsFunc(w.kinds, func(k *Kind) bool {
-			return !slices.ContainsFunc(w.used[:n+1], func(u use) bool { return k.field(u.name) == nil })
-		}) {
-			return w.fail(w.used[n].node, "no type of line has both %s and %s", w.used[n].name, strings.Join(names(w.used[:n]), ", "))
+	for n, name := range w.used {
+		if !slices.ContainsFunc(w.kinds, func(k *Kind) bool { return k.firstMissing(w.used[:n+1]) == "" }) {
+			return w.fail(w.firstUse[name], "no type of line has both %s and %s", name, strings.Join(w.used[:n], ", "))
 		}
 	}
 	return inWhole(w.text, "there are no fields to filter on")
 }
 
-func names(list []use) []string {
-	out := make([]string, len(list))
-	for i, u := range list {
-		out[i] = u.name
+// firstMissing returns the first of the names that is not a field of the kind, or "".
+func (k *Kind) firstMissing(names []string) string {
+	for _, name := range names {
+		if k.field(name) == nil {
+			return name
+		}
 	}
-	return out
+	return ""
 }
 
 // perBatch marks the fields of a record that are the same for all records of a batch.

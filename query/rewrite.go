@@ -20,16 +20,11 @@ import (
 // Like the parser of text/template, it leaves the recursion at the first error by panicking with an *Error, which
 // Compile recovers and returns.
 type rewriter struct {
-	text  string
-	kinds []*Kind
-	slots []slot
-	used  []use
-}
-
-// use is a name in the expression.
-type use struct {
-	name string
-	node ast.Node
+	text     string
+	kinds    []*Kind
+	slots    []slot
+	used     []string // the names in the expression, in the order of their first use
+	firstUse map[string]ast.Node
 }
 
 // term is a part of the expression with its type.
@@ -184,8 +179,9 @@ func (w *rewriter) lookup(n ast.Node, name string) (s slot, typ Type, maybe bool
 		e.Names = nearest(name, w.kinds)
 		panic(e)
 	}
-	if !slices.ContainsFunc(w.used, func(u use) bool { return u.name == name }) {
-		w.used = append(w.used, use{name, n})
+	if w.firstUse[name] == nil {
+		w.firstUse[name] = n
+		w.used = append(w.used, name)
 	}
 	return s, typ, maybe
 }
