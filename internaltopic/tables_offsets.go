@@ -61,6 +61,21 @@ func key(name string, f fields) schema.Message {
 	return schema.Message{Name: name, FlexibleSince: schema.Never, Fields: f}
 }
 
+// unversioned returns a record type whose value has only version 0. Kafka names the key and the value after the type.
+// older are the layouts that earlier releases wrote under the same version.
+func unversioned(name string, keyFields, valueFields fields, older ...fields) *recordType {
+	t := &recordType{name: name, key: key(name+"Key", keyFields), value: schema.Message{Name: name + "Value", Fields: valueFields}}
+	for _, f := range older {
+		t.older = append(t.older, schema.Message{Name: t.value.Name, Fields: f})
+	}
+	return t
+}
+
+// arrayOf returns a field that is an array of structures.
+func arrayOf(name string, f fields) schema.Field {
+	return schema.Field{Name: name, Type: nested, Array: true, Fields: f}
+}
+
 var (
 	offsetKey       = fields{{Name: "group", Type: text}, {Name: "topic", Type: text}, {Name: "partition", Type: int32s}}
 	classicGroupKey = fields{{Name: "group", Type: text}}
@@ -86,7 +101,7 @@ var groupMetadataValue = schema.Message{Name: "GroupMetadataValue", Max: 4, Flex
 	{Name: "protocol", Type: text, Nullable: true},
 	{Name: "leader", Type: text, Nullable: true},
 	{Name: "currentStateTimestamp", Type: int64s, Since: 2, Default: -1},
-	{Name: "members", Type: nested, Array: true, Fields: fields{
+	arrayOf("members", fields{
 		{Name: "memberId", Type: text},
 		{Name: "groupInstanceId", Type: text, Since: 3, Nullable: true, Null: true},
 		{Name: "clientId", Type: text},
@@ -95,7 +110,7 @@ var groupMetadataValue = schema.Message{Name: "GroupMetadataValue", Max: 4, Flex
 		{Name: "sessionTimeout", Type: int32s},
 		{Name: "subscription", Type: blob},
 		{Name: "assignment", Type: blob},
-	}},
+	}),
 }}
 
 // groupTypes are the records of __consumer_offsets.
@@ -103,92 +118,75 @@ var groupTypes = map[int16]*recordType{
 	typeLegacyOffsetCommit: {name: "LegacyOffsetCommit", key: key("LegacyOffsetCommitKey", offsetKey), value: offsetCommitValue},
 	typeOffsetCommit:       {name: "OffsetCommit", key: key("OffsetCommitKey", offsetKey), value: offsetCommitValue},
 	typeGroupMetadata:      {name: "GroupMetadata", key: key("GroupMetadataKey", classicGroupKey), value: groupMetadataValue},
-	typeConsumerGroupMetadata: {name: "ConsumerGroupMetadata", key: key("ConsumerGroupMetadataKey", groupKey),
-		value: schema.Message{Name: "ConsumerGroupMetadataValue", Fields: fields{
-			{Name: "epoch", Type: int32s},
-			{Name: "metadataHash", Type: int64s, Tagged: true, Tag: 0},
-		}}},
-	typeConsumerGroupPartitions: {name: "ConsumerGroupPartitionMetadata", key: key("ConsumerGroupPartitionMetadataKey", groupKey),
-		value: partitionMetadata("ConsumerGroupPartitionMetadataValue")},
-	typeConsumerGroupMember: {name: "ConsumerGroupMemberMetadata", key: key("ConsumerGroupMemberMetadataKey", memberKey),
-		value: schema.Message{Name: "ConsumerGroupMemberMetadataValue", Fields: fields{
-			{Name: "instanceId", Type: text, Nullable: true},
-			{Name: "rackId", Type: text, Nullable: true},
-			{Name: "clientId", Type: text},
-			{Name: "clientHost", Type: text},
-			{Name: "subscribedTopicNames", Type: text, Array: true},
-			{Name: "subscribedTopicRegex", Type: text, Nullable: true},
-			{Name: "rebalanceTimeoutMs", Type: int32s},
-			{Name: "serverAssignor", Type: text, Nullable: true},
-			// Null is not the default, and so is written.
-			{Name: "classicMemberMetadata", Type: nested, Nullable: true, Tagged: true, Tag: 0, Fields: fields{
-				{Name: "sessionTimeoutMs", Type: int32s},
-				{Name: "supportedProtocols", Type: nested, Array: true, Fields: fields{
-					{Name: "name", Type: text},
-					{Name: "metadata", Type: blob},
-				}},
-			}},
-		}}},
-	typeConsumerGroupTargetMetadata: {name: "ConsumerGroupTargetAssignmentMetadata", key: key("ConsumerGroupTargetAssignmentMetadataKey", groupKey),
-		value: targetMetadata("ConsumerGroupTargetAssignmentMetadataValue")},
-	typeConsumerGroupTargetMember: {name: "ConsumerGroupTargetAssignmentMember", key: key("ConsumerGroupTargetAssignmentMemberKey", memberKey),
-		value: schema.Message{Name: "ConsumerGroupTargetAssignmentMemberValue", Fields: fields{
-			{Name: "topicPartitions", Type: nested, Array: true, Fields: topicPartitions},
-		}}},
-	typeConsumerGroupCurrent: {name: "ConsumerGroupCurrentMemberAssignment", key: key("ConsumerGroupCurrentMemberAssignmentKey", memberKey),
-		value: schema.Message{Name: "ConsumerGroupCurrentMemberAssignmentValue", Fields: fields{
-			{Name: "memberEpoch", Type: int32s},
-			{Name: "previousMemberEpoch", Type: int32s},
-			{Name: "state", Type: int8s},
-			{Name: "assignedPartitions", Type: nested, Array: true, Fields: assignedPartitions},
-			{Name: "partitionsPendingRevocation", Type: nested, Array: true, Fields: assignedPartitions},
-		}}},
-	typeConsumerGroupRegex: {name: "ConsumerGroupRegularExpression",
-		key: key("ConsumerGroupRegularExpressionKey", fields{{Name: "groupId", Type: text}, {Name: "regularExpression", Type: text}}),
-		value: schema.Message{Name: "ConsumerGroupRegularExpressionValue", Fields: fields{
-			{Name: "topics", Type: text, Array: true},
-			{Name: "version", Type: int64s},
-			{Name: "timestamp", Type: int64s},
-		}}},
+	typeConsumerGroupMetadata: unversioned("ConsumerGroupMetadata", groupKey, fields{
+		{Name: "epoch", Type: int32s},
+		{Name: "metadataHash", Type: int64s, Tagged: true, Tag: 0},
+	}),
+	typeConsumerGroupPartitions: unversioned("ConsumerGroupPartitionMetadata", groupKey, partitionMetadata),
+	typeConsumerGroupMember: unversioned("ConsumerGroupMemberMetadata", memberKey, fields{
+		{Name: "instanceId", Type: text, Nullable: true},
+		{Name: "rackId", Type: text, Nullable: true},
+		{Name: "clientId", Type: text},
+		{Name: "clientHost", Type: text},
+		{Name: "subscribedTopicNames", Type: text, Array: true},
+		{Name: "subscribedTopicRegex", Type: text, Nullable: true},
+		{Name: "rebalanceTimeoutMs", Type: int32s},
+		{Name: "serverAssignor", Type: text, Nullable: true},
+		// Null is not the default, and so is written.
+		{Name: "classicMemberMetadata", Type: nested, Nullable: true, Tagged: true, Tag: 0, Fields: fields{
+			{Name: "sessionTimeoutMs", Type: int32s},
+			arrayOf("supportedProtocols", fields{
+				{Name: "name", Type: text},
+				{Name: "metadata", Type: blob},
+			}),
+		}},
+	}),
+	typeConsumerGroupTargetMetadata: unversioned("ConsumerGroupTargetAssignmentMetadata", groupKey, targetMetadata),
+	typeConsumerGroupTargetMember: unversioned("ConsumerGroupTargetAssignmentMember", memberKey, fields{
+		arrayOf("topicPartitions", topicPartitions),
+	}),
+	typeConsumerGroupCurrent: unversioned("ConsumerGroupCurrentMemberAssignment", memberKey, fields{
+		{Name: "memberEpoch", Type: int32s},
+		{Name: "previousMemberEpoch", Type: int32s},
+		{Name: "state", Type: int8s},
+		arrayOf("assignedPartitions", assignedPartitions),
+		arrayOf("partitionsPendingRevocation", assignedPartitions),
+	}),
+	typeConsumerGroupRegex: unversioned("ConsumerGroupRegularExpression", fields{{Name: "groupId", Type: text}, {Name: "regularExpression", Type: text}}, fields{
+		{Name: "topics", Type: text, Array: true},
+		{Name: "version", Type: int64s},
+		{Name: "timestamp", Type: int64s},
+	}),
 
-	typeShareGroupPartitions: {name: "ShareGroupPartitionMetadata", key: key("ShareGroupPartitionMetadataKey", groupKey),
-		value: partitionMetadata("ShareGroupPartitionMetadataValue")},
-	typeShareGroupMember: {name: "ShareGroupMemberMetadata", key: key("ShareGroupMemberMetadataKey", memberKey),
-		value: schema.Message{Name: "ShareGroupMemberMetadataValue", Fields: fields{
-			{Name: "rackId", Type: text, Nullable: true},
-			{Name: "clientId", Type: text},
-			{Name: "clientHost", Type: text},
-			{Name: "subscribedTopicNames", Type: text, Array: true},
-		}}},
-	typeShareGroupMetadata: {name: "ShareGroupMetadata", key: key("ShareGroupMetadataKey", groupKey),
-		value: schema.Message{Name: "ShareGroupMetadataValue", Fields: fields{
-			{Name: "epoch", Type: int32s},
-			{Name: "metadataHash", Type: int64s},
-		}},
-		older: []schema.Message{{Name: "ShareGroupMetadataValue", Fields: fields{{Name: "epoch", Type: int32s}}}}},
-	typeShareGroupTargetMetadata: {name: "ShareGroupTargetAssignmentMetadata", key: key("ShareGroupTargetAssignmentMetadataKey", groupKey),
-		value: targetMetadata("ShareGroupTargetAssignmentMetadataValue")},
-	typeShareGroupTargetMember: {name: "ShareGroupTargetAssignmentMember", key: key("ShareGroupTargetAssignmentMemberKey", memberKey),
-		value: schema.Message{Name: "ShareGroupTargetAssignmentMemberValue", Fields: fields{
-			{Name: "topicPartitions", Type: nested, Array: true, Fields: topicPartitions},
-		}}},
-	typeShareGroupCurrent: {name: "ShareGroupCurrentMemberAssignment", key: key("ShareGroupCurrentMemberAssignmentKey", memberKey),
-		value: schema.Message{Name: "ShareGroupCurrentMemberAssignmentValue", Fields: fields{
-			{Name: "memberEpoch", Type: int32s},
-			{Name: "previousMemberEpoch", Type: int32s},
-			{Name: "state", Type: int8s},
-			{Name: "assignedPartitions", Type: nested, Array: true, Fields: topicPartitions},
-		}}},
-	typeShareGroupStatePartitions: {name: "ShareGroupStatePartitionMetadata", key: key("ShareGroupStatePartitionMetadataKey", groupKey),
-		value: schema.Message{Name: "ShareGroupStatePartitionMetadataValue", Fields: fields{
-			{Name: "initializingTopics", Type: nested, Array: true, Fields: namedPartitions},
-			{Name: "initializedTopics", Type: nested, Array: true, Fields: namedPartitions},
-			{Name: "deletingTopics", Type: nested, Array: true, Fields: namedTopics},
-		}},
-		older: []schema.Message{{Name: "ShareGroupStatePartitionMetadataValue", Fields: fields{
-			{Name: "initializedTopics", Type: nested, Array: true, Fields: namedPartitions},
-			{Name: "deletingTopics", Type: nested, Array: true, Fields: namedTopics},
-		}}}},
+	typeShareGroupPartitions: unversioned("ShareGroupPartitionMetadata", groupKey, partitionMetadata),
+	typeShareGroupMember: unversioned("ShareGroupMemberMetadata", memberKey, fields{
+		{Name: "rackId", Type: text, Nullable: true},
+		{Name: "clientId", Type: text},
+		{Name: "clientHost", Type: text},
+		{Name: "subscribedTopicNames", Type: text, Array: true},
+	}),
+	typeShareGroupMetadata: unversioned("ShareGroupMetadata", groupKey, fields{
+		{Name: "epoch", Type: int32s},
+		{Name: "metadataHash", Type: int64s},
+	}, fields{{Name: "epoch", Type: int32s}}),
+	typeShareGroupTargetMetadata: unversioned("ShareGroupTargetAssignmentMetadata", groupKey, targetMetadata),
+	typeShareGroupTargetMember: unversioned("ShareGroupTargetAssignmentMember", memberKey, fields{
+		arrayOf("topicPartitions", topicPartitions),
+	}),
+	typeShareGroupCurrent: unversioned("ShareGroupCurrentMemberAssignment", memberKey, fields{
+		{Name: "memberEpoch", Type: int32s},
+		{Name: "previousMemberEpoch", Type: int32s},
+		{Name: "state", Type: int8s},
+		arrayOf("assignedPartitions", topicPartitions),
+	}),
+	typeShareGroupStatePartitions: unversioned("ShareGroupStatePartitionMetadata", groupKey, fields{
+		arrayOf("initializingTopics", namedPartitions),
+		arrayOf("initializedTopics", namedPartitions),
+		arrayOf("deletingTopics", namedTopics),
+	}, fields{
+		arrayOf("initializedTopics", namedPartitions),
+		arrayOf("deletingTopics", namedTopics),
+	}),
 }
 
 var (
@@ -203,23 +201,19 @@ var (
 	namedTopics     = fields{{Name: "topicId", Type: uuids}, {Name: "topicName", Type: text}}
 )
 
-func partitionMetadata(name string) schema.Message {
-	return schema.Message{Name: name, Fields: fields{
-		{Name: "topics", Type: nested, Array: true, Fields: fields{
-			{Name: "topicId", Type: uuids},
-			{Name: "topicName", Type: text},
-			{Name: "numPartitions", Type: int32s},
-			{Name: "partitionMetadata", Type: nested, Array: true, Fields: fields{
-				{Name: "partition", Type: int32s},
-				{Name: "racks", Type: text, Array: true},
-			}},
-		}},
-	}}
+var partitionMetadata = fields{
+	arrayOf("topics", fields{
+		{Name: "topicId", Type: uuids},
+		{Name: "topicName", Type: text},
+		{Name: "numPartitions", Type: int32s},
+		arrayOf("partitionMetadata", fields{
+			{Name: "partition", Type: int32s},
+			{Name: "racks", Type: text, Array: true},
+		}),
+	}),
 }
 
-func targetMetadata(name string) schema.Message {
-	return schema.Message{Name: name, Fields: fields{
-		{Name: "assignmentEpoch", Type: int32s},
-		{Name: "assignmentTimestamp", Type: int64s, Tagged: true, Tag: 0},
-	}}
+var targetMetadata = fields{
+	{Name: "assignmentEpoch", Type: int32s},
+	{Name: "assignmentTimestamp", Type: int64s, Tagged: true, Tag: 0},
 }

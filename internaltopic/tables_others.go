@@ -32,37 +32,34 @@ const (
 var (
 	shareKey    = fields{{Name: "groupId", Type: text}, {Name: "topicId", Type: uuids}, {Name: "partition", Type: int32s}}
 	stateBatch  = fields{{Name: "firstOffset", Type: int64s}, {Name: "lastOffset", Type: int64s}, {Name: "deliveryState", Type: int8s}, {Name: "deliveryCount", Type: int16s}}
-	stateBatchs = schema.Field{Name: "stateBatches", Type: nested, Array: true, Fields: stateBatch}
+	stateBatchs = arrayOf("stateBatches", stateBatch)
 )
 
 // shareTypes are the records of __share_group_state.
 var shareTypes = map[int16]*recordType{
-	typeShareSnapshot: {name: "ShareSnapshot", key: key("ShareSnapshotKey", shareKey),
-		value: schema.Message{Name: "ShareSnapshotValue", Fields: fields{
-			{Name: "snapshotEpoch", Type: int32s},
-			{Name: "stateEpoch", Type: int32s},
-			{Name: "leaderEpoch", Type: int32s},
-			{Name: "startOffset", Type: int64s},
-			{Name: "deliveryCompleteCount", Type: int32s, Tagged: true, Tag: 0, Default: -1},
-			{Name: "createTimestamp", Type: int64s},
-			{Name: "writeTimestamp", Type: int64s},
-			stateBatchs,
-		}},
-		older: []schema.Message{{Name: "ShareSnapshotValue", Fields: fields{
-			{Name: "snapshotEpoch", Type: int32s},
-			{Name: "stateEpoch", Type: int32s},
-			{Name: "leaderEpoch", Type: int32s},
-			{Name: "startOffset", Type: int64s},
-			stateBatchs,
-		}}}},
-	typeShareUpdate: {name: "ShareUpdate", key: key("ShareUpdateKey", shareKey),
-		value: schema.Message{Name: "ShareUpdateValue", Fields: fields{
-			{Name: "snapshotEpoch", Type: int32s},
-			{Name: "leaderEpoch", Type: int32s},
-			{Name: "startOffset", Type: int64s},
-			{Name: "deliveryCompleteCount", Type: int32s, Tagged: true, Tag: 0, Default: -1},
-			stateBatchs,
-		}}},
+	typeShareSnapshot: unversioned("ShareSnapshot", shareKey, fields{
+		{Name: "snapshotEpoch", Type: int32s},
+		{Name: "stateEpoch", Type: int32s},
+		{Name: "leaderEpoch", Type: int32s},
+		{Name: "startOffset", Type: int64s},
+		{Name: "deliveryCompleteCount", Type: int32s, Tagged: true, Tag: 0, Default: -1},
+		{Name: "createTimestamp", Type: int64s},
+		{Name: "writeTimestamp", Type: int64s},
+		stateBatchs,
+	}, fields{
+		{Name: "snapshotEpoch", Type: int32s},
+		{Name: "stateEpoch", Type: int32s},
+		{Name: "leaderEpoch", Type: int32s},
+		{Name: "startOffset", Type: int64s},
+		stateBatchs,
+	}),
+	typeShareUpdate: unversioned("ShareUpdate", shareKey, fields{
+		{Name: "snapshotEpoch", Type: int32s},
+		{Name: "leaderEpoch", Type: int32s},
+		{Name: "startOffset", Type: int64s},
+		{Name: "deliveryCompleteCount", Type: int32s, Tagged: true, Tag: 0, Default: -1},
+		stateBatchs,
+	}),
 }
 
 // The apiKeys of __remote_log_metadata (RemoteLogMetadataSerde).
@@ -83,7 +80,7 @@ var (
 		{Name: "brokerId", Type: int32s},
 		{Name: "maxTimestampMs", Type: int64s},
 		{Name: "eventTimestampMs", Type: int64s},
-		{Name: "segmentLeaderEpochs", Type: nested, Array: true, Fields: segmentLeaderEpochs},
+		arrayOf("segmentLeaderEpochs", segmentLeaderEpochs),
 		{Name: "segmentSizeInBytes", Type: int32s},
 		{Name: "customMetadata", Type: blob, Nullable: true, Null: true},
 		{Name: "remoteLogSegmentState", Type: int8s},
