@@ -236,15 +236,15 @@ func (p *replayer) removeTopic(at origin, id wire.UUID) error {
 	t.RemovedAt, t.RemovedMs = at.offset, at.timeMs
 	if p.byName[t.Name] == id {
 		delete(p.byName, t.Name)
-		p.dropConfigs(at, ResourceTopic, t.Name)
+		p.dropConfigs(at, t.Name)
 	}
 	return nil
 }
 
-func (p *replayer) dropConfigs(at origin, resourceType int8, resourceName string) {
+func (p *replayer) dropConfigs(at origin, topic string) {
 	var set []configKey
 	for k, changes := range p.log.configs {
-		if k.resourceType == resourceType && k.resourceName == resourceName && p.log.Configs[changes[len(changes)-1]].Value != nil {
+		if k.resourceType == ResourceTopic && k.resourceName == topic && p.log.Configs[changes[len(changes)-1]].Value != nil {
 			set = append(set, k)
 		}
 	}

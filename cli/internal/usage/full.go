@@ -34,7 +34,7 @@ func (r *Report) findSteps() steps.List {
 		room.Move = r.moveCommand()
 	}
 	if room.Assumed {
-		room.Again = r.onBroker("usage", "--server-properties", "server.properties")
+		room.Again = r.onBroker("--server-properties", "server.properties")
 	}
 	return runbook.ForFullDisk(room)
 }

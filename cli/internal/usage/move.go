@@ -173,17 +173,17 @@ func (r *Report) moveCommand(flags ...string) string {
 	for _, change := range r.changes() {
 		flags = append(flags, "--set", change)
 	}
-	return r.onBroker("usage", flags...)
+	return r.onBroker(flags...)
 }
 
 // onBroker returns a command for the broker's own machine. It names the current inputs only if they could be that
 // broker's directories, with or without cluster metadata.
-func (r *Report) onBroker(verb string, flags ...string) string {
+func (r *Report) onBroker(flags ...string) string {
 	brokers := slices.DeleteFunc(slices.Clone(r.Disks), func(d *Disk) bool { return !d.hasPartitions() })
 	if !slices.ContainsFunc(brokers, func(d *Disk) bool {
 		return d.Node != brokers[0].Node || d.Dir.Collected != nil || d.Dir.Archived() || d.Dir.Partial || d.Dir.Bare
 	}) {
-		return r.Again(verb, flags...)
+		return r.Again("usage", flags...)
 	}
 	// Repeat the filters in the command, because without them --set would apply to every topic.
 	for _, topic := range r.Named {
@@ -195,5 +195,5 @@ func (r *Report) onBroker(verb string, flags ...string) string {
 	if !slices.Contains(flags, "--server-properties") {
 		flags = append(flags, "--server-properties", "server.properties")
 	}
-	return visible.Command(slices.Concat([]string{"kafsck", verb}, flags, []string{"LOGDIR"})...)
+	return visible.Command(slices.Concat([]string{"kafsck", "usage"}, flags, []string{"LOGDIR"})...)
 }

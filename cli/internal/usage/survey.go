@@ -79,10 +79,10 @@ func (n *Node) NearMapLimit() bool { return n.Indexes >= mapWarning }
 
 // Topic holds the replicas of one topic among the inputs.
 type Topic struct {
-	Name            string
-	Cluster         *incident.Cluster
-	Replicas        []*Replica // largest first
-	Bytes, DueBytes int64
+	Name     string
+	Cluster  *incident.Cluster
+	Replicas []*Replica // largest first
+	Bytes    int64
 
 	// seenCompacted is set if any disk has a cleaner checkpoint for the topic.
 	seenCompacted bool
@@ -188,7 +188,6 @@ func (r *Report) addUp() {
 		x.Disk.Sizes.add(x.Sizes)
 		x.Disk.DueBytes += x.DueBytes
 		x.Topic.Bytes += x.Sizes.Used()
-		x.Topic.DueBytes += x.DueBytes
 	}
 	for _, t := range r.Topics {
 		largestFirst(t.Replicas, func(x *Replica) int64 { return x.Sizes.Used() })

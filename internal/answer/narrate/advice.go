@@ -81,7 +81,7 @@ func holding(x *incident.Partition, ref incident.CopyRef, from, to int64) []*log
 			continue
 		}
 		// A copy is named by its directory or, if it was set aside, by its first file.
-		if c.Dir != ref.File && (len(c.Log.Segments) == 0 || c.Log.Segments[0].Log.Path != ref.File) {
+		if c.Dir != ref.File && c.Log.Segments[0].Log.Path != ref.File {
 			continue
 		}
 		var files []*logdir.File

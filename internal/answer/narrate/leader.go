@@ -181,13 +181,6 @@ func keptRepairable(kept []incident.KeptRange) bool {
 	return len(kept) > 0 && !slices.ContainsFunc(kept, func(k incident.KeptRange) bool { return len(k.MendedBy) == 0 })
 }
 
-// ForksRepairable reports whether a repair can make every diverged follower equal to its leader.
-func ForksRepairable(c *incident.Candidacy) bool {
-	return !slices.ContainsFunc(c.Followers, func(f incident.FollowerFate) bool {
-		return f.Stuck || len(f.Kept) > 0 && !keptRepairable(f.Kept)
-	})
-}
-
 // RecommendationReason says why the first candidate is the best one, or why there is none.
 func RecommendationReason(l *incident.Leadership) string {
 	best := l.Recommended()

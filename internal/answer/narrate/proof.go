@@ -105,10 +105,7 @@ func causeOf(l *incident.Loss) string {
 	if e == nil {
 		return Causes[l.Cause]
 	}
-	when := ""
-	if t := words.Time(e.TimeMs); t != "" && !e.FromSnapshot {
-		when = t + ", "
-	}
+	when := words.If(e.FromSnapshot, "", words.Time(e.TimeMs)+", ")
 	if l.Cause == incident.CauseUnclean {
 		return fmt.Sprintf("unclean election of broker %d for epoch %d, %s%s", e.Leader, e.Epoch, when, e.Numbering.Position(e.Offset))
 	}

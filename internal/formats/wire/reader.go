@@ -2,7 +2,6 @@ package wire
 
 import (
 	"encoding/binary"
-	"math"
 	"strconv"
 )
 
@@ -135,16 +134,6 @@ func (r *Reader) Int64() int64 {
 	v := binary.BigEndian.Uint64(r.b[r.pos:])
 	r.pos += 8
 	return int64(v)
-}
-
-// Float64 reads eight bytes, big endian IEEE 754.
-func (r *Reader) Float64() float64 {
-	if !r.need(8, "float64") {
-		return 0
-	}
-	v := binary.BigEndian.Uint64(r.b[r.pos:])
-	r.pos += 8
-	return math.Float64frombits(v)
 }
 
 // UUID reads sixteen bytes.

@@ -221,3 +221,11 @@ func FuzzReader(f *testing.F) {
 		}
 	})
 }
+
+// Float64 reads eight bytes, big endian IEEE 754. Only the tests need it.
+func (r *Reader) Float64() float64 {
+	if !r.need(8, "float64") {
+		return 0
+	}
+	return math.Float64frombits(uint64(r.Int64()))
+}

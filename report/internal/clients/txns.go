@@ -151,7 +151,7 @@ func (t *Txns) block(x *incident.Partition, tx *incident.Transactions, rows []op
 		say(finishedTable(&f)...)
 	}
 	say(whys(rows, t.All || page.ShowsAll(t.Paths))...)
-	say(markerLines(x, tx)...)
+	say(markerLines(tx)...)
 	say(copyLines(tx)...)
 	say(t.commands(x, rows)...)
 	return strings.Join(lines, "\n")
@@ -242,7 +242,7 @@ func finishedTable(f *Finished) []string {
 }
 
 // markerLines reports the markers that some replica lacks, or that differ between replicas.
-func markerLines(x *incident.Partition, tx *incident.Transactions) []string {
+func markerLines(tx *incident.Transactions) []string {
 	var lines []string
 	for i := range tx.Missing {
 		if i == whysListed {

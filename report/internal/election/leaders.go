@@ -43,15 +43,14 @@ type Leaders struct {
 	repair           int // partitions whose best leader needs them to start
 	forked           int // partitions in which a follower stays different
 	// repairable counts the partitions without a safe leader in which a repair restores all lost records.
-	// unforked counts the partitions of forked in which a repair makes the replicas equal.
-	repairable, unforked int
-	asked                bool
-	versions             []broker.Version
-	repaired             bool
-	hints                []*incident.ReleaseHint
-	eras                 int // partitions in which an older release would cut elsewhere
-	outdated             int // partitions in which ZooKeeper is older than the logs
-	elections            runbook.Elections
+	repairable int
+	asked      bool
+	versions   []broker.Version
+	repaired   bool
+	hints      []*incident.ReleaseHint
+	eras       int // partitions in which an older release would cut elsewhere
+	outdated   int // partitions in which ZooKeeper is older than the logs
+	elections  runbook.Elections
 	// extend covers the partitions whose replicas are to be extended before any start.
 	extend verdict.Case
 	// holes describes the partitions in which a failover would lose committed records.
@@ -147,9 +146,6 @@ func (t *Leaders) sum(x *incident.Partition, choice verdict.LeaderChoice, part *
 		part.yes, part.maybe = choice.Lost.Committed.Records, choice.Lost.Unproven.Records
 		if choice.Forked {
 			t.forked++
-			if narrate.ForksRepairable(best) {
-				t.unforked++
-			}
 		}
 		if v == verdict.LeaderUnsafe && len(best.CutShort) == 0 && best.BrokenCount == 0 && incident.Mended(best.Losses) {
 			t.repairable++

@@ -32,7 +32,6 @@ type listed struct {
 	cells []string
 	aside bool
 	// The values that the summary by topic adds up.
-	topic           string
 	segments        int
 	bytes, newestMs int64
 	line            string
@@ -52,7 +51,7 @@ func (t *Listing) Add(x *incident.Partition) {
 			t.rows[c.Dir] = append(t.rows[c.Dir], listed{aside: true, line: asideProse(c)})
 			continue
 		}
-		row := listed{cells: rowOf(x, c), topic: x.Topic, newestMs: -1}
+		row := listed{cells: rowOf(x, c), newestMs: -1}
 		if c.Log != nil {
 			row.segments, row.bytes = len(c.Log.Segments), jsonline.LogBytes(c.Log)
 			if c.Err == nil {

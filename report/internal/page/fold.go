@@ -98,18 +98,6 @@ func (t Tallies) String() string {
 	return words.Some(names, 4)
 }
 
-// Rows lists the most frequent names in full, one below the other.
-func (t Tallies) Rows(indent int, label string) (out []string) {
-	const most = 4
-	for i, name := range t.names() {
-		if i == most {
-			return append(out, LabelRow(indent, "", "… and "+words.Comma(len(t)-most)+" more")...)
-		}
-		out = append(out, LabelRow(indent, words.If(i == 0, label, ""), fmt.Sprintf("%s (%s)", visible.Escape(name), words.Comma(t[name])))...)
-	}
-	return out
-}
-
 // TopicTable counts affected partitions by topic and by what is wrong with them.
 type TopicTable struct {
 	partitions Tallies

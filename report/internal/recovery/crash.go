@@ -47,7 +47,7 @@ func crashRows(p *repair.Plan) (out []string) {
 	if list := transactionsEndedBy(after.Transactions, repair.ByOperator); len(list) > 0 {
 		row("hanging", "%s, to be ended after the start", words.Count(len(list), "transaction", "transactions"))
 	}
-	if ids := staleIDs(after, true); len(ids) > 0 {
+	if ids := expiredIDs(after); len(ids) > 0 {
 		row("expired", "transactional %s %s. The coordinator's log is out of date, so the partitions would reject the coordinator's markers",
 			words.Plural(len(ids), "id", "ids"), words.Few(ids, examples))
 	}
@@ -95,9 +95,9 @@ func transactionsEndedBy(open []repair.CrashTxn, by repair.EndedBy) []repair.Cra
 	return slices.DeleteFunc(slices.Clone(open), func(t repair.CrashTxn) bool { return t.EndedBy != by })
 }
 
-func staleIDs(after *repair.AfterCrash, expired bool) (ids []string) {
+func expiredIDs(after *repair.AfterCrash) (ids []string) {
 	for _, s := range after.StaleIDs {
-		if s.Expired == expired {
+		if s.Expired {
 			ids = append(ids, s.TransactionalID)
 		}
 	}
