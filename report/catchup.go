@@ -11,9 +11,7 @@ import (
 )
 
 type catchupLine struct {
-	Type            string                  `json:"type"`
-	Partition       string                  `json:"partition"`
-	TopicID         *string                 `json:"topicId"`
+	subject
 	Broker          brokerID                `json:"broker"`
 	Dir             *string                 `json:"dir"`
 	State           incident.FollowerState  `json:"state"`
@@ -89,10 +87,8 @@ type catchupTotalLine struct {
 }
 
 type catchupUntoldLine struct {
-	Type      string  `json:"type"`
-	Partition string  `json:"partition"`
-	TopicID   *string `json:"topicId"`
-	Why       string  `json:"why"`
+	subject
+	Why string `json:"why"`
 }
 
 type throttleCommandLine struct {
@@ -121,7 +117,7 @@ func (j *JSON) Catchups(p *incident.CatchupPlan, inForce []incident.ThrottleInFo
 		j.Line(catchupTotalOf(p, &p.Brokers[i]))
 	}
 	for _, u := range p.Untold {
-		j.Line(catchupUntoldLine{"not-predicted", u.Partition, text(u.TopicID), u.Why})
+		j.Line(catchupUntoldLine{jsonline.About("not-predicted", u.Partition, u.TopicID), u.Why})
 	}
 	for _, x := range inForce {
 		j.Line(throttleInForceLine{"throttle-in-force", x.Layer, x.Entity, x.Name, x.Value})
@@ -132,7 +128,7 @@ func (j *JSON) Catchups(p *incident.CatchupPlan, inForce []incident.ThrottleInFo
 }
 
 func catchupOf(t *incident.TimedCatchup) catchupLine {
-	l := catchupLine{Type: "predicted-catchup", Partition: t.Partition, TopicID: text(t.TopicID), Broker: brokerOf(t.Follower), Dir: text(t.Dir), State: t.State,
+	l := catchupLine{subject: jsonline.About("predicted-catchup", t.Partition, t.TopicID), Broker: brokerOf(t.Follower), Dir: text(t.Dir), State: t.State,
 		Leader: brokerOf(t.Leader), LeaderGuess: t.Guess, LeaderWhy: t.LeaderWhy, Then: t.Way, Why: text(t.Why), From: t.FetchFrom, To: max(t.FetchTo, t.FetchFrom),
 		FirstSegment: t.FirstSegment, LogStartOffset: t.Catchup.LogStart, FetchBytes: t.FetchBytes, KeptBytes: t.KeptBytes, CutBytes: t.CutBytes, DeletedBytes: t.DeletedBytes,
 		DeletedSegments: append([]int64{}, t.DeletedSegments...), WriteRate: t.Write}

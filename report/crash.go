@@ -2,13 +2,12 @@ package report
 
 import (
 	"kafsck/incident"
+	"kafsck/internal/answer/jsonline"
 	"kafsck/internal/answer/verdict"
 )
 
 type crashLine struct {
-	Type        string   `json:"type"`
-	Partition   string   `json:"partition"`
-	TopicID     *string  `json:"topicId"`
+	subject
 	Processes   []string `json:"processes"`
 	Time        *string  `json:"time"`
 	TimeMs      *int64   `json:"timeMs"`
@@ -36,7 +35,7 @@ type crashEventLine struct {
 func (j *JSON) crashes(partition, topicID string, crashes []incident.Crash) {
 	for i := range crashes {
 		c := &crashes[i]
-		l := crashLine{Type: "crash", Partition: partition, TopicID: text(topicID), Processes: processNames(c.Processes), Recorded: c.Recorded,
+		l := crashLine{subject: jsonline.About("crash", partition, topicID), Processes: processNames(c.Processes), Recorded: c.Recorded,
 			Pending: c.Pending, MayLead: append([]int32{}, c.MayLead...), Leader: atLeast0(c.Leader), LeaderEpoch: atLeast0(c.LeaderEpoch),
 			End: c.End, Single: c.Single, SettledBy: text(c.SettledBy), Open: c.Open()}
 		l.Time, l.TimeMs = timestamp(c.TimeMs)

@@ -32,9 +32,7 @@ type unparsedLine struct {
 }
 
 type epochsLine struct {
-	Type           string                `json:"type"`
-	Partition      string                `json:"partition"`
-	TopicID        *string               `json:"topicId"`
+	subject
 	Broker         brokerID              `json:"broker"`
 	Dir            string                `json:"dir"`
 	State          string                `json:"state"`
@@ -59,9 +57,7 @@ type suspectLine struct {
 }
 
 type epochPairLine struct {
-	Type      string      `json:"type"`
-	Partition string      `json:"partition"`
-	TopicID   *string     `json:"topicId"`
+	subject
 	Brokers   [2]brokerID `json:"brokers"`
 	Epoch     *int32      `json:"epoch"`
 	CommonEnd int64       `json:"commonEnd"`
@@ -71,9 +67,7 @@ type epochPairLine struct {
 }
 
 type electionLine struct {
-	Type           string  `json:"type"`
-	Partition      string  `json:"partition"`
-	TopicID        *string `json:"topicId"`
+	subject
 	LeaderEpoch    int32   `json:"leaderEpoch"`
 	Leader         int32   `json:"leader"`
 	Unclean        bool    `json:"unclean"`
@@ -89,7 +83,7 @@ type electionLine struct {
 func (j *JSON) Epochs(p *incident.Partition, e *incident.Epochs) {
 	for i := range e.Copies {
 		c := &e.Copies[i]
-		l := epochsLine{Type: "epochs", Partition: p.Name, TopicID: text(p.TopicID), Broker: brokerOf(c.Copy.Broker), Dir: c.Copy.Dir, State: string(c.Copy.State),
+		l := epochsLine{subject: jsonline.AboutPartition("epochs", p), Broker: brokerOf(c.Copy.Broker), Dir: c.Copy.Dir, State: string(c.Copy.State),
 			LogStartOffset: c.Copy.Log.LogStartOffset, LogEndOffset: c.Copy.Log.LogEndOffset, Ranges: []epochRangeLine{},
 			Rebuilt: jsonline.Epochs(c.Rebuilt), Agree: c.Agree, Differences: []epochDifferenceLine{}, Suspects: []suspectLine{}}
 		l.Truncated = max(len(c.Ranges), len(c.Written), len(c.Loaded), len(c.Rebuilt)) > jsonline.MaxEpochs
@@ -113,7 +107,7 @@ func (j *JSON) Epochs(p *incident.Partition, e *incident.Epochs) {
 		j.Line(l)
 	}
 	for _, x := range e.Pairs {
-		l := epochPairLine{Type: "epoch-pair", Partition: p.Name, TopicID: text(p.TopicID), Brokers: [2]brokerID{brokerOf(x.A.Broker), brokerOf(x.B.Broker)},
+		l := epochPairLine{subject: jsonline.AboutPartition("epoch-pair", p), Brokers: [2]brokerID{brokerOf(x.A.Broker), brokerOf(x.B.Broker)},
 			Epoch: atLeast0(x.Epoch), CommonEnd: x.Offset, Overlap: x.Overlap, Parted: x.Parted, Epochs: []int32{}}
 		if x.Parted {
 			l.Epochs = x.Epochs[:]
@@ -121,7 +115,7 @@ func (j *JSON) Epochs(p *incident.Partition, e *incident.Epochs) {
 		j.Line(l)
 	}
 	for _, x := range e.Elections {
-		l := electionLine{Type: "election", Partition: p.Name, TopicID: text(p.TopicID), LeaderEpoch: x.Epoch, Leader: x.Leader, Unclean: x.Unclean,
+		l := electionLine{subject: jsonline.AboutPartition("election", p), LeaderEpoch: x.Epoch, Leader: x.Leader, Unclean: x.Unclean,
 			Unwritten: slices.Contains(e.Unwritten, x.Epoch), FromSnapshot: x.FromSnapshot, MetadataOffset: x.Offset}
 		l.Time, l.TimeMs = timestamp(x.TimeMs)
 		j.Line(l)

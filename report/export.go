@@ -1,14 +1,13 @@
 package report
 
 import (
+	"kafsck/internal/answer/jsonline"
 	"kafsck/internal/answer/verdict"
 	"kafsck/report/internal/inventory"
 )
 
 type exportedLine struct {
-	Type       string           `json:"type"`
-	Partition  string           `json:"partition"`
-	TopicID    *string          `json:"topicId"`
+	subject
 	Broker     brokerID         `json:"broker"`
 	State      string           `json:"state"`
 	Dir        string           `json:"dir"`
@@ -42,41 +41,37 @@ type againstLine struct {
 }
 
 type notExportedLine struct {
-	Type      string   `json:"type"`
-	Partition string   `json:"partition"`
-	TopicID   *string  `json:"topicId"`
-	Broker    brokerID `json:"broker"`
-	File      string   `json:"file"`
-	Position  int64    `json:"position"`
-	Length    int64    `json:"length"`
-	From      int64    `json:"from"`
-	To        int64    `json:"to"`
-	Limit     bool     `json:"limit"`
-	Why       string   `json:"why"`
+	subject
+	Broker   brokerID `json:"broker"`
+	File     string   `json:"file"`
+	Position int64    `json:"position"`
+	Length   int64    `json:"length"`
+	From     int64    `json:"from"`
+	To       int64    `json:"to"`
+	Limit    bool     `json:"limit"`
+	Why      string   `json:"why"`
 }
 
 // NotExported writes a line for a byte range that could not be exported.
 func (j *JSON) NotExported(partition, topicID string, s *ExportSkipped) {
-	j.Line(notExportedLine{"not-exported", partition, text(topicID), brokerOf(s.Broker), s.File, s.Position, s.Length, s.From, s.To, s.Limit, s.Reason})
+	j.Line(notExportedLine{jsonline.About("not-exported", partition, topicID), brokerOf(s.Broker), s.File, s.Position, s.Length, s.From, s.To, s.Limit, s.Reason})
 }
 
 type missingLine struct {
-	Type      string   `json:"type"`
-	Partition string   `json:"partition"`
-	TopicID   *string  `json:"topicId"`
-	Broker    brokerID `json:"broker"`
-	From      int64    `json:"from"`
-	To        int64    `json:"to"`
+	subject
+	Broker brokerID `json:"broker"`
+	From   int64    `json:"from"`
+	To     int64    `json:"to"`
 }
 
 // Missing writes a line about offsets [from, to) that the log lacks.
 func (j *JSON) Missing(p *ExportedPartition, from, to int64) {
-	j.Line(missingLine{"offsets-missing", p.Partition, text(p.TopicID), brokerOf(p.Broker), from, to})
+	j.Line(missingLine{jsonline.About("offsets-missing", p.Partition, p.TopicID), brokerOf(p.Broker), from, to})
 }
 
 // Exported writes the line that follows a partition's records.
 func (j *JSON) Exported(p *ExportedPartition) {
-	l := exportedLine{Type: "exported", Partition: p.Partition, TopicID: text(p.TopicID), Broker: brokerOf(p.Broker), State: string(p.State), Dir: p.Dir, Why: p.Why,
+	l := exportedLine{subject: jsonline.About("exported", p.Partition, p.TopicID), Broker: brokerOf(p.Broker), State: string(p.State), Dir: p.Dir, Why: p.Why,
 		Output: text(p.File), Records: p.Records, Redacted: p.Redacted, Control: p.Control, States: p.States, Filtered: p.Filtered, Skipped: p.SkippedN, SkippedOf: p.SkippedOf, Tail: p.Tail, BelowStart: p.BelowStart,
 		Missing: p.MissingN, MissingOf: p.MissingOf, Undecided: p.Undecided.Records, Overlaps: p.Overlaps.Records}
 	if l.States == nil {
@@ -139,15 +134,13 @@ func (j *JSON) ScopedExportSummary(exitCode int, list []*ExportedPartition, erro
 
 // leftOutLine is a partition that is missing from an export.
 type leftOutLine struct {
-	Type      string  `json:"type"`
-	Partition string  `json:"partition"`
-	TopicID   *string `json:"topicId"`
-	Why       string  `json:"why"`
+	subject
+	Why string `json:"why"`
 }
 
 // LeftOut writes a line for each partition that an export lacks.
 func (j *JSON) LeftOut(e *Export) {
 	for _, l := range inventory.LeftOutOf(e) {
-		j.Line(leftOutLine{"left-out", l.Name, text(l.TopicID), l.Why})
+		j.Line(leftOutLine{jsonline.About("left-out", l.Name, l.TopicID), l.Why})
 	}
 }

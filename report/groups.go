@@ -5,14 +5,13 @@ import (
 	"unicode/utf8"
 
 	"kafsck/incident"
+	"kafsck/internal/answer/jsonline"
 	"kafsck/internaltopic"
 	"kafsck/report/internal/clients"
 )
 
 type offsetsSourceLine struct {
-	Type           string   `json:"type"`
-	Partition      string   `json:"partition"`
-	TopicID        *string  `json:"topicId"`
+	subject
 	Broker         brokerID `json:"broker"`
 	Dir            *string  `json:"dir"`
 	State          *string  `json:"state"`
@@ -144,7 +143,7 @@ type groupOffsetLine struct {
 // positions.
 func (j *JSON) Groups(t *Groups) {
 	for _, p := range slices.Concat(t.Groups.Partitions, t.Groups.Shares.Partitions) {
-		l := offsetsSourceLine{Type: "offsets-source", Partition: p.Name(), TopicID: text(p.TopicID), Why: p.Why, Copies: len(p.Copies)}
+		l := offsetsSourceLine{subject: jsonline.About("offsets-source", p.Name(), p.TopicID), Why: p.Why, Copies: len(p.Copies)}
 		if c := p.From; c != nil {
 			state := string(c.State)
 			l.Broker, l.Dir, l.State, l.LogStartOffset, l.LogEndOffset = brokerOf(c.Broker), &c.Dir, &state, &c.LogStartOffset, &c.LogEndOffset

@@ -48,9 +48,7 @@ type metadataHistoryLine struct {
 }
 
 type uncleanElectionLine struct {
-	Type           string       `json:"type"`
-	Partition      string       `json:"partition"`
-	TopicID        *string      `json:"topicId"`
+	subject
 	Leader         int32        `json:"leader"`
 	LeaderEpoch    int32        `json:"leaderEpoch"`
 	PreviousLeader *int32       `json:"previousLeader"`
@@ -210,7 +208,7 @@ func (j *JSON) UncleanElections(p *incident.PartitionHistory) {
 	for i := range p.Unclean {
 		u := &p.Unclean[i]
 		c := &p.Changes[u.Index]
-		l := uncleanElectionLine{Type: "unclean-election", Partition: p.Name, TopicID: text(p.TopicID()), Leader: c.Leader, LeaderEpoch: c.LeaderEpoch,
+		l := uncleanElectionLine{subject: jsonline.About("unclean-election", p.Name, p.TopicID()), Leader: c.Leader, LeaderEpoch: c.LeaderEpoch,
 			PreviousLeader: atLeast0(c.PrevLeader), SameLeader: u.SameLeader, Recovering: c.Recovering, Enabled: text(u.Enabled), EnabledSource: text(u.EnabledSource),
 			MetadataOffset: c.Offset, Lost: string(u.Lost), Why: u.Why, Losses: []lostByLine{}, AskFor: orEmpty(u.AskFor)}
 		if u.Before != nil {

@@ -8,9 +8,7 @@ import (
 
 // knownLossLine has a type of its own, so that programs which alert on loss lines stay quiet.
 type knownLossLine struct {
-	Type            string              `json:"type"`
-	Partition       string              `json:"partition"`
-	TopicID         *string             `json:"topicId"`
+	subject
 	Known           incident.KnownState `json:"known"`
 	KnownFrom       string              `json:"knownFrom"`
 	RestoredRecords int64               `json:"restoredRecords"`
@@ -33,7 +31,7 @@ func (j *JSON) Known(p *incident.Partition) {
 	}
 	for i := range p.Known.Losses {
 		k := &p.Known.Losses[i]
-		j.Line(knownLossLine{"known-loss", p.Name, text(p.TopicID), k.State, k.File, k.Restored, jsonline.LossOf(p, &k.Loss, leader)})
+		j.Line(knownLossLine{jsonline.AboutPartition("known-loss", p), k.State, k.File, k.Restored, jsonline.LossOf(p, &k.Loss, leader)})
 	}
 	for _, u := range p.Known.Undetermined {
 		j.Line(undeterminedLine{"known-undetermined", p.Name, text(p.TopicID), brokerOf(u.Broker), u.From, u.To, u.Why, u.Detail, u.Collect})

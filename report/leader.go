@@ -9,9 +9,7 @@ import (
 )
 
 type recommendationLine struct {
-	Type         string       `json:"type"`
-	Partition    string       `json:"partition"`
-	TopicID      *string      `json:"topicId"`
+	subject
 	Leader       brokerID     `json:"leader"`
 	Verdict      string       `json:"verdict"`
 	Why          string       `json:"why"`
@@ -45,7 +43,7 @@ func (j *JSON) Leadership(p *incident.Partition) {
 	for i := range l.Candidates {
 		j.Line(jsonline.PredictedLeaderOf(p, l, i))
 	}
-	r := recommendationLine{Type: "leader-recommendation", Partition: p.Name, TopicID: text(p.TopicID), Verdict: string(verdict.LeaderClassOf(l)), Why: narrate.RecommendationReason(l), Ties: []brokerID{},
+	r := recommendationLine{subject: jsonline.AboutPartition("leader-recommendation", p), Verdict: string(verdict.LeaderClassOf(l)), Why: narrate.RecommendationReason(l), Ties: []brokerID{},
 		Election: text(string(l.Election())), Commands: runbook.ElectionCommands(p), UncleanEnabled: l.Unclean.Enabled, UncleanSource: text(l.Unclean.Source), UncleanKnown: l.Known && !l.Unclean.Unknown, EraMatters: l.EraMatters, Absent: []absentLine{}, CurrentKnown: l.Known}
 	if best := l.Recommended(); best != nil {
 		r.Leader = brokerOf(best.Copy.Broker)

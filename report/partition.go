@@ -12,9 +12,7 @@ import (
 // is unknown.
 
 type rulingLine struct {
-	Type         string   `json:"type"`
-	Partition    string   `json:"partition"`
-	TopicID      *string  `json:"topicId"`
+	subject
 	Leader       brokerID `json:"leader"`
 	Why          string   `json:"why"`
 	Guess        bool     `json:"guess"`
@@ -36,9 +34,7 @@ type sideLine struct {
 }
 
 type divergenceLine struct {
-	Type        string      `json:"type"`
-	Partition   string      `json:"partition"`
-	TopicID     *string     `json:"topicId"`
+	subject
 	Kind        diff.Kind   `json:"kind"`
 	From        int64       `json:"from"`
 	To          int64       `json:"to"`
@@ -50,12 +46,10 @@ type divergenceLine struct {
 }
 
 type candidateLine struct {
-	Type      string          `json:"type"`
-	Partition string          `json:"partition"`
-	TopicID   *string         `json:"topicId"`
-	Leader    brokerID        `json:"leader"`
-	Eligible  bool            `json:"eligible"`
-	Losses    []jsonline.Loss `json:"losses"`
+	subject
+	Leader   brokerID        `json:"leader"`
+	Eligible bool            `json:"eligible"`
+	Losses   []jsonline.Loss `json:"losses"`
 }
 
 // Replicas writes a line for each directory of a partition and one for each set
@@ -73,7 +67,7 @@ func (j *JSON) Replicas(p *incident.Partition) {
 // Ruling writes which broker leads a partition, and how that is known.
 func (j *JSON) Ruling(p *incident.Partition) {
 	r := &p.Ruling
-	l := rulingLine{Type: "ruling", Partition: p.Name, TopicID: text(p.TopicID), Why: r.Why, Guess: r.Guess, Judged: r.Judged, Reason: text(r.Reason),
+	l := rulingLine{subject: jsonline.AboutPartition("ruling", p), Why: r.Why, Guess: r.Guess, Judged: r.Judged, Reason: text(r.Reason),
 		Eligible: orEmpty(r.Eligible), Policy: r.Policy, PolicySource: r.PolicySource, TopicDeleted: r.Removed,
 		ClusterID: text(p.Cluster.ID), LeaderEpoch: p.LeaderEpoch()}
 	if r.Leader != nil {
@@ -86,7 +80,7 @@ func (j *JSON) Ruling(p *incident.Partition) {
 func (j *JSON) Divergences(p *incident.Partition) {
 	for i := range p.Divergences {
 		d := &p.Divergences[i]
-		l := divergenceLine{Type: "divergence", Partition: p.Name, TopicID: text(p.TopicID), Kind: d.Kind, From: d.From, To: d.To, CommonEnd: d.CommonEnd,
+		l := divergenceLine{subject: jsonline.AboutPartition("divergence", p), Kind: d.Kind, From: d.From, To: d.To, CommonEnd: d.CommonEnd,
 			EqualFrom: d.EqualFrom, CopiedLater: d.CopiedLater}
 		copies, sides := diagnosis.OrderSides(d)
 		for i, c := range copies {
@@ -109,7 +103,7 @@ func (j *JSON) Losses(p *incident.Partition) {
 		j.Line(jsonline.LossOf(p, &p.Losses[i], leader))
 	}
 	for _, c := range p.Candidates {
-		l := candidateLine{Type: "candidate", Partition: p.Name, TopicID: text(p.TopicID), Leader: brokerOf(c.Leader), Eligible: c.Eligible, Losses: []jsonline.Loss{}}
+		l := candidateLine{subject: jsonline.AboutPartition("candidate", p), Leader: brokerOf(c.Leader), Eligible: c.Eligible, Losses: []jsonline.Loss{}}
 		for i := range c.Losses {
 			l.Losses = append(l.Losses, jsonline.LossOf(p, &c.Losses[i], l.Leader))
 		}

@@ -13,9 +13,7 @@ type repairInputLine struct {
 
 // epochRepairLine is one regenerated leader-epoch-checkpoint.
 type epochRepairLine struct {
-	Type         string            `json:"type"`
-	Partition    string            `json:"partition"`
-	TopicID      *string           `json:"topicId"`
+	subject
 	Broker       brokerID          `json:"broker"`
 	Dir          string            `json:"dir"`
 	State        string            `json:"state"`
@@ -33,9 +31,7 @@ type epochRepairLine struct {
 }
 
 type epochEntryLine struct {
-	Type        string        `json:"type"`
-	Partition   string        `json:"partition"`
-	TopicID     *string       `json:"topicId"`
+	subject
 	Broker      brokerID      `json:"broker"`
 	Dir         string        `json:"dir"`
 	Epoch       int32         `json:"epoch"`
@@ -47,9 +43,7 @@ type epochEntryLine struct {
 }
 
 type refusedEntryLine struct {
-	Type        string        `json:"type"`
-	Partition   string        `json:"partition"`
-	TopicID     *string       `json:"topicId"`
+	subject
 	Broker      brokerID      `json:"broker"`
 	Dir         string        `json:"dir"`
 	Epoch       int32         `json:"epoch"`
@@ -62,7 +56,7 @@ type refusedEntryLine struct {
 // RepairedEpochs writes a line about one regenerated file, with its entries and what was refused. written is the file's
 // path below the output directory, or "" if it was not written.
 func (j *JSON) RepairedEpochs(p *repair.EpochPlan, written string) {
-	l := epochRepairLine{Type: "epoch-repair", Partition: p.Partition, TopicID: text(p.TopicID), Broker: brokerOf(p.Broker), Dir: p.Dir, State: string(p.State),
+	l := epochRepairLine{subject: jsonline.About("epoch-repair", p.Partition, p.TopicID), Broker: brokerOf(p.Broker), Dir: p.Dir, State: string(p.State),
 		LogStart: p.LogStart, LogEnd: p.LogEnd, Changed: p.Changed, Written: text(written), New: jsonline.Pairs(p.Cache()), Unknown: append([]string{}, p.Unknown...), Notes: append([]string{}, p.Notes...), Inputs: []repairInputLine{}}
 	if !p.Old.Absent {
 		old := jsonline.Pairs(p.Old.Written)
@@ -80,7 +74,7 @@ func (j *JSON) RepairedEpochs(p *repair.EpochPlan, written string) {
 	j.Line(l)
 	changes := p.Changes()
 	for _, e := range p.Entries {
-		x := epochEntryLine{Type: "epoch-entry", Partition: p.Partition, TopicID: text(p.TopicID), Broker: brokerOf(p.Broker), Dir: p.Dir,
+		x := epochEntryLine{subject: jsonline.About("epoch-entry", p.Partition, p.TopicID), Broker: brokerOf(p.Broker), Dir: p.Dir,
 			Epoch: e.Epoch, StartOffset: e.StartOffset, Source: e.Source, Said: e.Said}
 		if e.Broker != nil {
 			x.Sibling = brokerOf(*e.Broker)
@@ -91,7 +85,7 @@ func (j *JSON) RepairedEpochs(p *repair.EpochPlan, written string) {
 		j.Line(x)
 	}
 	for _, r := range p.Refused {
-		x := refusedEntryLine{Type: "refused-entry", Partition: p.Partition, TopicID: text(p.TopicID), Broker: brokerOf(p.Broker), Dir: p.Dir,
+		x := refusedEntryLine{subject: jsonline.About("refused-entry", p.Partition, p.TopicID), Broker: brokerOf(p.Broker), Dir: p.Dir,
 			Epoch: r.Epoch, StartOffset: r.StartOffset, Source: r.Source, Why: r.Why}
 		if r.Broker != nil {
 			x.Sibling = brokerOf(*r.Broker)

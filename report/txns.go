@@ -7,9 +7,7 @@ import (
 )
 
 type lastStableLine struct {
-	Type                string   `json:"type"`
-	Partition           string   `json:"partition"`
-	TopicID             *string  `json:"topicId"`
+	subject
 	Broker              brokerID `json:"broker"`
 	Dir                 string   `json:"dir"`
 	DirState            string   `json:"dirState"`
@@ -32,9 +30,7 @@ type lastStableLine struct {
 }
 
 type markerMissingLine struct {
-	Type          string   `json:"type"`
-	Partition     string   `json:"partition"`
-	TopicID       *string  `json:"topicId"`
+	subject
 	ProducerID    int64    `json:"producerId"`
 	ProducerEpoch int16    `json:"producerEpoch"`
 	State         string   `json:"state"`
@@ -48,11 +44,9 @@ type markerMissingLine struct {
 }
 
 type markerConflictLine struct {
-	Type      string       `json:"type"`
-	Partition string       `json:"partition"`
-	TopicID   *string      `json:"topicId"`
-	Marker    int64        `json:"marker"`
-	Sides     []markerSide `json:"sides"`
+	subject
+	Marker int64        `json:"marker"`
+	Sides  []markerSide `json:"sides"`
 }
 
 type markerSide struct {
@@ -66,7 +60,7 @@ type markerSide struct {
 func (j *JSON) Transactions(p *incident.Partition, tx *incident.Transactions) {
 	for i := range tx.Copies {
 		c := &tx.Copies[i]
-		l := lastStableLine{Type: "last-stable", Partition: p.Name, TopicID: text(p.TopicID), Broker: brokerOf(c.Copy.Broker), Dir: c.Copy.Dir, DirState: string(c.Copy.State),
+		l := lastStableLine{subject: jsonline.AboutPartition("last-stable", p), Broker: brokerOf(c.Copy.Broker), Dir: c.Copy.Dir, DirState: string(c.Copy.State),
 			Offset: c.LastStable, CutByHighWatermark: c.Cut, FirstUnstableOffset: c.FirstUnstable, HighWatermark: c.Copy.Log.HighWatermark,
 			LogStartOffset: c.Copy.Log.LogStartOffset, LogEndOffset: c.Copy.Log.LogEndOffset,
 			Committed: c.Committed, Aborted: c.Aborted, MarkersAlone: c.MarkerOnly, EpochsMixed: c.Spanned, CoordinatorBack: c.Regressed, UnknownControls: c.Unknown,
@@ -84,12 +78,12 @@ func (j *JSON) Transactions(p *incident.Partition, tx *incident.Transactions) {
 	}
 	for i := range tx.Missing {
 		m := &tx.Missing[i]
-		j.Line(markerMissingLine{Type: "marker-missing", Partition: p.Name, TopicID: text(p.TopicID), ProducerID: m.ProducerID, ProducerEpoch: m.ProducerEpoch, State: string(m.State),
+		j.Line(markerMissingLine{subject: jsonline.AboutPartition("marker-missing", p), ProducerID: m.ProducerID, ProducerEpoch: m.ProducerEpoch, State: string(m.State),
 			From: m.First, To: m.Marker + 1, Marker: m.Marker, Has: brokerOf(m.Has.Broker), Lacks: brokerOf(m.Lacks.Broker), Open: m.Open, EndedAt: atLeast0(m.EndedAt)})
 	}
 	for i := range tx.Contrary {
 		c := &tx.Contrary[i]
-		j.Line(markerConflictLine{"marker-conflict", p.Name, text(p.TopicID), c.Offset, []markerSide{
+		j.Line(markerConflictLine{jsonline.AboutPartition("marker-conflict", p), c.Offset, []markerSide{
 			{brokerOf(c.A.Broker), c.OfA.ProducerID, string(c.OfA.State)}, {brokerOf(c.B.Broker), c.OfB.ProducerID, string(c.OfB.State)}}})
 	}
 }

@@ -15,7 +15,10 @@ func uuidText(id wire.UUID) *string { return text(words.If(id.IsZero(), "", id.S
 func hex32(n uint32) string { return fmt.Sprintf("0x%08x", n) }
 
 // Short names for the values that all lines share.
-type brokerID = jsonline.BrokerID
+type (
+	brokerID = jsonline.BrokerID
+	subject  = jsonline.Subject
+)
 
 func brokerOf(b incident.BrokerRef) brokerID         { return jsonline.BrokerOf(b) }
 func brokersOf(refs []incident.BrokerRef) []brokerID { return jsonline.BrokersOf(refs) }

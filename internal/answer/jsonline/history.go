@@ -4,9 +4,7 @@ import "kafsck/incident"
 
 // Leadership is a "leadership" line: the state of a partition after one metadata record.
 type Leadership struct {
-	Type           string  `json:"type"`
-	Partition      string  `json:"partition"`
-	TopicID        *string `json:"topicId"`
+	Subject
 	Leader         int32   `json:"leader"`
 	LeaderEpoch    int32   `json:"leaderEpoch"`
 	PartitionEpoch int32   `json:"partitionEpoch"`
@@ -31,9 +29,7 @@ type Leadership struct {
 
 // Churn is a "churn" line.
 type Churn struct {
-	Type              string  `json:"type"`
-	Partition         string  `json:"partition"`
-	TopicID           *string `json:"topicId"`
+	Subject
 	Elections         int     `json:"elections"`
 	LeaderChanges     int     `json:"leaderChanges"`
 	UncleanElections  int     `json:"uncleanElections"`
@@ -53,7 +49,7 @@ type Churn struct {
 // LeadershipOf returns the state of a partition after its change i.
 func LeadershipOf(p *incident.PartitionHistory, i int) Leadership {
 	c := &p.Changes[i]
-	l := Leadership{Type: "leadership", Partition: p.Name, TopicID: Text(p.TopicID()), Leader: c.Leader, LeaderEpoch: c.LeaderEpoch, PartitionEpoch: c.PartitionEpoch,
+	l := Leadership{Subject: About("leadership", p.Name, p.TopicID()), Leader: c.Leader, LeaderEpoch: c.LeaderEpoch, PartitionEpoch: c.PartitionEpoch,
 		ISR: OrEmpty(c.ISR), ELR: OrEmpty(c.ELR), LastKnownELR: OrEmpty(c.LastKnownELR), Replicas: OrEmpty(c.Replicas), Adding: OrEmpty(c.Adding), Removing: OrEmpty(c.Removing),
 		Recovering: c.Recovering, Unclean: c.Unclean, PreviousLeader: AtLeast0(c.PrevLeader), LeaderWritten: c.LeaderWritten, FromSnapshot: c.FromSnapshot, Uncertain: c.Uncertain,
 		TopicDeleted: p.Topic.RemovedAt >= 0, MetadataOffset: c.Offset, RaftEpoch: c.RaftEpoch}
@@ -64,7 +60,7 @@ func LeadershipOf(p *incident.PartitionHistory, i int) Leadership {
 // ChurnOf returns the totals of a partition's elections and ISR changes.
 func ChurnOf(p *incident.PartitionHistory) Churn {
 	n := &p.Churn
-	l := Churn{Type: "churn", Partition: p.Name, TopicID: Text(p.TopicID()), Elections: n.Elections, LeaderChanges: n.LeaderChanges, UncleanElections: n.Unclean,
+	l := Churn{Subject: About("churn", p.Name, p.TopicID()), Elections: n.Elections, LeaderChanges: n.LeaderChanges, UncleanElections: n.Unclean,
 		ISRShrinks: n.Shrinks, ISRExpands: n.Expands, Reassigned: n.Reassigned, LeaderlessMs: n.LeaderlessMs, UnderMinISRMs: n.UnderMinISRMs, UnderMinISR: n.Under,
 		MinISRSource: Text(n.MinISRSource), RecoveringAtStart: p.RecoveringBefore, NewerEpochInLogs: AtLeast0(p.Ahead), Least: n.Gaps}
 	if n.MinISR > 0 {

@@ -11,9 +11,7 @@ import (
 
 // PredictedLeader is a "predicted-leader" line: the outcome if one replica is elected.
 type PredictedLeader struct {
-	Type             string          `json:"type"`
-	Partition        string          `json:"partition"`
-	TopicID          *string         `json:"topicId"`
+	Subject
 	Leader           BrokerID        `json:"leader"`
 	LeaderEpoch      int32           `json:"leaderEpoch"`
 	KafkaVersion     string          `json:"kafkaVersion"`
@@ -113,7 +111,7 @@ func epochSource(repaired bool) string { return words.If(repaired, "regenerated"
 // PredictedLeaderOf returns the line of candidate i.
 func PredictedLeaderOf(p *incident.Partition, l *incident.Leadership, i int) PredictedLeader {
 	c := &l.Candidates[i]
-	out := PredictedLeader{Type: "predicted-leader", Partition: p.Name, TopicID: Text(p.TopicID), Leader: BrokerOf(c.Copy.Broker), LeaderEpoch: c.Epoch,
+	out := PredictedLeader{Subject: AboutPartition("predicted-leader", p), Leader: BrokerOf(c.Copy.Broker), LeaderEpoch: c.Epoch,
 		KafkaVersion: l.Version.String(), EpochsFrom: epochSource(l.Repaired), Recommended: i == 0 && l.Best > 0, Tied: l.Best > 1 && i < l.Best,
 		Eligible: c.Eligible, Leads: c.Leads, CanLead: c.CannotLead == "", RepairFirst: c.RepairFirst, CutShort: []cutShortLine{}, Reason: Text(c.CannotLead),
 		LogStartOffset: c.State.LogStart, LogEndOffset: c.State.LogEnd, HighWatermark: c.State.HighWatermark, CopiedLater: c.CopiedLater,

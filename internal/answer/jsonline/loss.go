@@ -24,9 +24,7 @@ type copyLine struct {
 
 // Loss is a "loss" line: one range of records that a leader lacks.
 type Loss struct {
-	Type             string           `json:"type"`
-	Partition        string           `json:"partition"`
-	TopicID          *string          `json:"topicId"`
+	Subject
 	From             *int64           `json:"from"`
 	To               *int64           `json:"to"`
 	Records          *int64           `json:"records"`
@@ -80,7 +78,7 @@ type groupLossLine struct {
 
 // LossOf returns the line of a loss. leader is the broker that lacks the records, or nil.
 func LossOf(p *incident.Partition, x *incident.Loss, leader BrokerID) Loss {
-	l := Loss{Type: "loss", Partition: p.Name, TopicID: Text(p.TopicID), From: x.From, To: x.To, Records: x.Records, Epochs: OrEmpty(x.Epochs), Basis: x.Basis,
+	l := Loss{Subject: AboutPartition("loss", p), From: x.From, To: x.To, Records: x.Records, Epochs: OrEmpty(x.Epochs), Basis: x.Basis,
 		ToExact: x.ToExact, Committed: x.Committed, Acknowledged: x.Acknowledged, Evidence: []proofLine{}, HeldBy: BrokersOf(x.HeldBy), Copies: []copyLine{}, Leader: leader, Cause: x.Cause}
 	for _, e := range x.Evidence {
 		proof := proofLine{e.Kind, e.Says, e.Claim, e.Source, x.From, x.To}

@@ -7,9 +7,7 @@ import (
 
 // Replica is a "replica" line: one partition directory.
 type Replica struct {
-	Type              string         `json:"type"`
-	Partition         string         `json:"partition"`
-	TopicID           *string        `json:"topicId"`
+	Subject
 	Broker            BrokerID       `json:"broker"`
 	Dir               string         `json:"dir"`
 	State             string         `json:"state"`
@@ -38,21 +36,19 @@ type SkippedRange struct {
 
 // SetAside is a "set-aside" line: the files of one suffix, such as .deleted, in a partition directory.
 type SetAside struct {
-	Type      string   `json:"type"`
-	Partition string   `json:"partition"`
-	TopicID   *string  `json:"topicId"`
-	Broker    BrokerID `json:"broker"`
-	Dir       string   `json:"dir"`
-	State     string   `json:"state"`
-	Files     int      `json:"files"`
-	Bytes     int64    `json:"bytes"`
-	From      *int64   `json:"from"`
-	To        *int64   `json:"to"`
+	Subject
+	Broker BrokerID `json:"broker"`
+	Dir    string   `json:"dir"`
+	State  string   `json:"state"`
+	Files  int      `json:"files"`
+	Bytes  int64    `json:"bytes"`
+	From   *int64   `json:"from"`
+	To     *int64   `json:"to"`
 }
 
 // ReplicaOf returns the line of a partition directory.
 func ReplicaOf(p *incident.Partition, c *incident.Copy) Replica {
-	l := Replica{Type: "replica", Partition: p.Name, TopicID: Text(p.TopicID), Broker: BrokerOf(c.Broker), Dir: c.Dir, State: string(c.State)}
+	l := Replica{Subject: AboutPartition("replica", p), Broker: BrokerOf(c.Broker), Dir: c.Dir, State: string(c.State)}
 	if c.Log == nil {
 		return l
 	}
@@ -74,7 +70,7 @@ func ReplicaOf(p *incident.Partition, c *incident.Copy) Replica {
 // SetAsideOf returns the line for files that a broker has renamed and no longer uses, such as
 // .deleted segments.
 func SetAsideOf(p *incident.Partition, c *incident.Copy) SetAside {
-	l := SetAside{Type: "set-aside", Partition: p.Name, TopicID: Text(p.TopicID), Broker: BrokerOf(c.Broker), Dir: c.Dir, State: string(c.State),
+	l := SetAside{Subject: AboutPartition("set-aside", p), Broker: BrokerOf(c.Broker), Dir: c.Dir, State: string(c.State),
 		Files: len(c.Log.Segments), Bytes: LogBytes(c.Log)}
 	if c.Err == nil {
 		l.From, l.To = &c.Log.LogStartOffset, &c.Log.LogEndOffset

@@ -7,9 +7,7 @@ import (
 
 // Transaction is a "transaction" line.
 type Transaction struct {
-	Type            string   `json:"type"`
-	Partition       string   `json:"partition"`
-	TopicID         *string  `json:"topicId"`
+	Subject
 	Broker          BrokerID `json:"broker"`
 	Dir             string   `json:"dir"`
 	DirState        string   `json:"dirState"`
@@ -58,7 +56,7 @@ type abortLine struct {
 
 // TransactionOf returns the line of a transaction in a copy.
 func TransactionOf(p *incident.Partition, c *incident.Copy, x *replica.Transaction, transactionalID string) Transaction {
-	l := Transaction{Type: "transaction", Partition: p.Name, TopicID: Text(p.TopicID), Broker: BrokerOf(c.Broker), Dir: c.Dir, DirState: string(c.State),
+	l := Transaction{Subject: AboutPartition("transaction", p), Broker: BrokerOf(c.Broker), Dir: c.Dir, DirState: string(c.State),
 		ProducerID: x.ProducerID, ProducerEpoch: x.ProducerEpoch, FirstEpoch: x.FirstEpoch, State: string(x.State), From: AtLeast0(x.First),
 		LastOffset: AtLeast0(x.Last), Marker: AtLeast0(x.Marker), Coordinator: AtLeast0(x.CoordinatorEpoch), TransactionalID: Text(transactionalID),
 		Batches: x.Batches, Records: x.Records, FromSnapshot: x.FromSnapshot, Damaged: x.Damaged}

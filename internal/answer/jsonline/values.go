@@ -78,3 +78,20 @@ func Pairs(c epoch.Cache) [][2]int64 {
 // MaxEpochs limits the length of each list in an epochs line. Each election adds only one entry, so
 // only a damaged or crafted file exceeds the limit.
 const MaxEpochs = 100_000
+
+// Subject is how every line about one partition begins.
+type Subject struct {
+	Type      string  `json:"type"`
+	Partition string  `json:"partition"`
+	TopicID   *string `json:"topicId"`
+}
+
+// About begins a line of the given type. An empty topic id becomes null.
+func About(lineType, partition, topicID string) Subject {
+	return Subject{Type: lineType, Partition: partition, TopicID: Text(topicID)}
+}
+
+// AboutPartition is About with the name and the topic id of p.
+func AboutPartition(lineType string, p *incident.Partition) Subject {
+	return About(lineType, p.Name, p.TopicID)
+}
