@@ -202,8 +202,7 @@ func compactString(r *wire.Reader) string {
 
 // skipTags passes over tagged fields, which later versions may have added.
 func skipTags(r *wire.Reader) {
-	n := int64(r.Uvarint())
-	for i := int64(0); i < n && r.Err() == nil; i++ {
+	for n := r.Uvarint(); n > 0 && r.Err() == nil; n-- {
 		r.Uvarint()
 		r.Skip(int64(r.Uvarint()))
 	}

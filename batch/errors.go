@@ -3,7 +3,6 @@ package batch
 import (
 	"errors"
 	"strconv"
-	"strings"
 )
 
 // What can be wrong with bytes. Every *Error of this package wraps exactly one of
@@ -41,35 +40,27 @@ type Error struct {
 
 // Error is one line: "malformed record: keyLength at byte 72: want at most 3, got 400".
 func (e *Error) Error() string {
-	var b strings.Builder
-	b.WriteString(e.Place())
-	sep := ": "
-	if e.Want != "" {
-		b.WriteString(sep + "want " + e.Want)
-		sep = ", "
+	switch {
+	case e.Want == "" && e.Got == "":
+		return e.Place()
+	case e.Got == "":
+		return e.Place() + ": want " + e.Want
+	case e.Want != "":
+		return e.Place() + ": want " + e.Want + ", got " + e.Got
+	case errors.Is(e.Err, ErrCodec): // Got is a sentence here
+		return e.Place() + ": " + e.Got
 	}
-	if e.Want == "" && e.Got != "" && errors.Is(e.Err, ErrCodec) { // Got is a sentence here
-		b.WriteString(sep + e.Got)
-	} else if e.Got != "" {
-		b.WriteString(sep + "got " + e.Got)
-	}
-	return b.String()
+	return e.Place() + ": got " + e.Got
 }
 
 // Place is what is wrong and where, for those who show Want and Got themselves:
 // "malformed record: keyLength at byte 72".
 func (e *Error) Place() string {
-	var b strings.Builder
-	b.WriteString(e.Err.Error())
-	b.WriteString(": ")
-	b.WriteString(e.Field)
-	b.WriteString(" at ")
+	at := " at byte "
 	if e.Decompressed {
-		b.WriteString("decompressed ")
+		at = " at decompressed byte "
 	}
-	b.WriteString("byte ")
-	b.WriteString(strconv.FormatInt(e.Pos, 10))
-	return b.String()
+	return e.Err.Error() + ": " + e.Field + at + itoa(e.Pos)
 }
 
 func (e *Error) Unwrap() error { return e.Err }

@@ -38,7 +38,7 @@ type LegacyHeader struct {
 func ParseLegacyHeader(b []byte) (LegacyHeader, error) {
 	h := LegacyHeader{Timestamp: -1}
 	if len(b) < LogOverhead+LegacyMinSize {
-		return LegacyHeader{}, &Error{Pos: int64(len(b)), Field: "message", Want: itoa(LogOverhead+LegacyMinSize) + " bytes", Got: itoa(len(b)), Err: ErrLength}
+		return LegacyHeader{}, shortMessage(b)
 	}
 	h.Offset = int64(binary.BigEndian.Uint64(b[0:]))
 	h.Size = int32(binary.BigEndian.Uint32(b[8:]))
@@ -80,11 +80,15 @@ func (h *LegacyHeader) TimestampType() TimestampType {
 // itself, but neither offset nor size.
 func CheckLegacyCRC(raw []byte) error {
 	if len(raw) < LogOverhead+LegacyMinSize {
-		return &Error{Pos: int64(len(raw)), Field: "message", Want: itoa(LogOverhead+LegacyMinSize) + " bytes", Got: itoa(len(raw)), Err: ErrLength}
+		return shortMessage(raw)
 	}
 	stored := binary.BigEndian.Uint32(raw[12:])
 	if crc := crc32.ChecksumIEEE(raw[16:]); crc != stored {
 		return &Error{Pos: 12, Field: "crc", Want: hex32(crc), Got: hex32(stored), Err: ErrCRC}
 	}
 	return nil
+}
+
+func shortMessage(b []byte) error {
+	return &Error{Pos: int64(len(b)), Field: "message", Want: itoa(LogOverhead+LegacyMinSize) + " bytes", Got: itoa(len(b)), Err: ErrLength}
 }

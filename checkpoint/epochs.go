@@ -3,7 +3,6 @@ package checkpoint
 import (
 	"fmt"
 	"strconv"
-	"unicode/utf8"
 )
 
 // EpochEntry is one line of leader-epoch-checkpoint.
@@ -55,16 +54,9 @@ func ParseEpochs(b []byte) *EpochFile {
 
 // FormatEpochs writes entries as Kafka does on Unix, in the order given.
 func FormatEpochs(entries []EpochEntry) []byte {
-	b := []byte("0\n")
-	b = strconv.AppendInt(b, int64(len(entries)), 10)
-	b = append(b, '\n')
+	b := fmt.Appendf(nil, "0\n%d\n", len(entries))
 	for _, e := range entries {
-		b = strconv.AppendInt(b, int64(e.Epoch), 10)
-		b = append(b, ' ')
-		b = strconv.AppendInt(b, e.StartOffset, 10)
-		b = append(b, '\n')
+		b = fmt.Appendf(b, "%d %d\n", e.Epoch, e.StartOffset)
 	}
 	return b
 }
-
-func validUTF8(b []byte) bool { return utf8.Valid(b) }

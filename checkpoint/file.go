@@ -1,8 +1,10 @@
 package checkpoint
 
 import (
+	"cmp"
 	"fmt"
 	"math"
+	"unicode/utf8"
 )
 
 // parseFile reads the common layout (CheckpointFile.CheckpointReadBuffer.read):
@@ -16,9 +18,7 @@ func parseFile(b []byte, version *int, entry func(number int, line []byte) *Malf
 	r := newLineReader(b)
 	var first *Malformed
 	fail := func(m *Malformed) {
-		if first == nil && m != nil {
-			first = m
-		}
+		first = cmp.Or(first, m)
 	}
 	next := func() ([]byte, bool) {
 		line, ok, undecodable := r.next()
@@ -68,7 +68,7 @@ func parseFile(b []byte, version *int, entry func(number int, line []byte) *Malf
 		}
 		last = line
 		lines++
-		if !validUTF8(line) {
+		if !utf8.Valid(line) {
 			continue
 		}
 		fail(entry(r.line, line))

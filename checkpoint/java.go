@@ -3,7 +3,6 @@ package checkpoint
 import (
 	"bytes"
 	"math"
-	"strconv"
 	"unicode"
 	"unicode/utf8"
 )
@@ -206,5 +205,3 @@ func digit(c rune) (int, bool) {
 	}
 	return 0, false
 }
-
-func itoa(n int64) string { return strconv.FormatInt(n, 10) }

@@ -1,6 +1,6 @@
 package checkpoint
 
-import "strings"
+import "fmt"
 
 // maxText bounds Malformed.Text, in bytes: a line may be as long as the file.
 const maxText = 256
@@ -15,12 +15,7 @@ type Malformed struct {
 
 // String gives line, reason and text in one line.
 func (m *Malformed) String() string {
-	var b strings.Builder
-	b.WriteString("line ")
-	b.WriteString(itoa(int64(m.Line)))
-	b.WriteString(": ")
-	b.WriteString(m.Reason)
-	return b.String()
+	return fmt.Sprintf("line %d: %s", m.Line, m.Reason)
 }
 
 func malformed(line int, text []byte, reason string) *Malformed {
@@ -32,8 +27,5 @@ func unchecked(line int, text []byte, reason string) *Malformed {
 }
 
 func clip(b []byte) string {
-	if len(b) > maxText {
-		b = b[:maxText]
-	}
-	return string(b)
+	return string(b[:min(len(b), maxText)])
 }

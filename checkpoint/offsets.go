@@ -1,6 +1,10 @@
 package checkpoint
 
-import "strconv"
+import (
+	"fmt"
+	"slices"
+	"strconv"
+)
 
 // OffsetEntry is one line of an offset checkpoint.
 type OffsetEntry struct {
@@ -52,8 +56,8 @@ func ParseOffsets(b []byte) *OffsetFile {
 // as in Kafka. ok is false if no line names the partition.
 func (f *OffsetFile) Lookup(topic string, partition int32) (offset int64, ok bool) {
 	if f.index == nil { // built by hand rather than by ParseOffsets
-		for i := len(f.Entries) - 1; i >= 0; i-- {
-			if e := f.Entries[i]; e.Topic == topic && e.Partition == partition {
+		for _, e := range slices.Backward(f.Entries) {
+			if e.Topic == topic && e.Partition == partition {
 				return e.Offset, true
 			}
 		}
@@ -68,16 +72,9 @@ func (f *OffsetFile) Lookup(topic string, partition int32) (offset int64, ok boo
 
 // FormatOffsets writes entries as Kafka does on Unix, in the order given.
 func FormatOffsets(entries []OffsetEntry) []byte {
-	b := []byte("0\n")
-	b = strconv.AppendInt(b, int64(len(entries)), 10)
-	b = append(b, '\n')
+	b := fmt.Appendf(nil, "0\n%d\n", len(entries))
 	for _, e := range entries {
-		b = append(b, e.Topic...)
-		b = append(b, ' ')
-		b = strconv.AppendInt(b, int64(e.Partition), 10)
-		b = append(b, ' ')
-		b = strconv.AppendInt(b, e.Offset, 10)
-		b = append(b, '\n')
+		b = fmt.Appendf(b, "%s %d %d\n", e.Topic, e.Partition, e.Offset)
 	}
 	return b
 }

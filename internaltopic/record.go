@@ -4,7 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"strconv"
+	"slices"
 
 	"kafsck/internal/formats/schema"
 	"kafsck/internal/formats/wire"
@@ -102,7 +102,7 @@ func (t Topic) Decode(key, value []byte) Record {
 		return rec
 	}
 	rec.Name = kind.name
-	if rec.key, rec.Err = whole(r, &kind.key, 0); rec.Err != nil {
+	if rec.key, rec.Err = schema.DecodeAll(r, &kind.key, 0); rec.Err != nil {
 		rec.Err = fmt.Errorf("%s: %w", kind.key.Name, rec.Err)
 		return rec
 	}
@@ -134,9 +134,9 @@ func (rec *Record) versioned(kind *recordType, value []byte) {
 		return
 	}
 	rec.Version = version
-	if rec.value, rec.Err = whole(r, &kind.value, version); rec.Err != nil {
+	if rec.value, rec.Err = schema.DecodeAll(r, &kind.value, version); rec.Err != nil {
 		for i := range kind.older {
-			if older, err := whole(r, &kind.older[i], version); err == nil {
+			if older, err := schema.DecodeAll(r, &kind.older[i], version); err == nil {
 				rec.value, rec.Err = older, nil
 				return
 			}
@@ -175,19 +175,9 @@ func (rec *Record) framed(value []byte) {
 		return
 	}
 	rec.Version = int16(version)
-	if rec.value, rec.Err = whole(r, &kind.value, rec.Version); rec.Err != nil {
+	if rec.value, rec.Err = schema.DecodeAll(r, &kind.value, rec.Version); rec.Err != nil {
 		rec.Err = fmt.Errorf("%s: %w", kind.value.Name, rec.Err)
 	}
-}
-
-// whole reads a message that must fill what is left of r.
-func whole(r wire.Reader, m *schema.Message, version int16) (schema.Struct, error) {
-	body, err := schema.Decode(&r, m, version)
-	if err == nil && r.Remaining() != 0 {
-		r.Fail(strconv.FormatInt(r.Remaining(), 10) + " extra bytes after the message")
-		err = r.Err()
-	}
-	return body, err
 }
 
 // hasValue reports whether a value was decoded.
@@ -195,13 +185,5 @@ func (rec *Record) hasValue() bool { return rec.Err == nil && !rec.Tombstone }
 
 // is reports whether the key is decoded and of one of these types.
 func (rec *Record) is(topic Topic, types ...int16) bool {
-	if rec.Topic != topic || !rec.KeyDecoded {
-		return false
-	}
-	for _, t := range types {
-		if rec.Type == t {
-			return true
-		}
-	}
-	return false
+	return rec.Topic == topic && rec.KeyDecoded && slices.Contains(types, rec.Type)
 }

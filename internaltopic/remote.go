@@ -26,10 +26,7 @@ var remoteStates = [...]string{"COPY_SEGMENT_STARTED", "COPY_SEGMENT_FINISHED", 
 
 // String is Kafka's name, or UNKNOWN(n).
 func (s RemoteState) String() string {
-	if s < 0 || int(s) >= len(remoteStates) {
-		return "UNKNOWN(" + strconv.Itoa(int(s)) + ")"
-	}
-	return remoteStates[s]
+	return stateName(remoteStates[:], int(s))
 }
 
 // EpochStart is the start of a leader epoch within a remote segment.
@@ -104,13 +101,10 @@ var deleteStates = [...]string{"DELETE_PARTITION_MARKED", "DELETE_PARTITION_STAR
 
 // StateName is Kafka's name of the state, or UNKNOWN(n).
 func (e *RemoteEvent) StateName() string {
-	switch {
-	case !e.PartitionDelete:
-		return e.State.String()
-	case e.State >= 0 && int(e.State) < len(deleteStates):
-		return deleteStates[e.State]
+	if e.PartitionDelete {
+		return stateName(deleteStates[:], int(e.State))
 	}
-	return "UNKNOWN(" + strconv.Itoa(int(e.State)) + ")"
+	return e.State.String()
 }
 
 // String is the event as kafka-dump-log --remote-log-metadata-decoder shows it.
@@ -135,4 +129,11 @@ func (e *RemoteEvent) String() string {
 	return fmt.Sprintf("RemoteLogSegmentMetadata{remoteLogSegmentId=%s, startOffset=%d, endOffset=%d, brokerId=%d, maxTimestampMs=%d, eventTimestampMs=%d, "+
 		"segmentLeaderEpochs={%s}, segmentSizeInBytes=%d, customMetadata=%s, state=%s, txnIdxEmpty=%t}",
 		id, e.From, e.To-1, e.BrokerID, e.MaxTimestampMs, e.EventMs, strings.Join(epochs, ", "), e.SizeBytes, custom, e.State, e.TxnIndexEmpty)
+}
+
+func stateName(names []string, state int) string {
+	if state < 0 || state >= len(names) {
+		return "UNKNOWN(" + strconv.Itoa(state) + ")"
+	}
+	return names[state]
 }

@@ -1,7 +1,5 @@
 package internaltopic
 
-import "strconv"
-
 // TransactionStatus is the state of a transactional id as written
 // (org.apache.kafka.coordinator.transaction.TransactionState).
 type TransactionStatus int8
@@ -22,10 +20,7 @@ var transactionStates = [...]string{"Empty", "Ongoing", "PrepareCommit", "Prepar
 
 // String is Kafka's name, or UNKNOWN(n).
 func (s TransactionStatus) String() string {
-	if s < 0 || int(s) >= len(transactionStates) {
-		return "UNKNOWN(" + strconv.Itoa(int(s)) + ")"
-	}
-	return transactionStates[s]
+	return stateName(transactionStates[:], int(s))
 }
 
 // TopicPartitions are partitions of one topic.

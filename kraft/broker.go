@@ -29,13 +29,13 @@ func (p *replayer) broker(at origin, apiKey uint32, b *schema.Struct) error {
 	}
 
 	known := p.log.Brokers[id]
-	if known == nil || known.Events[len(known.Events)-1].Kind == Unregistered {
+	if known == nil || known.last().Kind == Unregistered {
 		if p.doubt > 0 {
 			return nil // its registration lies in a gap
 		}
 		return fmt.Errorf("a record refers to broker %d, which is not registered", id)
 	}
-	e = known.Events[len(known.Events)-1]
+	e = known.last()
 	before := e
 	var epoch int64
 	switch apiKey {
@@ -85,3 +85,6 @@ func (p *replayer) event(at origin, id int32, e BrokerEvent) {
 	}
 	b.Events = append(b.Events, e)
 }
+
+// last returns the current state of the broker.
+func (b *Broker) last() BrokerEvent { return b.Events[len(b.Events)-1] }

@@ -103,12 +103,12 @@ func (p *replayer) differ(snapshot *replayer, tell func(format string, args ...a
 	}
 	p.differInConfigs(snapshot, tell)
 	for _, id := range slices.Sorted(maps.Keys(s.Brokers)) {
-		if b := p.log.Brokers[id]; b == nil || !b.Events[len(b.Events)-1].sameState(s.Brokers[id].Events[len(s.Brokers[id].Events)-1]) {
+		if b := p.log.Brokers[id]; b == nil || !b.last().sameState(s.Brokers[id].last()) {
 			tell("the registration of broker %d differs", id)
 		}
 	}
 	for _, id := range slices.Sorted(maps.Keys(p.log.Brokers)) {
-		if e := p.log.Brokers[id].Events; e[len(e)-1].Kind != Unregistered && s.Brokers[id] == nil {
+		if p.log.Brokers[id].last().Kind != Unregistered && s.Brokers[id] == nil {
 			tell("broker %d is registered in the log but not in the snapshot", id)
 		}
 	}
@@ -166,8 +166,8 @@ func (c *Change) unlike(o *Change) string {
 // VerifySnapshot reads a file that is framed like a snapshot, such as bootstrap.checkpoint, and
 // returns what is not sound in it. The error is a failed read.
 func VerifySnapshot(f File) ([]Damage, error) {
-	l := &Log{}
-	rd := &reader{log: l, replayer: newReplayer(l), decompressor: batch.NewDecompressor(batch.DefaultLimit)}
+	rd := newReader()
+	l := rd.log
 	s := snapshotFile{f, &Snapshot{Name: f.Name, TimeMs: -1}, 0}
 	if err := rd.verify(s); err != nil {
 		return nil, err

@@ -54,12 +54,10 @@ type Line struct {
 //
 // The error is a failed read and says nothing about the bytes; Merged is then nil.
 func Merge(copies []Input) (*Merged, error) {
-	l := &Log{StartOffset: -1, EndOffset: -1, RaftEpoch: -1, EndTimeMs: -1, SnapshotEnd: -1, OpenTransaction: -1}
-	m := &merger{
-		out: &Merged{Log: l},
-		rd: &reader{log: l, replayer: newReplayer(l), decompressor: batch.NewDecompressor(batch.DefaultLimit),
-			next: -1, epoch: -1, suspect: -1, left: make([]int64, len(copies))},
-	}
+	rd := newReader()
+	rd.left = make([]int64, len(copies))
+	l := rd.log
+	m := &merger{out: &Merged{Log: l}, rd: rd}
 	var snapshots []snapshotFile
 	for i, in := range copies {
 		m.rd.left[i] = math.MaxInt64

@@ -48,14 +48,8 @@ type heldBatch struct {
 // and says nothing about the bytes; the Log then holds what was read up to there and
 // is never nil.
 func Read(in Input) (*Log, error) {
-	l := &Log{
-		StartOffset: -1, EndOffset: -1, RaftEpoch: -1, EndTimeMs: -1,
-		SnapshotEnd: -1, OpenTransaction: -1,
-	}
-	rd := &reader{
-		log: l, replayer: newReplayer(l), decompressor: batch.NewDecompressor(batch.DefaultLimit),
-		next: -1, epoch: -1, suspect: -1,
-	}
+	rd := newReader()
+	l := rd.log
 	rd.compare, rd.replayer.skipPartitions = in.CompareSnapshots, in.SkipPartitions
 	segments := l.segments(in.Logs)
 	snapshots := l.snapshots(in.Snapshots)
@@ -337,4 +331,10 @@ func (rd *reader) end(segments []segmentFile) error {
 		l.StartOffset = rd.next
 	}
 	return nil
+}
+
+// newReader returns a reader with an empty log, in which nothing is known yet.
+func newReader() *reader {
+	l := &Log{StartOffset: -1, EndOffset: -1, RaftEpoch: -1, EndTimeMs: -1, SnapshotEnd: -1, OpenTransaction: -1}
+	return &reader{log: l, replayer: newReplayer(l), decompressor: batch.NewDecompressor(batch.DefaultLimit), next: -1, epoch: -1, suspect: -1}
 }

@@ -36,15 +36,13 @@ func (p *replayer) reconcile(at origin, snapshot *Log) {
 	}
 
 	for _, id := range slices.Sorted(maps.Keys(snapshot.Brokers)) {
-		events := snapshot.Brokers[id].Events
-		e := events[len(events)-1]
-		if old := p.log.Brokers[id]; old == nil || !old.Events[len(old.Events)-1].sameState(e) {
+		e := snapshot.Brokers[id].last()
+		if old := p.log.Brokers[id]; old == nil || !old.last().sameState(e) {
 			p.event(at, id, e)
 		}
 	}
 	for _, id := range slices.Sorted(maps.Keys(p.log.Brokers)) {
-		b := p.log.Brokers[id]
-		if e := b.Events[len(b.Events)-1]; snapshot.Brokers[id] == nil && e.Kind != Unregistered {
+		if e := p.log.Brokers[id].last(); snapshot.Brokers[id] == nil && e.Kind != Unregistered {
 			e.Kind = Unregistered
 			p.event(at, id, e)
 		}

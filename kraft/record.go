@@ -61,27 +61,17 @@ func DecodeRecord(value []byte) (Record, error) {
 		return rec, fmt.Errorf("%s version %d: %w", kind.message.Name, rec.Version, schema.ErrVersion)
 	}
 	rec.kind = kind
-	body := r
 	var err error
-	if rec.body, err = decodeWhole(&r, &kind.message, rec.Version); err != nil && rec.APIKey == keyFeatureLevel {
-		old, oldErr := decodeWhole(&body, &featureRange, rec.Version)
+	if rec.body, err = decodeWhole(r, &kind.message, rec.Version); err != nil && rec.APIKey == keyFeatureLevel {
+		old, oldErr := decodeWhole(r, &featureRange, rec.Version)
 		if oldErr == nil {
 			rec.body, err = old, nil
 		}
 	}
 	if err == nil && rec.APIKey == keyConfig && secretConfig(rec.body.Text("name")) && !rec.body.IsNull("value") {
-		rec.body, err = decodeWhole(&body, &secretConfigRecord, rec.Version)
+		rec.body, err = decodeWhole(r, &secretConfigRecord, rec.Version)
 	}
 	return rec, err
-}
-
-func decodeWhole(r *wire.Reader, m *schema.Message, version uint32) (schema.Struct, error) {
-	body, err := schema.Decode(r, m, min(int16(version), m.Max))
-	if err == nil && r.Remaining() != 0 {
-		r.Fail(strconv.FormatInt(r.Remaining(), 10) + " extra bytes after the message")
-		err = r.Err()
-	}
-	return body, err
 }
 
 // Type is the type's name as kafka-dump-log shows it, TOPIC_RECORD, or UNKNOWN(n).
@@ -109,3 +99,8 @@ func (r Record) MarshalJSON() ([]byte, error) {
 
 // AppendData appends the fields of the record as a JSON object, secrets replaced.
 func (r *Record) AppendData(b []byte) []byte { return r.body.AppendJSON(b) }
+
+// decodeWhole reads a newer version as the newest known one.
+func decodeWhole(r wire.Reader, m *schema.Message, version uint32) (schema.Struct, error) {
+	return schema.DecodeAll(r, m, min(int16(version), m.Max))
+}

@@ -172,8 +172,7 @@ func (p *replayer) apply(at origin, rec Record, value []byte) error {
 	case keyConfig:
 		var v *string
 		if !b.IsNull("value") {
-			s := b.Text("value")
-			v = &s
+			v = new(b.Text("value"))
 		}
 		p.config(at, configKey{int8(b.Int("resourceType")), b.Text("resourceName"), b.Text("name")}, v)
 	case keyFeatureLevel:

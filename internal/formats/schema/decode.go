@@ -3,6 +3,7 @@ package schema
 import (
 	"errors"
 	"fmt"
+	"strconv"
 
 	"kafsck/internal/formats/wire"
 )
@@ -253,4 +254,14 @@ func (d *decoder) array(f *Field, v *value) {
 			v.list = append(v.list, b)
 		}
 	}
+}
+
+// DecodeAll is Decode for a message that must end where the bytes end.
+func DecodeAll(r wire.Reader, m *Message, version int16) (Struct, error) {
+	body, err := Decode(&r, m, version)
+	if err == nil && r.Remaining() != 0 {
+		r.Fail(strconv.FormatInt(r.Remaining(), 10) + " extra bytes after the message")
+		err = r.Err()
+	}
+	return body, err
 }
