@@ -104,6 +104,6 @@ func missing(run identity, absent func(number int) bool) []logdir.PathError {
 	return []logdir.PathError{{
 		Path: words.Plural(shards, "shard ", "shards ") + strings.Join(names, ", "),
 		Err: fmt.Errorf("missing, so %s of %s are not covered; run %s and merge again", words.Comma(partitions),
-			words.Count(run.partitions, "partition", "partitions"), words.Plural(shards, "it", "them")),
+			words.Partitions(run.partitions), words.Plural(shards, "it", "them")),
 	}}
 }

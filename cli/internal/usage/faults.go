@@ -45,7 +45,7 @@ func (r *Report) deleteMisdated(list []*Replica) []Remedy {
 	}
 	ms, _ := s.Limits()
 	m := Remedy{Deletes: true, Commands: []string{kafkacmd.DeleteRecords(r.Release(t.Cluster), starts)},
-		What: fmt.Sprintf("Delete the segments that were written more than %s ago from %s of %s, and correct the producer's timestamps.", duration(ms), words.Count(len(starts), "partition", "partitions"), t.Name),
+		What: fmt.Sprintf("Delete the segments that were written more than %s ago from %s of %s, and correct the producer's timestamps.", duration(ms), words.Partitions(len(starts)), t.Name),
 		Cost: "Their records are deleted permanently, including those dated in the future."}
 	for _, x := range t.Replicas {
 		if i := slices.IndexFunc(starts, func(s kafkacmd.LogStart) bool { return s.Partition == x.Dir.Partition }); i >= 0 {

@@ -205,7 +205,7 @@ func followerProse(f *incident.FollowerFate) string {
 		return s
 	}
 	if f.FetchBytes > 0 {
-		return s + "; fetches " + words.Count(f.FetchBytes, "byte", "bytes")
+		return s + "; fetches " + words.ExactBytes(f.FetchBytes)
 	}
 	return s + "; has nothing to fetch"
 }
@@ -225,7 +225,7 @@ func discardedProse(f *incident.FollowerFate) string {
 	if f.ThrownAway == 0 && f.ThrownAwayBytes == 0 {
 		return ""
 	}
-	s := ", dropping " + words.Count(f.ThrownAway, "record", "records") + " (" + words.Count(f.ThrownAwayBytes, "byte", "bytes") + ")"
+	s := ", dropping " + words.Records(f.ThrownAway) + " (" + words.ExactBytes(f.ThrownAwayBytes) + ")"
 	switch {
 	case f.Again == 0:
 	case f.Again == f.ThrownAway:

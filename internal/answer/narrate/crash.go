@@ -77,7 +77,7 @@ func WhatHappened(c *verdict.Case) (text string, told []verdict.Event) {
 }
 
 func electedUncleanly(e *verdict.Event) string {
-	return fmt.Sprintf("Broker %d was elected uncleanly in %s%s.", e.Leader, words.Count(e.Partitions, "partition", "partitions"), words.Prefixed(" at ", words.Period(e.FromMs, e.ToMs)))
+	return fmt.Sprintf("Broker %d was elected uncleanly in %s%s.", e.Leader, words.Partitions(e.Partitions), words.Prefixed(" at ", words.Period(e.FromMs, e.ToMs)))
 }
 
 var settledBy = map[string]string{
@@ -108,7 +108,7 @@ func CrashRemarks(events []verdict.CrashEvent) (out []string) {
 	}
 	for _, by := range slices.Sorted(maps.Keys(settled)) {
 		if text := settledBy[by]; text != "" {
-			out = append(out, fmt.Sprintf("All in-sync replicas of %s were down at the same time. %s.", words.Count(settled[by], "partition", "partitions"), text))
+			out = append(out, fmt.Sprintf("All in-sync replicas of %s were down at the same time. %s.", words.Partitions(settled[by]), text))
 		}
 	}
 	return out

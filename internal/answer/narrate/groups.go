@@ -76,7 +76,7 @@ func (t *GroupResult) problems() (out []GroupHeadline) {
 	}
 	add := func(word, what string, is func(*incident.Meeting) bool) {
 		if groups, n := t.Where(is); n > 0 {
-			out = append(out, GroupHeadline{word, fmt.Sprintf("%s %s in %s", words.Some(groups, 3), what, words.Count(n, "partition", "partitions"))})
+			out = append(out, GroupHeadline{word, fmt.Sprintf("%s %s in %s", words.Some(groups, 3), what, words.Partitions(n))})
 		}
 	}
 	skips := func(s incident.Skip) func(*incident.Meeting) bool {
@@ -90,7 +90,7 @@ func (t *GroupResult) problems() (out []GroupHeadline) {
 	add("SKIPPED?", "may have skipped records", skips(incident.MayHaveSkipped))
 	if groups, n := t.Where(func(m *incident.Meeting) bool { return m.BeyondShortest }); n > 0 {
 		out = append(out, GroupHeadline{"AT RISK", fmt.Sprintf("%s may skip records in %s if the brokers start now, because Kafka may elect a shorter replica. Extend the replicas first",
-			words.Some(groups, 3), words.Count(n, "partition", "partitions"))})
+			words.Some(groups, 3), words.Partitions(n))})
 	}
 	add("REPEATS", "will read records twice", func(m *incident.Meeting) bool { return m.AgainTo > 0 })
 	return out
@@ -110,7 +110,7 @@ func (t *GroupResult) doubts() (out []GroupHeadline) {
 	}
 	if groups, n := t.Where(func(m *incident.Meeting) bool { return m.HistoryGone }); n > 0 {
 		out = append(out, GroupHeadline{"UNDETERMINED", fmt.Sprintf("%s may have read lost records in %s, but compaction has removed the commits that would show it",
-			words.Some(groups, 3), words.Count(n, "partition", "partitions"))})
+			words.Some(groups, 3), words.Partitions(n))})
 	}
 	return out
 }

@@ -136,7 +136,7 @@ func heldAndApart(t verdict.Totals) string {
 	for _, b := range t.Holders {
 		names = append(names, b.Name)
 	}
-	holders := words.Plural(len(names), "broker ", "brokers ") + words.Some(names, 10)
+	holders := words.Named("broker", names, 10)
 	text := "; no copy here holds them"
 	if t.Recoverable.Ranges == t.Lost().Ranges {
 		text = "; still on " + holders

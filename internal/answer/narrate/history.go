@@ -15,9 +15,7 @@ import (
 func UncleanElection(p *incident.PartitionHistory, u *incident.UncleanElection) (out Lines) {
 	c := &p.Changes[u.Index]
 	proof := fmt.Sprintf("broker %d was elected for epoch %d at %s", c.Leader, c.LeaderEpoch, p.Numbering.Position(c.Offset))
-	if c.TimeMs >= 0 {
-		proof += ", " + words.Time(c.TimeMs)
-	}
+	proof += words.Prefixed(", ", words.TimeOr(c.TimeMs, ""))
 	zooKeeper := p.Numbering == zkstate.Numbering // ZooKeeper mode has no ELR
 	if u.Before != nil && zooKeeper {
 		proof += fmt.Sprintf(". It was not in the ISR [%s]", words.Join(u.Before.ISR, ", "))

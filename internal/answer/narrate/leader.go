@@ -201,7 +201,7 @@ func RecommendationReason(l *incident.Leadership) string {
 			why += ", and " + words.Comma(maybe) + " that may have been committed"
 		}
 	case maybe > 0:
-		why += "it loses only " + words.Count(maybe, "record", "records") + " that may have been committed"
+		why += "it loses only " + words.Records(maybe) + " that may have been committed"
 	case len(best.CutShort) > 0:
 		s := best.CutShort[0]
 		why += fmt.Sprintf("it has every record in these inputs, but broker %s's log is too short: the committed %s are gone", s.Broker.Name, words.Offsets(s.LogEnd, s.HighWatermark))

@@ -31,7 +31,7 @@ func PipelineHeadline(p *groupreset.Pipeline) (h GroupHeadline, ok bool) {
 	if p == nil {
 		return h, false
 	}
-	outputs, twice := words.Some(p.Outputs, 3), "up to "+words.Count(p.Duplicates, "record", "records")+" twice"
+	outputs, twice := words.Some(p.Outputs, 3), "up to "+words.Records(p.Duplicates)+" twice"
 	switch {
 	case p.Undecided:
 		return GroupHeadline{"UNDETERMINED", "whether the output of " + p.Group + " still matches its offsets, because the files lack its transactions from the time of the loss"}, true
@@ -65,7 +65,7 @@ func PartialTransaction(t *incident.PartialTransaction) string {
 	for _, p := range t.Parts {
 		add := func(list *[]string, n int64, state string) {
 			if n > 0 {
-				*list = append(*list, fmt.Sprintf("%s of %s at %s%s", words.Count(n, "record", "records"), p.Partition, words.Offsets(p.From, p.To), state))
+				*list = append(*list, fmt.Sprintf("%s of %s at %s%s", words.Records(n), p.Partition, words.Offsets(p.From, p.To), state))
 			}
 		}
 		add(&there, p.Visible, "")

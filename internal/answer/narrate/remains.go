@@ -25,7 +25,7 @@ const (
 )
 
 func remainingRecords(t verdict.TopicRemains) string {
-	return words.If(t.Estimated, "up to ", "") + words.Count(t.Records, "record", "records")
+	return words.If(t.Estimated, "up to ", "") + words.Records(t.Records)
 }
 
 func topicNames(list []verdict.TopicRemains) string {

@@ -35,7 +35,7 @@ func StartAction(ps *incident.PartitionStart, x broker.Action) string {
 	s := ""
 	switch x.Action {
 	case broker.ActTruncate:
-		s = fmt.Sprintf("truncates %s at position %d, dropping %s", file, x.Position, words.Count(x.Bytes, "byte", "bytes"))
+		s = fmt.Sprintf("truncates %s at position %d, dropping %s", file, x.Position, words.ExactBytes(x.Bytes))
 		if x.From < x.ToOffset {
 			s += ", " + words.Offsets(x.From, x.ToOffset)
 		}
@@ -44,7 +44,7 @@ func StartAction(ps *incident.PartitionStart, x broker.Action) string {
 		case x.Bytes == 0 && x.Effect() == broker.DeletesSetAside:
 			return "deletes " + file + ": it is empty (0 bytes)"
 		default:
-			s = fmt.Sprintf("deletes %s: %s", file, words.Count(x.Bytes, "byte", "bytes"))
+			s = fmt.Sprintf("deletes %s: %s", file, words.ExactBytes(x.Bytes))
 			if x.From < x.ToOffset {
 				s += ", " + words.Offsets(x.From, x.ToOffset)
 			}
@@ -52,7 +52,7 @@ func StartAction(ps *incident.PartitionStart, x broker.Action) string {
 	case broker.ActMarkDeleted:
 		s = fmt.Sprintf("renames %s to .deleted and deletes it a minute later", file)
 		if x.Bytes > 0 {
-			s += ": " + words.Count(x.Bytes, "byte", "bytes")
+			s += ": " + words.ExactBytes(x.Bytes)
 		}
 		if x.From < x.ToOffset {
 			s += ", " + words.Offsets(x.From, x.ToOffset)
@@ -92,7 +92,7 @@ func StartAction(ps *incident.PartitionStart, x broker.Action) string {
 
 // goneProse describes records that a start removes: which other copies have them, and whether they were committed.
 func goneProse(g *incident.GoneRecords) string {
-	s := fmt.Sprintf("%s at %s ", words.Count(g.Records, "record", "records"), words.Offsets(g.From, g.To))
+	s := fmt.Sprintf("%s at %s ", words.Records(g.Records), words.Offsets(g.From, g.To))
 	switch {
 	case !g.Lost:
 		return s + "that no other replica among these inputs has"
@@ -228,7 +228,7 @@ func StartFailure(b *incident.BrokerStart, who string) (out Lines) {
 // Stray says why a start takes a directory out of service, and how. It returns "" if the directory stays.
 func Stray(ps *incident.PartitionStart) string {
 	if ps.DeletesStray() {
-		return "deleted with its " + words.Count(ps.StrayRecords, "record", "records") + ": " + ps.Stray
+		return "deleted with its " + words.Records(ps.StrayRecords) + ": " + ps.Stray
 	}
 	return words.Prefixed("renamed to -stray: ", ps.Stray)
 }

@@ -46,7 +46,7 @@ func lossesByTopic(v *verdict.Case) string {
 
 // EventProse names the cause of an event and counts its partitions.
 func EventProse(e *verdict.Event) string {
-	where := " in " + words.Count(e.Partitions, "partition", "partitions")
+	where := " in " + words.Partitions(e.Partitions)
 	if e.Leader < 0 {
 		return cmp.Or(Causes[e.Cause], e.Cause) + "," + where
 	}

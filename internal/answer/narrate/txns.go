@@ -28,7 +28,7 @@ func TransactionAnomalies(c *incident.CopyTransactions) string {
 		text += "; " + words.Count(c.AbortedByIndex, "aborted transaction is known only from the .txnindex, because its marker cannot", "aborted transactions are known only from the .txnindex, because their markers cannot") + " be read"
 	}
 	if c.Doubtful > 0 {
-		text += "; the outcome of " + words.Count(c.Doubtful, "transaction", "transactions") + " is uncertain, because a marker cannot be read (kafsck export marks the records)"
+		text += "; the outcome of " + words.Transactions(c.Doubtful) + " is uncertain, because a marker cannot be read (kafsck export marks the records)"
 	}
 	if c.Spanned > 0 {
 		text += "; " + words.Count(c.Spanned, "marker ended", "markers ended") + " records of two producer epochs, so an earlier transaction had been hanging"
@@ -63,7 +63,7 @@ func TransactionHeadline(all *incident.Transactions, c *incident.CopyTransaction
 	}
 	switch {
 	case hanging > 0:
-		return LevelWarning, "HANGING: " + words.Count(hanging, "transaction", "transactions") + ": " + Hanging + ". " + text
+		return LevelWarning, "HANGING: " + words.Transactions(hanging) + ": " + Hanging + ". " + text
 	case all.Counts():
 		return LevelWarning, "MARKERS DIFFER. " + text
 	}
@@ -127,7 +127,7 @@ func EndedTransaction(t *replica.Transaction) (out Lines) {
 		out.Add(string(t.State), fmt.Sprintf("producer %d: only its marker at offset %d is in this copy", t.ProducerID, t.Marker))
 	} else {
 		out.Add(string(t.State), fmt.Sprintf("producer %d, epoch %d: %s at %s, %s marker at offset %d", t.ProducerID, t.ProducerEpoch,
-			words.Count(t.Records, "record", "records"), words.Offsets(t.First, max(t.Last, t.First)+1), markerWords[t.State], t.Marker))
+			words.Records(t.Records), words.Offsets(t.First, max(t.Last, t.First)+1), markerWords[t.State], t.Marker))
 	}
 	if t.State == replica.TransactionAborted {
 		out.Add("", "read_committed consumers do not see its records; read_uncommitted ones do")

@@ -62,3 +62,6 @@ func Millis(ms int64) string {
 	}
 	return fmt.Sprintf("%d d %d h", ms/86_400_000, ms/3_600_000%24)
 }
+
+// TimeOr is Time, but shows a negative time as none.
+func TimeOr(ms int64, none string) string { return If(ms < 0, none, Time(ms)) }

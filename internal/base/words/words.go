@@ -98,3 +98,29 @@ func Width() int { return int(cmp.Or(width.Load(), DefaultWidth)) }
 
 // SetWidth sets Width for the process to that of its terminal; 0 restores the default.
 func SetWidth(columns int) { width.Store(int32(columns)) }
+
+// Partitions counts partitions. The functions below count the other nouns that most reports use.
+func Partitions[N Integer](n N) string { return Count(n, "partition", "partitions") }
+
+// Topics counts topics.
+func Topics[N Integer](n N) string { return Count(n, "topic", "topics") }
+
+// Batches counts batches.
+func Batches[N Integer](n N) string { return Count(n, "batch", "batches") }
+
+// Records counts records.
+func Records[N Integer](n N) string { return Count(n, "record", "records") }
+
+// Transactions counts transactions.
+func Transactions[N Integer](n N) string { return Count(n, "transaction", "transactions") }
+
+// ExactBytes counts bytes. Unlike Bytes, it does not round.
+func ExactBytes[N Integer](n N) string { return Count(n, "byte", "bytes") }
+
+// Named puts a noun with a regular plural before up to limit names: "topics a, b and 2 more".
+func Named(noun string, names []string, limit int) string {
+	return noun + Plural(len(names), " ", "s ") + Some(names, limit)
+}
+
+// NumberOr formats an id, an epoch or an offset. A negative one is absent, and shown as none.
+func NumberOr[N Integer](n N, none string) string { return If(n < 0, none, fmt.Sprint(n)) }

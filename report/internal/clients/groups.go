@@ -182,7 +182,7 @@ func (t *Groups) sources() []string {
 	}
 	for _, topic := range t.Topics() {
 		for _, u := range topic.Undecoded {
-			undecoded = append(undecoded, fmt.Sprintf("%s, such as offset %d of %s: %s", words.Count(u.Count, "record", "records"), u.First.Offset, PartitionName(topic.Topic.String(), u.First.Partition), visible.Escape(u.Reason)))
+			undecoded = append(undecoded, fmt.Sprintf("%s, such as offset %d of %s: %s", words.Records(u.Count), u.First.Offset, PartitionName(topic.Topic.String(), u.First.Partition), visible.Escape(u.Reason)))
 		}
 	}
 	lines := slices.Concat(page.FirstSentences(t.Paths, "Read: ", read), page.FirstSentences(t.Paths, "Not read: ", unread),

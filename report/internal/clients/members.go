@@ -70,10 +70,6 @@ func (t *Groups) members(v *incident.GroupView) []string {
 	tab := page.Table{Header: []string{"MEMBER", "CLIENT", "HOST", ">MEMBER EPOCH", "ASSIGNED"}, Wrap: true}
 	for i := range v.State.Members {
 		m := &v.State.Members[i]
-		epoch := "-"
-		if m.Epoch >= 0 {
-			epoch = fmt.Sprint(m.Epoch)
-		}
 		name := visible.Escape(m.ID)
 		if m.InstanceID != "" {
 			name += " (instance " + visible.Escape(m.InstanceID) + ")"
@@ -81,7 +77,7 @@ func (t *Groups) members(v *incident.GroupView) []string {
 		if m.Leader {
 			name += " (leader)"
 		}
-		tab.Add(name, visible.Escape(m.ClientID), visible.Escape(strings.TrimPrefix(m.ClientHost, "/")), epoch, assignment(m))
+		tab.Add(name, visible.Escape(m.ClientID), visible.Escape(strings.TrimPrefix(m.ClientHost, "/")), words.NumberOr(m.Epoch, "-"), assignment(m))
 		if m.Regex != "" {
 			tab.Note("subscribed to the pattern " + visible.Escape(m.Regex))
 		}

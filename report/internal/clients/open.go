@@ -128,7 +128,7 @@ func (t *Txns) openTable(rows []openRow) []string {
 		if r.x.FromSnapshot {
 			first += "*"
 		}
-		cells := []string{state, fmt.Sprint(r.x.ProducerID), epoch, first, orDash(r.x.Last), words.Comma(r.x.Records), clockOr(r.x.SinceMs, "-"), holders(r.copies)}
+		cells := []string{state, fmt.Sprint(r.x.ProducerID), epoch, first, words.NumberOr(r.x.Last, "-"), words.Comma(r.x.Records), words.TimeOr(r.x.SinceMs, "-"), holders(r.copies)}
 		if ids {
 			cells = append(cells, visible.Escape(r.x.TransactionalID))
 		}
@@ -139,13 +139,6 @@ func (t *Txns) openTable(rows []openRow) []string {
 		lines = append(lines, "  *: below the log start; known from a producer snapshot")
 	}
 	return append(lines, "")
-}
-
-func orDash(offset int64) string {
-	if offset < 0 {
-		return "-"
-	}
-	return fmt.Sprint(offset)
 }
 
 // holders names the brokers of copies, with the state of those that are not live.

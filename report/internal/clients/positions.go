@@ -71,24 +71,16 @@ func trouble(p *incident.GroupPosition) int {
 
 func row(p *incident.GroupPosition, allAbsent bool) []string {
 	known := func(n int64) string {
-		if n < 0 {
-			return "?"
-		}
-		return fmt.Sprint(n)
+		return words.NumberOr(n, "?")
 	}
 	m := &p.Meeting
-	cells := []string{visible.Escape(PartitionName(p.Topic, p.Partition)), known(p.Offset), known(m.LogStart), known(m.LogEnd), known(m.Lag), "-", "", ""}
-	if p.LeaderEpoch >= 0 {
-		cells[5] = fmt.Sprint(p.LeaderEpoch)
-	}
+	cells := []string{visible.Escape(PartitionName(p.Topic, p.Partition)), known(p.Offset), known(m.LogStart), known(m.LogEnd), known(m.Lag), words.NumberOr(p.LeaderEpoch, "-"), "", ""}
 	ms := p.CommitMs
 	if p.Deleted {
 		ms = p.AtMs
 		cells[1], cells[2], cells[3], cells[4] = "-", "", "", ""
 	}
-	if ms >= 0 {
-		cells[6] = words.Time(ms)
-	}
+	cells[6] = words.TimeOr(ms, "")
 	if m.Kind == incident.BeyondEnd || m.Kind == incident.CommitLost {
 		cells[4] = "-" // the lag does not exist here, rather than being unknown
 	}

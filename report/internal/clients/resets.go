@@ -175,7 +175,7 @@ func (t *Groups) resetAdvice(resets []groupReset) string {
 		s += " " + words.Count(twice, "offset that the group has already read is", "offsets that the group has already read are") + " then read twice."
 	}
 	if dropped > 0 {
-		s += " Moving past what is damaged or removed skips " + words.Count(dropped, "record", "records") + "."
+		s += " Moving past what is damaged or removed skips " + words.Records(dropped) + "."
 	}
 	if slices.ContainsFunc(resets, func(r groupReset) bool { return r.byTime }) {
 		s += " Before Kafka 4.4 a share group can only be reset to a time, so it also gets a few earlier records again."

@@ -200,7 +200,7 @@ func stopText(x *incident.Partition, tx *incident.Transactions, rows []openRow) 
 	text := words.Prefixed(": read_committed consumers stop at ", stopPlaces(x, tx))
 	for _, r := range rows {
 		if text != "" && r.live && !r.behind {
-			text += fmt.Sprintf(". The transaction of producer %d has been open since %s", r.x.ProducerID, clockOr(r.x.SinceMs, "an unknown time"))
+			text += fmt.Sprintf(". The transaction of producer %d has been open since %s", r.x.ProducerID, words.TimeOr(r.x.SinceMs, "an unknown time"))
 			if r.x.OpenMs >= 60_000 {
 				text += ", " + words.Millis(r.x.OpenMs)
 			}
@@ -208,13 +208,6 @@ func stopText(x *incident.Partition, tx *incident.Transactions, rows []openRow) 
 		}
 	}
 	return text
-}
-
-func clockOr(ms int64, other string) string {
-	if ms < 0 {
-		return other
-	}
-	return words.Time(ms)
 }
 
 func finishedTable(f *Finished) []string {
@@ -232,7 +225,7 @@ func finishedTable(f *Finished) []string {
 		if x.SpansEpochs() {
 			epoch = fmt.Sprintf("%d–%d", x.FirstEpoch, x.ProducerEpoch)
 		}
-		tab.Add(string(x.State), fmt.Sprint(x.ProducerID), epoch, orDash(x.First), orDash(x.Last), fmt.Sprint(x.Marker), words.Comma(x.Records), clockOr(x.MarkerMs, "-"), id)
+		tab.Add(string(x.State), fmt.Sprint(x.ProducerID), epoch, words.NumberOr(x.First, "-"), words.NumberOr(x.Last, "-"), fmt.Sprint(x.Marker), words.Comma(x.Records), words.TimeOr(x.MarkerMs, "-"), id)
 	}
 	if f.More > 0 {
 		tab.Note(fmt.Sprintf("… %s, all with --json", words.Count(f.More, "more", "more")))
@@ -357,16 +350,16 @@ func (t *Txns) Print(w io.Writer) error {
 	out = append(out, page.MixedHeadline(t.Paths)...)
 	n := t.Scope.Partitions
 	of := func(k int) string {
-		return fmt.Sprintf("%s of %s", words.Comma(k), words.Count(n, "partition", "partitions"))
+		return fmt.Sprintf("%s of %s", words.Comma(k), words.Partitions(n))
 	}
 	if t.Scope.Errors > 0 {
 		say("NOT READ ", "%s", words.Count(t.Scope.Errors, "path could not be read", "paths could not be read"))
 	}
 	if t.sure > 0 {
-		say("HANGING ", "%s in %s: "+narrate.Hanging, words.Count(t.sure, "transaction", "transactions"), of(t.hangs))
+		say("HANGING ", "%s in %s: "+narrate.Hanging, words.Transactions(t.sure), of(t.hangs))
 	}
 	if t.likely > 0 {
-		say("MAY HANG ", "%s in %s: open for over a week, judging only by file times", words.Count(t.likely, "transaction", "transactions"), of(t.hangs))
+		say("MAY HANG ", "%s in %s: open for over a week, judging only by file times", words.Transactions(t.likely), of(t.hangs))
 	}
 	if t.missing > 0 {
 		say("MISSING ", "%s missing from one replica but present in another", words.Count(t.missing, "marker", "markers"))
@@ -375,7 +368,7 @@ func (t *Txns) Print(w io.Writer) error {
 		say("CONFLICT ", "%s at which replicas hold different markers", words.Count(t.contrary, "offset", "offsets"))
 	}
 	if t.open > 0 {
-		say("OPEN    ", "%s in %s, which is normal while a producer is running", words.Count(t.open, "transaction", "transactions"), of(t.opens))
+		say("OPEN    ", "%s in %s, which is normal while a producer is running", words.Transactions(t.open), of(t.opens))
 	}
 	if t.open+t.sure+t.likely > 0 && len(t.stops) == 1 && t.stops[0] != "" {
 		say("        ", "Consumers with read_committed stop at %s.", t.stops[0])
@@ -413,7 +406,7 @@ func (t *Txns) Print(w io.Writer) error {
 	if len(t.quiet) > 0 {
 		out = append(out, "")
 		if n := len(t.quiet); n > page.MaxListed {
-			say("", "All transactions have ended in %s (--all shows them).", words.Count(n, "partition", "partitions"))
+			say("", "All transactions have ended in %s (--all shows them).", words.Partitions(n))
 		} else {
 			out = append(out, t.quiet...)
 		}

@@ -294,8 +294,8 @@ func (t *Check) footer() []string {
 	switch t.Level {
 	case page.LevelFiles:
 		said = fmt.Sprintf("Checked: file names, sizes and checkpoint files of %s, %s, %s and %s. The %s of .log files were not read (--level batches reads them)",
-			page.Nodes(t.Scope), words.Count(t.Scope.Partitions, "partition", "partitions"), words.Count(t.Scope.Replicas, "replica", "replicas"),
-			words.Count(t.Scope.Segments, "segment", "segments"), words.Count(t.Scope.Bytes, "byte", "bytes")) + page.ManifestClause(t.Scope)
+			page.Nodes(t.Scope), words.Partitions(t.Scope.Partitions), words.Count(t.Scope.Replicas, "replica", "replicas"),
+			words.Count(t.Scope.Segments, "segment", "segments"), words.ExactBytes(t.Scope.Bytes)) + page.ManifestClause(t.Scope)
 	case page.LevelRecords:
 		said = page.ScopeProse(t.Scope) + "; every record decoded"
 		if t.undecoded() {

@@ -266,10 +266,10 @@ func (t *Diff) Print(w io.Writer) error {
 
 // section puts the items of a class under one headline.
 func (t *Diff) section(k verdict.Class, items []item) section {
-	s, partitions := section{word: k.Word(), items: items}, words.Count(len(items), "partition", "partitions")
+	s, partitions := section{word: k.Word(), items: items}, words.Partitions(len(items))
 	switch k {
 	case verdict.Differs:
-		s.headline = fmt.Sprintf("the replicas differ in %s of %s", words.Comma(len(items)), words.Count(t.Scope.Partitions, "partition", "partitions"))
+		s.headline = fmt.Sprintf("the replicas differ in %s of %s", words.Comma(len(items)), words.Partitions(t.Scope.Partitions))
 	case verdict.Warning:
 		s.word, s.headline = "UNEVEN", "a crash has left replicas of different lengths in "+partitions
 	case verdict.Undetermined:
@@ -305,8 +305,8 @@ func (t *Diff) others(limit int) []string {
 	if len(t.normal) > limit {
 		limit = 0 // partitions listed by name would stand out next to others that are only counted
 	}
-	add(t.agree, "The replicas agree in "+words.Count(len(t.agree), "partition", "partitions")+".")
-	add(t.alone, words.Count(len(t.alone), "partition", "partitions")+oneReplica)
+	add(t.agree, "The replicas agree in "+words.Partitions(len(t.agree))+".")
+	add(t.alone, words.Partitions(len(t.alone))+oneReplica)
 	return out
 }
 

@@ -214,8 +214,5 @@ func upTo(m epoch.Meeting) string {
 }
 
 func epochName(e int32) string {
-	if e < 0 {
-		return "none"
-	}
-	return fmt.Sprint(e)
+	return words.NumberOr(e, "none")
 }

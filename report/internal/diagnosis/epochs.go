@@ -303,13 +303,7 @@ func electionCells(elected map[int32]incident.Election, k int32, unwritten []int
 	if !known {
 		return []string{"?", "", "not in the metadata"}
 	}
-	leader, when, remark := "nobody", words.Time(x.TimeMs), ""
-	if x.TimeMs < 0 {
-		when = ""
-	}
-	if x.Leader >= 0 {
-		leader = fmt.Sprint(x.Leader)
-	}
+	remark := ""
 	if x.FromSnapshot {
 		remark = "or earlier (from a snapshot)"
 	}
@@ -317,12 +311,9 @@ func electionCells(elected map[int32]incident.Election, k int32, unwritten []int
 		remark = "unclean"
 	}
 	if slices.Contains(unwritten, k) {
-		if remark != "" {
-			remark += ", "
-		}
-		remark += "no batches"
+		remark += words.If(remark == "", "", ", ") + "no batches"
 	}
-	return []string{leader, when, remark}
+	return []string{words.NumberOr(x.Leader, "nobody"), words.TimeOr(x.TimeMs, ""), remark}
 }
 
 // Print writes the verdict, the partitions to look at, the others, the scope and
@@ -337,11 +328,11 @@ func (t *Epochs) Print(w io.Writer) error {
 		say("NOT READ ", "%s", words.Count(t.Scope.Errors, "path could not be read", "paths could not be read"))
 	}
 	if t.defects > 0 {
-		say("DIFFER ", "%s of %s: %s", words.Comma(t.defects), words.Count(n, "partition", "partitions"),
+		say("DIFFER ", "%s of %s: %s", words.Comma(t.defects), words.Partitions(n),
 			words.Count(t.files, "leader-epoch-checkpoint does not match its log", "leader-epoch-checkpoint files do not match their logs"))
 	}
 	if t.parted > 0 {
-		say("DIVERGED ", "%s of %s: the replicas have different leader epochs at the same offsets", words.Comma(t.parted), words.Count(n, "partition", "partitions"))
+		say("DIVERGED ", "%s of %s: the replicas have different leader epochs at the same offsets", words.Comma(t.parted), words.Partitions(n))
 	}
 	if t.suspect > 0 {
 		say("SUSPECT ", "%s a leader epoch that nothing else confirms; the CRC does not cover this field", words.Count(t.suspect, "batch carries", "batches carry"))
@@ -363,7 +354,7 @@ func (t *Epochs) Print(w io.Writer) error {
 	if len(t.fine) > 0 {
 		out = append(out, "")
 		if n := len(t.fine); n > page.MaxListed {
-			say("", "--all shows the %s whose leader epochs agree.", words.Count(n, "partition", "partitions"))
+			say("", "--all shows the %s whose leader epochs agree.", words.Partitions(n))
 		} else {
 			out = append(out, t.fine...)
 		}

@@ -50,7 +50,7 @@ func (d *Document) happened() (text []string) {
 	events, explained := v.Verdict.Events(), false
 	for _, e := range v.Verdict.Crashes.List() {
 		if e.Open > 0 && !v.Verdict.LostByUncleanElection() {
-			text = append(text, sentence(narrate.CrashHappened(&e))+words.If(e.MaybeRestored, "", " No in-sync replica of "+words.Count(e.Open, "partition", "partitions")+" stayed up."))
+			text = append(text, sentence(narrate.CrashHappened(&e))+words.If(e.MaybeRestored, "", " No in-sync replica of "+words.Partitions(e.Open)+" stayed up."))
 		}
 	}
 	for _, e := range events {
@@ -94,7 +94,7 @@ func (d *Document) happened() (text []string) {
 		return []string{"Not known.", "These inputs lack the other replicas, so they cannot show a loss."}
 	} else if len(text) == 0 {
 		return []string{words.If(v.Selection == "", "These inputs", "The selected partitions") + " show no incident.",
-			"The report covers " + words.Count(d.Triage.Scope.Partitions, "partition", "partitions") + "."}
+			"The report covers " + words.Partitions(d.Triage.Scope.Partitions) + "."}
 	}
 	return text
 }
@@ -103,7 +103,7 @@ func cause(e *verdict.Event) string {
 	if e.Leader >= 0 {
 		return sentence(narrate.EventProse(e))
 	}
-	return "Records are missing in " + words.Count(e.Partitions, "partition", "partitions") + ". " +
+	return "Records are missing in " + words.Partitions(e.Partitions) + ". " +
 		sentence(words.If(e.Cause == incident.CauseUnknown, "the cause is ", "")+cmp.Or(narrate.Causes[e.Cause], e.Cause))
 }
 
@@ -137,7 +137,7 @@ func (d *Document) lost() []string {
 	case d.view.Unavoidable.Partitions > 0:
 		return []string{"Nothing yet, but " + unavoidable + "."}
 	case d.others.partitions > 0:
-		return []string{"Not known.", "An unclean election may have lost records in " + words.Count(d.others.partitions, "partition", "partitions") + "."}
+		return []string{"Not known.", "An unclean election may have lost records in " + words.Partitions(d.others.partitions) + "."}
 	case v.Status()&verdict.Incomplete != 0 || v.NotCompared():
 		return []string{"Not known.", "No loss was found, but the answer is incomplete: see what could not be determined."}
 	case v.Class() > verdict.Warning:
@@ -174,7 +174,7 @@ type topicSet struct {
 }
 
 func (s *topicSet) String() string {
-	return words.Plural(len(s.names), "topic ", "topics ") + words.Some(s.names, page.ShownNames)
+	return words.Named("topic", s.names, page.ShownNames)
 }
 
 // lossesByTopic returns one sentence for each of three sets of topics: those that lost a known number of user records,

@@ -161,7 +161,7 @@ func (d *Document) addLimits(inc *incident.Incident) {
 		names []string
 	}{{"topic", d.Topics}, {"partition", d.Partitions}} {
 		if len(f.names) > 0 {
-			filters = append(filters, f.noun+words.Plural(len(f.names), " ", "s ")+words.Some(f.names, page.ShownNames))
+			filters = append(filters, f.noun+words.Named("", f.names, page.ShownNames))
 		}
 	}
 	if len(filters) > 0 {
@@ -173,7 +173,7 @@ func (d *Document) addLimits(inc *incident.Incident) {
 	}
 	if n := d.others.partitions; n > 0 {
 		open := narrate.Headline{Class: verdict.Undetermined, Level: narrate.LevelWarning, Word: verdict.Undetermined.Word(),
-			Text: "whether unclean elections lost records in " + words.Count(n, "partition", "partitions")}
+			Text: "whether unclean elections lost records in " + words.Partitions(n)}
 		v.Limits = append(v.Limits, sentence(open.Text))
 		if v.Headlines[0].Class <= verdict.Warning {
 			v.Headlines = slices.Insert(v.Headlines, 0, open)

@@ -17,7 +17,7 @@ func (d *Document) unavailable() []string {
 			lost, open = lost || t.Missing().Partitions > 0 || t.Class() == verdict.LosesAnyway, open || t.Open > 0
 		}
 	}
-	text := []string{words.Count(outage.Partitions, "partition", "partitions") + " of " + words.Plural(len(names), "topic ", "topics ") + words.Some(names, page.ShownNames) +
+	text := []string{words.Partitions(outage.Partitions) + " of " + words.Named("topic", names, page.ShownNames) +
 		words.Plural(outage.Partitions, " has", " have") + " no leader" + words.If(outage.SinceMs > 0, ", since "+words.Time(outage.SinceMs), "") + "."}
 	if !lost {
 		text = append(text, "No lost record was found there"+words.If(open, ", but a loss is not ruled out.", "."))

@@ -33,7 +33,7 @@ func (d *Document) notices() (list []notice) {
 	}
 	if len(list) > 0 && len(unaffected) > 0 {
 		list = append(list, notice{"Other topics", "The disks that were examined show no loss or outage in " +
-			words.Plural(len(unaffected), "topic ", "topics ") + words.Some(unaffected, shownUnaffected) + "."})
+			words.Named("topic", unaffected, shownUnaffected) + "."})
 	}
 	return list
 }

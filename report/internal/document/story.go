@@ -37,7 +37,7 @@ func (d *Document) uncleanStory(e *verdict.Event) string {
 			elected = max(elected, x.Partitions)
 		}
 	}
-	election := fmt.Sprintf("broker %d took over %s with outdated data (an unclean election)", e.Leader, words.Count(elected, "partition", "partitions"))
+	election := fmt.Sprintf("broker %d took over %s with outdated data (an unclean election)", e.Leader, words.Partitions(elected))
 	if elected > e.Partitions {
 		election += fmt.Sprintf(", and %s of them lost records", words.Comma(e.Partitions))
 	}
@@ -107,7 +107,7 @@ func wentDown(down []downtime) string {
 		ids[i] = fmt.Sprint(x.broker)
 	}
 	first, last := down[0].timeMs, down[len(down)-1].timeMs
-	who := words.Plural(len(down), "broker ", "brokers ") + words.Some(ids, page.ShownNames)
+	who := words.Named("broker", ids, page.ShownNames)
 	if last-first > sameTimeMs {
 		return who + " went down one after the other, from " + words.Time(first)
 	}

@@ -90,7 +90,7 @@ func (t *dumpText) File(f *DumpFile) {
 	if f.Broker != nil {
 		what += page.Brokers([]incident.BrokerRef{*f.Broker}) + ", "
 	}
-	t.linef("%s (%s%s)", visible.Escape(f.Path), what, words.Count(f.Size, "byte", "bytes"))
+	t.linef("%s (%s%s)", visible.Escape(f.Path), what, words.ExactBytes(f.Size))
 	t.header, t.ignored = false, f.Ignored
 	for i, name := range columnNames {
 		t.widths[i] = len(name)
@@ -281,7 +281,7 @@ func (t *dumpText) Note(format string, args ...any) {
 func (t *dumpText) Summary(s *DumpSummary) {
 	line := words.Count(s.Files, "file", "files")
 	if s.Batches > 0 || s.Other > 0 {
-		line += fmt.Sprintf(", %s, %s", words.Count(s.Batches, "batch", "batches"), words.Count(s.Records, "record", "records"))
+		line += fmt.Sprintf(", %s, %s", words.Batches(s.Batches), words.Records(s.Records))
 		if s.Shown > 0 && s.Shown != s.Records {
 			line += fmt.Sprintf(" (%s shown)", words.Comma(s.Shown))
 		}
@@ -289,9 +289,9 @@ func (t *dumpText) Summary(s *DumpSummary) {
 	if s.Entries > 0 {
 		line += ", " + words.Count(s.Entries, "entry", "entries")
 	}
-	line += ", " + words.Count(s.Bytes, "byte", "bytes")
+	line += ", " + words.ExactBytes(s.Bytes)
 	if s.BadCRC > 0 {
-		line += fmt.Sprintf("; CRC mismatch in %s", words.Count(s.BadCRC, "batch", "batches"))
+		line += fmt.Sprintf("; CRC mismatch in %s", words.Batches(s.BadCRC))
 	} else if s.Batches > 0 {
 		line += "; every CRC verifies"
 	}
@@ -302,7 +302,7 @@ func (t *dumpText) Summary(s *DumpSummary) {
 		line += fmt.Sprintf("; %s a type or version that kafsck does not know", words.Count(s.Unknown, "record has", "records have"))
 	}
 	if s.Undecoded > 0 {
-		line += fmt.Sprintf("; %s cannot be decoded", words.Count(s.Undecoded, "record", "records"))
+		line += fmt.Sprintf("; %s cannot be decoded", words.Records(s.Undecoded))
 	}
 	if s.Other > 0 {
 		line += fmt.Sprintf("; %s outside any batch", words.Count(s.Other, "byte is", "bytes are"))

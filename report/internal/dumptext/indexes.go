@@ -108,7 +108,7 @@ func (t *dumpText) Index(x *DumpIndex) {
 	}
 	t.line(line)
 	if x.Remainder > 0 {
-		t.linef("  MALFORMED: the file ends with an incomplete entry of %s, which Kafka ignores", words.Count(x.Remainder, "byte", "bytes"))
+		t.linef("  MALFORMED: the file ends with an incomplete entry of %s, which Kafka ignores", words.ExactBytes(x.Remainder))
 	}
 }
 
@@ -157,14 +157,14 @@ func (t *dumpText) Snapshot(s *DumpSnapshot) {
 	}
 	switch p := s.Problem; {
 	case p == nil && s.TrailingBytes > 0:
-		t.linef("  %s after the last producer; Kafka ignores %s", words.Count(s.TrailingBytes, "byte", "bytes"), words.Plural(s.TrailingBytes, "it", "them"))
+		t.linef("  %s after the last producer; Kafka ignores %s", words.ExactBytes(s.TrailingBytes), words.Plural(s.TrailingBytes, "it", "them"))
 	case p == nil:
 	case p.Limit():
 		t.linef("  NOT READ: the snapshot has %s, but kafsck reads %s", p.Got, p.Want)
 	default:
 		t.linef("  MALFORMED: %s", p)
 		if indexrows.NewSnapshotLine(s.ProducerSnapshot, s.Offset).LeftBehind {
-			t.linef("    the snapshot is valid except for the last %s, left over from an older and longer file", words.Count(s.TrailingBytes, "byte", "bytes"))
+			t.linef("    the snapshot is valid except for the last %s, left over from an older and longer file", words.ExactBytes(s.TrailingBytes))
 		}
 		t.line("    Kafka deletes this snapshot and rebuilds the producer state from an older one and the log")
 	}

@@ -93,7 +93,7 @@ func redactFields(in json.RawMessage, names map[string]bool) json.RawMessage {
 		}
 		text, isText := tok.(string)
 		if isText && !name && top.hide && text != "" && text != "(redacted)" {
-			tok = fmt.Sprintf("(%s, sha256 %s)", words.Count(len(text), "byte", "bytes"), Sha256Hex([]byte(text)))
+			tok = fmt.Sprintf("(%s, sha256 %s)", words.ExactBytes(len(text)), Sha256Hex([]byte(text)))
 		}
 		if name {
 			top.hide = names[text]

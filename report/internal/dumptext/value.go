@@ -43,7 +43,7 @@ func (f ValueFormat) append(dst, b []byte, max int) []byte {
 		f = guess(b)
 	}
 	if f == ValueRedacted {
-		return fmt.Appendf(dst, "(%s, sha256 %s…)", words.Count(len(b), "byte", "bytes"), Sha256Hex(b)[:16])
+		return fmt.Appendf(dst, "(%s, sha256 %s…)", words.ExactBytes(len(b)), Sha256Hex(b)[:16])
 	}
 	shown := b
 	if max > 0 && len(b) > max {
@@ -84,7 +84,7 @@ func (f ValueFormat) appendDecoded(dst, b []byte, v *registry.Value, max int) []
 }
 
 func appendSize(dst, b []byte) []byte {
-	return append(append(append(dst, '('), words.Count(len(b), "byte", "bytes")...), ')')
+	return append(append(append(dst, '('), words.ExactBytes(len(b))...), ')')
 }
 
 // appendEscaped appends b after visible.Escape, with a fast path for printable ASCII.

@@ -78,7 +78,7 @@ func (t *dumpText) nodeData(data NodeData) string {
 	case data.Bytes == nil:
 		return ""
 	case !data.Show:
-		return ", " + words.Count(len(data.Bytes), "byte", "bytes")
+		return ", " + words.ExactBytes(len(data.Bytes))
 	case data.Secret:
 		return "  " + ValueRedacted.Show(data.Bytes, 0)
 	case t.opt.Full:
@@ -97,7 +97,7 @@ func (t *dumpText) ZooKeeperNode(n *zookeeper.Node, data NodeData) {
 }
 
 func (t *dumpText) ZooKeeperLog(l *zookeeper.Log) {
-	t.line("  " + words.Count(l.Txns, "transaction", "transactions") + words.If(len(l.Damage) == 0 && l.Txns > 0, "; every checksum verifies", ""))
+	t.line("  " + words.Transactions(l.Txns) + words.If(len(l.Damage) == 0 && l.Txns > 0, "; every checksum verifies", ""))
 	for _, d := range l.Damage {
 		t.linef("  DAMAGED at position %d: %s", d.Pos, d.Why)
 	}

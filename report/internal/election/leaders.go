@@ -210,7 +210,7 @@ func (t *Leaders) verdict() (out []string) {
 	say := func(word, format string, args ...any) {
 		out = append(out, page.Wrap(word, fmt.Sprintf(format, args...))...)
 	}
-	partitions := func(n int) string { return words.Count(n, "partition", "partitions") }
+	partitions := words.Partitions[int]
 	if t.verdicts[verdict.LeaderSafe] == len(t.parts) {
 		out = page.ElectionWarning(t.Scope)
 	}
@@ -270,7 +270,7 @@ func (t *Leaders) release(say func(word, format string, args ...any)) {
 		}
 		also := ""
 		if t.eras > 0 {
-			also = fmt.Sprintf(" In %s the Kafka release decides where followers truncate, so the prediction may be wrong.", words.Count(t.eras, "partition", "partitions"))
+			also = fmt.Sprintf(" In %s the Kafka release decides where followers truncate, so the prediction may be wrong.", words.Partitions(t.eras))
 		}
 		say("RELEASE? ", "%s%s", page.ReleaseProse(h), also)
 	}
@@ -278,7 +278,7 @@ func (t *Leaders) release(say func(word, format string, args ...any)) {
 
 // lostNowPhrase relates the prediction to the total of kafsck loss.
 func (t *Leaders) lostNowPhrase() string {
-	s := t.reported.Phrase() + " in " + words.Count(t.reported.Partitions, "partition", "partitions") + "."
+	s := t.reported.Phrase() + " in " + words.Partitions(t.reported.Partitions) + "."
 	switch w := t.Scope.Wait(); {
 	case t.anyway.Partitions > 0 && len(w.Disks) > 0:
 		s += " The records that these inputs lack may still be on " + page.Brokers(w.Disks) + "."

@@ -185,7 +185,7 @@ func (t *History) elections(otherProblem bool) (out []string, none bool) {
 		if n.Same == n.Elections {
 			word = clear
 		}
-		where := fmt.Sprintf("%s in %s of %s", words.Count(n.Elections, "unclean election", "unclean elections"), words.Comma(n.Partitions), words.Count(n.Selected, "partition", "partitions"))
+		where := fmt.Sprintf("%s in %s of %s", words.Count(n.Elections, "unclean election", "unclean elections"), words.Comma(n.Partitions), words.Partitions(n.Selected))
 		if n.Partitions == 1 {
 			where = fmt.Sprintf("%s: %s", t.name(n.Single), words.Count(n.Elections, "unclean election", "unclean elections"))
 		}
@@ -193,7 +193,7 @@ func (t *History) elections(otherProblem bool) (out []string, none bool) {
 	case n.Selected == 0:
 		say("NOTHING ", "no partition to show: the metadata has no topic, or none that is selected")
 	case n.RecoveringBefore == 0:
-		say(clear, "no unclean election in %s, %s", words.Count(n.Selected, "partition", "partitions"), narrate.Reach(t.Histories))
+		say(clear, "no unclean election in %s, %s", words.Partitions(n.Selected), narrate.Reach(t.Histories))
 	}
 	if n.RecoveringBefore > 0 {
 		say("UNCLEAN ", "%s, so an unclean election happened before the metadata begins. Its details are not recorded",
@@ -258,10 +258,7 @@ func (t *History) sources(h *incident.History, folded bool) []string {
 			say(fmt.Sprintf("These inputs begin at %s (%s). Earlier elections and deleted topics are not known.", source.Position(r.Oldest), words.Time(r.OldestMs)))
 		}
 	case r.Snapshot != "":
-		at := ""
-		if r.FromMs >= 0 {
-			at = ", " + words.Time(r.FromMs)
-		}
+		at := words.Prefixed(", ", words.TimeOr(r.FromMs, ""))
 		say(fmt.Sprintf("These inputs begin at %s (snapshot %s%s). Earlier elections and deleted topics are not known.", source.Position(r.From), visible.Escape(r.Snapshot), at))
 	default:
 		say(fmt.Sprintf("These inputs begin at %s without a snapshot. The earlier state is not known, and leader epochs may be wrong.", source.Position(r.From)))
@@ -352,21 +349,18 @@ func copiesTable(h *incident.History) *page.Table {
 	tab := &page.Table{Header: []string{">NODE", "OFFSETS", "LAST RECORD", ">RAFT EPOCH", ""}}
 	for i := range h.Copies {
 		c := &h.Copies[i]
-		when, remark := "", "the newest"
-		if c.Log.EndTimeMs >= 0 {
-			when = words.Time(c.Log.EndTimeMs)
-		}
+		remark := "the newest"
 		if i > 0 {
 			remark = "up to date"
 			if c.LagRecords > 0 {
-				remark = words.Count(c.LagRecords, "record", "records")
+				remark = words.Records(c.LagRecords)
 				if c.LagMs > 0 {
 					remark += " (" + words.Millis(c.LagMs) + ")"
 				}
 				remark += " older: copied or stopped earlier"
 			}
 			if c.Line.Adds > 0 {
-				remark += "; has " + words.Count(c.Line.Adds, "batch", "batches") + " that newer copies lack"
+				remark += "; has " + words.Batches(c.Line.Adds) + " that newer copies lack"
 			}
 		}
 		if c.Line.ForkAt >= 0 {
@@ -376,7 +370,7 @@ func copiesTable(h *incident.History) *page.Table {
 		if c.Line.From >= 0 {
 			held = words.Span(c.Line.From, c.Line.To)
 		}
-		tab.Add(visible.Escape(c.Broker.Name), held, when, fmt.Sprint(c.Log.RaftEpoch), remark)
+		tab.Add(visible.Escape(c.Broker.Name), held, words.TimeOr(c.Log.EndTimeMs, ""), fmt.Sprint(c.Log.RaftEpoch), remark)
 	}
 	return tab
 }

@@ -74,11 +74,7 @@ func deleted(p *incident.PartitionHistory) string {
 	if p.Topic.RemovedAt < 0 {
 		return ""
 	}
-	s := ", deleted at " + p.Numbering.Position(p.Topic.RemovedAt)
-	if p.Topic.RemovedMs >= 0 {
-		s += ", " + words.Time(p.Topic.RemovedMs)
-	}
-	return s
+	return ", deleted at " + p.Numbering.Position(p.Topic.RemovedAt) + words.Prefixed(", ", words.TimeOr(p.Topic.RemovedMs, ""))
 }
 
 // firstRows is how many of the oldest rows a long table shows. Its other rows are the newest.
@@ -130,10 +126,7 @@ func (t *History) changes(h *incident.History, p *incident.PartitionHistory) []s
 	for k, at := range rows {
 		i := inside[at]
 		c := &p.Changes[i]
-		leader := "none"
-		if c.Leader >= 0 {
-			leader = fmt.Sprint(c.Leader)
-		}
+		leader := words.NumberOr(c.Leader, "none")
 		line := []string{cell(c.TimeMs), p.Numbering.Number(c.Offset), leader, fmt.Sprint(c.LeaderEpoch), ids(c.ISR)}
 		if elr {
 			line = append(line, elrCell(c))
@@ -212,10 +205,7 @@ func (t *History) totals(h *incident.History) []string {
 		unknown := false
 		for _, p := range shown {
 			c, n := p.Last(), &p.Churn
-			leader := "none"
-			if c.Leader >= 0 {
-				leader = fmt.Sprint(c.Leader)
-			}
+			leader := words.NumberOr(c.Leader, "none")
 			if p.Topic.RemovedAt >= 0 {
 				leader = "deleted"
 			}

@@ -114,10 +114,7 @@ func (t *Timeline) CSV(w io.Writer) error {
 	for i := range t.Events {
 		e := &t.Events[i]
 		number := func(n int64) string {
-			if n < 0 {
-				return ""
-			}
-			return fmt.Sprint(n)
+			return words.NumberOr(n, "")
 		}
 		when := ""
 		if e.TimeMs >= 0 {

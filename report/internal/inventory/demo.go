@@ -38,7 +38,7 @@ func (d *Demo) Lesson(acknowledged, gone int64, extract string) {
 	d.Story(fmt.Sprintf(`
 Of %s that were acknowledged to producers, %s are not in the leader's log. Starting broker 1
 would have deleted their last copy. To try these commands yourself, first write the directories to disk:
-$ %s`, words.Count(acknowledged, "record", "records"), words.Comma(gone), extract))
+$ %s`, words.Records(acknowledged), words.Comma(gone), extract))
 }
 
 // Print writes everything.

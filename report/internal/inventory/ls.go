@@ -74,16 +74,12 @@ func rowOf(x *incident.Partition, c *incident.Copy) []string {
 		return cells
 	}
 	cells[2], cells[3] = fmt.Sprint(c.Log.LogStartOffset), fmt.Sprint(c.Log.LogEndOffset)
-	cells[4], cells[5], cells[8] = "-", "-", "-"
+	cells[4] = "-"
 	if hw := c.Log.HighWatermark; hw != nil {
 		cells[4] = fmt.Sprint(*hw)
 	}
-	if e := c.Log.LatestEpoch(); e >= 0 {
-		cells[5] = fmt.Sprint(e)
-	}
-	if c.Log.MaxTimestamp >= 0 {
-		cells[8] = words.Time(c.Log.MaxTimestamp)
-	}
+	cells[5] = words.NumberOr(c.Log.LatestEpoch(), "-")
+	cells[8] = words.TimeOr(c.Log.MaxTimestamp, "-")
 	return cells
 }
 
@@ -95,7 +91,7 @@ var asideMeaning = map[string]string{
 }
 
 func asideProse(c *incident.Copy) string {
-	s := fmt.Sprintf("set aside: %s %s, %s", words.Count(len(c.Log.Segments), "segment", "segments"), asideMeaning[string(c.State)], words.Count(jsonline.LogBytes(c.Log), "byte", "bytes"))
+	s := fmt.Sprintf("set aside: %s %s, %s", words.Count(len(c.Log.Segments), "segment", "segments"), asideMeaning[string(c.State)], words.ExactBytes(jsonline.LogBytes(c.Log)))
 	if c.Err == nil && c.Log.LogStartOffset < c.Log.LogEndOffset {
 		s += ", " + words.Offsets(c.Log.LogStartOffset, c.Log.LogEndOffset)
 	}

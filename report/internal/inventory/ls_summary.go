@@ -59,14 +59,14 @@ func (t *Listing) topicsOf(d *logdir.LogDir) []*listedTopic {
 func (t *Listing) byTopic(d *logdir.LogDir) (out []string) {
 	table := page.Table{Header: []string{"TOPIC", ">PARTITIONS", ">SEGMENTS", ">BYTES", "NEWEST RECORD", ""}, Wrap: true}
 	for _, topic := range t.topicsOf(d) {
-		newest := words.If(topic.newestMs >= 0, words.Time(topic.newestMs), "-")
+		newest := words.TimeOr(topic.newestMs, "-")
 		table.Add(topic.name, words.Comma(topic.directories), words.Comma(topic.segments), words.Comma(topic.bytes), newest, topic.remarks.String())
 	}
 	if len(table.Rows) > 0 {
 		out = table.Top("    ", "topic", "topics")
 	}
 	if m := d.Metadata; m != nil {
-		out = append(out, "    __cluster_metadata-0: "+words.Count(m.LogBytes(), "byte", "bytes")+", "+words.Count(len(m.Snapshots), "snapshot", "snapshots"))
+		out = append(out, "    __cluster_metadata-0: "+words.ExactBytes(m.LogBytes())+", "+words.Count(len(m.Snapshots), "snapshot", "snapshots"))
 	}
 	for _, f := range d.Unknown {
 		out = append(out, unknownProse("    ", f))

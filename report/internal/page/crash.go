@@ -27,7 +27,7 @@ func CrashSummary(p *Paths, crashes *verdict.Crashes) []string {
 		}
 		switch {
 		case i < shownEvents || ShowsAll(p):
-			out = append(out, LabelRow(BodyIndent, "crash", narrate.CrashHappened(e)+words.If(len(events) > 1, ": "+words.Count(e.Open, "partition", "partitions"), ""))...)
+			out = append(out, LabelRow(BodyIndent, "crash", narrate.CrashHappened(e)+words.If(len(events) > 1, ": "+words.Partitions(e.Open), ""))...)
 		case i == shownEvents:
 			out = append(out, LabelRow(BodyIndent, "crash", "… and "+words.Count(len(events)-i, "earlier one", "earlier ones")+" (--full shows all)")...)
 		}
@@ -45,7 +45,7 @@ func CrashHeadline(events []verdict.CrashEvent) string {
 	if len(events) > 1 {
 		return "whether anything is lost after " + words.Comma(len(events)) + " crashes that each took down all in-sync replicas of some partitions"
 	}
-	return "whether anything is lost in " + words.Count(events[0].Open, "partition", "partitions") +
+	return "whether anything is lost in " + words.Partitions(events[0].Open) +
 		words.If(events[0].MaybeRestored, ", for which ZooKeeper may be out of date", " whose in-sync replicas all crashed")
 }
 

@@ -95,6 +95,6 @@ func TornHeadline(c *verdict.Case) []string {
 	if c.TornCopies == 0 {
 		return nil
 	}
-	return Headline(verdict.Undetermined.Word(), "whether anything is lost in "+words.Count(c.TornCopies, "partition", "partitions")+". "+
+	return Headline(verdict.Undetermined.Word(), "whether anything is lost in "+words.Partitions(c.TornCopies)+". "+
 		words.If(c.TornCopies > c.NeedDetail, "A copy of a running broker can lack records that were never lost.", "The bundles lack the detail to decide."))
 }

@@ -21,5 +21,5 @@ func RebuildLines(s *Scope) []string {
 	if o.Rebuilds == 0 {
 		return nil
 	}
-	return steps.Wrap("", words.Capital(narrate.Brokers(o.Rebuilt))+" will be rebuilt in "+words.Count(o.Rebuilds, "partition", "partitions")+"; see kafsck predict catchup.")
+	return steps.Wrap("", words.Capital(narrate.Brokers(o.Rebuilt))+" will be rebuilt in "+words.Partitions(o.Rebuilds)+"; see kafsck predict catchup.")
 }

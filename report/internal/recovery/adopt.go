@@ -47,7 +47,7 @@ func (t *AdoptionSteps) Print(w io.Writer) error {
 			names, records = append(names, topic.Name), records+topic.Records
 		}
 		head = fmt.Sprintf("%s of %s %s can come back at their old offsets, but the %s must be created again first",
-			words.Count(records, "record", "records"), words.Plural(n, "topic", "topics"), visible.Escape(words.Few(names, maxTopics)), words.Plural(n, "topic", "topics"))
+			words.Records(records), words.Plural(n, "topic", "topics"), visible.Escape(words.Few(names, maxTopics)), words.Plural(n, "topic", "topics"))
 	}
 	out := page.Wrap("NOT YET  ", head)
 	if t.Perishable && !t.InUse {
@@ -93,12 +93,12 @@ func (t *RepairPlan) adoption() (body []string) {
 	var shifted bool
 	for _, topic := range a.Topics {
 		names, records, shifted = append(names, topic.Name), records+topic.Records, shifted || topic.Stamp.AddToProducerID != 0
-		rows = append(rows, fmt.Sprintf("%s: %s in %s, on %s", topic.Name, words.Count(topic.Records, "record", "records"), words.Count(topic.Partitions, "partition", "partitions"), brokerList(topic.Brokers)))
+		rows = append(rows, fmt.Sprintf("%s: %s in %s, on %s", topic.Name, words.Records(topic.Records), words.Partitions(topic.Partitions), brokerList(topic.Brokers)))
 		if topic.Expiry != nil {
 			warnings = append(warnings, page.Wrap("WARNING ", visible.Escape(expiryProse(topic.Name, topic.Expiry)))...)
 		}
 	}
-	body = page.Wrap("PLAN  ", fmt.Sprintf("%s of %s %s come back at their old offsets", words.Count(records, "record", "records"), words.Plural(len(names), "topic", "topics"), visible.Escape(words.Few(names, examples))))
+	body = page.Wrap("PLAN  ", fmt.Sprintf("%s of %s %s come back at their old offsets", words.Records(records), words.Plural(len(names), "topic", "topics"), visible.Escape(words.Few(names, examples))))
 	body = slices.Concat(body, warnings, []string{""}, t.rows("adopted", rows), t.adoptionCautions(),
 		page.LabelRow(2, "actions", words.Comma(len(t.Plan.Actions))+" adopt, one for each replica; --full lists them. The batches get leader epoch 0"+
 			words.If(shifted, ", and producer ids that the cluster will not hand out again", "")+". Their records do not change"))
@@ -132,7 +132,7 @@ func (t *RepairPlan) adoptionCautions() []string {
 		}
 		for _, s := range topic.LeftOut {
 			leftOut = append(leftOut, fmt.Sprintf("%s of %s-%d (%s), which only a damaged or diverged copy on broker %d has. kafsck export --deleted --from %[5]d saves them",
-				words.Offsets(s.From, s.To), s.Topic, s.Partition, words.Count(s.Records, "record", "records"), s.Broker))
+				words.Offsets(s.From, s.To), s.Topic, s.Partition, words.Records(s.Records), s.Broker))
 		}
 		if topic.RetentionUnknown && topic.Expiry == nil {
 			cautions = append(cautions, topic.Name+" has no retention.ms of its own, so the brokers' default applies to the old records. Give --server-properties to check it")

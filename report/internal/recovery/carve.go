@@ -73,7 +73,7 @@ func (t *Carving) verdict() []string {
 		return page.Wrap("NOTHING FOUND  ", head)
 	}
 	label := "FOUND  "
-	head := fmt.Sprintf("%s of %s in %s (%s)", words.Count(len(t.Logs), "likely log", "likely logs"), words.Count(t.inLogs(), "batch", "batches"), visible.Escape(t.File), words.Bytes(size))
+	head := fmt.Sprintf("%s of %s in %s (%s)", words.Count(len(t.Logs), "likely log", "likely logs"), words.Batches(t.inLogs()), visible.Escape(t.File), words.Bytes(size))
 	switch {
 	case named == len(t.Logs) && named == 1:
 		head += "; its partition is known"
@@ -186,7 +186,7 @@ func (t *Carving) detail(l *repair.CarvedLog) []string {
 	for _, h := range l.Holes {
 		s := words.Offsets(h.From, h.To) + " not found"
 		if h.Damaged >= 0 {
-			s = fmt.Sprintf("%s: a damaged batch at position %d, %s", words.Offsets(h.From, h.To), h.Damaged, words.Count(h.Length, "byte", "bytes"))
+			s = fmt.Sprintf("%s: a damaged batch at position %d, %s", words.Offsets(h.From, h.To), h.Damaged, words.ExactBytes(h.Length))
 		}
 		holes = append(holes, s)
 	}
@@ -221,14 +221,14 @@ func (t *Carving) rest() []string {
 	row("Lone", t.Lone, "message", "messages", " in an old format, with no other message nearby, which may be a chance match. "+kept)
 	row("Amid", t.Amid, "batch lies", "batches lie", " among other data, where no offset is missing, so probably inside a record's value. "+kept)
 	row("Loose", t.Loose, "batch has", "batches have", " a header that spans two disk blocks, so the offset may come from another file. "+kept)
-	row("Metadata", t.Snapshots, "snapshot", "snapshots", " of the cluster metadata in "+words.Count(t.SnapshotBatches, "batch", "batches")+", which is not a partition's log. "+kept)
+	row("Metadata", t.Snapshots, "snapshot", "snapshots", " of the cluster metadata in "+words.Batches(t.SnapshotBatches)+", which is not a partition's log. "+kept)
 	row("Damaged", t.Damaged, "batch lies", "batches lie", " between intact batches, with a wrong CRC. Not in the result")
 	for i, e := range t.Unread {
 		if i == 3 {
 			out = append(out, fmt.Sprintf("          … and %s more, all in --json", words.Count(len(t.Unread)-i, "place", "places")))
 			break
 		}
-		out = append(out, page.Wrap("Unread    ", fmt.Sprintf("%s at position %d: %s.", words.Count(e.Len, "byte", "bytes"), e.Pos, visible.Escape(e.Err.Error())))...)
+		out = append(out, page.Wrap("Unread    ", fmt.Sprintf("%s at position %d: %s.", words.ExactBytes(e.Len), e.Pos, visible.Escape(e.Err.Error())))...)
 	}
 	row("Untested", t.Stats.Untested, "place", "places", fmt.Sprintf(", from position %d on, may hold batches above 4 MiB. Checking their CRCs would have taken too long", t.Stats.FirstUntested))
 	row("Unsorted", t.Unsorted, "batch", "batches", " not assigned to a log, because there are too many pieces. --json lists all batches. You can also split the image and scan each part")
@@ -304,19 +304,19 @@ func (t *Carving) identifyHint() []string {
 
 func (t *Carving) searched() []string {
 	s := &t.Stats
-	line := fmt.Sprintf("Searched: %s of %s", words.Count(s.Bytes, "byte", "bytes"), visible.Escape(t.File))
+	line := fmt.Sprintf("Searched: %s of %s", words.ExactBytes(s.Bytes), visible.Escape(t.File))
 	switch {
 	case s.Holes > 0:
 		line += fmt.Sprintf(" (%s of zeros, %s of them in holes of the file)", words.Bytes(s.Zeros), words.Bytes(s.Holes))
 	case s.Zeros > 0:
 		line += fmt.Sprintf(" (%s of zeros)", words.Bytes(s.Zeros))
 	}
-	line += fmt.Sprintf(", %s intact", words.Count(t.Batches, "batch", "batches"))
+	line += fmt.Sprintf(", %s intact", words.Batches(t.Batches))
 	if t.Again > 0 {
 		line += fmt.Sprintf(", %s", words.Count(t.Again, "of them a duplicate", "of them duplicates"))
 	}
 	if t.Known > 0 {
-		line += fmt.Sprintf("; compared with %s of the PATHs", words.Count(t.Known, "batch", "batches"))
+		line += fmt.Sprintf("; compared with %s of the PATHs", words.Batches(t.Known))
 	}
 	return page.Wrap("", line)
 }

@@ -34,18 +34,18 @@ func crashRows(p *repair.Plan) (out []string) {
 	}
 	if replicas > 0 {
 		row("extended", "%s of %s, with %s (%s) from the longest copies", words.Count(replicas, "replica", "replicas"),
-			words.Count(len(partitions), "partition", "partitions"), words.Count(records, "record", "records"), words.Bytes(bytes))
+			words.Partitions(len(partitions)), words.Records(records), words.Bytes(bytes))
 	}
 	if list := transactionsEndedBy(after.Transactions, repair.ByPlan); len(list) > 0 {
 		commits := len(slices.DeleteFunc(slices.Clone(list), func(t repair.CrashTxn) bool { return !t.Committed() }))
 		row("markers", "recreated for %s (%s committed). No disk has these markers, but other files prove the outcome",
-			words.Count(len(list), "transaction", "transactions"), words.Comma(commits))
+			words.Transactions(len(list)), words.Comma(commits))
 	}
 	if list := transactionsEndedBy(after.Transactions, repair.ByCoordinator); len(list) > 0 {
-		row("open", "%s, which the coordinator still knows and ends by itself", words.Count(len(list), "transaction", "transactions"))
+		row("open", "%s, which the coordinator still knows and ends by itself", words.Transactions(len(list)))
 	}
 	if list := transactionsEndedBy(after.Transactions, repair.ByOperator); len(list) > 0 {
-		row("hanging", "%s, to be ended after the start", words.Count(len(list), "transaction", "transactions"))
+		row("hanging", "%s, to be ended after the start", words.Transactions(len(list)))
 	}
 	if ids := expiredIDs(after); len(ids) > 0 {
 		row("expired", "transactional %s %s. The coordinator's log is out of date, so the partitions would reject the coordinator's markers",
@@ -61,7 +61,7 @@ func crashRows(p *repair.Plan) (out []string) {
 			label = "not here"
 		}
 		row(label, "at least %s at the end of %s, such as %s of %s. Unlike the verdict, this counts markers and internal topics too", words.Count(offsets, "committed offset", "committed offsets"),
-			words.Count(n, "partition", "partitions"), words.Offsets(after.Missing[0].From, after.Missing[0].To), after.Missing[0].Partition)
+			words.Partitions(n), words.Offsets(after.Missing[0].From, after.Missing[0].To), after.Missing[0].Partition)
 	}
 	return append(out, unextendedRows(after)...)
 }
@@ -109,7 +109,7 @@ func (t *RepairPlan) crashVerdict(cost *planverdict.RepairCost) []string {
 	p := t.Plan
 	head := words.Count(len(p.Actions), "action", "actions") + words.If(len(p.AfterCrash.OtherBrokers) > 0, " on this broker", "")
 	out := page.Wrap("PLAN  ", fmt.Sprintf("%s; no record is dropped. All in-sync replicas of %s crashed, and Kafka may elect the shortest one.",
-		head, words.Count(p.AfterCrash.Partitions, "partition", "partitions")))
+		head, words.Partitions(p.AfterCrash.Partitions)))
 	if cost.AtRisk.Partitions > 0 {
 		out = append(out, page.Wrap("      ", "It saves "+cost.AtRisk.Phrase()+" that are at risk.")...)
 	}

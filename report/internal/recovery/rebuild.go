@@ -49,13 +49,13 @@ func (t *RepairPlan) rebuilding() (body []string) {
 	}
 	var counts []string
 	for _, n := range slices.Backward(slices.Sorted(maps.Keys(byReplicas))) {
-		counts = append(counts, fmt.Sprintf("%d for %s", n, words.Count(byReplicas[n], "partition", "partitions")))
+		counts = append(counts, fmt.Sprintf("%d for %s", n, words.Partitions(byReplicas[n])))
 	}
 	row := func(label, format string, args ...any) {
 		body = append(body, page.LabelRow(2, label, visible.Escape(fmt.Sprintf(format, args...)))...)
 	}
-	body = slices.Concat(aclWarning(r), page.Wrap("PLAN  ", fmt.Sprintf("new cluster metadata with %s and %s, for %s", words.Count(len(r.Topics), "topic", "topics"),
-		words.Count(partitions, "partition", "partitions"), controllerNames(r))),
+	body = slices.Concat(aclWarning(r), page.Wrap("PLAN  ", fmt.Sprintf("new cluster metadata with %s and %s, for %s", words.Topics(len(r.Topics)),
+		words.Partitions(partitions), controllerNames(r))),
 		page.HotCopyLines(t.Scope, "A broker was running when it was copied. If it still is, the result would lack everything written since, so plan on copies of the stopped brokers."), []string{""})
 	row("brokers", "%s. These must be all brokers, with all their disks: any other would rename its partitions to -stray", words.Few(words.Each(r.Brokers), maxIDs))
 	if len(r.AbsentBrokers) > 0 {
@@ -73,7 +73,7 @@ func (t *RepairPlan) rebuilding() (body []string) {
 		row("diverged", "%s. repair apply prints the export that saves them before the start", truncatedPhrase(r))
 	}
 	if n := len(r.Transactions); n > 0 {
-		row("hanging", "%s, to be ended after the start", words.Count(n, "transaction", "transactions"))
+		row("hanging", "%s, to be ended after the start", words.Transactions(n))
 	}
 	if r.Restored > 0 {
 		row("renamed", "%s from -stray to their old names", words.Count(r.Restored, "directory", "directories"))
@@ -120,7 +120,7 @@ func truncatedPhrase(r *repair.Rebuilt) string {
 	}
 	var parts []string
 	if len(most) > 0 {
-		parts = append(parts, fmt.Sprintf("at least %s in %s", words.Count(records, "record", "records"), words.Count(len(most), "partition", "partitions")))
+		parts = append(parts, fmt.Sprintf("at least %s in %s", words.Records(records), words.Partitions(len(most))))
 	}
 	if len(internal) > 0 {
 		parts = append(parts, "the ends of "+words.Count(len(internal), "internal partition", "internal partitions"))
@@ -155,7 +155,7 @@ func (t *RepairPlan) settingRows() (out []string) {
 	}
 	if r.Older != nil {
 		out = page.LabelRow(2, "settings", visible.Escape(fmt.Sprintf("of %s and %s from %s, as of %s. Unclean elections are off where replicas differ",
-			words.Count(older, "topic", "topics"), words.Count(len(r.ACLs), "ACL", "ACLs"), r.Older.Source, words.Time(r.Older.TimeMs))))
+			words.Topics(older), words.Count(len(r.ACLs), "ACL", "ACLs"), r.Older.Source, words.Time(r.Older.TimeMs))))
 	}
 	out = append(out, t.rows("ADJUSTED", adjusted)...)
 	if len(expiring) > 0 {

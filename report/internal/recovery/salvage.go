@@ -94,7 +94,7 @@ func (t *Salvage) verdict() []string {
 		return page.Wrap("NOTHING TO SALVAGE  ", "no copy of a partition among the inputs could be read")
 	}
 	if none == len(s.Partitions) {
-		head := "no copy of " + words.Count(none, "partition", "partitions") + " has an intact batch"
+		head := "no copy of " + words.Partitions(none) + " has an intact batch"
 		if s.Apart() {
 			head += " with a confirmed offset"
 		}
@@ -106,15 +106,15 @@ func (t *Salvage) verdict() []string {
 		}
 		return page.Wrap("NOTHING TO SALVAGE  ", head)
 	}
-	head := fmt.Sprintf("%s of %s: %s (%s)", words.Comma(len(s.Partitions)-none), words.Count(len(s.Partitions), "partition", "partitions"), words.Count(batches, "batch", "batches"), words.Bytes(size))
+	head := fmt.Sprintf("%s of %s: %s (%s)", words.Comma(len(s.Partitions)-none), words.Partitions(len(s.Partitions)), words.Batches(batches), words.Bytes(size))
 	switch {
 	case gaps == 0 && none == 0:
 		head += ", no gap"
 	case gaps > 0:
-		head += fmt.Sprintf("; %s in %s, where %s missing", words.Count(gaps, "gap", "gaps"), words.Count(len(s.Partitions)-none-whole, "partition", "partitions"), words.Count(missing, "offset is", "offsets are"))
+		head += fmt.Sprintf("; %s in %s, where %s missing", words.Count(gaps, "gap", "gaps"), words.Partitions(len(s.Partitions)-none-whole), words.Count(missing, "offset is", "offsets are"))
 	}
 	if none > 0 {
-		head += fmt.Sprintf("; no intact batch in %s", words.Count(none, "partition", "partitions"))
+		head += fmt.Sprintf("; no intact batch in %s", words.Partitions(none))
 	}
 	if t.Done != nil {
 		var at []string
@@ -166,11 +166,11 @@ func excludedProse(s *repair.Salvaged, what string, of func(*repair.SalvagedPart
 	if n == 0 {
 		return ""
 	}
-	in := words.Count(all.Records, "record", "records")
+	in := words.Records(all.Records)
 	if n == 1 {
 		in += ", " + words.Offsets(all.From, all.To)
 	}
-	return fmt.Sprintf("%s %s (%s)", words.Count(all.Batches, "batch", "batches"), what, in)
+	return fmt.Sprintf("%s %s (%s)", words.Batches(all.Batches), what, in)
 }
 
 // contradicted reports whether intact batches were left out of the result because other batches contradict them.
@@ -200,7 +200,7 @@ func conflictsProse(s *repair.Salvaged) string {
 	if n > 1 {
 		at = ""
 	}
-	return fmt.Sprintf("%s with conflicting offsets (%s%s)", words.Count(batches, "batch", "batches"), words.Count(records, "record", "records"), at)
+	return fmt.Sprintf("%s with conflicting offsets (%s%s)", words.Batches(batches), words.Records(records), at)
 }
 
 func (t *Salvage) partition(p *repair.SalvagedPartition) []string {
@@ -217,9 +217,9 @@ func (t *Salvage) partition(p *repair.SalvagedPartition) []string {
 	}
 	head := name + "  " + logRange(p.LogStartOffset, p.LogEndOffset)
 	if p.Records != nil {
-		head += fmt.Sprintf(", %s in %s", words.Count(*p.Records, "record", "records"), words.Count(p.Batches, "batch", "batches"))
+		head += fmt.Sprintf(", %s in %s", words.Records(*p.Records), words.Batches(p.Batches))
 	} else {
-		head += fmt.Sprintf(", %s of message format 0 or 1", words.Count(p.Batches, "batch", "batches"))
+		head += fmt.Sprintf(", %s of message format 0 or 1", words.Batches(p.Batches))
 	}
 	if len(p.Gaps) == 0 {
 		head += ", no gap"
@@ -265,7 +265,7 @@ func (t *Salvage) copy(c *repair.SalvagedOf) string {
 	}
 	var parts []string
 	if c.Taken > 0 {
-		parts = append(parts, words.Count(c.Taken, "batch", "batches")+" used")
+		parts = append(parts, words.Batches(c.Taken)+" used")
 	} else {
 		parts = append(parts, "no batch needed")
 	}
@@ -384,7 +384,7 @@ func (t *Salvage) transactionRows(p *repair.SalvagedPartition) []string {
 	}
 	for i := range p.Transactions {
 		if i == maxTransactions && p.TransactionCount > maxTransactions+1 {
-			more := words.Count(p.TransactionCount-i, "transaction", "transactions")
+			more := words.Transactions(p.TransactionCount - i)
 			if p.TransactionCount > len(p.Transactions) {
 				more += fmt.Sprintf(", the first %s", words.Comma(len(p.Transactions)))
 			}

@@ -164,7 +164,7 @@ func (t *Catchups) lossHeadline(out *narrate.Blocks, b *incident.BrokerCatchup) 
 		}
 	}
 	if where = append(where, internal...); len(where) > 4 {
-		where = []string{"in " + words.Count(len(where), "partition", "partitions")}
+		where = []string{"in " + words.Partitions(len(where))}
 	}
 	lack := words.If(len(leaders) > 1, "lack", "lacks")
 	who := narrate.Brokers(leaders)

@@ -94,7 +94,7 @@ func (t *Catchups) summary(topics catchupTopics) (out narrate.Blocks) {
 		out.Text(0, "If you may need the dropped data, copy it before the brokers start.")
 	}
 	if topics.guessed > 0 {
-		out.Text(0, "The leader is a guess for %s. Use --leader PARTITION=ID to choose another.", words.Count(topics.guessed, "partition", "partitions"))
+		out.Text(0, "The leader is a guess for %s. Use --leader PARTITION=ID to choose another.", words.Partitions(topics.guessed))
 	}
 	return out
 }

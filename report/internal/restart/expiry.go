@@ -11,7 +11,7 @@ import (
 // expires is the verdict on logs that retention empties, by a configured limit or because their timestamps are in seconds.
 func (t *Starts) expires(out *narrate.Blocks) {
 	e := &t.tally.Expiring
-	who, records := narrate.Brokers(t.tally.Brokers[verdict.StartEmpties]), words.Count(e.Records, "record", "records")
+	who, records := narrate.Brokers(t.tally.Brokers[verdict.StartEmpties]), words.Records(e.Records)
 	seconds := "The timestamps are in seconds in " + partitionsSuchAs(e.InSeconds, e.SecondsExample) + ". Kafka dates those records to 1970"
 	if e.InSeconds == e.Partitions {
 		out.Headline(verdict.StartEmpties.Word(), "retention deletes all %s at once after the start of %s. %s. Only a topic without a time limit keeps them. "+
@@ -37,7 +37,7 @@ func partitionsSuchAs(n int, example string) string {
 func (t *Starts) expiresByDefault(out *narrate.Blocks) {
 	if e := &t.tally.ExpiringByDefault; e.Partitions > 0 {
 		out.Text(0, "If the default retention of %s applies, it deletes all %s of %s after the start.",
-			limitOf(e.Limit), words.Count(e.Records, "record", "records"), words.Count(e.Partitions, "partition", "partitions"))
+			limitOf(e.Limit), words.Records(e.Records), words.Partitions(e.Partitions))
 	}
 }
 

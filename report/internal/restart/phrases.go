@@ -54,7 +54,7 @@ func savedProse(f *verdict.DoomedFile) string {
 
 // zerosProse describes a truncation that removes only zeros.
 func zerosProse(c *incident.CutTotals) string {
-	return fmt.Sprintf("%s of zeros %s truncated, but no record is lost", words.Count(c.Zeros, "byte", "bytes"), words.Plural(c.Zeros, "is", "are"))
+	return fmt.Sprintf("%s of zeros %s truncated, but no record is lost", words.ExactBytes(c.Zeros), words.Plural(c.Zeros, "is", "are"))
 }
 
 // cutProse says how many records and bytes a start truncates.
@@ -62,15 +62,15 @@ func cutProse(c *incident.CutTotals) string {
 	rest := c.Bytes - c.Zeros - c.Torn
 	switch {
 	case c.Records > 0 && c.Damaged > 0:
-		return fmt.Sprintf("it drops %s and %s (%s)", words.Count(c.Records, "record", "records"), words.Count(c.Damaged, "damaged offset", "damaged offsets"), words.Count(c.Bytes, "byte", "bytes"))
+		return fmt.Sprintf("it drops %s and %s (%s)", words.Records(c.Records), words.Count(c.Damaged, "damaged offset", "damaged offsets"), words.ExactBytes(c.Bytes))
 	case c.Records > 0:
-		return fmt.Sprintf("it drops %s (%s)", words.Count(c.Records, "record", "records"), words.Count(c.Bytes, "byte", "bytes"))
+		return fmt.Sprintf("it drops %s (%s)", words.Records(c.Records), words.ExactBytes(c.Bytes))
 	case c.Torn > 0 && rest == 0:
-		return fmt.Sprintf("it drops no complete record, only %s of a partly written batch", words.Count(c.Torn, "byte", "bytes"))
+		return fmt.Sprintf("it drops no complete record, only %s of a partly written batch", words.ExactBytes(c.Torn))
 	case c.Zeros > 0:
-		return fmt.Sprintf("it drops no complete record, only %s, of which %s are zeros", words.Count(c.Bytes, "byte", "bytes"), words.Comma(c.Zeros))
+		return fmt.Sprintf("it drops no complete record, only %s, of which %s are zeros", words.ExactBytes(c.Bytes), words.Comma(c.Zeros))
 	}
-	return fmt.Sprintf("it drops no complete record, only %s of a damaged or partly written batch", words.Count(c.Bytes, "byte", "bytes"))
+	return fmt.Sprintf("it drops no complete record, only %s of a damaged or partly written batch", words.ExactBytes(c.Bytes))
 }
 
 // watermarkShort is a short form of narrate.BelowWatermark, for use below a headline.

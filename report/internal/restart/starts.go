@@ -150,13 +150,13 @@ func (t *Starts) block(out *narrate.Blocks, b *incident.BrokerStart) {
 		work = append(work, "creates "+words.Count(sum.Unfilled, "empty .timeindex", "empty .timeindex files"))
 	}
 	if sum.Zeros.Zeros > 0 {
-		work = append(work, fmt.Sprintf("truncates %s of zeros from %s", words.Count(sum.Zeros.Zeros, "byte", "bytes"), words.Count(sum.Zeros.Logs, "log", "logs")))
+		work = append(work, fmt.Sprintf("truncates %s of zeros from %s", words.ExactBytes(sum.Zeros.Zeros), words.Count(sum.Zeros.Logs, "log", "logs")))
 	}
 	if sum.Replaced > 0 {
 		work = append(work, fmt.Sprintf("replaces %s with a finished compaction (.swap)", words.Count(sum.Replaced, "segment", "segments")))
 	}
 	if sum.Expired > 0 {
-		work = append(work, fmt.Sprintf("deletes %s (%s) whose records have expired, were compacted, or are still in a replica", words.Count(sum.Expired, ".deleted segment", ".deleted segments"), words.Count(sum.ExpiredBytes, "byte", "bytes")))
+		work = append(work, fmt.Sprintf("deletes %s (%s) whose records have expired, were compacted, or are still in a replica", words.Count(sum.Expired, ".deleted segment", ".deleted segments"), words.ExactBytes(sum.ExpiredBytes)))
 	}
 	if sum.Empty > 0 {
 		work = append(work, "deletes "+words.Count(sum.Empty, ".deleted segment", ".deleted segments")+" of 0 bytes")

@@ -83,10 +83,10 @@ func (t *Starts) effect(out *narrate.Blocks, e verdict.StartEffects) {
 	}
 	where := narrate.Brokers(t.tally.Brokers[e])
 	if n := t.tally.Partitions[e]; n > 0 {
-		where += ", " + words.Count(n, "partition", "partitions")
+		where += ", " + words.Partitions(n)
 	}
 	if e == verdict.StartDeletesStrays {
-		where += ", " + words.Count(t.tally.StrayRecords, "record", "records")
+		where += ", " + words.Records(t.tally.StrayRecords)
 	}
 	meaning := e.Meaning()
 	if i := slices.IndexFunc(t.Brokers, func(b *incident.BrokerStart) bool { return b.Blocked }); e == verdict.StartBlocked && i >= 0 {

@@ -215,7 +215,7 @@ func (t *Catchups) listCommands(out *narrate.Blocks, commands []ThrottleCommand,
 		}
 	}
 	if n := topics - maxTopicCommands; n > 0 && !t.All {
-		out.Text(2, "… and %s more with --all or --json", words.Count(n, "topic", "topics"))
+		out.Text(2, "… and %s more with --all or --json", words.Topics(n))
 	}
 }
 

@@ -122,7 +122,7 @@ func (t *Starts) verdict(b *incident.BrokerStart) (out narrate.Blocks, ok safeSt
 	t.warnOfTruncation(&out, sum, who, b.Outcome == broker.BrokerAborts)
 	if d := sum.DeletedStrays; len(d.Files) > 0 {
 		say("DELETES", "%s deletes %s with %s, because the cluster metadata does not assign %s to this broker. Copy %[4]s first", after,
-			words.Count(len(d.Files), "partition directory", "partition directories"), words.Count(d.Records, "record", "records"), words.Plural(len(d.Files), "it", "them"))
+			words.Count(len(d.Files), "partition directory", "partition directories"), words.Records(d.Records), words.Plural(len(d.Files), "it", "them"))
 	}
 	if len(sum.Save.Files) > 0 && sum.Save.Records > 0 {
 		kind := words.If(sum.Save.Records == 1, "lost record", "lost records")
@@ -133,7 +133,7 @@ func (t *Starts) verdict(b *incident.BrokerStart) (out narrate.Blocks, ok safeSt
 		listFiles(&out, sum.Save.Files)
 	}
 	if n := len(sum.DeletedTopics.Files); n > 0 {
-		say("DELETES", "%s deletes %s, with %s. If a topic was deleted by mistake, copy its directories first", after, words.Count(n, "directory of a deleted topic", "directories of deleted topics"), words.Count(sum.DeletedTopics.Records, "record", "records"))
+		say("DELETES", "%s deletes %s, with %s. If a topic was deleted by mistake, copy its directories first", after, words.Count(n, "directory of a deleted topic", "directories of deleted topics"), words.Records(sum.DeletedTopics.Records))
 		listFiles(&out, sum.DeletedTopics.Files)
 	}
 	if sum.Cut.Logs > 0 {
@@ -228,7 +228,7 @@ func (t *Starts) warnOfTruncation(out *narrate.Blocks, sum *verdict.NodeStart, w
 		where = append(where, name+": "+narrate.GoneRanges(k.Records[i]))
 	}
 	if len(where) > 4 {
-		where = []string{"in " + words.Count(len(where), "partition", "partitions")}
+		where = []string{"in " + words.Partitions(len(where))}
 	}
 	leader := narrate.Brokers(k.Leaders) + words.If(k.Guess, " (guessed to be leading)", "")
 	out.Headline("KEEP STOPPED", "%s: %s it %s what %s %s: %s (%s)", who, words.If(aborts, "once it is able to start,", "if it starts,"),
