@@ -7,6 +7,7 @@ import (
 
 	"kafsck/broker"
 	"kafsck/internal/admin/kafkacmd"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 )
@@ -79,7 +80,7 @@ func expiredTo(x *Replica, nowMs int64) int64 {
 }
 
 func (r *Report) rebuildTimeIndexes(list []*Replica) []Remedy {
-	list = slices.DeleteFunc(slices.Clone(list), func(x *Replica) bool { return !x.Held })
+	list = keep(list, isHeld)
 	plan := []string{"kafsck", "repair", "plan", "--all", "--only", "rebuild-timeindex"}
 	if topics := topicsOf(list); len(topics) <= maxTopics {
 		for _, topic := range topics {
@@ -123,13 +124,12 @@ func (r *Report) restoreISR(list []*Replica) []Remedy {
 	var absent []int32
 	for _, x := range list {
 		if state := x.state(); state != nil {
-			absent = append(absent, slices.DeleteFunc(slices.Clone(state.Replicas), func(id int32) bool { return running[id] || slices.Contains(state.ISR, id) })...)
+			absent = append(absent, lists.Without(state.Replicas, func(id int32) bool { return running[id] || slices.Contains(state.ISR, id) })...)
 		}
 	}
-	slices.Sort(absent)
 	who := "the brokers that the command lists under Replicas but not under Isr"
-	if absent = slices.Compact(absent); len(absent) > 0 {
-		who = words.Plural(len(absent), "broker ", "brokers ") + words.Some(words.Each(absent), 5)
+	if absent = lists.Distinct(absent); len(absent) > 0 {
+		who = words.Named("broker", words.Each(absent), 5)
 	}
 	m := Remedy{What: fmt.Sprintf("Bring the replicas of %s back in sync: start %s. The command lists the partitions that are still out of sync.", someTopics(list), who),
 		Cost:     "The followers fetch what they lack. Run kafsck predict start on a stopped broker before you start it.",
@@ -199,7 +199,7 @@ func (r *Report) resumeUploads(list []*Replica) []Remedy {
 	}
 	// An active segment that is not uploaded yet is not a fault: the broker rolls and uploads it by
 	// itself.
-	waiting := slices.DeleteFunc(slices.Clone(list), func(x *Replica) bool { return x.uploadsUnknown || len(x.Rest.Segments) < 2 })
+	waiting := lists.Without(list, func(x *Replica) bool { return x.uploadsUnknown || len(x.Rest.Segments) < 2 })
 	r.addRelease(&m, waiting, func(l *broker.StoredLog, _ *broker.LogConfig) { l.UploadedTo = math.MaxInt64 })
 	return []Remedy{m}
 }
@@ -208,9 +208,7 @@ func (r *Report) resumeUploads(list []*Replica) []Remedy {
 func brokers(list []*Replica) string {
 	var names []string
 	for _, x := range list {
-		if name := x.Disk.Node.Ref.Name; !slices.Contains(names, name) {
-			names = append(names, name)
-		}
+		names = lists.AppendNew(names, x.Disk.Node.Ref.Name)
 	}
 	if len(names) == 1 {
 		return "broker " + names[0]

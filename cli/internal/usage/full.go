@@ -7,6 +7,7 @@ import (
 	"kafsck/broker"
 	"kafsck/check"
 	"kafsck/internal/answer/runbook"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/steps"
 	"kafsck/logdir"
 )
@@ -118,5 +119,5 @@ func (x *Replica) dueAtStop(config broker.LogConfig) int64 {
 }
 
 func keep[T any](list []T, wanted func(T) bool) []T {
-	return slices.DeleteFunc(slices.Clone(list), func(x T) bool { return !wanted(x) })
+	return lists.Without(list, func(x T) bool { return !wanted(x) })
 }

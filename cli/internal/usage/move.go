@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"kafsck/internal/base/exit"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/logdir"
@@ -145,9 +146,7 @@ func (s *script) move(node *Node, dir *logdir.Partition, files []*logdir.File) {
 			sources = append(sources, filepath.Join(dir.HostPath, f.Name))
 		}
 	}
-	if !slices.Contains(s.nodes, node.Ref.Name) {
-		s.nodes = append(s.nodes, node.Ref.Name)
-	}
+	s.nodes = lists.AppendNew(s.nodes, node.Ref.Name)
 	to = `"$to"/` + shellWord(to+"/")
 	fmt.Fprintf(&s.text, "mkdir -p %s\n", to)
 	for _, source := range sources {
@@ -179,7 +178,7 @@ func (r *Report) moveCommand(flags ...string) string {
 // onBroker returns a command for the broker's own machine. It names the current inputs only if they could be that
 // broker's directories, with or without cluster metadata.
 func (r *Report) onBroker(flags ...string) string {
-	brokers := slices.DeleteFunc(slices.Clone(r.Disks), func(d *Disk) bool { return !d.hasPartitions() })
+	brokers := keep(r.Disks, (*Disk).hasPartitions)
 	if !slices.ContainsFunc(brokers, func(d *Disk) bool {
 		return d.Node != brokers[0].Node || d.Dir.Collected != nil || d.Dir.Archived() || d.Dir.Partial || d.Dir.Bare
 	}) {

@@ -278,10 +278,10 @@ func (r *Report) rollSooner(list []*Replica) []Remedy {
 
 // chosenWith returns the replicas that the cleaner would choose after a change of their settings.
 func (r *Report) chosenWith(list []*Replica, change func(*broker.LogConfig)) []*Replica {
-	return slices.DeleteFunc(slices.Clone(list), func(x *Replica) bool {
+	return keep(list, func(x *Replica) bool {
 		c := x.settings.LogConfig
 		change(&c)
-		return !broker.Cleaning(&x.Rest, &c, r.AtMs).Chosen
+		return broker.Cleaning(&x.Rest, &c, r.AtMs).Chosen
 	})
 }
 

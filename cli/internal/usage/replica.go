@@ -238,3 +238,5 @@ func (u *uploads) of(x *Replica) (to int64, unknown bool) {
 	firstAbsent := clusterstate.PartitionID{Topic: topics[len(topics)-1].ID, Partition: int32(u.read[cl])}
 	return 0, cl.State.Partitions[firstAbsent] != nil
 }
+
+func isHeld(x *Replica) bool { return x.Held }

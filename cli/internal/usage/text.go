@@ -9,6 +9,7 @@ import (
 	"kafsck/broker"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/terminal"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/logdir"
 )
@@ -35,9 +36,8 @@ type limits struct{ disks, rows, reasons, remedies int }
 func (r *Report) Text(v View) []string {
 	p := &printer{Report: r, View: v, reasons: byReason(r.bySize())}
 	// Faults come first, because the reader must not miss them.
-	normal := func(g []*Replica) bool { return !slices.ContainsFunc(g, func(x *Replica) bool { return x.Held }) }
-	faults := slices.DeleteFunc(slices.Clone(p.reasons), normal)
-	p.reasons = append(faults, slices.DeleteFunc(p.reasons, func(g []*Replica) bool { return !normal(g) })...)
+	faulty := func(g []*Replica) bool { return slices.ContainsFunc(g, isHeld) }
+	p.reasons = append(keep(p.reasons, faulty), lists.Without(p.reasons, faulty)...)
 	head, foot := p.headlines(), p.tooFull()
 	var closing []string
 	if r.Steps != nil {
@@ -76,15 +76,6 @@ func (r *Report) bySize() []*Replica {
 	return list
 }
 
-func (p *printer) where(keep func(*Replica) bool) (list []*Replica) {
-	for _, x := range p.Replicas {
-		if keep(x) {
-			list = append(list, x)
-		}
-	}
-	return list
-}
-
 // name names a replica, with its broker if there are several.
 func (p *printer) name(x *Replica) string {
 	return x.Dir.Name() + words.If(len(p.Nodes) > 1, " on broker "+x.Disk.Node.Ref.Name, "")
@@ -99,7 +90,7 @@ func (p *printer) headlines() (b narrate.Blocks) {
 	if p.Unread > 0 {
 		b.Headline("INCOMPLETE", "The figures may be too low. See the %s.", words.Count(p.Unread, "error message", "error messages"))
 	}
-	held := p.where(func(x *Replica) bool { return x.Held })
+	held := keep(p.Replicas, isHeld)
 	if len(held) > 0 {
 		var causes []string
 		for _, g := range byReason(held) {
@@ -107,12 +98,12 @@ func (p *printer) headlines() (b narrate.Blocks) {
 		}
 		b.Headline("HELD", "A fault keeps Kafka from shrinking %s with %s of records: %s.", replicas(held), words.Bytes(sum(held, (*Replica).keptBytes)), words.List(causes))
 	}
-	p.due(&b, len(p.FullDisks)+len(p.where(func(x *Replica) bool { return x.Held || x.Reason == broker.HighWatermark })) > 0)
-	if list := p.where(func(x *Replica) bool { return x.Misdated > 0 }); len(list) > 0 {
+	p.due(&b, len(p.FullDisks)+len(keep(p.Replicas, func(x *Replica) bool { return x.Held || x.Reason == broker.HighWatermark })) > 0)
+	if list := keep(p.Replicas, func(x *Replica) bool { return x.Misdated > 0 }); len(list) > 0 {
 		b.Headline("WARNING", "%s due for deletion only because Kafka dates %s to 1970, as in %s. kafsck check shows the cause.",
 			words.Count(sum(list, func(x *Replica) int64 { return int64(x.Misdated) }), "segment is", "segments are"), words.If(len(list) == 1 && list[0].Misdated == 1, "it", "them"), p.name(list[0]))
 	}
-	if near := slices.DeleteFunc(slices.Clone(p.Nodes), func(n *Node) bool { return !n.NearMapLimit() }); len(near) > 0 {
+	if near := keep(p.Nodes, (*Node).NearMapLimit); len(near) > 0 {
 		largestFirst(near, func(n *Node) int64 { return int64(n.Indexes) })
 		b.Headline("WARNING", "Broker %s has %s index files to map into memory%s. A broker crashes at vm.max_map_count, which is %s by default. Raise it, also in /etc/sysctl.conf, unless it is higher already:",
 			near[0].Ref.Name, words.Comma(near[0].Indexes), words.If(len(near) > 1, ", and "+words.Count(len(near)-1, "other is", "others are")+" also near the limit", ""), words.Comma(defaultMaxMapCount))
@@ -130,7 +121,7 @@ func (p *printer) headlines() (b narrate.Blocks) {
 
 // due prints what the broker's next retention check deletes.
 func (p *printer) due(b *narrate.Blocks, held bool) {
-	due := p.where(func(x *Replica) bool { return x.DueBytes > 0 })
+	due := keep(p.Replicas, func(x *Replica) bool { return x.DueBytes > 0 })
 	total, bytes := words.Bytes(sum(p.Disks, func(d *Disk) int64 { return d.Sizes.Used() })), sum(due, func(x *Replica) int64 { return x.DueBytes })
 	subject, change := "The next check of retention", ""
 	if p.AtMs != p.NowMs {
@@ -149,7 +140,7 @@ func (p *printer) due(b *narrate.Blocks, held bool) {
 		return
 	}
 	emptied := ""
-	if list := p.where((*Replica).emptied); len(list) > 0 {
+	if list := keep(p.Replicas, (*Replica).emptied); len(list) > 0 {
 		emptied = " It empties " + words.If(len(list) == 1, "", replicas(list)+", such as ") + p.name(list[0]) + "."
 	}
 	segments := sum(due, func(x *Replica) int64 { return int64(x.Due.Segments()) })
@@ -163,9 +154,7 @@ func (p *printer) assumptions(b *narrate.Blocks) {
 		for _, x := range t.Replicas {
 			oldBundle = oldBundle || x.log != nil && x.log.FromOldBundle
 			for _, s := range x.assumed() {
-				if !slices.Contains(values[s.Name], s.Value) {
-					values[s.Name] = append(values[s.Name], s.Value)
-				}
+				values[s.Name] = lists.AppendNew(values[s.Name], s.Value)
 				noState, noFile = noState || t.Cluster.State == nil, noFile || s.File == "" || t.Cluster.State != nil
 			}
 		}
@@ -277,7 +266,7 @@ func (p *printer) withoutCompactable(cells []string) []string {
 func (p *printer) whyKept(b *narrate.Blocks, limit int) {
 	var items narrate.Blocks
 	for _, g := range p.reasons {
-		x := g[max(slices.IndexFunc(g, func(x *Replica) bool { return x.Held }), 0)]
+		x := g[max(slices.IndexFunc(g, isHeld), 0)]
 		if x.Reason != broker.NothingStays && x.Reason != NotRead {
 			items.Text(2, "%s: %s in %s%s. %s", x.Reason, words.Bytes(sum(g, (*Replica).keptBytes)), words.If(len(g) == 1, "", replicas(g)+", such as "), p.name(x), x.why())
 		}

@@ -2,7 +2,6 @@ package narrate
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"kafsck/broker"
@@ -10,6 +9,7 @@ import (
 	"kafsck/diff"
 	"kafsck/incident"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/replica"
 )
@@ -34,18 +34,13 @@ var keptNames = map[diff.Kind]string{
 
 // Truncations returns a table cell that says where the followers truncate, grouped by outcome.
 func Truncations(c *incident.Candidacy) string {
-	var outcomes []string
-	who := map[string][]string{}
-	for k := range c.Followers {
-		outcome := truncationCell(&c.Followers[k])
-		if who[outcome] == nil {
-			outcomes = append(outcomes, outcome)
-		}
-		who[outcome] = append(who[outcome], c.Followers[k].Copy.Broker.Name)
+	var outcomes lists.Groups[string, string]
+	for _, f := range c.Followers {
+		outcomes.Add(truncationCell(&f), f.Copy.Broker.Name)
 	}
 	var cells []string
-	for _, outcome := range outcomes {
-		cells = append(cells, strings.Join(who[outcome], ", ")+": "+outcome)
+	for outcome, who := range outcomes.All {
+		cells = append(cells, strings.Join(who, ", ")+": "+outcome)
 	}
 	return strings.Join(cells, "; ")
 }
@@ -91,7 +86,7 @@ func Candidate(x *incident.Partition, c *incident.Candidacy, command func(verb s
 	totals := verdict.Total(x.Topic, c.Losses)
 	for _, grade := range []commitment.Grade{commitment.Yes, commitment.Unknown, commitment.No} {
 		if s := RangesOf(c.Losses, grade); s.Losses > 0 {
-			losses := slices.DeleteFunc(slices.Clone(c.Losses), func(l incident.Loss) bool { return l.Committed != grade })
+			losses := lists.Without(c.Losses, func(l incident.Loss) bool { return l.Committed != grade })
 			out.At(GradeLevel(grade), gradeLabels[grade], totals.OfGrade(grade).Phrase(gradeWords[grade])+": "+s.Where()+", "+HeldBy(losses)+gradeTails[grade])
 		}
 	}

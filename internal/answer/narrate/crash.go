@@ -8,6 +8,7 @@ import (
 
 	"kafsck/incident"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 )
 
@@ -62,7 +63,7 @@ func WhatHappened(c *verdict.Case) (text string, told []verdict.Event) {
 		e := &crashes[0]
 		who := words.Capital(brokerIDs(e.Brokers()))
 		sentences = append(sentences, who+" crashed"+words.Prefixed(" at ", words.Period(e.FromMs, e.ToMs))+words.If(c.Extension.Needed, ", and their logs differ in length.", "."))
-		told = slices.DeleteFunc(slices.Clone(events), func(e verdict.Event) bool { return e.Cause != incident.CauseCrash })
+		told = lists.Without(events, func(e verdict.Event) bool { return e.Cause != incident.CauseCrash })
 	}
 	if i := slices.IndexFunc(events, func(e verdict.Event) bool { return e.Cause == incident.CauseUnclean && e.Leader >= 0 }); i >= 0 {
 		told = append(told, events[i])
@@ -104,7 +105,7 @@ func CrashRemarks(events []verdict.CrashEvent) (out []string) {
 	}
 	if single > 0 {
 		out = append(out, fmt.Sprintf("%s only one replica, and %s went down without a clean shutdown%s. If the machine went down too, its unflushed records are gone.",
-			words.Count(single, "partition has", "partitions have"), brokerIDs(slices.Compact(slices.Sorted(slices.Values(brokers)))), words.If(restarted, " before an earlier start", "")))
+			words.Count(single, "partition has", "partitions have"), brokerIDs(lists.Distinct(brokers)), words.If(restarted, " before an earlier start", "")))
 	}
 	for _, by := range slices.Sorted(maps.Keys(settled)) {
 		if text := settledBy[by]; text != "" {

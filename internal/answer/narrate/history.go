@@ -2,12 +2,12 @@ package narrate
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"kafsck/incident"
 	"kafsck/internal/admin/zkstate"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 )
 
@@ -211,9 +211,7 @@ func Reach(histories []*incident.History) string {
 		if h.Cluster.ID != "" && len(histories) > 1 {
 			w += " in cluster " + h.Cluster.ID
 		}
-		if !slices.Contains(parts, w) {
-			parts = append(parts, w)
-		}
+		parts = lists.AppendNew(parts, w)
 	}
 	return strings.Join(parts, "; ")
 }

@@ -7,6 +7,7 @@ import (
 	"kafsck/commitment"
 	"kafsck/incident"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/replica"
 )
@@ -76,9 +77,7 @@ func holdersProse(losses []incident.Loss) string {
 		}
 		all = all && (n == 1 || slices.Equal(refs, l.HeldBy))
 		for _, b := range l.HeldBy {
-			if !slices.Contains(refs, b) {
-				refs = append(refs, b)
-			}
+			refs = lists.AppendNew(refs, b)
 		}
 	}
 	switch {

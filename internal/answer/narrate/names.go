@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"kafsck/incident"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/replica"
 )
@@ -17,8 +18,8 @@ func Brokers(refs []incident.BrokerRef) string {
 	for _, b := range refs {
 		if b.IsRemoteTier() {
 			tier = "the remote tier"
-		} else if name := b.Name; !slices.Contains(names, name) {
-			names = append(names, name)
+		} else {
+			names = lists.AppendNew(names, b.Name)
 		}
 	}
 	parts := "brokers " + words.List(names)

@@ -6,6 +6,7 @@ import (
 
 	"kafsck/commitment"
 	"kafsck/incident"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 )
 
@@ -52,8 +53,8 @@ func RangesOf(losses []incident.Loss, grades ...commitment.Grade) lossRanges {
 		// Adjacent losses are joined. Overlapping ones are different records at the same offsets.
 		if n := len(s.ranges); n > 0 && r.from >= 0 && s.ranges[n-1].to == r.from {
 			s.ranges[n-1].to = r.to
-		} else if !slices.Contains(s.ranges, r) {
-			s.ranges = append(s.ranges, r)
+		} else {
+			s.ranges = lists.AppendNew(s.ranges, r)
 		}
 	}
 	return s

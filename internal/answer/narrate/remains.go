@@ -5,6 +5,7 @@ import (
 
 	"kafsck/incident"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 )
@@ -31,9 +32,7 @@ func remainingRecords(t verdict.TopicRemains) string {
 func topicNames(list []verdict.TopicRemains) string {
 	var names []string
 	for _, t := range list {
-		if !slices.Contains(names, t.Topic) {
-			names = append(names, t.Topic)
-		}
+		names = lists.AppendNew(names, t.Topic)
 	}
 	return words.Some(names, namedTopics)
 }

@@ -5,6 +5,7 @@ import (
 
 	"kafsck/incident"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/lists"
 	"kafsck/repair"
 	"kafsck/replica"
 )
@@ -43,7 +44,7 @@ func PlanNeedsAttention(p *repair.Plan) bool { return len(p.Actions) > 0 || p.Fi
 // Add adds the losses of a partition.
 func (c *RepairCost) Add(p *incident.Partition) {
 	c.Reported.Add(verdict.Total(p.Topic, p.Losses))
-	c.AtRisk.Add(verdict.Total(p.Topic, slices.DeleteFunc(slices.Clone(p.Losses), func(l incident.Loss) bool { return verdict.LossClass(p, &l) != verdict.AtRisk })))
+	c.AtRisk.Add(verdict.Total(p.Topic, lists.Without(p.Losses, func(l incident.Loss) bool { return verdict.LossClass(p, &l) != verdict.AtRisk })))
 	for l := range incident.Pieces(p.Losses) {
 		if !l.Counts() || l.From == nil || l.To == nil || l.Records == nil {
 			continue

@@ -6,6 +6,7 @@ import (
 	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/lists"
 	"kafsck/repair"
 )
 
@@ -64,7 +65,7 @@ func OpenForks(forks []verdict.Fork, plan *repair.Plan) []verdict.Fork {
 	for _, x := range plan.Promises {
 		promises[x.Partition] = append(promises[x.Partition], x)
 	}
-	return slices.DeleteFunc(slices.Clone(forks), func(f verdict.Fork) bool {
+	return lists.Without(forks, func(f verdict.Fork) bool {
 		return !open[f.Partition] || slices.ContainsFunc(promises[f.Partition], func(x repair.Promise) bool {
 			id := plan.Roots[x.Root].Broker
 			return id != nil && *id == f.Follower && x.LogEndOffset <= f.Offset

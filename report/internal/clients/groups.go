@@ -9,6 +9,7 @@ import (
 
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/internaltopic"
@@ -150,8 +151,7 @@ func (t *Groups) block(v *incident.GroupView, allAbsent bool) []string {
 // sources says from which replicas the commits were read, and which commits are missing.
 func (t *Groups) sources() []string {
 	type source struct{ topic, who, why string }
-	numbers := map[source][]int32{}
-	var order []source
+	var sources lists.Groups[source, int32]
 	var unread, read, skipped, undecoded []string
 	partitions := slices.Concat(t.Groups.Partitions, t.Groups.Shares.Partitions)
 	for _, p := range partitions {
@@ -159,19 +159,15 @@ func (t *Groups) sources() []string {
 		if c := p.From; c != nil {
 			who = narrate.ReplicaName(c.Broker.Name, c.State)
 		}
-		s := source{p.Topic.String(), who, p.Why}
-		if numbers[s] == nil {
-			order = append(order, s)
-		}
-		numbers[s] = append(numbers[s], p.Number)
+		sources.Add(source{p.Topic.String(), who, p.Why}, p.Number)
 	}
-	for _, s := range order {
+	for s, numbers := range sources.All {
 		if s.who == "" {
-			unread = append(unread, fmt.Sprintf("%s %s: %s", s.topic, partitionNumbers(numbers[s]), visible.Escape(s.why)))
+			unread = append(unread, fmt.Sprintf("%s %s: %s", s.topic, partitionNumbers(numbers), visible.Escape(s.why)))
 			continue
 		}
 		if t.All || t.Chosen {
-			read = append(read, fmt.Sprintf("%s %s from %s: %s", s.topic, partitionNumbers(numbers[s]), s.who, s.why))
+			read = append(read, fmt.Sprintf("%s %s from %s: %s", s.topic, partitionNumbers(numbers), s.who, s.why))
 		}
 	}
 	for _, p := range partitions {
@@ -222,9 +218,7 @@ func (t *Groups) missing() []string {
 func (t *Groups) clusters() []*incident.Cluster {
 	var out []*incident.Cluster
 	for _, p := range t.Groups.Partitions {
-		if !slices.Contains(out, p.Cluster) {
-			out = append(out, p.Cluster)
-		}
+		out = lists.AppendNew(out, p.Cluster)
 	}
 	return out
 }

@@ -8,6 +8,7 @@ import (
 
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/replica"
@@ -145,13 +146,7 @@ func (t *Txns) openTable(rows []openRow) []string {
 func holders(copies []*incident.CopyTransactions) string {
 	var names []string
 	for _, c := range copies {
-		name := visible.Escape(c.Copy.Broker.Name)
-		if c.Copy.State != replica.Live {
-			name += " (" + string(c.Copy.State) + ")"
-		}
-		if !slices.Contains(names, name) {
-			names = append(names, name)
-		}
+		names = lists.AppendNew(names, page.CopyName(c.Copy))
 	}
 	return strings.Join(names, ", ")
 }

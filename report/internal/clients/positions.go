@@ -7,6 +7,7 @@ import (
 
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/report/internal/page"
@@ -90,18 +91,17 @@ func row(p *incident.GroupPosition, allAbsent bool) []string {
 
 // explanations says what the notes of a group's positions mean: each cause once, with the partitions it applies to.
 func explanations(v *incident.GroupView, positions []*incident.GroupPosition) (out []string) {
-	var order []string
-	partitions := map[string][]string{}
+	var bySentence lists.Groups[string, string]
 	for _, p := range positions {
 		for _, s := range narrate.ExplainPosition(v, p) {
-			if partitions[s] == nil {
-				order = append(order, s)
-			}
-			partitions[s] = append(partitions[s], visible.Clip(visible.Escape(PartitionName(p.Topic, p.Partition)), page.MaxCell))
+			bySentence.Add(s, visible.Clip(visible.Escape(PartitionName(p.Topic, p.Partition)), page.MaxCell))
 		}
 	}
-	for _, s := range order[:min(len(order), shownPositions)] {
-		out = append(out, page.Wrap("  ", words.Some(partitions[s], 3)+": "+visible.Escape(s))...)
+	shown := 0
+	for s, partitions := range bySentence.All {
+		if shown++; shown <= shownPositions {
+			out = append(out, page.Wrap("  ", words.Some(partitions, 3)+": "+visible.Escape(s))...)
+		}
 	}
 	return out
 }

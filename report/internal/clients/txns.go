@@ -11,6 +11,7 @@ import (
 	"kafsck/internal/admin/kafkacmd"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/runbook"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/replica"
@@ -257,8 +258,8 @@ func markerLines(tx *incident.Transactions) []string {
 
 // copyLines counts the finished transactions in each copy, and names anything unusual.
 func copyLines(tx *incident.Transactions) []string {
-	var lines, texts []string
-	var brokers [][]string
+	var lines []string
+	var brokers lists.Groups[string, string]
 	for i := range tx.Copies {
 		c := &tx.Copies[i]
 		text := fmt.Sprintf("%s committed, %s aborted", words.Comma(c.Committed), words.Comma(c.Aborted))
@@ -269,23 +270,10 @@ func copyLines(tx *incident.Transactions) []string {
 			text += ", " + words.Count(c.MarkerOnly, "marker", "markers") + " without records (none were written to this partition, or they have been removed)"
 		}
 		text += narrate.TransactionAnomalies(c)
-		name := visible.Escape(c.Copy.Broker.Name)
-		if c.Copy.State != replica.Live {
-			name += " (" + string(c.Copy.State) + ")"
-		}
-		n := slices.Index(texts, text)
-		if n < 0 {
-			texts, brokers = append(texts, text), append(brokers, nil)
-			n = len(texts) - 1
-		}
-		brokers[n] = append(brokers[n], name)
+		brokers.Add(text, page.CopyName(c.Copy))
 	}
-	for i, text := range texts {
-		noun := "broker "
-		if len(brokers[i]) > 1 {
-			noun = "brokers "
-		}
-		lines = append(lines, page.WideLabelRow(2, "ended", noun+words.List(brokers[i])+": "+text)...)
+	for text, names := range brokers.All {
+		lines = append(lines, page.WideLabelRow(2, "ended", words.Named("broker", names, len(names))+": "+text)...)
 	}
 	return lines
 }

@@ -12,6 +12,7 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/replica"
@@ -108,7 +109,7 @@ type Diff struct {
 func (t *Diff) Add(x *incident.Partition) {
 	name := page.PartitionLabel(t.Paths, x)
 	t.verdict.Add(x)
-	live := slices.DeleteFunc(slices.Clone(x.Copies), func(c *incident.Copy) bool { return c.State != replica.Live || c.Err != nil })
+	live := lists.Without(x.Copies, func(c *incident.Copy) bool { return c.State != replica.Live || c.Err != nil })
 	lacksDetail := slices.ContainsFunc(x.Undetermined, func(u incident.Undetermined) bool { return u.Collect != "" })
 	it := item{topic: x.Topic, partition: x.Name}
 	switch {
@@ -212,8 +213,7 @@ func differenceKinds(x *incident.Partition) (kinds []string) {
 			kinds = append(kinds, cmp.Or(differenceNames[d.Kind], string(d.Kind)))
 		}
 	}
-	slices.Sort(kinds)
-	return slices.Compact(kinds)
+	return lists.Distinct(kinds)
 }
 
 // prefix says up to which offset two replicas are identical.
@@ -241,7 +241,7 @@ func extent(live []*incident.Copy) string {
 func (t *Diff) Print(w io.Writer) error {
 	s := &sheet{paths: t.Paths, room: roomFor(len(t.items)), steps: page.Steps(t.Paths, t.Scope, "diff")}
 	for _, k := range []verdict.Class{verdict.Differs, verdict.Warning, verdict.Undetermined, verdict.NotRead} {
-		items := slices.DeleteFunc(slices.Clone(t.items), func(it item) bool { return it.class != k })
+		items := lists.Without(t.items, func(it item) bool { return it.class != k })
 		if len(items) == 1 && k != verdict.Warning && k != verdict.NotRead {
 			s.sections = append(s.sections, section{items: items})
 		} else if len(items) > 0 || k == verdict.NotRead && t.Scope.Errors > 0 {

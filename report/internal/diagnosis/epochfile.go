@@ -8,6 +8,7 @@ import (
 
 	"kafsck/epoch"
 	"kafsck/incident"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/report/internal/page"
@@ -174,8 +175,7 @@ func commonHistoryRows(x *incident.Partition, e *incident.Epochs) []string {
 		return page.WideLabelRow(2, "in common", "all replicas have the same leader epochs up to "+upTo(p.Meeting))
 	}
 	var parted, apart []string
-	var extents []epoch.Meeting
-	pairs := map[epoch.Meeting][]string{}
+	var extents lists.Groups[epoch.Meeting, string]
 	for _, p := range e.Pairs {
 		sides := [2]*incident.Copy{p.A, p.B}
 		a, b := sideName(sides, 0), sideName(sides, 1)
@@ -193,15 +193,12 @@ func commonHistoryRows(x *incident.Partition, e *incident.Epochs) []string {
 		case !p.Overlap:
 			apart = append(apart, page.WideLabelRow(2, "nothing in common", fmt.Sprintf("%s and %s have no offsets in common", a, b))...)
 		default:
-			if pairs[p.Meeting] == nil {
-				extents = append(extents, p.Meeting)
-			}
-			pairs[p.Meeting] = append(pairs[p.Meeting], fmt.Sprintf("brokers %s and %s", visible.Escape(p.A.Broker.Name), visible.Escape(p.B.Broker.Name)))
+			extents.Add(p.Meeting, fmt.Sprintf("brokers %s and %s", visible.Escape(p.A.Broker.Name), visible.Escape(p.B.Broker.Name)))
 		}
 	}
 	lines := slices.Concat(parted, apart)
-	for _, m := range extents {
-		lines = append(lines, page.WideLabelRow(2, "in common", strings.Join(pairs[m], ", ")+": the same leader epochs up to "+upTo(m))...)
+	for m, pairs := range extents.All {
+		lines = append(lines, page.WideLabelRow(2, "in common", strings.Join(pairs, ", ")+": the same leader epochs up to "+upTo(m))...)
 	}
 	return lines
 }

@@ -14,7 +14,6 @@ import (
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
-	"kafsck/replica"
 	"kafsck/report/internal/page"
 )
 
@@ -131,10 +130,7 @@ func copyNames(e *incident.Epochs, noun string) []string {
 	names, used := make([]string, len(e.Copies)), map[string]bool{}
 	for i := range e.Copies {
 		c := e.Copies[i].Copy
-		name := noun + " " + visible.Escape(c.Broker.Name)
-		if c.State != replica.Live {
-			name += " (" + string(c.State) + ")"
-		}
+		name := noun + " " + page.CopyName(c)
 		if used[name] {
 			name += " " + visible.Escape(c.Dir)
 		}

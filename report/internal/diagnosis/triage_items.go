@@ -13,6 +13,7 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/logdir"
@@ -184,9 +185,7 @@ func differences(it *item, x *incident.Partition) {
 		if d.Kind == diff.RecordLoss {
 			said = missingKeys(d) + " missing on " + narrate.Brokers(brokersLacking(x, d))
 		}
-		if !slices.Contains(short, said) {
-			short = append(short, said)
-		}
+		short = lists.AppendNew(short, said)
 		details = append(details, words.Offsets(d.From, d.To)+": "+meaning(d))
 		it.row(string(d.Kind), details[len(details)-1])
 	}

@@ -7,6 +7,7 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/words"
 	"kafsck/report/internal/page"
@@ -211,7 +212,7 @@ func readers(v *verdict.Case) string {
 	for _, e := range v.Events() {
 		groups = append(groups, e.Groups...)
 	}
-	groups = slices.Compact(slices.Sorted(slices.Values(groups)))
+	groups = lists.Distinct(groups)
 	return words.Prefixed(words.Plural(len(groups), "consumer group ", "consumer groups "), words.Some(groups, page.ShownNames))
 }
 

@@ -5,6 +5,7 @@ import (
 
 	"kafsck/incident"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/lists"
 )
 
 // otherElections are the unclean elections to which no loss is attributed, as kafsck history judges them.
@@ -50,6 +51,6 @@ func otherElectionsOf(histories []*incident.History) (o otherElections) {
 		}
 	}
 	o.undetermined, o.harmless, o.all = undetermined.List(), harmless.List(), all.List()
-	o.askFor = slices.Compact(slices.Sorted(slices.Values(o.askFor)))
+	o.askFor = lists.Distinct(o.askFor)
 	return o
 }

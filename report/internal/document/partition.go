@@ -2,12 +2,12 @@ package document
 
 import (
 	"fmt"
-	"slices"
 
 	"kafsck/diff"
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/replica"
@@ -56,7 +56,7 @@ func newPartition(name string, class verdict.Class, p *incident.Partition) *part
 
 // replicaChart draws the epochs of each replica around the offsets in question; nil without a log.
 func replicaChart(p *incident.Partition) *chart {
-	copies := slices.DeleteFunc(slices.Clone(p.Copies), func(c *incident.Copy) bool {
+	copies := lists.Without(p.Copies, func(c *incident.Copy) bool {
 		return c.Err != nil || c.Log == nil || page.IsSetAside(c.State)
 	})
 	var whole, focus, forks span

@@ -12,6 +12,7 @@ import (
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/report/internal/page"
@@ -110,9 +111,7 @@ func (t *Leaders) Add(x *incident.Partition) {
 func (t *Leaders) sum(x *incident.Partition, choice verdict.LeaderChoice, part *ledPartition) {
 	l := x.Leadership
 	t.repaired, t.asked = l.Repaired, true
-	if !slices.Contains(t.versions, l.Version) {
-		t.versions = append(t.versions, l.Version)
-	}
+	t.versions = lists.AppendNew(t.versions, l.Version)
 	if l.Hint != nil && !slices.ContainsFunc(t.hints, func(h *incident.ReleaseHint) bool {
 		return h.Why == l.Hint.Why && slices.Equal(h.Brokers, l.Hint.Brokers)
 	}) {

@@ -7,6 +7,7 @@ import (
 
 	"kafsck/broker"
 	"kafsck/incident"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/logdir"
@@ -62,24 +63,18 @@ func ReleaseProse(h *incident.ReleaseHint) string {
 
 // MixedClusters says which brokers belong to which cluster, or returns "" if there is only one.
 func MixedClusters(all []*logdir.Broker) string {
-	var order []string
-	of := map[string][]string{}
+	var clusters lists.Groups[string, string]
 	for _, b := range all {
-		if b.ClusterID == "" {
-			continue
+		if b.ClusterID != "" {
+			clusters.Add(b.ClusterID, visible.Escape(b.String()))
 		}
-		if of[b.ClusterID] == nil {
-			order = append(order, b.ClusterID)
-		}
-		of[b.ClusterID] = append(of[b.ClusterID], visible.Escape(b.String()))
 	}
-	if len(order) < 2 {
+	if clusters.Len() < 2 {
 		return ""
 	}
 	var parts []string
-	for _, id := range order {
-		noun, verb := words.Plural(len(of[id]), "broker ", "brokers "), words.Plural(len(of[id]), " is", " are")
-		parts = append(parts, noun+words.List(of[id])+verb+" in cluster "+visible.Escape(id))
+	for id, names := range clusters.All {
+		parts = append(parts, words.Named("broker", names, len(names))+words.Plural(len(names), " is", " are")+" in cluster "+visible.Escape(id))
 	}
 	return strings.Join(parts, "; ") + ": each cluster is checked separately"
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 )
@@ -112,7 +113,7 @@ func (t *TopicTable) Add(topic, partition string, problems ...string) {
 	t.partitions.Add(topic)
 	t.examples[topic] = cmp.Or(t.examples[topic], partition)
 	counts := t.problems[topic]
-	for _, p := range slices.Compact(slices.Sorted(slices.Values(problems))) {
+	for _, p := range lists.Distinct(problems) {
 		counts.Add(p)
 	}
 	t.problems[topic] = counts

@@ -10,6 +10,7 @@ import (
 	"kafsck/internal/answer/terminal"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
+	"kafsck/replica"
 )
 
 // Wrap is terminal.Wrap.
@@ -75,3 +76,8 @@ func Narration(indent int, lines narrate.Lines) (out []string) {
 
 // BrokerIDs names brokers by id.
 func BrokerIDs(ids []int32) string { return narrate.BrokerIDs(ids) }
+
+// CopyName names a copy by its broker, and adds its state unless it is live.
+func CopyName(c *incident.Copy) string {
+	return visible.Escape(c.Broker.Name) + words.If(c.State == replica.Live, "", " ("+string(c.State)+")")
+}

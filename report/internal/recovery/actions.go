@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/repair"
@@ -204,6 +205,6 @@ func actionIDs(actions []*repair.Action) string {
 
 // heldByIDs names the brokers that hold dropped records.
 func heldByIDs(ids []int32) string {
-	ids = slices.Compact(slices.Sorted(slices.Values(ids)))
+	ids = lists.Distinct(ids)
 	return "still on " + words.Plural(len(ids), "broker ", "brokers ") + words.Join(ids, ", ")
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"kafsck/internal/answer/runbook"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
@@ -76,7 +77,7 @@ func creationNotes(topics []repair.NewTopic) []string {
 	if len(former) > 0 {
 		text += " Before, " + strings.Join(former, "; ") + "."
 	}
-	if absent = slices.Compact(slices.Sorted(slices.Values(absent))); len(absent) > 0 {
+	if absent = lists.Distinct(absent); len(absent) > 0 {
 		text += " The old replicas were also on " + brokerList(absent) + ", which these inputs lack. The next copies must have every broker with a replica, so leave a dead one out of the command."
 	}
 	if len(unknown) > 0 {

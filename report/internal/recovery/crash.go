@@ -8,6 +8,7 @@ import (
 
 	"kafsck/incident"
 	"kafsck/internal/answer/planverdict"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/repair"
@@ -37,7 +38,7 @@ func crashRows(p *repair.Plan) (out []string) {
 			words.Partitions(len(partitions)), words.Records(records), words.Bytes(bytes))
 	}
 	if list := transactionsEndedBy(after.Transactions, repair.ByPlan); len(list) > 0 {
-		commits := len(slices.DeleteFunc(slices.Clone(list), func(t repair.CrashTxn) bool { return !t.Committed() }))
+		commits := len(lists.Without(list, func(t repair.CrashTxn) bool { return !t.Committed() }))
 		row("markers", "recreated for %s (%s committed). No disk has these markers, but other files prove the outcome",
 			words.Transactions(len(list)), words.Comma(commits))
 	}
@@ -92,7 +93,7 @@ func unextendedRows(after *repair.AfterCrash) (out []string) {
 }
 
 func transactionsEndedBy(open []repair.CrashTxn, by repair.EndedBy) []repair.CrashTxn {
-	return slices.DeleteFunc(slices.Clone(open), func(t repair.CrashTxn) bool { return t.EndedBy != by })
+	return lists.Without(open, func(t repair.CrashTxn) bool { return t.EndedBy != by })
 }
 
 func expiredIDs(after *repair.AfterCrash) (ids []string) {

@@ -3,10 +3,10 @@ package recovery
 import (
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 
 	"kafsck/epoch"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/repair"
@@ -118,7 +118,7 @@ func (t *RepairedEpochs) file(f *page.RepairedFile) []string {
 		out = append(out, "                (no entries)")
 	}
 	out = append(out, rows.Lines(strings.Repeat(" ", 2+page.LabelWidth))...)
-	others := slices.DeleteFunc(slices.Clone(p.Refused), func(r repair.RefusedEntry) bool { return r.Source == repair.File })
+	others := lists.Without(p.Refused, func(r repair.RefusedEntry) bool { return r.Source == repair.File })
 	for i, r := range others {
 		if i == maxRefused {
 			say("", fmt.Sprintf("… and %d more, all in --json", len(others)-i))
@@ -177,7 +177,7 @@ func (t *RepairedEpochs) unchangedLine(f *page.RepairedFile) string {
 	if p.Old.Absent {
 		line = t.title(f) + ": no file, and none is needed: no batch records an epoch"
 	}
-	odd := slices.DeleteFunc(slices.Clone(p.Refused), func(r repair.RefusedEntry) bool { return r.EmptyTail })
+	odd := lists.Without(p.Refused, func(r repair.RefusedEntry) bool { return r.EmptyTail })
 	if n := len(odd); n > 0 {
 		r := &odd[0]
 		from := "its file"
@@ -200,7 +200,7 @@ const maxCommands = 3
 
 // next returns the commands that compare the files, install them, and verify the result.
 func (t *RepairedEpochs) next(written []page.RepairedFile) []string {
-	changed := slices.DeleteFunc(slices.Clone(written), func(f page.RepairedFile) bool { return !f.Plan.Changed })
+	changed := lists.Without(written, func(f page.RepairedFile) bool { return !f.Plan.Changed })
 	if len(changed) == 0 {
 		return nil
 	}

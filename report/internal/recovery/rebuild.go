@@ -9,6 +9,7 @@ import (
 	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/runbook"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/repair"
@@ -131,8 +132,9 @@ func truncatedPhrase(r *repair.Rebuilt) string {
 // settingRows says where the settings come from, and lists those that kafsck chose, once for all topics that share them.
 func (t *RepairPlan) settingRows() (out []string) {
 	r := t.Plan.Rebuilt
-	var order, expiring, adjusted []string
-	topics, older := map[string][]string{}, 0
+	var expiring, adjusted []string
+	var bySettings lists.Groups[string, string]
+	older := 0
 	for _, topic := range r.Topics {
 		for _, old := range topic.Adjusted {
 			now := "is left out"
@@ -147,11 +149,7 @@ func (t *RepairPlan) settingRows() (out []string) {
 			}
 			continue
 		}
-		key := strings.Join(runbook.SettingWords(topic.Settings), ", ")
-		if topics[key] == nil {
-			order = append(order, key)
-		}
-		topics[key] = append(topics[key], topic.Name)
+		bySettings.Add(strings.Join(runbook.SettingWords(topic.Settings), ", "), topic.Name)
 	}
 	if r.Older != nil {
 		out = page.LabelRow(2, "settings", visible.Escape(fmt.Sprintf("of %s and %s from %s, as of %s. Unclean elections are off where replicas differ",
@@ -163,8 +161,8 @@ func (t *RepairPlan) settingRows() (out []string) {
 		out = append(out, page.LabelRow(2, "", "If that setting was changed later, correct it under \"rebuilt\" in the plan before you apply it")...)
 	}
 	var chosen []string
-	for _, key := range order {
-		chosen = append(chosen, words.If(t.Paths.Full, words.List(topics[key]), words.Few(topics[key], examples))+": "+key)
+	for key, topics := range bySettings.All {
+		chosen = append(chosen, words.If(t.Paths.Full, words.List(topics), words.Few(topics, examples))+": "+key)
 	}
 	if len(chosen) > 0 {
 		chosen = append(chosen, narrate.UncleanedWarning)

@@ -10,6 +10,7 @@ import (
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/repair"
@@ -335,9 +336,7 @@ func (t *Salvage) gap(p *repair.SalvagedPartition, g *repair.Gap) string {
 			if by[h] == nil {
 				kinds = append(kinds, h)
 			}
-			if !slices.Contains(by[h], who) {
-				by[h] = append(by[h], who)
-			}
+			by[h] = lists.AppendNew(by[h], who)
 		}
 	}
 	var parts []string
@@ -402,8 +401,7 @@ func (t *Salvage) transactionRows(p *repair.SalvagedPartition) []string {
 // kept says what is in lost+found.
 func (t *Salvage) kept() []string {
 	pieces, size := 0, int64(0)
-	by := map[string]int{}
-	var whys []string
+	var byReason lists.Groups[string, repair.Edit]
 	for i := range t.Plan.Actions {
 		for _, e := range t.Plan.Actions[i].Edits {
 			if e.Op != repair.Keep {
@@ -411,9 +409,7 @@ func (t *Salvage) kept() []string {
 			}
 			pieces++
 			size += e.Pieces[0].Length
-			if by[e.Kept.Why]++; by[e.Kept.Why] == 1 {
-				whys = append(whys, e.Kept.Why)
-			}
+			byReason.Add(e.Kept.Why, e)
 		}
 	}
 	if pieces == 0 {
@@ -424,8 +420,8 @@ func (t *Salvage) kept() []string {
 		where = path.Join(t.Done.Out, "lost+found")
 	}
 	out := page.Wrap("Not in the result: ", fmt.Sprintf("%s in %s, saved unchanged in %s:", words.Bytes(size), words.Count(pieces, "piece", "pieces"), visible.Escape(where)))
-	for _, why := range whys {
-		out = append(out, page.Wrap(fmt.Sprintf("  %6s  ", words.Comma(by[why])), visible.Escape(why))...)
+	for why, edits := range byReason.All {
+		out = append(out, page.Wrap(fmt.Sprintf("  %6s  ", words.Comma(len(edits))), visible.Escape(why))...)
 	}
 	return out
 }

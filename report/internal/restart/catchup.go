@@ -17,6 +17,7 @@ import (
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/terminal"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/report/internal/page"
 )
@@ -159,9 +160,7 @@ func (t *Catchups) lossHeadline(out *narrate.Blocks, b *incident.BrokerCatchup) 
 			where = append(where, place)
 		}
 		guess = guess || f.Guess
-		if !slices.Contains(leaders, f.Leader) {
-			leaders = append(leaders, f.Leader)
-		}
+		leaders = lists.AppendNew(leaders, f.Leader)
 	}
 	if where = append(where, internal...); len(where) > 4 {
 		where = []string{"in " + words.Partitions(len(where))}

@@ -7,6 +7,7 @@ import (
 
 	"kafsck/incident"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 )
 
@@ -90,5 +91,5 @@ func doomedNouns(list []verdict.DoomedFile) (one, many string) {
 
 // possiblyCommitted returns the records that were committed or may have been.
 func possiblyCommitted(list []incident.GoneRecords) []incident.GoneRecords {
-	return slices.DeleteFunc(slices.Clone(list), func(g incident.GoneRecords) bool { return !g.Counts() })
+	return lists.Without(list, func(g incident.GoneRecords) bool { return !g.Counts() })
 }

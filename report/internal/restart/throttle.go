@@ -2,6 +2,7 @@ package restart
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -11,6 +12,7 @@ import (
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/terminal"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 )
@@ -34,13 +36,13 @@ func ThrottleCommands(p *incident.CatchupPlan, v broker.Version) []ThrottleComma
 	if !ok {
 		return nil
 	}
-	rates, lists := throttleRates(p, &enough, v), throttleLists(p, &enough)
+	rates, replicas := throttleRates(p, &enough, v), throttleLists(p, &enough)
 	var out []ThrottleCommand
 	for _, purpose := range []string{"set", "remove"} {
 		for _, layer := range []struct {
 			name, entities string
 			of             []throttled
-		}{{"topic", "topics", lists}, {"broker", "brokers", rates}} {
+		}{{"topic", "topics", replicas}, {"broker", "brokers", rates}} {
 			for _, x := range layer.of {
 				parts := kafkacmd.Alter(v, layer.entities, x.entity)
 				var names, pairs []string
@@ -102,7 +104,7 @@ func throttleRates(p *incident.CatchupPlan, r *incident.Rates, v broker.Version)
 		returning := func(x throttled) bool {
 			return slices.ContainsFunc(x.configs, func(c [2]string) bool { return x.entity != "" && strings.HasPrefix(c[0], "follower.") })
 		}
-		first := slices.DeleteFunc(slices.Clone(out), returning)
+		first := lists.Without(out, returning)
 		out = append(first, slices.DeleteFunc(out, func(x throttled) bool { return !returning(x) })...)
 	}
 	return out
@@ -111,7 +113,6 @@ func throttleRates(p *incident.CatchupPlan, r *incident.Rates, v broker.Version)
 func throttleLists(p *incident.CatchupPlan, r *incident.Rates) []throttled {
 	type replicas struct{ leader, follower []string }
 	byTopic := map[string]*replicas{}
-	var topics []string
 	for i := range p.Followers {
 		f := &p.Followers[i]
 		if f.FetchBytes == 0 || f.State == incident.FollowerFuture || !f.Follower.Known || !f.Leader.Known {
@@ -121,17 +122,12 @@ func throttleLists(p *incident.CatchupPlan, r *incident.Rates) []throttled {
 		if x == nil {
 			x = &replicas{}
 			byTopic[f.Topic] = x
-			topics = append(topics, f.Topic)
 		}
-		lead := fmt.Sprintf("%d:%d", f.Number, f.Leader.ID)
-		if !slices.Contains(x.leader, lead) {
-			x.leader = append(x.leader, lead)
-		}
+		x.leader = lists.AppendNew(x.leader, fmt.Sprintf("%d:%d", f.Number, f.Leader.ID))
 		x.follower = append(x.follower, fmt.Sprintf("%d:%d", f.Number, f.Follower.ID))
 	}
-	slices.Sort(topics)
 	var out []throttled
-	for _, topic := range topics {
+	for _, topic := range slices.Sorted(maps.Keys(byTopic)) {
 		t := throttled{entity: topic}
 		if r.LeaderThrottle > 0 {
 			t.configs = append(t.configs, [2]string{"leader.replication.throttled.replicas", "[" + strings.Join(byTopic[topic].leader, ",") + "]"})
@@ -164,10 +160,10 @@ func (t *Catchups) throttles(out *narrate.Blocks) {
 		out.Text(0, "This finishes too quickly to need a throttle. --all shows the commands anyway.")
 		return
 	}
-	lists := slices.ContainsFunc(commands, func(c ThrottleCommand) bool { return c.Layer == "topic" })
+	hasLists := slices.ContainsFunc(commands, func(c ThrottleCommand) bool { return c.Layer == "topic" })
 	set := "Set the throttle:"
 	remove := "Remove the throttle when the move has finished:"
-	if lists {
+	if hasLists {
 		set = "Set the throttle before the broker starts. The rates are set as the default of all brokers; a broker's own rate overrides them. --add-config replaces an existing replica list, so check first with --describe."
 		if !kafkacmd.DefaultThrottle.In(t.Version) {
 			set = "Set the replica lists and the leaders' rates before the broker starts. Set the returning broker's rate as soon as it is up; until then only --leader-throttle limits it. --add-config replaces an existing replica list, so check first with --describe."

@@ -9,6 +9,7 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/logdir"
 	"kafsck/report/internal/page"
@@ -23,8 +24,7 @@ type safeStart struct {
 
 // verdicts returns the headlines of all brokers. Brokers whose start is safe share one headline.
 func (t *Starts) verdicts() (out narrate.Blocks) {
-	fine := map[safeStart][]incident.BrokerRef{}
-	var kinds []safeStart
+	var fine lists.Groups[safeStart, incident.BrokerRef]
 	for _, b := range t.Brokers {
 		lines, ok := t.verdict(b)
 		out = append(out, lines...)
@@ -32,10 +32,7 @@ func (t *Starts) verdicts() (out narrate.Blocks) {
 		if ok.prose == "" || b.Blocked || slices.ContainsFunc((verdict.StartStale|verdict.StartEmpties|verdict.StartUnserved|verdict.StartDisagrees).Each(), affects) {
 			continue
 		}
-		if fine[ok] == nil {
-			kinds = append(kinds, ok)
-		}
-		fine[ok] = append(fine[ok], b.Broker)
+		fine.Add(ok, b.Broker)
 	}
 	if n := len(t.leaderless); n > 0 {
 		names := t.leaderless
@@ -51,8 +48,7 @@ func (t *Starts) verdicts() (out narrate.Blocks) {
 	if t.tally.Effects&(verdict.StartForgets|verdict.StartOutdated|verdict.StartPassedOver) != 0 || t.Scope.Wait().Doubts() {
 		return out // with these problems, no start can be called safe
 	}
-	for _, k := range kinds {
-		refs := fine[k]
+	for k, refs := range fine.All {
 		n := len(verdict.Union(nil, refs...)) // a broker may have been copied twice
 		who, verb := narrate.Brokers(refs), words.Plural(n, "starts", "start")
 		switch {
@@ -89,9 +85,7 @@ func (t *Starts) conditions() (out []string) {
 func nodes(noun string, refs []incident.BrokerRef) string {
 	var names []string
 	for _, b := range refs {
-		if name := b.Name; !slices.Contains(names, name) {
-			names = append(names, name)
-		}
+		names = lists.AppendNew(names, b.Name)
 	}
 	return words.Plural(len(names), noun+" ", noun+"s ") + words.List(names)
 }

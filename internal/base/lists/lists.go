@@ -1,0 +1,52 @@
+// Package lists has the operations on slices that the reports need and the standard library lacks.
+package lists
+
+import (
+	"cmp"
+	"slices"
+)
+
+// Without returns a copy of list without the items for which drop is true.
+func Without[T any](list []T, drop func(T) bool) []T {
+	return slices.DeleteFunc(slices.Clone(list), drop)
+}
+
+// Distinct returns the items in ascending order, each once. It does not modify list.
+func Distinct[T cmp.Ordered](list []T) []T { return slices.Compact(slices.Sorted(slices.Values(list))) }
+
+// AppendNew appends item unless list already has it.
+func AppendNew[T comparable](list []T, item T) []T {
+	if slices.Contains(list, item) {
+		return list
+	}
+	return append(list, item)
+}
+
+// Groups collects values by key, and remembers the order in which the keys first appeared. The zero value is empty.
+type Groups[K comparable, V any] struct {
+	keys   []K
+	values map[K][]V
+}
+
+// Add appends a value to the group of key.
+func (g *Groups[K, V]) Add(key K, value V) {
+	if g.values == nil {
+		g.values = map[K][]V{}
+	}
+	if g.values[key] == nil {
+		g.keys = append(g.keys, key)
+	}
+	g.values[key] = append(g.values[key], value)
+}
+
+// Len returns the number of groups.
+func (g *Groups[K, V]) Len() int { return len(g.keys) }
+
+// All yields the groups in order.
+func (g *Groups[K, V]) All(yield func(K, []V) bool) {
+	for _, key := range g.keys {
+		if !yield(key, g.values[key]) {
+			return
+		}
+	}
+}
