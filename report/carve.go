@@ -1,6 +1,7 @@
 package report
 
 import (
+	"kafsck/internal/answer/jsonline"
 	"kafsck/repair"
 	"kafsck/segment"
 )
@@ -156,11 +157,8 @@ func (j *JSON) Carving(t *repair.Carving) {
 	for i := range t.Logs {
 		l := &t.Logs[i]
 		x := carvedLogLine{Type: "carved-log", Log: l.Number, Partition: text(l.Partition), TopicID: text(l.TopicID), Named: text(l.Named), Dir: l.Dir, From: l.From, To: l.To,
-			Batches: l.Batches, Records: l.Records, Bytes: l.Bytes, Epochs: [][2]int64{}, Magic: l.Magic, Codecs: l.Codecs, Transactions: l.Transactions, Again: l.Again, Cleaned: l.Cleaned,
+			Batches: l.Batches, Records: l.Records, Bytes: l.Bytes, Epochs: jsonline.Pairs(l.Epochs), Magic: l.Magic, Codecs: l.Codecs, Transactions: l.Transactions, Again: l.Again, Cleaned: l.Cleaned,
 			Holes: len(l.Holes), Pieces: len(l.Pieces), Assumed: l.Assumed, Doubts: l.Doubts}
-		for _, e := range l.Epochs {
-			x.Epochs = append(x.Epochs, [2]int64{int64(e.Epoch), e.StartOffset})
-		}
 		x.FirstTime, x.FirstTimeMs = timestamp(l.First)
 		x.LastTime, x.LastTimeMs = timestamp(l.Last)
 		j.Line(&x)

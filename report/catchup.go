@@ -131,7 +131,7 @@ func catchupOf(t *incident.TimedCatchup) catchupLine {
 	l := catchupLine{subject: jsonline.About("predicted-catchup", t.Partition, t.TopicID), Broker: brokerOf(t.Follower), Dir: text(t.Dir), State: t.State,
 		Leader: brokerOf(t.Leader), LeaderGuess: t.Guess, LeaderWhy: t.LeaderWhy, Then: t.Way, Why: text(t.Why), From: t.FetchFrom, To: max(t.FetchTo, t.FetchFrom),
 		FirstSegment: t.FirstSegment, LogStartOffset: t.Catchup.LogStart, FetchBytes: t.FetchBytes, KeptBytes: t.KeptBytes, CutBytes: t.CutBytes, DeletedBytes: t.DeletedBytes,
-		DeletedSegments: append([]int64{}, t.DeletedSegments...), WriteRate: t.Write}
+		DeletedSegments: orEmpty(t.DeletedSegments), WriteRate: t.Write}
 	if t.State == incident.FollowerLive || t.State == incident.FollowerFuture {
 		l.LogEndOffset, l.TruncateTo = &t.LogEnd, &t.TruncateTo
 	}

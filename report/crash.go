@@ -36,7 +36,7 @@ func (j *JSON) crashes(partition, topicID string, crashes []incident.Crash) {
 	for i := range crashes {
 		c := &crashes[i]
 		l := crashLine{subject: jsonline.About("crash", partition, topicID), Processes: processNames(c.Processes), Recorded: c.Recorded,
-			Pending: c.Pending, MayLead: append([]int32{}, c.MayLead...), Leader: atLeast0(c.Leader), LeaderEpoch: atLeast0(c.LeaderEpoch),
+			Pending: c.Pending, MayLead: orEmpty(c.MayLead), Leader: atLeast0(c.Leader), LeaderEpoch: atLeast0(c.LeaderEpoch),
 			End: c.End, Single: c.Single, SettledBy: text(c.SettledBy), Open: c.Open()}
 		l.Time, l.TimeMs = timestamp(c.TimeMs)
 		j.Line(l)

@@ -6,6 +6,7 @@ import (
 
 	"kafsck/batch"
 	"kafsck/checkpoint"
+	"kafsck/internal/answer/jsonline"
 	"kafsck/internal/formats/registry"
 	"kafsck/logdir"
 	"kafsck/report/internal/dumptext"
@@ -141,10 +142,7 @@ func (d *dumpJSON) Err() error { return d.out.Err() }
 
 func (d *dumpJSON) File(f *DumpFile) {
 	d.ignored = f.Ignored
-	d.at = place{Partition: text(f.Partition), TopicID: text(f.TopicID), File: f.Path}
-	if f.Broker != nil {
-		d.at.Broker = brokerOf(*f.Broker)
-	}
+	d.at = place{Partition: text(f.Partition), TopicID: text(f.TopicID), Broker: jsonline.BrokerOrNull(f.Broker), File: f.Path}
 }
 
 func (d *dumpJSON) Frame(f *segment.Frame) {
@@ -176,8 +174,7 @@ func damage(err error) *string {
 	if err == nil {
 		return nil
 	}
-	s := err.Error()
-	return &s
+	return new(err.Error())
 }
 
 func (d *dumpJSON) batch(f *segment.Frame) {
@@ -255,8 +252,7 @@ func (d *dumpJSON) Record(r *DumpRecord) {
 }
 
 func sized(b []byte) (*int, string) {
-	n := len(b)
-	return &n, dumptext.Sha256Hex(b)
+	return new(len(b)), dumptext.Sha256Hex(b)
 }
 
 // undecodedLine says why the remaining records of a batch are missing.
@@ -335,9 +331,7 @@ func (d *dumpJSON) PartitionMetadata(f *checkpoint.PartitionMetadata) {
 		ID        *string        `json:"id"`
 		Malformed *malformedLine `json:"malformed"`
 	}
-	l := line{"partition-metadata", d.at, f.Version, nil, d.malformedOf("partition.metadata", f.Malformed)}
-	l.ID = uuidText(f.TopicID)
-	d.out.Line(&l)
+	d.out.Line(&line{"partition-metadata", d.at, f.Version, uuidText(f.TopicID), d.malformedOf("partition.metadata", f.Malformed)})
 }
 
 func (d *dumpJSON) MetaProperties(f *checkpoint.MetaProperties) {

@@ -45,9 +45,7 @@ type codeLine struct {
 // Codes writes the description of each finding code.
 func (j *JSON) Codes(list []check.Code) {
 	for _, c := range list {
-		l := codeLine{"code", c.Code, c.Scope, words.Each(c.Severities), text(c.When), c.Meaning, c.How, c.Kafka, c.Do}
-
-		j.Line(l)
+		j.Line(codeLine{"code", c.Code, c.Scope, words.Each(c.Severities), text(c.When), c.Meaning, c.How, c.Kafka, c.Do})
 	}
 	j.Line(summaryLine{Type: "summary"})
 }

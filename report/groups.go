@@ -200,9 +200,7 @@ func memberOf(m *incident.GroupMember) memberLine {
 		Topics: orEmpty(m.Topics), Regex: text(m.Regex), Assigned: []assignedLine{}}
 
 	for _, a := range m.Assigned {
-		x := assignedLine{Topic: text(a.Topic), Partitions: orEmpty(a.Partitions)}
-		x.TopicID = uuidText(a.TopicID)
-		l.Assigned = append(l.Assigned, x)
+		l.Assigned = append(l.Assigned, assignedLine{Topic: text(a.Topic), TopicID: uuidText(a.TopicID), Partitions: orEmpty(a.Partitions)})
 	}
 	return l
 }

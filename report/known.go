@@ -25,10 +25,7 @@ type knownTotalsLine struct {
 
 // Known writes those losses and undetermined ranges of a partition that are listed in the --known files.
 func (j *JSON) Known(p *incident.Partition) {
-	var leader brokerID
-	if p.Ruling.Leader != nil {
-		leader = brokerOf(*p.Ruling.Leader)
-	}
+	leader := jsonline.BrokerOrNull(p.Ruling.Leader)
 	for i := range p.Known.Losses {
 		k := &p.Known.Losses[i]
 		j.Line(knownLossLine{jsonline.AboutPartition("known-loss", p), k.State, k.File, k.Restored, jsonline.LossOf(p, &k.Loss, leader)})

@@ -47,8 +47,8 @@ func (j *JSON) Leadership(p *incident.Partition) {
 		Election: text(string(l.Election())), Commands: runbook.ElectionCommands(p), UncleanEnabled: l.Unclean.Enabled, UncleanSource: text(l.Unclean.Source), UncleanKnown: l.Known && !l.Unclean.Unknown, EraMatters: l.EraMatters, Absent: []absentLine{}, CurrentKnown: l.Known}
 	if best := l.Recommended(); best != nil {
 		r.Leader = brokerOf(best.Copy.Broker)
-		for i := range l.Candidates[1:l.Best] {
-			r.Ties = append(r.Ties, brokerOf(l.Candidates[i+1].Copy.Broker))
+		for _, c := range l.Candidates[1:l.Best] {
+			r.Ties = append(r.Ties, brokerOf(c.Copy.Broker))
 		}
 	}
 	for _, a := range l.Absent {

@@ -69,10 +69,7 @@ func (j *JSON) Ruling(p *incident.Partition) {
 	r := &p.Ruling
 	l := rulingLine{subject: jsonline.AboutPartition("ruling", p), Why: r.Why, Guess: r.Guess, Judged: r.Judged, Reason: text(r.Reason),
 		Eligible: orEmpty(r.Eligible), Policy: r.Policy, PolicySource: r.PolicySource, TopicDeleted: r.Removed,
-		ClusterID: text(p.Cluster.ID), LeaderEpoch: p.LeaderEpoch()}
-	if r.Leader != nil {
-		l.Leader = brokerOf(*r.Leader)
-	}
+		ClusterID: text(p.Cluster.ID), Leader: jsonline.BrokerOrNull(r.Leader), LeaderEpoch: p.LeaderEpoch()}
 	j.Line(l)
 }
 
@@ -95,10 +92,7 @@ func (j *JSON) Divergences(p *incident.Partition) {
 
 // Losses writes the losses of a partition. If it has no leader, it writes the losses for each candidate.
 func (j *JSON) Losses(p *incident.Partition) {
-	var leader brokerID
-	if p.Ruling.Leader != nil {
-		leader = brokerOf(*p.Ruling.Leader)
-	}
+	leader := jsonline.BrokerOrNull(p.Ruling.Leader)
 	for i := range p.Losses {
 		j.Line(jsonline.LossOf(p, &p.Losses[i], leader))
 	}

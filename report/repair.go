@@ -57,15 +57,13 @@ type refusedEntryLine struct {
 // path below the output directory, or "" if it was not written.
 func (j *JSON) RepairedEpochs(p *repair.EpochPlan, written string) {
 	l := epochRepairLine{subject: jsonline.About("epoch-repair", p.Partition, p.TopicID), Broker: brokerOf(p.Broker), Dir: p.Dir, State: string(p.State),
-		LogStart: p.LogStart, LogEnd: p.LogEnd, Changed: p.Changed, Written: text(written), New: jsonline.Pairs(p.Cache()), Unknown: append([]string{}, p.Unknown...), Notes: append([]string{}, p.Notes...), Inputs: []repairInputLine{}}
+		LogStart: p.LogStart, LogEnd: p.LogEnd, Changed: p.Changed, Written: text(written), New: jsonline.Pairs(p.Cache()), Unknown: orEmpty(p.Unknown), Notes: orEmpty(p.Notes), Inputs: []repairInputLine{}}
 	if !p.Old.Absent {
-		old := jsonline.Pairs(p.Old.Written)
-		l.Old = &old
+		l.Old = new(jsonline.Pairs(p.Old.Written))
 		if p.Old.Malformed != nil {
 			l.OldMalformed = text(p.Old.Malformed.String())
 		} else {
-			loaded := jsonline.Pairs(p.Old.Loaded)
-			l.OldLoaded = &loaded
+			l.OldLoaded = new(jsonline.Pairs(p.Old.Loaded))
 		}
 	}
 	for _, in := range p.Inputs {
@@ -75,22 +73,15 @@ func (j *JSON) RepairedEpochs(p *repair.EpochPlan, written string) {
 	changes := p.Changes()
 	for _, e := range p.Entries {
 		x := epochEntryLine{subject: jsonline.About("epoch-entry", p.Partition, p.TopicID), Broker: brokerOf(p.Broker), Dir: p.Dir,
-			Epoch: e.Epoch, StartOffset: e.StartOffset, Source: e.Source, Said: e.Said}
-		if e.Broker != nil {
-			x.Sibling = brokerOf(*e.Broker)
-		}
+			Epoch: e.Epoch, StartOffset: e.StartOffset, Source: e.Source, Sibling: jsonline.BrokerOrNull(e.Broker), Said: e.Said}
 		for _, c := range changes {
 			x.InOld = x.InOld || c.Entry == e.Entry && c.Op == ' '
 		}
 		j.Line(x)
 	}
 	for _, r := range p.Refused {
-		x := refusedEntryLine{subject: jsonline.About("refused-entry", p.Partition, p.TopicID), Broker: brokerOf(p.Broker), Dir: p.Dir,
-			Epoch: r.Epoch, StartOffset: r.StartOffset, Source: r.Source, Why: r.Why}
-		if r.Broker != nil {
-			x.Sibling = brokerOf(*r.Broker)
-		}
-		j.Line(x)
+		j.Line(refusedEntryLine{subject: jsonline.About("refused-entry", p.Partition, p.TopicID), Broker: brokerOf(p.Broker), Dir: p.Dir,
+			Epoch: r.Epoch, StartOffset: r.StartOffset, Source: r.Source, Sibling: jsonline.BrokerOrNull(r.Broker), Why: r.Why})
 	}
 }
 

@@ -22,7 +22,7 @@ type shardEndLine struct {
 
 // Shard writes the line that identifies the run, and which shard of it this output is.
 func (j *JSON) Shard(shard, of, partitions, format int, inputs string, flags []string) {
-	j.Line(shardLine{"shard", shard, of, partitions, format, inputs, append([]string{}, flags...)})
+	j.Line(shardLine{"shard", shard, of, partitions, format, inputs, orEmpty(flags)})
 }
 
 // ShardState writes a piece of the state that kafsck merge reads.

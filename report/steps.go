@@ -32,7 +32,7 @@ type stepLine struct {
 // Steps writes a line for each step of a runbook.
 func (j *JSON) Steps(list steps.List) {
 	for i, s := range list {
-		j.Line(stepLine{"step", i + 1, s.Kind, append([]int32{}, s.Brokers...), text(s.Command), s.OnBroker, s.IfDown, s.Continues, s.Text, append([]steps.Alternative{}, s.Instead...)})
+		j.Line(stepLine{"step", i + 1, s.Kind, orEmpty(s.Brokers), text(s.Command), s.OnBroker, s.IfDown, s.Continues, s.Text, orEmpty(s.Instead)})
 	}
 }
 

@@ -33,9 +33,12 @@ func (r *Report) deleteMisdated(list []*Replica) []Remedy {
 	// The command acts at once, so it must not be based on a time in the future.
 	now := min(r.AtMs, r.NowMs)
 	var starts []kafkacmd.LogStart
+	startOf := func(x *Replica) int {
+		return slices.IndexFunc(starts, func(s kafkacmd.LogStart) bool { return s.Partition == x.Dir.Partition })
+	}
 	for _, x := range list {
 		offset := expiredTo(x, now)
-		i := slices.IndexFunc(starts, func(s kafkacmd.LogStart) bool { return s.Partition == x.Dir.Partition })
+		i := startOf(x)
 		switch {
 		case offset <= x.Rest.LogStart:
 		case i >= 0:
@@ -49,7 +52,7 @@ func (r *Report) deleteMisdated(list []*Replica) []Remedy {
 		What: fmt.Sprintf("Delete the segments that were written more than %s ago from %s of %s, and correct the producer's timestamps.", duration(ms), words.Partitions(len(starts)), t.Name),
 		Cost: "Their records are deleted permanently, including those dated in the future."}
 	for _, x := range t.Replicas {
-		if i := slices.IndexFunc(starts, func(s kafkacmd.LogStart) bool { return s.Partition == x.Dir.Partition }); i >= 0 {
+		if i := startOf(x); i >= 0 {
 			after := x.Rest
 			after.LogStart = max(after.LogStart, starts[i].Offset)
 			m.Bytes += dueBytes(&after, &x.settings.LogConfig, now)

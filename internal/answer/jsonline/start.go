@@ -132,23 +132,21 @@ type FollowerLost struct {
 // FollowerLostOf converts the ranges that a follower loses.
 func FollowerLostOf(list []incident.GoneRecords) []FollowerLost {
 	out := []FollowerLost{}
-	for i := range list {
-		g := &list[i]
-		x := FollowerLost{g.From, g.To, g.Records, string(g.Committed), BrokersOf(g.HeldBy)}
-		out = append(out, x)
+	for _, g := range list {
+		out = append(out, FollowerLost{g.From, g.To, g.Records, string(g.Committed), BrokersOf(g.HeldBy)})
 	}
 	return out
 }
 
 // BrokerStartOf returns the outcome of the next start of a broker.
 func BrokerStartOf(s *incident.BrokerStart) BrokerStart {
-	l := BrokerStart{Type: "predicted-broker-start", Broker: BrokerOf(s.Broker), Kafka: s.Version.String(), KafkaDoubts: append([]string{}, s.Cluster.Contradicts(s.Version)...), Outcome: string(s.Outcome), Why: Text(s.Why), File: Text(s.Where), Order: Text(s.Order),
+	l := BrokerStart{Type: "predicted-broker-start", Broker: BrokerOf(s.Broker), Kafka: s.Version.String(), KafkaDoubts: OrEmpty(s.Cluster.Contradicts(s.Version)), Outcome: string(s.Outcome), Why: Text(s.Why), File: Text(s.Where), Order: Text(s.Order),
 		BeforeLogs: s.BeforeLogs, Stops: s.Stops(), MetadataAbsent: s.MetadataAbsent, AskedStrays: s.Asked, MetadataLoss: s.MetadataLoss, Advice: s.Advice, NotChecked: verdict.NotChecked, Dirs: []startDirPart{}}
 	if s.OldestRelease != (broker.Version{}) {
 		l.OldestKafka = s.OldestRelease.String()
 	}
 	if c := s.Settings; c != nil {
-		l.Settings = &settingsPart{Text(c.File), append([]string{}, c.Compared...), append([]string{}, c.NotCompared...)}
+		l.Settings = &settingsPart{Text(c.File), OrEmpty(c.Compared), OrEmpty(c.NotCompared)}
 	}
 	switch {
 	case s.Outcome != broker.OK:
@@ -160,8 +158,7 @@ func BrokerStartOf(s *incident.BrokerStart) BrokerStart {
 		l.Outcome = "unknown" // an input that affects the outcome could not be read
 	}
 	for _, d := range s.Dirs {
-		p := startDirPart{Dir: d.LogDir.Path, Outcome: string(d.Outcome), Why: Text(d.Why), File: Text(d.Where), Clean: d.Clean, MarkerRemoved: d.Marker && !s.BeforeLogs, Reached: d.Reached, Ignored: []string{}}
-		p.Ignored = append(p.Ignored, d.Ignored...)
+		p := startDirPart{Dir: d.LogDir.Path, Outcome: string(d.Outcome), Why: Text(d.Why), File: Text(d.Where), Clean: d.Clean, MarkerRemoved: d.Marker && !s.BeforeLogs, Reached: d.Reached, Ignored: OrEmpty(d.Ignored)}
 		for _, sp := range d.Partitions {
 			if sp.Loaded != nil {
 				p.ScanBytes += sp.ScanBytes
@@ -189,10 +186,7 @@ func StartOf(p *incident.Partition, ps *incident.PartitionStart) Start {
 	l.Partition, l.TopicID, l.Broker = p.Name, Text(p.TopicID), BrokerOf(ps.Start.Broker)
 	for i := range ps.Gone {
 		g := &ps.Gone[i]
-		x := lostPart{File: g.File, State: string(g.State), Action: g.Action.Action, From: g.From, To: g.To, Records: g.Records, Committed: string(g.Committed), HeldBy: []BrokerID{}}
-		for _, b := range g.HeldBy {
-			x.HeldBy = append(x.HeldBy, BrokerOf(b))
-		}
+		x := lostPart{File: g.File, State: string(g.State), Action: g.Action.Action, From: g.From, To: g.To, Records: g.Records, Committed: string(g.Committed), HeldBy: BrokersOf(g.HeldBy)}
 		l.Lost = append(l.Lost, x)
 	}
 	l.after(ps)
@@ -219,8 +213,7 @@ func (l *Start) after(ps *incident.PartitionStart) {
 		l.Follows = &followsPart{BrokerOf(f.Leader), f.Guess, f.To, f.Rebuild, FollowerLostOf(f.Lost)}
 	}
 	if ps.LeaderAway != nil {
-		away := BrokerOf(*ps.LeaderAway)
-		l.LeaderAway = &away
+		l.LeaderAway = new(BrokerOf(*ps.LeaderAway))
 	}
 }
 
@@ -229,8 +222,7 @@ func startLineOf(sp *broker.StartedPartition, reached bool) Start {
 	l := Start{Type: "predicted-start", Dir: sp.Partition.Dir, Outcome: string(sp.Outcome), Why: Text(sp.Why), Reached: reached, LoadOutcome: &load, Stray: Text(sp.Stray), Unsure: Text(sp.Unsure),
 		EpochFileRewritten: sp.EpochFileRewritten, ScanBytes: sp.ScanBytes, Actions: []actionPart{}, Lost: []lostPart{}}
 	if sp.Partition.HasTopicID {
-		id := sp.Partition.TopicID.String()
-		l.TopicID = &id
+		l.TopicID = new(sp.Partition.TopicID.String())
 	}
 	for _, x := range sp.Actions {
 		l.Actions = append(l.Actions, actionOf(sp.Partition, x))
@@ -250,8 +242,7 @@ func startLineOf(sp *broker.StartedPartition, reached bool) Start {
 func actionOf(p *logdir.Partition, x broker.Action) actionPart {
 	a := actionPart{Action: x.Action, File: below(p, x.File), Bytes: x.Bytes, Why: x.Why}
 	if x.To != "" {
-		to := below(p, x.To)
-		a.To = &to
+		a.To = new(below(p, x.To))
 	}
 	if x.Action == broker.ActTruncate {
 		a.Position = &x.Position

@@ -95,3 +95,11 @@ func About(lineType, partition, topicID string) Subject {
 func AboutPartition(lineType string, p *incident.Partition) Subject {
 	return About(lineType, p.Name, p.TopicID)
 }
+
+// BrokerOrNull is BrokerOf, but returns nil if there is no broker.
+func BrokerOrNull(b *incident.BrokerRef) BrokerID {
+	if b == nil {
+		return nil
+	}
+	return BrokerOf(*b)
+}

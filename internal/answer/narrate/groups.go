@@ -51,8 +51,7 @@ func (t *GroupResult) Where(is func(*incident.Meeting) bool) (groups []string, p
 }
 
 func (t *GroupResult) finds(kind incident.MeetingKind) int {
-	_, n := t.Where(func(m *incident.Meeting) bool { return m.Kind == kind })
-	return n
+	return t.count(func(m *incident.Meeting) bool { return m.Kind == kind })
 }
 
 func (t *GroupResult) problems() (out []GroupHeadline) {
@@ -100,7 +99,7 @@ func (t *GroupResult) problems() (out []GroupHeadline) {
 // them.
 func (t *GroupResult) doubts() (out []GroupHeadline) {
 	if names := t.gapNames(true); names != "" {
-		_, repeats := t.Where(func(m *incident.Meeting) bool { return m.AgainTo > 0 })
+		repeats := t.count(func(m *incident.Meeting) bool { return m.AgainTo > 0 })
 		out = append(out, GroupHeadline{"LOST", "commits were lost from " + names + ". Other replicas have them, and show that " +
 			words.If(repeats > 0, "the groups under REPEATS go back to older offsets", "no checked group reads a record twice because of that")})
 	}
@@ -145,13 +144,11 @@ func (t *GroupResult) subject() string {
 }
 
 func (t *GroupResult) positions() int {
-	_, n := t.Where(func(*incident.Meeting) bool { return true })
-	return n
+	return t.count(func(*incident.Meeting) bool { return true })
 }
 
 func (t *GroupResult) waiting() int {
-	_, n := t.Where(func(m *incident.Meeting) bool { return m.AtOpenTransaction })
-	return n
+	return t.count(func(m *incident.Meeting) bool { return m.AtOpenTransaction })
 }
 
 // remarks counts the positions that are unusual without being an error.
@@ -176,7 +173,7 @@ func (t *GroupResult) remarks() (s string) {
 func (t *GroupResult) allClear() GroupHeadline {
 	const fits = ": every group can resume where it stopped"
 	what, all, unknown := t.subject(), t.positions(), t.finds(incident.MeetingUnknown)
-	_, ahead := t.Where(func(m *incident.Meeting) bool { return m.Kind == incident.InLog && m.Lag < 0 })
+	ahead := t.count(func(m *incident.Meeting) bool { return m.Kind == incident.InLog && m.Lag < 0 })
 	switch {
 	case len(t.Groups.Partitions) == 0:
 		return GroupHeadline{"NOTHING", "no partition of __consumer_offsets is among these inputs, so nothing is known of any group: " +
@@ -202,6 +199,11 @@ func (t *GroupResult) allClear() GroupHeadline {
 // AllAbsent reports whether the inputs lack the logs of all partitions in which the groups have
 // committed offsets.
 func (t *GroupResult) AllAbsent() bool {
-	_, absent := t.Where(func(m *incident.Meeting) bool { return m.Absent })
+	absent := t.count(func(m *incident.Meeting) bool { return m.Absent })
 	return absent > 0 && absent == t.positions()
+}
+
+func (t *GroupResult) count(is func(*incident.Meeting) bool) int {
+	_, positions := t.Where(is)
+	return positions
 }

@@ -34,21 +34,15 @@ func UncleanElection(p *incident.PartitionHistory, u *incident.UncleanElection) 
 		proof += ". The previous leader is not known"
 	}
 	out.At(ElectionLevel(u), "UNCLEAN", proof)
-	switch u.Enabled {
-	case "true":
-		if u.MayBeIgnored {
-			out.Add("why", "probably requested with kafka-leader-election.sh, because a KRaft controller before 3.9 ignores unclean.leader.election.enable=true")
-			break
-		}
+	switch {
+	case u.Enabled == "true" && u.MayBeIgnored:
+		out.Add("why", "probably requested with kafka-leader-election.sh, because a KRaft controller before 3.9 ignores unclean.leader.election.enable=true")
+	case u.Enabled == "true":
 		out.Add("why", "unclean.leader.election.enable was true ("+u.EnabledSource+")")
+	case u.SameLeader:
+	case zooKeeper:
+		out.Add("why", "ZooKeeper's data does not enable unclean.leader.election.enable. Either somebody ran kafka-leader-election.sh, or a properties file enables it")
 	default:
-		if u.SameLeader {
-			break
-		}
-		if zooKeeper {
-			out.Add("why", "ZooKeeper's data does not enable unclean.leader.election.enable. Either somebody ran kafka-leader-election.sh, or a properties file enables it")
-			break
-		}
 		out.Add("why", "the metadata does not enable unclean.leader.election.enable. Either somebody ran kafka-leader-election.sh, a properties file enables it, or the controller elected the last known leader (KIP-966)")
 	}
 	word := map[incident.Lost]string{incident.LostYes: "yes", incident.LostMaybe: "maybe", incident.LostNothing: "nothing", incident.LostKnown: "known", incident.LostUnknown: "not known"}[u.Lost]
@@ -57,13 +51,9 @@ func UncleanElection(p *incident.PartitionHistory, u *incident.UncleanElection) 
 		var parts []string
 		for i := range u.Losses {
 			l := &u.Losses[i]
-			s := RangesOf([]incident.Loss{*l}, l.Committed)
-			parts = append(parts, fmt.Sprintf("%s, %s, committed: %s, %s", s.Where(), LossSize(p.Topic.Name, l), l.Committed, HeldBy([]incident.Loss{*l})))
+			parts = append(parts, fmt.Sprintf("%s, committed: %s, %s", LossLine(p.Topic.Name, l), l.Committed, HeldBy([]incident.Loss{*l})))
 		}
-		if n := len(parts); n > 4 {
-			parts = append(parts[:3], fmt.Sprintf("%d more ranges", n-3))
-		}
-		prose = word + ": " + strings.Join(parts, "; ")
+		prose = word + ": " + strings.Join(FewRanges(parts), "; ")
 		if u.Lost == incident.LostUnknown {
 			prose += "; " + u.Why
 		}
@@ -148,14 +138,9 @@ const sameLeaderAgain = " re-elected the last leader, which loses nothing unless
 func (n *Elections) Outcome() string {
 	var parts []string
 	add := func(k int, one, many string) {
-		if k == 0 {
-			return
+		if k > 0 {
+			parts = append(parts, words.If(n.Elections == 1, "it "+one, words.Count(k, one, many)))
 		}
-		if n.Elections == 1 {
-			parts = append(parts, "it "+one)
-			return
-		}
-		parts = append(parts, words.Comma(k)+" "+words.If(k == 1, one, many))
 	}
 	committed := "records that had been committed"
 	if n.records.Partitions > 0 {
@@ -169,11 +154,7 @@ func (n *Elections) Outcome() string {
 	add(n.Maybe, maybe, maybe)
 	add(n.Known, "has a known or restored loss", "have known or restored losses")
 	if n.Unknown > 0 {
-		if n.Elections == 1 {
-			parts = append(parts, "whether it lost anything cannot be determined")
-		} else {
-			parts = append(parts, "for "+words.Comma(n.Unknown)+" the loss cannot be determined")
-		}
+		parts = append(parts, words.If(n.Elections == 1, "whether it lost anything cannot be determined", "for "+words.Comma(n.Unknown)+" the loss cannot be determined"))
 	}
 	switch {
 	case n.Same == n.Elections:

@@ -253,8 +253,6 @@ func absentProse(a *incident.AbsentReplica) string {
 		return s + ". It is the leader, so it may have records that these candidates lack. The counts do not include them"
 	case a.Eligible:
 		return s + ". It can be elected cleanly, so it has every committed record and may be the better leader"
-	}
-	switch {
 	case a.Holds:
 		return s + ". It was in sync before an unclean election, so it may have committed records that the counts do not include. Copy its disk and add it to these inputs"
 	case a.LastKnown:

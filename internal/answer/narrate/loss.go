@@ -38,10 +38,9 @@ func LossSize(topic string, l *incident.Loss) string {
 
 // whereMissing says whether the lost records are damaged or absent, and in which log.
 func whereMissing(x *incident.Partition, losses []incident.Loss) string {
-	damaged, damagedEverywhere, traces, n := 0, 0, 0, 0
+	var damaged, damagedEverywhere, traces int
 	for i := range losses {
 		l := &losses[i]
-		n++
 		if l.Cause == incident.CauseDamage {
 			damaged++
 			if l.Basis == "trace" {
@@ -51,7 +50,7 @@ func whereMissing(x *incident.Partition, losses []incident.Loss) string {
 			traces++
 		}
 	}
-	switch n {
+	switch len(losses) {
 	case damagedEverywhere:
 		return "damaged in every copy among these inputs"
 	case damaged:
@@ -80,15 +79,16 @@ func holdersProse(losses []incident.Loss) string {
 			refs = lists.AppendNew(refs, b)
 		}
 	}
+	who, have := ". "+words.Capital(Brokers(refs)), words.Plural(len(refs), " has", " have")
 	switch {
 	case n < 2 || held == 0 || incident.Mended(losses):
 		return ""
 	case held < n:
-		return ". " + words.Capital(Brokers(refs)) + " " + words.Plural(len(refs), "has", "have") + " some of them intact"
+		return who + have + " some of them intact"
 	case all:
-		return ". " + words.Capital(Brokers(refs)) + " " + words.Plural(len(refs), "has", "have") + " them intact"
+		return who + have + " them intact"
 	}
-	return ". " + words.Capital(Brokers(refs)) + " together have them intact"
+	return who + " together have them intact"
 }
 
 // repairableProse names the replicas from which a repair restores all the losses. It returns "" if a repair cannot
@@ -100,8 +100,8 @@ func repairableProse(losses []incident.Loss) string {
 	var refs []incident.BrokerRef
 	for i := range losses {
 		for _, b := range losses[i].MendedBy {
-			if losses[i].Counts() && !slices.Contains(refs, b) {
-				refs = append(refs, b)
+			if losses[i].Counts() {
+				refs = lists.AppendNew(refs, b)
 			}
 		}
 	}
@@ -125,8 +125,8 @@ func HeldBy(losses []incident.Loss) string {
 		}
 		refs = verdict.Union(refs, l.HeldBy...)
 		for _, c := range l.Copies {
-			if c.State != replica.Live && c.State != incident.RemoteState && !slices.Contains(states, StateFiles(c.State)) {
-				states = append(states, StateFiles(c.State))
+			if c.State != replica.Live && c.State != incident.RemoteState {
+				states = lists.AppendNew(states, StateFiles(c.State))
 			}
 		}
 	}

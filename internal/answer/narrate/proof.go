@@ -87,9 +87,7 @@ func coversAll(l *incident.Loss, e commitment.Evidence) bool {
 
 func sortedEvidence(list []commitment.Evidence) []commitment.Evidence {
 	order := map[commitment.Grade]int{commitment.Yes: 0, commitment.No: 1, commitment.Unknown: 2}
-	out := slices.Clone(list)
-	slices.SortStableFunc(out, func(a, b commitment.Evidence) int { return cmp.Compare(order[a.Says], order[b.Says]) })
-	return out
+	return slices.SortedStableFunc(slices.Values(list), func(a, b commitment.Evidence) int { return cmp.Compare(order[a.Says], order[b.Says]) })
 }
 
 func unproved(l *incident.Loss) string {

@@ -49,12 +49,13 @@ func (w WayBack) DeletedSentence() string {
 	if slices.ContainsFunc(list, func(t verdict.TopicRemains) bool { return t.Topic != list[0].Topic }) {
 		n = len(list)
 	}
-	what := words.Plural(n, "topic ", "topics ") + topicNames(list) + words.Plural(n, " was", " were") + " deleted"
+	topics := words.Plural(n, "topic ", "topics ") + topicNames(list)
+	what := topics + words.Plural(n, " was", " were") + " deleted"
 	switch sum := verdict.SumRemains(list); {
 	case slices.ContainsFunc(list, func(t verdict.TopicRemains) bool { return t.Why == incident.RemovedOrMoved }):
 		what += ", or moved to brokers that are not among these inputs"
 	case sum.Pending:
-		what = words.Plural(n, "topic ", "topics ") + topicNames(list) + words.Plural(n, " is", " are") + " being deleted"
+		what = topics + words.Plural(n, " is", " are") + " being deleted"
 	}
 	return what + "; " + remainingRecords(verdict.SumRemains(list)) + " can still be saved"
 }

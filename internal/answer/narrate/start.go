@@ -1,6 +1,7 @@
 package narrate
 
 import (
+	"cmp"
 	"fmt"
 	"path"
 	"slices"
@@ -23,40 +24,29 @@ func StartEpochs(ps *incident.PartitionStart, most int) string {
 		}
 		parts = append(parts, fmt.Sprintf("%d from %d", e.Epoch, e.StartOffset))
 	}
-	if len(parts) == 0 {
-		return "none"
-	}
-	return strings.Join(parts, ", ")
+	return cmp.Or(strings.Join(parts, ", "), "none")
 }
 
 // StartAction says what a start does to a file.
 func StartAction(ps *incident.PartitionStart, x broker.Action) string {
 	file := x.File
+	offsets := words.If(x.From < x.ToOffset, ", "+words.Offsets(x.From, x.ToOffset), "")
 	s := ""
 	switch x.Action {
 	case broker.ActTruncate:
 		s = fmt.Sprintf("truncates %s at position %d, dropping %s", file, x.Position, words.ExactBytes(x.Bytes))
-		if x.From < x.ToOffset {
-			s += ", " + words.Offsets(x.From, x.ToOffset)
-		}
+		s += offsets
 	case broker.ActDelete:
-		switch {
-		case x.Bytes == 0 && x.Effect() == broker.DeletesSetAside:
+		if x.Bytes == 0 && x.Effect() == broker.DeletesSetAside {
 			return "deletes " + file + ": it is empty (0 bytes)"
-		default:
-			s = fmt.Sprintf("deletes %s: %s", file, words.ExactBytes(x.Bytes))
-			if x.From < x.ToOffset {
-				s += ", " + words.Offsets(x.From, x.ToOffset)
-			}
 		}
+		s = fmt.Sprintf("deletes %s: %s", file, words.ExactBytes(x.Bytes)) + offsets
 	case broker.ActMarkDeleted:
 		s = fmt.Sprintf("renames %s to .deleted and deletes it a minute later", file)
 		if x.Bytes > 0 {
 			s += ": " + words.ExactBytes(x.Bytes)
 		}
-		if x.From < x.ToOffset {
-			s += ", " + words.Offsets(x.From, x.ToOffset)
-		}
+		s += offsets
 	case broker.ActRename:
 		s = fmt.Sprintf("renames %s to %s", file, x.To)
 	case broker.ActRecover:
@@ -171,29 +161,21 @@ func LostCounts(n map[commitment.Grade]int64) string {
 // GoneRanges lists the offsets of removed records. Adjacent ranges are joined.
 func GoneRanges(all []incident.GoneRecords) string {
 	var parts []string
+	var from int64
 	for i, g := range all {
-		if n := len(parts); i > 0 && all[i-1].To == g.From && n > 0 {
-			at := i
-			for at > 0 && all[at-1].To == all[at].From {
-				at--
-			}
-			parts[n-1] = words.Offsets(all[at].From, g.To)
-			continue
+		if i > 0 && all[i-1].To == g.From {
+			parts = parts[:len(parts)-1]
+		} else {
+			from = g.From
 		}
-		parts = append(parts, words.Offsets(g.From, g.To))
+		parts = append(parts, words.Offsets(from, g.To))
 	}
-	if len(parts) > 4 {
-		parts = append(parts[:3], fmt.Sprintf("%d more ranges", len(parts)-3))
-	}
-	return words.List(parts)
+	return words.List(FewRanges(parts))
 }
 
 // everyDir refers to all log directories of a broker, in the singular or the plural.
 func everyDir(b *incident.BrokerStart) string {
-	if len(b.Dirs) == 1 {
-		return "its log directory"
-	}
-	return "each of its log directories"
+	return words.Plural(len(b.Dirs), "its log directory", "each of its log directories")
 }
 
 // StartFailure says why a broker does not start, or starts without a log directory.

@@ -1,6 +1,7 @@
 package clients
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -25,9 +26,7 @@ func (t *Groups) head(v *incident.GroupView) string {
 		return s + ": committed offsets only, no record of members"
 	}
 	s += ": " + string(st.Kind) + " group"
-	if st.State != "" {
-		s += ", " + st.State
-	}
+	s += words.Prefixed(", ", st.State)
 	if st.State == "Dead" && v.Live() > 0 {
 		s += " (the group was deleted, but its committed offsets remain)"
 	}
@@ -36,10 +35,7 @@ func (t *Groups) head(v *incident.GroupView) string {
 			s += fmt.Sprintf(", generation %d", st.Epoch)
 		}
 		if st.ProtocolType != "" {
-			s += ", protocol " + visible.Escape(st.ProtocolType)
-			if st.Protocol != "" {
-				s += "/" + visible.Escape(st.Protocol)
-			}
+			s += ", protocol " + visible.Escape(st.ProtocolType) + words.Prefixed("/", visible.Escape(st.Protocol))
 		}
 	} else if st.Epoch >= 0 {
 		s += fmt.Sprintf(", group epoch %d", st.Epoch)
@@ -94,10 +90,7 @@ func assignment(m *incident.GroupMember) string {
 		}
 		parts = append(parts, name+" "+partitionNumbers(a.Partitions))
 	}
-	if len(parts) == 0 {
-		return "nothing"
-	}
-	return strings.Join(parts, ", ")
+	return cmp.Or(strings.Join(parts, ", "), "nothing")
 }
 
 // partitionNumbers formats partition numbers, with consecutive ones as ranges: 0–3, 7.

@@ -121,15 +121,11 @@ func (t *Txns) openTable(rows []openRow) []string {
 		case r.x.Hanging:
 			state = "hanging"
 		}
-		epoch := fmt.Sprint(r.x.ProducerEpoch)
-		if r.x.SpansEpochs() {
-			epoch = fmt.Sprintf("%d–%d", r.x.FirstEpoch, r.x.ProducerEpoch)
-		}
 		first := fmt.Sprint(r.x.First)
 		if r.x.FromSnapshot {
 			first += "*"
 		}
-		cells := []string{state, fmt.Sprint(r.x.ProducerID), epoch, first, words.NumberOr(r.x.Last, "-"), words.Comma(r.x.Records), words.TimeOr(r.x.SinceMs, "-"), holders(r.copies)}
+		cells := []string{state, fmt.Sprint(r.x.ProducerID), producerEpochs(&r.x.Transaction), first, words.NumberOr(r.x.Last, "-"), words.Comma(r.x.Records), words.TimeOr(r.x.SinceMs, "-"), holders(r.copies)}
 		if ids {
 			cells = append(cells, visible.Escape(r.x.TransactionalID))
 		}
@@ -161,10 +157,6 @@ func whys(rows []openRow, all bool) []string {
 		if r.behind {
 			continue
 		}
-		label := "open"
-		if r.x.Hanging {
-			label = "hanging"
-		}
 		if !r.x.Hanging && said[r.x.Why] && r.x.Uncertain == "" {
 			continue
 		}
@@ -173,10 +165,17 @@ func whys(rows []openRow, all bool) []string {
 			continue
 		}
 		n++
-		lines = append(lines, page.WideLabelRow(2, label, narrate.WhyOpen(r.x))...)
+		lines = append(lines, page.WideLabelRow(2, words.If(r.x.Hanging, "hanging", "open"), narrate.WhyOpen(r.x))...)
 	}
 	if left > 0 {
 		lines = append(lines, "  … "+words.Count(left, "more reason (--full shows all)", "more reasons (--full shows all)"))
 	}
 	return lines
+}
+
+func producerEpochs(x *replica.Transaction) string {
+	if x.SpansEpochs() {
+		return fmt.Sprintf("%d–%d", x.FirstEpoch, x.ProducerEpoch)
+	}
+	return fmt.Sprint(x.ProducerEpoch)
 }

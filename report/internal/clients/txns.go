@@ -145,7 +145,7 @@ func (t *Txns) block(x *incident.Partition, tx *incident.Transactions, rows []op
 	lines := page.Wrap("", page.PartitionLabel(t.Paths, x)+stopText(x, tx, rows))
 	say := func(more ...string) { lines = append(lines, more...) }
 	for _, err := range x.Errors {
-		say(page.WideLabelRow(2, "not read", visible.Escape(err.Path)+": "+visible.Escape(err.Err.Error()))...)
+		say(page.WideLabelRow(2, "not read", err.Error())...)
 	}
 	say(t.openTable(rows)...)
 	for _, f := range finished {
@@ -187,9 +187,6 @@ func stopPlaces(x *incident.Partition, tx *incident.Transactions) string {
 		}
 		said = append(said, text)
 	}
-	if len(said) == 0 {
-		return ""
-	}
 	if len(said) > 3 {
 		said = append(said[:3], "…")
 	}
@@ -222,11 +219,7 @@ func finishedTable(f *Finished) []string {
 		if f.ID != nil {
 			id = visible.Escape(f.ID(x.ProducerID))
 		}
-		epoch := fmt.Sprint(x.ProducerEpoch)
-		if x.SpansEpochs() {
-			epoch = fmt.Sprintf("%d–%d", x.FirstEpoch, x.ProducerEpoch)
-		}
-		tab.Add(string(x.State), fmt.Sprint(x.ProducerID), epoch, words.NumberOr(x.First, "-"), words.NumberOr(x.Last, "-"), fmt.Sprint(x.Marker), words.Comma(x.Records), words.TimeOr(x.MarkerMs, "-"), id)
+		tab.Add(string(x.State), fmt.Sprint(x.ProducerID), producerEpochs(x), words.NumberOr(x.First, "-"), words.NumberOr(x.Last, "-"), fmt.Sprint(x.Marker), words.Comma(x.Records), words.TimeOr(x.MarkerMs, "-"), id)
 	}
 	if f.More > 0 {
 		tab.Note(fmt.Sprintf("… %s, all with --json", words.Count(f.More, "more", "more")))
@@ -247,7 +240,7 @@ func markerLines(tx *incident.Transactions) []string {
 	}
 	for i, c := range tx.Contrary {
 		if i == whysListed {
-			lines = append(lines, "  … "+words.Count(len(tx.Contrary)-whysListed, "more", "more")+", in --json")
+			lines = append(lines, "  … "+words.Comma(len(tx.Contrary)-whysListed)+" more, in --json")
 			break
 		}
 		lines = append(lines, page.WideLabelRow(2, "markers differ", fmt.Sprintf("at offset %d, broker %s has producer %d as %s, but broker %s has producer %d as %s",
@@ -308,7 +301,7 @@ func (t *Txns) commands(x *incident.Partition, rows []openRow) []string {
 		lines = append(lines, aborts...)
 	}
 	if left > 0 {
-		lines = append(lines, "  … "+words.Count(left, "more", "more")+", in --json")
+		lines = append(lines, "  … "+words.Comma(left)+" more, in --json")
 	}
 	return lines
 }

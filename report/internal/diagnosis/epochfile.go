@@ -34,7 +34,7 @@ func defectRows(c *incident.CopyEpochs, name string) []string {
 		lines = append(lines, page.WideLabelRow(4, string(d.Kind), entryOf(&d)+visible.Escape(d.Reason))...)
 	}
 	if n > maxDefects {
-		lines = append(lines, "    … "+words.Count(n-maxDefects, "more in --json", "more in --json"))
+		lines = append(lines, "    … "+words.Comma(n-maxDefects)+" more in --json")
 	}
 	written, loaded := entryList(c.Written), entryList(c.Loaded)
 	switch {

@@ -11,6 +11,7 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/steps"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
@@ -48,9 +49,7 @@ func (t *Epochs) Add(x *incident.Partition, e *incident.Epochs) {
 		}
 		suspect += c.SuspectCount
 		for _, d := range c.Differences {
-			switch {
-			case d.Legitimate:
-			case d.Kind != epoch.BatchesMissing && d.Kind != epoch.BeyondEnd:
+			if !d.Legitimate && d.Kind != epoch.BatchesMissing && d.Kind != epoch.BeyondEnd {
 				t.repair = true
 			}
 		}
@@ -111,7 +110,7 @@ func (t *Epochs) block(x *incident.Partition, e *incident.Epochs) string {
 	lines := []string{page.PartitionLabel(t.Paths, x)}
 	say := func(more ...string) { lines = append(lines, more...) }
 	for _, err := range x.Errors {
-		say(page.LabelRow(2, "not read", visible.Escape(err.Path)+": "+visible.Escape(err.Err.Error()))...)
+		say(page.LabelRow(2, "not read", err.Error())...)
 	}
 	names := copyNames(e, "broker")
 	say(t.bars(e, names)...)
@@ -261,8 +260,7 @@ func (t *Epochs) shownEpochs(e *incident.Epochs) shown {
 			all = append(all, r.Epoch)
 		}
 	}
-	slices.Sort(all)
-	all = slices.Compact(all)
+	all = lists.Distinct(all)
 	if n := len(all); !t.All && n > oldestRows+newestRows+1 {
 		return shown{slices.Concat(all[:oldestRows], all[n-newestRows:]), n - oldestRows - newestRows}
 	}

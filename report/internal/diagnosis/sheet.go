@@ -194,7 +194,7 @@ func roomFor(partitions int) int {
 // unreadItems returns an item for each path that could not be read.
 func unreadItems(list []logdir.PathError) (items []item) {
 	for _, e := range list {
-		items = append(items, item{class: verdict.NotRead, prose: e.Path + ": " + e.Err.Error()})
+		items = append(items, item{class: verdict.NotRead, prose: e.Error()})
 	}
 	return items
 }

@@ -95,7 +95,7 @@ func (t *dumpText) File(f *DumpFile) {
 	for i, name := range columnNames {
 		t.widths[i] = len(name)
 	}
-	t.widths[colPosition] = max(t.widths[colPosition], len(strconv.FormatInt(f.Size, 10)))
+	t.widths[colPosition] = max(t.widths[colPosition], len(decimal(f.Size)))
 	t.widths[colTime] = len(recordtext.Time(0))
 	t.widths[colCodec] = len("snappy")
 }
@@ -164,7 +164,7 @@ func (t *dumpText) batch(f *segment.Frame) {
 		remark = visible.Escape(f.Damage.Error())
 	}
 	t.row([columns]string{
-		strconv.FormatInt(f.Pos, 10), strconv.FormatInt(f.Len, 10), words.Inclusive(h.BaseOffset, h.LastOffset()),
+		decimal(f.Pos), decimal(f.Len), words.Inclusive(h.BaseOffset, h.LastOffset()),
 		strconv.Itoa(int(h.PartitionLeaderEpoch)), strconv.Itoa(int(h.RecordCount)), h.Attributes.Codec().String(), recordtext.Time(h.MaxTimestamp), crc,
 	}, recordtext.Flags(h))
 	if remark != "" {
@@ -187,7 +187,7 @@ func (t *dumpText) legacy(f *segment.Frame) {
 		rest += ", compressed wrapper (shown with its last offset)"
 	}
 	t.row([columns]string{
-		strconv.FormatInt(f.Pos, 10), strconv.FormatInt(f.Len, 10), strconv.FormatInt(h.Offset, 10), "-", "-", h.Codec().String(), recordtext.Time(h.Timestamp), crc,
+		decimal(f.Pos), decimal(f.Len), decimal(h.Offset), "-", "-", h.Codec().String(), recordtext.Time(h.Timestamp), crc,
 	}, rest)
 	if f.Damage != nil {
 		t.line("      " + visible.Escape(f.Damage.Error()))
@@ -203,8 +203,7 @@ func (t *dumpText) limit(n int) int {
 }
 
 func (t *dumpText) Record(r *DumpRecord) {
-	b := append(t.buf[:0], "      offset "...)
-	b = strconv.AppendInt(b, r.Offset, 10)
+	b := field(t.buf[:0], "      offset ", r.Offset)
 	b = append(recordtext.AppendTime(append(b, "  "...), r.Timestamp), "  "...)
 	decoded := r.Decoded
 	if t.opt.Values == ValueRedacted {

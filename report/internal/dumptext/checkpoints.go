@@ -67,15 +67,6 @@ func (t *dumpText) table(rows *page.Table) {
 	}
 }
 
-// pairs prints names and values in two columns.
-func (t *dumpText) pairs(list ...[2]string) {
-	rows := page.Table{Header: []string{"", ""}}
-	for _, p := range list {
-		rows.Add(p[0], p[1])
-	}
-	t.table(&rows)
-}
-
 func (t *dumpText) refused(kind string, m *checkpoint.Malformed) {
 	r := RefusalOf(kind, m, t.ignored)
 	if r == nil {
@@ -89,28 +80,26 @@ func (t *dumpText) refused(kind string, m *checkpoint.Malformed) {
 }
 
 func (t *dumpText) PartitionMetadata(f *checkpoint.PartitionMetadata) {
-	var list [][2]string
+	rows := newPairs()
 	if !unversioned(f.Version, f.Malformed) {
-		list = append(list, [2]string{"version", strconv.Itoa(f.Version)})
+		rows.Add("version", strconv.Itoa(f.Version))
 	}
 	if !f.TopicID.IsZero() {
-		list = append(list, [2]string{"topic id", f.TopicID.String()})
+		rows.Add("topic id", f.TopicID.String())
 	}
-	t.pairs(list...)
+	t.table(rows)
 	t.refused("partition.metadata", f.Malformed)
 }
 
 func (t *dumpText) MetaProperties(f *checkpoint.MetaProperties) {
-	var list [][2]string
+	rows := newPairs()
 	for _, key := range slices.Sorted(maps.Keys(f.Properties)) {
-		list = append(list, [2]string{
-			valueBare.Show([]byte(key), t.limit(maxShownKey)), valueBare.Show([]byte(f.Properties[key]), t.limit(maxShownValue)),
-		})
+		rows.Add(valueBare.Show([]byte(key), t.limit(maxShownKey)), valueBare.Show([]byte(f.Properties[key]), t.limit(maxShownValue)))
 	}
-	if len(list) == 0 {
+	if len(f.Properties) == 0 {
 		t.line("  no properties")
 	}
-	t.pairs(list...)
+	t.table(rows)
 	if f.Malformed == nil && !f.HasNodeID {
 		t.line("  no node.id or broker.id: a broker does not start with this file")
 	}
@@ -118,7 +107,7 @@ func (t *dumpText) MetaProperties(f *checkpoint.MetaProperties) {
 }
 
 func (t *dumpText) QuorumState(f *checkpoint.QuorumState) {
-	var list [][2]string
+	rows := newPairs()
 	for _, x := range []struct{ key, name, value string }{
 		{"data_version", "version", strconv.Itoa(int(f.Version))},
 		{"leaderId", "leader", idOr(f.LeaderID, "unknown")},
@@ -126,22 +115,22 @@ func (t *dumpText) QuorumState(f *checkpoint.QuorumState) {
 		{"votedId", "voted for", idOr(f.VotedID, "nobody")},
 	} {
 		if f.Known[x.key] {
-			list = append(list, [2]string{x.name, x.value})
+			rows.Add(x.name, x.value)
 		}
 	}
 	if f.ClusterID != "" {
-		list = append(list, [2]string{"cluster id", valueBare.Show([]byte(f.ClusterID), t.limit(maxShownValue))})
+		rows.Add("cluster id", valueBare.Show([]byte(f.ClusterID), t.limit(maxShownValue)))
 	}
 	if !f.VotedDirectoryID.IsZero() {
-		list = append(list, [2]string{"voted directory", f.VotedDirectoryID.String()})
+		rows.Add("voted directory", f.VotedDirectoryID.String())
 	}
 	if f.Known["appliedOffset"] {
-		list = append(list, [2]string{"applied offset", strconv.FormatInt(f.AppliedOffset, 10)})
+		rows.Add("applied offset", strconv.FormatInt(f.AppliedOffset, 10))
 	}
 	if f.Known["currentVoters"] {
-		list = append(list, [2]string{"voters", recordtext.IDs(f.Voters, t.limit(100))})
+		rows.Add("voters", recordtext.IDs(f.Voters, t.limit(100)))
 	}
-	t.pairs(list...)
+	t.table(rows)
 	t.refused("quorum-state", f.Malformed)
 }
 
@@ -154,10 +143,9 @@ func idOr(id int32, none string) string {
 
 func (t *dumpText) CleanShutdown(f *checkpoint.CleanShutdown) {
 	t.line("  this file's presence means that the log directory was shut down cleanly")
-	switch {
-	case f.HasBrokerEpoch:
+	if f.HasBrokerEpoch {
 		t.linef("  broker epoch %d", f.BrokerEpoch)
-	default:
+	} else {
 		t.line("  no broker epoch: the file is empty (normal before Kafka 3.7) or Kafka cannot parse it")
 	}
 }
@@ -167,3 +155,6 @@ func (t *dumpText) Other(_, description string) {
 		t.line(line)
 	}
 }
+
+// newPairs returns a table of names and values, without a header.
+func newPairs() *page.Table { return &page.Table{Header: []string{"", ""}} }

@@ -1,8 +1,6 @@
 package dumptext
 
 import (
-	"strconv"
-
 	"kafsck/batch"
 	"kafsck/internal/formats/javatext"
 )
@@ -18,24 +16,24 @@ func appendControl(b []byte, r *batch.Record) ([]byte, error) {
 		b = append(append(b, " endTxnMarker: "...), c.Type.String()...)
 		return field(b, " coordinatorEpoch: ", int64(c.CoordinatorEpoch)), nil
 	case batch.ControlLeaderChange:
-		b = field(append(b, " LeaderChange: {"...), `"version":`, int64(c.ValueVersion))
+		b = field(b, ` LeaderChange: {"version":`, int64(c.ValueVersion))
 		b = field(b, `,"leaderId":`, int64(c.LeaderID))
 		b = appendVoters(append(b, `,"voters":`...), c.Voters, c.ValueVersion)
 		b = appendVoters(append(b, `,"grantingVoters":`...), c.GrantingVoters, c.ValueVersion)
 		return append(b, '}'), nil
 	case batch.ControlSnapshotHeader:
-		b = field(append(b, " SnapshotHeader {"...), `"version":`, int64(c.ValueVersion))
+		b = field(b, ` SnapshotHeader {"version":`, int64(c.ValueVersion))
 		return append(field(b, `,"lastContainedLogTimestamp":`, c.LastContainedLogTimestamp), '}'), nil
 	case batch.ControlSnapshotFooter:
-		return append(field(append(b, " SnapshotFooter {"...), `"version":`, int64(c.ValueVersion)), '}'), nil
+		return append(field(b, ` SnapshotFooter {"version":`, int64(c.ValueVersion)), '}'), nil
 	case batch.ControlKRaftVersion:
-		b = field(append(b, " KRaftVersion {"...), `"version":`, int64(c.ValueVersion))
+		b = field(b, ` KRaftVersion {"version":`, int64(c.ValueVersion))
 		return append(field(b, `,"kRaftVersion":`, int64(c.KRaftVersion)), '}'), nil
 	case batch.ControlKRaftVoters:
-		b = field(append(b, " KRaftVoters {"...), `"version":`, int64(c.ValueVersion))
+		b = field(b, ` KRaftVoters {"version":`, int64(c.ValueVersion))
 		return append(appendFullVoters(append(b, `,"voters":`...), c.Voters), '}'), nil
 	}
-	return append(field(append(b, " controlType: UNKNOWN"...), "(", int64(c.TypeID)), ')'), nil
+	return append(field(b, " controlType: UNKNOWN(", int64(c.TypeID)), ')'), nil
 }
 
 func appendVoters(b []byte, voters []batch.Voter, version int16) []byte {
@@ -44,7 +42,7 @@ func appendVoters(b []byte, voters []batch.Voter, version int16) []byte {
 		if i > 0 {
 			b = append(b, ',')
 		}
-		b = field(append(b, '{'), `"voterId":`, int64(voters[i].ID))
+		b = field(b, `{"voterId":`, int64(voters[i].ID))
 		if version >= 1 {
 			b = append(b, `,"voterDirectoryId":"`...)
 			b = append(append(b, voters[i].DirectoryID.String()...), '"')
@@ -61,7 +59,7 @@ func appendFullVoters(b []byte, voters []batch.Voter) []byte {
 		if i > 0 {
 			b = append(b, ',')
 		}
-		b = field(append(b, '{'), `"voterId":`, int64(v.ID))
+		b = field(b, `{"voterId":`, int64(v.ID))
 		b = append(append(append(b, `,"voterDirectoryId":"`...), v.DirectoryID.String()...), `","endpoints":[`...)
 		for j, e := range v.Endpoints {
 			if j > 0 {
@@ -69,7 +67,7 @@ func appendFullVoters(b []byte, voters []batch.Voter) []byte {
 			}
 			b = javatext.AppendJSON(append(b, `{"name":`...), []byte(e.Name))
 			b = javatext.AppendJSON(append(b, `,"host":`...), []byte(e.Host))
-			b = strconv.AppendUint(append(b, `,"port":`...), uint64(e.Port), 10)
+			b = field(b, `,"port":`, int64(e.Port))
 			b = append(b, '}')
 		}
 		b = field(b, `],"kRaftVersionFeature":{"minSupportedVersion":`, int64(v.MinVersion))

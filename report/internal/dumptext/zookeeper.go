@@ -81,10 +81,8 @@ func (t *dumpText) nodeData(data NodeData) string {
 		return ", " + words.ExactBytes(len(data.Bytes))
 	case data.Secret:
 		return "  " + ValueRedacted.Show(data.Bytes, 0)
-	case t.opt.Full:
-		return "  " + t.opt.Values.Show(data.Bytes, 0)
 	}
-	return "  " + t.opt.Values.Show(data.Bytes, maxShownValue)
+	return "  " + t.opt.Values.Show(data.Bytes, t.limit(maxShownValue))
 }
 
 func (t *dumpText) ZooKeeperNode(n *zookeeper.Node, data NodeData) {

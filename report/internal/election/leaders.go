@@ -80,7 +80,7 @@ func (t *Leaders) Add(x *incident.Partition) {
 	}
 	var lines []string
 	for _, e := range x.Errors {
-		lines = append(lines, page.LabelRow(2, "not read", visible.Escape(e.Path)+": "+visible.Escape(e.Err.Error()))...)
+		lines = append(lines, page.LabelRow(2, "not read", e.Error())...)
 	}
 	part := ledPartition{name: page.PartitionLabel(t.Paths, x), plain: x.Name, rank: -1}
 	l := x.Leadership
@@ -327,8 +327,8 @@ func leaderRowOf(x *incident.Partition, choice verdict.LeaderChoice) []string {
 		who = "any"
 		if l.Best < len(l.Candidates) {
 			var names []string
-			for i := range l.Candidates[:l.Best] {
-				names = append(names, visible.Escape(l.Candidates[i].Copy.Broker.Name))
+			for _, c := range l.Candidates[:l.Best] {
+				names = append(names, visible.Escape(c.Copy.Broker.Name))
 			}
 			who = strings.Join(names, " or ")
 		}
@@ -376,10 +376,7 @@ func electionWord(l *incident.Leadership) string {
 func (t *Leaders) foot() (out []string) {
 	say := func(format string, args ...any) { out = append(out, page.Wrap("", fmt.Sprintf(format, args...))...) }
 	if t.quiet > 0 && t.outdated == 0 {
-		other := ""
-		if len(t.parts) > 0 {
-			other = "other "
-		}
+		other := words.If(len(t.parts) > 0, "other ", "")
 		if len(t.parts) > 0 || t.led < t.quiet || len(t.Scope.Wait().MayBeDown) > 0 {
 			say("%s %s%s %s%s (--all shows them).", words.Comma(t.quiet), other, words.Plural(t.quiet, "partition needs", "partitions need"),
 				words.If(t.led == t.quiet, "no election", "no particular leader"), words.If(len(t.Scope.Wait().MayBeDown) > 0, ", but only if the brokers are running", ""))
@@ -387,17 +384,13 @@ func (t *Leaders) foot() (out []string) {
 	}
 	if t.asked {
 		files := words.If(t.repaired, " and regenerated epoch files (--with-repair epochs)", "")
-		var versions []string
-		for _, v := range t.versions {
-			versions = append(versions, v.String())
-		}
 		why := ""
 		for _, h := range t.hints {
 			if len(h.Brokers) == 0 {
 				why = " (" + h.Why + "; use --kafka for another release)"
 			}
 		}
-		say("Assumes Kafka %s%s%s.", strings.Join(versions, " and "), why, files)
+		say("Assumes Kafka %s%s%s.", words.Join(t.versions, " and "), why, files)
 	}
 	out = append(out, page.LimitLines(t.Scope)...)
 	return append(out, page.CheckedLine(t.Scope))

@@ -103,7 +103,7 @@ func (t *History) lines(folded bool) []string {
 	say("")
 	for _, h := range t.Histories {
 		for _, e := range h.Errors {
-			say(page.LabelRow(0, "not read", visible.Escape(e.Path)+": "+visible.Escape(e.Err.Error()))...)
+			say(page.LabelRow(0, "not read", e.Error())...)
 		}
 	}
 	if n := t.Scope.Partitions; n > 0 {
@@ -219,10 +219,7 @@ func (t *History) elections(otherProblem bool) (out []string, none bool) {
 
 // others formats the count of further partitions that follows a named one.
 func others(n int) string {
-	if n == 0 {
-		return ""
-	}
-	return " (and of " + words.Count(n, "other partition", "other partitions") + ")"
+	return words.If(n == 0, "", " (and of "+words.Count(n, "other partition", "other partitions")+")")
 }
 
 // name returns a partition's name, with its topic id if the name is ambiguous.
@@ -295,9 +292,9 @@ func (t *History) sources(h *incident.History, folded bool) []string {
 		}
 		say(words.If(h.Log == nil, "Missing from the transaction logs: ", "Missing from every copy: ") + noun + words.List(parts) + ". Elections and ISR changes there are not known, and the counts below are lower bounds.")
 	}
-	var remarks []string
+	var remarks page.Lines
 	for i := range h.Copies {
-		copyRemarks(h, i, func(s string) { remarks = append(remarks, s) })
+		copyRemarks(h, i, remarks.Add)
 	}
 	out = append(out, page.FirstSentences(t.Paths, "  ", remarks)...)
 	if b := h.Backwards; b.Count > 0 {
@@ -312,7 +309,7 @@ func (t *History) sources(h *incident.History, folded bool) []string {
 }
 
 // copyRemarks reports damage in a copy of the metadata log, and where it diverges from the others.
-func copyRemarks(h *incident.History, i int, say func(string)) {
+func copyRemarks(h *incident.History, i int, say func(...string)) {
 	c := &h.Copies[i]
 	if n := len(c.Log.Damaged) + c.Log.DamagedDropped; n > 0 {
 		d := c.Log.Damaged[0]

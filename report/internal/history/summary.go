@@ -17,8 +17,9 @@ func (t *History) lossHeadlines() []string {
 	var out, others []string
 	for _, x := range t.Others {
 		for _, part := range verdict.Parts(x) {
-			others = append(others, narrate.LossHeadline(page.PartitionLabel(t.Paths, x), x, part))
-			out = append(out, page.Headline(part.Class.Word()+" ", narrate.LossHeadline(page.PartitionLabel(t.Paths, x), x, part))...)
+			headline := narrate.LossHeadline(page.PartitionLabel(t.Paths, x), x, part)
+			others = append(others, headline)
+			out = append(out, page.Headline(part.Class.Word()+" ", headline)...)
 		}
 	}
 	if len(t.Others) > page.FewPartitions || len(t.Others) > 0 && narrate.CountElections(t.Histories).Yes > 0 {

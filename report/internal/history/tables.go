@@ -116,11 +116,10 @@ func (t *History) changes(h *incident.History, p *incident.PartitionHistory) []s
 	}
 	title, cell := page.ClockColumn(times)
 	elr := slices.ContainsFunc(inside, func(i int) bool { return len(p.Changes[i].ELR)+len(p.Changes[i].LastKnownELR) > 0 })
-	tab := page.Table{Header: []string{title, offsetHeader(h), ">LEADER", ">EPOCH", "ISR"}}
+	tab := page.Table{Header: []string{title, offsetHeader(h), ">LEADER", ">EPOCH", "ISR"}, Wrap: true}
 	if elr {
 		tab.Header = append(tab.Header, "ELR")
 	}
-	tab.Wrap = true
 	tab.Header = append(tab.Header, "WHAT HAPPENED")
 	rows, skipped := t.shownRows(len(inside), func(k int) bool { return p.UncleanAt(inside[k]) != nil })
 	for k, at := range rows {
@@ -141,14 +140,7 @@ func (t *History) changes(h *incident.History, p *incident.PartitionHistory) []s
 
 // ids prints broker ids: "1,2,3", "-" for none.
 func ids(l []int32) string {
-	if len(l) == 0 {
-		return "-"
-	}
-	parts := make([]string, len(l))
-	for i, id := range l {
-		parts[i] = fmt.Sprint(id)
-	}
-	return strings.Join(parts, ",")
+	return cmp.Or(words.Join(l, ","), "-")
 }
 
 func elrCell(c *kraft.Change) string {
@@ -163,10 +155,7 @@ func churnProse(p *incident.PartitionHistory) string {
 	n := &p.Churn
 	parts := []string{words.Count(n.LeaderChanges, "leader change", "leader changes"), words.Count(n.Shrinks, "ISR shrink", "ISR shrinks"), words.Count(n.Expands, "ISR expansion", "ISR expansions")}
 	if n.Leaderless > 0 || n.LeaderlessMs > 0 {
-		still := ""
-		if p.Last().Leader < 0 && p.Topic.RemovedAt < 0 {
-			still = " and still without one at the end"
-		}
+		still := words.If(p.Last().Leader < 0 && p.Topic.RemovedAt < 0, " and still without one at the end", "")
 		parts = append(parts, "without a leader for "+words.Millis(n.LeaderlessMs)+still)
 	}
 	switch {

@@ -89,8 +89,7 @@ func (t *Timeline) lines() []string {
 // onlyBatches merges the rows for the first and last batch of an epoch if they are the same batch.
 func onlyBatches(all []incident.TimelineEvent) []incident.TimelineEvent {
 	var out []incident.TimelineEvent
-	for i := range all {
-		e := all[i]
+	for _, e := range all {
 		if n := len(out); n > 0 && e.Kind == incident.TimeLastWrite && out[n-1].Kind == incident.TimeFirstWrite && sameBatch(&e, &out[n-1]) {
 			out[n-1].Says = e.SaysIfOnly
 			continue
@@ -109,7 +108,6 @@ const maxEventText = 160
 
 // CSV writes the rows for a spreadsheet, with a line of names first.
 func (t *Timeline) CSV(w io.Writer) error {
-	c := csv.NewWriter(w)
 	rows := [][]string{{"time", "timeMs", "rawTimeMs", "clock", "clockOf", "kind", "partition", "topicId", "brokers", "metadataOffset", "from", "to", "leaderEpoch", "outOfOrder", "what", "source"}}
 	for i := range t.Events {
 		e := &t.Events[i]
@@ -132,9 +130,5 @@ func (t *Timeline) CSV(w io.Writer) error {
 			row[i] = visible.Cell(row[i])
 		}
 	}
-	if err := c.WriteAll(rows); err != nil {
-		return err
-	}
-	c.Flush()
-	return c.Error()
+	return csv.NewWriter(w).WriteAll(rows)
 }

@@ -1,11 +1,9 @@
 package inventory
 
 import (
-	"cmp"
 	"fmt"
 	"io"
 	"path"
-	"slices"
 	"strings"
 
 	"kafsck/incident"
@@ -124,7 +122,7 @@ func (t *Listing) lines(folded bool) []string {
 		out = append(out, page.Wrap("note   ", visible.Escape(n.Text))...)
 	}
 	for _, e := range t.errors {
-		out = append(out, page.Wrap("NOT READ  ", visible.Escape(e.Path)+": "+visible.Escape(e.Err.Error()))...)
+		out = append(out, page.Wrap("NOT READ  ", e.Error())...)
 	}
 	if n := len(out); n > 0 && out[n-1] != "" {
 		out = append(out, "")
@@ -139,10 +137,7 @@ func brokerHead(b *logdir.Broker) string {
 	} else if b.IDSource != "" {
 		head += " (id from " + visible.Escape(b.IDSource) + ")"
 	}
-	if b.ClusterID != "" {
-		head += ", cluster " + visible.Escape(b.ClusterID)
-	}
-	return head
+	return head + words.Prefixed(", cluster ", visible.Escape(b.ClusterID))
 }
 
 func (t *Listing) logDir(d *logdir.LogDir, folded bool) []string {
@@ -174,15 +169,18 @@ func (t *Listing) logDir(d *logdir.LogDir, folded bool) []string {
 	rows := page.Table{Header: listHeader}
 	for _, p := range d.Partitions {
 		list := t.rows[p.Dir]
-		slices.SortStableFunc(list, func(a, b listed) int { return cmp.Compare(boolInt(a.aside), boolInt(b.aside)) })
 		for _, r := range list {
 			if r.aside {
-				rows.Note(r.line)
 				continue
 			}
 			rows.Add(r.cells...)
 			if path.Base(p.Dir) != p.Name() {
 				rows.Note("in " + visible.Escape(p.Dir))
+			}
+		}
+		for _, r := range list {
+			if r.aside {
+				rows.Note(r.line)
 			}
 		}
 		if len(list) > 0 {
@@ -213,21 +211,10 @@ func (t *Listing) logDir(d *logdir.LogDir, folded bool) []string {
 	return out
 }
 
-func boolInt(b bool) int {
-	if b {
-		return 1
-	}
-	return 0
-}
-
 func unknownProse(indent string, f *logdir.File) string {
 	size := ""
 	if f.Size >= 0 && !f.Mode.IsDir() {
 		size = " (" + words.Bytes(f.Size) + ")"
 	}
-	s := indent + "unknown: " + visible.Escape(f.Name) + size
-	if f.Why != "" {
-		s += ": " + visible.Escape(f.Why)
-	}
-	return s
+	return indent + "unknown: " + visible.Escape(f.Name) + size + words.Prefixed(": ", visible.Escape(f.Why))
 }

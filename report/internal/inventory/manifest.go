@@ -56,8 +56,8 @@ func (v *Verified) Add(f InputFile) {
 // Print writes the verdict, then a line for each file that differs.
 func (v *Verified) Print(w io.Writer) error {
 	n := map[manifest.State]int{}
-	for i := range v.Different {
-		n[v.Different[i].State]++
+	for _, f := range v.Different {
+		n[f.State]++
 	}
 	same := words.Count(v.Same, "file is", "files are") + " as listed in " + visible.Escape(v.List)
 	switch {
@@ -86,15 +86,13 @@ func (v *Verified) Print(w io.Writer) error {
 // a leading folder.
 func (v *Verified) otherPaths() bool {
 	added := map[string]bool{}
-	for i := range v.Different {
-		if f := &v.Different[i]; f.State == manifest.Added {
-			added[f.Path] = true
-		}
-	}
 	short := map[string]bool{} // names in the manifest without their first folder
 	missing := map[string]bool{}
-	for i := range v.Different {
-		if f := &v.Different[i]; f.State == manifest.Missing {
+	for _, f := range v.Different {
+		switch f.State {
+		case manifest.Added:
+			added[f.Path] = true
+		case manifest.Missing:
 			missing[f.Path] = true
 			if _, rest, ok := strings.Cut(f.Path, "/"); ok {
 				short[rest] = true

@@ -81,3 +81,23 @@ func BrokerIDs(ids []int32) string { return narrate.BrokerIDs(ids) }
 func CopyName(c *incident.Copy) string {
 	return visible.Escape(c.Broker.Name) + words.If(c.State == replica.Live, "", " ("+string(c.State)+")")
 }
+
+// Lines collects the lines of a text. Like Wrap, the methods that lay out prose escape it.
+type Lines []string
+
+// Add appends lines as they are.
+func (l *Lines) Add(lines ...string) { *l = append(*l, lines...) }
+
+// Wrap appends a paragraph.
+func (l *Lines) Wrap(first, prose string) { l.Add(Wrap(first, prose)...) }
+
+// Wrapf is Wrap with a format.
+func (l *Lines) Wrapf(first, format string, args ...any) { l.Wrap(first, fmt.Sprintf(format, args...)) }
+
+// Row appends a LabelRow.
+func (l *Lines) Row(indent int, label, prose string) { l.Add(LabelRow(indent, label, prose)...) }
+
+// WideRow appends a WideLabelRow.
+func (l *Lines) WideRow(indent int, label, prose string) {
+	l.Add(WideLabelRow(indent, label, prose)...)
+}

@@ -109,9 +109,9 @@ func (t *RepairPlan) adoption() (body []string) {
 // rows lists items under a label, all of them with --full.
 func (t *RepairPlan) rows(label string, items []string) []string {
 	if t.Paths.Full {
-		return page.LabelRows(label, escapeAll(items), len(items), "")
+		return page.LabelRows(label, items, len(items), "")
 	}
-	return page.LabelRows(label, escapeAll(items), maxTopics, "--full")
+	return page.LabelRows(label, items, maxTopics, "--full")
 }
 
 func expiryProse(topic string, e *repair.Expiry) string {

@@ -1,6 +1,7 @@
 package recovery
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"path"
@@ -62,9 +63,7 @@ func (t *Applied) Print(w io.Writer) error {
 	for _, note := range d.Notes {
 		out = append(out, page.LabelRow(2, "note", visible.Escape(note))...)
 	}
-	if len(d.Plan.Left) > 0 {
-		out = append(append(out, "", "Not repaired:"), leftLines(d.Plan, false)...)
-	}
+	out = append(out, notRepaired(d.Plan, false)...)
 	out = append(append(out, ""), t.next()...)
 	return page.Write(w, out)
 }
@@ -104,14 +103,7 @@ func (t *Applied) written() []string {
 	add(f.Composed, "assembled from intact batches")
 	add(f.Rebuilt, "rebuilt from the logs")
 	add(f.Written, "written")
-	if len(parts) == 0 {
-		parts = []string{"none"}
-	}
-	line := strings.Join(parts, ", ") + "; " + words.Bytes(max(f.Bytes, 0))
-	if t.Lasted != "" {
-		line += " in " + t.Lasted
-	}
-	return page.LabelRow(2, "files", line)
+	return page.LabelRow(2, "files", cmp.Or(strings.Join(parts, ", "), "none")+"; "+words.Bytes(max(f.Bytes, 0))+words.Prefixed(" in ", t.Lasted))
 }
 
 // maxCautions is how many cautions are printed.
@@ -133,7 +125,7 @@ func (t *Applied) cautions() []string {
 			said = append(said, fmt.Sprintf("%s: %s (%s)", a.Partition, a.Transactions[j].Said(), a.ID))
 		}
 	}
-	return page.LabelRows("caution", escapeAll(said), maxCautions, "repair.json")
+	return page.LabelRows("caution", said, maxCautions, "repair.json")
 }
 
 // dropped says which bytes are not in the result, and where they are now. It lists at most limit pieces.
@@ -190,11 +182,4 @@ func (t *Applied) next() (out []string) {
 		out = []string{"Until a broker starts, this can be reverted with " + visible.Command("kafsck", "repair", "undo", backups[0])}
 	}
 	return append(out, t.Steps().Lines(true)...)
-}
-
-func escapeAll(items []string) (escaped []string) {
-	for _, s := range items {
-		escaped = append(escaped, visible.Escape(s))
-	}
-	return escaped
 }

@@ -4,10 +4,10 @@ import (
 	"fmt"
 	"io"
 	"path"
-	"slices"
 	"strings"
 
 	"kafsck/internal/answer/runbook"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/repair"
@@ -50,15 +50,16 @@ func (t *Carving) Print(w io.Writer) error {
 }
 
 func (t *Carving) verdict() []string {
-	var size, holes, missing int64
+	var size, batches, holes, missing int64
 	named := 0
-	for i := range t.Logs {
-		size += t.Logs[i].Bytes
-		holes += int64(len(t.Logs[i].Holes))
-		for _, h := range t.Logs[i].Holes {
+	for _, l := range t.Logs {
+		size += l.Bytes
+		batches += l.Batches
+		holes += int64(len(l.Holes))
+		for _, h := range l.Holes {
 			missing += h.To - h.From
 		}
-		if t.Logs[i].Partition != "" {
+		if l.Partition != "" {
 			named++
 		}
 	}
@@ -73,7 +74,7 @@ func (t *Carving) verdict() []string {
 		return page.Wrap("NOTHING FOUND  ", head)
 	}
 	label := "FOUND  "
-	head := fmt.Sprintf("%s of %s in %s (%s)", words.Count(len(t.Logs), "likely log", "likely logs"), words.Batches(t.inLogs()), visible.Escape(t.File), words.Bytes(size))
+	head := fmt.Sprintf("%s of %s in %s (%s)", words.Count(len(t.Logs), "likely log", "likely logs"), words.Batches(batches), visible.Escape(t.File), words.Bytes(size))
 	switch {
 	case named == len(t.Logs) && named == 1:
 		head += "; its partition is known"
@@ -101,29 +102,17 @@ func (t *Carving) verdict() []string {
 	return page.Wrap(label, head)
 }
 
-func (t *Carving) inLogs() int64 {
-	var n int64
-	for i := range t.Logs {
-		n += t.Logs[i].Batches
-	}
-	return n
-}
-
 func (t *Carving) table() []string {
 	var times []int64
-	for i := range t.Logs {
-		times = append(times, t.Logs[i].First, t.Logs[i].Last)
+	for _, l := range t.Logs {
+		times = append(times, l.First, l.Last)
 	}
 	title, cell := page.ClockColumn(times)
 	rows := &page.Table{Header: []string{">LOG", "PARTITION", ">OFFSETS", ">EPOCHS", ">BATCHES", ">RECORDS", ">BYTES", ">PIECES", title, "", "CODEC"}}
 	if t.Done != nil || t.Plan != nil {
 		rows.Header[1] = "DIRECTORY"
 	}
-	for i := range t.Logs {
-		if i == maxCarvedLogs {
-			break
-		}
-		l := &t.Logs[i]
+	for _, l := range t.Logs[:min(len(t.Logs), maxCarvedLogs)] {
 		name := l.Partition
 		if t.Done != nil || t.Plan != nil {
 			if name = l.Dir; l.Place > 0 {
@@ -165,10 +154,7 @@ func (t *Carving) details() []string {
 			hidden++
 			continue
 		}
-		head := fmt.Sprintf("log %d", l.Number)
-		if l.Partition != "" {
-			head += "  " + visible.Escape(l.Partition)
-		}
+		head := fmt.Sprintf("log %d", l.Number) + words.Prefixed("  ", visible.Escape(l.Partition))
 		out = append(append(out, "", head), lines...)
 	}
 	if hidden > 0 {
@@ -197,8 +183,8 @@ func (t *Carving) detail(l *repair.CarvedLog) []string {
 	if l.Again > 0 {
 		out = append(out, page.LabelRow(2, "duplicates", words.Count(l.Again, "duplicate batch was", "duplicate batches were")+" found")...)
 	}
-	out = append(out, page.LabelRows("assumed", escapeAll(l.Assumed), maxCarvedReasons, "--json")...)
-	return append(out, page.LabelRows("doubt", escapeAll(l.Doubts), maxCarvedReasons, "--json")...)
+	out = append(out, page.LabelRows("assumed", l.Assumed, maxCarvedReasons, "--json")...)
+	return append(out, page.LabelRows("doubt", l.Doubts, maxCarvedReasons, "--json")...)
 }
 
 // rest describes what was found but belongs to no log, and what was not searched.
@@ -254,9 +240,9 @@ func (t *Carving) next() []string {
 		"  " + visible.Command("kafsck", "export", path.Join(at, t.Logs[0].Dir), "--out", "records.jsonl")}
 	out = append(t.identifyHint(), out...)
 	if len(t.Typed) > 0 {
-		for i := range t.Logs {
-			if t.Logs[i].Partition == t.Logs[i].Dir {
-				return append(append(out, "Or merge it with the other copies, which verifies each batch again:"), "  "+t.Join(t.Logs[i].Dir, t.places(t.Logs[i].Dir)))
+		for _, l := range t.Logs {
+			if l.Partition == l.Dir {
+				return append(append(out, "Or merge it with the other copies, which verifies each batch again:"), "  "+t.Join(l.Dir, t.places(l.Dir)))
 			}
 		}
 	}
@@ -266,26 +252,18 @@ func (t *Carving) next() []string {
 // places returns the result's directories that hold a log of partition, or all of them if partition is "".
 func (t *Carving) places(partition string) []string {
 	var list []string
-	for i := range t.Logs {
-		at := path.Join(t.Done.Out, t.Logs[i].PlaceName())
-		if (partition == "" || t.Logs[i].Dir == partition) && !slices.Contains(list, at) {
-			list = append(list, at)
+	for _, l := range t.Logs {
+		if partition == "" || l.Dir == partition {
+			list = append(list, path.Join(t.Done.Out, l.PlaceName()))
 		}
 	}
-	slices.Sort(list)
-	return list
+	return lists.Distinct(list)
 }
 
 // identifyHint says how to identify the partitions of unnamed logs.
 func (t *Carving) identifyHint() []string {
-	n, example := 0, 0
-	for i := range t.Logs {
-		if t.Logs[i].Partition == "" {
-			if n++; n == 1 {
-				example = i
-			}
-		}
-	}
+	unknown := lists.Without(t.Logs, func(l repair.CarvedLog) bool { return l.Partition != "" })
+	n := len(unknown)
 	if n == 0 {
 		return nil
 	}
@@ -294,7 +272,7 @@ func (t *Carving) identifyHint() []string {
 		which = fmt.Sprintf("The partition of %s is unknown. ", words.Count(n, "log", "logs"))
 	}
 	if t.Done != nil {
-		return page.Wrap("", which+fmt.Sprintf("Look at the records to identify it, for example in %s.", path.Join(t.Done.Out, t.Logs[example].PlaceName(), t.Logs[example].Dir)))
+		return page.Wrap("", which+fmt.Sprintf("Look at the records to identify it, for example in %s.", path.Join(t.Done.Out, unknown[0].PlaceName(), unknown[0].Dir)))
 	}
 	if len(t.Typed) > 0 {
 		return page.Wrap("", which+"None of the PATHs has these batches; try another replica or a backup. Or write the logs with --out and identify them by their records.")

@@ -124,9 +124,7 @@ func (t *RepairPlan) crashSummary() (out []string) {
 		kinds = append(kinds, words.Comma(len(group))+" "+string(group[0].Kind))
 	}
 	out = page.LabelRow(2, "actions", words.List(kinds)+"; --full lists all, and --partition lists those of one partition")
-	if len(t.Plan.Left) > 0 {
-		out = append(append(out, "", "Not repaired:"), leftLines(t.Plan, false)...)
-	}
+	out = append(out, notRepaired(t.Plan, false)...)
 	return out
 }
 

@@ -60,17 +60,9 @@ func (t *RepairedEpochs) Print(w io.Writer) error {
 }
 
 func (t *RepairedEpochs) verdict(written int) []string {
-	changed := 0
-	for i := range t.Files {
-		if t.Files[i].Plan.Changed {
-			changed++
-		}
-	}
+	changed := len(changedFiles(t.Files))
 	total := words.Count(len(t.Files), "leader-epoch-checkpoint file", "leader-epoch-checkpoint files")
-	right := total + " is already correct"
-	if len(t.Files) > 1 {
-		right = total + " are already correct"
-	}
+	right := total + words.If(len(t.Files) > 1, " are", " is") + " already correct"
 	out := visible.Escape(t.Out)
 	switch {
 	case written == 0:
@@ -200,7 +192,7 @@ const maxCommands = 3
 
 // next returns the commands that compare the files, install them, and verify the result.
 func (t *RepairedEpochs) next(written []page.RepairedFile) []string {
-	changed := lists.Without(written, func(f page.RepairedFile) bool { return !f.Plan.Changed })
+	changed := changedFiles(written)
 	if len(changed) == 0 {
 		return nil
 	}
@@ -225,4 +217,8 @@ func (t *RepairedEpochs) next(written []page.RepairedFile) []string {
 		out = append(out, fmt.Sprintf("  … and so on for all %s files", words.Comma(n)))
 	}
 	return append(out, "Then verify: "+t.Paths.Again("epochs"))
+}
+
+func changedFiles(files []page.RepairedFile) []page.RepairedFile {
+	return lists.Without(files, func(f page.RepairedFile) bool { return !f.Plan.Changed })
 }

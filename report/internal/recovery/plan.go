@@ -73,10 +73,8 @@ func (t *RepairPlan) Print(w io.Writer) error {
 		out = append(out, page.Wrap("UNDETERMINED ", "in "+words.Partitions(t.undetermined)+words.Plural(t.undetermined, ", ", ", such as ")+visible.Escape(t.undeterminedWhy))...)
 	}
 	body, next := t.actions(), t.next()
-	if len(p.Left) > 0 {
-		body = append(append(body, "", "Not repaired:"), leftLines(p, t.Paths.Full || t.Paths.Proof)...)
-	}
 	detailed := t.Paths.Full || t.Paths.Proof
+	body = append(body, notRepaired(p, detailed)...)
 	switch {
 	case !detailed && t.needless():
 		body = nil
@@ -302,4 +300,12 @@ func (t *RepairPlan) flags() (flags []string) {
 		flags = append(flags, "--level", "records")
 	}
 	return append(flags, t.Asked...)
+}
+
+// notRepaired is the section about the findings that the plan leaves, if there are any.
+func notRepaired(p *repair.Plan, all bool) []string {
+	if len(p.Left) == 0 {
+		return nil
+	}
+	return append([]string{"", "Not repaired:"}, leftLines(p, all)...)
 }

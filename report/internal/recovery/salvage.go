@@ -39,8 +39,7 @@ const (
 // Print writes the headline, each partition or a table by topic, what is left out, and the next command.
 func (t *Salvage) Print(w io.Writer) error {
 	head := append(t.verdict(), page.HotCopyLines(t.Scope, "Gaps at the ends of these logs may be caused by the copying itself. Salvage a copy of stopped brokers instead.")...)
-	list := slices.Clone(t.Plan.Salvaged.Partitions)
-	slices.SortStableFunc(list, func(a, b repair.SalvagedPartition) int { return troubles(&b) - troubles(&a) })
+	list := slices.SortedStableFunc(slices.Values(t.Plan.Salvaged.Partitions), func(a, b repair.SalvagedPartition) int { return troubles(&b) - troubles(&a) })
 	var body []string
 	for i := range list {
 		body = page.Paragraphs(body, t.partition(&list[i]))
@@ -136,11 +135,6 @@ func (t *Salvage) verdict() []string {
 		rows.Add("lost", t.Lost.Phrase()+", according to kafsck loss")
 	}
 	return append(page.Wrap(label, head), page.Narration(2, rows)...)
-}
-
-// none reports whether no partition of the plan has a batch.
-func (t *Salvage) none() bool {
-	return !slices.ContainsFunc(t.Plan.Salvaged.Partitions, func(p repair.SalvagedPartition) bool { return p.Root >= 0 })
 }
 
 // unread reports whether a copy could not be read.
@@ -264,19 +258,12 @@ func (t *Salvage) copy(c *repair.SalvagedOf) string {
 	if c.Error != "" {
 		return who + ": could not be read, so it was not used: " + visible.Escape(c.Error)
 	}
-	var parts []string
-	if c.Taken > 0 {
-		parts = append(parts, words.Batches(c.Taken)+" used")
-	} else {
-		parts = append(parts, "no batch needed")
+	parts := []string{words.If(c.Taken > 0, words.Batches(c.Taken)+" used", "no batch needed")}
+	if c.Damaged > 0 {
+		parts = append(parts, words.Comma(c.Damaged)+" damaged")
 	}
-	for _, x := range []struct {
-		n    int64
-		what string
-	}{{c.Damaged, "damaged"}, {c.Doubles, "duplicate"}} {
-		if x.n > 0 {
-			parts = append(parts, words.Comma(x.n)+" "+x.what)
-		}
+	if c.Doubles > 0 {
+		parts = append(parts, words.Comma(c.Doubles)+" duplicate")
 	}
 	if x := c.Contradicted; x != nil {
 		s := words.Comma(x.Batches) + " with conflicting offsets"
@@ -341,7 +328,7 @@ func (t *Salvage) gap(p *repair.SalvagedPartition, g *repair.Gap) string {
 	}
 	var parts []string
 	for _, h := range kinds {
-		parts = append(parts, words.Plural(len(by[h]), "broker ", "brokers ")+words.List(by[h])+": "+gapContents[h])
+		parts = append(parts, words.Named("broker", by[h], len(by[h]))+": "+gapContents[h])
 	}
 	if len(parts) > 0 && (g.Why != repair.GapTail || len(kinds) > 1) {
 		s += " (" + strings.Join(parts, "; ") + ")"
@@ -429,7 +416,7 @@ func (t *Salvage) kept() []string {
 // next returns the next commands.
 func (t *Salvage) next() []string {
 	switch {
-	case t.none():
+	case len(t.results()) == 0:
 		return page.Wrap("", "Add other copies of these partitions, such as other brokers' replicas or older disk snapshots. Files without any batch may be encrypted or may not be Kafka's. kafsck salvage --scan FILE searches any file for batches.")
 	case len(t.Plan.Actions) == 0:
 		return nil
@@ -457,9 +444,9 @@ func (t *Salvage) next() []string {
 // results returns the log directories of the result. Topics of the same name, or of different clusters, need
 // separate ones.
 func (t *Salvage) results() (names []string) {
-	for i := range t.Plan.Salvaged.Partitions {
-		if p := &t.Plan.Salvaged.Partitions[i]; p.Root >= 0 && !slices.Contains(names, t.Plan.Roots[p.Root].Name) {
-			names = append(names, t.Plan.Roots[p.Root].Name)
+	for _, p := range t.Plan.Salvaged.Partitions {
+		if p.Root >= 0 {
+			names = lists.AppendNew(names, t.Plan.Roots[p.Root].Name)
 		}
 	}
 	return names

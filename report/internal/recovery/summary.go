@@ -52,9 +52,7 @@ func (t *RepairPlan) summary() (out []string) {
 	if len(tab.Rows) > 0 {
 		out = append(append(out, ""), tab.Top("", "topic", "topics")...)
 	}
-	if len(t.Plan.Left) > 0 {
-		out = append(append(out, "", "Not repaired:"), leftLines(t.Plan, false)...)
-	}
+	out = append(out, notRepaired(t.Plan, false)...)
 	if len(t.Asked) > 0 {
 		example = "" // action ids and cuts are valid only for the full selection
 	}

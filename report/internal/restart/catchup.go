@@ -101,8 +101,8 @@ func (t *Catchups) verdict() (out narrate.Blocks) {
 	for i := range t.Plan.Brokers {
 		b := &t.Plan.Brokers[i]
 		if verdict.CaughtUp(b) {
-			if !b.Moves && !slices.Contains(synced, b.Follower) {
-				synced = append(synced, b.Follower)
+			if !b.Moves {
+				synced = lists.AppendNew(synced, b.Follower)
 			}
 			continue
 		}
@@ -142,11 +142,7 @@ func (t *Catchups) lossHeadline(out *narrate.Blocks, b *incident.BrokerCatchup) 
 	var where, internal []string
 	var leaders []incident.BrokerRef
 	guess := false
-	for i := range t.Plan.Followers {
-		f := &t.Plan.Followers[i]
-		if f.Follower != b.Follower || (f.State == incident.FollowerFuture) != b.Moves {
-			continue
-		}
+	for _, f := range t.replicasOf(b) {
 		lost := f.Lost
 		if counts {
 			lost = possiblyCommitted(lost)
@@ -228,10 +224,7 @@ func (t *Catchups) describeWork(b *incident.BrokerCatchup) string {
 		peak += d.Peak
 		grows = grows || d.Grows
 	}
-	text := "peak disk use " + words.Bytes(peak)
-	if grows {
-		text = "peak disk use at least " + words.Bytes(peak)
-	}
+	text := "peak disk use " + words.If(grows, "at least ", "") + words.Bytes(peak)
 	return strings.Join(append(parts, text), "; ")
 }
 
@@ -291,13 +284,7 @@ func (t *Catchups) broker(out *narrate.Blocks, b *incident.BrokerCatchup) {
 	}
 	out.Gap()
 	out.Text(0, "%s", title)
-	var rows []*incident.TimedCatchup
-	for i := range t.Plan.Followers {
-		f := &t.Plan.Followers[i]
-		if f.Follower == b.Follower && (f.State == incident.FollowerFuture) == b.Moves && (f.Way != broker.InSync || f.Truncates() || t.All) {
-			rows = append(rows, f)
-		}
-	}
+	rows := slices.DeleteFunc(t.replicasOf(b), func(f *incident.TimedCatchup) bool { return f.Way == broker.InSync && !f.Truncates() && !t.All })
 	tab := narrate.Table{Header: []string{"PARTITION", ">LEADER", ">LOG END", ">TRUNCATE TO", "THEN", ">FETCH FROM", ">TO FETCH", ">DROPPED", ">TIME"},
 		Limit: terminal.Limit(maxCatchupRows, t.showsAll()), More: fmt.Sprintf("… the %d largest; %%s more with --full or --json", maxCatchupRows)}
 	folded := len(rows) > maxCatchupRows && !t.showsAll()
@@ -306,14 +293,8 @@ func (t *Catchups) broker(out *narrate.Blocks, b *incident.BrokerCatchup) {
 	}
 	notes := 0
 	for _, f := range rows {
-		cut := "-"
-		if f.Truncates() {
-			cut = fmt.Sprint(f.TruncateTo)
-		}
-		leader := f.Leader.Name
-		if f.Guess {
-			leader += "?"
-		}
+		cut := words.If(f.Truncates(), fmt.Sprint(f.TruncateTo), "-")
+		leader := f.Leader.Name + words.If(f.Guess, "?", "")
 		end := fmt.Sprint(f.LogEnd)
 		if f.State == incident.FollowerEmpty || f.State == incident.FollowerAbsent {
 			end = "-"
@@ -391,8 +372,8 @@ func (t *Catchups) explainReplica(f *incident.TimedCatchup) string {
 // guesses says for how many partitions the leader is a guess, with one example.
 func (t *Catchups) guesses(out *narrate.Blocks, b *incident.BrokerCatchup) {
 	n, why := 0, ""
-	for i := range t.Plan.Followers {
-		if f := &t.Plan.Followers[i]; f.Follower == b.Follower && f.Guess && f.Way != broker.InSync && (f.State == incident.FollowerFuture) == b.Moves {
+	for _, f := range t.replicasOf(b) {
+		if f.Guess && f.Way != broker.InSync {
 			if n++; n == 1 {
 				why = fmt.Sprintf("broker %s for %s (%s)", f.Leader.Name, f.Partition, f.LeaderWhy)
 			}
@@ -451,4 +432,14 @@ func timeText(seconds float64) string {
 		return "-"
 	}
 	return words.Duration(seconds)
+}
+
+// replicasOf returns the replicas that b sums up.
+func (t *Catchups) replicasOf(b *incident.BrokerCatchup) (list []*incident.TimedCatchup) {
+	for i := range t.Plan.Followers {
+		if f := &t.Plan.Followers[i]; f.Follower == b.Follower && (f.State == incident.FollowerFuture) == b.Moves {
+			list = append(list, f)
+		}
+	}
+	return list
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"kafsck/incident"
+	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
@@ -43,14 +44,11 @@ func savedProse(f *verdict.DoomedFile) string {
 	for _, g := range f.Records {
 		parts = append(parts, words.Offsets(g.From, g.To))
 	}
-	if len(parts) > 4 {
-		parts = append(parts[:3], fmt.Sprintf("%d more ranges", len(parts)-3))
-	}
 	grade := ""
 	if slices.ContainsFunc(f.Records, func(g incident.GoneRecords) bool { return g.Committed == "yes" }) {
 		grade = ", committed"
 	}
-	return words.List(parts) + grade
+	return words.List(narrate.FewRanges(parts)) + grade
 }
 
 // zerosProse describes a truncation that removes only zeros.

@@ -68,7 +68,7 @@ func (t *Starts) row(x *incident.Partition, ps *incident.PartitionStart) (row pa
 		note("%s", ps.Loaded.Why)
 		worse(rankFails)
 	} else {
-		row.cells = []string{name, string(ps.Loaded.Outcome), fmt.Sprint(ps.LogStartOffset), fmt.Sprint(ps.LogEndOffset), fmt.Sprint(ps.RecoveryPoint), narrate.StartEpochs(ps, 4)}
+		row.cells = append(row.cells[:2], fmt.Sprint(ps.LogStartOffset), fmt.Sprint(ps.LogEndOffset), fmt.Sprint(ps.RecoveryPoint), narrate.StartEpochs(ps, 4))
 	}
 	if f := ps.Follows; f != nil && len(f.Lost) > 0 {
 		note("%s", narrate.AsFollower(f))
@@ -136,17 +136,17 @@ func (t *Starts) table(rows []partitionRow) narrate.Table {
 // actions describes the actions of a start. The result value lists the actions that remove records, and rest
 // lists the harmless ones.
 func (t *Starts) actions(ps *incident.PartitionStart) (value, rest []string) {
-	shown := 0
 	for _, x := range ps.Actions {
-		switch {
-		case !verdict.ActionMatters(ps, x):
-			rest = append(rest, narrate.StartAction(ps, x))
-		case shown >= maxStartActions && !t.All && !t.Paths.Full:
-			shown++
-		default:
-			shown++
+		if verdict.ActionMatters(ps, x) {
 			value = append(value, narrate.StartAction(ps, x))
+		} else {
+			rest = append(rest, narrate.StartAction(ps, x))
 		}
+	}
+	more := 0
+	if len(value) > maxStartActions && !t.All && !t.Paths.Full {
+		more = len(value) - maxStartActions
+		value = value[:maxStartActions]
 	}
 	if ps.Partition.State == logdir.Delete && len(ps.Gone) > 0 {
 		s := "the directory is deleted, because it was queued for deletion"
@@ -155,7 +155,7 @@ func (t *Starts) actions(ps *incident.PartitionStart) (value, rest []string) {
 		}
 		value = append(value, s)
 	}
-	if more := shown - maxStartActions; more > 0 && !t.All && !t.Paths.Full {
+	if more > 0 {
 		value = append(value, fmt.Sprintf("… and %s like these, all with --full", words.Count(more, "action", "actions")))
 	}
 	return value, rest

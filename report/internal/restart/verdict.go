@@ -87,14 +87,11 @@ func nodes(noun string, refs []incident.BrokerRef) string {
 	for _, b := range refs {
 		names = lists.AppendNew(names, b.Name)
 	}
-	return words.Plural(len(names), noun+" ", noun+"s ") + words.List(names)
+	return words.Named(noun, names, len(names))
 }
 
 func (t *Starts) who(b *incident.BrokerStart) string {
-	if b.Cluster.IsDedicatedController(b.Started.Broker) {
-		return "controller " + b.Broker.Name
-	}
-	return "broker " + b.Broker.Name
+	return words.If(b.Cluster.IsDedicatedController(b.Started.Broker), "controller ", "broker ") + b.Broker.Name
 }
 
 // verdict returns the headlines of one broker. If its start is safe, there are none, and ok describes the start.
@@ -156,10 +153,7 @@ func (t *Starts) verdict(b *incident.BrokerStart) (out narrate.Blocks, ok safeSt
 		say("NOT READ", "%s of %s could not be read", words.Count(sum.Unreadable, "partition directory", "partition directories"), who)
 	}
 	if failed := t.failedReads(b); len(failed) > 0 {
-		more := ""
-		if n := len(failed) - 1; n > 0 {
-			more = fmt.Sprintf(", and %d more", n)
-		}
+		more := words.If(len(failed) > 1, fmt.Sprintf(", and %d more", len(failed)-1), "")
 		say("NOT READ", "%s could not be read, so the prediction for %s is uncertain", failed[0].Path+more, who)
 	}
 	if len(out) > 0 {
@@ -231,10 +225,7 @@ func (t *Starts) warnOfTruncation(out *narrate.Blocks, sum *verdict.NodeStart, w
 
 // firstCut names a truncated partition, and the offsets if they are known.
 func firstCut(s verdict.PartitionSpan) string {
-	if s.From >= s.To {
-		return s.Partition
-	}
-	return s.Partition + ", " + words.Offsets(s.From, s.To)
+	return s.Partition + words.If(s.From < s.To, ", "+words.Offsets(s.From, s.To), "")
 }
 
 // actsOn returns the verb phrase that says whether a start deletes or truncates the given files.
