@@ -126,24 +126,24 @@ func affected(v *incident.GroupView) int { return v.Count((*incident.Meeting).Af
 
 // block shows one group.
 func (t *Groups) block(v *incident.GroupView, allAbsent bool) []string {
-	lines := page.Wrap("", t.head(v))
-	lines = append(lines, t.members(v)...)
+	lines := page.Lines(page.Wrap("", t.head(v)))
+	lines.Add(t.members(v)...)
 	if s := narrate.PipelineSentence(v); s != "" {
-		lines = append(lines, page.Wrap("  ", visible.Escape(s))...)
+		lines.Wrap("  ", visible.Escape(s))
 	}
 	positions := t.chosen(v)
 	shown := positions
 	if !t.All && len(shown) > shownPositions {
 		shown = shown[:max(shownPositions, min(v.Harmed(), 2*shownPositions))]
 	}
-	lines = append(lines, positionTable(v, shown, allAbsent)...)
+	lines.Add(positionTable(v, shown, allAbsent)...)
 	if n := len(positions) - len(shown); n > 0 {
-		lines = append(lines, fmt.Sprintf("  … and %s (--full shows all)", words.Count(n, "more partition", "more partitions")))
+		lines.Add(fmt.Sprintf("  … and %s (--full shows all)", words.Count(n, "more partition", "more partitions")))
 	}
-	lines = append(lines, explanations(v, positions)...)
+	lines.Add(explanations(v, positions)...)
 	if n, _ := v.Len(); n > v.Live() && !t.All {
 		n -= v.Live()
-		lines = append(lines, fmt.Sprintf("  %s (--full shows all)", words.Count(n, "deleted offset is not shown", "deleted offsets are not shown")))
+		lines.Add(fmt.Sprintf("  %s (--full shows all)", words.Count(n, "deleted offset is not shown", "deleted offsets are not shown")))
 	}
 	return lines
 }
@@ -196,7 +196,7 @@ func (t *Groups) Topics() []*incident.InternalTopic {
 
 // missing names the partitions of the internal topics that exist but are not among the inputs.
 func (t *Groups) missing() []string {
-	var lines []string
+	var lines page.Lines
 	for _, topic := range t.Topics() {
 		for _, cl := range t.clusters() {
 			total, have := topic.Total(cl), topic.Readable(cl)
@@ -207,8 +207,8 @@ func (t *Groups) missing() []string {
 				}
 			}
 			if len(not) > 0 {
-				lines = append(lines, page.Wrap("Missing: ", fmt.Sprintf("%s of the %d partitions of %s %s not among the inputs (%s), so the groups stored there are not shown",
-					words.Comma(len(not)), total, topic.Topic, words.Plural(len(not), "is", "are"), partitionNumbers(not)))...)
+				lines.Wrapf("Missing: ", "%s of the %d partitions of %s %s not among the inputs (%s), so the groups stored there are not shown",
+					words.Comma(len(not)), total, topic.Topic, words.Plural(len(not), "is", "are"), partitionNumbers(not))
 			}
 		}
 	}

@@ -13,9 +13,9 @@ func (t *Groups) result() *narrate.GroupResult {
 }
 
 // headlines says what is wrong with the groups, the worst first, or else that nothing is.
-func (t *Groups) headlines() (out []string) {
+func (t *Groups) headlines() (out page.Lines) {
 	for _, h := range t.result().Headlines() {
-		out = append(out, page.Wrap(fmt.Sprintf("%-7s ", h.Word), visible.Escape(h.Text))...)
+		out.Wrap(fmt.Sprintf("%-7s ", h.Word), visible.Escape(h.Text))
 	}
 	return out
 }

@@ -150,7 +150,7 @@ func holders(copies []*incident.CopyTransactions) string {
 // whys explains why each transaction is open or hanging. Transactions that are open but not hanging share one
 // explanation.
 func whys(rows []openRow, all bool) []string {
-	var lines []string
+	var lines page.Lines
 	said := map[string]bool{}
 	n, left := 0, 0
 	for _, r := range rows {
@@ -165,10 +165,10 @@ func whys(rows []openRow, all bool) []string {
 			continue
 		}
 		n++
-		lines = append(lines, page.WideLabelRow(2, words.If(r.x.Hanging, "hanging", "open"), narrate.WhyOpen(r.x))...)
+		lines.WideRow(2, words.If(r.x.Hanging, "hanging", "open"), narrate.WhyOpen(r.x))
 	}
 	if left > 0 {
-		lines = append(lines, "  … "+words.Count(left, "more reason (--full shows all)", "more reasons (--full shows all)"))
+		lines.Add("  … " + words.Count(left, "more reason (--full shows all)", "more reasons (--full shows all)"))
 	}
 	return lines
 }

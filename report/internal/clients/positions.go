@@ -90,7 +90,7 @@ func row(p *incident.GroupPosition, allAbsent bool) []string {
 }
 
 // explanations says what the notes of a group's positions mean: each cause once, with the partitions it applies to.
-func explanations(v *incident.GroupView, positions []*incident.GroupPosition) (out []string) {
+func explanations(v *incident.GroupView, positions []*incident.GroupPosition) (out page.Lines) {
 	var bySentence lists.Groups[string, string]
 	for _, p := range positions {
 		for _, s := range narrate.ExplainPosition(v, p) {
@@ -100,7 +100,7 @@ func explanations(v *incident.GroupView, positions []*incident.GroupPosition) (o
 	shown := 0
 	for s, partitions := range bySentence.All {
 		if shown++; shown <= shownPositions {
-			out = append(out, page.Wrap("  ", words.Some(partitions, 3)+": "+visible.Escape(s))...)
+			out.Wrap("  ", words.Some(partitions, 3)+": "+visible.Escape(s))
 		}
 	}
 	return out

@@ -142,19 +142,18 @@ const (
 )
 
 func (t *Txns) block(x *incident.Partition, tx *incident.Transactions, rows []openRow, finished []Finished) string {
-	lines := page.Wrap("", page.PartitionLabel(t.Paths, x)+stopText(x, tx, rows))
-	say := func(more ...string) { lines = append(lines, more...) }
+	lines := page.Lines(page.Wrap("", page.PartitionLabel(t.Paths, x)+stopText(x, tx, rows)))
 	for _, err := range x.Errors {
-		say(page.WideLabelRow(2, "not read", err.Error())...)
+		lines.WideRow(2, "not read", err.Error())
 	}
-	say(t.openTable(rows)...)
+	lines.Add(t.openTable(rows)...)
 	for _, f := range finished {
-		say(finishedTable(&f)...)
+		lines.Add(finishedTable(&f)...)
 	}
-	say(whys(rows, t.All || page.ShowsAll(t.Paths))...)
-	say(markerLines(tx)...)
-	say(copyLines(tx)...)
-	say(t.commands(x, rows)...)
+	lines.Add(whys(rows, t.All || page.ShowsAll(t.Paths))...)
+	lines.Add(markerLines(tx)...)
+	lines.Add(copyLines(tx)...)
+	lines.Add(t.commands(x, rows)...)
 	return strings.Join(lines, "\n")
 }
 
@@ -230,28 +229,28 @@ func finishedTable(f *Finished) []string {
 
 // markerLines reports the markers that some replica lacks, or that differ between replicas.
 func markerLines(tx *incident.Transactions) []string {
-	var lines []string
+	var lines page.Lines
 	for i := range tx.Missing {
 		if i == whysListed {
-			lines = append(lines, "  … "+words.Count(tx.MissingCount-whysListed, "more such marker, in --json", "more such markers, in --json"))
+			lines.Add("  … " + words.Count(tx.MissingCount-whysListed, "more such marker, in --json", "more such markers, in --json"))
 			break
 		}
-		lines = append(lines, page.WideLabelRow(2, "marker missing", narrate.MissingMarker(tx, i))...)
+		lines.WideRow(2, "marker missing", narrate.MissingMarker(tx, i))
 	}
 	for i, c := range tx.Contrary {
 		if i == whysListed {
-			lines = append(lines, "  … "+words.Comma(len(tx.Contrary)-whysListed)+" more, in --json")
+			lines.Add("  … " + words.Comma(len(tx.Contrary)-whysListed) + " more, in --json")
 			break
 		}
-		lines = append(lines, page.WideLabelRow(2, "markers differ", fmt.Sprintf("at offset %d, broker %s has producer %d as %s, but broker %s has producer %d as %s",
-			c.Offset, visible.Escape(c.A.Broker.Name), c.OfA.ProducerID, c.OfA.State, visible.Escape(c.B.Broker.Name), c.OfB.ProducerID, c.OfB.State))...)
+		lines.WideRow(2, "markers differ", fmt.Sprintf("at offset %d, broker %s has producer %d as %s, but broker %s has producer %d as %s",
+			c.Offset, visible.Escape(c.A.Broker.Name), c.OfA.ProducerID, c.OfA.State, visible.Escape(c.B.Broker.Name), c.OfB.ProducerID, c.OfB.State))
 	}
 	return lines
 }
 
 // copyLines counts the finished transactions in each copy, and names anything unusual.
 func copyLines(tx *incident.Transactions) []string {
-	var lines []string
+	var lines page.Lines
 	var brokers lists.Groups[string, string]
 	for i := range tx.Copies {
 		c := &tx.Copies[i]
@@ -266,23 +265,23 @@ func copyLines(tx *incident.Transactions) []string {
 		brokers.Add(text, page.CopyName(c.Copy))
 	}
 	for text, names := range brokers.All {
-		lines = append(lines, page.WideLabelRow(2, "ended", words.Named("broker", names, len(names))+": "+text)...)
+		lines.WideRow(2, "ended", words.Named("broker", names, len(names))+": "+text)
 	}
 	return lines
 }
 
 // commands returns the commands to run, once for each hanging transaction on a live replica.
 func (t *Txns) commands(x *incident.Partition, rows []openRow) []string {
-	var lines, aborts []string
+	var lines, aborts page.Lines
 	n, left := 0, 0
 	for _, r := range rows {
 		committed := r.x.Decision == "commit"
 		switch {
 		case !r.live || !r.x.Hanging:
 		case committed:
-			lines = append(lines, page.WideLabelRow(2, "do not abort", narrate.DoNotAbort(r.x))...)
+			lines.WideRow(2, "do not abort", narrate.DoNotAbort(r.x))
 			if !r.x.MarkerOnReplica {
-				lines = append(lines, "    "+t.exportCommand(x, r), "  Only after that export:", "    "+visible.Command(incident.AbortCommand(x, r.x)...),
+				lines.Add("    "+t.exportCommand(x, r), "  Only after that export:", "    "+visible.Command(incident.AbortCommand(x, r.x)...),
 					"  Then send its records again:", "    "+visible.Command("kafsck-restore", t.exportFile(x, r.x), "--bootstrap-server", kafkacmd.Broker, "--execute"))
 			}
 		case n >= commandsMax:
@@ -290,18 +289,19 @@ func (t *Txns) commands(x *incident.Partition, rows []openRow) []string {
 		default:
 			n++
 			if r.x.LostIn != "" {
-				lines = append(append(lines, page.WideLabelRow(2, "check first", narrate.MayBeCommitted(r.x))...), "    "+t.exportCommand(x, r))
+				lines.WideRow(2, "check first", narrate.MayBeCommitted(r.x))
+				lines.Add("    " + t.exportCommand(x, r))
 			}
 			aborts = append(aborts, "    "+visible.Command(incident.AbortCommand(x, r.x)...), "    "+visible.Command(incident.AbortCommandBefore30(x, r.x)...))
 		}
 	}
 	if n > 0 {
-		lines = append(lines, "", "  On the running cluster, check the producer and then abort the transaction. Brokers before 3.0 need the second abort command.",
+		lines.Add("", "  On the running cluster, check the producer and then abort the transaction. Brokers before 3.0 need the second abort command.",
 			"    "+visible.Command(kafkacmd.Transactions("describe-producers", x.Topic, x.Number)...))
-		lines = append(lines, aborts...)
+		lines.Add(aborts...)
 	}
 	if left > 0 {
-		lines = append(lines, "  … "+words.Comma(left)+" more, in --json")
+		lines.Add("  … " + words.Comma(left) + " more, in --json")
 	}
 	return lines
 }
@@ -324,11 +324,9 @@ func (t *Txns) exportFile(p *incident.Partition, x *incident.OpenTransaction) st
 // Print writes the verdict, the partitions to look at, the others, the scope and the next
 // command.
 func (t *Txns) Print(w io.Writer) error {
-	var out []string
-	say := func(word, format string, args ...any) {
-		out = append(out, page.Wrap(word, fmt.Sprintf(format, args...))...)
-	}
-	out = append(out, page.MixedHeadline(t.Paths)...)
+	var out page.Lines
+	say := out.Wrapf
+	out.Add(page.MixedHeadline(t.Paths)...)
 	n := t.Scope.Partitions
 	of := func(k int) string {
 		return fmt.Sprintf("%s of %s", words.Comma(k), words.Partitions(n))
@@ -385,26 +383,27 @@ func (t *Txns) Print(w io.Writer) error {
 	details, hint := t.details()
 	out = slices.Concat(out, t.partialLines(), details)
 	if len(t.quiet) > 0 {
-		out = append(out, "")
+		out.Add("")
 		if n := len(t.quiet); n > page.MaxListed {
 			say("", "All transactions have ended in %s (--all shows them).", words.Partitions(n))
 		} else {
-			out = append(out, t.quiet...)
+			out.Add(t.quiet...)
 		}
 	}
 	if t.none > 0 && t.none < n {
 		if len(t.quiet) == 0 {
-			out = append(out, "")
+			out.Add("")
 		}
-		out = append(out, words.Count(t.none, "partition holds no transactions", "partitions hold no transactions"))
+		out.Add(words.Count(t.none, "partition holds no transactions", "partitions hold no transactions"))
 	}
-	out = append(out, "")
+	out.Add("")
 	if t.blind {
 		say("", "To see whether the coordinator still knows these transactions, add the log directories with __transaction_state.")
 	}
-	out = append(append(out, page.CheckedLine(t.Scope)), hint...)
+	out.Add(page.CheckedLine(t.Scope))
+	out.Add(hint...)
 	if t.missing+t.contrary > 0 {
-		out = append(out, runbook.ToVerdict(page.Commands(t.Paths)).Lines(false)...)
+		out.Add(runbook.ToVerdict(page.Commands(t.Paths)).Lines(false)...)
 	}
 	return page.Write(w, out)
 }

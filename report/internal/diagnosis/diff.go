@@ -292,13 +292,13 @@ func (t *Diff) allClear() []string {
 
 // others lists the partitions without a problem, or only counts them if there are more than limit.
 func (t *Diff) others(limit int) []string {
-	var out []string
+	var out page.Lines
 	add := func(each []string, total string) {
 		if len(each) > limit {
 			each = []string{total}
 		}
 		for _, s := range each {
-			out = append(out, page.Wrap("", s)...)
+			out.Wrap("", s)
 		}
 	}
 	add(t.normal, words.Count(len(t.normal), "difference is", "differences are")+" normal: "+t.healthy.String())

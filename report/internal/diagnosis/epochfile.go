@@ -22,7 +22,7 @@ func defectRows(c *incident.CopyEpochs, name string) []string {
 	if c.Agree {
 		return nil
 	}
-	lines := []string{"  " + name + ": its leader-epoch-checkpoint does not match its log"}
+	lines := page.Lines{"  " + name + ": its leader-epoch-checkpoint does not match its log"}
 	n := 0
 	for _, d := range c.Differences {
 		if d.Legitimate {
@@ -31,10 +31,10 @@ func defectRows(c *incident.CopyEpochs, name string) []string {
 		if n++; n > maxDefects {
 			continue
 		}
-		lines = append(lines, page.WideLabelRow(4, string(d.Kind), entryOf(&d)+visible.Escape(d.Reason))...)
+		lines.WideRow(4, string(d.Kind), entryOf(&d)+visible.Escape(d.Reason))
 	}
 	if n > maxDefects {
-		lines = append(lines, "    … "+words.Comma(n-maxDefects)+" more in --json")
+		lines.Add("    … " + words.Comma(n-maxDefects) + " more in --json")
 	}
 	written, loaded := entryList(c.Written), entryList(c.Loaded)
 	switch {
@@ -44,24 +44,24 @@ func defectRows(c *incident.CopyEpochs, name string) []string {
 		written = "no file"
 	}
 	for _, row := range [][2]string{{"as written", written}, {"as Kafka loads it", loaded}, {"from the batches", entryList(c.Rebuilt)}} {
-		lines = append(lines, page.WideLabelRow(4, row[0], row[1])...)
+		lines.WideRow(4, row[0], row[1])
 	}
 	return append(lines, "")
 }
 
 // suspectRows lists the batches with an unconfirmed epoch.
 func suspectRows(c *incident.CopyEpochs, name string) []string {
-	var lines []string
+	var lines page.Lines
 	for i, s := range c.Suspects {
 		if i == maxDefects {
-			lines = append(lines, page.WideLabelRow(2, "suspect", words.Count(c.SuspectCount-maxDefects, "more such batch on "+name, "more such batches on "+name))...)
+			lines.WideRow(2, "suspect", words.Count(c.SuspectCount-maxDefects, "more such batch on "+name, "more such batches on "+name))
 			break
 		}
 		at := "a batch"
 		if s.From >= 0 {
 			at = "the batch at " + words.Offsets(s.From, s.To)
 		}
-		lines = append(lines, page.WideLabelRow(2, "suspect", fmt.Sprintf("%s: %s has epoch %s, which no other source confirms. kafsck treats it as epoch %s", name, at, s.Written, s.Taken))...)
+		lines.WideRow(2, "suspect", fmt.Sprintf("%s: %s has epoch %s, which no other source confirms. kafsck treats it as epoch %s", name, at, s.Written, s.Taken))
 	}
 	return lines
 }
@@ -155,10 +155,10 @@ func legitimateRows(e *incident.Epochs, names []string) []string {
 			}
 		}
 	}
-	var lines []string
+	var lines page.Lines
 	for _, g := range groups {
 		reason := cmp.Or(g.reason, legitimateReasons[g.kind])
-		lines = append(lines, page.WideLabelRow(2, "normal", strings.Join(g.where, ", ")+": "+visible.Escape(reason))...)
+		lines.WideRow(2, "normal", strings.Join(g.where, ", ")+": "+visible.Escape(reason))
 	}
 	return lines
 }
@@ -174,7 +174,7 @@ func commonHistoryRows(x *incident.Partition, e *incident.Epochs) []string {
 	if p := e.Pairs[0]; same {
 		return page.WideLabelRow(2, "in common", "all replicas have the same leader epochs up to "+upTo(p.Meeting))
 	}
-	var parted, apart []string
+	var parted, apart page.Lines
 	var extents lists.Groups[epoch.Meeting, string]
 	for _, p := range e.Pairs {
 		sides := [2]*incident.Copy{p.A, p.B}
@@ -189,7 +189,7 @@ func commonHistoryRows(x *incident.Partition, e *incident.Epochs) []string {
 			if p.Epoch < 0 {
 				last = fmt.Sprintf("at offset %d", p.Offset)
 			}
-			parted = append(parted, page.WideLabelRow(2, "diverged", fmt.Sprintf("%s diverged from %s %s. From there on, %s has epoch %s and %s has epoch %s", b, a, last, a, epochName(p.Epochs[0]), b, epochName(p.Epochs[1])))...)
+			parted.WideRow(2, "diverged", fmt.Sprintf("%s diverged from %s %s. From there on, %s has epoch %s and %s has epoch %s", b, a, last, a, epochName(p.Epochs[0]), b, epochName(p.Epochs[1])))
 		case !p.Overlap:
 			apart = append(apart, page.WideLabelRow(2, "nothing in common", fmt.Sprintf("%s and %s have no offsets in common", a, b))...)
 		default:

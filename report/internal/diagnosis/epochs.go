@@ -107,20 +107,19 @@ func summary(e *incident.Epochs) string {
 // block shows one partition in full: the bars, the table of epochs, faults in the files, and how far the replicas
 // agree.
 func (t *Epochs) block(x *incident.Partition, e *incident.Epochs) string {
-	lines := []string{page.PartitionLabel(t.Paths, x)}
-	say := func(more ...string) { lines = append(lines, more...) }
+	lines := page.Lines{page.PartitionLabel(t.Paths, x)}
 	for _, err := range x.Errors {
-		say(page.LabelRow(2, "not read", err.Error())...)
+		lines.Row(2, "not read", err.Error())
 	}
 	names := copyNames(e, "broker")
-	say(t.bars(e, names)...)
-	say(t.epochTable(e, copyNames(e, "BROKER"))...)
+	lines.Add(t.bars(e, names)...)
+	lines.Add(t.epochTable(e, copyNames(e, "BROKER"))...)
 	for i := range e.Copies {
-		say(suspectRows(&e.Copies[i], names[i])...)
-		say(defectRows(&e.Copies[i], names[i])...)
+		lines.Add(suspectRows(&e.Copies[i], names[i])...)
+		lines.Add(defectRows(&e.Copies[i], names[i])...)
 	}
-	say(legitimateRows(e, names)...)
-	say(commonHistoryRows(x, e)...)
+	lines.Add(legitimateRows(e, names)...)
+	lines.Add(commonHistoryRows(x, e)...)
 	return strings.Join(lines, "\n")
 }
 
@@ -313,10 +312,8 @@ func electionCells(elected map[int32]incident.Election, k int32, unwritten []int
 // Print writes the verdict, the partitions to look at, the others, the scope and
 // the next command.
 func (t *Epochs) Print(w io.Writer) error {
-	var out []string
-	say := func(word, format string, args ...any) {
-		out = append(out, page.Wrap(word, fmt.Sprintf(format, args...))...)
-	}
+	var out page.Lines
+	say := out.Wrapf
 	n := t.Scope.Partitions
 	if t.Scope.Errors > 0 {
 		say("NOT READ ", "%s", words.Count(t.Scope.Errors, "path could not be read", "paths could not be read"))
@@ -336,32 +333,32 @@ func (t *Epochs) Print(w io.Writer) error {
 	case n == 0:
 		say("", "Nothing to compare: no partition directory is among these inputs.")
 	default:
-		out = append(out, page.AllClear(t.Scope, "OK     ", "every leader-epoch-checkpoint matches its log, and no replicas have diverged")...)
+		out.Add(page.AllClear(t.Scope, "OK     ", "every leader-epoch-checkpoint matches its log, and no replicas have diverged")...)
 	}
 	headlines := len(out)
 	if len(t.blocks) == 0 && len(t.fine) == 1 {
 		out, t.fine = append(out, "", strings.TrimRight(t.first, "\n")), nil
 	}
 	for _, b := range t.blocks {
-		out = append(out, "", strings.TrimRight(b, "\n"))
+		out.Add("", strings.TrimRight(b, "\n"))
 	}
 	if len(t.fine) > 0 {
-		out = append(out, "")
+		out.Add("")
 		if n := len(t.fine); n > page.MaxListed {
 			say("", "--all shows the %s whose leader epochs agree.", words.Partitions(n))
 		} else {
-			out = append(out, t.fine...)
+			out.Add(t.fine...)
 		}
 	}
 	bottom := len(out)
-	out = append(out, "")
+	out.Add("")
 	if t.Scope.WithoutMetadata > 0 {
 		say("", "%s, so elections cannot be shown.", t.Scope.Metadata.Lack())
 	}
 	if t.legacy > 0 {
 		say("", "%s messages of format 0 or 1. Those have no leader epoch, so they cannot be checked.", words.Count(t.legacy, "partition holds", "partitions hold"))
 	}
-	out = append(out, page.CheckedLine(t.Scope))
+	out.Add(page.CheckedLine(t.Scope))
 	var next steps.List
 	if t.defects+t.parted+t.suspect > 0 || t.repair {
 		next = runbook.ToVerdict(page.Commands(t.Paths))
@@ -369,6 +366,6 @@ func (t *Epochs) Print(w io.Writer) error {
 	if !t.All && page.ShouldFold(t.Paths, len(t.blocks), slices.Concat(out, next.Lines(false))) {
 		out = slices.Concat(out[:headlines], page.EventRows(t.Paths, t.events.List()), t.topics.Lines("PROBLEM"), out[bottom:], page.UnfoldHint(t.Paths, t.topics.Example(), "epochs"))
 	}
-	out = append(out, next.Lines(false)...)
+	out.Add(next.Lines(false)...)
 	return page.Write(w, out)
 }

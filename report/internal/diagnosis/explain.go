@@ -12,11 +12,11 @@ import (
 
 // Explain prints the full description of a finding code.
 func Explain(w io.Writer, c check.Code) error {
-	lines := []string{string(c.Code), ""}
-	row := func(label, prose string) { lines = append(lines, page.LabelRow(0, label, prose)...) }
+	lines := page.Lines{string(c.Code), ""}
+	row := func(label, prose string) { lines.Row(0, label, prose) }
 	row("severity", words.Join(c.Severities, " or ")+words.Prefixed(": ", c.When))
 	row("scope", string(c.Scope))
-	lines = append(lines, "")
+	lines.Add("")
 	row("meaning", c.Meaning)
 	row("how", c.How)
 	row("Kafka", c.Kafka)

@@ -78,21 +78,21 @@ func (t *Leaders) Add(x *incident.Partition) {
 	if len(x.Undetermined) > 0 {
 		t.undetermined.Add(x)
 	}
-	var lines []string
+	var lines page.Lines
 	for _, e := range x.Errors {
-		lines = append(lines, page.LabelRow(2, "not read", e.Error())...)
+		lines.Row(2, "not read", e.Error())
 	}
 	part := ledPartition{name: page.PartitionLabel(t.Paths, x), plain: x.Name, rank: -1}
 	l := x.Leadership
 	switch {
 	case l == nil && x.Ruling.Removed:
-		lines = append(lines, page.LabelRow(2, "deleted", narrate.TopicDeleted)...)
+		lines.Row(2, "deleted", narrate.TopicDeleted)
 		part.rank = len(verdictRank)
 	case l != nil:
 		choice := verdict.ChooseLeader(x)
 		t.sum(x, choice, &part)
 		if len(lines) > 0 || t.All || !unremarkable(l, choice) {
-			lines = append(lines, t.block(x)...)
+			lines.Add(t.block(x)...)
 			part.cells = leaderRowOf(x, choice)
 			t.addToTopic(x, choice)
 		}
@@ -205,10 +205,8 @@ func (t *Leaders) Print(w io.Writer) error {
 }
 
 // verdict is the answer in at most a few lines, worst first.
-func (t *Leaders) verdict() (out []string) {
-	say := func(word, format string, args ...any) {
-		out = append(out, page.Wrap(word, fmt.Sprintf(format, args...))...)
-	}
+func (t *Leaders) verdict() (out page.Lines) {
+	say := out.Wrapf
 	partitions := words.Partitions[int]
 	if t.verdicts[verdict.LeaderSafe] == len(t.parts) {
 		out = page.ElectionWarning(t.Scope)
@@ -237,12 +235,12 @@ func (t *Leaders) verdict() (out []string) {
 	if t.repairable > 0 {
 		say("REPAIRABLE ", "in %s, the best leader's log is only damaged. kafsck repair plan restores its records from other replicas", partitions(t.repairable))
 	}
-	out = append(out, page.TornHeadline(&t.undetermined)...)
+	out.Add(page.TornHeadline(&t.undetermined)...)
 	if n := t.verdicts[verdict.LeaderSafe]; n > 0 {
 		say(fmt.Sprintf("%-6s ", words.If(t.outdated > 0, t.Scope.Quick.Word("OK?"), page.OkWord(t.Scope))), "in %s, %s", partitions(n), narrate.LeaderOutcome(verdict.LeaderSafe, verdict.Totals{}))
-		out = append(out, page.LaterElectionLines(t.Scope)...)
+		out.Add(page.LaterElectionLines(t.Scope)...)
 	}
-	out = append(out, page.HotCopyLines(t.Scope, "The copies end at different times, so in-sync replicas are treated as equal to their leader.")...)
+	out.Add(page.HotCopyLines(t.Scope, "The copies end at different times, so in-sync replicas are treated as equal to their leader.")...)
 	if !t.asked {
 		say("NOTHING ", "to predict: no replica could be judged")
 	}
@@ -373,8 +371,8 @@ func electionWord(l *incident.Leadership) string {
 }
 
 // foot says what was left out, and for which release the prediction holds.
-func (t *Leaders) foot() (out []string) {
-	say := func(format string, args ...any) { out = append(out, page.Wrap("", fmt.Sprintf(format, args...))...) }
+func (t *Leaders) foot() (out page.Lines) {
+	say := func(format string, args ...any) { out.Wrapf("", format, args...) }
 	if t.quiet > 0 && t.outdated == 0 {
 		other := words.If(len(t.parts) > 0, "other ", "")
 		if len(t.parts) > 0 || t.led < t.quiet || len(t.Scope.Wait().MayBeDown) > 0 {
@@ -392,7 +390,7 @@ func (t *Leaders) foot() (out []string) {
 		}
 		say("Assumes Kafka %s%s%s.", words.Join(t.versions, " and "), why, files)
 	}
-	out = append(out, page.LimitLines(t.Scope)...)
+	out.Add(page.LimitLines(t.Scope)...)
 	return append(out, page.CheckedLine(t.Scope))
 }
 

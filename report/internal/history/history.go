@@ -142,10 +142,8 @@ func (t *History) verdict() []string {
 
 // elections returns the headlines about unclean elections and about what the metadata does not show. none is
 // set if no other replica was elected uncleanly. otherProblem suppresses the word OK.
-func (t *History) elections(otherProblem bool) (out []string, none bool) {
-	say := func(word, format string, args ...any) {
-		out = append(out, page.Wrap(word, fmt.Sprintf(format, args...))...)
-	}
+func (t *History) elections(otherProblem bool) (out page.Lines, none bool) {
+	say := out.Wrapf
 	if !slices.ContainsFunc(t.Histories, func(h *incident.History) bool { return h.State != nil }) {
 		if t.Scope.Errors > 0 {
 			say("NOT READ ", "%s", words.Count(t.Scope.Errors, "path could not be read", "paths could not be read"))
@@ -166,7 +164,7 @@ func (t *History) elections(otherProblem bool) (out []string, none bool) {
 				"In a KRaft cluster every broker and controller has a copy; for a ZooKeeper cluster, add ZooKeeper's version-2 directory")
 		}
 		if t.Timeline == nil {
-			out = append(out, page.WithCommand("", "For a timeline of batches, files and server logs:", t.Paths.Again("history", "--all"))...)
+			out.Add(page.WithCommand("", "For a timeline of batches, files and server logs:", t.Paths.Again("history", "--all"))...)
 		}
 		return out, true
 	}
@@ -233,8 +231,8 @@ func (t *History) name(p *incident.PartitionHistory) string {
 
 // sources says which copies the metadata comes from, and what is missing from it.
 func (t *History) sources(h *incident.History, folded bool) []string {
-	var out []string
-	say := func(prose string) { out = append(out, page.Wrap("  ", prose)...) }
+	var out page.Lines
+	say := func(prose string) { out.Wrap("  ", prose) }
 	r, source := &h.Reach, h.State.Source
 	head := "Metadata: offsets " + words.Span(h.State.StartOffset, r.To)
 	if h.Log == nil {
@@ -244,9 +242,9 @@ func (t *History) sources(h *incident.History, folded bool) []string {
 	} else if len(h.Copies) > 1 {
 		head += ", joined from " + words.Count(len(h.Copies), "copy", "copies")
 	}
-	out = append(out, head)
+	out.Add(head)
 	if len(h.Copies) > 1 && !folded {
-		out = append(out, copiesTable(h).Lines("  ")...)
+		out.Add(copiesTable(h).Lines("  ")...)
 	}
 	switch {
 	case r.Whole():
@@ -296,7 +294,7 @@ func (t *History) sources(h *incident.History, folded bool) []string {
 	for i := range h.Copies {
 		copyRemarks(h, i, remarks.Add)
 	}
-	out = append(out, page.FirstSentences(t.Paths, "  ", remarks)...)
+	out.Add(page.FirstSentences(t.Paths, "  ", remarks)...)
 	if b := h.Backwards; b.Count > 0 {
 		who := ""
 		if b.Before >= 0 && b.After >= 0 && b.Before != b.After {

@@ -28,21 +28,21 @@ func (t *History) partitions(h *incident.History) []string {
 	if len(h.Partitions) <= fullOthers || page.ShowsAll(t.Paths) {
 		full = h.Partitions
 	}
-	var out, rest []string
+	var out, rest page.Lines
 	for i, p := range full {
 		if i >= fullUnclean && t.Limit > 0 {
 			rest = append(rest, t.name(p))
 			continue
 		}
-		out = append(out, "")
-		out = append(out, t.block(h, p)...)
+		out.Add("")
+		out.Add(t.block(h, p)...)
 	}
 	if n := len(rest); n > 0 {
 		if n > page.MaxListed {
 			rest = append(rest[:page.MaxListed], words.Count(n-page.MaxListed, "other", "others"))
 		}
-		out = append(out, "")
-		out = append(out, page.Wrap("", "Unclean elections also in "+words.List(rest)+". --full shows all, and --partition NAME shows one.")...)
+		out.Add("")
+		out.Wrap("", "Unclean elections also in "+words.List(rest)+". --full shows all, and --partition NAME shows one.")
 	}
 	return out
 }
@@ -58,15 +58,15 @@ func gravity(p *incident.PartitionHistory) int {
 
 // block shows one partition in full: its unclean elections, changes and totals.
 func (t *History) block(h *incident.History, p *incident.PartitionHistory) []string {
-	out := []string{t.name(p) + deleted(p)}
+	out := page.Lines{t.name(p) + deleted(p)}
 	if narrate.UncleanBefore(p) {
-		out = append(out, page.LabelRow(2, "UNCLEAN", "before the metadata begins, at an unknown time: the oldest snapshot marks the partition RECOVERING")...)
+		out.Row(2, "UNCLEAN", "before the metadata begins, at an unknown time: the oldest snapshot marks the partition RECOVERING")
 	}
 	for i := range p.Unclean {
 		lines := narrate.UncleanElection(p, &p.Unclean[i])
 		out = slices.Concat(out, page.Narration(2, lines[:1]), page.Narration(4, lines[1:]))
 	}
-	out = append(out, t.changes(h, p)...)
+	out.Add(t.changes(h, p)...)
 	return append(out, page.LabelRow(2, "totals", churnProse(p))...)
 }
 
@@ -179,7 +179,7 @@ func busy(n *incident.Churn) int {
 
 // totals shows the churn of partitions and brokers.
 func (t *History) totals(h *incident.History) []string {
-	var out []string
+	var out page.Lines
 	if len(h.Partitions) > fullOthers || t.Churn {
 		parts := slices.Clone(h.Partitions)
 		slices.SortStableFunc(parts, func(a, b *incident.PartitionHistory) int { return cmp.Compare(busy(&b.Churn), busy(&a.Churn)) })
@@ -216,13 +216,13 @@ func (t *History) totals(h *incident.History) []string {
 			}
 			tab.Add(t.name(p), leader, fmt.Sprint(c.LeaderEpoch), ids(c.ISR), words.Comma(n.LeaderChanges), words.Comma(n.Unclean), words.Comma(n.Shrinks), words.Comma(n.Expands), leaderless, under)
 		}
-		out = append(out, "")
-		out = append(out, tab.Lines("")...)
+		out.Add("")
+		out.Add(tab.Lines("")...)
 		if n := len(parts) - len(shown); n > 0 {
-			out = append(out, fmt.Sprintf("… and %s. --churn shows all, and --partition NAME shows one in full.", words.Count(n, "quieter partition", "quieter partitions")))
+			out.Add(fmt.Sprintf("… and %s. --churn shows all, and --partition NAME shows one in full.", words.Count(n, "quieter partition", "quieter partitions")))
 		}
 		if unknown {
-			out = append(out, page.Wrap("", "?: min.insync.replicas is not in the metadata; give it with --min-isr N or --server-properties FILE.")...)
+			out.Wrap("", "?: min.insync.replicas is not in the metadata; give it with --min-isr N or --server-properties FILE.")
 		}
 	}
 	return append(out, t.brokers(h)...)

@@ -64,14 +64,14 @@ func (t *Timeline) lines() []string {
 			tab.Note(fmt.Sprintf("… %s, all with --limit 0, --csv or --json", words.Count(n, "more row", "more rows")))
 		}
 	}
-	out := []string{""}
+	out := page.Lines{""}
 	if len(rows) == 0 {
-		out = append(out, "Nothing has a timestamp.")
+		out.Add("Nothing has a timestamp.")
 	} else {
-		out = append(out, tab.Lines("")...)
+		out.Add(tab.Lines("")...)
 	}
-	out = append(out, "")
-	remark := func(prose string) { out = append(out, page.Wrap("", prose)...) }
+	out.Add("")
+	remark := func(prose string) { out.Wrap("", prose) }
 	remark("The CLOCK column says whose clock gave the time, and clocks may differ. A client time is set by the producer, and copying may have changed a file time. Metadata rows are always in log order.")
 	if ids := t.Options.Skewed(); len(ids) > 0 {
 		var parts []string

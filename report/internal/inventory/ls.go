@@ -107,25 +107,25 @@ func (t *Listing) Print(w io.Writer) error {
 
 // lines lists each partition directory or, if folded, each topic of a log directory.
 func (t *Listing) lines(folded bool) []string {
-	var out []string
+	var out page.Lines
 	for _, b := range t.Case.Brokers {
-		out = append(out, brokerHead(b))
+		out.Add(brokerHead(b))
 		for _, d := range b.Dirs {
-			out = append(out, t.logDir(d, folded)...)
+			out.Add(t.logDir(d, folded)...)
 		}
-		out = append(out, "")
+		out.Add("")
 	}
 	for _, f := range t.Case.Unknown {
-		out = append(out, unknownProse("", f))
+		out.Add(unknownProse("", f))
 	}
 	for _, n := range t.Case.Notes {
-		out = append(out, page.Wrap("note   ", visible.Escape(n.Text))...)
+		out.Wrap("note   ", visible.Escape(n.Text))
 	}
 	for _, e := range t.errors {
-		out = append(out, page.Wrap("NOT READ  ", e.Error())...)
+		out.Wrap("NOT READ  ", e.Error())
 	}
 	if n := len(out); n > 0 && out[n-1] != "" {
-		out = append(out, "")
+		out.Add("")
 	}
 	return append(out, page.ListedLine(t.Scope))
 }

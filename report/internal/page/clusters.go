@@ -34,14 +34,14 @@ func ClustersApart(list []*incident.Cluster) []string {
 // ReleaseHints returns headlines for inputs that point to an older release than the default, when --kafka was
 // not given.
 func ReleaseHints(list []*incident.Cluster) []string {
-	var out []string
+	var out Lines
 	for _, cl := range list {
 		switch _, h := cl.ReleaseFor(broker.Latest, false); {
 		case h == nil:
 		case len(h.Brokers) == 0:
-			out = append(out, Wrap("RELEASE  ", fmt.Sprintf("%s. Assuming Kafka %s; use --kafka for another release", h.Why, h.Release))...)
+			out.Wrapf("RELEASE  ", "%s. Assuming Kafka %s; use --kafka for another release", h.Why, h.Release)
 		default:
-			out = append(out, Wrap("RELEASE? ", ReleaseProse(h))...)
+			out.Wrap("RELEASE? ", ReleaseProse(h))
 		}
 	}
 	return out

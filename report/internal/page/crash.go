@@ -16,7 +16,7 @@ func CrashSummary(p *Paths, crashes *verdict.Crashes) []string {
 	if len(events) == 0 {
 		return nil
 	}
-	out := Headline(verdict.Undetermined.Word(), CrashHeadline(events))
+	out := Lines(Headline(verdict.Undetermined.Word(), CrashHeadline(events)))
 	var topics Tallies
 	for i := range events {
 		e := &events[i]
@@ -27,9 +27,9 @@ func CrashSummary(p *Paths, crashes *verdict.Crashes) []string {
 		}
 		switch {
 		case i < shownEvents || ShowsAll(p):
-			out = append(out, LabelRow(BodyIndent, "crash", narrate.CrashHappened(e)+words.If(len(events) > 1, ": "+words.Partitions(e.Open), ""))...)
+			out.Row(BodyIndent, "crash", narrate.CrashHappened(e)+words.If(len(events) > 1, ": "+words.Partitions(e.Open), ""))
 		case i == shownEvents:
-			out = append(out, LabelRow(BodyIndent, "crash", "… and "+words.Count(len(events)-i, "earlier one", "earlier ones")+" (--full shows all)")...)
+			out.Row(BodyIndent, "crash", "… and "+words.Count(len(events)-i, "earlier one", "earlier ones")+" (--full shows all)")
 		}
 	}
 	if !ShowsDetail(p) {

@@ -65,12 +65,12 @@ func LineCount(lines []string) int {
 // FirstSentences prints the first few sentences, each after the label, and counts the others.
 func FirstSentences(p *Paths, label string, sentences []string) []string {
 	const most = 4
-	var out []string
+	var out Lines
 	for i, s := range sentences {
 		if i == most && len(sentences) > most+1 && !ShowsDetail(p) {
 			return append(out, fmt.Sprintf("%s… and %s more (--full shows all)", label, words.Comma(len(sentences)-i)))
 		}
-		out = append(out, Wrap(label, s)...)
+		out.Wrap(label, s)
 	}
 	return out
 }

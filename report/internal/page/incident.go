@@ -22,8 +22,8 @@ const (
 
 // EventRows says for each event what happened, what can be recovered, and which groups had read the records.
 func EventRows(p *Paths, events []verdict.Event) []string {
-	var out []string
-	row := func(label, prose string) { out = append(out, LabelRow(BodyIndent, label, prose)...) }
+	var out Lines
+	row := func(label, prose string) { out.Row(BodyIndent, label, prose) }
 	for i, e := range events {
 		if i == shownEvents && !ShowsAll(p) {
 			row("cause", "… and "+words.Count(len(events)-i, "smaller event", "smaller events")+" (--full shows all)")

@@ -87,9 +87,9 @@ func (t *RepairPlan) block(g *actionGroup, why string) []string {
 	if len(g.list) > 1 {
 		head = actionIDs(g.list) + "  " + string(a.Kind)
 	}
-	out := []string{head}
+	out := page.Lines{head}
 	say := func(label, prose string) {
-		out = append(out, page.Wrap(fmt.Sprintf("    %-6s", label), visible.Escape(prose))...)
+		out.Wrap(fmt.Sprintf("    %-6s", label), visible.Escape(prose))
 	}
 	if len(g.list) > 1 {
 		var dirs []string

@@ -89,14 +89,14 @@ func creationNotes(topics []repair.NewTopic) []string {
 // adoption returns the text of a plan that adopts topics.
 func (t *RepairPlan) adoption() (body []string) {
 	a := t.Plan.Adopted
-	var names, warnings, rows []string
+	var names, warnings, rows page.Lines
 	var records int64
 	var shifted bool
 	for _, topic := range a.Topics {
 		names, records, shifted = append(names, topic.Name), records+topic.Records, shifted || topic.Stamp.AddToProducerID != 0
 		rows = append(rows, fmt.Sprintf("%s: %s in %s, on %s", topic.Name, words.Records(topic.Records), words.Partitions(topic.Partitions), brokerList(topic.Brokers)))
 		if topic.Expiry != nil {
-			warnings = append(warnings, page.Wrap("WARNING ", visible.Escape(expiryProse(topic.Name, topic.Expiry)))...)
+			warnings.Wrap("WARNING ", visible.Escape(expiryProse(topic.Name, topic.Expiry)))
 		}
 	}
 	body = page.Wrap("PLAN  ", fmt.Sprintf("%s of %s %s come back at their old offsets", words.Records(records), words.Plural(len(names), "topic", "topics"), visible.Escape(words.Few(names, examples))))

@@ -31,13 +31,14 @@ const maxApplied = 12
 // Print writes the verdict, what the next start will find, what was dropped and where it is now, and the steps.
 func (t *Applied) Print(w io.Writer) error {
 	d := t.Done
-	out := t.verdict()
+	out := page.Lines(t.verdict())
 	if r := d.Plan.Rebuilt; r != nil {
 		out = append(aclWarning(r), out...)
 	}
-	out = append(append(out, ""), t.written()...)
+	out.Add("")
+	out.Add(t.written()...)
 	if m := d.Plan.Manifest; m != nil {
-		out = append(out, page.LabelRow(2, "planned from", page.Citation(m))...)
+		out.Row(2, "planned from", page.Citation(m))
 	}
 	var logs []string
 	for _, s := range d.Starts {
@@ -48,23 +49,24 @@ func (t *Applied) Print(w io.Writer) error {
 	if d.Plan.AfterCrash != nil && d.Complete() { // nearly every log has changed, and the plan has listed them
 		out = slices.Concat(out, crashRows(d.Plan), t.cautions(), t.dropped(0))
 	} else if d.Plan.Inseparable() != nil {
-		out = append(out, t.dropped(0)...)
+		out.Add(t.dropped(0)...)
 	} else {
 		out = slices.Concat(out, page.LabelRows("start", logs, maxApplied, "repair.json"), t.cautions(), t.dropped(maxApplied))
 	}
 	for _, x := range d.NotDone {
-		out = append(out, page.LabelRow(2, "not done", x.ID+": "+visible.Escape(x.Why))...)
+		out.Row(2, "not done", x.ID+": "+visible.Escape(x.Why))
 	}
 	for _, s := range d.Starts {
 		if !s.OK {
-			out = append(out, page.LabelRow(2, "start", "of "+visible.Escape(strings.Join(s.Roots, ", "))+" fails: "+visible.Escape(s.Why))...)
+			out.Row(2, "start", "of "+visible.Escape(strings.Join(s.Roots, ", "))+" fails: "+visible.Escape(s.Why))
 		}
 	}
 	for _, note := range d.Notes {
-		out = append(out, page.LabelRow(2, "note", visible.Escape(note))...)
+		out.Row(2, "note", visible.Escape(note))
 	}
-	out = append(out, notRepaired(d.Plan, false)...)
-	out = append(append(out, ""), t.next()...)
+	out.Add(notRepaired(d.Plan, false)...)
+	out.Add("")
+	out.Add(t.next()...)
 	return page.Write(w, out)
 }
 

@@ -164,9 +164,9 @@ func (t *Carving) details() []string {
 }
 
 func (t *Carving) detail(l *repair.CarvedLog) []string {
-	var out []string
+	var out page.Lines
 	if l.Named != "" {
-		out = append(out, page.LabelRow(2, "identified", visible.Escape(l.Named))...)
+		out.Row(2, "identified", visible.Escape(l.Named))
 	}
 	var holes []string
 	for _, h := range l.Holes {
@@ -176,20 +176,20 @@ func (t *Carving) detail(l *repair.CarvedLog) []string {
 		}
 		holes = append(holes, s)
 	}
-	out = append(out, page.LabelRows("holes", holes, maxCarvedHoles, "--json")...)
+	out.Add(page.LabelRows("holes", holes, maxCarvedHoles, "--json")...)
 	if l.Cleaned > 0 {
-		out = append(out, page.LabelRow(2, "holes", fmt.Sprintf("%s between adjacent batches: left by compaction, or the boundary between two logs", words.Count(l.Cleaned, "hole", "holes")))...)
+		out.Row(2, "holes", fmt.Sprintf("%s between adjacent batches: left by compaction, or the boundary between two logs", words.Count(l.Cleaned, "hole", "holes")))
 	}
 	if l.Again > 0 {
-		out = append(out, page.LabelRow(2, "duplicates", words.Count(l.Again, "duplicate batch was", "duplicate batches were")+" found")...)
+		out.Row(2, "duplicates", words.Count(l.Again, "duplicate batch was", "duplicate batches were")+" found")
 	}
-	out = append(out, page.LabelRows("assumed", l.Assumed, maxCarvedReasons, "--json")...)
+	out.Add(page.LabelRows("assumed", l.Assumed, maxCarvedReasons, "--json")...)
 	return append(out, page.LabelRows("doubt", l.Doubts, maxCarvedReasons, "--json")...)
 }
 
 // rest describes what was found but belongs to no log, and what was not searched.
 func (t *Carving) rest() []string {
-	var out []string
+	var out page.Lines
 	where := ""
 	if len(t.Apart) > 0 {
 		where = fmt.Sprintf(", the first at position %d", t.Apart[0].Pos)
@@ -200,7 +200,7 @@ func (t *Carving) rest() []string {
 	}
 	row := func(label string, n int64, one, many, prose string) {
 		if n > 0 {
-			out = append(out, page.Wrap(fmt.Sprintf("%-10s", label), words.Count(n, one, many)+prose+".")...)
+			out.Wrap(fmt.Sprintf("%-10s", label), words.Count(n, one, many)+prose+".")
 		}
 	}
 	row("Embedded", t.Embedded, "batch lies", "batches lie", " inside damaged batches"+where+", probably as part of a record's value. "+kept)
@@ -211,10 +211,10 @@ func (t *Carving) rest() []string {
 	row("Damaged", t.Damaged, "batch lies", "batches lie", " between intact batches, with a wrong CRC. Not in the result")
 	for i, e := range t.Unread {
 		if i == 3 {
-			out = append(out, fmt.Sprintf("          … and %s more, all in --json", words.Count(len(t.Unread)-i, "place", "places")))
+			out.Add(fmt.Sprintf("          … and %s more, all in --json", words.Count(len(t.Unread)-i, "place", "places")))
 			break
 		}
-		out = append(out, page.Wrap("Unread    ", fmt.Sprintf("%s at position %d: %s.", words.ExactBytes(e.Len), e.Pos, visible.Escape(e.Err.Error())))...)
+		out.Wrapf("Unread    ", "%s at position %d: %s.", words.ExactBytes(e.Len), e.Pos, visible.Escape(e.Err.Error()))
 	}
 	row("Untested", t.Stats.Untested, "place", "places", fmt.Sprintf(", from position %d on, may hold batches above 4 MiB. Checking their CRCs would have taken too long", t.Stats.FirstUntested))
 	row("Unsorted", t.Unsorted, "batch", "batches", " not assigned to a log, because there are too many pieces. --json lists all batches. You can also split the image and scan each part")

@@ -19,10 +19,10 @@ import (
 const examples = 3
 
 // crashRows says what a plan does after a crash of all in-sync replicas, in a few lines for any number of partitions.
-func crashRows(p *repair.Plan) (out []string) {
+func crashRows(p *repair.Plan) (out page.Lines) {
 	after := p.AfterCrash
 	row := func(label, format string, args ...any) {
-		out = append(out, page.LabelRow(2, label, visible.Escape(fmt.Sprintf(format, args...)))...)
+		out.Row(2, label, visible.Escape(fmt.Sprintf(format, args...)))
 	}
 	var replicas int
 	var records, bytes int64

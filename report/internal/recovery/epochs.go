@@ -39,23 +39,24 @@ func (t *RepairedEpochs) Print(w io.Writer) error {
 			right = append(right, f)
 		}
 	}
-	out := t.verdict(written)
+	out := page.Lines(t.verdict(written))
 	for i := range changed {
-		out = append(append(out, ""), t.file(&changed[i])...)
+		out.Add("")
+		out.Add(t.file(&changed[i])...)
 	}
 	if len(right) > 0 {
-		out = append(out, "")
+		out.Add("")
 	}
 	for i := range right {
 		if i == page.MaxListed {
-			out = append(out, fmt.Sprintf("… and %s more that are already correct, all in --json", words.Comma(len(right)-i)))
+			out.Add(fmt.Sprintf("… and %s more that are already correct, all in --json", words.Comma(len(right)-i)))
 			break
 		}
-		out = append(out, page.Wrap("", t.unchangedLine(&right[i]))...)
+		out.Wrap("", t.unchangedLine(&right[i]))
 	}
-	out = append(out, "")
-	out = append(out, t.next(changed)...)
-	out = append(out, page.CheckedLine(t.Scope))
+	out.Add("")
+	out.Add(t.next(changed)...)
+	out.Add(page.CheckedLine(t.Scope))
 	return page.Write(w, out)
 }
 
@@ -98,8 +99,8 @@ func (t *RepairedEpochs) title(f *page.RepairedFile) string {
 
 func (t *RepairedEpochs) file(f *page.RepairedFile) []string {
 	p := f.Plan
-	out := []string{t.title(f)}
-	say := func(label, prose string) { out = append(out, page.LabelRow(2, label, prose)...) }
+	out := page.Lines{t.title(f)}
+	say := func(label, prose string) { out.Row(2, label, prose) }
 	say("old file", oldFile(p))
 	say("written", visible.Escape(t.Out)+"/"+visible.Escape(f.Written))
 	rows := page.Table{Header: []string{"", "", ""}, Wrap: true}
@@ -107,9 +108,9 @@ func (t *RepairedEpochs) file(f *page.RepairedFile) []string {
 		rows.Add(string(c.Op), fmt.Sprintf("%d %d", c.Epoch, c.StartOffset), visible.Escape(c.Why))
 	}
 	if len(rows.Rows) == 0 {
-		out = append(out, "                (no entries)")
+		out.Add("                (no entries)")
 	}
-	out = append(out, rows.Lines(strings.Repeat(" ", 2+page.LabelWidth))...)
+	out.Add(rows.Lines(strings.Repeat(" ", 2+page.LabelWidth))...)
 	others := lists.Without(p.Refused, func(r repair.RefusedEntry) bool { return r.Source == repair.File })
 	for i, r := range others {
 		if i == maxRefused {
@@ -206,15 +207,16 @@ func (t *RepairedEpochs) next(written []page.RepairedFile) []string {
 		}
 		moves = append(moves, "  "+visible.Command("cp", fresh, f.Typed))
 	}
-	var out []string
+	var out page.Lines
 	if len(diffs) > 0 {
-		out = append(append(out, "Compare:"), diffs...)
+		out.Add("Compare:")
+		out.Add(diffs...)
 		note += ". Kafka ignores the old file that stays next to the new one"
 	}
-	out = append(out, page.Wrap("", note+":")...)
-	out = append(out, moves...)
+	out.Wrap("", note+":")
+	out.Add(moves...)
 	if n := len(changed); n > maxCommands {
-		out = append(out, fmt.Sprintf("  … and so on for all %s files", words.Comma(n)))
+		out.Add(fmt.Sprintf("  … and so on for all %s files", words.Comma(n)))
 	}
 	return append(out, "Then verify: "+t.Paths.Again("epochs"))
 }

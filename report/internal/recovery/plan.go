@@ -65,12 +65,12 @@ func (t *RepairPlan) Print(w io.Writer) error {
 		return t.printInseparable(w)
 	}
 	cost := t.cost.Weigh(p)
-	out := slices.Concat(page.ReleaseDoubts(p.Kafka, p.KafkaDoubts), page.NewerHeadline(t.Paths), page.UnreadHeadline(t.Scope, "plan"), t.provisional(), t.verdict(&cost), page.QuorumLines(t.Scope))
+	out := page.Lines(slices.Concat(page.ReleaseDoubts(p.Kafka, p.KafkaDoubts), page.NewerHeadline(t.Paths), page.UnreadHeadline(t.Scope, "plan"), t.provisional(), t.verdict(&cost), page.QuorumLines(t.Scope)))
 	if len(p.Actions) == 0 && p.AfterCrash == nil || t.repairsHotCopy() {
-		out = append(out, page.HotCopyLines(t.Scope, "This copy was taken from a running broker and lacks everything written since. Never put a repaired version of it back.")...)
+		out.Add(page.HotCopyLines(t.Scope, "This copy was taken from a running broker and lacks everything written since. Never put a repaired version of it back.")...)
 	}
 	if t.undetermined > 0 {
-		out = append(out, page.Wrap("UNDETERMINED ", "in "+words.Partitions(t.undetermined)+words.Plural(t.undetermined, ", ", ", such as ")+visible.Escape(t.undeterminedWhy))...)
+		out.Wrap("UNDETERMINED ", "in "+words.Partitions(t.undetermined)+words.Plural(t.undetermined, ", ", ", such as ")+visible.Escape(t.undeterminedWhy))
 	}
 	body, next := t.actions(), t.next()
 	detailed := t.Paths.Full || t.Paths.Proof
@@ -86,7 +86,8 @@ func (t *RepairPlan) Print(w io.Writer) error {
 	if p.AfterCrash != nil {
 		body = slices.Concat([]string{""}, crashRows(p), body)
 	}
-	out = append(append(out, body...), "")
+	out.Add(body...)
+	out.Add("")
 	decoded := words.If(len(p.Actions) == 0, "; records inside batches were not decoded (--level records)", "")
 	switch {
 	case t.Undecoded:
@@ -99,8 +100,8 @@ func (t *RepairPlan) Print(w io.Writer) error {
 			decoded += " except those of batches named above"
 		}
 	}
-	out = append(out, page.ScopeLine(t.Scope, page.ScopeProse(t.Scope)+decoded))
-	out = append(out, next...)
+	out.Add(page.ScopeLine(t.Scope, page.ScopeProse(t.Scope)+decoded))
+	out.Add(next...)
 	return page.Write(w, out)
 }
 
@@ -124,7 +125,7 @@ const maxLeft = 6
 
 // leftLines lists the findings that a plan does not repair, and what to do instead. Unless all
 // are asked for, each code is shown once.
-func leftLines(p *repair.Plan, all bool) (out []string) {
+func leftLines(p *repair.Plan, all bool) (out page.Lines) {
 	total, shown := map[string]int{}, map[string]bool{}
 	for _, l := range p.Left {
 		total[l.Code]++
@@ -149,9 +150,9 @@ func leftLines(p *repair.Plan, all bool) (out []string) {
 		if l.Code == string(finding.AckedRecordsOnlyOn) && p.Saved != "" {
 			l.Why, l.Next = "the records are saved in "+p.Saved+", and the steps restore them", ""
 		}
-		out = append(out, page.Wrap("  ", l.Code+where+": "+visible.Escape(l.Why)+".")...)
+		out.Wrap("  ", l.Code+where+": "+visible.Escape(l.Why)+".")
 		if l.Next != "" {
-			out = append(out, page.Wrap("    -> ", visible.Escape(l.Next))...)
+			out.Wrap("    -> ", visible.Escape(l.Next))
 		}
 	}
 	return out
@@ -173,7 +174,7 @@ func (t *RepairPlan) verdict(cost *planverdict.RepairCost) []string {
 		}
 		out := page.Wrap(label, head)
 		if t.Notes > 0 && !t.All {
-			out = append(out, page.Wrap("  ", fmt.Sprintf("%s left alone: harmless, or fixed by the broker's next start. --all includes them in the plan.", words.Count(t.Notes, "note", "notes")))...)
+			out.Wrapf("  ", "%s left alone: harmless, or fixed by the broker's next start. --all includes them in the plan.", words.Count(t.Notes, "note", "notes"))
 		}
 		return out
 	}
@@ -197,15 +198,15 @@ func (t *RepairPlan) verdict(cost *planverdict.RepairCost) []string {
 	if slices.ContainsFunc(p.Actions, func(a repair.Action) bool { return a.Committed != nil && a.Kind != repair.Truncate }) {
 		head += "; a repaired log ends below its high watermark, so committed records are lost"
 	}
-	out := page.Wrap("PLAN  ", head)
+	out := page.Lines(page.Wrap("PLAN  ", head))
 	if apart := cost.Dropped.Apart(); apart != "" {
-		out = append(out, page.Wrap("  ", "Also deleted: "+apart+".")...)
+		out.Wrap("  ", "Also deleted: "+apart+".")
 	}
 	if cost.Drops && cost.Reported.Phrase() != cost.Dropped.Phrase() {
-		out = append(out, page.Wrap("  ", "kafsck loss counts "+cost.Reported.Phrase()+" as lost. The plan counts only the records that it deletes itself.")...)
+		out.Wrap("  ", "kafsck loss counts "+cost.Reported.Phrase()+" as lost. The plan counts only the records that it deletes itself.")
 	}
 	if list := p.Unconfirmed(); len(list) > 0 {
-		out = append(out, page.Wrap("  ", fmt.Sprintf("%s %s confirmation: run kafsck repair apply with --confirm and an id or a kind, or set \"confirmed\": true in the plan.", actionIDs(list), words.Plural(len(list), "needs", "need")))...)
+		out.Wrapf("  ", "%s %s confirmation: run kafsck repair apply with --confirm and an id or a kind, or set \"confirmed\": true in the plan.", actionIDs(list), words.Plural(len(list), "needs", "need"))
 	}
 	return out
 }

@@ -38,7 +38,7 @@ func aclWarning(r *repair.Rebuilt) []string {
 }
 
 // rebuilding returns the text of a plan that rebuilds the metadata, up to its next command.
-func (t *RepairPlan) rebuilding() (body []string) {
+func (t *RepairPlan) rebuilding() (body page.Lines) {
 	r := t.Plan.Rebuilt
 	partitions, byReplicas, uneven := 0, map[int]int{}, false
 	for _, topic := range r.Topics {
@@ -53,7 +53,7 @@ func (t *RepairPlan) rebuilding() (body []string) {
 		counts = append(counts, fmt.Sprintf("%d for %s", n, words.Partitions(byReplicas[n])))
 	}
 	row := func(label, format string, args ...any) {
-		body = append(body, page.LabelRow(2, label, visible.Escape(fmt.Sprintf(format, args...)))...)
+		body.Row(2, label, visible.Escape(fmt.Sprintf(format, args...)))
 	}
 	body = slices.Concat(aclWarning(r), page.Wrap("PLAN  ", fmt.Sprintf("new cluster metadata with %s and %s, for %s", words.Topics(len(r.Topics)),
 		words.Partitions(partitions), controllerNames(r))),
@@ -85,7 +85,7 @@ func (t *RepairPlan) rebuilding() (body []string) {
 	row("release", "for Kafka %s or later%s. If the nodes run an older release, plan again with --kafka", t.Plan.Kafka, words.Prefixed(", because ", t.Plan.KafkaWhy))
 	row("quorum", "%s", words.If(r.Dynamic(), "dynamic, for nodes with controller.quorum.bootstrap.servers",
 		"static, for nodes with controller.quorum.voters. If they have controller.quorum.bootstrap.servers instead, plan again with --controller ID@HOST:PORT"))
-	body = append(body, t.settingRows()...)
+	body.Add(t.settingRows()...)
 	var missing []string
 	for _, part := range r.NotRebuilt {
 		if text := unrebuilt[part]; text != "" {
@@ -130,7 +130,7 @@ func truncatedPhrase(r *repair.Rebuilt) string {
 }
 
 // settingRows says where the settings come from, and lists those that kafsck chose, once for all topics that share them.
-func (t *RepairPlan) settingRows() (out []string) {
+func (t *RepairPlan) settingRows() (out page.Lines) {
 	r := t.Plan.Rebuilt
 	var expiring, adjusted []string
 	var bySettings lists.Groups[string, string]
@@ -155,10 +155,10 @@ func (t *RepairPlan) settingRows() (out []string) {
 		out = page.LabelRow(2, "settings", visible.Escape(fmt.Sprintf("of %s and %s from %s, as of %s. Unclean elections are off where replicas differ",
 			words.Topics(older), words.Count(len(r.ACLs), "ACL", "ACLs"), r.Older.Source, words.Time(r.Older.TimeMs))))
 	}
-	out = append(out, t.rows("ADJUSTED", adjusted)...)
+	out.Add(t.rows("ADJUSTED", adjusted)...)
 	if len(expiring) > 0 {
-		out = append(out, t.rows("RETENTION", expiring)...)
-		out = append(out, page.LabelRow(2, "", "If that setting was changed later, correct it under \"rebuilt\" in the plan before you apply it")...)
+		out.Add(t.rows("RETENTION", expiring)...)
+		out.Row(2, "", "If that setting was changed later, correct it under \"rebuilt\" in the plan before you apply it")
 	}
 	var chosen []string
 	for key, topics := range bySettings.All {

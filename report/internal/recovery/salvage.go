@@ -201,7 +201,7 @@ func conflictsProse(s *repair.Salvaged) string {
 func (t *Salvage) partition(p *repair.SalvagedPartition) []string {
 	name := visible.Escape(p.Partition)
 	if p.Root < 0 {
-		out := []string{name + "  nothing: " + visible.Escape(p.Why)}
+		out := page.Lines{name + "  nothing: " + visible.Escape(p.Why)}
 		return append(out, t.copies(p)...)
 	}
 	if len(t.results()) > 1 {
@@ -219,25 +219,25 @@ func (t *Salvage) partition(p *repair.SalvagedPartition) []string {
 	if len(p.Gaps) == 0 {
 		head += ", no gap"
 	}
-	out := []string{head}
-	out = append(out, page.LabelRow(2, "chosen log", visible.Escape(p.Why))...)
-	out = append(out, t.copies(p)...)
+	out := page.Lines{head}
+	out.Row(2, "chosen log", visible.Escape(p.Why))
+	out.Add(t.copies(p)...)
 	var gaps []string
 	for i := range p.Gaps {
 		gaps = append(gaps, t.gap(p, &p.Gaps[i]))
 	}
-	out = append(out, page.LabelRows(words.Count(len(gaps), "gap", "gaps"), gaps, maxGaps, t.all())...)
+	out.Add(page.LabelRows(words.Count(len(gaps), "gap", "gaps"), gaps, maxGaps, t.all())...)
 	if p.Cleaned > 0 {
-		out = append(out, page.LabelRow(2, "cleaned", fmt.Sprintf("%s between batches, left by compaction: no record is missing there", words.Count(p.Cleaned, "hole", "holes")))...)
+		out.Row(2, "cleaned", fmt.Sprintf("%s between batches, left by compaction: no record is missing there", words.Count(p.Cleaned, "hole", "holes")))
 	}
 	if p.HighWatermark != nil {
-		out = append(out, page.LabelRow(2, "committed", fmt.Sprintf("high watermark %d: %s", *p.HighWatermark, visible.Escape(p.HighWatermarkWhy)))...)
+		out.Row(2, "committed", fmt.Sprintf("high watermark %d: %s", *p.HighWatermark, visible.Escape(p.HighWatermarkWhy)))
 	} else if p.Batches > 0 {
-		out = append(out, page.LabelRow(2, "committed", "no high watermark: "+visible.Escape(p.HighWatermarkWhy))...)
+		out.Row(2, "committed", "no high watermark: "+visible.Escape(p.HighWatermarkWhy))
 	}
-	out = append(out, t.transactionRows(p)...)
+	out.Add(t.transactionRows(p)...)
 	for _, n := range p.Notes {
-		out = append(out, page.LabelRow(2, "note", visible.Escape(n))...)
+		out.Row(2, "note", visible.Escape(n))
 	}
 	return out
 }
@@ -354,7 +354,7 @@ func changedOutcomesProse(s *repair.Salvaged) string {
 
 // transactionRows lists the transactions that lost their marker or changed their outcome.
 func (t *Salvage) transactionRows(p *repair.SalvagedPartition) []string {
-	var out []string
+	var out page.Lines
 	if p.OpenCount > 0 && len(p.Open) > 0 {
 		byGap := 0
 		for _, x := range p.Open {
@@ -366,7 +366,7 @@ func (t *Salvage) transactionRows(p *repair.SalvagedPartition) []string {
 		if byGap > 0 {
 			s += fmt.Sprintf("; the marker of %s may have been in a gap", words.Plural(p.OpenCount, "it", words.Comma(byGap)+" of them"))
 		}
-		out = append(out, page.LabelRow(2, "open", s)...)
+		out.Row(2, "open", s)
 	}
 	for i := range p.Transactions {
 		if i == maxTransactions && p.TransactionCount > maxTransactions+1 {
@@ -374,13 +374,13 @@ func (t *Salvage) transactionRows(p *repair.SalvagedPartition) []string {
 			if p.TransactionCount > len(p.Transactions) {
 				more += fmt.Sprintf(", the first %s", words.Comma(len(p.Transactions)))
 			}
-			out = append(out, page.LabelRow(2, "", fmt.Sprintf("… and %s more, in %s", more, t.all()))...)
+			out.Row(2, "", fmt.Sprintf("… and %s more, in %s", more, t.all()))
 			break
 		}
-		out = append(out, page.LabelRow(2, words.If(i == 0, "txns", ""), visible.Escape(p.Transactions[i].Said()))...)
+		out.Row(2, words.If(i == 0, "txns", ""), visible.Escape(p.Transactions[i].Said()))
 	}
 	if p.Ended > 0 {
-		out = append(out, page.LabelRow(2, "ended", fmt.Sprintf("%s across a gap. If an ABORT marker was in the gap, aborted records may now read as committed", words.Count(p.Ended, "transaction reaches", "transactions reach")))...)
+		out.Row(2, "ended", fmt.Sprintf("%s across a gap. If an ABORT marker was in the gap, aborted records may now read as committed", words.Count(p.Ended, "transaction reaches", "transactions reach")))
 	}
 	return out
 }
@@ -421,22 +421,22 @@ func (t *Salvage) next() []string {
 	case len(t.Plan.Actions) == 0:
 		return nil
 	}
-	var out []string
+	var out page.Lines
 	commands := page.Commands(t.Paths)
 	if t.Plan.Salvaged.OffLine() {
-		out = append(out, "The records that are left out may have been acknowledged. To list and save them:", "  "+commands.Again("loss"), "  "+commands.Again("export", "--lost", "--out", commands.Out("lost.jsonl")))
+		out.Add("The records that are left out may have been acknowledged. To list and save them:", "  "+commands.Again("loss"), "  "+commands.Again("export", "--lost", "--out", commands.Out("lost.jsonl")))
 	}
 	switch {
 	case t.File != "":
 		return slices.Concat(out, []string{page.Written(t.File)}, runbook.Write("Apply the plan.", visible.Command("kafsck", "repair", "apply", t.File, "--out", commands.Out("salvaged"))).Lines(true))
 	case t.Done == nil:
 		if t.contradicted() {
-			out = append(out, "To see where the batches with conflicting offsets are:", "  "+commands.Again("check"))
+			out.Add("To see where the batches with conflicting offsets are:", "  "+commands.Again("check"))
 		}
 		text := "Nothing was written yet. Write the salvaged logs." + words.If(t.Plan.Salvaged.OffLine(), " Add --prefer BROKER to keep that broker's records instead.", "")
 		return append(out, runbook.Write(text, commands.Again("salvage", "--out", commands.Out("salvaged"))).Lines(true)...)
 	case t.contradicted():
-		out = append(out, page.Wrap("", "The batches with conflicting offsets are listed in "+visible.Escape(path.Join(t.Done.Out, "lost+found", "manifest.json")))...)
+		out.Wrap("", "The batches with conflicting offsets are listed in "+visible.Escape(path.Join(t.Done.Out, "lost+found", "manifest.json")))
 	}
 	return append(out, runbook.AfterSalvage(t.Plan, t.Done.Out).Lines(true)...)
 }

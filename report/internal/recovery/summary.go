@@ -23,7 +23,7 @@ func (t *RepairPlan) affected() int {
 }
 
 // summary shows the actions by kind, each with one example, and then by topic.
-func (t *RepairPlan) summary() (out []string) {
+func (t *RepairPlan) summary() (out page.Lines) {
 	const examples = 5
 	example := ""
 	for i, group := range t.groupActions(func(a *repair.Action) string { return string(a.Kind) }) {
@@ -34,11 +34,11 @@ func (t *RepairPlan) summary() (out []string) {
 			head += fmt.Sprintf(", %s --confirm %s", words.Count(n, "needs", "need"), first.Kind)
 		}
 		if i == 0 {
-			out = append(out, "")
+			out.Add("")
 		}
-		out = append(out, head)
+		out.Add(head)
 		if i < examples {
-			out = append(out, page.Wrap("  ", visible.Escape(visible.Clip("for example "+t.where(first)+": "+first.Why, 300)))...)
+			out.Wrap("  ", visible.Escape(visible.Clip("for example "+t.where(first)+": "+first.Why, 300)))
 		}
 	}
 	tab := page.Table{Header: []string{"TOPIC", ">ACTIONS", ">NEED --confirm", "IN"}}
@@ -50,9 +50,10 @@ func (t *RepairPlan) summary() (out []string) {
 		tab.Add(page.ShortName(visible.Escape(actionTopic(group[0]))), words.Comma(len(group)), words.Comma(unconfirmed(group)), words.Few(slices.Sorted(maps.Keys(roots)), 4))
 	}
 	if len(tab.Rows) > 0 {
-		out = append(append(out, ""), tab.Top("", "topic", "topics")...)
+		out.Add("")
+		out.Add(tab.Top("", "topic", "topics")...)
 	}
-	out = append(out, notRepaired(t.Plan, false)...)
+	out.Add(notRepaired(t.Plan, false)...)
 	if len(t.Asked) > 0 {
 		example = "" // action ids and cuts are valid only for the full selection
 	}
