@@ -49,7 +49,7 @@ func (t *Groups) Print(w io.Writer) error {
 	say(page.MixedHeadline(t.Paths)...)
 	say(t.headlines()...)
 	for _, h := range t.Homeless {
-		say(page.Wrap("  ", visible.Escape(h)+".")...)
+		say(page.Wrap("  ", h+".")...)
 	}
 	headlines := len(out)
 	order := t.byRank()
@@ -97,7 +97,7 @@ func groupSummary(order []*incident.GroupView) []string {
 				topics.Add(p.Topic)
 			}
 		}
-		tab.Add(visible.Escape(v.Group), words.Comma(v.Live()), words.Comma(affected(v)), topics.String())
+		tab.Add(v.Group, words.Comma(v.Live()), words.Comma(affected(v)), topics.String())
 	}
 	return append([]string{""}, tab.Top("  ", "group", "groups")...)
 }
@@ -129,7 +129,7 @@ func (t *Groups) block(v *incident.GroupView, allAbsent bool) []string {
 	lines := page.Lines(page.Wrap("", t.head(v)))
 	lines.Add(t.members(v)...)
 	if s := narrate.PipelineSentence(v); s != "" {
-		lines.Wrap("  ", visible.Escape(s))
+		lines.Wrap("  ", s)
 	}
 	positions := t.chosen(v)
 	shown := positions

@@ -4,7 +4,6 @@ import (
 	"fmt"
 
 	"kafsck/internal/answer/narrate"
-	"kafsck/internal/base/visible"
 	"kafsck/report/internal/page"
 )
 
@@ -15,7 +14,7 @@ func (t *Groups) result() *narrate.GroupResult {
 // headlines says what is wrong with the groups, the worst first, or else that nothing is.
 func (t *Groups) headlines() (out page.Lines) {
 	for _, h := range t.result().Headlines() {
-		out.Wrap(fmt.Sprintf("%-7s ", h.Word), visible.Escape(h.Text))
+		out.Wrap(fmt.Sprintf("%-7s ", h.Word), h.Text)
 	}
 	return out
 }

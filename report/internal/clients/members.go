@@ -73,7 +73,7 @@ func (t *Groups) members(v *incident.GroupView) []string {
 		if m.Leader {
 			name += " (leader)"
 		}
-		tab.Add(name, visible.Escape(m.ClientID), visible.Escape(strings.TrimPrefix(m.ClientHost, "/")), words.NumberOr(m.Epoch, "-"), assignment(m))
+		tab.Add(name, m.ClientID, strings.TrimPrefix(m.ClientHost, "/"), words.NumberOr(m.Epoch, "-"), assignment(m))
 		if m.Regex != "" {
 			tab.Note("subscribed to the pattern " + visible.Escape(m.Regex))
 		}

@@ -2,7 +2,6 @@ package clients
 
 import (
 	"kafsck/internal/answer/narrate"
-	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/report/internal/page"
 )
@@ -16,7 +15,7 @@ func (t *Txns) partialLines() (out page.Lines) {
 		if proven := t.Partial[i].Proven; i == 0 || proven != t.Partial[i-1].Proven {
 			out.Add("", words.If(proven, "Visible only in part:", "Perhaps visible only in part:"))
 		}
-		out.Wrap("  - ", visible.Escape(narrate.PartialTransaction(&t.Partial[i])))
+		out.Wrap("  - ", narrate.PartialTransaction(&t.Partial[i]))
 	}
 	return out
 }

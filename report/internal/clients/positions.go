@@ -100,7 +100,7 @@ func explanations(v *incident.GroupView, positions []*incident.GroupPosition) (o
 	shown := 0
 	for s, partitions := range bySentence.All {
 		if shown++; shown <= shownPositions {
-			out.Wrap("  ", words.Some(partitions, 3)+": "+visible.Escape(s))
+			out.Wrap("  ", words.Some(partitions, 3)+": "+s)
 		}
 	}
 	return out

@@ -243,7 +243,7 @@ func markerLines(tx *incident.Transactions) []string {
 			break
 		}
 		lines.WideRow(2, "markers differ", fmt.Sprintf("at offset %d, broker %s has producer %d as %s, but broker %s has producer %d as %s",
-			c.Offset, visible.Escape(c.A.Broker.Name), c.OfA.ProducerID, c.OfA.State, visible.Escape(c.B.Broker.Name), c.OfB.ProducerID, c.OfB.State))
+			c.Offset, c.A.Broker.Name, c.OfA.ProducerID, c.OfA.State, c.B.Broker.Name, c.OfB.ProducerID, c.OfB.State))
 	}
 	return lines
 }

@@ -174,7 +174,7 @@ func (t *Diff) compare(it *item, x *incident.Partition) {
 		rows := page.Table{Header: []string{"", "", "", ""}}
 		for i, c := range copies {
 			has := sides[i].From < sides[i].To
-			rows.Add("broker "+visible.Escape(c.Broker.Name), words.If(has, words.Span(sides[i].From, sides[i].To), "nothing"), words.If(has, held(sides[i]), ""), visible.Escape(c.Dir))
+			rows.Add("broker "+c.Broker.Name, words.If(has, words.Span(sides[i].From, sides[i].To), "nothing"), words.If(has, held(sides[i]), ""), c.Dir)
 		}
 		it.body = append(it.body, rows.Lines(page.BodyPad+strings.Repeat(" ", page.LabelWidth)))
 	}

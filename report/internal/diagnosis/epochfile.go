@@ -158,7 +158,7 @@ func legitimateRows(e *incident.Epochs, names []string) []string {
 	var lines page.Lines
 	for _, g := range groups {
 		reason := cmp.Or(g.reason, legitimateReasons[g.kind])
-		lines.WideRow(2, "normal", strings.Join(g.where, ", ")+": "+visible.Escape(reason))
+		lines.WideRow(2, "normal", strings.Join(g.where, ", ")+": "+reason)
 	}
 	return lines
 }

@@ -365,7 +365,7 @@ func copiesTable(h *incident.History) *page.Table {
 		if c.Line.From >= 0 {
 			held = words.Span(c.Line.From, c.Line.To)
 		}
-		tab.Add(visible.Escape(c.Broker.Name), held, words.TimeOr(c.Log.EndTimeMs, ""), fmt.Sprint(c.Log.RaftEpoch), remark)
+		tab.Add(c.Broker.Name, held, words.TimeOr(c.Log.EndTimeMs, ""), fmt.Sprint(c.Log.RaftEpoch), remark)
 	}
 	return tab
 }

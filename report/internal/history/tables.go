@@ -305,7 +305,7 @@ func (t *History) events(h *incident.History) []string {
 	rows, skipped := t.shownRows(len(list), func(int) bool { return false })
 	for k, i := range rows {
 		e := list[i]
-		tab.Add(cell(e.TimeMs), e.Numbering.Number(e.Offset), visible.Escape(e.Says()))
+		tab.Add(cell(e.TimeMs), e.Numbering.Number(e.Offset), e.Says())
 		if n := skipped[k]; n > 0 {
 			tab.Note(fmt.Sprintf("… %s (--full shows all)", words.Count(n, "more event", "more events")))
 		}

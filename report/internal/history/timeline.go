@@ -59,7 +59,7 @@ func (t *Timeline) lines() []string {
 		if e.Backwards {
 			says += " (its time is earlier than the previous row's; shown in log order)"
 		}
-		tab.Add(cell(e.TimeMs), clockOf(e), visible.Escape(e.Partition), at, says)
+		tab.Add(cell(e.TimeMs), clockOf(e), e.Partition, at, says)
 		if n := skipped[k]; n > 0 {
 			tab.Note(fmt.Sprintf("… %s, all with --limit 0, --csv or --json", words.Count(n, "more row", "more rows")))
 		}

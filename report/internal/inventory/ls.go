@@ -119,7 +119,7 @@ func (t *Listing) lines(folded bool) []string {
 		out.Add(unknownProse("", f))
 	}
 	for _, n := range t.Case.Notes {
-		out.Wrap("note   ", visible.Escape(n.Text))
+		out.Wrap("note   ", n.Text)
 	}
 	for _, e := range t.errors {
 		out.Wrap("NOT READ  ", e.Error())

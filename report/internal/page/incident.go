@@ -53,7 +53,7 @@ func LossTable(p *Paths, c *verdict.Case) []string {
 		if len(t.Holders) > 0 {
 			from = Brokers(t.Holders)
 		}
-		tab.Add(visible.Escape(t.Name), words.Comma(t.Partitions), t.Lost().Cell(), t.Recoverable.Cell(), from)
+		tab.Add(t.Name, words.Comma(t.Partitions), t.Lost().Cell(), t.Recoverable.Cell(), from)
 	}
 	if len(tab.Rows) == 0 {
 		return nil

@@ -5,13 +5,12 @@ import (
 
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/visible"
 )
 
 // KnownLines shows what the --known files list, under the status words RESTORED and KNOWN.
 func KnownLines(k *verdict.Known) (out []string) {
 	for _, line := range narrate.Known(k) {
-		out = append(out, Headline(strings.ToUpper(line.Label), visible.Escape(line.Text))...)
+		out = append(out, Headline(strings.ToUpper(line.Label), line.Text)...)
 	}
 	return out
 }

@@ -89,7 +89,7 @@ func (t *RepairPlan) block(g *actionGroup, why string) []string {
 	}
 	out := page.Lines{head}
 	say := func(label, prose string) {
-		out.Wrap(fmt.Sprintf("    %-6s", label), visible.Escape(prose))
+		out.Wrap(fmt.Sprintf("    %-6s", label), prose)
 	}
 	if len(g.list) > 1 {
 		var dirs []string

@@ -83,7 +83,7 @@ func creationNotes(topics []repair.NewTopic) []string {
 	if len(unknown) > 0 {
 		text += " No metadata among the inputs knows " + words.Few(unknown, examples) + ", so add any other settings, and any partitions and replicas that are on none of these disks."
 	}
-	return page.Wrap("  ", visible.Escape(text))
+	return page.Wrap("  ", text)
 }
 
 // adoption returns the text of a plan that adopts topics.
@@ -96,10 +96,10 @@ func (t *RepairPlan) adoption() (body []string) {
 		names, records, shifted = append(names, topic.Name), records+topic.Records, shifted || topic.Stamp.AddToProducerID != 0
 		rows = append(rows, fmt.Sprintf("%s: %s in %s, on %s", topic.Name, words.Records(topic.Records), words.Partitions(topic.Partitions), brokerList(topic.Brokers)))
 		if topic.Expiry != nil {
-			warnings.Wrap("WARNING ", visible.Escape(expiryProse(topic.Name, topic.Expiry)))
+			warnings.Wrap("WARNING ", expiryProse(topic.Name, topic.Expiry))
 		}
 	}
-	body = page.Wrap("PLAN  ", fmt.Sprintf("%s of %s %s come back at their old offsets", words.Records(records), words.Plural(len(names), "topic", "topics"), visible.Escape(words.Few(names, examples))))
+	body = page.Wrap("PLAN  ", fmt.Sprintf("%s of %s %s come back at their old offsets", words.Records(records), words.Plural(len(names), "topic", "topics"), words.Few(names, examples)))
 	body = slices.Concat(body, warnings, []string{""}, t.rows("adopted", rows), t.adoptionCautions(),
 		page.LabelRow(2, "actions", words.Comma(len(t.Plan.Actions))+" adopt, one for each replica; --full lists them. The batches get leader epoch 0"+
 			words.If(shifted, ", and producer ids that the cluster will not hand out again", "")+". Their records do not change"))

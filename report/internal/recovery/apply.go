@@ -54,15 +54,15 @@ func (t *Applied) Print(w io.Writer) error {
 		out = slices.Concat(out, page.LabelRows("start", logs, maxApplied, "repair.json"), t.cautions(), t.dropped(maxApplied))
 	}
 	for _, x := range d.NotDone {
-		out.Row(2, "not done", x.ID+": "+visible.Escape(x.Why))
+		out.Row(2, "not done", x.ID+": "+x.Why)
 	}
 	for _, s := range d.Starts {
 		if !s.OK {
-			out.Row(2, "start", "of "+visible.Escape(strings.Join(s.Roots, ", "))+" fails: "+visible.Escape(s.Why))
+			out.Row(2, "start", "of "+strings.Join(s.Roots, ", ")+" fails: "+s.Why)
 		}
 	}
 	for _, note := range d.Notes {
-		out.Row(2, "note", visible.Escape(note))
+		out.Row(2, "note", note)
 	}
 	out.Add(notRepaired(d.Plan, false)...)
 	out.Add("")
@@ -87,7 +87,7 @@ func (t *Applied) verdict() []string {
 	case d.Out == "":
 		return page.Wrap("REPAIRED  ", head+" in place and verified against the plan")
 	}
-	return page.Wrap("REPAIRED  ", head+" into "+visible.Escape(d.Out)+" and verified against the plan")
+	return page.Wrap("REPAIRED  ", head+" into "+d.Out+" and verified against the plan")
 }
 
 func (t *Applied) written() []string {
@@ -147,7 +147,7 @@ func (t *Applied) dropped(limit int) []string {
 			where = d.Backups[0]
 		}
 	}
-	out := page.LabelRow(2, "set aside", fmt.Sprintf("%s of the inputs (%s) are not in the result, and are kept in %s", words.Bytes(bytes), words.Count(len(d.Dropped), "piece", "pieces"), visible.Escape(where)))
+	out := page.LabelRow(2, "set aside", fmt.Sprintf("%s of the inputs (%s) are not in the result, and are kept in %s", words.Bytes(bytes), words.Count(len(d.Dropped), "piece", "pieces"), where))
 	if limit == 0 {
 		return out
 	}

@@ -131,7 +131,7 @@ func (t *Carving) table() []string {
 		if l.Magic[0] < 2 {
 			codec += fmt.Sprintf(" (format %d)", l.Magic[0])
 		}
-		rows.Add(words.Comma(l.Number), visible.Escape(name), words.Span(l.From, l.To), epochs, words.Comma(l.Batches), words.Comma(l.Records), words.Comma(l.Bytes), words.Comma(len(l.Pieces)), cell(l.First), cell(l.Last), codec)
+		rows.Add(words.Comma(l.Number), name, words.Span(l.From, l.To), epochs, words.Comma(l.Batches), words.Comma(l.Records), words.Comma(l.Bytes), words.Comma(len(l.Pieces)), cell(l.First), cell(l.Last), codec)
 	}
 	out := rows.Lines("")
 	if more := len(t.Logs) - maxCarvedLogs; more > 0 {
@@ -166,7 +166,7 @@ func (t *Carving) details() []string {
 func (t *Carving) detail(l *repair.CarvedLog) []string {
 	var out page.Lines
 	if l.Named != "" {
-		out.Row(2, "identified", visible.Escape(l.Named))
+		out.Row(2, "identified", l.Named)
 	}
 	var holes []string
 	for _, h := range l.Holes {
@@ -214,7 +214,7 @@ func (t *Carving) rest() []string {
 			out.Add(fmt.Sprintf("          … and %s more, all in --json", words.Count(len(t.Unread)-i, "place", "places")))
 			break
 		}
-		out.Wrapf("Unread    ", "%s at position %d: %s.", words.ExactBytes(e.Len), e.Pos, visible.Escape(e.Err.Error()))
+		out.Wrapf("Unread    ", "%s at position %d: %s.", words.ExactBytes(e.Len), e.Pos, e.Err.Error())
 	}
 	row("Untested", t.Stats.Untested, "place", "places", fmt.Sprintf(", from position %d on, may hold batches above 4 MiB. Checking their CRCs would have taken too long", t.Stats.FirstUntested))
 	row("Unsorted", t.Unsorted, "batch", "batches", " not assigned to a log, because there are too many pieces. --json lists all batches. You can also split the image and scan each part")
@@ -224,7 +224,7 @@ func (t *Carving) rest() []string {
 func (t *Carving) next() []string {
 	switch {
 	case t.NotWritten != "":
-		return page.Wrap("Not written: ", visible.Escape(t.NotWritten))
+		return page.Wrap("Not written: ", t.NotWritten)
 	case len(t.Logs) == 0:
 		return page.Wrap("", words.If(t.Stats.Unread > 0, "Copy what can be read with GNU ddrescue, and scan the copy.",
 			"A scan cannot find records in compressed or encrypted data. If the file system compresses or encrypts, mount it and scan its files instead."))

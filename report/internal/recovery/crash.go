@@ -22,7 +22,7 @@ const examples = 3
 func crashRows(p *repair.Plan) (out page.Lines) {
 	after := p.AfterCrash
 	row := func(label, format string, args ...any) {
-		out.Row(2, label, visible.Escape(fmt.Sprintf(format, args...)))
+		out.Row(2, label, fmt.Sprintf(format, args...))
 	}
 	var replicas int
 	var records, bytes int64

@@ -105,7 +105,7 @@ func (t *RepairedEpochs) file(f *page.RepairedFile) []string {
 	say("written", visible.Escape(t.Out)+"/"+visible.Escape(f.Written))
 	rows := page.Table{Header: []string{"", "", ""}, Wrap: true}
 	for _, c := range p.Changes() {
-		rows.Add(string(c.Op), fmt.Sprintf("%d %d", c.Epoch, c.StartOffset), visible.Escape(c.Why))
+		rows.Add(string(c.Op), fmt.Sprintf("%d %d", c.Epoch, c.StartOffset), c.Why)
 	}
 	if len(rows.Rows) == 0 {
 		out.Add("                (no entries)")
@@ -120,10 +120,10 @@ func (t *RepairedEpochs) file(f *page.RepairedFile) []string {
 		say("refused", refusedProse(&r))
 	}
 	for _, u := range p.Unknown {
-		say("undetermined", visible.Escape(u))
+		say("undetermined", u)
 	}
 	for _, n := range p.Notes {
-		say("note", visible.Escape(n))
+		say("note", n)
 	}
 	return out
 }

@@ -150,9 +150,9 @@ func leftLines(p *repair.Plan, all bool) (out page.Lines) {
 		if l.Code == string(finding.AckedRecordsOnlyOn) && p.Saved != "" {
 			l.Why, l.Next = "the records are saved in "+p.Saved+", and the steps restore them", ""
 		}
-		out.Wrap("  ", l.Code+where+": "+visible.Escape(l.Why)+".")
+		out.Wrap("  ", l.Code+where+": "+l.Why+".")
 		if l.Next != "" {
-			out.Wrap("    -> ", visible.Escape(l.Next))
+			out.Wrap("    -> ", l.Next)
 		}
 	}
 	return out
@@ -281,7 +281,7 @@ func (t *RepairPlan) Steps() steps.List {
 // next says what the plan was checked for and where it is, and gives the steps.
 func (t *RepairPlan) next() (out []string) {
 	if p := t.Plan; p.KafkaWhy != "" && len(p.Actions) > 0 && p.Inseparable() == nil {
-		out = page.Wrap("", fmt.Sprintf("The result is checked for a start of Kafka %s: %s (--kafka names another release).", p.Kafka, visible.Escape(p.KafkaWhy)))
+		out = page.Wrap("", fmt.Sprintf("The result is checked for a start of Kafka %s: %s (--kafka names another release).", p.Kafka, p.KafkaWhy))
 	}
 	if c := t.Plan.Cost; c != nil && !t.needless() {
 		out = append(out, fmt.Sprintf("Applying it reads about %s and the ends of the changed logs. It needs up to %s of free space.", words.Bytes(c.ReadBytes), words.Bytes(c.FreeBytes)))

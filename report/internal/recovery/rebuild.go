@@ -10,7 +10,6 @@ import (
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/base/lists"
-	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/repair"
 	"kafsck/report/internal/page"
@@ -53,7 +52,7 @@ func (t *RepairPlan) rebuilding() (body page.Lines) {
 		counts = append(counts, fmt.Sprintf("%d for %s", n, words.Partitions(byReplicas[n])))
 	}
 	row := func(label, format string, args ...any) {
-		body.Row(2, label, visible.Escape(fmt.Sprintf(format, args...)))
+		body.Row(2, label, fmt.Sprintf(format, args...))
 	}
 	body = slices.Concat(aclWarning(r), page.Wrap("PLAN  ", fmt.Sprintf("new cluster metadata with %s and %s, for %s", words.Topics(len(r.Topics)),
 		words.Partitions(partitions), controllerNames(r))),
@@ -152,8 +151,8 @@ func (t *RepairPlan) settingRows() (out page.Lines) {
 		bySettings.Add(strings.Join(runbook.SettingWords(topic.Settings), ", "), topic.Name)
 	}
 	if r.Older != nil {
-		out = page.LabelRow(2, "settings", visible.Escape(fmt.Sprintf("of %s and %s from %s, as of %s. Unclean elections are off where replicas differ",
-			words.Topics(older), words.Count(len(r.ACLs), "ACL", "ACLs"), r.Older.Source, words.Time(r.Older.TimeMs))))
+		out = page.LabelRow(2, "settings", fmt.Sprintf("of %s and %s from %s, as of %s. Unclean elections are off where replicas differ",
+			words.Topics(older), words.Count(len(r.ACLs), "ACL", "ACLs"), r.Older.Source, words.Time(r.Older.TimeMs)))
 	}
 	out.Add(t.rows("ADJUSTED", adjusted)...)
 	if len(expiring) > 0 {

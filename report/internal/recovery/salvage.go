@@ -220,7 +220,7 @@ func (t *Salvage) partition(p *repair.SalvagedPartition) []string {
 		head += ", no gap"
 	}
 	out := page.Lines{head}
-	out.Row(2, "chosen log", visible.Escape(p.Why))
+	out.Row(2, "chosen log", p.Why)
 	out.Add(t.copies(p)...)
 	var gaps []string
 	for i := range p.Gaps {
@@ -231,13 +231,13 @@ func (t *Salvage) partition(p *repair.SalvagedPartition) []string {
 		out.Row(2, "cleaned", fmt.Sprintf("%s between batches, left by compaction: no record is missing there", words.Count(p.Cleaned, "hole", "holes")))
 	}
 	if p.HighWatermark != nil {
-		out.Row(2, "committed", fmt.Sprintf("high watermark %d: %s", *p.HighWatermark, visible.Escape(p.HighWatermarkWhy)))
+		out.Row(2, "committed", fmt.Sprintf("high watermark %d: %s", *p.HighWatermark, p.HighWatermarkWhy))
 	} else if p.Batches > 0 {
-		out.Row(2, "committed", "no high watermark: "+visible.Escape(p.HighWatermarkWhy))
+		out.Row(2, "committed", "no high watermark: "+p.HighWatermarkWhy)
 	}
 	out.Add(t.transactionRows(p)...)
 	for _, n := range p.Notes {
-		out.Row(2, "note", visible.Escape(n))
+		out.Row(2, "note", n)
 	}
 	return out
 }
@@ -377,7 +377,7 @@ func (t *Salvage) transactionRows(p *repair.SalvagedPartition) []string {
 			out.Row(2, "", fmt.Sprintf("… and %s more, in %s", more, t.all()))
 			break
 		}
-		out.Row(2, words.If(i == 0, "txns", ""), visible.Escape(p.Transactions[i].Said()))
+		out.Row(2, words.If(i == 0, "txns", ""), p.Transactions[i].Said())
 	}
 	if p.Ended > 0 {
 		out.Row(2, "ended", fmt.Sprintf("%s across a gap. If an ABORT marker was in the gap, aborted records may now read as committed", words.Count(p.Ended, "transaction reaches", "transactions reach")))
@@ -406,9 +406,9 @@ func (t *Salvage) kept() []string {
 	if t.Done != nil {
 		where = path.Join(t.Done.Out, "lost+found")
 	}
-	out := page.Wrap("Not in the result: ", fmt.Sprintf("%s in %s, saved unchanged in %s:", words.Bytes(size), words.Count(pieces, "piece", "pieces"), visible.Escape(where)))
+	out := page.Wrap("Not in the result: ", fmt.Sprintf("%s in %s, saved unchanged in %s:", words.Bytes(size), words.Count(pieces, "piece", "pieces"), where))
 	for why, edits := range byReason.All {
-		out = append(out, page.Wrap(fmt.Sprintf("  %6s  ", words.Comma(len(edits))), visible.Escape(why))...)
+		out = append(out, page.Wrap(fmt.Sprintf("  %6s  ", words.Comma(len(edits))), why)...)
 	}
 	return out
 }
@@ -436,7 +436,7 @@ func (t *Salvage) next() []string {
 		text := "Nothing was written yet. Write the salvaged logs." + words.If(t.Plan.Salvaged.OffLine(), " Add --prefer BROKER to keep that broker's records instead.", "")
 		return append(out, runbook.Write(text, commands.Again("salvage", "--out", commands.Out("salvaged"))).Lines(true)...)
 	case t.contradicted():
-		out.Wrap("", "The batches with conflicting offsets are listed in "+visible.Escape(path.Join(t.Done.Out, "lost+found", "manifest.json")))
+		out.Wrap("", "The batches with conflicting offsets are listed in "+path.Join(t.Done.Out, "lost+found", "manifest.json"))
 	}
 	return append(out, runbook.AfterSalvage(t.Plan, t.Done.Out).Lines(true)...)
 }

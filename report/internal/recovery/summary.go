@@ -38,7 +38,7 @@ func (t *RepairPlan) summary() (out page.Lines) {
 		}
 		out.Add(head)
 		if i < examples {
-			out.Wrap("  ", visible.Escape(visible.Clip("for example "+t.where(first)+": "+first.Why, 300)))
+			out.Wrap("  ", visible.Clip("for example "+t.where(first)+": "+first.Why, 300))
 		}
 	}
 	tab := page.Table{Header: []string{"TOPIC", ">ACTIONS", ">NEED --confirm", "IN"}}
