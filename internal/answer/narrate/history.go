@@ -18,7 +18,7 @@ func UncleanElection(p *incident.PartitionHistory, u *incident.UncleanElection) 
 	proof += words.Prefixed(", ", words.TimeOr(c.TimeMs, ""))
 	zooKeeper := p.Numbering == zkstate.Numbering // ZooKeeper mode has no ELR
 	if u.Before != nil && zooKeeper {
-		proof += fmt.Sprintf(". It was not in the ISR [%s]", words.Join(u.Before.ISR, ", "))
+		proof += ". It was not in the ISR [" + words.Join(u.Before.ISR, ", ") + "]"
 	} else if u.Before != nil {
 		proof += fmt.Sprintf(". It was in neither the ISR [%s] nor the ELR [%s]", words.Join(u.Before.ISR, ", "), words.Join(u.Before.ELR, ", "))
 	} else {

@@ -19,9 +19,9 @@ func PositionNotes(p *incident.GroupPosition, allAbsent bool) []string {
 			notes = append(notes, words.If(m.Absent, "its log is not among the inputs", "not checked"))
 		}
 	case incident.BeyondEnd:
-		notes = append(notes, fmt.Sprintf("%s beyond the log end", words.Comma(p.Offset-m.LogEnd)))
+		notes = append(notes, words.Comma(p.Offset-m.LogEnd)+" beyond the log end")
 	case incident.BelowStart:
-		notes = append(notes, fmt.Sprintf("%s below the log start", words.Comma(m.LogStart-p.Offset)))
+		notes = append(notes, words.Comma(m.LogStart-p.Offset)+" below the log start")
 	case incident.Replaced:
 		notes = append(notes, "earlier records were replaced")
 	case incident.LostEpoch:
@@ -89,8 +89,7 @@ func ExplainPosition(v *incident.GroupView, p *incident.GroupPosition) (out []st
 	case p.Deleted:
 		return nil
 	case m.Stop.Cause == incident.StopCoordinator:
-		out = append(out, fmt.Sprintf("The group's partition of __consumer_offsets cannot be read at %s. If the coordinator fails there, none of its groups can join or commit. Repair that partition first.",
-			words.Offsets(m.Stop.From, m.Stop.To)))
+		out = append(out, "The group's partition of __consumer_offsets cannot be read at "+words.Offsets(m.Stop.From, m.Stop.To)+". If the coordinator fails there, none of its groups can join or commit. Repair that partition first.")
 	case m.Stop.Cause == incident.StopPendingCommit:
 		out = append(out, "A later commit is in a transaction that hangs in __consumer_offsets, so a consumer waits for its position. kafsck txns shows how to end the transaction.")
 	case m.AtOpenTransaction:

@@ -111,7 +111,7 @@ func (t *Txns) openTable(rows []openRow) []string {
 	}
 	for i, r := range rows {
 		if i == openListed && !t.All && !page.ShowsAll(t.Paths) {
-			tab.Note(fmt.Sprintf("… %s (--full shows all)", words.Count(len(rows)-openListed, "more", "more")))
+			tab.Note("… " + words.Count(len(rows)-openListed, "more", "more") + " (--full shows all)")
 			break
 		}
 		state := "open"

@@ -221,9 +221,9 @@ func finishedTable(f *Finished) []string {
 		tab.Add(string(x.State), fmt.Sprint(x.ProducerID), producerEpochs(x), words.NumberOr(x.First, "-"), words.NumberOr(x.Last, "-"), fmt.Sprint(x.Marker), words.Comma(x.Records), words.TimeOr(x.MarkerMs, "-"), id)
 	}
 	if f.More > 0 {
-		tab.Note(fmt.Sprintf("… %s, all with --json", words.Count(f.More, "more", "more")))
+		tab.Note("… " + words.Count(f.More, "more", "more") + ", all with --json")
 	}
-	lines := []string{"", fmt.Sprintf("  broker %s", visible.Escape(f.Copy.Broker.Name))}
+	lines := []string{"", "  broker " + visible.Escape(f.Copy.Broker.Name)}
 	return append(append(lines, tab.Lines("  ")...), "")
 }
 

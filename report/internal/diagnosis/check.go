@@ -187,7 +187,7 @@ func (t *Check) verdict() []string {
 		line = "file names, sizes and checkpoint files are correct"
 	}
 	if notes > 0 && !t.foldsNotes() {
-		line += fmt.Sprintf("; %s on harmless details", words.Count(notes, "note", "notes"))
+		line += "; " + words.Count(notes, "note", "notes") + " on harmless details"
 	}
 	return headline("OK", line)
 }

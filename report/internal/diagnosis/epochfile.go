@@ -89,7 +89,7 @@ func entryList(es []epoch.Entry) string {
 	for i, e := range es {
 		if len(es) > maxEntries && i >= maxEntries/2 && i < len(es)-maxEntries/2 {
 			if i == maxEntries/2 {
-				parts = append(parts, fmt.Sprintf("(%s more)", words.Comma(len(es)-maxEntries)))
+				parts = append(parts, "("+words.Comma(len(es)-maxEntries)+" more)")
 			}
 			continue
 		}

@@ -229,7 +229,7 @@ func (t *Epochs) epochTable(e *incident.Epochs, names []string) []string {
 		}
 		tab.Add(line...)
 		if i == oldestRows-1 && order.hidden > 0 {
-			tab.Note(fmt.Sprintf("… %s more, all with --all", words.Comma(order.hidden)))
+			tab.Note("… " + words.Comma(order.hidden) + " more, all with --all")
 		}
 	}
 	lines := append([]string{""}, tab.Lines("  ")...)

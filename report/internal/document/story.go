@@ -39,7 +39,7 @@ func (d *Document) uncleanStory(e *verdict.Event) string {
 	}
 	election := fmt.Sprintf("broker %d took over %s with outdated data (an unclean election)", e.Leader, words.Partitions(elected))
 	if elected > e.Partitions {
-		election += fmt.Sprintf(", and %s of them lost records", words.Comma(e.Partitions))
+		election += ", and " + words.Comma(e.Partitions) + " of them lost records"
 	}
 	when := words.Period(e.FromMs, e.ToMs)
 	down := downBefore(d.histories[i], e)

@@ -282,7 +282,7 @@ func (t *dumpText) Summary(s *DumpSummary) {
 	if s.Batches > 0 || s.Other > 0 {
 		line += fmt.Sprintf(", %s, %s", words.Batches(s.Batches), words.Records(s.Records))
 		if s.Shown > 0 && s.Shown != s.Records {
-			line += fmt.Sprintf(" (%s shown)", words.Comma(s.Shown))
+			line += " (" + words.Comma(s.Shown) + " shown)"
 		}
 	}
 	if s.Entries > 0 {
@@ -290,24 +290,24 @@ func (t *dumpText) Summary(s *DumpSummary) {
 	}
 	line += ", " + words.ExactBytes(s.Bytes)
 	if s.BadCRC > 0 {
-		line += fmt.Sprintf("; CRC mismatch in %s", words.Batches(s.BadCRC))
+		line += "; CRC mismatch in " + words.Batches(s.BadCRC)
 	} else if s.Batches > 0 {
 		line += "; every CRC verifies"
 	}
 	if s.Flawed > 0 {
-		line += fmt.Sprintf("; %s a wrong length or magic, which the CRC does not cover", words.Count(s.Flawed, "batch has", "batches have"))
+		line += "; " + words.Count(s.Flawed, "batch has", "batches have") + " a wrong length or magic, which the CRC does not cover"
 	}
 	if s.Unknown > 0 {
-		line += fmt.Sprintf("; %s a type or version that kafsck does not know", words.Count(s.Unknown, "record has", "records have"))
+		line += "; " + words.Count(s.Unknown, "record has", "records have") + " a type or version that kafsck does not know"
 	}
 	if s.Undecoded > 0 {
-		line += fmt.Sprintf("; %s cannot be decoded", words.Records(s.Undecoded))
+		line += "; " + words.Records(s.Undecoded) + " cannot be decoded"
 	}
 	if s.Other > 0 {
-		line += fmt.Sprintf("; %s outside any batch", words.Count(s.Other, "byte is", "bytes are"))
+		line += "; " + words.Count(s.Other, "byte is", "bytes are") + " outside any batch"
 	}
 	if s.Failed > 0 {
-		line += fmt.Sprintf("; %s not read to the end", words.Count(s.Failed, "file", "files"))
+		line += "; " + words.Count(s.Failed, "file", "files") + " not read to the end"
 	}
 	t.line("")
 	t.line(line)

@@ -104,7 +104,7 @@ func (t *dumpText) Index(x *DumpIndex) {
 		line = "  no entries"
 	}
 	if x.ZeroEntries > 0 {
-		line += fmt.Sprintf(", followed by %s (preallocated zeros)", words.Count(x.ZeroEntries, "unused entry", "unused entries"))
+		line += ", followed by " + words.Count(x.ZeroEntries, "unused entry", "unused entries") + " (preallocated zeros)"
 	}
 	t.line(line)
 	if x.Remainder > 0 {

@@ -267,7 +267,7 @@ func (t *Leaders) release(say func(word, format string, args ...any)) {
 		}
 		also := ""
 		if t.eras > 0 {
-			also = fmt.Sprintf(" In %s the Kafka release decides where followers truncate, so the prediction may be wrong.", words.Partitions(t.eras))
+			also = " In " + words.Partitions(t.eras) + " the Kafka release decides where followers truncate, so the prediction may be wrong."
 		}
 		say("RELEASE? ", "%s%s", page.ReleaseProse(h), also)
 	}

@@ -132,7 +132,7 @@ func (t *History) changes(h *incident.History, p *incident.PartitionHistory) []s
 		}
 		tab.Add(append(line, visible.Escape(h.Happened(p, i)))...)
 		if n := skipped[k]; n > 0 {
-			tab.Note(fmt.Sprintf("… %s (--full shows all)", words.Count(n, "more change", "more changes")))
+			tab.Note("… " + words.Count(n, "more change", "more changes") + " (--full shows all)")
 		}
 	}
 	return tab.Lines("  ")
@@ -219,7 +219,7 @@ func (t *History) totals(h *incident.History) []string {
 		out.Add("")
 		out.Add(tab.Lines("")...)
 		if n := len(parts) - len(shown); n > 0 {
-			out.Add(fmt.Sprintf("… and %s. --churn shows all, and --partition NAME shows one in full.", words.Count(n, "quieter partition", "quieter partitions")))
+			out.Add("… and " + words.Count(n, "quieter partition", "quieter partitions") + ". --churn shows all, and --partition NAME shows one in full.")
 		}
 		if unknown {
 			out.Wrap("", "?: min.insync.replicas is not in the metadata; give it with --min-isr N or --server-properties FILE.")
@@ -273,7 +273,7 @@ func (t *History) brokers(h *incident.History) []string {
 	}
 	out := append([]string{""}, tab.Lines("")...)
 	if n := len(h.Brokers) - len(shown); n > 0 {
-		out = append(out, fmt.Sprintf("… %s, all with --churn", words.Count(n, "more broker", "more brokers")))
+		out = append(out, "… "+words.Count(n, "more broker", "more brokers")+", all with --churn")
 	}
 	return out
 }
@@ -307,7 +307,7 @@ func (t *History) events(h *incident.History) []string {
 		e := list[i]
 		tab.Add(cell(e.TimeMs), e.Numbering.Number(e.Offset), e.Says())
 		if n := skipped[k]; n > 0 {
-			tab.Note(fmt.Sprintf("… %s (--full shows all)", words.Count(n, "more event", "more events")))
+			tab.Note("… " + words.Count(n, "more event", "more events") + " (--full shows all)")
 		}
 	}
 	return append([]string{""}, tab.Lines("")...)

@@ -139,7 +139,7 @@ func losesProse(a *repair.Action) string {
 		}
 		one := words.Offsets(l.From, l.To)
 		if l.Records != nil {
-			one += fmt.Sprintf(" (%s)", words.Records(int(*l.Records)))
+			one += " (" + words.Records(int(*l.Records)) + ")"
 		}
 		if len(l.HeldBy) > 0 {
 			one += ", " + heldByIDs(l.HeldBy)

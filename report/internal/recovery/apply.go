@@ -164,7 +164,7 @@ func bytesOf(x *repair.Dropped) string {
 	case x.To == x.From:
 		return "empty"
 	case x.From == 0:
-		return fmt.Sprintf("%s bytes", words.Comma(x.To-x.HoleBytes))
+		return words.Comma(x.To-x.HoleBytes) + " bytes"
 	}
 	return fmt.Sprintf("%s bytes from position %d", words.Comma(x.To-x.From-x.HoleBytes), x.From)
 }

@@ -83,7 +83,7 @@ func (t *Carving) verdict() []string {
 	case named == 1:
 		head += "; the partition of one log is known"
 	case named > 0:
-		head += fmt.Sprintf("; the partitions of %s logs are known", words.Comma(named))
+		head += "; the partitions of " + words.Comma(named) + " logs are known"
 	default:
 		head += "; their partitions are unknown"
 	}
@@ -135,7 +135,7 @@ func (t *Carving) table() []string {
 	}
 	out := rows.Lines("")
 	if more := len(t.Logs) - maxCarvedLogs; more > 0 {
-		out = append(out, fmt.Sprintf("… and %s more, all in --json", words.Count(more, "log", "logs")))
+		out = append(out, "… and "+words.Count(more, "log", "logs")+" more, all in --json")
 	}
 	return out
 }
@@ -158,7 +158,7 @@ func (t *Carving) details() []string {
 		out = append(append(out, "", head), lines...)
 	}
 	if hidden > 0 {
-		out = append(out, "", fmt.Sprintf("… and %s more with details, all in --json", words.Count(hidden, "log", "logs")))
+		out = append(out, "", "… and "+words.Count(hidden, "log", "logs")+" more with details, all in --json")
 	}
 	return out
 }
@@ -178,7 +178,7 @@ func (t *Carving) detail(l *repair.CarvedLog) []string {
 	}
 	out.Add(page.LabelRows("holes", holes, maxCarvedHoles, "--json")...)
 	if l.Cleaned > 0 {
-		out.Row(2, "holes", fmt.Sprintf("%s between adjacent batches: left by compaction, or the boundary between two logs", words.Count(l.Cleaned, "hole", "holes")))
+		out.Row(2, "holes", words.Count(l.Cleaned, "hole", "holes")+" between adjacent batches: left by compaction, or the boundary between two logs")
 	}
 	if l.Again > 0 {
 		out.Row(2, "duplicates", words.Count(l.Again, "duplicate batch was", "duplicate batches were")+" found")
@@ -211,7 +211,7 @@ func (t *Carving) rest() []string {
 	row("Damaged", t.Damaged, "batch lies", "batches lie", " between intact batches, with a wrong CRC. Not in the result")
 	for i, e := range t.Unread {
 		if i == 3 {
-			out.Add(fmt.Sprintf("          … and %s more, all in --json", words.Count(len(t.Unread)-i, "place", "places")))
+			out.Add("          … and " + words.Count(len(t.Unread)-i, "place", "places") + " more, all in --json")
 			break
 		}
 		out.Wrapf("Unread    ", "%s at position %d: %s.", words.ExactBytes(e.Len), e.Pos, e.Err.Error())
@@ -269,7 +269,7 @@ func (t *Carving) identifyHint() []string {
 	}
 	which := "Batches do not name their partition. "
 	if n < len(t.Logs) {
-		which = fmt.Sprintf("The partition of %s is unknown. ", words.Count(n, "log", "logs"))
+		which = "The partition of " + words.Count(n, "log", "logs") + " is unknown. "
 	}
 	if t.Done != nil {
 		return page.Wrap("", which+fmt.Sprintf("Look at the records to identify it, for example in %s.", path.Join(t.Done.Out, unknown[0].PlaceName(), unknown[0].Dir)))
@@ -287,14 +287,14 @@ func (t *Carving) searched() []string {
 	case s.Holes > 0:
 		line += fmt.Sprintf(" (%s of zeros, %s of them in holes of the file)", words.Bytes(s.Zeros), words.Bytes(s.Holes))
 	case s.Zeros > 0:
-		line += fmt.Sprintf(" (%s of zeros)", words.Bytes(s.Zeros))
+		line += " (" + words.Bytes(s.Zeros) + " of zeros)"
 	}
-	line += fmt.Sprintf(", %s intact", words.Batches(t.Batches))
+	line += ", " + words.Batches(t.Batches) + " intact"
 	if t.Again > 0 {
-		line += fmt.Sprintf(", %s", words.Count(t.Again, "of them a duplicate", "of them duplicates"))
+		line += ", " + words.Count(t.Again, "of them a duplicate", "of them duplicates")
 	}
 	if t.Known > 0 {
-		line += fmt.Sprintf("; compared with %s of the PATHs", words.Batches(t.Known))
+		line += "; compared with " + words.Batches(t.Known) + " of the PATHs"
 	}
 	return page.Wrap("", line)
 }

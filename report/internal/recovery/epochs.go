@@ -49,7 +49,7 @@ func (t *RepairedEpochs) Print(w io.Writer) error {
 	}
 	for i := range right {
 		if i == page.MaxListed {
-			out.Add(fmt.Sprintf("… and %s more that are already correct, all in --json", words.Comma(len(right)-i)))
+			out.Add("… and " + words.Comma(len(right)-i) + " more that are already correct, all in --json")
 			break
 		}
 		out.Wrap("", t.unchangedLine(&right[i]))
@@ -216,7 +216,7 @@ func (t *RepairedEpochs) next(written []page.RepairedFile) []string {
 	out.Wrap("", note+":")
 	out.Add(moves...)
 	if n := len(changed); n > maxCommands {
-		out.Add(fmt.Sprintf("  … and so on for all %s files", words.Comma(n)))
+		out.Add("  … and so on for all " + words.Comma(n) + " files")
 	}
 	return append(out, "Then verify: "+t.Paths.Again("epochs"))
 }

@@ -114,7 +114,7 @@ func (t *Salvage) verdict() []string {
 		head += fmt.Sprintf("; %s in %s, where %s missing", words.Count(gaps, "gap", "gaps"), words.Partitions(len(s.Partitions)-none-whole), words.Count(missing, "offset is", "offsets are"))
 	}
 	if none > 0 {
-		head += fmt.Sprintf("; no intact batch in %s", words.Partitions(none))
+		head += "; no intact batch in " + words.Partitions(none)
 	}
 	if t.Done != nil {
 		var at []string
@@ -214,7 +214,7 @@ func (t *Salvage) partition(p *repair.SalvagedPartition) []string {
 	if p.Records != nil {
 		head += fmt.Sprintf(", %s in %s", words.Records(*p.Records), words.Batches(p.Batches))
 	} else {
-		head += fmt.Sprintf(", %s of message format 0 or 1", words.Batches(p.Batches))
+		head += ", " + words.Batches(p.Batches) + " of message format 0 or 1"
 	}
 	if len(p.Gaps) == 0 {
 		head += ", no gap"
@@ -228,7 +228,7 @@ func (t *Salvage) partition(p *repair.SalvagedPartition) []string {
 	}
 	out.Add(page.LabelRows(words.Count(len(gaps), "gap", "gaps"), gaps, maxGaps, t.all())...)
 	if p.Cleaned > 0 {
-		out.Row(2, "cleaned", fmt.Sprintf("%s between batches, left by compaction: no record is missing there", words.Count(p.Cleaned, "hole", "holes")))
+		out.Row(2, "cleaned", words.Count(p.Cleaned, "hole", "holes")+" between batches, left by compaction: no record is missing there")
 	}
 	if p.HighWatermark != nil {
 		out.Row(2, "committed", fmt.Sprintf("high watermark %d: %s", *p.HighWatermark, p.HighWatermarkWhy))
@@ -364,7 +364,7 @@ func (t *Salvage) transactionRows(p *repair.SalvagedPartition) []string {
 		}
 		s := fmt.Sprintf("%s no marker in this log, so read_committed consumers stop at offset %s", words.Count(p.OpenCount, "transaction has", "transactions have"), words.Comma(p.Open[0].From))
 		if byGap > 0 {
-			s += fmt.Sprintf("; the marker of %s may have been in a gap", words.Plural(p.OpenCount, "it", words.Comma(byGap)+" of them"))
+			s += "; the marker of " + words.Plural(p.OpenCount, "it", words.Comma(byGap)+" of them") + " may have been in a gap"
 		}
 		out.Row(2, "open", s)
 	}
@@ -372,7 +372,7 @@ func (t *Salvage) transactionRows(p *repair.SalvagedPartition) []string {
 		if i == maxTransactions && p.TransactionCount > maxTransactions+1 {
 			more := words.Transactions(p.TransactionCount - i)
 			if p.TransactionCount > len(p.Transactions) {
-				more += fmt.Sprintf(", the first %s", words.Comma(len(p.Transactions)))
+				more += ", the first " + words.Comma(len(p.Transactions))
 			}
 			out.Row(2, "", fmt.Sprintf("… and %s more, in %s", more, t.all()))
 			break
@@ -380,7 +380,7 @@ func (t *Salvage) transactionRows(p *repair.SalvagedPartition) []string {
 		out.Row(2, words.If(i == 0, "txns", ""), p.Transactions[i].Said())
 	}
 	if p.Ended > 0 {
-		out.Row(2, "ended", fmt.Sprintf("%s across a gap. If an ABORT marker was in the gap, aborted records may now read as committed", words.Count(p.Ended, "transaction reaches", "transactions reach")))
+		out.Row(2, "ended", words.Count(p.Ended, "transaction reaches", "transactions reach")+" across a gap. If an ABORT marker was in the gap, aborted records may now read as committed")
 	}
 	return out
 }

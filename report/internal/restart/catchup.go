@@ -255,10 +255,10 @@ func (t *Catchups) requiredRate(b *incident.BrokerCatchup) string {
 	n := &b.Needs[0]
 	s := fmt.Sprintf("%s must be above %s", throttleName(n), rateText(n.Rate))
 	if rest := len(b.Needs) - 1; rest > 0 {
-		s += fmt.Sprintf(" (and %s)", words.Count(rest, "more throttle", "more throttles"))
+		s += " (and " + words.Count(rest, "more throttle", "more throttles") + ")"
 	}
 	if !math.IsInf(n.AtTwice, 0) && !math.IsNaN(n.AtTwice) {
-		s += fmt.Sprintf("; at twice that it takes %s", words.Duration(n.AtTwice))
+		s += "; at twice that it takes " + words.Duration(n.AtTwice)
 	}
 	return s
 }

@@ -24,7 +24,7 @@ func harmlessWork(ps *incident.PartitionStart) string {
 		parts = append(parts, zerosProse(&ps.Cut))
 	}
 	if work.Recovered > 0 {
-		parts = append(parts, fmt.Sprintf("%s read and reindexed", words.Count(work.Recovered, "segment is", "segments are")))
+		parts = append(parts, words.Count(work.Recovered, "segment is", "segments are")+" read and reindexed")
 	}
 	if work.Indexes > 0 {
 		parts = append(parts, words.Count(work.Indexes, "missing index is built", "missing indexes are built"))
@@ -65,11 +65,11 @@ func cutProse(c *incident.CutTotals) string {
 	case c.Records > 0:
 		return fmt.Sprintf("it drops %s (%s)", words.Records(c.Records), words.ExactBytes(c.Bytes))
 	case c.Torn > 0 && rest == 0:
-		return fmt.Sprintf("it drops no complete record, only %s of a partly written batch", words.ExactBytes(c.Torn))
+		return "it drops no complete record, only " + words.ExactBytes(c.Torn) + " of a partly written batch"
 	case c.Zeros > 0:
 		return fmt.Sprintf("it drops no complete record, only %s, of which %s are zeros", words.ExactBytes(c.Bytes), words.Comma(c.Zeros))
 	}
-	return fmt.Sprintf("it drops no complete record, only %s of a damaged or partly written batch", words.ExactBytes(c.Bytes))
+	return "it drops no complete record, only " + words.ExactBytes(c.Bytes) + " of a damaged or partly written batch"
 }
 
 // watermarkShort is a short form of narrate.BelowWatermark, for use below a headline.

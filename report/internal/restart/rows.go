@@ -156,7 +156,7 @@ func (t *Starts) actions(ps *incident.PartitionStart) (value, rest []string) {
 		value = append(value, s)
 	}
 	if more > 0 {
-		value = append(value, fmt.Sprintf("… and %s like these, all with --full", words.Count(more, "action", "actions")))
+		value = append(value, "… and "+words.Count(more, "action", "actions")+" like these, all with --full")
 	}
 	return value, rest
 }

@@ -138,7 +138,7 @@ func (t *Starts) block(out *narrate.Blocks, b *incident.BrokerStart) {
 	}
 	var work []string
 	if sum.Recovered > 0 {
-		work = append(work, fmt.Sprintf("recovers %s", words.Count(sum.Recovered, "segment", "segments")))
+		work = append(work, "recovers "+words.Count(sum.Recovered, "segment", "segments"))
 	}
 	if sum.ScanBytes > 0 {
 		work = append(work, "reads "+words.Count(sum.ScanBytes, "byte of .log files", "bytes of .log files"))
@@ -153,7 +153,7 @@ func (t *Starts) block(out *narrate.Blocks, b *incident.BrokerStart) {
 		work = append(work, fmt.Sprintf("truncates %s of zeros from %s", words.ExactBytes(sum.Zeros.Zeros), words.Count(sum.Zeros.Logs, "log", "logs")))
 	}
 	if sum.Replaced > 0 {
-		work = append(work, fmt.Sprintf("replaces %s with a finished compaction (.swap)", words.Count(sum.Replaced, "segment", "segments")))
+		work = append(work, "replaces "+words.Count(sum.Replaced, "segment", "segments")+" with a finished compaction (.swap)")
 	}
 	if sum.Expired > 0 {
 		work = append(work, fmt.Sprintf("deletes %s (%s) whose records have expired, were compacted, or are still in a replica", words.Count(sum.Expired, ".deleted segment", ".deleted segments"), words.ExactBytes(sum.ExpiredBytes)))
