@@ -44,12 +44,12 @@ const (
 
 // Print writes the verdict, the groups (the affected ones first) and the sources of the data.
 func (t *Groups) Print(w io.Writer) error {
-	var out []string
-	say := func(lines ...string) { out = append(out, lines...) }
+	var out page.Lines
+	say := out.Add
 	say(page.MixedHeadline(t.Paths)...)
 	say(t.headlines()...)
 	for _, h := range t.Homeless {
-		say(page.Wrap("  ", h+".")...)
+		out.Wrap("  ", h+".")
 	}
 	headlines := len(out)
 	order := t.byRank()

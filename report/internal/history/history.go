@@ -64,9 +64,9 @@ func (t *History) Print(w io.Writer) error {
 
 // lines returns the text, with the partitions either listed one by one or folded into a summary.
 func (t *History) lines(folded bool) []string {
-	var out []string
+	var out page.Lines
 	var example string
-	say := func(more ...string) { out = append(out, more...) }
+	say := out.Add
 	say(page.MixedHeadline(t.Paths)...)
 	say(t.verdict()...)
 	say(page.FirstSentences(t.Paths, "note ", t.notes)...)
@@ -103,12 +103,12 @@ func (t *History) lines(folded bool) []string {
 	say("")
 	for _, h := range t.Histories {
 		for _, e := range h.Errors {
-			say(page.LabelRow(0, "not read", e.Error())...)
+			out.Row(0, "not read", e.Error())
 		}
 	}
 	if n := t.Scope.Partitions; n > 0 {
 		if all := narrate.CountElections(t.Histories).Selected; n < all && t.Timeline == nil {
-			say(page.Wrap("", fmt.Sprintf("Only the logs of %s of the %s partitions were read; kafsck loss reads all and may find more.", words.Comma(n), words.Comma(all)))...)
+			out.Wrapf("", "Only the logs of %s of the %s partitions were read; kafsck loss reads all and may find more.", words.Comma(n), words.Comma(all))
 		}
 		say(page.CheckedLine(t.Scope))
 	}

@@ -87,7 +87,7 @@ func creationNotes(topics []repair.NewTopic) []string {
 }
 
 // adoption returns the text of a plan that adopts topics.
-func (t *RepairPlan) adoption() (body []string) {
+func (t *RepairPlan) adoption() (body page.Lines) {
 	a := t.Plan.Adopted
 	var names, warnings, rows page.Lines
 	var records int64

@@ -172,7 +172,7 @@ func (t *RepairPlan) verdict(cost *planverdict.RepairCost) []string {
 			label = "NO REPAIR  "
 			head = words.Count(len(p.Left), "finding", "findings") + " that no plan can repair; see below for what to do"
 		}
-		out := page.Wrap(label, head)
+		out := page.Lines(page.Wrap(label, head))
 		if t.Notes > 0 && !t.All {
 			out.Wrapf("  ", "%s left alone: harmless, or fixed by the broker's next start. --all includes them in the plan.", words.Count(t.Notes, "note", "notes"))
 		}
