@@ -50,7 +50,7 @@ func ParseHeader(b []byte) (Header, error) {
 	if len(b) < HeaderSize {
 		return h, &Error{Pos: int64(len(b)), Field: "header", Want: itoa(HeaderSize) + " bytes", Got: itoa(len(b)), Err: ErrLength}
 	}
-	h.decode((*[HeaderSize]byte)(b))
+	h.Decode((*[HeaderSize]byte)(b))
 	if h.Magic != 2 {
 		return h, &Error{Pos: 16, Field: "magic", Want: "2", Got: itoa(h.Magic), Err: ErrMagic}
 	}
@@ -67,7 +67,9 @@ func Plausible(b []byte) bool {
 		int32(binary.BigEndian.Uint32(b[8:])) >= HeaderSize-LogOverhead
 }
 
-func (h *Header) decode(b *[HeaderSize]byte) {
+// Decode fills in h from a header without checking it. It works in place, because returning the Header by value, as
+// ParseHeader does, takes as long as the CRC of a small batch.
+func (h *Header) Decode(b *[HeaderSize]byte) {
 	h.BaseOffset = int64(binary.BigEndian.Uint64(b[0:]))
 	h.Length = int32(binary.BigEndian.Uint32(b[8:]))
 	h.PartitionLeaderEpoch = int32(binary.BigEndian.Uint32(b[12:]))

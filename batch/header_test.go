@@ -150,7 +150,7 @@ func TestCRCCover(t *testing.T) {
 			b := append([]byte(nil), good...)
 			b[i] ^= 1 << bit
 			v := View{Raw: b}
-			v.Header.decode((*[HeaderSize]byte)(b))
+			v.Header.Decode((*[HeaderSize]byte)(b))
 			err := v.CheckCRC()
 			if covered := i >= 17; (err != nil) != covered {
 				t.Fatalf("byte %d bit %d: %v", i, bit, err)

@@ -43,13 +43,10 @@ func (s *search) readAside(p []byte, at int64) ([]byte, error) {
 	if s.spent(len(p)) {
 		return nil, errSpent
 	}
-	for n := 0; n < len(p); {
-		k, err := readAt(s.main.r, p[n:], at+int64(n))
-		if err != nil {
-			return nil, &ReadError{Op: "read", Pos: at + int64(n), Len: int64(len(p) - n), Err: err}
-		}
-		n += k
-		s.aside += int64(k)
+	n, err := readFull(s.main.r, p, at)
+	s.aside += n
+	if err != nil {
+		return nil, err
 	}
 	return p, nil
 }

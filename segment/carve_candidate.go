@@ -180,7 +180,7 @@ func isHead(b []byte, reach int) bool {
 	}
 	at := 18
 	if magic == 1 {
-		if at = 26; int64(binary.BigEndian.Uint64(w[18:])) < -1 {
+		if at = 26; int64(be64(w[18:])) < -1 {
 			return false
 		}
 	}

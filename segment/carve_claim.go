@@ -149,7 +149,7 @@ func (c *carver) judge(x *Carved, h *head, emit func(*Carved)) {
 	if b, err := c.peek(damaged.pos, batch.HeaderSize); err == nil {
 		copy(raw[:], b)
 	}
-	decodeHeader(&c.out.Header, &raw)
+	c.out.Header.Decode(&raw)
 	emit(&c.out)
 }
 

@@ -355,7 +355,7 @@ func (c *carver) found(p int64, h *head, emit func(*Carved)) {
 		x.Kind = CarvedMessage
 		x.Legacy, _ = batch.ParseLegacyHeader(b)
 	} else {
-		decodeHeader(&x.Header, (*[batch.HeaderSize]byte)(b))
+		x.Header.Decode((*[batch.HeaderSize]byte)(b))
 	}
 	c.judge(&x, h, emit)
 	if c.stopped {

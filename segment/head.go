@@ -75,14 +75,14 @@ func (h *head) table() *crc32.Table {
 // headPeek bytes unless the file ends before.
 func readHead(b []byte) head {
 	h := head{
-		base:   int64(binary.BigEndian.Uint64(b)),
-		length: int32(binary.BigEndian.Uint32(b[8:])),
+		base:   int64(be64(b)),
+		length: int32(be32(b[8:])),
 		magic:  int8(b[16]),
 	}
 	h.next = h.base
 	h.count = 1
 	if h.legacy() {
-		h.crc = binary.BigEndian.Uint32(b[12:])
+		h.crc = be32(b[12:])
 		if h.base < math.MaxInt64 {
 			h.next = h.base + 1
 		}
@@ -90,24 +90,24 @@ func readHead(b []byte) head {
 		return h
 	}
 	if len(b) < batch.HeaderSize {
-		h.sane = h.magic == 2 && h.base >= 0 && int32(binary.BigEndian.Uint32(b[12:])) >= -1 &&
+		h.sane = h.magic == 2 && h.base >= 0 && int32(be32(b[12:])) >= -1 &&
 			(len(b) < 23 || saneAttributes(b))
 		return h
 	}
-	h.crc = binary.BigEndian.Uint32(b[17:])
-	delta := int32(binary.BigEndian.Uint32(b[23:]))
+	h.crc = be32(b[17:])
+	delta := int32(be32(b[23:]))
 	if delta >= 0 && h.base <= math.MaxInt64-1-int64(delta) {
 		h.next = h.base + int64(delta) + 1
 	}
-	h.count = int32(binary.BigEndian.Uint32(b[57:]))
+	h.count = int32(be32(b[57:]))
 	h.codec = batch.Codec(b[22] & 7)
 	h.sane = h.magic == 2 && h.base >= 0 && h.next > h.base && saneAttributes(b) &&
-		int32(binary.BigEndian.Uint32(b[12:])) >= -1 && // partitionLeaderEpoch
-		int64(binary.BigEndian.Uint64(b[27:])) >= -1 && // baseTimestamp
-		int64(binary.BigEndian.Uint64(b[35:])) >= -1 && // maxTimestamp
-		int64(binary.BigEndian.Uint64(b[43:])) >= -1 && // producerId
+		int32(be32(b[12:])) >= -1 && // partitionLeaderEpoch
+		int64(be64(b[27:])) >= -1 && // baseTimestamp
+		int64(be64(b[35:])) >= -1 && // maxTimestamp
+		int64(be64(b[43:])) >= -1 && // producerId
 		int16(binary.BigEndian.Uint16(b[51:])) >= -1 && // producerEpoch
-		int32(binary.BigEndian.Uint32(b[53:])) >= -1 && // baseSequence
+		int32(be32(b[53:])) >= -1 && // baseSequence
 		h.count >= 0 && int64(h.count) <= int64(delta)+1 // fewer after compaction
 	return h
 }
@@ -125,7 +125,7 @@ func saneLegacy(magic int8, b []byte) bool {
 		return attributes <= 3
 	}
 	return attributes <= 15 && attributes&7 <= 3 &&
-		(len(b) < 26 || int64(binary.BigEndian.Uint64(b[18:])) >= -1)
+		(len(b) < 26 || int64(be64(b[18:])) >= -1)
 }
 
 // keyLength returns the position, from the message's first byte, of the key length and
@@ -138,7 +138,7 @@ func keyLength(magic int8, b []byte) (at, n int64, ok bool) {
 	if int64(len(b)) < at+4 {
 		return at, 0, false
 	}
-	return at, int64(int32(binary.BigEndian.Uint32(b[at:]))), true
+	return at, int64(int32(be32(b[at:]))), true
 }
 
 // minRecord is the size of a record without key, value and headers.
@@ -163,23 +163,4 @@ func (h *head) likelyPayload(b []byte, n int64) bool {
 	length, k := binary.Varint(b) // of the first record
 	first, others := int64(k)+length, int64(h.count-1)*minRecord
 	return k > 0 && length >= minRecord-1 && length <= n && first+others <= n && (others > 0 || first == n)
-}
-
-// decodeHeader is batch.ParseHeader for a plausible header, in place. Returning the Header by
-// value would take as long as the CRC of a small batch.
-func decodeHeader(h *batch.Header, b *[batch.HeaderSize]byte) {
-	be := binary.BigEndian
-	h.BaseOffset = int64(be.Uint64(b[0:]))
-	h.Length = int32(be.Uint32(b[8:]))
-	h.PartitionLeaderEpoch = int32(be.Uint32(b[12:]))
-	h.Magic = int8(b[16])
-	h.CRC = be.Uint32(b[17:])
-	h.Attributes = batch.Attributes(be.Uint16(b[21:]))
-	h.LastOffsetDelta = int32(be.Uint32(b[23:]))
-	h.BaseTimestamp = int64(be.Uint64(b[27:]))
-	h.MaxTimestamp = int64(be.Uint64(b[35:]))
-	h.ProducerID = int64(be.Uint64(b[43:]))
-	h.ProducerEpoch = int16(be.Uint16(b[51:]))
-	h.BaseSequence = int32(be.Uint32(b[53:]))
-	h.RecordCount = int32(be.Uint32(b[57:]))
 }

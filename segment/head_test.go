@@ -16,7 +16,7 @@ func TestDecodeHeaderIsParseHeader(t *testing.T) {
 		}
 		want, _ := batch.ParseHeader(b[:])
 		got := batch.Header{RecordCount: 7}
-		if decodeHeader(&got, &b); got != want {
+		if got.Decode(&b); got != want {
 			t.Fatalf("%x: got %+v, want %+v", b, got, want)
 		}
 	}

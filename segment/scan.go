@@ -157,7 +157,7 @@ func (s *scanner) sound(b []byte) []byte {
 	list, n, pos := out.list, 0, s.pos
 	for n < len(list) && batch.Plausible(b) {
 		x := &list[n]
-		decodeHeader(&x.Header, (*[batch.HeaderSize]byte)(b))
+		x.Header.Decode((*[batch.HeaderSize]byte)(b))
 		total := x.Header.Size()
 		if total > int64(len(b)) || crc32.Checksum(b[21:total], castagnoli) != x.Header.CRC {
 			break

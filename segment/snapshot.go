@@ -132,8 +132,8 @@ func WalkSnapshot(r io.ReaderAt, size int64, each func(ProducerEntry)) (*Produce
 		return nil, err
 	}
 	s.Version = int16(binary.BigEndian.Uint16(head[0:]))
-	s.StoredCRC = binary.BigEndian.Uint32(head[2:])
-	s.Count = int32(binary.BigEndian.Uint32(head[6:]))
+	s.StoredCRC = be32(head[2:])
+	s.Count = int32(be32(head[6:]))
 	switch {
 	case s.Version != 1:
 		s.Problem = &SnapshotProblem{Kind: "version", Position: 0, Want: "1", Got: fmt.Sprint(s.Version)}

@@ -1,6 +1,7 @@
 package segment
 
 import (
+	"encoding/binary"
 	"io"
 	"iter"
 )
@@ -51,7 +52,7 @@ func ScanTxnIndex(r io.ReaderAt, size int64) iter.Seq2[AbortedTxn, error] {
 			for ; len(b) > 0; b = b[TxnEntrySize:] {
 				t := AbortedTxn{
 					Number:           n,
-					Version:          int16(uint16(b[0])<<8 | uint16(b[1])),
+					Version:          int16(binary.BigEndian.Uint16(b)),
 					ProducerID:       int64(be64(b[2:])),
 					FirstOffset:      int64(be64(b[10:])),
 					LastOffset:       int64(be64(b[18:])),
