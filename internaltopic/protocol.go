@@ -15,7 +15,7 @@ import (
 // A version newer than the newest known is read like that one, as Kafka does; what follows
 // is not looked at.
 var (
-	protocolPartitions   = fields{{Name: "topic", Type: text}, {Name: "partitions", Type: int32s, Array: true}}
+	protocolPartitions   = fields{{Name: "topic", Type: text}, partitionsField}
 	protocolSubscription = schema.Message{Name: "ConsumerProtocolSubscription", Max: 3, FlexibleSince: schema.Never, Fields: fields{
 		{Name: "topics", Type: text, Array: true},
 		{Name: "userData", Type: blob, Nullable: true, Null: true},

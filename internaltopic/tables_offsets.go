@@ -47,6 +47,21 @@ const (
 
 type fields = []schema.Field
 
+// Fields that many records have.
+var (
+	topicIDField          = schema.Field{Name: "topicId", Type: uuids}
+	partitionsField       = schema.Field{Name: "partitions", Type: int32s, Array: true}
+	epochField            = schema.Field{Name: "epoch", Type: int32s}
+	partitionField        = schema.Field{Name: "partition", Type: int32s}
+	groupIDField          = schema.Field{Name: "groupId", Type: text}
+	clientIDField         = schema.Field{Name: "clientId", Type: text}
+	clientHostField       = schema.Field{Name: "clientHost", Type: text}
+	leaderEpochField      = schema.Field{Name: "leaderEpoch", Type: int32s}
+	startOffsetField      = schema.Field{Name: "startOffset", Type: int64s}
+	rackIDField           = schema.Field{Name: "rackId", Type: text, Nullable: true}
+	assignmentEpochsField = schema.Field{Name: "assignmentEpochs", Type: int32s, Array: true, Nullable: true, Tagged: true, Tag: 0}
+)
+
 // recordType is one type of record: what its key and its value hold.
 type recordType struct {
 	name  string // the value's class without "Value"
@@ -77,10 +92,10 @@ func arrayOf(name string, f fields) schema.Field {
 }
 
 var (
-	offsetKey       = fields{{Name: "group", Type: text}, {Name: "topic", Type: text}, {Name: "partition", Type: int32s}}
+	offsetKey       = fields{{Name: "group", Type: text}, {Name: "topic", Type: text}, partitionField}
 	classicGroupKey = fields{{Name: "group", Type: text}}
-	groupKey        = fields{{Name: "groupId", Type: text}}
-	memberKey       = fields{{Name: "groupId", Type: text}, {Name: "memberId", Type: text}}
+	groupKey        = fields{groupIDField}
+	memberKey       = fields{groupIDField, {Name: "memberId", Type: text}}
 )
 
 // offsetCommitValue: 0 and 1 up to 2.0 (1 with an expiry of its own), 2 of 2.1-IV0, 3 since
@@ -104,8 +119,8 @@ var groupMetadataValue = schema.Message{Name: "GroupMetadataValue", Max: 4, Flex
 	arrayOf("members", fields{
 		{Name: "memberId", Type: text},
 		{Name: "groupInstanceId", Type: text, Since: 3, Nullable: true, Null: true},
-		{Name: "clientId", Type: text},
-		{Name: "clientHost", Type: text},
+		clientIDField,
+		clientHostField,
 		{Name: "rebalanceTimeout", Type: int32s, Since: 1, Default: -1},
 		{Name: "sessionTimeout", Type: int32s},
 		{Name: "subscription", Type: blob},
@@ -119,15 +134,15 @@ var groupTypes = map[int16]*recordType{
 	typeOffsetCommit:       {name: "OffsetCommit", key: key("OffsetCommitKey", offsetKey), value: offsetCommitValue},
 	typeGroupMetadata:      {name: "GroupMetadata", key: key("GroupMetadataKey", classicGroupKey), value: groupMetadataValue},
 	typeConsumerGroupMetadata: unversioned("ConsumerGroupMetadata", groupKey, fields{
-		{Name: "epoch", Type: int32s},
+		epochField,
 		{Name: "metadataHash", Type: int64s, Tagged: true, Tag: 0},
 	}),
 	typeConsumerGroupPartitions: unversioned("ConsumerGroupPartitionMetadata", groupKey, partitionMetadata),
 	typeConsumerGroupMember: unversioned("ConsumerGroupMemberMetadata", memberKey, fields{
 		{Name: "instanceId", Type: text, Nullable: true},
-		{Name: "rackId", Type: text, Nullable: true},
-		{Name: "clientId", Type: text},
-		{Name: "clientHost", Type: text},
+		rackIDField,
+		clientIDField,
+		clientHostField,
 		{Name: "subscribedTopicNames", Type: text, Array: true},
 		{Name: "subscribedTopicRegex", Type: text, Nullable: true},
 		{Name: "rebalanceTimeoutMs", Type: int32s},
@@ -152,7 +167,7 @@ var groupTypes = map[int16]*recordType{
 		arrayOf("assignedPartitions", assignedPartitions),
 		arrayOf("partitionsPendingRevocation", assignedPartitions),
 	}),
-	typeConsumerGroupRegex: unversioned("ConsumerGroupRegularExpression", fields{{Name: "groupId", Type: text}, {Name: "regularExpression", Type: text}}, fields{
+	typeConsumerGroupRegex: unversioned("ConsumerGroupRegularExpression", fields{groupIDField, {Name: "regularExpression", Type: text}}, fields{
 		{Name: "topics", Type: text, Array: true},
 		{Name: "version", Type: int64s},
 		{Name: "timestamp", Type: int64s},
@@ -160,15 +175,15 @@ var groupTypes = map[int16]*recordType{
 
 	typeShareGroupPartitions: unversioned("ShareGroupPartitionMetadata", groupKey, partitionMetadata),
 	typeShareGroupMember: unversioned("ShareGroupMemberMetadata", memberKey, fields{
-		{Name: "rackId", Type: text, Nullable: true},
-		{Name: "clientId", Type: text},
-		{Name: "clientHost", Type: text},
+		rackIDField,
+		clientIDField,
+		clientHostField,
 		{Name: "subscribedTopicNames", Type: text, Array: true},
 	}),
 	typeShareGroupMetadata: unversioned("ShareGroupMetadata", groupKey, fields{
-		{Name: "epoch", Type: int32s},
+		epochField,
 		{Name: "metadataHash", Type: int64s},
-	}, fields{{Name: "epoch", Type: int32s}}),
+	}, fields{epochField}),
 	typeShareGroupTargetMetadata: unversioned("ShareGroupTargetAssignmentMetadata", groupKey, targetMetadata),
 	typeShareGroupTargetMember: unversioned("ShareGroupTargetAssignmentMember", memberKey, fields{
 		arrayOf("topicPartitions", topicPartitions),
@@ -190,24 +205,24 @@ var groupTypes = map[int16]*recordType{
 }
 
 var (
-	topicPartitions = fields{{Name: "topicId", Type: uuids}, {Name: "partitions", Type: int32s, Array: true}}
+	topicPartitions = fields{topicIDField, partitionsField}
 	// assignedPartitions: the tag is newer than the rest.
 	assignedPartitions = fields{
-		{Name: "topicId", Type: uuids},
-		{Name: "partitions", Type: int32s, Array: true},
-		{Name: "assignmentEpochs", Type: int32s, Array: true, Nullable: true, Tagged: true, Tag: 0},
+		topicIDField,
+		partitionsField,
+		assignmentEpochsField,
 	}
-	namedPartitions = fields{{Name: "topicId", Type: uuids}, {Name: "topicName", Type: text}, {Name: "partitions", Type: int32s, Array: true}}
-	namedTopics     = fields{{Name: "topicId", Type: uuids}, {Name: "topicName", Type: text}}
+	namedPartitions = fields{topicIDField, {Name: "topicName", Type: text}, partitionsField}
+	namedTopics     = fields{topicIDField, {Name: "topicName", Type: text}}
 )
 
 var partitionMetadata = fields{
 	arrayOf("topics", fields{
-		{Name: "topicId", Type: uuids},
+		topicIDField,
 		{Name: "topicName", Type: text},
 		{Name: "numPartitions", Type: int32s},
 		arrayOf("partitionMetadata", fields{
-			{Name: "partition", Type: int32s},
+			partitionField,
 			{Name: "racks", Type: text, Array: true},
 		}),
 	}),

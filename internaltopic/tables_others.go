@@ -30,7 +30,7 @@ const (
 )
 
 var (
-	shareKey    = fields{{Name: "groupId", Type: text}, {Name: "topicId", Type: uuids}, {Name: "partition", Type: int32s}}
+	shareKey    = fields{groupIDField, topicIDField, partitionField}
 	stateBatch  = fields{{Name: "firstOffset", Type: int64s}, {Name: "lastOffset", Type: int64s}, {Name: "deliveryState", Type: int8s}, {Name: "deliveryCount", Type: int16s}}
 	stateBatchs = arrayOf("stateBatches", stateBatch)
 )
@@ -40,8 +40,8 @@ var shareTypes = map[int16]*recordType{
 	typeShareSnapshot: unversioned("ShareSnapshot", shareKey, fields{
 		{Name: "snapshotEpoch", Type: int32s},
 		{Name: "stateEpoch", Type: int32s},
-		{Name: "leaderEpoch", Type: int32s},
-		{Name: "startOffset", Type: int64s},
+		leaderEpochField,
+		startOffsetField,
 		{Name: "deliveryCompleteCount", Type: int32s, Tagged: true, Tag: 0, Default: -1},
 		{Name: "createTimestamp", Type: int64s},
 		{Name: "writeTimestamp", Type: int64s},
@@ -49,14 +49,14 @@ var shareTypes = map[int16]*recordType{
 	}, fields{
 		{Name: "snapshotEpoch", Type: int32s},
 		{Name: "stateEpoch", Type: int32s},
-		{Name: "leaderEpoch", Type: int32s},
-		{Name: "startOffset", Type: int64s},
+		leaderEpochField,
+		startOffsetField,
 		stateBatchs,
 	}),
 	typeShareUpdate: unversioned("ShareUpdate", shareKey, fields{
 		{Name: "snapshotEpoch", Type: int32s},
-		{Name: "leaderEpoch", Type: int32s},
-		{Name: "startOffset", Type: int64s},
+		leaderEpochField,
+		startOffsetField,
 		{Name: "deliveryCompleteCount", Type: int32s, Tagged: true, Tag: 0, Default: -1},
 		stateBatchs,
 	}),
@@ -71,11 +71,11 @@ const (
 )
 
 var (
-	topicIDPartition    = fields{{Name: "name", Type: text}, {Name: "id", Type: uuids}, {Name: "partition", Type: int32s}}
+	topicIDPartition    = fields{{Name: "name", Type: text}, {Name: "id", Type: uuids}, partitionField}
 	remoteLogSegmentID  = fields{{Name: "topicIdPartition", Type: nested, Fields: topicIDPartition}, {Name: "id", Type: uuids}}
-	segmentLeaderEpochs = fields{{Name: "leaderEpoch", Type: int32s}, {Name: "offset", Type: int64s}}
+	segmentLeaderEpochs = fields{leaderEpochField, {Name: "offset", Type: int64s}}
 	remoteSegmentBody   = fields{
-		{Name: "startOffset", Type: int64s},
+		startOffsetField,
 		{Name: "endOffset", Type: int64s},
 		{Name: "brokerId", Type: int32s},
 		{Name: "maxTimestampMs", Type: int64s},

@@ -7,12 +7,12 @@ import "maps"
 func init() { maps.Copy(groupTypes, streamsTypes) }
 
 var (
-	tasks = fields{{Name: "subtopologyId", Type: text}, {Name: "partitions", Type: int32s, Array: true}}
+	tasks = fields{{Name: "subtopologyId", Type: text}, partitionsField}
 	// assignedTasks: the tag is newer than the rest.
 	assignedTasks = fields{
 		{Name: "subtopologyId", Type: text},
-		{Name: "partitions", Type: int32s, Array: true},
-		{Name: "assignmentEpochs", Type: int32s, Array: true, Nullable: true, Tagged: true, Tag: 0},
+		partitionsField,
+		assignmentEpochsField,
 	}
 	keyValue  = fields{{Name: "key", Type: text}, {Name: "value", Type: text}}
 	topicInfo = fields{
@@ -25,7 +25,7 @@ var (
 
 var streamsTypes = map[int16]*recordType{
 	typeStreamsGroupMetadata: unversioned("StreamsGroupMetadata", groupKey, fields{
-		{Name: "epoch", Type: int32s},
+		epochField,
 		{Name: "metadataHash", Type: int64s},
 		{Name: "validatedTopologyEpoch", Type: int32s, Tagged: true, Tag: 0, Default: -1},
 		{Name: "lastAssignmentConfigs", Type: nested, Array: true, Nullable: true, Tagged: true, Tag: 1, Fields: keyValue},
@@ -35,9 +35,9 @@ var streamsTypes = map[int16]*recordType{
 	typeStreamsGroupPartitions: unversioned("StreamsGroupPartitionMetadata", groupKey, partitionMetadata),
 	typeStreamsGroupMember: unversioned("StreamsGroupMemberMetadata", memberKey, fields{
 		{Name: "instanceId", Type: text, Nullable: true},
-		{Name: "rackId", Type: text, Nullable: true},
-		{Name: "clientId", Type: text},
-		{Name: "clientHost", Type: text},
+		rackIDField,
+		clientIDField,
+		clientHostField,
 		{Name: "rebalanceTimeoutMs", Type: int32s},
 		{Name: "topologyEpoch", Type: int32s},
 		{Name: "processId", Type: text},
@@ -65,7 +65,7 @@ var streamsTypes = map[int16]*recordType{
 		arrayOf("warmupTasksPendingRevocation", assignedTasks),
 	}),
 	typeStreamsGroupTopology: unversioned("StreamsGroupTopology", groupKey, fields{
-		{Name: "epoch", Type: int32s},
+		epochField,
 		arrayOf("subtopologies", fields{
 			{Name: "subtopologyId", Type: text},
 			{Name: "sourceTopics", Type: text, Array: true},

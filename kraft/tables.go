@@ -56,15 +56,23 @@ const (
 
 type fields = []schema.Field
 
+// Fields that many records have.
+var (
+	nameField        = schema.Field{Name: "name", Type: text}
+	brokerIDField    = schema.Field{Name: "brokerId", Type: int32s}
+	brokerEpochField = schema.Field{Name: "brokerEpoch", Type: int64s}
+	topicIDField     = schema.Field{Name: "topicId", Type: uuids}
+)
+
 var endPoints = fields{
-	{Name: "name", Type: text},
+	nameField,
 	{Name: "host", Type: text},
 	{Name: "port", Type: uint16s},
 	{Name: "securityProtocol", Type: int16s},
 }
 
 var supportedFeatures = fields{
-	{Name: "name", Type: text},
+	nameField,
 	{Name: "minSupportedVersion", Type: int16s},
 	{Name: "maxSupportedVersion", Type: int16s},
 }
@@ -73,10 +81,10 @@ var supportedFeatures = fields{
 // Kafka's schemas, which is the order on the wire for those not tagged.
 var recordTypes = map[uint32]*recordType{
 	keyRegisterBroker: {"REGISTER_BROKER_RECORD", schema.Message{Name: "RegisterBrokerRecord", Max: 4, Fields: fields{
-		{Name: "brokerId", Type: int32s},
+		brokerIDField,
 		{Name: "isMigratingZkBroker", Type: boolean, Since: 2},
 		{Name: "incarnationId", Type: uuids},
-		{Name: "brokerEpoch", Type: int64s},
+		brokerEpochField,
 		{Name: "endPoints", Type: nested, Array: true, Fields: endPoints},
 		{Name: "features", Type: nested, Array: true, Fields: supportedFeatures},
 		{Name: "rack", Type: text, Nullable: true},
@@ -86,16 +94,16 @@ var recordTypes = map[uint32]*recordType{
 		{Name: "cordonedLogDirs", Type: uuids, Array: true, Nullable: true, Since: 4, Tagged: true, Tag: 1, Null: true},
 	}}},
 	keyUnregisterBroker: {"UNREGISTER_BROKER_RECORD", schema.Message{Name: "UnregisterBrokerRecord", Fields: fields{
-		{Name: "brokerId", Type: int32s},
-		{Name: "brokerEpoch", Type: int64s},
+		brokerIDField,
+		brokerEpochField,
 	}}},
 	keyTopic: {"TOPIC_RECORD", schema.Message{Name: "TopicRecord", Fields: fields{
-		{Name: "name", Type: text},
-		{Name: "topicId", Type: uuids},
+		nameField,
+		topicIDField,
 	}}},
 	keyPartition: {"PARTITION_RECORD", schema.Message{Name: "PartitionRecord", Max: 2, Fields: fields{
 		{Name: "partitionId", Type: int32s},
-		{Name: "topicId", Type: uuids},
+		topicIDField,
 		{Name: "replicas", Type: int32s, Array: true},
 		{Name: "isr", Type: int32s, Array: true},
 		{Name: "removingReplicas", Type: int32s, Array: true},
@@ -111,12 +119,12 @@ var recordTypes = map[uint32]*recordType{
 	keyConfig: {"CONFIG_RECORD", schema.Message{Name: "ConfigRecord", Fields: fields{
 		{Name: "resourceType", Type: int8s},
 		{Name: "resourceName", Type: text},
-		{Name: "name", Type: text},
+		nameField,
 		{Name: "value", Type: text, Nullable: true},
 	}}},
 	keyPartitionChange: {"PARTITION_CHANGE_RECORD", schema.Message{Name: "PartitionChangeRecord", Max: 2, Fields: fields{
 		{Name: "partitionId", Type: int32s},
-		{Name: "topicId", Type: uuids},
+		topicIDField,
 		{Name: "isr", Type: int32s, Array: true, Nullable: true, Tagged: true, Tag: 0, Null: true},
 		{Name: "leader", Type: int32s, Tagged: true, Tag: 1, Default: leaderUnchanged},
 		{Name: "replicas", Type: int32s, Array: true, Nullable: true, Tagged: true, Tag: 2, Null: true},
@@ -130,7 +138,7 @@ var recordTypes = map[uint32]*recordType{
 	keyFenceBroker:   {"FENCE_BROKER_RECORD", schema.Message{Name: "FenceBrokerRecord", Fields: brokerAndEpoch}},
 	keyUnfenceBroker: {"UNFENCE_BROKER_RECORD", schema.Message{Name: "UnfenceBrokerRecord", Fields: brokerAndEpoch}},
 	keyRemoveTopic: {"REMOVE_TOPIC_RECORD", schema.Message{Name: "RemoveTopicRecord", Fields: fields{
-		{Name: "topicId", Type: uuids},
+		topicIDField,
 	}}},
 	keyDelegationToken: {"DELEGATION_TOKEN_RECORD", schema.Message{Name: "DelegationTokenRecord", Fields: fields{
 		{Name: "owner", Type: text},
@@ -142,7 +150,7 @@ var recordTypes = map[uint32]*recordType{
 		{Name: "tokenId", Type: text, Secret: true},
 	}}},
 	keyUserScramCredential: {"USER_SCRAM_CREDENTIAL_RECORD", schema.Message{Name: "UserScramCredentialRecord", Fields: fields{
-		{Name: "name", Type: text},
+		nameField,
 		{Name: "mechanism", Type: int8s},
 		{Name: "salt", Type: blob, Secret: true},
 		{Name: "storedKey", Type: blob, Secret: true},
@@ -150,7 +158,7 @@ var recordTypes = map[uint32]*recordType{
 		{Name: "iterations", Type: int32s},
 	}}},
 	keyFeatureLevel: {"FEATURE_LEVEL_RECORD", schema.Message{Name: "FeatureLevelRecord", Fields: fields{
-		{Name: "name", Type: text},
+		nameField,
 		{Name: "featureLevel", Type: int16s},
 	}}},
 	keyClientQuota: {"CLIENT_QUOTA_RECORD", schema.Message{Name: "ClientQuotaRecord", Fields: fields{
@@ -163,13 +171,13 @@ var recordTypes = map[uint32]*recordType{
 		{Name: "remove", Type: boolean},
 	}}},
 	keyProducerIDs: {"PRODUCER_IDS_RECORD", schema.Message{Name: "ProducerIdsRecord", Fields: fields{
-		{Name: "brokerId", Type: int32s},
-		{Name: "brokerEpoch", Type: int64s},
+		brokerIDField,
+		brokerEpochField,
 		{Name: "nextProducerId", Type: int64s},
 	}}},
 	keyBrokerRegistrationChange: {"BROKER_REGISTRATION_CHANGE_RECORD", schema.Message{Name: "BrokerRegistrationChangeRecord", Max: 3, Fields: fields{
-		{Name: "brokerId", Type: int32s},
-		{Name: "brokerEpoch", Type: int64s},
+		brokerIDField,
+		brokerEpochField,
 		{Name: "fenced", Type: int8s, Tagged: true, Tag: 0},
 		{Name: "inControlledShutdown", Type: int8s, Since: 1, Tagged: true, Tag: 1},
 		{Name: "logDirs", Type: uuids, Array: true, Since: 2, Tagged: true, Tag: 2},
@@ -193,7 +201,7 @@ var recordTypes = map[uint32]*recordType{
 		{Name: "zkMigrationState", Type: int8s},
 	}}},
 	keyRemoveUserScram: {"REMOVE_USER_SCRAM_CREDENTIAL_RECORD", schema.Message{Name: "RemoveUserScramCredentialRecord", Fields: fields{
-		{Name: "name", Type: text},
+		nameField,
 		{Name: "mechanism", Type: int8s},
 	}}},
 	keyBeginTransaction: {"BEGIN_TRANSACTION_RECORD", schema.Message{Name: "BeginTransactionRecord", Fields: fields{
@@ -228,7 +236,7 @@ var brokerAndEpoch = fields{
 
 // featureRange is the FeatureLevelRecord of 3.0 to 3.2, under the same version 0.
 var featureRange = schema.Message{Name: "FeatureLevelRecord", Fields: fields{
-	{Name: "name", Type: text},
+	nameField,
 	{Name: "minFeatureLevel", Type: int16s},
 	{Name: "maxFeatureLevel", Type: int16s},
 }}
