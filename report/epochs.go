@@ -32,9 +32,7 @@ type unparsedLine struct {
 }
 
 type epochsLine struct {
-	subject
-	Broker         brokerID              `json:"broker"`
-	Dir            string                `json:"dir"`
+	jsonline.Copy
 	State          string                `json:"state"`
 	LogStartOffset int64                 `json:"logStartOffset"`
 	LogEndOffset   int64                 `json:"logEndOffset"`
@@ -83,7 +81,7 @@ type electionLine struct {
 func (j *JSON) Epochs(p *incident.Partition, e *incident.Epochs) {
 	for i := range e.Copies {
 		c := &e.Copies[i]
-		l := epochsLine{subject: jsonline.AboutPartition("epochs", p), Broker: brokerOf(c.Copy.Broker), Dir: c.Copy.Dir, State: string(c.Copy.State),
+		l := epochsLine{Copy: jsonline.AboutCopy("epochs", p, c.Copy), State: string(c.Copy.State),
 			LogStartOffset: c.Copy.Log.LogStartOffset, LogEndOffset: c.Copy.Log.LogEndOffset, Ranges: []epochRangeLine{},
 			Rebuilt: jsonline.Epochs(c.Rebuilt), Agree: c.Agree, Differences: []epochDifferenceLine{}, Suspects: []suspectLine{}}
 		l.Truncated = max(len(c.Ranges), len(c.Written), len(c.Loaded), len(c.Rebuilt)) > jsonline.MaxEpochs

@@ -13,9 +13,7 @@ type repairInputLine struct {
 
 // epochRepairLine is one regenerated leader-epoch-checkpoint.
 type epochRepairLine struct {
-	subject
-	Broker       brokerID          `json:"broker"`
-	Dir          string            `json:"dir"`
+	jsonline.Copy
 	State        string            `json:"state"`
 	LogStart     int64             `json:"logStartOffset"`
 	LogEnd       int64             `json:"logEndOffset"`
@@ -31,9 +29,7 @@ type epochRepairLine struct {
 }
 
 type epochEntryLine struct {
-	subject
-	Broker      brokerID      `json:"broker"`
-	Dir         string        `json:"dir"`
+	jsonline.Copy
 	Epoch       int32         `json:"epoch"`
 	StartOffset int64         `json:"startOffset"`
 	Source      repair.Source `json:"source"`
@@ -43,9 +39,7 @@ type epochEntryLine struct {
 }
 
 type refusedEntryLine struct {
-	subject
-	Broker      brokerID      `json:"broker"`
-	Dir         string        `json:"dir"`
+	jsonline.Copy
 	Epoch       int32         `json:"epoch"`
 	StartOffset int64         `json:"startOffset"`
 	Source      repair.Source `json:"source"`
@@ -56,7 +50,10 @@ type refusedEntryLine struct {
 // RepairedEpochs writes a line about one regenerated file, with its entries and what was refused. written is the file's
 // path below the output directory, or "" if it was not written.
 func (j *JSON) RepairedEpochs(p *repair.EpochPlan, written string) {
-	l := epochRepairLine{subject: jsonline.About("epoch-repair", p.Partition, p.TopicID), Broker: brokerOf(p.Broker), Dir: p.Dir, State: string(p.State),
+	about := func(lineType string) jsonline.Copy {
+		return jsonline.Copy{Subject: jsonline.About(lineType, p.Partition, p.TopicID), Broker: brokerOf(p.Broker), Dir: p.Dir}
+	}
+	l := epochRepairLine{Copy: about("epoch-repair"), State: string(p.State),
 		LogStart: p.LogStart, LogEnd: p.LogEnd, Changed: p.Changed, Written: text(written), New: jsonline.Pairs(p.Cache()), Unknown: orEmpty(p.Unknown), Notes: orEmpty(p.Notes), Inputs: []repairInputLine{}}
 	if !p.Old.Absent {
 		l.Old = new(jsonline.Pairs(p.Old.Written))
@@ -72,7 +69,7 @@ func (j *JSON) RepairedEpochs(p *repair.EpochPlan, written string) {
 	j.Line(l)
 	changes := p.Changes()
 	for _, e := range p.Entries {
-		x := epochEntryLine{subject: jsonline.About("epoch-entry", p.Partition, p.TopicID), Broker: brokerOf(p.Broker), Dir: p.Dir,
+		x := epochEntryLine{Copy: about("epoch-entry"),
 			Epoch: e.Epoch, StartOffset: e.StartOffset, Source: e.Source, Sibling: jsonline.BrokerOrNull(e.Broker), Said: e.Said}
 		for _, c := range changes {
 			x.InOld = x.InOld || c.Entry == e.Entry && c.Op == ' '
@@ -80,7 +77,7 @@ func (j *JSON) RepairedEpochs(p *repair.EpochPlan, written string) {
 		j.Line(x)
 	}
 	for _, r := range p.Refused {
-		j.Line(refusedEntryLine{subject: jsonline.About("refused-entry", p.Partition, p.TopicID), Broker: brokerOf(p.Broker), Dir: p.Dir,
+		j.Line(refusedEntryLine{Copy: about("refused-entry"),
 			Epoch: r.Epoch, StartOffset: r.StartOffset, Source: r.Source, Sibling: jsonline.BrokerOrNull(r.Broker), Why: r.Why})
 	}
 }

@@ -7,26 +7,24 @@ import (
 )
 
 type lastStableLine struct {
-	subject
-	Broker              brokerID `json:"broker"`
-	Dir                 string   `json:"dir"`
-	DirState            string   `json:"dirState"`
-	Offset              int64    `json:"offset"`
-	CutByHighWatermark  bool     `json:"cutByHighWatermark"`
-	FirstUnstableOffset int64    `json:"firstUnstableOffset"`
-	HighWatermark       *int64   `json:"highWatermark"`
-	LogStartOffset      int64    `json:"logStartOffset"`
-	LogEndOffset        int64    `json:"logEndOffset"`
-	Open                int      `json:"open"`
-	Hanging             int      `json:"hanging"`
-	Committed           int64    `json:"committed"`
-	Aborted             int64    `json:"aborted"`
-	MarkersAlone        int64    `json:"markersAlone"`
-	EpochsMixed         int64    `json:"epochsMixed"`
-	CoordinatorBack     int64    `json:"coordinatorEpochBack"`
-	UnknownControls     int64    `json:"unknownControlBatches"`
-	Overflow            bool     `json:"overflow"`
-	CoordinatorUnknown  *string  `json:"coordinatorUnknown"`
+	jsonline.Copy
+	DirState            string  `json:"dirState"`
+	Offset              int64   `json:"offset"`
+	CutByHighWatermark  bool    `json:"cutByHighWatermark"`
+	FirstUnstableOffset int64   `json:"firstUnstableOffset"`
+	HighWatermark       *int64  `json:"highWatermark"`
+	LogStartOffset      int64   `json:"logStartOffset"`
+	LogEndOffset        int64   `json:"logEndOffset"`
+	Open                int     `json:"open"`
+	Hanging             int     `json:"hanging"`
+	Committed           int64   `json:"committed"`
+	Aborted             int64   `json:"aborted"`
+	MarkersAlone        int64   `json:"markersAlone"`
+	EpochsMixed         int64   `json:"epochsMixed"`
+	CoordinatorBack     int64   `json:"coordinatorEpochBack"`
+	UnknownControls     int64   `json:"unknownControlBatches"`
+	Overflow            bool    `json:"overflow"`
+	CoordinatorUnknown  *string `json:"coordinatorUnknown"`
 }
 
 type markerMissingLine struct {
@@ -60,7 +58,7 @@ type markerSide struct {
 func (j *JSON) Transactions(p *incident.Partition, tx *incident.Transactions) {
 	for i := range tx.Copies {
 		c := &tx.Copies[i]
-		l := lastStableLine{subject: jsonline.AboutPartition("last-stable", p), Broker: brokerOf(c.Copy.Broker), Dir: c.Copy.Dir, DirState: string(c.Copy.State),
+		l := lastStableLine{Copy: jsonline.AboutCopy("last-stable", p, c.Copy), DirState: string(c.Copy.State),
 			Offset: c.LastStable, CutByHighWatermark: c.Cut, FirstUnstableOffset: c.FirstUnstable, HighWatermark: c.Copy.Log.HighWatermark,
 			LogStartOffset: c.Copy.Log.LogStartOffset, LogEndOffset: c.Copy.Log.LogEndOffset,
 			Committed: c.Committed, Aborted: c.Aborted, MarkersAlone: c.MarkerOnly, EpochsMixed: c.Spanned, CoordinatorBack: c.Regressed, UnknownControls: c.Unknown,

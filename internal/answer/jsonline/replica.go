@@ -7,9 +7,7 @@ import (
 
 // Replica is a "replica" line: one partition directory.
 type Replica struct {
-	Subject
-	Broker            BrokerID       `json:"broker"`
-	Dir               string         `json:"dir"`
+	Copy
 	State             string         `json:"state"`
 	LogStartOffset    *int64         `json:"logStartOffset"`
 	LogStartSource    *string        `json:"logStartSource"`
@@ -36,19 +34,17 @@ type SkippedRange struct {
 
 // SetAside is a "set-aside" line: the files of one suffix, such as .deleted, in a partition directory.
 type SetAside struct {
-	Subject
-	Broker BrokerID `json:"broker"`
-	Dir    string   `json:"dir"`
-	State  string   `json:"state"`
-	Files  int      `json:"files"`
-	Bytes  int64    `json:"bytes"`
-	From   *int64   `json:"from"`
-	To     *int64   `json:"to"`
+	Copy
+	State string `json:"state"`
+	Files int    `json:"files"`
+	Bytes int64  `json:"bytes"`
+	From  *int64 `json:"from"`
+	To    *int64 `json:"to"`
 }
 
 // ReplicaOf returns the line of a partition directory.
 func ReplicaOf(p *incident.Partition, c *incident.Copy) Replica {
-	l := Replica{Subject: AboutPartition("replica", p), Broker: BrokerOf(c.Broker), Dir: c.Dir, State: string(c.State)}
+	l := Replica{Copy: AboutCopy("replica", p, c), State: string(c.State)}
 	if c.Log == nil {
 		return l
 	}
@@ -70,7 +66,7 @@ func ReplicaOf(p *incident.Partition, c *incident.Copy) Replica {
 // SetAsideOf returns the line for files that a broker has renamed and no longer uses, such as
 // .deleted segments.
 func SetAsideOf(p *incident.Partition, c *incident.Copy) SetAside {
-	l := SetAside{Subject: AboutPartition("set-aside", p), Broker: BrokerOf(c.Broker), Dir: c.Dir, State: string(c.State),
+	l := SetAside{Copy: AboutCopy("set-aside", p, c), State: string(c.State),
 		Files: len(c.Log.Segments), Bytes: LogBytes(c.Log)}
 	if c.Err == nil {
 		l.From, l.To = &c.Log.LogStartOffset, &c.Log.LogEndOffset

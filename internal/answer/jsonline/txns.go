@@ -7,35 +7,33 @@ import (
 
 // Transaction is a "transaction" line.
 type Transaction struct {
-	Subject
-	Broker          BrokerID `json:"broker"`
-	Dir             string   `json:"dir"`
-	DirState        string   `json:"dirState"`
-	ProducerID      int64    `json:"producerId"`
-	ProducerEpoch   int16    `json:"producerEpoch"`
-	FirstEpoch      int16    `json:"firstEpoch"`
-	State           string   `json:"state"`
-	From            *int64   `json:"from"`
-	To              *int64   `json:"to"`
-	LastOffset      *int64   `json:"lastOffset"`
-	Marker          *int64   `json:"marker"`
-	MarkerEpoch     *int16   `json:"markerEpoch"`
-	Coordinator     *int32   `json:"coordinatorEpoch"`
-	TransactionalID *string  `json:"transactionalId"`
-	Batches         int64    `json:"batches"`
-	Records         int64    `json:"records"`
-	FirstTimestamp  *string  `json:"firstTimestamp"`
-	FirstMs         *int64   `json:"firstTimestampMs"`
-	LastTimestamp   *string  `json:"lastTimestamp"`
-	LastMs          *int64   `json:"lastTimestampMs"`
-	MarkerTimestamp *string  `json:"markerTimestamp"`
-	MarkerMs        *int64   `json:"markerTimestampMs"`
-	FromSnapshot    bool     `json:"fromSnapshot"`
-	Damaged         bool     `json:"damaged"`
-	FromIndex       bool     `json:"fromTxnIndex"`
-	DoubtTo         *int64   `json:"doubtTo"`
-	File            *string  `json:"file"`
-	Position        *int64   `json:"position"`
+	Copy
+	DirState        string  `json:"dirState"`
+	ProducerID      int64   `json:"producerId"`
+	ProducerEpoch   int16   `json:"producerEpoch"`
+	FirstEpoch      int16   `json:"firstEpoch"`
+	State           string  `json:"state"`
+	From            *int64  `json:"from"`
+	To              *int64  `json:"to"`
+	LastOffset      *int64  `json:"lastOffset"`
+	Marker          *int64  `json:"marker"`
+	MarkerEpoch     *int16  `json:"markerEpoch"`
+	Coordinator     *int32  `json:"coordinatorEpoch"`
+	TransactionalID *string `json:"transactionalId"`
+	Batches         int64   `json:"batches"`
+	Records         int64   `json:"records"`
+	FirstTimestamp  *string `json:"firstTimestamp"`
+	FirstMs         *int64  `json:"firstTimestampMs"`
+	LastTimestamp   *string `json:"lastTimestamp"`
+	LastMs          *int64  `json:"lastTimestampMs"`
+	MarkerTimestamp *string `json:"markerTimestamp"`
+	MarkerMs        *int64  `json:"markerTimestampMs"`
+	FromSnapshot    bool    `json:"fromSnapshot"`
+	Damaged         bool    `json:"damaged"`
+	FromIndex       bool    `json:"fromTxnIndex"`
+	DoubtTo         *int64  `json:"doubtTo"`
+	File            *string `json:"file"`
+	Position        *int64  `json:"position"`
 
 	// These fields are set only for an open or hanging transaction.
 	Basis     *incident.HangingBasis `json:"basis,omitempty"`
@@ -56,7 +54,7 @@ type abortLine struct {
 
 // TransactionOf returns the line of a transaction in a copy.
 func TransactionOf(p *incident.Partition, c *incident.Copy, x *replica.Transaction, transactionalID string) Transaction {
-	l := Transaction{Subject: AboutPartition("transaction", p), Broker: BrokerOf(c.Broker), Dir: c.Dir, DirState: string(c.State),
+	l := Transaction{Copy: AboutCopy("transaction", p, c), DirState: string(c.State),
 		ProducerID: x.ProducerID, ProducerEpoch: x.ProducerEpoch, FirstEpoch: x.FirstEpoch, State: string(x.State), From: AtLeast0(x.First),
 		LastOffset: AtLeast0(x.Last), Marker: AtLeast0(x.Marker), Coordinator: AtLeast0(x.CoordinatorEpoch), TransactionalID: Text(transactionalID),
 		Batches: x.Batches, Records: x.Records, FromSnapshot: x.FromSnapshot, Damaged: x.Damaged}

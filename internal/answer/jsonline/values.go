@@ -103,3 +103,15 @@ func BrokerOrNull(b *incident.BrokerRef) BrokerID {
 	}
 	return BrokerOf(*b)
 }
+
+// Copy is how a line about one copy of a partition begins.
+type Copy struct {
+	Subject
+	Broker BrokerID `json:"broker"`
+	Dir    string   `json:"dir"`
+}
+
+// AboutCopy begins a line of the given type about c.
+func AboutCopy(lineType string, p *incident.Partition, c *incident.Copy) Copy {
+	return Copy{Subject: AboutPartition(lineType, p), Broker: BrokerOf(c.Broker), Dir: c.Dir}
+}
