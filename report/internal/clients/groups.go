@@ -10,7 +10,6 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/base/lists"
-	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/internaltopic"
 	"kafsck/report/internal/page"
@@ -163,7 +162,7 @@ func (t *Groups) sources() []string {
 	}
 	for s, numbers := range sources.All {
 		if s.who == "" {
-			unread = append(unread, fmt.Sprintf("%s %s: %s", s.topic, partitionNumbers(numbers), visible.Escape(s.why)))
+			unread = append(unread, fmt.Sprintf("%s %s: %s", s.topic, partitionNumbers(numbers), s.why))
 			continue
 		}
 		if t.All || t.Chosen {
@@ -173,12 +172,12 @@ func (t *Groups) sources() []string {
 	for _, p := range partitions {
 		if c := p.From; c != nil && c.Skipped > 0 {
 			skipped = append(skipped, fmt.Sprintf("%s of %s could not be read, the first at %s. The commits there are not known",
-				words.Count(c.Skipped, "batch or byte range", "batches or byte ranges"), visible.Escape(p.Name()), visible.Escape(c.SkippedAt)))
+				words.Count(c.Skipped, "batch or byte range", "batches or byte ranges"), p.Name(), c.SkippedAt))
 		}
 	}
 	for _, topic := range t.Topics() {
 		for _, u := range topic.Undecoded {
-			undecoded = append(undecoded, fmt.Sprintf("%s, such as offset %d of %s: %s", words.Records(u.Count), u.First.Offset, PartitionName(topic.Topic.String(), u.First.Partition), visible.Escape(u.Reason)))
+			undecoded = append(undecoded, fmt.Sprintf("%s, such as offset %d of %s: %s", words.Records(u.Count), u.First.Offset, PartitionName(topic.Topic.String(), u.First.Partition), u.Reason))
 		}
 	}
 	lines := slices.Concat(page.FirstSentences(t.Paths, "Read: ", read), page.FirstSentences(t.Paths, "Not read: ", unread),

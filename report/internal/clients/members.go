@@ -19,7 +19,7 @@ func (t *Groups) head(v *incident.GroupView) string {
 		s = `"" (the empty group id)`
 	}
 	if t.Clusters > 1 {
-		s += " (cluster " + visible.Escape(v.Cluster.ID) + ")"
+		s += " (cluster " + v.Cluster.ID + ")"
 	}
 	st := v.State
 	if st == nil {
@@ -35,7 +35,7 @@ func (t *Groups) head(v *incident.GroupView) string {
 			s += fmt.Sprintf(", generation %d", st.Epoch)
 		}
 		if st.ProtocolType != "" {
-			s += ", protocol " + visible.Escape(st.ProtocolType) + words.Prefixed("/", visible.Escape(st.Protocol))
+			s += ", protocol " + st.ProtocolType + words.Prefixed("/", st.Protocol)
 		}
 	} else if st.Epoch >= 0 {
 		s += fmt.Sprintf(", group epoch %d", st.Epoch)
@@ -59,16 +59,16 @@ func (t *Groups) members(v *incident.GroupView) []string {
 	if !t.Members {
 		var names []string
 		for _, m := range v.State.Members {
-			names = append(names, visible.Escape(m.ClientID)+" ("+visible.Escape(strings.TrimPrefix(m.ClientHost, "/"))+")")
+			names = append(names, m.ClientID+" ("+strings.TrimPrefix(m.ClientHost, "/")+")")
 		}
 		return page.Wrap("  members: ", strings.Join(words.First(names, shownMembers), ", "))
 	}
 	tab := page.Table{Header: []string{"MEMBER", "CLIENT", "HOST", ">MEMBER EPOCH", "ASSIGNED"}, Wrap: true}
 	for i := range v.State.Members {
 		m := &v.State.Members[i]
-		name := visible.Escape(m.ID)
+		name := m.ID
 		if m.InstanceID != "" {
-			name += " (instance " + visible.Escape(m.InstanceID) + ")"
+			name += " (instance " + m.InstanceID + ")"
 		}
 		if m.Leader {
 			name += " (leader)"
@@ -84,7 +84,7 @@ func (t *Groups) members(v *incident.GroupView) []string {
 func assignment(m *incident.GroupMember) string {
 	var parts []string
 	for _, a := range m.Assigned {
-		name := visible.Escape(a.Topic)
+		name := a.Topic
 		if a.Topic == "" {
 			name = "topic id " + a.TopicID.String()
 		}

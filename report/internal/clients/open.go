@@ -9,7 +9,6 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/base/lists"
-	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/replica"
 	"kafsck/report/internal/page"
@@ -127,7 +126,7 @@ func (t *Txns) openTable(rows []openRow) []string {
 		}
 		cells := []string{state, fmt.Sprint(r.x.ProducerID), producerEpochs(&r.x.Transaction), first, words.NumberOr(r.x.Last, "-"), words.Comma(r.x.Records), words.TimeOr(r.x.SinceMs, "-"), holders(r.copies)}
 		if ids {
-			cells = append(cells, visible.Escape(r.x.TransactionalID))
+			cells = append(cells, r.x.TransactionalID)
 		}
 		tab.Add(cells...)
 	}

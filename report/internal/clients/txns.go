@@ -172,7 +172,7 @@ func stopPlaces(x *incident.Partition, tx *incident.Transactions) string {
 		end := c.Copy.Log.LogEndOffset
 		text := fmt.Sprintf("offset %d", c.LastStable)
 		if len(tx.Copies) > 1 {
-			text += " on broker " + visible.Escape(c.Copy.Broker.Name)
+			text += " on broker " + c.Copy.Broker.Name
 			switch {
 			case c == leader && x.Ruling.Guess:
 				text += " (guessed to be the leader)"

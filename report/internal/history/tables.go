@@ -8,7 +8,6 @@ import (
 
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
-	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/kraft"
 	"kafsck/report/internal/page"
@@ -130,7 +129,7 @@ func (t *History) changes(h *incident.History, p *incident.PartitionHistory) []s
 		if elr {
 			line = append(line, elrCell(c))
 		}
-		tab.Add(append(line, visible.Escape(h.Happened(p, i)))...)
+		tab.Add(append(line, h.Happened(p, i))...)
 		if n := skipped[k]; n > 0 {
 			tab.Note("… " + words.Count(n, "more change", "more changes") + " (--full shows all)")
 		}
@@ -162,9 +161,9 @@ func churnProse(p *incident.PartitionHistory) string {
 	case n.UnderMinISRMs == nil:
 		parts = append(parts, "min.insync.replicas not known (give it with --min-isr N or --server-properties FILE)")
 	case *n.UnderMinISRMs > 0:
-		parts = append(parts, fmt.Sprintf("under min.insync.replicas %d (%s) for %s", n.MinISR, visible.Escape(n.MinISRSource), words.Millis(*n.UnderMinISRMs)))
+		parts = append(parts, fmt.Sprintf("under min.insync.replicas %d (%s) for %s", n.MinISR, n.MinISRSource, words.Millis(*n.UnderMinISRMs)))
 	default:
-		parts = append(parts, fmt.Sprintf("never under min.insync.replicas %d (%s)", n.MinISR, visible.Escape(n.MinISRSource)))
+		parts = append(parts, fmt.Sprintf("never under min.insync.replicas %d (%s)", n.MinISR, n.MinISRSource))
 	}
 	if n.Reassigned > 0 {
 		parts = append(parts, words.Count(n.Reassigned, "change of replicas", "changes of replicas"))

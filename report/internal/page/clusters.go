@@ -22,7 +22,7 @@ func ClustersApart(list []*incident.Cluster) []string {
 	for _, cl := range list {
 		refs := cl.Refs()
 		is := words.If(len(refs) > 1, "are", "is")
-		of := "in cluster " + visible.Escape(cl.ID)
+		of := "in cluster " + cl.ID
 		if cl.ID == "" {
 			of = "in no known cluster"
 		}

@@ -9,7 +9,6 @@ import (
 	"kafsck/internal/answer/runbook"
 	"kafsck/internal/base/lists"
 	"kafsck/internal/base/steps"
-	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/repair"
 	"kafsck/report/internal/page"
@@ -48,7 +47,7 @@ func (t *AdoptionSteps) Print(w io.Writer) error {
 			names, records = append(names, topic.Name), records+topic.Records
 		}
 		head = fmt.Sprintf("%s of %s %s can come back at their old offsets, but the %s must be created again first",
-			words.Records(records), words.Plural(n, "topic", "topics"), visible.Escape(words.Few(names, maxTopics)), words.Plural(n, "topic", "topics"))
+			words.Records(records), words.Plural(n, "topic", "topics"), words.Few(names, maxTopics), words.Plural(n, "topic", "topics"))
 	}
 	out := page.Wrap("NOT YET  ", head)
 	if t.Perishable && !t.InUse {

@@ -43,7 +43,7 @@ func (t *Applied) Print(w io.Writer) error {
 	var logs []string
 	for _, s := range d.Starts {
 		for _, p := range s.Partitions {
-			logs = append(logs, fmt.Sprintf("%s: %s, nothing truncated, %s", visible.Escape(p.Dir), logRange(p.LogStartOffset, p.LogEndOffset), words.Count(len(p.Epochs), "epoch", "epochs")))
+			logs = append(logs, fmt.Sprintf("%s: %s, nothing truncated, %s", p.Dir, logRange(p.LogStartOffset, p.LogEndOffset), words.Count(len(p.Epochs), "epoch", "epochs")))
 		}
 	}
 	if d.Plan.AfterCrash != nil && d.Complete() { // nearly every log has changed, and the plan has listed them
@@ -153,7 +153,7 @@ func (t *Applied) dropped(limit int) []string {
 	}
 	var pieces []string
 	for _, x := range d.Dropped {
-		pieces = append(pieces, fmt.Sprintf("%s  %s (%s)", visible.Escape(x.Kept), bytesOf(&x), x.Action))
+		pieces = append(pieces, fmt.Sprintf("%s  %s (%s)", x.Kept, bytesOf(&x), x.Action))
 	}
 	return append(out, page.LabelRows("", pieces, limit, words.If(d.Out == "", "repair.json", "lost+found/manifest.json"))...)
 }

@@ -64,9 +64,9 @@ func (t *Carving) verdict() []string {
 		}
 	}
 	if len(t.Logs) == 0 {
-		head := "no intact record batch in " + visible.Escape(t.File)
+		head := "no intact record batch in " + t.File
 		if n := t.Embedded + t.Lone + t.Loose + t.Amid; n > 0 {
-			head = fmt.Sprintf("no log in %s; %s found that may not belong to any log, see below", visible.Escape(t.File), words.Count(n, "batch was", "batches were"))
+			head = fmt.Sprintf("no log in %s; %s found that may not belong to any log, see below", t.File, words.Count(n, "batch was", "batches were"))
 		}
 		if t.Stats.Unread > 0 {
 			head += ", as far as it could be read"
@@ -74,7 +74,7 @@ func (t *Carving) verdict() []string {
 		return page.Wrap("NOTHING FOUND  ", head)
 	}
 	label := "FOUND  "
-	head := fmt.Sprintf("%s of %s in %s (%s)", words.Count(len(t.Logs), "likely log", "likely logs"), words.Batches(batches), visible.Escape(t.File), words.Bytes(size))
+	head := fmt.Sprintf("%s of %s in %s (%s)", words.Count(len(t.Logs), "likely log", "likely logs"), words.Batches(batches), t.File, words.Bytes(size))
 	switch {
 	case named == len(t.Logs) && named == 1:
 		head += "; its partition is known"
@@ -92,7 +92,7 @@ func (t *Carving) verdict() []string {
 	}
 	if t.Done != nil {
 		label = "SALVAGED  "
-		head += "; written to " + visible.Escape(path.Join(t.Done.Out, "salvaged"))
+		head += "; written to " + path.Join(t.Done.Out, "salvaged")
 		if t.Done.Complete() {
 			head += ", and a broker would load them without truncating"
 		} else {
@@ -196,7 +196,7 @@ func (t *Carving) rest() []string {
 	}
 	kept := "Not in the result; --json lists them"
 	if t.Done != nil {
-		kept = "Saved unchanged in " + path.Join(visible.Escape(t.Done.Out), "lost+found")
+		kept = "Saved unchanged in " + path.Join(t.Done.Out, "lost+found")
 	}
 	row := func(label string, n int64, one, many, prose string) {
 		if n > 0 {
@@ -282,7 +282,7 @@ func (t *Carving) identifyHint() []string {
 
 func (t *Carving) searched() []string {
 	s := &t.Stats
-	line := fmt.Sprintf("Searched: %s of %s", words.ExactBytes(s.Bytes), visible.Escape(t.File))
+	line := fmt.Sprintf("Searched: %s of %s", words.ExactBytes(s.Bytes), t.File)
 	switch {
 	case s.Holes > 0:
 		line += fmt.Sprintf(" (%s of zeros, %s of them in holes of the file)", words.Bytes(s.Zeros), words.Bytes(s.Holes))

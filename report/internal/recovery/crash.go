@@ -9,7 +9,6 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/answer/planverdict"
 	"kafsck/internal/base/lists"
-	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/repair"
 	"kafsck/report/internal/page"
@@ -87,7 +86,7 @@ func unextendedRows(after *repair.AfterCrash) (out []string) {
 	}
 	var rows []string
 	for _, k := range slices.SortedFunc(maps.Keys(groups), func(a, b key) int { return cmp.Or(cmp.Compare(a.broker, b.broker), cmp.Compare(a.reason, b.reason)) }) {
-		rows = append(rows, visible.Escape(fmt.Sprintf("broker %d in %s: %s", k.broker, words.Few(groups[k], examples), cmp.Or(unextendedWhy[k.reason], k.reason))))
+		rows = append(rows, fmt.Sprintf("broker %d in %s: %s", k.broker, words.Few(groups[k], examples), cmp.Or(unextendedWhy[k.reason], k.reason)))
 	}
 	return page.LabelRows("NOT EXTENDED", rows, maxCautions, "--json")
 }

@@ -64,7 +64,7 @@ func (t *RepairedEpochs) verdict(written int) []string {
 	changed := len(changedFiles(t.Files))
 	total := words.Count(len(t.Files), "leader-epoch-checkpoint file", "leader-epoch-checkpoint files")
 	right := total + words.If(len(t.Files) > 1, " are", " is") + " already correct"
-	out := visible.Escape(t.Out)
+	out := t.Out
 	switch {
 	case written == 0:
 		return page.Wrap("OK     ", right+": nothing was written")
@@ -131,9 +131,9 @@ func (t *RepairedEpochs) file(f *page.RepairedFile) []string {
 func refusedProse(r *repair.RefusedEntry) string {
 	from := "batch headers"
 	if r.Broker != nil {
-		from = "broker " + visible.Escape(r.Broker.Name)
+		from = "broker " + r.Broker.Name
 	}
-	return fmt.Sprintf("entry \"%d %d\" from %s: %s", r.Epoch, r.StartOffset, from, visible.Escape(r.Why))
+	return fmt.Sprintf("entry \"%d %d\" from %s: %s", r.Epoch, r.StartOffset, from, r.Why)
 }
 
 func oldFile(p *repair.EpochPlan) string {
@@ -145,7 +145,7 @@ func oldFile(p *repair.EpochPlan) string {
 		return "missing: after a clean stop Kafka would start with no epochs at all"
 	case o.Malformed != nil:
 		effect := words.If(o.Malformed.Unchecked, "the broker does not start", "Kafka takes the log directory offline")
-		return "malformed, " + visible.Escape(o.Malformed.String()) + "; " + effect
+		return "malformed, " + o.Malformed.String() + "; " + effect
 	case !p.Changed:
 		return "already correct"
 	}
@@ -176,7 +176,7 @@ func (t *RepairedEpochs) unchangedLine(f *page.RepairedFile) string {
 		from := "its file"
 		switch {
 		case r.Broker != nil:
-			from = "broker " + visible.Escape(r.Broker.Name)
+			from = "broker " + r.Broker.Name
 		case r.Source == repair.Headers:
 			from = "a batch header"
 		}

@@ -70,7 +70,7 @@ func (t *RepairPlan) Print(w io.Writer) error {
 		out.Add(page.HotCopyLines(t.Scope, "This copy was taken from a running broker and lacks everything written since. Never put a repaired version of it back.")...)
 	}
 	if t.undetermined > 0 {
-		out.Wrap("UNDETERMINED ", "in "+words.Partitions(t.undetermined)+words.Plural(t.undetermined, ", ", ", such as ")+visible.Escape(t.undeterminedWhy))
+		out.Wrap("UNDETERMINED ", "in "+words.Partitions(t.undetermined)+words.Plural(t.undetermined, ", ", ", such as ")+t.undeterminedWhy)
 	}
 	body, next := t.actions(), t.next()
 	detailed := t.Paths.Full || t.Paths.Proof

@@ -102,7 +102,7 @@ func (t *Salvage) verdict() []string {
 			head += " in what could be read"
 		}
 		if t.Done != nil {
-			head += "; the bytes are kept in " + visible.Escape(path.Join(t.Done.Out, "lost+found"))
+			head += "; the bytes are kept in " + path.Join(t.Done.Out, "lost+found")
 		}
 		return page.Wrap("NOTHING TO SALVAGE  ", head)
 	}
@@ -256,7 +256,7 @@ func (t *Salvage) copies(p *repair.SalvagedPartition) []string {
 func (t *Salvage) copy(c *repair.SalvagedOf) string {
 	who := narrate.ReplicaName(c.Broker, replica.State(c.State))
 	if c.Error != "" {
-		return who + ": could not be read, so it was not used: " + visible.Escape(c.Error)
+		return who + ": could not be read, so it was not used: " + c.Error
 	}
 	parts := []string{words.If(c.Taken > 0, words.Batches(c.Taken)+" used", "no batch needed")}
 	if c.Damaged > 0 {
