@@ -33,8 +33,7 @@ type crashEventLine struct {
 
 // crashes writes the times when all in-sync replicas of a partition crashed.
 func (j *JSON) crashes(partition, topicID string, crashes []incident.Crash) {
-	for i := range crashes {
-		c := &crashes[i]
+	for _, c := range crashes {
 		l := crashLine{subject: jsonline.About("crash", partition, topicID), Processes: processNames(c.Processes), Recorded: c.Recorded,
 			Pending: c.Pending, MayLead: orEmpty(c.MayLead), Leader: atLeast0(c.Leader), LeaderEpoch: atLeast0(c.LeaderEpoch),
 			End: c.End, Single: c.Single, SettledBy: text(c.SettledBy), Open: c.Open()}

@@ -79,8 +79,7 @@ type electionLine struct {
 // Epochs writes the leader epochs of a partition, with a line for each directory, each pair of live replicas and each
 // election.
 func (j *JSON) Epochs(p *incident.Partition, e *incident.Epochs) {
-	for i := range e.Copies {
-		c := &e.Copies[i]
+	for _, c := range e.Copies {
 		l := epochsLine{Copy: jsonline.AboutCopy("epochs", p, c.Copy), State: string(c.Copy.State),
 			LogStartOffset: c.Copy.Log.LogStartOffset, LogEndOffset: c.Copy.Log.LogEndOffset, Ranges: []epochRangeLine{},
 			Rebuilt: jsonline.Epochs(c.Rebuilt), Agree: c.Agree, Differences: []epochDifferenceLine{}, Suspects: []suspectLine{}}

@@ -215,8 +215,7 @@ func (j *JSON) UncleanElections(p *incident.PartitionHistory) {
 			l.ISRBefore, l.ELRBefore = orEmpty(u.Before.ISR), orEmpty(u.Before.ELR)
 		}
 		l.Time, l.TimeMs = timestamp(c.TimeMs)
-		for k := range u.Losses {
-			x := &u.Losses[k]
+		for _, x := range u.Losses {
 			lost := lostByLine{x.From, x.To, x.Records, orEmpty(x.Epochs), x.Basis, x.ToExact, x.Committed, brokersOf(x.HeldBy)}
 			l.Losses = append(l.Losses, lost)
 		}
@@ -240,8 +239,7 @@ func (j *JSON) BrokerHistories(h *incident.History) {
 
 // Timeline writes the rows of a timeline in their order.
 func (j *JSON) Timeline(events []incident.TimelineEvent) {
-	for i := range events {
-		e := &events[i]
+	for _, e := range events {
 		l := timelineLine{Type: "timeline", RawTimeMs: atLeast0(e.RawMs), Clock: text(string(e.Clock)), ClockOf: atLeast0(e.ClockOf), OutOfOrder: e.Backwards, Kind: e.Kind,
 			Partition: text(e.Partition), TopicID: text(e.TopicID), Brokers: brokersOf(e.Brokers), MetadataOffset: atLeast0(e.MetadataOffset), From: atLeast0(e.From), To: atLeast0(e.To),
 			LeaderEpoch: atLeast0(e.Epoch), What: e.Says, Source: e.Source}

@@ -74,13 +74,11 @@ func (j *JSON) Transactions(p *incident.Partition, tx *incident.Transactions) {
 		}
 		j.Line(l)
 	}
-	for i := range tx.Missing {
-		m := &tx.Missing[i]
+	for _, m := range tx.Missing {
 		j.Line(markerMissingLine{subject: jsonline.AboutPartition("marker-missing", p), ProducerID: m.ProducerID, ProducerEpoch: m.ProducerEpoch, State: string(m.State),
 			From: m.First, To: m.Marker + 1, Marker: m.Marker, Has: brokerOf(m.Has.Broker), Lacks: brokerOf(m.Lacks.Broker), Open: m.Open, EndedAt: atLeast0(m.EndedAt)})
 	}
-	for i := range tx.Contrary {
-		c := &tx.Contrary[i]
+	for _, c := range tx.Contrary {
 		j.Line(markerConflictLine{jsonline.AboutPartition("marker-conflict", p), c.Offset, []markerSide{
 			{brokerOf(c.A.Broker), c.OfA.ProducerID, string(c.OfA.State)}, {brokerOf(c.B.Broker), c.OfB.ProducerID, string(c.OfB.State)}}})
 	}

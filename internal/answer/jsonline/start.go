@@ -184,8 +184,7 @@ func MetadataStartOf(s *incident.BrokerStart, d *broker.StartedDir) Start {
 func StartOf(p *incident.Partition, ps *incident.PartitionStart) Start {
 	l := startLineOf(ps.StartedPartition, ps.Dir.Reached)
 	l.Partition, l.TopicID, l.Broker = p.Name, Text(p.TopicID), BrokerOf(ps.Start.Broker)
-	for i := range ps.Gone {
-		g := &ps.Gone[i]
+	for _, g := range ps.Gone {
 		x := lostPart{File: g.File, State: string(g.State), Action: g.Action.Action, From: g.From, To: g.To, Records: g.Records, Committed: string(g.Committed), HeldBy: BrokersOf(g.HeldBy)}
 		l.Lost = append(l.Lost, x)
 	}

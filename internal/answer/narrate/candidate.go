@@ -233,8 +233,7 @@ func discardedProse(f *incident.FollowerFate) string {
 
 func groupsProse(c *incident.Candidacy) string {
 	var beyond, inside, maybe []string
-	for i := range c.Groups {
-		g := &c.Groups[i]
+	for _, g := range c.Groups {
 		word := fmt.Sprintf("%s (at offset %d)", g.Group, g.Position)
 		switch {
 		case g.Beyond:

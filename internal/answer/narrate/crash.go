@@ -93,8 +93,7 @@ func CrashRemarks(events []verdict.CrashEvent) (out []string) {
 	single, settled := 0, map[string]int{}
 	var brokers []int32
 	restarted := true
-	for i := range events {
-		e := &events[i]
+	for _, e := range events {
 		if single += e.Single; e.Single > 0 {
 			restarted = restarted && !e.Pending
 			brokers = append(brokers, e.Brokers()...)

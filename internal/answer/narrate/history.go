@@ -106,8 +106,7 @@ func CountElections(histories []*incident.History) (n Elections) {
 			}
 			n.Partitions++
 			n.Single = p
-			for i := range p.Unclean {
-				u := &p.Unclean[i]
+			for _, u := range p.Unclean {
 				n.Elections++
 				switch u.Lost {
 				case incident.LostYes:

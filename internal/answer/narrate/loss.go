@@ -39,8 +39,7 @@ func LossSize(topic string, l *incident.Loss) string {
 // whereMissing says whether the lost records are damaged or absent, and in which log.
 func whereMissing(x *incident.Partition, losses []incident.Loss) string {
 	var damaged, damagedEverywhere, traces int
-	for i := range losses {
-		l := &losses[i]
+	for _, l := range losses {
 		if l.Cause == incident.CauseDamage {
 			damaged++
 			if l.Basis == "trace" {
@@ -66,8 +65,7 @@ func whereMissing(x *incident.Partition, losses []incident.Loss) string {
 func holdersProse(losses []incident.Loss) string {
 	var refs []incident.BrokerRef
 	n, held, all := 0, 0, true
-	for i := range losses {
-		l := &losses[i]
+	for _, l := range losses {
 		if !l.Counts() {
 			continue
 		}
@@ -118,8 +116,7 @@ func LossCells(topic string, l *incident.Loss) []string {
 func HeldBy(losses []incident.Loss) string {
 	var refs []incident.BrokerRef
 	var states []string
-	for i := range losses {
-		l := &losses[i]
+	for _, l := range losses {
 		if !l.Counts() && len(losses) > 1 {
 			continue
 		}

@@ -2,6 +2,7 @@ package terminal
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"kafsck/internal/answer/narrate"
@@ -60,7 +61,7 @@ func renderTable(indent string, t *narrate.Table) []string {
 	shown, hidden := fold(t.Rows, t.Limit)
 	table := Table{Header: t.Header}
 	for _, row := range shown {
-		table.Add(append([]string(nil), row.Cells...)...)
+		table.Add(slices.Clone(row.Cells)...)
 		for _, note := range row.Notes {
 			for _, line := range Wrap("  ", note) {
 				table.Note(line)
@@ -68,7 +69,7 @@ func renderTable(indent string, t *narrate.Table) []string {
 		}
 	}
 	if t.Total != nil {
-		table.Add(append([]string(nil), t.Total...)...)
+		table.Add(slices.Clone(t.Total)...)
 	}
 	out := table.Lines(indent)
 	if hidden > 0 {

@@ -56,8 +56,7 @@ func (t *Groups) resets() []groupReset {
 
 // commands returns the command lines of a reset, and the lines of the file that they read, if any.
 func (r *groupReset) commands(file string) (commands [][]string, lines []string) {
-	for i := range r.positions {
-		p := &r.positions[i]
+	for _, p := range r.positions {
 		switch offset, _ := p.Reset(); {
 		case r.byTime:
 			commands = append(commands, r.group.ResetToTime(p.Topic, p.Partition, p.Meeting.ResetMs))

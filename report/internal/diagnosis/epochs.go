@@ -42,8 +42,7 @@ type Epochs struct {
 // Add adds one partition. Only the text to print is kept.
 func (t *Epochs) Add(x *incident.Partition, e *incident.Epochs) {
 	defects, suspect := 0, 0
-	for i := range e.Copies {
-		c := &e.Copies[i]
+	for _, c := range e.Copies {
 		if !c.Agree {
 			defects++
 		}

@@ -50,8 +50,7 @@ func newIndexTable(kind indexrows.Kind) (table rowTable) {
 // indexRow prints an entry of an index file. line points at a struct of package indexrows.
 func (t *dumpText) indexRow(line any) {
 	cells := t.rows.cells[:0]
-	for i := range t.rows.fields {
-		f := &t.rows.fields[i]
+	for _, f := range t.rows.fields {
 		if n, _ := f.Number(line); f.Type == indexrows.Time {
 			cells = append(cells, recordtext.Time(n))
 		} else {

@@ -109,8 +109,7 @@ const maxEventText = 160
 // CSV writes the rows for a spreadsheet, with a line of names first.
 func (t *Timeline) CSV(w io.Writer) error {
 	rows := [][]string{{"time", "timeMs", "rawTimeMs", "clock", "clockOf", "kind", "partition", "topicId", "brokers", "metadataOffset", "from", "to", "leaderEpoch", "outOfOrder", "what", "source"}}
-	for i := range t.Events {
-		e := &t.Events[i]
+	for _, e := range t.Events {
 		number := func(n int64) string {
 			return words.NumberOr(n, "")
 		}

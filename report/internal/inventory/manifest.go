@@ -70,8 +70,7 @@ func (v *Verified) Print(w io.Writer) error {
 	default:
 		fmt.Fprintf(w, "OK     %s, and there are no other files\n", same)
 	}
-	for i := range v.Different {
-		f := &v.Different[i]
+	for _, f := range v.Different {
 		if _, err := fmt.Fprintf(w, "%-8s  %s%s\n", f.State, visible.Escape(f.Path), visible.Escape(f.changed())); err != nil {
 			return err
 		}

@@ -115,8 +115,7 @@ const maxCautions = 8
 // transactions with a changed outcome.
 func (t *Applied) cautions() []string {
 	var said []string
-	for i := range t.Done.Plan.Actions {
-		a := &t.Done.Plan.Actions[i]
+	for _, a := range t.Done.Plan.Actions {
 		if !slices.Contains(t.Done.Carried, a.ID) {
 			continue
 		}

@@ -78,8 +78,7 @@ func (t *Salvage) verdict() []string {
 	gaps, missing := s.Gaps()
 	var batches, size int64
 	whole, none := 0, 0
-	for i := range s.Partitions {
-		p := &s.Partitions[i]
+	for _, p := range s.Partitions {
 		batches += p.Batches
 		size += p.Bytes
 		switch {
@@ -339,8 +338,7 @@ func (t *Salvage) gap(p *repair.SalvagedPartition, g *repair.Gap) string {
 // changedOutcomesProse counts the transactions whose outcome differs from that in the copies.
 func changedOutcomesProse(s *repair.Salvaged) string {
 	n, may := 0, ""
-	for i := range s.Partitions {
-		p := &s.Partitions[i]
+	for _, p := range s.Partitions {
 		n += p.TransactionCount
 		if p.TransactionCount > len(p.Transactions) || slices.ContainsFunc(p.Transactions, repair.PlanTxn.Unsure) {
 			may = "may "

@@ -22,8 +22,7 @@ type salvagedTopic struct {
 // salvagedTopics adds up partitions by topic. The topics that lack the most come first.
 func salvagedTopics(partitions []repair.SalvagedPartition) []*salvagedTopic {
 	topics := map[string]*salvagedTopic{}
-	for i := range partitions {
-		p := &partitions[i]
+	for _, p := range partitions {
 		name := p.Partition[:max(strings.LastIndexByte(p.Partition, '-'), 0)]
 		if topics[name] == nil {
 			topics[name] = &salvagedTopic{name: name}

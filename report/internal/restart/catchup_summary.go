@@ -31,8 +31,7 @@ type catchupTopics struct {
 func (t *Catchups) byTopic() (out catchupTopics) {
 	topics, seen := map[string]*catchupTopic{}, map[string]bool{}
 	most := int64(-1)
-	for i := range t.Plan.Followers {
-		f := &t.Plan.Followers[i]
+	for _, f := range t.Plan.Followers {
 		if f.Way == broker.InSync && !f.Truncates() {
 			continue
 		}

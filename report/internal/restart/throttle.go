@@ -113,8 +113,7 @@ func throttleRates(p *incident.CatchupPlan, r *incident.Rates, v broker.Version)
 func throttleLists(p *incident.CatchupPlan, r *incident.Rates) []throttled {
 	type replicas struct{ leader, follower []string }
 	byTopic := map[string]*replicas{}
-	for i := range p.Followers {
-		f := &p.Followers[i]
+	for _, f := range p.Followers {
 		if f.FetchBytes == 0 || f.State == incident.FollowerFuture || !f.Follower.Known || !f.Leader.Known {
 			continue
 		}
