@@ -51,7 +51,7 @@ func (t *Groups) Print(w io.Writer) error {
 		out.Wrap("  ", h+".")
 	}
 	headlines := len(out)
-	order := t.byRank()
+	order := slices.SortedStableFunc(slices.Values(t.Views), func(a, b *incident.GroupView) int { return rank(a) - rank(b) })
 	if !t.All && !t.Chosen {
 		// Groups without a position have nothing that could go wrong.
 		order = slices.DeleteFunc(order, func(v *incident.GroupView) bool {
@@ -80,7 +80,7 @@ func (t *Groups) Print(w io.Writer) error {
 	out = slices.Concat(out, bottom, next)
 	// Shorten the output to a summary only if it is too long and the user did not ask for details.
 	if len(order) > 0 && !t.All && !t.Chosen && !t.Members && page.ShouldFold(t.Paths, 0, out) {
-		details := page.WithCommand("", "Details of one group (--full shows all):", t.Paths.Again("groups", "--group", order[0].Group))
+		details := page.WithCommand("Details of one group (--full shows all):", t.Paths.Again("groups", "--group", order[0].Group))
 		out = slices.Concat(out[:headlines], groupSummary(order), bottom, details, next)
 	}
 	return page.Write(w, out)
@@ -99,11 +99,6 @@ func groupSummary(order []*incident.GroupView) []string {
 		tab.Add(v.Group, words.Comma(v.Live()), words.Comma(affected(v)), topics.String())
 	}
 	return append([]string{""}, tab.Top("  ", "group", "groups")...)
-}
-
-// byRank returns all groups, the affected ones first.
-func (t *Groups) byRank() []*incident.GroupView {
-	return slices.SortedStableFunc(slices.Values(t.Views), func(a, b *incident.GroupView) int { return rank(a) - rank(b) })
 }
 
 func dead(v *incident.GroupView) bool { return v.State == nil || v.State.State == "Dead" }

@@ -37,7 +37,7 @@ type groupReset struct {
 func (t *Groups) resets() []groupReset {
 	var out []groupReset
 	for _, v := range t.Views {
-		if v.Count((*incident.Meeting).Affected) == 0 {
+		if affected(v) == 0 {
 			continue
 		}
 		r := groupReset{group: kafkacmd.Group{ID: v.Group}, pipeline: v.Pipeline}

@@ -116,8 +116,5 @@ func axis(ticks []int64, low, high int64, room int, column func(int64) int) stri
 		}
 		line.WriteString(strings.Repeat(" ", at-line.Len()) + word)
 	}
-	if limit > line.Len() {
-		line.WriteString(strings.Repeat(" ", limit-line.Len()))
-	}
-	return line.String() + end
+	return line.String() + strings.Repeat(" ", max(limit-line.Len(), 0)) + end
 }

@@ -85,10 +85,7 @@ func sideName(copies [2]*incident.Copy, i int) string {
 }
 
 func held(s diff.Side) string {
-	if s.From >= s.To {
-		return "nothing"
-	}
-	return words.Epochs(s.Epochs)
+	return words.If(s.From < s.To, words.Epochs(s.Epochs), "nothing")
 }
 
 // Diff gathers the comparison of all partitions.

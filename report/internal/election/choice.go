@@ -67,5 +67,5 @@ func (t *Leaders) choice() []string {
 		return append(out, "The steps below are those of B. They were written to "+page.ShortName(t.Out)+"/steps.txt too.")
 	}
 	commands := page.Commands(t.Paths)
-	return append(out, page.WithCommand("", "The steps below are those of A. For those of B, run:", runbook.ElectionsCommand(&commands, t.flags()...))...)
+	return append(out, page.WithCommand("The steps below are those of A. For those of B, run:", runbook.ElectionsCommand(&commands, t.flags()...))...)
 }

@@ -372,11 +372,10 @@ func electionWord(l *incident.Leadership) string {
 
 // foot says what was left out, and for which release the prediction holds.
 func (t *Leaders) foot() (out page.Lines) {
-	say := func(format string, args ...any) { out.Wrapf("", format, args...) }
 	if t.quiet > 0 && t.outdated == 0 {
 		other := words.If(len(t.parts) > 0, "other ", "")
 		if len(t.parts) > 0 || t.led < t.quiet || len(t.Scope.Wait().MayBeDown) > 0 {
-			say("%s %s%s %s%s (--all shows them).", words.Comma(t.quiet), other, words.Plural(t.quiet, "partition needs", "partitions need"),
+			out.Wrapf("", "%s %s%s %s%s (--all shows them).", words.Comma(t.quiet), other, words.Plural(t.quiet, "partition needs", "partitions need"),
 				words.If(t.led == t.quiet, "no election", "no particular leader"), words.If(len(t.Scope.Wait().MayBeDown) > 0, ", but only if the brokers are running", ""))
 		}
 	}
@@ -388,7 +387,7 @@ func (t *Leaders) foot() (out page.Lines) {
 				why = " (" + h.Why + "; use --kafka for another release)"
 			}
 		}
-		say("Assumes Kafka %s%s%s.", words.Join(t.versions, " and "), why, files)
+		out.Wrapf("", "Assumes Kafka %s%s%s.", words.Join(t.versions, " and "), why, files)
 	}
 	out.Add(page.LimitLines(t.Scope)...)
 	return append(out, page.CheckedLine(t.Scope))

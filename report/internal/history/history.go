@@ -164,7 +164,7 @@ func (t *History) elections(otherProblem bool) (out page.Lines, none bool) {
 				"In a KRaft cluster every broker and controller has a copy; for a ZooKeeper cluster, add ZooKeeper's version-2 directory")
 		}
 		if t.Timeline == nil {
-			out.Add(page.WithCommand("", "For a timeline of batches, files and server logs:", t.Paths.Again("history", "--all"))...)
+			out.Add(page.WithCommand("For a timeline of batches, files and server logs:", t.Paths.Again("history", "--all"))...)
 		}
 		return out, true
 	}

@@ -199,17 +199,11 @@ func (t *History) totals(h *incident.History) []string {
 			}
 			under := "?"
 			if n.UnderMinISRMs != nil {
-				under = "-"
-				if *n.UnderMinISRMs > 0 {
-					under = words.Millis(*n.UnderMinISRMs)
-				}
+				under = millisOrDash(*n.UnderMinISRMs)
 			} else {
 				unknown = true
 			}
-			leaderless := "-"
-			if n.LeaderlessMs > 0 {
-				leaderless = words.Millis(n.LeaderlessMs)
-			}
+			leaderless := millisOrDash(n.LeaderlessMs)
 			if c.Leader < 0 && p.Topic.RemovedAt < 0 {
 				leaderless = words.If(n.LeaderlessMs > 0, leaderless+", still", "still")
 			}
@@ -331,3 +325,5 @@ func BrokerState(b *incident.BrokerHistory) string {
 func offsetHeader(h *incident.History) string {
 	return words.If(h.Cluster.StateFromZooKeeper(), ">ZXID", ">OFFSET")
 }
+
+func millisOrDash(ms int64) string { return words.If(ms > 0, words.Millis(ms), "-") }

@@ -39,18 +39,18 @@ func UnfoldHint(p *Paths, partition, verb string, extra ...string) []string {
 	if partition == "" {
 		return []string{"Details: " + p.Again(verb, append(extra, "--full")...)}
 	}
-	return WithCommand("", "Details of one partition (--full shows all):", p.Again(verb, append(extra, "--partition", partition)...))
+	return WithCommand("Details of one partition (--full shows all):", p.Again(verb, append(extra, "--partition", partition)...))
 }
 
 // WithCommand wraps prose and appends a command. The command is never wrapped, so that it can be pasted.
-func WithCommand(first, prose, command string) []string {
-	lines := Wrap(first, prose)
+func WithCommand(prose, command string) []string {
+	lines := Wrap("", prose)
 	last := &lines[len(lines)-1]
 	if visible.Width(*last)+1+visible.Width(command) <= words.Width() {
 		*last += " " + command
 		return lines
 	}
-	return append(lines, strings.Repeat(" ", max(visible.Width(first), 2))+command)
+	return append(lines, "  "+command)
 }
 
 // LineCount counts lines. An element may hold several lines.

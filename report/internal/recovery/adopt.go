@@ -107,10 +107,11 @@ func (t *RepairPlan) adoption() (body page.Lines) {
 
 // rows lists items under a label, all of them with --full.
 func (t *RepairPlan) rows(label string, items []string) []string {
+	limit := maxTopics
 	if t.Paths.Full {
-		return page.LabelRows(label, items, len(items), "")
+		limit = len(items)
 	}
-	return page.LabelRows(label, items, maxTopics, "--full")
+	return page.LabelRows(label, items, limit, "--full")
 }
 
 func expiryProse(topic string, e *repair.Expiry) string {

@@ -234,9 +234,8 @@ func (t *Carving) next() []string {
 		return append(t.identifyHint(), runbook.Write("Nothing was written yet. Write the logs.", t.WithOut).Lines(true)...)
 	}
 	at := path.Join(t.Done.Out, "salvaged")
-	places := t.places("")
-	all := func(parts ...string) string { return "  " + visible.Command(append(parts, places...)...) }
-	out := []string{"Check the result, and export the records of all logs or of one:", all("kafsck", "check"), "  " + visible.Command("kafsck", "export", at, "--out", "records.jsonl"),
+	check := "  " + visible.Command(append([]string{"kafsck", "check"}, t.places("")...)...)
+	out := []string{"Check the result, and export the records of all logs or of one:", check, "  " + visible.Command("kafsck", "export", at, "--out", "records.jsonl"),
 		"  " + visible.Command("kafsck", "export", path.Join(at, t.Logs[0].Dir), "--out", "records.jsonl")}
 	out = append(t.identifyHint(), out...)
 	if len(t.Typed) > 0 {

@@ -100,7 +100,7 @@ func controllerNames(r *repair.Rebuilt) string {
 	for _, c := range r.Controllers {
 		ids = append(ids, c.ID)
 	}
-	return words.Plural(len(ids), "controller ", "controllers ") + words.List(words.Each(ids))
+	return words.Named("controller", words.Each(ids), len(ids))
 }
 
 // truncatedPhrase says what diverged replicas lose when they start. Followers often lose the same records, so each

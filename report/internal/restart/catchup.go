@@ -361,10 +361,7 @@ func (t *Catchups) explainReplica(f *incident.TimedCatchup) string {
 		s += fmt.Sprintf("; offset %d is inside a batch, so the first segment will be %020d.log", f.FetchFrom, f.FirstSegment)
 	}
 	if cut := f.CutByStart; cut.From < cut.To {
-		if s != "" {
-			s += "; "
-		}
-		s += fmt.Sprintf("the broker's start already truncates %s; see %s", words.Offsets(cut.From, cut.To), t.Paths.Again("predict", "start"))
+		s += words.If(s == "", "", "; ") + fmt.Sprintf("the broker's start already truncates %s; see %s", words.Offsets(cut.From, cut.To), t.Paths.Again("predict", "start"))
 	}
 	return s
 }

@@ -94,15 +94,11 @@ func (t *Starts) effect(out *narrate.Blocks, e verdict.StartEffects) {
 	}
 	out.Headline(e.Word(), "%s: %s", where, meaning)
 	if e == verdict.StartFails || e == verdict.StartMayFail {
-		failing := slices.DeleteFunc(t.failing(), func(b *incident.BrokerStart) bool { return !slices.Contains(t.tally.Brokers[e], b.Broker) })
+		failing := slices.DeleteFunc(verdict.FailingStarts(&incident.Starts{Brokers: t.Brokers}), func(b *incident.BrokerStart) bool { return !slices.Contains(t.tally.Brokers[e], b.Broker) })
 		for _, b := range failing[:min(len(failing), page.FewPartitions)] {
 			out.Text(page.BodyIndent, "%s", verdict.StartFault(b)+words.Prefixed(". ", b.Advice))
 		}
 	}
-}
-
-func (t *Starts) failing() []*incident.BrokerStart {
-	return verdict.FailingStarts(&incident.Starts{Brokers: t.Brokers})
 }
 
 // comparedWithLoss adds the total of kafsck loss, if it differs from what the starts remove.
