@@ -32,7 +32,7 @@ func Broker(b *logdir.Broker, name string, match Match) []finding.Finding {
 	if len(clusters) > 1 {
 		f := raise(finding.ClusterIDMismatch, damage, s.At(""), "log directories of one broker belong to different clusters")
 		for _, id := range slices.Sorted(maps.Keys(clusters)) {
-			f.Evidence = append(f.Evidence, says("%s: cluster.id=%s", strings.Join(clusters[id], ", "), id))
+			addClaim(&f, "%s: cluster.id=%s", strings.Join(clusters[id], ", "), id)
 		}
 		out = append(out, f)
 	}
@@ -52,8 +52,8 @@ func metadataTwice(b *logdir.Broker, s Subject) []finding.Finding {
 		return nil
 	}
 	f := raise(finding.DuplicatePartitionDirs, damage, s.At(list[1].Dir), fmt.Sprintf("broker %s has %d directories of the metadata log", s.Broker, len(list)))
-	for _, p := range list[:min(len(list), maxExamples)] {
-		f.Evidence = append(f.Evidence, finding.About(p.Dir, ": %s, %s", words.Count(len(p.Segments), "segment", "segments"), words.Count(len(p.Snapshots), "snapshot", "snapshots")))
+	for _, p := range firstExamples(list) {
+		addAbout(&f, p.Dir, ": %s, %s", words.Count(len(p.Segments), "segment", "segments"), words.Count(len(p.Snapshots), "snapshot", "snapshots"))
 	}
 	f.Kafka = "Refuses to start with a second metadata log (Found unexpected metadata location)."
 	f.Next = "kafsck history shows what each directory contains. If the one in metadata.log.dir (default: the first of log.dirs) is newer, keep it and " +
@@ -166,8 +166,8 @@ func clusterIDs(c *logdir.Case, match Match) []finding.Finding {
 	slices.SortStableFunc(all, func(a, b holder) int { return cmp.Compare(counts[a.cluster], counts[b.cluster]) })
 	at := Subject{Broker: all[0].broker}.At(all[0].meta.Path)
 	f := raise(finding.ClusterIDMismatch, damage, at, fmt.Sprintf("brokers that share %s have %d different cluster ids", words.Count(n, "common topic", "common topics"), len(counts)))
-	for _, h := range all[:min(len(all), maxExamples)] {
-		f.Evidence = append(f.Evidence, finding.About(h.meta.Path, ": cluster.id=%s", h.cluster))
+	for _, h := range firstExamples(all) {
+		addAbout(&f, h.meta.Path, ": cluster.id=%s", h.cluster)
 	}
 	return []finding.Finding{f}
 }
@@ -208,7 +208,7 @@ func topicIDs(c *logdir.Case, match Match, known func(string) bool) []finding.Fi
 		for _, p := range list {
 			if id := p.TopicID.String(); !seen[id] && len(f.Evidence) < maxExamples {
 				seen[id] = true
-				f.Evidence = append(f.Evidence, finding.About(p.MetaFile.Path, ": topic_id %s (%s in all)", id, words.Count(byID[id], "directory", "directories")))
+				addAbout(&f, p.MetaFile.Path, ": topic_id %s (%s in all)", id, words.Count(byID[id], "directory", "directories"))
 			}
 		}
 		out = append(out, f)

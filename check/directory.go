@@ -173,15 +173,13 @@ func oddNames(unknown []*logdir.File, s Subject) []finding.Finding {
 	}
 	var out []finding.Finding
 	if len(left) > 0 {
-		f := raise(finding.TmpFileLeftover, note, s.At(left[0].Path), words.Count(len(left), "unfinished checkpoint write left a .tmp file", "unfinished checkpoint writes left .tmp files"))
-		f.Count, f.Evidence, f.Files = len(left), fileList(left), paths(left)
-		out = append(out, f)
+		out = append(out, raiseForFiles(finding.TmpFileLeftover, note, s, left, words.Count(len(left), "unfinished checkpoint write left a .tmp file", "unfinished checkpoint writes left .tmp files")))
 	}
 	if len(bad) > 0 {
 		f := raise(finding.BadSegmentName, damage, s.At(bad[0].Path), words.Count(len(bad), "file has a segment suffix but is not named by base offset", "files have a segment suffix but are not named by base offset"))
 		f.Count, f.Files = len(bad), paths(bad)
-		for _, x := range bad[:min(len(bad), maxExamples)] {
-			f.Evidence = append(f.Evidence, finding.About(x.Path, ": %s", x.Why))
+		for _, x := range firstExamples(bad) {
+			addAbout(&f, x.Path, ": %s", x.Why)
 		}
 		if hasNumericStem(bad[0].Name) {
 			f.Kafka = "Ignores this file and creates one with the 20-digit name, so these records are not served."
@@ -225,7 +223,7 @@ func paths(list []*logdir.File) (out []string) {
 
 func fileList(list []*logdir.File) []finding.Evidence {
 	var out []finding.Evidence
-	for _, f := range list[:min(len(list), maxExamples)] {
+	for _, f := range firstExamples(list) {
 		out = append(out, finding.About(f.Path, ", %s", inBytes(f.Size)))
 	}
 	return out
@@ -276,7 +274,7 @@ func renames(l *replica.Log, s Subject) []finding.Finding {
 			f.At.From = orphans[0].base
 			f.At.To = gapEnd(l, orphans[0].base)
 		}
-		for _, h := range orphans[:min(len(orphans), maxExamples)] {
+		for _, h := range firstExamples(orphans) {
 			claim := finding.About(h.file.Path, " has no .log")
 			if end := gapEnd(l, h.base); h.gone && end > h.base {
 				claim.Claim += fmt.Sprintf(": %s are missing", span(h.base, end))
@@ -321,9 +319,7 @@ func snapshots(l *replica.Log, s Subject) []finding.Finding {
 	}
 	var out []finding.Finding
 	if len(stray) > 0 {
-		f := raise(finding.ProducerSnapshotStray, note, s.At(stray[0].Path), words.Count(len(stray), "producer snapshot matches no segment's base offset", "producer snapshots match no segment's base offset"))
-		f.Count, f.Evidence, f.Files = len(stray), fileList(stray), paths(stray)
-		out = append(out, f)
+		out = append(out, raiseForFiles(finding.ProducerSnapshotStray, note, s, stray, words.Count(len(stray), "producer snapshot matches no segment's base offset", "producer snapshots match no segment's base offset")))
 	}
 	// If the high watermark or the recovery point is above the log end, another finding already reports the missing
 	// tail.
@@ -332,9 +328,7 @@ func snapshots(l *replica.Log, s Subject) []finding.Finding {
 		if l.Partition.LogDir.CleanShutdown && !l.HasLegacy {
 			severity = warning
 		}
-		f := raise(finding.ProducerSnapshotBeyondEnd, severity, s.At(beyond[0].Path), fmt.Sprintf("%s above the log end offset, %d", words.Count(len(beyond), "producer snapshot is", "producer snapshots are"), l.LogEndOffset))
-		f.Count, f.Evidence, f.Files = len(beyond), fileList(beyond), paths(beyond)
-		out = append(out, f)
+		out = append(out, raiseForFiles(finding.ProducerSnapshotBeyondEnd, severity, s, beyond, fmt.Sprintf("%s above the log end offset, %d", words.Count(len(beyond), "producer snapshot is", "producer snapshots are"), l.LogEndOffset)))
 	}
 	return out
 }

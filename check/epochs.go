@@ -138,8 +138,8 @@ func epochFinding(l *replica.Log, s Subject, d difference, list []epoch.Differen
 	if f.Count > 1 {
 		f.Summary = fmt.Sprintf("%s (%d entries)", f.Summary, f.Count)
 	}
-	for _, x := range list[:min(len(list), maxExamples)] {
-		f.Evidence = append(f.Evidence, says("epoch %d at %d: %s", x.Epoch, x.StartOffset, x.Reason))
+	for _, x := range firstExamples(list) {
+		addClaim(&f, "epoch %d at %d: %s", x.Epoch, x.StartOffset, x.Reason)
 		if x.Epoch < 0 {
 			f.Evidence[len(f.Evidence)-1] = says("%s", x.Reason)
 		}

@@ -47,8 +47,7 @@ func (v *view) future() []finding.Finding {
 			where = fmt.Sprintf("%s position %d, %s: largest timestamp %s (%d); %s", v.file(a), a.Position, span(a.From, a.To), date(ms), ms, a.Detail)
 		}
 		if examples++; examples == 1 {
-			at := v.s.At(v.file(a))
-			at.Position, at.Length, at.From, at.To, at.Epoch = a.Position, a.Length, a.From, a.To, a.Epoch
+			at := v.location(a)
 			f = raise(finding.FutureTimestamp, severity, at, words.Count(n, "segment has a timestamp in the future", "segments have timestamps in the future"), finding.Evidence{Claim: where, Place: v.place(a)})
 			f.Count, f.Files = n, []string{v.file(a)}
 			if severity == warning {
@@ -86,7 +85,7 @@ func (v *view) heldSince(segment int, ms int64, f *finding.Finding) string {
 	if behind > 0 {
 		held += fmt.Sprintf(" and %s after it", words.Count(behind, "segment", "segments"))
 	}
-	f.Evidence = append(f.Evidence, says(from+"; not deleted until then: %s, and any copies in tiered storage", span64(retention), held))
+	addClaim(f, from+"; not deleted until then: %s, and any copies in tiered storage", span64(retention), held)
 	return fmt.Sprintf("; retention waits until %s, which keeps %s on disk", release, inBytes(waiting))
 }
 

@@ -61,8 +61,8 @@ func nodeIDs(c *logdir.Case) []finding.Finding {
 		})
 		odd := list[0]
 		f := raise(finding.NodeIDMismatch, damage, Subject{Broker: odd.Broker.String()}.At(odd.MetaFile.Path), fmt.Sprintf("the log directories in one broker's folder have %d different node ids", len(of)))
-		for _, d := range list[:min(len(list), maxExamples)] {
-			f.Evidence = append(f.Evidence, finding.About(d.MetaFile.Path, ": node id %d, cluster.id %s, %s", d.Meta.NodeID, cmp.Or(d.Meta.ClusterID, "(none)"), words.Count(len(d.Partitions), "partition directory", "partition directories")))
+		for _, d := range firstExamples(list) {
+			addAbout(&f, d.MetaFile.Path, ": node id %d, cluster.id %s, %s", d.Meta.NodeID, cmp.Or(d.Meta.ClusterID, "(none)"), words.Count(len(d.Partitions), "partition directory", "partition directories"))
 		}
 		out = append(out, f)
 	}
@@ -93,7 +93,7 @@ func directoryIDs(c *logdir.Case) []finding.Finding {
 		}
 		if u, err := wire.ParseUUID(id); err == nil && reservedDirectory(u) {
 			out = append(out, raise(finding.DirectoryID, damage, Subject{Broker: d.Broker.String()}.At(d.MetaFile.Path), fmt.Sprintf("directory.id %s is reserved by Kafka", id),
-				finding.Evidence{Place: finding.InFile(d.MetaFile.Path), Claim: d.MetaFile.Path, Want: "a random id", Got: id}))
+				mismatch(d.MetaFile.Path, "a random id", id)))
 			continue
 		}
 		byID[id] = append(byID[id], d)
@@ -132,8 +132,8 @@ func sharedDirectoryID(id string, list []*logdir.LogDir) *finding.Finding {
 	}
 	f := raise(finding.DirectoryID, severity, Subject{Broker: last.Broker.String()}.At(last.MetaFile.Path), summary)
 	f.Count, f.Kafka = len(list), kafka
-	for _, d := range list[:min(len(list), maxExamples)] {
-		f.Evidence = append(f.Evidence, finding.About(d.MetaFile.Path, ": node id %d, directory.id %s", d.Meta.NodeID, id))
+	for _, d := range firstExamples(list) {
+		addAbout(&f, d.MetaFile.Path, ": node id %d, directory.id %s", d.Meta.NodeID, id)
 	}
 	return &f
 }

@@ -38,7 +38,5 @@ func leftoverNote(code finding.Code, s Subject, files []*logdir.File, what strin
 	for _, f := range files {
 		size += f.Size
 	}
-	f := raise(code, note, s.At(files[0].Path), fmt.Sprintf("%s of %s that %s", words.Count(len(files), "file", "files"), inBytes(size), what), fileList(files)...)
-	f.Count, f.Files = len(files), paths(files)
-	return []finding.Finding{f}
+	return []finding.Finding{raiseForFiles(code, note, s, files, fmt.Sprintf("%s of %s that %s", words.Count(len(files), "file", "files"), inBytes(size), what))}
 }

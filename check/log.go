@@ -375,8 +375,7 @@ func (v *view) finding(r rule, d verdict, n int, list []replica.Anomaly) finding
 		summary = s
 	}
 	first := list[0]
-	at := v.s.At(v.file(first))
-	at.Position, at.Length, at.From, at.To, at.Epoch = first.Position, first.Length, first.From, first.To, first.Epoch
+	at := v.location(first)
 	f := raise(d.code, d.severity, at, summary(n))
 	f.Count = n
 	ranked := n > 1 && d.severity > note && Has(d.code, DamagedBytes|Tail)
@@ -406,7 +405,7 @@ func (v *view) finding(r rule, d verdict, n int, list []replica.Anomaly) finding
 		f.Evidence = append(f.Evidence, v.evidence(a))
 	}
 	if Has(d.code, Tail) && v.lacks != "" && v.last(first.Segment) {
-		f.Evidence = append(f.Evidence, says("%s, so it has lost records", v.lacks))
+		addClaim(&f, "%s, so it has lost records", v.lacks)
 		f.At.From, f.At.To = v.end, pastEnd(v.log)
 	}
 	v.tailFate(&f, first)
@@ -451,4 +450,11 @@ func (v *view) evidence(a replica.Anomaly) finding.Evidence {
 		where += ": " + a.Detail
 	}
 	return finding.Evidence{Claim: where, Want: a.Want, Got: a.Got, Place: v.place(a)}
+}
+
+// location returns where an anomaly is.
+func (v *view) location(a replica.Anomaly) finding.Location {
+	at := v.s.At(v.file(a))
+	at.Position, at.Length, at.From, at.To, at.Epoch = a.Position, a.Length, a.From, a.To, a.Epoch
+	return at
 }

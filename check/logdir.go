@@ -153,8 +153,8 @@ func (c *checkpointFile) judge(f *logdir.CheckpointFile, s Subject) []finding.Fi
 	if twice := repeated(f.Entries); len(twice) > 0 {
 		x := raise(c.code, warning, s.At(path), fmt.Sprintf("%s lists %s more than once", c.name, words.Count(len(twice), "partition", "partitions")))
 		x.Count = len(twice)
-		for _, t := range twice[:min(len(twice), maxExamples)] {
-			x.Evidence = append(x.Evidence, says("%s-%d: first %d, then %d; the last value applies", t.topic, t.partition, t.first, t.last))
+		for _, t := range firstExamples(twice) {
+			addClaim(&x, "%s-%d: first %d, then %d; the last value applies", t.topic, t.partition, t.first, t.last)
 		}
 		x.Kafka = "Accepts the file, and uses the last of the duplicate lines."
 		x.ByHand = "This is harmless."
@@ -268,8 +268,8 @@ func foreign(d *logdir.LogDir, s Subject) []finding.Finding {
 	}
 	f := raise(finding.ForeignDirectory, damage, s.At(list[0].Path), words.Count(len(list), "subdirectory of the log directory is not named TOPIC-PARTITION", "subdirectories of the log directory are not named TOPIC-PARTITION"))
 	f.Count, f.Files = len(list), paths(list)
-	for _, x := range list[:min(len(list), maxExamples)] {
-		f.Evidence = append(f.Evidence, finding.About(x.Path, ": %s", x.Why))
+	for _, x := range firstExamples(list) {
+		addAbout(&f, x.Path, ": %s", x.Why)
 	}
 	for _, x := range list {
 		if _, err := d.FS.ReadDir(path.Join(d.Root, x.Name)); err != nil { // a repair could keep no backup of it
@@ -301,7 +301,7 @@ func StaleQuorumState(p *logdir.Partition, name string, raftEpoch int32) []findi
 		return nil
 	}
 	f := raise(finding.QuorumState, warning, Subject{Broker: name}.At(p.QuorumStateFile.Path), fmt.Sprintf("quorum-state has epoch %d, but the metadata log has epoch %d", q.LeaderEpoch, raftEpoch),
-		finding.Evidence{Place: finding.InFile(p.QuorumStateFile.Path), Claim: p.QuorumStateFile.Path, Want: fmt.Sprintf("epoch %d or above", raftEpoch), Got: fmt.Sprint(q.LeaderEpoch)})
+		mismatch(p.QuorumStateFile.Path, fmt.Sprintf("epoch %d or above", raftEpoch), fmt.Sprint(q.LeaderEpoch)))
 	f.Kafka = "Logs a warning and uses the log's epoch; the node's vote in that epoch is forgotten."
 	return []finding.Finding{f}
 }

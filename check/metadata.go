@@ -53,7 +53,7 @@ func snapshotMissing(p *logdir.Partition, s Subject, l *kraft.Log) []finding.Fin
 		got = fmt.Sprintf("the newest ends at %d", newest)
 	}
 	f := raise(finding.MetadataSnapshotMissing, damage, at, fmt.Sprintf("the metadata log starts at offset %d and no snapshot covers the earlier offsets, so the changes in %s are missing", start, span(at.From, at.To)),
-		finding.Evidence{Place: finding.InFile(p.Dir), Claim: p.Dir, Want: fmt.Sprintf("a snapshot with an end offset of at least %d", start), Got: got})
+		mismatch(p.Dir, fmt.Sprintf("a snapshot with an end offset of at least %d", start), got))
 	return []finding.Finding{f}
 }
 
@@ -79,16 +79,16 @@ func snapshotUnusable(p *logdir.Partition, s Subject, l *kraft.Log) []finding.Fi
 		f.AddFile(p.Dir + "/" + d.File)
 	}
 	for _, d := range bad[:min(len(bad), maxExamples-1)] {
-		f.Evidence = append(f.Evidence, finding.About(p.Dir+"/"+d.File, " position %d: %s", d.Pos, d.Why))
+		addAbout(&f, p.Dir+"/"+d.File, " position %d: %s", d.Pos, d.Why)
 	}
 	whole := wholeSnapshot(l)
 	switch {
 	case whole == nil && l.StartOffset > 0:
-		f.Evidence = append(f.Evidence, says("no intact snapshot covers the offsets before the log start, %d, so this directory lacks the earlier state", l.StartOffset))
+		addClaim(&f, "no intact snapshot covers the offsets before the log start, %d, so this directory lacks the earlier state", l.StartOffset)
 	case whole == nil:
-		f.Evidence = append(f.Evidence, says("the log starts at offset 0, so replaying it gives the full state without a snapshot"))
+		addClaim(&f, "the log starts at offset 0, so replaying it gives the full state without a snapshot")
 	default:
-		f.Evidence = append(f.Evidence, says("%s is intact, and the log continues from it to offset %d, so together they give the full state", whole.Name, l.EndOffset))
+		addClaim(&f, "%s is intact, and the log continues from it to offset %d, so together they give the full state", whole.Name, l.EndOffset)
 	}
 	return []finding.Finding{f}
 }
@@ -117,13 +117,13 @@ func snapshotConflict(p *logdir.Partition, s Subject, l *kraft.Log, differences 
 		at := s.At(p.Dir + "/" + x.Name)
 		at.Epoch = x.Epoch
 		out = append(out, raise(finding.MetadataSnapshotConflict, damage, at, fmt.Sprintf("snapshot %s has raft epoch %d, but the log has epoch %d just before offset %d", x.Name, x.Epoch, epoch, x.EndOffset),
-			finding.Evidence{Place: finding.InFile(p.Dir + "/" + x.Name), Claim: p.Dir + "/" + x.Name, Want: fmt.Sprintf("epoch %d", epoch), Got: fmt.Sprintf("epoch %d", x.Epoch)}))
+			mismatch(p.Dir+"/"+x.Name, fmt.Sprintf("epoch %d", epoch), fmt.Sprintf("epoch %d", x.Epoch))))
 	}
 	for _, d := range differences {
 		f := raise(finding.MetadataSnapshotConflict, damage, s.At(p.Dir+"/"+d.Name), fmt.Sprintf("snapshot %s differs from a replay of the log up to offset %d in %s", d.Name, d.EndOffset, words.Count(d.Count, "place", "places")))
 		f.Count = d.Count
 		for _, x := range d.Examples {
-			f.Evidence = append(f.Evidence, says("%s", x))
+			addClaim(&f, "%s", x)
 		}
 		out = append(out, f)
 	}
@@ -162,8 +162,8 @@ func BootstrapCheckpoint(d *logdir.LogDir, name string, bad []kraft.Damage) []fi
 	at.Position = bad[0].Pos
 	f := raise(finding.BootstrapCheckpointDamaged, damage, at, "bootstrap.checkpoint is damaged")
 	f.Count = len(bad)
-	for _, x := range bad[:min(len(bad), maxExamples)] {
-		f.Evidence = append(f.Evidence, finding.About(d.Bootstrap.Path, " position %d: %s", max(x.Pos, 0), x.Why))
+	for _, x := range firstExamples(bad) {
+		addAbout(&f, d.Bootstrap.Path, " position %d: %s", max(x.Pos, 0), x.Why)
 	}
 	return []finding.Finding{f}
 }
@@ -212,7 +212,7 @@ func lostState(nodes []MetadataNode, newest *kraft.Log) []finding.Finding {
 				continue // an observer, which never votes
 			}
 			f := raise(finding.VoterLostState, warning, Subject{Broker: n.Name}.At(p.Dir), "the metadata log has no quorum-state file, so this node has forgotten its vote")
-			f.Evidence = append(f.Evidence, finding.About(p.Dir, " holds a log and no quorum-state"))
+			addAbout(&f, p.Dir, " holds a log and no quorum-state")
 			f.Kafka = "Starts, and uses the epoch of its log; any vote it cast in that epoch is forgotten."
 			if voter && len(voters) == 1 {
 				f.Next = "This node is the only voter, so forgetting its vote cannot lead to a second leader. Start the node, and it writes the file again. Do not format the node."
@@ -246,7 +246,7 @@ func lostState(nodes []MetadataNode, newest *kraft.Log) []finding.Finding {
 		f := raise(finding.VoterLostState, severity, Subject{Broker: n.Name}.At(p.Dir), "the metadata directory is empty, although meta.properties shows that this node was formatted",
 			finding.About(p.Dir, " has no log, no snapshot and no quorum-state; %s: node.id %d, cluster.id %s", d.MetaFile.Path, d.Meta.NodeID, d.Meta.ClusterID), why)
 		if whole := withState(nodes); len(whole) > 0 {
-			f.Evidence = append(f.Evidence, says("metadata directories that hold a log: %s", strings.Join(whole, ", ")))
+			addClaim(&f, "metadata directories that hold a log: %s", strings.Join(whole, ", "))
 		}
 		if severity == note {
 			f.Next = "No action is needed. The node fetches the metadata when it starts."
@@ -348,8 +348,8 @@ func leaderConflict(nodes []MetadataNode, newest *kraft.Log) []finding.Finding {
 		at := Subject{Broker: list[0].broker}.At(list[0].where)
 		at.Epoch = epoch
 		f := raise(finding.QuorumLeaderConflict, damage, at, fmt.Sprintf("raft epoch %d has %d different leaders", epoch, len(votes)))
-		for _, c := range list[:min(len(list), maxExamples)] {
-			f.Evidence = append(f.Evidence, says("%s: leader %d in epoch %d", c.where, c.leader, epoch))
+		for _, c := range firstExamples(list) {
+			addClaim(&f, "%s: leader %d in epoch %d", c.where, c.leader, epoch)
 		}
 		out = append(out, f)
 	}
@@ -372,7 +372,7 @@ func voterDirectories(nodes []MetadataNode, newest *kraft.Log) []finding.Finding
 				continue
 			}
 			f := raise(finding.VoterDirectoryMismatch, warning, Subject{Broker: n.Name}.At(n.Dir.MetaFile.Path), fmt.Sprintf("the quorum has a different directory.id for voter %d", n.ID),
-				finding.Evidence{Place: finding.InFile(n.Dir.MetaFile.Path), Claim: n.Dir.MetaFile.Path, Want: "directory.id " + v.DirectoryID.String() + ", as in the newest metadata", Got: "directory.id " + n.Directory})
+				mismatch(n.Dir.MetaFile.Path, "directory.id "+v.DirectoryID.String()+", as in the newest metadata", "directory.id "+n.Directory))
 			out = append(out, f)
 		}
 	}
@@ -449,7 +449,7 @@ func MetadataForks(forks []MetadataFork) []finding.Finding {
 			f.Kafka = "The node truncates those records when it fetches from the leader."
 			f.Next = "No action is needed if the quorum is intact. The copy with the newer epoch is correct."
 		}
-		for _, x := range k.Sides[:min(len(k.Sides), maxExamples)] {
+		for _, x := range firstExamples(k.Sides) {
 			claim := fmt.Sprintf("node %s, %s position %d, raft epoch %d", x.Broker, x.File, x.Position, x.Epoch)
 			if x.Doubt != "" {
 				claim += ", and " + x.Doubt

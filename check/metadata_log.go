@@ -39,18 +39,18 @@ func MetadataLog(p *logdir.Partition, name string, l *kraft.Log) []finding.Findi
 	}
 	f := raise(finding.MetadataLogDamaged, severity, at, summary)
 	f.Count = n
-	for _, d := range list[:min(len(list), maxExamples)] {
-		f.Evidence = append(f.Evidence, finding.About(p.Dir+"/"+d.File, " position %d: %s", d.Pos, d.Why))
+	for _, d := range firstExamples(list) {
+		addAbout(&f, p.Dir+"/"+d.File, " position %d: %s", d.Pos, d.Why)
 	}
-	for _, g := range gaps[:min(len(gaps), maxExamples)] {
-		f.Evidence = append(f.Evidence, says("%s cannot be read, but the log has later offsets", span(g.From, g.To)))
+	for _, g := range firstExamples(gaps) {
+		addClaim(&f, "%s cannot be read, but the log has later offsets", span(g.From, g.To))
 	}
 	switch {
 	case len(gaps) == 0:
 	case newest != nil && newest.EndOffset >= gaps[len(gaps)-1].To:
-		f.Evidence = append(f.Evidence, says("%s is intact and ends at offset %d, so the state after the gap is known", newest.Name, newest.EndOffset))
+		addClaim(&f, "%s is intact and ends at offset %d, so the state after the gap is known", newest.Name, newest.EndOffset)
 	default:
-		f.Evidence = append(f.Evidence, says("no intact snapshot covers %s, so this node lacks the changes in them", span(gaps[len(gaps)-1].From, gaps[len(gaps)-1].To)))
+		addClaim(&f, "no intact snapshot covers %s, so this node lacks the changes in them", span(gaps[len(gaps)-1].From, gaps[len(gaps)-1].To))
 	}
 	if len(list) == 0 {
 		f.Kafka = "Does not notice the gap. The node replays the remaining records, and misses the changes in the gap (leaders, ISR, topics, configurations) " +
@@ -100,7 +100,7 @@ func MetadataFiles(p *logdir.Partition, name string) []finding.Finding {
 	}
 	if p.HasTopicID && p.TopicID != metadataTopicID && p.MetaFile != nil {
 		f := raise(finding.TopicIDMismatch, damage, s.At(p.MetaFile.Path), "partition.metadata of the metadata log has another topic's id",
-			finding.Evidence{Place: finding.InFile(p.MetaFile.Path), Claim: p.MetaFile.Path, Want: metadataTopicID.String(), Got: p.TopicID.String()})
+			mismatch(p.MetaFile.Path, metadataTopicID.String(), p.TopicID.String()))
 		f.Kafka = "Cannot open the metadata log (InconsistentTopicIdException): the node does not start."
 		f.Next = "Delete the file in the copy that you will start. Kafka recreates it. Someone copied or edited this file, so check the rest of the directory too."
 		out = append(out, f)

@@ -44,7 +44,7 @@ func logStart(l *replica.Log, s Subject) *finding.Finding {
 	case v > l.LogEndOffset && l.LogEndOffset > first:
 		at.From, at.To = first, l.LogEndOffset
 		f = raise(finding.LogStartBeyondEnd, loss, at, fmt.Sprintf("log-start-offset-checkpoint says %d, but the log has only %s, so the next start deletes every record", v, span(first, l.LogEndOffset)),
-			finding.Evidence{Place: finding.InFile(d.LogStarts.File.Path), Claim: d.LogStarts.File.Path, Want: fmt.Sprintf("at most %d", l.LogEndOffset), Got: fmt.Sprint(v)})
+			mismatch(d.LogStarts.File.Path, fmt.Sprintf("at most %d", l.LogEndOffset), fmt.Sprint(v)))
 	default:
 		return nil
 	}
@@ -70,7 +70,7 @@ func shortOfOwnPast(l *replica.Log, s Subject) *finding.Finding {
 			summary = fmt.Sprintf("the newest segment is missing: the log ends at %d, but the high watermark is %d, and index or snapshot files for later offsets remain", end, *hw)
 			evidence = fileList(left)
 		}
-		evidence = append([]finding.Evidence{{Place: finding.InFile(l.HighWatermarkFile.Path), Claim: l.HighWatermarkFile.Path, Want: fmt.Sprintf("at most the log end, %d", end), Got: fmt.Sprint(*hw)}}, evidence...)
+		evidence = append([]finding.Evidence{mismatch(l.HighWatermarkFile.Path, fmt.Sprintf("at most the log end, %d", end), fmt.Sprint(*hw))}, evidence...)
 		if l.RecoveryPoint != nil && *l.RecoveryPoint > end {
 			evidence = append(evidence, says("the recovery point shows that the log had been flushed up to offset %d", *l.RecoveryPoint))
 		}
@@ -80,7 +80,7 @@ func shortOfOwnPast(l *replica.Log, s Subject) *finding.Finding {
 		at := s.At(file)
 		at.From, at.To = end, *l.RecoveryPoint
 		f = raise(finding.RecoveryPointBeyondEnd, warning, at, fmt.Sprintf("this replica had flushed up to offset %d, but its log ends at %d", *l.RecoveryPoint, end),
-			finding.Evidence{Place: finding.InFile(file), Claim: file, Want: fmt.Sprintf("at most the log end, %d", end), Got: fmt.Sprint(*l.RecoveryPoint)})
+			mismatch(file, fmt.Sprintf("at most the log end, %d", end), fmt.Sprint(*l.RecoveryPoint)))
 	default:
 		return nil
 	}
@@ -123,6 +123,6 @@ func cleanerPosition(l *replica.Log, s Subject) *finding.Finding {
 		return nil
 	}
 	f := raise(finding.CleanerPositionOutOfRange, warning, s.At(d.CleanerOffsets.File.Path), fmt.Sprintf("the log cleaner's checkpoint is at offset %d, %s", v, where),
-		finding.Evidence{Place: finding.InFile(d.CleanerOffsets.File.Path), Claim: d.CleanerOffsets.File.Path, Want: fmt.Sprintf("%d to %d", first, active), Got: fmt.Sprint(v)})
+		mismatch(d.CleanerOffsets.File.Path, fmt.Sprintf("%d to %d", first, active), fmt.Sprint(v)))
 	return &f
 }

@@ -76,8 +76,7 @@ func (v *view) cleanerStuck() []finding.Finding {
 			segments++
 		}
 	}
-	at := v.s.At(v.file(a))
-	at.Position, at.Length, at.From, at.To, at.Epoch = a.Position, a.Length, a.From, a.To, a.Epoch
+	at := v.location(a)
 	what := fmt.Sprintf("position %d of %s", a.Position, v.file(a))
 	if a.From >= 0 {
 		what = span(a.From, a.To)

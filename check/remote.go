@@ -60,9 +60,9 @@ func RemoteLineage(s Subject, where string, epochs epoch.Cache, end int64, list 
 	f := raise(finding.RemoteSegmentNotInLineage, warning, at, fmt.Sprintf("%s inconsistent with the leader epochs of this log", words.Count(len(out), "remote segment is", "remote segments are")))
 	f.Count = len(out)
 	for _, x := range out[:min(len(out), maxExamples-1)] {
-		f.Evidence = append(f.Evidence, says("segment %s, %s, epochs %s (%s): %s", x.ID, span(x.From, x.To), starts(x.Epochs), x.Source, x.why))
+		addClaim(&f, "segment %s, %s, epochs %s (%s): %s", x.ID, span(x.From, x.To), starts(x.Epochs), x.Source, x.why)
 	}
-	f.Evidence = append(f.Evidence, says("%s: epochs %s", where, starts(lineage)))
+	addClaim(&f, "%s: epochs %s", where, starts(lineage))
 	return []finding.Finding{f}
 }
 
@@ -194,8 +194,8 @@ func RemoteIndexCache(d *logdir.LogDir, name string, list []CachedIndex) []findi
 	for _, x := range bad {
 		f.Files = append(f.Files, x.File)
 	}
-	for _, x := range bad[:min(len(bad), maxExamples)] {
-		f.Evidence = append(f.Evidence, finding.About(x.File, ": %s", x.Why))
+	for _, x := range firstExamples(bad) {
+		addAbout(&f, x.File, ": %s", x.Why)
 	}
 	return []finding.Finding{f}
 }

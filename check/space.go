@@ -104,7 +104,7 @@ func OutOfSpace(d *logdir.LogDir, name string, signs []SpaceSign) []finding.Find
 		if n := len(files) - maxExamples; n > 0 {
 			more = fmt.Sprintf(" and %d more", n)
 		}
-		f.Evidence = append(f.Evidence, finding.Evidence{Place: finding.InFile(files[0]), Claim: kind + ": " + strings.Join(files[:min(len(files), maxExamples)], ", ") + more})
+		f.Evidence = append(f.Evidence, finding.Evidence{Place: finding.InFile(files[0]), Claim: kind + ": " + strings.Join(firstExamples(files), ", ") + more})
 	}
 	return []finding.Finding{f}
 }

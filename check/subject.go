@@ -7,6 +7,7 @@ import (
 	"kafsck/checkpoint"
 	"kafsck/finding"
 	"kafsck/internal/base/words"
+	"kafsck/logdir"
 )
 
 // Subject is what the rules need to know of a log beyond its facts.
@@ -81,3 +82,29 @@ func ByHand(f *finding.Finding) string {
 	}
 	return c.Do
 }
+
+// raiseForFiles returns one finding for all the files, with the sizes of the first ones as evidence.
+func raiseForFiles(code finding.Code, severity finding.Severity, s Subject, files []*logdir.File, summary string) finding.Finding {
+	f := raise(code, severity, s.At(files[0].Path), summary, fileList(files)...)
+	f.Count = len(files)
+	f.Files = paths(files)
+	return f
+}
+
+// addClaim adds evidence that names no file.
+func addClaim(f *finding.Finding, format string, args ...any) {
+	f.Evidence = append(f.Evidence, says(format, args...))
+}
+
+// addAbout adds evidence that begins with the name of a file.
+func addAbout(f *finding.Finding, file, format string, args ...any) {
+	f.Evidence = append(f.Evidence, finding.About(file, format, args...))
+}
+
+// mismatch is the evidence that a file has another value than it should.
+func mismatch(file, want, got string) finding.Evidence {
+	return finding.Evidence{Place: finding.InFile(file), Claim: file, Want: want, Got: got}
+}
+
+// firstExamples returns the items that a finding shows as evidence.
+func firstExamples[T any](list []T) []T { return list[:min(len(list), maxExamples)] }

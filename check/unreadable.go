@@ -32,7 +32,7 @@ func denied(d *logdir.LogDir, s Subject, match Match) []finding.Finding {
 		if x.Owner.Known {
 			got += fmt.Sprintf(", owner %d:%d", x.Owner.UID, x.Owner.GID)
 		}
-		f.Evidence = append(f.Evidence, finding.Evidence{Place: finding.InFile(x.Path), Claim: x.Path, Want: "permission to " + words.If(x.OnlyWriting, "write", "read"), Got: got})
+		f.Evidence = append(f.Evidence, mismatch(x.Path, "permission to "+words.If(x.OnlyWriting, "write", "read"), got))
 	}
 	if p := list[0].Partition; p != nil && p == d.Metadata {
 		f.Kafka = "Stops when it opens the file: the node does not start."

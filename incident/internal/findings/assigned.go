@@ -147,7 +147,7 @@ func replicasMissing(broker string, list []absentReplica) finding.Finding {
 			words.Plural(len(list), "that partition has", "those partitions have") + " one replica fewer"}
 	f.Evidence = []finding.Evidence{model.Evidencef("missing: %s", words.Some(names, 4))}
 	for _, id := range slices.Sorted(maps.Keys(disks)) {
-		f.Evidence = append(f.Evidence, model.Evidencef("%[2]s of these replicas were on the disk with directory.id %[1]s, which is not among the inputs", id, words.Comma(disks[id])))
+		addClaim(&f, "%[2]s of these replicas were on the disk with directory.id %[1]s, which is not among the inputs", id, words.Comma(disks[id]))
 	}
 	if len(lastEligible) > 0 {
 		f.Next = "If a disk was left out of the copy, add it. Otherwise keep this broker stopped until the other replicas of " + words.Some(lastEligible, 3) +

@@ -238,7 +238,7 @@ func adviseOnDuplicates(p *model.Partition, a, b *model.Copy, filesOnly bool) {
 		return
 	}
 	if filesOnly {
-		f.Evidence = append(f.Evidence, model.Evidencef("the two logs were not compared at --level files"))
+		addClaim(f, "the two logs were not compared at --level files")
 		return
 	}
 	text, _, err := compareHistories(a.Log.Partition, b.Log.Partition)
@@ -246,7 +246,7 @@ func adviseOnDuplicates(p *model.Partition, a, b *model.Copy, filesOnly bool) {
 		p.Errors = append(p.Errors, model.FailedRead(b.Dir, err))
 		return
 	}
-	f.Evidence = append(f.Evidence, model.Evidencef("%s", text))
+	addClaim(f, "%s", text)
 	keep, other, why := a, b, ""
 	if replica.CompareRecency(a.Log, b.Log) < 0 {
 		keep, other = b, a

@@ -95,7 +95,7 @@ func swapIncomplete(c *model.Copy, s check.Subject, left leftBySwap) finding.Fin
 	f := swapFinding(s, finding.Note, left.cleaned[0], fmt.Sprintf("a segment replacement was interrupted while %s; the next start discards the new files and keeps the originals", what))
 	f.At.From = lowest
 	f.Count = len(gone)
-	f.Evidence = append(f.Evidence, model.Evidencef("the next start deletes %s", fileNames(gone)))
+	addClaim(&f, "the next start deletes %s", fileNames(gone))
 	f.Next = "No action is needed, because no record exists only in these files. kafsck predict start lists what the start deletes."
 	return f
 }
@@ -141,19 +141,19 @@ func swapComplete(ctx context.Context, inc *model.Inputs, p *model.Partition, c 
 	f := swapFinding(s, severity, left.swaps[0], fmt.Sprintf("a segment replacement was interrupted after its files were renamed to .swap; %s, and the next start installs the .swap files", state))
 	f.At.From = left.swaps[0].BaseOffset
 	f.Count = len(left.swaps)
-	f.Evidence = append(f.Evidence, model.Evidencef("the next start renames %s to their final names", fileNames(left.swaps)))
+	addClaim(&f, "the next start renames %s to their final names", fileNames(left.swaps))
 	if len(originals) > 0 {
 		beside := ""
 		if others > 0 {
 			beside = fmt.Sprintf(", and %s that belong to them", words.Count(others, "file", "files"))
 		}
-		f.Evidence = append(f.Evidence, model.Evidencef("it deletes %s%s", named(originals), beside))
+		addClaim(&f, "it deletes %s%s", named(originals), beside)
 	} else if others > 0 {
-		f.Evidence = append(f.Evidence, model.Evidencef("it deletes %s", words.Count(others, "other file", "other files")))
+		addClaim(&f, "it deletes %s", words.Count(others, "other file", "other files"))
 	}
-	f.Evidence = append(f.Evidence, model.Evidencef("%s", why))
+	addClaim(&f, "%s", why)
 	if loaded.Outcome != broker.OK && loaded.Outcome != broker.BecomesStray {
-		f.Evidence = append(f.Evidence, model.Evidencef("that start fails: %s", loaded.Why))
+		addClaim(&f, "that start fails: %s", loaded.Why)
 	}
 	if !inc.Options.FilesOnly {
 		swapCovers(p, c, &f)
@@ -226,7 +226,7 @@ func swapCovers(p *model.Partition, c *model.Copy, f *finding.Finding) {
 		f.Severity = finding.Loss
 		f.Summary = "a segment replacement was interrupted, and its .swap files lack records of the originals; the next start deletes the originals anyway"
 	}
-	f.Evidence = append(f.Evidence, model.Evidencef("only the originals have %s%s, and no later record supersedes these records", strings.Join(lost, ", "), more))
+	addClaim(f, "only the originals have %s%s, and no later record supersedes these records", strings.Join(lost, ", "), more)
 }
 
 // swapReplaces reports whether a .swap file covers the offsets of some .deleted segments.
@@ -255,7 +255,7 @@ func swapDone(c *model.Copy, s check.Subject, left leftBySwap) []finding.Finding
 	f := swapFinding(s, finding.Note, inside[0], fmt.Sprintf("a segment replacement has finished; the broker has yet to delete %s", words.Count(len(inside), ".log.deleted file", ".log.deleted files")))
 	f.At.From = inside[0].BaseOffset
 	f.Count = len(inside)
-	f.Evidence = append(f.Evidence, model.Evidencef("the next start deletes %s", fileNames(inside)))
+	addClaim(&f, "the next start deletes %s", fileNames(inside))
 	f.Next = "No action is needed. If you want a record that compaction removed, copy these files before the broker starts."
 	return []finding.Finding{f}
 }

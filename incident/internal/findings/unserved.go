@@ -101,7 +101,7 @@ func (u *UnservedDirs) Findings() []finding.Finding {
 		words.Plural(len(users.topics), "topic", "topics"), words.Some(users.topics, named), words.Prefixed("; also ", words.Some(internal.topics, named)), words.Plural(len(byTopic), "this topic", "these topics"))
 	if len(users.topics) > named {
 		for _, topic := range slices.Concat(users.topics, internal.topics) {
-			f.Evidence = append(f.Evidence, model.Evidencef("%s: %s", topic, byTopic[topic]))
+			addClaim(&f, "%s: %s", topic, byTopic[topic])
 		}
 	}
 	return []finding.Finding{f}
