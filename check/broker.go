@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"kafsck/finding"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/logdir"
 )
@@ -133,9 +134,7 @@ func clusterIDs(c *logdir.Case, match Match) []finding.Finding {
 		}
 		id := p.TopicID.String()
 		h := holder{m.ClusterID, p.LogDir.MetaFile, p.LogDir.Broker.String()}
-		if !slices.Contains(byTopic[id], h) {
-			byTopic[id] = append(byTopic[id], h)
-		}
+		byTopic[id] = lists.AppendNew(byTopic[id], h)
 	}
 	n := 0
 	var all []holder
@@ -149,11 +148,7 @@ func clusterIDs(c *logdir.Case, match Match) []finding.Finding {
 			continue
 		}
 		n++
-		for _, h := range list {
-			if !slices.Contains(all, h) {
-				all = append(all, h)
-			}
-		}
+		all = lists.AppendNew(all, list...)
 	}
 	if n == 0 {
 		return nil

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"kafsck/finding"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/replica"
 )
@@ -247,15 +248,11 @@ func merge(list []finding.Finding, f finding.Finding) []finding.Finding {
 			continue
 		}
 		for _, e := range f.Evidence {
-			if len(o.Evidence) < maxPlaces && !slices.Contains(o.Evidence, e) {
-				o.Evidence = append(o.Evidence, e)
+			if len(o.Evidence) < maxPlaces {
+				o.Evidence = lists.AppendNew(o.Evidence, e)
 			}
 		}
-		for _, r := range f.Ranges {
-			if !slices.Contains(o.Ranges, r) {
-				o.Ranges = append(o.Ranges, r)
-			}
-		}
+		o.Ranges = lists.AppendNew(o.Ranges, f.Ranges...)
 		o.Places = append(o.Places, f.Places...)
 		for _, file := range f.Files {
 			o.AddFile(file)

@@ -1,6 +1,6 @@
 package diff
 
-import "slices"
+import "kafsck/internal/base/lists"
 
 // Kind names how two copies differ.
 type Kind string
@@ -56,8 +56,8 @@ func (r *region) add(side int, end int64, epochs []int32) {
 	r.ends[side] = max(r.ends[side], end)
 	r.seen[side] = true
 	for _, e := range epochs {
-		if e >= 0 && !slices.Contains(r.epochs[side], e) {
-			r.epochs[side] = append(r.epochs[side], e)
+		if e >= 0 {
+			r.epochs[side] = lists.AppendNew(r.epochs[side], e)
 		}
 	}
 }

@@ -1,8 +1,7 @@
 package diff
 
 import (
-	"slices"
-
+	"kafsck/internal/base/lists"
 	"kafsck/replica"
 )
 
@@ -67,8 +66,8 @@ func (c *chunk) take(side int, b replica.Block) {
 	if b.Flaws&replica.SuspectEpoch != 0 {
 		e = b.WrittenEpoch // show what is written
 	}
-	if e >= 0 && !slices.Contains(c.epochs[side], e) {
-		c.epochs[side] = append(c.epochs[side], e)
+	if e >= 0 {
+		c.epochs[side] = lists.AppendNew(c.epochs[side], e)
 	}
 	c.to = max(c.to, c.ends[side])
 }

@@ -3,6 +3,8 @@ package epoch
 import (
 	"math"
 	"slices"
+
+	"kafsck/internal/base/lists"
 )
 
 // Range is one run of offsets written under one leader epoch.
@@ -59,8 +61,8 @@ func (l Lineage) At(offset int64) int32 {
 func (l Lineage) In(from, to int64) []int32 {
 	epochs := []int32{}
 	for _, r := range l {
-		if r.Epoch >= 0 && r.From < to && r.To > from && !slices.Contains(epochs, r.Epoch) {
-			epochs = append(epochs, r.Epoch)
+		if r.Epoch >= 0 && r.From < to && r.To > from {
+			epochs = lists.AppendNew(epochs, r.Epoch)
 		}
 	}
 	return epochs

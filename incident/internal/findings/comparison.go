@@ -10,6 +10,7 @@ import (
 	"kafsck/diff"
 	"kafsck/finding"
 	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/replica"
 )
@@ -250,8 +251,8 @@ func notePendingSwap(p *model.Partition) {
 		}
 		n++
 		for _, b := range l.HeldBy {
-			if name := describeBrokers([]model.BrokerRef{b}); b != p.Ruling.LeaderCopy.Broker && !slices.Contains(others, name) {
-				others = append(others, name)
+			if name := describeBrokers([]model.BrokerRef{b}); b != p.Ruling.LeaderCopy.Broker {
+				others = lists.AppendNew(others, name)
 			}
 		}
 	}

@@ -6,6 +6,7 @@ import (
 
 	"kafsck/incident/internal/model"
 	"kafsck/internal/admin/clusterstate"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/files/bundle"
 	"kafsck/replica"
 )
@@ -91,9 +92,7 @@ func remainsOfRetention(p *model.Partition) *model.Remains {
 }
 
 func addBroker(r *model.Remains, b model.BrokerRef) {
-	if !slices.Contains(r.Brokers, b) {
-		r.Brokers = append(r.Brokers, b)
-	}
+	r.Brokers = lists.AppendNew(r.Brokers, b)
 }
 
 func addDelay(r *model.Remains, config clusterstate.TopicConfig) {

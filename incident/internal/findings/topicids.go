@@ -7,6 +7,7 @@ import (
 
 	"kafsck/finding"
 	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/internal/formats/wire"
 	"kafsck/logdir"
@@ -50,9 +51,7 @@ func copiedIDs(inc *model.Inputs, cl *model.Cluster) []finding.Finding {
 		list := byID[id]
 		var names []string
 		for _, p := range list {
-			if !slices.Contains(names, p.Topic) {
-				names = append(names, p.Topic)
-			}
+			names = lists.AppendNew(names, p.Topic)
 		}
 		if len(names) < 2 {
 			continue

@@ -8,6 +8,7 @@ import (
 
 	"kafsck/batch"
 	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/kraft"
 	"kafsck/logdir"
@@ -50,9 +51,7 @@ func (t *Timeline) Add(p *model.Partition) {
 		e := writes[k]
 		var names []string
 		for _, b := range e.Brokers {
-			if !slices.Contains(names, b.Name) {
-				names = append(names, b.Name)
-			}
+			names = lists.AppendNew(names, b.Name)
 		}
 		on := " (on " + model.BrokerList(names) + ")"
 		e.Says += on
@@ -270,9 +269,7 @@ func (t *Timeline) logDirs() {
 
 // note adds a remark unless it is already there.
 func (t *Timeline) note(format string, args ...any) {
-	if s := fmt.Sprintf(format, args...); !slices.Contains(t.Notes, s) {
-		t.Notes = append(t.Notes, s)
-	}
+	t.Notes = lists.AppendNew(t.Notes, fmt.Sprintf(format, args...))
 }
 
 // Skewed lists the nodes whose clocks were corrected, ascending.

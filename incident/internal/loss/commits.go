@@ -9,6 +9,7 @@ import (
 	"kafsck/epoch"
 	"kafsck/incident/internal/model"
 	"kafsck/incident/internal/topics"
+	"kafsck/internal/base/lists"
 	"kafsck/internaltopic"
 	"kafsck/kraft"
 	"kafsck/replica"
@@ -152,9 +153,7 @@ func (j *Finder) groupWitness(holders []*model.Copy) commitment.Witness {
 	}
 	for _, h := range holders {
 		for _, r := range h.Log.Lineage {
-			if !slices.Contains(w.Epochs[h.Index], r.Epoch) {
-				w.Epochs[h.Index] = append(w.Epochs[h.Index], r.Epoch)
-			}
+			w.Epochs[h.Index] = lists.AppendNew(w.Epochs[h.Index], r.Epoch)
 		}
 	}
 	return w

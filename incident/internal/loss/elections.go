@@ -7,6 +7,7 @@ import (
 	"kafsck/commitment"
 	"kafsck/epoch"
 	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lists"
 	"kafsck/kraft"
 )
 
@@ -78,8 +79,8 @@ func uncleanElectionTrace(p *model.Partition, leader *model.Copy, changes []kraf
 	epochs := []int32{}
 	for k := 0; k < i; k++ {
 		x := &changes[k]
-		if x.Leader >= 0 && x.LeaderEpoch >= max(previous, highest) && x.LeaderEpoch < c.LeaderEpoch && !slices.Contains(epochs, x.LeaderEpoch) {
-			epochs = append(epochs, x.LeaderEpoch)
+		if x.Leader >= 0 && x.LeaderEpoch >= max(previous, highest) && x.LeaderEpoch < c.LeaderEpoch {
+			epochs = lists.AppendNew(epochs, x.LeaderEpoch)
 		}
 	}
 	var from *int64

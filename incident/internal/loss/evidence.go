@@ -5,11 +5,12 @@ import (
 
 	"kafsck/commitment"
 	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lists"
 )
 
 // appendEvidence returns the evidence of two traces of the same offsets.
 func appendEvidence(list, more []commitment.Evidence) []commitment.Evidence {
-	return appendNew(slices.Clone(list), more)
+	return lists.AppendNew(slices.Clone(list), more...)
 }
 
 // prove grades a loss as committed by those of the proofs that say so.

@@ -11,6 +11,7 @@ import (
 	"kafsck/incident/internal/compare"
 	"kafsck/incident/internal/model"
 	"kafsck/incident/internal/topics"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/spans"
 	"kafsck/internal/logs/splice"
 	"kafsck/replica"
@@ -278,7 +279,7 @@ func joinLoss(a, b *model.Loss) {
 	a.LastMs = max(a.LastMs, b.LastMs)
 	a.DataRecords = new(*a.DataRecords + *b.DataRecords)
 	a.AbortedRecords += b.AbortedRecords
-	a.Epochs = appendNew(a.Epochs, b.Epochs)
+	a.Epochs = lists.AppendNew(a.Epochs, b.Epochs...)
 }
 
 // joinLosses joins losses of different parts that touch and agree. list is sorted.
@@ -300,9 +301,7 @@ next:
 func kinds(list []commitment.Evidence) []string {
 	var out []string
 	for _, e := range list {
-		if k := string(e.Kind) + "/" + string(e.Says); !slices.Contains(out, k) {
-			out = append(out, k)
-		}
+		out = lists.AppendNew(out, string(e.Kind)+"/"+string(e.Says))
 	}
 	slices.Sort(out)
 	return out

@@ -6,6 +6,7 @@ import (
 
 	"kafsck/commitment"
 	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lists"
 )
 
 // joinCompactedForks makes one range of each fork of a compacted partition. Every copy was cleaned
@@ -42,22 +43,12 @@ func addPart(whole *model.Loss, l model.Loss) {
 	}
 	whole.Parts = append(whole.Parts, l)
 	joinLoss(whole, &l)
-	whole.Copies = appendNew(whole.Copies, l.Copies)
-	whole.HeldBy = appendNew(whole.HeldBy, l.HeldBy)
+	whole.Copies = lists.AppendNew(whole.Copies, l.Copies...)
+	whole.HeldBy = lists.AppendNew(whole.HeldBy, l.HeldBy...)
 	slices.SortFunc(whole.HeldBy, func(a, b model.BrokerRef) int { return int(a.ID) - int(b.ID) })
 	if whole.Acknowledged != l.Acknowledged {
 		whole.Acknowledged = commitment.AckedUnknown
 	}
-}
-
-// appendNew appends the elements of more that list does not have yet.
-func appendNew[T comparable](list, more []T) []T {
-	for _, x := range more {
-		if !slices.Contains(list, x) {
-			list = append(list, x)
-		}
-	}
-	return list
 }
 
 // commitEarlier grades records without proof of their own as committed where a later record of
@@ -80,7 +71,7 @@ func commitEarlier(p *model.Partition, list []model.Loss) {
 			}
 		}
 		if l.Committed == commitment.Yes {
-			nearest[l.Epochs[0]], epochs = l, appendNew(epochs, l.Epochs[:1])
+			nearest[l.Epochs[0]], epochs = l, lists.AppendNew(epochs, l.Epochs[0])
 		}
 	}
 }

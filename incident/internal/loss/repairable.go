@@ -7,6 +7,7 @@ import (
 
 	"kafsck/diff"
 	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/logs/logread"
 	"kafsck/internal/logs/splice"
 	"kafsck/replica"
@@ -88,7 +89,7 @@ func repairSources(p *model.Partition, c *model.Copy, from, to int64) (out []mod
 				return nil, read.Err()
 			}
 			for _, l := range sources {
-				out = appendNew(out, []model.BrokerRef{copyOf[l].Broker})
+				out = lists.AppendNew(out, copyOf[l].Broker)
 			}
 		}
 		if h = (splice.Hole{Prev: &b, Span: replica.Span{From: b.Next()}}); b.Base >= to {

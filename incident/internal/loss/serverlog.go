@@ -8,6 +8,7 @@ import (
 	"kafsck/commitment"
 	"kafsck/epoch"
 	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/spans"
 	"kafsck/kraft"
 	"kafsck/replica"
@@ -113,8 +114,8 @@ func epochsCut(p *model.Partition, leader *model.Copy, t *truncation) []int32 {
 		newest = t.epoch - 1
 	}
 	for _, c := range p.Metadata.Part.Changes {
-		if c.Leader >= 0 && c.LeaderEpoch >= oldest && c.LeaderEpoch <= newest && !slices.Contains(out, c.LeaderEpoch) {
-			out = append(out, c.LeaderEpoch)
+		if c.Leader >= 0 && c.LeaderEpoch >= oldest && c.LeaderEpoch <= newest {
+			out = lists.AppendNew(out, c.LeaderEpoch)
 		}
 	}
 	return out

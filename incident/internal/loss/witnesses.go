@@ -9,6 +9,7 @@ import (
 	"kafsck/epoch"
 	"kafsck/incident/internal/model"
 	"kafsck/internal/admin/clusterstate"
+	"kafsck/internal/base/lists"
 	"kafsck/kraft"
 	"kafsck/replica"
 )
@@ -93,8 +94,8 @@ func gapBelowWatermark(p *model.Partition, leader *model.Copy, holders []*model.
 					to = min(to, l.Checkpoint[i+1].StartOffset)
 				}
 				s := commitment.EpochSpan{Span: commitment.Span{From: max(g.From, e.StartOffset), To: min(g.To, to)}, Epoch: e.Epoch}
-				if s.From < s.To && !slices.Contains(gaps, s) {
-					gaps = append(gaps, s)
+				if s.From < s.To {
+					gaps = lists.AppendNew(gaps, s)
 				}
 			}
 		}
@@ -419,9 +420,7 @@ func (j *Finder) ackWitness(holders []*model.Copy, gone map[int][]diff.Gone) (co
 func brokersOf(copies []*model.Copy) []int32 {
 	var out []int32
 	for _, c := range copies {
-		if !slices.Contains(out, c.Broker.ID) {
-			out = append(out, c.Broker.ID)
-		}
+		out = lists.AppendNew(out, c.Broker.ID)
 	}
 	return out
 }
@@ -429,9 +428,7 @@ func brokersOf(copies []*model.Copy) []int32 {
 func refsOf(copies []*model.Copy) []model.BrokerRef {
 	var out []model.BrokerRef
 	for _, c := range copies {
-		if !slices.Contains(out, c.Broker) {
-			out = append(out, c.Broker)
-		}
+		out = lists.AppendNew(out, c.Broker)
 	}
 	slices.SortFunc(out, func(a, b model.BrokerRef) int { return int(a.ID) - int(b.ID) })
 	return out

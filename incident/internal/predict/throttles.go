@@ -3,12 +3,12 @@ package predict
 import (
 	"fmt"
 	"math"
-	"slices"
 	"strconv"
 	"strings"
 
 	"kafsck/incident/internal/model"
 	"kafsck/internal/admin/clusterstate"
+	"kafsck/internal/base/lists"
 	"kafsck/kraft"
 )
 
@@ -36,9 +36,7 @@ var throttleConfigs = []struct {
 func Throttles(inc *model.Inputs, p *CatchupPlan) []ThrottleInForce {
 	entities := map[string][]string{"broker": {""}}
 	add := func(layer, name string) {
-		if !slices.Contains(entities[layer], name) {
-			entities[layer] = append(entities[layer], name)
-		}
+		entities[layer] = lists.AppendNew(entities[layer], name)
 	}
 	source := map[string]bool{}
 	for i := range p.Followers {

@@ -15,6 +15,7 @@ import (
 	"kafsck/check"
 	"kafsck/finding"
 	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/kraft"
 	"kafsck/logdir"
@@ -93,8 +94,8 @@ func metadataForks(inc *model.Inputs, cl *model.Cluster, doubts map[*kraft.Log]s
 	}
 	var offsets []int64
 	for i := range j.Copies {
-		if at := j.Copies[i].Line.ForkAt; at >= 0 && !slices.Contains(offsets, at) {
-			offsets = append(offsets, at)
+		if at := j.Copies[i].Line.ForkAt; at >= 0 {
+			offsets = lists.AppendNew(offsets, at)
 		}
 	}
 	slices.Sort(offsets)

@@ -10,6 +10,7 @@ import (
 
 	"kafsck/incident/internal/model"
 	"kafsck/incident/internal/reader"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/overlap"
 	"kafsck/internaltopic"
 	"kafsck/logdir"
@@ -336,8 +337,8 @@ func (t *InternalTopic) Total(cl *model.Cluster) int32 {
 func (t *InternalTopic) Readable(cl *model.Cluster) []int32 {
 	var out []int32
 	for _, p := range t.Partitions {
-		if p.Cluster == cl && p.From != nil && !slices.Contains(out, p.Number) {
-			out = append(out, p.Number)
+		if p.Cluster == cl && p.From != nil {
+			out = lists.AppendNew(out, p.Number)
 		}
 	}
 	return out

@@ -9,6 +9,7 @@ import (
 
 	"kafsck/incident/internal/model"
 	"kafsck/internal/base/budget"
+	"kafsck/internal/base/lists"
 	"kafsck/internaltopic"
 )
 
@@ -162,11 +163,7 @@ func (l *LoggedTransaction) begins(t *internaltopic.Transaction) bool {
 func (l *LoggedTransaction) join(p internaltopic.TopicPartitions) {
 	for i := range l.Partitions {
 		if l.Partitions[i].Topic == p.Topic {
-			for _, n := range p.Partitions {
-				if !slices.Contains(l.Partitions[i].Partitions, n) {
-					l.Partitions[i].Partitions = append(l.Partitions[i].Partitions, n)
-				}
-			}
+			l.Partitions[i].Partitions = lists.AppendNew(l.Partitions[i].Partitions, p.Partitions...)
 			return
 		}
 	}

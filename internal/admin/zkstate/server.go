@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"kafsck/internal/base/lists"
 	"kafsck/internal/formats/zookeeper"
 )
 
@@ -76,8 +77,8 @@ func Open(m zookeeper.Member, wanted map[string]bool) *Server {
 			at(root).hasBrokers = true
 		} else if root, ok := bytes.CutSuffix(path, []byte("/cluster/id")); ok {
 			if id := parseClusterID(data); id != "" {
-				if c := at(root); len(c.ClusterIDs) < maxChroots && !slices.Contains(c.ClusterIDs, id) {
-					c.ClusterIDs = append(c.ClusterIDs, id)
+				if c := at(root); len(c.ClusterIDs) < maxChroots {
+					c.ClusterIDs = lists.AppendNew(c.ClusterIDs, id)
 				}
 			}
 		}

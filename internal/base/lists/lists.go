@@ -1,4 +1,4 @@
-// Package lists has the operations on slices that the reports need and the standard library lacks.
+// Package lists has the operations on slices that the standard library lacks.
 package lists
 
 import (
@@ -14,12 +14,14 @@ func Without[T any](list []T, drop func(T) bool) []T {
 // Distinct returns the items in ascending order, each once. It does not modify list.
 func Distinct[T cmp.Ordered](list []T) []T { return slices.Compact(slices.Sorted(slices.Values(list))) }
 
-// AppendNew appends item unless list already has it.
-func AppendNew[T comparable](list []T, item T) []T {
-	if slices.Contains(list, item) {
-		return list
+// AppendNew appends those items that the list does not have yet.
+func AppendNew[S ~[]T, T comparable](list S, items ...T) S {
+	for _, x := range items {
+		if !slices.Contains(list, x) {
+			list = append(list, x)
+		}
 	}
-	return append(list, item)
+	return list
 }
 
 // Groups collects values by key, and remembers the order in which the keys first appeared. The zero value is empty.

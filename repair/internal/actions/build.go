@@ -10,6 +10,7 @@ import (
 	"kafsck/broker"
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/internal/base/lists"
 	"kafsck/logdir"
 	"kafsck/repair/internal/assemble"
 	"kafsck/repair/internal/epochfile"
@@ -227,9 +228,7 @@ func where(list []*locatedFinding, match func(*locatedFinding) bool) (out []*loc
 func answer(a *plan.Action, list ...*locatedFinding) {
 	for _, x := range list {
 		x.answered = true
-		if !slices.Contains(a.Findings, string(x.Code)) {
-			a.Findings = append(a.Findings, string(x.Code))
-		}
+		a.Findings = lists.AppendNew(a.Findings, string(x.Code))
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"kafsck/broker"
+	"kafsck/internal/base/lists"
 	"kafsck/logdir"
 	"kafsck/repair/internal/assemble"
 	"kafsck/repair/internal/plan"
@@ -42,11 +43,7 @@ func (b *builder) chooseRelease() error {
 // noteReleaseDoubts records why the directories do not fit the chosen release.
 func (b *builder) noteReleaseDoubts() {
 	for _, cl := range b.inc.Clusters {
-		for _, why := range cl.Contradicts(b.opt.Kafka) {
-			if !slices.Contains(b.Plan.KafkaDoubts, why) {
-				b.Plan.KafkaDoubts = append(b.Plan.KafkaDoubts, why)
-			}
-		}
+		b.Plan.KafkaDoubts = lists.AppendNew(b.Plan.KafkaDoubts, cl.Contradicts(b.opt.Kafka)...)
 	}
 }
 

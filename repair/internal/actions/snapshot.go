@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"kafsck/finding"
+	"kafsck/internal/base/lists"
 	"kafsck/logdir"
 	"kafsck/repair/internal/assemble"
 	"kafsck/repair/internal/plan"
@@ -16,8 +17,8 @@ import (
 func (w *dirPlanner) badSnapshots() []string {
 	var out []string
 	for _, a := range w.log.Anomalies.Kept {
-		if (a.Kind == replica.SnapshotMalformed || a.Kind == replica.SnapshotContent) && a.File != nil && !slices.Contains(out, a.File.Name) {
-			out = append(out, a.File.Name)
+		if (a.Kind == replica.SnapshotMalformed || a.Kind == replica.SnapshotContent) && a.File != nil {
+			out = lists.AppendNew(out, a.File.Name)
 		}
 	}
 	return out

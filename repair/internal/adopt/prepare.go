@@ -9,6 +9,7 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/admin/clusterstate/successor"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/internal/logs/logread"
 	"kafsck/repair/internal/reinstate"
@@ -82,8 +83,8 @@ func (o *oldTopic) brokersOf(number int32, cl *incident.Cluster) (brokers []int3
 		}
 	}
 	for _, c := range o.copies[number] {
-		if cl.Broker(c.Broker.ID) != nil && !slices.Contains(brokers, c.Broker.ID) {
-			brokers = append(brokers, c.Broker.ID)
+		if cl.Broker(c.Broker.ID) != nil {
+			brokers = lists.AppendNew(brokers, c.Broker.ID)
 		}
 	}
 	if slices.Sort(brokers); len(brokers) == 0 {
@@ -105,8 +106,8 @@ func (o *oldTopic) recreation(r *logread.Reader, name string, cl *incident.Clust
 		brokers := o.brokersOf(number, cl)
 		t.Assignment, t.Records, t.ReplicationFactor = append(t.Assignment, brokers), t.Records+records, max(t.ReplicationFactor, len(brokers))
 		for _, id := range brokers {
-			if cl.Broker(id) == nil && !slices.Contains(t.Absent, id) {
-				t.Absent = append(t.Absent, id)
+			if cl.Broker(id) == nil {
+				t.Absent = lists.AppendNew(t.Absent, id)
 			}
 		}
 	}

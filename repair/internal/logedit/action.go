@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/repair/internal/plan"
 	"kafsck/replica"
@@ -77,9 +78,7 @@ func (s *editor) use(r remedy, place string, loses ...plan.PlanLoss) {
 	}
 	a.Confirm, a.Loses = a.Confirm || r.confirm || len(loses) > 0, append(a.Loses, loses...)
 	s.clauses = append(s.clauses, fmt.Sprintf(r.does, place))
-	if !slices.Contains(s.Evidence, r.why) {
-		s.Evidence = append(s.Evidence, r.why)
-	}
+	s.Evidence = lists.AppendNew(s.Evidence, r.why)
 }
 
 // changedAt records that the log changes from offset onward.

@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/spans"
 	"kafsck/internal/logs/splice"
 	"kafsck/repair/internal/assemble"
@@ -75,9 +76,7 @@ func (s *editor) patchCompacted(h *hole) {
 func (s *editor) donorNames(h *hole) string {
 	var names []string
 	for _, r := range h.patch.Runs {
-		if name := s.copyOf[r.Donor].Broker.Name; !slices.Contains(names, name) {
-			names = append(names, name)
-		}
+		names = lists.AppendNew(names, s.copyOf[r.Donor].Broker.Name)
 	}
 	return assemble.Brokers(names)
 }

@@ -7,6 +7,7 @@ import (
 	"kafsck/epoch"
 	"kafsck/incident"
 	"kafsck/internal/answer/tails"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/spans"
 	"kafsck/internal/logs/placement"
 	"kafsck/repair/internal/assemble"
@@ -172,9 +173,7 @@ func (s *extender) count(from *incident.Copy, b *replica.Block) {
 	} else {
 		x.Records += int64(b.Records)
 	}
-	if !slices.Contains(x.Sources, from.Broker.ID) {
-		x.Sources = append(x.Sources, from.Broker.ID)
-	}
+	x.Sources = lists.AppendNew(x.Sources, from.Broker.ID)
 }
 
 // listGaps asks for confirmation if the result skips offsets. Unlike a broker start, the plan keeps the batches after a

@@ -11,6 +11,7 @@ import (
 
 	"kafsck/broker"
 	"kafsck/incident"
+	"kafsck/internal/base/lists"
 	"kafsck/logdir"
 	"kafsck/repair/internal/assemble"
 	"kafsck/repair/internal/plan"
@@ -213,7 +214,5 @@ func (x *source) name() string {
 }
 
 func (w *partitionBuilder) note(format string, args ...any) {
-	if s := fmt.Sprintf(format, args...); !slices.Contains(w.report.Notes, s) {
-		w.report.Notes = append(w.report.Notes, s)
-	}
+	w.report.Notes = lists.AppendNew(w.report.Notes, fmt.Sprintf(format, args...))
 }
