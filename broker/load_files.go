@@ -5,11 +5,11 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"slices"
 	"strconv"
 	"strings"
 	"unicode"
 
+	"kafsck/internal/base/lists"
 	"kafsck/internal/files/rofs"
 	"kafsck/logdir"
 )
@@ -67,12 +67,7 @@ func newModelDir(p *logdir.Partition) (*modelDir, error) {
 // list returns the names of regular files in order. Kafka's own order (File.listFiles) is that of
 // the file system, except where it sorts.
 func (d *modelDir) list() []string {
-	names := make([]string, 0, len(d.files))
-	for n := range d.files {
-		names = append(names, n)
-	}
-	slices.Sort(names)
-	return names
+	return lists.SortedKeys(d.files)
 }
 
 // exists is File.exists.

@@ -8,6 +8,7 @@ import (
 
 	"kafsck/batch"
 	"kafsck/internal/base/budget"
+	"kafsck/internal/base/lists"
 	"kafsck/logdir"
 )
 
@@ -120,7 +121,7 @@ func (l *loader) loadLog() (end, recoveryPoint, logStart int64, err error) {
 		}); err != nil {
 			return fail(err)
 		}
-		active := l.segments[len(l.segments)-1]
+		active := lists.Last(l.segments)
 		if err := l.growIndexes(active); err != nil {
 			return fail(err)
 		}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"kafsck/internal/base/budget"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/segment"
 )
@@ -84,7 +85,7 @@ func (ps *producerState) latest() (int64, bool) {
 	return slices.Max(slices.Collect(maps.Keys(ps.snapshots))), true
 }
 
-func (ps *producerState) offsets() []int64 { return slices.Sorted(maps.Keys(ps.snapshots)) }
+func (ps *producerState) offsets() []int64 { return lists.SortedKeys(ps.snapshots) }
 
 // drop is removeAndDeleteSnapshot.
 func (ps *producerState) drop(offset int64, why string) {

@@ -4,6 +4,8 @@ import (
 	"math"
 	"slices"
 	"strings"
+
+	"kafsck/internal/base/lists"
 )
 
 // recoverSegment is LogLoader.recoverSegment. The state of the producers up to the segment comes from
@@ -61,7 +63,7 @@ func (l *loader) recoverLog() (end, recoveryPoint int64, err error) {
 		return end, end, nil
 	}
 	if !kept {
-		if end, err = l.readNextOffset(l.segments[len(l.segments)-1]); err != nil {
+		if end, err = l.readNextOffset(lists.Last(l.segments)); err != nil {
 			return 0, 0, err
 		}
 	}

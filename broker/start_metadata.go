@@ -5,12 +5,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
 
 	"kafsck/checkpoint"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/formats/wire"
 	"kafsck/logdir"
 )
@@ -226,7 +226,7 @@ func (l *Loaded) relist(actions []Action) {
 		}
 	}
 	l.Files = nil
-	for _, name := range slices.Sorted(maps.Keys(sizes)) {
+	for _, name := range lists.SortedKeys(sizes) {
 		l.Files = append(l.Files, LoadedFile{Name: name, Size: sizes[name]})
 	}
 }

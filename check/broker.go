@@ -3,7 +3,6 @@ package check
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -32,7 +31,7 @@ func Broker(b *logdir.Broker, name string, match Match) []finding.Finding {
 	}
 	if len(clusters) > 1 {
 		f := raise(finding.ClusterIDMismatch, damage, s.At(""), "log directories of one broker belong to different clusters")
-		for _, id := range slices.Sorted(maps.Keys(clusters)) {
+		for _, id := range lists.SortedKeys(clusters) {
 			addClaim(&f, "%s: cluster.id=%s", strings.Join(clusters[id], ", "), id)
 		}
 		out = append(out, f)
@@ -138,7 +137,7 @@ func clusterIDs(c *logdir.Case, match Match) []finding.Finding {
 	}
 	n := 0
 	var all []holder
-	for _, id := range slices.Sorted(maps.Keys(byTopic)) {
+	for _, id := range lists.SortedKeys(byTopic) {
 		list := byTopic[id]
 		brokers := map[string]bool{}
 		for _, h := range list {

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"kafsck/finding"
+	"kafsck/internal/base/lists"
 )
 
 // Scope says how much must be seen to raise a code.
@@ -96,7 +97,7 @@ func Near(word string) []finding.Code {
 	}
 	slices.SortStableFunc(list, func(a, b near) int { return a.distance - b.distance })
 	var out []finding.Code
-	for _, n := range list[:min(len(list), 5)] {
+	for _, n := range lists.Head(list, 5) {
 		out = append(out, n.code)
 	}
 	return out

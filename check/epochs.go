@@ -7,6 +7,7 @@ import (
 
 	"kafsck/epoch"
 	"kafsck/finding"
+	"kafsck/internal/base/lists"
 	"kafsck/replica"
 )
 
@@ -50,7 +51,7 @@ func Epochs(l *replica.Log, s Subject, ds []epoch.Difference) []finding.Finding 
 		return nil
 	}
 	if !slices.ContainsFunc(ds, func(x epoch.Difference) bool { return contradiction(l, x) }) {
-		ds = slices.DeleteFunc(slices.Clone(ds), func(x epoch.Difference) bool { return x.Kind == siblingFile })
+		ds = lists.Without(ds, func(x epoch.Difference) bool { return x.Kind == siblingFile })
 	}
 	var out []finding.Finding
 	for _, d := range differences {

@@ -2,12 +2,12 @@ package check
 
 import (
 	"fmt"
-	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"kafsck/finding"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/serverlog"
 )
@@ -36,7 +36,7 @@ func LastStarts(files []*serverlog.File, guess func(*serverlog.File) string) (li
 		series[key] = append(series[key], f)
 	}
 	byBroker := map[[2]string][]*serverlog.File{}
-	for _, key := range slices.Sorted(maps.Keys(series)) {
+	for _, key := range lists.SortedKeys(series) {
 		for _, f := range series[key] {
 			owner := [2]string{writerOf(f, series[key], guess)}
 			if owner[0] == "" {
@@ -71,7 +71,7 @@ func diagnose(broker string, run serverlog.Run) FailedStart {
 	if run.Failure == nil {
 		tables = append(tables, runningMessages)
 	} else {
-		x.Quote = run.Failure.Lines[len(run.Failure.Lines)-1]
+		x.Quote = lists.Last(run.Failure.Lines)
 	}
 	for _, table := range tables {
 		for i := range run.Errors {

@@ -3,11 +3,11 @@ package check
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
 	"kafsck/finding"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/internal/formats/wire"
 	"kafsck/logdir"
@@ -43,7 +43,7 @@ func nodeIDs(c *logdir.Case) []finding.Finding {
 		}
 	}
 	var out []finding.Finding
-	for _, folder := range slices.Sorted(maps.Keys(folders)) {
+	for _, folder := range lists.SortedKeys(folders) {
 		list := folders[folder]
 		of := map[int32]int{}
 		kraft, lack := false, false
@@ -98,7 +98,7 @@ func directoryIDs(c *logdir.Case) []finding.Finding {
 		}
 		byID[id] = append(byID[id], d)
 	}
-	for _, id := range slices.Sorted(maps.Keys(byID)) {
+	for _, id := range lists.SortedKeys(byID) {
 		if f := sharedDirectoryID(id, byID[id]); f != nil {
 			out = append(out, *f)
 		}

@@ -3,11 +3,11 @@ package check
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
 	"kafsck/finding"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/internal/formats/wire"
 	"kafsck/kraft"
@@ -78,7 +78,7 @@ func snapshotUnusable(p *logdir.Partition, s Subject, l *kraft.Log) []finding.Fi
 	for _, d := range bad {
 		f.AddFile(p.Dir + "/" + d.File)
 	}
-	for _, d := range bad[:min(len(bad), maxExamples-1)] {
+	for _, d := range lists.Head(bad, maxExamples-1) {
 		addAbout(&f, p.Dir+"/"+d.File, " position %d: %s", d.Pos, d.Why)
 	}
 	whole := wholeSnapshot(l)
@@ -332,7 +332,7 @@ func leaderConflict(nodes []MetadataNode, newest *kraft.Log) []finding.Finding {
 		}
 	}
 	var out []finding.Finding
-	for _, epoch := range slices.Sorted(maps.Keys(byEpoch)) {
+	for _, epoch := range lists.SortedKeys(byEpoch) {
 		list := byEpoch[epoch]
 		votes := map[int32]int{}
 		for _, c := range list {
@@ -422,7 +422,7 @@ func (k *MetadataFork) Overruled() *ForkSide {
 func MetadataForks(forks []MetadataFork) []finding.Finding {
 	var out []finding.Finding
 	for _, k := range forks {
-		first, last := k.Sides[0], k.Sides[len(k.Sides)-1]
+		first, last := k.Sides[0], lists.Last(k.Sides)
 		severity := warning
 		odd := first
 		for _, x := range k.Sides {

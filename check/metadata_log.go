@@ -2,9 +2,9 @@ package check
 
 import (
 	"fmt"
-	"slices"
 
 	"kafsck/finding"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/kraft"
 	"kafsck/logdir"
@@ -13,7 +13,7 @@ import (
 // MetadataLog reports the faults that a replay found in the segments of a metadata log. [MetadataSnapshots] reports
 // those of the snapshots.
 func MetadataLog(p *logdir.Partition, name string, l *kraft.Log) []finding.Finding {
-	list := slices.DeleteFunc(slices.Clone(l.Damaged), func(d kraft.Damage) bool { return isSnapshot(d.File) })
+	list := lists.Without(l.Damaged, func(d kraft.Damage) bool { return isSnapshot(d.File) })
 	n := len(list) + l.DamagedDropped
 	gaps := missingMetadata(l)
 	if len(list) == 0 && len(gaps) == 0 {
@@ -63,7 +63,7 @@ func MetadataLog(p *logdir.Partition, name string, l *kraft.Log) []finding.Findi
 // Offsets before its first segment do not count, because retention removes them. Nor do those after its last batch,
 // because a fetched snapshot may be ahead of the log.
 func missingMetadata(l *kraft.Log) []kraft.Gap {
-	return slices.DeleteFunc(slices.Clone(l.Gaps), func(g kraft.Gap) bool {
+	return lists.Without(l.Gaps, func(g kraft.Gap) bool {
 		return l.StartOffset < 0 || g.From < l.StartOffset || g.To >= l.EndOffset
 	})
 }

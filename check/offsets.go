@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"kafsck/finding"
+	"kafsck/internal/base/lists"
 	"kafsck/logdir"
 	"kafsck/replica"
 )
@@ -110,7 +111,7 @@ func cleanerPosition(l *replica.Log, s Subject) *finding.Finding {
 	if !ok || len(l.Segments) == 0 {
 		return nil
 	}
-	first, active := l.Segments[0].BaseOffset, l.Segments[len(l.Segments)-1].BaseOffset
+	first, active := l.Segments[0].BaseOffset, lists.Last(l.Segments).BaseOffset
 	where := ""
 	switch {
 	case v > l.LogEndOffset:

@@ -9,6 +9,7 @@ import (
 
 	"kafsck/epoch"
 	"kafsck/finding"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/internal/formats/wire"
 	"kafsck/internaltopic"
@@ -45,7 +46,7 @@ func RemoteLineage(s Subject, where string, epochs epoch.Cache, end int64, list 
 	}
 	var out []strange
 	for _, r := range list {
-		if r.To <= lineage[0].Start && (len(r.Epochs) == 0 || r.Epochs[len(r.Epochs)-1].Epoch <= lineage[0].Epoch) {
+		if r.To <= lineage[0].Start && (len(r.Epochs) == 0 || lists.Last(r.Epochs).Epoch <= lineage[0].Epoch) {
 			continue
 		}
 		if why := outside(r, lineage, end); why != "" {
@@ -59,7 +60,7 @@ func RemoteLineage(s Subject, where string, epochs epoch.Cache, end int64, list 
 	at.From, at.To = out[0].From, out[0].To
 	f := raise(finding.RemoteSegmentNotInLineage, warning, at, fmt.Sprintf("%s inconsistent with the leader epochs of this log", words.Count(len(out), "remote segment is", "remote segments are")))
 	f.Count = len(out)
-	for _, x := range out[:min(len(out), maxExamples-1)] {
+	for _, x := range lists.Head(out, maxExamples-1) {
 		addClaim(&f, "segment %s, %s, epochs %s (%s): %s", x.ID, span(x.From, x.To), starts(x.Epochs), x.Source, x.why)
 	}
 	addClaim(&f, "%s: epochs %s", where, starts(lineage))
@@ -185,7 +186,7 @@ func CachedName(name string) (base int64, kind logdir.Kind, ok bool, why string)
 
 // RemoteIndexCache judges cached indexes of remote segments.
 func RemoteIndexCache(d *logdir.LogDir, name string, list []CachedIndex) []finding.Finding {
-	bad := slices.DeleteFunc(slices.Clone(list), func(x CachedIndex) bool { return x.Why == "" })
+	bad := lists.Without(list, func(x CachedIndex) bool { return x.Why == "" })
 	if len(bad) == 0 {
 		return nil
 	}

@@ -6,6 +6,7 @@ import (
 
 	"kafsck/checkpoint"
 	"kafsck/finding"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/logdir"
 )
@@ -107,4 +108,4 @@ func mismatch(file, want, got string) finding.Evidence {
 }
 
 // firstExamples returns the items that a finding shows as evidence.
-func firstExamples[T any](list []T) []T { return list[:min(len(list), maxExamples)] }
+func firstExamples[T any](list []T) []T { return lists.Head(list, maxExamples) }

@@ -8,11 +8,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
 
+	"kafsck/internal/base/lists"
 	"kafsck/internal/files/textfile"
 )
 
@@ -147,4 +147,4 @@ func (l *AckLog) Files() []*AckLog {
 }
 
 // Partitions returns the names of the partitions that have an acknowledgement, sorted.
-func (l *AckLog) Partitions() []string { return slices.Sorted(maps.Keys(l.acks)) }
+func (l *AckLog) Partitions() []string { return lists.SortedKeys(l.acks) }

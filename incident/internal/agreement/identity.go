@@ -9,6 +9,7 @@ import (
 	"kafsck/incident/internal/model"
 	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/admin/zkstate"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/logdir"
 )
@@ -38,7 +39,7 @@ func FindFormerIDs(cl *model.Cluster) {
 	cl.FormerIDs = map[int32][]int32{}
 	for _, b := range cl.Brokers {
 		all := owners(cl, b)
-		former := slices.DeleteFunc(slices.Clone(all), func(id int32) bool { return exists(cl, b, id) })
+		former := lists.Without(all, func(id int32) bool { return exists(cl, b, id) })
 		if cl.FormerIDs[b.ID] = former; len(former) == 1 {
 			cl.Relabelled[former[0]] = b.ID
 		} else if len(former) == 0 {
@@ -66,7 +67,7 @@ func assignments(s *clusterstate.State, b *logdir.Broker) (own int, foreign [][]
 			case slices.ContainsFunc(part.Changes, func(c clusterstate.Change) bool { return slices.Contains(c.Replicas, b.ID) }):
 				own++
 			default:
-				foreign = append(foreign, part.Changes[len(part.Changes)-1].Replicas)
+				foreign = append(foreign, lists.Last(part.Changes).Replicas)
 			}
 		}
 	}

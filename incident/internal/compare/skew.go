@@ -6,6 +6,7 @@ import (
 
 	"kafsck/diff"
 	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/logs/copywindow"
 	"kafsck/kraft"
 	"kafsck/replica"
@@ -32,7 +33,7 @@ func classifyEnd(inc *model.Inputs, p *model.Partition, c *model.Copy) model.Log
 	switch {
 	case w.State == copywindow.Stopped:
 		return model.EndFinal
-	case short && len(l.Segments) > 0 && w.WrittenAfter(l.Segments[len(l.Segments)-1].Log, l.HighWatermarkFile):
+	case short && len(l.Segments) > 0 && w.WrittenAfter(lists.Last(l.Segments).Log, l.HighWatermarkFile):
 		return model.EndFinal // the log is newer than the checkpoint, and still lacks the checkpointed offsets
 	case w.State == copywindow.Running && (!short || nextWriteMs(inc, p, c) >= w.SettledBeforeMs()):
 		return model.EndGrowing

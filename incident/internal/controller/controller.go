@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"kafsck/internal/admin/clusterstate"
+	"kafsck/internal/base/lists"
 	"kafsck/kraft"
 )
 
@@ -161,5 +162,5 @@ func (p Partition) elect() int32 {
 }
 
 func without(list []int32, broker int32) []int32 {
-	return slices.DeleteFunc(slices.Clone(list), func(b int32) bool { return b == broker })
+	return lists.Without(list, func(b int32) bool { return b == broker })
 }

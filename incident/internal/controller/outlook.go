@@ -1,6 +1,10 @@
 package controller
 
-import "slices"
+import (
+	"slices"
+
+	"kafsck/internal/base/lists"
+)
 
 // maxReplicas bounds the orders that are tried. Beyond it any replica is taken to be able to lead.
 const maxReplicas = 16
@@ -20,7 +24,7 @@ type Outlook struct {
 // If p has a leader, the whole ISR is taken to have died unnoticed. The controller then hands the
 // partition from one dead broker to the next as their sessions end, in an order that no file records.
 func (p Partition) Outlook(clean func(broker int32) bool) (o Outlook) {
-	down := slices.DeleteFunc(slices.Clone(p.Replicas), func(b int32) bool { return slices.Contains(p.Active, b) })
+	down := lists.Without(p.Replicas, func(b int32) bool { return slices.Contains(p.Active, b) })
 	if len(p.Replicas) > maxReplicas || len(p.ISR) > maxReplicas {
 		return Outlook{slices.Sorted(slices.Values(p.Replicas)), down}
 	}

@@ -14,6 +14,7 @@ import (
 	"kafsck/incident/internal/controller"
 	"kafsck/incident/internal/model"
 	"kafsck/internal/admin/clusterstate"
+	"kafsck/internal/base/lists"
 	"kafsck/kraft"
 )
 
@@ -207,7 +208,7 @@ func Outlook(p *model.Partition, unclean bool) controller.Outlook {
 	cl, last := p.Cluster, &p.Changes[len(p.Changes)-1]
 	rules := controller.RulesAt(cl.State, clusterstate.Now, p.Topic)
 	rules.Unclean = unclean
-	up := slices.DeleteFunc(slices.Clone(last.Replicas), func(b int32) bool { return !model.IsRunning(cl, b) || slices.Contains(last.ISR, b) })
+	up := lists.Without(last.Replicas, func(b int32) bool { return !model.IsRunning(cl, b) || slices.Contains(last.ISR, b) })
 	return controller.At(last, rules, up).Outlook(func(b int32) bool { return !slices.Contains(last.ISR, b) && registersClean(cl, b) })
 }
 
@@ -219,12 +220,12 @@ func (j judge) shortest(crash *model.Crash, inSync []int32) *model.BrokerRef {
 	// fewer, the operator has to choose the leader.
 	readable := j.p.ReadableLive()
 	newest := model.MostRecent(readable)
-	live := slices.DeleteFunc(slices.Clone(readable), func(c *model.Copy) bool { return c.Log.DivergesFrom(newest.Log) })
+	live := lists.Without(readable, func(c *model.Copy) bool { return c.Log.DivergesFrom(newest.Log) })
 	if len(live) < 2 {
 		live = readable
 	}
 	among := func(brokers []int32) []*model.Copy {
-		return slices.DeleteFunc(slices.Clone(live), func(c *model.Copy) bool { return !c.Broker.Known || !slices.Contains(brokers, c.Broker.ID) })
+		return lists.Without(live, func(c *model.Copy) bool { return !c.Broker.Known || !slices.Contains(brokers, c.Broker.ID) })
 	}
 	// A diverged replica comes last. An export leaves out the records of the baseline, and the steps prefer the newest
 	// history, which would truncate them.

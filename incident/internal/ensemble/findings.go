@@ -7,6 +7,7 @@ import (
 	"kafsck/finding"
 	"kafsck/incident/internal/model"
 	"kafsck/internal/admin/zkstate"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/internal/formats/zookeeper"
 )
@@ -81,7 +82,7 @@ func (e ensemble) damagedLog(s *zkstate.Server, log *zookeeper.Log) finding.Find
 	first := log.Damage[0]
 	f := newFinding(finding.ZooKeeperDamaged, finding.Damage, first.Path, first.Pos, "ZooKeeper's transaction log is damaged: "+first.Why, e.advice(s, cutOutDamage(s, log)))
 	f.Count = len(log.Damage)
-	for _, d := range log.Damage[:min(len(log.Damage), maxEvidence)] {
+	for _, d := range lists.Head(log.Damage, maxEvidence) {
 		f.Evidence = append(f.Evidence, finding.About(d.Path, ", position %d: %s", d.Pos, d.Why))
 	}
 	switch {
@@ -139,7 +140,7 @@ func invalidNodes(zk *zkstate.Cluster) finding.Finding {
 		fmt.Sprintf("the ZooKeeper node %q does not have the content that Kafka writes", zk.Invalid[0].Path),
 		"Find its last correct content with kafsck dump --records, and set it again with zookeeper-shell.sh.")
 	f.Count, f.Kafka = len(zk.Invalid), "The controller fails to read the node or ignores it. The topic or partition may stay offline."
-	for _, n := range zk.Invalid[:min(len(zk.Invalid), maxEvidence)] {
+	for _, n := range lists.Head(zk.Invalid, maxEvidence) {
 		f.Evidence = append(f.Evidence, finding.About(zk.State.Source.FileOf(n.Zxid), ", %s: writes %q", zkstate.Numbering.Position(n.Zxid), n.Path))
 	}
 	return f

@@ -6,13 +6,13 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
 	"reflect"
 	"slices"
 
 	"kafsck/finding"
 	"kafsck/incident/internal/model"
 	"kafsck/internal/admin/zkstate"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/internal/formats/zookeeper"
 	"kafsck/logdir"
@@ -107,7 +107,7 @@ func (e ensemble) withoutKafka() *zkstate.Server {
 
 // emptyMembers reports the members that start without Kafka's nodes, while another member has them.
 func (e ensemble) emptyMembers() (out []finding.Finding) {
-	holders := slices.DeleteFunc(slices.Clone(e), func(s *zkstate.Server) bool { return !hasKafka(s) })
+	holders := lists.Without(e, func(s *zkstate.Server) bool { return !hasKafka(s) })
 	if len(holders) == 0 {
 		return nil
 	}
@@ -141,7 +141,7 @@ func (e ensemble) canWin(s *zkstate.Server) bool {
 
 // divergences compares Kafka's nodes on each member with those on the newest. A member with a gap has its own finding.
 func (e ensemble) divergences(inc *model.Inputs) (out []finding.Finding) {
-	complete := slices.DeleteFunc(slices.Clone(e), func(s *zkstate.Server) bool {
+	complete := lists.Without(e, func(s *zkstate.Server) bool {
 		return !hasKafka(s) || !s.Complete() || len(s.Logs) == 0 || len(s.Errors) > 0
 	})
 	if len(complete) < 2 {
@@ -190,7 +190,7 @@ func differingNodes(older, newer zookeeper.Tree, olderEnd, newerEnd int64) []str
 			differing[path] = true
 		}
 	}
-	return slices.Sorted(maps.Keys(differing))
+	return lists.SortedKeys(differing)
 }
 
 // sameWrite reports whether two members have the same content of a node. A bundle has an asterisk in place of a value that
@@ -214,7 +214,7 @@ func diverged(s, newest *zkstate.Server, paths []string) finding.Finding {
 		fmt.Sprintf("this ZooKeeper server and %s disagree about %s of Kafka, although both have reached %s", newest.Name(), words.Count(len(paths), "node", "nodes"), zkstate.Numbering.Position(s.End)),
 		"Run kafsck on the brokers with each of the two alone, to see which agrees with the disks. "+refetch+" Do that for the member that is wrong.")
 	f.Count = len(paths)
-	for _, path := range paths[:min(len(paths), maxEvidence)] {
+	for _, path := range lists.Head(paths, maxEvidence) {
 		f.Evidence = append(f.Evidence, model.Evidencef("%q differs", path))
 	}
 	return f

@@ -6,6 +6,7 @@ import (
 
 	"kafsck/finding"
 	"kafsck/internal/admin/zkstate"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/internal/formats/zookeeper"
@@ -65,7 +66,7 @@ func (e ensemble) noSnapshot(s *zkstate.Server) finding.Finding {
 		f.Next = "First look for the version-2 directory of its dataDir, and add it to the inputs. The rest applies only if that is gone. " + f.Next
 	}
 	f.Kafka = `ZooKeeper 3.5 and later exit with "No snapshot found, but there are log entries" or "Not able to find valid snapshots".`
-	for _, snap := range s.Rejected[:min(len(s.Rejected), maxEvidence)] {
+	for _, snap := range lists.Head(s.Rejected, maxEvidence) {
 		f.Evidence = append(f.Evidence, finding.About(snap.File.Path, ": %s", snap.Damage.Why))
 	}
 	if len(s.Member.Logs) > 0 {

@@ -3,12 +3,12 @@ package findings
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 
 	"kafsck/check"
 	"kafsck/finding"
 	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/internal/formats/wire"
 	"kafsck/kraft"
@@ -146,7 +146,7 @@ func replicasMissing(broker string, list []absentReplica) finding.Finding {
 		Summary: words.Count(len(list), "replica assigned to this broker is", "replicas assigned to this broker are") + " missing from its log directories, so " +
 			words.Plural(len(list), "that partition has", "those partitions have") + " one replica fewer"}
 	f.Evidence = []finding.Evidence{model.Evidencef("missing: %s", words.Some(names, 4))}
-	for _, id := range slices.Sorted(maps.Keys(disks)) {
+	for _, id := range lists.SortedKeys(disks) {
 		addClaim(&f, "%[2]s of these replicas were on the disk with directory.id %[1]s, which is not among the inputs", id, words.Comma(disks[id]))
 	}
 	if len(lastEligible) > 0 {

@@ -9,6 +9,7 @@ import (
 	"kafsck/finding"
 	"kafsck/incident/internal/model"
 	"kafsck/incident/internal/reader"
+	"kafsck/internal/base/lists"
 	"kafsck/logdir"
 	"kafsck/replica"
 )
@@ -44,7 +45,7 @@ func checkFragments(inc *model.Inputs, ctx context.Context, p *model.Partition, 
 		p.Findings = append(p.Findings, check.Names(dir, s, kraftBroker(dir.LogDir))...)
 	}
 	runs, failed := fragments(dir)
-	p.Errors = append(p.Errors, failed[:min(len(failed), maxUnopened)]...)
+	p.Errors = append(p.Errors, lists.Head(failed, maxUnopened)...)
 	if more := len(failed) - maxUnopened; more > 0 {
 		p.Errors = append(p.Errors, logdir.PathError{Path: c.Dir, Err: fmt.Errorf("%d more files could not be read", more)})
 	}

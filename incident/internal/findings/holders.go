@@ -8,6 +8,7 @@ import (
 	"kafsck/check"
 	"kafsck/finding"
 	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/internal/logs/splice"
 	"kafsck/replica"
@@ -109,7 +110,7 @@ func describeHolders(list []rangeHolders, state string) []string {
 		list := ranges[said]
 		slices.SortFunc(list, func(a, b finding.Range) int { return cmp.Compare(a.From, b.From) })
 		phrases := []string{}
-		for _, r := range list[:min(len(list), most)] {
+		for _, r := range lists.Head(list, most) {
 			phrases = append(phrases, fmt.Sprint(r.From)+words.If(r.To-r.From > 1, fmt.Sprintf("–%d", r.To-1), ""))
 		}
 		if n := len(list) - most; n > 0 {

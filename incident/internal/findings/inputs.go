@@ -2,7 +2,6 @@ package findings
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 
 	"kafsck/check"
@@ -11,6 +10,7 @@ import (
 	"kafsck/incident/internal/ensemble"
 	"kafsck/incident/internal/model"
 	"kafsck/incident/internal/quorum"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/logdir"
 )
@@ -90,7 +90,7 @@ func MissingPartitions(inc *model.Inputs) (out []logdir.PathError) {
 				continue
 			}
 			name := fmt.Sprintf("%s-%d", t.Name, id.Partition)
-			for _, node := range p.Changes[len(p.Changes)-1].Replicas {
+			for _, node := range lists.Last(p.Changes).Replicas {
 				for _, d := range dirs[node] {
 					if hw, _ := d.HighWatermarks.Lookup(t.Name, id.Partition); !present[name] && hw > watermarks[name] {
 						watermarks[name] = hw
@@ -106,7 +106,7 @@ func MissingPartitions(inc *model.Inputs) (out []logdir.PathError) {
 		if len(watermarks) == 0 {
 			continue
 		}
-		names := slices.Sorted(maps.Keys(watermarks))
+		names := lists.SortedKeys(watermarks)
 		more := ""
 		if len(names) > 1 {
 			more = "; likewise " + words.Some(names[1:], 3)

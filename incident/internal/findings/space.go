@@ -8,6 +8,7 @@ import (
 	"kafsck/check"
 	"kafsck/finding"
 	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lists"
 	"kafsck/logdir"
 )
 
@@ -31,7 +32,7 @@ func (s *SpaceSigns) Add(p *model.Partition) {
 			continue
 		}
 		s.mu.Lock()
-		s.list = append(s.list, signs[:min(len(signs), maxSpaceSigns-len(s.list))]...)
+		s.list = append(s.list, lists.Head(signs, maxSpaceSigns-len(s.list))...)
 		s.mu.Unlock()
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"kafsck/diff"
 	"kafsck/finding"
 	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/internal/files/bundle"
 	"kafsck/logdir"
@@ -245,7 +246,7 @@ func swapReplaces(c, o *model.Copy) bool {
 func swapDone(c *model.Copy, s check.Subject, left leftBySwap) []finding.Finding {
 	var inside []*logdir.File
 	for _, d := range left.deleted {
-		if len(c.Log.Segments) > 0 && d.BaseOffset >= c.Log.Segments[0].BaseOffset && d.BaseOffset < c.Log.Segments[len(c.Log.Segments)-1].BaseOffset {
+		if len(c.Log.Segments) > 0 && d.BaseOffset >= c.Log.Segments[0].BaseOffset && d.BaseOffset < lists.Last(c.Log.Segments).BaseOffset {
 			inside = append(inside, d.Log)
 		}
 	}

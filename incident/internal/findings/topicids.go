@@ -57,7 +57,7 @@ func copiedIDs(inc *model.Inputs, cl *model.Cluster) []finding.Finding {
 			continue
 		}
 		slices.Sort(names)
-		reported := names[:min(len(names), maxNames)]
+		reported := lists.Head(names, maxNames)
 		text := words.List(reported)
 		if n := len(names) - len(reported); n > 0 {
 			text = fmt.Sprintf("%s and %d more", strings.Join(reported, ", "), n)

@@ -3,13 +3,13 @@ package history
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"math"
 	"slices"
 	"strings"
 
 	"kafsck/incident/internal/model"
 	"kafsck/internal/admin/clusterstate"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/formats/wire"
 	"kafsck/kraft"
 	"kafsck/logdir"
@@ -402,7 +402,7 @@ func (h *History) countAll(minISR int, source string) {
 		p.count(h, of)
 		p.underMinISR(h, cuts, minISR, source)
 	}
-	for _, id := range slices.Sorted(maps.Keys(brokers)) {
+	for _, id := range lists.SortedKeys(brokers) {
 		h.Brokers = append(h.Brokers, brokers[id])
 	}
 }

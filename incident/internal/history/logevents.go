@@ -1,7 +1,6 @@
 package history
 
 import (
-	"cmp"
 	"fmt"
 	"path"
 	"slices"
@@ -274,10 +273,5 @@ func (t *Timeline) note(format string, args ...any) {
 
 // Skewed lists the nodes whose clocks were corrected, ascending.
 func (o *TimelineOptions) Skewed() []int32 {
-	var ids []int32
-	for id := range o.Skew {
-		ids = append(ids, id)
-	}
-	slices.SortFunc(ids, cmp.Compare[int32])
-	return ids
+	return lists.SortedKeys(o.Skew)
 }

@@ -8,6 +8,7 @@ import (
 	"kafsck/commitment"
 	"kafsck/incident/internal/model"
 	"kafsck/internal/admin/clusterstate"
+	"kafsck/internal/base/lists"
 	"kafsck/kraft"
 	"kafsck/logdir"
 )
@@ -112,7 +113,7 @@ type BrokerHistory struct {
 
 // lifecycle counts the events of a registration.
 func (b *BrokerHistory) lifecycle(h *History, x *kraft.Broker) {
-	b.Known, b.Last = true, x.Events[len(x.Events)-1]
+	b.Known, b.Last = true, lists.Last(x.Events)
 	for i := range x.Events {
 		e := &x.Events[i]
 		if e.Fenced && e.Kind != kraft.Unregistered {

@@ -11,6 +11,7 @@ import (
 
 	"kafsck/incident/internal/model"
 	"kafsck/internal/admin/clusterstate"
+	"kafsck/internal/base/lists"
 	"kafsck/serverlog"
 )
 
@@ -237,14 +238,9 @@ func (t *Timeline) ServerLogs(ctx context.Context) {
 		}
 	}
 	for cl, lines := range t.inc.Lines.Others {
-		take(cl, "", "", slices.DeleteFunc(slices.Clone(lines), func(l model.LogLine) bool { return !aboutBroker(l.Kind) }))
+		take(cl, "", "", lists.Without(lines, func(l model.LogLine) bool { return !aboutBroker(l.Kind) }))
 	}
-	files := make([]string, 0, len(byFile))
-	for name := range byFile {
-		files = append(files, name)
-	}
-	slices.Sort(files)
-	for _, name := range files {
+	for _, name := range lists.SortedKeys(byFile) {
 		list := byFile[name]
 		slices.SortStableFunc(list, func(a, b TimelineEvent) int { return cmp.Compare(a.line, b.line) })
 		inOrder(list)

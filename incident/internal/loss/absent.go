@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lists"
 )
 
 // nameAbsentHolders sets AskFor on each loss that an election caused and that no given copy holds. It names the brokers
@@ -31,7 +32,7 @@ func nameAbsentReplicas(p *model.Partition, leader *model.Copy, losses []model.L
 	}
 	// The in-sync followers of a serving leader have truncated what it lacks.
 	serving := leader.Broker.Known && leader.Broker.ID == last.Leader && p.PendingCrash() == nil
-	absent := slices.DeleteFunc(slices.Clone(last.Replicas), func(id int32) bool {
+	absent := lists.Without(last.Replicas, func(id int32) bool {
 		_, relabelled := p.Cluster.Relabelled[id]
 		given := slices.ContainsFunc(p.Copies, func(c *model.Copy) bool { return c.Broker.Known && c.Broker.ID == id })
 		return given || relabelled || serving && slices.Contains(last.ISR, id)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"kafsck/incident/internal/topics"
+	"kafsck/internal/base/lists"
 	"kafsck/logdir"
 )
 
@@ -100,7 +101,7 @@ func (n *IgnoredEvidence) Notes() []logdir.Note {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	var out []logdir.Note
-	for _, name := range slices.Sorted(maps.Keys(n.byFile)) {
+	for _, name := range lists.SortedKeys(n.byFile) {
 		f := n.byFile[name]
 		what, when := "truncations", ""
 		if f.Count == 1 {

@@ -9,6 +9,7 @@ import (
 	"kafsck/commitment"
 	"kafsck/incident/internal/compare"
 	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lists"
 	"kafsck/kraft"
 )
 
@@ -94,7 +95,7 @@ func (j *Finder) withoutEarlierTopics(acks []commitment.Ack, firstHeld *commitme
 	if firstHeld == nil || j.earlierTopics() == 0 && len(j.p.Namesakes()) == 0 {
 		return acks
 	}
-	return slices.DeleteFunc(slices.Clone(acks), func(a commitment.Ack) bool { return a.Order < firstHeld.Order })
+	return lists.Without(acks, func(a commitment.Ack) bool { return a.Order < firstHeld.Order })
 }
 
 // reuses yields each acknowledgement whose offset had another value before, with that earlier acknowledgement.

@@ -34,7 +34,7 @@ func findRepairSources(p *model.Partition, leader *model.Copy, losses []model.Lo
 	if own.State != replica.Live || p.Compacted() {
 		return nil
 	}
-	for i := range losses[:min(len(losses), maxMends)] {
+	for i := range lists.Head(losses, maxMends) {
 		l := &losses[i]
 		if !l.Counts() || l.Basis != "copy" || !cut && l.Cause != model.CauseDamage && l.Cause != model.CauseMissingRange {
 			continue
@@ -130,7 +130,7 @@ func intactBefore(t *splice.Target, at int64) int64 {
 
 // FindKeptRepairSources finds the replicas that can repair the ranges in which follower and leader differ.
 func FindKeptRepairSources(p *model.Partition, leader, follower *model.Copy, kept []model.KeptRange) error {
-	for i := range kept[:min(len(kept), maxMends)] {
+	for i := range lists.Head(kept, maxMends) {
 		k := &kept[i]
 		if k.Kind != diff.Damaged && k.Kind != diff.MissingRange {
 			continue

@@ -69,7 +69,7 @@ func afterTheCopies(p *model.Partition, leader *model.Copy, t *truncation) bool 
 	if t.epoch >= 0 && newest >= 0 {
 		return t.epoch > newest
 	}
-	at := t.lines[len(t.lines)-1].TimeMs
+	at := lists.Last(t.lines).TimeMs
 	written := leader.Disk.Newest
 	for _, c := range p.ReadableLive() {
 		if c.Broker.Known && c.Broker.ID == t.broker && c.Disk.Newest.After(written) {
@@ -173,7 +173,7 @@ func lostOf(leader *model.Copy, t *truncation, epochs []int32, compacted bool) (
 // writtenSince removes from list the offsets at which the leader has records from before the truncation. Without
 // epochs, only their timestamps can show that they are not the truncated records.
 func writtenSince(leader *model.Copy, t *truncation, list []replica.Span) ([]replica.Span, error) {
-	at := t.lines[len(t.lines)-1].TimeMs
+	at := lists.Last(t.lines).TimeMs
 	for b, err := range leader.Content().Blocks(list[0].From, list[0].To) {
 		if err != nil {
 			return nil, err

@@ -2,12 +2,12 @@ package loss
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 
 	"kafsck/commitment"
 	"kafsck/epoch"
 	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/logs/splice"
 	"kafsck/kraft"
 	"kafsck/replica"
@@ -27,7 +27,7 @@ func beyondEnds(p *model.Partition, leader *model.Copy) ([]model.Loss, error) {
 		byEnd[end] = append(byEnd[end], c)
 	}
 	var out []model.Loss
-	for _, end := range slices.Sorted(maps.Keys(byEnd)) {
+	for _, end := range lists.SortedKeys(byEnd) {
 		for _, l := range namedBeyond(byEnd[end], end) {
 			if end < highestLogEnd(p) {
 				// Another history has records at these offsets, so only the epoch distinguishes the two.
@@ -60,7 +60,7 @@ func highestMark(c *model.Copy) (mark int64) {
 // historyEnd returns the highest log end among the copies that may continue c's history.
 func historyEnd(p *model.Partition, c *model.Copy) (int64, error) {
 	end := c.Log.LogEndOffset
-	longer := slices.DeleteFunc(slices.Clone(p.Copies), func(o *model.Copy) bool { return !o.Readable() || o.Log.LogEndOffset <= end })
+	longer := lists.Without(p.Copies, func(o *model.Copy) bool { return !o.Readable() || o.Log.LogEndOffset <= end })
 	holdings, err := splice.Holders(c.Log, replica.Span{From: end, To: highestMark(c)}, model.Logs(longer)...)
 	for _, h := range holdings {
 		if forked := h.Offsets(splice.OtherHistory); len(forked) > 0 && !mayHaveLeft(p, c, h.Log) {

@@ -9,6 +9,7 @@ import (
 	"kafsck/diff"
 	"kafsck/incident/internal/compare"
 	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/spans"
 	"kafsck/internal/logs/splice"
 	"kafsck/kraft"
@@ -229,7 +230,7 @@ func gapLosses(p *model.Partition, spans []replica.Span, cause string) []model.L
 
 // heldNowhere returns the parts of a range for which no other copy has the records that c had there.
 func heldNowhere(p *model.Partition, c *model.Copy, s replica.Span) ([]replica.Span, error) {
-	others := slices.DeleteFunc(slices.Clone(p.Copies), func(o *model.Copy) bool { return o == c || !o.Readable() })
+	others := lists.Without(p.Copies, func(o *model.Copy) bool { return o == c || !o.Readable() })
 	holdings, err := splice.Holders(c.Log, s, model.Logs(others)...)
 	var held []replica.Span
 	for _, h := range holdings {

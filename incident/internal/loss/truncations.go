@@ -1,13 +1,12 @@
 package loss
 
 import (
-	"maps"
 	"regexp"
-	"slices"
 	"strconv"
 	"strings"
 
 	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lists"
 	"kafsck/serverlog"
 )
 
@@ -98,7 +97,7 @@ func truncationsOf(lines []model.LogLine) []truncation {
 			out = append(out, t)
 		}
 	}
-	for _, id := range slices.Sorted(maps.Keys(brokers)) {
+	for _, id := range lists.SortedKeys(brokers) {
 		if f := brokers[id]; f.below != nil {
 			out = append(out, f.announced())
 		}
@@ -169,7 +168,7 @@ func (f *follower) take(l *model.LogLine) (t truncation, ok bool) {
 		f.end, f.logStart = l.Offset, l.Offset
 	case serverlog.Truncated:
 		t, ok = f.cut(l)
-		for len(f.led) > 0 && f.led[len(f.led)-1].start >= l.Offset {
+		for len(f.led) > 0 && lists.Last(f.led).start >= l.Offset {
 			f.led = f.led[:len(f.led)-1]
 		}
 		f.answer, f.below, f.reset, f.end = nil, nil, nil, l.Offset

@@ -6,6 +6,7 @@ import (
 	"kafsck/commitment"
 	"kafsck/diff"
 	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lists"
 	"kafsck/replica"
 )
 
@@ -29,7 +30,7 @@ func (w *leaderPrediction) findHoles(l *model.Leadership, c *model.Candidacy) er
 	if len(holes) == 0 || !w.p.Compacted() || leader.Log.RecordsHashed() {
 		return nil
 	}
-	for r, err := range diff.Records(leader.Content(), holes[:min(len(holes), maxHoleKeys)]) {
+	for r, err := range diff.Records(leader.Content(), lists.Head(holes, maxHoleKeys)) {
 		if err != nil || len(c.HoleKeys) == maxHoleKeys {
 			return err
 		}

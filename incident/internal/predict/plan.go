@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/logs/copywindow"
 	"kafsck/kraft"
 )
@@ -134,10 +135,10 @@ func (e *ElectionPlan) Course() *Course {
 			source[x.Topic] = UncleanTopic{x.Topic, x.unclean.Source}
 		}
 	}
-	for _, name := range slices.Sorted(maps.Keys(source)) {
+	for _, name := range lists.SortedKeys(source) {
 		out.Unset = append(out.Unset, source[name])
 	}
-	out.Stop = slices.Sorted(maps.Keys(stop))
+	out.Stop = lists.SortedKeys(stop)
 	out.order(open, nodes, func(id int32) bool { return !stop[id] && !isDown(e.Cluster, id) })
 	for i, s := range out.Starts {
 		if i > 0 && !stop[s.Broker] && slices.ContainsFunc(open, func(x *planned) bool {
@@ -168,14 +169,14 @@ func isVoterDown(cl *model.Cluster, id int32) bool {
 // takesRequests reports whether a broker is up, and a majority of the controllers.
 func takesRequests(cl *model.Cluster) bool {
 	voters := model.VoterIDs(cl)
-	up := slices.DeleteFunc(slices.Clone(voters), func(id int32) bool { return isVoterDown(cl, id) })
+	up := lists.Without(voters, func(id int32) bool { return isVoterDown(cl, id) })
 	return (len(voters) == 0 || 2*len(up) > len(voters)) &&
 		slices.ContainsFunc(slices.Collect(maps.Keys(cl.State.Brokers)), func(id int32) bool { return !isDown(cl, id) })
 }
 
 // KeepingLeaders returns the plan for only those partitions that have no leader.
 func (e *ElectionPlan) KeepingLeaders() *ElectionPlan {
-	return &ElectionPlan{e.Cluster, slices.DeleteFunc(slices.Clone(e.list), func(x planned) bool { return x.leader >= 0 })}
+	return &ElectionPlan{e.Cluster, lists.Without(e.list, func(x planned) bool { return x.leader >= 0 })}
 }
 
 // order chooses the order of the starts. The next broker is always the one whose start loses the fewest records in the
@@ -183,7 +184,7 @@ func (e *ElectionPlan) KeepingLeaders() *ElectionPlan {
 func (c *Course) order(open []*planned, nodes map[int32]bool, runs func(id int32) bool) {
 	for len(nodes) > 0 {
 		next, cost, wanted := int32(-1), Cost{}, 0
-		choices := slices.Sorted(maps.Keys(nodes))
+		choices := lists.SortedKeys(nodes)
 		if slices.ContainsFunc(choices, runs) {
 			choices = slices.DeleteFunc(choices, func(id int32) bool { return !runs(id) })
 		}

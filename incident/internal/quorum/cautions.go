@@ -6,6 +6,7 @@ import (
 
 	"kafsck/broker"
 	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lists"
 	"kafsck/kraft"
 	"kafsck/logdir"
 )
@@ -54,5 +55,5 @@ func (st *Starter) fetchedSnapshot(node *logdir.Broker) (end int64) {
 
 func hasNewDirectoryID(m *kraft.Log, id int32, d *logdir.LogDir) bool {
 	b := m.Brokers[id]
-	return b != nil && len(b.Events[len(b.Events)-1].LogDirs) > 0 && wholeMeta(d) && !isRegistered(m, id, d)
+	return b != nil && len(lists.Last(b.Events).LogDirs) > 0 && wholeMeta(d) && !isRegistered(m, id, d)
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lists"
 	"kafsck/kraft"
 	"kafsck/logdir"
 	"kafsck/replica"
@@ -110,7 +111,7 @@ func fileNames(dir *logdir.Partition) (names kraft.Input) {
 func outlineFrom(references []*pendingCopy, c *pendingCopy) *kraft.Log {
 	var open metadataFiles
 	defer open.close()
-	names, start, end := fileNames(c.Dir), oldestMetadata(c.Dir, false), c.digests[len(c.digests)-1].To
+	names, start, end := fileNames(c.Dir), oldestMetadata(c.Dir, false), lists.Last(c.digests).To
 	for _, r := range references {
 		if r.Log.StartOffset > start || r.Log.EndOffset < end {
 			continue

@@ -3,13 +3,13 @@ package quorum
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"path"
 	"slices"
 
 	"kafsck/check"
 	"kafsck/finding"
 	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/logdir"
 )
@@ -93,7 +93,7 @@ func (q *Loss) explain(cl *model.Cluster, b *logdir.Broker, f *finding.Finding) 
 	f.Kafka = "Starts without the lost metadata. Brokers rename the directories of topics that the metadata no longer has to -stray; before 3.6.1 they delete them."
 	if len(strays) > 0 {
 		f.Severity = max(f.Severity, finding.Damage)
-		names := words.Some(slices.Sorted(maps.Keys(strays)), 3)
+		names := words.Some(lists.SortedKeys(strays), 3)
 		f.Summary += words.If(cl.DeletesStrays(), "; a start deletes "+names, "; a start renames "+names+" to -stray")
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"kafsck/finding"
 	"kafsck/incident/internal/model"
 	"kafsck/internal/admin/kafkacmd"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/logdir"
 )
@@ -108,11 +109,7 @@ func directoryOf(cl *model.Cluster, b *logdir.Broker, d *logdir.LogDir) string {
 	if cl.Metadata == nil || !b.IDKnown || cl.Metadata.Brokers[b.ID] == nil {
 		return ""
 	}
-	events := cl.Metadata.Brokers[b.ID].Events
-	left := []string{}
-	for _, id := range events[len(events)-1].LogDirs {
-		left = append(left, id.String())
-	}
+	left := words.Each(lists.Last(cl.Metadata.Brokers[b.ID].Events).LogDirs)
 	for _, o := range b.Dirs {
 		if o != d && o.Meta != nil {
 			left = slices.DeleteFunc(left, func(id string) bool { return id == o.Meta.DirectoryID })

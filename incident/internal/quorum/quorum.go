@@ -7,6 +7,7 @@ import (
 
 	"kafsck/broker"
 	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/kraft"
 	"kafsck/logdir"
@@ -66,7 +67,7 @@ func metadataAfterStart(inc *model.Inputs, cl *model.Cluster, b *logdir.Broker) 
 			}
 		}
 		if e := dir.Epochs; e != nil && e.Malformed == nil && len(e.Entries) > 0 && dir.LogDir.CleanShutdown { // after a crash it may be ahead of the log
-			s.reached = max(s.reached, e.Entries[len(e.Entries)-1].StartOffset)
+			s.reached = max(s.reached, lists.Last(e.Entries).StartOffset)
 		}
 	}
 	if s.end >= s.reached && b.IDKnown && slices.Contains(model.VoterIDs(cl), b.ID) && (brokersAreAhead(inc, cl) || outvotes(inc, cl, s.end)) {

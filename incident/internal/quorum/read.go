@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lists"
 	"kafsck/kraft"
 	"kafsck/logdir"
 )
@@ -133,7 +134,7 @@ func newestFirst(copies []*pendingCopy) []*pendingCopy {
 		if len(c.digests) == 0 {
 			return kraft.Digest{RaftEpoch: math.MaxInt32}
 		}
-		return c.digests[len(c.digests)-1]
+		return lists.Last(c.digests)
 	}
 	return slices.SortedStableFunc(slices.Values(copies), func(a, b *pendingCopy) int {
 		x, y := end(a), end(b)

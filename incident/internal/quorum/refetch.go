@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lists"
 	"kafsck/kraft"
 	"kafsck/logdir"
 )
@@ -50,7 +51,7 @@ func appliedOffset(cl *model.Cluster, b *logdir.Broker) int64 {
 			}
 			epoch := int32(0)
 			if p.Epochs != nil && len(p.Epochs.Entries) > 0 {
-				epoch = p.Epochs.Entries[len(p.Epochs.Entries)-1].Epoch
+				epoch = lists.Last(p.Epochs.Entries).Epoch
 			}
 			at := slices.IndexFunc(known.Changes, func(c kraft.Change) bool { return c.LeaderEpoch == epoch })
 			if at >= 0 && !known.Changes[at].FromSnapshot && !known.Changes[at].Uncertain {
@@ -90,7 +91,7 @@ func outvotes(inc *model.Inputs, cl *model.Cluster, end int64) bool {
 // hasIntactMajority reports whether the inputs show a majority of voters with their metadata.
 func hasIntactMajority(cl *model.Cluster) bool {
 	voters := model.VoterIDs(cl)
-	intact := slices.DeleteFunc(slices.Clone(voters), func(id int32) bool {
+	intact := lists.Without(voters, func(id int32) bool {
 		b := cl.Broker(id)
 		return b == nil || cl.Disks[b].Metadata == nil || slices.Contains(cl.Refetching, cl.BrokerRefs[b])
 	})

@@ -2,11 +2,11 @@ package quorum
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 
 	"kafsck/check"
 	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/formats/wire"
 	"kafsck/kraft"
 	"kafsck/logdir"
@@ -38,7 +38,7 @@ func wrongCluster(inc *model.Inputs, cl *model.Cluster, b *logdir.Broker) obstac
 // keepsMajority reports whether the voters still have a majority without some nodes. It is true if the voters are
 // unknown.
 func keepsMajority(voters []int32, without []*logdir.Broker) bool {
-	left := slices.DeleteFunc(slices.Clone(voters), func(id int32) bool {
+	left := lists.Without(voters, func(id int32) bool {
 		return slices.ContainsFunc(without, func(b *logdir.Broker) bool { return b.IDKnown && b.ID == id })
 	})
 	return len(voters) == 0 || len(left) > len(voters)/2
@@ -49,8 +49,7 @@ func isRegistered(m *kraft.Log, id int32, d *logdir.LogDir) bool {
 	if m.Brokers[id] == nil || d.Meta == nil || d.Meta.Malformed != nil {
 		return false
 	}
-	events := m.Brokers[id].Events
-	last := events[len(events)-1]
+	last := lists.Last(m.Brokers[id].Events)
 	return last.Kind != kraft.Unregistered && slices.ContainsFunc(last.LogDirs, func(u wire.UUID) bool { return u.String() == d.Meta.DirectoryID })
 }
 
@@ -59,7 +58,7 @@ func RegisteredOwner(cl *model.Cluster, b *logdir.Broker) (dir *logdir.LogDir, o
 	if cl.Metadata == nil || !b.IDKnown {
 		return nil, 0
 	}
-	for _, id := range slices.Sorted(maps.Keys(cl.Metadata.Brokers)) {
+	for _, id := range lists.SortedKeys(cl.Metadata.Brokers) {
 		for _, d := range b.Dirs {
 			if id != b.ID && isRegistered(cl.Metadata, id, d) {
 				return d, id

@@ -8,6 +8,7 @@ import (
 	"kafsck/check"
 	"kafsck/incident/internal/model"
 	"kafsck/internal/admin/clusterstate"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/internal/formats/serverprops"
 	"kafsck/logdir"
@@ -19,7 +20,7 @@ import (
 func MatchProperties(inc *model.Inputs, cl *model.Cluster) {
 	cl.OwnProperties = map[*logdir.Broker]clusterstate.Properties{}
 	for _, b := range cl.Brokers {
-		own := slices.DeleteFunc(slices.Clone(cl.Properties), func(f clusterstate.Properties) bool { return !b.IDKnown || f.NodeID() != b.ID })
+		own := lists.Without(cl.Properties, func(f clusterstate.Properties) bool { return !b.IDKnown || f.NodeID() != b.ID })
 		alone := !slices.ContainsFunc(inc.Case.Brokers, func(o *logdir.Broker) bool { return o.String() != b.String() })
 		if len(own) == 0 && alone && len(cl.Properties) == 1 {
 			f := serverprops.Settings(cl.Properties[0].Values)

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/internal/formats/serverprops"
 	"kafsck/logdir"
@@ -29,7 +30,7 @@ func locateDirs(f serverprops.Settings, b *logdir.Broker) *locatedDirs {
 	if l.configured = l.logs; l.metadata != "" && !slices.Contains(l.logs, l.metadata) {
 		l.configured = append(slices.Clone(l.logs), l.metadata)
 	}
-	l.disks = slices.DeleteFunc(slices.Clone(b.Dirs), func(d *logdir.LogDir) bool { return d.MetaFile == nil })
+	l.disks = lists.Without(b.Dirs, func(d *logdir.LogDir) bool { return d.MetaFile == nil })
 	closest := func(d *logdir.LogDir) string {
 		return onlyBest(l.configured, func(c string) int { return commonEnd(d, c) })
 	}
@@ -80,7 +81,7 @@ func allDirsGiven(cl *model.Cluster, b *logdir.Broker) bool {
 
 // unmatched returns the configured paths that no input is known to be.
 func (l *locatedDirs) unmatched() []string {
-	return slices.DeleteFunc(slices.Clone(l.configured), func(c string) bool {
+	return lists.Without(l.configured, func(c string) bool {
 		return slices.ContainsFunc(l.disks, func(d *logdir.LogDir) bool { return l.path[d] == c })
 	})
 }

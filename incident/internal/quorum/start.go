@@ -12,6 +12,7 @@ import (
 	"kafsck/finding"
 	"kafsck/incident/internal/agreement"
 	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/internal/formats/serverprops"
 	"kafsck/kraft"
@@ -241,7 +242,7 @@ func (q Membership) Of(id int32, p *logdir.Partition) broker.Membership {
 	if part == nil || len(part.Changes) == 0 {
 		return broker.MemberUnknown
 	}
-	if last := part.Changes[len(part.Changes)-1]; last.Members != nil && !slices.Contains(last.Replicas, id) {
+	if last := lists.Last(part.Changes); last.Members != nil && !slices.Contains(last.Replicas, id) {
 		return broker.Unassigned
 	}
 	return broker.Member
@@ -261,7 +262,7 @@ func DescribeAbsence(inc *model.Inputs, cl *model.Cluster) string {
 		return ""
 	}
 	for id, b := range cl.Metadata.Brokers {
-		if b.Events[len(b.Events)-1].Kind != kraft.Unregistered && cl.Broker(id) == nil {
+		if lists.Last(b.Events).Kind != kraft.Unregistered && cl.Broker(id) == nil {
 			return ""
 		}
 	}

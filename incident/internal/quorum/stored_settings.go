@@ -2,7 +2,6 @@ package quorum
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -10,6 +9,7 @@ import (
 	"kafsck/incident/internal/model"
 	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/admin/kafkacmd"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/kraft"
@@ -20,7 +20,7 @@ import (
 // release counts only together with the oldest possible one.
 func refusedProperties(cl *model.Cluster, b *logdir.Broker, v broker.Version, named bool) obstacle {
 	f, file := settingsOf(cl, b)
-	for _, key := range slices.Sorted(maps.Keys(f)) {
+	for _, key := range lists.SortedKeys(f) {
 		want := clusterstate.BrokerRefusal(v, f, key)
 		if want != "" && !f.IsVariable(key) && (named || clusterstate.BrokerRefusal(cl.OldestRelease(), f, key) != "") {
 			return obstacle{file: file, certain: true, why: fmt.Sprintf("it has %s=%s, but Kafka %s exits unless that is %s", key, f[key], v, want),

@@ -11,6 +11,7 @@ import (
 
 	"kafsck/incident/internal/model"
 	"kafsck/internal/admin/groupreset"
+	"kafsck/internal/base/lists"
 )
 
 // Pipeline is a group that commits its offsets inside transactions.
@@ -100,7 +101,7 @@ func (g *Groups) Steps(p *model.Partition) (out []Step) {
 			byGroup[c.Group] = append(byGroup[c.Group], Step{Commit: c, Lost: lost})
 		}
 	}
-	for _, group := range slices.Sorted(maps.Keys(byGroup)) {
+	for _, group := range lists.SortedKeys(byGroup) {
 		list := byGroup[group]
 		slices.SortStableFunc(list, func(a, b Step) int { return byAge(a.Commit, b.Commit) })
 		var kept, either, newest int64

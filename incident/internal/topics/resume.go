@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lists"
 	"kafsck/kraft"
 )
 
@@ -136,7 +137,7 @@ func (g *Groups) PositionsIn(p *model.Partition) []Commit {
 
 // ShareStates are the states that share groups have had in the partition, in every copy.
 func (r *Readers) ShareStates() []Commit {
-	return slices.DeleteFunc(slices.Clone(r.g.shares[nameAndNumber{r.p.Topic, r.p.Number}]), func(c Commit) bool { return !c.BelongsTo(r.p) })
+	return lists.Without(r.g.shares[nameAndNumber{r.p.Topic, r.p.Number}], func(c Commit) bool { return !c.BelongsTo(r.p) })
 }
 
 // Meet says what a group finds at its position, and what it skips or reads twice.

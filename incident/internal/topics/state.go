@@ -1,9 +1,7 @@
 package topics
 
 import (
-	"maps"
-	"slices"
-
+	"kafsck/internal/base/lists"
 	"kafsck/internaltopic"
 )
 
@@ -119,7 +117,7 @@ func (f *groupFold) finish() *GroupState {
 		return o
 	}
 	settled := true
-	for _, id := range slices.Sorted(maps.Keys(f.members)) {
+	for _, id := range lists.SortedKeys(f.members) {
 		m := f.members[id]
 		if !m.known {
 			continue // these records remain of a member that has left

@@ -4,13 +4,13 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"maps"
 	"math"
 	"slices"
 
 	"kafsck/incident/internal/model"
 	"kafsck/incident/internal/topics"
 	"kafsck/internal/base/budget"
+	"kafsck/internal/base/lists"
 	"kafsck/logdir"
 )
 
@@ -65,7 +65,7 @@ func (t *Tracer) Finish(ctx context.Context) *Trace {
 	out := &Trace{}
 	for _, cl := range t.source.Inputs.Clusters {
 		c := &clusterTrace{Tracer: t, out: out, cluster: cl, producers: map[int64]*producerLog{}}
-		c.logs = slices.DeleteFunc(slices.Clone(t.logs), func(l *tracedLog) bool { return l.cluster != cl })
+		c.logs = lists.Without(t.logs, func(l *tracedLog) bool { return l.cluster != cl })
 		if slices.ContainsFunc(c.logs, func(l *tracedLog) bool { return len(l.cuts) > 0 }) {
 			c.trace(ctx)
 			out.Untraced = out.Untraced || c.incomplete
@@ -141,7 +141,7 @@ func (c *clusterTrace) trace(ctx context.Context) {
 	}
 	for _, p := range pipelines {
 		if p.Cluster == c.cluster {
-			c.follow(p, slices.DeleteFunc(slices.Clone(all), func(t *transaction) bool { return !p.Producers[t.producer] }))
+			c.follow(p, lists.Without(all, func(t *transaction) bool { return !p.Producers[t.producer] }))
 			c.out.Pipelines = append(c.out.Pipelines, p)
 		}
 	}
@@ -258,8 +258,8 @@ func (c *clusterTrace) gather(ctx context.Context, reads []read) {
 
 // transactions returns the transactions of all producers, oldest first.
 func (c *clusterTrace) transactions() (all []*transaction) {
-	cutLogs := slices.DeleteFunc(slices.Clone(c.logs), func(l *tracedLog) bool { return l.kept == nil || len(l.cuts) == 0 })
-	for _, id := range slices.Sorted(maps.Keys(c.producers)) {
+	cutLogs := lists.Without(c.logs, func(l *tracedLog) bool { return l.kept == nil || len(l.cuts) == 0 })
+	for _, id := range lists.SortedKeys(c.producers) {
 		names := c.producers[id].topics()
 		for _, t := range c.producers[id].assemble(id) {
 			t.findLacking(cutLogs, names)

@@ -9,6 +9,7 @@ import (
 	"kafsck/incident/internal/model"
 	"kafsck/incident/internal/topics"
 	"kafsck/internal/base/budget"
+	"kafsck/internal/base/lists"
 	"kafsck/replica"
 )
 
@@ -98,7 +99,7 @@ func (t *Tracer) MayHaveUnmarked(p *model.Partition) bool {
 	if len(t.logs) == 0 {
 		return false
 	}
-	l := t.logs[len(t.logs)-1]
+	l := lists.Last(t.logs)
 	return l.name() == p.Name && len(l.cuts) > 0 && l.kept != nil && hasTransactions(l.kept)
 }
 
@@ -239,7 +240,7 @@ func (l *tracedLog) parts(ctx context.Context, sinceMs int64) (out []*part, err 
 		if slices.ContainsFunc(l.lost[:i], func(other lostRange) bool { return other.holder == r.holder }) {
 			continue
 		}
-		ranges := slices.DeleteFunc(slices.Clone(l.lost), func(other lostRange) bool { return other.holder != r.holder })
+		ranges := lists.Without(l.lost, func(other lostRange) bool { return other.holder != r.holder })
 		from := slices.MinFunc(ranges, func(a, b lostRange) int { return cmp.Compare(a.from, b.from) }).from
 		// Read the earlier markers too. They show which transaction a part without a marker belongs to.
 		for x, err := range r.holder.TransactionsSince(ctx, min(from, r.holder.TransactionsBefore(sinceMs))) {

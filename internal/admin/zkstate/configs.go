@@ -3,10 +3,10 @@ package zkstate
 import (
 	"encoding/json"
 	"maps"
-	"slices"
 	"strings"
 
 	"kafsck/internal/admin/clusterstate"
+	"kafsck/internal/base/lists"
 	"kafsck/kraft"
 )
 
@@ -37,13 +37,13 @@ func (r *replayer) setConfig(key nodeKey, w *write) {
 	if key.kind == BrokerConfigNode {
 		change.ResourceType, change.ResourceName = kraft.ResourceBroker, strings.TrimPrefix(key.name, "<default>")
 	}
-	for _, name := range slices.Sorted(maps.Keys(c.values)) {
+	for _, name := range lists.SortedKeys(c.values) {
 		if _, kept := node.Config[name]; !kept {
 			change.Name, change.Value = name, nil
 			r.State.Configs = append(r.State.Configs, change)
 		}
 	}
-	for _, name := range slices.Sorted(maps.Keys(node.Config)) {
+	for _, name := range lists.SortedKeys(node.Config) {
 		if old, had := c.values[name]; !had || old != node.Config[name] {
 			change.Name, change.Value = name, new(node.Config[name])
 			r.State.Configs = append(r.State.Configs, change)

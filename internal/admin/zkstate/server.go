@@ -4,8 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
-	"maps"
-	"slices"
 	"strings"
 
 	"kafsck/internal/base/lists"
@@ -83,7 +81,7 @@ func Open(m zookeeper.Member, wanted map[string]bool) *Server {
 			}
 		}
 	})
-	for _, path := range slices.Sorted(maps.Keys(chroots)) {
+	for _, path := range lists.SortedKeys(chroots) {
 		if s.Usable && chroots[path].hasBrokers && (len(s.Rejected) == 0 || s.loads(path+"/brokers/ids")) {
 			s.Chroots = append(s.Chroots, chroots[path])
 		}

@@ -3,6 +3,7 @@ package lists
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 )
 
@@ -52,3 +53,12 @@ func (g *Groups[K, V]) All(yield func(K, []V) bool) {
 		}
 	}
 }
+
+// Head returns the first n items, or all if there are fewer.
+func Head[S ~[]T, T any](list S, n int) S { return list[:min(len(list), n)] }
+
+// Last returns the last item of a list that is not empty.
+func Last[T any](list []T) T { return list[len(list)-1] }
+
+// SortedKeys returns the keys of a map in ascending order.
+func SortedKeys[K cmp.Ordered, V any](m map[K]V) []K { return slices.Sorted(maps.Keys(m)) }

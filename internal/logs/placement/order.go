@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"kafsck/internal/base/lists"
 	"kafsck/replica"
 )
 
@@ -34,7 +35,7 @@ func (o *order) add(b *Batch) {
 	case b.Class == Unconfirmed && o.unreachable(b):
 		b.refute()
 	case b.Class == 0 && b.header == intact && b.Flaws&flawed == 0:
-		o.inverted = o.inverted || len(o.usable) > 0 && b.Base < o.usable[len(o.usable)-1].Next()
+		o.inverted = o.inverted || len(o.usable) > 0 && b.Base < lists.Last(o.usable).Next()
 		b.Class, o.usable = Usable, append(o.usable, b)
 	}
 	o.pending = append(o.pending, b)

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"kafsck/broker"
+	"kafsck/internal/base/lists"
 	"kafsck/logdir"
 	"kafsck/replica"
 	"kafsck/segment"
@@ -62,7 +63,7 @@ func Read(ctx context.Context, dir *logdir.Partition, clean bool) (*Log, error) 
 // ownSegments returns the segments that a broker would load.
 func ownSegments(dir *logdir.Partition) ([]*logdir.Segment, error) {
 	if !slices.ContainsFunc(dir.Segments, func(s *logdir.Segment) bool { return s.Suffix == logdir.Swap }) {
-		return slices.DeleteFunc(slices.Clone(dir.Segments), func(s *logdir.Segment) bool { return s.Log == nil || s.Suffix != logdir.NoSuffix }), nil
+		return lists.Without(dir.Segments, func(s *logdir.Segment) bool { return s.Log == nil || s.Suffix != logdir.NoSuffix }), nil
 	}
 	sources, err := replica.View(dir)
 	if err != nil {
@@ -97,7 +98,7 @@ func (l *Log) ReadEnd(ctx context.Context) error {
 	if l.endKnown || len(l.Files) == 0 {
 		return nil
 	}
-	t, err := readTail(ctx, l.Files[len(l.Files)-1], false)
+	t, err := readTail(ctx, lists.Last(l.Files), false)
 	l.LogEnd, l.endKnown = t.end, err == nil
 	return err
 }
@@ -154,7 +155,7 @@ func (l *Log) ReadTransactions(ctx context.Context) error {
 // openAtSnapshot returns the producers with an open transaction in the newest snapshot that a broker
 // accepts, and the offset of that snapshot.
 func (l *Log) openAtSnapshot() (open map[int64]*segment.ProducerEntry, offset int64, err error) {
-	active := l.Segments[len(l.Segments)-1].Base
+	active := lists.Last(l.Segments).Base
 	for _, s := range slices.Backward(l.dir.Segments) {
 		if s.Snapshot == nil || s.Snapshot.Suffix != logdir.NoSuffix || s.BaseOffset > l.LogEnd {
 			continue

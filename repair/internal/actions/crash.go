@@ -1,13 +1,13 @@
 package actions
 
 import (
-	"maps"
 	"path/filepath"
 	"slices"
 
 	"kafsck/incident"
 	"kafsck/internal/admin/kafkacmd"
 	"kafsck/internal/answer/tails"
+	"kafsck/internal/base/lists"
 	"kafsck/repair/internal/assemble"
 	"kafsck/repair/internal/opentxn"
 	"kafsck/repair/internal/plan"
@@ -148,12 +148,12 @@ func (b *builder) finishCrash() error {
 		return nil
 	}
 	if len(c.lacking) > 0 {
-		return &NeedTails{slices.Sorted(maps.Keys(c.lacking))}
+		return &NeedTails{lists.SortedKeys(c.lacking)}
 	}
 	result := c.resolver.Resolve(b.Reader, b.inc)
 	c.batches, after.Transactions, after.StaleIDs = result.Batches, result.Transactions, result.StaleIDs
 	rewinds := b.rewindPipelines(after)
-	after.Groups = slices.Sorted(maps.Keys(c.groups))
+	after.Groups = lists.SortedKeys(c.groups)
 	c.resolver = opentxn.Resolver{FromBundles: c.resolver.FromBundles} // it refers to the partitions, which are freed one by one
 	for i, p := range c.waiting {
 		c.waiting[i] = nil

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"kafsck/epoch"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/spans"
 	"kafsck/logdir"
 	"kafsck/repair/internal/assemble"
@@ -62,7 +63,7 @@ func (w *dirPlanner) addDerivedEdits(edit *logedit.Result) {
 	if at, ok := w.line(plan.CleanerOffsets); ok && at > max(cleanFrom, edit.Reclean) && w.copy.State == replica.Live {
 		w.setLine(a, plan.CleanerOffsets, cleanFrom)
 	}
-	if active := w.log.Segments[len(w.log.Segments)-1].BaseOffset; w.skipIntactStart(edit, active) {
+	if active := lists.Last(w.log.Segments).BaseOffset; w.skipIntactStart(edit, active) {
 		firstChanged = min(firstChanged, active)
 	}
 	w.lowerCheckpoints(a, firstChanged, lastBase)
@@ -98,7 +99,7 @@ func (w *dirPlanner) deriveEpochs(edit *logedit.Result) {
 // insertEpoch adds an entry, in place of any other for the same epoch. It returns c unchanged if epochs and offsets
 // would no longer ascend.
 func insertEpoch(c epoch.Cache, e int32, start int64) epoch.Cache {
-	out := slices.DeleteFunc(slices.Clone(c), func(x epoch.Entry) bool { return x.Epoch == e || x.Epoch < e && x.StartOffset == start })
+	out := lists.Without(c, func(x epoch.Entry) bool { return x.Epoch == e || x.Epoch < e && x.StartOffset == start })
 	at := slices.IndexFunc(out, func(x epoch.Entry) bool { return x.Epoch > e })
 	if at < 0 {
 		at = len(out)

@@ -8,6 +8,7 @@ import (
 	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/internal/answer/tails"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/repair/internal/assemble"
 	"kafsck/repair/internal/logedit"
@@ -88,7 +89,7 @@ func (w *dirPlanner) addNewBatches(edit *logedit.Extended, added []plan.NewBatch
 // below its recovery point.
 func (w *dirPlanner) closeSegments(edit *logedit.Extended) {
 	a := &edit.Action
-	kept := slices.DeleteFunc(slices.Clone(edit.Segments), func(s logedit.Segment) bool { return s.Dropped })
+	kept := lists.Without(edit.Segments, func(s logedit.Segment) bool { return s.Dropped })
 	for i, s := range kept {
 		last := i == len(kept)-1
 		if !last && kept[i+1].Base < edit.Changed {

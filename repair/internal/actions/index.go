@@ -2,11 +2,11 @@ package actions
 
 import (
 	"cmp"
-	"maps"
 	"path"
 	"slices"
 
 	"kafsck/finding"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/logdir"
 	"kafsck/repair/internal/assemble"
@@ -50,7 +50,7 @@ func (w *dirPlanner) rebuildIndexes() {
 	slices.SortStableFunc(list, func(a, b *locatedFinding) int { return cmp.Compare(a.Code, b.Code) })
 	faulty := w.faultyIndexes(list)
 	var useless []plan.Edit
-	for _, ext := range slices.Sorted(maps.Keys(indexKinds)) {
+	for _, ext := range lists.SortedKeys(indexKinds) {
 		repairs := where(list, func(x *locatedFinding) bool { return w.concerns(x, ext) })
 		var edits []plan.Edit
 		var stayMissing []*locatedFinding
@@ -104,7 +104,7 @@ func (w *dirPlanner) faultyIndexes(list []*locatedFinding) (names []string) {
 
 // anomalies returns the listed anomalies of segments that an index finding stands for.
 func (w *dirPlanner) anomalies(x *locatedFinding) []replica.Anomaly {
-	return slices.DeleteFunc(slices.Clone(w.log.Anomalies.Kept), func(a replica.Anomaly) bool {
+	return lists.Without(w.log.Anomalies.Kept, func(a replica.Anomaly) bool {
 		return a.Kind != indexAnomalies[x.Code] || a.Segment < 0 || a.Segment >= len(w.log.Segments)
 	})
 }

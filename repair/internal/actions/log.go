@@ -10,6 +10,7 @@ import (
 	"kafsck/diff"
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/spans"
 	"kafsck/repair/internal/logedit"
 	"kafsck/repair/internal/plan"
@@ -81,7 +82,7 @@ func (w *dirPlanner) repairLog() {
 // resolvedDivergences returns the findings about differences between replicas, if the only differences
 // are values that this replica lacks and now gets.
 func (w *dirPlanner) resolvedDivergences(values []replica.Span) []*locatedFinding {
-	differences := slices.DeleteFunc(slices.Clone(w.p.Divergences), func(d incident.Divergence) bool { return d.Kind == diff.Behind || d.Kind == diff.Compaction })
+	differences := lists.Without(w.p.Divergences, func(d incident.Divergence) bool { return d.Kind == diff.Behind || d.Kind == diff.Compaction })
 	if len(values) == 0 || len(differences) != len(values) || slices.ContainsFunc(values, func(v replica.Span) bool { return !spans.Contains(w.restored, v.From, v.To) }) {
 		return nil
 	}

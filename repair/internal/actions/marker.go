@@ -2,11 +2,11 @@ package actions
 
 import (
 	"fmt"
-	"maps"
 	"math"
 	"slices"
 
 	"kafsck/broker"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/logdir"
 	"kafsck/repair/internal/assemble"
@@ -153,7 +153,7 @@ func (b *builder) ensureSnapshot(t *assemble.Target, a *plan.Action) {
 	had := snapshotsOf(p)
 	stays := func(f *logdir.File) bool { return !slices.ContainsFunc(a.Edits, removes(assemble.FilePath(p, f.Name))) }
 	end := b.Plan.Promises[promised].LogEndOffset
-	logs := logsBetween(slices.Sorted(maps.Keys((&dirPlanner{builder: b, t: t, dir: p}).plannedLog())), -1, end)
+	logs := logsBetween(lists.SortedKeys((&dirPlanner{builder: b, t: t, dir: p}).plannedLog()), -1, end)
 	if len(had) == 0 || slices.ContainsFunc(had, stays) || len(logs) == 0 {
 		return
 	}

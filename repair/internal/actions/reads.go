@@ -1,9 +1,7 @@
 package actions
 
 import (
-	"maps"
-	"slices"
-
+	"kafsck/internal/base/lists"
 	"kafsck/logdir"
 	"kafsck/repair/internal/assemble"
 	"kafsck/repair/internal/plan"
@@ -14,7 +12,7 @@ type segmentSize struct{ base, size int64 }
 
 // sizesOf returns the segments of a planned log, ascending.
 func sizesOf(log assemble.PlannedLog) (out []segmentSize) {
-	for _, name := range slices.Sorted(maps.Keys(log)) {
+	for _, name := range lists.SortedKeys(log) {
 		x := segmentSize{base: offsetOf(name)}
 		for _, r := range log[name] {
 			x.size += max(r.To-r.From, 0)

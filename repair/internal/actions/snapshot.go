@@ -1,7 +1,6 @@
 package actions
 
 import (
-	"maps"
 	"path"
 	"slices"
 
@@ -65,7 +64,7 @@ func snapshotsOf(p *logdir.Partition) (out []*logdir.File) {
 // An action that reads the output of another is made to depend on it.
 func (w *dirPlanner) setRebuildSources(before int) {
 	actions := w.Plan.Actions[before:]
-	logs := slices.Sorted(maps.Keys(w.plannedLog()))
+	logs := lists.SortedKeys(w.plannedLog())
 	writer := map[string]int{} // index of the action, by file
 	for i := range actions {
 		for _, e := range actions[i].Edits {

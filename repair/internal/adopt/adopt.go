@@ -9,6 +9,7 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/answer/tails"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/logdir"
 	"kafsck/repair/internal/assemble"
@@ -157,7 +158,7 @@ func (b *planner) planTopic(t *topic) error {
 			result.Empty = append(result.Empty, number)
 			continue
 		}
-		intact := slices.DeleteFunc(slices.Clone(copies), func(c *incident.Copy) bool { return !reinstate.Intact(b.Reader, c.Log) })
+		intact := lists.Without(copies, func(c *incident.Copy) bool { return !reinstate.Intact(b.Reader, c.Log) })
 		if len(intact) == 0 {
 			return reinstate.Refuse("every old directory of %s-%d is damaged, such as %s. Save its records with kafsck export --deleted, "+
 				"or build an intact directory with kafsck salvage and give that with --with", t.Topic, number, copies[0].Dir)

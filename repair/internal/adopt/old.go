@@ -8,6 +8,7 @@ import (
 
 	"kafsck/incident"
 	"kafsck/internal/admin/clusterstate"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/repair/internal/reinstate"
 	"kafsck/replica"
@@ -27,7 +28,7 @@ type oldTopic struct {
 }
 
 // numbers returns the partitions that have a copy, in order.
-func (o *oldTopic) numbers() []int32 { return slices.Sorted(maps.Keys(o.copies)) }
+func (o *oldTopic) numbers() []int32 { return lists.SortedKeys(o.copies) }
 
 // oldTopics groups the -delete and -stray directories of partitions by topic id. If earlier is set, the partitions come
 // from an earlier copy, and live directories count too unless they belong to the new topic.

@@ -1,11 +1,11 @@
 package adopt
 
 import (
-	"maps"
 	"slices"
 
 	"kafsck/incident"
 	"kafsck/internal/admin/clusterstate"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/logs/logread"
 	"kafsck/kraft"
 	"kafsck/logdir"
@@ -133,4 +133,4 @@ func hasRecords(r *logread.Reader, c *incident.Copy) bool {
 	return c.Log.LogStartOffset > 0
 }
 
-func (n *newTopic) numbers() []int32 { return slices.Sorted(maps.Keys(n.replicas)) }
+func (n *newTopic) numbers() []int32 { return lists.SortedKeys(n.replicas) }

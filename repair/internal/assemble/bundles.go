@@ -5,11 +5,11 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"io"
-	"maps"
 	"math"
 	"slices"
 
 	"kafsck/incident"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/files/bundle"
 	"kafsck/internal/logs/placement"
 	"kafsck/logdir"
@@ -95,7 +95,7 @@ func (b *Planner) memberPiece(in *bundle.Bundle, ref bundle.Ref, broker int32, p
 
 // hashMembers returns the inputs of a root that is a bundle.
 func (b *Planner) hashMembers(t *Target) (inputs []plan.PlanInput) {
-	for _, name := range slices.Sorted(maps.Keys(t.Inputs)) {
+	for _, name := range lists.SortedKeys(t.Inputs) {
 		m := t.members[name]
 		data, err := m.bundle.Read(m.ref)
 		b.Check(err)

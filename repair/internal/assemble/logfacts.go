@@ -5,6 +5,7 @@ import (
 
 	"kafsck/diff"
 	"kafsck/incident"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/replica"
 )
@@ -43,4 +44,4 @@ func DescribeRevival(r diff.Revival, who string) string {
 }
 
 // ActiveBase returns the base offset of the newest segment, which is never cleaned.
-func ActiveBase(l *replica.Log) int64 { return l.Segments[len(l.Segments)-1].BaseOffset }
+func ActiveBase(l *replica.Log) int64 { return lists.Last(l.Segments).BaseOffset }

@@ -4,9 +4,8 @@ import (
 	"fmt"
 	"io"
 	"iter"
-	"maps"
-	"slices"
 
+	"kafsck/internal/base/lists"
 	"kafsck/internal/logs/logread"
 	"kafsck/logdir"
 	"kafsck/segment"
@@ -25,7 +24,7 @@ type PlannedLog map[string][]FileRange
 // sections opens each range in log order. A range holds whole batches, so it can be read by itself.
 func (l PlannedLog) sections(r *logread.Reader) iter.Seq2[string, *io.SectionReader] {
 	return func(yield func(string, *io.SectionReader) bool) {
-		for _, name := range slices.Sorted(maps.Keys(l)) {
+		for _, name := range lists.SortedKeys(l) {
 			for _, x := range l[name] {
 				if x.Member != nil {
 					data, err := x.Member.open()

@@ -2,10 +2,10 @@ package assemble
 
 import (
 	"iter"
-	"maps"
 	"path"
 	"slices"
 
+	"kafsck/internal/base/lists"
 	"kafsck/internal/files/rofs"
 	"kafsck/logdir"
 	"kafsck/repair/internal/plan"
@@ -38,7 +38,7 @@ func (t *Target) unreadable() map[string]*[]rofs.Range {
 func (b *Planner) ConfirmUnreadable() {
 	for _, t := range b.Roots {
 		bad := t.unreadable()
-		for _, name := range slices.Sorted(maps.Keys(bad)) {
+		for _, name := range lists.SortedKeys(bad) {
 			if ext := path.Ext(name); ext == ".index" || ext == ".timeindex" {
 				continue
 			}

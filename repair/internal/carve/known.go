@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"fmt"
 	"iter"
-	"maps"
 	"slices"
 	"sort"
 
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/logdir"
 	"kafsck/segment"
@@ -37,7 +37,7 @@ func (c *imageScan) nameRuns() error {
 	}
 	for _, r := range c.runs {
 		var first, second int64
-		for _, key := range slices.Sorted(maps.Keys(r.votes)) {
+		for _, key := range lists.SortedKeys(r.votes) {
 			switch n := r.votes[key]; {
 			case n > first:
 				r.name, first, second = key, n, first
@@ -193,7 +193,7 @@ func (c *imageScan) nameLog(l *CarvedLog, chain []*run, rivals []int) {
 	}
 	for _, r := range chain {
 		if len(r.votes) > 1 {
-			l.Doubts = append(l.Doubts, fmt.Sprintf("its batches match the logs of %s equally well", words.List(slices.Sorted(maps.Keys(r.votes)))))
+			l.Doubts = append(l.Doubts, fmt.Sprintf("its batches match the logs of %s equally well", words.List(lists.SortedKeys(r.votes))))
 			return
 		}
 	}

@@ -3,13 +3,13 @@ package carve
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"path"
 	"slices"
 	"strings"
 
 	"kafsck/batch"
 	"kafsck/epoch"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/logdir"
 	"kafsck/repair/internal/assemble"
@@ -196,7 +196,7 @@ func (c *imageScan) noteConflicts(l *CarvedLog, owner []int) {
 			}
 		}
 	}
-	if with := slices.Sorted(maps.Keys(seen)); len(with) > 0 {
+	if with := lists.SortedKeys(seen); len(with) > 0 {
 		l.Doubts = append(l.Doubts, fmt.Sprintf("it shares some batches with %s but differs elsewhere, so it diverged or was compacted at another time", words.Plural(len(with), "log ", "logs ")+words.Some(words.Each(with), 4)))
 	}
 }

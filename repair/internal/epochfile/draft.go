@@ -7,6 +7,7 @@ import (
 
 	"kafsck/epoch"
 	"kafsck/incident"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/replica"
 )
@@ -60,7 +61,7 @@ func (d *draft) latest() int32 {
 // admit adds an entry, in place of any other for the same epoch. It changes nothing and returns false if epochs and
 // start offsets would no longer ascend.
 func (d *draft) admit(e EpochEntry) bool {
-	next := slices.DeleteFunc(slices.Clone(d.entries), func(x EpochEntry) bool { return x.Epoch == e.Epoch })
+	next := lists.Without(d.entries, func(x EpochEntry) bool { return x.Epoch == e.Epoch })
 	at, _ := slices.BinarySearchFunc(next, e.StartOffset, func(x EpochEntry, s int64) int { return cmp.Compare(x.StartOffset, s) })
 	next = slices.Insert(next, at, e)
 	for i := 1; i < len(next); i++ {

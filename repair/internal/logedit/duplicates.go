@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/internal/logs/logread"
 	"kafsck/internal/logs/placement"
@@ -69,7 +70,7 @@ func (s *editor) remainingDuplicatesLoss(h *hole) *plan.PlanLoss {
 	}
 	stays := logread.Cursor(s.Blocks(s.Copy.Log, math.MinInt64, math.MaxInt64))
 	defer stays.Stop()
-	last, left := h.duplicates[len(h.duplicates)-1], h.moreDuplicates
+	last, left := lists.Last(h.duplicates), h.moreDuplicates
 	var l *plan.PlanLoss
 	for b := range s.log.Plausible() {
 		if b.Class != placement.Duplicate || b.Segment < last.Segment || b.Segment == last.Segment && b.Position <= last.Position {

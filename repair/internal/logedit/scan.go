@@ -3,6 +3,7 @@ package logedit
 import (
 	"slices"
 
+	"kafsck/internal/base/lists"
 	"kafsck/internal/logs/placement"
 	"kafsck/replica"
 )
@@ -80,7 +81,7 @@ func (s *editor) lastHole() *hole {
 	if len(s.holes) == 0 {
 		return nil
 	}
-	return s.holes[len(s.holes)-1]
+	return lists.Last(s.holes)
 }
 
 // keepBatch adds a batch to the bytes that stay. A stretch ends at every hole, so that a patch can go between.
@@ -179,7 +180,7 @@ func (s *editor) closeHole(seg int, next *replica.Block) {
 		return
 	}
 	s.pending = nil
-	if next == nil && h.blocks == 1 && !h.intact && len(h.Undecodable) == 0 && s.tail[len(s.tail)-1] < s.size(len(s.tail)-1) {
+	if next == nil && h.blocks == 1 && !h.intact && len(h.Undecodable) == 0 && lists.Last(s.tail) < s.size(len(s.tail)-1) {
 		h.lost = false // this batch was only partly written, so it was never readable
 	}
 	if next != nil {

@@ -7,6 +7,7 @@ import (
 
 	"kafsck/incident"
 	"kafsck/internal/answer/tails"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/logs/logread"
 	"kafsck/internaltopic"
 	"kafsck/repair/internal/plan"
@@ -209,7 +210,7 @@ func (p *partition) findOpen(read *logread.Reader) {
 			}
 		}
 	}
-	p.open = slices.DeleteFunc(slices.Clone(list), func(t replica.Transaction) bool { return t.First < 0 || t.First >= end })
+	p.open = lists.Without(list, func(t replica.Transaction) bool { return t.First < 0 || t.First >= end })
 }
 
 // survives reports whether a record of __transaction_state is in the log with which the brokers will start.

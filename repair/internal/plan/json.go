@@ -12,6 +12,8 @@ import (
 	"strings"
 	"sync"
 	"unicode/utf8"
+
+	"kafsck/internal/base/lists"
 )
 
 // Malformed says that a plan is invalid. No part of it may be carried out.
@@ -34,7 +36,7 @@ func (p *Plan) Encode() ([]byte, error) { return indented(p, "") }
 func (p *Plan) EncodeTo(w io.Writer) error {
 	const list, indent = "\n  \"actions\": [", "    "
 	outline := *p
-	outline.Actions = p.Actions[:min(len(p.Actions), 1)]
+	outline.Actions = lists.Head(p.Actions, 1)
 	text, err := indented(&outline, "")
 	rest := len(text)
 	if len(p.Actions) > 1 && err == nil {

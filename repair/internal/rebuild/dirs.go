@@ -2,11 +2,10 @@ package rebuild
 
 import (
 	"errors"
-	"maps"
 	"path"
-	"slices"
 
 	"kafsck/broker"
+	"kafsck/internal/base/lists"
 	"kafsck/repair/internal/assemble"
 	"kafsck/repair/internal/plan"
 	"kafsck/repair/internal/reinstate"
@@ -57,7 +56,7 @@ func (b *planner) prepareDirs(t *diskTopic, d *diskPartition) {
 // leaveOut handles the directories of a topic that is not rebuilt. Empty live directories are removed, since they would
 // become -stray. Directories with records are listed and left unchanged.
 func (b *planner) leaveOut(t *diskTopic) {
-	for _, number := range slices.Sorted(maps.Keys(t.partitions)) {
+	for _, number := range lists.SortedKeys(t.partitions) {
 		for _, c := range t.partitions[number].copies {
 			dir, root := c.Log.Partition, b.ByDir[c.Dir]
 			if c.Log.Bytes > 0 {

@@ -1,12 +1,12 @@
 package rebuild
 
 import (
-	"maps"
 	"slices"
 
 	"kafsck/broker"
 	"kafsck/incident"
 	"kafsck/internal/admin/clusterstate"
+	"kafsck/internal/base/lists"
 	"kafsck/logdir"
 	"kafsck/repair/internal/actions"
 	"kafsck/repair/internal/plan"
@@ -62,7 +62,7 @@ func (b *planner) chooseFeatures(remnants []remnant) error {
 		}
 	}
 	delete(levels, "eligible.leader.replicas.version")
-	for _, name := range slices.Sorted(maps.Keys(levels)) {
+	for _, name := range lists.SortedKeys(levels) {
 		if levels[name] > 0 {
 			b.result.Features = append(b.result.Features, plan.FeatureLevel{Name: name, Level: levels[name]})
 		}

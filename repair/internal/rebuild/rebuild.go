@@ -8,6 +8,7 @@ import (
 	"kafsck/broker"
 	"kafsck/incident"
 	"kafsck/internal/admin/clusterstate"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/formats/wire"
 	"kafsck/kraft"
 	"kafsck/logdir"
@@ -139,5 +140,5 @@ func (b *planner) refuseStaticQuorum(remnants []remnant) error {
 func (b *planner) addAction(a plan.Action) {
 	a.Kind, a.Confirm = plan.RebuildMetadata, true
 	assemble.AddAction(b.Plan, a)
-	b.result.Actions = append(b.result.Actions, b.Plan.Actions[len(b.Plan.Actions)-1].ID)
+	b.result.Actions = append(b.result.Actions, lists.Last(b.Plan.Actions).ID)
 }

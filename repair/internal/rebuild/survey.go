@@ -8,6 +8,7 @@ import (
 	"kafsck/diff"
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/formats/wire"
 	"kafsck/logdir"
 	"kafsck/repair/internal/plan"
@@ -121,14 +122,14 @@ func (b *planner) examine(p *incident.Partition, setAside map[int32]bool) *diskP
 			d.obstacle = reinstate.Refuse("broker %s has two directories of %s, and would not start. Repair that first with kafsck repair plan", c.Broker.Name, p.Name)
 		}
 	}
-	strays := slices.DeleteFunc(slices.Clone(p.Copies), func(c *incident.Copy) bool {
+	strays := lists.Without(p.Copies, func(c *incident.Copy) bool {
 		// Any other -stray directory is a replica that was moved to another broker.
 		return c.State != replica.Stray || c.Log.Partition.Renamed || c.Log.Partition.TopicCut || !noneLive && !setAside[c.Broker.ID]
 	})
 	for len(strays) > 0 {
 		id := strays[0].Broker.ID
 		onBroker := func(c *incident.Copy) bool { return c.Broker.ID == id }
-		if own := slices.DeleteFunc(slices.Clone(strays), func(c *incident.Copy) bool { return !onBroker(c) }); !slices.ContainsFunc(d.copies, onBroker) {
+		if own := lists.Without(strays, func(c *incident.Copy) bool { return !onBroker(c) }); !slices.ContainsFunc(d.copies, onBroker) {
 			d.copies = append(d.copies, reinstate.Best(own))
 		}
 		strays = slices.DeleteFunc(strays, onBroker)
@@ -149,7 +150,7 @@ func (b *planner) chooseLeaders(d *diskPartition) error {
 	}
 	d.best = slices.DeleteFunc(d.best, func(c *incident.Copy) bool { return !reinstate.IntactBeforeEnd(b.Reader, c.Log) || b.lacksRange(d, c) })
 	// The plan that follows a rebuild repairs the end of a log, but an intact copy needs no repair.
-	if intact := slices.DeleteFunc(slices.Clone(d.best), func(c *incident.Copy) bool { return !reinstate.Intact(b.Reader, c.Log) }); len(intact) > 0 {
+	if intact := lists.Without(d.best, func(c *incident.Copy) bool { return !reinstate.Intact(b.Reader, c.Log) }); len(intact) > 0 {
 		d.best = intact
 	}
 	if len(d.best) == 0 {

@@ -3,13 +3,13 @@ package rebuild
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"math"
 	"slices"
 	"strconv"
 
 	"kafsck/incident"
 	"kafsck/internal/admin/clusterstate"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/formats/wire"
 	"kafsck/kraft"
 	"kafsck/repair/internal/plan"
@@ -42,7 +42,7 @@ func (b *planner) chooseTopics(all []*diskTopic, remnants []remnant) (chosen, ot
 			byName[t.name] = append(byName[t.name], t)
 		}
 	}
-	for _, name := range slices.Sorted(maps.Keys(byName)) {
+	for _, name := range lists.SortedKeys(byName) {
 		list := byName[name]
 		slices.SortStableFunc(list, func(x, y *diskTopic) int {
 			return cmp.Or(cmp.Compare(y.liveBytes, x.liveBytes), cmp.Compare(y.strayBytes, x.strayBytes))
@@ -62,7 +62,7 @@ func (b *planner) chooseTopics(all []*diskTopic, remnants []remnant) (chosen, ot
 // example names the largest directory of a topic.
 func (t *diskTopic) example() string {
 	var all []*incident.Copy
-	for _, number := range slices.Sorted(maps.Keys(t.partitions)) {
+	for _, number := range lists.SortedKeys(t.partitions) {
 		all = append(all, t.partitions[number].copies...)
 	}
 	return slices.MaxFunc(all, func(a, b *incident.Copy) int { return cmp.Compare(a.Log.Bytes, b.Log.Bytes) }).Dir
@@ -221,7 +221,7 @@ func (b *planner) settings(t *diskTopic, topic *plan.RebuiltTopic, replicasDiffe
 		values[clusterstate.UncleanElection] = "false"
 	}
 	list = []plan.Setting{}
-	for _, name := range slices.Sorted(maps.Keys(values)) {
+	for _, name := range lists.SortedKeys(values) {
 		list = append(list, plan.Setting{Name: name, Value: values[name]})
 	}
 	return list

@@ -2,9 +2,9 @@ package reinstate
 
 import (
 	"iter"
-	"slices"
 
 	"kafsck/incident"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/logs/logread"
 	"kafsck/repair/internal/plan"
 	"kafsck/replica"
@@ -15,7 +15,7 @@ import (
 func Best(copies []*incident.Copy) *incident.Copy {
 	best := incident.Fullest(copies)
 	for {
-		continuing := slices.DeleteFunc(slices.Clone(copies), func(c *incident.Copy) bool { return c.Log.LogEndOffset <= best.Log.LogEndOffset || !Covers(c, best) })
+		continuing := lists.Without(copies, func(c *incident.Copy) bool { return c.Log.LogEndOffset <= best.Log.LogEndOffset || !Covers(c, best) })
 		if len(continuing) == 0 {
 			return best
 		}
@@ -25,7 +25,7 @@ func Best(copies []*incident.Copy) *incident.Copy {
 
 // Equals returns the copies that have the same history and log end as the argument one, including one itself.
 func Equals(copies []*incident.Copy, one *incident.Copy) []*incident.Copy {
-	return slices.DeleteFunc(slices.Clone(copies), func(c *incident.Copy) bool {
+	return lists.Without(copies, func(c *incident.Copy) bool {
 		return c != one && (c.Log.LogEndOffset != one.Log.LogEndOffset || !Covers(c, one) || !Covers(one, c))
 	})
 }
@@ -44,7 +44,7 @@ func keptEnd(leader, follower *replica.Log) int64 {
 	shared := leader.LogEndOffset
 	if len(follower.Lineage) > 0 { // messages of formats 0 and 1 have no epochs
 		shared = min(shared, follower.SharedEnd(leader))
-		if last := follower.Lineage[len(follower.Lineage)-1]; shared >= last.To { // the cleaner may have removed the last batches
+		if last := lists.Last(follower.Lineage); shared >= last.To { // the cleaner may have removed the last batches
 			shared = leader.LogEndOffset
 		}
 	}

@@ -8,6 +8,7 @@ import (
 
 	"kafsck/broker"
 	"kafsck/incident"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/logdir"
 	"kafsck/repair/internal/assemble"
@@ -40,7 +41,7 @@ func Refuse(format string, args ...any) error { return &Refused{Why: fmt.Sprintf
 // Cluster returns the only cluster that has partitions among the inputs. The inputs must be the entire log directories
 // of its nodes, each given once, or they are refused. earlier may be nil.
 func Cluster(inc, earlier *incident.Incident) (*incident.Cluster, error) {
-	clusters := slices.DeleteFunc(slices.Clone(inc.Clusters), func(cl *incident.Cluster) bool {
+	clusters := lists.Without(inc.Clusters, func(cl *incident.Cluster) bool {
 		return !slices.ContainsFunc(cl.Brokers, HasPartitions)
 	})
 	switch err := cmp.Or(failedRead(inc), failedRead(earlier)); {

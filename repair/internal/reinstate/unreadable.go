@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"kafsck/incident"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/files/rofs"
 	"kafsck/internal/logs/logread"
 	"kafsck/logdir"
@@ -94,6 +95,6 @@ func reachesEndOf(o, c *incident.Copy) bool {
 	if !o.Readable() || len(o.Log.Segments) == 0 || hasBadSectors(o.Log) {
 		return false
 	}
-	theirs, own := o.Log.Segments[len(o.Log.Segments)-1], c.Log.Segments[len(c.Log.Segments)-1]
+	theirs, own := lists.Last(o.Log.Segments), lists.Last(c.Log.Segments)
 	return theirs.BaseOffset == own.BaseOffset && theirs.Log.Size >= own.Log.Size && o.Log.Loaded.Latest() >= c.Log.Loaded.Latest() && Covers(o, c)
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/internal/logs/placement"
 	"kafsck/repair/internal/epochfile"
@@ -54,7 +55,7 @@ func (w *partitionBuilder) leaderOrNewest(usable []*source) (*source, string) {
 }
 
 func where(list []*source, keep func(*source) bool) []*source {
-	return slices.DeleteFunc(slices.Clone(list), func(x *source) bool { return !keep(x) })
+	return lists.Without(list, func(x *source) bool { return !keep(x) })
 }
 
 // compareCopies orders copies from the best to the worst.

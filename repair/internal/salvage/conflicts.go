@@ -7,6 +7,7 @@ import (
 	"math/bits"
 	"slices"
 
+	"kafsck/internal/base/lists"
 	"kafsck/internal/logs/logread"
 	"kafsck/internal/logs/placement"
 	"kafsck/repair/internal/epochfile"
@@ -192,7 +193,7 @@ func (c *conflict) matchContent(l *replica.Block) {
 func (w *partitionBuilder) countDistinct(counts tally) (sum *plan.Apart) {
 	var heads []*replica.Cursor
 	for _, x := range w.sources {
-		zones := slices.DeleteFunc(slices.Clone(x.zones), func(z zone) bool { return z.why.counts != counts })
+		zones := lists.Without(x.zones, func(z zone) bool { return z.why.counts != counts })
 		for _, z := range zones {
 			sum = addApart(sum, &zone{from: z.from, to: z.to})
 		}

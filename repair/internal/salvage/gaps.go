@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"kafsck/internal/base/lists"
 	"kafsck/repair/internal/plan"
 	"kafsck/replica"
 )
@@ -90,7 +91,7 @@ func (w *partitionBuilder) noteFormerEnd(to int64, by string) {
 
 // gapContents returns a function that says what the copy has in a hole. Holes must be passed in ascending order.
 func (x *source) gapContents() func(outHole) plan.GapHas {
-	zones := slices.DeleteFunc(slices.Clone(x.zones), func(z zone) bool { return z.from >= z.to })
+	zones := lists.Without(x.zones, func(z zone) bool { return z.from >= z.to })
 	slices.SortFunc(zones, func(a, b zone) int { return cmp.Compare(a.from, b.from) })
 	return func(h outHole) plan.GapHas {
 		for len(zones) > 0 && zones[0].to <= h.from {

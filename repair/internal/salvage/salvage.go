@@ -106,7 +106,7 @@ type newRoot struct {
 // isReplica reports whether the metadata assign p to the broker of d. Any other broker would rename the directory to
 // -stray.
 func isReplica(p *incident.Partition, d *logdir.LogDir) bool {
-	return d == nil || len(p.Changes) == 0 || slices.Contains(p.Changes[len(p.Changes)-1].Replicas, d.Meta.NodeID)
+	return d == nil || len(p.Changes) == 0 || slices.Contains(lists.Last(p.Changes).Replicas, d.Meta.NodeID)
 }
 
 // rootFor returns the output directory for a partition. A new directory is needed if the cluster differs, if the

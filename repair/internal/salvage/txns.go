@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"kafsck/internal/base/lists"
 	"kafsck/internal/logs/logread"
 	"kafsck/repair/internal/assemble"
 	"kafsck/repair/internal/plan"
@@ -19,12 +20,12 @@ type txnKey struct{ producer, from int64 }
 func (w *partitionBuilder) listOpenTxns() {
 	r := &w.report
 	for _, t := range w.result.open {
-		t.Gap = len(r.Gaps) > 0 && t.From < r.Gaps[len(r.Gaps)-1].To
+		t.Gap = len(r.Gaps) > 0 && t.From < lists.Last(r.Gaps).To
 		r.Open = append(r.Open, t)
 	}
 	slices.SortFunc(r.Open, func(a, b plan.OpenTxn) int { return cmp.Compare(a.From, b.From) })
 	r.OpenCount, r.Ended = len(r.Open), w.result.ended
-	r.Open = r.Open[:min(len(r.Open), maxListedTxns)]
+	r.Open = lists.Head(r.Open, maxListedTxns)
 }
 
 // listChangedTxns lists the transactions whose outcome differs from that in the copies. If a marker is intact in no
@@ -69,7 +70,7 @@ func (w *partitionBuilder) listChangedTxns() {
 		return cmp.Or(cmp.Compare(a.From, b.From), cmp.Compare(a.ProducerID, b.ProducerID))
 	})
 	w.report.TransactionCount = len(w.report.Transactions)
-	w.report.Transactions = w.report.Transactions[:min(len(w.report.Transactions), maxListedTxns)]
+	w.report.Transactions = lists.Head(w.report.Transactions, maxListedTxns)
 }
 
 // eachSourceTxn visits the copies' transactions whose first batch is in the result. x is nil if the outcome is

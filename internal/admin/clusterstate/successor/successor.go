@@ -2,12 +2,11 @@
 package successor
 
 import (
-	"maps"
-	"slices"
 	"strings"
 
 	"kafsck/broker"
 	"kafsck/internal/admin/clusterstate"
+	"kafsck/internal/base/lists"
 	"kafsck/kraft"
 )
 
@@ -90,7 +89,7 @@ func (o *Old) Successor(name string) Topic {
 		}
 		values[limit] = "-1"
 	}
-	for _, key := range slices.Sorted(maps.Keys(values)) {
+	for _, key := range lists.SortedKeys(values) {
 		// The metadata do not show whether the brokers were upgraded, so the command must suit the newest release too.
 		value, accepted := clusterstate.Fit(broker.Latest, key, values[key])
 		// Throttles name the old replicas, and the old topic's remote segments are deleted with it.
