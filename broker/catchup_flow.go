@@ -1,10 +1,11 @@
 package broker
 
 import (
-	"cmp"
 	"encoding/binary"
 	"math"
 	"slices"
+
+	"kafsck/internal/base/lists"
 )
 
 // Flow is a replica that fetches what it lacks while new data arrive.
@@ -121,7 +122,7 @@ func groupFlows(flows []Flow, budgets []float64, out []Arrival) []*flowGroup {
 		g.flows = append(g.flows, i)
 	}
 	for _, g := range groups {
-		slices.SortStableFunc(g.flows, func(a, b int) int { return cmp.Compare(flows[a].Bytes, flows[b].Bytes) })
+		lists.SortStableBy(g.flows, func(a int) int64 { return flows[a].Bytes })
 		for g.open() && flows[g.waiting()].Bytes <= 0 {
 			g.done++
 		}

@@ -1,10 +1,10 @@
 package broker
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 
+	"kafsck/internal/base/lists"
 	"kafsck/segment"
 )
 
@@ -152,7 +152,7 @@ func (l *loader) unmake(s *modelSegment) {
 // What is told comes in an order that works: the old segment goes first, then there are the new ones.
 func (l *loader) replace(old *modelSegment, parts []*modelSegment) error {
 	name := old.log.name // as it is now
-	slices.SortStableFunc(parts, func(a, b *modelSegment) int { return cmp.Compare(a.base, b.base) })
+	lists.SortStableBy(parts, func(a *modelSegment) int64 { return a.base })
 	was := slices.ContainsFunc(l.segments, func(x *modelSegment) bool { return x.base == old.base })
 	for _, p := range slices.Backward(parts) {
 		if err := l.changeSuffix(p, ".swap"); err != nil {

@@ -1,7 +1,6 @@
 package check
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -157,7 +156,7 @@ func clusterIDs(c *logdir.Case, match Match) []finding.Finding {
 		counts[h.cluster]++
 	}
 	// The cluster id with the fewest brokers is taken to be the wrong one.
-	slices.SortStableFunc(all, func(a, b holder) int { return cmp.Compare(counts[a.cluster], counts[b.cluster]) })
+	lists.SortStableBy(all, func(a holder) int { return counts[a.cluster] })
 	at := Subject{Broker: all[0].broker}.At(all[0].meta.Path)
 	f := raise(finding.ClusterIDMismatch, damage, at, fmt.Sprintf("brokers that share %s have %d different cluster ids", words.Count(n, "common topic", "common topics"), len(counts)))
 	for _, h := range firstExamples(all) {
@@ -192,9 +191,7 @@ func topicIDs(c *logdir.Case, match Match, known func(string) bool) []finding.Fi
 		if len(byID) < 2 {
 			continue
 		}
-		slices.SortStableFunc(list, func(a, b *logdir.Partition) int {
-			return cmp.Compare(byID[a.TopicID.String()], byID[b.TopicID.String()])
-		})
+		lists.SortStableBy(list, func(a *logdir.Partition) int { return byID[a.TopicID.String()] })
 		odd := list[0]
 		at := Subject{Partition: odd.Name(), TopicID: odd.TopicID.String(), Broker: odd.LogDir.Broker.String()}.At(odd.MetaFile.Path)
 		f := raise(finding.TopicIDMismatch, damage, at, fmt.Sprintf("directories of topic %s have %d different topic ids", k.topic, len(byID)))

@@ -48,7 +48,7 @@ func LastStarts(files []*serverlog.File, guess func(*serverlog.File) string) (li
 	for owner, own := range byBroker {
 		list = append(list, diagnose(owner[0], serverlog.LastRun(own...)))
 	}
-	slices.SortFunc(list, func(a, b FailedStart) int { return strings.Compare(a.Broker+" "+a.Source(), b.Broker+" "+b.Source()) })
+	lists.SortBy(list, func(a FailedStart) string { return a.Broker + " " + a.Source() })
 	return list
 }
 

@@ -1,7 +1,6 @@
 package check
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -344,7 +343,7 @@ func leaderConflict(nodes []MetadataNode, newest *kraft.Log) []finding.Finding {
 		if len(votes) < 2 {
 			continue
 		}
-		slices.SortStableFunc(list, func(a, b claim) int { return cmp.Compare(votes[a.leader], votes[b.leader]) })
+		lists.SortStableBy(list, func(a claim) int { return votes[a.leader] })
 		at := Subject{Broker: list[0].broker}.At(list[0].where)
 		at.Epoch = epoch
 		f := raise(finding.QuorumLeaderConflict, damage, at, fmt.Sprintf("raft epoch %d has %d different leaders", epoch, len(votes)))

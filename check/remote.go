@@ -87,7 +87,7 @@ func starts(list []internaltopic.EpochStart) string {
 // (RemoteLogManager.buildFilteredLeaderEpochMap).
 func withData(list []internaltopic.EpochStart) []internaltopic.EpochStart {
 	list = slices.Clone(list)
-	slices.SortFunc(list, func(a, b internaltopic.EpochStart) int { return int(a.Epoch) - int(b.Epoch) })
+	lists.SortBy(list, func(a internaltopic.EpochStart) int32 { return a.Epoch })
 	var out []internaltopic.EpochStart
 	for i, e := range list {
 		if i+1 < len(list) && list[i+1].Start == e.Start {

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"kafsck/internal/base/lists"
 )
 
 // rangeIndex answers which epochs the batches of a range of offsets carry.
@@ -23,7 +25,7 @@ func indexOf(l Lineage) rangeIndex {
 			x.epochs++
 		}
 	}
-	slices.SortStableFunc(x.ranges, func(a, b Range) int { return cmp.Compare(a.From, b.From) })
+	lists.SortStableBy(x.ranges, func(a Range) int64 { return a.From })
 	x.maxTo = make([]int64, len(x.ranges))
 	for i, r := range x.ranges {
 		x.maxTo[i] = r.To

@@ -302,7 +302,7 @@ func (j judge) describe(i int, judgedAt, ms int64) model.Crash {
 	for ; i > 0 && changes[i].TimeMs >= ms-togetherMs; i-- {
 		add(changes[i-1].ISR, changes[i].Offset)
 	}
-	slices.SortFunc(c.Processes, func(a, b model.Process) int { return cmp.Compare(a.Broker, b.Broker) })
+	lists.SortBy(c.Processes, func(a model.Process) int32 { return a.Broker })
 	return c
 }
 

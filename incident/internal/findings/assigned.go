@@ -1,7 +1,6 @@
 package findings
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 
@@ -98,7 +97,7 @@ func absentReplicas(inc *model.Inputs, cl *model.Cluster) map[*logdir.Broker][]a
 		}
 	}
 	for _, list := range out {
-		slices.SortFunc(list, func(a, b absentReplica) int { return cmp.Compare(a.name, b.name) })
+		lists.SortBy(list, func(a absentReplica) string { return a.name })
 	}
 	return out
 }

@@ -1,7 +1,6 @@
 package findings
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 
@@ -108,7 +107,7 @@ func describeHolders(list []rangeHolders, state string) []string {
 	var out []string
 	for _, said := range answers {
 		list := ranges[said]
-		slices.SortFunc(list, func(a, b finding.Range) int { return cmp.Compare(a.From, b.From) })
+		lists.SortBy(list, func(a finding.Range) int64 { return a.From })
 		phrases := []string{}
 		for _, r := range lists.Head(list, most) {
 			phrases = append(phrases, fmt.Sprint(r.From)+words.If(r.To-r.From > 1, fmt.Sprintf("–%d", r.To-1), ""))

@@ -1,7 +1,6 @@
 package findings
 
 import (
-	"cmp"
 	"slices"
 	"sync"
 
@@ -78,7 +77,7 @@ func (s *SpaceSigns) Save(clusters []*model.Cluster) (saved []SavedSign) {
 		x.LogDir = nil
 		saved = append(saved, SavedSign{dir, x})
 	}
-	slices.SortStableFunc(saved, func(a, b SavedSign) int { return cmp.Compare(a.Sign.File, b.Sign.File) })
+	lists.SortStableBy(saved, func(a SavedSign) string { return a.Sign.File })
 	return saved
 }
 

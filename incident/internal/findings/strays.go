@@ -1,7 +1,6 @@
 package findings
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,6 +11,7 @@ import (
 	"kafsck/finding"
 	"kafsck/incident/internal/model"
 	"kafsck/incident/internal/quorum"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/internal/files/bundle"
 	"kafsck/logdir"
@@ -41,7 +41,7 @@ func checkDeletedStrays(inc *model.Inputs, p *model.Partition) (found bool) {
 	if len(doomed) == 0 {
 		return false
 	}
-	longest := slices.MaxFunc(doomed, func(a, b *model.Copy) int { return cmp.Compare(a.Log.LogEndOffset, b.Log.LogEndOffset) })
+	longest := lists.MaxBy(doomed, func(a *model.Copy) int64 { return a.Log.LogEndOffset })
 	records := recordsOf(inc, p, longest)
 	release, _ := p.Cluster.ReleaseFor(broker.Latest, false)
 	code := finding.StartUnsafe

@@ -176,7 +176,7 @@ func (t *Timeline) metadata(h *History) {
 			list = append(list, e)
 		}
 	}
-	slices.SortStableFunc(list, func(a, b TimelineEvent) int { return cmp.Compare(a.MetadataOffset, b.MetadataOffset) })
+	lists.SortStableBy(list, func(a TimelineEvent) int64 { return a.MetadataOffset })
 	inOrder(list)
 	source := "cluster metadata"
 	for i := range list {
@@ -242,7 +242,7 @@ func (t *Timeline) ServerLogs(ctx context.Context) {
 	}
 	for _, name := range lists.SortedKeys(byFile) {
 		list := byFile[name]
-		slices.SortStableFunc(list, func(a, b TimelineEvent) int { return cmp.Compare(a.line, b.line) })
+		lists.SortStableBy(list, func(a TimelineEvent) int64 { return a.line })
 		inOrder(list)
 		for _, e := range list {
 			t.add(e)

@@ -22,7 +22,7 @@ func (j *Finder) withoutLaterAcks(missing, all []commitment.Ack, lastHeld int) (
 	if len(live) == 0 {
 		return missing, math.MaxInt
 	}
-	log := cmp.Or(j.p.Ruling.LeaderCopy, slices.MaxFunc(live, func(a, b *model.Copy) int { return cmp.Compare(a.Log.LogEndOffset, b.Log.LogEndOffset) }))
+	log := cmp.Or(j.p.Ruling.LeaderCopy, lists.MaxBy(live, func(a *model.Copy) int64 { return a.Log.LogEndOffset }))
 	end := log.Log.LogEndOffset
 	leaveOut := func(why string, later func(commitment.Ack) bool) {
 		missing = slices.DeleteFunc(missing, func(a commitment.Ack) bool {

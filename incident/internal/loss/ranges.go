@@ -45,7 +45,7 @@ func addPart(whole *model.Loss, l model.Loss) {
 	joinLoss(whole, &l)
 	whole.Copies = lists.AppendNew(whole.Copies, l.Copies...)
 	whole.HeldBy = lists.AppendNew(whole.HeldBy, l.HeldBy...)
-	slices.SortFunc(whole.HeldBy, func(a, b model.BrokerRef) int { return int(a.ID) - int(b.ID) })
+	lists.SortBy(whole.HeldBy, func(a model.BrokerRef) int32 { return a.ID })
 	if whole.Acknowledged != l.Acknowledged {
 		whole.Acknowledged = commitment.AckedUnknown
 	}

@@ -430,7 +430,7 @@ func refsOf(copies []*model.Copy) []model.BrokerRef {
 	for _, c := range copies {
 		out = lists.AppendNew(out, c.Broker)
 	}
-	slices.SortFunc(out, func(a, b model.BrokerRef) int { return int(a.ID) - int(b.ID) })
+	lists.SortBy(out, func(a model.BrokerRef) int32 { return a.ID })
 	return out
 }
 

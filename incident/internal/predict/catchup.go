@@ -10,6 +10,7 @@ import (
 	"kafsck/broker"
 	"kafsck/commitment"
 	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lists"
 )
 
 // Rates are the limits on replication, in bytes per second. 0 means no limit.
@@ -353,7 +354,7 @@ func (p *CatchupPlan) space(b *BrokerCatchup) {
 		}
 		b.Dirs = append(b.Dirs, DirSpace{Path: path, Now: roundBytes(d.now), Peak: roundBytes(peak), After: roundBytes(d.after), Grows: d.grows})
 	}
-	slices.SortFunc(b.Dirs, func(x, y DirSpace) int { return strings.Compare(x.Path, y.Path) })
+	lists.SortBy(b.Dirs, func(x DirSpace) string { return x.Path })
 }
 
 // roundBytes rounds bytes.

@@ -76,7 +76,7 @@ func probe(dir *logdir.Partition, probeBytes int64) (out digested) {
 		}
 		out.digests, next = append(out.digests, d), d.To
 	}
-	slices.SortFunc(in.Snapshots, func(a, b kraft.File) int { return strings.Compare(a.Name, b.Name) })
+	lists.SortBy(in.Snapshots, func(a kraft.File) string { return a.Name })
 	for i, f := range in.Snapshots {
 		if i < len(in.Snapshots)-1 {
 			out.unread = append(out.unread, replica.UnreadRange{Segment: -1, File: f.Name, Length: f.Size, Epoch: -1})

@@ -1,13 +1,12 @@
 package quorum
 
 import (
-	"cmp"
 	"fmt"
-	"slices"
 	"strings"
 
 	"kafsck/broker"
 	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/kraft"
 	"kafsck/logdir"
@@ -45,5 +44,5 @@ func NoteNewer(inc *model.Inputs, cl *model.Cluster) {
 
 // longestCopy returns the directory of the copy of the metadata log that reaches furthest. The cluster must have one.
 func longestCopy(cl *model.Cluster) string {
-	return slices.MaxFunc(cl.MetadataCopies, func(a, b model.MetadataDir) int { return cmp.Compare(a.Log.EndOffset, b.Log.EndOffset) }).Dir.Dir
+	return lists.MaxBy(cl.MetadataCopies, func(a model.MetadataDir) int64 { return a.Log.EndOffset }).Dir.Dir
 }

@@ -1,13 +1,13 @@
 package topics
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"strings"
 	"sync"
 
 	"kafsck/incident/internal/model"
+	"kafsck/internal/base/lists"
 	"kafsck/internaltopic"
 	"kafsck/logdir"
 	"kafsck/replica"
@@ -137,7 +137,7 @@ func joinStates(ids map[string]*statesOfID, topic *InternalTopic, cl *model.Clus
 		}
 	}
 	for _, p := range w.producers {
-		slices.SortStableFunc(p.decisions, func(a, b internaltopic.Transaction) int { return cmp.Compare(a.UpdateMs, b.UpdateMs) })
+		lists.SortStableBy(p.decisions, func(a internaltopic.Transaction) int64 { return a.UpdateMs })
 	}
 	return w
 }

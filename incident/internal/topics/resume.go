@@ -104,7 +104,7 @@ func forksOf(p *model.Partition, leader *model.Copy, losses []model.Loss) []Fork
 			out[k].Epoch, out[k].TimeMs = e, ms
 		}
 	}
-	slices.SortFunc(out, func(a, b Fork) int { return cmp.Compare(a.Offset, b.Offset) })
+	lists.SortBy(out, func(a Fork) int64 { return a.Offset })
 	return out
 }
 
@@ -131,7 +131,7 @@ func electionAfter(p *model.Partition, leader *model.Copy, e int32) (epoch int32
 func (g *Groups) PositionsIn(p *model.Partition) []Commit {
 	all := slices.Concat(g.Positions(p.Topic, p.Number), g.otherPositions()[nameAndNumber{p.Topic, p.Number}])
 	all = slices.DeleteFunc(all, func(c Commit) bool { return c.Deleted || !c.BelongsTo(p) })
-	slices.SortStableFunc(all, func(a, b Commit) int { return cmp.Compare(a.Group, b.Group) })
+	lists.SortStableBy(all, func(a Commit) string { return a.Group })
 	return all
 }
 

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"kafsck/incident/internal/topics"
+	"kafsck/internal/base/lists"
 	"kafsck/internaltopic"
 )
 
@@ -141,7 +142,7 @@ func (p *producerLog) topics() map[string]bool {
 func (p *producerLog) assemble(producer int64) []*transaction {
 	list := p.fromCoordinator()
 	logged := len(list)
-	slices.SortStableFunc(p.events, func(a, b event) int { return cmp.Compare(a.atMs, b.atMs) })
+	lists.SortStableBy(p.events, func(a event) int64 { return a.atMs })
 	var current *transaction // the newest transaction that __transaction_state lacks
 	for i := range p.events {
 		e := &p.events[i]
@@ -156,7 +157,7 @@ func (p *producerLog) assemble(producer int64) []*transaction {
 		}
 		t.take(e)
 	}
-	slices.SortStableFunc(list, func(a, b *transaction) int { return cmp.Compare(a.startMs, b.startMs) })
+	lists.SortStableBy(list, func(a *transaction) int64 { return a.startMs })
 	for _, x := range p.unmarked {
 		// A part without a marker belongs to the first transaction after the producer's previous marker in that
 		// partition.
@@ -175,7 +176,7 @@ func (p *producerLog) assemble(producer int64) []*transaction {
 // fromCoordinator returns the transactions found in any copy of __transaction_state, each once. If the copies disagree,
 // a commit wins, because it may have been acknowledged to the producer.
 func (p *producerLog) fromCoordinator() (list []*transaction) {
-	slices.SortStableFunc(p.logged, func(a, b *topics.LoggedTransaction) int { return cmp.Compare(a.StartMs, b.StartMs) })
+	lists.SortStableBy(p.logged, func(a *topics.LoggedTransaction) int64 { return a.StartMs })
 	for _, l := range p.logged {
 		t := &transaction{producer: l.ProducerID, epoch: l.FirstEpoch, startMs: l.StartMs, endMs: l.Last.TimeMs, logged: l}
 		switch n := len(list); {

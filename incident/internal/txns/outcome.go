@@ -1,7 +1,6 @@
 package txns
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -9,6 +8,7 @@ import (
 	"kafsck/epoch"
 	"kafsck/incident/internal/model"
 	"kafsck/incident/internal/topics"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/internaltopic"
 	"kafsck/logdir"
@@ -173,7 +173,7 @@ func (o *outcomes) endedIn(c *model.Copy) []replica.Transaction {
 // kept the preceding state.
 func (o *outcomes) logged(x *replica.Transaction) (topics.LoggedTransaction, bool) {
 	list := o.source.TransactionLog(o.ctx).ByProducer(o.p.Cluster, x.ProducerID)
-	slices.SortStableFunc(list, func(a, b topics.LoggedTransaction) int { return cmp.Compare(a.UpdateMs, b.UpdateMs) })
+	lists.SortStableBy(list, func(a topics.LoggedTransaction) int64 { return a.UpdateMs })
 	for i, t := range list {
 		if !t.Completed() || t.FirstEpoch != x.ProducerEpoch || t.UpdateMs <= x.BeforeMs || !t.Has(o.p.Topic, o.p.Number) {
 			continue

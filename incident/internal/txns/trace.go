@@ -1,7 +1,6 @@
 package txns
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"math"
@@ -266,7 +265,7 @@ func (c *clusterTrace) transactions() (all []*transaction) {
 			all = append(all, t)
 		}
 	}
-	slices.SortStableFunc(all, func(a, b *transaction) int { return cmp.Compare(a.startMs, b.startMs) })
+	lists.SortStableBy(all, func(a *transaction) int64 { return a.startMs })
 	return all
 }
 
@@ -289,7 +288,7 @@ func (c *clusterTrace) partial(t *transaction) (out PartialTransaction, ok bool)
 	for _, l := range t.doubtful {
 		out.Parts = append(out.Parts, TransactionPart{Partition: l.name(), From: -1, To: -1, MayLack: true})
 	}
-	slices.SortFunc(out.Parts, func(a, b TransactionPart) int { return cmp.Compare(a.Partition, b.Partition) })
+	lists.SortBy(out.Parts, func(a TransactionPart) string { return a.Partition })
 	out.Proven = gone > 0 || len(t.missing) > 0
 	return out, t.committed() && there > 0 && (out.Proven || t.mayLackRecords())
 }

@@ -162,7 +162,7 @@ func (l *tracedLog) findCuts(p *model.Partition, kept *model.Copy) {
 			l.lost = append(l.lost, lostRange{*x.From, *x.To, p.Copies[i].Log})
 		}
 	}
-	slices.SortFunc(l.cuts, func(a, b cut) int { return cmp.Compare(a.offset, b.offset) })
+	lists.SortBy(l.cuts, func(a cut) int64 { return a.offset })
 }
 
 // dateCuts finds the markers around each cut.

@@ -6,6 +6,7 @@ import (
 
 	"kafsck/broker"
 	"kafsck/internal/admin/clusterstate"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/formats/zookeeper"
 )
 
@@ -83,11 +84,11 @@ func (s *Server) Read(chroot string) (*Cluster, error) {
 		}
 	}
 	r.finishTopics()
-	slices.SortStableFunc(state.Configs, func(a, b clusterstate.ConfigChange) int { return cmp.Compare(a.Offset, b.Offset) })
+	lists.SortStableBy(state.Configs, func(a clusterstate.ConfigChange) int64 { return a.Offset })
 	for path, zxid := range r.invalid {
 		r.Invalid = append(r.Invalid, InvalidNode{path, zxid})
 	}
-	slices.SortFunc(r.Invalid, func(a, b InvalidNode) int { return cmp.Compare(a.Path, b.Path) })
+	lists.SortBy(r.Invalid, func(a InvalidNode) string { return a.Path })
 	return r.Cluster, nil
 }
 

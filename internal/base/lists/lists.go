@@ -62,3 +62,18 @@ func Last[T any](list []T) T { return list[len(list)-1] }
 
 // SortedKeys returns the keys of a map in ascending order.
 func SortedKeys[K cmp.Ordered, V any](m map[K]V) []K { return slices.Sorted(maps.Keys(m)) }
+
+// SortBy sorts the list by a key, in ascending order.
+func SortBy[T any, K cmp.Ordered](list []T, key func(T) K) { slices.SortFunc(list, by(key)) }
+
+// SortStableBy is SortBy, but keeps the order of items with equal keys.
+func SortStableBy[T any, K cmp.Ordered](list []T, key func(T) K) {
+	slices.SortStableFunc(list, by(key))
+}
+
+// MaxBy returns the first item with the largest key. The list must not be empty.
+func MaxBy[T any, K cmp.Ordered](list []T, key func(T) K) T { return slices.MaxFunc(list, by(key)) }
+
+func by[T any, K cmp.Ordered](key func(T) K) func(a, b T) int {
+	return func(a, b T) int { return cmp.Compare(key(a), key(b)) }
+}

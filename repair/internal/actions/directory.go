@@ -1,14 +1,15 @@
 package actions
 
 import (
-	"cmp"
 	"path"
 	"slices"
 	"strconv"
 	"strings"
 
 	"kafsck/epoch"
+	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/internal/base/lists"
 	"kafsck/logdir"
 	"kafsck/repair/internal/assemble"
 	"kafsck/repair/internal/epochfile"
@@ -164,5 +165,5 @@ func worstSummary(list []*locatedFinding) string {
 	if len(list) == 0 {
 		return ""
 	}
-	return slices.MaxFunc(list, func(a, b *locatedFinding) int { return cmp.Compare(a.Severity, b.Severity) }).Summary
+	return lists.MaxBy(list, func(a *locatedFinding) finding.Severity { return a.Severity }).Summary
 }

@@ -1,7 +1,6 @@
 package actions
 
 import (
-	"cmp"
 	"path"
 	"slices"
 
@@ -47,7 +46,7 @@ func (w *dirPlanner) rebuildIndexes() {
 	list := where(w.findingsByDir[w.dir], func(x *locatedFinding) bool {
 		return indexAnomalies[x.Code] != "" && (w.wants(x, x.Code) || w.survivesStart(x))
 	})
-	slices.SortStableFunc(list, func(a, b *locatedFinding) int { return cmp.Compare(a.Code, b.Code) })
+	lists.SortStableBy(list, func(a *locatedFinding) finding.Code { return a.Code })
 	faulty := w.faultyIndexes(list)
 	var useless []plan.Edit
 	for _, ext := range lists.SortedKeys(indexKinds) {

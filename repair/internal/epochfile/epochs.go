@@ -1,7 +1,6 @@
 package epochfile
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -9,6 +8,7 @@ import (
 	"kafsck/checkpoint"
 	"kafsck/epoch"
 	"kafsck/incident"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/logs/logread"
 	"kafsck/logdir"
 	"kafsck/replica"
@@ -138,7 +138,7 @@ func (p *EpochPlan) Changes() []Change {
 		}
 		out = append(out, Change{op, e.Entry, e.Said})
 	}
-	slices.SortStableFunc(out, func(a, b Change) int { return cmp.Compare(a.StartOffset, b.StartOffset) })
+	lists.SortStableBy(out, func(a Change) int64 { return a.StartOffset })
 	return out
 }
 

@@ -1,13 +1,13 @@
 package epochfile
 
 import (
-	"cmp"
 	"fmt"
 	"math"
 	"slices"
 
 	"kafsck/epoch"
 	"kafsck/incident"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/logs/logread"
 	"kafsck/replica"
 )
@@ -50,7 +50,7 @@ func (d *draft) addFromSiblings(p *incident.Partition, copies []*incident.Copy) 
 		}
 		d.refuseUnproved(s)
 	}
-	slices.SortStableFunc(offers, func(a, b offer) int { return cmp.Compare(a.StartOffset, b.StartOffset) })
+	lists.SortStableBy(offers, func(a offer) int64 { return a.StartOffset })
 	for _, o := range offers {
 		d.considerEntry(o.EpochEntry, o.from)
 	}

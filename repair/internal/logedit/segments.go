@@ -7,6 +7,7 @@ import (
 
 	"kafsck/incident"
 	"kafsck/internal/admin/clusterstate"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/logs/placement"
 	"kafsck/logdir"
 	"kafsck/repair/internal/assemble"
@@ -38,7 +39,7 @@ func compare(p *assemble.Planner, c *incident.Copy, layout assemble.Layout) (out
 			out = append(out, Segment{Base: old.BaseOffset, Name: old.Log.Name, Dropped: true})
 		}
 	}
-	slices.SortFunc(out, func(a, b Segment) int { return cmp.Compare(a.Base, b.Base) })
+	lists.SortBy(out, func(a Segment) int64 { return a.Base })
 	return out
 }
 

@@ -1,7 +1,6 @@
 package plan
 
 import (
-	"cmp"
 	"fmt"
 	"io/fs"
 	"path"
@@ -10,6 +9,7 @@ import (
 
 	"kafsck/broker"
 	"kafsck/finding"
+	"kafsck/internal/base/lists"
 )
 
 // Validate refuses a plan with paths outside a root, pieces that no input has, conflicting edits or missing
@@ -309,7 +309,7 @@ func (v *validator) checkPieces(a *Action, e *Edit) string {
 		taken[FileKey{x.Root, x.File}] = append(taken[FileKey{x.Root, x.File}], x)
 	}
 	for at, list := range taken {
-		slices.SortFunc(list, func(a, b Piece) int { return cmp.Compare(a.Position, b.Position) })
+		lists.SortBy(list, func(a Piece) int64 { return a.Position })
 		for i := 1; i < len(list); i++ {
 			if list[i].Position < list[i-1].Position+list[i-1].Length {
 				return fmt.Sprintf("byte %d of %q is used twice", list[i].Position, at.file)

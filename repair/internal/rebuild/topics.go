@@ -65,7 +65,7 @@ func (t *diskTopic) example() string {
 	for _, number := range lists.SortedKeys(t.partitions) {
 		all = append(all, t.partitions[number].copies...)
 	}
-	return slices.MaxFunc(all, func(a, b *incident.Copy) int { return cmp.Compare(a.Log.Bytes, b.Log.Bytes) }).Dir
+	return lists.MaxBy(all, func(a *incident.Copy) int64 { return a.Log.Bytes }).Dir
 }
 
 // addTopic puts a topic into the new metadata.
@@ -184,7 +184,7 @@ func (b *planner) absentTopics(onDisk []*diskTopic) (out []*diskTopic) {
 			out = append(out, &diskTopic{name: t.Name, id: t.ID})
 		}
 	}
-	slices.SortFunc(out, func(x, y *diskTopic) int { return cmp.Compare(x.name, y.name) })
+	lists.SortBy(out, func(x *diskTopic) string { return x.name })
 	return out
 }
 

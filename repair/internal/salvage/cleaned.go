@@ -1,12 +1,12 @@
 package salvage
 
 import (
-	"cmp"
 	"math"
 	"slices"
 	"sort"
 
 	"kafsck/diff"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/logs/logseek"
 	"kafsck/logdir"
 	"kafsck/repair/internal/assemble"
@@ -91,7 +91,7 @@ func (w *partitionBuilder) findVanished(x *source) {
 			}
 		}
 	}
-	slices.SortFunc(x.vanished, func(a, b replica.Span) int { return cmp.Compare(a.From, b.From) })
+	lists.SortBy(x.vanished, func(a replica.Span) int64 { return a.From })
 }
 
 // atRest reports whether the cleaner was certainly idle when the copy was made. Otherwise an index and its .log may

@@ -127,7 +127,7 @@ func (w *partitionBuilder) matchConflicts(list []*conflict) {
 		return cmp.Or(cmp.Compare(a.block.CRC, b.block.CRC), cmp.Compare(a.block.Length, b.block.Length))
 	})
 	ahead := slices.Clone(list)
-	slices.SortStableFunc(ahead, func(a, b *conflict) int { return cmp.Compare(a.block.Base, b.block.Base) })
+	lists.SortStableBy(ahead, func(a *conflict) int64 { return a.block.Base })
 	cleaned := func(c *conflict, l *replica.Block) {
 		b := &c.block
 		if !w.compacted || c.why != zoneDuplicate && c.why != zoneShadow {

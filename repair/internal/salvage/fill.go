@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"math"
 	"slices"
+
+	"kafsck/internal/base/lists"
 )
 
 // fillHoles fills the holes of the line from the other copies. Batches that a damaged header describes come first,
@@ -58,7 +60,7 @@ func (w *partitionBuilder) insert(taken []lineRun) {
 	w.line = slices.DeleteFunc(w.line, func(r lineRun) bool { return r.blocks == 1 && (r.suspectEpoch && starts[r.from] || instead[r.from]) })
 	gone := len(w.line) < before
 	w.line = append(w.line, taken...)
-	slices.SortStableFunc(w.line, func(a, b lineRun) int { return cmp.Compare(a.from, b.from) })
+	lists.SortStableBy(w.line, func(a lineRun) int64 { return a.from })
 	// If two runs overlap, keep the first.
 	end := int64(math.MinInt64)
 	w.line = slices.DeleteFunc(w.line, func(r lineRun) bool {

@@ -1,7 +1,6 @@
 package salvage
 
 import (
-	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -92,7 +91,7 @@ func (w *partitionBuilder) noteFormerEnd(to int64, by string) {
 // gapContents returns a function that says what the copy has in a hole. Holes must be passed in ascending order.
 func (x *source) gapContents() func(outHole) plan.GapHas {
 	zones := lists.Without(x.zones, func(z zone) bool { return z.from >= z.to })
-	slices.SortFunc(zones, func(a, b zone) int { return cmp.Compare(a.from, b.from) })
+	lists.SortBy(zones, func(a zone) int64 { return a.from })
 	return func(h outHole) plan.GapHas {
 		for len(zones) > 0 && zones[0].to <= h.from {
 			zones = zones[1:]

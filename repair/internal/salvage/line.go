@@ -1,13 +1,13 @@
 package salvage
 
 import (
-	"cmp"
 	"math"
 	"slices"
 
 	"kafsck/diff"
 	"kafsck/epoch"
 	"kafsck/incident"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/spans"
 	"kafsck/internal/logs/placement"
 	"kafsck/internal/logs/splice"
@@ -223,7 +223,7 @@ func (w *partitionBuilder) startFromReference() {
 		w.line = appendRun(w.line, x, &b.Block, w.compacted && (len(w.sources) == 1 || len(w.line) >= maxLineRuns))
 		prev = &b.Block
 	}
-	slices.SortFunc(w.damagedHeaders, func(a, b replica.Block) int { return cmp.Compare(a.WrittenBase, b.WrittenBase) })
+	lists.SortBy(w.damagedHeaders, func(a replica.Block) int64 { return a.WrittenBase })
 	for i, seg := range x.log.Segments {
 		w.torn = w.torn || (prev == nil || i >= prev.Segment) && seg.Log.Size > ends[i]
 	}

@@ -23,7 +23,7 @@ func (w *partitionBuilder) listOpenTxns() {
 		t.Gap = len(r.Gaps) > 0 && t.From < lists.Last(r.Gaps).To
 		r.Open = append(r.Open, t)
 	}
-	slices.SortFunc(r.Open, func(a, b plan.OpenTxn) int { return cmp.Compare(a.From, b.From) })
+	lists.SortBy(r.Open, func(a plan.OpenTxn) int64 { return a.From })
 	r.OpenCount, r.Ended = len(r.Open), w.result.ended
 	r.Open = lists.Head(r.Open, maxListedTxns)
 }
