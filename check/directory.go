@@ -76,7 +76,7 @@ func halves(l *replica.Log) iter.Seq[half] {
 // they leave need no finding of their own.
 func missing(l *replica.Log) iter.Seq[int64] {
 	return func(yield func(int64) bool) {
-		if l.State != replica.Live && l.State != replica.Future {
+		if !l.State.Served() {
 			return
 		}
 		for h := range halves(l) {
@@ -106,7 +106,7 @@ func Directory(l *replica.Log, s Subject, kraft bool) []finding.Finding {
 	if l.State == replica.Delete || l.State == replica.Stray {
 		return append(partitionMetadata(p, s, kraft), epochFileText(p, s)...)
 	}
-	if l.State != replica.Live && l.State != replica.Future {
+	if !l.State.Served() {
 		return nil
 	}
 	out := Names(p, s, kraft)

@@ -44,7 +44,7 @@ var sweeping = []epoch.DifferenceKind{epoch.FileAbsent, epoch.FileEmpty, epoch.F
 
 // Epochs judges how leader-epoch-checkpoint differs from the batches of a log.
 func Epochs(l *replica.Log, s Subject, ds []epoch.Difference) []finding.Finding {
-	if l.State != replica.Live && l.State != replica.Future {
+	if !l.State.Served() {
 		return nil
 	}
 	if onlyLogs(l.Partition) {

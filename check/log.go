@@ -118,7 +118,7 @@ func belowSegment(v *view, a replica.Anomaly) verdict {
 // formatBack reports an older message format after a newer one. It ignores files that were set aside, because they may
 // come from several logs.
 func formatBack(v *view, _ replica.Anomaly) verdict {
-	if v.log.State != replica.Live && v.log.State != replica.Future {
+	if !v.log.State.Served() {
 		return verdict{}
 	}
 	return verdict{finding.MessageFormatFallsBack, note}
@@ -167,7 +167,7 @@ func (v *view) overflow() []finding.Finding {
 // pieces of a log. Everywhere else offsets are consecutive, because transaction markers have offsets too.
 func gap(code finding.Code, severity finding.Severity) func(*view, replica.Anomaly) verdict {
 	return func(v *view, a replica.Anomaly) verdict {
-		if v.s.Compacted || v.log.Sparse || v.log.State != replica.Live && v.log.State != replica.Future || v.aside[a.From] {
+		if v.s.Compacted || v.log.Sparse || !v.log.State.Served() || v.aside[a.From] {
 			return verdict{}
 		}
 		return verdict{code, severity}
@@ -216,7 +216,7 @@ func LogWith(l *replica.Log, s Subject, load Loader) []finding.Finding {
 	v.load = load
 	var out []finding.Finding
 	lists := [][]rule{rules, headerRules, producerRules, recordRules}
-	if l.State == replica.Live || l.State == replica.Future {
+	if l.State.Served() {
 		lists = append(lists, indexRules) // nothing reads the indexes of what was set aside
 	}
 	for _, list := range lists {
@@ -306,7 +306,7 @@ func keptEnd(l *replica.Log) int64 {
 func lacks(l *replica.Log) string {
 	end := keptEnd(l)
 	switch {
-	case l.State != replica.Live && l.State != replica.Future:
+	case !l.State.Served():
 		return ""
 	case l.HighWatermark != nil && *l.HighWatermark > end:
 		return fmt.Sprintf("this replica's high watermark is %d, but its log ends at %d", *l.HighWatermark, end)
@@ -344,7 +344,7 @@ func (v *view) judge(r rule) []finding.Finding {
 		if d.code == "" {
 			continue
 		}
-		if s := v.log.State; s != replica.Live && s != replica.Future && d.severity > finding.Warning {
+		if s := v.log.State; !s.Served() && d.severity > finding.Warning {
 			d.severity = finding.Warning // no broker reads these files again
 		}
 		if v.log.State == replica.Deleted {

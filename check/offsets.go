@@ -12,7 +12,7 @@ import (
 // Offsets compares a log's entries in the checkpoint files with its ends and with each other. If the log was not read,
 // it makes only the checks that need no record.
 func Offsets(l *replica.Log, s Subject) []finding.Finding {
-	if l.State != replica.Live && l.State != replica.Future {
+	if !l.State.Served() {
 		return nil
 	}
 	var out []finding.Finding

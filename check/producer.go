@@ -12,7 +12,7 @@ import (
 // sequence numbers.
 func inDenseLog(code finding.Code, severity finding.Severity) func(*view, replica.Anomaly) verdict {
 	return func(v *view, _ replica.Anomaly) verdict {
-		if v.s.Compacted || v.log.Sparse || v.log.State != replica.Live && v.log.State != replica.Future {
+		if v.s.Compacted || v.log.Sparse || !v.log.State.Served() {
 			return verdict{}
 		}
 		return verdict{code, severity}

@@ -8,12 +8,11 @@ import (
 	"kafsck/finding"
 	"kafsck/internal/base/parse"
 	"kafsck/internal/base/words"
-	"kafsck/replica"
 )
 
 // retention returns the settings by which a broker deletes the log's segments when they are old.
 func (v *view) retention() *broker.LogConfig {
-	served := v.log.State == replica.Live || v.log.State == replica.Future
+	served := v.log.State.Served()
 	return &broker.LogConfig{Delete: served && (!v.s.Compacted || v.s.AlsoDeletes), RetentionMs: cmp.Or(v.s.RetentionMs, defaultRetention.Milliseconds()), RetentionBytes: -1}
 }
 

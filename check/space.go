@@ -33,7 +33,7 @@ const (
 // SpaceSigns are the signs in one copy of a partition. Only directories that a broker writes to
 // are looked at.
 func SpaceSigns(l *replica.Log) []SpaceSign {
-	if l.State != replica.Live && l.State != replica.Future {
+	if !l.State.Served() {
 		return nil
 	}
 	p := l.Partition

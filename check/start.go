@@ -25,7 +25,7 @@ func latestLoader(l *replica.Log) Loader {
 // loaded returns the prediction for this log. It is nil where the inputs lack files that decide it.
 func (v *view) loaded() *broker.Loaded {
 	dir := v.log.Partition
-	if v.log.State != replica.Live && v.log.State != replica.Future || dir == nil || dir.LogDir == nil || v.log.Swapped {
+	if !v.log.State.Served() || dir == nil || dir.LogDir == nil || v.log.Swapped {
 		return nil
 	}
 	if d := dir.LogDir; d.Bare || d.Partial || d.Incomplete || onlyLogs(dir) {

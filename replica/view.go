@@ -235,3 +235,6 @@ func endFrom(s *logdir.Segment, position int64) (int64, error) {
 	}
 	return end, nil
 }
+
+// Served reports whether the broker keeps the directory open as a replica, which includes one that moves between disks.
+func (s State) Served() bool { return s == Live || s == Future }

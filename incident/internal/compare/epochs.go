@@ -27,7 +27,7 @@ import (
 // again with the corrected epochs.
 func correctEpochs(ctx context.Context, p *model.Partition) {
 	for _, c := range p.Copies {
-		if !c.Readable() || c.State != replica.Live && c.State != replica.Future && c.State != replica.Stray {
+		if !c.Readable() || !c.State.Served() && c.State != replica.Stray {
 			continue
 		}
 		doubts, err := suspectEpochs(p, c)

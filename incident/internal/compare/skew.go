@@ -9,13 +9,12 @@ import (
 	"kafsck/internal/base/lists"
 	"kafsck/internal/logs/copywindow"
 	"kafsck/kraft"
-	"kafsck/replica"
 )
 
 // classifyEnds classifies the end of every log that its broker may have been appending to.
 func classifyEnds(inc *model.Inputs, p *model.Partition) {
 	for _, c := range p.Copies {
-		if !c.Readable() || c.State != replica.Live && c.State != replica.Future {
+		if !c.Readable() || !c.State.Served() {
 			continue
 		}
 		c.End = classifyEnd(inc, p, c)

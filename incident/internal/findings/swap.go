@@ -58,7 +58,7 @@ func swapFiles(p *logdir.Partition) (l leftBySwap) {
 // interruptedSwap judges an unfinished replacement of segments: how far it got, what the next start does with the
 // files, and whether that loses records.
 func interruptedSwap(ctx context.Context, inc *model.Inputs, p *model.Partition, c *model.Copy, s check.Subject) []finding.Finding {
-	if c.State != replica.Live && c.State != replica.Future {
+	if !c.State.Served() {
 		return nil
 	}
 	left := swapFiles(c.Log.Partition)
@@ -191,7 +191,7 @@ func swapCovers(p *model.Partition, c *model.Copy, f *finding.Finding) {
 	var lost []string
 	n, uncompared := 0, false
 	for _, o := range p.Copies {
-		if o.Log == nil || !o.Readable() || o.Dir != c.Dir || o.Broker != c.Broker || o.State != replica.Replaced && o.State != replica.Deleted {
+		if !o.Readable() || o.Dir != c.Dir || o.Broker != c.Broker || o.State != replica.Replaced && o.State != replica.Deleted {
 			continue
 		}
 		if o.State == replica.Deleted && !swapReplaces(c, o) {

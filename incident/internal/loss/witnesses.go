@@ -112,7 +112,7 @@ func watermarkWitness(p *model.Partition, leader, c *model.Copy, holders []*mode
 	w := datedWatermark(p, c)
 	spans := SpansOf(gone)
 	for _, o := range append([]*model.Copy{leader}, holders...) {
-		if o == c || o.State != replica.Live && o.State != replica.Future {
+		if o == c || !o.State.Served() {
 			continue
 		}
 		conflicts, err := diff.Conflicts(o.Content(), c.Content(), spans)

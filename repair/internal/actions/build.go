@@ -237,7 +237,7 @@ func (b *builder) planPartition(p *incident.Partition) {
 	defer b.refuseSkippedDamage(p)
 	first := len(b.Plan.Actions)
 	for _, c := range p.Copies {
-		if c.Err != nil || c.Log == nil || !epochfile.Regenerates(c) || epochfile.FileDenied(c) {
+		if !c.Readable() || !epochfile.Regenerates(c) || epochfile.FileDenied(c) {
 			continue
 		}
 		dir := c.Log.Partition

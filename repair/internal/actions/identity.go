@@ -198,7 +198,7 @@ func (b *builder) moveDuplicateAside(x *locatedFinding) {
 // them, and names the other brokers that have the rest.
 func (w *dirPlanner) compareWithSurvivor(f *dirFacts) {
 	at := slices.IndexFunc(w.p.Copies, func(c *incident.Copy) bool {
-		return c.State == replica.Live && !c.Extra && c.Broker == w.copy.Broker && c.Err == nil && c.Log != nil
+		return c.State == replica.Live && !c.Extra && c.Broker == w.copy.Broker && c.Readable()
 	})
 	if !w.copy.Extra || at < 0 || !w.copy.Broker.Known {
 		return
@@ -209,7 +209,7 @@ func (w *dirPlanner) compareWithSurvivor(f *dirFacts) {
 	for _, g := range gone {
 		l := plan.PlanLoss{From: g.From, To: g.To, HeldBy: []int32{}, Note: "not in the remaining directory"}
 		for _, o := range w.p.Live() {
-			if o == stays || o.Err != nil || o.Log == nil || !o.Broker.Known {
+			if o == stays || !o.Readable() || !o.Broker.Known {
 				continue
 			}
 			held, err := diff.Held(w.copy.Content(), o.Content(), []replica.Span{{From: g.From, To: g.To}})

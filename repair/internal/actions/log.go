@@ -107,7 +107,7 @@ func (w *dirPlanner) splitSegments() {
 // others returns the other readable live replicas.
 func (w *dirPlanner) others() []*incident.Copy {
 	return slices.DeleteFunc(w.p.Live(), func(o *incident.Copy) bool {
-		return o == w.copy || o.Err != nil || o.Log == nil || o.Log.Swapped || w.ByDir[o.Dir] == nil
+		return o == w.copy || !o.Readable() || o.Log.Swapped || w.ByDir[o.Dir] == nil
 	})
 }
 

@@ -97,7 +97,7 @@ func (w *dirPlanner) originals() map[int64]bool {
 // beforeSwap restores the log end of the original segments, because the log was read as if the swap were complete.
 func (w *dirPlanner) beforeSwap() {
 	for _, c := range w.p.Copies {
-		if c.Log != nil && c.Err == nil && c.Log.Partition == w.dir && c.State == replica.Replaced {
+		if c.Readable() && c.Log.Partition == w.dir && c.State == replica.Replaced {
 			w.end = max(w.end, c.Log.LogEndOffset)
 			w.lineage = w.lineage.TruncateFromEnd(w.end)
 		}
@@ -172,7 +172,7 @@ func (w *dirPlanner) resolveRenames() {
 // asideEnd returns the log end of a segment that was set aside.
 func (w *dirPlanner) asideEnd(seg *logdir.Segment) int64 {
 	for _, c := range w.p.Copies {
-		if c.Log != nil && c.Err == nil && slices.ContainsFunc(c.Log.Segments, func(s *logdir.Segment) bool { return s.Log == seg.Log }) {
+		if c.Readable() && slices.ContainsFunc(c.Log.Segments, func(s *logdir.Segment) bool { return s.Log == seg.Log }) {
 			return c.Log.LogEndOffset
 		}
 	}

@@ -21,7 +21,7 @@ func RecoverLogStart(p *incident.Partition, c *incident.Copy) (offset int64, kno
 	}
 	offset = l.Checkpoint[0].StartOffset
 	return offset, offset > l.LogStartOffset && offset <= l.LogEndOffset && slices.ContainsFunc(p.Live(), func(o *incident.Copy) bool {
-		return o != c && o.Err == nil && o.Log != nil && o.Log.LogStartSource == "checkpoint" && o.Log.LogStartOffset >= offset
+		return o != c && o.Readable() && o.Log.LogStartSource == "checkpoint" && o.Log.LogStartOffset >= offset
 	})
 }
 

@@ -203,7 +203,7 @@ func PlanEpochs(ctx context.Context, p *incident.Partition, c *incident.Copy, op
 func siblings(p *incident.Partition, c *incident.Copy) []*incident.Copy {
 	var out []*incident.Copy
 	for _, o := range p.Copies {
-		if o != c && (o.State == replica.Live || o.State == replica.Future) {
+		if o != c && o.State.Served() {
 			out = append(out, o)
 		}
 	}
@@ -212,7 +212,7 @@ func siblings(p *incident.Partition, c *incident.Copy) []*incident.Copy {
 
 // Regenerates reports whether a broker uses, or will use, the leader-epoch-checkpoint of this copy.
 func Regenerates(c *incident.Copy) bool {
-	return c.State == replica.Live || c.State == replica.Future || c.State == replica.Stray
+	return c.State.Served() || c.State == replica.Stray
 }
 
 // ForNewLog returns the entries for a new log with offsets [start, end) that follows the history of chosen. It applies
@@ -228,7 +228,7 @@ func ForNewLog(read *logread.Reader, p *incident.Partition, chosen *incident.Cop
 	}
 	d := &draft{facts: own, cut: own.cutOffset()}
 	d.addOwn(false)
-	d.addFromSiblings(p, slices.DeleteFunc(siblings(p, chosen), func(c *incident.Copy) bool { return c.Err != nil || c.Log == nil }))
+	d.addFromSiblings(p, slices.DeleteFunc(siblings(p, chosen), func(c *incident.Copy) bool { return !c.Readable() }))
 	d.extendEpochZero()
 	return (&EpochPlan{Entries: d.entries}).Cache()
 }
