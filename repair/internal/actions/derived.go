@@ -24,7 +24,7 @@ func (w *dirPlanner) addDerivedEdits(edit *logedit.Result) {
 		name := assemble.FilePath(w.dir, s.Name)
 		switch {
 		case s.Dropped:
-			a.Edits = append(a.Edits, plan.Edit{Op: plan.Remove, File: name})
+			a.Edits = append(a.Edits, assemble.Remove(name))
 		case s.Changed:
 			a.Edits = append(a.Edits, plan.Edit{Op: plan.Compose, File: name, Pieces: s.Pieces})
 		case edit.Changed >= 0 && s.Base > edit.Changed && w.transactional(s.Base) && !w.emptySegment(s.Base):
@@ -145,7 +145,7 @@ func (w *dirPlanner) rebuild(base int64, ext string) plan.Edit {
 // marker so that the broker reads the changed part.
 func (w *dirPlanner) lowerCheckpoints(a *plan.Action, changed, lastBase int64) {
 	if w.t.Dir.CleanShutdown {
-		a.Edits = append(a.Edits, plan.Edit{Op: plan.Remove, File: plan.CleanMarker})
+		a.Edits = append(a.Edits, assemble.Remove(plan.CleanMarker))
 	}
 	lower := func(name string, ifAbove, to int64) {
 		if at, ok := w.line(name); ok && at > ifAbove && w.dir.State == logdir.Live {

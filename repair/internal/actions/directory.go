@@ -130,7 +130,7 @@ func (w *dirPlanner) firstWith(from int, match func(plan.Edit) bool) *plan.Actio
 // remove returns the edits that remove files of this directory.
 func (w *dirPlanner) remove(files ...*logdir.File) (edits []plan.Edit) {
 	for _, f := range files {
-		edits = append(edits, plan.Edit{Op: plan.Remove, File: assemble.FilePath(w.dir, f.Name)})
+		edits = append(edits, assemble.Remove(assemble.FilePath(w.dir, f.Name)))
 	}
 	return edits
 }

@@ -118,7 +118,7 @@ func (b *builder) moveUnparsableAside(t *assemble.Target) {
 	for _, x := range b.findingsOfRoot(t, finding.EpochFileMalformed, finding.PartitionMetadataMalformed) {
 		if x.dir != nil && !x.answered && (x.dir.State == logdir.Delete || x.dir.State == logdir.Stray) {
 			file := path.Join(assemble.DirName(x.dir), path.Base(x.At.File))
-			b.addTo(t, x.dir, plan.Action{Kind: plan.MoveAside, Edits: []plan.Edit{{Op: plan.Remove, File: file}}}, []*locatedFinding{x}, file)
+			b.addTo(t, x.dir, plan.Action{Kind: plan.MoveAside, Edits: []plan.Edit{assemble.Remove(file)}}, []*locatedFinding{x}, file)
 		}
 	}
 }
@@ -129,7 +129,7 @@ func (b *builder) moveDirsAside(t *assemble.Target) {
 		var edits []plan.Edit
 		for _, f := range t.Dir.Unknown {
 			if f.Mode.IsDir() && (f.Path == x.At.File || x.Count > 1 && f.Kind != logdir.KindRemoteIndexCache) && f.Kind == logdir.KindOther {
-				edits = append(edits, plan.Edit{Op: plan.Remove, File: f.Name})
+				edits = append(edits, assemble.Remove(f.Name))
 			}
 		}
 		if len(edits) == 0 {
@@ -154,7 +154,7 @@ func (b *builder) moveDirsAside(t *assemble.Target) {
 
 // moveAside takes a partition directory out of its log directory. It may have records, so this needs confirmation.
 func (b *builder) moveAside(t *assemble.Target, p *logdir.Partition, x *locatedFinding, loses []plan.PlanLoss, why string) {
-	a := plan.Action{Kind: plan.MoveAside, Confirm: true, Loses: loses, Edits: []plan.Edit{{Op: plan.Remove, File: assemble.DirName(p)}}}
+	a := plan.Action{Kind: plan.MoveAside, Confirm: true, Loses: loses, Edits: []plan.Edit{assemble.Remove(assemble.DirName(p))}}
 	b.addTo(t, p, a, []*locatedFinding{x}, assemble.DirName(p), why)
 }
 
@@ -259,7 +259,7 @@ func (b *builder) cleanRemoteCache(t *assemble.Target) {
 	for _, x := range list {
 		for _, file := range x.Files {
 			if at := strings.Index(file, "remote-log-index-cache/"); at >= 0 {
-				edits = append(edits, plan.Edit{Op: plan.Remove, File: file[at:]})
+				edits = append(edits, assemble.Remove(file[at:]))
 			}
 		}
 	}

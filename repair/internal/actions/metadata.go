@@ -68,7 +68,7 @@ func (b *builder) metadataEdits(r *incident.MetadataRestore) (edits []plan.Edit)
 	if r.Target.Metadata != nil {
 		for f := range r.Target.Metadata.AllFiles() {
 			if !keep[f.Name] {
-				edits = append(edits, plan.Edit{Op: plan.Remove, File: path.Join(MetadataDir, f.Name)})
+				edits = append(edits, assemble.Remove(path.Join(MetadataDir, f.Name)))
 			}
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"kafsck/epoch"
 	"kafsck/incident"
 	"kafsck/internal/base/words"
+	"kafsck/repair/internal/assemble"
 	"kafsck/repair/internal/plan"
 	"kafsck/replica"
 )
@@ -128,7 +129,7 @@ func (w *dirPlanner) rescan() {
 		w.setLine(&a, plan.RecoveryPoints, first)
 	}
 	if w.t.Dir.CleanShutdown {
-		a.Edits = append(a.Edits, plan.Edit{Op: plan.Remove, File: plan.CleanMarker})
+		a.Edits = append(a.Edits, assemble.Remove(plan.CleanMarker))
 	}
 	if len(a.Edits) > 0 {
 		w.add(a, nil, w.p.Name, "requested with "+w.opt.Rescan[i].Typed)

@@ -96,7 +96,7 @@ func (w *dirPlanner) setRebuildSources(before int) {
 				}
 			}
 			if e.Snapshot == "" && len(e.Logs) == 0 { // nothing is left to build it from
-				*e = plan.Edit{Op: plan.Remove, File: e.File}
+				*e = assemble.Remove(e.File)
 				usable = slices.DeleteFunc(usable, func(offset int64) bool { return offset == at })
 			}
 		}

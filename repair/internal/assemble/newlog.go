@@ -129,3 +129,6 @@ func EpochPairs(c epoch.Cache) [][2]int64 {
 
 // IndexInterval is the interval of rebuilt indexes, the same as in Kafka's recovery.
 const IndexInterval = segment.DefaultIndexInterval
+
+// Remove returns the edit that removes a file or directory.
+func Remove(file string) plan.Edit { return plan.Edit{Op: plan.Remove, File: file} }

@@ -156,7 +156,7 @@ func (b *planner) metadataEdits(d *logdir.LogDir) []plan.Edit {
 	if d.Metadata != nil {
 		for f := range d.Metadata.AllFiles() {
 			if !f.Mode.IsDir() && !slices.ContainsFunc(edits, func(e plan.Edit) bool { return e.File == file(f.Name) }) {
-				edits = append(edits, plan.Edit{Op: plan.Remove, File: file(f.Name)})
+				edits = append(edits, assemble.Remove(file(f.Name)))
 			}
 		}
 	}

@@ -116,7 +116,7 @@ func (l *Log) Action(kind plan.Kind, t *assemble.Target) (plan.Action, plan.Prom
 	if old := t.Live[a.Dir]; old != nil {
 		for f := range old.AllFiles() {
 			if name := assemble.FilePath(old, f.Name); !written[name] && !f.Mode.IsDir() {
-				a.Edits = append(a.Edits, plan.Edit{Op: plan.Remove, File: name})
+				a.Edits = append(a.Edits, assemble.Remove(name))
 			}
 		}
 	}
@@ -127,7 +127,7 @@ func (l *Log) Action(kind plan.Kind, t *assemble.Target) (plan.Action, plan.Prom
 func Remove(dir *logdir.Partition) []plan.Edit {
 	for f := range dir.AllFiles() {
 		if !f.Mode.IsDir() {
-			return []plan.Edit{{Op: plan.Remove, File: assemble.DirName(dir)}}
+			return []plan.Edit{assemble.Remove(assemble.DirName(dir))}
 		}
 	}
 	return nil
