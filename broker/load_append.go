@@ -3,6 +3,7 @@ package broker
 import (
 	"encoding/binary"
 	"errors"
+	"slices"
 
 	"kafsck/batch"
 	"kafsck/internal/base/budget"
@@ -173,7 +174,7 @@ func (l *loader) appendBatch(a *appended, w *walked, h *[batch.HeaderSize]byte) 
 	a.now.timestamp = int64(binary.BigEndian.Uint64(h[maxTsPos:]))
 	switch open := a.now.txnFirst != noTxn; {
 	case open && !attributes.Transactional():
-		return nil, throwAt(unchecked, "InvalidTxnStateException", w.f.name, w.Pos, "producer %d writes a non-transactional batch while its transaction from offset %d is open", a.now.id, a.now.txnFirst)
+		return nil, w.throw(unchecked, "InvalidTxnStateException", "producer %d writes a non-transactional batch while its transaction from offset %d is open", a.now.id, a.now.txnFirst)
 	case !open && attributes.Transactional():
 		a.now.txnFirst = w.Offset
 		a.started = append(a.started, w.Offset)
@@ -193,10 +194,10 @@ type marker struct {
 // Sources: DefaultRecordBatch.iterator, EndTransactionMarker.deserialize, ControlRecordType.parse.
 func (l *loader) marker(w *walked, h *[batch.HeaderSize]byte, attributes batch.Attributes) (*marker, error) {
 	invalid := func(format string, args ...any) error {
-		return throwAt(corruptRecord, "InvalidRecordException", w.f.name, w.Pos, format, args...)
+		return w.throw(corruptRecord, "InvalidRecordException", format, args...)
 	}
 	fatal := func(class, format string, args ...any) error {
-		return throwAt(unchecked, class, w.f.name, w.Pos, format, args...)
+		return w.throw(unchecked, class, format, args...)
 	}
 	records := int32(binary.BigEndian.Uint32(h[countPos:]))
 	if records == 0 {
@@ -234,15 +235,8 @@ func (l *loader) marker(w *walked, h *[batch.HeaderSize]byte, attributes batch.A
 		}
 		if !some {
 			first, some = r, true
-			first.Key, first.Value = append([]byte(nil), r.Key...), append([]byte(nil), r.Value...)
-			if r.Key == nil {
-				first.Key = nil
-			}
-			if r.Value == nil {
-				first.Value = nil
-			} else if len(r.Value) == 0 {
-				first.Value = []byte{}
-			}
+			first.Key = append([]byte(nil), r.Key...)
+			first.Value = slices.Clone(r.Value)
 		}
 		if attributes.Codec() == batch.None && records > 1 {
 			break // only as far as Kafka reads: the rest of a plain batch is never looked at

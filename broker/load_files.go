@@ -252,3 +252,6 @@ func (r *fileReader) small(f *modelFile, pos, n int64) ([]byte, error) {
 	}
 	return b, nil
 }
+
+// segmentEndings are those of the files of one segment.
+var segmentEndings = []string{".log", ".index", ".timeindex", ".txnindex"}

@@ -123,7 +123,7 @@ func (l *loader) deleteSegment(s *modelSegment, why string) error {
 // many bytes of its .log. Indexes that the load itself made first, for a segment that had none, are
 // not told.
 func (l *loader) setAside(s *modelSegment, from, to, size int64, why string) error {
-	for _, ext := range []string{".log", ".index", ".timeindex", ".txnindex"} {
+	for _, ext := range segmentEndings {
 		name := s.name(ext)
 		f := l.dir.files[name]
 		if f == nil {

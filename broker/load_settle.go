@@ -92,9 +92,9 @@ func (l *loader) put(s *modelSegment) {
 
 // floor is floorSegment: the last segment that does not begin above an offset.
 func (l *loader) floor(offset int64) *modelSegment {
-	for i := len(l.segments) - 1; i >= 0; i-- {
-		if l.segments[i].base <= offset {
-			return l.segments[i]
+	for _, s := range slices.Backward(l.segments) {
+		if s.base <= offset {
+			return s
 		}
 	}
 	return nil

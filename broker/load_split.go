@@ -67,7 +67,7 @@ func (l *loader) splitOff(s *modelSegment, pos int64) (part *modelSegment, end i
 	if err != nil {
 		return nil, 0, err
 	}
-	for _, ext := range []string{".index", ".timeindex", ".txnindex", ".log"} {
+	for _, ext := range segmentEndings {
 		delete(l.dir.files, segmentName(base, ext+".cleaned"))
 	}
 	f, _, err := l.dir.open(segmentName(base, ".log.cleaned"))
@@ -141,7 +141,7 @@ func (l *loader) unmake(s *modelSegment) {
 	if s == nil {
 		return
 	}
-	for _, ext := range []string{".log", ".index", ".timeindex", ".txnindex"} {
+	for _, ext := range segmentEndings {
 		delete(l.dir.files, s.name(ext))
 	}
 }
@@ -195,11 +195,11 @@ const splitWhy = "its batches are in the segments that it was split into."
 
 func (l *loader) changeSuffix(s *modelSegment, suffix string) error {
 	var files []*modelFile
-	for _, ext := range []string{".log", ".index", ".timeindex", ".txnindex"} {
+	for _, ext := range segmentEndings {
 		files = append(files, l.dir.files[s.name(ext)])
 	}
 	s.suffix = suffix
-	for i, ext := range []string{".log", ".index", ".timeindex", ".txnindex"} {
+	for i, ext := range segmentEndings {
 		if files[i] == nil {
 			continue
 		}

@@ -3,6 +3,7 @@ package broker
 import (
 	"errors"
 	"fmt"
+	"slices"
 )
 
 // thrown is an exception that Kafka throws while it loads a directory: a fact about the files, and
@@ -40,16 +41,8 @@ func (t *thrown) Error() string {
 
 // throws reports whether err is an exception of one of the kinds.
 func throws(err error, kinds ...exception) bool {
-	var t *thrown
-	if !errors.As(err, &t) {
-		return false
-	}
-	for _, k := range kinds {
-		if t.kind == k {
-			return true
-		}
-	}
-	return false
+	t, ok := errors.AsType[*thrown](err)
+	return ok && slices.Contains(kinds, t.kind)
 }
 
 func throwAt(k exception, class, file string, position int64, format string, args ...any) error {

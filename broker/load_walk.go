@@ -57,7 +57,7 @@ func (l *loader) bytes(f *modelFile, pos, n int64) ([]byte, error) {
 // (FileChannelRecordBatch.loadBatchHeader).
 func (l *loader) head(w *walked) ([]byte, error) {
 	if w.Pos+batch.HeaderSize > w.f.size {
-		return nil, throwAt(unchecked, "KafkaException", w.f.name, w.Pos, "the batch header extends past the end of the file")
+		return nil, w.throw(unchecked, "KafkaException", "the batch header extends past the end of the file")
 	}
 	return l.bytes(w.f, w.Pos, batch.HeaderSize)
 }
@@ -97,7 +97,7 @@ func (l *loader) maxTimestamp(w *walked) (int64, error) {
 // (DefaultRecordBatch.ensureValid, LegacyRecord.ensureValid).
 func (l *loader) ensureValid(w *walked) error {
 	if !w.Legacy() && w.Size < batch.HeaderSize {
-		return throwAt(corruptRecord, "CorruptRecordException", w.f.name, w.Pos, "a batch of %d bytes, which is smaller than the 61-byte header", w.Size)
+		return w.throw(corruptRecord, "CorruptRecordException", "a batch of %d bytes, which is smaller than the 61-byte header", w.Size)
 	}
 	// The window must hold the batch from its start, or looking at the header again discards it.
 	if _, err := l.bytes(w.f, w.Pos, min(w.Size, readAhead)); err != nil {
@@ -105,7 +105,7 @@ func (l *loader) ensureValid(w *walked) error {
 	}
 	want, sum, err := w.CRC(l.readerOf(w.f), readAhead/2)
 	if err == nil && sum != want {
-		return throwAt(corruptRecord, "CorruptRecordException", w.f.name, w.Pos, "the stored CRC is 0x%08x, but the computed CRC is 0x%08x", want, sum)
+		return w.throw(corruptRecord, "CorruptRecordException", "the stored CRC is 0x%08x, but the computed CRC is 0x%08x", want, sum)
 	}
 	return err
 }
@@ -135,14 +135,14 @@ func (l *loader) baseOffset(w *walked) (int64, error) {
 		return 0, err
 	}
 	refuse := func(format string, args ...any) error {
-		return throwAt(unchecked, "InvalidRecordException", w.f.name, w.Pos, format, args...)
+		return w.throw(unchecked, "InvalidRecordException", format, args...)
 	}
 	codec := batch.Codec(b[0] & 0x07)
 	switch {
 	case codec == batch.None:
 		return w.Offset, nil
 	case codec > batch.Zstd:
-		return 0, throwAt(unchecked, "IllegalArgumentException", w.f.name, w.Pos, "unknown compression %d", codec)
+		return 0, w.throw(unchecked, "IllegalArgumentException", "unknown compression %d", codec)
 	case w.Magic < 0 || codec == batch.Zstd:
 		return 0, refuse("a message with magic %d cannot be compressed with %v", w.Magic, codec)
 	}
@@ -284,4 +284,9 @@ func (l *loader) search(f *modelFile, target, from int64) (found, error) {
 		}
 	}
 	return found{}, nil
+}
+
+// throw returns an exception at the position of the batch.
+func (w *walked) throw(k exception, class, format string, args ...any) error {
+	return throwAt(k, class, w.f.name, w.Pos, format, args...)
 }

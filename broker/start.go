@@ -221,10 +221,8 @@ func (s *starter) loadAll(ctx context.Context) error {
 	var wg sync.WaitGroup
 	var mu sync.Mutex
 	var panicked any
-	for range min(max(runtime.GOMAXPROCS(0), 1), max(len(jobs), 1)) {
-		wg.Add(1)
-		go func() {
-			defer wg.Done()
+	for range min(runtime.GOMAXPROCS(0), max(len(jobs), 1)) {
+		wg.Go(func() {
 			for j := range next {
 				func() {
 					defer func() {
@@ -237,7 +235,7 @@ func (s *starter) loadAll(ctx context.Context) error {
 					s.load(ctx, j.d, j.p)
 				}()
 			}
-		}()
+		})
 	}
 	for _, j := range jobs {
 		if ctx.Err() != nil {
@@ -282,13 +280,7 @@ func (s *starter) load(ctx context.Context, d *StartedDir, sp *StartedPartition)
 		sp.Loaded, sp.Err = nil, bad[0] // Kafka gets an error where the model saw zeros
 	}
 	if s.opt.Progress != nil {
-		var n int64
-		for _, seg := range p.Segments {
-			if seg.Log != nil {
-				n += max(seg.Log.Size, 0)
-			}
-		}
-		s.opt.Progress(n)
+		s.opt.Progress(p.LogBytes())
 	}
 }
 

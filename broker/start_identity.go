@@ -142,12 +142,7 @@ func (s *starter) compareIDs(ids []metaIn, zk bool) {
 // reservedDirectory reports whether Kafka keeps an id for itself: the 100 lowest
 // (DirectoryId.reserved; MIGRATING, UNASSIGNED and LOST are 2, 0 and 1).
 func reservedDirectory(u wire.UUID) bool {
-	for _, b := range u[:15] {
-		if b != 0 {
-			return false
-		}
-	}
-	return u[15] < 100
+	return [15]byte(u[:15]) == [15]byte{} && u[15] < 100
 }
 
 // zooKeeper reports whether the broker belongs to a cluster with ZooKeeper: its meta.properties have

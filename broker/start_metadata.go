@@ -172,7 +172,7 @@ func restart(l *Loaded, x snapshot) {
 		if i+1 < len(l.Segments) {
 			end = l.Segments[i+1].Base
 		}
-		for _, ending := range []string{".log", ".index", ".timeindex", ".txnindex"} {
+		for _, ending := range segmentEndings {
 			name := fmt.Sprintf("%020d%s", seg.Base, ending)
 			a := Action{Action: ActMarkDeleted, File: name, To: name + ".deleted", Why: why}
 			if ending == ".log" {

@@ -16,9 +16,7 @@ import (
 // compared.
 func Broker(b *logdir.Broker, name string, match Match) []finding.Finding {
 	s := Subject{Broker: name}
-	var out []finding.Finding
-	out = append(out, foreignCleanerLines(b, s, match)...)
-	out = append(out, metadataTwice(b, s)...)
+	out := slices.Concat(foreignCleanerLines(b, s, match), metadataTwice(b, s))
 	clusters := map[string][]string{}
 	for _, d := range b.Dirs {
 		if d.Meta == nil {
@@ -108,12 +106,7 @@ func liveElsewhere(b *logdir.Broker, d *logdir.LogDir, topic string, partition i
 // Case checks whether the brokers among the inputs belong together. known reports whether the cluster metadata has a
 // topic of that name. If it does, the metadata decides which directory is wrong, and no comparison is needed.
 func Case(c *logdir.Case, match Match, known func(topic string) bool) []finding.Finding {
-	var out []finding.Finding
-	out = append(out, clusterIDs(c, match)...)
-	out = append(out, nodeIDs(c)...)
-	out = append(out, directoryIDs(c)...)
-	out = append(out, topicIDs(c, match, known)...)
-	return out
+	return slices.Concat(clusterIDs(c, match), nodeIDs(c), directoryIDs(c), topicIDs(c, match, known))
 }
 
 // clusterIDs reports brokers that have the same topic id but different cluster ids. Brokers without a common topic are

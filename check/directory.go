@@ -3,6 +3,7 @@ package check
 import (
 	"fmt"
 	"iter"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -109,21 +110,13 @@ func Directory(l *replica.Log, s Subject, kraft bool) []finding.Finding {
 	if !l.State.Served() {
 		return nil
 	}
-	out := Names(p, s, kraft)
-	out = append(out, renames(l, s)...)
-	out = append(out, snapshots(l, s)...)
-	return out
+	return slices.Concat(Names(p, s, kraft), renames(l, s), snapshots(l, s))
 }
 
 // Names checks the small files and the file names of a directory without reading its log. The directory must be one
 // that a broker would load.
 func Names(p *logdir.Partition, s Subject, kraft bool) []finding.Finding {
-	var out []finding.Finding
-	out = append(out, partitionMetadata(p, s, kraft)...)
-	out = append(out, epochFileText(p, s)...)
-	out = append(out, oddNames(p.Unknown, s)...)
-	out = append(out, renamedSegments(p, s)...)
-	return out
+	return slices.Concat(partitionMetadata(p, s, kraft), epochFileText(p, s), oddNames(p.Unknown, s), renamedSegments(p, s))
 }
 
 // partitionMetadata checks partition.metadata as PartitionMetadataFile.read and LogManager.isStrayKraftReplica do.

@@ -140,9 +140,10 @@ func epochFinding(l *replica.Log, s Subject, d difference, list []epoch.Differen
 		f.Summary = fmt.Sprintf("%s (%d entries)", f.Summary, f.Count)
 	}
 	for _, x := range firstExamples(list) {
-		addClaim(&f, "epoch %d at %d: %s", x.Epoch, x.StartOffset, x.Reason)
 		if x.Epoch < 0 {
-			f.Evidence[len(f.Evidence)-1] = says("%s", x.Reason)
+			addClaim(&f, "%s", x.Reason)
+		} else {
+			addClaim(&f, "epoch %d at %d: %s", x.Epoch, x.StartOffset, x.Reason)
 		}
 	}
 	switch d.kind {

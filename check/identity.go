@@ -173,10 +173,5 @@ func missingDirectoryID(b *logdir.Broker) []finding.Finding {
 // reservedDirectory reports whether Kafka reserves an id, as it does MIGRATING, UNASSIGNED and LOST
 // (DirectoryId.reserved).
 func reservedDirectory(u wire.UUID) bool {
-	for _, b := range u[:15] {
-		if b != 0 {
-			return false
-		}
-	}
-	return u[15] < 100
+	return [15]byte(u[:15]) == [15]byte{} && u[15] < 100
 }

@@ -215,15 +215,13 @@ func LogWith(l *replica.Log, s Subject, load Loader) []finding.Finding {
 	v := newView(l, s)
 	v.load = load
 	var out []finding.Finding
-	lists := [][]rule{rules, headerRules, producerRules, recordRules}
+	all := slices.Concat(rules, headerRules, producerRules, recordRules)
 	if l.State.Served() {
-		lists = append(lists, indexRules) // nothing reads the indexes of what was set aside
+		all = append(all, indexRules...) // nothing reads the indexes of what was set aside
 	}
-	for _, list := range lists {
-		for _, r := range list {
-			for _, f := range v.judge(r) {
-				out = merge(out, f)
-			}
+	for _, r := range all {
+		for _, f := range v.judge(r) {
+			out = merge(out, f)
 		}
 	}
 	for _, more := range []func() []finding.Finding{v.overflow, v.future, v.inSeconds, v.recordsMissing, v.cleanerStuck, v.oldestRemoved} {

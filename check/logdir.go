@@ -21,19 +21,14 @@ func (m Match) takes(topic string, partition int32) bool { return m == nil || m(
 // partition. name is the broker's.
 func LogDir(d *logdir.LogDir, name string, match Match) []finding.Finding {
 	s := Subject{Broker: name}
-	var out []finding.Finding
-	out = append(out, metaProperties(d, s)...)
+	out := metaProperties(d, s)
 	for _, f := range checkpointFiles {
 		if x := f.of(d); x != nil {
 			out = append(out, f.judge(x, s)...)
 		}
 	}
-	out = append(out, missingWatermarks(d, s)...)
-	out = append(out, orphanLines(d, s, match)...)
-	out = append(out, foreign(d, s)...)
-	out = append(out, leftoverFiles(d, s, match)...)
-	out = append(out, denied(d, s, match)...)
-	out = append(out, recoveryScan(d, s, match)...)
+	out = slices.Concat(out, missingWatermarks(d, s), orphanLines(d, s, match), foreign(d, s),
+		leftoverFiles(d, s, match), denied(d, s, match), recoveryScan(d, s, match))
 	if !d.Partial {
 		out = append(out, oddNames(d.Unknown, s)...)
 	}
@@ -80,10 +75,7 @@ func metaProperties(d *logdir.LogDir, s Subject) []finding.Finding {
 		f.Kafka = "Fails to start, because the file has no node id."
 		return []finding.Finding{f}
 	case len(lacks) > 0:
-		summary := "meta.properties lacks " + lacks[0]
-		if len(lacks) > 1 {
-			summary += " and " + lacks[1]
-		}
+		summary := "meta.properties lacks " + words.List(lacks)
 		return []finding.Finding{raise(finding.MetaPropertiesMissing, damage, s.At(d.MetaFile.Path), summary, finding.About(d.MetaFile.Path, ", %s", inBytes(d.MetaFile.Size)))}
 	case m.Malformed != nil:
 		return []finding.Finding{raise(finding.MetaPropertiesMalformed, damage, s.At(d.MetaFile.Path), fmt.Sprintf("meta.properties cannot be parsed (%s)", m.Malformed),

@@ -17,11 +17,7 @@ import (
 // and whether their epochs match the log. differences lists where a replay of the log disagreed with them.
 func MetadataSnapshots(p *logdir.Partition, name string, l *kraft.Log, differences []kraft.SnapshotDifference) []finding.Finding {
 	s := Subject{Broker: name}
-	var out []finding.Finding
-	out = append(out, snapshotMissing(p, s, l)...)
-	out = append(out, snapshotUnusable(p, s, l)...)
-	out = append(out, snapshotConflict(p, s, l, differences)...)
-	return out
+	return slices.Concat(snapshotMissing(p, s, l), snapshotUnusable(p, s, l), snapshotConflict(p, s, l, differences))
 }
 
 // snapshotMissing reports a log that begins above 0 although no snapshot reaches its start. KafkaRaftLog then refuses
@@ -181,11 +177,7 @@ type MetadataNode struct {
 // voters that lost their state, nodes that disagree about an election, and voters whose directory is not the one that
 // the quorum knows.
 func Quorum(nodes []MetadataNode, newest *kraft.Log) []finding.Finding {
-	var out []finding.Finding
-	out = append(out, lostState(nodes, newest)...)
-	out = append(out, leaderConflict(nodes, newest)...)
-	out = append(out, voterDirectories(nodes, newest)...)
-	return out
+	return slices.Concat(lostState(nodes, newest), leaderConflict(nodes, newest), voterDirectories(nodes, newest))
 }
 
 // lostState finds formatted nodes whose metadata directory is empty, so that they have forgotten their vote
@@ -298,11 +290,7 @@ func listVoters(voters []int32) string {
 	if len(voters) == 0 {
 		return "nothing among the inputs names the voters"
 	}
-	var list []string
-	for _, v := range voters {
-		list = append(list, fmt.Sprint(v))
-	}
-	return "the voters in the metadata and quorum-state are " + strings.Join(list, ", ")
+	return "the voters in the metadata and quorum-state are " + words.Join(voters, ", ")
 }
 
 // leaderConflict reports nodes that remember different leaders for one epoch, or another leader than that epoch's

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"kafsck/finding"
+	"kafsck/internal/base/lists"
 	"kafsck/internal/base/words"
 	"kafsck/logdir"
 )
@@ -41,12 +42,7 @@ func recoveryScan(d *logdir.LogDir, s Subject, match Match) []finding.Finding {
 	if sealed == 0 {
 		return nil
 	}
-	worst := all[0]
-	for _, x := range all {
-		if x.bytes > worst.bytes {
-			worst = x
-		}
-	}
+	worst := lists.MaxBy(all, func(x toScan) int64 { return x.bytes })
 	file := d.Path
 	if d.RecoveryPoints != nil {
 		file = d.RecoveryPoints.File.Path

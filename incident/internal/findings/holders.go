@@ -113,7 +113,7 @@ func describeHolders(list []rangeHolders, state string) []string {
 			phrases = append(phrases, fmt.Sprint(r.From)+words.If(r.To-r.From > 1, fmt.Sprintf("–%d", r.To-1), ""))
 		}
 		if n := len(list) - most; n > 0 {
-			phrases = append(phrases, fmt.Sprintf("%s more ranges", words.Comma(int64(n))))
+			phrases = append(phrases, fmt.Sprintf("%s more ranges", words.Comma(n)))
 		}
 		what := words.Offsets(list[0].From, list[0].To)
 		if len(list) > 1 {

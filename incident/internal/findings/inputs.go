@@ -107,10 +107,7 @@ func MissingPartitions(inc *model.Inputs) (out []logdir.PathError) {
 			continue
 		}
 		names := lists.SortedKeys(watermarks)
-		more := ""
-		if len(names) > 1 {
-			more = "; likewise " + words.Some(names[1:], 3)
-		}
+		more := words.Prefixed("; likewise ", words.Some(names[1:], 3))
 		out = append(out, logdir.PathError{Path: names[0], Err: fmt.Errorf("no broker among the inputs has its directory, but it is still assigned and has high watermark %d%s. "+
 			"If the directory was removed, the broker creates an empty one when it starts. If you left it out of the copy, select the copied topics with --topic", watermarks[names[0]], more)})
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"strings"
 
@@ -68,9 +69,7 @@ func remoteIndexCache(inc *model.Inputs, d *logdir.LogDir, name string) []findin
 // cachedIndexFlaw describes what is wrong with an index, or returns "" if it is intact. It checks the file's length,
 // and that the entries ascend and are not below the segment. Kafka's sanityCheck methods check the same, but only for
 // the last entry. The error is a failed read.
-func cachedIndexFlaw(r interface {
-	ReadAt(p []byte, off int64) (int, error)
-}, size, base int64, kind logdir.Kind) (string, error) {
+func cachedIndexFlaw(r io.ReaderAt, size, base int64, kind logdir.Kind) (string, error) {
 	entry := map[logdir.Kind]int64{logdir.KindIndex: segment.IndexEntrySize, logdir.KindTimeIndex: segment.TimeEntrySize, logdir.KindTxnIndex: segment.TxnEntrySize}[kind]
 	if size%entry != 0 {
 		return fmt.Sprintf("the size, %s bytes, is not a multiple of the entry size, %d bytes", words.Comma(size), entry), nil

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"kafsck/check"
 	"kafsck/finding"
 	"kafsck/incident/internal/model"
 	"kafsck/internal/base/lists"
@@ -64,7 +65,7 @@ func copiedIDs(inc *model.Inputs, cl *model.Cluster) []finding.Finding {
 		}
 		odd := list[len(list)-1]
 		f := finding.Finding{Code: finding.TopicIDMismatch, Severity: finding.Damage, Count: 1, Kafka: copiedIDKafka, Next: copiedIDNext,
-			At:      finding.Location{Partition: odd.Name(), TopicID: id.String(), Broker: cl.BrokerRefs[odd.LogDir.Broker].Name, File: odd.MetaFile.Path, Position: -1, Length: -1, From: -1, To: -1, Epoch: -1},
+			At:      check.Subject{Partition: odd.Name(), TopicID: id.String(), Broker: cl.BrokerRefs[odd.LogDir.Broker].Name}.At(odd.MetaFile.Path),
 			Summary: fmt.Sprintf("directories of %d topics share a topic id, %s (%s): partition.metadata was copied or edited", len(names), id, text)}
 		for _, name := range reported {
 			of, first := 0, (*logdir.Partition)(nil)

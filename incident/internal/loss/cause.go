@@ -150,7 +150,7 @@ func successorStart(p *model.Partition, log *model.Copy, leader, e int32) (int64
 		return log.Log.LogEndOffset, true
 	}
 	for _, c := range p.ReadableLive() {
-		if !c.Log.Lineage.Has(e) && !epoch.Cache(c.Log.Checkpoint).Has(e) {
+		if !hasEpoch(c, e) {
 			continue
 		}
 		if start, ok := epoch.StartAtOrAfter(c.Log.Lineage, c.Log.Checkpoint, e); ok {

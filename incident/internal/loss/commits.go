@@ -33,7 +33,7 @@ func (j *Finder) PlacedCommits() []placed {
 		return j.placed
 	}
 	j.placedOnce = true
-	if slices.Contains(model.InternalTopics, j.p.Topic) || j.commitsIrrelevant() {
+	if j.isInternalTopic() || j.commitsIrrelevant() {
 		return nil
 	}
 	reach := highestOffsetSeen(j.p)

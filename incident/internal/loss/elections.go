@@ -106,10 +106,7 @@ func uncleanElectionTrace(p *model.Partition, leader *model.Copy, changes []kraf
 }
 
 func hasEpoch(c *model.Copy, e int32) bool {
-	if c.Log.Lineage.Has(e) {
-		return true
-	}
-	return slices.ContainsFunc(c.Log.Checkpoint, func(x epoch.Entry) bool { return x.Epoch == e })
+	return c.Log.Lineage.Has(e) || epoch.Cache(c.Log.Checkpoint).Has(e)
 }
 
 func hasEpochBetween(c *model.Copy, from, to int32) bool {

@@ -17,7 +17,7 @@ func (j *Finder) addReaders(losses []model.Loss, leader *model.Copy) {
 	if len(losses) == 0 || j.inc.Options.DivergencesOnly {
 		return
 	}
-	if slices.Contains(model.InternalTopics, j.p.Topic) {
+	if j.isInternalTopic() {
 		return
 	}
 	list := j.PlacedCommits()

@@ -333,3 +333,6 @@ func NewFinder(ctx context.Context, source *topics.Source, ignored *IgnoredEvide
 func (j *Finder) notChecked(why string) {
 	j.p.Errors = append(j.p.Errors, model.NotChecked(j.p.Name, why))
 }
+
+// isInternalTopic reports whether the partition belongs to one of Kafka's own topics.
+func (j *Finder) isInternalTopic() bool { return slices.Contains(model.InternalTopics, j.p.Topic) }

@@ -22,10 +22,10 @@ func (j *Finder) remoteRuns() []tieredRun {
 		return j.tieredRuns
 	}
 	j.tieredOnce = true
-	if !slices.Contains(model.InternalTopics, j.p.Topic) && j.topics.RemoteSegments(j.ctx).Dropped > 0 {
+	if !j.isInternalTopic() && j.topics.RemoteSegments(j.ctx).Dropped > 0 {
 		j.notChecked("__remote_log_metadata has too many segments to keep in memory")
 	}
-	if slices.Contains(model.InternalTopics, j.p.Topic) || j.p.Topic == model.RemoteLogTopic {
+	if j.isInternalTopic() || j.p.Topic == model.RemoteLogTopic {
 		return nil
 	}
 	for _, s := range j.topics.RemoteSegments(j.ctx).Of(j.p) {

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"slices"
 	"time"
 
 	"kafsck/batch"
@@ -34,7 +33,7 @@ type inTransaction struct {
 // its coordinator completed with a commit.
 func (j *Finder) transactionWitness(holders []*model.Copy, gone map[int][]diff.Gone) (commitment.Witness, error) {
 	w := &commitment.Transactions{}
-	if slices.Contains(model.InternalTopics, j.p.Topic) || j.inc.Options.DivergencesOnly {
+	if j.isInternalTopic() || j.inc.Options.DivergencesOnly {
 		return nil, nil
 	}
 	for _, h := range holders {

@@ -1,6 +1,7 @@
 package loss
 
 import (
+	"maps"
 	"math"
 	"slices"
 
@@ -28,41 +29,31 @@ func (j *Finder) witnesses(leader *model.Copy, holders []*model.Copy, gone map[i
 		}
 		witnesses = append(witnesses, w)
 	}
-	if w := gapBelowWatermark(j.p, leader, holders, gone); w != nil {
-		witnesses = append(witnesses, w)
-	}
+	witnesses = append(witnesses, gapBelowWatermark(j.p, leader, holders, gone))
 	starts, err := logStartWitnesses(leader, holders, gone)
 	if err != nil {
 		return nil, err
 	}
 	witnesses = append(witnesses, starts...)
-	if isr, err := j.isrWitness(holders, gone); err != nil {
+	isr, err := j.isrWitness(holders, gone)
+	if err != nil {
 		return nil, err
-	} else if isr != nil {
-		witnesses = append(witnesses, isr)
 	}
-	if clean := cleanElectionWitness(j.p, leader); clean != nil {
-		witnesses = append(witnesses, clean)
-	}
+	witnesses = append(witnesses, isr, cleanElectionWitness(j.p, leader))
 	if anyGone(gone) {
-		if groups := j.groupWitness(holders); groups != nil {
-			witnesses = append(witnesses, groups)
-		}
-		if done, err := j.transactionWitness(holders, gone); err != nil {
+		witnesses = append(witnesses, j.groupWitness(holders))
+		done, err := j.transactionWitness(holders, gone)
+		if err != nil {
 			return nil, err
-		} else if done != nil {
-			witnesses = append(witnesses, done)
 		}
-		if tiered := j.tieredWitness(); tiered != nil {
-			witnesses = append(witnesses, tiered)
-		}
+		witnesses = append(witnesses, done, j.tieredWitness())
 	}
-	if acks, err := j.ackWitness(holders, gone); err != nil {
+	acks, err := j.ackWitness(holders, gone)
+	if err != nil {
 		return nil, err
-	} else if acks != nil {
-		witnesses = append(witnesses, acks)
 	}
-	return witnesses, nil
+	// A function above returns nil if the inputs have no such witness.
+	return slices.DeleteFunc(append(witnesses, acks), func(w commitment.Witness) bool { return w == nil }), nil
 }
 
 func anyGone(gone map[int][]diff.Gone) bool {
@@ -142,9 +133,7 @@ func datedWatermark(p *model.Partition, c *model.Copy) *commitment.HighWatermark
 	if m := c.Disk.Metadata; m != nil && m.EndTimeMs > 0 && (!w.Dated || w.WrittenMs > m.EndTimeMs) {
 		w.WrittenMs, w.Dated = m.EndTimeMs-model.CheckpointInterval.Milliseconds(), true
 	}
-	for e, ms := range c.Log.EpochStarted {
-		w.Began[e] = ms
-	}
+	maps.Copy(w.Began, c.Log.EpochStarted)
 	if p.Metadata.Part != nil {
 		for _, x := range p.Metadata.Part.Changes {
 			if x.LeaderWritten && !x.FromSnapshot && !x.Uncertain {

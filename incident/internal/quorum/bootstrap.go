@@ -18,7 +18,7 @@ func readBootstraps(inc *model.Inputs, cl *model.Cluster) {
 			}
 			var err error
 			if cl.Bootstraps[d], err = readBootstrap(d.Bootstrap); err != nil {
-				inc.Errors = append(inc.Errors, logdir.PathError{Path: d.Bootstrap.Path, Err: err})
+				addError(inc, d.Bootstrap.Path, err)
 			}
 		}
 	}

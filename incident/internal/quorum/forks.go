@@ -103,7 +103,7 @@ func metadataForks(inc *model.Inputs, cl *model.Cluster, doubts map[*kraft.Log]s
 	for _, at := range offsets {
 		k, err := forkAt(j.Copies, at, doubts)
 		if err != nil {
-			inc.Errors = append(inc.Errors, logdir.PathError{Path: j.Copies[0].Dir.Dir, Err: err})
+			addError(inc, j.Copies[0].Dir.Dir, err)
 			continue
 		}
 		if k != nil {
@@ -285,7 +285,7 @@ func (b *metadataBatch) record(offset int64) metadataRecord {
 	rec, err := kraft.DecodeRecord(r.Value)
 	text, failed := json.Marshal(rec)
 	if err := errors.Join(err, failed); err != nil || json.Unmarshal(text, &parts) != nil {
-		m.words = fmt.Sprintf("a record of %s bytes that cannot be decoded", words.Comma(int64(len(r.Value))))
+		m.words = fmt.Sprintf("a record of %s bytes that cannot be decoded", words.Comma(len(r.Value)))
 		return m
 	}
 	m.words, m.fields = fmt.Sprint(rec.Type()), parts.Data
@@ -350,7 +350,7 @@ func (m *metadataRecord) beside(others []metadataRecord) string {
 		if v, has := m.fields[name]; has {
 			value = name + " " + excerpt(string(v), at)
 		}
-		b.WriteString([]string{": ", ", "}[min(i, 1)] + value)
+		b.WriteString(words.If(i == 0, ": ", ", ") + value)
 	}
 	return b.String()
 }
@@ -370,12 +370,9 @@ func commonPrefix(a, b []byte) int {
 // excerpt returns the text around a position.
 func excerpt(s string, at int) string {
 	const before, after = 16, 32
-	from, to := 0, len(s)
+	from, to := 0, min(len(s), at+after)
 	if at > 2*before {
 		from = at - before
-	}
-	if to > at+after {
-		to = at + after
 	}
 	out := strings.ToValidUTF8(s[from:to], "")
 	if from > 0 {

@@ -30,8 +30,8 @@ func NoteNewer(inc *model.Inputs, cl *model.Cluster) {
 			facts = append(facts, fmt.Sprintf("record type %d (version %d) is unknown and was ignored", u.APIKey, u.Version))
 		case u.Skipped:
 			facts = append(facts, name+" could not be read")
-			inc.Errors = append(inc.Errors, logdir.PathError{Path: path, Err: fmt.Errorf(
-				"%s does not have the layout of version %d, the newest that kafsck knows, so leaders and in-sync replicas may be wrong; use a newer kafsck", name, u.ReadAs)})
+			addError(inc, path, fmt.Errorf(
+				"%s does not have the layout of version %d, the newest that kafsck knows, so leaders and in-sync replicas may be wrong; use a newer kafsck", name, u.ReadAs))
 		default:
 			facts = append(facts, fmt.Sprintf("%s was read as version %d", name, u.ReadAs))
 		}

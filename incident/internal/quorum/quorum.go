@@ -200,9 +200,7 @@ func twinCluster(inc *model.Inputs, cl *model.Cluster) *model.Cluster {
 // formerCluster finds the cluster in which the nodes of cl were voters before they were formatted
 // with a new cluster.id, as a container does that starts on an empty volume.
 func formerCluster(inc *model.Inputs, cl *model.Cluster) *model.Cluster {
-	hasBeenUsed := slices.ContainsFunc(cl.Brokers, func(b *logdir.Broker) bool {
-		return slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return len(d.Partitions) > 0 })
-	})
+	hasBeenUsed := slices.ContainsFunc(cl.Brokers, hasPartitions)
 	if cl.ID == "" || hasBeenUsed || cl.Metadata != nil && len(cl.Metadata.Topics) > 0 {
 		return nil
 	}

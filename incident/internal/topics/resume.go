@@ -201,7 +201,7 @@ func (r *Readers) Meet(now *Commit) Meeting {
 func (r *Readers) placed(c *Commit) Meeting {
 	m := MeetUnder(c, r.p, r.leader)
 	// Without an epoch in the commit, clocks that differ would look the same.
-	unproven := m.ByTime && !slices.ContainsFunc(r.p.Changes, func(x kraft.Change) bool { return x.Unclean && x.LeaderEpoch > m.Epoch })
+	unproven := m.ByTime && !uncleanAfter(r.p, m.Epoch)
 	if m.Harmful() && (m.Epoch < 0 || m.Epoch >= r.p.LatestEpoch() || unproven) {
 		m.Kind, m.From = MeetingUnknown, -1
 	}

@@ -30,7 +30,7 @@ func (j *TransactionJudge) Findings(ctx context.Context, p *model.Partition) []f
 	var out []finding.Finding
 	for i := range tx.Copies {
 		c := &tx.Copies[i]
-		if c.Copy.State != replica.Live || c.Copy.Extra {
+		if !isReplica(c.Copy) {
 			continue
 		}
 		n := 0

@@ -26,7 +26,7 @@ func (j *hanging) all(copies []CopyTransactions) {
 	var ref *CopyTransactions
 	for i := range copies {
 		c := &copies[i]
-		if c.Copy.State != replica.Live || c.Copy.Extra {
+		if !isReplica(c.Copy) {
 			continue
 		}
 		if r := &j.p.Ruling; !r.Guess && r.LeaderCopy == c.Copy {

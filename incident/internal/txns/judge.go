@@ -66,7 +66,7 @@ func collect(p *model.Partition) *Transactions {
 }
 
 func (j *TransactionJudge) judgeOpen(ctx context.Context, p *model.Partition, out *Transactions) {
-	if !slices.ContainsFunc(out.Copies, func(c CopyTransactions) bool { return len(c.TransactionTally.Open) > 0 }) {
+	if !out.anyOpen() {
 		return
 	}
 	w := j.coordinators.Of(ctx, j.source, p.Cluster)

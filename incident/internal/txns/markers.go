@@ -21,7 +21,7 @@ import (
 func (t *Transactions) compareMarkers(ctx context.Context) {
 	var sides []*markerSide
 	for _, c := range t.Copies {
-		if c.Copy.State == replica.Live && !c.Copy.Extra {
+		if isReplica(c.Copy) {
 			sides = append(sides, &markerSide{c: c.Copy, lacks: map[int64]lack{}})
 		}
 	}
