@@ -24,7 +24,7 @@ type ended struct {
 func (ps *producerState) prepare(id int64) *appended {
 	p, ok := ps.producers[id]
 	if !ok {
-		p = producer{id: id, timestamp: -1, txnFirst: noTxn, epoch: -1}
+		p = producer{id: id, timestamp: -1, txnFirst: noTxn}
 	}
 	return &appended{now: p}
 }
@@ -157,7 +157,6 @@ func (l *loader) loadProducers(ps *producerState, f *modelFile, from, to int64) 
 // epochs are insisted on.
 func (l *loader) appendBatch(a *appended, w *walked, h *[batch.HeaderSize]byte) (*ended, error) {
 	attributes := batch.Attributes(binary.BigEndian.Uint16(h[attrPos:]))
-	epoch := int16(binary.BigEndian.Uint16(h[prodEpPos:]))
 	if attributes.Control() {
 		m, err := l.marker(w, h, attributes)
 		if err != nil || m == nil {
@@ -167,10 +166,9 @@ func (l *loader) appendBatch(a *appended, w *walked, h *[batch.HeaderSize]byte) 
 		if a.now.txnFirst != noTxn {
 			done = &ended{first: a.now.txnFirst, last: w.Offset, aborted: m.abort}
 		}
-		a.now.epoch, a.now.timestamp, a.now.txnFirst = epoch, m.timestamp, noTxn
+		a.now.timestamp, a.now.txnFirst = m.timestamp, noTxn
 		return done, nil
 	}
-	a.now.epoch = epoch
 	a.now.timestamp = int64(binary.BigEndian.Uint64(h[maxTsPos:]))
 	switch open := a.now.txnFirst != noTxn; {
 	case open && !attributes.Transactional():

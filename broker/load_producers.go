@@ -29,7 +29,6 @@ type producer struct {
 	id        int64
 	timestamp int64 // ms, of its last batch or marker
 	txnFirst  int64 // first offset of its open transaction, or noTxn
-	epoch     int16
 }
 
 func (p *producer) expired(nowMs int64) bool {
@@ -241,7 +240,7 @@ func (ps *producerState) read(name string) (refused string, err error) {
 		return s.Problem.Error(), nil
 	}
 	for _, e := range s.Producers {
-		take(producer{id: e.ProducerID, timestamp: e.Timestamp, txnFirst: e.CurrentTxnFirstOffset, epoch: e.ProducerEpoch})
+		take(producer{id: e.ProducerID, timestamp: e.Timestamp, txnFirst: e.CurrentTxnFirstOffset})
 	}
 	return "", nil
 }

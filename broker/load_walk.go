@@ -16,13 +16,12 @@ type walked struct {
 }
 
 const (
-	epochPos  = 12
-	attrPos   = 21
-	deltaPos  = 23
-	maxTsPos  = 35
-	prodPos   = 43
-	prodEpPos = 51
-	countPos  = 57
+	epochPos = 12
+	attrPos  = 21
+	deltaPos = 23
+	maxTsPos = 35
+	prodPos  = 43
+	countPos = 57
 )
 
 // next reads the batch at pos of a log that ends at end. ok is false where Kafka stops reading.

@@ -24,7 +24,7 @@ import (
 //
 // The caller compares the ids with server.properties; see StartOptions.Refusal.
 func (s *starter) identity() {
-	var ids []metaIn
+	var ids []*logdir.LogDir
 	parsed := 0
 	zk := s.out.ZooKeeper
 	for _, d := range s.out.Dirs {
@@ -45,7 +45,7 @@ func (s *starter) identity() {
 			continue
 		}
 		parsed++
-		ids = append(ids, metaIn{ld, ld.Meta.ClusterID, ld.Meta.DirectoryID})
+		ids = append(ids, ld)
 	}
 	if parsed == 0 {
 		for _, d := range s.out.Dirs {
@@ -99,16 +99,11 @@ func (s *starter) metadataIdentity() {
 	}
 }
 
-type metaIn struct {
-	ld            *logdir.LogDir
-	cluster, uuid string
-}
-
-func (s *starter) compareIDs(ids []metaIn, zk bool) {
+func (s *starter) compareIDs(ids []*logdir.LogDir, zk bool) {
 	seen := map[string]*logdir.LogDir{}
 	for i, x := range ids {
-		m, first := x.ld.Meta, ids[0].ld.Meta
-		at := x.ld.MetaFile.Path
+		m, first := x.Meta, ids[0].Meta
+		at := x.MetaFile.Path
 		_, named := m.Properties["cluster.id"] // an empty id is one, too
 		hasNode := m.HasNodeID
 		if m.Version < 1 { // version 0, also where none is given, calls it broker.id (MetaPropertiesVersion.hasBrokerId)
@@ -121,21 +116,21 @@ func (s *starter) compareIDs(ids []metaIn, zk bool) {
 		case !named && !zk:
 			s.abort(at, "it has no cluster.id (RuntimeException: cluster ID not found)")
 		case i > 0 && named && firstNamed && m.ClusterID != first.ClusterID:
-			s.abort(at, "it has cluster.id %s, but %s has %s (Invalid cluster.id)", m.ClusterID, ids[0].ld.MetaFile.Path, first.ClusterID)
+			s.abort(at, "it has cluster.id %s, but %s has %s (Invalid cluster.id)", m.ClusterID, ids[0].MetaFile.Path, first.ClusterID)
 		case i > 0 && m.HasNodeID && first.HasNodeID && m.NodeID != first.NodeID:
-			s.abort(at, "it has node.id %d, but %s has %d (Stored node id doesn't match)", m.NodeID, ids[0].ld.MetaFile.Path, first.NodeID)
+			s.abort(at, "it has node.id %d, but %s has %d (Stored node id doesn't match)", m.NodeID, ids[0].MetaFile.Path, first.NodeID)
 		}
-		if x.uuid == "" || s.opt.Version.Before(3, 7) {
+		if m.DirectoryID == "" || s.opt.Version.Before(3, 7) {
 			continue
 		}
-		id := strings.TrimRight(x.uuid, "=")
+		id := strings.TrimRight(m.DirectoryID, "=")
 		if u, err := wire.ParseUUID(id); err == nil && reservedDirectory(u) {
-			s.abort(at, "its directory.id %s is reserved (Invalid reserved directory ID)", x.uuid)
+			s.abort(at, "its directory.id %s is reserved (Invalid reserved directory ID)", m.DirectoryID)
 		}
 		if other := seen[id]; other != nil {
-			s.abort(at, "it has the same directory.id as %s, %s (Duplicate directory ID)", other.MetaFile.Path, x.uuid)
+			s.abort(at, "it has the same directory.id as %s, %s (Duplicate directory ID)", other.MetaFile.Path, m.DirectoryID)
 		}
-		seen[id] = cmp.Or(seen[id], x.ld)
+		seen[id] = cmp.Or(seen[id], x)
 	}
 }
 

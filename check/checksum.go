@@ -50,7 +50,7 @@ func explainChecksum(l *replica.Log, a *replica.Anomaly, raw []byte) {
 	}
 	switch {
 	case ok:
-		a.Detail = fmt.Sprintf("a single flipped bit explains the mismatch: position %d, bit %d of %s", a.Position+flip.Position, flip.Bit, describeFlip(raw, flip))
+		a.Detail = fmt.Sprintf("a single flipped bit explains the mismatch: position %d, bit %d of %s", a.Position+flip.Position, flip.Bit, describeFlip(flip))
 		return
 	case len(raw) < batch.HeaderSize:
 		return
@@ -70,7 +70,7 @@ func explainChecksum(l *replica.Log, a *replica.Anomaly, raw []byte) {
 }
 
 // describeFlip names what a flipped bit belongs to.
-func describeFlip(raw []byte, f batch.Flip) string {
+func describeFlip(f batch.Flip) string {
 	switch {
 	case f.Field == "records":
 		return fmt.Sprintf("the records, %s bytes after the header", words.Comma(f.Position-batch.HeaderSize))

@@ -17,12 +17,12 @@ import (
 // and whether their epochs match the log. differences lists where a replay of the log disagreed with them.
 func MetadataSnapshots(p *logdir.Partition, name string, l *kraft.Log, differences []kraft.SnapshotDifference) []finding.Finding {
 	s := Subject{Broker: name}
-	return slices.Concat(snapshotMissing(p, s, l), snapshotUnusable(p, s, l), snapshotConflict(p, s, l, differences))
+	return slices.Concat(snapshotMissing(p, s), snapshotUnusable(p, s, l), snapshotConflict(p, s, l, differences))
 }
 
 // snapshotMissing reports a log that begins above 0 although no snapshot reaches its start. KafkaRaftLog then refuses
 // to open it (IllegalStateException: Inconsistent snapshot state). Kafka looks only at the file names for this.
-func snapshotMissing(p *logdir.Partition, s Subject, l *kraft.Log) []finding.Finding {
+func snapshotMissing(p *logdir.Partition, s Subject) []finding.Finding {
 	start, segments := int64(-1), 0
 	for _, seg := range p.Segments {
 		if seg.Log != nil && seg.Suffix == logdir.NoSuffix {

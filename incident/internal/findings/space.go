@@ -40,19 +40,15 @@ func (s *SpaceSigns) Add(p *model.Partition) {
 func (s *SpaceSigns) Findings(clusters []*model.Cluster) []finding.Finding {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	var dirs []*logdir.LogDir
 	byDir := map[*logdir.LogDir][]check.SpaceSign{}
 	for _, x := range s.list {
-		if byDir[x.LogDir] == nil {
-			dirs = append(dirs, x.LogDir)
-		}
 		byDir[x.LogDir] = append(byDir[x.LogDir], x)
 	}
 	var out []finding.Finding
 	for _, cl := range clusters {
 		for _, b := range cl.Brokers {
 			for _, d := range b.Dirs {
-				if slices.Contains(dirs, d) {
+				if byDir[d] != nil {
 					out = append(out, check.OutOfSpace(d, cl.BrokerRefs[b].Name, byDir[d])...)
 				}
 			}

@@ -64,7 +64,7 @@ func interruptedSwap(ctx context.Context, inc *model.Inputs, p *model.Partition,
 	left := swapFiles(c.Log.Partition)
 	switch {
 	case len(left.cleaned) > 0:
-		return []finding.Finding{swapIncomplete(c, s, left)}
+		return []finding.Finding{swapIncomplete(s, left)}
 	case len(left.swaps) > 0:
 		return swapComplete(ctx, inc, p, c, s, left)
 	case s.Compacted:
@@ -78,7 +78,7 @@ func swapFinding(s check.Subject, severity finding.Severity, f *logdir.File, sum
 }
 
 // swapIncomplete reports a replacement that the next start discards (LogLoader.removeTempFilesAndCollectSwapFiles).
-func swapIncomplete(c *model.Copy, s check.Subject, left leftBySwap) finding.Finding {
+func swapIncomplete(s check.Subject, left leftBySwap) finding.Finding {
 	lowest := left.cleaned[0].BaseOffset
 	for _, f := range left.cleaned {
 		lowest = min(lowest, f.BaseOffset)

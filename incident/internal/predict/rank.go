@@ -13,11 +13,11 @@ import (
 // the order of the assignment and the lower id.
 func rankCandidates(l *model.Leadership) {
 	slices.SortStableFunc(l.Candidates, func(a, b model.Candidacy) int {
-		return cmp.Or(compareCandidates(l, &a, &b), cmp.Compare(model.BoolToInt(b.Leads), model.BoolToInt(a.Leads)), cmp.Compare(b.State.LogEnd, a.State.LogEnd),
+		return cmp.Or(compareCandidates(&a, &b), cmp.Compare(model.BoolToInt(b.Leads), model.BoolToInt(a.Leads)), cmp.Compare(b.State.LogEnd, a.State.LogEnd),
 			cmp.Compare(assignmentIndex(l, &a), assignmentIndex(l, &b)), cmp.Compare(a.Copy.Broker.ID, b.Copy.Broker.ID))
 	})
 	for i := range l.Candidates {
-		if c := &l.Candidates[i]; !c.CanLead() || compareCandidates(l, &l.Candidates[0], c) != 0 {
+		if c := &l.Candidates[i]; !c.CanLead() || compareCandidates(&l.Candidates[0], c) != 0 {
 			break
 		}
 		l.Best++
@@ -26,7 +26,7 @@ func rankCandidates(l *model.Leadership) {
 
 // compareCandidates returns a negative number if a is the better leader, and 0 if both are equally good. Committed
 // records count before a clean election, and a clean election before records without proof of commitment.
-func compareCandidates(l *model.Leadership, a, b *model.Candidacy) int {
+func compareCandidates(a, b *model.Candidacy) int {
 	return cmp.Or(cmp.Compare(model.BoolToInt(!a.CanLead()), model.BoolToInt(!b.CanLead())),
 		cmp.Compare(a.Lost[commitment.Yes], b.Lost[commitment.Yes]), cmp.Compare(len(a.CutShort), len(b.CutShort)), cmp.Compare(model.BoolToInt(b.Eligible), model.BoolToInt(a.Eligible)),
 		cmp.Compare(a.Lost[commitment.Unknown], b.Lost[commitment.Unknown]), cmp.Compare(model.BoolToInt(a.RepairFirst), model.BoolToInt(b.RepairFirst)),
