@@ -46,10 +46,11 @@ func epochsOf(list []int32) string {
 	return "epochs " + strings.Join(phrases, ", ")
 }
 
-func addRangeFinding(p *model.Partition, code finding.Code, severity finding.Severity, c *model.Copy, from, to int64, summary string, evidence ...finding.Evidence) {
+func addRangeFinding(p *model.Partition, code finding.Code, severity finding.Severity, c *model.Copy, from, to int64, summary string, evidence ...finding.Evidence) *finding.Finding {
 	addFinding(p, code, severity, c.Broker.Name, c.Dir, summary, "")
 	f := &p.Findings[len(p.Findings)-1]
 	f.At.From, f.At.To, f.Evidence = from, to, evidence
+	return f
 }
 
 // reportStuckFollowers reports damage in the leader's log at exactly the offset where all followers end. It replaces
@@ -75,10 +76,9 @@ func reportStuckFollowers(p *model.Partition) bool {
 				break
 			}
 		}
-		addRangeFinding(p, finding.LeaderBatchBadFollowersStuck, finding.Loss, leader, a.From, leader.Log.LogEndOffset,
+		f := addRangeFinding(p, finding.LeaderBatchBadFollowersStuck, finding.Loss, leader, a.From, leader.Log.LogEndOffset,
 			fmt.Sprintf("the log of %[2]s is damaged at offset %[1]d, and the followers cannot fetch past it; only the leader has %[3]s", a.From, describeLeader(p), words.Offsets(a.To, leader.Log.LogEndOffset)),
 			finding.About(leader.Log.Segments[a.Segment].Log.Path, " position %d, %s bytes, %s: %s", a.Position, words.Comma(a.Length), words.Offsets(a.From, a.To), cmp.Or(a.Detail, "not readable")))
-		f := &p.Findings[len(p.Findings)-1]
 		f.At.File, f.At.Position, f.At.Length = leader.Log.Segments[a.Segment].Log.Path, a.Position, a.Length
 		if d := leader.Log.Partition.LogDir; !d.CleanShutdown && !d.Bare && !d.Partial && !d.Incomplete {
 			const save = "Do not start this broker. It has no clean shutdown marker, so a start may truncate the log at this batch (see kafsck predict start). " +
@@ -139,8 +139,8 @@ func reportForks(p *model.Partition) {
 	if slices.ContainsFunc(p.Losses, func(l model.Loss) bool { return p.Pending(&l) && lossOverlaps(&l, first) }) {
 		summary += fmt.Sprintf("; broker %s still has them, in files that its next start deletes", p.Ruling.LeaderCopy.Broker.Name)
 	}
-	addRangeFinding(p, finding.Divergence, severity, first.B, first.From, first.To, summary, evidence...)
-	p.Findings[len(p.Findings)-1].Count = n
+	f := addRangeFinding(p, finding.Divergence, severity, first.B, first.From, first.To, summary, evidence...)
+	f.Count = n
 }
 
 // forkSeverity grades a divergence by its losses. ok is false if it is no fork or is reported elsewhere.
@@ -229,8 +229,8 @@ func reportCommittedLoss(p *model.Partition) {
 	if code == finding.EpochSkipsCommittedRange {
 		summary = fmt.Sprintf("a new leader epoch starts at offset %d, below the previous high watermark, and replaced committed records at %s", from, words.Offsets(from, to))
 	}
-	addRangeFinding(p, code, finding.Loss, holder, from, to, summary, evidence...)
-	p.Findings[len(p.Findings)-1].Count = n
+	f := addRangeFinding(p, code, finding.Loss, holder, from, to, summary, evidence...)
+	f.Count = n
 }
 
 // onlyDuplicateHolds reports whether only a second live directory of the same broker holds what is lost.

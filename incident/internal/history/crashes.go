@@ -48,13 +48,10 @@ func (u *UncleanElection) afterCrash(x *model.Partition, c *model.Crash) {
 			u.Losses = append(u.Losses, *l)
 		}
 	}
-	graded := func(g commitment.Grade) bool {
-		return slices.ContainsFunc(u.Losses, func(l model.Loss) bool { return l.Committed == g })
-	}
 	switch {
-	case graded(commitment.Yes):
+	case u.hasLoss(commitment.Yes):
 		u.Lost, u.Why = LostYes, fmt.Sprintf("broker %d had crashed, and its log lacks committed records", c.Leader)
-	case graded(commitment.Unknown):
+	case u.hasLoss(commitment.Unknown):
 		u.Lost, u.Why = LostMaybe, fmt.Sprintf("broker %d had crashed, and its log lacks records that may have been committed", c.Leader)
 	case c.Open():
 		u.Lost, u.Why = LostUnknown, "all in-sync replicas had crashed, so unflushed records may be lost without leaving any evidence"

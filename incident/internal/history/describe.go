@@ -32,8 +32,8 @@ func describeChange(prev, c *kraft.Change, u *UncleanElection, zooKeeper bool) s
 	if c.Uncertain && prev != nil {
 		say("follows a gap in the metadata log, so the epoch may be wrong")
 	}
-	if !c.FromSnapshot {
-		phrases = append(phrases, describeLeadership(prev, c, u, zooKeeper)...)
+	if said := describeLeadership(prev, c, u, zooKeeper); said != "" && !c.FromSnapshot {
+		phrases = append(phrases, said)
 	}
 	if prev == nil {
 		return strings.Join(phrases, "; ")
@@ -45,7 +45,9 @@ func describeChange(prev, c *kraft.Change, u *UncleanElection, zooKeeper bool) s
 	if len(joined) > 0 && !c.FromSnapshot {
 		say("%s joined the ISR", model.BrokerList(joined))
 	}
-	phrases = append(phrases, describeReassignment(prev, c)...)
+	if said := describeReassignment(prev, c); said != "" {
+		phrases = append(phrases, said)
+	}
 	if prev.Recovering && !c.Recovering {
 		say("the leader has recovered from the unclean election")
 	}
@@ -63,16 +65,16 @@ func describeChange(prev, c *kraft.Change, u *UncleanElection, zooKeeper bool) s
 }
 
 // describeLeadership describes a change of leader.
-func describeLeadership(prev, c *kraft.Change, u *UncleanElection, zooKeeper bool) []string {
+func describeLeadership(prev, c *kraft.Change, u *UncleanElection, zooKeeper bool) string {
 	switch {
 	case !c.LeaderWritten && u == nil:
-		return nil
+		return ""
 	case c.Leader < 0 && prev != nil && prev.Leader >= 0:
-		return []string{fmt.Sprintf("no leader: broker %d is gone", prev.Leader)}
+		return fmt.Sprintf("no leader: broker %d is gone", prev.Leader)
 	case c.Leader < 0:
-		return []string{"no leader"}
+		return "no leader"
 	case u != nil && u.Before == nil:
-		return []string{fmt.Sprintf("broker %d elected UNCLEANLY (its leader recovery state shows this)", c.Leader)}
+		return fmt.Sprintf("broker %d elected UNCLEANLY (its leader recovery state shows this)", c.Leader)
 	case u != nil:
 		last := ""
 		if u.SameLeader {
@@ -82,15 +84,15 @@ func describeLeadership(prev, c *kraft.Change, u *UncleanElection, zooKeeper boo
 		if zooKeeper {
 			sets = "ISR"
 		}
-		return []string{fmt.Sprintf("broker %d%s elected UNCLEANLY, from outside the %s", c.Leader, last, sets)}
+		return fmt.Sprintf("broker %d%s elected UNCLEANLY, from outside the %s", c.Leader, last, sets)
 	case prev == nil:
-		return []string{fmt.Sprintf("broker %d leads", c.Leader)}
+		return fmt.Sprintf("broker %d leads", c.Leader)
 	case prev.Leader == c.Leader:
-		return []string{fmt.Sprintf("broker %d stays leader in a new epoch", c.Leader)}
+		return fmt.Sprintf("broker %d stays leader in a new epoch", c.Leader)
 	case !slices.Contains(prev.ISR, c.Leader) && slices.Contains(prev.ELR, c.Leader):
-		return []string{fmt.Sprintf("broker %d elected, from the ELR", c.Leader)}
+		return fmt.Sprintf("broker %d elected, from the ELR", c.Leader)
 	}
-	return []string{fmt.Sprintf("broker %d elected", c.Leader)}
+	return fmt.Sprintf("broker %d elected", c.Leader)
 }
 
 // describeELR describes a change of the eligible leader replicas.
@@ -142,19 +144,18 @@ func (h *History) minISRSet(topic string, from int64, at *kraft.Change) bool {
 }
 
 // describeReassignment describes a change of the replica set.
-func describeReassignment(prev, c *kraft.Change) []string {
-	var phrases []string
+func describeReassignment(prev, c *kraft.Change) string {
 	moved := !slices.Equal(prev.Replicas, c.Replicas)
 	busy, was := len(c.Adding)+len(c.Removing) > 0, len(prev.Adding)+len(prev.Removing) > 0
 	switch {
 	case busy && !was:
-		phrases = append(phrases, fmt.Sprintf("reassignment begins: replicas %v, adding %v, removing %v", c.Replicas, c.Adding, c.Removing))
+		return fmt.Sprintf("reassignment begins: replicas %v, adding %v, removing %v", c.Replicas, c.Adding, c.Removing)
 	case was && !busy:
-		phrases = append(phrases, fmt.Sprintf("reassignment finished: replicas %v", c.Replicas))
+		return fmt.Sprintf("reassignment finished: replicas %v", c.Replicas)
 	case moved:
-		phrases = append(phrases, fmt.Sprintf("replicas are now %v", c.Replicas))
+		return fmt.Sprintf("replicas are now %v", c.Replicas)
 	}
-	return phrases
+	return ""
 }
 
 // Says describes the event.

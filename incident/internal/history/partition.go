@@ -245,14 +245,11 @@ func (p *PartitionHistory) joinOne(u *UncleanElection, x *model.Partition) {
 	case x.Ruling.Leader == nil:
 		tell(LostUnknown, "the partition has no leader now, so the loss depends on which replica is elected")
 		return
+	case x.Stale && p.Last().Uncertain:
+		tell(LostUnknown, "part of the metadata log is missing or damaged before the last change to this partition")
+		return
 	case x.Stale:
-		last := p.Last()
-		switch {
-		case last.Uncertain:
-			tell(LostUnknown, "part of the metadata log is missing or damaged before the last change to this partition")
-		default:
-			tell(LostUnknown, "the metadata is older than the logs")
-		}
+		tell(LostUnknown, "the metadata is older than the logs")
 		return
 	}
 	for i := range x.Losses {
@@ -261,26 +258,24 @@ func (p *PartitionHistory) joinOne(u *UncleanElection, x *model.Partition) {
 			u.Losses = append(u.Losses, *l)
 		}
 	}
-	graded := func(g commitment.Grade) bool {
-		return slices.ContainsFunc(u.Losses, func(l model.Loss) bool { return l.Committed == g })
-	}
+	absent := model.AbsentHolders(x, c)
 	switch {
-	case graded(commitment.Yes):
+	case u.hasLoss(commitment.Yes):
 		tell(LostYes, "committed records are missing from the leader's log")
-	case graded(commitment.Unknown) && u.onlyTraces() && len(model.AbsentHolders(x, c)) > 0:
-		tell(LostUnknown, "no copy among the inputs shows a loss, but %s (a former leader or ISR member) may have records that the election discarded; copy that disk too", model.BrokerList(model.AbsentHolders(x, c)))
-		u.AskFor = model.AbsentHolders(x, c)
-	case graded(commitment.Unknown):
+	case u.hasLoss(commitment.Unknown) && u.onlyTraces() && len(absent) > 0:
+		tell(LostUnknown, "no copy among the inputs shows a loss, but %s (a former leader or ISR member) may have records that the election discarded; copy that disk too", model.BrokerList(absent))
+		u.AskFor = absent
+	case u.hasLoss(commitment.Unknown):
 		tell(LostMaybe, "it is unknown whether the lost records were committed")
-	case graded(commitment.No):
+	case u.hasLoss(commitment.No):
 		tell(LostNothing, "the discarded records were never committed")
 	case c.PrevLeader < 0:
 		tell(LostUnknown, "the metadata do not go back far enough to show the previous leader")
 	case c.Uncertain:
 		tell(LostUnknown, "part of the metadata log is missing or damaged before this election")
-	case len(model.AbsentHolders(x, c)) > 0:
-		tell(LostUnknown, "no copy among the inputs has records that this election lost, but %s (a former leader or ISR member) is not among the inputs; copy that disk too", model.BrokerList(model.AbsentHolders(x, c)))
-		u.AskFor = model.AbsentHolders(x, c)
+	case len(absent) > 0:
+		tell(LostUnknown, "no copy among the inputs has records that this election lost, but %s (a former leader or ISR member) is not among the inputs; copy that disk too", model.BrokerList(absent))
+		u.AskFor = absent
 	default:
 		tell(LostNothing, "nothing shows that this election lost records")
 	}
@@ -472,4 +467,9 @@ func (p *PartitionHistory) UncleanAt(i int) *UncleanElection {
 		return nil
 	}
 	return &p.Unclean[k]
+}
+
+// hasLoss reports whether one of the election's losses has the grade.
+func (u *UncleanElection) hasLoss(g commitment.Grade) bool {
+	return slices.ContainsFunc(u.Losses, func(l model.Loss) bool { return l.Committed == g })
 }
